@@ -1,9 +1,13 @@
 // Source and replica engines in one process, under the same sessions as a volume's; stopped and
 // opened again, with the data set back as a crash may set it back.
+#include <fcntl.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <sys/inotify.h>
+#include <unistd.h>
 
 #include <atomic>
+#include <csignal>
 #include <filesystem>
 #include <thread>
 
@@ -231,6 +235,41 @@ TEST_F(EngineTest, SeededFromACopy) {
   }
   Replicate();
   EXPECT_EQ(DigestOf(SourceFolder()), DigestOf(ReplicaFolder()));
+}
+
+// SIGIO ends this process as soon as one file of the folder has been deleted.
+void DieAtFirstDeletionIn(const std::string& folder) {
+  const int watch = inotify_init();
+  inotify_add_watch(watch, folder.c_str(), IN_DELETE);
+  fcntl(watch, F_SETOWN, getpid());
+  fcntl(watch, F_SETFL, O_ASYNC);
+}
+
+TEST_F(EngineTest, AFolderOpensAfterACrashWhileItsOldBinlogWasDeleted) {
+  StartSource({}, /*max_file_bytes=*/1);
+  {
+    sql::SqlClient client(*executor_);
+    ASSERT_TRUE(client.Run("CREATE TABLE t(a)").ok());
+    for (int i = 0; i < 40; ++i) ASSERT_TRUE(client.Run("INSERT INTO t VALUES(1)").ok());
+  }
+  const std::string copy = folder_.path() + "/copy";
+  ASSERT_OK(data_->CopyTo(copy));
+  const GtidSet history = source_->status().history;
+  StopSource();
+  const std::string digest = DigestOf(SourceFolder());
+  const auto seed = [&] { return LocalData::Seed(SourceFolder(), copy, history, {}); };
+
+  EXPECT_EXIT((DieAtFirstDeletionIn(SourceFolder() + "/binlog"), seed().IgnoreError()),
+              ::testing::KilledBySignal(SIGIO), "");
+  {
+    const auto data = LocalData::Open(SourceFolder(), ReplicaId(1), {});
+    ASSERT_OK(data.status());
+    EXPECT_EQ((*data)->position(), TxnSeq(0));
+  }
+
+  ASSERT_OK(seed());
+  EXPECT_EQ(DigestOf(SourceFolder()), digest);
+  EXPECT_FALSE(std::filesystem::exists(SourceFolder() + "/binlog.old"));
 }
 
 }  // namespace

@@ -142,9 +142,7 @@ absl::Status LocalData::DropHalfASeed(BinlogStoreOptions options) {
   spdlog::warn("this copy was seeded only half: it begins again{}", rpc::Fields("folder", folder_));
   const std::string folder = folder_ + "/binlog";
   store_ = nullptr;
-  std::error_code error;
-  std::filesystem::remove_all(folder, error);
-  if (error) return absl::UnavailableError(Text("removing ", folder, ": ", error.message()));
+  RETURN_IF_ERROR(RemoveFolder(folder));
   ASSIGN_OR_RETURN(store_, BinlogStore::Open(folder, {}, options));
   return absl::OkStatus();
 }
@@ -297,10 +295,13 @@ absl::Status LocalData::Seed(const std::string& folder, const std::string& copy,
   // acknowledged.
   RETURN_IF_ERROR(ReplaceFile(state_path, StateText(fresh)));
   std::error_code error;
-  for (const char* name : {"/data.sqlite", "/data.sqlite-wal", "/data.sqlite-shm", "/binlog"}) {
-    std::filesystem::remove_all(folder + name, error);
+  for (const char* name : {"/data.sqlite", "/data.sqlite-wal", "/data.sqlite-shm"}) {
+    std::filesystem::remove(folder + name, error);
+    if (error)
+      return absl::UnavailableError(Text("removing ", folder, name, ": ", error.message()));
   }
   RETURN_IF_ERROR(SyncFolder(folder));  // old data must not come back beside the new binlog
+  RETURN_IF_ERROR(RemoveFolder(folder + "/binlog"));
   ASSIGN_OR_RETURN(const auto store, BinlogStore::Open(folder + "/binlog", history, {}));
   // The data last: without it the binlog is dropped (DropHalfASeed).
   std::filesystem::rename(copy, folder + "/data.sqlite", error);

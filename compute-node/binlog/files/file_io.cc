@@ -83,4 +83,17 @@ absl::Status ReplaceFile(const std::string& path, std::string_view bytes) {
   return SyncFolder(std::filesystem::path(path).parent_path().string());
 }
 
+absl::Status RemoveFolder(const std::string& folder) {
+  const std::string aside = folder + ".old";
+  std::error_code error;
+  std::filesystem::remove_all(aside, error);  // what a crash left there
+  if (!error && std::filesystem::exists(folder, error)) {
+    if (std::rename(folder.c_str(), aside.c_str()) != 0) return IoError("renaming", folder);
+    RETURN_IF_ERROR(SyncFolder(std::filesystem::path(folder).parent_path().string()));
+    std::filesystem::remove_all(aside, error);
+  }
+  if (error) return absl::UnavailableError(Text("removing ", folder, ": ", error.message()));
+  return absl::OkStatus();
+}
+
 }  // namespace sextant::binlog

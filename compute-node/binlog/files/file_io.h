@@ -22,5 +22,7 @@ absl::Status SyncFile(int fd, std::string_view path);
 absl::Status SyncFolder(const std::string& folder);
 // Replaces the file as a whole, durably.
 absl::Status ReplaceFile(const std::string& path, std::string_view bytes);
+// Removes the folder as a whole, durably: a crash leaves all of it under its name, or nothing.
+absl::Status RemoveFolder(const std::string& folder);
 
 }  // namespace sextant::binlog
