@@ -30,6 +30,7 @@ endif()
 include(SextantTargets)
 include(SextantPublic)
 include(SextantDependencies)
+include(SextantHeaders)
 
 if(SEXTANT_BUILD_TESTS)
   include(SextantMutants)

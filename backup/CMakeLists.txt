@@ -15,7 +15,7 @@ sextant_library(sextant_backup
                      absl::flat_hash_map absl::str_format CURL::libcurl sextant_json OpenSSL::Crypto
                      SQLite::SQLite3 ${ZSTD_LIBRARY})
 add_subdirectory(archiver)
-sextant_test(backup_test WHOLE
+sextant_test(backup_test RPC WHOLE
              SOURCES archive/backup_test.cc archive/manifest_test.cc files/sqlite_file_test.cc
                      files/volume_files_test.cc files/whole_file_test.cc target/s3_target_test.cc target/target_test.cc
              DEPS sextant_backup sextant_compute_service sextant_embedded sextant_http_client sextant_testing)

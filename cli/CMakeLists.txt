@@ -3,7 +3,7 @@ find_package(CURL REQUIRED)
 # sextant_cli: what the command does, without its flags.
 find_library(EDIT_LIBRARY edit REQUIRED)  # libedit-dev
 find_path(EDIT_INCLUDE_DIR histedit.h REQUIRED)
-sextant_library(sextant_cli
+sextant_library(sextant_cli RPC
   SOURCES bench/log_bench.cc bench/report.cc bench/sql_bench.cc bench/workload.cc
           compare/commit_ledger.cc compare/lag_sampler.cc compare/measure_path.cc compare/report.cc
           compare/traffic_meter.cc status/draw.cc
@@ -16,7 +16,7 @@ sextant_library(sextant_cli
   DEPS sextant_client sextant_cluster sextant_cluster_client sextant_proto sextant_json absl::str_format
        SQLite::SQLite3 ${EDIT_LIBRARY})
 
-sextant_binary(sextant
+sextant_binary(sextant RPC
   SOURCES main.cc command/archive_command.cc command/as_of.cc command/backup_command.cc command/bench_command.cc command/binlog_command.cc command/certificate_command.cc command/cluster_command.cc command/cluster_start.cc
           command/cluster_status.cc command/compare_command.cc command/compute_nodes.cc command/config_file.cc command/context.cc command/edge_routes.cc
           command/fault_command.cc command/misc_command.cc command/ping_command.cc
@@ -26,11 +26,11 @@ sextant_binary(sextant
        sextant_fault_run sextant_region_links sextant_rpc CURL::libcurl yaml-cpp)
 
 
-sextant_test(cli_test WHOLE
+sextant_test(cli_test RPC WHOLE
              SOURCES bench/workload_test.cc sql/dot_commands_test.cc sql/dump_test.cc sql/import_test.cc sql/row_printer_test.cc sql/shell_test.cc
                      sql/statement_splitter_test.cc status/draw_test.cc
              DEPS sextant_cli sextant_sql_service sextant_sql_testing)
-sextant_test(cli_command_test
+sextant_test(cli_command_test RPC
              SOURCES command/backup_test.cc command/command_test.cc command/folder_test.cc command/prompt_test.cc command/region_test.cc
              DEPS sextant_cluster sextant_sql_service sextant_sql_testing TIMEOUT 300 LABELS integration)
 if(TARGET cli_command_test)

@@ -1,7 +1,7 @@
 # client: targets
 
 # sextant_client: SQL and the log service from C++ (session.h, volume.h); nothing of the servers.
-sextant_library(sextant_client
+sextant_library(sextant_client RPC
                 ALONE moment_text.cc
                 SOURCES access.cc append_pipe.cc channel_stream.cc convert.cc directory.cc errors.cc held_point.cc log_follower.cc network.cc
                         node_book.cc node_report.cc retry.cc session.cc sql_calls.cc sql_stream.cc statement_kind.cc volume.cc volume_calls.cc volume_scan.cc
@@ -20,7 +20,7 @@ sextant_public_library(client TARGET sextant_client HEADERS
 
 sextant_test(client_rules_test WHOLE SOURCES errors_test.cc node_book_test.cc retry_test.cc statement_kind_test.cc
              DEPS sextant_client)
-sextant_test(client_session_test WHOLE
+sextant_test(client_session_test RPC WHOLE
              SOURCES quiet_session_test.cc session_state_test.cc session_test.cc volume_test.cc
              DEPS sextant_client sextant_compute_service sextant_embedded sextant_fault_tools sextant_sql_service
                   sextant_sql_testing sextant_testing)

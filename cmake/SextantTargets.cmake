@@ -1,11 +1,12 @@
 # How targets are declared, and the rule that keeps the core pure.
 #
 #   sextant_core_library(name SOURCES ... [ALONE ...] DEPS ...)   pure: no I/O, threads, clocks, gRPC, RocksDB, SQLite
-#   sextant_library(name SOURCES ... [ALONE ...] DEPS ...)  a shell: may link anything
-#   sextant_test(name SOURCES ... DEPS ...)           a GoogleTest binary, registered with CTest
-#   sextant_binary(name SOURCES ... DEPS ...)         an executable in build/bin
+#   sextant_library(name [RPC] SOURCES ... [ALONE ...] DEPS ...)  a shell: may link anything
+#   sextant_test(name [RPC] SOURCES ... DEPS ...)                 a GoogleTest binary, registered with CTest
+#   sextant_binary(name [RPC] SOURCES ... DEPS ...)               an executable in build/bin
 #
-# Sources are compiled in units (SextantUnits.cmake), but for those listed as ALONE.
+# Sources are compiled in units (SextantUnits.cmake), but for those listed as ALONE. RPC says that they read the
+# headers of gRPC or of our messages, which then come precompiled (SextantHeaders.cmake).
 #
 # A core library may link only other core libraries and the few Abseil targets listed here; anything
 # else stops the configure step with a message that names the offending arrow.
@@ -43,6 +44,7 @@ endif()
 find_program(SEXTANT_CCACHE ccache)
 if(SEXTANT_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   set(launcher env CCACHE_DEPEND=1) # what is not cached yet is read once, not twice
+  list(APPEND launcher CCACHE_SLOPPINESS=pch_defines,time_macros) # or nothing with precompiled headers is cached
   if(PROJECT_IS_TOP_LEVEL) # objects serve every checkout; debuggers may name another one's folder
     list(APPEND launcher CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1)
   endif()
@@ -70,6 +72,7 @@ function(sextant_core_library name)
     sextant_units(units ${name} ${ARG_SOURCES})
     add_library(${name} STATIC ${units} ${ARG_ALONE})
     target_link_libraries(${name} PUBLIC sextant_options ${ARG_DEPS})
+    sextant_reads_headers(${name} core)
   else()
     add_library(${name} INTERFACE)
     target_link_libraries(${name} INTERFACE sextant_options ${ARG_DEPS})
@@ -78,22 +81,32 @@ function(sextant_core_library name)
 endfunction()
 
 function(sextant_library name)
-  cmake_parse_arguments(ARG "" "" "SOURCES;ALONE;DEPS" ${ARGN})
+  cmake_parse_arguments(ARG "RPC" "" "SOURCES;ALONE;DEPS" ${ARGN})
   sextant_units(units ${name} ${ARG_SOURCES})
   add_library(${name} STATIC ${units} ${ARG_ALONE})
   target_link_libraries(${name} PUBLIC sextant_options ${ARG_DEPS})
+  if(ARG_RPC)
+    sextant_reads_headers(${name} rpc)
+  else()
+    sextant_reads_headers(${name} shell)
+  endif()
 endfunction()
 
 function(sextant_binary name)
-  cmake_parse_arguments(ARG "" "" "SOURCES;DEPS" ${ARGN})
+  cmake_parse_arguments(ARG "RPC" "" "SOURCES;DEPS" ${ARGN})
   sextant_units(units ${name} ${ARG_SOURCES})
   add_executable(${name} ${units})
   target_link_libraries(${name} PRIVATE sextant_options ${ARG_DEPS})
+  if(ARG_RPC)
+    sextant_reads_headers(${name} rpc)
+  else()
+    sextant_reads_headers(${name} shell)
+  endif()
 endfunction()
 
 # One binary per call; every TEST in it is its own CTest case, so that they run in parallel.
 function(sextant_test name)
-  cmake_parse_arguments(ARG "WHOLE" "TIMEOUT" "SOURCES;DEPS;LABELS" ${ARGN})
+  cmake_parse_arguments(ARG "RPC;WHOLE" "TIMEOUT" "SOURCES;DEPS;LABELS" ${ARGN})
   if(NOT SEXTANT_BUILD_TESTS)
     return()
   endif()
@@ -108,6 +121,11 @@ function(sextant_test name)
   target_compile_options(${name} PRIVATE -O1) # takes a third less time to compile
   target_link_libraries(${name} PRIVATE sextant_options ${ARG_DEPS} GTest::gmock GTest::gtest
                                         GTest::gtest_main)
+  if(ARG_RPC)
+    sextant_reads_headers(${name} rpc_test)
+  else()
+    sextant_reads_headers(${name} test)
+  endif()
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test-bin)
   if(ARG_WHOLE) # fast unit tests: one process for the whole binary
     add_test(NAME ${name} COMMAND ${name})

@@ -41,7 +41,7 @@ sextant_library(sextant_doors
                 ALONE ${SEXTANT_CONSOLE_PAGE}
                 DEPS sextant_protocols sextant_cannot_listen sextant_run Boost::headers OpenSSL::SSL OpenSSL::Crypto
                      Threads::Threads)
-sextant_test(doors_test WHOLE
+sextant_test(doors_test RPC WHOLE
              SOURCES console/console_door_test.cc http/http_door_test.cc mysql/mysql_door_test.cc
                      mysql/mysql_login_test.cc planetscale/planetscale_door_test.cc
              DEPS sextant_doors sextant_mysql_client sextant_sql_service sextant_sql_testing sextant_http_client

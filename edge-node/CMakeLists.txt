@@ -7,11 +7,11 @@ sextant_core_library(sextant_router SOURCES router/router.cc DEPS sextant_base a
 sextant_library(sextant_region_book SOURCES regions/region_book.cc DEPS sextant_client sextant_router)
 
 # sextant_regions: the router with its measurements, and connections to compute nodes.
-sextant_library(sextant_regions SOURCES regions/links.cc regions/region.cc regions/regions.cc
+sextant_library(sextant_regions RPC SOURCES regions/links.cc regions/region.cc regions/regions.cc
                 DEPS sextant_region_book)
 
 # sextant_edge_sessions: what doors ask, run in the regions.
-sextant_library(sextant_edge_sessions
+sextant_library(sextant_edge_sessions RPC
                 SOURCES sessions/edge_logins.cc sessions/edge_sessions.cc sessions/sql_messages.cc
                 DEPS sextant_regions sextant_access sextant_rpc sextant_sql sextant_sql_service)
 
@@ -28,16 +28,17 @@ file(CONFIGURE OUTPUT ${etcd}.cc CONTENT
 add_library(sextant_etcd_proto STATIC ${etcd}.cc ${etcd}.pb.h ${etcd}.grpc.pb.h)
 target_include_directories(sextant_etcd_proto SYSTEM PUBLIC ${PROJECT_BINARY_DIR})
 target_link_libraries(sextant_etcd_proto PUBLIC gRPC::grpc++ protobuf::libprotobuf)
+sextant_reads_headers(sextant_etcd_proto rpc)
 
 # sextant_edge_routes: routes in an etcd, as the command writes them. sextant_route_watch: as edges follow them.
-sextant_library(sextant_edge_routes SOURCES routes/etcd_client.cc routes/route_record.cc
+sextant_library(sextant_edge_routes RPC SOURCES routes/etcd_client.cc routes/route_record.cc
                 DEPS sextant_etcd_proto sextant_rpc sextant_router sextant_json)
-sextant_library(sextant_route_watch SOURCES routes/route_watch.cc DEPS sextant_edge_routes sextant_regions)
+sextant_library(sextant_route_watch RPC SOURCES routes/route_watch.cc DEPS sextant_edge_routes sextant_regions)
 
-sextant_binary(sextant-edge-node SOURCES server/main.cc server/edge_flags.cc server/edge_node.cc server/edge_status.cc
+sextant_binary(sextant-edge-node RPC SOURCES server/main.cc server/edge_flags.cc server/edge_node.cc server/edge_status.cc
                DEPS sextant_edge_sessions sextant_doors
                     sextant_route_watch sextant_rpc sextant_allocator sextant_json)
-sextant_test(edge_node_test WHOLE
+sextant_test(edge_node_test RPC WHOLE
              SOURCES router/router_test.cc routes/route_watch_test.cc sessions/edge_logins_test.cc
                      sessions/edge_sessions_test.cc
              DEPS sextant_cluster sextant_doors sextant_edge_sessions sextant_mysql_client sextant_route_watch

@@ -35,7 +35,7 @@ sextant_units(CLIENT_SIDE_UNITS sextant_sqlite_client ${CLIENT_SIDE})
 
 add_library(sextant_sqlite_client MODULE ${CLIENT_SIDE_UNITS} ${AS_THEY_ARE})
 add_dependencies(sextant_sqlite_client sextant_proto)
-get_target_property(PROTO_INCLUDES sextant_proto INTERFACE_INCLUDE_DIRECTORIES)
+get_target_property(PROTO_INCLUDES sextant_proto_headers INTERFACE_INCLUDE_DIRECTORIES)
 target_include_directories(sextant_sqlite_client SYSTEM PRIVATE ${PROTO_INCLUDES})
 target_compile_options(sextant_sqlite_client PRIVATE -O1 -g0 -ffunction-sections -fdata-sections) # it waits for gRPC
 target_link_options(sextant_sqlite_client PRIVATE -Wl,--as-needed -Wl,--gc-sections

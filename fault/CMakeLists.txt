@@ -15,7 +15,7 @@ sextant_library(sextant_fault_tools SOURCES cluster/disks.cc cluster/file_damage
 add_subdirectory(load)
 
 # sextant_fault_run: scenarios, played and reported.
-sextant_library(sextant_fault_run
+sextant_library(sextant_fault_run RPC
                 SOURCES cluster/bit_flips.cc cluster/digests.cc cluster/fault_cluster.cc cluster/fault_edge.cc
                         cluster/fault_regions.cc cluster/inflict.cc cluster/replica_digests.cc cluster/side_process.cc
                         cluster/stage.cc cluster/wholeness.cc cluster/zones.cc
@@ -25,7 +25,7 @@ sextant_library(sextant_fault_run
                      sextant_fault_doors sextant_fault_load sextant_fault_tools sextant_http_client
                      sextant_region_links sextant_json absl::str_format)
 
-sextant_test(fault_test WHOLE
+sextant_test(fault_test RPC WHOLE
              SOURCES history/history_test.cc load/record_test.cc load/store_client_test.cc relay/relay_test.cc
                      report/round_test.cc scenario/scenario_test.cc
              DEPS sextant_fault_run sextant_testing)

@@ -23,6 +23,14 @@ foreach(name IN LISTS names)
   string(APPEND services "#include \"sextant/v1/${name}.grpc.pb.cc\"\n")
 endforeach()
 file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/services.cc CONTENT "${services}" @ONLY)
+
+# sextant_proto_headers: for what needs them before the library is there.
+add_custom_target(sextant_protoc DEPENDS ${PROTO_SOURCES})
+add_library(sextant_proto_headers INTERFACE)
+add_dependencies(sextant_proto_headers sextant_protoc)
+target_include_directories(sextant_proto_headers SYSTEM INTERFACE ${PROTO_OUT})
+target_link_libraries(sextant_proto_headers INTERFACE gRPC::grpc++ protobuf::libprotobuf)
+
 add_library(sextant_proto STATIC ${PROTO_SOURCES})
-target_include_directories(sextant_proto SYSTEM PUBLIC ${PROTO_OUT})
-target_link_libraries(sextant_proto PUBLIC gRPC::grpc++ protobuf::libprotobuf)
+target_link_libraries(sextant_proto PUBLIC sextant_proto_headers)
+sextant_reads_headers(sextant_proto rpc)

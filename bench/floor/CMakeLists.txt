@@ -1,4 +1,4 @@
-sextant_binary(sextant-bench-floor
+sextant_binary(sextant-bench-floor RPC
   SOURCES main.cc grpc_floor.cc replica_processes.cc tcp_floor.cc
           synced_file.cc
   DEPS sextant_base sextant_rpc benchmark::benchmark)

@@ -1,5 +1,5 @@
 # sextant_connect: what a client needs of this folder; nothing of a server.
-sextant_library(sextant_connect SOURCES channel.cc frame_tls.cc status.cc tls.cc
+sextant_library(sextant_connect RPC SOURCES channel.cc frame_tls.cc status.cc tls.cc
                 DEPS sextant_base sextant_channel sextant_run gRPC::grpc++ OpenSSL::SSL OpenSSL::Crypto)
 if(SEXTANT_CLIENT_ONLY)
   return()
@@ -7,17 +7,17 @@ endif()
 
 
 # sextant_wire: the product's values in Protobuf's messages, and back.
-sextant_library(sextant_wire SOURCES redo_wire.cc storage_wire.cc storage_wire_reads.cc DEPS sextant_base sextant_proto)
+sextant_library(sextant_wire RPC SOURCES redo_wire.cc storage_wire.cc storage_wire_reads.cc DEPS sextant_base sextant_proto)
 # sextant_cannot_listen: why a server did not get its port, for those without gRPC too.
 sextant_library(sextant_cannot_listen SOURCES cannot_listen.cc DEPS sextant_base)
-sextant_library(sextant_rpc
+sextant_library(sextant_rpc RPC
   SOURCES certificate_metrics.cc flags.cc logging.cc metric_values.cc metrics_server.cc server.cc
   DEPS sextant_cannot_listen sextant_connect sextant_base sextant_proto sextant_channel sextant_failpoint sextant_wire gRPC::grpc++_reflection prometheus-cpp::core
        absl::synchronization cpp-httplib OpenSSL::SSL sextant_systemd spdlog::spdlog yaml-cpp sextant_json)
 target_compile_definitions(sextant_rpc PRIVATE SEXTANT_VERSION="${PROJECT_VERSION}")
 
-sextant_test(rpc_test WHOLE
+sextant_test(rpc_test RPC WHOLE
              SOURCES flags_test.cc logging_test.cc redo_wire_test.cc server_test.cc status_test.cc storage_wire_test.cc
              DEPS sextant_wire sextant_rpc sextant_testing)
-sextant_test(rpc_channel_test WHOLE SOURCES channel_test.cc DEPS sextant_rpc sextant_testing)
-sextant_test(rpc_tls_test WHOLE SOURCES frame_tls_test.cc tls_test.cc DEPS sextant_rpc sextant_access sextant_testing)
+sextant_test(rpc_channel_test RPC WHOLE SOURCES channel_test.cc DEPS sextant_rpc sextant_testing)
+sextant_test(rpc_tls_test RPC WHOLE SOURCES frame_tls_test.cc tls_test.cc DEPS sextant_rpc sextant_access sextant_testing)

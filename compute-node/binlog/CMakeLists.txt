@@ -14,12 +14,14 @@ sextant_test(binlog_log_test WHOLE SOURCES log/gtid_test.cc log/transaction_test
 if(SEXTANT_BUILD_TESTS)
   add_library(binlog_schedules OBJECT replication/promotion_schedule_test.cc replication/schedule_test.cc)
   target_link_libraries(binlog_schedules PUBLIC sextant_options sextant_binlog_log absl::time GTest::gtest)
+  sextant_reads_headers(binlog_schedules test)
   sextant_mutants(mutants ${CMAKE_CURRENT_SOURCE_DIR}/replication/mutants.json
                   ${CMAKE_CURRENT_SOURCE_DIR}/replication)
   foreach(mutant IN LISTS mutants)
     add_executable(binlog_mutant_${mutant} ${${mutant}_SOURCES})
     target_link_libraries(binlog_mutant_${mutant} PRIVATE binlog_schedules sextant_binlog_replication
                                                           GTest::gtest_main)
+    sextant_reads_headers(binlog_mutant_${mutant} core)
     set_target_properties(binlog_mutant_${mutant} PROPERTIES RUNTIME_OUTPUT_DIRECTORY
                                                              ${PROJECT_BINARY_DIR}/test-bin)
     add_test(NAME binlog_mutant_${mutant}

@@ -5,7 +5,7 @@ sextant_library(sextant_storage_node
                         upkeep_runner.cc
                 DEPS sextant_segment sextant_store_codec sextant_rpc sextant_run
                      spdlog::spdlog)
-sextant_library(sextant_storage_service
+sextant_library(sextant_storage_service RPC
                 SOURCES storage_service.cc append_stream.cc redo_channel.cc gossip_peers.cc worker_pool.cc
                         node_metrics.cc
                 DEPS sextant_storage_node sextant_channel sextant_rpc sextant_proto prometheus-cpp::core)
@@ -17,6 +17,6 @@ sextant_test(storage_node_test WHOLE SOURCES collect_task_test.cc gossip_runner_
 # Not under ThreadSanitizer: it cannot see how Debian's gRPC hands a call from thread to thread, and takes
 # every hand-over for a race. The node itself is covered by storage_node_test.
 if(NOT SEXTANT_SANITIZER STREQUAL "thread")
-  sextant_test(storage_service_test WHOLE SOURCES gossip_peers_test.cc storage_service_test.cc
+  sextant_test(storage_service_test RPC WHOLE SOURCES gossip_peers_test.cc storage_service_test.cc
                DEPS sextant_channel sextant_storage_service sextant_store_memory sextant_testing)
 endif()

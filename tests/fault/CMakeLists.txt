@@ -3,11 +3,12 @@ add_library(sextant_fault_testing STATIC fault_testing.cc)
 target_link_libraries(sextant_fault_testing PUBLIC sextant_options sextant_fault_run sextant_testing)
 target_compile_definitions(sextant_fault_testing PUBLIC
   SEXTANT_BIN_DIR="${CMAKE_RUNTIME_OUTPUT_DIRECTORY}" SEXTANT_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+sextant_reads_headers(sextant_fault_testing shell)
 add_dependencies(sextant_fault_testing sextant sextant-storage-node sextant-compute-node sextant-edge-node)
 
-sextant_test(fault_scenarios_test
+sextant_test(fault_scenarios_test RPC
              SOURCES fault_command_test.cc file_damage_test.cc planted_bug_test.cc scenarios_test.cc
                      ../integration/command.cc ../integration/sql_client.cc
              DEPS sextant_fault_testing nlohmann_json::nlohmann_json TIMEOUT 600 LABELS integration)
-sextant_test(random_sessions_test SOURCES random_session.cc random_sessions_test.cc
+sextant_test(random_sessions_test RPC SOURCES random_session.cc random_sessions_test.cc
              DEPS sextant_fault_testing TIMEOUT 300 LABELS integration)

@@ -6,16 +6,17 @@ target_link_libraries(sextant_integration PUBLIC sextant_options sextant_client 
 target_compile_definitions(sextant_integration PUBLIC
   SEXTANT_BIN_DIR="${CMAKE_RUNTIME_OUTPUT_DIRECTORY}" SEXTANT_SOURCE_DIR="${PROJECT_SOURCE_DIR}"
   SEXTANT_CHINOOK="${PROJECT_SOURCE_DIR}/../shared/data/chinook.sql")
+sextant_reads_headers(sextant_integration shell)
 add_dependencies(sextant_integration sextant sextant-storage-node sextant-compute-node)
 
-sextant_test(cluster_test
+sextant_test(cluster_test RPC
              SOURCES chinook_test.cc cluster_growth_test.cc damaged_files_test.cc paused_writer_test.cc
                      cluster_test.cc promotion_test.cc replacement_test.cc sql_crash_test.cc unattended_failover_test.cc upgrade_test.cc
              DEPS sextant_integration sextant_fault_load nlohmann_json::nlohmann_json TIMEOUT 300 LABELS integration)
 
 # Start their clusters by the command, and come by HTTP, in a browser where there is one, with users and
 # certificates, and through an edge with an etcd of the test's own.
-sextant_test(connections_test
+sextant_test(connections_test RPC
              SOURCES console_test.cc edge_test.cc http_test.cc security_test.cc usage_test.cc command.cc
              DEPS sextant_access sextant_client sextant_cluster sextant_edge_routes sextant_http_client
                   sextant_mysql_client sextant_testing nlohmann_json::nlohmann_json
@@ -29,7 +30,7 @@ target_link_libraries(sextant_binlog_processes INTERFACE sextant_client sextant_
                       sextant_rpc sextant_testing)
 target_compile_definitions(sextant_binlog_processes INTERFACE SEXTANT_BIN_DIR="${CMAKE_RUNTIME_OUTPUT_DIRECTORY}"
                            SEXTANT_RELEASES="${PROJECT_SOURCE_DIR}/../shared/releases")
-sextant_test(binlog_test
+sextant_test(binlog_test RPC
              SOURCES binlog_power_loss_test.cc binlog_release_test.cc binlog_reseed_test.cc binlog_test.cc
                      command.cc sql_client.cc
              DEPS sextant_binlog_processes sextant_fault_tools TIMEOUT 300 LABELS integration)

@@ -2,7 +2,7 @@ find_package(Boost 1.74 REQUIRED COMPONENTS context)
 
 # The simulator: a library of its parts, and the binary. Mutants: the same with one source file of the
 # code under test replaced (mutants/README.md).
-sextant_library(sextant_simulation
+sextant_library(sextant_simulation RPC
                 SOURCES check/collect_checker.cc check/commit_checker.cc check/durable_index.cc
                         check/endpoint_checker.cc check/history.cc check/membership_checker.cc
                         check/page_checker.cc check/reader_checker.cc check/recovery_checker.cc check/segment_checker.cc
@@ -29,7 +29,7 @@ if(Git_FOUND)
 endif()
 
 # Compiled once for all of them: the command line costs more than all the rest.
-sextant_library(sextant_simulator_main SOURCES main.cc DEPS sextant_simulation)
+sextant_library(sextant_simulator_main RPC SOURCES main.cc DEPS sextant_simulation)
 target_include_directories(sextant_simulator_main PRIVATE ${CLI11_INCLUDE_DIR})
 
 # A simulator over the code under test, some of whose sources may be replaced.
@@ -38,6 +38,7 @@ function(sextant_simulator target mutant)
   sextant_binary(${target} SOURCES run/build_info.cc ${ARGN} DEPS sextant_simulator_main sextant_allocator)
   target_compile_definitions(${target} PRIVATE SEXTANT_COMMIT="${SEXTANT_COMMIT}" SEXTANT_MUTANT="${mutant}")
 endfunction()
+set_source_files_properties(run/build_info.cc PROPERTIES SKIP_PRECOMPILE_HEADERS ON) # it reads next to none
 sextant_simulator(sextant-simulator "")
 
 # Built when their tests run, or when asked for: they take a tenth of all that there is to compile.
@@ -48,7 +49,6 @@ add_test(NAME mutants_build
 set_tests_properties(mutants_build PROPERTIES TIMEOUT 3000 LABELS simulation FIXTURES_SETUP mutants)
 foreach(mutant IN LISTS mutants)
   sextant_simulator(sextant-simulator-${mutant} ${mutant} ${${mutant}_SOURCES})
-  target_compile_options(sextant-simulator-${mutant} PRIVATE -O1)
   set_target_properties(sextant-simulator-${mutant} PROPERTIES
                         EXCLUDE_FROM_ALL ON RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin/mutants)
   add_dependencies(sextant-simulator-mutants sextant-simulator-${mutant})
