@@ -10,6 +10,7 @@
 
 #include "cli/command/command_testing.h"
 #include "cluster/cluster_state.h"
+#include "common/testing/live_folder.h"
 
 namespace sextant::cli {
 namespace {
@@ -24,7 +25,7 @@ class FolderTest : public ClusterCommandTest {
   Ran In(const std::string& folder, const std::string& verb, const std::string& arguments = "") {
     return Sextant(Text(verb, " --dir ", root_, "/", folder, " ", arguments));
   }
-  void Copy() { fs::copy(dir(), root_ + "/copy", fs::copy_options::recursive); }
+  void Copy() { testing::CopyLiveFolder(dir(), root_ + "/copy"); }
   static std::vector<ProcessId> ProcessesOf(const std::string& dir) {
     const absl::StatusOr<ClusterState> state = LoadState(dir);
     std::vector<ProcessId> processes;

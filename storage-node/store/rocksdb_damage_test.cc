@@ -10,6 +10,7 @@
 #include <set>
 #include <thread>
 
+#include "common/testing/live_folder.h"
 #include "rocksdb/db.h"
 #include "storage-node/store/repair_mark.h"
 #include "storage-node/store/rocksdb_store_testing.h"
@@ -30,7 +31,7 @@ class RocksDbDamageTest : public RocksDbStoreTest {
   // would flush first.
   void Kill() {
     const std::string copy = Text(parent_, "/copy-", ++kills_);
-    fs::copy(options_.directory, copy, fs::copy_options::recursive);
+    testing::CopyLiveFolder(options_.directory, copy);
     store_.reset();
     options_.directory = copy;
   }

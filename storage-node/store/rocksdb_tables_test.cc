@@ -7,6 +7,7 @@
 
 #include <set>
 
+#include "common/testing/live_folder.h"
 #include "fault/cluster/file_damage.h"
 #include "rocksdb/db.h"
 #include "storage-node/store/rocksdb_store_testing.h"
@@ -148,7 +149,7 @@ TEST_F(RocksDbTablesTest, AManifestDoesNotForgetTablesInSilence) {
   }
   ASSERT_TRUE(store_->FlushPages().ok());  // three tables: a fourth one would begin a compaction
   image_ = parent_ + "/image";             // as a killed process leaves it
-  fs::copy(options_.directory, image_, fs::copy_options::recursive);
+  testing::CopyLiveFolder(options_.directory, image_);
   std::string manifest;
   for (const auto& entry : fs::directory_iterator(image_ + "/rocksdb")) {
     const std::string name = entry.path().filename().string();
