@@ -35,7 +35,6 @@ absl::Status WriteProof(const std::string& path, const Proof& proof) {
       {"at", absl::FormatTime(absl::RFC3339_sec, proof.at, absl::UTCTimeZone())},
       {"at_us", absl::ToUnixMicros(proof.at)},
       {"fault", proof.fault}};
-  using Json = nlohmann::ordered_json;
   RETURN_IF_ERROR(file.Append(JsonText(json, 2) + "\n"));
   return file.Finish();
 }
