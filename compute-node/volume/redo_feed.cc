@@ -9,11 +9,6 @@
 namespace sextant::compute {
 namespace {
 
-// A larger one is told without its payloads: readers drop those pages.
-constexpr uint64_t kMaxPayloadBytes = 1 << 20;
-// What fits a message with room to spare (common/rpc/channel.h).
-constexpr size_t kMaxMtrBytes = 8 << 20;
-
 uint64_t PayloadBytes(const AppendedMtr& mtr) {
   uint64_t bytes = 0;
   for (const page::PageChange& change : mtr.changes) bytes += change.payload.size();
@@ -28,8 +23,8 @@ const std::string* MtrEncoder::Encode(const AppendedMtr& mtr) {
     return found->bytes.empty() ? nullptr : &found->bytes;
   }
   Encoded encoded{mtr.commit_lsn, {}};
-  protocol::EncodeMtr(mtr, PayloadBytes(mtr) > kMaxPayloadBytes, &encoded.bytes);
-  if (encoded.bytes.size() > kMaxMtrBytes) encoded.bytes.clear();
+  protocol::EncodeMtr(mtr, PayloadBytes(mtr) > limits_.max_payload_bytes, &encoded.bytes);
+  if (encoded.bytes.size() > limits_.max_encoded_bytes) encoded.bytes.clear();
   Encoded* kept = &last_;
   if (found == newest_.end()) {
     bytes_ += encoded.bytes.size();

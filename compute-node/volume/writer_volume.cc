@@ -124,7 +124,7 @@ WriterVolume::WriterVolume(WriterVolumeOptions options, volume::Membership membe
       stand_ins_(options_.replace_after),
       ring_(options_.redo_ring_bytes),
       feed_(options_.feed_interval),
-      encoder_(kEncodedBytes),
+      encoder_(kEncodedBytes, options_.mtr_limits),
       followers_(options_.followers),
       held_alarm_(options_.large_held_bytes) {
   for (size_t i = 0; i < peers.size(); ++i) {

@@ -60,6 +60,7 @@ struct WriterVolumeOptions {
   int page_cache_shards = 16;
   // Of recent redo in memory, for readers and those who tail the log.
   uint64_t redo_ring_bytes = 64ull << 20;
+  MtrLimits mtr_limits;
   // `followers.hold` is also how long readers have, after an opening, to come back to what they
   // were reading.
   Followers::Options followers;

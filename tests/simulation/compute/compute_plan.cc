@@ -16,6 +16,7 @@ compute::WriterVolumeOptions VolumeOptions(const ComputePlan& plan,
   // Which pages share a shard must not depend on where memory lies.
   options.page_cache_shards = 1;
   options.redo_ring_bytes = plan.redo_ring_bytes;
+  options.mtr_limits = plan.mtr_limits;
   options.followers = plan.followers;
   options.tick = plan.tick;
   options.opening_retry = plan.opening_retry;

@@ -25,6 +25,7 @@ struct ComputePlan {
   // --- readers
   compute::Followers::Options followers;
   uint64_t redo_ring_bytes = 4096;
+  compute::MtrLimits mtr_limits;
   uint64_t reader_pending_bytes = 1 << 20;
   size_t remembered_changes = 64;
   absl::Duration failover_after;  // readers lead by themselves; zero: only when they are promoted

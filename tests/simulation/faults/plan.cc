@@ -216,6 +216,13 @@ void DrawRegion(Prng own, Plan* plan) {
   plan->storage.patience = std::max(plan->storage.patience, 8 * plan->region.distance);
 }
 
+// On some days the larger mini-transactions reach readers without their bytes, or not at all.
+void DrawMtrLimits(Prng own, compute::MtrLimits* limits) {
+  if (!own.OneIn(6)) return;
+  limits->max_payload_bytes = Spread(&own, 30, 5);
+  if (own.OneIn(2)) limits->max_encoded_bytes = Spread(&own, 20, 5);
+}
+
 void DrawLibrary(Prng own, SqlPlan* sql) { sql->by_library = own.OneIn(2); }
 
 // Time-outs that no answer could meet would make every day the same.
@@ -287,6 +294,7 @@ Plan DrawPlan(Prng* rng, const RegionChoice& regions) {
   DrawRecoveries(Apart(*rng, 2), &plan.faults);
   DrawLals(Apart(*rng, 4), &plan);
   DrawLibrary(Apart(*rng, 6), &plan.sql);
+  DrawMtrLimits(Apart(*rng, 10), &plan.compute.mtr_limits);
   DrawLeases(Apart(*rng, 7), &plan.storage.read_lease);
   DrawSelfHelp(Apart(*rng, 8), &plan.compute);
   if (regions.is_on) DrawRegion(Apart(*rng, 9), &plan);
