@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstdio>
 #include <filesystem>
+#include <set>
 #include <string>
 
 #include "common/base/text.h"
@@ -62,6 +63,17 @@ int ExecMutant(const std::string& mutant, char** argv) {
   return 2;
 }
 
+// Situations that a long run need not meet.
+std::set<Rare> NotWanted(const RegionChoice& regions) {
+  // That an evening could not be judged in full is told, not wanted.
+  std::set<Rare> rares = {Rare::kTooFewForDrill};
+  if (!regions.copies_pages) rares.insert(Rare::kRegionCopiedPages);
+  if (!regions.is_on) {
+    rares.insert({Rare::kTwoMirrorsOpen, Rare::kRegionPromoted, Rare::kEdgePassedRegionOver});
+  }
+  return rares;
+}
+
 int Run(Flags* flags) {
   RunOptions& run = flags->run;
   run.commit = CommitOfSources();
@@ -80,7 +92,9 @@ int Run(Flags* flags) {
   const RunResult result = RunSeeds(run);
   const double seconds =
       std::chrono::duration<double>(std::chrono::steady_clock::now() - start).count();
-  const std::string never = result.report.seeds >= kSeedsThatMeetAll ? NeverMet(result.report) : "";
+  const std::string never = result.report.seeds >= kSeedsThatMeetAll
+                                ? NeverMet(result.report, NotWanted(run.regions))
+                                : "";
   if (!never.empty()) std::printf("situations that were never met: %s\n", never.c_str());
   std::printf("%s: %s%s\n  %.1f seeds a second, %llu violations\n",
               result.failures == 0 && never.empty() ? "ok" : "FAILED",

@@ -149,6 +149,7 @@ void SimDisk::LosePageWrites() {
       pages[undo.key] = *std::move(undo.before);
     } else {
       pages.erase(undo.key);
+      never_written_.insert({undo.segment, undo.key.first});
     }
   }
 }

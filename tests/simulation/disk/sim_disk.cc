@@ -242,6 +242,7 @@ absl::StatusOr<std::string> SimDisk::ReadRecord(SegmentId segment, LogPosition p
 
 absl::StatusOr<std::optional<page::PageImage>> SimDisk::ReadPage(SegmentId segment, PageNo page,
                                                                  Lsn at_or_below) {
+  if (never_written_.erase({segment, page}) > 0) sim_.Count(Rare::kLostPageWriteRead);
   const auto& pages = image_[segment].pages;
   auto version = pages.upper_bound({page, at_or_below});
   if (version == pages.begin()) return std::optional<page::PageImage>();

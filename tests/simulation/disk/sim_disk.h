@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -149,7 +150,8 @@ class SimDisk final : public storage::SegmentStore {
   std::optional<storage::StoreWrite> unsynced_;
   std::vector<PageUndo> unflushed_;  // what was done to page versions, in order
   std::vector<storage::LostPage> lost_;
-  bool is_under_way_ = false;  // between Begin and End
+  std::set<std::pair<SegmentId, PageNo>> never_written_;  // and not read since
+  bool is_under_way_ = false;                             // between Begin and End
   Instant full_until_;
   absl::Status failed_;
 };

@@ -105,9 +105,7 @@ absl::StatusOr<std::optional<page::PageImage>> Store::ReadPage(SegmentId segment
 absl::StatusOr<std::optional<page::PageImage>> Store::ReadFlushedPage(SegmentId segment,
                                                                       PageNo page, Lsn lsn) {
   RETURN_IF_ERROR(Read());
-  auto image = disk_.ReadFlushedPage(segment, page, lsn);
-  if (image.ok() && !image->has_value()) sim_.Count(Rare::kLostPageWriteFound);
-  return image;
+  return disk_.ReadFlushedPage(segment, page, lsn);
 }
 
 absl::StatusOr<std::vector<PageNo>> Store::ListPages(SegmentId segment, PageNo from, size_t limit) {

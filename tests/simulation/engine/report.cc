@@ -63,7 +63,7 @@ constexpr std::array<std::string_view, kRares> kRareNames = {
     "log was asked for that is collected",
     "a rebuild from peers' pages began",
     "a rebuild from peers' pages ended",
-    "a page version that was written was not there when read back",
+    "a page was read after the disk had lost a write of it",
     "damage of the log found while running",
     "a damaged page version was replaced",
     "a reader jumped",
@@ -144,11 +144,10 @@ std::string Summary(const Report& report) {
               "\n  rare situations:", rares.empty() ? " none" : rares);
 }
 
-std::string NeverMet(const Report& report) {
+std::string NeverMet(const Report& report, const std::set<Rare>& not_wanted) {
   std::string text;
   for (size_t i = 0; i < kRares; ++i) {
-    // That an evening could not be judged in full is told, not wanted.
-    if (i == static_cast<size_t>(Rare::kTooFewForDrill)) continue;
+    if (not_wanted.contains(static_cast<Rare>(i))) continue;
     if (report.rares[i] == 0) text += Text(text.empty() ? "" : "; ", kRareNames[i]);
   }
   return text;

@@ -3,6 +3,7 @@
 
 #include <array>
 #include <cstdint>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -83,7 +84,7 @@ enum class Rare {
   kLogAskedForIsCollected,
   kRebuildBegun,
   kRebuildFinished,
-  kLostPageWriteFound,
+  kLostPageWriteRead,
   kDamageFoundAtWork,
   kPageRepaired,
   kReaderJumped,
@@ -148,7 +149,7 @@ struct Report : ReportNumbers {
 
 // One line per group: the summary that a run ends with.
 std::string Summary(const Report& report);
-// The situations that were never met, comma-separated.
-std::string NeverMet(const Report& report);
+// The situations that were never met, but for those that are `not_wanted`.
+std::string NeverMet(const Report& report, const std::set<Rare>& not_wanted);
 
 }  // namespace sextant::simulation
