@@ -20,6 +20,7 @@
 #include "common/page/delta.h"
 #include "common/quorum/quorum.h"
 #include "common/volume/descriptor.h"
+#include "common/volume/mirror_claim.h"
 
 namespace sextant::protocol {
 
@@ -101,6 +102,7 @@ struct SegmentStatus {
   std::optional<absl::Duration> writer_silence;
   // What is left of the longest lease that was granted here, or may have been.
   absl::Duration lease_left = {};
+  volume::CopyGoal copy_goal = {};  // the highest that a mirror gave it
 };
 
 // A storage node and the segments it hosts.
@@ -141,6 +143,7 @@ struct RaiseEpochRequest {
   // The claimant answers no client while the leases last that the replies tell of. A claim without
   // it, of an older release, is refused with UNAVAILABLE until they have ended.
   bool waits_for_leases = true;
+  volume::CopyGoal copy_goal = {};  // the higher one stays
 };
 
 // Records in (after, min(through, scl)], in order, each once, none annulled, at least one record if

@@ -21,6 +21,18 @@ absl::StatusOr<quorum::Slot> SlotFromProto(uint32_t slot) {
   return static_cast<quorum::Slot>(slot);
 }
 
+template <typename Message>
+void SetCopyGoal(const volume::CopyGoal& goal, Message* out) {
+  if (goal.vdl == Lsn()) return;
+  out->mutable_copy_goal()->set_vdl(goal.vdl.value());
+  out->mutable_copy_goal()->set_pg_lsn(goal.pg_lsn.value());
+}
+
+absl::StatusOr<volume::CopyGoal> CopyGoalOf(const v1::CopyGoal& in) {
+  if (in.pg_lsn() > in.vdl()) return Malformed("a group's last LSN above the VDL to copy");
+  return volume::CopyGoal{Lsn(in.vdl()), Lsn(in.pg_lsn())};
+}
+
 }  // namespace
 
 void ToProto(const std::vector<volume::Truncation>& truncations, TruncationsProto* out) {
@@ -190,6 +202,7 @@ void ToProto(const protocol::SegmentStatus& status, v1::SegmentStatus* out) {
   // Rounded up: an end that is told too early would be no end.
   out->set_lease_left_ms(static_cast<uint32_t>(
       absl::ToInt64Milliseconds(absl::Ceil(status.lease_left, absl::Milliseconds(1)))));
+  SetCopyGoal(status.copy_goal, out);
   if (!status.rebuild.has_value()) return;
   out->mutable_rebuild()->set_peer(status.rebuild->peer);
   out->mutable_rebuild()->set_pages_copied(status.rebuild->pages_copied);
@@ -221,6 +234,7 @@ absl::StatusOr<protocol::SegmentStatus> FromProto(const v1::SegmentStatus& in) {
     status.writer_silence = absl::Milliseconds(static_cast<int64_t>(ms));
   }
   status.lease_left = ReadLease(in.lease_left_ms());
+  ASSIGN_OR_RETURN(status.copy_goal, CopyGoalOf(in.copy_goal()));
   if (in.has_rebuild()) {
     status.rebuild = {.peer = in.rebuild().peer(),
                       .pages_copied = in.rebuild().pages_copied(),
@@ -281,6 +295,7 @@ void ToProto(const protocol::RaiseEpochRequest& request, v1::RaiseEpochRequest* 
   if (request.descriptor.has_value()) ToProto(*request.descriptor, out->mutable_descriptor_());
   if (request.membership.has_value()) ToProto(*request.membership, out->mutable_membership());
   out->set_waits_for_leases(request.waits_for_leases);
+  SetCopyGoal(request.copy_goal, out);
 }
 
 absl::StatusOr<protocol::RaiseEpochRequest> FromProto(const v1::RaiseEpochRequest& in) {
@@ -292,6 +307,7 @@ absl::StatusOr<protocol::RaiseEpochRequest> FromProto(const v1::RaiseEpochReques
                                       .membership = std::nullopt,
                                       .waits_for_leases = in.waits_for_leases()};
   ASSIGN_OR_RETURN(request.truncations, FromProto(in.truncations()));
+  ASSIGN_OR_RETURN(request.copy_goal, CopyGoalOf(in.copy_goal()));
   if (in.has_descriptor_()) {
     ASSIGN_OR_RETURN(request.descriptor, FromProto(in.descriptor_()));
   }

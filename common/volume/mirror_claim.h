@@ -9,6 +9,7 @@
 #include <cstdint>
 
 #include "common/base/ids.h"
+#include "common/log/lsn.h"
 
 namespace sextant::volume {
 
@@ -30,5 +31,14 @@ constexpr VolumeEpoch FirstEpochOfRegion(VolumeEpoch highest_seen) {
   constexpr uint64_t kStep = 1000;
   return VolumeEpoch((highest_seen.value() / kStep + 1) * kStep);
 }
+
+// Where a region goes on that copies pages in place of a log. A write quorum of every protection
+// group stores it before any segment is told of that VDL: no record here shows the group's tail.
+struct CopyGoal {
+  Lsn vdl;     // {0}: none
+  Lsn pg_lsn;  // last LSN of the protection group at or below it
+
+  bool operator==(const CopyGoal&) const = default;
+};
 
 }  // namespace sextant::volume

@@ -104,9 +104,10 @@ void Opening::StartRecovery(Instant now) {
 }
 
 void Opening::EpochRaised(MemberAddress member,
-                          const absl::StatusOr<protocol::SegmentStatus>& reply, Instant now) {
+                          const absl::StatusOr<protocol::SegmentStatus>& reply, Instant now,
+                          std::optional<uint64_t> round) {
   if (!recovery_) return;
-  recovery_->EpochRaised(member, reply, now);
+  recovery_->EpochRaised(member, reply, now, round);
   FollowRecovery();
 }
 

@@ -63,7 +63,7 @@ class Opening {
   void SegmentCreated(const std::string& node, const absl::StatusOr<protocol::SegmentStatus>& reply,
                       Instant now);
   void EpochRaised(MemberAddress member, const absl::StatusOr<protocol::SegmentStatus>& reply,
-                   Instant now);
+                   Instant now, std::optional<uint64_t> round = std::nullopt);
   void LogRead(MemberAddress member, const absl::StatusOr<protocol::ReadLogReply>& reply,
                Instant now);
   void BatchAcked(MemberAddress member, const protocol::AppendAck& ack, Instant now);

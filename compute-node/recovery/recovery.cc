@@ -1,5 +1,6 @@
 // See recovery.h. The phases and what moves from one to the next; which requests are sent when is
-// in recovery_duties.cc.
+// in recovery_duties.cc, and what is special about a region that does not write in
+// recovery_regions.cc.
 #include "compute-node/recovery/recovery.h"
 
 #include <algorithm>
@@ -70,6 +71,7 @@ void Recovery::ChooseClaim() {
     if (!claimed.ok()) return Fail(claimed.status());
     epoch_ = claimed->epoch;
     writer_ = claimed->writer;
+    known_before_fence_ = found_.known_vdl;
     found_.truncations = std::move(claimed->truncations);
     return BeginFence();
   }
@@ -115,6 +117,9 @@ void Recovery::Fail(absl::Status error) {
 
 void Recovery::BeginFence() {
   phase_ = Phase::kFence;
+  ++round_;
+  goals_.clear();
+  is_doubtful_ = false;
   fenced_ = RecoveryQuorum(found_.memberships);
   fenced_statuses_.clear();
   book_.Clear();
@@ -132,8 +137,11 @@ bool Recovery::IsOurs(MemberAddress member, const protocol::SegmentStatus& statu
 }
 
 void Recovery::EpochRaised(MemberAddress member,
-                           const absl::StatusOr<protocol::SegmentStatus>& reply, Instant now) {
+                           const absl::StatusOr<protocol::SegmentStatus>& reply, Instant now,
+                           std::optional<uint64_t> round) {
   if (phase_ == Phase::kDiscover || phase_ >= Phase::kOpen || !IsMember(member)) return;
+  // A mirror fences no other mirror, so an answer to an earlier question may be long past.
+  if (options_.adoption && round.value_or(round_) != round_) return;
   const size_t pg = member.pg.value();
   if (absl::IsFailedPrecondition(reply.status())) {
     Restart(Text("epoch ", epoch_, " refused by ", NodeOf(member)), now);
@@ -178,8 +186,9 @@ void Recovery::Fenced(MemberAddress member, const protocol::SegmentStatus& statu
   fenced_statuses_[member] = status;
   if (phase_ == Phase::kReadTail) {
     // Its log may start above what the others know to be durable: read from there on.
-    if (status.known_vdl > known_vdl_) return BeginReadTail();
-    tails_[member.pg.value()].AddMember(member.slot, status.scl, status.is_damaged);
+    if (std::max(status.known_vdl, status.copy_goal.vdl) > known_vdl_) return BeginReadTail();
+    tails_[member.pg.value()].AddMember(member.slot, status.scl,
+                                        status.is_damaged || IsAhead(status));
   } else if (phase_ == Phase::kWriteBack) {
     write_backs_[member.pg.value()].AddMember(member.slot, status.scl, status.log_start);
   }
@@ -199,32 +208,29 @@ void Recovery::Advance(Instant now) {
   if (phase_ == Phase::kTruncate && truncated_.IsWriteQuorum() && now >= leases_end_) Open();
 }
 
-void Recovery::GoOnAtClaim() {
-  const protocol::VolumeClaim& claim = *options_.adoption->claim;
-  if (claim.tails.size() > pg_count()) {
-    return Fail(absl::FailedPreconditionError(
-        Text("the volume has ", pg_count(), " protection groups here, and ", claim.tails.size(),
-             " in the other region: it must grow first")));
-  }
-  analysis_ = {.vdl = claim.vdl, .at_vdl = claim.tails};
-  analysis_.at_vdl.resize(pg_count());  // groups that only this region has are empty
-  BeginTruncate();
-}
-
 // --- read the tail
 
 void Recovery::BeginReadTail() {
   phase_ = Phase::kReadTail;
   known_vdl_ = Lsn();
   for (const auto& [member, status] : fenced_statuses_) {
-    known_vdl_ = std::max(known_vdl_, status.known_vdl);
+    known_vdl_ = std::max({known_vdl_, status.known_vdl, status.copy_goal.vdl});
   }
+  if (options_.adoption) {
+    if (IsFenceOutdated()) {
+      known_before_fence_ = known_vdl_;
+      return BeginFence();
+    }
+    known_vdl_ = known_before_fence_;
+  }
+  if (IsCopyHalfBegun()) return Doubt();
   tails_.clear();
   for (const volume::Membership& membership : found_.memberships) {
     tails_.emplace_back(known_vdl_, membership.Sets());
   }
   for (const auto& [member, status] : fenced_statuses_) {
-    tails_[member.pg.value()].AddMember(member.slot, status.scl, status.is_damaged);
+    tails_[member.pg.value()].AddMember(member.slot, status.scl,
+                                        status.is_damaged || IsAhead(status));
   }
   book_.Clear();
 }
@@ -239,7 +245,9 @@ void Recovery::LogRead(MemberAddress member, const absl::StatusOr<protocol::Read
   }
   const DutyBook::Key key{DutyBook::Kind::kRead, member, {}};
   const size_t pg = member.pg.value();
-  if (phase_ == Phase::kReadTail) {
+  if (phase_ == Phase::kReadTail && options_.adoption && absl::IsOutOfRange(reply.status())) {
+    BeginFence();  // another mirror has let the log be collected meanwhile
+  } else if (phase_ == Phase::kReadTail) {
     TailReader& tail = tails_[pg];
     const Lsn before = tail.cursor();
     if (reply.ok()) {
@@ -273,7 +281,9 @@ void Recovery::AdvanceReadTail() {
     const PgId pg(static_cast<uint32_t>(i));
     if (tails_[i].IsDone()) continue;
     is_done = false;
-    if (tails_[i].HasWitnesses() || !IsEveryMemberFenced(pg)) continue;
+    if (tails_[i].HasWitnesses()) continue;
+    if (HasMemberAhead(pg) && (HasClaim() || IsEveryMemberFenced(pg))) return Doubt();
+    if (!IsEveryMemberFenced(pg)) continue;
     // Some of the answers may be long past, and their members healed by their peers since: a loss
     // is reported only when all that were asked anew say the same.
     if (!std::exchange(is_loss_doubted_, true)) return BeginFence();
@@ -293,7 +303,7 @@ void Recovery::BeginWriteBack() {
   for (TailReader& reader : tails_) tails.push_back(reader.Take());
   tails_.clear();
   analysis_ = AnalyzeTail(known_vdl_, tails);
-  if (options_.adoption && GoesOnCopying(tails)) return BeginTruncate();
+  if (GoesOnCopying(tails)) return options_.adoption ? BeginTruncate() : Doubt();
   write_backs_.clear();
   for (size_t i = 0; i < pg_count(); ++i) {
     write_backs_.emplace_back(analysis_.at_vdl[i],
@@ -309,30 +319,6 @@ void Recovery::BeginWriteBack() {
     write_backs_[member.pg.value()].AddMember(member.slot, status.scl, status.log_start);
   }
   book_.Clear();
-}
-
-// Segments that keep another region's log may have been told of a VDL whose pages they still copy:
-// the volume goes on there, as when it was opened for that.
-bool Recovery::GoesOnCopying(const std::vector<PgTail>& tails) {
-  std::vector<Lsn> told = analysis_.at_known_vdl;
-  for (const auto& [member, status] : fenced_statuses_) {
-    Lsn& tail = told[member.pg.value()];
-    tail = std::max(tail, status.pg_lsn_at_vdl);
-  }
-  bool is_copying = false;
-  for (size_t i = 0; i < tails.size(); ++i) is_copying |= told[i] > tails[i].scl;
-  if (is_copying) analysis_ = {.vcl = known_vdl_, .vdl = known_vdl_, .at_vdl = std::move(told)};
-  return is_copying;
-}
-
-bool Recovery::IsCopiedAhead() const {
-  Lsn copied;
-  std::vector<Lsn> told(pg_count());
-  for (const auto& [member, status] : fenced_statuses_) {
-    copied = std::max(copied, status.read_floor);
-    told[member.pg.value()] = std::max(told[member.pg.value()], status.known_vdl);
-  }
-  return std::ranges::min(told) < copied;
 }
 
 // Of the segment that answered the claim, not of one that was there before it.
@@ -381,6 +367,7 @@ void Recovery::AdvanceWriteBack() {
 
 void Recovery::BeginTruncate() {
   phase_ = Phase::kTruncate;
+  ++round_;
   final_truncations_ = found_.truncations;
   if (!options_.adoption) {
     final_truncations_.push_back(
@@ -412,7 +399,7 @@ void Recovery::Open() {
     // The next record says where it goes on. A later writer here cuts off as far as the list tells.
     result_->next_lsn = analysis_.vdl.Next();
     result_->lal = volume::ReachOf(final_truncations_, analysis_.vdl).lal;
-    result_->is_doubtful = !options_.adoption->begins_there && IsCopiedAhead();
+    result_->is_doubtful = is_doubtful_;
   }
   duties_.clear();
 }

@@ -67,8 +67,8 @@ struct RecoveredVolume {
   Lsn next_lsn;                                 // first to allocate
   uint64_t lal = kDefaultLal;                   // the truncation reaches at least so far
   std::vector<Lsn> pg_tails;                    // by PG: its last LSN at or below vdl
-  // Keeping another region's log: segments copied pages of a later state than all were told of, and
-  // others may lack what lies between.
+  // Keeping another region's log: the segments hold no state that is known to be whole. The volume
+  // is open as an empty one, only to grow before pages are copied; nothing may be read from it.
   bool is_doubtful = false;
 };
 
@@ -92,6 +92,7 @@ class Recovery {
   struct RaiseEpoch {
     MemberAddress member;
     protocol::RaiseEpochRequest request;
+    uint64_t round = 0;  // to be given with the answer
   };
   struct ReadLog {
     MemberAddress member;
@@ -111,7 +112,7 @@ class Recovery {
   void NodeAnswered(const std::string& node, const absl::StatusOr<protocol::NodeStatus>& reply,
                     Instant now);
   void EpochRaised(MemberAddress member, const absl::StatusOr<protocol::SegmentStatus>& reply,
-                   Instant now);
+                   Instant now, std::optional<uint64_t> round = std::nullopt);
   void LogRead(MemberAddress member, const absl::StatusOr<protocol::ReadLogReply>& reply,
                Instant now);
   void BatchAcked(MemberAddress member, const protocol::AppendAck& ack, Instant now);
@@ -140,7 +141,6 @@ class Recovery {
   void NoteLease(MemberAddress member, const protocol::SegmentStatus& status, Instant now);
   void ChooseClaim();
   void BeginFence();
-  void GoOnAtClaim();
   void Fenced(MemberAddress member, const protocol::SegmentStatus& status);
   void BeginReadTail();
   void BeginWriteBack();
@@ -151,14 +151,23 @@ class Recovery {
   void Advance(Instant now);
   void AdvanceReadTail();
   void AdvanceWriteBack();
-  bool GoesOnCopying(const std::vector<PgTail>& tails);
-  bool IsCopiedAhead() const;
   bool IsEveryMemberFenced(PgId pg) const;
   void Restart(const std::string& why, Instant now);
   // Looks again, for a volume that is larger than was found.
   void Rediscover(const volume::Descriptor& larger);
   void AskAnew();
   void Fail(absl::Status error);
+
+  // Where the segments keep another region's log.
+  bool HasClaim() const { return options_.adoption && options_.adoption->claim; }
+  void GoOnAtClaim();
+  void CopyTo(Lsn vdl, std::vector<Lsn> tails);
+  bool IsFenceOutdated() const;
+  bool IsCopyHalfBegun() const;
+  bool IsAhead(const protocol::SegmentStatus& status) const;
+  bool HasMemberAhead(PgId pg) const;
+  bool GoesOnCopying(const std::vector<PgTail>& tails);
+  void Doubt();
 
   // Issues what the phase wants and is not under way.
   void Pursue(Instant now);
@@ -185,9 +194,13 @@ class Recovery {
   Discovery discovery_;
   Discovery::Found found_;
   VolumeEpoch epoch_;
+  uint64_t round_ = 0;  // counts the fences and truncations that were begun
   RecoveryQuorum fenced_;
   std::map<MemberAddress, protocol::SegmentStatus> fenced_statuses_;
   Lsn known_vdl_;
+  Lsn known_before_fence_;
+  std::vector<volume::CopyGoal> goals_;  // by PG; empty: no pages are copied
+  bool is_doubtful_ = false;
   std::vector<TailReader> tails_;  // by PG
   // Members were asked anew before a loss is reported: of witnesses, of what is to be written back.
   bool is_loss_doubted_ = false, is_tail_loss_doubted_ = false;

@@ -61,14 +61,17 @@ void Recovery::PursueEpoch(const RecoveryQuorum& done,
                               ? book_.IssueAgain({DutyBook::Kind::kRaiseAgain, member, {}}, now)
                               : book_.Issue({DutyBook::Kind::kRaise, member, {}}, now);
       if (!is_due) continue;
-      duties_.emplace_back(std::in_place_type<RaiseEpoch>,
-                           RaiseEpoch{member,
-                                      {.segment = {volume_, pg},
-                                       .epoch = epoch_,
-                                       .writer = writer_,
-                                       .truncations = truncations,
-                                       .descriptor = found_.descriptor,
-                                       .membership = memberships[i]}});
+      duties_.emplace_back(
+          std::in_place_type<RaiseEpoch>,
+          RaiseEpoch{member,
+                     {.segment = {volume_, pg},
+                      .epoch = epoch_,
+                      .writer = writer_,
+                      .truncations = truncations,
+                      .descriptor = found_.descriptor,
+                      .membership = memberships[i],
+                      .copy_goal = goals_.empty() ? volume::CopyGoal() : goals_[i]},
+                     round_});
     }
   }
 }

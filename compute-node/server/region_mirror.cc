@@ -59,12 +59,7 @@ absl::StatusOr<Origin> RegionMirror::FindOrigin() {
 }
 
 absl::Status RegionMirror::Follow() {
-  const absl::StatusOr<Origin> found = FindOrigin();
-  if (!found.ok()) {
-    if (const auto copy = Copy(); copy != nullptr) copy->Serve();  // there is no better one
-    return found.status();
-  }
-  const Origin& origin = *found;
+  ASSIGN_OR_RETURN(const Origin origin, FindOrigin());
   const std::shared_ptr<OriginLog> log = ways_.connect(origin.address);
   {
     std::lock_guard lock(mutex_);

@@ -181,7 +181,7 @@ class WriterVolume final : public ServedVolume, private ReadSource {
   absl::Status CheckWrites() const;
   // For another region that is to keep this volume's log.
   absl::StatusOr<protocol::VolumeClaim> Claim();
-  // Whether pages may be missing of what this volume keeps of another region (RecoveredVolume).
+  // Whether pages must be copied from another region before any is read (RecoveredVolume).
   bool IsCopyDoubtful() const;
   // Where this volume keeps another region's log (Adoption): its next mini-transaction, at the LSNs
   // that it has there; `changes` are taken if it is OK. Errors as CheckAppend; INVALID_ARGUMENT: it

@@ -204,9 +204,10 @@ void WriterVolume::Perform(Opening::Duty duty) {
                   [&](Opening& opening, Instant now) { opening.SegmentCreated(node, reply, now); });
             });
   } else if (auto* raise = std::get_if<Opening::RaiseEpoch>(&duty)) {
-    const auto done = [answer, member = raise->duty.member](
+    const auto done = [answer, member = raise->duty.member, round = raise->duty.round](
                           const absl::StatusOr<protocol::SegmentStatus>& reply) {
-      answer([&](Opening& opening, Instant now) { opening.EpochRaised(member, reply, now); });
+      answer(
+          [&](Opening& opening, Instant now) { opening.EpochRaised(member, reply, now, round); });
     };
     StoragePeer* peer = peer_named(raise->node);
     if (!peer) return done(UnknownNode(raise->node));

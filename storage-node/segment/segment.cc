@@ -22,6 +22,7 @@ Segment::Segment(SegmentState state)
     : state_(std::move(state)),
       fence_(state_.epoch, state_.writer, state_.truncations),
       view_(state_.descriptor, state_.membership),
+      copy_goal_(state_.copy_goal),
       log_(state_.log_start),
       extent_(state_.first_position),
       last_restored_(state_.first_position - LogPosition(1)) {
@@ -171,9 +172,11 @@ absl::Status Segment::CheckRaise(const protocol::RaiseEpochRequest& request) con
   }
   RETURN_IF_ERROR(view_.Check(request.descriptor, request.membership));
   if (!fence_.IsNewer(request.truncations)) return absl::OkStatus();
-  // VDL is never truncated: what a writer once called durable outlives any recovery.
+  // VDL is never truncated: what a writer once called durable outlives any recovery. Nor can
+  // pages be taken back that are, or are about to be, copied from another region.
   for (const volume::Truncation& truncation : fence_.Unknown(request.truncations)) {
-    for (const Lsn durable : {told_.pg_lsn_at_vdl, log_.start()}) {
+    for (const Lsn durable :
+         {told_.pg_lsn_at_vdl, log_.start(), state_.read_floor, copy_goal_.vdl}) {
       if (durable <= truncation.vdl || durable > truncation.upper) continue;
       return absl::InvalidArgumentError(
           Text(Name(), ": truncation of (", truncation.vdl, ", ", truncation.upper, "] by epoch ",
@@ -196,7 +199,9 @@ void Segment::RaiseEpoch(const protocol::RaiseEpochRequest& request, ReplyToken 
     return;
   }
   const bool is_view_changed = view_.Take(request.descriptor, request.membership);
-  if (*is_changed || is_view_changed) is_promise_unwritten_ = true;
+  const bool has_new_goal = request.copy_goal.vdl > copy_goal_.vdl;
+  if (has_new_goal) copy_goal_ = request.copy_goal;
+  if (*is_changed || is_view_changed || has_new_goal) is_promise_unwritten_ = true;
   const PendingRaise raise{from, request.epoch, request.writer};
   if (IsPromiseDurable()) {
     ReplyToRaise(raise);
@@ -247,7 +252,7 @@ void Segment::ReplyToRaise(const PendingRaise& raise) {
 bool Segment::IsPromiseDurable() const {
   return fence_.epoch() == state_.epoch && fence_.writer() == state_.writer &&
          fence_.truncations() == state_.truncations && view_.descriptor() == state_.descriptor &&
-         view_.membership() == state_.membership;
+         view_.membership() == state_.membership && copy_goal_ == state_.copy_goal;
 }
 
 // The write whose being durable implies that everything taken in so far is, the promise included.
@@ -299,6 +304,7 @@ void Segment::HandOut(SegmentOutput* out) {
     write.state->truncations = fence_.truncations();
     write.state->descriptor = view_.descriptor();
     write.state->membership = view_.membership();
+    write.state->copy_goal = copy_goal_;
     if (is_healing) {
       write.state->healed.Add(holes_);
       write.state->healed.DropBefore(write.state->first_position);

@@ -243,9 +243,10 @@ class Segment {
   void LearnLastKept(const volume::Truncation& truncation, Lsn last_kept);
   std::vector<RecordLocation> Locate(const std::vector<Lsn>& lsns) const;
 
-  SegmentState state_;  // durable
-  EpochFence fence_;    // promised
-  VolumeView view_;     // promised
+  SegmentState state_;          // durable
+  EpochFence fence_;            // promised
+  VolumeView view_;             // promised
+  volume::CopyGoal copy_goal_;  // promised
   SegmentLog log_;
   PageIndex pages_;
   PendingWrites pending_;

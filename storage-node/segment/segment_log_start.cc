@@ -84,8 +84,10 @@ void Segment::ApplyLogStart() {
   log_start_due_.reset();
 }
 
-// Only what is durable for the volume is made into pages for good.
+// Only what is durable for the volume is made into pages for good. But pages that a mirror's
+// segment copied may be another region's, which is further on: they say nothing of this one's VDL.
 void Segment::LearnFromLogStart() {
+  if (volume::IsMirror(state_.writer) && state_.log_start <= state_.read_floor) return;
   if (told_.vdl < state_.log_start) {
     told_.vdl = state_.log_start;
     told_.pg_lsn_at_vdl = state_.log_start;

@@ -256,6 +256,24 @@ TEST(SegmentLogStart, JumpsAboveSclWhenThePagesCameFromAPeer) {
   EXPECT_EQ(rig.segment().Status().read_floor, Lsn(101));
 }
 
+TEST(SegmentLogStart, PagesOfAnotherRegionTellNoVdlAndAreNeverAnnulled) {
+  Rig rig;
+  protocol::RaiseEpochRequest claim = Raise(2, volume::MirrorOf(WriterId(1)).value());
+  claim.copy_goal = {.vdl = Lsn(20), .pg_lsn = Lsn(18)};
+  rig.segment().RaiseEpoch(claim, ReplyToken(1));
+  rig.Settle();
+  rig.segment().MoveLogStart({Lsn(40), Lsn(50)}, ReplyToken(2));
+  rig.Settle();
+  EXPECT_EQ(rig.segment().Status().known_vdl, Lsn());
+  rig.Crash();
+  EXPECT_EQ(rig.segment().Status().known_vdl, Lsn());
+  EXPECT_EQ(rig.segment().Status().copy_goal, claim.copy_goal);
+  rig.segment().RaiseEpoch(Raise(1000, 2, {Cut(1000, 45, 100)}), ReplyToken(3));
+  rig.Settle();
+  ASSERT_THAT(rig.replies, SizeIs(1));
+  EXPECT_EQ(rig.segment().Status().epoch, VolumeEpoch(2));
+}
+
 TEST(SegmentLogStart, AJumpBeyondAllThatWasLostHealsDamage) {
   Rig rig = WithSixBatches();
   rig.disk.log.erase(LogPosition(5));

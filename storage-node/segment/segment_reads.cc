@@ -176,7 +176,8 @@ protocol::SegmentStatus Segment::Status() const {
           .read_floor = state_.read_floor,
           .log_bytes = extent_.bytes(),
           .records_ahead = log_.records_ahead(),
-          .is_damaged = MayLackWhatItHeld()};
+          .is_damaged = MayLackWhatItHeld(),
+          .copy_goal = state_.copy_goal};
 }
 
 }  // namespace sextant::storage

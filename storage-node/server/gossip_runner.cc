@@ -168,6 +168,8 @@ bool GossipRunner::ServeLacking(const protocol::SegmentStatus& status) {
 // --- log records
 
 bool GossipRunner::ServeGossip(const protocol::SegmentStatus& status, Machines* machines) {
+  // Above the VDL that was told here, the other region's log may not be durable yet.
+  if (status.scl >= status.pg_lsn_at_vdl) machines->asks_remote = false;
   const std::optional<Gossip::Ask> ask =
       machines->gossip.Next(status, PeersOf(status, *machines), rpc::SteadyNow());
   if (!ask.has_value()) return false;
@@ -232,7 +234,16 @@ bool GossipRunner::CopyPages(const protocol::SegmentStatus& status, const Rebuil
                              Machines* machines) {
   Rebuild* const rebuild = &machines->rebuild;
   const std::string peer = NameOf(status, *machines, ask.peer);
-  const auto reply = Call(peer, &PeerNode::CopyPages, ask.request);
+  auto reply = Call(peer, &PeerNode::CopyPages, ask.request);
+  // Pages may be newer than all that this region has. The read floor says so before they are
+  // stored, or a promotion would annul their LSNs and leave them.
+  if (reply.ok() && volume::IsMirror(status.writer) &&
+      reply->read_point > std::max(status.known_vdl, status.read_floor)) {
+    const absl::Status raised =
+        node_->BeginLogAt(status.segment, status.incarnation,
+                          {.lsn = status.log_start, .read_floor = reply->read_point});
+    if (!raised.ok()) reply = raised;
+  }
   const absl::Status taken = rebuild->Copied(reply, rpc::SteadyNow());
   Helped(status, machines, taken.ok());
   if (!taken.ok()) {

@@ -148,6 +148,27 @@ TEST_F(GossipRunnerTest, AMemberThatWasAwayFetchesWhatItMissed) {
   EXPECT_EQ(pages->pages[0].bytes, chain_.PageAt(PageNo(3), Lsn(50)));
 }
 
+TEST_F(GossipRunnerTest, AnotherRegionIsAskedForNothingAboveWhatIsDurable) {
+  nodes_[2].gossip.reset();
+  GossipRunnerOptions options = Options();
+  std::atomic<int> far_calls{0};
+  options.remote_peers["far"] = std::make_shared<Link>(&nodes_[0], &far_calls);
+  PeerNodes near = Peers();
+  near[Members().members[0].node] = near[Members().members[1].node];  // which has nothing
+  const volume::Truncation opened{.epoch = VolumeEpoch(1), .vdl = Lsn(0), .upper = Lsn(100)};
+  ASSERT_OK(Raise(nodes_[2].node.get(), kSegment, 1, 1, {opened}));
+  WriteSome(50);
+  Send(0, Lsn(0), Lsn(50));
+  ASSERT_TRUE(nodes_[0].acks.AwaitScl(kPg, Lsn(50)));
+  Send(2, Lsn(20), Lsn(21), Lsn(10));
+  nodes_[2].gossip = std::make_unique<GossipRunner>(nodes_[2].node.get(), near, options);
+  ASSERT_TRUE(Await([&] { return Status(2).scl >= Lsn(10); }));
+  const int before = calls_;
+  EXPECT_TRUE(Await([&] { return calls_ > before + 12; }));
+  EXPECT_EQ(Status(2).scl, Lsn(10));
+  nodes_[2].gossip.reset();
+}
+
 TEST_F(GossipRunnerTest, NobodyIsAskedWhileAllIsHeld) {
   for (int i = 0; i < 20; ++i) {
     const Lsn before = chain_.last_lsn();

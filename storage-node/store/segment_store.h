@@ -33,6 +33,7 @@
 #include "common/page/delta.h"
 #include "common/quorum/quorum.h"
 #include "common/volume/descriptor.h"
+#include "common/volume/mirror_claim.h"
 #include "storage-node/store/position_set.h"
 
 namespace sextant::storage {
@@ -61,6 +62,7 @@ struct SegmentState {
   // Positions that cannot be read and were made good: of what lay there nothing is lacking any
   // more. None of them lies below first_position.
   PositionSet healed;
+  volume::CopyGoal copy_goal = {};
 
   bool operator==(const SegmentState&) const = default;
 };

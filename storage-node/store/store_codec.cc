@@ -10,6 +10,9 @@
 namespace sextant::storage {
 namespace {
 
+// Of a state that has one. Other states stay readable by releases that know none.
+constexpr uint32_t kFormatWithCopyGoal = 5;
+
 void PutBigEndian(std::string* out, uint64_t value, int bytes) {
   for (int shift = 8 * (bytes - 1); shift >= 0; shift -= 8) {
     out->push_back(static_cast<char>(value >> shift));
@@ -107,7 +110,8 @@ void DecodePositions(Reader* in, PositionSet* set) {
 }
 
 void EncodeStateBody(const SegmentState& state, std::string* out) {
-  PutFixed32(out, kDirectoryFormat);
+  const bool has_goal = state.copy_goal.vdl > Lsn();
+  PutFixed32(out, has_goal ? kFormatWithCopyGoal : kDirectoryFormat);
   PutFixed64(out, state.incarnation.value());
   PutVarint(out, state.is_dropped);
   const volume::Geometry& geometry = state.descriptor.geometry;
@@ -140,6 +144,9 @@ void EncodeStateBody(const SegmentState& state, std::string* out) {
   PutVarint(out, state.log_start.value());
   PutVarint(out, state.read_floor.value());
   EncodePositions(state.healed, out);
+  if (!has_goal) return;
+  PutVarint(out, state.copy_goal.vdl.value());
+  PutVarint(out, state.copy_goal.pg_lsn.value());
 }
 
 void DecodeStateBody(Reader* in, SegmentState* state) {
@@ -247,12 +254,17 @@ absl::StatusOr<SegmentState> DecodeState(std::string_view key, std::string_view 
   if (!Unseal(key, &value)) return Damaged(state.segment, "state");
   uint32_t format;
   if (!GetFixed32(&value, &format)) return Damaged(state.segment, "state");
-  if (format != kDirectoryFormat) {
-    return absl::FailedPreconditionError(
-        Text("segment state has format ", format, "; this binary knows format ", kDirectoryFormat));
+  if (format != kDirectoryFormat && format != kFormatWithCopyGoal) {
+    return absl::FailedPreconditionError(Text("segment state has format ", format,
+                                              "; this binary knows formats ", kDirectoryFormat,
+                                              " and ", kFormatWithCopyGoal));
   }
   Reader in(value);
   DecodeStateBody(&in, &state);
+  if (format == kFormatWithCopyGoal) {
+    state.copy_goal.vdl = Lsn(in.Varint());
+    state.copy_goal.pg_lsn = Lsn(in.VarintUpTo(state.copy_goal.vdl.value()));
+  }
   if (!in.AtEnd()) return Damaged(state.segment, "state");
   return state;
 }

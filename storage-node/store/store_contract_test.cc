@@ -131,6 +131,7 @@ SegmentState FullState(SegmentId segment) {
   state.read_floor = Lsn(14'000'000);
   state.healed.Add(LogPosition(310), LogPosition(310));
   state.healed.Add(LogPosition(1'000'000), LogPosition(1ull << 40));
+  state.copy_goal = {.vdl = Lsn(13'000'000), .pg_lsn = Lsn(12'000'000)};
   return state;
 }
 

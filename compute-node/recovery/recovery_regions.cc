@@ -1,0 +1,94 @@
+// The part of Recovery (recovery.h) for segments that keep another region's log.
+//
+// A writer's recovery takes the highest VDL that any member was told, and finds each group's tail
+// at it on a read quorum. Among mirrors that is not enough: another mirror goes on writing under
+// the same claim, and segments that copy pages are told of a VDL whose records they do not have.
+#include <algorithm>
+#include <utility>
+
+#include "common/base/text.h"
+#include "compute-node/recovery/recovery.h"
+
+namespace sextant::compute {
+
+void Recovery::GoOnAtClaim() {
+  const protocol::VolumeClaim& claim = *options_.adoption->claim;
+  if (claim.tails.size() > pg_count()) {
+    return Fail(absl::FailedPreconditionError(
+        Text("the volume has ", pg_count(), " protection groups here, and ", claim.tails.size(),
+             " in the other region: it must grow first")));
+  }
+  std::vector<Lsn> tails = claim.tails;
+  tails.resize(pg_count());  // groups that only this region has are empty
+  CopyTo(claim.vdl, std::move(tails));
+  BeginTruncate();
+}
+
+void Recovery::CopyTo(Lsn vdl, std::vector<Lsn> tails) {
+  for (const Lsn tail : tails) goals_.push_back({vdl, tail});
+  analysis_ = {.vcl = vdl, .vdl = vdl, .at_vdl = std::move(tails)};
+}
+
+// An SCL shows all that is durable at a VDL only if it was asked for after that VDL was known.
+// Where the log cannot be read from such a VDL on, members are asked again.
+bool Recovery::IsFenceOutdated() const {
+  return std::ranges::any_of(fenced_statuses_, [this](const auto& fenced) {
+    const protocol::SegmentStatus& status = fenced.second;
+    return std::max(status.copy_goal.vdl, std::min(status.log_start, known_vdl_)) >
+           known_before_fence_;
+  });
+}
+
+// A mirror was lost while it gave the groups their goals: the tails of the others are not known.
+bool Recovery::IsCopyHalfBegun() const {
+  if (!options_.adoption && !options_.takes_region) return false;
+  std::vector<bool> has_goal(pg_count());
+  for (const auto& [member, status] : fenced_statuses_) {
+    if (status.copy_goal.vdl == known_vdl_) has_goal[member.pg.value()] = true;
+  }
+  const auto groups = static_cast<size_t>(std::ranges::count(has_goal, true));
+  return known_vdl_ > Lsn() && groups > 0 && groups < pg_count();
+}
+
+// It copied pages of a later state than this region's, and has no log that leads there.
+bool Recovery::IsAhead(const protocol::SegmentStatus& status) const {
+  return status.log_start > known_vdl_;
+}
+
+bool Recovery::HasMemberAhead(PgId pg) const {
+  return std::ranges::any_of(fenced_statuses_, [this, pg](const auto& fenced) {
+    return fenced.first.pg == pg && IsAhead(fenced.second);
+  });
+}
+
+// Whether a group still lacks what the volume began with. Then it goes on at the known VDL, as when
+// it was opened for that.
+bool Recovery::GoesOnCopying(const std::vector<PgTail>& tails) {
+  std::vector<Lsn> told = analysis_.at_known_vdl;
+  for (const auto& [member, status] : fenced_statuses_) {
+    Lsn& tail = told[member.pg.value()];
+    tail = std::max(tail, status.copy_goal.pg_lsn);
+    // Segments of an older release keep no goal.
+    if (options_.adoption && status.pg_lsn_at_vdl <= known_vdl_) {
+      tail = std::max(tail, status.pg_lsn_at_vdl);
+    }
+  }
+  bool is_copying = false;
+  for (size_t i = 0; i < tails.size(); ++i) is_copying |= told[i] > tails[i].scl;
+  if (is_copying) CopyTo(known_vdl_, std::move(told));
+  return is_copying;
+}
+
+// The segments hold no state that is known to be whole, and are told of none.
+void Recovery::Doubt() {
+  if (!HasClaim()) {
+    return Fail(absl::UnavailableError(
+        "this region copies the pages of another one and does not have the whole volume yet: it "
+        "can go on when that region is reached"));
+  }
+  is_doubtful_ = true;
+  analysis_ = {.at_vdl = std::vector<Lsn>(pg_count())};
+  BeginTruncate();
+}
+
+}  // namespace sextant::compute
