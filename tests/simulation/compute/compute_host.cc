@@ -16,8 +16,7 @@ ComputeHost::ComputeHost(World world, ComputeNo compute)
     : sim_(*world.links.sim),
       world_(std::move(world)),
       compute_(compute),
-      process_(sim_.loop.AddProcess(absl::Seconds(static_cast<int64_t>(sim_.rng.Below(1000))),
-                                    0.99 + static_cast<double>(sim_.rng.Below(20)) / 1000)) {}
+      process_(sim_.AddProcess()) {}
 
 // --- life
 

@@ -11,8 +11,7 @@ ReaderHost::ReaderHost(World world, ReaderNo reader)
     : sim_(*world.links.sim),
       world_(std::move(world)),
       reader_(reader),
-      process_(sim_.loop.AddProcess(absl::Seconds(static_cast<int64_t>(sim_.rng.Below(1000))),
-                                    0.99 + static_cast<double>(sim_.rng.Below(20)) / 1000)) {}
+      process_(sim_.AddProcess()) {}
 
 void ReaderHost::Start() {
   SEXTANT_CHECK(!is_up());

@@ -30,6 +30,12 @@ struct Sim {
                                          static_cast<uint64_t>(absl::ToInt64Nanoseconds(high)))));
   }
 
+  // With a clock of its own. One draw a statement: compilers differ in the order of arguments.
+  ProcessId AddProcess() {
+    const double rate = 0.99 + static_cast<double>(rng.Below(20)) / 1000;
+    return loop.AddProcess(absl::Seconds(static_cast<int64_t>(rng.Below(1000))), rate);
+  }
+
   // A rule is broken: the day ends here. The first one stands.
   template <typename... Parts>
   void Violate(std::string_view invariant, const Parts&... parts) {

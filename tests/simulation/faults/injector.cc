@@ -203,6 +203,8 @@ void Injector::PauseMirror() {
 void Injector::KeepOneMirror() {
   MirrorHost* host = world_.mirrors[sim_.rng.Below(world_.mirrors.size())];
   const auto up = std::ranges::count_if(world_.mirrors, &MirrorHost::is_up);
+  if (std::ranges::count_if(world_.mirrors, &MirrorHost::is_open) > 1)
+    sim_.Count(Rare::kTwoMirrorsOpen);
   if (!host->is_up() && (up == 0 || sim_.rng.OneIn(20))) host->Start();
 }
 
@@ -236,9 +238,11 @@ void Injector::CutSomething() {
     return some;
   };
   const std::string zone = world_.nodes[sim_.rng.Below(world_.nodes.size())]->member().zone;
+  std::vector<ProcessId> others;  // drawn first: compilers differ in the order of arguments
   switch (sim_.rng.Below(6)) {
     case 0:
-      return Cut(one_of(all), one_of(all));  // a pair
+      others = one_of(all);
+      return Cut(one_of(all), others);  // a pair
     case 1:
       return Cut(one_of(nodes), all);  // a node from everybody
     case 2:
@@ -246,9 +250,11 @@ void Injector::CutSomething() {
     case 3:
       return Cut(one_of(computes), NodesOf(zone));
     case 4:
-      return Cut(one_of(computes), some_of(nodes));
+      others = some_of(nodes);
+      return Cut(one_of(computes), others);
     default:
-      return Cut(some_of(all), some_of(all));
+      others = some_of(all);
+      return Cut(some_of(all), others);
   }
 }
 

@@ -86,8 +86,7 @@ MirrorHost::MirrorHost(World world, int number)
     : sim_(*world.links.sim),
       world_(std::move(world)),
       number_(number),
-      process_(sim_.loop.AddProcess(absl::Seconds(static_cast<int64_t>(sim_.rng.Below(1000))),
-                                    0.99 + static_cast<double>(sim_.rng.Below(20)) / 1000)) {}
+      process_(sim_.AddProcess()) {}
 
 // --- life
 

@@ -194,7 +194,8 @@ bool SecondRegion::HasAll(Lsn vdl) const {
 }
 
 void SecondRegion::Check() {
-  LastLook look(&checks_, &nodes_, MembersWithDisks(checks_.facts().index),
+  LastLook look(&checks_, &nodes_,
+                MembersWithDisks(checks_.facts().index, Mirror()->copy()->volume()),
                 Mirror()->copy()->volume());
   look.CheckCopies();
   look.CheckPages();

@@ -29,9 +29,12 @@ void AskPages(CheckSuite* checks, StorageHost* host, NodeNo node,
 
 }  // namespace
 
-std::vector<MemberAt> MembersWithDisks(const DurableIndex& index) {
+std::vector<MemberAt> MembersWithDisks(const DurableIndex& index,
+                                       const compute::WriterVolume& volume) {
   std::vector<MemberAt> members;
-  for (PgId pg(0); index.HasMembers(pg); pg = pg.Next()) {
+  // Groups beyond the volume are left over from a growth that was never finished.
+  for (PgId pg(0); pg.value() < volume.geometry().pg_count && index.HasMembers(pg);
+       pg = pg.Next()) {
     const volume::Membership& membership = index.InEffect(pg);
     for (const quorum::Slot slot : membership.ActiveSlots()) {
       const DurableIndex::Copy* copy = index.CopyOf(pg, membership, slot);
@@ -44,7 +47,7 @@ std::vector<MemberAt> MembersWithDisks(const DurableIndex& index) {
 
 bool HaveAll(DurableIndex* index, const StorageHosts& nodes, const compute::WriterVolume& volume) {
   const compute::WriterProgress progress = volume.status().progress;
-  return std::ranges::all_of(MembersWithDisks(*index), [&](const MemberAt& member) {
+  return std::ranges::all_of(MembersWithDisks(*index, volume), [&](const MemberAt& member) {
     if (member.pg.value() >= progress.pgs.size() || index->IsInjured(member.node, member.pg)) {
       return false;
     }

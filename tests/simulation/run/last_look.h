@@ -17,7 +17,8 @@ struct MemberAt {
 };
 
 // By the memberships in effect, but for those whose disk was lost.
-std::vector<MemberAt> MembersWithDisks(const DurableIndex& index);
+std::vector<MemberAt> MembersWithDisks(const DurableIndex& index,
+                                       const compute::WriterVolume& volume);
 // Whether each of them has what the node of `volume` knows of, and no damage.
 bool HaveAll(DurableIndex* index, const StorageHosts& nodes, const compute::WriterVolume& volume);
 

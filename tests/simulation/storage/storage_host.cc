@@ -58,8 +58,7 @@ StorageHost::StorageHost(World world, NodeNo node, volume::Member member)
       world_(std::move(world)),
       node_(node),
       member_(std::move(member)),
-      process_(sim_.loop.AddProcess(absl::Seconds(static_cast<int64_t>(sim_.rng.Below(1000))),
-                                    0.99 + static_cast<double>(sim_.rng.Below(20)) / 1000)),
+      process_(sim_.AddProcess()),
       disk_(&sim_, world_.observer, node) {
   world_.streams->AddServer(process_, this);
 }
