@@ -68,7 +68,7 @@ std::string ToJson(const Manifest& manifest) {
 
 absl::StatusOr<Manifest> ManifestFromJson(std::string_view text) {
   try {
-    Json json = Json::parse(text);
+    Json json = ParseJson<Json>(text);
     const uint32_t checksum = json.at(kChecksum).get<uint32_t>();
     json.erase(kChecksum);
     if (Crc32c(JsonText(json)) != checksum) {

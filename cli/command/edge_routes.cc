@@ -41,7 +41,7 @@ absl::StatusOr<Json> StatusOfEdge(const std::string& edge) {
     return absl::UnavailableError(Text("no edge answers at ", edge, ": ", curl_easy_strerror(code),
                                        ". It is asked at its --metrics-listen"));
   }
-  const Json status = Json::parse(body, nullptr, /*allow_exceptions=*/false);
+  const Json status = TryParseJson<Json>(body);
   if (status.is_object() && status.contains("routes") && status.contains("regions")) return status;
   return absl::InvalidArgumentError(
       Text("who answers at ", edge, " is no edge: give the --metrics-listen of one"));

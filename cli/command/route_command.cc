@@ -12,6 +12,7 @@
 #include "cluster/regions.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/json/json_text.h"
 #include "common/rpc/flag_checks.h"
 #include "common/rpc/tls.h"
 #include "edge-node/router/router.h"
@@ -81,7 +82,7 @@ int ListRoutes(const GlobalOptions& options, const RouteFlags& flags) {
     const bool is_route = key.starts_with(edge::kRoutes);
     if (!is_route && !key.starts_with(edge::kRegions)) continue;
     const std::string name = key.substr((is_route ? edge::kRoutes : edge::kRegions).size());
-    const Json parsed = Json::parse(value, nullptr, /*allow_exceptions=*/false);
+    const Json parsed = TryParseJson<Json>(value);
     json[is_route ? "routes" : "regions"][name] = parsed.is_discarded() ? Json(value) : parsed;
     lines += Text(is_route ? "route   " : "region  ", name,
                   std::string(name.size() < 20 ? 20 - name.size() : 1, ' '));

@@ -18,4 +18,18 @@ std::string JsonText(const nlohmann::ordered_json& json, int indent) {
   return Written(json, indent);
 }
 
+template <typename Json>
+Json ParseJson(std::string_view text) {
+  return Json::parse(text);
+}
+template nlohmann::json ParseJson(std::string_view);
+template nlohmann::ordered_json ParseJson(std::string_view);
+
+template <typename Json>
+Json TryParseJson(std::string_view text) {
+  return Json::parse(text, nullptr, /*allow_exceptions=*/false);
+}
+template nlohmann::json TryParseJson(std::string_view);
+template nlohmann::ordered_json TryParseJson(std::string_view);
+
 }  // namespace sextant

@@ -218,7 +218,7 @@ void ConsoleDoor::Promote(HttpRequest request, const std::shared_ptr<HttpAnswer>
   absl::Status admitted = login.status();
   if (login.ok()) admitted = auth::CheckMay(login->role, auth::Deed::kControlCluster);
   if (!admitted.ok()) return Refuse(*answer, admitted);
-  const Json body = Json::parse(request.body, nullptr, /*allow_exceptions=*/false);
+  const Json body = TryParseJson(request.body);
   if (!body.is_object() || !body.contains("node") || !body["node"].is_string()) {
     return Refuse(*answer, 400, R"(the body is {"node": NAME})");
   }

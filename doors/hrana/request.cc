@@ -6,6 +6,7 @@
 #include "common/base/exception_text.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/json/json_text.h"
 #include "doors/hrana/values.h"
 
 namespace sextant::hrana {
@@ -187,7 +188,7 @@ absl::StatusOr<StreamRequest> ParseRequest(const Json& json) {
 
 absl::StatusOr<Json> ParseObject(std::string_view text) {
   try {
-    Json json = Json::parse(text);
+    Json json = ParseJson(text);
     if (json.is_object()) return json;
   } catch (const Json::exception& error) {
     return InvalidRequest(Text("the body is not JSON in UTF-8: ", ExceptionText(error.what())));

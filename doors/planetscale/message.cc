@@ -9,6 +9,7 @@
 #include "absl/strings/str_split.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/json/json_text.h"
 #include "doors/hrana/values.h"
 
 namespace sextant::planetscale {
@@ -73,7 +74,7 @@ absl::StatusOr<SessionToken> ParseToken(std::string_view text) {
 }
 
 absl::StatusOr<ExecuteCall> ParseExecute(std::string_view body) {
-  const Json json = Json::parse(body, nullptr, /*allow_exceptions=*/false);
+  const Json json = TryParseJson(body);
   if (!json.is_object()) return absl::InvalidArgumentError("the body is no object of JSON");
   const auto query = json.find("query");
   if (query == json.end() || !query->is_string()) {

@@ -13,7 +13,7 @@ namespace {
 using Json = nlohmann::json;
 
 absl::StatusOr<Json> ParseObject(std::string_view value) {
-  Json json = Json::parse(value, nullptr, /*allow_exceptions=*/false);
+  Json json = TryParseJson(value);
   if (json.is_object()) return json;
   return absl::InvalidArgumentError("it is no JSON object");
 }

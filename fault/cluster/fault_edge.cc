@@ -15,6 +15,7 @@
 #include "cluster/launch_command.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/json/json_text.h"
 #include "edge-node/routes/etcd_client.h"
 #include "edge-node/routes/etcd_launch.h"
 #include "edge-node/routes/route_record.h"
@@ -134,7 +135,7 @@ absl::Status FaultEdge::Mend(const Step& step) {
 
 Json FaultEdge::Status() const {
   const httplib::Result answer = httplib::Client("http://" + addresses_[kMetrics]).Get("/status");
-  return answer ? Json::parse(answer->body, nullptr, /*allow_exceptions=*/false) : Json();
+  return answer ? TryParseJson(answer->body) : Json();
 }
 
 absl::Status FaultEdge::AwaitFurther(const std::string& region) {

@@ -92,7 +92,7 @@ class HttpStream final : public DoorStream {
     }
     const httplib::Result answer = Post({{{"type", "batch"}, {"batch", {{"steps", steps}}}}});
     if (!answer) return absl::UnavailableError(httplib::to_string(answer.error()));
-    const Json json = Json::parse(answer->body, nullptr, /*allow_exceptions=*/false);
+    const Json json = TryParseJson(answer->body);
     if (answer->status != 200) {  // nothing of it was run
       Fail(answer->body, /*is_unknown=*/false, response);
       return absl::OkStatus();
