@@ -9,10 +9,10 @@
 #include <cstring>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <nlohmann/json.hpp>
 #include <set>
 
+#include "cluster/file_text.h"
 #include "common/base/check.h"
 #include "common/base/exception_text.h"
 #include "common/base/text.h"
@@ -177,7 +177,7 @@ std::string StateToJson(const ClusterState& state) {
 
 absl::StatusOr<ClusterState> StateFromJson(const std::string& text) {
   try {
-    const Json json = Json::parse(text);
+    const Json json = ParseJson<Json>(text);
     if (const int format = json.at("sextant_cluster").get<int>(); format != kFormat) {
       return absl::InvalidArgumentError(Text("format ", format, ", while this sextant knows ",
                                              kFormat, ": use the newer sextant"));
@@ -245,8 +245,7 @@ absl::StatusOr<ClusterState> LoadState(const std::string& dir) {
                                     ": start one with `sextant cluster up --dir ", dir,
                                     "`, or name another folder with --dir"));
   }
-  absl::StatusOr<ClusterState> state =
-      StateFromJson(std::string(std::istreambuf_iterator<char>(file), {}));
+  absl::StatusOr<ClusterState> state = StateFromJson(FileText(file));
   if (!state.ok()) {
     return absl::InvalidArgumentError(
         Text("cannot read ", StatePath(dir), ": ", View(state.status().message())));

@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <cstdio>
 #include <fstream>
-#include <iterator>
 #include <nlohmann/json.hpp>
 
+#include "cluster/file_text.h"
 #include "common/base/text.h"
 #include "common/json/json_text.h"
 
@@ -64,7 +64,7 @@ absl::StatusOr<Distances> LoadDistances(const std::string& dir) {
   std::ifstream file(PathOf(dir));
   if (!file) return distances;
   try {
-    const Json json = Json::parse(std::string(std::istreambuf_iterator<char>(file), {}));
+    const Json json = ParseJson<Json>(FileText(file));
     for (const Json& pair : json.at("round_trips")) {
       distances.round_trips[{pair.at("from"), pair.at("to")}] =
           absl::Microseconds(pair.at("us").get<int64_t>());

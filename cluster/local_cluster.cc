@@ -6,12 +6,12 @@
 #include <deque>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <map>
 #include <nlohmann/json.hpp>
 
 #include "absl/time/clock.h"
 #include "cluster/addresses.h"
+#include "cluster/file_text.h"
 #include "cluster/launch_command.h"
 #include "cluster/regions.h"
 #include "cluster/security.h"
@@ -20,6 +20,7 @@
 #include "common/base/file_system_entry.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/json/json_text.h"
 #include "common/volume/new_volume.h"
 
 namespace sextant::cli {
@@ -126,8 +127,7 @@ absl::StatusOr<ClusterState> CreateState(const std::string& dir,
 bool IsReady(const std::string& path, pid_t pid) {
   std::ifstream file(path);
   if (!file) return false;
-  const nlohmann::json json =
-      nlohmann::json::parse(std::string(std::istreambuf_iterator<char>(file), {}), nullptr, false);
+  const nlohmann::json json = TryParseJson(FileText(file));
   return json.is_object() && json.value("pid", 0) == pid;
 }
 

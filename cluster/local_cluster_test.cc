@@ -91,6 +91,11 @@ TEST_F(LocalClusterTest, ItsStateIsWrittenOnAFullDisk) {
   EXPECT_TRUE(found->is_volume_created);
 }
 
+TEST_F(LocalClusterTest, AStateThatOpensAndCannotBeReadIsAnError) {
+  fs::create_directories(StatePath(dir()));
+  EXPECT_EQ(LoadState(dir()).status().code(), absl::StatusCode::kInvalidArgument);
+}
+
 TEST_F(LocalClusterTest, StartsSevenProcessesAndStopsThem) {
   auto cluster = OpenOrCreate(dir());
   ASSERT_TRUE(cluster.ok()) << cluster.status();

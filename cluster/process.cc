@@ -12,10 +12,10 @@
 #include <cstring>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <sstream>
 
 #include "absl/time/clock.h"
+#include "cluster/file_text.h"
 #include "common/base/text.h"
 
 extern char** environ;
@@ -121,7 +121,7 @@ std::optional<ProcessStat> ParseProcessStat(std::string_view text) {
 std::optional<ProcessStat> ReadProcessStat(pid_t pid) {
   std::ifstream file(Text("/proc/", pid, "/stat"));
   if (!file) return std::nullopt;
-  return ParseProcessStat(std::string(std::istreambuf_iterator<char>(file), {}));
+  return ParseProcessStat(FileText(file));
 }
 
 ProcessState StateOf(ProcessId process) {
