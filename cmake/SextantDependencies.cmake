@@ -16,7 +16,7 @@ find_package(yaml-cpp REQUIRED)
 find_package(SQLite3 REQUIRED)
 find_path(CLI11_INCLUDE_DIR CLI/CLI.hpp REQUIRED)
 find_package(nlohmann_json CONFIG REQUIRED)
-# An HTTP client. The classes of cpp-httplib differ by how its library was built, which
+# HTTP, as a client and for /metrics. The classes of cpp-httplib differ by how its library was built, which
 # its package tells pkg-config alone.
 add_library(sextant_http_client INTERFACE)
 target_link_libraries(sextant_http_client INTERFACE cpp-httplib OpenSSL::SSL OpenSSL::Crypto)
