@@ -31,13 +31,11 @@ add_custom_command(
   DEPENDS ${SEXTANT_CONSOLE_FILES} console/embed.cmake VERBATIM)
 
 # sextant_doors: the servers that speak them.
-if(SEXTANT_FILES_A_UNIT GREATER 6) # Boost's templates take the compiler long
-  set(SEXTANT_FILES_A_UNIT 6)
-endif()
 sextant_library(sextant_doors
-                SOURCES event_loop.cc tls/server_tls.cc console/console_door.cc http/hrana_call.cc http/hrana_door.cc
-                        http/http_connection.cc http/http_server.cc http/stream_book.cc mysql/mysql_connection.cc
-                        mysql/mysql_server.cc planetscale/dialogue.cc planetscale/planetscale_door.cc
+                SOURCES event_loop.cc tls/door_stream.cc tls/server_tls.cc http/http_connection.cc http/http_server.cc
+                        mysql/mysql_connection.cc mysql/mysql_server.cc # Asio is read in one unit
+                        console/console_door.cc http/hrana_call.cc http/hrana_door.cc http/stream_book.cc
+                        planetscale/dialogue.cc planetscale/planetscale_door.cc
                 ALONE ${SEXTANT_CONSOLE_PAGE}
                 DEPS sextant_protocols sextant_cannot_listen sextant_run Boost::headers OpenSSL::SSL OpenSSL::Crypto
                      Threads::Threads)

@@ -1,19 +1,25 @@
 // DoorStream: a client's connection as Asio and Beast have streams, with TLS from when it is begun.
 #pragma once
 
-#include <boost/asio/post.hpp>
+#include <boost/asio/buffer.hpp>
 #include <boost/asio/ssl/context.hpp>
+#include <boost/beast/core/buffers_prefix.hpp>
 #include <boost/beast/core/tcp_stream.hpp>
 #include <boost/beast/ssl/ssl_stream.hpp>
 #include <memory>
 #include <optional>
 #include <utility>
 
+#include "absl/container/inlined_vector.h"
+#include "absl/functional/any_invocable.h"
+
 namespace sextant::doors {
 
 class DoorStream {
  public:
   using executor_type = boost::beast::tcp_stream::executor_type;
+  using Done = absl::AnyInvocable<void(boost::beast::error_code)>;
+  using Transferred = absl::AnyInvocable<void(boost::beast::error_code, size_t)>;
 
   explicit DoorStream(boost::asio::ip::tcp::socket socket) : tcp_(std::move(socket)) {}
 
@@ -22,31 +28,30 @@ class DoorStream {
   boost::beast::tcp_stream& tcp() { return tcp_; }
   bool has_tls() const { return tls_.has_value(); }
 
-  // What follows is encrypted, if the handshake succeeds. `done` takes an error code.
-  template <typename Done>
-  void BeginTls(std::shared_ptr<boost::asio::ssl::context> context, Done&& done) {
-    context_ = std::move(context);
-    tls_.emplace(tcp_, *context_);
-    tls_->async_handshake(boost::asio::ssl::stream_base::server, std::forward<Done>(done));
-  }
+  // What follows is encrypted, if the handshake succeeds.
+  void BeginTls(std::shared_ptr<boost::asio::ssl::context> context, Done done);
   // Says that nothing more comes, and waits until the client has said so, too.
-  template <typename Done>
-  void EndTls(Done&& done) {
-    tls_->async_shutdown(std::forward<Done>(done));
-  }
+  void EndTls(Done done);
 
-  template <typename Buffers, typename Handler>
-  void async_read_some(const Buffers& buffers, Handler&& handler) {
-    if (tls_.has_value()) return tls_->async_read_some(buffers, std::forward<Handler>(handler));
-    tcp_.async_read_some(buffers, std::forward<Handler>(handler));
+  // Handlers run on the stream's executor. Their types and those of the buffers end here: for each
+  // pair of them the compiler would make all of Beast's and TLS's code anew.
+  template <typename Buffers>
+  void async_read_some(const Buffers& buffers, Transferred done) {
+    ReadSome(boost::beast::buffers_front(buffers), std::move(done));
   }
-  template <typename Buffers, typename Handler>
-  void async_write_some(const Buffers& buffers, Handler&& handler) {
-    if (tls_.has_value()) return tls_->async_write_some(buffers, std::forward<Handler>(handler));
-    tcp_.async_write_some(buffers, std::forward<Handler>(handler));
+  template <typename Buffers>
+  void async_write_some(const Buffers& buffers, Transferred done) {
+    WriteSome(Parts(boost::asio::buffer_sequence_begin(buffers),
+                    boost::asio::buffer_sequence_end(buffers)),
+              std::move(done));
   }
 
  private:
+  using Parts = absl::InlinedVector<boost::asio::const_buffer, 12>;
+
+  void ReadSome(boost::asio::mutable_buffer buffer, Transferred done);
+  void WriteSome(const Parts& parts, Transferred done);
+
   boost::beast::tcp_stream tcp_;
   std::shared_ptr<boost::asio::ssl::context> context_;
   std::optional<boost::beast::ssl_stream<boost::beast::tcp_stream&>> tls_;
