@@ -2,7 +2,7 @@
 # JOBS=4 and PRESET=asan|tsan|release change how, e.g. `make test PRESET=asan`.
 PRESET ?= dev
 JOBS ?= $(shell nproc)
-TEST_JOBS ?= 4
+TEST_JOBS ?= 6
 TARGETS ?= all
 BUILD := $(if $(filter dev,$(PRESET)),build,build/$(PRESET))
 

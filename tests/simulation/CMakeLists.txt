@@ -46,7 +46,7 @@ sextant_mutants(mutants ${CMAKE_CURRENT_SOURCE_DIR}/mutants/mutants.json ${PROJE
 add_custom_target(sextant-simulator-mutants)
 add_test(NAME mutants_build
          COMMAND ${CMAKE_COMMAND} --build ${PROJECT_BINARY_DIR} --target sextant-simulator-mutants --parallel 2)
-set_tests_properties(mutants_build PROPERTIES TIMEOUT 3000 LABELS simulation FIXTURES_SETUP mutants)
+set_tests_properties(mutants_build PROPERTIES TIMEOUT 3000 LABELS simulation FIXTURES_SETUP mutants COST 60)
 foreach(mutant IN LISTS mutants)
   sextant_simulator(sextant-simulator-${mutant} ${mutant} ${${mutant}_SOURCES})
   set_target_properties(sextant-simulator-${mutant} PROPERTIES
@@ -66,4 +66,5 @@ add_test(NAME simulation_fresh COMMAND sextant-simulator --fresh 200)
 add_test(NAME simulation_twice COMMAND sextant-simulator --seeds 1-100 --twice)
 add_test(NAME simulation_regions COMMAND sextant-simulator --regions --seeds 1-200)
 add_test(NAME simulation_copied_regions COMMAND sextant-simulator --regions --copied-regions --seeds 551-650)
-set_tests_properties(simulation_copied_regions simulation_fresh simulation_regions simulation_twice PROPERTIES TIMEOUT 600 LABELS simulation)
+set_tests_properties(simulation_copied_regions simulation_fresh simulation_regions simulation_twice
+                     PROPERTIES TIMEOUT 600 LABELS simulation COST 30) # begun early, or the run would end with them alone
