@@ -7,7 +7,7 @@
 # client library in other projects are compiled without these headers.
 include(CMakeDependentOption)
 cmake_dependent_option(SEXTANT_PRECOMPILED_HEADERS "Read the headers of other libraries once" ON
-                       "PROJECT_IS_TOP_LEVEL;NOT SEXTANT_CLIENT_ONLY;CMAKE_CXX_COMPILER_ID STREQUAL GNU" OFF)
+                       "PROJECT_IS_TOP_LEVEL;NOT SEXTANT_CLIENT_ONLY" OFF)
 
 function(sextant_reads_headers target kind)
   if(NOT SEXTANT_PRECOMPILED_HEADERS)
@@ -15,7 +15,7 @@ function(sextant_reads_headers target kind)
   endif()
   set(headers sextant_${kind}_headers)
   target_precompile_headers(${target} REUSE_FROM ${headers})
-  # GCC takes them only with the macros and options that they were compiled with.
+  # Compilers take them only with the macros and options that they were compiled with.
   target_compile_definitions(${target} PRIVATE $<TARGET_PROPERTY:${headers},COMPILE_DEFINITIONS>)
   target_compile_options(${target} PRIVATE $<TARGET_PROPERTY:${headers},COMPILE_OPTIONS>)
 endfunction()
@@ -24,8 +24,10 @@ if(NOT SEXTANT_PRECOMPILED_HEADERS)
   return()
 endif()
 
-# Each run of GCC's garbage collector walks all that was precompiled, so none runs before a unit has taken 1 GiB.
-add_compile_options(--param=ggc-min-heapsize=1048576)
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  # Each run of GCC's garbage collector walks all that was precompiled, so none runs before a unit has taken 1 GiB.
+  add_compile_options(--param=ggc-min-heapsize=1048576)
+endif()
 
 function(sextant_precompile kind)
   cmake_parse_arguments(ARG "" "" "HEADERS;DEPS;OPTIONS" ${ARGN})
@@ -37,6 +39,12 @@ function(sextant_precompile kind)
   target_precompile_headers(${target} PRIVATE ${ARG_HEADERS})
   target_compile_options(${target} PRIVATE ${ARG_OPTIONS})
   target_link_libraries(${target} PRIVATE sextant_options ${ARG_DEPS})
+  if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
+    # Clang's file names this checkout's folder, so it is not cached, and ccache reads the ".sum" in its place. What
+    # it is made of is among the dependencies of every unit that uses it.
+    set_property(TARGET ${target} PROPERTY CXX_COMPILER_LAUNCHER "")
+    file(CONFIGURE OUTPUT CMakeFiles/${target}.dir/cmake_pch.hxx.pch.sum CONTENT "${ARG_HEADERS}")
+  endif()
 endfunction()
 
 block()
@@ -44,9 +52,10 @@ block()
   set(core algorithm array deque functional map memory optional set span string string_view utility variant vector
            absl/container/btree_map.h absl/container/inlined_vector.h absl/status/statusor.h absl/strings/str_cat.h
            absl/strings/str_format.h absl/strings/str_join.h absl/time/time.h)
-  set(threads_and_files atomic condition_variable filesystem fstream future mutex thread absl/time/clock.h)
-  set(shell ${core} ${threads_and_files} spdlog/spdlog.h)
-  set(rpc ${shell} nlohmann/json.hpp grpcpp/grpcpp.h sextant/v1/compute.grpc.pb.h sextant/v1/redo.grpc.pb.h
+  set(threads_and_files atomic condition_variable filesystem fstream future mutex random thread absl/time/clock.h
+                        absl/container/flat_hash_map.h nlohmann/json.hpp)
+  set(shell ${core} ${threads_and_files} common/rpc/precompiled_logging.h)
+  set(rpc ${shell} grpcpp/grpcpp.h sextant/v1/compute.grpc.pb.h sextant/v1/redo.grpc.pb.h
           sextant/v1/sql.grpc.pb.h sextant/v1/storage.grpc.pb.h sextant/v1/volume.grpc.pb.h)
   set(gtest gmock/gmock.h gtest/gtest.h)
 

@@ -17,6 +17,10 @@ add_library(sextant_options INTERFACE)
 target_include_directories(sextant_options INTERFACE ${PROJECT_SOURCE_DIR})
 target_compile_options(sextant_options INTERFACE -Wall -Wextra -Wno-unused-parameter -Werror=return-type
                                                  -Werror=switch -Wno-missing-field-initializers)
+if(CMAKE_CXX_COMPILER_ID STREQUAL Clang AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 18)
+  # Names of templates as GCC 12 makes them, whose std::stable_sort uses what it has deprecated itself.
+  target_compile_options(sextant_options INTERFACE -fclang-abi-compat=17 -Wno-deprecated-declarations)
+endif()
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
   target_compile_options(sextant_options INTERFACE -msse4.2)
 elseif(CMAKE_SYSTEM_PROCESSOR MATCHES "aarch64")
@@ -37,6 +41,9 @@ elseif(SEXTANT_SANITIZER STREQUAL "thread")
   target_compile_definitions(sextant_options INTERFACE GRPC_TSAN_SUPPRESSED)
 endif()
 
+if(PROJECT_IS_TOP_LEVEL)
+  add_link_options(LINKER:--as-needed) # as Debian's GCC does by itself: every library lengthens a program's start
+endif()
 find_program(SEXTANT_MOLD mold)
 if(SEXTANT_MOLD AND NOT SEXTANT_SANITIZER)
   add_link_options(-fuse-ld=mold)
@@ -45,6 +52,9 @@ find_program(SEXTANT_CCACHE ccache)
 if(SEXTANT_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   set(launcher env CCACHE_DEPEND=1) # what is not cached yet is read once, not twice
   list(APPEND launcher CCACHE_SLOPPINESS=pch_defines,time_macros) # or nothing with precompiled headers is cached
+  if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
+    list(APPEND launcher CCACHE_PCH_EXTSUM=1) # SextantHeaders.cmake
+  endif()
   if(PROJECT_IS_TOP_LEVEL) # objects serve every checkout; debuggers may name another one's folder
     list(APPEND launcher CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1)
   endif()

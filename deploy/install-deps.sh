@@ -10,7 +10,7 @@
 # Safe to run again: with everything in place it asks dpkg once and ends. Needs root, or sudo.
 set -euo pipefail
 
-compiler=(g++ cmake ninja-build ccache mold pkg-config make git dpkg-dev)
+compiler=(clang-19 g++ cmake ninja-build ccache mold pkg-config make git dpkg-dev)
 # Each library, and after it what its CMake config or headers ask for in turn.
 libraries=(
   libgrpc++-dev libgrpc-dev protobuf-compiler protobuf-compiler-grpc libprotobuf-dev

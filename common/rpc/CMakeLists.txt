@@ -5,6 +5,11 @@ if(SEXTANT_CLIENT_ONLY)
   return()
 endif()
 
+if(SEXTANT_PRECOMPILED_HEADERS)
+  add_library(sextant_formatting STATIC precompiled_logging.cc)
+  target_link_libraries(sextant_formatting PRIVATE sextant_options fmt::fmt)
+  set_property(TARGET spdlog::spdlog APPEND PROPERTY INTERFACE_LINK_LIBRARIES sextant_formatting)
+endif()
 
 # sextant_wire: the product's values in Protobuf's messages, and back.
 sextant_library(sextant_wire RPC SOURCES redo_wire.cc storage_wire.cc storage_wire_reads.cc DEPS sextant_base sextant_proto)

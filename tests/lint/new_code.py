@@ -21,7 +21,7 @@ RELEASE = "2d756be"
 ROOT = os.path.abspath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../.."))
 CACHE = os.path.join(os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache"), "sextant-lint")
 # Precompiled headers (cmake/SextantHeaders.cmake): without them a source has only what it includes.
-GCC_ONLY = re.compile(r" (-Winvalid-pch|-include \S*cmake_pch\.hxx|--param=\S+)")
+COMPILER_ONLY = re.compile(r" (-Winvalid-pch|-include \S*cmake_pch\.hxx|--param=\S+|-Xclang \S+|-fclang-abi-\S+)")
 
 
 def run(command: list[str]) -> subprocess.CompletedProcess[str]:
@@ -57,7 +57,7 @@ def sources_by_target(build: str, new: set[str]) -> dict[tuple[str, str], list[s
         if not found or not ours:
             continue
         seen.update(ours)
-        flags = shlex.split(GCC_ONLY.sub("", re.sub(r" -o .*", "", entry["command"])))
+        flags = shlex.split(COMPILER_ONLY.sub("", re.sub(r" -o .*", "", entry["command"])))
         flags = flags[next(i for i, word in enumerate(flags) if word.startswith("-")):]
         targets[found[1], shlex.join(flags)] += ours
     return targets

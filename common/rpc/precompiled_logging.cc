@@ -1,0 +1,6 @@
+// See precompiled_logging.h.
+#include <fmt/format.h>
+
+#if FMT_VERSION / 10000 == 9
+template void fmt::detail::vformat_to<char>(buffer<char>&, string_view, format_args, locale_ref);
+#endif
