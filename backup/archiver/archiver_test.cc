@@ -106,6 +106,8 @@ class ArchiverTest : public ::testing::Test {
   // As after a crash: nothing is flushed.
   void RestartWriter() {
     archiver_ = nullptr;
+    // A call to the target that was given up goes on by itself, which a crash would have ended.
+    EXPECT_TRUE(testing::Await([&] { return faults_.use_count() == 1; }));
     StopSql();
     cluster_->KillWriter();
     StartWriter();
@@ -182,7 +184,7 @@ class ArchiverTest : public ::testing::Test {
 
   testing::TemporaryFolder folder_;
   const std::string root_ = folder_.path() + "/archive";
-  const std::shared_ptr<Faults> faults_ = std::make_shared<Faults>();
+  const std::shared_ptr<Faults> faults_ = std::make_shared<Faults>();  // every target shares it
   std::unique_ptr<embedded::EmbeddedCluster> cluster_;
   std::unique_ptr<sql::SqlExecutor> executor_;
   std::unique_ptr<Archiver> archiver_;
