@@ -27,6 +27,9 @@ endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # Each run of GCC's garbage collector walks all that was precompiled, so none runs before a unit has taken 1 GiB.
   add_compile_options(--param=ggc-min-heapsize=1048576)
+elseif(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
+  # CMake would name the header too, by a path that ccache does not make relative to the checkout.
+  set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -Xclang -include-pch -Xclang <PCH_FILE>)
 endif()
 
 function(sextant_precompile kind)
