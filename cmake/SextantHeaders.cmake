@@ -7,7 +7,7 @@
 # client library in other projects are compiled without these headers.
 include(CMakeDependentOption)
 cmake_dependent_option(SEXTANT_PRECOMPILED_HEADERS "Read the headers of other libraries once" ON
-                       "PROJECT_IS_TOP_LEVEL;NOT SEXTANT_CLIENT_ONLY" OFF)
+                       "PROJECT_IS_TOP_LEVEL;NOT SEXTANT_CLIENT_ONLY;NOT SEXTANT_SANITIZER STREQUAL fuzz" OFF)
 
 function(sextant_reads_headers target kind)
   if(NOT SEXTANT_PRECOMPILED_HEADERS)
