@@ -21,7 +21,7 @@ std::optional<Proof> ReadProof(const std::string& path) {
   const absl::StatusOr<std::string> text = ReadWhole(path + kProof);
   if (!text.ok()) return std::nullopt;
   try {
-    const auto json = ParseJson<Json>(*text);
+    const auto json = ParseJson(*text);
     return Proof{absl::FromUnixMicros(json.at("at_us").get<int64_t>()),
                  json.at("fault").get<std::string>()};
   } catch (const nlohmann::json::exception&) {
