@@ -187,8 +187,7 @@ void Recovery::Fenced(MemberAddress member, const protocol::SegmentStatus& statu
   if (phase_ == Phase::kReadTail) {
     // Its log may start above what the others know to be durable: read from there on.
     if (std::max(status.known_vdl, status.copy_goal.vdl) > known_vdl_) return BeginReadTail();
-    tails_[member.pg.value()].AddMember(member.slot, status.scl,
-                                        status.is_damaged || IsAhead(status));
+    AddToTail(member, status);
   } else if (phase_ == Phase::kWriteBack) {
     write_backs_[member.pg.value()].AddMember(member.slot, status.scl, status.log_start);
   }
@@ -228,11 +227,13 @@ void Recovery::BeginReadTail() {
   for (const volume::Membership& membership : found_.memberships) {
     tails_.emplace_back(known_vdl_, membership.Sets());
   }
-  for (const auto& [member, status] : fenced_statuses_) {
-    tails_[member.pg.value()].AddMember(member.slot, status.scl,
-                                        status.is_damaged || IsAhead(status));
-  }
+  for (const auto& [member, status] : fenced_statuses_) AddToTail(member, status);
   book_.Clear();
+}
+
+void Recovery::AddToTail(MemberAddress member, const protocol::SegmentStatus& status) {
+  tails_[member.pg.value()].AddMember(member.slot, status.scl,
+                                      status.is_damaged || IsAhead(status));
 }
 
 void Recovery::LogRead(MemberAddress member, const absl::StatusOr<protocol::ReadLogReply>& reply,

@@ -143,6 +143,7 @@ class Recovery {
   void BeginFence();
   void Fenced(MemberAddress member, const protocol::SegmentStatus& status);
   void BeginReadTail();
+  void AddToTail(MemberAddress member, const protocol::SegmentStatus& status);
   void BeginWriteBack();
   void BeginTruncate();
   void Open();

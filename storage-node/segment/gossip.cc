@@ -10,14 +10,16 @@
 namespace sextant::storage {
 namespace {
 
-bool IsBelowVdl(const protocol::SegmentStatus& status) { return status.scl < status.pg_lsn_at_vdl; }
-
 // Recovery ends with a truncation of its own epoch. Until then nothing above VDL may move.
 bool IsRecovered(const protocol::SegmentStatus& status) {
   return !status.truncations.empty() && status.truncations.back().epoch == status.epoch;
 }
 
 }  // namespace
+
+bool Gossip::IsBelowVdl(const protocol::SegmentStatus& status) {
+  return status.scl < status.pg_lsn_at_vdl;
+}
 
 bool Gossip::IsLacking(const protocol::SegmentStatus& status) {
   return IsBelowVdl(status) || (status.records_ahead > 0 && IsRecovered(status));

@@ -44,6 +44,8 @@ class Gossip {
 
   // Whether the segment lacks records that peers may be asked for.
   static bool IsLacking(const protocol::SegmentStatus& status);
+  // It lacks records that it was told are durable.
+  static bool IsBelowVdl(const protocol::SegmentStatus& status);
 
   // What to ask now, if anything, given what the segment says of itself. `peers`: slots of those
   // that can be asked, each once, the segment's own not among them.

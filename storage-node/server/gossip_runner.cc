@@ -169,7 +169,7 @@ bool GossipRunner::ServeLacking(const protocol::SegmentStatus& status) {
 
 bool GossipRunner::ServeGossip(const protocol::SegmentStatus& status, Machines* machines) {
   // Above the VDL that was told here, the other region's log may not be durable yet.
-  if (status.scl >= status.pg_lsn_at_vdl) machines->asks_remote = false;
+  if (!Gossip::IsBelowVdl(status)) machines->asks_remote = false;
   const std::optional<Gossip::Ask> ask =
       machines->gossip.Next(status, PeersOf(status, *machines), rpc::SteadyNow());
   if (!ask.has_value()) return false;

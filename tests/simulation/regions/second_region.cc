@@ -194,9 +194,7 @@ bool SecondRegion::HasAll(Lsn vdl) const {
 }
 
 void SecondRegion::Check() {
-  LastLook look(&checks_, &nodes_,
-                MembersWithDisks(checks_.facts().index, Mirror()->copy()->volume()),
-                Mirror()->copy()->volume());
+  LastLook look(&checks_, &nodes_, Mirror()->copy()->volume());
   look.CheckCopies();
   look.CheckPages();
 }

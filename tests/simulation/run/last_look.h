@@ -27,6 +27,9 @@ class LastLook {
   // `members`: those that are to hold everything. `volume`: of the node that has it open.
   LastLook(CheckSuite* checks, const StorageHosts* nodes, std::vector<MemberAt> members,
            const compute::WriterVolume& volume);
+  // At all members with disks.
+  LastLook(CheckSuite* checks, const StorageHosts* nodes, const compute::WriterVolume& volume)
+      : LastLook(checks, nodes, MembersWithDisks(checks->facts().index, volume), volume) {}
 
   // I15: every record that counts is on every member, and all SCLs are equal. I1: nothing
   // acknowledged is missing.

@@ -77,10 +77,8 @@ void Day::CompareRegions() {
            HaveAll(&checks_.facts().index, nodes_, kept()->volume());
   });
   if (sim_.loop.is_stopped()) return;
-  LastLook at_writer(&checks, &there, MembersWithDisks(checks.facts().index, writer->volume()),
-                     writer->volume());
-  LastLook at_mirror(&checks_, &nodes_, MembersWithDisks(checks_.facts().index, kept()->volume()),
-                     kept()->volume());
+  LastLook at_writer(&checks, &there, writer->volume());
+  LastLook at_mirror(&checks_, &nodes_, kept()->volume());
   for (LastLook* look : {&at_writer, &at_mirror}) {
     look->CheckCopies();
     look->CheckPages();
