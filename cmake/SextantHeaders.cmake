@@ -55,9 +55,9 @@ block()
   set(core algorithm array deque functional map memory optional set span string string_view utility variant vector
            absl/container/btree_map.h absl/container/inlined_vector.h absl/status/statusor.h absl/strings/str_cat.h
            absl/strings/str_format.h absl/strings/str_join.h absl/time/time.h)
-  set(threads_and_files atomic condition_variable filesystem fstream future mutex random thread absl/time/clock.h
-                        absl/container/flat_hash_map.h nlohmann/json.hpp)
-  set(shell ${core} ${threads_and_files} common/rpc/precompiled_logging.h)
+  set(beyond_core atomic condition_variable filesystem fstream future mutex random thread absl/time/clock.h
+                  absl/container/flat_hash_map.h nlohmann/json.hpp)
+  set(shell ${core} ${beyond_core} common/rpc/precompiled_logging.h)
   set(rpc ${shell} grpcpp/grpcpp.h sextant/v1/compute.grpc.pb.h sextant/v1/redo.grpc.pb.h
           sextant/v1/sql.grpc.pb.h sextant/v1/storage.grpc.pb.h sextant/v1/volume.grpc.pb.h)
   set(gtest gmock/gmock.h gtest/gtest.h)
@@ -67,7 +67,7 @@ block()
   sextant_precompile(shell HEADERS ${shell} DEPS spdlog::spdlog OPTIONS -pthread)
   sextant_precompile(rpc HEADERS ${rpc} DEPS sextant_proto_headers spdlog::spdlog)
   if(SEXTANT_BUILD_TESTS)
-    sextant_precompile(test HEADERS ${core} ${threads_and_files} ${gtest} DEPS GTest::gmock OPTIONS -O1 -pthread)
+    sextant_precompile(test HEADERS ${core} ${beyond_core} ${gtest} DEPS GTest::gmock OPTIONS -O1 -pthread)
     sextant_precompile(rpc_test HEADERS ${rpc} ${gtest} DEPS GTest::gmock sextant_proto_headers spdlog::spdlog
                        OPTIONS -O1)
   endif()
