@@ -158,6 +158,49 @@ TEST_F(ReplaceSegmentTest, UnderLoadNoCommitIsRefused) {
   EXPECT_EQ(TextOf(7), "four of them");
 }
 
+TEST_F(ReplaceSegmentTest, WhatAnUnfinishedGrowthLeftIsNotTakenForTheGroup) {
+  Start();
+  // The first writer dies while it adds group 1, with the spares in the places of three members.
+  volume::Membership left = Group().membership;
+  for (const quorum::Slot slot : {0, 2, 4}) left.members[slot].node.back() = 'c';
+  const volume::Descriptor grown{volume().status().volume, volume().geometry().Grown(2)};
+  for (const quorum::Slot slot : {0, 2, 4, 5}) {
+    LocalNode& node = cluster_->node(left.members[slot].node);
+    const auto peer = node.MakePeer();
+    std::promise<absl::Status> made;
+    peer->CreateSegment({grown, PgId(1), left, slot, node.Status().directory}, kLong,
+                        [&](const auto& reply) { made.set_value(reply.status()); });
+    ASSERT_OK(made.get_future().get());
+    peer->Shutdown();
+  }
+  // The next one adds it with the six, of which az3-b hears nothing, and commits to it.
+  cluster_->SetConnected("az3-b", false);
+  ASSERT_OK(cluster_->StartWriter(kLong));
+  std::promise<absl::Status> added;
+  volume().WhenGrown(PageNo(300), kLong, [&](const absl::Status& s) { added.set_value(s); });
+  ASSERT_OK(added.get_future().get());
+  ASSERT_OK(Commit(300, "acknowledged"));
+  for (const std::string zone : {"az1", "az2", "az3"}) {
+    ASSERT_OK(Replace(zone + "-a", zone + "-c"));
+    ASSERT_TRUE(AwaitRest());
+  }
+  cluster_->KillWriter();
+
+  // Who can be reached now is a write quorum of group 0 and of what the first writer left.
+  const std::vector<std::string> away = {"az1-a", "az1-b", "az2-a", "az2-b", "az3-a"};
+  for (const std::string& node : away) cluster_->SetConnected(node, false);
+  cluster_->SetConnected("az3-b", true);
+  ASSERT_OK(cluster_->LaunchWriter());
+  const auto is_open = [this] { return volume().status().phase == compute::VolumePhase::kOpen; };
+  ASSERT_TRUE(Await([&] {
+    return is_open() || volume().status().detail.ends_with(
+                            "pg 1: 0 of 3 members; silent: az1-a, az1-b, az2-a, az2-b, az3-a");
+  }));
+  for (const std::string& node : away) cluster_->SetConnected(node, true);
+  ASSERT_TRUE(Await(is_open));
+  EXPECT_EQ(TextOf(300), "acknowledged");
+}
+
 TEST_F(ReplaceSegmentTest, UndoneAndTheOldOneServesOn) {
   Start();
   ASSERT_OK(Commit(1, "before"));

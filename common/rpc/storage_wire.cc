@@ -130,6 +130,7 @@ void ToProto(const volume::Descriptor& descriptor, v1::Descriptor* out) {
   geometry->set_pages_per_pg(descriptor.geometry.pages_per_pg);
   geometry->set_pg_count(descriptor.geometry.pg_count);
   geometry->set_epoch(descriptor.geometry.epoch.value());
+  out->set_confirmed_by(descriptor.confirmed_by.value());
 }
 
 absl::StatusOr<volume::Descriptor> FromProto(const v1::Descriptor& in) {
@@ -143,7 +144,8 @@ absl::StatusOr<volume::Descriptor> FromProto(const v1::Descriptor& in) {
                             .geometry = {.page_bytes = g.page_bytes(),
                                          .pages_per_pg = g.pages_per_pg(),
                                          .pg_count = g.pg_count(),
-                                         .epoch = GeometryEpoch(g.epoch())}};
+                                         .epoch = GeometryEpoch(g.epoch())},
+                            .confirmed_by = VolumeEpoch(in.confirmed_by())};
 }
 
 void ToProto(const volume::Membership& membership, v1::Membership* out) {

@@ -5,6 +5,8 @@
 // decision 9 of the protocol).
 #pragma once
 
+#include <tuple>
+
 #include "common/base/ids.h"
 #include "common/log/lsn.h"
 #include "common/volume/geometry.h"
@@ -15,7 +17,30 @@ namespace sextant::volume {
 struct Descriptor {
   VolumeId volume;
   Geometry geometry;
+  // Every group but the first has, on a write quorum, a membership that this writer or a later one
+  // made. Segments with older ones alone may be those of a growth that was not finished. 0: not
+  // known, or there is one group.
+  VolumeEpoch confirmed_by{0};
+
+  // As the segments of a group are told it: only group 0 keeps the confirmation.
+  Descriptor For(PgId pg) const { return pg == PgId(0) ? *this : Descriptor{volume, geometry}; }
   bool operator==(const Descriptor&) const = default;
+};
+
+// A descriptor beside a membership, as a claim brings them and a segment keeps them. The later
+// writer's descriptor counts even if it is smaller: that writer has seen every group that was used.
+struct ToldDescriptor {
+  ToldDescriptor() = default;
+  ToldDescriptor(const Descriptor& told, const Membership& beside)
+      : descriptor(told), writer(MakerOf(beside.epoch)) {}
+
+  bool Overrules(const ToldDescriptor& other) const {
+    return std::tie(writer, descriptor.geometry.epoch, descriptor.confirmed_by) >
+           std::tie(other.writer, other.descriptor.geometry.epoch, other.descriptor.confirmed_by);
+  }
+
+  Descriptor descriptor;
+  VolumeEpoch writer;
 };
 
 // Records in (vdl, upper] that were written in an epoch below `epoch` are annulled for ever, also

@@ -159,9 +159,11 @@ Membership TakenOver(Membership membership, VolumeEpoch epoch) {
   return membership;
 }
 
+VolumeEpoch MakerOf(MembershipEpoch epoch) { return VolumeEpoch(epoch.value() >> kTurnBits); }
+
 std::string FormatMembershipEpoch(MembershipEpoch epoch) {
   constexpr uint64_t kTurnMask = (uint64_t{1} << kTurnBits) - 1;
-  return Text(epoch.value() >> kTurnBits, ".", epoch.value() & kTurnMask);
+  return Text(MakerOf(epoch), ".", epoch.value() & kTurnMask);
 }
 
 absl::Status ValidateMembership(const Membership& membership) {

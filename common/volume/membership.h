@@ -58,6 +58,9 @@ struct Membership {
 // `membership` as the writer of `epoch` takes it over: the same members, the first of its turns.
 Membership TakenOver(Membership membership, VolumeEpoch epoch);
 
+// The epoch of the writer that made a membership; 0 for the one that a volume is created with.
+VolumeEpoch MakerOf(MembershipEpoch epoch);
+
 // "6.2": second membership that the writer of volume epoch 6 made of the group.
 std::string FormatMembershipEpoch(MembershipEpoch epoch);
 

@@ -16,16 +16,6 @@ bool IsMember(const volume::Membership& membership, const std::string& node, quo
   return membership.IsActive(slot) && membership.members[slot].node == node;
 }
 
-// Members of the set with the fewest answers.
-int FewestIn(const volume::Membership& membership, quorum::SlotSet answered) {
-  int fewest = quorum::kMembers;
-  const quorum::QuorumSets sets = membership.Sets();
-  for (const quorum::SlotSet set : sets.sets()) {
-    fewest = std::min(fewest, set.Intersect(answered).size());
-  }
-  return fewest;
-}
-
 }  // namespace
 
 VolumeEpoch LastTruncationEpoch(const std::vector<volume::Truncation>& truncations) {
@@ -40,11 +30,9 @@ quorum::SlotSet Discovery::Group::Members() const {
   return slots;
 }
 
-bool Discovery::Group::IsReadQuorum() const { return membership.Sets().IsReadQuorum(Members()); }
-
 Discovery::Discovery(VolumeId volume, std::vector<std::string> nodes,
-                     std::optional<volume::Descriptor> known)
-    : volume_(volume), nodes_(std::move(nodes)), known_(std::move(known)) {
+                     std::optional<volume::ToldDescriptor> known)
+    : volume_(volume), nodes_(std::move(nodes)), told_(known) {
   for (const std::string& node : nodes_) has_answered_[node] = false;
 }
 
@@ -58,34 +46,43 @@ void Discovery::Answered(const std::string& node, const protocol::NodeStatus& st
       group.membership = segment.membership;
     }
     group.answers[node] = segment;
+    if (segment.segment.pg != PgId(0)) continue;
+    const volume::ToldDescriptor told(segment.descriptor, segment.membership);
+    if (!told_ || told.Overrules(*told_)) told_ = told;
   }
 }
 
-std::optional<volume::Descriptor> Discovery::Descriptor() const {
-  std::optional<volume::Descriptor> newest = known_;
-  const auto group = groups_.find(PgId(0));
-  if (group == groups_.end()) return newest;
-  for (const auto& [node, status] : group->second.answers) {
-    if (!IsMember(group->second.membership, node, status.slot)) continue;
-    if (!newest || status.descriptor.geometry.epoch > newest->geometry.epoch) {
-      newest = status.descriptor;
-    }
+int Discovery::CountMembers(PgId pg) const {
+  const auto found = groups_.find(pg);
+  if (found == groups_.end()) return 0;
+  const Group& group = found->second;
+  const bool may_be_leftover =
+      pg != PgId(0) && volume::MakerOf(group.membership.epoch) < told_->descriptor.confirmed_by;
+  if (may_be_leftover) return 0;
+  const quorum::SlotSet answered = group.Members();
+  const quorum::QuorumSets sets = group.membership.Sets();
+  int fewest = quorum::kMembers;
+  for (const quorum::SlotSet set : sets.sets()) {
+    fewest = std::min(fewest, set.Intersect(answered).size());
   }
-  return newest;
+  return fewest;
 }
 
-bool Discovery::IsComplete() const {
-  const std::optional<volume::Descriptor> descriptor = Descriptor();
-  if (!descriptor) return false;
-  for (uint32_t pg = 0; pg < descriptor->geometry.pg_count; ++pg) {
-    const auto it = groups_.find(PgId(pg));
-    if (it == groups_.end() || !it->second.IsReadQuorum()) return false;
+std::optional<PgId> Discovery::ShortGroup() const {
+  for (PgId pg(0); pg.value() < told_->descriptor.geometry.pg_count; pg = pg.Next()) {
+    if (CountMembers(pg) < quorum::kReadQuorum) return pg;
   }
-  return true;
+  return std::nullopt;
+}
+
+bool Discovery::IsComplete() const { return told_ && !ShortGroup(); }
+
+bool Discovery::IsOverruledBy(const volume::ToldDescriptor& told) const {
+  return !told_ || (told.Overrules(*told_) && told.descriptor != told_->descriptor);
 }
 
 Discovery::Found Discovery::Result() const {
-  Found found{.descriptor = Descriptor().value_or(volume::Descriptor())};
+  Found found{.descriptor = told_ ? told_->descriptor : volume::Descriptor()};
   for (const auto& [pg, group] : groups_) {
     const bool is_leftover = pg.value() >= found.descriptor.geometry.pg_count;
     if (!is_leftover) found.memberships.push_back(group.membership);
@@ -117,18 +114,12 @@ std::string Discovery::Describe() const {
   const std::vector<std::string> silent = SilentNodes();
   const std::string tail =
       silent.empty() ? std::string() : Text("; silent: ", absl::StrJoin(silent, ", "));
-  const std::optional<volume::Descriptor> descriptor = Descriptor();
-  if (!descriptor) {
+  if (!told_) {
     return Text("no member of pg 0 has answered for volume ", FormatVolumeId(volume_), tail);
   }
-  for (uint32_t pg = 0; pg < descriptor->geometry.pg_count; ++pg) {
-    const auto it = groups_.find(PgId(pg));
-    const int count =
-        it == groups_.end() ? 0 : FewestIn(it->second.membership, it->second.Members());
-    if (count >= quorum::kReadQuorum) continue;
-    return Text("pg ", pg, ": ", count, " of ", quorum::kReadQuorum, " members", tail);
-  }
-  return Text("complete", tail);
+  const std::optional<PgId> pg = ShortGroup();
+  if (!pg) return Text("complete", tail);
+  return Text("pg ", *pg, ": ", CountMembers(*pg), " of ", quorum::kReadQuorum, " members", tail);
 }
 
 }  // namespace sextant::compute

@@ -2,14 +2,14 @@
 //
 // First step of recovery (recovery.h). There is no metadata server: a read quorum of every
 // protection group says what the geometry, the memberships, the highest epoch and the truncations
-// are. The highest epoch wins in each. The geometry is what members of protection group 0 say,
-// nobody else: it counts once they have it on a write quorum, and whatever any of them has heard of
-// exists (docs/PROTOCOL.md, "Growth"). Segments of groups beyond it are leftovers of a growth that
-// was not finished: all they tell is which epochs were claimed. A truncation list is taken whole,
-// from whoever's last truncation is of the highest epoch: lists are never merged, because a
-// truncation that its recovery did not finish may be missing from the later list for good
-// (docs/PROTOCOL.md, "Recovery"). Of the members those count that the newest membership heard of
-// names.
+// are. The highest epoch wins in each. The geometry is what segments of protection group 0 say,
+// nobody else, and of those the latest writer's (docs/PROTOCOL.md, "Growth"). Segments of groups
+// beyond it are leftovers of a growth that was not finished: all they tell is which epochs were
+// claimed. Those of a group within it may be leftovers too, as long as none has a membership of the
+// writer that confirmed the geometry, or of a later one. A truncation list is taken whole, from
+// whoever's last truncation is of the highest epoch: lists are never merged, because a truncation
+// that its recovery did not finish may be missing from the later list for good (docs/PROTOCOL.md,
+// "Recovery"). Of the members those count that the newest membership heard of names.
 #pragma once
 
 #include <map>
@@ -38,9 +38,9 @@ class Discovery {
     Lsn known_vdl;  // the highest that a member was told
   };
 
-  // `known`: a geometry that a member of group 0 was seen to have; nothing smaller is found.
+  // `known`: what a member of group 0 was seen to have; nothing that it overrules is found.
   Discovery(VolumeId volume, std::vector<std::string> nodes,
-            std::optional<volume::Descriptor> known = std::nullopt);
+            std::optional<volume::ToldDescriptor> known = std::nullopt);
 
   void Answered(const std::string& node, const protocol::NodeStatus& status);
 
@@ -48,6 +48,8 @@ class Discovery {
   bool IsComplete() const;
   // Best knowledge so far; memberships are those of the answers when IsComplete.
   Found Result() const;
+  // Whether this, of a member of group 0, would have made the result's descriptor another.
+  bool IsOverruledBy(const volume::ToldDescriptor& told) const;
   std::vector<std::string> SilentNodes() const;
   // "pg 0: 2 of 3 members; silent: az3-a, az3-b".
   std::string Describe() const;
@@ -57,15 +59,16 @@ class Discovery {
     volume::Membership membership;
     std::map<std::string, protocol::SegmentStatus> answers;  // by node
     quorum::SlotSet Members() const;  // answers that come from members, each in its place
-    bool IsReadQuorum() const;
   };
 
-  // The newest that members of group 0 told of; nullopt: none has answered.
-  std::optional<volume::Descriptor> Descriptor() const;
+  // Members of the group that have answered, in the set with the fewest. Needs `told_`.
+  int CountMembers(PgId pg) const;
+  // The first group without a read quorum. Needs `told_`.
+  std::optional<PgId> ShortGroup() const;
 
   VolumeId volume_;
   std::vector<std::string> nodes_;
-  std::optional<volume::Descriptor> known_;
+  std::optional<volume::ToldDescriptor> told_;  // nullopt: no segment of group 0 has answered
   std::map<std::string, bool> has_answered_;
   std::map<PgId, Group> groups_;
 };

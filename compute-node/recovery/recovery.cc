@@ -94,8 +94,8 @@ void Recovery::Restart(const std::string& why, Instant now) {
   AskAnew();
 }
 
-void Recovery::Rediscover(const volume::Descriptor& larger) {
-  known_ = larger;
+void Recovery::Rediscover(const volume::ToldDescriptor& told) {
+  known_ = told;
   AskAnew();
 }
 
@@ -147,16 +147,13 @@ void Recovery::EpochRaised(MemberAddress member,
     Restart(Text("epoch ", epoch_, " refused by ", NodeOf(member)), now);
   } else if (reply.ok() && IsOurs(member, *reply, now)) {
     NoteLease(member, *reply, now);
-    const bool has_grown =
-        member.pg == PgId(0) && reply->descriptor.geometry.epoch > found_.descriptor.geometry.epoch;
-    if (has_grown && phase_ == Phase::kFence) {
-      // The old writer grew the volume between the questions and the fence, and may have used it.
-      // After the fence it cannot any more: a geometry that is met then was never used.
-      Rediscover(reply->descriptor);
+    const volume::ToldDescriptor told(reply->descriptor, reply->membership);
+    if (phase_ == Phase::kFence && member.pg == PgId(0) && discovery_.IsOverruledBy(told)) {
+      // A writer opened or grew the volume between the questions and the fence, and may have used
+      // it. After the fence none can any more: a geometry that is met then was never used.
+      Rediscover(told);
     } else if (phase_ == Phase::kTruncate) {
-      if (reply->truncations == final_truncations_ && reply->membership == final_memberships_[pg]) {
-        truncated_.Insert(member);
-      }
+      if (IsTruncated(member.pg, *reply)) truncated_.Insert(member);
     } else if (reply->membership.epoch > found_.memberships[pg].epoch &&
                volume::ValidateMembership(reply->membership).ok()) {
       // A change was under way, or over, that no answer had told of: those are the members.
@@ -369,6 +366,8 @@ void Recovery::AdvanceWriteBack() {
 void Recovery::BeginTruncate() {
   phase_ = Phase::kTruncate;
   ++round_;
+  final_descriptor_ = found_.descriptor;
+  final_descriptor_.confirmed_by = pg_count() > 1 ? epoch_ : VolumeEpoch();
   final_truncations_ = found_.truncations;
   if (!options_.adoption) {
     final_truncations_.push_back(
@@ -382,11 +381,25 @@ void Recovery::BeginTruncate() {
   book_.Clear();
 }
 
+// The descriptor came with the membership, unless another mirror has made an equal one.
+bool Recovery::IsTruncated(PgId pg, const protocol::SegmentStatus& status) const {
+  return status.truncations == final_truncations_ &&
+         status.membership == final_memberships_[pg.value()] &&
+         (pg != PgId(0) || status.descriptor.geometry.epoch >= final_descriptor_.geometry.epoch);
+}
+
+std::optional<PgId> Recovery::UntruncatedAfterGroup0() const {
+  for (PgId pg(1); pg.value() < pg_count(); pg = pg.Next()) {
+    if (!truncated_.IsWriteQuorum(pg)) return pg;
+  }
+  return std::nullopt;
+}
+
 void Recovery::Open() {
   phase_ = Phase::kOpen;
   Lsn pgmrpl;
   for (const auto& [member, status] : fenced_statuses_) pgmrpl = std::max(pgmrpl, status.pgmrpl);
-  result_ = RecoveredVolume{.descriptor = found_.descriptor,
+  result_ = RecoveredVolume{.descriptor = final_descriptor_,
                             .memberships = final_memberships_,
                             .epoch = epoch_,
                             .writer = writer_,

@@ -13,7 +13,8 @@
 //   - kWriteBack: PGCL -> VCL by the volume chain -> VDL; the tail goes to a write quorum.
 //   - kTruncate: (VDL, U] annulled for older epochs on a write quorum of every PG, up to where any
 //     writer may have got, whatever its LAL was (common/volume/truncations.h); and every PG's
-//     membership taken over under this epoch, which overrules what a dead writer told a few.
+//     membership taken over under this epoch, which overrules what a dead writer told a few. PG 0
+//     comes last, and confirms with its descriptor that the others are taken over.
 //   - kOpen: result() is set.
 //   - kFailed: error() says why. FAILED_PRECONDITION: another claimant won; DATA_LOSS: only damaged
 //     copies of a needed record were found (never taken for absent).
@@ -146,6 +147,9 @@ class Recovery {
   void AddToTail(MemberAddress member, const protocol::SegmentStatus& status);
   void BeginWriteBack();
   void BeginTruncate();
+  bool IsTruncated(PgId pg, const protocol::SegmentStatus& status) const;
+  // The first group but group 0 that lacks a write quorum of truncated members.
+  std::optional<PgId> UntruncatedAfterGroup0() const;
   void Open();
   // Goes on to the next phase when this one is complete, or fails.
   bool IsWordOf(MemberAddress member, IncarnationId incarnation) const;
@@ -154,8 +158,8 @@ class Recovery {
   void AdvanceWriteBack();
   bool IsEveryMemberFenced(PgId pg) const;
   void Restart(const std::string& why, Instant now);
-  // Looks again, for a volume that is larger than was found.
-  void Rediscover(const volume::Descriptor& larger);
+  // Looks again, for the volume that a member of group 0 tells of.
+  void Rediscover(const volume::ToldDescriptor& told);
   void AskAnew();
   void Fail(absl::Status error);
 
@@ -173,8 +177,11 @@ class Recovery {
   // Issues what the phase wants and is not under way.
   void Pursue(Instant now);
   void PursueNodes(Instant now);
-  void PursueEpoch(const RecoveryQuorum& done, const std::vector<volume::Truncation>& truncations,
-                   const std::vector<volume::Membership>& memberships, Instant now);
+  void PursueFence(const RecoveryQuorum& done, Instant now);
+  void PursueTruncation(Instant now);
+  // With what was found, or with what the volume is opened with.
+  enum class Claim { kFound, kFinal };
+  void IssueRaise(MemberAddress member, Claim claim, bool has_answered, Instant now);
   RecoveryQuorum WithoutLeftToPeers(const RecoveryQuorum& fenced) const;
   void PursueReads(Instant now);
   void PursueWriteBack(Instant now);
@@ -191,7 +198,7 @@ class Recovery {
   DutyBook book_;
   std::vector<Duty> duties_;
 
-  std::optional<volume::Descriptor> known_;  // the largest geometry that was met in a fence
+  std::optional<volume::ToldDescriptor> known_;  // the last that overruled a discovery
   Discovery discovery_;
   Discovery::Found found_;
   VolumeEpoch epoch_;
@@ -207,6 +214,7 @@ class Recovery {
   bool is_loss_doubted_ = false, is_tail_loss_doubted_ = false;
   TailAnalysis analysis_;
   std::vector<WriteBack> write_backs_;  // by PG
+  volume::Descriptor final_descriptor_;
   std::vector<volume::Truncation> final_truncations_;
   std::vector<volume::Membership> final_memberships_;  // by PG
   RecoveryQuorum truncated_;

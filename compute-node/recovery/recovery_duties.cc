@@ -14,16 +14,16 @@ void Recovery::Pursue(Instant now) {
     case Phase::kDiscover:
       return PursueNodes(now);
     case Phase::kFence:
-      return PursueEpoch(fenced_, found_.truncations, found_.memberships, now);
+      return PursueFence(fenced_, now);
     case Phase::kReadTail:
       // Members that were away may be needed yet: as witnesses, as sources, for the quorums.
-      PursueEpoch(fenced_, found_.truncations, found_.memberships, now);
+      PursueFence(fenced_, now);
       return PursueReads(now);
     case Phase::kWriteBack:
-      PursueEpoch(WithoutLeftToPeers(fenced_), found_.truncations, found_.memberships, now);
+      PursueFence(WithoutLeftToPeers(fenced_), now);
       return PursueWriteBack(now);
     case Phase::kTruncate:
-      return PursueEpoch(truncated_, final_truncations_, final_memberships_, now);
+      return PursueTruncation(now);
     case Phase::kOpen:
     case Phase::kFailed:
       return;
@@ -48,32 +48,45 @@ void Recovery::PursueNodes(Instant now) {
   }
 }
 
-void Recovery::PursueEpoch(const RecoveryQuorum& done,
-                           const std::vector<volume::Truncation>& truncations,
-                           const std::vector<volume::Membership>& memberships, Instant now) {
-  for (size_t i = 0; i < pg_count(); ++i) {
-    const PgId pg(static_cast<uint32_t>(i));
-    for (const quorum::Slot slot : memberships[i].ActiveSlots()) {
-      const MemberAddress member{pg, slot};
-      // Whoever has answered says if another writer took over since. It may have replaced those
-      // that are waited for, and they will never answer.
-      const bool is_due = done.Contains(member)
-                              ? book_.IssueAgain({DutyBook::Kind::kRaiseAgain, member, {}}, now)
-                              : book_.Issue({DutyBook::Kind::kRaise, member, {}}, now);
-      if (!is_due) continue;
-      duties_.emplace_back(
-          std::in_place_type<RaiseEpoch>,
-          RaiseEpoch{member,
-                     {.segment = {volume_, pg},
-                      .epoch = epoch_,
-                      .writer = writer_,
-                      .truncations = truncations,
-                      .descriptor = found_.descriptor,
-                      .membership = memberships[i],
-                      .copy_goal = goals_.empty() ? volume::CopyGoal() : goals_[i]},
-                     round_});
+void Recovery::PursueFence(const RecoveryQuorum& done, Instant now) {
+  for (PgId pg(0); pg.value() < pg_count(); pg = pg.Next()) {
+    for (const quorum::Slot slot : found_.memberships[pg.value()].ActiveSlots()) {
+      IssueRaise({pg, slot}, Claim::kFound, done.Contains({pg, slot}), now);
     }
   }
+}
+
+// Group 0's descriptor says that every other group is taken over, so it waits until they are.
+void Recovery::PursueTruncation(Instant now) {
+  for (PgId pg(0); pg.value() < pg_count(); pg = pg.Next()) {
+    const bool waits = pg == PgId(0) && UntruncatedAfterGroup0().has_value();
+    for (const quorum::Slot slot : final_memberships_[pg.value()].ActiveSlots()) {
+      IssueRaise({pg, slot}, waits ? Claim::kFound : Claim::kFinal,
+                 waits || truncated_.Contains({pg, slot}), now);
+    }
+  }
+}
+
+// Whoever has answered is asked again now and then, and says if another writer took over since. It
+// may have replaced those that are waited for, and they will never answer.
+void Recovery::IssueRaise(MemberAddress member, Claim claim, bool has_answered, Instant now) {
+  const bool is_due = has_answered
+                          ? book_.IssueAgain({DutyBook::Kind::kRaiseAgain, member, {}}, now)
+                          : book_.Issue({DutyBook::Kind::kRaise, member, {}}, now);
+  if (!is_due) return;
+  const size_t pg = member.pg.value();
+  const bool is_final = claim == Claim::kFinal;
+  duties_.emplace_back(
+      std::in_place_type<RaiseEpoch>,
+      RaiseEpoch{member,
+                 {.segment = {volume_, member.pg},
+                  .epoch = epoch_,
+                  .writer = writer_,
+                  .truncations = is_final ? final_truncations_ : found_.truncations,
+                  .descriptor = (is_final ? final_descriptor_ : found_.descriptor).For(member.pg),
+                  .membership = is_final ? final_memberships_[pg] : found_.memberships[pg],
+                  .copy_goal = goals_.empty() ? volume::CopyGoal() : goals_[pg]},
+                 round_});
 }
 
 void Recovery::IssueRead(MemberAddress member, Lsn after, Lsn through, Instant now) {
@@ -124,10 +137,11 @@ void Recovery::TellLeftToPeers(PgId pg, Instant now) {
 
 namespace {
 
-// "fence: 3 of 4 members of pg 0; waiting for az3-a, az3-b", of the first group that is short.
+// "fence: 3 of 4 members of pg 0; waiting for az3-a, az3-b", of the first group from `first` on
+// that is short.
 std::string DescribeQuorum(std::string_view what, const RecoveryQuorum& done, VolumeEpoch epoch,
-                           const std::vector<volume::Membership>& memberships) {
-  for (size_t i = 0; i < memberships.size(); ++i) {
+                           const std::vector<volume::Membership>& memberships, PgId first) {
+  for (size_t i = first.value(); i < memberships.size(); ++i) {
     const PgId pg(static_cast<uint32_t>(i));
     const quorum::SlotSet slots = done.Of(pg);
     if (done.IsWriteQuorum(pg)) continue;
@@ -148,7 +162,7 @@ std::string Recovery::Describe() const {
     case Phase::kDiscover:
       return Text("discover: ", discovery_.Describe());
     case Phase::kFence:
-      return DescribeQuorum("fence", fenced_, epoch_, found_.memberships);
+      return DescribeQuorum("fence", fenced_, epoch_, found_.memberships, PgId(0));
     case Phase::kReadTail:
       for (size_t i = 0; i < tails_.size(); ++i) {
         if (tails_[i].IsDone()) continue;
@@ -167,7 +181,8 @@ std::string Recovery::Describe() const {
       return "write back: complete";
     case Phase::kTruncate:
       if (truncated_.IsWriteQuorum()) return "wait until the writer before answers no more reads";
-      return DescribeQuorum("truncate", truncated_, epoch_, found_.memberships);
+      return DescribeQuorum("truncate", truncated_, epoch_, found_.memberships,
+                            UntruncatedAfterGroup0().value_or(PgId(0)));
     case Phase::kOpen:
       return Text("open at epoch ", epoch_, ", VDL ", analysis_.vdl);
     case Phase::kFailed:

@@ -109,7 +109,9 @@ void Growth::BeginStep(const RecoveredVolume& volume) {
   const uint32_t count = std::min(wanted_groups_ - geometry.pg_count, options_.max_groups_per_step);
   SEXTANT_CHECK(volume.memberships.size() == geometry.pg_count);
   phase_ = Phase::kGroups;
-  target_ = {volume.descriptor.volume, geometry.Grown(geometry.pg_count + count)};
+  target_ = {.volume = volume.descriptor.volume,
+             .geometry = geometry.Grown(geometry.pg_count + count),
+             .confirmed_by = volume.epoch};
   first_new_ = PgId(geometry.pg_count);
   memberships_.assign(count, MembershipOfNewGroup(volume.memberships.back()));
   created_.clear();
@@ -239,7 +241,7 @@ void Growth::IssueCreate(MemberAddress member, const volume::Membership& members
   if (!book->Issue({DutyBook::Kind::kCreate, member, {}}, now)) return;
   duties_.creates.push_back({member,
                              membership.members[member.slot].node,
-                             {.descriptor = descriptor,
+                             {.descriptor = descriptor.For(member.pg),
                               .pg = member.pg,
                               .membership = membership,
                               .slot = member.slot,
@@ -255,7 +257,7 @@ void Growth::IssueRaise(MemberAddress member, const volume::Membership& membersh
                              .epoch = volume.epoch,
                              .writer = volume.writer,
                              .truncations = volume.truncations,
-                             .descriptor = target_,
+                             .descriptor = target_.For(member.pg),
                              .membership = membership}});
 }
 

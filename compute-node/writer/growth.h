@@ -13,8 +13,8 @@
 //
 // A crash at any point is safe: a geometry that no member of group 0 has heard of leaves segments
 // that nobody looks at and that the next growth uses; one that any of them has heard of names only
-// groups that exist on a write quorum. Two writers cannot give one geometry epoch two meanings,
-// because it rises by one with every group.
+// groups that exist on a write quorum, with memberships of the writer that confirmed it. Two
+// writers cannot give one geometry epoch two meanings, because it rises by one with every group.
 //
 // A segment is made in one data directory of its node and never in a later one: what it promised or
 // acknowledged there may be known to other writers, and would be forgotten. The directory is the

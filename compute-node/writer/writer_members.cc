@@ -88,7 +88,7 @@ void Writer::SendClaim(MemberAddress member) {
         .epoch = volume_.epoch,
         .writer = volume_.writer,
         .truncations = volume_.truncations,
-        .descriptor = volume_.descriptor,
+        .descriptor = volume_.descriptor.For(member.pg),
         .membership = changers_[member.pg.value()].ToTell(member.slot)}});
 }
 

@@ -226,7 +226,7 @@ void Writer::CreateCandidates(PgId pg) {
     if (pin == duties.pinned.end() || pin->second.proof > guard_.proven()) continue;
     output_.creates.push_back({{pg, slot},
                                node,
-                               {.descriptor = volume_.descriptor,
+                               {.descriptor = volume_.descriptor.For(pg),
                                 .pg = pg,
                                 .membership = changer.newest(),
                                 .slot = slot,

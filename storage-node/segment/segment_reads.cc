@@ -141,9 +141,9 @@ protocol::EpochAnswer Segment::Answer(const protocol::EpochProbe& probe) const {
 
 absl::Status Segment::CheckCreate(const protocol::CreateSegmentRequest& request) const {
   // Asked again: it may have learnt of later members and groups since.
-  const volume::Descriptor& known = state_.descriptor;
+  const volume::Geometry& known = state_.descriptor.geometry;
   const bool is_known =
-      request.descriptor == known || request.descriptor.geometry.epoch < known.geometry.epoch;
+      request.descriptor.geometry == known || request.descriptor.geometry.epoch < known.epoch;
   const bool is_member =
       request.membership == state_.membership || request.membership.epoch < state_.membership.epoch;
   if (is_known && is_member && request.slot == state_.slot) return absl::OkStatus();

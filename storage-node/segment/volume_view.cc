@@ -33,7 +33,7 @@ absl::Status VolumeView::Check(const std::optional<volume::Descriptor>& descript
                " groups at geometry epoch ", told.epoch, "; this one has ", known.pg_count, " at ",
                known.epoch, " and never shrinks or changes its pages"));
     }
-    if (told.epoch == known.epoch && *descriptor != descriptor_) {
+    if (told.epoch == known.epoch && told != known) {
       return absl::AbortedError(Text("geometry epoch ", known.epoch, " has ", known.pg_count,
                                      " protection groups, not ", told.pg_count));
     }
@@ -50,9 +50,10 @@ absl::Status VolumeView::Check(const std::optional<volume::Descriptor>& descript
 bool VolumeView::Take(const std::optional<volume::Descriptor>& descriptor,
                       const std::optional<volume::Membership>& membership) {
   bool is_changed = false;
-  if (descriptor.has_value() && descriptor->geometry.epoch > descriptor_.geometry.epoch) {
-    descriptor_ = *descriptor;
-    is_changed = true;
+  if (descriptor.has_value()) {
+    const volume::ToldDescriptor told(*descriptor, membership ? *membership : membership_);
+    is_changed = told.Overrules({descriptor_, membership_}) && *descriptor != descriptor_;
+    if (is_changed) descriptor_ = *descriptor;
   }
   if (membership.has_value() && membership->epoch > membership_.epoch) {
     membership_ = *membership;

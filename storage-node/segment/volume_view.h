@@ -1,9 +1,10 @@
 // VolumeView: what a segment has been told of its volume's geometry and of its group's members.
 // Core.
 //
-// Both change by the writer's claim (RaiseEpoch) and by nothing else: the newer epoch of each
-// stays. Like the fence it is a promise: it binds from the moment it is taken in, and the segment
-// makes it durable before it answers for it.
+// Both change by the writer's claim (RaiseEpoch) and by nothing else: the newer membership stays,
+// and the descriptor that overrules the other (volume::ToldDescriptor). Like the fence it is a
+// promise: it binds from the moment it is taken in, and the segment makes it durable before it
+// answers for it.
 #pragma once
 
 #include <optional>

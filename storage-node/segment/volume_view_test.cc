@@ -45,6 +45,19 @@ TEST_F(VolumeViewTest, TakesTheNewerOfEach) {
   EXPECT_EQ(view.descriptor(), grown);
 }
 
+TEST_F(VolumeViewTest, ALaterWriterOverrulesAGrowthThatWasNotFinished) {
+  VolumeView view = View();
+  const volume::Membership third = volume::TakenOver(state_.membership, VolumeEpoch(3));
+  const volume::Membership fifth = volume::TakenOver(state_.membership, VolumeEpoch(5));
+  const volume::Descriptor grown = Grown(state_.descriptor, 1);
+  ASSERT_TRUE(view.Take(grown, third));
+  EXPECT_OK(view.Check(state_.descriptor, fifth));
+  EXPECT_TRUE(view.Take(state_.descriptor, fifth));
+  EXPECT_EQ(view.descriptor(), state_.descriptor);
+  EXPECT_FALSE(view.Take(grown, third)) << "a recovery repeats what it found elsewhere";
+  EXPECT_EQ(view.descriptor(), state_.descriptor);
+}
+
 TEST_F(VolumeViewTest, RefusesWhatContradictsIt) {
   const VolumeView view = View();
   volume::Descriptor other = state_.descriptor;

@@ -1,5 +1,5 @@
 # sextant_store_codec: what a store is asked, and how it writes things down, pure.
-sextant_core_library(sextant_store_codec SOURCES position_set.cc store_codec.cc wal_salvage.cc witness.cc
+sextant_core_library(sextant_store_codec SOURCES confirmations.cc position_set.cc store_codec.cc wal_salvage.cc witness.cc
                      DEPS sextant_base)
 sextant_library(sextant_store_memory SOURCES memory_store.cc DEPS sextant_store_codec Threads::Threads)
 sextant_library(sextant_store_rocksdb SOURCES rocksdb_store.cc rocksdb_pages.cc rocksdb_open.cc rocksdb_errors.cc rocksdb_options.cc

@@ -8,6 +8,7 @@
 #include "common/base/text.h"
 #include "common/failpoint/failpoint.h"
 #include "common/log/batch.h"
+#include "storage-node/store/confirmations.h"
 #include "storage-node/store/data_directory.h"
 #include "storage-node/store/rocksdb_cursor.h"
 #include "storage-node/store/rocksdb_store_impl.h"
@@ -79,6 +80,14 @@ absl::Status RocksDbStore::Read(const rocksdb::Status& status, std::string_view 
 }
 
 absl::Status RocksDbStore::Commit(const StoreWrite& write) {
+  const std::vector<SegmentState> confirmations = ConfirmationsOf(write.states);
+  if (confirmations.empty()) return Write(write);
+  StoreWrite whole = write;
+  whole.remains.insert(whole.remains.end(), confirmations.begin(), confirmations.end());
+  return Write(whole);
+}
+
+absl::Status RocksDbStore::Write(const StoreWrite& write) {
   RETURN_IF_ERROR(first_error_->Get());
   rocksdb::WriteBatch batch;
   for (const SegmentId segment : write.dropped_segments) database_.DropSegment(segment, &batch);
@@ -130,7 +139,9 @@ void RocksDbStore::DropTables(const StoreWrite& write) {
   }
 }
 
-absl::StatusOr<std::vector<SegmentState>> RocksDbStore::LoadStates() { return witness_->States(); }
+absl::StatusOr<std::vector<SegmentState>> RocksDbStore::LoadStates() {
+  return MergeConfirmations(witness_->States());
+}
 
 absl::StatusOr<std::optional<LogHighWater>> RocksDbStore::LoadHighWater(SegmentId segment) {
   return witness_->Mark(segment);

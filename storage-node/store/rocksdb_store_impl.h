@@ -107,6 +107,7 @@ class RocksDbStore : public SegmentStore {
 
  private:
   absl::Status CheckRoom(const StoreWrite& write, uint64_t bytes);
+  absl::Status Write(const StoreWrite& write);
   // Gives back the room of what a write that is durable dropped.
   void DropTables(const StoreWrite& write);
   PageRange PagesOfSegment(SegmentId segment) const;

@@ -156,6 +156,19 @@ TEST_P(StoreContractTest, StatesAreRewrittenWhole) {
   EXPECT_THAT(*store_->LoadStates(), ::testing::ElementsAre(state, other));
 }
 
+TEST_P(StoreContractTest, AConfirmationLastsAsLongAsItsGeometry) {
+  SegmentState state = FullState({a_.volume, PgId(0)});
+  state.descriptor.confirmed_by = VolumeEpoch(12);
+  ASSERT_TRUE(store_->Commit({.states = {state}}).ok());
+  Reopen();
+  EXPECT_THAT(*store_->LoadStates(), ::testing::ElementsAre(state));
+  // As a writer of an older release grows the volume.
+  state.descriptor = {a_.volume, state.descriptor.geometry.Grown(4)};
+  ASSERT_TRUE(store_->Commit({.states = {state}}).ok());
+  Reopen();
+  EXPECT_THAT(*store_->LoadStates(), ::testing::ElementsAre(state));
+}
+
 TEST_P(StoreContractTest, LogComesBackInPositionOrder) {
   for (uint64_t position = 1; position <= 300; ++position) {
     ASSERT_TRUE(Append(a_, position, Text("batch", position)).ok());

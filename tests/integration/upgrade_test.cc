@@ -49,8 +49,10 @@ class UpgradeTest : public ::testing::Test {
 TEST_F(UpgradeTest, FromAReleaseAndBackUnderLoad) {
   if (!Unpack("bin")) GTEST_SKIP() << "no release at " << release_;
   const std::string old = folder_.path() + "/bin";
+  // With two groups a new writer has the geometry stored as confirmed.
   const CommandResult up = RunCommand(
-      Text(old, "/sextant cluster up --segment-size 64MiB --readers 1 --dir ", directory_));
+      Text(old, "/sextant cluster up --segment-size 64MiB --protection-groups 2 --readers 1 --dir ",
+           directory_));
   ASSERT_EQ(up.exit_code, 0) << up.errors;
   const auto state = cli::LoadState(directory_);
   ASSERT_OK(state);

@@ -125,8 +125,10 @@ void DurableIndex::Keep(NodeNo node, const storage::SegmentState& state) {
   copy->holes.DropBefore(state.first_position);
   copy->told = std::max(copy->told, state.membership.epoch);
   copy->paged = std::max(copy->paged, state.log_start);
-  copy->groups = std::max(copy->groups, state.descriptor.geometry.pg_count);
   Learn(pg, state.membership);
+  if (pg != PgId(0) || volume::MakerOf(state.membership.epoch) != state.epoch) return;
+  copy->groups[state.epoch] = state.descriptor.geometry.pg_count;
+  CountGroups(state.epoch, state.descriptor.geometry.pg_count);
 }
 
 void DurableIndex::Learn(PgId pg, const volume::Membership& membership) {
@@ -144,12 +146,16 @@ void DurableIndex::Learn(PgId pg, const volume::Membership& membership) {
   }
 }
 
-bool DurableIndex::IsPartOfVolume(PgId pg) const {
-  if (!HasMembers(PgId(0))) return false;  // it is being founded
+void DurableIndex::CountGroups(VolumeEpoch writer, uint32_t groups) {
   const volume::Membership& first = InEffect(PgId(0));
-  const quorum::SlotSet told =
-      Where(PgId(0), first, [pg](const Copy& copy) { return copy.groups > pg.value(); });
-  return HasOfEverySet(first, told, quorum::kWriteQuorum);
+  while (groups_ < groups) {
+    const quorum::SlotSet told = Where(PgId(0), first, [&](const Copy& copy) {
+      const auto said = copy.groups.find(writer);
+      return said != copy.groups.end() && said->second > groups_;
+    });
+    if (!HasOfEverySet(first, told, quorum::kWriteQuorum)) return;
+    ++groups_;
+  }
 }
 
 const volume::Membership& DurableIndex::InEffect(PgId pg) const {

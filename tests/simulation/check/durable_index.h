@@ -48,8 +48,9 @@ class DurableIndex final : public Observer {
     IncarnationId incarnation;
     VolumeEpoch sealed;    // highest epoch ever durable
     MembershipEpoch told;  // highest membership ever durable
-    uint32_t groups = 0;   // of the largest geometry ever durable
     Lsn paged;             // the highest log start ever durable
+    // How many groups a writer has said that there are, beside a membership of its own.
+    std::map<VolumeEpoch, uint32_t> groups;
     bool is_wiped = false;
     bool is_amnesiac = false;  // made anew in the place of a member that lost its disk
     uint64_t injuries = 0;
@@ -111,8 +112,9 @@ class DurableIndex final : public Observer {
   // Who holds the record, or did before its disk was injured or it was dropped, as WhereEver.
   quorum::SlotSet Holders(PgId pg, const volume::Membership& membership, Lsn lsn) const;
   bool HasMembers(PgId pg) const { return members_.contains(pg); }
-  // Group 0 says so, on a write quorum; else it may have been begun, and be begun anew.
-  bool IsPartOfVolume(PgId pg) const;
+  // One writer has told a write quorum of group 0 so; else it may have been begun, and be begun
+  // anew.
+  bool IsPartOfVolume(PgId pg) const { return pg.value() < groups_; }
   const volume::Membership& InEffect(PgId pg) const;
   // The newest on any disk, of a writer of `through` or before.
   const volume::Membership& Newest(PgId pg, VolumeEpoch through = VolumeEpoch(UINT32_MAX)) const;
@@ -137,6 +139,7 @@ class DurableIndex final : public Observer {
   void Forget(NodeNo node, PgId pg);
   void Keep(NodeNo node, const storage::SegmentState& state);
   void Learn(PgId pg, const volume::Membership& membership);
+  void CountGroups(VolumeEpoch writer, uint32_t groups);
   void CompareWithHistory(const log::RecordView& record);
   const Copy* DroppedAfter(PgId pg, const volume::Membership& membership, quorum::Slot slot) const;
 
@@ -149,6 +152,7 @@ class DurableIndex final : public Observer {
   // was durable by its own membership before the drop.
   std::map<std::tuple<NodeNo, PgId, quorum::Slot>, std::map<MembershipEpoch, Copy>> dropped_;
   std::map<PgId, Members> members_;
+  uint32_t groups_ = 0;       // that are part of the volume
   bool has_written_ = false;  // this region, by a writer of its own
   std::map<std::tuple<NodeNo, PgId, storage::LogPosition>, const Decoded*> positions_;
   absl::flat_hash_map<const std::string*, std::unique_ptr<Decoded>> decoded_;

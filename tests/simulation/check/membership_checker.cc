@@ -28,6 +28,19 @@ void MembershipChecker::Durable(NodeNo node, const storage::StoreWrite& write) {
       sim_.Violate("I10", "two geometries ", geometry.epoch);
     }
     Told(state.segment.pg, state.membership);
+    if (state.segment.pg == PgId(0)) CheckConfirmed(state.descriptor);
+  }
+}
+
+void MembershipChecker::CheckConfirmed(const volume::Descriptor& descriptor) {
+  if (descriptor.confirmed_by == VolumeEpoch()) return;
+  for (PgId pg(1); pg.value() < descriptor.geometry.pg_count; pg = pg.Next()) {
+    if (facts_.index.HasMembers(pg) &&
+        volume::MakerOf(facts_.index.InEffect(pg).epoch) >= descriptor.confirmed_by) {
+      continue;
+    }
+    sim_.Violate("I10", "writer ", descriptor.confirmed_by, " confirmed pg ", pg,
+                 " before a membership of its own was in effect there");
   }
 }
 
