@@ -64,7 +64,7 @@ endforeach()
 # Fresh seeds each time, printed; and fixed ones twice, with equal traces.
 add_test(NAME simulation_fresh COMMAND sextant-simulator --fresh 200)
 add_test(NAME simulation_twice COMMAND sextant-simulator --regions --seeds 1-100 --twice)
-add_test(NAME simulation_regions COMMAND sextant-simulator --regions --seeds 101-200)
-add_test(NAME simulation_copied_regions COMMAND sextant-simulator --regions --copied-regions --seeds 551-650)
+add_test(NAME simulation_regions COMMAND sextant-simulator --regions --every-day --seeds 101-130)
+add_test(NAME simulation_copied_regions COMMAND sextant-simulator --regions --every-day --copied-regions --seeds 551-580)
 set_tests_properties(simulation_copied_regions simulation_fresh simulation_regions simulation_twice
                      PROPERTIES TIMEOUT 600 LABELS simulation COST 30) # begun early, or the run would end with them alone

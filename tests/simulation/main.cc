@@ -80,6 +80,7 @@ int Run(Flags* flags) {
   const std::string mutant = MutantName();
   run.replay = "build/bin/sextant-simulator" + (mutant.empty() ? "" : " --mutant " + mutant);
   if (run.regions.is_on) run.replay += " --regions";
+  if (run.regions.is_daily) run.replay += " --every-day";
   if (run.regions.copies_pages) run.replay += " --copied-regions";
   if (flags->fresh > 0) {
     run.first_seed = static_cast<uint64_t>(std::chrono::system_clock::now().time_since_epoch() /
@@ -128,6 +129,9 @@ int Main(int argc, char** argv) {
   app.add_flag("--keep-going", flags.run.keeps_going, "Goes on after a seed that broke a rule");
   app.add_flag("--regions", flags.run.regions.is_on,
                "Has a second region on one day in five, which keeps the log of the first");
+  app.add_flag("--every-day", flags.run.regions.is_daily,
+               "With --regions: has the second region on every day")
+      ->needs("--regions");
   app.add_flag("--copied-regions", flags.run.regions.copies_pages,
                "With --regions: the second region copies pages, where the log is collected")
       ->needs("--regions");

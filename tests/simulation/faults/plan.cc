@@ -197,8 +197,8 @@ void DrawSelfHelp(Prng own, ComputePlan* compute) {
 }
 
 // On some days a second region keeps the log.
-void DrawRegion(Prng own, Plan* plan) {
-  if (!own.OneIn(5)) return;
+void DrawRegion(Prng own, bool is_daily, Plan* plan) {
+  if (!own.OneIn(5) && !is_daily) return;
   plan->region = {.is_on = true,
                   .distance = absl::Microseconds(static_cast<int64_t>(Spread(&own, 100, 7))),
                   .pause = SpreadMs(&own, 5, 4),
@@ -297,7 +297,7 @@ Plan DrawPlan(Prng* rng, const RegionChoice& regions) {
   DrawMtrLimits(Apart(*rng, 10), &plan.compute.mtr_limits);
   DrawLeases(Apart(*rng, 7), &plan.storage.read_lease);
   DrawSelfHelp(Apart(*rng, 8), &plan.compute);
-  if (regions.is_on) DrawRegion(Apart(*rng, 9), &plan);
+  if (regions.is_on) DrawRegion(Apart(*rng, 9), regions.is_daily, &plan);
   if (plan.region.is_on && !regions.copies_pages) {
     plan.storage.upkeep.collect.min_bytes = UINT64_MAX / 2;
   }

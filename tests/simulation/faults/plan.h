@@ -38,7 +38,8 @@ struct FaultRates {
 
 // What is asked for.
 struct RegionChoice {
-  bool is_on = false;  // some days have two regions
+  bool is_on = false;     // some days have two regions
+  bool is_daily = false;  // all days have
   bool copies_pages =
       false;  // the log of the first one is collected, so the second one copies pages
 };
