@@ -123,13 +123,12 @@ std::vector<absl::StatusOr<v1::NodeStatus>> AskStorageNodes(
 }
 
 std::vector<absl::StatusOr<v1::ComputeStatus>> AskComputeNodes(
-    const std::vector<std::string>& addresses, absl::Duration timeout) {
+    const std::vector<std::string>& addresses, absl::Duration timeout, KeptChannels* kept) {
   const v1::ComputeStatusRequest request;
-  return AskAll<v1::ComputeStatus>(
-      addresses, timeout, nullptr, [&request](auto* call, auto on_done) {
-        v1::ComputeService::Stub stub(call->channel);
-        stub.async()->GetStatus(&call->context, &request, &call->reply, std::move(on_done));
-      });
+  return AskAll<v1::ComputeStatus>(addresses, timeout, kept, [&request](auto* call, auto on_done) {
+    v1::ComputeService::Stub stub(call->channel);
+    stub.async()->GetStatus(&call->context, &request, &call->reply, std::move(on_done));
+  });
 }
 
 std::vector<absl::StatusOr<v1::ComputeStatus>> AskComputeNodes(
@@ -142,8 +141,9 @@ std::vector<absl::StatusOr<v1::ComputeStatus>> AskComputeNodes(
   });
 }
 
-absl::StatusOr<bool> IsServing(const std::string& address, absl::Duration timeout) {
-  const auto answers = AskForHealth({address}, timeout, nullptr, [](size_t) {});
+absl::StatusOr<bool> IsServing(const std::string& address, absl::Duration timeout,
+                               KeptChannels* kept) {
+  const auto answers = AskForHealth({address}, timeout, kept, [](size_t) {});
   if (!answers[0].ok()) return answers[0].status();
   grpc::Slice slice;
   if (!answers[0]->DumpToSingleSlice(&slice).ok()) return false;

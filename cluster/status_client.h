@@ -38,14 +38,16 @@ std::vector<absl::StatusOr<v1::NodeStatus>> AskStorageNodes(
     const std::vector<std::string>& addresses, absl::Duration timeout = kStatusTimeout,
     KeptChannels* kept = nullptr);
 std::vector<absl::StatusOr<v1::ComputeStatus>> AskComputeNodes(
-    const std::vector<std::string>& addresses, absl::Duration timeout = kStatusTimeout);
+    const std::vector<std::string>& addresses, absl::Duration timeout = kStatusTimeout,
+    KeptChannels* kept = nullptr);
 // The same question for a user, whose `authorization` this is (access/authorization.h).
 std::vector<absl::StatusOr<v1::ComputeStatus>> AskComputeNodes(
     const std::vector<std::string>& addresses, const v1::ComputeStatusRequest& request,
     const std::string& authorization, KeptChannels* kept);
 
 // gRPC health (grpc.health.v1): true when the server says SERVING for itself as a whole.
-absl::StatusOr<bool> IsServing(const std::string& address, absl::Duration timeout = kStatusTimeout);
+absl::StatusOr<bool> IsServing(const std::string& address, absl::Duration timeout = kStatusTimeout,
+                               KeptChannels* kept = nullptr);
 
 // How long the same question takes there and back, where it has its answer within kStatusTimeout.
 std::vector<absl::StatusOr<absl::Duration>> TimeAnswers(const std::vector<std::string>& addresses,

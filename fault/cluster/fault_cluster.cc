@@ -267,7 +267,7 @@ absl::Status FaultCluster::AwaitSuccessor(const Names& names) {
   for (const std::string& name : names) endpoints.push_back(Find(name)->listen);
   const absl::Time deadline = absl::Now() + kStartTimeout;
   while (absl::Now() < deadline) {
-    if (FollowTheLead(endpoints)) return absl::OkStatus();
+    if (FollowTheLead(endpoints, &channels_)) return absl::OkStatus();
     absl::SleepFor(absl::Milliseconds(10));
   }
   return absl::DeadlineExceededError(Text("nobody takes the place of ", leader_, ":\n",

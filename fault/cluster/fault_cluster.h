@@ -17,6 +17,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "cluster/cluster_state.h"
+#include "cluster/status_client.h"
 #include "fault/cluster/disks.h"
 #include "fault/cluster/stage.h"
 #include "fault/relay/relay.h"
@@ -113,7 +114,7 @@ class FaultCluster final : public Stage {
   std::string WhatIsMissing(bool idle);
   // That of the nodes at `endpoints` which says that it is the open writer, or mirror, leads from
   // now on; false: none says so.
-  bool FollowTheLead(const std::vector<std::string>& endpoints);
+  bool FollowTheLead(const std::vector<std::string>& endpoints, cli::KeptChannels* kept = nullptr);
   std::string WhatReplicasLack(const v1::ComputeStatus& source, bool idle) const;
 
   FaultClusterOptions options_;
@@ -122,6 +123,8 @@ class FaultCluster final : public Stage {
   cli::ClusterState state_;
   std::string leader_;
   std::set<std::string> up_;  // should be running, or paused
+  // For polling nodes that should be up. A new connection each time costs more than the clients do.
+  mutable cli::KeptChannels channels_;
   std::unique_ptr<Disks> disks_;
   std::unique_ptr<Relay> relay_;
   std::map<std::pair<std::string, std::string>, int> link_ports_;  // from, to

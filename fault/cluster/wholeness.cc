@@ -12,7 +12,8 @@ namespace sextant::fault {
 absl::Status FaultCluster::AwaitServing(absl::Duration timeout) {
   const absl::Time deadline = absl::Now() + timeout;
   while (true) {
-    const absl::StatusOr<bool> is_serving = cli::IsServing(Find(leader_)->listen);
+    const absl::StatusOr<bool> is_serving =
+        cli::IsServing(Find(leader_)->listen, cli::kStatusTimeout, &channels_);
     if (is_serving.ok() && *is_serving) {
       state_.is_volume_created = true;
       return cli::SaveState(options_.directory, &state_);
@@ -26,7 +27,8 @@ absl::Status FaultCluster::AwaitServing(absl::Duration timeout) {
 }
 
 std::string FaultCluster::WhatIsMissing(bool idle) {
-  const auto answer = cli::AskComputeNodes({Find(leader_)->listen})[0];
+  const auto answer =
+      cli::AskComputeNodes({Find(leader_)->listen}, cli::kStatusTimeout, &channels_)[0];
   if (!answer.ok()) return Text(leader_, ": ", std::string(View(answer.status().message())));
   if (answer->phase() != "open") {
     FollowTheLead(ComputeEndpoints());
@@ -37,9 +39,11 @@ std::string FaultCluster::WhatIsMissing(bool idle) {
 }
 
 // Where readers lead by themselves, two may claim the place one after the other: the later counts.
-bool FaultCluster::FollowTheLead(const std::vector<std::string>& endpoints) {
+bool FaultCluster::FollowTheLead(const std::vector<std::string>& endpoints,
+                                 cli::KeptChannels* kept) {
   uint64_t epoch = 0;
-  for (const absl::StatusOr<v1::ComputeStatus>& answer : cli::AskComputeNodes(endpoints)) {
+  for (const absl::StatusOr<v1::ComputeStatus>& answer :
+       cli::AskComputeNodes(endpoints, cli::kStatusTimeout, kept)) {
     if (!answer.ok() || answer->phase() != "open") continue;
     if (answer->role() != "writer" && answer->role() != "mirror") continue;
     if (answer->epoch() <= epoch) continue;
@@ -50,7 +54,7 @@ bool FaultCluster::FollowTheLead(const std::vector<std::string>& endpoints) {
 }
 
 std::string FaultCluster::WhatReplicasLack(const v1::ComputeStatus& source, bool idle) const {
-  const auto answers = cli::AskComputeNodes(ComputeEndpoints());
+  const auto answers = cli::AskComputeNodes(ComputeEndpoints(), cli::kStatusTimeout, &channels_);
   for (size_t i = 0; i < answers.size(); ++i) {
     const std::string& name = state_.nodes[i].name;
     if (name == leader_) continue;
@@ -69,7 +73,8 @@ std::string FaultCluster::WhatReplicasLack(const v1::ComputeStatus& source, bool
 }
 
 bool FaultCluster::HasCollected() const {
-  for (const auto& answer : cli::AskStorageNodes(state_.StorageAddresses())) {
+  for (const auto& answer :
+       cli::AskStorageNodes(state_.StorageAddresses(), cli::kStatusTimeout, &channels_)) {
     if (!answer.ok()) continue;
     for (const v1::SegmentStatus& segment : answer->segments()) {
       if (segment.log_start() > 0) return true;

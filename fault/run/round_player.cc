@@ -55,7 +55,7 @@ void RoundPlayer::ExpectCollection() {
   while (!stage_->HasCollected()) {
     if (absl::Now() >= deadline)
       return Complain("log-not-collected", "no segment collects its log");
-    absl::SleepFor(absl::Milliseconds(20));
+    absl::SleepFor(absl::Milliseconds(100));  // segments look once a second
   }
 }
 

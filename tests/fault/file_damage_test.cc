@@ -13,6 +13,7 @@
 #include "absl/time/clock.h"
 #include "cluster/status_client.h"
 #include "common/base/text.h"
+#include "common/testing/await.h"
 #include "common/testing/status_matchers.h"
 #include "fault/cluster/fault_cluster.h"
 #include "fault/cluster/file_damage.h"
@@ -61,13 +62,13 @@ class FileDamageTest : public ::testing::Test {
   void Fill() {
     SqlClient client(cluster_->LeaderEndpoint());
     ASSERT_OK(client.Execute("CREATE TABLE t(a INTEGER PRIMARY KEY, b BLOB)").status());
-    for (int round = 0; round < 10 || !IsCollected(); ++round) {
-      ASSERT_LT(round, 1000) << "the log is not collected";
+    for (int round = 0; round < 20; ++round) {
       ASSERT_OK(client
                     .Execute("INSERT INTO t(b) WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT "
                              "i + 1 FROM n WHERE i < 100) SELECT randomblob(2000) FROM n")
                     .status());
     }
+    ASSERT_TRUE(Await([this] { return IsCollected(); })) << "the log is not collected";
   }
   std::vector<v1::SegmentStatus> Segments() const {
     std::vector<std::string> addresses;

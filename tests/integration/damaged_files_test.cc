@@ -49,16 +49,13 @@ class DamagedFilesTest : public ::testing::Test {
     ASSERT_OK(Ledger::Create(cluster_->sql_endpoint()));
     SqlClient client(cluster_->sql_endpoint());
     ASSERT_OK(client.Execute("CREATE TABLE big(a INTEGER PRIMARY KEY, b BLOB)").status());
-    for (int round = 0; round < 2 || !IsCollected(); ++round) {
-      ASSERT_LT(round, 100) << "the log is not collected";
-      for (int i = 0; i < 20; ++i) {
-        ASSERT_OK(
-            client
-                .Execute("INSERT INTO big(b) WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT "
-                         "i + 1 FROM n WHERE i < 20) SELECT randomblob(2000) FROM n")
-                .status());
-      }
+    for (int i = 0; i < 100; ++i) {
+      ASSERT_OK(client
+                    .Execute("INSERT INTO big(b) WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT "
+                             "i + 1 FROM n WHERE i < 20) SELECT randomblob(2000) FROM n")
+                    .status());
     }
+    ASSERT_TRUE(Await([this] { return IsCollected(); })) << "the log is not collected";
     digest_ = client.QueryOne(kDigest).value_or("?");
   }
   void TearDown() override {
