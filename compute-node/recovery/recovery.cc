@@ -60,6 +60,7 @@ void Recovery::NodeAnswered(const std::string& node,
   discovery_.Answered(node, *reply);
   if (discovery_.IsComplete()) {
     found_ = discovery_.Result();
+    before_undoing_.clear();
     ChooseClaim();
   }
   Pursue(now);
@@ -122,6 +123,7 @@ void Recovery::BeginFence() {
   is_doubtful_ = false;
   fenced_ = RecoveryQuorum(found_.memberships);
   fenced_statuses_.clear();
+  lacks_.clear();
   book_.Clear();
   duties_.clear();
 }
@@ -145,6 +147,8 @@ void Recovery::EpochRaised(MemberAddress member,
   const size_t pg = member.pg.value();
   if (absl::IsFailedPrecondition(reply.status())) {
     Restart(Text("epoch ", epoch_, " refused by ", NodeOf(member)), now);
+  } else if (absl::IsNotFound(reply.status())) {
+    SegmentLacks(member);
   } else if (reply.ok() && IsOurs(member, *reply, now)) {
     NoteLease(member, *reply, now);
     const volume::ToldDescriptor told(reply->descriptor, reply->membership);
@@ -158,6 +162,7 @@ void Recovery::EpochRaised(MemberAddress member,
                volume::ValidateMembership(reply->membership).ok()) {
       // A change was under way, or over, that no answer had told of: those are the members.
       found_.memberships[pg] = reply->membership;
+      before_undoing_.erase(member.pg);
       BeginFence();
     } else if (reply->truncations == found_.truncations) {
       Fenced(member, *reply);
@@ -188,6 +193,24 @@ void Recovery::Fenced(MemberAddress member, const protocol::SegmentStatus& statu
   } else if (phase_ == Phase::kWriteBack) {
     write_backs_[member.pg.value()].AddMember(member.slot, status.scl, status.log_start);
   }
+}
+
+// A candidate whose segment was never made, or is lost, will not answer before a writer is open.
+// The group does without it if that gives it a quorum: the six that it had before hold all that was
+// acknowledged, and their write quorum meets that of a membership that finished the change. It was
+// asked twice, so the others had time to answer. A mirror changes no members.
+void Recovery::SegmentLacks(MemberAddress member) {
+  if (phase_ != Phase::kFence || options_.adoption) return;
+  if (++lacks_[member] < 2 || fenced_.IsWriteQuorum(member.pg)) return;
+  volume::Membership& found = found_.memberships[member.pg.value()];
+  volume::Membership undone = found;
+  for (const volume::MemberChange& change : found.changes) {
+    if (lacks_.contains({member.pg, change.to})) undone = *volume::UndoChange(undone, change.from);
+  }
+  if (!undone.Sets().IsWriteQuorum(fenced_.Of(member.pg))) return;
+  undone.epoch = found.epoch;  // it gets one of its own when it is taken over
+  before_undoing_.try_emplace(member.pg, std::exchange(found, std::move(undone)));
+  BeginFence();
 }
 
 bool Recovery::IsEveryMemberFenced(PgId pg) const {

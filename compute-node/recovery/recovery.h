@@ -7,7 +7,8 @@
 // higher epoch.
 //
 //   - kDiscover: nodes say which segments they hold, their epochs, truncations; a read quorum a PG.
-//   - kFence: new epoch = highest seen + 1, claimed on a write quorum of every PG.
+//   - kFence: new epoch = highest seen + 1, claimed on a write quorum of every PG. A change of
+//     members that keeps a PG from it, because its candidate has no segment, is undone.
 //   - kReadTail: SCLs and the records above the highest known VDL, from a read quorum of every PG,
 //     all of it from fenced members that know every truncation.
 //   - kWriteBack: PGCL -> VCL by the volume chain -> VDL; the tail goes to a write quorum.
@@ -143,6 +144,7 @@ class Recovery {
   void ChooseClaim();
   void BeginFence();
   void Fenced(MemberAddress member, const protocol::SegmentStatus& status);
+  void SegmentLacks(MemberAddress member);
   void BeginReadTail();
   void AddToTail(MemberAddress member, const protocol::SegmentStatus& status);
   void BeginWriteBack();
@@ -205,6 +207,9 @@ class Recovery {
   uint64_t round_ = 0;  // counts the fences and truncations that were begun
   RecoveryQuorum fenced_;
   std::map<MemberAddress, protocol::SegmentStatus> fenced_statuses_;
+  std::map<MemberAddress, int> lacks_;  // how often, in this fence, it had no segment
+  // As members know them, of groups where found_ has a change undone under the same epoch.
+  std::map<PgId, volume::Membership> before_undoing_;
   Lsn known_vdl_;
   Lsn known_before_fence_;
   std::vector<volume::CopyGoal> goals_;  // by PG; empty: no pages are copied

@@ -76,6 +76,9 @@ void Recovery::IssueRaise(MemberAddress member, Claim claim, bool has_answered, 
   if (!is_due) return;
   const size_t pg = member.pg.value();
   const bool is_final = claim == Claim::kFinal;
+  const auto before = before_undoing_.find(member.pg);
+  const volume::Membership& found =
+      before == before_undoing_.end() ? found_.memberships[pg] : before->second;
   duties_.emplace_back(
       std::in_place_type<RaiseEpoch>,
       RaiseEpoch{member,
@@ -84,7 +87,7 @@ void Recovery::IssueRaise(MemberAddress member, Claim claim, bool has_answered, 
                   .writer = writer_,
                   .truncations = is_final ? final_truncations_ : found_.truncations,
                   .descriptor = (is_final ? final_descriptor_ : found_.descriptor).For(member.pg),
-                  .membership = is_final ? final_memberships_[pg] : found_.memberships[pg],
+                  .membership = is_final ? final_memberships_[pg] : found,
                   .copy_goal = goals_.empty() ? volume::CopyGoal() : goals_[pg]},
                  round_});
 }

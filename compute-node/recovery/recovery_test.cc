@@ -237,6 +237,50 @@ TEST_F(RecoveryStory, MembersThatOnlyTheFenceTellsOfAreTheOnesThatCount) {
   EXPECT_EQ(recovery_.result().memberships[0].members[6].node, "az1-c");
 }
 
+// az3-b is being replaced by az3-c, and the writer died before that had a segment.
+class UnmadeCandidateStory : public RecoveryStory {
+ protected:
+  UnmadeCandidateStory() {
+    for (auto& member : members_) {
+      member.membership = *volume::BeginChange(SixMembers(), 5, {"az3-c", "az3"});
+    }
+    members_.push_back({.has_segment = false});
+  }
+  void RunAndAskAgain() {
+    Start();
+    RunTo(Phase::kOpen);
+    Tick(absl::Seconds(1));
+    RunTo(Phase::kOpen);
+  }
+};
+
+TEST_F(UnmadeCandidateStory, TheChangeGoesOnWhereTheOthersAreAQuorum) {
+  members_[4].has_segment = false;
+  RunAndAskAgain();
+  ASSERT_EQ(recovery_.phase(), Phase::kOpen) << recovery_.Describe();
+  EXPECT_EQ(recovery_.result().memberships[0].changes.size(), 1u);
+}
+
+TEST_F(UnmadeCandidateStory, TheChangeIsUndoneWhereTwoDisksAreLost) {
+  members_[3].has_segment = members_[4].has_segment = false;
+  RunAndAskAgain();
+  ASSERT_EQ(recovery_.phase(), Phase::kOpen) << recovery_.Describe();
+  EXPECT_EQ(recovery_.result().vdl, Lsn(20));
+  EXPECT_EQ(recovery_.result().memberships[0], volume::TakenOver(SixMembers(), VolumeEpoch(5)));
+  EXPECT_EQ(members_[5].membership, recovery_.result().memberships[0]);
+}
+
+TEST_F(UnmadeCandidateStory, AChangeThatWasFinishedMeanwhileIsNotUndone) {
+  members_[3].is_up = members_[4].is_up = false;
+  Start();
+  RunTo(Phase::kFence);
+  members_[2].membership = *volume::FinishChange(members_[2].membership, 5);
+  RunTo(Phase::kOpen);
+  Tick(absl::Seconds(1));
+  RunTo(Phase::kOpen);
+  EXPECT_THAT(recovery_.Describe(), HasSubstr("3 of 4 members of pg 0"));
+}
+
 TEST_F(RecoveryStory, ASegmentInAnothersPlaceDoesNotCount) {
   Start();
   for (const char* node : {"az1-a", "az1-b", "az2-a"}) {

@@ -26,6 +26,7 @@ inline volume::Membership SixMembers() {
 // What a member is and answers; the log is dense LSNs through scl, of one-record transactions.
 struct ScriptedMember {
   bool is_up = true;
+  bool has_segment = true;
   VolumeEpoch epoch{4};
   WriterId writer{40};
   std::vector<volume::Truncation> truncations;
@@ -93,11 +94,18 @@ class RecoveryStory : public ::testing::Test {
   void CarryOut(const Recovery::AskNode& duty) {
     const int slot = static_cast<int>(std::ranges::find(kNodes, duty.node) - kNodes.begin());
     if (!members_[slot].is_up) return;
+    if (!members_[slot].has_segment) {
+      return recovery_.NodeAnswered(duty.node, protocol::NodeStatus{}, now_);
+    }
     recovery_.NodeAnswered(duty.node, protocol::NodeStatus{.segments = {Status(slot)}}, now_);
   }
   void CarryOut(const Recovery::RaiseEpoch& duty) {
     ScriptedMember& m = members_[duty.member.slot];
     if (!m.is_up) return;
+    if (!m.has_segment) return recovery_.EpochRaised(duty.member, absl::NotFoundError(""), now_);
+    if (duty.request.membership->epoch == m.membership.epoch) {
+      EXPECT_EQ(*duty.request.membership, m.membership) << "one epoch is one membership";
+    }
     if (duty.request.epoch < m.epoch ||
         (duty.request.epoch == m.epoch && duty.request.writer != m.writer)) {
       return recovery_.EpochRaised(duty.member, absl::FailedPreconditionError("claimed"), now_);

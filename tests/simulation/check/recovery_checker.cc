@@ -26,6 +26,8 @@ void RecoveryChecker::CheckSealed(VolumeEpoch epoch, uint32_t pg_count) {
     const quorum::SlotSet sealed = facts_.index.Where(
         pg, members, [epoch](const DurableIndex::Copy& copy) { return copy.sealed >= epoch; });
     if (HasOfEverySet(members, sealed, quorum::kReadQuorum)) continue;
+    // Two changes were undone. No commit and no finished change gets past these four.
+    if (sealed.Intersect(members.base).size() >= quorum::kWriteQuorum) continue;
     sim_.Violate("I5", "VDL of epoch ", epoch, " chosen with ", sealed.size(), " members of pg ",
                  pg, " durably sealed");
   }
