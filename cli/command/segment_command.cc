@@ -1,4 +1,5 @@
 // `sextant segment ...`: replaces a member of a protection group, undoes that, shows who they are.
+#include <algorithm>
 #include <iostream>
 #include <nlohmann/json.hpp>
 
@@ -109,8 +110,20 @@ class ProgressPrinter {
   absl::Time copied_at_;
 };
 
+// Somebody else may have undone the change, or a new writer finished what was to be undone.
+absl::Status CheckOutcome(const v1::PgProgress& pg, const SegmentReplacement& wish, bool is_undo) {
+  const bool stays = std::ranges::any_of(
+      pg.members(), [&](const v1::MemberProgress& member) { return member.node() == wish.from; });
+  if (stays == (is_undo || wish.to == wish.from)) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      stays ? Text("pg ", wish.pg, ": the change was undone and ", wish.from,
+                   " stays; see `sextant segment status`, and ask again")
+            : Text("pg ", wish.pg, ": ", wish.from,
+                   " was replaced meanwhile; see `sextant segment status`"));
+}
+
 // Until the group has no change of `from` and its membership is in effect.
-absl::Status WaitUntilOver(const GlobalOptions& options, const SegmentFlags& flags,
+absl::Status WaitUntilOver(const GlobalOptions& options, const SegmentFlags& flags, bool is_undo,
                            absl::Time deadline) {
   ProgressPrinter printer;
   while (absl::Now() < deadline) {
@@ -121,7 +134,7 @@ absl::Status WaitUntilOver(const GlobalOptions& options, const SegmentFlags& fla
       for (const v1::ChangeProgress& change : pg.changes()) {
         is_over = is_over && change.from() != flags.replacement.from;
       }
-      if (is_over) return absl::OkStatus();
+      if (is_over) return CheckOutcome(pg, flags.replacement, is_undo);
       printer.Show(options, flags.replacement);
     }
     absl::SleepFor(kPollInterval);
@@ -148,7 +161,7 @@ int RunChange(const GlobalOptions& options, const SegmentFlags& flags, bool is_u
     return is_undo ? UndoReplace({writer.address}, wish.pg, wish.from, kControlTimeout)
                    : ReplaceSegment({writer.address}, wish, kControlTimeout);
   });
-  if (status.ok() && flags.wait) status = WaitUntilOver(options, flags, deadline);
+  if (status.ok() && flags.wait) status = WaitUntilOver(options, flags, is_undo, deadline);
   if (!status.ok()) return Fail(status);
   const double seconds = absl::ToDoubleSeconds(absl::Now() - begin);
   if (options.json()) {

@@ -5,6 +5,7 @@
 
 #include <cstdlib>
 #include <filesystem>
+#include <future>
 #include <string>
 #include <vector>
 
@@ -106,9 +107,15 @@ TEST_F(ReplacementTest, RebuiltFromPagesUnderLoadWithAnUndoAndADeadWriter) {
   Ledger ledger(cluster_->sql_endpoint(), 2);
   ASSERT_OK(ledger.WaitForProgress(50));
   WaitUntilCollected(ledger);
-  Replace("az2-b", "az2-c", "--hold");  // so that it is not over before it is undone
+  auto held = std::async(std::launch::async, [this] {  // it is not over before it is undone
+    return Segment("replace --pg 0 --from az2-b --to az2-c --hold --wait --timeout-ms 240000");
+  });
+  ASSERT_TRUE(Await([this] { return IsMember("az2-c"); }));
   ASSERT_OK(ledger.WaitForProgress(60));
   ASSERT_EQ(Segment("undo --pg 0 --from az2-b --wait").exit_code, 0);
+  const CommandResult undone = held.get();
+  EXPECT_NE(undone.exit_code, 0) << undone.output;
+  EXPECT_NE(undone.errors.find("the change was undone"), std::string::npos) << undone.errors;
   Replace("az2-b", "az2-c");
   ASSERT_OK(ledger.WaitForProgress(30));
   ASSERT_OK(cluster_->KillWriter());
