@@ -7,6 +7,7 @@
 #include "common/base/text.h"
 #include "common/rpc/clock.h"
 #include "common/rpc/logging.h"
+#include "common/volume/mirror_claim.h"
 #include "compute-node/volume/effects.h"
 #include "compute-node/volume/writer_volume.h"
 #include "spdlog/spdlog.h"
@@ -123,7 +124,14 @@ void WriterVolume::MembersAnswered(NodeIndex index, uint64_t connection,
       });
       return;
     }
-    writer_->NodeSeen(node.member.node, reply->directory);
+    // An empty directory may stand for one in which another mirror had made and used the groups
+    // that this one has yet to add. No epoch tells of that: their claims are equal.
+    const bool is_empty = std::ranges::none_of(reply->segments, [this](const auto& segment) {
+      return segment.segment.volume == recovered_->descriptor.volume;
+    });
+    if (!is_empty || !volume::IsMirror(recovered_->writer)) {
+      writer_->NodeSeen(node.member.node, reply->directory);
+    }
     std::vector<bool> is_there(writer_->memberships().size());
     for (const protocol::SegmentStatus& segment : reply->segments) {
       const PgId pg = segment.segment.pg;
