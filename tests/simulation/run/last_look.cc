@@ -10,13 +10,16 @@ namespace sextant::simulation {
 namespace {
 
 void AskPages(CheckSuite* checks, StorageHost* host, NodeNo node,
-              const protocol::ReadPagesRequest& request, bool is_again) {
+              const protocol::ReadPagesRequest& request, Instant healed_by) {
+  const bool is_last = checks->facts().sim.loop.now() >= healed_by;
   host->ReadPages(request, [=](const auto& reply) {
     Sim& sim = checks->facts().sim;
-    // A copy of a record may be damaged that nobody has read since.
-    if (absl::IsDataLoss(reply.status()) && !is_again) {
-      return sim.loop.After(LastLook::kHealing, kWorld,
-                            [=] { AskPages(checks, host, node, request, /*is_again=*/true); });
+    // Copies of records may be damaged that nobody has read since. Each read finds one of them.
+    if (absl::IsDataLoss(reply.status()) && !is_last) {
+      const absl::Duration pause =
+          std::clamp(healed_by - sim.loop.now(), absl::ZeroDuration(), LastLook::kHealing / 5);
+      return sim.loop.After(pause, kWorld,
+                            [=] { AskPages(checks, host, node, request, healed_by); });
     }
     if (!reply.ok()) {
       return sim.Violate("I7", "node ", node, ": ", View(reply.status().message()));
@@ -108,7 +111,7 @@ void LastLook::CheckPages() {
                                        .read_point = vdl_,
                                        .pg_lsn = progress_.pgs[pg.value()].last_lsn};
     for (uint64_t i = 0; i < pages; ++i) request.pages.push_back(PageNo(pg.value() * pages + i));
-    AskPages(&checks_, nodes_[node].get(), node, request, /*is_again=*/false);
+    AskPages(&checks_, nodes_[node].get(), node, request, facts_.sim.loop.now() + kHealing);
   }
 }
 
