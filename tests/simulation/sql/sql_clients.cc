@@ -83,6 +83,7 @@ void SqlClients::Run() {
   while (!is_finishing_ && !Life::IsOver()) run::Pause(absl::Milliseconds(5));
   load.Stop();
   if (Life::IsOver()) return;
+  transport.AllowMore(absl::Seconds(1));  // the day's time limit is meant for a few rows
   const auto whole = load.ReadAll(kAnswerPatience);
   if (Life::IsOver() || !whole.ok()) return;
   Judge(load.record());

@@ -15,7 +15,7 @@ using client::NodeReport;
 absl::StatusOr<std::unique_ptr<client::SqlStream>> SqlTransport::Open(const std::string& address,
                                                                       absl::Duration patience) {
   return SqlLine::Open(&network_, self_, address, endpoints_.at(address),
-                       std::min(patience, timeout_) + timeout_);
+                       std::min(patience, timeout_) + timeout_ + more_);
 }
 
 void SqlTransport::Ask(const std::vector<std::string>& addresses,

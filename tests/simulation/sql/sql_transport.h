@@ -23,12 +23,15 @@ class SqlTransport final : public client::Transport {
                                                           absl::Duration patience) override;
   void Ask(const std::vector<std::string>& addresses,
            const std::function<bool(const client::NodeReport&)>& hear) override;
+  // Streams that are opened from now on wait so much longer for an answer.
+  void AllowMore(absl::Duration more) { more_ = more; }
 
  private:
   Network& network_;
   const ProcessId self_;
   const SqlEndpoints endpoints_;
   const absl::Duration timeout_;
+  absl::Duration more_;
 };
 
 }  // namespace sextant::simulation
