@@ -157,7 +157,8 @@ server::RegionMirror::Ways MirrorHost::Ways() {
       .connect =
           [this](const std::string& address) {
             return std::make_shared<OriginLink>(world_.links.network, process_,
-                                                origins_.at(std::stoul(address)), world_.patience);
+                                                origins_.at(std::stoul(address)), world_.patience,
+                                                &misses_);
           },
       .open =
           [this](const compute::Adoption& adoption) -> absl::StatusOr<std::shared_ptr<RegionCopy>> {

@@ -68,6 +68,7 @@ class MirrorHost final : public ReadingHost {
   const int number_;
   const ProcessId process_;
   std::vector<OriginEndpoint> origins_;
+  int misses_ = 0;  // of its links to them
   std::unique_ptr<Life> life_;
   std::unique_ptr<Running> running_;
 };

@@ -34,9 +34,14 @@ absl::StatusOr<protocol::VolumeClaim> OriginLink::Claim() {
 
 absl::StatusOr<v1::TailResponse> OriginLink::Next() {
   if (is_cancelled_) return absl::CancelledError("the mirror stops");
+  // The time limit stands for a broken connection. A real stream has none, and so outlasts a read
+  // of many groups' segments.
+  constexpr int kManyMisses = 20;
+  const absl::Duration more = absl::Seconds(misses_ < kManyMisses ? 0 : 1);
   auto next = AwaitCall<v1::TailResponse>(
-      &network_, self_, origin_.process, patience_ + kIdleWait,
+      &network_, self_, origin_.process, patience_ + kIdleWait + more,
       [tail = origin_.tail, after = after_](auto answer) { tail(after, std::move(answer)); });
+  misses_ = absl::IsDeadlineExceeded(next.status()) ? misses_ + 1 : 0;
   if (next.ok() && !next->records().empty()) after_ = Lsn(next->records().rbegin()->lsn());
   return next;
 }

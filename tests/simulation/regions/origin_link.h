@@ -28,8 +28,14 @@ absl::StatusOr<v1::TailResponse> ReadTail(compute::WriterVolume* volume, Lsn aft
 
 class OriginLink final : public server::OriginLog {
  public:
-  OriginLink(Network* network, ProcessId self, OriginEndpoint origin, absl::Duration patience)
-      : network_(*network), self_(self), origin_(std::move(origin)), patience_(patience) {}
+  // `misses`: reads of the log in a row that had no answer, over this link and those before it.
+  OriginLink(Network* network, ProcessId self, OriginEndpoint origin, absl::Duration patience,
+             int* misses)
+      : network_(*network),
+        self_(self),
+        origin_(std::move(origin)),
+        patience_(patience),
+        misses_(*misses) {}
 
   // --- server::OriginLog
   absl::StatusOr<protocol::VolumeClaim> Claim() override;
@@ -42,6 +48,7 @@ class OriginLink final : public server::OriginLog {
   const ProcessId self_;
   const OriginEndpoint origin_;
   const absl::Duration patience_;
+  int& misses_;
   Lsn after_;
   bool is_cancelled_ = false;
 };
