@@ -30,7 +30,6 @@ struct Descriptor {
 // A descriptor beside a membership, as a claim brings them and a segment keeps them. The later
 // writer's descriptor counts even if it is smaller: that writer has seen every group that was used.
 struct ToldDescriptor {
-  ToldDescriptor() = default;
   ToldDescriptor(const Descriptor& told, const Membership& beside)
       : descriptor(told), writer(MakerOf(beside.epoch)) {}
 

@@ -30,6 +30,16 @@ quorum::SlotSet Discovery::Group::Members() const {
   return slots;
 }
 
+int Discovery::Group::CountInShortestSet() const {
+  const quorum::SlotSet answered = Members();
+  const quorum::QuorumSets sets = membership.Sets();
+  int fewest = quorum::kMembers;
+  for (const quorum::SlotSet set : sets.sets()) {
+    fewest = std::min(fewest, set.Intersect(answered).size());
+  }
+  return fewest;
+}
+
 Discovery::Discovery(VolumeId volume, std::vector<std::string> nodes,
                      std::optional<volume::ToldDescriptor> known)
     : volume_(volume), nodes_(std::move(nodes)), told_(known) {
@@ -52,25 +62,19 @@ void Discovery::Answered(const std::string& node, const protocol::NodeStatus& st
   }
 }
 
-int Discovery::CountMembers(PgId pg) const {
+const Discovery::Group* Discovery::Believed(PgId pg) const {
   const auto found = groups_.find(pg);
-  if (found == groups_.end()) return 0;
+  if (found == groups_.end()) return nullptr;
   const Group& group = found->second;
   const bool may_be_leftover =
       pg != PgId(0) && volume::MakerOf(group.membership.epoch) < told_->descriptor.confirmed_by;
-  if (may_be_leftover) return 0;
-  const quorum::SlotSet answered = group.Members();
-  const quorum::QuorumSets sets = group.membership.Sets();
-  int fewest = quorum::kMembers;
-  for (const quorum::SlotSet set : sets.sets()) {
-    fewest = std::min(fewest, set.Intersect(answered).size());
-  }
-  return fewest;
+  return may_be_leftover ? nullptr : &group;
 }
 
 std::optional<PgId> Discovery::ShortGroup() const {
   for (PgId pg(0); pg.value() < told_->descriptor.geometry.pg_count; pg = pg.Next()) {
-    if (CountMembers(pg) < quorum::kReadQuorum) return pg;
+    const Group* group = Believed(pg);
+    if (!group || !group->membership.Sets().IsReadQuorum(group->Members())) return pg;
   }
   return std::nullopt;
 }
@@ -78,7 +82,7 @@ std::optional<PgId> Discovery::ShortGroup() const {
 bool Discovery::IsComplete() const { return told_ && !ShortGroup(); }
 
 bool Discovery::IsOverruledBy(const volume::ToldDescriptor& told) const {
-  return !told_ || (told.Overrules(*told_) && told.descriptor != told_->descriptor);
+  return told.Overrules(*told_) && told.descriptor != told_->descriptor;
 }
 
 Discovery::Found Discovery::Result() const {
@@ -119,7 +123,9 @@ std::string Discovery::Describe() const {
   }
   const std::optional<PgId> pg = ShortGroup();
   if (!pg) return Text("complete", tail);
-  return Text("pg ", *pg, ": ", CountMembers(*pg), " of ", quorum::kReadQuorum, " members", tail);
+  const Group* group = Believed(*pg);
+  return Text("pg ", *pg, ": ", group ? group->CountInShortestSet() : 0, " of ",
+              quorum::kReadQuorum, " members", tail);
 }
 
 }  // namespace sextant::compute

@@ -48,7 +48,8 @@ class Discovery {
   bool IsComplete() const;
   // Best knowledge so far; memberships are those of the answers when IsComplete.
   Found Result() const;
-  // Whether this, of a member of group 0, would have made the result's descriptor another.
+  // Whether this, of a member of group 0, would have made the result's descriptor another. Needs
+  // IsComplete.
   bool IsOverruledBy(const volume::ToldDescriptor& told) const;
   std::vector<std::string> SilentNodes() const;
   // "pg 0: 2 of 3 members; silent: az3-a, az3-b".
@@ -59,10 +60,11 @@ class Discovery {
     volume::Membership membership;
     std::map<std::string, protocol::SegmentStatus> answers;  // by node
     quorum::SlotSet Members() const;  // answers that come from members, each in its place
+    int CountInShortestSet() const;   // of those, in the set that has the fewest
   };
 
-  // Members of the group that have answered, in the set with the fewest. Needs `told_`.
-  int CountMembers(PgId pg) const;
+  // Null: none has answered, or what they hold may be a leftover. Needs `told_`.
+  const Group* Believed(PgId pg) const;
   // The first group without a read quorum. Needs `told_`.
   std::optional<PgId> ShortGroup() const;
 

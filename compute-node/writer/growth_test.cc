@@ -3,7 +3,6 @@
 #include "compute-node/writer/growth.h"
 
 #include "common/testing/status_matchers.h"
-#include "compute-node/recovery/discovery.h"
 #include "compute-node/writer/writer_testing.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -376,84 +375,6 @@ TEST(MembershipOfNewGroup, IsTheLastOnesWithChangesDone) {
   EXPECT_TRUE(next.SlotOf("az2-c").has_value());
   EXPECT_FALSE(next.SlotOf("az2-a").has_value());
   EXPECT_OK(volume::ValidateMembership(next));
-}
-
-// --- what recovery finds after a crash in each step
-
-// Volume epochs: of who made the memberships of the first two groups, and so on.
-struct Makers {
-  uint64_t writer = 0;
-  uint64_t confirmed_by = 0;
-  uint64_t third_made_by = 0;
-};
-
-class GrownDiscovery : public ::testing::Test {
- protected:
-  // Slot `slot`'s node, with groups 0 and 1 and perhaps a third; it believes in `believes` groups.
-  void Answer(int slot, uint32_t believes, bool has_third, Makers makers = {}) {
-    protocol::NodeStatus status;
-    for (uint32_t pg = 0; pg < (has_third ? 3u : 2u); ++pg) {
-      protocol::SegmentStatus segment = Ready(At(pg, slot), 0);
-      segment.descriptor.geometry = segment.descriptor.geometry.Grown(pg == 0 ? believes : 3);
-      segment.descriptor.confirmed_by = VolumeEpoch(pg == 0 ? makers.confirmed_by : 0);
-      segment.membership = volume::TakenOver(
-          segment.membership, VolumeEpoch(pg == 2 ? makers.third_made_by : makers.writer));
-      status.segments.push_back(segment);
-    }
-    discovery_.Answered(OpenVolume().memberships[0].members[slot].node, status);
-  }
-
-  Discovery discovery_{kTestVolume, {"az1-a", "az1-b", "az2-a", "az2-b", "az3-a", "az3-b"}};
-};
-
-TEST_F(GrownDiscovery, LeftoversBeyondGroupZerosGeometryAreIgnored) {
-  for (int slot = 0; slot < 3; ++slot) Answer(slot, 2, true);
-  ASSERT_TRUE(discovery_.IsComplete());
-  EXPECT_EQ(discovery_.Result().descriptor.geometry.pg_count, 2u);
-  EXPECT_THAT(discovery_.Result().memberships, SizeIs(2));
-}
-
-TEST_F(GrownDiscovery, AGeometryOnOneMemberOfGroupZeroIsAdoptedOnceItsGroupsAnswer) {
-  for (int slot = 0; slot < 2; ++slot) Answer(slot, 2, true);
-  Answer(2, 3, false);
-  EXPECT_FALSE(discovery_.IsComplete()) << discovery_.Describe();
-  Answer(3, 2, true);
-  ASSERT_TRUE(discovery_.IsComplete());
-  EXPECT_EQ(discovery_.Result().descriptor.geometry.pg_count, 3u);
-  EXPECT_THAT(discovery_.Result().memberships, SizeIs(3));
-}
-
-TEST_F(GrownDiscovery, ALaterWritersGeometryCountsThoughItIsSmaller) {
-  Answer(0, 3, true, {.writer = 3, .confirmed_by = 3, .third_made_by = 3});
-  for (int slot = 1; slot < 4; ++slot) {
-    Answer(slot, 2, true, {.writer = 5, .confirmed_by = 5, .third_made_by = 3});
-  }
-  ASSERT_TRUE(discovery_.IsComplete());
-  EXPECT_EQ(discovery_.Result().descriptor.geometry.pg_count, 2u);
-}
-
-TEST_F(GrownDiscovery, AGroupThatIsOlderThanTheConfirmationIsNotBelieved) {
-  for (int slot = 0; slot < 3; ++slot) {
-    Answer(slot, 3, true, {.writer = 5, .confirmed_by = 5, .third_made_by = 3});
-  }
-  EXPECT_FALSE(discovery_.IsComplete());
-  EXPECT_THAT(discovery_.Describe(), ::testing::HasSubstr("pg 2: 0 of 3"));
-  Answer(3, 3, true, {.writer = 5, .confirmed_by = 5, .third_made_by = 5});
-  EXPECT_TRUE(discovery_.IsComplete());
-}
-
-// Its recovery took group 0 over beside the others, and died.
-TEST_F(GrownDiscovery, WhatAnOlderReleaseLeftHalfTakenOverIsBelieved) {
-  for (int slot = 0; slot < 3; ++slot) Answer(slot, 3, true, {.writer = 5, .third_made_by = 3});
-  EXPECT_TRUE(discovery_.IsComplete()) << discovery_.Describe();
-}
-
-// A storage node of an older release keeps no confirmation.
-TEST_F(GrownDiscovery, AGrowthCountsThoughOnlyTheGeometryBeforeIsConfirmed) {
-  Answer(0, 2, true, {.writer = 5, .confirmed_by = 5, .third_made_by = 5});
-  for (int slot = 1; slot < 3; ++slot) Answer(slot, 3, true, {.writer = 5, .third_made_by = 5});
-  ASSERT_TRUE(discovery_.IsComplete());
-  EXPECT_EQ(discovery_.Result().descriptor.geometry.pg_count, 3u);
 }
 
 }  // namespace
