@@ -7,7 +7,6 @@
 #include "common/base/text.h"
 #include "common/rpc/clock.h"
 #include "common/rpc/logging.h"
-#include "common/volume/mirror_claim.h"
 #include "compute-node/volume/effects.h"
 #include "compute-node/volume/writer_volume.h"
 #include "spdlog/spdlog.h"
@@ -124,22 +123,17 @@ void WriterVolume::MembersAnswered(NodeIndex index, uint64_t connection,
       });
       return;
     }
-    // An empty directory may stand for one in which another mirror had made and used the groups
-    // that this one has yet to add. No epoch tells of that: their claims are equal.
-    const bool is_empty = std::ranges::none_of(reply->segments, [this](const auto& segment) {
-      return segment.segment.volume == recovered_->descriptor.volume;
-    });
-    if (!is_empty || !volume::IsMirror(recovered_->writer)) {
-      writer_->NodeSeen(node.member.node, reply->directory);
-    }
     std::vector<bool> is_there(writer_->memberships().size());
     for (const protocol::SegmentStatus& segment : reply->segments) {
       const PgId pg = segment.segment.pg;
       if (segment.segment.volume != recovered_->descriptor.volume) continue;
       if (pg.value() < is_there.size()) is_there[pg.value()] = true;
-      writer_->SegmentSeen(node.member.node, segment);
     }
     const bool is_well = std::ranges::count(is_there, true) > 0;
+    writer_->NodeSeen(node.member.node, reply->directory, is_well);
+    for (const protocol::SegmentStatus& segment : reply->segments) {
+      writer_->SegmentSeen(node.member.node, segment);
+    }
     for (uint32_t pg = 0; pg < is_there.size(); ++pg) {
       const volume::Membership& membership = writer_->MembershipOf(PgId(pg));
       const auto slot = membership.SlotOf(node.member.node);

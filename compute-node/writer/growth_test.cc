@@ -3,6 +3,7 @@
 #include "compute-node/writer/growth.h"
 
 #include "common/testing/status_matchers.h"
+#include "common/volume/mirror_claim.h"
 #include "compute-node/writer/writer_testing.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -351,6 +352,28 @@ TEST(Growth, NothingIsMadeOnANodeThatWasNotHeard) {
   ASSERT_THAT(rig.creates, SizeIs(1));
   EXPECT_EQ(rig.creates[0].node, "az2-b");
   EXPECT_EQ(rig.creates[0].request.directory, DirectoryId(8));
+}
+
+// Two mirrors have one claim: the other may have made and used the group in the lost directory.
+TEST(Growth, AMirrorMakesNothingOnANodeThatShowsNothing) {
+  for (const bool is_mirror : {false, true}) {
+    RecoveredVolume volume = OpenVolume();
+    if (is_mirror) volume.writer = volume::MirrorOf(kTestWriter);
+    WriterRig rig({}, volume);
+    for (int slot = 0; slot < 6; ++slot) {
+      const std::string& node = volume.memberships[0].members[slot].node;
+      rig.writer.NodeSeen(node, kTestDirectory, /*is_well=*/slot != 5);
+      protocol::SegmentStatus status = Ready(At(0, slot), 40);
+      status.writer = volume.writer;
+      if (slot != 5) rig.writer.MemberUp(At(0, slot), status);
+    }
+    rig.Take();
+    rig.Prove();
+    EXPECT_THAT(rig.writer.CheckAppend(10, {PageNo(20)}),
+                StatusIs(absl::StatusCode::kResourceExhausted));
+    rig.Take();
+    EXPECT_THAT(rig.creates, SizeIs(is_mirror ? 5 : 6));
+  }
 }
 
 class LimitedGrowthStory : public GrowthStory {

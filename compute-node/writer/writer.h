@@ -215,8 +215,9 @@ class Writer {
   void ReadFenced();
 
   // --- members. What a node's status says of its data directory, whenever it is answered: nothing
-  // is made on a node that was not heard.
-  void NodeSeen(const std::string& node, DirectoryId directory);
+  // is made on a node that was not heard. `is_well`: it shows segments of this volume; a mirror
+  // hears no other node.
+  void NodeSeen(const std::string& node, DirectoryId directory, bool is_well = true);
   // `status` is what the segment said when its node's stream came up; SegmentSeen
   // finds out whose it is, and has it dropped if it counts no more.
   void SegmentSeen(const std::string& node, const protocol::SegmentStatus& status);

@@ -5,6 +5,7 @@
 #include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/volume/mirror_claim.h"
 #include "compute-node/writer/writer.h"
 
 namespace sextant::compute {
@@ -39,8 +40,11 @@ bool Writer::IsCandidate(MemberAddress member) const {
 
 // --- what segments say
 
-void Writer::NodeSeen(const std::string& node, DirectoryId directory) {
+void Writer::NodeSeen(const std::string& node, DirectoryId directory, bool is_well) {
   if (is_fenced_) return;
+  // An empty directory may stand for one in which another mirror had made and used the groups that
+  // this one has yet to add. No epoch tells of that: their claims are equal.
+  if (!is_well && volume::IsMirror(volume_.writer)) return;
   const auto known = directories_.find(node);
   if (known != directories_.end() && known->second.directory == directory) return;
   directories_[node] = {directory, guard_.Request()};
