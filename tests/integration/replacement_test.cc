@@ -114,7 +114,7 @@ TEST_F(ReplacementTest, RebuiltFromPagesUnderLoadWithAnUndoAndADeadWriter) {
   ASSERT_OK(ledger.WaitForProgress(60));
   ASSERT_EQ(Segment("undo --pg 0 --from az2-b --wait").exit_code, 0);
   const CommandResult undone = held.get();
-  EXPECT_NE(undone.exit_code, 0) << undone.output;
+  EXPECT_EQ(undone.exit_code, 1) << undone.output;
   EXPECT_NE(undone.errors.find("the change was undone"), std::string::npos) << undone.errors;
   Replace("az2-b", "az2-c");
   ASSERT_OK(ledger.WaitForProgress(30));
