@@ -35,8 +35,8 @@ absl::Status MakeEmptyFolder(const std::string& path) {
 }
 
 // The log is collected while it is written, so that after a fault much stands in page versions
-// alone.
-const std::vector<std::string> kCollectSoon = {"--collect-log", "64KiB"};
+// alone. Faults wait for the first collection, so the threshold is low.
+const std::vector<std::string> kCollectSoon = {"--collect-log", "8KiB"};
 const std::vector<std::string> kHoldLittle = {"--retain-s", "0", "--reader-hold-s", "1"};
 
 // Far beyond what the clients of SQL write in any run: the volume grows to hold it.
