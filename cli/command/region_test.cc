@@ -134,7 +134,7 @@ TEST_F(RegionCommandTest, ANewOneCopiesPagesWhereTheLogIsGone) {
   ASSERT_EQ(up.exit_code, kExitOk) << up.text;
   Sql("eu", "CREATE TABLE t(x, y)");
   const std::string fill =
-      "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 4000) "
+      "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1500) "
       "INSERT INTO t SELECT i, randomblob(2000) FROM n; UPDATE t SET y = randomblob(2000)";
   EXPECT_EQ(Sql("eu", fill), "");
   const std::string sum = "SELECT count(*), sum(x), sum(length(y)) FROM t";

@@ -51,15 +51,16 @@ class ChinookTest : public ::testing::Test {
     for (const std::string& file : {std::string(SEXTANT_CHINOOK), kSetup}) {
       ASSERT_EQ(RunCommand(Text("sqlite3 ", reference(), " < ", file)).exit_code, 0);
     }
+    const CommandResult expected = RunCommand(Text("sqlite3 ", reference(), " < ", kQueries));
+    ASSERT_EQ(expected.exit_code, 0) << expected.errors;
+    expected_ = expected.output;
   }
 
   void ExpectSameAnswers(const std::string& flags = "") {
-    const CommandResult expected = RunCommand(Text("sqlite3 ", reference(), " < ", kQueries));
-    ASSERT_EQ(expected.exit_code, 0) << expected.errors;
-    ASSERT_GT(expected.output.size(), 10000u);
+    ASSERT_GT(expected_.size(), 10000u);
     const CommandResult actual = Sql(kQueries, flags);
     EXPECT_EQ(actual.exit_code, 0) << actual.errors;
-    EXPECT_EQ(actual.output, expected.output);
+    EXPECT_EQ(actual.output, expected_);
   }
 
   std::string reference() const { return folder_.path() + "/reference.db"; }
@@ -68,6 +69,7 @@ class ChinookTest : public ::testing::Test {
   const std::string kQueries = SEXTANT_SOURCE_DIR "/tests/integration/chinook/queries.sql";
   TemporaryFolder folder_;
   std::string directory_;
+  std::string expected_;  // what the SQLite shell answers
   uint32_t readers_ = 0;
   std::unique_ptr<Cluster> cluster_;
 };

@@ -14,7 +14,7 @@
 namespace sextant::testing {
 namespace {
 
-constexpr uint64_t kSegmentBytes = 64 << 10;
+constexpr uint64_t kSegmentBytes = 32 << 10;
 constexpr int64_t kPagesPerGroup = kSegmentBytes / 4096;
 
 class GrowthTest : public BothClustersTest {

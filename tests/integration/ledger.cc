@@ -11,9 +11,8 @@
 namespace sextant::testing {
 namespace {
 
-// Of a writer between two pairs: no synchronisation, but the tests beside it need the machine too,
-// and a refused client must not spin while the writer is down.
-constexpr std::chrono::milliseconds kRest(5), kRestAfterRefusal(20);
+// A refused client must not spin while the writer is down.
+constexpr std::chrono::milliseconds kRestAfterRefusal(20);
 
 // Long enough that pages fill and split, and different for each pair.
 std::string Padding(int thread, int64_t n, std::string_view side) {
@@ -33,7 +32,8 @@ absl::Status Ledger::Create(const std::string& endpoint) {
       .status();
 }
 
-Ledger::Ledger(std::vector<std::string> endpoints, int threads) : endpoints_(std::move(endpoints)) {
+Ledger::Ledger(std::vector<std::string> endpoints, int threads, std::chrono::milliseconds rest)
+    : endpoints_(std::move(endpoints)), rest_(rest) {
   for (int thread = 0; thread < threads; ++thread) {
     threads_.emplace_back([this, thread] { Run(thread); });
   }
@@ -60,7 +60,7 @@ void Ledger::Run(int thread) {
       acknowledged_.emplace(thread, n);
       ++acknowledged_count_;
     }
-    std::this_thread::sleep_for(is_acknowledged ? kRest : kRestAfterRefusal);
+    std::this_thread::sleep_for(is_acknowledged ? rest_ : kRestAfterRefusal);
   }
 }
 

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <mutex>
 #include <set>
 #include <string>
@@ -22,10 +23,15 @@ class Ledger {
   // Creates the table.
   static absl::Status Create(const std::string& endpoint);
 
+  // A writer's rest between two pairs: the tests beside it need the machine too. The long one is
+  // for a load that goes on beside seconds of other work, such as a repair.
+  static constexpr std::chrono::milliseconds kShortRest{5}, kLongRest{25};
+
   // Starts `threads` writers, which go on (following the writer among the nodes) until Stop().
-  Ledger(std::vector<std::string> endpoints, int threads);
-  Ledger(std::string endpoint, int threads)
-      : Ledger(std::vector<std::string>{std::move(endpoint)}, threads) {}
+  Ledger(std::vector<std::string> endpoints, int threads,
+         std::chrono::milliseconds rest = kShortRest);
+  Ledger(std::string endpoint, int threads, std::chrono::milliseconds rest = kShortRest)
+      : Ledger(std::vector<std::string>{std::move(endpoint)}, threads, rest) {}
   ~Ledger() { Stop(); }
   void Stop();
 
@@ -42,6 +48,7 @@ class Ledger {
   void Run(int thread);
 
   const std::vector<std::string> endpoints_;
+  const std::chrono::milliseconds rest_;
   std::atomic<bool> stop_ = false;
   std::atomic<int64_t> acknowledged_count_ = 0;
   mutable std::mutex mutex_;

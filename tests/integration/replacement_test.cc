@@ -28,7 +28,7 @@ class ReplacementTest : public ::testing::Test {
   void SetUp() override {
     // The nodes inherit them: the log is collected soon, and copying takes seconds.
     setenv("SEXTANT_COLLECT_LOG", "64KiB", 1);
-    setenv("SEXTANT_REPAIR_RATE", "4MiB", 1);
+    setenv("SEXTANT_REPAIR_RATE", "1536KiB", 1);
     setenv("SEXTANT_MAX_MEMBER_ABSENCE_S", "1", 1);
     setenv("SEXTANT_RETAIN_S", "0", 1);
     setenv("SEXTANT_READER_HOLD_S", "0", 1);
@@ -42,7 +42,7 @@ class ReplacementTest : public ::testing::Test {
     ASSERT_OK(client
                   .Execute("CREATE TABLE big(a INTEGER PRIMARY KEY, b BLOB);"
                            "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE "
-                           "i < 3000) INSERT INTO big SELECT i, randomblob(3000) FROM n")
+                           "i < 1000) INSERT INTO big SELECT i, randomblob(3000) FROM n")
                   .status());
     ASSERT_OK(Ledger::Create(cluster_->sql_endpoint()));
   }
@@ -80,15 +80,11 @@ class ReplacementTest : public ::testing::Test {
     std::filesystem::remove_all(Directory() + "/" + node);
     ASSERT_OK(cluster_->StartNode(node));
   }
-  // Until every node's log begins above nothing: what is older exists as pages only.
-  void WaitUntilCollected(const Ledger& ledger) {
-    for (int i = 0; i < 300; ++i) {
-      const CommandResult status = RunCommand(
-          Text(BinaryPath("sextant"), " cluster status --output json --dir ", Directory()));
-      if (status.output.find("\"log_start\": 0,") == std::string::npos) return;
-      ASSERT_OK(ledger.WaitForProgress(5));
-    }
-    FAIL() << "the log is not collected";
+  // Every node's log begins above nothing: what is older exists as pages only.
+  bool IsCollected() {
+    const CommandResult status = RunCommand(
+        Text(BinaryPath("sextant"), " cluster status --output json --dir ", Directory()));
+    return status.output.find("\"log_start\": 0,") == std::string::npos;
   }
   bool IsWhole(const std::string& sum) {
     SqlClient client(cluster_->sql_endpoint());
@@ -104,9 +100,9 @@ class ReplacementTest : public ::testing::Test {
 // A rebuild that was undone half-way and asked for again once left out the pages copied before:
 // the new segment counted as whole, and its reads gave zeros.
 TEST_F(ReplacementTest, RebuiltFromPagesUnderLoadWithAnUndoAndADeadWriter) {
-  Ledger ledger(cluster_->sql_endpoint(), 2);
+  Ledger ledger(cluster_->sql_endpoint(), 2, Ledger::kLongRest);
   ASSERT_OK(ledger.WaitForProgress(50));
-  WaitUntilCollected(ledger);
+  ASSERT_TRUE(Await([this] { return IsCollected(); })) << "the log is not collected";
   auto held = std::async(std::launch::async, [this] {  // it is not over before it is undone
     return Segment("replace --pg 0 --from az2-b --to az2-c --hold --wait --timeout-ms 240000");
   });
@@ -126,13 +122,13 @@ TEST_F(ReplacementTest, RebuiltFromPagesUnderLoadWithAnUndoAndADeadWriter) {
   ASSERT_OK(ledger.WaitForProgress(20));
   ledger.Stop();
   ASSERT_OK(ledger.Verify(cluster_->sql_endpoint()));
-  ASSERT_TRUE(IsWhole("3000 9000000"));
+  ASSERT_TRUE(IsWhole("1000 3000000"));
   // Now the rebuilt copies must answer: two of the others are gone and the cache is empty.
   ASSERT_OK(cluster_->KillNode("az3-a"));
   ASSERT_OK(cluster_->KillNode("az2-a"));
   ASSERT_OK(cluster_->KillWriter());
   ASSERT_OK(cluster_->StartWriter());
-  ASSERT_TRUE(IsWhole("3000 9000000"));
+  ASSERT_TRUE(IsWhole("1000 3000000"));
 }
 
 // Nobody asks for anything here.
@@ -143,7 +139,7 @@ class StandInTest : public ReplacementTest {
 };
 
 TEST_F(StandInTest, ASpareTakesThePlaceOfANodeThatStaysAway) {
-  Ledger ledger(cluster_->sql_endpoint(), 2);
+  Ledger ledger(cluster_->sql_endpoint(), 2, Ledger::kLongRest);
   ASSERT_OK(ledger.WaitForProgress(20));
   ASSERT_OK(cluster_->KillNode("az1-a"));
   EXPECT_TRUE(Await([&] {

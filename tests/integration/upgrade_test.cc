@@ -58,7 +58,7 @@ TEST_F(UpgradeTest, FromAReleaseAndBackUnderLoad) {
   ASSERT_OK(state);
   const std::vector<std::string> endpoints = state->ComputeAddresses();
   ASSERT_OK(Ledger::Create(endpoints[0]));
-  Ledger ledger(endpoints, /*threads=*/2);
+  Ledger ledger(endpoints, /*threads=*/2, Ledger::kLongRest);
   ASSERT_OK(ledger.WaitForProgress(50));
 
   const std::string next = std::filesystem::path(BinaryPath("sextant")).parent_path().string();
