@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Formats every C++ file of the repository, or with --check lists those that are not formatted.
+# `--check STAMP` leaves out the files that have not changed since the last clean check with that stamp.
 # Only clang-format 14 (Debian 12's) counts: other versions break lines elsewhere.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -12,7 +13,16 @@ fi
 mode=(-i)
 [[ "${1:-}" == --check ]] && mode=(--dry-run -Werror)
 
+stamp="${2:-}" changed=()
+if [[ -n "$stamp" ]]; then
+  [[ "$stamp" -nt .clang-format && "$stamp" -nt deploy/format.sh ]] && changed=(-cnewer "$stamp")
+  touch "$stamp.next"
+fi
+
 mapfile -t files < <(find access backup bench cli cluster common compute-node doors edge-node embedded extension fault \
-  storage-node tests \( -name '*.h' -o -name '*.cc' \) -print | sort)
-clang-format "${mode[@]}" "${files[@]}" || { echo "format: run 'make format'" >&2; exit 1; }
+  storage-node tests \( -name '*.h' -o -name '*.cc' \) "${changed[@]}" -print | sort)
+if ((${#files[@]} > 0)); then
+  clang-format "${mode[@]}" "${files[@]}" || { echo "format: run 'make format'" >&2; exit 1; }
+fi
+[[ -z "$stamp" ]] || mv "$stamp.next" "$stamp"
 echo "format: ${#files[@]} files"

@@ -6,5 +6,5 @@ add_test(NAME lint_units COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DI
 set_tests_properties(lint lint_self_test lint_clean_sources lint_units PROPERTIES TIMEOUT 60 LABELS lint)
 
 # The format of every C++ file, so that `make test` sees what CI's lint step would refuse.
-add_test(NAME format COMMAND ${PROJECT_SOURCE_DIR}/deploy/format.sh --check)
+add_test(NAME format COMMAND ${PROJECT_SOURCE_DIR}/deploy/format.sh --check ${CMAKE_CURRENT_BINARY_DIR}/formatted)
 set_tests_properties(format PROPERTIES LABELS lint)

@@ -18,6 +18,7 @@ for program in sextant sextant-storage-node sextant-compute-node sextant-edge-no
 done
 
 export CCACHE_BASEDIR="$folder" CCACHE_NOHASHDIR=1 # the same objects serve the next run, in another folder
+PATH="/usr/lib/ccache:$PATH"
 fetched=()
 git -C "$checkout" rev-parse HEAD >/dev/null 2>&1 && fetched=("file://$checkout") # sources may come without their history
 "$checkout/tests/package/use_client.sh" "$checkout" "$folder/prefix" "${fetched[@]}"
