@@ -24,6 +24,7 @@ sextant_binary(sextant RPC
           command/upgrade_command.cc command/usage_error.cc command/user_command.cc command/volume_command.cc command/volume_file_command.cc
   DEPS sextant_backup sextant_edge_routes sextant_binlog_log sextant_cli sextant_cluster_client sextant_cluster
        sextant_fault_run sextant_region_links sextant_rpc CURL::libcurl yaml-cpp)
+sextant_test_program(sextant)
 
 
 sextant_test(cli_test RPC WHOLE
@@ -34,6 +35,6 @@ sextant_test(cli_command_test RPC
              SOURCES command/backup_test.cc command/command_test.cc command/folder_test.cc command/prompt_test.cc command/region_test.cc
              DEPS sextant_cluster sextant_sql_service sextant_sql_testing TIMEOUT 300 LABELS integration)
 if(TARGET cli_command_test)
-  target_compile_definitions(cli_command_test PRIVATE SEXTANT_BINARY="$<TARGET_FILE:sextant>")
-  add_dependencies(cli_command_test sextant sextant-storage-node sextant-compute-node)
+  target_compile_definitions(cli_command_test PRIVATE SEXTANT_BINARY="${SEXTANT_TEST_PROGRAMS}/sextant")
+  add_dependencies(cli_command_test sextant_test_programs)
 endif()

@@ -24,6 +24,7 @@ sextant_binary(sextant-compute-node RPC SOURCES main.cc cluster_look.cc binlog_p
                        role_parts.cc served_copy.cc writer_role.cc
                DEPS sextant_archiver sextant_client sextant_cluster_client sextant_compute_service sextant_doors sextant_failover sextant_redo_source sextant_region_mirror sextant_sql_service sextant_net
                     sextant_allocator)
+sextant_test_program(sextant-compute-node)
 sextant_test(compute_service_test RPC WHOLE
              SOURCES activity_test.cc compute_service_test.cc database_users_test.cc other_regions_test.cc
                      reader_report_test.cc redo_service_test.cc sql_channel_test.cc sql_service_test.cc

@@ -2,9 +2,9 @@
 add_library(sextant_fault_testing STATIC fault_testing.cc)
 target_link_libraries(sextant_fault_testing PUBLIC sextant_options sextant_fault_run sextant_testing)
 target_compile_definitions(sextant_fault_testing PUBLIC
-  SEXTANT_BIN_DIR="${CMAKE_RUNTIME_OUTPUT_DIRECTORY}" SEXTANT_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+  SEXTANT_BIN_DIR="${SEXTANT_TEST_PROGRAMS}" SEXTANT_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 sextant_reads_headers(sextant_fault_testing shell)
-add_dependencies(sextant_fault_testing sextant sextant-storage-node sextant-compute-node sextant-edge-node)
+add_dependencies(sextant_fault_testing sextant_test_programs)
 
 sextant_test(fault_scenarios_test RPC
              SOURCES fault_command_test.cc file_damage_test.cc planted_bug_test.cc scenarios_test.cc

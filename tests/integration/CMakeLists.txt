@@ -4,10 +4,10 @@ add_library(sextant_integration STATIC
 target_link_libraries(sextant_integration PUBLIC sextant_options sextant_client sextant_embedded sextant_sql_service
                       sextant_cluster sextant_testing)
 target_compile_definitions(sextant_integration PUBLIC
-  SEXTANT_BIN_DIR="${CMAKE_RUNTIME_OUTPUT_DIRECTORY}" SEXTANT_SOURCE_DIR="${PROJECT_SOURCE_DIR}"
+  SEXTANT_BIN_DIR="${SEXTANT_TEST_PROGRAMS}" SEXTANT_SOURCE_DIR="${PROJECT_SOURCE_DIR}"
   SEXTANT_CHINOOK="${PROJECT_SOURCE_DIR}/../shared/data/chinook.sql")
 sextant_reads_headers(sextant_integration shell)
-add_dependencies(sextant_integration sextant sextant-storage-node sextant-compute-node)
+add_dependencies(sextant_integration sextant_test_programs)
 
 sextant_test(cluster_test RPC
              SOURCES chinook_test.cc cluster_growth_test.cc damaged_files_test.cc paused_writer_test.cc
@@ -21,17 +21,17 @@ sextant_test(connections_test RPC
              DEPS sextant_access sextant_client sextant_cluster sextant_edge_routes sextant_http_client
                   sextant_mysql_client sextant_testing nlohmann_json::nlohmann_json
              TIMEOUT 300 LABELS integration)
-target_compile_definitions(connections_test PRIVATE SEXTANT_BIN_DIR="${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
-add_dependencies(connections_test sextant sextant-storage-node sextant-compute-node sextant-edge-node)
+target_compile_definitions(connections_test PRIVATE SEXTANT_BIN_DIR="${SEXTANT_TEST_PROGRAMS}")
+add_dependencies(connections_test sextant_test_programs)
 
 # The traditional path has no storage nodes, and its tests need none of the clusters above.
 add_library(sextant_binlog_processes INTERFACE)
 target_link_libraries(sextant_binlog_processes INTERFACE sextant_client sextant_cluster sextant_binlog_testing
                       sextant_rpc sextant_testing)
-target_compile_definitions(sextant_binlog_processes INTERFACE SEXTANT_BIN_DIR="${CMAKE_RUNTIME_OUTPUT_DIRECTORY}"
+target_compile_definitions(sextant_binlog_processes INTERFACE SEXTANT_BIN_DIR="${SEXTANT_TEST_PROGRAMS}"
                            SEXTANT_RELEASES="${PROJECT_SOURCE_DIR}/../shared/releases")
 sextant_test(binlog_test RPC
              SOURCES binlog_power_loss_test.cc binlog_release_test.cc binlog_reseed_test.cc binlog_test.cc
                      command.cc sql_client.cc
              DEPS sextant_binlog_processes sextant_fault_tools TIMEOUT 300 LABELS integration)
-add_dependencies(binlog_test sextant-compute-node)
+add_dependencies(binlog_test sextant_test_programs)
