@@ -31,4 +31,11 @@ CommandResult RunCommand(const std::string& command) {
 
 std::string BinaryPath(const std::string& name) { return std::string(SEXTANT_BIN_DIR "/") + name; }
 
+bool IsLogCollected(const std::string& directory) {
+  const std::string status =
+      RunCommand(BinaryPath("sextant") + " cluster status --output json --dir " + directory).output;
+  return status.find("\"log_start\": ") != std::string::npos &&
+         status.find("\"log_start\": 0") == std::string::npos;
+}
+
 }  // namespace sextant::testing

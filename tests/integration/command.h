@@ -14,7 +14,11 @@ struct CommandResult {
 // Runs `command` with /bin/sh, with no standard input, and waits for it.
 CommandResult RunCommand(const std::string& command);
 
-// Path of a binary in build/bin.
+// Path of the tests' copy of a program (cmake/SextantTestPrograms.cmake).
 std::string BinaryPath(const std::string& name);
+
+// By `sextant cluster status`: every segment of the cluster in `directory` holds what is older than
+// its log as pages only.
+bool IsLogCollected(const std::string& directory);
 
 }  // namespace sextant::testing

@@ -55,7 +55,8 @@ class DamagedFilesTest : public ::testing::Test {
                              "i + 1 FROM n WHERE i < 20) SELECT randomblob(2000) FROM n")
                     .status());
     }
-    ASSERT_TRUE(Await([this] { return IsCollected(); })) << "the log is not collected";
+    ASSERT_TRUE(Await([this] { return IsLogCollected(Directory()); }))
+        << "the log is not collected";
     digest_ = client.QueryOne(kDigest).value_or("?");
   }
   void TearDown() override {
@@ -123,11 +124,6 @@ class DamagedFilesTest : public ::testing::Test {
         nullptr, /*allow_exceptions=*/false);
   }
 
-  // Nodes hold what is older than their log as pages only.
-  bool IsCollected() {
-    const std::string status = Status().dump();
-    return status.find("\"log_start\":0") == std::string::npos;
-  }
   // What `status` says of each node's only segment.
   bool IsDamaged(const std::string& node) {
     for (const Json& entry : Status().value("nodes", Json::array())) {

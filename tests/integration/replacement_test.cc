@@ -80,12 +80,6 @@ class ReplacementTest : public ::testing::Test {
     std::filesystem::remove_all(Directory() + "/" + node);
     ASSERT_OK(cluster_->StartNode(node));
   }
-  // Every node's log begins above nothing: what is older exists as pages only.
-  bool IsCollected() {
-    const CommandResult status = RunCommand(
-        Text(BinaryPath("sextant"), " cluster status --output json --dir ", Directory()));
-    return status.output.find("\"log_start\": 0,") == std::string::npos;
-  }
   bool IsWhole(const std::string& sum) {
     SqlClient client(cluster_->sql_endpoint());
     EXPECT_EQ(client.QueryOne("PRAGMA integrity_check").value_or("?"), "ok");
@@ -102,7 +96,7 @@ class ReplacementTest : public ::testing::Test {
 TEST_F(ReplacementTest, RebuiltFromPagesUnderLoadWithAnUndoAndADeadWriter) {
   Ledger ledger(cluster_->sql_endpoint(), 2, Ledger::kLongRest);
   ASSERT_OK(ledger.WaitForProgress(50));
-  ASSERT_TRUE(Await([this] { return IsCollected(); })) << "the log is not collected";
+  ASSERT_TRUE(Await([this] { return IsLogCollected(Directory()); })) << "the log is not collected";
   auto held = std::async(std::launch::async, [this] {  // it is not over before it is undone
     return Segment("replace --pg 0 --from az2-b --to az2-c --hold --wait --timeout-ms 240000");
   });
