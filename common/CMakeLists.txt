@@ -2,7 +2,7 @@
 sextant_core_library(sextant_base
                      SOURCES base/byte_size.cc base/check.cc base/crc32c.cc base/histogram.cc log/batch.cc log/record.cc
                              page/delta.cc protocol/mtr_codec.cc quorum/quorum.cc volume/geometry.cc
-                             volume/membership.cc volume/new_volume.cc volume/truncations.cc
+                             volume/membership.cc volume/new_volume.cc volume/region_claim.cc volume/truncations.cc
                      DEPS absl::status absl::statusor absl::strings absl::time)
 
 if(NOT SEXTANT_CLIENT_ONLY)

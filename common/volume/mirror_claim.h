@@ -25,13 +25,6 @@ constexpr bool IsMirror(WriterId writer) {
   return (writer.value() & mirror_claim::kMarkBits) == mirror_claim::kMark;
 }
 
-// The first epoch of a region that begins to write. The region that wrote before may raise its own
-// a few times more; where both meet, the newer one is to be the higher.
-constexpr VolumeEpoch FirstEpochOfRegion(VolumeEpoch highest_seen) {
-  constexpr uint64_t kStep = 1000;
-  return VolumeEpoch((highest_seen.value() / kStep + 1) * kStep);
-}
-
 // Where a region goes on that copies pages in place of a log. A write quorum of every protection
 // group stores it before any segment is told of that VDL: no record here shows the group's tail.
 struct CopyGoal {

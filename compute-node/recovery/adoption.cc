@@ -65,7 +65,7 @@ absl::StatusOr<VolumeEpoch> NextEpoch(const Discovery::Found& found, VolumeEpoch
                                       bool takes_region) {
   const VolumeEpoch highest = std::max(at_least, found.highest_epoch);
   if (!volume::IsMirror(found.writer)) return highest.Next();
-  if (takes_region) return volume::FirstEpochOfRegion(highest);
+  if (takes_region) return VolumeEpoch((highest.value() / 1000 + 1) * 1000);
   return WithDuty(
       absl::FailedPreconditionError(
           "these storage nodes keep the log of another region, which writes: tell this "
