@@ -17,6 +17,8 @@ using PgId = StrongInt<struct PgIdTag, uint32_t>;
 using PageNo = StrongInt<struct PageNoTag>;
 // Raised by every recovery; fences every older writer (SIGMOD'18, section 2.4).
 using VolumeEpoch = StrongInt<struct VolumeEpochTag>;
+// Orders the mirrors of one region within a volume epoch. 0: a claim that all of them share.
+using MirrorTerm = StrongInt<struct MirrorTermTag, uint32_t>;
 // Raised by every change of the members of a protection group (SIGMOD'18, section 4.1).
 using MembershipEpoch = StrongInt<struct MembershipEpochTag>;
 // Raised whenever the volume grows by a protection group.

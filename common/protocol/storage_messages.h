@@ -41,6 +41,7 @@ struct AppendAck {
   // So many bytes of batches the node still takes before it refuses them for want of room; nullopt:
   // plenty, or an older node that does not say.
   std::optional<uint64_t> room = {};
+  MirrorTerm term = {};  // as in SegmentStatus
 };
 
 // How far a segment has come that is rebuilt from its peers' pages, since their log no longer
@@ -71,6 +72,7 @@ struct EpochAnswer {
   // For so long from the question on the segment's word holds: whoever claims the volume meanwhile
   // answers no client before it has passed. Zero: it does not.
   absl::Duration lease = {};
+  MirrorTerm term = {};  // as in SegmentStatus
 };
 
 // Everything a segment says of itself: for recovery, for a connecting writer, for `cluster status`.
@@ -103,6 +105,8 @@ struct SegmentStatus {
   // What is left of the longest lease that was granted here, or may have been.
   absl::Duration lease_left = {};
   volume::CopyGoal copy_goal = {};  // the highest that a mirror gave it
+  MirrorTerm term = {};             // the highest that a mirror has claimed within `epoch`
+  bool is_term_pending = false;     // no membership of that term has arrived yet
 };
 
 // A storage node and the segments it hosts.
@@ -111,6 +115,7 @@ struct NodeStatus {
   std::string zone;
   std::vector<SegmentStatus> segments;
   DirectoryId directory{};  // that holds them
+  bool knows_terms = true;  // false: an older release, which does not fence one mirror for another
 };
 
 // Makes a segment of a new protection group. Idempotent for an equal descriptor and membership, and
@@ -144,6 +149,10 @@ struct RaiseEpochRequest {
   // it, of an older release, is refused with UNAVAILABLE until they have ended.
   bool waits_for_leases = true;
   volume::CopyGoal copy_goal = {};  // the higher one stays
+  // Among mirrors, whose `epoch` and `writer` are equal, a lower term is refused. So is an equal
+  // one of another claimant, unless `membership` is of that term.
+  MirrorTerm term = {};
+  WriterId claimant = {};
 };
 
 // Records in (after, min(through, scl)], in order, each once, none annulled, at least one record if

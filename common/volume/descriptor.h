@@ -31,15 +31,17 @@ struct Descriptor {
 // writer's descriptor counts even if it is smaller: that writer has seen every group that was used.
 struct ToldDescriptor {
   ToldDescriptor(const Descriptor& told, const Membership& beside)
-      : descriptor(told), writer(MakerOf(beside.epoch)) {}
+      : descriptor(told), writer(MakerOf(beside.epoch)), term(TermOf(beside.epoch)) {}
 
   bool Overrules(const ToldDescriptor& other) const {
-    return std::tie(writer, descriptor.geometry.epoch, descriptor.confirmed_by) >
-           std::tie(other.writer, other.descriptor.geometry.epoch, other.descriptor.confirmed_by);
+    return std::tie(writer, term, descriptor.geometry.epoch, descriptor.confirmed_by) >
+           std::tie(other.writer, other.term, other.descriptor.geometry.epoch,
+                    other.descriptor.confirmed_by);
   }
 
   Descriptor descriptor;
   VolumeEpoch writer;
+  MirrorTerm term;  // a mirror of a later term is a later writer
 };
 
 // Records in (vdl, upper] that were written in an epoch below `epoch` are annulled for ever, also

@@ -16,6 +16,10 @@ using quorum::SlotSet;
 
 constexpr size_t kMaxChanges = quorum::kMaxSlots - quorum::kMembers;
 constexpr int kTurnBits = 32;  // of a membership epoch; above them the volume epoch
+// A mirror with a term divides those bits into this flag, its term and a shorter turn.
+constexpr uint64_t kHasTerm = uint64_t{1} << (kTurnBits - 1);
+constexpr int kTermTurnBits = 12;
+constexpr uint64_t kLastTurnOfTerm = (uint64_t{1} << kTermTurnBits) - 1;
 
 // `set` with each change's candidate in the place of the one it replaces.
 SlotSet Replaced(SlotSet set, const MemberChange& change) {
@@ -152,16 +156,34 @@ std::optional<Slot> Membership::SlotOf(const std::string& node) const {
   return found;
 }
 
-Membership TakenOver(Membership membership, VolumeEpoch epoch) {
+Membership TakenOver(Membership membership, VolumeEpoch epoch, MirrorTerm term) {
+  uint64_t first = (epoch.value() << kTurnBits) + 1;
+  if (term > MirrorTerm()) first |= kHasTerm | uint64_t{term.value()} << kTermTurnBits;
   // Above whatever was heard, also if somebody made that up.
-  membership.epoch =
-      std::max(membership.epoch.Next(), MembershipEpoch((epoch.value() << kTurnBits) + 1));
+  membership.epoch = std::max(membership.epoch.Next(), MembershipEpoch(first));
   return membership;
 }
 
 VolumeEpoch MakerOf(MembershipEpoch epoch) { return VolumeEpoch(epoch.value() >> kTurnBits); }
 
+MirrorTerm TermOf(MembershipEpoch epoch) {
+  if ((epoch.value() & kHasTerm) == 0) return {};
+  return MirrorTerm(static_cast<uint32_t>(epoch.value() >> kTermTurnBits) & kLastTerm.value());
+}
+
+MirrorTerm TermOf(MembershipEpoch epoch, VolumeEpoch within) {
+  return MakerOf(epoch) == within ? TermOf(epoch) : MirrorTerm();
+}
+
+bool HasTurnsLeft(MembershipEpoch epoch) {
+  return TermOf(epoch) == MirrorTerm() ||
+         (epoch.value() & kLastTurnOfTerm) + 1 + kMaxChanges <= kLastTurnOfTerm;
+}
+
 std::string FormatMembershipEpoch(MembershipEpoch epoch) {
+  if (TermOf(epoch) > MirrorTerm()) {
+    return Text(MakerOf(epoch), ".", TermOf(epoch), ".", epoch.value() & kLastTurnOfTerm);
+  }
   constexpr uint64_t kTurnMask = (uint64_t{1} << kTurnBits) - 1;
   return Text(MakerOf(epoch), ".", epoch.value() & kTurnMask);
 }

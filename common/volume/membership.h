@@ -55,13 +55,24 @@ struct Membership {
   std::optional<quorum::Slot> SlotOf(const std::string& node) const;
 };
 
-// `membership` as the writer of `epoch` takes it over: the same members, the first of its turns.
-Membership TakenOver(Membership membership, VolumeEpoch epoch);
+// The highest term that fits into a membership epoch.
+inline constexpr MirrorTerm kLastTerm{(1U << 19) - 1};
+
+// `membership` as the writer of `epoch`, or the mirror of `term` in it, takes it over: the same
+// members, the first of its turns.
+Membership TakenOver(Membership membership, VolumeEpoch epoch, MirrorTerm term = {});
 
 // The epoch of the writer that made a membership; 0 for the one that a volume is created with.
 VolumeEpoch MakerOf(MembershipEpoch epoch);
+// The term of the mirror that made a membership; 0 for a writer and for a shared claim.
+MirrorTerm TermOf(MembershipEpoch epoch);
+// The same, and 0 if the membership was not made within the volume epoch `within`.
+MirrorTerm TermOf(MembershipEpoch epoch, VolumeEpoch within);
+// Whether a term has numbers left after `epoch` to begin a change and to end all that are begun.
+bool HasTurnsLeft(MembershipEpoch epoch);
 
-// "6.2": second membership that the writer of volume epoch 6 made of the group.
+// "6.2": second membership that the writer of volume epoch 6 made of the group. "6.3.2": the
+// second that the mirror of term 3 made in that epoch.
 std::string FormatMembershipEpoch(MembershipEpoch epoch);
 
 // INVALID_ARGUMENT, saying what is wrong: not six members in the base, a node twice (other than as

@@ -63,6 +63,8 @@ struct SegmentState {
   // more. None of them lies below first_position.
   PositionSet healed;
   volume::CopyGoal copy_goal = {};
+  // Promised to a mirror within `epoch`, while `membership` is of an earlier term; otherwise 0.
+  MirrorTerm pending_term = {};
 
   bool operator==(const SegmentState&) const = default;
 };
