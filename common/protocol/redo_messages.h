@@ -32,11 +32,15 @@ struct RedoMtr {
   bool operator==(const RedoMtr&) const;
 };
 
-// VDL reached `vdl` at `time_us`, microseconds since 1970 by the writer's clock: when the commits
-// since the step before it became durable.
+// The durable commits above the step before, through `vdl`, and their commit time: microseconds
+// since 1970 by the clock of the writer that made them. docs/PROTOCOL.md, "Commit times".
 struct DurableStep {
   Lsn vdl;
   int64_t time_us = 0;
+  // The time is not recorded: the commits were made at `time_us` or earlier.
+  bool is_upper_bound = false;
+  // How much later they became durable at the sender. Readers measure their lag from there.
+  int64_t durable_after_us = 0;
   bool operator==(const DurableStep&) const = default;
 };
 
@@ -71,7 +75,7 @@ struct FollowStart {
   Lsn after;
   // If is_jump:
   std::vector<Lsn> tails;  // by PG
-  // The newest commits up to `after`, which is the last, and when each became durable.
+  // The newest commits up to `after`, which is the last, and the time of each.
   std::vector<DurableStep> history;
 };
 struct FollowDurable {
@@ -81,6 +85,8 @@ struct FollowDurable {
   Lsn floor;
   // Those above the last one told, ascending; the last is `vdl`, unless it stood still.
   std::vector<DurableStep> steps;
+  // Every commit acknowledged before this time lies at or below `vdl`. Empty: an older writer.
+  std::optional<int64_t> complete_us;
 };
 
 // Parts count in this order.
