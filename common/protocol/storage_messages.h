@@ -115,6 +115,7 @@ struct NodeStatus {
   std::string zone;
   std::vector<SegmentStatus> segments;
   DirectoryId directory{};  // that holds them
+  uint64_t copy_id = 0;     // identifies this copy of the directory; 0: it is the original
   bool knows_terms = true;  // false: an older release, which does not fence one mirror for another
 };
 

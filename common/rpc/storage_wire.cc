@@ -253,13 +253,15 @@ void ToProto(const protocol::NodeStatus& status, v1::NodeStatus* out) {
     ToProto(segment, out->add_segments());
   }
   out->set_directory(status.directory.value());
+  out->set_copy_id(status.copy_id);
 }
 
 absl::StatusOr<protocol::NodeStatus> FromProto(const v1::NodeStatus& in) {
   protocol::NodeStatus status{.node = in.node(),
                               .zone = in.zone(),
                               .segments = {},
-                              .directory = DirectoryId(in.directory())};
+                              .directory = DirectoryId(in.directory()),
+                              .copy_id = in.copy_id()};
   for (const v1::SegmentStatus& s : in.segments()) {
     ASSIGN_OR_RETURN(protocol::SegmentStatus segment, FromProto(s));
     status.segments.push_back(std::move(segment));

@@ -146,6 +146,8 @@ class WriterVolume final : public ServedVolume, private ReadSource {
   bool HasHeads(const std::vector<PageNo>& pages) const;
   VolumeEpoch epoch() const override;
   VolumeId volume() const override;
+  // NodeStatus::copy_id of each member of group 0 that has answered since the volume opened.
+  std::vector<uint64_t> MemberCopyIds() const;
 
   // Replaces the segment of `pg` on node `from` by one on node `to`; membership_changer.h has the
   // rules. `done`, on any thread: OK when the change is under way; status() tells how far it is.
@@ -238,6 +240,7 @@ class WriterVolume final : public ServedVolume, private ReadSource {
     Outbox outbox;
     bool is_up = false;
     uint64_t connection = 0;  // counts ups and downs, so that late answers are known
+    std::optional<uint64_t> copy_id;
   };
 
   WriterVolume(WriterVolumeOptions options, volume::Membership membership,

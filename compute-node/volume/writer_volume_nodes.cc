@@ -130,6 +130,7 @@ void WriterVolume::MembersAnswered(NodeIndex index, uint64_t connection,
       if (pg.value() < is_there.size()) is_there[pg.value()] = true;
     }
     const bool is_well = std::ranges::count(is_there, true) > 0;
+    node.copy_id = reply->copy_id;
     writer_->NodeSeen(node.member.node, reply->directory, is_well);
     for (const protocol::SegmentStatus& segment : reply->segments) {
       writer_->SegmentSeen(node.member.node, segment);
@@ -146,6 +147,18 @@ void WriterVolume::MembersAnswered(NodeIndex index, uint64_t connection,
     Settle(&effects);
   }
   effects.Run();
+}
+
+std::vector<uint64_t> WriterVolume::MemberCopyIds() const {
+  std::vector<uint64_t> ids;
+  std::lock_guard lock(mutex_);
+  if (!writer_) return ids;
+  for (const auto& node : nodes_) {
+    if (node->copy_id && writer_->MembershipOf(PgId(0)).SlotOf(node->member.node)) {
+      ids.push_back(*node->copy_id);
+    }
+  }
+  return ids;
 }
 
 void WriterVolume::PerformRaise(const WriterOutput::RaiseEpoch& raise) {

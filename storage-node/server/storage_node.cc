@@ -380,6 +380,7 @@ absl::Status StorageNodeImpl::ReplacePage(SegmentId segment, const PageRepair::R
 protocol::NodeStatus StorageNodeImpl::Status() const {
   protocol::NodeStatus status{.node = options_.node, .zone = options_.zone};
   status.directory = store_->directory();
+  status.copy_id = options_.copy_id;
   const bool is_table_damaged = store_->IsMendedByOpening();
   for (SegmentSlot* slot : segments_.All()) {
     std::lock_guard<std::mutex> lock(slot->mutex);

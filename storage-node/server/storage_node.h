@@ -55,6 +55,7 @@ struct StorageNodeOptions {
   absl::Duration read_lease = absl::Milliseconds(400);
   // Told how long each sync took, on the committer thread; may be empty.
   std::function<void(absl::Duration)> observe_commit;
+  uint64_t copy_id = 0;  // see NodeStatus
 };
 
 struct StorageNodeCounters {  // since start; read without stopping anything
