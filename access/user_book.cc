@@ -15,10 +15,6 @@ constexpr size_t kMaxNameBytes = 32;  // MySQL's
 constexpr double kMostWrongLogins = 20;
 constexpr double kForgottenPerSecond = 1;
 
-absl::Status UsersUnknown() {
-  return absl::UnavailableError("this node does not know its users yet: retry in a moment");
-}
-
 }  // namespace
 
 User UserOf(std::string name, std::string_view role, std::string sha256, std::string sha1) {
@@ -52,6 +48,11 @@ bool UserBook::SetUsers(const std::vector<User>& users) {
   return is_change;
 }
 
+void UserBook::ExplainUnknown(std::string why) {
+  std::unique_lock lock(mutex_);
+  why_unknown_ = std::move(why);
+}
+
 bool UserBook::IsLoginRequired() const {
   std::shared_lock lock(mutex_);
   return needs_login_ || !is_known_ || !users_.empty();
@@ -59,7 +60,7 @@ bool UserBook::IsLoginRequired() const {
 
 absl::StatusOr<Login> UserBook::WithoutLogin() const {
   std::shared_lock lock(mutex_);
-  if (!is_known_) return UsersUnknown();
+  if (!is_known_) return absl::UnavailableError(why_unknown_);
   if (!needs_login_ && users_.empty()) return Login{};
   return absl::UnauthenticatedError("this server takes a login: give a user and a password");
 }
@@ -70,7 +71,7 @@ absl::StatusOr<Login> UserBook::LogIn(std::optional<std::string_view> name,
   const std::string wanted = absl::AsciiStrToLower(absl::string_view(given.data(), given.size()));
   {
     std::shared_lock lock(mutex_);
-    if (!is_known_) return UsersUnknown();
+    if (!is_known_) return absl::UnavailableError(why_unknown_);
     if (!needs_login_ && users_.empty()) return Login{};
     // All are tried, so that the time does not tell which of them there are.
     const User* found = nullptr;

@@ -25,6 +25,12 @@ bool QuorumSets::IsReadQuorum(SlotSet answered) const {
       sets_, [&](SlotSet set) { return set.Intersect(answered).size() >= kReadQuorum; });
 }
 
+int QuorumSets::CountInShortestSet(SlotSet answered) const {
+  int fewest = kMembers;
+  for (const SlotSet set : sets_) fewest = std::min(fewest, set.Intersect(answered).size());
+  return fewest;
+}
+
 Lsn QuorumSets::DurableLsn(std::span<const Lsn> scl_by_slot) const {
   Lsn durable(UINT64_MAX);
   for (SlotSet set : sets_) {

@@ -72,6 +72,8 @@ class QuorumSets {
   bool IsWriteQuorum(SlotSet answered) const;
   // At least kReadQuorum of every set has answered.
   bool IsReadQuorum(SlotSet answered) const;
+  // How many have answered in the set that has the fewest: the number to show beside a quorum.
+  int CountInShortestSet(SlotSet answered) const;
   // PGCL: the highest LSN that a write quorum has reached, given each slot's SCL (indexed by slot;
   // slots beyond the span count as Lsn{0}).
   Lsn DurableLsn(std::span<const Lsn> scl_by_slot) const;

@@ -53,6 +53,11 @@ class Attachment {
     target_ = nullptr;
     why_not_ = std::move(why_not);
   }
+  // Replaces the reason that is given while there is no target.
+  void Explain(absl::Status why_not) {
+    std::lock_guard lock(mutex_);
+    why_not_ = std::move(why_not);
+  }
   // Waits until nobody uses a target any more. False: not within `timeout`.
   bool AwaitUnused(absl::Duration timeout = absl::InfiniteDuration()) {
     std::unique_lock lock(mutex_);

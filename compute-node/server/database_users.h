@@ -8,6 +8,8 @@
 
 #include <functional>
 #include <mutex>
+#include <string>
+#include <utility>
 #include <vector>
 
 #include "access/user_book.h"
@@ -27,6 +29,8 @@ class DatabaseUsers {
   auth::Authenticator& authenticator() { return book_; }
   const auth::Authenticator& authenticator() const { return book_; }
   bool is_known() const;
+  // The message with which logins are refused until the users are known.
+  void ExplainUnknown(std::string why) { book_.ExplainUnknown(std::move(why)); }
 
   // `executor` lives until AwaitUnused has returned. Calls `known` once the users are, which may be
   // now; not after Detach.
