@@ -64,7 +64,7 @@ class UserBook final : public Authenticator {
   mutable std::shared_mutex mutex_;  // of what follows
   bool is_known_ = false;            // whether users_ was set
   std::map<std::string, User> users_;
-  std::string why_unknown_ = "this node has not opened the database yet: retry in a moment";
+  std::string why_unknown_ = "this node does not know its users yet: retry in a moment";
 
   std::mutex refusals_mutex_;
   double wrong_logins_ = 0;  // of late: they are forgotten at a steady rate
