@@ -75,8 +75,13 @@ class LifeSign {
     call_->Finish(&reply_, &status_, this);
   }
   // A connection that broke is none of silence: the step that waits fails by itself.
-  bool came() const { return !absl::IsDeadlineExceeded(rpc::FromGrpc(status_, "")); }
-  void Cancel() { context_.TryCancel(); }
+  bool is_overdue() const {
+    return !is_cancelled_ && absl::IsDeadlineExceeded(rpc::FromGrpc(status_, ""));
+  }
+  void Cancel() {
+    is_cancelled_ = true;
+    context_.TryCancel();
+  }
 
  private:
   grpc::GenericStub stub_;
@@ -84,6 +89,17 @@ class LifeSign {
   std::unique_ptr<grpc::ClientAsyncResponseReader<grpc::ByteBuffer>> call_;
   grpc::ByteBuffer reply_;
   grpc::Status status_;
+  bool is_cancelled_ = false;
+};
+
+// An operation on the stream; it comes out of the queue with this object as its tag.
+struct StreamStep {
+  void* Begin() {
+    is_done = false;
+    return this;
+  }
+  bool is_done = true;
+  bool ok = false;
 };
 
 struct Call {
@@ -95,32 +111,47 @@ struct Call {
     }
   }
 
-  // Waits for the step that was begun with this object as its tag; false: it failed.
-  bool Await() {
-    std::unique_ptr<LifeSign> life_sign;
-    for (;;) {
-      const absl::Time until = life_sign ? absl::InfiniteFuture() : absl::Now() + kSilence;
-      void* tag = nullptr;
-      bool ok = false;
-      if (queue.AsyncNext(&tag, &ok, absl::ToChronoTime(until)) == grpc::CompletionQueue::TIMEOUT) {
-        life_sign = std::make_unique<LifeSign>(channel, &queue);
-      } else if (tag == this) {
-        // None is left under way: nobody would look for it while the session is quiet.
-        if (life_sign) life_sign->Cancel();
-        bool is_over = false;
-        if (life_sign) queue.Next(&tag, &is_over);
-        return ok;
-      } else if (!std::exchange(life_sign, nullptr)->came()) {
-        is_silent = true;
-        context.TryCancel();  // which ends the step
-      }
+  // Takes one event from the queue; false: none came by `until`.
+  bool Poll(absl::Time until) {
+    void* tag = nullptr;
+    bool ok = false;
+    if (queue.AsyncNext(&tag, &ok, absl::ToChronoTime(until)) != grpc::CompletionQueue::GOT_EVENT) {
+      return false;
     }
+    if (tag != life_sign.get()) {
+      *static_cast<StreamStep*>(tag) = {.is_done = true, .ok = ok};
+    } else if (std::exchange(life_sign, nullptr)->is_overdue()) {
+      is_silent = true;
+      context.TryCancel();  // which ends every step
+    }
+    return true;
+  }
+
+  // Waits for a step that was begun; false: it failed.
+  bool Await(const StreamStep& awaited) {
+    while (!awaited.is_done) {
+      if (Poll(life_sign ? absl::InfiniteFuture() : absl::Now() + kSilence)) continue;
+      life_sign = std::make_unique<LifeSign>(channel, &queue);
+    }
+    // None is left under way: nobody would look for it while the session is quiet.
+    if (life_sign) life_sign->Cancel();
+    while (life_sign) Poll(absl::InfiniteFuture());
+    return awaited.ok;
+  }
+
+  void BeginRead() {
+    if (!std::exchange(is_reading, true)) messages->Read(&incoming, read.Begin());
   }
 
   std::shared_ptr<grpc::Channel> channel;
   grpc::CompletionQueue queue;
   grpc::ClientContext context;
   std::unique_ptr<grpc::ClientAsyncReaderWriter<v1::SqlRequest, v1::SqlResponse>> messages;
+  std::unique_ptr<LifeSign> life_sign;
+  StreamStep step, read;    // one read may be under way beside any other step
+  bool is_reading = false;  // `read` was begun, and its result was not taken
+  v1::SqlResponse incoming;
+  absl::Time last_heard = absl::Now();
   bool is_silent = false;
   bool is_finished = false;
   grpc::Status status;
@@ -141,6 +172,7 @@ class GrpcSqlStream final : public SqlStream {
   void Cancel() override { call_->context.TryCancel(); }
 
  private:
+  bool HasEnded();
   bool Write(const v1::SqlRequest& message);
 
   const std::unique_ptr<Call> call_;
@@ -148,12 +180,13 @@ class GrpcSqlStream final : public SqlStream {
 
 GrpcSqlStream::~GrpcSqlStream() {
   if (call_->is_finished) return;
-  call_->messages->WritesDone(call_.get());
+  call_->messages->WritesDone(call_->step.Begin());
   // A server that hangs must not hold up our end: it learns of it when the connection closes.
   call_->context.TryCancel();
-  call_->Await();
-  call_->messages->Finish(&call_->status, call_.get());
-  call_->Await();
+  call_->Await(call_->step);
+  call_->Await(call_->read);
+  call_->messages->Finish(&call_->status, call_->step.Begin());
+  call_->Await(call_->step);
 }
 
 absl::Status GrpcSqlStream::CheckSize(const v1::SqlRequest& request) const {
@@ -165,28 +198,45 @@ absl::Status GrpcSqlStream::CheckSize(const v1::SqlRequest& request) const {
                                     address(), " takes ", most, ": load large values in parts"));
 }
 
+// A write to a connection that the node has closed seems to succeed. Only a read shows its end.
+bool GrpcSqlStream::HasEnded() {
+  if (call_->is_finished) return true;
+  if (absl::Now() - call_->last_heard >= kQuietConnection) NoticeClosedConnections();
+  call_->BeginRead();
+  if (!call_->read.is_done) call_->Poll(absl::UnixEpoch());
+  return call_->read.is_done && !call_->read.ok;
+}
+
+// gRPC may report a failed write although its bytes have left. So a request counts as sent once its
+// last message was given to gRPC, and Receive reports the loss.
 bool GrpcSqlStream::Send(const v1::SqlRequest& request) {
-  if (call_->is_finished) return false;
-  if (!rpc::NeedsPieces(request)) return Write(request);
+  if (HasEnded()) return false;
+  if (!rpc::NeedsPieces(request)) {
+    Write(request);
+    return true;
+  }
   rpc::PieceCutter<v1::SqlRequest> pieces(request);
   for (v1::SqlRequest piece; !pieces.is_done();) {
     pieces.Next(&piece);
-    if (!Write(piece)) return false;
+    if (!Write(piece) && !pieces.is_done()) return false;
   }
   return true;
 }
 
 bool GrpcSqlStream::Write(const v1::SqlRequest& message) {
-  call_->messages->Write(message, call_.get());
-  return call_->Await();
+  call_->messages->Write(message, call_->step.Begin());
+  return call_->Await(call_->step);
 }
 
 bool GrpcSqlStream::Receive(v1::SqlResponse* response) {
   rpc::PieceJoiner<v1::SqlResponse> pieces;
   for (bool is_whole = false; !is_whole;) {
     if (call_->is_finished) return false;
-    call_->messages->Read(response, call_.get());
-    if (!call_->Await()) return false;
+    call_->BeginRead();
+    if (!call_->Await(call_->read)) return false;
+    call_->is_reading = false;
+    call_->last_heard = absl::Now();
+    *response = std::move(call_->incoming);
     if (!pieces.Add(response, &is_whole).ok()) {
       call_->context.TryCancel();
       return false;
@@ -202,8 +252,8 @@ const absl::Status& GrpcSqlStream::end() {
     while (Receive(&unread)) {
     }
     call_->is_finished = true;
-    call_->messages->Finish(&call_->status, call_.get());
-    call_->Await();
+    call_->messages->Finish(&call_->status, call_->step.Begin());
+    call_->Await(call_->step);
     call_->end = rpc::FromGrpc(call_->status, address());
     if (call_->is_silent) {
       call_->end = absl::UnavailableError(Text(address(), ": the node does not answer"));
@@ -226,10 +276,10 @@ absl::StatusOr<std::unique_ptr<SqlStream>> SqlStream::Open(const std::string& ad
   auto call = std::make_unique<Call>();
   ASSIGN_OR_RETURN(call->channel, Connect(address, deadline));
   v1::SqlService::Stub stub(call->channel);
-  call->messages = stub.AsyncSession(&call->context, &call->queue, call.get());
-  call->Await();
-  call->messages->ReadInitialMetadata(call.get());
-  call->Await();
+  call->messages = stub.AsyncSession(&call->context, &call->queue, call->step.Begin());
+  call->Await(call->step);
+  call->messages->ReadInitialMetadata(call->step.Begin());
+  call->Await(call->step);
   const bool is_open = call->context.GetServerInitialMetadata().count("sextant-session") > 0;
   auto stream = std::make_unique<GrpcSqlStream>(address, std::move(call));
   if (is_open) return stream;

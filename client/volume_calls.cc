@@ -53,6 +53,11 @@ absl::StatusOr<VolumeNode> VolumeCalls::Connect(Preference preference, Instant d
   const absl::StatusOr<std::string> address = directory_.Find(preference, deadline, is_cancelled);
   if (!address.ok()) return address.status();
   VolumeNode node = NodeAt(*address);
+  // An append on a connection that is already closed would have an unknown outcome.
+  const int64_t now_ns = absl::GetCurrentTimeNanos();
+  if (absl::Nanoseconds(now_ns - last_call_ns_.exchange(now_ns)) >= kQuietConnection) {
+    NoticeClosedConnections();
+  }
   const absl::Duration patience = std::min(deadline - run::Now(), kNodeTimeout);
   if (WaitUntilConnected(node.channel.get(), absl::Now() + patience).ok()) return node;
   Suspect(node);

@@ -70,6 +70,7 @@ class VolumeCalls {
   const VolumeOptions options_;
   Directory directory_;
   std::atomic<uint64_t> token_{0};
+  std::atomic<int64_t> last_call_ns_{0};
   std::mutex mutex_;                         // of what follows
   std::map<std::string, VolumeNode> nodes_;  // by address
 };
