@@ -30,14 +30,19 @@ absl::Status ShareAuthority(const std::string& dir) {
   ASSIGN_OR_RETURN(const std::vector<Region> regions,
                    LoadRegions(std::filesystem::path(dir).parent_path().string()));
   std::error_code error;
+  if (std::filesystem::exists(AuthorityPath(dir), error)) return absl::OkStatus();
   std::filesystem::create_directories(Folder(dir), error);
   for (const Region& region : regions) {
+    if (!std::filesystem::exists(AuthorityPath(region.dir), error)) continue;
+    // The certificate comes last and whole: an interrupted copy is repeated.
     for (const char* file : {"/ca-key.pem", "/ca.pem"}) {
-      if (!std::filesystem::exists(Folder(region.dir) + file, error)) continue;
-      std::filesystem::copy_file(Folder(region.dir) + file, Folder(dir) + file,
-                                 std::filesystem::copy_options::skip_existing, error);
+      const std::string partial = Folder(dir) + file + ".new";
+      std::filesystem::copy_file(Folder(region.dir) + file, partial,
+                                 std::filesystem::copy_options::overwrite_existing, error);
+      if (!error) std::filesystem::rename(partial, Folder(dir) + file, error);
       if (error) return CannotUse("write", Folder(dir), error);
     }
+    break;
   }
   return absl::OkStatus();
 }
