@@ -26,6 +26,10 @@ class NodeFinder {
   // A session of such a node, if there is one that nothing has to be waited for; null: Find does
   // it.
   virtual std::unique_ptr<SqlStream> TakeNow(Preference) { return nullptr; }
+  // Whether a session that is connected to this writer also reads there, and not where Find says.
+  virtual bool PrefersToReadAt(const std::string& /*writer*/) const { return false; }
+  // A read runs at this writer, whatever Find says, because its transaction or settings are there.
+  virtual void NoteReadAt(const std::string& /*writer*/) {}
   // It refused, or broke off.
   virtual void Suspect(const std::string& address) = 0;
   // A node that does not write says who does.

@@ -1,6 +1,7 @@
 // See sql_calls.h.
 #include "client/sql_calls.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "client/errors.h"
@@ -15,6 +16,10 @@ namespace {
 
 // To connect to a node that is there; one that is not refuses at once, or is silent.
 constexpr absl::Duration kConnectTimeout = absl::Seconds(3);
+
+bool IsQuery(const StatementKind& kind) {
+  return !kind.needs_writer && !kind.may_roll_back && kind.after == StatementKind::kAsBefore;
+}
 
 }  // namespace
 
@@ -59,6 +64,7 @@ SqlCalls::Place SqlCalls::ChoosePlace() const {
     if (kind.needs_writer) return kWriter;
   }
   if (streams_[kWriter] == nullptr) return kHome;
+  if (finder_->PrefersToReadAt(streams_[kWriter]->address())) return kWriter;
   const auto& statements = request_.statements();
   return std::any_of(statements.begin(), statements.end(),
                      [](const auto& statement) { return AsksOwnWrites(statement.sql()); })
@@ -99,6 +105,10 @@ absl::Status SqlCalls::SendTo(SqlStream& stream) {
   RETURN_IF_ERROR(stream.CheckSize(request_));
   if (!stream.Send(request_)) return stream.end();
   is_sent_ = true;
+  const bool holds_state = pinned_ != nullptr || states_[kWriter].has_settings;
+  if (place_ == kWriter && holds_state && std::ranges::any_of(undone_, IsQuery)) {
+    finder_->NoteReadAt(stream.address());
+  }
   return absl::OkStatus();
 }
 

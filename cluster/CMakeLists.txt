@@ -2,10 +2,10 @@
 # answers in one picture.
 sextant_library(sextant_cluster
                 SOURCES addresses.cc cluster_state.cc distances.cc end_on_signal.cc folder_lock.cc home.cc launch_command.cc
-                        local_cluster.cc process.cc regions.cc security.cc
+                        local_cluster.cc process.cc programs.cc regions.cc security.cc
                 DEPS sextant_access sextant_base sextant_json absl::time)
 sextant_library(sextant_cluster_client RPC
-                SOURCES compute_client.cc picture.cc picture_json.cc region_json.cc region_promotion.cc region_views.cc
+                SOURCES compute_client.cc feature_use.cc picture.cc picture_json.cc region_json.cc region_promotion.cc region_views.cc
                         status_client.cc wholeness.cc
                 DEPS sextant_cluster sextant_rpc sextant_proto sextant_json)
 # sextant_region_links: distances between regions of one machine.

@@ -155,23 +155,24 @@ ClusterState NewClusterState(const ClusterSettings& settings) {
 std::string StateToJson(const ClusterState& state) {
   Json nodes = Json::array();
   for (const NodeState& node : state.nodes) nodes.push_back(NodeToJson(node));
-  const Json json = {{"sextant_cluster", kFormat},
-                     {"segment_bytes", state.settings.segment_bytes},
-                     {"page_bytes", state.settings.page_bytes},
-                     {"protection_groups", state.settings.protection_groups},
-                     {"spares", state.settings.spares},
-                     {"readers", state.settings.readers},
-                     {"mode", state.settings.mode},
-                     {"replicas", state.settings.replicas},
-                     {"semi_sync_acks", state.settings.semi_sync_acks},
-                     {"is_volume_created", state.is_volume_created},
-                     {"is_secure", state.is_secure},
-                     {"region", state.region},
-                     {"folder", state.home.folder},
-                     {"boot", state.home.boot},
-                     {"programs", state.programs},
-                     {"programs_before", state.programs_before},
-                     {"nodes", std::move(nodes)}};
+  Json json = {{"sextant_cluster", kFormat},
+               {"segment_bytes", state.settings.segment_bytes},
+               {"page_bytes", state.settings.page_bytes},
+               {"protection_groups", state.settings.protection_groups},
+               {"spares", state.settings.spares},
+               {"readers", state.settings.readers},
+               {"mode", state.settings.mode},
+               {"replicas", state.settings.replicas},
+               {"semi_sync_acks", state.settings.semi_sync_acks},
+               {"is_volume_created", state.is_volume_created},
+               {"is_secure", state.is_secure},
+               {"region", state.region},
+               {"folder", state.home.folder},
+               {"boot", state.home.boot},
+               {"programs", state.programs},
+               {"programs_before", state.programs_before},
+               {"nodes", std::move(nodes)}};
+  if (state.features.has_value()) json["features"] = *state.features;
   return JsonText(json, 2) + "\n";
 }
 
@@ -197,6 +198,9 @@ absl::StatusOr<ClusterState> StateFromJson(const std::string& text) {
     state.home = {json.value("folder", ""), json.value("boot", "")};
     state.programs = json.value("programs", "");
     state.programs_before = json.value("programs_before", "");
+    if (json.contains("features")) {
+      state.features = json.at("features").get<std::vector<std::string>>();
+    }
     for (const Json& node : json.at("nodes")) state.nodes.push_back(NodeFromJson(node));
     const auto is_writer = [](const NodeState& node) { return node.is_writer(); };
     if (std::count_if(state.nodes.begin(), state.nodes.end(), is_writer) != 1) {

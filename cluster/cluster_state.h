@@ -9,6 +9,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <system_error>
@@ -66,6 +67,8 @@ struct ClusterState {
   // Folders of the servers' programs, now and before the last upgrade. Empty: those beside the
   // `sextant` that starts them.
   std::string programs, programs_before;
+  // Of the programs that were started last (programs.h); unset: an older command started them.
+  std::optional<std::vector<std::string>> features;
 
   const NodeState& writer() const;
   bool is_stopped() const;  // none of its nodes runs

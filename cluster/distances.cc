@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "cluster/file_text.h"
+#include "cluster/home.h"
 #include "common/base/text.h"
 #include "common/json/json_text.h"
 
@@ -69,6 +70,9 @@ absl::StatusOr<Distances> LoadDistances(const std::string& dir) {
       distances.round_trips[{pair.at("from"), pair.at("to")}] =
           absl::Microseconds(pair.at("us").get<int64_t>());
     }
+    // A copy of the folder must not use the original's relay, which leads to the original's nodes.
+    const std::string folder = HomeOf(dir).folder;
+    if (json.value("folder", folder) != folder) return distances;
     distances.relay = {json.at("pid").get<pid_t>(), json.at("start_time").get<uint64_t>()};
     distances.links = json.at("links").get<std::map<std::string, std::string>>();
     return distances;
@@ -85,6 +89,7 @@ absl::Status SaveDistances(const std::string& dir, const Distances& distances) {
         {{"from", pair.first}, {"to", pair.second}, {"us", absl::ToInt64Microseconds(time)}});
   }
   const Json json = {{"round_trips", std::move(pairs)},
+                     {"folder", HomeOf(dir).folder},
                      {"pid", distances.relay.pid},
                      {"start_time", distances.relay.start_time},
                      {"links", distances.links}};

@@ -3,6 +3,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <utility>
@@ -82,13 +83,13 @@ std::vector<std::string> NodeCommand(const Binaries& binaries, const std::string
 
 // By the environment, for a release that does not know them would refuse the flags. What the user
 // has set there stands.
-std::vector<std::string> DoorsOf(const NodeState& node) {
-  std::vector<std::string> environment;
+std::vector<std::string> WithDoors(const NodeState& node, std::vector<std::string> environment) {
   for (const auto& [name, address] :
        {std::pair(kHttpVariable, node.http), std::pair(kMysqlVariable, node.mysql)}) {
-    if (!address.empty() && std::getenv(name) == nullptr) {
-      environment.push_back(Text(name, "=", address));
-    }
+    const std::string prefix = Text(name, "=");
+    const auto is_given = [&prefix](const std::string& entry) { return entry.starts_with(prefix); };
+    if (address.empty() || std::getenv(name) != nullptr) continue;
+    if (std::ranges::none_of(environment, is_given)) environment.push_back(prefix + address);
   }
   return environment;
 }
@@ -124,7 +125,7 @@ LaunchOptions NodeLaunch(const Binaries& binaries, const std::string& dir,
   return {.command = NodeCommand(binaries, dir, state, node, log_level, changes),
           .log_file = LogPath(dir, node.name),
           .drop_environment = kOwnVariables,
-          .add_environment = DoorsOf(node),
+          .add_environment = WithDoors(node, changes.environment),
           .directory = dir};
 }
 

@@ -24,7 +24,8 @@ absl::StatusOr<Binaries> FindBinaries(std::string folder = "");
 struct LaunchChanges {
   // Where `from` reaches `to`, if not at the address that `to` listens at (fault/relay).
   std::function<std::string(const NodeState& from, const NodeState& to)> route;
-  std::vector<std::string> flags;  // added at the end
+  std::vector<std::string> flags;        // added at the end
+  std::vector<std::string> environment;  // NAME=VALUE, of variables that this process lacks
 };
 
 // Where users want libSQL's and MySQL's clients served, in place of a node's own addresses.

@@ -33,10 +33,17 @@ bool Contains(const Names& names, const std::string& name) {
   return std::find(names.begin(), names.end(), name) != names.end();
 }
 
+// Without a slash at its end, so that its parent is the folder of the other regions.
+fs::path AbsoluteFolderPath(const std::string& dir) {
+  std::error_code ignored;  // the path is empty then, and its first use fails
+  const fs::path path = fs::absolute(dir, ignored).lexically_normal();
+  return path.has_filename() ? path : path.parent_path();
+}
+
 // DIR as an absolute path, made if it does not exist, refused if it holds anything but a cluster.
 absl::StatusOr<std::string> PrepareFolder(const std::string& dir) {
   std::error_code error;
-  const fs::path path = fs::absolute(dir, error).lexically_normal();
+  const fs::path path = AbsoluteFolderPath(dir);
   fs::create_directories(path, error);
   if (error) return CannotUse("create", dir, error);
   if (fs::exists(path / "cluster.json", error)) return path.string();
@@ -113,6 +120,7 @@ absl::StatusOr<ClusterState> CreateState(const std::string& dir,
   ASSIGN_OR_RETURN(const ClusterSettings settings, NewSettings(requested));
   ClusterState state = NewClusterState(settings);
   state.region = requested.region;
+  state.features.emplace();  // nothing has run on it
   state.is_volume_created = !requested.makes_volume;
   RETURN_IF_ERROR(GiveAddresses(&state));
   std::error_code error;
@@ -198,19 +206,21 @@ absl::StatusOr<LocalCluster> LocalCluster::OpenOrCreate(const std::string& dir,
     RETURN_IF_ERROR(CheckRoom(path));
     ASSIGN_OR_RETURN(state, CreateState(path, requested));
   }
-  if (requested.is_secure && !state.is_secure) {
-    state.is_secure = true;
-    RETURN_IF_ERROR(EnsureCertificates(path, state));
-    RETURN_IF_ERROR(SaveState(path, &state));
+  LocalCluster cluster(path, std::move(lock), std::move(state), std::move(progress));
+  if (requested.is_secure && !cluster.state_.is_secure) {
+    RETURN_IF_ERROR(cluster.EnsureOwnAddresses());  // the certificates name them
+    cluster.state_.is_secure = true;
+    RETURN_IF_ERROR(EnsureCertificates(path, cluster.state_));
+    RETURN_IF_ERROR(SaveState(path, &cluster.state_));
   }
-  return LocalCluster(path, std::move(lock), std::move(state), std::move(progress));
+  return cluster;
 }
 
 absl::StatusOr<LocalCluster> LocalCluster::Open(const std::string& dir, absl::Duration patience,
                                                 Progress progress) {
   RETURN_IF_ERROR(
       LoadState(dir).status());  // before the lock file could be made in a stranger's folder
-  const std::string path = fs::absolute(dir).lexically_normal().string();
+  const std::string path = AbsoluteFolderPath(dir).string();
   ASSIGN_OR_RETURN(FolderLock lock, FolderLock::Take(path, patience));
   ASSIGN_OR_RETURN(ClusterState state, LoadState(path));
   return LocalCluster(path, std::move(lock), std::move(state), std::move(progress));
@@ -243,14 +253,15 @@ absl::Status LocalCluster::EnsureOwnAddresses() {
 }
 
 absl::Status LocalCluster::LaunchNode(NodeState* node, const std::string& log_level,
-                                      const Names& flags) {
+                                      const Names& flags, const Names& environment) {
   ASSIGN_OR_RETURN(const Binaries binaries, FindBinaries(state_.programs));
   std::error_code ignored;  // if it cannot be removed, its pid will not match
   fs::remove(ReadyPath(dir_, node->name), ignored);
   ASSIGN_OR_RETURN(Names all_flags, RegionFlags(dir_, state_, *node));
   all_flags.insert(all_flags.end(), flags.begin(), flags.end());
-  ASSIGN_OR_RETURN(node->process, Launch(NodeLaunch(binaries, dir_, state_, *node, log_level,
-                                                    {.flags = std::move(all_flags)})));
+  ASSIGN_OR_RETURN(node->process,
+                   Launch(NodeLaunch(binaries, dir_, state_, *node, log_level,
+                                     {.flags = std::move(all_flags), .environment = environment})));
   const absl::Status saved = SaveState(dir_, &state_);
   if (!saved.ok()) (void)Signal(node->process, SIGKILL);  // nobody could find it to stop it
   return saved;
@@ -259,7 +270,8 @@ absl::Status LocalCluster::LaunchNode(NodeState* node, const std::string& log_le
 absl::StatusOr<std::vector<NodeOutcome>> LocalCluster::Start(const Names& names,
                                                              const std::string& log_level,
                                                              absl::Duration timeout,
-                                                             const Names& flags) {
+                                                             const Names& flags,
+                                                             const Names& environment) {
   const absl::Time deadline = absl::Now() + timeout;
   RETURN_IF_ERROR(EnsureOwnAddresses());
   if (state_.is_secure) RETURN_IF_ERROR(EnsureCertificates(dir_, state_));
@@ -276,7 +288,7 @@ absl::StatusOr<std::vector<NodeOutcome>> LocalCluster::Start(const Names& names,
     if (before != ProcessState::kStopped) continue;
     std::error_code is_new;
     const uint64_t log_begin = fs::file_size(LogPath(dir_, name), is_new);
-    RETURN_IF_ERROR(LaunchNode(node, log_level, flags));
+    RETURN_IF_ERROR(LaunchNode(node, log_level, flags, environment));
     started[node] = is_new ? 0 : log_begin;
     progress_(Text("starting ", name, " (pid ", node->process.pid, ", ", node->listen, ")"));
     outcomes.push_back({name, "started"});
@@ -331,11 +343,20 @@ std::string LocalCluster::RunningPrograms() const {
   return "";
 }
 
-absl::Status LocalCluster::UsePrograms(const std::string& folder) {
+absl::Status LocalCluster::UsePrograms(const std::string& folder, Names features) {
   ASSIGN_OR_RETURN(const Binaries next, FindBinaries(folder));
-  const std::string now = RunningPrograms();
+  RETURN_IF_ERROR(EnsureOwnAddresses());  // saving the state forgets that the folder is a copy
+  const std::string now = state_.is_stopped() ? state_.programs : RunningPrograms();
   if (!now.empty() && now != next.folder) state_.programs_before = now;
   state_.programs = folder;
+  state_.features = std::move(features);
+  return SaveState(dir_, &state_);
+}
+
+absl::Status LocalCluster::RecordFeatures(Names features) {
+  if (state_.features == features) return absl::OkStatus();
+  RETURN_IF_ERROR(EnsureOwnAddresses());  // saving the state forgets that the folder is a copy
+  state_.features = std::move(features);
   return SaveState(dir_, &state_);
 }
 

@@ -63,18 +63,21 @@ class LocalCluster {
 
   // Starts those of `names` that do not run, and waits until each has bound its ports. UNAVAILABLE
   // where one ends instead: the message shows the end of its log. `flags` are added to each command
-  // line, for this start alone.
+  // line, and `environment` (NAME=VALUE) to each process, for this start alone.
   absl::StatusOr<std::vector<NodeOutcome>> Start(const std::vector<std::string>& names,
                                                  const std::string& log_level,
                                                  absl::Duration timeout,
-                                                 const std::vector<std::string>& flags = {});
+                                                 const std::vector<std::string>& flags = {},
+                                                 const std::vector<std::string>& environment = {});
   // Before anything is started: a copied folder names the addresses of the original.
   absl::Status EnsureOwnAddresses();
   // SIGTERM to the compute nodes, then to the storage nodes; SIGKILL to what outlives `grace`.
   std::vector<NodeOutcome> Stop(const std::vector<std::string>& names, absl::Duration grace);
   // Nodes that are started from now on run the programs in `folder`; if it is empty, those beside
-  // this one. NOT_FOUND: there are none.
-  absl::Status UsePrograms(const std::string& folder);
+  // this one. `features`: theirs (programs.h). NOT_FOUND: there are none.
+  absl::Status UsePrograms(const std::string& folder, std::vector<std::string> features);
+  // Records the features of the programs that are about to be started.
+  absl::Status RecordFeatures(std::vector<std::string> features);
   // The volume exists from now on: later starts of the writer only open it.
   absl::Status MarkVolumeCreated();
 
@@ -83,7 +86,8 @@ class LocalCluster {
   NodeState* FindNode(const std::string& name);
   std::string RunningPrograms() const;
   absl::Status LaunchNode(NodeState* node, const std::string& log_level,
-                          const std::vector<std::string>& flags);
+                          const std::vector<std::string>& flags,
+                          const std::vector<std::string>& environment);
   void StopGroup(const std::vector<std::string>& names, bool compute, absl::Duration grace,
                  std::vector<NodeOutcome>* outcomes);
 

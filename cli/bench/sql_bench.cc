@@ -18,12 +18,18 @@ std::string ErrorOf(const v1::SqlResponse& response) {
   return response.has_error() ? response.error().message() : std::string();
 }
 
-// Runs statements on a session of its own, one after the other.
+// Runs statements at the writer, one after the other, and waits until the endpoint shows them: it
+// may be the mirror of another region.
 absl::Status Execute(const BenchOptions& options, const std::vector<std::string>& statements) {
   const auto session = client::Client({options.endpoint}).NewSession();
   client::Request request{.timeout = absl::Minutes(1)};
   for (const std::string& sql : statements) request.statements.push_back({sql});
-  return session->Execute(std::move(request)).status();
+  RETURN_IF_ERROR(session->Execute(std::move(request)).status());
+  if (session->address() == options.endpoint) return absl::OkStatus();
+  return client::Client({options.endpoint})
+      .NewSession({.preference = client::Preference::kOnly, .token = session->token()})
+      ->Execute("SELECT count(*) FROM sqlite_schema")
+      .status();
 }
 
 }  // namespace

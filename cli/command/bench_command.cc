@@ -8,6 +8,7 @@
 #include "cli/bench/bench.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
+#include "client/session.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
@@ -17,10 +18,19 @@ namespace {
 
 using RunBench = absl::StatusOr<BenchReport> (*)(const BenchOptions&, const BenchProgress&);
 
+// In a following region, the mirror answers a workload that only reads.
+absl::StatusOr<std::string> ChooseBenchEndpoint(const GlobalOptions& options, Workload workload) {
+  ASSIGN_OR_RETURN(const WriterAnswer leader, AskWriter(options));
+  if (leader.status.role() != "mirror" || workload == Workload::kRead) return leader.address;
+  std::cerr << "note: region " << leader.status.region()
+            << " does not write: this workload runs in the writing region\n";
+  return client::Client({leader.address}).FindWriter(absl::Seconds(10));
+}
+
 int Run(const GlobalOptions& options, BenchOptions bench, RunBench run) {
-  const absl::StatusOr<WriterAnswer> writer = AskWriter(options);
-  if (!writer.ok()) return Fail(writer.status(), "`sextant cluster status` shows what runs");
-  bench.endpoint = writer->address;
+  const absl::StatusOr<std::string> endpoint = ChooseBenchEndpoint(options, bench.workload);
+  if (!endpoint.ok()) return Fail(endpoint.status(), "`sextant cluster status` shows what runs");
+  bench.endpoint = *endpoint;
   if (bench.seed == 0) bench.seed = std::random_device{}();
   const bool is_terminal = isatty(STDERR_FILENO) == 1;
   const auto report = run(bench, [is_terminal](const std::string& text) {

@@ -124,8 +124,10 @@ absl::Status Up(const GlobalOptions& options, const ClusterFlags& flags) {
               << "/REGION leads each command to one of them\n";
     return absl::OkStatus();
   }
+  if (flags.settings.is_secure) RETURN_IF_ERROR(CheckMayBecomeSecure(options.dir));
   ASSIGN_OR_RETURN(LocalCluster cluster,
                    LocalCluster::OpenOrCreate(options.dir, flags.settings, PrintProgress));
+  RETURN_IF_ERROR(EnsureRelayFor(&cluster));
   RETURN_IF_ERROR(SpeakTo(cluster.dir(), cluster.state()));
   TellOfUnusedFlags(flags.settings, cluster.state().settings.is_binlog());
   const bool is_new = !cluster.state().is_volume_created && cluster.state().is_stopped();
@@ -174,6 +176,9 @@ int RunStart(const GlobalOptions& options, const ClusterFlags& flags) {
   }
   const absl::StatusOr<Names> names = ResolveTargets(cluster->state(), flags.targets);
   if (!names.ok()) return Fail(names.status());
+  absl::Status prepared = CheckPrograms(&*cluster);
+  if (prepared.ok()) prepared = EnsureRelayFor(&*cluster);
+  if (!prepared.ok()) return Fail(prepared);
   const absl::Duration timeout = absl::Milliseconds(flags.timeout_ms);
   const auto outcomes = cluster->Start(*names, flags.log_level, timeout);
   if (!outcomes.ok()) return Fail(outcomes.status());
@@ -227,7 +232,7 @@ void AddUp(CLI::App* noun, Cli* cli, ClusterFlags* flags) {
       ->type_name("REGION,...");
   verb->add_option("--latency", flags->latencies,
                    "Time there and back between two regions, which a relay adds, for example "
-                   "eu-us=80ms. For all regions, and while their nodes are stopped.")
+                   "eu-us=80ms. A new pair applies to running nodes after their restart.")
       ->delimiter(',')
       ->type_name("A-B=TIME,...");
   verb->add_option(

@@ -6,7 +6,9 @@
 #include <algorithm>
 #include <iostream>
 
+#include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
+#include "cluster/programs.h"
 #include "cluster/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -82,8 +84,23 @@ absl::Status WaitForComputeNodes(LocalCluster* cluster, const Names& names, absl
   return absl::OkStatus();
 }
 
+absl::Status CheckPrograms(LocalCluster* cluster) {
+  const ClusterState& state = cluster->state();
+  ASSIGN_OR_RETURN(const Binaries binaries, FindBinaries(state.programs));
+  ASSIGN_OR_RETURN(const FeatureSet has, FeaturesOf(binaries));
+  ASSIGN_OR_RETURN(const FeatureSet had, RecordedFeatures(state));
+  const FeatureSet missing = MissingFeatures(had, has);
+  if (missing.empty()) return cluster->RecordFeatures({has.begin(), has.end()});
+  return absl::FailedPreconditionError(
+      Text("the programs in ", binaries.folder, " are older than those that ran this cluster, and ",
+           "lack: ", absl::StrJoin(missing, ", "), ". No node was started. Start the cluster with ",
+           "the newer programs, then run `sextant cluster upgrade --dir ", cluster->dir(), " --to ",
+           binaries.folder, "`, which checks whether these features are in use"));
+}
+
 absl::Status StartAll(LocalCluster* cluster, const std::string& log_level, bool no_wait,
                       absl::Time deadline) {
+  RETURN_IF_ERROR(CheckPrograms(cluster));
   const absl::Duration timeout = deadline - absl::Now();
   const Names storage =
       NamesOf(cluster->state(), [](const NodeState& node) { return !node.is_compute(); });

@@ -15,6 +15,10 @@ namespace sextant::cli {
 absl::Status WaitForComputeNodes(LocalCluster* cluster, const std::vector<std::string>& names,
                                  absl::Time deadline);
 
+// Before nodes are started. FAILED_PRECONDITION: the programs lack a feature of those that ran
+// last. Only `cluster upgrade` can tell whether the cluster uses it.
+absl::Status CheckPrograms(LocalCluster* cluster);
+
 // Whatever does not run: storage nodes, then compute nodes. Waits for these unless told not to.
 absl::Status StartAll(LocalCluster* cluster, const std::string& log_level, bool no_wait,
                       absl::Time deadline);

@@ -4,7 +4,6 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <filesystem>
 #include <utility>
 
@@ -43,16 +42,6 @@ absl::Status EnsureRelay(const std::string& dir) {
   if (distances.round_trips.empty() || StateOf(distances.relay) == ProcessState::kRunning) {
     return absl::OkStatus();
   }
-  ASSIGN_OR_RETURN(const std::vector<Region> regions, LoadRegions(dir));
-  const auto runs = [](const Region& region) { return !region.state.is_stopped(); };
-  if (std::ranges::any_of(regions, runs)) {
-    return absl::FailedPreconditionError(
-        Text("the relay between the regions is to begin anew, and their nodes would not find it: "
-             "`sextant cluster down --dir ",
-             dir, "` first"));
-  }
-  distances.links.clear();
-  RETURN_IF_ERROR(SaveDistances(dir, distances));
   std::error_code error;
   ASSIGN_OR_RETURN(distances.relay,
                    Launch({.command = {std::filesystem::read_symlink("/proc/self/exe", error),

@@ -27,7 +27,65 @@ absl::Status CheckNames(const std::vector<std::string>& names) {
   return absl::OkStatus();
 }
 
+// All regions have TLS or none has. Returns whether they will have it.
+absl::StatusOr<bool> ChooseSecurity(const std::string& dir, const std::vector<Region>& regions,
+                                    bool is_requested) {
+  const auto is_secure = [](const Region& region) { return region.state.is_secure; };
+  if (!is_requested && std::ranges::none_of(regions, is_secure)) return false;
+  for (const Region& region : regions) {
+    if (region.state.is_secure || region.state.is_stopped()) continue;
+    return absl::FailedPreconditionError(
+        Text("region ", region.name, " runs without TLS, and regions with TLS could not reach it: ",
+             "`sextant cluster down --dir ", dir, "` first"));
+  }
+  return true;
+}
+
+// A running node keeps the addresses that it was started with.
+void WarnOfOldRoutes(const std::vector<Region>& before, const Distances& old_distances,
+                     const Distances& distances, const LocalCluster::Progress& progress) {
+  for (const Region& region : before) {
+    const auto is_new = [&](const auto& entry) {
+      const auto& [a, b] = entry.first;
+      return (a == region.name || b == region.name) && entry.second > absl::ZeroDuration() &&
+             old_distances.Between(a, b) == absl::ZeroDuration();
+    };
+    if (region.state.is_stopped() || std::ranges::none_of(distances.round_trips, is_new)) continue;
+    progress(Text("warning: region ", region.name,
+                  " is running: a new latency applies to its requests after its nodes restart"));
+  }
+}
+
+std::string FolderOfRegions(const std::string& region_dir) {
+  return std::filesystem::absolute(region_dir + "/..").lexically_normal().string();
+}
+
 }  // namespace
+
+absl::Status EnsureRelayFor(LocalCluster* cluster) {
+  if (cluster->state().region.empty()) return absl::OkStatus();
+  const std::string dir = FolderOfRegions(cluster->dir());
+  ASSIGN_OR_RETURN(const std::vector<Region> regions, LoadRegions(dir));
+  // The other regions of a copied folder still have the original's addresses.
+  for (const Region& region : regions) {
+    if (!region.state.is_copy || region.name == cluster->state().region) continue;
+    ASSIGN_OR_RETURN(LocalCluster copy,
+                     LocalCluster::Open(region.dir, absl::Seconds(30), [](const std::string&) {}));
+    RETURN_IF_ERROR(copy.EnsureOwnAddresses());
+  }
+  RETURN_IF_ERROR(cluster->EnsureOwnAddresses());
+  return EnsureRelay(dir);
+}
+
+absl::Status CheckMayBecomeSecure(const std::string& dir) {
+  const absl::StatusOr<ClusterState> state = LoadState(dir);
+  if (!state.ok() || state->region.empty() || state->is_secure) return absl::OkStatus();
+  const std::string world = FolderOfRegions(dir);
+  ASSIGN_OR_RETURN(const std::vector<Region> regions, LoadRegions(world));
+  if (regions.size() < 2) return absl::OkStatus();
+  return absl::FailedPreconditionError(Text(
+      "all regions have TLS or none has: run `sextant cluster up --secure --dir ", world, "`"));
+}
 
 absl::Status StartRegions(const std::string& dir, const std::vector<std::string>& names,
                           const std::vector<std::string>& latencies,
@@ -36,6 +94,7 @@ absl::Status StartRegions(const std::string& dir, const std::vector<std::string>
                           const LocalCluster::Progress& progress) {
   RETURN_IF_ERROR(CheckNames(names));
   ASSIGN_OR_RETURN(const std::vector<Region> before, LoadRegions(dir));
+  ASSIGN_OR_RETURN(const bool is_secure, ChooseSecurity(dir, before, settings.is_secure));
   std::vector<std::string> all;
   for (const Region& region : before) all.push_back(region.name);
   for (const std::string& name : names) {
@@ -46,6 +105,7 @@ absl::Status StartRegions(const std::string& dir, const std::vector<std::string>
   for (const std::string& name : all) {
     RequestedSettings requested = settings;
     requested.region = name;
+    requested.is_secure = is_secure;
     requested.makes_volume = before.empty() && clusters.empty();
     const std::string folder = (std::filesystem::path(dir) / name).string();
     ASSIGN_OR_RETURN(
@@ -57,12 +117,16 @@ absl::Status StartRegions(const std::string& dir, const std::vector<std::string>
     clusters.push_back(std::move(cluster));
   }
   if (!latencies.empty()) {
-    ASSIGN_OR_RETURN(Distances distances, LoadDistances(dir));
+    ASSIGN_OR_RETURN(const Distances old_distances, LoadDistances(dir));
+    Distances distances = old_distances;
     for (const std::string& text : latencies) {
       RETURN_IF_ERROR(AddDistance(text, all, &distances));
     }
-    StopRelay(dir);  // one that knows the new distances takes its place
-    RETURN_IF_ERROR(SaveDistances(dir, distances));
+    if (distances.round_trips != old_distances.round_trips) {
+      WarnOfOldRoutes(before, old_distances, distances, progress);
+      StopRelay(dir);  // one that knows the new distances takes its place
+      RETURN_IF_ERROR(SaveDistances(dir, distances));
+    }
   }
   RETURN_IF_ERROR(EnsureRelay(dir));
   RETURN_IF_ERROR(SpeakTo(clusters.front().dir(), clusters.front().state()));

@@ -19,6 +19,14 @@ absl::Status StartRegions(const std::string& dir, const std::vector<std::string>
                           bool no_wait, absl::Time deadline,
                           const LocalCluster::Progress& progress);
 
+// Before the nodes of a single region are started: starts the relay that they reach the other
+// regions by, if there is one. Does nothing for a cluster that is not a region.
+absl::Status EnsureRelayFor(LocalCluster* cluster);
+
+// FAILED_PRECONDITION if the cluster in `dir` is a region without TLS, beside others: they can only
+// be made secure together.
+absl::Status CheckMayBecomeSecure(const std::string& dir);
+
 absl::StatusOr<std::vector<NodeOutcome>> StopRegions(const std::string& dir, absl::Duration grace,
                                                      const LocalCluster::Progress& progress);
 

@@ -51,8 +51,8 @@ class RegionCommandTest : public ClusterCommandTest {
 TEST_F(RegionCommandTest, ChangePlacesAndLoseNothing) {
   StartTwo();
   ASSERT_FALSE(HasFatalFailure());
-  EXPECT_EQ(Sql("us", "INSERT INTO t VALUES(2)"), "") << "it goes where writes go";
-  EXPECT_EQ(Sql("us", "SELECT sum(x) FROM t"), "3\n");
+  EXPECT_EQ(Sql("us", "INSERT INTO t VALUES(2); SELECT sum(x) FROM t"), "3\n")
+      << "it goes where writes go";
   EXPECT_EQ(Region("eu")["writes"], true);
   EXPECT_EQ(Region("us")["does"], "follows eu");
   EXPECT_TRUE(Await([&] {

@@ -11,6 +11,7 @@
 #include "cli/command/cluster_status.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
+#include "cli/command/region_reads.h"
 #include "cli/sql/shell.h"
 #include "cli/status/draw.h"
 #include "client/session.h"
@@ -28,7 +29,7 @@ struct SqlFlags {
   RunOptions run;
   int connect_timeout_ms = 3000;
   int patience_ms = 30'000;
-  std::string reads_from = "writer";
+  std::string reads_from;  // empty: the writer, or the mirror of the region in --dir
   std::string node;
   uint64_t min_lsn = 0;
 };
@@ -65,6 +66,12 @@ ShellOptions MakeShellOptions(const GlobalOptions& options, const SqlFlags& flag
       return client::Client({address}).NewCalls(SessionOptionsOf(flags));
     }
     ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, ComputeEndpoints(options));
+    if (options.endpoints.empty() && flags.reads_from != "writer") {
+      ASSIGN_OR_RETURN(const ClusterState state, LoadState(options.dir));
+      if (!state.region.empty()) {
+        return NewCallsInRegion(state.region, endpoints, SessionOptionsOf(flags));
+      }
+    }
     return client::Client(endpoints).NewCalls(SessionOptionsOf(flags));
   };
   return shell;
@@ -152,9 +159,9 @@ void AddSqlCommand(CLI::App* app, Cli* cli) {
   noun->add_flag("--show-lsn", flags.run.show_lsn,
                  "Shows each statement's commit LSN on standard error.");
   noun->add_option("--reads-from", flags.reads_from,
-                   "Nodes that answer reads: writer, reader or any. Writes go to the writer.")
-      ->check(CLI::IsMember({"writer", "reader", "any"}))
-      ->capture_default_str();
+                   "Nodes that answer reads: writer, reader or any [the writer; with the --dir of "
+                   "a following region, its mirror]. Writes go to the writer.")
+      ->check(CLI::IsMember({"writer", "reader", "any"}));
   noun->add_option("--node", flags.node, "Name of the only compute node to talk to.");
   noun->add_option("--min-lsn", flags.min_lsn,
                    "Reads nothing older than this LSN, which --show-lsn printed.");

@@ -1,22 +1,22 @@
-// `sextant cluster upgrade`: other programs under a running cluster, one node after the other.
+// `sextant cluster upgrade`: changes the server programs of a running cluster, or of all regions.
 //
-// Storage nodes first, each only once all have what there is; then the compute nodes that follow;
-// then one of those is promoted, and the node that led comes last. Old and new programs run side by
-// side meanwhile.
+// Everything that can refuse the change is checked before the first node is touched.
+#include <algorithm>
 #include <filesystem>
 #include <iostream>
 #include <memory>
+#include <utility>
 
-#include "absl/time/clock.h"
-#include "cli/command/cluster_start.h"
-#include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
-#include "cluster/compute_client.h"
+#include "cli/command/downgrade_check.h"
+#include "cli/command/rolling_restart.h"
 #include "cluster/local_cluster.h"
-#include "cluster/status_client.h"
-#include "cluster/wholeness.h"
+#include "cluster/programs.h"
+#include "cluster/regions.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/rpc/channel.h"
+#include "common/rpc/flag_checks.h"
 
 namespace sextant::cli {
 namespace {
@@ -24,119 +24,158 @@ namespace {
 struct UpgradeFlags {
   std::string to;
   bool is_back = false;
+  bool is_forced = false;
+  bool only_checks = false;
   int timeout_ms = 60'000;  // of one node
   int grace_ms = 10'000;
 };
 
-class Upgrade {
- public:
-  Upgrade(LocalCluster* cluster, const UpgradeFlags& flags) : cluster_(*cluster), flags_(flags) {}
+// A cluster, or one of the regions.
+struct UpgradedCluster {
+  LocalCluster cluster;
+  std::string prefix;  // of messages about it: "us: ", or empty
+  bool writes = false;
 
-  absl::Status Run() {
-    if (cluster_.state().is_stopped()) return absl::OkStatus();
-    RETURN_IF_ERROR(AwaitWhole());
-    for (const NodeState& node : cluster_.state().nodes) {
-      if (!node.is_compute()) RETURN_IF_ERROR(Restart(node.name));
-    }
-    ASSIGN_OR_RETURN(const v1::ComputeStatus status, Leader());
-    const std::string& leader = status.node();
-    for (const NodeState& node : cluster_.state().nodes) {
-      if (node.is_compute() && node.name != leader) RETURN_IF_ERROR(Restart(node.name));
-    }
-    if (!cluster_.state().settings.is_binlog()) RETURN_IF_ERROR(HandOver());
-    return Restart(leader);
+  absl::Status Named(const absl::Status& status) const {
+    return status.ok() ? status : absl::Status(status.code(), Text(prefix, status.message()));
   }
-
- private:
-  absl::Time Deadline() const { return absl::Now() + absl::Milliseconds(flags_.timeout_ms); }
-
-  // One that is stopped or paused is left as it is: it starts with the new programs.
-  absl::Status Restart(const std::string& name) {
-    if (StateOf(Find(name).process) != ProcessState::kRunning) return absl::OkStatus();
-    cluster_.Stop({name}, absl::Milliseconds(flags_.grace_ms));
-    absl::Status status =
-        cluster_.Start({name}, "", absl::Milliseconds(flags_.timeout_ms)).status();
-    if (status.ok()) status = WaitForComputeNodes(&cluster_, {name}, Deadline());
-    if (status.ok()) status = AwaitWhole();
-    if (status.ok()) return status;
-    return absl::Status(status.code(),
-                        Text("the upgrade stopped at ", name, ", the nodes after it ",
-                             "run the old programs: ", View(status.message())));
+  RollingRestart Restarts(const UpgradeFlags& flags) {
+    return {&cluster, absl::Milliseconds(flags.timeout_ms), absl::Milliseconds(flags.grace_ms)};
   }
-
-  const NodeState& Find(const std::string& name) const {
-    const auto& nodes = cluster_.state().nodes;
-    return *std::find_if(nodes.begin(), nodes.end(),
-                         [&](const NodeState& node) { return node.name == name; });
-  }
-
-  // The node that leads, once one does, as it describes itself.
-  absl::StatusOr<v1::ComputeStatus> Leader() const {
-    std::string said = "no node leads";
-    for (const absl::Time deadline = Deadline(); absl::Now() < deadline;) {
-      std::vector<ComputeNodeAnswer> answers = AskEach(cluster_.state().ComputeAddresses());
-      absl::StatusOr<v1::ComputeStatus>& answer = answers[IndexOfWriter(answers)].status;
-      if (answer.ok()) {
-        const bool leads = answer->role() == "writer" || answer->role() == "binlog-source";
-        if (leads && answer->phase() == "open") return std::move(answer);
-        said = Text(answer->node(), " is ", answer->role(), ", ", answer->phase());
-      }
-      absl::SleepFor(absl::Milliseconds(20));
-    }
-    return absl::UnavailableError(said);
-  }
-
-  absl::Status AwaitWhole() const {
-    std::string missing;
-    for (const absl::Time deadline = Deadline(); absl::Now() < deadline;) {
-      ASSIGN_OR_RETURN(const v1::ComputeStatus leader, Leader());
-      missing = WhatMembersLack(leader, /*is_idle=*/false);
-      if (missing.empty()) return absl::OkStatus();
-      absl::SleepFor(absl::Milliseconds(20));
-    }
-    return absl::UnavailableError(Text("not every storage node has what there is: ", missing));
-  }
-
-  // The node that leads makes way, if there is another one.
-  absl::Status HandOver() const {
-    const std::vector<std::string> addresses = cluster_.state().ComputeAddresses();
-    const std::optional<size_t> next = MostAdvanced(AskComputeNodes(addresses));
-    if (!next.has_value()) {
-      std::cerr << "there is no reader: nothing is answered while the writer is restarted\n";
-      return absl::OkStatus();
-    }
-    ASSIGN_OR_RETURN(const v1::PromoteResponse promoted,
-                     Promote(addresses[*next], /*is_forced=*/false, kControlTimeout));
-    return WaitUntilLeads(addresses[*next], promoted.role(), Deadline());
-  }
-
-  LocalCluster& cluster_;
-  const UpgradeFlags& flags_;
 };
 
-absl::StatusOr<std::string> ChoosePrograms(const ClusterState& state, const UpgradeFlags& flags) {
-  if (!flags.is_back) {
-    return flags.to.empty() ? std::string() : std::filesystem::absolute(flags.to).string();
+absl::StatusOr<std::vector<UpgradedCluster>> LockClusters(const std::string& dir) {
+  ASSIGN_OR_RETURN(std::vector<Region> regions, LoadRegions(dir));
+  if (regions.empty()) regions.push_back({.dir = dir});
+  std::vector<UpgradedCluster> clusters;
+  for (const Region& region : regions) {
+    const std::string prefix = region.name.empty() ? "" : region.name + ": ";
+    const auto print = [prefix](const std::string& line) { std::cerr << prefix << line << "\n"; };
+    ASSIGN_OR_RETURN(LocalCluster cluster,
+                     LocalCluster::Open(region.dir, absl::Seconds(30), print));
+    clusters.push_back({std::move(cluster), prefix});
   }
-  if (!state.programs_before.empty()) return state.programs_before;
-  return absl::FailedPreconditionError(
-      "no upgrade of this cluster to another folder is known: name the programs with --to");
+  return clusters;
 }
 
-absl::Status RunUpgrade(const GlobalOptions& options, const UpgradeFlags& flags) {
-  ASSIGN_OR_RETURN(LocalCluster cluster,
-                   LocalCluster::Open(options.dir, absl::Seconds(30), [](const std::string& line) {
-                     std::cerr << line << std::endl;
-                   }));
-  RETURN_IF_ERROR(SpeakTo(cluster.dir(), cluster.state()));
-  ASSIGN_OR_RETURN(const std::string programs, ChoosePrograms(cluster.state(), flags));
-  RETURN_IF_ERROR(cluster.UsePrograms(programs));
-  RETURN_IF_ERROR(Upgrade(&cluster, flags).Run());
-  std::cout << (cluster.state().is_stopped() ? "the cluster is stopped: its nodes will start with "
-                                             : "every node runs ")
-            << "the programs " << (programs.empty() ? "beside this command" : Text("in ", programs))
-            << "\n";
+std::string AbsoluteFolder(const std::string& folder) {
+  return folder.empty() ? folder : std::filesystem::absolute(folder).string();
+}
+
+absl::StatusOr<std::string> ChoosePrograms(const std::vector<UpgradedCluster>& clusters,
+                                           const UpgradeFlags& flags) {
+  if (!flags.is_back) return AbsoluteFolder(flags.to);
+  std::set<std::string> before;
+  for (const UpgradedCluster& each : clusters) before.insert(each.cluster.state().programs_before);
+  before.erase("");
+  if (before.size() == 1) return *before.begin();
+  return absl::FailedPreconditionError(
+      before.empty()
+          ? "no upgrade of this cluster to another folder is known: name the programs with --to"
+          : "the regions ran different programs before their last upgrades: name one with --to");
+}
+
+// Promoting a reader takes an admin. Without this check the upgrade would stop at its last step.
+absl::Status CheckAdmin(const ClusterState& state, const std::string& leader) {
+  const absl::StatusOr<int64_t> users = CountUsers(leader);
+  const bool is_refused =
+      absl::IsUnauthenticated(users.status()) || absl::IsPermissionDenied(users.status());
+  // Programs without users admit everybody, but the new programs will not.
+  const bool will_be_refused =
+      users.value_or(0) > 0 && rpc::LoginInUse().empty() && !state.is_secure;
+  if (!is_refused && !will_be_refused) return absl::OkStatus();
+  return absl::PermissionDeniedError(
+      Text("the upgrade needs an admin's login, in SEXTANT_LOGIN or --login-file: ",
+           is_refused ? users.status().message() : "the database has users"));
+}
+
+absl::Status CheckCluster(UpgradedCluster* each, const Binaries& target,
+                          const UpgradeFlags& flags) {
+  const ClusterState& state = each->cluster.state();
+  RETURN_IF_ERROR(SpeakTo(each->cluster.dir(), state));
+  ASSIGN_OR_RETURN(const std::vector<FeatureLoss> losses, LossesOf(state, target));
+  RETURN_IF_ERROR(RefuseLosses(losses, target, flags.is_forced));
+  if (state.is_stopped()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const WriterAnswer leader, each->Restarts(flags).AwaitHealthy());
+  each->writes = leader.status.role() != "mirror";
+  return state.settings.is_binlog() ? absl::OkStatus() : CheckAdmin(state, leader.address);
+}
+
+// A following region can wait for its nodes without delaying a commit, so it tries the programs
+// first.
+absl::Status RestartClusters(std::vector<UpgradedCluster>* clusters, const UpgradeFlags& flags) {
+  for (const bool writes : {false, true}) {
+    for (UpgradedCluster& each : *clusters) {
+      if (each.writes != writes || each.cluster.state().is_stopped()) continue;
+      RETURN_IF_ERROR(SpeakTo(each.cluster.dir(), each.cluster.state()));
+      RETURN_IF_ERROR(each.Named(each.Restarts(flags).Run()));
+    }
+  }
+  // The mirrors open their volumes again for the new writer.
+  for (UpgradedCluster& each : *clusters) {
+    if (each.writes || each.cluster.state().is_stopped()) continue;
+    RETURN_IF_ERROR(each.Named(each.Restarts(flags).AwaitHealthy().status()));
+  }
   return absl::OkStatus();
+}
+
+void PrintUpgraded(const std::vector<UpgradedCluster>& clusters, const std::string& programs) {
+  for (const UpgradedCluster& each : clusters) {
+    const ClusterState& state = each.cluster.state();
+    std::cout << each.prefix
+              << (state.is_stopped() ? "the cluster is stopped: its nodes will start with "
+                                     : "every node runs ")
+              << "the programs " << (programs.empty() ? "beside this command" : "in " + programs)
+              << "\n";
+    for (const NodeState& node : state.nodes) {
+      if (StateOf(node.process) != ProcessState::kPaused) continue;
+      std::cerr << "warning: " << each.prefix << node.name
+                << " is paused and was not restarted: resume it and repeat the upgrade\n";
+    }
+  }
+}
+
+void PrintChecked(const Binaries& target) {
+  std::cout << "the cluster can change to the programs in " << target.folder << "\n";
+}
+
+// *hint is set once nodes may have been changed.
+absl::Status UpgradeFolder(const std::string& dir, const UpgradeFlags& flags, std::string* hint) {
+  ASSIGN_OR_RETURN(std::vector<UpgradedCluster> clusters, LockClusters(dir));
+  ASSIGN_OR_RETURN(const std::string programs, ChoosePrograms(clusters, flags));
+  ASSIGN_OR_RETURN(const Binaries target, FindBinaries(programs));
+  for (UpgradedCluster& each : clusters) {
+    RETURN_IF_ERROR(each.Named(CheckCluster(&each, target, flags)));
+  }
+  if (flags.only_checks) {
+    PrintChecked(target);
+    return absl::OkStatus();
+  }
+  ASSIGN_OR_RETURN(const FeatureSet features, FeaturesOf(target));
+  for (UpgradedCluster& each : clusters) {
+    RETURN_IF_ERROR(each.cluster.UsePrograms(programs, {features.begin(), features.end()}));
+  }
+  // A second --back would turn round again.
+  *hint = flags.is_back ? Text("run it with --to ", target.folder, " to go on")
+                        : "run it again to go on, or with --back to return";
+  RETURN_IF_ERROR(RestartClusters(&clusters, flags));
+  PrintUpgraded(clusters, programs);
+  return absl::OkStatus();
+}
+
+absl::Status CheckEndpoints(const std::vector<std::string>& endpoints, const UpgradeFlags& flags) {
+  ASSIGN_OR_RETURN(const Binaries target, FindBinaries(AbsoluteFolder(flags.to)));
+  ASSIGN_OR_RETURN(const std::vector<FeatureLoss> losses, LossesOf(endpoints, target));
+  RETURN_IF_ERROR(RefuseLosses(losses, target, flags.is_forced));
+  PrintChecked(target);
+  return absl::OkStatus();
+}
+
+int RunUpgrade(const GlobalOptions& options, const UpgradeFlags& flags) {
+  std::string hint;
+  const absl::Status status = options.endpoints.empty() ? UpgradeFolder(options.dir, flags, &hint)
+                                                        : CheckEndpoints(options.endpoints, flags);
+  return status.ok() ? static_cast<int>(kExitOk) : Fail(status, hint);
 }
 
 }  // namespace
@@ -144,25 +183,35 @@ absl::Status RunUpgrade(const GlobalOptions& options, const UpgradeFlags& flags)
 void AddUpgradeVerb(CLI::App* noun, Cli* cli) {
   const auto flags = std::make_shared<UpgradeFlags>();
   CLI::App* verb = noun->add_subcommand(
-      "upgrade", "Changes the servers' programs under the running cluster, one node at a time.");
+      "upgrade",
+      "Changes the servers' programs under the running cluster, one node at a time; in a folder "
+      "with regions, those of all regions.");
   AddGlobalOptions(verb, &cli->options, Reach::kLocalOnly);
   CLI::Option* to = verb->add_option(
       "--to", flags->to, "Folder of the new programs [the one that this command lies in].");
   to->type_name("DIR");
-  verb->add_flag("--back", flags->is_back, "Returns to the programs before the last upgrade.")
-      ->excludes(to);
+  CLI::Option* back =
+      verb->add_flag("--back", flags->is_back, "Returns to the programs before the last upgrade.");
+  back->excludes(to);
+  verb->add_flag("--force", flags->is_forced,
+                 "Changes to older programs even if they lack a feature that is or may be in use.");
+  CLI::Option* check = verb->add_flag(
+      "--check", flags->only_checks, "Only checks whether the change is allowed; changes nothing.");
+  verb->add_option("--endpoints", cli->options.endpoints,
+                   "Compute nodes to check instead of the cluster in --dir.")
+      ->type_name("HOST:PORT[,...]")
+      ->check(rpc::kAddress)
+      ->delimiter(',')
+      ->needs(check)
+      ->excludes(back);
+  AddAccessOptions(verb, &cli->options);
   verb->add_option("--timeout-ms", flags->timeout_ms, "Time limit for each node to catch up.")
       ->capture_default_str();
   verb->add_option("--grace-ms", flags->grace_ms,
                    "Time after which a process that still runs is killed.")
       ->capture_default_str();
-  verb->callback([cli, flags] {
-    cli->run = [cli, flags] {
-      const absl::Status status = RunUpgrade(cli->options, *flags);
-      return status.ok() ? static_cast<int>(kExitOk)
-                         : Fail(status, "run it again to go on, or with --back to return");
-    };
-  });
+  verb->callback(
+      [cli, flags] { cli->run = [cli, flags] { return RunUpgrade(cli->options, *flags); }; });
 }
 
 }  // namespace sextant::cli

@@ -7,6 +7,7 @@
 #include "access/secret.h"
 #include "access/user_book.h"
 #include "access/user_table.h"
+#include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
 #include "cli/command/route_options.h"
 #include "client/session.h"
@@ -135,7 +136,21 @@ absl::Status Add(UserTable& table, const std::string& name, const std::string& r
       .status();
 }
 
+// A node of release 2d756be would store the user and go on admitting everybody. It has no TLS, and
+// does not report `takes_edges`.
+absl::Status CheckNodesHaveUsers(const GlobalOptions& options) {
+  ASSIGN_OR_RETURN(const std::vector<ComputeNodeAnswer> answers, AskAllComputeNodes(options));
+  for (const ComputeNodeAnswer& answer : answers) {
+    if (rpc::IsTlsOn() || !answer.status.ok() || answer.status->takes_edges()) continue;
+    return absl::FailedPreconditionError(
+        Text(answer.status->node(), " runs a release without users, and would admit everybody: ",
+             "run `sextant cluster upgrade` first"));
+  }
+  return absl::OkStatus();
+}
+
 int RunAdd(const GlobalOptions& options, const UserFlags& flags) {
+  if (const absl::Status able = CheckNodesHaveUsers(options); !able.ok()) return Fail(able);
   const std::string secret = auth::NewSecret();
   const absl::Status status = InTransaction(
       options, [&](UserTable& table) { return Add(table, flags.name, flags.role, secret); });
@@ -144,6 +159,7 @@ int RunAdd(const GlobalOptions& options, const UserFlags& flags) {
 
 // The user and then the route. What is there of them stays, so that a second try makes the rest.
 int RunAddGlobal(const GlobalOptions& options, const UserFlags& flags) {
+  if (const absl::Status able = CheckNodesHaveUsers(options); !able.ok()) return Fail(able);
   std::string secret;
   const absl::Status added = InTransaction(options, [&](UserTable& table) -> absl::Status {
     ASSIGN_OR_RETURN(const auto users, table.List());

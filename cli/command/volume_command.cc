@@ -86,9 +86,16 @@ void PrintRecord(const GlobalOptions& options, const client::LogRecord& record, 
 int Tail(const GlobalOptions& options, const TailFlags& flags) {
   const auto answer = AskWriterOfVolume(options);
   if (!answer.ok()) return Fail(answer.status(), "`sextant cluster status` shows what runs");
+  if (answer->status.role() == "reader" && !answer->status.region().empty()) {
+    return Fail(absl::UnavailableError(
+        Text("region ", answer->status.region(), " has no writer or mirror now: try again")));
+  }
   const uint64_t end = answer->status.vdl();
   if (flags.no_follow && flags.after >= end) return kExitOk;
-  client::Volume volume({answer->address});
+  // The library follows the log at the writer, which for a mirror is in another region.
+  const bool is_mirror = answer->status.role() == "mirror";
+  client::Volume volume({answer->address}, {.preference = is_mirror ? client::Preference::kOnly
+                                                                    : client::Preference::kWriter});
   const std::unique_ptr<client::LogTail> tail = volume.Tail(flags.after);
   uint64_t printed = 0;
   for (uint64_t seen = flags.after; !flags.no_follow || seen < end;) {

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "common/base/byte_size.h"
+#include "common/base/features.h"
 #include "common/base/text.h"
 #include "common/failpoint/failpoint.h"
 
@@ -167,6 +168,14 @@ CLI::Option* AddByteSize(CLI::App* app, const std::string& name, uint64_t* bytes
 
 std::optional<int> ParseFlags(CLI::App* app, int argc, const char* const* argv) {
   app->set_version_flag("--version", VersionLine(app->get_name()))->configurable(false);
+  const auto print_features = [] {
+    std::string line = feature::kListPrefix;
+    for (const std::string_view name : feature::kAll) line += Text(" ", name);
+    throw CLI::CallForVersion(line, 0);
+  };
+  app->add_flag_callback("--features", print_features,
+                         "Prints the features that `sextant cluster upgrade` compares, and exits.")
+      ->configurable(false);
   app->set_config("--config", "", "Reads flags from a YAML file (keys are flag names).")
       ->configurable(false);
   app->config_formatter(std::make_shared<YamlConfig>(app));

@@ -1,0 +1,164 @@
+// See downgrade_check.h.
+#include "cli/command/downgrade_check.h"
+
+#include <iostream>
+#include <iterator>
+#include <set>
+#include <utility>
+#include <variant>
+
+#include "access/user_table.h"
+#include "backup/moments/setting.h"
+#include "cli/command/compute_nodes.h"
+#include "client/session.h"
+#include "client/volume.h"
+#include "cluster/programs.h"
+#include "cluster/status_client.h"
+#include "common/base/features.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/rpc/tls.h"
+
+namespace sextant::cli {
+namespace {
+
+constexpr absl::Duration kFactTimeout = absl::Seconds(10);
+
+// Read from the volume: a mirror's status does not show it, nor that of a writer that just opened.
+absl::StatusOr<std::string> ArchiveTargetAt(const std::string& address) {
+  client::Volume volume({address},
+                        {.preference = client::Preference::kOnly, .patience = kFactTimeout});
+  ASSIGN_OR_RETURN(const client::VolumeFacts facts, volume.Facts());
+  const uint64_t number = backup::SettingPage(facts.page_bytes).value();
+  if (number >= facts.page_count) return std::string();
+  ASSIGN_OR_RETURN(const client::Page page, volume.ReadPage(number));
+  ASSIGN_OR_RETURN(const auto setting, backup::DecodeSetting(VolumeId(facts.volume), page.bytes));
+  return setting.has_value() ? setting->to : std::string();
+}
+
+// Only the writer or mirror is asked for data: a reader may be behind.
+void ObserveDatabase(std::vector<ComputeNodeAnswer> answers, ClusterFacts* facts) {
+  const ComputeNodeAnswer& leader = answers[IndexOfWriter(answers)];
+  if (leader.status.ok() && leader.status->phase() == "open") {
+    facts->users = CountUsers(leader.address);
+    if (!facts->is_binlog) facts->archive = ArchiveTargetAt(leader.address);
+  } else {
+    facts->users = absl::UnavailableError("no compute node has the database open");
+    facts->archive = facts->users.status();
+  }
+  for (ComputeNodeAnswer& answer : answers)
+    facts->compute_nodes.push_back(std::move(answer.status));
+}
+
+ClusterFacts ObserveCluster(const ClusterState& state) {
+  ClusterFacts facts{.is_secure = state.is_secure,
+                     .is_region = !state.region.empty(),
+                     .is_binlog = state.settings.is_binlog()};
+  if (state.is_stopped()) {  // whoever answers at its addresses is not of this folder
+    const absl::Status stopped = absl::UnavailableError("the cluster is stopped");
+    facts.users = stopped;
+    facts.archive = stopped;
+    facts.compute_nodes.assign(state.ComputeAddresses().size(), stopped);
+    facts.storage_nodes.assign(state.StorageAddresses().size(), stopped);
+    return facts;
+  }
+  ObserveDatabase(AskEach(state.ComputeAddresses()), &facts);
+  facts.storage_nodes = AskStorageNodes(state.StorageAddresses(), kFactTimeout);
+  return facts;
+}
+
+// A server refuses a flag that it does not know, but ignores such an environment variable.
+absl::StatusOr<std::vector<FeatureLoss>> IgnoredSettings(const ClusterState& state,
+                                                         const Binaries& target) {
+  std::vector<FeatureLoss> losses;
+  for (const bool is_compute : {false, true}) {
+    Environment settings;
+    for (const NodeState& node : state.nodes) {
+      if (node.is_compute() != is_compute) continue;
+      ASSIGN_OR_RETURN(Environment of_node, SettingsOf(node));
+      settings.merge(of_node);
+    }
+    if (settings.empty()) continue;
+    ASSIGN_OR_RETURN(const std::set<std::string> known,
+                     VariablesOf(is_compute ? target.compute_node : target.storage_node));
+    for (const auto& [name, value] : settings) {
+      if (known.contains(name)) continue;
+      losses.push_back({FeatureLoss::Kind::kInUse,
+                        Text(is_compute ? "compute" : "storage", " nodes run with ", name, "=",
+                             value, ", which the programs would ignore"),
+                        "setting"});
+    }
+  }
+  return losses;
+}
+
+}  // namespace
+
+absl::StatusOr<int64_t> CountUsers(const std::string& address) {
+  const auto session = client::Client({address}).NewSession(
+      {.preference = client::Preference::kOnly, .patience = kFactTimeout});
+  const auto count = [&session](std::string sql) -> absl::StatusOr<int64_t> {
+    client::Request request;
+    request.statements.push_back({std::move(sql)});
+    request.manages_users = true;
+    ASSIGN_OR_RETURN(const client::Reply reply, session->Execute(std::move(request)));
+    return std::get<int64_t>(reply.rows()[0][0]);
+  };
+  ASSIGN_OR_RETURN(const int64_t tables, count(auth::kHasUserTable));
+  if (tables == 0) return 0;
+  return count(Text("SELECT count(*) FROM main.", auth::kUserTable));
+}
+
+absl::StatusOr<std::vector<FeatureLoss>> LossesOf(const ClusterState& state,
+                                                  const Binaries& target) {
+  ASSIGN_OR_RETURN(const FeatureSet has, FeaturesOf(target));
+  ASSIGN_OR_RETURN(const FeatureSet had, FeaturesOf(state));
+  const FeatureSet missing = MissingFeatures(had, has);
+  std::vector<FeatureLoss> losses;
+  if (!missing.empty()) losses = FindLosses(missing, ObserveCluster(state));
+  ASSIGN_OR_RETURN(const std::vector<FeatureLoss> settings, IgnoredSettings(state, target));
+  losses.insert(losses.end(), settings.begin(), settings.end());
+  return losses;
+}
+
+absl::StatusOr<std::vector<FeatureLoss>> LossesOf(const std::vector<std::string>& endpoints,
+                                                  const Binaries& target) {
+  ASSIGN_OR_RETURN(const FeatureSet has, FeaturesOf(target));
+  ASSIGN_OR_RETURN(std::vector<ComputeNodeAnswer> answers,
+                   AskAllComputeNodes({.endpoints = endpoints}));
+  const absl::StatusOr<v1::ComputeStatus>& leader = answers[IndexOfWriter(answers)].status;
+  RETURN_IF_ERROR(leader.status());
+  ClusterFacts facts{.is_secure = rpc::IsTlsOn(),
+                     .is_region = !leader->region().empty(),
+                     .is_binlog = leader->role().starts_with("binlog-")};
+  facts.storage_nodes.emplace_back(absl::UnavailableError("the storage nodes are not known"));
+  ObserveDatabase(std::move(answers), &facts);
+  return FindLosses(MissingFeatures({std::begin(feature::kAll), std::end(feature::kAll)}, has),
+                    facts);
+}
+
+absl::Status RefuseLosses(const std::vector<FeatureLoss>& losses, const Binaries& target,
+                          bool is_forced) {
+  std::string refusals, warnings;
+  bool can_start = true;
+  for (const FeatureLoss& loss : losses) {
+    const bool is_fatal = loss.kind == FeatureLoss::Kind::kCannotStart;
+    can_start &= !is_fatal;
+    if (is_fatal || (!is_forced && loss.kind != FeatureLoss::Kind::kWarning)) {
+      refusals += Text("  ", loss.feature, ": ", loss.text, "\n");
+    } else {
+      warnings += Text("warning: ", loss.feature, ": ", loss.text, "\n");
+    }
+  }
+  if (refusals.empty()) {
+    std::cerr << warnings;
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(
+      Text("the programs in ", target.folder, " lack features that this cluster may need:\n",
+           refusals, "No node was changed. ",
+           can_start ? "Stop using these features first, or accept the loss with --force"
+                     : "These programs cannot start this cluster's nodes, even with --force"));
+}
+
+}  // namespace sextant::cli

@@ -1,0 +1,32 @@
+// Checks, before any node is touched, what a cluster would lose under other server programs.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "cluster/cluster_state.h"
+#include "cluster/feature_use.h"
+#include "cluster/launch_command.h"
+
+namespace sextant::cli {
+
+// The features and settings of a local cluster or region that `target` lacks.
+absl::StatusOr<std::vector<FeatureLoss>> LossesOf(const ClusterState& state,
+                                                  const Binaries& target);
+
+// The same for the cluster of the compute nodes at `endpoints`, whose programs cannot be run here.
+// They are assumed to have the features of this release.
+absl::StatusOr<std::vector<FeatureLoss>> LossesOf(const std::vector<std::string>& endpoints,
+                                                  const Binaries& target);
+
+// Prints the losses that do not prevent the change as warnings. FAILED_PRECONDITION lists the
+// others.
+absl::Status RefuseLosses(const std::vector<FeatureLoss>& losses, const Binaries& target,
+                          bool is_forced);
+
+// The number of users of the database, read at one compute node. UNAUTHENTICATED or
+// PERMISSION_DENIED: this process is not logged in as an admin.
+absl::StatusOr<int64_t> CountUsers(const std::string& address);
+
+}  // namespace sextant::cli

@@ -1,0 +1,119 @@
+// See region_reads.h.
+#include "cli/command/region_reads.h"
+
+#include <algorithm>
+#include <iostream>
+#include <optional>
+#include <utility>
+
+#include "cli/command/compute_nodes.h"
+#include "client/directory.h"
+#include "client/retry.h"
+#include "cluster/status_client.h"
+#include "common/base/text.h"
+#include "common/run/clock.h"
+#include "common/run/thread.h"
+
+namespace sextant::cli {
+namespace {
+
+using client::Preference;
+
+class RegionFinder final : public client::NodeFinder {
+ public:
+  RegionFinder(std::string region, std::vector<std::string> endpoints, Preference reads_from)
+      : region_(std::move(region)),
+        endpoints_(std::move(endpoints)),
+        reads_from_(reads_from),
+        writers_(endpoints_, run::Random64()) {}
+
+  client::Transport& transport() override { return writers_.transport(); }
+  void Suspect(const std::string& address) override { writers_.Suspect(address); }
+  void Hint(const std::string& node, const std::string& address) override {
+    writers_.Hint(node, address);
+  }
+
+  absl::StatusOr<std::string> Find(Preference preference, Instant deadline,
+                                   const std::function<bool()>& is_cancelled) override {
+    if (preference == Preference::kWriter) return writers_.Find(preference, deadline, is_cancelled);
+    for (client::Backoff backoff(run::Random64());;) {
+      const std::vector<ComputeNodeAnswer> answers = AskEach(endpoints_);
+      if (std::optional<std::string> chosen = Choose(answers)) return *std::move(chosen);
+      const absl::Duration pause = backoff.Next();
+      if (run::Now() + pause >= deadline || is_cancelled()) return CannotServe(answers);
+      run::Pause(pause);
+    }
+  }
+
+  bool PrefersToReadAt(const std::string& writer) const override {
+    return reads_from_ == Preference::kWriter && IsInRegion(writer);
+  }
+
+  void NoteReadAt(const std::string& writer) override {
+    if (IsInRegion(writer) || std::exchange(has_noted_, true)) return;
+    std::cerr << "note: this session reads in the writing region, not in " << region_
+              << ", while it has a transaction that is not READ ONLY, PRAGMA settings or temporary "
+                 "tables there\n";
+  }
+
+ private:
+  bool IsInRegion(const std::string& address) const {
+    return std::ranges::find(endpoints_, address) != endpoints_.end();
+  }
+
+  std::optional<std::string> Choose(const std::vector<ComputeNodeAnswer>& answers) const {
+    std::vector<std::string> choices;
+    for (const ComputeNodeAnswer& answer : answers) {
+      const bool is_reader = answer.status.ok() && answer.status->role() == "reader";
+      if (is_reader && reads_from_ != Preference::kWriter &&
+          answer.status->phase() != "recovering") {
+        choices.push_back(answer.address);
+      }
+    }
+    const ComputeNodeAnswer& leader = answers[IndexOfWriter(answers)];
+    const bool takes_leader = reads_from_ != Preference::kReader || choices.empty();
+    if (takes_leader && leader.status.ok() && leader.status->role() != "reader" &&
+        (leader.status->phase() == "open" || IsServing(leader.address).value_or(false))) {
+      choices.push_back(leader.address);
+    }
+    if (choices.empty()) return std::nullopt;
+    return choices[run::Random64() % choices.size()];
+  }
+
+  absl::Status CannotServe(const std::vector<ComputeNodeAnswer>& answers) const {
+    std::string nodes;
+    for (const ComputeNodeAnswer& answer : answers) {
+      nodes += nodes.empty() ? "" : "; ";
+      if (!answer.status.ok()) {
+        nodes += Text(answer.address, " does not answer");
+        continue;
+      }
+      const v1::ComputeStatus& status = *answer.status;
+      const std::string& why =
+          status.mirror().trouble().empty() ? status.detail() : status.mirror().trouble();
+      nodes += Text(status.node(), " is ", status.role(), ", ", status.phase(),
+                    why.empty() ? "" : ": ", why);
+    }
+    return absl::UnavailableError(
+        Text("region ", region_, " cannot serve reads now (", nodes, ")"));
+  }
+
+  const std::string region_;
+  const std::vector<std::string> endpoints_;
+  const Preference reads_from_;
+  client::Directory writers_;
+  bool has_noted_ = false;
+};
+
+}  // namespace
+
+std::unique_ptr<client::SqlCalls> NewCallsInRegion(std::string region,
+                                                   std::vector<std::string> endpoints,
+                                                   client::SessionOptions options) {
+  auto finder =
+      std::make_shared<RegionFinder>(std::move(region), std::move(endpoints), options.preference);
+  options.preference = Preference::kAny;  // so that the session asks the finder where to read
+  return std::make_unique<client::SqlCalls>(std::move(finder), options, run::Random64());
+}
+
+}  // namespace sextant::cli

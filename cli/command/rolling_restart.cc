@@ -1,0 +1,121 @@
+// See rolling_restart.h.
+#include "cli/command/rolling_restart.h"
+
+#include <cstdlib>
+#include <iostream>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "absl/time/clock.h"
+#include "cli/command/cluster_start.h"
+#include "cluster/compute_client.h"
+#include "cluster/programs.h"
+#include "cluster/status_client.h"
+#include "cluster/wholeness.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+
+namespace sextant::cli {
+namespace {
+
+constexpr absl::Duration kRestartPoll = absl::Milliseconds(20);
+
+bool IsOpenLeader(const v1::ComputeStatus& status) {
+  const std::string& role = status.role();
+  return (role == "writer" || role == "mirror" || role == "binlog-source") &&
+         status.phase() == "open";
+}
+
+// A node keeps the settings of its environment, unless this command's environment has others.
+absl::StatusOr<std::vector<std::string>> KeptSettings(const NodeState& node) {
+  ASSIGN_OR_RETURN(const Environment settings, SettingsOf(node));
+  std::vector<std::string> kept;
+  for (const auto& [name, value] : settings) {
+    if (std::getenv(name.c_str()) == nullptr) kept.push_back(Text(name, "=", value));
+  }
+  return kept;
+}
+
+}  // namespace
+
+absl::Status RollingRestart::Run() {
+  const std::vector<NodeState>& nodes = cluster_.state().nodes;
+  for (const NodeState& node : nodes) {
+    if (!node.is_compute()) RETURN_IF_ERROR(Restart(node));
+  }
+  ASSIGN_OR_RETURN(const WriterAnswer leader, AwaitLeader());
+  for (const NodeState& node : nodes) {
+    if (node.is_compute() && node.listen != leader.address) RETURN_IF_ERROR(Restart(node));
+  }
+  if (leader.status.role() == "writer") RETURN_IF_ERROR(PromoteReader("writer"));
+  for (const NodeState& node : nodes) {
+    if (node.listen != leader.address) continue;
+    RETURN_IF_ERROR(Restart(node, /*is_mirror=*/leader.status.role() == "mirror"));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status RollingRestart::Restart(const NodeState& node, bool is_mirror) {
+  if (StateOf(node.process) != ProcessState::kRunning) return absl::OkStatus();
+  const absl::Status status = [&]() -> absl::Status {
+    ASSIGN_OR_RETURN(const std::vector<std::string> settings, KeptSettings(node));
+    cluster_.Stop({node.name}, grace_);
+    // Not before the stop: a new mirror does not fence the old one, as a new writer does.
+    const absl::Status replaced = is_mirror ? PromoteReader("mirror") : absl::OkStatus();
+    RETURN_IF_ERROR(cluster_.Start({node.name}, "", timeout_, {}, settings).status());
+    RETURN_IF_ERROR(replaced);
+    RETURN_IF_ERROR(WaitForComputeNodes(&cluster_, {node.name}, Deadline()));
+    return AwaitHealthy().status();
+  }();
+  if (status.ok()) return status;
+  return {status.code(), Text("the upgrade stopped at ", node.name,
+                              ", the nodes after it run the old programs: ", status.message())};
+}
+
+absl::StatusOr<WriterAnswer> RollingRestart::AwaitLeader() const {
+  std::string seen = "no node leads";
+  for (const absl::Time deadline = Deadline(); absl::Now() < deadline;) {
+    std::vector<ComputeNodeAnswer> answers = AskEach(cluster_.state().ComputeAddresses());
+    ComputeNodeAnswer& answer = answers[IndexOfWriter(answers)];
+    if (answer.status.ok()) {
+      const v1::ComputeStatus& status = *answer.status;
+      if (IsOpenLeader(status)) return WriterAnswer{answer.address, *std::move(answer.status)};
+      seen = Text(status.node(), " is ", status.role(), ", ", status.phase(),
+                  status.detail().empty() ? "" : ": ", status.detail());
+    }
+    absl::SleepFor(kRestartPoll);
+  }
+  return absl::UnavailableError(seen);
+}
+
+absl::StatusOr<WriterAnswer> RollingRestart::AwaitHealthy() const {
+  std::string missing;
+  for (const absl::Time deadline = Deadline(); absl::Now() < deadline;) {
+    ASSIGN_OR_RETURN(WriterAnswer leader, AwaitLeader());
+    missing = WhatMembersLack(leader.status, /*is_idle=*/false);
+    if (missing.empty()) return leader;
+    absl::SleepFor(kRestartPoll);
+  }
+  return absl::UnavailableError(Text("not every storage node has what there is: ", missing));
+}
+
+// In a following region, a promoted reader finds that its segments hold another region's log, and
+// becomes the mirror.
+absl::Status RollingRestart::PromoteReader(const std::string& role) const {
+  const std::vector<std::string> addresses = cluster_.state().ComputeAddresses();
+  const auto answers = AskComputeNodes(addresses);
+  for (const absl::StatusOr<v1::ComputeStatus>& answer : answers) {
+    // A reader has already replaced the stopped mirror.
+    if (role == "mirror" && answer.ok() && answer->role() == role) return absl::OkStatus();
+  }
+  const std::optional<size_t> next = MostAdvanced(answers);
+  if (!next.has_value()) {
+    std::cerr << "there is no reader: nothing is answered while the " << role << " is restarted\n";
+    return absl::OkStatus();
+  }
+  RETURN_IF_ERROR(Promote(addresses[*next], /*is_forced=*/false, kControlTimeout).status());
+  return WaitUntilLeads(addresses[*next], role, Deadline());
+}
+
+}  // namespace sextant::cli

@@ -1,0 +1,45 @@
+// Decides what a cluster would lose under programs that lack some of its features. No I/O.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "sextant/v1/compute.pb.h"
+#include "sextant/v1/storage.pb.h"
+
+namespace sextant::cli {
+
+// What was observed of one cluster or region. An error stands for what could not be observed.
+struct ClusterFacts {
+  bool is_secure = false;
+  bool is_region = false;
+  bool is_binlog = false;
+  absl::StatusOr<int64_t> users = absl::UnknownError("nobody was asked");
+  // Its target; empty: the volume is not archived.
+  absl::StatusOr<std::string> archive = absl::UnknownError("nobody was asked");
+  std::vector<absl::StatusOr<v1::ComputeStatus>> compute_nodes;
+  std::vector<absl::StatusOr<v1::NodeStatus>> storage_nodes;
+};
+
+struct FeatureLoss {
+  enum class Kind {
+    kNone,
+    kWarning,  // a convenience ends; no data and no protection is lost
+    kInUse,
+    kUnknown,
+    kCannotStart,  // the programs refuse the flags of the cluster's nodes
+  };
+  Kind kind = Kind::kNone;
+  std::string text;
+  std::string feature;
+};
+
+// One entry for each of the `missing` features that is or may be in use. A name that this release
+// does not know is kUnknown.
+std::vector<FeatureLoss> FindLosses(const std::set<std::string>& missing,
+                                    const ClusterFacts& facts);
+
+}  // namespace sextant::cli

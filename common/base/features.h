@@ -1,0 +1,30 @@
+// The features of this release that an earlier release would ignore or could not open. Core.
+//
+// Every server prints these names for --features. Before `sextant cluster upgrade` changes to
+// programs that lack one, it checks that the cluster does not use it. To add a feature, add its
+// name here and a row to the table in cluster/feature_use.cc. Never rename or remove a name.
+#pragma once
+
+#include <string_view>
+
+namespace sextant::feature {
+
+inline constexpr char kUsers[] = "users";
+inline constexpr char kTls[] = "tls";
+inline constexpr char kArchive[] = "archive";
+inline constexpr char kRegions[] = "regions";
+inline constexpr char kFailover[] = "failover";
+inline constexpr char kFrontends[] = "frontends";
+
+// Release bc3070b has these, and no --features flag. The list is closed.
+inline constexpr std::string_view kOfBc3070b[] = {kUsers,   kTls,      kArchive,
+                                                  kRegions, kFailover, kFrontends};
+
+inline constexpr std::string_view kAll[] = {
+    kUsers, kTls, kArchive, kRegions, kFailover, kFrontends,
+};
+
+// The output of --features is one line: this word, then the names, separated by spaces.
+inline constexpr char kListPrefix[] = "features:";
+
+}  // namespace sextant::feature
