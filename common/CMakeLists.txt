@@ -1,7 +1,7 @@
 # sextant_base: the pure parts that all programs share.
 sextant_core_library(sextant_base
                      SOURCES base/byte_size.cc base/check.cc base/crc32c.cc base/histogram.cc log/batch.cc log/record.cc
-                             page/delta.cc protocol/mtr_codec.cc quorum/quorum.cc volume/geometry.cc
+                             page/delta.cc page/time_stamp.cc protocol/mtr_codec.cc quorum/quorum.cc volume/geometry.cc
                              volume/membership.cc volume/new_volume.cc volume/region_claim.cc volume/truncations.cc
                      DEPS absl::status absl::statusor absl::strings absl::time)
 
@@ -19,6 +19,7 @@ sextant_test(common_test WHOLE
                      base/values_test.cc json/json_text_test.cc log/batch_test.cc log/format_test.cc
                      log/record_test.cc page/delta_test.cc protocol/mtr_codec_test.cc quorum/quorum_test.cc
                      testing/record_chain_test.cc volume/truncations_test.cc volume/volume_model_test.cc
+                     page/time_stamp_test.cc
              DEPS sextant_base sextant_json sextant_testing)
 sextant_test(channel_test WHOLE
              SOURCES channel/connection_test.cc channel/frames_test.cc channel/shared_port_test.cc run/thread_test.cc
