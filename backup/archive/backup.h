@@ -18,7 +18,8 @@ namespace sextant::backup {
 // What came of restoring a backup to see whether it can be.
 struct Proof {
   absl::Time at;
-  std::string fault;  // empty: there is none
+  std::string fault;    // of the backup; empty: there is none
+  std::string warning;  // what SQLite finds wrong with the database, which the volume had too
 };
 
 struct Backup {

@@ -23,7 +23,7 @@ std::optional<Proof> ReadProof(const std::string& path) {
   try {
     const auto json = ParseJson(*text);
     return Proof{absl::FromUnixMicros(json.at("at_us").get<int64_t>()),
-                 json.at("fault").get<std::string>()};
+                 json.at("fault").get<std::string>(), json.value("warning", std::string())};
   } catch (const nlohmann::json::exception&) {
     return std::nullopt;
   }
@@ -34,7 +34,8 @@ absl::Status WriteProof(const std::string& path, const Proof& proof) {
   const nlohmann::ordered_json json = {
       {"at", absl::FormatTime(absl::RFC3339_sec, proof.at, absl::UTCTimeZone())},
       {"at_us", absl::ToUnixMicros(proof.at)},
-      {"fault", proof.fault}};
+      {"fault", proof.fault},
+      {"warning", proof.warning}};
   RETURN_IF_ERROR(file.Append(JsonText(json, 2) + "\n"));
   return file.Finish();
 }
@@ -45,8 +46,9 @@ absl::Status ProveBackup(Backup* backup, const Progress& progress) {
   const absl::Status read =
       ReadBackup(*backup, progress, [&](std::string_view pages) { return scratch.Append(pages); });
   if (!read.ok() && !absl::IsDataLoss(read)) return read;
-  const Proof proof{absl::Now(), read.ok() ? FaultOfDatabase(scratch.partial_path())
-                                           : std::string(read.message())};
+  const Proof proof{.at = absl::Now(),
+                    .fault = std::string(read.message()),
+                    .warning = read.ok() ? FaultOfDatabase(scratch.partial_path()) : ""};
   RETURN_IF_ERROR(WriteProof(backup->path, proof));
   backup->proof = proof;
   return absl::OkStatus();

@@ -9,10 +9,13 @@
 #include "backup/files/sqlite_check.h"
 #include "backup/files/whole_file.h"
 #include "backup/moments/upkeep.h"
+#include "backup/restore/database_warning.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/rpc/logging.h"
 #include "common/run/clock.h"
 #include "compute-node/sql/page_one.h"
+#include "spdlog/spdlog.h"
 
 namespace sextant::backup {
 namespace {
@@ -89,14 +92,16 @@ class Prover {
     ASSIGN_OR_RETURN(const uint64_t pages, file->Finish());
     const std::string fault = pages == 0 ? "" : FaultOfDatabase(path);
     if (!fault.empty()) {
-      return NoteDamage("the copy is that of the volume, and SQLite finds the database damaged: " +
-                        fault);
+      spdlog::warn("the snapshot equals the volume, but the database fails integrity_check{}",
+                   rpc::Fields("lsn", point.lsn, "report", fault));
+      RETURN_IF_ERROR(archive_.Put(FolderOf(snapshot_.id) + kWarning, fault));
     }
     // The snapshot is right, so the way that leads elsewhere is not.
     if (!doubt_.empty()) RETURN_IF_ERROR(Note(suspect_, kDamaged, doubt_));
     return Note(snapshot_.id, kProved,
                 Text(doubt_.empty() ? report_ : "", "restored, followed to LSN ", point.lsn, ", ",
-                     pages, " pages equal to the volume's, sound to SQLite"));
+                     pages, " pages equal to the volume's, ",
+                     fault.empty() ? "sound to SQLite" : IntegrityWarning(fault)));
   }
 
   absl::Status FollowLog(const SnapshotId& from, Lsn to, Replay* replay) {

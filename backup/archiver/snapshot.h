@@ -24,7 +24,8 @@ absl::Status TakeSnapshot(compute::WriterVolume* volume, Archive* archive, const
                           const ArchivedPoint& point, uint64_t pages, const Pace& pace);
 
 // Restores it into a scratch file, follows the log to the newest `point`, and compares every page
-// of the database with the volume at that LSN; then SQLite checks the file. Before, it follows the
+// of the database with the volume at that LSN; then SQLite checks the file, and what it finds
+// is a warning about the database, not damage of the snapshot. Before, it follows the
 // log from the proved snapshot before to this one, so that every piece of the log is read once.
 // Notes in the archive what came of it, also of others that turn out to be damaged. OK: it was
 // tried. An error: it could not be.

@@ -3,6 +3,7 @@
 
 #include <sqlite3.h>
 
+#include <algorithm>
 #include <memory>
 
 #include "compute-node/sql/newer_functions.h"
@@ -25,7 +26,13 @@ std::string FaultOfDatabase(const std::string& path) {
   if (sqlite3_exec(opened, "PRAGMA integrity_check(10)", take, &found, nullptr) != SQLITE_OK) {
     return sqlite3_errmsg(opened);
   }
+  std::ranges::replace(found, '\n', ' ');
   return found == "ok" ? "" : found;
+}
+
+std::string IntegrityWarning(const std::string& fault) {
+  return "warning: the copy is exact, but the database itself fails PRAGMA integrity_check: " +
+         fault;
 }
 
 }  // namespace sextant::backup
