@@ -34,6 +34,7 @@ sextant_test(cli_test RPC WHOLE
              DEPS sextant_cli sextant_sql_service sextant_sql_testing)
 sextant_test(cli_command_test RPC
              SOURCES command/backup_test.cc command/command_test.cc command/folder_test.cc command/prompt_test.cc command/region_test.cc
+                     command/restore_point_test.cc
              DEPS sextant_cluster sextant_sql_service sextant_sql_testing TIMEOUT 300 LABELS integration)
 if(TARGET cli_command_test)
   target_compile_definitions(cli_command_test PRIVATE SEXTANT_BINARY="${SEXTANT_TEST_PROGRAMS}/sextant")

@@ -11,7 +11,7 @@ namespace sextant::backup {
 
 struct ArchivedPoint {
   Lsn lsn;              // a commit; everything through it is in the archive
-  int64_t time_us = 0;  // when it became durable, or later, if nothing came after
+  int64_t time_us = 0;  // when it was made, or later, if nothing came after
   // Keeps the log above the point, and pages as of it, from being collected. Null: nothing does.
   std::shared_ptr<compute::ReadView> view;
 };

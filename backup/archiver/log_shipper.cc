@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/base/status.h"
+#include "common/page/time_stamp.h"
 #include "common/run/clock.h"
 #include "common/run/outcome.h"
 
@@ -23,8 +24,10 @@ LogShipper::LogShipper(compute::WriterVolume* volume, Archive* archive, absl::Du
     : volume_(*volume),
       archive_(*archive),
       interval_(interval),
+      page_bytes_(volume->geometry().page_bytes),
       bases_(std::move(bases)),
-      time_us_(from.time_us),
+      clock_{.stamps = compute::StampReader(), .time_us = from.time_us},
+      clock_at_point_(clock_),
       gathered_after_(from.lsn),
       point_(std::move(from)) {
   tail_.emplace(volume, point_.lsn);
@@ -38,41 +41,41 @@ ArchivedPoint LogShipper::point() const {
 absl::Status LogShipper::Step() {
   RETURN_IF_ERROR(Take());
   const Instant now = run::Now();
-  if (!is_even()) {
+  if (!fresh_.records.empty()) {
     const bool is_due = fresh_.records.size() >= kPieceBytes || now >= fresh_since_ + interval_;
     return is_due ? PutFresh() : absl::OkStatus();
   }
-  return now >= next_sign_ ? PutSignOfLife() : absl::OkStatus();
+  return now >= next_sign_ || clock_.is_behind ? PutSignOfLife() : absl::OkStatus();
 }
 
 absl::Status LogShipper::Flush() {
   do {
     RETURN_IF_ERROR(Take());
-    if (!is_even()) RETURN_IF_ERROR(PutFresh());
+    if (!fresh_.records.empty()) RETURN_IF_ERROR(PutFresh());
   } while (volume_.vdl() > tail_->position());
   return absl::OkStatus();
 }
 
 absl::Status LogShipper::Take() {
   while (volume_.vdl() > tail_->position() && fresh_.records.size() < kPieceBytes) {
-    if (is_even()) fresh_since_ = run::Now();
-    const Lsn before = tail_->position();
+    if (fresh_.records.empty()) fresh_since_ = run::Now();
     const absl::Status taken = TakeRecords();
     if (!taken.ok()) {
       fresh_.Clear();
+      clock_ = clock_at_point_;
       tail_.emplace(&volume_, point_.lsn);
       return taken;
     }
-    TakeTimes(before);
   }
   return absl::OkStatus();
 }
 
 absl::Status LogShipper::TakeRecords() {
-  ASSIGN_OR_RETURN(const std::vector<log::RedoRecord> records, tail_->Next(absl::ZeroDuration()));
+  ASSIGN_OR_RETURN(std::vector<log::RedoRecord> records, tail_->Next(absl::ZeroDuration()));
   auto commit = records.begin();
   for (auto it = records.begin(); it != records.end(); ++it) {
     while (commit < it || !commit->header.is_cpl) ++commit;
+    if (it == commit) RETURN_IF_ERROR(TakeTime(&*it));
     log::RecordHeader header = it->header;
     if (!NeedsImage(header)) {
       fresh_.Append(archive_.volume(), header, it->payload);
@@ -101,20 +104,55 @@ absl::StatusOr<std::string> LogShipper::PageAsOf(Lsn commit, PageNo page) const 
   return image->bytes;
 }
 
-void LogShipper::TakeTimes(Lsn after) {
-  for (protocol::DurableStep step : volume_.CommitTimesIn(after, tail_->position())) {
-    time_us_ = step.time_us = std::max(step.time_us, time_us_);
-    fresh_.times.push_back(step);
+// Moves the time of a commit from its last record to the list of times.
+absl::Status LogShipper::TakeTime(log::RedoRecord* last) {
+  const std::optional<uint64_t> stamp =
+      page::RemoveTimeStamp(page_bytes_, &last->payload, &last->header.is_full_image);
+  if (fresh_.times.empty() && clock_.stamps.LacksBase(stamp)) {
+    ASSIGN_OR_RETURN(const std::optional<int64_t> base_us, TimeOfPoint());
+    clock_.stamps = compute::StampReader(base_us);
   }
-  if (!fresh_.times.empty() && fresh_.times.back().vdl >= tail_->position()) return;
-  fresh_.times.push_back({tail_->position(), time_us_});
+  const std::optional<int64_t> time_us = clock_.stamps.Next(stamp);
+  clock_.is_behind = !time_us;
+  if (!time_us) {
+    const int64_t latest_us = std::max(absl::ToUnixMicros(run::WallTime()), clock_.time_us);
+    if (!fresh_.times.empty() && fresh_.times.back().earliest_us) fresh_.times.pop_back();
+    fresh_.times.push_back({last->header.lsn, latest_us, clock_.time_us});
+    return absl::OkStatus();
+  }
+  clock_.time_us = std::max(clock_.time_us, *time_us);
+  if (!fresh_.times.empty()) {
+    fresh_.times.back().time_us = std::min(fresh_.times.back().time_us, clock_.time_us);
+  }
+  fresh_.times.push_back({last->header.lsn, clock_.time_us});
+  return absl::OkStatus();
+}
+
+// The recorded time of the commit at point(), which the next stamp counts from. The log may have
+// been collected through that commit, but then a piece of the archive ends with it.
+absl::StatusOr<std::optional<int64_t>> LogShipper::TimeOfPoint() const {
+  const absl::StatusOr<int64_t> known = volume_.CommitTimeOf(point_.lsn);
+  if (known.ok()) return *known;
+  const Catalog catalog = archive_.catalog();
+  for (const LogPiece& piece : catalog.log) {
+    if (piece.through != point_.lsn || piece.is_sign_of_life()) continue;
+    const absl::StatusOr<std::string> bytes = archive_.Get(NameOf(piece));
+    if (absl::IsDataLoss(bytes.status()) || absl::IsFailedPrecondition(bytes.status())) continue;
+    RETURN_IF_ERROR(bytes.status());
+    const absl::StatusOr<LogRun> run = DecodeLogRun(*bytes);
+    if (!run.ok() || run->are_times_from_memory || run->times.empty()) continue;
+    const CommitTime& last = run->times.back();
+    if (last.through == point_.lsn && !last.earliest_us) return last.time_us;
+  }
+  if (absl::IsNotFound(known.status())) return std::nullopt;
+  return known.status();
 }
 
 absl::Status LogShipper::PutFresh() {
   const LogPiece piece{.after = point_.lsn,
                        .through = tail_->position(),
                        .epoch = volume_.epoch(),
-                       .time_us = time_us_};
+                       .time_us = clock_.time_us};
   const size_t bytes = gathered_.records.size() + fresh_.records.size();
   if (bytes >= kPieceBytes || small_.size() >= kMostSmallPieces) return PutWhole(piece);
   RETURN_IF_ERROR(archive_.Put(NameOf(piece), EncodeLogRun(fresh_)));
@@ -141,19 +179,20 @@ absl::Status LogShipper::PutWhole(LogPiece piece) {
 
 // Without it, a time after the last commit would look like one that the archive does not reach.
 absl::Status LogShipper::PutSignOfLife() {
-  const int64_t now_us = absl::ToUnixMicros(run::WallTime());
+  const protocol::DurableStep complete = volume_.CompleteThrough();
   // A writer that was succeeded does not know what has been committed since.
   const run::Outcome<absl::Status> current;
   volume_.WhenCurrent(kAnswerPatience,
                       [current](const absl::Status& status) { current.Set(status); });
   RETURN_IF_ERROR(current.Take());
-  if (volume_.vdl() != point_.lsn) return absl::OkStatus();
+  if (complete.vdl != point_.lsn) return absl::OkStatus();
   const LogPiece sign{.after = point_.lsn,
                       .through = point_.lsn,
                       .epoch = volume_.epoch(),
-                      .time_us = std::max(now_us, time_us_)};
+                      .time_us = std::max(complete.time_us, clock_.time_us)};
   RETURN_IF_ERROR(archive_.Put(NameOf(sign), EncodeLogRun({})));
-  time_us_ = sign.time_us;
+  clock_.time_us = sign.time_us;
+  clock_.is_behind = false;
   MoveTo(point_.lsn);
   const std::string last = std::exchange(last_sign_, NameOf(sign));
   return last.empty() || last == last_sign_ ? absl::OkStatus() : archive_.Delete(last);
@@ -162,7 +201,8 @@ absl::Status LogShipper::PutSignOfLife() {
 void LogShipper::MoveTo(Lsn lsn) {
   fresh_.Clear();
   next_sign_ = run::Now() + kSignInterval;
-  ArchivedPoint point{.lsn = lsn, .time_us = time_us_};
+  clock_at_point_ = clock_;
+  ArchivedPoint point{.lsn = lsn, .time_us = clock_.time_us};
   if (auto view = volume_.OpenView(lsn); view.ok()) point.view = *std::move(view);
   std::lock_guard lock(mutex_);
   std::swap(point_, point);

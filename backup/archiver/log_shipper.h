@@ -17,6 +17,7 @@
 #include "backup/moments/object_names.h"
 #include "backup/target/archive.h"
 #include "common/base/instant.h"
+#include "compute-node/redo/commit_clock.h"
 #include "compute-node/volume/log_tail.h"
 
 namespace sextant::backup {
@@ -40,17 +41,25 @@ class LogShipper {
   absl::Status Flush();
 
   ArchivedPoint point() const;
-  // Whether nothing is on its way beyond point().
-  bool is_even() const { return fresh_.records.empty(); }
+  // Whether nothing is on its way beyond point(), and the point's time is not before its commit.
+  bool is_even() const { return fresh_.records.empty() && !clock_.is_behind; }
   // `base` is as of point(), and is_even().
   void AddBase(const LogBase& base) { bases_.push_back(base); }
 
  private:
+  // What is known of the time at one position of the log.
+  struct Clock {
+    compute::StampReader stamps;
+    int64_t time_us = 0;     // no later commit was made before it
+    bool is_behind = false;  // the last commit has no recorded time, and may be later than that
+  };
+
   absl::Status Take();
   absl::Status TakeRecords();
   absl::StatusOr<std::string> PageAsOf(Lsn commit, PageNo page) const;
   bool NeedsImage(const log::RecordHeader& header) const;
-  void TakeTimes(Lsn after);
+  absl::Status TakeTime(log::RedoRecord* last);
+  absl::StatusOr<std::optional<int64_t>> TimeOfPoint() const;
   absl::Status PutFresh();
   absl::Status PutWhole(LogPiece piece);
   absl::Status PutSignOfLife();
@@ -59,11 +68,12 @@ class LogShipper {
   compute::WriterVolume& volume_;
   Archive& archive_;
   const absl::Duration interval_;
+  const uint32_t page_bytes_;
   std::vector<LogBase> bases_;
   std::optional<compute::LogTail> tail_;
   LogRun fresh_;  // not yet put
   Instant fresh_since_;
-  int64_t time_us_;  // of the newest commit in it; a clock that was set back does not turn it back
+  Clock clock_, clock_at_point_;  // at the end of fresh_, and before it
   // What was put in small pieces since the last large one.
   LogRun gathered_;
   Lsn gathered_after_;

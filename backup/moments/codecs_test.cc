@@ -38,16 +38,15 @@ LogRun SomeRun(int commits) {
 TEST(LogRunTest, ComesBackWithItsCommitsAndTheirTimes) {
   const auto run = DecodeLogRun(EncodeLogRun(SomeRun(3)));
   ASSERT_OK(run);
-  std::vector<protocol::DurableStep> commits;
+  std::vector<CommitTime> commits;
   ASSERT_OK(VisitCommits(kVolume, *run, [&](const LoggedCommit& commit) {
     EXPECT_EQ(commit.records.size(), 2u);
     EXPECT_EQ(commit.records[0].payload, "payload");
-    commits.push_back({commit.lsn, commit.time_us});
+    commits.push_back({commit.lsn, commit.time.time_us});
     return true;
   }));
   // The second became durable with the third.
-  const std::vector<protocol::DurableStep> expected = {
-      {Lsn(12), 1000}, {Lsn(14), 2000}, {Lsn(16), 2000}};
+  const std::vector<CommitTime> expected = {{Lsn(12), 1000}, {Lsn(14), 2000}, {Lsn(16), 2000}};
   EXPECT_EQ(commits, expected);
 }
 

@@ -17,10 +17,9 @@ absl::Status Damaged(std::string_view how) {
   return absl::DataLossError(Text("a piece of the log is damaged: ", how));
 }
 
-int64_t TimeOf(Lsn commit, const LogRun& run) {
-  const auto step = std::ranges::lower_bound(run.times, commit, {}, &protocol::DurableStep::vdl);
-  if (step != run.times.end()) return step->time_us;
-  return run.times.empty() ? 0 : run.times.back().time_us;
+CommitTime TimeOf(Lsn commit, const LogRun& run) {
+  const auto time = std::ranges::lower_bound(run.times, commit, {}, &CommitTime::through);
+  return time != run.times.end() ? *time : CommitTime{commit, INT64_MAX, 0};
 }
 
 }  // namespace
@@ -40,30 +39,46 @@ void LogRun::Clear() {
   records.clear();
 }
 
+// Release bc3070b takes the first entry at or above a commit's LSN for its time. It therefore skips
+// the entry for LSN 0, which marks the times as recorded, and a second entry for the same LSN,
+// which holds `earliest_us`.
 std::string EncodeLogRun(const LogRun& run) {
+  std::vector<CommitTime> entries;
+  if (!run.are_times_from_memory) entries.emplace_back();
+  for (const CommitTime& time : run.times) {
+    entries.push_back(time);
+    if (time.earliest_us) entries.push_back({time.through, *time.earliest_us});
+  }
   std::string out;
-  PutVarint(&out, run.times.size());
-  protocol::DurableStep last;
-  for (const protocol::DurableStep& step : run.times) {
-    PutVarint(&out, step.vdl - last.vdl);
-    PutVarint(&out, static_cast<uint64_t>(step.time_us - last.time_us));
-    last = step;
+  PutVarint(&out, entries.size());
+  CommitTime last;
+  for (const CommitTime& entry : entries) {
+    PutVarint(&out, entry.through - last.through);
+    PutVarint(&out, static_cast<uint64_t>(entry.time_us - last.time_us));
+    last = entry;
   }
   return out + run.records;
 }
 
 absl::StatusOr<LogRun> DecodeLogRun(std::string_view bytes) {
-  LogRun run;
+  LogRun run{.are_times_from_memory = true};
   uint64_t count = 0;
   if (!GetVarint(&bytes, &count)) return Damaged("it is cut short");
-  protocol::DurableStep last;
+  CommitTime last;
   for (uint64_t i = 0; i < count; ++i) {
     uint64_t lsns = 0, time_us = 0;
     if (!GetVarint(&bytes, &lsns) || !GetVarint(&bytes, &time_us)) {
       return Damaged("it is cut short");
     }
-    last = {last.vdl + lsns, static_cast<int64_t>(static_cast<uint64_t>(last.time_us) + time_us)};
-    run.times.push_back(last);
+    last = {last.through + lsns,
+            static_cast<int64_t>(static_cast<uint64_t>(last.time_us) + time_us)};
+    if (lsns > 0) {
+      run.times.push_back(last);
+    } else if (run.times.empty()) {
+      run.are_times_from_memory = false;
+    } else {
+      run.times.back().earliest_us = last.time_us;
+    }
   }
   run.records = std::string(bytes);
   return run;
@@ -71,7 +86,7 @@ absl::StatusOr<LogRun> DecodeLogRun(std::string_view bytes) {
 
 absl::Status VisitCommits(VolumeId volume, const LogRun& run,
                           const std::function<absl::StatusOr<bool>(const LoggedCommit&)>& visit) {
-  LoggedCommit commit;
+  LoggedCommit commit{.is_time_from_memory = run.are_times_from_memory};
   std::string_view rest = run.records;
   Lsn last;
   while (!rest.empty()) {
@@ -83,7 +98,7 @@ absl::Status VisitCommits(VolumeId volume, const LogRun& run,
     commit.records.push_back(record);
     if (!record.header.is_cpl) continue;
     commit.lsn = last;
-    commit.time_us = TimeOf(last, run);
+    commit.time = TimeOf(last, run);
     ASSIGN_OR_RETURN(const bool goes_on, visit(commit));
     if (!goes_on) return absl::OkStatus();
     commit.records.clear();

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -11,13 +12,23 @@
 #include "absl/status/statusor.h"
 #include "common/base/ids.h"
 #include "common/log/record.h"
-#include "common/protocol/redo_messages.h"
 
 namespace sextant::backup {
 
+// The time of the commits above the entry before, through `through`.
+struct CommitTime {
+  Lsn through;
+  int64_t time_us = 0;
+  // Set if the log does not record their time: they were made after this, and by `time_us`.
+  std::optional<int64_t> earliest_us;
+
+  bool operator==(const CommitTime&) const = default;
+};
+
 struct LogRun {
-  // When commits became durable, ascending in both; one that is not named, with the next that is.
-  std::vector<protocol::DurableStep> times;
+  std::vector<CommitTime> times;  // ascending by LSN
+  // Release bc3070b wrote it: some of the times may be guesses (time_limit.h).
+  bool are_times_from_memory = false;
   std::string records;  // encoded one after the other, whole mini-transactions
 
   void Append(VolumeId volume, log::RecordHeader header, std::string_view payload);
@@ -32,7 +43,8 @@ absl::StatusOr<LogRun> DecodeLogRun(std::string_view bytes);
 // One mini-transaction of a run: views into it.
 struct LoggedCommit {
   Lsn lsn;
-  int64_t time_us = 0;
+  CommitTime time;
+  bool is_time_from_memory = false;
   std::vector<log::RecordView> records;
 };
 // Visits the commits of a run in their order, until `visit` returns false or an error. DATA_LOSS: a

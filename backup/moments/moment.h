@@ -7,7 +7,7 @@
 
 namespace sextant::backup {
 
-// The newest commit at or below an LSN, or durable at a time. At most one is set; neither: now.
+// The newest commit at or below an LSN, or made by a time. At most one is set; neither: now.
 struct Moment {
   Lsn lsn;
   int64_t time_us = 0;  // microseconds since 1970

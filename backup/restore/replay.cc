@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
+#include "backup/restore/database_warning.h"
 #include "backup/restore/ordered_fetch.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -94,7 +95,7 @@ absl::StatusOr<bool> Replay::Apply(const LoggedCommit& commit, const Moment& mom
                                    Changes* changes) {
   if (commit.lsn <= lsn_) return true;  // pieces may overlap
   if (moment.lsn != Lsn() && commit.lsn > moment.lsn) return false;
-  if (moment.time_us != 0 && commit.time_us > moment.time_us) return false;
+  if (moment.time_us != 0 && !limit_.Admits(commit, piece_->epoch, moment.time_us)) return false;
   if (const Lsn previous = commit.records.front().header.prev_volume_lsn; previous > lsn_) {
     return absl::DataLossError(
         Text("the log between LSN ", lsn_, " and LSN ", previous, " is missing"));
@@ -110,7 +111,6 @@ absl::StatusOr<bool> Replay::Apply(const LoggedCommit& commit, const Moment& mom
     RETURN_IF_ERROR(changes->Apply(record));
   }
   lsn_ = commit.lsn;
-  time_us_ = std::max(time_us_, commit.time_us);
   return true;
 }
 
@@ -121,7 +121,7 @@ absl::Status Replay::Run(const std::vector<LogPiece>& log, const Moment& moment,
   for (const LogPiece& piece : log) {
     piece_ = piece;
     const Lsn lsn = lsn_;
-    const int64_t time_us = time_us_;
+    const TimeLimit limit = limit_;
     ASSIGN_OR_RETURN(const std::string bytes, pieces.Next());
     ASSIGN_OR_RETURN(const LogRun run, DecodeLogRun(bytes));
     Changes changes(&file_);
@@ -130,7 +130,7 @@ absl::Status Replay::Run(const std::vector<LogPiece>& log, const Moment& moment,
     });
     if (!read.ok()) {
       lsn_ = lsn;
-      time_us_ = time_us;
+      limit_ = limit;
       return absl::Status(read.code(),
                           Text(archive_.PathOf(NameOf(piece)), ": ", View(read.message())));
     }
@@ -187,10 +187,11 @@ absl::StatusOr<RestoredDatabase> Follow(const Route& route, const Moment& moment
                                                : ListAgain(route.snapshot.id, moment, archive);
       },
       moment, pace));
+  RETURN_IF_ERROR(replay.CheckTime());
   ASSIGN_OR_RETURN(const uint64_t pages, file->Finish());
   return RestoredDatabase{.database = {index.page_bytes, pages, replay.lsn()},
-                          .time_us = replay.time_us(),
-                          .is_proved = route.snapshot.is_proved};
+                          .is_proved = route.snapshot.is_proved,
+                          .warning = WarningOf(*archive, route.snapshot)};
 }
 
 }  // namespace

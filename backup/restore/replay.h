@@ -13,6 +13,7 @@
 #include "backup/moments/log_run.h"
 #include "backup/moments/moment.h"
 #include "backup/moments/page_index.h"
+#include "backup/moments/time_limit.h"
 #include "backup/restore/page_file.h"
 #include "backup/target/archive.h"
 
@@ -39,7 +40,7 @@ class Replay {
         pages_(index.pages),
         file_(*file),
         lsn_(snapshot.lsn),
-        time_us_(snapshot.time_us) {}
+        limit_(snapshot.lsn, snapshot.time_us) {}
 
   // Through the moment, or the end of the log. DATA_LOSS: a piece is damaged or gone; the file is
   // as the pieces before left it, and others may follow.
@@ -49,9 +50,10 @@ class Replay {
   absl::Status Follow(const std::function<std::vector<LogPiece>()>& list, const Moment& moment,
                       const Pace& pace);
 
-  // The commit that the file shows, and when it became durable.
+  // The commit that the file shows.
   Lsn lsn() const { return lsn_; }
-  int64_t time_us() const { return time_us_; }
+  // OUT_OF_RANGE: the archive cannot tell whether that is the commit as of the moment's time.
+  absl::Status CheckTime() const { return limit_.Check(); }
   // What was read last: the culprit, where there is one.
   const std::optional<LogPiece>& piece() const { return piece_; }
 
@@ -64,14 +66,14 @@ class Replay {
   const uint64_t pages_;
   PageFile& file_;
   Lsn lsn_;
-  int64_t time_us_;
+  TimeLimit limit_;
   std::optional<LogPiece> piece_;
 };
 
 struct RestoredDatabase {
   CopiedDatabase database;
-  int64_t time_us = 0;     // when its last commit became durable
   bool is_proved = false;  // the snapshot that it was made from
+  std::string warning;     // what SQLite found wrong with the database when that was proved
 };
 // Makes the file the database as of the moment, while the archive's writer may be at work. Where a
 // piece is damaged, other ways to the same moment are tried. OUT_OF_RANGE: the archive does not

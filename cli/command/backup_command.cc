@@ -6,6 +6,7 @@
 
 #include "absl/time/clock.h"
 #include "backup/archive/backup.h"
+#include "backup/files/sqlite_check.h"
 #include "backup/files/sqlite_file.h"
 #include "backup/files/volume_import.h"
 #include "backup/files/whole_file.h"
@@ -44,8 +45,10 @@ std::string StateOf(const Backup& backup) {
   if (!backup.is_whole()) return Text("DAMAGED: ", View(backup.manifest.status().message()));
   if (!backup.proof) return "NOT PROVED: `sextant backup prove` tries it";
   if (!backup.proof->fault.empty()) return "DAMAGED: " + backup.proof->fault;
+  const std::string& warning = backup.proof->warning;
   return "proved " +
-         absl::FormatTime("%Y-%m-%d %H:%M:%S UTC", backup.proof->at, absl::UTCTimeZone());
+         absl::FormatTime("%Y-%m-%d %H:%M:%S UTC", backup.proof->at, absl::UTCTimeZone()) +
+         (warning.empty() ? "" : ", " + backup::IntegrityWarning(warning));
 }
 
 Json BackupJson(const Backup& backup) {
@@ -54,6 +57,7 @@ Json BackupJson(const Backup& backup) {
                {"proved", backup.is_proved()},
                {"state", StateOf(backup)}};
   if (!backup.is_whole()) return json;
+  if (backup.proof && !backup.proof->warning.empty()) json["warning"] = backup.proof->warning;
   json["volume"] = backup.manifest->volume;
   json["lsn"] = backup.manifest->database.lsn.value();
   json["bytes"] = backup.manifest->database.bytes();
@@ -157,12 +161,17 @@ struct Source {
   std::function<absl::StatusOr<backup::CopiedDatabase>(WholeFile*)> write;
 };
 
+void WarnOfDatabase(const std::string& fault) {
+  if (!fault.empty()) std::cerr << backup::IntegrityWarning(fault) << "\n";
+}
+
 Source SourceOf(const Backup& backup) {
   return {backup.name, [backup](WholeFile* file) -> absl::StatusOr<backup::CopiedDatabase> {
             ProgressMeter meter(0);
             RETURN_IF_ERROR(
                 backup::ReadBackup(backup, meter.ForBytes(),
                                    [file](std::string_view pages) { return file->Append(pages); }));
+            if (backup.proof) WarnOfDatabase(backup.proof->warning);
             return backup.manifest->database;
           }};
 }
@@ -177,6 +186,7 @@ Source SourceOf(const std::shared_ptr<backup::Archive>& archive, const backup::M
             if (!restored.is_proved) {
               std::cerr << "warning: the snapshot that this comes from is not proved\n";
             }
+            WarnOfDatabase(restored.warning);
             return restored.database;
           }};
 }

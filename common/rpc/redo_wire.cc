@@ -21,8 +21,12 @@ namespace {
 void ToProto(const DurableStep& step, v1::DurableStep* out) {
   out->set_vdl(step.vdl.value());
   out->set_time_us(step.time_us);
+  out->set_is_upper_bound(step.is_upper_bound);
+  out->set_durable_after_us(step.durable_after_us);
 }
-DurableStep FromProto(const v1::DurableStep& in) { return {Lsn(in.vdl()), in.time_us()}; }
+DurableStep FromProto(const v1::DurableStep& in) {
+  return {Lsn(in.vdl()), in.time_us(), in.is_upper_bound(), in.durable_after_us()};
+}
 
 }  // namespace
 
@@ -72,6 +76,7 @@ void ToProto(FollowMessage message, v1::FollowResponse* out) {
     v1::FollowDurable* durable = out->mutable_durable();
     durable->set_vdl(message.durable->vdl.value());
     durable->set_floor(message.durable->floor.value());
+    if (message.durable->complete_us) durable->set_complete_us(*message.durable->complete_us);
     for (const DurableStep& step : message.durable->steps) ToProto(step, durable->add_steps());
   }
 }
@@ -100,6 +105,7 @@ absl::StatusOr<FollowMessage> FromProto(v1::FollowResponse in) {
     FollowDurable& durable = message.durable.emplace();
     durable.vdl = Lsn(in.durable().vdl());
     durable.floor = Lsn(in.durable().floor());
+    if (in.durable().has_complete_us()) durable.complete_us = in.durable().complete_us();
     for (const v1::DurableStep& step : in.durable().steps()) {
       durable.steps.push_back(FromProto(step));
     }

@@ -2,6 +2,7 @@
 #include "compute-node/redo/commit_times.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/time/time.h"
 #include "common/base/check.h"
@@ -11,26 +12,49 @@ namespace sextant::compute {
 
 using protocol::DurableStep;
 
-void CommitTimes::Begin(Lsn vdl, int64_t time_us) {
+void CommitTimes::Begin(const std::vector<DurableStep>& history) {
   commits_.clear();
-  commits_.push_back({vdl, time_us});
+  recorded_us_ = 0;
+  for (const DurableStep& commit : history) Committed(commit);
 }
 
-void CommitTimes::Resume(const std::vector<DurableStep>& history, Lsn vdl, int64_t time_us) {
+void CommitTimes::Resume(const std::vector<DurableStep>& history, Lsn vdl, int64_t now_us) {
   const auto last = std::ranges::lower_bound(history, vdl, {}, &DurableStep::vdl);
-  if (last == history.end() || last->vdl != vdl) return Begin(vdl, time_us);
-  commits_.clear();
-  for (auto it = history.begin(); it != std::next(last); ++it) {
-    Committed(it->vdl, std::min(it->time_us, time_us));
+  if (last == history.end() || last->vdl != vdl) {
+    return Begin({{.vdl = vdl, .time_us = now_us, .is_upper_bound = true}});
   }
+  std::vector<DurableStep> known(history.begin(), std::next(last));
+  for (DurableStep& commit : known) {
+    if (commit.is_upper_bound) commit.time_us = std::min(commit.time_us, now_us);
+  }
+  Begin(known);
 }
 
-void CommitTimes::Committed(Lsn commit_lsn, int64_t time_us) {
-  SEXTANT_CHECK(commits_.empty() || commit_lsn > newest())
-      << "commit " << commit_lsn << " after " << newest();
-  if (!commits_.empty()) time_us = std::max(time_us, newest_time_us());
-  commits_.push_back({commit_lsn, time_us});
+void CommitTimes::Prepend(CommitTimes earlier) {
+  if (earlier.is_empty()) return;
+  for (auto it = Above(earlier.newest()); it != commits_.end(); ++it) earlier.Committed(*it);
+  *this = std::move(earlier);
+}
+
+void CommitTimes::Committed(DurableStep commit) {
+  SEXTANT_CHECK(commits_.empty() || commit.vdl > newest())
+      << "commit " << commit.vdl << " after " << newest();
+  const int64_t given_us = commit.time_us;
+  if (!commit.is_upper_bound) {
+    commit.time_us = recorded_us_ = std::max(commit.time_us, recorded_us_);
+    for (auto it = commits_.rbegin(); it != commits_.rend() && it->time_us > recorded_us_; ++it) {
+      it->time_us = recorded_us_;
+    }
+  } else if (!commits_.empty()) {
+    commit.time_us = std::max(commit.time_us, newest_time_us());
+  }
+  commit.durable_after_us -= commit.time_us - given_us;
+  commits_.push_back(commit);
   if (commits_.size() > max_commits_) commits_.pop_front();
+}
+
+void CommitTimes::ForgetUnrecordedEnd() {
+  while (!commits_.empty() && commits_.back().is_upper_bound) commits_.pop_back();
 }
 
 void CommitTimes::Forget(Lsn floor) {
@@ -42,10 +66,14 @@ CommitTimes::Commits::const_iterator CommitTimes::Above(Lsn lsn) const {
                           [](Lsn at, const DurableStep& step) { return at < step.vdl; });
 }
 
+CommitTimes::Commits::const_iterator CommitTimes::After(int64_t time_us) const {
+  return std::ranges::upper_bound(commits_, time_us, {}, &DurableStep::time_us);
+}
+
 absl::Status CommitTimes::TooOld() const {
   if (commits_.empty()) return absl::OutOfRangeError("snapshot too old: no commit is known yet");
   return absl::OutOfRangeError(
-      Text("snapshot too old: the oldest that can be read is lsn ", oldest(), ", durable at ",
+      Text("snapshot too old: the oldest that can be read is lsn ", oldest(), ", as of ",
            absl::FormatTime(absl::RFC3339_full, absl::FromUnixMicros(commits_.front().time_us),
                             absl::UTCTimeZone())));
 }
@@ -61,22 +89,48 @@ absl::StatusOr<Lsn> CommitTimes::AtLsn(Lsn lsn) const {
 }
 
 absl::StatusOr<Lsn> CommitTimes::AtTime(int64_t time_us) const {
-  const auto later =
-      std::upper_bound(commits_.begin(), commits_.end(), time_us,
-                       [](int64_t at, const DurableStep& step) { return at < step.time_us; });
+  const auto later = After(time_us);
   if (later == commits_.begin()) return TooOld();
-  return std::prev(later)->vdl;
+  const Lsn commit = std::prev(later)->vdl;
+  const auto recorded = std::find_if(later, commits_.end(),
+                                     [](const DurableStep& step) { return !step.is_upper_bound; });
+  if (recorded == later) return commit;
+  return absl::OutOfRangeError(Text("this node does not know when the commits between lsn ", commit,
+                                    " and lsn ", std::prev(recorded)->vdl,
+                                    " were made: read as of an LSN instead"));
+}
+
+absl::Status CommitTimes::CheckArrived(int64_t time_us, int64_t complete_us, int64_t now_us) const {
+  if (time_us <= std::max(complete_us, recorded_us_) || time_us > now_us) return absl::OkStatus();
+  return absl::UnavailableError(
+      "this node has not heard from the writer since that time, and may lack commits before it: "
+      "retry, or read at the writer");
+}
+
+Lsn CommitTimes::NeededFrom(int64_t time_us) const {
+  const auto later = After(time_us);
+  return later == commits_.begin() ? oldest() : std::prev(later)->vdl;
+}
+
+std::optional<int64_t> CommitTimes::TimeOf(Lsn commit) const {
+  const auto above = Above(commit);
+  if (above == commits_.begin()) return std::nullopt;
+  const DurableStep& step = *std::prev(above);
+  return step.vdl == commit && !step.is_upper_bound ? std::optional(step.time_us) : std::nullopt;
 }
 
 std::vector<DurableStep> CommitTimes::Steps(Lsn after, Lsn through) const {
   std::vector<DurableStep> steps;
+  if (!commits_.empty() && after < std::min(oldest(), through)) {
+    steps.push_back(commits_.front());
+    steps.back().vdl = after = std::min(oldest(), through);
+    steps.back().is_upper_bound = true;
+  }
   for (auto it = Above(after); it != commits_.end() && it->vdl <= through; ++it) {
-    const bool is_same = !steps.empty() && steps.back().time_us == it->time_us;
-    if (is_same) {
-      steps.back().vdl = it->vdl;
-    } else {
-      steps.push_back(*it);
-    }
+    const bool is_same = !steps.empty() && steps.back().time_us == it->time_us &&
+                         steps.back().is_upper_bound == it->is_upper_bound;
+    if (is_same) steps.pop_back();
+    steps.push_back(*it);
   }
   return steps;
 }

@@ -4,6 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "compute-node/redo/commit_clock.h"
+
 namespace sextant::compute {
 namespace {
 
@@ -12,10 +14,7 @@ using ::testing::HasSubstr;
 class CommitTimesTest : public ::testing::Test {
  protected:
   CommitTimesTest() {
-    times_.Begin(Lsn(100), 1000);
-    times_.Committed(Lsn(103), 2000);
-    times_.Committed(Lsn(107), 2000);
-    times_.Committed(Lsn(110), 3000);
+    times_.Begin({{Lsn(100), 1000}, {Lsn(103), 2000}, {Lsn(107), 2000}, {Lsn(110), 3000}});
   }
   CommitTimes times_;
 };
@@ -27,7 +26,7 @@ TEST_F(CommitTimesTest, AnLsnIsTakenDownToTheNewestCommit) {
   EXPECT_EQ(*times_.AtLsn(Lsn(110)), Lsn(110));
 }
 
-TEST_F(CommitTimesTest, ATimeIsTakenToWhatWasDurableByThen) {
+TEST_F(CommitTimesTest, ATimeIsTakenToWhatWasCommittedByThen) {
   EXPECT_EQ(*times_.AtTime(1000), Lsn(100));
   EXPECT_EQ(*times_.AtTime(1999), Lsn(100));
   EXPECT_EQ(*times_.AtTime(2000), Lsn(107));
@@ -52,7 +51,7 @@ TEST_F(CommitTimesTest, ForgetsBelowTheNewestCommitThatIsStillNeeded) {
 }
 
 TEST_F(CommitTimesTest, AClockThatIsSetBackDoesNotTurnTimeBack) {
-  times_.Committed(Lsn(120), 5);
+  times_.Committed({Lsn(120), 5});
   EXPECT_EQ(*times_.AtTime(3000), Lsn(120));
   EXPECT_EQ(*times_.AtTime(2999), Lsn(107));
 }
@@ -69,15 +68,15 @@ TEST_F(CommitTimesTest, CommitsOfOneTimeAreOneStep) {
 
 TEST(CommitTimes, GoesOnFromWhatAnotherNodeKnew) {
   const std::vector<protocol::DurableStep> history = {
-      {Lsn(10), 100}, {Lsn(20), 200}, {Lsn(30), INT64_MAX}, {Lsn(40), INT64_MAX}};
+      {Lsn(10), 100}, {Lsn(20), 200}, {Lsn(30), INT64_MAX, true}, {Lsn(40), INT64_MAX, true}};
   CommitTimes times(10);
   times.Resume(history, Lsn(30), 500);
   EXPECT_EQ(*times.AtLsn(Lsn(25)), Lsn(20));
   EXPECT_EQ(*times.AtTime(150), Lsn(10));
-  EXPECT_EQ(*times.AtTime(499), Lsn(20));
+  EXPECT_THAT(std::string(times.AtTime(499).status().message()), HasSubstr("lsn 20 and lsn 30"));
   EXPECT_EQ(*times.AtTime(500), Lsn(30));
   EXPECT_EQ(times.newest(), Lsn(30));  // what lies above was annulled
-  times.Committed(Lsn(50), 600);
+  times.Committed({Lsn(50), 600});
   EXPECT_EQ(*times.AtLsn(Lsn(45)), Lsn(30));
 
   // There may have been commits between 20 and 25 that it did not hear of.
@@ -89,10 +88,63 @@ TEST(CommitTimes, GoesOnFromWhatAnotherNodeKnew) {
   EXPECT_EQ(times.newest(), Lsn(0));
 }
 
+TEST_F(CommitTimesTest, ARecordedTimeIsKeptAndLowersTheBoundsBeforeIt) {
+  times_.Committed({Lsn(111), 9000, /*is_upper_bound=*/true});
+  times_.Committed({Lsn(120), 4000});
+  EXPECT_EQ(times_.TimeOf(Lsn(120)), 4000);
+  EXPECT_EQ(times_.TimeOf(Lsn(111)), std::nullopt);
+  EXPECT_EQ(*times_.AtTime(4000), Lsn(120));
+  EXPECT_TRUE(absl::IsOutOfRange(times_.AtTime(3999).status()));
+  EXPECT_EQ(times_.NeededFrom(3999), Lsn(110));
+}
+
+TEST_F(CommitTimesTest, ForgottenCommitsAreNotGivenTheTimeOfALaterOne) {
+  times_.Forget(Lsn(107));
+  using Steps = std::vector<protocol::DurableStep>;
+  EXPECT_EQ(times_.Steps(Lsn(100), Lsn(110)), (Steps{{Lsn(107), 2000, true}, {Lsn(110), 3000}}));
+  EXPECT_EQ(times_.Steps(Lsn(100), Lsn(103)), (Steps{{Lsn(103), 2000, true}}));
+}
+
+TEST_F(CommitTimesTest, TimesReadFromTheLogReplaceTheBoundOfTheOpening) {
+  CommitTimes opened;
+  opened.Resume({}, Lsn(110), 5000);
+  opened.Committed({Lsn(200), 6000});
+  opened.Prepend(times_);
+  EXPECT_EQ(*opened.AtTime(2500), Lsn(107));
+  EXPECT_EQ(*opened.AtTime(3000), Lsn(110));
+  EXPECT_EQ(*opened.AtTime(6000), Lsn(200));
+}
+
+TEST_F(CommitTimesTest, AFollowerAnswersForAPastTimeOnlyOnceItIsCompleteThroughIt) {
+  EXPECT_TRUE(times_.CheckArrived(2500, /*complete_us=*/0, /*now_us=*/9000).ok());
+  EXPECT_TRUE(absl::IsUnavailable(times_.CheckArrived(5000, 4000, 9000)));
+  EXPECT_TRUE(times_.CheckArrived(5000, 5000, 9000).ok());
+  EXPECT_TRUE(times_.CheckArrived(9001, 0, 9000).ok());
+}
+
+TEST(CommitClock, StampsGiveTheTimesBackFromAnyAbsoluteOneOn) {
+  constexpr int64_t kStart = 1'798'283'000'000'000;
+  const std::string page(4096, 'a');
+  CommitClock clock(kStart);
+  StampReader from_start, from_second;
+  // The clock is behind the previous writer's at first, and is set back later.
+  const std::vector<std::pair<int64_t, int64_t>> now_and_time = {
+      {-50, 0}, {300, 300}, {100, 300}, {999'999, 999'999}, {1'000'000, 1'000'000}};
+  for (const auto& [now, time] : now_and_time) {
+    page::PageChange change{PageNo(1), Lsn(1), false, "\1\1a"};
+    EXPECT_EQ(clock.Stamp(kStart + now, page, &change), kStart + time);
+    const std::optional<uint64_t> stamp = page::ReadTimeStamp(change.payload, false);
+    EXPECT_EQ(from_start.Next(stamp), kStart + time);
+    if (time == 0) continue;
+    EXPECT_EQ(from_second.Next(stamp).has_value(), time == 1'000'000);
+  }
+  EXPECT_EQ(from_start.Next(std::nullopt), std::nullopt);
+  EXPECT_EQ(from_start.Next(5), std::nullopt) << "relative to a commit without a stamp";
+}
+
 TEST(CommitTimes, IsBounded) {
   CommitTimes times(3);
-  times.Begin(Lsn(1), 1);
-  for (uint64_t i = 2; i < 100; ++i) times.Committed(Lsn(i), static_cast<int64_t>(i));
+  for (uint64_t i = 1; i < 100; ++i) times.Committed({Lsn(i), static_cast<int64_t>(i)});
   EXPECT_EQ(times.size(), 3u);
   EXPECT_EQ(times.oldest(), Lsn(97));
 }

@@ -28,6 +28,10 @@ uint64_t CostOf(const RedoMtr& mtr) {
   return bytes;
 }
 
+protocol::DurableStep Untimed(Lsn commit) {
+  return {.vdl = commit, .time_us = INT64_MAX, .is_upper_bound = true};
+}
+
 }  // namespace
 
 FollowHello RedoReader::Begin(Lsn lowest_read_point) {
@@ -69,8 +73,13 @@ absl::StatusOr<RedoReader::Step> RedoReader::Take(FollowMessage message) {
 
 std::vector<protocol::DurableStep> RedoReader::History() const {
   std::vector<protocol::DurableStep> history = times_.Newest(times_.size());
-  for (const auto& mtr : pending_) history.push_back({mtr->commit_lsn, INT64_MAX});
+  for (const auto& mtr : pending_) history.push_back(Untimed(mtr->commit_lsn));
   return history;
+}
+
+absl::StatusOr<Lsn> RedoReader::AtTime(int64_t time_us, int64_t now_us) const {
+  if (complete_us_) RETURN_IF_ERROR(times_.CheckArrived(time_us, *complete_us_, now_us));
+  return times_.AtTime(time_us);
 }
 
 absl::StatusOr<RedoReader::Mtrs> RedoReader::Check(const FollowMessage& message) const {
@@ -179,10 +188,7 @@ void RedoReader::TakeStart(const FollowStart& start, Step* step) {
   step->steps.push_back(start.history.back());
   tails_ = start.tails;
   published_.AdvanceTo(start.after);
-  times_.Begin(start.history.front().vdl, start.history.front().time_us);
-  for (size_t i = 1; i < start.history.size(); ++i) {
-    times_.Committed(start.history[i].vdl, start.history[i].time_us);
-  }
+  times_.Begin(start.history);
 }
 
 void RedoReader::TakeDurable(const FollowDurable& durable, Step* step) {
@@ -195,10 +201,10 @@ void RedoReader::TakeDurable(const FollowDurable& durable, Step* step) {
       const PgId pg = shape_.descriptor.geometry.PgOf(mtr->changes[i].page);
       tails_[pg.value()] = mtr->first_lsn + i;
     }
-    // The writer forgets times that are old; then the newest that is known stands in.
     while (next != durable.steps.end() && next->vdl < mtr->commit_lsn) ++next;
-    times_.Committed(mtr->commit_lsn,
-                     next == durable.steps.end() ? times_.newest_time_us() : next->time_us);
+    protocol::DurableStep commit = next == durable.steps.end() ? Untimed(Lsn()) : *next;
+    commit.vdl = mtr->commit_lsn;
+    times_.Committed(commit);
     ++counters_.mtrs;
     counters_.records += mtr->changes.size();
     published_.AdvanceTo(mtr->commit_lsn);
@@ -207,6 +213,7 @@ void RedoReader::TakeDurable(const FollowDurable& durable, Step* step) {
   SEXTANT_CHECK(published() == durable.vdl);
   floor_ = std::max(floor_, durable.floor);
   times_.Forget(floor_);
+  complete_us_ = durable.complete_us ? std::max(complete_us_, durable.complete_us) : std::nullopt;
   step->steps.insert(step->steps.end(), durable.steps.begin(), durable.steps.end());
 }
 

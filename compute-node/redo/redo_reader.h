@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -49,7 +50,7 @@ class RedoReader {
     std::vector<std::shared_ptr<const protocol::RedoMtr>> apply;
     // Then this VDL is published: the same as before, or higher.
     Lsn publish;
-    // When the commits became durable; of a jump, one step.
+    // The times of the commits; of a jump, one step.
     std::vector<protocol::DurableStep> steps;
     bool has_new_shape = false;
   };
@@ -67,8 +68,10 @@ class RedoReader {
   const protocol::VolumeShape& shape() const { return shape_; }
   const std::vector<Lsn>& tails() const { return tails_; }  // by PG, at the published VDL
   const CommitTimes& times() const { return times_; }
+  // As CommitTimes::AtTime and CheckArrived.
+  absl::StatusOr<Lsn> AtTime(int64_t time_us, int64_t now_us) const;
   // The commits that it knows of, ascending: durable ones with their times, then those that may
-  // become durable yet, with no time (INT64_MAX).
+  // become durable yet, with no time (an upper bound of INT64_MAX).
   std::vector<protocol::DurableStep> History() const;
   uint64_t pending_bytes() const { return pending_bytes_; }
   const RedoReaderCounters& counters() const { return counters_; }
@@ -98,6 +101,7 @@ class RedoReader {
   std::deque<std::shared_ptr<const protocol::RedoMtr>> pending_;  // in (published, received]
   uint64_t pending_bytes_ = 0;
   CommitTimes times_;
+  std::optional<int64_t> complete_us_;  // FollowDurable's
   RedoReaderCounters counters_;
 };
 

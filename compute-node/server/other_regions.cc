@@ -135,6 +135,7 @@ absl::StatusOr<protocol::VolumeClaim> GrpcOriginLog::Claim() {
 void GrpcOriginLog::Begin(Lsn after) {
   v1::TailRequest request;
   request.set_after_lsn(after.value());
+  request.set_with_times(true);
   tail_ = nullptr;
   tail_ = volume_->Tail(NewContext().get(), request);
 }

@@ -93,6 +93,7 @@ absl::Status RegionCopy::Append(v1::TailResponse* log, const std::function<bool(
     RETURN_IF_ERROR(appended);
     changes.clear();
   }
+  volume_->NoteOriginComplete(log->complete_us());
   MeasureLag(Lsn(log->records().rbegin()->lsn()), log->sent_us());
   return absl::OkStatus();
 }

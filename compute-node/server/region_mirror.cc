@@ -96,7 +96,10 @@ absl::Status RegionMirror::FollowLog(OriginLog* log) {
       continue;
     }
     RETURN_IF_ERROR(next.status());
-    if (next->records().empty()) continue;
+    if (next->records().empty()) {
+      Copy()->volume().NoteOriginComplete(next->complete_us());
+      continue;
+    }
     if (VolumeEpoch(next->records().rbegin()->epoch()) > Copy()->volume().epoch()) {
       return absl::UnavailableError("another writer has taken over in the other region");
     }

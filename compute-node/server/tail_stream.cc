@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/status.h"
+#include "common/page/time_stamp.h"
 #include "common/run/clock.h"
 #include "compute-node/server/volume_wire.h"
 
@@ -15,12 +16,15 @@ constexpr absl::Duration kIdleWait = absl::Milliseconds(500);
 
 }  // namespace
 
-TailStream::TailStream(grpc::CallbackServerContext* context, VolumeUse use, Lsn after)
-    : PacedStream(context, std::move(use)), tail_(use_->writer, after) {}
+TailStream::TailStream(grpc::CallbackServerContext* context, VolumeUse use,
+                       const v1::TailRequest& request)
+    : PacedStream(context, std::move(use)),
+      tail_(use_->writer, Lsn(request.after_lsn())),
+      with_times_(request.with_times()) {}
 
-TailStream* TailStream::Start(grpc::CallbackServerContext* context, VolumeUse use, Lsn after,
-                              auth::Login login) {
-  auto* const stream = new TailStream(context, std::move(use), after);
+TailStream* TailStream::Start(grpc::CallbackServerContext* context, VolumeUse use,
+                              const v1::TailRequest& request, auth::Login login) {
+  auto* const stream = new TailStream(context, std::move(use), request);
   stream->Begin(std::move(login));
   return stream;
 }
@@ -30,10 +34,20 @@ absl::Status TailStream::Run() {
     ASSIGN_OR_RETURN(std::vector<log::RedoRecord> records, tail_.Next(kIdleWait));
     if (records.empty()) {
       RETURN_IF_ERROR(CheckWanted());
-      continue;
+      if (!with_times_) continue;
     }
     v1::TailResponse response;
-    for (log::RedoRecord& record : records) ToProto(std::move(record), response.add_records());
+    const uint32_t page_bytes = use_->volume.geometry().page_bytes;
+    for (log::RedoRecord& record : records) {
+      if (record.header.is_cpl && !with_times_) {
+        page::RemoveTimeStamp(page_bytes, &record.payload, &record.header.is_full_image);
+      }
+      ToProto(std::move(record), response.add_records());
+    }
+    if (with_times_) {
+      const protocol::DurableStep complete = use_->writer->CompleteThrough();
+      if (complete.vdl <= tail_.position()) response.set_complete_us(complete.time_us);
+    }
     response.set_vdl(use_->volume.vdl().value());
     response.set_sent_us(absl::ToUnixMicros(run::WallTime()));
     RETURN_IF_ERROR(Send(response));

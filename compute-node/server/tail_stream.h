@@ -11,14 +11,15 @@ namespace sextant::server {
 
 class TailStream final : public PacedStream<v1::TailResponse> {
  public:
-  static TailStream* Start(grpc::CallbackServerContext* context, VolumeUse use, Lsn after,
-                           auth::Login login);
+  static TailStream* Start(grpc::CallbackServerContext* context, VolumeUse use,
+                           const v1::TailRequest& request, auth::Login login);
 
  private:
-  TailStream(grpc::CallbackServerContext* context, VolumeUse use, Lsn after);
+  TailStream(grpc::CallbackServerContext* context, VolumeUse use, const v1::TailRequest& request);
   absl::Status Run() override;
 
   compute::LogTail tail_;
+  const bool with_times_;
 };
 
 }  // namespace sextant::server

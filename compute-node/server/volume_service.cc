@@ -190,7 +190,7 @@ grpc::ServerWriteReactor<v1::TailResponse>* VolumeService::Tail(
   auth::Login login;
   absl::StatusOr<VolumeUse> use = TakeOfWriter(*context, &login);
   if (use.ok()) {
-    return TailStream::Start(context, *std::move(use), Lsn(request->after_lsn()), std::move(login));
+    return TailStream::Start(context, *std::move(use), *request, std::move(login));
   }
   return new RefusedCall<grpc::ServerWriteReactor<v1::TailResponse>>(use.status());
 }

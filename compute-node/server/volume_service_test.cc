@@ -1,6 +1,7 @@
 // VolumeService over gRPC, on a cluster in the same process: appends one by one and pipelined,
 // reads at read points, tails from memory and from segments.
 #include "compute-node/server/volume_service.h"
+#include "common/page/time_stamp.h"
 
 #include <grpcpp/grpcpp.h>
 
@@ -105,10 +106,11 @@ class VolumeServiceTest : public ::testing::Test {
   }
 
   // Tails from `after` until `count` records came, and applies nothing: just what came.
-  std::vector<v1::TailRecord> Tail(uint64_t after, size_t count) {
+  std::vector<v1::TailRecord> Tail(uint64_t after, size_t count, bool with_times = false) {
     grpc::ClientContext context;
     v1::TailRequest request;
     request.set_after_lsn(after);
+    request.set_with_times(with_times);
     auto reader = stub_->Tail(&context, request);
     std::vector<v1::TailRecord> records;
     v1::TailResponse response;
@@ -329,6 +331,24 @@ TEST_F(VolumeServiceTest, TailsFromSegmentsWhatFellOutOfMemory) {
     }
     EXPECT_EQ(records[i].prev_page_lsn(), last_of_page[records[i].page()]);
     last_of_page[records[i].page()] = records[i].lsn();
+  }
+}
+
+TEST_F(VolumeServiceTest, ATailShowsNoTimeStampUnlessAsked) {
+  Stop();
+  Start(/*ring_bytes=*/2000);  // the first commits come from segments, the last from memory
+  const std::string image(cluster_->writer().geometry().page_bytes, 'i');
+  for (uint64_t i = 0; i < 20; ++i) {
+    ASSERT_TRUE(Append(Edit(i, i, i % 2 == 0 ? 0 : 7, i % 2 == 0 ? image : "abc")).ok());
+  }
+  const auto records = Tail(0, 20);
+  ASSERT_EQ(records.size(), 20u);
+  for (size_t i = 0; i < records.size(); ++i) {
+    EXPECT_EQ(records[i].is_full_image(), i % 2 == 0);
+    EXPECT_EQ(records[i].payload(), i % 2 == 0 ? image : "\7\3abc");
+  }
+  for (const v1::TailRecord& record : Tail(0, 20, /*with_times=*/true)) {
+    EXPECT_TRUE(page::ReadTimeStamp(record.payload(), record.is_full_image()).has_value());
   }
 }
 

@@ -118,7 +118,9 @@ bool RequestRun::GoBack() {
   }
   const absl::StatusOr<Lsn> snapshot =
       connection().file().ReadAsOf(request_.as_of_lsn, request_.as_of_time);
-  if (!snapshot.ok()) return Fail(ErrorFromStatus(snapshot.status(), /*is_retriable=*/false));
+  if (!snapshot.ok()) {
+    return Fail(ErrorFromStatus(snapshot.status(), absl::IsUnavailable(snapshot.status())));
+  }
   snapshot_ = *snapshot;
   return true;
 }

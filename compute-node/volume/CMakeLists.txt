@@ -6,6 +6,7 @@ sextant_library(sextant_writer_volume
                 SOURCES log_tail.cc mtr_appender.cc redo_feed.cc writer_volume.cc writer_volume_growth.cc
                         writer_volume_holds.cc writer_volume_membership.cc writer_volume_nodes.cc
                         writer_volume_pages.cc writer_volume_readers.cc writer_volume_regions.cc writer_volume_stand_ins.cc
+                        writer_volume_times.cc
                 DEPS sextant_writer sextant_redo sextant_volume_reads sextant_write_ticket sextant_failpoint
                      absl::flat_hash_map absl::inlined_vector)
 sextant_library(sextant_reader_volume SOURCES reader_volume.cc reader_volume_pages.cc

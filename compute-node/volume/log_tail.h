@@ -3,7 +3,8 @@
 //
 // Recent redo comes from the writer's memory, older redo from segments: the logs of the protection
 // groups are read piece by piece and merged. The chain of back links is checked, so that a gap is
-// an error and never skipped. One thread at a time.
+// an error and never skipped. The last record of a mini-transaction carries its time stamp
+// (common/page/time_stamp.h). One thread at a time.
 #pragma once
 
 #include <deque>

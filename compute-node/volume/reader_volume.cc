@@ -156,7 +156,8 @@ void ReaderVolume::Publish(const RedoReader::Step& step) {
       uint64_t commits = step.is_jump && durable.vdl == step.jumped_to ? 1 : 0;
       for (; mtr != step.apply.end() && (*mtr)->commit_lsn <= durable.vdl; ++mtr) ++commits;
       if (!is_open_ || commits == 0) continue;
-      last_lag_ = std::max(absl::Microseconds(now_us - durable.time_us), absl::ZeroDuration());
+      const int64_t durable_us = durable.time_us + durable.durable_after_us;
+      last_lag_ = std::max(absl::Microseconds(now_us - durable_us), absl::ZeroDuration());
       lags_.Add(last_lag_, commits, now);
       if (options_.on_visible) options_.on_visible(last_lag_, commits);
     }

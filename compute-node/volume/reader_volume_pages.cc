@@ -77,7 +77,7 @@ absl::StatusOr<Lsn> ReaderVolume::AsOfLsn(Lsn lsn) const {
 
 absl::StatusOr<Lsn> ReaderVolume::AsOfTime(absl::Time time) const {
   std::lock_guard lock(stream_mutex_);
-  return machine_.times().AtTime(absl::ToUnixMicros(time));
+  return machine_.AtTime(absl::ToUnixMicros(time), absl::ToUnixMicros(run::WallTime()));
 }
 
 absl::StatusOr<ReaderVolume::ReadPlan> ReaderVolume::PlanRead(Lsn at, PageNo page) const {

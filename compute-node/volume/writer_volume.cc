@@ -152,6 +152,7 @@ void WriterVolume::Start(std::function<void(VolumePhase)> on_phase) {
   }
   effects.Run();
   feed_.Start(std::min(kFeedIdle, options_.followers.heartbeat), [this] { return FeedReaders(); });
+  if (options_.retain > absl::ZeroDuration()) times_loader_ = run::Thread([this] { LoadTimes(); });
   Tick();
   if (options_.replace_after > absl::ZeroDuration()) WatchForStandIns();
 }
@@ -273,7 +274,7 @@ absl::Status WriterVolume::BecomeOpen(const RecoveredVolume& recovered) {
   cache_.Begin(recovered.vdl);
   if (options_.recovery.adoption) cache_.Missed(recovered.vdl, recovered.vdl);
   ring_.Reset(recovered.vdl);
-  times_.Resume(options_.history, recovered.vdl, absl::ToUnixMicros(run::WallTime()));
+  ResumeTimes();
   MoveReadPointGrace();
   writer_->Tick(opened_at_);
   head_.store(writer_->head().value(), std::memory_order_release);
@@ -341,10 +342,12 @@ void WriterVolume::Shutdown() {
     std::lock_guard lock(mutex_);
     if (std::exchange(is_shut_down_, true)) return;
     phase_.store(VolumePhase::kShutDown, std::memory_order_release);
+    times_wake_.notify_all();
   }
   feed_.Stop();
   EndReaders(absl::UnavailableError("this node is shutting down"));
   for (auto& node : nodes_) node->peer->Shutdown();
+  if (times_loader_.joinable()) times_loader_.join();
   timers_.Shutdown();
   reads_.Shutdown();
   std::vector<WaitTable::Wait> waits;

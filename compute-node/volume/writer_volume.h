@@ -26,6 +26,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "common/run/thread.h"
 #include "common/run/timer_queue.h"
 #include "compute-node/pages/page_cache.h"
 #include "compute-node/pages/page_fetcher.h"
@@ -34,6 +35,7 @@
 #include "compute-node/pages/storage_peer.h"
 #include "compute-node/pages/volume_reads.h"
 #include "compute-node/recovery/opening.h"
+#include "compute-node/redo/commit_clock.h"
 #include "compute-node/redo/commit_times.h"
 #include "compute-node/redo/followers.h"
 #include "compute-node/redo/redo_ring.h"
@@ -160,9 +162,12 @@ class WriterVolume final : public ServedVolume, private ReadSource {
   // Redo above `after` that is still in memory, durable mini-transactions only; see RedoRing::Read.
   bool RecentRedo(Lsn after, uint64_t max_bytes,
                   std::vector<std::shared_ptr<const AppendedMtr>>* out) const;
-  // When the commits in (after, through] became durable, as far as it is known; those of one time
-  // as one step.
+  // The times of the commits in (after, through], as CommitTimes::Steps.
   std::vector<protocol::DurableStep> CommitTimesIn(Lsn after, Lsn through) const;
+  // NOT_FOUND: it is not known here. UNAVAILABLE: not yet.
+  absl::StatusOr<int64_t> CommitTimeOf(Lsn commit) const;
+  // VDL, and a time through which no commit above it was made. Time 0: a mirror knows none.
+  protocol::DurableStep CompleteThrough() const;
   // One member's log, read from a complete member, others tried in turn. Blocks.
   absl::StatusOr<protocol::ReadLogReply> ReadLog(PgId pg, Lsn after, Lsn through,
                                                  uint64_t max_bytes);
@@ -189,6 +194,8 @@ class WriterVolume final : public ServedVolume, private ReadSource {
   // that it has there; `changes` are taken if it is OK. Errors as CheckAppend; INVALID_ARGUMENT: it
   // was appended before.
   absl::Status AppendCopy(Lsn first_lsn, std::vector<page::PageChange>* changes);
+  // Every commit that the other region acknowledged before this time has been appended here.
+  void NoteOriginComplete(int64_t time_us);
 
   // --- PageVolume
   volume::Geometry geometry() const override;
@@ -288,8 +295,14 @@ class WriterVolume final : public ServedVolume, private ReadSource {
   void Encode(Outgoing* out);
   void FinishFeed(std::vector<Outgoing>* all);
   RedoFeedState FeedState();
-  void NoteCommitTimes();
   void EndReaders(const absl::Status& why);
+
+  // --- commit times (writer_volume_times.cc)
+  void ResumeTimes();
+  void LoadTimes();
+  protocol::DurableStep TimeOfCopy(Lsn commit, const page::PageChange& last);
+  void NoteCommitTimes();
+  int64_t CompleteMicros() const;
 
   // --- what reads hold (writer_volume_holds.cc)
   void MoveReadPointGrace();
@@ -321,7 +334,7 @@ class WriterVolume final : public ServedVolume, private ReadSource {
   absl::Status CheckGoesOn() const;
   void AppendPart(PreparedAppend* append, size_t begin, size_t end);
   // All of it has its LSNs.
-  void Appended(AppendedMtr mtr);
+  void Appended(AppendedMtr mtr, const protocol::DurableStep& time);
 
   const WriterVolumeOptions options_;
   const volume::Membership membership_;
@@ -370,7 +383,16 @@ class WriterVolume final : public ServedVolume, private ReadSource {
   std::vector<MembershipEpoch> shape_members_;  // by PG, at shape_version_
   uint64_t shape_version_ = 0;
   CommitTimes times_;
-  std::deque<Lsn> undurable_;        // commits above VDL
+  CommitClock clock_;
+  std::deque<protocol::DurableStep> undurable_;  // commits above VDL
+  protocol::DurableStep opened_;                 // VDL and time of the opening; constant from then
+  bool is_loading_times_ = false;                // of the commits before the opening
+  run::Condition times_wake_;
+  run::Thread times_loader_;
+  // Of a mirror. The marks are NoteOriginComplete's times that wait for VDL.
+  StampReader copied_stamps_;
+  std::deque<protocol::DurableStep> origin_marks_;
+  int64_t origin_complete_us_ = 0;
   std::optional<Lsn> readers_hold_;  // open as a read point, for readers and for time travel
   Instant readers_return_by_;        // what they held before this opening is kept so long
   Lsn opening_pgmrpl_;

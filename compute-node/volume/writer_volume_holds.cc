@@ -60,8 +60,8 @@ void WriterVolume::HoldFor(Lsn read_point) {
 // For time travel.
 std::optional<Lsn> WriterVolume::Retained() const {
   if (options_.retain <= absl::ZeroDuration()) return std::nullopt;
-  return times_.AtTime(absl::ToUnixMicros(run::WallTime() - options_.retain))
-      .value_or(times_.oldest());
+  if (is_loading_times_) return opening_pgmrpl_;
+  return times_.NeededFrom(absl::ToUnixMicros(run::WallTime() - options_.retain));
 }
 
 // Of those that hold something, here and on readers.

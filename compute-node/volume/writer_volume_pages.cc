@@ -246,6 +246,10 @@ absl::Status WriterVolume::CheckGoesOn() const {
 void WriterVolume::AppendPart(PreparedAppend* append, size_t begin, size_t end) {
   const size_t size = append->changes.size();
   const Lsn prev_lsn = writer_->head();
+  const int64_t time_us = end < size
+                              ? 0
+                              : clock_.Stamp(absl::ToUnixMicros(run::WallTime()),
+                                             append->images.back()->bytes, &append->changes.back());
   const Writer::Appended appended = writer_->AppendPart(
       absl::MakeConstSpan(append->changes).subspan(begin, end - begin), /*is_last=*/end == size);
   for (size_t i = begin; i < end; ++i) {
@@ -258,12 +262,13 @@ void WriterVolume::AppendPart(PreparedAppend* append, size_t begin, size_t end) 
   is_appending_ = end < size;
   if (is_appending_) return;
   append->commit_lsn = appended.commit_lsn;
-  Appended({prev_lsn, append->first_lsn, append->commit_lsn, std::move(append->changes)});
+  Appended({prev_lsn, append->first_lsn, append->commit_lsn, std::move(append->changes)},
+           {append->commit_lsn, time_us});
 }
 
-void WriterVolume::Appended(AppendedMtr mtr) {
+void WriterVolume::Appended(AppendedMtr mtr, const protocol::DurableStep& time) {
   head_.store(mtr.commit_lsn.value(), std::memory_order_release);
-  undurable_.push_back(mtr.commit_lsn);
+  undurable_.push_back(time);
   ring_.Push(std::move(mtr), writer_->vdl());
 }
 

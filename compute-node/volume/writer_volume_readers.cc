@@ -30,6 +30,7 @@ struct WriterVolume::Outgoing {
   std::optional<Lsn> too_large;
   protocol::FollowMessage message;
   bool is_gone = false;
+  int64_t complete_us = 0;  // for feed.vdl
 };
 
 absl::StatusOr<FollowerId> WriterVolume::Follow(const protocol::FollowHello& hello,
@@ -136,6 +137,7 @@ std::vector<WriterVolume::Outgoing> WriterVolume::PlanFeed() {
         const auto plan = followers_.Next(id, feed, now);
         if (!plan) continue;
         Outgoing& out = all.emplace_back(Outgoing{id, readers_.at(id), *plan, feed});
+        out.complete_us = CompleteMicros();
         ring_.Read(plan->after, feed.head, kMessageBytes, &out.mtrs);
         if (!plan->tells_shape) continue;
         protocol::VolumeShape& shape = out.message.shape.emplace();
@@ -183,35 +185,11 @@ void WriterVolume::FinishFeed(std::vector<Outgoing>* all) {
         followers_.Send(out.id, out.plan, out.through, out.too_large, out.feed, now);
     out.is_gone = !vdl;
     if (!vdl) continue;
-    out.message.durable = {
-        .vdl = *vdl, .floor = writer_->pgmrpl(), .steps = times_.Steps(out.plan.notified, *vdl)};
+    out.message.durable = {.vdl = *vdl,
+                           .floor = writer_->pgmrpl(),
+                           .steps = times_.Steps(out.plan.notified, *vdl),
+                           .complete_us = *vdl == out.feed.vdl ? out.complete_us : 0};
   }
-}
-
-void WriterVolume::NoteCommitTimes() {
-  if (undurable_.empty() || undurable_.front() > writer_->vdl()) return;
-  const int64_t now_us = absl::ToUnixMicros(run::WallTime());
-  while (!undurable_.empty() && undurable_.front() <= writer_->vdl()) {
-    times_.Committed(undurable_.front(), now_us);
-    undurable_.pop_front();
-  }
-}
-
-std::vector<protocol::DurableStep> WriterVolume::CommitTimesIn(Lsn after, Lsn through) const {
-  std::lock_guard lock(mutex_);
-  return times_.Steps(after, through);
-}
-
-absl::StatusOr<Lsn> WriterVolume::AsOfLsn(Lsn lsn) const {
-  RETURN_IF_ERROR(CheckOpen());
-  std::lock_guard lock(mutex_);
-  return times_.AtLsn(lsn);
-}
-
-absl::StatusOr<Lsn> WriterVolume::AsOfTime(absl::Time time) const {
-  RETURN_IF_ERROR(CheckOpen());
-  std::lock_guard lock(mutex_);
-  return times_.AtTime(absl::ToUnixMicros(time));
 }
 
 }  // namespace sextant::compute

@@ -58,7 +58,8 @@ absl::Status WriterVolume::AppendCopy(Lsn first_lsn, std::vector<page::PageChang
       if (fits.ok()) continue;
       spdlog::error("a copied page is read anew{}", rpc::Fields("error", fits.status()));
     }
-    Appended({prev_lsn, appended.first_lsn, appended.commit_lsn, std::move(*changes)});
+    const protocol::DurableStep time = TimeOfCopy(appended.commit_lsn, changes->back());
+    Appended({prev_lsn, appended.first_lsn, appended.commit_lsn, std::move(*changes)}, time);
     Settle(&effects);
   }
   effects.Run();

@@ -1,14 +1,19 @@
 #!/usr/bin/env python3
-"""Restores random moments of a volume that clients write to, and holds each against what they were told.
+"""Restores random LSNs and times of a volume under faults, and compares each with what the clients saw.
 
-    tests/fault/archive_moments.py [--seconds 60] [--kills 2] [--moments 200]
+    tests/fault/archive_moments.py [--faults kill-writer,promote,kill-all,outage] [--moments 200] [--seed N]
 
-Starts a local cluster in a folder of its own, archives it to another one, and kills the writer now and then.
-Every client numbers its rows. As of an LSN there must be all rows of commits that were answered with an LSN up
-to there, and none of those that were answered with a higher one. SEXTANT: the binary (build/bin/sextant).
+Starts a local cluster in a temporary folder and archives it. Four clients insert numbered rows, one in each commit.
+A restore as of an LSN must have exactly the commits that were acknowledged with an LSN up to it. A restore as of a
+time must have every commit acknowledged before that time, and none sent after it. Most times lie shortly before a
+fault. A refusal is right only inside a gap, and only an outage of the target may cause a gap.
+SEXTANT: the binary (build/bin/sextant).
 """
 
 import argparse
+import contextlib
+import dataclasses
+import datetime
 import json
 import os
 import pathlib
@@ -20,113 +25,221 @@ import sys
 import tempfile
 import threading
 import time
-from typing import Any
+from typing import Any, Callable
 
 SEXTANT = os.environ.get("SEXTANT", str(pathlib.Path(__file__).resolve().parents[2] / "build/bin/sextant"))
 CLIENTS = 4
-ROWS_AT_ONCE = 50
+FAULTS = ["kill-writer", "promote", "kill-all", "outage"]
+COMMITS_BETWEEN_FAULTS = 600
+MAX_SNAPSHOT_AGE_S = 8
+DEADLINE_S = 180
+
+
+def now_us() -> int:
+    return time.time_ns() // 1000
+
+
+def time_text(us: int) -> str:
+    return time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(us // 10**6)) + f".{us % 10**6:06d}Z"
+
+
+def wait_until(what: str, condition: Callable[[], bool]) -> None:
+    deadline = time.monotonic() + DEADLINE_S
+    while not condition():
+        if time.monotonic() > deadline:
+            sys.exit(f"timed out waiting until {what}")
+        time.sleep(0.1)
+
+
+def run(*arguments: str) -> subprocess.CompletedProcess[str]:
+    settings = {"SEXTANT_MAX_SNAPSHOT_AGE_S": str(MAX_SNAPSHOT_AGE_S), "SEXTANT_RETAIN_S": "1"}
+    return subprocess.run([SEXTANT, *arguments], stdin=subprocess.DEVNULL, text=True, capture_output=True,
+                          check=False, env={**settings, **os.environ})
+
+
+def must(*arguments: str) -> str:
+    done = run(*arguments)
+    if done.returncode != 0:
+        sys.exit(f"sextant {' '.join(arguments)}: {done.stderr}")
+    return done.stdout
 
 
 class Cluster:
     def __init__(self, folder: pathlib.Path) -> None:
         self.dir = str(folder / "cluster")
-        self.archive = str(folder / "archive")
+        self.disk = folder / "disk"
+        self.archive = str(self.disk / "archive")
         self.restored = str(folder / "restored.db")
 
-    def run(self, *arguments: str, text: str = "") -> subprocess.CompletedProcess[str]:
-        return subprocess.run([SEXTANT, *arguments], input=text, text=True, capture_output=True, check=False)
+    def start(self) -> None:
+        self.disk.mkdir()
+        must("cluster", "up", "--dir", self.dir)
+        must("sql", "--dir", self.dir, "-e", "CREATE TABLE t(client, n, filler)")
+        must("backup", "start", "--dir", self.dir, "--to", self.archive)
+        wait_until("the first snapshot is whole", lambda: bool(self.reaches()))
 
-    def must(self, *arguments: str) -> str:
-        done = self.run(*arguments)
-        if done.returncode != 0:
-            sys.exit(f"sextant {' '.join(arguments)}: {done.stderr}")
-        return done.stdout
+    def inflict(self, fault: str) -> None:
+        if fault == "kill-writer":
+            writer = self.writer()
+            must("cluster", "kill", writer, "--dir", self.dir)
+            wait_until("a reader takes over", lambda: self.writer() not in ("", writer))
+        elif fault == "promote":
+            must("promote", "--dir", self.dir)
+        elif fault == "kill-all":
+            must("cluster", "kill", "all", "--dir", self.dir)
+        else:
+            away = self.disk.rename(self.disk.with_name("away"))
+            time.sleep(2 * MAX_SNAPSHOT_AGE_S)  # the length of the fault
+            away.rename(self.disk)
+        must("cluster", "up", "--dir", self.dir)
 
-    def kill_writer(self) -> None:
-        status = json.loads(self.must("cluster", "status", "--dir", self.dir, "--output", "json"))
-        writer = status["writer"]["name"]
-        print(f"kills {writer}")
-        self.must("cluster", "kill", writer, "--dir", self.dir)
-        time.sleep(5)  # a reader takes its place
-        self.run("cluster", "up", "--dir", self.dir)
+    def writer(self) -> str:
+        status = json.loads(run("cluster", "status", "--dir", self.dir, "--output", "json").stdout or "{}")
+        return str((status.get("writer") or {}).get("name", ""))
 
     def reaches(self) -> list[dict[str, Any]]:
-        listed = json.loads(self.must("backup", "list", "--from", self.archive, "--output", "json"))
+        listed = json.loads(must("backup", "list", "--from", self.archive, "--output", "json"))
         return [reach for archive in listed["archives"] for reach in archive["reaches"]]
 
-    def rows_as_of(self, lsn: int) -> dict[int, int]:
-        """The last row of each client."""
-        self.must("backup", "restore", "--from", self.archive, "--as-of", str(lsn),
-                  "--to", self.restored, "--overwrite")
-        with sqlite3.connect(self.restored) as database:
+    def rows_as_of(self, point: str) -> dict[int, int] | str:
+        """The last row of each client, or the refusal."""
+        done = run("backup", "restore", "--from", self.archive, "--as-of", point, "--to", self.restored, "--overwrite")
+        if done.returncode != 0:
+            return done.stderr.strip()
+        with contextlib.closing(sqlite3.connect(self.restored)) as database:
             return dict(database.execute("SELECT client, max(n) FROM t GROUP BY 1").fetchall())
 
 
-class History:
-    """Rows that were answered: (LSN, client, row)."""
+@dataclasses.dataclass
+class Commit:
+    row: int
+    sent_us: int
+    acknowledged_us: int = 0  # 0: the outcome is unknown
+    lsn: int = 0
 
-    def __init__(self) -> None:
-        self.lock = threading.Lock()
-        self.answered: list[tuple[int, int, int]] = []
 
-    def write(self, cluster: Cluster, client: int, until: float) -> None:
-        n = 0
-        while time.time() < until:
-            rows = range(n + 1, n + 1 + ROWS_AT_ONCE)
-            text = "".join(f"INSERT INTO t VALUES ({client}, {row}, randomblob({row * 37 % 5000}));\n" for row in rows)
-            told = cluster.run("sql", "--dir", cluster.dir, "--show-lsn", "--bail", text=text).stderr
-            lsns = [int(lsn) for lsn in re.findall(r"^-- lsn (\d+)", told, re.MULTILINE)]
-            with self.lock:
-                self.answered += [(lsn, client, row) for lsn, row in zip(lsns, rows)]
-            # The one after the last answer is unknown: its number is not used again.
-            n += min(len(lsns) + 1, ROWS_AT_ONCE)
+class Load:
+    """The clients, and what each of them saw."""
 
-    def explains(self, lsn: int, rows: dict[int, int]) -> bool:
-        with self.lock:
-            answered = list(self.answered)
-        for client in range(CLIENTS):
-            own = [(at, row) for at, by, row in answered if by == client]
-            least = max((row for at, row in own if at <= lsn), default=0)
-            above = min((row for at, row in own if at > lsn), default=sys.maxsize)
-            if not least <= rows.get(client, 0) < above:
-                print(f"LSN {lsn}: client {client} has {rows.get(client, 0)} rows, and was told {least}, not {above}")
+    def __init__(self, cluster: Cluster) -> None:
+        self.commits: list[list[Commit]] = [[] for _ in range(CLIENTS)]
+        self.stopping = threading.Event()
+        self.threads = [threading.Thread(target=self.write, args=(cluster, client)) for client in range(CLIENTS)]
+        for thread in self.threads:
+            thread.start()
+
+    def stop(self) -> None:
+        self.stopping.set()
+        for thread in self.threads:
+            thread.join()
+
+    def write(self, cluster: Cluster, client: int) -> None:
+        own = self.commits[client]
+        while not self.stopping.wait(0.1):
+            with subprocess.Popen([SEXTANT, "sql", "--dir", cluster.dir, "--show-lsn", "--bail"], text=True, bufsize=1,
+                                  stdin=subprocess.PIPE, stderr=subprocess.PIPE) as shell:
+                assert shell.stdin and shell.stderr
+                while not self.stopping.wait(0.01):
+                    commit = Commit(len(own) + 1, now_us())
+                    own.append(commit)
+                    insert = f"INSERT INTO t VALUES ({client}, {commit.row}, randomblob({commit.row * 37 % 3000}));\n"
+                    with contextlib.suppress(BrokenPipeError):
+                        os.write(shell.stdin.fileno(), insert.encode())
+                    answer = next((line for line in shell.stderr if line.startswith("-- lsn ")), "")
+                    if not answer:
+                        break
+                    commit.lsn, commit.acknowledged_us = int(re.findall(r"\d+", answer)[0]), now_us()
+
+    def acknowledged(self) -> list[Commit]:
+        return [commit for own in self.commits for commit in own if commit.acknowledged_us]
+
+    def await_commits(self) -> None:
+        goal = len(self.acknowledged()) + COMMITS_BETWEEN_FAULTS
+        wait_until("the clients commit", lambda: len(self.acknowledged()) >= goal)
+
+    def explains(self, point: str, rows: dict[int, int] | str, is_in: Callable[[Commit], bool],
+                 is_out: Callable[[Commit], bool]) -> bool:
+        if isinstance(rows, str):
+            print(f"{point}: {rows}")
+            return False
+        for client, own in enumerate(self.commits):
+            least = max((commit.row for commit in own if is_in(commit)), default=0)
+            beyond = min((commit.row for commit in own if is_out(commit)), default=sys.maxsize)
+            if not least <= rows.get(client, 0) < beyond:
+                print(f"{point}: client {client} ends with row {rows.get(client, 0)}, not in [{least}, {beyond})")
                 return False
         return True
 
 
+def check_lsn(cluster: Cluster, load: Load, rng: random.Random) -> bool:
+    reach = rng.choice(cluster.reaches())
+    lsns = [commit.lsn for commit in load.acknowledged() if reach["first_lsn"] <= commit.lsn <= reach["last_lsn"]]
+    lsn = max(rng.choice(lsns or [0]) - rng.randint(0, 1), reach["first_lsn"])
+    return load.explains(f"LSN {lsn}", cluster.rows_as_of(str(lsn)),
+                         lambda commit: 0 < commit.lsn <= lsn, lambda commit: commit.lsn > lsn)
+
+
+def is_in_gap(us: int, reaches: list[dict[str, Any]]) -> bool:
+    """The list may give whole seconds."""
+    def seconds(text: str) -> float:
+        return datetime.datetime.fromisoformat(text.replace("Z", "+00:00")).timestamp()
+    return any(seconds(before["last_time"]) < us / 1e6 < seconds(after["first_time"]) + 1
+               for before, after in zip(reaches, reaches[1:]))
+
+
+def check_time(cluster: Cluster, load: Load, us: int) -> bool:
+    rows = cluster.rows_as_of(time_text(us))
+    if isinstance(rows, str) and is_in_gap(us, cluster.reaches()):
+        return True
+    return load.explains(time_text(us), rows,
+                         lambda commit: 0 < commit.acknowledged_us < us, lambda commit: commit.sent_us > us)
+
+
+def play(cluster: Cluster, faults: list[str], moments: int, rng: random.Random) -> bool:
+    cluster.start()
+    load = Load(cluster)
+    wrong, fault_times, first_us = 0, [], now_us()
+    try:
+        for fault in faults:
+            load.await_commits()
+            wrong += not check_lsn(cluster, load, rng)
+            print(fault)
+            fault_times.append(now_us())
+            cluster.inflict(fault)
+        load.await_commits()
+    finally:
+        load.stop()
+    last = max(load.acknowledged(), key=lambda commit: commit.lsn)
+    wait_until("the last commit is archived", lambda: cluster.reaches()[-1]["last_lsn"] >= last.lsn)
+    must("cluster", "kill", "all", "--dir", cluster.dir)
+    for moment in range(moments):
+        if moment % 4 == 0:
+            wrong += not check_lsn(cluster, load, rng)
+            continue
+        is_near_fault = moment % 4 != 1 and fault_times
+        us = rng.choice(fault_times) + rng.randint(-2_500_000, 500_000) if is_near_fault else \
+            rng.randint(first_us, last.sent_us)
+        wrong += not check_time(cluster, load, min(max(us, first_us), last.sent_us))
+    gaps = len(cluster.reaches()) - 1
+    print(f"{len(load.acknowledged())} commits, {moments + len(faults)} restores, {wrong} wrong, {gaps} gaps")
+    return wrong == 0 and gaps <= faults.count("outage")
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=(__doc__ or "").partition("\n")[0])
-    parser.add_argument("--seconds", type=int, default=60, help="time that clients write")
-    parser.add_argument("--kills", type=int, default=2, help="writers to kill meanwhile")
-    parser.add_argument("--moments", type=int, default=200, help="moments to restore, during the load and after it")
+    parser.add_argument("--faults", default=",".join(FAULTS), help="faults to inflict, in this order")
+    parser.add_argument("--moments", type=int, default=200, help="points to restore after the load")
+    parser.add_argument("--seed", type=int, default=1, help="chooses the points")
     flags = parser.parse_args()
+    faults = [fault for fault in flags.faults.split(",") if fault]
+    if not set(faults) <= set(FAULTS):
+        parser.error(f"--faults takes {', '.join(FAULTS)}")
     with tempfile.TemporaryDirectory() as folder:
         cluster = Cluster(pathlib.Path(folder))
-        cluster.must("cluster", "up", "--dir", cluster.dir)
-        cluster.must("sql", "--dir", cluster.dir, "-e", "CREATE TABLE t(client, n, filler)")
-        cluster.must("backup", "start", "--dir", cluster.dir, "--to", cluster.archive)
-        history = History()
-        until = time.time() + flags.seconds
-        writers = [threading.Thread(target=history.write, args=(cluster, c, until)) for c in range(CLIENTS)]
-        for writer in writers:
-            writer.start()
-        kill_at = [until - flags.seconds * (i + 1) / (flags.kills + 1) for i in range(flags.kills)]
-        wrong = during = 0
-        for moment in range(flags.moments):
-            if kill_at and time.time() > kill_at[-1]:
-                kill_at.pop()
-                cluster.kill_writer()
-            during += time.time() < until
-            reach = random.choice(cluster.reaches())
-            lsn = random.randint(reach["first_lsn"], reach["last_lsn"])
-            wrong += not history.explains(lsn, cluster.rows_as_of(lsn))
-        for writer in writers:
-            writer.join()
-        gaps = len(cluster.reaches()) - 1
-        cluster.run("cluster", "kill", "all", "--dir", cluster.dir)
-        print(f"{len(history.answered)} commits, {flags.moments} moments restored, {during} of them under load: "
-              f"{wrong} not as clients were told; {gaps} gaps in the archive")
-        return 1 if wrong or gaps else 0
+        try:
+            return 0 if play(cluster, faults, flags.moments, random.Random(flags.seed)) else 1
+        finally:
+            run("cluster", "kill", "all", "--dir", cluster.dir)
 
 
 if __name__ == "__main__":

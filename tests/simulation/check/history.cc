@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "common/page/time_stamp.h"
+
 namespace sextant::simulation {
 
 const History::Record* History::Find(Lsn lsn) const {
@@ -13,7 +15,11 @@ const History::Record* History::Find(Lsn lsn) const {
 
 bool History::IsTrue(const log::RecordHeader& header, std::string_view payload) const {
   const Record* const known = Find(header.lsn);
-  if (known == nullptr || known->page != header.page || known->payload != payload) return false;
+  if (known == nullptr || known->page != header.page) return false;
+  std::string plain(payload);
+  bool is_full_image = header.is_full_image;
+  if (header.is_cpl) page::RemoveTimeStamp(known->image.size(), &plain, &is_full_image);
+  if (known->payload != plain) return false;
   return has_regions ? known->epoch <= header.epoch : known->epoch == header.epoch;
 }
 
