@@ -77,6 +77,7 @@ void ToProto(const protocol::AppendAck& ack, v1::AppendAck* out) {
   if (!ack.status.ok()) out->set_message(std::string(View(ack.status.message())));
   out->set_incarnation(ack.incarnation.value());
   if (ack.room.has_value()) out->set_room(*ack.room);
+  out->set_term(ack.term.value());
 }
 
 protocol::AppendAck FromProto(const v1::AppendAck& in) {
@@ -88,7 +89,8 @@ protocol::AppendAck FromProto(const v1::AppendAck& in) {
           .epoch = VolumeEpoch(in.epoch()),
           .scl = Lsn(in.scl()),
           .status = absl::Status(code, in.message()),
-          .room = in.has_room() ? std::optional<uint64_t>(in.room()) : std::nullopt};
+          .room = in.has_room() ? std::optional<uint64_t>(in.room()) : std::nullopt,
+          .term = MirrorTerm(in.term())};
 }
 
 void ToProto(const protocol::EpochProbe& probe, v1::EpochProbe* out) {
@@ -113,6 +115,7 @@ void ToProto(const protocol::EpochAnswer& answer, v1::EpochAnswer* out) {
   out->set_epoch(answer.epoch.value());
   out->set_incarnation(answer.incarnation.value());
   out->set_lease_ms(static_cast<uint32_t>(absl::ToInt64Milliseconds(answer.lease)));
+  out->set_term(answer.term.value());
 }
 
 protocol::EpochAnswer FromProto(const v1::EpochAnswer& in) {
@@ -120,7 +123,8 @@ protocol::EpochAnswer FromProto(const v1::EpochAnswer& in) {
           .incarnation = IncarnationId(in.incarnation()),
           .round = in.round(),
           .epoch = VolumeEpoch(in.epoch()),
-          .lease = ReadLease(in.lease_ms())};
+          .lease = ReadLease(in.lease_ms()),
+          .term = MirrorTerm(in.term())};
 }
 
 void ToProto(const volume::Descriptor& descriptor, v1::Descriptor* out) {
@@ -205,6 +209,8 @@ void ToProto(const protocol::SegmentStatus& status, v1::SegmentStatus* out) {
   out->set_lease_left_ms(static_cast<uint32_t>(
       absl::ToInt64Milliseconds(absl::Ceil(status.lease_left, absl::Milliseconds(1)))));
   SetCopyGoal(status.copy_goal, out);
+  out->set_term(status.term.value());
+  out->set_is_term_pending(status.is_term_pending);
   if (!status.rebuild.has_value()) return;
   out->mutable_rebuild()->set_peer(status.rebuild->peer);
   out->mutable_rebuild()->set_pages_copied(status.rebuild->pages_copied);
@@ -237,6 +243,8 @@ absl::StatusOr<protocol::SegmentStatus> FromProto(const v1::SegmentStatus& in) {
   }
   status.lease_left = ReadLease(in.lease_left_ms());
   ASSIGN_OR_RETURN(status.copy_goal, CopyGoalOf(in.copy_goal()));
+  status.term = MirrorTerm(in.term());
+  status.is_term_pending = in.is_term_pending();
   if (in.has_rebuild()) {
     status.rebuild = {.peer = in.rebuild().peer(),
                       .pages_copied = in.rebuild().pages_copied(),
@@ -253,6 +261,7 @@ void ToProto(const protocol::NodeStatus& status, v1::NodeStatus* out) {
     ToProto(segment, out->add_segments());
   }
   out->set_directory(status.directory.value());
+  out->set_knows_terms(status.knows_terms);
   out->set_copy_id(status.copy_id);
 }
 
@@ -262,6 +271,7 @@ absl::StatusOr<protocol::NodeStatus> FromProto(const v1::NodeStatus& in) {
                               .segments = {},
                               .directory = DirectoryId(in.directory()),
                               .copy_id = in.copy_id()};
+  status.knows_terms = in.knows_terms();
   for (const v1::SegmentStatus& s : in.segments()) {
     ASSIGN_OR_RETURN(protocol::SegmentStatus segment, FromProto(s));
     status.segments.push_back(std::move(segment));
@@ -300,6 +310,8 @@ void ToProto(const protocol::RaiseEpochRequest& request, v1::RaiseEpochRequest* 
   if (request.membership.has_value()) ToProto(*request.membership, out->mutable_membership());
   out->set_waits_for_leases(request.waits_for_leases);
   SetCopyGoal(request.copy_goal, out);
+  out->set_term(request.term.value());
+  out->set_claimant(request.claimant.value());
 }
 
 absl::StatusOr<protocol::RaiseEpochRequest> FromProto(const v1::RaiseEpochRequest& in) {
@@ -312,6 +324,12 @@ absl::StatusOr<protocol::RaiseEpochRequest> FromProto(const v1::RaiseEpochReques
                                       .waits_for_leases = in.waits_for_leases()};
   ASSIGN_OR_RETURN(request.truncations, FromProto(in.truncations()));
   ASSIGN_OR_RETURN(request.copy_goal, CopyGoalOf(in.copy_goal()));
+  request.term = MirrorTerm(in.term());
+  request.claimant = WriterId(in.claimant());
+  if (request.term > volume::kLastTerm) return Malformed("a term beyond the last");
+  if (request.term > MirrorTerm() && !volume::IsMirror(request.writer)) {
+    return Malformed("a term in a claim that is not a mirror's");
+  }
   if (in.has_descriptor_()) {
     ASSIGN_OR_RETURN(request.descriptor, FromProto(in.descriptor_()));
   }

@@ -46,6 +46,7 @@ struct PendingRaise {
   ReplyToken from;
   VolumeEpoch epoch;
   WriterId writer;
+  MirrorTerm term = {};
 };
 
 // A new beginning of the segment's log. Pages hold, durably, the effect of every record at or below

@@ -21,6 +21,7 @@ uint64_t StoredBytes(const log::BatchView& view) {
 Segment::Segment(SegmentState state)
     : state_(std::move(state)),
       fence_(state_.epoch, state_.writer, state_.truncations),
+      terms_(state_.epoch, state_.pending_term),
       view_(state_.descriptor, state_.membership),
       copy_goal_(state_.copy_goal),
       log_(state_.log_start),
@@ -104,6 +105,12 @@ absl::Status Segment::CheckBatch(const log::BatchView& view) const {
                                               ", the batch's ", header.membership,
                                               ": tell of the members before sending batches"));
   }
+  // An earlier mirror would count its batches by sets of members that have changed since.
+  const MirrorTerm term = volume::TermOf(members.epoch, header.epoch);
+  if (volume::TermOf(header.membership, header.epoch) < term) {
+    return absl::FailedPreconditionError(
+        Text(Name(), ": fenced, the mirror of term ", term, " has taken over"));
+  }
   if (!members.IsActive(state_.slot)) {
     return absl::NotFoundError(Text(Name(), ": was replaced in membership epoch ", members.epoch,
                                     " and takes no part any more"));
@@ -158,7 +165,8 @@ void Segment::Refuse(ReplyToken to, absl::Status why) {
                           .incarnation = state_.incarnation,
                           .epoch = fence_.epoch(),
                           .scl = log_.scl(),
-                          .status = std::move(why)};
+                          .status = std::move(why),
+                          .term = PromisedTerm()};
   refusals_.push_back({.to = to, .ack = std::move(ack)});
 }
 
@@ -170,6 +178,7 @@ absl::Status Segment::CheckRaise(const protocol::RaiseEpochRequest& request) con
                                            FormatVolumeId(request.segment.volume), "/",
                                            request.segment.pg));
   }
+  RETURN_IF_ERROR(terms_.Check(request, view_.membership().epoch));
   RETURN_IF_ERROR(view_.Check(request.descriptor, request.membership));
   if (!fence_.IsNewer(request.truncations)) return absl::OkStatus();
   // VDL is never truncated: what a writer once called durable outlives any recovery. Nor can
@@ -198,11 +207,12 @@ void Segment::RaiseEpoch(const protocol::RaiseEpochRequest& request, ReplyToken 
     epoch_replies_.push_back({from, is_changed.status()});
     return;
   }
+  if (terms_.Take(request, view_.membership().epoch)) is_promise_unwritten_ = true;
   const bool is_view_changed = view_.Take(request.descriptor, request.membership);
   const bool has_new_goal = request.copy_goal.vdl > copy_goal_.vdl;
   if (has_new_goal) copy_goal_ = request.copy_goal;
   if (*is_changed || is_view_changed || has_new_goal) is_promise_unwritten_ = true;
-  const PendingRaise raise{from, request.epoch, request.writer};
+  const PendingRaise raise{from, request.epoch, request.writer, request.term};
   if (IsPromiseDurable()) {
     ReplyToRaise(raise);
   } else {
@@ -220,6 +230,10 @@ absl::Status Segment::CheckDrop(const protocol::DropSegmentRequest& request,
   }
   const volume::Membership& known = view_.membership();
   const volume::Membership& told = request.membership;
+  if (volume::TermOf(told.epoch, request.epoch) < terms_.Promised(request.epoch, known.epoch)) {
+    return absl::FailedPreconditionError(
+        Text(Name(), ": not dropped, another mirror has claimed a later term"));
+  }
   // The slot may be another node's by now, and the membership known here may say so, too.
   const bool counts = told.IsActive(state_.slot) && told.members[state_.slot].node == node;
   if (told.epoch >= known.epoch && !counts) return absl::OkStatus();
@@ -239,7 +253,18 @@ SegmentState Segment::Remains(const protocol::DropSegmentRequest& request) const
           .writer = request.writer};
 }
 
+MirrorTerm Segment::DurableTerm() const {
+  return std::max(state_.pending_term, volume::TermOf(state_.membership.epoch, state_.epoch));
+}
+
 void Segment::ReplyToRaise(const PendingRaise& raise) {
+  if (state_.epoch == raise.epoch && DurableTerm() > raise.term) {
+    epoch_replies_.push_back(
+        {raise.from,
+         absl::FailedPreconditionError(Text(Name(), ": term ", DurableTerm(),
+                                            " was claimed before ", raise.term, " was durable"))});
+    return;
+  }
   if (state_.epoch == raise.epoch && state_.writer == raise.writer) {
     epoch_replies_.push_back({raise.from, Status()});
     return;
@@ -252,7 +277,8 @@ void Segment::ReplyToRaise(const PendingRaise& raise) {
 bool Segment::IsPromiseDurable() const {
   return fence_.epoch() == state_.epoch && fence_.writer() == state_.writer &&
          fence_.truncations() == state_.truncations && view_.descriptor() == state_.descriptor &&
-         view_.membership() == state_.membership && copy_goal_ == state_.copy_goal;
+         view_.membership() == state_.membership && copy_goal_ == state_.copy_goal &&
+         PromisedTerm() == DurableTerm();
 }
 
 // The write whose being durable implies that everything taken in so far is, the promise included.
@@ -272,7 +298,8 @@ SegmentOutput Segment::TakeOutput() {
                         {.segment = state_.segment,
                          .incarnation = state_.incarnation,
                          .epoch = state_.epoch,
-                         .scl = log_.scl()}});
+                         .scl = log_.scl(),
+                         .term = DurableTerm()}});
     if (HasGap()) acked_at_gap_.insert(to);
   }
   for (SegmentOutput::Ack& refusal : refusals_) out.acks.push_back(std::move(refusal));
@@ -305,6 +332,7 @@ void Segment::HandOut(SegmentOutput* out) {
     write.state->descriptor = view_.descriptor();
     write.state->membership = view_.membership();
     write.state->copy_goal = copy_goal_;
+    write.state->pending_term = terms_.Pending(view_.membership().epoch);
     if (is_healing) {
       write.state->healed.Add(holes_);
       write.state->healed.DropBefore(write.state->first_position);

@@ -42,6 +42,7 @@
 #include "storage-node/segment/pending_writes.h"
 #include "storage-node/segment/record_location.h"
 #include "storage-node/segment/segment_log.h"
+#include "storage-node/segment/term_fence.h"
 #include "storage-node/segment/volume_view.h"
 #include "storage-node/store/segment_store.h"
 
@@ -213,6 +214,10 @@ class Segment {
   absl::Status CheckRaise(const protocol::RaiseEpochRequest& request) const;
   std::vector<BatchRecord> WantedRecords(const log::BatchView& view) const;
   bool IsPromiseDurable() const;
+  MirrorTerm PromisedTerm() const {
+    return terms_.Promised(fence_.epoch(), view_.membership().epoch);
+  }
+  MirrorTerm DurableTerm() const;
   PendingWrite& AfterPending();
   void HandOut(SegmentOutput* out);
   void Apply(PendingWrite write);
@@ -245,6 +250,7 @@ class Segment {
 
   SegmentState state_;          // durable
   EpochFence fence_;            // promised
+  TermFence terms_;             // promised
   VolumeView view_;             // promised
   volume::CopyGoal copy_goal_;  // promised
   SegmentLog log_;

@@ -136,7 +136,8 @@ protocol::EpochAnswer Segment::Answer(const protocol::EpochProbe& probe) const {
   return {.segment = state_.segment,
           .incarnation = state_.incarnation,
           .round = probe.round,
-          .epoch = promised_epoch()};
+          .epoch = promised_epoch(),
+          .term = PromisedTerm()};
 }
 
 absl::Status Segment::CheckCreate(const protocol::CreateSegmentRequest& request) const {
@@ -177,7 +178,9 @@ protocol::SegmentStatus Segment::Status() const {
           .log_bytes = extent_.bytes(),
           .records_ahead = log_.records_ahead(),
           .is_damaged = MayLackWhatItHeld(),
-          .copy_goal = state_.copy_goal};
+          .copy_goal = state_.copy_goal,
+          .term = DurableTerm(),
+          .is_term_pending = state_.pending_term > MirrorTerm()};
 }
 
 }  // namespace sextant::storage

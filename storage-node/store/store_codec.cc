@@ -12,6 +12,8 @@ namespace {
 
 // Of a state that has one. Other states stay readable by releases that know none.
 constexpr uint32_t kFormatWithCopyGoal = 5;
+// The same followed by a pending term, for as long as a state has one.
+constexpr uint32_t kFormatWithTerm = 6;
 
 void PutBigEndian(std::string* out, uint64_t value, int bytes) {
   for (int shift = 8 * (bytes - 1); shift >= 0; shift -= 8) {
@@ -111,7 +113,9 @@ void DecodePositions(Reader* in, PositionSet* set) {
 
 void EncodeStateBody(const SegmentState& state, std::string* out) {
   const bool has_goal = state.copy_goal.vdl > Lsn();
-  PutFixed32(out, has_goal ? kFormatWithCopyGoal : kDirectoryFormat);
+  const bool has_term = state.pending_term > MirrorTerm();
+  const uint32_t without_term = has_goal ? kFormatWithCopyGoal : kDirectoryFormat;
+  PutFixed32(out, has_term ? kFormatWithTerm : without_term);
   PutFixed64(out, state.incarnation.value());
   PutVarint(out, state.is_dropped);
   const volume::Geometry& geometry = state.descriptor.geometry;
@@ -144,9 +148,10 @@ void EncodeStateBody(const SegmentState& state, std::string* out) {
   PutVarint(out, state.log_start.value());
   PutVarint(out, state.read_floor.value());
   EncodePositions(state.healed, out);
-  if (!has_goal) return;
+  if (!has_goal && !has_term) return;
   PutVarint(out, state.copy_goal.vdl.value());
   PutVarint(out, state.copy_goal.pg_lsn.value());
+  if (has_term) PutVarint(out, state.pending_term.value());
 }
 
 void DecodeStateBody(Reader* in, SegmentState* state) {
@@ -254,16 +259,20 @@ absl::StatusOr<SegmentState> DecodeState(std::string_view key, std::string_view 
   if (!Unseal(key, &value)) return Damaged(state.segment, "state");
   uint32_t format;
   if (!GetFixed32(&value, &format)) return Damaged(state.segment, "state");
-  if (format != kDirectoryFormat && format != kFormatWithCopyGoal) {
+  if (format != kDirectoryFormat && format != kFormatWithCopyGoal && format != kFormatWithTerm) {
     return absl::FailedPreconditionError(Text("segment state has format ", format,
                                               "; this binary knows formats ", kDirectoryFormat,
-                                              " and ", kFormatWithCopyGoal));
+                                              " to ", kFormatWithTerm));
   }
   Reader in(value);
   DecodeStateBody(&in, &state);
-  if (format == kFormatWithCopyGoal) {
+  if (format != kDirectoryFormat) {
     state.copy_goal.vdl = Lsn(in.Varint());
     state.copy_goal.pg_lsn = Lsn(in.VarintUpTo(state.copy_goal.vdl.value()));
+  }
+  if (format == kFormatWithTerm) {
+    state.pending_term = MirrorTerm(static_cast<uint32_t>(in.VarintUpTo(UINT32_MAX)));
+    if (state.pending_term == MirrorTerm()) return Damaged(state.segment, "state");
   }
   if (!in.AtEnd()) return Damaged(state.segment, "state");
   return state;
