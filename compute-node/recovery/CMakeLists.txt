@@ -1,6 +1,6 @@
 # sextant_recovery: from six nodes to an open volume, pure.
 sextant_core_library(sextant_recovery
-  SOURCES adoption.cc discovery.cc founding.cc opening.cc recovery.cc recovery_duties.cc
+  SOURCES adoption.cc discovery.cc founding.cc mirror_terms.cc opening.cc recovery.cc recovery_duties.cc
           recovery_regions.cc tail_analysis.cc tail_reader.cc write_back.cc
   DEPS sextant_base
        absl::btree absl::inlined_vector absl::strings)

@@ -28,6 +28,8 @@ struct Adoption {
   bool begins_there = false;
   // This region wrote until now, and ceases to: the claim is its own writer's, one epoch on.
   bool is_handover = false;
+  // The mirror is to change members, and claims a term for that (mirror_terms.h).
+  bool wants_term = false;
 };
 
 // Of an error by which a volume does not open: what this region is to do with it instead.

@@ -68,6 +68,12 @@ const Discovery::Group* Discovery::Believed(PgId pg) const {
   const Group& group = found->second;
   const bool may_be_leftover =
       pg != PgId(0) && volume::MakerOf(group.membership.epoch) < told_->descriptor.confirmed_by;
+  // Where a mirror with a term confirmed the geometry, the same holds for earlier terms.
+  const VolumeEpoch confirmer = told_->descriptor.confirmed_by;
+  const bool is_of_earlier_term = pg != PgId(0) && told_->writer == confirmer &&
+                                  volume::MakerOf(group.membership.epoch) == confirmer &&
+                                  volume::TermOf(group.membership.epoch) < told_->term;
+  if (is_of_earlier_term) return nullptr;
   return may_be_leftover ? nullptr : &group;
 }
 

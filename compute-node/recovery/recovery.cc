@@ -16,6 +16,7 @@ Recovery::Recovery(VolumeId volume, WriterId writer, std::vector<std::string> no
                    Options options)
     : volume_(volume),
       writer_(writer),
+      claimant_(writer),
       nodes_(std::move(nodes)),
       options_(options),
       book_(options.retry_interval),
@@ -56,6 +57,7 @@ void Recovery::Tick(Instant now) {
 
 void Recovery::NodeAnswered(const std::string& node,
                             const absl::StatusOr<protocol::NodeStatus>& reply, Instant now) {
+  if (reply.ok()) HearOfTerms(*reply);
   if (phase_ != Phase::kDiscover || !reply.ok()) return Pursue(now);
   discovery_.Answered(node, *reply);
   if (discovery_.IsComplete()) {
@@ -72,6 +74,7 @@ void Recovery::ChooseClaim() {
     if (!claimed.ok()) return Fail(claimed.status());
     epoch_ = claimed->epoch;
     writer_ = claimed->writer;
+    if (const absl::Status term = ChooseTerm(); !term.ok()) return Fail(term);
     known_before_fence_ = found_.known_vdl;
     found_.truncations = std::move(claimed->truncations);
     return BeginFence();
@@ -89,7 +92,8 @@ void Recovery::Restart(const std::string& why, Instant now) {
              attempts_, " attempts (", why, "); let it be the writer, or stop it and try again")));
   }
   // Rivals draw different pauses, growing, so that one of them gets through.
-  const auto share = static_cast<double>(writer_.value() % 16) / 16;
+  const WriterId own = terms_.term() > MirrorTerm() ? claimant_ : writer_;
+  const auto share = static_cast<double>(own.value() % 16) / 16;
   quiet_until_ = now + options_.retry_interval * (share * attempts_);
   ++attempts_;
   AskAnew();
@@ -133,7 +137,7 @@ bool Recovery::IsOurs(MemberAddress member, const protocol::SegmentStatus& statu
       status.epoch < epoch_) {
     return false;
   }
-  if (status.epoch == epoch_ && status.writer == writer_) return true;
+  if (status.epoch == epoch_ && status.writer == writer_) return ConfirmsTerm(member, status, now);
   Restart(Text("epoch ", status.epoch, " is claimed on ", NodeOf(member)), now);
   return false;
 }
@@ -198,9 +202,9 @@ void Recovery::Fenced(MemberAddress member, const protocol::SegmentStatus& statu
 // A candidate whose segment was never made, or is lost, will not answer before a writer is open.
 // The group does without it if that gives it a quorum: the six that it had before hold all that was
 // acknowledged, and their write quorum meets that of a membership that finished the change. It was
-// asked twice, so the others had time to answer. A mirror changes no members.
+// asked twice, so the others had time to answer. A mirror needs a term of its own for that.
 void Recovery::SegmentLacks(MemberAddress member) {
-  if (phase_ != Phase::kFence || options_.adoption) return;
+  if (phase_ != Phase::kFence || (options_.adoption && !terms_.is_exclusive())) return;
   if (++lacks_[member] < 2 || fenced_.IsWriteQuorum(member.pg)) return;
   volume::Membership& found = found_.memberships[member.pg.value()];
   volume::Membership undone = found;
@@ -218,6 +222,7 @@ bool Recovery::IsEveryMemberFenced(PgId pg) const {
 }
 
 void Recovery::Advance(Instant now) {
+  if (terms_.MustTakeOver(found_.memberships)) return AdvanceTakeOver();
   if (phase_ == Phase::kFence && fenced_.IsWriteQuorum()) {
     const bool goes_on = options_.adoption && options_.adoption->begins_there;
     goes_on ? GoOnAtClaim() : BeginReadTail();
@@ -398,7 +403,7 @@ void Recovery::BeginTruncate() {
   }
   final_memberships_.clear();
   for (const volume::Membership& membership : found_.memberships) {
-    final_memberships_.push_back(volume::TakenOver(membership, epoch_));
+    final_memberships_.push_back(volume::TakenOver(membership, epoch_, terms_.term()));
   }
   truncated_ = RecoveryQuorum(final_memberships_);
   book_.Clear();
@@ -437,6 +442,9 @@ void Recovery::Open() {
     result_->next_lsn = analysis_.vdl.Next();
     result_->lal = volume::ReachOf(final_truncations_, analysis_.vdl).lal;
     result_->is_doubtful = is_doubtful_;
+    result_->term = terms_.term();
+    result_->is_term_exclusive = terms_.is_exclusive();
+    result_->copy_goals = GoalsToKeep();
   }
   duties_.clear();
 }

@@ -47,6 +47,7 @@
 #include "compute-node/recovery/discovery.h"
 #include "compute-node/recovery/duty_book.h"
 #include "compute-node/recovery/member_address.h"
+#include "compute-node/recovery/mirror_terms.h"
 #include "compute-node/recovery/recovery_quorum.h"
 #include "compute-node/recovery/tail_analysis.h"
 #include "compute-node/recovery/tail_reader.h"
@@ -72,6 +73,9 @@ struct RecoveredVolume {
   // Keeping another region's log: the segments hold no state that is known to be whole. The volume
   // is open as an empty one, only to grow before pages are copied; nothing may be read from it.
   bool is_doubtful = false;
+  MirrorTerm term = {};            // of a mirror; 0: it shares its claim with other mirrors
+  bool is_term_exclusive = false;  // it has fenced them, and may change members
+  std::vector<volume::CopyGoal> copy_goals = {};  // by PG, for new members; empty without a term
 };
 
 class Recovery {
@@ -175,6 +179,11 @@ class Recovery {
   bool HasMemberAhead(PgId pg) const;
   bool GoesOnCopying(const std::vector<PgTail>& tails);
   void Doubt();
+  absl::Status ChooseTerm();
+  void HearOfTerms(const protocol::NodeStatus& node);
+  bool ConfirmsTerm(MemberAddress member, const protocol::SegmentStatus& status, Instant now);
+  void AdvanceTakeOver();
+  std::vector<volume::CopyGoal> GoalsToKeep() const;
 
   // Issues what the phase wants and is not under way.
   void Pursue(Instant now);
@@ -192,6 +201,8 @@ class Recovery {
 
   VolumeId volume_;
   WriterId writer_;
+  WriterId claimant_;  // its own id, also where `writer_` is that of all mirrors
+  MirrorTerms terms_;
   std::vector<std::string> nodes_;
   Options options_;
   Phase phase_ = Phase::kDiscover;

@@ -88,7 +88,9 @@ void Recovery::IssueRaise(MemberAddress member, Claim claim, bool has_answered, 
                   .truncations = is_final ? final_truncations_ : found_.truncations,
                   .descriptor = (is_final ? final_descriptor_ : found_.descriptor).For(member.pg),
                   .membership = is_final ? final_memberships_[pg] : found,
-                  .copy_goal = goals_.empty() ? volume::CopyGoal() : goals_[pg]},
+                  .copy_goal = goals_.empty() ? volume::CopyGoal() : goals_[pg],
+                  .term = terms_.term(),
+                  .claimant = terms_.term() > MirrorTerm() ? claimant_ : WriterId()},
                  round_});
 }
 

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/base/text.h"
+#include "common/volume/region_claim.h"
 #include "compute-node/recovery/recovery.h"
 
 namespace sextant::compute {
@@ -89,6 +90,59 @@ void Recovery::Doubt() {
   is_doubtful_ = true;
   analysis_ = {.at_vdl = std::vector<Lsn>(pg_count())};
   BeginTruncate();
+}
+
+// --- terms
+
+absl::Status Recovery::ChooseTerm() {
+  if (volume::ReplacementOf(writer_)) {  // the mark of a replaced region changes no members
+    terms_ = {};
+    return absl::OkStatus();
+  }
+  return terms_.Choose(epoch_, found_.memberships, options_.adoption->wants_term);
+}
+
+void Recovery::HearOfTerms(const protocol::NodeStatus& node) {
+  for (const protocol::SegmentStatus& status : node.segments) {
+    if (status.segment.volume == volume_) terms_.Heard(status);
+  }
+}
+
+bool Recovery::ConfirmsTerm(MemberAddress member, const protocol::SegmentStatus& status,
+                            Instant now) {
+  if (!options_.adoption || volume::ReplacementOf(writer_)) return true;
+  const auto& own = phase_ == Phase::kTruncate ? final_memberships_ : found_.memberships;
+  if (terms_.Confirms(status, own[member.pg.value()])) return true;
+  Restart(Text("another mirror has claimed a term or changed members on ", NodeOf(member)), now);
+  return false;
+}
+
+// A batch names a membership and no term, so only a membership of the new term makes a segment
+// refuse the batches of earlier mirrors. The memberships are therefore taken over first, and the
+// members are then asked again how far their logs reach.
+void Recovery::AdvanceTakeOver() {
+  if (phase_ == Phase::kFence && fenced_.IsWriteQuorum()) return BeginTruncate();
+  if (phase_ != Phase::kTruncate || !truncated_.IsWriteQuorum()) return;
+  found_.descriptor = final_descriptor_;
+  found_.memberships = final_memberships_;
+  before_undoing_.clear();
+  discovery_ =
+      Discovery(volume_, nodes_, volume::ToldDescriptor(final_descriptor_, final_memberships_[0]));
+  BeginFence();
+}
+
+// A copy goal must stay on a write quorum while the members change.
+std::vector<volume::CopyGoal> Recovery::GoalsToKeep() const {
+  if (terms_.term() == MirrorTerm() || is_doubtful_) return {};
+  std::vector<volume::CopyGoal> goals = goals_;
+  goals.resize(pg_count());
+  for (const auto& [member, status] : fenced_statuses_) {
+    volume::CopyGoal& goal = goals[member.pg.value()];
+    if (status.copy_goal.vdl > goal.vdl && status.copy_goal.vdl <= analysis_.vdl) {
+      goal = status.copy_goal;
+    }
+  }
+  return goals;
 }
 
 }  // namespace sextant::compute

@@ -8,14 +8,15 @@ sextant_library(sextant_sql_service RPC
                 DEPS sextant_access sextant_channel sextant_sql sextant_proto sextant_rpc gRPC::grpc++)
 
 # sextant_region_mirror: keeps the log of another region, by whatever way it is reached; VolumeService's messages.
-sextant_library(sextant_region_mirror RPC SOURCES other_regions.cc region_copy.cc region_mirror.cc volume_wire.cc
+sextant_library(sextant_region_mirror RPC SOURCES other_regions.cc region_copy.cc region_mirror.cc
+                region_mirror_terms.cc volume_wire.cc
                 DEPS sextant_writer_volume sextant_proto sextant_wire sextant_rpc gRPC::grpc++)
 
 # sextant-compute-node: the other services over the writer's volume, and the process around them.
 sextant_library(sextant_compute_service RPC
                 SOURCES activity.cc append_mtr_stream.cc binlog_service.cc compute_metrics.cc compute_service.cc
                         hold_stream.cc page_metrics.cc read_holds.cc reader_report.cc redo_service.cc scan_stream.cc
-                        status_changes.cc tail_stream.cc
+                        mirror_report.cc status_changes.cc tail_stream.cc
                         volume_service.cc writer_metrics.cc writer_status.cc
                 DEPS sextant_sql_service sextant_binlog_node sextant_writer_volume sextant_reader_volume sextant_rpc sextant_wire sextant_proto sextant_sql sextant_region_mirror
                      prometheus-cpp::core)

@@ -77,7 +77,8 @@ void AddWriterFlags(CLI::App* app, ComputeFlags* flags) {
       ->check(rpc::kAboveZero);
   app->add_option("--replace-after-s", flags->replace_after_s,
                   "Time after which a spare (--spare-node) takes the place of a storage node that "
-                  "stays away. 0: only when `sextant segment replace` says so.")
+                  "stays away, and after which a node that came back empty gets new segments. 0: "
+                  "only when `sextant segment replace` says so.")
       ->capture_default_str()
       ->check(rpc::kNotNegative);
   app->add_option("--reader-hold-s", flags->reader_hold_s,
@@ -286,6 +287,7 @@ absl::Status CheckComputeFlags(ComputeFlags* flags) {
   flags->volume.writer.heartbeat_interval = absl::Milliseconds(flags->heartbeat_interval_ms);
   flags->volume.writer.uses_leases = flags->read_guard == "lease";
   flags->volume.replace_after = absl::Seconds(flags->replace_after_s);
+  flags->volume.replace_lost_after = flags->volume.replace_after;
   flags->volume.writer.max_member_absence = absl::Seconds(flags->max_member_absence_s);
   flags->volume.followers.hold = absl::Seconds(flags->reader_hold_s);
   flags->volume.retain = absl::Seconds(flags->retain_s);

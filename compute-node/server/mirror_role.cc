@@ -1,15 +1,32 @@
 // See mirror_role.h.
 #include "compute-node/server/mirror_role.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "cluster/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "compute-node/server/mirror_report.h"
+#include "compute-node/server/read_holds.h"
 #include "compute-node/server/served_copy.h"
 #include "compute-node/server/writer_report.h"
 
 namespace sextant::server {
+namespace {
+
+absl::Status NoCopy(const RegionMirror::View& view) {
+  return absl::UnavailableError(Text("the mirror has not opened its volume yet: ask again",
+                                     view.trouble.empty() ? "" : Text(" (", view.trouble, ")")));
+}
+
+// A volume that is fenced or has failed is opened again, here or on another node.
+absl::Status AskAgainUnlessOpen(const RegionCopy& copy, absl::Status status) {
+  if (status.ok() || copy.volume().phase() == compute::VolumePhase::kOpen) return status;
+  return absl::UnavailableError(status.message());
+}
+
+}  // namespace
 
 MirrorRole::MirrorRole(const RoleContext& context)
     : context_(context),
@@ -26,20 +43,63 @@ MirrorRole::MirrorRole(const RoleContext& context)
                [this] {
                  context_.host.ChangeRole(RoleKind::kWriter,
                                           absl::UnavailableError("this region has the newest log"));
-               }}) {}
+               },
+           .step_down = [this](const absl::Status& why) { return StepDown(why); }}) {}
+
+bool MirrorRole::HasOtherMirror() const {
+  const auto nodes = cli::AskComputeNodes(AddressesOf(context_.flags.OtherComputeNodes()));
+  return std::ranges::any_of(nodes, [](const absl::StatusOr<v1::ComputeStatus>& node) {
+    if (!node.ok() || node->role() != RoleName(RoleKind::kMirror)) return false;
+    return node->phase() == "open" || node->phase() == "copying" || node->phase() == "recovering";
+  });
+}
+
+bool MirrorRole::StepDown(const absl::Status& why) {
+  if (!HasOtherMirror()) return false;
+  context_.host.ChangeRole(RoleKind::kReader, why);
+  return true;
+}
+
+void MirrorRole::ReplaceSegment(const v1::ReplaceSegmentRequest& request,
+                                std::function<void(absl::Status)> done) {
+  const RegionMirror::View view = mirror_.view();
+  if (view.copy == nullptr) return done(NoCopy(view));
+  // The callback runs before the volume's shutdown returns, so the copy outlives it.
+  view.copy->volume().ReplaceSegment(
+      PgId(request.pg()), request.from(), request.to(), request.hold(),
+      [copy = view.copy.get(), done = std::move(done)](absl::Status status) {
+        done(AskAgainUnlessOpen(*copy, std::move(status)));
+      });
+}
+
+absl::Status MirrorRole::UndoReplace(const v1::UndoReplaceRequest& request) {
+  const RegionMirror::View view = mirror_.view();
+  if (view.copy == nullptr) return NoCopy(view);
+  return AskAgainUnlessOpen(
+      *view.copy, view.copy->volume().UndoReplacement(PgId(request.pg()), request.from()));
+}
 
 absl::Status MirrorRole::Start() {
+  if (std::exchange(context_.handover.was_promoted, false) && HasOtherMirror()) mirror_.WantTerm();
   mirror_.Start(std::exchange(context_.handover.claim, std::nullopt));
   return absl::OkStatus();
 }
 
 void MirrorRole::Stop(const absl::Status& why) {
+  const std::shared_ptr<RegionCopy> copy = mirror_.view().copy;
+  if (copy != nullptr && copy->is_serving()) context_.handover.failed_claims = 0;
   mirror_.Stop(why);
   context_.handover.takes_region = is_promoted_;
 }
 
 absl::StatusOr<PromotionAnswer> MirrorRole::Promotion(bool is_forced) {
   RETURN_IF_ERROR(mirror_.CheckPromotion(is_forced));
+  v1::ComputeStatus status;
+  FillStatus(&status);
+  if (!is_forced && status.mirror().stands_still()) {
+    return absl::UnavailableError(
+        Text("this region cannot write now: ", status.mirror().trouble()));
+  }
   is_promoted_ = true;
   return PromotionAnswer{RoleKind::kWriter};
 }
@@ -64,8 +124,12 @@ void MirrorRole::FillStatus(v1::ComputeStatus* status) const {
     status->set_detail(view.trouble);
     return;
   }
-  FillWriterStatus(view.copy->volume().status(), status);
-  if (const auto lag = view.copy->lag()) progress->set_lag_ms(absl::ToDoubleMilliseconds(*lag));
+  const compute::VolumeStatus volume = view.copy->volume().status();
+  FillWriterStatus(volume, status);
+  FillMirrorProgress(volume, {view.trouble, view.copy->lag(), view.copy->waited()}, progress);
+  static_cast<const ServedCopy&>(*view.copy).sql().Ask([&](const sql::SqlExecutor& sql) {
+    AddReadHolds(sql, view.copy->volume(), status);
+  });
   if (status->phase() == "open" && !view.copy->is_serving()) {
     status->set_phase("copying");
     status->set_detail("its storage nodes copy the volume from the other region");
@@ -74,8 +138,13 @@ void MirrorRole::FillStatus(v1::ComputeStatus* status) const {
 
 std::vector<prometheus::MetricFamily> MirrorRole::Metrics() const {
   const std::shared_ptr<RegionCopy> copy = mirror_.view().copy;
-  if (copy == nullptr) return {};
-  std::vector<prometheus::MetricFamily> families = WriterMetrics(copy->volume());
+  v1::ComputeStatus status;
+  FillStatus(&status);
+  std::vector<prometheus::MetricFamily> families = MirrorMetrics(status);
+  if (copy == nullptr) return families;
+  for (prometheus::MetricFamily& family : WriterMetrics(copy->volume())) {
+    families.push_back(std::move(family));
+  }
   families.push_back(OpenSessions(static_cast<const ServedCopy&>(*copy).sql()));
   return families;
 }

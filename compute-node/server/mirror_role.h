@@ -25,8 +25,16 @@ class MirrorRole final : public Role {
   absl::StatusOr<PromotionAnswer> Promotion(bool is_forced) override;
   // That of the region that writes.
   std::optional<ComputeNodeAddress> Writer() const override;
+  void ReplaceSegment(const v1::ReplaceSegmentRequest& request,
+                      std::function<void(absl::Status)> done) override;
+  absl::Status UndoReplace(const v1::UndoReplaceRequest& request) override;
 
  private:
+  // Whether another compute node of this region is a mirror with a volume, or is opening one.
+  bool HasOtherMirror() const;
+  // Becomes a reader if so, and returns true.
+  bool StepDown(const absl::Status& why);
+
   const RoleContext context_;
   std::atomic<bool> is_promoted_{false};
   RegionMirror mirror_;

@@ -101,6 +101,7 @@ void ReaderRole::Stop(const absl::Status& why) {
   // What still waits is answered now, so that the calls that wait can end.
   volume_->Shutdown();
   context_.handover.history = volume_->History();
+  context_.handover.was_promoted = was_promoted_;
   context_.sql.AwaitUnused(kAnswerPatience);
   context_.volume.AwaitUnused(log_.get(), kAnswerPatience);
   if (sql != nullptr) sql->Stop();

@@ -1,6 +1,7 @@
 // ReaderRole: this node reads the volume that another one writes, and serves SQL over it.
 #pragma once
 
+#include <atomic>
 #include <memory>
 
 #include "common/run/timer_queue.h"
@@ -22,6 +23,7 @@ class ReaderRole final : public Role {
   void FillStatus(v1::ComputeStatus* status) const override;
   std::vector<prometheus::MetricFamily> Metrics() const override;
   absl::StatusOr<PromotionAnswer> Promotion(bool) override {
+    was_promoted_ = true;
     return PromotionAnswer{RoleKind::kWriter};
   }
   std::optional<ComputeNodeAddress> Writer() const override;
@@ -32,6 +34,7 @@ class ReaderRole final : public Role {
   std::string NameSessions() const;
 
   const RoleContext context_;
+  std::atomic<bool> was_promoted_{false};
   run::TimerQueue timers_;
   compute::WriteTicketQueue tickets_;  // never given: nothing writes here
   std::unique_ptr<compute::ReaderVolume> volume_;

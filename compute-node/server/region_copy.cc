@@ -24,8 +24,6 @@ constexpr absl::Duration kLagPatience = absl::Minutes(1);
 absl::Status RegionCopy::Open(compute::WriterVolumeOptions options,
                               std::vector<std::unique_ptr<compute::StoragePeer>> peers) {
   options.recovery.adoption = adoption_;
-  // Two nodes may keep the log at once, under one epoch: neither could number new members.
-  options.replace_after = absl::ZeroDuration();
   ASSIGN_OR_RETURN(volume_, compute::WriterVolume::Make(std::move(options), std::move(peers)));
   volume_->Start();
   return absl::OkStatus();
@@ -79,6 +77,7 @@ void RegionCopy::ServeOnceWhole() {
 }
 
 absl::Status RegionCopy::Append(v1::TailResponse* log, const std::function<bool()>& goes_on) {
+  NoteArrival(Lsn(log->records().rbegin()->lsn()));
   std::vector<page::PageChange> changes;
   for (v1::TailRecord& record : *log->mutable_records()) {
     changes.push_back({PageNo(record.page()), Lsn(record.prev_page_lsn()), record.is_full_image(),
@@ -104,6 +103,22 @@ void RegionCopy::MeasureLag(Lsn commit, int64_t sent_us) {
     if (durable.ok()) lag_us_ = std::max<int64_t>(absl::ToUnixMicros(run::WallTime()) - sent_us, 0);
     is_measuring_ = false;
   });
+}
+
+void RegionCopy::NoteArrival(Lsn last) {
+  std::lock_guard lock(arrivals_mutex_);
+  const Lsn vdl = volume_->vdl();
+  while (!arrivals_.empty() && arrivals_.front().first <= vdl) arrivals_.pop_front();
+  if (arrivals_.empty() || arrivals_.back().first < last) arrivals_.emplace_back(last, run::Now());
+}
+
+absl::Duration RegionCopy::waited() const {
+  std::lock_guard lock(arrivals_mutex_);
+  const Lsn vdl = volume_->vdl();
+  for (const auto& [lsn, at] : arrivals_) {
+    if (lsn > vdl) return run::Now() - at;
+  }
+  return absl::ZeroDuration();
 }
 
 std::optional<absl::Duration> RegionCopy::lag() const {

@@ -3,9 +3,12 @@
 #pragma once
 
 #include <atomic>
+#include <deque>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <optional>
+#include <utility>
 
 #include "common/run/timer_queue.h"
 #include "compute-node/recovery/adoption.h"
@@ -32,6 +35,8 @@ class RegionCopy {
   bool is_serving() const { return is_serving_; }
   // Of a commit that arrived lately: from being sent over there to durable here; nullopt: none has.
   std::optional<absl::Duration> lag() const;
+  // How long ago the oldest log arrived that is not durable here yet; zero: there is none.
+  absl::Duration waited() const;
 
  protected:
   explicit RegionCopy(compute::Adoption adoption) : adoption_(std::move(adoption)) {}
@@ -50,6 +55,7 @@ class RegionCopy {
   bool CanBeRead();
   void ServeOnceWhole();
   void MeasureLag(Lsn commit, int64_t sent_us);
+  void NoteArrival(Lsn last);
 
   const compute::Adoption adoption_;
   run::TimerQueue looks_;
@@ -58,6 +64,8 @@ class RegionCopy {
   absl::Duration read_patience_;
   std::atomic<bool> is_serving_{false}, is_measuring_{false};
   std::atomic<int64_t> lag_us_{-1};
+  mutable std::mutex arrivals_mutex_;
+  std::deque<std::pair<Lsn, Instant>> arrivals_;  // the last LSN of each message, and when it came
 };
 
 }  // namespace sextant::server

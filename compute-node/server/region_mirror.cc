@@ -31,14 +31,16 @@ void RegionMirror::Run(std::optional<protocol::VolumeClaim> left) {
     wrote_itself_ = compute::DutyOf(opened) == compute::RegionDuty::kWrites;
   }
   while (!IsStopping()) {
+    if (MustReopen() && !ReopenWithTerm()) return;
     const absl::Status why = Follow();
     if (IsStopping()) return;
+    if (MustReopen()) continue;
     if (compute::DutyOf(why) == compute::RegionDuty::kWrites) return ways_.write();
     SetTrouble(std::string(why.message()));
     if (absl::IsOutOfRange(why)) CloseToGrow();
     std::unique_lock lock(mutex_);
     stopped_.wait_for(lock, absl::IsFailedPrecondition(why) ? options_.long_pause : options_.pause,
-                      [this] { return is_stopping_; });
+                      [this] { return is_stopping_ || must_reopen_; });
   }
 }
 
@@ -109,7 +111,8 @@ absl::Status RegionMirror::FollowLog(OriginLog* log) {
     }
     // Its storage nodes may wait for those over there, which answer a new writer alone by now.
     const Instant limit = run::Now() + options_.append_patience;
-    RETURN_IF_ERROR(Copy()->Append(&*next, [&] { return !IsStopping() && run::Now() < limit; }));
+    RETURN_IF_ERROR(Copy()->Append(
+        &*next, [&] { return !IsStopping() && !MustReopen() && run::Now() < limit; }));
   }
 }
 
@@ -128,7 +131,10 @@ absl::Status RegionMirror::CopyPages(OriginLog* log) {
 absl::Status RegionMirror::Open(compute::Adoption adoption) {
   const VolumeEpoch epoch = adoption.claim ? adoption.claim->epoch : VolumeEpoch();
   Instant look_at = run::Now() + options_.opening_patience;
+  adoption.wants_term = wants_term_;
   ASSIGN_OR_RETURN(const std::shared_ptr<RegionCopy> copy, ways_.open(std::move(adoption)));
+  copy->volume().WhenMustReopen([this] { InterruptToReopen(); });
+  copy->volume().ResumeAbsences(absences_);
   {
     std::lock_guard lock(mutex_);
     view_.copy = copy;
@@ -153,7 +159,9 @@ void RegionMirror::Close(const absl::Status& why) {
     std::lock_guard lock(mutex_);
     copy = std::exchange(view_.copy, nullptr);
   }
-  if (copy != nullptr) copy->End(why);
+  if (copy == nullptr) return;
+  absences_ = copy->volume().absences();
+  copy->End(why);
 }
 
 // Another node that keeps the log may have added the groups that this one was refused: it finds

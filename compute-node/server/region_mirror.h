@@ -45,10 +45,15 @@ class RegionMirror {
     std::function<absl::StatusOr<std::shared_ptr<RegionCopy>>(compute::Adoption)> open;
     // This region wrote last, and no other one writes: it is to go on.
     std::function<void()> write;
+    // Another node of this region has claimed a later term. True: this node leaves the log to it.
+    // False, or empty: this node claims a later term still.
+    std::function<bool(const absl::Status& why)> step_down = {};
   };
   RegionMirror(MirrorOptions options, Ways ways)
       : options_(std::move(options)), ways_(std::move(ways)) {}
 
+  // Before Start: it is to fence another mirror of this region, and claims a term for that.
+  void WantTerm() { wants_term_ = true; }
   // `left`: by the writer that this node was until now.
   void Start(std::optional<protocol::VolumeClaim> left);
   void Stop(const absl::Status& why);
@@ -78,6 +83,10 @@ class RegionMirror {
   void Close(const absl::Status& why);
   void CloseToGrow();
   std::shared_ptr<RegionCopy> Copy() const;  // null: the volume is not opened now
+  // region_mirror_terms.cc
+  void InterruptToReopen();
+  bool MustReopen() const;
+  bool ReopenWithTerm();  // false: this node keeps the log no more
   void SetTrouble(const std::string& trouble);
   bool IsStopping() const;
 
@@ -85,9 +94,12 @@ class RegionMirror {
   const Ways ways_;
   bool wrote_itself_ = false;  // by what its segments say
   Lsn closed_to_grow_at_;
-  mutable std::mutex mutex_;  // of what follows
+  bool wants_term_ = false;
+  compute::StandIns::Absences absences_;  // as the volume that was closed last knew them
+  mutable std::mutex mutex_;              // of what follows
   run::Condition stopped_;
   bool is_stopping_ = false;
+  bool must_reopen_ = false;
   View view_{.trouble = "it has not heard of another region yet"};
   std::shared_ptr<OriginLog> log_;
   run::Thread thread_;  // last: uses all of the above

@@ -22,7 +22,8 @@ constexpr std::pair<RoleKind, const char*> kRoles[] = {
 
 absl::Status OnlyTheWriter(RoleKind kind) {
   return absl::FailedPreconditionError(
-      Text("this node is a ", RoleName(kind), ", and only the writer changes members: ask it"));
+      Text("this node is a ", RoleName(kind),
+           ", and only the writer changes members: ask it, or in a following region the mirror"));
 }
 
 }  // namespace

@@ -53,6 +53,7 @@ struct RoleHandover {
   // Of a writer that ceased to write so that another region can: by which its region keeps on.
   std::optional<protocol::VolumeClaim> claim;
   bool takes_region = false;  // this region kept another one's log, and is to write
+  bool was_promoted = false;  // as a reader: in a following region it replaces the mirror
 };
 
 struct PromotionAnswer {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/status.h"
+#include "compute-node/server/read_holds.h"
 
 namespace sextant::server {
 
@@ -14,6 +15,13 @@ absl::StatusOr<std::unique_ptr<ServedCopy>> ServedCopy::Make(const RoleContext& 
   compute::WriterVolumeOptions options = context.flags.volume;
   ComputeLatencies& latencies = context.latencies;
   options.on_fetched = [&latencies](absl::Duration took) { latencies.ObservePageRead(took); };
+  options.on_grown = [&latencies](absl::Duration took) { latencies.ObserveGrowth(took); };
+  options.name_sessions = [served = copy.get()] {
+    std::string names;
+    served->sql_.Ask(
+        [&](const sql::SqlExecutor& sql) { names = NameReadHolds(sql, served->volume()); });
+    return names;
+  };
   RETURN_IF_ERROR(copy->Open(std::move(options), MakePeers(context.flags, &copy->timers_)));
   return copy;
 }

@@ -14,7 +14,7 @@ namespace {
 
 // A storage node, by what the writer says of its segments.
 struct NodeView {
-  size_t segments = 0, down = 0, damaged = 0, full = 0;
+  size_t segments = 0, down = 0, damaged = 0, full = 0, lost = 0;
   bool is_down() const { return down == segments; }
 };
 using NodeViews = std::map<std::string, NodeView>;
@@ -27,6 +27,7 @@ NodeViews ViewsOf(const v1::ComputeStatus& status) {
       ++node.segments;
       node.down += member.state() == "down" ? 1 : 0;
       node.damaged += member.state() == "damaged" ? 1 : 0;
+      node.lost += member.state() == "lost" ? 1 : 0;
       node.full += member.state() == "no-space" ? 1 : 0;
     }
   }
@@ -50,7 +51,7 @@ class Events {
 };
 
 bool Leads(const v1::ComputeStatus& status) {
-  return status.role() == "writer" && status.phase() == "open";
+  return (status.role() == "writer" || status.role() == "mirror") && status.phase() == "open";
 }
 
 void AddLeadership(const v1::ComputeStatus& before, const v1::ComputeStatus& after,
@@ -58,10 +59,17 @@ void AddLeadership(const v1::ComputeStatus& before, const v1::ComputeStatus& aft
   const std::string& node = after.node();
   const bool led = Leads(before);
   if (Leads(after) && (!led || before.epoch() != after.epoch())) {
-    events->News("writer", Text(node, " leads: volume epoch ", after.epoch(), ", opened in ",
+    events->News("writer", Text(node, after.role() == "mirror" ? " is the mirror" : " leads",
+                                ": volume epoch ", after.epoch(), ", opened in ",
                                 static_cast<int>(after.recovery_seconds() * 1000), " ms"));
   } else if (led && !Leads(after)) {
-    events->Trouble("writer", Text(node, " no longer leads"));
+    events->Trouble("writer", Text(node, before.role() == "mirror" ? " has closed its copy"
+                                                                   : " no longer leads"));
+  }
+  if (after.mirror().stands_still() && !before.mirror().stands_still()) {
+    events->Trouble("writer", Text("this region stands still: ", after.mirror().trouble()));
+  } else if (before.mirror().stands_still() && !after.mirror().stands_still() && Leads(after)) {
+    events->News("writer", "this region no longer stands still");
   }
   if (after.role() != "reader" || before.phase() == after.phase()) return;
   if (after.phase() == "following") {
@@ -69,6 +77,12 @@ void AddLeadership(const v1::ComputeStatus& before, const v1::ComputeStatus& aft
   } else if (after.phase() == "cut-off") {
     events->Trouble("reader", Text(node, " is cut off from the writer"));
   }
+}
+
+bool IsInSlot(const v1::PgProgress& group, const std::string& node, uint32_t slot) {
+  return std::ranges::any_of(group.members(), [&](const v1::MemberProgress& member) {
+    return member.node() == node && member.slot() == slot;
+  });
 }
 
 // In how many groups did a node take the place of another? Where several changed at once, they are
@@ -89,6 +103,9 @@ void AddReplacements(const v1::ComputeStatus& before, const v1::ComputeStatus& a
     for (const v1::ChangeProgress& change : before.pgs(pg).changes()) {
       const bool is_done =
           old.contains(change.from()) && !now.contains(change.from()) && now.contains(change.to());
+      const bool is_by_itself = change.from() == change.to() &&
+                                !IsInSlot(after.pgs(pg), change.from(), change.from_slot());
+      if (is_by_itself) ++replaced[Text(change.from(), " has a new segment")];
       if (is_done) ++replaced[Text(change.from(), " was replaced by ", change.to())];
     }
   }
@@ -111,6 +128,9 @@ void AddStorageNodes(const v1::ComputeStatus& before, const v1::ComputeStatus& a
     }
     if (now.damaged == 0 && was.damaged > 0 && !now.is_down()) {
       events->News("segment", Text(name, " has mended its damaged files"));
+    }
+    if (now.lost > 0 && was.lost == 0) {
+      events->Trouble("segment", Text(name, " has lost its segments, and must be replaced"));
     }
     if (now.full > 0 && was.full == 0) events->Trouble("node", Text(name, " has a full disk"));
     if (now.full == 0 && was.full > 0) events->News("node", Text(name, " has room again"));

@@ -130,6 +130,7 @@ void WriterRole::Stop(const absl::Status& why) {
   // What still waits is answered now, so that the calls that wait can end.
   volume_->Shutdown();
   if (was_open_) context_.handover.failed_claims = 0;
+  if (was_open_) context_.handover.was_promoted = false;
   eraser_.reset();
   archiver_->Stop();
   context_.sql.AwaitUnused(kAnswerPatience);

@@ -20,6 +20,8 @@ const char* StateName(MemberState state) {
       return "damaged";
     case MemberState::kNoSpace:
       return "no-space";
+    case MemberState::kLost:
+      return "lost";
   }
   return "unknown";
 }
@@ -37,6 +39,7 @@ void AddPg(uint32_t pg, const compute::WriterProgress& writer, const volume::Mem
     v1::MemberProgress* row = shown->add_members();
     row->set_node(membership.members[slot].node);
     row->set_zone(membership.members[slot].zone);
+    row->set_slot(static_cast<uint32_t>(slot));
     row->set_state(StateName(member.state));
     row->set_scl(member.scl.value());
     row->set_lag_records(writer.Lag(member.scl, progress.last_lsn));
@@ -46,6 +49,7 @@ void AddPg(uint32_t pg, const compute::WriterProgress& writer, const volume::Mem
   for (const compute::ChangeProgress& change : progress.changes) {
     v1::ChangeProgress* row = shown->add_changes();
     row->set_from(membership.members[change.from].node);
+    row->set_from_slot(change.from);
     row->set_to(membership.members[change.to].node);
     row->set_scl(change.scl.value());
     row->set_target(change.target.value());

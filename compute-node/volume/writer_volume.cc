@@ -121,7 +121,7 @@ WriterVolume::WriterVolume(WriterVolumeOptions options, volume::Membership membe
       fetcher_(PeersOf(peers), &timers_, options_.fetch, run::Random64()),
       reads_(&cache_, &fetcher_, this),
       opening_(std::make_unique<Opening>(MakeOpeningOptions(options_, membership_))),
-      stand_ins_(options_.replace_after),
+      stand_ins_(options_.replace_after, options_.replace_lost_after),
       ring_(options_.redo_ring_bytes),
       feed_(options_.feed_interval),
       encoder_(kEncodedBytes, options_.mtr_limits),
@@ -160,6 +160,7 @@ void WriterVolume::Start(std::function<void(VolumePhase)> on_phase) {
 void WriterVolume::Tick() {
   Effects effects(this);
   ReadsWarning warning;
+  std::function<void()> tell_must_reopen;
   {
     std::lock_guard lock(mutex_);
     if (is_shut_down_) return;
@@ -169,6 +170,7 @@ void WriterVolume::Tick() {
       MoveReadPointGrace();
       warning = std::exchange(reads_warning_, {});
       ReleaseGrown(&effects);
+      if (writer_->must_reopen()) tell_must_reopen = tell_must_reopen_;
     } else {
       opening_->Tick(now);
       if (opening_->phase() != Opening::Phase::kFailed && now >= next_report_) {
@@ -180,6 +182,7 @@ void WriterVolume::Tick() {
   }
   effects.Run();
   Log(warning, options_.name_sessions);
+  if (tell_must_reopen) tell_must_reopen();
   timers_.After(options_.tick, [this] { Tick(); });
 }
 

@@ -76,6 +76,9 @@ struct WriterVolumeOptions {
   // A storage node that stays away for so long is replaced by a spare of its zone. Zero: only when
   // somebody asks for it.
   absl::Duration replace_after;
+  // Where that is not zero, a node that answers without its segment replaces itself after so long.
+  // Zero: only when somebody asks for it.
+  absl::Duration replace_lost_after;
   // The log warns when reads hold so much redo.
   uint64_t large_held_bytes = 256ull << 20;
   // The commits that this node knew of as a reader (ReaderVolume::History).
@@ -188,6 +191,12 @@ class WriterVolume final : public ServedVolume, private ReadSource {
   absl::Status CheckWrites() const;
   // For another region that is to keep this volume's log.
   absl::StatusOr<protocol::VolumeClaim> Claim();
+  // `tell` is called with every tick, on the timers' thread, from the moment this mirror must open
+  // the volume again under a new term (Writer::must_reopen).
+  void WhenMustReopen(std::function<void()> tell);
+  // Since when storage nodes have been missing, to be carried over to the next opening.
+  StandIns::Absences absences() const;
+  void ResumeAbsences(const StandIns::Absences& absences);
   // Whether pages must be copied from another region before any is read (RecoveredVolume).
   bool IsCopyDoubtful() const;
   // Where this volume keeps another region's log (Adoption): its next mini-transaction, at the LSNs
@@ -285,7 +294,7 @@ class WriterVolume final : public ServedVolume, private ReadSource {
   volume::Geometry OpenGeometry() const;
 
   // --- storage nodes that stay away (writer_volume_stand_ins.cc)
-  void LookForStandIns();
+  bool LookForStandIns();  // true: members are changing
   void WatchForStandIns();
 
   // --- readers (writer_volume_readers.cc)
@@ -363,6 +372,8 @@ class WriterVolume final : public ServedVolume, private ReadSource {
   bool is_telling_phases_ = false;
   GrowthWaits growth_waits_;
   StandIns stand_ins_;
+  std::vector<StandIns::Step> last_stand_ins_;  // of the look before
+  std::function<void()> tell_must_reopen_;
   Instant grows_since_ = Instant::Max();  // Max: no growth is under way
   absl::Status error_;
   Instant opened_at_;

@@ -57,6 +57,7 @@ void WriterVolume::NodeDown(NodeIndex index, const absl::Status& why) {
         const auto slot = writer_->SlotOf(node.member.node, PgId(pg));
         if (slot) writer_->MemberDown({PgId(pg), *slot});
       }
+      writer_->NodeKnowsTerms(node.member.node, true);  // until it answers again
       Settle(&effects);
     }
   }
@@ -131,6 +132,7 @@ void WriterVolume::MembersAnswered(NodeIndex index, uint64_t connection,
     }
     const bool is_well = std::ranges::count(is_there, true) > 0;
     node.copy_id = reply->copy_id;
+    writer_->NodeKnowsTerms(node.member.node, reply->knows_terms);
     writer_->NodeSeen(node.member.node, reply->directory, is_well);
     for (const protocol::SegmentStatus& segment : reply->segments) {
       writer_->SegmentSeen(node.member.node, segment);

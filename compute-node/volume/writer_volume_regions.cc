@@ -28,6 +28,11 @@ absl::StatusOr<protocol::VolumeClaim> WriterVolume::Claim() {
                                .tails = *writer_->DurableTails()};
 }
 
+void WriterVolume::WhenMustReopen(std::function<void()> tell) {
+  std::lock_guard lock(mutex_);
+  tell_must_reopen_ = std::move(tell);
+}
+
 bool WriterVolume::IsCopyDoubtful() const {
   std::lock_guard lock(mutex_);
   return recovered_ && recovered_->is_doubtful;

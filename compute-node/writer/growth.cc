@@ -258,7 +258,8 @@ void Growth::IssueRaise(MemberAddress member, const volume::Membership& membersh
                              .writer = volume.writer,
                              .truncations = volume.truncations,
                              .descriptor = target_.For(member.pg),
-                             .membership = membership}});
+                             .membership = membership,
+                             .term = volume.term}});
 }
 
 void Growth::PursueGroups(const RecoveredVolume& volume, const HeardDirectories& directories,

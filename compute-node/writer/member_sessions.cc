@@ -41,6 +41,7 @@ MemberSessions::Verdict MemberSessions::Judge(MemberAddress member,
     session.state = MemberState::kDamaged;
     return Verdict::kUnusable;
   }
+  session.is_lost = false;
   if (status.epoch > claim_.epoch) return Verdict::kFenced;
   if (!session.incarnation.has_value()) session.incarnation = status.incarnation;
   if (*session.incarnation != status.incarnation) {
@@ -78,6 +79,7 @@ MemberSessions::Verdict MemberSessions::EpochRaised(
 }
 
 void MemberSessions::Down(MemberAddress member) {
+  At(member).is_lost = false;
   At(member).state = MemberState::kDown;
   At(member).retry_at = Instant::Max();
 }

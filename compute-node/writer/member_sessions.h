@@ -22,6 +22,7 @@ enum class MemberState {
   kBehind,   // streaming, but lacks records that the writer no longer keeps
   kDamaged,  // holds less than it once acknowledged, or is not the segment it was: not counted
   kNoSpace,  // refuses for want of disk; tried again
+  kLost,     // its node answers and does not have the segment; only in Writer::Progress
 };
 // Whether it has its segment and answers, whatever it lacks.
 constexpr bool IsReachable(MemberState state) {
@@ -70,6 +71,9 @@ class MemberSessions {
   void NoSpace(MemberAddress member, Instant now);
   void Damaged(MemberAddress member, Instant now);
   void Gone(MemberAddress member);
+  // Its node answers and does not have the segment. This holds until Down, or until it answers.
+  void Lost(MemberAddress member) { At(member).is_lost = true; }
+  bool IsLost(MemberAddress member) const { return At(member).is_lost; }
   // An OK acknowledgement.
   void Accepted(MemberAddress member);
 
@@ -101,6 +105,7 @@ class MemberSessions {
     std::optional<IncarnationId> incarnation;  // first seen
     Instant retry_at = Instant::Max();
     std::optional<uint64_t> room;
+    bool is_lost = false;
   };
   Session& At(MemberAddress member) { return groups_[member.pg.value()][member.slot]; }
   const Session& At(MemberAddress member) const { return groups_[member.pg.value()][member.slot]; }

@@ -21,54 +21,73 @@ bool IsMember(const volume::Membership& group, const std::string& node) {
   return group.SlotOf(node).has_value();
 }
 
+const StandIns::Node* NodeNamed(const std::vector<StandIns::Node>& nodes, const std::string& name) {
+  const auto found = std::ranges::find_if(
+      nodes, [&](const StandIns::Node& node) { return node.member.node == name; });
+  return found == nodes.end() ? nullptr : &*found;
+}
+
 }  // namespace
 
-bool StandIns::IsAway(const std::string& node, Instant now) const {
-  const auto since = away_since_.find(node);
-  return since != away_since_.end() && now - since->second >= after_;
+bool StandIns::IsAbsentFor(const std::string& node, absl::Duration time, Instant now) const {
+  const auto since = absent_since_.find(node);
+  return since != absent_since_.end() && now - since->second >= time;
+}
+
+bool StandIns::IsMissing(const Node& node, PgId pg) const {
+  return !node.is_up || (lost_after_ > absl::ZeroDuration() && node.lost.contains(pg));
 }
 
 std::vector<StandIns::Step> StandIns::Look(Instant now, const std::vector<Node>& nodes,
                                            const std::vector<volume::Membership>& groups,
                                            const std::vector<quorum::SlotSet>& well) {
   for (const Node& node : nodes) {
-    if (node.is_up) {
-      away_since_.erase(node.member.node);
+    if (node.is_up && (node.lost.empty() || lost_after_ == absl::ZeroDuration())) {
+      absent_since_.erase(node.member.node);
     } else {
-      away_since_.try_emplace(node.member.node, now);
+      absent_since_.try_emplace(node.member.node, now);
     }
   }
   if (after_ == absl::ZeroDuration()) return {};
-  std::vector<Step> steps = Undo(now, groups);
+  std::vector<Step> steps = Undo(now, nodes, groups);
   size_t changes = 0;
   for (const volume::Membership& group : groups) changes += group.changes.size();
   for (uint32_t i = 0; i < groups.size() && changes < kMaxChanges; ++i) {
     const volume::Membership& group = groups[i];
     if (!group.changes.empty() || !group.Sets().IsWriteQuorum(well[i])) continue;
-    std::vector<volume::Member> away;
-    for (const quorum::Slot slot : group.ActiveSlots()) {
-      if (IsAway(group.members[slot].node, now)) away.push_back(group.members[slot]);
-    }
-    for (const volume::Member& from : away) {
-      std::string to = SpareFor(from, group, nodes, groups);
-      if (to.empty()) continue;
-      begun_[PgId(i)] = {from.node, now};
-      steps.push_back({PgId(i), from.node, std::move(to)});
-      ++changes;
-      break;
-    }
+    std::optional<Step> step = Due(now, PgId(i), nodes, groups);
+    if (!step) continue;
+    // The writer undoes a node's replacement by itself if the segment turns up.
+    begun_.erase(PgId(i));
+    if (step->to != step->from) begun_[PgId(i)] = {step->from, now};
+    steps.push_back(*std::move(step));
+    ++changes;
   }
   return steps;
 }
 
-std::vector<StandIns::Step> StandIns::Undo(Instant now,
+std::optional<StandIns::Step> StandIns::Due(Instant now, PgId pg, const std::vector<Node>& nodes,
+                                            const std::vector<volume::Membership>& groups) const {
+  const volume::Membership& group = groups[pg.value()];
+  for (const quorum::Slot slot : group.ActiveSlots()) {
+    const volume::Member& from = group.members[slot];
+    const Node* node = NodeNamed(nodes, from.node);
+    if (node == nullptr || !IsMissing(*node, pg)) continue;
+    if (!IsAbsentFor(from.node, node->is_up ? lost_after_ : after_, now)) continue;
+    std::string to = node->is_up ? from.node : SpareFor(from, group, nodes, groups);
+    if (!to.empty()) return Step{pg, from.node, std::move(to)};
+  }
+  return std::nullopt;
+}
+
+std::vector<StandIns::Step> StandIns::Undo(Instant now, const std::vector<Node>& nodes,
                                            const std::vector<volume::Membership>& groups) {
   std::vector<Step> steps;
   std::erase_if(begun_, [&](const auto& entry) {
     const auto& [pg, begun] = entry;
     const bool is_under_way = IsBeingReplaced(groups[pg.value()], begun.from);
     if (!is_under_way) return now - begun.at >= kPatience;
-    if (away_since_.contains(begun.from)) return false;
+    if (IsMissing(*NodeNamed(nodes, begun.from), pg)) return false;
     steps.push_back({pg, begun.from, ""});
     return true;
   });

@@ -1,4 +1,5 @@
-// StandIns decides when a spare takes the place of a storage node that stays away. Core.
+// StandIns decides when a spare takes the place of a storage node that stays away, and when a node
+// that came back without its segment replaces itself. Core.
 //
 // It looks now and then at who answers, and asks for the changes of members that a person would ask
 // for (MembershipChanger). One that it began is undone if the old node comes back first. It waits
@@ -8,6 +9,8 @@
 #pragma once
 
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -21,11 +24,15 @@ namespace sextant::compute {
 class StandIns {
  public:
   // `after`: how long a node must have been away. Zero: nobody is ever replaced.
-  explicit StandIns(absl::Duration after) : after_(after) {}
+  // `lost_after`: how long it must have been away or without its segment to replace itself. Zero:
+  // it never does.
+  explicit StandIns(absl::Duration after, absl::Duration lost_after = absl::ZeroDuration())
+      : after_(after), lost_after_(lost_after) {}
 
   struct Node {
     volume::Member member;
     bool is_up = false;
+    std::set<PgId> lost = {};  // groups in which it is a member without a segment
   };
   struct Step {
     PgId pg;
@@ -39,17 +46,29 @@ class StandIns {
                          const std::vector<volume::Membership>& groups,
                          const std::vector<quorum::SlotSet>& well);
 
+  // By node: since when it has been away or without a segment. A mirror keeps these times when it
+  // reopens its volume.
+  using Absences = std::map<std::string, Instant>;
+  const Absences& absences() const { return absent_since_; }
+  void Resume(const Absences& absences) { absent_since_ = absences; }
+
  private:
-  bool IsAway(const std::string& node, Instant now) const;
+  bool IsAbsentFor(const std::string& node, absl::Duration time, Instant now) const;
+  // Whether the node is down, or has lost its segment of this group and will replace itself.
+  bool IsMissing(const Node& node, PgId pg) const;
+  // The change that is due in a group at rest.
+  std::optional<Step> Due(Instant now, PgId pg, const std::vector<Node>& nodes,
+                          const std::vector<volume::Membership>& groups) const;
   // The spare for `from` in this group: of its zone, answering, and the one that stands in least.
   std::string SpareFor(const volume::Member& from, const volume::Membership& group,
                        const std::vector<Node>& nodes,
                        const std::vector<volume::Membership>& groups) const;
   // Of its own changes those that are not needed any more.
-  std::vector<Step> Undo(Instant now, const std::vector<volume::Membership>& groups);
+  std::vector<Step> Undo(Instant now, const std::vector<Node>& nodes,
+                         const std::vector<volume::Membership>& groups);
 
-  const absl::Duration after_;
-  std::map<std::string, Instant> away_since_;  // by node
+  const absl::Duration after_, lost_after_;
+  Absences absent_since_;
   struct Begun {
     std::string from;
     Instant at;

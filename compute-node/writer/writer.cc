@@ -168,6 +168,7 @@ bool Writer::HoldsLease(Instant now) {
 void Writer::EpochAnswered(MemberAddress member, const protocol::EpochAnswer& answer) {
   if (is_fenced_ || answer.segment != SegmentId{volume_.descriptor.volume, member.pg}) return;
   if (answer.epoch > volume_.epoch) return Fence();
+  if (YieldsTo(answer.epoch, answer.term)) return;
   if (!MayProve(member) || !sessions_.IsWordOf(member, answer.incarnation)) return;
   const uint64_t proven_before = guard_.proven();
   guard_.Answered(member.slot, answer, &output_.releases);

@@ -247,6 +247,14 @@ class Writer {
   std::optional<quorum::Slot> SlotOf(const std::string& node, PgId pg) const;
   // Empty: nobody counts there.
   const std::string& NodeAt(MemberAddress member) const;
+  // The member's node answers and does not have the segment.
+  bool IsLost(MemberAddress member) const { return sessions_.IsLost(member); }
+
+  // --- terms of a mirror (writer_terms.cc)
+  // False while a node of an older release is connected: a mirror then changes no members.
+  void NodeKnowsTerms(const std::string& node, bool knows_terms);
+  // The mirror needs a new term, because it is to change members or another mirror has fenced it.
+  bool must_reopen() const { return must_reopen_; }
 
   // --- read points. Every open one holds PGMRPL at or below it.
   void OpenReadPoint(Lsn lsn);
@@ -332,6 +340,15 @@ class Writer {
   void DropOrphans(PgId pg);
   void TickMemberships();
   std::vector<ChangeProgress> Changes(PgId pg) const;
+  // writer_terms.cc
+  const std::string* OlderMember() const;  // null: no member is of an older release
+  bool MayChangeMembers() const;
+  // OK if a step may be taken in `pg`. Otherwise it says why not, and asks for a term if that
+  // helps. `candidate`: of a change that is to begin; else null.
+  absl::Status RequireTerm(PgId pg, const protocol::NodeStatus* candidate);
+  std::optional<PgId> GroupWithoutWriteQuorum() const;
+  // Fences this mirror if a segment has promised a later term of its epoch; true if so.
+  bool YieldsTo(VolumeEpoch epoch, MirrorTerm term);
   void Fence();
   void UpdateHeldByAll();
   void SendHeartbeats();
@@ -349,6 +366,8 @@ class Writer {
   WriterOptions options_;
   Instant now_;
   bool is_fenced_ = false;
+  bool must_reopen_ = false;
+  std::set<std::string> older_nodes_;  // connected, and of a release without terms
 
   LsnAllocator lsns_;
   LogBuffer buffer_;

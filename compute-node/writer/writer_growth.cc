@@ -36,15 +36,20 @@ bool Writer::SegmentMissing(MemberAddress member, bool is_well) {
     if (change != newest.changes.end()) {
       const MemberAddress from{member.pg, change->from};
       const bool is_by_itself = NodeAt(from) == newest.members[member.slot].node;
+      if (is_by_itself) sessions_.Lost(from);
       if (is_by_itself && !sessions_.WasSeen(from)) sessions_.NeedsClaimLater(from, now_);
     }
     return !is_lost;
   }
-  if (sessions_.WasSeen(member)) return false;
+  if (sessions_.WasSeen(member)) {
+    sessions_.Lost(member);
+    return false;
+  }
   if (is_fenced_) return true;
   if (member.pg.value() < recovered_groups_ || !is_well) {
     // Perhaps it was never made, and a former writer's request to make it is still under way.
     sessions_.NeedsClaimLater(member, now_);
+    sessions_.Lost(member);
     return false;
   }
   growth_.Missing(member);

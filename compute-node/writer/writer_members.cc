@@ -33,6 +33,7 @@ void Writer::EpochRaised(MemberAddress member,
 
 void Writer::Obey(MemberAddress member, MemberSessions::Verdict verdict,
                   const protocol::SegmentStatus* status) {
+  if (status != nullptr && YieldsTo(status->epoch, status->term)) return;
   if (status != nullptr) HearOfGroups(member, *status);
   // However it came to be known: by its stream, or by an answer to a claim.
   if (sessions_.WasSeen(member)) growth_.Found(member);
@@ -81,6 +82,7 @@ void Writer::RaiseEpochOf(MemberAddress member) {
 }
 
 void Writer::SendClaim(MemberAddress member) {
+  const size_t pg = member.pg.value();
   output_.raise_epochs.push_back(
       {member,
        NodeAt(member),
@@ -89,7 +91,9 @@ void Writer::SendClaim(MemberAddress member) {
         .writer = volume_.writer,
         .truncations = volume_.truncations,
         .descriptor = volume_.descriptor.For(member.pg),
-        .membership = changers_[member.pg.value()].ToTell(member.slot)}});
+        .membership = changers_[pg].ToTell(member.slot),
+        .copy_goal = pg < volume_.copy_goals.size() ? volume_.copy_goals[pg] : volume::CopyGoal(),
+        .term = volume_.term}});
 }
 
 void Writer::LoseMember(MemberAddress member) {
@@ -106,6 +110,7 @@ void Writer::LoseMember(MemberAddress member) {
 void Writer::Acked(MemberAddress member, const protocol::AppendAck& ack) {
   if (is_fenced_ || NodeAt(member).empty() || !sessions_.IsUp(member)) return;
   if (ack.epoch > volume_.epoch) return Fence();
+  if (YieldsTo(ack.epoch, ack.term)) return;
   const bool is_absent = ack.incarnation == IncarnationId() && !ack.status.ok();
   if (!is_absent && !sessions_.IsWordOf(member, ack.incarnation)) return;
   sessions_.HasRoom(member, ack.room);

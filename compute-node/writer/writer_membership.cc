@@ -43,8 +43,8 @@ bool Writer::IsCandidate(MemberAddress member) const {
 void Writer::NodeSeen(const std::string& node, DirectoryId directory, bool is_well) {
   if (is_fenced_) return;
   // An empty directory may stand for one in which another mirror had made and used the groups that
-  // this one has yet to add. No epoch tells of that: their claims are equal.
-  if (!is_well && volume::IsMirror(volume_.writer)) return;
+  // this one has yet to add. Only a term tells of that: otherwise their claims are equal.
+  if (!is_well && volume::IsMirror(volume_.writer) && !volume_.is_term_exclusive) return;
   const auto known = directories_.find(node);
   if (known != directories_.end() && known->second.directory == directory) return;
   directories_[node] = {directory, guard_.Request()};
@@ -67,6 +67,7 @@ void Writer::SegmentSeen(const std::string& node, const protocol::SegmentStatus&
 
 // The member has durably answered with a membership; of this writer's claim only.
 void Writer::Told(MemberAddress member, const protocol::SegmentStatus& status) {
+  if (status.term > volume_.term) return;
   if (status.epoch != volume_.epoch || status.writer != volume_.writer ||
       status.slot != member.slot) {
     return;
@@ -107,6 +108,9 @@ absl::Status Writer::ReplaceMember(PgId pg, const std::string& from, const proto
                                        " that counts no more and is being dropped: ask again"));
   }
   if (replaced) RETURN_IF_ERROR(CheckWhoIsLeft(pg, *replaced, {to.node, to.zone}));
+  // A request that would be refused anyway must not make a mirror reopen its volume.
+  RETURN_IF_ERROR(MembershipChanger(changer).Replace(from, {to.node, to.zone}, hold, Lsn()));
+  RETURN_IF_ERROR(RequireTerm(pg, &to));
   const MembershipEpoch before = changer.newest().epoch;
   RETURN_IF_ERROR(changer.Replace(from, {to.node, to.zone}, hold, acks_[pg.value()].pgcl()));
   if (changer.newest().epoch != before) {
@@ -155,6 +159,8 @@ absl::Status Writer::UndoReplacement(PgId pg, const std::string& from) {
     return absl::NotFoundError(
         Text("the volume has ", changers_.size(), " protection groups, there is no number ", pg));
   }
+  RETURN_IF_ERROR(MembershipChanger(changers_[pg.value()]).Undo(from));
+  RETURN_IF_ERROR(RequireTerm(pg, /*candidate=*/nullptr));
   RETURN_IF_ERROR(changers_[pg.value()].Undo(from));
   AdvanceMembership(pg);
   return absl::OkStatus();
@@ -163,6 +169,7 @@ absl::Status Writer::UndoReplacement(PgId pg, const std::string& from) {
 // --- one step after the other
 
 void Writer::AdvanceMembership(PgId pg) {
+  if (!MayChangeMembers()) return;
   MembershipChanger& changer = changers_[pg.value()];
   while (changer.Advance(acks_[pg.value()].scls())) {
     CountByNewSets(pg);
@@ -219,6 +226,8 @@ void Writer::CreateCandidates(PgId pg) {
   const MembershipChanger& changer = changers_[pg.value()];
   MembershipDuties& duties = membership_duties_[pg.value()];
   duties.create_at = now_ + options_.retry_interval;
+  // A change that was found under way waits for a term.
+  if (!RequireTerm(pg, /*candidate=*/nullptr).ok()) return;
   for (const quorum::Slot slot : changer.Candidates()) {
     const std::string& node = changer.newest().members[slot].node;
     const auto seen = duties.seen.find(node);
@@ -267,7 +276,12 @@ void Writer::SegmentDropped(const std::string& node, SegmentId segment,
   }
   // Refused for good: it knows of a later claim, or counts after all.
   if (!outcome.ok() && !absl::IsFailedPrecondition(outcome)) return;
-  membership_duties_[segment.pg.value()].orphans.erase(node);
+  const bool was_orphan = membership_duties_[segment.pg.value()].orphans.erase(node) > 0;
+  // A member that came back with an outdated segment has none now.
+  const std::optional<quorum::Slot> slot = MembershipOf(segment.pg).SlotOf(node);
+  if (!was_orphan || !outcome.ok() || !slot) return;
+  const MemberAddress member{segment.pg, *slot};
+  if (!IsCandidate(member) && sessions_.state(member) == MemberState::kDown) sessions_.Lost(member);
 }
 
 // --- time, and the picture

@@ -55,6 +55,7 @@ absl::Status Writer::CheckRoom(uint64_t bytes, RoomUse use) const {
 
 // A member whose disk is full may well be streaming: what frees room is taken.
 MemberState Writer::ShownState(MemberAddress member) const {
+  if (sessions_.IsLost(member)) return MemberState::kLost;
   const MemberState state = Member(member).state;
   const bool may_be_full = state == MemberState::kStreaming || state == MemberState::kRaisingEpoch;
   const bool is_full = sessions_.room(member) < RoomNeeded(0, RoomUse::kGrows);

@@ -71,6 +71,24 @@ groups:
           summary: Reader {{ $labels.instance }} shows commits {{ $value | humanizeDuration }} late.
           description: Give it more CPU or fewer queries. Clocks that differ look the same, so compare them first.
 
+      - alert: SextantRegionDoesNotFollow
+        expr: max by (job) (sextant_region_is_following) == 0
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: The following region of {{ $labels.job }} gets no new commits, and shows old data.
+          description: >-
+            `sextant region list` gives the cause. If the region stands still, start or replace its storage nodes. Otherwise
+            check the network to the writing region.
+
+      - alert: SextantRegionLags
+        expr: min by (job) (sextant_region_lag_seconds) > 2
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: Commits become durable in the following region of {{ $labels.job }} {{ $value | humanizeDuration }} late.
+          description: A promotion by force would lose them. Compare the clocks of both regions, then look at the link and the disks.
+
       # A trend takes six hours of history.
       - alert: SextantDiskFills
         expr: >-

@@ -92,6 +92,20 @@ tests:
           - {labels: '{alertname="SextantArchiveBehind", instance="behind"}', value: 1}
           - {labels: '{alertname="SextantCertificateEnds", instance="old"}', value: 1}
 
+  # Following regions: one stands still, one is slow, and one reopens its copy for a moment.
+  - interval: 1m
+    input_series:
+      - {series: 'sextant_region_is_following{job="still"}', values: "1x30 0x30"}
+      - {series: 'sextant_region_is_following{job="well"}', values: "1x55 0x2 1x5"}
+      - {series: 'sextant_region_lag_seconds{job="slow"}', values: "4x60"}
+      - {series: 'sextant_region_lag_seconds{job="well"}', values: "0.05x60"}
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 57m
+        exp_samples:
+          - {labels: '{alertname="SextantRegionDoesNotFollow", job="still"}', value: 1}
+          - {labels: '{alertname="SextantRegionLags", job="slow"}', value: 1}
+
   # A disk that will be full within a day, and one that will not.
   - interval: 5m
     input_series:

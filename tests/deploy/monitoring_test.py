@@ -73,8 +73,8 @@ class Cluster:
         os.mkdir(os.path.join(self.folder, "archive"))
         self.run("backup", "start", "--to", os.path.join(self.folder, "archive"))
 
-    def run(self, *arguments: str) -> None:
-        command = [os.path.join(bin_folder, "sextant"), *arguments, "--dir", os.path.join(self.folder, "data")]
+    def run(self, *arguments: str, folder: str = "data") -> None:
+        command = [os.path.join(bin_folder, "sextant"), *arguments, "--dir", os.path.join(self.folder, folder)]
         done = subprocess.run(command, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False,
                               timeout=PATIENCE_S)
         if done.returncode != 0:
@@ -95,18 +95,35 @@ class Cluster:
         shutil.rmtree(self.folder)
 
 
+def mirror_metrics() -> dict[str, list[tuple[set[str], float]]]:
+    """Those that only the mirror of a following region has."""
+    world = Cluster()
+    try:
+        world.run("cluster", "up", "--regions", "eu,us", "--readers", "0", "--segment-size", "64MiB")
+        with open(os.path.join(world.folder, "data/us/cluster.json"), encoding="utf-8") as file:
+            world.nodes = json.load(file)["nodes"]
+        deadline = time.monotonic() + PATIENCE_S
+        while "sextant_region_lag_seconds" not in (found := world.metrics()) and time.monotonic() < deadline:
+            world.run("sql", "-e", "DROP TABLE IF EXISTS t; CREATE TABLE t (v TEXT)", folder="data/eu")
+        return {name: samples for name, samples in found.items() if name.startswith("sextant_region_")}
+    finally:
+        world.run("cluster", "down")
+        world.end()
+
+
 class MetricsTest(unittest.TestCase):
     def test_every_metric_and_label_that_is_named_exists(self) -> None:
+        of_mirror = mirror_metrics()
         cluster = Cluster()
         self.addCleanup(cluster.end)
         cluster.start()
         needed = set().union(*(metrics_in(expression) for _, expression, _ in uses()))
         self.assertGreater(len(needed), 20)
         deadline = time.monotonic() + PATIENCE_S
-        there = cluster.metrics()
+        there = cluster.metrics() | of_mirror
         while needed - set(there) and time.monotonic() < deadline:
             cluster.run("sql", "-e", "INSERT INTO t VALUES ('x')")  # readers tell their lag behind new commits alone
-            there = cluster.metrics()
+            there = cluster.metrics() | of_mirror
         self.assertEqual(needed - set(there), set())
         for where, expression, text in uses():
             known = TARGET_LABELS.union(*(labels for name in metrics_in(expression) for labels, _ in there[name]))

@@ -1,0 +1,61 @@
+// See mirror_report.h.
+#include "compute-node/server/mirror_report.h"
+
+#include <algorithm>
+
+#include "common/base/text.h"
+#include "compute-node/server/compute_metrics.h"
+
+namespace sextant::server {
+namespace {
+
+constexpr absl::Duration kStandstill = absl::Seconds(5);
+
+// Empty: every group has a write quorum of members that take redo.
+std::string MissingQuorum(const compute::WriterProgress& progress) {
+  for (size_t pg = 0; pg < progress.pgs.size(); ++pg) {
+    const compute::PgProgress& group = progress.pgs[pg];
+    quorum::SlotSet able;
+    for (const quorum::Slot slot : group.membership.ActiveSlots()) {
+      if (compute::IsReachable(group.members[slot].state)) able.Insert(slot);
+    }
+    if (group.membership.Sets().IsWriteQuorum(able)) continue;
+    return Text("protection group ", pg, " has no write quorum: ", able.size(), " of its ",
+                group.membership.ActiveSlots().size(), " segments take redo");
+  }
+  return "";
+}
+
+}  // namespace
+
+void FillMirrorProgress(const compute::VolumeStatus& volume, const MirrorObservation& observed,
+                        v1::MirrorProgress* progress) {
+  std::string standstill = MissingQuorum(volume.progress);
+  if (standstill.empty() && observed.waited >= kStandstill) {
+    standstill = Text("the log that has arrived has not become durable for ",
+                      absl::ToInt64Seconds(observed.waited), " s",
+                      observed.trouble.empty() ? "" : ": ", observed.trouble);
+  }
+  progress->set_stands_still(!standstill.empty());
+  progress->set_trouble(standstill.empty() ? observed.trouble : standstill);
+  if (!progress->trouble().empty() || volume.phase != compute::VolumePhase::kOpen) return;
+  if (!observed.lag && observed.waited == absl::ZeroDuration()) return;
+  progress->set_lag_ms(absl::ToDoubleMilliseconds(
+      std::max(observed.lag.value_or(observed.waited), observed.waited)));
+}
+
+std::vector<prometheus::MetricFamily> MirrorMetrics(const v1::ComputeStatus& status) {
+  const v1::MirrorProgress& mirror = status.mirror();
+  const bool follows = status.phase() == "open" && mirror.trouble().empty();
+  std::vector<prometheus::MetricFamily> families = {
+      Gauge("sextant_region_is_following",
+            "1 while this region receives the log of another one and makes it durable", follows)};
+  if (!mirror.has_lag_ms()) return families;
+  families.push_back({"sextant_region_lag_seconds",
+                      "From a commit being sent in the other region to its being durable here",
+                      prometheus::MetricType::Gauge,
+                      {MetricValue(prometheus::MetricType::Gauge, mirror.lag_ms() / 1000)}});
+  return families;
+}
+
+}  // namespace sextant::server

@@ -1,0 +1,81 @@
+// The part of Writer (writer.h) that decides whether a mirror may change members: only under a term
+// of its own (docs/PROTOCOL.md, "Terms").
+#include <algorithm>
+
+#include "common/base/text.h"
+#include "common/volume/mirror_claim.h"
+#include "compute-node/writer/writer.h"
+
+namespace sextant::compute {
+namespace {
+
+absl::Status OlderRelease(const std::string& node) {
+  return absl::FailedPreconditionError(
+      Text("storage node ", node,
+           " runs a release that cannot change members in a following region: upgrade it first"));
+}
+
+}  // namespace
+
+void Writer::NodeKnowsTerms(const std::string& node, bool knows_terms) {
+  if (knows_terms) {
+    older_nodes_.erase(node);
+  } else {
+    older_nodes_.insert(node);
+  }
+}
+
+const std::string* Writer::OlderMember() const {
+  for (const std::string& node : older_nodes_) {
+    const auto has_node = [&](const volume::Membership& group) {
+      return group.SlotOf(node).has_value();
+    };
+    if (std::ranges::any_of(volume_.memberships, has_node)) return &node;
+  }
+  return nullptr;
+}
+
+bool Writer::MayChangeMembers() const {
+  if (!volume::IsMirror(volume_.writer)) return true;
+  return volume_.is_term_exclusive && !volume_.is_doubtful && OlderMember() == nullptr;
+}
+
+absl::Status Writer::RequireTerm(PgId pg, const protocol::NodeStatus* candidate) {
+  if (!volume::IsMirror(volume_.writer)) return absl::OkStatus();
+  if (candidate != nullptr && !candidate->knows_terms) return OlderRelease(candidate->node);
+  if (const std::string* older = OlderMember()) return OlderRelease(*older);
+  if (volume_.is_doubtful) {
+    return absl::UnavailableError("this region is about to copy the volume again: ask again");
+  }
+  const bool has_turns = candidate == nullptr || volume::HasTurnsLeft(MembershipOf(pg).epoch);
+  if (volume_.is_term_exclusive && has_turns) return absl::OkStatus();
+  // Without write quorums the volume would not open again, and the region would stop serving reads.
+  if (const std::optional<PgId> group = GroupWithoutWriteQuorum()) {
+    return absl::UnavailableError(
+        Text("fewer than ", quorum::kWriteQuorum, " members of pg ", *group,
+             " answer with their segment: start the storage nodes that are down. If three disks "
+             "are lost, fill the region again with `sextant region rejoin`"));
+  }
+  must_reopen_ = true;
+  return absl::UnavailableError("the mirror reopens its volume to change members: ask again");
+}
+
+std::optional<PgId> Writer::GroupWithoutWriteQuorum() const {
+  for (PgId pg(0); pg.value() < changers_.size(); pg = pg.Next()) {
+    quorum::SlotSet reachable;
+    for (const quorum::Slot slot : MembershipOf(pg).ActiveSlots()) {
+      if (IsReachable(Member({pg, slot}).state)) reachable.Insert(slot);
+    }
+    if (!MembershipOf(pg).Sets().IsWriteQuorum(reachable)) return pg;
+  }
+  return std::nullopt;
+}
+
+bool Writer::YieldsTo(VolumeEpoch epoch, MirrorTerm term) {
+  if (epoch != volume_.epoch || term <= volume_.term) return false;
+  must_reopen_ = true;
+  Fence();
+  return true;
+}
+
+}  // namespace sextant::compute
