@@ -5,8 +5,8 @@ sextant_library(sextant_cluster
                         local_cluster.cc process.cc programs.cc regions.cc security.cc
                 DEPS sextant_access sextant_base sextant_json absl::time)
 sextant_library(sextant_cluster_client RPC
-                SOURCES compute_client.cc feature_use.cc picture.cc picture_json.cc region_json.cc region_promotion.cc region_views.cc
-                        status_client.cc wholeness.cc
+                SOURCES change_outcome.cc compute_client.cc feature_use.cc picture.cc picture_json.cc region_json.cc
+                        region_promotion.cc region_readiness.cc region_views.cc status_client.cc wholeness.cc
                 DEPS sextant_cluster sextant_rpc sextant_proto sextant_json)
 # sextant_region_links: distances between regions of one machine.
 sextant_library(sextant_region_links SOURCES region_links.cc DEPS sextant_cluster sextant_fault_tools)

@@ -71,11 +71,17 @@ absl::StatusOr<v1::PromoteResponse> Promote(const std::string& endpoint, bool is
 
 absl::Status WaitUntilLeads(const std::string& address, const std::string& role,
                             absl::Time deadline) {
+  return WaitUntilOpenAs(address, {role}, deadline).status();
+}
+
+absl::StatusOr<std::string> WaitUntilOpenAs(const std::string& address,
+                                            const std::set<std::string>& roles,
+                                            absl::Time deadline) {
   std::string seen = "it does not answer";
   while (absl::Now() < deadline) {
     const absl::StatusOr<v1::ComputeStatus> status = AskComputeNodes({address})[0];
     if (status.ok()) {
-      if (status->role() == role && status->phase() == "open") return absl::OkStatus();
+      if (roles.contains(status->role()) && status->phase() == "open") return status->role();
       seen = Text(status->role(), ", ", status->phase());
       if (!status->detail().empty() && status->detail() != status->phase()) {
         seen += ": " + status->detail();

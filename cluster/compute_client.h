@@ -2,6 +2,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -43,6 +44,10 @@ absl::StatusOr<v1::PromoteResponse> Promote(const std::string& endpoint, bool is
 // Until the node is what it was asked to become ("writer"), and open. UNAVAILABLE: not by then.
 absl::Status WaitUntilLeads(const std::string& address, const std::string& role,
                             absl::Time deadline);
+// The same for any of several roles; the one that it has.
+absl::StatusOr<std::string> WaitUntilOpenAs(const std::string& address,
+                                            const std::set<std::string>& roles,
+                                            absl::Time deadline);
 
 // The region of the writer at `endpoint` ceases to write. Returns when that is under way.
 absl::Status HandOver(const std::string& endpoint, absl::Duration timeout);

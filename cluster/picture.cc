@@ -135,6 +135,7 @@ bool IsOfBinlog(const v1::ComputeStatus& status) { return status.role().rfind("b
 void AddWriter(const v1::ComputeStatus& status, ClusterPicture* picture) {
   WriterPicture& writer = picture->writer;
   writer.commits = status.commits();
+  writer.mirror_trouble = status.mirror().trouble();
   writer.waits = status.waits();
   writer.unacked_bytes = status.unacked_bytes();
   writer.recovery_seconds = status.recovery_seconds();

@@ -18,8 +18,8 @@
 namespace sextant::cli {
 
 // One copy of a protection group. `state` is the writer's word for it (streaming, behind,
-// raising-epoch, damaged, no-space, down) or "rebuilding"; where no writer answers it is "idle" for
-// a segment whose node answers and "down" for one whose node does not.
+// raising-epoch, damaged, lost, no-space, down) or "rebuilding"; where no writer answers it is
+// "idle" for a segment whose node answers and "down" for one whose node does not.
 struct SegmentPicture {
   uint32_t pg = 0;
   std::string state;
@@ -63,6 +63,7 @@ struct WriterPicture : ComputePicture {
   uint64_t waits = 0;
   uint64_t unacked_bytes = 0;
   double recovery_seconds = 0;
+  std::string mirror_trouble;   // of a mirror: why it does not follow; empty: it does
   v1::ArchiveProgress archive;  // of the volume; without a target there is none
 };
 

@@ -105,6 +105,7 @@ Json WriterJson(const WriterPicture& writer) {
                {"waits", writer.waits},
                {"unacked_bytes", writer.unacked_bytes},
                {"recovery_seconds", writer.recovery_seconds}});
+  if (writer.role == "mirror") json["trouble"] = writer.mirror_trouble;
   return json;
 }
 

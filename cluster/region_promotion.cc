@@ -6,6 +6,7 @@
 
 #include "absl/time/clock.h"
 #include "cluster/compute_client.h"
+#include "cluster/region_readiness.h"
 #include "cluster/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -14,6 +15,12 @@ namespace sextant::cli {
 namespace {
 
 constexpr absl::Duration kPoll = absl::Milliseconds(20);
+// How long the target may make no progress: before the writer is stopped, and afterwards, when it
+// must also reopen its copy.
+constexpr absl::Duration kCheckPatience = absl::Seconds(5);
+constexpr absl::Duration kHandOverPatience = absl::Seconds(15);
+constexpr absl::Duration kPutBackTimeout = absl::Seconds(60);
+constexpr int kRoundsInHand = 4;  // of catching up, that the time limit must still have room for
 
 // On the way to a copy that could write.
 bool IsOpening(const std::string& phase) {
@@ -66,32 +73,116 @@ absl::StatusOr<v1::ComputeStatus> WaitFor(const std::string& address, const std:
       Text(what, " (", address, ": ", seen, "): the same command again goes on with it"));
 }
 
-// The region that writes ceases to, and the other one gets all that it had.
-absl::Status HandOverTo(const RegionView& next, const RegionViews& views,
-                        const RegionPromotion& promotion) {
-  const auto is_open_mirror = [](const v1::ComputeStatus& status) {
-    return status.role() == "mirror" && status.phase() == "open";
-  };
-  uint64_t vdl = 0;
-  for (const auto& [name, view] : views) {
-    if (view.writes()) {
-      promotion.say(Text("region ", name, " ceases to write"));
-      RETURN_IF_ERROR(HandOver(view.address, kControlTimeout));
-      ASSIGN_OR_RETURN(const v1::ComputeStatus left,
-                       WaitFor(view.address, Text("region ", name, " has not handed over yet"),
-                               promotion.deadline, is_open_mirror));
-      vdl = std::max(vdl, left.vdl());
-    } else if (view.mirrors()) {
-      vdl = std::max(vdl, view.status.vdl());
+absl::Status WithAdvice(const absl::Status& error, const std::string& advice) {
+  return absl::Status(error.code(), Text(View(error.message()), ". ", advice));
+}
+
+// The target must reach what the writer has, quickly enough to do so once more after the handover.
+absl::Status CheckTarget(const RegionView& next, const RegionView& writer,
+                         const RegionPromotion& promotion) {
+  while (true) {
+    const absl::Time begin = absl::Now();
+    ASSIGN_OR_RETURN(const v1::ComputeStatus now, std::move(AskComputeNodes({writer.address})[0]));
+    RETURN_IF_ERROR(AwaitCaughtUp(next, {.epoch = now.epoch(),
+                                         .vdl = now.vdl(),
+                                         .patience = kCheckPatience,
+                                         .deadline = promotion.deadline,
+                                         .say = promotion.say}));
+    const absl::Time end = absl::Now();
+    if (end - begin <= (promotion.deadline - end) / kRoundsInHand) return absl::OkStatus();
+    if (end >= promotion.deadline) {
+      return absl::UnavailableError(
+          Text("region ", next.name, " does not catch up within --timeout-ms"));
     }
   }
+}
+
+// The region that writes ceases to; the VDL that it leaves.
+absl::StatusOr<uint64_t> StopWriting(const RegionView& writer, const RegionPromotion& promotion) {
+  promotion.say(Text("region ", writer.name, " ceases to write"));
+  RETURN_IF_ERROR(HandOver(writer.address, kControlTimeout));
+  ASSIGN_OR_RETURN(const v1::ComputeStatus left,
+                   WaitFor(writer.address, Text("region ", writer.name, " has not handed over yet"),
+                           promotion.deadline, [](const v1::ComputeStatus& status) {
+                             return status.role() == "mirror" && status.phase() == "open";
+                           }));
+  return left.vdl();
+}
+
+// It may be opening its copy under the claim that was left.
+absl::Status MakeWrite(const RegionView& region, bool is_forced, absl::Time deadline) {
+  absl::StatusOr<v1::PromoteResponse> answer;
+  do {
+    answer = Promote(region.address, is_forced, kControlTimeout);
+    if (absl::IsUnavailable(answer.status())) absl::SleepFor(kPoll);
+  } while (absl::IsUnavailable(answer.status()) && absl::Now() < deadline);
+  RETURN_IF_ERROR(answer.status());
+  return WaitUntilLeads(region.address, answer->role(), deadline);
+}
+
+// Lets `before` write again after `next` has failed and before it was asked to write. No region
+// has written since the handover, so `before` has every commit, even if `next` does not answer.
+absl::Status PutBack(const RegionView& before, const RegionView& next, const absl::Status& why,
+                     const RegionPromotion& promotion) {
+  promotion.say(Text("region ", before.name, " takes the writes back"));
+  const absl::StatusOr<RegionViews> views = LookAtRegions({before.address});
+  absl::Status back = views.status();
+  const auto leads = [](const auto& view) { return view.second.status.role() == "writer"; };
+  if (back.ok() && std::ranges::any_of(*views, leads)) {
+    return WithAdvice(why, "Another promotion has begun meanwhile: see `sextant region list`");
+  }
+  const absl::Time deadline = absl::Now() + kPutBackTimeout;
+  if (back.ok()) back = Promote(before.address, /*is_forced=*/false, kControlTimeout).status();
+  back = back.ok() ? WaitUntilLeads(before.address, "writer", deadline)
+                   : MakeWrite(before, /*is_forced=*/true, deadline);
+  if (back.ok())
+    return WithAdvice(why, Text("Region ", before.name, " writes again, and no commit is lost"));
+  return WithAdvice(
+      why, Text("No region writes now (", View(back.message()), "). `sextant region promote ",
+                before.name, "` ends that; add --force if region ", next.name,
+                " does not answer, which loses no commit"));
+}
+
+// Once `next` was asked to write it may do so at any moment, so only a person can decide.
+std::string HowToGetAWriter(const RegionView& next, const std::string& before) {
+  return Text("No region writes until region ", next.name,
+              " has opened: start its nodes, and repeat this command. To go back while it has not "
+              "opened, stop all its nodes and run `sextant region promote ",
+              before, " --force`");
+}
+
+// The region that writes ceases to, and `next` writes once it has all that the others have.
+absl::Status HandOverTo(const RegionView& next, const RegionViews& views,
+                        const RegionPromotion& promotion) {
+  const RegionView* stopped = nullptr;
+  const RegionView* furthest = &next;  // of the others, if there is one
+  uint64_t vdl = 0;
+  for (const auto& [name, view] : views) {
+    if (!view.writes() && !view.mirrors()) continue;
+    uint64_t has = view.status.vdl();
+    if (view.writes()) {
+      if (const absl::Status fit = CheckTarget(next, view, promotion); !fit.ok()) {
+        return WithAdvice(fit, Text("Nothing was changed: region ", name, " still writes"));
+      }
+      ASSIGN_OR_RETURN(has, StopWriting(view, promotion));
+      stopped = &view;
+    }
+    if (&view != &next && (has >= vdl || furthest == &next)) furthest = &view;
+    vdl = std::max(vdl, has);
+  }
   promotion.say(Text("region ", next.name, " takes in what it lacks, up to lsn ", vdl));
-  return WaitFor(next.address, Text("region ", next.name, " has not everything yet"),
-                 promotion.deadline,
-                 [&](const v1::ComputeStatus& status) {
-                   return is_open_mirror(status) && status.vdl() >= vdl;
-                 })
-      .status();
+  const absl::Status ready = AwaitCaughtUp(next, {.vdl = vdl,
+                                                  .patience = kHandOverPatience,
+                                                  .deadline = promotion.deadline,
+                                                  .say = promotion.say});
+  if (!ready.ok() && stopped != nullptr) return PutBack(*stopped, next, ready, promotion);
+  if (!ready.ok()) {
+    return WithAdvice(ready, Text("No region writes now: repeat this command, or run `sextant "
+                                  "region promote ",
+                                  furthest->name, "`"));
+  }
+  const absl::Status writes = MakeWrite(next, /*is_forced=*/false, promotion.deadline);
+  return writes.ok() ? writes : WithAdvice(writes, HowToGetAWriter(next, furthest->name));
 }
 
 }  // namespace
@@ -119,15 +210,9 @@ absl::StatusOr<RegionView> PromoteRegion(const std::vector<std::string>& address
                " does not answer, and may be the one that writes. If it is lost, "
                "make sure that it stays off, and promote with --force"));
     }
-    RETURN_IF_ERROR(HandOverTo(next, views, promotion));
   }
-  absl::StatusOr<v1::PromoteResponse> answer;
-  do {  // it may be opening its copy under the claim that was left
-    answer = Promote(next.address, promotion.is_forced, kControlTimeout);
-    if (absl::IsUnavailable(answer.status())) absl::SleepFor(kPoll);
-  } while (absl::IsUnavailable(answer.status()) && absl::Now() < promotion.deadline);
-  RETURN_IF_ERROR(answer.status());
-  RETURN_IF_ERROR(WaitUntilLeads(next.address, answer->role(), promotion.deadline));
+  RETURN_IF_ERROR(promotion.is_forced ? MakeWrite(next, /*is_forced=*/true, promotion.deadline)
+                                      : HandOverTo(next, views, promotion));
   return next;
 }
 

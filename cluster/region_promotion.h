@@ -20,7 +20,9 @@ struct RegionPromotion {
 
 // Returns once it writes. Its view from before: if forced, it has every commit up to the VDL there,
 // and what was answered elsewhere after that may be lost. The same again goes on with one that was
-// interrupted. `addresses`: of compute nodes of any region.
+// interrupted. A planned promotion leaves the writer alone unless the target is ready, and lets the
+// old region write again if the target fails before it was asked to write. `addresses`: of compute
+// nodes of any region.
 absl::StatusOr<RegionView> PromoteRegion(const std::vector<std::string>& addresses,
                                          const RegionPromotion& promotion);
 

@@ -57,6 +57,7 @@ std::string DoesWhat(const RegionView& view) {
   if (view.writes()) return "writes";
   if (!view.mirrors()) return Text(view.status.role(), ", ", view.status.phase());
   const v1::MirrorProgress& mirror = view.status.mirror();
+  if (mirror.stands_still()) return "stands still";
   return mirror.trouble().empty() ? Text("follows ", mirror.region()) : "follows none";
 }
 

@@ -1,6 +1,7 @@
 // `sextant promote NODE`: makes a compute node lead, and waits until it does.
 #include <iostream>
 #include <nlohmann/json.hpp>
+#include <set>
 
 #include "absl/strings/str_format.h"
 #include "absl/time/clock.h"
@@ -67,13 +68,20 @@ int RunPromote(const GlobalOptions& options, const PromoteFlags& flags) {
   if (!candidate.ok()) return Fail(candidate.status());
   const std::string &name = candidate->name, &address = candidate->address;
   const absl::Time begin = absl::Now();
-  const absl::StatusOr<v1::PromoteResponse> answer = Promote(address, flags.force, kControlTimeout);
+  const absl::StatusOr<v1::ComputeStatus> before = AskComputeNodes({address})[0];
+  absl::StatusOr<v1::PromoteResponse> answer = Promote(address, flags.force, kControlTimeout);
   absl::Status status = answer.status();
   if (status.ok() && !answer->warning().empty()) {
     std::cerr << "sextant: warning: " << answer->warning() << "\n";
   }
   if (status.ok() && !flags.no_wait) {
-    status = WaitUntilLeads(address, answer->role(), begin + absl::Milliseconds(flags.timeout_ms));
+    // A reader of a following region becomes its mirror.
+    std::set<std::string> roles = {answer->role()};
+    if (before.ok() && before->role() == "reader") roles.insert("mirror");
+    const absl::StatusOr<std::string> role =
+        WaitUntilOpenAs(address, roles, begin + absl::Milliseconds(flags.timeout_ms));
+    status = role.status();
+    if (role.ok()) answer->set_role(*role);
   }
   if (!status.ok()) return Fail(status);
   const double ms = absl::ToDoubleMilliseconds(absl::Now() - begin);
@@ -99,7 +107,7 @@ void AddPromoteCommand(CLI::App* app, Cli* cli) {
   CLI::App* verb = app->add_subcommand(
       "promote",
       "Makes a compute node lead: a reader becomes the writer, and the old writer is fenced; or a "
-      "binlog replica becomes the source.");
+      "binlog replica becomes the source. In a following region a reader becomes the mirror.");
   AddGlobalOptions(verb, &cli->options, Reach::kAnyCluster);
   verb->add_option("node", flags.node,
                    "Name of the compute node to promote [the follower that has the most].");

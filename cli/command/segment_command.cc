@@ -2,11 +2,13 @@
 #include <algorithm>
 #include <iostream>
 #include <nlohmann/json.hpp>
+#include <optional>
 
 #include "absl/time/clock.h"
 #include "cli/command/cluster_status.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
+#include "cluster/change_outcome.h"
 #include "cluster/compute_client.h"
 #include "cluster/picture.h"
 #include "common/base/status.h"
@@ -20,6 +22,7 @@ using Json = nlohmann::ordered_json;
 
 constexpr absl::Duration kPollInterval = absl::Milliseconds(100);
 constexpr absl::Duration kShowInterval = absl::Seconds(1);
+constexpr absl::Duration kReopenPatience = absl::Seconds(10);
 
 struct SegmentFlags {
   SegmentReplacement replacement;
@@ -65,7 +68,9 @@ int ShowStatus(const GlobalOptions& options) {
   for (const v1::PgProgress& pg : status->pgs()) {
     std::cout << "pg " << pg.pg() << "  membership " << pg.membership()
               << (pg.is_in_effect() ? "" : " (not in effect yet)") << " ";
-    for (const v1::MemberProgress& member : pg.members()) std::cout << " " << member.node();
+    for (const v1::MemberProgress& member : pg.members()) {
+      std::cout << " " << member.node() << (member.state() == "lost" ? " (lost)" : "");
+    }
     std::cout << "\n";
     if (!picture.ok()) continue;
     for (const ChangePicture& change : picture->changes) {
@@ -110,44 +115,52 @@ class ProgressPrinter {
   absl::Time copied_at_;
 };
 
-// Somebody else may have undone the change, or a new writer finished what was to be undone.
-absl::Status CheckOutcome(const v1::PgProgress& pg, const SegmentReplacement& wish, bool is_undo) {
-  const bool stays = std::ranges::any_of(
-      pg.members(), [&](const v1::MemberProgress& member) { return member.node() == wish.from; });
-  if (stays == (is_undo || wish.to == wish.from)) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      stays ? Text("pg ", wish.pg, ": the change was undone and ", wish.from,
-                   " stays; see `sextant segment status`, and ask again")
-            : Text("pg ", wish.pg, ": ", wish.from,
-                   " was replaced meanwhile; see `sextant segment status`"));
+// Null: the node has no open volume with that group.
+const v1::PgProgress* GroupOf(const v1::ComputeStatus& status, uint32_t pg) {
+  if (status.phase() == "fenced" || pg >= static_cast<uint32_t>(status.pgs_size())) return nullptr;
+  return &status.pgs(static_cast<int>(pg));
 }
 
-// Until the group has no change of `from` and its membership is in effect.
-absl::Status WaitUntilOver(const GlobalOptions& options, const SegmentFlags& flags, bool is_undo,
-                           absl::Time deadline) {
+// Until the group has no change of `from` and its membership is in effect. Somebody else may have
+// undone the change, or a new writer finished what was to be undone.
+absl::Status WaitUntilOver(const GlobalOptions& options, const SegmentReplacement& wish,
+                           bool is_undo, std::optional<uint32_t> slot, absl::Time deadline) {
   ProgressPrinter printer;
   while (absl::Now() < deadline) {
     const absl::StatusOr<v1::ComputeStatus> status = AskWriterStatus(options);
-    if (status.ok() && flags.replacement.pg < static_cast<uint32_t>(status->pgs_size())) {
-      const v1::PgProgress& pg = status->pgs(static_cast<int>(flags.replacement.pg));
-      bool is_over = pg.is_in_effect();
-      for (const v1::ChangeProgress& change : pg.changes()) {
-        is_over = is_over && change.from() != flags.replacement.from;
-      }
-      if (is_over) return CheckOutcome(pg, flags.replacement, is_undo);
-      printer.Show(options, flags.replacement);
+    if (const v1::PgProgress* pg = status.ok() ? GroupOf(*status, wish.pg) : nullptr) {
+      const bool is_under_way =
+          std::ranges::count(pg->changes(), wish.from, &v1::ChangeProgress::from) > 0;
+      if (pg->is_in_effect() && !is_under_way) return CheckOutcome(*pg, wish, is_undo, slot);
+      printer.Show(options, wish);
     }
     absl::SleepFor(kPollInterval);
   }
   return absl::UnavailableError("the change is not over yet; it goes on: see `segment status`");
 }
 
-// UNAVAILABLE means to ask again: an earlier step, or a segment that is being dropped.
-template <typename Call>
-absl::Status Insist(bool wait, absl::Time deadline, Call call) {
+// Asks for the change; the slot that the member had then. UNAVAILABLE means to ask again: an
+// earlier step, a segment that is being dropped, or a mirror that first reopens its volume.
+absl::StatusOr<std::optional<uint32_t>> Request(const GlobalOptions& options,
+                                                const SegmentFlags& flags, bool is_undo,
+                                                absl::Time deadline) {
+  const SegmentReplacement& wish = flags.replacement;
+  const absl::Time reopened_by = std::min(deadline, absl::Now() + kReopenPatience);
   while (true) {
-    absl::Status status = call();
-    if (!wait || !absl::IsUnavailable(status) || absl::Now() >= deadline) return status;
+    const absl::StatusOr<WriterAnswer> writer = AskWriterOfVolume(options);
+    absl::Status status = writer.status();
+    if (writer.ok()) {
+      status = is_undo ? UndoReplace({writer->address}, wish.pg, wish.from, kControlTimeout)
+                       : ReplaceSegment({writer->address}, wish, kControlTimeout);
+    }
+    if (status.ok()) {
+      const v1::PgProgress* pg = GroupOf(writer->status, wish.pg);
+      return pg == nullptr ? std::nullopt : SlotToReplace(*pg, wish.from);
+    }
+    const bool is_mirror = writer.ok() && writer->status.role() == "mirror";
+    const bool insists =
+        flags.wait ? absl::Now() < deadline : is_mirror && absl::Now() < reopened_by;
+    if (!absl::IsUnavailable(status) || !insists) return status;
     absl::SleepFor(kPollInterval);
   }
 }
@@ -156,12 +169,9 @@ int RunChange(const GlobalOptions& options, const SegmentFlags& flags, bool is_u
   const SegmentReplacement& wish = flags.replacement;
   const absl::Time begin = absl::Now();
   const absl::Time deadline = begin + absl::Milliseconds(flags.timeout_ms);
-  absl::Status status = Insist(flags.wait, deadline, [&]() -> absl::Status {
-    ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriterOfVolume(options));
-    return is_undo ? UndoReplace({writer.address}, wish.pg, wish.from, kControlTimeout)
-                   : ReplaceSegment({writer.address}, wish, kControlTimeout);
-  });
-  if (status.ok() && flags.wait) status = WaitUntilOver(options, flags, is_undo, deadline);
+  const absl::StatusOr<std::optional<uint32_t>> slot = Request(options, flags, is_undo, deadline);
+  absl::Status status = slot.status();
+  if (status.ok() && flags.wait) status = WaitUntilOver(options, wish, is_undo, *slot, deadline);
   if (!status.ok()) return Fail(status);
   const double seconds = absl::ToDoubleSeconds(absl::Now() - begin);
   if (options.json()) {

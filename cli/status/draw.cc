@@ -42,7 +42,7 @@ Tone ToneOfState(const std::string& state) {
   if (state == "streaming" || state == "running" || state == "open" || state == "following")
     return Tone::kGood;
   if (state == "down" || state == "damaged" || state == "stopped" || state == "failed" ||
-      state == "fenced" || state == "no-space") {
+      state == "fenced" || state == "no-space" || state == "lost") {
     return Tone::kBad;
   }
   return Tone::kWarning;
@@ -209,6 +209,10 @@ std::string DrawWriter(const ClusterPicture& picture, const DrawStyle& style) {
   if (!writer.detail.empty() && writer.detail != writer.phase)
     text += Text("\n         ", writer.detail);
   text += "\n";
+  if (!writer.mirror_trouble.empty() && writer.mirror_trouble != writer.detail) {
+    text += Text("region   ", Painted("does not follow", Tone::kBad, style.color), ": ",
+                 writer.mirror_trouble, "\n");
+  }
   if (picture.streaming_members < 0) return text;
   const int members = picture.streaming_members;
   const Tone tone = members >= 5                      ? Tone::kGood

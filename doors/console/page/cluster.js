@@ -6,7 +6,7 @@ const kMostRows = 8;  // of one storage node
 
 const kMarks = {
   streaming: "ok", idle: "ok", behind: "warn", "raising-epoch": "busy", rebuilding: "busy",
-  damaged: "bad", "no-space": "bad", down: "bad",
+  damaged: "bad", lost: "bad", "no-space": "bad", down: "bad",
   open: "ok", following: "ok", recovering: "busy", "changing-role": "busy",
   "cut-off": "warn", fenced: "warn", failed: "bad",
 };
@@ -30,6 +30,9 @@ export function judge({ writer, readers, streaming_members: streaming, nodes, ch
   const aside = silentReaders > 0 ? `; ${plural(silentReaders, "reader does", "readers do")} not answer` : "";
   if (binlog) {
     return { mark: aside ? "warn" : "ok", title: aside ? "Weakened" : "Healthy", text: `${writer.name} leads, and replicates by binlog${aside}` };
+  }
+  if (writer.trouble) {
+    return { mark: "bad", title: "Not following", text: `${writer.trouble}${aside}` };
   }
   const copies = `${streaming} of 6 copies are up to date`;
   if (streaming !== null && streaming < kWriteQuorum) {
