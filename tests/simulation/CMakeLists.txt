@@ -4,7 +4,7 @@ find_package(Boost 1.74 REQUIRED COMPONENTS context)
 # code under test replaced (mutants/README.md).
 sextant_library(sextant_simulation RPC
                 SOURCES check/collect_checker.cc check/commit_checker.cc check/durable_index.cc
-                        check/endpoint_checker.cc check/history.cc check/membership_checker.cc
+                        check/endpoint_checker.cc check/history.cc check/membership_checker.cc check/mirror_checker.cc
                         check/page_checker.cc check/reader_checker.cc check/recovery_checker.cc check/segment_checker.cc
                         clients/clients.cc clients/reader_clients.cc compute/compute_host.cc compute/compute_plan.cc compute/compute_regions.cc compute/node_link.cc
                         compute/observed_volume.cc
@@ -12,6 +12,7 @@ sextant_library(sextant_simulation RPC
                         engine/event_loop.cc engine/life.cc engine/report.cc faults/injector.cc faults/injuries.cc faults/operator.cc
                         faults/plan.cc
                         network/network.cc network/streams.cc regions/mirror_host.cc regions/origin_link.cc regions/second_region.cc
+                        regions/mirror_members.cc
                         run/day.cc run/edge.cc run/evening.cc run/last_look.cc run/promotion.cc run/runner.cc
                         sql/sql_clients.cc sql/sql_door.cc sql/sql_line.cc sql/sql_transport.cc
                         storage/storage_host.cc
@@ -66,5 +67,8 @@ add_test(NAME simulation_fresh COMMAND sextant-simulator --fresh 200)
 add_test(NAME simulation_twice COMMAND sextant-simulator --regions --seeds 1-100 --twice)
 add_test(NAME simulation_regions COMMAND sextant-simulator --regions --every-day --seeds 101-130)
 add_test(NAME simulation_copied_regions COMMAND sextant-simulator --regions --every-day --copied-regions --seeds 551-580)
+add_test(NAME simulation_changed_regions
+         COMMAND sextant-simulator --regions --every-day --copied-regions --changed-regions --seeds 1-40)
+set_tests_properties(simulation_changed_regions PROPERTIES TIMEOUT 600 LABELS simulation COST 30)
 set_tests_properties(simulation_copied_regions simulation_fresh simulation_regions simulation_twice
                      PROPERTIES TIMEOUT 600 LABELS simulation COST 30) # begun early, or the run would end with them alone

@@ -67,6 +67,7 @@ int ExecMutant(const std::string& mutant, char** argv) {
 std::set<Rare> NotWanted(const RegionChoice& regions) {
   // That an evening could not be judged in full is told, not wanted.
   std::set<Rare> rares = {Rare::kTooFewForDrill};
+  if (!regions.changes_members) rares.insert(Rare::kMirrorChangedMembers);
   if (!regions.copies_pages) rares.insert(Rare::kRegionCopiedPages);
   if (!regions.is_on) {
     rares.insert({Rare::kTwoMirrorsOpen, Rare::kRegionPromoted, Rare::kEdgePassedRegionOver});
@@ -81,6 +82,7 @@ int Run(Flags* flags) {
   run.replay = "build/bin/sextant-simulator" + (mutant.empty() ? "" : " --mutant " + mutant);
   if (run.regions.is_on) run.replay += " --regions";
   if (run.regions.is_daily) run.replay += " --every-day";
+  if (run.regions.changes_members) run.replay += " --changed-regions";
   if (run.regions.copies_pages) run.replay += " --copied-regions";
   if (flags->fresh > 0) {
     run.first_seed = static_cast<uint64_t>(std::chrono::system_clock::now().time_since_epoch() /
@@ -131,6 +133,9 @@ int Main(int argc, char** argv) {
                "Has a second region on one day in five, which keeps the log of the first");
   app.add_flag("--every-day", flags.run.regions.is_daily,
                "With --regions: has the second region on every day")
+      ->needs("--regions");
+  app.add_flag("--changed-regions", flags.run.regions.changes_members,
+               "With --regions: the second region has spares, and replaces members")
       ->needs("--regions");
   app.add_flag("--copied-regions", flags.run.regions.copies_pages,
                "With --regions: the second region copies pages, where the log is collected")

@@ -8,6 +8,7 @@
 #include "tests/simulation/check/endpoint_checker.h"
 #include "tests/simulation/check/facts.h"
 #include "tests/simulation/check/membership_checker.h"
+#include "tests/simulation/check/mirror_checker.h"
 #include "tests/simulation/check/page_checker.h"
 #include "tests/simulation/check/reader_checker.h"
 #include "tests/simulation/check/recovery_checker.h"
@@ -27,8 +28,9 @@ class CheckSuite final : public Observer {
         memberships_(&facts_),
         readers_(&facts_, &pages_),
         collections_(&facts_),
-        observers_{history, &facts_.index, &commits_, &segments_, &recoveries_,
-                   &pages_, &memberships_, endpoints, &readers_,  &collections_} {}
+        mirrors_(&facts_),
+        observers_{history,       &facts_.index, &commits_, &segments_,    &recoveries_, &pages_,
+                   &memberships_, endpoints,     &readers_, &collections_, &mirrors_} {}
 
   Facts& facts() { return facts_; }
   CollectChecker& collections() { return collections_; }
@@ -126,6 +128,7 @@ class CheckSuite final : public Observer {
   MembershipChecker memberships_;
   ReaderChecker readers_;
   CollectChecker collections_;
+  MirrorChecker mirrors_;
   const std::vector<Observer*> observers_;
 };
 

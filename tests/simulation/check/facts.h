@@ -22,6 +22,7 @@ struct Facts {
   uint64_t max_unacked_bytes = 0;
   uint64_t max_mtr_bytes = 0;
   bool is_beyond_budget = false;
+  bool do_mirrors_change_members = false;
 };
 
 class Checker : public Observer {

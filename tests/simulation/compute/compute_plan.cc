@@ -22,6 +22,7 @@ compute::WriterVolumeOptions VolumeOptions(const ComputePlan& plan,
   options.opening_retry = plan.opening_retry;
   options.read_point_grace = plan.read_point_grace;
   options.replace_after = plan.replace_after;
+  options.replace_lost_after = plan.replace_lost_after;
   return options;
 }
 

@@ -30,6 +30,7 @@ struct ComputePlan {
   size_t remembered_changes = 64;
   absl::Duration failover_after;  // readers lead by themselves; zero: only when they are promoted
   absl::Duration replace_after;  // spares take over by themselves; zero: only when they are told to
+  absl::Duration replace_lost_after;  // nodes without a segment replace themselves; zero: likewise
 };
 
 // Of a node that keeps a volume on `nodes`.

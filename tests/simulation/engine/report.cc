@@ -93,6 +93,7 @@ constexpr std::array<std::string_view, kRares> kRareNames = {
     "a reader took the writer's place by itself",
     "a region copied pages, since the log did not reach down to what it had",
     "a region had two mirrors at once",
+    "a mirror began or released a change of members",
     "another region was promoted",
     "an edge passed over a region that had not reached what a client had seen",
 };

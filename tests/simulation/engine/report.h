@@ -114,6 +114,7 @@ enum class Rare {
   kReaderLedByItself,
   kRegionCopiedPages,
   kTwoMirrorsOpen,
+  kMirrorChangedMembers,
   kRegionPromoted,
   kEdgePassedRegionOver,
   kCount

@@ -36,6 +36,7 @@ void Injector::Start() {
   Repeat(rates.ends, &Injector::StrikeEnds);
   if (!world_.computes.empty()) Repeat(absl::Milliseconds(20), &Injector::KeepOneClaimant);
   if (world_.mirrors.empty()) return;
+  Repeat(plan_.region.change, &Injector::ChangeMembersOfMirror);
   Repeat(rates.mirror_kill, &Injector::KillMirror);
   Repeat(rates.mirror_pause, &Injector::PauseMirror);
   Repeat(absl::Milliseconds(20), &Injector::KeepOneMirror);

@@ -80,6 +80,13 @@ class Injector {
   void ChangeMembers();
   void Undo(ComputeHost* host, PgId pg);
   void Replace(ComputeHost* host, PgId pg);
+  struct Wish {
+    std::string from, to;
+    bool hold = false, is_lost = false;
+  };
+  // Empty: the one that was drawn would exceed the fault budget.
+  std::optional<Wish> DrawWish(PgId pg, const volume::Membership& members);
+  void ChangeMembersOfMirror();  // regions/mirror_members.cc
 
   std::vector<ProcessId> NodesOf(const std::string& zone) const;
 

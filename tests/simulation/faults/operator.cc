@@ -31,8 +31,7 @@ void Injector::Undo(ComputeHost* host, PgId pg) {
   if (is_hydrating) sim_.Count(Rare::kUndoneWhileHydrating);
 }
 
-void Injector::Replace(ComputeHost* host, PgId pg) {
-  const volume::Membership& members = host->writer()->MembershipOf(pg);
+std::optional<Injector::Wish> Injector::DrawWish(PgId pg, const volume::Membership& members) {
   std::vector<quorum::Slot> slots, lost;
   for (const quorum::Slot slot : members.ActiveSlots()) {
     if (!members.base.Contains(slot)) continue;
@@ -53,12 +52,20 @@ void Injector::Replace(ComputeHost* host, PgId pg) {
   const bool hold = sim_.rng.OneIn(4);
   // Until its segment is made the candidate is no witness, as if it were damaged.
   const auto next = volume::BeginChange(members, slot, {to, from.zone});
-  if (next.ok() && HarmOf(pg, *next, std::nullopt, false).injured > plan_.max_injured) return;
-  host->ReplaceSegment(pg, from.node, to, hold,
-                       [this, pg, from = from.node, to, is_lost](const absl::Status& status) {
+  if (next.ok() && HarmOf(pg, *next, std::nullopt, false).injured > plan_.max_injured) {
+    return std::nullopt;
+  }
+  return Wish{from.node, to, hold, is_lost};
+}
+
+void Injector::Replace(ComputeHost* host, PgId pg) {
+  const std::optional<Wish> wish = DrawWish(pg, host->writer()->MembershipOf(pg));
+  if (!wish) return;
+  host->ReplaceSegment(pg, wish->from, wish->to, wish->hold,
+                       [this, pg, wish = *wish](const absl::Status& status) {
                          if (!status.ok()) return;
-                         sim_.Tell("pg ", pg, ": ", from, " is being replaced by ", to);
-                         if (is_lost) sim_.Count(Rare::kLostMemberReplaced);
+                         sim_.Tell("pg ", pg, ": ", wish.from, " is being replaced by ", wish.to);
+                         if (wish.is_lost) sim_.Count(Rare::kLostMemberReplaced);
                        });
 }
 

@@ -216,6 +216,11 @@ void DrawRegion(Prng own, bool is_daily, Plan* plan) {
   plan->storage.patience = std::max(plan->storage.patience, 8 * plan->region.distance);
 }
 
+void DrawRegionChanges(Prng own, RegionPlan* region) {
+  region->replace_after = SpreadMs(&own, 50, 5);
+  region->change = Mean(&own, 7, 10, 4);
+}
+
 // On some days the larger mini-transactions reach readers without their bytes, or not at all.
 void DrawMtrLimits(Prng own, compute::MtrLimits* limits) {
   if (!own.OneIn(6)) return;
@@ -298,6 +303,8 @@ Plan DrawPlan(Prng* rng, const RegionChoice& regions) {
   DrawLeases(Apart(*rng, 7), &plan.storage.read_lease);
   DrawSelfHelp(Apart(*rng, 8), &plan.compute);
   if (regions.is_on) DrawRegion(Apart(*rng, 9), regions.is_daily, &plan);
+  if (plan.region.is_on && regions.changes_members)
+    DrawRegionChanges(Apart(*rng, 21), &plan.region);
   if (plan.region.is_on && !regions.copies_pages) {
     plan.storage.upkeep.collect.min_bytes = UINT64_MAX / 2;
   }

@@ -38,8 +38,9 @@ struct FaultRates {
 
 // What is asked for.
 struct RegionChoice {
-  bool is_on = false;     // some days have two regions
-  bool is_daily = false;  // all days have
+  bool is_on = false;            // some days have two regions
+  bool is_daily = false;         // all days have
+  bool changes_members = false;  // the second one has spares, and replaces members
   bool copies_pages =
       false;  // the log of the first one is collected, so the second one copies pages
 };
@@ -50,6 +51,10 @@ struct RegionPlan {
   absl::Duration distance;   // one way
   absl::Duration pause;      // of its mirror, after a failure
   bool is_promoted = false;  // in the evening, as planned
+  // With --changed-regions: the time after which its mirror replaces a member by itself, and the
+  // mean time between requests. Zero: its members never change.
+  absl::Duration replace_after = {}, change = {};
+  bool changes_members() const { return replace_after > absl::ZeroDuration(); }
 };
 
 struct Plan {

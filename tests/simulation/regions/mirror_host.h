@@ -40,6 +40,12 @@ class MirrorHost final : public ReadingHost {
   // `done` is told whether this region may write.
   void CheckPromotion(std::function<void(const absl::Status&)> done);
 
+  // --- members (mirror_members.cc)
+  // The volume that is open, even if it does not serve yet; null: none, or the process is paused.
+  std::shared_ptr<server::RegionCopy> changeable() const;
+  void ReplaceSegment(PgId pg, const std::string& from, const std::string& to, bool hold);
+  void UndoReplacement(PgId pg, const std::string& from);
+
   // --- ReadingHost
   ProcessId process() const override { return process_; }
   Observer& observer() const override { return *world_.links.observer; }

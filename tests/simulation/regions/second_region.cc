@@ -13,7 +13,7 @@ Plan PlanOfMirrors(Plan plan) {
   faults.writer_kill = faults.writer_pause = faults.rival = absl::ZeroDuration();
   faults.reader_kill = faults.reader_pause = faults.promotion = absl::ZeroDuration();
   faults.change = faults.ends = absl::ZeroDuration();
-  plan.compute.replace_after = absl::ZeroDuration();
+  plan.compute.replace_after = plan.compute.replace_lost_after = plan.region.replace_after;
   return plan;
 }
 
@@ -37,6 +37,7 @@ SecondRegion::SecondRegion(World world)
   facts.geometry = plan_.geometry;
   facts.lals = plan_.compute.lals;
   facts.is_beyond_budget = plan_.is_beyond_budget;
+  facts.do_mirrors_change_members = plan_.region.changes_members();
   BuildNodes();
   BuildMirrors();
   for (const ProcessId process : Own()) LinkFrom(process, /*is_here=*/true);
@@ -83,7 +84,9 @@ void SecondRegion::BuildMirrors() {
 }
 
 void SecondRegion::BuildNodes() {
-  for (const char* name : {"x1-a", "x1-b", "x2-a", "x2-b", "x3-a", "x3-b"}) {
+  std::vector<const char*> names = {"x1-a", "x1-b", "x2-a", "x2-b", "x3-a", "x3-b"};
+  if (plan_.region.changes_members()) names.insert(names.end(), {"x1-c", "x2-c", "x3-c"});
+  for (const char* name : names) {
     const auto node = static_cast<NodeNo>(nodes_.size());
     checks_.facts().index.nodes[name] = node;
     nodes_.push_back(
@@ -146,6 +149,11 @@ void SecondRegion::AwaitFounding() {
 }
 
 void SecondRegion::EndFaults() {
+  // After a handover nothing is concluded, so that the promotion meets changes under way.
+  concludes_changes_ = plan_.region.changes_members() && !is_evening_;
+  ConcludeChanges();
+  // Two mirrors with terms would fence each other for ever: a real one becomes a reader.
+  if (plan_.region.changes_members() && mirrors_[1]->is_up()) mirrors_[1]->Kill();
   is_evening_ = true;
   injector_->Stop();
   for (const auto& node : nodes_) {
@@ -190,6 +198,7 @@ std::string SecondRegion::Describe() const {
 bool SecondRegion::HasAll(Lsn vdl) const {
   const MirrorHost* const mirror = Mirror();
   if (mirror == nullptr || mirror->copy()->volume().vdl() != vdl) return false;
+  if (concludes_changes_ && !HasSixCopies(mirror->copy()->volume())) return false;
   return HaveAll(&checks_.facts().index, nodes_, mirror->copy()->volume());
 }
 

@@ -50,7 +50,10 @@ class SecondRegion {
 
   // --- a change of the region that writes
   // What struck it in the day does so again, until EndFaults.
-  void ResumeFaults() { injector_->Start(); }
+  void ResumeFaults() {
+    concludes_changes_ = false;
+    injector_->Start();
+  }
   // In the place of the mirrors: from here on this region writes.
   void Claim();
   ComputeHost* writer() const { return writer_.get(); }
@@ -67,6 +70,9 @@ class SecondRegion {
   void BuildNodes();
   void BuildMirrors();
   void AwaitFounding();
+  // mirror_members.cc
+  void ConcludeChanges();
+  bool HasSixCopies(const compute::WriterVolume& volume) const;
   std::vector<ProcessId> FirstRegion() const;
   std::vector<ProcessId> Own() const;
 
@@ -81,6 +87,7 @@ class SecondRegion {
   std::unique_ptr<ReaderClients> clients_;
   std::unique_ptr<Injector> injector_;
   bool is_evening_ = false;
+  bool concludes_changes_ = false;
 };
 
 }  // namespace sextant::simulation
