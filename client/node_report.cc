@@ -52,6 +52,10 @@ NodeReport ReportOf(const std::string& address, const std::string& peer, const a
                     const v1::ComputeStatus& answer) {
   NodeReport report = Read(address, status, answer);
   report.said = Said(report, status);
+  const bool is_opening = report.phase == "waiting" || report.phase == "recovering";
+  if (is_opening && report.role == "writer" && !answer.detail().empty()) {
+    report.said += ": " + answer.detail();
+  }
   const bool has_channel =
       rpc::IsTlsOn() ? answer.takes_sql_channel_by_tls() : answer.takes_sql_channel();
   if (has_channel) report.channel = peer;

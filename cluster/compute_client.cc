@@ -55,6 +55,19 @@ absl::Status UndoReplace(const std::vector<std::string>& endpoints, uint32_t pg,
   });
 }
 
+absl::StatusOr<v1::RepairVolumeResponse> RepairVolume(const std::string& endpoint,
+                                                      const std::vector<std::string>& lost,
+                                                      absl::Duration timeout) {
+  v1::RepairVolumeRequest request;
+  for (const std::string& node : lost) request.add_lost(node);
+  v1::RepairVolumeResponse response;
+  const absl::Status status = AtOneOf({endpoint}, timeout, [&](auto* stub, auto* context) {
+    return stub->RepairVolume(context, request, &response);
+  });
+  if (!status.ok()) return status;
+  return response;
+}
+
 absl::StatusOr<v1::PromoteResponse> Promote(const std::string& endpoint, bool is_forced,
                                             absl::Duration timeout,
                                             const std::string& authorization) {

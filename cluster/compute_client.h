@@ -30,6 +30,11 @@ absl::Status ReplaceSegment(const std::vector<std::string>& endpoints,
 absl::Status UndoReplace(const std::vector<std::string>& endpoints, uint32_t pg,
                          const std::string& from, absl::Duration timeout);
 
+// One step of a repair at `endpoint`; see RepairVolume in compute.proto.
+absl::StatusOr<v1::RepairVolumeResponse> RepairVolume(const std::string& endpoint,
+                                                      const std::vector<std::string>& lost,
+                                                      absl::Duration timeout);
+
 // Which of the nodes that answered and do not lead shows most: the one to promote. In the
 // traditional path that with the longest synced relay log. Null: there is none.
 std::optional<size_t> MostAdvanced(const std::vector<absl::StatusOr<v1::ComputeStatus>>& answers);

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/strings/str_join.h"
+#include "cluster/wholeness.h"
 #include "common/base/text.h"
 
 namespace sextant::cli {
@@ -159,11 +160,12 @@ void AddWriter(const v1::ComputeStatus& status, ClusterPicture* picture) {
             true};
   picture->streaming_members = 6;
   for (const v1::PgProgress& pg : status.pgs()) {
-    int streaming = 0;
+    std::multiset<std::string> streaming;
     for (const v1::MemberProgress& member : pg.members()) {
-      streaming += AddMember(pg, member, picture);
+      if (AddMember(pg, member, picture)) streaming.insert(member.node());
     }
-    picture->streaming_members = std::min(picture->streaming_members, streaming);
+    picture->streaming_members =
+        std::min(picture->streaming_members, CountTowardsQuorum(pg, streaming));
     for (const v1::ChangeProgress& change : pg.changes()) AddChange(pg, change, picture);
   }
 }

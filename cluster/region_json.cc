@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "cluster/wholeness.h"
+
 namespace sextant::cli {
 namespace {
 
@@ -19,9 +21,11 @@ RegionJson KnownJson(const std::optional<Value>& value) {
 std::optional<int> StreamingMembers(const v1::ComputeStatus& status) {
   std::optional<int> fewest;
   for (const v1::PgProgress& pg : status.pgs()) {
-    const auto streaming =
-        std::ranges::count(pg.members(), "streaming", &v1::MemberProgress::state);
-    fewest = std::min(fewest.value_or(pg.members_size()), static_cast<int>(streaming));
+    std::multiset<std::string> streaming;
+    for (const v1::MemberProgress& member : pg.members()) {
+      if (member.state() == "streaming") streaming.insert(member.node());
+    }
+    fewest = std::min(fewest.value_or(pg.members_size()), CountTowardsQuorum(pg, streaming));
   }
   return fewest;
 }

@@ -17,4 +17,12 @@ std::string WhatMembersLack(const v1::ComputeStatus& writer, bool is_idle) {
   return "";
 }
 
+int CountTowardsQuorum(const v1::PgProgress& pg, const std::multiset<std::string>& members) {
+  int count = static_cast<int>(members.size());
+  for (const v1::ChangeProgress& change : pg.changes()) {
+    if (members.contains(change.from()) || members.contains(change.to())) --count;
+  }
+  return count;
+}
+
 }  // namespace sextant::cli

@@ -1,6 +1,7 @@
 // Whether every storage node has what there is, by what a compute node says.
 #pragma once
 
+#include <set>
 #include <string>
 
 #include "sextant/v1/compute.pb.h"
@@ -10,5 +11,9 @@ namespace sextant::cli {
 // Of an open writer: which member of which group is not there, or lacks something; empty: none
 // does. `is_idle`: nobody writes, so that each must hold the very last record.
 std::string WhatMembersLack(const v1::ComputeStatus& writer, bool is_idle);
+
+// How many of `members` (by node) count towards the group's quorum. A member that is being replaced
+// and its candidate count as one, and only if both are among them.
+int CountTowardsQuorum(const v1::PgProgress& pg, const std::multiset<std::string>& members);
 
 }  // namespace sextant::cli

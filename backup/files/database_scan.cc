@@ -72,13 +72,25 @@ class Scanner {
 
 absl::StatusOr<CopiedDatabase> ScanDatabase(const std::string& address, const Moment& moment,
                                             const Progress& progress, const TakePages& take) {
+  return ScanPages(PagesOfNode(address, moment), progress, take);
+}
+
+PageSource PagesOfNode(const std::string& address, const Moment& moment) {
+  return [address, moment](const TakePage& take) -> absl::StatusOr<Lsn> {
+    client::Volume volume({address}, kThatNode);
+    ASSIGN_OR_RETURN(const uint64_t read_point,
+                     volume.Scan(ToClient(moment),
+                                 [&take](uint64_t, std::string_view page) { return take(page); }));
+    return Lsn(read_point);
+  };
+}
+
+absl::StatusOr<CopiedDatabase> ScanPages(const PageSource& source, const Progress& progress,
+                                         const TakePages& take) {
   Scanner scanner(progress, take);
-  client::Volume volume({address}, kThatNode);
-  ASSIGN_OR_RETURN(const uint64_t read_point,
-                   volume.Scan(ToClient(moment), [&scanner](uint64_t, std::string_view page) {
-                     return scanner.Take(page);
-                   }));
-  return scanner.Finish(read_point);
+  ASSIGN_OR_RETURN(const Lsn read_point,
+                   source([&scanner](std::string_view page) { return scanner.Take(page); }));
+  return scanner.Finish(read_point.value());
 }
 
 }  // namespace sextant::backup

@@ -33,4 +33,14 @@ using TakePages = std::function<absl::Status(std::string_view pages)>;
 absl::StatusOr<CopiedDatabase> ScanDatabase(const std::string& address, const Moment& moment,
                                             const Progress& progress, const TakePages& take);
 
+// Gives a volume's pages to `take`, from the first on, until that returns false or the volume ends.
+// Returns the read point that they are of.
+using TakePage = std::function<bool(std::string_view page)>;
+using PageSource = std::function<absl::StatusOr<Lsn>(const TakePage& take)>;
+// The pages that the compute node at `address` has as of `moment`.
+PageSource PagesOfNode(const std::string& address, const Moment& moment);
+// As ScanDatabase, from any source.
+absl::StatusOr<CopiedDatabase> ScanPages(const PageSource& source, const Progress& progress,
+                                         const TakePages& take);
+
 }  // namespace sextant::backup

@@ -14,5 +14,8 @@ namespace sextant::backup {
 absl::StatusOr<CopiedDatabase> ExportVolume(const std::string& address, const Moment& moment,
                                             const std::string& path, WholeFile::Existing existing,
                                             const Progress& progress);
+// The same from any source of pages.
+absl::StatusOr<CopiedDatabase> ExportPages(const PageSource& source, const std::string& path,
+                                           WholeFile::Existing existing, const Progress& progress);
 
 }  // namespace sextant::backup

@@ -47,6 +47,7 @@ void AddBackupCommands(CLI::App* app, Cli* cli);
 void AddBenchCommands(CLI::App* app, Cli* cli);
 void AddVolumeCommands(CLI::App* app, Cli* cli);
 void AddVolumeFileVerbs(CLI::App* noun, Cli* cli);  // volume export, import
+void AddVolumeRepairVerb(CLI::App* noun, Cli* cli);
 void AddSegmentCommands(CLI::App* app, Cli* cli);
 void AddFaultCommands(CLI::App* app, Cli* cli);
 void AddBinlogCommands(CLI::App* app, Cli* cli);

@@ -116,8 +116,7 @@ int Tail(const GlobalOptions& options, const TailFlags& flags) {
 }  // namespace
 
 void AddVolumeCommands(CLI::App* app, Cli* cli) {
-  CLI::App* noun =
-      app->add_subcommand("volume", "Shows the volume and its log; databases as files.");
+  CLI::App* noun = app->add_subcommand("volume", "Shows, exports, imports and repairs the volume.");
   noun->require_subcommand(1);
   CLI::App* show = noun->add_subcommand("show", "Shows geometry, epoch and watermarks.");
   AddGlobalOptions(show, &cli->options, Reach::kAnyCluster);
@@ -133,6 +132,7 @@ void AddVolumeCommands(CLI::App* app, Cli* cli) {
   tail->callback([cli, flags] { cli->run = [cli, flags] { return Tail(cli->options, *flags); }; });
 
   AddVolumeFileVerbs(noun, cli);
+  AddVolumeRepairVerb(noun, cli);
 }
 
 }  // namespace sextant::cli

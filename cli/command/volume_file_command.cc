@@ -12,6 +12,7 @@
 #include "cli/command/as_of.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
+#include "cli/command/storage_export.h"
 #include "cli/sql/progress_meter.h"
 #include "client/volume.h"
 #include "common/base/status.h"
@@ -24,6 +25,11 @@ struct FileFlags {
   std::string file;
   backup::Moment as_of;
   bool overwrite = false;
+  bool from_storage = false;
+
+  backup::WholeFile::Existing existing() const {
+    return overwrite ? backup::WholeFile::Existing::kReplace : backup::WholeFile::Existing::kKeep;
+  }
 };
 
 void PrintCopied(const GlobalOptions& options, const backup::CopiedDatabase& copied,
@@ -42,22 +48,50 @@ void PrintCopied(const GlobalOptions& options, const backup::CopiedDatabase& cop
                                static_cast<double>(copied.bytes()) / 1e6 / seconds);
 }
 
+using Exported = absl::StatusOr<backup::CopiedDatabase>;
+
+Exported ExportByNode(const std::string& address, const FileFlags& flags) {
+  ProgressMeter meter(0);
+  return backup::ExportVolume(address, flags.as_of, flags.file, flags.existing(), meter.ForBytes());
+}
+
+Exported ExportByStorage(const GlobalOptions& options, const FileFlags& flags) {
+  ASSIGN_OR_RETURN(const std::vector<std::string> addresses, StorageEndpoints(options));
+  ProgressMeter meter(0);
+  return ExportFromStorage(addresses, flags.file, flags.existing(), meter.ForBytes());
+}
+
+bool IsOutage(const absl::Status& status) {
+  return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
+}
+
+// A reader that is cut off from the writer may lack acknowledged commits, so it comes last.
+Exported ExportFromBestSource(const GlobalOptions& options, const FileFlags& flags) {
+  if (flags.from_storage) return ExportByStorage(options, flags);
+  const absl::StatusOr<WriterAnswer> node = AskWriterOfVolume(options);
+  if (!node.ok() && (!flags.as_of.is_now() || !IsOutage(node.status()))) return node.status();
+  const std::string phase = node.ok() ? node->status.phase() : "";
+  if (!flags.as_of.is_now() || phase == "open" || phase == "following") {
+    Exported copied = ExportByNode(node->address, flags);
+    if (!flags.as_of.is_now() || !IsOutage(copied.status())) return copied;
+  }
+  Exported copied = ExportByStorage(options, flags);
+  if (copied.ok()) std::cerr << "note: no compute node serves; the storage nodes were read\n";
+  if (phase != "cut-off" || !IsOutage(copied.status())) return copied;
+  std::cerr << "warning: " << View(copied.status().message()) << "\nwarning: exporting from reader "
+            << node->status.node() << ", which may lack the latest commits\n";
+  return ExportByNode(node->address, flags);
+}
+
 int Export(const GlobalOptions& options, const FileFlags& flags) {
-  const auto writer = AskWriterOfVolume(options);
-  if (!writer.ok()) return Fail(writer.status(), "`sextant cluster status` shows what runs");
   const absl::Time start = absl::Now();
-  const auto copied = [&] {
-    ProgressMeter meter(0);
-    return backup::ExportVolume(writer->address, flags.as_of, flags.file,
-                                flags.overwrite ? backup::WholeFile::Existing::kReplace
-                                                : backup::WholeFile::Existing::kKeep,
-                                meter.ForBytes());
-  }();
+  const Exported copied = ExportFromBestSource(options, flags);
   if (copied.ok()) {
     PrintCopied(options, *copied, flags.file, "exported to", absl::Now() - start);
     return kExitOk;
   }
   std::string hint;
+  if (IsOutage(copied.status())) hint = "`sextant cluster status` shows what runs";
   if (absl::IsAlreadyExists(copied.status())) hint = "--overwrite replaces it";
   if (absl::IsUnimplemented(copied.status())) {
     hint = "the node is of an older release; `.backup FILE` in `sextant sql` works with it, too";
@@ -94,6 +128,11 @@ void AddVolumeFileVerbs(CLI::App* noun, Cli* cli) {
   AddAsOf(to_file, "Exports the database as it was.",
           [flags](const backup::Moment& moment) { flags->as_of = moment; });
   to_file->add_flag("--overwrite", flags->overwrite, "Replaces the file if there is one.");
+  to_file
+      ->add_flag("--from-storage", flags->from_storage,
+                 "Reads the storage nodes directly; three copies are enough. This is the default "
+                 "if no compute node serves.")
+      ->excludes("--as-of");
   to_file->footer("docs/BACKUP.md tells how to get deleted rows back with it.");
   to_file->callback(
       [cli, flags] { cli->run = [cli, flags] { return Export(cli->options, *flags); }; });

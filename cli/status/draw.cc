@@ -222,6 +222,9 @@ std::string DrawWriter(const ClusterPicture& picture, const DrawStyle& style) {
       "quorum   " +
       Painted(Text(members, " of ", quorum::kMembers, " segments streaming"), tone, style.color) +
       Text(" (a commit needs ", quorum::kWriteQuorum, ")\n");
+  if (members < quorum::kWriteQuorum && writer.role == "writer") {
+    text += "         if storage nodes are lost for good, run `sextant volume repair`\n";
+  }
   for (const ChangePicture& change : picture.changes) {
     text += Text("change   pg ", change.pg, "  ", DescribeChange(change), "\n");
   }

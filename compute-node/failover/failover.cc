@@ -56,8 +56,11 @@ std::string Failover::Picture::Obstacle() const {
   if (volumes.size() > 1) return "the storage nodes hold segments of different volumes";
   if (epoch == VolumeEpoch()) return "the volume is still being made";
   if (!HasWriteQuorum()) {
-    return Text(answered.size(), " segments of protection group 0 answer, and a writer needs ",
-                quorum::kWriteQuorum, " of ", quorum::kMembers);
+    const quorum::QuorumSets sets = membership.Sets();
+    return Text(sets.CountInShortestSet(answered),
+                " segments of protection group 0 answer, and a writer needs ", quorum::kWriteQuorum,
+                " of ", quorum::kMembers,
+                sets.IsReadQuorum(answered) ? "; see `sextant volume repair`" : "");
   }
   if (Silence().has_value()) return "";
   return Text(std::string(absl::StrJoin(mute, ", ")),

@@ -8,6 +8,7 @@
 #include "common/base/text.h"
 #include "common/quorum/quorum.h"
 #include "common/volume/mirror_claim.h"
+#include "compute-node/recovery/provisional.h"
 
 namespace sextant::compute {
 namespace {
@@ -30,16 +31,6 @@ quorum::SlotSet Discovery::Group::Members() const {
   return slots;
 }
 
-int Discovery::Group::CountInShortestSet() const {
-  const quorum::SlotSet answered = Members();
-  const quorum::QuorumSets sets = membership.Sets();
-  int fewest = quorum::kMembers;
-  for (const quorum::SlotSet set : sets.sets()) {
-    fewest = std::min(fewest, set.Intersect(answered).size());
-  }
-  return fewest;
-}
-
 Discovery::Discovery(VolumeId volume, std::vector<std::string> nodes,
                      std::optional<volume::ToldDescriptor> known)
     : volume_(volume), nodes_(std::move(nodes)), told_(known) {
@@ -51,6 +42,7 @@ void Discovery::Answered(const std::string& node, const protocol::NodeStatus& st
   for (const protocol::SegmentStatus& segment : status.segments) {
     if (segment.segment.volume != volume_) continue;
     if (!volume::ValidateMembership(segment.membership).ok()) continue;
+    if (IsProvisional(segment.membership)) continue;
     Group& group = groups_[segment.segment.pg];
     if (group.answers.empty() || segment.membership.epoch > group.membership.epoch) {
       group.membership = segment.membership;
@@ -77,10 +69,19 @@ const Discovery::Group* Discovery::Believed(PgId pg) const {
   return may_be_leftover ? nullptr : &group;
 }
 
+const volume::Membership* Discovery::MembershipOf(PgId pg) const {
+  const Group* group = told_ ? Believed(pg) : nullptr;
+  return group ? &group->membership : nullptr;
+}
+
 std::optional<PgId> Discovery::ShortGroup() const {
   for (PgId pg(0); pg.value() < told_->descriptor.geometry.pg_count; pg = pg.Next()) {
     const Group* group = Believed(pg);
-    if (!group || !group->membership.Sets().IsReadQuorum(group->Members())) return pg;
+    if (!group) return pg;
+    // With a write quorum of the base, recovery can undo changes whose candidates are lost.
+    const quorum::SlotSet members = group->Members();
+    if (members.Intersect(group->membership.base).size() >= quorum::kWriteQuorum) continue;
+    if (!group->membership.Sets().IsReadQuorum(members)) return pg;
   }
   return std::nullopt;
 }
@@ -130,8 +131,8 @@ std::string Discovery::Describe() const {
   const std::optional<PgId> pg = ShortGroup();
   if (!pg) return Text("complete", tail);
   const Group* group = Believed(*pg);
-  return Text("pg ", *pg, ": ", group ? group->CountInShortestSet() : 0, " of ",
-              quorum::kReadQuorum, " members", tail);
+  const int count = group ? group->membership.Sets().CountInShortestSet(group->Members()) : 0;
+  return Text("pg ", *pg, ": ", count, " of ", quorum::kReadQuorum, " members", tail);
 }
 
 }  // namespace sextant::compute

@@ -9,7 +9,8 @@
 // writer that confirmed the geometry, or of a later one. A truncation list is taken whole, from
 // whoever's last truncation is of the highest epoch: lists are never merged, because a truncation
 // that its recovery did not finish may be missing from the later list for good (docs/PROTOCOL.md,
-// "Recovery"). Of the members those count that the newest membership heard of names.
+// "Recovery"). Of the members those count that the newest membership heard of names. A copy that
+// a repair is still filling is ignored (provisional.h).
 #pragma once
 
 #include <map>
@@ -51,6 +52,8 @@ class Discovery {
   // Whether this, of a member of group 0, would have made the result's descriptor another. Needs
   // IsComplete.
   bool IsOverruledBy(const volume::ToldDescriptor& told) const;
+  // The newest membership heard of; null if no answer that is believed shows the group.
+  const volume::Membership* MembershipOf(PgId pg) const;
   std::vector<std::string> SilentNodes() const;
   // "pg 0: 2 of 3 members; silent: az3-a, az3-b".
   std::string Describe() const;
@@ -60,7 +63,6 @@ class Discovery {
     volume::Membership membership;
     std::map<std::string, protocol::SegmentStatus> answers;  // by node
     quorum::SlotSet Members() const;  // answers that come from members, each in its place
-    int CountInShortestSet() const;   // of those, in the set that has the fewest
   };
 
   // Null: none has answered, or what they hold may be a leftover. Needs `told_`.

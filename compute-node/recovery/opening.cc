@@ -124,6 +124,12 @@ void Opening::BatchAcked(MemberAddress member, const protocol::AppendAck& ack, I
   FollowRecovery();
 }
 
+void Opening::CopyCreated(const Recovery::CreateSegment& duty, const absl::Status& outcome,
+                          Instant now) {
+  recovery_->SegmentCreated(duty, outcome, now);
+  FollowRecovery();
+}
+
 void Opening::Tick(Instant now) {
   if (recovery_) {
     recovery_->Tick(now);
@@ -143,6 +149,8 @@ void Opening::FollowRecovery() {
       duties_.push_back(ReadLog{recovery_->NodeOf(read->member), std::move(*read)});
     } else if (auto* send = std::get_if<Recovery::SendBatch>(&duty)) {
       duties_.push_back(SendBatch{recovery_->NodeOf(send->member), std::move(*send)});
+    } else if (auto* create = std::get_if<Recovery::CreateSegment>(&duty)) {
+      duties_.push_back(CreateCopy{recovery_->NodeOf(create->member), std::move(*create)});
     }
   }
   if (phase_ != Phase::kRecovering) return;

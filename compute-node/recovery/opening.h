@@ -53,7 +53,11 @@ class Opening {
     std::string node;
     Recovery::SendBatch duty;
   };
-  using Duty = std::variant<AskNode, CreateSegment, RaiseEpoch, ReadLog, SendBatch>;
+  struct CreateCopy {  // CopyCreated
+    std::string node;
+    Recovery::CreateSegment duty;
+  };
+  using Duty = std::variant<AskNode, CreateSegment, RaiseEpoch, ReadLog, SendBatch, CreateCopy>;
 
   explicit Opening(OpeningOptions options);
 
@@ -67,6 +71,7 @@ class Opening {
   void LogRead(MemberAddress member, const absl::StatusOr<protocol::ReadLogReply>& reply,
                Instant now);
   void BatchAcked(MemberAddress member, const protocol::AppendAck& ack, Instant now);
+  void CopyCreated(const Recovery::CreateSegment& duty, const absl::Status& outcome, Instant now);
   void Tick(Instant now);
 
   std::vector<Duty> TakeDuties();

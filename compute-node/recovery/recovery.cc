@@ -9,6 +9,7 @@
 #include "common/base/check.h"
 #include "common/base/text.h"
 #include "common/volume/truncations.h"
+#include "compute-node/recovery/provisional.h"
 
 namespace sextant::compute {
 
@@ -58,9 +59,11 @@ void Recovery::Tick(Instant now) {
 void Recovery::NodeAnswered(const std::string& node,
                             const absl::StatusOr<protocol::NodeStatus>& reply, Instant now) {
   if (reply.ok()) HearOfTerms(*reply);
-  if (phase_ != Phase::kDiscover || !reply.ok()) return Pursue(now);
-  discovery_.Answered(node, *reply);
-  if (discovery_.IsComplete()) {
+  if (IsRepair() && phase_ <= Phase::kFence) NoteNode(node, reply);
+  if (IsRepair() && phase_ == Phase::kFence) Advance(now);
+  if (phase_ != Phase::kDiscover) return Pursue(now);
+  if (reply.ok()) discovery_.Answered(node, *reply);
+  if (discovery_.IsComplete() && AwaitedNodes().empty()) {
     found_ = discovery_.Result();
     before_undoing_.clear();
     ChooseClaim();
@@ -108,6 +111,7 @@ void Recovery::AskAnew() {
   phase_ = Phase::kDiscover;
   is_loss_doubted_ = is_tail_loss_doubted_ = false;
   discovery_ = Discovery(volume_, nodes_, known_);
+  ForgetRepair();
   book_.Clear();
   duties_.clear();
 }
@@ -121,6 +125,7 @@ void Recovery::Fail(absl::Status error) {
 // --- fence
 
 void Recovery::BeginFence() {
+  if (is_swapped_) return AskAnew();  // the new members do not have the data yet
   phase_ = Phase::kFence;
   ++round_;
   goals_.clear();
@@ -148,12 +153,16 @@ void Recovery::EpochRaised(MemberAddress member,
   if (phase_ == Phase::kDiscover || phase_ >= Phase::kOpen || !IsMember(member)) return;
   // A mirror fences no other mirror, so an answer to an earlier question may be long past.
   if (options_.adoption && round.value_or(round_) != round_) return;
+  // A repair must know which membership was answered, and may have given the slot to another node.
+  if (IsRepair() && round.value_or(round_) != round_) return;
   const size_t pg = member.pg.value();
   if (absl::IsFailedPrecondition(reply.status())) {
     Restart(Text("epoch ", epoch_, " refused by ", NodeOf(member)), now);
-  } else if (absl::IsNotFound(reply.status())) {
-    SegmentLacks(member);
-  } else if (reply.ok() && IsOurs(member, *reply, now)) {
+  } else if (!reply.ok() || reply->slot != member.slot) {  // its node may have a new segment
+    if (absl::IsNotFound(reply.status())) SegmentLacks(member);
+    MemberFailed(member, now);
+  } else if (IsOurs(member, *reply, now)) {
+    failures_.erase(member);
     NoteLease(member, *reply, now);
     const volume::ToldDescriptor told(reply->descriptor, reply->membership);
     if (phase_ == Phase::kFence && member.pg == PgId(0) && discovery_.IsOverruledBy(told)) {
@@ -163,6 +172,7 @@ void Recovery::EpochRaised(MemberAddress member,
     } else if (phase_ == Phase::kTruncate) {
       if (IsTruncated(member.pg, *reply)) truncated_.Insert(member);
     } else if (reply->membership.epoch > found_.memberships[pg].epoch &&
+               !IsProvisional(reply->membership) &&
                volume::ValidateMembership(reply->membership).ok()) {
       // A change was under way, or over, that no answer had told of: those are the members.
       found_.memberships[pg] = reply->membership;
@@ -204,8 +214,8 @@ void Recovery::Fenced(MemberAddress member, const protocol::SegmentStatus& statu
 // acknowledged, and their write quorum meets that of a membership that finished the change. It was
 // asked twice, so the others had time to answer. A mirror needs a term of its own for that.
 void Recovery::SegmentLacks(MemberAddress member) {
-  if (phase_ != Phase::kFence || (options_.adoption && !terms_.is_exclusive())) return;
-  if (++lacks_[member] < 2 || fenced_.IsWriteQuorum(member.pg)) return;
+  if ((options_.adoption && !terms_.is_exclusive()) || IsRepair()) return;
+  if (++lacks_[member] < 2 || phase_ != Phase::kFence || fenced_.IsWriteQuorum(member.pg)) return;
   volume::Membership& found = found_.memberships[member.pg.value()];
   volume::Membership undone = found;
   for (const volume::MemberChange& change : found.changes) {
@@ -227,6 +237,7 @@ void Recovery::Advance(Instant now) {
     const bool goes_on = options_.adoption && options_.adoption->begins_there;
     goes_on ? GoOnAtClaim() : BeginReadTail();
   }
+  if (phase_ == Phase::kFence && IsRepair()) AdvanceRepair(now);
   if (phase_ == Phase::kReadTail) AdvanceReadTail();
   if (phase_ == Phase::kWriteBack) AdvanceWriteBack();
   if (phase_ == Phase::kTruncate && truncated_.IsWriteQuorum() && now >= leases_end_) Open();
@@ -330,16 +341,19 @@ void Recovery::BeginWriteBack() {
   tails_.clear();
   analysis_ = AnalyzeTail(known_vdl_, tails);
   if (GoesOnCopying(tails)) return options_.adoption ? BeginTruncate() : Doubt();
+  SwapMembers();
   write_backs_.clear();
   for (size_t i = 0; i < pg_count(); ++i) {
+    const std::optional<quorum::Slot> newcomer = NewcomerOf(PgId(static_cast<uint32_t>(i)));
+    const MembershipEpoch known = newcomer ? ProvisionalEpoch(epoch_) : found_.memberships[i].epoch;
     write_backs_.emplace_back(analysis_.at_vdl[i],
                               log::BatchHeader{.volume = volume_,
                                                .pg = PgId(static_cast<uint32_t>(i)),
                                                .epoch = epoch_,
-                                               .membership = found_.memberships[i].epoch,
+                                               .membership = known,
                                                .vdl = known_vdl_,
                                                .pg_lsn_at_vdl = analysis_.at_known_vdl[i]},
-                              found_.memberships[i].Sets());
+                              found_.memberships[i].Sets(), newcomer);
   }
   for (const auto& [member, status] : fenced_statuses_) {
     write_backs_[member.pg.value()].AddMember(member.slot, status.scl, status.log_start);

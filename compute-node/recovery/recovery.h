@@ -24,6 +24,9 @@
 // refusal, or a truncation list newer than the one known, sends it back a phase or to the beginning
 // under a higher epoch, a bounded number of times. Answers may come late, twice or out of phase.
 //
+// With Options::lost it is a repair (recovery_repair.cc): a group without a write quorum is fenced
+// on a read quorum, and the write-back fills a new member in place of a lost one.
+//
 // The phases' parts have a file each: Discovery, RecoveryQuorum, TailReader, AnalyzeTail,
 // WriteBack.
 #pragma once
@@ -31,6 +34,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <variant>
 #include <vector>
@@ -49,6 +53,7 @@
 #include "compute-node/recovery/member_address.h"
 #include "compute-node/recovery/mirror_terms.h"
 #include "compute-node/recovery/recovery_quorum.h"
+#include "compute-node/recovery/repair_plan.h"
 #include "compute-node/recovery/tail_analysis.h"
 #include "compute-node/recovery/tail_reader.h"
 #include "compute-node/recovery/write_back.h"
@@ -87,6 +92,9 @@ class Recovery {
     std::optional<Adoption> adoption;  // to keep another region's log; empty: to write
     // The segments may have kept another region's log: from now on this region writes.
     bool takes_region = false;
+    NodeNames lost;  // storage nodes that the operator has declared lost; not with `adoption`
+    // At least the lease of reads that a storage node grants.
+    absl::Duration lease_of_lost = absl::Seconds(1);
   };
   enum class Phase { kDiscover, kFence, kReadTail, kWriteBack, kTruncate, kOpen, kFailed };
 
@@ -108,7 +116,12 @@ class Recovery {
     MemberAddress member;
     log::EncodedBatch batch;
   };
-  using Duty = std::variant<AskNode, RaiseEpoch, ReadLog, SendBatch>;
+  struct CreateSegment {  // in a repair only; must be answered
+    MemberAddress member;
+    protocol::CreateSegmentRequest request;
+    VolumeEpoch epoch;
+  };
+  using Duty = std::variant<AskNode, RaiseEpoch, ReadLog, SendBatch, CreateSegment>;
 
   // `nodes`: the names of every storage node that may hold a member. `volume`: which volume to
   // open.
@@ -122,6 +135,7 @@ class Recovery {
   void LogRead(MemberAddress member, const absl::StatusOr<protocol::ReadLogReply>& reply,
                Instant now);
   void BatchAcked(MemberAddress member, const protocol::AppendAck& ack, Instant now);
+  void SegmentCreated(const CreateSegment& duty, const absl::Status& outcome, Instant now);
   void Tick(Instant now);
 
   std::vector<Duty> TakeDuties();
@@ -185,6 +199,24 @@ class Recovery {
   void AdvanceTakeOver();
   std::vector<volume::CopyGoal> GoalsToKeep() const;
 
+  // Where members are lost.
+  bool IsRepair() const { return !options_.lost.empty(); }
+  // The members whose last `failures` requests did not all fail.
+  quorum::SlotSet NotFailing(PgId pg, int failures) const;
+  void MemberFailed(MemberAddress member, Instant now);
+  void NoteNode(const std::string& node, const absl::StatusOr<protocol::NodeStatus>& reply);
+  NodeNames AwaitedNodes() const;
+  bool IsLeftWithSurvivors(PgId pg) const;
+  void AdvanceRepair(Instant now);
+  void SwapMembers();
+  std::optional<quorum::Slot> NewcomerOf(PgId pg) const;
+  volume::Membership Provisional(PgId pg) const;
+  // Creates a newcomer's segment. True: the member's node must not get a claim yet.
+  bool PursueNewcomer(MemberAddress member, Instant now);
+  void ForgetRepair();
+  std::string DescribePhase() const;
+  std::string DescribeLosses() const;
+
   // Issues what the phase wants and is not under way.
   void Pursue(Instant now);
   void PursueNodes(Instant now);
@@ -219,8 +251,15 @@ class Recovery {
   RecoveryQuorum fenced_;
   std::map<MemberAddress, protocol::SegmentStatus> fenced_statuses_;
   std::map<MemberAddress, int> lacks_;  // how often, in this fence, it had no segment
-  // As members know them, of groups where found_ has a change undone under the same epoch.
+  // As members know them, of groups where found_ has other members under the same epoch.
   std::map<PgId, volume::Membership> before_undoing_;
+  std::map<MemberAddress, int> failures_;  // requests in a row that failed
+  // Of a repair.
+  NodeAnswers node_answers_;
+  NodeNames silent_nodes_;
+  std::map<PgId, Swap> swaps_;
+  std::set<PgId> creating_;  // a CreateSegment is unanswered
+  bool is_swapped_ = false;  // found_ has the members of swaps_
   Lsn known_vdl_;
   Lsn known_before_fence_;
   std::vector<volume::CopyGoal> goals_;  // by PG; empty: no pages are copied

@@ -1,7 +1,7 @@
 // The part of Recovery (recovery.h) that says what is to be asked of whom, and describes the wait.
+#include <algorithm>
 #include <utility>
 
-#include "absl/strings/str_join.h"
 #include "common/base/text.h"
 #include "compute-node/recovery/recovery.h"
 
@@ -14,6 +14,7 @@ void Recovery::Pursue(Instant now) {
     case Phase::kDiscover:
       return PursueNodes(now);
     case Phase::kFence:
+      if (IsRepair()) PursueNodes(now);  // a place for a new copy may appear
       return PursueFence(fenced_, now);
     case Phase::kReadTail:
       // Members that were away may be needed yet: as witnesses, as sources, for the quorums.
@@ -70,6 +71,7 @@ void Recovery::PursueTruncation(Instant now) {
 // Whoever has answered is asked again now and then, and says if another writer took over since. It
 // may have replaced those that are waited for, and they will never answer.
 void Recovery::IssueRaise(MemberAddress member, Claim claim, bool has_answered, Instant now) {
+  if (PursueNewcomer(member, now)) return;
   const bool is_due = has_answered
                           ? book_.IssueAgain({DutyBook::Kind::kRaiseAgain, member, {}}, now)
                           : book_.Issue({DutyBook::Kind::kRaise, member, {}}, now);
@@ -77,8 +79,9 @@ void Recovery::IssueRaise(MemberAddress member, Claim claim, bool has_answered, 
   const size_t pg = member.pg.value();
   const bool is_final = claim == Claim::kFinal;
   const auto before = before_undoing_.find(member.pg);
-  const volume::Membership& found =
+  volume::Membership found =
       before == before_undoing_.end() ? found_.memberships[pg] : before->second;
+  if (NewcomerOf(member.pg) == member.slot) found = Provisional(member.pg);
   duties_.emplace_back(
       std::in_place_type<RaiseEpoch>,
       RaiseEpoch{member,
@@ -133,8 +136,9 @@ void Recovery::PursueWriteBack(Instant now) {
 // They rebuild themselves once they know of what they lack.
 void Recovery::TellLeftToPeers(PgId pg, Instant now) {
   const WriteBack& write_back = write_backs_[pg.value()];
-  for (const auto& [member, status] : fenced_statuses_) {
-    if (member.pg != pg || !write_back.IsLeftToPeers(member.slot)) continue;
+  for (const quorum::Slot slot : found_.memberships[pg.value()].ActiveSlots()) {
+    const MemberAddress member{pg, slot};
+    if (!write_back.IsLeftToPeers(slot)) continue;
     if (!book_.Issue({DutyBook::Kind::kSend, member, {}}, now)) continue;
     duties_.emplace_back(std::in_place_type<SendBatch>, SendBatch{member, write_back.Heartbeat()});
   }
@@ -150,19 +154,22 @@ std::string DescribeQuorum(std::string_view what, const RecoveryQuorum& done, Vo
     const PgId pg(static_cast<uint32_t>(i));
     const quorum::SlotSet slots = done.Of(pg);
     if (done.IsWriteQuorum(pg)) continue;
-    std::vector<std::string> missing;
+    NodeNames missing;
     for (const quorum::Slot slot : memberships[i].ActiveSlots()) {
-      if (!slots.Contains(slot)) missing.push_back(memberships[i].members[slot].node);
+      if (!slots.Contains(slot)) missing.insert(memberships[i].members[slot].node);
     }
-    return Text(what, " at epoch ", epoch, ": ", slots.size(), " of ", quorum::kWriteQuorum,
-                " members of pg ", pg, "; waiting for ", absl::StrJoin(missing, ", "));
+    return Text(what, " at epoch ", epoch, ": ", memberships[i].Sets().CountInShortestSet(slots),
+                " of ", quorum::kWriteQuorum, " members of pg ", pg, "; waiting for ",
+                JoinNames(missing));
   }
   return Text(what, " at epoch ", epoch, ": complete");
 }
 
 }  // namespace
 
-std::string Recovery::Describe() const {
+std::string Recovery::Describe() const { return DescribePhase() + DescribeLosses(); }
+
+std::string Recovery::DescribePhase() const {
   switch (phase_) {
     case Phase::kDiscover:
       return Text("discover: ", discovery_.Describe());
@@ -178,6 +185,10 @@ std::string Recovery::Describe() const {
       }
       return "read the tail: complete";
     case Phase::kWriteBack:
+      if (is_swapped_) {
+        return Text("copy: ", std::ranges::count_if(write_backs_, &WriteBack::IsDone), " of ",
+                    pg_count(), " protection groups have four copies");
+      }
       for (size_t i = 0; i < write_backs_.size(); ++i) {
         if (write_backs_[i].IsDone()) continue;
         return Text("write back: pg ", i, " to a write quorum through LSN ",

@@ -103,6 +103,7 @@ class MirrorStory : public ::testing::Test {
     }
     recovery_.LogRead(duty.member, reply, Instant());
   }
+  void CarryOut(const Recovery::CreateSegment&) { ADD_FAILURE() << "only a repair creates"; }
   void CarryOut(const Recovery::SendBatch& duty) { told_.push_back(duty.batch.header.vdl); }
 
   protocol::VolumeClaim claim_{

@@ -137,9 +137,10 @@ class RecoveryStory : public ::testing::Test {
     }
     recovery_.LogRead(duty.member, reply, now_);
   }
+  void CarryOut(const Recovery::CreateSegment&) { ADD_FAILURE() << "only a repair creates"; }
   void CarryOut(const Recovery::SendBatch& duty) {
     ScriptedMember& m = members_[duty.member.slot];
-    if (!m.is_up) return;
+    if (!m.is_up || !m.has_segment) return;
     EXPECT_EQ(duty.batch.header.epoch, m.epoch);
     EXPECT_LE(duty.batch.first_lsn, m.scl.Next());
     m.scl = std::max(m.scl, duty.batch.last_lsn);

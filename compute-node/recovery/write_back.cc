@@ -90,6 +90,7 @@ void WriteBack::SourceCollected(quorum::Slot slot) {
 bool WriteBack::IsLeftToPeers(quorum::Slot slot) const {
   const auto it = members_.find(slot);
   if (it == members_.end() || it->second.scl >= target_ || under_way_.contains(slot)) return false;
+  if (IsFilling(slot, it->second)) return true;
   if (SourceFor(it->second.scl).has_value()) return false;
   return std::ranges::any_of(
       members_, [&](const auto& other) { return other.second.log_start > it->second.scl; });
@@ -122,7 +123,7 @@ std::optional<quorum::Slot> WriteBack::SourceFor(Lsn after) const {
 
 std::optional<WriteBack::NextRead> WriteBack::Next() const {
   for (const auto& [slot, member] : members_) {
-    if (member.scl >= target_ || under_way_.contains(slot)) continue;
+    if (member.scl >= target_ || under_way_.contains(slot) || IsFilling(slot, member)) continue;
     if (const auto source = SourceFor(member.scl); source.has_value()) {
       return NextRead{*source, member.scl, std::min(target_, members_.at(*source).scl)};
     }

@@ -32,6 +32,10 @@ absl::Status NodeControl::HandOver() {
   return absl::UnimplementedError("this node knows of no regions");
 }
 
+absl::Status NodeControl::RepairVolume(const v1::RepairVolumeRequest&, v1::RepairVolumeResponse*) {
+  return absl::UnimplementedError("this node cannot repair a volume");
+}
+
 grpc::ServerUnaryReactor* ComputeService::GetStatus(grpc::CallbackServerContext* context,
                                                     const v1::ComputeStatusRequest* request,
                                                     v1::ComputeStatus* response) {
@@ -75,6 +79,27 @@ grpc::ServerUnaryReactor* ComputeService::Promote(grpc::CallbackServerContext* c
   promotions_.Post([this, request, response, reactor] {
     std::lock_guard lock(promoting_);
     reactor->Finish(rpc::ToGrpc(node_.Promote(*request, response)));
+  });
+  return reactor;
+}
+
+grpc::ServerUnaryReactor* ComputeService::RepairVolume(grpc::CallbackServerContext* context,
+                                                       const v1::RepairVolumeRequest* request,
+                                                       v1::RepairVolumeResponse* response) {
+  absl::Status admitted = Admit(authenticator_, *context, auth::Deed::kControlCluster).status();
+  // The users are rows of the volume that cannot be opened. The node then admits the callers that
+  // the storage nodes would obey: with TLS, only those with a certificate.
+  if (absl::IsUnavailable(admitted) &&
+      !AdmitNode(authenticator_, *context, auth::Deed::kControlCluster).ok()) {
+    admitted = absl::UnauthenticatedError(
+        "logins cannot be checked while the volume is closed: use the operator's certificate "
+        "(--tls-cert)");
+  }
+  if (!admitted.ok() && !absl::IsUnavailable(admitted)) return FinishNow(context, admitted);
+  grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
+  promotions_.Post([this, request, response, reactor] {
+    std::lock_guard lock(promoting_);
+    reactor->Finish(rpc::ToGrpc(node_.RepairVolume(*request, response)));
   });
   return reactor;
 }

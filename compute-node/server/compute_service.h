@@ -12,7 +12,7 @@
 namespace sextant::server {
 
 // The node behind the service (node.h); tests put something else there. Thread-safe; non-blocking,
-// but for Promote.
+// but for Promote and RepairVolume.
 class NodeControl {
  public:
   virtual ~NodeControl() = default;
@@ -26,6 +26,9 @@ class NodeControl {
                                v1::PromoteResponse* response) = 0;
   // See HandOver in compute.proto. By default there are no regions.
   virtual absl::Status HandOver();
+  // See RepairVolume in compute.proto. By default UNIMPLEMENTED.
+  virtual absl::Status RepairVolume(const v1::RepairVolumeRequest& request,
+                                    v1::RepairVolumeResponse* response);
 };
 
 class ComputeService final : public v1::ComputeService::CallbackService {
@@ -50,6 +53,9 @@ class ComputeService final : public v1::ComputeService::CallbackService {
   grpc::ServerUnaryReactor* HandOver(grpc::CallbackServerContext* context,
                                      const v1::HandOverRequest* request,
                                      v1::HandOverResponse* response) override;
+  grpc::ServerUnaryReactor* RepairVolume(grpc::CallbackServerContext* context,
+                                         const v1::RepairVolumeRequest* request,
+                                         v1::RepairVolumeResponse* response) override;
 
  private:
   NodeControl& node_;

@@ -6,6 +6,7 @@
 #include <spdlog/spdlog.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/time/clock.h"
@@ -138,7 +139,24 @@ void Node::WatchActivity() {
   v1::ComputeStatus status;
   FillStatus(&status);
   activity_.Tick(status, absl::Now());
+  ExplainWait(status);
   seconds_.After(absl::Seconds(1), [this] { WatchActivity(); });
+}
+
+void Node::ExplainWait(const v1::ComputeStatus& status) {
+  const bool is_opening = status.phase() == "waiting" || status.phase() == "recovering";
+  if (!is_opening || status.detail().empty() || flags_.storage_nodes.empty()) return;
+  const std::string& obstacle = status.reader().failover().obstacle();
+  std::string why =
+      Text("the volume is not open yet: ", status.detail(), obstacle.empty() ? "" : "; ", obstacle);
+  // As in the status, callers that must log in learn nothing about the storage nodes.
+  if (flags_.needs_login || rpc::IsTlsOn()) {
+    why =
+        "the volume is not open yet, because this node is waiting for other nodes: `sextant "
+        "cluster status` shows for which";
+  }
+  sql_service_.executor().Explain(absl::UnavailableError(why));
+  users_.ExplainUnknown(std::move(why));
 }
 
 // A node that comes back after another was promoted must not take the volume away from it. Only a
@@ -240,6 +258,7 @@ void Node::RunChanges() {
     const Change change = *std::exchange(change_, std::nullopt);
     lock.unlock();
     StopRole(change.why);
+    handover_.lost = change.lost;
     const absl::Status started = StartRole(change.next);
     if (!started.ok()) Fail(started);
     lock.lock();
@@ -282,7 +301,23 @@ void Node::ChangeRole(RoleKind next, const absl::Status& why) {
                                              std::string(why.message())));
   kind_ = next;
   change_ = Change{next, why};
+  repairs_without_.clear();
   changed_.notify_all();
+}
+
+bool Node::Reopen(const compute::NodeNames& lost, VolumeEpoch seen) {
+  std::lock_guard lock(mutex_);
+  const bool is_another_writer = seen > reopened_after_;
+  if ((repairs_without_ == lost && !is_another_writer) || is_stopping_) return false;
+  reopened_after_ = std::max(reopened_after_, seen);
+  spdlog::warn("the operator declares storage nodes lost; repairing the volume{}",
+               rpc::Fields("lost", compute::JoinNames(lost, ",")));
+  kind_ = RoleKind::kWriter;
+  change_ =
+      Change{kind_, absl::UnavailableError("the volume is being repaired: connect again"), lost};
+  repairs_without_ = lost;
+  changed_.notify_all();
+  return true;
 }
 
 void Node::Fail(const absl::Status& error) {
@@ -318,6 +353,11 @@ void Node::FillStatus(v1::ComputeStatus* status) const {
   for (const ComputeNodeAddress& node : flags_.compute_nodes) {
     v1::ComputeNodeAddress* named = status->add_compute_nodes();
     named->set_node(node.node);
+    named->set_address(node.address);
+  }
+  for (const StorageNodeAddress& node : flags_.storage_nodes) {
+    v1::StorageEndpoint* named = status->add_storage_endpoints();
+    named->set_node(node.member.node);
     named->set_address(node.address);
   }
   std::shared_lock lock(role_mutex_);

@@ -22,6 +22,7 @@
 #include "compute-node/server/region_distances.h"
 #include "compute-node/server/role.h"
 #include "compute-node/server/sql_channel.h"
+#include "compute-node/server/volume_repair.h"
 #include "doors/console/console_door.h"
 #include "doors/http/hrana_door.h"
 #include "doors/mysql/mysql_server.h"
@@ -47,12 +48,17 @@ class Node final : public NodeControl, private RoleHost {
   absl::Status UndoReplace(const v1::UndoReplaceRequest& request) override;
   absl::Status Promote(const v1::PromoteRequest& request, v1::PromoteResponse* response) override;
   absl::Status HandOver() override;
+  absl::Status RepairVolume(const v1::RepairVolumeRequest& request,
+                            v1::RepairVolumeResponse* response) override {
+    return repair_.Step(request, response);
+  }
 
  private:
   class Metrics;
   struct Change {
     RoleKind next;
     absl::Status why;
+    compute::NodeNames lost = {};  // for a writer that repairs
   };
 
   // --- RoleHost
@@ -71,6 +77,10 @@ class Node final : public NodeControl, private RoleHost {
   absl::Status StartRole(RoleKind kind);
   void StopRole(const absl::Status& why);
   void RunChanges();  // the thread of roles
+  // See VolumeRepair::Reopen.
+  bool Reopen(const compute::NodeNames& lost, VolumeEpoch seen);
+  // Tells SQL clients why the volume is not open.
+  void ExplainWait(const v1::ComputeStatus& status);
   // `otherwise` while the node is between two roles.
   template <typename Result>
   Result WithRole(const std::function<Result(Role&)>& use, Result otherwise) const;
@@ -99,6 +109,8 @@ class Node final : public NodeControl, private RoleHost {
   doors::PlanetscaleDoor planetscale_{&door_sessions_, &hrana_, &users_.authenticator()};
   RegionDistances distances_{flags_.other_regions};
   ClusterLook look_{flags_, this};
+  VolumeRepair repair_{flags_, this,
+                       [this](const auto& lost, VolumeEpoch seen) { return Reopen(lost, seen); }};
   std::unique_ptr<doors::ConsoleDoor> console_;
   std::unique_ptr<doors::ServerTls> door_tls_;  // null: no TLS
   std::unique_ptr<doors::HttpServer> http_;     // null: not asked for
@@ -112,6 +124,8 @@ class Node final : public NodeControl, private RoleHost {
   std::condition_variable changed_;
   RoleKind kind_;  // what the node is, or is about to be
   std::optional<Change> change_;
+  compute::NodeNames repairs_without_;  // declared lost to this writer, or to the one that is due
+  VolumeEpoch reopened_after_;          // the newest epoch that a repair has ended
   bool is_stopping_ = false;
   bool is_ready_ = false;     // as the role says; users must be known, too
   std::string http_address_;  // as others reach it; empty: nowhere

@@ -54,6 +54,7 @@ struct RoleHandover {
   std::optional<protocol::VolumeClaim> claim;
   bool takes_region = false;  // this region kept another one's log, and is to write
   bool was_promoted = false;  // as a reader: in a following region it replaces the mirror
+  compute::NodeNames lost;    // storage nodes that the operator declared lost, for the next writer
 };
 
 struct PromotionAnswer {

@@ -47,6 +47,7 @@ absl::Status WriterRole::Start() {
   options.history = std::exchange(context_.handover.history, {});
   const bool takes_region = std::exchange(context_.handover.takes_region, false);
   options.recovery.takes_region = takes_region;
+  options.recovery.lost = std::exchange(context_.handover.lost, {});
   ASSIGN_OR_RETURN(volume_, compute::WriterVolume::Make(std::move(options),
                                                         MakePeers(context_.flags, &timers_)));
   log_ = std::make_unique<VolumeBackend>(

@@ -220,6 +220,15 @@ void WriterVolume::Perform(Opening::Duty duty) {
               answer(
                   [&](Opening& opening, Instant now) { opening.SegmentCreated(node, reply, now); });
             });
+  } else if (auto* copy = std::get_if<Opening::CreateCopy>(&duty)) {
+    peer_named(copy->node)
+        ->CreateSegment(
+            copy->duty.request, kCreateTimeout,
+            [answer, asked = copy->duty](const absl::StatusOr<protocol::SegmentStatus>& reply) {
+              answer([&](Opening& opening, Instant now) {
+                opening.CopyCreated(asked, reply.status(), now);
+              });
+            });
   } else if (auto* raise = std::get_if<Opening::RaiseEpoch>(&duty)) {
     const auto done = [answer, member = raise->duty.member, round = raise->duty.round](
                           const absl::StatusOr<protocol::SegmentStatus>& reply) {

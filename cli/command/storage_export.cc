@@ -1,0 +1,130 @@
+// See storage_export.h.
+#include "cli/command/storage_export.h"
+
+#include <grpcpp/grpcpp.h>
+
+#include <map>
+#include <utility>
+
+#include "absl/time/clock.h"
+#include "backup/files/volume_export.h"
+#include "cli/command/compute_nodes.h"
+#include "cluster/status_client.h"
+#include "common/base/status.h"
+#include "common/rpc/status.h"
+#include "common/rpc/storage_wire.h"
+#include "compute-node/recovery/stored_volume.h"
+#include "sextant/v1/storage.grpc.pb.h"
+
+namespace sextant::cli {
+namespace {
+
+class GrpcStorageReader final : public compute::StorageReader {
+ public:
+  explicit GrpcStorageReader(std::vector<std::string> addresses)
+      : addresses_(std::move(addresses)) {}
+
+  compute::NodeAnswers GetStatuses() override {
+    compute::NodeAnswers answers;
+    const auto replies = AskStorageNodes(addresses_, kStatusDeadline, &channels_);
+    for (size_t i = 0; i < replies.size(); ++i) {
+      absl::StatusOr<protocol::NodeStatus> status =
+          replies[i].ok() ? rpc::FromProto(*replies[i]) : replies[i].status();
+      if (!status.ok()) {
+        last_error_ = status.status();
+        continue;
+      }
+      address_of_[replies[i]->node()] = addresses_[i];
+      answers[replies[i]->node()] = *std::move(status);
+    }
+    return answers;
+  }
+
+  absl::StatusOr<protocol::ReadLogReply> ReadLog(const std::string& node,
+                                                 const protocol::ReadLogRequest& request) override {
+    v1::ReadLogResponse response;
+    RETURN_IF_ERROR(Call<v1::ReadLogRequest>(node, &Stub::ReadLog, request, &response));
+    return rpc::FromProto(response, request.segment);
+  }
+
+  absl::StatusOr<protocol::ReadPagesReply> ReadPages(
+      const std::string& node, const protocol::ReadPagesRequest& request) override {
+    v1::ReadPagesResponse response;
+    RETURN_IF_ERROR(Call<v1::ReadPagesRequest>(node, &Stub::ReadPages, request, &response));
+    return rpc::FromProto(response, request);
+  }
+
+  // Why no node has answered, such as a missing certificate; OK if one has.
+  absl::Status CheckReached() const { return address_of_.empty() ? last_error_ : absl::OkStatus(); }
+
+ private:
+  using Stub = v1::StorageService::Stub;
+  static constexpr absl::Duration kStatusDeadline = absl::Seconds(3);
+  static constexpr absl::Duration kReadDeadline = absl::Seconds(30);
+
+  template <typename Message, typename Method, typename Request, typename Response>
+  absl::Status Call(const std::string& node, Method method, const Request& request,
+                    Response* response) {
+    Stub stub(channels_.To(address_of_.at(node)));
+    grpc::ClientContext context;
+    context.set_deadline(absl::ToChronoTime(absl::Now() + kReadDeadline));
+    Message message;
+    rpc::ToProto(request, &message);
+    return rpc::FromGrpc((stub.*method)(&context, message, response), node);
+  }
+
+  const std::vector<std::string> addresses_;
+  KeptChannels channels_;
+  std::map<std::string, std::string> address_of_;  // by node
+  absl::Status last_error_;
+};
+
+absl::StatusOr<Lsn> ScanStorage(GrpcStorageReader* storage, const backup::TakePage& take) {
+  absl::StatusOr<compute::StoredVolume> volume = compute::StoredVolume::Open(storage);
+  RETURN_IF_ERROR(storage->CheckReached());
+  RETURN_IF_ERROR(volume.status());
+  bool wants_more = true;
+  for (PageNo next(0); wants_more && next.value() < volume->geometry().PageCount();) {
+    ASSIGN_OR_RETURN(std::vector<page::PageImage> pages,
+                     volume->ReadPages(next, rpc::kMaxPagesPerRead));
+    for (page::PageImage& page : pages) {
+      page.bytes.resize(volume->geometry().page_bytes);  // a page that was never written
+      wants_more = wants_more && take(page.bytes);
+      next = next.Next();
+    }
+  }
+  RETURN_IF_ERROR(volume->Confirm());
+  return volume->vdl();
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<std::string>> StorageEndpoints(const GlobalOptions& options) {
+  RETURN_IF_ERROR(CheckMode(options, "log"));
+  if (options.endpoints.empty()) {
+    ASSIGN_OR_RETURN(const ClusterState state, LoadRunningCluster(options));
+    return state.StorageAddresses();
+  }
+  ASSIGN_OR_RETURN(const WriterAnswer node, AskWriterOfVolume(options));
+  std::vector<std::string> addresses;
+  for (const v1::StorageEndpoint& storage : node.status.storage_endpoints()) {
+    addresses.push_back(storage.address());
+  }
+  if (!addresses.empty()) return addresses;
+  return absl::UnavailableError(
+      "the compute node does not name its storage nodes: it runs an earlier release, or it "
+      "requires "
+      "the operator's certificate (--tls-cert)");
+}
+
+absl::StatusOr<backup::CopiedDatabase> ExportFromStorage(const std::vector<std::string>& addresses,
+                                                         const std::string& path,
+                                                         backup::WholeFile::Existing existing,
+                                                         const backup::Progress& progress) {
+  GrpcStorageReader storage(addresses);
+  return backup::ExportPages(
+      [&storage](const backup::TakePage& take) { return ScanStorage(&storage, take); }, path,
+      existing, progress);
+}
+
+}  // namespace sextant::cli

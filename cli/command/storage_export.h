@@ -1,0 +1,26 @@
+// Exports the database straight from the storage nodes, without a compute node.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "backup/files/database_scan.h"
+#include "backup/files/whole_file.h"
+#include "cli/command/context.h"
+
+namespace sextant::cli {
+
+// The storage nodes, members and spares, of the cluster or region in --dir, or those that the
+// compute nodes at --endpoints name.
+absl::StatusOr<std::vector<std::string>> StorageEndpoints(const GlobalOptions& options);
+
+// Writes a SQLite file that contains every commit acknowledged before the call. It needs three
+// whole copies of each protection group and claims no epoch. UNAVAILABLE: too few copies answer.
+// Other errors as backup::ExportVolume.
+absl::StatusOr<backup::CopiedDatabase> ExportFromStorage(const std::vector<std::string>& addresses,
+                                                         const std::string& path,
+                                                         backup::WholeFile::Existing existing,
+                                                         const backup::Progress& progress);
+
+}  // namespace sextant::cli

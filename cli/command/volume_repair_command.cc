@@ -1,0 +1,180 @@
+// `sextant volume repair`: declares storage nodes lost, and waits until six copies exist again.
+#include <iostream>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <set>
+
+#include "absl/strings/str_join.h"
+#include "absl/time/clock.h"
+#include "cli/command/compute_nodes.h"
+#include "cli/command/context.h"
+#include "cluster/compute_client.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/rpc/flag_checks.h"
+
+namespace sextant::cli {
+namespace {
+
+using RepairReport = v1::RepairVolumeResponse;
+
+constexpr absl::Duration kRepairPoll = absl::Milliseconds(200);
+constexpr absl::Duration kRepairCallTimeout = absl::Seconds(30);
+constexpr absl::Duration kRepairProgressInterval = absl::Seconds(1);
+// Once a repair is under way, it outlasts a failover or a storage node that restarts.
+constexpr absl::Duration kRepairErrorTimeout = absl::Seconds(15);
+
+struct RepairFlags {
+  std::vector<std::string> lost;
+  int64_t timeout_ms = 0;  // 0: none
+};
+
+absl::StatusOr<RepairReport> CallRepair(const GlobalOptions& options, const RepairFlags& flags) {
+  ASSIGN_OR_RETURN(const WriterAnswer node, AskWriterOfVolume(options));
+  absl::StatusOr<RepairReport> report = RepairVolume(node.address, flags.lost, kRepairCallTimeout);
+  if (absl::IsDeadlineExceeded(report.status())) {
+    return absl::UnavailableError(report.status().message());
+  }
+  if (!absl::IsUnimplemented(report.status())) return report;
+  return absl::FailedPreconditionError(Text(
+      "compute node ", node.status.node(), " runs a release that cannot repair: upgrade it first"));
+}
+
+int FailRepair(const absl::Status& status) {
+  return Fail(status, absl::IsUnavailable(status)
+                          ? "a repair needs a running compute node (`sextant cluster start "
+                            "writer --no-wait`); repeating the command continues it"
+                          : "");
+}
+
+// The command that declares every missing node lost; empty if none is missing.
+std::string RepairCommandFor(const GlobalOptions& options, const RepairReport& report) {
+  std::set<std::string> nodes(report.silent().begin(), report.silent().end());
+  nodes.insert(report.empty().begin(), report.empty().end());
+  if (nodes.empty() || report.state() == RepairReport::NO_READ_QUORUM) return "";
+  return Text("sextant volume repair --lost ", absl::StrJoin(nodes, ","),
+              options.endpoints.empty()
+                  ? Text(" --dir ", options.dir)
+                  : Text(" --endpoints ", absl::StrJoin(options.endpoints, ",")));
+}
+
+struct RepairStateText {
+  const char* name;
+  const char* meaning;
+};
+RepairStateText TextOfRepairState(const RepairReport& report) {
+  switch (report.state()) {
+    case RepairReport::NO_READ_QUORUM:
+      return {"no-read-quorum", "too few copies are left for a repair or an export"};
+    case RepairReport::NO_WRITE_QUORUM:
+      return {"no-write-quorum", "the volume cannot be written; it can be exported and repaired"};
+    case RepairReport::DEGRADED:
+      return {"degraded", report.is_open() ? "the volume is open, but copies are missing or behind"
+                                           : "a write quorum exists, but no writer is open"};
+    case RepairReport::WHOLE:
+      return {"whole", "the volume is open for writing, with six copies of every protection group"};
+    default:
+      return {"unknown", "the compute node reports a state that this program does not know"};
+  }
+}
+
+void PrintRepairReport(const GlobalOptions& options, const RepairReport& report) {
+  const RepairStateText state = TextOfRepairState(report);
+  const std::string command = RepairCommandFor(options, report);
+  if (options.json()) {
+    const auto list = [](const auto& field) { return std::vector(field.begin(), field.end()); };
+    return PrintJson({{"state", state.name},
+                      {"open", report.is_open()},
+                      {"groups_by_copies", list(report.groups_by_copies())},
+                      {"silent", list(report.silent())},
+                      {"empty", list(report.empty())},
+                      {"obstacle", report.obstacle()},
+                      {"command", command}});
+  }
+  std::cout << state.meaning << "\n";
+  if (report.state() == RepairReport::WHOLE) return;
+  for (int copies = 0; copies < report.groups_by_copies_size(); ++copies) {
+    if (report.groups_by_copies(copies) == 0) continue;
+    std::cout << "copies      " << copies << " of 6 in " << report.groups_by_copies(copies)
+              << " protection group(s)\n";
+  }
+  const auto print = [](const char* label, const std::string& text) {
+    if (!text.empty()) std::cout << label << text << "\n";
+  };
+  print("no answer   ", absl::StrJoin(report.silent(), ", "));
+  print("no segment  ", absl::StrJoin(report.empty(), ", "));
+  print("obstacle    ", report.obstacle());
+  print("Start these nodes with their data if you can. If they are lost for good, run:\n  ",
+        command);
+}
+
+// Repeats the call until the volume is whole.
+absl::StatusOr<RepairReport> AwaitRepair(const GlobalOptions& options, const RepairFlags& flags) {
+  const absl::Time deadline = flags.timeout_ms == 0
+                                  ? absl::InfiniteFuture()
+                                  : absl::Now() + absl::Milliseconds(flags.timeout_ms);
+  absl::Time errors_end_it_at = absl::InfinitePast();
+  absl::Time next_line_at = absl::InfinitePast();
+  std::string shown;
+  for (;; absl::SleepFor(kRepairPoll)) {
+    absl::StatusOr<RepairReport> report = CallRepair(options, flags);
+    const absl::Time now = absl::Now();
+    if (report.ok() ? report->state() == RepairReport::WHOLE : now >= errors_end_it_at) {
+      return report;
+    }
+    if (report.ok()) errors_end_it_at = now + kRepairErrorTimeout;
+    const std::string progress =
+        report.ok() ? report->progress() : std::string(report.status().message());
+    if (now >= deadline) {
+      return absl::UnavailableError(Text("the repair is not finished (", progress,
+                                         "): repeat `sextant volume repair` to continue it"));
+    }
+    if (progress == shown || now < next_line_at) continue;
+    std::cerr << progress << "\n";
+    shown = progress;
+    next_line_at = now + kRepairProgressInterval;
+  }
+}
+
+// docs/PROTOCOL.md, "Repair": only the survivors can tell an old writer that it is fenced.
+void WarnOfSilentComputeNodes(const GlobalOptions& options) {
+  const auto nodes = AskAllComputeNodes(options);
+  if (!nodes.ok()) return;
+  for (const ComputeNodeAnswer& node : *nodes) {
+    if (node.status.ok()) continue;
+    std::cerr << "warning: compute node " << node.address << " does not answer; make sure that it "
+              << "is stopped before the lost storage nodes return with their data\n";
+  }
+}
+
+int RunRepair(const GlobalOptions& options, const RepairFlags& flags) {
+  const absl::StatusOr<RepairReport> report =
+      flags.lost.empty() ? CallRepair(options, flags) : AwaitRepair(options, flags);
+  if (!report.ok()) return FailRepair(report.status());
+  if (!flags.lost.empty()) WarnOfSilentComputeNodes(options);
+  PrintRepairReport(options, *report);
+  return report->state() == RepairReport::WHOLE ? kExitOk : kExitFailed;
+}
+
+}  // namespace
+
+void AddVolumeRepairVerb(CLI::App* noun, Cli* cli) {
+  const auto flags = std::make_shared<RepairFlags>();
+  CLI::App* verb = noun->add_subcommand(
+      "repair", "Rebuilds six copies after storage nodes were lost; three copies are enough.");
+  AddGlobalOptions(verb, &cli->options, Reach::kAnyCluster);
+  verb->add_option("--lost", flags->lost,
+                   "Declares these storage nodes lost. Without it, the command only reports.")
+      ->delimiter(',')
+      ->type_name("NODE,...");
+  verb->add_option("--timeout-ms", flags->timeout_ms,
+                   "Waits at most this long (default: no limit).")
+      ->check(rpc::kAboveZero);
+  verb->footer(
+      "Declare a node lost only if it is off or empty, not if it is merely unreachable. See "
+      "docs/OPERATIONS.md, \"Three storage nodes are lost\".");
+  verb->callback(
+      [cli, flags] { cli->run = [cli, flags] { return RunRepair(cli->options, *flags); }; });
+}
+
+}  // namespace sextant::cli

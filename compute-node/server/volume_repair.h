@@ -1,0 +1,52 @@
+// VolumeRepair: the compute node's side of `sextant volume repair`.
+//
+// Each call surveys the storage nodes and takes the next step: it reopens the volume with the lost
+// nodes declared, or requests replacements of the open writer. All progress is stored on the
+// segments, so any compute node can continue a repair that was interrupted.
+//
+// Thread-safety: one call at a time. A call blocks while it asks the storage nodes.
+#pragma once
+
+#include <functional>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "cluster/status_client.h"
+#include "compute-node/recovery/survey.h"
+#include "compute-node/server/compute_flags.h"
+#include "compute-node/server/compute_service.h"
+
+namespace sextant::server {
+
+class VolumeRepair {
+ public:
+  // Makes the node a new writer whose recovery does without these storage nodes, unless that
+  // is under way (false). `seen`: the epoch in the node's status before the survey; 0 while it
+  // recovers.
+  using Reopen = std::function<bool(const compute::NodeNames& lost, VolumeEpoch seen)>;
+  // `flags` and `node` outlive it.
+  VolumeRepair(const ComputeFlags& flags, NodeControl* node, Reopen reopen);
+
+  // See RepairVolume in compute.proto.
+  absl::Status Step(const v1::RepairVolumeRequest& request, v1::RepairVolumeResponse* response);
+
+ private:
+  struct Findings {
+    v1::ComputeStatus own;  // taken before the storage nodes were asked
+    compute::NodeAnswers answers;
+    compute::NodeNames silent;
+    compute::Survey survey;
+  };
+
+  absl::Status CheckNames(const compute::NodeNames& lost) const;
+  absl::StatusOr<Findings> Inspect();
+  absl::Status Replace(const Findings& found, const compute::NodeNames& lost,
+                       v1::RepairVolumeResponse* response);
+
+  const ComputeFlags& flags_;
+  NodeControl& node_;
+  const Reopen reopen_;
+  cli::KeptChannels channels_;
+};
+
+}  // namespace sextant::server
