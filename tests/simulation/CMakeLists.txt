@@ -14,6 +14,7 @@ sextant_library(sextant_simulation RPC
                         network/network.cc network/streams.cc regions/mirror_host.cc regions/origin_link.cc regions/second_region.cc
                         regions/mirror_members.cc
                         run/day.cc run/edge.cc run/evening.cc run/last_look.cc run/promotion.cc run/runner.cc
+                        repair/export_check.cc repair/triple_loss.cc
                         sql/sql_clients.cc sql/sql_door.cc sql/sql_line.cc sql/sql_transport.cc
                         storage/storage_host.cc
                 DEPS sextant_client sextant_failover sextant_fault_load sextant_reader_volume sextant_region_book sextant_region_mirror sextant_sql_service sextant_storage_node sextant_store_codec sextant_writer_volume Boost::context
@@ -70,5 +71,7 @@ add_test(NAME simulation_copied_regions COMMAND sextant-simulator --regions --ev
 add_test(NAME simulation_changed_regions
          COMMAND sextant-simulator --regions --every-day --copied-regions --changed-regions --seeds 1-40)
 set_tests_properties(simulation_changed_regions PROPERTIES TIMEOUT 600 LABELS simulation COST 30)
+add_test(NAME simulation_repair COMMAND sextant-simulator --repair --seeds 1-150)
+set_tests_properties(simulation_repair PROPERTIES TIMEOUT 600 LABELS simulation COST 30)
 set_tests_properties(simulation_copied_regions simulation_fresh simulation_regions simulation_twice
                      PROPERTIES TIMEOUT 600 LABELS simulation COST 30) # begun early, or the run would end with them alone

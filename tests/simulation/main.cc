@@ -64,10 +64,14 @@ int ExecMutant(const std::string& mutant, char** argv) {
 }
 
 // Situations that a long run need not meet.
-std::set<Rare> NotWanted(const RegionChoice& regions) {
+std::set<Rare> NotWanted(const RegionChoice& regions, bool repairs) {
   // That an evening could not be judged in full is told, not wanted.
   std::set<Rare> rares = {Rare::kTooFewForDrill};
   if (!regions.changes_members) rares.insert(Rare::kMirrorChangedMembers);
+  if (!repairs) {
+    rares.insert({Rare::kExportedFromThree, Rare::kRepairInterrupted, Rare::kLostNodeReturned,
+                  Rare::kVolumeRepaired});
+  }
   if (!regions.copies_pages) rares.insert(Rare::kRegionCopiedPages);
   if (!regions.is_on) {
     rares.insert({Rare::kTwoMirrorsOpen, Rare::kRegionPromoted, Rare::kEdgePassedRegionOver});
@@ -80,6 +84,7 @@ int Run(Flags* flags) {
   run.commit = CommitOfSources();
   const std::string mutant = MutantName();
   run.replay = "build/bin/sextant-simulator" + (mutant.empty() ? "" : " --mutant " + mutant);
+  if (run.repairs) run.replay += " --repair";
   if (run.regions.is_on) run.replay += " --regions";
   if (run.regions.is_daily) run.replay += " --every-day";
   if (run.regions.changes_members) run.replay += " --changed-regions";
@@ -96,7 +101,7 @@ int Run(Flags* flags) {
   const double seconds =
       std::chrono::duration<double>(std::chrono::steady_clock::now() - start).count();
   const std::string never = result.report.seeds >= kSeedsThatMeetAll
-                                ? NeverMet(result.report, NotWanted(run.regions))
+                                ? NeverMet(result.report, NotWanted(run.regions, run.repairs))
                                 : "";
   if (!never.empty()) std::printf("situations that were never met: %s\n", never.c_str());
   std::printf("%s: %s%s\n  %.1f seeds a second, %llu violations\n",
@@ -140,6 +145,9 @@ int Main(int argc, char** argv) {
   app.add_flag("--copied-regions", flags.run.regions.copies_pages,
                "With --regions: the second region copies pages, where the log is collected")
       ->needs("--regions");
+  app.add_flag("--repair", flags.run.repairs,
+               "Loses three members after the faults of each run, and repairs the volume")
+      ->excludes("--regions");
   app.add_flag("--verbose", flags.run.is_verbose,
                "Tells the story of each seed, with simulated times");
   try {

@@ -3,6 +3,7 @@
 #include "tests/simulation/check/durable_index.h"
 
 #include "common/volume/mirror_claim.h"
+#include "compute-node/recovery/provisional.h"
 
 namespace sextant::simulation {
 
@@ -125,6 +126,7 @@ void DurableIndex::Keep(NodeNo node, const storage::SegmentState& state) {
   copy->holes.DropBefore(state.first_position);
   copy->told = std::max(copy->told, state.membership.epoch);
   copy->paged = std::max(copy->paged, state.log_start);
+  if (compute::IsProvisional(state.membership)) return;  // it says nothing of the group
   Learn(pg, state.membership);
   if (pg != PgId(0) || volume::MakerOf(state.membership.epoch) != state.epoch) return;
   copy->groups[state.epoch] = state.descriptor.geometry.pg_count;

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "compute-node/recovery/provisional.h"
+
 namespace sextant::simulation {
 namespace {
 
@@ -11,6 +13,17 @@ bool HaveSetInCommon(const volume::Membership& a, const volume::Membership& b) {
   return std::ranges::any_of(sets_of_a.sets(), [&](quorum::SlotSet set) {
     return std::ranges::find(sets_of_b.sets(), set) != sets_of_b.sets().end();
   });
+}
+
+// Whether `next` is one set of `before` with at most one other member, so that their write quorums
+// meet.
+bool IsOneExchangeAway(const volume::Membership& before, const volume::Membership& next) {
+  const quorum::QuorumSets sets = before.Sets();
+  return next.changes.empty() && std::ranges::any_of(sets.sets(), [&](quorum::SlotSet set) {
+           return std::ranges::count_if(next.ActiveSlots(), [&](quorum::Slot slot) {
+                    return set.Contains(slot) && before.members[slot] == next.members[slot];
+                  }) >= quorum::kMembers - 1;
+         });
 }
 
 }  // namespace
@@ -27,9 +40,24 @@ void MembershipChecker::Durable(NodeNo node, const storage::StoreWrite& write) {
     if (geometries_.emplace(geometry.epoch, geometry).first->second != geometry) {
       sim_.Violate("I10", "two geometries ", geometry.epoch);
     }
-    Told(state.segment.pg, state.membership);
+    if (compute::IsProvisional(state.membership)) {
+      CheckOverruled(state.segment.pg, state.membership);
+    } else {
+      Told(state.segment.pg, state.membership);
+    }
     if (state.segment.pg == PgId(0)) CheckConfirmed(state.descriptor);
   }
+}
+
+// Every write quorum of a provisional membership must contain a member that knows a newer one.
+void MembershipChecker::CheckOverruled(PgId pg, const volume::Membership& provisional) {
+  const quorum::SlotSet newer = facts_.index.WhereEver(
+      pg, provisional,
+      [&](const DurableIndex::Copy& copy) { return copy.told > provisional.epoch; });
+  if (facts_.has_repair && HasOfEverySet(provisional, newer, quorum::kReadQuorum)) return;
+  sim_.Violate("I10", "pg ", pg, ": provisional membership ",
+               volume::FormatMembershipEpoch(provisional.epoch), " is stored while only ",
+               newer.size(), " of its members overrule it");
 }
 
 void MembershipChecker::CheckConfirmed(const volume::Descriptor& descriptor) {
@@ -59,12 +87,16 @@ void MembershipChecker::Told(PgId pg, const volume::Membership& membership) {
   if (in_effect == group.in_effect) return;
   // A group that is only being added may have been begun before, by somebody else.
   const bool is_first = group.in_effect.members.empty() || !facts_.index.IsPartOfVolume(pg);
-  if (!is_first && !HaveSetInCommon(in_effect, group.in_effect)) {
+  const bool is_repaired =
+      facts_.has_repair && !is_first && IsOneExchangeAway(group.in_effect, in_effect);
+  if (!is_first && !is_repaired && !HaveSetInCommon(in_effect, group.in_effect)) {
     sim_.Violate("I10", "pg ", pg, ": memberships ",
                  volume::FormatMembershipEpoch(group.in_effect.epoch), " and ",
                  volume::FormatMembershipEpoch(in_effect.epoch),
                  " came into effect one after the other and share no set");
   }
+  if (is_repaired && !HaveSetInCommon(in_effect, group.in_effect))
+    sim_.Count(Rare::kVolumeRepaired);
   if (in_effect.changes.size() == 2) sim_.Count(Rare::kTwoChangesInEffect);
   if (!is_first && in_effect.base != group.in_effect.base) sim_.Count(Rare::kChangeFinished);
   if (in_effect.changes.size() < group.in_effect.changes.size() &&

@@ -1,7 +1,7 @@
 // MembershipChecker: I10 (one number is one membership; consecutive ones share a set; who joins
 // holds what was acknowledged before another leaves; nobody who counts is dropped; a confirmed
 // group is taken over) and I11 (an amnesiac never votes). Memberships, judged by what lies on
-// disks.
+// disks. A repair may exchange one member at once; its provisional memberships are overruled.
 #pragma once
 
 #include <map>
@@ -35,6 +35,7 @@ class MembershipChecker final : public Checker {
   void Told(PgId pg, const volume::Membership& membership);
   static void Join(const volume::Membership& in_effect, bool is_first, Group* group);
   void CheckConfirmed(const volume::Descriptor& descriptor);
+  void CheckOverruled(PgId pg, const volume::Membership& provisional);
   void CheckDrop(NodeNo node, PgId pg);
   void CheckHeld(PgId pg, const volume::Membership& membership);
   void CheckVote(NodeNo node, PgId pg);

@@ -28,9 +28,23 @@ void RecoveryChecker::CheckSealed(VolumeEpoch epoch, uint32_t pg_count) {
     if (HasOfEverySet(members, sealed, quorum::kReadQuorum)) continue;
     // Two changes were undone. No commit and no finished change gets past these four.
     if (sealed.Intersect(members.base).size() >= quorum::kWriteQuorum) continue;
+    if (facts_.has_repair && IsSealedByRepaired(epoch, pg, sealed)) continue;
     sim_.Violate("I5", "VDL of epoch ", epoch, " chosen with ", sealed.size(), " members of pg ",
                  pg, " durably sealed");
   }
+}
+
+// An interrupted repair may have ended the changes that are in effect. A later recovery then reads
+// the repair's members, and one sealed set of the old ones stops their commits.
+bool RecoveryChecker::IsSealedByRepaired(VolumeEpoch epoch, PgId pg, quorum::SlotSet sealed) const {
+  const volume::Membership& newest = facts_.index.Newest(pg, epoch);
+  const quorum::SlotSet read = facts_.index.Where(
+      pg, newest, [epoch](const DurableIndex::Copy& copy) { return copy.sealed >= epoch; });
+  const quorum::QuorumSets in_effect = facts_.index.InEffect(pg).Sets();
+  return HasOfEverySet(newest, read, quorum::kReadQuorum) &&
+         std::ranges::any_of(in_effect.sets(), [sealed](quorum::SlotSet set) {
+           return set.Intersect(sealed).size() >= quorum::kReadQuorum;
+         });
 }
 
 void RecoveryChecker::CountSituations(VolumeEpoch epoch) {

@@ -22,6 +22,7 @@ class RecoveryChecker final : public Checker {
   void CheckSealed(VolumeEpoch epoch, uint32_t pg_count);
   void CheckSize(const compute::RecoveredVolume& volume);
   void CheckGroup(const compute::RecoveredVolume& volume, PgId pg);
+  bool IsSealedByRepaired(VolumeEpoch epoch, PgId pg, quorum::SlotSet sealed) const;
   void CountSituations(VolumeEpoch epoch);
 
   std::set<std::pair<VolumeEpoch, ComputeNo>> claimants_;

@@ -29,6 +29,12 @@ void ComputeHost::Start(bool takes_region) {
   life_->Run([this] { Open(); });
 }
 
+void ComputeHost::StartRepair(compute::NodeNames lost, absl::Duration lease) {
+  lost_ = std::move(lost);
+  lease_of_lost_ = lease;
+  Start();
+}
+
 compute::WriterVolumeOptions ComputeHost::Options() {
   const ComputePlan& plan = *world_.links.plan;
   std::vector<volume::Member> nodes;
@@ -37,6 +43,8 @@ compute::WriterVolumeOptions ComputeHost::Options() {
   options.create = world_.fresh;
   options.recovery.lal = plan.lals.at(compute_);
   options.recovery.takes_region = takes_region_;
+  options.recovery.lost = std::exchange(lost_, {});
+  options.recovery.lease_of_lost = lease_of_lost_;
   options.on_step = [this](const Opening& opening, const Writer* writer) {
     if (!Life::IsOver()) Stepped(opening, writer);
   };

@@ -37,6 +37,8 @@ class ComputeHost {
   // --- life
   // `takes_region`: from the one whose log this region has kept until now.
   void Start(bool takes_region = false);
+  // As a writer to which the operator has declared these nodes lost.
+  void StartRepair(compute::NodeNames lost, absl::Duration lease);
   void Kill();
   bool is_up() const { return running_ != nullptr; }
   ProcessId process() const { return process_; }
@@ -127,6 +129,8 @@ class ComputeHost {
   std::unique_ptr<Running> running_;
   std::optional<std::pair<compute::Recovery::Phase, int>> kill_in_;
   bool takes_region_ = false;
+  compute::NodeNames lost_;  // for the next start
+  absl::Duration lease_of_lost_;
 };
 
 }  // namespace sextant::simulation

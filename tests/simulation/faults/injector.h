@@ -33,6 +33,8 @@ class Injector {
   void Start();
   // Nothing strikes any more; what is down stays down.
   void Stop() { is_over_ = true; }
+  // Whether the node's segment counts against the fault budget.
+  bool IsInjured(NodeNo node, PgId pg) const;
 
  private:
   void Repeat(absl::Duration mean, void (Injector::*strike)());
@@ -74,7 +76,6 @@ class Injector {
   // If the member of `node` is injured too.
   Harm HarmOf(PgId pg, const volume::Membership& members, std::optional<NodeNo> node,
               bool for_good) const;
-  bool IsInjured(NodeNo node, PgId pg) const;
 
   // --- members (operator.cc)
   void ChangeMembers();

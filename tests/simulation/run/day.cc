@@ -3,6 +3,8 @@
 
 #include <utility>
 
+#include "tests/simulation/repair/triple_loss.h"
+
 namespace sextant::simulation {
 namespace {
 
@@ -176,12 +178,27 @@ void Day::Night() {
   }
 }
 
-Report Day::Run() {
+void Day::LoseThreeAndRepair() {
+  if (plan_.is_beyond_budget || sim_.loop.is_stopped()) return;
+  std::vector<ComputeHost*> computes;
+  for (const auto& compute : computes_) computes.push_back(compute.get());
+  TripleLoss loss({&checks_, &plan_, &network_, injector_.get(), &nodes_, computes});
+  if (!RunUntil(absl::Seconds(1), [&] { return loss.Strike(); })) return;
+  RunUntil(sim_.Between(absl::ZeroDuration(), absl::Seconds(2)), [&] { return loss.Struggle(); });
+  network_.JoinAll();
+  network_.Calm();
+  streams_.plan.reset_one_in = streams_.plan.damage_one_in = 0;
+  Await("the repair gives every group six copies", 6 * kPatience, [&] { return loss.Finish(); });
+  loss.End();
+}
+
+Report Day::Run(bool repairs) {
   Morning();
   injector_->Start();
   if (second_) second_->Start();
   if (edge_) edge_->Start();
   RunUntil(plan_.day, [] { return false; });
+  if (repairs) LoseThreeAndRepair();
   Evening();
   Night();
   Report& report = sim_.report;

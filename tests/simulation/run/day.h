@@ -26,8 +26,8 @@ class Day {
  public:
   Day(uint64_t seed, bool is_verbose, const RegionChoice& regions);
 
-  // Whole; the report says what came of it.
-  Report Run();
+  // Whole; the report says what came of it. `repairs`: three members are lost before the evening.
+  Report Run(bool repairs);
 
  private:
   static constexpr absl::Duration kPatience = absl::Seconds(20);  // simulated
@@ -39,6 +39,7 @@ class Day {
   void Morning();
   // Every process ends: its shells are taken down.
   void Night();
+  void LoseThreeAndRepair();
   // --- the end (evening.cc)
   void Evening();
   void EndFaults();

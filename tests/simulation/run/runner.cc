@@ -37,9 +37,9 @@ Report RunSeed(const RunOptions& options, uint64_t seed) {
   const std::string note =
       Note(options, seed, "the process ended itself: a broken invariant (see above) or a crash");
   std::snprintf(abort_note, sizeof(abort_note), "%s", note.c_str());
-  Report report = Day(seed, options.is_verbose, options.regions).Run();
+  Report report = Day(seed, options.is_verbose, options.regions).Run(options.repairs);
   if (!options.is_twice || !report.violation.empty()) return report;
-  const Report again = Day(seed, false, options.regions).Run();
+  const Report again = Day(seed, false, options.regions).Run(options.repairs);
   if (again.trace_hash != report.trace_hash) {
     report.violation = Text("the same seed took two courses: traces ", report.trace_hash, " and ",
                             again.trace_hash);
