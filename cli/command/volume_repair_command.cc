@@ -3,6 +3,7 @@
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <set>
+#include <utility>
 
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
@@ -29,16 +30,31 @@ struct RepairFlags {
   int64_t timeout_ms = 0;  // 0: none
 };
 
-absl::StatusOr<RepairReport> CallRepair(const GlobalOptions& options, const RepairFlags& flags) {
-  ASSIGN_OR_RETURN(const WriterAnswer node, AskWriterOfVolume(options));
-  absl::StatusOr<RepairReport> report = RepairVolume(node.address, flags.lost, kRepairCallTimeout);
-  if (absl::IsDeadlineExceeded(report.status())) {
-    return absl::UnavailableError(report.status().message());
+// The compute node that repairs. The command stays with it until it fails or another one has opened
+// the volume: a busy node may miss a status request, and two repairs would fence each other.
+class Repairer {
+ public:
+  explicit Repairer(const GlobalOptions& options) : options_(options) {}
+
+  absl::StatusOr<RepairReport> Call(const std::vector<std::string>& lost) {
+    const absl::StatusOr<WriterAnswer> node = AskWriterOfVolume(options_);
+    if (address_.empty()) RETURN_IF_ERROR(node.status());
+    if (node.ok() && (address_.empty() || node->status.phase() == "open")) address_ = node->address;
+    absl::StatusOr<RepairReport> report = RepairVolume(address_, lost, kRepairCallTimeout);
+    if (report.ok()) return report;
+    const std::string address = std::exchange(address_, "");
+    if (absl::IsDeadlineExceeded(report.status())) {
+      return absl::UnavailableError(report.status().message());
+    }
+    if (!absl::IsUnimplemented(report.status())) return report;
+    return absl::FailedPreconditionError(
+        Text("compute node ", address, " runs a release that cannot repair: upgrade it first"));
   }
-  if (!absl::IsUnimplemented(report.status())) return report;
-  return absl::FailedPreconditionError(Text(
-      "compute node ", node.status.node(), " runs a release that cannot repair: upgrade it first"));
-}
+
+ private:
+  const GlobalOptions& options_;
+  std::string address_;
+};
 
 int FailRepair(const absl::Status& status) {
   return Fail(status, absl::IsUnavailable(status)
@@ -116,8 +132,9 @@ absl::StatusOr<RepairReport> AwaitRepair(const GlobalOptions& options, const Rep
   absl::Time errors_end_it_at = absl::InfinitePast();
   absl::Time next_line_at = absl::InfinitePast();
   std::string shown;
+  Repairer repairer(options);
   for (;; absl::SleepFor(kRepairPoll)) {
-    absl::StatusOr<RepairReport> report = CallRepair(options, flags);
+    absl::StatusOr<RepairReport> report = repairer.Call(flags.lost);
     const absl::Time now = absl::Now();
     if (report.ok() ? report->state() == RepairReport::WHOLE : now >= errors_end_it_at) {
       return report;
@@ -149,7 +166,7 @@ void WarnOfSilentComputeNodes(const GlobalOptions& options) {
 
 int RunRepair(const GlobalOptions& options, const RepairFlags& flags) {
   const absl::StatusOr<RepairReport> report =
-      flags.lost.empty() ? CallRepair(options, flags) : AwaitRepair(options, flags);
+      flags.lost.empty() ? Repairer(options).Call({}) : AwaitRepair(options, flags);
   if (!report.ok()) return FailRepair(report.status());
   if (!flags.lost.empty()) WarnOfSilentComputeNodes(options);
   PrintRepairReport(options, *report);

@@ -99,7 +99,7 @@ TEST_F(VolumeRepairTest, AZoneAndOneMoreNodeLoseTheirDisks) {
 
 TEST_F(VolumeRepairTest, ManyCollectedGroupsAnInterruptionAndNodesThatReturn) {
   environment_ = "SEXTANT_COLLECT_LOG=64KiB SEXTANT_RETAIN_S=0 SEXTANT_READER_HOLD_S=0 ";
-  Must("cluster up", "--readers 1 --spares 3 --segment-size 1MiB --protection-groups 12");
+  Must("cluster up", "--readers 1 --spares 3 --segment-size 1MiB --protection-groups 20");
   for (int i = 0; i < 4; ++i) Insert(1000);
   EXPECT_TRUE(Await([&] {
     Insert(1);

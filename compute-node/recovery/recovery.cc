@@ -50,8 +50,10 @@ std::optional<quorum::Slot> Recovery::SlotOf(const std::string& node, PgId pg) c
 void Recovery::Start(Instant now) { Pursue(now); }
 
 void Recovery::Tick(Instant now) {
-  if (phase_ == Phase::kTruncate) Advance(now);
+  is_ticking_ = true;
+  if (phase_ == Phase::kTruncate || HasManyGroups()) Advance(now);
   Pursue(now);
+  is_ticking_ = false;
 }
 
 // --- discover
@@ -232,6 +234,7 @@ bool Recovery::IsEveryMemberFenced(PgId pg) const {
 }
 
 void Recovery::Advance(Instant now) {
+  if (WaitsForTick()) return;
   if (terms_.MustTakeOver(found_.memberships)) return AdvanceTakeOver();
   if (phase_ == Phase::kFence && fenced_.IsWriteQuorum()) {
     const bool goes_on = options_.adoption && options_.adoption->begins_there;

@@ -92,6 +92,7 @@ class Recovery {
     std::optional<Adoption> adoption;  // to keep another region's log; empty: to write
     // The segments may have kept another region's log: from now on this region writes.
     bool takes_region = false;
+    size_t max_eager_groups = 16;  // a volume with more moves on at ticks only
     NodeNames lost;  // storage nodes that the operator has declared lost; not with `adoption`
     // At least the lease of reads that a storage node grants.
     absl::Duration lease_of_lost = absl::Seconds(1);
@@ -155,6 +156,10 @@ class Recovery {
  private:
   size_t pg_count() const { return found_.memberships.size(); }
   bool IsMember(MemberAddress member) const;
+  // Advance and Pursue look at every group. After each answer of a large volume that would take
+  // quadratic time, and the answers would fall behind the retries.
+  bool HasManyGroups() const { return pg_count() > options_.max_eager_groups; }
+  bool WaitsForTick() const { return HasManyGroups() && !is_ticking_; }
   // Whether the reply is a member's answer to this very claim; a rival's claim restarts recovery.
   bool IsOurs(MemberAddress member, const protocol::SegmentStatus& status, Instant now);
 
@@ -239,6 +244,7 @@ class Recovery {
   Options options_;
   Phase phase_ = Phase::kDiscover;
   int attempts_ = 1;
+  bool is_ticking_ = false;
   Instant quiet_until_;  // no asking before
   DutyBook book_;
   std::vector<Duty> duties_;

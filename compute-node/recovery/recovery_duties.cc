@@ -10,6 +10,7 @@ namespace sextant::compute {
 std::vector<Recovery::Duty> Recovery::TakeDuties() { return std::exchange(duties_, {}); }
 
 void Recovery::Pursue(Instant now) {
+  if (WaitsForTick()) return;
   switch (phase_) {
     case Phase::kDiscover:
       return PursueNodes(now);

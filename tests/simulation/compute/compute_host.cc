@@ -29,9 +29,8 @@ void ComputeHost::Start(bool takes_region) {
   life_->Run([this] { Open(); });
 }
 
-void ComputeHost::StartRepair(compute::NodeNames lost, absl::Duration lease) {
-  lost_ = std::move(lost);
-  lease_of_lost_ = lease;
+void ComputeHost::StartRepair(Repair repair) {
+  repair_ = std::move(repair);
   Start();
 }
 
@@ -43,8 +42,10 @@ compute::WriterVolumeOptions ComputeHost::Options() {
   options.create = world_.fresh;
   options.recovery.lal = plan.lals.at(compute_);
   options.recovery.takes_region = takes_region_;
-  options.recovery.lost = std::exchange(lost_, {});
-  options.recovery.lease_of_lost = lease_of_lost_;
+  const Repair repair = std::exchange(repair_, {});
+  options.recovery.lost = repair.lost;
+  options.recovery.lease_of_lost = repair.lease;
+  if (repair.moves_at_ticks) options.recovery.max_eager_groups = 0;
   options.on_step = [this](const Opening& opening, const Writer* writer) {
     if (!Life::IsOver()) Stepped(opening, writer);
   };

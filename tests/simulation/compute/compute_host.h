@@ -38,7 +38,12 @@ class ComputeHost {
   // `takes_region`: from the one whose log this region has kept until now.
   void Start(bool takes_region = false);
   // As a writer to which the operator has declared these nodes lost.
-  void StartRepair(compute::NodeNames lost, absl::Duration lease);
+  struct Repair {
+    compute::NodeNames lost;
+    absl::Duration lease;
+    bool moves_at_ticks = false;  // as a volume with many groups does
+  };
+  void StartRepair(Repair repair);
   void Kill();
   bool is_up() const { return running_ != nullptr; }
   ProcessId process() const { return process_; }
@@ -129,8 +134,7 @@ class ComputeHost {
   std::unique_ptr<Running> running_;
   std::optional<std::pair<compute::Recovery::Phase, int>> kill_in_;
   bool takes_region_ = false;
-  compute::NodeNames lost_;  // for the next start
-  absl::Duration lease_of_lost_;
+  Repair repair_;  // for the next start
 };
 
 }  // namespace sextant::simulation

@@ -141,7 +141,7 @@ void TripleLoss::StartRepair(ComputeHost* host) {
     }
   }
   sim_.Tell("a repair begins without ", compute::JoinNames(lost_));
-  host->StartRepair(lost_, world_.plan->storage.read_lease);
+  host->StartRepair({lost_, world_.plan->storage.read_lease, sim_.rng.OneIn(3)});
   repairer_ = host;
 }
 
