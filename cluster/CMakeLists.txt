@@ -3,7 +3,7 @@
 sextant_library(sextant_cluster
                 SOURCES addresses.cc cluster_state.cc distances.cc end_on_signal.cc folder_lock.cc home.cc launch_command.cc
                         local_cluster.cc process.cc programs.cc regions.cc security.cc
-                DEPS sextant_access sextant_base sextant_json absl::time)
+                DEPS sextant_access sextant_base sextant_json sextant_run absl::time)
 sextant_library(sextant_cluster_client RPC
                 SOURCES change_outcome.cc compute_client.cc feature_use.cc picture.cc picture_json.cc region_json.cc
                         region_promotion.cc region_readiness.cc region_views.cc status_client.cc wholeness.cc

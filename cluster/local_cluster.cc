@@ -21,6 +21,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/json/json_text.h"
+#include "common/run/directory_origin.h"
 #include "common/volume/new_volume.h"
 
 namespace sextant::cli {
@@ -245,6 +246,14 @@ absl::Status LocalCluster::EnsureOwnAddresses() {
   if (!state_.is_copy && !is_old_copy) {
     // An old release made the folder, or wrote it last.
     return state_.writer().http.empty() ? GiveDoors(&state_) : absl::OkStatus();
+  }
+  for (const NodeState& node : state_.nodes) {
+    // A storage directory of an older release cannot tell that it is a copy.
+    const std::string data = DataPath(dir_, node.name);
+    std::error_code absent;
+    if (fs::exists(data + "/SEXTANT", absent) && !run::MarkDirectoryAsCopy(data)) {
+      return absl::UnavailableError(Text("cannot write to ", data, " that it is a copy"));
+    }
   }
   RETURN_IF_ERROR(GiveAddresses(&state_));
   progress_(

@@ -1,0 +1,64 @@
+// See directory_origin.h.
+#include "common/run/directory_origin.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cstdio>
+#include <fstream>
+
+#include "common/base/crc32c.h"
+#include "common/base/text.h"
+
+namespace sextant::run {
+namespace {
+
+constexpr char kOriginFile[] = "/ORIGIN";
+constexpr uint64_t kUnknownOrigin = 0;
+
+std::optional<uint64_t> ReadOrigin(const std::string& path) {
+  uint64_t origin = 0;
+  if (std::ifstream(path + kOriginFile) >> origin) return origin;
+  return std::nullopt;
+}
+
+bool WriteOrigin(const std::string& path, uint64_t origin) {
+  const std::string file = path + kOriginFile;
+  const std::string draft = file + ".tmp";
+  const std::string text = Text(origin, "\n");
+  const int fd = open(draft.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+  if (fd < 0) return false;
+  const bool is_written =
+      write(fd, text.data(), text.size()) == static_cast<ssize_t>(text.size()) && fsync(fd) == 0;
+  close(fd);
+  return is_written && std::rename(draft.c_str(), file.c_str()) == 0;
+}
+
+}  // namespace
+
+std::optional<uint64_t> IdentityOfDirectory(const std::string& path) {
+  struct statx info {};
+  if (statx(AT_FDCWD, path.c_str(), 0, STATX_INO | STATX_BTIME, &info) != 0) return std::nullopt;
+  // The device number is left out: it can change when the disk is mounted again.
+  std::string text = Text(info.stx_ino);
+  if ((info.stx_mask & STATX_BTIME) != 0) {
+    text += Text(" ", info.stx_btime.tv_sec, ".", info.stx_btime.tv_nsec);
+  }
+  return uint64_t{1} << 32 | Crc32c(text);
+}
+
+uint64_t CopyIdOfDirectory(const std::string& path) {
+  const std::optional<uint64_t> identity = IdentityOfDirectory(path);
+  if (!identity) return 0;
+  const std::optional<uint64_t> origin = ReadOrigin(path);
+  if (origin) return *origin == *identity ? 0 : *identity;
+  WriteOrigin(path, *identity);  // on a full disk, the next start tries again
+  return 0;
+}
+
+bool MarkDirectoryAsCopy(const std::string& path) {
+  return ReadOrigin(path) || WriteOrigin(path, kUnknownOrigin);
+}
+
+}  // namespace sextant::run
