@@ -8,9 +8,9 @@ sextant_library(sextant_backup
                 SOURCES archive/backup.cc archive/manifest.cc archive/pieces.cc archive/proof.cc
                         files/database_scan.cc files/sqlite_check.cc files/sqlite_file.cc files/volume_export.cc
                         files/volume_import.cc files/whole_file.cc files/write_setting.cc
-                        restore/page_file.cc restore/replay.cc
+                        restore/inventory.cc restore/page_file.cc restore/replay.cc
                         target/archive.cc target/folder_target.cc target/patient_target.cc target/s3_target.cc
-                        target/sealer.cc target/target.cc
+                        target/pinned_target.cc target/sealer.cc target/target.cc
                 DEPS sextant_client sextant_moments sextant_newer_functions sextant_page_one sextant_run
                      absl::flat_hash_map absl::str_format CURL::libcurl sextant_json OpenSSL::Crypto
                      SQLite::SQLite3 ${ZSTD_LIBRARY})

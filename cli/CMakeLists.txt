@@ -17,7 +17,8 @@ sextant_library(sextant_cli RPC
        SQLite::SQLite3 ${EDIT_LIBRARY})
 
 sextant_binary(sextant RPC
-  SOURCES main.cc command/archive_command.cc command/as_of.cc command/backup_command.cc command/bench_command.cc command/binlog_command.cc command/certificate_command.cc command/cluster_command.cc command/cluster_start.cc
+  SOURCES command/archive_list.cc
+          main.cc command/archive_command.cc command/as_of.cc command/backup_command.cc command/bench_command.cc command/binlog_command.cc command/certificate_command.cc command/cluster_command.cc command/cluster_start.cc
           command/cluster_status.cc command/compare_command.cc command/compute_nodes.cc command/config_file.cc command/context.cc command/edge_routes.cc
           command/fault_command.cc command/misc_command.cc command/ping_command.cc
           command/promote_command.cc command/region_command.cc command/region_list.cc command/region_relay.cc command/region_start.cc command/route_command.cc command/route_options.cc command/segment_command.cc command/sql_command.cc

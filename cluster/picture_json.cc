@@ -96,7 +96,13 @@ Json ArchiveJson(const v1::ArchiveProgress& archive) {
           {"behind_seconds", archive.behind_seconds()},
           {"trouble", archive.trouble()},
           {"doing", archive.doing()},
-          {"snapshot_trouble", archive.snapshot_trouble()}};
+          {"snapshot_trouble", archive.snapshot_trouble()},
+          {"up_to_date", archive.lsn() > 0 && archive.behind_seconds() == 0},
+          {"checked_seconds",
+           archive.has_checked_seconds() ? Json(archive.checked_seconds()) : Json(nullptr)},
+          {"timeline", archive.timeline()},
+          {"loss", archive.loss()},
+          {"is_refused", archive.is_refused()}};
 }
 
 Json WriterJson(const WriterPicture& writer) {
@@ -124,7 +130,8 @@ std::string PictureToJson(const ClusterPicture& picture, bool indent) {
   json["streaming_members"] =
       picture.streaming_members < 0 ? Json(nullptr) : Json(picture.streaming_members);
   const v1::ArchiveProgress& archive = picture.writer.archive;
-  json["archive"] = archive.to().empty() ? Json(nullptr) : ArchiveJson(archive);
+  const bool is_archived = !archive.to().empty() || !archive.trouble().empty();
+  json["archive"] = is_archived ? ArchiveJson(archive) : Json(nullptr);
   json["readers"] = Json::array();
   for (const ReaderPicture& reader : picture.readers) json["readers"].push_back(ReaderJson(reader));
   const ReaderPicture* const next = NextWriter(picture);

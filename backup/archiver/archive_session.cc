@@ -8,7 +8,9 @@
 
 #include "backup/archiver/pace.h"
 #include "backup/archiver/snapshot.h"
+#include "backup/archiver/starting_point.h"
 #include "backup/archiver/tidy.h"
+#include "backup/moments/upkeep.h"
 #include "backup/target/patient_target.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -20,121 +22,200 @@ namespace {
 
 constexpr absl::Duration kChoreInterval = absl::Seconds(5);
 constexpr absl::Duration kTidyInterval = absl::Minutes(10);
+constexpr absl::Duration kTidyIntervalWhenFull = absl::Seconds(10);
 // After a snapshot that could not be taken, or proved.
 constexpr absl::Duration kShortestPause = absl::Seconds(2);
 constexpr absl::Duration kLongestPause = absl::Hours(1);
+// After log that could not be stored.
+constexpr absl::Duration kShortestRest = absl::Seconds(1);
+constexpr absl::Duration kLongestRest = absl::Seconds(10);
 
 int64_t NowUs() { return absl::ToUnixMicros(run::WallTime()); }
 
 }  // namespace
 
-ArchiveSession::ArchiveSession(compute::WriterVolume* volume, ArchiveSetting setting,
-                               ArchiverOptions options, std::function<absl::Status()> goes_on)
+ArchiveSession::ArchiveSession(compute::WriterVolume* volume, SettingKeeper* keeper,
+                               ArchiveSetting setting, ArchiverOptions options,
+                               std::function<absl::Status()> goes_on)
     : volume_(*volume),
+      keeper_(*keeper),
       setting_(std::move(setting)),
       options_(std::move(options)),
       goes_on_(std::move(goes_on)),
       chore_pause_(kShortestPause) {
-  if (auto hold = volume_.OpenView(volume_.status().progress.pgmrpl); hold.ok()) {
+  if (setting_.is_suspended) {
+    progress_.is_refused = true;
+  } else if (auto hold = volume_.OpenView(volume_.status().progress.pgmrpl); hold.ok()) {
     hold_ = *std::move(hold);
   }
 }
 
 ArchiveProgress ArchiveSession::progress() const {
   std::lock_guard lock(mutex_);
-  return progress_;
+  ArchiveProgress progress = progress_;
+  progress.is_target_silent = progress.listed_at && run::Now() > overdue_at_;
+  if (progress.is_target_silent) {
+    progress.lsn = Lsn();
+    progress.listed_at.reset();
+  }
+  return progress;
 }
 
 absl::Status ArchiveSession::Step() {
+  if (setting_.is_suspended) return Refusal(Admission::kCopy, setting_);
   if (archive_ == nullptr) RETURN_IF_ERROR(Open());
-  if (shipper_ == nullptr) RETURN_IF_ERROR(Begin());
-  const absl::Status shipped = shipper_->Step();
-  const ArchivedPoint point = shipper_->point();
-  {
-    std::lock_guard lock(mutex_);
-    progress_.lsn = point.lsn;
-    progress_.time_us = point.time_us;
+  const bool was_well = watch_->verdict().ok();
+  if (watch_->Step()) {
+    is_assessment_due_ = true;
+    const absl::StatusOr<Sealer> key = Sealer::Make(setting_.key_file);
+    has_stale_key_ = key.ok() && !key->HasSameKey(archive_->sealer());
+    if (!was_well) next_ship_ = next_look_ = Instant();
   }
-  if (absl::IsOutOfRange(shipped) && !chores_.is_busy()) shipper_ = nullptr;
-  RETURN_IF_ERROR(shipped);
-  ContinueChores();
-  return absl::OkStatus();
+  if (const std::optional<absl::Status> result = chores_.TakeResult()) EndChore(*result);
+  absl::Status trouble = watch_->verdict();
+  if (trouble.ok()) {
+    trouble = Ship();
+  } else {
+    is_assessment_valid_ = false;
+  }
+  if (watch_->is_refused() && !chores_.is_busy()) {
+    // The storage nodes need not keep log for an archive that belongs to somebody else.
+    hold_ = nullptr;
+    shipper_ = nullptr;
+  }
+  Publish();
+  ContinueChores(trouble);
+  return trouble;
 }
 
 absl::Status ArchiveSession::Flush() {
-  return shipper_ != nullptr ? shipper_->Flush() : absl::OkStatus();
+  const bool may_ship = shipper_ != nullptr && watch_->verdict().ok() && !is_log_held_;
+  return may_ship ? shipper_->Flush(volume_.vdl()) : absl::OkStatus();
 }
 
 absl::Status ArchiveSession::Open() {
   ASSIGN_OR_RETURN(Sealer sealer, Sealer::Make(setting_.key_file));
   ASSIGN_OR_RETURN(std::shared_ptr<Target> target, options_.open_target(setting_.to));
-  target = std::make_shared<PatientTarget>(std::move(target), goes_on_);
-  ASSIGN_OR_RETURN(archive_, Archive::Open(std::move(target), std::move(sealer), volume_.volume()));
+  target_ =
+      std::make_shared<PinnedTarget>(std::make_shared<PatientTarget>(std::move(target), goes_on_));
+  archive_ = std::make_unique<Archive>(target_, std::move(sealer), volume_.volume());
+  watch_ = std::make_unique<TargetWatch>(&volume_, &keeper_, target_.get(), archive_.get(),
+                                         setting_, options_.check_interval);
+  check_ = std::make_unique<RestoreCheck>(archive_.get());
   return absl::OkStatus();
 }
 
-// `newest`: of those that can be read with this key.
-absl::StatusOr<std::vector<LogBase>> ArchiveSession::ReadBases(
-    const Catalog& catalog, std::optional<SnapshotId>* newest) const {
-  std::vector<LogBase> bases;
-  for (const Snapshot& snapshot : catalog.snapshots) {
-    if (!snapshot.is_usable()) continue;
-    const absl::StatusOr<PageIndex> index = archive_->GetIndex(snapshot.id);
-    if (absl::IsFailedPrecondition(index.status()) || absl::IsDataLoss(index.status())) continue;
-    RETURN_IF_ERROR(index.status());
-    bases.push_back({snapshot.id.lsn, index->pages});
-    *newest = snapshot.id;
+absl::Status ArchiveSession::Ship() {
+  if (is_log_gone_ && !chores_.is_busy()) shipper_ = nullptr;
+  const bool is_due = run::Now() >= next_ship_;
+  if (is_due) shipped_ = shipper_ == nullptr ? Begin() : absl::OkStatus();
+  // A loss must show even while the log cannot be stored.
+  if (shipper_ != nullptr && (is_due || is_assessment_valid_) && is_assessment_due_) {
+    shipped_.Update(Assess());
   }
-  return bases;
-}
-
-absl::StatusOr<ArchivedPoint> ArchiveSession::PointAt(Lsn lsn, int64_t time_us) {
-  ASSIGN_OR_RETURN(std::unique_ptr<compute::ReadView> view, volume_.OpenView(lsn));
-  return ArchivedPoint{.lsn = lsn, .time_us = time_us, .view = std::move(view)};
+  if (!is_due) return shipped_;
+  is_log_held_ &= needs_snapshot_;
+  if (shipped_.ok() && !is_log_held_) {
+    shipped_ = shipper_->Step();
+    is_log_gone_ |= absl::IsOutOfRange(shipped_);
+  }
+  ship_pause_ = shipped_.ok() ? absl::ZeroDuration()
+                              : std::clamp(2 * ship_pause_, kShortestRest, kLongestRest);
+  next_ship_ = run::Now() + ship_pause_;
+  if (ship_pause_ == kShortestRest) watch_->CheckSoon();
+  return shipped_;
 }
 
 absl::Status ArchiveSession::Begin() {
-  const Catalog catalog = archive_->catalog();
-  std::optional<SnapshotId> newest;
-  ASSIGN_OR_RETURN(std::vector<LogBase> bases, ReadBases(catalog, &newest));
-  Chain chain;
-  if (newest) chain = ChainFrom(catalog, *newest);
-  const Lsn vdl = volume_.vdl();
-  if (chain.reach > vdl) {
-    return absl::FailedPreconditionError(
-        Text("the archive in ", setting_.to, " goes on to LSN ", chain.reach,
-             ", which this volume has not reached: it is of a copy of this volume. Choose another "
-             "target with `sextant backup start`"));
+  ASSIGN_OR_RETURN(StartingPoint start, FindStartingPoint(&volume_, *archive_, is_log_gone_));
+  if (start.gap_after != Lsn()) {
+    NoteLoss(Text("the log between LSN ", start.gap_after, " and LSN ", start.point.lsn,
+                  " is not in the archive, and the volume no longer has it"));
   }
-  absl::StatusOr<ArchivedPoint> point = absl::OutOfRangeError("");
-  if (newest) point = PointAt(chain.reach, chain.time_us);
-  is_anew_ = absl::IsOutOfRange(point.status());
-  if (is_anew_) {
-    if (newest) {
-      spdlog::warn("the archive has a gap: log is gone that was not archived{}",
-                   rpc::Fields("target", setting_.to, "after", chain.reach, "through", vdl));
-    }
-    const auto steps =
-        volume_.CommitTimesIn(Lsn(vdl.value() - std::min<uint64_t>(1, vdl.value())), vdl);
-    point = PointAt(vdl, std::max(steps.empty() ? NowUs() : steps.back().time_us, chain.time_us));
-  }
-  RETURN_IF_ERROR(point.status());
-  spdlog::info("the log is archived{}", rpc::Fields("target", setting_.to, "after", point->lsn));
+  spdlog::info("the log is archived{}",
+               rpc::Fields("target", setting_.to, "after", start.point.lsn));
   shipper_ = std::make_unique<LogShipper>(&volume_, archive_.get(), options_.interval,
-                                          *std::move(point), std::move(bases));
+                                          std::move(start.point), std::move(start.bases));
+  needs_snapshot_ = start.needs_snapshot;
+  is_log_held_ = start.is_log_held;
+  is_log_gone_ = is_whole_ = is_assessment_valid_ = false;
+  is_assessment_due_ = true;
+  restorable_.reset();
   hold_ = nullptr;
   next_look_ = Instant();
+  // The first snapshot does not wait for a pause in the log.
+  const bool is_first = start.is_log_held || start.is_new;
+  if (is_first && !chores_.is_busy()) {
+    if (const absl::Status started = StartSnapshot(); !started.ok()) EndChore(started);
+  }
   return absl::OkStatus();
 }
 
-void ArchiveSession::ContinueChores() {
-  if (const std::optional<absl::Status> result = chores_.TakeResult()) EndChore(*result);
+absl::Status ArchiveSession::Assess() {
+  is_assessment_due_ = false;
+  const absl::StatusOr<Restorable> found = check_->Run();
+  is_assessment_valid_ = found.ok();
+  if (!found.ok()) {
+    is_assessment_due_ = true;
+    return found.status();
+  }
+  const Lsn point = shipper_->point().lsn;
+  const bool was_whole = std::exchange(is_whole_, found->reach != Lsn() && found->reach >= point);
+  if (was_whole && !is_whole_) {
+    NoteLoss(found->reach == Lsn()
+                 ? "the target has lost the archive's snapshots"
+                 : Text("the target has lost log between LSN ", found->reach, " and LSN ", point));
+    next_look_ = Instant();
+  } else if (found->has_found_damage ||
+             (was_whole && restorable_ && found->holes > restorable_->holes)) {
+    NoteLoss("the target has lost objects of the archive");
+  }
+  restorable_ = *found;
+  assessed_at_ = watch_->listed_at();
+  return absl::OkStatus();
+}
+
+void ArchiveSession::NoteLoss(const std::string& what) {
+  spdlog::warn("the archive has a hole{}", rpc::Fields("target", setting_.to, "cause", what));
+  std::lock_guard lock(mutex_);
+  progress_.loss =
+      Text("at ", absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", run::WallTime(), absl::UTCTimeZone()),
+           " the writer found that ", what, ": `sextant backup list` shows what can be restored");
+}
+
+void ArchiveSession::Publish() {
+  const bool is_known = is_assessment_valid_ && restorable_ && shipper_ != nullptr;
+  Lsn lsn = is_known ? restorable_->reach : Lsn();
+  if (is_known && is_whole_) lsn = std::max(lsn, shipper_->point().lsn);
+  std::lock_guard lock(mutex_);
+  progress_.lsn = lsn;
+  progress_.listed_at = is_known ? std::optional(assessed_at_) : std::nullopt;
+  progress_.is_refused = watch_->is_refused();
+  if (watch_->verdict().ok()) progress_.timeline = FormatTimeline(keeper_.timeline());
+  overdue_at_ = watch_->overdue_at();
+}
+
+// `trouble`: why the log is not archived now.
+void ArchiveSession::ContinueChores(const absl::Status& trouble) {
+  if (const std::optional<absl::Status> result = chores_.TakeResult()) return EndChore(*result);
+  if (chores_.is_busy() || !watch_->is_admitted()) return;
   const Instant now = run::Now();
-  if (chores_.is_busy() || !shipper_->is_even() || now < next_look_) return;
+  // Deleting does not wait for the rest: it may be what makes room for the rest.
+  const bool is_full =
+      absl::IsResourceExhausted(trouble) || absl::IsResourceExhausted(chore_result_);
+  if (!tidied_at_ || now >= *tidied_at_ + (is_full ? kTidyIntervalWhenFull : kTidyInterval)) {
+    tidied_at_ = now;
+    is_tidying_ = true;
+    return chores_.Start([this] {
+      return Tidy(&volume_, archive_.get(), setting_.keep, Tell("deletes what is too old", 0));
+    });
+  }
+  if (!trouble.ok() || is_assessment_due_ || !shipper_->is_even() || now < next_look_) return;
   next_look_ = now + kChoreInterval;
   const Catalog catalog = archive_->catalog();
-  const Chore chore = is_anew_ ? Chore::kTakeSnapshot
-                               : NextChore(catalog, shipper_->point().lsn, NowUs(), setting_.keep);
+  const Chore chore = needs_snapshot_ || !is_whole_
+                          ? Chore::kTakeSnapshot
+                          : NextChore(catalog, shipper_->point().lsn, NowUs(), setting_.keep);
   if (chore == Chore::kTakeSnapshot) {
     if (const absl::Status started = StartSnapshot(); !started.ok()) EndChore(started);
   } else if (chore == Chore::kProveSnapshot) {
@@ -142,25 +223,27 @@ void ArchiveSession::ContinueChores() {
         std::find_if(catalog.snapshots.rbegin(), catalog.snapshots.rend(),
                      [](const Snapshot& snapshot) { return snapshot.is_usable(); });
     chores_.Start([this, id = unproved->id] { return Prove(id, Tell("proves a snapshot", 0)); });
-  } else if (now >= next_tidy_) {
-    next_tidy_ = now + kTidyInterval;
-    chores_.Start([this] {
-      return Tidy(&volume_, archive_.get(), setting_.keep, Tell("deletes what is too old", 0));
-    });
   }
 }
 
 void ArchiveSession::EndChore(const absl::Status& result) {
-  if (result.ok()) is_anew_ = false;
   if (!result.ok() && !absl::IsCancelled(result)) {
     spdlog::warn("the archive's snapshots are behind{}",
                  rpc::Fields("target", setting_.to, "error", result));
   }
-  next_look_ = result.ok() ? Instant() : run::Now() + chore_pause_;
-  chore_pause_ = result.ok() ? kShortestPause : std::min(chore_pause_ * 2, kLongestPause);
+  if (std::exchange(is_tidying_, false)) {
+    if (absl::IsResourceExhausted(chore_result_)) next_look_ = Instant();
+  } else {
+    chore_result_ = result;
+    is_assessment_due_ = true;
+    // The held log is not read, so only the snapshot shows that its point is too old.
+    is_log_gone_ |= is_log_held_ && absl::IsOutOfRange(result);
+    next_look_ = result.ok() ? Instant() : run::Now() + chore_pause_;
+    chore_pause_ = result.ok() ? kShortestPause : std::min(chore_pause_ * 2, kLongestPause);
+  }
   std::lock_guard lock(mutex_);
   progress_.doing = "";
-  progress_.trouble = std::string(result.message());
+  progress_.trouble = std::string((result.ok() ? chore_result_ : result).message());
 }
 
 // The log that follows has to fit it, so it begins where nothing is on its way.
@@ -168,12 +251,17 @@ absl::Status ArchiveSession::StartSnapshot() {
   const ArchivedPoint point = shipper_->point();
   ASSIGN_OR_RETURN(const uint64_t pages, CountDatabasePages(&volume_, point));
   shipper_->AddBase({point.lsn, pages});
-  const SnapshotId id{
-      .lsn = point.lsn, .epoch = volume_.epoch(), .time_us = point.time_us, .taken_us = NowUs()};
+  const SnapshotId id{.lsn = point.lsn,
+                      .epoch = volume_.epoch(),
+                      .time_us = point.time_us,
+                      .taken_us = NowUs(),
+                      .tag = archive_->tag()};
   chores_.Start([this, point, pages, id]() -> absl::Status {
     const uint64_t bytes = pages * volume_.geometry().page_bytes;
     RETURN_IF_ERROR(
         TakeSnapshot(&volume_, archive_.get(), id, point, pages, Tell("takes a snapshot", bytes)));
+    needs_snapshot_ = false;
+    is_assessment_due_ = true;
     return Prove(id, Tell("proves a snapshot", 0));
   });
   return absl::OkStatus();
@@ -182,7 +270,8 @@ absl::Status ArchiveSession::StartSnapshot() {
 absl::Status ArchiveSession::Prove(const SnapshotId& id, const Pace& pace) {
   const auto find = [&] {
     const Catalog catalog = archive_->catalog();
-    return *std::ranges::find(catalog.snapshots, id, &Snapshot::id);
+    const auto found = std::ranges::find(catalog.snapshots, id, &Snapshot::id);
+    return found != catalog.snapshots.end() ? *found : Snapshot{.id = id};  // the target lost it
   };
   RETURN_IF_ERROR(ProveSnapshot(
       &volume_, archive_.get(), find(), [this] { return shipper_->point(); }, pace));
@@ -191,6 +280,7 @@ absl::Status ArchiveSession::Prove(const SnapshotId& id, const Pace& pace) {
         "a snapshot is damaged, or the log after it: `sextant backup list` tells more. Another one "
         "is taken");
   }
+  if (progress().is_refused) return absl::OkStatus();
   return Tidy(&volume_, archive_.get(), setting_.keep, pace);
 }
 

@@ -17,8 +17,7 @@ namespace {
 
 constexpr absl::Duration kStepInterval = absl::Milliseconds(200);
 constexpr absl::Duration kSettingInterval = absl::Seconds(1);  // at the setting
-constexpr absl::Duration kLongestRest = absl::Seconds(10);
-constexpr absl::Duration kSettingPatience = absl::Seconds(5);
+constexpr absl::Duration kFlushTimeout = absl::Seconds(5);
 
 // Commits go first, also before threads that this one starts. Linux has a niceness for each thread.
 void BeNice() {
@@ -28,8 +27,12 @@ void BeNice() {
 
 }  // namespace
 
-Archiver::Archiver(compute::WriterVolume* volume, ArchiverOptions options)
-    : volume_(*volume), options_(std::move(options)), thread_([this] { Run(); }) {}
+Archiver::Archiver(compute::WriterVolume* volume, compute::WriteTicketQueue* tickets,
+                   ArchiverOptions options)
+    : volume_(*volume),
+      options_(std::move(options)),
+      keeper_(volume, tickets),
+      thread_([this] { Run(); }) {}
 
 void Archiver::Stop() {
   Finish(absl::ZeroDuration());
@@ -46,15 +49,19 @@ void Archiver::Finish(absl::Duration patience) {
 
 ArchiverStatus Archiver::status() const {
   std::lock_guard lock(mutex_);
-  ArchiverStatus status{.setting = setting_, .trouble = std::string(trouble_.message())};
+  ArchiverStatus status{.setting = setting_};
+  // Without a setting, the only trouble of the archive is a setting that cannot be understood.
+  if (setting_ || absl::IsDataLoss(trouble_) || absl::IsUnimplemented(trouble_)) {
+    status.trouble = std::string(trouble_.message());
+  }
   if (session_ != nullptr) status.progress = session_->progress();
+  if (status.progress.is_target_silent) status.trouble = "the target does not answer";
   if (setting_ && status.progress.lsn < volume_.vdl()) status.behind = run::Now() - even_at_;
   return status;
 }
 
 void Archiver::Run() {
   BeNice();
-  absl::Duration pause = kStepInterval;
   std::unique_lock lock(mutex_);
   while (!is_stopping_) {
     lock.unlock();
@@ -64,10 +71,10 @@ void Archiver::Run() {
     trouble_ = absl::IsCancelled(done) ? absl::OkStatus() : done;
     if (!trouble_.ok() && is_news) {
       spdlog::warn("the log is not archived now{}", rpc::Fields("error", trouble_));
+    } else if (done.ok() && is_news && setting_) {
+      spdlog::info("the log is archived again{}", rpc::Fields("target", setting_->to));
     }
-    pause = trouble_.ok() ? kStepInterval
-                          : std::min(2 * std::max(pause, kSettingInterval / 2), kLongestRest);
-    changed_.wait_for(lock, pause, [this] { return is_stopping_; });
+    changed_.wait_for(lock, kStepInterval, [this] { return is_stopping_; });
   }
   const bool is_well = session_ != nullptr && trouble_.ok();
   lock.unlock();
@@ -76,64 +83,77 @@ void Archiver::Run() {
   is_finished_ = true;
   changed_.notify_all();
   const std::shared_ptr<ArchiveSession> session = std::move(session_);
+  ++session_number_;
   lock.unlock();
 }
 
 absl::Status Archiver::Step() {
   if (!volume_.CheckOpen().ok()) return absl::OkStatus();  // its status says why
-  RETURN_IF_ERROR(Look());
-  if (session_ == nullptr) return absl::OkStatus();
+  absl::Status status = Look();
+  if (session_ == nullptr) return status;
   const Instant before = run::Now();
   const Lsn vdl = volume_.vdl();
-  RETURN_IF_ERROR(session_->Step());
+  status.Update(session_->Step());
   std::lock_guard lock(mutex_);
   if (session_->progress().lsn >= vdl) even_at_ = before;
-  return absl::OkStatus();
+  return status;
 }
 
 // Begins and ends what the setting says.
 absl::Status Archiver::Look() {
   {
     std::lock_guard lock(mutex_);
-    if (run::Now() < next_look_) return absl::OkStatus();
+    if (run::Now() < next_look_ && !absl::IsCancelled(looked_)) return looked_;
     next_look_ = run::Now() + kSettingInterval;
   }
-  ASSIGN_OR_RETURN(const std::optional<ArchiveSetting> setting, ReadSetting());
-  std::shared_ptr<ArchiveSession> session = session_;
-  const bool is_same = session != nullptr ? session->setting() == setting : !setting;
-  if (is_same) return absl::OkStatus();
-  session = nullptr;
-  if (setting) {
-    session = std::make_shared<ArchiveSession>(&volume_, *setting, options_,
-                                               [this, setting] { return CheckGoesOn(setting); });
+  const absl::StatusOr<std::optional<ArchiveSetting>> setting = keeper_.Poll();
+  looked_ = setting.status();
+  if (setting.ok() && (*setting != setting_ || (session_ && session_->has_stale_key()))) {
+    ChangeSession(*setting);
   }
-  std::lock_guard lock(mutex_);
+  return looked_;
+}
+
+void Archiver::ChangeSession(const std::optional<ArchiveSetting>& setting) {
+  std::unique_lock lock(mutex_);
+  const bool is_well = session_ != nullptr && trouble_.ok();
+  const uint64_t number = session_number_ + 1;
+  flush_by_ = run::Now() + kFlushTimeout;
+  lock.unlock();
+  // A new session in the same target continues the log anyway, and may have a new key for it.
+  if (is_well && (!setting || setting->to != setting_->to)) {
+    if (const absl::Status flushed = session_->Flush(); !flushed.ok()) {
+      spdlog::warn("the last commits are not in the archive that has ended{}",
+                   rpc::Fields("target", setting_->to, "error", flushed));
+    }
+  }
+  std::shared_ptr<ArchiveSession> session;  // the old one ends last, without the lock
+  if (setting) {
+    session = std::make_shared<ArchiveSession>(&volume_, &keeper_, *setting, options_,
+                                               [this, number] { return CheckGoesOn(number); });
+  }
+  lock.lock();
+  if (!setting || !setting_ || setting->to != setting_->to) even_at_ = run::Now();
   setting_ = setting;
-  even_at_ = run::Now();
+  session_number_ = number;
+  flush_by_ = Instant();
+  trouble_ = absl::OkStatus();
   std::swap(session_, session);
-  return absl::OkStatus();
+  lock.unlock();
 }
 
-absl::StatusOr<std::optional<ArchiveSetting>> Archiver::ReadSetting() const {
-  const volume::Geometry geometry = volume_.geometry();
-  const PageNo page = SettingPage(geometry.page_bytes);
-  if (!geometry.Contains(page)) return std::nullopt;
-  ASSIGN_OR_RETURN(const std::unique_ptr<compute::ReadView> view, volume_.OpenView(volume_.vdl()));
-  view->SetPatience(kSettingPatience);
-  ASSIGN_OR_RETURN(const compute::PageRef image, volume_.ReadPage(*view, page));
-  return DecodeSetting(volume_.volume(), image->bytes);
-}
-
-// For whoever waits for a target, or works for long, as `setting` says.
-absl::Status Archiver::CheckGoesOn(const std::optional<ArchiveSetting>& setting) {
+// For whoever waits for a target, or works for long, in the session with that number.
+absl::Status Archiver::CheckGoesOn(uint64_t session) {
   const absl::Status changed = absl::CancelledError("the archive's setting has changed");
+  std::optional<ArchiveSetting> setting;
   {
     std::lock_guard lock(mutex_);
-    if (setting != setting_) return changed;
+    if (session != session_number_) return changed;
     if (is_stopping_ && run::Now() >= stop_by_) return absl::CancelledError("the node stops");
-    if (is_stopping_ || run::Now() < next_look_) return absl::OkStatus();
+    if (is_stopping_ || run::Now() < std::max(next_look_, flush_by_)) return absl::OkStatus();
+    setting = setting_;
   }
-  const absl::StatusOr<std::optional<ArchiveSetting>> now = ReadSetting();
+  const absl::StatusOr<std::optional<ArchiveSetting>> now = keeper_.Read();
   return !now.ok() || *now == setting ? absl::OkStatus() : changed;
 }
 

@@ -1,7 +1,7 @@
 // Archiver: keeps the archive that a volume's setting asks for, while this node is its writer.
 //
-// The next writer's archiver goes on where this one ended. Two at once do no harm: what is durable
-// is the same to both, and what they put has the epoch in its name.
+// The next writer's archiver goes on where this one ended. Two at once do no harm, because each
+// object has the timeline of its writer in its name.
 #pragma once
 
 #include <memory>
@@ -22,14 +22,15 @@ namespace sextant::backup {
 struct ArchiverStatus {
   std::optional<ArchiveSetting> setting;  // nullopt: the volume is not archived
   ArchiveProgress progress;
-  absl::Duration behind;  // everything that was durable so long ago is archived
+  absl::Duration behind;  // everything that was durable so long ago could be restored; 0: all can
   std::string trouble;    // why the log is not archived now; it is tried again. Empty: it is
 };
 
 class Archiver {
  public:
-  // The volume need not be open yet, and outlives it.
-  explicit Archiver(compute::WriterVolume* volume, ArchiverOptions options = {});
+  // The volume need not be open yet. Volume and tickets outlive it.
+  Archiver(compute::WriterVolume* volume, compute::WriteTicketQueue* tickets,
+           ArchiverOptions options = {});
   ~Archiver() { Stop(); }
 
   // Archives what is durable by now, if it can be done in so long, and ends.
@@ -43,11 +44,13 @@ class Archiver {
   void Run();
   absl::Status Step();
   absl::Status Look();
-  absl::StatusOr<std::optional<ArchiveSetting>> ReadSetting() const;
-  absl::Status CheckGoesOn(const std::optional<ArchiveSetting>& setting);
+  void ChangeSession(const std::optional<ArchiveSetting>& setting);
+  absl::Status CheckGoesOn(uint64_t session);
 
   compute::WriterVolume& volume_;
   const ArchiverOptions options_;
+  SettingKeeper keeper_;
+  absl::Status looked_;                      // how the last look at the setting ended
   std::shared_ptr<ArchiveSession> session_;  // changed by the archiver's thread, under the mutex
   mutable std::mutex mutex_;                 // of what follows
   run::Condition changed_;
@@ -55,8 +58,10 @@ class Archiver {
   bool is_finished_ = false;
   Instant stop_by_;
   std::optional<ArchiveSetting> setting_;
+  uint64_t session_number_ = 0;
   Instant next_look_;
-  Instant even_at_;  // everything that was durable then is archived
+  Instant flush_by_;  // the session may use the target until then, although its setting is gone
+  Instant even_at_;   // everything that was durable then is archived
   absl::Status trouble_;
   run::Thread thread_;  // last: it uses the others
 };

@@ -127,7 +127,7 @@ class ArchiverTest : public ::testing::Test {
     options.open_target = [this](const std::string& to) {
       return std::make_shared<FaultyTarget>(to, faults_);
     };
-    archiver_ = std::make_unique<Archiver>(&volume(), std::move(options));
+    archiver_ = std::make_unique<Archiver>(&volume(), &cluster_->tickets(), std::move(options));
   }
   void StopArchiver() {
     if (archiver_ != nullptr) archiver_->Finish(embedded::kLong);

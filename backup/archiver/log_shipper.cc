@@ -48,11 +48,11 @@ absl::Status LogShipper::Step() {
   return now >= next_sign_ || clock_.is_behind ? PutSignOfLife() : absl::OkStatus();
 }
 
-absl::Status LogShipper::Flush() {
+absl::Status LogShipper::Flush(Lsn through) {
   do {
     RETURN_IF_ERROR(Take());
     if (!fresh_.records.empty()) RETURN_IF_ERROR(PutFresh());
-  } while (volume_.vdl() > tail_->position());
+  } while (tail_->position() < through);
   return absl::OkStatus();
 }
 
@@ -152,7 +152,8 @@ absl::Status LogShipper::PutFresh() {
   const LogPiece piece{.after = point_.lsn,
                        .through = tail_->position(),
                        .epoch = volume_.epoch(),
-                       .time_us = clock_.time_us};
+                       .time_us = clock_.time_us,
+                       .tag = archive_.tag()};
   const size_t bytes = gathered_.records.size() + fresh_.records.size();
   if (bytes >= kPieceBytes || small_.size() >= kMostSmallPieces) return PutWhole(piece);
   RETURN_IF_ERROR(archive_.Put(NameOf(piece), EncodeLogRun(fresh_)));
@@ -189,7 +190,8 @@ absl::Status LogShipper::PutSignOfLife() {
   const LogPiece sign{.after = point_.lsn,
                       .through = point_.lsn,
                       .epoch = volume_.epoch(),
-                      .time_us = std::max(complete.time_us, clock_.time_us)};
+                      .time_us = std::max(complete.time_us, clock_.time_us),
+                      .tag = archive_.tag()};
   RETURN_IF_ERROR(archive_.Put(NameOf(sign), EncodeLogRun({})));
   clock_.time_us = sign.time_us;
   clock_.is_behind = false;

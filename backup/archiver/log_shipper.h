@@ -37,8 +37,8 @@ class LogShipper {
 
   // Never waits for commits. OUT_OF_RANGE: log that is not archived yet is gone.
   absl::Status Step();
-  // Archives all that is durable, however little it is.
-  absl::Status Flush();
+  // Archives the log through a durable commit, however little it is.
+  absl::Status Flush(Lsn through);
 
   ArchivedPoint point() const;
   // Whether nothing is on its way beyond point(), and the point's time is not before its commit.

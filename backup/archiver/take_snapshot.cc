@@ -22,7 +22,7 @@ std::optional<PageIndex> IndexBefore(const Archive& archive, const SnapshotId& i
   const Catalog catalog = archive.catalog();
   if (catalog.snapshots.empty()) return std::nullopt;
   const Snapshot& last = catalog.snapshots.back();
-  if (!last.is_proved || last.id.epoch != id.epoch) return std::nullopt;
+  if (!last.is_proved || last.id.timeline() != id.timeline()) return std::nullopt;
   absl::StatusOr<PageIndex> index = archive.GetIndex(last.id);
   if (!index.ok()) return std::nullopt;
   return *std::move(index);

@@ -4,6 +4,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "backup/moments/upkeep.h"
 #include "common/base/status.h"
@@ -42,7 +43,12 @@ absl::Status Tidy(compute::WriterVolume* volume, Archive* archive, absl::Duratio
   const Catalog catalog = archive->catalog();
   ASSIGN_OR_RETURN(const std::optional<std::set<std::string>> named,
                    PagesThatAreNamed(*archive, Kept(catalog, horizon_us)));
-  for (const std::string& name : Needless(catalog, horizon_us, volume->epoch(), named)) {
+  std::vector<std::string> names = Needless(catalog, horizon_us, volume->epoch(), named);
+  if (const std::optional<History> history = archive->history()) {
+    const std::vector<std::string> branches = ExpiredBranches(archive->all(), *history, horizon_us);
+    names.insert(names.end(), branches.begin(), branches.end());
+  }
+  for (const std::string& name : names) {
     RETURN_IF_ERROR(archive->Delete(name));
     RETURN_IF_ERROR(pace(0));
   }

@@ -7,14 +7,41 @@
 #include "common/base/status.h"
 
 namespace sextant::backup {
+namespace {
+
+// The page may lie far beyond the volume's end.
+absl::StatusOr<client::Page> ReadSettingPage(client::Volume* log, uint32_t page_bytes) {
+  absl::StatusOr<client::Page> page = log->ReadPage(SettingPage(page_bytes).value());
+  if (!absl::IsOutOfRange(page.status())) return page;
+  return client::Page{.bytes = std::string(page_bytes, '\0')};
+}
+
+}  // namespace
+
+absl::StatusOr<std::optional<ArchiveSetting>> ReadSetting(const std::string& address,
+                                                          VolumeId volume, uint32_t page_bytes) {
+  client::Volume log({address});
+  ASSIGN_OR_RETURN(const client::Page page, ReadSettingPage(&log, page_bytes));
+  return DecodeSetting(volume, page.bytes).value_or(std::nullopt);
+}
 
 absl::Status WriteSetting(const std::string& address, VolumeId volume, uint32_t page_bytes,
                           const std::optional<ArchiveSetting>& setting) {
-  ASSIGN_OR_RETURN(std::string image, EncodeSetting(volume, setting, page_bytes));
-  // The page may lie far beyond the volume's end, which grows to hold it.
-  return client::Volume({address}, {.append_timeout = absl::Minutes(1)})
-      .Append({{.page = SettingPage(page_bytes).value(), .image = std::move(image)}})
-      .status();
+  constexpr int kAttempts = 5;
+  client::Volume log({address}, {.append_timeout = absl::Minutes(1)});  // it may have to grow
+  for (int attempt = 1;; ++attempt) {
+    ASSIGN_OR_RETURN(const client::Page before, ReadSettingPage(&log, page_bytes));
+    Lineage lineage = DecodeLineage(volume, before.bytes);
+    lineage.place = 0;  // the operator vouches for whatever is at the path now
+    ASSIGN_OR_RETURN(std::string image, EncodeSetting(volume, setting, page_bytes, lineage));
+    if (image == before.bytes) return absl::OkStatus();
+    const absl::Status appended = log.Append({{.page = SettingPage(page_bytes).value(),
+                                               .image = std::move(image),
+                                               .base_lsn = before.lsn}})
+                                      .status();
+    // ABORTED: the writer has changed the lineage meanwhile.
+    if (!absl::IsAborted(appended) || attempt == kAttempts) return appended;
+  }
 }
 
 }  // namespace sextant::backup

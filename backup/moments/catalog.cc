@@ -38,8 +38,10 @@ std::vector<LogPiece> Needed(std::vector<LogPiece> log, const Moment& moment) {
 
 // `note` is that piece, but for its size. It may be gone.
 void SetAside(const LogPiece& note, Catalog* catalog) {
-  const auto piece = std::lower_bound(catalog->log.begin(), catalog->log.end(), note);
-  const bool is_there = piece != catalog->log.end() && NameOf(*piece) == NameOf(note);
+  const auto piece = std::ranges::find_if(catalog->log, [&note](const LogPiece& each) {
+    return each.after == note.after && NameOf(each) == NameOf(note);
+  });
+  const bool is_there = piece != catalog->log.end();
   catalog->damaged.push_back(is_there ? *piece : note);
   if (is_there) catalog->log.erase(piece);
 }
@@ -53,6 +55,32 @@ absl::Status NoRoute(const Catalog& catalog) {
   return absl::OutOfRangeError(
       windows.empty() ? "the archive holds no whole snapshot yet"
                       : Text("the archive does not reach that moment: it holds ", windows));
+}
+
+// The newest commit that any object bears witness to.
+Lsn NewestKnown(const Catalog& catalog) {
+  Lsn newest = catalog.snapshots.empty() ? Lsn() : catalog.snapshots.back().id.lsn;
+  for (const LogPiece& piece : catalog.log) newest = std::max(newest, piece.through);
+  for (const LogPiece& piece : catalog.damaged) newest = std::max(newest, piece.through);
+  return newest;
+}
+
+absl::Status StopsShort(Lsn reach, Lsn newest) {
+  return absl::DataLossError(
+      Text("the newest state cannot be restored: the log after LSN ", reach,
+           " is missing or damaged, and the archive goes on to LSN ", newest,
+           ". A running writer closes the hole with a new snapshot. `--as-of ", reach,
+           "` restores the last state before the hole, and `sextant backup list` shows the rest"));
+}
+
+// Untagged objects may be of any history, so tagged log is better applied to a tagged snapshot.
+bool LeadsFromUntaggedToTagged(const Route& route) {
+  bool is_untagged = route.snapshot.id.tag == 0;
+  for (const LogPiece& piece : route.log) {
+    if (is_untagged && piece.tag != 0) return true;
+    is_untagged = piece.tag == 0;
+  }
+  return false;
 }
 
 }  // namespace
@@ -79,8 +107,9 @@ Catalog MakeCatalog(const std::vector<StoredObject>& objects) {
     std::optional<ParsedName> parsed = ParseName(object.name);
     if (!parsed) continue;
     if (parsed->is_half) {
-      catalog.halves.push_back(
-          {object.name, parsed->log ? parsed->log->epoch : parsed->snapshot->epoch});
+      catalog.halves.push_back({object.name, parsed->timeline().epoch});
+    } else if (parsed->history) {
+      catalog.histories.push_back(*parsed->history);
     } else if (parsed->is_damaged) {
       notes.push_back(*parsed->log);
     } else if (parsed->log) {
@@ -96,6 +125,7 @@ Catalog MakeCatalog(const std::vector<StoredObject>& objects) {
     }
   }
   std::sort(catalog.log.begin(), catalog.log.end());
+  std::ranges::sort(catalog.histories);
   for (const LogPiece& note : notes) SetAside(note, &catalog);
   for (auto& [id, snapshot] : snapshots) {
     snapshot.is_proved &= snapshot.is_usable();
@@ -138,6 +168,24 @@ std::vector<Window> Windows(const Catalog& catalog) {
   return windows;
 }
 
+std::vector<Hole> Holes(const Catalog& catalog) {
+  std::vector<Hole> holes;
+  const std::vector<Window> windows = Windows(catalog);
+  for (size_t i = 0; i < windows.size(); ++i) {
+    const bool is_last = i + 1 == windows.size();
+    const Lsn end = is_last ? NewestKnown(catalog) : windows[i + 1].first;
+    if (end <= windows[i].last) continue;
+    Hole hole{.after = windows[i].last, .before = end};
+    for (const LogPiece& piece : catalog.log) {
+      if (piece.after <= hole.after || piece.after >= end || piece.is_sign_of_life()) continue;
+      hole.before = std::min(hole.before, piece.after);
+      hole.log_through = std::max(hole.log_through, std::min(piece.through, end));
+    }
+    holes.push_back(hole);
+  }
+  return holes;
+}
+
 absl::StatusOr<std::vector<Route>> RoutesTo(const Catalog& catalog, const Moment& moment) {
   std::vector<Route> routes;
   Lsn furthest;
@@ -150,8 +198,12 @@ absl::StatusOr<std::vector<Route>> RoutesTo(const Catalog& catalog, const Moment
     routes.push_back({*it, Needed(std::move(chain.pieces), moment)});
   }
   if (routes.empty()) return NoRoute(catalog);
-  std::stable_partition(routes.begin(), routes.end(),
-                        [](const Route& route) { return route.snapshot.is_proved; });
+  if (const Lsn newest = NewestKnown(catalog); moment.is_now() && furthest < newest) {
+    return StopsShort(furthest, newest);
+  }
+  std::stable_partition(routes.begin(), routes.end(), [](const Route& route) {
+    return route.snapshot.is_proved && !LeadsFromUntaggedToTagged(route);
+  });
   return routes;
 }
 

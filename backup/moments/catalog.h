@@ -1,7 +1,8 @@
 // Catalog: what an archive holds, by the names of its objects, and what can be made of it. Core.
 //
 // A list may be old, and two writers may have archived the same log: pieces may overlap, which is
-// harmless, for what is durable never changes.
+// harmless, for what is durable never changes. Chains, windows and routes assume one history, so
+// they take a catalog that OnTimeline (timeline.h) has filtered.
 #pragma once
 
 #include <cstdint>
@@ -35,6 +36,7 @@ struct Catalog {
   std::vector<LogPiece> damaged;    // log that was found to be
   std::vector<Snapshot> snapshots;  // ascending by LSN
   std::vector<HalfWritten> halves;
+  std::vector<HistoryId> histories;  // ascending
 
   uint64_t bytes() const;
 };
@@ -57,12 +59,21 @@ struct Window {
 };
 std::vector<Window> Windows(const Catalog& catalog);
 
+// The commits after a window cannot be restored, although the archive shows that they existed.
+struct Hole {
+  Lsn after;        // the end of the window
+  Lsn before;       // where the log or the next window resumes
+  Lsn log_through;  // the end of the log behind the hole that no snapshot leads to; 0: none
+};
+std::vector<Hole> Holes(const Catalog& catalog);
+
 // A way to a moment: the pages of a snapshot, then the log.
 struct Route {
   Snapshot snapshot;
   std::vector<LogPiece> log;
 };
 // All of them, the best first; each is enough. OUT_OF_RANGE: there is none, and what there is.
+// DATA_LOSS: the newest state is asked for, and it lies behind a hole.
 absl::StatusOr<std::vector<Route>> RoutesTo(const Catalog& catalog, const Moment& moment);
 
 }  // namespace sextant::backup

@@ -23,6 +23,33 @@ struct StoredObject {
   bool operator==(const StoredObject&) const = default;
 };
 
+// The log that one writer has archived. Two histories of a volume can use the same epoch and the
+// same LSNs, so the writer adds a random tag.
+struct TimelineId {
+  VolumeEpoch epoch;
+  uint32_t tag = 0;  // 0: written by a release without timelines
+
+  bool is_tagged() const { return tag != 0; }
+  // The number in names. A volume epoch has 32 bits.
+  uint64_t value() const { return uint64_t{tag} << 32 | epoch.value(); }
+  static TimelineId FromValue(uint64_t value) {
+    return {VolumeEpoch(value & UINT32_MAX), static_cast<uint32_t>(value >> 32)};
+  }
+  auto operator<=>(const TimelineId&) const = default;
+};
+std::string FormatTimeline(TimelineId timeline);  // 16 hex digits
+std::optional<TimelineId> ParseTimeline(std::string_view text);
+
+// The history file of a timeline (timeline.h). The greatest one names the current timeline.
+struct HistoryId {
+  uint64_t sequence = 0;
+  TimelineId timeline;
+  int64_t time_us = 0;  // when it was written
+  auto operator<=>(const HistoryId&) const = default;
+};
+inline constexpr char kHistoryFolder[] = "timelines/";
+std::string NameOf(const HistoryId& history);
+
 // A piece of the log: what lies in (after, through], both of them commits. Where the two are the
 // same it holds nothing, and says that nothing else was durable at that time.
 struct LogPiece {
@@ -31,7 +58,12 @@ struct LogPiece {
   VolumeEpoch epoch;    // of the writer that put it there
   int64_t time_us = 0;  // what was durable by then lies at or below `through`
   uint64_t bytes = 0;   // stored
+  uint32_t tag = 0;     // of that writer's timeline
+  // The name of the object, if it goes on beyond `through` on an abandoned branch. Such a piece
+  // says nothing about time.
+  std::string cut_from = {};
 
+  TimelineId timeline() const { return {epoch, tag}; }
   bool is_sign_of_life() const { return after == through; }
   auto operator<=>(const LogPiece&) const = default;
 };
@@ -45,6 +77,9 @@ struct SnapshotId {
   VolumeEpoch epoch;     // of the writer that took it
   int64_t time_us = 0;   // when the commit became durable
   int64_t taken_us = 0;  // when it was begun
+  uint32_t tag = 0;      // of that writer's timeline
+
+  TimelineId timeline() const { return {epoch, tag}; }
   auto operator<=>(const SnapshotId&) const = default;
 };
 // Of its objects' names, ending in a slash.
@@ -60,9 +95,12 @@ std::string PagesName(const SnapshotId& snapshot, uint64_t piece);
 struct ParsedName {
   std::optional<LogPiece> log;
   std::optional<SnapshotId> snapshot;
+  std::optional<HistoryId> history;
   std::string part;         // of the snapshot: kIndex, ...
   bool is_half = false;     // what was being written when a process was killed
   bool is_damaged = false;  // a note that this piece of the log cannot be read
+
+  TimelineId timeline() const;
 };
 // nullopt: it is none of ours.
 std::optional<ParsedName> ParseName(std::string_view name);

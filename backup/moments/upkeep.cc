@@ -74,7 +74,8 @@ void DropCovered(const Catalog& catalog, Sweep* sweep) {
     const auto next = std::next(it);
     const bool is_in_next = next != catalog.log.end() && next->after == it->after;
     if (it->through <= reach || is_in_next) {
-      sweep->Drop(NameOf(*it), it->epoch);
+      // The rest of a cut piece belongs to a branch.
+      if (it->cut_from.empty()) sweep->Drop(NameOf(*it), it->epoch);
     } else {
       reach = it->through;
     }

@@ -40,6 +40,14 @@ absl::Status VisitPieces(const Archive& archive, const PageIndex& index, const P
   return absl::OkStatus();
 }
 
+absl::Status Splice(Lsn lsn, std::string_view relation, Lsn expected, Lsn found) {
+  return absl::DataLossError(
+      Text("the archive mixes two histories of the volume: LSN ", lsn, " ", relation, " LSN ",
+           expected, ", but the log before it leads to LSN ", found,
+           ". A forced promotion or a copy of the cluster wrote to it. Restore a point before the "
+           "histories part with --as-of"));
+}
+
 }  // namespace
 
 absl::Status LoadPages(const Archive& archive, const PageIndex& index, PageFile* file,
@@ -69,10 +77,21 @@ absl::StatusOr<std::optional<uint64_t>> FirstDifference(const Archive& archive,
 // The pages that a piece of the log changes: written once for all its commits.
 class Replay::Changes {
  public:
-  explicit Changes(PageFile* file) : file_(*file) {}
+  Changes(PageFile* file, PageLsns* written) : file_(*file), written_(*written) {}
 
+  // A change of bytes fits only the version of the page that it was made on.
+  absl::Status CheckLink(const log::RecordHeader& header, Lsn snapshot) const {
+    if (header.is_full_image || header.prev_page_lsn == Lsn()) return absl::OkStatus();
+    const uint64_t page = header.page.value();
+    const PageLsns& versions = lsns_.contains(page) ? lsns_ : written_;
+    const auto found = versions.find(page);
+    const Lsn version = found != versions.end() ? found->second : snapshot;
+    if (std::max(header.prev_page_lsn, snapshot) == version) return absl::OkStatus();
+    return Splice(header.lsn, Text("changes page ", page, " as of"), header.prev_page_lsn, version);
+  }
   absl::Status Apply(const log::RecordView& record) {
     const uint64_t page = record.header.page.value();
+    lsns_[page] = record.header.lsn;
     auto [it, is_new] = pages_.try_emplace(page);
     if (is_new && !record.header.is_full_image) {
       ASSIGN_OR_RETURN(it->second, file_.Read(page, 1));
@@ -83,23 +102,29 @@ class Replay::Changes {
   }
   absl::Status Write() {
     for (const auto& [page, bytes] : pages_) RETURN_IF_ERROR(file_.Write(page, bytes));
+    for (const auto& [page, lsn] : lsns_) written_[page] = lsn;
     return absl::OkStatus();
   }
 
  private:
   PageFile& file_;
+  PageLsns& written_;
+  PageLsns lsns_;
   absl::flat_hash_map<uint64_t, std::string> pages_;
 };
 
 absl::StatusOr<bool> Replay::Apply(const LoggedCommit& commit, const Moment& moment,
                                    Changes* changes) {
-  if (commit.lsn <= lsn_) return true;  // pieces may overlap
+  if (commit.lsn <= lsn_) return true;                       // pieces may overlap
+  if (piece_ && commit.lsn > piece_->through) return false;  // the rest is of a branch
   if (moment.lsn != Lsn() && commit.lsn > moment.lsn) return false;
   if (moment.time_us != 0 && !limit_.Admits(commit, piece_->epoch, moment.time_us)) return false;
-  if (const Lsn previous = commit.records.front().header.prev_volume_lsn; previous > lsn_) {
+  const Lsn previous = commit.records.front().header.prev_volume_lsn;
+  if (previous > lsn_) {
     return absl::DataLossError(
         Text("the log between LSN ", lsn_, " and LSN ", previous, " is missing"));
   }
+  if (previous < lsn_) return Splice(commit.lsn, "follows", previous, lsn_);
   for (const log::RecordView& record : commit.records) {
     const log::RecordHeader& header = record.header;
     const bool has_base = header.is_full_image || header.page.value() < pages_ ||
@@ -108,6 +133,7 @@ absl::StatusOr<bool> Replay::Apply(const LoggedCommit& commit, const Moment& mom
       return absl::DataLossError(Text("page ", header.page, " is not in the snapshot as of LSN ",
                                       snapshot_.lsn, ", and LSN ", header.lsn, " changes it"));
     }
+    RETURN_IF_ERROR(changes->CheckLink(header, snapshot_.lsn));
     RETURN_IF_ERROR(changes->Apply(record));
   }
   lsn_ = commit.lsn;
@@ -124,7 +150,7 @@ absl::Status Replay::Run(const std::vector<LogPiece>& log, const Moment& moment,
     const TimeLimit limit = limit_;
     ASSIGN_OR_RETURN(const std::string bytes, pieces.Next());
     ASSIGN_OR_RETURN(const LogRun run, DecodeLogRun(bytes));
-    Changes changes(&file_);
+    Changes changes(&file_, &page_lsns_);
     const absl::Status read = VisitCommits(archive_.volume(), run, [&](const LoggedCommit& commit) {
       return Apply(commit, moment, &changes);
     });
@@ -194,12 +220,23 @@ absl::StatusOr<RestoredDatabase> Follow(const Route& route, const Moment& moment
                           .warning = WarningOf(*archive, route.snapshot)};
 }
 
+// A listing is not atomic. One that overlaps the writer's work can show a hole that never existed.
+absl::StatusOr<std::vector<Route>> FindRoutes(const Moment& moment, Archive* archive) {
+  constexpr int kListings = 3;
+  for (int listing = 1;; ++listing) {
+    absl::StatusOr<std::vector<Route>> routes = RoutesTo(archive->catalog(), moment);
+    if (const absl::Status known = archive->CheckCurrent(); !known.ok()) routes = known;
+    if (routes.ok() || listing == kListings) return routes;
+    RETURN_IF_ERROR(archive->Reopen());
+  }
+}
+
 }  // namespace
 
 absl::StatusOr<RestoredDatabase> RestoreDatabase(Archive* archive, const Moment& moment, int fd,
                                                  const std::string& path,
                                                  const Progress& progress) {
-  ASSIGN_OR_RETURN(const std::vector<Route> routes, RoutesTo(archive->catalog(), moment));
+  ASSIGN_OR_RETURN(const std::vector<Route> routes, FindRoutes(moment, archive));
   absl::Status trouble;
   for (const Route& route : routes) {
     absl::StatusOr<RestoredDatabase> restored = absl::UnknownError("");

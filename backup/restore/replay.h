@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "backup/files/database_scan.h"
@@ -42,8 +43,8 @@ class Replay {
         lsn_(snapshot.lsn),
         limit_(snapshot.lsn, snapshot.time_us) {}
 
-  // Through the moment, or the end of the log. DATA_LOSS: a piece is damaged or gone; the file is
-  // as the pieces before left it, and others may follow.
+  // Through the moment, or the end of the log. DATA_LOSS: a piece is damaged, gone or of another
+  // history; the file is as the pieces before left it, and others may follow.
   absl::Status Run(const std::vector<LogPiece>& log, const Moment& moment, const Pace& pace);
   // The same while the archive's writer puts pieces together, and deletes those: where one is gone,
   // `list` is asked again for what leads to the moment.
@@ -59,6 +60,7 @@ class Replay {
 
  private:
   class Changes;
+  using PageLsns = absl::flat_hash_map<uint64_t, Lsn>;
   absl::StatusOr<bool> Apply(const LoggedCommit& commit, const Moment& moment, Changes* changes);
 
   const Archive& archive_;
@@ -68,6 +70,7 @@ class Replay {
   Lsn lsn_;
   TimeLimit limit_;
   std::optional<LogPiece> piece_;
+  PageLsns page_lsns_;  // of the pages that the log has changed
 };
 
 struct RestoredDatabase {
@@ -77,7 +80,7 @@ struct RestoredDatabase {
 };
 // Makes the file the database as of the moment, while the archive's writer may be at work. Where a
 // piece is damaged, other ways to the same moment are tried. OUT_OF_RANGE: the archive does not
-// reach it, and what it holds.
+// reach it, and what it holds. DATA_LOSS: also if the newest state lies behind a hole.
 absl::StatusOr<RestoredDatabase> RestoreDatabase(Archive* archive, const Moment& moment, int fd,
                                                  const std::string& path, const Progress& progress);
 

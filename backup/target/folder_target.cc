@@ -9,6 +9,7 @@
 
 #include "backup/files/whole_file.h"
 #include "common/base/status.h"
+#include "common/run/directory_origin.h"
 
 namespace sextant::backup {
 namespace {
@@ -34,6 +35,13 @@ absl::Status FolderTarget::Put(const std::string& name, std::string_view bytes) 
   ASSIGN_OR_RETURN(WholeFile file, WholeFile::Create(path, WholeFile::Existing::kReplace));
   RETURN_IF_ERROR(file.Append(bytes));
   return file.Finish();
+}
+
+absl::StatusOr<uint64_t> FolderTarget::Identify(bool may_create) {
+  if (may_create) RETURN_IF_ERROR(MakeFolderToStay(folder_));
+  const std::optional<uint64_t> identity = run::IdentityOfDirectory(folder_);
+  if (!identity) return FileError("find", folder_, errno);
+  return *identity;
 }
 
 absl::StatusOr<std::string> FolderTarget::Get(const std::string& name) {

@@ -9,8 +9,7 @@
 
 namespace sextant::backup {
 
-// The folder is made with the first object, but not what it is in: where a disk is not mounted,
-// nothing is written in its place.
+// The folder is made with the first object, but not the folder that it is in.
 class FolderTarget final : public Target {
  public:
   explicit FolderTarget(std::string folder) : folder_(std::move(folder)) {}
@@ -19,6 +18,7 @@ class FolderTarget final : public Target {
   absl::StatusOr<std::string> Get(const std::string& name) override;
   absl::StatusOr<std::vector<StoredObject>> List(const std::string& prefix) override;
   absl::Status Delete(const std::string& name) override;
+  absl::StatusOr<uint64_t> Identify(bool may_create) override;
   std::string PathOf(const std::string& name) const override { return folder_ + "/" + name; }
   std::string scratch_folder() const override { return folder_; }
 

@@ -41,6 +41,11 @@ absl::StatusOr<std::vector<StoredObject>> PatientTarget::List(const std::string&
       [prefix](Target& target) { return target.List(prefix); });
 }
 
+absl::StatusOr<uint64_t> PatientTarget::Identify(bool may_create) {
+  return Await<absl::StatusOr<uint64_t>>(
+      [may_create](Target& target) { return target.Identify(may_create); });
+}
+
 absl::Status PatientTarget::Delete(const std::string& name) {
   return Await<absl::Status>([name](Target& target) { return target.Delete(name); });
 }

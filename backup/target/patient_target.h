@@ -23,6 +23,7 @@ class PatientTarget final : public Target {
   absl::StatusOr<std::string> Get(const std::string& name) override;
   absl::StatusOr<std::vector<StoredObject>> List(const std::string& prefix) override;
   absl::Status Delete(const std::string& name) override;
+  absl::StatusOr<uint64_t> Identify(bool may_create) override;
   std::string PathOf(const std::string& name) const override { return target_->PathOf(name); }
   std::string scratch_folder() const override { return target_->scratch_folder(); }
 

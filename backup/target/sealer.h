@@ -24,6 +24,10 @@ class Sealer {
   // nothing is encrypted. INVALID_ARGUMENT: it is too short.
   static absl::StatusOr<Sealer> Make(const std::string& key_file);
 
+  // One that encrypts nothing.
+  static Sealer Plain() { return Sealer(""); }
+  bool HasSameKey(const Sealer& other) const { return key_ == other.key_; }
+
   std::string Seal(std::string_view name, std::string_view bytes) const;
   // DATA_LOSS: it is damaged, cut short, or of another name. FAILED_PRECONDITION: it is encrypted,
   // and not with this key; or it is not, though there is a key.

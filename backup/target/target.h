@@ -28,6 +28,10 @@ class Target {
   virtual absl::StatusOr<std::vector<StoredObject>> List(const std::string& prefix) = 0;
   virtual absl::Status Delete(const std::string& name) = 0;  // OK, too, where there is none
 
+  // A number other than 0 that changes when the path leads to other storage, as a mount point
+  // does without its disk. NOT_FOUND: the path leads nowhere, and `may_create` is not set.
+  virtual absl::StatusOr<uint64_t> Identify(bool /*may_create*/) { return 1; }
+
   // For messages.
   virtual std::string PathOf(const std::string& name) const = 0;
   // A folder with room for a whole database.

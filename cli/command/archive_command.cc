@@ -4,17 +4,18 @@
 #include <algorithm>
 #include <cctype>
 #include <filesystem>
+#include <functional>
 #include <iostream>
+#include <nlohmann/json.hpp>
 #include <optional>
+#include <random>
 #include <utility>
 
 #include "absl/strings/numbers.h"
 #include "absl/time/clock.h"
 #include "backup/files/write_setting.h"
-#include "backup/moments/catalog.h"
 #include "backup/target/s3_target.h"
 #include "cli/command/compute_nodes.h"
-#include "cli/sql/progress_meter.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 
@@ -23,19 +24,15 @@ namespace {
 
 using backup::Archive;
 using backup::ArchiveSetting;
-using backup::Catalog;
-using backup::Snapshot;
-using backup::Window;
 using Json = nlohmann::ordered_json;
 
 constexpr absl::Duration kShortestKeep = absl::Minutes(1);
 constexpr absl::Duration kLongestKeep = absl::Hours(24 * 3660);
 // For the writer to notice the setting, and to reach the target.
-constexpr absl::Duration kFirstPiece = absl::Seconds(20);
-
-std::string TimeText(int64_t time_us) {
-  return absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", absl::FromUnixMicros(time_us), absl::UTCTimeZone());
-}
+constexpr absl::Duration kWriterTimeout = absl::Seconds(20);
+// Trouble can pass, for example when deleting makes room.
+constexpr absl::Duration kTroubleTimeout = absl::Seconds(3);
+constexpr absl::Duration kPollInterval = absl::Milliseconds(100);
 
 // "7d", "36h", "1h30m", "2 weeks" is refused with an example.
 absl::StatusOr<absl::Duration> ParseKeep(const std::string& text) {
@@ -69,36 +66,59 @@ absl::StatusOr<WriterAnswer> AskArchivingWriter(const GlobalOptions& options) {
       "cluster status` tells, and `sextant cluster upgrade` updates it");
 }
 
-// Until the writer has archived something, or says why it cannot.
-absl::Status AwaitFirstPiece(const GlobalOptions& options, const std::string& target) {
-  const absl::Time deadline = absl::Now() + kFirstPiece;
-  while (true) {
+// Whether the status is about the setting, and not about the one before it.
+bool IsAbout(const v1::ArchiveProgress& archive, const ArchiveSetting& setting) {
+  if (archive.request() != 0) return archive.request() == std::max<uint64_t>(setting.request, 1);
+  return archive.to() == setting.to;  // a writer of an older release
+}
+
+// Until the writer has a restorable archive, or says why it has none. False: the target works, and
+// the first snapshot is still being taken.
+absl::StatusOr<bool> AwaitStart(const GlobalOptions& options, const ArchiveSetting& setting) {
+  const absl::Time deadline = absl::Now() + kWriterTimeout;
+  absl::Time troubled_since = absl::InfiniteFuture();
+  for (;; absl::SleepFor(kPollInterval)) {
     const auto writer = AskWriterOfVolume(options);
-    const bool has_begun = writer.ok() && writer->status.archive().to() == target;
-    if (has_begun && !writer->status.archive().trouble().empty()) {
+    const bool has_begun = writer.ok() && IsAbout(writer->status.archive(), setting);
+    const v1::ArchiveProgress archive =
+        has_begun ? writer->status.archive() : v1::ArchiveProgress();
+    std::string trouble = archive.trouble();
+    if (trouble.empty() && archive.lsn() > 0) return true;
+    if (archive.is_refused() && !trouble.empty()) return absl::FailedPreconditionError(trouble);
+    if (trouble.empty()) trouble = archive.snapshot_trouble();
+    const absl::Time now = absl::Now();
+    troubled_since = trouble.empty() ? absl::InfiniteFuture() : std::min(troubled_since, now);
+    if (!trouble.empty() && (now - troubled_since >= kTroubleTimeout || now >= deadline)) {
       return absl::UnavailableError(
-          Text("the archive is set up, and the writer cannot write to it yet: ",
-               writer->status.archive().trouble(),
+          Text("the archive is set up, and the writer cannot write to it yet: ", trouble,
                ". It goes on trying; `sextant backup stop` ends that"));
     }
-    if (has_begun && writer->status.archive().behind_seconds() == 0) return absl::OkStatus();
-    if (absl::Now() >= deadline) {
-      return absl::DeadlineExceededError(
-          "the archive is set up, and nothing is archived yet: `sextant cluster status` tells how "
-          "far it is");
-    }
-    absl::SleepFor(absl::Milliseconds(100));
+    if (now < deadline) continue;
+    if (archive.has_checked_seconds()) return false;
+    return absl::DeadlineExceededError(
+        "the archive is set up, and nothing is archived yet: `sextant cluster status` tells how "
+        "far it is");
   }
 }
 
-std::string StateOfSnapshot(const Archive& archive, const Snapshot& snapshot) {
-  if (!snapshot.is_whole) return "UNFINISHED: cut off, or being made";
-  const bool is_judged = snapshot.is_proved || snapshot.is_damaged;
-  if (!is_judged) return "NOT PROVED yet";
-  const auto report = archive.Get(backup::FolderOf(snapshot.id) +
-                                  (snapshot.is_damaged ? backup::kDamaged : backup::kProved));
-  return Text(snapshot.is_damaged ? "DAMAGED " : "proved ",
-              report.ok() ? *report : std::string(View(report.status().message())));
+// Asks the writer until `is_done` or the timeout. Returns what it said last.
+v1::ArchiveProgress AwaitArchive(const GlobalOptions& options, v1::ArchiveProgress archive,
+                                 const std::function<bool(const v1::ArchiveProgress&)>& is_done) {
+  const absl::Time deadline = absl::Now() + kWriterTimeout;
+  while (!is_done(archive) && absl::Now() < deadline) {
+    absl::SleepFor(kPollInterval);
+    if (const auto writer = AskWriterOfVolume(options); writer.ok()) {
+      archive = writer->status.archive();
+    }
+  }
+  return archive;
+}
+
+void WarnOfIncompleteArchive(const v1::ArchiveProgress& archive, uint64_t vdl) {
+  std::cerr << "warning: the archive lacks the commits through LSN " << vdl << ": "
+            << (archive.lsn() == 0 ? "the writer could not confirm any restorable state"
+                                   : Text("it ends at LSN ", archive.lsn()))
+            << (archive.trouble().empty() ? "" : " (" + archive.trouble() + ")") << "\n";
 }
 
 }  // namespace
@@ -109,27 +129,47 @@ absl::Status StartArchive(const GlobalOptions& options, const ArchiveFlags& flag
   setting.to = backup::IsS3(flags.target) ? flags.target : WholePath(flags.target);
   if (!flags.key_file.empty()) setting.key_file = WholePath(flags.key_file);
   ASSIGN_OR_RETURN(setting.keep, ParseKeep(flags.keep));
+  std::random_device entropy;
+  setting.request = std::uniform_int_distribution<uint64_t>(2)(entropy);
   ASSIGN_OR_RETURN(const WriterAnswer writer, AskArchivingWriter(options));
+  if (flags.take_over) setting.take_over_in = VolumeEpoch(writer.status.epoch());
   RETURN_IF_ERROR(backup::WriteSetting(writer.address, VolumeId(writer.status.volume()),
                                        writer.status.page_bytes(), setting));
-  RETURN_IF_ERROR(AwaitFirstPiece(options, setting.to));
+  ASSIGN_OR_RETURN(const bool is_restorable, AwaitStart(options, setting));
   if (options.json()) {
-    PrintJson(Json({{"archive", setting.to}}));
-  } else {
-    std::cout << "the volume is archived to " << setting.to << "\n";
+    PrintJson(Json({{"archive", setting.to}, {"restorable", is_restorable}}));
+    return absl::OkStatus();
+  }
+  std::cout << "the volume is archived to " << setting.to << "\n";
+  if (!is_restorable) {
+    std::cout << "nothing can be restored until the first snapshot is complete: `sextant cluster "
+                 "status` shows its progress\n";
   }
   return absl::OkStatus();
 }
 
 absl::Status StopArchive(const GlobalOptions& options) {
   ASSIGN_OR_RETURN(const WriterAnswer writer, AskArchivingWriter(options));
-  const std::string& to = writer.status.archive().to();
-  if (!to.empty()) {
-    RETURN_IF_ERROR(backup::WriteSetting(writer.address, VolumeId(writer.status.volume()),
-                                         writer.status.page_bytes(), std::nullopt));
+  const VolumeId volume(writer.status.volume());
+  const uint32_t page_bytes = writer.status.page_bytes();
+  // The volume says whether it is archived. A writer that has just opened it may not know yet.
+  ASSIGN_OR_RETURN(const std::optional<ArchiveSetting> setting,
+                   backup::ReadSetting(writer.address, volume, page_bytes));
+  const uint64_t vdl = writer.status.vdl();
+  v1::ArchiveProgress last;
+  if (setting && !setting->is_suspended) {
+    last = AwaitArchive(options, writer.status.archive(), [&](const auto& archive) {
+      return IsAbout(archive, *setting) && (archive.lsn() >= vdl || !archive.trouble().empty());
+    });
   }
+  RETURN_IF_ERROR(backup::WriteSetting(writer.address, volume, page_bytes, std::nullopt));
+  AwaitArchive(options, setting ? writer.status.archive() : v1::ArchiveProgress(),
+               [](const auto& archive) { return archive.to().empty(); });
+  const bool is_complete = last.lsn() >= vdl;
+  if (setting && !setting->is_suspended && !is_complete) WarnOfIncompleteArchive(last, vdl);
+  const std::string to = setting ? setting->to : "";
   if (options.json()) {
-    PrintJson(Json({{"stopped", to}}));
+    PrintJson(Json({{"stopped", to}, {"lsn", last.lsn()}, {"complete", setting && is_complete}}));
   } else if (to.empty()) {
     std::cout << "the volume was not archived\n";
   } else {
@@ -139,63 +179,30 @@ absl::Status StopArchive(const GlobalOptions& options) {
 }
 
 absl::StatusOr<std::vector<std::unique_ptr<Archive>>> OpenArchives(const ArchiveFlags& flags) {
+  const std::optional<backup::TimelineId> timeline = backup::ParseTimeline(flags.timeline);
+  if (!timeline && !flags.timeline.empty()) {
+    return absl::InvalidArgumentError(Text(
+        "--timeline ", flags.timeline, " is not 16 hex digits, as `sextant backup list` shows"));
+  }
   ASSIGN_OR_RETURN(const std::shared_ptr<backup::Target> target, backup::OpenTarget(flags.target));
   ASSIGN_OR_RETURN(const backup::Sealer sealer, backup::Sealer::Make(flags.key_file));
   ASSIGN_OR_RETURN(const std::vector<VolumeId> volumes, backup::ListVolumes(target.get()));
   std::vector<std::unique_ptr<Archive>> archives;
+  absl::Status not_found;
   for (const VolumeId volume : volumes) {
     if (!flags.volume.empty() && flags.volume != FormatVolumeId(volume)) continue;
-    ASSIGN_OR_RETURN(std::unique_ptr<Archive> archive, Archive::Open(target, sealer, volume));
-    archives.push_back(std::move(archive));
+    absl::StatusOr<std::unique_ptr<Archive>> archive =
+        Archive::Open(target, sealer, volume, timeline);
+    if (archive.ok()) {
+      archives.push_back(*std::move(archive));
+    } else if (timeline && absl::IsNotFound(archive.status())) {
+      not_found = archive.status();
+    } else {
+      return archive.status();
+    }
   }
+  if (archives.empty()) RETURN_IF_ERROR(not_found);
   return archives;
-}
-
-void PrintArchive(const Archive& archive) {
-  const Catalog catalog = archive.catalog();
-  std::cout << "archive of volume " << FormatVolumeId(archive.volume()) << ", "
-            << DecimalSize(catalog.bytes()) << "\n";
-  for (const Window& window : backup::Windows(catalog)) {
-    std::cout << "  any commit from " << TimeText(window.first_us) << " to "
-              << TimeText(window.last_us) << " (LSN " << window.first << " to " << window.last
-              << ")" << (window.is_proved ? "" : "  NOT PROVED yet") << "\n";
-  }
-  for (const Snapshot& snapshot : catalog.snapshots) {
-    std::cout << "  snapshot " << TimeText(snapshot.id.time_us) << "  LSN " << snapshot.id.lsn
-              << "  " << DecimalSize(snapshot.bytes()) << "  " << StateOfSnapshot(archive, snapshot)
-              << "\n";
-  }
-  for (const backup::LogPiece& piece : catalog.damaged) {
-    std::cout << "  log DAMAGED between LSN " << piece.after << " and " << piece.through << ": "
-              << archive.PathOf(backup::NameOf(piece)) << "\n";
-  }
-}
-
-Json ArchiveToJson(const Archive& archive) {
-  const Catalog catalog = archive.catalog();
-  Json json = {{"volume", FormatVolumeId(archive.volume())}, {"stored_bytes", catalog.bytes()}};
-  json["reaches"] = Json::array();
-  for (const Window& window : backup::Windows(catalog)) {
-    json["reaches"].push_back({{"first_lsn", window.first.value()},
-                               {"last_lsn", window.last.value()},
-                               {"first_time", TimeText(window.first_us)},
-                               {"last_time", TimeText(window.last_us)},
-                               {"proved", window.is_proved}});
-  }
-  json["snapshots"] = Json::array();
-  for (const Snapshot& snapshot : catalog.snapshots) {
-    json["snapshots"].push_back({{"lsn", snapshot.id.lsn.value()},
-                                 {"time", TimeText(snapshot.id.time_us)},
-                                 {"stored_bytes", snapshot.bytes()},
-                                 {"proved", snapshot.is_proved},
-                                 {"state", StateOfSnapshot(archive, snapshot)}});
-  }
-  json["damaged_log"] = Json::array();
-  for (const backup::LogPiece& piece : catalog.damaged) {
-    json["damaged_log"].push_back(
-        {{"after_lsn", piece.after.value()}, {"through_lsn", piece.through.value()}});
-  }
-  return json;
 }
 
 }  // namespace sextant::cli

@@ -1,8 +1,7 @@
-// The continuous archive in `sextant backup`: begun and ended, listed, found for a restore.
+// The continuous archive in `sextant backup`: begun and ended, and found for a restore.
 #pragma once
 
 #include <memory>
-#include <nlohmann/json.hpp>
 #include <string>
 #include <vector>
 
@@ -17,7 +16,9 @@ struct ArchiveFlags {
   std::string target;
   std::string key_file;
   std::string keep = "7d";
-  std::string volume;  // 16 hex digits; empty: the only one there
+  std::string volume;    // 16 hex digits; empty: the only one there
+  std::string timeline;  // 16 hex digits; empty: the current one
+  bool take_over = false;
 };
 
 absl::Status StartArchive(const GlobalOptions& options, const ArchiveFlags& flags);
@@ -27,9 +28,5 @@ absl::Status StopArchive(const GlobalOptions& options);
 // target, or the key file is none.
 absl::StatusOr<std::vector<std::unique_ptr<backup::Archive>>> OpenArchives(
     const ArchiveFlags& flags);
-
-// What it reaches, and how much of it is proved.
-void PrintArchive(const backup::Archive& archive);
-nlohmann::ordered_json ArchiveToJson(const backup::Archive& archive);
 
 }  // namespace sextant::cli

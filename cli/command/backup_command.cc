@@ -13,6 +13,7 @@
 #include "backup/restore/replay.h"
 #include "backup/target/s3_target.h"
 #include "cli/command/archive_command.h"
+#include "cli/command/archive_list.h"
 #include "cli/command/as_of.h"
 #include "cli/command/cluster_start.h"
 #include "cli/command/compute_nodes.h"
@@ -119,23 +120,25 @@ absl::Status RunBackup(const GlobalOptions& options, const BackupFlags& flags) {
 
 absl::Status ListAll(const GlobalOptions& options, const BackupFlags& flags) {
   ASSIGN_OR_RETURN(const auto archives, OpenArchives(flags.archive));
+  std::vector<backup::Inventory> inventories;
+  for (const auto& archive : archives) {
+    ASSIGN_OR_RETURN(inventories.emplace_back(), backup::TakeInventory(*archive));
+  }
   std::vector<Backup> backups;
   if (!backup::IsS3(flags.archive.target)) {
     ASSIGN_OR_RETURN(backups, backup::ListBackups(flags.archive.target));
   }
   if (options.json()) {
     Json json = {{"backups", BackupsJson(backups)}, {"archives", Json::array()}};
-    for (const auto& archive : archives) json["archives"].push_back(ArchiveToJson(*archive));
+    for (size_t i = 0; i < archives.size(); ++i) {
+      json["archives"].push_back(ArchiveToJson(*archives[i], inventories[i]));
+    }
     PrintJson(json);
   } else {
-    for (const auto& archive : archives) PrintArchive(*archive);
+    for (size_t i = 0; i < archives.size(); ++i) PrintArchive(*archives[i], inventories[i]);
     PrintBackups(options, backups);
   }
-  for (const auto& archive : archives) {
-    const std::vector<backup::Window> windows = backup::Windows(archive->catalog());
-    if (!windows.empty() && windows.back().is_proved) continue;
-    std::cerr << "warning: the newest part of the archive is not proved: do not rely on it\n";
-  }
+  for (const backup::Inventory& inventory : inventories) WarnOfArchive(inventory);
   if (backups.empty() || backups.back().is_proved()) return absl::OkStatus();
   std::cerr << "warning: the newest backup is not proved: do not rely on it\n";
   return absl::OkStatus();
@@ -183,6 +186,7 @@ Source SourceOf(const std::shared_ptr<backup::Archive>& archive, const backup::M
             ASSIGN_OR_RETURN(const backup::RestoredDatabase restored,
                              backup::RestoreDatabase(archive.get(), moment, file->fd(),
                                                      file->partial_path(), meter.ForBytes()));
+            WarnOfBranch(*archive, moment);
             if (!restored.is_proved) {
               std::cerr << "warning: the snapshot that this comes from is not proved\n";
             }
@@ -191,7 +195,19 @@ Source SourceOf(const std::shared_ptr<backup::Archive>& archive, const backup::M
           }};
 }
 
-// An archive in the target comes first: it is the newer, and has every moment.
+// An archive that was stopped can be older than a backup beside it.
+void WarnOfNewerBackup(const BackupFlags& flags, const backup::Archive& archive) {
+  if (flags.as_of || backup::IsS3(flags.archive.target)) return;
+  const absl::StatusOr<Backup> newest = backup::FindBackup(flags.archive.target, "");
+  const std::vector<backup::Window> windows = backup::Windows(archive.catalog());
+  if (!newest.ok() || !newest->is_whole() || windows.empty()) return;
+  if (newest->manifest->volume != FormatVolumeId(archive.volume())) return;
+  if (newest->manifest->database.lsn <= windows.back().last) return;
+  std::cerr << "warning: a backup in the folder goes further than the archive: `--backup "
+            << newest->name << "` restores it\n";
+}
+
+// An archive in the target comes first: it has every moment.
 absl::StatusOr<Source> ChooseSource(const BackupFlags& flags) {
   if (flags.name.empty()) {
     ASSIGN_OR_RETURN(auto archives, OpenArchives(flags.archive));
@@ -203,10 +219,11 @@ absl::StatusOr<Source> ChooseSource(const BackupFlags& flags) {
                " holds archives of several volumes: choose one with --volume:", names));
     }
     if (!archives.empty()) {
+      WarnOfNewerBackup(flags, *archives.front());
       return SourceOf(std::move(archives.front()), flags.as_of.value_or(backup::Moment()));
     }
   }
-  if (flags.as_of || backup::IsS3(flags.archive.target)) {
+  if (flags.as_of || !flags.archive.timeline.empty() || backup::IsS3(flags.archive.target)) {
     return absl::NotFoundError(Text("there is no archive in ", flags.archive.target,
                                     flags.archive.volume.empty() ? "" : " of that volume",
                                     ": `sextant backup start` begins one"));
@@ -331,8 +348,12 @@ void AddBackupCommands(CLI::App* app, Cli* cli) {
       ->type_name("TIME")
       ->capture_default_str();
   add_key(start, "Encrypts the archive with this key, which lies there on every compute node.");
-  CLI::App* stop = add("stop", "Ends the archive; what is in it stays.", "",
-                       [](const auto& options, const auto&) { return StopArchive(options); });
+  start->add_flag("--take-over", flags->archive.take_over,
+                  "Continues the archive of the cluster that this one was copied from. That "
+                  "cluster must never run again.");
+  CLI::App* stop =
+      add("stop", "Archives the last commits and ends the archive; what is in it stays.", "",
+          [](const auto& options, const auto&) { return StopArchive(options); });
   AddGlobalOptions(stop, &cli->options, Reach::kAnyCluster);
 
   CLI::App* run = add("run", "Makes a backup of the present moment, and proves it by restoring it.",
@@ -355,6 +376,10 @@ void AddBackupCommands(CLI::App* app, Cli* cli) {
           [flags](const backup::Moment& moment) { flags->as_of = moment; });
   add_key(restore, "Key of an encrypted archive.");
   add_volume(restore);
+  restore
+      ->add_option("--timeline", flags->archive.timeline,
+                   "Restores a branch that `list` shows [the current timeline].")
+      ->type_name("ID");
   add_output(restore);
   CLI::Option* file = restore->add_option("--to", flags->file, "SQLite file to make.");
   file->type_name("FILE.db");

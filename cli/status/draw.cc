@@ -281,24 +281,28 @@ std::string DrawNextWriter(const ClusterPicture& picture, const DrawStyle& style
               " takes over when the writer is gone: ", reason, "\n");
 }
 
+std::string StateOfArchive(const v1::ArchiveProgress& archive) {
+  if (archive.is_refused()) return "not archived";
+  if (archive.lsn() == 0) return archive.trouble().empty() ? "nothing to restore yet" : "failing";
+  if (archive.behind_seconds() == 0) return "up to date";
+  return absl::StrFormat("%.0f s behind", archive.behind_seconds());
+}
+
 std::string DrawArchive(const ClusterPicture& picture, const DrawStyle& style) {
   constexpr double kFar = 30;  // seconds
   const v1::ArchiveProgress& archive = picture.writer.archive;
-  if (archive.to().empty()) return "";
+  if (archive.to().empty() && archive.trouble().empty()) return "";
   const bool is_well = archive.trouble().empty() && archive.lsn() > 0;
-  const Tone tone = !is_well                          ? Tone::kBad
-                    : archive.behind_seconds() > kFar ? Tone::kWarning
-                                                      : Tone::kGood;
-  std::string text = "archive  ";
-  text += Painted(archive.behind_seconds() == 0
-                      ? "up to date"
-                      : absl::StrFormat("%.0f s behind", archive.behind_seconds()),
-                  tone, style.color);
-  text += Text("  ", archive.to(), "  LSN ", archive.lsn());
+  const bool is_doubtful = archive.behind_seconds() > kFar || !archive.loss().empty() ||
+                           !archive.snapshot_trouble().empty();
+  const Tone tone = !is_well ? Tone::kBad : is_doubtful ? Tone::kWarning : Tone::kGood;
+  std::string text =
+      Text("archive  ", Painted(StateOfArchive(archive), tone, style.color), "  ", archive.to());
+  if (archive.lsn() > 0) text += Text("  LSN ", archive.lsn());
   if (!archive.doing().empty()) text += "  " + archive.doing();
   text += "\n";
-  for (const std::string& trouble : {archive.trouble(), archive.snapshot_trouble()}) {
-    if (!trouble.empty()) text += Text("         ", trouble, "\n");
+  for (const std::string& note : {archive.trouble(), archive.snapshot_trouble(), archive.loss()}) {
+    if (!note.empty()) text += Text("         ", note, "\n");
   }
   return text;
 }

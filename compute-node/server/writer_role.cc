@@ -3,6 +3,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "common/base/status.h"
@@ -22,14 +23,22 @@ namespace {
 constexpr absl::Duration kArchivePatience = absl::Seconds(2);
 
 void FillArchiveProgress(const backup::ArchiverStatus& status, v1::ArchiveProgress* out) {
+  out->set_trouble(status.trouble);
   if (!status.setting) return;
   out->set_to(status.setting->to);
   out->set_keep_seconds(static_cast<uint64_t>(absl::ToInt64Seconds(status.setting->keep)));
   out->set_lsn(status.progress.lsn.value());
   out->set_behind_seconds(absl::ToDoubleSeconds(status.behind));
-  out->set_trouble(status.trouble);
   out->set_doing(status.progress.doing);
   out->set_snapshot_trouble(status.progress.trouble);
+  // 0 is left to the releases that do not report it.
+  out->set_request(std::max<uint64_t>(status.setting->request, 1));
+  if (status.progress.listed_at) {
+    out->set_checked_seconds(absl::ToDoubleSeconds(run::Now() - *status.progress.listed_at));
+  }
+  out->set_timeline(status.progress.timeline);
+  out->set_loss(status.progress.loss);
+  out->set_is_refused(status.progress.is_refused);
 }
 
 }  // namespace
@@ -58,7 +67,7 @@ absl::Status WriterRole::Start() {
   context_.redo.Attach(redo_.get());
   volume_->Start([this](VolumePhase phase) { PhaseChanged(phase); });
   eraser_ = std::make_unique<sql::FreePageEraser>(volume_.get(), &tickets_);
-  archiver_ = std::make_unique<backup::Archiver>(volume_.get());
+  archiver_ = std::make_unique<backup::Archiver>(volume_.get(), &tickets_);
   if (!context_.flags.other_regions.empty()) WatchOtherRegions(takes_region);
   return absl::OkStatus();
 }
@@ -180,6 +189,9 @@ std::vector<prometheus::MetricFamily> WriterRole::Metrics() const {
     families.push_back(Gauge("sextant_archive_behind_seconds",
                              "What was durable so long ago is archived",
                              static_cast<uint64_t>(absl::ToInt64Seconds(archive.behind))));
+    families.push_back(Gauge("sextant_archive_restorable",
+                             "1 if the target holds a state of the database that can be restored",
+                             archive.progress.lsn != Lsn() ? 1 : 0));
   }
   return families;
 }

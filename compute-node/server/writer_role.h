@@ -50,7 +50,7 @@ class WriterRole final : public Role {
   std::unique_ptr<RedoBackend> redo_;
   ServedSql sql_;
   std::unique_ptr<sql::FreePageEraser> eraser_;  // uses volume and tickets
-  std::unique_ptr<backup::Archiver> archiver_;   // uses the volume
+  std::unique_ptr<backup::Archiver> archiver_;   // uses volume and tickets
   std::unique_ptr<RegionWatch> region_watch_;    // uses volume and tickets; null: one region
 };
 

@@ -132,6 +132,16 @@ groups:
             The line "archive" of `sextant cluster status` says what hinders it: most often a full, missing or forbidden target.
             After an hour the archive has a gap.
 
+      - alert: SextantArchiveUnusable
+        expr: sextant_archive_restorable == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: Nothing can be restored from the continuous archive.
+          description: >-
+            The line "archive" of `sextant cluster status` gives the cause: the target is not mounted or was emptied,
+            the archive belongs to another cluster, or the first snapshot is not finished.
+
       - alert: SextantCertificateEnds
         expr: sextant_certificate_expiry_timestamp_seconds - time() < 30 * 24 * 3600
         for: 1h

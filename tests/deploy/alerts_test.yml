@@ -78,6 +78,8 @@ tests:
       - {series: 'sextant_commit_latency_seconds_bucket{job="well", le="+Inf"}', values: "0+100x120"}
       - {series: 'sextant_archive_behind_seconds{instance="behind"}', values: "0+60x120"}
       - {series: 'sextant_archive_behind_seconds{instance="well"}', values: "2x120"}
+      - {series: 'sextant_archive_restorable{instance="unmounted"}', values: "1x60 0x60"}
+      - {series: 'sextant_archive_restorable{instance="well"}', values: "1x98 0x2 1x20"}
       - {series: 'sextant_certificate_expiry_timestamp_seconds{instance="old"}', values: "2500000x120"}
       - {series: 'sextant_certificate_expiry_timestamp_seconds{instance="well"}', values: "70000000x120"}
     promql_expr_test:
@@ -90,6 +92,7 @@ tests:
           - {labels: '{alertname="SextantDamageStays", instance="damaged"}', value: 1}
           - {labels: '{alertname="SextantCommitsSlow", job="slow"}', value: 1}
           - {labels: '{alertname="SextantArchiveBehind", instance="behind"}', value: 1}
+          - {labels: '{alertname="SextantArchiveUnusable", instance="unmounted"}', value: 1}
           - {labels: '{alertname="SextantCertificateEnds", instance="old"}', value: 1}
 
   # Following regions: one stands still, one is slow, and one reopens its copy for a moment.

@@ -49,6 +49,8 @@ function conditions({ exposure, changes, archive, read_holds: holds }) {
     now.push(["busy", `${name} in ${plural(groups, "protection group")}${part}`]);
   }
   if (archive?.trouble) now.push(["bad", `the log is not archived: ${archive.trouble}`]);
+  else if (archive && !archive.lsn) now.push(["warn", "the archive holds nothing that can be restored yet"]);
+  if (archive?.loss) now.push(["warn", `the archive has a hole: ${archive.loss}`]);
   if (archive?.snapshot_trouble) now.push(["warn", `no snapshot for the archive: ${archive.snapshot_trouble}`]);
   for (const hold of holds.filter(({ seconds }) => seconds >= 10).slice(0, 3)) {
     const who = hold.client ? `${hold.client} (${hold.statement})` : "a silent reader";

@@ -1,0 +1,166 @@
+// See archive_list.h.
+#include "cli/command/archive_list.h"
+
+#include <algorithm>
+#include <iostream>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/time/time.h"
+#include "cli/sql/progress_meter.h"
+#include "common/base/text.h"
+
+namespace sextant::cli {
+namespace {
+
+using backup::Archive;
+using backup::Branch;
+using backup::FormatTimeline;
+using backup::Hole;
+using backup::Inventory;
+using backup::Snapshot;
+using backup::Window;
+using Json = nlohmann::ordered_json;
+
+std::string TimeText(int64_t time_us) {
+  return absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", absl::FromUnixMicros(time_us), absl::UTCTimeZone());
+}
+
+std::string StateOfSnapshot(const Archive& archive, const Inventory& inventory,
+                            const Snapshot& snapshot) {
+  if (!snapshot.is_whole) return "UNFINISHED: cut off, or being made";
+  if (const auto lost = inventory.missing_pages.find(snapshot.id);
+      lost != inventory.missing_pages.end()) {
+    return Text("DAMAGED ", lost->second, " is missing or cannot be read");
+  }
+  const bool is_judged = snapshot.is_proved || snapshot.is_damaged;
+  if (!is_judged) return "NOT PROVED yet";
+  const auto report = archive.Get(backup::FolderOf(snapshot.id) +
+                                  (snapshot.is_damaged ? backup::kDamaged : backup::kProved));
+  return Text(snapshot.is_damaged ? "DAMAGED " : "proved ",
+              report.ok() ? *report : std::string(View(report.status().message())));
+}
+
+std::string WindowText(const Window& window) {
+  return Text("any commit from ", TimeText(window.first_us), " to ", TimeText(window.last_us),
+              " (LSN ", window.first, " to ", window.last, ")",
+              window.is_proved ? "" : "  NOT PROVED yet");
+}
+
+std::string HoleText(const Hole& hole) {
+  std::string text = Text("HOLE: the log between LSN ", hole.after, " and ", hole.before,
+                          " is missing or damaged");
+  if (hole.log_through == Lsn()) return text;
+  return Text(text, "; the log behind it, through LSN ", hole.log_through,
+              ", cannot be restored without it");
+}
+
+Json WindowsJson(const std::vector<Window>& windows) {
+  Json list = Json::array();
+  for (const Window& window : windows) {
+    list.push_back({{"first_lsn", window.first.value()},
+                    {"last_lsn", window.last.value()},
+                    {"first_time", TimeText(window.first_us)},
+                    {"last_time", TimeText(window.last_us)},
+                    {"first_time_us", window.first_us},
+                    {"last_time_us", window.last_us},
+                    {"proved", window.is_proved}});
+  }
+  return list;
+}
+
+Json LsnOrNull(Lsn lsn) { return lsn == Lsn() ? Json(nullptr) : Json(lsn.value()); }
+
+}  // namespace
+
+void PrintArchive(const Archive& archive, const Inventory& inventory) {
+  std::cout << "archive of volume " << FormatVolumeId(archive.volume()) << ", "
+            << DecimalSize(inventory.bytes);
+  if (inventory.timeline) std::cout << ", timeline " << FormatTimeline(*inventory.timeline);
+  std::cout << "\n";
+  for (const Window& window : inventory.windows) {
+    std::cout << "  " << WindowText(window) << "\n";
+    for (const Hole& hole : inventory.holes) {
+      if (hole.after == window.last) std::cout << "  " << HoleText(hole) << "\n";
+    }
+  }
+  for (const Snapshot& snapshot : inventory.catalog.snapshots) {
+    std::cout << "  snapshot " << TimeText(snapshot.id.time_us) << "  LSN " << snapshot.id.lsn
+              << "  " << DecimalSize(snapshot.bytes()) << "  "
+              << StateOfSnapshot(archive, inventory, snapshot) << "\n";
+  }
+  for (const backup::LogPiece& piece : inventory.catalog.damaged) {
+    std::cout << "  log DAMAGED between LSN " << piece.after << " and " << piece.through << ": "
+              << archive.PathOf(backup::NameOf(piece)) << "\n";
+  }
+  for (const Branch& branch : inventory.branches) {
+    std::cout << "  branch " << FormatTimeline(branch.timeline) << ": commits "
+              << (branch.fork == Lsn() ? "" : Text("after LSN ", branch.fork, " "))
+              << "through LSN " << branch.last
+              << " that the current timeline does not have; `restore --timeline` reaches them\n";
+    for (const Window& window : branch.windows) std::cout << "    " << WindowText(window) << "\n";
+  }
+}
+
+Json ArchiveToJson(const Archive& archive, const Inventory& inventory) {
+  Json json = {{"volume", FormatVolumeId(archive.volume())}, {"stored_bytes", inventory.bytes}};
+  json["timeline"] = inventory.timeline ? Json(FormatTimeline(*inventory.timeline)) : Json(nullptr);
+  json["trouble"] = std::string(inventory.doubt.message());
+  json["reaches"] = WindowsJson(inventory.windows);
+  json["holes"] = Json::array();
+  for (const Hole& hole : inventory.holes) {
+    json["holes"].push_back({{"after_lsn", hole.after.value()},
+                             {"before_lsn", hole.before.value()},
+                             {"log_through_lsn", LsnOrNull(hole.log_through)}});
+  }
+  json["snapshots"] = Json::array();
+  for (const Snapshot& snapshot : inventory.catalog.snapshots) {
+    json["snapshots"].push_back({{"lsn", snapshot.id.lsn.value()},
+                                 {"time", TimeText(snapshot.id.time_us)},
+                                 {"stored_bytes", snapshot.bytes()},
+                                 {"proved", snapshot.is_proved},
+                                 {"state", StateOfSnapshot(archive, inventory, snapshot)}});
+  }
+  json["damaged_log"] = Json::array();
+  for (const backup::LogPiece& piece : inventory.catalog.damaged) {
+    json["damaged_log"].push_back(
+        {{"after_lsn", piece.after.value()}, {"through_lsn", piece.through.value()}});
+  }
+  json["branches"] = Json::array();
+  for (const Branch& branch : inventory.branches) {
+    json["branches"].push_back({{"timeline", FormatTimeline(branch.timeline)},
+                                {"fork_lsn", LsnOrNull(branch.fork)},
+                                {"last_lsn", branch.last.value()},
+                                {"reaches", WindowsJson(branch.windows)}});
+  }
+  return json;
+}
+
+void WarnOfArchive(const Inventory& inventory) {
+  const std::vector<Window>& windows = inventory.windows;
+  if (!inventory.doubt.ok()) {
+    std::cerr << "warning: " << View(inventory.doubt.message()) << "\n";
+  } else if (!inventory.holes.empty() && inventory.holes.back().after == windows.back().last) {
+    std::cerr << "warning: the newest commits of the archive lie behind a hole, and cannot be "
+                 "restored\n";
+  } else if (windows.empty() || !windows.back().is_proved) {
+    std::cerr << "warning: the newest part of the archive is not proved: do not rely on it\n";
+  }
+}
+
+void WarnOfBranch(const Archive& archive, const backup::Moment& moment) {
+  const std::optional<backup::History> history = archive.history();
+  if (!history || moment.lsn == Lsn()) return;
+  const backup::Catalog all = archive.all();
+  for (const backup::LogPiece& piece : all.log) {
+    const Lsn after = std::max(piece.after, history->EndOf(piece.timeline()).value_or(Lsn()));
+    if (moment.lsn <= after || moment.lsn > piece.through) continue;
+    std::cerr << "warning: this is the state of timeline " << FormatTimeline(history->timeline)
+              << ". LSN " << moment.lsn << " also lies on another branch, which `--timeline "
+              << FormatTimeline(piece.timeline()) << "` restores\n";
+    return;
+  }
+}
+
+}  // namespace sextant::cli

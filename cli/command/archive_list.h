@@ -1,0 +1,20 @@
+// The continuous archive in `sextant backup list`, and the warnings of `sextant backup restore`.
+#pragma once
+
+#include <nlohmann/json.hpp>
+
+#include "backup/moments/moment.h"
+#include "backup/restore/inventory.h"
+#include "backup/target/archive.h"
+
+namespace sextant::cli {
+
+void PrintArchive(const backup::Archive& archive, const backup::Inventory& inventory);
+nlohmann::ordered_json ArchiveToJson(const backup::Archive& archive,
+                                     const backup::Inventory& inventory);
+// On standard error: what keeps the newest state from being restored, or from being trusted.
+void WarnOfArchive(const backup::Inventory& inventory);
+// On standard error: the LSN that was asked for may be that of a commit on a branch.
+void WarnOfBranch(const backup::Archive& archive, const backup::Moment& moment);
+
+}  // namespace sextant::cli
