@@ -27,7 +27,7 @@ sextant_binary(sextant RPC
           command/upgrade_command.cc command/usage_error.cc command/user_command.cc command/volume_command.cc command/volume_file_command.cc
           command/volume_repair_command.cc
   DEPS sextant_backup sextant_edge_routes sextant_binlog_log sextant_cli sextant_cluster_client sextant_cluster
-       sextant_fault_run sextant_recovery sextant_region_links sextant_rpc CURL::libcurl yaml-cpp)
+       sextant_fault_operations sextant_recovery sextant_region_links sextant_rpc CURL::libcurl yaml-cpp)
 sextant_test_program(sextant)
 
 

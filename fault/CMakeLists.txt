@@ -2,10 +2,10 @@
 
 # sextant_fault_core: which faults a scenario draws, and whether a history can be explained, pure.
 sextant_core_library(sextant_fault_core
-                     SOURCES history/dependency_graph.cc history/history_cut.cc history/list_append.cc
+                     SOURCES history/copies.cc history/dependency_graph.cc history/history_cut.cc history/list_append.cc
                              history/registers.cc scenario/binlog_catalogue.cc scenario/catalogue.cc
                              scenario/disk_catalogue.cc scenario/draw.cc scenario/failover_catalogue.cc
-                             scenario/region_catalogue.cc scenario/scenario.cc
+                             scenario/operations.cc scenario/region_catalogue.cc scenario/scenario.cc
                      DEPS sextant_base absl::strings absl::time)
 
 # sextant_fault_tools: for tests, too: a relay between two addresses, small disks, damage to files.
@@ -25,7 +25,14 @@ sextant_library(sextant_fault_run RPC
                      sextant_fault_doors sextant_fault_load sextant_fault_tools sextant_http_client
                      sextant_region_links sextant_json absl::str_format)
 
+# sextant_fault_operations: the scenario `everything`, played through the `sextant` command.
+sextant_library(sextant_fault_operations RPC
+                SOURCES operations/backups.cc operations/command_line.cc operations/copy_log.cc operations/deployment.cc
+                        operations/everything.cc operations/node_operations.cc operations/player.cc
+                        operations/status_checks.cc
+                DEPS sextant_fault_run SQLite::SQLite3)
+
 sextant_test(fault_test RPC WHOLE
-             SOURCES history/history_test.cc load/record_test.cc load/store_client_test.cc relay/relay_test.cc
-                     report/round_test.cc scenario/scenario_test.cc
+             SOURCES history/copies_test.cc history/history_test.cc load/record_test.cc load/store_client_test.cc
+                     relay/relay_test.cc report/round_test.cc scenario/operations_test.cc scenario/scenario_test.cc
              DEPS sextant_fault_run sextant_testing)

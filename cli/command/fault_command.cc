@@ -9,7 +9,9 @@
 #include "cli/command/context.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
+#include "fault/operations/everything.h"
 #include "fault/run/run.h"
+#include "fault/scenario/operations.h"
 
 namespace sextant::cli {
 namespace {
@@ -25,6 +27,7 @@ struct FaultFlags {
   bool doors = false;
   bool engine = false;
   std::vector<std::string> storage_failpoints;
+  std::string upgrade_from;
 };
 
 std::string NeedsOf(const fault::Scenario& scenario) {
@@ -33,13 +36,17 @@ std::string NeedsOf(const fault::Scenario& scenario) {
 
 int List(const GlobalOptions& options) {
   nlohmann::ordered_json list = nlohmann::ordered_json::array();
-  for (const fault::Scenario& scenario : fault::Scenarios()) {
-    const std::string needs = NeedsOf(scenario);
-    list.push_back({{"scenario", scenario.name}, {"shows", scenario.shows}, {"needs", needs}});
-    if (options.json()) continue;
-    std::cout << absl::StreamFormat("%-22s %s%s\n", scenario.name, scenario.shows,
+  const auto add = [&](const std::string& name, const std::string& shows,
+                       const std::string& needs) {
+    list.push_back({{"scenario", name}, {"shows", shows}, {"needs", needs}});
+    if (options.json()) return;
+    std::cout << absl::StreamFormat("%-22s %s%s\n", name, shows,
                                     needs.empty() ? "" : Text(" (", needs, ")"));
+  };
+  for (const fault::Scenario& scenario : fault::Scenarios()) {
+    add(scenario.name, scenario.shows, NeedsOf(scenario));
   }
+  add(fault::kEverything, fault::kEverythingShows, "");
   if (options.json()) PrintJson(list);
   return kExitOk;
 }
@@ -54,6 +61,7 @@ fault::RunOptions OptionsOf(const FaultFlags& flags, const std::string& director
   run.keeps_cluster = flags.keep;
   run.has_doors = flags.doors;
   run.has_engine = flags.engine;
+  run.upgrades_from = flags.upgrade_from;
   for (const std::string& failpoint : flags.storage_failpoints) {
     run.storage_flags.insert(run.storage_flags.end(), {"--failpoint", failpoint});
   }
@@ -74,6 +82,12 @@ int PlayScenario(const fault::Scenario& scenario, const FaultFlags& flags,
   return Conclude(fault::RunScenario(scenario, OptionsOf(flags, directory)));
 }
 
+int PlayEverything(const FaultFlags& flags, const std::string& directory) {
+  std::cout << fault::kEverything << ": " << fault::kEverythingShows << "\nin " << directory
+            << std::endl;
+  return Conclude(fault::RunEverything(OptionsOf(flags, directory)));
+}
+
 // Those that this machine cannot play are left out, with a word.
 int PlayAll(const FaultFlags& flags, const std::string& directory) {
   int exit_code = kExitOk;
@@ -92,6 +106,10 @@ int RunFaults(const FaultFlags& flags) {
   const std::string directory = flags.directory.empty()
                                     ? Text("./sextant-fault/", flags.scenario, "-", flags.seed)
                                     : flags.directory;
+  if (flags.scenario == fault::kEverything) return PlayEverything(flags, directory);
+  if (!flags.upgrade_from.empty()) {
+    return Fail(absl::InvalidArgumentError("--upgrade-from is only for the scenario everything"));
+  }
   if (flags.scenario == "all") return PlayAll(flags, directory);
   const fault::Scenario* const scenario = fault::FindScenario(flags.scenario);
   if (scenario == nullptr) {
@@ -144,8 +162,9 @@ void AddRunVerb(CLI::App* noun, Cli* cli) {
                            "clients saw. Those that "
                            "begin with binlog- play on a source and two replicas, for comparison.");
   auto flags = std::make_shared<FaultFlags>();
-  verb->add_option("SCENARIO", flags->scenario,
-                   "A scenario that `sextant fault list` names, or all.")
+  verb->add_option(
+          "SCENARIO", flags->scenario,
+          "A scenario that `sextant fault list` names, or all: each of them except everything.")
       ->required();
   AddLoadOptions(verb, flags.get());
   verb->add_option("--rounds", flags->rounds, "Number of rounds, with consecutive seeds.")
@@ -166,6 +185,11 @@ void AddRunVerb(CLI::App* noun, Cli* cli) {
   verb->add_option("--storage-failpoint", flags->storage_failpoints,
                    "Failpoint for every storage node, to plant a bug. Binlog mode has no "
                    "storage nodes.");
+  verb->add_option("--upgrade-from", flags->upgrade_from,
+                   "Starts the scenario everything with the programs of an older release in this "
+                   "folder, and upgrades them under load.")
+      ->type_name("DIR")
+      ->check(CLI::ExistingDirectory);
   verb->callback([cli, flags] { cli->run = [flags] { return RunFaults(*flags); }; });
 }
 

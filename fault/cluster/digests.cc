@@ -27,18 +27,20 @@ constexpr uint64_t kPagesPerRead = 128;  // the most that a node answers at a ti
 
 // The checksum over number, LSN and image of every page of the group, as this member has them.
 absl::StatusOr<uint32_t> DigestOf(Stub* stub, const std::string& node,
-                                  const v1::ComputeStatus& status, const v1::PgProgress& pg) {
+                                  const v1::ComputeStatus& status, const v1::PgProgress& pg,
+                                  uint64_t sparse_from) {
   const uint64_t pages_per_pg = status.segment_bytes() / status.page_bytes();
   const uint64_t first = pages_per_pg * pg.pg();
+  const uint64_t last = std::clamp(sparse_from, first + 1, first + pages_per_pg);
   std::string all;
-  for (uint64_t page = first; page < first + pages_per_pg; page += kPagesPerRead) {
+  for (uint64_t page = first; page < last; page += kPagesPerRead) {
     v1::ReadPagesRequest request;
     request.mutable_segment()->set_volume(status.volume());
     request.mutable_segment()->set_pg(pg.pg());
     request.set_epoch(status.epoch());
     request.set_read_point(status.vdl());
     request.set_pg_lsn(pg.last_lsn());
-    const uint64_t end = std::min(page + kPagesPerRead, first + pages_per_pg);
+    const uint64_t end = std::min(page + kPagesPerRead, last);
     for (uint64_t i = page; i < end; ++i) request.add_pages(i);
     grpc::ClientContext context;
     context.set_deadline(absl::ToChronoTime(absl::Now() + absl::Seconds(30)));
@@ -57,27 +59,35 @@ absl::StatusOr<uint32_t> DigestOf(Stub* stub, const std::string& node,
 absl::StatusOr<std::vector<std::string>> CompareMembers(
     const std::vector<const FaultCluster*>& clusters) {
   if (clusters.front()->is_binlog()) return CompareReplicas(*clusters.front());
+  std::vector<LedCluster> led;
+  for (const FaultCluster* const cluster : clusters) {
+    led.push_back({cluster->state(), cluster->LeaderEndpoint()});
+  }
+  return CompareMembers(led, /*sparse_from=*/UINT64_MAX);
+}
+
+absl::StatusOr<std::vector<std::string>> CompareMembers(const std::vector<LedCluster>& clusters,
+                                                        uint64_t sparse_from) {
   struct First {
     std::string node;
     uint32_t digest = 0;
   };
   std::map<uint32_t, First> firsts;  // by group
   std::vector<std::string> differences;
-  for (const FaultCluster* const cluster : clusters) {
+  for (const auto& [state, leader] : clusters) {
     std::map<std::string, std::unique_ptr<Stub>> stubs;
-    for (const cli::NodeState& node : cluster->state().nodes) {
+    for (const cli::NodeState& node : state.nodes) {
       if (node.is_compute()) continue;
       stubs[node.name] = v1::StorageService::NewStub(rpc::MakeChannel(node.listen));
     }
-    ASSIGN_OR_RETURN(const v1::ComputeStatus status,
-                     cli::AskComputeNodes({cluster->LeaderEndpoint()})[0]);
+    ASSIGN_OR_RETURN(const v1::ComputeStatus status, cli::AskComputeNodes({leader})[0]);
     for (const v1::PgProgress& pg : status.pgs()) {
       for (const v1::MemberProgress& member : pg.members()) {
         const auto stub = stubs.find(member.node());
         if (stub == stubs.end()) continue;
         ASSIGN_OR_RETURN(const uint32_t digest,
-                         DigestOf(stub->second.get(), member.node(), status, pg));
-        const std::string node = cluster->FullName(member.node());
+                         DigestOf(stub->second.get(), member.node(), status, pg, sparse_from));
+        const std::string node = Text(state.region, state.region.empty() ? "" : "/", member.node());
         const First& first = firsts.emplace(pg.pg(), First{node, digest}).first->second;
         if (digest == first.digest) continue;
         differences.push_back(Text("pg ", pg.pg(), " at LSN ", status.vdl(), ": the pages of ",

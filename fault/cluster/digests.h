@@ -17,4 +17,13 @@ namespace sextant::fault {
 absl::StatusOr<std::vector<std::string>> CompareMembers(
     const std::vector<const FaultCluster*>& clusters);
 
+struct LedCluster {
+  cli::ClusterState state;
+  std::string leader;  // endpoint of its writer or mirror
+};
+// The same for clusters that are not in binlog mode. From page `sparse_from` on it compares only
+// the first page of each group.
+absl::StatusOr<std::vector<std::string>> CompareMembers(const std::vector<LedCluster>& clusters,
+                                                        uint64_t sparse_from);
+
 }  // namespace sextant::fault

@@ -21,19 +21,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-absl::Status MakeEmptyFolder(const std::string& path) {
-  std::error_code error;
-  fs::create_directories(path, error);
-  if (error) return absl::UnavailableError(Text("cannot make ", path, ": ", error.message()));
-  for (const fs::directory_entry& entry : fs::directory_iterator(path, error)) {
-    if (IsFileSystemEntry(entry.path().filename().string())) continue;
-    return absl::InvalidArgumentError(
-        Text(path, " is not empty: nothing was touched; name an empty or new folder with --dir"));
-  }
-  if (error) return absl::UnavailableError(Text("cannot read ", path, ": ", error.message()));
-  return absl::OkStatus();
-}
-
 // The log is collected while it is written, so that after a fault much stands in page versions
 // alone. Faults wait for the first collection, so the threshold is low.
 const std::vector<std::string> kCollectSoon = {"--collect-log", "8KiB"};
@@ -213,6 +200,19 @@ class Run {
 };
 
 }  // namespace
+
+absl::Status MakeEmptyFolder(const std::string& path) {
+  std::error_code error;
+  fs::create_directories(path, error);
+  if (error) return absl::UnavailableError(Text("cannot make ", path, ": ", error.message()));
+  for (const fs::directory_entry& entry : fs::directory_iterator(path, error)) {
+    if (IsFileSystemEntry(entry.path().filename().string())) continue;
+    return absl::InvalidArgumentError(
+        Text(path, " is not empty: nothing was touched; name an empty or new folder with --dir"));
+  }
+  if (error) return absl::UnavailableError(Text("cannot read ", path, ": ", error.message()));
+  return absl::OkStatus();
+}
 
 bool RunResult::is_explained() const {
   return facts.error.empty() &&

@@ -28,6 +28,7 @@ struct RunOptions {
   bool has_engine = false;                 // two more clients are an engine on the log service
   bool keeps_cluster = false;              // its data, where all is explained
   std::vector<std::string> storage_flags;  // of every storage node: planted bugs
+  std::string upgrades_from;  // `everything`: folder of the older programs that it begins with
   // A line for people: live lines, warnings.
   std::function<void(const std::string&)> say = [](const std::string&) {};
 };
@@ -41,6 +42,9 @@ struct RunResult {
 // Why this machine cannot play it ("needs root ..."); empty: it can. Call it before there are
 // threads, and before RunScenario.
 std::string Prepare(const Scenario& scenario);
+
+// INVALID_ARGUMENT: the folder exists and holds something.
+absl::Status MakeEmptyFolder(const std::string& path);
 
 // An error: the run could not begin. What goes wrong later is in the result. A round that is not
 // explained ends the run, and its cluster is kept.

@@ -1,4 +1,4 @@
-// What plans are drawn with: nodes, shares of the span, faults in a row. Internal to scenario/.
+// What plans are drawn with: nodes, shares of the span, faults in a row.
 #pragma once
 
 #include <string>

@@ -7,7 +7,7 @@ sextant_reads_headers(sextant_fault_testing shell)
 add_dependencies(sextant_fault_testing sextant_test_programs)
 
 sextant_test(fault_scenarios_test RPC
-             SOURCES fault_command_test.cc file_damage_test.cc planted_bug_test.cc scenarios_test.cc
+             SOURCES everything_test.cc fault_command_test.cc file_damage_test.cc planted_bug_test.cc scenarios_test.cc
                      ../integration/command.cc ../integration/sql_client.cc
              DEPS sextant_fault_testing nlohmann_json::nlohmann_json TIMEOUT 600 LABELS integration)
 sextant_test(random_sessions_test RPC SOURCES random_session.cc random_sessions_test.cc

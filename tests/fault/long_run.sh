@@ -37,6 +37,7 @@ for scenario in region-promotion region-link region-zone region-failover region-
   play "$scenario" 20 6
 done
 play rolling-restart 10 4
+play everything 20 1 # its rounds take as long as their operations
 # The traditional path, and what it is compared with.
 play promotion 100 2
 play binlog-source-kill 100 2

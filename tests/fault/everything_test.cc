@@ -1,0 +1,39 @@
+// One seed of `sextant fault run everything`: two regions with TLS. SEXTANT_SEED chooses another.
+#include <gtest/gtest.h>
+
+#include <fstream>
+#include <nlohmann/json.hpp>
+
+#include "common/base/text.h"
+#include "common/testing/temporary_folder.h"
+#include "fault/scenario/operations.h"
+#include "tests/fault/fault_testing.h"
+#include "tests/integration/command.h"
+
+namespace sextant::testing {
+namespace {
+
+TEST(EverythingTest, AllFeaturesWorkTogether) {
+  TemporaryFolder folder;
+  const fault::RunOptions options = ShortRun(folder.path() + "/run");
+  const CommandResult run = RunCommand(Text(BinaryPath("sextant"), " fault run everything --seed ",
+                                            options.seed, " --dir ", options.directory));
+  if (run.exit_code != 0) folder.Keep();
+  ASSERT_EQ(run.exit_code, 0) << run.output << run.errors;
+  const auto result = nlohmann::json::parse(std::ifstream(options.directory + "/result.json"));
+  EXPECT_EQ(result["verdict"], "explained");
+  EXPECT_EQ(result["faults"], fault::DrawOperations(options.seed).actions.size());
+  EXPECT_GT(result["commits"], 0);
+}
+
+TEST(EverythingTest, FlagsThatItWouldIgnoreAreRefused) {
+  const TemporaryFolder folder;
+  for (const char* arguments : {"everything --doors", "az-outage --upgrade-from /"}) {
+    const CommandResult run =
+        RunCommand(Text(BinaryPath("sextant"), " fault run ", arguments, " --dir ", folder.path()));
+    EXPECT_EQ(run.exit_code, 2) << arguments << ": " << run.errors;
+  }
+}
+
+}  // namespace
+}  // namespace sextant::testing
