@@ -2,8 +2,9 @@
 //
 //   example_engine HOST:PORT[,HOST:PORT...] put KEY VALUE | get KEY | erase KEY | list [FROM]
 //
-// SEXTANT_LOGIN and SEXTANT_TLS_CA are as for `sextant`. FIRST_PAGE [0] is where the store lies in
-// the volume; a volume that has a SQL database needs another place.
+// SEXTANT_LOGIN, SEXTANT_LOGIN_FILE, SEXTANT_TLS_CA and SEXTANT_TLS_CERT are as for `sextant`.
+// FIRST_PAGE [0] is where the store lies in the volume; a volume that has a SQL database needs
+// another place.
 #include <cstdlib>
 #include <iostream>
 #include <string>
@@ -24,8 +25,10 @@ std::string Environment(const char* name) {
 }
 
 absl::Status Run(const std::string& endpoints, const std::vector<std::string>& words) {
-  ASSIGN_OR_RETURN(sextant::client::Access access, sextant::client::ReadLogin(""));
+  ASSIGN_OR_RETURN(sextant::client::Access access,
+                   sextant::client::ReadLogin(Environment("SEXTANT_LOGIN_FILE")));
   access.tls_ca = Environment("SEXTANT_TLS_CA");
+  access.tls_cert = Environment("SEXTANT_TLS_CERT");
   RETURN_IF_ERROR(sextant::client::UseAccess(access));
   sextant::client::Volume volume(absl::StrSplit(endpoints, ','));
   const uint64_t first = std::strtoull(Environment("FIRST_PAGE").c_str(), nullptr, 10);
