@@ -22,8 +22,8 @@ sextant_binary(sextant RPC
           command/cluster_status.cc command/compare_command.cc command/compute_nodes.cc command/config_file.cc command/context.cc command/edge_routes.cc
           command/fault_command.cc command/misc_command.cc command/ping_command.cc
           command/promote_command.cc command/region_command.cc command/region_list.cc command/region_relay.cc command/region_start.cc command/route_command.cc command/route_options.cc command/segment_command.cc command/sql_command.cc
-          command/downgrade_check.cc command/region_reads.cc command/rolling_restart.cc
           command/storage_export.cc
+          command/downgrade_check.cc command/region_reads.cc command/restore_cluster.cc command/rolling_restart.cc
           command/upgrade_command.cc command/usage_error.cc command/user_command.cc command/volume_command.cc command/volume_file_command.cc
           command/volume_repair_command.cc
   DEPS sextant_backup sextant_edge_routes sextant_binlog_log sextant_cli sextant_cluster_client sextant_cluster
@@ -39,6 +39,7 @@ sextant_test(cli_command_test RPC
              SOURCES command/backup_test.cc command/command_test.cc command/folder_test.cc command/prompt_test.cc command/region_test.cc
                      command/restore_point_test.cc
                      command/volume_repair_test.cc
+                     command/region_access_test.cc
              DEPS sextant_cluster sextant_sql_service sextant_sql_testing TIMEOUT 300 LABELS integration)
 if(TARGET cli_command_test)
   target_compile_definitions(cli_command_test PRIVATE SEXTANT_BINARY="${SEXTANT_TEST_PROGRAMS}/sextant")

@@ -14,6 +14,7 @@
 #include "backup/files/whole_file.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/rpc/tls.h"
 
 namespace sextant::backup {
 namespace {
@@ -88,7 +89,7 @@ absl::StatusOr<Backup> TakeBackup(const std::string& address, const std::string&
                                   const std::string& folder, const Progress& progress) {
   const absl::Status made = MakeFolder(folder);
   if (!made.ok() && !absl::IsAlreadyExists(made)) return made;
-  Manifest manifest{.volume = volume, .begun = absl::Now()};
+  Manifest manifest{.volume = volume, .begun = absl::Now(), .is_secure = rpc::IsTlsOn()};
   const std::string name = absl::FormatTime(kNameFormat, manifest.begun, absl::UTCTimeZone());
   const std::string path = folder + "/" + name;
   RETURN_IF_ERROR(MakeFolder(path));

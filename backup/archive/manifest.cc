@@ -40,6 +40,7 @@ Manifest FromJson(const Json& json) {
   manifest.database.page_bytes = json.at("page_bytes").get<uint32_t>();
   manifest.database.pages = json.at("pages").get<uint64_t>();
   for (const Json& piece : json.at("pieces")) manifest.pieces.push_back(PieceFromJson(piece));
+  if (json.contains("secure")) manifest.is_secure = json.at("secure").get<bool>();
   return manifest;
 }
 
@@ -62,6 +63,7 @@ std::string ToJson(const Manifest& manifest) {
                {"page_bytes", manifest.database.page_bytes},
                {"pages", manifest.database.pages},
                {"pieces", pieces}};
+  if (manifest.is_secure.has_value()) json["secure"] = *manifest.is_secure;
   json[kChecksum] = Crc32c(JsonText(json));
   return JsonText(json, 2) + "\n";
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -26,6 +27,7 @@ struct Manifest {
   absl::Time begun;
   CopiedDatabase database;
   std::vector<Piece> pieces;
+  std::optional<bool> is_secure;  // whether the cluster had TLS; unset: by an older release
 
   uint64_t StoredBytes() const;
 };

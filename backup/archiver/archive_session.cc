@@ -12,9 +12,11 @@
 #include "backup/archiver/tidy.h"
 #include "backup/moments/upkeep.h"
 #include "backup/target/patient_target.h"
+#include "backup/target/secure_mark.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/logging.h"
+#include "common/rpc/tls.h"
 #include "common/run/clock.h"
 
 namespace sextant::backup {
@@ -115,6 +117,7 @@ absl::Status ArchiveSession::Ship() {
   }
   if (!is_due) return shipped_;
   is_log_held_ &= needs_snapshot_;
+  if (shipped_.ok() && rpc::IsTlsOn()) shipped_ = MarkSecure(archive_.get());
   if (shipped_.ok() && !is_log_held_) {
     shipped_ = shipper_->Step();
     is_log_gone_ |= absl::IsOutOfRange(shipped_);

@@ -1,5 +1,4 @@
 // `sextant backup start|stop|run|list|prove|restore`: backups of a volume, and its archive.
-#include <filesystem>
 #include <iostream>
 #include <memory>
 #include <nlohmann/json.hpp>
@@ -8,18 +7,17 @@
 #include "backup/archive/backup.h"
 #include "backup/files/sqlite_check.h"
 #include "backup/files/sqlite_file.h"
-#include "backup/files/volume_import.h"
 #include "backup/files/whole_file.h"
 #include "backup/restore/replay.h"
 #include "backup/target/s3_target.h"
+#include "backup/target/secure_mark.h"
 #include "cli/command/archive_command.h"
 #include "cli/command/archive_list.h"
 #include "cli/command/as_of.h"
-#include "cli/command/cluster_start.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
+#include "cli/command/restore_cluster.h"
 #include "cli/sql/progress_meter.h"
-#include "cluster/local_cluster.h"
 #include "common/base/ids.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -37,6 +35,7 @@ struct BackupFlags {
   std::optional<backup::Moment> as_of;
   std::string file;
   std::string new_cluster;
+  std::optional<bool> is_secure;  // of the new cluster; unset: as the original
   bool overwrite = false;
   int timeout_ms = 60'000;
 };
@@ -162,6 +161,7 @@ absl::Status ProveOne(const GlobalOptions& options, const BackupFlags& flags) {
 struct Source {
   std::string name;
   std::function<absl::StatusOr<backup::CopiedDatabase>(WholeFile*)> write;
+  std::optional<bool> was_secure;  // its cluster; unset: not recorded
 };
 
 void WarnOfDatabase(const std::string& fault) {
@@ -169,14 +169,16 @@ void WarnOfDatabase(const std::string& fault) {
 }
 
 Source SourceOf(const Backup& backup) {
-  return {backup.name, [backup](WholeFile* file) -> absl::StatusOr<backup::CopiedDatabase> {
+  return {backup.name,
+          [backup](WholeFile* file) -> absl::StatusOr<backup::CopiedDatabase> {
             ProgressMeter meter(0);
             RETURN_IF_ERROR(
                 backup::ReadBackup(backup, meter.ForBytes(),
                                    [file](std::string_view pages) { return file->Append(pages); }));
             if (backup.proof) WarnOfDatabase(backup.proof->warning);
             return backup.manifest->database;
-          }};
+          },
+          backup.manifest->is_secure};
 }
 
 Source SourceOf(const std::shared_ptr<backup::Archive>& archive, const backup::Moment& moment) {
@@ -192,7 +194,8 @@ Source SourceOf(const std::shared_ptr<backup::Archive>& archive, const backup::M
             }
             WarnOfDatabase(restored.warning);
             return restored.database;
-          }};
+          },
+          backup::WasSecure(*archive)};
 }
 
 // An archive that was stopped can be older than a backup beside it.
@@ -242,40 +245,10 @@ absl::StatusOr<backup::CopiedDatabase> RestoreFile(const Source& source, const B
   return database;
 }
 
-absl::Status CheckNew(const std::string& dir) {
-  std::error_code error;
-  if (!std::filesystem::exists(dir, error) || std::filesystem::is_empty(dir, error)) {
-    return absl::OkStatus();
-  }
-  return absl::AlreadyExistsError(
-      Text(dir,
-           " holds something, and a backup is restored into a new cluster only. If it is from "
-           "a restore that was cut off: `sextant cluster down --dir ",
-           dir, "`, and delete it"));
-}
-
-absl::StatusOr<backup::CopiedDatabase> RestoreCluster(const Source& source,
-                                                      const BackupFlags& flags) {
-  const std::string& dir = flags.new_cluster;
-  RETURN_IF_ERROR(CheckNew(dir));
-  // Beside the cluster, for the time of the restore.
-  ASSIGN_OR_RETURN(WholeFile scratch,
-                   WholeFile::Create(dir + ".restored.db", WholeFile::Existing::kKeep));
-  ASSIGN_OR_RETURN(const backup::CopiedDatabase database, source.write(&scratch));
-  ASSIGN_OR_RETURN(LocalCluster cluster,
-                   LocalCluster::OpenOrCreate(
-                       dir, {.page_bytes = database.page_bytes, .default_readers = kUsualReaders},
-                       [](const std::string& line) { std::cerr << line << std::endl; }));
-  RETURN_IF_ERROR(SpeakTo(cluster.dir(), cluster.state()));
-  RETURN_IF_ERROR(StartAll(&cluster, "", /*no_wait=*/false,
-                           absl::Now() + absl::Milliseconds(flags.timeout_ms)));
-  if (database.pages == 0) return database;
-  ASSIGN_OR_RETURN(const backup::SqliteFile file,
-                   backup::SqliteFile::Open(scratch.partial_path(), database.page_bytes));
-  ProgressMeter meter(0);
-  RETURN_IF_ERROR(
-      backup::ImportVolume(cluster.state().writer().listen, file, meter.ForBytes()).status());
-  return database;
+NewCluster NewClusterOf(const Source& source, const BackupFlags& flags) {
+  return {.dir = flags.new_cluster,
+          .is_secure = flags.is_secure.has_value() ? flags.is_secure : source.was_secure,
+          .timeout = absl::Milliseconds(flags.timeout_ms)};
 }
 
 absl::Status Restore(const GlobalOptions& options, const BackupFlags& flags) {
@@ -285,7 +258,8 @@ absl::Status Restore(const GlobalOptions& options, const BackupFlags& flags) {
   ASSIGN_OR_RETURN(const Source source, ChooseSource(flags));
   const bool is_file = !flags.file.empty();
   ASSIGN_OR_RETURN(const backup::CopiedDatabase database,
-                   is_file ? RestoreFile(source, flags) : RestoreCluster(source, flags));
+                   is_file ? RestoreFile(source, flags)
+                           : RestoreCluster(NewClusterOf(source, flags), source.write));
   const std::string& to = is_file ? flags.file : flags.new_cluster;
   if (options.json()) {
     PrintJson(
@@ -388,6 +362,10 @@ void AddBackupCommands(CLI::App* app, Cli* cli) {
   CLI::Option* dir = restore->add_option("--dir", flags->new_cluster,
                                          "Folder of the cluster to make; it is started.");
   dir->type_name("DIR")->excludes(file);
+  restore
+      ->add_flag("--secure", flags->is_secure,
+                 "Makes the new cluster secure; --secure=false does not [as the original].")
+      ->needs(dir);
   restore->add_option("--timeout-ms", flags->timeout_ms, "Time limit for the cluster to serve.")
       ->capture_default_str();
 }

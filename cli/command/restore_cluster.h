@@ -1,0 +1,30 @@
+// `sextant backup restore --dir`: makes a new cluster from a restored database.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "backup/files/database_scan.h"
+#include "backup/files/whole_file.h"
+
+namespace sextant::cli {
+
+struct NewCluster {
+  std::string dir;
+  // Unset: it is not known whether the original was secure. The cluster is then secure if the
+  // database has users, because users of a secure cluster need not include an admin.
+  std::optional<bool> is_secure;
+  absl::Duration timeout;  // for the cluster to serve
+};
+
+using WriteDatabase = std::function<absl::StatusOr<backup::CopiedDatabase>(backup::WholeFile*)>;
+
+// Starts the cluster, and imports the database that `write` produces. ALREADY_EXISTS: the folder is
+// not empty.
+absl::StatusOr<backup::CopiedDatabase> RestoreCluster(const NewCluster& wanted,
+                                                      const WriteDatabase& write);
+
+}  // namespace sextant::cli
