@@ -12,3 +12,4 @@ sextant_library(sextant_cluster_client RPC
 sextant_library(sextant_region_links SOURCES region_links.cc DEPS sextant_cluster sextant_fault_tools)
 sextant_test(cluster_parts_test WHOLE SOURCES addresses_test.cc local_cluster_test.cc process_test.cc
              DEPS sextant_cluster)
+sextant_test(feature_use_test RPC WHOLE SOURCES feature_use_test.cc DEPS sextant_cluster_client)

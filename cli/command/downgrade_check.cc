@@ -55,7 +55,7 @@ ClusterFacts ObserveCluster(const ClusterState& state) {
                      .is_region = !state.region.empty(),
                      .is_binlog = state.settings.is_binlog()};
   if (state.is_stopped()) {  // whoever answers at its addresses is not of this folder
-    const absl::Status stopped = absl::UnavailableError("the cluster is stopped");
+    const absl::Status stopped = absl::UnavailableError("the cluster is stopped; start it first");
     facts.users = stopped;
     facts.archive = stopped;
     facts.compute_nodes.assign(state.ComputeAddresses().size(), stopped);
@@ -131,7 +131,15 @@ absl::StatusOr<std::vector<FeatureLoss>> LossesOf(const std::vector<std::string>
   ClusterFacts facts{.is_secure = rpc::IsTlsOn(),
                      .is_region = !leader->region().empty(),
                      .is_binlog = leader->role().starts_with("binlog-")};
-  facts.storage_nodes.emplace_back(absl::UnavailableError("the storage nodes are not known"));
+  std::vector<std::string> storage;
+  for (const v1::StorageEndpoint& node : leader->storage_endpoints()) {
+    storage.push_back(node.address());
+  }
+  if (storage.empty()) {
+    facts.storage_nodes.emplace_back(absl::UnavailableError("the node names no storage nodes"));
+  } else {
+    facts.storage_nodes = AskStorageNodes(storage, kFactTimeout);
+  }
   ObserveDatabase(std::move(answers), &facts);
   return FindLosses(MissingFeatures({std::begin(feature::kAll), std::end(feature::kAll)}, has),
                     facts);

@@ -15,13 +15,18 @@ inline constexpr char kArchive[] = "archive";
 inline constexpr char kRegions[] = "regions";
 inline constexpr char kFailover[] = "failover";
 inline constexpr char kFrontends[] = "frontends";
+inline constexpr char kArchiveTimelines[] = "archive-timelines";
+inline constexpr char kCommitTimes[] = "commit-times";
+inline constexpr char kRegionClaims[] = "region-claims";
+inline constexpr char kMirrorTerms[] = "mirror-terms";
 
 // Release bc3070b has these, and no --features flag. The list is closed.
 inline constexpr std::string_view kOfBc3070b[] = {kUsers,   kTls,      kArchive,
                                                   kRegions, kFailover, kFrontends};
 
 inline constexpr std::string_view kAll[] = {
-    kUsers, kTls, kArchive, kRegions, kFailover, kFrontends,
+    kUsers,       kTls,          kArchive,     kRegions, kFailover, kFrontends, kArchiveTimelines,
+    kCommitTimes, kRegionClaims, kMirrorTerms,
 };
 
 // The output of --features is one line: this word, then the names, separated by spaces.

@@ -1,14 +1,18 @@
-// A released cluster is upgraded under load to these programs, and back: no acknowledged row is
-// lost, and commits go on. Without the release this test skips, and says so.
+// Released clusters are upgraded under load to these programs, and back: no acknowledged row is
+// lost, and commits go on. A downgrade that would drop a protection is refused. Without the
+// releases these tests skip, and say so.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <utility>
 
 #include "cluster/cluster_state.h"
 #include "common/base/text.h"
+#include "common/testing/await.h"
 #include "common/testing/status_matchers.h"
 #include "common/testing/temporary_folder.h"
 #include "tests/integration/command.h"
@@ -17,43 +21,69 @@
 namespace sextant::testing {
 namespace {
 
-class UpgradeTest : public ::testing::Test {
+class UpgradeTest : public ::testing::TestWithParam<std::string> {
  protected:
+  void SetUp() override {
+    if (!std::filesystem::exists(release_)) GTEST_SKIP() << "no release at " << release_;
+  }
   void TearDown() override {
     Sextant("cluster down");
     if (HasFailure()) folder_.Keep();
   }
-  // By this release's command.
-  CommandResult Sextant(const std::string& command) {
-    return RunCommand(Text(BinaryPath("sextant"), " ", command, " --dir ", directory_));
+  // By this release's command. `environment`: "NAME=VALUE ".
+  CommandResult Sextant(const std::string& command, const std::string& environment = "") {
+    return RunCommand(
+        Text(environment, BinaryPath("sextant"), " ", command, " --dir ", directory_));
+  }
+  CommandResult OldSextant(const std::string& command) {
+    return RunCommand(Text(old_, "/sextant ", command, " --dir ", directory_));
+  }
+  static ::testing::AssertionResult Succeeds(const CommandResult& result) {
+    return ::testing::AssertionResult(result.exit_code == 0) << result.errors;
+  }
+  // The command fails, says `reason`, and leaves cluster.json, with its process ids, as it was.
+  void ExpectRefused(const std::string& command, const std::string& reason,
+                     const std::string& environment = "") {
+    const std::string before = ReadFile(cli::StatePath(directory_));
+    const CommandResult refused = Sextant(command, environment);
+    EXPECT_EQ(refused.exit_code, 1) << command << ": " << refused.errors;
+    EXPECT_THAT(refused.errors, ::testing::HasSubstr(reason)) << command;
+    EXPECT_EQ(ReadFile(cli::StatePath(directory_)), before) << command;
+  }
+  static void ExpectAllRun(const std::string& dir, const std::string& programs) {
+    const auto state = cli::LoadState(dir);
+    ASSERT_OK(state);
+    for (const cli::NodeState& node : state->nodes) {
+      const std::string name = node.is_compute() ? "compute" : "storage";
+      std::error_code error;
+      EXPECT_TRUE(std::filesystem::equivalent(Text("/proc/", node.process.pid, "/exe"),
+                                              Text(programs, "/sextant-", name, "-node"), error))
+          << dir << ": " << node.name << " does not run " << programs;
+    }
   }
 
-  // "bin" or "data" of the release, into the test's folder. False: it is not here.
-  bool Unpack(const std::string& archive) {
-    if (!std::filesystem::exists(release_)) return false;
-    const CommandResult unpacked =
-        RunCommand(Text("tar -C ", folder_.path(), " -xf ", release_, "/", archive, ".tar.zst"));
-    EXPECT_EQ(unpacked.exit_code, 0) << unpacked.errors;
-    return true;
+  // "bin" or "data" of the release, into the test's folder.
+  void Unpack(const std::string& archive) {
+    EXPECT_TRUE(Succeeds(
+        RunCommand(Text("tar -C ", folder_.path(), " -xf ", release_, "/", archive, ".tar.zst"))));
   }
   static std::string ReadFile(const std::string& path) {
     std::ifstream file(path);
     return {std::istreambuf_iterator<char>(file), {}};
   }
 
-  const std::string release_ = Text(SEXTANT_SOURCE_DIR, "/../shared/releases/2d756be");
+  const std::string release_ = Text(SEXTANT_SOURCE_DIR, "/../shared/releases/", GetParam());
   TemporaryFolder folder_;
   std::string directory_ = folder_.path() + "/cluster";
+  const std::string old_ = folder_.path() + "/bin";
+  const std::string new_ = std::filesystem::path(BinaryPath("sextant")).parent_path().string();
 };
 
-TEST_F(UpgradeTest, FromAReleaseAndBackUnderLoad) {
-  if (!Unpack("bin")) GTEST_SKIP() << "no release at " << release_;
-  const std::string old = folder_.path() + "/bin";
+TEST_P(UpgradeTest, FromAReleaseAndBackUnderLoad) {
+  Unpack("bin");
   // With two groups a new writer has the geometry stored as confirmed.
-  const CommandResult up = RunCommand(
-      Text(old, "/sextant cluster up --segment-size 64MiB --protection-groups 2 --readers 1 --dir ",
-           directory_));
-  ASSERT_EQ(up.exit_code, 0) << up.errors;
+  ASSERT_TRUE(
+      Succeeds(OldSextant("cluster up --segment-size 64MiB --protection-groups 2 --readers 1")));
   const auto state = cli::LoadState(directory_);
   ASSERT_OK(state);
   const std::vector<std::string> endpoints = state->ComputeAddresses();
@@ -61,16 +91,14 @@ TEST_F(UpgradeTest, FromAReleaseAndBackUnderLoad) {
   Ledger ledger(endpoints, /*threads=*/2, Ledger::kLongRest);
   ASSERT_OK(ledger.WaitForProgress(50));
 
-  const std::string next = std::filesystem::path(BinaryPath("sextant")).parent_path().string();
-  const CommandResult upgraded = Sextant(Text("cluster upgrade --to ", next));
-  ASSERT_EQ(upgraded.exit_code, 0) << upgraded.errors;
+  ASSERT_TRUE(Succeeds(Sextant(Text("cluster upgrade --to ", new_))));
+  ExpectAllRun(directory_, new_);
   ASSERT_OK(ledger.WaitForProgress(50));
   for (const char* command : {"sql -e 'SELECT 1'", "cluster status", "segment status"}) {
-    const CommandResult asked = RunCommand(Text(old, "/sextant ", command, " --dir ", directory_));
-    EXPECT_EQ(asked.exit_code, 0) << "the old command: " << command << ": " << asked.errors;
+    EXPECT_TRUE(Succeeds(OldSextant(command))) << "the old command: " << command;
   }
-  const CommandResult returned = Sextant("cluster upgrade --back");
-  ASSERT_EQ(returned.exit_code, 0) << returned.errors;
+  ASSERT_TRUE(Succeeds(Sextant("cluster upgrade --back")));
+  ExpectAllRun(directory_, old_);
   ASSERT_OK(ledger.WaitForProgress(50));
   ledger.Stop();
   EXPECT_OK(ledger.Verify(cli::LoadState(directory_)->writer().listen));
@@ -78,11 +106,10 @@ TEST_F(UpgradeTest, FromAReleaseAndBackUnderLoad) {
 
 // A cluster that the release left behind, with queries and what it answered. One of the traditional
 // path: binlog_release_test.cc.
-TEST_F(UpgradeTest, WhatAReleaseHasStoredOpensWhole) {
-  if (!Unpack("data")) GTEST_SKIP() << "no release at " << release_;
+TEST_P(UpgradeTest, WhatAReleaseHasStoredOpensWhole) {
+  Unpack("data");
   directory_ = folder_.path() + "/log";
-  const CommandResult up = Sextant("cluster up");
-  ASSERT_EQ(up.exit_code, 0) << up.errors;
+  ASSERT_TRUE(Succeeds(Sextant("cluster up")));
   std::ifstream queries(release_ + "/queries.sql");
   std::string answers;
   for (std::string query; std::getline(queries, query);) {
@@ -90,6 +117,104 @@ TEST_F(UpgradeTest, WhatAReleaseHasStoredOpensWhole) {
   }
   EXPECT_EQ(answers, ReadFile(directory_ + ".expected"));
 }
+
+std::string NameOfRelease(const ::testing::TestParamInfo<std::string>& info) { return info.param; }
+
+INSTANTIATE_TEST_SUITE_P(Releases, UpgradeTest, ::testing::Values("2d756be", "bc3070b"),
+                         NameOfRelease);
+
+using RegionUpgradeTest = UpgradeTest;
+
+TEST_P(RegionUpgradeTest, AllRegionsAndBackUnderLoad) {
+  Unpack("bin");
+  const std::string eu = directory_ + "/eu", us = directory_ + "/us";
+  ASSERT_TRUE(Succeeds(OldSextant("cluster up --regions eu,us --readers 1 --segment-size 64MiB")));
+  const std::vector<std::string> endpoints = cli::LoadState(eu)->ComputeAddresses();
+  ASSERT_OK(Ledger::Create(endpoints[0]));
+  Ledger ledger(endpoints, /*threads=*/2, Ledger::kLongRest);
+  ASSERT_OK(ledger.WaitForProgress(50));
+
+  const CommandResult upgraded = Sextant(Text("cluster upgrade --to ", new_));
+  ASSERT_TRUE(Succeeds(upgraded));
+  EXPECT_LT(upgraded.errors.rfind("us: starting"), upgraded.errors.find("eu: stopping"))
+      << "the following region comes first";
+  ExpectAllRun(eu, new_);
+  ExpectAllRun(us, new_);
+  ASSERT_OK(ledger.WaitForProgress(50));
+
+  // One region at a time, the writing one first: a new mirror follows an old writer.
+  for (const std::string& region : {eu, us}) {
+    ASSERT_TRUE(Succeeds(
+        RunCommand(Text(BinaryPath("sextant"), " cluster upgrade --back --dir ", region))));
+    ExpectAllRun(region, old_);
+    ASSERT_OK(ledger.WaitForProgress(50));
+  }
+  ledger.Stop();
+  EXPECT_OK(ledger.Verify(endpoints[0]));
+  const std::string copy = cli::LoadState(us)->writer().listen;
+  EXPECT_TRUE(Await([&] { return ledger.Verify(copy).ok(); })) << ledger.Verify(copy);
+}
+
+// The release keeps an archive, but without timelines.
+TEST_P(RegionUpgradeTest, AnArchiveWithTimelinesKeepsAllRegionsFromGoingBack) {
+  Unpack("bin");
+  ASSERT_TRUE(Succeeds(Sextant("cluster up --regions eu,us --readers 0")));
+  const std::string world = std::exchange(directory_, directory_ + "/eu");
+  ASSERT_TRUE(Succeeds(Sextant(Text("backup start --to ", folder_.path(), "/archive"))));
+  directory_ = world + "/us";
+  const std::string check = Text("cluster upgrade --check --to ", old_);
+  EXPECT_TRUE(Await([&] { return Sextant(check).exit_code == 1; })) << "us has the setting, too";
+  ExpectRefused(Text("cluster upgrade --to ", old_), "archive-timelines");
+  directory_ = world;
+  EXPECT_EQ(Sextant(Text("cluster upgrade --to ", old_)).exit_code, 1);
+  ExpectAllRun(world + "/eu", new_);
+  ExpectAllRun(world + "/us", new_);
+}
+
+INSTANTIATE_TEST_SUITE_P(Releases, RegionUpgradeTest, ::testing::Values("bc3070b"), NameOfRelease);
+
+using DowngradeTest = UpgradeTest;
+
+TEST_P(DowngradeTest, IsRefusedWhileUsersOrAnArchiveWouldBeIgnored) {
+  Unpack("bin");
+  ASSERT_TRUE(Succeeds(Sextant("cluster up --readers 1", "SEXTANT_READ_GUARD=quorum ")));
+  const std::string down = Text("cluster upgrade --to ", old_);
+  ExpectRefused(down, "SEXTANT_READ_GUARD=quorum");
+  const std::string login_file = folder_.path() + "/ada.login";
+  std::ofstream(login_file) << Sextant("user add ada --role admin").output;
+  const std::string login = Text("SEXTANT_LOGIN_FILE=", login_file, " ");
+  ASSERT_TRUE(Succeeds(Sextant(Text("backup start --to ", folder_.path(), "/archive"), login)));
+  ExpectRefused(down, "the database has 1 user", login);
+  ExpectRefused(down, Text("the volume is archived to ", folder_.path()), login);
+  ExpectRefused(down, "cannot determine whether the database has users");
+  ExpectRefused(Text(down, " --check --endpoints ", cli::LoadState(directory_)->writer().listen),
+                "the database has 1 user", login);
+  ExpectRefused("cluster upgrade", "needs an admin's login");
+
+  ASSERT_TRUE(Succeeds(Sextant("cluster upgrade", login)));
+  ExpectRefused(down, "SEXTANT_READ_GUARD=quorum", login);  // the restarted nodes have kept it
+
+  const CommandResult forced = Sextant(down + " --force", login);
+  ASSERT_TRUE(Succeeds(forced));
+  EXPECT_THAT(forced.errors, ::testing::HasSubstr("warning: users"));
+  ExpectAllRun(directory_, old_);
+  ExpectRefused("user add bob --role reader", "would admit everybody");
+}
+
+TEST_P(DowngradeTest, IsRefusedForAStoppedOrSecureCluster) {
+  Unpack("bin");
+  ASSERT_TRUE(Succeeds(Sextant("cluster up --readers 0")));
+  ASSERT_TRUE(Succeeds(Sextant("cluster down")));
+  const std::string down = Text("cluster upgrade --to ", old_);
+  ExpectRefused(down, "the cluster is stopped");
+  for (const char* start : {"cluster up", "cluster start all"}) {
+    ExpectRefused(start, "older than those that ran", Text("SEXTANT_BIN_DIR=", old_, " "));
+  }
+  ASSERT_TRUE(Succeeds(Sextant("cluster up --secure")));
+  ExpectRefused(down + " --force", "the programs have no TLS");
+}
+
+INSTANTIATE_TEST_SUITE_P(Releases, DowngradeTest, ::testing::Values("2d756be"), NameOfRelease);
 
 }  // namespace
 }  // namespace sextant::testing
