@@ -139,6 +139,11 @@ std::optional<Swap> PlanSwap(SegmentId group, const Membership& membership, Slot
 }
 
 absl::Status CheckRepairable(const Survey& survey, const NodeAnswers& nodes) {
+  if (survey.is_mirror && survey.HasWriteQuorum()) {
+    return absl::FailedPreconditionError(
+        "this region follows another one and has a write quorum: use `sextant segment replace` for "
+        "its lost members");
+  }
   if (survey.is_mirror) {
     return absl::FailedPreconditionError(
         "this region follows another one and cannot be repaired from its own copies: `sextant "
