@@ -7,6 +7,7 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/volume/region_claim.h"
 
 namespace sextant::compute {
 namespace {
@@ -139,6 +140,12 @@ std::optional<Swap> PlanSwap(SegmentId group, const Membership& membership, Slot
 }
 
 absl::Status CheckRepairable(const Survey& survey, const NodeAnswers& nodes) {
+  for (const auto& [slot, segment] : survey.groups.front().segments) {
+    if (!volume::ReplacementOf(segment.writer)) continue;
+    return absl::FailedPreconditionError(
+        "another region has replaced this one: save its data with `sextant volume export`, then "
+        "run `sextant region rejoin`");
+  }
   if (survey.is_mirror && survey.HasWriteQuorum()) {
     return absl::FailedPreconditionError(
         "this region follows another one and has a write quorum: use `sextant segment replace` for "
