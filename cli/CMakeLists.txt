@@ -33,10 +33,11 @@ sextant_test_program(sextant)
 
 sextant_test(cli_test RPC WHOLE
              SOURCES bench/workload_test.cc sql/dot_commands_test.cc sql/dump_test.cc sql/import_test.cc sql/row_printer_test.cc sql/shell_test.cc
-                     sql/statement_splitter_test.cc status/draw_test.cc
+                     sql/statement_splitter_test.cc status/draw_test.cc status/follower_status_test.cc
              DEPS sextant_cli sextant_sql_service sextant_sql_testing)
 sextant_test(cli_command_test RPC
-             SOURCES command/backup_test.cc command/command_test.cc command/folder_test.cc command/prompt_test.cc command/region_test.cc
+             SOURCES command/follower_test.cc
+                     command/backup_test.cc command/command_test.cc command/folder_test.cc command/prompt_test.cc command/region_test.cc
                      command/restore_point_test.cc
                      command/volume_repair_test.cc
                      command/region_access_test.cc

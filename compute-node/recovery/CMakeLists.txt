@@ -7,5 +7,5 @@ sextant_core_library(sextant_recovery
        absl::btree absl::inlined_vector absl::strings)
 sextant_test(recovery_test WHOLE
              SOURCES discovery_test.cc founding_test.cc recovery_losses_test.cc recovery_regions_test.cc
-                     recovery_test.cc repair_test.cc tail_test.cc
+                     mirror_terms_test.cc recovery_test.cc repair_test.cc tail_test.cc
              DEPS sextant_recovery)

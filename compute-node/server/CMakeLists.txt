@@ -29,6 +29,6 @@ sextant_test_program(sextant-compute-node)
 sextant_test(compute_service_test RPC WHOLE
              SOURCES activity_test.cc compute_service_test.cc database_users_test.cc other_regions_test.cc
                      reader_report_test.cc redo_service_test.cc sql_channel_test.cc sql_service_test.cc
-                     volume_service_test.cc
+                     mirror_report_test.cc volume_service_test.cc
              DEPS sextant_compute_service sextant_embedded sextant_redo_source sextant_region_mirror
                   sextant_sql_service sextant_sql_testing sextant_testing)

@@ -57,7 +57,7 @@ class StandInsTest : public ::testing::Test {
   std::vector<StandIns::Node> nodes_;
   std::vector<volume::Membership> groups_;
   std::string without_segment_;  // this node has lost it
-  StandIns stand_ins_{absl::Seconds(60)};
+  StandIns stand_ins_{absl::Seconds(60), absl::Seconds(60)};
 };
 
 TEST_F(StandInsTest, ASpareOfTheZoneTakesOverAfterAWhile) {
@@ -119,6 +119,28 @@ TEST_F(StandInsTest, ZeroReplacesNobody) {
   Set("az1-b", false);
   never.Look(Instant(), nodes_, groups_, Well());
   EXPECT_THAT(never.Look(Instant() + absl::Hours(100), nodes_, groups_, Well()), IsEmpty());
+}
+
+TEST_F(StandInsTest, ANodeThatComesBackEmptyReplacesItselfAndItsAbsenceCounts) {
+  Set("az1-a", false);
+  EXPECT_THAT(LookAt(0), IsEmpty());
+  Set("az1-a", true);
+  without_segment_ = "az1-a";
+  nodes_[0].lost = {kGroup};
+  EXPECT_THAT(LookAt(59), IsEmpty());
+  EXPECT_THAT(LookAt(60), ElementsAre(Step{kGroup, "az1-a", "az1-a"}));
+  Begin(0, "az1-a");
+  EXPECT_THAT(LookAt(61), IsEmpty());
+}
+
+TEST_F(StandInsTest, ASpareGoesOnWhenTheNodeComesBackEmpty) {
+  Set("az1-a", false);
+  LookAt(0);
+  EXPECT_THAT(LookAt(60), ElementsAre(Step{kGroup, "az1-a", "az1-c"}));
+  Begin(0, "az1-c");
+  Set("az1-a", true);
+  nodes_[0].lost = {kGroup};
+  EXPECT_THAT(LookAt(61), IsEmpty());
 }
 
 }  // namespace

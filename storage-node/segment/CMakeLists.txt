@@ -8,5 +8,5 @@ sextant_core_library(sextant_segment
 sextant_test(sextant_segment_test WHOLE
              SOURCES dropped_segments_test.cc gossip_test.cc parts_test.cc rebuild_test.cc segment_damage_test.cc
                      segment_fence_test.cc segment_log_start_test.cc segment_model_test.cc
-                     segment_restart_test.cc segment_test.cc volume_view_test.cc
+                     segment_restart_test.cc segment_test.cc term_fence_test.cc volume_view_test.cc
              DEPS sextant_segment sextant_testing)
