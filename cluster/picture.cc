@@ -113,6 +113,7 @@ bool AddMember(const v1::PgProgress& pg, const v1::MemberProgress& member,
   segment->lag = *segment->scl >= pg.last_lsn() ? 0 : member.lag_records();
   // A new writer has not heard of one that was away all the time.
   if (*segment->scl == 0 && member.state() == "down") segment->scl = segment->lag = std::nullopt;
+  if (member.state() == "lost") segment->scl = segment->lag = std::nullopt;
   return member.state() == "streaming" && !is_silent;
 }
 

@@ -16,8 +16,8 @@ namespace {
 
 constexpr absl::Duration kPoll = absl::Milliseconds(20);
 // How long the target may make no progress: before the writer is stopped, and afterwards, when it
-// must also reopen its copy.
-constexpr absl::Duration kCheckPatience = absl::Seconds(5);
+// must also reopen its copy. Both exceed the longest pause of a mirror.
+constexpr absl::Duration kCheckPatience = absl::Seconds(10);
 constexpr absl::Duration kHandOverPatience = absl::Seconds(15);
 constexpr absl::Duration kPutBackTimeout = absl::Seconds(60);
 constexpr int kRoundsInHand = 4;  // of catching up, that the time limit must still have room for

@@ -30,7 +30,7 @@ bool HasWriteQuorum(const v1::ComputeStatus& writer) {
   if (writer.pgs().empty()) return true;
   const auto& members = writer.pgs(0).members();
   return std::count_if(members.begin(), members.end(), [](const v1::MemberProgress& member) {
-           return member.state() != "down";
+           return member.state() != "down" && member.state() != "lost";
          }) >= quorum::kWriteQuorum;
 }
 

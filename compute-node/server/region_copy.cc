@@ -36,7 +36,8 @@ bool RegionCopy::IsWhole() const {
   const compute::WriterProgress progress = volume_->status().progress;
   for (size_t pg = 0; pg < began_with_.size(); ++pg) {
     const auto has_all = [&](const compute::MemberProgress& member) {
-      return member.state != compute::MemberState::kDown && member.scl >= began_with_[pg];
+      return member.state != compute::MemberState::kDown &&
+             member.state != compute::MemberState::kLost && member.scl >= began_with_[pg];
     };
     if (std::ranges::count_if(progress.pgs[pg].members, has_all) < quorum::kWriteQuorum) {
       return false;

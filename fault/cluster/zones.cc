@@ -15,7 +15,7 @@ std::map<std::string, char> MarksOf(const v1::ComputeStatus& status) {
   for (const v1::PgProgress& pg : status.pgs()) {
     for (const v1::MemberProgress& member : pg.members()) {
       char& mark = marks.emplace(member.node(), '+').first->second;
-      if (member.state() == "down") {
+      if (member.state() == "down" || member.state() == "lost") {
         mark = 'x';
       } else if (member.state() != "streaming" && mark == '+') {
         mark = '~';

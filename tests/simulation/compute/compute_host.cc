@@ -219,7 +219,8 @@ compute::ComputeNodeWord ComputeHost::Word() const {
     int there = 0;
     const compute::WriterProgress progress = writer()->Progress();
     for (const compute::MemberProgress& member : progress.pgs[0].members) {
-      there += member.state != compute::MemberState::kDown ? 1 : 0;
+      there += member.state != compute::MemberState::kDown &&
+               member.state != compute::MemberState::kLost;
     }
     word.standing = there >= quorum::kWriteQuorum ? Standing::kLeads : Standing::kSilent;
   } else if (!is_over()) {
