@@ -1,6 +1,8 @@
 // See hold_stream.h.
 #include "compute-node/server/hold_stream.h"
 
+#include <optional>
+
 #include "common/rpc/status.h"
 
 namespace sextant::server {
@@ -17,13 +19,16 @@ HoldStream* HoldStream::Start(grpc::CallbackServerContext* context, VolumeUse us
     stream->Hold(Lsn(request.read_point()));
   } else if (request.has_as_of_lsn()) {
     stream->Hold(volume.AsOfLsn(Lsn(request.as_of_lsn())));
-  } else if (request.has_as_of_time_us()) {
-    stream->Hold(volume.AsOfTime(absl::FromUnixMicros(request.as_of_time_us())));
   } else {
-    volume.WhenCurrent(stream->use_->options.commit_timeout, [stream](const absl::Status& current) {
-      if (!current.ok()) return stream->Hold(current);
-      stream->Hold(stream->use_->volume.vdl());
-    });
+    // A writer that was succeeded knows neither the newest commit nor the one of a recent time.
+    std::optional<absl::Time> time;
+    if (request.has_as_of_time_us()) time = absl::FromUnixMicros(request.as_of_time_us());
+    volume.WhenCurrent(stream->use_->options.commit_timeout,
+                       [stream, time](const absl::Status& current) {
+                         if (!current.ok()) return stream->Hold(current);
+                         const compute::ServedVolume& served = stream->use_->volume;
+                         stream->Hold(time ? served.AsOfTime(*time) : served.vdl());
+                       });
   }
   return stream.get();
 }

@@ -36,14 +36,13 @@ absl::StatusOr<Lsn> ScanStream::ChooseReadPoint() {
   }
   if (request_.read_point() > 0) return Lsn(request_.read_point());
   if (request_.as_of_lsn() > 0) return volume.AsOfLsn(Lsn(request_.as_of_lsn()));
-  if (request_.as_of_time_us() != 0) {
-    return volume.AsOfTime(absl::FromUnixMicros(request_.as_of_time_us()));
-  }
+  // A writer that was succeeded knows neither the newest commit nor the one of a recent time.
   const run::Outcome<absl::Status> proven;
   volume.WhenCurrent(use_->options.commit_timeout,
                      [proven](const absl::Status& current) { proven.Set(current); });
   RETURN_IF_ERROR(proven.Take());
-  return volume.vdl();
+  if (request_.as_of_time_us() == 0) return volume.vdl();
+  return volume.AsOfTime(absl::FromUnixMicros(request_.as_of_time_us()));
 }
 
 void ScanStream::FetchAhead(const compute::ReadView& view, uint64_t end) {
