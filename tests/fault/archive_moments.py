@@ -145,8 +145,8 @@ class Load:
                     insert = f"INSERT INTO t VALUES ({client}, {commit.row}, randomblob({commit.row * 37 % 3000}));\n"
                     with contextlib.suppress(BrokenPipeError):
                         os.write(shell.stdin.fileno(), insert.encode())
-                    answer = next((line for line in shell.stderr if line.startswith("-- lsn ")), "")
-                    if not answer:
+                    answer = next((line for line in shell.stderr if line.startswith(("-- lsn ", "Error"))), "")
+                    if not answer.startswith("-- lsn "):
                         break
                     commit.lsn, commit.acknowledged_us = int(re.findall(r"\d+", answer)[0]), now_us()
 
