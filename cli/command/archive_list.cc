@@ -42,10 +42,14 @@ std::string StateOfSnapshot(const Archive& archive, const Inventory& inventory,
               report.ok() ? *report : std::string(View(report.status().message())));
 }
 
+// To the microsecond: the whole second before the first commit cannot be restored.
 std::string WindowText(const Window& window) {
-  return Text("any commit from ", TimeText(window.first_us), " to ", TimeText(window.last_us),
-              " (LSN ", window.first, " to ", window.last, ")",
-              window.is_proved ? "" : "  NOT PROVED yet");
+  const auto exact = [](int64_t time_us) {
+    return absl::FormatTime("%Y-%m-%dT%H:%M:%E6SZ", absl::FromUnixMicros(time_us),
+                            absl::UTCTimeZone());
+  };
+  return Text("any commit from ", exact(window.first_us), " to ", exact(window.last_us), " (LSN ",
+              window.first, " to ", window.last, ")", window.is_proved ? "" : "  NOT PROVED yet");
 }
 
 std::string HoleText(const Hole& hole) {
