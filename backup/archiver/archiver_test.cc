@@ -275,6 +275,31 @@ TEST_F(ArchiverTest, FindsADamagedPieceAndTakesAnotherSnapshot) {
   EXPECT_EQ(Ask({}, "SELECT n FROM t"), "1;");
 }
 
+// The next writer knows no times. The first stamp that it archives mostly counts from the last
+// archived commit, whose time it has to take from the archive.
+TEST_F(ArchiverTest, ArchivesTheTimesOfAnEarlierWriter) {
+  std::map<int, int64_t> time_of_rows;
+  int rows = 0;
+  for (int round = 0; round < 3; ++round) {
+    StartArchiver();
+    ASSERT_EQ(Sql("INSERT INTO t VALUES (0, 0, '')"), "");
+    ++rows;
+    ASSERT_TRUE(testing::Await([&] { return HasProved(1) && IsArchived(last_); }));
+    archiver_ = nullptr;
+    for (int i = 0; i < 3; ++i) {
+      ASSERT_EQ(Sql("INSERT INTO t VALUES (0, 0, '')"), "");
+      time_of_rows[++rows] = absl::ToUnixMicros(absl::Now());
+    }
+    RestartWriter();
+  }
+  StartArchiver();
+  ASSERT_EQ(Sql("DELETE FROM t"), "");
+  ASSERT_TRUE(testing::Await([&] { return IsArchived(last_); }));
+  for (const auto& [count, time_us] : time_of_rows) {
+    EXPECT_EQ(Ask({.time_us = time_us}, "SELECT count(*) FROM t"), Text(count, ";"));
+  }
+}
+
 // Clients write at once, the writer dies now and then, and later the database as of random moments
 // holds just what they had been told by then. SEXTANT_MOMENTS: how many, by hand.
 TEST_F(ArchiverTest, RandomMomentsAreWhatClientsSaw) {

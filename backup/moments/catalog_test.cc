@@ -58,9 +58,9 @@ TEST(CatalogTest, KnowsAGapAndSaysWhatThereIs) {
   ASSERT_EQ(windows.size(), 2u);
   EXPECT_EQ(windows[0].last, Lsn(20));
   EXPECT_EQ(windows[1].first, Lsn(25));
-  for (const Moment& moment :
-       {Moment{.lsn = Lsn(22)}, Moment{.lsn = Lsn(31)}, Moment{.lsn = Lsn(9)},
-        Moment{.time_us = 301}, Moment{.time_us = 99}}) {
+  for (const Moment& moment : {Moment{.lsn = Lsn(22)}, Moment{.lsn = Lsn(31)},
+                               Moment{.lsn = Lsn(9)}, Moment{.time_us = 301}, Moment{.time_us = 99},
+                               Moment{.time_us = 201}, Moment{.time_us = 249}}) {
     EXPECT_THAT(RoutesTo(catalog, moment),
                 StatusIs(absl::StatusCode::kOutOfRange, HasSubstr("LSN 10 to 20 ")));
   }

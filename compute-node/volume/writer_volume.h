@@ -165,9 +165,7 @@ class WriterVolume final : public ServedVolume, private ReadSource {
   // Redo above `after` that is still in memory, durable mini-transactions only; see RedoRing::Read.
   bool RecentRedo(Lsn after, uint64_t max_bytes,
                   std::vector<std::shared_ptr<const AppendedMtr>>* out) const;
-  // The times of the commits in (after, through], as CommitTimes::Steps.
-  std::vector<protocol::DurableStep> CommitTimesIn(Lsn after, Lsn through) const;
-  // NOT_FOUND: it is not known here. UNAVAILABLE: not yet.
+  // The recorded time of a commit. NOT_FOUND: it is not known here. UNAVAILABLE: not yet.
   absl::StatusOr<int64_t> CommitTimeOf(Lsn commit) const;
   // VDL, and a time through which no commit above it was made. Time 0: a mirror knows none.
   protocol::DurableStep CompleteThrough() const;

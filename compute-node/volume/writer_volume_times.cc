@@ -129,11 +129,6 @@ protocol::DurableStep WriterVolume::CompleteThrough() const {
   return {vdl(), CompleteMicros()};
 }
 
-std::vector<protocol::DurableStep> WriterVolume::CommitTimesIn(Lsn after, Lsn through) const {
-  std::lock_guard lock(mutex_);
-  return times_.Steps(after, through);
-}
-
 absl::StatusOr<int64_t> WriterVolume::CommitTimeOf(Lsn commit) const {
   std::lock_guard lock(mutex_);
   if (const std::optional<int64_t> time_us = times_.TimeOf(commit)) return *time_us;

@@ -14,7 +14,6 @@ sextant_test(random_sessions_test RPC SOURCES random_session.cc random_sessions_
              DEPS sextant_fault_testing TIMEOUT 300 LABELS integration)
 
 # Restores by time and by LSN around failovers, compared with what clients saw.
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME archive_moments
          COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/archive_moments.py
                  --faults kill-writer,promote,kill-all --moments 24)

@@ -13,7 +13,6 @@ SEXTANT: the binary (build/bin/sextant).
 import argparse
 import contextlib
 import dataclasses
-import datetime
 import json
 import os
 import pathlib
@@ -180,11 +179,8 @@ def check_lsn(cluster: Cluster, load: Load, rng: random.Random) -> bool:
 
 
 def is_in_gap(us: int, reaches: list[dict[str, Any]]) -> bool:
-    """The list may give whole seconds."""
-    def seconds(text: str) -> float:
-        return datetime.datetime.fromisoformat(text.replace("Z", "+00:00")).timestamp()
-    return any(seconds(before["last_time"]) < us / 1e6 < seconds(after["first_time"]) + 1
-               for before, after in zip(reaches, reaches[1:]))
+    pairs = zip(reaches, reaches[1:])
+    return any(before["last_time_us"] < us < after["first_time_us"] for before, after in pairs)
 
 
 def check_time(cluster: Cluster, load: Load, us: int) -> bool:
