@@ -21,7 +21,7 @@ sextant_binary(sextant RPC
           main.cc command/archive_command.cc command/as_of.cc command/backup_command.cc command/bench_command.cc command/binlog_command.cc command/certificate_command.cc command/cluster_command.cc command/cluster_start.cc
           command/cluster_status.cc command/compare_command.cc command/compute_nodes.cc command/config_file.cc command/context.cc command/edge_routes.cc
           command/fault_command.cc command/misc_command.cc command/ping_command.cc
-          command/promote_command.cc command/region_command.cc command/region_list.cc command/region_relay.cc command/region_start.cc command/route_command.cc command/route_options.cc command/segment_command.cc command/sql_command.cc
+          command/promote_command.cc command/region_command.cc command/region_list.cc command/region_rejoin.cc command/region_relay.cc command/region_start.cc command/route_command.cc command/route_options.cc command/segment_command.cc command/sql_command.cc
           command/storage_export.cc
           command/downgrade_check.cc command/region_reads.cc command/restore_cluster.cc command/rolling_restart.cc
           command/upgrade_command.cc command/usage_error.cc command/user_command.cc command/volume_command.cc command/volume_file_command.cc
@@ -37,7 +37,7 @@ sextant_test(cli_test RPC WHOLE
              DEPS sextant_cli sextant_sql_service sextant_sql_testing)
 sextant_test(cli_command_test RPC
              SOURCES command/follower_test.cc
-                     command/backup_test.cc command/command_test.cc command/folder_test.cc command/prompt_test.cc command/region_test.cc
+                     command/backup_test.cc command/command_test.cc command/folder_test.cc command/prompt_test.cc command/region_fencing_test.cc command/region_test.cc
                      command/restore_point_test.cc
                      command/volume_repair_test.cc
                      command/region_access_test.cc

@@ -70,8 +70,10 @@ absl::StatusOr<v1::RepairVolumeResponse> RepairVolume(const std::string& endpoin
 
 absl::StatusOr<v1::PromoteResponse> Promote(const std::string& endpoint, bool is_forced,
                                             absl::Duration timeout,
-                                            const std::string& authorization) {
+                                            const std::string& authorization,
+                                            uint64_t above_epoch) {
   v1::PromoteRequest request;
+  request.set_above_epoch(above_epoch);
   request.set_force(is_forced);
   v1::PromoteResponse response;
   const absl::Status status = AtOneOf({endpoint}, timeout, [&](auto* stub, auto* context) {

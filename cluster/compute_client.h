@@ -42,9 +42,11 @@ std::optional<size_t> MostAdvanced(const std::vector<absl::StatusOr<v1::ComputeS
 // Asks the node at `endpoint` to lead; what it becomes, and what may be lost by it. Asking again
 // repeats nothing. `is_forced`: a binlog replica leads even where something may be lost.
 // `authorization`: of the user for whom it is asked (access/authorization.h); empty: the process's.
+// `above_epoch`: a region claims a higher one.
 absl::StatusOr<v1::PromoteResponse> Promote(const std::string& endpoint, bool is_forced,
                                             absl::Duration timeout,
-                                            const std::string& authorization = "");
+                                            const std::string& authorization = "",
+                                            uint64_t above_epoch = 0);
 
 // Until the node is what it was asked to become ("writer"), and open. UNAVAILABLE: not by then.
 absl::Status WaitUntilLeads(const std::string& address, const std::string& role,

@@ -10,6 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "cluster/wholeness.h"
 #include "common/base/text.h"
+#include "common/rpc/region_wire.h"
 
 namespace sextant::cli {
 namespace {
@@ -306,13 +307,20 @@ const ReaderPicture* NextWriter(const ClusterPicture& picture) {
 }
 
 size_t IndexOfWriter(const std::vector<ComputeNodeAnswer>& answers) {
+  volume::NewestClaims claims;
+  for (const ComputeNodeAnswer& answer : answers) {
+    if (!answer.status.ok() || answer.status->region().empty()) continue;
+    claims.Learn(VolumeId(answer.status->volume()), rpc::ClaimOf(*answer.status));
+  }
   // Every reason outweighs those after it.
-  const auto rank = [](const ComputeNodeAnswer& answer) {
+  const auto rank = [&claims](const ComputeNodeAnswer& answer) {
     if (!answer.status.ok()) return std::tuple(false, false, uint64_t{0}, false);
     const bool is_writer = !IsReader(*answer.status);
     const bool is_open = is_writer && answer.status->phase() == "open";
-    return std::tuple(is_open, is_writer && answer.status->phase() != "fenced",
-                      is_writer ? uint64_t{answer.status->epoch()} : 0, true);
+    const volume::RegionClaim claim = rpc::ClaimOf(*answer.status);
+    const bool is_current = claims.MayRead(VolumeId(answer.status->volume()), claim);
+    return std::tuple(is_open && is_current, is_writer && answer.status->phase() != "fenced",
+                      is_writer ? claim.epoch.value() : 0, true);
   };
   size_t best = 0;
   for (size_t i = 1; i < answers.size(); ++i) {

@@ -57,6 +57,8 @@ nlohmann::ordered_json RegionsJson(const RegionViews& views) {
                     {"node", status.node()},
                     {"address", view.address},
                     {"epoch", status.epoch()},
+                    {"replaced_by", status.replaced_by()},
+                    {"outdated_by", view.outdated_by},
                     {"vdl", status.vdl()},
                     {"lag_ms", mirror.has_lag_ms() ? RegionJson(mirror.lag_ms()) : RegionJson()},
                     {"trouble", mirror.trouble()},

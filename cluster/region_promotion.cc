@@ -110,10 +110,11 @@ absl::StatusOr<uint64_t> StopWriting(const RegionView& writer, const RegionPromo
 }
 
 // It may be opening its copy under the claim that was left.
-absl::Status MakeWrite(const RegionView& region, bool is_forced, absl::Time deadline) {
+absl::Status MakeWrite(const RegionView& region, bool is_forced, absl::Time deadline,
+                       uint64_t above_epoch = 0) {
   absl::StatusOr<v1::PromoteResponse> answer;
   do {
-    answer = Promote(region.address, is_forced, kControlTimeout);
+    answer = Promote(region.address, is_forced, kControlTimeout, "", above_epoch);
     if (absl::IsUnavailable(answer.status())) absl::SleepFor(kPoll);
   } while (absl::IsUnavailable(answer.status()) && absl::Now() < deadline);
   RETURN_IF_ERROR(answer.status());
@@ -158,7 +159,7 @@ absl::Status HandOverTo(const RegionView& next, const RegionViews& views,
   const RegionView* furthest = &next;  // of the others, if there is one
   uint64_t vdl = 0;
   for (const auto& [name, view] : views) {
-    if (!view.writes() && !view.mirrors()) continue;
+    if ((!view.writes() && !view.mirrors()) || view.outdated_by != 0) continue;
     uint64_t has = view.status.vdl();
     if (view.writes()) {
       if (const absl::Status fit = CheckTarget(next, view, promotion); !fit.ok()) {
@@ -198,7 +199,7 @@ absl::StatusOr<RegionView> PromoteRegion(const std::vector<std::string>& address
   }
   const RegionView& next = found->second;
   if (next.writes()) return next;
-  if (!next.mirrors()) {
+  if (!next.mirrors() && !(promotion.is_forced && next.is_replaced())) {
     return absl::FailedPreconditionError(Text("region ", next.name, " cannot write now (",
                                               DoesWhat(next), "): ", next.status.detail()));
   }
@@ -211,8 +212,10 @@ absl::StatusOr<RegionView> PromoteRegion(const std::vector<std::string>& address
                "make sure that it stays off, and promote with --force"));
     }
   }
-  RETURN_IF_ERROR(promotion.is_forced ? MakeWrite(next, /*is_forced=*/true, promotion.deadline)
-                                      : HandOverTo(next, views, promotion));
+  const uint64_t above = std::max(promotion.above_epoch, HighestEpoch(views));
+  RETURN_IF_ERROR(promotion.is_forced
+                      ? MakeWrite(next, /*is_forced=*/true, promotion.deadline, above)
+                      : HandOverTo(next, views, promotion));
   return next;
 }
 

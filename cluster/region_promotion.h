@@ -12,8 +12,9 @@
 namespace sextant::cli {
 
 struct RegionPromotion {
-  std::string region;      // that is to write
-  bool is_forced = false;  // without the one that writes, which is lost
+  std::string region;        // that is to write
+  bool is_forced = false;    // without the one that writes, which is lost
+  uint64_t above_epoch = 0;  // besides those that the regions show
   absl::Time deadline;
   std::function<void(const std::string&)> say = [](const std::string&) {};  // a line for people
 };

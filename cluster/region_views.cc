@@ -9,6 +9,7 @@
 
 #include "cluster/status_client.h"
 #include "common/base/text.h"
+#include "common/rpc/region_wire.h"
 
 namespace sextant::cli {
 namespace {
@@ -17,6 +18,19 @@ namespace {
 auto WeightOf(const v1::ComputeStatus& status) {
   const bool leads = status.role() == "writer" || status.role() == "mirror";
   return std::tuple(leads && status.phase() == "open", leads, status.epoch());
+}
+
+void MarkOutdated(RegionViews* views) {
+  volume::NewestClaims claims;
+  for (const auto& [name, view] : *views) {
+    claims.Learn(VolumeId(view.status.volume()), rpc::ClaimOf(view.status));
+  }
+  for (auto& [name, view] : *views) {
+    const VolumeId volume(view.status.volume());
+    const bool is_outdated =
+        view.status.epoch() != 0 && !claims.MayRead(volume, rpc::ClaimOf(view.status));
+    view.outdated_by = is_outdated ? claims.Of(volume).epoch.value() : 0;
+  }
 }
 
 }  // namespace
@@ -31,6 +45,15 @@ void AddToViews(const std::string& address, const v1::ComputeStatus& status, Reg
   for (const v1::RegionNode& other : status.other_regions()) {
     (*views)[other.region()].name = other.region();
   }
+  MarkOutdated(views);
+}
+
+uint64_t HighestEpoch(const RegionViews& views) {
+  VolumeEpoch highest;
+  for (const auto& [name, view] : views) {
+    highest = std::max(highest, rpc::ClaimOf(view.status).epoch);
+  }
+  return highest.value();
 }
 
 absl::StatusOr<RegionViews> LookAtRegions(std::vector<std::string> addresses) {
@@ -55,6 +78,8 @@ absl::StatusOr<RegionViews> LookAtRegions(std::vector<std::string> addresses) {
 std::string DoesWhat(const RegionView& view) {
   if (view.status.role().empty()) return view.silence;
   if (view.writes()) return "writes";
+  if (view.is_replaced()) return "is replaced";
+  if (view.outdated_by != 0 && view.status.role() == "writer") return "is outdated";
   if (!view.mirrors()) return Text(view.status.role(), ", ", view.status.phase());
   const v1::MirrorProgress& mirror = view.status.mirror();
   if (mirror.stands_still()) return "stands still";

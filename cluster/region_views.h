@@ -15,7 +15,13 @@ struct RegionView {
   std::string name, address;
   v1::ComputeStatus status;                 // without a role: none answers
   std::string silence = "does not answer";  // what is said of the region then
-  bool writes() const { return status.role() == "writer" && status.phase() == "open"; }
+  // The newest claim that any region has shown, if a promotion has left this region behind.
+  uint64_t outdated_by = 0;
+  // Its segments say that another region has replaced it.
+  bool is_replaced() const { return status.replaced_by() != 0; }
+  bool writes() const {
+    return status.role() == "writer" && status.phase() == "open" && outdated_by == 0;
+  }
   bool mirrors() const { return status.role() == "mirror" && status.phase() == "open"; }
 };
 using RegionViews = std::map<std::string, RegionView>;
@@ -26,7 +32,10 @@ absl::StatusOr<RegionViews> LookAtRegions(std::vector<std::string> addresses);
 // The same of one that has answered, from `address`.
 void AddToViews(const std::string& address, const v1::ComputeStatus& status, RegionViews* views);
 
-// "writes", "follows eu"
+// The highest epoch that a region writes under, follows, or was replaced by.
+uint64_t HighestEpoch(const RegionViews& views);
+
+// "writes", "follows eu", "is replaced"
 std::string DoesWhat(const RegionView& view);
 
 }  // namespace sextant::cli

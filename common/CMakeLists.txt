@@ -18,7 +18,7 @@ sextant_test(common_test WHOLE
              SOURCES base/check_test.cc base/coding_test.cc base/crc32c_test.cc base/histogram_test.cc
                      base/values_test.cc json/json_text_test.cc log/batch_test.cc log/format_test.cc
                      log/record_test.cc page/delta_test.cc protocol/mtr_codec_test.cc quorum/quorum_test.cc
-                     testing/record_chain_test.cc volume/truncations_test.cc volume/volume_model_test.cc
+                     testing/record_chain_test.cc volume/region_claim_test.cc volume/truncations_test.cc volume/volume_model_test.cc
                      page/time_stamp_test.cc
              DEPS sextant_base sextant_json sextant_testing)
 sextant_test(channel_test WHOLE

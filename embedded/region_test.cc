@@ -173,15 +173,29 @@ TEST_P(RegionTest, IsOpenedForWritingByAPromotionAlone) {
   ExpectTheSame(us_, eu_);
 
   ASSERT_OK(us_.Write(/*takes=*/true));
-  EXPECT_EQ(us_.volume().epoch(), VolumeEpoch(1000));
+  EXPECT_EQ(us_.volume().epoch(), VolumeEpoch(200000));
   ExpectTheSame(us_, eu_);
   ASSERT_OK(us_.Write(/*takes=*/false)) << "it writes from now on";
 
   // The one that wrote until then may have more: that is not cut off in passing.
   Commit(eu_, &prng_);
+  const Lsn last = eu_.volume().vdl();
+  Commit(us_, &prng_);
+  EXPECT_EQ(compute::LogTail(&us_.volume(), last).Next(kLong).status().code(),
+            absl::StatusCode::kOutOfRange)
+      << "a consumer of the log would get two histories";
   const absl::Status kept = eu_.Keep({.claim = *us_.volume().Claim()});
   EXPECT_EQ(kept.code(), absl::StatusCode::kFailedPrecondition) << kept;
-  ASSERT_OK(eu_.Write(/*takes=*/false));
+  // Its segments remember it, whoever opens them and whichever of them answer.
+  for (const char* node : {kNodes[prng_.Below(3)], kNodes[3 + prng_.Below(3)]}) {
+    eu_.cluster->KillNode(node);
+    ASSERT_OK(eu_.cluster->StartNode(node));
+  }
+  EXPECT_EQ(compute::ReplacedBy(eu_.Write(/*takes=*/false)), us_.volume().epoch());
+  EXPECT_EQ(compute::ReplacedBy(eu_.Keep({})), us_.volume().epoch());
+  ASSERT_OK(eu_.Write(/*takes=*/true));
+  EXPECT_GT(eu_.volume().epoch(), us_.volume().epoch());
+  EXPECT_EQ(eu_.volume().vdl(), last) << "it has kept its own commit";
 }
 
 TEST_P(RegionTest, HandsOverAndKeepsTheOthersLog) {

@@ -53,6 +53,10 @@ absl::Status WaitUntilServing(const LocalCluster& cluster, const NodeState& node
                                          LogTail(cluster.dir(), node.name)));
     }
     if (const auto answer = AskComputeNodes({node.listen})[0]; answer.ok()) {
+      if (answer->replaced_by() != 0) {
+        return absl::FailedPreconditionError(
+            Text("region ", answer->region(), ": ", answer->detail()));
+      }
       const bool has_detail = !answer->detail().empty() && answer->detail() != answer->phase();
       seen = has_detail ? Text(answer->phase(), ": ", answer->detail()) : answer->phase();
       progress.Show(node.name + ": " + seen);

@@ -6,8 +6,11 @@
 #include "absl/time/clock.h"
 #include "cli/command/context.h"
 #include "cli/command/region_list.h"
+#include "cli/command/region_rejoin.h"
 #include "cli/command/region_relay.h"
+#include "cluster/compute_client.h"
 #include "cluster/region_promotion.h"
+#include "cluster/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
@@ -17,9 +20,12 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
+constexpr uint64_t kHighestEpochToExceed = 4'000'000'000;  // epochs have 32 bits
+
 struct RegionFlagsOfPromote {
   std::string region;
   bool force = false;
+  uint64_t above_epoch = 0;
   int timeout_ms = 60'000;
 };
 
@@ -30,18 +36,43 @@ int ShowRegions(const GlobalOptions& options) {
   return kExitOk;
 }
 
+// A region whose writer has too low an epoch hands over first, so that it can be promoted again.
+absl::Status EndOutdatedWriter(const std::vector<std::string>& addresses,
+                               const RegionFlagsOfPromote& flags, absl::Time deadline) {
+  for (bool has_asked = false; absl::Now() < deadline; absl::SleepFor(absl::Milliseconds(20))) {
+    ASSIGN_OR_RETURN(RegionViews views, LookAtRegions(addresses));
+    const RegionView& view = views[flags.region];
+    const bool is_low = view.outdated_by != 0 || view.status.epoch() <= flags.above_epoch;
+    if (view.status.role() != "writer" || !is_low) return absl::OkStatus();
+    if (view.status.phase() != "open" && !has_asked) return absl::OkStatus();
+    if (!std::exchange(has_asked, true)) RETURN_IF_ERROR(HandOver(view.address, kControlTimeout));
+  }
+  return absl::UnavailableError(Text("region ", flags.region, " has not handed over yet"));
+}
+
 int PromoteAndTell(const GlobalOptions& options, const RegionFlagsOfPromote& flags) {
   const absl::Time begin = absl::Now();
   const absl::StatusOr<std::vector<std::string>> addresses = AddressesInRegions(options);
   if (!addresses.ok()) return Fail(addresses.status());
+  const absl::Time deadline = begin + absl::Milliseconds(flags.timeout_ms);
+  if (flags.force) {
+    const absl::Status ended = EndOutdatedWriter(*addresses, flags, deadline);
+    if (!ended.ok()) return Fail(ended);
+  }
   const absl::StatusOr<RegionView> promoted =
       PromoteRegion(*addresses, {.region = flags.region,
                                  .is_forced = flags.force,
-                                 .deadline = begin + absl::Milliseconds(flags.timeout_ms),
+                                 .above_epoch = flags.above_epoch,
+                                 .deadline = deadline,
                                  .say = [](const auto& line) { std::cerr << line << "\n"; }});
   if (!promoted.ok()) return Fail(promoted.status());
   const double ms = absl::ToDoubleMilliseconds(absl::Now() - begin);
-  const uint64_t vdl = promoted->status.vdl();
+  uint64_t vdl = promoted->status.vdl();
+  if (promoted->is_replaced()) {  // it showed none before
+    vdl = AskComputeNodes({promoted->address}, kControlTimeout)[0]
+              .value_or(v1::ComputeStatus())
+              .vdl();
+  }
   if (options.json()) {
     PrintJson(Json({{"region", promoted->name},
                     {"address", promoted->address},
@@ -52,7 +83,9 @@ int PromoteAndTell(const GlobalOptions& options, const RegionFlagsOfPromote& fla
   }
   std::cout << "region " << promoted->name << " writes, at " << promoted->address
             << absl::StrFormat(", after %.0f ms", ms) << "\n";
-  if (flags.force) {
+  if (promoted->is_replaced()) {
+    std::cout << "it has its own commits; those of the region that replaced it are not in it\n";
+  } else if (flags.force) {
     std::cout << "it has every commit up to lsn " << vdl
               << "; what was answered elsewhere after that is not in it\n";
   }
@@ -101,14 +134,22 @@ void AddRegionCommands(CLI::App* app, Cli* cli) {
   list->callback([cli] { cli->run = [cli] { return ShowRegions(cli->options); }; });
 
   AddRelayVerb(noun, cli);
+  AddRejoinVerb(noun, cli);
 
   CLI::App* promote = noun->add_subcommand(
       "promote", "Lets another region write: the present one hands over, and nothing is lost.");
   AddGlobalOptions(promote, &cli->options, Reach::kAnyCluster);
   promote->add_option("region", flags.region, "The region that is to write.")->required();
-  promote->add_flag("--force", flags.force,
-                    "Promotes it without the region that writes, which is lost. Commits that it "
-                    "answered and this one lacks are lost, too.");
+  CLI::Option* const force = promote->add_flag(
+      "--force", flags.force,
+      "Promotes it without the region that writes, which is lost. Commits that it "
+      "answered and this one lacks are lost, too.");
+  promote
+      ->add_option("--above-epoch", flags.above_epoch,
+                   "Claims a higher epoch than this one, which clients or edges have seen in a "
+                   "region that is lost.")
+      ->check(CLI::Range(uint64_t{1}, kHighestEpochToExceed))
+      ->needs(force);
   promote->add_option("--timeout-ms", flags.timeout_ms, "Time limit.")
       ->check(rpc::kAboveZero)
       ->capture_default_str();

@@ -26,6 +26,18 @@ std::string Millis(const std::optional<double>& ms) {
   return ms ? absl::StrFormat("%.1f ms", *ms) : "-";
 }
 
+std::string AdviceFor(const RegionView& region, const GlobalOptions& options) {
+  if (region.is_replaced()) {
+    return Text("  run: sextant region rejoin ", region.name,
+                options.endpoints.empty() ? Text(" --dir ", options.dir)
+                                          : Text(" --endpoints ", region.address),
+                " --export FILE.db\n");
+  }
+  if (region.outdated_by == 0 || region.status.role() != "writer") return "";
+  return Text("  it has not heard of the promotion with epoch ", region.outdated_by,
+              " and still accepts commits, which will be lost: stop it\n");
+}
+
 // The folder knows all that there are. Who does not run is not asked: whoever answers at its
 // addresses is not of this folder.
 absl::StatusOr<RegionViews> RegionsIn(const std::vector<Region>& regions) {
@@ -94,6 +106,7 @@ std::string TextOf(const RegionViews& regions, const GlobalOptions& options, boo
         std::to_string(status.epoch()), std::to_string(status.vdl()), Millis(lag), Millis(distance),
         streaming ? Text(*streaming, " of ", quorum::kMembers) : "-", region.address);
     if (!mirror.trouble().empty()) text += Text("  ", mirror.trouble(), "\n");
+    text += AdviceFor(region, options);
   }
   return text;
 }

@@ -66,7 +66,7 @@ class RegionFinder final : public client::NodeFinder {
     for (const ComputeNodeAnswer& answer : answers) {
       const bool is_reader = answer.status.ok() && answer.status->role() == "reader";
       if (is_reader && reads_from_ != Preference::kWriter &&
-          answer.status->phase() != "recovering") {
+          answer.status->phase() != "recovering" && answer.status->replaced_by() == 0) {
         choices.push_back(answer.address);
       }
     }

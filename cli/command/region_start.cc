@@ -130,10 +130,13 @@ absl::Status StartRegions(const std::string& dir, const std::vector<std::string>
   }
   RETURN_IF_ERROR(EnsureRelay(dir));
   RETURN_IF_ERROR(SpeakTo(clusters.front().dir(), clusters.front().state()));
+  absl::Status replaced;  // such a region keeps no other one from starting
   for (LocalCluster& cluster : clusters) {
-    RETURN_IF_ERROR(StartAll(&cluster, log_level, no_wait, deadline));
+    const absl::Status started = StartAll(&cluster, log_level, no_wait, deadline);
+    if (!absl::IsFailedPrecondition(started)) RETURN_IF_ERROR(started);
+    replaced.Update(started);
   }
-  return absl::OkStatus();
+  return replaced;
 }
 
 absl::StatusOr<std::vector<NodeOutcome>> StopRegions(const std::string& dir, absl::Duration grace,

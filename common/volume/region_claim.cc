@@ -55,6 +55,8 @@ absl::StatusOr<VolumeEpoch> FirstEpochOfRegion(VolumeEpoch highest, RegionNumber
   return BlockAfter(highest, 2, region);
 }
 
+VolumeEpoch AboveUnheardPromotion(VolumeEpoch highest) { return highest + 2 * kRoundEpochs; }
+
 absl::StatusOr<VolumeEpoch> NextEpochOfRegion(VolumeEpoch highest, RegionNumber region) {
   if (highest.value() % kBlockEpochs + 1 < kWriterEpochs) return highest.Next();
   return BlockAfter(highest, 1, region);

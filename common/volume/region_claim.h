@@ -32,6 +32,9 @@ RegionNumber NumberOfRegion(const std::string& name, std::set<std::string> other
 // The epoch of a promotion. It leaves out a whole round, so it stays above the old primary even if
 // that one fills its block and moves to the next round. OUT_OF_RANGE: the epochs are used up.
 absl::StatusOr<VolumeEpoch> FirstEpochOfRegion(VolumeEpoch highest, RegionNumber region);
+// What a forced promotion must exceed. The lost region may have made a planned promotion that this
+// one has not heard of, and the operator's later decision must win.
+VolumeEpoch AboveUnheardPromotion(VolumeEpoch highest);
 // The epoch of the next writer in the same region: one higher, unless the block is full.
 absl::StatusOr<VolumeEpoch> NextEpochOfRegion(VolumeEpoch highest, RegionNumber region);
 

@@ -5,9 +5,13 @@
 // (common/volume/mirror_claim.h). Opening it cuts nothing off: all that the segments were sent was
 // durable over there, and comes again. Whether a region writes is said by its segments, on a write
 // quorum, and by no flag: the wrong kind of opening is refused, and the error tells the right one.
+//
+// A region that another one has replaced claims its segments with a mark
+// (common/volume/region_claim.h). After that, only a forced promotion opens them.
 #pragma once
 
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -15,6 +19,7 @@
 #include "common/base/ids.h"
 #include "common/protocol/redo_messages.h"
 #include "common/volume/descriptor.h"
+#include "common/volume/region_claim.h"
 #include "compute-node/recovery/discovery.h"
 
 namespace sextant::compute {
@@ -30,24 +35,45 @@ struct Adoption {
   bool is_handover = false;
   // The mirror is to change members, and claims a term for that (mirror_terms.h).
   bool wants_term = false;
+  // What this node has heard of other regions. A newer claim replaces a region that wrote.
+  volume::NewestClaims heard = {};
+  std::string region = {};  // the name of this one
+  // The VDL that this node has shown. The segments may not have been told of it yet.
+  Lsn shown = {};
 };
 
 // Of an error by which a volume does not open: what this region is to do with it instead.
-enum class RegionDuty { kNone, kMirrors, kWrites };
+enum class RegionDuty { kNone, kMirrors, kWrites, kReplaced };
 RegionDuty DutyOf(const absl::Status& error);
 absl::Status WithDuty(absl::Status error, RegionDuty duty);
+
+// FAILED_PRECONDITION with the duty kReplaced: the cause, and what the operator can do.
+absl::Status ReplacedError(const volume::Replacement& replacement);
+// The newer claim that such an error names; {0} for other errors.
+VolumeEpoch ReplacedBy(const absl::Status& error);
+
+// The highest LSN up to which two histories are certain to be equal, by their truncation lists.
+// Lsn{UINT64_MAX}: the lists are equal.
+Lsn LastCommonLsn(const std::vector<volume::Truncation>& one,
+                  const std::vector<volume::Truncation>& other);
 
 struct Claimed {
   VolumeEpoch epoch;
   WriterId writer;
   std::vector<volume::Truncation> truncations;
 };
-// FAILED_PRECONDITION: the segments have a log that is not the beginning of the other region's.
-absl::StatusOr<Claimed> Adopt(const Adoption& adoption, const Discovery::Found& found);
+// The claim of a mirror, or the mark of a replaced region if the segments have a log that is not
+// the beginning of the newest one. Recovery stores a mark and then fails with ReplacedError.
+// `refused`: the epoch of this recovery's last attempt. FAILED_PRECONDITION: the segments have a
+// newer claim than the other region.
+absl::StatusOr<Claimed> Adopt(const Adoption& adoption, const Discovery::Found& found,
+                              VolumeEpoch refused = {});
 
-// The epoch with which a writer of this region follows what was found, above `at_least`.
-// FAILED_PRECONDITION: the segments keep another region's log, and `takes_region` is not set.
+// The epoch with which a writer of this region follows what was found, above `at_least`. `region`:
+// empty if there are no others. FAILED_PRECONDITION: the segments keep another region's log or are
+// marked as replaced, and `takes_region` is not set.
 absl::StatusOr<VolumeEpoch> NextEpoch(const Discovery::Found& found, VolumeEpoch at_least,
-                                      bool takes_region);
+                                      bool takes_region,
+                                      std::optional<volume::RegionNumber> region = std::nullopt);
 
 }  // namespace sextant::compute

@@ -75,7 +75,7 @@ void Recovery::NodeAnswered(const std::string& node,
 
 void Recovery::ChooseClaim() {
   if (options_.adoption) {
-    absl::StatusOr<Claimed> claimed = Adopt(*options_.adoption, found_);
+    absl::StatusOr<Claimed> claimed = Adopt(*options_.adoption, found_, epoch_);
     if (!claimed.ok()) return Fail(claimed.status());
     epoch_ = claimed->epoch;
     writer_ = claimed->writer;
@@ -84,7 +84,8 @@ void Recovery::ChooseClaim() {
     found_.truncations = std::move(claimed->truncations);
     return BeginFence();
   }
-  const absl::StatusOr<VolumeEpoch> next = NextEpoch(found_, epoch_, options_.takes_region);
+  const absl::StatusOr<VolumeEpoch> next =
+      NextEpoch(found_, std::max(epoch_, options_.above), options_.takes_region, options_.region);
   if (!next.ok()) return Fail(next.status());
   epoch_ = *next;
   BeginFence();
@@ -237,6 +238,7 @@ void Recovery::Advance(Instant now) {
   if (WaitsForTick()) return;
   if (terms_.MustTakeOver(found_.memberships)) return AdvanceTakeOver();
   if (phase_ == Phase::kFence && fenced_.IsWriteQuorum()) {
+    if (const auto mark = volume::ReplacementOf(writer_)) return Fail(ReplacedError(*mark));
     const bool goes_on = options_.adoption && options_.adoption->begins_there;
     goes_on ? GoOnAtClaim() : BeginReadTail();
   }

@@ -96,6 +96,8 @@ class Recovery {
     NodeNames lost;  // storage nodes that the operator has declared lost; not with `adoption`
     // At least the lease of reads that a storage node grants.
     absl::Duration lease_of_lost = absl::Seconds(1);
+    std::optional<volume::RegionNumber> region = std::nullopt;  // empty: there are no others
+    VolumeEpoch above = {};  // of a promotion: the highest epoch that was seen elsewhere
   };
   enum class Phase { kDiscover, kFence, kReadTail, kWriteBack, kTruncate, kOpen, kFailed };
 

@@ -9,8 +9,8 @@ sextant_library(sextant_sql_service RPC
 
 # sextant_region_mirror: keeps the log of another region, by whatever way it is reached; VolumeService's messages.
 sextant_library(sextant_region_mirror RPC SOURCES other_regions.cc region_copy.cc region_mirror.cc
-                region_mirror_terms.cc volume_wire.cc
-                DEPS sextant_writer_volume sextant_proto sextant_wire sextant_rpc gRPC::grpc++)
+                region_mirror_terms.cc region_watch.cc volume_wire.cc
+                DEPS sextant_sql sextant_writer_volume sextant_proto sextant_wire sextant_rpc gRPC::grpc++)
 
 # sextant-compute-node: the other services over the writer's volume, and the process around them.
 sextant_library(sextant_compute_service RPC
@@ -21,7 +21,7 @@ sextant_library(sextant_compute_service RPC
                 DEPS sextant_sql_service sextant_binlog_node sextant_writer_volume sextant_reader_volume sextant_rpc sextant_wire sextant_proto sextant_sql sextant_region_mirror
                      prometheus-cpp::core)
 sextant_binary(sextant-compute-node RPC SOURCES main.cc cluster_look.cc binlog_peers.cc binlog_replica_follow.cc
-                       binlog_replica_promotion.cc binlog_replica_role.cc binlog_source_role.cc compute_flags.cc crash_restart.cc failover_watch.cc mirror_role.cc node.cc reader_role.cc region_distances.cc region_watch.cc role.cc
+                       binlog_replica_promotion.cc binlog_replica_role.cc binlog_source_role.cc compute_flags.cc crash_restart.cc failover_watch.cc mirror_role.cc node.cc reader_role.cc region_distances.cc role.cc
                        role_parts.cc served_copy.cc volume_repair.cc writer_role.cc
                DEPS sextant_archiver sextant_client sextant_cluster_client sextant_compute_service sextant_doors sextant_failover sextant_redo_source sextant_region_mirror sextant_sql_service sextant_net
                     sextant_allocator)

@@ -2,6 +2,7 @@
 #include "compute-node/server/compute_flags.h"
 
 #include <CLI/CLI.hpp>
+#include <set>
 
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -153,6 +154,19 @@ absl::Status CheckBinlogFlags(const ComputeFlags& flags) {
       Text("--role ", flags.role, " uses no storage nodes: leave --storage-node out"));
 }
 
+absl::Status NumberTheRegion(ComputeFlags* flags) {
+  std::set<std::string> others;
+  for (const ComputeNodeAddress& node : flags->other_regions) others.insert(node.node);
+  if (others.size() >= volume::kMaxRegions) {
+    return absl::InvalidArgumentError(Text(
+        "--other-region names too many regions: a database has at most ", volume::kMaxRegions));
+  }
+  if (!others.empty()) {
+    flags->volume.recovery.region = volume::NumberOfRegion(flags->region, std::move(others));
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 void AddComputeFlags(CLI::App* app, ComputeFlags* flags) {
@@ -265,6 +279,7 @@ absl::Status CheckComputeFlags(ComputeFlags* flags) {
     }
     flags->other_regions.push_back(std::move(node));
   }
+  RETURN_IF_ERROR(NumberTheRegion(flags));
   for (const std::string& text : flags->storage_node_texts) {
     ASSIGN_OR_RETURN(StorageNodeAddress node, ParseStorageNode(text));
     flags->volume.nodes.push_back(node.member);

@@ -21,6 +21,11 @@ v1::ComputeStatus ForStrangers(const v1::ComputeStatus& status) {
   shown.set_role(status.role());
   shown.set_phase(status.phase());
   shown.set_epoch(status.epoch());
+  if (status.other_regions_size() > 0) {  // what orders the claims of regions
+    shown.set_region(status.region());
+    shown.set_volume(status.volume());
+    shown.set_replaced_by(status.replaced_by());
+  }
   *shown.mutable_writer() = status.writer();
   *shown.mutable_compute_nodes() = status.compute_nodes();
   return shown;

@@ -45,6 +45,8 @@ compute::ComputeNodeWord WordOf(const v1::ComputeStatus& status) {
     word.may_lead = failover.may_lead() && failover.obstacle().empty();
     word.priority = static_cast<int>(failover.priority());
     word.vdl = Lsn(status.vdl());
+  } else if (status.replaced_by() != 0) {
+    word.standing = Standing::kLeads;  // no other node of its region could do more
   } else if (status.phase() == "open") {
     word.standing = HasWriteQuorum(status) ? Standing::kLeads : Standing::kSilent;
   } else if (status.phase() != "fenced" && status.phase() != "failed") {

@@ -7,6 +7,7 @@
 #include "cluster/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/rpc/region_wire.h"
 #include "compute-node/server/mirror_report.h"
 #include "compute-node/server/read_holds.h"
 #include "compute-node/server/served_copy.h"
@@ -31,7 +32,7 @@ absl::Status AskAgainUnlessOpen(const RegionCopy& copy, absl::Status status) {
 MirrorRole::MirrorRole(const RoleContext& context)
     : context_(context),
       mirror_(
-          {.others = context.flags.other_regions},
+          {.others = context.flags.other_regions, .region = context.flags.region},
           {.ask =
                [this] { return cli::AskComputeNodes(AddressesOf(context_.flags.other_regions)); },
            .connect = [](const std::string& address) { return ConnectToOrigin(address); },
@@ -81,7 +82,8 @@ absl::Status MirrorRole::UndoReplace(const v1::UndoReplaceRequest& request) {
 
 absl::Status MirrorRole::Start() {
   if (std::exchange(context_.handover.was_promoted, false) && HasOtherMirror()) mirror_.WantTerm();
-  mirror_.Start(std::exchange(context_.handover.claim, std::nullopt));
+  mirror_.Start(std::exchange(context_.handover.claim, std::nullopt),
+                std::exchange(context_.handover.heard, {}));
   return absl::OkStatus();
 }
 
@@ -90,6 +92,7 @@ void MirrorRole::Stop(const absl::Status& why) {
   if (copy != nullptr && copy->is_serving()) context_.handover.failed_claims = 0;
   mirror_.Stop(why);
   context_.handover.takes_region = is_promoted_;
+  context_.handover.above_epoch = std::max(context_.handover.above_epoch, overruled_.load());
 }
 
 absl::StatusOr<PromotionAnswer> MirrorRole::Promotion(bool is_forced) {
@@ -100,6 +103,7 @@ absl::StatusOr<PromotionAnswer> MirrorRole::Promotion(bool is_forced) {
     return absl::UnavailableError(
         Text("this region cannot write now: ", status.mirror().trouble()));
   }
+  if (is_forced) overruled_ = mirror_.EpochToOverrule();
   is_promoted_ = true;
   return PromotionAnswer{RoleKind::kWriter};
 }
@@ -118,6 +122,9 @@ void MirrorRole::FillStatus(v1::ComputeStatus* status) const {
   if (view.origin) {
     progress->set_region(view.origin->region);
     progress->set_address(view.origin->address);
+  }
+  if (view.replaced_by != VolumeEpoch()) {
+    return rpc::FillReplaced(view.volume, view.replaced_by, view.trouble, status);
   }
   if (view.copy == nullptr) {
     status->set_phase("waiting");

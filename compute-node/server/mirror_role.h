@@ -37,6 +37,7 @@ class MirrorRole final : public Role {
 
   const RoleContext context_;
   std::atomic<bool> is_promoted_{false};
+  std::atomic<VolumeEpoch> overruled_;  // by a forced promotion
   RegionMirror mirror_;
 };
 

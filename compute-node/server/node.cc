@@ -144,6 +144,11 @@ void Node::WatchActivity() {
 }
 
 void Node::ExplainWait(const v1::ComputeStatus& status) {
+  if (status.replaced_by() != 0) {
+    sql_service_.executor().Explain(absl::UnavailableError(status.detail()));
+    volume_service_.Explain(absl::UnavailableError(status.detail()));
+    return users_.ExplainUnknown(status.detail());
+  }
   const bool is_opening = status.phase() == "waiting" || status.phase() == "recovering";
   if (!is_opening || status.detail().empty() || flags_.storage_nodes.empty()) return;
   const std::string& obstacle = status.reader().failover().obstacle();
@@ -199,6 +204,7 @@ RoleKind Node::RoleAmongRegions() const {
     }
   }
   for (const auto& node : cli::AskComputeNodes(AddressesOf(flags_.other_regions))) {
+    if (node.ok() && node->replaced_by() != 0 && !flags_.volume.create) return RoleKind::kMirror;
     if (node.ok() && (is_open(*node, RoleKind::kWriter) || is_open(*node, RoleKind::kMirror))) {
       return RoleKind::kMirror;  // it finds out whose log is the newest
     }
@@ -256,6 +262,7 @@ void Node::RunChanges() {
     changed_.wait(lock, [this] { return is_stopping_ || change_.has_value(); });
     if (is_stopping_) return;
     const Change change = *std::exchange(change_, std::nullopt);
+    handover_.above_epoch = above_epoch_;
     lock.unlock();
     StopRole(change.why);
     handover_.lost = change.lost;
@@ -318,6 +325,14 @@ bool Node::Reopen(const compute::NodeNames& lost, VolumeEpoch seen) {
   repairs_without_ = lost;
   changed_.notify_all();
   return true;
+}
+
+void Node::RestartRole(const absl::Status& why) {
+  std::lock_guard lock(mutex_);
+  if (change_.has_value() || is_stopping_) return;
+  spdlog::info("role restarts{}", rpc::Fields("why", std::string(why.message())));
+  change_ = Change{kind_, why};
+  changed_.notify_all();
 }
 
 void Node::Fail(const absl::Status& error) {
@@ -397,6 +412,7 @@ absl::Status Node::Promote(const v1::PromoteRequest& request, v1::PromoteRespons
   absl::StatusOr<PromotionAnswer> answer = BetweenRoles();
   {
     std::lock_guard lock(mutex_);
+    above_epoch_ = VolumeEpoch(request.above_epoch());
     // About to lead: asked again, most likely.
     if (kind_ == RoleKind::kWriter || kind_ == RoleKind::kBinlogSource) {
       answer = PromotionAnswer{kind_};

@@ -65,6 +65,7 @@ class Node final : public NodeControl, private RoleHost {
   void SetReady(bool is_ready) override;
   const ComputeNodeAddress& self() const override { return self_; }
   void ChangeRole(RoleKind next, const absl::Status& why) override;
+  void RestartRole(const absl::Status& why) override;
   void Fail(const absl::Status& error) override;
 
   bool HasWriterElsewhere() const;
@@ -126,6 +127,7 @@ class Node final : public NodeControl, private RoleHost {
   std::optional<Change> change_;
   compute::NodeNames repairs_without_;  // declared lost to this writer, or to the one that is due
   VolumeEpoch reopened_after_;          // the newest epoch that a repair has ended
+  VolumeEpoch above_epoch_;             // that the last promotion was asked to exceed
   bool is_stopping_ = false;
   bool is_ready_ = false;     // as the role says; users must be known, too
   std::string http_address_;  // as others reach it; empty: nowhere

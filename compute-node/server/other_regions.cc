@@ -16,6 +16,7 @@
 #include "common/base/text.h"
 #include "common/rpc/channel.h"
 #include "common/rpc/redo_wire.h"
+#include "common/rpc/region_wire.h"
 #include "common/rpc/status.h"
 #include "sextant/v1/redo.grpc.pb.h"
 #include "sextant/v1/volume.grpc.pb.h"
@@ -51,11 +52,19 @@ std::optional<Origin> NewestOf(const std::vector<ComputeNodeAddress>& nodes,
   return newest;
 }
 
+void LearnClaims(const std::vector<absl::StatusOr<v1::ComputeStatus>>& answers,
+                 volume::NewestClaims* claims) {
+  for (const auto& answer : answers) {
+    if (answer.ok()) claims->Learn(VolumeId(answer->volume()), rpc::ClaimOf(*answer));
+  }
+}
+
 absl::Status CheckHandedOver(const std::vector<ComputeNodeAddress>& nodes,
-                             const std::vector<absl::StatusOr<v1::ComputeStatus>>& answers,
-                             Lsn vdl) {
+                             const std::vector<absl::StatusOr<v1::ComputeStatus>>& answers, Lsn vdl,
+                             VolumeEpoch epoch) {
   struct Region {
-    bool writes = false, has_mirror = false;
+    bool writes = false, has_mirror = false, is_replaced = false;
+    VolumeEpoch epoch;
     std::optional<Lsn> vdl;  // of an open volume: no other says how far the region goes
   };
   std::map<std::string, Region> regions;
@@ -64,15 +73,24 @@ absl::Status CheckHandedOver(const std::vector<ComputeNodeAddress>& nodes,
     if (!answers[i].ok()) continue;
     const v1::ComputeStatus& status = *answers[i];
     region.writes |= status.role() == kWriter;
+    region.is_replaced |= status.replaced_by() != 0;
+    region.epoch = std::max(region.epoch, rpc::ClaimOf(status).epoch);
     if (status.role() != kMirror) continue;
     region.has_mirror = true;
     if (status.phase() != kOpen && status.phase() != kCopying) continue;
     region.vdl = std::max(region.vdl.value_or(Lsn()), Lsn(status.vdl()));
   }
   for (const auto& [name, region] : regions) {
+    // LSNs of different promotions cannot be compared.
+    const bool differs = region.epoch != VolumeEpoch() && !volume::IsSameBlock(region.epoch, epoch);
+    if (differs ? region.epoch < epoch : region.is_replaced && !region.writes) continue;
     std::string obstacle;
     if (region.writes) {
       obstacle = "writes";
+    } else if (differs) {
+      return absl::UnavailableError(
+          Text("region ", name, " knows of a promotion with epoch ", region.epoch,
+               ", which this region has not followed yet: try again in a while"));
     } else if (!region.vdl && region.has_mirror) {
       return absl::UnavailableError(
           Text("region ", name, " has not opened its volume yet: try again in a while"));

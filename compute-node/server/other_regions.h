@@ -11,6 +11,7 @@
 #include "common/base/ids.h"
 #include "common/log/lsn.h"
 #include "common/protocol/redo_messages.h"
+#include "common/volume/region_claim.h"
 #include "compute-node/server/compute_flags.h"
 #include "sextant/v1/compute.pb.h"
 #include "sextant/v1/volume.pb.h"
@@ -31,12 +32,17 @@ std::optional<Origin> NewestOf(const std::vector<ComputeNodeAddress>& nodes,
                                const std::vector<absl::StatusOr<v1::ComputeStatus>>& answers,
                                VolumeEpoch epoch, Lsn vdl);
 
-// Whether this region may begin to write, having everything through `vdl`: every other one keeps a
-// log, and has no more of it. FAILED_PRECONDITION names the one that is in the way,
-// UNAVAILABLE one that is about to say how much it has.
+// Adds the claims that these nodes write under, follow, or were replaced by.
+void LearnClaims(const std::vector<absl::StatusOr<v1::ComputeStatus>>& answers,
+                 volume::NewestClaims* claims);
+
+// Whether this region may begin to write, having everything through `vdl` under `epoch`: every
+// other one keeps a log, and has no more of it. Regions that a promotion has left behind do not
+// count. FAILED_PRECONDITION names the one that is in the way, UNAVAILABLE one that is about to
+// say how much it has.
 absl::Status CheckHandedOver(const std::vector<ComputeNodeAddress>& nodes,
-                             const std::vector<absl::StatusOr<v1::ComputeStatus>>& answers,
-                             Lsn vdl);
+                             const std::vector<absl::StatusOr<v1::ComputeStatus>>& answers, Lsn vdl,
+                             VolumeEpoch epoch = {});
 
 // The log of a region, as one that keeps it reads it.
 class OriginLog {

@@ -42,6 +42,19 @@ TEST(NewestOfTest, FollowsWhoWritesThenWhoHasMore) {
   EXPECT_EQ(address({Node("writer", 5, 999), kSilent, Node("writer", 1000, 95)}, 5, 90), "ap:1");
 }
 
+TEST(CheckHandedOverTest, ComparesOnlyWithinOnePromotion) {
+  const auto check = [](const Answer& ap) {
+    return CheckHandedOver(kNodes, {Node("mirror", 207'001, 90), kSilent, ap}, Lsn(90),
+                           VolumeEpoch(207'000));
+  };
+  Answer replaced = Node("mirror", 0, 0, "replaced");
+  replaced->set_replaced_by(207'000);
+  EXPECT_OK(check(replaced));
+  EXPECT_OK(check(Node("writer", 5, 999))) << "its commits are lost whoever is promoted";
+  EXPECT_THAT(check(Node("mirror", 403'000, 80)),
+              StatusIs(absl::StatusCode::kUnavailable, HasSubstr("epoch 403000")));
+}
+
 TEST(CheckHandedOverTest, AsksForEveryRegion) {
   const auto check = [](const std::vector<Answer>& answers) {
     return CheckHandedOver(kNodes, answers, Lsn(90));

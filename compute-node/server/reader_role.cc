@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/base/status.h"
+#include "common/rpc/region_wire.h"
 #include "compute-node/server/read_holds.h"
 #include "compute-node/server/reader_report.h"
 #include "compute-node/volume/grpc_redo_source.h"
@@ -18,8 +19,9 @@ absl::Status NotTheWriter() {
       "this node only reads: ask its ComputeService who the writer is");
 }
 
-std::unique_ptr<compute::RedoSource> MakeSource(const RoleContext& context) {
-  compute::GrpcRedoSourceOptions options;
+std::unique_ptr<compute::RedoSource> MakeSource(
+    const RoleContext& context, std::function<void(const v1::ComputeStatus*)> on_searched) {
+  compute::GrpcRedoSourceOptions options{.on_searched = std::move(on_searched)};
   for (const ComputeNodeAddress& node : context.flags.OtherComputeNodes()) {
     options.nodes.push_back({.node = node.node, .address = node.address});
   }
@@ -45,7 +47,8 @@ absl::Status ReaderRole::Start() {
   options.name_sessions = [this] { return NameSessions(); };
   context_.redo.Refuse(NotTheWriter());
   volume_ = std::make_unique<compute::ReaderVolume>(
-      std::move(options), MakePeers(context_.flags, &timers_), MakeSource(context_));
+      std::move(options), MakePeers(context_.flags, &timers_),
+      MakeSource(context_, [this](const v1::ComputeStatus* mirror) { NoteReplaced(mirror); }));
   log_ = std::make_unique<VolumeBackend>(volume_.get(), VolumeServiceOptions{});
   context_.volume.Attach(log_.get());
   volume_->Start([this] { Serve(); });
@@ -75,6 +78,18 @@ void ReaderRole::WatchTheWriter() {
   };
   failover_ = std::make_unique<FailoverWatch>(std::move(options));
   failover_->Start();
+}
+
+// What it shows may be lost in the region that writes now, so it forgets all of it.
+void ReaderRole::NoteReplaced(const v1::ComputeStatus* mirror) {
+  const bool is_replaced = mirror != nullptr && mirror->replaced_by() >= volume_->epoch().value();
+  {
+    std::lock_guard lock(mutex_);
+    replaced_mirror_ = is_replaced ? std::optional(*mirror) : std::nullopt;
+  }
+  if (is_replaced && volume_->CheckOpen().ok()) {
+    context_.host.RestartRole(absl::UnavailableError(mirror->detail()));
+  }
 }
 
 void ReaderRole::Serve() {
@@ -113,6 +128,11 @@ void ReaderRole::FillStatus(v1::ComputeStatus* status) const {
   v1::FailoverProgress* failover = status->mutable_reader()->mutable_failover();
   failover->set_may_lead(failover_ != nullptr);
   if (failover_ != nullptr) failover_->FillStatus(failover);
+  std::lock_guard lock(mutex_);
+  if (const auto& mirror = replaced_mirror_) {
+    rpc::FillReplaced(VolumeId(mirror->volume()), VolumeEpoch(mirror->replaced_by()),
+                      mirror->detail(), status);
+  }
 }
 
 std::string ReaderRole::NameSessions() const {

@@ -3,6 +3,8 @@
 
 #include <atomic>
 #include <memory>
+#include <mutex>
+#include <optional>
 
 #include "common/run/timer_queue.h"
 #include "compute-node/server/failover_watch.h"
@@ -31,10 +33,14 @@ class ReaderRole final : public Role {
  private:
   void Serve();
   void WatchTheWriter();
+  // `mirror`: of this region, which says that the region is replaced; null: none does.
+  void NoteReplaced(const v1::ComputeStatus* mirror);
   std::string NameSessions() const;
 
   const RoleContext context_;
   std::atomic<bool> was_promoted_{false};
+  mutable std::mutex mutex_;  // of replaced_mirror_
+  std::optional<v1::ComputeStatus> replaced_mirror_;
   run::TimerQueue timers_;
   compute::WriteTicketQueue tickets_;  // never given: nothing writes here
   std::unique_ptr<compute::ReaderVolume> volume_;

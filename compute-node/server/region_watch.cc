@@ -6,58 +6,53 @@
 #include <utility>
 
 #include "common/rpc/logging.h"
+#include "compute-node/server/other_regions.h"
 #include "compute-node/sql/empty_commit.h"
 
 namespace sextant::server {
 namespace {
 
 constexpr absl::Duration kUntilOpen = absl::Milliseconds(20);
-constexpr absl::Duration kInterval = absl::Seconds(1);
 
 }  // namespace
 
 RegionWatch::RegionWatch(compute::WriterVolume* volume, compute::WriteTicketQueue* tickets,
                          Options options)
-    : volume_(*volume),
-      tickets_(*tickets),
-      options_(std::move(options)),
-      thread_([this] { Run(); }) {}
-
-RegionWatch::~RegionWatch() {
-  {
-    std::lock_guard lock(mutex_);
-    is_stopping_ = true;
-  }
-  stopped_.notify_all();
-  thread_.join();
+    : volume_(*volume), tickets_(*tickets), options_(std::move(options)) {
+  steps_.After(kUntilOpen, [this] { Step(); });
 }
 
-void RegionWatch::Run() {
-  std::unique_lock lock(mutex_);
-  absl::Duration pause = kUntilOpen;
-  while (!stopped_.wait_for(lock, pause, [this] { return is_stopping_; })) {
-    lock.unlock();
-    pause = Step();
-    lock.lock();
+volume::NewestClaims RegionWatch::Stop() {
+  steps_.Shutdown();
+  return newer_;
+}
+
+void RegionWatch::CommitOnce() {
+  const absl::Status committed = sql::CommitNothing(&volume_, &tickets_, options_.interval);
+  options_.takes_region = !committed.ok();
+  if (!committed.ok()) {
+    spdlog::warn("clients of the region that wrote before may wait{}",
+                 rpc::Fields("error", committed));
   }
 }
 
-absl::Duration RegionWatch::Step() {
-  if (volume_.phase() != compute::VolumePhase::kOpen) return kUntilOpen;
-  if (options_.takes_region) {
-    const absl::Status committed = sql::CommitNothing(&volume_, &tickets_, kInterval);
-    options_.takes_region = !committed.ok();
-    if (!committed.ok()) {
-      spdlog::warn("clients of the region that wrote before may wait{}",
-                   rpc::Fields("error", committed));
-    }
+void RegionWatch::Step() {
+  if (volume_.phase() != compute::VolumePhase::kOpen) {
+    steps_.After(kUntilOpen, [this] { Step(); });
+    return;
   }
-  const VolumeEpoch epoch = volume_.epoch();
-  const std::optional<Origin> newest = NewestOf(
-      options_.others, cli::AskComputeNodes(AddressesOf(options_.others), {}, "", &channels_),
-      epoch, volume_.vdl());
-  if (newest && newest->epoch > epoch) options_.replaced(*newest);
-  return kInterval;
+  if (options_.takes_region) CommitOnce();
+  const volume::RegionClaim own{volume_.epoch(), options_.region};
+  volume::NewestClaims heard;
+  LearnClaims(options_.ask(), &heard);
+  for (const auto& [volume, claim] : heard.all()) {
+    // A writer of another volume counts too: this region may have been emptied by mistake.
+    if (claim <= own || (volume != volume_.volume() && claim.writer.empty())) continue;
+    volume_.Shutdown();
+    newer_ = heard;
+    return options_.replaced(claim);
+  }
+  steps_.After(options_.interval, [this] { Step(); });
 }
 
 }  // namespace sextant::server

@@ -1,47 +1,53 @@
-// RegionWatch: what a node that writes does where a database has several regions. It asks the
-// others every second whether one of them has begun to write, and if so says so once.
+// RegionWatch: a writer's check for a newer claim in another region. It asks the other regions
+// every second. When one of them knows of a newer claim, it shuts the volume down at once, so that
+// no further commit is acknowledged. The node's next role stores that claim (region_mirror.h).
 //
-// A region that was cut off while another one was promoted by force would else go on to write for
-// good. Nothing can stop it before it reaches another region.
+// Without it, a region that was cut off during a forced promotion would go on writing for good.
+// Nothing can stop such a region before it reaches another one.
 #pragma once
 
 #include <functional>
-#include <mutex>
+#include <string>
+#include <vector>
 
-#include "cluster/status_client.h"
-#include "common/run/thread.h"
-#include "compute-node/server/other_regions.h"
+#include "absl/status/statusor.h"
+#include "common/run/timer_queue.h"
+#include "common/volume/region_claim.h"
 #include "compute-node/volume/write_ticket.h"
 #include "compute-node/volume/writer_volume.h"
+#include "sextant/v1/compute.pb.h"
 
 namespace sextant::server {
 
 class RegionWatch {
  public:
+  // The functions are called on the watch's thread.
   struct Options {
-    const std::vector<ComputeNodeAddress>& others;  // outlive it
+    std::string region;  // the name of this one
     // This region began to write after another one, of which clients may have seen commits that
     // are lost: they wait for no LSN above the newest one here.
     bool takes_region = false;
-    std::function<void(const Origin&)> replaced;  // on the watch's thread; must return at once
+    absl::Duration interval = absl::Seconds(1);
+    // What the compute nodes of the other regions say.
+    std::function<std::vector<absl::StatusOr<v1::ComputeStatus>>()> ask;
+    // Called once, when the volume is shut down; must return at once.
+    std::function<void(const volume::RegionClaim& newer)> replaced;
   };
   // Both outlive it.
   RegionWatch(compute::WriterVolume* volume, compute::WriteTicketQueue* tickets, Options options);
-  ~RegionWatch();
+
+  // Returns the claims that have replaced this writer; none if it was not replaced.
+  volume::NewestClaims Stop();
 
  private:
-  void Run();
-  // Until when there is nothing to do.
-  absl::Duration Step();
+  void Step();
+  void CommitOnce();
 
   compute::WriterVolume& volume_;
   compute::WriteTicketQueue& tickets_;
   Options options_;
-  cli::KeptChannels channels_;
-  std::mutex mutex_;
-  run::Condition stopped_;
-  bool is_stopping_ = false;
-  run::Thread thread_;  // last: it uses the others
+  volume::NewestClaims newer_;
+  run::TimerQueue steps_;  // last: its thread uses the others
 };
 
 }  // namespace sextant::server

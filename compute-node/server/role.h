@@ -15,6 +15,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "common/protocol/redo_messages.h"
+#include "common/volume/region_claim.h"
 #include "compute-node/server/activity.h"
 #include "compute-node/server/binlog_service.h"
 #include "compute-node/server/compute_flags.h"
@@ -41,6 +42,8 @@ class RoleHost {
   // Ends this role and starts another one, soon. `why`: UNAVAILABLE, for logs and for the clients
   // whose sessions end with it. Ignored if the node is that already, or will be.
   virtual void ChangeRole(RoleKind next, const absl::Status& why) = 0;
+  // Ends this role and starts it again with nothing in memory. Ignored during another change.
+  virtual void RestartRole(const absl::Status& why) = 0;
   // The role cannot go on, and no other can help: the process ends with this error.
   virtual void Fail(const absl::Status& error) = 0;
 };
@@ -52,9 +55,11 @@ struct RoleHandover {
   int failed_claims = 0;
   // Of a writer that ceased to write so that another region can: by which its region keeps on.
   std::optional<protocol::VolumeClaim> claim;
-  bool takes_region = false;  // this region kept another one's log, and is to write
-  bool was_promoted = false;  // as a reader: in a following region it replaces the mirror
-  compute::NodeNames lost;    // storage nodes that the operator declared lost, for the next writer
+  bool takes_region = false;   // this region kept another one's log, and is to write
+  bool was_promoted = false;   // as a reader: in a following region it replaces the mirror
+  compute::NodeNames lost;     // storage nodes that the operator declared lost, for the next writer
+  VolumeEpoch above_epoch;     // that a promotion of this region must exceed
+  volume::NewestClaims heard;  // by a writer that another region has replaced
 };
 
 struct PromotionAnswer {

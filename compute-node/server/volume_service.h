@@ -22,6 +22,8 @@ class VolumeService final : public v1::VolumeService::CallbackService {
   void Attach(VolumeBackend* backend);
   // While nothing is attached, calls are refused with `why`.
   void Refuse(const absl::Status& why) { backend_.Detach(why); }
+  // Replaces the reason that is given while there is no backend.
+  void Explain(const absl::Status& why) { backend_.Explain(why); }
   // Refuses new calls with `why`; ends tails and pipelines with it, the latter when what they took
   // is answered. Other calls end when the volume answers them.
   void Detach(VolumeBackend* backend, const absl::Status& why);

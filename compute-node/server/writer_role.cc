@@ -57,6 +57,7 @@ absl::Status WriterRole::Start() {
   const bool takes_region = std::exchange(context_.handover.takes_region, false);
   options.recovery.takes_region = takes_region;
   options.recovery.lost = std::exchange(context_.handover.lost, {});
+  if (takes_region) options.recovery.above = context_.handover.above_epoch;
   ASSIGN_OR_RETURN(volume_, compute::WriterVolume::Make(std::move(options),
                                                         MakePeers(context_.flags, &timers_)));
   log_ = std::make_unique<VolumeBackend>(
@@ -73,13 +74,15 @@ absl::Status WriterRole::Start() {
 }
 
 void WriterRole::WatchOtherRegions(bool takes_region) {
-  RegionWatch::Options options{.others = context_.flags.other_regions,
-                               .takes_region = takes_region};
-  options.replaced = [this](const Origin& newest) {
+  RegionWatch::Options options{.region = context_.flags.region, .takes_region = takes_region};
+  options.ask = [this] {
+    return cli::AskComputeNodes(AddressesOf(context_.flags.other_regions), {}, "", &channels_);
+  };
+  options.replaced = [this](const volume::RegionClaim& newer) {
     context_.host.ChangeRole(
         RoleKind::kMirror,
-        absl::UnavailableError(Text("region ", newest.region,
-                                    " writes by now, and this one must not: connect to it")));
+        absl::UnavailableError(Text("another region writes with epoch ", newer.epoch,
+                                    " by now, and this one must not: connect to it")));
   };
   region_watch_ = std::make_unique<RegionWatch>(volume_.get(), &tickets_, std::move(options));
 }
@@ -104,9 +107,12 @@ void WriterRole::PhaseChanged(VolumePhase phase) {
   if (phase != VolumePhase::kFailed) return;
   const absl::Status error = volume_->CheckOpen();
   if (!context_.flags.other_regions.empty() &&
-      compute::DutyOf(error) == compute::RegionDuty::kMirrors) {
+      compute::DutyOf(error) != compute::RegionDuty::kNone) {
     return context_.host.ChangeRole(
-        RoleKind::kMirror, absl::UnavailableError("this region keeps the log of another one"));
+        RoleKind::kMirror,
+        absl::UnavailableError(compute::DutyOf(error) == compute::RegionDuty::kReplaced
+                                   ? error.message()
+                                   : "this region keeps the log of another one"));
   }
   // A volume that cannot be opened ends the process; a person must look at the storage nodes first.
   context_.host.Fail(error);
@@ -127,7 +133,7 @@ void WriterRole::Stop(const absl::Status& why) {
   context_.volume.Detach(log_.get(), why);
   context_.redo.Detach(redo_.get(), why);
   tickets_.Shutdown();
-  region_watch_.reset();
+  if (region_watch_ != nullptr) context_.handover.heard = region_watch_->Stop();
   if (volume_->phase() == VolumePhase::kOpen) {
     const Instant deadline = run::Now() + absl::Milliseconds(context_.flags.drain_timeout_ms);
     tickets_.AwaitFree(deadline - run::Now());  // who is writing may finish

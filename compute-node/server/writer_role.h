@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "backup/archiver/archiver.h"
+#include "cluster/status_client.h"
 #include "common/run/timer_queue.h"
 #include "compute-node/server/region_watch.h"
 #include "compute-node/server/role.h"
@@ -51,6 +52,7 @@ class WriterRole final : public Role {
   ServedSql sql_;
   std::unique_ptr<sql::FreePageEraser> eraser_;  // uses volume and tickets
   std::unique_ptr<backup::Archiver> archiver_;   // uses volume and tickets
+  cli::KeptChannels channels_;                   // to the other regions
   std::unique_ptr<RegionWatch> region_watch_;    // uses volume and tickets; null: one region
 };
 

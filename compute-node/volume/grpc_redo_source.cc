@@ -200,6 +200,14 @@ class GrpcRedoSource::Search : public std::enable_shared_from_this<Search> {
     Finish();
   }
 
+  const v1::ComputeStatus* ReplacedMirror() const {
+    for (const Call& call : calls_) {
+      const bool is_replaced = call.status.role() == "mirror" && call.status.replaced_by() != 0;
+      if (call.is_answered && is_replaced) return &call.status;
+    }
+    return nullptr;
+  }
+
   void Finish() {
     std::vector<ComputeNodeAnswer> answers;
     for (size_t i = 0; i < calls_.size(); ++i) {
@@ -211,6 +219,7 @@ class GrpcRedoSource::Search : public std::enable_shared_from_this<Search> {
                          .epoch = VolumeEpoch(status.epoch())});
     }
     const auto chosen = ChooseWriter(answers, hello_.volume, hello_.epoch);
+    if (const auto& tell = owner_.options_.on_searched) tell(chosen ? nullptr : ReplacedMirror());
     std::shared_ptr<Stream> stream;
     if (chosen) {
       std::lock_guard lock(owner_.mutex_);

@@ -1,11 +1,13 @@
 // RedoSource over gRPC: asks the cluster's compute nodes who the writer is, and follows it.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <vector>
 
 #include "absl/time/time.h"
 #include "compute-node/volume/redo_source.h"
+#include "sextant/v1/compute.pb.h"
 
 namespace sextant::compute {
 
@@ -13,6 +15,9 @@ struct GrpcRedoSourceOptions {
   std::vector<ComputeNodeName> nodes;  // all but this one
   // A node that does not answer in so long is no writer for now.
   absl::Duration ask_timeout = absl::Seconds(1);
+  // After each search for the writer: the status of a mirror which says that another region has
+  // replaced this one; null: none does. Called on a thread of gRPC's, and must not block.
+  std::function<void(const v1::ComputeStatus*)> on_searched;
 };
 
 std::unique_ptr<RedoSource> MakeGrpcRedoSource(GrpcRedoSourceOptions options);

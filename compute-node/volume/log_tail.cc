@@ -7,6 +7,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/outcome.h"
+#include "common/volume/region_claim.h"
 
 namespace sextant::compute {
 namespace {
@@ -34,6 +35,7 @@ void AppendRecords(const AppendedMtr& mtr, VolumeEpoch epoch, std::vector<log::R
 
 absl::StatusOr<std::vector<log::RedoRecord>> LogTail::Next(absl::Duration wait) {
   RETURN_IF_ERROR(volume_.CheckOpen());
+  if (!is_start_checked_) RETURN_IF_ERROR(CheckStart());
   if (volume_.vdl() <= position_) WaitForMore(wait);
   std::vector<log::RedoRecord> records;
   if (volume_.vdl() <= position_) return records;
@@ -46,6 +48,21 @@ absl::StatusOr<std::vector<log::RedoRecord>> LogTail::Next(absl::Duration wait) 
   }
   if (!records.empty()) position_ = records.back().header.lsn;
   return records;
+}
+
+// A consumer that has seen a lost commit must not get this region's log on top of it.
+absl::Status LogTail::CheckStart() {
+  ASSIGN_OR_RETURN(const protocol::VolumeClaim claim, volume_.Claim());
+  VolumeEpoch before;
+  for (const volume::Truncation& cut : claim.truncations) {
+    const bool is_promotion = !volume::IsSameBlock(std::exchange(before, cut.epoch), cut.epoch);
+    if (!is_promotion || position_ <= cut.vdl || position_ > cut.upper) continue;
+    return absl::OutOfRangeError(
+        Text("lsn ", position_, " is not in this log: the promotion with epoch ", cut.epoch,
+             " kept the commits through lsn ", cut.vdl, ". Read the pages again"));
+  }
+  is_start_checked_ = true;
+  return absl::OkStatus();
 }
 
 void LogTail::WaitForMore(absl::Duration wait) {

@@ -23,7 +23,8 @@ class LogTail {
   LogTail(WriterVolume* volume, Lsn after) : volume_(*volume), position_(after) {}
 
   // The next records, ending at a CPL; empty when there are none yet after `wait`. Blocks.
-  // OUT_OF_RANGE: the log that far back is no longer held. DATA_LOSS: there is a gap in it.
+  // OUT_OF_RANGE: the log that far back is no longer held, or a forced promotion has lost the
+  // commit at `after`. DATA_LOSS: there is a gap in it.
   absl::StatusOr<std::vector<log::RedoRecord>> Next(absl::Duration wait);
 
   // Everything through here was returned.
@@ -36,6 +37,7 @@ class LogTail {
     Lsn read_through;  // nothing more at or below it
   };
 
+  absl::Status CheckStart();
   void WaitForMore(absl::Duration wait);
   absl::StatusOr<std::vector<log::RedoRecord>> FromSegments();
   absl::Status ReadMore(PgId pg, Lsn through);
@@ -43,6 +45,7 @@ class LogTail {
 
   WriterVolume& volume_;
   Lsn position_;
+  bool is_start_checked_ = false;
   std::vector<Piece> pieces_;  // by PG; empty while reading from memory
 };
 

@@ -54,7 +54,7 @@ OpeningOptions MakeOpeningOptions(const WriterVolumeOptions& options,
   }
   do {
     opening.writer = RandomId<WriterId>();
-  } while (volume::IsMirror(opening.writer));
+  } while (volume::IsMirror(opening.writer) || volume::ReplacementOf(opening.writer));
   opening.retry_interval = options.opening_retry;
   opening.recovery = options.recovery;
   if (options.create) {

@@ -1,0 +1,325 @@
+// See region_rejoin.h.
+//
+// Each run decides from what the storage nodes hold, so an interrupted one can be repeated. Compute
+// nodes are started only on segments that keep another region's log, or on none: a region that
+// wrote must not get the chance to write again.
+#include "cli/command/region_rejoin.h"
+
+#include <filesystem>
+#include <fstream>
+#include <iomanip>
+#include <iostream>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "absl/time/clock.h"
+#include "cli/command/cluster_start.h"
+#include "cli/command/region_list.h"
+#include "cli/command/storage_export.h"
+#include "cli/sql/progress_meter.h"
+#include "cluster/compute_client.h"
+#include "cluster/local_cluster.h"
+#include "cluster/regions.h"
+#include "cluster/status_client.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/rpc/channel.h"
+#include "common/rpc/flag_checks.h"
+#include "common/rpc/redo_wire.h"
+#include "common/rpc/status.h"
+#include "common/rpc/storage_wire.h"
+#include "compute-node/recovery/rejoin.h"
+#include "sextant/v1/redo.grpc.pb.h"
+
+namespace sextant::cli {
+namespace {
+
+constexpr absl::Duration kRejoinPoll = absl::Milliseconds(100);
+constexpr absl::Duration kRejoinStopGrace = absl::Seconds(10);
+constexpr char kRejoinLogLevel[] = "info";
+
+struct RejoinFlags {
+  std::string region;
+  std::string file;  // to export to; empty: none
+  bool discards = false;
+  int timeout_ms = 600'000;
+};
+
+// The region that writes.
+struct PrimaryRegion {
+  std::string name;
+  protocol::VolumeClaim claim;
+};
+
+absl::StatusOr<PrimaryRegion> FindPrimaryRegion(const RegionViews& views, const std::string& of) {
+  for (const auto& [name, view] : views) {
+    if (!view.writes()) continue;
+    if (name == of) {
+      return absl::FailedPreconditionError(
+          Text("region ", of, " is the primary: `sextant region promote` makes another one write"));
+    }
+    grpc::ClientContext context;
+    context.set_deadline(absl::ToChronoTime(absl::Now() + kControlTimeout));
+    v1::VolumeClaim answer;
+    const auto stub = v1::RedoService::NewStub(rpc::MakeChannel(view.address));
+    RETURN_IF_ERROR(rpc::FromGrpc(stub->GetClaim(&context, {}, &answer), view.address));
+    ASSIGN_OR_RETURN(protocol::VolumeClaim claim, rpc::FromProto(answer));
+    return PrimaryRegion{name, std::move(claim)};
+  }
+  return absl::UnavailableError(
+      Text("no region writes that ", of, " could follow, and nothing was changed. Start the ",
+           "primary region; if it is lost, run `sextant region promote REGION --force`"));
+}
+
+bool FollowsPrimary(const RegionView& view, const PrimaryRegion& primary) {
+  return view.mirrors() && view.status.mirror().trouble().empty() &&
+         view.status.epoch() >= primary.claim.epoch.value() &&
+         view.status.vdl() >= primary.claim.vdl.value();
+}
+
+// The file `rejoin` in the region's folder tells a repeated command which export is its own.
+struct ExportNote {
+  std::string file;
+  uint64_t epoch = 0;  // of the segments that were exported
+  bool is_done = false;
+};
+
+class Rejoin {
+ public:
+  Rejoin(GlobalOptions world, RejoinFlags flags, PrimaryRegion primary, LocalCluster cluster)
+      : world_(std::move(world)),
+        flags_(std::move(flags)),
+        primary_(std::move(primary)),
+        cluster_(std::move(cluster)) {}
+
+  absl::Status Run();
+  bool has_emptied() const { return has_emptied_; }
+  bool has_exported() const { return has_exported_; }
+
+ private:
+  std::vector<std::string> Nodes(bool compute) const;
+  std::string NotePath() const { return cluster_.dir() + "/rejoin"; }
+  // FAILED_PRECONDITION: commits would be destroyed without the operator's consent.
+  absl::StatusOr<compute::RejoinPlan> Plan() const;
+  absl::Status Export(VolumeEpoch epoch);
+  absl::Status EmptyStorage();
+  // False: the region's mirror has found that it is replaced.
+  absl::StatusOr<bool> AwaitFollowing() const;
+
+  const GlobalOptions world_;
+  const RejoinFlags flags_;
+  const PrimaryRegion primary_;
+  LocalCluster cluster_;
+  bool has_emptied_ = false, has_exported_ = false;
+};
+
+std::vector<std::string> Rejoin::Nodes(bool compute) const {
+  std::vector<std::string> names;
+  for (const NodeState& node : cluster_.state().nodes) {
+    if (node.is_compute() == compute) names.push_back(node.name);
+  }
+  return names;
+}
+
+absl::StatusOr<compute::RejoinPlan> Rejoin::Plan() const {
+  const auto answers = AskStorageNodes(cluster_.state().StorageAddresses(), kControlTimeout);
+  std::vector<protocol::NodeStatus> nodes;
+  for (const auto& answer : answers) {
+    if (!answer.ok()) continue;
+    ASSIGN_OR_RETURN(protocol::NodeStatus node, rpc::FromProto(*answer));
+    nodes.push_back(std::move(node));
+  }
+  const compute::RejoinPlan plan =
+      compute::PlanRejoin(nodes, answers.size() - nodes.size(), primary_.claim);
+  if (!plan.loses_commits || flags_.discards || !flags_.file.empty()) return plan;
+  return absl::FailedPreconditionError(
+      Text("region ", flags_.region, " may have commits that ", primary_.name,
+           " lacks, and rejoining destroys them. Add --export FILE.db to save its database first, "
+           "or --discard"));
+}
+
+absl::Status Rejoin::Export(VolumeEpoch epoch) {
+  ExportNote note;
+  std::ifstream(NotePath()) >> note.epoch >> note.is_done >> std::quoted(note.file);
+  const std::string file = std::filesystem::absolute(flags_.file).string();
+  const bool is_own = note.file == file && epoch.value() <= note.epoch;
+  if (!is_own && std::filesystem::exists(file)) {
+    return absl::AlreadyExistsError(Text(flags_.file, " exists: name another file for --export"));
+  }
+  const auto write_note = [&](bool is_done) {
+    std::ofstream out(NotePath());
+    out << epoch << " " << is_done << " " << std::quoted(file) << std::endl;
+    return out ? absl::OkStatus() : absl::PermissionDeniedError(Text("cannot write ", NotePath()));
+  };
+  if (!is_own || !note.is_done || !std::filesystem::exists(file)) {
+    RETURN_IF_ERROR(write_note(false));
+    std::cerr << "exporting the database of " << flags_.region << " to " << flags_.file << "\n";
+    ProgressMeter meter(0);
+    RETURN_IF_ERROR(ExportFromStorage(cluster_.state().StorageAddresses(), file,
+                                      backup::WholeFile::Existing::kReplace, meter.ForBytes())
+                        .status());
+    RETURN_IF_ERROR(write_note(true));
+  }
+  has_exported_ = true;
+  return absl::OkStatus();
+}
+
+absl::Status Rejoin::EmptyStorage() {
+  std::cerr << "emptying the storage nodes of " << flags_.region << "\n";
+  for (const NodeOutcome& outcome : cluster_.Stop(Nodes(/*compute=*/false), kRejoinStopGrace)) {
+    if (!outcome.is_ok) return absl::UnavailableError(Text(outcome.node, ": ", outcome.did));
+  }
+  // A directory is renamed first, so that no node ever starts on half of one.
+  const std::string discarded = cluster_.dir() + "/discarded";
+  std::error_code error;
+  for (const std::string& node : Nodes(/*compute=*/false)) {
+    const std::string data = DataPath(cluster_.dir(), node);
+    std::filesystem::remove_all(discarded, error);
+    if (!error && std::filesystem::exists(data)) std::filesystem::rename(data, discarded, error);
+    if (error) return CannotUse("empty", data, error);
+  }
+  std::filesystem::remove_all(discarded, error);
+  if (error) return CannotUse("delete", discarded, error);
+  has_emptied_ = true;
+  return absl::OkStatus();
+}
+
+absl::StatusOr<bool> Rejoin::AwaitFollowing() const {
+  const absl::Time deadline = absl::Now() + absl::Milliseconds(flags_.timeout_ms);
+  std::string seen;
+  for (absl::Time tell_at = absl::Now(); absl::Now() < deadline; absl::SleepFor(kRejoinPoll)) {
+    ASSIGN_OR_RETURN(RegionViews views, RegionsOf(world_));
+    const RegionView& view = views[flags_.region];
+    if (FollowsPrimary(view, primary_)) return true;
+    if (view.is_replaced()) return false;
+    const std::string& trouble = view.status.mirror().trouble();
+    seen = Text(DoesWhat(view), ", at lsn ", view.status.vdl(), " of ", primary_.claim.vdl,
+                trouble.empty() ? "" : ": ", trouble);
+    if (absl::Now() < tell_at) continue;
+    tell_at = absl::Now() + absl::Seconds(5);
+    std::cerr << "waiting for " << flags_.region << " (" << seen << ")\n";
+  }
+  return absl::UnavailableError(Text("region ", flags_.region, " does not follow yet (", seen,
+                                     "). It goes on trying; repeat the command to wait for it"));
+}
+
+// A follower that is ahead takes two rounds if it was stopped: its mirror finds that out first.
+absl::Status Rejoin::Run() {
+  constexpr int kRounds = 3;
+  const absl::Duration timeout = absl::Minutes(2);  // for a process to start
+  RETURN_IF_ERROR(cluster_.MarkVolumeCreated());
+  for (int round = 0; round < kRounds && !has_emptied_; ++round) {
+    // A node that cannot start counts as silent.
+    cluster_.Start(Nodes(/*compute=*/false), kRejoinLogLevel, timeout).IgnoreError();
+    ASSIGN_OR_RETURN(compute::RejoinPlan plan, Plan());
+    if (plan.must_empty) {
+      cluster_.Stop(Nodes(/*compute=*/true), kRejoinStopGrace);
+      ASSIGN_OR_RETURN(plan, Plan());  // an outdated writer may have committed meanwhile
+      if (!flags_.file.empty()) RETURN_IF_ERROR(Export(plan.epoch));
+      RETURN_IF_ERROR(EmptyStorage());
+    }
+    RETURN_IF_ERROR(StartAll(&cluster_, kRejoinLogLevel, /*no_wait=*/true, absl::Now() + timeout));
+    ASSIGN_OR_RETURN(const bool follows, AwaitFollowing());
+    if (!follows) continue;
+    std::error_code ignored;
+    std::filesystem::remove(NotePath(), ignored);
+    return absl::OkStatus();
+  }
+  return absl::UnavailableError(
+      Text("region ", flags_.region, " was replaced again meanwhile: repeat the command"));
+}
+
+absl::Status RejoinByHand(const std::string& region) {
+  return absl::FailedPreconditionError(
+      Text("`region rejoin` cannot empty the storage nodes of a cluster that is named by "
+           "--endpoints. In region ",
+           region,
+           ":\n"
+           "  1. save its database: sextant volume export FILE.db --from-storage --endpoints "
+           "ITS_COMPUTE_NODES\n"
+           "  2. stop all compute nodes and storage nodes\n"
+           "  3. empty the --data-dir of every storage node, spares included\n"
+           "  4. start all nodes again, without --create-volume\n"
+           "This command ends with 0 once the region follows"));
+}
+
+absl::Status RejoinAndTell(const GlobalOptions& options, const RejoinFlags& flags) {
+  GlobalOptions world = options;
+  if (const auto own = LoadState(options.dir); options.endpoints.empty() && own.ok()) {
+    if (own->region.empty())
+      return absl::InvalidArgumentError(Text(options.dir, " has no regions"));
+    world.dir = std::filesystem::canonical(options.dir).parent_path().string();
+  }
+  ASSIGN_OR_RETURN(const RegionViews views, RegionsOf(world));
+  if (!views.contains(flags.region)) {
+    return absl::InvalidArgumentError(
+        Text("no region '", flags.region, "': `sextant region list` shows those that there are"));
+  }
+  ASSIGN_OR_RETURN(const PrimaryRegion primary, FindPrimaryRegion(views, flags.region));
+  bool has_emptied = false, has_exported = false;
+  if (options.endpoints.empty()) {
+    ASSIGN_OR_RETURN(const std::vector<Region> regions, LoadRegions(world.dir));
+    ASSIGN_OR_RETURN(
+        LocalCluster cluster,
+        LocalCluster::Open(std::ranges::find(regions, flags.region, &Region::name)->dir,
+                           kControlTimeout, [](const std::string&) {}));
+    RETURN_IF_ERROR(cluster.EnsureOwnAddresses());
+    Rejoin rejoin(world, flags, primary, std::move(cluster));
+    RETURN_IF_ERROR(rejoin.Run());
+    has_emptied = rejoin.has_emptied();
+    has_exported = rejoin.has_exported();
+  } else {
+    // Under load a follower is always a little behind, so it is asked after the primary.
+    ASSIGN_OR_RETURN(RegionViews later, RegionsOf(world));
+    const RegionView& view = later[flags.region];
+    if (view.mirrors() && view.outdated_by == 0 && !FollowsPrimary(view, primary)) {
+      return absl::UnavailableError(Text("region ", flags.region, " has not caught up yet"));
+    }
+    if (!FollowsPrimary(view, primary)) return RejoinByHand(flags.region);
+  }
+  if (options.json()) {
+    PrintJson({{"region", flags.region},
+               {"follows", primary.name},
+               {"emptied", has_emptied},
+               {"exported", has_exported ? nlohmann::ordered_json(flags.file) : nullptr}});
+    return absl::OkStatus();
+  }
+  std::cout << "region " << flags.region << " follows " << primary.name << "\n";
+  if (has_exported) {
+    std::cout << "its former database is in " << flags.file << "\n";
+  } else if (!flags.file.empty()) {
+    std::cout << "this run had no data to discard, and exported nothing\n";
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+void AddRejoinVerb(CLI::App* noun, Cli* cli) {
+  const auto flags = std::make_shared<RejoinFlags>();
+  CLI::App* const verb = noun->add_subcommand(
+      "rejoin", "Makes a region that a forced promotion has replaced follow the primary again.");
+  AddGlobalOptions(verb, &cli->options, Reach::kAnyCluster);
+  verb->add_option("region", flags->region, "The region that is to follow.")->required();
+  CLI::Option* const file =
+      verb->add_option("--export", flags->file, "Saves the region's database in this file first.")
+          ->type_name("FILE.db");
+  verb->add_flag("--discard", flags->discards, "Destroys commits that only this region has.")
+      ->excludes(file);
+  verb->add_option("--timeout-ms", flags->timeout_ms,
+                   "Waits at most this long for the region to copy the volume.")
+      ->check(rpc::kAboveZero)
+      ->capture_default_str();
+  verb->footer(
+      "It stops the region's nodes, empties its storage nodes and starts them again. It can be "
+      "repeated if it was interrupted.");
+  verb->callback([cli, flags] {
+    cli->run = [cli, flags] {
+      const absl::Status status = RejoinAndTell(cli->options, *flags);
+      return status.ok() ? static_cast<int>(kExitOk) : Fail(status);
+    };
+  });
+}
+
+}  // namespace sextant::cli
