@@ -60,7 +60,7 @@ VolumeCalls::Tried AppendPipe::RunStream(const VolumeNode& node) {
   bool has_answers = false;
   run::Thread reader([&] { has_answers = ReadAnswers(stream.get()); });
   v1::AppendMtrBatch batch;
-  while (TakeBatch(&batch) && stream->Write(batch)) {
+  while (TakeBatch(node, &batch) && stream->Write(batch)) {
   }
   stream->WritesDone();
   reader.join();
@@ -75,11 +75,11 @@ VolumeCalls::Tried AppendPipe::RunStream(const VolumeNode& node) {
   return {.status = why, .has_progressed = has_answers};
 }
 
-bool AppendPipe::TakeBatch(v1::AppendMtrBatch* batch) {
+bool AppendPipe::TakeBatch(const VolumeNode& node, v1::AppendMtrBatch* batch) {
   batch->Clear();
   std::unique_lock lock(mutex_);
   changed_.wait(lock, [this] { return is_ending_ || is_closing_ || sent_ < entries_.size(); });
-  if (is_ending_) return false;
+  if (is_ending_ || calls_->IsOutdated(node)) return false;
   for (size_t bytes = 0; sent_ < entries_.size() && bytes < kMessageBytes; ++sent_) {
     const v1::AppendMtrRequest& request = entries_[sent_].request;
     bytes += request.ByteSizeLong();

@@ -32,7 +32,7 @@ class AppendPipe {
   void Run();  // the thread that connects and sends
   VolumeCalls::Tried RunStream(const VolumeNode& node);
   // Waits for requests to send; false: the stream is to take no more.
-  bool TakeBatch(v1::AppendMtrBatch* batch);
+  bool TakeBatch(const VolumeNode& node, v1::AppendMtrBatch* batch);
   // Until the stream ends; whether there were any.
   bool ReadAnswers(Stream* stream);
   void Answer(const v1::AppendMtrResponse& response);

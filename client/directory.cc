@@ -1,6 +1,7 @@
 // See directory.h.
 #include "client/directory.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_join.h"
@@ -8,6 +9,16 @@
 #include "common/run/thread.h"
 
 namespace sextant::client {
+namespace {
+
+std::string Outdated(const NodeBook& book, const std::string& address) {
+  if (!book.IsOutdated(address)) return "";
+  VolumeEpoch newest;
+  for (const auto& [volume, claim] : book.claims().all()) newest = std::max(newest, claim.epoch);
+  return Text(", but a promotion has reached epoch ", newest);
+}
+
+}  // namespace
 
 Directory::Directory(std::vector<std::string> endpoints, uint64_t seed, Transport* transport)
     : transport_(*transport), book_(endpoints), prng_(seed) {}
@@ -34,7 +45,8 @@ void Directory::Ask(Preference preference) {
     book_.Heard(report);
     said_[report.address] = report.said;
     // Readers may still answer; for the writer alone nothing better can come.
-    return preference == Preference::kWriter && Pick(preference).has_value();
+    return preference == Preference::kWriter && Pick(preference).has_value() &&
+           !book_.has_unasked_region();
   });
 }
 
@@ -73,7 +85,8 @@ std::string Directory::WhatTheySay() const {
   std::vector<std::string> parts;
   for (const std::string& address : book_.addresses()) {
     const auto said = said_.find(address);
-    parts.push_back(Text(address, " (", said == said_.end() ? "not asked yet" : said->second, ")"));
+    parts.push_back(Text(address, " (", said == said_.end() ? "not asked yet" : said->second,
+                         Outdated(book_, address), ")"));
   }
   return absl::StrJoin(parts, ", ");
 }
@@ -81,6 +94,11 @@ std::string Directory::WhatTheySay() const {
 void Directory::Suspect(const std::string& address) {
   std::lock_guard lock(mutex_);
   book_.Suspect(address);
+}
+
+bool Directory::IsOutdated(const std::string& address) {
+  std::lock_guard lock(mutex_);
+  return book_.IsOutdated(address);
 }
 
 void Directory::Hint(const std::string& node, const std::string& address) {

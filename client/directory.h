@@ -1,7 +1,8 @@
 // Directory: finds the node to talk to. A NodeBook that many sessions share, kept by asking nodes.
 //
 // Asks all nodes it knows at once and goes on as soon as an open writer has answered whose epoch
-// nobody's exceeds so far; a node that is silent delays nobody then.
+// nobody's exceeds so far; a node that is silent delays nobody then. Nodes of other regions are
+// waited for once, because they may know of a promotion.
 // Thread-safe; internal to client/.
 #pragma once
 
@@ -31,6 +32,7 @@ class Directory final : public NodeFinder {
                                    const std::function<bool()>& is_cancelled) override;
   void Suspect(const std::string& address) override;
   void Hint(const std::string& node, const std::string& address) override;
+  bool IsOutdated(const std::string& address) override;
 
  private:
   std::optional<std::string> Pick(Preference preference);  // with mutex_ held

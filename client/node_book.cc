@@ -36,11 +36,47 @@ void NodeBook::Heard(const NodeReport& report) {
     node.last.answers = false;
     return;
   }
+  if (report.in_region.has_value()) LearnClaim(*report.in_region);
   node.last = report;
+  node.was_asked = true;
   node.is_suspect = false;
   for (const NodeReport::Named& named : report.compute_nodes) {
     if (named.node != report.node) Learn(named.node, named.address);
   }
+}
+
+// Nodes that a promotion leaves behind are asked once more: most of them follow it at once.
+void NodeBook::LearnClaim(const NodeReport::InRegion& heard) {
+  const VolumeEpoch before = claims_.Of(heard.volume).epoch;
+  claims_.Learn(heard.volume, heard.claim);
+  if (volume::IsSameBlock(before, claims_.Of(heard.volume).epoch)) return;
+  for (auto& [address, node] : nodes_) node.was_asked &= !node.last.answers || !IsOutdated(node);
+}
+
+bool NodeBook::IsOutdated(const Node& node) const {
+  const std::optional<NodeReport::InRegion>& shown = node.last.in_region;
+  if (!shown.has_value()) return false;
+  if (shown->is_replaced) return true;
+  if (shown->claim.epoch != VolumeEpoch()) return !claims_.MayRead(shown->volume, shown->claim);
+  // It has not opened its volume, and may open it under a claim from before the promotion.
+  return std::ranges::any_of(claims_.all(), [](const auto& newest) {
+    return !volume::IsSameBlock(newest.second.epoch, VolumeEpoch());
+  });
+}
+
+bool NodeBook::IsOutdated(const std::string& address) const {
+  const auto node = nodes_.find(address);
+  return node != nodes_.end() && IsOutdated(node->second);
+}
+
+bool NodeBook::has_unasked_region() const {
+  const std::optional<std::string> writer = Writer();
+  if (!writer.has_value()) return false;
+  const NodeReport& report = nodes_.at(*writer).last;
+  return report.in_region.has_value() && std::ranges::any_of(nodes_, [&](const auto& entry) {
+           return !entry.second.was_asked && std::ranges::count(report.compute_nodes, entry.first,
+                                                                &NodeReport::Named::address) == 0;
+         });
 }
 
 void NodeBook::Suspect(const std::string& address) {
@@ -56,7 +92,10 @@ bool NodeBook::has_unasked() const {
 
 bool NodeBook::IsUsable(const Node& node, const std::string& role) const {
   if (!node.last.answers || node.is_suspect || node.last.role != role) return false;
-  return role != "writer" || node.last.phase == "open";
+  if (role != "writer") return !IsOutdated(node);
+  const std::optional<NodeReport::InRegion>& shown = node.last.in_region;
+  return node.last.phase == "open" &&
+         (!shown.has_value() || claims_.MayWrite(shown->volume, shown->claim));
 }
 
 std::optional<std::string> NodeBook::Writer() const {

@@ -4,6 +4,9 @@
 // endpoint that was given is kept whatever nodes call themselves: behind a port forward their own
 // addresses may lead nowhere. A hint, never a truth: a node that does not write says so itself.
 //
+// Among regions it remembers the newest claim that any node has shown, and never again chooses a
+// node that a promotion has left behind.
+//
 // Thread-safety: none.
 #pragma once
 
@@ -14,6 +17,7 @@
 #include <vector>
 
 #include "client/options.h"
+#include "common/volume/region_claim.h"
 
 namespace sextant::client {
 
@@ -32,6 +36,13 @@ struct NodeReport {
   std::vector<Named> compute_nodes;  // of the cluster, by this node
   std::string said;                  // what it is, or why there is no answer: for messages
   std::string channel;  // where it takes SQL channels, as channel::ConnectTo has it; empty: nowhere
+  // Of a node whose database has several regions.
+  struct InRegion {
+    VolumeId volume;
+    volume::RegionClaim claim;  // the newest that it knows of; epoch 0: it has opened nothing
+    bool is_replaced = false;
+  };
+  std::optional<InRegion> in_region;
 };
 
 class NodeBook {
@@ -53,6 +64,12 @@ class NodeBook {
   bool has_unasked() const;
   // The nodes that suit, by what they last said; not empty if Writer() is known.
   std::vector<std::string> Choices(Preference preference) const;
+  // Whether a promotion has left the node behind, by what it last said.
+  bool IsOutdated(const std::string& address) const;
+  // Whether a node outside the region of Writer() has not been heard yet: it may have a newer
+  // claim.
+  bool has_unasked_region() const;
+  const volume::NewestClaims& claims() const { return claims_; }
 
  private:
   struct Node {
@@ -62,10 +79,13 @@ class NodeBook {
     int late = 0;  // how often in a row it had no answer in time
   };
   void Learn(const std::string& node, const std::string& address);
+  void LearnClaim(const NodeReport::InRegion& heard);
+  bool IsOutdated(const Node& node) const;
   bool IsUsable(const Node& node, const std::string& role) const;
 
   std::vector<std::string> addresses_;
   std::map<std::string, Node> nodes_;  // by address
+  volume::NewestClaims claims_;
 };
 
 }  // namespace sextant::client

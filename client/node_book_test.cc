@@ -11,12 +11,20 @@ using ::testing::ElementsAre;
 using ::testing::UnorderedElementsAre;
 
 NodeReport Writer(const std::string& address, uint64_t epoch, const std::string& phase = "open") {
-  return {.address = address, .answers = true, .node = "n-" + address, .role = "writer",
-          .phase = phase, .epoch = epoch};
+  return {.address = address,
+          .answers = true,
+          .node = "n-" + address,
+          .role = "writer",
+          .phase = phase,
+          .epoch = epoch};
 }
 NodeReport Reader(const std::string& address) {
-  return {.address = address, .answers = true, .node = "n-" + address, .role = "reader",
-          .phase = "following", .epoch = 3};
+  return {.address = address,
+          .answers = true,
+          .node = "n-" + address,
+          .role = "reader",
+          .phase = "following",
+          .epoch = 3};
 }
 
 TEST(NodeBook, TakesTheOpenWriterOfTheHighestEpoch) {
@@ -30,6 +38,38 @@ TEST(NodeBook, TakesTheOpenWriterOfTheHighestEpoch) {
   EXPECT_EQ(book.Writer(), "b");
   book.Heard(Writer("a", 3));
   EXPECT_EQ(book.Writer(), "b") << "an old writer that has not noticed yet";
+}
+
+NodeReport InRegion(NodeReport report, uint64_t epoch, const std::string& writes = "") {
+  report.in_region = {.volume = VolumeId(9), .claim = {VolumeEpoch(epoch), writes}};
+  return report;
+}
+
+TEST(NodeBook, NeverGoesBackToARegionThatAPromotionLeftBehind) {
+  NodeBook book({"eu", "eu-reader", "us"});
+  book.Heard(InRegion(Writer("eu", 1), 1, "eu"));
+  EXPECT_TRUE(book.has_unasked_region());
+  book.Heard(InRegion(Reader("eu-reader"), 1));
+  book.Heard(InRegion(Writer("us", 207'000), 207'000, "us"));
+  EXPECT_THAT(book.Choices(Preference::kAny), ElementsAre("us"));
+  EXPECT_TRUE(book.IsOutdated("eu")) << "open sessions leave it, too";
+
+  book.Heard({.address = "us", .answers = false});
+  book.Heard(InRegion(Writer("eu", 2), 2, "eu"));
+  EXPECT_THAT(book.Choices(Preference::kAny), ElementsAre());
+  book.Heard(InRegion(Reader("eu-reader"), 0));
+  EXPECT_THAT(book.Choices(Preference::kAny), ElementsAre()) << "it may yet open at epoch 2";
+  book.Heard(InRegion(Reader("eu-reader"), 207'000));
+  EXPECT_THAT(book.Choices(Preference::kAny), ElementsAre("eu-reader"));
+}
+
+TEST(NodeBook, LearnsOfAPromotionFromAReplacedRegion) {
+  NodeBook book({"eu", "ap"});
+  NodeReport replaced = InRegion(Reader("ap"), 207'000);
+  replaced.in_region->is_replaced = true;
+  book.Heard(replaced);
+  book.Heard(InRegion(Writer("eu", 1), 1, "eu"));
+  EXPECT_THAT(book.Choices(Preference::kAny), ElementsAre());
 }
 
 TEST(NodeBook, ASuspectIsTakenAgainOnceItAnswers) {

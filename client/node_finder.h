@@ -34,6 +34,8 @@ class NodeFinder {
   virtual void Suspect(const std::string& address) = 0;
   // A node that does not write says who does.
   virtual void Hint(const std::string& node, const std::string& address) = 0;
+  // Whether a promotion of another region has left this node behind since it was found.
+  virtual bool IsOutdated(const std::string&) { return false; }
 };
 
 }  // namespace sextant::client

@@ -2,6 +2,7 @@
 #include "client/node_report.h"
 
 #include "common/base/text.h"
+#include "common/rpc/region_wire.h"
 #include "common/rpc/tls.h"
 
 namespace sextant::client {
@@ -31,6 +32,11 @@ NodeReport Read(const std::string& address, const absl::Status& status,
   report.epoch = answer.epoch();
   report.reached = answer.vdl();
   report.takes_edges = answer.takes_edges();
+  if (!answer.region().empty() || answer.other_regions_size() > 0) {
+    report.in_region = {.volume = VolumeId(answer.volume()),
+                        .claim = rpc::ClaimOf(answer),
+                        .is_replaced = answer.replaced_by() != 0};
+  }
   for (const v1::ComputeNodeAddress& node : answer.compute_nodes()) {
     report.compute_nodes.push_back({node.node(), node.address()});
   }

@@ -99,6 +99,10 @@ absl::Status SqlCalls::EnsureSent() {
 }
 
 absl::Status SqlCalls::SendTo(SqlStream& stream) {
+  if (options_.preference != Preference::kOnly && finder_->IsOutdated(stream.address())) {
+    return absl::UnavailableError(
+        Text(stream.address(), " is in a region that a promotion has left behind"));
+  }
   const bool is_time_travel = request_.as_of_lsn() != 0 || request_.as_of_time_us() != 0;
   if (!is_time_travel) request_.set_min_lsn(std::max(request_.min_lsn(), token_));
   request_.set_takes_pieces(true);

@@ -59,6 +59,8 @@ class VolumeCalls {
                                      const IsCancelled& is_cancelled);
   // It refused, broke off or did not answer: not chosen until heard of again.
   void Suspect(const VolumeNode& node);
+  // Whether a promotion of another region has left the node behind.
+  bool IsOutdated(const VolumeNode& node) { return directory_.IsOutdated(node.address); }
 
   // Everything that is read as of now is at or above it.
   uint64_t token() const { return token_; }

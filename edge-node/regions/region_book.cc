@@ -18,6 +18,9 @@ void RegionBook::Heard(client::NodeReport report, absl::Duration latency) {
   if (!round_.has_value()) round_ = Measurement{.latency = latency};
   round_->latency = std::min(round_->latency, latency);
   round_->reached = std::max(round_->reached, report.reached);
+  if (report.in_region.has_value() && report.in_region->volume != VolumeId()) {
+    volume_ = report.in_region->volume;
+  }
 }
 
 std::optional<Measurement> RegionBook::EndRound() {
@@ -26,6 +29,8 @@ std::optional<Measurement> RegionBook::EndRound() {
   const std::optional<std::string> writer = book_.Writer();
   if (writer.has_value()) measured->epoch = reports_.at(*writer).epoch;
   measured->serves = !book_.Choices(client::Preference::kReader).empty();
+  measured->volume = volume_;
+  measured->claim = book_.claims().Of(volume_);
   return measured;
 }
 

@@ -35,6 +35,7 @@ class RegionBook {
   client::NodeBook book_;
   std::map<std::string, client::NodeReport> reports_;
   std::optional<Measurement> round_;  // the one under way
+  VolumeId volume_;                   // that its nodes showed last
 };
 
 }  // namespace sextant::edge

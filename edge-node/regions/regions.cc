@@ -70,6 +70,14 @@ void Regions::Suspect(const std::string& address) {
   for (const std::shared_ptr<Region>& region : All()) region->Suspect(address);
 }
 
+bool Regions::IsOutdated(const std::string& address) {
+  std::lock_guard lock(mutex_);
+  return std::ranges::any_of(regions_, [&](const auto& region) {
+    return router_.IsOutdated(region.first) &&
+           std::ranges::count(region.second->addresses(), address) > 0;
+  });
+}
+
 void Regions::AwaitNews(Instant deadline) {
   std::unique_lock lock(mutex_);
   const uint64_t seen = rounds_;

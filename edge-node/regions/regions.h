@@ -45,6 +45,8 @@ class Regions {
   std::unique_ptr<client::SqlStream> OpenNow(const Query& query, bool is_unwritten);
   // The node there broke off or refused.
   void Suspect(const std::string& address);
+  // Whether a promotion has left the node's region behind.
+  bool IsOutdated(const std::string& address);
   void EndIdleLinks() { links_.EndIdle(run::Now()); }
 
   // The router, for who changes or shows its routes.

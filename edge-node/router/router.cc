@@ -32,6 +32,9 @@ void Router::Measured(const std::string& region, const Measurement& measurement)
   if (known.latencies.size() > kLatenciesKept) known.latencies.erase(known.latencies.begin());
   known.serves = measurement.serves;
   known.epoch = measurement.epoch;
+  known.volume = measurement.volume;
+  known.claim = measurement.claim;
+  claims_.Learn(known.volume, known.claim);
   known.reached = measurement.reached;
   if (known.reached >= known.missed_token) {
     known.missed_token = known.reached < known.highest_missed ? known.reached + 1 : UINT64_MAX;
@@ -58,6 +61,11 @@ void Router::Behind(const std::string& region, uint64_t token) {
   if (found == regions_.end()) return;
   found->second.missed_token = std::min(found->second.missed_token, token);
   found->second.highest_missed = std::max(found->second.highest_missed, token);
+}
+
+bool Router::IsOutdated(const std::string& region) const {
+  const auto found = regions_.find(region);
+  return found != regions_.end() && !claims_.MayRead(found->second.volume, found->second.claim);
 }
 
 const Router::Region* Router::Answering(const std::string& region) const {
@@ -133,6 +141,7 @@ const std::string* Router::Writer() const {
   const std::string* writer = nullptr;
   uint64_t epoch = 0;
   for (const auto& [name, region] : regions_) {
+    if (!claims_.MayWrite(region.volume, region.claim)) continue;
     if (!region.epoch.has_value() || (writer != nullptr && *region.epoch <= epoch)) continue;
     writer = &name;
     epoch = *region.epoch;
@@ -149,6 +158,10 @@ Decision Router::TellWhy(std::string_view what, const std::vector<std::string>& 
   for (const std::string& name : regions) {
     names += Text(names.empty() ? "" : ", ", name);
     is_any_there |= Answers(name);
+    if (!Answers(name) || !IsOutdated(name)) continue;
+    const Region& region = regions_.at(name);
+    names += Text(" (at epoch ", region.claim.epoch, ", but a promotion has reached epoch ",
+                  claims_.Of(region.volume).epoch, ": see docs/REGIONS.md)");
   }
   if (is_any_there) {
     return {.kind = Decision::kWait, .why = absl::UnavailableError(Text(what, ": ", names))};
@@ -179,7 +192,7 @@ Decision Router::Choose(const Query& query, Instant now) const {
   std::vector<const std::string*> serving;
   for (const std::string& name : route->regions) {
     const Region* const region = Answering(name);
-    if (region != nullptr && region->serves) serving.push_back(&name);
+    if (region != nullptr && region->serves && !IsOutdated(name)) serving.push_back(&name);
   }
   for (const std::string* const name : serving) {
     // What was committed was committed there.
@@ -199,7 +212,8 @@ std::map<std::string, Router::RegionView> Router::regions() const {
   for (const auto& [name, region] : regions_) {
     RegionView& view = views[name];
     if (region.answers) view.latency = LatencyOf(region);
-    view.serves = region.serves;
+    view.is_outdated = IsOutdated(name);
+    view.serves = region.serves && !view.is_outdated;
     view.writes = writer != nullptr && name == *writer;
     view.reached = region.reached;
   }

@@ -8,6 +8,8 @@
 //   - What writes goes to the region that writes, in the route or not.
 //   - A region that was seen not to reach an LSN is passed over for queries that need it, until it
 //     has.
+//   - The newest claim that any region has shown is never forgotten. A region that a promotion has
+//     left behind gets neither writes nor reads, even if no other region answers.
 //
 // Thread-safety: none.
 #pragma once
@@ -22,6 +24,7 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "common/base/instant.h"
+#include "common/volume/region_claim.h"
 
 namespace sextant::edge {
 
@@ -40,6 +43,8 @@ struct Measurement {
   std::optional<uint64_t> epoch;  // of its open writer; nullopt: it has none
   uint64_t reached = 0;           // the LSN that it shows
   bool serves = true;             // a node of it takes what only reads
+  VolumeId volume = {};
+  volume::RegionClaim claim = {};  // the newest that its nodes know of; epoch 0: they do not say
 };
 
 struct RouterOptions {
@@ -88,6 +93,12 @@ class Router {
   // It was waited for in vain to reach `token`.
   void Behind(const std::string& region, uint64_t token);
 
+  // A claim that this edge did not measure: it was stored before a restart, or by another edge.
+  void Learn(VolumeId volume, const volume::RegionClaim& claim) { claims_.Learn(volume, claim); }
+  const volume::NewestClaims& claims() const { return claims_; }
+  // Whether a promotion has left the region behind, by its last measurement.
+  bool IsOutdated(const std::string& region) const;
+
   // --- Routes
   void SetRoute(const std::string& user, const Route& route);
   void RemoveRoute(const std::string& user) { routes_.erase(user); }
@@ -103,6 +114,7 @@ class Router {
     std::optional<absl::Duration> latency;  // nullopt: unreachable, or not measured yet
     bool serves = false;
     bool writes = false;
+    bool is_outdated = false;
     uint64_t reached = 0;
   };
   std::map<std::string, RegionView> regions() const;
@@ -112,6 +124,8 @@ class Router {
   struct Region {
     std::vector<absl::Duration> latencies;  // the last few
     std::optional<uint64_t> epoch;
+    VolumeId volume;
+    volume::RegionClaim claim;
     uint64_t reached = 0;
     uint64_t missed_token = UINT64_MAX;  // what needs it or more is passed on
     uint64_t highest_missed = 0;         // that it was seen not to reach
@@ -137,6 +151,7 @@ class Router {
   const RouterOptions options_;
   std::map<std::string, Region> regions_;
   std::map<std::string, Route> routes_;
+  volume::NewestClaims claims_;
 };
 
 }  // namespace sextant::edge

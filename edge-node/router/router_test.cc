@@ -47,6 +47,26 @@ TEST_F(RouterTest, ReadsGoToTheNearestRegionAndWritesToTheOneThatWrites) {
   EXPECT_EQ(Write(), "us");
 }
 
+TEST_F(RouterTest, NeverGoesBackToAnOlderClaim) {
+  const auto shows = [this](const std::string& region, uint64_t epoch, bool writes) {
+    router_.Measured(region, {.epoch = writes ? std::optional(epoch) : std::nullopt,
+                              .volume = VolumeId(9),
+                              .claim = {VolumeEpoch(epoch), writes ? region : ""}});
+  };
+  shows("us", 207'000, true);
+  for (int i = 0; i < 2; ++i) router_.Missed("us");
+  shows("eu", 1, true);
+  shows("ap", 1, false);
+  for (const std::string& told : {Write(), Read()}) {
+    EXPECT_NE(told.find("a promotion has reached epoch 207000"), std::string::npos) << told;
+  }
+  EXPECT_NE(router_.Choose({.is_for_edge = true}, kNow).kind, Decision::kGo) << "nor for users";
+  shows("ap", 207'000, false);
+  EXPECT_EQ(Read(), "ap");
+  shows("eu", 403'000, true);
+  EXPECT_EQ(Write(), "eu");
+}
+
 TEST_F(RouterTest, AnOrderChangesByAClearMarginOnly) {
   MeasureAll();
   Measure("us", 9, 1);

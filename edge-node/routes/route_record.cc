@@ -3,6 +3,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "absl/strings/numbers.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/json/json_text.h"
@@ -63,6 +64,29 @@ std::string ToValue(const std::vector<std::string>& addresses) {
 absl::StatusOr<std::vector<std::string>> ParseRegion(std::string_view value) {
   ASSIGN_OR_RETURN(const Json json, ParseObject(value));
   return TextsOf(json, "nodes");
+}
+
+std::string KeyOf(const ClaimRecord& record) {
+  return Text(kClaims, FormatVolumeId(record.volume), "/", record.claim.epoch);
+}
+
+std::string ToValue(const ClaimRecord& record) {
+  return JsonText(Json{{"volume", FormatVolumeId(record.volume)},
+                       {"epoch", record.claim.epoch.value()},
+                       {"writer", record.claim.writer}});
+}
+
+absl::StatusOr<ClaimRecord> ParseClaim(std::string_view value) {
+  ASSIGN_OR_RETURN(Json json, ParseObject(value));
+  uint64_t volume = 0;
+  if (!json["volume"].is_string() || !json["epoch"].is_number_unsigned() ||
+      !json["writer"].is_string() ||
+      !absl::SimpleHexAtoi(json["volume"].get<std::string>(), &volume)) {
+    return absl::InvalidArgumentError("it needs a volume, an epoch and a writer");
+  }
+  return ClaimRecord{
+      VolumeId(volume),
+      {VolumeEpoch(json["epoch"].get<uint64_t>()), json["writer"].get<std::string>()}};
 }
 
 }  // namespace sextant::edge

@@ -15,6 +15,7 @@ namespace sextant::edge {
 namespace {
 
 constexpr absl::Duration kPause = absl::Milliseconds(500);
+constexpr absl::Duration kClaimCheck = absl::Milliseconds(50);
 
 Instant ToInstant(const std::optional<absl::Time>& time) {
   return time.has_value() ? run::Now() + (*time - run::WallTime()) : Instant::Max();
@@ -29,9 +30,12 @@ RouteWatch::RouteWatch(const std::vector<std::string>& members, std::set<std::st
       etcd_(members),
       lost_at_(run::Now()),
       why_lost_(absl::UnavailableError("etcd was not asked yet")),
-      thread_([this] { Run(); }) {}
+      thread_([this] { Run(); }) {
+  storing_.After(kClaimCheck, [this] { StoreClaims(); });
+}
 
 RouteWatch::~RouteWatch() {
+  storing_.Shutdown();
   {
     std::lock_guard lock(mutex_);
     is_stopping_ = true;
@@ -85,6 +89,10 @@ void RouteWatch::NoteReached(int64_t revision) {
 void RouteWatch::ReadAll(const EtcdClient::Snapshot& snapshot) {
   std::set<std::string> there;
   for (const auto& [key, value] : snapshot.entries) there.insert(key);
+  {
+    std::lock_guard lock(mutex_);
+    stored_ = {};  // it may be a new etcd
+  }
   // What is gone meanwhile.
   for (const std::string& user : std::set<std::string>(users_)) {
     if (there.count(Text(kRoutes, user)) == 0) TakeRoute(user, std::nullopt);
@@ -103,7 +111,44 @@ void RouteWatch::Take(const EtcdClient::Change& change) {
     TakeRoute(change.key.substr(kRoutes.size()), change.value);
   } else if (change.key.starts_with(kRegions)) {
     TakeRegion(change.key.substr(kRegions.size()), change.value);
+  } else if (change.key.starts_with(kClaims)) {
+    TakeClaim(change.key, change.value);
   }
+}
+
+// The router does not forget a claim whose key is removed.
+void RouteWatch::TakeClaim(const std::string& key, const std::optional<std::string>& value) {
+  const absl::StatusOr<ClaimRecord> record = value.has_value() ? ParseClaim(*value) : ClaimRecord();
+  {
+    std::lock_guard lock(mutex_);
+    unreadable_.erase(key);
+    if (!record.ok()) {
+      unreadable_[key] = std::string(record.status().message());
+      return;
+    }
+    stored_.Learn(record->volume, record->claim);
+  }
+  regions_.WithRouter([&](Router& router) { router.Learn(record->volume, record->claim); });
+}
+
+void RouteWatch::StoreClaims() {
+  const volume::NewestClaims newest =
+      regions_.WithRouter([](const Router& router) { return router.claims(); });
+  absl::Status put;
+  std::unique_lock lock(mutex_);
+  for (const auto& [volume, claim] : newest.all()) {
+    if (newest.MayRead(volume, stored_.Of(volume))) continue;  // no promotion since
+    const ClaimRecord record{volume, claim};
+    lock.unlock();
+    put.Update(etcd_.Put(KeyOf(record), ToValue(record)));
+    lock.lock();
+    if (put.ok()) stored_.Learn(volume, claim);
+  }
+  if (!put.ok() && why_unstored_.ok()) {
+    spdlog::warn("cannot store a promotion in etcd, retrying{}", rpc::Fields("error", put));
+  }
+  why_unstored_ = put;
+  storing_.After(put.ok() ? kClaimCheck : kPause, [this] { StoreClaims(); });
 }
 
 void RouteWatch::TakeRoute(const std::string& user, const std::optional<std::string>& value) {
@@ -162,6 +207,10 @@ RouteWatch::View RouteWatch::view() const {
   if (lost_at_.has_value()) {
     view.lost = run::Now() - *lost_at_;
     view.trouble = std::string(why_lost_.message());
+  }
+  if (!why_unstored_.ok()) {
+    view.trouble += Text(view.trouble.empty() ? "" : "; ",
+                         "a promotion is not stored yet: ", why_unstored_.message());
   }
   for (const auto& [record, why] : unreadable_) {
     view.trouble += Text(view.trouble.empty() ? "" : "; ", record, " is not understood: ", why);

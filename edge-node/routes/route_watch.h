@@ -1,6 +1,7 @@
 // RouteWatch: routes and regions as an etcd has them, put into Regions whenever they change.
 //
-// Whatever becomes of the etcd, what was seen last counts.
+// Whatever becomes of the etcd, what was seen last counts. It also stores there each promotion
+// that the router learns of, so that no edge goes back to an older claim after a restart.
 #pragma once
 
 #include <map>
@@ -12,6 +13,7 @@
 
 #include "absl/status/status.h"
 #include "common/run/thread.h"
+#include "common/run/timer_queue.h"
 #include "edge-node/regions/regions.h"
 #include "edge-node/routes/etcd_client.h"
 
@@ -40,6 +42,8 @@ class RouteWatch {
   void Take(const EtcdClient::Change& change);
   void TakeRoute(const std::string& user, const std::optional<std::string>& value);
   void TakeRegion(const std::string& name, const std::optional<std::string>& value);
+  void TakeClaim(const std::string& key, const std::optional<std::string>& value);
+  void StoreClaims();
   void NoteReached(int64_t revision);
 
   const std::set<std::string> fixed_;
@@ -55,7 +59,10 @@ class RouteWatch {
   std::optional<Instant> lost_at_;
   absl::Status why_lost_;
   std::map<std::string, std::string> unreadable_;  // records, and what is wrong with them
+  volume::NewestClaims stored_;                    // that the etcd has
+  absl::Status why_unstored_;
   bool is_stopping_ = false;
+  run::TimerQueue storing_;
   run::Thread thread_;  // last: uses all of the above
 };
 

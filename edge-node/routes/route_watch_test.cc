@@ -64,6 +64,27 @@ class RouteWatchTest : public ::testing::Test {
   std::unique_ptr<RouteWatch> watch_;
 };
 
+TEST_F(RouteWatchTest, ARestartedEdgeKnowsOfAPromotion) {
+  SKIP_WITHOUT_ETCD();
+  etcd_ = std::make_unique<EtcdProcess>();
+  const ClaimRecord promotion{VolumeId(0xf123456789abcdef), {VolumeEpoch(207'000), "us"}};
+  {
+    Regions before;
+    const RouteWatch watch({etcd_->address()}, {}, &before);
+    before.WithRouter([&](Router& router) { router.Learn(promotion.volume, promotion.claim); });
+    ASSERT_TRUE(Await([&] {
+      const auto stored = EtcdClient({etcd_->address()}).Read(kClaims);
+      return stored.ok() && stored->entries.size() == 1;
+    }));
+  }
+  Watch();
+  ASSERT_TRUE(Await([&] { return watch_->CheckKnown().ok(); }));
+  EXPECT_EQ(
+      regions_.WithRouter([&](Router& router) { return router.claims().Of(promotion.volume); }),
+      promotion.claim);
+  EXPECT_FALSE(ParseClaim(R"({"volume":"x","epoch":1,"writer":""})").ok());
+}
+
 TEST_F(RouteWatchTest, RoutesFollowEtcdAndOutliveIt) {
   SKIP_WITHOUT_ETCD();
   etcd_ = std::make_unique<EtcdProcess>();

@@ -85,6 +85,7 @@ std::string StatusJson(const std::string& node, Regions* regions, const absl::St
          region.latency.has_value() ? Json(absl::ToDoubleMilliseconds(*region.latency)) : Json()},
         {"serves", region.serves},
         {"writes", region.writes},
+        {"outdated", region.is_outdated},
         {"lsn", region.reached}};
   }
   for (const auto& [name, use] : regions->use()) {

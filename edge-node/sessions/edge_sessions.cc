@@ -51,6 +51,7 @@ class Guide final : public client::NodeFinder, private client::Transport {
   }
   void Suspect(const std::string& address) override { regions_.Suspect(address); }
   void Hint(const std::string&, const std::string&) override {}  // regions are asked all the time
+  bool IsOutdated(const std::string& address) override { return regions_.IsOutdated(address); }
 
  private:
   // --- Transport
