@@ -11,6 +11,7 @@ sextant_library(sextant_simulation RPC
                         compute/reader_failover.cc compute/reader_host.cc compute/redo_link.cc disk/damage.cc disk/sim_disk.cc disk/store.cc edge/edge_door.cc edge/edge_site.cc
                         engine/event_loop.cc engine/life.cc engine/report.cc faults/injector.cc faults/injuries.cc faults/operator.cc
                         faults/plan.cc
+                        fencing/fencing_checker.cc fencing/fencing_edge.cc fencing/fencing_run.cc fencing/region_node.cc
                         network/network.cc network/streams.cc regions/mirror_host.cc regions/origin_link.cc regions/second_region.cc
                         regions/mirror_members.cc
                         run/day.cc run/edge.cc run/evening.cc run/last_look.cc run/promotion.cc run/runner.cc
@@ -75,3 +76,5 @@ add_test(NAME simulation_repair COMMAND sextant-simulator --repair --seeds 1-80)
 set_tests_properties(simulation_repair PROPERTIES TIMEOUT 600 LABELS simulation COST 30)
 set_tests_properties(simulation_copied_regions simulation_fresh simulation_regions simulation_twice
                      PROPERTIES TIMEOUT 600 LABELS simulation COST 30) # begun early, or the run would end with them alone
+add_test(NAME simulation_forced_promotions COMMAND sextant-simulator --forced-promotions --seeds 1-30 --twice)
+set_tests_properties(simulation_forced_promotions PROPERTIES TIMEOUT 600 LABELS simulation COST 30)

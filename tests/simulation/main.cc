@@ -76,6 +76,10 @@ std::set<Rare> NotWanted(const RegionChoice& regions, bool repairs) {
   if (!regions.is_on) {
     rares.insert({Rare::kTwoMirrorsOpen, Rare::kRegionPromoted, Rare::kEdgePassedRegionOver});
   }
+  for (size_t i = 0; i < kRares; ++i) {
+    const auto rare = static_cast<Rare>(i);
+    if ((rare >= Rare::kRegionPromotedByForce) != regions.is_forced) rares.insert(rare);
+  }
   return rares;
 }
 
@@ -89,6 +93,7 @@ int Run(Flags* flags) {
   if (run.regions.is_daily) run.replay += " --every-day";
   if (run.regions.changes_members) run.replay += " --changed-regions";
   if (run.regions.copies_pages) run.replay += " --copied-regions";
+  if (run.regions.is_forced) run.replay += " --forced-promotions";
   if (flags->fresh > 0) {
     run.first_seed = static_cast<uint64_t>(std::chrono::system_clock::now().time_since_epoch() /
                                            std::chrono::microseconds(1));
@@ -148,6 +153,9 @@ int Main(int argc, char** argv) {
   app.add_flag("--repair", flags.run.repairs,
                "Loses three members after the faults of each run, and repairs the volume")
       ->excludes("--regions");
+  app.add_flag("--forced-promotions", flags.run.regions.is_forced,
+               "Runs three regions that are lost, cut off and promoted by force")
+      ->excludes("--regions", "--repair");
   app.add_flag("--verbose", flags.run.is_verbose,
                "Tells the story of each seed, with simulated times");
   try {

@@ -100,6 +100,12 @@ constexpr std::array<std::string_view, kRares> kRareNames = {
     "a mirror began or released a change of members",
     "another region was promoted",
     "an edge passed over a region that had not reached what a client had seen",
+    "a region was promoted by force",
+    "a region learned that it is replaced",
+    "a replaced region was restarted while it was cut off",
+    "an edge refused a region with an older claim",
+    "a rejoin had commits to destroy",
+    "a rejoin emptied a region without a loss",
 };
 
 template <typename Names, typename Counts>

@@ -121,6 +121,13 @@ enum class Rare {
   kMirrorChangedMembers,
   kRegionPromoted,
   kEdgePassedRegionOver,
+  // Of runs with forced promotions, from here on.
+  kRegionPromotedByForce,
+  kRegionReplaced,
+  kReplacedRegionStartedAlone,
+  kEdgeRefusedOlderClaim,
+  kRejoinLostCommits,
+  kRejoinLostNothing,
   kCount
 };
 

@@ -42,7 +42,8 @@ struct RegionChoice {
   bool is_daily = false;         // all days have
   bool changes_members = false;  // the second one has spares, and replaces members
   bool copies_pages =
-      false;  // the log of the first one is collected, so the second one copies pages
+      false;               // the log of the first one is collected, so the second one copies pages
+  bool is_forced = false;  // three regions, with forced promotions (fencing/)
 };
 
 // A second region, on some days.

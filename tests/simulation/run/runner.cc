@@ -14,6 +14,7 @@
 #include "common/base/check.h"
 #include "common/base/text.h"
 #include "spdlog/spdlog.h"
+#include "tests/simulation/fencing/fencing_run.h"
 #include "tests/simulation/run/day.h"
 
 namespace sextant::simulation {
@@ -33,13 +34,18 @@ std::string Note(const RunOptions& options, uint64_t seed, std::string_view what
               "\n  replay: ", options.replay, " --seed ", seed, "\n");
 }
 
+Report Play(const RunOptions& options, uint64_t seed, bool is_verbose) {
+  if (options.regions.is_forced) return FencingRun(seed, is_verbose).Run();
+  return Day(seed, is_verbose, options.regions).Run(options.repairs);
+}
+
 Report RunSeed(const RunOptions& options, uint64_t seed) {
   const std::string note =
       Note(options, seed, "the process ended itself: a broken invariant (see above) or a crash");
   std::snprintf(abort_note, sizeof(abort_note), "%s", note.c_str());
-  Report report = Day(seed, options.is_verbose, options.regions).Run(options.repairs);
+  Report report = Play(options, seed, options.is_verbose);
   if (!options.is_twice || !report.violation.empty()) return report;
-  const Report again = Day(seed, false, options.regions).Run(options.repairs);
+  const Report again = Play(options, seed, false);
   if (again.trace_hash != report.trace_hash) {
     report.violation = Text("the same seed took two courses: traces ", report.trace_hash, " and ",
                             again.trace_hash);
