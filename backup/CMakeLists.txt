@@ -8,7 +8,7 @@ sextant_library(sextant_backup
                 SOURCES archive/backup.cc archive/manifest.cc archive/pieces.cc archive/proof.cc
                         files/database_scan.cc files/sqlite_check.cc files/sqlite_file.cc files/volume_export.cc
                         files/volume_import.cc files/whole_file.cc files/write_setting.cc
-                        restore/inventory.cc restore/page_file.cc restore/replay.cc
+                        restore/inventory.cc restore/page_file.cc restore/replay.cc restore/rival_log.cc
                         target/archive.cc target/folder_target.cc target/patient_target.cc target/s3_target.cc
                         target/pinned_target.cc target/sealer.cc target/target.cc
                 DEPS sextant_client sextant_moments sextant_newer_functions sextant_page_one sextant_run

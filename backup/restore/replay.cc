@@ -7,6 +7,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "backup/restore/database_warning.h"
 #include "backup/restore/ordered_fetch.h"
+#include "backup/restore/rival_log.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/page/delta.h"
@@ -213,6 +214,7 @@ absl::StatusOr<RestoredDatabase> Follow(const Route& route, const Moment& moment
                                                : ListAgain(route.snapshot.id, moment, archive);
       },
       moment, pace));
+  RETURN_IF_ERROR(CheckNoRivalLog(*archive, route.log, route.snapshot.id.lsn, replay.lsn()));
   RETURN_IF_ERROR(replay.CheckTime());
   ASSIGN_OR_RETURN(const uint64_t pages, file->Finish());
   return RestoredDatabase{.database = {index.page_bytes, pages, replay.lsn()},

@@ -1,0 +1,87 @@
+// See rival_log.h.
+#include "backup/restore/rival_log.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "backup/moments/log_run.h"
+#include "common/base/crc32c.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+
+namespace sextant::backup {
+namespace {
+
+struct RecordPrint {
+  PageNo page;
+  bool is_cpl = false;
+  // Of a change of bytes. An archiver may store a whole page in its place.
+  std::optional<uint32_t> checksum;
+
+  bool Contradicts(const RecordPrint& other) const {
+    return page != other.page || is_cpl != other.is_cpl ||
+           (checksum && other.checksum && checksum != other.checksum);
+  }
+};
+using RecordPrints = std::map<Lsn, RecordPrint>;
+
+// Empty if the piece is gone, damaged or has another key: then it contradicts nothing.
+absl::StatusOr<RecordPrints> PrintsOf(const Archive& archive, const LogPiece& piece) {
+  RecordPrints prints;
+  const auto read = [&]() -> absl::Status {
+    ASSIGN_OR_RETURN(const std::string bytes, archive.Get(NameOf(piece)));
+    ASSIGN_OR_RETURN(const LogRun run, DecodeLogRun(bytes));
+    return VisitCommits(archive.volume(), run, [&](const LoggedCommit& commit) {
+      for (const log::RecordView& record : commit.records) {
+        RecordPrint& print = prints[record.header.lsn];
+        print = {.page = record.header.page, .is_cpl = record.header.is_cpl};
+        if (!record.header.is_full_image) print.checksum = Crc32c(record.payload);
+      }
+      return true;
+    });
+  };
+  const absl::Status status = read();
+  if (absl::IsDataLoss(status) || absl::IsFailedPrecondition(status)) return RecordPrints();
+  RETURN_IF_ERROR(status);
+  return prints;
+}
+
+bool IsDifferentIn(const RecordPrints& own, const RecordPrints& rival, Lsn after, Lsn through) {
+  for (auto it = own.upper_bound(after); it != own.end() && it->first <= through; ++it) {
+    const auto other = rival.find(it->first);
+    if (other != rival.end() && it->second.Contradicts(other->second)) return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+absl::Status CheckNoRivalLog(const Archive& archive, const std::vector<LogPiece>& log, Lsn after,
+                             Lsn through) {
+  if (std::ranges::all_of(log, &LogPiece::tag)) return absl::OkStatus();
+  const Catalog catalog = archive.catalog();
+  for (const LogPiece& piece : log) {
+    if (piece.tag != 0) continue;
+    std::optional<RecordPrints> own;
+    for (const LogPiece& other : catalog.log) {
+      const Lsn from = std::max({after, piece.after, other.after});
+      const Lsn to = std::min({through, piece.through, other.through});
+      if (other.timeline() != piece.timeline() || from >= to || other == piece) continue;
+      if (!own) {
+        ASSIGN_OR_RETURN(own, PrintsOf(archive, piece));
+      }
+      ASSIGN_OR_RETURN(const RecordPrints rival, PrintsOf(archive, other));
+      if (!IsDifferentIn(*own, rival, from, to)) continue;
+      return absl::DataLossError(
+          Text("the archive mixes two histories of the volume: two writers of epoch ", piece.epoch,
+               " have archived different commits after LSN ", from,
+               ". Two forced promotions or a copy of the cluster wrote to it. `--as-of ", from,
+               "` restores the state before that"));
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace sextant::backup

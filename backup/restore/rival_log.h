@@ -1,0 +1,19 @@
+// Finds two histories that share an epoch in an archive without timelines.
+//
+// Two copies of a cluster, or two regions that release bc3070b promoted at once, archive under the
+// same epoch and LSNs. Their links can fit together, so only the content tells them apart.
+#pragma once
+
+#include <vector>
+
+#include "absl/status/status.h"
+#include "backup/moments/object_names.h"
+#include "backup/target/archive.h"
+
+namespace sextant::backup {
+
+// DATA_LOSS: an untagged piece of `log` and another piece of its epoch differ in (after, through].
+absl::Status CheckNoRivalLog(const Archive& archive, const std::vector<LogPiece>& log, Lsn after,
+                             Lsn through);
+
+}  // namespace sextant::backup
