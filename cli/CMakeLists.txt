@@ -36,7 +36,8 @@ sextant_test(cli_test RPC WHOLE
                      sql/statement_splitter_test.cc status/draw_test.cc status/follower_status_test.cc
              DEPS sextant_cli sextant_sql_service sextant_sql_testing)
 sextant_test(cli_command_test RPC
-             SOURCES command/follower_test.cc
+             SOURCES command/archive_history_test.cc
+                     command/follower_test.cc
                      command/backup_test.cc command/command_test.cc command/folder_test.cc command/prompt_test.cc command/region_fencing_test.cc command/region_test.cc
                      command/restore_point_test.cc
                      command/volume_repair_test.cc
@@ -44,5 +45,6 @@ sextant_test(cli_command_test RPC
              DEPS sextant_cluster sextant_sql_service sextant_sql_testing TIMEOUT 300 LABELS integration)
 if(TARGET cli_command_test)
   target_compile_definitions(cli_command_test PRIVATE SEXTANT_BINARY="${SEXTANT_TEST_PROGRAMS}/sextant")
+  target_compile_definitions(cli_command_test PRIVATE SEXTANT_RELEASES="${PROJECT_SOURCE_DIR}/../shared/releases")
   add_dependencies(cli_command_test sextant_test_programs)
 endif()

@@ -67,6 +67,32 @@ TEST(CatalogTest, KnowsAGapAndSaysWhatThereIs) {
   EXPECT_EQ(RoutesTo(catalog, {})->front().snapshot.id.lsn, Lsn(25));
 }
 
+TEST(CatalogTest, TheNewestStateIsNotTheOneBeforeAHole) {
+  List list;
+  list.Add(Pages(10)).Add(Log(10, 20)).Add(Log(30, 40)).Add(Log(40, 50));
+  EXPECT_THAT(RoutesTo(list.catalog(), {}),
+              StatusIs(absl::StatusCode::kDataLoss, HasSubstr("--as-of 20")));
+  EXPECT_OK(RoutesTo(list.catalog(), {.lsn = Lsn(20)}));
+  const std::vector<Hole> holes = Holes(list.catalog());
+  ASSERT_EQ(holes.size(), 1u);
+  EXPECT_EQ(holes[0].after, Lsn(20));
+  EXPECT_EQ(holes[0].before, Lsn(30));
+  EXPECT_EQ(holes[0].log_through, Lsn(50));
+
+  list.Add(Pages(50));
+  EXPECT_OK(RoutesTo(list.catalog(), {}));
+  EXPECT_EQ(Holes(list.catalog()).size(), 1u);
+}
+
+TEST(CatalogTest, AnyLaterObjectShowsThatTheLastPieceIsMissing) {
+  for (const std::string& witness :
+       {NameOf(Log(30, 30)), DamagedNameOf(Log(20, 30)), PagesName(Pages(30), 0)}) {
+    const Catalog catalog = List().Add(Pages(10)).Add(Log(10, 20)).Add(witness).catalog();
+    EXPECT_THAT(RoutesTo(catalog, {}), StatusIs(absl::StatusCode::kDataLoss)) << witness;
+    EXPECT_EQ(Holes(catalog).size(), 1u) << witness;
+  }
+}
+
 TEST(CatalogTest, ASignOfLifeMovesTheTimeAlone) {
   List list;
   list.Add(Pages(10)).Add(Log(10, 20));

@@ -110,5 +110,31 @@ TEST(SettingTest, BelongsToOneVolume) {
               StatusIs(absl::StatusCode::kInvalidArgument));
 }
 
+TEST(SettingTest, KeepsTheNewestTimelinesAfterAStop) {
+  Lineage lineage{.copy_ids = {5, 6}, .copied_at = VolumeEpoch(3), .place = 9};
+  for (uint32_t i = 1; i <= 200; ++i) lineage.timelines.push_back({VolumeEpoch(i), i + 1000});
+  const std::string page = *EncodeSetting(kVolume, std::nullopt, 512, lineage);
+  EXPECT_EQ(*DecodeSetting(kVolume, page), std::nullopt);
+  const Lineage read = DecodeLineage(kVolume, page);
+  ASSERT_GT(read.timelines.size(), 40u);
+  lineage.timelines.erase(lineage.timelines.begin(),
+                          lineage.timelines.end() - std::ssize(read.timelines));
+  EXPECT_EQ(read, lineage);
+  EXPECT_EQ(DecodeLineage(VolumeId(8), page), Lineage());
+}
+
+TEST(SettingTest, CountsOnlyCopiesThatWereNotAccepted) {
+  Lineage lineage;
+  EXPECT_EQ(lineage.CountNewCopies({0, 0, 11, 12, 0, 0}), 2u);
+  // Each member moves to a new disk many times, but the first stays where it is.
+  std::vector<uint64_t> members = {7, 0, 0, 0, 0, 0};
+  for (uint64_t move = 0; move < 50; ++move) {
+    members[1 + move % 5] = 100 + move;
+    lineage.AcceptCopies(members);
+    EXPECT_EQ(lineage.CountNewCopies(members), 0u);
+  }
+  EXPECT_EQ(lineage.CountNewCopies({21, 22, 23, 24, 25, 26}), 6u);
+}
+
 }  // namespace
 }  // namespace sextant::backup

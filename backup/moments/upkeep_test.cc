@@ -15,9 +15,9 @@ constexpr int64_t kSecond = 1'000'000;
 
 // An archive as writers fill it that follow each other, and sometimes both write for a while. LSN n
 // is durable after n seconds.
-class History {
+class Sample {
  public:
-  explicit History(uint64_t seed) : prng_(seed) {
+  explicit Sample(uint64_t seed) : prng_(seed) {
     uint64_t at = 1 + prng_.Below(5);
     AddSnapshot(at);
     for (int i = 0; i < 60; ++i) {
@@ -85,7 +85,7 @@ class History {
 };
 
 // By its best way, all of which is there.
-bool IsReached(const History& history, const Catalog& catalog, const Moment& moment) {
+bool IsReached(const Sample& history, const Catalog& catalog, const Moment& moment) {
   const auto routes = RoutesTo(catalog, moment);
   if (!routes.ok()) return false;
   for (const std::string& name : history.Named({&routes->front().snapshot})) {
@@ -94,11 +94,11 @@ bool IsReached(const History& history, const Catalog& catalog, const Moment& mom
   return true;
 }
 
-std::vector<Moment> ReachedSince(const History& history, uint64_t begin) {
+std::vector<Moment> ReachedSince(const Sample& history, uint64_t begin) {
   std::vector<Moment> reached;
   const Catalog catalog = history.catalog();
   for (uint64_t lsn = begin; lsn <= history.end(); ++lsn) {
-    for (const Moment& moment : {Moment{.lsn = Lsn(lsn)}, Moment{.time_us = History::Time(lsn)}}) {
+    for (const Moment& moment : {Moment{.lsn = Lsn(lsn)}, Moment{.time_us = Sample::Time(lsn)}}) {
       if (IsReached(history, catalog, moment)) reached.push_back(moment);
     }
   }
@@ -109,13 +109,13 @@ TEST(UpkeepTest, NothingThatIsDeletedIsMissedWhereverItStops) {
   size_t deleted = 0;
   for (uint64_t seed = 1; seed <= 60; ++seed) {
     SCOPED_TRACE(seed);
-    History history(seed);
+    Sample history(seed);
     const uint64_t begin = Prng(seed).Below(history.end());
     const std::vector<Moment> kept = ReachedSince(history, begin);
     const Catalog catalog = history.catalog();
-    const auto named = history.Named(Kept(catalog, History::Time(begin)));
+    const auto named = history.Named(Kept(catalog, Sample::Time(begin)));
     const std::vector<std::string> needless =
-        Needless(catalog, History::Time(begin), VolumeEpoch(history.epoch()), named);
+        Needless(catalog, Sample::Time(begin), VolumeEpoch(history.epoch()), named);
     for (size_t i = 0; i < needless.size(); ++i) {
       history.Delete(needless[i]);
       if (i % 5 != 0 && i + 1 != needless.size()) continue;
@@ -127,8 +127,8 @@ TEST(UpkeepTest, NothingThatIsDeletedIsMissedWhereverItStops) {
     }
     deleted += needless.size();
     // Once is enough.
-    const auto again = history.Named(Kept(history.catalog(), History::Time(begin)));
-    EXPECT_EQ(Needless(history.catalog(), History::Time(begin), VolumeEpoch(history.epoch()), again)
+    const auto again = history.Named(Kept(history.catalog(), Sample::Time(begin)));
+    EXPECT_EQ(Needless(history.catalog(), Sample::Time(begin), VolumeEpoch(history.epoch()), again)
                   .size(),
               0u);
   }
@@ -136,10 +136,10 @@ TEST(UpkeepTest, NothingThatIsDeletedIsMissedWhereverItStops) {
 }
 
 TEST(UpkeepTest, LeavesToANewerWriterWhatIsIts) {
-  const History history(3);
+  const Sample history(3);
   ASSERT_GT(history.epoch(), 2u);
   for (const std::string& name :
-       Needless(history.catalog(), History::Time(history.end()), VolumeEpoch(1), std::nullopt)) {
+       Needless(history.catalog(), Sample::Time(history.end()), VolumeEpoch(1), std::nullopt)) {
     const auto parsed = ParseName(name);
     EXPECT_EQ(parsed->log ? parsed->log->epoch : parsed->snapshot->epoch, VolumeEpoch(1));
   }
