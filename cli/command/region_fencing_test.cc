@@ -97,6 +97,7 @@ TEST_F(RegionFencingTest, AReplacedRegionRemembersItAndIsSavedAndRejoined) {
   Expect(kExitFailed, "region rejoin", "eu", "--export FILE.db");
   Expect(kExitFailed, "region rejoin", "us --discard", "is the primary");
   Expect(kExitFailed, "region rejoin", Text("eu --export ", exported), "exists");
+  Expect(kExitUsage, "region rejoin", Text("eu --export ", dir(), "/eu/az1-a/saved.db"), "outside");
   const Ran remote = Sextant(
       Text("region rejoin eu --discard --endpoints ", Listed("us")["address"].get<std::string>()));
   EXPECT_EQ(remote.exit_code, kExitFailed);

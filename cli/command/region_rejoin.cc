@@ -142,7 +142,15 @@ absl::StatusOr<compute::RejoinPlan> Rejoin::Plan() const {
 absl::Status Rejoin::Export(VolumeEpoch epoch) {
   ExportNote note;
   std::ifstream(NotePath()) >> note.epoch >> note.is_done >> std::quoted(note.file);
-  const std::string file = std::filesystem::absolute(flags_.file).string();
+  std::error_code ignored;
+  const std::string file =
+      std::filesystem::weakly_canonical(std::filesystem::absolute(flags_.file), ignored).string();
+  const std::string folder = std::filesystem::weakly_canonical(cluster_.dir(), ignored).string();
+  if (file.starts_with(folder + "/")) {
+    return absl::InvalidArgumentError(
+        Text("--export ", flags_.file, " lies in the folder that is emptied: name a file outside ",
+             cluster_.dir()));
+  }
   const bool is_own = note.file == file && epoch.value() <= note.epoch;
   if (!is_own && std::filesystem::exists(file)) {
     return absl::AlreadyExistsError(Text(flags_.file, " exists: name another file for --export"));
@@ -193,6 +201,12 @@ absl::StatusOr<bool> Rejoin::AwaitFollowing() const {
     const RegionView& view = views[flags_.region];
     if (FollowsPrimary(view, primary_)) return true;
     if (view.is_replaced()) return false;
+    if (const NodeState& node = cluster_.state().writer();
+        StateOf(node.process) == ProcessState::kStopped) {
+      return absl::UnavailableError(Text(node.name, " of ", flags_.region,
+                                         " has ended: repeat the command. The end of its log:\n",
+                                         LogTail(cluster_.dir(), node.name)));
+    }
     const std::string& trouble = view.status.mirror().trouble();
     seen = Text(DoesWhat(view), ", at lsn ", view.status.vdl(), " of ", primary_.claim.vdl,
                 trouble.empty() ? "" : ": ", trouble);
