@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "cluster/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/storage_wire.h"
@@ -92,7 +93,8 @@ absl::StatusOr<VolumeRepair::Findings> VolumeRepair::Inspect() {
   node_.FillStatus(&found.own);
   std::vector<std::string> addresses;
   for (const StorageNodeAddress& node : flags_.storage_nodes) addresses.push_back(node.address);
-  const auto replies = cli::AskStorageNodes(addresses, kSurveyTimeout, &channels_);
+  // By new connections: one that waits to reconnect would hide a node that has returned.
+  const auto replies = cli::AskStorageNodes(addresses, kSurveyTimeout);
   for (size_t i = 0; i < replies.size(); ++i) {
     const std::string& name = flags_.storage_nodes[i].member.node;
     absl::StatusOr<protocol::NodeStatus> status =

@@ -8,10 +8,8 @@
 #pragma once
 
 #include <functional>
-#include <vector>
 
 #include "absl/status/status.h"
-#include "cluster/status_client.h"
 #include "compute-node/recovery/survey.h"
 #include "compute-node/server/compute_flags.h"
 #include "compute-node/server/compute_service.h"
@@ -46,7 +44,6 @@ class VolumeRepair {
   const ComputeFlags& flags_;
   NodeControl& node_;
   const Reopen reopen_;
-  cli::KeptChannels channels_;
 };
 
 }  // namespace sextant::server
