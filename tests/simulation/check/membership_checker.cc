@@ -82,6 +82,7 @@ void MembershipChecker::Told(PgId pg, const volume::Membership& membership) {
   if (is_new && facts_.index.IsPartOfVolume(pg) && known != group.seen.begin() &&
       membership.base != std::prev(known)->second.base) {
     CheckHeld(pg, membership);
+    if (facts_.has_repair) CheckFenced(pg, membership);
   }
   const volume::Membership& in_effect = facts_.index.InEffect(pg);
   if (in_effect == group.in_effect) return;
@@ -134,6 +135,17 @@ void MembershipChecker::CheckHeld(PgId pg, const volume::Membership& membership)
         "I10", "pg ", pg, ": membership ", volume::FormatMembershipEpoch(membership.epoch),
         " exchanged a member while LSN ", lsn, " was on ", holders.size(), " of those that remain");
   }
+}
+
+// Members that were declared lost may hold everything and never return. So a repair must have
+// fenced a write quorum of the new members, the new copy among them, before it lets them count.
+void MembershipChecker::CheckFenced(PgId pg, const volume::Membership& membership) {
+  const VolumeEpoch maker = volume::MakerOf(membership.epoch);
+  const quorum::SlotSet fenced = facts_.index.WhereEver(
+      pg, membership, [maker](const DurableIndex::Copy& copy) { return copy.sealed >= maker; });
+  if (fenced.Intersect(membership.base).size() >= quorum::kWriteQuorum) return;
+  sim_.Violate("I10", "pg ", pg, ": membership ", volume::FormatMembershipEpoch(membership.epoch),
+               " exchanged a member while ", fenced.size(), " of its members were fenced");
 }
 
 void MembershipChecker::CheckDrop(NodeNo node, PgId pg) {

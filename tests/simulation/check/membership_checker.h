@@ -38,6 +38,7 @@ class MembershipChecker final : public Checker {
   void CheckOverruled(PgId pg, const volume::Membership& provisional);
   void CheckDrop(NodeNo node, PgId pg);
   void CheckHeld(PgId pg, const volume::Membership& membership);
+  void CheckFenced(PgId pg, const volume::Membership& membership);
   void CheckVote(NodeNo node, PgId pg);
 
   std::map<PgId, Group> groups_;
