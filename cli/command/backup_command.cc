@@ -363,8 +363,9 @@ void AddBackupCommands(CLI::App* app, Cli* cli) {
                                          "Folder of the cluster to make; it is started.");
   dir->type_name("DIR")->excludes(file);
   restore
-      ->add_flag("--secure", flags->is_secure,
-                 "Makes the new cluster secure; --secure=false does not [as the original].")
+      ->add_flag_function(
+          "--secure", [flags](int64_t count) { flags->is_secure = count > 0; },
+          "Makes the new cluster secure; --secure=false does not [as the original].")
       ->needs(dir);
   restore->add_option("--timeout-ms", flags->timeout_ms, "Time limit for the cluster to serve.")
       ->capture_default_str();
