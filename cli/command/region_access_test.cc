@@ -89,7 +89,7 @@ TEST_F(RegionAccessTest, ReadsStayInTheRegion) {
   EXPECT_TRUE(Succeeds(In("us", "bench sql --workload read --rows 10 --seconds 0.1 --warmup 0")));
 
   In("eu", "cluster pause all");
-  EXPECT_EQ(Sql("us", "SELECT sum(x) FROM t").text, "1\n");
+  EXPECT_EQ(Sql("us", "BEGIN READ ONLY; SELECT sum(x) FROM t; COMMIT").text, "1\n");
   EXPECT_TRUE(Succeeds(In("us", "volume tail --no-follow --count 1")));
   EXPECT_TRUE(Succeeds(In("us", Text("volume export ", root_, "/us.db"))));
   In("eu", "cluster resume all");
@@ -98,9 +98,11 @@ TEST_F(RegionAccessTest, ReadsStayInTheRegion) {
   In("us", "cluster kill all");
   ASSERT_TRUE(Succeeds(In("us", "cluster start writer --no-wait")));
   ASSERT_TRUE(Await([&] { return Sql("us", "INSERT INTO t VALUES(2)").exit_code == kExitOk; }));
-  const Ran refused = Sql("us", "SELECT sum(x) FROM t");
-  EXPECT_EQ(refused.exit_code, kExitUnavailable);
-  EXPECT_THAT(refused.text, HasSubstr("region us cannot serve reads"));
+  for (const char* sql : {"SELECT sum(x) FROM t", "INSERT INTO t VALUES(3); SELECT x FROM t"}) {
+    const Ran refused = In("us", Text("sql --patience-ms 2000 -e '", sql, "'"));
+    EXPECT_EQ(refused.exit_code, kExitUnavailable) << sql;
+    EXPECT_THAT(refused.text, HasSubstr("region us cannot serve reads")) << sql;
+  }
 }
 
 TEST_F(RegionAccessTest, RegionsWithALatencyStartOneAfterTheOther) {

@@ -29,6 +29,7 @@ class RegionFinder final : public client::NodeFinder {
 
   client::Transport& transport() override { return writers_.transport(); }
   void Suspect(const std::string& address) override { writers_.Suspect(address); }
+  bool IsOutdated(const std::string& address) override { return writers_.IsOutdated(address); }
   void Hint(const std::string& node, const std::string& address) override {
     writers_.Hint(node, address);
   }

@@ -52,6 +52,13 @@ std::string StatusText(const GlobalOptions& options) {
   return DrawCluster(*picture, StyleOfStdout());
 }
 
+// Empty: reads are not confined to a region.
+std::string RegionToReadIn(const GlobalOptions& options, const SqlFlags& flags) {
+  if (!options.endpoints.empty() || !flags.node.empty() || flags.reads_from == "writer") return "";
+  const absl::StatusOr<ClusterState> state = LoadState(options.dir);
+  return state.ok() ? state->region : "";  // connecting reports the error
+}
+
 ShellOptions MakeShellOptions(const GlobalOptions& options, const SqlFlags& flags) {
   ShellOptions shell;
   shell.run = flags.run;
@@ -60,18 +67,15 @@ ShellOptions MakeShellOptions(const GlobalOptions& options, const SqlFlags& flag
                          : isatty(STDOUT_FILENO) == 1 ? "table"
                                                       : "list";
   shell.status_text = [options] { return StatusText(options); };
-  shell.connect = [options, flags]() -> absl::StatusOr<std::unique_ptr<client::SqlCalls>> {
+  const std::string region = RegionToReadIn(options, flags);
+  shell.run.separates_reads = !region.empty();
+  shell.connect = [options, flags, region]() -> absl::StatusOr<std::unique_ptr<client::SqlCalls>> {
     if (!flags.node.empty()) {
       ASSIGN_OR_RETURN(const std::string address, AddressOfNode(options, flags.node));
       return client::Client({address}).NewCalls(SessionOptionsOf(flags));
     }
     ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, ComputeEndpoints(options));
-    if (options.endpoints.empty() && flags.reads_from != "writer") {
-      ASSIGN_OR_RETURN(const ClusterState state, LoadState(options.dir));
-      if (!state.region.empty()) {
-        return NewCallsInRegion(state.region, endpoints, SessionOptionsOf(flags));
-      }
-    }
+    if (!region.empty()) return NewCallsInRegion(region, endpoints, SessionOptionsOf(flags));
     return client::Client(endpoints).NewCalls(SessionOptionsOf(flags));
   };
   return shell;

@@ -12,6 +12,7 @@
 #include "cli/sql/statement_splitter.h"
 #include "cli/sql/value_text.h"
 #include "client/errors.h"
+#include "client/statement_kind.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/base/utf8.h"
@@ -42,6 +43,11 @@ absl::Status CheckSendable(const v1::SqlStatement& statement) {
     is_text = is_text && IsUtf8(value.text());
   if (is_text) return absl::OkStatus();
   return absl::OutOfRangeError("the statement is not valid UTF-8: write such bytes as x'...'");
+}
+
+bool RunsAtWriter(const v1::SqlStatement& statement) {
+  return client::KindOf(statement.sql(), statement.script()).needs_writer ||
+         client::AsksOwnWrites(statement.sql());
 }
 
 }  // namespace
@@ -102,6 +108,11 @@ void StatementRunner::Add(QueuedStatement statement) {
     is_stopped_ = options_->bail;
     return;
   }
+  if (options_->separates_reads && !collecting_.statements.empty() &&
+      RunsAtWriter(statement.sql) != RunsAtWriter(collecting_.statements.back().sql)) {
+    SendCollected();
+    if (is_stopped_) return;
+  }
   collecting_.bytes += statement.sql.ByteSizeLong();
   collecting_.statements.push_back(std::move(statement));
   const bool one_by_one = options_->show_lsn || options_->show_time;
@@ -109,10 +120,14 @@ void StatementRunner::Add(QueuedStatement statement) {
     Flush();
   } else if (collecting_.statements.size() >= options_->group_statements ||
              collecting_.bytes >= options_->group_bytes) {
-    Wait();
-    if (!is_stopped_) Send(std::move(collecting_));
-    collecting_ = {};
+    SendCollected();
   }
+}
+
+void StatementRunner::SendCollected() {
+  Wait();
+  if (!is_stopped_) Send(std::move(collecting_));
+  collecting_ = {};
 }
 
 void StatementRunner::Flush() {

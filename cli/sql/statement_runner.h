@@ -30,6 +30,8 @@ struct RunOptions {
   uint32_t timeout_ms = 0;  // 0: the server's default
   uint64_t as_of_lsn = 0;   // 0: now
   int64_t as_of_time_us = 0;
+  // A group never mixes queries with statements for the writer, which would answer all of them.
+  bool separates_reads = false;
   size_t group_statements = 256;
   size_t group_bytes = 256 * 1024;
 };
@@ -99,6 +101,7 @@ class StatementRunner {
   // Starts a request, with what the options ask of all of them.
   void Start(v1::SqlRequest request);
   absl::Status Receive(v1::SqlResponse* response);
+  void SendCollected();
   void Send(Group group);
   void Wait();
   void Finish();  // Flush() without showing anything yet
