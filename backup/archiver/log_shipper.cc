@@ -129,13 +129,13 @@ absl::Status LogShipper::TakeTime(log::RedoRecord* last) {
 }
 
 // The recorded time of the commit at point(), which the next stamp counts from. The log may have
-// been collected through that commit, but then a piece of the archive ends with it.
+// been collected through that commit, but then a piece or a sign of life in the archive has it.
 absl::StatusOr<std::optional<int64_t>> LogShipper::TimeOfPoint() const {
   const absl::StatusOr<int64_t> known = volume_.CommitTimeOf(point_.lsn);
   if (known.ok()) return *known;
   const Catalog catalog = archive_.catalog();
   for (const LogPiece& piece : catalog.log) {
-    if (piece.through != point_.lsn || piece.is_sign_of_life()) continue;
+    if (piece.through != point_.lsn) continue;
     const absl::StatusOr<std::string> bytes = archive_.Get(NameOf(piece));
     if (absl::IsDataLoss(bytes.status()) || absl::IsFailedPrecondition(bytes.status())) continue;
     RETURN_IF_ERROR(bytes.status());
@@ -192,7 +192,12 @@ absl::Status LogShipper::PutSignOfLife() {
                       .epoch = volume_.epoch(),
                       .time_us = std::max(complete.time_us, clock_.time_us),
                       .tag = archive_.tag()};
-  RETURN_IF_ERROR(archive_.Put(NameOf(sign), EncodeLogRun({})));
+  // Where the archive begins with a snapshot, no other object has the time of that commit.
+  LogRun run;
+  if (const std::optional<int64_t> commit_us = TimeOfPoint().value_or(std::nullopt)) {
+    run.times.push_back({point_.lsn, *commit_us});
+  }
+  RETURN_IF_ERROR(archive_.Put(NameOf(sign), EncodeLogRun(run)));
   clock_.time_us = sign.time_us;
   clock_.is_behind = false;
   MoveTo(point_.lsn);

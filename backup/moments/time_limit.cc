@@ -42,12 +42,12 @@ bool TimeLimit::Admits(const LoggedCommit& commit, VolumeEpoch archiver, int64_t
 
 absl::Status TimeLimit::Check() const {
   if (!is_in_doubt_) return absl::OkStatus();
-  return absl::OutOfRangeError(
-      Text("the archive cannot tell which commits were made by that time: it has no reliable times "
-           "between LSN ",
-           certain_, " and LSN ", last_,
-           ", which an older release wrote or archived. Restore by LSN, for example with --as-of ",
-           certain_));
+  return absl::OutOfRangeError(Text(
+      "the archive cannot tell which commits were made by that time: it has no reliable times "
+      "between LSN ",
+      certain_, " and LSN ", last_,
+      ", usually because an older release wrote or archived them. Restore by LSN, such as --as-of ",
+      certain_));
 }
 
 }  // namespace sextant::backup
