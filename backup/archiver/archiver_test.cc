@@ -20,10 +20,10 @@ namespace fs = std::filesystem;
 
 TEST_F(ArchiverTest, BringsBackWhatADeleteTook) {
   StartArchiver();
-  ASSERT_EQ(Sql("INSERT INTO t VALUES (1, 1, zeroblob(9000)), (1, 2, '')"), "");
-  const Lsn before = last_;
   ASSERT_TRUE(testing::Await([&] { return HasProved(1); }))
       << archiver_->status().trouble << archiver_->status().progress.trouble;
+  ASSERT_EQ(Sql("INSERT INTO t VALUES (1, 1, zeroblob(9000)), (1, 2, '')"), "");
+  const Lsn before = last_;
   ASSERT_EQ(Sql("DELETE FROM t"), "");
   ASSERT_EQ(Sql("VACUUM"), "");
   ASSERT_EQ(Sql("INSERT INTO t VALUES (2, 3, zeroblob(20000))"), "");
@@ -43,7 +43,7 @@ TEST_F(ArchiverTest, EndsAndBeginsAnewAsTheSettingSays) {
   std::ofstream(key) << std::string(64, 'k');
   ASSERT_OK(Set(ArchiveSetting{.to = root_, .keep = absl::Hours(1), .key_file = key}));
   ASSERT_EQ(Sql("INSERT INTO t VALUES (1, 1, '')"), "");
-  ASSERT_TRUE(testing::Await([&] { return HasProved(2); }));
+  ASSERT_TRUE(testing::Await([&] { return HasProved(2) && IsArchived(last_); }));
   EXPECT_EQ(Ask({}, "SELECT n FROM t", key), "1;");
   EXPECT_THAT(Ask({}, "SELECT n FROM t"), ::testing::HasSubstr("--key-file"));
 }
