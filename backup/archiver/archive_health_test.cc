@@ -55,6 +55,14 @@ TEST_F(ArchiveHealthTest, RefillsAnEmptiedTarget) {
   ExpectRepair();
 }
 
+TEST_F(ArchiveHealthTest, ReportsATargetThatWasEmptiedWhileNoWriterRan) {
+  StopArchiver();
+  fs::remove_all(OpenArchive()->PathOf(""));
+  RestartWriter();
+  StartArchiver();
+  ExpectRepair();
+}
+
 TEST_F(ArchiveHealthTest, ClosesAHoleInTheLog) {
   fs::remove(PathOfLastButOnePiece());
   ExpectRepair();

@@ -134,6 +134,8 @@ absl::Status ArchiveSession::Begin() {
   if (start.gap_after != Lsn()) {
     NoteLoss(Text("the log between LSN ", start.gap_after, " and LSN ", start.point.lsn,
                   " is not in the archive, and the volume no longer has it"));
+  } else if (start.is_new && watch_->was_emptied()) {
+    NoteLoss("the target has lost the archive");
   }
   spdlog::info("the log is archived{}",
                rpc::Fields("target", setting_.to, "after", start.point.lsn));

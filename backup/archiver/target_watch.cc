@@ -112,6 +112,7 @@ absl::Status TargetWatch::Decide() {
     return keeper_.Record(place_);
   }
   const Catalog all = archive_.all();
+  was_emptied_ |= has_begun_ && !has_joined_ && !HoldsArchive(all);
   const Applicant applicant{.history = OwnHistory(all),
                             .lineage = keeper_.lineage(),
                             .has_joined = has_joined_,

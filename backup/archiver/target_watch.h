@@ -34,7 +34,8 @@ class TargetWatch {
         target_(*target),
         archive_(*archive),
         setting_(std::move(setting)),
-        interval_(interval) {}
+        interval_(interval),
+        has_begun_(keeper->lineage().place != 0) {}
 
   // Waits for the target only while the verdict is not OK. True: all objects were listed again.
   bool Step();
@@ -46,6 +47,8 @@ class TargetWatch {
   // It may delete, even if there was no room for its history file.
   bool is_admitted() const { return is_admitted_; }
   bool is_refused() const { return is_refused_; }
+  // The archive was gone when this watch first saw the target.
+  bool was_emptied() const { return was_emptied_; }
   // When the last listing of all objects began.
   Instant listed_at() const { return listed_at_; }
   // If no check has ended by then, the target does not answer.
@@ -64,10 +67,12 @@ class TargetWatch {
   Archive& archive_;
   const ArchiveSetting setting_;
   const absl::Duration interval_;
+  const bool has_begun_;  // an earlier writer or session has archived to this target
   absl::Status verdict_ = absl::CancelledError("the target has not been listed yet");
   bool is_admitted_ = false;
   bool is_refused_ = false;
   bool has_joined_ = false;
+  bool was_emptied_ = false;
   Instant next_check_, next_listing_, began_at_, listed_at_, overdue_at_;
   // Survey's, while it runs.
   bool is_full_ = true;
