@@ -98,6 +98,16 @@ TEST_F(FollowerCommandTest, SparesAndEmptyNodesTakeOverByThemselvesInEveryRegion
   EXPECT_TRUE(Arrives("2\n"));
 }
 
+TEST_F(FollowerCommandTest, ACommitLargerThanOtherMessagesArrives) {
+  ASSERT_NO_FATAL_FAILURE(StartRegions("--readers 0"));
+  EXPECT_EQ(
+      Write(
+          "eu",
+          "BEGIN; CREATE TABLE b AS SELECT randomblob(18000000); INSERT INTO t VALUES(1); COMMIT"),
+      "");
+  EXPECT_TRUE(Arrives("2\n")) << Run("region list").text;
+}
+
 TEST_F(FollowerCommandTest, ARegionThatStandsStillSaysSoAndIsNotPromoted) {
   ASSERT_NO_FATAL_FAILURE(StartRegions("--readers 0"));
   for (const char* node : {"az1-a", "az2-a", "az3-a"}) LoseDisk("us", node);

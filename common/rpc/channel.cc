@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/rpc/log_channel.h"
 #include "common/rpc/tls.h"
 
 namespace sextant::rpc {
@@ -52,10 +53,13 @@ class LoginInterceptors final : public grpc::experimental::ClientInterceptorFact
 void UseLogin(std::string authorization) { Login() = std::move(authorization); }
 const std::string& LoginInUse() { return Login(); }
 
-std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address,
-                                           const ChannelOptions& options) {
+namespace {
+
+std::shared_ptr<grpc::Channel> MakeWithLimit(const std::string& address,
+                                             const ChannelOptions& options,
+                                             int max_received_bytes) {
   grpc::ChannelArguments args;
-  args.SetMaxReceiveMessageSize(kMaxMessageBytes);
+  args.SetMaxReceiveMessageSize(max_received_bytes);
   args.SetMaxSendMessageSize(kMaxMessageBytes);
   args.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, options.keepalive_interval_ms);
   args.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, options.keepalive_timeout_ms);
@@ -75,6 +79,18 @@ std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address,
   login.push_back(std::make_unique<LoginInterceptors>(LoginInUse()));
   return grpc::experimental::CreateCustomChannelWithInterceptors(address, ChannelCredentials(),
                                                                  args, std::move(login));
+}
+
+}  // namespace
+
+std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address,
+                                           const ChannelOptions& options) {
+  return MakeWithLimit(address, options, kMaxMessageBytes);
+}
+
+std::shared_ptr<grpc::Channel> MakeLogChannel(const std::string& address) {
+  constexpr int kUnlimited = -1;
+  return MakeWithLimit(address, {}, kUnlimited);
 }
 
 }  // namespace sextant::rpc

@@ -89,7 +89,7 @@ class ServerImpl : public Server {
       builder.AddListeningPort(options.listen, credentials, &port);
     }
     builder.SetMaxReceiveMessageSize(kMaxMessageBytes);
-    builder.SetMaxSendMessageSize(kMaxMessageBytes);
+    builder.SetMaxSendMessageSize(-1);  // no limit: a message of the log holds whole commits
     // Without this two servers may share one port, each with half of the connections.
     builder.AddChannelArgument(GRPC_ARG_ALLOW_REUSEPORT, 0);
     builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, options.keepalive_interval_ms);

@@ -14,7 +14,7 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/rpc/channel.h"
+#include "common/rpc/log_channel.h"
 #include "common/rpc/redo_wire.h"
 #include "common/rpc/region_wire.h"
 #include "common/rpc/status.h"
@@ -114,7 +114,7 @@ class GrpcOriginLog final : public OriginLog {
  public:
   explicit GrpcOriginLog(const std::string& address)
       : address_(address),
-        channel_(rpc::MakeChannel(address)),
+        channel_(rpc::MakeLogChannel(address)),
         volume_(v1::VolumeService::NewStub(channel_)) {}
 
   absl::StatusOr<protocol::VolumeClaim> Claim() override;
