@@ -2,6 +2,7 @@
 #include "backup/moments/log_run.h"
 
 #include <algorithm>
+#include <set>
 
 #include "common/base/coding.h"
 #include "common/base/status.h"
@@ -20,6 +21,25 @@ absl::Status Damaged(std::string_view how) {
 CommitTime TimeOf(Lsn commit, const LogRun& run) {
   const auto time = std::ranges::lower_bound(run.times, commit, {}, &CommitTime::through);
   return time != run.times.end() ? *time : CommitTime{commit, INT64_MAX, 0};
+}
+
+// The `through` of those entries of a run of release bc3070b that are later than the entry before
+// and are followed by another of their epoch. Its guesses repeat a time, end an epoch, or come
+// first; so the first entry counts only together with the second.
+absl::StatusOr<std::set<Lsn>> FindSeries(VolumeId volume, const LogRun& run) {
+  std::vector<VolumeEpoch> epochs;  // by entry
+  for (std::string_view rest = run.records; !rest.empty() && epochs.size() < run.times.size();) {
+    ASSIGN_OR_RETURN(const log::RecordView record, log::DecodeRecord(volume, kNoGroup, &rest));
+    if (record.header.lsn >= run.times[epochs.size()].through)
+      epochs.push_back(record.header.epoch);
+  }
+  std::set<Lsn> series;
+  for (size_t i = 1; i + 1 < epochs.size(); ++i) {
+    if (run.times[i].time_us <= run.times[i - 1].time_us || epochs[i + 1] != epochs[i]) continue;
+    series.insert(run.times[i].through);
+    if (i == 1 && epochs[0] == epochs[1]) series.insert(run.times[0].through);
+  }
+  return series;
 }
 
 }  // namespace
@@ -87,6 +107,10 @@ absl::StatusOr<LogRun> DecodeLogRun(std::string_view bytes) {
 absl::Status VisitCommits(VolumeId volume, const LogRun& run,
                           const std::function<absl::StatusOr<bool>(const LoggedCommit&)>& visit) {
   LoggedCommit commit{.is_time_from_memory = run.are_times_from_memory};
+  std::set<Lsn> series;
+  if (run.are_times_from_memory) {
+    ASSIGN_OR_RETURN(series, FindSeries(volume, run));
+  }
   std::string_view rest = run.records;
   Lsn last;
   while (!rest.empty()) {
@@ -99,6 +123,7 @@ absl::Status VisitCommits(VolumeId volume, const LogRun& run,
     if (!record.header.is_cpl) continue;
     commit.lsn = last;
     commit.time = TimeOf(last, run);
+    commit.is_time_in_series = series.contains(commit.time.through);
     ASSIGN_OR_RETURN(const bool goes_on, visit(commit));
     if (!goes_on) return absl::OkStatus();
     commit.records.clear();

@@ -45,6 +45,9 @@ struct LoggedCommit {
   Lsn lsn;
   CommitTime time;
   bool is_time_from_memory = false;
+  // Of such a time: it is one of a series of distinct times, which the archiver cannot have
+  // guessed.
+  bool is_time_in_series = false;
   std::vector<log::RecordView> records;
 };
 // Visits the commits of a run in their order, until `visit` returns false or an error. DATA_LOSS: a

@@ -8,6 +8,8 @@ namespace {
 
 // After so long a silence the first commit travels, and becomes durable, alone.
 constexpr int64_t kSilenceUs = 1'000'000;
+// Release bc3070b gave a promoted region the next multiple of this as its epoch.
+constexpr uint64_t kEpochsOfRegion = 1000;
 
 }  // namespace
 
@@ -19,7 +21,10 @@ CommitTime TimeLimit::Assess(const LoggedCommit& commit, VolumeEpoch archiver) {
   if (!commit.is_time_from_memory) return time;
   if (step_ != time.through) is_step_repeated_ = time.time_us == certain_us_;
   step_ = time.through;
-  const bool is_inherited = commit.records.back().header.epoch < archiver;
+  // A promoted reader had the real times of most commits, unless another region had made them.
+  const VolumeEpoch epoch = commit.records.back().header.epoch;
+  const bool is_of_region = epoch.value() / kEpochsOfRegion == archiver.value() / kEpochsOfRegion;
+  const bool is_inherited = epoch < archiver && !(commit.is_time_in_series && is_of_region);
   const bool is_borrowed = commit.lsn < time.through && time.time_us - certain_us_ > kSilenceUs;
   if (is_inherited || is_borrowed || is_step_repeated_) time.earliest_us = certain_us_;
   if (is_step_repeated_) time.time_us = INT64_MAX;

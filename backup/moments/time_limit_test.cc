@@ -89,6 +89,14 @@ TEST(TimeLimitTest, AnOldPieceCannotTellTheTimesOfAnEarlierWriter) {
   EXPECT_EQ(piece.AsOf(45), "14");
 }
 
+TEST(TimeLimitTest, AnOldPieceKeepsTheTimesThatAPromotedReaderKnew) {
+  const TimedPiece piece({{Lsn(11), 20}, {Lsn(12), 25}, {Lsn(13), 40}, {Lsn(14), 50}},
+                         /*is_old=*/true, 13);
+  EXPECT_EQ(piece.AsOf(19), "10");
+  EXPECT_EQ(piece.AsOf(24), "11");
+  EXPECT_THAT(piece.AsOf(30), RefusedBetween(12, 13));
+}
+
 TEST(TimeLimitTest, AnOldPieceCannotTellTimesThatItsWriterForgot) {
   const TimedPiece repeated({{Lsn(11), 20}, {Lsn(13), 20}, {Lsn(14), 50}}, /*is_old=*/true, 0);
   EXPECT_THAT(repeated.AsOf(30), RefusedBetween(11, 13));
