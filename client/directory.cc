@@ -96,9 +96,19 @@ void Directory::Suspect(const std::string& address) {
   book_.Suspect(address);
 }
 
+// The node may have followed the promotion since it last answered, so it is asked once more.
 bool Directory::IsOutdated(const std::string& address) {
-  std::lock_guard lock(mutex_);
-  return book_.IsOutdated(address);
+  const auto is_outdated = [&] {
+    std::lock_guard lock(mutex_);
+    return book_.IsOutdated(address);
+  };
+  if (!is_outdated()) return false;
+  transport_.Ask({address}, [this](const NodeReport& report) {
+    std::lock_guard lock(mutex_);
+    book_.Heard(report);
+    return false;
+  });
+  return is_outdated();
 }
 
 void Directory::Hint(const std::string& node, const std::string& address) {
