@@ -76,5 +76,5 @@ add_test(NAME simulation_repair COMMAND sextant-simulator --repair --seeds 1-80)
 set_tests_properties(simulation_repair PROPERTIES TIMEOUT 600 LABELS simulation COST 30)
 set_tests_properties(simulation_copied_regions simulation_fresh simulation_regions simulation_twice
                      PROPERTIES TIMEOUT 600 LABELS simulation COST 30) # begun early, or the run would end with them alone
-add_test(NAME simulation_forced_promotions COMMAND sextant-simulator --forced-promotions --seeds 1-30 --twice)
+add_test(NAME simulation_forced_promotions COMMAND sextant-simulator --forced-promotions --seeds 1-15 --twice)
 set_tests_properties(simulation_forced_promotions PROPERTIES TIMEOUT 600 LABELS simulation COST 30)

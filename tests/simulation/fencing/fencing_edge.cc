@@ -63,7 +63,7 @@ void FencingEdge::Measure(size_t region) {
 void FencingEdge::Query() {
   sim_.loop.After(sim_.Between(absl::Milliseconds(2), absl::Milliseconds(30)), process_,
                   [this] { Query(); });
-  const bool is_write = sim_.rng.OneIn(2);
+  const bool is_write = writes_ && sim_.rng.OneIn(2);
   const edge::Decision decision =
       router_.Choose({.needs_writer = is_write}, sim_.loop.LocalNow(process_));
   if (decision.kind != edge::Decision::kGo) {

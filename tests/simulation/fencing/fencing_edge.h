@@ -17,6 +17,7 @@ class FencingEdge {
 
   ProcessId process() const { return process_; }
   void Start();
+  void AllowWrites(bool writes) { writes_ = writes; }
   void Stop() { sim_.loop.Kill(process_); }
   // The epoch of the last write that was acknowledged.
   VolumeEpoch wrote_in() const { return wrote_in_; }
@@ -35,6 +36,7 @@ class FencingEdge {
   std::vector<edge::RegionBook> books_;  // by region
   VolumeEpoch floor_;                    // the newest promotion that a measurement has shown
   VolumeEpoch wrote_in_;
+  bool writes_ = true;
 };
 
 }  // namespace sextant::simulation

@@ -190,6 +190,7 @@ bool FencingRun::Follows(size_t region, VolumeEpoch epoch) const {
 }
 
 size_t FencingRun::Settle() {
+  edge_->AllowWrites(true);
   network_.Calm();
   streams_.plan.reset_one_in = streams_.plan.damage_one_in = 0;
   for (size_t region = 0; region < kFencedRegions; ++region) CutOff(region, false);
@@ -282,6 +283,9 @@ Report FencingRun::Run() {
                                [](const Region& region) { return region.node().served(); });
   });
   for (uint64_t left = sim_.rng.Between(8, 30); left > 0 && !sim_.loop.is_stopped(); --left) {
+    // Once the clients have stopped, a region can be replaced without a commit of its own.
+    if (sim_.rng.OneIn(25)) has_clients_ = false;
+    edge_->AllowWrites(has_clients_);
     Strike();
     sim_.loop.RunUntil(sim_.loop.now() +
                        sim_.Between(absl::ZeroDuration(), absl::Milliseconds(400)));
