@@ -146,7 +146,7 @@ absl::StatusOr<std::vector<FeatureLoss>> LossesOf(const std::vector<std::string>
 }
 
 absl::Status RefuseLosses(const std::vector<FeatureLoss>& losses, const Binaries& target,
-                          bool is_forced) {
+                          bool is_forced, const std::string& prefix) {
   std::string refusals, warnings;
   bool can_start = true;
   for (const FeatureLoss& loss : losses) {
@@ -155,7 +155,7 @@ absl::Status RefuseLosses(const std::vector<FeatureLoss>& losses, const Binaries
     if (is_fatal || (!is_forced && loss.kind != FeatureLoss::Kind::kWarning)) {
       refusals += Text("  ", loss.feature, ": ", loss.text, "\n");
     } else {
-      warnings += Text("warning: ", loss.feature, ": ", loss.text, "\n");
+      warnings += Text("warning: ", prefix, loss.feature, ": ", loss.text, "\n");
     }
   }
   if (refusals.empty()) {

@@ -20,10 +20,10 @@ absl::StatusOr<std::vector<FeatureLoss>> LossesOf(const ClusterState& state,
 absl::StatusOr<std::vector<FeatureLoss>> LossesOf(const std::vector<std::string>& endpoints,
                                                   const Binaries& target);
 
-// Prints the losses that do not prevent the change as warnings. FAILED_PRECONDITION lists the
-// others.
+// Prints the losses that do not prevent the change as warnings, after `prefix`. FAILED_PRECONDITION
+// lists the others.
 absl::Status RefuseLosses(const std::vector<FeatureLoss>& losses, const Binaries& target,
-                          bool is_forced);
+                          bool is_forced, const std::string& prefix = "");
 
 // The number of users of the database, read at one compute node. UNAUTHENTICATED or
 // PERMISSION_DENIED: this process is not logged in as an admin.

@@ -98,6 +98,7 @@ TEST_F(RegionAccessTest, ReadsStayInTheRegion) {
   In("us", "cluster kill all");
   ASSERT_TRUE(Succeeds(In("us", "cluster start writer --no-wait")));
   ASSERT_TRUE(Await([&] { return Sql("us", "INSERT INTO t VALUES(2)").exit_code == kExitOk; }));
+  EXPECT_EQ(In("us", "volume tail --no-follow").exit_code, kExitUnavailable);
   for (const char* sql : {"SELECT sum(x) FROM t", "INSERT INTO t VALUES(3); SELECT x FROM t"}) {
     const Ran refused = In("us", Text("sql --patience-ms 2000 -e '", sql, "'"));
     EXPECT_EQ(refused.exit_code, kExitUnavailable) << sql;

@@ -9,7 +9,6 @@
 #include "cli/command/compute_nodes.h"
 #include "client/directory.h"
 #include "client/retry.h"
-#include "cluster/status_client.h"
 #include "common/base/text.h"
 #include "common/run/clock.h"
 #include "common/run/thread.h"
@@ -29,14 +28,21 @@ class RegionFinder final : public client::NodeFinder {
 
   client::Transport& transport() override { return writers_.transport(); }
   void Suspect(const std::string& address) override { writers_.Suspect(address); }
-  bool IsOutdated(const std::string& address) override { return writers_.IsOutdated(address); }
+  // The directory asks nodes only while it looks for the writer: its view of the others is stale.
+  bool IsOutdated(const std::string& address) override {
+    return address == writer_ && writers_.IsOutdated(address);
+  }
   void Hint(const std::string& node, const std::string& address) override {
     writers_.Hint(node, address);
   }
 
   absl::StatusOr<std::string> Find(Preference preference, Instant deadline,
                                    const std::function<bool()>& is_cancelled) override {
-    if (preference == Preference::kWriter) return writers_.Find(preference, deadline, is_cancelled);
+    if (preference == Preference::kWriter) {
+      absl::StatusOr<std::string> found = writers_.Find(preference, deadline, is_cancelled);
+      writer_ = found.value_or("");
+      return found;
+    }
     for (client::Backoff backoff(run::Random64());;) {
       const std::vector<ComputeNodeAnswer> answers = AskEach(endpoints_);
       if (std::optional<std::string> chosen = Choose(answers)) return *std::move(chosen);
@@ -74,7 +80,7 @@ class RegionFinder final : public client::NodeFinder {
     const ComputeNodeAnswer& leader = answers[IndexOfWriter(answers)];
     const bool takes_leader = reads_from_ != Preference::kReader || choices.empty();
     if (takes_leader && leader.status.ok() && leader.status->role() != "reader" &&
-        (leader.status->phase() == "open" || IsServing(leader.address).value_or(false))) {
+        leader.status->phase() == "open") {
       choices.push_back(leader.address);
     }
     if (choices.empty()) return std::nullopt;
@@ -103,6 +109,7 @@ class RegionFinder final : public client::NodeFinder {
   const std::vector<std::string> endpoints_;
   const Preference reads_from_;
   client::Directory writers_;
+  std::string writer_;  // found last
   bool has_noted_ = false;
 };
 

@@ -94,7 +94,7 @@ absl::Status CheckCluster(UpgradedCluster* each, const Binaries& target,
   const ClusterState& state = each->cluster.state();
   RETURN_IF_ERROR(SpeakTo(each->cluster.dir(), state));
   ASSIGN_OR_RETURN(const std::vector<FeatureLoss> losses, LossesOf(state, target));
-  RETURN_IF_ERROR(RefuseLosses(losses, target, flags.is_forced));
+  RETURN_IF_ERROR(RefuseLosses(losses, target, flags.is_forced, each->prefix));
   if (state.is_stopped()) return absl::OkStatus();
   ASSIGN_OR_RETURN(const WriterAnswer leader, each->Restarts(flags).AwaitHealthy());
   each->writes = leader.status.role() != "mirror";

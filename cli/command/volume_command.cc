@@ -86,14 +86,15 @@ void PrintRecord(const GlobalOptions& options, const client::LogRecord& record, 
 int Tail(const GlobalOptions& options, const TailFlags& flags) {
   const auto answer = AskWriterOfVolume(options);
   if (!answer.ok()) return Fail(answer.status(), "`sextant cluster status` shows what runs");
-  if (answer->status.role() == "reader" && !answer->status.region().empty()) {
-    return Fail(absl::UnavailableError(
-        Text("region ", answer->status.region(), " has no writer or mirror now: try again")));
+  const v1::ComputeStatus& status = answer->status;
+  if (!status.region().empty() && status.phase() != "open") {
+    return Fail(absl::UnavailableError(Text("region ", status.region(), " has no open writer or ",
+                                            "mirror: ", status.phase(), " ", status.detail())));
   }
-  const uint64_t end = answer->status.vdl();
+  const uint64_t end = status.vdl();
   if (flags.no_follow && flags.after >= end) return kExitOk;
   // The library follows the log at the writer, which for a mirror is in another region.
-  const bool is_mirror = answer->status.role() == "mirror";
+  const bool is_mirror = status.role() == "mirror";
   client::Volume volume({answer->address}, {.preference = is_mirror ? client::Preference::kOnly
                                                                     : client::Preference::kWriter});
   const std::unique_ptr<client::LogTail> tail = volume.Tail(flags.after);
