@@ -80,6 +80,18 @@ TEST_F(RegionAccessTest, SecureRegionsMirrorPromoteAndRestore) {
   EXPECT_TRUE(Succeeds(Sextant(Text("user add bob --role reader --dir ", restored_))));
 }
 
+TEST_F(RegionAccessTest, ARegionFollowsADatabaseWithUsersAndWithoutTls) {
+  ASSERT_TRUE(Succeeds(Run("cluster up", "--regions eu,us --readers 0")));
+  const std::string login =
+      Text("SEXTANT_LOGIN=ada:",
+           nlohmann::json::parse(In("eu", "user add ada --role admin --output json").text)
+               .value("password", ""),
+           " ");
+  ASSERT_TRUE(Succeeds(Sql("eu", "CREATE TABLE t(x); INSERT INTO t VALUES(1)", login)));
+  EXPECT_TRUE(Await([&] { return Sql("us", "SELECT x FROM t", login).text == "1\n"; }));
+  EXPECT_NE(Sql("us", "SELECT x FROM t").exit_code, kExitOk);
+}
+
 TEST_F(RegionAccessTest, ReadsStayInTheRegion) {
   ASSERT_TRUE(Succeeds(Run("cluster up", "--regions eu,us --readers 0 --latency eu-us=100ms")));
   EXPECT_EQ(Sql("us", "CREATE TABLE t(x); INSERT INTO t VALUES(1); SELECT sum(x) FROM t").text,

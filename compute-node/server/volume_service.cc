@@ -8,6 +8,7 @@
 #include "common/base/status.h"
 #include "common/rpc/nothing_done.h"
 #include "common/rpc/status.h"
+#include "common/rpc/tls.h"
 #include "compute-node/server/admission.h"
 #include "compute-node/server/append_mtr_stream.h"
 #include "compute-node/server/hold_stream.h"
@@ -45,6 +46,11 @@ void FinishWhenCurrent(grpc::ServerUnaryReactor* reactor, SharedUse use) {
                              });
 }
 
+absl::StatusOr<VolumeUse> OnlyOfWriter(absl::StatusOr<VolumeUse> use) {
+  if (use.ok() && (*use)->writer == nullptr) return (*use)->volume.CheckAppend(0, {});
+  return use;
+}
+
 }  // namespace
 
 VolumeService::VolumeService(auth::Authenticator* authenticator)
@@ -74,9 +80,7 @@ absl::StatusOr<VolumeUse> VolumeService::Take(const grpc::ServerContextBase& con
 
 absl::StatusOr<VolumeUse> VolumeService::TakeOfWriter(const grpc::ServerContextBase& context,
                                                       auth::Login* login) {
-  absl::StatusOr<VolumeUse> use = Take(context, login);
-  if (use.ok() && (*use)->writer == nullptr) return (*use)->volume.CheckAppend(0, {});
-  return use;
+  return OnlyOfWriter(Take(context, login));
 }
 
 void VolumeService::AwaitUnused(VolumeBackend* backend, absl::Duration patience) {
@@ -187,8 +191,11 @@ grpc::ServerUnaryReactor* VolumeService::ReadPage(grpc::CallbackServerContext* c
 
 grpc::ServerWriteReactor<v1::TailResponse>* VolumeService::Tail(
     grpc::CallbackServerContext* context, const v1::TailRequest* request) {
-  auth::Login login;
-  absl::StatusOr<VolumeUse> use = TakeOfWriter(*context, &login);
+  // Without TLS a mirror cannot show who it is, and is let in as readers are (AdmitNode).
+  const bool is_node = request->with_times() && !rpc::IsTlsOn();
+  auth::Login login{.is_by_certificate = is_node};
+  absl::StatusOr<VolumeUse> use =
+      is_node ? OnlyOfWriter(backend_.Take()) : TakeOfWriter(*context, &login);
   if (use.ok()) {
     return TailStream::Start(context, *std::move(use), *request, std::move(login));
   }

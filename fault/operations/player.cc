@@ -85,7 +85,7 @@ absl::Status OperationsPlayer::PlayActions(LiveLine* live) {
     const Nanos began = MonotonicNow();
     absl::Status status = Perform(operation, &prng);
     is_upgraded = is_upgraded || operation == Operation::kUpgrade;
-    if (status.ok()) status = CheckHealth();
+    if (status.ok()) status = is_upgraded ? CheckHealth() : nodes_.AwaitCommits();
     if (status.ok() && is_upgraded) status = backups_.MarkPoint();
     round_.journal.push_back({began, MonotonicNow(), name});
     ++round_.faults;
