@@ -82,7 +82,11 @@ void MembershipChecker::Told(PgId pg, const volume::Membership& membership) {
   if (is_new && facts_.index.IsPartOfVolume(pg) && known != group.seen.begin() &&
       membership.base != std::prev(known)->second.base) {
     CheckHeld(pg, membership);
-    if (facts_.has_repair) CheckFenced(pg, membership);
+    // Members that were known before are only taken over, which a repair does on three of them.
+    const bool is_taken_over = std::any_of(group.seen.begin(), known, [&](const auto& earlier) {
+      return earlier.second.base == membership.base && earlier.second.members == membership.members;
+    });
+    if (facts_.has_repair && !is_taken_over) CheckFenced(pg, membership);
   }
   const volume::Membership& in_effect = facts_.index.InEffect(pg);
   if (in_effect == group.in_effect) return;
