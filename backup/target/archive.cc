@@ -197,8 +197,8 @@ absl::StatusOr<History> Archive::GetHistory(const HistoryId& id) const {
 absl::StatusOr<History> Archive::HistoryOf(TimelineId timeline) const {
   const Catalog objects = all();
   std::vector<HistoryId> files(objects.histories.rbegin(), objects.histories.rend());
-  std::ranges::stable_partition(files,
-                                [&](const HistoryId& id) { return id.timeline == timeline; });
+  std::stable_partition(files.begin(), files.end(),
+                        [&](const HistoryId& id) { return id.timeline == timeline; });
   for (const HistoryId& file : files) {
     absl::StatusOr<History> history = GetHistory(file);
     if (absl::IsDataLoss(history.status())) continue;
