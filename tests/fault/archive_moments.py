@@ -173,7 +173,7 @@ class Load:
 def check_lsn(cluster: Cluster, load: Load, rng: random.Random) -> bool:
     reach = rng.choice(cluster.reaches())
     lsns = [commit.lsn for commit in load.acknowledged() if reach["first_lsn"] <= commit.lsn <= reach["last_lsn"]]
-    lsn = max(rng.choice(lsns or [0]) - rng.randint(0, 1), reach["first_lsn"])
+    lsn = max(rng.choice(lsns or [0]) - rng.randint(0, 1), int(reach["first_lsn"]))
     return load.explains(f"LSN {lsn}", cluster.rows_as_of(str(lsn)),
                          lambda commit: 0 < commit.lsn <= lsn, lambda commit: commit.lsn > lsn)
 
@@ -206,7 +206,7 @@ def play(cluster: Cluster, faults: list[str], moments: int, rng: random.Random) 
     finally:
         load.stop()
     last = max(load.acknowledged(), key=lambda commit: commit.lsn)
-    wait_until("the last commit is archived", lambda: cluster.reaches()[-1]["last_lsn"] >= last.lsn)
+    wait_until("the last commit is archived", lambda: int(cluster.reaches()[-1]["last_lsn"]) >= last.lsn)
     must("cluster", "kill", "all", "--dir", cluster.dir)
     for moment in range(moments):
         if moment % 4 == 0:
