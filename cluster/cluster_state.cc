@@ -245,6 +245,14 @@ absl::StatusOr<ClusterState> LoadState(const std::string& dir) {
     return CannotUse("read", dir, std::make_error_code(std::errc::permission_denied));
   }
   if (!file) {
+    std::error_code ignored;
+    for (const auto& entry : std::filesystem::directory_iterator(dir, ignored)) {
+      const auto inner = StateFromJson(FileText(std::ifstream(StatePath(entry.path().string()))));
+      if (!inner.ok() || inner->region.empty()) continue;
+      return absl::NotFoundError(
+          Text(dir, " holds regions, and this command works on one of them: name it, as in --dir ",
+               entry.path().string()));
+    }
     return absl::NotFoundError(Text("no cluster in ", dir,
                                     ": start one with `sextant cluster up --dir ", dir,
                                     "`, or name another folder with --dir"));

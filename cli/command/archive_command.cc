@@ -61,6 +61,12 @@ std::string WholePath(const std::string& path) {
 absl::StatusOr<WriterAnswer> AskArchivingWriter(const GlobalOptions& options) {
   ASSIGN_OR_RETURN(WriterAnswer writer, AskWriterOfVolume(options));
   if (writer.status.has_archive()) return writer;
+  if (writer.status.role() == "mirror") {
+    return absl::FailedPreconditionError(
+        Text("region ", writer.status.region(),
+             " does not write, and only the writing region keeps "
+             "the archive: run the command there (`sextant region list` names it)"));
+  }
   return absl::FailedPreconditionError(
       "the writer is of a release that keeps no archives, or has not opened the volume: `sextant "
       "cluster status` tells, and `sextant cluster upgrade` updates it");
@@ -72,9 +78,10 @@ bool IsAbout(const v1::ArchiveProgress& archive, const ArchiveSetting& setting) 
   return archive.to() == setting.to;  // a writer of an older release
 }
 
-// Until the writer has a restorable archive, or says why it has none. False: the target works, and
-// the first snapshot is still being taken.
-absl::StatusOr<bool> AwaitStart(const GlobalOptions& options, const ArchiveSetting& setting) {
+// Until the commits through `vdl` can be restored, or the writer says why they cannot. False: the
+// target works, and the snapshot is still being taken.
+absl::StatusOr<bool> AwaitStart(const GlobalOptions& options, const ArchiveSetting& setting,
+                                uint64_t vdl) {
   const absl::Time deadline = absl::Now() + kWriterTimeout;
   absl::Time troubled_since = absl::InfiniteFuture();
   for (;; absl::SleepFor(kPollInterval)) {
@@ -83,7 +90,7 @@ absl::StatusOr<bool> AwaitStart(const GlobalOptions& options, const ArchiveSetti
     const v1::ArchiveProgress archive =
         has_begun ? writer->status.archive() : v1::ArchiveProgress();
     std::string trouble = archive.trouble();
-    if (trouble.empty() && archive.lsn() > 0) return true;
+    if (trouble.empty() && archive.lsn() >= std::max<uint64_t>(vdl, 1)) return true;
     if (archive.is_refused() && !trouble.empty()) return absl::FailedPreconditionError(trouble);
     if (trouble.empty()) trouble = archive.snapshot_trouble();
     const absl::Time now = absl::Now();
@@ -115,7 +122,7 @@ v1::ArchiveProgress AwaitArchive(const GlobalOptions& options, v1::ArchiveProgre
 }
 
 void WarnOfIncompleteArchive(const v1::ArchiveProgress& archive, uint64_t vdl) {
-  std::cerr << "warning: the archive lacks the commits through LSN " << vdl << ": "
+  std::cerr << "warning: the archive may not reach the last commit, LSN " << vdl << ": "
             << (archive.lsn() == 0 ? "the writer could not confirm any restorable state"
                                    : Text("it ends at LSN ", archive.lsn()))
             << (archive.trouble().empty() ? "" : " (" + archive.trouble() + ")") << "\n";
@@ -135,15 +142,16 @@ absl::Status StartArchive(const GlobalOptions& options, const ArchiveFlags& flag
   if (flags.take_over) setting.take_over_in = VolumeEpoch(writer.status.epoch());
   RETURN_IF_ERROR(backup::WriteSetting(writer.address, VolumeId(writer.status.volume()),
                                        writer.status.page_bytes(), setting));
-  ASSIGN_OR_RETURN(const bool is_restorable, AwaitStart(options, setting));
+  ASSIGN_OR_RETURN(const bool is_restorable, AwaitStart(options, setting, writer.status.vdl()));
   if (options.json()) {
     PrintJson(Json({{"archive", setting.to}, {"restorable", is_restorable}}));
     return absl::OkStatus();
   }
   std::cout << "the volume is archived to " << setting.to << "\n";
   if (!is_restorable) {
-    std::cout << "nothing can be restored until the first snapshot is complete: `sextant cluster "
-                 "status` shows its progress\n";
+    std::cout
+        << "the present state cannot be restored until its snapshot is complete: `sextant cluster "
+           "status` shows its progress\n";
   }
   return absl::OkStatus();
 }

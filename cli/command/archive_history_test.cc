@@ -142,6 +142,8 @@ TEST_F(ArchiveHistoryTest, ARestoreFollowsThePromotedRegion) {
   Insert("data/eu", "both");
   ASSERT_TRUE(Await(
       [&] { return At("data/us", "sql --node writer -e 'SELECT v FROM t'").text == "both\n"; }));
+  EXPECT_THAT(At("data/us", "backup stop").text, HasSubstr("region us does not write"));
+  EXPECT_THAT(At("data", "backup stop").text, HasSubstr("holds regions"));
   Must("data/us", "cluster kill writer");
   Insert("data/eu", "lost");
   ASSERT_TRUE(Becomes("data/eu", "up_to_date"));
@@ -155,6 +157,10 @@ TEST_F(ArchiveHistoryTest, ARestoreFollowsThePromotedRegion) {
 
   EXPECT_EQ(Restored(), "both promoted ok ");
   EXPECT_EQ(Restored("--as-of " + before_promotion), "both ok ");
+  const std::string restore =
+      Text("backup restore --overwrite --to ", Path("by-time.db"), " --from ", archive_);
+  EXPECT_THAT(Sextant(restore + " --as-of " + before_promotion).text, HasSubstr("another branch"));
+  EXPECT_THAT(Sextant(restore).text, ::testing::Not(HasSubstr("another branch")));
   const nlohmann::json listed = Listed();
   EXPECT_EQ(listed["holes"].size(), 0u) << listed;
   ASSERT_EQ(listed["branches"].size(), 1u) << listed;
@@ -173,6 +179,9 @@ TEST_F(ArchiveHistoryTest, StartAndStopReportTheTargetThatTheyName) {
   Insert("prod", "last");
   Must("prod", "backup stop");
   EXPECT_EQ(Restored("", "disk/archive"), "first last ok ");
+  Insert("prod", "between");
+  Must("prod", start);
+  EXPECT_EQ(Restored("", "disk/archive"), "first last between ok ");
 }
 
 TEST_F(ArchiveHistoryTest, AnArchiveOfAReleaseGoesOnAcrossAnUpgradeAndBack) {

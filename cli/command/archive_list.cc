@@ -153,15 +153,18 @@ void WarnOfArchive(const Inventory& inventory) {
   }
 }
 
-void WarnOfBranch(const Archive& archive, const backup::Moment& moment) {
+void WarnOfBranch(const Archive& archive, const backup::Moment& moment, Lsn restored) {
   const std::optional<backup::History> history = archive.history();
-  if (!history || moment.lsn == Lsn()) return;
+  if (!history) return;
   const backup::Catalog all = archive.all();
   for (const backup::LogPiece& piece : all.log) {
     const Lsn after = std::max(piece.after, history->EndOf(piece.timeline()).value_or(Lsn()));
-    if (moment.lsn <= after || moment.lsn > piece.through) continue;
+    // A restore by time that ends at a fork may have been meant for the commits after it.
+    const bool is_meant = moment.time_us != 0 ? restored == after && after < piece.through
+                                              : after < moment.lsn && moment.lsn <= piece.through;
+    if (!is_meant || history->EndOf(piece.timeline()) >= piece.through) continue;
     std::cerr << "warning: this is the state of timeline " << FormatTimeline(history->timeline)
-              << ". LSN " << moment.lsn << " also lies on another branch, which `--timeline "
+              << ". That point may also lie on another branch, which `--timeline "
               << FormatTimeline(piece.timeline()) << "` restores\n";
     return;
   }

@@ -14,7 +14,7 @@ nlohmann::ordered_json ArchiveToJson(const backup::Archive& archive,
                                      const backup::Inventory& inventory);
 // On standard error: what keeps the newest state from being restored, or from being trusted.
 void WarnOfArchive(const backup::Inventory& inventory);
-// On standard error: the LSN that was asked for may be that of a commit on a branch.
-void WarnOfBranch(const backup::Archive& archive, const backup::Moment& moment);
+// On standard error: the point that was asked for, and gave `restored`, may lie on a branch.
+void WarnOfBranch(const backup::Archive& archive, const backup::Moment& moment, Lsn restored);
 
 }  // namespace sextant::cli

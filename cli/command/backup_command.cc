@@ -188,7 +188,7 @@ Source SourceOf(const std::shared_ptr<backup::Archive>& archive, const backup::M
             ASSIGN_OR_RETURN(const backup::RestoredDatabase restored,
                              backup::RestoreDatabase(archive.get(), moment, file->fd(),
                                                      file->partial_path(), meter.ForBytes()));
-            WarnOfBranch(*archive, moment);
+            WarnOfBranch(*archive, moment, restored.database.lsn);
             if (!restored.is_proved) {
               std::cerr << "warning: the snapshot that this comes from is not proved\n";
             }

@@ -119,7 +119,7 @@ void PrintRepairReport(const GlobalOptions& options, const RepairReport& report)
   };
   print("no answer   ", absl::StrJoin(report.silent(), ", "));
   print("no segment  ", absl::StrJoin(report.empty(), ", "));
-  print("obstacle    ", report.obstacle());
+  print("to finish   ", report.obstacle());
   print("Start these nodes with their data if you can. If they are lost for good, run:\n  ",
         command);
 }

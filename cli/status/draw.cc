@@ -267,6 +267,7 @@ std::string DrawReaders(const ClusterPicture& picture, const DrawStyle& style) {
 
 // Who would take the writer's place, or why nobody would. Nothing where no reader says.
 std::string DrawNextWriter(const ClusterPicture& picture, const DrawStyle& style) {
+  if (picture.writer.phase == "replaced") return "";  // no node of the region may lead
   if (const ReaderPicture* const next = NextWriter(picture)) {
     return Text("next     ", next->name, " takes over when the writer is gone\n");
   }
