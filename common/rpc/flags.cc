@@ -173,9 +173,12 @@ std::optional<int> ParseFlags(CLI::App* app, int argc, const char* const* argv) 
     for (const std::string_view name : feature::kAll) line += Text(" ", name);
     throw CLI::CallForVersion(line, 0);
   };
-  app->add_flag_callback("--features", print_features,
-                         "Prints the features that `sextant cluster upgrade` compares, and exits.")
-      ->configurable(false);
+  if (app->get_option_no_throw("--features") == nullptr) {
+    app->add_flag_callback(
+           "--features", print_features,
+           "Prints the features that `sextant cluster upgrade` compares, and exits.")
+        ->configurable(false);
+  }
   app->set_config("--config", "", "Reads flags from a YAML file (keys are flag names).")
       ->configurable(false);
   app->config_formatter(std::make_shared<YamlConfig>(app));
