@@ -221,6 +221,18 @@ void DrawRegionChanges(Prng own, RegionPlan* region) {
   region->change = Mean(&own, 7, 10, 4);
 }
 
+// A mirror wakes up after another one has added and used a group, and a disk was lost since.
+void MakeMirrorsLate(Prng own, Plan* plan) {
+  plan->max_lost = std::max(plan->max_lost, 2);
+  if (!plan->is_beyond_budget) plan->max_injured = 2;
+  plan->faults.disk_loss = plan->day / 3;
+  plan->faults.mirror_kill = absl::ZeroDuration();
+  plan->faults.mirror_pause = SpreadMs(&own, 60, 2);
+  plan->faults.pause_high = absl::Milliseconds(400);
+  plan->clients.more_groups = 6;
+  plan->compute.writer.growth.max_volume_bytes = UINT32_MAX;
+}
+
 // On some days the larger mini-transactions reach readers without their bytes, or not at all.
 void DrawMtrLimits(Prng own, compute::MtrLimits* limits) {
   if (!own.OneIn(6)) return;
@@ -305,6 +317,7 @@ Plan DrawPlan(Prng* rng, const RegionChoice& regions) {
   if (regions.is_on) DrawRegion(Apart(*rng, 9), regions.is_daily, &plan);
   if (plan.region.is_on && regions.changes_members)
     DrawRegionChanges(Apart(*rng, 21), &plan.region);
+  if (plan.region.is_on && regions.has_late_mirrors) MakeMirrorsLate(Apart(*rng, 22), &plan);
   if (plan.region.is_on && !regions.copies_pages) {
     plan.storage.upkeep.collect.min_bytes = UINT64_MAX / 2;
   }

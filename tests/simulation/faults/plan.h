@@ -44,6 +44,7 @@ struct RegionChoice {
   bool copies_pages =
       false;               // the log of the first one is collected, so the second one copies pages
   bool is_forced = false;  // three regions, with forced promotions (fencing/)
+  bool has_late_mirrors = false;  // mirrors pause while the volume grows and disks are lost
 };
 
 // A second region, on some days.
