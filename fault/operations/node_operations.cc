@@ -76,7 +76,33 @@ absl::Status NodeOperations::KillZone(const std::string& region, Prng* prng) {
   return deployment_.Kill(region, zone_nodes_);
 }
 
-absl::Status NodeOperations::StartZone() { return deployment_.Start(zone_region_, zone_nodes_); }
+// A group that was added while the zone was down has no segments there, and a later writer counts
+// those members as lost.
+absl::Status NodeOperations::StartZone() {
+  RETURN_IF_ERROR(deployment_.Start(zone_region_, zone_nodes_));
+  for (const std::string& node : zone_nodes_)
+    RETURN_IF_ERROR(ReplaceLostSegments(zone_region_, node));
+  return absl::OkStatus();
+}
+
+absl::Status NodeOperations::ReplaceLostSegments(const std::string& region,
+                                                 const std::string& node) {
+  return deployment_.Await([&]() -> absl::Status {
+    ASSIGN_OR_RETURN(const v1::ComputeStatus leader, deployment_.Leader(region));
+    for (const v1::PgProgress& pg : leader.pgs()) {
+      const auto member = std::ranges::find(pg.members(), node, &v1::MemberProgress::node);
+      if (member == pg.members().end() || member->state() == "streaming") continue;
+      if (member->state() != "lost") {
+        return absl::UnavailableError(
+            Text(region, ": pg ", pg.pg(), " on ", node, " is ", member->state()));
+      }
+      RETURN_IF_ERROR(
+          deployment_.sextant().Run({"segment", "replace", "--wait", "--pg", Text(pg.pg()),
+                                     "--from", node, "--to", node, "--dir", region}));
+    }
+    return absl::OkStatus();
+  });
+}
 
 absl::Status NodeOperations::LoseDisk(const std::string& region, Prng* prng) {
   ASSIGN_OR_RETURN(const v1::ComputeStatus leader, deployment_.AwaitLeader(region));

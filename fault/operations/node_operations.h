@@ -34,6 +34,8 @@ class NodeOperations {
   absl::Status ForceRegion(Prng* prng);
 
  private:
+  // Waits until the node is up to date, and replaces in place what is reported as lost.
+  absl::Status ReplaceLostSegments(const std::string& region, const std::string& node);
   Words AllNodes(const std::string& region) const;
   Words ComputeNodes(const std::string& region) const;
 
