@@ -149,7 +149,8 @@ int Main(int argc, char** argv) {
                "With --regions: the second region has spares, and replaces members")
       ->needs("--regions");
   app.add_flag("--late-mirrors", flags.run.regions.has_late_mirrors,
-               "With --regions: mirrors pause often, while the volume grows and disks are lost")
+               "With --regions: one mirror lags behind the other, while the volume grows and disks "
+               "are lost")
       ->needs("--regions");
   app.add_flag("--copied-regions", flags.run.regions.copies_pages,
                "With --regions: the second region copies pages, where the log is collected")

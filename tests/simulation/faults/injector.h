@@ -57,6 +57,7 @@ class Injector {
   void KeepOneClaimant();
   void KillMirror();
   void PauseMirror();
+  void CutMirrorFromOrigin();
   void KeepOneMirror();
   // --- links
   void CutSomething();

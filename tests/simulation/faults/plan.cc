@@ -221,14 +221,16 @@ void DrawRegionChanges(Prng own, RegionPlan* region) {
   region->change = Mean(&own, 7, 10, 4);
 }
 
-// A mirror wakes up after another one has added and used a group, and a disk was lost since.
+// A mirror catches up after another one has added and used a group, and a disk was lost since.
 void MakeMirrorsLate(Prng own, Plan* plan) {
   plan->max_lost = std::max(plan->max_lost, 2);
   if (!plan->is_beyond_budget) plan->max_injured = 2;
   plan->faults.disk_loss = plan->day / 3;
   plan->faults.mirror_kill = absl::ZeroDuration();
-  plan->faults.mirror_pause = SpreadMs(&own, 60, 2);
-  plan->faults.pause_high = absl::Milliseconds(400);
+  plan->faults.mirror_cut = SpreadMs(&own, 100, 2);
+  plan->faults.partition_high = absl::Milliseconds(600);
+  plan->faults.partition = plan->faults.writer_kill = plan->faults.rival = absl::ZeroDuration();
+  plan->faults.promotion = absl::ZeroDuration();  // a new writer would make both mirrors reopen
   plan->clients.more_groups = 6;
   plan->compute.writer.growth.max_volume_bytes = UINT32_MAX;
 }
