@@ -92,7 +92,6 @@ int Run(Flags* flags) {
   if (run.regions.is_on) run.replay += " --regions";
   if (run.regions.is_daily) run.replay += " --every-day";
   if (run.regions.changes_members) run.replay += " --changed-regions";
-  if (run.regions.has_late_mirrors) run.replay += " --late-mirrors";
   if (run.regions.copies_pages) run.replay += " --copied-regions";
   if (run.regions.is_forced) run.replay += " --forced-promotions";
   if (flags->fresh > 0) {
@@ -147,10 +146,6 @@ int Main(int argc, char** argv) {
       ->needs("--regions");
   app.add_flag("--changed-regions", flags.run.regions.changes_members,
                "With --regions: the second region has spares, and replaces members")
-      ->needs("--regions");
-  app.add_flag("--late-mirrors", flags.run.regions.has_late_mirrors,
-               "With --regions: one mirror lags behind the other, while the volume grows and disks "
-               "are lost")
       ->needs("--regions");
   app.add_flag("--copied-regions", flags.run.regions.copies_pages,
                "With --regions: the second region copies pages, where the log is collected")

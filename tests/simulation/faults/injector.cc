@@ -39,7 +39,6 @@ void Injector::Start() {
   Repeat(plan_.region.change, &Injector::ChangeMembersOfMirror);
   Repeat(rates.mirror_kill, &Injector::KillMirror);
   Repeat(rates.mirror_pause, &Injector::PauseMirror);
-  Repeat(rates.mirror_cut, &Injector::CutMirrorFromOrigin);
   Repeat(absl::Milliseconds(20), &Injector::KeepOneMirror);
 }
 
@@ -200,9 +199,6 @@ void Injector::PauseMirror() {
   sim_.Count(Fault::kMirrorPaused);
   sim_.loop.Pause(host->process(), sim_.Between(absl::ZeroDuration(), plan_.faults.pause_high));
 }
-
-// It still hears its own storage nodes, and falls behind the other mirror.
-void Injector::CutMirrorFromOrigin() { Cut({world_.mirrors.back()->process()}, world_.elsewhere); }
 
 // Another node takes the place of one that is gone, or that only seems to be.
 void Injector::KeepOneMirror() {

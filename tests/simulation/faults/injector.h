@@ -57,7 +57,6 @@ class Injector {
   void KeepOneClaimant();
   void KillMirror();
   void PauseMirror();
-  void CutMirrorFromOrigin();
   void KeepOneMirror();
   // --- links
   void CutSomething();

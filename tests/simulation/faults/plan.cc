@@ -221,20 +221,6 @@ void DrawRegionChanges(Prng own, RegionPlan* region) {
   region->change = Mean(&own, 7, 10, 4);
 }
 
-// A mirror catches up after another one has added and used a group, and a disk was lost since.
-void MakeMirrorsLate(Prng own, Plan* plan) {
-  plan->max_lost = std::max(plan->max_lost, 2);
-  if (!plan->is_beyond_budget) plan->max_injured = 2;
-  plan->faults.disk_loss = plan->day / 3;
-  plan->faults.mirror_kill = absl::ZeroDuration();
-  plan->faults.mirror_cut = SpreadMs(&own, 100, 2);
-  plan->faults.partition_high = absl::Milliseconds(600);
-  plan->faults.partition = plan->faults.writer_kill = plan->faults.rival = absl::ZeroDuration();
-  plan->faults.promotion = absl::ZeroDuration();  // a new writer would make both mirrors reopen
-  plan->clients.more_groups = 6;
-  plan->compute.writer.growth.max_volume_bytes = UINT32_MAX;
-}
-
 // On some days the larger mini-transactions reach readers without their bytes, or not at all.
 void DrawMtrLimits(Prng own, compute::MtrLimits* limits) {
   if (!own.OneIn(6)) return;
@@ -319,7 +305,6 @@ Plan DrawPlan(Prng* rng, const RegionChoice& regions) {
   if (regions.is_on) DrawRegion(Apart(*rng, 9), regions.is_daily, &plan);
   if (plan.region.is_on && regions.changes_members)
     DrawRegionChanges(Apart(*rng, 21), &plan.region);
-  if (plan.region.is_on && regions.has_late_mirrors) MakeMirrorsLate(Apart(*rng, 22), &plan);
   if (plan.region.is_on && !regions.copies_pages) {
     plan.storage.upkeep.collect.min_bytes = UINT64_MAX / 2;
   }

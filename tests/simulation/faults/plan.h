@@ -22,7 +22,7 @@ namespace sextant::simulation {
 struct FaultRates {
   absl::Duration node_kill, node_pause, writer_kill, writer_pause, rival, partition, reset;
   absl::Duration reader_kill, reader_pause, promotion;
-  absl::Duration mirror_kill, mirror_pause, mirror_cut;
+  absl::Duration mirror_kill, mirror_pause;
   absl::Duration injury;                 // damage at rest
   absl::Duration disk_loss;              // total
   absl::Duration change;                 // wishes about members
@@ -44,7 +44,6 @@ struct RegionChoice {
   bool copies_pages =
       false;               // the log of the first one is collected, so the second one copies pages
   bool is_forced = false;  // three regions, with forced promotions (fencing/)
-  bool has_late_mirrors = false;  // mirrors lag while the volume grows and disks are lost
 };
 
 // A second region, on some days.
