@@ -32,11 +32,22 @@ absl::Status CheckMembers(const Deployment& deployment, const std::string& regio
 // Every member that runs has the log that the leader has reported of it.
 absl::Status CheckSegments(const Deployment& deployment, const std::string& region,
                            const v1::ComputeStatus& leader) {
-  const auto nodes =
-      cli::AskStorageNodes(deployment.state(region).StorageAddresses(), deployment.timeout() / 4);
+  const auto is_running = [&](const cli::NodeState& node) {
+    return !node.is_compute() && !deployment.IsDown(region, node.name);
+  };
+  Words addresses;
+  for (const std::string& node : deployment.Nodes(region, is_running)) {
+    addresses.push_back(deployment.EndpointOf(region, node));
+  }
+  std::vector<absl::StatusOr<v1::NodeStatus>> nodes;
+  RETURN_IF_ERROR(deployment.Await([&]() -> absl::Status {
+    nodes = cli::AskStorageNodes(addresses, deployment.timeout() / 4);
+    for (const auto& node : nodes) RETURN_IF_ERROR(node.status());
+    return absl::OkStatus();
+  }));
   const auto has = [&](const v1::PgProgress& pg, const v1::MemberProgress& member) {
     return std::ranges::any_of(nodes, [&](const absl::StatusOr<v1::NodeStatus>& node) {
-      return node.ok() && node->node() == member.node() &&
+      return node->node() == member.node() &&
              std::ranges::any_of(node->segments(), [&](const v1::SegmentStatus& segment) {
                return segment.segment().pg() == pg.pg() && segment.scl() >= member.scl();
              });
