@@ -56,7 +56,8 @@ class CommitTimeTest : public ::testing::Test {
   }
 
   void ExpectExact(const compute::ServedVolume& volume) {
-    for (const auto& [lsn, time] : commits_) {
+    for (const auto& [lsn, commit_time] : commits_) {
+      const auto time = commit_time;  // clang-tidy 14 lets no lambda capture a binding
       absl::StatusOr<Lsn> found;
       ASSERT_TRUE(testing::Await([&] {
         found = volume.AsOfTime(time);
