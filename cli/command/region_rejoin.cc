@@ -5,6 +5,8 @@
 // wrote must not get the chance to write again.
 #include "cli/command/region_rejoin.h"
 
+#include <grpcpp/channel.h>
+
 #include <filesystem>
 #include <fstream>
 #include <iomanip>

@@ -1,6 +1,7 @@
 // See storage_export.h.
 #include "cli/command/storage_export.h"
 
+#include <grpcpp/channel.h>
 #include <grpcpp/grpcpp.h>
 
 #include <map>
