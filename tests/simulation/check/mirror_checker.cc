@@ -5,7 +5,7 @@
 
 namespace sextant::simulation {
 
-void MirrorChecker::Published(int reader, VolumeEpoch epoch, Lsn vdl) {
+void MirrorChecker::Published(int /*reader*/, VolumeEpoch /*epoch*/, Lsn vdl) {
   if (!facts_.do_mirrors_change_members || vdl <= shown_) return;
   std::set<PgId> moved;
   const auto& records = facts_.history.records();
@@ -19,7 +19,7 @@ void MirrorChecker::Published(int reader, VolumeEpoch epoch, Lsn vdl) {
   for (const PgId pg : moved) CheckHeld(pg);
 }
 
-void MirrorChecker::Durable(NodeNo node, const storage::StoreWrite& write) {
+void MirrorChecker::Durable(NodeNo /*node*/, const storage::StoreWrite& write) {
   for (const storage::SegmentState& state : write.states) {
     if (tails_.contains(state.segment.pg)) CheckHeld(state.segment.pg);
   }
