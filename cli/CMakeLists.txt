@@ -1,3 +1,6 @@
+add_subdirectory(cluster)
+add_subdirectory(fault)
+
 find_package(CURL REQUIRED)
 
 # sextant_cli: what the command does, without its flags.

@@ -4,8 +4,9 @@
 sextant_library(sextant_client RPC
                 ALONE moment_text.cc
                 SOURCES access.cc append_pipe.cc channel_stream.cc convert.cc directory.cc errors.cc held_point.cc log_follower.cc network.cc
-                        node_book.cc node_report.cc retry.cc session.cc sql_calls.cc sql_stream.cc statement_kind.cc volume.cc volume_calls.cc volume_scan.cc
-                DEPS sextant_access sextant_base sextant_channel sextant_connect sextant_proto sextant_run)
+                        node_book.cc node_report.cc retry.cc session.cc sql_calls.cc sql_stream.cc volume.cc volume_calls.cc volume_scan.cc
+                DEPS sextant_access sextant_base sextant_channel sextant_connect sextant_proto sextant_run
+                     sextant_sql_text)
 
 # sextant::client, for programs elsewhere. A header that they may include is a line here, and is installed.
 sextant_public_library(client TARGET sextant_client HEADERS
@@ -18,9 +19,15 @@ sextant_public_library(client TARGET sextant_client HEADERS
   client/volume_types.h
   common/base/status.h)
 
-sextant_test(client_rules_test WHOLE SOURCES errors_test.cc node_book_test.cc retry_test.cc statement_kind_test.cc
+sextant_test(client_rules_test WHOLE SOURCES errors_test.cc node_book_test.cc retry_test.cc
              DEPS sextant_client)
 sextant_test(client_session_test RPC WHOLE
              SOURCES directory_test.cc quiet_session_test.cc session_state_test.cc session_test.cc volume_test.cc
              DEPS sextant_client sextant_compute_service sextant_embedded sextant_fault_tools sextant_sql_service
                   sextant_sql_testing sextant_testing)
+
+if(NOT SEXTANT_CLIENT_ONLY)
+  add_subdirectory(admin)
+  add_subdirectory(extension)
+  add_subdirectory(routes)
+endif()

@@ -4,7 +4,7 @@
 #include <cstdlib>
 #include <fstream>
 
-#include "access/authorization.h"
+#include "common/auth/authorization.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/channel.h"

@@ -5,9 +5,9 @@
 
 #include <filesystem>
 
-#include "client/two_nodes_testing.h"
-#include "common/testing/await.h"
-#include "fault/relay/relay.h"
+#include "cli/cluster/relay.h"
+#include "tests/support/await.h"
+#include "tests/support/two_nodes_testing.h"
 
 namespace sextant::client {
 namespace {

@@ -12,7 +12,8 @@ constexpr absl::Duration kLongestPause = absl::Milliseconds(500);
 Verdict JudgeLoss(const Setback& setback) {
   const bool is_begun = setback.kind == Setback::Kind::kLost;
   if (is_begun && setback.may_have_committed) return Verdict::kReportUnknown;
-  if (setback.was_in_transaction) return Verdict::kReportLostTransaction;  // it died with the session
+  if (setback.was_in_transaction)
+    return Verdict::kReportLostTransaction;  // it died with the session
   return setback.was_shown ? Verdict::kReport : Verdict::kRetryElsewhere;
 }
 

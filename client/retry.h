@@ -1,7 +1,7 @@
 // What to do when a request went wrong: the rules, apart from any transport. Core.
 //
-// The one law: a request is sent again only if it is certain that nothing of it took effect, or that
-// repeating it changes nothing. A commit whose outcome is unknown is never sent again; it is
+// The one law: a request is sent again only if it is certain that nothing of it took effect, or
+// that repeating it changes nothing. A commit whose outcome is unknown is never sent again; it is
 // reported as such.
 #pragma once
 
@@ -41,7 +41,8 @@ enum class Verdict {
 };
 Verdict Judge(const Setback& setback);
 
-// Growing, jittered pauses between attempts: 0 at first, then up to 10 ms, doubling to half a second.
+// Growing, jittered pauses between attempts: 0 at first, then up to 10 ms, doubling to half a
+// second.
 class Backoff {
  public:
   explicit Backoff(uint64_t seed) : prng_(seed) {}

@@ -30,10 +30,8 @@ TEST(Judge, ATransactionDiesWithItsSessionUnlessItsEndWasUnderWay) {
 }
 
 Setback Answered(absl::StatusCode code, bool is_retriable = true) {
-  return {.kind = Kind::kAnswered,
-          .code = code,
-          .is_retriable = is_retriable,
-          .is_nothing_done = true};
+  return {
+      .kind = Kind::kAnswered, .code = code, .is_retriable = is_retriable, .is_nothing_done = true};
 }
 
 TEST(Judge, AnswersThatMayBeRepeated) {

@@ -6,8 +6,8 @@
 
 #include "client/convert.h"
 #include "client/sql_calls.h"
-#include "client/two_nodes_testing.h"
-#include "common/testing/await.h"
+#include "tests/support/await.h"
+#include "tests/support/two_nodes_testing.h"
 
 namespace sextant::client {
 namespace {

@@ -10,9 +10,9 @@
 
 #include "absl/time/clock.h"
 #include "client/channel_stream.h"
-#include "client/two_nodes_testing.h"
 #include "common/base/text.h"
-#include "common/testing/await.h"
+#include "tests/support/await.h"
+#include "tests/support/two_nodes_testing.h"
 
 namespace sextant::client {
 namespace {

@@ -6,10 +6,10 @@
 
 #include "client/errors.h"
 #include "client/node_finder.h"
-#include "client/statement_kind.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/thread.h"
+#include "common/sql/statement_kind.h"
 
 namespace sextant::client {
 namespace {

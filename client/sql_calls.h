@@ -27,8 +27,8 @@
 #include "client/options.h"
 #include "client/retry.h"
 #include "client/sql_stream.h"
-#include "client/statement_kind.h"
 #include "common/base/instant.h"
+#include "common/sql/statement_kind.h"
 #include "sextant/v1/sql.pb.h"
 
 namespace sextant::client {

@@ -23,8 +23,8 @@ absl::StatusOr<v1::ScanRequest> ScanRequestOf(const Moment& moment) {
   return absl::OutOfRangeError("snapshot too old: there was no commit yet");
 }
 
-// Hands over the pages of a response from `*next` on, and moves it past them. False: `take` wants no
-// more.
+// Hands over the pages of a response from `*next` on, and moves it past them. False: `take` wants
+// no more.
 bool TakePages(const v1::ScanResponse& response, const Volume::TakePage& take, uint64_t* next) {
   std::string zeros;  // an empty image stands for them
   uint64_t page = response.first();

@@ -7,10 +7,10 @@
 #include <mutex>
 #include <vector>
 
-#include "client/volume_nodes_testing.h"
 #include "common/run/thread.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "tests/support/volume_nodes_testing.h"
 
 namespace sextant::client {
 namespace {

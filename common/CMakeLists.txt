@@ -6,10 +6,14 @@ sextant_core_library(sextant_base
                      DEPS absl::status absl::statusor absl::strings absl::time)
 
 if(NOT SEXTANT_CLIENT_ONLY)
+  add_subdirectory(binlog)
   add_subdirectory(failpoint)
   add_subdirectory(json)
-  add_subdirectory(testing)
+  add_subdirectory(recovery)
+  add_subdirectory(sqlite)
 endif()
+add_subdirectory(auth)
+add_subdirectory(sql)
 add_subdirectory(run)
 add_subdirectory(channel)
 add_subdirectory(rpc)
@@ -18,10 +22,10 @@ sextant_test(common_test WHOLE
              SOURCES base/check_test.cc base/coding_test.cc base/crc32c_test.cc base/histogram_test.cc
                      base/values_test.cc json/json_text_test.cc log/batch_test.cc log/format_test.cc
                      log/record_test.cc page/delta_test.cc protocol/mtr_codec_test.cc quorum/quorum_test.cc
-                     testing/record_chain_test.cc volume/region_claim_test.cc volume/truncations_test.cc volume/volume_model_test.cc
+                     volume/region_claim_test.cc volume/truncations_test.cc volume/volume_model_test.cc
                      page/time_stamp_test.cc
              DEPS sextant_base sextant_json sextant_testing)
 sextant_test(channel_test WHOLE
              SOURCES channel/connection_test.cc channel/frames_test.cc channel/shared_port_test.cc run/thread_test.cc
-                     run/timer_queue_test.cc
+                     run/timer_queue_test.cc run/worker_pool_test.cc
              DEPS sextant_channel sextant_run sextant_testing)

@@ -19,7 +19,7 @@ if [[ -n "$stamp" ]]; then
   touch "$stamp.next"
 fi
 
-mapfile -t files < <(find access backup bench cli cluster common compute-node doors edge-node embedded extension fault \
+mapfile -t files < <(find backup bench cli common compute-node edge-node frontend \
   storage-node tests \( -name '*.h' -o -name '*.cc' \) "${changed[@]}" -print | sort)
 if ((${#files[@]} > 0)); then
   clang-format "${mode[@]}" "${files[@]}" || { echo "format: run 'make format'" >&2; exit 1; }

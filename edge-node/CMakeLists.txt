@@ -15,24 +15,7 @@ sextant_library(sextant_edge_sessions RPC
                 SOURCES sessions/edge_logins.cc sessions/edge_sessions.cc sessions/sql_messages.cc
                 DEPS sextant_regions sextant_access sextant_rpc sextant_sql sextant_sql_service)
 
-# sextant_etcd_proto: generated code in a library of its own, compiled without our warnings.
-set(etcd ${PROJECT_BINARY_DIR}/edge-node/routes/etcd)
-add_custom_command(
-  OUTPUT ${etcd}.pb.cc ${etcd}.pb.h ${etcd}.grpc.pb.cc ${etcd}.grpc.pb.h
-  COMMAND ${PROTOC} -I ${PROJECT_SOURCE_DIR} --cpp_out=${PROJECT_BINARY_DIR} --grpc_out=${PROJECT_BINARY_DIR}
-          --plugin=protoc-gen-grpc=${GRPC_CPP_PLUGIN} ${CMAKE_CURRENT_SOURCE_DIR}/routes/etcd.proto
-  DEPENDS routes/etcd.proto
-  COMMENT "protoc etcd.proto")
-file(CONFIGURE OUTPUT ${etcd}.cc CONTENT
-     "#include \"edge-node/routes/etcd.pb.cc\"\n#include \"edge-node/routes/etcd.grpc.pb.cc\"\n" @ONLY)
-add_library(sextant_etcd_proto STATIC ${etcd}.cc ${etcd}.pb.h ${etcd}.grpc.pb.h)
-target_include_directories(sextant_etcd_proto SYSTEM PUBLIC ${PROJECT_BINARY_DIR})
-target_link_libraries(sextant_etcd_proto PUBLIC gRPC::grpc++ protobuf::libprotobuf)
-sextant_reads_headers(sextant_etcd_proto rpc)
-
-# sextant_edge_routes: routes in an etcd, as the command writes them. sextant_route_watch: as edges follow them.
-sextant_library(sextant_edge_routes RPC SOURCES routes/etcd_client.cc routes/route_record.cc
-                DEPS sextant_etcd_proto sextant_rpc sextant_router sextant_json)
+# sextant_route_watch: follows the routes in an etcd.
 sextant_library(sextant_route_watch RPC SOURCES routes/route_watch.cc DEPS sextant_edge_routes sextant_regions)
 
 sextant_binary(sextant-edge-node RPC SOURCES server/main.cc server/edge_flags.cc server/edge_node.cc server/edge_status.cc

@@ -6,8 +6,8 @@
 #include <string>
 
 #include "common/base/text.h"
-#include "common/testing/temporary_folder.h"
 #include "tests/integration/command.h"
+#include "tests/support/temporary_folder.h"
 
 namespace sextant::testing {
 namespace {

@@ -1,11 +1,11 @@
 // See database_scan.h.
 #include "backup/files/database_scan.h"
 
-#include "backup/moments/setting.h"
+#include "backup/archive/setting.h"
 #include "client/volume.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "compute-node/sql/page_one.h"
+#include "common/sqlite/page_one.h"
 
 namespace sextant::backup {
 namespace {

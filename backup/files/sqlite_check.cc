@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <memory>
 
-#include "compute-node/sql/newer_functions.h"
+#include "common/sqlite/newer_functions.h"
 
 namespace sextant::backup {
 

@@ -10,7 +10,7 @@
 #include "backup/files/whole_file.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "compute-node/sql/page_one.h"
+#include "common/sqlite/page_one.h"
 
 namespace sextant::backup {
 namespace {

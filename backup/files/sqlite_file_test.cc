@@ -7,9 +7,9 @@
 #include <filesystem>
 #include <fstream>
 
-#include "common/testing/status_matchers.h"
-#include "common/testing/temporary_folder.h"
-#include "compute-node/sql/page_one.h"
+#include "common/sqlite/page_one.h"
+#include "tests/support/status_matchers.h"
+#include "tests/support/temporary_folder.h"
 
 namespace sextant::backup {
 namespace {

@@ -6,9 +6,9 @@
 #include "backup/files/sqlite_file.h"
 #include "backup/files/volume_export.h"
 #include "backup/files/volume_import.h"
-#include "backup/files/volume_server_testing.h"
-#include "common/testing/status_matchers.h"
-#include "common/testing/temporary_folder.h"
+#include "tests/support/status_matchers.h"
+#include "tests/support/temporary_folder.h"
+#include "tests/support/volume_server_testing.h"
 
 namespace sextant::backup {
 namespace {

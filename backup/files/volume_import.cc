@@ -7,10 +7,10 @@
 #include <utility>
 #include <vector>
 
-#include "backup/moments/setting.h"
+#include "backup/archive/setting.h"
 #include "client/volume.h"
 #include "common/base/status.h"
-#include "compute-node/sql/page_one.h"
+#include "common/sqlite/page_one.h"
 
 namespace sextant::backup {
 namespace {

@@ -7,8 +7,8 @@
 #include <fstream>
 #include <optional>
 
-#include "common/testing/status_matchers.h"
-#include "common/testing/temporary_folder.h"
+#include "tests/support/status_matchers.h"
+#include "tests/support/temporary_folder.h"
 
 namespace sextant::backup {
 namespace {

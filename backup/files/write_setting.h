@@ -6,7 +6,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "backup/moments/setting.h"
+#include "backup/archive/setting.h"
 
 namespace sextant::backup {
 

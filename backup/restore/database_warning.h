@@ -6,8 +6,8 @@
 #include <algorithm>
 #include <string>
 
-#include "backup/moments/catalog.h"
-#include "backup/target/archive.h"
+#include "backup/archive/catalog.h"
+#include "backup/store/archive.h"
 
 namespace sextant::backup {
 

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "backup/moments/timeline.h"
+#include "backup/archive/timeline.h"
 #include "common/base/status.h"
 
 namespace sextant::backup {

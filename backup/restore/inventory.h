@@ -8,8 +8,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "backup/moments/catalog.h"
-#include "backup/target/archive.h"
+#include "backup/archive/catalog.h"
+#include "backup/store/archive.h"
 
 namespace sextant::backup {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "backup/target/archive.h"
+#include "backup/store/archive.h"
 
 namespace sextant::backup {
 

@@ -5,10 +5,10 @@
 
 #include <cerrno>
 
+#include "backup/archive/setting.h"
 #include "backup/files/whole_file.h"
-#include "backup/moments/setting.h"
 #include "common/base/status.h"
-#include "compute-node/sql/page_one.h"
+#include "common/sqlite/page_one.h"
 
 namespace sextant::backup {
 

@@ -9,14 +9,14 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "backup/archive/catalog.h"
+#include "backup/archive/log_run.h"
+#include "backup/archive/moment.h"
+#include "backup/archive/page_index.h"
+#include "backup/archive/time_limit.h"
 #include "backup/files/database_scan.h"
-#include "backup/moments/catalog.h"
-#include "backup/moments/log_run.h"
-#include "backup/moments/moment.h"
-#include "backup/moments/page_index.h"
-#include "backup/moments/time_limit.h"
 #include "backup/restore/page_file.h"
-#include "backup/target/archive.h"
+#include "backup/store/archive.h"
 
 namespace sextant::backup {
 

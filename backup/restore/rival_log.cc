@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "backup/moments/log_run.h"
+#include "backup/archive/log_run.h"
 #include "common/base/crc32c.h"
 #include "common/base/status.h"
 #include "common/base/text.h"

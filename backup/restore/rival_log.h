@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "backup/moments/object_names.h"
-#include "backup/target/archive.h"
+#include "backup/archive/object_names.h"
+#include "backup/store/archive.h"
 
 namespace sextant::backup {
 

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "absl/time/clock.h"
-#include "cluster/status_client.h"
+#include "client/admin/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 

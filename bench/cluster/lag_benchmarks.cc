@@ -1,6 +1,6 @@
 // Readers: how long after its commit a write becomes visible, against the rate of writes.
 #include "bench/cluster/measured_load.h"
-#include "cluster/status_client.h"
+#include "client/admin/status_client.h"
 #include "common/base/status.h"
 
 namespace sextant::bench {

@@ -9,7 +9,7 @@
 #include "bench/cluster/bench_cluster.h"
 #include "bench/cluster/benchmarks.h"
 #include "bench/initialize.h"
-#include "cluster/end_on_signal.h"
+#include "cli/cluster/end_on_signal.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
 

@@ -17,7 +17,7 @@
 #include "common/base/check.h"
 #include "common/base/prng.h"
 #include "common/base/text.h"
-#include "doors/mysql/mysql_client.h"
+#include "frontend/mysql/mysql_client.h"
 
 namespace sextant::bench {
 namespace {

@@ -9,9 +9,9 @@
 #include "common/base/check.h"
 #include "common/base/text.h"
 #include "compute-node/sql/connection.h"
-#include "compute-node/sql/testing/memory_volume.h"
-#include "compute-node/sql/testing/query.h"
-#include "compute-node/sql/testing/sql_client.h"
+#include "tests/support/sql/memory_volume.h"
+#include "tests/support/sql/query.h"
+#include "tests/support/sql/sql_client.h"
 
 namespace sextant::sql {
 namespace {

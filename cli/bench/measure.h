@@ -8,7 +8,7 @@
 #include "absl/strings/str_format.h"
 #include "cli/bench/bench.h"
 #include "cli/bench/load_generator.h"
-#include "cluster/status_client.h"
+#include "client/admin/status_client.h"
 
 namespace sextant::cli {
 

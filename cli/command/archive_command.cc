@@ -14,7 +14,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/time/clock.h"
 #include "backup/files/write_setting.h"
-#include "backup/target/s3_target.h"
+#include "backup/store/s3_target.h"
 #include "cli/command/compute_nodes.h"
 #include "common/base/status.h"
 #include "common/base/text.h"

@@ -7,7 +7,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "backup/target/archive.h"
+#include "backup/store/archive.h"
 #include "cli/command/context.h"
 
 namespace sextant::cli {

@@ -7,8 +7,8 @@
 #include <set>
 
 #include "absl/time/clock.h"
-#include "cli/command/command_testing.h"
-#include "common/testing/await.h"
+#include "tests/support/await.h"
+#include "tests/support/command_testing.h"
 
 namespace sextant::cli {
 namespace {

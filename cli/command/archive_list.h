@@ -3,9 +3,9 @@
 
 #include <nlohmann/json.hpp>
 
-#include "backup/moments/moment.h"
+#include "backup/archive/moment.h"
 #include "backup/restore/inventory.h"
-#include "backup/target/archive.h"
+#include "backup/store/archive.h"
 
 namespace sextant::cli {
 

@@ -4,7 +4,7 @@
 #include <CLI/CLI.hpp>
 #include <functional>
 
-#include "backup/moments/moment.h"
+#include "backup/archive/moment.h"
 
 namespace sextant::cli {
 

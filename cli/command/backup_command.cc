@@ -4,13 +4,13 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/time/clock.h"
-#include "backup/archive/backup.h"
 #include "backup/files/sqlite_check.h"
 #include "backup/files/sqlite_file.h"
 #include "backup/files/whole_file.h"
+#include "backup/full/backup.h"
 #include "backup/restore/replay.h"
-#include "backup/target/s3_target.h"
-#include "backup/target/secure_mark.h"
+#include "backup/store/s3_target.h"
+#include "backup/store/secure_mark.h"
 #include "cli/command/archive_command.h"
 #include "cli/command/archive_list.h"
 #include "cli/command/as_of.h"

@@ -4,8 +4,8 @@
 #include <filesystem>
 #include <fstream>
 
-#include "cli/command/command_testing.h"
-#include "common/testing/await.h"
+#include "tests/support/await.h"
+#include "tests/support/command_testing.h"
 
 namespace sextant::cli {
 namespace {

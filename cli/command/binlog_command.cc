@@ -7,9 +7,9 @@
 #include "cli/command/context.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/binlog/describe.h"
 #include "common/rpc/channel.h"
 #include "common/rpc/status.h"
-#include "compute-node/binlog/log/describe.h"
 #include "sextant/v1/binlog.grpc.pb.h"
 
 namespace sextant::cli {

@@ -1,8 +1,8 @@
 // `sextant certificate make`: certificates for nodes and operators of a cluster that is not local.
 #include <iostream>
 
-#include "access/certificate.h"
 #include "cli/command/context.h"
+#include "common/auth/certificate.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 

@@ -5,14 +5,14 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/time/clock.h"
+#include "cli/cluster/launch_command.h"
+#include "cli/cluster/local_cluster.h"
+#include "cli/cluster/regions.h"
+#include "cli/cluster/security.h"
 #include "cli/command/cluster_start.h"
 #include "cli/command/cluster_status.h"
 #include "cli/command/context.h"
 #include "cli/command/region_start.h"
-#include "cluster/launch_command.h"
-#include "cluster/local_cluster.h"
-#include "cluster/regions.h"
-#include "cluster/security.h"
 #include "common/base/byte_size.h"
 #include "common/base/status.h"
 #include "common/base/text.h"

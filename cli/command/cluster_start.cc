@@ -8,8 +8,8 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
-#include "cluster/programs.h"
-#include "cluster/status_client.h"
+#include "cli/cluster/programs.h"
+#include "client/admin/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 

@@ -6,7 +6,7 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "cluster/local_cluster.h"
+#include "cli/cluster/local_cluster.h"
 
 namespace sextant::cli {
 

@@ -8,11 +8,11 @@
 #include <iostream>
 
 #include "absl/time/clock.h"
+#include "cli/cluster/regions.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/region_list.h"
 #include "cli/status/draw.h"
-#include "cluster/regions.h"
-#include "cluster/status_client.h"
+#include "client/admin/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"

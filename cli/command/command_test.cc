@@ -3,7 +3,7 @@
 
 #include <filesystem>
 
-#include "cli/command/command_testing.h"
+#include "tests/support/command_testing.h"
 
 namespace sextant::cli {
 namespace {

@@ -5,7 +5,7 @@
 #include <set>
 #include <utility>
 
-#include "cluster/status_client.h"
+#include "client/admin/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 

@@ -6,7 +6,7 @@
 
 #include "absl/status/statusor.h"
 #include "cli/command/context.h"
-#include "cluster/picture.h"
+#include "client/admin/picture.h"
 
 namespace sextant::cli {
 

@@ -3,8 +3,8 @@
 
 #include <iostream>
 
+#include "cli/cluster/security.h"
 #include "client/access.h"
-#include "cluster/security.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/json/json_text.h"

@@ -10,7 +10,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "cluster/cluster_state.h"
+#include "cli/cluster/cluster_state.h"
 
 namespace sextant::cli {
 

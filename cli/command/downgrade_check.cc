@@ -7,13 +7,13 @@
 #include <utility>
 #include <variant>
 
-#include "access/user_table.h"
-#include "backup/moments/setting.h"
+#include "backup/archive/setting.h"
+#include "cli/cluster/programs.h"
 #include "cli/command/compute_nodes.h"
+#include "client/admin/status_client.h"
 #include "client/session.h"
 #include "client/volume.h"
-#include "cluster/programs.h"
-#include "cluster/status_client.h"
+#include "common/auth/user_table.h"
 #include "common/base/features.h"
 #include "common/base/status.h"
 #include "common/base/text.h"

@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "cluster/cluster_state.h"
-#include "cluster/feature_use.h"
-#include "cluster/launch_command.h"
+#include "cli/cluster/cluster_state.h"
+#include "cli/cluster/launch_command.h"
+#include "client/admin/feature_use.h"
 
 namespace sextant::cli {
 

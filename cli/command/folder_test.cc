@@ -8,9 +8,9 @@
 #include <filesystem>
 #include <vector>
 
-#include "cli/command/command_testing.h"
-#include "cluster/cluster_state.h"
-#include "common/testing/live_folder.h"
+#include "cli/cluster/cluster_state.h"
+#include "tests/support/command_testing.h"
+#include "tests/support/live_folder.h"
 
 namespace sextant::cli {
 namespace {

@@ -3,7 +3,7 @@
 #include <memory>
 
 #include "cli/command/context.h"
-#include "cluster/status_client.h"
+#include "client/admin/status_client.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
 

@@ -14,10 +14,10 @@
 #include <vector>
 
 #include "common/base/text.h"
-#include "common/testing/temporary_folder.h"
-#include "compute-node/server/sql_service.h"
-#include "compute-node/sql/testing/memory_volume.h"
-#include "compute-node/sql/testing/sql_client.h"
+#include "compute-node/service/sql_service.h"
+#include "tests/support/sql/memory_volume.h"
+#include "tests/support/sql/sql_client.h"
+#include "tests/support/temporary_folder.h"
 
 namespace sextant::cli {
 namespace {

@@ -5,8 +5,8 @@
 
 #include <filesystem>
 
-#include "cli/command/command_testing.h"
-#include "common/testing/await.h"
+#include "tests/support/await.h"
+#include "tests/support/command_testing.h"
 
 namespace sextant::cli {
 namespace {

@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "absl/strings/str_format.h"
-#include "cluster/region_json.h"
-#include "cluster/regions.h"
-#include "cluster/status_client.h"
+#include "cli/cluster/regions.h"
+#include "client/admin/region_json.h"
+#include "client/admin/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/json/json_text.h"

@@ -6,7 +6,7 @@
 
 #include "absl/status/statusor.h"
 #include "cli/command/context.h"
-#include "cluster/region_views.h"
+#include "client/admin/region_views.h"
 
 namespace sextant::cli {
 

@@ -16,22 +16,22 @@
 #include <utility>
 
 #include "absl/time/clock.h"
+#include "cli/cluster/local_cluster.h"
+#include "cli/cluster/regions.h"
 #include "cli/command/cluster_start.h"
 #include "cli/command/region_list.h"
 #include "cli/command/storage_export.h"
 #include "cli/sql/progress_meter.h"
-#include "cluster/compute_client.h"
-#include "cluster/local_cluster.h"
-#include "cluster/regions.h"
-#include "cluster/status_client.h"
+#include "client/admin/compute_client.h"
+#include "client/admin/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/recovery/rejoin.h"
 #include "common/rpc/channel.h"
 #include "common/rpc/flag_checks.h"
 #include "common/rpc/redo_wire.h"
 #include "common/rpc/status.h"
 #include "common/rpc/storage_wire.h"
-#include "compute-node/recovery/rejoin.h"
 #include "sextant/v1/redo.grpc.pb.h"
 
 namespace sextant::cli {

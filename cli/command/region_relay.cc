@@ -8,12 +8,12 @@
 #include <utility>
 
 #include "absl/time/clock.h"
-#include "cluster/distances.h"
-#include "cluster/region_links.h"
-#include "cluster/regions.h"
+#include "cli/cluster/distances.h"
+#include "cli/cluster/region_links.h"
+#include "cli/cluster/regions.h"
+#include "cli/cluster/relay.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "fault/relay/relay.h"
 
 namespace sextant::cli {
 namespace {

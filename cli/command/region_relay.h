@@ -1,6 +1,6 @@
 // The relay that puts regions at a distance, `sextant region relay`: between those of one machine
-// (cluster/distances.h), where `sextant cluster up --latency` starts it in the background, or in
-// front of one region.
+// (cli/cluster/distances.h), where `sextant cluster up --latency` starts it in the background, or
+// in front of one region.
 #pragma once
 
 #include <string>

@@ -6,10 +6,10 @@
 #include <set>
 #include <utility>
 
+#include "cli/cluster/distances.h"
+#include "cli/cluster/regions.h"
 #include "cli/command/cluster_start.h"
 #include "cli/command/region_relay.h"
-#include "cluster/distances.h"
-#include "cluster/regions.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 

@@ -8,14 +8,14 @@
 #include <iostream>
 
 #include "absl/time/clock.h"
-#include "access/user_table.h"
 #include "backup/files/sqlite_file.h"
 #include "backup/files/volume_import.h"
+#include "cli/cluster/local_cluster.h"
+#include "cli/cluster/security.h"
 #include "cli/command/cluster_start.h"
 #include "cli/command/context.h"
 #include "cli/sql/progress_meter.h"
-#include "cluster/local_cluster.h"
-#include "cluster/security.h"
+#include "common/auth/user_table.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/channel.h"

@@ -8,11 +8,11 @@
 #include <vector>
 
 #include "absl/time/clock.h"
+#include "cli/cluster/programs.h"
 #include "cli/command/cluster_start.h"
-#include "cluster/compute_client.h"
-#include "cluster/programs.h"
-#include "cluster/status_client.h"
-#include "cluster/wholeness.h"
+#include "client/admin/compute_client.h"
+#include "client/admin/status_client.h"
+#include "client/admin/wholeness.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 

@@ -8,8 +8,8 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "cli/cluster/local_cluster.h"
 #include "cli/command/compute_nodes.h"
-#include "cluster/local_cluster.h"
 
 namespace sextant::cli {
 

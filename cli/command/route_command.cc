@@ -5,19 +5,19 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_join.h"
-#include "access/user_book.h"
+#include "cli/cluster/regions.h"
 #include "cli/command/context.h"
 #include "cli/command/edge_routes.h"
 #include "cli/command/route_options.h"
-#include "cluster/regions.h"
+#include "client/routes/etcd_client.h"
+#include "client/routes/everybody.h"
+#include "client/routes/route_record.h"
+#include "common/auth/user_book.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/json/json_text.h"
 #include "common/rpc/flag_checks.h"
 #include "common/rpc/tls.h"
-#include "edge-node/router/router.h"
-#include "edge-node/routes/etcd_client.h"
-#include "edge-node/routes/route_record.h"
 
 namespace sextant::cli {
 namespace {

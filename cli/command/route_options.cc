@@ -3,9 +3,9 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
+#include "client/routes/etcd_client.h"
+#include "client/routes/route_record.h"
 #include "common/base/text.h"
-#include "edge-node/routes/etcd_client.h"
-#include "edge-node/routes/route_record.h"
 
 namespace sextant::cli {
 

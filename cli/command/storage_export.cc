@@ -10,11 +10,11 @@
 #include "absl/time/clock.h"
 #include "backup/files/volume_export.h"
 #include "cli/command/compute_nodes.h"
-#include "cluster/status_client.h"
+#include "client/admin/status_client.h"
 #include "common/base/status.h"
+#include "common/recovery/stored_volume.h"
 #include "common/rpc/status.h"
 #include "common/rpc/storage_wire.h"
-#include "compute-node/recovery/stored_volume.h"
 #include "sextant/v1/storage.grpc.pb.h"
 
 namespace sextant::cli {

@@ -7,12 +7,12 @@
 #include <memory>
 #include <utility>
 
+#include "cli/cluster/local_cluster.h"
+#include "cli/cluster/programs.h"
+#include "cli/cluster/regions.h"
 #include "cli/command/context.h"
 #include "cli/command/downgrade_check.h"
 #include "cli/command/rolling_restart.h"
-#include "cluster/local_cluster.h"
-#include "cluster/programs.h"
-#include "cluster/regions.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/channel.h"

@@ -4,13 +4,13 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "access/secret.h"
-#include "access/user_book.h"
-#include "access/user_table.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
 #include "cli/command/route_options.h"
 #include "client/session.h"
+#include "common/auth/secret.h"
+#include "common/auth/user_book.h"
+#include "common/auth/user_table.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/tls.h"

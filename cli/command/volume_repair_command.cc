@@ -9,7 +9,7 @@
 #include "absl/time/clock.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
-#include "cluster/compute_client.h"
+#include "client/admin/compute_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"

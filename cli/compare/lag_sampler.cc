@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/time/clock.h"
-#include "cluster/status_client.h"
+#include "client/admin/status_client.h"
 
 namespace sextant::cli {
 namespace {

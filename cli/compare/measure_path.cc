@@ -7,9 +7,9 @@
 #include "cli/compare/commit_ledger.h"
 #include "cli/compare/compare.h"
 #include "cli/compare/lag_sampler.h"
+#include "client/admin/compute_client.h"
+#include "client/admin/status_client.h"
 #include "client/session.h"
-#include "cluster/compute_client.h"
-#include "cluster/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 

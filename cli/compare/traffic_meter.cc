@@ -19,7 +19,7 @@
 #include <string>
 #include <utility>
 
-#include "cluster/process.h"
+#include "cli/cluster/process.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 

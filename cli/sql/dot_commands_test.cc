@@ -12,7 +12,7 @@
 #include "cli/sql/error_place.h"
 #include "cli/sql/import_source.h"
 #include "cli/sql/pager.h"
-#include "cli/sql/shell_testing.h"
+#include "tests/support/shell_testing.h"
 
 namespace sextant::cli {
 namespace {

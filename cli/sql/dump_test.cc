@@ -7,7 +7,7 @@
 #include <sstream>
 #include <utility>
 
-#include "cli/sql/shell_testing.h"
+#include "tests/support/shell_testing.h"
 
 namespace sextant::cli {
 namespace {

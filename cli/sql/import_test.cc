@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "cli/sql/parameters.h"
-#include "cli/sql/shell_testing.h"
+#include "tests/support/shell_testing.h"
 
 namespace sextant::cli {
 namespace {

@@ -17,10 +17,10 @@
 #include "cli/sql/progress_meter.h"
 #include "cli/sql/prompt.h"
 #include "cli/sql/value_text.h"
-#include "client/statement_kind.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/base/utf8.h"
+#include "common/sql/statement_kind.h"
 
 namespace sextant::cli {
 namespace {

@@ -7,8 +7,8 @@
 #include <algorithm>
 #include <fstream>
 
-#include "cli/sql/shell_testing.h"
 #include "common/base/text.h"
+#include "tests/support/shell_testing.h"
 
 namespace sextant::cli {
 namespace {

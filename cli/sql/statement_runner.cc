@@ -12,11 +12,11 @@
 #include "cli/sql/statement_splitter.h"
 #include "cli/sql/value_text.h"
 #include "client/errors.h"
-#include "client/statement_kind.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/base/utf8.h"
 #include "common/rpc/pieces.h"
+#include "common/sql/statement_kind.h"
 
 namespace sextant::cli {
 namespace {

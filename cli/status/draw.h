@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "cluster/picture.h"
+#include "client/admin/picture.h"
 
 namespace sextant::cli {
 

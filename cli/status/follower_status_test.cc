@@ -2,8 +2,8 @@
 // its region could write.
 #include <gmock/gmock.h>
 
-#include "cluster/change_outcome.h"
-#include "cluster/region_readiness.h"
+#include "client/admin/change_outcome.h"
+#include "client/admin/region_readiness.h"
 
 namespace sextant::cli {
 namespace {

@@ -2,7 +2,7 @@
 //
 // Every server prints these names for --features. Before `sextant cluster upgrade` changes to
 // programs that lack one, it checks that the cluster does not use it. To add a feature, add its
-// name here and a row to the table in cluster/feature_use.cc. Never rename or remove a name.
+// name here and a row to the table in client/admin/feature_use.cc. Never rename or remove a name.
 #pragma once
 
 #include <string_view>

@@ -12,7 +12,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/log/lsn.h"
-#include "common/testing/status_matchers.h"
+#include "tests/support/status_matchers.h"
 
 namespace sextant {
 namespace {

@@ -9,10 +9,10 @@
 
 #include "common/channel/loop.h"
 #include "common/run/outcome.h"
-#include "common/testing/await.h"
-#include "common/testing/status_matchers.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "tests/support/await.h"
+#include "tests/support/status_matchers.h"
 
 namespace sextant::channel {
 namespace {

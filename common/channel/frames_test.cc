@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "common/base/prng.h"
-#include "common/testing/status_matchers.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "tests/support/status_matchers.h"
 
 namespace sextant::channel {
 namespace {

@@ -7,9 +7,9 @@
 #include "common/base/text.h"
 #include "common/channel/sockets.h"
 #include "common/run/outcome.h"
-#include "common/testing/await.h"
-#include "common/testing/status_matchers.h"
 #include "gtest/gtest.h"
+#include "tests/support/await.h"
+#include "tests/support/status_matchers.h"
 
 namespace sextant::channel {
 namespace {

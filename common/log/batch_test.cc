@@ -7,8 +7,8 @@
 #include "common/base/coding.h"
 #include "common/base/crc32c.h"
 #include "common/base/prng.h"
-#include "common/testing/record_chain.h"
-#include "common/testing/status_matchers.h"
+#include "tests/support/record_chain.h"
+#include "tests/support/status_matchers.h"
 
 namespace sextant::log {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "common/log/batch.h"
 #include "common/page/delta.h"
-#include "common/testing/status_matchers.h"
+#include "tests/support/status_matchers.h"
 
 namespace sextant::log {
 namespace {

@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "common/base/prng.h"
-#include "common/testing/status_matchers.h"
+#include "tests/support/status_matchers.h"
 
 namespace sextant::log {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "common/base/coding.h"
 #include "common/base/prng.h"
-#include "common/testing/status_matchers.h"
+#include "tests/support/status_matchers.h"
 
 namespace sextant::page {
 namespace {

@@ -36,7 +36,8 @@ struct ChannelOptions {
 };
 
 // The `authorization` that calls carry on channels that are made from now on, in the whole process
-// (access/authorization.h); empty: none. Whoever can see what goes over a plain connection sees it.
+// (common/auth/authorization.h); empty: none. Whoever can see what goes over a plain connection
+// sees it.
 void UseLogin(std::string authorization);
 const std::string& LoginInUse();
 

@@ -7,8 +7,8 @@
 #include <string>
 
 #include "common/rpc/server.h"
-#include "common/testing/name_server.h"
 #include "sextant/v1/storage.grpc.pb.h"
+#include "tests/support/name_server.h"
 
 namespace sextant::rpc {
 namespace {

@@ -1,6 +1,6 @@
 // Where a flag's value comes from, and what wrong input says.
 #include "common/rpc/flags.h"
-#include "common/testing/temporary_folder.h"
+#include "tests/support/temporary_folder.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -9,12 +9,12 @@
 #include <fstream>
 #include <thread>
 
-#include "access/certificate.h"
+#include "common/auth/certificate.h"
 #include "common/channel/loop.h"
 #include "common/run/outcome.h"
-#include "common/testing/await.h"
-#include "common/testing/status_matchers.h"
-#include "common/testing/temporary_folder.h"
+#include "tests/support/await.h"
+#include "tests/support/status_matchers.h"
+#include "tests/support/temporary_folder.h"
 
 namespace sextant::rpc {
 namespace {

@@ -8,7 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "common/log/lsn.h"
-#include "common/testing/status_matchers.h"
+#include "tests/support/status_matchers.h"
 
 namespace sextant::rpc {
 namespace {

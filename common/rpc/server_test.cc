@@ -21,8 +21,8 @@
 #include <nlohmann/json.hpp>
 
 #include "common/rpc/channel.h"
-#include "common/testing/temporary_folder.h"
 #include "sextant/v1/storage.grpc.pb.h"
+#include "tests/support/temporary_folder.h"
 
 namespace sextant::rpc {
 namespace {

@@ -5,8 +5,8 @@
 #include <gtest/gtest.h>
 
 #include "common/base/prng.h"
-#include "common/testing/record_chain.h"
-#include "common/testing/status_matchers.h"
+#include "tests/support/record_chain.h"
+#include "tests/support/status_matchers.h"
 
 namespace sextant::rpc {
 namespace {

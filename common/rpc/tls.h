@@ -4,7 +4,7 @@
 // are looked at every second: new connections use what is in them then.
 //
 // A certificate of the cluster's own authority makes its holder a node, or somebody who controls
-// the cluster. People and programs log in as users (access/authenticator.h), and need only the
+// the cluster. People and programs log in as users (common/auth/authenticator.h), and need only the
 // authority's own certificate, to know the servers by.
 #pragma once
 

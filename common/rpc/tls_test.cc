@@ -6,12 +6,12 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
-#include "access/certificate.h"
+#include "common/auth/certificate.h"
 #include "common/rpc/channel.h"
 #include "common/rpc/server.h"
-#include "common/testing/await.h"
-#include "common/testing/temporary_folder.h"
 #include "sextant/v1/storage.grpc.pb.h"
+#include "tests/support/await.h"
+#include "tests/support/temporary_folder.h"
 
 namespace sextant::rpc {
 namespace {

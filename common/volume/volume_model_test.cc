@@ -2,10 +2,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "common/testing/status_matchers.h"
 #include "common/volume/descriptor.h"
 #include "common/volume/geometry.h"
 #include "common/volume/new_volume.h"
+#include "tests/support/status_matchers.h"
 
 namespace sextant::volume {
 namespace {

@@ -1,14 +1,10 @@
 # The traditional path: pure cores first.
-# sextant_binlog_log: names, events and transactions. sextant_binlog_replication: the machines.
-sextant_core_library(sextant_binlog_log SOURCES log/describe.cc log/event.cc log/gtid.cc log/transaction.cc
-                     DEPS sextant_base absl::statusor absl::str_format absl::time)
+# sextant_binlog_replication: the machines.
 sextant_core_library(sextant_binlog_replication
                      # ALONE: mutants replace them
                      ALONE replication/failover.cc replication/pledge.cc
                              replication/replica_machine.cc replication/source_machine.cc
                      DEPS sextant_binlog_log absl::time)
-sextant_test(binlog_log_test WHOLE SOURCES log/gtid_test.cc log/transaction_test.cc
-             DEPS sextant_binlog_log sextant_testing)
 
 # The machines under random schedules, which must catch each mutant of theirs: compiled once for all.
 if(SEXTANT_BUILD_TESTS)
@@ -40,8 +36,6 @@ sextant_library(sextant_binlog_engine
                         engine/table_shape.cc
                 DEPS sextant_binlog_log SQLite::SQLite3 absl::btree)
 target_compile_definitions(sextant_binlog_engine PUBLIC SQLITE_ENABLE_PREUPDATE_HOOK)
-sextant_library(sextant_binlog_testing SOURCES engine/testing/database_digest.cc
-                DEPS sextant_binlog_engine)
 
 # sextant_binlog_node: binlogs and relay logs on disk, and a source's and a replica's engine, under sessions.
 sextant_library(sextant_binlog_node

@@ -14,13 +14,13 @@
 #include "common/channel/loop.h"
 #include "common/rpc/server.h"
 #include "common/rpc/storage_wire.h"
-#include "common/testing/await.h"
-#include "common/testing/name_server.h"
-#include "common/testing/own_host.h"
 #include "compute-node/pages/redo_link.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "sextant/v1/storage.grpc.pb.h"
+#include "tests/support/await.h"
+#include "tests/support/name_server.h"
+#include "tests/support/own_host.h"
 
 namespace sextant::compute {
 namespace {

@@ -2,9 +2,9 @@
 // transport.
 //
 // Two implementations: gRPC (grpc_storage_peer.h) and a call in the same process
-// (embedded/local_storage_peer.h). All calls are asynchronous: they return at once and call back
-// exactly once, on any thread, UNAVAILABLE or DEADLINE_EXCEEDED where the node does not answer.
-// Callbacks must not block, and may call the peer again.
+// (tests/support/embedded/local_storage_peer.h). All calls are asynchronous: they return at once
+// and call back exactly once, on any thread, UNAVAILABLE or DEADLINE_EXCEEDED where the node does
+// not answer. Callbacks must not block, and may call the peer again.
 #pragma once
 
 #include <functional>

@@ -14,8 +14,8 @@
 #include "compute-node/binlog/engine/replica_engine.h"
 #include "compute-node/binlog/replication/failover.h"
 #include "compute-node/server/binlog_peers.h"
-#include "compute-node/server/binlog_service.h"
 #include "compute-node/server/role.h"
+#include "compute-node/service/binlog_service.h"
 #include "compute-node/sql/executor.h"
 
 namespace sextant::server {

@@ -7,8 +7,8 @@
 #include <thread>
 
 #include "compute-node/server/binlog_peers.h"
-#include "compute-node/server/binlog_service.h"
 #include "compute-node/server/role.h"
+#include "compute-node/service/binlog_service.h"
 #include "compute-node/sql/executor.h"
 
 namespace sextant::server {

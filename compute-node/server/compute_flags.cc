@@ -6,8 +6,8 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/recovery/founding.h"
 #include "common/rpc/flag_checks.h"
-#include "compute-node/recovery/founding.h"
 
 namespace sextant::server {
 namespace {

@@ -2,7 +2,7 @@
 #include "compute-node/server/compute_service.h"
 
 #include "common/rpc/status.h"
-#include "compute-node/server/admission.h"
+#include "compute-node/service/admission.h"
 
 namespace sextant::server {
 namespace {

@@ -5,8 +5,8 @@
 #include <mutex>
 
 #include "absl/status/status.h"
-#include "access/authenticator.h"
-#include "compute-node/sql/worker_pool.h"
+#include "common/auth/authenticator.h"
+#include "common/run/worker_pool.h"
 #include "sextant/v1/compute.grpc.pb.h"
 
 namespace sextant::server {

@@ -9,7 +9,7 @@
 #include <future>
 #include <string>
 
-#include "common/testing/await.h"
+#include "tests/support/await.h"
 
 namespace sextant::server {
 namespace {

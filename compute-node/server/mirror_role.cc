@@ -4,14 +4,14 @@
 #include <algorithm>
 #include <utility>
 
-#include "cluster/status_client.h"
+#include "client/admin/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/region_wire.h"
 #include "compute-node/server/mirror_report.h"
-#include "compute-node/server/read_holds.h"
 #include "compute-node/server/served_copy.h"
 #include "compute-node/server/writer_report.h"
+#include "compute-node/service/read_holds.h"
 
 namespace sextant::server {
 namespace {

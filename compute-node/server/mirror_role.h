@@ -7,7 +7,7 @@
 #include <atomic>
 #include <memory>
 
-#include "compute-node/server/region_mirror.h"
+#include "compute-node/region/region_mirror.h"
 #include "compute-node/server/role.h"
 
 namespace sextant::server {

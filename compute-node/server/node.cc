@@ -11,9 +11,9 @@
 
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "client/admin/status_client.h"
 #include "client/node_book.h"
 #include "client/transport.h"
-#include "cluster/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/logging.h"
@@ -66,14 +66,14 @@ Node::~Node() { Stop().IgnoreError(); }
 absl::Status Node::Start() {
   if (rpc::IsTlsOn()) {
     const rpc::TlsFiles& files = rpc::TlsInUse();
-    ASSIGN_OR_RETURN(door_tls_, doors::ServerTls::Make(files.cert, files.key));
+    ASSIGN_OR_RETURN(door_tls_, frontend::ServerTls::Make(files.cert, files.key));
   }
   if (!flags_.http_listen.empty()) RETURN_IF_ERROR(OpenHttp());
   if (!flags_.mysql_listen.empty()) {
-    doors::MysqlOptions options{.authenticator = &users_.authenticator()};
+    frontend::MysqlOptions options{.authenticator = &users_.authenticator()};
     if (door_tls_ != nullptr) options.tls = [tls = door_tls_.get()] { return tls->context(); };
-    ASSIGN_OR_RETURN(mysql_, doors::MysqlServer::Start(flags_.mysql_listen, &door_sessions_,
-                                                       std::move(options)));
+    ASSIGN_OR_RETURN(mysql_, frontend::MysqlServer::Start(flags_.mysql_listen, &door_sessions_,
+                                                          std::move(options)));
   }
   const std::string http = http_ != nullptr ? http_->address() : "";
   const std::string mysql = mysql_ != nullptr ? mysql_->address() : "";
@@ -117,16 +117,16 @@ size_t Node::OpenChannels() const {
 }
 
 absl::Status Node::OpenHttp() {
-  doors::ConsoleOptions options{.node = flags_.node, .has_tls = door_tls_ != nullptr};
+  frontend::ConsoleOptions options{.node = flags_.node, .has_tls = door_tls_ != nullptr};
   std::string own = HostOf(flags_.common.server.listen);
   for (const ComputeNodeAddress& node : flags_.compute_nodes) {
     options.hosts.push_back(HostOf(node.address));
     if (node.node == flags_.node) own = options.hosts.back();
   }
-  console_ = std::make_unique<doors::ConsoleDoor>(&look_, &planetscale_, &users_.authenticator(),
-                                                  std::move(options));
+  console_ = std::make_unique<frontend::ConsoleDoor>(&look_, &planetscale_, &users_.authenticator(),
+                                                     std::move(options));
   ASSIGN_OR_RETURN(
-      http_, doors::HttpServer::Start(flags_.http_listen, console_.get(), {}, door_tls_.get()));
+      http_, frontend::HttpServer::Start(flags_.http_listen, console_.get(), {}, door_tls_.get()));
   const std::string& bound = http_->address();
   const std::string host = HostOf(bound);
   const bool is_everywhere = host == "0.0.0.0" || host == "[::]";

@@ -15,18 +15,18 @@
 
 #include "common/rpc/server.h"
 #include "common/run/timer_queue.h"
+#include "compute-node/console/cluster_look.h"
+#include "compute-node/console/console_door.h"
 #include "compute-node/server/activity.h"
-#include "compute-node/server/cluster_look.h"
 #include "compute-node/server/compute_service.h"
-#include "compute-node/server/door_sessions.h"
 #include "compute-node/server/region_distances.h"
 #include "compute-node/server/role.h"
-#include "compute-node/server/sql_channel.h"
 #include "compute-node/server/volume_repair.h"
-#include "doors/console/console_door.h"
-#include "doors/http/hrana_door.h"
-#include "doors/mysql/mysql_server.h"
-#include "doors/planetscale/planetscale_door.h"
+#include "compute-node/service/door_sessions.h"
+#include "compute-node/service/sql_channel.h"
+#include "frontend/http/hrana_door.h"
+#include "frontend/mysql/mysql_server.h"
+#include "frontend/planetscale/planetscale_door.h"
 
 namespace sextant::server {
 
@@ -106,17 +106,17 @@ class Node final : public NodeControl, private RoleHost {
   std::unique_ptr<SqlChannel> sql_channel_;  // null: gRPC alone
   std::unique_ptr<rpc::Server> server_;
   DoorSessions door_sessions_{&sql_service_};
-  doors::HranaDoor hrana_{&door_sessions_, std::chrono::minutes(1), &users_.authenticator()};
-  doors::PlanetscaleDoor planetscale_{&door_sessions_, &hrana_, &users_.authenticator()};
+  frontend::HranaDoor hrana_{&door_sessions_, std::chrono::minutes(1), &users_.authenticator()};
+  frontend::PlanetscaleDoor planetscale_{&door_sessions_, &hrana_, &users_.authenticator()};
   RegionDistances distances_{flags_.other_regions};
   ClusterLook look_{flags_, this};
   VolumeRepair repair_{flags_, this,
                        [this](const auto& lost, VolumeEpoch seen) { return Reopen(lost, seen); }};
-  std::unique_ptr<doors::ConsoleDoor> console_;
-  std::unique_ptr<doors::ServerTls> door_tls_;  // null: no TLS
-  std::unique_ptr<doors::HttpServer> http_;     // null: not asked for
-  std::unique_ptr<doors::MysqlServer> mysql_;   // likewise
-  ComputeNodeAddress self_;                     // constant once the server listens
+  std::unique_ptr<frontend::ConsoleDoor> console_;
+  std::unique_ptr<frontend::ServerTls> door_tls_;  // null: no TLS
+  std::unique_ptr<frontend::HttpServer> http_;     // null: not asked for
+  std::unique_ptr<frontend::MysqlServer> mysql_;   // likewise
+  ComputeNodeAddress self_;                        // constant once the server listens
 
   mutable std::shared_mutex role_mutex_;  // shared: the role stays while it is used
   std::unique_ptr<Role> role_;            // changed by the thread of roles; null between two

@@ -7,8 +7,8 @@
 
 #include "common/base/status.h"
 #include "common/rpc/region_wire.h"
-#include "compute-node/server/read_holds.h"
 #include "compute-node/server/reader_report.h"
+#include "compute-node/service/read_holds.h"
 #include "compute-node/volume/grpc_redo_source.h"
 
 namespace sextant::server {

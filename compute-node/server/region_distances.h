@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "cluster/status_client.h"
+#include "client/admin/status_client.h"
 #include "common/run/thread.h"
 #include "compute-node/server/compute_flags.h"
 #include "sextant/v1/compute.pb.h"

@@ -17,12 +17,12 @@
 #include "common/protocol/redo_messages.h"
 #include "common/volume/region_claim.h"
 #include "compute-node/server/activity.h"
-#include "compute-node/server/binlog_service.h"
 #include "compute-node/server/compute_flags.h"
 #include "compute-node/server/compute_metrics.h"
-#include "compute-node/server/redo_service.h"
-#include "compute-node/server/sql_service.h"
-#include "compute-node/server/volume_service.h"
+#include "compute-node/service/binlog_service.h"
+#include "compute-node/service/redo_service.h"
+#include "compute-node/service/sql_service.h"
+#include "compute-node/service/volume_service.h"
 #include "sextant/v1/compute.pb.h"
 
 namespace sextant::server {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "common/base/status.h"
-#include "compute-node/server/read_holds.h"
+#include "compute-node/service/read_holds.h"
 
 namespace sextant::server {
 

@@ -6,7 +6,7 @@
 #include <memory>
 #include <optional>
 
-#include "compute-node/server/region_copy.h"
+#include "compute-node/region/region_copy.h"
 #include "compute-node/server/role.h"
 #include "compute-node/server/role_parts.h"
 #include "compute-node/volume/write_ticket.h"

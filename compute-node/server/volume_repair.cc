@@ -6,12 +6,12 @@
 #include <string>
 #include <utility>
 
-#include "cluster/status_client.h"
+#include "client/admin/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/recovery/repair_plan.h"
 #include "common/rpc/storage_wire.h"
 #include "common/run/outcome.h"
-#include "compute-node/recovery/repair_plan.h"
 
 namespace sextant::server {
 namespace {

@@ -10,7 +10,7 @@
 #include <functional>
 
 #include "absl/status/status.h"
-#include "compute-node/recovery/survey.h"
+#include "common/recovery/survey.h"
 #include "compute-node/server/compute_flags.h"
 #include "compute-node/server/compute_service.h"
 

@@ -10,8 +10,8 @@
 #include "common/base/text.h"
 #include "common/rpc/logging.h"
 #include "common/run/clock.h"
-#include "compute-node/server/read_holds.h"
 #include "compute-node/server/writer_report.h"
+#include "compute-node/service/read_holds.h"
 
 namespace sextant::server {
 

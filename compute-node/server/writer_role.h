@@ -4,10 +4,10 @@
 #include <atomic>
 #include <memory>
 
-#include "backup/archiver/archiver.h"
-#include "cluster/status_client.h"
+#include "client/admin/status_client.h"
 #include "common/run/timer_queue.h"
-#include "compute-node/server/region_watch.h"
+#include "compute-node/archiver/archiver.h"
+#include "compute-node/region/region_watch.h"
 #include "compute-node/server/role.h"
 #include "compute-node/server/role_parts.h"
 #include "compute-node/sql/free_pages.h"

@@ -17,7 +17,7 @@
 #include <optional>
 #include <utility>
 
-#include "compute-node/sql/worker_pool.h"
+#include "common/run/worker_pool.h"
 
 namespace sextant::sql {
 namespace internal {

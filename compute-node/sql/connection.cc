@@ -6,16 +6,16 @@
 #include <string_view>
 #include <utility>
 
-#include "access/user_table.h"
+#include "common/auth/user_table.h"
 #include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/sql/statement_text.h"
+#include "common/sqlite/newer_functions.h"
+#include "common/sqlite/page_one.h"
 #include "compute-node/sql/crash_book.h"
-#include "compute-node/sql/newer_functions.h"
-#include "compute-node/sql/page_one.h"
 #include "compute-node/sql/pragma_policy.h"
 #include "compute-node/sql/sql_budget.h"
-#include "compute-node/sql/statement_text.h"
 
 namespace sextant::sql {
 namespace {

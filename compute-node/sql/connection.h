@@ -72,7 +72,7 @@ class Connection {
   // After each statement: those that write rows set changes(), be it to none.
   void NoteRun(sqlite3_stmt* stmt);
 
-  // Whether the requests of its user may touch the table of users (access/user_table.h).
+  // Whether the requests of its user may touch the table of users (common/auth/user_table.h).
   void SetSeesUsers(bool sees_users) { sees_users_ = sees_users; }
 
   // Asked now and then while a statement runs: true stops it with SQLITE_INTERRUPT.

@@ -4,8 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "compute-node/sql/testing/memory_volume.h"
-#include "compute-node/sql/testing/query.h"
+#include "tests/support/sql/memory_volume.h"
+#include "tests/support/sql/query.h"
 
 namespace sextant::sql {
 namespace {

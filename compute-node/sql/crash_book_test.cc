@@ -6,7 +6,7 @@
 
 #include "compute-node/sql/connection.h"
 #include "compute-node/sql/sql_error.h"
-#include "compute-node/sql/testing/memory_volume.h"
+#include "tests/support/sql/memory_volume.h"
 
 namespace sextant::sql {
 namespace {

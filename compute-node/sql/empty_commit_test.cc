@@ -4,10 +4,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "common/testing/status_matchers.h"
 #include "compute-node/sql/connection.h"
-#include "compute-node/sql/testing/memory_volume.h"
-#include "compute-node/sql/testing/query.h"
+#include "tests/support/sql/memory_volume.h"
+#include "tests/support/sql/query.h"
+#include "tests/support/status_matchers.h"
 
 namespace sextant::sql {
 namespace {

@@ -16,12 +16,12 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "common/run/worker_pool.h"
+#include "common/sql/types.h"
 #include "compute-node/pages/page_volume.h"
 #include "compute-node/sql/engine.h"
 #include "compute-node/sql/session.h"
 #include "compute-node/sql/statement_watch.h"
-#include "compute-node/sql/types.h"
-#include "compute-node/sql/worker_pool.h"
 #include "compute-node/volume/write_ticket.h"
 
 namespace sextant::sql {

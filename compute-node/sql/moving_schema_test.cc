@@ -6,8 +6,8 @@
 
 #include "common/base/text.h"
 #include "compute-node/sql/executor.h"
-#include "compute-node/sql/testing/memory_volume.h"
-#include "compute-node/sql/testing/sql_client.h"
+#include "tests/support/sql/memory_volume.h"
+#include "tests/support/sql/sql_client.h"
 
 namespace sextant::sql {
 namespace {

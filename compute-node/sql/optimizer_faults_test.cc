@@ -5,8 +5,8 @@
 #include <ostream>
 
 #include "compute-node/sql/connection.h"
-#include "compute-node/sql/testing/memory_volume.h"
-#include "compute-node/sql/testing/query.h"
+#include "tests/support/sql/memory_volume.h"
+#include "tests/support/sql/query.h"
 
 namespace sextant::sql {
 namespace {

@@ -3,8 +3,8 @@
 
 #include <future>
 
-#include "common/testing/await.h"
-#include "compute-node/sql/testing/session_fixture.h"
+#include "tests/support/await.h"
+#include "tests/support/sql/session_fixture.h"
 
 namespace sextant::sql {
 namespace {

@@ -16,11 +16,11 @@
 #include <string_view>
 
 #include "absl/time/time.h"
+#include "common/sql/statement_text.h"
+#include "common/sql/types.h"
 #include "compute-node/sql/async.h"
 #include "compute-node/sql/session.h"
 #include "compute-node/sql/statement_io.h"
-#include "compute-node/sql/statement_text.h"
-#include "compute-node/sql/types.h"
 
 namespace sextant::sql {
 

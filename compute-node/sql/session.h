@@ -22,9 +22,9 @@
 #include <utility>
 
 #include "common/base/instant.h"
+#include "common/sql/types.h"
 #include "compute-node/sql/connection.h"
 #include "compute-node/sql/snapshot_hold.h"
-#include "compute-node/sql/types.h"
 #include "compute-node/volume/write_ticket.h"
 
 namespace sextant::sql {

@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "compute-node/sql/testing/session_fixture.h"
+#include "tests/support/sql/session_fixture.h"
 
 namespace sextant::sql {
 namespace {

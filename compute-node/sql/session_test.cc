@@ -7,7 +7,7 @@
 #include <atomic>
 #include <future>
 
-#include "compute-node/sql/testing/session_fixture.h"
+#include "tests/support/sql/session_fixture.h"
 
 namespace sextant::sql {
 namespace {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "common/base/text.h"
-#include "compute-node/sql/testing/session_fixture.h"
+#include "tests/support/sql/session_fixture.h"
 
 namespace sextant::sql {
 namespace {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "common/base/text.h"
-#include "compute-node/sql/newer_functions.h"
+#include "common/sqlite/newer_functions.h"
 #include "compute-node/sql/sql_budget.h"
 #include "compute-node/sql/temp_file.h"
 

@@ -4,9 +4,9 @@
 #include <algorithm>
 
 #include "common/base/text.h"
+#include "common/sql/statement_text.h"
 #include "compute-node/sql/crash_book.h"
 #include "compute-node/sql/sql_error.h"
-#include "compute-node/sql/statement_text.h"
 
 namespace sextant::sql {
 namespace {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "compute-node/sql/types.h"
+#include "common/sql/types.h"
 
 namespace sextant::sql {
 

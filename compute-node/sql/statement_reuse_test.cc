@@ -2,7 +2,7 @@
 // answers as a plain SQLite connection that prepares each anew.
 #include <gtest/gtest.h>
 
-#include "compute-node/sql/testing/session_fixture.h"
+#include "tests/support/sql/session_fixture.h"
 
 namespace sextant::sql {
 namespace {

@@ -2,8 +2,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "compute-node/sql/testing/memory_volume.h"
-#include "compute-node/sql/testing/sql_client.h"
+#include "tests/support/sql/memory_volume.h"
+#include "tests/support/sql/sql_client.h"
 
 namespace sextant::sql {
 namespace {

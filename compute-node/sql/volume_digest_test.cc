@@ -11,9 +11,9 @@
 #include "common/base/prng.h"
 #include "common/base/text.h"
 #include "compute-node/sql/connection.h"
-#include "compute-node/sql/testing/memory_volume.h"
-#include "compute-node/sql/testing/query.h"
-#include "compute-node/sql/testing/random_sql.h"
+#include "tests/support/sql/memory_volume.h"
+#include "tests/support/sql/query.h"
+#include "tests/support/sql/random_sql.h"
 
 namespace sextant::sql {
 namespace {

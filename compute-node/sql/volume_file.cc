@@ -12,9 +12,9 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/clock.h"
-#include "compute-node/sql/page_one.h"
+#include "common/sql/statement_text.h"
+#include "common/sqlite/page_one.h"
 #include "compute-node/sql/pragma_policy.h"
-#include "compute-node/sql/statement_text.h"
 
 namespace sextant::sql {
 namespace {

@@ -10,7 +10,7 @@
 #include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "compute-node/sql/page_one.h"
+#include "common/sqlite/page_one.h"
 #include "compute-node/sql/volume_file.h"
 
 namespace sextant::sql {

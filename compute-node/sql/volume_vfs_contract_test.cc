@@ -9,10 +9,10 @@
 #include <algorithm>
 
 #include "common/base/text.h"
-#include "compute-node/sql/testing/memory_volume.h"
-#include "compute-node/sql/testing/recording_vfs.h"
 #include "compute-node/sql/volume_file.h"
 #include "compute-node/sql/volume_vfs.h"
+#include "tests/support/sql/memory_volume.h"
+#include "tests/support/sql/recording_vfs.h"
 
 namespace sextant::sql {
 namespace {

@@ -7,7 +7,7 @@
 #include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/page/delta.h"
-#include "compute-node/sql/page_one.h"
+#include "common/sqlite/page_one.h"
 
 namespace sextant::sql {
 namespace {

@@ -1,8 +1,8 @@
 // RedoSource: where a reader finds the writer and follows its redo. The seam to the transport.
 //
 // Two implementations: gRPC (grpc_redo_source.h) and a writer in the same process
-// (embedded/local_redo_source.h). Thread-safety: all methods from any thread; none blocks but
-// Shutdown.
+// (tests/support/embedded/local_redo_source.h). Thread-safety: all methods from any thread; none
+// blocks but Shutdown.
 #pragma once
 
 #include <functional>

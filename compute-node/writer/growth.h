@@ -38,10 +38,10 @@
 #include "common/base/directory_id.h"
 #include "common/base/instant.h"
 #include "common/protocol/storage_messages.h"
+#include "common/recovery/duty_book.h"
+#include "common/recovery/member_address.h"
+#include "common/recovery/recovery.h"
 #include "common/volume/membership.h"
-#include "compute-node/recovery/duty_book.h"
-#include "compute-node/recovery/member_address.h"
-#include "compute-node/recovery/recovery.h"
 
 namespace sextant::compute {
 

@@ -2,11 +2,11 @@
 // between.
 #include "compute-node/writer/growth.h"
 
-#include "common/testing/status_matchers.h"
 #include "common/volume/mirror_claim.h"
 #include "compute-node/writer/writer_testing.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "tests/support/status_matchers.h"
 
 namespace sextant::compute {
 namespace {

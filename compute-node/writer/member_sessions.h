@@ -11,7 +11,7 @@
 #include "absl/status/statusor.h"
 #include "common/base/instant.h"
 #include "common/protocol/storage_messages.h"
-#include "compute-node/recovery/member_address.h"
+#include "common/recovery/member_address.h"
 
 namespace sextant::compute {
 

@@ -18,7 +18,7 @@
 #include "common/log/batch.h"
 #include "common/log/lsn.h"
 #include "common/quorum/quorum.h"
-#include "compute-node/recovery/member_address.h"
+#include "common/recovery/member_address.h"
 
 namespace sextant::compute {
 

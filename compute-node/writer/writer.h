@@ -33,7 +33,7 @@
 #include "common/log/batch.h"
 #include "common/page/delta.h"
 #include "common/protocol/storage_messages.h"
-#include "compute-node/recovery/recovery.h"
+#include "common/recovery/recovery.h"
 #include "compute-node/writer/ack_tracker.h"
 #include "compute-node/writer/commit_queue.h"
 #include "compute-node/writer/durability_tracker.h"

@@ -2,10 +2,10 @@
 // dropped. Random schedules are in membership_schedule_test.cc.
 #include <algorithm>
 
-#include "common/testing/status_matchers.h"
 #include "compute-node/writer/writer_testing.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "tests/support/status_matchers.h"
 
 namespace sextant::compute {
 namespace {

@@ -2,8 +2,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "common/testing/status_matchers.h"
 #include "compute-node/writer/writer_testing.h"
+#include "tests/support/status_matchers.h"
 
 namespace sextant::compute {
 namespace {

@@ -1,9 +1,9 @@
 // Stories of a mirror's Writer that is asked to change members, and of members without a segment.
-#include "common/testing/status_matchers.h"
 #include "common/volume/mirror_claim.h"
 #include "compute-node/writer/writer_testing.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "tests/support/status_matchers.h"
 
 namespace sextant::compute {
 namespace {

@@ -23,13 +23,11 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "client/routes/everybody.h"
 #include "common/base/instant.h"
 #include "common/volume/region_claim.h"
 
 namespace sextant::edge {
-
-// The route of all users who have none of their own.
-inline constexpr char kEverybody[] = "*";
 
 struct Route {
   std::vector<std::string> regions;  // the nearest first, as far as the one who wrote it knows

@@ -5,11 +5,11 @@
 
 #include <utility>
 
+#include "client/routes/route_record.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/logging.h"
 #include "common/run/clock.h"
-#include "edge-node/routes/route_record.h"
 
 namespace sextant::edge {
 namespace {

@@ -12,10 +12,10 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "client/routes/etcd_client.h"
 #include "common/run/thread.h"
 #include "common/run/timer_queue.h"
 #include "edge-node/regions/regions.h"
-#include "edge-node/routes/etcd_client.h"
 
 namespace sextant::edge {
 

@@ -4,9 +4,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "common/testing/status_matchers.h"
-#include "edge-node/routes/etcd_testing.h"
-#include "edge-node/routes/route_record.h"
+#include "client/routes/route_record.h"
+#include "tests/support/etcd_testing.h"
+#include "tests/support/status_matchers.h"
 
 namespace sextant::edge {
 namespace {

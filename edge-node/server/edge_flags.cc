@@ -5,8 +5,8 @@
 #include <set>
 
 #include "absl/strings/str_split.h"
-#include "access/authorization.h"
 #include "client/access.h"
+#include "common/auth/authorization.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/channel.h"

@@ -71,17 +71,17 @@ absl::Status EdgeNode::Start() {
 absl::Status EdgeNode::OpenDoors() {
   if (rpc::IsTlsOn()) {
     const rpc::TlsFiles& files = rpc::TlsInUse();
-    ASSIGN_OR_RETURN(door_tls_, doors::ServerTls::Make(files.cert, files.key));
+    ASSIGN_OR_RETURN(door_tls_, frontend::ServerTls::Make(files.cert, files.key));
   }
   if (!flags_.http_listen.empty()) {
     ASSIGN_OR_RETURN(
-        http_, doors::HttpServer::Start(flags_.http_listen, &planetscale_, {}, door_tls_.get()));
+        http_, frontend::HttpServer::Start(flags_.http_listen, &planetscale_, {}, door_tls_.get()));
   }
   if (flags_.mysql_listen.empty()) return absl::OkStatus();
-  doors::MysqlOptions options{.authenticator = &logins_};
+  frontend::MysqlOptions options{.authenticator = &logins_};
   if (door_tls_ != nullptr) options.tls = [tls = door_tls_.get()] { return tls->context(); };
-  ASSIGN_OR_RETURN(
-      mysql_, doors::MysqlServer::Start(flags_.mysql_listen, &mysql_sessions_, std::move(options)));
+  ASSIGN_OR_RETURN(mysql_, frontend::MysqlServer::Start(flags_.mysql_listen, &mysql_sessions_,
+                                                        std::move(options)));
   return absl::OkStatus();
 }
 

@@ -8,16 +8,16 @@
 #include "absl/status/status.h"
 #include "common/rpc/server.h"
 #include "common/run/timer_queue.h"
-#include "compute-node/sql/worker_pool.h"
-#include "doors/http/hrana_door.h"
-#include "doors/http/http_server.h"
-#include "doors/mysql/mysql_server.h"
-#include "doors/planetscale/planetscale_door.h"
+#include "common/run/worker_pool.h"
 #include "edge-node/regions/regions.h"
 #include "edge-node/routes/route_watch.h"
 #include "edge-node/server/edge_flags.h"
 #include "edge-node/sessions/edge_logins.h"
 #include "edge-node/sessions/edge_sessions.h"
+#include "frontend/http/hrana_door.h"
+#include "frontend/http/http_server.h"
+#include "frontend/mysql/mysql_server.h"
+#include "frontend/planetscale/planetscale_door.h"
 
 namespace sextant::edge {
 
@@ -43,11 +43,11 @@ class EdgeNode {
   sql::WorkerPool pool_;
   EdgeLogins logins_;
   EdgeSessions http_sessions_, mysql_sessions_;
-  doors::HranaDoor hrana_{&http_sessions_, std::chrono::minutes(1), &logins_};
-  doors::PlanetscaleDoor planetscale_{&http_sessions_, &hrana_, &logins_};
-  std::unique_ptr<doors::ServerTls> door_tls_;  // null: no TLS
-  std::unique_ptr<doors::HttpServer> http_;     // null: not asked for
-  std::unique_ptr<doors::MysqlServer> mysql_;   // likewise
+  frontend::HranaDoor hrana_{&http_sessions_, std::chrono::minutes(1), &logins_};
+  frontend::PlanetscaleDoor planetscale_{&http_sessions_, &hrana_, &logins_};
+  std::unique_ptr<frontend::ServerTls> door_tls_;  // null: no TLS
+  std::unique_ptr<frontend::HttpServer> http_;     // null: not asked for
+  std::unique_ptr<frontend::MysqlServer> mysql_;   // likewise
   std::unique_ptr<rpc::Server> server_;
   run::TimerQueue seconds_;  // last: its thread uses all of the above
 };

@@ -5,7 +5,7 @@
 
 #include <utility>
 
-#include "access/user_table.h"
+#include "common/auth/user_table.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/logging.h"

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "access/user_book.h"
+#include "common/auth/user_book.h"
 #include "common/run/thread.h"
 #include "edge-node/regions/regions.h"
 

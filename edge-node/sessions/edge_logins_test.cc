@@ -4,9 +4,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "access/user_table.h"
-#include "client/two_nodes_testing.h"
-#include "common/testing/await.h"
+#include "common/auth/user_table.h"
+#include "tests/support/await.h"
+#include "tests/support/two_nodes_testing.h"
 
 namespace sextant::edge {
 namespace {

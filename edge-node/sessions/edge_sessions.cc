@@ -8,9 +8,9 @@
 
 #include "client/node_finder.h"
 #include "client/sql_calls.h"
-#include "client/statement_kind.h"
 #include "common/base/text.h"
 #include "common/run/clock.h"
+#include "common/sql/statement_kind.h"
 #include "compute-node/sql/sql_error.h"
 #include "edge-node/sessions/sql_messages.h"
 
@@ -77,7 +77,7 @@ struct Call {
   bool is_unwanted = false;  // the rest of its answer is
 };
 
-class EdgeSession final : public doors::SqlSession,
+class EdgeSession final : public frontend::SqlSession,
                           public std::enable_shared_from_this<EdgeSession>,
                           private server::OpenCall {
  public:
@@ -257,8 +257,8 @@ EdgeSessions::EdgeSessions(Regions* regions, sql::WorkerPool* pool,
   shared_.open.SetAuthenticator(authenticator);
 }
 
-absl::StatusOr<std::shared_ptr<doors::SqlSession>> EdgeSessions::Open(std::string client,
-                                                                      auth::Login login) {
+absl::StatusOr<std::shared_ptr<frontend::SqlSession>> EdgeSessions::Open(std::string client,
+                                                                         auth::Login login) {
   // Of one machine: its connections come and go.
   client = shared_.options.shares_tokens
                ? Text(login.user, "@", client.substr(0, client.rfind(':')))

@@ -13,9 +13,9 @@
 #include <string>
 
 #include "absl/time/time.h"
-#include "compute-node/server/open_calls.h"
-#include "compute-node/sql/worker_pool.h"
-#include "doors/http/sql_sessions.h"
+#include "common/auth/open_calls.h"
+#include "common/run/worker_pool.h"
+#include "common/sql/sql_sessions.h"
 #include "edge-node/regions/regions.h"
 
 namespace sextant::edge {
@@ -61,14 +61,14 @@ class Luck {
   std::atomic<int> misses_{0}, left_out_{0};
 };
 
-class EdgeSessions final : public doors::SqlSessions {
+class EdgeSessions final : public frontend::SqlSessions {
  public:
   // All outlive the sessions. `authenticator` may be null: everybody may do everything.
   EdgeSessions(Regions* regions, sql::WorkerPool* pool, const auth::Authenticator* authenticator,
                const EdgeSessionsOptions& options);
 
-  absl::StatusOr<std::shared_ptr<doors::SqlSession>> Open(std::string client,
-                                                          auth::Login login) override;
+  absl::StatusOr<std::shared_ptr<frontend::SqlSession>> Open(std::string client,
+                                                             auth::Login login) override;
   absl::Status CheckServing() override;
 
   // Users came, went or changed: ends the sessions of those who are no longer let in.

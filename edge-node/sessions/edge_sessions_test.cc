@@ -6,10 +6,10 @@
 
 #include <future>
 
-#include "client/two_nodes_testing.h"
-#include "compute-node/sql/testing/sql_client.h"
-#include "doors/mysql/mysql_client.h"
-#include "doors/mysql/mysql_server.h"
+#include "frontend/mysql/mysql_client.h"
+#include "frontend/mysql/mysql_server.h"
+#include "tests/support/sql/sql_client.h"
+#include "tests/support/two_nodes_testing.h"
 
 namespace sextant::edge {
 namespace {
@@ -36,7 +36,7 @@ class EdgeSessionsTest : public ::testing::TestWithParam<bool> {
     regions_.SetRegion("near", {near_->address()});
     regions_.SetRegion("far", {far_->address()});
     SetRoute({"near", "far"});
-    auto server = doors::MysqlServer::Start("127.0.0.1:0", &mysql_sessions_);
+    auto server = frontend::MysqlServer::Start("127.0.0.1:0", &mysql_sessions_);
     EXPECT_TRUE(server.ok()) << server.status();
     server_ = *std::move(server);
     client_ = std::make_unique<MysqlClient>(server_->address());
@@ -58,10 +58,10 @@ class EdgeSessionsTest : public ::testing::TestWithParam<bool> {
     return regions_.use()[region].nodes.begin()->second.links;
   }
 
-  std::shared_ptr<doors::SqlSession> Open(auth::Role role = auth::Role::kAdmin) {
+  std::shared_ptr<frontend::SqlSession> Open(auth::Role role = auth::Role::kAdmin) {
     return *sessions_.Open("127.0.0.1:1", {.role = role});
   }
-  static Answer Run(doors::SqlSession& session, sql::Request request) {
+  static Answer Run(frontend::SqlSession& session, sql::Request request) {
     const auto sink = std::make_shared<sql::CollectingSink>();
     auto answer = sink->future();
     std::promise<void> finished;
@@ -69,7 +69,7 @@ class EdgeSessionsTest : public ::testing::TestWithParam<bool> {
     finished.get_future().wait();
     return answer.get();
   }
-  static Answer Run(doors::SqlSession& session, const std::string& sql) {
+  static Answer Run(frontend::SqlSession& session, const std::string& sql) {
     return Run(session, sql::MakeRequest({sql}));
   }
 
@@ -80,7 +80,7 @@ class EdgeSessionsTest : public ::testing::TestWithParam<bool> {
   sql::WorkerPool pool_{4};
   EdgeSessions sessions_{&regions_, &pool_, nullptr, {}};
   EdgeSessions mysql_sessions_{&regions_, &pool_, nullptr, {.asks_no_writes = true}};
-  std::unique_ptr<doors::MysqlServer> server_;
+  std::unique_ptr<frontend::MysqlServer> server_;
   std::unique_ptr<MysqlClient> client_;
 };
 

@@ -5,7 +5,7 @@
 
 #include "client/errors.h"
 #include "common/base/text.h"
-#include "compute-node/server/sql_wire.h"
+#include "common/sql/sql_wire.h"
 
 namespace sextant::edge {
 namespace {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "absl/status/status.h"
-#include "compute-node/sql/types.h"
+#include "common/sql/types.h"
 #include "sextant/v1/sql.pb.h"
 
 namespace sextant::edge {

@@ -4,8 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "common/testing/status_matchers.h"
 #include "storage-node/segment/segment_testing.h"
+#include "tests/support/status_matchers.h"
 
 namespace sextant::storage {
 namespace {

@@ -6,8 +6,8 @@
 
 #include <set>
 
-#include "common/testing/status_matchers.h"
 #include "storage-node/segment/segment_testing.h"
+#include "tests/support/status_matchers.h"
 
 namespace sextant::storage {
 namespace {

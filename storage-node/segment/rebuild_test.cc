@@ -4,11 +4,11 @@
 #include <algorithm>
 #include <set>
 
-#include "common/testing/status_matchers.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "storage-node/segment/gossip.h"
 #include "storage-node/segment/segment_testing.h"
+#include "tests/support/status_matchers.h"
 
 namespace sextant::storage {
 namespace {

@@ -1,11 +1,11 @@
 // Damage found at rest: a batch of the log that cannot be read any more, and stored page versions.
-#include "common/testing/status_matchers.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "storage-node/segment/gossip.h"
 #include "storage-node/segment/page_repair.h"
 #include "storage-node/segment/scrub.h"
 #include "storage-node/segment/segment_testing.h"
+#include "tests/support/status_matchers.h"
 
 namespace sextant::storage {
 namespace {

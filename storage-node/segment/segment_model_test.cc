@@ -7,11 +7,11 @@
 #include <sstream>
 
 #include "common/base/prng.h"
-#include "common/testing/record_chain.h"
 #include "common/volume/truncations.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "storage-node/segment/segment_testing.h"
+#include "tests/support/record_chain.h"
 
 namespace sextant::storage {
 namespace {

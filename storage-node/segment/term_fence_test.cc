@@ -1,9 +1,9 @@
 // Stories of one segment and several mirrors of one writer. term_fence.h.
-#include "common/testing/status_matchers.h"
 #include "common/volume/mirror_claim.h"
 #include "gtest/gtest.h"
 #include "storage-node/segment/segment_testing.h"
 #include "storage-node/store/store_codec.h"
+#include "tests/support/status_matchers.h"
 
 namespace sextant::storage {
 namespace {

@@ -4,15 +4,15 @@
 #include <thread>
 
 #include "common/base/prng.h"
-#include "common/testing/await.h"
-#include "common/testing/record_chain.h"
-#include "common/testing/status_matchers.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "storage-node/segment/read_back.h"
 #include "storage-node/server/node_testing.h"
 #include "storage-node/server/storage_node.h"
-#include "storage-node/store/memory_store.h"
+#include "tests/support/await.h"
+#include "tests/support/memory_store.h"
+#include "tests/support/record_chain.h"
+#include "tests/support/status_matchers.h"
 
 namespace sextant::storage {
 namespace {

@@ -5,11 +5,11 @@
 #include <gtest/gtest.h>
 
 #include "common/rpc/server.h"
-#include "common/testing/record_chain.h"
-#include "common/testing/status_matchers.h"
 #include "storage-node/server/node_testing.h"
 #include "storage-node/server/storage_service.h"
-#include "storage-node/store/memory_store.h"
+#include "tests/support/memory_store.h"
+#include "tests/support/record_chain.h"
+#include "tests/support/status_matchers.h"
 
 namespace sextant::storage {
 namespace {

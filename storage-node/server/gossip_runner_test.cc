@@ -7,11 +7,11 @@
 #include <array>
 #include <atomic>
 
-#include "common/testing/await.h"
-#include "common/testing/record_chain.h"
-#include "common/testing/status_matchers.h"
 #include "storage-node/server/node_testing.h"
-#include "storage-node/store/memory_store.h"
+#include "tests/support/await.h"
+#include "tests/support/memory_store.h"
+#include "tests/support/record_chain.h"
+#include "tests/support/status_matchers.h"
 
 namespace sextant::storage {
 namespace {

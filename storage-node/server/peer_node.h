@@ -1,8 +1,9 @@
 // PeerNode: another storage node, as one that fetches what it lacks asks it.
 //
-// Two implementations: gRPC (gossip_peers.h) and the in-process cluster (embedded/local_node.h).
-// Every call blocks, gives up in reasonable time, and answers UNAVAILABLE or DEADLINE_EXCEEDED when
-// the peer cannot be reached. Thread-safety: all methods from any thread.
+// Two implementations: gRPC (gossip_peers.h) and the in-process cluster
+// (tests/support/embedded/local_node.h). Every call blocks, gives up in reasonable time, and
+// answers UNAVAILABLE or DEADLINE_EXCEEDED when the peer cannot be reached. Thread-safety: all
+// methods from any thread.
 #pragma once
 
 #include <map>

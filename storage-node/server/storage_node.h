@@ -1,10 +1,10 @@
 // StorageNode: the segments of one node, their store and their threads, with no transport.
 //
 // The shell around storage::Segment. gRPC (storage_service.h) and the in-process cluster
-// (embedded/) are two thin fronts of it. Each segment has a lock that is never held over I/O; one
-// round of commits gathers what all segments want persisted, makes it durable with one sync, and
-// then releases the acknowledgements: on the thread that brings a batch while the disk is quick,
-// else on a committer thread. Reads run on the calling thread.
+// (tests/support/embedded/) are two thin fronts of it. Each segment has a lock that is never held
+// over I/O; one round of commits gathers what all segments want persisted, makes it durable with
+// one sync, and then releases the acknowledgements: on the thread that brings a batch while the
+// disk is quick, else on a committer thread. Reads run on the calling thread.
 //
 // Thread-safety: all methods from any thread; callbacks (acks, replies, the fatal handler) must not
 // call back into the node. Streams end before the node does.

@@ -17,14 +17,14 @@
 #include "common/rpc/server.h"
 #include "common/rpc/status.h"
 #include "common/rpc/storage_wire.h"
-#include "common/testing/await.h"
-#include "common/testing/record_chain.h"
-#include "common/testing/status_matchers.h"
 #include "sextant/v1/storage.grpc.pb.h"
 #include "storage-node/server/append_stream.h"
 #include "storage-node/server/node_metrics.h"
 #include "storage-node/server/node_testing.h"
-#include "storage-node/store/memory_store.h"
+#include "tests/support/await.h"
+#include "tests/support/memory_store.h"
+#include "tests/support/record_chain.h"
+#include "tests/support/status_matchers.h"
 
 namespace sextant::storage {
 namespace {

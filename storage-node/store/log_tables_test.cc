@@ -12,8 +12,8 @@
 #include "common/base/check.h"
 #include "storage-node/store/rocksdb_options.h"
 #include "storage-node/store/rocksdb_store_impl.h"
-#include "storage-node/store/rocksdb_store_testing.h"
 #include "storage-node/store/store_codec.h"
+#include "tests/support/rocksdb_store_testing.h"
 
 namespace sextant::storage {
 namespace {

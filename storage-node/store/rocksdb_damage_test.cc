@@ -10,11 +10,11 @@
 #include <set>
 #include <thread>
 
-#include "common/testing/live_folder.h"
 #include "rocksdb/db.h"
 #include "storage-node/store/repair_mark.h"
-#include "storage-node/store/rocksdb_store_testing.h"
 #include "storage-node/store/witness.h"
+#include "tests/support/live_folder.h"
+#include "tests/support/rocksdb_store_testing.h"
 
 namespace sextant::storage {
 namespace {

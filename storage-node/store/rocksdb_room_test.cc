@@ -2,8 +2,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "common/testing/await.h"
-#include "storage-node/store/rocksdb_store_testing.h"
+#include "tests/support/await.h"
+#include "tests/support/rocksdb_store_testing.h"
 
 namespace sextant::storage {
 namespace {

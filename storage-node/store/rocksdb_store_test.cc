@@ -12,9 +12,9 @@
 
 #include "common/base/prng.h"
 #include "common/base/text.h"
-#include "common/testing/temporary_folder.h"
-#include "storage-node/store/rocksdb_store_testing.h"
 #include "storage-node/store/store_codec.h"
+#include "tests/support/rocksdb_store_testing.h"
+#include "tests/support/temporary_folder.h"
 
 namespace sextant::storage {
 namespace {

@@ -7,10 +7,10 @@
 
 #include <set>
 
-#include "common/testing/live_folder.h"
-#include "fault/cluster/file_damage.h"
+#include "cli/fault/cluster/file_damage.h"
 #include "rocksdb/db.h"
-#include "storage-node/store/rocksdb_store_testing.h"
+#include "tests/support/live_folder.h"
+#include "tests/support/rocksdb_store_testing.h"
 
 namespace sextant::storage {
 namespace {

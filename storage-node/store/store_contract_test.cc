@@ -9,9 +9,9 @@
 #include <string>
 
 #include "common/base/text.h"
-#include "common/testing/temporary_folder.h"
-#include "storage-node/store/memory_store.h"
 #include "storage-node/store/rocksdb_store.h"
+#include "tests/support/memory_store.h"
+#include "tests/support/temporary_folder.h"
 
 namespace sextant::storage {
 namespace {

@@ -4,11 +4,11 @@
 #include <fstream>
 #include <nlohmann/json.hpp>
 
+#include "cli/fault/scenario/operations.h"
 #include "common/base/text.h"
-#include "common/testing/temporary_folder.h"
-#include "fault/scenario/operations.h"
 #include "tests/fault/fault_testing.h"
 #include "tests/integration/command.h"
+#include "tests/support/temporary_folder.h"
 
 namespace sextant::testing {
 namespace {

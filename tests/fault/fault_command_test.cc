@@ -7,12 +7,12 @@
 #include <nlohmann/json.hpp>
 #include <sstream>
 
-#include "cluster/cluster_state.h"
+#include "cli/cluster/cluster_state.h"
 #include "common/base/text.h"
-#include "common/testing/await.h"
-#include "common/testing/status_matchers.h"
 #include "tests/fault/fault_testing.h"
 #include "tests/integration/command.h"
+#include "tests/support/await.h"
+#include "tests/support/status_matchers.h"
 
 namespace sextant::testing {
 namespace {

@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "common/testing/temporary_folder.h"
-#include "fault/run/run.h"
+#include "cli/fault/run/run.h"
+#include "tests/support/temporary_folder.h"
 
 namespace sextant::testing {
 

@@ -6,8 +6,8 @@
 #include <functional>
 #include <iostream>
 
-#include "common/testing/status_matchers.h"
 #include "tests/fault/fault_testing.h"
+#include "tests/support/status_matchers.h"
 
 namespace sextant::testing {
 namespace {

@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include "common/testing/status_matchers.h"
 #include "tests/fault/fault_testing.h"
+#include "tests/support/status_matchers.h"
 
 namespace sextant::testing {
 namespace {

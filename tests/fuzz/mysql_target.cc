@@ -5,8 +5,8 @@
 
 #include "common/base/check.h"
 #include "common/base/utf8.h"
-#include "doors/mysql/conversation.h"
-#include "doors/mysql/login.h"
+#include "frontend/mysql/conversation.h"
+#include "frontend/mysql/login.h"
 #include "tests/fuzz/fuzz_input.h"
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/fuzz/sql_answer.h"

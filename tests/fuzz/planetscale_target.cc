@@ -4,9 +4,9 @@
 #include <string>
 #include <string_view>
 
-#include "doors/mysql/statements.h"
-#include "doors/planetscale/message.h"
-#include "doors/planetscale/result.h"
+#include "frontend/mysql/statements.h"
+#include "frontend/planetscale/message.h"
+#include "frontend/planetscale/result.h"
 #include "tests/fuzz/fuzz_input.h"
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/fuzz/sql_answer.h"

@@ -15,19 +15,19 @@
 #include <thread>
 #include <vector>
 
-#include "cluster/addresses.h"
-#include "cluster/process.h"
+#include "cli/cluster/addresses.h"
+#include "cli/cluster/process.h"
 #include "common/base/text.h"
 #include "common/rpc/channel.h"
 #include "common/rpc/status.h"
-#include "common/testing/await.h"
-#include "common/testing/status_matchers.h"
-#include "common/testing/temporary_folder.h"
-#include "compute-node/binlog/engine/testing/database_digest.h"
 #include "sextant/v1/binlog.grpc.pb.h"
 #include "sextant/v1/compute.grpc.pb.h"
 #include "tests/integration/command.h"
 #include "tests/integration/sql_client.h"
+#include "tests/support/await.h"
+#include "tests/support/binlog/database_digest.h"
+#include "tests/support/status_matchers.h"
+#include "tests/support/temporary_folder.h"
 
 namespace sextant::testing {
 

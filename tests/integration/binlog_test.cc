@@ -8,8 +8,8 @@
 #include <filesystem>
 
 #include "common/base/prng.h"
-#include "compute-node/binlog/engine/testing/random_statements.h"
 #include "tests/integration/binlog_processes.h"
+#include "tests/support/binlog/random_statements.h"
 
 namespace sextant::testing {
 namespace {

@@ -7,9 +7,9 @@
 #include <string>
 #include <utility>
 
-#include "common/testing/status_matchers.h"
-#include "common/testing/temporary_folder.h"
 #include "tests/integration/cluster.h"
+#include "tests/support/status_matchers.h"
+#include "tests/support/temporary_folder.h"
 
 namespace sextant::testing {
 

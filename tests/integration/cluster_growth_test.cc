@@ -5,11 +5,11 @@
 
 #include <string>
 
-#include "common/testing/status_matchers.h"
-#include "common/testing/temporary_folder.h"
 #include "tests/integration/both_clusters.h"
 #include "tests/integration/ledger.h"
 #include "tests/integration/sql_client.h"
+#include "tests/support/status_matchers.h"
+#include "tests/support/temporary_folder.h"
 
 namespace sextant::testing {
 namespace {

@@ -8,7 +8,7 @@
 #include <sstream>
 
 #include "common/base/text.h"
-#include "common/testing/temporary_folder.h"
+#include "tests/support/temporary_folder.h"
 
 namespace sextant::testing {
 namespace {

@@ -11,9 +11,9 @@
 #include <string>
 
 #include "common/base/text.h"
-#include "common/testing/await.h"
-#include "common/testing/temporary_folder.h"
 #include "tests/integration/command.h"
+#include "tests/support/await.h"
+#include "tests/support/temporary_folder.h"
 
 namespace sextant::testing {
 namespace {

@@ -13,13 +13,13 @@
 
 #include "common/base/prng.h"
 #include "common/base/text.h"
-#include "common/testing/await.h"
-#include "common/testing/status_matchers.h"
-#include "common/testing/temporary_folder.h"
 #include "tests/integration/cluster.h"
 #include "tests/integration/command.h"
 #include "tests/integration/ledger.h"
 #include "tests/integration/sql_client.h"
+#include "tests/support/await.h"
+#include "tests/support/status_matchers.h"
+#include "tests/support/temporary_folder.h"
 
 namespace sextant::testing {
 namespace {

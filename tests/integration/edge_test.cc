@@ -10,13 +10,13 @@
 #include <nlohmann/json.hpp>
 #include <thread>
 
-#include "cluster/cluster_state.h"
+#include "cli/cluster/cluster_state.h"
 #include "common/base/text.h"
-#include "common/testing/await.h"
-#include "common/testing/temporary_folder.h"
-#include "doors/mysql/mysql_client.h"
-#include "edge-node/routes/etcd_testing.h"
+#include "frontend/mysql/mysql_client.h"
 #include "tests/integration/command.h"
+#include "tests/support/await.h"
+#include "tests/support/etcd_testing.h"
+#include "tests/support/temporary_folder.h"
 
 namespace sextant::testing {
 namespace {

@@ -4,11 +4,11 @@
 
 #include "common/base/status.h"
 #include "common/rpc/server.h"
-#include "common/testing/own_host.h"
-#include "compute-node/server/sql_service.h"
+#include "compute-node/service/sql_service.h"
 #include "compute-node/sql/executor.h"
-#include "embedded/embedded_cluster.h"
 #include "tests/integration/cluster.h"
+#include "tests/support/embedded/embedded_cluster.h"
+#include "tests/support/own_host.h"
 
 namespace sextant::testing {
 namespace {

@@ -16,19 +16,19 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
-#include "cluster/cluster_state.h"
-#include "cluster/launch_command.h"
-#include "cluster/process.h"
+#include "cli/cluster/cluster_state.h"
+#include "cli/cluster/launch_command.h"
+#include "cli/cluster/process.h"
 #include "common/base/text.h"
 #include "common/rpc/channel.h"
 #include "common/rpc/status.h"
-#include "common/testing/await.h"
-#include "common/testing/status_matchers.h"
-#include "common/testing/temporary_folder.h"
 #include "sextant/v1/volume.grpc.pb.h"
 #include "tests/integration/cluster.h"
 #include "tests/integration/command.h"
 #include "tests/integration/sql_client.h"
+#include "tests/support/await.h"
+#include "tests/support/status_matchers.h"
+#include "tests/support/temporary_folder.h"
 
 namespace sextant::testing {
 namespace {

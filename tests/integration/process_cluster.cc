@@ -1,7 +1,7 @@
 // The cluster of real binaries, driven as a user drives it: by the `sextant` command.
 #include <utility>
 
-#include "cluster/cluster_state.h"
+#include "cli/cluster/cluster_state.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "tests/integration/cluster.h"

@@ -1,6 +1,6 @@
 // Promotion on real processes: a writer killed under load and a reader promoted in its place, with
-// nothing acknowledged lost and histories that the judges of fault/ can explain; tokens and time
-// travel across nodes. Driven by the `sextant` command, as an operator would.
+// nothing acknowledged lost and histories that the judges of cli/fault/ can explain; tokens and
+// time travel across nodes. Driven by the `sextant` command, as an operator would.
 //
 // SEXTANT_ROUNDS=n kills and promotes n times.
 #include <gtest/gtest.h>
@@ -13,17 +13,17 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/time/clock.h"
+#include "cli/cluster/cluster_state.h"
+#include "cli/fault/load/load.h"
 #include "client/session.h"
-#include "cluster/cluster_state.h"
 #include "common/base/text.h"
-#include "common/testing/await.h"
-#include "common/testing/status_matchers.h"
-#include "common/testing/temporary_folder.h"
-#include "fault/load/load.h"
 #include "tests/integration/cluster.h"
 #include "tests/integration/command.h"
 #include "tests/integration/ledger.h"
 #include "tests/integration/sql_client.h"
+#include "tests/support/await.h"
+#include "tests/support/status_matchers.h"
+#include "tests/support/temporary_folder.h"
 
 namespace sextant::testing {
 namespace {

@@ -9,20 +9,20 @@
 #include <fstream>
 
 #include "absl/time/clock.h"
-#include "access/certificate.h"
+#include "cli/cluster/cluster_state.h"
+#include "cli/cluster/security.h"
 #include "client/access.h"
 #include "client/channel_stream.h"
 #include "client/session.h"
-#include "cluster/cluster_state.h"
-#include "cluster/security.h"
+#include "common/auth/certificate.h"
 #include "common/base/text.h"
 #include "common/rpc/channel.h"
-#include "common/testing/await.h"
-#include "common/testing/temporary_folder.h"
-#include "doors/mysql/mysql_client.h"
+#include "frontend/mysql/mysql_client.h"
 #include "sextant/v1/compute.grpc.pb.h"
 #include "sextant/v1/storage.grpc.pb.h"
 #include "tests/integration/command.h"
+#include "tests/support/await.h"
+#include "tests/support/temporary_folder.h"
 
 namespace sextant::testing {
 namespace {

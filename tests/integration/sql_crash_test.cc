@@ -3,12 +3,12 @@
 
 #include <cstdlib>
 
-#include "cluster/cluster_state.h"
-#include "common/testing/await.h"
-#include "common/testing/status_matchers.h"
-#include "common/testing/temporary_folder.h"
+#include "cli/cluster/cluster_state.h"
 #include "tests/integration/cluster.h"
 #include "tests/integration/sql_client.h"
+#include "tests/support/await.h"
+#include "tests/support/status_matchers.h"
+#include "tests/support/temporary_folder.h"
 
 namespace sextant::testing {
 namespace {

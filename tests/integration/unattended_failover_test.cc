@@ -5,15 +5,15 @@
 #include <cstdlib>
 #include <nlohmann/json.hpp>
 
+#include "cli/cluster/cluster_state.h"
 #include "client/session.h"
-#include "cluster/cluster_state.h"
 #include "common/base/text.h"
-#include "common/testing/await.h"
-#include "common/testing/status_matchers.h"
-#include "common/testing/temporary_folder.h"
 #include "tests/integration/cluster.h"
 #include "tests/integration/command.h"
 #include "tests/integration/ledger.h"
+#include "tests/support/await.h"
+#include "tests/support/status_matchers.h"
+#include "tests/support/temporary_folder.h"
 
 namespace sextant::testing {
 namespace {

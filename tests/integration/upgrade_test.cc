@@ -10,13 +10,13 @@
 #include <iterator>
 #include <utility>
 
-#include "cluster/cluster_state.h"
+#include "cli/cluster/cluster_state.h"
 #include "common/base/text.h"
-#include "common/testing/await.h"
-#include "common/testing/status_matchers.h"
-#include "common/testing/temporary_folder.h"
 #include "tests/integration/command.h"
 #include "tests/integration/ledger.h"
+#include "tests/support/await.h"
+#include "tests/support/status_matchers.h"
+#include "tests/support/temporary_folder.h"
 
 namespace sextant::testing {
 namespace {

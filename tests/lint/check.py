@@ -20,9 +20,9 @@ PLAIN_NAMES = {"Makefile", "Dockerfile", "run"}
 THIS_FILE = "tests/lint/check.py"
 
 CORE_FOLDERS = ("common/base/", "common/log/", "common/quorum/", "common/volume/", "common/page/",
-                "common/protocol/", "storage-node/segment/", "compute-node/recovery/", "compute-node/writer/",
-                "compute-node/redo/", "compute-node/failover/", "compute-node/binlog/log/",
-                "compute-node/binlog/replication/", "backup/moments/", "fault/history/", "fault/scenario/")
+                "common/protocol/", "storage-node/segment/", "common/recovery/", "compute-node/writer/",
+                "compute-node/redo/", "compute-node/failover/", "common/binlog/",
+                "compute-node/binlog/replication/", "backup/archive/", "cli/fault/history/", "cli/fault/scenario/")
 # Headers outside those folders that hold only core types.
 CORE_HEADERS = {"storage-node/store/segment_store.h"}
 IMPURE = re.compile(

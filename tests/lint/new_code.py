@@ -30,7 +30,7 @@ def run(command: list[str]) -> subprocess.CompletedProcess[str]:
 
 def new_files() -> list[str]:
     """What was added since the release; files that only moved are none of it."""
-    diff = run(["git", "diff", "--find-renames=40%", "--diff-filter=A", "--name-only", RELEASE])
+    diff = run(["git", "diff", "--find-renames=40%", "-l0", "--diff-filter=A", "--name-only", RELEASE])
     if diff.returncode != 0:
         sys.exit(f"new_code: the history of this checkout does not reach {RELEASE}, so nobody can tell what is new: "
                  "clone it whole (git fetch --unshallow)")

@@ -8,9 +8,9 @@
 #include <cstdio>
 #include <cstdlib>
 
-#include "common/testing/status_matchers.h"
-#include "compute-node/binlog/engine/testing/captured_database.h"
-#include "compute-node/binlog/engine/testing/random_statements.h"
+#include "tests/support/binlog/captured_database.h"
+#include "tests/support/binlog/random_statements.h"
+#include "tests/support/status_matchers.h"
 
 namespace sextant::binlog {
 namespace {

@@ -2,8 +2,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "common/testing/status_matchers.h"
-#include "compute-node/binlog/engine/testing/captured_database.h"
+#include "tests/support/binlog/captured_database.h"
+#include "tests/support/status_matchers.h"
 
 namespace sextant::binlog {
 namespace {

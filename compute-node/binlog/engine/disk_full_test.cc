@@ -8,7 +8,7 @@
 #include <csignal>
 #include <filesystem>
 
-#include "compute-node/binlog/engine/testing/engine_fixture.h"
+#include "tests/support/binlog/engine_fixture.h"
 
 namespace sextant::binlog {
 namespace {

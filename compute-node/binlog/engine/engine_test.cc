@@ -11,7 +11,7 @@
 #include <filesystem>
 #include <thread>
 
-#include "compute-node/binlog/engine/testing/engine_fixture.h"
+#include "tests/support/binlog/engine_fixture.h"
 
 namespace sextant::binlog {
 namespace {

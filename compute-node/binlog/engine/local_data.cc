@@ -11,10 +11,10 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/logging.h"
+#include "common/sqlite/newer_functions.h"
 #include "compute-node/binlog/engine/position_table.h"
 #include "compute-node/binlog/engine/wal_tail.h"
 #include "compute-node/binlog/files/file_io.h"
-#include "compute-node/sql/newer_functions.h"
 #include "compute-node/sql/temp_file.h"
 #include "compute-node/sql/volume_vfs.h"
 

@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
-#include "compute-node/binlog/log/gtid.h"
+#include "common/binlog/gtid.h"
 
 namespace sextant::binlog {
 

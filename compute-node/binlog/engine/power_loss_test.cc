@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "common/base/status.h"
-#include "compute-node/binlog/engine/testing/engine_fixture.h"
 #include "compute-node/binlog/files/file_io.h"
+#include "tests/support/binlog/engine_fixture.h"
 
 namespace sextant::binlog {
 namespace {

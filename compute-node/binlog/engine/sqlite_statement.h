@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
-#include "compute-node/binlog/log/event.h"
+#include "common/binlog/event.h"
 
 namespace sextant::binlog {
 

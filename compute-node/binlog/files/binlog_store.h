@@ -18,8 +18,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "compute-node/binlog/log/gtid.h"
-#include "compute-node/binlog/log/transaction.h"
+#include "common/binlog/gtid.h"
+#include "common/binlog/transaction.h"
 
 namespace sextant::binlog {
 

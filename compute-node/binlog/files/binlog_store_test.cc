@@ -6,9 +6,9 @@
 
 #include <filesystem>
 
-#include "common/testing/status_matchers.h"
-#include "common/testing/temporary_folder.h"
 #include "compute-node/binlog/files/file_io.h"
+#include "tests/support/status_matchers.h"
+#include "tests/support/temporary_folder.h"
 
 namespace sextant::binlog {
 namespace {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "compute-node/binlog/log/gtid.h"
+#include "common/binlog/gtid.h"
 
 namespace sextant::binlog {
 

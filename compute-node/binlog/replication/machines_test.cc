@@ -1,11 +1,11 @@
 // Source, replica and failover rules, one story each.
 #include <gtest/gtest.h>
 
-#include "common/testing/status_matchers.h"
 #include "compute-node/binlog/replication/failover.h"
 #include "compute-node/binlog/replication/pledge.h"
 #include "compute-node/binlog/replication/replica_machine.h"
 #include "compute-node/binlog/replication/source_machine.h"
+#include "tests/support/status_matchers.h"
 
 namespace sextant::binlog {
 namespace {

@@ -15,7 +15,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "common/base/instant.h"
-#include "compute-node/binlog/log/gtid.h"
+#include "common/binlog/gtid.h"
 
 namespace sextant::binlog {
 

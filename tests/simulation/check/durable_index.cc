@@ -2,8 +2,8 @@
 // what the writer appended.
 #include "tests/simulation/check/durable_index.h"
 
+#include "common/recovery/provisional.h"
 #include "common/volume/mirror_claim.h"
-#include "compute-node/recovery/provisional.h"
 
 namespace sextant::simulation {
 

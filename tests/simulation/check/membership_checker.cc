@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "compute-node/recovery/provisional.h"
+#include "common/recovery/provisional.h"
 
 namespace sextant::simulation {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "common/protocol/storage_messages.h"
-#include "compute-node/recovery/recovery.h"
+#include "common/recovery/recovery.h"
 #include "compute-node/writer/writer.h"
 #include "storage-node/store/segment_store.h"
 

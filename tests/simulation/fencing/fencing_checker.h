@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "common/protocol/redo_messages.h"
-#include "compute-node/recovery/recovery.h"
+#include "common/recovery/recovery.h"
 #include "tests/simulation/engine/sim.h"
 
 namespace sextant::simulation {

@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "compute-node/recovery/rejoin.h"
+#include "common/recovery/rejoin.h"
 
 namespace sextant::simulation {
 namespace {

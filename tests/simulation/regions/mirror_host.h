@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "compute-node/server/region_mirror.h"
+#include "compute-node/region/region_mirror.h"
 #include "tests/simulation/compute/node_link.h"
 #include "tests/simulation/compute/reading_host.h"
 #include "tests/simulation/engine/errands.h"

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "common/base/status.h"
-#include "compute-node/server/volume_wire.h"
+#include "compute-node/service/volume_wire.h"
 #include "compute-node/volume/log_tail.h"
 #include "tests/simulation/network/await_call.h"
 

@@ -9,7 +9,7 @@
 #include <string>
 
 #include "common/run/outcome.h"
-#include "compute-node/server/other_regions.h"
+#include "compute-node/region/other_regions.h"
 #include "compute-node/volume/writer_volume.h"
 #include "tests/simulation/network/network.h"
 

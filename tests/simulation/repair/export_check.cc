@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "compute-node/recovery/stored_volume.h"
+#include "common/recovery/stored_volume.h"
 #include "tests/simulation/network/await_call.h"
 
 namespace sextant::simulation {

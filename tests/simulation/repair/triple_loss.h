@@ -8,7 +8,7 @@
 #include <memory>
 #include <vector>
 
-#include "compute-node/recovery/repair_plan.h"
+#include "common/recovery/repair_plan.h"
 #include "tests/simulation/check/check_suite.h"
 #include "tests/simulation/faults/injector.h"
 

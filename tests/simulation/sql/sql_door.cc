@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "compute-node/server/sql_wire.h"
+#include "common/sql/sql_wire.h"
 
 namespace sextant::simulation {
 namespace {

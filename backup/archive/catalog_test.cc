@@ -1,0 +1,134 @@
+// Catalog: which moments a list of names reaches, and by which way.
+#include "backup/archive/catalog.h"
+
+#include <gmock/gmock.h>
+
+#include "tests/support/status_matchers.h"
+
+namespace sextant::backup {
+namespace {
+
+using ::testing::HasSubstr;
+using testing::StatusIs;
+
+// Time runs as LSNs do: LSN n is durable at 10 n.
+LogPiece Log(uint64_t after, uint64_t through, uint64_t epoch = 1) {
+  return {Lsn(after), Lsn(through), VolumeEpoch(epoch), static_cast<int64_t>(10 * through)};
+}
+SnapshotId Pages(uint64_t lsn, uint64_t epoch = 1) {
+  return {Lsn(lsn), VolumeEpoch(epoch), static_cast<int64_t>(10 * lsn), 1};
+}
+
+class List {
+ public:
+  List& Add(const LogPiece& piece) { return Add(NameOf(piece)); }
+  List& Add(const SnapshotId& id, const char* verdict = kProved) {
+    Add(PagesName(id, 0));
+    Add(FolderOf(id) + kIndex);
+    return Add(FolderOf(id) + verdict);
+  }
+  List& Add(const std::string& name) {
+    objects_.push_back({name, 100});
+    return *this;
+  }
+  Catalog catalog() const { return MakeCatalog(objects_); }
+
+ private:
+  std::vector<StoredObject> objects_;
+};
+
+TEST(CatalogTest, FollowsTheLogOverPiecesThatOverlap) {
+  const Catalog catalog =
+      List().Add(Pages(10)).Add(Log(10, 20)).Add(Log(15, 40, 2)).Add(Log(20, 30)).catalog();
+  const auto routes = RoutesTo(catalog, {});
+  ASSERT_OK(routes);
+  ASSERT_EQ(routes->size(), 1u);
+  const std::vector<LogPiece>& log = routes->front().log;
+  ASSERT_EQ(log.size(), 2u);
+  EXPECT_EQ(log[1].through, Lsn(40));
+  EXPECT_EQ(RoutesTo(catalog, {.lsn = Lsn(12)})->front().log.size(), 1u);
+  EXPECT_EQ(RoutesTo(catalog, {.lsn = Lsn(20)})->front().log.size(), 1u);
+  EXPECT_TRUE(RoutesTo(catalog, {.lsn = Lsn(10)})->front().log.size() <= 1);
+}
+
+TEST(CatalogTest, KnowsAGapAndSaysWhatThereIs) {
+  const Catalog catalog =
+      List().Add(Pages(10)).Add(Log(10, 20)).Add(Log(25, 30)).Add(Pages(25)).catalog();
+  const std::vector<Window> windows = Windows(catalog);
+  ASSERT_EQ(windows.size(), 2u);
+  EXPECT_EQ(windows[0].last, Lsn(20));
+  EXPECT_EQ(windows[1].first, Lsn(25));
+  for (const Moment& moment : {Moment{.lsn = Lsn(22)}, Moment{.lsn = Lsn(31)},
+                               Moment{.lsn = Lsn(9)}, Moment{.time_us = 301}, Moment{.time_us = 99},
+                               Moment{.time_us = 201}, Moment{.time_us = 249}}) {
+    EXPECT_THAT(RoutesTo(catalog, moment),
+                StatusIs(absl::StatusCode::kOutOfRange, HasSubstr("LSN 10 to 20 ")));
+  }
+  EXPECT_EQ(RoutesTo(catalog, {})->front().snapshot.id.lsn, Lsn(25));
+}
+
+TEST(CatalogTest, TheNewestStateIsNotTheOneBeforeAHole) {
+  List list;
+  list.Add(Pages(10)).Add(Log(10, 20)).Add(Log(30, 40)).Add(Log(40, 50));
+  EXPECT_THAT(RoutesTo(list.catalog(), {}),
+              StatusIs(absl::StatusCode::kDataLoss, HasSubstr("--as-of 20")));
+  EXPECT_OK(RoutesTo(list.catalog(), {.lsn = Lsn(20)}));
+  const std::vector<Hole> holes = Holes(list.catalog());
+  ASSERT_EQ(holes.size(), 1u);
+  EXPECT_EQ(holes[0].after, Lsn(20));
+  EXPECT_EQ(holes[0].before, Lsn(30));
+  EXPECT_EQ(holes[0].log_through, Lsn(50));
+
+  list.Add(Pages(50));
+  EXPECT_OK(RoutesTo(list.catalog(), {}));
+  EXPECT_EQ(Holes(list.catalog()).size(), 1u);
+}
+
+TEST(CatalogTest, AnyLaterObjectShowsThatTheLastPieceIsMissing) {
+  for (const std::string& witness :
+       {NameOf(Log(30, 30)), DamagedNameOf(Log(20, 30)), PagesName(Pages(30), 0)}) {
+    const Catalog catalog = List().Add(Pages(10)).Add(Log(10, 20)).Add(witness).catalog();
+    EXPECT_THAT(RoutesTo(catalog, {}), StatusIs(absl::StatusCode::kDataLoss)) << witness;
+    EXPECT_EQ(Holes(catalog).size(), 1u) << witness;
+  }
+}
+
+TEST(CatalogTest, ASignOfLifeMovesTheTimeAlone) {
+  List list;
+  list.Add(Pages(10)).Add(Log(10, 20));
+  const Moment later{.time_us = 500};
+  EXPECT_FALSE(RoutesTo(list.catalog(), later).ok());
+  list.Add(LogPiece{Lsn(20), Lsn(20), VolumeEpoch(1), 600});
+  const auto routes = RoutesTo(list.catalog(), later);
+  ASSERT_OK(routes);
+  EXPECT_EQ(routes->front().log.size(), 1u);
+  EXPECT_EQ(Windows(list.catalog()).front().last_us, 600);
+}
+
+TEST(CatalogTest, PrefersWhatIsProvedAndLeavesOutWhatIsDamaged) {
+  List list;
+  list.Add(Pages(10)).Add(Log(10, 20)).Add(Pages(20), kDamaged).Add(Log(20, 30)).Add(Log(30, 40));
+  const SnapshotId unproved = Pages(30);
+  list.Add(PagesName(unproved, 0)).Add(FolderOf(unproved) + kIndex);
+  const auto routes = RoutesTo(list.catalog(), {.lsn = Lsn(35)});
+  ASSERT_OK(routes);
+  ASSERT_EQ(routes->size(), 2u);
+  EXPECT_EQ(routes->front().snapshot.id.lsn, Lsn(10));
+  EXPECT_EQ(routes->back().snapshot.id, unproved);
+
+  list.Add(DamagedNameOf(Log(20, 30)));
+  EXPECT_FALSE(RoutesTo(list.catalog(), {.lsn = Lsn(25)}).ok());
+  EXPECT_EQ(RoutesTo(list.catalog(), {.lsn = Lsn(35)})->size(), 1u);
+  EXPECT_EQ(list.catalog().damaged.size(), 1u);
+}
+
+TEST(CatalogTest, ASnapshotIsOneWithItsIndex) {
+  const SnapshotId id = Pages(10);
+  const Catalog catalog = List().Add(PagesName(id, 0)).Add(FolderOf(id) + kProved).catalog();
+  EXPECT_FALSE(catalog.snapshots.front().is_usable());
+  EXPECT_FALSE(catalog.snapshots.front().is_proved);
+  EXPECT_THAT(RoutesTo(catalog, {}), StatusIs(absl::StatusCode::kOutOfRange));
+}
+
+}  // namespace
+}  // namespace sextant::backup

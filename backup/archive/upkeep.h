@@ -1,0 +1,32 @@
+// Upkeep: what an archive needs next, and what it needs no more. Core.
+#pragma once
+
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/time/time.h"
+#include "backup/archive/catalog.h"
+
+namespace sextant::backup {
+
+enum class Chore { kNone, kTakeSnapshot, kProveSnapshot };
+
+// `reach`: everything through it is archived. A snapshot is due when there is none from which the
+// log leads there, when the newest is damaged or old, or when so much log has come since that a
+// restore takes much longer for it.
+Chore NextChore(const Catalog& catalog, Lsn reach, int64_t now_us, absl::Duration keep);
+
+// The snapshots of use to moments since `horizon_us`, the oldest first. All of them, where nothing
+// proved is that old.
+std::vector<const Snapshot*> Kept(const Catalog& catalog, int64_t horizon_us);
+
+// The names of what can go, in an order that can be cut off anywhere: at each step what is left is
+// what it says it is. `referenced`: pages that indexes of Kept() name; nullopt: not known, and no
+// pages go. What a writer of an epoch above `own` put there is its own business. Not while a
+// snapshot is taken.
+std::vector<std::string> Needless(const Catalog& catalog, int64_t horizon_us, VolumeEpoch own,
+                                  const std::optional<std::set<std::string>>& referenced);
+
+}  // namespace sextant::backup

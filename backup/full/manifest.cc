@@ -1,0 +1,89 @@
+// See manifest.h.
+#include "backup/full/manifest.h"
+
+#include <nlohmann/json.hpp>
+
+#include "common/base/crc32c.h"
+#include "common/base/exception_text.h"
+#include "common/base/text.h"
+#include "common/json/json_text.h"
+
+namespace sextant::backup {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+constexpr int kFormat = 1;
+constexpr char kChecksum[] = "checksum";  // of the text without it
+
+Json PieceToJson(const Piece& piece) {
+  return {{"file", piece.file},
+          {"stored_bytes", piece.stored_bytes},
+          {"stored_crc32c", piece.stored_checksum},
+          {"bytes", piece.bytes},
+          {"crc32c", piece.checksum}};
+}
+
+Piece PieceFromJson(const Json& json) {
+  return {.file = json.at("file").get<std::string>(),
+          .stored_bytes = json.at("stored_bytes").get<uint64_t>(),
+          .stored_checksum = json.at("stored_crc32c").get<uint32_t>(),
+          .bytes = json.at("bytes").get<uint64_t>(),
+          .checksum = json.at("crc32c").get<uint32_t>()};
+}
+
+Manifest FromJson(const Json& json) {
+  Manifest manifest;
+  manifest.volume = json.at("volume").get<std::string>();
+  manifest.begun = absl::FromUnixMicros(json.at("begun_us").get<int64_t>());
+  manifest.database.lsn = Lsn(json.at("lsn").get<uint64_t>());
+  manifest.database.page_bytes = json.at("page_bytes").get<uint32_t>();
+  manifest.database.pages = json.at("pages").get<uint64_t>();
+  for (const Json& piece : json.at("pieces")) manifest.pieces.push_back(PieceFromJson(piece));
+  if (json.contains("secure")) manifest.is_secure = json.at("secure").get<bool>();
+  return manifest;
+}
+
+}  // namespace
+
+uint64_t Manifest::StoredBytes() const {
+  uint64_t bytes = 0;
+  for (const Piece& piece : pieces) bytes += piece.stored_bytes;
+  return bytes;
+}
+
+std::string ToJson(const Manifest& manifest) {
+  Json pieces = Json::array();
+  for (const Piece& piece : manifest.pieces) pieces.push_back(PieceToJson(piece));
+  Json json = {{"format", kFormat},
+               {"volume", manifest.volume},
+               {"begun", absl::FormatTime(absl::RFC3339_sec, manifest.begun, absl::UTCTimeZone())},
+               {"begun_us", absl::ToUnixMicros(manifest.begun)},
+               {"lsn", manifest.database.lsn.value()},
+               {"page_bytes", manifest.database.page_bytes},
+               {"pages", manifest.database.pages},
+               {"pieces", pieces}};
+  if (manifest.is_secure.has_value()) json["secure"] = *manifest.is_secure;
+  json[kChecksum] = Crc32c(JsonText(json));
+  return JsonText(json, 2) + "\n";
+}
+
+absl::StatusOr<Manifest> ManifestFromJson(std::string_view text) {
+  try {
+    Json json = ParseJson<Json>(text);
+    const uint32_t checksum = json.at(kChecksum).get<uint32_t>();
+    json.erase(kChecksum);
+    if (Crc32c(JsonText(json)) != checksum) {
+      return absl::DataLossError("the manifest is damaged: its checksum differs");
+    }
+    if (const int format = json.at("format").get<int>(); format != kFormat) {
+      return absl::UnimplementedError(
+          Text("the backup has format ", format, ", which is of a later release of sextant"));
+    }
+    return FromJson(json);
+  } catch (const Json::exception& error) {
+    return absl::DataLossError(Text("the manifest is damaged: ", ExceptionText(error.what())));
+  }
+}
+
+}  // namespace sextant::backup

@@ -1,0 +1,84 @@
+// See folder_target.h.
+#include "backup/store/folder_target.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <filesystem>
+
+#include "backup/files/whole_file.h"
+#include "common/base/status.h"
+#include "common/run/directory_origin.h"
+
+namespace sextant::backup {
+namespace {
+
+namespace fs = std::filesystem;
+
+absl::Status MakeFolderToStay(const std::string& path) {
+  if (mkdir(path.c_str(), 0755) == 0) return SyncFolderOf(path);
+  return errno == EEXIST ? absl::OkStatus() : FileError("make", path, errno);
+}
+
+}  // namespace
+
+absl::Status FolderTarget::Put(const std::string& name, std::string_view bytes) {
+  const std::string path = PathOf(name);
+  if (access(path.substr(0, path.rfind('/')).c_str(), F_OK) != 0) {
+    RETURN_IF_ERROR(MakeFolderToStay(folder_));
+    for (size_t slash = name.find('/'); slash != std::string::npos;
+         slash = name.find('/', slash + 1)) {
+      RETURN_IF_ERROR(MakeFolderToStay(PathOf(name.substr(0, slash))));
+    }
+  }
+  ASSIGN_OR_RETURN(WholeFile file, WholeFile::Create(path, WholeFile::Existing::kReplace));
+  RETURN_IF_ERROR(file.Append(bytes));
+  return file.Finish();
+}
+
+absl::StatusOr<uint64_t> FolderTarget::Identify(bool may_create) {
+  if (may_create) RETURN_IF_ERROR(MakeFolderToStay(folder_));
+  const std::optional<uint64_t> identity = run::IdentityOfDirectory(folder_);
+  if (!identity) return FileError("find", folder_, errno);
+  return *identity;
+}
+
+absl::StatusOr<std::string> FolderTarget::Get(const std::string& name) {
+  return ReadWhole(PathOf(name));
+}
+
+absl::StatusOr<std::vector<StoredObject>> FolderTarget::List(const std::string& prefix) {
+  const std::string root = prefix.substr(0, prefix.rfind('/') + 1);
+  while (true) {
+    std::vector<StoredObject> objects;
+    std::error_code error;
+    fs::recursive_directory_iterator entries(PathOf(root), error);
+    if (error == std::errc::no_such_file_or_directory) return objects;
+    while (!error && entries != fs::recursive_directory_iterator()) {
+      std::error_code gone;  // it may be deleted meanwhile
+      const bool is_file = entries->is_regular_file(gone);
+      const uint64_t bytes = is_file ? entries->file_size(gone) : 0;
+      std::string name = entries->path().string().substr(folder_.size() + 1);
+      if (is_file && !gone && name.starts_with(prefix)) objects.push_back({std::move(name), bytes});
+      entries.increment(error);
+    }
+    if (!error) return objects;
+    // So may a folder, with its last file; that ends the walk.
+    if (error == std::errc::no_such_file_or_directory) continue;
+    return FileError("read", PathOf(root), error.value());
+  }
+}
+
+absl::Status FolderTarget::Delete(const std::string& name) {
+  const std::string path = PathOf(name);
+  if (unlink(path.c_str()) != 0 && errno != ENOENT && errno != ENOTDIR) {
+    return FileError("delete", path, errno);
+  }
+  // The folder goes with its last file. One that still holds something stays by itself.
+  const size_t slash = name.rfind('/');
+  if (slash != std::string::npos) rmdir(PathOf(name.substr(0, slash)).c_str());
+  return absl::OkStatus();
+}
+
+}  // namespace sextant::backup

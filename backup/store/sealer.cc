@@ -1,0 +1,178 @@
+// See sealer.h. Layout: magic | 'p' | crc32c u32 | zstd frame, or
+// magic | 'e' | key id [8] | nonce [12] | AES-256-GCM of the frame | tag [16].
+#include "backup/store/sealer.h"
+
+#include <openssl/evp.h>
+#include <openssl/rand.h>
+#include <zstd.h>
+
+#include <cstring>
+#include <memory>
+
+#include "backup/files/whole_file.h"
+#include "common/base/check.h"
+#include "common/base/coding.h"
+#include "common/base/crc32c.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+
+namespace sextant::backup {
+namespace {
+
+constexpr std::string_view kMagic = "SXA1";
+constexpr char kPlain = 'p';
+constexpr char kEncrypted = 'e';
+constexpr size_t kLeastKeyBytes = 32;
+constexpr size_t kKeyIdBytes = 8;
+constexpr size_t kNonceBytes = 12;
+constexpr size_t kTagBytes = 16;
+
+absl::Status Damaged(std::string_view how) {
+  return absl::DataLossError(Text("it is damaged: ", how));
+}
+
+std::string Compress(std::string_view bytes) {
+  std::string out(ZSTD_compressBound(bytes.size()), '\0');
+  const size_t size =
+      ZSTD_compress(out.data(), out.size(), bytes.data(), bytes.size(), ZSTD_CLEVEL_DEFAULT);
+  SEXTANT_CHECK(!ZSTD_isError(size)) << ZSTD_getErrorName(size);
+  out.resize(size);
+  return out;
+}
+
+absl::StatusOr<std::string> Decompress(std::string_view frame) {
+  const unsigned long long size = ZSTD_getFrameContentSize(frame.data(), frame.size());
+  if (size == ZSTD_CONTENTSIZE_ERROR || size == ZSTD_CONTENTSIZE_UNKNOWN) {
+    return Damaged("it holds nothing that was compressed");
+  }
+  std::string out(size, '\0');
+  const size_t got = ZSTD_decompress(out.data(), out.size(), frame.data(), frame.size());
+  if (ZSTD_isError(got) || got != out.size()) return Damaged("it cannot be decompressed");
+  return out;
+}
+
+using Cipher = std::unique_ptr<EVP_CIPHER_CTX, void (*)(EVP_CIPHER_CTX*)>;
+Cipher NewCipher() { return {EVP_CIPHER_CTX_new(), EVP_CIPHER_CTX_free}; }
+
+unsigned char* Bytes(std::string* text, size_t at = 0) {
+  return reinterpret_cast<unsigned char*>(text->data() + at);
+}
+const unsigned char* Bytes(std::string_view text) {
+  return reinterpret_cast<const unsigned char*>(text.data());
+}
+
+}  // namespace
+
+Digest DigestOf(std::string_view bytes) {
+  Digest digest;
+  SEXTANT_CHECK(
+      EVP_Digest(bytes.data(), bytes.size(), digest.data(), nullptr, EVP_sha256(), nullptr) == 1);
+  return digest;
+}
+
+std::string HexOf(const Digest& digest) {
+  constexpr char kHex[] = "0123456789abcdef";
+  std::string hex;
+  for (const uint8_t byte : digest) hex += {kHex[byte >> 4], kHex[byte & 15]};
+  return hex;
+}
+
+absl::StatusOr<Sealer> Sealer::Make(const std::string& key_file) {
+  Sealer sealer(key_file);
+  if (key_file.empty()) return sealer;
+  ASSIGN_OR_RETURN(std::string secret, ReadWhole(key_file));
+  while (secret.ends_with('\n') || secret.ends_with('\r')) secret.pop_back();
+  if (secret.size() < kLeastKeyBytes) {
+    return absl::InvalidArgumentError(Text(key_file, " holds ", secret.size(),
+                                           " bytes, too few for a key: `openssl rand -hex 32 > ",
+                                           key_file, "` makes a good one"));
+  }
+  sealer.key_ = DigestOf("sextant archive key:" + secret);
+  const Digest id = DigestOf("sextant archive key id:" + secret);
+  sealer.key_id_ = std::string(reinterpret_cast<const char*>(id.data()), kKeyIdBytes);
+  return sealer;
+}
+
+std::string Sealer::Seal(std::string_view name, std::string_view bytes) const {
+  const std::string frame = Compress(bytes);
+  std::string out(kMagic);
+  if (key_) return out + kEncrypted + Encrypt(name, frame);
+  out += kPlain;
+  PutFixed32(&out, Crc32c(frame, Crc32c(name)));
+  return out + frame;
+}
+
+absl::StatusOr<std::string> Sealer::Open(std::string_view name, std::string_view sealed) const {
+  std::string_view magic, kind;
+  if (!GetBytes(&sealed, kMagic.size(), &magic) || magic != kMagic ||
+      !GetBytes(&sealed, 1, &kind)) {
+    return Damaged("it does not begin as an object of an archive");
+  }
+  if (kind[0] == kEncrypted) {
+    ASSIGN_OR_RETURN(const std::string frame, Decrypt(name, sealed));
+    return Decompress(frame);
+  }
+  if (kind[0] != kPlain) return absl::UnimplementedError("it was written by a later release");
+  if (key_) {
+    return absl::FailedPreconditionError(
+        "it is not encrypted, though a key file is given: whoever can write there may have made "
+        "it. "
+        "Without the key file it is taken as it is");
+  }
+  uint32_t checksum = 0;
+  if (!GetFixed32(&sealed, &checksum) || Crc32c(sealed, Crc32c(name)) != checksum) {
+    return Damaged("its checksum differs");
+  }
+  return Decompress(sealed);
+}
+
+std::string Sealer::Encrypt(std::string_view name, std::string_view bytes) const {
+  std::string out = key_id_;
+  out.resize(kKeyIdBytes + kNonceBytes + bytes.size() + kTagBytes);
+  unsigned char* const nonce = Bytes(&out, kKeyIdBytes);
+  unsigned char* const to = nonce + kNonceBytes;
+  const Cipher cipher = NewCipher();
+  int size = 0;
+  const bool is_done =
+      RAND_bytes(nonce, kNonceBytes) == 1 &&
+      EVP_EncryptInit_ex(cipher.get(), EVP_aes_256_gcm(), nullptr, key_->data(), nonce) == 1 &&
+      EVP_EncryptUpdate(cipher.get(), nullptr, &size, Bytes(name), static_cast<int>(name.size())) ==
+          1 &&
+      EVP_EncryptUpdate(cipher.get(), to, &size, Bytes(bytes), static_cast<int>(bytes.size())) ==
+          1 &&
+      EVP_EncryptFinal_ex(cipher.get(), to + size, &size) == 1 &&
+      EVP_CIPHER_CTX_ctrl(cipher.get(), EVP_CTRL_GCM_GET_TAG, kTagBytes, to + bytes.size()) == 1;
+  SEXTANT_CHECK(is_done) << "OpenSSL cannot encrypt";
+  return out;
+}
+
+absl::StatusOr<std::string> Sealer::Decrypt(std::string_view name, std::string_view sealed) const {
+  std::string_view id, nonce;
+  if (!GetBytes(&sealed, kKeyIdBytes, &id) || !GetBytes(&sealed, kNonceBytes, &nonce) ||
+      sealed.size() < kTagBytes) {
+    return Damaged("it is cut short");
+  }
+  if (!key_) return absl::FailedPreconditionError("it is encrypted: --key-file names the key");
+  if (id != key_id_) {
+    return absl::FailedPreconditionError(
+        Text("it is encrypted with another key than that in ", key_file_));
+  }
+  std::string tag(sealed.substr(sealed.size() - kTagBytes));
+  sealed.remove_suffix(kTagBytes);
+  std::string out(sealed.size(), '\0');
+  const Cipher cipher = NewCipher();
+  int size = 0;
+  const bool is_whole =
+      EVP_DecryptInit_ex(cipher.get(), EVP_aes_256_gcm(), nullptr, key_->data(), Bytes(nonce)) ==
+          1 &&
+      EVP_DecryptUpdate(cipher.get(), nullptr, &size, Bytes(name), static_cast<int>(name.size())) ==
+          1 &&
+      EVP_DecryptUpdate(cipher.get(), Bytes(&out), &size, Bytes(sealed),
+                        static_cast<int>(sealed.size())) == 1 &&
+      EVP_CIPHER_CTX_ctrl(cipher.get(), EVP_CTRL_GCM_SET_TAG, kTagBytes, tag.data()) == 1 &&
+      EVP_DecryptFinal_ex(cipher.get(), Bytes(&out, out.size()), &size) == 1;
+  if (!is_whole) return Damaged("somebody or something has changed it");
+  return out;
+}
+
+}  // namespace sextant::backup

@@ -1,0 +1,47 @@
+// Target: where the objects of an archive lie. A folder, or an S3 bucket.
+//
+// As little as every kind of storage can do: whole objects by name. Nothing is written over, so a
+// list that is old, or an answer that got lost, does no harm (moments/object_names.h).
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "backup/archive/object_names.h"
+
+namespace sextant::backup {
+
+// Thread-safety: all methods from any thread. Names are made of a-z, 0-9, '-', '.' and '/'. Errors:
+// UNAVAILABLE: try again; RESOURCE_EXHAUSTED: it is full; PERMISSION_DENIED.
+class Target {
+ public:
+  virtual ~Target() = default;
+
+  // Once it returns, the object is there, whole and to stay. After an error it may be.
+  virtual absl::Status Put(const std::string& name, std::string_view bytes) = 0;
+  virtual absl::StatusOr<std::string> Get(const std::string& name) = 0;  // NOT_FOUND: there is none
+  // All whose names begin with it, in any order. It may be old. No error where there are none.
+  virtual absl::StatusOr<std::vector<StoredObject>> List(const std::string& prefix) = 0;
+  virtual absl::Status Delete(const std::string& name) = 0;  // OK, too, where there is none
+
+  // A number other than 0 that changes when the path leads to other storage, as a mount point
+  // does without its disk. NOT_FOUND: the path leads nowhere, and `may_create` is not set.
+  virtual absl::StatusOr<uint64_t> Identify(bool /*may_create*/) { return 1; }
+
+  // For messages.
+  virtual std::string PathOf(const std::string& name) const = 0;
+  // A folder with room for a whole database.
+  virtual std::string scratch_folder() const = 0;
+};
+
+// `text`: a folder, or s3://BUCKET/PREFIX. Contacts nobody yet. INVALID_ARGUMENT: it is neither, or
+// the environment lacks what S3 needs (s3_target.h).
+absl::StatusOr<std::shared_ptr<Target>> OpenTarget(const std::string& text);
+// INVALID_ARGUMENT: no target is written so. The environment is not looked at.
+absl::Status CheckTarget(const std::string& text);
+
+}  // namespace sextant::backup

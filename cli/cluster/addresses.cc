@@ -1,0 +1,89 @@
+// See addresses.h.
+#include "cli/cluster/addresses.h"
+
+#include <arpa/inet.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <cstdint>
+#include <cstdlib>
+#include <random>
+
+#include "common/base/prng.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+
+namespace sextant::cli {
+namespace {
+
+constexpr uint16_t kLowest = 15000;
+constexpr uint16_t kHighest = 31999;  // Linux hands out 32768 and above by itself
+
+// Not of 127.0.0.0/16, where Linux distributions keep names of their own.
+std::string DrawHost(Prng* prng) {
+  return Text("127.", prng->Between(1, 254), ".", prng->Between(0, 255), ".",
+              prng->Between(1, 254));
+}
+
+}  // namespace
+
+bool CanListen(const std::string& address) {
+  const size_t colon = address.rfind(':');
+  sockaddr_in name{};
+  name.sin_family = AF_INET;
+  if (colon == std::string::npos ||
+      inet_pton(AF_INET, address.substr(0, colon).c_str(), &name.sin_addr) != 1) {
+    return false;
+  }
+  name.sin_port = htons(static_cast<uint16_t>(std::atoi(address.c_str() + colon + 1)));
+  const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  if (fd < 0) return false;
+  const int on = 1;  // as gRPC does: a port in TIME_WAIT counts as free
+  setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+  const bool can =
+      bind(fd, reinterpret_cast<sockaddr*>(&name), sizeof name) == 0 && listen(fd, 1) == 0;
+  close(fd);
+  return can;
+}
+
+absl::StatusOr<std::vector<std::string>> PickAddresses(size_t count) {
+  Prng prng((uint64_t{std::random_device{}()} << 32) | std::random_device{}());
+  const std::string host = DrawHost(&prng);
+  std::vector<std::string> addresses;
+  uint64_t port = prng.Between(kLowest, kHighest - 10 * count);
+  for (; port <= kHighest && addresses.size() < count; ++port) {
+    const std::string address = Text(host, ":", port);
+    if (CanListen(address)) addresses.push_back(address);
+  }
+  if (addresses.size() < count) {
+    return absl::UnavailableError(Text("cannot listen on ", host, " (ports up to ", kHighest,
+                                       "): is the loopback interface up?"));
+  }
+  return addresses;
+}
+
+absl::Status GiveAddresses(ClusterState* state) {
+  ASSIGN_OR_RETURN(const std::vector<std::string> addresses,
+                   PickAddresses(2 * state->nodes.size()));
+  auto next = addresses.begin();
+  for (NodeState& node : state->nodes) {
+    node.listen = *next++;
+    node.metrics = *next++;
+  }
+  return GiveDoors(state);
+}
+
+absl::Status GiveDoors(ClusterState* state) {
+  ASSIGN_OR_RETURN(const std::vector<std::string> addresses,
+                   PickAddresses(2 * state->ComputeAddresses().size()));
+  auto next = addresses.begin();
+  for (NodeState& node : state->nodes) {
+    if (!node.is_compute()) continue;
+    node.http = *next++;
+    node.mysql = *next++;
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace sextant::cli

@@ -1,0 +1,308 @@
+// cluster.json: encoding, files, and the names that commands may use for nodes.
+#include "cli/cluster/cluster_state.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <filesystem>
+#include <fstream>
+#include <nlohmann/json.hpp>
+#include <set>
+
+#include "cli/cluster/file_text.h"
+#include "common/base/check.h"
+#include "common/base/exception_text.h"
+#include "common/base/text.h"
+#include "common/json/json_text.h"
+
+namespace sextant::cli {
+namespace {
+
+constexpr int kFormat = 1;
+using Json = nlohmann::ordered_json;
+
+Json NodeToJson(const NodeState& node) {
+  return {{"name", node.name},
+          {"role", node.is_writer() ? "writer"
+                   : node.is_reader ? "reader"
+                   : node.is_spare  ? "spare"
+                                    : "storage"},
+          {"zone", node.zone},
+          {"listen", node.listen},
+          {"metrics", node.metrics},
+          {"http", node.http},
+          {"mysql", node.mysql},
+          {"pid", node.process.pid},
+          {"start_time", node.process.start_time}};
+}
+
+NodeState NodeFromJson(const Json& json) {
+  NodeState node;
+  node.name = json.at("name").get<std::string>();
+  node.zone = json.at("zone").get<std::string>();
+  node.is_spare = json.at("role").get<std::string>() == "spare";
+  node.is_reader = json.at("role").get<std::string>() == "reader";
+  node.listen = json.at("listen").get<std::string>();
+  node.metrics = json.at("metrics").get<std::string>();
+  node.http = json.value("http", "");
+  node.mysql = json.value("mysql", "");
+  node.process.pid = json.at("pid").get<pid_t>();
+  node.process.start_time = json.at("start_time").get<uint64_t>();
+  return node;
+}
+
+absl::Status WriteAll(int fd, std::string_view text) {
+  while (!text.empty()) {
+    const ssize_t written = write(fd, text.data(), text.size());
+    if (written < 0) return absl::UnavailableError(std::strerror(errno));
+    text.remove_prefix(static_cast<size_t>(written));
+  }
+  if (fsync(fd) != 0) return absl::UnavailableError(std::strerror(errno));
+  return absl::OkStatus();
+}
+
+// Forgets the processes that were started for another folder, or before this machine's last start.
+void DropStrangers(const std::string& dir, ClusterState* state) {
+  const Home here = HomeOf(dir);
+  const bool is_noted = !state->home.folder.empty();
+  state->is_copy = is_noted && state->home.folder != here.folder;
+  for (NodeState& node : state->nodes) {
+    const bool is_ours =
+        is_noted ? state->home == here : IsStartedFor(node.process, ReadyPath(dir, node.name));
+    if (!is_ours) node.process = {};
+  }
+}
+
+// Over what the file holds, if there is one, so that no room is given back before it is taken.
+absl::Status WriteFile(const std::string& path, std::string_view text) {
+  const int fd = open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
+  if (fd < 0) return absl::UnavailableError(std::strerror(errno));
+  absl::Status status = WriteAll(fd, text);
+  if (status.ok() && ftruncate(fd, static_cast<off_t>(text.size())) != 0) {
+    status = absl::UnavailableError(std::strerror(errno));
+  }
+  close(fd);
+  return status;
+}
+
+}  // namespace
+
+const NodeState& ClusterState::writer() const {
+  for (const NodeState& node : nodes) {
+    if (node.is_writer()) return node;
+  }
+  SEXTANT_CHECK(false) << "a cluster state without a writer";
+  return nodes.front();
+}
+
+bool ClusterState::is_stopped() const {
+  return std::all_of(nodes.begin(), nodes.end(), [](const NodeState& node) {
+    return StateOf(node.process) == ProcessState::kStopped;
+  });
+}
+
+std::vector<std::string> ClusterState::StorageAddresses() const {
+  std::vector<std::string> addresses;
+  for (const NodeState& node : nodes) {
+    if (!node.is_compute()) addresses.push_back(node.listen);
+  }
+  return addresses;
+}
+
+std::vector<std::string> ClusterState::ComputeAddresses() const {
+  std::vector<std::string> addresses;
+  for (const NodeState& node : nodes) {
+    if (node.is_compute()) addresses.push_back(node.listen);
+  }
+  return addresses;
+}
+
+ClusterState NewClusterState(const ClusterSettings& settings) {
+  ClusterState state;
+  state.settings = settings;
+  const auto add = [&](std::string name, std::string zone) {
+    NodeState node;
+    node.name = std::move(name);
+    node.zone = std::move(zone);
+    state.nodes.push_back(std::move(node));
+  };
+  const auto add_readers = [&](const char* prefix, uint32_t count) {
+    for (uint32_t i = 1; i <= count; ++i) {
+      add(Text(prefix, i), "");
+      state.nodes.back().is_reader = true;
+    }
+  };
+  if (settings.is_binlog()) {
+    add(kSourceName, "");
+    add_readers("replica-", settings.replicas);
+    return state;
+  }
+  for (const char* zone : {"az1", "az2", "az3"}) {
+    for (const char* suffix : {"-a", "-b"}) add(Text(zone, suffix), zone);
+  }
+  for (uint32_t i = 1; i <= settings.spares; ++i) {
+    add(Text("az", i, "-c"), Text("az", i));
+    state.nodes.back().is_spare = true;
+  }
+  add(kWriterName, "");
+  add_readers("reader-", settings.readers);
+  return state;
+}
+
+std::string StateToJson(const ClusterState& state) {
+  Json nodes = Json::array();
+  for (const NodeState& node : state.nodes) nodes.push_back(NodeToJson(node));
+  Json json = {{"sextant_cluster", kFormat},
+               {"segment_bytes", state.settings.segment_bytes},
+               {"page_bytes", state.settings.page_bytes},
+               {"protection_groups", state.settings.protection_groups},
+               {"spares", state.settings.spares},
+               {"readers", state.settings.readers},
+               {"mode", state.settings.mode},
+               {"replicas", state.settings.replicas},
+               {"semi_sync_acks", state.settings.semi_sync_acks},
+               {"is_volume_created", state.is_volume_created},
+               {"is_secure", state.is_secure},
+               {"region", state.region},
+               {"folder", state.home.folder},
+               {"boot", state.home.boot},
+               {"programs", state.programs},
+               {"programs_before", state.programs_before},
+               {"nodes", std::move(nodes)}};
+  if (state.features.has_value()) json["features"] = *state.features;
+  return JsonText(json, 2) + "\n";
+}
+
+absl::StatusOr<ClusterState> StateFromJson(const std::string& text) {
+  try {
+    const Json json = ParseJson<Json>(text);
+    if (const int format = json.at("sextant_cluster").get<int>(); format != kFormat) {
+      return absl::InvalidArgumentError(Text("format ", format, ", while this sextant knows ",
+                                             kFormat, ": use the newer sextant"));
+    }
+    ClusterState state;
+    state.settings.segment_bytes = json.at("segment_bytes").get<uint64_t>();
+    state.settings.page_bytes = json.at("page_bytes").get<uint32_t>();
+    state.settings.protection_groups = json.at("protection_groups").get<uint32_t>();
+    state.settings.spares = json.value("spares", 0u);
+    state.settings.readers = json.value("readers", 0u);
+    state.settings.mode = json.value("mode", state.settings.mode);
+    state.settings.replicas = json.value("replicas", state.settings.replicas);
+    state.settings.semi_sync_acks = json.value("semi_sync_acks", 0u);
+    state.is_volume_created = json.at("is_volume_created").get<bool>();
+    state.is_secure = json.value("is_secure", false);
+    state.region = json.value("region", "");
+    state.home = {json.value("folder", ""), json.value("boot", "")};
+    state.programs = json.value("programs", "");
+    state.programs_before = json.value("programs_before", "");
+    if (json.contains("features")) {
+      state.features = json.at("features").get<std::vector<std::string>>();
+    }
+    for (const Json& node : json.at("nodes")) state.nodes.push_back(NodeFromJson(node));
+    const auto is_writer = [](const NodeState& node) { return node.is_writer(); };
+    if (std::count_if(state.nodes.begin(), state.nodes.end(), is_writer) != 1) {
+      return absl::InvalidArgumentError("it does not name exactly one writer");
+    }
+    return state;
+  } catch (const nlohmann::json::parse_error& error) {
+    const auto end = text.begin() + static_cast<long>(std::min(error.byte, text.size()));
+    return absl::InvalidArgumentError(
+        Text("it is damaged (line ", 1 + std::count(text.begin(), end, '\n'),
+             "): restore it from a copy. The data beside it is whole"));
+  } catch (const nlohmann::json::exception& error) {
+    return absl::InvalidArgumentError(Text("it is damaged (", ExceptionText(error.what()),
+                                           "): restore it from a copy. The data beside it is "
+                                           "whole"));
+  }
+}
+
+std::string StatePath(const std::string& dir) { return dir + "/cluster.json"; }
+std::string LogPath(const std::string& dir, const std::string& node) {
+  return Text(dir, "/logs/", node, ".log");
+}
+std::string DataPath(const std::string& dir, const std::string& node) {
+  return Text(dir, "/", node);
+}
+std::string ReadyPath(const std::string& dir, const std::string& node) {
+  return Text(dir, "/run/", node, ".json");
+}
+
+absl::Status CannotUse(std::string_view what, const std::string& dir, std::error_code error) {
+  const bool is_anothers = error == std::errc::permission_denied;
+  return absl::Status(
+      is_anothers ? absl::StatusCode::kPermissionDenied : absl::StatusCode::kUnavailable,
+      Text("cannot ", what, " ", dir, ": ", error.message(),
+           is_anothers ? ". Name a folder of your own with --dir" : ""));
+}
+
+absl::StatusOr<ClusterState> LoadState(const std::string& dir) {
+  errno = 0;
+  std::ifstream file(StatePath(dir));
+  if (!file && errno == EACCES) {
+    return CannotUse("read", dir, std::make_error_code(std::errc::permission_denied));
+  }
+  if (!file) {
+    std::error_code ignored;
+    for (const auto& entry : std::filesystem::directory_iterator(dir, ignored)) {
+      const auto inner = StateFromJson(FileText(std::ifstream(StatePath(entry.path().string()))));
+      if (!inner.ok() || inner->region.empty()) continue;
+      return absl::NotFoundError(
+          Text(dir, " holds regions, and this command works on one of them: name it, as in --dir ",
+               entry.path().string()));
+    }
+    return absl::NotFoundError(Text("no cluster in ", dir,
+                                    ": start one with `sextant cluster up --dir ", dir,
+                                    "`, or name another folder with --dir"));
+  }
+  absl::StatusOr<ClusterState> state = StateFromJson(FileText(file));
+  if (!state.ok()) {
+    return absl::InvalidArgumentError(
+        Text("cannot read ", StatePath(dir), ": ", View(state.status().message())));
+  }
+  DropStrangers(dir, &*state);
+  return state;
+}
+
+absl::Status SaveState(const std::string& dir, ClusterState* state) {
+  state->home = HomeOf(dir);
+  state->is_copy = false;
+  const std::string path = StatePath(dir);
+  const std::string temporary = path + ".new";
+  const std::string text = StateToJson(*state);
+  absl::Status status = WriteFile(temporary, text);
+  if (status.ok() && rename(temporary.c_str(), path.c_str()) == 0) return status;
+  if (status.ok()) status = absl::UnavailableError(std::strerror(errno));
+  unlink(temporary.c_str());
+  // A full disk has no room for a second file, but the first one has its own.
+  if (access(path.c_str(), W_OK) == 0 && WriteFile(path, text).ok()) return absl::OkStatus();
+  return absl::UnavailableError(Text("cannot write ", path, ": ", View(status.message())));
+}
+
+absl::StatusOr<std::vector<std::string>> ResolveTargets(const ClusterState& state,
+                                                        const std::vector<std::string>& targets) {
+  std::set<std::string> wanted;
+  for (const std::string& target : targets) {
+    bool is_known = false;
+    for (const NodeState& node : state.nodes) {
+      if (target == "all" || target == node.name || (!node.is_compute() && target == node.zone)) {
+        wanted.insert(node.name);
+        is_known = true;
+      }
+    }
+    if (is_known) continue;
+    std::string known;
+    for (const NodeState& node : state.nodes) known += node.name + " ";
+    return absl::InvalidArgumentError(Text("no node or zone called '", target, "': there are ",
+                                           known, "and the zones az1 az2 az3, and all"));
+  }
+  std::vector<std::string> names;
+  for (const NodeState& node : state.nodes) {
+    if (wanted.count(node.name) > 0) names.push_back(node.name);
+  }
+  return names;
+}
+
+}  // namespace sextant::cli

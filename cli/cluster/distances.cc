@@ -1,0 +1,104 @@
+// See distances.h.
+#include "cli/cluster/distances.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <fstream>
+#include <nlohmann/json.hpp>
+
+#include "cli/cluster/file_text.h"
+#include "cli/cluster/home.h"
+#include "common/base/text.h"
+#include "common/json/json_text.h"
+
+namespace sextant::cli {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+std::string PathOf(const std::string& dir) { return dir + "/distances.json"; }
+
+std::pair<std::string, std::string> InOrder(const std::string& a, const std::string& b) {
+  return std::minmax(a, b);
+}
+
+}  // namespace
+
+absl::Duration Distances::Between(const std::string& a, const std::string& b) const {
+  const auto found = round_trips.find(InOrder(a, b));
+  return found == round_trips.end() ? absl::ZeroDuration() : found->second;
+}
+
+std::string Distances::Route(const std::string& from, const std::string& to,
+                             const std::string& node, const std::string& address) const {
+  const auto link = links.find(LinkName(from, to, node));
+  return link == links.end() ? address : link->second;
+}
+
+std::string LinkName(const std::string& from, const std::string& to, const std::string& node) {
+  return Text(from, " to ", to, "/", node);
+}
+
+absl::Status AddDistance(const std::string& text, const std::vector<std::string>& regions,
+                         Distances* distances) {
+  const size_t equals = text.find('=');
+  absl::Duration time;
+  if (equals != std::string::npos && absl::ParseDuration(text.substr(equals + 1), &time) &&
+      time >= absl::ZeroDuration() && time <= absl::Seconds(10)) {
+    const std::string pair = text.substr(0, equals);
+    for (const std::string& a : regions) {
+      for (const std::string& b : regions) {
+        if (a == b || pair != Text(a, "-", b)) continue;
+        distances->round_trips[InOrder(a, b)] = time;
+        return absl::OkStatus();
+      }
+    }
+  }
+  return absl::InvalidArgumentError(
+      Text("--latency ", text,
+           ": write two regions and the time there and back, up to 10 s, for "
+           "example eu-us=80ms"));
+}
+
+absl::StatusOr<Distances> LoadDistances(const std::string& dir) {
+  Distances distances;
+  std::ifstream file(PathOf(dir));
+  if (!file) return distances;
+  try {
+    const Json json = ParseJson<Json>(FileText(file));
+    for (const Json& pair : json.at("round_trips")) {
+      distances.round_trips[{pair.at("from"), pair.at("to")}] =
+          absl::Microseconds(pair.at("us").get<int64_t>());
+    }
+    // A copy of the folder must not use the original's relay, which leads to the original's nodes.
+    const std::string folder = HomeOf(dir).folder;
+    if (json.value("folder", folder) != folder) return distances;
+    distances.relay = {json.at("pid").get<pid_t>(), json.at("start_time").get<uint64_t>()};
+    distances.links = json.at("links").get<std::map<std::string, std::string>>();
+    return distances;
+  } catch (const nlohmann::json::exception&) {
+    return absl::InvalidArgumentError(
+        Text(PathOf(dir), " is damaged: delete it, and name the distances again with --latency"));
+  }
+}
+
+absl::Status SaveDistances(const std::string& dir, const Distances& distances) {
+  Json pairs = Json::array();
+  for (const auto& [pair, time] : distances.round_trips) {
+    pairs.push_back(
+        {{"from", pair.first}, {"to", pair.second}, {"us", absl::ToInt64Microseconds(time)}});
+  }
+  const Json json = {{"round_trips", std::move(pairs)},
+                     {"folder", HomeOf(dir).folder},
+                     {"pid", distances.relay.pid},
+                     {"start_time", distances.relay.start_time},
+                     {"links", distances.links}};
+  const std::string temporary = PathOf(dir) + ".new";
+  std::ofstream file(temporary);
+  file << JsonText(json, 2) << "\n";
+  file.close();
+  if (file && std::rename(temporary.c_str(), PathOf(dir).c_str()) == 0) return absl::OkStatus();
+  return absl::UnavailableError(Text("cannot write ", PathOf(dir)));
+}
+
+}  // namespace sextant::cli

@@ -1,0 +1,39 @@
+// Distances between regions on one machine: a relay process that delays what they say to each
+// other. DIR/distances.json says how long each way takes, and where the relay listens.
+#pragma once
+
+#include <map>
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "cli/cluster/process.h"
+
+namespace sextant::cli {
+
+struct Distances {
+  // There and back, by both regions' names in order.
+  std::map<std::pair<std::string, std::string>, absl::Duration> round_trips;
+  ProcessId relay;
+  // Where a region reaches a node of another one, by LinkName.
+  std::map<std::string, std::string> links;
+
+  absl::Duration Between(const std::string& a, const std::string& b) const;
+  // `address`, or where the relay passes on to it.
+  std::string Route(const std::string& from, const std::string& to, const std::string& node,
+                    const std::string& address) const;
+};
+
+std::string LinkName(const std::string& from, const std::string& to, const std::string& node);
+
+// "eu-us=80ms". INVALID_ARGUMENT: it is none, or not of two of `regions`.
+absl::Status AddDistance(const std::string& text, const std::vector<std::string>& regions,
+                         Distances* distances);
+
+// Of the regions in `dir`; empty: there are none, and no relay.
+absl::StatusOr<Distances> LoadDistances(const std::string& dir);
+absl::Status SaveDistances(const std::string& dir, const Distances& distances);
+
+}  // namespace sextant::cli

@@ -1,0 +1,24 @@
+// Home: which folder, on which start of the machine, a cluster.json was written for.
+//
+// Copying a folder copies the file, and with it the processes and addresses of the original, which
+// the copy must neither signal nor talk to. A folder that is renamed stays the same.
+#pragma once
+
+#include <string>
+
+#include "cli/cluster/process.h"
+
+namespace sextant::cli {
+
+struct Home {
+  std::string folder;  // file system, inode, time of birth: nothing that a copy shares
+  std::string boot;    // of the kernel; process ids mean nothing after the next one
+  bool operator==(const Home&) const = default;
+};
+Home HomeOf(const std::string& dir);
+
+// For files of releases that noted no home: whether the command line of `process` names this ready
+// file.
+bool IsStartedFor(ProcessId process, const std::string& ready_path);
+
+}  // namespace sextant::cli

@@ -1,0 +1,54 @@
+// See region_links.h.
+#include "cli/cluster/region_links.h"
+
+#include "common/base/status.h"
+#include "common/base/text.h"
+
+namespace sextant::cli {
+namespace {
+
+// Listens at *link if an earlier relay did, because running nodes were started with that address. A
+// new link takes a port of the target's own loopback address, which no other program uses.
+absl::Status OpenLink(const Region& from, const std::string& to, const std::string& target,
+                      fault::Relay* relay, std::string* link) {
+  if (!link->empty()) {
+    const absl::Status reopened = relay->AddLink(from.name, to, target, *link).status();
+    if (reopened.ok()) return reopened;
+    if (!from.state.is_stopped()) {
+      return absl::FailedPreconditionError(Text("cannot listen at ", *link, ", where region ",
+                                                from.name, " expects the relay (",
+                                                reopened.message(), "): stop that region first"));
+    }
+  }
+  const std::string host = target.substr(0, target.rfind(':'));
+  ASSIGN_OR_RETURN(const int port, relay->AddLink(from.name, to, target, host + ":0"));
+  *link = Text(host, ":", port);
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+std::string EndOfLink(const std::string& region, const std::string& node) {
+  return Text(region, "/", node);
+}
+
+absl::Status LinkRegions(const std::vector<Region>& regions, fault::Relay* relay,
+                         Distances* distances) {
+  for (const Region& from : regions) {
+    for (const Region& to : regions) {
+      const absl::Duration one_way = distances->Between(from.name, to.name) / 2;
+      for (const NodeState& node : to.state.nodes) {
+        const std::string link_name = LinkName(from.name, to.name, node.name);
+        if (one_way == absl::ZeroDuration() && !distances->links.contains(link_name)) continue;
+        const std::string name = EndOfLink(to.name, node.name);
+        std::string& link = distances->links[link_name];
+        RETURN_IF_ERROR(OpenLink(from, name, node.listen, relay, &link));
+        RETURN_IF_ERROR(
+            relay->Set(from.name, name, {.there = {.delay = one_way}, .back = {.delay = one_way}}));
+      }
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace sextant::cli

@@ -1,0 +1,75 @@
+// See security.h.
+#include "cli/cluster/security.h"
+
+#include <filesystem>
+#include <vector>
+
+#include "cli/cluster/regions.h"
+#include "common/auth/certificate.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+
+namespace sextant::cli {
+namespace {
+
+constexpr char kOperator[] = "operator";
+constexpr absl::Duration kRenewBefore = absl::Hours(24 * 90);
+
+std::string Folder(const std::string& dir) { return dir + "/tls"; }
+
+std::string HostOf(const std::string& address) { return address.substr(0, address.rfind(':')); }
+
+absl::Status Ensure(const std::string& folder, const std::string& name,
+                    const std::vector<std::string>& hosts) {
+  if (auth::IsCertificateGood(folder, name, hosts, kRenewBefore)) return absl::OkStatus();
+  return auth::MakeCertificate(folder, name, hosts);
+}
+
+// All regions of a database have one authority: that of the first one that has any.
+absl::Status ShareAuthority(const std::string& dir) {
+  ASSIGN_OR_RETURN(const std::vector<Region> regions,
+                   LoadRegions(std::filesystem::path(dir).parent_path().string()));
+  std::error_code error;
+  if (std::filesystem::exists(AuthorityPath(dir), error)) return absl::OkStatus();
+  std::filesystem::create_directories(Folder(dir), error);
+  for (const Region& region : regions) {
+    if (!std::filesystem::exists(AuthorityPath(region.dir), error)) continue;
+    // The certificate comes last and whole: an interrupted copy is repeated.
+    for (const char* file : {"/ca-key.pem", "/ca.pem"}) {
+      const std::string partial = Folder(dir) + file + ".new";
+      std::filesystem::copy_file(Folder(region.dir) + file, partial,
+                                 std::filesystem::copy_options::overwrite_existing, error);
+      if (!error) std::filesystem::rename(partial, Folder(dir) + file, error);
+      if (error) return CannotUse("write", Folder(dir), error);
+    }
+    break;
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+std::string AuthorityPath(const std::string& dir) { return Folder(dir) + "/ca.pem"; }
+std::string CertificatePath(const std::string& dir, const std::string& node) {
+  return Text(Folder(dir), "/", node, ".pem");
+}
+std::string OperatorPath(const std::string& dir) { return CertificatePath(dir, kOperator); }
+
+absl::Status EnsureCertificates(const std::string& dir, const ClusterState& state) {
+  const std::string folder = Folder(dir);
+  std::error_code error;  // the data is no less of a secret than the keys
+  std::filesystem::permissions(dir, std::filesystem::perms::owner_all, error);
+  if (error) return CannotUse("keep others out of", dir, error);
+  if (!state.region.empty()) RETURN_IF_ERROR(ShareAuthority(dir));
+  RETURN_IF_ERROR(auth::MakeAuthority(folder));
+  RETURN_IF_ERROR(Ensure(folder, kOperator, {}));
+  for (const NodeState& node : state.nodes) {
+    std::vector<std::string> hosts = {HostOf(node.listen), "localhost", "127.0.0.1"};
+    // Programs and browsers come in by HTTP at another address of this host.
+    if (!node.http.empty()) hosts.push_back(HostOf(node.http));
+    RETURN_IF_ERROR(Ensure(folder, node.name, hosts));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace sextant::cli

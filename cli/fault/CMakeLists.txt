@@ -1,0 +1,39 @@
+# Faults on real processes, load beside them, and a judge of what clients saw.
+
+# sextant_fault_core: which faults a scenario draws, and whether a history can be explained, pure.
+sextant_core_library(sextant_fault_core
+                     SOURCES history/copies.cc history/dependency_graph.cc history/history_cut.cc history/list_append.cc
+                             history/registers.cc scenario/binlog_catalogue.cc scenario/catalogue.cc
+                             scenario/disk_catalogue.cc scenario/draw.cc scenario/failover_catalogue.cc
+                             scenario/operations.cc scenario/region_catalogue.cc scenario/scenario.cc
+                     DEPS sextant_base absl::strings absl::time)
+
+# sextant_fault_tools: for tests, too: small disks and damage to files.
+sextant_library(sextant_fault_tools SOURCES cluster/disks.cc cluster/file_damage.cc
+                DEPS sextant_relay sextant_base absl::status absl::statusor absl::strings absl::time)
+
+add_subdirectory(load)
+add_subdirectory(store)
+
+# sextant_fault_run: scenarios, played and reported.
+sextant_library(sextant_fault_run RPC
+                SOURCES cluster/bit_flips.cc cluster/digests.cc cluster/fault_cluster.cc cluster/fault_edge.cc
+                        cluster/fault_regions.cc cluster/inflict.cc cluster/replica_digests.cc cluster/side_process.cc
+                        cluster/stage.cc cluster/wholeness.cc cluster/zones.cc
+                        report/files.cc report/live_line.cc report/plot.cc report/round.cc
+                        run/load_run.cc run/round_player.cc run/run.cc
+                DEPS sextant_client sextant_cluster sextant_cluster_client sextant_edge_routes sextant_fault_core
+                     sextant_fault_doors sextant_fault_load sextant_fault_tools sextant_http_client
+                     sextant_region_links sextant_json absl::str_format)
+
+# sextant_fault_operations: the scenario `everything`, played through the `sextant` command.
+sextant_library(sextant_fault_operations RPC
+                SOURCES operations/backups.cc operations/command_line.cc operations/copy_log.cc operations/deployment.cc
+                        operations/everything.cc operations/node_operations.cc operations/player.cc
+                        operations/status_checks.cc
+                DEPS sextant_fault_run SQLite::SQLite3)
+
+sextant_test(fault_test RPC WHOLE
+             SOURCES history/copies_test.cc history/history_test.cc load/record_test.cc load/store_client_test.cc
+                     report/round_test.cc scenario/operations_test.cc scenario/scenario_test.cc
+             DEPS sextant_fault_run sextant_testing)

@@ -1,0 +1,99 @@
+// FaultCluster: whether the leader serves, and everybody has what there is. See fault_cluster.h.
+#include "client/admin/wholeness.h"
+#include "absl/time/clock.h"
+#include "cli/cluster/local_cluster.h"
+#include "cli/fault/cluster/fault_cluster.h"
+#include "client/admin/status_client.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+
+namespace sextant::fault {
+
+absl::Status FaultCluster::AwaitServing(absl::Duration timeout) {
+  const absl::Time deadline = absl::Now() + timeout;
+  while (true) {
+    const absl::StatusOr<bool> is_serving =
+        cli::IsServing(Find(leader_)->listen, cli::kStatusTimeout, &channels_);
+    if (is_serving.ok() && *is_serving) {
+      state_.is_volume_created = true;
+      return cli::SaveState(options_.directory, &state_);
+    }
+    if (absl::Now() >= deadline) {
+      return absl::DeadlineExceededError(
+          Text(leader_, " does not serve:\n", cli::LogTail(options_.directory, leader_)));
+    }
+    absl::SleepFor(absl::Milliseconds(10));
+  }
+}
+
+std::string FaultCluster::WhatIsMissing(bool idle) {
+  const auto answer =
+      cli::AskComputeNodes({Find(leader_)->listen}, cli::kStatusTimeout, &channels_)[0];
+  if (!answer.ok()) return Text(leader_, ": ", std::string(View(answer.status().message())));
+  if (answer->phase() != "open") {
+    FollowTheLead(ComputeEndpoints());
+    return Text(leader_, " is ", answer->phase(), ": ", answer->detail());
+  }
+  if (is_binlog()) return WhatReplicasLack(*answer, idle);
+  return cli::WhatMembersLack(*answer, idle);
+}
+
+// Where readers lead by themselves, two may claim the place one after the other: the later counts.
+bool FaultCluster::FollowTheLead(const std::vector<std::string>& endpoints,
+                                 cli::KeptChannels* kept) {
+  uint64_t epoch = 0;
+  for (const absl::StatusOr<v1::ComputeStatus>& answer :
+       cli::AskComputeNodes(endpoints, cli::kStatusTimeout, kept)) {
+    if (!answer.ok() || answer->phase() != "open") continue;
+    if (answer->role() != "writer" && answer->role() != "mirror") continue;
+    if (answer->epoch() <= epoch) continue;
+    epoch = answer->epoch();
+    leader_ = answer->node();
+  }
+  return epoch > 0;
+}
+
+std::string FaultCluster::WhatReplicasLack(const v1::ComputeStatus& source, bool idle) const {
+  const auto answers = cli::AskComputeNodes(ComputeEndpoints(), cli::kStatusTimeout, &channels_);
+  for (size_t i = 0; i < answers.size(); ++i) {
+    const std::string& name = state_.nodes[i].name;
+    if (name == leader_) continue;
+    if (!answers[i].ok()) return Text(name, ": ", View(answers[i].status().message()));
+    const v1::ComputeStatus& status = *answers[i];
+    if (status.role() != "binlog-replica" || status.phase() != "following") {
+      return Text(name, " is ", status.role(), ", ", status.phase(), ": ", status.detail());
+    }
+    const bool has_all = status.epoch() == source.epoch() && status.vdl() == source.head();
+    if (!has_all && idle) {
+      return Text(name, " shows transaction ", status.vdl(), " of ", source.head(), ", tenure ",
+                  status.epoch(), " of ", source.epoch());
+    }
+  }
+  return "";
+}
+
+bool FaultCluster::HasCollected() const {
+  for (const auto& answer :
+       cli::AskStorageNodes(state_.StorageAddresses(), cli::kStatusTimeout, &channels_)) {
+    if (!answer.ok()) continue;
+    for (const v1::SegmentStatus& segment : answer->segments()) {
+      if (segment.log_start() > 0) return true;
+    }
+  }
+  return false;
+}
+
+absl::Status FaultCluster::AwaitWhole(absl::Duration timeout, bool idle) {
+  RETURN_IF_ERROR(AwaitServing(timeout));
+  const absl::Time deadline = absl::Now() + timeout;
+  while (true) {
+    const std::string missing = WhatIsMissing(idle);
+    if (missing.empty()) return absl::OkStatus();
+    if (absl::Now() >= deadline) {
+      return absl::DeadlineExceededError(Text("the cluster does not become whole: ", missing));
+    }
+    absl::SleepFor(absl::Milliseconds(20));
+  }
+}
+
+}  // namespace sextant::fault

@@ -1,0 +1,66 @@
+// Backups: the operations of `everything` on the archive, and the checks of what it restores.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "cli/fault/operations/copy_log.h"
+#include "cli/fault/operations/deployment.h"
+#include "common/base/prng.h"
+
+namespace sextant::fault {
+
+class Backups {
+ public:
+  Backups(Deployment* deployment, CopyLog* copies) : deployment_(deployment), copies_(copies) {}
+
+  absl::Status StartArchive();
+  // The archive must then have everything that was acknowledged before.
+  absl::Status StopArchive();
+  // An empty folder takes the target's place, as a mount point does. The status must say so.
+  absl::Status UnmountTarget();
+  absl::Status MountTarget();
+  absl::Status DamageTarget(Prng* prng);
+  // `backup run` and its restore, and an export from `region`.
+  absl::Status BackUp(const std::string& region);
+
+  // Notes the present as a point that may be restored later.
+  absl::Status MarkPoint();
+  // The points above `kept` belong to a history that was lost.
+  void ForgetPointsAbove(Lsn kept);
+  // Waits until the status reports that the present is archived, and restores the newest state.
+  absl::Status RestoreNewest();
+  // Restores marked points, by LSN and by time. Only one that `backup list` does not offer may be
+  // refused.
+  absl::Status RestorePoints(Prng* prng);
+  // The archive is on, and its target is mounted.
+  bool is_archiving() const { return is_started_ && !is_unmounted_; }
+  // Waits until the status reports that the present is archived, and returns that LSN.
+  absl::StatusOr<Lsn> AwaitArchived();
+
+ private:
+  struct Point {
+    absl::Time time;
+    Nanos monotonic = 0;  // the same time
+    Lsn before, after;    // the VDL before and after it
+  };
+  struct Range {
+    Lsn first, last;
+  };
+
+  Words WithKey(Words arguments) const;
+  absl::StatusOr<Lsn> PrimaryVdl();
+  absl::StatusOr<std::vector<Range>> OfferedRanges();
+  // Returns the LSN of what it restored. ABORTED: the command failed.
+  absl::StatusOr<Lsn> Restore(Words arguments, DatabaseCopy copy);
+
+  Deployment* const deployment_;
+  CopyLog* const copies_;
+  bool is_started_ = false, is_unmounted_ = false;
+  Nanos changed_at_ = 0;  // when the target was last changed behind the writer's back
+  std::vector<Point> points_;
+};
+
+}  // namespace sextant::fault

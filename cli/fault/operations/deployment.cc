@@ -1,0 +1,179 @@
+// See deployment.h.
+#include "cli/fault/operations/deployment.h"
+
+#include <filesystem>
+#include <fstream>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/time/clock.h"
+#include "cli/cluster/local_cluster.h"
+#include "cli/cluster/security.h"
+#include "client/access.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+
+namespace sextant::fault {
+namespace {
+
+Words Joined(Words words, const Words& more) {
+  words.insert(words.end(), more.begin(), more.end());
+  return words;
+}
+
+}  // namespace
+
+Deployment::Deployment(const std::string& folder, const std::string& programs, OperationsPlan plan,
+                       absl::Duration timeout)
+    : folder_(folder),
+      plan_(std::move(plan)),
+      timeout_(timeout),
+      sextant_(programs + "/sextant", folder, 2 * timeout),
+      primary_(regions().front()) {
+  // The log is collected early, so that repairs and archives cannot rely on it.
+  for (const char* setting :
+       {"SEXTANT_COLLECT_LOG=64KiB", "SEXTANT_RETAIN_S=2", "SEXTANT_READER_HOLD_S=5"}) {
+    sextant_.Export(setting);
+  }
+}
+
+Words Deployment::regions() const {
+  return plan_.has_regions ? Words{"world/eu", "world/us"} : Words{"cluster"};
+}
+
+std::string Deployment::secondary() const {
+  return primary_ == regions().front() ? regions().back() : regions().front();
+}
+
+absl::Status Deployment::Create(const std::string& programs) {
+  Words up = {"cluster", "up",       "--dir", root(),           "--readers",
+              "1",       "--spares", "1",     "--segment-size", Text(plan_.segment_bytes)};
+  if (plan_.has_regions) up = Joined(up, {"--regions", "eu,us"});
+  if (plan_.protection == Protection::kTls) up.emplace_back("--secure");
+  RETURN_IF_ERROR(sextant_.Output(up, {"SEXTANT_BIN_DIR=" + programs}).status());
+  for (const std::string& region : regions()) {
+    ASSIGN_OR_RETURN(states_[region], cli::LoadState(Path(region)));
+  }
+  client::Access access;
+  if (plan_.protection == Protection::kTls) {
+    access.tls_ca = cli::AuthorityPath(Path(primary_));
+    access.tls_cert = cli::OperatorPath(Path(primary_));
+  } else if (plan_.protection == Protection::kUsers) {
+    ASSIGN_OR_RETURN(const std::string login,
+                     sextant_.Output({"user", "add", "ada", "--role", "admin", "--dir", primary_}));
+    std::ofstream(Path("ada.login")) << login;
+    sextant_.Export("SEXTANT_LOGIN_FILE=ada.login");
+    access.login = std::string(absl::StripAsciiWhitespace(login));
+  }
+  return client::UseAccess(access);
+}
+
+void Deployment::KillAll() {
+  sextant_.End();
+  for (const std::string& region : Joined(regions(), {kStaging})) {
+    const absl::StatusOr<cli::ClusterState> state = cli::LoadState(Path(region));
+    if (state.ok()) (void)cli::KillNodes(*state, cli::ResolveTargets(*state, {"all"}).value());
+  }
+}
+
+std::vector<cli::ClusterState> Deployment::states() const {
+  std::vector<cli::ClusterState> all;
+  for (const auto& [region, state] : states_) all.push_back(state);
+  return all;
+}
+
+Words Deployment::Nodes(const std::string& region,
+                        const std::function<bool(const cli::NodeState&)>& is_meant) const {
+  Words names;
+  for (const cli::NodeState& node : state(region).nodes) {
+    if (is_meant(node)) names.push_back(node.name);
+  }
+  return names;
+}
+
+Words Deployment::Endpoints() const {
+  Words all;
+  for (const auto& [region, state] : states_) all = Joined(all, state.ComputeAddresses());
+  return all;
+}
+
+std::string Deployment::EndpointOf(const std::string& region, const std::string& node) const {
+  for (const cli::NodeState& each : state(region).nodes) {
+    if (each.name == node) return each.listen;
+  }
+  return "";
+}
+
+absl::Status Deployment::Kill(const std::string& region, const Words& nodes) {
+  for (const std::string& node : nodes) down_.emplace(region, node);
+  return sextant_.Run(Joined({"cluster", "kill", "--dir", region}, nodes));
+}
+
+absl::Status Deployment::Start(const std::string& region, const Words& nodes) {
+  RETURN_IF_ERROR(sextant_.Run(Joined({"cluster", "start", "--no-wait", "--dir", region}, nodes)));
+  for (const std::string& node : nodes) down_.erase({region, node});
+  return absl::OkStatus();
+}
+
+absl::Status Deployment::Wipe(const std::string& region, const Words& nodes) {
+  for (const std::string& node : nodes) {
+    std::error_code error;
+    std::filesystem::remove_all(cli::DataPath(Path(region), node), error);
+    if (error) return absl::UnavailableError(Text("cannot empty ", node, ": ", error.message()));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Deployment::CheckProcesses() const {
+  for (const std::string& region : regions()) {
+    ASSIGN_OR_RETURN(const cli::ClusterState state, cli::LoadState(Path(region)));
+    for (const cli::NodeState& node : state.nodes) {
+      if (IsDown(region, node.name)) continue;
+      if (cli::StateOf(node.process) != cli::ProcessState::kStopped) continue;
+      return absl::InternalError(
+          Text(region, "/", node.name, " has ended:\n", cli::LogTail(Path(region), node.name)));
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<v1::ComputeStatus> Deployment::Leader(const std::string& region) {
+  const std::string role = region == primary_ ? "writer" : "mirror";
+  absl::StatusOr<v1::ComputeStatus> leader;
+  std::string seen;
+  for (auto& answer : cli::AskComputeNodes(state(region).ComputeAddresses())) {
+    if (!answer.ok()) continue;
+    seen += Text("; ", answer->node(), " is ", answer->role(), ", ", answer->phase(), " ",
+                 answer->detail());
+    if (answer->role() != role || answer->phase() != "open") continue;
+    if (!leader.ok() || answer->epoch() > leader->epoch()) leader = std::move(answer);
+  }
+  if (leader.ok()) return leader;
+  return absl::UnavailableError(Text(region, " has no open ", role, seen));
+}
+
+absl::StatusOr<v1::ComputeStatus> Deployment::AwaitLeader(const std::string& region) {
+  absl::StatusOr<v1::ComputeStatus> leader;
+  RETURN_IF_ERROR(Await([&] { return (leader = Leader(region)).status(); }));
+  return leader;
+}
+
+absl::Status Deployment::Await(const std::function<absl::Status()>& check) const {
+  const absl::Time deadline = absl::Now() + timeout_;
+  while (true) {
+    const absl::Status status = check();
+    if (status.ok()) return status;
+    RETURN_IF_ERROR(CheckProcesses());
+    if (absl::Now() >= deadline) {
+      return absl::DeadlineExceededError(
+          Text("after ", absl::FormatDuration(timeout_), ": ", status.message()));
+    }
+    absl::SleepFor(absl::Milliseconds(200));
+  }
+}
+
+std::string RegionName(const std::string& region) {
+  return std::filesystem::path(region).filename().string();
+}
+
+}  // namespace sextant::fault

@@ -1,0 +1,89 @@
+// Deployment: the cluster or the two regions of a run of `everything`, as `sextant cluster up`
+// makes them.
+//
+// A region is named by its folder, relative to the run's: "world/eu", or "cluster" if there is only
+// one. Methods of one thread at a time, except KillAll.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "cli/cluster/cluster_state.h"
+#include "cli/fault/operations/command_line.h"
+#include "cli/fault/scenario/operations.h"
+#include "client/admin/status_client.h"
+
+namespace sextant::fault {
+
+// The folder of a copy of the only cluster.
+inline constexpr char kStaging[] = "staging";
+
+class Deployment {
+ public:
+  // `programs`: the folder of `sextant` and the servers.
+  Deployment(const std::string& folder, const std::string& programs, OperationsPlan plan,
+             absl::Duration timeout);
+
+  // Starts it with the servers in `programs`, and gives this process the right to use it.
+  absl::Status Create(const std::string& programs);
+  // From any thread: kills every server, and starts nothing any more.
+  void KillAll();
+
+  CommandLine& sextant() { return sextant_; }
+  const OperationsPlan& plan() const { return plan_; }
+  absl::Duration timeout() const { return timeout_; }
+  std::string Path(const std::string& name) const { return folder_ + "/" + name; }
+  // The folder that holds all regions.
+  std::string root() const { return plan_.has_regions ? "world" : "cluster"; }
+  Words regions() const;
+  // The region that the operator has made the primary, and the other one.
+  const std::string& primary() const { return primary_; }
+  std::string secondary() const;
+  void SetPrimary(std::string region) { primary_ = std::move(region); }
+
+  // Names and addresses; the processes in it are those of the first start.
+  const cli::ClusterState& state(const std::string& region) const { return states_.at(region); }
+  std::vector<cli::ClusterState> states() const;
+  // All nodes of the region for which `is_meant` is true.
+  Words Nodes(const std::string& region,
+              const std::function<bool(const cli::NodeState&)>& is_meant) const;
+  Words Endpoints() const;
+  std::string EndpointOf(const std::string& region, const std::string& node) const;
+
+  absl::Status Kill(const std::string& region, const Words& nodes);
+  // Returns when their ports are open.
+  absl::Status Start(const std::string& region, const Words& nodes);
+  // Deletes the data of nodes that are down.
+  absl::Status Wipe(const std::string& region, const Words& nodes);
+  bool IsDown(const std::string& region, const std::string& node) const {
+    return down_.contains({region, node});
+  }
+  // An error names a node that has ended though it was not killed, with the end of its log.
+  absl::Status CheckProcesses() const;
+
+  // The status of the region's open writer, or of its open mirror if it is not the primary.
+  absl::StatusOr<v1::ComputeStatus> Leader(const std::string& region);
+  absl::StatusOr<v1::ComputeStatus> AwaitLeader(const std::string& region);
+  // Until `check` returns OK. Otherwise its last error, or that of CheckProcesses.
+  absl::Status Await(const std::function<absl::Status()>& check) const;
+
+ private:
+  const std::string folder_;
+  const OperationsPlan plan_;
+  const absl::Duration timeout_;
+  CommandLine sextant_;
+  std::string primary_;
+  std::map<std::string, cli::ClusterState> states_;
+  std::set<std::pair<std::string, std::string>> down_;  // region and node
+};
+
+// "eu" of "world/eu"
+std::string RegionName(const std::string& region);
+
+}  // namespace sextant::fault

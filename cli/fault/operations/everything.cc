@@ -1,0 +1,96 @@
+// See everything.h.
+#include "cli/fault/operations/everything.h"
+
+#include <cstring>
+#include <filesystem>
+#include <memory>
+#include <mutex>
+#include <utility>
+
+#include "cli/cluster/end_on_signal.h"
+#include "cli/cluster/launch_command.h"
+#include "cli/fault/operations/player.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+
+namespace sextant::fault {
+namespace {
+
+namespace fs = std::filesystem;
+
+// The deployment of the round under way, for the thread that handles signals.
+class CurrentDeployment {
+ public:
+  Deployment& Make(const std::string& folder, const std::string& programs, OperationsPlan plan,
+                   absl::Duration timeout) {
+    const std::lock_guard lock(mutex_);
+    deployment_ = std::make_unique<Deployment>(folder, programs, std::move(plan), timeout);
+    return *deployment_;
+  }
+  void KillAll() {
+    const std::lock_guard lock(mutex_);
+    if (deployment_ != nullptr) deployment_->KillAll();
+  }
+
+ private:
+  std::mutex mutex_;
+  std::unique_ptr<Deployment> deployment_;
+};
+
+absl::StatusOr<Round> PlaySeed(const RunOptions& options, uint64_t seed, const std::string& folder,
+                               CurrentDeployment* current) {
+  ASSIGN_OR_RETURN(const cli::Binaries binaries, cli::FindBinaries());
+  const std::string programs = fs::absolute(binaries.folder).string();
+  RETURN_IF_ERROR(MakeEmptyFolder(folder + "/copies"));
+  const OperationsPlan plan = DrawOperations(seed);
+  options.say(Text("seed ", seed, ": ", DescribeDeployment(plan), "; ", plan.actions.size(),
+                   " operations"));
+  Deployment& deployment = current->Make(folder, programs, plan, options.patience);
+  RETURN_IF_ERROR(deployment.Create(
+      options.upgrades_from.empty() ? programs : fs::absolute(options.upgrades_from).string()));
+  RETURN_IF_ERROR(
+      Load::Prepare(deployment.state(deployment.primary()).ComputeAddresses(), options.patience));
+  OperationsPlayer player(&deployment, options, seed, programs);
+  Round round = player.Play();
+  RETURN_IF_ERROR(WriteRound(options.directory, kEverything, round, player.record()));
+  if (const absl::Status drawn = DrawPlot(options.directory, kEverything, round); !drawn.ok()) {
+    options.say(std::string(View(drawn.message())));
+  }
+  return round;
+}
+
+}  // namespace
+
+absl::StatusOr<RunResult> RunEverything(const RunOptions& options) {
+  if (options.has_doors || options.has_engine || !options.storage_flags.empty()) {
+    return absl::InvalidArgumentError(
+        "the scenario everything takes none of --doors, --engine and --storage-failpoint");
+  }
+  RETURN_IF_ERROR(MakeEmptyFolder(options.directory));
+  CurrentDeployment current;
+  const cli::EndOnSignal end_on_signal([&](int signal) {
+    current.KillAll();
+    options.say(Text("ended by SIG", sigabbrev_np(signal), ": killed the servers in ",
+                     options.directory, "; this round is not judged"));
+  });
+  RunResult result{.facts = {kEverything, options.seed, options.rounds, options.clients, ""}};
+  for (int number = 1; number <= options.rounds && result.is_explained(); ++number) {
+    const uint64_t seed = options.seed + static_cast<uint64_t>(number) - 1;
+    const std::string folder =
+        fs::absolute(Text(options.directory, "/seed-", seed)).lexically_normal().string();
+    absl::StatusOr<Round> round = PlaySeed(options, seed, folder, &current);
+    current.KillAll();
+    if (round.ok()) {
+      round->number = number;
+      result.rounds.push_back(*std::move(round));
+    } else {
+      result.facts.error = round.status().ToString();
+    }
+    RETURN_IF_ERROR(WriteResult(options.directory, result.facts, result.rounds));
+    std::error_code ignored;
+    if (result.is_explained() && !options.keeps_cluster) fs::remove_all(folder, ignored);
+  }
+  return result;
+}
+
+}  // namespace sextant::fault

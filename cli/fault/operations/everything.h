@@ -1,0 +1,13 @@
+// The scenario `everything`: operator actions and faults across all features (docs/FAULTS.md).
+#pragma once
+
+#include "absl/status/statusor.h"
+#include "cli/fault/run/run.h"
+
+namespace sextant::fault {
+
+// Each round has a deployment of its own, in a folder of the run's. It sets the login and the
+// certificates of this process. An error: the run could not begin.
+absl::StatusOr<RunResult> RunEverything(const RunOptions& options);
+
+}  // namespace sextant::fault

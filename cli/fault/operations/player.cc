@@ -1,0 +1,214 @@
+// See player.h.
+#include "cli/fault/operations/player.h"
+
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
+#include "cli/fault/cluster/digests.h"
+#include "cli/fault/cluster/zones.h"
+#include "cli/fault/load/clock.h"
+#include "cli/fault/operations/status_checks.h"
+#include "client/volume.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+
+namespace sextant::fault {
+namespace {
+
+LoadOptions LoadOn(const Deployment& deployment, const RunOptions& options, uint64_t seed) {
+  // Up to twenty servers and the operator's commands share the machine with the clients.
+  constexpr absl::Duration kLeastRest = absl::Milliseconds(40);
+  LoadOptions load;
+  load.writers = load.readers = deployment.Endpoints();
+  load.writers_move = true;
+  load.clients = options.clients;
+  load.rest = std::max(options.rest, kLeastRest);
+  load.seed = seed;
+  return load;
+}
+
+}  // namespace
+
+OperationsPlayer::OperationsPlayer(Deployment* deployment, const RunOptions& options, uint64_t seed,
+                                   std::string programs)
+    : deployment_(*deployment),
+      options_(options),
+      programs_(std::move(programs)),
+      load_(LoadOn(*deployment, options, seed)),
+      copies_(deployment),
+      backups_(deployment, &copies_),
+      nodes_(deployment, &load_, &backups_, &copies_) {
+  round_.seed = seed;
+}
+
+Round OperationsPlayer::Play() {
+  const auto note = [this](const char* kind, const absl::Status& status) {
+    if (!status.ok()) round_.anomalies.push_back({kind, std::string(View(status.message()))});
+    return status.ok();
+  };
+  round_.began = MonotonicNow();
+  load_.Start();
+  bool is_played = false;
+  {
+    LiveLine live(
+        &load_, [states = deployment_.states()] { return ZonesLine(states); }, options_.say);
+    is_played = note("no-commits", nodes_.AwaitCommits());
+    round_.struck = MonotonicNow();
+    is_played = is_played && note("operation", PlayActions(&live));
+    round_.healed = MonotonicNow();
+    live.SetDoing("after");
+    is_played = is_played && note("no-commits", nodes_.AwaitCommits());
+    load_.Stop();
+  }
+  round_.ended = MonotonicNow();
+  if (is_played) note("at-rest", CheckAtRest());
+  note("no-last-read", load_.ReadAll(is_played ? options_.patience : absl::Seconds(2)).status());
+  for (const std::vector<Anomaly>& found :
+       {Judge(load_.record(), kBankTotal), copies_.Check(load_.record().lists)}) {
+    round_.anomalies.insert(round_.anomalies.end(), found.begin(), found.end());
+  }
+  options_.say(Text(copies_.size(), " restores and exports were compared with the history"));
+  Measure(load_.record().samples, &round_);
+  return round_;
+}
+
+absl::Status OperationsPlayer::PlayActions(LiveLine* live) {
+  std::vector<OperationsPlan::Action> actions = deployment_.plan().actions;
+  // The older programs only begin the archive.
+  if (!options_.upgrades_from.empty()) actions.insert(actions.begin() + 1, {Operation::kUpgrade});
+  bool is_upgraded = options_.upgrades_from.empty();
+  for (const auto& [operation, seed] : actions) {
+    const std::string name(NameOf(operation));
+    live->SetDoing(name);
+    Prng prng(seed);
+    const Nanos began = MonotonicNow();
+    absl::Status status = Perform(operation, &prng);
+    is_upgraded = is_upgraded || operation == Operation::kUpgrade;
+    if (status.ok()) status = is_upgraded ? CheckHealth() : nodes_.AwaitCommits();
+    if (status.ok() && is_upgraded) status = backups_.MarkPoint();
+    round_.journal.push_back({began, MonotonicNow(), name});
+    ++round_.faults;
+    if (!status.ok()) return {status.code(), Text(name, ": ", status.message())};
+  }
+  return absl::OkStatus();
+}
+
+absl::Status OperationsPlayer::Perform(Operation operation, Prng* prng) {
+  const std::string region = prng->OneIn(2) ? deployment_.primary() : deployment_.secondary();
+  switch (operation) {
+    case Operation::kStartArchive:
+      return backups_.StartArchive();
+    case Operation::kStopArchive:
+      return backups_.StopArchive();
+    case Operation::kUnmountTarget:
+      return backups_.UnmountTarget();
+    case Operation::kMountTarget:
+      return backups_.MountTarget();
+    case Operation::kDamageTarget:
+      return backups_.DamageTarget(prng);
+    case Operation::kRestore:
+      RETURN_IF_ERROR(backups_.RestoreNewest());
+      return backups_.RestorePoints(prng);
+    case Operation::kBackUp:
+      return backups_.BackUp(region);
+    case Operation::kCopyFolder:
+      return nodes_.CopyFolder();
+    case Operation::kKillLeader:
+      return nodes_.KillLeader(region);
+    case Operation::kRestartAll:
+      return nodes_.RestartAll(prng);
+    case Operation::kKillZone:
+      return nodes_.KillZone(region, prng);
+    case Operation::kStartZone:
+      return nodes_.StartZone();
+    case Operation::kLoseDisk:
+      return nodes_.LoseDisk(region, prng);
+    case Operation::kReplaceSegment:
+      return nodes_.ReplaceSegment(region, prng);
+    case Operation::kRepair:
+      return nodes_.Repair(prng);
+    case Operation::kUpgrade:
+      return Upgrade();
+    case Operation::kPromoteRegion:
+      return nodes_.PromoteRegion();
+    case Operation::kForceRegion:
+      return nodes_.ForceRegion(prng);
+    case Operation::kChangeUsers:
+      return ChangeUsers();
+    case Operation::kGrow:
+      return Grow();
+    case Operation::kVacuum:
+      return Sql("DROP TABLE IF EXISTS ballast; VACUUM").status();
+  }
+  return absl::InternalError("unknown operation");
+}
+
+absl::Status OperationsPlayer::CheckHealth() {
+  RETURN_IF_ERROR(nodes_.AwaitCommits());
+  RETURN_IF_ERROR(AwaitTrueHealth(&deployment_, /*is_idle=*/false));
+  RETURN_IF_ERROR(CheckOneWriter(&deployment_));
+  RETURN_IF_ERROR(CheckStrangersAreRefused(&deployment_));
+  return deployment_.CheckProcesses();
+}
+
+absl::Status OperationsPlayer::CheckAtRest() {
+  Prng prng(round_.seed);
+  RETURN_IF_ERROR(backups_.RestoreNewest());
+  RETURN_IF_ERROR(backups_.RestorePoints(&prng));
+  RETURN_IF_ERROR(AwaitTrueHealth(&deployment_, /*is_idle=*/true));
+  ASSIGN_OR_RETURN(const std::string count, Sql("PRAGMA page_count"));
+  uint64_t pages = 0;
+  if (!absl::SimpleAtoi(count, &pages)) return absl::InternalError("no page count: " + count);
+  std::vector<LedCluster> clusters;
+  for (const std::string& region : deployment_.regions()) {
+    ASSIGN_OR_RETURN(const v1::ComputeStatus leader, deployment_.AwaitLeader(region));
+    clusters.push_back({deployment_.state(region), deployment_.EndpointOf(region, leader.node())});
+  }
+  ASSIGN_OR_RETURN(const Words differences, CompareMembers(clusters, pages));
+  return differences.empty() ? deployment_.CheckProcesses() : absl::DataLossError(differences[0]);
+}
+
+absl::Status OperationsPlayer::Upgrade() {
+  return deployment_.sextant().Run(
+      {"cluster", "upgrade", "--to", programs_, "--dir", deployment_.root()});
+}
+
+// A new user is let in everywhere, and nowhere after their removal.
+absl::Status OperationsPlayer::ChangeUsers() {
+  CommandLine& sextant = deployment_.sextant();
+  ASSIGN_OR_RETURN(const std::string line, sextant.Output({"user", "add", "ben", "--role", "reader",
+                                                           "--dir", deployment_.secondary()}));
+  const std::string login(absl::StripAsciiWhitespace(line));
+  for (const std::string& region : deployment_.regions()) {
+    RETURN_IF_ERROR(deployment_.Await([&] { return ReadAs(&deployment_, region, login); }));
+  }
+  RETURN_IF_ERROR(sextant.Run({"user", "remove", "ben", "--dir", deployment_.primary()}));
+  for (const std::string& region : deployment_.regions()) {
+    RETURN_IF_ERROR(deployment_.Await([&] {
+      return absl::IsAborted(ReadAs(&deployment_, region, login))
+                 ? absl::OkStatus()
+                 : absl::InternalError(Text(region, " answers a user who was removed"));
+    }));
+  }
+  return absl::OkStatus();
+}
+
+// The database gets 2 MB more, and the volume another protection group.
+absl::Status OperationsPlayer::Grow() {
+  RETURN_IF_ERROR(
+      Sql("CREATE TABLE IF NOT EXISTS ballast AS WITH RECURSIVE n(i) AS (SELECT 1 UNION "
+          "ALL SELECT i + 1 FROM n WHERE i < 200) SELECT randomblob(10000) FROM n")
+          .status());
+  client::Volume volume(deployment_.state(deployment_.primary()).ComputeAddresses(),
+                        {.patience = options_.patience, .append_timeout = options_.patience});
+  ASSIGN_OR_RETURN(const client::VolumeFacts facts, volume.Facts());
+  return volume.Append({{.page = facts.page_count, .ranges = {{.bytes = "beyond the database"}}}})
+      .status();
+}
+
+absl::StatusOr<std::string> OperationsPlayer::Sql(const std::string& sql) {
+  return deployment_.sextant().Output({"sql", "--dir", deployment_.primary(), "-e", sql});
+}
+
+}  // namespace sextant::fault

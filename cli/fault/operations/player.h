@@ -1,0 +1,49 @@
+// OperationsPlayer: plays one plan of `everything` on its deployment, under load, and checks it.
+#pragma once
+
+#include <string>
+
+#include "absl/status/status.h"
+#include "cli/fault/operations/backups.h"
+#include "cli/fault/operations/copy_log.h"
+#include "cli/fault/operations/deployment.h"
+#include "cli/fault/operations/node_operations.h"
+#include "cli/fault/report/live_line.h"
+#include "cli/fault/run/run.h"
+
+namespace sextant::fault {
+
+class OperationsPlayer {
+ public:
+  // `deployment` runs, and has the tables of the load. `programs`: what an upgrade goes to.
+  OperationsPlayer(Deployment* deployment, const RunOptions& options, uint64_t seed,
+                   std::string programs);
+
+  // The first operation that fails ends the faults; it is an anomaly of the round.
+  Round Play();
+  const LoadRecord& record() const { return load_.record(); }
+
+ private:
+  absl::Status PlayActions(LiveLine* live);
+  absl::Status Perform(Operation operation, Prng* prng);
+  // What must hold after every operation.
+  absl::Status CheckHealth();
+  absl::Status CheckAtRest();
+
+  absl::Status Upgrade();
+  absl::Status ChangeUsers();
+  absl::Status Grow();
+  // What `sextant sql` prints on the primary.
+  absl::StatusOr<std::string> Sql(const std::string& sql);
+
+  Deployment& deployment_;
+  const RunOptions& options_;
+  const std::string programs_;
+  Load load_;
+  CopyLog copies_;
+  Backups backups_;
+  NodeOperations nodes_;
+  Round round_;
+};
+
+}  // namespace sextant::fault

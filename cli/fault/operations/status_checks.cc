@@ -1,0 +1,123 @@
+// See status_checks.h.
+#include "cli/fault/operations/status_checks.h"
+
+#include <algorithm>
+
+#include "cli/cluster/security.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+
+namespace sextant::fault {
+namespace {
+
+absl::Status CheckMembers(const Deployment& deployment, const std::string& region,
+                          const v1::ComputeStatus& leader, bool is_idle) {
+  for (const v1::PgProgress& pg : leader.pgs()) {
+    if (!pg.is_in_effect() || pg.changes_size() > 0) {
+      return absl::UnavailableError(Text(region, ": pg ", pg.pg(), " is changing its members"));
+    }
+    for (const v1::MemberProgress& member : pg.members()) {
+      const bool is_down = deployment.IsDown(region, member.node());
+      const bool is_current =
+          member.state() == "streaming" && (!is_idle || member.scl() >= pg.last_lsn());
+      if (is_current != is_down) continue;
+      return absl::UnavailableError(Text(region, ": pg ", pg.pg(), " on ", member.node(),
+                                         is_down ? ", which is down," : "", " is reported as ",
+                                         member.state(), ", SCL ", member.scl()));
+    }
+  }
+  return absl::OkStatus();
+}
+
+// Every member that runs has the log that the leader has reported of it.
+absl::Status CheckSegments(const Deployment& deployment, const std::string& region,
+                           const v1::ComputeStatus& leader) {
+  const auto is_running = [&](const cli::NodeState& node) {
+    return !node.is_compute() && !deployment.IsDown(region, node.name);
+  };
+  Words addresses;
+  for (const std::string& node : deployment.Nodes(region, is_running)) {
+    addresses.push_back(deployment.EndpointOf(region, node));
+  }
+  std::vector<absl::StatusOr<v1::NodeStatus>> nodes;
+  RETURN_IF_ERROR(deployment.Await([&]() -> absl::Status {
+    nodes = cli::AskStorageNodes(addresses, deployment.timeout() / 4);
+    for (const auto& node : nodes) RETURN_IF_ERROR(node.status());
+    return absl::OkStatus();
+  }));
+  const auto has = [&](const v1::PgProgress& pg, const v1::MemberProgress& member) {
+    return std::ranges::any_of(nodes, [&](const absl::StatusOr<v1::NodeStatus>& node) {
+      return node->node() == member.node() &&
+             std::ranges::any_of(node->segments(), [&](const v1::SegmentStatus& segment) {
+               return segment.segment().pg() == pg.pg() && segment.scl() >= member.scl();
+             });
+    });
+  };
+  for (const v1::PgProgress& pg : leader.pgs()) {
+    for (const v1::MemberProgress& member : pg.members()) {
+      if (deployment.IsDown(region, member.node()) || has(pg, member)) continue;
+      return absl::InternalError(Text(region, " reports SCL ", member.scl(), " of pg ", pg.pg(),
+                                      " on ", member.node(), ", which does not have it"));
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status AwaitTrueHealth(Deployment* deployment, bool is_idle) {
+  ASSIGN_OR_RETURN(const v1::ComputeStatus writer, deployment->AwaitLeader(deployment->primary()));
+  for (const std::string& region : deployment->regions()) {
+    v1::ComputeStatus leader;
+    RETURN_IF_ERROR(deployment->Await([&]() -> absl::Status {
+      ASSIGN_OR_RETURN(leader, deployment->Leader(region));
+      if (leader.vdl() < writer.vdl() || !leader.mirror().trouble().empty()) {
+        return absl::UnavailableError(Text(region, " has VDL ", leader.vdl(), " of ", writer.vdl(),
+                                           " ", leader.mirror().trouble()));
+      }
+      return CheckMembers(*deployment, region, leader, is_idle);
+    }));
+    RETURN_IF_ERROR(CheckSegments(*deployment, region, leader));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckOneWriter(Deployment* deployment) {
+  if (!deployment->plan().has_regions) return absl::OkStatus();
+  const std::string region = deployment->secondary();
+  for (const auto& node : cli::AskComputeNodes(deployment->state(region).ComputeAddresses())) {
+    if (!node.ok() || node->role() != "writer" || node->phase() != "open") continue;
+    return absl::InternalError(
+        Text(region, "/", node->node(), " writes, though ", deployment->primary(), " does"));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ReadAs(Deployment* deployment, const std::string& region, const std::string& login) {
+  ASSIGN_OR_RETURN(const v1::ComputeStatus leader, deployment->AwaitLeader(region));
+  Words read = {"sql",
+                "--endpoints",
+                deployment->EndpointOf(region, leader.node()),
+                "--reads-from",
+                "any",
+                "-e",
+                "SELECT count(*) FROM bank"};
+  if (deployment->plan().protection == Protection::kTls) {
+    read.insert(read.end(), {"--tls-ca", cli::AuthorityPath(region)});
+  }
+  return deployment->sextant()
+      .Output(read, {"SEXTANT_LOGIN_FILE=", "SEXTANT_LOGIN=" + login})
+      .status();
+}
+
+absl::Status CheckStrangersAreRefused(Deployment* deployment) {
+  if (deployment->plan().protection == Protection::kNone) return absl::OkStatus();
+  for (const std::string& region : deployment->regions()) {
+    const absl::Status read = ReadAs(deployment, region, "");
+    if (read.ok()) return absl::InternalError(Text(region, " answers a client without a login"));
+    if (!absl::IsAborted(read)) return read;
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace sextant::fault

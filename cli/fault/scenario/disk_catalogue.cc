@@ -1,0 +1,164 @@
+// See disk_catalogue.h.
+#include "cli/fault/scenario/disk_catalogue.h"
+
+#include <utility>
+
+#include "cli/fault/scenario/draw.h"
+#include "common/base/text.h"
+
+namespace sextant::fault {
+namespace {
+
+using Names = std::vector<std::string>;
+
+// Two nodes whose disk reports an error at some commit.
+Plan DiskError(const Topology& topology, absl::Duration span, Prng* prng) {
+  Plan plan;
+  for (const std::string& node : PickSome(topology.StorageNodes(), 2, prng)) {
+    plan.push_back({.at = Share(span, 0, 30, prng),
+                    .fault = Fault::kFailpoint,
+                    .targets = {node},
+                    .lasting = span / 2,
+                    .failpoint = Text("store-sync=error@", prng->Between(1, 60))});
+  }
+  return plan;
+}
+
+Plan SlowDisk(const Topology& topology, absl::Duration span, Prng* prng) {
+  return Throughout(span, {.fault = Fault::kSlowDisk,
+                           .targets = PickSome(topology.StorageNodes(), 2, prng),
+                           .failpoint = Text("store-sync=delay:", prng->Between(50, 500))});
+}
+
+Plan DiskDead(const Topology& topology, absl::Duration span, Prng* prng) {
+  return Throughout(
+      span, {.fault = Fault::kDiskDies, .targets = PickSome(topology.StorageNodes(), 2, prng)});
+}
+
+// Less than a storage node keeps in reserve by default, or nothing at all.
+uint64_t LeftOnFullDisk(Prng* prng) { return prng->OneIn(2) ? 0 : 32ull << 20; }
+
+Plan DiskFull(const Topology& topology, absl::Duration span, Prng* prng) {
+  return Throughout(span, {.fault = Fault::kFillDisk,
+                           .targets = PickSome(topology.StorageNodes(), 2, prng),
+                           .left = LeftOnFullDisk(prng)});
+}
+
+Plan AllDisksFull(const Topology& topology, absl::Duration span, Prng* prng) {
+  return Throughout(span, {.fault = Fault::kFillDisk,
+                           .targets = topology.StorageNodes(),
+                           .left = LeftOnFullDisk(prng)});
+}
+
+// All that was running ends, and starts where there is no room.
+Plan RestartOnFullDisks(const Topology& topology, absl::Duration span, Prng* prng) {
+  Plan plan = AllDisksFull(topology, span, prng);
+  Names all = topology.StorageNodes();
+  all.push_back(topology.writer);
+  plan.push_back({.at = span / 5,
+                  .fault = Fault::kKill,
+                  .targets = std::move(all),
+                  .lasting = Share(span, 1, 20, prng)});
+  return plan;
+}
+
+// All six, half of the time the writer, too.
+Plan ZoneAndPowerLoss(const Topology& topology, absl::Duration span, Prng* prng) {
+  Plan plan = {{.at = span / 10,
+                .fault = Fault::kPowerLoss,
+                .targets = topology.StorageNodes(),
+                .lasting = Share(span, 10, 50, prng)}};
+  if (prng->OneIn(2)) {
+    plan.push_back({.at = plan[0].at,
+                    .fault = Fault::kKill,
+                    .targets = {topology.writer},
+                    .lasting = plan[0].lasting});
+  }
+  return plan;
+}
+
+// In the files of two nodes.
+Plan HarmFiles(Fault fault, const Topology& topology, absl::Duration span, Prng* prng) {
+  return Throughout(span, {.fault = fault,
+                           .targets = PickSome(topology.StorageNodes(), 2, prng),
+                           .seed = prng->Next()});
+}
+Plan BitFlips(const Topology& topology, absl::Duration span, Prng* prng) {
+  return HarmFiles(Fault::kFlipBits, topology, span, prng);
+}
+Plan DamagedTables(const Topology& topology, absl::Duration span, Prng* prng) {
+  return HarmFiles(Fault::kDamageTables, topology, span, prng);
+}
+
+// So that there are tables and pages in them soon, and all of it is looked at again soon.
+const Names kSmallTables = {"--collect-log",      "256KiB", "--log-memtable", "256KiB",
+                            "--page-memtable",    "256KiB", "--scrub-rate",   "256MiB",
+                            "--scrub-interval-s", "1"};
+
+// So that what was left behind is let go of at once, and what is flipped is no garbage by then.
+const Names kKeepNoHistory = {"--retain-s", "0", "--reader-hold-s", "0"};
+
+}  // namespace
+
+std::vector<Scenario> DiskScenarios() {
+  return {
+      {"disk-error",
+       "The disks of two nodes report an error: these end, and read back what is there.",
+       {},
+       {true, true},
+       {},
+       DiskError},
+      {"slow-disk",
+       "Every sync of two nodes takes 50 to 500 ms: the fastest four decide.",
+       {},
+       {true, true},
+       {},
+       SlowDisk},
+      {"disk-dead",
+       "Every write and sync of two nodes fails with EIO.",
+       {.disks = true},
+       {true, true},
+       {},
+       DiskDead},
+      {"disk-full",
+       "The disks of two nodes are full: they refuse, and go on when there is room.",
+       {.disks = true},
+       {true, true},
+       {},
+       DiskFull},
+      {"disks-full",
+       "The disks of all storage nodes are full: reads go on, and commits when there is room.",
+       {.disks = true},
+       {false, true},
+       {},
+       AllDisksFull},
+      {"disks-full-restart",
+       "All six disks are full, and everything is killed and started there: it goes on with room.",
+       {.disks = true},
+       {},
+       {},
+       RestartOnFullDisks},
+      {"power-loss",
+       "All storage nodes lose power, and all that was not synced.",
+       {.disks = true},
+       {},
+       {},
+       ZoneAndPowerLoss},
+      {"bit-flips",
+       "Bits flip in the files of two nodes: they notice, and mend it from their peers.",
+       {},
+       {true, true},
+       kSmallTables,
+       BitFlips,
+       kKeepNoHistory},
+      {"damaged-tables",
+       "Tables of two nodes are overwritten, zeroed, cut or deleted: their peers have what it was.",
+       {},
+       {true, true},
+       kSmallTables,
+       DamagedTables,
+       kKeepNoHistory},
+  };
+}
+
+}  // namespace sextant::fault

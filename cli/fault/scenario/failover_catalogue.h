@@ -1,0 +1,17 @@
+// Scenarios in which a reader takes the writer's place by itself. Internal to scenario/.
+#pragma once
+
+#include <vector>
+
+#include "cli/fault/scenario/scenario.h"
+
+namespace sextant::fault {
+
+std::vector<Scenario> FailoverScenarios();
+
+// The writer dies, and a reader takes its place.
+Plan WriterKilled(const Topology& topology, absl::Duration span, Prng* prng);
+// With it all readers but one, and two of the six segments.
+Plan ZoneLost(const Topology& topology, absl::Duration span, Prng* prng);
+
+}  // namespace sextant::fault

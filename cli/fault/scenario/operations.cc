@@ -1,0 +1,110 @@
+// See operations.h.
+#include "cli/fault/scenario/operations.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "common/base/prng.h"
+#include "common/base/text.h"
+
+namespace sextant::fault {
+namespace {
+
+// Facts about the deployment between two operations, as bits.
+enum Fact : unsigned {
+  kHasRegions = 1U << 0,
+  kIsProtected = 1U << 1,
+  kIsArchived = 1U << 2,
+  kIsUnmounted = 1U << 3,
+  kIsZoneDown = 1U << 4,
+};
+
+struct OperationRule {
+  Operation operation;
+  std::string_view name;
+  unsigned needs = 0;     // facts that must hold
+  unsigned excludes = 0;  // facts that must not
+  unsigned toggles = 0;   // facts that it reverses
+  int times = 1;
+};
+
+constexpr auto kOperationRules = std::to_array<OperationRule>({
+    {Operation::kStartArchive, "start the archive", 0, kIsArchived, kIsArchived, 2},
+    {Operation::kStopArchive, "stop the archive", kIsArchived, kIsUnmounted, kIsArchived},
+    {Operation::kUnmountTarget, "unmount the target", kIsArchived, kIsUnmounted, kIsUnmounted},
+    {Operation::kMountTarget, "mount the target", kIsUnmounted, 0, kIsUnmounted},
+    {Operation::kDamageTarget, "damage the target", kIsArchived, kIsUnmounted},
+    {Operation::kRestore, "restore", kIsArchived, kIsUnmounted, 0, 2},
+    {Operation::kBackUp, "back up and export"},
+    {Operation::kCopyFolder, "use a copy of the folder", kIsArchived, kHasRegions | kIsZoneDown},
+    {Operation::kKillLeader, "kill a writer or mirror"},
+    {Operation::kRestartAll, "restart everything", 0, kIsZoneDown},
+    {Operation::kKillZone, "kill a zone", 0, kIsZoneDown, kIsZoneDown},
+    {Operation::kStartZone, "start the zone", kIsZoneDown, 0, kIsZoneDown},
+    {Operation::kLoseDisk, "lose a disk", 0, kIsZoneDown},
+    {Operation::kReplaceSegment, "replace a segment", 0, kIsZoneDown},
+    {Operation::kRepair, "lose three nodes and repair", 0, kIsZoneDown},
+    {Operation::kUpgrade, "upgrade", 0, kIsZoneDown},
+    {Operation::kPromoteRegion, "promote a region", kHasRegions},
+    {Operation::kForceRegion, "promote a region by force", kHasRegions, kIsZoneDown},
+    {Operation::kChangeUsers, "change users", kIsProtected},
+    {Operation::kGrow, "grow"},
+    {Operation::kVacuum, "vacuum"},
+});
+
+std::vector<const OperationRule*> ShuffledRules(Prng* prng) {
+  std::vector<const OperationRule*> rules;
+  for (const OperationRule& rule : kOperationRules) {
+    // Most operations are to meet an archive.
+    const bool comes_first = rule.operation == Operation::kStartArchive;
+    rules.insert(rules.end(), static_cast<size_t>(rule.times - (comes_first ? 1 : 0)), &rule);
+  }
+  for (size_t i = rules.size(); i > 1; --i) std::swap(rules[i - 1], rules[prng->Below(i)]);
+  rules.insert(rules.begin(), &kOperationRules.front());
+  return rules;
+}
+
+}  // namespace
+
+std::string_view NameOf(Operation operation) {
+  return std::ranges::find(kOperationRules, operation, &OperationRule::operation)->name;
+}
+
+OperationsPlan DrawOperations(uint64_t seed) {
+  // The archive's setting lies at 1 GiB, so these give volumes of 3, 5 and 17 protection groups.
+  constexpr std::array<uint64_t, 3> kSegmentBytes = {512 << 20, 256 << 20, 64 << 20};
+  constexpr std::array kProtections = {Protection::kNone, Protection::kTls, Protection::kUsers};
+  Prng prng(seed);
+  OperationsPlan plan;
+  // Any twelve seeds in a row have every combination of these two.
+  plan.has_regions = seed % 4 != 0;
+  plan.protection = kProtections[seed % kProtections.size()];
+  plan.encrypts_archive = prng.OneIn(2);
+  plan.segment_bytes = kSegmentBytes[prng.Below(kSegmentBytes.size())];
+
+  unsigned facts = (plan.has_regions ? kHasRegions : 0U) |
+                   (plan.protection != Protection::kNone ? kIsProtected : 0U);
+  const auto is_possible = [&facts](const OperationRule* rule) {
+    return (facts & rule->needs) == rule->needs && (facts & rule->excludes) == 0;
+  };
+  std::vector<const OperationRule*> left = ShuffledRules(&prng);
+  for (auto next = left.begin(); next != left.end();
+       next = std::ranges::find_if(left, is_possible)) {
+    plan.actions.push_back({(*next)->operation, prng.Next()});
+    facts ^= (*next)->toggles;
+    left.erase(next);
+  }
+  return plan;
+}
+
+std::string DescribeDeployment(const OperationsPlan& plan) {
+  const char* const protection = plan.protection == Protection::kTls     ? ", TLS"
+                                 : plan.protection == Protection::kUsers ? ", users"
+                                                                         : "";
+  return Text(plan.has_regions ? "two regions" : "one cluster", protection,
+              plan.encrypts_archive ? ", encrypted archive" : "", ", segments of ",
+              plan.segment_bytes >> 20, " MiB");
+}
+
+}  // namespace sextant::fault

@@ -1,0 +1,64 @@
+// Plans of `everything`: each has all that its deployment allows, in an order that can be played.
+#include "cli/fault/scenario/operations.h"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+namespace sextant::fault {
+namespace {
+
+std::vector<Operation> OperationsOf(uint64_t seed) {
+  std::vector<Operation> operations;
+  for (const auto& action : DrawOperations(seed).actions) operations.push_back(action.operation);
+  return operations;
+}
+
+TEST(OperationsTest, TheSeedDecidesTheOrder) {
+  EXPECT_EQ(OperationsOf(5), OperationsOf(5));
+  EXPECT_NE(OperationsOf(5), OperationsOf(17));
+}
+
+TEST(OperationsTest, EveryPlanHasWhatItsDeploymentAllows) {
+  for (uint64_t seed = 1; seed <= 500; ++seed) {
+    const OperationsPlan plan = DrawOperations(seed);
+    const std::vector<Operation> operations = OperationsOf(seed);
+    for (int i = 0; i <= static_cast<int>(Operation::kVacuum); ++i) {
+      const auto operation = static_cast<Operation>(i);
+      bool is_allowed = true;
+      if (operation == Operation::kPromoteRegion || operation == Operation::kForceRegion) {
+        is_allowed = plan.has_regions;
+      }
+      if (operation == Operation::kCopyFolder) is_allowed = !plan.has_regions;
+      if (operation == Operation::kChangeUsers) is_allowed = plan.protection != Protection::kNone;
+      EXPECT_EQ(std::ranges::count(operations, operation) > 0, is_allowed)
+          << "seed " << seed << ": " << NameOf(operation);
+    }
+  }
+}
+
+TEST(OperationsTest, WhatIsBegunIsEnded) {
+  for (uint64_t seed = 1; seed <= 500; ++seed) {
+    const std::vector<Operation> operations = OperationsOf(seed);
+    const auto last = [&](Operation operation) {
+      return operations.rend() - std::find(operations.rbegin(), operations.rend(), operation);
+    };
+    EXPECT_GT(last(Operation::kStartArchive), last(Operation::kStopArchive)) << seed;
+    EXPECT_GT(last(Operation::kMountTarget), last(Operation::kUnmountTarget)) << seed;
+    EXPECT_GT(last(Operation::kStartZone), last(Operation::kKillZone)) << seed;
+  }
+}
+
+TEST(OperationsTest, TwelveSeedsHaveEveryKindOfDeployment) {
+  std::set<std::pair<bool, Protection>> kinds;
+  for (uint64_t seed = 1; seed <= 12; ++seed) {
+    const OperationsPlan plan = DrawOperations(seed);
+    kinds.emplace(plan.has_regions, plan.protection);
+  }
+  EXPECT_EQ(kinds.size(), 6U);
+}
+
+}  // namespace
+}  // namespace sextant::fault

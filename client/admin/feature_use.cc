@@ -1,0 +1,145 @@
+// See feature_use.h. kFeatureChecks has one row for each name in common/base/features.h.
+#include "client/admin/feature_use.h"
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+#include "common/base/features.h"
+#include "common/base/text.h"
+#include "common/volume/region_claim.h"
+
+namespace sextant::cli {
+namespace {
+
+using LossKind = FeatureLoss::Kind;
+
+FeatureLoss Undetermined(std::string_view question, const absl::Status& why) {
+  return {LossKind::kUnknown, Text("cannot determine whether ", question, ": ", why.message())};
+}
+
+FeatureLoss LossOfUsers(const ClusterFacts& facts) {
+  if (!facts.users.ok()) return Undetermined("the database has users", facts.users.status());
+  if (*facts.users == 0) return {};
+  return {LossKind::kInUse,
+          Text("the database has ", *facts.users, *facts.users == 1 ? " user" : " users",
+               "; anybody could read and change it without a login")};
+}
+
+FeatureLoss LossOfTls(const ClusterFacts& facts) {
+  if (!facts.is_secure) return {};
+  return {LossKind::kCannotStart, "the cluster is secure; the programs have no TLS"};
+}
+
+FeatureLoss LossOfArchive(const ClusterFacts& facts) {
+  if (facts.is_binlog) return {};
+  if (!facts.archive.ok()) return Undetermined("the volume is archived", facts.archive.status());
+  if (facts.archive->empty()) return {};
+  return {LossKind::kInUse, Text("the volume is archived to ", *facts.archive,
+                                 "; later commits would not be archived")};
+}
+
+FeatureLoss LossOfRegions(const ClusterFacts& facts) {
+  if (!facts.is_region) return {};
+  return {LossKind::kCannotStart, "the cluster is a region; the programs have no regions"};
+}
+
+FeatureLoss LossOfFailover(const ClusterFacts& facts) {
+  if (facts.is_binlog || facts.compute_nodes.size() < 2) return {};
+  return {LossKind::kWarning, "readers will not replace a failed writer automatically"};
+}
+
+FeatureLoss LossOfFrontends(const ClusterFacts& /*facts*/) {
+  return {LossKind::kWarning, "the nodes will not serve HTTP, the console or the MySQL protocol"};
+}
+
+FeatureLoss LossOfTimelines(const ClusterFacts& facts) {
+  FeatureLoss loss = LossOfArchive(facts);
+  if (loss.kind != LossKind::kInUse) return loss;
+  loss.text = Text("the archive in ", *facts.archive,
+                   " has timelines; without them, a forced promotion or a copy of the cluster can "
+                   "mix two histories in it, and nothing checks that its target is complete");
+  return loss;
+}
+
+FeatureLoss LossOfCommitTimes(const ClusterFacts& facts) {
+  if (facts.is_binlog || facts.archive.value_or("").empty()) return {};
+  return {LossKind::kWarning, "a restore by time can be wrong for commits near a failover"};
+}
+
+// `loss` if a segment of this region has the state that `has_state` looks for.
+FeatureLoss LossOfSegmentState(const ClusterFacts& facts, std::string_view question,
+                               bool (*has_state)(const v1::SegmentStatus&), std::string loss) {
+  FeatureLoss unknown;
+  for (const absl::StatusOr<v1::NodeStatus>& node : facts.storage_nodes) {
+    if (!node.ok()) {
+      unknown = Undetermined(question, node.status());
+    } else if (std::ranges::any_of(node->segments(), has_state)) {
+      return {LossKind::kInUse, std::move(loss)};
+    }
+  }
+  return unknown;
+}
+
+FeatureLoss LossOfRegionClaims(const ClusterFacts& facts) {
+  if (!facts.is_region) return {};
+  const auto is_replaced = [](const v1::SegmentStatus& segment) {
+    return volume::ReplacementOf(WriterId(segment.writer())).has_value();
+  };
+  FeatureLoss loss = LossOfSegmentState(facts, "the region was replaced", is_replaced,
+                                        "the region was replaced by a forced promotion; it could "
+                                        "write again, and lose those commits");
+  if (loss.kind != LossKind::kNone) return loss;
+  return {LossKind::kWarning, "a region that a forced promotion replaces will not store that"};
+}
+
+FeatureLoss LossOfMirrorTerms(const ClusterFacts& facts) {
+  if (!facts.is_region) return {};
+  FeatureLoss loss = LossOfSegmentState(
+      facts, "a mirror is opening the volume",
+      [](const v1::SegmentStatus& segment) { return segment.is_term_pending(); },
+      "a mirror is opening the volume; until it is open, the programs cannot read the segments");
+  if (loss.kind != LossKind::kNone) return loss;
+  return {LossKind::kWarning, "a following region will not be able to replace storage nodes"};
+}
+
+struct FeatureCheck {
+  std::string_view feature;
+  FeatureLoss (*loss)(const ClusterFacts&);
+};
+
+constexpr FeatureCheck kFeatureChecks[] = {
+    {feature::kUsers, LossOfUsers},
+    {feature::kTls, LossOfTls},
+    {feature::kArchive, LossOfArchive},
+    {feature::kRegions, LossOfRegions},
+    {feature::kFailover, LossOfFailover},
+    {feature::kFrontends, LossOfFrontends},
+    {feature::kArchiveTimelines, LossOfTimelines},
+    {feature::kCommitTimes, LossOfCommitTimes},
+    {feature::kRegionClaims, LossOfRegionClaims},
+    {feature::kMirrorTerms, LossOfMirrorTerms},
+};
+
+static_assert(std::ranges::equal(kFeatureChecks, feature::kAll, {}, &FeatureCheck::feature),
+              "every feature needs a check, in the order of feature::kAll");
+
+}  // namespace
+
+std::vector<FeatureLoss> FindLosses(const std::set<std::string>& missing,
+                                    const ClusterFacts& facts) {
+  std::vector<FeatureLoss> losses;
+  for (const std::string& name : missing) {
+    const auto* const check = std::ranges::find(kFeatureChecks, name, &FeatureCheck::feature);
+    FeatureLoss loss = check != std::end(kFeatureChecks)
+                           ? check->loss(facts)
+                           : FeatureLoss{LossKind::kUnknown,
+                                         "cannot determine whether it is in use: it is newer than "
+                                         "this command. Run the command of the newer release"};
+    loss.feature = name;
+    if (loss.kind != LossKind::kNone) losses.push_back(std::move(loss));
+  }
+  return losses;
+}
+
+}  // namespace sextant::cli

@@ -1,0 +1,78 @@
+// What a cluster would lose under programs that lack some of its features.
+#include "client/admin/feature_use.h"
+
+#include <gtest/gtest.h>
+
+#include <iterator>
+#include <map>
+
+#include "common/base/features.h"
+#include "common/volume/region_claim.h"
+
+namespace sextant::cli {
+namespace {
+
+using Kind = FeatureLoss::Kind;
+using Kinds = std::map<std::string, Kind>;
+
+ClusterFacts PlainCluster() {
+  return {.users = int64_t{0},
+          .archive = std::string(),
+          .compute_nodes = {v1::ComputeStatus()},
+          .storage_nodes = {v1::NodeStatus()}};
+}
+
+// Under programs without any feature; warnings are left out.
+Kinds Obstacles(const ClusterFacts& facts) {
+  Kinds kinds;
+  for (const FeatureLoss& loss :
+       FindLosses({std::begin(feature::kAll), std::end(feature::kAll)}, facts)) {
+    if (loss.kind != Kind::kWarning) kinds[loss.feature] = loss.kind;
+  }
+  return kinds;
+}
+
+TEST(FeatureUseTest, APlainClusterLosesNothing) { EXPECT_EQ(Obstacles(PlainCluster()), Kinds()); }
+
+TEST(FeatureUseTest, NamesEachFeatureInUse) {
+  ClusterFacts facts = PlainCluster();
+  facts.users = 2;
+  facts.archive = "/mnt/archive";
+  facts.is_secure = facts.is_region = true;
+  EXPECT_EQ(Obstacles(facts), (Kinds{{feature::kUsers, Kind::kInUse},
+                                     {feature::kArchive, Kind::kInUse},
+                                     {feature::kArchiveTimelines, Kind::kInUse},
+                                     {feature::kTls, Kind::kCannotStart},
+                                     {feature::kRegions, Kind::kCannotStart}}));
+  EXPECT_TRUE(FindLosses({}, facts).empty()) << "the programs lack nothing";
+}
+
+TEST(FeatureUseTest, WhatWasNotObservedIsUnknown) {
+  const absl::Status silent = absl::UnavailableError("no answer");
+  const ClusterFacts facts{.is_region = true, .compute_nodes = {silent}, .storage_nodes = {silent}};
+  Kinds kinds = Obstacles(facts);
+  for (const char* name : {feature::kUsers, feature::kArchive, feature::kArchiveTimelines,
+                           feature::kRegionClaims, feature::kMirrorTerms}) {
+    EXPECT_EQ(kinds[name], Kind::kUnknown) << name;
+  }
+}
+
+TEST(FeatureUseTest, AFeatureOfALaterReleaseIsUnknown) {
+  const std::vector<FeatureLoss> losses = FindLosses({"teleport"}, PlainCluster());
+  ASSERT_EQ(losses.size(), 1U);
+  EXPECT_EQ(losses[0].kind, Kind::kUnknown);
+}
+
+TEST(FeatureUseTest, FindsTheStoredStateOfARegion) {
+  ClusterFacts facts = PlainCluster();
+  facts.is_region = true;
+  facts.storage_nodes[0]->add_segments()->set_writer(
+      volume::MarkOf({.by = VolumeEpoch(207'000), .wrote = true}).value());
+  facts.storage_nodes[0]->add_segments()->set_is_term_pending(true);
+  Kinds kinds = Obstacles(facts);
+  EXPECT_EQ(kinds[feature::kRegionClaims], Kind::kInUse);
+  EXPECT_EQ(kinds[feature::kMirrorTerms], Kind::kInUse);
+}
+
+}  // namespace
+}  // namespace sextant::cli

@@ -1,0 +1,89 @@
+// See region_views.h.
+#include "client/admin/region_views.h"
+
+#include <algorithm>
+#include <iterator>
+#include <set>
+#include <tuple>
+#include <utility>
+
+#include "client/admin/status_client.h"
+#include "common/base/text.h"
+#include "common/rpc/region_wire.h"
+
+namespace sextant::cli {
+namespace {
+
+// How much a node's word counts for its region.
+auto WeightOf(const v1::ComputeStatus& status) {
+  const bool leads = status.role() == "writer" || status.role() == "mirror";
+  return std::tuple(leads && status.phase() == "open", leads, status.epoch());
+}
+
+void MarkOutdated(RegionViews* views) {
+  volume::NewestClaims claims;
+  for (const auto& [name, view] : *views) {
+    claims.Learn(VolumeId(view.status.volume()), rpc::ClaimOf(view.status));
+  }
+  for (auto& [name, view] : *views) {
+    const VolumeId volume(view.status.volume());
+    const bool is_outdated =
+        view.status.epoch() != 0 && !claims.MayRead(volume, rpc::ClaimOf(view.status));
+    view.outdated_by = is_outdated ? claims.Of(volume).epoch.value() : 0;
+  }
+}
+
+}  // namespace
+
+void AddToViews(const std::string& address, const v1::ComputeStatus& status, RegionViews* views) {
+  RegionView& view = (*views)[status.region()];
+  view.name = status.region();
+  if (view.address.empty() || WeightOf(status) > WeightOf(view.status)) {
+    view.address = address;
+    view.status = status;
+  }
+  for (const v1::RegionNode& other : status.other_regions()) {
+    (*views)[other.region()].name = other.region();
+  }
+  MarkOutdated(views);
+}
+
+uint64_t HighestEpoch(const RegionViews& views) {
+  VolumeEpoch highest;
+  for (const auto& [name, view] : views) {
+    highest = std::max(highest, rpc::ClaimOf(view.status).epoch);
+  }
+  return highest.value();
+}
+
+absl::StatusOr<RegionViews> LookAtRegions(std::vector<std::string> addresses) {
+  RegionViews views;
+  std::set<std::string> asked;
+  while (!addresses.empty()) {
+    asked.insert(addresses.begin(), addresses.end());
+    const auto answers = AskComputeNodes(addresses);
+    std::set<std::string> named;
+    for (size_t i = 0; i < addresses.size(); ++i) {
+      if (!answers[i].ok()) continue;
+      AddToViews(addresses[i], *answers[i], &views);
+      for (const v1::RegionNode& other : answers[i]->other_regions()) named.insert(other.address());
+    }
+    addresses.clear();
+    std::ranges::set_difference(named, asked, std::back_inserter(addresses));
+  }
+  if (!views.empty()) return views;
+  return absl::UnavailableError("no compute node answers: `sextant cluster status` tells more");
+}
+
+std::string DoesWhat(const RegionView& view) {
+  if (view.status.role().empty()) return view.silence;
+  if (view.writes()) return "writes";
+  if (view.is_replaced()) return "is replaced";
+  if (view.outdated_by != 0 && view.status.role() == "writer") return "is outdated";
+  if (!view.mirrors()) return Text(view.status.role(), ", ", view.status.phase());
+  const v1::MirrorProgress& mirror = view.status.mirror();
+  if (mirror.stands_still()) return "stands still";
+  return mirror.trouble().empty() ? Text("follows ", mirror.region()) : "follows none";
+}
+
+}  // namespace sextant::cli

@@ -1,0 +1,28 @@
+// See wholeness.h.
+#include "client/admin/wholeness.h"
+
+#include "common/base/text.h"
+
+namespace sextant::cli {
+
+std::string WhatMembersLack(const v1::ComputeStatus& writer, bool is_idle) {
+  for (const v1::PgProgress& pg : writer.pgs()) {
+    for (const v1::MemberProgress& member : pg.members()) {
+      const bool has_all = !is_idle || member.scl() >= pg.last_lsn();
+      if (member.state() == "streaming" && has_all) continue;
+      return Text("pg ", pg.pg(), " on ", member.node(), " is ", member.state(), ", SCL ",
+                  member.scl(), " of ", pg.last_lsn());
+    }
+  }
+  return "";
+}
+
+int CountTowardsQuorum(const v1::PgProgress& pg, const std::multiset<std::string>& members) {
+  int count = static_cast<int>(members.size());
+  for (const v1::ChangeProgress& change : pg.changes()) {
+    if (members.contains(change.from()) || members.contains(change.to())) --count;
+  }
+  return count;
+}
+
+}  // namespace sextant::cli

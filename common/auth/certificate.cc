@@ -1,0 +1,189 @@
+// OpenSSL's X.509. See certificate.h.
+#include "common/auth/certificate.h"
+
+#include <fcntl.h>
+#include <openssl/bio.h>
+#include <openssl/evp.h>
+#include <openssl/pem.h>
+#include <openssl/rand.h>
+#include <openssl/x509v3.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstdio>
+#include <cstring>
+#include <filesystem>
+#include <memory>
+
+#include "absl/strings/ascii.h"
+#include "absl/time/clock.h"
+#include "common/base/check.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+
+namespace sextant::auth {
+namespace {
+
+using Memory = std::unique_ptr<BIO, decltype(&BIO_free)>;
+using Certificate = std::unique_ptr<X509, decltype(&X509_free)>;
+using Key = std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)>;
+
+struct Authority {
+  Certificate certificate;
+  Key key;
+};
+
+// What others' clocks may be behind by.
+constexpr long kSecondsBefore = 3600;
+
+std::string PathOf(const std::string& dir, const std::string& name) {
+  return Text(dir, "/", name, ".pem");
+}
+
+absl::Status WriteFile(const std::string& path, mode_t mode, BIO* content) {
+  char* bytes = nullptr;
+  const long size = BIO_get_mem_data(content, &bytes);
+  const std::string aside = Text(path, ".", getpid());
+  const int fd = open(aside.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
+  bool is_written = fd >= 0 && write(fd, bytes, static_cast<size_t>(size)) == size &&
+                    fsync(fd) == 0 && std::rename(aside.c_str(), path.c_str()) == 0;
+  const int error = errno;
+  if (fd >= 0) close(fd);
+  if (is_written) return absl::OkStatus();
+  if (fd >= 0) std::remove(aside.c_str());
+  return absl::UnavailableError(Text("cannot write ", path, ": ", std::strerror(error)));
+}
+
+Certificate ReadCertificateFile(const std::string& path) {
+  const Memory file(BIO_new_file(path.c_str(), "r"), &BIO_free);
+  if (file == nullptr) return {nullptr, &X509_free};
+  return {PEM_read_bio_X509(file.get(), nullptr, nullptr, nullptr), &X509_free};
+}
+
+absl::StatusOr<Authority> ReadAuthority(const std::string& dir) {
+  Authority authority{ReadCertificateFile(PathOf(dir, "ca")), {nullptr, &EVP_PKEY_free}};
+  const Memory file(BIO_new_file(PathOf(dir, "ca-key").c_str(), "r"), &BIO_free);
+  if (file != nullptr) {
+    authority.key.reset(PEM_read_bio_PrivateKey(file.get(), nullptr, nullptr, nullptr));
+  }
+  if (authority.certificate != nullptr && authority.key != nullptr) return authority;
+  return absl::NotFoundError(
+      Text("there is no authority in ", dir, ": it takes ca.pem and ca-key.pem"));
+}
+
+void AddExtension(X509* certificate, X509* issuer, int kind, const std::string& value) {
+  X509V3_CTX context;
+  X509V3_set_ctx(&context, issuer, certificate, nullptr, nullptr, 0);
+  X509_EXTENSION* const extension = X509V3_EXT_conf_nid(nullptr, &context, kind, value.c_str());
+  SEXTANT_CHECK(extension != nullptr) << value;
+  X509_add_ext(certificate, extension, -1);
+  X509_EXTENSION_free(extension);
+}
+
+Key NewKey() {
+  Key key(EVP_EC_gen("P-256"), &EVP_PKEY_free);
+  SEXTANT_CHECK(key != nullptr) << "no random numbers";
+  return key;
+}
+
+// Without extensions and signature. `issuer`: null: itself.
+Certificate NewCertificate(const std::string& name, EVP_PKEY* key, const X509* issuer,
+                           absl::Duration life) {
+  Certificate made(X509_new(), &X509_free);
+  X509_set_version(made.get(), X509_VERSION_3);
+  std::array<unsigned char, 16> serial;
+  SEXTANT_CHECK(RAND_bytes(serial.data(), serial.size()) == 1) << "no random numbers";
+  serial[0] &= 0x7f;  // it is a positive number
+  BIGNUM* const number = BN_bin2bn(serial.data(), serial.size(), nullptr);
+  BN_to_ASN1_INTEGER(number, X509_get_serialNumber(made.get()));
+  BN_free(number);
+  X509_gmtime_adj(X509_getm_notBefore(made.get()), -kSecondsBefore);
+  X509_gmtime_adj(X509_getm_notAfter(made.get()), absl::ToInt64Seconds(life));
+  X509_set_pubkey(made.get(), key);
+  X509_NAME* const subject = X509_get_subject_name(made.get());
+  X509_NAME_add_entry_by_txt(subject, "CN", MBSTRING_UTF8,
+                             reinterpret_cast<const unsigned char*>(name.data()),
+                             static_cast<int>(name.size()), -1, 0);
+  X509_set_issuer_name(made.get(), issuer == nullptr ? subject : X509_get_subject_name(issuer));
+  return made;
+}
+
+bool IsAddress(const std::string& host) {
+  ASN1_OCTET_STRING* const address = a2i_IPADDRESS(host.c_str());
+  ASN1_OCTET_STRING_free(address);
+  return address != nullptr;
+}
+
+bool IsHostName(const std::string& host) {
+  return !host.empty() && host.size() <= 253 && std::all_of(host.begin(), host.end(), [](char c) {
+    return absl::ascii_isalnum(static_cast<unsigned char>(c)) || c == '-' || c == '.' || c == '_';
+  });
+}
+
+}  // namespace
+
+absl::Status MakeAuthority(const std::string& dir) {
+  if (ReadAuthority(dir).ok()) return absl::OkStatus();
+  std::error_code error;
+  std::filesystem::create_directories(dir, error);
+  if (error) return absl::UnavailableError(Text("cannot make ", dir, ": ", error.message()));
+  const Key key = NewKey();
+  const Certificate made =
+      NewCertificate("authority of a Sextant cluster", key.get(), nullptr, kAuthorityLife);
+  AddExtension(made.get(), made.get(), NID_basic_constraints, "critical,CA:TRUE,pathlen:0");
+  AddExtension(made.get(), made.get(), NID_key_usage, "critical,keyCertSign,cRLSign");
+  AddExtension(made.get(), made.get(), NID_subject_key_identifier, "hash");
+  SEXTANT_CHECK(X509_sign(made.get(), key.get(), EVP_sha256()) > 0);
+  const Memory secret(BIO_new(BIO_s_mem()), &BIO_free), open(BIO_new(BIO_s_mem()), &BIO_free);
+  PEM_write_bio_PKCS8PrivateKey(secret.get(), key.get(), nullptr, nullptr, 0, nullptr, nullptr);
+  PEM_write_bio_X509(open.get(), made.get());
+  RETURN_IF_ERROR(WriteFile(PathOf(dir, "ca-key"), 0600, secret.get()));
+  return WriteFile(PathOf(dir, "ca"), 0644, open.get());
+}
+
+absl::Status MakeCertificate(const std::string& dir, const std::string& name,
+                             const std::vector<std::string>& hosts, absl::Duration life) {
+  if (!IsHostName(name) || name.size() > 64 || name.front() == '.' || name == "ca" ||
+      name == "ca-key") {
+    return absl::InvalidArgumentError(
+        Text("\"", name, "\" is no name for a certificate: take up to 64 letters, digits, \"-\""));
+  }
+  std::string known_as = Text("DNS:", name);
+  for (const std::string& host : hosts) {
+    if (!IsAddress(host) && !IsHostName(host)) {
+      return absl::InvalidArgumentError(Text("\"", host, "\" is no host name and no address"));
+    }
+    known_as += Text(IsAddress(host) ? ",IP:" : ",DNS:", host);
+  }
+  ASSIGN_OR_RETURN(const Authority authority, ReadAuthority(dir));
+  X509* const issuer = authority.certificate.get();
+  const Key key = NewKey();
+  const Certificate made = NewCertificate(name, key.get(), issuer, life);
+  AddExtension(made.get(), issuer, NID_basic_constraints, "critical,CA:FALSE");
+  AddExtension(made.get(), issuer, NID_key_usage, "critical,digitalSignature");
+  AddExtension(made.get(), issuer, NID_ext_key_usage, "serverAuth,clientAuth");
+  AddExtension(made.get(), issuer, NID_authority_key_identifier, "keyid");
+  AddExtension(made.get(), issuer, NID_subject_alt_name, known_as);
+  SEXTANT_CHECK(X509_sign(made.get(), authority.key.get(), EVP_sha256()) > 0);
+  const Memory both(BIO_new(BIO_s_mem()), &BIO_free);
+  PEM_write_bio_X509(both.get(), made.get());
+  PEM_write_bio_PKCS8PrivateKey(both.get(), key.get(), nullptr, nullptr, 0, nullptr, nullptr);
+  return WriteFile(PathOf(dir, name), 0600, both.get());
+}
+
+bool IsCertificateGood(const std::string& dir, const std::string& name,
+                       const std::vector<std::string>& hosts, absl::Duration life) {
+  const Certificate there = ReadCertificateFile(PathOf(dir, name));
+  if (there == nullptr) return false;
+  time_t then = absl::ToTimeT(absl::Now() + life);
+  if (X509_cmp_time(X509_get0_notAfter(there.get()), &then) < 0) return false;
+  return std::all_of(hosts.begin(), hosts.end(), [&](const std::string& host) {
+    return IsAddress(host)
+               ? X509_check_ip_asc(there.get(), host.c_str(), 0) == 1
+               : X509_check_host(there.get(), host.data(), host.size(), 0, nullptr) == 1;
+  });
+}
+
+}  // namespace sextant::auth

@@ -1,0 +1,21 @@
+// The table of users: part of the SQL database, so that it is replicated, backed up and restored
+// with it, whatever keeps that.
+//
+// SQL sessions neither read nor change it, whoever's they are; requests that say that they manage
+// users do, and those take an admin (compute-node/sql, proto/sextant/v1/sql.proto).
+#pragma once
+
+namespace sextant::auth {
+
+inline constexpr char kUserTable[] = "_sextant_user";
+
+// One row. Secrets are kept as common/auth/secret.h has them.
+inline constexpr char kHasUserTable[] =
+    "SELECT count(*) FROM main.sqlite_schema WHERE name = '_sextant_user'";
+inline constexpr char kMakeUserTable[] =
+    "CREATE TABLE IF NOT EXISTS main._sextant_user(name TEXT PRIMARY KEY NOT NULL, "
+    "role TEXT NOT NULL, sha256 BLOB NOT NULL, sha1 BLOB NOT NULL)";
+inline constexpr char kSelectUsers[] =
+    "SELECT name, role, sha256, sha1 FROM main._sextant_user ORDER BY name";
+
+}  // namespace sextant::auth

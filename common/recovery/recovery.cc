@@ -1,0 +1,471 @@
+// See recovery.h. The phases and what moves from one to the next; which requests are sent when is
+// in recovery_duties.cc, and what is special about a region that does not write in
+// recovery_regions.cc.
+#include "common/recovery/recovery.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/base/check.h"
+#include "common/base/text.h"
+#include "common/recovery/provisional.h"
+#include "common/volume/truncations.h"
+
+namespace sextant::compute {
+
+Recovery::Recovery(VolumeId volume, WriterId writer, std::vector<std::string> nodes,
+                   Options options)
+    : volume_(volume),
+      writer_(writer),
+      claimant_(writer),
+      nodes_(std::move(nodes)),
+      options_(options),
+      book_(options.retry_interval),
+      discovery_(volume, nodes_) {
+  SEXTANT_CHECK(options.lal > 0 && options.max_attempts > 0);
+}
+
+const std::string& Recovery::NodeOf(MemberAddress member) const {
+  SEXTANT_CHECK(IsMember(member));
+  return found_.memberships[member.pg.value()].members[member.slot].node;
+}
+
+const RecoveredVolume& Recovery::result() const {
+  SEXTANT_CHECK(phase_ == Phase::kOpen);
+  return *result_;
+}
+
+const absl::Status& Recovery::error() const { return error_; }
+
+bool Recovery::IsMember(MemberAddress member) const {
+  return member.pg.value() < pg_count() &&
+         found_.memberships[member.pg.value()].IsActive(member.slot);
+}
+
+std::optional<quorum::Slot> Recovery::SlotOf(const std::string& node, PgId pg) const {
+  if (pg.value() >= pg_count()) return std::nullopt;
+  return found_.memberships[pg.value()].SlotOf(node);
+}
+
+void Recovery::Start(Instant now) { Pursue(now); }
+
+void Recovery::Tick(Instant now) {
+  is_ticking_ = true;
+  if (phase_ == Phase::kTruncate || HasManyGroups()) Advance(now);
+  Pursue(now);
+  is_ticking_ = false;
+}
+
+// --- discover
+
+void Recovery::NodeAnswered(const std::string& node,
+                            const absl::StatusOr<protocol::NodeStatus>& reply, Instant now) {
+  if (reply.ok()) HearOfTerms(*reply);
+  if (IsRepair() && phase_ <= Phase::kFence) NoteNode(node, reply);
+  if (IsRepair() && phase_ == Phase::kFence) Advance(now);
+  if (phase_ != Phase::kDiscover) return Pursue(now);
+  if (reply.ok()) discovery_.Answered(node, *reply);
+  if (discovery_.IsComplete() && AwaitedNodes().empty()) {
+    found_ = discovery_.Result();
+    before_undoing_.clear();
+    ChooseClaim();
+  }
+  Pursue(now);
+}
+
+void Recovery::ChooseClaim() {
+  if (options_.adoption) {
+    absl::StatusOr<Claimed> claimed = Adopt(*options_.adoption, found_, epoch_);
+    if (!claimed.ok()) return Fail(claimed.status());
+    epoch_ = claimed->epoch;
+    writer_ = claimed->writer;
+    if (const absl::Status term = ChooseTerm(); !term.ok()) return Fail(term);
+    known_before_fence_ = found_.known_vdl;
+    found_.truncations = std::move(claimed->truncations);
+    return BeginFence();
+  }
+  const absl::StatusOr<VolumeEpoch> next =
+      NextEpoch(found_, std::max(epoch_, options_.above), options_.takes_region, options_.region);
+  if (!next.ok()) return Fail(next.status());
+  epoch_ = *next;
+  BeginFence();
+}
+
+void Recovery::Restart(const std::string& why, Instant now) {
+  if (attempts_ == options_.max_attempts) {
+    return Fail(absl::FailedPreconditionError(
+        Text("another claimant keeps winning volume ", FormatVolumeId(volume_), " after ",
+             attempts_, " attempts (", why, "); let it be the writer, or stop it and try again")));
+  }
+  // Rivals draw different pauses, growing, so that one of them gets through.
+  const WriterId own = terms_.term() > MirrorTerm() ? claimant_ : writer_;
+  const auto share = static_cast<double>(own.value() % 16) / 16;
+  quiet_until_ = now + options_.retry_interval * (share * attempts_);
+  ++attempts_;
+  AskAnew();
+}
+
+void Recovery::Rediscover(const volume::ToldDescriptor& told) {
+  known_ = told;
+  AskAnew();
+}
+
+void Recovery::AskAnew() {
+  phase_ = Phase::kDiscover;
+  is_loss_doubted_ = is_tail_loss_doubted_ = false;
+  discovery_ = Discovery(volume_, nodes_, known_);
+  ForgetRepair();
+  book_.Clear();
+  duties_.clear();
+}
+
+void Recovery::Fail(absl::Status error) {
+  error_ = std::move(error);
+  phase_ = Phase::kFailed;
+  duties_.clear();
+}
+
+// --- fence
+
+void Recovery::BeginFence() {
+  if (is_swapped_) return AskAnew();  // the new members do not have the data yet
+  phase_ = Phase::kFence;
+  ++round_;
+  goals_.clear();
+  is_doubtful_ = false;
+  fenced_ = RecoveryQuorum(found_.memberships);
+  fenced_statuses_.clear();
+  lacks_.clear();
+  book_.Clear();
+  duties_.clear();
+}
+
+bool Recovery::IsOurs(MemberAddress member, const protocol::SegmentStatus& status, Instant now) {
+  if (status.segment != SegmentId{volume_, member.pg} || status.slot != member.slot ||
+      status.epoch < epoch_) {
+    return false;
+  }
+  if (status.epoch == epoch_ && status.writer == writer_) return ConfirmsTerm(member, status, now);
+  Restart(Text("epoch ", status.epoch, " is claimed on ", NodeOf(member)), now);
+  return false;
+}
+
+void Recovery::EpochRaised(MemberAddress member,
+                           const absl::StatusOr<protocol::SegmentStatus>& reply, Instant now,
+                           std::optional<uint64_t> round) {
+  if (phase_ == Phase::kDiscover || phase_ >= Phase::kOpen || !IsMember(member)) return;
+  // A mirror fences no other mirror, so an answer to an earlier question may be long past.
+  if (options_.adoption && round.value_or(round_) != round_) return;
+  // A repair must know which membership was answered, and may have given the slot to another node.
+  if (IsRepair() && round.value_or(round_) != round_) return;
+  const size_t pg = member.pg.value();
+  if (absl::IsFailedPrecondition(reply.status())) {
+    Restart(Text("epoch ", epoch_, " refused by ", NodeOf(member)), now);
+  } else if (!reply.ok() || reply->slot != member.slot) {  // its node may have a new segment
+    if (absl::IsNotFound(reply.status())) SegmentLacks(member);
+    MemberFailed(member, now);
+  } else if (IsOurs(member, *reply, now)) {
+    failures_.erase(member);
+    NoteLease(member, *reply, now);
+    const volume::ToldDescriptor told(reply->descriptor, reply->membership);
+    if (phase_ == Phase::kFence && member.pg == PgId(0) && discovery_.IsOverruledBy(told)) {
+      // A writer opened or grew the volume between the questions and the fence, and may have used
+      // it. After the fence none can any more: a geometry that is met then was never used.
+      Rediscover(told);
+    } else if (phase_ == Phase::kTruncate) {
+      if (IsTruncated(member.pg, *reply)) truncated_.Insert(member);
+    } else if (reply->membership.epoch > found_.memberships[pg].epoch &&
+               !IsProvisional(reply->membership) &&
+               volume::ValidateMembership(reply->membership).ok()) {
+      // A change was under way, or over, that no answer had told of: those are the members.
+      found_.memberships[pg] = reply->membership;
+      before_undoing_.erase(member.pg);
+      BeginFence();
+    } else if (reply->truncations == found_.truncations) {
+      Fenced(member, *reply);
+    } else if (LastTruncationEpoch(reply->truncations) > LastTruncationEpoch(found_.truncations)) {
+      // A recovery got further than was known: every member that counts must know what it annulled.
+      found_.truncations = reply->truncations;
+      BeginFence();
+    }
+  }
+  Advance(now);
+  Pursue(now);
+}
+
+// Of the writer before, which may answer reads by it. The first writer of a volume has none.
+void Recovery::NoteLease(MemberAddress member, const protocol::SegmentStatus& status, Instant now) {
+  if (member.pg != PgId(0) || epoch_ == VolumeEpoch().Next()) return;
+  leases_end_ = std::max(leases_end_, now + status.lease_left);
+}
+
+void Recovery::Fenced(MemberAddress member, const protocol::SegmentStatus& status) {
+  if (fenced_.Contains(member) && phase_ != Phase::kWriteBack) return;
+  fenced_.Insert(member);
+  fenced_statuses_[member] = status;
+  if (phase_ == Phase::kReadTail) {
+    // Its log may start above what the others know to be durable: read from there on.
+    if (std::max(status.known_vdl, status.copy_goal.vdl) > known_vdl_) return BeginReadTail();
+    AddToTail(member, status);
+  } else if (phase_ == Phase::kWriteBack) {
+    write_backs_[member.pg.value()].AddMember(member.slot, status.scl, status.log_start);
+  }
+}
+
+// A candidate whose segment was never made, or is lost, will not answer before a writer is open.
+// The group does without it if that gives it a quorum: the six that it had before hold all that was
+// acknowledged, and their write quorum meets that of a membership that finished the change. It was
+// asked twice, so the others had time to answer. A mirror needs a term of its own for that.
+void Recovery::SegmentLacks(MemberAddress member) {
+  if ((options_.adoption && !terms_.is_exclusive()) || IsRepair()) return;
+  if (++lacks_[member] < 2 || phase_ != Phase::kFence || fenced_.IsWriteQuorum(member.pg)) return;
+  volume::Membership& found = found_.memberships[member.pg.value()];
+  volume::Membership undone = found;
+  for (const volume::MemberChange& change : found.changes) {
+    if (lacks_.contains({member.pg, change.to})) undone = *volume::UndoChange(undone, change.from);
+  }
+  if (!undone.Sets().IsWriteQuorum(fenced_.Of(member.pg))) return;
+  undone.epoch = found.epoch;  // it gets one of its own when it is taken over
+  before_undoing_.try_emplace(member.pg, std::exchange(found, std::move(undone)));
+  BeginFence();
+}
+
+bool Recovery::IsEveryMemberFenced(PgId pg) const {
+  return fenced_.Of(pg) == found_.memberships[pg.value()].Sets().AllSlots();
+}
+
+void Recovery::Advance(Instant now) {
+  if (WaitsForTick()) return;
+  if (terms_.MustTakeOver(found_.memberships)) return AdvanceTakeOver();
+  if (phase_ == Phase::kFence && fenced_.IsWriteQuorum()) {
+    if (const auto mark = volume::ReplacementOf(writer_)) return Fail(ReplacedError(*mark));
+    const bool goes_on = options_.adoption && options_.adoption->begins_there;
+    goes_on ? GoOnAtClaim() : BeginReadTail();
+  }
+  if (phase_ == Phase::kFence && IsRepair()) AdvanceRepair(now);
+  if (phase_ == Phase::kReadTail) AdvanceReadTail();
+  if (phase_ == Phase::kWriteBack) AdvanceWriteBack();
+  if (phase_ == Phase::kTruncate && truncated_.IsWriteQuorum() && now >= leases_end_) Open();
+}
+
+// --- read the tail
+
+void Recovery::BeginReadTail() {
+  phase_ = Phase::kReadTail;
+  known_vdl_ = Lsn();
+  for (const auto& [member, status] : fenced_statuses_) {
+    known_vdl_ = std::max({known_vdl_, status.known_vdl, status.copy_goal.vdl});
+  }
+  if (options_.adoption) {
+    if (IsFenceOutdated()) {
+      known_before_fence_ = known_vdl_;
+      return BeginFence();
+    }
+    known_vdl_ = known_before_fence_;
+  }
+  if (IsCopyHalfBegun()) return Doubt();
+  tails_.clear();
+  for (const volume::Membership& membership : found_.memberships) {
+    tails_.emplace_back(known_vdl_, membership.Sets());
+  }
+  for (const auto& [member, status] : fenced_statuses_) AddToTail(member, status);
+  book_.Clear();
+}
+
+void Recovery::AddToTail(MemberAddress member, const protocol::SegmentStatus& status) {
+  tails_[member.pg.value()].AddMember(member.slot, status.scl,
+                                      status.is_damaged || IsAhead(status));
+}
+
+void Recovery::LogRead(MemberAddress member, const absl::StatusOr<protocol::ReadLogReply>& reply,
+                       Instant now) {
+  const bool is_reading = phase_ == Phase::kReadTail || phase_ == Phase::kWriteBack;
+  if (!is_reading || !IsMember(member)) return;
+  if (absl::IsFailedPrecondition(reply.status())) {
+    Restart(Text("epoch ", epoch_, " refused by ", NodeOf(member)), now);
+    return Pursue(now);
+  }
+  const DutyBook::Key key{DutyBook::Kind::kRead, member, {}};
+  const size_t pg = member.pg.value();
+  if (phase_ == Phase::kReadTail && options_.adoption && absl::IsOutOfRange(reply.status())) {
+    BeginFence();  // another mirror has let the log be collected meanwhile
+  } else if (phase_ == Phase::kReadTail) {
+    TailReader& tail = tails_[pg];
+    const Lsn before = tail.cursor();
+    if (reply.ok()) {
+      tail.Read(member.slot, *reply);
+    } else if (absl::IsDataLoss(reply.status())) {
+      tail.Damaged(member.slot);
+    } else {
+      tail.Failed(member.slot);
+    }
+    if (tail.cursor() > before) book_.Answered(key);
+  } else {
+    WriteBack& write_back = write_backs_[pg];
+    if (reply.ok() && write_back.Read(*reply)) {
+      book_.Answered(key);
+    } else if (absl::IsDataLoss(reply.status())) {
+      write_back.SourceDamaged(member.slot);
+    } else if (absl::IsOutOfRange(reply.status())) {
+      write_back.SourceCollected(member.slot);
+      book_.Answered(key);
+    } else {
+      write_back.SourceFailed(member.slot);
+    }
+  }
+  Advance(now);
+  Pursue(now);
+}
+
+void Recovery::AdvanceReadTail() {
+  bool is_done = true;
+  for (size_t i = 0; i < tails_.size(); ++i) {
+    const PgId pg(static_cast<uint32_t>(i));
+    if (tails_[i].IsDone()) continue;
+    is_done = false;
+    if (tails_[i].HasWitnesses()) continue;
+    if (HasMemberAhead(pg) && (HasClaim() || IsEveryMemberFenced(pg))) return Doubt();
+    if (!IsEveryMemberFenced(pg)) continue;
+    // Some of the answers may be long past, and their members healed by their peers since: a loss
+    // is reported only when all that were asked anew say the same.
+    if (!std::exchange(is_loss_doubted_, true)) return BeginFence();
+    return Fail(absl::DataLossError(
+        Text("pg ", pg, ": fewer than ", quorum::kReadQuorum,
+             " members are undamaged, so records above LSN ", tails_[i].cursor(),
+             " that were acknowledged may exist only damaged; restore or replace members")));
+  }
+  if (is_done) BeginWriteBack();
+}
+
+// --- write back
+
+void Recovery::BeginWriteBack() {
+  phase_ = Phase::kWriteBack;
+  std::vector<PgTail> tails;
+  for (TailReader& reader : tails_) tails.push_back(reader.Take());
+  tails_.clear();
+  analysis_ = AnalyzeTail(known_vdl_, tails);
+  if (GoesOnCopying(tails)) return options_.adoption ? BeginTruncate() : Doubt();
+  SwapMembers();
+  write_backs_.clear();
+  for (size_t i = 0; i < pg_count(); ++i) {
+    const std::optional<quorum::Slot> newcomer = NewcomerOf(PgId(static_cast<uint32_t>(i)));
+    const MembershipEpoch known = newcomer ? ProvisionalEpoch(epoch_) : found_.memberships[i].epoch;
+    write_backs_.emplace_back(analysis_.at_vdl[i],
+                              log::BatchHeader{.volume = volume_,
+                                               .pg = PgId(static_cast<uint32_t>(i)),
+                                               .epoch = epoch_,
+                                               .membership = known,
+                                               .vdl = known_vdl_,
+                                               .pg_lsn_at_vdl = analysis_.at_known_vdl[i]},
+                              found_.memberships[i].Sets(), newcomer);
+  }
+  for (const auto& [member, status] : fenced_statuses_) {
+    write_backs_[member.pg.value()].AddMember(member.slot, status.scl, status.log_start);
+  }
+  book_.Clear();
+}
+
+// Of the segment that answered the claim, not of one that was there before it.
+bool Recovery::IsWordOf(MemberAddress member, IncarnationId incarnation) const {
+  const auto fenced = fenced_statuses_.find(member);
+  return fenced != fenced_statuses_.end() && fenced->second.incarnation == incarnation;
+}
+
+void Recovery::BatchAcked(MemberAddress member, const protocol::AppendAck& ack, Instant now) {
+  if (phase_ != Phase::kWriteBack || !IsMember(member)) return;
+  if (ack.epoch > epoch_) {
+    Restart(Text("epoch ", ack.epoch, " is claimed on ", NodeOf(member)), now);
+  } else if (ack.status.ok() && ack.epoch == epoch_ && IsWordOf(member, ack.incarnation)) {
+    WriteBack& write_back = write_backs_[member.pg.value()];
+    write_back.Acked(member.slot, ack.scl);
+    // Who is left to its peers is told again in a while, not at once.
+    if (!write_back.under_way().contains(member.slot) && !write_back.IsLeftToPeers(member.slot)) {
+      book_.Answered({DutyBook::Kind::kSend, member, {}});
+    }
+  }
+  Advance(now);
+  Pursue(now);
+}
+
+void Recovery::AdvanceWriteBack() {
+  bool is_done = true;
+  for (size_t i = 0; i < write_backs_.size(); ++i) {
+    const PgId pg(static_cast<uint32_t>(i));
+    if (write_backs_[i].IsDone()) continue;
+    is_done = false;
+    // Nothing of the tail was called durable yet. What nobody can show any more is left out if a
+    // read quorum does without it, else it waits for the one that has it.
+    if (write_backs_[i].IsForsaken()) return BeginFence();
+    if (!write_backs_[i].IsStuck() || !IsEveryMemberFenced(pg)) continue;
+    // As above: whoever could not read a record then may hold it again.
+    if (!std::exchange(is_tail_loss_doubted_, true)) return BeginFence();
+    return Fail(
+        absl::DataLossError(Text("pg ", pg, ": records after LSN ", write_backs_[i].stuck_after(),
+                                 " through ", write_backs_[i].target(),
+                                 " are found only damaged; restore a member that has them whole")));
+  }
+  if (is_done) BeginTruncate();
+}
+
+// --- truncate and open
+
+void Recovery::BeginTruncate() {
+  phase_ = Phase::kTruncate;
+  ++round_;
+  final_descriptor_ = found_.descriptor;
+  final_descriptor_.confirmed_by = pg_count() > 1 ? epoch_ : VolumeEpoch();
+  final_truncations_ = found_.truncations;
+  if (!options_.adoption) {
+    final_truncations_.push_back(
+        volume::NextTruncation(found_.truncations, epoch_, analysis_.vdl, options_.lal));
+  }
+  final_memberships_.clear();
+  for (const volume::Membership& membership : found_.memberships) {
+    final_memberships_.push_back(volume::TakenOver(membership, epoch_, terms_.term()));
+  }
+  truncated_ = RecoveryQuorum(final_memberships_);
+  book_.Clear();
+}
+
+// The descriptor came with the membership, unless another mirror has made an equal one.
+bool Recovery::IsTruncated(PgId pg, const protocol::SegmentStatus& status) const {
+  return status.truncations == final_truncations_ &&
+         status.membership == final_memberships_[pg.value()] &&
+         (pg != PgId(0) || status.descriptor.geometry.epoch >= final_descriptor_.geometry.epoch);
+}
+
+std::optional<PgId> Recovery::UntruncatedAfterGroup0() const {
+  for (PgId pg(1); pg.value() < pg_count(); pg = pg.Next()) {
+    if (!truncated_.IsWriteQuorum(pg)) return pg;
+  }
+  return std::nullopt;
+}
+
+void Recovery::Open() {
+  phase_ = Phase::kOpen;
+  Lsn pgmrpl;
+  for (const auto& [member, status] : fenced_statuses_) pgmrpl = std::max(pgmrpl, status.pgmrpl);
+  result_ = RecoveredVolume{.descriptor = final_descriptor_,
+                            .memberships = final_memberships_,
+                            .epoch = epoch_,
+                            .writer = writer_,
+                            .truncations = final_truncations_,
+                            .vdl = analysis_.vdl,
+                            .pgmrpl = std::min(pgmrpl, analysis_.vdl),
+                            .next_lsn = final_truncations_.back().upper.Next(),
+                            .lal = std::min(options_.lal, volume::kMaxLal),
+                            .pg_tails = analysis_.at_vdl};
+  if (options_.adoption) {
+    // The next record says where it goes on. A later writer here cuts off as far as the list tells.
+    result_->next_lsn = analysis_.vdl.Next();
+    result_->lal = volume::ReachOf(final_truncations_, analysis_.vdl).lal;
+    result_->is_doubtful = is_doubtful_;
+    result_->term = terms_.term();
+    result_->is_term_exclusive = terms_.is_exclusive();
+    result_->copy_goals = GoalsToKeep();
+  }
+  duties_.clear();
+}
+
+}  // namespace sextant::compute

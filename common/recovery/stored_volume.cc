@@ -1,0 +1,166 @@
+// See stored_volume.h.
+#include "common/recovery/stored_volume.h"
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/recovery/discovery.h"
+
+namespace sextant::compute {
+namespace {
+
+// A segment that missed a truncation may hold annulled records above that truncation's VDL.
+Lsn ValidThrough(const protocol::SegmentStatus& segment,
+                 const std::vector<volume::Truncation>& truncations) {
+  Lsn reach = segment.scl;
+  for (const volume::Truncation& truncation : truncations) {
+    if (std::ranges::find(segment.truncations, truncation) != segment.truncations.end()) continue;
+    reach = std::min(reach, truncation.vdl);
+  }
+  return reach;
+}
+
+// What the segments were told is durable.
+struct Announced {
+  Lsn vdl;
+  std::vector<Lsn> tails;  // by PG
+};
+
+absl::StatusOr<Announced> AnnouncedIn(const Survey& survey) {
+  Announced announced;
+  Lsn copy_goal;
+  for (const GroupCopies& group : survey.groups) {
+    Lsn& tail = announced.tails.emplace_back();
+    for (const auto& [slot, segment] : group.segments) {
+      announced.vdl = std::max(announced.vdl, segment.known_vdl);
+      copy_goal = std::max(copy_goal, segment.copy_goal.vdl);
+      tail = std::max({tail, segment.pg_lsn_at_vdl, segment.copy_goal.pg_lsn});
+    }
+  }
+  if (copy_goal <= announced.vdl) return announced;
+  return absl::UnavailableError(
+      "this region is copying the volume from another region and does not have all of it yet");
+}
+
+absl::Status CannotRead(PgId pg, const absl::Status& why) {
+  return absl::UnavailableError(
+      Text("no copy of protection group ", pg, " could be read: ", View(why.message())));
+}
+
+}  // namespace
+
+StoredVolume::StoredVolume(StorageReader* storage, Survey survey)
+    : storage_(storage), survey_(std::move(survey)) {
+  for (const GroupCopies& group : survey_.groups) {
+    std::vector<Copy>& copies = copies_.emplace_back();
+    for (const auto& [slot, segment] : group.segments) {
+      copies.push_back({group.membership.members[slot].node, segment.epoch,
+                        ValidThrough(segment, survey_.truncations)});
+    }
+    std::ranges::stable_sort(copies, std::greater<>(), &Copy::reach);
+  }
+}
+
+// An SCL covers a VDL only if it was requested after that VDL was known, so the nodes are asked
+// twice: a writer may still be running.
+absl::StatusOr<StoredVolume> StoredVolume::Open(StorageReader* storage) {
+  ASSIGN_OR_RETURN(const Survey earlier, SurveyVolume(storage->GetStatuses()));
+  RETURN_IF_ERROR(earlier.CheckReadQuorum());
+  ASSIGN_OR_RETURN(Announced announced, AnnouncedIn(earlier));
+  ASSIGN_OR_RETURN(Survey survey, SurveyVolume(storage->GetStatuses()));
+  RETURN_IF_ERROR(survey.CheckReadQuorum());
+  StoredVolume volume(storage, std::move(survey));
+  announced.tails.resize(volume.copies_.size());
+  std::vector<PgTail> tails;
+  for (PgId pg(0); pg.value() < volume.copies_.size(); pg = pg.Next()) {
+    ASSIGN_OR_RETURN(PgTail tail, volume.ReadTail(pg, announced.vdl));
+    if (tail.scl < announced.tails[pg.value()]) {
+      return absl::UnavailableError(Text("no copy of protection group ", pg,
+                                         " that answers is complete through LSN ",
+                                         announced.tails[pg.value()], ", which is durable"));
+    }
+    tails.push_back(std::move(tail));
+  }
+  TailAnalysis analysis = AnalyzeTail(announced.vdl, tails);
+  volume.vdl_ = analysis.vdl;
+  volume.tails_ = std::move(analysis.at_vdl);
+  for (Lsn& tail : volume.tails_) tail = std::min(tail, volume.vdl_);
+  return volume;
+}
+
+// Any copy will do that reaches as far as a read quorum of witnesses.
+absl::StatusOr<PgTail> StoredVolume::ReadTail(PgId pg, Lsn known_vdl) const {
+  const GroupCopies& group = survey_.groups[pg.value()];
+  absl::Status error;
+  for (const Copy& copy : copies_[pg.value()]) {
+    quorum::SlotSet covered;
+    for (const auto& [slot, segment] : group.segments) {
+      if (!group.whole.Contains(slot)) continue;
+      if (ValidThrough(segment, survey_.truncations) <= copy.reach) covered.Insert(slot);
+    }
+    if (!group.membership.Sets().IsReadQuorum(covered)) break;
+    absl::StatusOr<PgTail> tail = ReadTailFrom(copy, pg, known_vdl);
+    if (tail.ok()) return tail;
+    error = tail.status();
+  }
+  return CannotRead(pg, error);
+}
+
+absl::StatusOr<PgTail> StoredVolume::ReadTailFrom(const Copy& copy, PgId pg, Lsn known_vdl) const {
+  PgTail tail{.scl = copy.reach};
+  for (Lsn after = known_vdl; after < copy.reach;) {
+    ASSIGN_OR_RETURN(const protocol::ReadLogReply reply,
+                     storage_->ReadLog(copy.node, {.segment = {survey_.descriptor.volume, pg},
+                                                   .epoch = copy.epoch,
+                                                   .after = after,
+                                                   .through = copy.reach}));
+    if (reply.scl < copy.reach) {
+      return absl::AbortedError(Text("the log on ", copy.node, " was truncated meanwhile"));
+    }
+    for (const log::RedoRecord& record : reply.records) tail.headers.push_back(record.header);
+    if (reply.is_last || reply.records.empty()) break;
+    after = tail.headers.back().lsn;
+  }
+  return tail;
+}
+
+absl::StatusOr<std::vector<page::PageImage>> StoredVolume::ReadPages(PageNo first, uint64_t count) {
+  const PgId pg = geometry().PgOf(first);
+  if (pg.value() >= copies_.size()) {
+    return absl::OutOfRangeError(Text("the volume has no page ", first));
+  }
+  protocol::ReadPagesRequest request{
+      .segment = {survey_.descriptor.volume, pg}, .read_point = vdl_, .pg_lsn = tails_[pg.value()]};
+  for (PageNo page = first; request.pages.size() < count && geometry().PgOf(page) == pg;
+       page = page.Next()) {
+    request.pages.push_back(page);
+  }
+  absl::Status error;
+  std::vector<Copy>& copies = copies_[pg.value()];
+  for (Copy& copy : copies) {
+    if (copy.reach < *request.pg_lsn) continue;
+    request.epoch = copy.epoch;
+    absl::StatusOr<protocol::ReadPagesReply> reply = storage_->ReadPages(copy.node, request);
+    if (reply.ok()) {
+      std::swap(copy, copies.front());  // the next read begins with the copy that answered
+      return std::move(reply->pages);
+    }
+    error = reply.status();
+  }
+  return CannotRead(pg, error);
+}
+
+absl::Status StoredVolume::Confirm() const {
+  ASSIGN_OR_RETURN(const Survey now, SurveyVolume(storage_->GetStatuses()));
+  for (const volume::Truncation& truncation : now.truncations) {
+    if (truncation.epoch > LastTruncationEpoch(survey_.truncations) && truncation.vdl < vdl_) {
+      return absl::AbortedError("a writer opened the volume while it was being read: try again");
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace sextant::compute

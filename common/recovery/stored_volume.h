@@ -1,0 +1,61 @@
+// StoredVolume: the newest state of a volume, read from a read quorum without a claim. Core.
+//
+// It computes VDL as recovery does, but it fences, writes back and truncates nothing. The state
+// contains every commit that was acknowledged before Open. Like a recovery, it may also contain
+// commits whose outcome no client has learned (docs/PROTOCOL.md, "Reading without a writer").
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "common/recovery/survey.h"
+#include "common/recovery/tail_analysis.h"
+
+namespace sextant::compute {
+
+// The storage nodes, by name. Each call returns when it has its answer.
+class StorageReader {
+ public:
+  virtual ~StorageReader() = default;
+  virtual NodeAnswers GetStatuses() = 0;
+  virtual absl::StatusOr<protocol::ReadLogReply> ReadLog(
+      const std::string& node, const protocol::ReadLogRequest& request) = 0;
+  virtual absl::StatusOr<protocol::ReadPagesReply> ReadPages(
+      const std::string& node, const protocol::ReadPagesRequest& request) = 0;
+};
+
+class StoredVolume {
+ public:
+  // `storage` outlives the result. UNAVAILABLE: a group has no read quorum, or a read failed.
+  static absl::StatusOr<StoredVolume> Open(StorageReader* storage);
+
+  Lsn vdl() const { return vdl_; }
+  const volume::Geometry& geometry() const { return survey_.descriptor.geometry; }
+
+  // Up to `count` pages from `first` on, as of vdl(); fewer at the end of a protection group.
+  absl::StatusOr<std::vector<page::PageImage>> ReadPages(PageNo first, uint64_t count);
+  // Call after the last read. ABORTED: a recovery has annulled part of the state meanwhile, so the
+  // pages may not belong together.
+  absl::Status Confirm() const;
+
+ private:
+  struct Copy {
+    std::string node;
+    VolumeEpoch epoch;
+    Lsn reach;  // it has all of its group's records through this LSN, and none is annulled
+  };
+
+  StoredVolume(StorageReader* storage, Survey survey);
+  absl::StatusOr<PgTail> ReadTail(PgId pg, Lsn known_vdl) const;
+  absl::StatusOr<PgTail> ReadTailFrom(const Copy& copy, PgId pg, Lsn known_vdl) const;
+
+  StorageReader* storage_;
+  Survey survey_;
+  std::vector<std::vector<Copy>> copies_;  // by PG, the preferred one first
+  Lsn vdl_;
+  std::vector<Lsn> tails_;  // by PG: no record of the group lies between this LSN and vdl_
+};
+
+}  // namespace sextant::compute

@@ -1,0 +1,108 @@
+// The pool's wake-ups: one worker at a time is on its way, and still nothing that waits is left
+// behind while a worker is idle; nor while all of them are at work that takes long.
+#include "common/run/worker_pool.h"
+
+#include <gtest/gtest.h>
+
+#include <atomic>
+#include <latch>
+#include <vector>
+
+#include "tests/support/await.h"
+
+namespace sextant::sql {
+namespace {
+
+constexpr int kThreads = 4;
+
+TEST(WorkerPoolTest, WorkBehindBlockedWorkersRunsOnTheIdleOne) {
+  std::latch release(1);
+  std::atomic<int> blocked{0}, done{0};
+  WorkerPool pool(kThreads);
+  for (int i = 0; i < kThreads - 1; ++i) {
+    pool.Post([&] {
+      ++blocked;
+      release.wait();
+    });
+  }
+  for (int i = 0; i < 100; ++i) pool.Post([&] { ++done; });
+  EXPECT_TRUE(testing::Await([&] { return blocked == kThreads - 1 && done == 100; }));
+  release.count_down();
+}
+
+TEST(WorkerPoolTest, ABurstReachesEveryWorkerIfEachBlocks) {
+  std::latch release(1);
+  std::atomic<int> blocked{0};
+  WorkerPool pool(kThreads);
+  for (int round = 0; round < kThreads; ++round) {
+    pool.Post([&] {
+      ++blocked;
+      release.wait();
+    });
+  }
+  EXPECT_TRUE(testing::Await([&] { return blocked == kThreads; }));
+  release.count_down();
+}
+
+TEST(WorkerPoolTest, LongWorkGivesItsPlaceToOthersAndEndsInTheirStead) {
+  std::atomic<int> blocked{0}, done{0};
+  WorkerPool pool(kThreads);
+  for (int round = 0; round < 3; ++round) {
+    std::latch release(1);
+    for (int i = 0; i < 3 * kThreads; ++i) {
+      pool.Post([&] {
+        ++blocked;
+        release.wait();
+        --blocked;
+      });
+    }
+    for (int i = 0; i < 100; ++i) pool.Post([&] { ++done; });
+    pool.After(absl::Milliseconds(1), [&] { ++done; });
+    EXPECT_TRUE(testing::Await([&] { return blocked == 3 * kThreads && done == 101; }));
+    release.count_down();
+    EXPECT_TRUE(testing::Await([&] { return blocked == 0 && pool.threads() == kThreads; }));
+    done = 0;
+  }
+}
+
+TEST(WorkerPoolTest, WhatHasWaitedForTooLongGoesFirst) {
+  constexpr int kOthers = 30;
+  std::latch release(1);
+  std::atomic<int> begun{0}, begun_before{-1};
+  WorkerPool pool(1);
+  for (int i = 0; i < kOthers; ++i) {
+    pool.Post([&] {
+      ++begun;
+      release.wait();
+    });
+  }
+  pool.Post(
+      [&] {
+        begun_before = begun.load();
+        release.count_down();
+      },
+      run::Now());
+  EXPECT_TRUE(testing::Await([&] { return begun == kOthers; }));
+  EXPECT_LT(begun_before, kOthers);
+}
+
+TEST(WorkerPoolTest, WorkThatPostsAndTimersAreAllRun) {
+  std::atomic<int> done{0};
+  WorkerPool pool(kThreads);
+  for (int i = 0; i < 1000; ++i) {
+    pool.Post([&] { pool.Post([&] { ++done; }); });
+    pool.After(absl::Microseconds(i), [&] { ++done; });
+  }
+  EXPECT_TRUE(testing::Await([&] { return done == 2000; }));
+}
+
+TEST(WorkerPoolTest, StopRunsWhatWasPosted) {
+  std::atomic<int> done{0};
+  WorkerPool pool(kThreads);
+  for (int i = 0; i < 100; ++i) pool.Post([&] { ++done; });
+  pool.Stop();
+  EXPECT_EQ(done, 100);
+}
+
+}  // namespace
+}  // namespace sextant::sql

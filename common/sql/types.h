@@ -1,0 +1,111 @@
+// What a SQL request and its answers are, apart from any wire format.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "common/auth/role.h"
+#include "common/base/instant.h"
+#include "common/log/lsn.h"
+
+namespace sextant::sql {
+
+struct Blob {
+  std::string bytes;
+  bool operator==(const Blob&) const = default;
+};
+// NULL, integer, real, text, blob.
+using Value = std::variant<std::monostate, int64_t, double, std::string, Blob>;
+using Row = std::vector<Value>;
+
+struct Statement {
+  std::string sql;
+  std::vector<Value> parameters;                                // ?1, ?2, ...
+  std::vector<std::pair<std::string, Value>> named_parameters;  // with or without ":", "@", "$"
+  bool is_script = false;  // any number of statements, separated by semicolons; no parameters
+  bool is_only_described = false;  // not run: its result has a description, and columns
+};
+
+struct Request {
+  uint64_t id = 0;  // echoed
+  std::vector<Statement> statements;
+  bool is_atomic = false;  // one transaction around all of them
+  // For all that it waits for, together: a thread, the write ticket, its commit. Zero: the default.
+  absl::Duration timeout;
+  // Since when it waits; unset: since SqlExecutor::StartClock.
+  std::optional<Instant> waits_since;
+  Lsn min_lsn;                       // answer at this read point or above
+  size_t max_rows_per_response = 0;  // 0: the default
+  // The client takes a row so large: a message of gRPC, less what is around the row.
+  size_t max_row_bytes = (16 << 20) - 4096;
+  // Read as of then; at most one.
+  std::optional<Lsn> as_of_lsn;
+  std::optional<absl::Time> as_of_time;
+  // Its client was in a transaction that went with another session.
+  bool has_lost_transaction = false;
+  auth::Role role = auth::Role::kAdmin;  // of the user who asks
+  bool manages_users = false;  // it works on the table of users (common/auth/user_table.h)
+};
+
+struct Column {
+  std::string name;
+  std::string declared_type;  // empty for an expression
+};
+struct Description {
+  std::vector<std::string> parameters;  // their names, ":a"; empty: it has none
+  bool is_explain = false;
+  bool is_read_only = false;
+};
+struct StatementResult {
+  std::vector<Column> columns;
+  std::vector<Row> rows;
+  int64_t changes = 0;
+  int64_t last_insert_rowid = 0;
+  bool is_continuation = false;  // more rows of the last result sent before
+  std::string_view warning;      // constant; of a statement that had no effect
+  std::optional<Description> description;
+};
+
+enum class Outcome {
+  kNotCommitted,     // nothing of the statement or transaction took effect
+  kUnknown,          // the commit was sent and may yet become durable
+  kPartlyCommitted,  // the statement failed, and ON CONFLICT FAIL kept what it did before
+};
+// Where a compute node is reached.
+struct NodeAddress {
+  std::string node;
+  std::string address;  // HOST:PORT
+};
+struct Error {
+  absl::StatusCode code = absl::StatusCode::kUnknown;
+  int sqlite_code = 0;  // extended; 0 when it is not SQLite's error
+  std::string message;
+  Outcome outcome = Outcome::kNotCommitted;
+  bool is_retriable = false;  // the same request may succeed later, unchanged
+  size_t statement_index = 0;
+  bool is_nothing_done = false;       // nor by the statements before, for this node only reads
+  std::optional<NodeAddress> writer;  // who writes then
+};
+
+struct Response {
+  uint64_t id = 0;
+  std::vector<StatementResult> results;
+  std::optional<Error> error;
+  Lsn position;  // the session's LSN token: its last commit, or the snapshot it read
+  bool in_transaction = false;
+  bool is_last = false;
+  Lsn snapshot;  // with as_of: the commit that was read at
+  bool is_rolled_back =
+      false;  // in_transaction, but nothing of it is left: Session::why_rolled_back
+  size_t statements_done = 0;  // and durable, as far as they committed
+  bool has_state = false;      // of the session: settings, temporary tables, attached databases
+};
+
+}  // namespace sextant::sql

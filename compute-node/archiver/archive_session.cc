@@ -1,0 +1,304 @@
+// See archive_session.h.
+#include "compute-node/archiver/archive_session.h"
+
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "backup/archive/upkeep.h"
+#include "backup/store/patient_target.h"
+#include "backup/store/secure_mark.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/rpc/logging.h"
+#include "common/rpc/tls.h"
+#include "common/run/clock.h"
+#include "compute-node/archiver/pace.h"
+#include "compute-node/archiver/snapshot.h"
+#include "compute-node/archiver/starting_point.h"
+#include "compute-node/archiver/tidy.h"
+
+namespace sextant::backup {
+namespace {
+
+constexpr absl::Duration kChoreInterval = absl::Seconds(5);
+constexpr absl::Duration kTidyInterval = absl::Minutes(10);
+constexpr absl::Duration kTidyIntervalWhenFull = absl::Seconds(10);
+// After a snapshot that could not be taken, or proved.
+constexpr absl::Duration kShortestPause = absl::Seconds(2);
+constexpr absl::Duration kLongestPause = absl::Hours(1);
+// After log that could not be stored.
+constexpr absl::Duration kShortestRest = absl::Seconds(1);
+constexpr absl::Duration kLongestRest = absl::Seconds(10);
+
+int64_t NowUs() { return absl::ToUnixMicros(run::WallTime()); }
+
+}  // namespace
+
+ArchiveSession::ArchiveSession(compute::WriterVolume* volume, SettingKeeper* keeper,
+                               ArchiveSetting setting, ArchiverOptions options,
+                               std::function<absl::Status()> goes_on)
+    : volume_(*volume),
+      keeper_(*keeper),
+      setting_(std::move(setting)),
+      options_(std::move(options)),
+      goes_on_(std::move(goes_on)),
+      chore_pause_(kShortestPause) {
+  if (setting_.is_suspended) {
+    progress_.is_refused = true;
+  } else if (auto hold = volume_.OpenView(volume_.status().progress.pgmrpl); hold.ok()) {
+    hold_ = *std::move(hold);
+  }
+}
+
+ArchiveProgress ArchiveSession::progress() const {
+  std::lock_guard lock(mutex_);
+  ArchiveProgress progress = progress_;
+  progress.is_target_silent = progress.listed_at && run::Now() > overdue_at_;
+  if (progress.is_target_silent) {
+    progress.lsn = Lsn();
+    progress.listed_at.reset();
+  }
+  return progress;
+}
+
+absl::Status ArchiveSession::Step() {
+  if (setting_.is_suspended) return Refusal(Admission::kCopy, setting_);
+  if (archive_ == nullptr) RETURN_IF_ERROR(Open());
+  const bool was_well = watch_->verdict().ok();
+  if (watch_->Step()) {
+    is_assessment_due_ = true;
+    const absl::StatusOr<Sealer> key = Sealer::Make(setting_.key_file);
+    has_stale_key_ = key.ok() && !key->HasSameKey(archive_->sealer());
+    if (!was_well) next_ship_ = next_look_ = Instant();
+  }
+  if (const std::optional<absl::Status> result = chores_.TakeResult()) EndChore(*result);
+  absl::Status trouble = watch_->verdict();
+  if (trouble.ok()) {
+    trouble = Ship();
+  } else {
+    is_assessment_valid_ = false;
+  }
+  if (watch_->is_refused() && !chores_.is_busy()) {
+    // The storage nodes need not keep log for an archive that belongs to somebody else.
+    hold_ = nullptr;
+    shipper_ = nullptr;
+  }
+  Publish();
+  ContinueChores(trouble);
+  return trouble;
+}
+
+absl::Status ArchiveSession::Flush() {
+  const bool may_ship = shipper_ != nullptr && watch_->verdict().ok() && !is_log_held_;
+  return may_ship ? shipper_->Flush(volume_.vdl()) : absl::OkStatus();
+}
+
+absl::Status ArchiveSession::Open() {
+  ASSIGN_OR_RETURN(Sealer sealer, Sealer::Make(setting_.key_file));
+  ASSIGN_OR_RETURN(std::shared_ptr<Target> target, options_.open_target(setting_.to));
+  target_ =
+      std::make_shared<PinnedTarget>(std::make_shared<PatientTarget>(std::move(target), goes_on_));
+  archive_ = std::make_unique<Archive>(target_, std::move(sealer), volume_.volume());
+  watch_ = std::make_unique<TargetWatch>(&volume_, &keeper_, target_.get(), archive_.get(),
+                                         setting_, options_.check_interval);
+  check_ = std::make_unique<RestoreCheck>(archive_.get());
+  return absl::OkStatus();
+}
+
+absl::Status ArchiveSession::Ship() {
+  if (is_log_gone_ && !chores_.is_busy()) shipper_ = nullptr;
+  const bool is_due = run::Now() >= next_ship_;
+  if (is_due) shipped_ = shipper_ == nullptr ? Begin() : absl::OkStatus();
+  // A loss must show even while the log cannot be stored.
+  if (shipper_ != nullptr && (is_due || is_assessment_valid_) && is_assessment_due_) {
+    shipped_.Update(Assess());
+  }
+  if (!is_due) return shipped_;
+  is_log_held_ &= needs_snapshot_;
+  if (shipped_.ok() && rpc::IsTlsOn()) shipped_ = MarkSecure(archive_.get());
+  if (shipped_.ok() && !is_log_held_) {
+    shipped_ = shipper_->Step();
+    is_log_gone_ |= absl::IsOutOfRange(shipped_);
+  }
+  ship_pause_ = shipped_.ok() ? absl::ZeroDuration()
+                              : std::clamp(2 * ship_pause_, kShortestRest, kLongestRest);
+  next_ship_ = run::Now() + ship_pause_;
+  if (ship_pause_ == kShortestRest) watch_->CheckSoon();
+  return shipped_;
+}
+
+absl::Status ArchiveSession::Begin() {
+  ASSIGN_OR_RETURN(StartingPoint start, FindStartingPoint(&volume_, *archive_, is_log_gone_));
+  if (start.gap_after != Lsn()) {
+    NoteLoss(Text("the log between LSN ", start.gap_after, " and LSN ", start.point.lsn,
+                  " is not in the archive, and the volume no longer has it"));
+  } else if (start.is_new && watch_->was_emptied()) {
+    NoteLoss("the target has lost the archive");
+  }
+  spdlog::info("the log is archived{}",
+               rpc::Fields("target", setting_.to, "after", start.point.lsn));
+  shipper_ = std::make_unique<LogShipper>(&volume_, archive_.get(), options_.interval,
+                                          std::move(start.point), std::move(start.bases));
+  needs_snapshot_ = start.needs_snapshot;
+  is_log_held_ = start.is_log_held;
+  is_log_gone_ = is_whole_ = is_assessment_valid_ = false;
+  is_assessment_due_ = true;
+  restorable_.reset();
+  hold_ = nullptr;
+  next_look_ = Instant();
+  // The first snapshot does not wait for a pause in the log.
+  const bool is_first = start.is_log_held || start.is_new;
+  if (is_first && !chores_.is_busy()) {
+    if (const absl::Status started = StartSnapshot(); !started.ok()) EndChore(started);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ArchiveSession::Assess() {
+  is_assessment_due_ = false;
+  const absl::StatusOr<Restorable> found = check_->Run();
+  is_assessment_valid_ = found.ok();
+  if (!found.ok()) {
+    is_assessment_due_ = true;
+    return found.status();
+  }
+  const Lsn point = shipper_->point().lsn;
+  const bool was_whole = std::exchange(is_whole_, found->reach != Lsn() && found->reach >= point);
+  if (was_whole && !is_whole_) {
+    NoteLoss(found->reach == Lsn()
+                 ? "the target has lost the archive's snapshots"
+                 : Text("the target has lost log between LSN ", found->reach, " and LSN ", point));
+    next_look_ = Instant();
+  } else if (found->has_found_damage ||
+             (was_whole && restorable_ && found->holes > restorable_->holes)) {
+    NoteLoss("the target has lost objects of the archive");
+  }
+  restorable_ = *found;
+  assessed_at_ = watch_->listed_at();
+  return absl::OkStatus();
+}
+
+void ArchiveSession::NoteLoss(const std::string& what) {
+  spdlog::warn("the archive has a hole{}", rpc::Fields("target", setting_.to, "cause", what));
+  std::lock_guard lock(mutex_);
+  progress_.loss =
+      Text("at ", absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", run::WallTime(), absl::UTCTimeZone()),
+           " the writer found that ", what, ": `sextant backup list` shows what can be restored");
+}
+
+void ArchiveSession::Publish() {
+  const bool is_known = is_assessment_valid_ && restorable_ && shipper_ != nullptr;
+  Lsn lsn = is_known ? restorable_->reach : Lsn();
+  if (is_known && is_whole_) lsn = std::max(lsn, shipper_->point().lsn);
+  std::lock_guard lock(mutex_);
+  progress_.lsn = lsn;
+  progress_.listed_at = is_known ? std::optional(assessed_at_) : std::nullopt;
+  progress_.is_refused = watch_->is_refused();
+  if (watch_->verdict().ok()) progress_.timeline = FormatTimeline(keeper_.timeline());
+  overdue_at_ = watch_->overdue_at();
+}
+
+// `trouble`: why the log is not archived now.
+void ArchiveSession::ContinueChores(const absl::Status& trouble) {
+  if (const std::optional<absl::Status> result = chores_.TakeResult()) return EndChore(*result);
+  if (chores_.is_busy() || !watch_->is_admitted()) return;
+  const Instant now = run::Now();
+  // Deleting does not wait for the rest: it may be what makes room for the rest.
+  const bool is_full =
+      absl::IsResourceExhausted(trouble) || absl::IsResourceExhausted(chore_result_);
+  if (!tidied_at_ || now >= *tidied_at_ + (is_full ? kTidyIntervalWhenFull : kTidyInterval)) {
+    tidied_at_ = now;
+    is_tidying_ = true;
+    return chores_.Start([this] {
+      return Tidy(&volume_, archive_.get(), setting_.keep, Tell("deletes what is too old", 0));
+    });
+  }
+  if (!trouble.ok() || is_assessment_due_ || !shipper_->is_even() || now < next_look_) return;
+  next_look_ = now + kChoreInterval;
+  const Catalog catalog = archive_->catalog();
+  const Chore chore = needs_snapshot_ || !is_whole_
+                          ? Chore::kTakeSnapshot
+                          : NextChore(catalog, shipper_->point().lsn, NowUs(), setting_.keep);
+  if (chore == Chore::kTakeSnapshot) {
+    if (const absl::Status started = StartSnapshot(); !started.ok()) EndChore(started);
+  } else if (chore == Chore::kProveSnapshot) {
+    const auto unproved =
+        std::find_if(catalog.snapshots.rbegin(), catalog.snapshots.rend(),
+                     [](const Snapshot& snapshot) { return snapshot.is_usable(); });
+    chores_.Start([this, id = unproved->id] { return Prove(id, Tell("proves a snapshot", 0)); });
+  }
+}
+
+void ArchiveSession::EndChore(const absl::Status& result) {
+  if (!result.ok() && !absl::IsCancelled(result)) {
+    spdlog::warn("the archive's snapshots are behind{}",
+                 rpc::Fields("target", setting_.to, "error", result));
+  }
+  if (std::exchange(is_tidying_, false)) {
+    if (absl::IsResourceExhausted(chore_result_)) next_look_ = Instant();
+  } else {
+    chore_result_ = result;
+    is_assessment_due_ = true;
+    // The held log is not read, so only the snapshot shows that its point is too old.
+    is_log_gone_ |= is_log_held_ && absl::IsOutOfRange(result);
+    next_look_ = result.ok() ? Instant() : run::Now() + chore_pause_;
+    chore_pause_ = result.ok() ? kShortestPause : std::min(chore_pause_ * 2, kLongestPause);
+  }
+  std::lock_guard lock(mutex_);
+  progress_.doing = "";
+  progress_.trouble = std::string((result.ok() ? chore_result_ : result).message());
+}
+
+// The log that follows has to fit it, so it begins where nothing is on its way.
+absl::Status ArchiveSession::StartSnapshot() {
+  const ArchivedPoint point = shipper_->point();
+  ASSIGN_OR_RETURN(const uint64_t pages, CountDatabasePages(&volume_, point));
+  shipper_->AddBase({point.lsn, pages});
+  const SnapshotId id{.lsn = point.lsn,
+                      .epoch = volume_.epoch(),
+                      .time_us = point.time_us,
+                      .taken_us = NowUs(),
+                      .tag = archive_->tag()};
+  chores_.Start([this, point, pages, id]() -> absl::Status {
+    const uint64_t bytes = pages * volume_.geometry().page_bytes;
+    RETURN_IF_ERROR(
+        TakeSnapshot(&volume_, archive_.get(), id, point, pages, Tell("takes a snapshot", bytes)));
+    needs_snapshot_ = false;
+    is_assessment_due_ = true;
+    return Prove(id, Tell("proves a snapshot", 0));
+  });
+  return absl::OkStatus();
+}
+
+absl::Status ArchiveSession::Prove(const SnapshotId& id, const Pace& pace) {
+  const auto find = [&] {
+    const Catalog catalog = archive_->catalog();
+    const auto found = std::ranges::find(catalog.snapshots, id, &Snapshot::id);
+    return found != catalog.snapshots.end() ? *found : Snapshot{.id = id};  // the target lost it
+  };
+  RETURN_IF_ERROR(ProveSnapshot(
+      &volume_, archive_.get(), find(), [this] { return shipper_->point(); }, pace));
+  if (!find().is_proved) {
+    return absl::DataLossError(
+        "a snapshot is damaged, or the log after it: `sextant backup list` tells more. Another one "
+        "is taken");
+  }
+  if (progress().is_refused) return absl::OkStatus();
+  return Tidy(&volume_, archive_.get(), setting_.keep, pace);
+}
+
+Pace ArchiveSession::Tell(const std::string& what, uint64_t of) {
+  Say(what);
+  return LeisurelyPace(volume_, goes_on_, [this, what, of](uint64_t bytes) {
+    if (of > 0) Say(Text(what, ", ", bytes * 100 / of, " %"));
+  });
+}
+
+void ArchiveSession::Say(std::string doing) {
+  std::lock_guard lock(mutex_);
+  progress_.doing = std::move(doing);
+}
+
+}  // namespace sextant::backup

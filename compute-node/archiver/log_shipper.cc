@@ -1,0 +1,218 @@
+// See log_shipper.h.
+#include "compute-node/archiver/log_shipper.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/base/status.h"
+#include "common/page/time_stamp.h"
+#include "common/run/clock.h"
+#include "common/run/outcome.h"
+
+namespace sextant::backup {
+namespace {
+
+constexpr absl::Duration kSignInterval = absl::Seconds(10);
+constexpr absl::Duration kAnswerPatience = absl::Seconds(10);
+constexpr size_t kPieceBytes = 4 << 20;  // before compression
+constexpr size_t kMostSmallPieces = 100;
+
+}  // namespace
+
+LogShipper::LogShipper(compute::WriterVolume* volume, Archive* archive, absl::Duration interval,
+                       ArchivedPoint from, std::vector<LogBase> bases)
+    : volume_(*volume),
+      archive_(*archive),
+      interval_(interval),
+      page_bytes_(volume->geometry().page_bytes),
+      bases_(std::move(bases)),
+      clock_{.stamps = compute::StampReader(), .time_us = from.time_us},
+      clock_at_point_(clock_),
+      gathered_after_(from.lsn),
+      point_(std::move(from)) {
+  tail_.emplace(volume, point_.lsn);
+}
+
+ArchivedPoint LogShipper::point() const {
+  std::lock_guard lock(mutex_);
+  return point_;
+}
+
+absl::Status LogShipper::Step() {
+  RETURN_IF_ERROR(Take());
+  const Instant now = run::Now();
+  if (!fresh_.records.empty()) {
+    const bool is_due = fresh_.records.size() >= kPieceBytes || now >= fresh_since_ + interval_;
+    return is_due ? PutFresh() : absl::OkStatus();
+  }
+  return now >= next_sign_ || clock_.is_behind ? PutSignOfLife() : absl::OkStatus();
+}
+
+absl::Status LogShipper::Flush(Lsn through) {
+  do {
+    RETURN_IF_ERROR(Take());
+    if (!fresh_.records.empty()) RETURN_IF_ERROR(PutFresh());
+  } while (tail_->position() < through);
+  return absl::OkStatus();
+}
+
+absl::Status LogShipper::Take() {
+  while (volume_.vdl() > tail_->position() && fresh_.records.size() < kPieceBytes) {
+    if (fresh_.records.empty()) fresh_since_ = run::Now();
+    const absl::Status taken = TakeRecords();
+    if (!taken.ok()) {
+      fresh_.Clear();
+      clock_ = clock_at_point_;
+      tail_.emplace(&volume_, point_.lsn);
+      return taken;
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status LogShipper::TakeRecords() {
+  ASSIGN_OR_RETURN(std::vector<log::RedoRecord> records, tail_->Next(absl::ZeroDuration()));
+  auto commit = records.begin();
+  for (auto it = records.begin(); it != records.end(); ++it) {
+    while (commit < it || !commit->header.is_cpl) ++commit;
+    if (it == commit) RETURN_IF_ERROR(TakeTime(&*it));
+    log::RecordHeader header = it->header;
+    if (!NeedsImage(header)) {
+      fresh_.Append(archive_.volume(), header, it->payload);
+      continue;
+    }
+    ASSIGN_OR_RETURN(const std::string image, PageAsOf(commit->header.lsn, header.page));
+    header.is_full_image = true;
+    fresh_.Append(archive_.volume(), header, image);
+  }
+  return absl::OkStatus();
+}
+
+// Where a page behind the end of a snapshot's database is changed for the first time since, what it
+// held before is nowhere in the archive.
+bool LogShipper::NeedsImage(const log::RecordHeader& header) const {
+  if (header.is_full_image || header.prev_page_lsn == Lsn()) return false;
+  return std::any_of(bases_.begin(), bases_.end(), [&header](const LogBase& base) {
+    return header.page.value() >= base.pages && header.prev_page_lsn <= base.lsn;
+  });
+}
+
+absl::StatusOr<std::string> LogShipper::PageAsOf(Lsn commit, PageNo page) const {
+  ASSIGN_OR_RETURN(const std::unique_ptr<compute::ReadView> view, volume_.OpenView(commit));
+  view->SetPatience(kAnswerPatience);
+  ASSIGN_OR_RETURN(const compute::PageRef image, volume_.ReadPage(*view, page));
+  return image->bytes;
+}
+
+// Moves the time of a commit from its last record to the list of times.
+absl::Status LogShipper::TakeTime(log::RedoRecord* last) {
+  const std::optional<uint64_t> stamp =
+      page::RemoveTimeStamp(page_bytes_, &last->payload, &last->header.is_full_image);
+  if (fresh_.times.empty() && clock_.stamps.LacksBase(stamp)) {
+    ASSIGN_OR_RETURN(const std::optional<int64_t> base_us, TimeOfPoint());
+    clock_.stamps = compute::StampReader(base_us);
+  }
+  const std::optional<int64_t> time_us = clock_.stamps.Next(stamp);
+  clock_.is_behind = !time_us;
+  if (!time_us) {
+    const int64_t latest_us = std::max(absl::ToUnixMicros(run::WallTime()), clock_.time_us);
+    if (!fresh_.times.empty() && fresh_.times.back().earliest_us) fresh_.times.pop_back();
+    fresh_.times.push_back({last->header.lsn, latest_us, clock_.time_us});
+    return absl::OkStatus();
+  }
+  clock_.time_us = std::max(clock_.time_us, *time_us);
+  if (!fresh_.times.empty()) {
+    fresh_.times.back().time_us = std::min(fresh_.times.back().time_us, clock_.time_us);
+  }
+  fresh_.times.push_back({last->header.lsn, clock_.time_us});
+  return absl::OkStatus();
+}
+
+// The recorded time of the commit at point(), which the next stamp counts from. The log may have
+// been collected through that commit, but then a piece or a sign of life in the archive has it.
+absl::StatusOr<std::optional<int64_t>> LogShipper::TimeOfPoint() const {
+  const absl::StatusOr<int64_t> known = volume_.CommitTimeOf(point_.lsn);
+  if (known.ok()) return *known;
+  const Catalog catalog = archive_.catalog();
+  for (const LogPiece& piece : catalog.log) {
+    if (piece.through != point_.lsn) continue;
+    const absl::StatusOr<std::string> bytes = archive_.Get(NameOf(piece));
+    if (absl::IsDataLoss(bytes.status()) || absl::IsFailedPrecondition(bytes.status())) continue;
+    RETURN_IF_ERROR(bytes.status());
+    const absl::StatusOr<LogRun> run = DecodeLogRun(*bytes);
+    if (!run.ok() || run->are_times_from_memory || run->times.empty()) continue;
+    const CommitTime& last = run->times.back();
+    if (last.through == point_.lsn && !last.earliest_us) return last.time_us;
+  }
+  if (absl::IsNotFound(known.status())) return std::nullopt;
+  return known.status();
+}
+
+absl::Status LogShipper::PutFresh() {
+  const LogPiece piece{.after = point_.lsn,
+                       .through = tail_->position(),
+                       .epoch = volume_.epoch(),
+                       .time_us = clock_.time_us,
+                       .tag = archive_.tag()};
+  const size_t bytes = gathered_.records.size() + fresh_.records.size();
+  if (bytes >= kPieceBytes || small_.size() >= kMostSmallPieces) return PutWhole(piece);
+  RETURN_IF_ERROR(archive_.Put(NameOf(piece), EncodeLogRun(fresh_)));
+  small_.push_back(piece);
+  gathered_.Append(fresh_);
+  MoveTo(piece.through);
+  return absl::OkStatus();
+}
+
+absl::Status LogShipper::PutWhole(LogPiece piece) {
+  LogRun all = gathered_;
+  all.Append(fresh_);
+  piece.after = gathered_after_;
+  RETURN_IF_ERROR(archive_.Put(NameOf(piece), EncodeLogRun(all)));
+  gathered_.Clear();
+  gathered_after_ = piece.through;
+  MoveTo(piece.through);
+  // What stays after an error is in the way of nobody, and goes later (moments/upkeep.h).
+  for (const LogPiece& small : std::exchange(small_, {})) {
+    RETURN_IF_ERROR(archive_.Delete(NameOf(small)));
+  }
+  return absl::OkStatus();
+}
+
+// Without it, a time after the last commit would look like one that the archive does not reach.
+absl::Status LogShipper::PutSignOfLife() {
+  const protocol::DurableStep complete = volume_.CompleteThrough();
+  // A writer that was succeeded does not know what has been committed since.
+  const run::Outcome<absl::Status> current;
+  volume_.WhenCurrent(kAnswerPatience,
+                      [current](const absl::Status& status) { current.Set(status); });
+  RETURN_IF_ERROR(current.Take());
+  if (complete.vdl != point_.lsn) return absl::OkStatus();
+  const LogPiece sign{.after = point_.lsn,
+                      .through = point_.lsn,
+                      .epoch = volume_.epoch(),
+                      .time_us = std::max(complete.time_us, clock_.time_us),
+                      .tag = archive_.tag()};
+  // Where the archive begins with a snapshot, no other object has the time of that commit.
+  LogRun run;
+  if (const std::optional<int64_t> commit_us = TimeOfPoint().value_or(std::nullopt)) {
+    run.times.push_back({point_.lsn, *commit_us});
+  }
+  RETURN_IF_ERROR(archive_.Put(NameOf(sign), EncodeLogRun(run)));
+  clock_.time_us = sign.time_us;
+  clock_.is_behind = false;
+  MoveTo(point_.lsn);
+  const std::string last = std::exchange(last_sign_, NameOf(sign));
+  return last.empty() || last == last_sign_ ? absl::OkStatus() : archive_.Delete(last);
+}
+
+void LogShipper::MoveTo(Lsn lsn) {
+  fresh_.Clear();
+  next_sign_ = run::Now() + kSignInterval;
+  clock_at_point_ = clock_;
+  ArchivedPoint point{.lsn = lsn, .time_us = clock_.time_us};
+  if (auto view = volume_.OpenView(lsn); view.ok()) point.view = *std::move(view);
+  std::lock_guard lock(mutex_);
+  std::swap(point_, point);
+}
+
+}  // namespace sextant::backup

@@ -1,0 +1,88 @@
+// LogShipper: copies a volume's log into an archive as it becomes durable.
+//
+// Small pieces go out every few seconds, so that the archive is never far behind. When there is
+// enough of them, one piece takes their place, so that they stay few. Whatever fails is tried again
+// with the next step; the log waits on the storage nodes meanwhile.
+#pragma once
+
+#include <mutex>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "backup/archive/log_run.h"
+#include "backup/archive/object_names.h"
+#include "backup/store/archive.h"
+#include "common/base/instant.h"
+#include "compute-node/archiver/archived_point.h"
+#include "compute-node/redo/commit_clock.h"
+#include "compute-node/volume/log_tail.h"
+
+namespace sextant::backup {
+
+// A snapshot that the log has to fit: its pages, and none behind them, are in it.
+struct LogBase {
+  Lsn lsn;
+  uint64_t pages = 0;
+};
+
+// One thread; only point() may be called from others.
+class LogShipper {
+ public:
+  // Volume and archive outlive it.
+  LogShipper(compute::WriterVolume* volume, Archive* archive, absl::Duration interval,
+             ArchivedPoint from, std::vector<LogBase> bases);
+
+  // Never waits for commits. OUT_OF_RANGE: log that is not archived yet is gone.
+  absl::Status Step();
+  // Archives the log through a durable commit, however little it is.
+  absl::Status Flush(Lsn through);
+
+  ArchivedPoint point() const;
+  // Whether nothing is on its way beyond point(), and the point's time is not before its commit.
+  bool is_even() const { return fresh_.records.empty() && !clock_.is_behind; }
+  // `base` is as of point(), and is_even().
+  void AddBase(const LogBase& base) { bases_.push_back(base); }
+
+ private:
+  // What is known of the time at one position of the log.
+  struct Clock {
+    compute::StampReader stamps;
+    int64_t time_us = 0;     // no later commit was made before it
+    bool is_behind = false;  // the last commit has no recorded time, and may be later than that
+  };
+
+  absl::Status Take();
+  absl::Status TakeRecords();
+  absl::StatusOr<std::string> PageAsOf(Lsn commit, PageNo page) const;
+  bool NeedsImage(const log::RecordHeader& header) const;
+  absl::Status TakeTime(log::RedoRecord* last);
+  absl::StatusOr<std::optional<int64_t>> TimeOfPoint() const;
+  absl::Status PutFresh();
+  absl::Status PutWhole(LogPiece piece);
+  absl::Status PutSignOfLife();
+  void MoveTo(Lsn lsn);
+
+  compute::WriterVolume& volume_;
+  Archive& archive_;
+  const absl::Duration interval_;
+  const uint32_t page_bytes_;
+  std::vector<LogBase> bases_;
+  std::optional<compute::LogTail> tail_;
+  LogRun fresh_;  // not yet put
+  Instant fresh_since_;
+  Clock clock_, clock_at_point_;  // at the end of fresh_, and before it
+  // What was put in small pieces since the last large one.
+  LogRun gathered_;
+  Lsn gathered_after_;
+  std::vector<LogPiece> small_;
+  Instant next_sign_;
+  std::string last_sign_;
+
+  mutable std::mutex mutex_;  // of point_
+  ArchivedPoint point_;
+};
+
+}  // namespace sextant::backup

@@ -1,0 +1,57 @@
+// SettingKeeper: the writer's side of the page that holds the archive setting.
+//
+// It reads the setting, suspends it in a copy of the cluster, and commits the lineage.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "backup/archive/setting.h"
+#include "common/base/instant.h"
+#include "common/volume/descriptor.h"
+#include "compute-node/volume/write_ticket.h"
+#include "compute-node/volume/writer_volume.h"
+
+namespace sextant::backup {
+
+// Thread-safety: Read from any thread; the rest by one. The volume is open.
+class SettingKeeper {
+ public:
+  // Volume and tickets outlive it.
+  SettingKeeper(compute::WriterVolume* volume, compute::WriteTicketQueue* tickets)
+      : volume_(*volume), tickets_(*tickets) {}
+
+  absl::StatusOr<std::optional<ArchiveSetting>> Read() const;
+  // As Read, and brings the page up to date. CANCELLED: too few storage nodes have answered yet to
+  // tell whether the cluster is a copy.
+  absl::StatusOr<std::optional<ArchiveSetting>> Poll();
+
+  // --- after a Poll that succeeded
+  TimelineId timeline() const { return timeline_; }
+  const std::vector<volume::Truncation>& truncations() const { return truncations_; }
+  const Lineage& lineage() const { return lineage_; }
+  // Commits that this writer archives on its timeline, in the target at `place`.
+  absl::Status Record(uint64_t place);
+
+ private:
+  absl::StatusOr<compute::PageRef> PageAt(Lsn read_point) const;
+  absl::Status Load(const page::PageImage& page);
+  absl::StatusOr<std::string> Updated(const page::PageImage& page);
+  absl::Status Store();
+
+  compute::WriterVolume& volume_;
+  compute::WriteTicketQueue& tickets_;
+  bool is_loaded_ = false;
+  std::optional<Instant> answers_due_;
+  TimelineId timeline_;
+  std::vector<volume::Truncation> truncations_;
+  // What the page should hold. The `backup start` of an older release erases it there.
+  Lineage lineage_;
+  std::optional<ArchiveSetting> setting_;  // as last seen
+  Lsn suspend_through_;                    // a setting up to this LSN is the original's
+  bool is_stored_ = true;                  // the last change of the page is known to be durable
+};
+
+}  // namespace sextant::backup

@@ -1,0 +1,36 @@
+// Taking a snapshot of a volume's pages into its archive, and proving it.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "backup/archive/catalog.h"
+#include "backup/restore/replay.h"
+#include "backup/store/archive.h"
+#include "compute-node/archiver/archived_point.h"
+#include "compute-node/volume/writer_volume.h"
+
+namespace sextant::backup {
+
+// How long the database is as of the point. INVALID_ARGUMENT: the volume is another engine's.
+absl::StatusOr<uint64_t> CountDatabasePages(compute::WriterVolume* volume,
+                                            const ArchivedPoint& point);
+
+// Pages that have not changed since the snapshot before, if that is this writer's and proved, are
+// not stored again. `pages`: CountDatabasePages.
+absl::Status TakeSnapshot(compute::WriterVolume* volume, Archive* archive, const SnapshotId& id,
+                          const ArchivedPoint& point, uint64_t pages, const Pace& pace);
+
+// Restores it into a scratch file, follows the log to the newest `point`, and compares every page
+// of the database with the volume at that LSN; then SQLite checks the file, and what it finds
+// is a warning about the database, not damage of the snapshot. Before, it follows the
+// log from the proved snapshot before to this one, so that every piece of the log is read once.
+// Notes in the archive what came of it, also of others that turn out to be damaged. OK: it was
+// tried. An error: it could not be.
+absl::Status ProveSnapshot(compute::WriterVolume* volume, Archive* archive,
+                           const Snapshot& snapshot, const std::function<ArchivedPoint()>& point,
+                           const Pace& pace);
+
+}  // namespace sextant::backup

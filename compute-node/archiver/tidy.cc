@@ -1,0 +1,58 @@
+// See tidy.h.
+#include "compute-node/archiver/tidy.h"
+
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "backup/archive/upkeep.h"
+#include "common/base/status.h"
+#include "common/run/clock.h"
+#include "common/run/outcome.h"
+
+namespace sextant::backup {
+namespace {
+
+constexpr absl::Duration kCurrentPatience = absl::Seconds(10);
+
+// nullopt: not all indexes can be read, for they are damaged or encrypted with another key.
+absl::StatusOr<std::optional<std::set<std::string>>> PagesThatAreNamed(
+    const Archive& archive, const std::vector<const Snapshot*>& snapshots) {
+  std::set<std::string> names;
+  for (const Snapshot* snapshot : snapshots) {
+    const absl::StatusOr<PageIndex> index = archive.GetIndex(snapshot->id);
+    if (absl::IsDataLoss(index.status()) || absl::IsFailedPrecondition(index.status())) {
+      return std::nullopt;
+    }
+    RETURN_IF_ERROR(index.status());
+    for (const PagePiece& piece : index->pieces) names.insert(piece.name);
+  }
+  return names;
+}
+
+}  // namespace
+
+absl::Status Tidy(compute::WriterVolume* volume, Archive* archive, absl::Duration keep,
+                  const Pace& pace) {
+  const run::Outcome<absl::Status> current;
+  volume->WhenCurrent(kCurrentPatience,
+                      [current](const absl::Status& status) { current.Set(status); });
+  RETURN_IF_ERROR(current.Take());
+  const int64_t horizon_us = absl::ToUnixMicros(run::WallTime() - keep);
+  const Catalog catalog = archive->catalog();
+  ASSIGN_OR_RETURN(const std::optional<std::set<std::string>> named,
+                   PagesThatAreNamed(*archive, Kept(catalog, horizon_us)));
+  std::vector<std::string> names = Needless(catalog, horizon_us, volume->epoch(), named);
+  if (const std::optional<History> history = archive->history()) {
+    const std::vector<std::string> branches = ExpiredBranches(archive->all(), *history, horizon_us);
+    names.insert(names.end(), branches.begin(), branches.end());
+  }
+  for (const std::string& name : names) {
+    RETURN_IF_ERROR(archive->Delete(name));
+    RETURN_IF_ERROR(pace(0));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace sextant::backup

@@ -1,0 +1,17 @@
+# The page that shows a cluster, compiled in.
+set(SEXTANT_CONSOLE_FILES console.html console.css main.js cluster.js lists.js plots.js text.js)
+list(TRANSFORM SEXTANT_CONSOLE_FILES PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/page/)
+string(REPLACE ";" "," SEXTANT_CONSOLE_FILE_LIST "${SEXTANT_CONSOLE_FILES}")
+set(SEXTANT_CONSOLE_PAGE ${CMAKE_CURRENT_BINARY_DIR}/console_page_files.cc)
+add_custom_command(
+  OUTPUT ${SEXTANT_CONSOLE_PAGE}
+  COMMAND ${CMAKE_COMMAND} -D FILES=${SEXTANT_CONSOLE_FILE_LIST} -D OUTPUT=${SEXTANT_CONSOLE_PAGE}
+          -P ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake
+  DEPENDS ${SEXTANT_CONSOLE_FILES} embed.cmake VERBATIM)
+
+# sextant_console: the page and its routes. sextant_cluster_look: the status that it shows.
+sextant_library(sextant_console SOURCES console_door.cc ALONE ${SEXTANT_CONSOLE_PAGE} DEPS sextant_doors)
+sextant_library(sextant_cluster_look RPC SOURCES cluster_look.cc
+                DEPS sextant_console sextant_cluster_client sextant_compute_service)
+sextant_test(console_door_test RPC WHOLE SOURCES console_door_test.cc
+             DEPS sextant_console sextant_sql_service sextant_sql_testing sextant_http_client sextant_testing)

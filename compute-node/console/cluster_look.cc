@@ -1,0 +1,206 @@
+// See cluster_look.h.
+#include "compute-node/console/cluster_look.h"
+
+#include <algorithm>
+#include <future>
+#include <iterator>
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "absl/time/clock.h"
+#include "client/admin/compute_client.h"
+#include "client/admin/region_json.h"
+#include "common/base/text.h"
+#include "common/json/json_text.h"
+
+namespace sextant::server {
+namespace {
+
+using LookJson = nlohmann::ordered_json;
+
+std::string OwnAddress(const ComputeFlags& flags) {
+  for (const ComputeNodeAddress& node : flags.compute_nodes) {
+    if (node.node == flags.node) return node.address;
+  }
+  return flags.common.server.listen;
+}
+
+LookJson SampleJson(const v1::ActivitySample& sample) {
+  const auto known = [](bool is_known, double value) {
+    return is_known ? LookJson(value) : LookJson();
+  };
+  return {{"at_ms", sample.at_ms()},
+          {"commits", sample.commits()},
+          {"reads", sample.reads()},
+          {"commit_p50_ms", known(sample.has_commit_p50_ms(), sample.commit_p50_ms())},
+          {"commit_p99_ms", known(sample.has_commit_p99_ms(), sample.commit_p99_ms())},
+          {"lag_p50_ms", known(sample.has_lag_p50_ms(), sample.lag_p50_ms())},
+          {"lag_p99_ms", known(sample.has_lag_p99_ms(), sample.lag_p99_ms())}};
+}
+
+LookJson ActivityJson(const v1::ComputeStatus& status) {
+  LookJson samples = LookJson::array(), statements = LookJson::array(), events = LookJson::array();
+  for (const v1::ActivitySample& sample : status.activity().samples()) {
+    samples.push_back(SampleJson(sample));
+  }
+  for (const v1::SlowStatement& slow : status.activity().statements()) {
+    statements.push_back({{"shape", slow.shape()},
+                          {"runs", slow.runs()},
+                          {"total_ms", slow.total_ms()},
+                          {"longest_ms", slow.longest_ms()},
+                          {"last_ms", slow.last_ms()}});
+  }
+  for (const v1::ClusterEvent& event : status.activity().events()) {
+    events.push_back({{"at_ms", event.at_ms()},
+                      {"kind", event.kind()},
+                      {"text", event.text()},
+                      {"trouble", event.is_trouble()}});
+  }
+  return {{"node", status.node()},
+          {"http", status.http()},
+          {"samples", std::move(samples)},
+          {"statements", std::move(statements)},
+          {"events", std::move(events)}};
+}
+
+void AddTo(cli::RegionViews* regions, const std::vector<cli::ComputeNodeAnswer>& answers) {
+  for (const cli::ComputeNodeAnswer& answer : answers) {
+    if (answer.status.ok()) cli::AddToViews(answer.address, *answer.status, regions);
+  }
+}
+
+}  // namespace
+
+ClusterLook::ClusterLook(const ComputeFlags& flags, NodeControl* self)
+    : self_(*self), name_(flags.node), address_(OwnAddress(flags)) {
+  for (const StorageNodeAddress& node : flags.storage_nodes) {
+    cli::NodePicture& picture = storage_nodes_.emplace_back();
+    picture.name = node.member.node;
+    picture.zone = node.member.zone;
+    picture.address = node.address;
+    storage_addresses_.push_back(node.address);
+  }
+  others_ = flags.OtherComputeNodes();
+  other_addresses_ = AddressesOf(others_);
+  region_addresses_ = AddressesOf(flags.other_regions);
+}
+
+void ClusterLook::Stop() {
+  {
+    std::lock_guard lock(mutex_);
+    is_stopped_ = true;
+    viewers_.clear();
+  }
+  pool_.Stop();
+}
+
+void ClusterLook::Look(uint64_t since_ms, std::string authorization,
+                       std::function<void(std::string)> done) {
+  {
+    std::lock_guard lock(mutex_);
+    if (is_stopped_) return;
+    viewers_.push_back({since_ms, std::move(authorization), std::move(done)});
+    if (std::exchange(is_asking_, true)) return;
+  }
+  pool_.Post([this] { Rounds(); });
+}
+
+void ClusterLook::Rounds() {
+  for (;;) {
+    std::vector<Viewer> viewers;
+    {
+      std::lock_guard lock(mutex_);
+      viewers.swap(viewers_);
+      is_asking_ = !viewers.empty();
+      if (!is_asking_) return;
+    }
+    // One answer for all: who has seen some of it passes over that. Each of them has shown that
+    // they may see it.
+    const auto first = std::ranges::min_element(viewers, {}, &Viewer::since_ms);
+    const std::string json = Round(first->since_ms, first->authorization);
+    for (const Viewer& viewer : viewers) viewer.done(json);
+  }
+}
+
+std::string ClusterLook::Round(uint64_t since_ms, const std::string& authorization) {
+  auto storage = std::async(std::launch::async, [this] {
+    return cli::AskStorageNodes(storage_addresses_, cli::kStatusTimeout, &channels_);
+  });
+  auto elsewhere = std::async(std::launch::async, [&] {
+    return Ask(region_addresses_, v1::ComputeStatusRequest(), authorization);
+  });
+  const std::vector<cli::ComputeNodeAnswer> compute = AskComputeNodes(since_ms, authorization);
+  cli::ClusterPicture picture = cli::MakePicture(storage_nodes_, storage.get(), compute);
+  NameSilentNodes(&picture);
+  LookJson activity = LookJson::array();
+  for (const cli::ComputeNodeAnswer& answer : compute) {
+    if (answer.status.ok()) activity.push_back(ActivityJson(*answer.status));
+  }
+  cli::RegionViews regions;
+  if (!region_addresses_.empty()) {
+    AddTo(&regions, compute);
+    AddTo(&regions, elsewhere.get());
+  }
+  const LookJson head = {{"node", name_},
+                         {"now_ms", absl::ToUnixMillis(absl::Now())},
+                         {"regions", cli::RegionsJson(regions)},
+                         {"distances", cli::DistancesJson(cli::DistancesFrom(*compute[0].status))}};
+  std::string text = JsonText(head);
+  text.pop_back();
+  return Text(text, R"(,"cluster":)", cli::PictureToJson(picture, /*indent=*/false),
+              R"(,"activity":)", JsonText(activity), "}");
+}
+
+std::vector<cli::ComputeNodeAnswer> ClusterLook::AskComputeNodes(uint64_t since_ms,
+                                                                 const std::string& authorization) {
+  v1::ComputeStatusRequest request;
+  request.set_activity_since_ms(since_ms);
+  v1::ComputeStatus own;
+  self_.FillStatus(&own);
+  self_.FillActivity(since_ms, own.mutable_activity());
+  std::vector<cli::ComputeNodeAnswer> answers;
+  answers.push_back({address_, std::move(own)});
+  std::ranges::move(Ask(other_addresses_, request, authorization), std::back_inserter(answers));
+  return answers;
+}
+
+std::vector<cli::ComputeNodeAnswer> ClusterLook::Ask(const std::vector<std::string>& addresses,
+                                                     const v1::ComputeStatusRequest& request,
+                                                     const std::string& authorization) {
+  auto statuses = cli::AskComputeNodes(addresses, request, authorization, &channels_);
+  std::vector<cli::ComputeNodeAnswer> answers;
+  for (size_t i = 0; i < addresses.size(); ++i) {
+    answers.push_back({addresses[i], std::move(statuses[i])});
+  }
+  return answers;
+}
+
+void ClusterLook::NameSilentNodes(cli::ClusterPicture* picture) const {
+  const auto name = [this](cli::ComputePicture* node) {
+    if (!node->name.empty()) return;
+    for (const ComputeNodeAddress& other : others_) {
+      if (other.address == node->address) node->name = other.node;
+    }
+  };
+  name(&picture->writer);
+  for (cli::ReaderPicture& reader : picture->readers) name(&reader);
+}
+
+void ClusterLook::Promote(std::string node, std::string authorization,
+                          std::function<void(absl::StatusOr<std::string>)> done) {
+  std::string address = node == name_ ? address_ : "";
+  for (const ComputeNodeAddress& other : others_) {
+    if (other.node == node) address = other.address;
+  }
+  if (address.empty()) {
+    return done(absl::NotFoundError(Text("this node knows of no compute node ", node)));
+  }
+  pool_.Post([address, authorization = std::move(authorization), done = std::move(done)] {
+    const auto answer =
+        cli::Promote(address, /*is_forced=*/false, cli::kControlTimeout, authorization);
+    if (!answer.ok()) return done(answer.status());
+    done(answer->warning());
+  });
+}
+
+}  // namespace sextant::server

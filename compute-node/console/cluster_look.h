@@ -1,0 +1,69 @@
+// ClusterLook: what the console shows: all nodes of the cluster are asked, whichever of them it is.
+// Internal to server/.
+//
+// One round of questions at a time; whoever asks meanwhile shares the next. Nobody asks: no round.
+// Thread-safety: all methods from any thread.
+#pragma once
+
+#include <functional>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "client/admin/picture.h"
+#include "client/admin/status_client.h"
+#include "common/run/worker_pool.h"
+#include "compute-node/console/console_node.h"
+#include "compute-node/server/compute_flags.h"
+#include "compute-node/server/compute_service.h"
+
+namespace sextant::server {
+
+class ClusterLook final : public frontend::ConsoleNode {
+ public:
+  // `self` outlives it and is asked without a connection.
+  ClusterLook(const ComputeFlags& flags, NodeControl* self);
+
+  // No callback comes after it returns.
+  void Stop();
+
+  // --- ConsoleNode
+  void Look(uint64_t since_ms, std::string authorization,
+            std::function<void(std::string)> done) override;
+  void Promote(std::string node, std::string authorization,
+               std::function<void(absl::StatusOr<std::string>)> done) override;
+
+ private:
+  struct Viewer {
+    uint64_t since_ms;
+    std::string authorization;
+    std::function<void(std::string)> done;
+  };
+  void Rounds();
+  std::string Round(uint64_t since_ms, const std::string& authorization);
+  // This node's answer is the first.
+  std::vector<cli::ComputeNodeAnswer> AskComputeNodes(uint64_t since_ms,
+                                                      const std::string& authorization);
+  std::vector<cli::ComputeNodeAnswer> Ask(const std::vector<std::string>& addresses,
+                                          const v1::ComputeStatusRequest& request,
+                                          const std::string& authorization);
+  // Nodes that do not answer have the names that they were given.
+  void NameSilentNodes(cli::ClusterPicture* picture) const;
+
+  NodeControl& self_;
+  const std::string name_, address_;             // of this node
+  std::vector<cli::NodePicture> storage_nodes_;  // by name, zone and address
+  std::vector<std::string> storage_addresses_;   // of them
+  std::vector<ComputeNodeAddress> others_;       // compute nodes
+  std::vector<std::string> other_addresses_;     // of them
+  std::vector<std::string> region_addresses_;    // of compute nodes in other regions
+  cli::KeptChannels channels_;
+
+  std::mutex mutex_;  // of what follows
+  std::vector<Viewer> viewers_;
+  bool is_asking_ = false;
+  bool is_stopped_ = false;
+  sql::WorkerPool pool_{2};  // rounds; promotions. Last: its threads use all of the above
+};
+
+}  // namespace sextant::server

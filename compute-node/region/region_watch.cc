@@ -1,0 +1,58 @@
+// See region_watch.h.
+#include "compute-node/region/region_watch.h"
+
+#include <spdlog/spdlog.h>
+
+#include <utility>
+
+#include "common/rpc/logging.h"
+#include "compute-node/region/other_regions.h"
+#include "compute-node/sql/empty_commit.h"
+
+namespace sextant::server {
+namespace {
+
+constexpr absl::Duration kUntilOpen = absl::Milliseconds(20);
+
+}  // namespace
+
+RegionWatch::RegionWatch(compute::WriterVolume* volume, compute::WriteTicketQueue* tickets,
+                         Options options)
+    : volume_(*volume), tickets_(*tickets), options_(std::move(options)) {
+  steps_.After(kUntilOpen, [this] { Step(); });
+}
+
+volume::NewestClaims RegionWatch::Stop() {
+  steps_.Shutdown();
+  return newer_;
+}
+
+void RegionWatch::CommitOnce() {
+  const absl::Status committed = sql::CommitNothing(&volume_, &tickets_, options_.interval);
+  options_.takes_region = !committed.ok();
+  if (!committed.ok()) {
+    spdlog::warn("clients of the region that wrote before may wait{}",
+                 rpc::Fields("error", committed));
+  }
+}
+
+void RegionWatch::Step() {
+  if (volume_.phase() != compute::VolumePhase::kOpen) {
+    steps_.After(kUntilOpen, [this] { Step(); });
+    return;
+  }
+  if (options_.takes_region) CommitOnce();
+  const volume::RegionClaim own{volume_.epoch(), options_.region};
+  volume::NewestClaims heard;
+  LearnClaims(options_.ask(), &heard);
+  for (const auto& [volume, claim] : heard.all()) {
+    // A writer of another volume counts too: this region may have been emptied by mistake.
+    if (claim <= own || (volume != volume_.volume() && claim.writer.empty())) continue;
+    volume_.Shutdown();
+    newer_ = heard;
+    return options_.replaced(claim);
+  }
+  steps_.After(options_.interval, [this] { Step(); });
+}
+
+}  // namespace sextant::server

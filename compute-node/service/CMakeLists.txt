@@ -1,0 +1,19 @@
+# sextant_sql_service: SqlService over sextant_sql, by gRPC and by the SQL channel, and the same sessions for
+# the other protocols; who a call comes from.
+sextant_library(sextant_sql_service RPC
+                SOURCES admission.cc database_users.cc door_sessions.cc session_call.cc sql_channel.cc sql_service.cc
+                DEPS sextant_access sextant_channel sextant_sql sextant_sql_wire sextant_proto sextant_rpc gRPC::grpc++)
+
+# sextant_volume_wire: the messages of VolumeService.
+sextant_library(sextant_volume_wire RPC SOURCES volume_wire.cc DEPS sextant_writer_volume sextant_wire sextant_rpc)
+
+# sextant_log_services: the volume, redo and binlog services.
+sextant_library(sextant_log_services RPC
+                SOURCES append_mtr_stream.cc binlog_service.cc hold_stream.cc read_holds.cc redo_service.cc
+                        scan_stream.cc tail_stream.cc volume_service.cc
+                DEPS sextant_sql_service sextant_volume_wire sextant_binlog_node sextant_writer_volume
+                     sextant_reader_volume sextant_rpc sextant_wire)
+sextant_test(services_test RPC WHOLE
+             SOURCES database_users_test.cc redo_service_test.cc sql_channel_test.cc sql_service_test.cc
+                     volume_service_test.cc
+             DEPS sextant_compute_service sextant_embedded sextant_redo_source sextant_sql_testing sextant_testing)

@@ -1,0 +1,170 @@
+// Users of a database in memory, at SqlService: who comes in, what they may do, and how it ends.
+#include "compute-node/service/database_users.h"
+
+#include <gmock/gmock.h>
+#include <grpcpp/grpcpp.h>
+#include <gtest/gtest.h>
+
+#include <list>
+
+#include "common/auth/authorization.h"
+#include "common/auth/user_table.h"
+#include "compute-node/service/sql_service.h"
+#include "tests/support/await.h"
+#include "tests/support/sql/memory_volume.h"
+
+namespace sextant::server {
+namespace {
+
+using ::testing::HasSubstr;
+
+constexpr char kAddUser[] = "INSERT INTO main._sextant_user VALUES(?, ?, ?, ?)";
+
+class DatabaseUsersTest : public ::testing::Test {
+ protected:
+  using Stream = grpc::ClientReaderWriter<v1::SqlRequest, v1::SqlResponse>;
+
+  DatabaseUsersTest() {
+    grpc::ServerBuilder builder;
+    builder.RegisterService(&service_);
+    server_ = builder.BuildAndStart();
+    stub_ = v1::SqlService::NewStub(server_->InProcessChannel({}));
+    service_.Attach(&executor_);
+    EXPECT_TRUE(testing::Await([this] { return users_.is_known(); }));
+  }
+  ~DatabaseUsersTest() override {
+    const absl::Status why = absl::UnavailableError("this node is shutting down");
+    service_.Detach(why);
+    executor_.CloseSessions(why);
+    service_.AwaitUnused(absl::Seconds(1));
+    server_->Shutdown(std::chrono::system_clock::now() + std::chrono::seconds(5));
+  }
+
+  static void LogIn(const std::string& login, grpc::ClientContext* context) {
+    if (!login.empty()) context->AddMetadata("authorization", *auth::HeaderOf(login));
+  }
+  // The first value of the last result; or the code's name and the message.
+  std::string Ask(const std::string& login, const v1::SqlRequest& request) {
+    grpc::ClientContext context;
+    LogIn(login, &context);
+    v1::SqlResponse response;
+    const grpc::Status status = stub_->Batch(&context, request, &response);
+    if (!status.ok()) return "refused: " + status.error_message();
+    if (response.has_error()) return "error: " + response.error().message();
+    const v1::StatementResult& last = response.results(response.results_size() - 1);
+    return last.rows_size() > 0 ? last.rows(0).values(0).text() : "done";
+  }
+  static v1::SqlRequest Request(const std::string& sql, bool manages_users = false) {
+    v1::SqlRequest request;
+    request.add_statements()->set_sql(sql);
+    request.set_manages_users(manages_users);
+    return request;
+  }
+  std::string Ask(const std::string& login, const std::string& sql) {
+    return Ask(login, Request(sql));
+  }
+
+  // By the session of `login`, so that it counts when this returns.
+  void AddUser(const std::string& login, const std::string& name, const std::string& role) {
+    const auto stream = Open(login, &manager_.emplace_back());
+    const auth::SecretHashes hashes = auth::HashSecret(name + "-secret");
+    EXPECT_EQ(Say(stream.get(), Request(auth::kMakeUserTable, true)), "done");
+    v1::SqlRequest request = Request(kAddUser, true);
+    request.mutable_statements(0)->add_parameters()->set_text(name);
+    request.mutable_statements(0)->add_parameters()->set_text(role);
+    request.mutable_statements(0)->add_parameters()->set_blob(hashes.sha256);
+    request.mutable_statements(0)->add_parameters()->set_blob(hashes.sha1);
+    EXPECT_EQ(Say(stream.get(), request), "done");
+    manager_.back().TryCancel();
+  }
+  std::unique_ptr<Stream> Open(const std::string& login, grpc::ClientContext* context) {
+    LogIn(login, context);
+    return stub_->Session(context);
+  }
+  static std::string Say(Stream* stream, const v1::SqlRequest& request) {
+    v1::SqlResponse response;
+    if (!stream->Write(request) || !stream->Read(&response)) {
+      return "ended: " + stream->Finish().error_message();
+    }
+    return response.has_error() ? "error: " + response.error().message() : "done";
+  }
+
+  sql::MemoryVolume volume_;
+  compute::WriteTicketQueue tickets_;
+  DatabaseUsers users_{/*needs_login=*/false, [this] { service_.EndRevoked(); }};
+  SqlService service_{&users_};
+  sql::SqlExecutor executor_{&volume_, &tickets_, sql::SqlOptions{.threads = 2}};
+  std::unique_ptr<grpc::Server> server_;
+  std::unique_ptr<v1::SqlService::Stub> stub_;
+  std::list<grpc::ClientContext> manager_;
+};
+
+TEST_F(DatabaseUsersTest, FromTheFirstUserOnEverybodyLogsIn) {
+  EXPECT_EQ(Ask("", "CREATE TABLE t(a)"), "done");
+  EXPECT_EQ(Ask("any:thing", "INSERT INTO t VALUES('one')"), "done");
+  AddUser("", "ada", "admin");
+  EXPECT_THAT(Ask("", "SELECT a FROM t"), HasSubstr("takes a login"));
+  EXPECT_THAT(Ask("any:thing", "SELECT a FROM t"), HasSubstr("wrong user or password"));
+  EXPECT_EQ(Ask("ada:ada-secret", "SELECT a FROM t"), "one");
+  EXPECT_EQ(Ask("ada-secret", "SELECT a FROM t"), "one") << "as a token";
+}
+
+TEST_F(DatabaseUsersTest, ARoleLimitsWhatIsDone) {
+  AddUser("", "ada", "admin");
+  AddUser("ada:ada-secret", "rea", "reader");
+  AddUser("ada:ada-secret", "wri", "writer");
+  EXPECT_EQ(Ask("wri-secret", "CREATE TABLE t(a)"), "done");
+  EXPECT_EQ(Ask("wri-secret", "INSERT INTO t VALUES('one')"), "done");
+  EXPECT_EQ(Ask("rea-secret", "SELECT a FROM t"), "one");
+  for (const char* write : {"INSERT INTO t VALUES('two')", "DROP TABLE t", "VACUUM",
+                            "PRAGMA user_version = 7", "CREATE TEMP TABLE x(a)"}) {
+    EXPECT_THAT(Ask("rea-secret", write), HasSubstr("the role reader may not write")) << write;
+  }
+  grpc::ClientContext context;
+  const auto reader = Open("rea-secret", &context);
+  EXPECT_EQ(Say(reader.get(), Request("BEGIN")), "done");
+  EXPECT_EQ(Say(reader.get(), Request("SELECT a FROM t")), "done");
+  EXPECT_THAT(Say(reader.get(), Request("DELETE FROM t")), HasSubstr("may not write"));
+  EXPECT_EQ(Say(reader.get(), Request("COMMIT")), "done");
+  EXPECT_THAT(Ask("wri-secret", Request(auth::kSelectUsers, true)),
+              HasSubstr("may not manage users"));
+}
+
+TEST_F(DatabaseUsersTest, TheirTableIsClosedToSql) {
+  AddUser("", "ada", "admin");
+  const std::string ada = "ada:ada-secret";
+  EXPECT_EQ(Ask(ada, Request("SELECT name FROM _sextant_user", true)), "ada");
+  EXPECT_EQ(Ask(ada, "CREATE VIEW v AS SELECT * FROM _sextant_user"), "done");
+  EXPECT_EQ(Ask(ada, "CREATE TABLE t(a)"), "done");
+  for (const char* sql :
+       {"SELECT name FROM _sextant_user", "SELECT count(*) FROM main._SEXTANT_USER",
+        "SELECT name FROM v", "DELETE FROM _sextant_user", "DROP TABLE _sextant_user",
+        "UPDATE _sextant_user SET role = 'admin'", "ALTER TABLE _sextant_user RENAME TO x",
+        "CREATE TRIGGER x AFTER INSERT ON _sextant_user BEGIN SELECT 1; END",
+        "INSERT INTO t SELECT sha1 FROM _sextant_user"}) {
+    EXPECT_THAT(Ask(ada, sql), HasSubstr("error: ")) << sql;
+  }
+  for (const char* sql : {"VACUUM", "ANALYZE", "PRAGMA integrity_check"}) {
+    EXPECT_THAT(Ask(ada, sql), ::testing::AnyOf("done", "ok")) << sql;
+  }
+  EXPECT_EQ(Ask(ada, Request("SELECT name FROM _sextant_user", true)), "ada");
+}
+
+TEST_F(DatabaseUsersTest, ARevokedUsersSessionEndsAtOnce) {
+  AddUser("", "ada", "admin");
+  AddUser("ada:ada-secret", "wri", "writer");
+  EXPECT_EQ(Ask("wri-secret", "CREATE TABLE t(a)"), "done");
+  grpc::ClientContext context, manager;
+  const auto writer = Open("wri-secret", &context), admin = Open("ada-secret", &manager);
+  EXPECT_EQ(Say(writer.get(), Request("BEGIN")), "done");
+  EXPECT_EQ(Say(writer.get(), Request("INSERT INTO t VALUES('never')")), "done");
+  EXPECT_EQ(Say(writer.get(), Request("ROLLBACK")), "done");
+  EXPECT_EQ(Say(admin.get(), Request("DELETE FROM main._sextant_user WHERE name = 'wri'", true)),
+            "done");
+  EXPECT_THAT(Say(writer.get(), Request("SELECT 1")), HasSubstr("the user wri was removed"));
+  EXPECT_THAT(Ask("wri-secret", "SELECT 1"), HasSubstr("wrong user or password"));
+  EXPECT_EQ(Say(admin.get(), Request("SELECT 1")), "done");
+}
+
+}  // namespace
+}  // namespace sextant::server

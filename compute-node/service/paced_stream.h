@@ -1,0 +1,93 @@
+// PacedStream: messages to one client, from a thread that waits until gRPC's flow control has taken
+// each. Internal to server/.
+//
+// So it may read from segments and block, and a slow client holds up nobody.
+#pragma once
+
+#include <grpcpp/grpcpp.h>
+
+#include <mutex>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "common/rpc/status.h"
+#include "common/run/thread.h"
+#include "compute-node/service/volume_backend.h"
+
+namespace sextant::server {
+
+// Owns itself until gRPC has let go of it.
+template <typename Response>
+class PacedStream : public grpc::ServerWriteReactor<Response>, private OpenCall {
+ public:
+  void OnWriteDone(bool ok) override {
+    std::lock_guard lock(mutex_);
+    is_writing_ = false;
+    if (!ok) is_gone_ = true;
+    written_.notify_one();
+  }
+  void OnCancel() override {
+    std::lock_guard lock(mutex_);
+    is_gone_ = true;
+  }
+  void OnDone() override {
+    use_->calls.Remove(this);
+    delete this;
+  }
+
+ protected:
+  PacedStream(grpc::CallbackServerContext* context, VolumeUse use)
+      : use_(std::move(use)), context_(*context) {}
+  ~PacedStream() override {
+    if (thread_.joinable()) thread_.join();
+    --use_->paced_streams;
+  }
+
+  // Once, when it is made, for whoever asked.
+  void Begin(auth::Login login) {
+    if (++use_->paced_streams > use_->options.max_paced_streams) {
+      this->Finish(rpc::ToGrpc(absl::ResourceExhaustedError("too many tails and scans")));
+      return;
+    }
+    use_->calls.Add(this, std::move(login));
+    thread_ = run::Thread([this] { this->Finish(rpc::ToGrpc(Run())); });
+  }
+
+  // Sends all there is; the stream ends with what it returns. On the stream's thread.
+  virtual absl::Status Run() = 0;
+
+  // CANCELLED: the client is gone. Otherwise an error is why this stream has to end.
+  absl::Status CheckWanted() {
+    std::lock_guard lock(mutex_);
+    if (!why_ending_.ok()) return why_ending_;
+    return is_gone_ ? absl::CancelledError("the client is gone") : absl::OkStatus();
+  }
+  // Likewise, when the message has been taken.
+  absl::Status Send(const Response& response) {
+    if (absl::Status wanted = CheckWanted(); !wanted.ok()) return wanted;
+    std::unique_lock lock(mutex_);
+    is_writing_ = true;
+    this->StartWrite(&response);
+    written_.wait(lock, [this] { return !is_writing_; });
+    return is_gone_ ? absl::CancelledError("the client is gone") : absl::OkStatus();
+  }
+
+  const VolumeUse use_;
+
+ private:
+  void End(const absl::Status& why) override {
+    std::lock_guard lock(mutex_);
+    why_ending_ = why;
+  }
+  void Cancel() override { context_.TryCancel(); }
+
+  grpc::CallbackServerContext& context_;
+  std::mutex mutex_;  // of what follows
+  run::Condition written_;
+  bool is_writing_ = false;
+  bool is_gone_ = false;
+  absl::Status why_ending_;  // not OK: no more is sent
+  run::Thread thread_;
+};
+
+}  // namespace sextant::server

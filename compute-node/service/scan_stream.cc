@@ -1,0 +1,90 @@
+// See scan_stream.h.
+#include "compute-node/service/scan_stream.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "common/base/status.h"
+#include "common/run/outcome.h"
+
+namespace sextant::server {
+namespace {
+
+constexpr uint64_t kMessageBytes = 1 << 20;
+// Nobody looks at a screen meanwhile, and a busy cluster must not cost hours of copying.
+constexpr absl::Duration kPatience = absl::Minutes(5);
+constexpr uint64_t kAheadBytes = 4 << 20;  // asked of segments before they are needed
+
+bool IsZeros(const std::string& image) {
+  return image.find_first_not_of('\0') == std::string::npos;
+}
+
+}  // namespace
+
+ScanStream* ScanStream::Start(grpc::CallbackServerContext* context, VolumeUse use,
+                              const v1::ScanRequest& request, auth::Login login) {
+  auto* const stream = new ScanStream(context, std::move(use), request);
+  stream->Begin(std::move(login));
+  return stream;
+}
+
+absl::StatusOr<Lsn> ScanStream::ChooseReadPoint() {
+  compute::ServedVolume& volume = use_->volume;
+  if (request_.read_point() > volume.vdl().value()) {
+    return absl::OutOfRangeError("the read point is not durable yet");
+  }
+  if (request_.read_point() > 0) return Lsn(request_.read_point());
+  if (request_.as_of_lsn() > 0) return volume.AsOfLsn(Lsn(request_.as_of_lsn()));
+  // A writer that was succeeded knows neither the newest commit nor the one of a recent time.
+  const run::Outcome<absl::Status> proven;
+  volume.WhenCurrent(use_->options.commit_timeout,
+                     [proven](const absl::Status& current) { proven.Set(current); });
+  RETURN_IF_ERROR(proven.Take());
+  if (request_.as_of_time_us() == 0) return volume.vdl();
+  return volume.AsOfTime(absl::FromUnixMicros(request_.as_of_time_us()));
+}
+
+void ScanStream::FetchAhead(const compute::ReadView& view, uint64_t end) {
+  std::vector<PageNo> pages;
+  for (; fetched_ < end; ++fetched_) pages.push_back(PageNo(fetched_));
+  use_->volume.Prefetch(view, pages);
+}
+
+absl::Status ScanStream::Fill(const compute::ReadView& view, uint64_t count,
+                              v1::ScanResponse* out) {
+  for (uint64_t i = 0; i < count; ++i) {
+    ASSIGN_OR_RETURN(const compute::PageRef page,
+                     use_->volume.ReadPage(view, PageNo(out->first() + i)));
+    out->add_images(IsZeros(page->bytes) ? std::string() : page->bytes);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ScanStream::Run() {
+  compute::ServedVolume& volume = use_->volume;
+  RETURN_IF_ERROR(volume.CheckOpen());
+  ASSIGN_OR_RETURN(const Lsn read_point, ChooseReadPoint());
+  ASSIGN_OR_RETURN(const std::unique_ptr<compute::ReadView> view, volume.OpenView(read_point));
+  view->SetPatience(kPatience);
+  const volume::Geometry geometry = volume.geometry();
+  const uint64_t begin = std::min(request_.first_page(), geometry.PageCount());
+  const uint64_t rest = geometry.PageCount() - begin;
+  const uint64_t end =
+      begin + (request_.page_count() == 0 ? rest : std::min(request_.page_count(), rest));
+  const uint64_t step = kMessageBytes / geometry.page_bytes;
+  fetched_ = begin;
+  for (uint64_t first = begin; first < end; first += step) {
+    const uint64_t count = std::min(step, end - first);
+    FetchAhead(*view, std::min(end, first + count + kAheadBytes / geometry.page_bytes));
+    v1::ScanResponse response;
+    response.set_read_point(read_point.value());
+    response.set_page_bytes(geometry.page_bytes);
+    response.set_first(first);
+    RETURN_IF_ERROR(Fill(*view, count, &response));
+    RETURN_IF_ERROR(Send(response));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace sextant::server

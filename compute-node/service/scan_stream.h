@@ -1,0 +1,27 @@
+// ScanStream: all pages of the volume as of one moment, to one client. Internal to server/.
+#pragma once
+
+#include "compute-node/service/paced_stream.h"
+#include "sextant/v1/volume.grpc.pb.h"
+
+namespace sextant::server {
+
+class ScanStream final : public PacedStream<v1::ScanResponse> {
+ public:
+  static ScanStream* Start(grpc::CallbackServerContext* context, VolumeUse use,
+                           const v1::ScanRequest& request, auth::Login login);
+
+ private:
+  ScanStream(grpc::CallbackServerContext* context, VolumeUse use, const v1::ScanRequest& request)
+      : PacedStream(context, std::move(use)), request_(request) {}
+
+  absl::Status Run() override;
+  absl::StatusOr<Lsn> ChooseReadPoint();
+  void FetchAhead(const compute::ReadView& view, uint64_t end);
+  absl::Status Fill(const compute::ReadView& view, uint64_t count, v1::ScanResponse* out);
+
+  const v1::ScanRequest request_;
+  uint64_t fetched_ = 0;  // pages below it are on their way, or were
+};
+
+}  // namespace sextant::server

@@ -1,0 +1,93 @@
+// SessionCall: one client's session of SqlService, whatever carries its messages: its requests, one
+// after the other, and its end.
+//
+// What carries them derives from it, and is told by the methods below "the wire" what to do. It may
+// go once Finish was called and it is told nothing more, but not before: Finish comes only when no
+// request is under way, so the sink that a request holds never outlives its use of it.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+
+#include "common/auth/open_calls.h"
+#include "common/rpc/pieces.h"
+#include "compute-node/service/attachment.h"
+#include "compute-node/service/database_users.h"
+#include "compute-node/sql/executor.h"
+#include "sextant/v1/sql.pb.h"
+
+namespace sextant::server {
+
+// Where a session is to be opened, and whose it is.
+struct SessionOrigin {
+  std::string client;  // HOST:PORT
+  auth::Login login;
+  Attachment<sql::SqlExecutor>::Use use;
+  OpenCalls* sessions;
+  DatabaseUsers* users;  // null: everybody may do everything
+};
+
+class SessionCall : protected OpenCall {
+ protected:
+  explicit SessionCall(SessionOrigin origin);
+  // Gives up what there is; before whoever derives from this is destroyed.
+  void Leave();
+
+  // Opens the session on the pool, for a cold cache makes that read pages.
+  void Open();
+  // A message has come into incoming(); false: none will.
+  void OnMessage(bool is_there);
+  void OnWritten(bool is_well);
+  // The client is gone, and wants no answers.
+  void OnGone();
+  v1::SqlRequest& incoming() { return incoming_; }
+  sql::WorkerPool& pool() { return origin_.use->pool(); }
+
+  // --- the wire
+  // The session is there: says so, and takes the first message into incoming().
+  virtual void Opened() = 0;
+  // Takes the next message into incoming().
+  virtual void ReadNext() = 0;
+  // Lives until OnWritten.
+  virtual void Write(const v1::SqlResponse& message) = 0;
+  // An error: why the session ends; then no request is begun that was not answered.
+  virtual void Finish(const absl::Status& why) = 0;
+  // Breaks off, which leads to OnGone. Also from OpenCall.
+  void Cancel() override = 0;
+
+ private:
+  class Sink;
+
+  void OpenHere();
+  void End(const absl::Status& why) override;
+  void Revoke(const absl::Status& why) override;
+  void Answer(sql::Response response, std::function<void(bool)> sent);
+  void WritePiece();
+  void RunNext(bool is_turn_over = false);
+
+  SessionOrigin origin_;
+  const auth::Role role_;
+  const std::shared_ptr<Sink> sink_;
+  bool has_managed_users_ = false;  // in the transaction under way
+  v1::SqlRequest incoming_;
+  rpc::PieceJoiner<v1::SqlRequest> incoming_pieces_;
+  v1::SqlResponse outgoing_;
+  std::optional<rpc::PieceCutter<v1::SqlResponse>> outgoing_pieces_;
+  std::function<void(bool)> sent_;
+
+  std::mutex mutex_;  // of what follows
+  std::shared_ptr<sql::Session> session_;
+  std::deque<sql::Request> queue_;
+  bool is_busy_ = true;  // a request, or at first the opening, is under way
+  bool is_read_paused_ = false;
+  bool has_read_all_ = false;
+  bool is_cancelled_ = false;
+  bool is_finished_ = false;
+  absl::Status why_ending_;  // not OK: no request is begun any more
+};
+
+}  // namespace sextant::server

@@ -1,0 +1,167 @@
+// See sql_channel.h.
+#include "compute-node/service/sql_channel.h"
+
+#include <spdlog/spdlog.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <atomic>
+#include <thread>
+#include <utility>
+
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/channel/sockets.h"
+#include "common/rpc/frame_message.h"
+#include "common/rpc/logging.h"
+#include "compute-node/service/session_call.h"
+
+namespace sextant::server {
+namespace {
+
+constexpr unsigned kMostLoops = 8;
+
+// Tells the client why, where there is a reason, and ends the connection.
+void EndWith(const absl::Status& why, channel::Connection* connection) {
+  v1::SqlEnd end;
+  end.set_code(static_cast<uint32_t>(why.code()));
+  end.set_message(std::string(View(why.message())));
+  connection->Send(channel::FrameKind::kSqlEnd, rpc::Payload(end),
+                   [connection = connection->shared_from_this(), why](bool) {
+                     connection->End(why.ok() ? absl::CancelledError("the client left") : why);
+                   });
+}
+
+// A client's connection once it has said hello. It holds itself from the hello until Finish, and so
+// does the connection until it has ended.
+class FrameSession final : public std::enable_shared_from_this<FrameSession>, private SessionCall {
+ public:
+  FrameSession(channel::Connection* connection, SessionOrigin origin)
+      : SessionCall(std::move(origin)), connection_(connection->shared_from_this()) {}
+  ~FrameSession() override { Leave(); }
+
+  void Start() {
+    self_ = shared_from_this();
+    Open();
+  }
+  // --- on the thread of the connection
+  absl::Status Take(const channel::Frame& frame) {
+    if (frame.kind == channel::FrameKind::kLifeSign) {
+      connection_->Send(frame.kind, std::make_shared<const std::string>());
+      return absl::OkStatus();
+    }
+    if (frame.kind != channel::FrameKind::kSqlRequest || !is_reading_.exchange(false)) {
+      return absl::InvalidArgumentError("a client of SQL sent what nobody waits for");
+    }
+    if (!rpc::Parse(frame, &incoming())) {
+      return absl::InvalidArgumentError("a client of SQL sent what is no request");
+    }
+    OnMessage(true);
+    return absl::OkStatus();
+  }
+  void Ended() {
+    OnGone();
+    OnMessage(false);
+  }
+
+ private:
+  // --- SessionCall
+  void Opened() override {
+    is_reading_ = true;
+    connection_->Send(channel::FrameKind::kHello, rpc::Payload(v1::SqlHello()));
+  }
+  void ReadNext() override { is_reading_ = true; }
+  void Write(const v1::SqlResponse& message) override {
+    connection_->Send(channel::FrameKind::kSqlResponse, rpc::Payload(message),
+                      [this](bool is_well) { OnWritten(is_well); });
+  }
+  void Finish(const absl::Status& why) override {
+    EndWith(why, connection_.get());
+    // Not destroyed here: whoever ends all sessions holds the lock that this one needs to leave.
+    pool().Post([self = std::move(self_)] {});
+  }
+  void Cancel() override { connection_->End(absl::CancelledError("the session was cut")); }
+
+  const std::shared_ptr<channel::Connection> connection_;
+  std::shared_ptr<FrameSession> self_;
+  std::atomic<bool> is_reading_{false};
+};
+
+// Whoever has connected, and their session once they have said hello. On one thread.
+class Visitor {
+ public:
+  Visitor(SqlService* service, std::string address)
+      : service_(*service), address_(std::move(address)) {}
+
+  absl::Status Take(channel::Connection* connection, const channel::Frame& frame) {
+    if (session_ != nullptr) return session_->Take(frame);
+    v1::SqlHello hello;
+    if (!rpc::Parse(frame, &hello)) {
+      return absl::InvalidArgumentError("a client of SQL said no hello");
+    }
+    absl::StatusOr<SessionOrigin> origin =
+        service_.AdmitSession(address_, {hello.authorization(), connection->has_certificate()});
+    if (!origin.ok()) {
+      EndWith(origin.status(), connection);
+      return absl::OkStatus();
+    }
+    session_ = std::make_shared<FrameSession>(connection, *std::move(origin));
+    session_->Start();
+    return absl::OkStatus();
+  }
+  void Ended() {
+    if (session_ != nullptr) session_->Ended();
+  }
+
+ private:
+  SqlService& service_;
+  const std::string address_;
+  std::shared_ptr<FrameSession> session_;
+};
+
+}  // namespace
+
+SqlChannel::SqlChannel(SqlService* service) : service_(*service), tls_(rpc::FrameTlsInUse()) {
+  const unsigned count = std::clamp(std::thread::hardware_concurrency(), 1u, kMostLoops);
+  for (unsigned i = 0; i < count; ++i) loops_.push_back(std::make_unique<channel::Loop>());
+}
+
+void SqlChannel::Take(int fd) {
+  std::lock_guard lock(mutex_);
+  if (loops_.empty()) {
+    ::close(fd);
+    return;
+  }
+  channel::Loop* const loop = loops_[next_++ % loops_.size()].get();
+  const std::string address = channel::RemoteAddress(fd);
+  const auto visitor = std::make_shared<Visitor>(&service_, address);
+  loop->Add(fd, {.peer = Text("the client at ", address)},
+            {[visitor](channel::Connection* connection, const channel::Frame& frame) {
+               return visitor->Take(connection, frame);
+             },
+             [visitor, address](const absl::Status& why) {
+               visitor->Ended();
+               if (absl::IsInvalidArgument(why) || absl::IsUnauthenticated(why)) {
+                 spdlog::warn("an SQL connection ended{}",
+                              rpc::Fields("client", address, "error", why));
+               }
+             }},
+            tls_ != nullptr ? tls_->Accept(/*needs_certificate=*/false) : nullptr);
+}
+
+size_t SqlChannel::open_connections() {
+  std::lock_guard lock(mutex_);
+  size_t open = 0;
+  for (const auto& loop : loops_) open += loop->open_connections();
+  return open;
+}
+
+void SqlChannel::EndAll() {
+  std::vector<std::unique_ptr<channel::Loop>> loops;
+  {
+    std::lock_guard lock(mutex_);
+    loops = std::exchange(loops_, {});
+  }
+}
+
+}  // namespace sextant::server

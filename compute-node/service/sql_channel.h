@@ -1,0 +1,35 @@
+// SqlChannel: SQL sessions over sockets of our own, a connection each, at gRPC's port.
+//
+// The thread that reads a request runs it, too, where that is quick (sql::Session).
+// Thread-safety: all methods from any thread.
+#pragma once
+
+#include <memory>
+#include <mutex>
+#include <vector>
+
+#include "common/channel/loop.h"
+#include "common/rpc/frame_tls.h"
+#include "compute-node/service/sql_service.h"
+
+namespace sextant::server {
+
+class SqlChannel {
+ public:
+  explicit SqlChannel(SqlService* service);  // by TLS, if that is on
+
+  // Owns the socket.
+  void Take(int fd);
+  // Ends all connections, and takes no more.
+  void EndAll();
+  size_t open_connections();
+
+ private:
+  SqlService& service_;
+  const std::shared_ptr<rpc::FrameTls> tls_;           // null: plain
+  std::mutex mutex_;                                   // of what follows
+  std::vector<std::unique_ptr<channel::Loop>> loops_;  // empty: it is over
+  size_t next_ = 0;                                    // of the next connection
+};
+
+}  // namespace sextant::server

@@ -1,0 +1,25 @@
+// TailStream: one client that follows the redo. Internal to server/.
+//
+// One that is slow falls back to log read from segments.
+#pragma once
+
+#include "compute-node/service/paced_stream.h"
+#include "compute-node/volume/log_tail.h"
+#include "sextant/v1/volume.grpc.pb.h"
+
+namespace sextant::server {
+
+class TailStream final : public PacedStream<v1::TailResponse> {
+ public:
+  static TailStream* Start(grpc::CallbackServerContext* context, VolumeUse use,
+                           const v1::TailRequest& request, auth::Login login);
+
+ private:
+  TailStream(grpc::CallbackServerContext* context, VolumeUse use, const v1::TailRequest& request);
+  absl::Status Run() override;
+
+  compute::LogTail tail_;
+  const bool with_times_;
+};
+
+}  // namespace sextant::server

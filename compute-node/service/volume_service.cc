@@ -1,0 +1,221 @@
+// See volume_service.h. The streams are in append_mtr_stream.cc, tail_stream.cc, scan_stream.cc
+// and hold_stream.cc.
+#include "compute-node/service/volume_service.h"
+
+#include <memory>
+#include <utility>
+
+#include "common/base/status.h"
+#include "common/rpc/nothing_done.h"
+#include "common/rpc/status.h"
+#include "common/rpc/tls.h"
+#include "compute-node/service/admission.h"
+#include "compute-node/service/append_mtr_stream.h"
+#include "compute-node/service/hold_stream.h"
+#include "compute-node/service/refused_call.h"
+#include "compute-node/service/scan_stream.h"
+#include "compute-node/service/tail_stream.h"
+#include "compute-node/service/volume_wire.h"
+
+namespace sextant::server {
+namespace {
+
+grpc::ServerUnaryReactor* FinishNow(grpc::CallbackServerContext* context,
+                                    const absl::Status& status) {
+  grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
+  reactor->Finish(rpc::ToGrpc(status));
+  return reactor;
+}
+
+using SharedUse = std::shared_ptr<VolumeUse>;
+
+// Lets go of the backend before the call ends, for whoever ends it may wait for that.
+void Finish(grpc::ServerUnaryReactor* reactor, SharedUse* use, const absl::Status& status) {
+  use->reset();
+  reactor->Finish(rpc::ToGrpc(status));
+}
+
+// Finishes the call, whose response is filled, once this node is proven to be the writer; on a
+// reader, at once.
+void FinishWhenCurrent(grpc::ServerUnaryReactor* reactor, SharedUse use) {
+  const SharedUse held = use;  // the answer may have left while this thread is in the volume still
+  VolumeBackend& backend = **use;
+  backend.volume.WhenCurrent(backend.options.commit_timeout,
+                             [reactor, use = std::move(use)](const absl::Status& current) mutable {
+                               Finish(reactor, &use, current);
+                             });
+}
+
+absl::StatusOr<VolumeUse> OnlyOfWriter(absl::StatusOr<VolumeUse> use) {
+  if (use.ok() && (*use)->writer == nullptr) return (*use)->volume.CheckAppend(0, {});
+  return use;
+}
+
+}  // namespace
+
+VolumeService::VolumeService(auth::Authenticator* authenticator)
+    : authenticator_(authenticator),
+      backend_(absl::UnavailableError("this node has not opened the volume yet: retry")) {}
+
+void VolumeService::Attach(VolumeBackend* backend) {
+  backend->calls.SetAuthenticator(authenticator_);
+  backend_.Attach(backend);
+}
+
+void VolumeService::EndRevoked() {
+  const absl::StatusOr<VolumeUse> use = backend_.Take();
+  if (use.ok()) (*use)->calls.EndRevoked();
+}
+
+void VolumeService::Detach(VolumeBackend* backend, const absl::Status& why) {
+  backend_.Detach(why);
+  backend->calls.EndAll(why);
+}
+
+absl::StatusOr<VolumeUse> VolumeService::Take(const grpc::ServerContextBase& context,
+                                              auth::Login* login) {
+  ASSIGN_OR_RETURN(*login, Admit(authenticator_, context, auth::Deed::kUseLog));
+  return backend_.Take();
+}
+
+absl::StatusOr<VolumeUse> VolumeService::TakeOfWriter(const grpc::ServerContextBase& context,
+                                                      auth::Login* login) {
+  return OnlyOfWriter(Take(context, login));
+}
+
+void VolumeService::AwaitUnused(VolumeBackend* backend, absl::Duration patience) {
+  if (backend_.AwaitUnused(patience)) return;
+  backend->calls.CancelAll();
+  backend_.AwaitUnused();
+}
+
+grpc::ServerUnaryReactor* VolumeService::GetVolume(grpc::CallbackServerContext* context,
+                                                   const v1::GetVolumeRequest*,
+                                                   v1::GetVolumeResponse* response) {
+  auth::Login login;
+  absl::StatusOr<VolumeUse> use = Take(*context, &login);
+  if (!use.ok()) return FinishNow(context, use.status());
+  compute::ServedVolume& volume = (*use)->volume;
+  if (const absl::Status open = volume.CheckOpen(); !open.ok()) return FinishNow(context, open);
+  const volume::Geometry geometry = volume.geometry();
+  response->set_volume(volume.volume().value());
+  response->set_page_bytes(geometry.page_bytes);
+  response->set_page_count(geometry.PageCount());
+  response->set_epoch(volume.epoch().value());
+  response->set_vdl(volume.vdl().value());
+  grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
+  FinishWhenCurrent(reactor, std::make_shared<VolumeUse>(*std::move(use)));
+  return reactor;
+}
+
+grpc::ServerUnaryReactor* VolumeService::Append(grpc::CallbackServerContext* context,
+                                                const v1::AppendMtrRequest* request,
+                                                v1::AppendMtrResponse* response) {
+  auth::Login login;
+  absl::StatusOr<VolumeUse> taken = TakeOfWriter(*context, &login);
+  if (!taken.ok()) {
+    rpc::SayNothingWasDone(context);
+    return FinishNow(context, taken.status());
+  }
+  auto use = std::make_shared<VolumeUse>(*std::move(taken));
+  const SharedUse held = use;  // as in FinishWhenCurrent
+  grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
+  const absl::Duration timeout = TimeoutOf(*request, (*use)->options.commit_timeout);
+  response->set_id(request->id());
+  VolumeBackend& backend = **use;
+  // `context`, `request` and `response` live until the reactor has finished.
+  backend.appender->Append(
+      EditsOf(*request), timeout,
+      [use = std::move(use), context, reactor, response, timeout](absl::StatusOr<Lsn> lsn) mutable {
+        if (!lsn.ok()) {
+          rpc::SayNothingWasDone(context);
+          return Finish(reactor, &use, lsn.status());
+        }
+        response->set_commit_lsn(lsn->value());
+        compute::ServedVolume& volume = (*use)->volume;
+        volume.WhenDurable(*lsn, timeout,
+                           [use = std::move(use), reactor](const absl::Status& durable) mutable {
+                             Finish(reactor, &use, durable);
+                           });
+      });
+  return reactor;
+}
+
+grpc::ServerBidiReactor<v1::AppendMtrBatch, v1::AppendMtrAnswers>* VolumeService::AppendStream(
+    grpc::CallbackServerContext* context) {
+  auth::Login login;
+  absl::StatusOr<VolumeUse> use = TakeOfWriter(*context, &login);
+  if (use.ok()) return AppendMtrStream::Start(context, *std::move(use), std::move(login));
+  rpc::SayNothingWasDone(context);
+  return new RefusedCall<grpc::ServerBidiReactor<v1::AppendMtrBatch, v1::AppendMtrAnswers>>(
+      use.status());
+}
+
+grpc::ServerUnaryReactor* VolumeService::ReadPage(grpc::CallbackServerContext* context,
+                                                  const v1::ReadPageRequest* request,
+                                                  v1::ReadPageResponse* response) {
+  auth::Login login;
+  absl::StatusOr<VolumeUse> taken = Take(*context, &login);
+  if (!taken.ok()) return FinishNow(context, taken.status());
+  auto use = std::make_shared<VolumeUse>(*std::move(taken));
+  const SharedUse held = use;  // as in FinishWhenCurrent
+  compute::ServedVolume& volume = (*use)->volume;
+  const bool is_latest = !request->has_read_point();
+  absl::StatusOr<std::unique_ptr<compute::ReadView>> opened =
+      volume.OpenView(is_latest ? volume.vdl() : Lsn(request->read_point()));
+  if (!opened.ok()) return FinishNow(context, opened.status());
+  // What is not durable is shown to nobody outside this process.
+  if ((*opened)->read_point() > volume.vdl()) {
+    return FinishNow(context, absl::OutOfRangeError("the read point is not durable yet"));
+  }
+  std::shared_ptr<compute::ReadView> view = *std::move(opened);
+  const absl::Duration left = absl::FromChrono(context->deadline()) - absl::Now();
+  if (left < absl::Hours(24)) view->SetPatience(left);  // else its client has set none
+  compute::ReadView& at = *view;
+  grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
+  volume.ReadPageAsync(at, PageNo(request->page()),
+                       [use = std::move(use), view = std::move(view), reactor, response,
+                        is_latest](absl::StatusOr<compute::PageRef> page) mutable {
+                         const Lsn read_point = view->read_point();
+                         view.reset();  // a view goes before its volume may
+                         if (!page.ok()) return Finish(reactor, &use, page.status());
+                         response->set_image((*page)->bytes);
+                         response->set_page_lsn((*page)->lsn.value());
+                         response->set_read_point(read_point.value());
+                         // A page as of an LSN never changes; which one is the latest may.
+                         if (is_latest) return FinishWhenCurrent(reactor, std::move(use));
+                         Finish(reactor, &use, absl::OkStatus());
+                       });
+  return reactor;
+}
+
+grpc::ServerWriteReactor<v1::TailResponse>* VolumeService::Tail(
+    grpc::CallbackServerContext* context, const v1::TailRequest* request) {
+  // Without TLS a mirror cannot show who it is, and is let in as readers are (AdmitNode).
+  const bool is_node = request->with_times() && !rpc::IsTlsOn();
+  auth::Login login{.is_by_certificate = is_node};
+  absl::StatusOr<VolumeUse> use =
+      is_node ? OnlyOfWriter(backend_.Take()) : TakeOfWriter(*context, &login);
+  if (use.ok()) {
+    return TailStream::Start(context, *std::move(use), *request, std::move(login));
+  }
+  return new RefusedCall<grpc::ServerWriteReactor<v1::TailResponse>>(use.status());
+}
+
+grpc::ServerWriteReactor<v1::ScanResponse>* VolumeService::Scan(
+    grpc::CallbackServerContext* context, const v1::ScanRequest* request) {
+  auth::Login login;
+  absl::StatusOr<VolumeUse> use = Take(*context, &login);
+  if (use.ok()) return ScanStream::Start(context, *std::move(use), *request, std::move(login));
+  return new RefusedCall<grpc::ServerWriteReactor<v1::ScanResponse>>(use.status());
+}
+
+grpc::ServerWriteReactor<v1::HoldResponse>* VolumeService::Hold(
+    grpc::CallbackServerContext* context, const v1::HoldRequest* request) {
+  auth::Login login;
+  absl::StatusOr<VolumeUse> use = Take(*context, &login);
+  if (use.ok()) return HoldStream::Start(context, *std::move(use), *request, std::move(login));
+  return new RefusedCall<grpc::ServerWriteReactor<v1::HoldResponse>>(use.status());
+}
+
+}  // namespace sextant::server

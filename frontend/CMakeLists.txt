@@ -1,0 +1,34 @@
+# Protocols by which programs in any language reach SQL.
+find_package(Boost 1.74 REQUIRED) # headers: Asio, Beast
+
+# sextant_protocols: all of them without I/O; what clients ask as SQL, and what it answers in their words.
+sextant_library(sextant_protocols
+                SOURCES hrana/batch_run.cc hrana/cursor.cc hrana/errors.cc hrana/pipeline.cc hrana/request.cc
+                        hrana/result_text.cc hrana/stream.cc hrana/values.cc
+                        mysql/conversation.cc dialect/catalog.cc dialect/definitions.cc
+                        dialect/expressions.cc dialect/tokens.cc dialect/translate.cc
+                        dialect/variables.cc mysql/errors.cc mysql/login.cc mysql/parameters.cc mysql/rows.cc
+                        mysql/statement_runner.cc mysql/statements.cc mysql/wire.cc
+                        planetscale/message.cc planetscale/result.cc
+                DEPS sextant_access sextant_sql sextant_json absl::strings absl::statusor)
+sextant_test(protocols_test WHOLE
+             SOURCES hrana/pipeline_test.cc hrana/request_test.cc hrana/values_test.cc dialect/dialect_test.cc
+                     planetscale/message_test.cc planetscale/result_test.cc
+             DEPS sextant_protocols sextant_sql_testing)
+# sextant_mysql_client: the other side of MySQL's, for tests, benchmarks and fault runs.
+sextant_library(sextant_mysql_client SOURCES mysql/mysql_client.cc
+                DEPS sextant_protocols sextant_base OpenSSL::SSL OpenSSL::Crypto)
+
+# sextant_doors: the servers that speak them.
+sextant_library(sextant_doors
+                SOURCES event_loop.cc tls/door_stream.cc tls/server_tls.cc http/http_connection.cc http/http_server.cc
+                        mysql/mysql_connection.cc mysql/mysql_server.cc # Asio is read in one unit
+                        http/hrana_call.cc http/hrana_door.cc http/stream_book.cc
+                        planetscale/dialogue.cc planetscale/planetscale_door.cc
+                DEPS sextant_protocols sextant_cannot_listen sextant_run Boost::headers OpenSSL::SSL OpenSSL::Crypto
+                     Threads::Threads)
+sextant_test(doors_test RPC WHOLE
+             SOURCES http/http_door_test.cc mysql/mysql_door_test.cc
+                     mysql/mysql_login_test.cc planetscale/planetscale_door_test.cc
+             DEPS sextant_doors sextant_mysql_client sextant_sql_service sextant_sql_testing sextant_http_client
+                  sextant_testing)

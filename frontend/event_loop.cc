@@ -1,0 +1,103 @@
+// See event_loop.h.
+#include "frontend/event_loop.h"
+
+#include <algorithm>
+#include <boost/asio/executor_work_guard.hpp>
+#include <boost/asio/post.hpp>
+#include <utility>
+
+#include "common/base/text.h"
+#include "common/rpc/cannot_listen.h"
+
+namespace sextant::frontend {
+namespace {
+
+// They read, parse and write; SQL runs elsewhere.
+constexpr unsigned kMostThreads = 4;
+// The process has no file descriptor left: others will close theirs.
+constexpr auto kAcceptPause = std::chrono::milliseconds(100);
+
+std::vector<std::unique_ptr<boost::asio::io_context>> MakeLoops() {
+  std::vector<std::unique_ptr<boost::asio::io_context>> loops;
+  const unsigned count = std::clamp(std::thread::hardware_concurrency(), 1u, kMostThreads);
+  while (loops.size() < count) loops.push_back(std::make_unique<boost::asio::io_context>(1));
+  return loops;
+}
+
+}  // namespace
+
+EventLoop::EventLoop(std::function<void(Tcp::socket)> accepted, std::function<void()> every_second)
+    : accepted_(std::move(accepted)),
+      every_second_(std::move(every_second)),
+      loops_(MakeLoops()),
+      acceptor_(*loops_[0]),
+      pause_(*loops_[0]),
+      second_(*loops_[0]) {}
+
+EventLoop::~EventLoop() {
+  for (const auto& loop : loops_) loop->stop();
+  for (std::thread& thread : threads_) thread.join();
+}
+
+absl::Status EventLoop::Listen(const std::string& listen, std::string_view protocol) {
+  const size_t colon = listen.rfind(':');
+  if (colon == std::string::npos || colon == 0 || colon + 1 == listen.size()) {
+    return absl::InvalidArgumentError(
+        Text(protocol, " address \"", listen, "\" is not HOST:PORT, for example 127.0.0.1:8080"));
+  }
+  std::string host = listen.substr(0, colon);
+  if (host.front() == '[' && host.back() == ']') host = host.substr(1, host.size() - 2);
+  boost::system::error_code error;
+  const auto found = Tcp::resolver(*loops_[0])
+                         .resolve(host, listen.substr(colon + 1),
+                                  Tcp::resolver::passive | Tcp::resolver::numeric_service, error);
+  if (!error) Bind(found.begin()->endpoint(), &error);
+  if (error) return rpc::CannotListen(listen);
+  address_ = Text(listen.substr(0, colon + 1), acceptor_.local_endpoint().port());
+  Accept();
+  AwaitSecond();
+  for (const auto& loop : loops_) {
+    threads_.emplace_back([&loop] {
+      const auto stays = boost::asio::make_work_guard(*loop);  // before its first connection, too
+      loop->run();
+    });
+  }
+  return absl::OkStatus();
+}
+
+void EventLoop::Bind(const Tcp::endpoint& endpoint, boost::system::error_code* error) {
+  acceptor_.open(endpoint.protocol(), *error);
+  if (!*error) acceptor_.set_option(Tcp::acceptor::reuse_address(true), *error);
+  if (!*error) acceptor_.bind(endpoint, *error);
+  if (!*error) acceptor_.listen(Tcp::acceptor::max_listen_connections, *error);
+}
+
+void EventLoop::Accept() {
+  boost::asio::io_context& loop = *loops_[next_++ % loops_.size()];
+  acceptor_.async_accept(loop, [this, &loop](boost::system::error_code error, Tcp::socket socket) {
+    if (error) {
+      pause_.expires_after(kAcceptPause);
+      pause_.async_wait([this](boost::system::error_code) { Accept(); });
+      return;
+    }
+    auto accepted = std::make_shared<Tcp::socket>(std::move(socket));
+    boost::asio::post(loop, [this, accepted] { accepted_(std::move(*accepted)); });
+    Accept();
+  });
+}
+
+void EventLoop::AwaitSecond() {
+  second_.expires_after(std::chrono::seconds(1));
+  second_.async_wait([this](boost::system::error_code) {
+    every_second_();
+    AwaitSecond();
+  });
+}
+
+std::string PeerOf(const EventLoop::Tcp::socket& socket) {
+  boost::system::error_code unknown;
+  const auto peer = socket.remote_endpoint(unknown);
+  return unknown ? "" : Text(peer.address().to_string(), ":", peer.port());
+}
+
+}  // namespace sextant::frontend

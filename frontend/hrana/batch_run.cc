@@ -1,0 +1,81 @@
+// See batch_run.h.
+#include "frontend/hrana/batch_run.h"
+
+#include <algorithm>
+
+#include "common/base/status.h"
+#include "common/sql/statement_text.h"
+
+namespace sextant::hrana {
+namespace {
+
+// A WITH may write, and is taken to.
+bool OnlyReads(std::string_view sql) {
+  for (const char* word : {"SELECT", "VALUES", "EXPLAIN", "PRAGMA", "COMMIT", "END", "ROLLBACK",
+                           "SAVEPOINT", "RELEASE"}) {
+    if (sql::StartsWithKeyword(sql, word)) return true;
+  }
+  return sql::IsBlankSql(sql);
+}
+
+}  // namespace
+
+BatchRun::BatchRun(std::vector<Step> steps)
+    : steps_(std::move(steps)), outcomes_(steps_.size(), Outcome::kSkipped) {}
+
+bool BatchRun::Holds(const Condition& condition, const Stream& stream) const {
+  const auto holds = [&](const Condition& part) { return Holds(part, stream); };
+  switch (condition.kind) {
+    case Condition::kOk:
+      return outcomes_[condition.step] == Outcome::kOk;
+    case Condition::kError:
+      return outcomes_[condition.step] == Outcome::kError;
+    case Condition::kNot:
+      return !holds(condition.parts[0]);
+    case Condition::kAnd:
+      return std::ranges::all_of(condition.parts, holds);
+    case Condition::kOr:
+      return std::ranges::any_of(condition.parts, holds);
+    case Condition::kIsAutocommit:
+      return !stream.in_transaction;
+  }
+  return false;
+}
+
+std::optional<size_t> BatchRun::Next(const Stream& stream) {
+  for (; at_ < steps_.size(); ++at_) {
+    const std::optional<Condition>& condition = steps_[at_].condition;
+    if (!condition.has_value() || Holds(*condition, stream)) return at_;
+  }
+  return std::nullopt;
+}
+
+bool BatchRun::WritesLater(const Stream& stream) const {
+  return std::any_of(steps_.begin() + static_cast<std::ptrdiff_t>(at_) + 1, steps_.end(),
+                     [&stream](const Step& step) {
+                       SqlText text = step.stmt.text;
+                       return stream.Resolve(&text).ok() && !OnlyReads(text.sql);
+                     });
+}
+
+absl::StatusOr<sql::Request> BatchRun::Ask(const Stream& stream) {
+  Stmt& stmt = steps_[at_].stmt;
+  RETURN_IF_ERROR(stream.Resolve(&stmt.text));
+  // Clients begin batches with BEGIN DEFERRED. One that reads first and writes later would find its
+  // snapshot outdated whenever others write: it waits for its turn at once.
+  std::string_view rest = stmt.text.sql;
+  const std::optional<sql::Begin> begin = sql::TakeBegin(&rest);
+  const bool is_deferred = begin.has_value() && begin->is_deferred && !begin->is_read_only;
+  if (is_deferred && sql::IsBlankSql(rest) && WritesLater(stream)) {
+    stmt.text.sql = "BEGIN IMMEDIATE";
+  }
+  sql::Request request;
+  request.statements.push_back({.sql = std::move(stmt.text.sql),
+                                .parameters = std::move(stmt.args),
+                                .named_parameters = std::move(stmt.named_args)});
+  return request;
+}
+
+void BatchRun::End(bool is_ok) { outcomes_[at_++] = is_ok ? Outcome::kOk : Outcome::kError; }
+
+}  // namespace sextant::hrana

@@ -1,0 +1,37 @@
+// BatchRun: which steps of a batch are run, one after the other.
+#pragma once
+
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "common/sql/types.h"
+#include "frontend/hrana/request.h"
+#include "frontend/hrana/stream.h"
+
+namespace sextant::hrana {
+
+class BatchRun {
+ public:
+  explicit BatchRun(std::vector<Step> steps);
+
+  // The next step whose condition holds; nullopt: none is left. End() comes before the next call.
+  std::optional<size_t> Next(const Stream& stream);
+  // What the session runs for the step that Next has named. An error: its text is not known.
+  absl::StatusOr<sql::Request> Ask(const Stream& stream);
+  bool wants_rows() const { return steps_[at_].stmt.wants_rows; }
+  void End(bool is_ok);
+
+  size_t size() const { return steps_.size(); }
+
+ private:
+  enum class Outcome { kSkipped, kOk, kError };
+  bool Holds(const Condition& condition, const Stream& stream) const;
+  bool WritesLater(const Stream& stream) const;
+
+  std::vector<Step> steps_;
+  std::vector<Outcome> outcomes_;
+  size_t at_ = 0;
+};
+
+}  // namespace sextant::hrana

@@ -1,0 +1,147 @@
+// See values.h.
+#include "frontend/hrana/values.h"
+
+#include <algorithm>
+#include <charconv>
+#include <cmath>
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "common/base/text.h"
+#include "common/base/utf8.h"
+#include "common/json/json_text.h"
+
+namespace sextant::hrana {
+namespace {
+
+using Json = nlohmann::json;
+
+absl::Status InvalidValue(const std::string& what) { return absl::InvalidArgumentError(what); }
+
+absl::StatusOr<sql::Value> ParseInteger(const Json* value) {
+  if (value != nullptr && value->is_string()) {
+    const std::string& text = value->get_ref<const std::string&>();
+    int64_t parsed = 0;
+    const char* const end = text.data() + text.size();
+    const auto [stopped, error] = std::from_chars(text.data(), end, parsed);
+    if (error == std::errc() && stopped == end) return parsed;
+  }
+  // As people write it by hand; nlohmann keeps all 64 bits.
+  if (value != nullptr && value->is_number_integer()) {
+    if (!value->is_number_unsigned()) return value->get<int64_t>();
+    if (value->get<uint64_t>() <= INT64_MAX) return value->get<int64_t>();
+  }
+  return InvalidValue("the value of an integer is a string with a number of 64 bits, as \"42\"");
+}
+
+absl::StatusOr<sql::Value> ParseBlob(const Json& value) {
+  const auto base64 = value.find("base64");
+  if (base64 == value.end()) return sql::Blob{};  // the Go client leaves out what is empty
+  sql::Blob blob;
+  if (base64->is_string() &&
+      absl::Base64Unescape(base64->get_ref<const std::string&>(), &blob.bytes)) {
+    return blob;
+  }
+  return InvalidValue("a blob has its bytes in \"base64\", with the letters + and /");
+}
+
+// Base64 without padding, as the reference server sends it and the Go client insists on.
+void AppendBase64(std::string_view bytes, std::string* out) {
+  std::string text = absl::Base64Escape(absl::string_view(bytes.data(), bytes.size()));
+  while (!text.empty() && text.back() == '=') text.pop_back();
+  out->append(text);
+}
+
+void AppendBlob(std::string_view bytes, std::string* out) {
+  out->append(R"({"type":"blob","base64":")");
+  AppendBase64(bytes, out);
+  out->append("\"}");
+}
+
+// JSON has no infinity, but a number beyond a double's range is read as one.
+void AppendReal(double value, std::string* out) {
+  if (std::isinf(value)) {
+    out->append(value > 0 ? "1e999" : "-1e999");
+  } else {
+    out->append(JsonText(Json(value)));
+  }
+}
+
+// Most text does not, and the library's way costs more than the rest of an answer.
+bool NeedsNoEscape(std::string_view text) {
+  const auto is_plain = [](unsigned char c) { return c >= 0x20 && c != '"' && c != '\\'; };
+  return std::ranges::all_of(text, is_plain) && IsUtf8(text);
+}
+
+}  // namespace
+
+absl::StatusOr<sql::Value> ParseValue(const Json& value) {
+  const auto type = value.is_object() ? value.find("type") : value.end();
+  if (!value.is_object() || type == value.end() || !type->is_string()) {
+    return InvalidValue(R"(a value is an object with a type, as {"type": "text", "value": "a"})");
+  }
+  const std::string& name = type->get_ref<const std::string&>();
+  const auto found = value.find("value");
+  const Json* const content = found != value.end() ? &*found : nullptr;
+  if (name == "null") return std::monostate{};
+  if (name == "integer") return ParseInteger(content);
+  if (name == "blob") return ParseBlob(value);
+  if (name == "float") {
+    if (content != nullptr && content->is_number()) return content->get<double>();
+    return InvalidValue("the value of a float is a number");
+  }
+  if (name == "text") {
+    if (content != nullptr && content->is_string()) return content->get<std::string>();
+    return InvalidValue("the value of a text is a string");
+  }
+  return InvalidValue(
+      Text("no value has the type ", name, ": there are null, integer, float, text and blob"));
+}
+
+void AppendValue(const sql::Value& value, std::string* out) {
+  if (const auto* integer = std::get_if<int64_t>(&value)) {
+    out->append(Text(R"({"type":"integer","value":")", *integer, "\"}"));
+  } else if (const auto* real = std::get_if<double>(&value)) {
+    out->append(R"({"type":"float","value":)");
+    AppendReal(*real, out);
+    out->push_back('}');
+  } else if (const auto* text = std::get_if<std::string>(&value)) {
+    if (!IsUtf8(*text)) return AppendBlob(*text, out);
+    out->append(R"({"type":"text","value":)");
+    AppendText(*text, out);
+    out->push_back('}');
+  } else if (const auto* blob = std::get_if<sql::Blob>(&value)) {
+    AppendBlob(blob->bytes, out);
+  } else {
+    out->append(R"({"type":"null"})");
+  }
+}
+
+void AppendRow(const sql::Row& row, std::string* out) {
+  out->push_back('[');
+  for (size_t i = 0; i < row.size(); ++i) {
+    if (i > 0) out->push_back(',');
+    AppendValue(row[i], out);
+  }
+  out->push_back(']');
+}
+
+void AppendText(std::string_view text, std::string* out) {
+  if (NeedsNoEscape(text)) {
+    out->push_back('"');
+    out->append(text);
+    out->push_back('"');
+    return;
+  }
+  out->append(JsonText(Json(text)));
+}
+
+void AppendTextOrNull(std::string_view text, std::string* out) {
+  if (text.empty()) {
+    out->append("null");
+  } else {
+    AppendText(text, out);
+  }
+}
+
+}  // namespace sextant::hrana

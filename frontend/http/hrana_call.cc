@@ -1,0 +1,77 @@
+// See hrana_call.h.
+#include "frontend/http/hrana_call.h"
+
+#include <utility>
+
+#include "common/base/text.h"
+#include "frontend/hrana/values.h"
+
+namespace sextant::frontend {
+
+void HranaCall::Start() {
+  answer_->WhenGone([weak = weak_from_this(), session = stream_->session] {
+    const auto self = weak.lock();
+    if (self == nullptr) return;
+    self->is_client_gone_ = true;
+    session->Cancel();
+  });
+  RunNext();
+}
+
+void HranaCall::RunNext() {
+  if (turns_.fetch_add(1) > 0) return;  // the loop below goes on: no call within a call
+  const std::shared_ptr<HranaCall> self = shared_from_this();
+  do {
+    if (is_client_gone_) return;  // and the stream ends with this call
+    std::optional<sql::Request> next = Next();
+    if (!next.has_value()) return Finish();
+    stream_->session->Execute(*std::move(next), self, [self] { self->RunNext(); });
+  } while (turns_.fetch_sub(1) > 1);
+}
+
+void HranaCall::KeepStream(const std::string& baton) {
+  if (!stream_->state.is_closed) streams_.Put(baton, std::move(stream_));
+}
+
+std::string HranaCall::Head(const std::string& baton) {
+  std::string head = R"({"baton":)";
+  hrana::AppendTextOrNull(baton, &head);
+  return head + R"(,"base_url":null)";
+}
+
+void PipelineCall::Send(sql::Response response, std::function<void(bool)> sent) {
+  sent(pipeline_.Take(response));
+}
+
+void PipelineCall::Finish() {
+  const std::string baton = stream_->state.is_closed ? "" : StreamBook::NewBaton();
+  std::string body = Text(Head(baton), R"(,"results":)", pipeline_.TakeResults(), "}");
+  KeepStream(baton);
+  stream_.reset();
+  answer_->Send(200, std::move(body));
+}
+
+void CursorCall::Send(sql::Response response, std::function<void(bool)> sent) {
+  cursor_.Take(response);
+  WriteLines(std::move(sent));
+}
+
+void CursorCall::WriteLines(std::function<void(bool)> written) {
+  lines_ += cursor_.TakeLines();
+  if (lines_.empty()) return written(true);
+  answer_->Write(std::exchange(lines_, {}),
+                 [self = shared_from_this(), this, written = std::move(written)](bool is_written) {
+                   if (!is_written) is_client_gone_ = true;
+                   written(is_written);
+                 });
+}
+
+void CursorCall::Finish() {
+  WriteLines([this, self = shared_from_this()](bool is_written) {
+    if (!is_written) return;
+    KeepStream(baton_);
+    answer_->End();
+  });
+}
+
+}  // namespace sextant::frontend

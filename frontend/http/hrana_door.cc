@@ -1,0 +1,108 @@
+// See hrana_door.h.
+#include "frontend/http/hrana_door.h"
+
+#include <utility>
+
+#include "common/auth/authorization.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "compute-node/sql/sql_error.h"
+#include "frontend/hrana/errors.h"
+#include "frontend/hrana/request.h"
+#include "frontend/http/hrana_call.h"
+
+namespace sextant::frontend {
+namespace {
+
+constexpr char kPaths[] =
+    "there are GET /health, /v2 and /v3, POST /v2/pipeline, /v3/pipeline and /v3/cursor";
+
+void SendError(HttpAnswer& answer, int status, std::string_view message,
+               std::string_view code = hrana::kBadRequest) {
+  answer.Send(status, hrana::ErrorText(message, code));
+}
+
+void SendLoginError(HttpAnswer& answer, const absl::Status& why) {
+  SendError(answer, absl::IsResourceExhausted(why) ? 429 : 401, View(why.message()), "SQLITE_AUTH");
+}
+
+// Why there is no session: nothing was run.
+void SendUnserved(HttpAnswer& answer, const absl::Status& why) {
+  std::string body;
+  hrana::AppendError(sql::ErrorFromStatus(why, /*is_retriable=*/true), &body);
+  answer.Send(503, std::move(body));
+}
+
+}  // namespace
+
+HranaDoor::HranaDoor(SqlSessions* sessions, StreamBook::Clock::duration idle_limit,
+                     auth::Authenticator* authenticator)
+    : sessions_(*sessions), authenticator_(authenticator), streams_(idle_limit) {}
+
+void HranaDoor::Handle(HttpRequest request, std::shared_ptr<HttpAnswer> answer) {
+  const std::string& path = request.path;
+  const bool is_cursor = path == "/v3/cursor";
+  const bool is_post = is_cursor || path == "/v2/pipeline" || path == "/v3/pipeline";
+  const bool is_version = path == "/v2" || path == "/v3";
+  if (!is_post && !is_version && path != "/health") {
+    return SendError(*answer, 404, Text("nothing is at ", path, ": ", kPaths));
+  }
+  if (request.method != (is_post ? "POST" : "GET")) {
+    return SendError(*answer, 405, Text(path, " takes no ", request.method, ": ", kPaths));
+  }
+  // Any site that somebody visits could otherwise run SQL on a database that their machine reaches.
+  if (request.is_from_web_page) {
+    return SendError(*answer, 403,
+                     "web pages may not ask a database: ask it from a server's program");
+  }
+  if (is_post) return HandlePost(std::move(request), answer, is_cursor);
+  if (is_version) {
+    return answer->Send(200, Text(R"({"protocol":"hrana","version":)", path.substr(2), "}"));
+  }
+  const absl::Status serving = sessions_.CheckServing();
+  if (!serving.ok()) return SendUnserved(*answer, serving);
+  answer->Send(200, R"({"status":"ok"})");
+}
+
+void HranaDoor::HandlePost(HttpRequest request, const std::shared_ptr<HttpAnswer>& answer,
+                           bool is_cursor) {
+  absl::StatusOr<auth::Login> login = LogInByHeader(authenticator_, request.authorization);
+  if (absl::IsUnavailable(login.status())) return SendUnserved(*answer, login.status());
+  if (!login.ok()) return SendLoginError(*answer, login.status());
+  absl::StatusOr<hrana::Body> body =
+      is_cursor ? hrana::ParseCursor(request.body) : hrana::ParsePipeline(request.body);
+  if (!body.ok()) return SendError(*answer, 400, View(body.status().message()));
+  std::string().swap(request.body);
+  auto stream = FindStream(body->baton, std::move(request.client), *std::move(login));
+  if (absl::IsNotFound(stream.status())) {
+    return SendError(*answer, 400, View(stream.status().message()), hrana::kStreamExpired);
+  }
+  if (!stream.ok()) return SendUnserved(*answer, stream.status());
+  if (is_cursor) {
+    std::make_shared<CursorCall>(std::move(body->requests[0].steps), &streams_, *std::move(stream),
+                                 answer)
+        ->Start();
+  } else {
+    std::make_shared<PipelineCall>(std::move(body->requests), &streams_, *std::move(stream), answer)
+        ->Start();
+  }
+}
+
+absl::StatusOr<std::unique_ptr<OpenStream>> HranaDoor::FindStream(const std::string& baton,
+                                                                  std::string client,
+                                                                  auth::Login login) {
+  if (baton.empty()) {
+    auto stream = std::make_unique<OpenStream>();
+    stream->user = login.user;
+    ASSIGN_OR_RETURN(stream->session, sessions_.Open(std::move(client), std::move(login)));
+    return stream;
+  }
+  ASSIGN_OR_RETURN(std::unique_ptr<OpenStream> stream, streams_.Take(baton));
+  if (stream->user != login.user) return absl::NotFoundError("the stream is another user's");
+  const absl::Status ended = stream->session->why_ended();
+  if (ended.ok()) return stream;
+  return absl::NotFoundError(
+      Text(ended.message(), "; the stream and its transaction are gone, begin it again"));
+}
+
+}  // namespace sextant::frontend

@@ -1,0 +1,38 @@
+// HranaDoor: libSQL's protocol over HTTP, versions 2 and 3 in JSON, on SQL sessions.
+//
+//   GET /health /v2 /v3    POST /v2/pipeline /v3/pipeline /v3/cursor
+#pragma once
+
+#include <chrono>
+#include <memory>
+
+#include "common/sql/sql_sessions.h"
+#include "frontend/http/http_server.h"
+#include "frontend/http/stream_book.h"
+
+namespace sextant::frontend {
+
+class HranaDoor final : public HttpHandler {
+ public:
+  // `sessions` and `authenticator` outlive it; where that is null, everybody may do everything. A
+  // stream ends when nobody has asked on it for `idle_limit`.
+  explicit HranaDoor(SqlSessions* sessions,
+                     StreamBook::Clock::duration idle_limit = std::chrono::minutes(1),
+                     auth::Authenticator* authenticator = nullptr);
+
+  void Handle(HttpRequest request, std::shared_ptr<HttpAnswer> answer) override;
+  void EverySecond() override { streams_.EndIdle(); }
+  size_t idle_streams() const { return streams_.size(); }
+
+ private:
+  void HandlePost(HttpRequest request, const std::shared_ptr<HttpAnswer>& answer, bool is_cursor);
+  // The stream of `baton`, or a new one.
+  absl::StatusOr<std::unique_ptr<OpenStream>> FindStream(const std::string& baton,
+                                                         std::string client, auth::Login login);
+
+  SqlSessions& sessions_;
+  auth::Authenticator* const authenticator_;
+  StreamBook streams_;
+};
+
+}  // namespace sextant::frontend

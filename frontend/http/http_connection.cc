@@ -1,0 +1,243 @@
+// See http_connection.h.
+#include "frontend/http/http_connection.h"
+
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <boost/asio/dispatch.hpp>
+#include <boost/asio/post.hpp>
+#include <boost/asio/write.hpp>
+#include <utility>
+
+#include "common/base/text.h"
+#include "frontend/event_loop.h"
+#include "frontend/hrana/errors.h"
+
+namespace sextant::frontend {
+
+namespace beast = boost::beast;
+namespace http = boost::beast::http;
+namespace net = boost::asio;
+
+namespace {
+
+constexpr size_t kMaxHeaderBytes = 16 << 10;
+// No page of another site can send it, for its browser asks first whether it may, and is told no.
+constexpr char kConsoleHeader[] = "X-Sextant-Console";
+// For a client that still sends what was refused, so that it sees why.
+constexpr auto kDrainLimit = std::chrono::seconds(2);
+
+// Clients of libSQL read this object, PlanetScale's reads the one in it.
+std::string ErrorBody(const std::string& message) {
+  const std::string text = hrana::ErrorText(message, hrana::kBadRequest);
+  return Text(text.substr(0, text.size() - 1), R"(,"error":)", text, "}");
+}
+
+std::string Whole(beast::string_view text) { return std::string(text.data(), text.size()); }
+
+}  // namespace
+
+HttpConnection::HttpConnection(net::ip::tcp::socket socket, HttpShared* shared)
+    : shared_(*shared), stream_(std::move(socket)) {
+  ++shared_.connections;
+}
+
+HttpConnection::~HttpConnection() { --shared_.connections; }
+
+void HttpConnection::Start() {
+  beast::error_code ignored;
+  stream_.tcp().socket().set_option(net::ip::tcp::no_delay(true), ignored);
+  net::dispatch(stream_.get_executor(), [self = shared_from_this()] {
+    if (self->shared_.tls == nullptr) return self->Greet();
+    self->stream_.tcp().expires_after(self->shared_.limits.body);
+    self->stream_.BeginTls(self->shared_.tls->context(), [self](Error error) {
+      if (!error) self->Greet();
+    });
+  });
+}
+
+void HttpConnection::Greet() {
+  if (shared_.connections <= shared_.limits.max_connections) return ReadHeader();
+  SendNow(503, ErrorBody(Text("too many connections: ", shared_.limits.max_connections,
+                              " are open; close some, then retry")));
+}
+
+void HttpConnection::ReadHeader() {
+  buffer_.shrink_to_fit();  // thousands of connections are idle here
+  parser_.emplace();
+  parser_->header_limit(kMaxHeaderBytes);
+  parser_->body_limit(shared_.limits.max_body_bytes);
+  stream_.tcp().expires_after(shared_.limits.idle);
+  http::async_read_header(
+      stream_, buffer_, *parser_,
+      [self = shared_from_this()](Error error, size_t) { self->OnHeader(error); });
+}
+
+void HttpConnection::OnHeader(Error error) {
+  if (error) return Refuse(error);
+  version_ = parser_->get().version();
+  stream_.tcp().expires_after(shared_.limits.body);
+  const bool is_waiting =
+      beast::iequals(parser_->get()[http::field::expect], "100-continue") && !parser_->is_done();
+  if (!is_waiting) return ReadBody();
+  static constexpr char kGoOn[] = "HTTP/1.1 100 Continue\r\n\r\n";
+  net::async_write(stream_, net::buffer(kGoOn, sizeof kGoOn - 1),
+                   [self = shared_from_this()](Error failed, size_t) {
+                     if (!failed) self->ReadBody();
+                   });
+}
+
+void HttpConnection::ReadBody() {
+  http::async_read(stream_, buffer_, *parser_,
+                   [self = shared_from_this()](Error error, size_t) { self->OnBody(error); });
+}
+
+void HttpConnection::OnBody(Error error) {
+  if (error) return Refuse(error);
+  auto request = parser_->release();
+  parser_.reset();
+  keeps_alive_ = request.keep_alive();
+  is_asking_ = true;
+  stream_.tcp().expires_never();
+  const std::string target = Whole(request.target());
+  const size_t question = std::min(target.find('?'), target.size());
+  HttpRequest ours{.method = Whole(request.method_string()),
+                   .path = target.substr(0, question),
+                   .query = question < target.size() ? target.substr(question + 1) : "",
+                   .body = std::move(request.body()),
+                   .client = PeerOf(stream_.tcp().socket()),
+                   .authorization = Whole(request[http::field::authorization]),
+                   .host = Whole(request[http::field::host]),
+                   .origin = Whole(request[http::field::origin]),
+                   .is_from_web_page = request.count(http::field::origin) > 0,
+                   .is_from_console = request.count(kConsoleHeader) > 0};
+  shared_.handler->Handle(std::move(ours), shared_from_this());
+}
+
+void HttpConnection::Refuse(Error error) {
+  keeps_alive_ = false;
+  if (error == http::error::body_limit) {
+    return SendNow(413, ErrorBody(Text("a request has at most ", shared_.limits.max_body_bytes,
+                                       " bytes: send the rest in others")));
+  }
+  if (error == http::error::header_limit) {
+    return SendNow(431, ErrorBody(Text("headers have at most ", kMaxHeaderBytes, " bytes")));
+  }
+  const bool is_gone = error == http::error::end_of_stream || error == http::error::partial_message;
+  const bool is_nonsense =
+      error.category() == http::make_error_code(http::error::bad_method).category();
+  if (is_gone || !is_nonsense) return;  // nobody is there; the socket closes with this object
+  SendNow(400, ErrorBody(Text("this is no HTTP request: ", error.message())));
+}
+
+void HttpConnection::Send(int status, std::string body, HttpHeaders headers) {
+  net::dispatch(stream_.get_executor(), [self = shared_from_this(), status, body = std::move(body),
+                                         headers = std::move(headers)]() mutable {
+    self->SendNow(status, std::move(body), headers);
+  });
+}
+
+void HttpConnection::SendNow(int status, std::string body, const HttpHeaders& headers) {
+  gone_ = nullptr;
+  response_.emplace(static_cast<http::status>(status), version_);
+  response_->set(http::field::content_type, "application/json");
+  for (const auto& [name, value] : headers) response_->set(name, value);
+  response_->keep_alive(keeps_alive_);
+  response_->body() = std::move(body);
+  response_->prepare_payload();
+  stream_.tcp().expires_after(shared_.limits.write);
+  http::async_write(stream_, *response_, [self = shared_from_this()](Error error, size_t) {
+    self->response_.reset();
+    self->OnAnswered(error);
+  });
+}
+
+void HttpConnection::Write(std::string part, std::function<void(bool)> written) {
+  net::dispatch(stream_.get_executor(), [self = shared_from_this(), part = std::move(part),
+                                         written = std::move(written)]() mutable {
+    self->WriteNow(std::move(part), std::move(written));
+  });
+}
+
+void HttpConnection::End() {
+  Write({}, [self = shared_from_this()](bool is_written) {
+    self->gone_ = nullptr;
+    self->serializer_.reset();
+    self->parts_.reset();
+    self->OnAnswered(is_written ? Error() : Error(net::error::broken_pipe));
+  });
+}
+
+// An empty part is the end.
+void HttpConnection::WriteNow(std::string part, std::function<void(bool)> written) {
+  if (!parts_.has_value()) {
+    parts_.emplace(http::status::ok, version_);
+    parts_->set(http::field::content_type, "application/json");
+    // HTTP/1.0 knows no chunks: there the connection's end is the end.
+    if (version_ < 11) keeps_alive_ = false;
+    parts_->chunked(version_ >= 11);
+    parts_->keep_alive(keeps_alive_);
+    serializer_.emplace(*parts_);
+  }
+  part_ = std::move(part);
+  parts_->body() = {part_.empty() ? nullptr : part_.data(), part_.size(), !part_.empty()};
+  stream_.tcp().expires_after(shared_.limits.write);
+  http::async_write(stream_, *serializer_,
+                    [self = shared_from_this(), written = std::move(written)](Error error, size_t) {
+                      self->stream_.tcp().expires_never();
+                      written(!error || error == http::error::need_buffer);
+                    });
+}
+
+void HttpConnection::OnAnswered(Error error) {
+  is_asking_ = false;
+  if (error) return;
+  if (keeps_alive_) return ReadHeader();
+  if (stream_.has_tls()) {
+    stream_.tcp().expires_after(kDrainLimit);
+    return stream_.EndTls([self = shared_from_this()](Error) {});
+  }
+  beast::error_code ignored;
+  stream_.tcp().socket().shutdown(net::ip::tcp::socket::shutdown_send, ignored);
+  stream_.tcp().expires_after(kDrainLimit);
+  Drain();
+}
+
+// Closing while something comes in would take the answer away from the client.
+void HttpConnection::Drain() {
+  buffer_.clear();
+  stream_.async_read_some(buffer_.prepare(kMaxHeaderBytes),
+                          [self = shared_from_this()](Error error, size_t) {
+                            if (!error) self->Drain();
+                          });
+}
+
+void HttpConnection::Abort() {
+  net::dispatch(stream_.get_executor(),
+                [self = shared_from_this()] { self->stream_.tcp().close(); });
+}
+
+void HttpConnection::WhenGone(std::function<void()> gone) {
+  net::dispatch(stream_.get_executor(), [self = shared_from_this(), gone = std::move(gone)] {
+    self->gone_ = gone;
+    self->WatchClient();
+  });
+}
+
+void HttpConnection::WatchClient() {
+  if (is_watching_) return;
+  is_watching_ = true;
+  stream_.tcp().socket().async_wait(
+      net::ip::tcp::socket::wait_read, [self = shared_from_this()](Error error) {
+        self->is_watching_ = false;
+        if (!self->is_asking_ || self->gone_ == nullptr) return;
+        char next = 0;
+        const ssize_t size =
+            ::recv(self->stream_.tcp().socket().native_handle(), &next, 1, MSG_PEEK | MSG_DONTWAIT);
+        const bool is_silent = size < 0 && (errno == EAGAIN || errno == EWOULDBLOCK);
+        if (!error && is_silent) return self->WatchClient();
+        if (size <= 0) std::exchange(self->gone_, nullptr)();
+      });
+}
+
+}  // namespace sextant::frontend

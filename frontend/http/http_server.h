@@ -1,0 +1,78 @@
+// HttpServer: HTTP/1.1 on an event loop of a few threads. A client that is slow, silent or gone
+// holds a socket and a little memory, never a thread, and is let go at a limit.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "frontend/tls/server_tls.h"
+
+namespace sextant::frontend {
+
+struct HttpRequest {
+  std::string method;  // "GET"
+  std::string path;    // without what follows a "?"
+  std::string query;   // that, without the "?"
+  std::string body;
+  std::string client;             // HOST:PORT, for people
+  std::string authorization;      // the header
+  std::string host;               // the header: what the client took this server for
+  std::string origin;             // the header
+  bool is_from_web_page = false;  // a browser sent it for a page of some web site: it has an origin
+  bool is_from_console = false;   // it has the header by which the console's page asks for changes
+};
+
+using HttpHeaders = std::vector<std::pair<std::string, std::string>>;
+
+// The way back of one request. All methods from any thread. Either Send, once; or Write any number
+// of times, each after the last one's `written`, and End.
+class HttpAnswer {
+ public:
+  virtual ~HttpAnswer() = default;
+  // `body`: JSON, unless the headers say something else.
+  virtual void Send(int status, std::string body, HttpHeaders headers = {}) = 0;
+  // `written`: with false if the client is gone; then nothing more is to be called.
+  virtual void Write(std::string part, std::function<void(bool)> written) = 0;
+  virtual void End() = 0;
+  // Gives up the connection.
+  virtual void Abort() = 0;
+  // Calls `gone` if the client leaves before it has its answer; at most once.
+  virtual void WhenGone(std::function<void()> gone) = 0;
+};
+
+struct HttpLimits {
+  size_t max_connections = 10'000;
+  size_t max_body_bytes = 32 << 20;
+  // How long a client may take for its next request's headers, for the body, and to take an answer
+  // or a part of one.
+  std::chrono::milliseconds idle = std::chrono::minutes(1);
+  std::chrono::milliseconds body = std::chrono::seconds(30);
+  std::chrono::milliseconds write = std::chrono::minutes(1);
+};
+
+// Called on threads of the event loop, which it must not block.
+class HttpHandler {
+ public:
+  virtual ~HttpHandler() = default;
+  virtual void Handle(HttpRequest request, std::shared_ptr<HttpAnswer> answer) = 0;
+  virtual void EverySecond() {}
+};
+
+class HttpServer {
+ public:
+  virtual ~HttpServer() = default;  // drops all connections; no answer may be used any more
+  // `listen`: HOST:PORT; port 0 picks a free one. `handler` and `tls` outlive the server; without
+  // `tls` it speaks plain HTTP. INVALID_ARGUMENT: it is not that. UNAVAILABLE: it cannot be bound.
+  static absl::StatusOr<std::unique_ptr<HttpServer>> Start(const std::string& listen,
+                                                           HttpHandler* handler,
+                                                           HttpLimits limits = {},
+                                                           ServerTls* tls = nullptr);
+  virtual const std::string& address() const = 0;  // as bound
+};
+
+}  // namespace sextant::frontend

@@ -1,0 +1,255 @@
+// See conversation.h.
+#include "frontend/mysql/conversation.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/base/text.h"
+#include "common/base/utf8.h"
+
+namespace sextant::mysql {
+namespace {
+
+enum Command : uint8_t {
+  kQuit = 1,
+  kInitDb = 2,
+  kQuery = 3,
+  kFieldList = 4,
+  kStatistics = 9,
+  kPing = 14,
+  kPrepare = 22,
+  kExecute = 23,
+  kSendLongData = 24,
+  kClose = 25,
+  kReset = 26,
+  kSetOption = 27,
+  kResetConnection = 31,
+};
+
+enum Status : uint16_t { kInTransaction = 1, kAutocommit = 2, kMoreResults = 8 };
+
+// Of one connection; a client that prepares anew each time and closes nothing meets them.
+constexpr size_t kMaxPrepared = 1024;
+constexpr size_t kMaxPreparedBytes = 32 << 20;
+constexpr size_t kMaxLongBytes = 64 << 20;
+
+Token Word(std::string_view text) { return {.has_space = true, .text = std::string(text)}; }
+
+MysqlError BadPacket(absl::string_view why) {
+  return {.number = 1835, .message = Text("malformed packet: ", why)};
+}
+
+}  // namespace
+
+Conversation::Conversation(Session session, bool takes_many)
+    : statements_(std::move(session), this), takes_many_(takes_many) {}
+
+void Conversation::Begin(std::string_view command, uint8_t number,
+                         const std::function<std::string()>& status) {
+  out_ = PacketWriter(number);
+  PacketReader packet(command);
+  const uint64_t kind = packet.Integer(1);
+  use_ = Use::kText;
+  switch (kind) {
+    case kQuit:
+      is_over_ = true;
+      return;
+    case kInitDb:
+      return AddNamed({Word("USE")}, packet.Rest());
+    case kQuery:
+      return statements_.AddText(packet.Rest(), takes_many_);
+    case kFieldList:
+      use_ = Use::kListFields;
+      return AddNamed({Word("SELECT"), Word("*"), Word("FROM")}, packet.TextToNul());
+    case kStatistics:
+      return out_.Add(status());
+    case kPing:
+      return Done(0, 0);
+    case kPrepare: {
+      const std::string_view text = packet.Rest();
+      use_ = Use::kPrepare;
+      bytes_ = text.size();
+      return statements_.AddText(text, /*takes_many=*/false, /*is_only_described=*/true);
+    }
+    case kExecute:
+      return Execute(packet);
+    case kSendLongData:
+      return KeepLongData(packet);
+    case kClose:
+      return Close(packet.Integer(4));
+    case kReset: {
+      const auto found = prepared_.find(packet.Integer(4));
+      if (found == prepared_.end())
+        return statements_.Fail({.number = 1243, .message = "unknown statement"});
+      found->second.notes.long_data.clear();
+      found->second.is_too_long = false;
+      return Done(0, 0);
+    }
+    case kSetOption:
+      takes_many_ = packet.Integer(2) == 0;
+      return End();
+    case kResetConnection:
+      return ResetConnection();
+    default:
+      return statements_.Fail(
+          {.number = 1047,
+           .state = "08S01",
+           .message = Text("command ", kind, " is not offered: connect anew instead")});
+  }
+}
+
+void Conversation::AddNamed(Tokens tokens, std::string_view name) {
+  if (!IsUtf8(name)) {
+    return statements_.Fail(ErrorOfText(absl::InvalidArgumentError("a name is no UTF-8")));
+  }
+  tokens.push_back({.kind = Token::kName, .has_space = true, .text = std::string(name)});
+  statements_.Add(tokens, {}, /*is_only_described=*/use_ == Use::kListFields);
+}
+
+void Conversation::Execute(PacketReader packet) {
+  const uint32_t id = packet.Integer(4);
+  packet.Integer(5);  // a cursor is not opened; the statement runs once
+  const auto found = prepared_.find(id);
+  if (found == prepared_.end()) {
+    return statements_.Fail(
+        {.number = 1243, .message = Text("there is no prepared statement ", id)});
+  }
+  Prepared& prepared = found->second;
+  if (std::exchange(prepared.is_too_long, false)) {
+    prepared.notes.long_data.clear();
+    return statements_.Fail(
+        {.number = 1153,
+         .state = "08S01",
+         .message = Text("values sent ahead have at most ", kMaxLongBytes, " bytes")});
+  }
+  auto values = ReadParameters(prepared.plan.sql.parameters, &packet, &prepared.notes);
+  if (!values.ok()) return statements_.Fail(BadPacket(values.status().message()));
+  use_ = Use::kBinary;
+  statements_.AddPrepared(prepared.plan, *std::move(values));
+}
+
+size_t Conversation::LongBytes() const {
+  size_t bytes = 0;
+  for (const auto& [id, prepared] : prepared_) {
+    for (const auto& [parameter, data] : prepared.notes.long_data) bytes += data.size();
+  }
+  return bytes;
+}
+
+// Never answered: what is wrong with it is said when the statement runs.
+void Conversation::KeepLongData(PacketReader packet) {
+  const auto found = prepared_.find(packet.Integer(4));
+  const size_t parameter = packet.Integer(2);
+  const std::string_view part = packet.Rest();
+  if (found == prepared_.end() || parameter >= found->second.plan.sql.parameters) return;
+  found->second.is_too_long |= LongBytes() + part.size() > kMaxLongBytes;
+  if (!found->second.is_too_long) found->second.notes.long_data[parameter].append(part);
+}
+
+void Conversation::Close(uint32_t statement) {
+  const auto found = prepared_.find(statement);
+  if (found == prepared_.end()) return;
+  prepared_bytes_ -= found->second.bytes;
+  prepared_.erase(found);
+}
+
+void Conversation::ResetConnection() {
+  prepared_.clear();
+  prepared_bytes_ = 0;
+  statements_.Reset();  // the session goes, with what was open
+  Done(0, 0);
+}
+
+// --- Answers
+
+void Conversation::Fail(const MysqlError& error) {
+  AppendError(error, out_.Begin());
+  out_.End();
+  is_over_ |= error.ends_connection;
+  rows_.reset();
+}
+
+void Conversation::Done(int64_t changes, int64_t insert_id) {
+  std::string* const packet = out_.Begin();
+  packet->push_back('\0');
+  AppendLength(changes, packet);
+  AppendLength(insert_id, packet);
+  AppendInteger(status(), 2, packet);
+  AppendInteger(0, 2, packet);
+  out_.End();
+}
+
+void Conversation::BeginRows(const std::vector<sql::Column>& columns,
+                             const std::vector<sql::Row>& first) {
+  rows_.emplace(columns, use_ == Use::kBinary);
+  rows_->WriteColumns(first, &out_);
+  End();
+}
+
+std::optional<MysqlError> Conversation::AddRow(const sql::Row& row) {
+  const absl::Status written = rows_->WriteRow(row, &out_);
+  if (written.ok()) return std::nullopt;
+  return MysqlError{.number = 1366, .message = std::string(written.message())};
+}
+
+void Conversation::EndRows() {
+  End();
+  rows_.reset();
+}
+
+void Conversation::End() {
+  std::string* const packet = out_.Begin();
+  packet->push_back('\xfe');
+  AppendInteger(0, 2, packet);
+  AppendInteger(status(), 2, packet);
+  out_.End();
+}
+
+// A driver that sees no transaction may leave ROLLBACK out.
+uint16_t Conversation::status() const {
+  return (statements_.is_in_transaction() ? kInTransaction : 0) |
+         (statements_.session().is_autocommit ? kAutocommit : 0) |
+         (statements_.has_more() ? kMoreResults : 0);
+}
+
+void Conversation::WriteColumns(const std::vector<sql::Column>& columns) {
+  for (const sql::Column& column : columns) {
+    std::string* const packet = out_.Begin();
+    AppendColumn(column.name, DeclaredType(column.declared_type), packet);
+    if (use_ == Use::kListFields) packet->push_back('\xfb');  // no default
+    out_.End();
+  }
+}
+
+void Conversation::Described(Plan plan, const std::vector<sql::Column>& columns) {
+  if (use_ == Use::kListFields) {
+    WriteColumns(columns);
+    return End();
+  }
+  if (prepared_.size() >= kMaxPrepared || prepared_bytes_ + bytes_ > kMaxPreparedBytes) {
+    return statements_.Fail(
+        {.number = 1461,
+         .state = "42000",
+         .message = Text("a connection keeps at most ", kMaxPrepared, " prepared statements, of ",
+                         kMaxPreparedBytes, " bytes together: close some")});
+  }
+  const size_t parameters = plan.sql.parameters;
+  prepared_bytes_ += bytes_;
+  prepared_[++last_prepared_] = {.plan = std::move(plan), .bytes = bytes_};
+  std::string* const packet = out_.Begin();
+  packet->push_back('\0');
+  AppendInteger(last_prepared_, 4, packet);
+  AppendInteger(columns.size(), 2, packet);
+  AppendInteger(parameters, 2, packet);
+  AppendInteger(0, 3, packet);
+  out_.End();
+  for (size_t i = 0; i < parameters; ++i) {
+    AppendColumn("?", ColumnType::kText, out_.Begin());
+    out_.End();
+  }
+  if (parameters > 0) End();
+  WriteColumns(columns);
+  if (!columns.empty()) End();
+}
+
+}  // namespace sextant::mysql

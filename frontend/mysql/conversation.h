@@ -1,0 +1,75 @@
+// Conversation: what a client of MySQL says after its login, and what it is answered, in packets.
+//
+// A machine without I/O. Whoever owns the connection hands it a command by Begin(), has its
+// statements() run, and sends TakeOutput(), at any time between.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "frontend/mysql/parameters.h"
+#include "frontend/mysql/rows.h"
+#include "frontend/mysql/statements.h"
+#include "frontend/mysql/wire.h"
+
+namespace sextant::mysql {
+
+class Conversation final : private Answers {
+ public:
+  // `takes_many`: several statements in a text, for which the client has asked at its login.
+  Conversation(Session session, bool takes_many);
+
+  // A command, without its packets' headers; the answer's are numbered from `number` on. `status`
+  // makes a line for people, if they ask for it.
+  void Begin(std::string_view command, uint8_t number, const std::function<std::string()>& status);
+  Statements& statements() { return statements_; }
+  std::string TakeOutput() { return out_.Take(); }
+  bool is_over() const { return is_over_; }  // close the connection once all is sent
+
+ private:
+  enum class Use { kText, kBinary, kPrepare, kListFields };
+  struct Prepared {
+    Plan plan;
+    size_t bytes = 0;  // of its text
+    ParameterNotes notes;
+    bool is_too_long = false;  // what was sent ahead
+  };
+
+  // --- Answers
+  void Fail(const MysqlError& error) override;
+  void Done(int64_t changes, int64_t insert_id) override;
+  void BeginRows(const std::vector<sql::Column>& columns,
+                 const std::vector<sql::Row>& first) override;
+  std::optional<MysqlError> AddRow(const sql::Row& row) override;
+  void EndRows() override;
+  void Described(Plan plan, const std::vector<sql::Column>& columns) override;
+
+  void AddNamed(Tokens tokens, std::string_view name);
+  void Execute(PacketReader packet);
+  void KeepLongData(PacketReader packet);
+  void Close(uint32_t statement);
+  void ResetConnection();
+  size_t LongBytes() const;
+  void WriteColumns(const std::vector<sql::Column>& columns);
+  void End();  // of columns, or rows
+  uint16_t status() const;
+
+  Statements statements_;
+  bool takes_many_;
+  std::map<uint32_t, Prepared> prepared_;
+  uint32_t last_prepared_ = 0;
+  size_t prepared_bytes_ = 0;
+
+  // Of the command under way:
+  PacketWriter out_;
+  Use use_ = Use::kText;
+  size_t bytes_ = 0;  // of its text
+  std::optional<RowWriter> rows_;
+  bool is_over_ = false;
+};
+
+}  // namespace sextant::mysql

@@ -1,0 +1,33 @@
+// Errors as MySQL's clients know them: a number, an SQLSTATE, a message.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "absl/status/status.h"
+#include "common/sql/types.h"
+
+namespace sextant::mysql {
+
+struct MysqlError {
+  uint16_t number = 0;
+  const char* state = "HY000";  // five characters; none before the greeting
+  std::string message = {};
+  bool ends_connection = false;
+};
+
+inline constexpr uint16_t kConflict = 1213;  // the transaction is rolled back: begin it again
+
+MysqlError ErrorOf(const sql::Error& error);
+// Of the dialect: see translate.h.
+MysqlError ErrorOfText(const absl::Status& why);
+// The node serves no SQL any more.
+MysqlError ShutdownError(std::string_view why, bool was_in_transaction);
+
+// The user is not let in, or no longer.
+MysqlError DeniedError(std::string_view why);
+
+// The payload of an ERR packet.
+void AppendError(const MysqlError& error, std::string* out);
+
+}  // namespace sextant::mysql

@@ -1,0 +1,51 @@
+// Login: MySQL's handshake, up to the first command.
+//
+// A machine without I/O: Greeting() is sent first, then each packet of the client's goes to Take().
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "common/auth/authenticator.h"
+#include "frontend/mysql/errors.h"
+#include "frontend/mysql/wire.h"
+
+namespace sextant::mysql {
+
+class LoginDialog {
+ public:
+  // `scramble`: 20 random bytes, none of them 0. `authenticator`: null: everybody may come in.
+  LoginDialog(auth::Authenticator* authenticator, uint32_t connection_id, std::string scramble,
+              bool has_tls);
+
+  enum class Step { kReadMore, kStartTls, kDone, kRefused };
+  std::string Greeting();
+  // `number`: of the packet. TakeOutput() is to be sent whatever comes of it.
+  Step Take(std::string_view packet, uint8_t number);
+  std::string TakeOutput() { return out_.Take(); }
+
+  // --- once it is done
+  const auth::Login& login() const { return login_; }
+  uint32_t connection_id() const { return connection_id_; }
+  const std::string& user() const { return user_; }  // as the client calls itself
+  bool takes_many() const;                           // statements in one text
+
+ private:
+  Step Judge(std::string_view reply);
+  Step Refuse(const MysqlError& error);
+
+  auth::Authenticator* const authenticator_;
+  const uint32_t connection_id_;
+  const std::string scramble_;
+  const bool has_tls_;
+  PacketWriter out_;
+  uint64_t capabilities_ = 0;
+  std::string user_, method_;
+  bool is_encrypted_ = false;  // from its first packet on
+  bool has_switched_ = false;  // to method_: the next packet is the reply alone
+  auth::Login login_;
+};
+
+}  // namespace sextant::mysql

@@ -1,0 +1,353 @@
+// See mysql_connection.h.
+#include "frontend/mysql/mysql_connection.h"
+
+#include <netinet/tcp.h>
+#include <openssl/rand.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <boost/asio/dispatch.hpp>
+#include <boost/asio/post.hpp>
+#include <boost/asio/write.hpp>
+#include <utility>
+
+#include "common/base/check.h"
+#include "common/base/text.h"
+#include "frontend/event_loop.h"
+
+namespace sextant::frontend {
+
+namespace net = boost::asio;
+
+namespace {
+
+// Read at once: little while nothing is known of what comes, for thousands are idle here.
+constexpr size_t kSmallRead = 1024, kLargeRead = 256 << 10;
+constexpr size_t kMaxLoginBytes = 64 << 10;
+// For a client that still sends what was refused, so that it sees why.
+constexpr auto kDrainTime = std::chrono::seconds(2);
+
+std::string NewScramble() {
+  std::string bytes(20, '\0');
+  SEXTANT_CHECK(RAND_bytes(reinterpret_cast<unsigned char*>(bytes.data()),
+                           static_cast<int>(bytes.size())) == 1)
+      << "no random numbers";
+  // Clients take them for text.
+  for (char& byte : bytes) byte = static_cast<char>('!' + static_cast<unsigned char>(byte) % 94);
+  return bytes;
+}
+
+// A client whose machine is gone says nothing: it is asked after a minute, and let go after half a
+// minute more.
+void KeepAlive(int socket) {
+  const std::pair<int, int> options[] = {{TCP_KEEPIDLE, 60}, {TCP_KEEPINTVL, 10}, {TCP_KEEPCNT, 3}};
+  const int on = 1;
+  ::setsockopt(socket, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
+  for (const auto& [name, value] : options) {
+    ::setsockopt(socket, IPPROTO_TCP, name, &value, sizeof value);
+  }
+}
+
+std::string ErrorPacket(const mysql::MysqlError& error, uint8_t number) {
+  mysql::PacketWriter out(number);
+  mysql::AppendError(error, out.Begin());
+  out.End();
+  return out.Take();
+}
+
+}  // namespace
+
+MysqlConnection::MysqlConnection(net::ip::tcp::socket socket, MysqlShared* shared)
+    : StatementRunner(shared->sessions, PeerOf(socket)),
+      shared_(*shared),
+      socket_(std::move(socket)) {
+  std::lock_guard lock(shared_.mutex);
+  shared_.connections.insert(this);
+}
+
+MysqlConnection::~MysqlConnection() {
+  std::lock_guard lock(shared_.mutex);
+  shared_.connections.erase(this);
+}
+
+// Held until they are let go of without the lock.
+std::vector<std::shared_ptr<MysqlConnection>> MysqlConnection::Those(MysqlShared* shared,
+                                                                     Clock::time_point late_at) {
+  std::vector<std::shared_ptr<MysqlConnection>> those;
+  std::lock_guard lock(shared->mutex);
+  for (MysqlConnection* connection : shared->connections) {
+    if (connection->deadline_.load() > late_at) continue;
+    if (auto held = connection->weak_from_this().lock()) those.push_back(std::move(held));
+  }
+  return those;
+}
+
+void MysqlConnection::EndLate(MysqlShared* shared) {
+  for (const auto& connection : Those(shared, Clock::now())) connection->Abort();
+}
+
+void MysqlConnection::EndRevoked(MysqlShared* shared) {
+  for (const auto& connection : Those(shared, Clock::time_point::max())) {
+    net::post(connection->socket_.get_executor(), [connection] { connection->CheckUser(); });
+  }
+}
+
+void MysqlConnection::Start() {
+  Error ignored;
+  socket_.set_option(net::ip::tcp::no_delay(true), ignored);
+  KeepAlive(socket_.native_handle());
+  Greet();
+}
+
+void MysqlConnection::Greet() {
+  const size_t most = shared_.options.limits.max_connections;
+  if (Connections() > most) {
+    const mysql::MysqlError error{
+        .number = 1040,
+        .state = "",
+        .message = Text("Too many connections: ", most, " are open; close some, then retry")};
+    return Write(ErrorPacket(error, 0), [self = shared_from_this()](bool) { self->Leave(); });
+  }
+  login_ = std::make_unique<mysql::LoginDialog>(shared_.options.authenticator, ++shared_.last_id,
+                                                NewScramble(), shared_.options.tls != nullptr);
+  Write(login_->Greeting(), [self = shared_from_this()](bool is_written) {
+    if (!is_written) return;
+    self->Limit(self->shared_.options.limits.login);
+    self->ReadMore();
+  });
+}
+
+// --- Packets
+
+void MysqlConnection::ReadMore() {
+  if (is_leaving_) return Drain();
+  const size_t most = login_ != nullptr ? kMaxLoginBytes : shared_.options.limits.max_packet_bytes;
+  const bool is_whole = TakePacket();
+  if (is_whole && packet_.size() <= most) return login_ != nullptr ? OnLogin() : OnCommand();
+  if (is_whole || packet_.size() + received_.size() + wanted_ > most + mysql::kHeaderBytes) {
+    const mysql::MysqlError error{
+        .number = 1153,
+        .state = "08S01",
+        .message = Text("a packet has at most ", most, " bytes: send the rest in others")};
+    is_idle_ = false;
+    return Write(ErrorPacket(error, number_ + 1),
+                 [self = shared_from_this()](bool) { self->Leave(); });
+  }
+  // Until TLS may have begun, nothing is read beyond the packet.
+  const size_t size = login_ != nullptr ? wanted_ : std::clamp(wanted_, kSmallRead, kLargeRead);
+  const size_t before = received_.size();
+  received_.resize(before + size);
+  const auto buffer = net::buffer(received_.data() + before, size);
+  auto done = [self = shared_from_this(), before](Error error, size_t bytes) {
+    self->received_.resize(before + bytes);
+    self->OnRead(error, bytes);
+  };
+  if (tls_ != nullptr) {
+    tls_->async_read_some(buffer, std::move(done));
+  } else {
+    socket_.async_read_some(buffer, std::move(done));
+  }
+}
+
+void MysqlConnection::OnRead(Error error, size_t bytes) {
+  if (error || bytes == 0) return EndSession();  // and the socket closes with this object
+  if (login_ == nullptr && !is_leaving_ && packet_.empty() && received_.size() == bytes) {
+    Limit(shared_.options.limits.read);  // it has begun
+  }
+  ReadMore();
+}
+
+bool MysqlConnection::TakePacket() {
+  for (;;) {
+    wanted_ = mysql::kHeaderBytes - std::min(received_.size(), mysql::kHeaderBytes);
+    if (wanted_ > 0) return false;
+    mysql::PacketReader header(received_);
+    const size_t size = header.Integer(3);
+    number_ = header.Integer(1);
+    const size_t whole = mysql::kHeaderBytes + size;
+    if (received_.size() < whole) {
+      wanted_ = whole - received_.size();
+      return false;
+    }
+    packet_.append(received_, mysql::kHeaderBytes, size);
+    received_.erase(0, whole);
+    if (size < mysql::kMaxPartBytes) return true;
+  }
+}
+
+void MysqlConnection::Write(std::string bytes, Written written) {
+  net::dispatch(socket_.get_executor(), [self = shared_from_this(), bytes = std::move(bytes),
+                                         written = std::move(written)]() mutable {
+    self->WriteNow(std::move(bytes), std::move(written));
+  });
+}
+
+void MysqlConnection::WriteNow(std::string bytes, Written written) {
+  // Most answers find room at once.
+  size_t sent = 0;
+  if (tls_ == nullptr) {
+    const ssize_t size =
+        ::send(socket_.native_handle(), bytes.data(), bytes.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+    sent = static_cast<size_t>(std::max<ssize_t>(size, 0));
+    if (sent == bytes.size()) return written(true);
+  }
+  sending_ = std::move(bytes);
+  Limit(shared_.options.limits.write);
+  auto done = [self = shared_from_this(), written = std::move(written)](Error error, size_t) {
+    self->deadline_ = Clock::time_point::max();
+    std::string().swap(self->sending_);
+    written(!error);
+  };
+  const auto rest = net::buffer(sending_) + sent;
+  if (tls_ != nullptr) {
+    net::async_write(*tls_, rest, std::move(done));
+  } else {
+    net::async_write(socket_, rest, std::move(done));
+  }
+}
+
+// --- Login
+
+void MysqlConnection::OnLogin() {
+  using Step = mysql::LoginDialog::Step;
+  const Step step = login_->Take(packet_, number_);
+  packet_.clear();
+  if (step == Step::kStartTls) return StartTls();
+  Write(login_->TakeOutput(), [self = shared_from_this(), this, step](bool is_written) {
+    if (!is_written) return;
+    if (step == Step::kRefused) return Leave();
+    if (step == Step::kReadMore) {
+      Limit(shared_.options.limits.login);
+      return ReadMore();
+    }
+    conversation_.emplace(
+        mysql::Session{.connection_id = login_->connection_id(), .user = login_->user()},
+        login_->takes_many());
+    user_ = login_->login();
+    login_ = nullptr;
+    CheckUser();  // who may be out since the login was judged
+    AwaitCommand();
+  });
+}
+
+// The SQL session ends by itself; a statement that runs is answered first.
+void MysqlConnection::CheckUser() {
+  auth::Authenticator* const authenticator = shared_.options.authenticator;
+  if (authenticator == nullptr || !conversation_.has_value() || is_leaving_) return;
+  why_revoked_ = authenticator->Check(user_);
+  if (is_idle_ && !why_revoked_.ok()) LeaveRevoked();
+}
+
+// Says why as if it were the answer to the next command, which may be on its way.
+void MysqlConnection::LeaveRevoked() {
+  is_leaving_ = true;
+  Write(ErrorPacket(mysql::DeniedError(View(why_revoked_.message())), 1),
+        [self = shared_from_this()](bool) { self->Leave(); });
+}
+
+void MysqlConnection::StartTls() {
+  if (tls_ != nullptr) return;  // asked for twice: no client does
+  tls_context_ = shared_.options.tls();
+  tls_ = std::make_unique<net::ssl::stream<net::ip::tcp::socket&>>(socket_, *tls_context_);
+  tls_->async_handshake(net::ssl::stream_base::server, [self = shared_from_this()](Error error) {
+    if (!error) self->ReadMore();
+  });
+}
+
+// --- Commands
+
+void MysqlConnection::AwaitCommand() {
+  std::string().swap(packet_);
+  if (!why_revoked_.ok()) return LeaveRevoked();
+  is_idle_ = true;
+  if (received_.empty()) {
+    Limit(shared_.options.limits.idle);
+    return ReadMore();
+  }
+  // A client that sends ahead: its next command is no part of this one's call.
+  Limit(shared_.options.limits.read);
+  net::post(socket_.get_executor(), [self = shared_from_this()] { self->ReadMore(); });
+}
+
+void MysqlConnection::OnCommand() {
+  is_idle_ = false;
+  deadline_ = Clock::time_point::max();
+  is_busy_ = true;
+  conversation_->Begin(packet_, number_ + 1, [this] {
+    const auto uptime =
+        std::chrono::duration_cast<std::chrono::seconds>(Clock::now() - shared_.start);
+    return Text("Uptime: ", uptime.count(), "  Connections: ", Connections());
+  });
+  RunNext();
+  WatchClient();
+}
+
+size_t MysqlConnection::Connections() const {
+  std::lock_guard lock(shared_.mutex);
+  return shared_.connections.size();
+}
+
+void MysqlConnection::Send(sql::Response response, std::function<void(bool)> sent) {
+  const bool goes_on = statements().Take(response);
+  if (!goes_on || response.is_last) return sent(goes_on);
+  Write(conversation_->TakeOutput(),
+        [this, self = shared_from_this(), sent = std::move(sent)](bool is_written) {
+          if (!is_written) is_gone_ = true;
+          sent(is_written);
+        });
+}
+
+void MysqlConnection::OnAllRun() {
+  if (is_gone_) return;  // the connection ends with its last callback
+  const bool is_over = conversation_->is_over();
+  is_busy_ = false;
+  Write(conversation_->TakeOutput(), [self = shared_from_this(), is_over](bool is_written) {
+    if (!is_written || is_over) {
+      self->EndSession();
+      return self->Leave();
+    }
+    self->AwaitCommand();
+  });
+}
+
+void MysqlConnection::Abort() {
+  is_gone_ = true;
+  net::dispatch(socket_.get_executor(), [self = shared_from_this()] {
+    Error ignored;
+    self->socket_.close(ignored);
+  });
+}
+
+// While SQL runs: whoever leaves wants no answer.
+void MysqlConnection::WatchClient() {
+  if (is_watching_ || !is_busy_) return;
+  is_watching_ = true;
+  socket_.async_wait(
+      net::ip::tcp::socket::wait_read, [self = shared_from_this(), this](Error error) {
+        is_watching_ = false;
+        if (!is_busy_) return;
+        char next = 0;
+        const ssize_t size = ::recv(socket_.native_handle(), &next, 1, MSG_PEEK | MSG_DONTWAIT);
+        const bool is_silent = size < 0 && (errno == EAGAIN || errno == EWOULDBLOCK);
+        if (!error && is_silent) return WatchClient();
+        if (size > 0) return;
+        GiveUp();
+      });
+}
+
+void MysqlConnection::Leave() {
+  Error ignored;
+  socket_.shutdown(net::ip::tcp::socket::shutdown_send, ignored);
+  Limit(kDrainTime);
+  if (!is_idle_) Drain();  // else a read is under way, which goes on so
+}
+
+// Closing while something comes in would take the answer away from the client.
+void MysqlConnection::Drain() {
+  received_.resize(kSmallRead);
+  socket_.async_read_some(net::buffer(received_), [self = shared_from_this()](Error error, size_t) {
+    if (!error) self->Drain();
+  });
+}
+
+}  // namespace sextant::frontend

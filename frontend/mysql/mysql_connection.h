@@ -1,0 +1,105 @@
+// MysqlConnection: one client's connection. Internal to frontend/mysql.
+//
+// The socket is touched on its thread of the event loop alone. A command is in that thread's hand
+// until SQL runs.
+#pragma once
+
+#include <atomic>
+#include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/ssl/stream.hpp>
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "frontend/mysql/conversation.h"
+#include "frontend/mysql/login.h"
+#include "frontend/mysql/mysql_server.h"
+#include "frontend/mysql/statement_runner.h"
+
+namespace sextant::frontend {
+
+class MysqlConnection;
+
+// What all connections of a server share.
+struct MysqlShared {
+  SqlSessions* sessions;
+  MysqlOptions options;
+  std::chrono::steady_clock::time_point start = std::chrono::steady_clock::now();
+  std::atomic<uint32_t> last_id{0};
+  std::mutex mutex;  // of what follows
+  std::set<MysqlConnection*> connections;
+};
+
+class MysqlConnection final : public StatementRunner,
+                              public std::enable_shared_from_this<MysqlConnection> {
+ public:
+  MysqlConnection(boost::asio::ip::tcp::socket socket, MysqlShared* shared);
+  ~MysqlConnection() override;
+
+  void Start();
+  // Drops those whose time is over; to be called now and then. One look at all of them costs less
+  // than a timer for every packet.
+  static void EndLate(MysqlShared* shared);
+  static void EndRevoked(MysqlShared* shared);
+
+  // --- ResponseSink
+  void Send(sql::Response response, std::function<void(bool)> sent) override;
+  void Abort() override;
+
+ private:
+  using Error = boost::system::error_code;
+  using Written = std::function<void(bool)>;
+  using Clock = std::chrono::steady_clock;
+
+  // Of the server, those that were to be ready before `late_at`.
+  static std::vector<std::shared_ptr<MysqlConnection>> Those(MysqlShared* shared,
+                                                             Clock::time_point late_at);
+  void Greet();
+  void ReadMore();
+  void OnRead(Error error, size_t bytes);
+  // Takes the next packet off received_, if all of it is there. False: more must be read.
+  bool TakePacket();
+  void OnLogin();
+  void CheckUser();
+  void LeaveRevoked();
+  void StartTls();
+  void OnCommand();
+  mysql::Statements& statements() override { return conversation_->statements(); }
+  std::shared_ptr<StatementRunner> Self() override { return shared_from_this(); }
+  void OnAllRun() override;
+  size_t Connections() const;  // of the server
+  void AwaitCommand();
+  void Write(std::string bytes, Written written);  // from any thread
+  void WriteNow(std::string bytes, Written written);
+  void Limit(std::chrono::milliseconds time) { deadline_ = Clock::now() + time; }
+  void WatchClient();
+  void Leave();
+  void Drain();
+
+  MysqlShared& shared_;
+  boost::asio::ip::tcp::socket socket_;
+  std::atomic<Clock::time_point> deadline_{Clock::time_point::max()};
+  std::unique_ptr<boost::asio::ssl::stream<boost::asio::ip::tcp::socket&>> tls_;
+  std::shared_ptr<boost::asio::ssl::context> tls_context_;  // of tls_
+
+  std::string received_;  // not yet taken
+  std::string packet_;    // all parts of one
+  uint8_t number_ = 0;    // of its last part
+  size_t wanted_ = 0;     // bytes that are missing, at least
+  std::string sending_;
+
+  std::unique_ptr<mysql::LoginDialog> login_;  // until it is done
+  absl::Status why_revoked_;                   // OK: it is not
+  bool is_idle_ = false;                       // the next command is read, or waited for
+  bool is_leaving_ = false;                    // what comes is no command any more
+  std::optional<mysql::Conversation> conversation_;
+  std::atomic<bool> is_busy_{false};
+  bool is_watching_ = false;
+};
+
+}  // namespace sextant::frontend

@@ -1,0 +1,98 @@
+// See message.h.
+#include "frontend/planetscale/message.h"
+
+#include <nlohmann/json.hpp>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_split.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/json/json_text.h"
+#include "frontend/hrana/values.h"
+
+namespace sextant::planetscale {
+namespace {
+
+using Json = nlohmann::json;
+
+constexpr char kOpen = '@', kLost = '!';
+
+// Vitess's names of what MySQL has numbers for.
+constexpr std::pair<uint16_t, std::string_view> kCodes[] = {{1040, "RESOURCE_EXHAUSTED"},
+                                                            {1041, "RESOURCE_EXHAUSTED"},
+                                                            {1045, "UNAUTHENTICATED"},
+                                                            {1053, "UNAVAILABLE"},
+                                                            {1062, "ALREADY_EXISTS"},
+                                                            {1114, "RESOURCE_EXHAUSTED"},
+                                                            {1142, "PERMISSION_DENIED"},
+                                                            {1146, "NOT_FOUND"},
+                                                            {1153, "RESOURCE_EXHAUSTED"},
+                                                            {1180, "UNKNOWN"},
+                                                            {1205, "DEADLINE_EXCEEDED"},
+                                                            {1213, "ABORTED"},
+                                                            {1235, "UNIMPLEMENTED"},
+                                                            {1290, "FAILED_PRECONDITION"},
+                                                            {1317, "CANCELED"}};
+
+std::string_view CodeOf(uint16_t number) {
+  for (const auto& [known, code] : kCodes) {
+    if (known == number) return code;
+  }
+  return "INVALID_ARGUMENT";
+}
+
+absl::Status NoToken() {
+  return absl::InvalidArgumentError(
+      "\"session\" is none of this database: send null, or what the last answer had");
+}
+
+}  // namespace
+
+std::string TokenText(const SessionToken& token) {
+  std::string text = Text(token.settings.is_autocommit ? 1 : 0, ".", token.settings.last_insert_id,
+                          ".", token.settings.row_count, ".");
+  if (!token.open.empty()) return text + kOpen + token.open;
+  return token.lost.empty() ? text : text + kLost + token.lost;
+}
+
+absl::StatusOr<SessionToken> ParseToken(std::string_view text) {
+  const std::vector<std::string> parts =
+      absl::StrSplit(absl::string_view(text.data(), text.size()), absl::MaxSplits('.', 3));
+  SessionToken token;
+  const bool is_good = parts.size() == 4 && (parts[0] == "0" || parts[0] == "1") &&
+                       absl::SimpleAtoi(parts[1], &token.settings.last_insert_id) &&
+                       absl::SimpleAtoi(parts[2], &token.settings.row_count);
+  if (!is_good) return NoToken();
+  token.settings.is_autocommit = parts[0] == "1";
+  const std::string& rest = parts[3];
+  if (rest.empty()) return token;
+  if (rest.size() == 1 || (rest[0] != kOpen && rest[0] != kLost)) return NoToken();
+  (rest[0] == kOpen ? token.open : token.lost) = rest.substr(1);
+  return token;
+}
+
+absl::StatusOr<ExecuteCall> ParseExecute(std::string_view body) {
+  const Json json = TryParseJson(body);
+  if (!json.is_object()) return absl::InvalidArgumentError("the body is no object of JSON");
+  const auto query = json.find("query");
+  if (query == json.end() || !query->is_string()) {
+    return absl::InvalidArgumentError("\"query\" is a string: the statement");
+  }
+  ExecuteCall call{.query = query->get<std::string>()};
+  const auto session = json.find("session");
+  if (session == json.end() || session->is_null()) return call;
+  if (!session->is_string()) return NoToken();
+  ASSIGN_OR_RETURN(call.session, ParseToken(session->get<std::string>()));
+  return call;
+}
+
+std::string ErrorText(const mysql::MysqlError& error) {
+  std::string text = Text(R"({"code":")", CodeOf(error.number), R"(","message":)");
+  hrana::AppendText(Text(error.message, " (errno ", error.number, ") (sqlstate ", error.state, ")"),
+                    &text);
+  return text + "}";
+}
+
+}  // namespace sextant::planetscale

@@ -1,0 +1,154 @@
+// See planetscale_door.h.
+#include "frontend/planetscale/planetscale_door.h"
+
+#include <utility>
+
+#include "common/auth/authorization.h"
+#include "common/base/text.h"
+#include "frontend/hrana/values.h"
+#include "frontend/http/stream_book.h"
+
+namespace sextant::frontend {
+namespace {
+
+using Clock = DialogueBook::Clock;
+using planetscale::SessionToken;
+
+constexpr std::string_view kService = "/psdb.v1alpha1.Database/";
+
+void SendMysqlError(HttpAnswer& answer, int status, const mysql::MysqlError& error) {
+  answer.Send(status, Text(R"({"error":)", planetscale::ErrorText(error), "}"));
+}
+
+void SendMysqlLoginError(HttpAnswer& answer, const absl::Status& why) {
+  const std::string_view message = View(why.message());
+  if (absl::IsUnavailable(why)) {
+    return SendMysqlError(answer, 503, mysql::ShutdownError(message, /*was_in_transaction=*/false));
+  }
+  SendMysqlError(answer, absl::IsResourceExhausted(why) ? 429 : 401, mysql::DeniedError(message));
+}
+
+std::string SessionField(const SessionToken& token) {
+  std::string text = R"("session":)";
+  hrana::AppendText(planetscale::TokenText(token), &text);
+  return text;
+}
+
+// A user finds only what is their own.
+std::string NameInBook(const std::string& user, const std::string& open) {
+  return Text(user, " ", open);
+}
+
+}  // namespace
+
+struct PlanetscaleDoor::Call {
+  planetscale::ExecuteCall asked;
+  std::string client;
+  auth::Login login;
+  std::shared_ptr<HttpAnswer> answer;
+  Clock::time_point begin = Clock::now();
+  std::string open = {};  // as the session it came with, if that is still there
+};
+
+PlanetscaleDoor::PlanetscaleDoor(SqlSessions* sessions, HttpHandler* others,
+                                 auth::Authenticator* authenticator, Clock::duration idle_limit)
+    : sessions_(*sessions),
+      others_(*others),
+      authenticator_(authenticator),
+      why_gone_(Text("the transaction is gone: one ends after ",
+                     std::chrono::duration_cast<std::chrono::seconds>(idle_limit).count(),
+                     " s without a statement, with its node, and with a client that does not "
+                     "wait for its answer")),
+      book_(idle_limit) {}
+
+void PlanetscaleDoor::EverySecond() {
+  book_.EndIdle();
+  others_.EverySecond();
+}
+
+void PlanetscaleDoor::Handle(HttpRequest request, std::shared_ptr<HttpAnswer> answer) {
+  const std::string_view path = request.path;
+  if (!path.starts_with(kService)) return others_.Handle(std::move(request), std::move(answer));
+  const std::string_view method = path.substr(kService.size());
+  if ((method != "Execute" && method != "CreateSession") || request.method != "POST") {
+    return SendMysqlError(
+        *answer, 404,
+        {.number = 1047,
+         .state = "08S01",
+         .message = Text("there are POST ", kService, "Execute and CreateSession")});
+  }
+  // Any site that somebody visits could otherwise run SQL on a database that their machine reaches.
+  if (request.is_from_web_page) {
+    return SendMysqlError(
+        *answer, 403, mysql::DeniedError("web pages may not ask a database: ask it from a server"));
+  }
+  absl::StatusOr<auth::Login> login = LogInByHeader(authenticator_, request.authorization);
+  if (!login.ok()) return SendMysqlLoginError(*answer, login.status());
+  if (method == "Execute") return Execute(std::move(request), *std::move(login), std::move(answer));
+  answer->Send(200, Text("{", SessionField({}), "}"));
+}
+
+void PlanetscaleDoor::Execute(HttpRequest request, auth::Login login,
+                              std::shared_ptr<HttpAnswer> answer) {
+  absl::StatusOr<planetscale::ExecuteCall> asked = planetscale::ParseExecute(request.body);
+  if (!asked.ok()) {
+    return SendMysqlError(*answer, 400,
+                          {.number = 1835, .message = std::string(View(asked.status().message()))});
+  }
+  const std::string open = asked->session.open;
+  const std::string name = NameInBook(login.user, open);
+  const auto call = std::make_shared<Call>(
+      Call{*std::move(asked), std::move(request.client), std::move(login), std::move(answer)});
+  if (open.empty()) return Run(call, nullptr);
+  const bool has_turn = book_.Take(
+      name, [this, call](std::shared_ptr<Dialogue> dialogue) { Run(call, std::move(dialogue)); });
+  if (has_turn) return;
+  SendMysqlError(
+      *call->answer, 429,
+      {.number = 1041, .message = "too many statements wait for this transaction: await some"});
+}
+
+void PlanetscaleDoor::Run(const std::shared_ptr<Call>& call, std::shared_ptr<Dialogue> dialogue) {
+  if (dialogue == nullptr) {
+    const SessionToken& token = call->asked.session;
+    mysql::Session settings = token.settings;
+    settings.user = call->login.user;
+    dialogue = std::make_shared<Dialogue>(&sessions_, call->client, call->login, settings);
+    if (!token.lost.empty()) dialogue->statements().Lose({token.lost});
+    if (!token.open.empty()) dialogue->statements().Lose({why_gone_, /*may_be_committed=*/true});
+  } else {
+    call->open = call->asked.session.open;
+  }
+  dialogue->Run(call->asked.query, call->answer.get(),
+                [this, call, open = dialogue.get()](const std::string& result) {
+                  Answer(*call, open->shared_from_this(), result);
+                });
+}
+
+void PlanetscaleDoor::Answer(const Call& call, std::shared_ptr<Dialogue> dialogue,
+                             const std::string& result) {
+  const mysql::Statements& statements = dialogue->statements();
+  SessionToken token{.settings = statements.session()};
+  const bool is_open = statements.keeps_session();
+  if (is_open) {
+    token.open = call.open.empty() ? StreamBook::NewBaton() : call.open;
+  } else if (statements.lost().has_value()) {
+    // What is unknown here stays so.
+    const bool is_unknown = statements.lost()->may_be_committed;
+    (is_unknown ? token.open : token.lost) =
+        is_unknown ? call.asked.session.open : statements.lost()->why;
+  }
+  const std::chrono::duration<double> time = Clock::now() - call.begin;
+  const std::string body =
+      Text("{", SessionField(token), R"(,"timing":)", time.count(), ",", result, "}");
+  // Before the client may ask again.
+  std::function<void()> next;
+  if (is_open || !call.open.empty()) {
+    const std::string& open = is_open ? token.open : call.open;
+    next = book_.Put(NameInBook(call.login.user, open), is_open ? std::move(dialogue) : nullptr);
+  }
+  call.answer->Send(200, body);
+  if (next != nullptr) next();
+}
+
+}  // namespace sextant::frontend

@@ -1,0 +1,42 @@
+// PlanetscaleDoor: PlanetScale's API over HTTP, on SQL sessions, with the rules of frontend/mysql.
+//
+//   POST /psdb.v1alpha1.Database/Execute /psdb.v1alpha1.Database/CreateSession
+#pragma once
+
+#include <chrono>
+#include <memory>
+
+#include "common/sql/sql_sessions.h"
+#include "frontend/http/http_server.h"
+#include "frontend/planetscale/dialogue.h"
+
+namespace sextant::frontend {
+
+class PlanetscaleDoor final : public HttpHandler {
+ public:
+  // `sessions`, `authenticator` and `others` outlive it; where `authenticator` is null, everybody
+  // may do everything. `others`: gets all other paths. What a client has open ends when it has not
+  // asked for `idle_limit`.
+  PlanetscaleDoor(SqlSessions* sessions, HttpHandler* others,
+                  auth::Authenticator* authenticator = nullptr,
+                  DialogueBook::Clock::duration idle_limit = std::chrono::minutes(1));
+
+  void Handle(HttpRequest request, std::shared_ptr<HttpAnswer> answer) override;
+  void EverySecond() override;
+  size_t open_dialogues() const { return book_.size(); }
+
+ private:
+  struct Call;
+  void Execute(HttpRequest request, auth::Login login, std::shared_ptr<HttpAnswer> answer);
+  // `dialogue`: what the call's session has open; null: it is gone.
+  void Run(const std::shared_ptr<Call>& call, std::shared_ptr<Dialogue> dialogue);
+  void Answer(const Call& call, std::shared_ptr<Dialogue> dialogue, const std::string& result);
+
+  SqlSessions& sessions_;
+  HttpHandler& others_;
+  auth::Authenticator* const authenticator_;
+  const std::string why_gone_;
+  DialogueBook book_;
+};
+
+}  // namespace sextant::frontend

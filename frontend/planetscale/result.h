@@ -1,0 +1,37 @@
+// Result: what comes of one statement, as PlanetScale's clients read it.
+//
+// A row is the lengths of its values and one text of all of them. Columns have types by Vitess's
+// names, and the client casts by them: so they are chosen when all rows are there.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "frontend/mysql/statements.h"
+
+namespace sextant::planetscale {
+
+inline constexpr size_t kMaxAnswerBytes = 16 << 20;  // about
+
+class Result final : public mysql::Answers {
+ public:
+  // "result":{...} or "error":{...}
+  std::string Take() { return std::exchange(text_, {}); }
+
+  // --- Answers
+  void Fail(const mysql::MysqlError& error) override;
+  void Done(int64_t changes, int64_t insert_id) override;
+  void BeginRows(const std::vector<sql::Column>& columns,
+                 const std::vector<sql::Row>& first) override;
+  std::optional<mysql::MysqlError> AddRow(const sql::Row& row) override;
+  void EndRows() override;
+  void Described(mysql::Plan, const std::vector<sql::Column>&) override {}  // nobody asks
+
+ private:
+  std::string text_;
+  std::vector<sql::Column> columns_;
+  std::vector<sql::Row> rows_;
+  size_t bytes_ = 0;  // of rows_, once they are written
+};
+
+}  // namespace sextant::planetscale

@@ -1,0 +1,10 @@
+# For tests and benchmarks only; nothing that ships links it.
+sextant_library(sextant_testing SOURCES record_chain.cc DEPS sextant_base)
+sextant_library(sextant_store_memory SOURCES memory_store.cc DEPS sextant_store_codec Threads::Threads)
+sextant_library(sextant_fault_injection_env SOURCES fault_injection_env.cc DEPS sextant_store_rocksdb)
+sextant_library(sextant_sql_testing SOURCES sql/memory_volume.cc sql/recording_vfs.cc DEPS sextant_sql sextant_base)
+sextant_library(sextant_binlog_testing SOURCES binlog/database_digest.cc DEPS sextant_binlog_engine)
+add_subdirectory(embedded)
+
+sextant_test(support_test WHOLE SOURCES memory_store_test.cc record_chain_test.cc
+             DEPS sextant_store_memory sextant_testing)

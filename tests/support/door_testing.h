@@ -1,0 +1,69 @@
+// DoorTest: a door on loopback, with SQL on a volume in memory behind it. SqlBehindDoors: without
+// the door.
+#pragma once
+
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <memory>
+#include <utility>
+
+#include "compute-node/service/door_sessions.h"
+#include "tests/support/sql/memory_volume.h"
+
+namespace sextant::frontend {
+
+inline constexpr std::chrono::seconds kPatience(60);  // of a slow machine
+
+class SqlBehindDoors : public ::testing::Test {
+ protected:
+  // Statements run from here on.
+  void Open(const sql::SqlOptions& options = {
+                .threads = 2, .max_sessions = 8, .default_timeout = absl::Minutes(1)}) {
+    executor_ = std::make_unique<sql::SqlExecutor>(&volume_, &tickets_, options);
+    service_.Attach(executor_.get());
+  }
+  // As in a failover. Before the end of a server: what SQL runs holds its connections, also once it
+  // has answered.
+  void Close() {
+    if (executor_ == nullptr) return;
+    const absl::Status why = absl::UnavailableError("another node is the writer now");
+    service_.Detach(why);
+    executor_->CloseSessions(why);
+    service_.AwaitUnused(absl::Seconds(2));
+    executor_.reset();
+  }
+  void TearDown() override { Close(); }
+
+  sql::MemoryVolume volume_;
+  compute::WriteTicketQueue tickets_;
+  server::SqlService service_;
+  server::DoorSessions sessions_{&service_};
+  std::unique_ptr<sql::SqlExecutor> executor_;
+};
+
+template <typename Server>
+class DoorTest : public SqlBehindDoors {
+ protected:
+  void TearDown() override { End(); }
+  // In place of the one before. `options`: as Server::Start takes them after the address.
+  template <typename... Options>
+  void Listen(Options&&... options) {
+    const bool has_sql = executor_ != nullptr;
+    End();
+    auto server = Server::Start("127.0.0.1:0", std::forward<Options>(options)...);
+    ASSERT_TRUE(server.ok()) << server.status();
+    server_ = *std::move(server);
+    if (has_sql) Open();
+  }
+
+  std::unique_ptr<Server> server_;
+
+ private:
+  void End() {
+    Close();
+    server_.reset();
+  }
+};
+
+}  // namespace sextant::frontend

@@ -1,0 +1,121 @@
+// Reads that take long: what they keep of the log is known, and they are ended at an age, on the
+// writer and on readers; never the newest state, nor what time travel keeps anyway.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "common/base/text.h"
+#include "tests/support/await.h"
+#include "tests/support/embedded/embedded_cluster.h"
+#include "tests/support/embedded/embedded_testing.h"
+
+namespace sextant::embedded {
+namespace {
+
+using testing::Await;
+using ::testing::HasSubstr;
+
+constexpr PageNo kPage(7);
+
+class LongReadTest : public ::testing::Test {
+ protected:
+  void Start(absl::Duration max_snapshot_age, absl::Duration retain = absl::ZeroDuration()) {
+    EmbeddedOptions options;
+    options.geometry = {.page_bytes = 4096, .pages_per_pg = 256, .pg_count = 1};
+    options.adjust_writer = [=, this](compute::WriterVolumeOptions* o) {
+      o->max_snapshot_age = max_snapshot_age;
+      o->retain = retain;
+      o->read_point_grace = absl::Milliseconds(20);
+      o->large_held_bytes = 1;
+      o->name_sessions = [this] { return Text("warning ", ++warnings_); };
+    };
+    options.adjust_reader = [](compute::ReaderVolumeOptions* o) {
+      o->read_point_grace = absl::Milliseconds(20);
+    };
+    auto cluster = EmbeddedCluster::Create(std::move(options));
+    ASSERT_TRUE(cluster.ok()) << cluster.status();
+    cluster_ = *std::move(cluster);
+    ASSERT_EQ(cluster_->StartNodes(), absl::OkStatus());
+    ASSERT_EQ(cluster_->StartWriter(kLong), absl::OkStatus());
+    Write('a');
+    ASSERT_EQ(cluster_->StartReader("reader-1", kLong), absl::OkStatus());
+  }
+
+  compute::WriterVolume& writer() { return cluster_->writer(); }
+  compute::ReaderVolume& reader() { return cluster_->reader("reader-1"); }
+
+  void Write(char letter) {
+    const auto view = writer().OpenView(writer().head());
+    ASSERT_TRUE(view.ok()) << view.status();
+    const auto base = writer().ReadPage(**view, kPage);
+    ASSERT_TRUE(base.ok()) << base.status();
+    ASSERT_TRUE(writer().Append({{kPage, *base, std::string(4096, letter)}}).ok());
+    ASSERT_EQ(writer().Drain(kLong), absl::OkStatus());
+  }
+  static std::unique_ptr<compute::ReadView> ViewOf(compute::PageVolume& volume) {
+    auto view = volume.OpenView(volume.vdl());
+    EXPECT_TRUE(view.ok()) << view.status();
+    return *std::move(view);
+  }
+  static void ExpectTooOld(const absl::Status& status) {
+    EXPECT_EQ(status.code(), absl::StatusCode::kOutOfRange);
+    EXPECT_THAT(std::string(status.message()), HasSubstr("snapshot too old"));
+  }
+
+  std::atomic<int> warnings_{0};
+  std::unique_ptr<EmbeddedCluster> cluster_;
+};
+
+TEST_F(LongReadTest, IsEndedAtItsAgeOnTheWriterAndOnReaders) {
+  Start(absl::Milliseconds(300));
+  const auto here = ViewOf(writer()), there = ViewOf(reader());
+  Write('b');
+  ASSERT_TRUE(Await([&] { return !writer().CheckView(*here).ok(); }));
+  ASSERT_TRUE(Await([&] { return !reader().CheckView(*there).ok(); }));
+  ExpectTooOld(writer().CheckView(*here));
+  ExpectTooOld(writer().ReadPage(*here, kPage).status());
+  ExpectTooOld(reader().ReadPage(*there, kPage).status());
+  // Nothing is held for them any more, though they are still open.
+  ASSERT_TRUE(Await([&] { return writer().status().progress.pgmrpl == writer().vdl(); }));
+  EXPECT_GT(warnings_, 0);
+  EXPECT_EQ((*writer().ReadPage(*ViewOf(writer()), kPage))->bytes[0], 'b');
+}
+
+TEST_F(LongReadTest, TheNewestIsNeverTooOld) {
+  Start(absl::Milliseconds(50));
+  const auto here = ViewOf(writer()), there = ViewOf(reader());
+  Write('b');
+  const auto newest = ViewOf(writer());
+  // The others are ended; this one stays for many times as long.
+  ASSERT_TRUE(Await([&] { return !writer().CheckView(*here).ok(); }));
+  const absl::Time since = absl::Now();
+  ASSERT_TRUE(Await([&] { return absl::Now() - since > absl::Milliseconds(300); }));
+  EXPECT_EQ(writer().CheckView(*newest), absl::OkStatus());
+  EXPECT_EQ((*writer().ReadPage(*newest, kPage))->bytes[0], 'b');
+}
+
+TEST_F(LongReadTest, WhatTimeTravelKeepsIsNotTooOld) {
+  Start(absl::Milliseconds(50), /*retain=*/absl::Minutes(10));
+  const auto here = ViewOf(writer());
+  Write('b');
+  ASSERT_TRUE(
+      Await([&] { return writer().HeldAbove(here->read_point()).age > absl::Milliseconds(300); }));
+  EXPECT_EQ((*writer().ReadPage(*here, kPage))->bytes[0], 'a');
+}
+
+TEST_F(LongReadTest, WhatItKeepsIsKnownAndWarnedOfOnce) {
+  Start(absl::Hours(1));
+  const auto there = ViewOf(reader());
+  int writes = 0;
+  ASSERT_TRUE(Await([&] {
+    Write(static_cast<char>('b' + ++writes % 20));
+    const compute::VolumeStatus status = writer().status();
+    return warnings_ > 0 && status.held.bytes > 10 * 4096 &&
+           status.readers.at(0).held.bytes > 10 * 4096 &&
+           reader().HeldAbove(there->read_point()).bytes > 10 * 4096;
+  }));
+  EXPECT_EQ(warnings_, 1);
+  EXPECT_EQ((*reader().ReadPage(*there, kPage))->bytes[0], 'a');
+}
+
+}  // namespace
+}  // namespace sextant::embedded

@@ -1,0 +1,137 @@
+// Two compute nodes that serve one volume in memory, of which one is the writer at a time; for
+// tests of the log service's client.
+#pragma once
+
+#include <gtest/gtest.h>
+
+#include <atomic>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <utility>
+
+#include "client/volume.h"
+#include "common/rpc/server.h"
+#include "compute-node/service/volume_service.h"
+#include "sextant/v1/compute.grpc.pb.h"
+#include "tests/support/embedded/embedded_cluster.h"
+#include "tests/support/embedded/embedded_testing.h"
+#include "tests/support/status_matchers.h"
+
+namespace sextant::client {
+
+// A server of VolumeService that says who it is.
+class LogNode : public v1::ComputeService::Service {
+ public:
+  explicit LogNode(std::string name) : name_(std::move(name)) {
+    auto server =
+        rpc::Server::Start({.metrics_listen = ""},
+                           {&service_, static_cast<v1::ComputeService::Service*>(this)}, nullptr);
+    EXPECT_OK(server.status());
+    server_ = *std::move(server);
+  }
+  ~LogNode() override { server_->Stop(/*grace_ms=*/0); }
+
+  const std::string& address() const { return server_->address(); }
+  void Know(const LogNode* other) { other_ = other; }
+
+  void Serve(std::unique_ptr<server::VolumeBackend> backend, const std::string& role) {
+    backend_ = std::move(backend);
+    service_.Attach(backend_.get());
+    SetRole(role);
+  }
+  // As a node that is about to change its role.
+  void Detach() {
+    if (backend_ == nullptr) return;
+    SetRole("");
+    service_.Detach(backend_.get(), absl::UnavailableError("this node changes its role"));
+  }
+  // Once the volume has answered what waited.
+  void Forget() {
+    if (backend_ == nullptr) return;
+    service_.AwaitUnused(backend_.get(), embedded::kLong);
+    backend_ = nullptr;
+  }
+
+  grpc::Status GetStatus(grpc::ServerContext*, const v1::ComputeStatusRequest*,
+                         v1::ComputeStatus* status) override {
+    status->set_node(name_);
+    status->set_phase("open");
+    {
+      std::lock_guard lock(mutex_);
+      status->set_role(role_);
+    }
+    v1::ComputeNodeAddress* const other = status->add_compute_nodes();
+    other->set_node(other_->name_);
+    other->set_address(other_->address());
+    return grpc::Status::OK;
+  }
+
+ private:
+  void SetRole(const std::string& role) {
+    std::lock_guard lock(mutex_);
+    role_ = role;
+  }
+
+  const std::string name_;
+  server::VolumeService service_;
+  std::unique_ptr<server::VolumeBackend> backend_;
+  std::unique_ptr<rpc::Server> server_;
+  const LogNode* other_ = nullptr;
+  std::mutex mutex_;
+  std::string role_;
+};
+
+class VolumeTest : public ::testing::Test {
+ protected:
+  static constexpr uint64_t kMostPages = 192;  // at first there are 64
+
+  VolumeTest() {
+    embedded::EmbeddedOptions options;
+    options.geometry = {.page_bytes = 4096, .pages_per_pg = 64, .pg_count = 1};
+    options.adjust_writer = [](compute::WriterVolumeOptions* writer) {
+      writer->read_point_grace = absl::Milliseconds(4);
+      writer->writer.growth.max_volume_bytes = kMostPages * 4096;
+    };
+    cluster_ = *embedded::EmbeddedCluster::Create(std::move(options));
+    a_.Know(&b_);
+    b_.Know(&a_);
+    EXPECT_OK(cluster_->StartNodes());
+    Lead(&a_);
+  }
+  ~VolumeTest() override { Stop(); }
+
+  // Ends the writer there is: what it took is answered, what waits is not begun.
+  void Stop() {
+    if (leader_ == nullptr) return;
+    leader_->Detach();
+    cluster_->writer().Shutdown();
+    std::exchange(leader_, nullptr)->Forget();
+  }
+  void Lead(LogNode* node) {
+    Stop();
+    EXPECT_OK(cluster_->StartWriter(embedded::kLong));
+    leader_ = node;
+    node->Serve(std::make_unique<server::VolumeBackend>(&cluster_->writer(), &cluster_->tickets(),
+                                                        server::VolumeServiceOptions{}),
+                "writer");
+  }
+
+  uint64_t Put(uint64_t page, const std::string& bytes) {
+    const absl::StatusOr<uint64_t> lsn =
+        volume_.Append({{.page = page, .ranges = {{.offset = 0, .bytes = bytes}}}});
+    EXPECT_OK(lsn.status());
+    return lsn.value_or(0);
+  }
+  static std::string Start(const absl::StatusOr<Page>& page, size_t size) {
+    return page.ok() ? page->bytes.substr(0, size) : page.status().ToString();
+  }
+
+  std::unique_ptr<embedded::EmbeddedCluster> cluster_;
+  LogNode a_{"a"}, b_{"b"};
+  LogNode* leader_ = nullptr;
+  Volume volume_{{a_.address()}};
+  int count_ = 0;  // of writes that only move the log on
+};
+
+}  // namespace sextant::client
