@@ -1,6 +1,9 @@
 // See thread.h.
 #include "common/run/thread.h"
 
+#include <pthread.h>
+
+#include <string>
 #include <utility>
 
 namespace sextant::run {
@@ -13,6 +16,12 @@ void Condition::wait_until(std::unique_lock<std::mutex>& lock, Instant deadline)
   } else {
     real_.wait_for(lock, absl::ToChronoNanoseconds(deadline - Now()));
   }
+}
+
+void NameThisThread(const char* name) {
+  constexpr size_t kLongestName = 15;
+  if (current_host != nullptr) return;  // all simulated threads share one real thread
+  pthread_setname_np(pthread_self(), std::string(name).substr(0, kLongestName).c_str());
 }
 
 struct Thread::Simulated {
@@ -37,6 +46,12 @@ Thread::Thread(std::function<void()> work) {
     state->ended.notify_all();
   });
 }
+
+Thread::Thread(const char* name, std::function<void()> work)
+    : Thread([name, work = std::move(work)] {
+        NameThisThread(name);
+        work();
+      }) {}
 
 void Thread::join() {
   if (!simulated_) return real_.join();

@@ -60,12 +60,17 @@ class Condition {
   std::condition_variable real_;
 };
 
+// Sets the name that ps, top and debuggers show for the calling thread. Linux keeps 15 characters.
+void NameThisThread(const char* name);
+
 // As std::thread, it must be joined before it is destroyed.
 class Thread {
  public:
   Thread() = default;
   // std::system_error: the process may have no more threads.
   explicit Thread(std::function<void()> work);
+  // `name` must outlive the thread.
+  Thread(const char* name, std::function<void()> work);
 
   bool joinable() const { return simulated_ != nullptr || real_.joinable(); }
   void join();
