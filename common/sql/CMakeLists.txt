@@ -5,5 +5,5 @@ if(SEXTANT_CLIENT_ONLY)
 endif()
 
 # sextant_sql_wire: requests and responses as Protobuf messages.
-sextant_library(sextant_sql_wire RPC SOURCES sql_wire.cc DEPS sextant_sql_text sextant_proto sextant_rpc)
+sextant_library(sextant_sql_wire RPC SOURCES wire.cc DEPS sextant_sql_text sextant_proto sextant_rpc)
 sextant_test(sql_text_test WHOLE SOURCES statement_kind_test.cc statement_text_test.cc DEPS sextant_sql_text)

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/sql/sql_wire.h"
+#include "common/sql/wire.h"
 
 namespace sextant::server {
 namespace {

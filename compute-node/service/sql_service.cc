@@ -8,7 +8,7 @@
 #include "common/base/status.h"
 #include "common/rpc/nothing_done.h"
 #include "common/rpc/status.h"
-#include "common/sql/sql_wire.h"
+#include "common/sql/wire.h"
 #include "compute-node/service/refused_call.h"
 
 namespace sextant::server {

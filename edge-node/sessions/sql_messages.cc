@@ -5,7 +5,7 @@
 
 #include "client/errors.h"
 #include "common/base/text.h"
-#include "common/sql/sql_wire.h"
+#include "common/sql/wire.h"
 
 namespace sextant::edge {
 namespace {

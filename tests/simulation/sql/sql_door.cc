@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "common/sql/sql_wire.h"
+#include "common/sql/wire.h"
 
 namespace sextant::simulation {
 namespace {

@@ -1,5 +1,5 @@
-// See sql_wire.h.
-#include "common/sql/sql_wire.h"
+// See wire.h.
+#include "common/sql/wire.h"
 
 #include <utility>
 
