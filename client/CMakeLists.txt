@@ -6,7 +6,7 @@ sextant_library(sextant_client RPC
                 SOURCES access.cc append_pipe.cc channel_stream.cc convert.cc directory.cc errors.cc held_point.cc log_follower.cc network.cc
                         node_book.cc node_report.cc retry.cc session.cc sql_calls.cc sql_stream.cc volume.cc volume_calls.cc volume_scan.cc
                 DEPS sextant_access sextant_base sextant_channel sextant_connect sextant_proto sextant_run
-                     sextant_sql_text)
+                     sextant_sql_wire)
 
 # sextant::client, for programs elsewhere. A header that they may include is a line here, and is installed.
 sextant_public_library(client TARGET sextant_client HEADERS
@@ -17,7 +17,9 @@ sextant_public_library(client TARGET sextant_client HEADERS
   client/types.h
   client/volume.h
   client/volume_types.h
-  common/base/status.h)
+  common/base/status.h
+  common/sql/outcome.h
+  common/sql/value.h)
 
 sextant_test(client_rules_test WHOLE SOURCES errors_test.cc node_book_test.cc retry_test.cc
              DEPS sextant_client)

@@ -8,8 +8,7 @@
 namespace sextant::client {
 
 v1::SqlRequest ToProto(Request request);
-// Adds a response's results and position; moves texts and blobs out of it.
-void AddTo(Reply* reply, v1::SqlResponse* response);
-absl::Status StatusOf(const v1::SqlError& error);
+// Moves the results and the position of a response into `reply`, or returns its error.
+absl::Status AddTo(Reply* reply, v1::SqlResponse* message);
 
 }  // namespace sextant::client

@@ -21,11 +21,7 @@ absl::StatusOr<Reply> Session::Execute(Request request) {
   v1::SqlResponse response;
   do {
     RETURN_IF_ERROR(calls_->Receive(&response));
-    AddTo(&reply, &response);
-    if (response.has_error()) {
-      // The last response of a request carries its error.
-      return StatusOf(response.error());
-    }
+    RETURN_IF_ERROR(AddTo(&reply, &response));
   } while (!response.is_last());
   return reply;
 }

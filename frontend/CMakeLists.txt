@@ -10,7 +10,7 @@ sextant_library(sextant_protocols
                         dialect/variables.cc mysql/errors.cc mysql/login.cc mysql/parameters.cc mysql/rows.cc
                         mysql/statement_runner.cc mysql/statements.cc mysql/wire.cc
                         planetscale/message.cc planetscale/result.cc
-                DEPS sextant_access sextant_sql sextant_json absl::strings absl::statusor)
+                DEPS sextant_access sextant_sql_text sextant_json SQLite::SQLite3 absl::strings absl::statusor)
 sextant_test(protocols_test WHOLE
              SOURCES hrana/pipeline_test.cc hrana/request_test.cc hrana/values_test.cc dialect/dialect_test.cc
                      planetscale/message_test.cc planetscale/result_test.cc

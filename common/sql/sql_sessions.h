@@ -10,7 +10,6 @@
 #include "absl/status/statusor.h"
 #include "common/auth/authenticator.h"
 #include "common/sql/types.h"
-#include "compute-node/sql/session.h"
 
 namespace sextant::frontend {
 

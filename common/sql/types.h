@@ -2,11 +2,10 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -14,16 +13,10 @@
 #include "common/auth/role.h"
 #include "common/base/instant.h"
 #include "common/log/lsn.h"
+#include "common/sql/outcome.h"
+#include "common/sql/value.h"
 
 namespace sextant::sql {
-
-struct Blob {
-  std::string bytes;
-  bool operator==(const Blob&) const = default;
-};
-// NULL, integer, real, text, blob.
-using Value = std::variant<std::monostate, int64_t, double, std::string, Blob>;
-using Row = std::vector<Value>;
 
 struct Statement {
   std::string sql;
@@ -69,15 +62,10 @@ struct StatementResult {
   int64_t changes = 0;
   int64_t last_insert_rowid = 0;
   bool is_continuation = false;  // more rows of the last result sent before
-  std::string_view warning;      // constant; of a statement that had no effect
+  std::string warning;           // of a statement that had no effect
   std::optional<Description> description;
 };
 
-enum class Outcome {
-  kNotCommitted,     // nothing of the statement or transaction took effect
-  kUnknown,          // the commit was sent and may yet become durable
-  kPartlyCommitted,  // the statement failed, and ON CONFLICT FAIL kept what it did before
-};
 // Where a compute node is reached.
 struct NodeAddress {
   std::string node;
@@ -93,6 +81,12 @@ struct Error {
   bool is_nothing_done = false;       // nor by the statements before, for this node only reads
   std::optional<NodeAddress> writer;  // who writes then
 };
+// An error that is not SQLite's; nothing was committed.
+inline Error ErrorFromStatus(const absl::Status& status, bool is_retriable) {
+  return {.code = status.code(),
+          .message = std::string(status.message()),
+          .is_retriable = is_retriable};
+}
 
 struct Response {
   uint64_t id = 0;
@@ -106,6 +100,19 @@ struct Response {
       false;  // in_transaction, but nothing of it is left: Session::why_rolled_back
   size_t statements_done = 0;  // and durable, as far as they committed
   bool has_state = false;      // of the session: settings, temporary tables, attached databases
+};
+
+// Where the answers of a request go.
+class ResponseSink {
+ public:
+  virtual ~ResponseSink() = default;
+  // Sends one response; calls `sent` once, with false if the client is gone. Never called again
+  // before.
+  virtual void Send(Response response, std::function<void(bool)> sent) = 0;
+  // One response only, and the session ends with it: no transaction may be left open.
+  virtual bool is_one_shot() const = 0;
+  // The client takes nothing for too long while it holds a transaction: end its call.
+  virtual void Abort() = 0;
 };
 
 }  // namespace sextant::sql

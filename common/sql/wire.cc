@@ -6,8 +6,9 @@
 #include "common/base/utf8.h"
 #include "common/rpc/pieces.h"
 
-namespace sextant::server {
-sql::Value FromProto(v1::SqlValue* in) {
+namespace sextant::sql {
+
+Value FromProto(v1::SqlValue* in) {
   switch (in->kind_case()) {
     case v1::SqlValue::kInteger:
       return int64_t{in->integer()};
@@ -16,7 +17,7 @@ sql::Value FromProto(v1::SqlValue* in) {
     case v1::SqlValue::kText:
       return std::move(*in->mutable_text());
     case v1::SqlValue::kBlob:
-      return sql::Blob{std::move(*in->mutable_blob())};
+      return Blob{std::move(*in->mutable_blob())};
     case v1::SqlValue::kNull:
     case v1::SqlValue::KIND_NOT_SET:
       break;
@@ -24,7 +25,7 @@ sql::Value FromProto(v1::SqlValue* in) {
   return std::monostate{};
 }
 
-void ToProto(sql::Value value, v1::SqlValue* out) {
+void ToProto(Value value, v1::SqlValue* out) {
   if (const auto* i = std::get_if<int64_t>(&value)) {
     out->set_integer(*i);
   } else if (const auto* d = std::get_if<double>(&value)) {
@@ -35,7 +36,7 @@ void ToProto(sql::Value value, v1::SqlValue* out) {
     } else {
       out->set_blob(std::move(*text));
     }
-  } else if (auto* blob = std::get_if<sql::Blob>(&value)) {
+  } else if (auto* blob = std::get_if<Blob>(&value)) {
     out->set_blob(std::move(blob->bytes));
   } else {
     out->set_null(true);
@@ -44,43 +45,43 @@ void ToProto(sql::Value value, v1::SqlValue* out) {
 
 namespace {
 
-void ToProto(sql::Description description, v1::StatementDescription* out) {
+void ToProto(Description description, v1::StatementDescription* out) {
   for (std::string& name : description.parameters) out->add_parameters(std::move(name));
   out->set_is_explain(description.is_explain);
   out->set_is_read_only(description.is_read_only);
 }
 
-void ToProto(sql::StatementResult result, v1::StatementResult* out) {
-  for (sql::Column& column : result.columns) {
+void ToProto(StatementResult result, v1::StatementResult* out) {
+  for (Column& column : result.columns) {
     v1::ColumnInfo* info = out->add_columns();
     info->set_name(std::move(column.name));
     info->set_declared_type(std::move(column.declared_type));
   }
   out->mutable_rows()->Reserve(static_cast<int>(result.rows.size()));
-  for (sql::Row& row : result.rows) {
+  for (Row& row : result.rows) {
     v1::Row* out_row = out->add_rows();
-    for (sql::Value& value : row) server::ToProto(std::move(value), out_row->add_values());
+    for (Value& value : row) sql::ToProto(std::move(value), out_row->add_values());
   }
   out->set_changes(result.changes);
   out->set_last_insert_rowid(result.last_insert_rowid);
   out->set_is_continuation(result.is_continuation);
-  if (!result.warning.empty()) out->set_warning(std::string(result.warning));
+  if (!result.warning.empty()) out->set_warning(std::move(result.warning));
   if (result.description) ToProto(*std::move(result.description), out->mutable_description());
 }
 
-v1::SqlError::Outcome OutcomeOf(const sql::Error& error) {
+v1::SqlError::Outcome OutcomeOf(const Error& error) {
   switch (error.outcome) {
-    case sql::Outcome::kUnknown:
+    case Outcome::kUnknown:
       return v1::SqlError::UNKNOWN;
-    case sql::Outcome::kPartlyCommitted:
+    case Outcome::kPartlyCommitted:
       return v1::SqlError::PARTLY_COMMITTED;
-    case sql::Outcome::kNotCommitted:
+    case Outcome::kNotCommitted:
       break;
   }
   return v1::SqlError::NOT_COMMITTED;
 }
 
-void ToProto(sql::Error error, v1::SqlError* out) {
+void ToProto(Error error, v1::SqlError* out) {
   out->set_code(static_cast<uint32_t>(error.code));
   out->set_sqlite_code(error.sqlite_code);
   if (IsUtf8(error.message)) out->set_message(std::move(error.message));
@@ -93,14 +94,91 @@ void ToProto(sql::Error error, v1::SqlError* out) {
   out->set_writer_address(std::move(error.writer->address));
 }
 
+StatementResult FromProto(v1::StatementResult* in) {
+  StatementResult result{.changes = in->changes(),
+                         .last_insert_rowid = in->last_insert_rowid(),
+                         .is_continuation = in->is_continuation(),
+                         .warning = in->warning()};
+  result.columns.reserve(in->columns_size());
+  for (v1::ColumnInfo& column : *in->mutable_columns()) {
+    result.columns.push_back(
+        {std::move(*column.mutable_name()), std::move(*column.mutable_declared_type())});
+  }
+  result.rows.reserve(in->rows_size());
+  for (v1::Row& row : *in->mutable_rows()) {
+    Row& values = result.rows.emplace_back();
+    values.reserve(row.values_size());
+    for (v1::SqlValue& value : *row.mutable_values()) values.push_back(sql::FromProto(&value));
+  }
+  if (in->has_description()) {
+    const v1::StatementDescription& description = in->description();
+    result.description = Description{
+        .parameters = {description.parameters().begin(), description.parameters().end()},
+        .is_explain = description.is_explain(),
+        .is_read_only = description.is_read_only()};
+  }
+  return result;
+}
+
+// An outcome that a later release adds may mean that something was committed.
+Outcome OutcomeOf(const v1::SqlError& error) {
+  if (error.outcome() == v1::SqlError::NOT_COMMITTED) return Outcome::kNotCommitted;
+  return error.outcome() == v1::SqlError::PARTLY_COMMITTED ? Outcome::kPartlyCommitted
+                                                           : Outcome::kUnknown;
+}
+
+Error FromProto(v1::SqlError* in) {
+  Error error{.code = static_cast<absl::StatusCode>(in->code()),
+              .sqlite_code = in->sqlite_code(),
+              .message = std::move(*in->mutable_message()),
+              .outcome = OutcomeOf(*in),
+              .is_retriable = in->is_retriable(),
+              .statement_index = in->statement_index(),
+              .is_nothing_done = in->is_nothing_done()};
+  if (!in->writer_address().empty()) {
+    error.writer = NodeAddress{in->writer_node(), in->writer_address()};
+  }
+  return error;
+}
+
 }  // namespace
 
-sql::Request FromProto(v1::SqlRequest* in) {
-  sql::Request request{.id = in->id(),
-                       .is_atomic = in->atomic(),
-                       .timeout = absl::Milliseconds(in->timeout_ms()),
-                       .min_lsn = Lsn(in->min_lsn()),
-                       .max_rows_per_response = in->max_rows_per_response()};
+v1::SqlRequest ToProto(Request request) {
+  v1::SqlRequest out;
+  out.set_id(request.id);
+  for (Statement& statement : request.statements) {
+    v1::SqlStatement* const added = out.add_statements();
+    added->set_sql(std::move(statement.sql));
+    added->set_script(statement.is_script);
+    added->set_only_described(statement.is_only_described);
+    for (Value& value : statement.parameters) ToProto(std::move(value), added->add_parameters());
+    for (auto& [name, value] : statement.named_parameters) {
+      v1::NamedValue* const named = added->add_named_parameters();
+      named->set_name(std::move(name));
+      ToProto(std::move(value), named->mutable_value());
+    }
+  }
+  out.set_atomic(request.is_atomic);
+  out.set_timeout_ms(static_cast<uint32_t>(absl::ToInt64Milliseconds(request.timeout)));
+  out.set_min_lsn(request.min_lsn.value());
+  out.set_max_rows_per_response(static_cast<uint32_t>(request.max_rows_per_response));
+  out.set_takes_pieces(request.max_row_bytes > rpc::kMaxMessageBytes);
+  if (request.as_of_lsn.has_value()) out.set_as_of_lsn(request.as_of_lsn->value());
+  if (request.as_of_time.has_value()) {
+    out.set_as_of_time_us(absl::ToUnixMicros(*request.as_of_time));
+  }
+  out.set_has_lost_transaction(request.has_lost_transaction);
+  out.set_manages_users(request.manages_users);
+  if (request.role != auth::Role::kAdmin) out.set_role(auth::RoleName(request.role));
+  return out;
+}
+
+Request FromProto(v1::SqlRequest* in) {
+  Request request{.id = in->id(),
+                  .is_atomic = in->atomic(),
+                  .timeout = absl::Milliseconds(in->timeout_ms()),
+                  .min_lsn = Lsn(in->min_lsn()),
+                  .max_rows_per_response = in->max_rows_per_response()};
   if (in->takes_pieces()) request.max_row_bytes = rpc::kMaxPiecedBytes - (1 << 20);
   if (in->as_of_lsn() != 0) request.as_of_lsn = Lsn(in->as_of_lsn());
   if (in->as_of_time_us() != 0) request.as_of_time = absl::FromUnixMicros(in->as_of_time_us());
@@ -110,7 +188,7 @@ sql::Request FromProto(v1::SqlRequest* in) {
   if (!in->role().empty()) request.role = auth::RoleNamed(in->role()).value_or(auth::Role::kReader);
   request.statements.reserve(in->statements_size());
   for (v1::SqlStatement& statement : *in->mutable_statements()) {
-    sql::Statement& out = request.statements.emplace_back();
+    Statement& out = request.statements.emplace_back();
     out.sql = std::move(*statement.mutable_sql());
     out.is_script = statement.script();
     out.is_only_described = statement.only_described();
@@ -124,10 +202,10 @@ sql::Request FromProto(v1::SqlRequest* in) {
   return request;
 }
 
-void ToProto(sql::Response response, v1::SqlResponse* out) {
+void ToProto(Response response, v1::SqlResponse* out) {
   out->Clear();
   out->set_id(response.id);
-  for (sql::StatementResult& result : response.results) {
+  for (StatementResult& result : response.results) {
     ToProto(std::move(result), out->add_results());
   }
   if (response.error.has_value()) ToProto(*std::move(response.error), out->mutable_error());
@@ -140,4 +218,21 @@ void ToProto(sql::Response response, v1::SqlResponse* out) {
   out->set_has_state(response.has_state);
 }
 
-}  // namespace sextant::server
+Response FromProto(v1::SqlResponse* in) {
+  Response response{.id = in->id(),
+                    .position = Lsn(in->commit_lsn()),
+                    .in_transaction = in->in_transaction(),
+                    .is_last = in->is_last(),
+                    .snapshot = Lsn(in->snapshot_lsn()),
+                    .is_rolled_back = in->is_rolled_back(),
+                    .statements_done = in->statements_done(),
+                    .has_state = in->has_state()};
+  response.results.reserve(in->results_size());
+  for (v1::StatementResult& result : *in->mutable_results()) {
+    response.results.push_back(FromProto(&result));
+  }
+  if (in->has_error()) response.error = FromProto(in->mutable_error());
+  return response;
+}
+
+}  // namespace sextant::sql

@@ -1,17 +1,21 @@
-// sql/types.h <-> sextant.v1 SqlService messages, at the service's edge.
+// Converts the types of types.h to the messages of SqlService, and back.
+//
+// All conversions move texts and blobs out of their argument. Protobuf allows only UTF-8 in a
+// string, while SQLite stores any bytes, so other text is sent as a blob.
 #pragma once
 
 #include "common/sql/types.h"
 #include "sextant/v1/sql.pb.h"
 
-namespace sextant::server {
+namespace sextant::sql {
 
-// Moves texts and blobs out of the message.
-sql::Request FromProto(v1::SqlRequest* in);
-sql::Value FromProto(v1::SqlValue* in);
-// Text that is not valid UTF-8 (SQLite stores any bytes) goes as a blob, for protobuf allows no
-// other.
-void ToProto(sql::Response response, v1::SqlResponse* out);
-void ToProto(sql::Value value, v1::SqlValue* out);
+void ToProto(Value value, v1::SqlValue* out);
+Value FromProto(v1::SqlValue* in);
 
-}  // namespace sextant::server
+v1::SqlRequest ToProto(Request request);
+Request FromProto(v1::SqlRequest* in);
+
+void ToProto(Response response, v1::SqlResponse* out);
+Response FromProto(v1::SqlResponse* in);
+
+}  // namespace sextant::sql

@@ -88,7 +88,7 @@ void SessionCall::OnMessage(bool is_there) {
   {
     std::lock_guard lock(mutex_);
     if (is_there) {
-      queue_.push_back(FromProto(&incoming_));
+      queue_.push_back(sql::FromProto(&incoming_));
       queue_.back().role = std::min(role_, queue_.back().role);
       is_paused = is_read_paused_ = queue_.size() >= kMaxQueuedRequests || is_large;
     } else {
@@ -128,7 +128,7 @@ void SessionCall::Revoke(const absl::Status& why) {
 }
 
 void SessionCall::Answer(sql::Response response, std::function<void(bool)> sent) {
-  ToProto(std::move(response), &outgoing_);
+  sql::ToProto(std::move(response), &outgoing_);
   sent_ = std::move(sent);
   if (!rpc::NeedsPieces(outgoing_)) return Write(outgoing_);
   outgoing_pieces_.emplace(outgoing_);

@@ -88,7 +88,7 @@ class BatchReactor final : public grpc::ServerUnaryReactor {
     std::function<void()> cancel = use_->Batch(
         std::move(request_),
         [this](sql::Response response) {
-          ToProto(std::move(response), response_);
+          sql::ToProto(std::move(response), response_);
           Release();
         },
         client_);
@@ -181,7 +181,7 @@ grpc::ServerUnaryReactor* SqlService::Batch(grpc::CallbackServerContext* context
   }
   v1::SqlRequest ours = *request;  // gRPC's is const, so its texts are copied, not moved
   ours.set_takes_pieces(false);    // there is one message to answer with
-  sql::Request asked = FromProto(&ours);
+  sql::Request asked = sql::FromProto(&ours);
   asked.role = std::min(login->role, asked.role);
   auto* const reactor =
       new BatchReactor(*std::move(use), ClientOf(*context), std::move(asked), response);

@@ -31,19 +31,6 @@ namespace sextant::sql {
 
 class SqlExecutor;
 
-// Where the answers of a request go.
-class ResponseSink {
- public:
-  virtual ~ResponseSink() = default;
-  // Sends one response; calls `sent` once, with false if the client is gone. Never called again
-  // before.
-  virtual void Send(Response response, std::function<void(bool)> sent) = 0;
-  // One response only, and the session ends with it: no transaction may be left open.
-  virtual bool is_one_shot() const = 0;
-  // The client takes nothing for too long while it holds a transaction: end its call.
-  virtual void Abort() = 0;
-};
-
 class Session : public std::enable_shared_from_this<Session> {
  public:
   // Made by SqlExecutor.

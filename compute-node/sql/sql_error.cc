@@ -125,10 +125,4 @@ Error ErrorFromSqlite(Connection& connection, int sqlite_code) {
   return error;
 }
 
-Error ErrorFromStatus(const absl::Status& status, bool is_retriable) {
-  return {.code = status.code(),
-          .message = std::string(View(status.message())),
-          .is_retriable = is_retriable};
-}
-
 }  // namespace sextant::sql

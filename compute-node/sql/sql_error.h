@@ -18,7 +18,4 @@ constexpr int PrimaryCode(int sqlite_code) { return sqlite_code & 0xff; }
 // The volume failed under the statement: the code comes from VolumeFile, and tells nothing of data.
 bool IsFileFailure(int sqlite_code);
 
-// An error that is not SQLite's; outcome: not committed.
-Error ErrorFromStatus(const absl::Status& status, bool is_retriable);
-
 }  // namespace sextant::sql

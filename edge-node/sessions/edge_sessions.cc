@@ -11,7 +11,8 @@
 #include "common/base/text.h"
 #include "common/run/clock.h"
 #include "common/sql/statement_kind.h"
-#include "compute-node/sql/sql_error.h"
+#include "common/sql/types.h"
+#include "common/sql/wire.h"
 #include "edge-node/sessions/sql_messages.h"
 
 namespace sextant::edge {
@@ -112,7 +113,7 @@ class EdgeSession final : public frontend::SqlSession,
     guide_->Expect(std::max(calls_->token(), request.min_lsn.value()), asks_writes);
     request.role = role_;
     // The closure must be copyable, and moves what it can when it runs.
-    const auto message = std::make_shared<v1::SqlRequest>(ToProto(std::move(request)));
+    const auto message = std::make_shared<v1::SqlRequest>(sql::ToProto(std::move(request)));
     if (message->ByteSizeLong() <= kSmall && shared_.luck.IsLikely()) {
       Start(std::move(*message));
       if (AnswerNow(call)) return;
@@ -168,7 +169,7 @@ class EdgeSession final : public frontend::SqlSession,
     const Instant begin = run::Now();
     const bool is_here = calls_->ReceiveNow(kQuick, &message);
     if (is_here || run::Now() - begin >= kQuick) shared_.luck.Note(is_here);
-    if (is_here) Answer(FromProto(&message), call);
+    if (is_here) Answer(Relayed(&message), call);
     return is_here;
   }
 
@@ -178,7 +179,7 @@ class EdgeSession final : public frontend::SqlSession,
     for (;;) {
       const absl::Status received = calls_->Receive(&message);
       sql::Response response = received.ok()
-                                   ? FromProto(&message)
+                                   ? Relayed(&message)
                                    : BrokenOff(call->id, received, calls_->in_transaction());
       if (response.is_last) return Answer(std::move(response), call);
       if (call->is_unwanted) continue;

@@ -1,4 +1,4 @@
-// What doors ask and are answered, in SqlService's messages and back.
+// The responses that the edge gives to its own clients.
 #pragma once
 
 #include "absl/status/status.h"
@@ -7,9 +7,8 @@
 
 namespace sextant::edge {
 
-v1::SqlRequest ToProto(sql::Request request);
-// Moves texts and blobs out of the message.
-sql::Response FromProto(v1::SqlResponse* in);
+// A node's response. Moves texts and blobs out of the message.
+sql::Response Relayed(v1::SqlResponse* message);
 
 // For a request that ended with an error of client/. Where a transaction is open it is lost, and
 // its client has yet to end it.

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "common/base/text.h"
-#include "compute-node/sql/sql_error.h"
+#include "common/sql/types.h"
 #include "frontend/hrana/errors.h"
 #include "frontend/hrana/result_text.h"
 #include "frontend/hrana/values.h"

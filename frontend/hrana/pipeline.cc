@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "common/base/text.h"
-#include "compute-node/sql/sql_error.h"
+#include "common/sql/types.h"
 #include "frontend/hrana/errors.h"
 
 namespace sextant::hrana {

@@ -6,7 +6,7 @@
 #include "common/auth/authorization.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "compute-node/sql/sql_error.h"
+#include "common/sql/types.h"
 #include "frontend/hrana/errors.h"
 #include "frontend/hrana/request.h"
 #include "frontend/http/hrana_call.h"

@@ -11,7 +11,7 @@
 #include <string>
 
 #include "common/sql/sql_sessions.h"
-#include "compute-node/sql/session.h"
+#include "common/sql/types.h"
 #include "frontend/mysql/statements.h"
 
 namespace sextant::frontend {

@@ -25,7 +25,7 @@ class Answers final : public sql::ResponseSink {
 
   void Send(sql::Response response, std::function<void(bool)> sent) override {
     const bool is_last = response.is_last;
-    server::ToProto(std::move(response), &reply_.responses.emplace_back());
+    sql::ToProto(std::move(response), &reply_.responses.emplace_back());
     if (is_last && !Life::IsOver()) answer_(std::move(reply_));
     sent(true);
   }
@@ -79,7 +79,7 @@ void SqlDoor::Begin(SqlSessionId id, const v1::SqlRequest& request, const SqlAns
   Open& open = sessions_[id];
   const auto begin = [this, id, session = open.session, request, answer] {
     v1::SqlRequest ours = request;
-    session->Execute(server::FromProto(&ours), std::make_shared<Answers>(answer), [this, id] {
+    session->Execute(sql::FromProto(&ours), std::make_shared<Answers>(answer), [this, id] {
       Open& open = sessions_[id];
       open.is_busy = false;
       if (open.next) std::exchange(open.next, nullptr)();

@@ -28,7 +28,7 @@ inline bool Eventually(const std::function<bool()>& condition) {
   return false;
 }
 
-inline std::string ToText(const Value& value) {
+inline std::string CellText(const Value& value) {
   if (const auto* i = std::get_if<int64_t>(&value)) return Text(*i);
   if (const auto* d = std::get_if<double>(&value)) return Text(*d);
   if (const auto* text = std::get_if<std::string>(&value)) return *text;
@@ -52,7 +52,7 @@ struct Answer {
     std::string text;
     for (const StatementResult& result : results) {
       for (const Row& row : result.rows) {
-        for (size_t i = 0; i < row.size(); ++i) text += (i > 0 ? "|" : "") + ToText(row[i]);
+        for (size_t i = 0; i < row.size(); ++i) text += (i > 0 ? "|" : "") + CellText(row[i]);
         text += ";";
       }
     }
