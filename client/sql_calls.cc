@@ -10,15 +10,34 @@
 #include "common/base/text.h"
 #include "common/run/thread.h"
 #include "common/sql/statement_kind.h"
+#include "common/sql/statement_text.h"
 
 namespace sextant::client {
 namespace {
+
+using sql::StatementKind;
 
 // To connect to a node that is there; one that is not refuses at once, or is silent.
 constexpr absl::Duration kConnectTimeout = absl::Seconds(3);
 
 bool IsQuery(const StatementKind& kind) {
   return !kind.needs_writer && !kind.may_roll_back && kind.after == StatementKind::kAsBefore;
+}
+
+StatementKind KindIn(const v1::SqlRequest& request, const v1::SqlStatement& statement) {
+  StatementKind kind =
+      statement.script() ? sql::ClassifyScript(statement.sql()) : sql::Classify(statement.sql());
+  // An atomic request is the transaction, and commits: no savepoint in it begins one. A statement
+  // that is only described neither begins nor ends one.
+  if (request.atomic() || statement.only_described()) kind.after = StatementKind::kAsBefore;
+  return kind;
+}
+
+bool IsOnlyRollback(const v1::SqlRequest& request, const std::vector<StatementKind>& kinds) {
+  if (kinds.size() != 1 || kinds[0].verb != sql::Verb::kRollback) return false;
+  std::string_view rest = request.statements(0).sql();
+  sql::TakeStatement(&rest);
+  return !request.statements(0).only_described() && sql::IsBlankSql(rest);
 }
 
 }  // namespace
@@ -37,17 +56,14 @@ void SqlCalls::Start(v1::SqlRequest request) {
   done_ = 0;
   undone_.clear();
   for (const v1::SqlStatement& statement : request_.statements()) {
-    undone_.push_back(KindOf(statement.sql(), statement.script()));
-    // The request is the transaction, and commits: no savepoint in it begins one.
-    if (request_.atomic()) undone_.back().after = StatementKind::kAsBefore;
+    undone_.push_back(KindIn(request_, statement));
   }
   was_in_transaction_ = pinned_ != nullptr;
   give_up_at_ = run::Now() + (address_.empty() ? options_.connect_patience : options_.patience);
   backoff_.Reset();
   is_cancelled_ = false;
   // No node is needed to roll back what is gone with its node, and none may be there.
-  is_answered_here_ = has_lost_transaction_ && undone_.size() == 1 && undone_[0].may_roll_back &&
-                      !undone_[0].may_change;
+  is_answered_here_ = has_lost_transaction_ && IsOnlyRollback(request_, undone_);
   if (is_answered_here_) return;
   request_.set_has_lost_transaction(has_lost_transaction_);
   place_ = ChoosePlace();
@@ -67,7 +83,7 @@ SqlCalls::Place SqlCalls::ChoosePlace() const {
   if (finder_->PrefersToReadAt(streams_[kWriter]->address())) return kWriter;
   const auto& statements = request_.statements();
   return std::any_of(statements.begin(), statements.end(),
-                     [](const auto& statement) { return AsksOwnWrites(statement.sql()); })
+                     [](const auto& statement) { return sql::AsksOwnWrites(statement.sql()); })
              ? kWriter
              : kHome;
 }
@@ -118,7 +134,7 @@ absl::Status SqlCalls::SendTo(SqlStream& stream) {
 
 bool SqlCalls::ReceiveNow(absl::Duration patience, v1::SqlResponse* response) {
   if (is_answered_here_ || (!is_sent_ && MissesState())) return false;
-  if (MayHaveCommitted(was_in_transaction_, undone_)) return false;  // which takes its time
+  if (sql::MayHaveCommitted(was_in_transaction_, undone_)) return false;  // which takes its time
   std::unique_ptr<SqlStream>& stream = streams_[place_];
   if (!is_sent_) {
     if (stream == nullptr) {
@@ -191,10 +207,15 @@ absl::Status SqlCalls::Receive(v1::SqlResponse* response) {
 }
 
 void SqlCalls::NoteAnswer(const v1::SqlResponse& response) {
-  for (; done_ < response.statements_done() && !undone_.empty(); ++done_) {
-    has_changed_ |= undone_.front().may_change;
-    undone_.erase(undone_.begin());
-    was_in_transaction_ = response.in_transaction();
+  size_t newly_done = 0;
+  for (; done_ < response.statements_done() && newly_done < undone_.size(); ++done_) {
+    has_changed_ |= undone_[newly_done++].may_change;
+  }
+  if (newly_done > 0) {
+    undone_.erase(undone_.begin(), undone_.begin() + static_cast<std::ptrdiff_t>(newly_done));
+    // A script that is still running may have begun the transaction, after a commit of its own.
+    const bool may_be_new = !undone_.empty() && undone_[0].after == StatementKind::kOpen;
+    was_in_transaction_ = response.in_transaction() && !may_be_new;
   }
   if (!response.is_last()) return;
   address_ = streams_[place_]->address();
@@ -217,7 +238,7 @@ bool SqlCalls::HasNotBegun(const v1::SqlError& error) const {
 bool SqlCalls::MissesState() const {
   if (lost_.has_settings || !lost_.has_written) return lost_.has_settings;
   for (size_t i = 0; i < undone_.size(); ++i) {
-    if (AsksOwnWrites(request_.statements(static_cast<int>(done_ + i)).sql())) return true;
+    if (sql::AsksOwnWrites(request_.statements(static_cast<int>(done_ + i)).sql())) return true;
     if (undone_[i].may_change) return false;  // then it is asked of that one
   }
   return false;
@@ -225,7 +246,7 @@ bool SqlCalls::MissesState() const {
 
 // Once, and not as something to be repeated: that would run without what was lost.
 absl::Status SqlCalls::ReportLostState() {
-  has_lost_transaction_ = IsOpenAfter(was_in_transaction_ || has_lost_transaction_, undone_);
+  has_lost_transaction_ = sql::IsOpenAfter(was_in_transaction_ || has_lost_transaction_, undone_);
   const bool has_settings = std::exchange(lost_, {}).has_settings;
   return WithInfo(
       absl::AbortedError(
@@ -306,7 +327,7 @@ absl::Status SqlCalls::HandleLoss(Setback::Kind kind, const absl::Status& why) {
       Judge({.kind = kind,
              .was_in_transaction = was_in_transaction_,
              .was_shown = was_shown_,
-             .may_have_committed = MayHaveCommitted(was_in_transaction_, undone_)});
+             .may_have_committed = sql::MayHaveCommitted(was_in_transaction_, undone_)});
   const bool may_repeat = verdict == Verdict::kRetry || verdict == Verdict::kRetryElsewhere;
   const bool is_refused =
       (options_.preference == Preference::kOnly && absl::IsFailedPrecondition(why)) ||
@@ -315,7 +336,7 @@ absl::Status SqlCalls::HandleLoss(Setback::Kind kind, const absl::Status& why) {
     is_sent_ = false;
     return absl::OkStatus();
   }
-  has_lost_transaction_ = IsOpenAfter(was_in_transaction_ || has_lost_transaction_, undone_);
+  has_lost_transaction_ = sql::IsOpenAfter(was_in_transaction_ || has_lost_transaction_, undone_);
   if (is_refused && may_repeat) return why;
   // A node that has no room for another session has said so, though it may have been asked again
   // when no time was left for an answer; everything else means that none is there.

@@ -105,12 +105,12 @@ class SqlCalls {
   bool is_sent_ = false;
   bool was_shown_ = false;
   bool is_answered_here_ = false;
-  std::optional<v1::SqlResponse> early_;  // has come, and was not taken yet
-  bool was_in_transaction_ = false;       // before the first of these:
-  std::vector<StatementKind> undone_;     // statements that are not known to be done
-  size_t done_ = 0;                       // how many are
-  absl::Status no_room_;                  // not OK: a node has refused another session
-  bool has_changed_ = false;              // they may have changed something
+  std::optional<v1::SqlResponse> early_;    // has come, and was not taken yet
+  bool was_in_transaction_ = false;         // before the first of these:
+  std::vector<sql::StatementKind> undone_;  // statements that are not known to be done
+  size_t done_ = 0;                         // how many are
+  absl::Status no_room_;                    // not OK: a node has refused another session
+  bool has_changed_ = false;                // they may have changed something
   Instant give_up_at_;
   Backoff backoff_;
 

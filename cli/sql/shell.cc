@@ -66,8 +66,7 @@ void Shell::Send(const std::string& sql, const std::string& place) {
     return Fail(Text(place, place.empty() ? "" : ": ", "the statement ", HowToConvert(input_),
                      "; single bytes are written as x'...'"));
   }
-  has_changes_ = !BeginsWith(sql, "begin") &&
-                 (has_changes_ || client::KindOf(sql, /*is_script=*/false).may_change);
+  has_changes_ = !BeginsWith(sql, "begin") && (has_changes_ || sql::Classify(sql).may_change);
   QueuedStatement queued;
   queued.sql.set_sql(sql);
   queued.place = place;

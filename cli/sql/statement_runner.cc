@@ -46,8 +46,7 @@ absl::Status CheckSendable(const v1::SqlStatement& statement) {
 }
 
 bool RunsAtWriter(const v1::SqlStatement& statement) {
-  return client::KindOf(statement.sql(), statement.script()).needs_writer ||
-         client::AsksOwnWrites(statement.sql());
+  return sql::Classify(statement.sql()).needs_writer || sql::AsksOwnWrites(statement.sql());
 }
 
 }  // namespace

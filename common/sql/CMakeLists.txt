@@ -1,5 +1,5 @@
 # sextant_sql_text: SQL values, and what clients and servers read from the text of a statement.
-sextant_core_library(sextant_sql_text SOURCES statement_kind.cc statement_text.cc value.cc
+sextant_core_library(sextant_sql_text SOURCES lexer.cc redact.cc statement_kind.cc statement_text.cc value.cc
                      DEPS sextant_base sextant_roles)
 # sextant_sql_wire: requests and responses as Protobuf messages.
 sextant_library(sextant_sql_wire RPC SOURCES wire.cc DEPS sextant_sql_text sextant_proto)

@@ -1,142 +1,123 @@
 // See statement_kind.h.
 #include "common/sql/statement_kind.h"
 
-#include <algorithm>
-#include <array>
-#include <cctype>
-#include <string>
-#include <vector>
+#include <cstddef>
+#include <optional>
+#include <utility>
 
-namespace sextant::client {
+#include "common/sql/lexer.h"
+#include "common/sql/statement_text.h"
+
+namespace sextant::sql {
 namespace {
 
-constexpr std::array<std::string_view, 11> kChanging = {"insert", "update",  "delete", "replace",
-                                                        "create", "drop",    "alter",  "commit",
-                                                        "end",    "release", "vacuum"};
-constexpr std::array<std::string_view, 3> kCommitting = {"commit", "end", "release"};
-constexpr std::array<std::string_view, 2> kMaintaining = {"reindex", "analyze"};
-constexpr std::array<std::string_view, 3> kOwnWrites = {"last_insert_rowid", "changes",
-                                                        "total_changes"};
-// PRAGMAs whose argument is what they are asked about, not a value to set.
-constexpr std::array<std::string_view, 10> kAsking = {
-    "table_info",  "table_xinfo",      "table_list",        "index_list",      "index_info",
-    "index_xinfo", "foreign_key_list", "foreign_key_check", "integrity_check", "quick_check"};
-constexpr std::array<std::string_view, 2> kActing = {"optimize", "incremental_vacuum"};
+constexpr std::pair<std::string_view, Verb> kVerbs[] = {
+    {"SELECT", Verb::kSelect},   {"INSERT", Verb::kInsert},       {"UPDATE", Verb::kUpdate},
+    {"DELETE", Verb::kDelete},   {"BEGIN", Verb::kBegin},         {"COMMIT", Verb::kCommit},
+    {"END", Verb::kCommit},      {"ROLLBACK", Verb::kRollback},   {"VALUES", Verb::kSelect},
+    {"REPLACE", Verb::kInsert},  {"SAVEPOINT", Verb::kSavepoint}, {"RELEASE", Verb::kRelease},
+    {"EXPLAIN", Verb::kExplain}, {"PRAGMA", Verb::kPragma},       {"CREATE", Verb::kCreate},
+    {"ALTER", Verb::kAlter},     {"DROP", Verb::kDrop},           {"ANALYZE", Verb::kAnalyze},
+    {"REINDEX", Verb::kReindex}, {"VACUUM", Verb::kVacuum},       {"ATTACH", Verb::kAttach},
+    {"DETACH", Verb::kDetach}};
 
-bool IsWordChar(char c) {
-  return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_' ||
-         static_cast<unsigned char>(c) >= 0x80;
+Verb VerbOf(const Token& token) {
+  for (const auto& [keyword, verb] : kVerbs) {
+    if (token.Is(keyword)) return verb;
+  }
+  return token.kind == Token::kEnd ? Verb::kEmpty : Verb::kUnknown;
 }
 
-// Without comments and blanks at its start.
-std::string_view SkipBlanks(std::string_view sql) {
-  while (!sql.empty()) {
-    if (std::isspace(static_cast<unsigned char>(sql[0])) != 0 || sql[0] == ';') {
-      sql.remove_prefix(1);
-    } else if (sql.substr(0, 2) == "--") {
-      sql.remove_prefix(std::min(sql.find('\n'), sql.size()));
-    } else if (sql.substr(0, 2) == "/*") {
-      const size_t end = sql.find("*/", 2);
-      sql.remove_prefix(end == std::string_view::npos ? sql.size() : end + 2);
-    } else {
-      break;
+// WITH a(x) AS (...), b AS (...) VERB. A table may be named like a verb, so the position decides.
+Verb VerbAfterWith(Lexer* lexer) {
+  size_t depth = 0;
+  for (Token token = lexer->Next(); token.kind != Token::kEnd && !token.Is(";");
+       token = lexer->Next()) {
+    if (token.Is("(")) ++depth;
+    if (!token.Is(")") || depth == 0 || --depth > 0) continue;
+    const Token next = lexer->Next();
+    if (next.IsAnyOf({"SELECT", "VALUES", "INSERT", "REPLACE", "UPDATE", "DELETE"})) {
+      return VerbOf(next);
     }
+    if (!next.IsAnyOf({"AS", ","})) break;
   }
-  return sql;
+  return Verb::kUnknown;
 }
 
-// In lower case; those in strings and comments too.
-std::vector<std::string> Words(std::string_view sql) {
-  std::vector<std::string> words;
-  bool is_inside = false;
-  for (const char c : sql) {
-    if (!IsWordChar(c)) {
-      is_inside = false;
-      continue;
-    }
-    if (!is_inside) words.emplace_back();
-    is_inside = true;
-    words.back() += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  }
-  return words;
+// ROLLBACK [TRANSACTION [name]] TO ...
+bool IsToSavepoint(Lexer* lexer) {
+  if (lexer->Take("TRANSACTION") && !lexer->Peek().IsAnyOf({"TO", ";"})) lexer->Next();
+  return lexer->Take("TO");
 }
 
-bool Has(const std::vector<std::string>& words, std::string_view word) {
-  return std::find(words.begin(), words.end(), word) != words.end();
+// PRAGMA [schema.]name [= value | (value)]. Settings belong to a session, so they are made where
+// the session writes.
+bool PragmaMayChange(Lexer* lexer) {
+  Token name = lexer->Next().Unquoted();
+  if (lexer->Take(".")) name = lexer->Next().Unquoted();
+  if (name.IsAnyOf({"OPTIMIZE", "INCREMENTAL_VACUUM", "WAL_CHECKPOINT"})) return true;
+  // The argument of these names what to report on.
+  return lexer->Next().IsAnyOf({"=", "("}) &&
+         !name.IsAnyOf({"TABLE_INFO", "TABLE_XINFO", "TABLE_LIST", "INDEX_LIST", "INDEX_INFO",
+                        "INDEX_XINFO", "FOREIGN_KEY_LIST", "FOREIGN_KEY_CHECK", "INTEGRITY_CHECK",
+                        "QUICK_CHECK"});
 }
 
-template <size_t n>
-bool HasAny(const std::vector<std::string>& words, const std::array<std::string_view, n>& of) {
-  return std::any_of(of.begin(), of.end(), [&](std::string_view word) { return Has(words, word); });
-}
-
-bool IsOneOf(std::string_view word, std::initializer_list<std::string_view> of) {
-  return std::find(of.begin(), of.end(), word) != of.end();
-}
-
-// Of a PRAGMA, or a script that has some. Settings belong to a session: they are made where it
-// writes.
-bool SetsPragma(std::string_view sql, const std::vector<std::string>& words) {
-  return sql.find('=') != std::string_view::npos || HasAny(words, kActing) ||
-         (sql.find('(') != std::string_view::npos && !HasAny(words, kAsking));
-}
-
-StatementKind::After AfterScript(const std::vector<std::string>& words) {
-  StatementKind::After after = StatementKind::kAsBefore;
-  for (const std::string& word : words) {
-    if (IsOneOf(word, {"begin", "savepoint"})) after = StatementKind::kOpen;
-    if (IsOneOf(word, {"commit", "end", "rollback"})) after = StatementKind::kNone;
-  }
-  return after;
-}
-
-StatementKind KindOfScript(std::string_view sql) {
-  const std::vector<std::string> words = Words(sql);
-  const bool sets_pragma = Has(words, "pragma") && SetsPragma(sql, words);
-  const bool changes = HasAny(words, kChanging) || HasAny(words, kMaintaining) || sets_pragma;
-  const bool begins = (Has(words, "begin") && !Has(words, "only")) || Has(words, "savepoint");
-  return {.may_change = changes,
-          .may_commit = HasAny(words, kCommitting),
-          .may_roll_back = Has(words, "rollback"),
-          .after = AfterScript(words),
-          .needs_writer = changes || begins};
-}
-
-constexpr StatementKind kReads{
-    .may_change = false, .may_commit = false, .may_roll_back = false, .needs_writer = false};
-// What begins a transaction changes nothing, but what follows may.
-StatementKind Beginning(bool needs_writer) {
-  return {.may_change = false,
+StatementKind WithoutEffect(Verb verb) {
+  return {.verb = verb,
+          .may_change = false,
           .may_commit = false,
           .may_roll_back = false,
-          .after = StatementKind::kOpen,
-          .needs_writer = needs_writer};
+          .needs_writer = false};
 }
 
 }  // namespace
 
-StatementKind KindOf(std::string_view sql, bool is_script) {
-  sql = SkipBlanks(sql);
-  if (is_script) return KindOfScript(sql);
-  // A long text is data; its first words decide, but for WITH.
-  const std::vector<std::string> first = Words(sql.substr(0, 200));
-  const std::string word = first.empty() ? "" : first[0];
-  if (word.empty() || IsOneOf(word, {"select", "values", "explain"})) return kReads;
-  if (word == "begin") return Beginning(/*needs_writer=*/!Has(first, "only"));
-  if (word == "savepoint") return Beginning(/*needs_writer=*/true);
-  if (IsOneOf(word, {"commit", "end"})) return {.after = StatementKind::kNone};
-  if (word == "release") return {};
-  StatementKind kind = kReads;
-  if (word == "rollback") {
-    const size_t to = first.size() > 1 && first[1] == "transaction" ? 2 : 1;
-    kind.may_roll_back = first.size() <= to || first[to] != "to";
-    if (kind.may_roll_back) kind.after = StatementKind::kNone;
-  } else if (word == "pragma") {
-    kind.may_change = kind.needs_writer = SetsPragma(sql, first);
-  } else {
-    kind.may_change = kind.needs_writer = word != "with" || HasAny(Words(sql), kChanging);
+StatementKind Classify(std::string_view sql) {
+  SkipToStatement(&sql);
+  Lexer lexer(sql);
+  const Token first = lexer.Next();
+  Verb verb = first.Is("WITH") ? VerbAfterWith(&lexer) : VerbOf(first);
+  if (verb == Verb::kRollback && IsToSavepoint(&lexer)) verb = Verb::kRollbackTo;
+  StatementKind kind = WithoutEffect(verb);
+  switch (verb) {
+    case Verb::kUnknown:
+      return {};
+    case Verb::kEmpty:
+    case Verb::kSelect:
+    case Verb::kExplain:
+    case Verb::kRollbackTo:
+      break;
+    case Verb::kCommit:
+      return {.verb = verb, .after = StatementKind::kNone};
+    case Verb::kRelease:  // commits if its savepoint began the transaction
+      return {.verb = verb};
+    case Verb::kRollback:
+      kind.may_roll_back = true;
+      kind.after = StatementKind::kNone;
+      break;
+    case Verb::kBegin:
+    case Verb::kSavepoint:
+      kind.needs_writer = !TakeBegin(&sql).value_or(Begin()).is_read_only;
+      kind.after = StatementKind::kOpen;
+      break;
+    default:
+      kind.may_change = kind.needs_writer = verb != Verb::kPragma || PragmaMayChange(&lexer);
   }
   return kind;
+}
+
+StatementKind ClassifyScript(std::string_view script) {
+  StatementKind all = Classify(TakeStatement(&script));
+  while (!script.empty()) {
+    const StatementKind next = Classify(TakeStatement(&script));
+    all.may_change |= next.may_change;
+    all.may_commit |= next.may_commit;
+    all.may_roll_back |= next.may_roll_back;
+    all.needs_writer |= next.needs_writer;
+    if (next.after != StatementKind::kAsBefore) all.after = next.after;
+  }
+  return all;
 }
 
 bool MayHaveCommitted(bool in_transaction, const std::vector<StatementKind>& statements) {
@@ -156,20 +137,13 @@ bool IsOpenAfter(bool in_transaction, const std::vector<StatementKind>& statemen
   return in_transaction;
 }
 
-// Asked of every statement, and of texts of any size: copies nothing.
 bool AsksOwnWrites(std::string_view sql) {
-  const auto is_equal = [](char c, char lower) {
-    return std::tolower(static_cast<unsigned char>(c)) == lower;
-  };
-  while (!sql.empty()) {
-    const auto begin = std::find_if(sql.begin(), sql.end(), IsWordChar);
-    const auto end = std::find_if_not(begin, sql.end(), IsWordChar);
-    for (const std::string_view word : kOwnWrites) {
-      if (std::equal(begin, end, word.begin(), word.end(), is_equal)) return true;
-    }
-    sql.remove_prefix(static_cast<size_t>(end - sql.begin()));
+  Lexer lexer(sql);
+  for (Token token = lexer.Next(); token.kind != Token::kEnd; token = lexer.Next()) {
+    if (token.kind == Token::kQuotedName) token = token.Unquoted();
+    if (token.IsAnyOf({"LAST_INSERT_ROWID", "CHANGES", "TOTAL_CHANGES"})) return true;
   }
   return false;
 }
 
-}  // namespace sextant::client
+}  // namespace sextant::sql

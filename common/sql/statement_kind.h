@@ -1,33 +1,71 @@
-// What a statement may do, told from its first words. Careful where it is not sure: an answer "may"
-// costs a retry or a hop, a wrong "may not" would repeat a write.
+// Classify: what a statement may do, judged by its first tokens. Core.
+//
+// In doubt the answer is "may". A wrong "may" costs a retry or a trip to the writer. A wrong "may
+// not" would repeat a write, or report a committed transaction as rolled back.
 #pragma once
 
+#include <cstdint>
 #include <string_view>
 #include <vector>
 
-namespace sextant::client {
+namespace sextant::sql {
 
-struct StatementKind {
-  bool may_change = true;  // data, if only with the commit that it is
-  // The open transaction: COMMIT and the like; ROLLBACK, after which what follows commits by
-  // itself.
-  bool may_commit = true;
-  bool may_roll_back = true;
-  enum After { kAsBefore, kOpen, kNone };
-  After after = kAsBefore;  // whether a transaction is open then, if all went well
-  // Only the writer can run it: it changes data, or begins a transaction that may.
-  bool needs_writer = true;
+// A statement that begins with WITH has the verb that follows its common table expressions.
+enum class Verb : uint8_t {
+  kUnknown,
+  kEmpty,
+  kSelect,  // or VALUES
+  kExplain,
+  kPragma,
+  kInsert,  // or REPLACE
+  kUpdate,
+  kDelete,
+  kCreate,
+  kAlter,
+  kDrop,
+  kAnalyze,
+  kReindex,
+  kVacuum,
+  kAttach,
+  kDetach,
+  kBegin,
+  kCommit,  // or END
+  kRollback,
+  kSavepoint,
+  kRelease,
+  kRollbackTo,
 };
-StatementKind KindOf(std::string_view sql, bool is_script);
 
-// Whether statements that were sent and not answered may have committed something;
-// `in_transaction`: one was open before them.
+// The defaults describe a statement about which nothing is known.
+struct StatementKind {
+  Verb verb = Verb::kUnknown;
+  bool may_change = true;     // data or settings, if only by committing
+  bool may_commit = true;     // the open transaction
+  bool may_roll_back = true;  // the open transaction; later statements then commit automatically
+  bool needs_writer = true;   // it changes something, or begins a transaction that may
+  enum After : uint8_t { kAsBefore, kOpen, kNone };
+  After after = kAsBefore;  // whether a transaction is open after the statement has succeeded
+
+  bool changes_rows() const {
+    return verb == Verb::kInsert || verb == Verb::kUpdate || verb == Verb::kDelete;
+  }
+  bool begins() const { return verb == Verb::kBegin || verb == Verb::kSavepoint; }
+  bool rolls_back() const { return verb == Verb::kRollback || verb == Verb::kRollbackTo; }
+};
+
+// Classifies the first statement of the text.
+StatementKind Classify(std::string_view sql);
+// What all statements of the text may do together. The verb is that of the first.
+StatementKind ClassifyScript(std::string_view script);
+
+// Whether statements that were sent and not answered may have committed something.
+// `in_transaction` says whether a transaction was open before them.
 bool MayHaveCommitted(bool in_transaction, const std::vector<StatementKind>& statements);
-// Whether who sent them means what comes next for a transaction.
+// Whether the sender of the statements expects a transaction to be open after them.
 bool IsOpenAfter(bool in_transaction, const std::vector<StatementKind>& statements);
 
-// Whether it asks what its session's last writes did: last_insert_rowid(), changes(). Only the
-// session that wrote knows.
+// Whether the text names last_insert_rowid(), changes() or total_changes(). Only the session that
+// wrote can answer these. Reads the whole text.
 bool AsksOwnWrites(std::string_view sql);
 
-}  // namespace sextant::client
+}  // namespace sextant::sql

@@ -3,38 +3,38 @@
 
 #include <gtest/gtest.h>
 
-namespace sextant::client {
+namespace sextant::sql {
 namespace {
 
-TEST(KindOf, ReadsMayGoAnywhere) {
+TEST(Classify, ReadsMayGoAnywhere) {
   for (const char* sql : {"SELECT 1", " \n-- DELETE it\n/* DROP */ select 'insert'", "values(1)",
                           "EXPLAIN DELETE FROM t", "WITH a AS (SELECT 1) SELECT * FROM a",
                           "PRAGMA table_info(t)", "PRAGMA foreign_keys", ""}) {
-    EXPECT_FALSE(KindOf(sql, false).may_change) << sql;
-    EXPECT_FALSE(KindOf(sql, false).needs_writer) << sql;
-    EXPECT_FALSE(KindOf(sql, false).may_commit) << sql;
+    EXPECT_FALSE(Classify(sql).may_change) << sql;
+    EXPECT_FALSE(Classify(sql).needs_writer) << sql;
+    EXPECT_FALSE(Classify(sql).may_commit) << sql;
   }
 }
 
-TEST(KindOf, WritesNeedTheWriter) {
+TEST(Classify, WritesNeedTheWriter) {
   for (const char* sql : {"INSERT INTO t VALUES(1)", "create table t(a)", "VACUUM",
                           "WITH a AS (SELECT 1) INSERT INTO t SELECT * FROM a",
                           "PRAGMA user_version = 3", "pragma main.user_version(3)",
                           "PRAGMA case_sensitive_like(1)", "PRAGMA optimize", "selectt"}) {
-    EXPECT_TRUE(KindOf(sql, false).may_change) << sql;
-    EXPECT_TRUE(KindOf(sql, false).needs_writer) << sql;
+    EXPECT_TRUE(Classify(sql).may_change) << sql;
+    EXPECT_TRUE(Classify(sql).needs_writer) << sql;
   }
 }
 
-TEST(KindOf, TransactionsBeginAtTheWriterUnlessTheyOnlyRead) {
-  EXPECT_TRUE(KindOf("BEGIN", false).needs_writer);
-  EXPECT_FALSE(KindOf("BEGIN", false).may_change);
-  EXPECT_FALSE(KindOf("BEGIN TRANSACTION READ ONLY", false).needs_writer);
-  EXPECT_TRUE(KindOf("SAVEPOINT a", false).needs_writer);
-  EXPECT_TRUE(KindOf("COMMIT", false).may_commit);
-  EXPECT_TRUE(KindOf("COMMIT", false).may_change);
-  EXPECT_FALSE(KindOf("ROLLBACK", false).may_commit);
-  EXPECT_FALSE(KindOf("ROLLBACK", false).may_change);
+TEST(Classify, TransactionsBeginAtTheWriterUnlessTheyOnlyRead) {
+  EXPECT_TRUE(Classify("BEGIN").needs_writer);
+  EXPECT_FALSE(Classify("BEGIN").may_change);
+  EXPECT_FALSE(Classify("BEGIN TRANSACTION READ ONLY").needs_writer);
+  EXPECT_TRUE(Classify("SAVEPOINT a").needs_writer);
+  EXPECT_TRUE(Classify("COMMIT").may_commit);
+  EXPECT_TRUE(Classify("COMMIT").may_change);
+  EXPECT_FALSE(Classify("ROLLBACK").may_commit);
+  EXPECT_FALSE(Classify("ROLLBACK").may_change);
 }
 
 TEST(MayHaveCommitted, FollowsTheTransaction) {
@@ -57,16 +57,16 @@ TEST(MayHaveCommitted, FollowsTheTransaction) {
            {false, {"BEGIN", "INSERT INTO t VALUES(1)", "COMMIT"}, true},
            {false, {"SAVEPOINT s", "INSERT INTO t VALUES(1)", "ROLLBACK", "DROP TABLE t"}, true}}) {
     std::vector<StatementKind> kinds;
-    for (const char* sql : c.sqls) kinds.push_back(KindOf(sql, false));
+    for (const char* sql : c.sqls) kinds.push_back(Classify(sql));
     EXPECT_EQ(MayHaveCommitted(c.in_transaction, kinds), c.may_have) << c.sqls.front();
   }
-  EXPECT_TRUE(MayHaveCommitted(true, {KindOf("ROLLBACK; INSERT INTO t VALUES(1)", true)}));
-  EXPECT_FALSE(MayHaveCommitted(true, {KindOf("INSERT INTO t VALUES(1); SELECT 2", true)}));
+  EXPECT_TRUE(MayHaveCommitted(true, {ClassifyScript("ROLLBACK; INSERT INTO t VALUES(1)")}));
+  EXPECT_FALSE(MayHaveCommitted(true, {ClassifyScript("INSERT INTO t VALUES(1); SELECT 2")}));
 }
 
 TEST(IsOpenAfter, FollowsTheTransaction) {
   const auto after = [](bool in_transaction, const char* sql, bool is_script = false) {
-    return IsOpenAfter(in_transaction, {KindOf(sql, is_script)});
+    return IsOpenAfter(in_transaction, {is_script ? ClassifyScript(sql) : Classify(sql)});
   };
   EXPECT_TRUE(after(false, "BEGIN"));
   EXPECT_TRUE(after(false, "SAVEPOINT s"));
@@ -86,14 +86,14 @@ TEST(AsksOwnWrites, KnowsTheFunctions) {
   EXPECT_FALSE(AsksOwnWrites("SELECT a FROM t"));
 }
 
-TEST(KindOf, ScriptsAreReadWordByWord) {
-  EXPECT_FALSE(KindOf("SELECT 1; SELECT 2", true).may_change);
-  EXPECT_FALSE(KindOf("BEGIN READ ONLY; SELECT 1", true).needs_writer);
-  EXPECT_TRUE(KindOf("BEGIN; SELECT 1", true).needs_writer);
-  EXPECT_TRUE(KindOf("SELECT 1; UPDATE t SET a = 1", true).may_change);
-  EXPECT_TRUE(KindOf("SELECT 1; COMMIT", true).may_commit);
-  EXPECT_FALSE(KindOf("UPDATE t SET a = 1", true).may_commit);
+TEST(Classify, ScriptsAreReadWordByWord) {
+  EXPECT_FALSE(ClassifyScript("SELECT 1; SELECT 2").may_change);
+  EXPECT_FALSE(ClassifyScript("BEGIN READ ONLY; SELECT 1").needs_writer);
+  EXPECT_TRUE(ClassifyScript("BEGIN; SELECT 1").needs_writer);
+  EXPECT_TRUE(ClassifyScript("SELECT 1; UPDATE t SET a = 1").may_change);
+  EXPECT_TRUE(ClassifyScript("SELECT 1; COMMIT").may_commit);
+  EXPECT_FALSE(ClassifyScript("UPDATE t SET a = 1").may_commit);
 }
 
 }  // namespace
-}  // namespace sextant::client
+}  // namespace sextant::sql

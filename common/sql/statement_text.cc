@@ -1,79 +1,55 @@
 // See statement_text.h.
 #include "common/sql/statement_text.h"
 
-#include <cctype>
+#include "absl/strings/ascii.h"
 
 namespace sextant::sql {
-namespace {
 
-bool IsSpace(char c) { return std::isspace(static_cast<unsigned char>(c)) != 0; }
-bool IsWord(char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_'; }
-
-constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";  // white space to SQLite
-
-void SkipBlanks(std::string_view* sql) {
-  while (!sql->empty()) {
-    if (IsSpace(sql->front())) {
-      sql->remove_prefix(1);
-    } else if (sql->starts_with(kByteOrderMark)) {
-      sql->remove_prefix(kByteOrderMark.size());
-    } else if (sql->starts_with("--")) {
-      const size_t end = sql->find('\n');
-      sql->remove_prefix(end == std::string_view::npos ? sql->size() : end + 1);
-    } else if (sql->starts_with("/*")) {
-      const size_t end = sql->find("*/", 2);
-      sql->remove_prefix(end == std::string_view::npos ? sql->size() : end + 2);
-    } else {
-      return;
-    }
+StatementBoundary::State StatementBoundary::After(const Token& token) const {
+  if (token.Is(";")) {
+    return state_ == kTrigger || state_ == kTriggerSemicolon ? kTriggerSemicolon : kStart;
   }
+  switch (state_) {
+    case kStart:
+      return token.Is("CREATE") ? kCreate : token.Is("EXPLAIN") ? kExplain : kOther;
+    case kExplain:  // QUERY PLAN may follow
+      if (token.Is("CREATE")) return kCreate;
+      return token.IsAnyOf({"EXPLAIN", "TEMP", "TEMPORARY", "TRIGGER", "END"}) ? kOther : kExplain;
+    case kCreate:
+      if (token.Is("TRIGGER")) return kTrigger;
+      return token.IsAnyOf({"TEMP", "TEMPORARY"}) ? kCreate : kOther;
+    case kTriggerSemicolon:
+      return token.Is("END") ? kTriggerEnd : kTrigger;
+    case kTrigger:
+    case kTriggerEnd:
+      return kTrigger;
+    case kOther:
+      break;
+  }
+  return kOther;
 }
 
-// Takes blanks and then `keyword`, if it is there as a whole word.
-bool TakeKeyword(std::string_view* sql, std::string_view keyword) {
-  std::string_view rest = *sql;
-  SkipBlanks(&rest);
-  if (rest.size() < keyword.size()) return false;
-  for (size_t i = 0; i < keyword.size(); ++i) {
-    if (std::toupper(static_cast<unsigned char>(rest[i])) != keyword[i]) return false;
-  }
-  rest.remove_prefix(keyword.size());
-  if (!rest.empty() && IsWord(rest.front())) return false;
-  *sql = rest;
-  return true;
+bool StatementBoundary::EndsAt(const Token& token) {
+  state_ = After(token);
+  return state_ == kStart;
 }
 
-}  // namespace
-
-std::optional<Begin> TakeBegin(std::string_view* sql) {
-  std::string_view rest = *sql;
-  if (!TakeKeyword(&rest, "BEGIN")) return std::nullopt;
-  Begin begin;
-  if (TakeKeyword(&rest, "DEFERRED")) {
-    begin.is_deferred = true;
-  } else if (!TakeKeyword(&rest, "IMMEDIATE")) {
-    TakeKeyword(&rest, "EXCLUSIVE");
-  }
-  TakeKeyword(&rest, "TRANSACTION");
-  if (TakeKeyword(&rest, "READONLY")) {
-    begin.is_read_only = true;
-  } else if (TakeKeyword(&rest, "READ")) {
-    begin.is_read_only = TakeKeyword(&rest, "ONLY");
-    if (!begin.is_read_only && !TakeKeyword(&rest, "WRITE")) return std::nullopt;
-  }
-  SkipBlanks(&rest);
-  if (!rest.empty() && rest.front() != ';') return std::nullopt;
-  if (!rest.empty()) rest.remove_prefix(1);
-  *sql = rest;
-  return begin;
-}
-
-bool StartsWithKeyword(std::string_view sql, std::string_view keyword) {
-  return TakeKeyword(&sql, keyword);
+std::string_view TakeStatement(std::string_view* script) {
+  SkipToStatement(script);
+  Lexer lexer(*script);
+  StatementBoundary boundary;
+  Token token = lexer.Next();
+  while (token.kind != Token::kEnd && !boundary.EndsAt(token)) token = lexer.Next();
+  const std::string_view statement = script->substr(0, script->size() - lexer.rest().size());
+  *script = lexer.rest();
+  return statement;
 }
 
 void SkipToStatement(std::string_view* sql) {
-  for (SkipBlanks(sql); sql->starts_with(';'); SkipBlanks(sql)) sql->remove_prefix(1);
+  Lexer lexer(*sql);
+  Token token = lexer.Next();
+  while (token.Is(";")) token = lexer.Next();
+  sql->remove_prefix(sql->size() - lexer.rest().size() - token.text.size());
 }
 
 bool IsBlankSql(std::string_view sql) {
@@ -85,7 +61,25 @@ void TrimSql(std::string* sql) {
   std::string_view rest = *sql;
   SkipToStatement(&rest);
   sql->erase(0, sql->size() - rest.size());
-  while (!sql->empty() && IsSpace(sql->back())) sql->pop_back();
+  absl::StripTrailingAsciiWhitespace(sql);
+}
+
+std::optional<Begin> TakeBegin(std::string_view* sql) {
+  Lexer lexer(*sql);
+  if (!lexer.Take("BEGIN")) return std::nullopt;
+  Begin begin{.is_deferred = lexer.Take("DEFERRED")};
+  if (!begin.is_deferred && !lexer.Take("IMMEDIATE")) lexer.Take("EXCLUSIVE");
+  lexer.Take("TRANSACTION");
+  if (lexer.Take("READ")) {
+    begin.is_read_only = lexer.Take("ONLY");
+    if (!begin.is_read_only && !lexer.Take("WRITE")) return std::nullopt;
+  } else {
+    begin.is_read_only = lexer.Take("READONLY");
+  }
+  const Token last = lexer.Next();
+  if (last.kind != Token::kEnd && !last.Is(";")) return std::nullopt;
+  *sql = lexer.rest();
+  return begin;
 }
 
 }  // namespace sextant::sql

@@ -1,34 +1,48 @@
-// The little that the session layer reads of SQL text itself: BEGIN in its forms, and blanks.
+// Where statements begin and end in SQL text, and the forms of BEGIN. Core.
 #pragma once
 
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "common/sql/lexer.h"
+
 namespace sextant::sql {
 
-struct Begin {
-  bool is_deferred =
-      false;  // said DEFERRED; without it a transaction takes the write ticket at once
-  bool is_read_only = false;  // said READ ONLY
+// Finds the ends of statements by the rules of sqlite3_complete(): a statement ends at a semicolon,
+// and CREATE TRIGGER ends at "; END ;".
+class StatementBoundary {
+ public:
+  // Takes the next token that is not blank. Returns true if the token ends a statement.
+  bool EndsAt(const Token& token);
+
+ private:
+  enum State { kStart, kExplain, kCreate, kOther, kTrigger, kTriggerSemicolon, kTriggerEnd };
+  State After(const Token& token) const;
+
+  State state_ = kStart;
 };
 
-// BEGIN [DEFERRED | IMMEDIATE | EXCLUSIVE] [TRANSACTION] [READ ONLY | READONLY | READ WRITE] up to
-// a semicolon or the end: taken off the front of *sql. Anything else: null, *sql unchanged; SQLite
-// will judge it.
-std::optional<Begin> TakeBegin(std::string_view* sql);
+// Removes the first statement from `script`, and returns it with its semicolon.
+std::string_view TakeStatement(std::string_view* script);
 
-// Whether the text starts with this keyword (upper case), after blanks and comments.
-bool StartsWithKeyword(std::string_view sql, std::string_view keyword);
-
-// Cuts blanks, comments and empty statements off the front.
+// Removes leading white space, comments and empty statements.
 void SkipToStatement(std::string_view* sql);
 
-// Whether only blanks, comments and semicolons are left.
+// Whether the text holds only white space, comments and semicolons.
 bool IsBlankSql(std::string_view sql);
 
-// Cuts off what comes before the statement, and white space after it: equal statements are equal
-// texts then, and begin with their first word.
+// Removes what precedes the statement, and trailing white space, so that equal statements have
+// equal texts.
 void TrimSql(std::string* sql);
+
+struct Begin {
+  bool is_deferred = false;  // without DEFERRED, a transaction takes the write lock at once
+  bool is_read_only = false;
+};
+
+// Removes BEGIN [DEFERRED | IMMEDIATE | EXCLUSIVE] [TRANSACTION] [READ ONLY | READONLY | READ
+// WRITE] and its semicolon from the front of `sql`. Any other text is left unchanged for SQLite.
+std::optional<Begin> TakeBegin(std::string_view* sql);
 
 }  // namespace sextant::sql

@@ -36,10 +36,5 @@ TEST(StatementTextTest, BlanksAreCutOff) {
   EXPECT_EQ(sql, "BEGIN ;");
 }
 
-TEST(StatementTextTest, Keywords) {
-  EXPECT_TRUE(StartsWithKeyword("--x\nsavepoint s", "SAVEPOINT"));
-  EXPECT_FALSE(StartsWithKeyword("savepoints", "SAVEPOINT"));
-}
-
 }  // namespace
 }  // namespace sextant::sql

@@ -14,6 +14,7 @@
 #include "common/base/instant.h"
 #include "common/log/lsn.h"
 #include "common/sql/outcome.h"
+#include "common/sql/statement_kind.h"
 #include "common/sql/value.h"
 
 namespace sextant::sql {
@@ -24,6 +25,7 @@ struct Statement {
   std::vector<std::pair<std::string, Value>> named_parameters;  // with or without ":", "@", "$"
   bool is_script = false;  // any number of statements, separated by semicolons; no parameters
   bool is_only_described = false;  // not run: its result has a description, and columns
+  StatementKind kind;              // of its first statement; set by the compute node's session
 };
 
 struct Request {

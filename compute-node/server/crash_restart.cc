@@ -14,6 +14,7 @@
 
 #include "common/base/text.h"
 #include "common/rpc/logging.h"
+#include "common/sql/redact.h"
 #include "compute-node/sql/crash_book.h"
 
 namespace sextant::server {
@@ -90,9 +91,10 @@ void BecomeWhatItWas(ComputeFlags* flags) {
   if (const std::string at = TakeTold(kMysql); !at.empty()) flags->mysql_listen = at;
   flags->takes_over = false;  // somebody may have been promoted since
   const CrashBook::Entry last = CrashBook::Entries().front();
-  spdlog::error("SQLite crashed on a statement, and the compute node began anew{}",
-                rpc::Fields("crashes", last.times, "sql", last.sql, "from_now_on",
-                            last.times == 1 ? "runs without the optimiser" : "refused"));
+  spdlog::error(
+      "SQLite crashed on a statement, and the compute node began anew{}",
+      rpc::Fields("crashes", last.times, "sql", sql::RedactSql(last.sql, 1000), "from_now_on",
+                  last.times == 1 ? "runs without the optimiser" : "refused"));
 }
 
 }  // namespace

@@ -10,7 +10,7 @@
 #include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/sql/statement_text.h"
+#include "common/sql/statement_kind.h"
 #include "common/sqlite/newer_functions.h"
 #include "common/sqlite/page_one.h"
 #include "compute-node/sql/crash_book.h"
@@ -152,9 +152,7 @@ void Connection::SetWrites(const Writes& writes) {
 
 void Connection::NoteRun(sqlite3_stmt* stmt) {
   if (changes_when_set_ == 0 || sqlite3_stmt_readonly(stmt) != 0) return;
-  for (const char* keyword : {"INSERT", "UPDATE", "DELETE", "REPLACE", "WITH"}) {
-    if (StartsWithKeyword(sqlite3_sql(stmt), keyword)) changes_when_set_ = 0;
-  }
+  if (Classify(sqlite3_sql(stmt)).changes_rows()) changes_when_set_ = 0;
 }
 
 // SQLite's own functions cannot be set.
@@ -180,7 +178,8 @@ bool Connection::MayTouch(int action, const char* a, const char* b) {
   if (!is_about_users) return true;
   statements_->KeepNot();
   const std::string_view sql = RunningSql::Now();
-  return sees_users_ || sql.empty() || StartsWithKeyword(sql, "VACUUM");  // which copies all tables
+  return sees_users_ || sql.empty() ||
+         Classify(sql).verb == Verb::kVacuum;  // which copies all tables
 }
 
 // SQLite ignores it in silence. Migrations that replace a table switch it off, and lose the rows

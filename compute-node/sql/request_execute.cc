@@ -46,11 +46,12 @@ Task<bool> RequestRun::RunStatement(const Statement& statement) {
     co_return ran;
   }
   if (!has_reached_min_lsn_) {
-    const bool has_reached = co_await AwaitMinLsn(statement.sql);
+    const bool has_reached = co_await AwaitMinLsn(statement.kind);
     if (!has_reached) co_return false;
   }
   std::string_view text = statement.sql;
-  const std::optional<Begin> begin = TakeBegin(&text);
+  const std::optional<Begin> begin =
+      statement.kind.verb == Verb::kBegin ? TakeBegin(&text) : std::nullopt;
   if (begin.has_value() && IsBlankSql(text) && !statement.is_only_described) {
     results_.BeginStatement();
     const bool has_begun = co_await RunBegin(*begin, Shown::kYes);
@@ -84,7 +85,7 @@ Task<bool> RequestRun::RunScript(const Statement& statement) {
   std::string_view rest = statement.sql;
   for (SkipToStatement(&rest); !rest.empty(); SkipToStatement(&rest)) {
     if (!has_reached_min_lsn_) {
-      const bool has_reached = co_await AwaitMinLsn(rest);
+      const bool has_reached = co_await AwaitMinLsn(Classify(rest));
       if (!has_reached) co_return false;
     }
     results_.BeginStatement();

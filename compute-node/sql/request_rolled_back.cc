@@ -3,7 +3,6 @@
 // statements are refused until it says ROLLBACK or COMMIT, or begins anew: no half of a transaction
 // takes effect.
 #include <string>
-#include <string_view>
 
 #include "common/base/text.h"
 #include "compute-node/sql/executor.h"
@@ -54,9 +53,8 @@ void RequestRun::NoteNotBegun() {
   if (!is_left) session_.SetRolledBack(Text("could not begin (", error_->message, ")"));
 }
 
-bool RequestRun::WouldBegin(std::string_view sql) const {
-  return !request_.is_atomic && !connection().in_transaction() &&
-         (StartsWithKeyword(sql, "SAVEPOINT") || StartsWithKeyword(sql, "BEGIN"));
+bool RequestRun::WouldBegin(StatementKind kind) const {
+  return !request_.is_atomic && !connection().in_transaction() && kind.begins();
 }
 
 // The client is told that its statement failed; what that changed must not stay in the transaction,

@@ -87,11 +87,11 @@ bool RequestRun::RefusesLate() {
 }
 
 Task<bool> RequestRun::RunStatements() {
-  const std::string_view first =
-      request_.statements.empty() ? std::string_view() : request_.statements[0].sql;
+  const StatementKind first =
+      request_.statements.empty() ? StatementKind() : request_.statements[0].kind;
   // A transaction can be rolled back however late it is; begun or committed it must not be, for its
   // client may have given up.
-  const bool is_late = !StartsWithKeyword(first, "ROLLBACK") && RefusesLate();
+  const bool is_late = !first.rolls_back() && RefusesLate();
   if (is_late || (is_in_past_ && !GoBack())) {
     if (WouldBegin(first)) NoteNotBegun();
     co_return false;
@@ -127,12 +127,10 @@ bool RequestRun::GoBack() {
 
 // Before a statement is prepared, for it may need a table that came with that LSN. The end of a
 // transaction reads nothing, and must always be possible.
-Task<bool> RequestRun::AwaitMinLsn(std::string_view sql) {
-  for (const char* end : {"COMMIT", "END", "ROLLBACK"}) {
-    if (StartsWithKeyword(sql, end)) co_return true;
-  }
+Task<bool> RequestRun::AwaitMinLsn(StatementKind kind) {
+  if (kind.verb == Verb::kCommit || kind.rolls_back()) co_return true;
   // Nor does what is refused.
-  if (session_.why_rolled_back().has_value() && !WouldBegin(sql)) co_return true;
+  if (session_.why_rolled_back().has_value() && !WouldBegin(kind)) co_return true;
   // Time travel answers from before any token.
   const std::optional<Lsn> snapshot = session_.snapshot();
   if (snapshot.has_value() && *snapshot < request_.min_lsn && !session_.is_in_past()) {
@@ -148,7 +146,7 @@ Task<bool> RequestRun::AwaitMinLsn(std::string_view sql) {
       absl::Status(status.code(), Text("this node has not reached LSN ", request_.min_lsn,
                                        " within ", absl::FormatDuration(timeout_), ": retry")),
       /*is_retriable=*/true));
-  if (WouldBegin(sql)) NoteNotBegun();
+  if (WouldBegin(kind)) NoteNotBegun();
   co_return false;
 }
 
@@ -170,7 +168,7 @@ Task<bool> RequestRun::RunAtomic() {
                         /*is_retriable=*/false));
   }
   if (!has_reached_min_lsn_) {
-    const bool has_reached = co_await AwaitMinLsn("");
+    const bool has_reached = co_await AwaitMinLsn(StatementKind());
     if (!has_reached) co_return false;
   }
   is_atomic_write_ = !AllReadOnly();

@@ -54,7 +54,7 @@ class RequestRun {
   Task<bool> TakeTicket();
   Task<bool> BackOff();
   bool GoBack();
-  Task<bool> AwaitMinLsn(std::string_view sql);
+  Task<bool> AwaitMinLsn(StatementKind kind);
   // What `start` calls back with; CANCELLED as soon as the client is gone, for the session's place
   // may be wanted. T is made of a status.
   template <typename T>
@@ -74,7 +74,7 @@ class RequestRun {
   bool RefuseRolledBack();
   void NoteNotBegun();
   // Whether the statement would begin a transaction that outlives the request.
-  bool WouldBegin(std::string_view sql) const;
+  bool WouldBegin(StatementKind kind) const;
   bool FailToPrepare(int code);
   // Whether there is no time left for what would be begun now; error_ says so.
   bool RefusesLate();

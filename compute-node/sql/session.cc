@@ -6,6 +6,7 @@
 
 #include "common/base/check.h"
 #include "common/base/text.h"
+#include "common/sql/redact.h"
 #include "common/sql/statement_text.h"
 #include "compute-node/sql/async.h"
 #include "compute-node/sql/executor.h"
@@ -26,7 +27,7 @@ bool IsPlainRead(const Request& request) {
   }
   const Statement& statement = request.statements[0];
   return !statement.is_script && !statement.is_only_described &&
-         StartsWithKeyword(statement.sql, "SELECT");
+         statement.kind.verb == Verb::kSelect;
 }
 
 }  // namespace
@@ -110,7 +111,7 @@ std::optional<SnapshotHold> Session::snapshot_hold() const {
   if (connection_ == nullptr) return std::nullopt;
   const std::optional<Lsn> held = connection_->file().held_snapshot();
   if (!held.has_value()) return std::nullopt;
-  return SnapshotHold{client_, statement_, state_ == State::kBusy, *held};
+  return SnapshotHold{client_, RedactSql(statement_, kShownBytes), state_ == State::kBusy, *held};
 }
 
 void Session::NoteClient(std::string client) {
@@ -130,7 +131,10 @@ void Session::Execute(Request request, std::shared_ptr<ResponseSink> sink,
   const uint64_t id = request.id;
   const Instant limit = executor_->StartClock(&request);
   // Equal statements shall be equal texts: they are looked up in the statement cache.
-  for (Statement& statement : request.statements) TrimSql(&statement.sql);
+  for (Statement& statement : request.statements) {
+    TrimSql(&statement.sql);
+    statement.kind = Classify(statement.sql);
+  }
   if (BeginHere(request)) return Start(std::move(request), std::move(sink), std::move(finished));
   // The closure must be copyable, and moves what it can when it runs.
   auto shared = std::make_shared<Request>(std::move(request));
@@ -215,10 +219,8 @@ void Session::RefuseUnconnected(const Request& request, const absl::Status& why,
                                 const std::shared_ptr<ResponseSink>& sink,
                                 const std::function<void()>& finished) {
   // What follows was meant for the transaction.
-  const std::string_view first =
-      request.statements.empty() ? std::string_view() : request.statements[0].sql;
-  const bool would_begin = !request.is_atomic && (StartsWithKeyword(first, "BEGIN") ||
-                                                  StartsWithKeyword(first, "SAVEPOINT"));
+  const bool would_begin =
+      !request.is_atomic && !request.statements.empty() && request.statements[0].kind.begins();
   if (would_begin && !sink->is_one_shot()) {
     SetRolledBack(Text("could not begin (", View(why.message()), ")"));
   }

@@ -9,7 +9,7 @@ namespace sextant::sql {
 
 struct SnapshotHold {
   std::string client;     // where its requests come from, HOST:PORT; empty: it was not said
-  std::string statement;  // the beginning of what it runs, or ran last
+  std::string statement;  // what it runs or ran last, without values
   bool is_running = false;
   Lsn read_point;
 };

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "common/base/text.h"
+#include "common/sql/statement_kind.h"
 #include "common/sql/statement_text.h"
 #include "compute-node/sql/crash_book.h"
 #include "compute-node/sql/sql_error.h"
@@ -56,10 +57,9 @@ bool HasWindow(std::string_view sql) { return Mentions(sql, "over"); }
 // first rows that this reads. With a LIMIT it finds all rows before it changes any.
 bool MustFindRowsFirst(sqlite3_stmt* stmt) {
   const std::string_view sql = sqlite3_sql(stmt);
-  return sqlite3_libversion_number() < 3041002 && sqlite3_stmt_readonly(stmt) == 0 &&
-         (StartsWithKeyword(sql, "DELETE") || StartsWithKeyword(sql, "UPDATE") ||
-          StartsWithKeyword(sql, "WITH")) &&
-         Mentions(sql, "select");
+  if (sqlite3_libversion_number() >= 3041002) return false;
+  const Verb verb = Classify(sql).verb;
+  return (verb == Verb::kDelete || verb == Verb::kUpdate) && Mentions(sql, "select");
 }
 
 std::string WithLimit(std::string_view sql) {

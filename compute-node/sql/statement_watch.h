@@ -51,8 +51,4 @@ class StatementWatch {
   std::map<std::string, SlowStatement> slow_;  // by shape; at most kMost
 };
 
-// "SELECT * FROM t WHERE a = ?" of "select..." as it was written, with every number, text and blob
-// as "?", cut to `most` bytes between two characters. What is no UTF-8 is shown as "?", too.
-std::string ShapeOf(std::string_view sql, size_t most = 300);
-
 }  // namespace sextant::sql

@@ -5,7 +5,6 @@
 #include <gtest/gtest.h>
 
 #include "common/base/text.h"
-#include "common/base/utf8.h"
 #include "compute-node/sql/executor.h"
 #include "tests/support/sql/memory_volume.h"
 #include "tests/support/sql/sql_client.h"
@@ -14,24 +13,6 @@ namespace sextant::sql {
 namespace {
 
 constexpr Instant kStart = Instant::FromNanos(1'000'000'000);
-
-TEST(ShapeOf, HasNoValues) {
-  EXPECT_EQ(ShapeOf("SELECT  a1,\n b FROM t /* of Ada */ WHERE x = 'it''s' AND y=-1.5e-3 -- now"),
-            "SELECT a1, b FROM t WHERE x = ? AND y=-?");
-  EXPECT_EQ(ShapeOf("INSERT INTO \"a 1\" VALUES(x'00ff', .5, 0xff, ?12, :name, t.c2)"),
-            "INSERT INTO \"a 1\" VALUES(?, ?, ?, ?, :name, t.c2)");
-  EXPECT_EQ(ShapeOf("SELECT 'not closed, 5"), "SELECT ?");
-  EXPECT_EQ(ShapeOf("SELECT 1; "), "SELECT ?") << "however it ends";
-  EXPECT_EQ(ShapeOf(""), "");
-}
-
-TEST(ShapeOf, IsCutBetweenCharactersAndAlwaysText) {
-  const std::string cut = ShapeOf("SELECT \"äöüäöüäöü\"", 15);
-  EXPECT_LE(cut.size(), 15u);
-  EXPECT_TRUE(IsUtf8(cut)) << cut;
-  EXPECT_THAT(cut, ::testing::EndsWith("..."));
-  EXPECT_EQ(ShapeOf("SELECT \xff"), "SELECT ?");
-}
 
 TEST(StatementWatch, CountsReadsAndKeepsTheSlowOnesByShape) {
   StatementWatch watch;

@@ -12,7 +12,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/clock.h"
-#include "common/sql/statement_text.h"
+#include "common/sql/statement_kind.h"
 #include "common/sqlite/page_one.h"
 #include "compute-node/sql/pragma_policy.h"
 
@@ -92,9 +92,8 @@ bool VolumeFile::is_snapshot_ended() const {
 
 absl::Status VolumeFile::BeginStatement(sqlite3_stmt* stmt) {
   if (!is_snapshot_ended()) return absl::OkStatus();
-  for (const char* keyword : {"ROLLBACK", "COMMIT", "END"}) {
-    if (StartsWithKeyword(sqlite3_sql(stmt), keyword)) return absl::OkStatus();
-  }
+  const StatementKind kind = Classify(sqlite3_sql(stmt));
+  if (kind.verb == Verb::kCommit || kind.rolls_back()) return absl::OkStatus();
   return volume_.CheckView(*view_);
 }
 

@@ -109,7 +109,7 @@ class EdgeSession final : public frontend::SqlSession,
     }
     const bool asks_writes = std::any_of(
         request.statements.begin(), request.statements.end(),
-        [](const sql::Statement& statement) { return client::AsksOwnWrites(statement.sql); });
+        [](const sql::Statement& statement) { return sql::AsksOwnWrites(statement.sql); });
     guide_->Expect(std::max(calls_->token(), request.min_lsn.value()), asks_writes);
     request.role = role_;
     // The closure must be copyable, and moves what it can when it runs.

@@ -4,18 +4,16 @@
 #include <algorithm>
 
 #include "common/base/status.h"
+#include "common/sql/statement_kind.h"
 #include "common/sql/statement_text.h"
 
 namespace sextant::hrana {
 namespace {
 
-// A WITH may write, and is taken to.
-bool OnlyReads(std::string_view sql) {
-  for (const char* word : {"SELECT", "VALUES", "EXPLAIN", "PRAGMA", "COMMIT", "END", "ROLLBACK",
-                           "SAVEPOINT", "RELEASE"}) {
-    if (sql::StartsWithKeyword(sql, word)) return true;
-  }
-  return sql::IsBlankSql(sql);
+bool MayWrite(std::string_view text) {
+  const sql::StatementKind kind = sql::Classify(text);
+  return kind.may_change && kind.verb != sql::Verb::kPragma && kind.verb != sql::Verb::kCommit &&
+         kind.verb != sql::Verb::kRelease;
 }
 
 }  // namespace
@@ -54,7 +52,7 @@ bool BatchRun::WritesLater(const Stream& stream) const {
   return std::any_of(steps_.begin() + static_cast<std::ptrdiff_t>(at_) + 1, steps_.end(),
                      [&stream](const Step& step) {
                        SqlText text = step.stmt.text;
-                       return stream.Resolve(&text).ok() && !OnlyReads(text.sql);
+                       return stream.Resolve(&text).ok() && MayWrite(text.sql);
                      });
 }
 

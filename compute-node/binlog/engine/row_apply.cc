@@ -6,7 +6,7 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "compute-node/binlog/engine/statement_kind.h"
+#include "common/sql/statement_kind.h"
 
 namespace sextant::binlog {
 namespace {
@@ -84,8 +84,8 @@ absl::Status RowApply::RunStatement(const std::string& sql) {
   if (status.ok()) return status;
   // Sources of the first version tell of statistics and settings of their sessions' own databases,
   // which are not here, in the words of their users.
-  const std::string word = FirstWord(sql);
-  return word == "ANALYZE" || word == "PRAGMA" ? absl::OkStatus() : status;
+  const sql::Verb verb = sql::Classify(sql).verb;
+  return verb == sql::Verb::kAnalyze || verb == sql::Verb::kPragma ? absl::OkStatus() : status;
 }
 
 absl::Status RowApply::Undo(const TransactionView& transaction) {

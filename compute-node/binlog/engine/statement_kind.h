@@ -6,9 +6,6 @@
 
 #include <sqlite3.h>
 
-#include <string>
-#include <string_view>
-
 namespace sextant::binlog {
 
 enum class StatementKind {
@@ -23,8 +20,5 @@ enum class StatementKind {
 };
 
 StatementKind KindOf(sqlite3_stmt* stmt);
-
-// The first word in upper case; what SQLite skips before a statement is skipped.
-std::string FirstWord(std::string_view sql);
 
 }  // namespace sextant::binlog
