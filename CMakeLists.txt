@@ -31,11 +31,14 @@ include(SextantTargets)
 include(SextantPublic)
 include(SextantDependencies)
 include(SextantHeaders)
-include(SextantTestPrograms)
 
 if(SEXTANT_BUILD_TESTS)
   include(SextantMutants)
   enable_testing()
+  # The programs that tests start, and their folder. They are the ones that are shipped.
+  set(SEXTANT_TEST_PROGRAMS ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+  add_custom_target(sextant_test_programs)
+  add_dependencies(sextant_test_programs sextant sextant-storage-node sextant-compute-node sextant-edge-node)
 endif()
 
 if(SEXTANT_CLIENT_ONLY)

@@ -31,7 +31,6 @@ sextant_binary(sextant RPC
           command/volume_repair_command.cc
   DEPS sextant_backup sextant_edge_routes sextant_binlog_log sextant_cli sextant_cluster_client sextant_cluster
        sextant_fault_operations sextant_recovery sextant_region_links sextant_rpc CURL::libcurl yaml-cpp)
-sextant_test_program(sextant)
 
 
 sextant_test(cli_test RPC WHOLE

@@ -21,7 +21,6 @@ sextant_library(sextant_route_watch RPC SOURCES routes/route_watch.cc DEPS sexta
 sextant_binary(sextant-edge-node RPC SOURCES server/main.cc server/edge_flags.cc server/edge_node.cc server/edge_status.cc
                DEPS sextant_edge_sessions sextant_doors
                     sextant_route_watch sextant_rpc sextant_allocator sextant_json)
-sextant_test_program(sextant-edge-node)
 sextant_test(edge_node_test RPC WHOLE
              SOURCES router/router_test.cc routes/route_watch_test.cc sessions/edge_logins_test.cc
                      sessions/edge_sessions_test.cc

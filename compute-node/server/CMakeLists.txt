@@ -8,7 +8,6 @@ sextant_binary(sextant-compute-node RPC SOURCES main.cc binlog_peers.cc binlog_r
                        role_parts.cc served_copy.cc volume_repair.cc writer_role.cc
                DEPS sextant_archiver sextant_client sextant_cluster_look sextant_compute_service sextant_doors sextant_failover sextant_redo_source sextant_region_mirror sextant_sql_service sextant_net
                     sextant_allocator)
-sextant_test_program(sextant-compute-node)
 sextant_test(compute_service_test RPC WHOLE
              SOURCES activity_test.cc compute_service_test.cc mirror_report_test.cc reader_report_test.cc
              DEPS sextant_compute_service sextant_embedded sextant_redo_source sextant_sql_testing sextant_testing)

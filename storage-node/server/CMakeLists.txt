@@ -11,7 +11,6 @@ sextant_library(sextant_storage_service RPC
                 DEPS sextant_storage_node sextant_channel sextant_rpc sextant_proto prometheus-cpp::core)
 sextant_binary(sextant-storage-node SOURCES main.cc
                DEPS sextant_storage_service sextant_store_rocksdb sextant_allocator)
-sextant_test_program(sextant-storage-node)
 
 sextant_test(storage_node_test WHOLE SOURCES collect_task_test.cc gossip_runner_test.cc storage_node_test.cc
              DEPS sextant_storage_node sextant_store_memory sextant_testing)
