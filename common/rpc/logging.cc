@@ -5,11 +5,13 @@
 #include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/spdlog.h>
-#include "common/json/json_text.h"
 
 #include <atomic>
 #include <memory>
 #include <nlohmann/json.hpp>
+
+#include "common/base/printable.h"
+#include "common/json/json_text.h"
 
 namespace sextant::rpc {
 namespace {
@@ -53,7 +55,7 @@ class JsonFormatter : public spdlog::formatter {
       mark = next;
     }
     // Bytes that are not UTF-8 are replaced: a log line must never throw.
-    const std::string out = JsonText(line);
+    const std::string out = Printable(JsonText(line));
     dest.append(out.data(), out.data() + out.size());
     dest.push_back('\n');
   }
@@ -72,6 +74,19 @@ class JsonFormatter : public spdlog::formatter {
   std::string process_;
   std::string node_;
   spdlog::pattern_formatter time_{"%Y-%m-%dT%H:%M:%S.%fZ", spdlog::pattern_time_type::utc, ""};
+};
+
+// The message of a text line, escaped: it may quote a client, which must not forge or erase lines.
+class PrintableMessage final : public spdlog::custom_flag_formatter {
+ public:
+  void format(const spdlog::details::log_msg& message, const std::tm&,
+              spdlog::memory_buf_t& dest) override {
+    const std::string shown = Printable({message.payload.data(), message.payload.size()});
+    dest.append(shown.data(), shown.data() + shown.size());
+  }
+  std::unique_ptr<spdlog::custom_flag_formatter> clone() const override {
+    return std::make_unique<PrintableMessage>();
+  }
 };
 
 // gRPC's own lines. What it calls an error (a refused connection) is news about a peer, which
@@ -124,8 +139,10 @@ absl::Status SetUpLogging(const LogOptions& options) {
     if (!options.node.empty()) who += " " + options.node;
     std::string escaped;
     for (char c : who) escaped.append(c == '%' ? 2 : 1, c);
-    logger->set_formatter(std::make_unique<spdlog::pattern_formatter>(
-        "%Y-%m-%dT%H:%M:%S.%eZ %l " + escaped + ": %v", spdlog::pattern_time_type::utc));
+    auto formatter = std::make_unique<spdlog::pattern_formatter>(spdlog::pattern_time_type::utc);
+    formatter->add_flag<PrintableMessage>('*').set_pattern("%Y-%m-%dT%H:%M:%S.%eZ %l " + escaped +
+                                                           ": %*");
+    logger->set_formatter(std::move(formatter));
   }
   logger->set_level(level);
   logger->flush_on(spdlog::level::info);

@@ -55,6 +55,16 @@ TEST(Logging, BytesThatAreNotUtf8DoNotBreakTheLine) {
   EXPECT_TRUE(nlohmann::json::accept(line)) << line;
 }
 
+TEST(Logging, ControlCharactersAreEscaped) {
+  const auto log = [] { spdlog::info("a\x1b[2J\nb{}", Fields("user", "\a\xc2\x9b")); };
+  ASSERT_OK(SetUpLogging({.process = "p"}));
+  EXPECT_THAT(Captured(log), ::testing::EndsWith("p: a\\x1b[2J\\nb user=\"\\x07\\u009b\"\n"));
+  ASSERT_OK(SetUpLogging({.process = "p", .format = "json"}));
+  const std::string line = Captured(log);
+  EXPECT_THAT(line, HasSubstr("\\u0007\\u009b"));
+  EXPECT_EQ(nlohmann::json::parse(line)["user"], "\a\xc2\x9b");
+}
+
 TEST(Logging, LevelsBelowTheChosenOneAreSilent) {
   ASSERT_OK(SetUpLogging({.process = "p", .level = "warn"}));
   EXPECT_EQ(Captured([] { spdlog::info("quiet"); }), "");
