@@ -99,15 +99,18 @@ TEST_F(ConsoleTest, ThePageWorksInABrowser) {
   const std::string chromium = Chromium();
   if (chromium.empty()) GTEST_SKIP() << "there is no chromium on PATH, nor in SEXTANT_CHROMIUM";
   ASSERT_TRUE(Shows("reader-1", "writer leads: volume epoch 1"));
-  const CommandResult page =
-      RunCommand(Text("timeout 240 ", chromium, geteuid() == 0 ? " --no-sandbox" : "",
-                      " --headless --disable-gpu --disable-quic --no-first-run"
-                      " --disable-background-networking --disable-component-update --disable-sync"
-                      " --user-data-dir=",
-                      folder_.path(),
-                      "/browser --enable-logging=stderr"
-                      " --virtual-time-budget=3000 --dump-dom http://",
-                      AddressOf("reader-1"), "/console"));
+  const auto open_page = [&] {
+    return RunCommand(
+        Text("timeout 240 ", chromium, geteuid() == 0 ? " --no-sandbox" : "",
+             " --headless --disable-gpu --disable-quic --no-first-run"
+             " --disable-background-networking --disable-component-update --disable-sync"
+             " --user-data-dir=",
+             folder_.path(),
+             "/browser --enable-logging=stderr"
+             " --virtual-time-budget=3000 --dump-dom http://",
+             AddressOf("reader-1"), "/console"));
+  };
+  const CommandResult page = open_page();
   ASSERT_EQ(page.exit_code, 0) << page.errors;
   EXPECT_THAT(page.output, HasSubstr("<strong>Healthy</strong>"));
   EXPECT_THAT(page.output, HasSubstr("<span>streaming</span>"));
@@ -115,6 +118,19 @@ TEST_F(ConsoleTest, ThePageWorksInABrowser) {
   EXPECT_THAT(page.output, HasSubstr("writer leads: volume epoch 1"));
   EXPECT_THAT(page.output, HasSubstr("aria-label=\"Commit latency now:"));
   EXPECT_THAT(page.errors, Not(HasSubstr("CONSOLE"))) << "what the page had to say of itself";
+  EXPECT_THAT(page.output, Not(HasSubstr("zone down")));
+
+  const std::string slow =
+      "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i+1 FROM n WHERE i < 2000000) "
+      "SELECT count(*) FROM n AS [a\x1b]";
+  ASSERT_EQ(Sextant(Text("sql -e '", slow, "'")).exit_code, 0);
+  ASSERT_EQ(Sextant("cluster kill az2").exit_code, 0);
+  ASSERT_TRUE(Shows("reader-1", "\"streaming_members\":4"));
+  const std::string weakened = open_page().output;
+  EXPECT_THAT(weakened, HasSubstr("<strong>One more loss stops commits</strong>"));
+  EXPECT_THAT(weakened, HasSubstr("zone az2 is down"));
+  EXPECT_THAT(weakened, HasSubstr("class=\"panel zone down\" data-zone=\"az2\""));
+  EXPECT_THAT(weakened, HasSubstr("[a\\x1b]</td>"));
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
 // What state the cluster is in: in one sentence, by zone, and by compute node.
-import { bytes, count, element, fillRows, millis, plural } from "./text.js";
+import { bytes, count, element, fillRows, millis, plural, setText } from "./text.js";
 
 const kWriteQuorum = 4;
 const kMostRows = 8;  // of one storage node
@@ -15,7 +15,13 @@ const markOf = (state) => kMarks[state] ?? "warn";
 // "az1-a ...".
 const noAnswer = ({ error }) => (error === "unreachable" ? "is unreachable" : error || "does not answer");
 
-// { mark, title, text }
+// The zones in which no storage node answers.
+function zonesDown(nodes) {
+  const zones = [...new Set(nodes.map((node) => node.zone))].sort();
+  return zones.filter((zone) => nodes.every((node) => node.zone !== zone || !node.answers));
+}
+
+// The headline: { mark, title, text, isUrgent }.
 export function judge({ writer, readers, streaming_members: streaming, nodes, changes, next_writer: next, binlog }) {
   const writes = writer.answers && (writer.phase === "open" || writer.role === "binlog-source");
   if (!writes) {
@@ -34,14 +40,22 @@ export function judge({ writer, readers, streaming_members: streaming, nodes, ch
   if (writer.trouble) {
     return { mark: "bad", title: "Not following", text: `${writer.trouble}${aside}` };
   }
+  if (streaming === null) {
+    return { mark: "warn", title: "Unknown", text: `${writer.name} does not report the state of the copies${aside}` };
+  }
   const copies = `${streaming} of 6 copies are up to date`;
-  if (streaming !== null && streaming < kWriteQuorum) {
-    return { mark: "bad", title: "Commits wait", text: `${copies}, and it takes ${kWriteQuorum}${aside}` };
+  const down = zonesDown(nodes).map((zone) => `zone ${zone} is down; `).join("");
+  if (streaming < kWriteQuorum) {
+    return { mark: "bad", title: "Commits wait", text: `${down}${copies}, and it takes ${kWriteQuorum}${aside}` };
   }
   const silent = nodes.filter((node) => !node.answers).length;
   const leads = writer.role === "mirror" ? "keeps the log of another region" : "leads";
+  const heals = changes.length > 0 ? `; ${plural(changes.length, "replacement")} under way` : "";
+  if (streaming === kWriteQuorum) {
+    const work = writer.role === "mirror" ? "replication" : "commits";
+    return { mark: "warn", isUrgent: true, title: `One more loss stops ${work}`, text: `${down}${copies}; ${writer.name} ${leads}${heals}${aside}` };
+  }
   if (streaming < 6 || silent > 0 || aside) {
-    const heals = changes.length > 0 ? `; ${plural(changes.length, "replacement")} under way` : "";
     return { mark: "warn", title: "Weakened", text: `${writer.name} ${leads}, commits go on; ${copies}${heals}${aside}` };
   }
   return { mark: "ok", title: "Healthy", text: `${writer.name} ${leads}; ${copies}` };
@@ -95,10 +109,10 @@ function makeZone(name) {
   const panel = element("section", "panel zone");
   panel.dataset.zone = name;
   const title = element("h2");
-  title.append(element("span", "", name), element("small"));
+  title.append(element("span", "", name), element("b", "badge"), element("small"));
   const table = element("table");
   const head = element("tr");
-  for (const [text, className] of [["Node"], ["Segment"], ["Lag", "number"], ["Log", "number"], ["Epoch", "number"]]) {
+  for (const [text, className] of [["Node"], ["Segment"], ["Records behind", "number"], ["Log", "number"], ["Epoch", "number"]]) {
     const cell = element("th", className, text);
     cell.scope = "col";
     head.append(cell);
@@ -119,7 +133,10 @@ export function showZones(place, { nodes }) {
     const answering = here.filter((node) => node.answers).length;
     const panel = place.children[i];
     const state = `${answering} of ${plural(here.length, "node")} ${answering === 1 ? "answers" : "answer"}`;
-    if (panel.querySelector("small").textContent !== state) panel.querySelector("small").textContent = state;
+    setText(panel.querySelector("small"), state);
+    setText(panel.querySelector(".badge"), answering === 0 ? "Down" : "");
+    panel.classList.toggle("down", answering === 0);
+    panel.classList.toggle("degraded", answering > 0 && answering < here.length);
     fillRows(panel.querySelector("tbody"), here.flatMap(nodeRows));
   });
 }

@@ -30,6 +30,14 @@ export function showStatements(table, activity) {
   setEmpty(table, rows);
 }
 
+// Marks a panel while its list continues below the visible part.
+export function watchScrolling(panel) {
+  const list = panel.querySelector(".scroll");
+  const mark = () => panel.classList.toggle("has-more", list.scrollHeight - list.scrollTop - list.clientHeight > 2);
+  list.addEventListener("scroll", mark);
+  new ResizeObserver(mark).observe(list.querySelector("table"));
+}
+
 function setEmpty(table, rows) {
   table.hidden = rows.length === 0;
   table.nextElementSibling.hidden = rows.length > 0;

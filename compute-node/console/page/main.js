@@ -1,6 +1,6 @@
 // Asks the node that the page came from, once a second, and goes to another when it is gone.
 import { judge, showComputeNodes, showRegions, showZones } from "./cluster.js";
-import { Events, showStatements } from "./lists.js";
+import { Events, showStatements, watchScrolling } from "./lists.js";
 import { History, makePlots } from "./plots.js";
 import { clock, element, setMark, setText } from "./text.js";
 
@@ -27,7 +27,8 @@ function ask(path, options = {}) {
   return fetch(`/console/${path}`, { cache: "no-store", signal: AbortSignal.timeout(5000), ...options, headers });
 }
 
-function showState({ mark, title, text }) {
+function showState({ mark, title, text, isUrgent = false }) {
+  $("summary").className = mark === "bad" ? "alert" : isUrgent ? "caution" : "";
   const [shape, strong, rest] = $("summary").children;
   setMark(shape, mark);
   setText(strong, title);
@@ -117,6 +118,7 @@ function show(status) {
 }
 
 new ResizeObserver(() => draw()).observe($("plots"));
+document.querySelectorAll(".tall").forEach(watchScrolling);
 
 // --- what can be done
 

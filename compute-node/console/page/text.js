@@ -1,14 +1,23 @@
 // Elements, rows and numbers. What comes from the cluster is always put in as text, never as markup.
 
+// Shows control characters and bidirectional overrides as escapes, as `sextant cluster status` does.
+function printable(text) {
+  return text.replace(/[\x00-\x08\x0b-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u2069]/g, (control) => {
+    const hex = control.charCodeAt(0).toString(16);
+    return control === "\r" ? "\\r" : control < " " ? `\\x${hex.padStart(2, "0")}` : `\\u${hex.padStart(4, "0")}`;
+  });
+}
+
 export function element(tag, className = "", text = "") {
   const made = document.createElement(tag);
   if (className) made.className = className;
-  if (text) made.textContent = text;
+  if (text) made.textContent = printable(text);
   return made;
 }
 
 export function setText(node, text) {
-  if (node.textContent !== text) node.textContent = text;
+  const shown = printable(text);
+  if (node.textContent !== shown) node.textContent = shown;
 }
 
 // Whatever is shown of a state: a shape beside its word. `mark`: ok, warn, bad, busy, none.
@@ -32,7 +41,7 @@ function setCell(cell, value) {
     setText(cell, String(text));
   }
   if (cell.className !== className) cell.className = className;
-  if (cell.title !== title) cell.title = title;
+  if (cell.title !== printable(title)) cell.title = printable(title);
 }
 
 // Makes `body` have these rows: { key, cells }. A row of a key stays the same element, and so does what
