@@ -4,6 +4,7 @@
 
 #include "cli/command/config_file.h"
 #include "cli/command/context.h"
+#include "cli/command/terminal.h"
 #include "cli/command/usage_error.h"
 #include "common/rpc/flags.h"
 #include "common/rpc/logging.h"
@@ -60,6 +61,8 @@ int Main(int argc, char** argv) {
     return kExitUsage;
   }
   if (const absl::Status access = UseAccess(cli.options); !access.ok()) return Fail(access);
+  // The shell prints query results byte for byte, as sqlite3 does.
+  if (!app.got_subcommand("sql")) EscapeStandardStreams();
   return cli.run();
 }
 

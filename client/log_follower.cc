@@ -76,7 +76,8 @@ class LogFollower final : public LogTail {
 
   bool Read() {
     v1::TailResponse response;
-    if (!stream_->Read(&response)) return false;
+    has_ended_ = !stream_->Read(&response);
+    if (has_ended_) return false;
     MiniTransaction next;
     for (v1::TailRecord& record : *response.mutable_records()) {
       next.records.push_back(RecordOf(&record));
@@ -89,7 +90,8 @@ class LogFollower final : public LogTail {
 
   grpc::Status Drop() {
     if (stream_ == nullptr) return grpc::Status::OK;
-    context_->TryCancel();  // no more is wanted of a stream that goes on
+    // Cancelling a stream that has ended would replace the node's error by CANCELLED.
+    if (!has_ended_) context_->TryCancel();
     const grpc::Status end = stream_->Finish();
     stream_ = nullptr;
     std::lock_guard lock(mutex_);
@@ -101,6 +103,7 @@ class LogFollower final : public LogTail {
   uint64_t after_lsn_;
   std::deque<MiniTransaction> ready_;
   std::unique_ptr<grpc::ClientReader<v1::TailResponse>> stream_;
+  bool has_ended_ = false;  // the last read of stream_ failed
 
   mutable std::mutex mutex_;  // of what follows; context_ is changed by Next alone
   std::unique_ptr<grpc::ClientContext> context_;

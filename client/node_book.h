@@ -30,6 +30,7 @@ struct NodeReport {
   uint64_t epoch = 0;
   uint64_t reached = 0;      // the LSN that it shows, at least
   bool takes_edges = false;  // ComputeStatus has it
+  std::string refusal;       // why it withheld the rest of its status; empty: it did not
   struct Named {
     std::string node, address;
   };

@@ -3,6 +3,7 @@
 
 #include "common/base/text.h"
 #include "common/rpc/region_wire.h"
+#include "common/rpc/status_wire.h"
 #include "common/rpc/tls.h"
 
 namespace sextant::client {
@@ -32,6 +33,7 @@ NodeReport Read(const std::string& address, const absl::Status& status,
   report.epoch = answer.epoch();
   report.reached = answer.vdl();
   report.takes_edges = answer.takes_edges();
+  report.refusal = std::string(rpc::RefusalIn(answer).message());
   if (!answer.region().empty() || answer.other_regions_size() > 0) {
     report.in_region = {.volume = VolumeId(answer.volume()),
                         .claim = rpc::ClaimOf(answer),

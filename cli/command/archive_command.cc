@@ -16,6 +16,7 @@
 #include "backup/files/write_setting.h"
 #include "backup/store/s3_target.h"
 #include "cli/command/compute_nodes.h"
+#include "client/admin/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 
@@ -86,6 +87,7 @@ absl::StatusOr<bool> AwaitStart(const GlobalOptions& options, const ArchiveSetti
   absl::Time troubled_since = absl::InfiniteFuture();
   for (;; absl::SleepFor(kPollInterval)) {
     const auto writer = AskWriterOfVolume(options);
+    if (IsLoginRejected(writer.status())) return writer.status();
     const bool has_begun = writer.ok() && IsAbout(writer->status.archive(), setting);
     const v1::ArchiveProgress archive =
         has_begun ? writer->status.archive() : v1::ArchiveProgress();

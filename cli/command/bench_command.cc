@@ -1,6 +1,4 @@
 // `sextant bench log|sql`: flags and output of the cluster benchmarks.
-#include <unistd.h>
-
 #include <iostream>
 #include <memory>
 #include <random>
@@ -8,6 +6,7 @@
 #include "cli/bench/bench.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
+#include "cli/command/terminal.h"
 #include "client/session.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -32,11 +31,9 @@ int Run(const GlobalOptions& options, BenchOptions bench, RunBench run) {
   if (!endpoint.ok()) return Fail(endpoint.status(), "`sextant cluster status` shows what runs");
   bench.endpoint = *endpoint;
   if (bench.seed == 0) bench.seed = std::random_device{}();
-  const bool is_terminal = isatty(STDERR_FILENO) == 1;
-  const auto report = run(bench, [is_terminal](const std::string& text) {
-    std::cerr << (is_terminal ? "\r\x1b[K" : "") << text << (is_terminal ? "" : "\n") << std::flush;
-  });
-  if (is_terminal) std::cerr << "\r\x1b[K" << std::flush;
+  ProgressLine progress;
+  const auto report = run(bench, [&progress](const std::string& text) { progress.Show(text); });
+  progress.Clear();
   if (!report.ok()) return Fail(report.status());
   std::cout << (options.json() ? ReportToJson(*report) : ReportToText(*report));
   return kExitOk;

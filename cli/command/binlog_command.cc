@@ -3,8 +3,11 @@
 
 #include <iostream>
 #include <nlohmann/json.hpp>
+#include <utility>
+#include <vector>
 
 #include "cli/command/context.h"
+#include "client/admin/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/binlog/describe.h"
@@ -63,44 +66,54 @@ Json StatusJson(const Node& node, const absl::StatusOr<v1::BinlogStatus>& status
           {"stopped", status->broken()}};
 }
 
-int ShowStatus(const GlobalOptions& options) {
+void PrintBinlogNode(const Node& node, const absl::StatusOr<v1::BinlogStatus>& status) {
+  if (!status.ok()) {
+    std::cout << node.address << "  " << status.status().message() << "\n";
+    return;
+  }
+  std::cout << status->node() << "  " << status->role() << "  tenure " << status->tenure();
+  if (status->role() == "binlog-source") {
+    std::cout << "  " << status->mode() << "  answered through " << status->durable() << " of "
+              << status->head();
+  } else {
+    std::cout << "  applied through " << status->applied() << "  lag ";
+    if (status->has_lag_ms()) {
+      std::cout << status->lag_ms() << " ms";
+    } else {
+      std::cout << "unknown";
+    }
+    if (!status->is_whole()) std::cout << "  catching up: its folder is new";
+    if (status->has_awaited()) {
+      std::cout << "  waits for " << status->awaited().candidate() << " to lead as tenure "
+                << status->awaited().tenure() << " (or promote another replica)";
+    }
+    if (!status->seeding().empty()) std::cout << "  seeding: " << status->seeding();
+    if (!status->broken().empty()) std::cout << "  stopped: " << status->broken();
+  }
+  std::cout << "\n  " << (status->history().empty() ? "no transaction yet" : status->history())
+            << "\n";
+}
+
+// Fails if a node refuses, or if none answers.
+int ShowBinlogStatus(const GlobalOptions& options) {
   const absl::StatusOr<std::vector<Node>> nodes = Nodes(options);
   if (!nodes.ok()) return Fail(nodes.status());
-  if (options.json()) {
-    Json json = Json::array();
-    for (const Node& node : *nodes) json.push_back(StatusJson(node, Ask(node)));
-    PrintJson(Json({{"nodes", json}}));
-    return kExitOk;
-  }
+  Json json = Json::array();
+  absl::Status refusal;
+  absl::Status silence = absl::UnavailableError("no compute node reports a binlog");
   for (const Node& node : *nodes) {
     const absl::StatusOr<v1::BinlogStatus> status = Ask(node);
-    if (!status.ok()) {
-      std::cout << node.address << "  " << status.status().message() << "\n";
-      continue;
+    json.push_back(StatusJson(node, status));
+    if (!options.json()) PrintBinlogNode(node, status);
+    if (status.ok()) silence = absl::OkStatus();
+    // RESOURCE_EXHAUSTED: too many wrong logins.
+    if (IsLoginRejected(status.status()) || absl::IsResourceExhausted(status.status())) {
+      refusal = status.status();
     }
-    std::cout << status->node() << "  " << status->role() << "  tenure " << status->tenure();
-    if (status->role() == "binlog-source") {
-      std::cout << "  " << status->mode() << "  answered through " << status->durable() << " of "
-                << status->head();
-    } else {
-      std::cout << "  applied through " << status->applied() << "  lag ";
-      if (status->has_lag_ms()) {
-        std::cout << status->lag_ms() << " ms";
-      } else {
-        std::cout << "unknown";
-      }
-      if (!status->is_whole()) std::cout << "  catching up: its folder is new";
-      if (status->has_awaited()) {
-        std::cout << "  waits for " << status->awaited().candidate() << " to lead as tenure "
-                  << status->awaited().tenure() << " (or promote another replica)";
-      }
-      if (!status->seeding().empty()) std::cout << "  seeding: " << status->seeding();
-      if (!status->broken().empty()) std::cout << "  stopped: " << status->broken();
-    }
-    std::cout << "\n  " << (status->history().empty() ? "no transaction yet" : status->history())
-              << "\n";
   }
-  return kExitOk;
+  if (options.json()) PrintJson(Json({{"nodes", json}}));
+  refusal.Update(silence);
+  return refusal.ok() ? kExitOk : Fail(refusal);
 }
 
 int List(const GlobalOptions& options) {
@@ -169,7 +182,7 @@ void AddBinlogCommands(CLI::App* app, Cli* cli) {
   };
   const GlobalOptions& options = cli->options;
   add("status", "Shows each node's role, position and lag.",
-      [&options] { return ShowStatus(options); });
+      [&options] { return ShowBinlogStatus(options); });
   add("list", "Lists the first node's binlog files.", [&options] { return List(options); });
   CLI::App* dump = add("dump", "Prints transactions and their events.",
                        [&options, flags] { return Dump(options, *flags); });

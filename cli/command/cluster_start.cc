@@ -1,14 +1,14 @@
 // See cluster_start.h.
 #include "cli/command/cluster_start.h"
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <iostream>
+#include <utility>
 
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "cli/cluster/programs.h"
+#include "cli/command/terminal.h"
 #include "client/admin/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -17,27 +17,6 @@ namespace sextant::cli {
 namespace {
 
 using Names = std::vector<std::string>;
-
-// Rewrites one line on a terminal; elsewhere prints a line whenever the text changes.
-class ProgressLine {
- public:
-  void Show(const std::string& text) {
-    if (text == shown_) return;
-    shown_ = text;
-    if (is_terminal_) {
-      std::cerr << "\r\x1b[K" << text << std::flush;
-    } else {
-      std::cerr << text << std::endl;
-    }
-  }
-  ~ProgressLine() {
-    if (is_terminal_ && !shown_.empty()) std::cerr << "\r\x1b[K" << std::flush;
-  }
-
- private:
-  const bool is_terminal_ = isatty(STDERR_FILENO) == 1;
-  std::string shown_;
-};
 
 // Waits until the compute node's health is SERVING, telling what it waits for meanwhile.
 absl::Status WaitUntilServing(const LocalCluster& cluster, const NodeState& node,
@@ -58,8 +37,9 @@ absl::Status WaitUntilServing(const LocalCluster& cluster, const NodeState& node
             Text("region ", answer->region(), ": ", answer->detail()));
       }
       const bool has_detail = !answer->detail().empty() && answer->detail() != answer->phase();
-      seen = has_detail ? Text(answer->phase(), ": ", answer->detail()) : answer->phase();
-      progress.Show(node.name + ": " + seen);
+      const std::string now =
+          has_detail ? Text(answer->phase(), ": ", answer->detail()) : answer->phase();
+      if (std::exchange(seen, now) != now) progress.Show(node.name + ": " + seen);
     }
     absl::SleepFor(absl::Milliseconds(50));
   }

@@ -5,16 +5,20 @@
 
 #include <algorithm>
 #include <future>
-#include <iostream>
+#include <nlohmann/json.hpp>
 
+#include "absl/strings/str_replace.h"
 #include "absl/time/clock.h"
 #include "cli/cluster/regions.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/region_list.h"
+#include "cli/command/terminal.h"
 #include "cli/status/draw.h"
 #include "client/admin/status_client.h"
+#include "common/base/printable.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/json/json_text.h"
 #include "common/rpc/flag_checks.h"
 
 namespace sextant::cli {
@@ -79,45 +83,62 @@ bool IsStopped(const ClusterPicture& picture) {
 }
 
 std::string Render(const GlobalOptions& options, const ClusterPicture& picture, bool watch) {
-  if (options.json()) return PictureToJson(picture, /*indent=*/!watch) + "\n";
+  if (options.json()) return PrintableLines(PictureToJson(picture, /*indent=*/!watch)) + "\n";
   if (IsStopped(picture)) {
-    return Text("the cluster in ", options.dir,
-                " is stopped; its data is kept: `sextant cluster up", " --dir ", options.dir,
-                "` starts it\n");
+    const std::string dir = Printable(options.dir);
+    return Text("the cluster in ", dir, " is stopped; its data is kept: `sextant cluster up --dir ",
+                dir, "` starts it\n");
   }
   return DrawCluster(picture, StyleOfStdout());
 }
 
-absl::StatusOr<std::string> StatusText(const GlobalOptions& options, bool watch) {
+// Appends what is known to *text, with its control characters escaped. An error means that the
+// status is unknown, or with a text that a part of it is.
+absl::Status AppendStatus(const GlobalOptions& options, bool watch, std::string* text) {
   if (options.endpoints.empty()) {
     ASSIGN_OR_RETURN(const std::vector<Region> regions, LoadRegions(options.dir));
     if (!regions.empty()) {
       ASSIGN_OR_RETURN(const RegionViews views, RegionsOf(options));
-      return TextOf(views, options, /*is_one_of_many=*/watch);
+      *text += PrintableLines(TextOf(views, options, /*is_one_of_many=*/watch));
+      return FirstRefusal(views);
     }
   }
   ASSIGN_OR_RETURN(const ClusterPicture picture, GatherPicture(options));
-  return Render(options, picture, watch);
+  *text += Render(options, picture, watch);
+  return picture.refusal;
+}
+
+int ShowClusterStatus(const GlobalOptions& options) {
+  std::string text;
+  const absl::Status status = AppendStatus(options, /*watch=*/false, &text);
+  WriteUnescaped(text);
+  return status.ok() ? kExitOk : Fail(status);
+}
+
+// Outlasts an outage. A rejected login ends it, so that a monitor notices.
+int WatchClusterStatus(const GlobalOptions& options, absl::Duration interval) {
+  const bool clears = !options.json() && isatty(STDOUT_FILENO) == 1;
+  for (;; absl::SleepFor(interval)) {
+    std::string text;
+    const absl::Status status = AppendStatus(options, /*watch=*/true, &text);
+    if (text.empty()) {
+      if (IsLoginRejected(status)) return Fail(status);
+      const std::string error(status.message());
+      text = PrintableLines(options.json() ? JsonText(nlohmann::json{{"error", error}}) : error);
+      text += "\n";
+    }
+    if (clears) {  // home, text, then clear what is left below: no flicker
+      text = Text("\x1b[H", absl::StrReplaceAll(text, {{"\n", "\x1b[K\n"}}), "\x1b[J");
+    } else if (!options.json()) {
+      text += "\n";
+    }
+    if (!WriteUnescaped(text)) return kExitOk;  // the reader of the pipe has gone
+  }
 }
 
 int RunStatus(const GlobalOptions& options, const StatusFlags& flags) {
-  const bool clears = flags.watch && !options.json() && isatty(STDOUT_FILENO) == 1;
-  while (true) {
-    const absl::StatusOr<std::string> status = StatusText(options, flags.watch);
-    if (!status.ok() && !flags.watch) return Fail(status.status());
-    const std::string text = status.ok() ? *status : Text(status.status().message(), "\n");
-    // Home, text, then clear what is left below: no flicker.
-    std::cout << (clears ? "\x1b[H" : "");
-    for (char c : text) {
-      if (clears && c == '\n') std::cout << "\x1b[K";
-      std::cout << c;
-    }
-    std::cout << (clears ? "\x1b[J" : "") << std::flush;
-    if (!flags.watch) return kExitOk;
-    if (!clears && !options.json()) std::cout << std::endl;
-    if (!std::cout) return kExitOk;  // the reader of the pipe has gone
-    absl::SleepFor(absl::Milliseconds(flags.interval_ms));
-  }
+  return flags.watch ? WatchClusterStatus(options, absl::Milliseconds(flags.interval_ms))
+                     : ShowClusterStatus(options);
 }
 
 }  // namespace

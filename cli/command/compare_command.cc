@@ -1,6 +1,4 @@
 // `sextant compare`: the log against the traditional path, on clusters of its own.
-#include <unistd.h>
-
 #include <filesystem>
 #include <fstream>
 #include <iostream>
@@ -8,6 +6,7 @@
 #include <random>
 
 #include "cli/command/context.h"
+#include "cli/command/terminal.h"
 #include "cli/compare/compare.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
@@ -34,10 +33,8 @@ int RunCompare(const GlobalOptions& global, CompareFlags flags) {
         Text(options.dir, " is there already: remove it, or give another --dir")));
   }
   if (options.load.seed == 0) options.load.seed = std::random_device{}();
-  const bool is_terminal = isatty(STDERR_FILENO) == 1;
-  const auto say = [is_terminal](const std::string& text) {
-    std::cerr << (is_terminal ? "\r\x1b[K" : "") << text << (is_terminal ? "" : "\n") << std::flush;
-  };
+  ProgressLine progress;
+  const auto say = [&progress](const std::string& text) { progress.Show(text); };
   std::vector<PathReport> reports;
   absl::Status status;
   for (const ComparePath& path : PathsToCompare(options)) {
@@ -46,7 +43,7 @@ int RunCompare(const GlobalOptions& global, CompareFlags flags) {
     if (!status.ok()) break;
     reports.push_back(*std::move(report));
   }
-  if (is_terminal) std::cerr << "\r\x1b[K" << std::flush;
+  progress.Clear();
   // Kept where it failed: the logs say why.
   std::error_code ignored;
   if (status.ok() && !flags.keep) std::filesystem::remove_all(options.dir, ignored);

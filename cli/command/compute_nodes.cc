@@ -46,6 +46,8 @@ absl::StatusOr<std::vector<ComputeNodeAnswer>> AskAllComputeNodes(const GlobalOp
   ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, ComputeEndpoints(options));
   std::vector<ComputeNodeAnswer> answers = AskEach(endpoints);
   for (ComputeNodeAnswer& answer : AskEach(Named(answers))) answers.push_back(std::move(answer));
+  const auto is_known = [](const ComputeNodeAnswer& answer) { return answer.status.ok(); };
+  if (std::ranges::none_of(answers, is_known)) RETURN_IF_ERROR(FirstRefusal(answers));
   return answers;
 }
 
@@ -53,6 +55,7 @@ absl::StatusOr<WriterAnswer> AskWriter(const GlobalOptions& options) {
   ASSIGN_OR_RETURN(std::vector<ComputeNodeAnswer> answers, AskAllComputeNodes(options));
   ComputeNodeAnswer& chosen = answers[IndexOfWriter(answers)];
   RETURN_IF_ERROR(chosen.status.status());
+  if (chosen.status->phase() != "open") RETURN_IF_ERROR(FirstRefusal(answers));
   return WriterAnswer{std::move(chosen.address), *std::move(chosen.status)};
 }
 

@@ -14,11 +14,12 @@ namespace sextant::cli {
 std::vector<ComputeNodeAnswer> AskEach(const std::vector<std::string>& addresses);
 
 // Every compute node that `options` leads to, with what it says: the endpoints that were given, or
-// the folder's, and those that they name.
+// the folder's, and those that they name. If all that answer withhold their status, the error is
+// their refusal.
 absl::StatusOr<std::vector<ComputeNodeAnswer>> AskAllComputeNodes(const GlobalOptions& options);
 
 // The writer, by what nodes say; where none says so, the first that answers. UNAVAILABLE: none
-// does.
+// does. If no node is open, a node that withheld its status may be the writer: that is an error.
 struct WriterAnswer {
   std::string address;
   v1::ComputeStatus status;

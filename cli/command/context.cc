@@ -5,6 +5,8 @@
 
 #include "cli/cluster/security.h"
 #include "client/access.h"
+#include "client/admin/status_client.h"
+#include "common/base/printable.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/json/json_text.h"
@@ -86,10 +88,11 @@ absl::Status SpeakTo(const std::string& dir, const ClusterState& state) {
 
 int Fail(const absl::Status& status, const std::string& hint) {
   std::cout.flush();
-  std::cerr << "sextant: " << View(status.message()) << "\n";
+  std::cerr << "sextant: " << PrintableLines(View(status.message())) << "\n";
   // A message that names a command has said what to do.
   const bool is_told = View(status.message()).find("`sextant ") != std::string_view::npos;
-  if (!hint.empty() && !is_told) std::cerr << "hint: " << hint << "\n";
+  // The commands' hints are about outages, and would mislead after a rejected login.
+  if (!hint.empty() && !is_told && !IsLoginRejected(status)) std::cerr << "hint: " << hint << "\n";
   return ExitCodeOf(status);
 }
 

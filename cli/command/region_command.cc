@@ -33,7 +33,8 @@ int ShowRegions(const GlobalOptions& options) {
   const absl::StatusOr<RegionViews> regions = RegionsOf(options);
   if (!regions.ok()) return Fail(regions.status());
   std::cout << TextOf(*regions, options);
-  return kExitOk;
+  const absl::Status refusal = FirstRefusal(*regions);
+  return refusal.ok() ? kExitOk : Fail(refusal);
 }
 
 // A region whose writer has too low an epoch hands over first, so that it can be promoted again.
@@ -67,11 +68,10 @@ int PromoteAndTell(const GlobalOptions& options, const RegionFlagsOfPromote& fla
                                  .say = [](const auto& line) { std::cerr << line << "\n"; }});
   if (!promoted.ok()) return Fail(promoted.status());
   const double ms = absl::ToDoubleMilliseconds(absl::Now() - begin);
-  uint64_t vdl = promoted->status.vdl();
+  Json vdl = promoted->status.vdl();
   if (promoted->is_replaced()) {  // it showed none before
-    vdl = AskComputeNodes({promoted->address}, kControlTimeout)[0]
-              .value_or(v1::ComputeStatus())
-              .vdl();
+    const auto now = AskComputeNodes({promoted->address}, kControlTimeout)[0];
+    vdl = now.ok() ? Json(now->vdl()) : Json(nullptr);
   }
   if (options.json()) {
     PrintJson(Json({{"region", promoted->name},
@@ -86,7 +86,7 @@ int PromoteAndTell(const GlobalOptions& options, const RegionFlagsOfPromote& fla
   if (promoted->is_replaced()) {
     std::cout << "it has its own commits; those of the region that replaced it are not in it\n";
   } else if (flags.force) {
-    std::cout << "it has every commit up to lsn " << vdl
+    std::cout << "it has every commit up to lsn " << promoted->status.vdl()
               << "; what was answered elsewhere after that is not in it\n";
   }
   return kExitOk;

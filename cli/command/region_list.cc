@@ -12,6 +12,7 @@
 #include "cli/cluster/regions.h"
 #include "client/admin/region_json.h"
 #include "client/admin/status_client.h"
+#include "common/base/printable.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/json/json_text.h"
@@ -24,6 +25,11 @@ constexpr char kLine[] = "%-12s %-16s %-10s %6s %12s %10s %10s  %-9s  %s\n";
 
 std::string Millis(const std::optional<double>& ms) {
   return ms ? absl::StrFormat("%.1f ms", *ms) : "-";
+}
+
+// A node that is silent or has no open volume reports no epoch and no VDL.
+std::string NumberIfKnown(const v1::ComputeStatus& status, uint64_t number) {
+  return status.epoch() == 0 ? "-" : Text(number);
 }
 
 std::string AdviceFor(const RegionView& region, const GlobalOptions& options) {
@@ -102,10 +108,11 @@ std::string TextOf(const RegionViews& regions, const GlobalOptions& options, boo
     if (writer != regions.end()) distance = DistancesFrom(status)[writer->first];
     const std::optional<int> streaming = StreamingMembers(status);
     text += absl::StrFormat(
-        kLine, name.empty() ? "-" : name, DoesWhat(region), status.node(),
-        std::to_string(status.epoch()), std::to_string(status.vdl()), Millis(lag), Millis(distance),
+        kLine, name.empty() ? "-" : Printable(name), Printable(DoesWhat(region)),
+        Printable(status.node()), NumberIfKnown(status, status.epoch()),
+        NumberIfKnown(status, status.vdl()), Millis(lag), Millis(distance),
         streaming ? Text(*streaming, " of ", quorum::kMembers) : "-", region.address);
-    if (!mirror.trouble().empty()) text += Text("  ", mirror.trouble(), "\n");
+    if (!mirror.trouble().empty()) text += Text("  ", Printable(mirror.trouble()), "\n");
     text += AdviceFor(region, options);
   }
   return text;

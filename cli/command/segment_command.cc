@@ -11,6 +11,7 @@
 #include "client/admin/change_outcome.h"
 #include "client/admin/compute_client.h"
 #include "client/admin/picture.h"
+#include "client/admin/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
@@ -58,6 +59,11 @@ Json PgJson(const v1::PgProgress& pg) {
 int ShowStatus(const GlobalOptions& options) {
   const absl::StatusOr<v1::ComputeStatus> status = AskWriterStatus(options);
   if (!status.ok()) return Fail(status.status());
+  if (status->pgs().empty()) {
+    return Fail(absl::UnavailableError(
+        Text("the members are unknown, because no writer is open: ", status->node(), " is ",
+             status->role(), ", ", status->phase())));
+  }
   if (options.json()) {
     Json json = Json::array();
     for (const v1::PgProgress& pg : status->pgs()) json.push_back(PgJson(pg));
@@ -128,6 +134,7 @@ absl::Status WaitUntilOver(const GlobalOptions& options, const SegmentReplacemen
   ProgressPrinter printer;
   while (absl::Now() < deadline) {
     const absl::StatusOr<v1::ComputeStatus> status = AskWriterStatus(options);
+    if (IsLoginRejected(status.status())) return status.status();
     if (const v1::PgProgress* pg = status.ok() ? GroupOf(*status, wish.pg) : nullptr) {
       const bool is_under_way =
           std::ranges::count(pg->changes(), wish.from, &v1::ChangeProgress::from) > 0;

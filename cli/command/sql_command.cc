@@ -46,10 +46,10 @@ client::SessionOptions SessionOptionsOf(const SqlFlags& flags) {
   return options;
 }
 
-std::string StatusText(const GlobalOptions& options) {
-  const absl::StatusOr<ClusterPicture> picture = GatherPicture(options);
-  if (!picture.ok()) return std::string(View(picture.status().message())) + "\n";
-  return DrawCluster(*picture, StyleOfStdout());
+absl::Status PrintClusterStatus(const GlobalOptions& options, std::ostream& out) {
+  ASSIGN_OR_RETURN(const ClusterPicture picture, GatherPicture(options));
+  out << DrawCluster(picture, StyleOfStdout());
+  return picture.refusal;
 }
 
 // Empty: reads are not confined to a region.
@@ -66,7 +66,7 @@ ShellOptions MakeShellOptions(const GlobalOptions& options, const SqlFlags& flag
                          : options.json()             ? "json"
                          : isatty(STDOUT_FILENO) == 1 ? "table"
                                                       : "list";
-  shell.status_text = [options] { return StatusText(options); };
+  shell.print_status = [options](std::ostream& out) { return PrintClusterStatus(options, out); };
   const std::string region = RegionToReadIn(options, flags);
   shell.run.separates_reads = !region.empty();
   shell.connect = [options, flags, region]() -> absl::StatusOr<std::unique_ptr<client::SqlCalls>> {

@@ -113,9 +113,7 @@ absl::StatusOr<std::vector<std::string>> StorageEndpoints(const GlobalOptions& o
   }
   if (!addresses.empty()) return addresses;
   return absl::UnavailableError(
-      "the compute node does not name its storage nodes: it runs an earlier release, or it "
-      "requires "
-      "the operator's certificate (--tls-cert)");
+      "the compute node does not name its storage nodes, because it runs an earlier release");
 }
 
 absl::StatusOr<backup::CopiedDatabase> ExportFromStorage(const std::vector<std::string>& addresses,

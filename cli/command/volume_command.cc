@@ -91,6 +91,10 @@ int Tail(const GlobalOptions& options, const TailFlags& flags) {
     return Fail(absl::UnavailableError(Text("region ", status.region(), " has no open writer or ",
                                             "mirror: ", status.phase(), " ", status.detail())));
   }
+  if (flags.no_follow && status.epoch() == 0) {
+    return Fail(absl::UnavailableError(
+        Text("the volume is not open: ", status.phase(), " ", status.detail())));
+  }
   const uint64_t end = status.vdl();
   if (flags.no_follow && flags.after >= end) return kExitOk;
   // The library follows the log at the writer, which for a mirror is in another region.

@@ -10,6 +10,7 @@
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
 #include "client/admin/compute_client.h"
+#include "client/admin/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
@@ -158,7 +159,7 @@ void WarnOfSilentComputeNodes(const GlobalOptions& options) {
   const auto nodes = AskAllComputeNodes(options);
   if (!nodes.ok()) return;
   for (const ComputeNodeAnswer& node : *nodes) {
-    if (node.status.ok()) continue;
+    if (node.status.ok() || IsRefusal(node.status.status())) continue;
     std::cerr << "warning: compute node " << node.address << " does not answer; make sure that it "
               << "is stopped before the lost storage nodes return with their data\n";
   }

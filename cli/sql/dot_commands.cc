@@ -146,7 +146,7 @@ const std::vector<DotCommand>& Commands() {
       {"shell", "COMMAND...", "Runs a command of the system's shell", 1, 1000, RunOutside},
       {"show", "", "Shows the settings", 0, 0, ShowSettings},
       {"status", "", "Shows the cluster", 0, 0,
-       [](S* s, const Words&) { return s->out() << s->StatusText(), absl::OkStatus(); }},
+       [](S* s, const Words&) { return s->PrintStatus(); }},
       {"system", "COMMAND...", "The same as .shell", 1, 1000, RunOutside},
       {"tables", "?PATTERN?", "Lists tables and views", 0, 1, ShowTables},
       {"timeout", "MS", "Waits at most MS for a commit (0: the server's default)", 1, 1, Timeout},

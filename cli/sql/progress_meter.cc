@@ -23,7 +23,7 @@ ProgressMeter::ProgressMeter(uint64_t total_bytes)
       drawn_(start_ + absl::Milliseconds(300)) {}
 
 ProgressMeter::~ProgressMeter() {
-  if (is_drawn_) std::cerr << "\r\x1b[K" << std::flush;
+  if (is_drawn_) std::clog << "\r\x1b[K" << std::flush;
 }
 
 bool ProgressMeter::IsTime() {
@@ -43,7 +43,7 @@ void ProgressMeter::Show(uint64_t statements, uint64_t bytes) {
   if (total_bytes_ > 0) {
     text += absl::StrFormat(", %d %%", 100 * bytes / total_bytes_);
   }
-  std::cerr << "\r\x1b[K" << text << std::flush;
+  std::clog << "\r\x1b[K" << text << std::flush;
 }
 
 std::function<void(uint64_t bytes, uint64_t of)> ProgressMeter::ForBytes() {
@@ -53,7 +53,7 @@ std::function<void(uint64_t bytes, uint64_t of)> ProgressMeter::ForBytes() {
 void ProgressMeter::ShowBytes(uint64_t bytes, uint64_t of) {
   if (!IsTime()) return;
   const double megabytes = static_cast<double>(bytes) / 1e6;
-  std::cerr << "\r\x1b[K"
+  std::clog << "\r\x1b[K"
             << absl::StrFormat("%.1f of %.1f MB, %.1f MB/s", megabytes,
                                static_cast<double>(of) / 1e6, megabytes / SecondsSoFar())
             << std::flush;

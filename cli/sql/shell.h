@@ -23,7 +23,7 @@ namespace sextant::cli {
 struct ShellOptions {
   RunOptions run;
   StatementRunner::Connect connect;
-  std::function<std::string()> status_text;  // what .status prints
+  std::function<absl::Status(std::ostream&)> print_status;  // for .status
   std::ostream* out = &std::cout;
   std::ostream* err = &std::cerr;
 };
@@ -61,7 +61,7 @@ class Shell {
   StatementRunner& runner() { return runner_; }
   std::ostream& out() { return file_out_ ? file_out_->stream() : *options_.out; }
   std::ostream& err() { return *options_.err; }
-  std::string StatusText() { return options_.status_text(); }
+  absl::Status PrintStatus() { return options_.print_status(out()); }
   // Sends output to a file or a command (OutputFile) from now on; back to standard output for an
   // empty name.
   absl::Status SetOutput(const std::string& name);

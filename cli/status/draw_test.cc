@@ -76,7 +76,7 @@ TEST(DrawTest, ThreeZonesSideBySide) {
 TEST(DrawTest, ManyProtectionGroupsAreSummed) {
   const ClusterPicture picture = MakePicture(std::nullopt, {}, {{"127.0.0.1:9", OpenWriter(3, 4)}});
   const std::string text = DrawCluster(picture, {.color = false, .utf8 = false, .width = 40});
-  EXPECT_NE(text.find("+ az3 -------------------+\n"
+  EXPECT_NE(text.find("+ az3 DOWN --------------+\n"
                       "| az3-a                  |\n"
                       "|   3/3 PGs down         |\n"
                       "|   SCL min 100          |\n"
@@ -84,6 +84,44 @@ TEST(DrawTest, ManyProtectionGroupsAreSummed) {
                       "| az3-b                  |\n"),
             std::string::npos)
       << text;
+}
+
+TEST(DrawTest, TheHeadlineNamesADeadZoneAndTheMargin) {
+  const auto headline = [](int streaming) {
+    const std::string text =
+        DrawCluster(MakePicture(std::nullopt, {}, {{"a:1", OpenWriter(1, streaming)}}), {});
+    return text.substr(0, text.find("volume   "));
+  };
+  EXPECT_EQ(headline(6), "");
+  EXPECT_EQ(headline(5), "");
+  EXPECT_EQ(headline(4), "alert    zone az3 is down; one more loss stops commits\n");
+  EXPECT_EQ(headline(3), "alert    zone az3 is down; too few copies for commits\n");
+}
+
+TEST(DrawTest, NoQuorumIsShownWithoutMembers) {
+  const std::string text =
+      DrawCluster(MakePicture(std::nullopt, {}, {{"a:1", OpenWriter(0, 0)}}), {});
+  EXPECT_EQ(text.find("quorum"), std::string::npos) << text;
+}
+
+TEST(DrawTest, TextOfClientsAndNodesIsEscaped) {
+  const auto draw = [](const std::string& text) {
+    v1::ComputeStatus status = OpenWriter(1, 6);
+    status.set_node(text);
+    status.set_detail(text);
+    status.set_exposure(text);
+    status.mutable_archive()->set_trouble(text);
+    status.mutable_pgs(0)->mutable_members(0)->set_node(text);
+    status.mutable_pgs(0)->mutable_members(0)->set_zone(text + std::string(40, 'z'));
+    v1::ReadHold* hold = status.add_read_holds();
+    hold->set_seconds(10);
+    hold->set_client(text);
+    hold->set_statement("SELECT \x1b[2J");
+    return DrawCluster(MakePicture(std::nullopt, {}, {{"a:1", status}}), {});
+  };
+  const std::string text = draw("\x1b]0;x\a\r\n\xc2\x9b");
+  EXPECT_EQ(text, draw("\\x1b]0;x\\x07\\r\\n\\u009b"));
+  EXPECT_NE(text.find("idle after SELECT \\x1b[2J\n"), std::string::npos) << text;
 }
 
 TEST(DrawTest, ColoursOnlyWhenAsked) {

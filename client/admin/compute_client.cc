@@ -95,6 +95,8 @@ absl::StatusOr<std::string> WaitUntilOpenAs(const std::string& address,
   std::string seen = "it does not answer";
   while (absl::Now() < deadline) {
     const absl::StatusOr<v1::ComputeStatus> status = AskComputeNodes({address})[0];
+    if (IsLoginRejected(status.status())) return status.status();
+    if (IsRefusal(status.status())) seen = std::string(status.status().message());
     if (status.ok()) {
       if (roles.contains(status->role()) && status->phase() == "open") return status->role();
       seen = Text(status->role(), ", ", status->phase());

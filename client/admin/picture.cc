@@ -8,8 +8,10 @@
 #include <utility>
 
 #include "absl/strings/str_join.h"
+#include "client/admin/status_client.h"
 #include "client/admin/wholeness.h"
 #include "common/base/text.h"
+#include "common/quorum/quorum.h"
 #include "common/rpc/region_wire.h"
 
 namespace sextant::cli {
@@ -17,7 +19,7 @@ namespace {
 
 std::string ShortError(const absl::Status& status) {
   const std::string message(View(status.message()));
-  if (!absl::IsUnavailable(status)) return message;
+  if (!absl::IsUnavailable(status) || IsRefusal(status)) return message;
   // "127.0.0.1:4711: does not answer" (client/status_client.h); the rest is about the connection.
   return message.find("does not answer") != std::string::npos ? "does not answer" : "unreachable";
 }
@@ -103,7 +105,7 @@ bool AddMember(const v1::PgProgress& pg, const v1::MemberProgress& member,
   NodePicture* node = FindOrAddNode(picture, member.node(), member.zone());
   SegmentPicture* segment = FindOrAddSegment(node, pg.pg());
   // The writer gives a member up only after some seconds of silence.
-  const bool is_silent = !node->process.empty() && !node->answers;
+  const bool is_silent = !node->error.empty();
   segment->state = segment->is_damaged                          ? "damaged"
                    : is_silent && member.state() == "streaming" ? "down"
                                                                 : member.state();
@@ -160,7 +162,7 @@ void AddWriter(const v1::ComputeStatus& status, ClusterPicture* picture) {
             status.segment_bytes(),
             static_cast<uint32_t>(status.pgs_size()),
             true};
-  picture->streaming_members = 6;
+  if (!status.pgs().empty()) picture->streaming_members = quorum::kMembers;
   for (const v1::PgProgress& pg : status.pgs()) {
     std::multiset<std::string> streaming;
     for (const v1::MemberProgress& member : pg.members()) {
@@ -281,6 +283,13 @@ void AddHolds(const std::vector<ComputeNodeAnswer>& compute, ClusterPicture* pic
 
 }  // namespace
 
+absl::Status FirstRefusal(const std::vector<ComputeNodeAnswer>& answers) {
+  for (const ComputeNodeAnswer& answer : answers) {
+    if (IsRefusal(answer.status.status())) return answer.status.status();
+  }
+  return absl::OkStatus();
+}
+
 std::string DescribeChange(const ChangePicture& change) {
   std::string text =
       Text(change.from, " -> ", change.to, ": SCL ", change.scl, " of ", change.target);
@@ -359,6 +368,7 @@ ClusterPicture Complete(ClusterPicture picture, const std::optional<ClusterState
   FillLagsAmongSegments(&picture);
   AddComputeNodes(state, compute, &picture);
   AddHolds(compute, &picture);
+  picture.refusal = FirstRefusal(compute);
   for (const ComputeNodeAnswer& answer : compute) {
     if (!answer.status.ok() || answer.status->exposure().empty()) continue;
     picture.exposure = Text(answer.status->node(), ": ", answer.status->exposure());

@@ -137,6 +137,7 @@ struct ClusterPicture {
   std::vector<ReaderPicture> readers;  // the other compute nodes
   // Members that stream in the protection group that has the fewest; -1 where no writer answers.
   int streaming_members = -1;
+  absl::Status refusal;  // of a compute node that withheld its status; OK: none did
 };
 
 using StorageAnswer = absl::StatusOr<v1::NodeStatus>;
@@ -160,6 +161,9 @@ ClusterPicture MakePicture(const std::optional<ClusterState>& state,
 ClusterPicture MakePicture(std::vector<NodePicture> nodes,
                            const std::vector<StorageAnswer>& storage,
                            const std::vector<ComputeNodeAnswer>& compute);
+
+// The first error among the answers for which IsRefusal holds; OK: there is none.
+absl::Status FirstRefusal(const std::vector<ComputeNodeAnswer>& answers);
 
 // "az3-b -> az3-c: SCL 10 of 90, pages copied 41 % (12 MiB)".
 std::string DescribeChange(const ChangePicture& change);

@@ -55,6 +55,7 @@ nlohmann::ordered_json RegionsJson(const RegionViews& views) {
                     {"writes", view.writes()},
                     {"does", DoesWhat(view)},
                     {"node", status.node()},
+                    {"answers", !status.role().empty()},
                     {"address", view.address},
                     {"epoch", status.epoch()},
                     {"replaced_by", status.replaced_by()},

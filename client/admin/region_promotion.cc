@@ -65,7 +65,7 @@ absl::StatusOr<v1::ComputeStatus> WaitFor(const std::string& address, const std:
   std::string seen = "it does not answer";
   while (absl::Now() < deadline) {
     const absl::StatusOr<v1::ComputeStatus> status = AskComputeNodes({address})[0];
-    if (status.ok() && is_done(*status)) return status;
+    if (status.ok() ? is_done(*status) : IsLoginRejected(status.status())) return status;
     if (status.ok()) seen = Text(status->role(), ", ", status->phase(), ", vdl ", status->vdl());
     absl::SleepFor(kPoll);
   }
@@ -191,6 +191,7 @@ absl::Status HandOverTo(const RegionView& next, const RegionViews& views,
 absl::StatusOr<RegionView> PromoteRegion(const std::vector<std::string>& addresses,
                                          const RegionPromotion& promotion) {
   ASSIGN_OR_RETURN(const RegionViews views, LookOnceOpen(addresses, promotion));
+  if (!promotion.is_forced) RETURN_IF_ERROR(FirstRefusal(views));
   const auto found = views.find(promotion.region);
   if (found == views.end()) {
     std::string known;

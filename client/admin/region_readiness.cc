@@ -47,6 +47,7 @@ std::set<std::string> SilentStorageNodes(const v1::ComputeStatus& mirror) {
 }
 
 std::string WhatItLacks(const absl::StatusOr<v1::ComputeStatus>& status, const CatchUp& goal) {
+  if (IsRefusal(status.status())) return std::string(status.status().message());
   if (!status.ok()) return "its mirror does not answer";
   if (std::string why = WhyNotWritable(*status, {}); !why.empty()) return why;
   // While no region writes there is no log to follow, which is no obstacle.

@@ -59,24 +59,42 @@ uint64_t HighestEpoch(const RegionViews& views) {
 absl::StatusOr<RegionViews> LookAtRegions(std::vector<std::string> addresses) {
   RegionViews views;
   std::set<std::string> asked;
+  std::map<std::string, std::string> region_at;  // by address, as other nodes name it
+  absl::Status refusal;
   while (!addresses.empty()) {
     asked.insert(addresses.begin(), addresses.end());
     const auto answers = AskComputeNodes(addresses);
     std::set<std::string> named;
     for (size_t i = 0; i < addresses.size(); ++i) {
+      if (IsRefusal(answers[i].status())) {
+        refusal = answers[i].status();
+        const auto region = region_at.find(addresses[i]);
+        if (region != region_at.end()) views[region->second].refusal = refusal;
+      }
       if (!answers[i].ok()) continue;
       AddToViews(addresses[i], *answers[i], &views);
-      for (const v1::RegionNode& other : answers[i]->other_regions()) named.insert(other.address());
+      for (const v1::RegionNode& other : answers[i]->other_regions()) {
+        named.insert(other.address());
+        region_at[other.address()] = other.region();
+      }
     }
     addresses.clear();
     std::ranges::set_difference(named, asked, std::back_inserter(addresses));
   }
   if (!views.empty()) return views;
+  if (!refusal.ok()) return refusal;
   return absl::UnavailableError("no compute node answers: `sextant cluster status` tells more");
 }
 
+absl::Status FirstRefusal(const RegionViews& views) {
+  for (const auto& [name, view] : views) {
+    if (!view.refusal.ok()) return view.refusal;
+  }
+  return absl::OkStatus();
+}
+
 std::string DoesWhat(const RegionView& view) {
-  if (view.status.role().empty()) return view.silence;
+  if (view.status.role().empty()) return view.refusal.ok() ? view.silence : "refuses";
   if (view.writes()) return "writes";
   if (view.is_replaced()) return "is replaced";
   if (view.outdated_by != 0 && view.status.role() == "writer") return "is outdated";

@@ -15,6 +15,7 @@ struct RegionView {
   std::string name, address;
   v1::ComputeStatus status;                 // without a role: none answers
   std::string silence = "does not answer";  // what is said of the region then
+  absl::Status refusal;                     // of a node of it that withheld its status
   // The newest claim that any region has shown, if a promotion has left this region behind.
   uint64_t outdated_by = 0;
   // Its segments say that another region has replaced it.
@@ -27,6 +28,7 @@ struct RegionView {
 using RegionViews = std::map<std::string, RegionView>;
 
 // Asks those at `addresses`, and whoever they know in other regions. UNAVAILABLE: none answers.
+// If all that answer withhold their status, the error is their refusal.
 absl::StatusOr<RegionViews> LookAtRegions(std::vector<std::string> addresses);
 
 // The same of one that has answered, from `address`.
@@ -34,6 +36,9 @@ void AddToViews(const std::string& address, const v1::ComputeStatus& status, Reg
 
 // The highest epoch that a region writes under, follows, or was replaced by.
 uint64_t HighestEpoch(const RegionViews& views);
+
+// The refusal of a node in any region; OK: there is none.
+absl::Status FirstRefusal(const RegionViews& views);
 
 // "writes", "follows eu", "is replaced"
 std::string DoesWhat(const RegionView& view);

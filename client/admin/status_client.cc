@@ -12,10 +12,12 @@
 #include <memory>
 #include <mutex>
 
+#include "absl/strings/cord.h"
 #include "absl/time/clock.h"
 #include "common/base/text.h"
 #include "common/rpc/channel.h"
 #include "common/rpc/status.h"
+#include "common/rpc/status_wire.h"
 #include "common/run/clock.h"
 #include "sextant/v1/compute.grpc.pb.h"
 #include "sextant/v1/storage.grpc.pb.h"
@@ -86,6 +88,22 @@ std::vector<absl::StatusOr<Reply>> AskAll(const std::vector<std::string>& addres
   return answers;
 }
 
+constexpr char kRefusalMark[] = "sextant/status-refused";
+
+// Callers must not mistake the empty fields of a withheld status for observations.
+std::vector<absl::StatusOr<v1::ComputeStatus>> WithRefusalsAsErrors(
+    const std::vector<std::string>& addresses,
+    std::vector<absl::StatusOr<v1::ComputeStatus>> answers) {
+  for (size_t i = 0; i < answers.size(); ++i) {
+    const absl::Status refusal = answers[i].ok() ? rpc::RefusalIn(*answers[i]) : absl::OkStatus();
+    if (refusal.ok()) continue;
+    absl::Status error(refusal.code(), Text(addresses[i], ": ", refusal.message()));
+    error.SetPayload(kRefusalMark, absl::Cord());
+    answers[i] = error;
+  }
+  return answers;
+}
+
 // Debian packages no generated code for grpc.health.v1. Its request for the whole server is an
 // empty message, its reply one enumeration: field 1, where 1 is SERVING.
 std::vector<absl::StatusOr<grpc::ByteBuffer>> AskForHealth(
@@ -125,20 +143,31 @@ std::vector<absl::StatusOr<v1::NodeStatus>> AskStorageNodes(
 std::vector<absl::StatusOr<v1::ComputeStatus>> AskComputeNodes(
     const std::vector<std::string>& addresses, absl::Duration timeout, KeptChannels* kept) {
   const v1::ComputeStatusRequest request;
-  return AskAll<v1::ComputeStatus>(addresses, timeout, kept, [&request](auto* call, auto on_done) {
+  const auto start = [&request](auto* call, auto on_done) {
     v1::ComputeService::Stub stub(call->channel);
     stub.async()->GetStatus(&call->context, &request, &call->reply, std::move(on_done));
-  });
+  };
+  return WithRefusalsAsErrors(addresses,
+                              AskAll<v1::ComputeStatus>(addresses, timeout, kept, start));
 }
 
 std::vector<absl::StatusOr<v1::ComputeStatus>> AskComputeNodes(
     const std::vector<std::string>& addresses, const v1::ComputeStatusRequest& request,
     const std::string& authorization, KeptChannels* kept) {
-  return AskAll<v1::ComputeStatus>(addresses, kStatusTimeout, kept, [&](auto* call, auto on_done) {
+  const auto start = [&](auto* call, auto on_done) {
     if (!authorization.empty()) call->context.AddMetadata("authorization", authorization);
     v1::ComputeService::Stub stub(call->channel);
     stub.async()->GetStatus(&call->context, &request, &call->reply, std::move(on_done));
-  });
+  };
+  return WithRefusalsAsErrors(addresses,
+                              AskAll<v1::ComputeStatus>(addresses, kStatusTimeout, kept, start));
+}
+
+bool IsRefusal(const absl::Status& error) { return error.GetPayload(kRefusalMark).has_value(); }
+
+bool IsLoginRejected(const absl::Status& error) {
+  return absl::IsUnauthenticated(error) || absl::IsPermissionDenied(error) ||
+         (IsRefusal(error) && !absl::IsUnavailable(error));
 }
 
 absl::StatusOr<bool> IsServing(const std::string& address, absl::Duration timeout,

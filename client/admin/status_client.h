@@ -45,6 +45,12 @@ std::vector<absl::StatusOr<v1::ComputeStatus>> AskComputeNodes(
     const std::vector<std::string>& addresses, const v1::ComputeStatusRequest& request,
     const std::string& authorization, KeptChannels* kept);
 
+// Whether this error of AskComputeNodes comes from a node that answered and withheld its status.
+// Its code is UNAVAILABLE if the node cannot check logins now.
+bool IsRefusal(const absl::Status& error);
+// Whether a node has rejected the login or its role. Repeating the request does not help.
+bool IsLoginRejected(const absl::Status& error);
+
 // gRPC health (grpc.health.v1): true when the server says SERVING for itself as a whole.
 absl::StatusOr<bool> IsServing(const std::string& address, absl::Duration timeout = kStatusTimeout,
                                KeptChannels* kept = nullptr);

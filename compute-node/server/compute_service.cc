@@ -14,9 +14,16 @@ grpc::ServerUnaryReactor* FinishNow(grpc::CallbackServerContext* context,
   return reactor;
 }
 
-// What it takes to find the writer.
-v1::ComputeStatus ForStrangers(const v1::ComputeStatus& status) {
+constexpr char kCannotCheckLogins[] =
+    "logins cannot be checked while the volume is closed: use the operator's certificate "
+    "(--tls-cert)";
+
+// The reason for the refusal, and what it takes to find the writer.
+v1::ComputeStatus ForStrangers(const v1::ComputeStatus& status, const absl::Status& refusal) {
   v1::ComputeStatus shown;
+  shown.mutable_refusal()->set_code(static_cast<uint32_t>(refusal.code()));
+  shown.mutable_refusal()->set_message(
+      std::string(absl::IsUnavailable(refusal) ? kCannotCheckLogins : refusal.message()));
   shown.set_node(status.node());
   shown.set_role(status.role());
   shown.set_phase(status.phase());
@@ -46,7 +53,7 @@ grpc::ServerUnaryReactor* ComputeService::GetStatus(grpc::CallbackServerContext*
                                                     v1::ComputeStatus* response) {
   node_.FillStatus(response);
   const absl::Status admitted = AdmitNode(authenticator_, *context, auth::Deed::kSeeStatus);
-  if (!admitted.ok()) *response = ForStrangers(*response);
+  if (!admitted.ok()) *response = ForStrangers(*response, admitted);
   // Statements are the users' own: a node has to say for whom it asks.
   if (request->has_activity_since_ms() &&
       Admit(authenticator_, *context, auth::Deed::kSeeStatus).ok()) {
@@ -96,9 +103,7 @@ grpc::ServerUnaryReactor* ComputeService::RepairVolume(grpc::CallbackServerConte
   // the storage nodes would obey: with TLS, only those with a certificate.
   if (absl::IsUnavailable(admitted) &&
       !AdmitNode(authenticator_, *context, auth::Deed::kControlCluster).ok()) {
-    admitted = absl::UnauthenticatedError(
-        "logins cannot be checked while the volume is closed: use the operator's certificate "
-        "(--tls-cert)");
+    admitted = absl::UnauthenticatedError(kCannotCheckLogins);
   }
   if (!admitted.ok() && !absl::IsUnavailable(admitted)) return FinishNow(context, admitted);
   grpc::ServerUnaryReactor* reactor = context->DefaultReactor();

@@ -10,7 +10,8 @@ void RegionBook::Heard(client::NodeReport report, absl::Duration latency) {
   report.compute_nodes.clear();  // they may be another region's
   if (report.answers && !report.takes_edges) {
     report.answers = false;
-    report.said = "is too old for an edge: upgrade it";
+    report.said = report.refusal.empty() ? "is too old for an edge: upgrade it"
+                                         : "refuses this edge: " + report.refusal;
   }
   book_.Heard(report);
   reports_[report.address] = report;

@@ -60,7 +60,10 @@ class ShellTest : public ::testing::Test {
       return client::Client({Text("127.0.0.1:", port_)})
           .NewCalls({.connect_patience = absl::Seconds(20), .patience = absl::Seconds(1)});
     };
-    options.status_text = [] { return std::string("all is well\n"); };
+    options.print_status = [](std::ostream& out) {
+      out << "all is well\n";
+      return absl::OkStatus();
+    };
     options.out = &out_;
     options.err = &err_;
     return options;
