@@ -7,14 +7,14 @@ find_library(ZSTD_LIBRARY zstd REQUIRED)  # libzstd-dev
 sextant_library(sextant_backup
                 SOURCES full/backup.cc full/manifest.cc full/pieces.cc full/proof.cc
                         files/database_scan.cc files/sqlite_check.cc files/sqlite_file.cc files/volume_export.cc
-                        files/volume_import.cc files/whole_file.cc files/write_setting.cc
+                        files/volume_import.cc files/write_setting.cc
                         restore/inventory.cc restore/page_file.cc restore/replay.cc restore/rival_log.cc
                         store/archive.cc store/folder_target.cc store/patient_target.cc store/s3_target.cc
                         store/pinned_target.cc store/sealer.cc store/target.cc
-                DEPS sextant_client sextant_moments sextant_newer_functions sextant_page_one sextant_run
+                DEPS sextant_client sextant_file sextant_moments sextant_newer_functions sextant_page_one sextant_run
                      absl::flat_hash_map absl::str_format CURL::libcurl sextant_json OpenSSL::Crypto
                      SQLite::SQLite3 ${ZSTD_LIBRARY})
 sextant_test(backup_test RPC WHOLE
              SOURCES full/backup_test.cc full/manifest_test.cc files/sqlite_file_test.cc
-                     files/volume_files_test.cc files/whole_file_test.cc store/s3_target_test.cc store/target_test.cc
+                     files/volume_files_test.cc store/s3_target_test.cc store/target_test.cc
              DEPS sextant_backup sextant_compute_service sextant_embedded sextant_http_client sextant_testing)

@@ -7,7 +7,7 @@
 #include <cerrno>
 #include <fstream>
 
-#include "backup/files/whole_file.h"
+#include "common/file/atomic_file.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/sqlite/page_one.h"

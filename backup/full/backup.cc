@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "absl/time/clock.h"
-#include "backup/files/whole_file.h"
+#include "common/file/atomic_file.h"
 #include "backup/full/pieces.h"
 #include "backup/full/proof.h"
 #include "common/base/status.h"

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_format.h"
-#include "backup/files/whole_file.h"
+#include "common/file/atomic_file.h"
 #include "common/base/crc32c.h"
 #include "common/base/status.h"
 #include "common/base/text.h"

@@ -5,7 +5,7 @@
 
 #include "absl/time/clock.h"
 #include "backup/files/sqlite_check.h"
-#include "backup/files/whole_file.h"
+#include "common/file/atomic_file.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/json/json_text.h"

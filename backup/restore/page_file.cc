@@ -6,7 +6,7 @@
 #include <cerrno>
 
 #include "backup/archive/setting.h"
-#include "backup/files/whole_file.h"
+#include "common/file/atomic_file.h"
 #include "common/base/status.h"
 #include "common/sqlite/page_one.h"
 

@@ -7,9 +7,9 @@
 #include <cerrno>
 #include <filesystem>
 
-#include "backup/files/whole_file.h"
+#include "common/file/atomic_file.h"
 #include "common/base/status.h"
-#include "common/run/directory_origin.h"
+#include "common/file/directory_origin.h"
 
 namespace sextant::backup {
 namespace {

@@ -9,7 +9,7 @@
 #include <cstring>
 #include <memory>
 
-#include "backup/files/whole_file.h"
+#include "common/file/atomic_file.h"
 #include "common/base/check.h"
 #include "common/base/coding.h"
 #include "common/base/crc32c.h"

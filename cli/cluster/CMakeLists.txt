@@ -2,7 +2,7 @@
 sextant_library(sextant_cluster
                 SOURCES addresses.cc cluster_state.cc distances.cc end_on_signal.cc folder_lock.cc home.cc launch_command.cc
                         local_cluster.cc process.cc programs.cc regions.cc security.cc
-                DEPS sextant_access sextant_base sextant_json sextant_run absl::time)
+                DEPS sextant_access sextant_base sextant_file sextant_json sextant_run absl::time)
 # sextant_relay: a network that can be cut or slowed.
 sextant_library(sextant_relay SOURCES relay.cc DEPS sextant_base absl::status absl::statusor absl::strings absl::time)
 # sextant_region_links: distances between regions of one machine.

@@ -21,7 +21,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/json/json_text.h"
-#include "common/run/directory_origin.h"
+#include "common/file/directory_origin.h"
 #include "common/volume/new_volume.h"
 
 namespace sextant::cli {

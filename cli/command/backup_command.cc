@@ -6,7 +6,7 @@
 #include "absl/time/clock.h"
 #include "backup/files/sqlite_check.h"
 #include "backup/files/sqlite_file.h"
-#include "backup/files/whole_file.h"
+#include "common/file/atomic_file.h"
 #include "backup/full/backup.h"
 #include "backup/restore/replay.h"
 #include "backup/store/s3_target.h"

@@ -8,7 +8,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "backup/files/database_scan.h"
-#include "backup/files/whole_file.h"
+#include "common/file/atomic_file.h"
 
 namespace sextant::cli {
 

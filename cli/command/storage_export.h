@@ -6,7 +6,7 @@
 
 #include "absl/status/statusor.h"
 #include "backup/files/database_scan.h"
-#include "backup/files/whole_file.h"
+#include "common/file/atomic_file.h"
 #include "cli/command/context.h"
 
 namespace sextant::cli {

@@ -14,7 +14,7 @@ foreach(name channel frame_tls status tls)
   list(APPEND CLIENT_SIDE ${PROJECT_SOURCE_DIR}/common/rpc/${name}.cc)
 endforeach()
 set(AS_THEY_ARE)
-foreach(target sextant_base sextant_run sextant_frames sextant_channel sextant_roles sextant_access
+foreach(target sextant_base sextant_file sextant_run sextant_frames sextant_channel sextant_roles sextant_access
                sextant_node_status sextant_page_one sextant_sql_text sextant_sql_wire sextant_client sextant_extension sextant_proto)
   get_target_property(folder ${target} SOURCE_DIR)
   get_target_property(sources ${target} SOURCES)

@@ -7,7 +7,7 @@
 #include "absl/time/time.h"
 #include "backup/archive/upkeep.h"
 #include "backup/files/sqlite_check.h"
-#include "backup/files/whole_file.h"
+#include "common/file/atomic_file.h"
 #include "backup/restore/database_warning.h"
 #include "common/base/status.h"
 #include "common/base/text.h"

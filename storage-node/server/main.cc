@@ -19,7 +19,7 @@
 #include "common/rpc/logging.h"
 #include "common/rpc/metric_values.h"
 #include "common/rpc/server.h"
-#include "common/run/directory_origin.h"
+#include "common/file/directory_origin.h"
 #include "storage-node/server/gossip_peers.h"
 #include "storage-node/server/gossip_runner.h"
 #include "storage-node/server/node_metrics.h"

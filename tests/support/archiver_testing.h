@@ -11,7 +11,7 @@
 #include <string>
 
 #include "backup/files/sqlite_check.h"
-#include "backup/files/whole_file.h"
+#include "common/file/atomic_file.h"
 #include "backup/restore/replay.h"
 #include "common/base/text.h"
 #include "compute-node/archiver/archiver.h"

@@ -1,5 +1,5 @@
 // See directory_origin.h.
-#include "common/run/directory_origin.h"
+#include "common/file/directory_origin.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>

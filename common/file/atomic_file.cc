@@ -1,5 +1,5 @@
 // See whole_file.h.
-#include "backup/files/whole_file.h"
+#include "common/file/atomic_file.h"
 
 #include <fcntl.h>
 #include <sys/file.h>

@@ -1,5 +1,5 @@
 // WholeFile: nothing has the name before it is whole, nothing is written over by accident.
-#include "backup/files/whole_file.h"
+#include "common/file/atomic_file.h"
 
 #include <gtest/gtest.h>
 
