@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::string_view kLogFolder = "log/";
 constexpr std::string_view kPagesFolder = "pages/";
-constexpr std::string_view kHalf = ".partial";  // WholeFile's
+constexpr std::string_view kHalf = ".partial";  // of file::AtomicFile
 constexpr std::string_view kDamagedLog = ".damaged";
 constexpr size_t kDigits = 16;
 

@@ -9,6 +9,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "common/file/file.h"
 
 namespace sextant::backup {
 
@@ -17,14 +18,6 @@ class SqliteFile {
   // INVALID_ARGUMENT, with what to do: it is no SQLite database, or an encrypted one; its pages are
   // of another size than `page_bytes`; it is cut short; a log beside it holds a part of it.
   static absl::StatusOr<SqliteFile> Open(const std::string& path, uint32_t page_bytes);
-  SqliteFile(SqliteFile&& other) noexcept
-      : path_(std::move(other.path_)),
-        page_bytes_(other.page_bytes_),
-        fd_(std::exchange(other.fd_, -1)),
-        pages_(other.pages_),
-        stat_(other.stat_) {}
-  SqliteFile& operator=(SqliteFile&&) = delete;
-  ~SqliteFile();
 
   uint64_t pages() const { return pages_; }
   uint32_t page_bytes() const { return page_bytes_; }
@@ -37,14 +30,14 @@ class SqliteFile {
   absl::Status CheckUnchanged() const;
 
  private:
-  SqliteFile(std::string path, uint32_t page_bytes, int fd)
-      : path_(std::move(path)), page_bytes_(page_bytes), fd_(fd) {}
+  SqliteFile(file::File file, uint32_t page_bytes)
+      : file_(std::move(file)), page_bytes_(page_bytes) {}
+  const std::string& path() const { return file_.path(); }
   absl::Status Check();
   absl::Status CheckNothingBeside() const;
 
-  std::string path_;
+  file::File file_;
   uint32_t page_bytes_;
-  int fd_ = -1;
   uint64_t pages_ = 0;
   struct stat stat_ = {};
 };

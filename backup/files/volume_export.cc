@@ -6,18 +6,18 @@
 namespace sextant::backup {
 
 absl::StatusOr<CopiedDatabase> ExportVolume(const std::string& address, const Moment& moment,
-                                            const std::string& path, WholeFile::Existing existing,
+                                            const std::string& path, file::Existing existing,
                                             const Progress& progress) {
   return ExportPages(PagesOfNode(address, moment), path, existing, progress);
 }
 
 absl::StatusOr<CopiedDatabase> ExportPages(const PageSource& source, const std::string& path,
-                                           WholeFile::Existing existing, const Progress& progress) {
-  ASSIGN_OR_RETURN(WholeFile file, WholeFile::Create(path, existing));
+                                           file::Existing existing, const Progress& progress) {
+  ASSIGN_OR_RETURN(file::AtomicFile file, file::AtomicFile::Create(path, existing));
   ASSIGN_OR_RETURN(
       const CopiedDatabase copied,
       ScanPages(source, progress, [&file](std::string_view pages) { return file.Append(pages); }));
-  RETURN_IF_ERROR(file.Finish());
+  RETURN_IF_ERROR(file.Commit());
   return copied;
 }
 

@@ -9,13 +9,13 @@
 
 namespace sextant::backup {
 
-// Errors: as ScanDatabase's and WholeFile's. A volume without a database makes an empty file, which
-// is an empty database to SQLite.
+// Errors: as ScanDatabase's and file::AtomicFile's. A volume without a database makes an empty
+// file, which is an empty database to SQLite.
 absl::StatusOr<CopiedDatabase> ExportVolume(const std::string& address, const Moment& moment,
-                                            const std::string& path, WholeFile::Existing existing,
+                                            const std::string& path, file::Existing existing,
                                             const Progress& progress);
 // The same from any source of pages.
 absl::StatusOr<CopiedDatabase> ExportPages(const PageSource& source, const std::string& path,
-                                           WholeFile::Existing existing, const Progress& progress);
+                                           file::Existing existing, const Progress& progress);
 
 }  // namespace sextant::backup

@@ -14,8 +14,8 @@ namespace sextant::backup {
 namespace {
 
 namespace fs = std::filesystem;
+using file::Existing;
 using testing::StatusIs;
-using Existing = WholeFile::Existing;
 
 class VolumeFilesTest : public ::testing::Test {
  protected:
@@ -45,7 +45,7 @@ TEST_F(VolumeFilesTest, ADatabaseComesOutAsItWentIn) {
   EXPECT_EQ(out->lsn, in->lsn);
   EXPECT_EQ(fs::file_size(to_), fs::file_size(from_));
   // All but the header's counters.
-  EXPECT_EQ(ReadWhole(to_)->substr(100), ReadWhole(from_)->substr(100));
+  EXPECT_EQ(file::Read(to_)->substr(100), file::Read(from_)->substr(100));
   EXPECT_EQ(RunSql(to_, "PRAGMA integrity_check"), "ok");
   EXPECT_EQ(RunSql(to_, "SELECT count(*) FROM t"), "5000");
 }

@@ -9,11 +9,11 @@
 #include <utility>
 
 #include "absl/time/clock.h"
-#include "common/file/atomic_file.h"
 #include "backup/full/pieces.h"
 #include "backup/full/proof.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/file/atomic_file.h"
 #include "common/rpc/tls.h"
 
 namespace sextant::backup {
@@ -32,7 +32,7 @@ bool IsBackupName(const std::string& name) {
 }
 
 absl::StatusOr<Manifest> ReadManifest(const std::string& path) {
-  ASSIGN_OR_RETURN(const std::string text, ReadWhole(path + kManifest));
+  ASSIGN_OR_RETURN(const std::string text, file::Read(path + kManifest));
   return ManifestFromJson(text);
 }
 
@@ -44,7 +44,7 @@ Backup Load(const std::string& folder, const std::string& name) {
 absl::Status MakeFolder(const std::string& path) {
   if (mkdir(path.c_str(), 0755) == 0) return absl::OkStatus();
   return errno == EEXIST ? absl::AlreadyExistsError(Text(path, " exists already"))
-                         : FileError("make", path, errno);
+                         : file::Error("make", path, errno);
 }
 
 absl::Status Fill(const std::string& address, const std::string& path, Manifest* manifest,
@@ -54,9 +54,10 @@ absl::Status Fill(const std::string& address, const std::string& path, Manifest*
                    ScanDatabase(address, {}, progress,
                                 [&](std::string_view pages) { return writer.Append(pages); }));
   ASSIGN_OR_RETURN(manifest->pieces, writer.Finish());
-  ASSIGN_OR_RETURN(WholeFile file, WholeFile::Create(path + kManifest, WholeFile::Existing::kKeep));
+  ASSIGN_OR_RETURN(file::AtomicFile file,
+                   file::AtomicFile::Create(path + kManifest, file::Existing::kKeep));
   RETURN_IF_ERROR(file.Append(ToJson(*manifest)));
-  return file.Finish();
+  return file.Commit();
 }
 
 }  // namespace
@@ -64,7 +65,7 @@ absl::Status Fill(const std::string& address, const std::string& path, Manifest*
 absl::StatusOr<std::vector<Backup>> ListBackups(const std::string& folder) {
   std::error_code error;
   fs::directory_iterator entries(folder, error);
-  if (error) return FileError("read", folder, error.value());
+  if (error) return file::Error("read", folder, error.value());
   std::vector<Backup> backups;
   for (const fs::directory_entry& entry : entries) {
     const std::string name = entry.path().filename().string();

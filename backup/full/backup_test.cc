@@ -54,10 +54,10 @@ TEST_F(BackupTest, GivesBackWhatWasThereAndIsProved) {
   EXPECT_TRUE(backup->is_proved()) << backup->proof->fault;
 
   const std::string now = folder_.path() + "/now.db";
-  ASSERT_OK(ExportVolume(server_.address(), {}, now, WholeFile::Existing::kKeep, {}));
+  ASSERT_OK(ExportVolume(server_.address(), {}, now, file::Existing::kKeep, {}));
   const auto found = FindBackup(to_, "");
   ASSERT_OK(found);
-  EXPECT_TRUE(Restore(*found) == ReadWhole(now));
+  EXPECT_TRUE(Restore(*found) == file::Read(now));
   EXPECT_LT(found->manifest->StoredBytes(), fs::file_size(now));
   for (const auto& entry : fs::directory_iterator(found->path)) {
     EXPECT_THAT(entry.path().string(), ::testing::Not(HasSubstr("restored"))) << "left there";

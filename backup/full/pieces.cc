@@ -7,10 +7,10 @@
 #include <utility>
 
 #include "absl/strings/str_format.h"
-#include "common/file/atomic_file.h"
 #include "common/base/crc32c.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/file/atomic_file.h"
 
 namespace sextant::backup {
 namespace {
@@ -51,10 +51,10 @@ absl::Status PieceWriter::WritePiece() {
                     .stored_checksum = Crc32c(stored),
                     .bytes = pages_.size(),
                     .checksum = Crc32c(pages_)};
-  ASSIGN_OR_RETURN(WholeFile file,
-                   WholeFile::Create(folder_ + "/" + piece.file, WholeFile::Existing::kKeep));
+  ASSIGN_OR_RETURN(file::AtomicFile file,
+                   file::AtomicFile::Create(folder_ + "/" + piece.file, file::Existing::kKeep));
   RETURN_IF_ERROR(file.Append(stored));
-  RETURN_IF_ERROR(file.Finish());
+  RETURN_IF_ERROR(file.Commit());
   pieces_.push_back(piece);
   pages_.clear();
   return absl::OkStatus();
@@ -62,7 +62,7 @@ absl::Status PieceWriter::WritePiece() {
 
 absl::StatusOr<std::string> ReadPiece(const std::string& folder, const Piece& piece) {
   const std::string path = folder + "/" + piece.file;
-  const absl::StatusOr<std::string> stored = ReadWhole(path);
+  const absl::StatusOr<std::string> stored = file::Read(path);
   if (absl::IsNotFound(stored.status())) return absl::DataLossError(Text(path, " is missing"));
   RETURN_IF_ERROR(stored.status());
   const auto damaged = [&path](const auto&... how) {

@@ -4,31 +4,31 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
-#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "common/file/file.h"
 
 namespace sextant::backup {
 
 class PageFile {
  public:
-  // `fd` can be read and written, and stays the caller's. `path`: for messages.
-  PageFile(int fd, std::string path, uint32_t page_bytes)
-      : fd_(fd), path_(std::move(path)), page_bytes_(page_bytes) {}
+  // `file` is open for reading and writing, and outlives this object.
+  PageFile(const file::File& file, uint32_t page_bytes) : file_(file), page_bytes_(page_bytes) {}
 
   uint32_t page_bytes() const { return page_bytes_; }
   // Zeros where there is nothing.
   absl::StatusOr<std::string> Read(uint64_t first, uint64_t count) const;
-  absl::Status Write(uint64_t first, std::string_view pages);
-  absl::Status Clear();
+  absl::Status Write(uint64_t first, std::string_view pages) {
+    return file_.WriteAt(first * page_bytes_, pages);
+  }
+  absl::Status Clear() { return file_.Truncate(0); }
   // Cuts off what lies behind the database's end, and takes out what is not of the database
   // (moments/setting.h). Returns its length in pages.
   absl::StatusOr<uint64_t> Finish();
 
  private:
-  const int fd_;
-  const std::string path_;
+  const file::File& file_;
   const uint32_t page_bytes_;
 };
 

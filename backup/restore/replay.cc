@@ -235,15 +235,14 @@ absl::StatusOr<std::vector<Route>> FindRoutes(const Moment& moment, Archive* arc
 
 }  // namespace
 
-absl::StatusOr<RestoredDatabase> RestoreDatabase(Archive* archive, const Moment& moment, int fd,
-                                                 const std::string& path,
-                                                 const Progress& progress) {
+absl::StatusOr<RestoredDatabase> RestoreDatabase(Archive* archive, const Moment& moment,
+                                                 const file::File& to, const Progress& progress) {
   ASSIGN_OR_RETURN(const std::vector<Route> routes, FindRoutes(moment, archive));
   absl::Status trouble;
   for (const Route& route : routes) {
     absl::StatusOr<RestoredDatabase> restored = absl::UnknownError("");
     if (const auto index = archive->GetIndex(route.snapshot.id); index.ok()) {
-      PageFile file(fd, path, index->page_bytes);
+      PageFile file(to, index->page_bytes);
       restored = Follow(route, moment, &file, *index, progress, archive);
     } else {
       restored = index.status();

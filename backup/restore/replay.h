@@ -81,7 +81,7 @@ struct RestoredDatabase {
 // Makes the file the database as of the moment, while the archive's writer may be at work. Where a
 // piece is damaged, other ways to the same moment are tried. OUT_OF_RANGE: the archive does not
 // reach it, and what it holds. DATA_LOSS: also if the newest state lies behind a hole.
-absl::StatusOr<RestoredDatabase> RestoreDatabase(Archive* archive, const Moment& moment, int fd,
-                                                 const std::string& path, const Progress& progress);
+absl::StatusOr<RestoredDatabase> RestoreDatabase(Archive* archive, const Moment& moment,
+                                                 const file::File& to, const Progress& progress);
 
 }  // namespace sextant::backup

@@ -1,14 +1,13 @@
 // See folder_target.h.
 #include "backup/store/folder_target.h"
 
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <filesystem>
 
-#include "common/file/atomic_file.h"
 #include "common/base/status.h"
+#include "common/file/atomic_file.h"
 #include "common/file/directory_origin.h"
 
 namespace sextant::backup {
@@ -16,36 +15,29 @@ namespace {
 
 namespace fs = std::filesystem;
 
-absl::Status MakeFolderToStay(const std::string& path) {
-  if (mkdir(path.c_str(), 0755) == 0) return SyncFolderOf(path);
-  return errno == EEXIST ? absl::OkStatus() : FileError("make", path, errno);
-}
-
 }  // namespace
 
 absl::Status FolderTarget::Put(const std::string& name, std::string_view bytes) {
   const std::string path = PathOf(name);
   if (access(path.substr(0, path.rfind('/')).c_str(), F_OK) != 0) {
-    RETURN_IF_ERROR(MakeFolderToStay(folder_));
+    RETURN_IF_ERROR(file::MakePrivateDirectory(folder_));
     for (size_t slash = name.find('/'); slash != std::string::npos;
          slash = name.find('/', slash + 1)) {
-      RETURN_IF_ERROR(MakeFolderToStay(PathOf(name.substr(0, slash))));
+      RETURN_IF_ERROR(file::MakePrivateDirectory(PathOf(name.substr(0, slash))));
     }
   }
-  ASSIGN_OR_RETURN(WholeFile file, WholeFile::Create(path, WholeFile::Existing::kReplace));
-  RETURN_IF_ERROR(file.Append(bytes));
-  return file.Finish();
+  return file::WriteAtomically(path, bytes);
 }
 
 absl::StatusOr<uint64_t> FolderTarget::Identify(bool may_create) {
-  if (may_create) RETURN_IF_ERROR(MakeFolderToStay(folder_));
-  const std::optional<uint64_t> identity = run::IdentityOfDirectory(folder_);
-  if (!identity) return FileError("find", folder_, errno);
+  if (may_create) RETURN_IF_ERROR(file::MakePrivateDirectory(folder_));
+  const std::optional<uint64_t> identity = file::IdentityOfDirectory(folder_);
+  if (!identity) return file::Error("find", folder_, errno);
   return *identity;
 }
 
 absl::StatusOr<std::string> FolderTarget::Get(const std::string& name) {
-  return ReadWhole(PathOf(name));
+  return file::Read(PathOf(name));
 }
 
 absl::StatusOr<std::vector<StoredObject>> FolderTarget::List(const std::string& prefix) {
@@ -66,14 +58,14 @@ absl::StatusOr<std::vector<StoredObject>> FolderTarget::List(const std::string& 
     if (!error) return objects;
     // So may a folder, with its last file; that ends the walk.
     if (error == std::errc::no_such_file_or_directory) continue;
-    return FileError("read", PathOf(root), error.value());
+    return file::Error("read", PathOf(root), error.value());
   }
 }
 
 absl::Status FolderTarget::Delete(const std::string& name) {
   const std::string path = PathOf(name);
   if (unlink(path.c_str()) != 0 && errno != ENOENT && errno != ENOTDIR) {
-    return FileError("delete", path, errno);
+    return file::Error("delete", path, errno);
   }
   // The folder goes with its last file. One that still holds something stays by itself.
   const size_t slash = name.rfind('/');

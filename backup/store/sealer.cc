@@ -9,12 +9,12 @@
 #include <cstring>
 #include <memory>
 
-#include "common/file/atomic_file.h"
 #include "common/base/check.h"
 #include "common/base/coding.h"
 #include "common/base/crc32c.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/file/file.h"
 
 namespace sextant::backup {
 namespace {
@@ -80,7 +80,7 @@ std::string HexOf(const Digest& digest) {
 absl::StatusOr<Sealer> Sealer::Make(const std::string& key_file) {
   Sealer sealer(key_file);
   if (key_file.empty()) return sealer;
-  ASSIGN_OR_RETURN(std::string secret, ReadWhole(key_file));
+  ASSIGN_OR_RETURN(std::string secret, file::Read(key_file));
   while (secret.ends_with('\n') || secret.ends_with('\r')) secret.pop_back();
   if (secret.size() < kLeastKeyBytes) {
     return absl::InvalidArgumentError(Text(key_file, " holds ", secret.size(),

@@ -2,20 +2,17 @@
 #include "cli/cluster/cluster_state.h"
 
 #include <fcntl.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
 #include <filesystem>
-#include <fstream>
 #include <nlohmann/json.hpp>
 #include <set>
 
-#include "cli/cluster/file_text.h"
 #include "common/base/check.h"
 #include "common/base/exception_text.h"
+#include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/file/atomic_file.h"
 #include "common/json/json_text.h"
 
 namespace sextant::cli {
@@ -54,16 +51,6 @@ NodeState NodeFromJson(const Json& json) {
   return node;
 }
 
-absl::Status WriteAll(int fd, std::string_view text) {
-  while (!text.empty()) {
-    const ssize_t written = write(fd, text.data(), text.size());
-    if (written < 0) return absl::UnavailableError(std::strerror(errno));
-    text.remove_prefix(static_cast<size_t>(written));
-  }
-  if (fsync(fd) != 0) return absl::UnavailableError(std::strerror(errno));
-  return absl::OkStatus();
-}
-
 // Forgets the processes that were started for another folder, or before this machine's last start.
 void DropStrangers(const std::string& dir, ClusterState* state) {
   const Home here = HomeOf(dir);
@@ -76,16 +63,12 @@ void DropStrangers(const std::string& dir, ClusterState* state) {
   }
 }
 
-// Over what the file holds, if there is one, so that no room is given back before it is taken.
-absl::Status WriteFile(const std::string& path, std::string_view text) {
-  const int fd = open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
-  if (fd < 0) return absl::UnavailableError(std::strerror(errno));
-  absl::Status status = WriteAll(fd, text);
-  if (status.ok() && ftruncate(fd, static_cast<off_t>(text.size())) != 0) {
-    status = absl::UnavailableError(std::strerror(errno));
-  }
-  close(fd);
-  return status;
+// Needs no free space, unlike an atomic write.
+absl::Status OverwriteInPlace(const std::string& path, std::string_view text) {
+  ASSIGN_OR_RETURN(const file::File file, file::File::Open(path, O_WRONLY));
+  RETURN_IF_ERROR(file.Write(text));
+  RETURN_IF_ERROR(file.Truncate(text.size()));
+  return file.Sync();
 }
 
 }  // namespace
@@ -239,15 +222,14 @@ absl::Status CannotUse(std::string_view what, const std::string& dir, std::error
 }
 
 absl::StatusOr<ClusterState> LoadState(const std::string& dir) {
-  errno = 0;
-  std::ifstream file(StatePath(dir));
-  if (!file && errno == EACCES) {
+  const absl::StatusOr<std::string> text = file::Read(StatePath(dir));
+  if (absl::IsPermissionDenied(text.status())) {
     return CannotUse("read", dir, std::make_error_code(std::errc::permission_denied));
   }
-  if (!file) {
+  if (!text.ok()) {
     std::error_code ignored;
     for (const auto& entry : std::filesystem::directory_iterator(dir, ignored)) {
-      const auto inner = StateFromJson(FileText(std::ifstream(StatePath(entry.path().string()))));
+      const auto inner = StateFromJson(file::Read(StatePath(entry.path().string())).value_or(""));
       if (!inner.ok() || inner->region.empty()) continue;
       return absl::NotFoundError(
           Text(dir, " holds regions, and this command works on one of them: name it, as in --dir ",
@@ -257,7 +239,7 @@ absl::StatusOr<ClusterState> LoadState(const std::string& dir) {
                                     ": start one with `sextant cluster up --dir ", dir,
                                     "`, or name another folder with --dir"));
   }
-  absl::StatusOr<ClusterState> state = StateFromJson(FileText(file));
+  absl::StatusOr<ClusterState> state = StateFromJson(*text);
   if (!state.ok()) {
     return absl::InvalidArgumentError(
         Text("cannot read ", StatePath(dir), ": ", View(state.status().message())));
@@ -270,15 +252,11 @@ absl::Status SaveState(const std::string& dir, ClusterState* state) {
   state->home = HomeOf(dir);
   state->is_copy = false;
   const std::string path = StatePath(dir);
-  const std::string temporary = path + ".new";
   const std::string text = StateToJson(*state);
-  absl::Status status = WriteFile(temporary, text);
-  if (status.ok() && rename(temporary.c_str(), path.c_str()) == 0) return status;
-  if (status.ok()) status = absl::UnavailableError(std::strerror(errno));
-  unlink(temporary.c_str());
+  const absl::Status status = file::WriteAtomically(path, text, file::kPublic);
   // A full disk has no room for a second file, but the first one has its own.
-  if (access(path.c_str(), W_OK) == 0 && WriteFile(path, text).ok()) return absl::OkStatus();
-  return absl::UnavailableError(Text("cannot write ", path, ": ", View(status.message())));
+  if (status.ok() || OverwriteInPlace(path, text).ok()) return absl::OkStatus();
+  return absl::UnavailableError(status.message());
 }
 
 absl::StatusOr<std::vector<std::string>> ResolveTargets(const ClusterState& state,

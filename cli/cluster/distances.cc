@@ -2,13 +2,11 @@
 #include "cli/cluster/distances.h"
 
 #include <algorithm>
-#include <cstdio>
-#include <fstream>
 #include <nlohmann/json.hpp>
 
-#include "cli/cluster/file_text.h"
 #include "cli/cluster/home.h"
 #include "common/base/text.h"
+#include "common/file/atomic_file.h"
 #include "common/json/json_text.h"
 
 namespace sextant::cli {
@@ -62,10 +60,10 @@ absl::Status AddDistance(const std::string& text, const std::vector<std::string>
 
 absl::StatusOr<Distances> LoadDistances(const std::string& dir) {
   Distances distances;
-  std::ifstream file(PathOf(dir));
-  if (!file) return distances;
+  const absl::StatusOr<std::string> text = file::Read(PathOf(dir));
+  if (!text.ok()) return distances;
   try {
-    const Json json = ParseJson<Json>(FileText(file));
+    const Json json = ParseJson<Json>(*text);
     for (const Json& pair : json.at("round_trips")) {
       distances.round_trips[{pair.at("from"), pair.at("to")}] =
           absl::Microseconds(pair.at("us").get<int64_t>());
@@ -93,12 +91,7 @@ absl::Status SaveDistances(const std::string& dir, const Distances& distances) {
                      {"pid", distances.relay.pid},
                      {"start_time", distances.relay.start_time},
                      {"links", distances.links}};
-  const std::string temporary = PathOf(dir) + ".new";
-  std::ofstream file(temporary);
-  file << JsonText(json, 2) << "\n";
-  file.close();
-  if (file && std::rename(temporary.c_str(), PathOf(dir).c_str()) == 0) return absl::OkStatus();
-  return absl::UnavailableError(Text("cannot write ", PathOf(dir)));
+  return file::WriteAtomically(PathOf(dir), JsonText(json, 2) + "\n", file::kPublic);
 }
 
 }  // namespace sextant::cli

@@ -11,7 +11,6 @@
 
 #include "absl/time/clock.h"
 #include "cli/cluster/addresses.h"
-#include "cli/cluster/file_text.h"
 #include "cli/cluster/launch_command.h"
 #include "cli/cluster/regions.h"
 #include "cli/cluster/security.h"
@@ -20,8 +19,9 @@
 #include "common/base/file_system_entry.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/json/json_text.h"
 #include "common/file/directory_origin.h"
+#include "common/file/file.h"
+#include "common/json/json_text.h"
 #include "common/volume/new_volume.h"
 
 namespace sextant::cli {
@@ -134,9 +134,7 @@ absl::StatusOr<ClusterState> CreateState(const std::string& dir,
 
 // Whether the ready file was written by this very process.
 bool IsReady(const std::string& path, pid_t pid) {
-  std::ifstream file(path);
-  if (!file) return false;
-  const nlohmann::json json = TryParseJson(FileText(file));
+  const nlohmann::json json = TryParseJson(file::Read(path).value_or(""));
   return json.is_object() && json.value("pid", 0) == pid;
 }
 
@@ -251,7 +249,7 @@ absl::Status LocalCluster::EnsureOwnAddresses() {
     // A storage directory of an older release cannot tell that it is a copy.
     const std::string data = DataPath(dir_, node.name);
     std::error_code absent;
-    if (fs::exists(data + "/SEXTANT", absent) && !run::MarkDirectoryAsCopy(data)) {
+    if (fs::exists(data + "/SEXTANT", absent) && !file::MarkDirectoryAsCopy(data)) {
       return absl::UnavailableError(Text("cannot write to ", data, " that it is a copy"));
     }
   }

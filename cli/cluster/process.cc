@@ -11,12 +11,11 @@
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
-#include <fstream>
 #include <sstream>
 
 #include "absl/time/clock.h"
-#include "cli/cluster/file_text.h"
 #include "common/base/text.h"
+#include "common/file/file.h"
 
 extern char** environ;
 
@@ -119,9 +118,7 @@ std::optional<ProcessStat> ParseProcessStat(std::string_view text) {
 }
 
 std::optional<ProcessStat> ReadProcessStat(pid_t pid) {
-  std::ifstream file(Text("/proc/", pid, "/stat"));
-  if (!file) return std::nullopt;
-  return ParseProcessStat(FileText(file));
+  return ParseProcessStat(file::Read(Text("/proc/", pid, "/stat")).value_or(""));
 }
 
 ProcessState StateOf(ProcessId process) {

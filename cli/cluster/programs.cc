@@ -10,16 +10,15 @@
 #include <cerrno>
 #include <csignal>
 #include <cstring>
-#include <fstream>
 #include <iterator>
 #include <sstream>
 #include <string_view>
 #include <utility>
 
-#include "cli/cluster/file_text.h"
 #include "common/base/features.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/file/file.h"
 
 namespace sextant::cli {
 namespace {
@@ -42,7 +41,7 @@ absl::StatusOr<std::string> OutputOf(const std::string& program, const std::stri
   }
   const absl::StatusOr<ProcessId> process = Launch(options);
   const bool has_ended = process.ok() && WaitForExit(*process, kProgramTimeout);
-  std::string text = FileText(std::ifstream(options.log_file));
+  std::string text = file::Read(options.log_file).value_or("");
   ::close(output);
   if (!process.ok()) return absl::FailedPreconditionError(process.status().message());
   if (has_ended) return text;
@@ -139,7 +138,7 @@ absl::StatusOr<std::set<std::string>> VariablesOf(const std::string& program) {
 absl::StatusOr<Environment> SettingsOf(const NodeState& node) {
   Environment settings;
   if (StateOf(node.process) == ProcessState::kStopped) return settings;
-  std::istringstream entries(FileText(std::ifstream(Text("/proc/", node.process.pid, "/environ"))));
+  std::istringstream entries(file::Read(Text("/proc/", node.process.pid, "/environ")).value_or(""));
   for (std::string entry; std::getline(entries, entry, '\0');) {
     const size_t equals = entry.find('=');
     if (!entry.starts_with(kVariablePrefix) || equals == std::string::npos) continue;

@@ -2,12 +2,14 @@
 #include "cli/cluster/security.h"
 
 #include <filesystem>
+#include <utility>
 #include <vector>
 
 #include "cli/cluster/regions.h"
 #include "common/auth/certificate.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/file/atomic_file.h"
 
 namespace sextant::cli {
 namespace {
@@ -35,12 +37,10 @@ absl::Status ShareAuthority(const std::string& dir) {
   for (const Region& region : regions) {
     if (!std::filesystem::exists(AuthorityPath(region.dir), error)) continue;
     // The certificate comes last and whole: an interrupted copy is repeated.
-    for (const char* file : {"/ca-key.pem", "/ca.pem"}) {
-      const std::string partial = Folder(dir) + file + ".new";
-      std::filesystem::copy_file(Folder(region.dir) + file, partial,
-                                 std::filesystem::copy_options::overwrite_existing, error);
-      if (!error) std::filesystem::rename(partial, Folder(dir) + file, error);
-      if (error) return CannotUse("write", Folder(dir), error);
+    for (const auto& [name, mode] :
+         {std::pair("/ca-key.pem", file::kPrivate), std::pair("/ca.pem", file::kPublic)}) {
+      ASSIGN_OR_RETURN(const std::string pem, file::Read(Folder(region.dir) + name));
+      RETURN_IF_ERROR(file::WriteAtomically(Folder(dir) + name, pem, mode));
     }
     break;
   }

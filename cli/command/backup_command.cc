@@ -6,7 +6,6 @@
 #include "absl/time/clock.h"
 #include "backup/files/sqlite_check.h"
 #include "backup/files/sqlite_file.h"
-#include "common/file/atomic_file.h"
 #include "backup/full/backup.h"
 #include "backup/restore/replay.h"
 #include "backup/store/s3_target.h"
@@ -21,12 +20,12 @@
 #include "common/base/ids.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/file/atomic_file.h"
 
 namespace sextant::cli {
 namespace {
 
 using backup::Backup;
-using backup::WholeFile;
 using Json = nlohmann::ordered_json;
 
 struct BackupFlags {
@@ -160,7 +159,7 @@ absl::Status ProveOne(const GlobalOptions& options, const BackupFlags& flags) {
 // A database that is to be restored, and what it is called.
 struct Source {
   std::string name;
-  std::function<absl::StatusOr<backup::CopiedDatabase>(WholeFile*)> write;
+  std::function<absl::StatusOr<backup::CopiedDatabase>(file::AtomicFile*)> write;
   std::optional<bool> was_secure;  // its cluster; unset: not recorded
 };
 
@@ -170,7 +169,7 @@ void WarnOfDatabase(const std::string& fault) {
 
 Source SourceOf(const Backup& backup) {
   return {backup.name,
-          [backup](WholeFile* file) -> absl::StatusOr<backup::CopiedDatabase> {
+          [backup](file::AtomicFile* file) -> absl::StatusOr<backup::CopiedDatabase> {
             ProgressMeter meter(0);
             RETURN_IF_ERROR(
                 backup::ReadBackup(backup, meter.ForBytes(),
@@ -183,11 +182,11 @@ Source SourceOf(const Backup& backup) {
 
 Source SourceOf(const std::shared_ptr<backup::Archive>& archive, const backup::Moment& moment) {
   return {"the archive of volume " + FormatVolumeId(archive->volume()),
-          [archive, moment](WholeFile* file) -> absl::StatusOr<backup::CopiedDatabase> {
+          [archive, moment](file::AtomicFile* file) -> absl::StatusOr<backup::CopiedDatabase> {
             ProgressMeter meter(0);
-            ASSIGN_OR_RETURN(const backup::RestoredDatabase restored,
-                             backup::RestoreDatabase(archive.get(), moment, file->fd(),
-                                                     file->partial_path(), meter.ForBytes()));
+            ASSIGN_OR_RETURN(
+                const backup::RestoredDatabase restored,
+                backup::RestoreDatabase(archive.get(), moment, file->partial(), meter.ForBytes()));
             WarnOfBranch(*archive, moment, restored.database.lsn);
             if (!restored.is_proved) {
               std::cerr << "warning: the snapshot that this comes from is not proved\n";
@@ -237,11 +236,11 @@ absl::StatusOr<Source> ChooseSource(const BackupFlags& flags) {
 }
 
 absl::StatusOr<backup::CopiedDatabase> RestoreFile(const Source& source, const BackupFlags& flags) {
-  ASSIGN_OR_RETURN(WholeFile file,
-                   WholeFile::Create(flags.file, flags.overwrite ? WholeFile::Existing::kReplace
-                                                                 : WholeFile::Existing::kKeep));
+  ASSIGN_OR_RETURN(file::AtomicFile file,
+                   file::AtomicFile::Create(flags.file, flags.overwrite ? file::Existing::kReplace
+                                                                        : file::Existing::kKeep));
   ASSIGN_OR_RETURN(const backup::CopiedDatabase database, source.write(&file));
-  RETURN_IF_ERROR(file.Finish());
+  RETURN_IF_ERROR(file.Commit());
   return database;
 }
 

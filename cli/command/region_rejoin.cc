@@ -167,7 +167,7 @@ absl::Status Rejoin::Export(VolumeEpoch epoch) {
     std::cerr << "exporting the database of " << flags_.region << " to " << flags_.file << "\n";
     ProgressMeter meter(0);
     RETURN_IF_ERROR(ExportFromStorage(cluster_.state().StorageAddresses(), file,
-                                      backup::WholeFile::Existing::kReplace, meter.ForBytes())
+                                      file::Existing::kReplace, meter.ForBytes())
                         .status());
     RETURN_IF_ERROR(write_note(true));
   }

@@ -2,7 +2,6 @@
 #include "cli/command/restore_cluster.h"
 
 #include <sqlite3.h>
-#include <sys/stat.h>
 
 #include <filesystem>
 #include <iostream>
@@ -72,15 +71,13 @@ absl::StatusOr<backup::CopiedDatabase> RestoreCluster(const NewCluster& wanted,
                                                       const WriteDatabase& write) {
   RETURN_IF_ERROR(CheckNew(wanted.dir));
   // Beside the cluster, for the time of the restore.
-  ASSIGN_OR_RETURN(
-      backup::WholeFile scratch,
-      backup::WholeFile::Create(wanted.dir + ".restored.db", backup::WholeFile::Existing::kKeep));
-  ::fchmod(scratch.fd(), S_IRUSR | S_IWUSR);
+  ASSIGN_OR_RETURN(file::AtomicFile scratch,
+                   file::AtomicFile::Create(wanted.dir + ".restored.db", file::Existing::kKeep));
   ASSIGN_OR_RETURN(const backup::CopiedDatabase database, write(&scratch));
   const RequestedSettings settings{
       .page_bytes = database.page_bytes,
       .default_readers = kUsualReaders,
-      .is_secure = ChooseRestoredSecurity(wanted, scratch.partial_path())};
+      .is_secure = ChooseRestoredSecurity(wanted, scratch.partial().path())};
   const auto print = [](const std::string& line) { std::cerr << line << "\n"; };
   ASSIGN_OR_RETURN(LocalCluster cluster, LocalCluster::OpenOrCreate(wanted.dir, settings, print));
   RETURN_IF_ERROR(SpeakTo(cluster.dir(), cluster.state()));
@@ -92,7 +89,7 @@ absl::StatusOr<backup::CopiedDatabase> RestoreCluster(const NewCluster& wanted,
   }
   if (database.pages == 0) return database;
   ASSIGN_OR_RETURN(const backup::SqliteFile file,
-                   backup::SqliteFile::Open(scratch.partial_path(), database.page_bytes));
+                   backup::SqliteFile::Open(scratch.partial().path(), database.page_bytes));
   ProgressMeter meter(0);
   RETURN_IF_ERROR(
       backup::ImportVolume(cluster.state().writer().listen, file, meter.ForBytes()).status());

@@ -20,7 +20,7 @@ struct NewCluster {
   absl::Duration timeout;  // for the cluster to serve
 };
 
-using WriteDatabase = std::function<absl::StatusOr<backup::CopiedDatabase>(backup::WholeFile*)>;
+using WriteDatabase = std::function<absl::StatusOr<backup::CopiedDatabase>(file::AtomicFile*)>;
 
 // Starts the cluster, and imports the database that `write` produces. ALREADY_EXISTS: the folder is
 // not empty.

@@ -118,7 +118,7 @@ absl::StatusOr<std::vector<std::string>> StorageEndpoints(const GlobalOptions& o
 
 absl::StatusOr<backup::CopiedDatabase> ExportFromStorage(const std::vector<std::string>& addresses,
                                                          const std::string& path,
-                                                         backup::WholeFile::Existing existing,
+                                                         file::Existing existing,
                                                          const backup::Progress& progress) {
   GrpcStorageReader storage(addresses);
   return backup::ExportPages(

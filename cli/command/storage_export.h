@@ -6,8 +6,8 @@
 
 #include "absl/status/statusor.h"
 #include "backup/files/database_scan.h"
-#include "common/file/atomic_file.h"
 #include "cli/command/context.h"
+#include "common/file/atomic_file.h"
 
 namespace sextant::cli {
 
@@ -20,7 +20,7 @@ absl::StatusOr<std::vector<std::string>> StorageEndpoints(const GlobalOptions& o
 // Other errors as backup::ExportVolume.
 absl::StatusOr<backup::CopiedDatabase> ExportFromStorage(const std::vector<std::string>& addresses,
                                                          const std::string& path,
-                                                         backup::WholeFile::Existing existing,
+                                                         file::Existing existing,
                                                          const backup::Progress& progress);
 
 }  // namespace sextant::cli

@@ -27,8 +27,8 @@ struct FileFlags {
   bool overwrite = false;
   bool from_storage = false;
 
-  backup::WholeFile::Existing existing() const {
-    return overwrite ? backup::WholeFile::Existing::kReplace : backup::WholeFile::Existing::kKeep;
+  file::Existing existing() const {
+    return overwrite ? file::Existing::kReplace : file::Existing::kKeep;
   }
 };
 

@@ -1,19 +1,14 @@
 // OpenSSL's X.509. See certificate.h.
 #include "common/auth/certificate.h"
 
-#include <fcntl.h>
 #include <openssl/bio.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
 #include <openssl/rand.h>
 #include <openssl/x509v3.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <array>
-#include <cerrno>
-#include <cstdio>
-#include <cstring>
 #include <filesystem>
 #include <memory>
 
@@ -22,6 +17,7 @@
 #include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/file/atomic_file.h"
 
 namespace sextant::auth {
 namespace {
@@ -45,15 +41,7 @@ std::string PathOf(const std::string& dir, const std::string& name) {
 absl::Status WriteFile(const std::string& path, mode_t mode, BIO* content) {
   char* bytes = nullptr;
   const long size = BIO_get_mem_data(content, &bytes);
-  const std::string aside = Text(path, ".", getpid());
-  const int fd = open(aside.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
-  bool is_written = fd >= 0 && write(fd, bytes, static_cast<size_t>(size)) == size &&
-                    fsync(fd) == 0 && std::rename(aside.c_str(), path.c_str()) == 0;
-  const int error = errno;
-  if (fd >= 0) close(fd);
-  if (is_written) return absl::OkStatus();
-  if (fd >= 0) std::remove(aside.c_str());
-  return absl::UnavailableError(Text("cannot write ", path, ": ", std::strerror(error)));
+  return file::WriteAtomically(path, {bytes, static_cast<size_t>(size)}, mode);
 }
 
 Certificate ReadCertificateFile(const std::string& path) {
@@ -139,8 +127,8 @@ absl::Status MakeAuthority(const std::string& dir) {
   const Memory secret(BIO_new(BIO_s_mem()), &BIO_free), open(BIO_new(BIO_s_mem()), &BIO_free);
   PEM_write_bio_PKCS8PrivateKey(secret.get(), key.get(), nullptr, nullptr, 0, nullptr, nullptr);
   PEM_write_bio_X509(open.get(), made.get());
-  RETURN_IF_ERROR(WriteFile(PathOf(dir, "ca-key"), 0600, secret.get()));
-  return WriteFile(PathOf(dir, "ca"), 0644, open.get());
+  RETURN_IF_ERROR(WriteFile(PathOf(dir, "ca-key"), file::kPrivate, secret.get()));
+  return WriteFile(PathOf(dir, "ca"), file::kPublic, open.get());
 }
 
 absl::Status MakeCertificate(const std::string& dir, const std::string& name,
@@ -170,7 +158,7 @@ absl::Status MakeCertificate(const std::string& dir, const std::string& name,
   const Memory both(BIO_new(BIO_s_mem()), &BIO_free);
   PEM_write_bio_X509(both.get(), made.get());
   PEM_write_bio_PKCS8PrivateKey(both.get(), key.get(), nullptr, nullptr, 0, nullptr, nullptr);
-  return WriteFile(PathOf(dir, name), 0600, both.get());
+  return WriteFile(PathOf(dir, name), file::kPrivate, both.get());
 }
 
 bool IsCertificateGood(const std::string& dir, const std::string& name,

@@ -1,59 +1,49 @@
-// WholeFile: a file that has its name only once it is whole and on disk.
+// AtomicFile: a file that gets its name only when it is complete and on disk.
 //
-// Written beside its place as NAME.partial; what a killed process leaves there is written over by
-// the next one. Two at once: the second is refused.
+// It is written as NAME.partial. The next writer replaces what a killed process left there. While
+// one process writes it, another is refused with ABORTED.
 #pragma once
 
-#include <cstdint>
 #include <string>
 #include <string_view>
 #include <utility>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "common/file/file.h"
 
-namespace sextant::backup {
+namespace sextant::file {
 
-// `error`, an errno, as what one cannot do ("write") with `path`. RESOURCE_EXHAUSTED: no room;
-// NOT_FOUND, PERMISSION_DENIED; else UNAVAILABLE.
-absl::Status FileError(std::string_view what, std::string_view path, int error);
+// What becomes of a file that already has the name.
+enum class Existing { kKeep, kReplace };
 
-// All of it. DATA_LOSS: the file ends before.
-absl::Status ReadAt(int fd, uint64_t offset, size_t bytes, char* to, std::string_view path);
-absl::StatusOr<std::string> ReadWhole(const std::string& path);
-
-// What was made or renamed in the folder of `path` survives a power loss from then on.
-absl::Status SyncFolderOf(const std::string& path);
-
-class WholeFile {
+class AtomicFile {
  public:
-  enum class Existing { kKeep, kReplace };
+  // ALREADY_EXISTS, here or from Commit: `path` exists and is to be kept.
+  static absl::StatusOr<AtomicFile> Create(const std::string& path, Existing existing,
+                                           mode_t mode = kPrivate);
+  AtomicFile(AtomicFile&&) = default;
+  AtomicFile& operator=(AtomicFile&&) = delete;
+  // Deletes the file unless it was committed, so it also serves as a scratch file.
+  ~AtomicFile();
 
-  // ALREADY_EXISTS where there is something called `path`, and it is to be kept.
-  static absl::StatusOr<WholeFile> Create(const std::string& path, Existing existing);
-  WholeFile(WholeFile&& other) noexcept
-      : path_(std::move(other.path_)),
-        existing_(other.existing_),
-        fd_(std::exchange(other.fd_, -1)) {}
-  WholeFile& operator=(WholeFile&&) = delete;
-  // Without Finish nothing is left of it.
-  ~WholeFile();
-
-  const std::string& partial_path() const { return partial_; }
-  // For reading and writing anywhere in it.
-  int fd() const { return fd_; }
-  absl::Status Append(std::string_view bytes);
-  // Syncs it, and gives it its name.
-  absl::Status Finish();
+  // Open for reading and writing until Commit.
+  const File& partial() const { return partial_; }
+  absl::Status Append(std::string_view bytes) const { return partial_.Write(bytes); }
+  // Syncs the file and gives it its name.
+  absl::Status Commit();
 
  private:
-  WholeFile(std::string path, Existing existing, int fd)
-      : path_(std::move(path)), existing_(existing), fd_(fd) {}
+  AtomicFile(std::string path, Existing existing, File partial)
+      : path_(std::move(path)), existing_(existing), partial_(std::move(partial)) {}
 
   std::string path_;
-  std::string partial_ = path_ + ".partial";
   Existing existing_;
-  int fd_ = -1;
+  File partial_;
 };
 
-}  // namespace sextant::backup
+// An AtomicFile with this content.
+absl::Status WriteAtomically(const std::string& path, std::string_view bytes,
+                             mode_t mode = kPrivate, Existing existing = Existing::kReplace);
+
+}  // namespace sextant::file

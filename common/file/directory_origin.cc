@@ -3,15 +3,14 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
-#include <cstdio>
 #include <fstream>
 
 #include "common/base/crc32c.h"
 #include "common/base/text.h"
+#include "common/file/atomic_file.h"
 
-namespace sextant::run {
+namespace sextant::file {
 namespace {
 
 constexpr char kOriginFile[] = "/ORIGIN";
@@ -24,15 +23,7 @@ std::optional<uint64_t> ReadOrigin(const std::string& path) {
 }
 
 bool WriteOrigin(const std::string& path, uint64_t origin) {
-  const std::string file = path + kOriginFile;
-  const std::string draft = file + ".tmp";
-  const std::string text = Text(origin, "\n");
-  const int fd = open(draft.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-  if (fd < 0) return false;
-  const bool is_written =
-      write(fd, text.data(), text.size()) == static_cast<ssize_t>(text.size()) && fsync(fd) == 0;
-  close(fd);
-  return is_written && std::rename(draft.c_str(), file.c_str()) == 0;
+  return WriteAtomically(path + kOriginFile, Text(origin, "\n")).ok();
 }
 
 }  // namespace
@@ -61,4 +52,4 @@ bool MarkDirectoryAsCopy(const std::string& path) {
   return ReadOrigin(path) || WriteOrigin(path, kUnknownOrigin);
 }
 
-}  // namespace sextant::run
+}  // namespace sextant::file

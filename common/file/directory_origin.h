@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-namespace sextant::run {
+namespace sextant::file {
 
 // A hash of inode and birth time, never 0. nullopt: errno says why there is none.
 std::optional<uint64_t> IdentityOfDirectory(const std::string& path);
@@ -21,4 +21,4 @@ uint64_t CopyIdOfDirectory(const std::string& path);
 // False: the file could not be written.
 bool MarkDirectoryAsCopy(const std::string& path);
 
-}  // namespace sextant::run
+}  // namespace sextant::file

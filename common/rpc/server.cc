@@ -16,9 +16,7 @@
 #include <unistd.h>
 
 #include <chrono>
-#include <cstdio>
 #include <filesystem>
-#include <fstream>
 #include <mutex>
 #include <nlohmann/json.hpp>
 
@@ -26,6 +24,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/channel/shared_port.h"
+#include "common/file/atomic_file.h"
 #include "common/json/json_text.h"
 #include "common/rpc/cannot_listen.h"
 #include "common/rpc/certificate_metrics.h"
@@ -53,16 +52,9 @@ absl::Status CheckAddress(const std::string& flag, const std::string& address) {
 absl::Status WriteReadyFile(const std::string& path, const std::string& listen,
                             const std::string& metrics) {
   const nlohmann::json ready = {{"listen", listen}, {"metrics", metrics}, {"pid", getpid()}};
-  const std::string aside = Text(path, ".", getpid());
-  std::ofstream file(aside);
-  file << JsonText(ready) << "\n";
-  file.close();
-  if (!file || std::rename(aside.c_str(), path.c_str()) != 0) {
-    std::remove(aside.c_str());
-    return absl::UnavailableError(
-        Text("cannot write the ready file ", path, ": does its folder exist, is it writable?"));
-  }
-  return absl::OkStatus();
+  const absl::Status written = file::WriteAtomically(path, JsonText(ready) + "\n", file::kPublic);
+  if (written.ok()) return written;
+  return absl::UnavailableError(Text("no ready file: ", View(written.message())));
 }
 
 class ServerImpl : public Server {

@@ -7,10 +7,10 @@
 #include "absl/time/time.h"
 #include "backup/archive/upkeep.h"
 #include "backup/files/sqlite_check.h"
-#include "common/file/atomic_file.h"
 #include "backup/restore/database_warning.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/file/atomic_file.h"
 #include "common/rpc/logging.h"
 #include "common/run/clock.h"
 #include "common/sqlite/page_one.h"
@@ -33,13 +33,14 @@ class Prover {
     // Under a name of the volume's own: what a killed process left there is written over.
     const std::string path =
         Text(archive_.scratch_folder(), "/proof-", FormatVolumeId(archive_.volume()), ".db");
-    ASSIGN_OR_RETURN(WholeFile scratch, WholeFile::Create(path, WholeFile::Existing::kReplace));
-    PageFile file(scratch.fd(), scratch.partial_path(), volume_.geometry().page_bytes);
+    ASSIGN_OR_RETURN(file::AtomicFile scratch,
+                     file::AtomicFile::Create(path, file::Existing::kReplace));
+    PageFile file(scratch.partial(), volume_.geometry().page_bytes);
     const absl::StatusOr<PageIndex> index = archive_.GetIndex(snapshot_.id);
     if (absl::IsDataLoss(index.status())) return NoteDamage(index.status().message());
     RETURN_IF_ERROR(index.status());
     RETURN_IF_ERROR(FollowFromBefore(*index, &file));
-    return Check(*index, point(), scratch.partial_path(), &file);
+    return Check(*index, point(), scratch.partial().path(), &file);
   }
 
  private:

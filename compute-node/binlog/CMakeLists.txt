@@ -40,8 +40,8 @@ target_compile_definitions(sextant_binlog_engine PUBLIC SQLITE_ENABLE_PREUPDATE_
 # sextant_binlog_node: binlogs and relay logs on disk, and a source's and a replica's engine, under sessions.
 sextant_library(sextant_binlog_node
                 SOURCES engine/local_data.cc engine/local_file.cc engine/replica_engine.cc engine/source_engine.cc
-                        engine/wal_tail.cc files/binlog_reader.cc files/binlog_store.cc files/file_io.cc
-                DEPS sextant_binlog_engine sextant_binlog_replication sextant_sql sextant_rpc)
+                        engine/wal_tail.cc files/binlog_reader.cc files/binlog_store.cc
+                DEPS sextant_binlog_engine sextant_binlog_replication sextant_file sextant_sql sextant_rpc)
 sextant_test(binlog_engine_test WHOLE
              SOURCES engine/capture_random_test.cc engine/capture_test.cc engine/disk_full_test.cc
                      engine/engine_test.cc engine/power_loss_test.cc files/binlog_store_test.cc

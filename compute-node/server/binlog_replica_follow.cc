@@ -8,10 +8,10 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/file/file.h"
 #include "common/rpc/clock.h"
 #include "common/rpc/logging.h"
 #include "common/rpc/status.h"
-#include "compute-node/binlog/files/file_io.h"
 #include "compute-node/binlog/replication/failover.h"
 #include "compute-node/server/binlog_replica_role.h"
 
@@ -251,8 +251,7 @@ absl::Status BinlogReplicaRole::Seed(const BinlogPeer& source) {
 
 absl::Status BinlogReplicaRole::Download(const BinlogPeer& source, const std::string& path,
                                          v1::SnapshotChunk* first) {
-  ASSIGN_OR_RETURN(const std::shared_ptr<int> fd,
-                   binlog::OpenFile(path, O_RDWR | O_CREAT | O_TRUNC));
+  ASSIGN_OR_RETURN(const file::File file, file::File::Open(path, O_WRONLY | O_CREAT | O_TRUNC));
   grpc::ClientContext context;
   {
     std::lock_guard lock(mutex_);
@@ -269,12 +268,12 @@ absl::Status BinlogReplicaRole::Download(const BinlogPeer& source, const std::st
         *first = chunk;
         first->clear_data();
       }
-      status = binlog::WriteAll(*fd, chunk.data(), path);
+      status = file.Write(chunk.data());
       done += chunk.data().size();
       std::lock_guard lock(mutex_);
       seeding_ = Text(done >> 20, " of ", first->total_bytes() >> 20, " MiB");
     }
-    if (status.ok()) status = binlog::SyncFile(*fd, path);
+    if (status.ok()) status = file.Sync();
     if (!status.ok()) context.TryCancel();
     const absl::Status ended = rpc::FromGrpc(stream->Finish(), source.address.node);
     if (status.ok()) status = ended;

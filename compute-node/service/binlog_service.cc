@@ -1,6 +1,7 @@
 // See binlog_service.h.
 #include "compute-node/service/binlog_service.h"
 
+#include <fcntl.h>
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
@@ -11,10 +12,10 @@
 #include "absl/time/clock.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/file/file.h"
 #include "common/rpc/logging.h"
 #include "common/rpc/status.h"
 #include "compute-node/binlog/engine/position_table.h"
-#include "compute-node/binlog/files/file_io.h"
 #include "compute-node/service/admission.h"
 
 namespace sextant::server {
@@ -163,13 +164,14 @@ absl::Status BinlogService::SendSnapshot(BinlogNode& node,
       source.AwaitSynced(TxnSeq(at.seq.value() - 1), kSyncPatience) < at.seq) {
     return absl::UnavailableError("the binlog was not synced in time: ask again");
   }
-  ASSIGN_OR_RETURN(const uint64_t total, binlog::FileSize(path));
+  ASSIGN_OR_RETURN(const file::File file, file::File::Open(path, O_RDONLY));
+  ASSIGN_OR_RETURN(const uint64_t total, file.Size());
   v1::SnapshotChunk chunk;
   chunk.set_history(source.status().history.Through(at.seq).ToString());
   chunk.set_total_bytes(total);
   chunk.set_tenure(source.status().tenure);
   for (uint64_t offset = 0; offset < total; offset += kPieceBytes) {
-    ASSIGN_OR_RETURN(*chunk.mutable_data(), binlog::ReadFile(path, offset, kPieceBytes));
+    ASSIGN_OR_RETURN(*chunk.mutable_data(), file.ReadAt(offset, kPieceBytes));
     if (!stream->Write(chunk)) return ClientGone();
     chunk.Clear();
   }

@@ -14,12 +14,12 @@
 #include <vector>
 
 #include "common/base/status.h"
+#include "common/file/directory_origin.h"
 #include "common/rpc/flag_checks.h"
 #include "common/rpc/flags.h"
 #include "common/rpc/logging.h"
 #include "common/rpc/metric_values.h"
 #include "common/rpc/server.h"
-#include "common/file/directory_origin.h"
 #include "storage-node/server/gossip_peers.h"
 #include "storage-node/server/gossip_runner.h"
 #include "storage-node/server/node_metrics.h"
@@ -158,7 +158,7 @@ absl::Status Serve(Flags flags, PeerNodes peers, char** argv) {
 
   flags.store.on_error = [argv](const absl::Status& error) { Die(error, argv); };
   ASSIGN_OR_RETURN(std::unique_ptr<SegmentStore> store, OpenStore(flags.store));
-  flags.node.copy_id = run::CopyIdOfDirectory(flags.store.directory);
+  flags.node.copy_id = file::CopyIdOfDirectory(flags.store.directory);
   ASSIGN_OR_RETURN(const std::unique_ptr<StorageNode> node,
                    StorageNode::Open(flags.node, std::move(store),
                                      [argv](const absl::Status& error) { Die(error, argv); }));

@@ -1,11 +1,9 @@
 // See data_directory.h.
 #include "storage-node/store/data_directory.h"
 
-#include <fcntl.h>
 #include <spdlog/spdlog.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
-#include <unistd.h>
 
 #include <cerrno>
 #include <cstring>
@@ -19,13 +17,13 @@
 #include "common/base/file_system_entry.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/file/atomic_file.h"
 #include "storage-node/store/store_codec.h"
 
 namespace sextant::storage {
 namespace {
 
 constexpr char kMarker[] = "/SEXTANT";
-constexpr char kMarkerDraft[] = "/SEXTANT.tmp";
 constexpr char kKind[] = "sextant-storage-node";
 
 absl::Status SystemError(std::string_view what, const std::string& path) {
@@ -35,21 +33,6 @@ absl::Status SystemError(std::string_view what, const std::string& path) {
 absl::Status Refused(const std::string& path, std::string_view why) {
   return absl::FailedPreconditionError(
       Text("data directory ", path, " ", why, "; nothing was changed in it"));
-}
-
-// Makes what was written to a file, or the entries of a directory, survive a power loss.
-absl::Status SyncPath(const std::string& path) {
-  const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (fd < 0) return SystemError("cannot open", path);
-  const bool ok = ::fsync(fd) == 0;
-  const absl::Status status = ok ? absl::OkStatus() : SystemError("cannot sync", path);
-  ::close(fd);
-  return status;
-}
-
-std::string ParentOf(const std::string& path) {
-  const std::filesystem::path parent = std::filesystem::absolute(path).parent_path();
-  return parent.string();
 }
 
 // "key: value" lines.
@@ -69,7 +52,8 @@ absl::StatusOr<bool> IsEmpty(const std::string& path) {
   for (std::filesystem::directory_iterator it(path, error), end; !error && it != end;
        it.increment(error)) {
     const std::string name = it->path().filename().string();
-    if (name != kMarkerDraft + 1 && !IsFileSystemEntry(name)) return false;
+    const bool is_draft = name == "SEXTANT.partial" || name == "SEXTANT.tmp";  // of older releases
+    if (!is_draft && !IsFileSystemEntry(name)) return false;
   }
   if (error) return absl::UnavailableError(Text("cannot list ", path, ": ", error.message()));
   return true;
@@ -88,20 +72,7 @@ absl::StatusOr<DirectoryId> ParseId(const std::string& text, const std::string& 
 }
 
 absl::Status WriteMarker(const std::string& path, const std::string& text) {
-  const std::string draft = path + kMarkerDraft;
-  std::ofstream out(draft, std::ios::trunc);
-  out << text;
-  out.close();
-  if (!out) return SystemError("cannot write", draft);
-  RETURN_IF_ERROR(SyncPath(draft));
-  const std::string marker = path + kMarker;
-  if (::rename(draft.c_str(), marker.c_str()) != 0) return SystemError("cannot rename", draft);
-  return SyncPath(path);
-}
-
-absl::Status MakeDirectory(const std::string& path) {
-  if (::mkdir(path.c_str(), 0755) != 0) return SystemError("cannot make data directory", path);
-  return SyncPath(ParentOf(path));
+  return file::WriteAtomically(path + kMarker, text);
 }
 
 }  // namespace
@@ -111,7 +82,8 @@ absl::StatusOr<DataDirectory> DataDirectory::Open(const std::string& path,
   struct stat info;
   if (::stat(path.c_str(), &info) != 0) {
     if (errno != ENOENT) return SystemError("cannot look at data directory", path);
-    RETURN_IF_ERROR(MakeDirectory(path));
+    const absl::Status made = file::MakePrivateDirectory(path);
+    if (!made.ok()) return absl::UnavailableError(Text("data directory: ", View(made.message())));
   } else if (!S_ISDIR(info.st_mode)) {
     return Refused(path, "is not a directory");
   }
@@ -144,9 +116,7 @@ absl::StatusOr<DataDirectory> DataDirectory::Open(const std::string& path,
 }
 
 absl::Status DataDirectory::MendMarker(const std::string& path, const std::string& text) {
-  std::ostringstream found;
-  found << std::ifstream(path + kMarker).rdbuf();
-  if (found.str() == text) return absl::OkStatus();
+  if (file::Read(path + kMarker).value_or("") == text) return absl::OkStatus();
   spdlog::error("store: the marker of {} was damaged, it is written anew", path);
   return WriteMarker(path, text);
 }
@@ -160,7 +130,7 @@ std::string DataDirectory::MarkerText(bool is_ready) const {
 }
 
 absl::Status DataDirectory::MarkReady() {
-  RETURN_IF_ERROR(SyncPath(path_));  // the entry of rocksdb/ itself
+  RETURN_IF_ERROR(file::SyncDirectory(path_));  // the entry of rocksdb/ itself
   RETURN_IF_ERROR(WriteMarker(path_, ReadyMarker()));
   is_new_ = false;
   return absl::OkStatus();

@@ -11,9 +11,9 @@
 #include <string>
 
 #include "backup/files/sqlite_check.h"
-#include "common/file/atomic_file.h"
 #include "backup/restore/replay.h"
 #include "common/base/text.h"
+#include "common/file/atomic_file.h"
 #include "compute-node/archiver/archiver.h"
 #include "compute-node/sql/executor.h"
 #include "tests/support/await.h"
@@ -165,10 +165,10 @@ class ArchiverTest : public ::testing::Test {
   // The answer of the database as of the moment, or the error.
   std::string Ask(const Moment& moment, const std::string& query, const std::string& key = "") {
     const std::string path = folder_.path() + "/restored.db";
-    auto file = *WholeFile::Create(path, WholeFile::Existing::kReplace);
-    const auto restored = RestoreDatabase(OpenArchive(key).get(), moment, file.fd(), path, {});
+    auto file = *file::AtomicFile::Create(path, file::Existing::kReplace);
+    const auto restored = RestoreDatabase(OpenArchive(key).get(), moment, file.partial(), {});
     if (!restored.ok()) return std::string(restored.status().message());
-    EXPECT_OK(file.Finish());
+    EXPECT_OK(file.Commit());
     EXPECT_EQ(FaultOfDatabase(path), "");
     sqlite3* database = nullptr;
     EXPECT_EQ(sqlite3_open(path.c_str(), &database), SQLITE_OK);

@@ -12,9 +12,9 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
-#include "cli/cluster/file_text.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/file/file.h"
 
 namespace sextant::fault {
 namespace {
@@ -72,8 +72,8 @@ absl::StatusOr<std::string> CommandLine::Output(const Words& arguments, const Wo
     (void)cli::Signal(process, SIGKILL);
     cli::WaitForExit(process, timeout_);
   }
-  std::string output = cli::FileText(std::ifstream(folder_ + "/last.out"));
-  const std::string errors = cli::FileText(std::ifstream(folder_ + "/last.err"));
+  std::string output = file::Read(folder_ + "/last.out").value_or("");
+  const std::string errors = file::Read(folder_ + "/last.err").value_or("");
   const std::string end = exit_status.has_value() ? Text("exit ", *exit_status) : "no end";
   std::ofstream(folder_ + "/commands.log", std::ios::app)
       << absl::FormatTime("%H:%M:%E3S", began, absl::UTCTimeZone()) << " $ " << command << "\n"

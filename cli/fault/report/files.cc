@@ -5,12 +5,12 @@
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
-#include <fstream>
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_format.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/file/atomic_file.h"
 #include "common/json/json_text.h"
 
 namespace sextant::fault {
@@ -100,11 +100,7 @@ Json ToJson(const Round& round) {
 }
 
 absl::Status Write(const std::string& path, const std::string& text) {
-  std::ofstream file(path, std::ios::trunc);
-  file << text;
-  file.close();
-  if (file) return absl::OkStatus();
-  return absl::UnavailableError(Text("cannot write ", path, ": ", std::strerror(errno)));
+  return file::WriteAtomically(path, text, file::kPublic);
 }
 
 std::string HistoryLines(const LoadRecord& record, Nanos began) {

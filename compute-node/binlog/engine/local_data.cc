@@ -10,11 +10,11 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/file/atomic_file.h"
 #include "common/rpc/logging.h"
 #include "common/sqlite/newer_functions.h"
 #include "compute-node/binlog/engine/position_table.h"
 #include "compute-node/binlog/engine/wal_tail.h"
-#include "compute-node/binlog/files/file_io.h"
 #include "compute-node/sql/temp_file.h"
 #include "compute-node/sql/volume_vfs.h"
 
@@ -142,7 +142,7 @@ absl::Status LocalData::DropHalfASeed(BinlogStoreOptions options) {
   spdlog::warn("this copy was seeded only half: it begins again{}", rpc::Fields("folder", folder_));
   const std::string folder = folder_ + "/binlog";
   store_ = nullptr;
-  RETURN_IF_ERROR(RemoveFolder(folder));
+  RETURN_IF_ERROR(file::RemoveDirectory(folder));
   ASSIGN_OR_RETURN(store_, BinlogStore::Open(folder, {}, options));
   return absl::OkStatus();
 }
@@ -152,7 +152,7 @@ absl::Status LocalData::LoadState(ReplicaId id) {
   if (!std::filesystem::exists(path)) {
     return UpdateState([id](NodeState* state) { state->id = id; });
   }
-  ASSIGN_OR_RETURN(const std::string text, ReadFile(path, 0, SIZE_MAX));
+  ASSIGN_OR_RETURN(const std::string text, file::Read(path));
   std::lock_guard lock(state_mutex_);
   ASSIGN_OR_RETURN(state_, ParseState(text));
   return absl::OkStatus();
@@ -167,7 +167,7 @@ absl::Status LocalData::UpdateState(const std::function<void(NodeState*)>& edit)
   std::lock_guard lock(state_mutex_);
   NodeState changed = state_;
   edit(&changed);
-  RETURN_IF_ERROR(ReplaceFile(folder_ + "/node.state", StateText(changed)));
+  RETURN_IF_ERROR(file::WriteAtomically(folder_ + "/node.state", StateText(changed)));
   state_ = std::move(changed);
   return absl::OkStatus();
 }
@@ -287,26 +287,27 @@ absl::Status LocalData::Seed(const std::string& folder, const std::string& copy,
   NodeState fresh = state;
   const std::string state_path = folder + "/node.state";
   if (std::filesystem::exists(state_path)) {  // pledges are the node's, not the old copy's
-    ASSIGN_OR_RETURN(const std::string text, ReadFile(state_path, 0, SIZE_MAX));
+    ASSIGN_OR_RETURN(const std::string text, file::Read(state_path));
     ASSIGN_OR_RETURN(const NodeState old, ParseState(text));
     fresh.pledges = old.pledges;
   }
   // The new id first: whatever a crash leaves here must not pass for what the old copy
   // acknowledged.
-  RETURN_IF_ERROR(ReplaceFile(state_path, StateText(fresh)));
+  RETURN_IF_ERROR(file::WriteAtomically(state_path, StateText(fresh)));
   std::error_code error;
   for (const char* name : {"/data.sqlite", "/data.sqlite-wal", "/data.sqlite-shm"}) {
     std::filesystem::remove(folder + name, error);
     if (error)
       return absl::UnavailableError(Text("removing ", folder, name, ": ", error.message()));
   }
-  RETURN_IF_ERROR(SyncFolder(folder));  // old data must not come back beside the new binlog
-  RETURN_IF_ERROR(RemoveFolder(folder + "/binlog"));
+  RETURN_IF_ERROR(
+      file::SyncDirectory(folder));  // old data must not come back beside the new binlog
+  RETURN_IF_ERROR(file::RemoveDirectory(folder + "/binlog"));
   ASSIGN_OR_RETURN(const auto store, BinlogStore::Open(folder + "/binlog", history, {}));
   // The data last: without it the binlog is dropped (DropHalfASeed).
   std::filesystem::rename(copy, folder + "/data.sqlite", error);
   if (error) return absl::UnavailableError(Text("moving ", copy, ": ", error.message()));
-  return SyncFolder(folder);
+  return file::SyncDirectory(folder);
 }
 
 }  // namespace sextant::binlog

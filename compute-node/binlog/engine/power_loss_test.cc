@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "common/base/status.h"
-#include "compute-node/binlog/files/file_io.h"
+#include "common/file/atomic_file.h"
 #include "tests/support/binlog/engine_fixture.h"
 
 namespace sextant::binlog {
@@ -54,8 +54,8 @@ class PowerLossTest : public EngineTest {
     }
   }
   void Note() {
-    wal_.push_back(*ReadFile(SourceFolder() + kWal, 0, SIZE_MAX));
-    binlog_.push_back(*ReadFile(SourceFolder() + kBinlog, 0, SIZE_MAX));
+    wal_.push_back(*file::Read(SourceFolder() + kWal));
+    binlog_.push_back(*file::Read(SourceFolder() + kBinlog));
     digests_.push_back(DigestOf(SourceFolder()));
   }
   absl::StatusOr<std::string> OpenWith(const std::string& wal, const std::string& binlog) {
@@ -63,8 +63,8 @@ class PowerLossTest : public EngineTest {
     std::filesystem::remove_all(folder);
     std::filesystem::copy(SourceFolder(), folder, std::filesystem::copy_options::recursive);
     std::filesystem::remove(folder + "/data.sqlite-shm");
-    RETURN_IF_ERROR(ReplaceFile(folder + kWal, wal));
-    RETURN_IF_ERROR(ReplaceFile(folder + kBinlog, binlog));
+    RETURN_IF_ERROR(file::WriteAtomically(folder + kWal, wal));
+    RETURN_IF_ERROR(file::WriteAtomically(folder + kBinlog, binlog));
     const auto data = LocalData::Open(folder, ReplicaId(1), {});
     if (!data.ok()) return data.status();
     return DigestOf(folder);

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "common/base/status.h"
-#include "compute-node/binlog/files/file_io.h"
+#include "common/file/file.h"
 
 namespace sextant::binlog {
 namespace {
@@ -44,14 +44,14 @@ std::vector<size_t> FindCommits(std::string_view wal) {
 
 absl::StatusOr<uint64_t> DropLastCommits(const std::string& wal_path, uint64_t count) {
   if (!std::filesystem::exists(wal_path)) return 0;
-  ASSIGN_OR_RETURN(const std::string wal, ReadFile(wal_path, 0, SIZE_MAX));
+  ASSIGN_OR_RETURN(const std::string wal, file::Read(wal_path));
   const std::vector<size_t> ends = FindCommits(wal);
   const size_t dropped = std::min<size_t>(count, ends.size());
   if (dropped == 0) return 0;
   const size_t keep = dropped == ends.size() ? 0 : ends[ends.size() - dropped - 1];
-  ASSIGN_OR_RETURN(const std::shared_ptr<int> fd, OpenFile(wal_path, O_RDWR));
-  if (::ftruncate(*fd, static_cast<off_t>(keep)) != 0) return IoError("cutting", wal_path);
-  RETURN_IF_ERROR(SyncFile(*fd, wal_path));
+  ASSIGN_OR_RETURN(const file::File file, file::File::Open(wal_path, O_RDWR));
+  RETURN_IF_ERROR(file.Truncate(keep));
+  RETURN_IF_ERROR(file.Sync());
   return dropped;
 }
 

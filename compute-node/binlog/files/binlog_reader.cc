@@ -8,8 +8,8 @@
 #include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/file/file.h"
 #include "compute-node/binlog/files/binlog_store.h"
-#include "compute-node/binlog/files/file_io.h"
 
 namespace sextant::binlog {
 namespace {
@@ -36,7 +36,7 @@ absl::Status BinlogReader::OpenFile() {
     return file.before.last() >= next_;
   });
   const BinlogFile& file = *std::prev(behind);
-  ASSIGN_OR_RETURN(fd_, binlog::OpenFile(file.path, O_RDONLY));
+  ASSIGN_OR_RETURN(file_, file::File::Open(file.path, O_RDONLY));
   file_number_ = file.number;
   offset_ = 0;
   buffer_.clear();
@@ -61,14 +61,11 @@ absl::Status BinlogReader::OpenFile() {
 
 absl::Status BinlogReader::Fill(size_t bytes) {
   while (buffer_.size() < bytes) {
-    const size_t old = buffer_.size();
-    buffer_.resize(std::max(bytes, old + kReadBytes));
-    const ssize_t got =
-        ::pread(*fd_, buffer_.data() + old, buffer_.size() - old, static_cast<off_t>(offset_));
-    buffer_.resize(old + static_cast<size_t>(std::max<ssize_t>(got, 0)));
-    if (got < 0) return IoError("reading", Text("binlog file ", file_number_));
-    if (got == 0) return absl::OutOfRangeError("the binlog file ends");
-    offset_ += static_cast<uint64_t>(got);
+    ASSIGN_OR_RETURN(const std::string more,
+                     file_.ReadAt(offset_, std::max(bytes - buffer_.size(), kReadBytes)));
+    if (more.empty()) return absl::OutOfRangeError("the binlog file ends");
+    buffer_ += more;
+    offset_ += more.size();
   }
   return absl::OkStatus();
 }

@@ -2,13 +2,9 @@
 #include "compute-node/binlog/files/binlog_store.h"
 
 #include <fcntl.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <chrono>
-#include <cstring>
 #include <filesystem>
 #include <optional>
 #include <utility>
@@ -16,8 +12,8 @@
 #include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/file/file.h"
 #include "common/rpc/clock.h"
-#include "compute-node/binlog/files/file_io.h"
 
 namespace sextant::binlog {
 namespace {
@@ -108,13 +104,14 @@ absl::Status BinlogStore::Load(const GtidSet& history) {
   ASSIGN_OR_RETURN(const std::vector<uint64_t> numbers, ListFiles(folder_));
   for (const uint64_t number : numbers) {
     BinlogFile file{.number = number, .path = PathOf(folder_, number)};
-    ASSIGN_OR_RETURN(const std::string head, ReadFile(file.path, 0, 1 << 20));
+    ASSIGN_OR_RETURN(const file::File opened, file::File::Open(file.path, O_RDONLY));
+    ASSIGN_OR_RETURN(const std::string head, opened.ReadAt(0, 1 << 20));
     std::string_view rest = head;
     absl::StatusOr<FormatEvent> format = TakeFormat(file.path, &rest);
     const bool is_last = number == numbers.back();
     // Begun, and never used: made again.
     if (is_last && absl::IsOutOfRange(format.status())) {
-      ASSIGN_OR_RETURN(const std::string all, ReadFile(file.path, 0, SIZE_MAX));
+      ASSIGN_OR_RETURN(const std::string all, file::Read(file.path));
       RETURN_IF_ERROR(CheckIsTornEnd(file.path, all.size(), all));
       std::filesystem::remove(file.path, error);
       break;
@@ -124,7 +121,7 @@ absl::Status BinlogStore::Load(const GtidSet& history) {
     }
     RETURN_IF_ERROR(format.status());
     file.before = std::move(format->before);
-    ASSIGN_OR_RETURN(file.bytes, FileSize(file.path));
+    ASSIGN_OR_RETURN(file.bytes, opened.Size());
     file.is_closed = !is_last;
     files_.push_back(std::move(file));
   }
@@ -137,7 +134,7 @@ absl::Status BinlogStore::Load(const GtidSet& history) {
 
 // Follows the last file to its end, and cuts off what a crash left half written.
 absl::Status BinlogStore::LoadLast(BinlogFile* file) {
-  ASSIGN_OR_RETURN(const std::string bytes, ReadFile(file->path, 0, SIZE_MAX));
+  ASSIGN_OR_RETURN(const std::string bytes, file::Read(file->path));
   std::string_view rest = bytes;
   RETURN_IF_ERROR(TakeFormat(file->path, &rest).status());
   history_ = file->before;
@@ -162,13 +159,10 @@ absl::Status BinlogStore::LoadLast(BinlogFile* file) {
   if (!is_rotated) RETURN_IF_ERROR(CheckIsTornEnd(file->path, bytes.size(), rest));
   torn_bytes_ = rest.size();
   file->bytes = bytes.size() - rest.size();
-  ASSIGN_OR_RETURN(fd_, OpenFile(file->path, O_RDWR));
-  if (torn_bytes_ > 0 && ::ftruncate(*fd_, static_cast<off_t>(file->bytes)) != 0) {
-    return IoError("cutting", file->path);
-  }
+  RETURN_IF_ERROR(OpenLast(file->path, 0));
+  if (torn_bytes_ > 0) RETURN_IF_ERROR(last_file_->Truncate(file->bytes));
   // What was written may not have been synced before the crash.
-  RETURN_IF_ERROR(SyncFile(*fd_, file->path));
-  if (::lseek(*fd_, 0, SEEK_END) < 0) return IoError("seeking in", file->path);
+  RETURN_IF_ERROR(last_file_->Sync());
   if (!is_rotated) return absl::OkStatus();
   file->is_closed = true;
   return Create(file->number + 1);
@@ -176,23 +170,31 @@ absl::Status BinlogStore::LoadLast(BinlogFile* file) {
 
 absl::Status BinlogStore::Create(uint64_t number) {
   BinlogFile file{.number = number, .path = PathOf(folder_, number), .before = history_};
-  ASSIGN_OR_RETURN(fd_, OpenFile(file.path, O_RDWR | O_CREAT | O_TRUNC));
+  RETURN_IF_ERROR(OpenLast(file.path, O_CREAT | O_TRUNC));
   files_.push_back(file);
   std::string bytes;
   EncodeEvent(
       FormatEvent{.file_number = number, .created_micros = rpc::WallMicros(), .before = history_},
       &bytes);
   RETURN_IF_ERROR(Write(bytes));
-  RETURN_IF_ERROR(SyncFile(*fd_, file.path));
-  return SyncFolder(folder_);
+  RETURN_IF_ERROR(last_file_->Sync());
+  return file::SyncDirectory(folder_);
+}
+
+absl::Status BinlogStore::OpenLast(const std::string& path, int flags) {
+  ASSIGN_OR_RETURN(file::File file, file::File::Open(path, O_WRONLY | O_APPEND | flags));
+  last_file_ = std::make_shared<file::File>(std::move(file));
+  return absl::OkStatus();
+}
+
+absl::Status BinlogStore::BreakOn(const absl::Status& status) {
+  if (status.ok()) return status;
+  if (broken_.ok()) broken_ = absl::UnavailableError(status.message());
+  return broken_;
 }
 
 absl::Status BinlogStore::Write(std::string_view bytes) {
-  absl::Status status = WriteAll(*fd_, bytes, files_.back().path);
-  if (!status.ok()) {
-    broken_ = status;
-    return status;
-  }
+  RETURN_IF_ERROR(BreakOn(last_file_->Write(bytes)));
   files_.back().bytes += bytes.size();
   bytes_written_ += bytes.size();
   return absl::OkStatus();
@@ -211,20 +213,17 @@ absl::Status BinlogStore::Append(Gtid gtid, std::string_view bytes) {
 }
 
 absl::Status BinlogStore::Sync() {
-  std::shared_ptr<int> fd;
-  std::string path;
+  std::shared_ptr<file::File> file;
   {
     std::lock_guard lock(mutex_);
     RETURN_IF_ERROR(broken_);
-    fd = fd_;
-    path = files_.back().path;
+    file = last_file_;
   }
-  absl::Status status = SyncFile(*fd, path);
+  absl::Status status = file->Sync();
   if (status.ok()) return status;
   // What of it is on disk nobody can know, now or after another try.
   std::lock_guard lock(mutex_);
-  if (broken_.ok()) broken_ = status;
-  return status;
+  return BreakOn(status);
 }
 
 absl::Status BinlogStore::Rotate() {
@@ -237,13 +236,9 @@ absl::Status BinlogStore::RotateLocked() {
   std::string bytes;
   EncodeEvent(RotateEvent{.next_file_number = files_.back().number + 1}, &bytes);
   RETURN_IF_ERROR(Write(bytes));
-  absl::Status status = SyncFile(*fd_, files_.back().path);
-  if (status.ok()) {
-    files_.back().is_closed = true;
-    status = Create(files_.back().number + 1);
-  }
-  if (!status.ok()) broken_ = status;
-  return status;
+  RETURN_IF_ERROR(BreakOn(last_file_->Sync()));
+  files_.back().is_closed = true;
+  return BreakOn(Create(files_.back().number + 1));
 }
 
 absl::Status BinlogStore::TruncateAfter(TxnSeq seq) {
@@ -254,24 +249,24 @@ absl::Status BinlogStore::TruncateAfter(TxnSeq seq) {
     std::error_code error;
     std::filesystem::remove(files_.back().path, error);
     if (error) return absl::UnavailableError(Text("removing ", files_.back().path));
-    RETURN_IF_ERROR(SyncFolder(folder_));  // one by one from the end: no gap after a loss of power
+    RETURN_IF_ERROR(
+        file::SyncDirectory(folder_));  // one by one from the end: no gap after a loss of power
     files_.pop_back();
   }
   BinlogFile& file = files_.back();
-  ASSIGN_OR_RETURN(const std::string bytes, ReadFile(file.path, 0, SIZE_MAX));
+  ASSIGN_OR_RETURN(const std::string bytes, file::Read(file.path));
   std::string_view rest = bytes;
   RETURN_IF_ERROR(TakeFormat(file.path, &rest).status());
   for (TxnSeq at = file.before.last(); at < seq; at = at.Next()) {
     RETURN_IF_ERROR(DecodeTransaction(&rest).status());
   }
-  ASSIGN_OR_RETURN(fd_, OpenFile(file.path, O_RDWR));
+  RETURN_IF_ERROR(OpenLast(file.path, 0));
   file.bytes = bytes.size() - rest.size();
   file.is_closed = false;
-  if (::ftruncate(*fd_, static_cast<off_t>(file.bytes)) != 0) return IoError("cutting", file.path);
-  if (::lseek(*fd_, 0, SEEK_END) < 0) return IoError("seeking in", file.path);
+  RETURN_IF_ERROR(last_file_->Truncate(file.bytes));
   history_ = history_.Through(seq);
-  RETURN_IF_ERROR(SyncFile(*fd_, file.path));
-  return SyncFolder(folder_);
+  RETURN_IF_ERROR(last_file_->Sync());
+  return file::SyncDirectory(folder_);
 }
 
 absl::StatusOr<size_t> BinlogStore::Purge(TxnSeq through) {
@@ -285,7 +280,7 @@ absl::StatusOr<size_t> BinlogStore::Purge(TxnSeq through) {
     files_.erase(files_.begin());
     ++count;
   }
-  RETURN_IF_ERROR(SyncFolder(folder_));
+  RETURN_IF_ERROR(file::SyncDirectory(folder_));
   return count;
 }
 

@@ -20,6 +20,7 @@
 #include "absl/status/statusor.h"
 #include "common/binlog/gtid.h"
 #include "common/binlog/transaction.h"
+#include "common/file/file.h"
 
 namespace sextant::binlog {
 
@@ -70,7 +71,10 @@ class BinlogStore {
   absl::Status Load(const GtidSet& history);
   absl::Status LoadLast(BinlogFile* file);
   absl::Status Create(uint64_t number);
+  absl::Status OpenLast(const std::string& path, int flags);
   absl::Status Write(std::string_view bytes);
+  // After an error nothing more is written. Returns it as UNAVAILABLE, whatever its cause.
+  absl::Status BreakOn(const absl::Status& status);
   absl::Status RotateLocked();
 
   const std::string folder_;
@@ -80,7 +84,7 @@ class BinlogStore {
   mutable std::mutex mutex_;
   std::vector<BinlogFile> files_;  // ascending; the last is being written
   GtidSet history_;
-  std::shared_ptr<int> fd_;  // of the last file; kept open by whoever syncs it
+  std::shared_ptr<file::File> last_file_;  // kept open by whoever syncs it
   uint64_t bytes_written_ = 0;
   absl::Status broken_;
 };
@@ -109,7 +113,7 @@ class BinlogReader {
 
   const BinlogStore* store_;
   TxnSeq next_;
-  std::shared_ptr<int> fd_;
+  file::File file_;
   uint64_t file_number_ = 0;
   uint64_t offset_ = 0;  // in the file, of what follows buffer_
   std::string buffer_;

@@ -6,7 +6,7 @@
 
 #include <filesystem>
 
-#include "compute-node/binlog/files/file_io.h"
+#include "common/file/atomic_file.h"
 #include "tests/support/status_matchers.h"
 #include "tests/support/temporary_folder.h"
 
@@ -91,9 +91,9 @@ TEST_F(BinlogStoreTest, ATornTailIsCutWhereverItBegins) {
   Open();
   Append(1, 2);
   const std::string path = store_->files().back().path;
-  const uint64_t whole = *FileSize(path);
+  const uint64_t whole = std::filesystem::file_size(path);
   Append(3, 3);
-  const uint64_t more = *FileSize(path);
+  const uint64_t more = std::filesystem::file_size(path);
   for (uint64_t size = whole + 1; size < more; ++size) {
     std::filesystem::resize_file(path, size);
     Open();
@@ -109,19 +109,19 @@ TEST_F(BinlogStoreTest, DamageInTheMiddleOfTheLastFileIsNoTornEnd) {
   Open();
   Append(1, 2);
   const std::string path = store_->files().back().path;
-  const uint64_t begin = *FileSize(path);
+  const uint64_t begin = std::filesystem::file_size(path);
   Append(3, 3);
-  const uint64_t end = *FileSize(path);
+  const uint64_t end = std::filesystem::file_size(path);
   Append(4, 5);
-  const std::string sound = *ReadFile(path, 0, SIZE_MAX);
+  const std::string sound = *file::Read(path);
   for (uint64_t at = begin; at < end; ++at) {
     std::string bytes = sound;
     bytes[at] ^= 0x10;
-    ASSERT_OK(ReplaceFile(path, bytes));
+    ASSERT_OK(file::WriteAtomically(path, bytes));
     const absl::Status status = BinlogStore::Open(folder_.path() + "/log", {}, {}).status();
     EXPECT_THAT(status, StatusIs(absl::StatusCode::kDataLoss)) << at;
     EXPECT_NE(status.message().find(path + ": damaged at byte "), std::string::npos) << status;
-    EXPECT_EQ(*ReadFile(path, 0, SIZE_MAX), bytes) << "it was changed";
+    EXPECT_EQ(*file::Read(path), bytes) << "it was changed";
   }
 }
 
@@ -130,15 +130,15 @@ TEST_F(BinlogStoreTest, DamageInTheLastTransactionIsSeenByItsEnd) {
   Open();
   Append(1, 4);
   const std::string path = store_->files().back().path;
-  const uint64_t begin = *FileSize(path);
+  const uint64_t begin = std::filesystem::file_size(path);
   Append(5, 5);
   std::string commit;
   EncodeEvent(CommitEvent{.events = 2}, &commit);
-  const std::string sound = *ReadFile(path, 0, SIZE_MAX);
+  const std::string sound = *file::Read(path);
   for (uint64_t at = begin; at < sound.size(); ++at) {
     std::string bytes = sound;
     bytes[at] ^= 0x10;
-    ASSERT_OK(ReplaceFile(path, bytes));
+    ASSERT_OK(file::WriteAtomically(path, bytes));
     const absl::Status status = BinlogStore::Open(folder_.path() + "/log", {}, {}).status();
     const bool is_in_the_end = at >= sound.size() - commit.size();
     EXPECT_EQ(status.ok(), is_in_the_end) << at << " " << status;
@@ -183,12 +183,13 @@ TEST_F(BinlogStoreTest, DamageInOlderFilesIsTold) {
   Open(200);
   Append(1, 12);
   const std::string path = store_->files()[1].path;
-  auto bytes = ReadFile(path, 0, SIZE_MAX);
+  auto bytes = file::Read(path);
   (*bytes)[bytes->size() / 2] ^= 1;
-  ASSERT_OK(ReplaceFile(path, *bytes));
+  ASSERT_OK(file::WriteAtomically(path, *bytes));
   EXPECT_NE(Read(1, 12, 1 << 20).find("DATA_LOSS"), std::string::npos);
   // The mark of another kind of file is seen when the folder is opened.
-  ASSERT_OK(ReplaceFile(path, "nothing of the kind, and long enough to be read as an event"));
+  ASSERT_OK(
+      file::WriteAtomically(path, "nothing of the kind, and long enough to be read as an event"));
   EXPECT_THAT(BinlogStore::Open(folder_.path() + "/log", {}, {}).status(),
               StatusIs(absl::StatusCode::kDataLoss));
 }
