@@ -6,6 +6,7 @@
 #include <boost/asio/post.hpp>
 #include <utility>
 
+#include "common/base/host_port.h"
 #include "common/base/text.h"
 #include "common/rpc/cannot_listen.h"
 
@@ -40,20 +41,18 @@ EventLoop::~EventLoop() {
 }
 
 absl::Status EventLoop::Listen(const std::string& listen, std::string_view protocol) {
-  const size_t colon = listen.rfind(':');
-  if (colon == std::string::npos || colon == 0 || colon + 1 == listen.size()) {
+  const std::optional<HostPort> at = ParseHostPort(listen);
+  if (!at) {
     return absl::InvalidArgumentError(
         Text(protocol, " address \"", listen, "\" is not HOST:PORT, for example 127.0.0.1:8080"));
   }
-  std::string host = listen.substr(0, colon);
-  if (host.front() == '[' && host.back() == ']') host = host.substr(1, host.size() - 2);
   boost::system::error_code error;
   const auto found = Tcp::resolver(*loops_[0])
-                         .resolve(host, listen.substr(colon + 1),
+                         .resolve(at->host, Text(at->port),
                                   Tcp::resolver::passive | Tcp::resolver::numeric_service, error);
   if (!error) Bind(found.begin()->endpoint(), &error);
   if (error) return rpc::CannotListen(listen);
-  address_ = Text(listen.substr(0, colon + 1), acceptor_.local_endpoint().port());
+  address_ = WithPort(listen, acceptor_.local_endpoint().port());
   Accept();
   AwaitSecond();
   for (const auto& loop : loops_) {

@@ -10,6 +10,7 @@
 #include <cstdlib>
 #include <random>
 
+#include "common/base/host_port.h"
 #include "common/base/prng.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -29,14 +30,11 @@ std::string DrawHost(Prng* prng) {
 }  // namespace
 
 bool CanListen(const std::string& address) {
-  const size_t colon = address.rfind(':');
+  const std::optional<HostPort> parsed = ParseHostPort(address);
   sockaddr_in name{};
   name.sin_family = AF_INET;
-  if (colon == std::string::npos ||
-      inet_pton(AF_INET, address.substr(0, colon).c_str(), &name.sin_addr) != 1) {
-    return false;
-  }
-  name.sin_port = htons(static_cast<uint16_t>(std::atoi(address.c_str() + colon + 1)));
+  if (!parsed || inet_pton(AF_INET, parsed->host.c_str(), &name.sin_addr) != 1) return false;
+  name.sin_port = htons(parsed->port);
   const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (fd < 0) return false;
   const int on = 1;  // as gRPC does: a port in TIME_WAIT counts as free

@@ -1,6 +1,7 @@
 // See region_links.h.
 #include "cli/cluster/region_links.h"
 
+#include "common/base/host_port.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 
@@ -20,9 +21,8 @@ absl::Status OpenLink(const Region& from, const std::string& to, const std::stri
                                                 reopened.message(), "): stop that region first"));
     }
   }
-  const std::string host = target.substr(0, target.rfind(':'));
-  ASSIGN_OR_RETURN(const int port, relay->AddLink(from.name, to, target, host + ":0"));
-  *link = Text(host, ":", port);
+  ASSIGN_OR_RETURN(const int port, relay->AddLink(from.name, to, target, WithPort(target, 0)));
+  *link = WithPort(target, port);
   return absl::OkStatus();
 }
 

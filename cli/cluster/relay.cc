@@ -22,6 +22,7 @@
 #include <vector>
 
 #include "common/base/check.h"
+#include "common/base/host_port.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 
@@ -40,15 +41,14 @@ absl::Status SocketFailed(const char* what) {
 
 // Of "127.0.0.1:4711"; port 0 is any.
 absl::StatusOr<sockaddr_in> SocketAddress(const std::string& text) {
-  const size_t colon = text.rfind(':');
+  const std::optional<HostPort> parsed = ParseHostPort(text);
   sockaddr_in address{};
   address.sin_family = AF_INET;
-  if (colon == std::string::npos ||
-      ::inet_pton(AF_INET, text.substr(0, colon).c_str(), &address.sin_addr) != 1) {
+  if (!parsed || ::inet_pton(AF_INET, parsed->host.c_str(), &address.sin_addr) != 1) {
     return absl::InvalidArgumentError(
         Text("relay: ", text, " is no IPv4 address with a port, as 127.0.0.1:7010 is"));
   }
-  address.sin_port = htons(static_cast<uint16_t>(std::atoi(text.c_str() + colon + 1)));
+  address.sin_port = htons(parsed->port);
   return address;
 }
 

@@ -7,6 +7,7 @@
 
 #include "cli/cluster/regions.h"
 #include "common/auth/certificate.h"
+#include "common/base/host_port.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/file/atomic_file.h"
@@ -18,8 +19,6 @@ constexpr char kOperator[] = "operator";
 constexpr absl::Duration kRenewBefore = absl::Hours(24 * 90);
 
 std::string Folder(const std::string& dir) { return dir + "/tls"; }
-
-std::string HostOf(const std::string& address) { return address.substr(0, address.rfind(':')); }
 
 absl::Status Ensure(const std::string& folder, const std::string& name,
                     const std::vector<std::string>& hosts) {

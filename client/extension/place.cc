@@ -6,9 +6,9 @@
 #include <iterator>
 #include <string_view>
 
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
 #include "client/moment_text.h"
+#include "common/base/host_port.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 
@@ -19,12 +19,8 @@ namespace {
 constexpr std::string_view kOfSqlite[] = {"vfs", "mode", "cache"};
 
 absl::Status CheckAddress(const std::string& address) {
-  const size_t colon = address.rfind(':');
-  uint32_t port = 0;
-  if (colon != std::string::npos && colon > 0 && address.find('/') == std::string::npos &&
-      absl::SimpleAtoi(address.substr(colon + 1), &port) && port > 0 && port < 65536) {
-    return absl::OkStatus();
-  }
+  const std::optional<HostPort> parsed = ParseHostPort(address);
+  if (parsed && parsed->port > 0 && address.find('/') == std::string::npos) return absl::OkStatus();
   return absl::InvalidArgumentError(
       Text("'", address, "' is no address of a compute node: open file:HOST:PORT?vfs=sextant"));
 }

@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "common/base/check.h"
+#include "common/base/host_port.h"
 #include "common/base/text.h"
 #include "common/channel/frames.h"
 #include "common/channel/sockets.h"
@@ -84,15 +85,13 @@ std::optional<bool> IsFrames(int fd) {
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<SharedPort>> SharedPort::Listen(const std::string& address) {
-  const size_t colon = address.rfind(':');
-  SEXTANT_CHECK(colon != std::string::npos) << address;
-  const std::string port = address.substr(colon + 1);
-  std::string host = address.substr(0, colon);
-  if (host.size() > 2 && host.front() == '[') host = host.substr(1, host.size() - 2);
+  const std::optional<HostPort> parsed = ParseHostPort(address);
+  if (!parsed) return absl::InvalidArgumentError(Text(address, " is not HOST:PORT"));
+  const std::string port = Text(parsed->port);
   std::vector<int> listeners;
   // Of both families, where the host has both.
-  if (host == "0.0.0.0") listeners = ListenAtAll("::", port);
-  if (listeners.empty()) listeners = ListenAtAll(host, port);
+  if (parsed->host == "0.0.0.0") listeners = ListenAtAll("::", port);
+  if (listeners.empty()) listeners = ListenAtAll(parsed->host, port);
   if (listeners.empty()) return absl::UnavailableError(Text("cannot listen on ", address));
   const int bound = PortOf(listeners.front());
   return std::unique_ptr<SharedPort>(new SharedPort(std::move(listeners), bound));

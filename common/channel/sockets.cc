@@ -11,6 +11,7 @@
 #include <cstring>
 
 #include "absl/strings/str_replace.h"
+#include "common/base/host_port.h"
 #include "common/base/text.h"
 
 namespace sextant::channel {
@@ -28,15 +29,13 @@ void PrepareSocket(int fd) {
 
 absl::StatusOr<int> ConnectTo(const std::string& peer) {
   // "ipv6:%5B::1%5D:7001" or "ipv6:[::1]:7001"
-  const std::string text = absl::StrReplaceAll(
-      peer, {{"ipv4:", ""}, {"ipv6:", ""}, {"%5B", ""}, {"%5D", ""}, {"[", ""}, {"]", ""}});
-  const size_t colon = text.rfind(':');
+  const std::optional<HostPort> to = ParseHostPort(
+      absl::StrReplaceAll(peer, {{"ipv4:", ""}, {"ipv6:", ""}, {"%5B", "["}, {"%5D", "]"}}));
   addrinfo hints{};
   hints.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV;
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;
-  if (colon == std::string::npos ||
-      ::getaddrinfo(text.substr(0, colon).c_str(), text.c_str() + colon + 1, &hints, &found) != 0) {
+  if (!to || ::getaddrinfo(to->host.c_str(), Text(to->port).c_str(), &hints, &found) != 0) {
     return absl::UnavailableError(Text("no TCP address: ", peer));
   }
   const int fd = ::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);

@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "common/base/host_port.h"
 #include "common/base/text.h"
 
 namespace sextant::rpc {
@@ -44,14 +45,13 @@ std::string Reason(int error) {
 }  // namespace
 
 absl::Status CannotListen(const std::string& address) {
-  const size_t colon = address.rfind(':');
-  std::string host = address.substr(0, colon);
-  if (host.size() > 2 && host.front() == '[') host = host.substr(1, host.size() - 2);
+  const std::optional<HostPort> at = ParseHostPort(address);
+  if (!at) return absl::InvalidArgumentError(Text("cannot listen on ", address, ": not HOST:PORT"));
   addrinfo hints{};
   hints.ai_flags = AI_PASSIVE;
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;
-  const int unknown = getaddrinfo(host.c_str(), address.c_str() + colon + 1, &hints, &found);
+  const int unknown = getaddrinfo(at->host.c_str(), Text(at->port).c_str(), &hints, &found);
   const std::string reason = unknown != 0 ? gai_strerror(unknown) : Reason(TryToListen(*found));
   if (unknown == 0) freeaddrinfo(found);
   return absl::UnavailableError(Text("cannot listen on ", address, ": ", reason));

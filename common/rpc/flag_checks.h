@@ -2,8 +2,9 @@
 #pragma once
 
 #include <CLI/CLI.hpp>
-#include <algorithm>
 #include <string>
+
+#include "common/base/host_port.h"
 
 namespace sextant::rpc {
 
@@ -24,20 +25,16 @@ inline const CLI::Validator kNotNegative(
     },
     "NONNEGATIVE");
 
-// HOST:PORT, or another target that gRPC knows ("unix:PATH"). Without a port it would try that of
-// HTTPS; of one too large, its lower 16 bits.
+// An address to connect to. Without a port gRPC would try that of HTTPS; of one too large, its
+// lower 16 bits.
 inline const CLI::Validator kAddress(
     [](std::string& text) {
-      const size_t colon = text.rfind(':');
-      if (colon == std::string::npos || colon + 1 == text.size()) {
+      if (IsGrpcTarget(text) && !text.ends_with(":0")) return std::string();
+      if (text.find(':') == std::string::npos || text.ends_with(':') || text.ends_with(']')) {
         return "'" + text + "' has no port: write HOST:PORT";
       }
-      const std::string port = text.substr(colon + 1);
-      if (!std::all_of(port.begin(), port.end(), [](char c) { return c >= '0' && c <= '9'; })) {
-        return std::string();
-      }
-      const bool is_port = port.size() <= 5 && std::stoi(port) >= 1 && std::stoi(port) <= 65535;
-      return is_port ? std::string() : port + " is no port (1 to 65535)";
+      if (HostOf(text).empty()) return "'" + text + "' has no host: write HOST:PORT";
+      return text.substr(text.rfind(':') + 1) + " is no port (1 to 65535)";
     },
     "");
 

@@ -7,6 +7,7 @@
 #include <openssl/x509v3.h>
 
 #include "common/base/check.h"
+#include "common/base/host_port.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 
@@ -14,9 +15,8 @@ namespace sextant::rpc {
 namespace {
 
 // "::1" of "[::1%eth0]:7001".
-std::string HostOf(const std::string& address) {
-  std::string host = address.substr(0, address.rfind(':'));
-  if (host.starts_with('[')) host = host.substr(1, host.find(']') - 1);
+std::string CertifiedHost(const std::string& address) {
+  std::string host = HostOf(address);
   host = host.substr(0, host.find('%'));
   // OpenSSL takes no name at all for one that need not be compared.
   const bool is_name = !host.empty() && host.find('\0') == std::string::npos;
@@ -72,7 +72,7 @@ std::unique_ptr<channel::TlsEnd> FrameTls::Connect(const std::string& address) {
   auto ssl = NewSsl(contexts_->Newest().get());
   SSL_set_connect_state(ssl.get());
   SSL_set_verify(ssl.get(), SSL_VERIFY_PEER, nullptr);
-  const std::string host = HostOf(address);
+  const std::string host = CertifiedHost(address);
   X509_VERIFY_PARAM* const demands = SSL_get0_param(ssl.get());
   X509_VERIFY_PARAM_set_hostflags(demands, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
   if (X509_VERIFY_PARAM_set1_ip_asc(demands, host.c_str()) != 1) {

@@ -9,6 +9,7 @@
 #include <iterator>
 #include <thread>
 
+#include "common/base/host_port.h"
 #include "common/base/text.h"
 #include "common/rpc/cannot_listen.h"
 
@@ -79,41 +80,18 @@ class MetricsServerImpl : public MetricsServer {
   int port_ = -1;
 };
 
-// The port of "host:port", or -1.
-int PortOf(std::string_view text) {
-  int port = 0;
-  for (char c : text) {
-    if (c < '0' || c > '9') return -1;
-    port = port * 10 + (c - '0');
-    if (port > 65535) return -1;
-  }
-  return text.empty() ? -1 : port;
-}
-
-// "[::1]" is the host ::1.
-std::string HostOf(std::string_view text) {
-  if (text.size() > 2 && text.front() == '[' && text.back() == ']') {
-    text = text.substr(1, text.size() - 2);
-  }
-  return std::string(text);
-}
-
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<MetricsServer>> MetricsServer::Start(
     const std::string& listen, std::vector<std::shared_ptr<prometheus::Collectable>> collectables,
     std::function<std::string()> status) {
-  const size_t colon = listen.rfind(':');
-  const int port =
-      colon == std::string::npos ? -1 : PortOf(std::string_view(listen).substr(colon + 1));
-  if (port < 0) {
+  const std::optional<HostPort> at = ParseHostPort(listen);
+  if (!at) {
     return absl::InvalidArgumentError(
         Text("cannot serve metrics at \"", listen, "\": it is not HOST:PORT"));
   }
   auto server = std::make_unique<MetricsServerImpl>(std::move(collectables), std::move(status));
-  if (!server->Listen(HostOf(std::string_view(listen).substr(0, colon)), port)) {
-    return CannotListen(listen);
-  }
+  if (!server->Listen(at->host, at->port)) return CannotListen(listen);
   return std::unique_ptr<MetricsServer>(std::move(server));
 }
 

@@ -21,6 +21,7 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/synchronization/mutex.h"
+#include "common/base/host_port.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/channel/shared_port.h"
@@ -36,14 +37,8 @@
 namespace sextant::rpc {
 namespace {
 
-// "host:port" with its port replaced by the one that was bound.
-std::string WithPort(const std::string& address, int port) {
-  return Text(address.substr(0, address.rfind(':') + 1), port);
-}
-
 absl::Status CheckAddress(const std::string& flag, const std::string& address) {
-  const size_t colon = address.rfind(':');
-  if (colon != std::string::npos && colon + 1 < address.size() && colon > 0) return {};
+  if (IsGrpcTarget(address)) return absl::OkStatus();
   return absl::InvalidArgumentError(
       Text(flag, " \"", address, "\" is not HOST:PORT, for example 127.0.0.1:7001"));
 }

@@ -9,6 +9,7 @@
 
 #include "absl/strings/ascii.h"
 #include "common/auth/authorization.h"
+#include "common/base/host_port.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/json/json_text.h"
@@ -72,11 +73,7 @@ const char* TypeOf(std::string_view name) {
 }
 
 // "db1:8080" and "[::1]:8080" without the port; in small letters, as hosts are compared.
-std::string WithoutPort(std::string_view host) {
-  const size_t end = host.starts_with("[") ? host.find(']') : host.find(':');
-  if (end != std::string_view::npos) host = host.substr(0, host[0] == '[' ? end + 1 : end);
-  return absl::AsciiStrToLower(absl::string_view(host.data(), host.size()));
-}
+std::string WithoutPort(std::string_view host) { return absl::AsciiStrToLower(HostOf(host)); }
 
 // " http://db1:*", as a Content-Security-Policy names a host; empty: it cannot.
 std::string AnyPortOf(const std::string& host, bool has_tls) {
@@ -144,7 +141,7 @@ bool ConsoleDoor::IsOwnPage(const HttpRequest& request) {
 bool ConsoleDoor::IsOwnHost(const std::string& host) const {
   const std::string name = WithoutPort(host);
   const bool is_address =
-      name.starts_with("[") || name.find_first_not_of("0123456789.") == std::string::npos;
+      host.starts_with("[") || name.find_first_not_of("0123456789.") == std::string::npos;
   if (is_address || name.find('.') == std::string::npos || name.ends_with(".localhost"))
     return true;
   return std::any_of(options_.hosts.begin(), options_.hosts.end(),

@@ -4,6 +4,7 @@
 #include <CLI/CLI.hpp>
 #include <set>
 
+#include "common/base/host_port.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/recovery/founding.h"
@@ -15,10 +16,8 @@ namespace {
 absl::StatusOr<StorageNodeAddress> ParseStorageNode(const std::string& text) {
   const size_t at = text.find('@');
   const size_t equals = text.find('=', at == std::string::npos ? 0 : at);
-  const size_t colon = text.rfind(':');
   const bool is_whole = at != std::string::npos && at > 0 && equals != std::string::npos &&
-                        equals > at + 1 && colon != std::string::npos && colon > equals + 1 &&
-                        colon + 1 < text.size();
+                        equals > at + 1 && IsGrpcTarget(text.substr(equals + 1));
   if (!is_whole) {
     return absl::InvalidArgumentError(Text("--storage-node ", text,
                                            " is not NAME@ZONE=HOST:PORT, for example "
@@ -31,9 +30,8 @@ absl::StatusOr<StorageNodeAddress> ParseStorageNode(const std::string& text) {
 absl::StatusOr<ComputeNodeAddress> ParseNamed(const char* flag, const char* example,
                                               const std::string& text) {
   const size_t equals = text.find('=');
-  const size_t colon = text.rfind(':');
-  const bool is_whole = equals != std::string::npos && equals > 0 && colon != std::string::npos &&
-                        colon > equals + 1 && colon + 1 < text.size();
+  const bool is_whole =
+      equals != std::string::npos && equals > 0 && IsGrpcTarget(text.substr(equals + 1));
   if (is_whole) return ComputeNodeAddress{text.substr(0, equals), text.substr(equals + 1)};
   return absl::InvalidArgumentError(Text(flag, " ", text, " is not ", example,
                                          "=HOST:PORT, for example reader-1=127.0.0.1:7011"));

@@ -14,6 +14,7 @@
 #include "client/admin/status_client.h"
 #include "client/node_book.h"
 #include "client/transport.h"
+#include "common/base/host_port.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/logging.h"
@@ -25,8 +26,6 @@ namespace sextant::server {
 namespace {
 
 constexpr int kRoundsForSlowNodes = 5;  // of a second each
-
-std::string HostOf(const std::string& address) { return address.substr(0, address.rfind(':')); }
 
 absl::Status BetweenRoles() {
   return absl::UnavailableError("this node is changing its role: ask again");
@@ -118,20 +117,20 @@ size_t Node::OpenChannels() const {
 
 absl::Status Node::OpenHttp() {
   frontend::ConsoleOptions options{.node = flags_.node, .has_tls = door_tls_ != nullptr};
-  std::string own = HostOf(flags_.common.server.listen);
+  std::string own = flags_.common.server.listen;
   for (const ComputeNodeAddress& node : flags_.compute_nodes) {
     options.hosts.push_back(HostOf(node.address));
-    if (node.node == flags_.node) own = options.hosts.back();
+    if (node.node == flags_.node) own = node.address;
   }
   console_ = std::make_unique<frontend::ConsoleDoor>(&look_, &planetscale_, &users_.authenticator(),
                                                      std::move(options));
   ASSIGN_OR_RETURN(
       http_, frontend::HttpServer::Start(flags_.http_listen, console_.get(), {}, door_tls_.get()));
   const std::string& bound = http_->address();
-  const std::string host = HostOf(bound);
-  const bool is_everywhere = host == "0.0.0.0" || host == "[::]";
+  const HostPort at = ParseHostPort(bound).value_or(HostPort());
+  const bool is_everywhere = at.host == "0.0.0.0" || at.host == "::";
   std::lock_guard lock(mutex_);
-  http_address_ = is_everywhere ? Text(own, bound.substr(host.size())) : bound;
+  http_address_ = is_everywhere ? WithPort(own, at.port) : bound;
   return absl::OkStatus();
 }
 

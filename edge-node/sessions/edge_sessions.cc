@@ -8,6 +8,7 @@
 
 #include "client/node_finder.h"
 #include "client/sql_calls.h"
+#include "common/base/host_port.h"
 #include "common/base/text.h"
 #include "common/run/clock.h"
 #include "common/sql/statement_kind.h"
@@ -261,9 +262,7 @@ EdgeSessions::EdgeSessions(Regions* regions, sql::WorkerPool* pool,
 absl::StatusOr<std::shared_ptr<frontend::SqlSession>> EdgeSessions::Open(std::string client,
                                                                          auth::Login login) {
   // Of one machine: its connections come and go.
-  client = shared_.options.shares_tokens
-               ? Text(login.user, "@", client.substr(0, client.rfind(':')))
-               : "";
+  client = shared_.options.shares_tokens ? Text(login.user, "@", HostOf(client)) : "";
   return std::make_shared<EdgeSession>(&shared_, std::move(client), std::move(login));
 }
 

@@ -7,6 +7,7 @@
 #include <memory>
 #include <utility>
 
+#include "common/base/host_port.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/channel.h"
@@ -71,9 +72,7 @@ absl::StatusOr<PeerNodes> GrpcPeers(const std::vector<std::string>& specs,
   PeerNodes peers;
   for (const std::string& spec : specs) {
     const size_t equals = spec.find('=');
-    const size_t colon = spec.rfind(':');
-    if (equals == std::string::npos || equals == 0 || colon == std::string::npos ||
-        colon <= equals + 1 || colon + 1 == spec.size()) {
+    if (equals == std::string::npos || equals == 0 || !IsGrpcTarget(spec.substr(equals + 1))) {
       return absl::InvalidArgumentError(
           Text(flag, " ", spec, ": write NAME=HOST:PORT, for example az1-b=10.0.0.2:7100"));
     }
