@@ -5,9 +5,24 @@
 // users do, and those take an admin (compute-node/sql, proto/sextant/v1/sql.proto).
 #pragma once
 
+#include <algorithm>
+#include <string_view>
+
 namespace sextant::auth {
 
 inline constexpr char kUserTable[] = "_sextant_user";
+
+// SQL cannot create an object whose name is this stem, or begins with it and an underscore. The
+// stem counts because a virtual table of that name would have shadow tables such as _sextant_data.
+inline constexpr std::string_view kReservedStem = "_sextant";
+
+inline bool IsReservedName(std::string_view name) {
+  const size_t size = kReservedStem.size();
+  if (name.size() < size || (name.size() > size && name[size] != '_')) return false;
+  return std::equal(
+      kReservedStem.begin(), kReservedStem.end(), name.begin(),
+      [](char stem, char c) { return stem == (c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c); });
+}
 
 // One row. Secrets are kept as common/auth/secret.h has them.
 inline constexpr char kHasUserTable[] =

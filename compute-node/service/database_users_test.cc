@@ -134,7 +134,7 @@ TEST_F(DatabaseUsersTest, TheirTableIsClosedToSql) {
   AddUser("", "ada", "admin");
   const std::string ada = "ada:ada-secret";
   EXPECT_EQ(Ask(ada, Request("SELECT name FROM _sextant_user", true)), "ada");
-  EXPECT_EQ(Ask(ada, "CREATE VIEW v AS SELECT * FROM _sextant_user"), "done");
+  EXPECT_EQ(Ask(ada, Request("CREATE VIEW v AS SELECT * FROM _sextant_user", true)), "done");
   EXPECT_EQ(Ask(ada, "CREATE TABLE t(a)"), "done");
   for (const char* sql :
        {"SELECT name FROM _sextant_user", "SELECT count(*) FROM main._SEXTANT_USER",

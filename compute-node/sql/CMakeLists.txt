@@ -1,7 +1,8 @@
 # sextant_sql: SQLite on a PageVolume; VFS, connections, sessions.
 sextant_library(sextant_sql
                 SOURCES pragma_policy.cc write_overlay.cc volume_file.cc volume_file_write.cc
-                        volume_vfs.cc crash_book.cc sql_budget.cc temp_file.cc statement_cache.cc connection.cc statement_io.cc
+                        volume_vfs.cc crash_book.cc sql_budget.cc temp_file.cc parameter_map.cc schema_guard.cc table_references.cc
+                        statement_cache.cc connection.cc statement_io.cc
                         sql_error.cc request_execute.cc request_rolled_back.cc request_run.cc
                         session.cc executor.cc empty_commit.cc free_pages.cc statement_watch.cc
                 DEPS sextant_sql_text sextant_newer_functions sextant_roles sextant_page_one sextant_page_volume sextant_base sextant_run sextant_write_ticket absl::btree absl::statusor
@@ -9,6 +10,6 @@ sextant_library(sextant_sql
 sextant_test(sql_test WHOLE
              SOURCES connection_test.cc crash_book_test.cc empty_commit_test.cc free_pages_test.cc optimizer_faults_test.cc
                      moving_schema_test.cc session_limits_test.cc session_outcome_test.cc quick_read_test.cc session_rolled_back_test.cc session_test.cc
-                     sql_budget_test.cc statement_reuse_test.cc statement_watch_test.cc time_travel_test.cc
+                     parameter_map_test.cc schema_guard_test.cc sql_budget_test.cc statement_reuse_test.cc statement_watch_test.cc time_travel_test.cc
                      volume_digest_test.cc volume_vfs_contract_test.cc
              DEPS sextant_sql_testing sextant_testing)

@@ -6,7 +6,6 @@
 #include <string_view>
 #include <utility>
 
-#include "common/auth/user_table.h"
 #include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -16,6 +15,7 @@
 #include "compute-node/sql/crash_book.h"
 #include "compute-node/sql/pragma_policy.h"
 #include "compute-node/sql/sql_budget.h"
+#include "compute-node/sql/sql_error.h"
 
 namespace sextant::sql {
 namespace {
@@ -27,11 +27,17 @@ bool Is(const char* text, std::string_view name) {
   return text != nullptr && sqlite3_stricmp(text, name.data()) == 0;
 }
 
-// PRAGMAs whose argument is what they are asked about, or goes into the database.
+// The virtual tables that SQL may use, besides pragma_*. A build of SQLite may have others, such as
+// sqlite_stmt, which shows the statements of earlier sessions, and sqlite_dbpage, which shows
+// pages.
+const char* allowed_modules[] = {"dbstat", "fts3",      "fts3tokenize", "fts4",      "fts4aux",
+                                 "fts5",   "fts5vocab", "geopoly",      "json_each", "json_tree",
+                                 "rtree",  "rtree_i32", nullptr};
+
+// PRAGMAs whose argument is what they are asked about.
 constexpr std::string_view kNotSettings[] = {
-    "table_info",        "table_xinfo",     "table_list",     "index_list",
-    "index_info",        "index_xinfo",     "quick_check",    "foreign_key_list",
-    "foreign_key_check", "integrity_check", "application_id", "user_version"};
+    "table_info",  "table_xinfo", "table_list",       "index_list",        "index_info",
+    "index_xinfo", "quick_check", "foreign_key_list", "foreign_key_check", "integrity_check"};
 
 bool IsTainting(int action, const char* first, const char* second, const char* database) {
   switch (action) {
@@ -39,6 +45,9 @@ bool IsTainting(int action, const char* first, const char* second, const char* d
                          // CREATE_TEMP_TABLE
       return Is(database, "temp");
     case SQLITE_PRAGMA:
+      if (Is(first, "user_version") || Is(first, "application_id")) {  // stored in the database
+        return second != nullptr && database != nullptr && !Is(database, "main");
+      }
       return second != nullptr && JudgePragma(first, second).kind == PragmaVerdict::kPass &&
              std::none_of(std::begin(kNotSettings), std::end(kNotSettings),
                           [&](auto name) { return Is(first, name); });
@@ -99,22 +108,22 @@ Connection::~Connection() {
   SEXTANT_CHECK(sqlite3_close(db_) == SQLITE_OK) << sqlite3_errmsg(db_);
 }
 
-absl::Status Connection::Run(const std::string& sql) {
-  const int rc = sqlite3_exec(db_, sql.c_str(), nullptr, nullptr, nullptr);
+absl::Status Connection::SetUpStatus(int rc) {
   if (rc == SQLITE_OK) return absl::OkStatus();
   if (absl::Status why = file_->TakeError(); !why.ok()) return why;
   return absl::UnavailableError(Text("setting up a SQL connection: ", sqlite3_errmsg(db_)));
 }
 
 void Connection::SetUp(const ConnectionOptions& options) {
-  max_memory_bytes_ = options.max_memory_bytes;
+  options_ = options;
+  sqlite3_drop_modules(db_, allowed_modules);
   sqlite3_db_config(db_, SQLITE_DBCONFIG_DEFENSIVE, 1, nullptr);
   sqlite3_db_config(db_, SQLITE_DBCONFIG_ENABLE_LOAD_EXTENSION, 0, nullptr);
   sqlite3_db_config(db_, SQLITE_DBCONFIG_ENABLE_FTS3_TOKENIZER, 0, nullptr);
   sqlite3_limit(db_, SQLITE_LIMIT_LENGTH, options.max_value_bytes);
-  sqlite3_limit(db_, SQLITE_LIMIT_SQL_LENGTH, options.max_sql_bytes);
   sqlite3_limit(db_, SQLITE_LIMIT_WORKER_THREADS, 0);
-  statements_ = std::make_unique<StatementCache>(db_, options.cached_statements);
+  statements_ =
+      std::make_unique<StatementCache>(db_, options.cached_statements, options.max_sql_bytes);
   DefineChanges();
   sqlite3_set_authorizer(db_, &Connection::Authorize, this);
   sqlite3_progress_handler(db_, kProgressSteps, &Connection::Progress, this);
@@ -122,17 +131,20 @@ void Connection::SetUp(const ConnectionOptions& options) {
 
 absl::Status Connection::Configure(VolumeFile* file, const ConnectionOptions& options,
                                    uint32_t page_bytes) {
-  RETURN_IF_ERROR(Run(Text("PRAGMA page_size=", page_bytes, "; PRAGMA journal_mode=MEMORY;",
-                           "PRAGMA synchronous=OFF; PRAGMA secure_delete=OFF;",
-                           // Off for the volume only: it is never larger than so many pages.
-                           "PRAGMA main.cache_spill=2147483647;",
-                           "PRAGMA temp_store=FILE; PRAGMA cache_size=-", options.cache_kib, ";",
-                           // Any size above zero turns xFetch on; the VFS has no window to map.
-                           "PRAGMA mmap_size=1;")));
+  const std::string settings =
+      Text("PRAGMA page_size=", page_bytes, "; PRAGMA journal_mode=MEMORY;",
+           "PRAGMA synchronous=OFF; PRAGMA secure_delete=OFF;",
+           // Off for the volume only: it is never larger than so many pages.
+           "PRAGMA main.cache_spill=2147483647;", "PRAGMA temp_store=FILE; PRAGMA cache_size=-",
+           options.cache_kib, ";",
+           // Any size above zero turns xFetch on; the VFS has no window to map.
+           "PRAGMA mmap_size=1;");
+  RETURN_IF_ERROR(SetUpStatus(sqlite3_exec(db_, settings.c_str(), nullptr, nullptr, nullptr)));
   DefineNewerFunctions(db_);
   file->LockPragmas();
-  file->SetPosition(Lsn(0));
   SetUp(options);
+  RETURN_IF_ERROR(SetUpStatus(statements_->RefreshGuard()));
+  file->SetPosition(Lsn(0));
   return absl::OkStatus();
 }
 
@@ -171,15 +183,38 @@ void Connection::DefineChanges() {
   sqlite3_create_function_v2(db_, "changes", 0, kFlags, this, last, nullptr, nullptr, nullptr);
 }
 
-// What the node asks by itself, as for the binlog, is no statement of a user's.
-bool Connection::MayTouch(int action, const char* a, const char* b) {
-  const bool is_about_users = action != SQLITE_PRAGMA && action != SQLITE_ANALYZE &&
-                              (Is(a, auth::kUserTable) || Is(b, auth::kUserTable));
-  if (!is_about_users) return true;
-  statements_->KeepNot();
-  const std::string_view sql = RunningSql::Now();
-  return sees_users_ || sql.empty() ||
-         Classify(sql).verb == Verb::kVacuum;  // which copies all tables
+absl::StatusOr<Lsn> Connection::ReadAsOf(std::optional<Lsn> lsn, std::optional<absl::Time> time) {
+  is_in_past_ = true;
+  statements_->guard().Invalidate();
+  return file_->ReadAsOf(lsn, time);
+}
+
+void Connection::ReadNewest() {
+  if (std::exchange(is_in_past_, false)) statements_->guard().Invalidate();
+  file_->ReadNewest();
+}
+
+// Others may go on changing the schema while SQLite prepares the statement again, in its first step
+// (kSchemaTries). It has read and given nothing then.
+int Connection::Step(sqlite3_stmt* stmt) {
+  const RunningSql running(sqlite3_sql(stmt));
+  const MemoryWatch watch([this] { return HasMemory(); });
+  int rc = sqlite3_step(stmt);
+  for (int tries = 1; PrimaryCode(rc) == SQLITE_SCHEMA && tries < kSchemaTries; ++tries) {
+    sqlite3_reset(stmt);
+    rc = sqlite3_step(stmt);
+  }
+  return rc;
+}
+
+bool Connection::HasMemory() {
+  int used = 0;
+  int high = 0;
+  sqlite3_db_status(db_, SQLITE_DBSTATUS_CACHE_USED, &used, &high, 0);
+  if (used <= options_.max_memory_bytes && HeapBudget().HasRoom(0)) return true;
+  stop_reason_ =
+      used > options_.max_memory_bytes ? StopReason::kOutOfMemory : StopReason::kNodeOutOfMemory;
+  return false;
 }
 
 // SQLite ignores it in silence. Migrations that replace a table switch it off, and lose the rows
@@ -197,7 +232,7 @@ void Connection::WarnOfPragma(const char* name, const char* value) {
 }
 
 int Connection::Authorize(void* self, int action, const char* a, const char* b,
-                          const char* database, const char*) {
+                          const char* database, const char* trigger) {
   auto* connection = static_cast<Connection*>(self);
   if (IsTainting(action, a, b, database)) connection->is_tainted_ = true;
   connection->statements_->Authorizing(action, a);
@@ -207,7 +242,8 @@ int Connection::Authorize(void* self, int action, const char* a, const char* b,
       JudgePragma(a, b).kind == PragmaVerdict::kAnswer) {
     return SQLITE_IGNORE;  // no error, and no effect
   }
-  if (!connection->MayTouch(action, a, b)) return SQLITE_DENY;
+  const int verdict = connection->statements_->guard().Authorize(action, a, b, database, trigger);
+  if (verdict != SQLITE_OK) return verdict;
   if (!connection->file_->MayDo(action, a, b, database)) return SQLITE_DENY;
   switch (action) {
     case SQLITE_ATTACH:  // the empty name is a private temporary database; VACUUM attaches one
@@ -215,7 +251,8 @@ int Connection::Authorize(void* self, int action, const char* a, const char* b,
       connection->stop_reason_ = StopReason::kNamesAFile;
       return SQLITE_DENY;
     case SQLITE_FUNCTION:
-      return Is(b, "load_extension") ? SQLITE_DENY : SQLITE_OK;
+      // With bound parameters, fts3_tokenizer reads and sets a pointer even while it is disabled.
+      return Is(b, "load_extension") || Is(b, "fts3_tokenizer") ? SQLITE_DENY : SQLITE_OK;
     case SQLITE_PRAGMA:
       // Those of "main" are judged by the file, with their reason; some reach further than "temp".
       return is_main || JudgePragma(a, b).kind == PragmaVerdict::kPass ? SQLITE_OK : SQLITE_DENY;
@@ -230,18 +267,7 @@ int Connection::Progress(void* self) {
     connection->stop_reason_ = StopReason::kCancelled;
     return 1;
   }
-  int used = 0;
-  int high = 0;
-  sqlite3_db_status(connection->db_, SQLITE_DBSTATUS_CACHE_USED, &used, &high, 0);
-  if (used > connection->max_memory_bytes_) {
-    connection->stop_reason_ = StopReason::kOutOfMemory;
-    return 1;
-  }
-  if (!HeapBudget().HasRoom(0)) {
-    connection->stop_reason_ = StopReason::kNodeOutOfMemory;
-    return 1;
-  }
-  return 0;
+  return connection->HasMemory() ? 0 : 1;
 }
 
 }  // namespace sextant::sql

@@ -12,6 +12,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -28,7 +29,7 @@ struct ConnectionOptions {
   int cache_kib = 1024;
   size_t cached_statements = 64;
   int max_value_bytes = 64 << 20;  // a string, blob or row
-  int max_sql_bytes = 16 << 20;
+  int max_sql_bytes = 64 << 20;    // a MySQL packet of 32 MiB may double in translation
   // Memory for one transaction's changed pages, about.
   int64_t max_memory_bytes = 1ll << 30;
 };
@@ -47,6 +48,7 @@ class Connection {
   ~Connection();
 
   sqlite3* db() const { return db_; }
+  const ConnectionOptions& options() const { return options_; }
   SessionFile& file() const { return *file_; }
   StatementCache& statements() { return *statements_; }
 
@@ -73,19 +75,27 @@ class Connection {
   void NoteRun(sqlite3_stmt* stmt);
 
   // Whether the requests of its user may touch the table of users (common/auth/user_table.h).
-  void SetSeesUsers(bool sees_users) { sees_users_ = sees_users; }
+  void SetSeesUsers(bool sees_users) { statements_->guard().SetManagesUsers(sees_users); }
+
+  // SessionFile's methods of these names. The past has a schema of its own, which must be guarded.
+  absl::StatusOr<Lsn> ReadAsOf(std::optional<Lsn> lsn, std::optional<absl::Time> time);
+  void ReadNewest();
+
+  // sqlite3_step within the limits on memory.
+  int Step(sqlite3_stmt* stmt);
+  // False if the transaction or the node is over its limit; TakeStopReason() says which.
+  bool HasMemory();
 
   // Asked now and then while a statement runs: true stops it with SQLITE_INTERRUPT.
   void SetCancelled(std::function<bool()> is_cancelled) { is_cancelled_ = std::move(is_cancelled); }
-  // Why the last SQLITE_INTERRUPT came, once.
+  // Why the last SQLITE_INTERRUPT or SQLITE_NOMEM came, once.
   StopReason TakeStopReason() { return std::exchange(stop_reason_, StopReason::kNone); }
 
  private:
   Connection() = default;
   void SetUp(const ConnectionOptions& options);
   absl::Status Configure(VolumeFile* file, const ConnectionOptions& options, uint32_t page_bytes);
-  absl::Status Run(const std::string& sql);
-  bool MayTouch(int action, const char* a, const char* b);
+  absl::Status SetUpStatus(int rc);
   static int Authorize(void* self, int action, const char* a, const char* b, const char* database,
                        const char* trigger);
   void WarnOfPragma(const char* name, const char* value);
@@ -99,12 +109,12 @@ class Connection {
   std::function<bool()> is_cancelled_;
   StopReason stop_reason_ = StopReason::kNone;
   std::string_view warning_;
-  int64_t max_memory_bytes_ = 0;
+  ConnectionOptions options_;
   int64_t others_changes_ = 0;    // of SQLite's total_changes(): not its user's
   int64_t total_when_set_ = 0;    // SQLite's total_changes() at SetWrites
   int64_t changes_when_set_ = 0;  // changes() until a statement sets it
   bool is_tainted_ = false;
-  bool sees_users_ = false;
+  bool is_in_past_ = false;
 };
 
 }  // namespace sextant::sql

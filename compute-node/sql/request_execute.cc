@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "common/base/text.h"
-#include "compute-node/sql/crash_book.h"
 #include "compute-node/sql/executor.h"
 #include "compute-node/sql/request_run.h"
 #include "compute-node/sql/sql_error.h"
@@ -24,18 +23,6 @@ Error Invalid(std::string message) {
 // Whether it would begin or end the transaction that an atomic request is. Savepoints never do.
 bool IsOutermost(Control control) {
   return control == Control::kBegin || control == Control::kCommit || control == Control::kRollback;
-}
-
-// Others may go on changing the schema while SQLite prepares the statement again, in its first step
-// (kSchemaTries). It has read and given nothing then.
-int Step(sqlite3_stmt* stmt) {
-  const RunningSql running(sqlite3_sql(stmt));
-  int rc = sqlite3_step(stmt);
-  for (int tries = 1; PrimaryCode(rc) == SQLITE_SCHEMA && tries < kSchemaTries; ++tries) {
-    sqlite3_reset(stmt);
-    rc = sqlite3_step(stmt);
-  }
-  return rc;
 }
 
 }  // namespace
@@ -67,11 +54,11 @@ Task<bool> RequestRun::RunStatement(const Statement& statement) {
   results_.BeginStatement();
   if (prepared.get() == nullptr) co_return true;  // comments only
   if (statement.is_only_described) {
-    results_.Describe(prepared.get());
+    results_.Describe(prepared);
     shows_data_ = true;  // the schema is data too
     co_return true;
   }
-  if (const absl::Status bound = BindParameters(statement, prepared.get()); !bound.ok()) {
+  if (const absl::Status bound = BindParameters(statement, prepared); !bound.ok()) {
     co_return Fail(ErrorFromStatus(bound, /*is_retriable=*/false));
   }
   const bool ok = co_await Execute(prepared, Shown::kYes);
@@ -98,7 +85,7 @@ Task<bool> RequestRun::RunScript(const Statement& statement) {
     const int rc = connection().statements().PrepareNext(&rest, &prepared);
     if (rc != SQLITE_OK) co_return FailToPrepare(rc);
     if (prepared.get() == nullptr) co_return Fail(Invalid("a NUL byte stands in the script"));
-    if (const absl::Status bound = BindParameters(statement, prepared.get()); !bound.ok()) {
+    if (const absl::Status bound = BindParameters(statement, prepared); !bound.ok()) {
       co_return Fail(ErrorFromStatus(bound, /*is_retriable=*/false));
     }
     const bool ok = co_await Execute(prepared, Shown::kYes);
@@ -181,6 +168,10 @@ Task<bool> RequestRun::Execute(PreparedStatement& statement, Shown shown) {
   backoff_ = kFirstBackoff;
   connection().file().TakeError().IgnoreError();  // of an earlier statement
   if (RefusesWrite(stmt)) co_return false;
+  // Statements that are each too small to be stopped add up in a transaction or a temporary table.
+  const bool adds_up =
+      IsWrite(stmt) && (connection().in_transaction() || connection().is_tainted());
+  if (adds_up && !connection().HasMemory()) co_return FailWithSqlite(SQLITE_NOMEM);
   session_.NoteStatement(sqlite3_sql(stmt));
   const int64_t changes_before = sqlite3_total_changes64(db());
   const bool is_write = IsWrite(stmt);
@@ -284,7 +275,7 @@ bool RequestRun::ShouldRunAgain(int code, sqlite3_stmt* stmt) {
 // Steps until the end; rows go into results_. False: stopped by ourselves, error_ is set or the
 // client is gone. SQLite's own errors come from the reset that follows.
 Task<bool> RequestRun::StepToEnd(sqlite3_stmt* stmt) {
-  while (Step(stmt) == SQLITE_ROW) {
+  while (connection().Step(stmt) == SQLITE_ROW) {
     results_.AddRow(stmt);
     if (!IsResponseFull()) continue;
     if (session_.runs_here()) co_return !Fail(Invalid("too long for this thread"));

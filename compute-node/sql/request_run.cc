@@ -49,6 +49,8 @@ bool RequestRun::FailWithSqlite(int code) {
 
 Task<void> RequestRun::Run() {
   connection().file().SetPatience(wait_left_);
+  // The node may have ended a transaction in the past since the last request.
+  if (!connection().in_transaction()) connection().ReadNewest();
   co_await RunStatements();
   if (session_.runs_here()) {
     session_.LeaveHere();
@@ -65,7 +67,7 @@ Task<void> RequestRun::Run() {
   }
   CheckOneShotEnd();
   session_.ReleaseTicketIfDone();
-  if (!connection().in_transaction()) connection().file().ReadNewest();
+  if (!connection().in_transaction()) connection().ReadNewest();
   co_await Finish();
 }
 
@@ -117,7 +119,7 @@ bool RequestRun::GoBack() {
         /*is_retriable=*/false));
   }
   const absl::StatusOr<Lsn> snapshot =
-      connection().file().ReadAsOf(request_.as_of_lsn, request_.as_of_time);
+      connection().ReadAsOf(request_.as_of_lsn, request_.as_of_time);
   if (!snapshot.ok()) {
     return Fail(ErrorFromStatus(snapshot.status(), absl::IsUnavailable(snapshot.status())));
   }

@@ -14,6 +14,7 @@ namespace {
 
 constexpr int kLargeBytes = 256 << 10;
 constexpr int64_t kToldAtOnce = 64 << 10;
+constexpr int64_t kWatchedAtOnce = 1 << 20;
 
 constinit Budget heap_budget(kDefaultHeapBytes);
 constinit Budget temp_budget(kDefaultTempBytes);
@@ -25,7 +26,19 @@ struct Untold {
 };
 thread_local Untold untold;
 
+// Of this thread's MemoryWatch.
+constinit thread_local const std::function<bool()>* watch_has_room = nullptr;
+constinit thread_local int64_t watch_allowance = 0;
+
+bool MayGrow(int64_t bytes) {
+  if (watch_has_room == nullptr || bytes <= 0 || bytes <= watch_allowance) return true;
+  if (!(*watch_has_room)()) return false;
+  watch_allowance = bytes + kWatchedAtOnce;
+  return true;
+}
+
 void Count(int64_t bytes) {
+  watch_allowance -= bytes;
   untold.bytes += bytes;
   if (std::abs(untold.bytes) >= kToldAtOnce) heap_budget.Add(std::exchange(untold.bytes, 0));
 }
@@ -37,6 +50,7 @@ int64_t SizeOfPiece(void* piece) { return *BlockOf(piece); }
 void* Resize(void* piece, int bytes) {
   const int64_t before = piece == nullptr ? 0 : SizeOfPiece(piece);
   if (bytes >= kLargeBytes && !heap_budget.HasRoom(bytes - before)) return nullptr;
+  if (!MayGrow(bytes - before)) return nullptr;
   int64_t* const block = static_cast<int64_t*>(
       std::realloc(piece == nullptr ? nullptr : BlockOf(piece), sizeof(int64_t) + bytes));
   if (block == nullptr) return nullptr;
@@ -63,6 +77,13 @@ absl::Status TempUsedUp() {
       " of disk together (--sql-temp-space), and would need more: take fewer rows at a time, "
       "make an index that gives their order, or have the limit raised"));
 }
+
+MemoryWatch::MemoryWatch(std::function<bool()> has_room) : has_room_(std::move(has_room)) {
+  watch_has_room = &has_room_;
+  watch_allowance = kWatchedAtOnce;
+}
+
+MemoryWatch::~MemoryWatch() { watch_has_room = nullptr; }
 
 const sqlite3_mem_methods& CountedHeap() {
   static const sqlite3_mem_methods methods = {

@@ -8,6 +8,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 
 #include "absl/status/status.h"
 
@@ -42,9 +43,8 @@ class Budget {
 inline constexpr int64_t kDefaultHeapBytes = 4ll << 30;
 inline constexpr int64_t kDefaultTempBytes = 16ll << 30;
 
-// Counted to within 64 KiB a thread. Large pieces are refused beyond the limit. Small ones never
-// are, for a rollback needs some too: whoever takes many of them is stopped between two steps of
-// its statement.
+// Counted to within 64 KiB a thread. Large pieces are refused beyond the limit. Small ones are
+// refused only under a MemoryWatch, because a rollback needs some too.
 Budget& HeapBudget();
 Budget& TempBudget();
 
@@ -54,5 +54,20 @@ absl::Status TempUsedUp();
 
 // Makes SQLite's heap count against HeapBudget(); for SQLITE_CONFIG_MALLOC.
 const sqlite3_mem_methods& CountedHeap();
+
+// While it exists, each further MiB that SQLite allocates on this thread needs the consent of
+// `has_room`; without it the allocation fails. The first MiB is free, so that a small statement
+// such as ROLLBACK always runs. This covers what the progress handler cannot: compiling, and single
+// instructions that allocate much. Watches do not nest.
+class MemoryWatch {
+ public:
+  explicit MemoryWatch(std::function<bool()> has_room);
+  ~MemoryWatch();
+  MemoryWatch(const MemoryWatch&) = delete;
+  MemoryWatch& operator=(const MemoryWatch&) = delete;
+
+ private:
+  const std::function<bool()> has_room_;
+};
 
 }  // namespace sextant::sql

@@ -92,6 +92,77 @@ TEST_F(SqlBudgetTest, MemoryIsBounded) {
   EXPECT_TRUE(client.Run(Text("INSERT INTO t SELECT x FROM ", kLargeRows)).ok());
 }
 
+TEST_F(SqlBudgetTest, MemoryIsBoundedWhileCompilingAndOverManySmallStatements) {
+  SqlClient client(*executor_);
+  client.Run("CREATE TABLE t(x)");
+  AllowMemory(7 * kMiB);
+  std::string values = "INSERT INTO no_such_table VALUES(1)";  // only its syntax tree is built
+  for (int i = 0; i < 100000; ++i) values += ",(1)";
+  ExpectRefused(client.Run(values), "--sql-memory");
+  std::string script = "BEGIN;";
+  for (int i = 0; i < 100; ++i) script += "INSERT INTO t VALUES(zeroblob(200000));";
+  ExpectRefused(client.Script(script), "--sql-memory");
+  EXPECT_EQ(client.Run("ROLLBACK").message(), "");
+  EXPECT_EQ(client.Run("SELECT count(*) FROM t").rows(), "0;");
+}
+
+// A copy of the rest for each statement would make a script's cost quadratic.
+TEST_F(SqlBudgetTest, SqliteDoesNotCopyAScript) {
+  SqlClient client(*executor_);
+  client.Run("SELECT 1");
+  AllowMemory(3 * kMiB);
+  EXPECT_EQ(client.Script("SELECT 1;" + std::string(4 * kMiB, ' ') + "SELECT 2").rows(), "1;2;");
+}
+
+class SmallLimitsTest : public SessionTest {
+ protected:
+  SmallLimitsTest()
+      : SessionTest({.connection = {.max_value_bytes = 2 * kMiB,
+                                    .max_sql_bytes = 64 << 10,
+                                    .max_memory_bytes = 8 * kMiB}}) {}
+};
+
+TEST_F(SmallLimitsTest, TheLimitOfChangedPagesHoldsHoweverFewInstructionsChangeThem) {
+  SqlClient client(*executor_);
+  client.Run("CREATE TABLE t(x)");
+  std::string many = "BEGIN;", one = "INSERT INTO t VALUES(1)";
+  for (int i = 0; i < 20; ++i) {
+    many += "INSERT INTO t VALUES(zeroblob(600000));";
+    one += ", (zeroblob(600000))";
+  }
+  for (const std::string& sql : {one, "BEGIN;" + one, many}) {
+    EXPECT_THAT(client.Script(sql).message(), HasSubstr("the limit is 8MiB of changed pages"));
+    client.Run("ROLLBACK");
+    EXPECT_EQ(client.Run("SELECT count(*) FROM t").rows(), "0;");
+  }
+  EXPECT_EQ(client.Run("INSERT INTO t VALUES(zeroblob(2000000)), (zeroblob(2000000))").message(),
+            "");
+  EXPECT_EQ(client.Run("PRAGMA integrity_check").rows(), "ok;");
+}
+
+TEST_F(SmallLimitsTest, AnErrorNamesItsLimit) {
+  SqlClient client(*executor_);
+  const auto repeat = [](const char* text, int times) {
+    std::string all;
+    for (int i = 0; i < times; ++i) all += text;
+    return all;
+  };
+  const std::pair<std::string, const char*> cases[] = {
+      {"SELECT zeroblob(3000000)", "value or a row is 2MiB"},
+      {"SELECT" + std::string(64 << 10, ' ') + "1", "text is too long: the limit is 64KiB"},
+      {"SELECT " + repeat("(", 200) + "1" + repeat(")", 200), "the limit is 100 levels"},
+      {"SELECT 1" + repeat("+1", 1000), "maximum depth 1000"},
+      {"SELECT 1" + repeat(",1", 2000), "the limit is 2000"},
+      {"SELECT 1" + repeat(" UNION SELECT 1", 500), "the limit is 500"}};
+  for (const auto& [sql, limit] : cases) {
+    EXPECT_THAT(client.Run(sql).message(), HasSubstr(limit));
+    EXPECT_THAT(client.Script(sql).message(), HasSubstr(limit));
+  }
+  Request large = MakeRequest({"SELECT length(?)"});
+  large.statements[0].parameters = {std::string(3 * kMiB, 'x')};
+  EXPECT_THAT(client.Run(large).message(), HasSubstr("the limit is 2MiB"));
+}
+
 TEST_F(SqlBudgetTest, IdleSessionsShareConnections) {
   std::string schema = "BEGIN;";
   for (int i = 0; i < 1000; ++i) schema += Text("CREATE TABLE t", i, "(a, b, c);");

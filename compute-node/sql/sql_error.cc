@@ -1,8 +1,11 @@
 // See sql_error.h.
 #include "compute-node/sql/sql_error.h"
 
+#include <string>
+#include <string_view>
 #include <utility>
 
+#include "common/base/byte_size.h"
 #include "common/base/text.h"
 #include "common/sqlite/newer_functions.h"
 #include "compute-node/sql/sql_budget.h"
@@ -49,8 +52,8 @@ bool IsRetriable(absl::StatusCode code) {
          code == absl::StatusCode::kResourceExhausted;
 }
 
-// What is used up by all SQL of this node; OK: nothing.
-absl::Status UsedUp(int sqlite_code, StopReason stop) {
+// Which limit on memory or disk was reached; OK: none.
+absl::Status UsedUp(int sqlite_code, StopReason stop, const ConnectionOptions& options) {
   if (sqlite_code == kTempSpaceUsedUp) return TempUsedUp();
   if (sqlite_code == kTempDiskFull) {
     return absl::ResourceExhaustedError(
@@ -61,8 +64,44 @@ absl::Status UsedUp(int sqlite_code, StopReason stop) {
     return absl::ResourceExhaustedError(
         "this node has no folder that it may write temporary files to: have one named in TMPDIR");
   }
-  const bool is_heap = PrimaryCode(sqlite_code) == SQLITE_NOMEM;
-  return is_heap || stop == StopReason::kNodeOutOfMemory ? HeapUsedUp() : absl::OkStatus();
+  const bool is_nomem = PrimaryCode(sqlite_code) == SQLITE_NOMEM;
+  if (!is_nomem && sqlite_code != SQLITE_INTERRUPT) return absl::OkStatus();
+  if (stop == StopReason::kOutOfMemory) {
+    return absl::ResourceExhaustedError(
+        Text("the statement needs more memory than a session may use: the limit is ",
+             FormatByteSize(options.max_memory_bytes),
+             " of changed pages in a transaction; split it up"));
+  }
+  return is_nomem || stop == StopReason::kNodeOutOfMemory ? HeapUsedUp() : absl::OkStatus();
+}
+
+// A refusal that is ours, so that SQLite has no message for it.
+Error Refused(int sqlite_code, std::string message) {
+  return {.code = CodeOf(sqlite_code), .sqlite_code = sqlite_code, .message = std::move(message)};
+}
+
+// The end of a message in which SQLite reports a limit without its value.
+std::string ExplainLimit(sqlite3* db, int sqlite_code, std::string_view message) {
+  if (sqlite_code == SQLITE_TOOBIG) {
+    return Text(": the limit for a value or a row is ",
+                FormatByteSize(sqlite3_limit(db, SQLITE_LIMIT_LENGTH, -1)));
+  }
+  constexpr int kParserStack = -1;  // fixed when SQLite is built
+  constexpr std::pair<std::string_view, int> kLimits[] = {
+      {"parser stack overflow", kParserStack},
+      {"too many SQL variables", SQLITE_LIMIT_VARIABLE_NUMBER},
+      {"too many columns", SQLITE_LIMIT_COLUMN},
+      {"too many terms in compound SELECT", SQLITE_LIMIT_COMPOUND_SELECT},
+      {"too many terms in ", SQLITE_LIMIT_COLUMN},
+      {"too many arguments on function", SQLITE_LIMIT_FUNCTION_ARG},
+      {"too many levels of trigger recursion", SQLITE_LIMIT_TRIGGER_DEPTH},
+      {"LIKE or GLOB pattern too complex", SQLITE_LIMIT_LIKE_PATTERN_LENGTH}};
+  for (const auto& [start, limit] : kLimits) {
+    if (!message.starts_with(start)) continue;
+    return limit == kParserStack ? ": the limit is 100 levels of nested syntax"
+                                 : Text(": the limit is ", sqlite3_limit(db, limit, -1));
+  }
+  return "";
 }
 
 }  // namespace
@@ -86,15 +125,27 @@ Error ErrorFromSqlite(Connection& connection, int sqlite_code) {
             .message = Text("this statement made SQLite ", sqlite3_libversion(),
                             " crash twice, and is refused: write it in another way")};
   }
+  if (sqlite_code == kTextTooLong) {
+    return Refused(SQLITE_TOOBIG,
+                   Text("the SQL text is too long: the limit is ",
+                        FormatByteSize(connection.options().max_sql_bytes), "; split it up"));
+  }
+  if (sqlite_code == kTooManyParameters) {
+    const std::string message = "too many SQL variables";
+    return Refused(SQLITE_ERROR, message + ExplainLimit(connection.db(), SQLITE_ERROR, message));
+  }
+  std::string refusal = connection.statements().guard().TakeRefusal();
   const absl::Status note = connection.file().TakeError();
   const StopReason stop = connection.TakeStopReason();
+  if (!refusal.empty()) return Refused(SQLITE_AUTH, std::move(refusal));
   Error error;
   error.sqlite_code = sqlite_code;
   error.code = CodeOf(sqlite_code);
   error.message = connection.file().TakeMessage();
   if (error.message.empty()) error.message = sqlite3_errmsg(connection.db());
   error.message += ExplainMissingFunction(error.message);
-  if (const absl::Status used_up = UsedUp(sqlite_code, stop); !used_up.ok()) {
+  error.message += ExplainLimit(connection.db(), sqlite_code, error.message);
+  if (const absl::Status used_up = UsedUp(sqlite_code, stop, connection.options()); !used_up.ok()) {
     error.code = used_up.code();
     error.message = std::string(View(used_up.message()));
     return error;
@@ -107,11 +158,6 @@ Error ErrorFromSqlite(Connection& connection, int sqlite_code) {
                         : Text(error.message, ": ", note.message());
     // A volume that is full stays full, a mini-transaction that is too large stays so.
     error.is_retriable = IsRetriable(note.code());
-    return error;
-  }
-  if (stop == StopReason::kOutOfMemory) {
-    error.code = absl::StatusCode::kResourceExhausted;
-    error.message = "the statement needs more memory than a session may use: split it up";
     return error;
   }
   if (stop == StopReason::kNamesAFile) {

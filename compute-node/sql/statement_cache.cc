@@ -7,12 +7,15 @@
 #include "common/sql/statement_kind.h"
 #include "common/sql/statement_text.h"
 #include "compute-node/sql/crash_book.h"
+#include "compute-node/sql/sql_budget.h"
 #include "compute-node/sql/sql_error.h"
 
 namespace sextant::sql {
 namespace {
 
 constexpr uint32_t kMaxCrashes = 2;  // of one statement
+// A compiled statement can take a hundred times the size of its text, so longer ones are not kept.
+constexpr size_t kLongestCachedText = 256 << 10;
 
 // For SQLITE_TESTCTRL_OPTIMIZATIONS, in SQLite's own numbers.
 constexpr uint32_t kQueryFlattener = 0x1;
@@ -43,15 +46,15 @@ uint32_t FaultyOptimizations() {
   return faulty;
 }
 
-// In any letter case. Looked for near the beginning, for the text may be the rest of a long script.
+// In any letter case.
 bool Mentions(std::string_view sql, std::string_view lower_word) {
-  const std::string_view head = sql.substr(0, 4096);
-  return std::search(head.begin(), head.end(), lower_word.begin(), lower_word.end(),
-                     [](char c, char lower) { return (c | 0x20) == lower; }) != head.end();
+  return std::search(sql.begin(), sql.end(), lower_word.begin(), lower_word.end(),
+                     [](char c, char lower) { return (c | 0x20) == lower; }) != sql.end();
 }
 
 // SQLite 3.40 may crash where a subquery was flattened around a window function of another one.
-bool HasWindow(std::string_view sql) { return Mentions(sql, "over"); }
+// Looked for near the beginning, for the text may be the rest of a long script.
+bool HasWindow(std::string_view sql) { return Mentions(sql.substr(0, 4096), "over"); }
 
 // Before 3.41.2 a DELETE or UPDATE may compute a subquery of its WHERE when it has changed the
 // first rows that this reads. With a LIMIT it finds all rows before it changes any.
@@ -79,8 +82,12 @@ Control ControlOf(int action, std::string_view what) {
 
 }  // namespace
 
-StatementCache::StatementCache(sqlite3* db, size_t capacity)
-    : db_(db), capacity_(capacity), faulty_optimizations_(FaultyOptimizations()) {
+StatementCache::StatementCache(sqlite3* db, size_t capacity, size_t max_sql_bytes)
+    : db_(db),
+      capacity_(capacity),
+      max_sql_bytes_(max_sql_bytes),
+      guard_(db),
+      faulty_optimizations_(FaultyOptimizations()) {
   Disable(faulty_optimizations_);
 }
 
@@ -88,7 +95,7 @@ void PreparedStatement::Drop() {
   sqlite3_stmt* stmt = std::exchange(stmt_, nullptr);
   if (stmt == nullptr) return;
   if (home_ != nullptr) {
-    home_->Return({stmt, control_, is_quick_});
+    home_->Return({stmt, control_, is_quick_, std::move(parameters_)});
   } else {
     sqlite3_finalize(stmt);
   }
@@ -99,9 +106,15 @@ void StatementCache::Authorizing(int action, const char* what) {
     control_ = ControlOf(action, what);
 }
 
-int StatementCache::Compile(const char* sql, int bytes, unsigned flags, sqlite3_stmt** stmt,
+int StatementCache::RefreshGuard() {
+  bool has_changed = false;
+  const int rc = guard_.Refresh(&has_changed);
+  if (has_changed) Clear();
+  return rc;
+}
+
+int StatementCache::Compile(std::string_view text, unsigned flags, sqlite3_stmt** stmt,
                             const char** tail) {
-  const std::string_view text(sql, bytes);
   const uint32_t crashes = CrashBook::TimesOf(text);
   int rc = CompileAfter(crashes, text, flags, stmt, tail);
   if (rc != SQLITE_OK || *stmt == nullptr) return rc;
@@ -111,6 +124,10 @@ int StatementCache::Compile(const char* sql, int bytes, unsigned flags, sqlite3_
     rc = CompileAfter(alone, text, flags, stmt, tail);
   }
   if (*stmt == nullptr) return rc;
+  if (const int verdict = guard_.Check(sqlite3_sql(*stmt)); verdict != SQLITE_OK) {
+    sqlite3_finalize(std::exchange(*stmt, nullptr));
+    return verdict;
+  }
   if (MustFindRowsFirst(*stmt)) {
     const std::string limited = WithLimit(sqlite3_sql(*stmt));
     sqlite3_stmt* finds_first = nullptr;
@@ -135,11 +152,14 @@ int StatementCache::CompileAfter(uint32_t crashes, std::string_view sql, unsigne
   Disable(crashes > 0 ? kAllOptimizations
                       : faulty_optimizations_ | (HasWindow(sql) ? kQueryFlattener : 0));
   control_ = Control::kNone;
-  may_keep_ = true;
+  guard_.BeginCompile();
   const RunningSql running(sql);
+  const MemoryWatch watch([] { return HeapBudget().HasRoom(0); });
+  // Unless the length includes the final NUL, SQLite copies the text: all the rest of a script.
+  const int length = static_cast<int>(sql.size()) + 1;
   int rc = SQLITE_SCHEMA;
   for (int tries = 0; PrimaryCode(rc) == SQLITE_SCHEMA && tries < kSchemaTries; ++tries) {
-    rc = sqlite3_prepare_v3(db_, sql.data(), static_cast<int>(sql.size()), flags, stmt, tail);
+    rc = sqlite3_prepare_v3(db_, sql.data(), length, flags, stmt, tail);
   }
   return rc;
 }
@@ -147,25 +167,31 @@ int StatementCache::CompileAfter(uint32_t crashes, std::string_view sql, unsigne
 bool StatementCache::TakeIdle(const std::string& sql, PreparedStatement* statement) {
   const auto found = by_sql_.find(sql);
   if (found == by_sql_.end() || has_attached()) return false;
-  const Idle idle = *found->second;
+  Idle idle = std::move(*found->second);
   order_.erase(found->second);
   by_sql_.erase(found);
-  *statement = PreparedStatement(idle.stmt, idle.control, this);
+  *statement = PreparedStatement(idle.stmt, idle.control, this, std::move(idle.parameters));
   return true;
 }
 
 int StatementCache::Prepare(const std::string& sql, PreparedStatement* statement) {
+  if (const int rc = RefreshGuard(); rc != SQLITE_OK) return rc;
   if (TakeIdle(sql, statement)) return SQLITE_OK;
+  if (sql.size() > max_sql_bytes_) return kTextTooLong;
+  const int max_parameters = sqlite3_limit(db_, SQLITE_LIMIT_VARIABLE_NUMBER, -1);
+  std::unique_ptr<const ParameterMap> parameters = ParameterMap::For(sql, max_parameters);
+  if (parameters != nullptr && parameters->count() > max_parameters) return kTooManyParameters;
+  const std::string& text = parameters != nullptr ? parameters->rewritten_sql() : sql;
   sqlite3_stmt* stmt = nullptr;
   const char* tail = nullptr;
-  const int length = static_cast<int>(sql.size()) + 1;
-  const int rc = Compile(sql.c_str(), length, SQLITE_PREPARE_PERSISTENT, &stmt, &tail);
+  const int rc = Compile(text, SQLITE_PREPARE_PERSISTENT, &stmt, &tail);
   if (rc != SQLITE_OK) return rc;
-  const bool is_whole = tail == sql.c_str() + sql.size();
-  const bool may_return = stmt != nullptr && may_keep_ && is_whole && !has_attached() &&
+  const bool is_whole = tail == text.c_str() + text.size();
+  const bool may_return = stmt != nullptr && guard_.is_reusable() && is_whole && !has_attached() &&
+                          sql.size() <= kLongestCachedText &&
                           disabled_optimizations_ == faulty_optimizations_ &&
-                          sqlite3_stmt_isexplain(stmt) == 0 && sqlite3_sql(stmt) == sql;
-  PreparedStatement prepared(stmt, control_, may_return ? this : nullptr);
+                          sqlite3_stmt_isexplain(stmt) == 0 && sqlite3_sql(stmt) == text;
+  PreparedStatement prepared(stmt, control_, may_return ? this : nullptr, std::move(parameters));
   // Read, not prepared, for a PRAGMA would take effect by that.
   if (!is_whole && !IsBlankSql(tail)) return SQLITE_MISUSE;
   *statement = std::move(prepared);
@@ -173,9 +199,11 @@ int StatementCache::Prepare(const std::string& sql, PreparedStatement* statement
 }
 
 int StatementCache::PrepareNext(std::string_view* sql, PreparedStatement* statement) {
+  if (const int rc = RefreshGuard(); rc != SQLITE_OK) return rc;
+  if (sql->size() > max_sql_bytes_) return kTextTooLong;
   sqlite3_stmt* stmt = nullptr;
   const char* tail = nullptr;
-  const int rc = Compile(sql->data(), static_cast<int>(sql->size()), 0, &stmt, &tail);
+  const int rc = Compile(*sql, 0, &stmt, &tail);
   if (rc != SQLITE_OK) return rc;
   sql->remove_prefix(tail - sql->data());
   *statement = PreparedStatement(stmt, control_, nullptr);
@@ -187,23 +215,23 @@ bool StatementCache::IsQuick(const std::string& sql) const {
   return found != by_sql_.end() && found->second->is_quick;
 }
 
-void StatementCache::Return(const Idle& idle) {
+void StatementCache::Return(Idle idle) {
   sqlite3_stmt* const stmt = idle.stmt;
   sqlite3_reset(stmt);
   sqlite3_clear_bindings(stmt);
-  const auto [it, is_new] = by_sql_.try_emplace(sqlite3_sql(stmt));
+  if (!HeapBudget().HasRoom(HeapBudget().limit() / 4)) Clear();  // running statements go first
+  const auto [it, is_new] = by_sql_.try_emplace(idle.typed_sql());
   if (!is_new || capacity_ == 0) {  // another copy of it is idle already
     if (is_new) by_sql_.erase(it);
     sqlite3_finalize(stmt);
     return;
   }
-  order_.push_front(idle);
+  order_.push_front(std::move(idle));
   it->second = order_.begin();
   if (order_.size() <= capacity_) return;
-  sqlite3_stmt* oldest = order_.back().stmt;
+  by_sql_.erase(order_.back().typed_sql());
+  sqlite3_finalize(order_.back().stmt);
   order_.pop_back();
-  by_sql_.erase(sqlite3_sql(oldest));
-  sqlite3_finalize(oldest);
 }
 
 void StatementCache::Clear() {

@@ -4,6 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "common/base/byte_size.h"
+#include "common/base/status.h"
 #include "common/base/text.h"
 
 namespace sextant::sql {
@@ -25,17 +27,36 @@ int Bind(sqlite3_stmt* stmt, int index, const Value& value) {
   return sqlite3_bind_null(stmt, index);
 }
 
-absl::Status BindAt(sqlite3_stmt* stmt, int index, const Value& value) {
-  const int rc = Bind(stmt, index, value);
+absl::Status BindAt(sqlite3_stmt* stmt, int slot, int index, const Value* value) {
+  const int rc = value != nullptr ? Bind(stmt, slot, *value) : SQLITE_OK;
   if (rc == SQLITE_OK) return absl::OkStatus();
-  return absl::InvalidArgumentError(Text("parameter ", index, ": ", sqlite3_errstr(rc)));
+  std::string message = Text("parameter ", index, ": ", sqlite3_errstr(rc));
+  if (rc == SQLITE_TOOBIG) {
+    const int limit = sqlite3_limit(sqlite3_db_handle(stmt), SQLITE_LIMIT_LENGTH, -1);
+    message += Text(": the limit is ", FormatByteSize(limit));
+  }
+  return absl::InvalidArgumentError(message);
 }
 
-int IndexOf(sqlite3_stmt* stmt, const std::string& name) {
-  if (const int index = sqlite3_bind_parameter_index(stmt, name.c_str()); index > 0) return index;
-  for (const char* prefix : {":", "@", "$"}) {
+// These three describe the parameters as they were typed.
+int ParameterCount(const PreparedStatement& prepared) {
+  const ParameterMap* map = prepared.parameters();
+  return map != nullptr ? map->count() : sqlite3_bind_parameter_count(prepared.get());
+}
+
+std::string_view ParameterName(const PreparedStatement& prepared, int index) {
+  if (prepared.parameters() != nullptr) return prepared.parameters()->NameOf(index);
+  const char* name = sqlite3_bind_parameter_name(prepared.get(), index);
+  return name != nullptr ? name : "";
+}
+
+int ParameterIndex(const PreparedStatement& prepared, const std::string& name) {
+  const ParameterMap* map = prepared.parameters();
+  for (const char* prefix : {"", ":", "@", "$"}) {
     const std::string full = prefix + name;
-    if (const int index = sqlite3_bind_parameter_index(stmt, full.c_str()); index > 0) return index;
+    const int index = map != nullptr ? map->IndexOf(full)
+                                     : sqlite3_bind_parameter_index(prepared.get(), full.c_str());
+    if (index > 0) return index;
   }
   return 0;
 }
@@ -72,33 +93,34 @@ size_t SizeOf(const Value& value) {
 
 }  // namespace
 
-absl::Status BindParameters(const Statement& statement, sqlite3_stmt* stmt) {
-  const int expected = sqlite3_bind_parameter_count(stmt);
+absl::Status BindParameters(const Statement& statement, const PreparedStatement& prepared) {
+  const int expected = ParameterCount(prepared);
   const int given = static_cast<int>(statement.parameters.size());
   if (given > expected) {
     return absl::InvalidArgumentError(
         Text("the statement has ", expected, " parameters, but ", given, " values were given"));
   }
-  std::vector<bool> is_bound(expected + 1, false);
-  for (int i = 0; i < given; ++i) {
-    if (absl::Status s = BindAt(stmt, i + 1, statement.parameters[i]); !s.ok()) return s;
-    is_bound[i + 1] = true;
-  }
+  std::vector<const Value*> values(expected + 1);
+  for (int i = 0; i < given; ++i) values[i + 1] = &statement.parameters[i];
   for (const auto& [name, value] : statement.named_parameters) {
-    const int index = IndexOf(stmt, name);
+    const int index = ParameterIndex(prepared, name);
     if (index == 0)
       return absl::InvalidArgumentError(Text("the statement has no parameter ", name));
-    if (absl::Status s = BindAt(stmt, index, value); !s.ok()) return s;
-    is_bound[index] = true;
+    values[index] = &value;
   }
   // SQLite would take NULL for what is missing; that hides mistakes. Gaps of ?NNN have no name.
   for (int i = 1; i <= expected; ++i) {
-    const char* name = sqlite3_bind_parameter_name(stmt, i);
-    const bool is_gap = name == nullptr && given == 0 && !statement.named_parameters.empty();
-    if (is_bound[i] || is_gap) continue;
-    return absl::InvalidArgumentError(Text("parameter ",
-                                           name != nullptr ? std::string(name) : Text("?", i),
-                                           " was not given a value"));
+    if (values[i] != nullptr) continue;
+    const std::string_view name = ParameterName(prepared, i);
+    if (name.empty() && given == 0 && !statement.named_parameters.empty()) continue;
+    return absl::InvalidArgumentError(Text(
+        "parameter ", name.empty() ? Text("?", i) : std::string(name), " was not given a value"));
+  }
+  const ParameterMap* map = prepared.parameters();
+  const int slots = sqlite3_bind_parameter_count(prepared.get());
+  for (int slot = 1; slot <= slots; ++slot) {
+    const int index = map != nullptr ? map->sources()[slot - 1] : slot;
+    RETURN_IF_ERROR(BindAt(prepared.get(), slot, index, values[index]));
   }
   return absl::OkStatus();
 }
@@ -116,7 +138,8 @@ void ResultBuilder::DescribeColumns(sqlite3_stmt* stmt) {
   for (int i = 0; i < count; ++i) {
     const char* name = sqlite3_column_name(stmt, i);
     const char* type = sqlite3_column_decltype(stmt, i);
-    result.columns.push_back({name != nullptr ? name : "", type != nullptr ? type : ""});
+    result.columns.push_back(
+        {TypedColumnName(name != nullptr ? name : ""), type != nullptr ? type : ""});
   }
 }
 
@@ -141,12 +164,12 @@ void ResultBuilder::EndStatement(sqlite3_stmt* stmt, int64_t changes, int64_t la
   results_.back().warning = warning;
 }
 
-void ResultBuilder::Describe(sqlite3_stmt* stmt) {
+void ResultBuilder::Describe(const PreparedStatement& prepared) {
+  sqlite3_stmt* const stmt = prepared.get();
   DescribeColumns(stmt);
   Description& description = results_.back().description.emplace();
-  for (int i = 1; i <= sqlite3_bind_parameter_count(stmt); ++i) {
-    const char* name = sqlite3_bind_parameter_name(stmt, i);
-    description.parameters.emplace_back(name != nullptr ? name : "");
+  for (int i = 1; i <= ParameterCount(prepared); ++i) {
+    description.parameters.emplace_back(ParameterName(prepared, i));
   }
   description.is_explain = sqlite3_stmt_isexplain(stmt) != 0;
   description.is_read_only = sqlite3_stmt_readonly(stmt) != 0;

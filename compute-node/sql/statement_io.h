@@ -8,11 +8,12 @@
 
 #include "absl/status/status.h"
 #include "common/sql/types.h"
+#include "compute-node/sql/statement_cache.h"
 
 namespace sextant::sql {
 
 // INVALID_ARGUMENT: too many or too few parameters, or a name that the statement does not have.
-absl::Status BindParameters(const Statement& statement, sqlite3_stmt* stmt);
+absl::Status BindParameters(const Statement& statement, const PreparedStatement& prepared);
 
 // Collects StatementResults, and cuts them where a response is full.
 class ResultBuilder {
@@ -24,7 +25,7 @@ class ResultBuilder {
   void EndStatement(sqlite3_stmt* stmt, int64_t changes, int64_t last_insert_rowid,
                     std::string_view warning = {});
   // The statement is not run, but told of.
-  void Describe(sqlite3_stmt* stmt);
+  void Describe(const PreparedStatement& prepared);
   // Forgets what the statement under way has given: it is run again.
   void RestartStatement();
   // Forgets the rows of the statement under way: they are too large to be sent.

@@ -1,0 +1,175 @@
+// See schema_guard.h.
+#include "compute-node/sql/schema_guard.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <vector>
+
+#include "common/auth/user_table.h"
+#include "common/base/text.h"
+#include "common/sql/lexer.h"
+#include "compute-node/sql/crash_book.h"
+#include "compute-node/sql/table_references.h"
+
+namespace sextant::sql {
+namespace {
+
+bool IsNamed(const char* name, const char* wanted) {
+  return name != nullptr && sqlite3_stricmp(name, wanted) == 0;
+}
+
+// Quoting cannot split the prefix, so a text without it names no reserved object.
+bool MentionsReservedName(std::string_view sql) {
+  constexpr std::string_view kStem = auth::kReservedStem;
+  for (size_t at = sql.find('_'); at != std::string_view::npos; at = sql.find('_', at + 1)) {
+    if (sql.size() - at < kStem.size()) break;
+    if (sqlite3_strnicmp(sql.data() + at, kStem.data(), kStem.size()) == 0) return true;
+  }
+  return false;
+}
+
+// VACUUM copies every table with statements of its own. VACUUM INTO evaluates an expression.
+bool IsPlainVacuum(std::string_view sql) {
+  Lexer lexer(sql);
+  return lexer.Take("VACUUM") && !lexer.Take("INTO") &&
+         (lexer.Next().Is(";") || !lexer.Take("INTO"));
+}
+
+bool IsCreation(int action) {
+  static_assert(SQLITE_CREATE_INDEX == 1 && SQLITE_CREATE_VIEW == 8);
+  return (action >= SQLITE_CREATE_INDEX && action <= SQLITE_CREATE_VIEW) ||
+         action == SQLITE_CREATE_VTABLE;
+}
+
+std::string UserTableIsClosed() {
+  return Text("the table ", auth::kUserTable, " is closed to SQL: use `sextant user`");
+}
+
+std::string ObjectIsClosed(std::string_view name) {
+  return Text(name, " refers to the table ", auth::kUserTable, ", which is closed to SQL: drop ",
+              name);
+}
+
+std::string NameIsReserved(std::string_view name) {
+  return Text("the name ", name, " is reserved: names that begin with ", auth::kReservedStem,
+              "_ belong to Sextant; choose another name");
+}
+
+std::string_view TextAt(sqlite3_stmt* stmt, int column) {
+  const auto* text = reinterpret_cast<const char*>(sqlite3_column_text(stmt, column));
+  return text != nullptr ? text : "";
+}
+
+// Calls `take` for each row of the schema. Returns a SQLite code.
+template <typename Take>
+int ForEachObject(sqlite3* db, Take take) {
+  sqlite3_stmt* stmt = nullptr;
+  const int rc = sqlite3_prepare_v2(db, "SELECT type, name, sql, rootpage FROM main.sqlite_schema",
+                                    -1, &stmt, nullptr);
+  if (rc != SQLITE_OK) return rc;
+  while (sqlite3_step(stmt) == SQLITE_ROW) {
+    take(TextAt(stmt, 0), TextAt(stmt, 1), TextAt(stmt, 2), sqlite3_column_int(stmt, 3) != 0);
+  }
+  return sqlite3_finalize(stmt);
+}
+
+}  // namespace
+
+int SchemaGuard::Refresh(bool* has_changed) {
+  refusal_.clear();
+  if (!is_stale_ || sqlite3_get_autocommit(db_) == 0) return SQLITE_OK;
+  Closed closed;
+  if (const int rc = Load(&closed); rc != SQLITE_OK) return rc;
+  *has_changed = closed != closed_;
+  closed_ = std::move(closed);
+  // No statement adds a closed object, but any connection may drop one.
+  is_stale_ = closed_ != Closed();
+  return SQLITE_OK;
+}
+
+// Each pass closes the objects that name one that is closed. Most schemas need only one pass.
+int SchemaGuard::Load(Closed* closed) {
+  const auto is_closed = [closed](const std::string& name) {
+    return name == auth::kUserTable || closed->tables.contains(name);
+  };
+  for (bool has_grown = true; std::exchange(has_grown, false);) {
+    const int rc = ForEachObject(db_, [&](std::string_view type, std::string_view name,
+                                          std::string_view sql, bool has_pages) {
+      if (closed->tables.empty() && !MentionsReservedName(sql)) return;
+      const std::vector<std::string> references = TableReferences(sql);
+      if (std::none_of(references.begin(), references.end(), is_closed)) return;
+      if (has_pages) {
+        closed->has_foreign_key = true;
+      } else if (type == "trigger") {
+        closed->triggers.insert(FoldName(name));
+      } else {
+        has_grown |= closed->tables.insert(FoldName(name)).second;
+      }
+    });
+    if (rc != SQLITE_OK) return rc;
+  }
+  return SQLITE_OK;
+}
+
+void SchemaGuard::BeginCompile() {
+  reserved_.reset();
+  is_reusable_ = true;
+}
+
+int SchemaGuard::Authorize(int action, const char* a, const char* b, const char* database,
+                           const char* trigger) {
+  if (action == SQLITE_PRAGMA) {  // this one would tell whether a user exists
+    if (!closed_.has_foreign_key || !IsNamed(a, "foreign_key_check")) return SQLITE_OK;
+    Refuse(ObjectIsClosed("a foreign key"));
+    return SQLITE_DENY;
+  }
+  if (trigger != nullptr && !closed_.triggers.empty() &&
+      closed_.triggers.contains(FoldName(trigger))) {
+    Refuse(ObjectIsClosed(trigger));
+    return SQLITE_DENY;
+  }
+  if (IsNamed(a, auth::kUserTable) || IsNamed(b, auth::kUserTable)) {
+    if (action == SQLITE_ANALYZE) return SQLITE_IGNORE;  // statistics may hold samples of keys
+    is_reusable_ = false;
+    const std::string_view sql = RunningSql::Now();  // empty for the node's own statements
+    if (manages_users_ || sql.empty() || IsPlainVacuum(sql)) return SQLITE_OK;
+    Refuse(UserTableIsClosed());
+    return SQLITE_DENY;
+  }
+  if (IsCreation(action) && a != nullptr && auth::IsReservedName(a)) {
+    reserved_ = {a, action == SQLITE_CREATE_TRIGGER, IsNamed(database, "main")};
+  }
+  return SQLITE_OK;
+}
+
+int SchemaGuard::Check(std::string_view sql) {
+  if (closed_.tables.empty() && !MentionsReservedName(sql)) return SQLITE_OK;
+  for (const std::string& name : TableReferences(sql)) {
+    if (closed_.tables.contains(name)) return Refuse(ObjectIsClosed(name));
+    if (name != auth::kUserTable) continue;
+    if (!manages_users_) return Refuse(UserTableIsClosed());
+    is_reusable_ = false;
+  }
+  const std::optional<std::string> target = RenameTarget(sql);
+  if (target.has_value() && auth::IsReservedName(*target)) return Refuse(NameIsReserved(*target));
+  return reserved_.has_value() ? CheckCreation(*reserved_) : SQLITE_OK;
+}
+
+// CREATE ... IF NOT EXISTS passes if an earlier release created the object.
+int SchemaGuard::CheckCreation(const Creation& creation) {
+  is_reusable_ = false;
+  bool exists = false;
+  const int rc = ForEachObject(db_, [&](std::string_view type, std::string_view name, auto, bool) {
+    exists |=
+        (type == "trigger") == creation.is_trigger && FoldName(name) == FoldName(creation.name);
+  });
+  if (rc != SQLITE_OK) return rc;
+  return exists && creation.is_in_main ? SQLITE_OK : Refuse(NameIsReserved(creation.name));
+}
+
+int SchemaGuard::Refuse(std::string why) {
+  refusal_ = std::move(why);
+  return SQLITE_AUTH;
+}
+
+}  // namespace sextant::sql

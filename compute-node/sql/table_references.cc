@@ -1,0 +1,89 @@
+// See table_references.h.
+#include "compute-node/sql/table_references.h"
+
+#include <cstddef>
+
+#include "absl/strings/ascii.h"
+#include "common/sql/lexer.h"
+#include "common/sql/statement_text.h"
+
+namespace sextant::sql {
+namespace {
+
+bool CanBeName(const Token& token) {
+  return token.kind == Token::kWord || token.kind == Token::kQuotedName ||
+         token.kind == Token::kString;
+}
+
+std::string NameIn(const Token& token) {
+  const std::string_view inner = token.Unquoted().text;
+  const char quote = token.kind == Token::kWord || token.text[0] == '[' ? '\0' : token.text[0];
+  std::string name;
+  for (size_t i = 0; i < inner.size(); i += inner[i] == quote ? 2 : 1) name += inner[i];
+  return FoldName(name);
+}
+
+std::vector<std::string> AllNames(Lexer lexer) {
+  std::vector<std::string> names;
+  for (Token token = lexer.Next(); token.kind != Token::kEnd; token = lexer.Next()) {
+    if (CanBeName(token)) names.push_back(NameIn(token));
+  }
+  return names;
+}
+
+}  // namespace
+
+std::string FoldName(std::string_view name) {
+  std::string folded(name);
+  absl::AsciiStrToLower(&folded);
+  return folded;
+}
+
+// Only reserved words change the state, because any other keyword can also be an alias.
+std::vector<std::string> TableReferences(std::string_view sql) {
+  SkipToStatement(&sql);
+  Lexer lexer(sql);
+  if (lexer.Take("CREATE") && lexer.Take("VIRTUAL")) return AllNames(lexer);
+  enum Next { kAnything, kTable, kFromItem };  // an item may also be a list in parentheses
+  Next next = kAnything;
+  std::vector<bool> is_in_from{false};  // for each open parenthesis
+  std::vector<std::string> names;
+  for (Token token = lexer.Next(); token.kind != Token::kEnd; token = lexer.Next()) {
+    const Next expected = next;
+    next = kAnything;
+    if (token.Is("(")) {
+      is_in_from.push_back(expected == kFromItem);
+      if (is_in_from.back()) next = kFromItem;
+    } else if (token.Is(")")) {
+      if (is_in_from.size() > 1) is_in_from.pop_back();
+    } else if (token.IsAnyOf({"FROM", "JOIN"}) || (token.Is(",") && is_in_from.back())) {
+      is_in_from.back() = true;
+      next = kFromItem;
+    } else if (token.IsAnyOf({"SELECT", "VALUES", "WHERE", "GROUP", "ORDER", ";"})) {
+      is_in_from.back() = false;
+    } else if (token.Is("DISTINCT")) {
+      lexer.Take("FROM");  // the operator IS DISTINCT FROM
+    } else if (token.IsAnyOf({"IN", "INTO", "UPDATE", "ALTER", "REFERENCES"})) {
+      if (token.Is("ALTER")) lexer.Take("TABLE");
+      if (token.Is("UPDATE") && lexer.Take("OR")) lexer.Next();
+      next = kTable;
+    } else if (expected != kAnything && CanBeName(token)) {
+      names.push_back(NameIn(token));
+      if (lexer.Take(".")) next = kTable;
+    }
+  }
+  return names;
+}
+
+std::optional<std::string> RenameTarget(std::string_view sql) {
+  SkipToStatement(&sql);
+  Lexer lexer(sql);
+  if (!lexer.Take("ALTER") || !lexer.Take("TABLE")) return std::nullopt;
+  lexer.Next();
+  if (lexer.Take(".")) lexer.Next();
+  if (!lexer.Take("RENAME") || !lexer.Take("TO")) return std::nullopt;
+  const Token target = lexer.Next();
+  return CanBeName(target) ? std::optional(NameIn(target)) : std::nullopt;
+}
+
+}  // namespace sextant::sql
