@@ -11,8 +11,8 @@
 
 #include "absl/strings/match.h"
 #include "cli/sql/cell_lines.h"
-#include "cli/sql/statement_splitter.h"
 #include "common/base/text.h"
+#include "common/sql/lexer.h"
 
 namespace sextant::cli {
 namespace {
@@ -43,26 +43,17 @@ struct Name {
 std::vector<Name> NamesIn(std::string_view sql) {
   std::vector<Name> names;
   bool goes_on = false;  // after a dot
-  for (size_t at = 0; at < sql.size();) {
-    const char c = sql[at];
-    const bool is_quoted = c == '"' || c == '`' || c == '[';
-    const size_t behind = BehindQuoted(sql, at);
-    size_t end = at;
-    while (end < sql.size() && IsWordCharacter(sql[end])) ++end;
-    if (end == at && !is_quoted) {
-      goes_on = c == '.' && !names.empty();
-      at = std::max(behind, at + 1);
-      continue;
+  for (sql::Lexer lexer(sql); !lexer.rest().empty();) {
+    const sql::Token token = lexer.Next();
+    const bool is_name = token.kind == sql::Token::kWord || token.kind == sql::Token::kQuotedName ||
+                         token.kind == sql::Token::kNumber;
+    if (is_name && goes_on) {
+      names.back().text += Text(".", token.Unquoted().text);
+    } else if (is_name) {
+      names.push_back({std::string(token.Unquoted().text),
+                       static_cast<size_t>(token.text.data() - sql.data())});
     }
-    const std::string_view text =
-        is_quoted ? sql.substr(at + 1, behind - at - 2) : sql.substr(at, end - at);
-    if (goes_on) {
-      names.back().text += Text(".", text);
-    } else {
-      names.push_back({std::string(text), at});
-    }
-    goes_on = false;
-    at = is_quoted ? behind : end;
+    goes_on = token.Is(".") && !names.empty();
   }
   return names;
 }

@@ -3,17 +3,17 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "cli/sql/dot_commands.h"
 #include "cli/sql/shell.h"
-#include "cli/sql/statement_splitter.h"
 #include "cli/sql/value_text.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/sql/lexer.h"
 
 namespace sextant::cli {
 namespace {
@@ -22,9 +22,11 @@ constexpr size_t kMostParameters = 32766;  // SQLite's own limit
 constexpr size_t kVeryLong = 4 << 20;      // a statement
 constexpr size_t kLongLiteral = 1 << 10;
 
-// Of a literal with its quotes; none for a blob whose digits are wrong.
-std::optional<v1::SqlValue> ValueOfLiteral(std::string_view literal, bool is_blob) {
-  const std::string_view inner = literal.substr(1, literal.size() - 2);
+// Of a string or a blob; none for a blob whose digits are wrong.
+std::optional<v1::SqlValue> ValueOfLiteral(const sql::Token& literal) {
+  const bool is_blob = literal.kind == sql::Token::kBlob;
+  std::string_view inner = literal.text.substr(is_blob ? 2 : 1);
+  inner.remove_suffix(1);
   v1::SqlValue value;
   if (!is_blob) {
     std::string* text = value.mutable_text();
@@ -85,80 +87,57 @@ std::optional<std::string> Unescaped(std::string_view text) {
 }  // namespace
 
 void BindUnicodeTexts(v1::SqlStatement* statement) {
-  constexpr std::string_view kCall = "unistr('";
-  if (statement->sql().find(kCall) == std::string::npos || BeginsWith(statement->sql(), "create")) {
-    return;
-  }
-  const std::string sql = std::exchange(*statement->mutable_sql(), "");
-  for (size_t at = 0; at < sql.size();) {
-    size_t end = std::max(BehindQuoted(sql, at), at + 1);
-    if (sql.compare(at, kCall.size(), kCall) == 0 && (at == 0 || !IsWordCharacter(sql[at - 1]))) {
-      const size_t start = at + kCall.size() - 1;
-      size_t behind = BehindQuoted(sql, start);
-      while (behind < sql.size() && sql[behind] == '\'') behind = BehindQuoted(sql, behind);
-      auto value =
-          ValueOfLiteral(std::string_view(sql).substr(start, behind - start), /*is_blob=*/false);
-      const std::optional<std::string> text = Unescaped(value->text());
-      if (text.has_value() && sql.compare(behind, 1, ")") == 0) {
-        value->set_text(*text);
-        BindValue(statement, *std::move(value));
-        at = behind + 1;
-        continue;
-      }
+  if (statement->sql().find("unistr('") == std::string::npos) return;
+  const std::string original = std::exchange(*statement->mutable_sql(), "");
+  for (sql::Lexer lexer(original); !lexer.rest().empty();) {
+    const sql::Token token = lexer.NextRaw();
+    sql::Lexer call = lexer;
+    const sql::Token argument = token.Is("UNISTR") && call.Take("(") ? call.Next() : sql::Token();
+    std::optional<std::string> text;
+    if (argument.kind == sql::Token::kString && call.Take(")")) {
+      text = Unescaped(ValueOfLiteral(argument)->text());
     }
-    statement->mutable_sql()->append(sql, at, end - at);
-    at = end;
+    if (!text.has_value()) {
+      *statement->mutable_sql() += token.text;
+      continue;
+    }
+    v1::SqlValue value;
+    value.set_text(*std::move(text));
+    BindValue(statement, std::move(value));
+    lexer = call;
   }
 }
 
 void BindLongLiterals(v1::SqlStatement* statement) {
-  // What CREATE keeps in the schema takes no parameters.
-  if (statement->sql().size() < kVeryLong || BeginsWith(statement->sql(), "create")) return;
-  const std::string sql = std::exchange(*statement->mutable_sql(), "");
-  std::string& shorter = *statement->mutable_sql();
-  for (size_t at = 0; at < sql.size();) {
-    size_t end = std::max(BehindQuoted(sql, at), at + 1);
-    while (sql[at] == '\'' && end < sql.size() && sql[end] == '\'') end = BehindQuoted(sql, end);
-    const std::string_view part = std::string_view(sql).substr(at, end - at);
-    at = end;
+  if (statement->sql().size() < kVeryLong) return;
+  const std::string original = std::exchange(*statement->mutable_sql(), "");
+  for (sql::Lexer lexer(original); !lexer.rest().empty();) {
+    const sql::Token token = lexer.NextRaw();
+    const bool is_literal = token.kind == sql::Token::kString || token.kind == sql::Token::kBlob;
     std::optional<v1::SqlValue> value;
-    const bool is_blob = shorter.ends_with('x') || shorter.ends_with('X');
-    if (part[0] == '\'' && part.size() > kLongLiteral) value = ValueOfLiteral(part, is_blob);
-    if (!value.has_value()) {
-      shorter += part;
-      continue;
+    if (is_literal && token.text.size() > kLongLiteral) value = ValueOfLiteral(token);
+    if (value.has_value()) {
+      BindValue(statement, *std::move(value));
+    } else {
+      *statement->mutable_sql() += token.text;
     }
-    if (is_blob) shorter.pop_back();
-    BindValue(statement, *std::move(value));
   }
 }
 
 std::vector<std::string> ParametersIn(std::string_view sql) {
   std::vector<std::string> names;  // by their numbers, which SQLite gives them as it reads
-  const auto is_in_name = [&](size_t at) { return at < sql.size() && IsWordCharacter(sql[at]); };
-  for (size_t at = 0; at < sql.size();) {
-    const size_t behind = BehindQuoted(sql, at);
-    size_t end = at + 1;
-    if (behind > at) {
-      end = behind;
-    } else if (sql[at] == '?') {
-      while (end < sql.size() && absl::ascii_isdigit(static_cast<unsigned char>(sql[end]))) ++end;
-      size_t number = names.size() + 1;
-      if (end > at + 1 && !absl::SimpleAtoi(std::string(sql.substr(at + 1, end - at - 1)), &number))
-        return names;
-      if (number > kMostParameters) return names;  // the server will say so
-      while (names.size() < number) names.push_back(Text("?", names.size() + 1));
-    } else if (sql[at] == ':' || sql[at] == '@' || sql[at] == '$') {
-      while (is_in_name(end) || (sql.substr(end, 2) == "::" && is_in_name(end + 2))) {
-        end += sql[end] == ':' ? 2 : 1;
-      }
-      const std::string name(sql.substr(at, end - at));
-      const bool is_new = std::find(names.begin(), names.end(), name) == names.end();
-      if (name.size() > 1 && is_new) names.push_back(name);
-    } else {
-      while (is_in_name(at) && is_in_name(end)) ++end;  // a word, which may hold a $
+  std::set<std::string_view> seen;
+  for (sql::Lexer lexer(sql); !lexer.rest().empty();) {
+    const sql::Token token = lexer.Next();
+    if (token.kind != sql::Token::kParameter) continue;
+    if (token.text[0] != '?') {
+      if (seen.insert(token.text).second) names.emplace_back(token.text);
+      continue;
     }
-    at = end;
+    size_t number = names.size() + 1;
+    if (token.text != "?" && !absl::SimpleAtoi(std::string(token.text.substr(1)), &number)) break;
+    if (number > kMostParameters) break;  // the server will say so
+    while (names.size() < number) names.push_back(Text("?", names.size() + 1));
   }
   return names;
 }

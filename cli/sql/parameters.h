@@ -14,11 +14,11 @@ namespace sextant::cli {
 std::vector<std::string> ParametersIn(std::string_view sql);
 
 // Makes parameters of unistr('...'), for dumps of sqlite3 shells that are younger than the
-// server's SQLite, which does not know it.
+// server's SQLite, which does not know it. Not for CREATE.
 void BindUnicodeTexts(v1::SqlStatement* statement);
 
 // Makes parameters of the long literals in a very long statement: a request carries larger values
-// than text, and a blob takes half the bytes.
+// than text, and a blob takes half the bytes. Not for CREATE.
 void BindLongLiterals(v1::SqlStatement* statement);
 
 class Parameters {

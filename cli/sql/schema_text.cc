@@ -4,8 +4,8 @@
 #include <algorithm>
 
 #include "absl/strings/ascii.h"
-#include "cli/sql/statement_splitter.h"
 #include "common/base/text.h"
+#include "common/sql/lexer.h"
 
 namespace sextant::cli {
 namespace {
@@ -37,26 +37,22 @@ std::string CreateText(const std::string& sql) {
 }
 
 std::string Indented(std::string_view sql) {
-  if (BeginsWith(sql, "create view") || BeginsWith(sql, "create trigger")) return std::string(sql);
+  if (sql::Lexer start(sql); start.Take("CREATE") && start.Next().IsAnyOf({"VIEW", "TRIGGER"})) {
+    return std::string(sql);
+  }
   const std::string line = Squeezed(sql);
   if (line.size() < kLongLine) return line;
   std::string text;
   int depth = 0;
-  for (size_t at = 0; at < line.size();) {
-    const size_t behind = BehindQuoted(line, at);
-    if (behind > at) {
-      text.append(line, at, behind - at);
-      at = behind;
-      continue;
-    }
-    const char c = line[at++];
-    if (c == ')' && --depth == 0) text += '\n';
-    text += c;
-    if (c == '(') ++depth;
-    if (depth == 1 && (c == '(' || c == ',')) {
-      text += "\n  ";
-      while (at < line.size() && IsSpace(line[at])) ++at;
-    }
+  bool is_line_start = false;
+  for (sql::Lexer lexer(line); !lexer.rest().empty();) {
+    const sql::Token token = lexer.NextRaw();
+    if (is_line_start && token.kind == sql::Token::kSpace) continue;
+    if (token.Is(")") && --depth == 0) text += '\n';
+    text += token.text;
+    if (token.Is("(")) ++depth;
+    is_line_start = depth == 1 && token.IsAnyOf({"(", ","});
+    if (is_line_start) text += "\n  ";
   }
   return text;
 }

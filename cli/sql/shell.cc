@@ -66,13 +66,16 @@ void Shell::Send(const std::string& sql, const std::string& place) {
     return Fail(Text(place, place.empty() ? "" : ": ", "the statement ", HowToConvert(input_),
                      "; single bytes are written as x'...'"));
   }
-  has_changes_ = !BeginsWith(sql, "begin") && (has_changes_ || sql::Classify(sql).may_change);
+  const sql::StatementKind kind = sql::Classify(sql);
+  has_changes_ = kind.verb != sql::Verb::kBegin && (has_changes_ || kind.may_change);
   QueuedStatement queued;
   queued.sql.set_sql(sql);
   queued.place = place;
-  if (BeginsWith(sql, "attach")) UsePrivateDatabase(queued.sql.mutable_sql());
-  BindUnicodeTexts(&queued.sql);
-  BindLongLiterals(&queued.sql);
+  if (kind.verb == sql::Verb::kAttach) UsePrivateDatabase(queued.sql.mutable_sql());
+  if (kind.verb != sql::Verb::kCreate) {  // what CREATE keeps in the schema takes no parameters
+    BindUnicodeTexts(&queued.sql);
+    BindLongLiterals(&queued.sql);
+  }
   parameters_.Bind(&queued.sql);
   runner_.Add(std::move(queued));
 }
@@ -88,7 +91,8 @@ void Shell::QueueStatement(const std::string& sql, const std::string& place) {
 // The plan of a statement that is wrong is not missed: its error follows.
 void Shell::ExplainFirst(const Statement& statement) {
   using Plans = ShellSettings::Plans;
-  if (settings_.plans == Plans::kOff || BeginsWith(statement.text, "explain")) return;
+  if (settings_.plans == Plans::kOff || sql::Classify(statement.text).verb == sql::Verb::kExplain)
+    return;
   for (const char* verb : {"EXPLAIN QUERY PLAN ", "EXPLAIN "}) {
     if (settings_.plans == Plans::kOn && std::strcmp(verb, "EXPLAIN ") == 0) break;
     QueuedStatement plan;

@@ -9,7 +9,6 @@
 #include "absl/strings/str_format.h"
 #include "absl/time/clock.h"
 #include "cli/sql/error_place.h"
-#include "cli/sql/statement_splitter.h"
 #include "cli/sql/value_text.h"
 #include "client/errors.h"
 #include "common/base/status.h"
@@ -226,17 +225,17 @@ void StatementRunner::PrintResults(const v1::SqlResponse& response) {
 void StatementRunner::BeginResult(const v1::SqlStatement& statement,
                                   const v1::StatementResult& result) {
   const PrintOptions& print = options_->print;
-  const auto is = [&](const char* keyword) { return BeginsWith(statement.sql(), keyword); };
+  const sql::StatementKind kind = sql::Classify(statement.sql());
   printer_ = nullptr;
   if (result.columns().empty()) {  // and no rows
     if (!print.is_at_prompt) return;
-    if (is("insert") || is("update") || is("delete") || is("replace")) {
+    if (kind.changes_rows()) {
       *out_ << "(" << result.changes() << (result.changes() == 1 ? " row" : " rows")
             << " changed)\n";
     }
     return;
   }
-  if (print.explains && print.mode != "json" && is("explain")) {
+  if (print.explains && print.mode != "json" && kind.verb == sql::Verb::kExplain) {
     printer_ = MakePlanPrinter(print, static_cast<size_t>(result.columns_size()), out_);
   } else if (auto printer = MakeRowPrinter(print, out_); printer.ok()) {
     printer_ = *std::move(printer);

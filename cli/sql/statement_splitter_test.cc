@@ -47,6 +47,25 @@ TEST(StatementSplitterTest, TriggersEndAtEnd) {
   EXPECT_EQ(Split(trigger + " select 1;"), (Strings{"1:" + trigger, "1:select 1;"}));
 }
 
+// Cut at its first semicolon, the trigger's END would be sent alone, and commit.
+TEST(StatementSplitterTest, AByteOrderMarkIsBlank) {
+  const std::string trigger = "CREATE TRIGGER t AFTER INSERT ON a BEGIN SELECT 1; END;";
+  EXPECT_EQ(Split("BEGIN;\n\xEF\xBB\xBF" + trigger), (Strings{"1:BEGIN;", "2:" + trigger}));
+}
+
+TEST(StatementSplitterTest, QuotesAndCommentsGoOnOverLines) {
+  StatementSplitter splitter;
+  const Strings lines = {"select 'a;\n", "'';\n", "', x'\n", "', [;\n", "] /* ;\n", "/ ; */ ;"};
+  std::string all;
+  for (const std::string& line : lines) {
+    EXPECT_FALSE(splitter.Next().has_value()) << all;
+    splitter.Feed(line);
+    all += line;
+  }
+  EXPECT_EQ(splitter.Next().value_or(Statement()).text, all);
+  EXPECT_EQ(splitter.lines(), 5);
+}
+
 TEST(StatementSplitterTest, KnowsWhetherItIsInsideAStatement) {
   StatementSplitter splitter;
   EXPECT_FALSE(splitter.IsInsideStatement());
