@@ -13,7 +13,7 @@ sextant_library(sextant_protocols
                 DEPS sextant_access sextant_sql_text sextant_json SQLite::SQLite3 absl::strings absl::statusor)
 sextant_test(protocols_test WHOLE
              SOURCES hrana/pipeline_test.cc hrana/request_test.cc hrana/values_test.cc dialect/dialect_test.cc
-                     planetscale/message_test.cc planetscale/result_test.cc
+                     mysql/statements_test.cc planetscale/message_test.cc planetscale/result_test.cc
              DEPS sextant_protocols sextant_sql_testing)
 # sextant_mysql_client: the other side of MySQL's, for tests, benchmarks and fault runs.
 sextant_library(sextant_mysql_client SOURCES mysql/mysql_client.cc

@@ -70,12 +70,17 @@ absl::Status Restore(Shell* shell, const std::string& file) {
                const auto& on_row) { return database.Query(sql, text_parameters, on_row); },
            write);
   runner.Flush();
-  if (status.ok()) write("COMMIT");
+  const bool commits = status.ok() && is_well();
+  if (commits) write("COMMIT");
   runner.Flush();
   if (runner.in_transaction()) {
     runner.Query("ROLLBACK", {}, nullptr, [](const v1::Row&) {}).IgnoreError();
   }
   if (status.ok() && is_well()) return status;
+  if (commits && absl::IsDeadlineExceeded(runner.worst())) {
+    return absl::DeadlineExceededError(
+        Text(file, ": may have been loaded; check before you load it again"));
+  }
   return absl::AbortedError(
       Text(file, ": not loaded", status.ok() ? "" : ": ", View(status.message())));
 }

@@ -33,8 +33,8 @@ absl::StatusOr<std::unique_ptr<OpenStream>> StreamBook::Take(const std::string& 
     return absl::NotFoundError(
         Text("no stream waits for this baton: each is good for one request, a stream ends after ",
              seconds,
-             " s without one, and with its node; its transaction is rolled back, begin it "
-             "again"));
+             " s without one, and with its node; its transaction is rolled back unless an earlier "
+             "request with this baton committed it: if you sent none, begin it again"));
   }
   std::unique_ptr<OpenStream> stream = std::move(found->second.stream);
   idle_.erase(found);

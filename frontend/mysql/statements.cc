@@ -161,6 +161,8 @@ sql::Request Statements::Ask(std::vector<std::string> first,
   sql::Request request;
   if (std::exchange(must_roll_back_, false)) first.insert(first.begin(), "ROLLBACK");
   unshown_ = first.size();
+  commit_at_ = std::find(first.begin(), first.end(), "COMMIT") - first.begin();
+  if (commit_at_ == first.size() && statement.has_value()) ++commit_at_;
   for (std::string& sql : first) request.statements.push_back({.sql = std::move(sql)});
   if (statement.has_value()) request.statements.push_back(*std::move(statement));
   request.max_row_bytes = kMaxRowBytes;
@@ -229,8 +231,15 @@ void Statements::TakeError(const sql::Response& response, bool was_in_transactio
     error.number = 1235;
     error.message += Text(" (", run.plan.advice, ")");
   }
+  // BEGIN, SET autocommit and definitions commit the open transaction before they run.
+  const bool has_committed = response.error->statement_index > commit_at_;
+  if (has_committed) was_in_transaction = false;
+  // A RELEASE may have committed, too.
+  const bool may_be_committed =
+      was_in_transaction && response.error->outcome == sql::Outcome::kUnknown;
   const std::string why = error.message;
   if (error.number == 1053) error = ShutdownError(error.message, was_in_transaction);
+  if (has_committed) error.message += " (the transaction before this statement is committed)";
   const bool has_lost = in_transaction_ && (response.is_rolled_back || error.number == kConflict);
   if (has_lost) {
     // The session goes, and with it what may be left of the transaction; or it is told.
@@ -245,11 +254,11 @@ void Statements::TakeError(const sql::Response& response, bool was_in_transactio
     if (run.plan.kind == Plan::kBegin) {
       error.ends_connection = true;  // what follows was meant to be in the transaction
     } else if (!begins_) {
-      lost_ = Lost{error.message};
+      lost_ = Lost{error.message, may_be_committed};
     }
   }
   // Who has no connection, by HTTP, goes on all the same.
-  if (error.ends_connection && (was_in_transaction || has_lost)) Lose({why});
+  if (error.ends_connection && (was_in_transaction || has_lost)) Lose({why, may_be_committed});
   Fail(error);
 }
 

@@ -107,6 +107,7 @@ class Statements {
   std::deque<Run> runs_;  // the first is under way
   size_t unshown_ = 0;    // results that come before its own
   bool begins_ = false;   // a transaction, which is not the client's own BEGIN
+  size_t commit_at_ = 0;  // index of the request's COMMIT; without one, the number of statements
   int64_t changes_ = 0, insert_id_ = 0;
   bool has_rows_ = false;
 };
