@@ -3,6 +3,7 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/sql/redact.h"
 
 namespace sextant::binlog {
 
@@ -14,7 +15,7 @@ absl::StatusOr<StatementPtr> Prepare(sqlite3* db, const std::string& sql) {
   sqlite3_stmt* stmt = nullptr;
   if (sqlite3_prepare_v3(db, sql.c_str(), -1, SQLITE_PREPARE_PERSISTENT, &stmt, nullptr) !=
       SQLITE_OK) {
-    return SqliteError(db, Text("preparing ", sql));
+    return SqliteError(db, Text("preparing ", sql::RedactSql(sql)));
   }
   return StatementPtr(stmt);
 }
@@ -23,7 +24,7 @@ absl::Status Run(sqlite3* db, const std::string& sql) {
   if (sqlite3_exec(db, sql.c_str(), nullptr, nullptr, nullptr) == SQLITE_OK) {
     return absl::OkStatus();
   }
-  return SqliteError(db, sql);
+  return SqliteError(db, sql::RedactSql(sql));
 }
 
 absl::StatusOr<int64_t> QueryInteger(sqlite3* db, const std::string& sql, int64_t otherwise) {
@@ -31,7 +32,7 @@ absl::StatusOr<int64_t> QueryInteger(sqlite3* db, const std::string& sql, int64_
   const int rc = sqlite3_step(stmt.get());
   if (rc == SQLITE_ROW) return sqlite3_column_int64(stmt.get(), 0);
   if (rc == SQLITE_DONE) return otherwise;
-  return SqliteError(db, sql);
+  return SqliteError(db, sql::RedactSql(sql));
 }
 
 Value ToValue(sqlite3_value* value) {
