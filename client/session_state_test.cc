@@ -47,6 +47,33 @@ TEST_P(SessionState, ALostTransactionCanBeRolledBackWithoutANode) {
   EXPECT_FALSE(session_->in_transaction());
 }
 
+TEST_P(SessionState, WhatFollowsTheRollbackOfALostTransactionIsRun) {
+  ASSERT_TRUE(Run("BEGIN").ok());
+  a_.Become("writer", 2);
+  ASSERT_EQ(Run("INSERT INTO t VALUES(1)").code(), absl::StatusCode::kAborted);
+  const Request again{.statements = {{.sql = "ROLLBACK; BEGIN", .is_script = true}}};
+  ASSERT_OK(session_->Execute(again));
+  ASSERT_TRUE(Run("INSERT INTO t VALUES(2)").ok());
+  EXPECT_TRUE(Run("ROLLBACK").ok());
+  EXPECT_EQ(Rows(), "NULL");
+}
+
+TEST_P(SessionState, AScriptThatCommittedBeforeItsBeginIsInDoubt) {
+  Request request;
+  request.statements = {{"SELECT 1"},
+                        {.sql = "INSERT INTO t VALUES(1); BEGIN; WITH RECURSIVE n(i) AS (SELECT 1 "
+                                "UNION ALL SELECT i + 1 FROM n) SELECT i FROM n",
+                         .is_script = true}};
+  std::unique_ptr<SqlCalls> calls = client_.NewCalls();
+  calls->Start(ToProto(request));
+  v1::SqlResponse response;
+  ASSERT_TRUE(calls->Receive(&response).ok());
+  a_.Kill();
+  absl::Status lost;
+  while (lost.ok()) lost = calls->Receive(&response);
+  EXPECT_TRUE(IsOutcomeUnknown(lost)) << lost;
+}
+
 TEST_P(SessionState, ABeginThatFoundNobodyIsNotForgotten) {
   a_.Become("", 1);
   auto session = client_.NewSession({.connect_patience = absl::Seconds(1)});

@@ -238,6 +238,33 @@ TEST_F(BrokenOff, OnlyACommitLeavesATransactionInDoubt) {
   EXPECT_TRUE(IsOutcomeUnknown(status)) << status;
 }
 
+TEST_F(BrokenOff, EveryFormOfCommitIsInDoubt) {
+  for (const Statement& statement : std::vector<Statement>{
+           {"\xEF\xBB\xBF"
+            "COMMIT"},
+           {"; /* done */ \xEF\xBB\xBF end"},
+           {"RELEASE s"},
+           {"WORDS OF A LATER SQLITE"},
+           {.sql = "SELECT 2;\xEF\xBB\xBF"
+                   "COMMIT",
+           .is_script = true},
+           {.sql = "ROLLBACK /* to start again */; DELETE FROM t", .is_script = true}}) {
+    const auto session = client_->NewSession();
+    ASSERT_TRUE(session->Execute("BEGIN").ok());
+    const int requests = service_.requests;
+    const absl::Status status = session->Execute(Request{.statements = {statement}}).status();
+    EXPECT_TRUE(IsOutcomeUnknown(status)) << statement.sql << ": " << status;
+    EXPECT_EQ(service_.requests, requests + 1) << statement.sql;
+  }
+}
+
+TEST_F(BrokenOff, AKeywordInAStringDoesNotMakeAWriteRepeatable) {
+  const Request request{
+      .statements = {{.sql = "SELECT 'begin'", .is_script = true}, {"INSERT INTO t VALUES(1)"}}};
+  EXPECT_TRUE(IsOutcomeUnknown(client_->NewSession()->Execute(request).status()));
+  EXPECT_EQ(service_.requests, 1);
+}
+
 INSTANTIATE_TEST_SUITE_P(Ways, SessionTest, kWays, NameOf);
 
 }  // namespace

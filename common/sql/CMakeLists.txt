@@ -4,4 +4,5 @@ sextant_core_library(sextant_sql_text SOURCES lexer.cc redact.cc statement_kind.
 # sextant_sql_wire: requests and responses as Protobuf messages.
 sextant_library(sextant_sql_wire RPC SOURCES wire.cc DEPS sextant_sql_text sextant_proto)
 
-sextant_test(sql_text_test WHOLE SOURCES statement_kind_test.cc statement_text_test.cc DEPS sextant_sql_text)
+sextant_test(sql_text_test WHOLE SOURCES lexer_test.cc redact_test.cc statement_kind_test.cc statement_text_test.cc
+             DEPS sextant_sql_text)

@@ -3,6 +3,9 @@
 
 #include <gtest/gtest.h>
 
+#include <string>
+#include <vector>
+
 namespace sextant::sql {
 namespace {
 
@@ -80,13 +83,57 @@ TEST(IsOpenAfter, FollowsTheTransaction) {
   EXPECT_TRUE(after(false, "COMMIT; BEGIN; DROP TABLE t", true));
 }
 
+TEST(Classify, SkipsWhatSqliteSkips) {
+  for (const std::string start : {"", "\xEF\xBB\xBF", " \xEF\xBB\xBF\xEF\xBB\xBF", ";;",
+                                  "/* SELECT */", "-- x\n;\xEF\xBB\xBF"}) {
+    EXPECT_EQ(Classify(start + "commit").verb, Verb::kCommit) << start;
+    EXPECT_EQ(Classify(start + "END TRANSACTION").verb, Verb::kCommit) << start;
+    EXPECT_EQ(Classify(start + "RELEASE s").verb, Verb::kRelease) << start;
+    EXPECT_EQ(Classify(start + "ROLLBACK").verb, Verb::kRollback) << start;
+    EXPECT_EQ(Classify(start).verb, Verb::kEmpty) << start;
+  }
+}
+
+TEST(Classify, WhatIsNotRecognizedMayHaveCommitted) {
+  for (const char* sql : {"COMMITS", "\xC2\xA0 COMMIT", "(SELECT 1)", "'x'", "WITH", "WITH a AS (",
+                          "WITH a AS (SELECT 1) COMMIT", "WITH ) SELECT 1"}) {
+    EXPECT_TRUE(MayHaveCommitted(true, {Classify(sql)})) << sql;
+    EXPECT_TRUE(MayHaveCommitted(true, {ClassifyScript(std::string("SELECT 1;") + sql)})) << sql;
+    EXPECT_TRUE(Classify(sql).needs_writer) << sql;
+  }
+}
+
+TEST(Classify, CommentsStringsAndNamesAreNotKeywords) {
+  const std::string long_comment = "/*" + std::string(1000, ' ') + "*/";
+  EXPECT_EQ(Classify("ROLLBACK /* to be safe */").verb, Verb::kRollback);
+  EXPECT_EQ(Classify("ROLLBACK; TO").verb, Verb::kRollback);
+  EXPECT_EQ(Classify("ROLLBACK TRANSACTION t" + long_comment + "TO s").verb, Verb::kRollbackTo);
+  EXPECT_TRUE(Classify("BEGIN -- only once").needs_writer);
+  EXPECT_FALSE(Classify("BEGIN READONLY").needs_writer);
+  EXPECT_TRUE(Classify("PRAGMA" + long_comment + "\"optimize\"").may_change);
+  EXPECT_TRUE(Classify("PRAGMA user_version(1) -- table_info").may_change);
+  EXPECT_EQ(
+      Classify("WITH replace(a) AS (VALUES(1)) SELECT replace(a, ')', 'delete') FROM replace").verb,
+      Verb::kSelect);
+  EXPECT_EQ(Classify("WITH a AS (SELECT (1)), b AS MATERIALIZED (SELECT 2) DELETE FROM t").verb,
+            Verb::kDelete);
+  // Taken for the start of a transaction, this would let the client repeat the INSERT.
+  EXPECT_TRUE(MayHaveCommitted(
+      false, {ClassifyScript("SELECT 'begin'"), Classify("INSERT INTO t VALUES(1)")}));
+  for (const char* script : {"SELECT CASE 1 WHEN 1 THEN 2 END; ROLLBACK TO s",
+                             "CREATE TRIGGER g DELETE ON t BEGIN SELECT 1; END; SELECT 'commit'"}) {
+    EXPECT_TRUE(IsOpenAfter(true, {ClassifyScript(script)})) << script;
+    EXPECT_FALSE(MayHaveCommitted(true, {ClassifyScript(script)})) << script;
+  }
+}
+
 TEST(AsksOwnWrites, KnowsTheFunctions) {
   EXPECT_TRUE(AsksOwnWrites("SELECT 1, Last_Insert_Rowid()"));
   EXPECT_TRUE(AsksOwnWrites("SELECT total_changes()"));
   EXPECT_FALSE(AsksOwnWrites("SELECT a FROM t"));
 }
 
-TEST(Classify, ScriptsAreReadWordByWord) {
+TEST(Classify, ScriptsAreReadStatementByStatement) {
   EXPECT_FALSE(ClassifyScript("SELECT 1; SELECT 2").may_change);
   EXPECT_FALSE(ClassifyScript("BEGIN READ ONLY; SELECT 1").needs_writer);
   EXPECT_TRUE(ClassifyScript("BEGIN; SELECT 1").needs_writer);

@@ -28,6 +28,14 @@ TEST(StatementTextTest, BeginIsTakenOffAScript) {
   EXPECT_EQ(sql, " SELECT 1");
 }
 
+TEST(StatementTextTest, StatementsAreTakenOffAScript) {
+  std::string_view script = "; SELECT ';'; CREATE TRIGGER g DELETE ON t BEGIN SELECT 1; END; END";
+  EXPECT_EQ(TakeStatement(&script), "SELECT ';';");
+  EXPECT_EQ(TakeStatement(&script), "CREATE TRIGGER g DELETE ON t BEGIN SELECT 1; END;");
+  EXPECT_EQ(TakeStatement(&script), "END");
+  EXPECT_EQ(script, "");
+}
+
 TEST(StatementTextTest, BlanksAreCutOff) {
   EXPECT_TRUE(IsBlankSql(" ;; -- c\n/* d */;"));
   EXPECT_FALSE(IsBlankSql("; SELECT 1"));

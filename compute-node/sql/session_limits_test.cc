@@ -255,6 +255,8 @@ TEST_F(LongReads, AreNamed) {
   EXPECT_EQ(holds[0].statement, "SELECT count(*) FROM sqlite_schema");
   EXPECT_FALSE(holds[0].is_running);
   EXPECT_EQ(holds[0].read_point, volume_.vdl());
+  run("SELECT 'secret', \"secret\" /* secret */, '" + std::string(300, 'x') + "'");
+  EXPECT_EQ(executor_->SnapshotHolds().at(0).statement, "SELECT ?, ? , ?");
   run("COMMIT");
   EXPECT_TRUE(executor_->SnapshotHolds().empty());
   run("SELECT '" + std::string(300, 'x') + "'");

@@ -18,7 +18,7 @@ sextant_test(cluster_test RPC
 # Start their clusters by the command, and come by HTTP, in a browser where there is one, with users and
 # certificates, and through an edge with an etcd of the test's own.
 sextant_test(connections_test RPC
-             SOURCES console_test.cc edge_test.cc http_test.cc refused_commands_test.cc security_test.cc usage_test.cc command.cc
+             SOURCES console_test.cc edge_test.cc http_test.cc lost_commit_test.cc refused_commands_test.cc security_test.cc usage_test.cc command.cc
              DEPS sextant_access sextant_client sextant_cluster sextant_edge_routes sextant_http_client
                   sextant_mysql_client sextant_testing nlohmann_json::nlohmann_json
              TIMEOUT 300 LABELS integration)
