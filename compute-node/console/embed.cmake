@@ -16,7 +16,7 @@ file(WRITE ${OUTPUT} "// Made by embed.cmake of the files in compute-node/consol
 
 #include <cstddef>
 
-namespace sextant::doors {
+namespace sextant::frontend {
 namespace {
 
 ${arrays}
@@ -37,5 +37,5 @@ PageFile FindPageFile(std::string_view name) {
   return {name, {}};
 }
 
-}  // namespace sextant::doors
+}  // namespace sextant::frontend
 ")
