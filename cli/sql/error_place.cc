@@ -13,6 +13,7 @@
 #include "cli/sql/cell_lines.h"
 #include "common/base/text.h"
 #include "common/sql/lexer.h"
+#include "common/sql/sqlite_message.h"
 
 namespace sextant::cli {
 namespace {
@@ -58,29 +59,13 @@ std::vector<Name> NamesIn(std::string_view sql) {
   return names;
 }
 
-// The name that a message ends in, where that is one of the query's own.
-std::string_view NameIn(std::string_view message) {
-  // In a trigger, whose table an empty database does not know.
-  constexpr std::string_view kSyntax = "\": syntax error";
-  if (message.starts_with("near \"") && message.ends_with(kSyntax)) {
-    return message.substr(6, message.size() - 6 - kSyntax.size());
-  }
-  for (const std::string_view start :
-       {"no such column: ", "ambiguous column name: ", "no such function: ",
-        "misuse of aggregate: ", "wrong number of arguments to function "}) {
-    if (!message.starts_with(start)) continue;
-    message.remove_prefix(start.size());
-    return message.ends_with("()") ? message.substr(0, message.size() - 2) : message;
-  }
-  return {};
-}
-
 }  // namespace
 
 std::optional<size_t> ErrorOffset(const std::string& sql, std::string_view message) {
   if (sql.size() > kLongestChecked) return std::nullopt;
   if (const auto offset = SyntaxErrorOffset(sql, message); offset.has_value()) return offset;
-  const std::string_view name = NameIn(message);
+  // This includes a syntax error in a trigger, whose table an empty database does not know.
+  const auto [mistake, name] = sql::ParseSqliteMessage(message);
   if (name.empty()) return std::nullopt;
   std::vector<size_t> places;
   int selects = 0;
@@ -89,7 +74,7 @@ std::optional<size_t> ErrorOffset(const std::string& sql, std::string_view messa
     selects += absl::EqualsIgnoreCase(candidate.text, "select") ? 1 : 0;
   }
   // Where there are several queries, one may know the name and another not.
-  const bool is_first_wrong = selects <= 1 && !message.starts_with("near ");
+  const bool is_first_wrong = selects <= 1 && mistake != sql::Mistake::kSyntax;
   if (places.empty() || (places.size() > 1 && !is_first_wrong)) return std::nullopt;
   return places.front();
 }

@@ -1,8 +1,9 @@
 # sextant_sql_text: SQL values, and what clients and servers read from the text of a statement.
-sextant_core_library(sextant_sql_text SOURCES lexer.cc redact.cc statement_kind.cc statement_text.cc value.cc
+sextant_core_library(sextant_sql_text SOURCES lexer.cc redact.cc sqlite_message.cc statement_kind.cc statement_text.cc value.cc
                      DEPS sextant_base sextant_roles)
 # sextant_sql_wire: requests and responses as Protobuf messages.
 sextant_library(sextant_sql_wire RPC SOURCES wire.cc DEPS sextant_sql_text sextant_proto)
 
-sextant_test(sql_text_test WHOLE SOURCES lexer_test.cc redact_test.cc statement_kind_test.cc statement_text_test.cc
-             DEPS sextant_sql_text)
+sextant_test(sql_text_test RPC WHOLE
+             SOURCES lexer_test.cc redact_test.cc sqlite_message_test.cc statement_kind_test.cc statement_text_test.cc
+             DEPS sextant_sql_wire SQLite::SQLite3)

@@ -6,6 +6,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/time/civil_time.h"
 #include "common/base/text.h"
+#include "common/sql/sqlite_message.h"
 #include "common/sqlite/builtin_functions.h"
 
 namespace sextant::sql {
@@ -249,9 +250,9 @@ void DefineNewerFunctions(sqlite3* db) {
 }
 
 std::string ExplainMissingFunction(std::string_view sqlite_error) {
-  constexpr std::string_view kBegin = "no such function: ";
-  if (sqlite_error.substr(0, kBegin.size()) != kBegin) return "";
-  const std::string name(sqlite_error.substr(kBegin.size()));
+  const SqliteMessage parsed = ParseSqliteMessage(sqlite_error);
+  if (parsed.mistake != Mistake::kNoSuchFunction) return "";
+  const std::string name(parsed.subject);
   for (const Missing& missing : kMissing) {
     if (sqlite3_stricmp(name.c_str(), missing.name.data()) != 0) continue;
     return Text(" (SQLite has it since ", missing.since, ", and this is ", sqlite3_libversion(),

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "common/base/text.h"
+#include "common/sql/sqlite_message.h"
 
 namespace sextant::mysql {
 namespace {
@@ -23,20 +24,21 @@ constexpr Constraint kConstraints[] = {
     {SQLITE_CONSTRAINT_FOREIGNKEY, 1452, "23000"}, {SQLITE_CONSTRAINT_CHECK, 3819, "HY000"},
     {SQLITE_CONSTRAINT_TRIGGER, 1644, "45000"},    {SQLITE_MISMATCH, 1366, "HY000"}};
 
-// SQLite has one code for all that is wrong with a statement's text, and a message for each.
-struct Message {
-  std::string_view part;
+struct MistakeNumber {
+  sql::Mistake mistake;
   uint16_t number;
   const char* state;
 };
-constexpr Message kMessages[] = {
-    {"no such table", 1146, "42S02"},       {"no such column", 1054, "42S22"},
-    {"has no column named", 1054, "42S22"}, {"no such function", 1305, "42000"},
-    {"no such index", 1091, "42000"},       {"no such savepoint", 1305, "42000"},
-    {"ambiguous column", 1052, "23000"},    {"duplicate column", 1060, "42S21"},
-    {"values for", 1136, "21S01"},          {"values were supplied", 1136, "21S01"},
-    {"already exists", 1050, "42S01"},      {"syntax error", 1064, "42000"},
-    {"incomplete input", 1064, "42000"},    {"unrecognized token", 1064, "42000"}};
+constexpr MistakeNumber kMistakes[] = {{sql::Mistake::kSyntax, 1064, "42000"},
+                                       {sql::Mistake::kNoSuchTable, 1146, "42S02"},
+                                       {sql::Mistake::kNoSuchColumn, 1054, "42S22"},
+                                       {sql::Mistake::kNoSuchFunction, 1305, "42000"},
+                                       {sql::Mistake::kNoSuchIndex, 1091, "42000"},
+                                       {sql::Mistake::kNoSuchSavepoint, 1305, "42000"},
+                                       {sql::Mistake::kAmbiguousColumn, 1052, "23000"},
+                                       {sql::Mistake::kDuplicateColumn, 1060, "42S21"},
+                                       {sql::Mistake::kAlreadyExists, 1050, "42S01"},
+                                       {sql::Mistake::kValueCount, 1136, "21S01"}};
 
 std::pair<uint16_t, const char*> NumberOf(const sql::Error& error) {
   if (error.outcome == sql::Outcome::kUnknown) return {1180, "HY000"};
@@ -44,10 +46,9 @@ std::pair<uint16_t, const char*> NumberOf(const sql::Error& error) {
     if (constraint.sqlite_code == error.sqlite_code) return {constraint.number, constraint.state};
   }
   if (error.sqlite_code == SQLITE_ERROR) {
-    for (const Message& message : kMessages) {
-      if (error.message.find(message.part) != std::string::npos) {
-        return {message.number, message.state};
-      }
+    const sql::Mistake mistake = sql::ParseSqliteMessage(error.message).mistake;
+    for (const MistakeNumber& known : kMistakes) {
+      if (known.mistake == mistake) return {known.number, known.state};
     }
   }
   if (error.is_nothing_done) return {1290, "HY000"};  // this node only reads
