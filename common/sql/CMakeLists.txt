@@ -6,4 +6,5 @@ sextant_library(sextant_sql_wire RPC SOURCES wire.cc DEPS sextant_sql_text sexta
 
 sextant_test(sql_text_test RPC WHOLE
              SOURCES lexer_test.cc redact_test.cc sqlite_message_test.cc statement_kind_test.cc statement_text_test.cc
+                     wire_test.cc
              DEPS sextant_sql_wire SQLite::SQLite3)

@@ -35,6 +35,7 @@ sextant_fuzz_target(storage_wire MUTATIONS 20000 SOURCES storage_wire_target.cc 
 sextant_fuzz_target(binlog MUTATIONS 20000 SOURCES binlog_target.cc DEPS sextant_binlog_log)
 sextant_fuzz_target(mysql MUTATIONS 20000 SOURCES mysql_target.cc DEPS sextant_protocols)
 sextant_fuzz_target(planetscale MUTATIONS 20000 SOURCES planetscale_target.cc DEPS sextant_protocols)
+sextant_fuzz_target(sql_text MUTATIONS 5000 SOURCES sql_text_target.cc DEPS sextant_sql_text SQLite::SQLite3)
 sextant_fuzz_target(segment MUTATIONS 20000
                     SOURCES segment_target.cc segment_driver.cc segment_model.cc
                     DEPS sextant_segment)
