@@ -16,13 +16,12 @@ constexpr int kLargeBytes = 256 << 10;
 constexpr int64_t kToldAtOnce = 64 << 10;
 constexpr int64_t kWatchedAtOnce = 1 << 20;
 
-constinit Budget heap_budget(kDefaultHeapBytes);
 constinit Budget temp_budget(kDefaultTempBytes);
 
 // What this thread has taken and not yet told: one number for all would be fought over.
 struct Untold {
   int64_t bytes = 0;
-  ~Untold() { heap_budget.Add(bytes); }
+  ~Untold() { HeapBudget().Add(bytes); }
 };
 thread_local Untold untold;
 
@@ -40,7 +39,7 @@ bool MayGrow(int64_t bytes) {
 void Count(int64_t bytes) {
   watch_allowance -= bytes;
   untold.bytes += bytes;
-  if (std::abs(untold.bytes) >= kToldAtOnce) heap_budget.Add(std::exchange(untold.bytes, 0));
+  if (std::abs(untold.bytes) >= kToldAtOnce) HeapBudget().Add(std::exchange(untold.bytes, 0));
 }
 
 // SQLite wants 8-byte alignment, and to be told how large a piece is: that stands before it.
@@ -49,7 +48,7 @@ int64_t SizeOfPiece(void* piece) { return *BlockOf(piece); }
 
 void* Resize(void* piece, int bytes) {
   const int64_t before = piece == nullptr ? 0 : SizeOfPiece(piece);
-  if (bytes >= kLargeBytes && !heap_budget.HasRoom(bytes - before)) return nullptr;
+  if (bytes >= kLargeBytes && !HeapBudget().HasRoom(bytes - before)) return nullptr;
   if (!MayGrow(bytes - before)) return nullptr;
   int64_t* const block = static_cast<int64_t*>(
       std::realloc(piece == nullptr ? nullptr : BlockOf(piece), sizeof(int64_t) + bytes));
@@ -61,15 +60,7 @@ void* Resize(void* piece, int bytes) {
 
 }  // namespace
 
-Budget& HeapBudget() { return heap_budget; }
 Budget& TempBudget() { return temp_budget; }
-
-absl::Status HeapUsedUp() {
-  return absl::ResourceExhaustedError(
-      Text("the SQL of this node may use ", FormatByteSize(heap_budget.limit()),
-           " of memory together (--sql-memory), which is used up: try again later, close sessions "
-           "that have a transaction or temporary tables, or have the limit raised"));
-}
 
 absl::Status TempUsedUp() {
   return absl::ResourceExhaustedError(Text(
