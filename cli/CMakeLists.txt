@@ -27,7 +27,8 @@ sextant_binary(sextant RPC
           command/promote_command.cc command/region_command.cc command/region_list.cc command/region_rejoin.cc command/region_relay.cc command/region_start.cc command/route_command.cc command/route_options.cc command/segment_command.cc command/sql_command.cc
           command/storage_export.cc command/terminal.cc
           command/downgrade_check.cc command/region_reads.cc command/restore_cluster.cc command/rolling_restart.cc
-          command/upgrade_command.cc command/usage_error.cc command/user_command.cc command/volume_command.cc command/volume_file_command.cc
+          command/upgrade_command.cc command/usage_error.cc command/user_command.cc
+          command/session_command.cc command/volume_command.cc command/volume_file_command.cc
           command/volume_repair_command.cc
   DEPS sextant_backup sextant_edge_routes sextant_binlog_log sextant_cli sextant_cluster_client sextant_cluster
        sextant_fault_operations sextant_recovery sextant_region_links sextant_rpc CURL::libcurl yaml-cpp)

@@ -48,6 +48,7 @@ int Main(int argc, char** argv) {
   AddPingCommand(&app, &cli);
   AddSqlCommand(&app, &cli);
   AddUserCommands(&app, &cli);
+  AddSessionCommands(&app, &cli);
   AddRouteCommands(&app, &cli);
   AddCertificateCommand(&app, &cli);
   AddMiscCommands(&app, &cli);

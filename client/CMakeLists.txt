@@ -4,7 +4,7 @@
 sextant_library(sextant_client RPC
                 ALONE moment_text.cc
                 SOURCES access.cc append_pipe.cc channel_stream.cc convert.cc directory.cc errors.cc held_point.cc log_follower.cc network.cc
-                        node_book.cc node_report.cc retry.cc session.cc sql_calls.cc sql_stream.cc volume.cc volume_calls.cc volume_scan.cc
+                        node_book.cc node_report.cc retry.cc session.cc session_admin.cc sql_calls.cc sql_stream.cc volume.cc volume_calls.cc volume_scan.cc
                 DEPS sextant_access sextant_base sextant_channel sextant_connect sextant_node_status sextant_proto sextant_run
                      sextant_sql_wire)
 

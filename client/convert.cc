@@ -15,7 +15,9 @@ v1::SqlRequest ToProto(Request request) {
   sql::Request out{.is_atomic = request.is_atomic,
                    .timeout = request.timeout,
                    .as_of_time = request.as_of_time,
-                   .manages_users = request.manages_users};
+                   .manages_users = request.manages_users,
+                   .ends_sessions_of = std::move(request.ends_sessions_of),
+                   .max_execution_time = request.max_execution_time};
   if (request.as_of_lsn.has_value()) out.as_of_lsn = Lsn(*request.as_of_lsn);
   for (Statement& statement : request.statements) {
     out.statements.push_back({.sql = std::move(statement.sql),

@@ -125,6 +125,11 @@ absl::Status SqlCalls::SendTo(SqlStream& stream) {
   RETURN_IF_ERROR(stream.CheckSize(request_));
   if (!stream.Send(request_)) return stream.end();
   is_sent_ = true;
+  {
+    std::lock_guard lock(mutex_);
+    last_sent_.address = stream.address();
+    last_sent_.request_id = request_.id();
+  }
   const bool holds_state = pinned_ != nullptr || states_[kWriter].has_settings;
   if (place_ == kWriter && holds_state && std::ranges::any_of(undone_, IsQuery)) {
     finder_->NoteReadAt(stream.address());
@@ -167,6 +172,11 @@ bool SqlCalls::NextFromStream(v1::SqlResponse* response) {
   std::lock_guard lock(mutex_);
   waiting_on_ = nullptr;
   return ok;
+}
+
+SqlCalls::Sent SqlCalls::last_sent() {
+  std::lock_guard lock(mutex_);
+  return last_sent_;
 }
 
 void SqlCalls::Cancel() {

@@ -51,6 +51,12 @@ class SqlCalls {
   bool ReceiveNow(absl::Duration patience, v1::SqlResponse* response);
   // Ends the request under way with CANCELLED; from any thread.
   void Cancel();
+  // The request that was sent last, and its node; from any thread. No address: none was sent.
+  struct Sent {
+    std::string address;
+    uint64_t request_id = 0;
+  };
+  Sent last_sent();
   // Between requests: gives up the streams that hold nothing of the session, and the next request
   // asks anew where to go. `asks_no_writes`: it will not be asked what it wrote last.
   void LetGo(bool asks_no_writes);
@@ -116,6 +122,7 @@ class SqlCalls {
 
   std::mutex mutex_;  // of what follows
   SqlStream* waiting_on_ = nullptr;
+  Sent last_sent_;
   std::atomic<bool> is_cancelled_{false};
 };
 

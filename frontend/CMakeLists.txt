@@ -8,9 +8,10 @@ sextant_library(sextant_protocols
                         mysql/conversation.cc dialect/catalog.cc dialect/definitions.cc
                         dialect/expressions.cc dialect/tokens.cc dialect/translate.cc
                         dialect/variables.cc mysql/errors.cc mysql/login.cc mysql/parameters.cc mysql/rows.cc
+                        dialect/session_commands.cc mysql/process_list.cc
                         mysql/statement_runner.cc mysql/statements.cc mysql/wire.cc
                         planetscale/message.cc planetscale/result.cc
-                DEPS sextant_access sextant_sql_text sextant_json SQLite::SQLite3 absl::strings absl::statusor)
+                DEPS sextant_access sextant_sessions sextant_sql_text sextant_json SQLite::SQLite3 absl::strings absl::statusor)
 sextant_test(protocols_test WHOLE
              SOURCES hrana/pipeline_test.cc hrana/request_test.cc hrana/values_test.cc dialect/dialect_test.cc
                      mysql/statements_test.cc planetscale/message_test.cc planetscale/result_test.cc
@@ -21,7 +22,7 @@ sextant_library(sextant_mysql_client SOURCES mysql/mysql_client.cc
 
 # sextant_doors: the servers that speak them.
 sextant_library(sextant_doors
-                SOURCES event_loop.cc tls/door_stream.cc tls/server_tls.cc http/http_connection.cc http/http_server.cc
+                SOURCES event_loop.cc peer_watch.cc tls/door_stream.cc tls/server_tls.cc http/http_connection.cc http/http_server.cc
                         mysql/mysql_connection.cc mysql/mysql_server.cc # Asio is read in one unit
                         http/hrana_call.cc http/hrana_door.cc http/stream_book.cc
                         planetscale/dialogue.cc planetscale/planetscale_door.cc

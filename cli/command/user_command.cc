@@ -8,6 +8,7 @@
 #include "cli/command/context.h"
 #include "cli/command/route_options.h"
 #include "client/session.h"
+#include "client/session_admin.h"
 #include "common/auth/secret.h"
 #include "common/auth/user_book.h"
 #include "common/auth/user_table.h"
@@ -22,6 +23,9 @@ using Json = nlohmann::ordered_json;
 using client::Session;
 using client::Value;
 
+constexpr int kCommitAttempts = 10;
+constexpr absl::Duration kKillUserTimeout = absl::Seconds(10);
+
 struct UserFlags {
   std::string name;
   std::string role;
@@ -30,15 +34,17 @@ struct UserFlags {
   RouteFlags route;
 };
 
-// Each in the transaction that the command is, once it was found that it may be done.
+// Runs statements on the table of users.
 class UserTable {
  public:
   explicit UserTable(Session* session) : session_(*session) {}
 
-  absl::StatusOr<client::Reply> Ask(std::string sql, std::vector<Value> parameters = {}) {
+  absl::StatusOr<client::Reply> Ask(std::string sql, std::vector<Value> parameters = {},
+                                    std::string ends_sessions_of = {}) {
     client::Request request;
     request.statements.push_back({std::move(sql), std::move(parameters)});
     request.manages_users = true;
+    request.ends_sessions_of = std::move(ends_sessions_of);
     return session_.Execute(std::move(request));
   }
 
@@ -84,13 +90,56 @@ absl::Status CheckChange(UserTable& table, const std::string& name, const std::s
       Text(name, " is the last admin, and nobody could manage users then: add another one first"));
 }
 
+// The exit code follows from the error's code, and must say whether something may have changed.
+absl::Status ByOutcome(const absl::Status& status) {
+  if (client::IsOutcomeUnknown(status)) return absl::DeadlineExceededError(status.message());
+  return absl::IsDeadlineExceeded(status) ? absl::UnavailableError(status.message()) : status;
+}
+
+// Runs `change` in a transaction, and again after a failover. The writer ends the sessions of
+// `user`, if one is named, before it takes the write lock, which one of them may hold.
+absl::Status Commit(Session& session, const std::string& user, const Change& change) {
+  UserTable table(&session);
+  for (int attempt = 1;; ++attempt) {
+    absl::Status status = table.Ask("BEGIN IMMEDIATE", {}, user).status();
+    if (status.ok()) status = change(table);
+    if (status.ok()) status = table.Ask("COMMIT").status();
+    if (session.in_transaction()) session.Execute("ROLLBACK").IgnoreError();
+    const bool may_repeat = client::InfoOf(status).is_retriable &&
+                            !client::IsOutcomeUnknown(status) && !absl::IsDeadlineExceeded(status);
+    if (!may_repeat || attempt == kCommitAttempts) return ByOutcome(status);
+  }
+}
+
 absl::Status InTransaction(const GlobalOptions& options, const Change& change) {
   ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, ComputeEndpoints(options));
-  const auto session = client::Client(endpoints).NewSession();
-  return session->Transaction([&change](Session& inside) {
-    UserTable table(&inside);
-    return change(table);
+  return Commit(*client::Client(endpoints).NewSession(), /*user=*/"", change);
+}
+
+// `check` also runs before the transaction, so that a refused change ends nobody's session.
+absl::Status ChangeUser(const GlobalOptions& options, const std::string& name, const Change& check,
+                        const std::string& sql, const std::vector<Value>& parameters) {
+  ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, ComputeEndpoints(options));
+  client::Client cluster(endpoints);
+  const auto session = cluster.NewSession();
+  UserTable before(session.get());
+  absl::Status checked = check(before);
+  if (absl::IsResourceExhausted(checked)) {  // all sessions are taken, perhaps by this user
+    ASSIGN_OR_RETURN(const std::string writer, cluster.FindWriter(kKillUserTimeout));
+    v1::KillSessionRequest request;
+    request.set_user(name);
+    const auto killed = client::KillSession(writer, request, kKillUserTimeout);
+    if (killed.ok() && killed->sessions() > 0) checked = check(before);
+  }
+  RETURN_IF_ERROR(ByOutcome(checked));
+  return Commit(*session, name, [&](UserTable& table) {
+    RETURN_IF_ERROR(check(table));
+    return table.Ask(sql, parameters).status();
   });
+}
+
+std::string WithArticle(const std::string& role) {
+  return Text(role == "admin" ? "an " : "a ", role);
 }
 
 // The password goes to standard output, alone, so that it can be sent on into a file.
@@ -120,7 +169,7 @@ absl::Status Add(UserTable& table, const std::string& name, const std::string& r
   ASSIGN_OR_RETURN(const auto users, table.List());
   for (const auto& [other, its_role] : users) {
     if (other != name) continue;
-    return absl::AlreadyExistsError(Text("there is a user ", name, ", a ", its_role,
+    return absl::AlreadyExistsError(Text("there is a user ", name, ", ", WithArticle(its_role),
                                          ": `sextant user renew ", name,
                                          "` gives a new password, `user role` another role"));
   }
@@ -154,7 +203,7 @@ int RunAdd(const GlobalOptions& options, const UserFlags& flags) {
   const std::string secret = auth::NewSecret();
   const absl::Status status = InTransaction(
       options, [&](UserTable& table) { return Add(table, flags.name, flags.role, secret); });
-  return Done(options, status, flags.name, Text("is a ", flags.role), secret);
+  return Done(options, status, flags.name, Text("is ", WithArticle(flags.role)), secret);
 }
 
 // The user and then the route. What is there of them stays, so that a second try makes the rest.
@@ -175,8 +224,8 @@ int RunAddGlobal(const GlobalOptions& options, const UserFlags& flags) {
   route.name = flags.name;
   const absl::Status routed = PutRoute(route);
   const std::string reads = routed.ok() ? Text(" and ", DescribeRoute(route)) : "";
-  const int code =
-      Done(options, absl::OkStatus(), flags.name, Text("is a ", flags.role, reads), secret);
+  const int code = Done(options, absl::OkStatus(), flags.name,
+                        Text("is ", WithArticle(flags.role), reads), secret);
   if (routed.ok()) return code;
   return Fail({routed.code(), Text("the route of ", flags.name, " was not written: ",
                                    routed.message(), "; the same command again does it")});
@@ -184,29 +233,25 @@ int RunAddGlobal(const GlobalOptions& options, const UserFlags& flags) {
 
 int RunRenew(const GlobalOptions& options, const UserFlags& flags) {
   const std::string secret = auth::NewSecret();
-  const absl::Status status = InTransaction(options, [&](UserTable& table) -> absl::Status {
-    RETURN_IF_ERROR(CheckChange(table, flags.name, "admin"));
-    std::vector<Value> row = HashesOf(secret);
-    row.emplace_back(flags.name);
-    return table
-        .Ask("UPDATE main._sextant_user SET sha256 = ?1, sha1 = ?2 WHERE name = ?3", std::move(row))
-        .status();
-  });
+  std::vector<Value> row = HashesOf(secret);
+  row.emplace_back(flags.name);
+  const absl::Status status = ChangeUser(
+      options, flags.name,
+      [&](UserTable& table) { return CheckChange(table, flags.name, "admin"); },
+      "UPDATE main._sextant_user SET sha256 = ?1, sha1 = ?2 WHERE name = ?3", row);
   return Done(options, status, flags.name, "has a new password", secret);
 }
 
 int RunRole(const GlobalOptions& options, const UserFlags& flags) {
-  const absl::Status status = InTransaction(options, [&](UserTable& table) -> absl::Status {
-    RETURN_IF_ERROR(CheckChange(table, flags.name, flags.role));
-    return table
-        .Ask("UPDATE main._sextant_user SET role = ?1 WHERE name = ?2", {flags.role, flags.name})
-        .status();
-  });
-  return Done(options, status, flags.name, Text("is a ", flags.role));
+  const absl::Status status = ChangeUser(
+      options, flags.name,
+      [&](UserTable& table) { return CheckChange(table, flags.name, flags.role); },
+      "UPDATE main._sextant_user SET role = ?1 WHERE name = ?2", {flags.role, flags.name});
+  return Done(options, status, flags.name, Text("is ", WithArticle(flags.role)));
 }
 
 int RunRemove(const GlobalOptions& options, const UserFlags& flags) {
-  const absl::Status status = InTransaction(options, [&](UserTable& table) -> absl::Status {
+  const auto check = [&](UserTable& table) -> absl::Status {
     RETURN_IF_ERROR(CheckChange(table, flags.name, ""));
     ASSIGN_OR_RETURN(const auto users, table.List());
     if (users.size() == 1 && !flags.opens && !HasCertificate()) {
@@ -215,25 +260,24 @@ int RunRemove(const GlobalOptions& options, const UserFlags& flags) {
                " is the last user, and without users everybody may do everything: say "
                "--open-to-all if that is meant"));
     }
-    return table.Ask("DELETE FROM main._sextant_user WHERE name = ?1", {flags.name}).status();
-  });
+    return absl::OkStatus();
+  };
+  const absl::Status status = ChangeUser(
+      options, flags.name, check, "DELETE FROM main._sextant_user WHERE name = ?1", {flags.name});
   return Done(options, status, flags.name, "is removed");
 }
 
 int RunList(const GlobalOptions& options, const UserFlags&) {
+  const auto endpoints = ComputeEndpoints(options);
+  if (!endpoints.ok()) return Fail(endpoints.status());
+  const auto users = UserTable(client::Client(*endpoints).NewSession().get()).List();
+  if (!users.ok()) return Fail(ByOutcome(users.status()));
   Json json = Json::array();
   std::string lines;
-  const absl::Status status = InTransaction(options, [&](UserTable& table) -> absl::Status {
-    ASSIGN_OR_RETURN(const auto users, table.List());
-    json.clear();
-    lines.clear();
-    for (const auto& [name, role] : users) {
-      json.push_back({{"user", name}, {"role", role}});
-      lines += Text(name, std::string(name.size() < 20 ? 20 - name.size() : 1, ' '), role, "\n");
-    }
-    return absl::OkStatus();
-  });
-  if (!status.ok()) return Fail(status);
+  for (const auto& [name, role] : *users) {
+    json.push_back({{"user", name}, {"role", role}});
+    lines += Text(name, std::string(name.size() < 20 ? 20 - name.size() : 1, ' '), role, "\n");
+  }
   if (options.json()) {
     PrintJson(Json({{"users", json}}));
   } else if (lines.empty()) {

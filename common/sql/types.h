@@ -28,6 +28,13 @@ struct Statement {
   StatementKind kind;              // of its first statement; set by the compute node's session
 };
 
+// The client of a session. An edge sends it with each request (ProxiedClient in sql.proto).
+struct ClientIdentity {
+  uint32_t session_id = 0;
+  std::string user, address, protocol;
+  uint64_t key = 0;  // when it changes, the node forgets the previous client
+};
+
 struct Request {
   uint64_t id = 0;  // echoed
   std::vector<Statement> statements;
@@ -46,7 +53,11 @@ struct Request {
   // Its client was in a transaction that went with another session.
   bool has_lost_transaction = false;
   auth::Role role = auth::Role::kAdmin;  // of the user who asks
-  bool manages_users = false;  // it works on the table of users (common/auth/user_table.h)
+  bool manages_users = false;    // it works on the table of users (common/auth/user_table.h)
+  std::string ends_sessions_of;  // with manages_users: the user who is removed or changed
+  // For each statement. Zero: no limit. Unset: the limit of the session, or else of the node.
+  std::optional<absl::Duration> max_execution_time;
+  std::optional<ClientIdentity> on_behalf_of;
 };
 
 struct Column {
@@ -80,8 +91,10 @@ struct Error {
   Outcome outcome = Outcome::kNotCommitted;
   bool is_retriable = false;  // the same request may succeed later, unchanged
   size_t statement_index = 0;
-  bool is_nothing_done = false;       // nor by the statements before, for this node only reads
-  std::optional<NodeAddress> writer;  // who writes then
+  bool is_nothing_done = false;        // nor by the statements before, for this node only reads
+  std::optional<NodeAddress> writer;   // who writes then
+  bool ends_session = false;           // the session was killed, or its user was revoked
+  bool is_write_lock_timeout = false;  // ClientSession adds the holder to the message; not sent
 };
 // An error that is not SQLite's; nothing was committed.
 inline Error ErrorFromStatus(const absl::Status& status, bool is_retriable) {
@@ -102,6 +115,7 @@ struct Response {
       false;  // in_transaction, but nothing of it is left: Session::why_rolled_back
   size_t statements_done = 0;  // and durable, as far as they committed
   bool has_state = false;      // of the session: settings, temporary tables, attached databases
+  uint32_t session_id = 0;
 };
 
 // Where the answers of a request go.

@@ -1,6 +1,8 @@
 // See wire.h.
 #include "common/sql/wire.h"
 
+#include <algorithm>
+#include <cstdint>
 #include <utility>
 
 #include "common/base/utf8.h"
@@ -89,6 +91,7 @@ void ToProto(Error error, v1::SqlError* out) {
   out->set_is_retriable(error.is_retriable);
   out->set_statement_index(static_cast<uint32_t>(error.statement_index));
   out->set_is_nothing_done(error.is_nothing_done);
+  out->set_ends_session(error.ends_session);
   if (!error.writer.has_value()) return;
   out->set_writer_node(std::move(error.writer->node));
   out->set_writer_address(std::move(error.writer->address));
@@ -127,6 +130,12 @@ Outcome OutcomeOf(const v1::SqlError& error) {
                                                            : Outcome::kUnknown;
 }
 
+// Rounds up, because 0 means that there is no limit.
+uint32_t TimeLimitMs(absl::Duration limit) {
+  const int64_t ms = absl::ToInt64Milliseconds(absl::Ceil(limit, absl::Milliseconds(1)));
+  return static_cast<uint32_t>(std::clamp<int64_t>(ms, 0, UINT32_MAX));
+}
+
 Error FromProto(v1::SqlError* in) {
   Error error{.code = static_cast<absl::StatusCode>(in->code()),
               .sqlite_code = in->sqlite_code(),
@@ -134,7 +143,8 @@ Error FromProto(v1::SqlError* in) {
               .outcome = OutcomeOf(*in),
               .is_retriable = in->is_retriable(),
               .statement_index = in->statement_index(),
-              .is_nothing_done = in->is_nothing_done()};
+              .is_nothing_done = in->is_nothing_done(),
+              .ends_session = in->ends_session()};
   if (!in->writer_address().empty()) {
     error.writer = NodeAddress{in->writer_node(), in->writer_address()};
   }
@@ -169,6 +179,18 @@ v1::SqlRequest ToProto(Request request) {
   }
   out.set_has_lost_transaction(request.has_lost_transaction);
   out.set_manages_users(request.manages_users);
+  out.set_ends_sessions_of(std::move(request.ends_sessions_of));
+  if (request.max_execution_time.has_value()) {
+    out.set_max_execution_ms(TimeLimitMs(*request.max_execution_time));
+  }
+  if (request.on_behalf_of.has_value()) {
+    v1::ProxiedClient* const client = out.mutable_on_behalf_of();
+    client->set_session_id(request.on_behalf_of->session_id);
+    client->set_user(std::move(request.on_behalf_of->user));
+    client->set_address(std::move(request.on_behalf_of->address));
+    client->set_protocol(std::move(request.on_behalf_of->protocol));
+    client->set_key(request.on_behalf_of->key);
+  }
   if (request.role != auth::Role::kAdmin) out.set_role(auth::RoleName(request.role));
   return out;
 }
@@ -184,6 +206,15 @@ Request FromProto(v1::SqlRequest* in) {
   if (in->as_of_time_us() != 0) request.as_of_time = absl::FromUnixMicros(in->as_of_time_us());
   request.has_lost_transaction = in->has_lost_transaction();
   request.manages_users = in->manages_users();
+  request.ends_sessions_of = in->ends_sessions_of();
+  if (in->has_max_execution_ms()) {
+    request.max_execution_time = absl::Milliseconds(in->max_execution_ms());
+  }
+  if (in->has_on_behalf_of()) {
+    const v1::ProxiedClient& client = in->on_behalf_of();
+    request.on_behalf_of = {client.session_id(), client.user(), client.address(), client.protocol(),
+                            client.key()};
+  }
   // A role that is not known here may do the least.
   if (!in->role().empty()) request.role = auth::RoleNamed(in->role()).value_or(auth::Role::kReader);
   request.statements.reserve(in->statements_size());
@@ -216,6 +247,7 @@ void ToProto(Response response, v1::SqlResponse* out) {
   out->set_is_rolled_back(response.is_rolled_back);
   out->set_statements_done(static_cast<uint32_t>(response.statements_done));
   out->set_has_state(response.has_state);
+  out->set_session_id(response.session_id);
 }
 
 Response FromProto(v1::SqlResponse* in) {
@@ -226,7 +258,8 @@ Response FromProto(v1::SqlResponse* in) {
                     .snapshot = Lsn(in->snapshot_lsn()),
                     .is_rolled_back = in->is_rolled_back(),
                     .statements_done = in->statements_done(),
-                    .has_state = in->has_state()};
+                    .has_state = in->has_state(),
+                    .session_id = in->session_id()};
   response.results.reserve(in->results_size());
   for (v1::StatementResult& result : *in->mutable_results()) {
     response.results.push_back(FromProto(&result));

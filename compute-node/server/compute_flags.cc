@@ -231,6 +231,10 @@ void AddComputeFlags(CLI::App* app, ComputeFlags* flags) {
       ->check(CLI::Range(0, 1024));
   app->add_option("--sql-max-sessions", flags->sql_max_sessions, "Maximum number of SQL sessions.")
       ->check(CLI::Range(1, 100'000));
+  app->add_option("--sql-max-execution-ms", flags->sql_max_execution_ms,
+                  "Stops a statement that runs for longer, unless its session sets another "
+                  "max_execution_time. 0: no limit.")
+      ->check(rpc::kNotNegative);
   app->add_option(
          "--max-idle-write-ms", flags->max_idle_write_ms,
          "Idle time after which a write transaction is rolled back, because it keeps others from "

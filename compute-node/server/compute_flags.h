@@ -69,6 +69,7 @@ struct ComputeFlags {
   uint64_t max_peer_queue_bytes = 64ull << 20;
   int sql_threads = 0;
   size_t sql_max_sessions = 1024;
+  uint32_t sql_max_execution_ms = 0;
   int max_idle_write_ms = 30'000;
   int max_idle_read_ms = 300'000;
   uint64_t sql_memory_bytes = std::min<uint64_t>(4ull << 30, rpc::UpToMemory().most / 2);

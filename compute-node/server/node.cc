@@ -71,8 +71,9 @@ absl::Status Node::Start() {
   if (!flags_.mysql_listen.empty()) {
     frontend::MysqlOptions options{.authenticator = &users_.authenticator()};
     if (door_tls_ != nullptr) options.tls = [tls = door_tls_.get()] { return tls->context(); };
-    ASSIGN_OR_RETURN(mysql_, frontend::MysqlServer::Start(flags_.mysql_listen, &door_sessions_,
-                                                          std::move(options)));
+    ASSIGN_OR_RETURN(mysql_,
+                     frontend::MysqlServer::Start(flags_.mysql_listen, &sql_service_.sessions(),
+                                                  std::move(options)));
   }
   const std::string http = http_ != nullptr ? http_->address() : "";
   const std::string mysql = mysql_ != nullptr ? mysql_->address() : "";
@@ -280,7 +281,6 @@ void Node::SetReady(bool is_ready) {
 void Node::UsersChanged() {
   sql_service_.EndRevoked();
   volume_service_.EndRevoked();
-  if (mysql_ != nullptr) mysql_->EndRevoked();
   if (const std::string exposure = Exposure(); !exposure.empty()) {
     spdlog::warn("{}{}", exposure, rpc::Fields("listen", server_->address()));
   }

@@ -22,7 +22,6 @@
 #include "compute-node/server/region_distances.h"
 #include "compute-node/server/role.h"
 #include "compute-node/server/volume_repair.h"
-#include "compute-node/service/door_sessions.h"
 #include "compute-node/service/sql_channel.h"
 #include "frontend/http/hrana_door.h"
 #include "frontend/mysql/mysql_server.h"
@@ -105,9 +104,10 @@ class Node final : public NodeControl, private RoleHost {
   const RoleContext context_;
   std::unique_ptr<SqlChannel> sql_channel_;  // null: gRPC alone
   std::unique_ptr<rpc::Server> server_;
-  DoorSessions door_sessions_{&sql_service_};
-  frontend::HranaDoor hrana_{&door_sessions_, std::chrono::minutes(1), &users_.authenticator()};
-  frontend::PlanetscaleDoor planetscale_{&door_sessions_, &hrana_, &users_.authenticator()};
+  frontend::HranaDoor hrana_{&sql_service_.sessions(), std::chrono::minutes(1),
+                             &users_.authenticator()};
+  frontend::PlanetscaleDoor planetscale_{&sql_service_.sessions(), &hrana_,
+                                         &users_.authenticator()};
   RegionDistances distances_{flags_.other_regions};
   ClusterLook look_{flags_, this};
   VolumeRepair repair_{flags_, this,

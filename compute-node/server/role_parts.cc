@@ -29,6 +29,7 @@ sql::SqlOptions MakeSqlOptions(const ComputeFlags& flags, Activity* activity) {
   options.watch = &activity->statements();
   options.threads = flags.sql_threads;
   options.max_sessions = flags.sql_max_sessions;
+  options.max_execution_time = absl::Milliseconds(flags.sql_max_execution_ms);
   options.default_timeout = absl::Milliseconds(flags.commit_timeout_ms);
   options.idle_write_limit = absl::Milliseconds(flags.max_idle_write_ms);
   options.idle_read_limit = absl::Milliseconds(flags.max_idle_read_ms);

@@ -1,7 +1,6 @@
 // See session_call.h.
 #include "compute-node/service/session_call.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "common/sql/wire.h"
@@ -19,17 +18,7 @@ class SessionCall::Sink : public sql::ResponseSink {
  public:
   explicit Sink(SessionCall* call) : call_(call) {}
   void Send(sql::Response response, std::function<void(bool)> sent) override {
-    const bool is_over = response.is_last && !response.in_transaction;
-    DatabaseUsers* const users = call_->origin_.users;
-    if (users == nullptr || !is_over || !call_->has_managed_users_) {
-      return call_->Answer(std::move(response), std::move(sent));
-    }
-    // What was changed counts from the answer on.
-    call_->has_managed_users_ = false;
-    auto shared = std::make_shared<sql::Response>(std::move(response));
-    users->WhenCurrent([call = call_, shared, sent = std::move(sent)]() mutable {
-      call->Answer(std::move(*shared), std::move(sent));
-    });
+    call_->Answer(std::move(response), std::move(sent));
   }
   bool is_one_shot() const override { return false; }
   void Abort() override {
@@ -47,30 +36,20 @@ class SessionCall::Sink : public sql::ResponseSink {
 };
 
 SessionCall::SessionCall(SessionOrigin origin)
-    : origin_(std::move(origin)), role_(origin_.login.role), sink_(std::make_shared<Sink>(this)) {}
+    : use_(std::move(origin.use)),
+      session_(std::move(origin.session)),
+      sink_(std::make_shared<Sink>(this)) {}
 
 void SessionCall::Leave() {
-  origin_.sessions->Remove(this);
+  session_->SetEvents({});
   sink_->Leave();
-  if (session_ != nullptr) session_->Close();
+  session_->Release();
 }
 
 void SessionCall::Open() {
-  origin_.sessions->Add(this, std::move(origin_.login));
-  pool().Post([this] { OpenHere(); });
-}
-
-void SessionCall::OpenHere() {
-  absl::StatusOr<std::shared_ptr<sql::Session>> session = origin_.use->OpenSession(origin_.client);
-  bool is_cancelled = false;
-  {
-    std::lock_guard lock(mutex_);
-    is_finished_ = !session.ok();
-    if (session.ok()) session_ = *session;
-    is_cancelled = is_cancelled_;
-  }
-  if (!session.ok()) return Finish(session.status());
-  if (is_cancelled) session_->Cancel();
+  session_->SetEvents({.ended = [this] { RunNext(); }, .disconnect = [this] { Cancel(); }});
+  // The call stays busy if it is refused, so nothing finishes it again.
+  if (const absl::Status connected = session_->Connect(); !connected.ok()) return Finish(connected);
   Opened();
   RunNext(/*is_turn_over=*/true);  // ends it, if that is wanted already
 }
@@ -81,7 +60,11 @@ void SessionCall::OnMessage(bool is_there) {
   if (is_large) {
     bool is_whole = false;
     if (const absl::Status joined = incoming_pieces_.Add(&incoming_, &is_whole); !joined.ok()) {
-      return End(joined);
+      {
+        std::lock_guard lock(mutex_);
+        bad_message_ = joined;
+      }
+      return RunNext();
     }
     if (!is_whole) return ReadNext();
   }
@@ -89,7 +72,6 @@ void SessionCall::OnMessage(bool is_there) {
     std::lock_guard lock(mutex_);
     if (is_there) {
       queue_.push_back(sql::FromProto(&incoming_));
-      queue_.back().role = std::min(role_, queue_.back().role);
       is_paused = is_read_paused_ = queue_.size() >= kMaxQueuedRequests || is_large;
     } else {
       has_read_all_ = true;
@@ -108,23 +90,7 @@ void SessionCall::OnWritten(bool is_well) {
 void SessionCall::OnGone() {
   std::lock_guard lock(mutex_);
   is_cancelled_ = true;
-  if (session_ != nullptr) session_->Cancel();
-}
-
-void SessionCall::End(const absl::Status& why) {
-  {
-    std::lock_guard lock(mutex_);
-    why_ending_ = why;
-  }
-  RunNext();
-}
-
-void SessionCall::Revoke(const absl::Status& why) {
-  {
-    std::lock_guard lock(mutex_);
-    if (session_ != nullptr) session_->Cancel();
-  }
-  End(why);
+  session_->Cancel();
 }
 
 void SessionCall::Answer(sql::Response response, std::function<void(bool)> sent) {
@@ -152,7 +118,7 @@ void SessionCall::RunNext(bool is_turn_over) {
     std::lock_guard lock(mutex_);
     if (is_turn_over) is_busy_ = false;
     if (is_busy_ || is_finished_) return;
-    why = why_ending_;
+    why = bad_message_.ok() ? session_->why_ended() : bad_message_;
     if (is_cancelled_ || !why.ok()) queue_.clear();
     if (queue_.empty() && !has_read_all_ && !is_cancelled_ && why.ok()) return;
     if (queue_.empty()) {
@@ -166,7 +132,6 @@ void SessionCall::RunNext(bool is_turn_over) {
   }
   if (is_end) return Finish(why);  // every request that was begun is answered
   if (must_read) ReadNext();
-  has_managed_users_ |= request.manages_users;
   session_->Execute(std::move(request), sink_, [this] { RunNext(/*is_turn_over=*/true); });
 }
 

@@ -11,33 +11,29 @@
 #include <memory>
 #include <mutex>
 #include <optional>
-#include <string>
 
-#include "common/auth/open_calls.h"
 #include "common/rpc/pieces.h"
+#include "common/sql/client_session.h"
 #include "compute-node/service/attachment.h"
-#include "compute-node/service/database_users.h"
 #include "compute-node/sql/executor.h"
 #include "sextant/v1/sql.pb.h"
 
 namespace sextant::server {
 
-// Where a session is to be opened, and whose it is.
+// A session that was admitted. The executor stays attached until its call is over.
 struct SessionOrigin {
-  std::string client;  // HOST:PORT
-  auth::Login login;
   Attachment<sql::SqlExecutor>::Use use;
-  OpenCalls* sessions;
-  DatabaseUsers* users;  // null: everybody may do everything
+  std::shared_ptr<sql::ClientSession> session;
 };
 
-class SessionCall : protected OpenCall {
+class SessionCall {
  protected:
   explicit SessionCall(SessionOrigin origin);
+  virtual ~SessionCall() = default;
   // Gives up what there is; before whoever derives from this is destroyed.
   void Leave();
 
-  // Opens the session on the pool, for a cold cache makes that read pages.
+  // Takes a place among the sessions, and then calls Opened; or Finish, if there is none.
   void Open();
   // A message has come into incoming(); false: none will.
   void OnMessage(bool is_there);
@@ -45,7 +41,7 @@ class SessionCall : protected OpenCall {
   // The client is gone, and wants no answers.
   void OnGone();
   v1::SqlRequest& incoming() { return incoming_; }
-  sql::WorkerPool& pool() { return origin_.use->pool(); }
+  sql::WorkerPool& pool() { return use_->pool(); }
 
   // --- the wire
   // The session is there: says so, and takes the first message into incoming().
@@ -56,23 +52,19 @@ class SessionCall : protected OpenCall {
   virtual void Write(const v1::SqlResponse& message) = 0;
   // An error: why the session ends; then no request is begun that was not answered.
   virtual void Finish(const absl::Status& why) = 0;
-  // Breaks off, which leads to OnGone. Also from OpenCall.
-  void Cancel() override = 0;
+  // Breaks off, which leads to OnGone.
+  virtual void Cancel() = 0;
 
  private:
   class Sink;
 
-  void OpenHere();
-  void End(const absl::Status& why) override;
-  void Revoke(const absl::Status& why) override;
   void Answer(sql::Response response, std::function<void(bool)> sent);
   void WritePiece();
   void RunNext(bool is_turn_over = false);
 
-  SessionOrigin origin_;
-  const auth::Role role_;
+  const Attachment<sql::SqlExecutor>::Use use_;
+  const std::shared_ptr<sql::ClientSession> session_;
   const std::shared_ptr<Sink> sink_;
-  bool has_managed_users_ = false;  // in the transaction under way
   v1::SqlRequest incoming_;
   rpc::PieceJoiner<v1::SqlRequest> incoming_pieces_;
   v1::SqlResponse outgoing_;
@@ -80,14 +72,13 @@ class SessionCall : protected OpenCall {
   std::function<void(bool)> sent_;
 
   std::mutex mutex_;  // of what follows
-  std::shared_ptr<sql::Session> session_;
   std::deque<sql::Request> queue_;
   bool is_busy_ = true;  // a request, or at first the opening, is under way
   bool is_read_paused_ = false;
   bool has_read_all_ = false;
   bool is_cancelled_ = false;
   bool is_finished_ = false;
-  absl::Status why_ending_;  // not OK: no request is begun any more
+  absl::Status bad_message_;  // not OK: the client sent one, and no request is begun any more
 };
 
 }  // namespace sextant::server

@@ -77,7 +77,7 @@ class FrameSession final : public std::enable_shared_from_this<FrameSession>, pr
   }
   void Finish(const absl::Status& why) override {
     EndWith(why, connection_.get());
-    // Not destroyed here: whoever ends all sessions holds the lock that this one needs to leave.
+    // Not destroyed here: the session's event may be running, and Leave waits for that.
     pool().Post([self = std::move(self_)] {});
   }
   void Cancel() override { connection_->End(absl::CancelledError("the session was cut")); }

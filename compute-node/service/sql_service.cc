@@ -1,11 +1,11 @@
 // See sql_service.h.
 #include "compute-node/service/sql_service.h"
 
-#include <algorithm>
 #include <memory>
 #include <utility>
 
 #include "common/base/status.h"
+#include "common/base/utf8.h"
 #include "common/rpc/nothing_done.h"
 #include "common/rpc/status.h"
 #include "common/sql/wire.h"
@@ -58,64 +58,59 @@ class GrpcSession final : public SqlReactor, private SessionCall {
   grpc::CallbackServerContext& context_;
 };
 
+// Its session ends with its one request. It deletes itself in OnDone, which comes after Finish.
 class BatchReactor final : public grpc::ServerUnaryReactor {
  public:
-  BatchReactor(ExecutorUse use, std::string client, sql::Request request, v1::SqlResponse* response)
-      : use_(std::move(use)),
-        client_(std::move(client)),
-        request_(std::move(request)),
-        response_(response) {}
+  explicit BatchReactor(SessionOrigin origin) : origin_(std::move(origin)) {}
 
-  // On the pool, for a connection may have to be opened.
-  void Start() {
-    const auto limit = use_->StartClock(&request_);
-    use_->pool().Post([this] { Run(); }, limit);
+  void Start(sql::Request request, v1::SqlResponse* response) {
+    origin_.session->Execute(std::move(request), std::make_shared<Sink>(response), [this] {
+      origin_.session->Release();
+      Finish(grpc::Status::OK);
+    });
   }
-
-  void OnCancel() override {
-    std::function<void()> cancel;
-    {
-      std::lock_guard lock(mutex_);
-      is_cancelled_ = true;
-      cancel = cancel_;
-    }
-    if (cancel) cancel();
-  }
+  void OnCancel() override { origin_.session->Cancel(); }
   void OnDone() override { delete this; }
 
  private:
-  void Run() {
-    std::function<void()> cancel = use_->Batch(
-        std::move(request_),
-        [this](sql::Response response) {
-          sql::ToProto(std::move(response), response_);
-          Release();
-        },
-        client_);
-    bool is_cancelled = false;
-    {
-      std::lock_guard lock(mutex_);
-      cancel_ = cancel;
-      is_cancelled = is_cancelled_;
+  class Sink final : public sql::ResponseSink {
+   public:
+    explicit Sink(v1::SqlResponse* message) : message_(message) {}
+    void Send(sql::Response response, std::function<void(bool)> sent) override {
+      sql::ToProto(std::move(response), message_);
+      sent(true);
     }
-    if (is_cancelled) cancel();
-    Release();
-  }
+    bool is_one_shot() const override { return true; }
+    void Abort() override {}
 
-  // Both Run and the batch have to be done with this object before it may go.
-  void Release() {
-    if (users_.fetch_sub(1) == 1) Finish(grpc::Status::OK);
-  }
+   private:
+    v1::SqlResponse* const message_;
+  };
 
-  const ExecutorUse use_;
-  const std::string client_;
-  sql::Request request_;
-  v1::SqlResponse* const response_;
-  std::atomic<int> users_{2};
-  std::mutex mutex_;
-  bool is_cancelled_ = false;
-  std::function<void()> cancel_;
+  const SessionOrigin origin_;
 };
+
+grpc::ServerUnaryReactor* FinishCall(grpc::CallbackServerContext* context,
+                                     const absl::Status& status) {
+  grpc::ServerUnaryReactor* const reactor = context->DefaultReactor();
+  reactor->Finish(rpc::ToGrpc(status));
+  return reactor;
+}
+
+void AddSession(const sql::SessionInfo& info, v1::ListSessionsResponse* list) {
+  v1::SessionInfo* const out = list->add_sessions();
+  out->set_id(info.client.session_id);
+  out->set_user(info.client.user);
+  out->set_address(info.client.address);
+  out->set_protocol(info.client.protocol);
+  out->set_state(info.StateName());
+  out->set_seconds(absl::ToDoubleSeconds(info.time));
+  // One string that is not UTF-8 would make the whole list unreadable.
+  if (IsUtf8(info.statement)) out->set_statement(info.statement);
+  if (info.write_lock_time)
+    out->set_write_lock_seconds(absl::ToDoubleSeconds(*info.write_lock_time));
+  out->set_edge(info.edge);
+}
 
 }  // namespace
 
@@ -128,7 +123,6 @@ SqlService::SqlService(DatabaseUsers* users)
 }
 
 void SqlService::Attach(sql::SqlExecutor* executor) {
-  sessions_.Reset();
   if (users_ == nullptr) return executor_.Attach(executor);
   users_->Attach(executor, [this, executor] { executor_.Attach(executor); });
 }
@@ -136,33 +130,39 @@ void SqlService::Attach(sql::SqlExecutor* executor) {
 void SqlService::Detach(const absl::Status& why) {
   if (users_ != nullptr) users_->Detach(why);
   executor_.Detach(why);
-  sessions_.EndAll(why);
+  sessions_.EndBackends(why);
 }
 
 void SqlService::AwaitUnused(absl::Duration patience) {
   if (users_ != nullptr) users_->AwaitUnused();
   if (executor_.AwaitUnused(patience)) return;
-  sessions_.CancelAll();
+  sessions_.DisconnectAll();
   executor_.AwaitUnused();
 }
 
 absl::StatusOr<SessionOrigin> SqlService::AdmitSession(std::string client, const Proof& proof) {
   ASSIGN_OR_RETURN(ExecutorUse use, executor_.Take());
   ASSIGN_OR_RETURN(auth::Login login, Admit(authenticator(), proof, auth::Deed::kReadRows));
-  return SessionOrigin{std::move(client), std::move(login), std::move(use), &sessions_, users_};
+  return SessionOrigin{std::move(use), sessions_.Open({.address = std::move(client),
+                                                       .protocol = sql::Protocol::kChannel,
+                                                       .login = std::move(login)})};
+}
+
+absl::StatusOr<SessionOrigin> SqlService::AdmitCall(const grpc::CallbackServerContext& context) {
+  ASSIGN_OR_RETURN(ExecutorUse use, executor_.Take());
+  ASSIGN_OR_RETURN(auth::Login login, Admit(authenticator(), context, auth::Deed::kReadRows));
+  return SessionOrigin{std::move(use),
+                       sessions_.Open({.address = ClientOf(context), .login = std::move(login)})};
 }
 
 grpc::ServerBidiReactor<v1::SqlRequest, v1::SqlResponse>* SqlService::Session(
     grpc::CallbackServerContext* context) {
-  absl::StatusOr<ExecutorUse> use = executor_.Take();
-  if (!use.ok()) return new RefusedCall<SqlReactor>(use.status());
-  absl::StatusOr<auth::Login> login = Admit(authenticator(), *context, auth::Deed::kReadRows);
-  if (!login.ok()) {
+  absl::StatusOr<SessionOrigin> origin = AdmitCall(*context);
+  if (!origin.ok()) {
     rpc::SayNothingWasDone(context);
-    return new RefusedCall<SqlReactor>(login.status());
+    return new RefusedCall<SqlReactor>(origin.status());
   }
-  auto* const session = new GrpcSession(
-      context, {ClientOf(*context), *std::move(login), *std::move(use), &sessions_, users_});
+  auto* const session = new GrpcSession(context, *std::move(origin));
   session->Start();
   return session;
 }
@@ -170,23 +170,41 @@ grpc::ServerBidiReactor<v1::SqlRequest, v1::SqlResponse>* SqlService::Session(
 grpc::ServerUnaryReactor* SqlService::Batch(grpc::CallbackServerContext* context,
                                             const v1::SqlRequest* request,
                                             v1::SqlResponse* response) {
-  absl::StatusOr<ExecutorUse> use = executor_.Take();
-  const absl::StatusOr<auth::Login> login =
-      use.ok() ? Admit(authenticator(), *context, auth::Deed::kReadRows) : use.status();
-  if (!login.ok()) {
+  absl::StatusOr<SessionOrigin> origin = AdmitCall(*context);
+  if (!origin.ok()) {
     rpc::SayNothingWasDone(context);
-    auto* const refused = context->DefaultReactor();
-    refused->Finish(rpc::ToGrpc(login.status()));
-    return refused;
+    return FinishCall(context, origin.status());
   }
   v1::SqlRequest ours = *request;  // gRPC's is const, so its texts are copied, not moved
   ours.set_takes_pieces(false);    // there is one message to answer with
-  sql::Request asked = sql::FromProto(&ours);
-  asked.role = std::min(login->role, asked.role);
-  auto* const reactor =
-      new BatchReactor(*std::move(use), ClientOf(*context), std::move(asked), response);
-  reactor->Start();
+  auto* const reactor = new BatchReactor(*std::move(origin));
+  reactor->Start(sql::FromProto(&ours), response);
   return reactor;
+}
+
+grpc::ServerUnaryReactor* SqlService::ListSessions(grpc::CallbackServerContext* context,
+                                                   const v1::ListSessionsRequest*,
+                                                   v1::ListSessionsResponse* response) {
+  const auto login = Admit(authenticator(), *context, auth::Deed::kReadRows);
+  if (!login.ok()) return FinishCall(context, login.status());
+  for (const sql::SessionInfo& info : sessions_.List(*login)) AddSession(info, response);
+  return FinishCall(context, absl::OkStatus());
+}
+
+grpc::ServerUnaryReactor* SqlService::KillSession(grpc::CallbackServerContext* context,
+                                                  const v1::KillSessionRequest* request,
+                                                  v1::KillSessionResponse* response) {
+  const auto login = Admit(authenticator(), *context, auth::Deed::kReadRows);
+  if (!login.ok()) return FinishCall(context, login.status());
+  const absl::StatusOr<size_t> killed =
+      sessions_.Kill({.id = request->id(),
+                      .user = request->user(),
+                      .is_only_statement = request->only_statement(),
+                      .key = request->key(),
+                      .request_id = request->request_id()},
+                     *login);
+  response->set_sessions(killed.value_or(0));
+  return FinishCall(context, killed.status());
 }
 
 }  // namespace sextant::server

@@ -5,10 +5,10 @@
 // refused. Callback API: no thread belongs to a client.
 #pragma once
 
-#include "common/auth/open_calls.h"
 #include "compute-node/service/admission.h"
 #include "compute-node/service/attachment.h"
 #include "compute-node/service/database_users.h"
+#include "compute-node/service/node_sessions.h"
 #include "compute-node/service/session_call.h"
 #include "compute-node/sql/executor.h"
 #include "sextant/v1/sql.grpc.pb.h"
@@ -26,33 +26,39 @@ class SqlService final : public v1::SqlService::CallbackService {
   // answered; what it was sent besides is not run, and its client is told so. Batches run to their
   // end.
   void Detach(const absl::Status& why);
-  // Ends the sessions of users who are no longer let in, also at other doors.
+  // Ends the sessions of users who are no longer let in, whatever their protocol.
   void EndRevoked() { sessions_.EndRevoked(); }
   // Waits until no call uses the executor. Sessions whose clients take no answers are cut after
   // `patience`; what waits or runs ends only when the volume and the executor make it.
   void AwaitUnused(absl::Duration patience);
 
-  // For a session that comes by other means than gRPC. Errors: as a call is refused.
+  // For a session of the SQL channel. Errors: as a call is refused.
   absl::StatusOr<SessionOrigin> AdmitSession(std::string client, const Proof& proof);
-
-  // For other doors to the same executor (door_sessions.h).
   Attachment<sql::SqlExecutor>& executor() { return executor_; }
-  OpenCalls& sessions() { return sessions_; }
+  // The sessions of this node; the other protocols open theirs here too.
+  sql::SessionRegistry& sessions() { return sessions_; }
 
   grpc::ServerBidiReactor<v1::SqlRequest, v1::SqlResponse>* Session(
       grpc::CallbackServerContext* context) override;
   grpc::ServerUnaryReactor* Batch(grpc::CallbackServerContext* context,
                                   const v1::SqlRequest* request,
                                   v1::SqlResponse* response) override;
+  grpc::ServerUnaryReactor* ListSessions(grpc::CallbackServerContext* context,
+                                         const v1::ListSessionsRequest* request,
+                                         v1::ListSessionsResponse* response) override;
+  grpc::ServerUnaryReactor* KillSession(grpc::CallbackServerContext* context,
+                                        const v1::KillSessionRequest* request,
+                                        v1::KillSessionResponse* response) override;
 
  private:
+  absl::StatusOr<SessionOrigin> AdmitCall(const grpc::CallbackServerContext& context);
   auth::Authenticator* authenticator() {
     return users_ != nullptr ? &users_->authenticator() : nullptr;
   }
 
   DatabaseUsers* const users_;
   Attachment<sql::SqlExecutor> executor_;
-  OpenCalls sessions_;
+  NodeSessions sessions_{&executor_, users_};
 };
 
 }  // namespace sextant::server

@@ -4,6 +4,7 @@ sextant_library(sextant_sql
                         volume_vfs.cc crash_book.cc sql_budget.cc temp_file.cc parameter_map.cc schema_guard.cc table_references.cc
                         statement_cache.cc connection.cc statement_io.cc
                         sql_error.cc request_execute.cc request_rolled_back.cc request_run.cc
+                        request_stopped.cc time_limit_pragma.cc
                         session.cc executor.cc empty_commit.cc free_pages.cc statement_watch.cc
                 DEPS sextant_sql_memory sextant_sql_text sextant_newer_functions sextant_roles sextant_page_one sextant_page_volume sextant_base sextant_run sextant_write_ticket absl::btree absl::statusor
                      SQLite::SQLite3 Threads::Threads)

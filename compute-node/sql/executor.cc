@@ -71,7 +71,8 @@ SqlExecutor::SqlExecutor(SqlEngine* engine, compute::WriteTicketQueue* tickets, 
 
 SqlExecutor::~SqlExecutor() { Stop(); }
 
-absl::StatusOr<std::shared_ptr<Session>> SqlExecutor::NewSession(bool is_counted) {
+absl::StatusOr<std::shared_ptr<Session>> SqlExecutor::OpenSession(std::string client,
+                                                                  bool is_counted) {
   {
     std::lock_guard lock(mutex_);
     if (!why_closed_.ok()) return why_closed_;
@@ -82,6 +83,7 @@ absl::StatusOr<std::shared_ptr<Session>> SqlExecutor::NewSession(bool is_counted
     ++open_;
   }
   auto session = std::make_shared<Session>(this);
+  session->NoteClient(std::move(client));
   bool is_closed = false;
   {
     std::lock_guard lock(mutex_);
@@ -90,12 +92,6 @@ absl::StatusOr<std::shared_ptr<Session>> SqlExecutor::NewSession(bool is_counted
     is_closed = !why_closed_.ok();
   }
   if (is_closed) session->Close();
-  return session;
-}
-
-absl::StatusOr<std::shared_ptr<Session>> SqlExecutor::OpenSession(std::string client) {
-  ASSIGN_OR_RETURN(std::shared_ptr<Session> session, NewSession());
-  session->NoteClient(std::move(client));
   return session;
 }
 
@@ -200,7 +196,8 @@ void SqlExecutor::Drop(std::unique_ptr<Connection> connection) {
 
 std::function<void()> SqlExecutor::Batch(Request request, std::function<void(Response)> done,
                                          std::string client) {
-  auto session = NewSession(/*is_counted=*/!request.manages_users);  // users are revoked even then
+  // Users are revoked even when all sessions are taken.
+  auto session = OpenSession(std::move(client), /*is_counted=*/!request.manages_users);
   if (!session.ok()) {
     Response refused{.id = request.id, .is_last = true};
     refused.error = ErrorFromStatus(session.status(),
@@ -208,7 +205,6 @@ std::function<void()> SqlExecutor::Batch(Request request, std::function<void(Res
     done(std::move(refused));
     return [] {};
   }
-  (*session)->NoteClient(std::move(client));
   auto sink = std::make_shared<BatchSink>(std::move(done));
   (*session)->Execute(std::move(request), sink, [session = *session] { session->Close(); });
   return [sink, session = *session] { sink->Cancel(*session); };

@@ -32,6 +32,7 @@ struct SqlOptions {
   // Opened without a wait, and kept open for whoever asks next; more are while there is memory.
   size_t max_idle_connections = 64;
   absl::Duration default_timeout = absl::Seconds(10);
+  absl::Duration max_execution_time;  // of a statement whose session sets none; zero: no limit
   absl::Duration idle_write_limit = absl::Seconds(30);
   absl::Duration idle_read_limit = absl::Minutes(5);
   size_t max_rows_per_response = 1000;
@@ -56,8 +57,10 @@ class SqlExecutor {
   SqlExecutor(const SqlExecutor&) = delete;
 
   // RESOURCE_EXHAUSTED: too many sessions. UNAVAILABLE: stopping, or the database cannot be read.
-  // `client`: for people, where its requests come from.
-  absl::StatusOr<std::shared_ptr<Session>> OpenSession(std::string client = {});
+  // `client`: for people, where its requests come from. Not `is_counted`: it is opened even
+  // where there are too many.
+  absl::StatusOr<std::shared_ptr<Session>> OpenSession(std::string client = {},
+                                                       bool is_counted = true);
 
   // Runs one request on a connection of its own and calls `done` once with its only response.
   // Returns a function that cancels it.
@@ -101,8 +104,6 @@ class SqlExecutor {
   void Drop(std::unique_ptr<Connection> connection);
 
  private:
-  // `is_counted`: refused where there are too many.
-  absl::StatusOr<std::shared_ptr<Session>> NewSession(bool is_counted = true);
   struct Idle {
     std::unique_ptr<Connection> connection;
     Instant since;

@@ -44,6 +44,14 @@ Task<bool> RequestRun::RunStatement(const Statement& statement) {
     const bool has_begun = co_await RunBegin(*begin, Shown::kYes);
     co_return has_begun;
   }
+  if (statement.kind.verb == Verb::kPragma) {
+    const std::optional<TimeLimitPragma> pragma = TakeTimeLimitPragma(&text);
+    if (pragma.has_value() && IsBlankSql(text)) {
+      results_.BeginStatement();
+      const bool has_run = co_await RunTimeLimitPragma(*pragma, statement.is_only_described);
+      co_return has_run;
+    }
+  }
   PreparedStatement prepared;
   const int rc = connection().statements().Prepare(statement.sql, &prepared);
   if (rc == SQLITE_MISUSE) {
@@ -79,6 +87,11 @@ Task<bool> RequestRun::RunScript(const Statement& statement) {
     if (const std::optional<Begin> begin = TakeBegin(&rest); begin.has_value()) {
       const bool has_begun = co_await RunBegin(*begin, Shown::kYes);
       if (!has_begun) co_return false;
+      continue;
+    }
+    if (const auto pragma = TakeTimeLimitPragma(&rest); pragma.has_value()) {
+      const bool has_run = co_await RunTimeLimitPragma(*pragma, /*is_only_described=*/false);
+      if (!has_run) co_return false;
       continue;
     }
     PreparedStatement prepared;
@@ -165,6 +178,8 @@ Task<bool> RequestRun::Execute(PreparedStatement& statement, Shown shown) {
     const std::optional<bool> answer = AnswerRolledBack(statement);
     if (answer.has_value()) co_return *answer;
   }
+  const bool is_stopped = statement.control() != Control::kRollback && !session_.why_stopped().ok();
+  if (is_stopped) co_return FailCancelled();
   backoff_ = kFirstBackoff;
   connection().file().TakeError().IgnoreError();  // of an earlier statement
   if (RefusesWrite(stmt)) co_return false;
@@ -190,7 +205,9 @@ Task<bool> RequestRun::Execute(PreparedStatement& statement, Shown shown) {
     }
     if (is_write && statement.control() == Control::kNone) has_written_ = true;
     const Instant begin = run::Now();
+    if (statement.control() == Control::kNone) session_.SetRunning(stmt, TimeLimit());
     const bool stepped = co_await StepToEnd(stmt);
+    session_.SetRunning(nullptr);
     int rc = sqlite3_reset(stmt);
     const Instant end = run::Now();
     const bool is_done = stepped && rc == SQLITE_OK;
@@ -333,12 +350,6 @@ Task<bool> RequestRun::PrepareToWrite() {
   }
 }
 
-bool RequestRun::FailCancelled() {
-  const absl::Status closed = session_.executor().why_closed();
-  if (!closed.ok()) return Fail(ErrorFromStatus(closed, /*is_retriable=*/true));
-  return Fail(ErrorFromStatus(absl::CancelledError("cancelled: the client went away"), false));
-}
-
 Task<bool> RequestRun::TakeTicket() {
   if (session_.is_cancelled()) co_return FailCancelled();
   if (RefusesUser(auth::Deed::kWriteRows)) co_return false;
@@ -350,7 +361,7 @@ Task<bool> RequestRun::TakeTicket() {
       [&tickets, patience](compute::WriteTicketQueue::Granted done) {
         tickets.Acquire(patience, std::move(done));
       },
-      &pool());
+      &pool(), /*is_interruptible=*/true);
   Granted ticket = co_await granted;
   CountWait(start);
   if (session_.is_cancelled()) co_return FailCancelled();
@@ -360,7 +371,9 @@ Task<bool> RequestRun::TakeTicket() {
             ? Text("others were writing for ", absl::FormatDuration(timeout_),
                    ", nothing was changed: retry, or give a longer timeout")
             : std::string(View(ticket.status().message()));
-    co_return Fail(ErrorFromStatus(absl::Status(ticket.status().code(), message), true));
+    Error error = ErrorFromStatus(absl::Status(ticket.status().code(), message), true);
+    error.is_write_lock_timeout = absl::IsDeadlineExceeded(ticket.status());
+    co_return Fail(std::move(error));
   }
   if (RefusesLate()) co_return false;  // granted in time, but no thread was free to go on with it
   session_.TakeTicket(*std::move(ticket));

@@ -40,11 +40,8 @@ bool RequestRun::Fail(Error error) {
 }
 
 bool RequestRun::FailWithSqlite(int code) {
-  const Error error = ErrorFromSqlite(connection(), code);
-  const absl::Status closed = session_.executor().why_closed();
-  // The node stopped the statement, not its client.
-  if (code == SQLITE_INTERRUPT && !closed.ok()) return Fail(ErrorFromStatus(closed, true));
-  return Fail(error);
+  Error error = ErrorFromSqlite(connection(), code);
+  return code == SQLITE_INTERRUPT ? FailInterrupted(std::move(error)) : Fail(std::move(error));
 }
 
 Task<void> RequestRun::Run() {
@@ -144,6 +141,7 @@ Task<bool> RequestRun::AwaitMinLsn(StatementKind kind) {
   const absl::Status status = co_await AwaitDurable(request_.min_lsn, &pool());
   has_reached_min_lsn_ = status.ok();
   if (status.ok()) co_return true;
+  if (!session_.why_stopped().ok()) co_return FailCancelled();
   Fail(ErrorFromStatus(
       absl::Status(status.code(), Text("this node has not reached LSN ", request_.min_lsn,
                                        " within ", absl::FormatDuration(timeout_), ": retry")),
@@ -269,6 +267,10 @@ Error RequestRun::PresentError(const absl::Status& status) const {
                        "; look before you repeat it");
     return error;
   }
+  if (status == session_.why_stopped()) {
+    error.message = std::string(status.message());
+    return error;
+  }
   // Another writer took over: this node will never answer again.
   error.is_retriable = !absl::IsFailedPrecondition(status);
   error.message = Text("what was read cannot be shown",
@@ -294,7 +296,7 @@ Response RequestRun::MakeResponse(bool is_last) {
           .snapshot = snapshot_,
           .is_rolled_back = is_rolled_back,
           .statements_done = StatementsDone(is_last),
-          .has_state = connection().is_tainted()};
+          .has_state = connection().is_tainted() || session_.time_limit().has_value()};
 }
 
 Task<bool> RequestRun::Send(Response response) {
@@ -328,10 +330,12 @@ Task<bool> RequestRun::SendChunk() {
   const absl::Duration patience =
       session_.holds_ticket() ? options_.idle_write_limit : options_.idle_read_limit;
   auto is_sent = std::make_shared<std::atomic<bool>>(false);
-  pool().After(patience, [is_sent, weak = std::weak_ptr(sink_)] {
+  const auto disconnect = [is_sent, weak = std::weak_ptr(sink_)] {
     const auto sink = weak.lock();
     if (sink != nullptr && !is_sent->load()) sink->Abort();
-  });
+  };
+  pool().After(patience, disconnect);
+  session_.WhenKilled(disconnect);
   const bool ok = co_await Send(std::move(response));
   is_sent->store(true);
   co_return ok;

@@ -21,6 +21,7 @@
 #include "compute-node/sql/async.h"
 #include "compute-node/sql/session.h"
 #include "compute-node/sql/statement_io.h"
+#include "compute-node/sql/time_limit_pragma.h"
 
 namespace sextant::sql {
 
@@ -46,6 +47,7 @@ class RequestRun {
   Task<bool> RunStatement(const Statement& statement);
   Task<bool> RunScript(const Statement& statement);
   Task<bool> RunBegin(Begin begin, Shown shown);
+  Task<bool> RunTimeLimitPragma(TimeLimitPragma pragma, bool is_only_described);
   Task<bool> RunControl(const char* sql, Shown shown);
   Task<bool> Execute(PreparedStatement& statement, Shown shown);
   Task<bool> StepToEnd(sqlite3_stmt* stmt);
@@ -55,10 +57,11 @@ class RequestRun {
   Task<bool> BackOff();
   bool GoBack();
   Task<bool> AwaitMinLsn(StatementKind kind);
-  // What `start` calls back with; CANCELLED as soon as the client is gone, for the session's place
-  // may be wanted. T is made of a status.
+  // What `start` calls back with; an error as soon as the session is cancelled, for its place may
+  // be wanted. T is made of a status.
   template <typename T>
-  Task<T> AwaitOrCancel(std::function<void(std::function<void(T)>)> start, WorkerPool* resume_on);
+  Task<T> AwaitOrCancel(std::function<void(std::function<void(T)>)> start, WorkerPool* resume_on,
+                        bool is_interruptible = false);
   // These go on on `resume_on`, or where the volume calls back.
   Task<absl::Status> AwaitDurable(Lsn lsn, WorkerPool* resume_on);
   // Until what was read and written may be shown.
@@ -85,6 +88,8 @@ class RequestRun {
   Error NotTheWriter() const;
   bool FailWithSqlite(int code);
   bool FailCancelled();
+  bool FailInterrupted(Error error);
+  absl::Duration TimeLimit() const;  // zero: none
   bool IsWrite(sqlite3_stmt* stmt) const;
   bool CanSendNow(sqlite3_stmt* stmt) const;
   bool IsResponseFull() const;
@@ -140,13 +145,15 @@ class RequestRun {
 
 template <typename T>
 Task<T> RequestRun::AwaitOrCancel(std::function<void(std::function<void(T)>)> start,
-                                  WorkerPool* resume_on) {
+                                  WorkerPool* resume_on, bool is_interruptible) {
   Callback<T> first(
-      [this, start = std::move(start)](typename Callback<T>::Done done) {
+      [this, is_interruptible, start = std::move(start)](typename Callback<T>::Done done) {
         auto first_of = std::make_shared<FirstOf<T>>(std::move(done));
-        session_.WhenCancelled([first_of] {
-          first_of->Call(absl::CancelledError("cancelled: the client went away"));
-        });
+        session_.WhenCancelled(
+            [first_of, session = session_.shared_from_this()] {
+              first_of->Call(session->why_cancelled());
+            },
+            is_interruptible);
         start([first_of](T value) { first_of->Call(std::move(value)); });
       },
       resume_on, run::Now() + wait_left_);

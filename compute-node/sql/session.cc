@@ -18,6 +18,8 @@ namespace {
 
 // Of a statement, to those who ask what a session does.
 constexpr size_t kShownBytes = 200;
+// How long the client of a killed session may take to accept the rows that precede its error.
+constexpr absl::Duration kKillGrace = absl::Seconds(1);
 
 // One SELECT by itself, of now.
 bool IsPlainRead(const Request& request) {
@@ -39,7 +41,7 @@ Session::~Session() {
 }
 
 void Session::Attach(std::unique_ptr<Connection> connection) {
-  connection->SetCancelled([this] { return runs_here_ || is_cancelled(); });
+  connection->SetCancelled([this] { return ShouldStop(); });
   connection->SetWrites(writes_);
   connection->file().SetPosition(position_);
   std::lock_guard lock(mutex_);
@@ -59,6 +61,7 @@ std::unique_ptr<Connection> Session::Detach() {
 
 void Session::TakeTicket(compute::WriteTicket ticket) {
   ticket_ = std::move(ticket);
+  locked_since_ = run::Now();
   connection_->file().SetHoldsTicket(true);
 }
 
@@ -69,6 +72,7 @@ void Session::ReleaseTicketIfDone() {
   }
   if (!ticket_.is_held() || connection_->in_write_transaction()) return;
   connection_->file().SetHoldsTicket(false);
+  locked_since_ = Instant::Max();
   ticket_.Release();
 }
 
@@ -85,25 +89,83 @@ void Session::RollBack() {
   ReleaseTicketIfDone();
 }
 
-void Session::Cancel() {
-  std::function<void()> wake;
+std::optional<absl::Duration> Session::write_lock_time() const {
+  const Instant since = locked_since_;
+  return since == Instant::Max() ? std::nullopt : std::optional(run::Now() - since);
+}
+
+void Session::Cancel(const absl::Status& why) {
+  std::function<void()> wake, disconnect;
   {
     std::lock_guard lock(mutex_);
+    if (!why.ok()) {
+      why_killed_ = why;
+      has_reason_ = true;
+      disconnect = std::exchange(disconnect_, nullptr);
+    }
     is_cancelled_ = is_client_gone_ = true;
     wake = std::exchange(wake_, nullptr);
   }
   if (wake) executor_->pool().Post(std::move(wake));
+  if (disconnect) executor_->pool().After(kKillGrace, std::move(disconnect));
 }
 
-void Session::WhenCancelled(std::function<void()> wake) {
+void Session::Interrupt(const absl::Status& why) {
+  std::function<void()> wake;
   {
     std::lock_guard lock(mutex_);
-    if (wake == nullptr || !is_client_gone_) {
+    why_interrupted_ = why;
+    has_reason_ = !why.ok() || !why_killed_.ok();
+    if (!why.ok() && is_wait_interruptible_) wake = std::exchange(wake_, nullptr);
+  }
+  if (wake) executor_->pool().Post(std::move(wake));
+}
+
+absl::Status Session::why_stopped() const {
+  if (!has_reason_) return absl::OkStatus();
+  std::lock_guard lock(mutex_);
+  return why_killed_.ok() ? why_interrupted_ : why_killed_;
+}
+
+absl::Status Session::why_cancelled() const {
+  const absl::Status why = why_stopped();
+  return why.ok() ? absl::CancelledError("cancelled: the client went away") : why;
+}
+
+void Session::SetRunning(sqlite3_stmt* stmt, absl::Duration time_limit) {
+  running_ = stmt;
+  deadline_ = time_limit > absl::ZeroDuration() ? run::Now() + time_limit : Instant::Max();
+}
+
+// SQLite also asks when a statement has just halted. Stopping it then would report a failure to a
+// session that goes on with the statement's changes.
+bool Session::ShouldStop() const {
+  if (runs_here_ || is_cancelled_) return true;
+  if (running_ == nullptr || sqlite3_stmt_busy(running_) == 0) return false;
+  return has_reason_ || (deadline_ != Instant::Max() && run::Now() >= deadline_);
+}
+
+void Session::WhenCancelled(std::function<void()> wake, bool is_interruptible) {
+  {
+    std::lock_guard lock(mutex_);
+    is_wait_interruptible_ = is_interruptible;
+    if (wake == nullptr || !(is_client_gone_ || (is_interruptible && has_reason_))) {
       wake_ = std::move(wake);
       return;
     }
   }
   executor_->pool().Post(std::move(wake));
+}
+
+void Session::WhenKilled(std::function<void()> disconnect) {
+  {
+    std::lock_guard lock(mutex_);
+    if (why_killed_.ok()) {
+      disconnect_ = std::move(disconnect);
+      return;
+    }
+  }
+  executor_->pool().After(kKillGrace, std::move(disconnect));
 }
 
 std::optional<SnapshotHold> Session::snapshot_hold() const {
@@ -229,7 +291,8 @@ void Session::RefuseUnconnected(const Request& request, const absl::Status& why,
                    .position = std::min(position_, executor_->engine().vdl()),
                    .in_transaction = is_rolled_back,
                    .is_last = true,
-                   .is_rolled_back = is_rolled_back};
+                   .is_rolled_back = is_rolled_back,
+                   .has_state = time_limit_.has_value()};
   refused.error = ErrorFromStatus(why, /*is_retriable=*/!absl::IsFailedPrecondition(why));
   sink->Send(std::move(refused),
              [self = shared_from_this(), sink, finished](bool) { self->EndRequest(finished); });

@@ -8,8 +8,8 @@
 // session is idle; an open transaction that stays idle too long is rolled back, for it holds the
 // write ticket or an old snapshot, and the next request is told.
 //
-// Thread-safety: Execute, Cancel and Close from any thread. Execute only when the last one
-// finished.
+// Thread-safety: Execute, Cancel, Interrupt and Close from any thread. Execute only when the last
+// one finished.
 #pragma once
 
 #include <atomic>
@@ -40,9 +40,14 @@ class Session : public std::enable_shared_from_this<Session> {
   // Runs one request; its answers go to `sink`, the last with is_last. `finished` is called when
   // the session takes the next one, perhaps inside the call.
   void Execute(Request request, std::shared_ptr<ResponseSink> sink, std::function<void()> finished);
-  // The client is gone: stops the running statement, soon, or what the request waits for; it ends
-  // with an error. What it has committed stays so.
-  void Cancel();
+  // Stops the running statement soon, or what the request waits for, and all later requests. They
+  // fail with `why`; OK: the client is gone. What has been committed stays so.
+  void Cancel(const absl::Status& why = absl::OkStatus());
+  // Stops statements, and their wait for the write lock, with the error `why`, until it is called
+  // with OK. The session goes on, and so does a wait for durability.
+  void Interrupt(const absl::Status& why);
+  // How long it has held the write lock, if it does; from any thread.
+  std::optional<absl::Duration> write_lock_time() const;
   // Cancels, rolls back and gives the connection up, now or when the running request ends.
   void Close();
   // The snapshot that it keeps now, and who it is; from any thread.
@@ -56,7 +61,15 @@ class Session : public std::enable_shared_from_this<Session> {
   // --- for the request under way; on its thread
   SqlExecutor& executor() { return *executor_; }
   Connection& connection() { return *connection_; }
-  bool is_cancelled() const { return is_cancelled_.load(std::memory_order_relaxed); }
+  bool is_cancelled() const { return is_cancelled_ || has_reason_; }
+  // What Cancel or Interrupt was given; OK: neither gave a reason.
+  absl::Status why_stopped() const;
+  // The same, or that the client is gone.
+  absl::Status why_cancelled() const;
+  // Interrupt and the time limit stop `stmt` alone; null: no statement. Zero: there is no limit.
+  void SetRunning(sqlite3_stmt* stmt, absl::Duration time_limit = absl::ZeroDuration());
+  bool ShouldStop() const;
+  std::optional<absl::Duration>& time_limit() { return time_limit_; }
   bool holds_ticket() const { return ticket_.is_held(); }
   void TakeTicket(compute::WriteTicket ticket);
   // Lets the write ticket go unless a write transaction is open: right after its commit is
@@ -74,7 +87,9 @@ class Session : public std::enable_shared_from_this<Session> {
   void SetInPast() { is_in_past_ = true; }
   // Calls `wake` on the pool when the client goes, or has gone; null: never mind. Not when the node
   // closes the session: what is waited for then is still answered.
-  void WhenCancelled(std::function<void()> wake);
+  void WhenCancelled(std::function<void()> wake, bool is_interruptible = false);
+  // Calls `disconnect` shortly after the session is killed, or if it is already.
+  void WhenKilled(std::function<void()> disconnect);
   // Why a transaction is over that its client has not ended: "was rolled back, for ...". Until it
   // ends it, or begins anew, its statements were meant to be part of that one, and are refused.
   const std::optional<std::string>& why_rolled_back() const { return why_rolled_back_; }
@@ -121,12 +136,20 @@ class Session : public std::enable_shared_from_this<Session> {
   bool is_in_past_ = false;  // the open transaction reads as of a time
   std::optional<std::string> why_rolled_back_;
   std::atomic<bool> is_cancelled_{false};
+  std::atomic<bool> has_reason_{false};       // why_stopped() is not OK
+  std::optional<absl::Duration> time_limit_;  // set by PRAGMA max_execution_time
+  sqlite3_stmt* running_ = nullptr;
+  Instant deadline_ = Instant::Max();                  // of running_
+  std::atomic<Instant> locked_since_{Instant::Max()};  // max: it does not hold the write lock
 
   mutable std::mutex mutex_;  // of what follows, and of connection_'s end
   State state_ = State::kIdle;
   std::optional<Turn> waiting_;  // a request that came while kRollingBack
   std::function<void()> wake_;   // what the request under way waits for
   bool is_client_gone_ = false;
+  bool is_wait_interruptible_ = false;
+  std::function<void()> disconnect_;
+  absl::Status why_killed_, why_interrupted_;
   bool is_close_wanted_ = false;
   Instant idle_since_;
   Instant timer_due_ = Instant::Max();  // of the next idle timer; max: none

@@ -60,10 +60,14 @@ class Links::Link final : public client::SqlStream {
   bool Receive(v1::SqlResponse* response) override {
     if (!session_.stream->Receive(response)) return false;
     for (const v1::StatementResult& result : response->results()) {
-      session_.was_written_on |= result.changes() != 0 || result.last_insert_rowid() != 0;
+      may_have_written_ |= result.changes() != 0 || result.last_insert_rowid() != 0;
     }
     if (!response->is_last()) return true;
-    is_clean_ = !response->in_transaction() && !response->has_state();
+    may_have_written_ |= response->has_error();
+    // A node of an earlier release would tell the next client what this one wrote.
+    const bool would_leak = may_have_written_ && response->session_id() == 0;
+    is_clean_ = !response->in_transaction() && !response->has_state() && !would_leak &&
+                !response->error().ends_session();
     uint64_t reached = node_->reached;
     while (reached < response->commit_lsn() &&
            !node_->reached.compare_exchange_weak(reached, response->commit_lsn())) {
@@ -82,6 +86,7 @@ class Links::Link final : public client::SqlStream {
   const uint64_t generation_;
   const bool is_for_reads_;
   bool is_clean_ = true;  // nothing is under way or open on it
+  bool may_have_written_ = false;
 };
 
 std::shared_ptr<Links::Node> Links::Find(const std::string& address) {
@@ -93,29 +98,25 @@ std::shared_ptr<Links::Node> Links::Find(const std::string& address) {
 
 uint64_t Links::reached(const std::string& address) { return Find(address)->reached; }
 
-std::unique_ptr<client::SqlStream> Links::TakeIdle(const std::string& address,
-                                                   const LinkWish& wish) {
+std::unique_ptr<client::SqlStream> Links::TakeIdle(const std::string& address, bool is_for_reads) {
   std::shared_ptr<Node> node = Find(address);
   Session session;
   uint64_t generation = 0;
   {
     std::lock_guard lock(node->mutex);
-    const auto found = std::find_if(
-        node->idle.rbegin(), node->idle.rend(),
-        [&](const Session& idle) { return !wish.is_unwritten || !idle.was_written_on; });
-    if (found == node->idle.rend()) return nullptr;
-    session = std::move(*found);
-    node->idle.erase(std::next(found).base());
+    if (node->idle.empty()) return nullptr;
+    session = std::move(node->idle.back());
+    node->idle.pop_back();
     generation = node->generation;
   }
   return std::make_unique<Link>(address, std::move(node), std::move(session), generation,
-                                wish.is_for_reads);
+                                is_for_reads);
 }
 
 absl::StatusOr<std::unique_ptr<client::SqlStream>> Links::Take(const client::NodeReport& report,
-                                                               const LinkWish& wish,
+                                                               bool is_for_reads,
                                                                absl::Duration patience) {
-  if (auto idle = TakeIdle(report.address, wish); idle != nullptr) return idle;
+  if (auto idle = TakeIdle(report.address, is_for_reads); idle != nullptr) return idle;
   std::shared_ptr<Node> node = Find(report.address);
   uint64_t generation = 0;
   {
@@ -125,7 +126,7 @@ absl::StatusOr<std::unique_ptr<client::SqlStream>> Links::Take(const client::Nod
   Session session;
   ASSIGN_OR_RETURN(session.stream, Connect(report, patience));
   return std::make_unique<Link>(report.address, std::move(node), std::move(session), generation,
-                                wish.is_for_reads);
+                                is_for_reads);
 }
 
 void Links::Forget(const std::string& address) {

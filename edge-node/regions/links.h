@@ -2,7 +2,8 @@
 // turns.
 //
 // A link goes back when whoever took it lets go of it: unless something of theirs is left on the
-// session, the next one gets it.
+// session, the next one gets it. The node resets last_insert_rowid() and changes() when a request
+// names another client (ProxiedClient in sql.proto).
 //
 // Thread-safety: all methods from any thread. A link as any SqlStream.
 #pragma once
@@ -23,23 +24,18 @@
 
 namespace sextant::edge {
 
-struct LinkWish {
-  bool is_for_reads = false;  // nothing but reads: CutReads may end it
-  // Nobody has written on it: last_insert_rowid() and changes() tell nothing of others.
-  bool is_unwritten = false;
-};
-
 class Links {
  public:
   // What is known to be committed at or below, a node's sessions show at once.
   uint64_t reached(const std::string& address);
 
-  // UNAVAILABLE, or why the node refuses: nothing was executed.
+  // UNAVAILABLE, or why the node refuses: nothing was executed. CutReads may end a link that
+  // `is_for_reads`.
   absl::StatusOr<std::unique_ptr<client::SqlStream>> Take(const client::NodeReport& node,
-                                                          const LinkWish& wish,
+                                                          bool is_for_reads,
                                                           absl::Duration patience);
   // One that is idle; null: there is none.
-  std::unique_ptr<client::SqlStream> TakeIdle(const std::string& address, const LinkWish& wish);
+  std::unique_ptr<client::SqlStream> TakeIdle(const std::string& address, bool is_for_reads);
   // The node is gone, or is another one now: closes what is idle.
   void Forget(const std::string& address);
   // It does not answer: ends what reads there, so that it is asked elsewhere.
@@ -52,7 +48,6 @@ class Links {
   class Link;
   struct Session {
     std::unique_ptr<client::SqlStream> stream;
-    bool was_written_on = false;
     Instant idle_since = {};
   };
   struct Node {

@@ -87,10 +87,8 @@ void Regions::AwaitNews(Instant deadline) {
   heard_.wait_until(lock, deadline, [&] { return rounds_ != seen; });
 }
 
-absl::StatusOr<Regions::Stream> Regions::Open(const Query& query, bool is_unwritten,
-                                              Instant deadline,
+absl::StatusOr<Regions::Stream> Regions::Open(const Query& query, Instant deadline,
                                               const std::function<bool()>& is_cancelled) {
-  const LinkWish wish{.is_for_reads = !query.needs_writer, .is_unwritten = is_unwritten};
   client::Backoff backoff(query.token);
   absl::Status why;
   for (;;) {
@@ -98,7 +96,7 @@ absl::StatusOr<Regions::Stream> Regions::Open(const Query& query, bool is_unwrit
         WithRouter([&](Router& router) { return router.Choose(query, run::Now()); });
     if (decision.kind == Decision::kRefuse) return decision.why;
     if (decision.kind == Decision::kGo) {
-      absl::StatusOr<Stream> stream = TryRegion(decision, query, wish, deadline);
+      absl::StatusOr<Stream> stream = TryRegion(decision, query, deadline);
       if (!stream.ok() || *stream != nullptr) return stream;
     } else {
       why = decision.why;
@@ -113,12 +111,12 @@ absl::StatusOr<Regions::Stream> Regions::Open(const Query& query, bool is_unwrit
 }
 
 absl::StatusOr<Regions::Stream> Regions::TryRegion(const Decision& decision, const Query& query,
-                                                   const LinkWish& wish, Instant deadline) {
+                                                   Instant deadline) {
   const std::shared_ptr<Region> region = Find(decision.region);
   if (region == nullptr) return nullptr;  // it was removed just now
   while (const std::optional<client::NodeReport> node = region->Pick(query.needs_writer)) {
     absl::StatusOr<Stream> stream =
-        links_.Take(*node, wish, std::min(kConnectTimeout, deadline - run::Now()));
+        links_.Take(*node, !query.needs_writer, std::min(kConnectTimeout, deadline - run::Now()));
     if (stream.ok()) {
       const bool must_catch_up = decision.has_choice && query.token > links_.reached(node->address);
       if (!must_catch_up || CatchesUp(**stream, query.token)) {
@@ -138,15 +136,14 @@ absl::StatusOr<Regions::Stream> Regions::TryRegion(const Decision& decision, con
   return nullptr;
 }
 
-Regions::Stream Regions::OpenNow(const Query& query, bool is_unwritten) {
+Regions::Stream Regions::OpenNow(const Query& query) {
   const Decision decision =
       WithRouter([&](Router& router) { return router.Choose(query, run::Now()); });
   if (decision.kind != Decision::kGo) return nullptr;
   const std::shared_ptr<Region> region = Find(decision.region);
   const auto node = region != nullptr ? region->Pick(query.needs_writer) : std::nullopt;
   if (!node.has_value() || query.token > links_.reached(node->address)) return nullptr;
-  Stream stream = links_.TakeIdle(
-      node->address, {.is_for_reads = !query.needs_writer, .is_unwritten = is_unwritten});
+  Stream stream = links_.TakeIdle(node->address, !query.needs_writer);
   if (stream != nullptr) region->CountQuery();
   return stream;
 }

@@ -39,10 +39,9 @@ class Regions {
   // A session of the node that is to answer `query`. UNAVAILABLE: none is there, or none by
   // `deadline`. NOT_FOUND: the user has no route.
   absl::StatusOr<std::unique_ptr<client::SqlStream>> Open(
-      const Query& query, bool is_unwritten, Instant deadline,
-      const std::function<bool()>& is_cancelled);
+      const Query& query, Instant deadline, const std::function<bool()>& is_cancelled);
   // The same where nothing has to be waited for; null: Open does it.
-  std::unique_ptr<client::SqlStream> OpenNow(const Query& query, bool is_unwritten);
+  std::unique_ptr<client::SqlStream> OpenNow(const Query& query);
   // The node there broke off or refused.
   void Suspect(const std::string& address);
   // Whether a promotion has left the node's region behind.
@@ -73,8 +72,7 @@ class Regions {
   std::shared_ptr<Region> Find(const std::string& name);
   std::vector<std::shared_ptr<Region>> All();
   // Null: the region does not take the query now, and the router knows.
-  absl::StatusOr<Stream> TryRegion(const Decision& decision, const Query& query,
-                                   const LinkWish& wish, Instant deadline);
+  absl::StatusOr<Stream> TryRegion(const Decision& decision, const Query& query, Instant deadline);
   bool CatchesUp(client::SqlStream& stream, uint64_t token) const;
   // Has all regions asked, and waits until one was.
   void AwaitNews(Instant deadline);

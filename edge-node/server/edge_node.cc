@@ -32,11 +32,9 @@ EdgeNode::EdgeNode(EdgeFlags flags)
       logins_(
           &regions_, flags_.needs_login || rpc::IsTlsOn(), [this] { return CheckRoutesKnown(); },
           [this] { UsersChanged(); }),
-      http_sessions_(&regions_, &pool_, &logins_,
-                     {.patience = absl::Milliseconds(flags_.patience_ms), .shares_tokens = true}),
-      mysql_sessions_(
-          &regions_, &pool_, &logins_,
-          {.patience = absl::Milliseconds(flags_.patience_ms), .asks_no_writes = true}) {}
+      sessions_(&regions_, &pool_, absl::Milliseconds(flags_.patience_ms)) {
+  sessions_.SetAuthenticator(&logins_);
+}
 
 absl::Status EdgeNode::Start() {
   Route everywhere;
@@ -80,8 +78,8 @@ absl::Status EdgeNode::OpenDoors() {
   if (flags_.mysql_listen.empty()) return absl::OkStatus();
   frontend::MysqlOptions options{.authenticator = &logins_};
   if (door_tls_ != nullptr) options.tls = [tls = door_tls_.get()] { return tls->context(); };
-  ASSIGN_OR_RETURN(mysql_, frontend::MysqlServer::Start(flags_.mysql_listen, &mysql_sessions_,
-                                                        std::move(options)));
+  ASSIGN_OR_RETURN(
+      mysql_, frontend::MysqlServer::Start(flags_.mysql_listen, &sessions_, std::move(options)));
   return absl::OkStatus();
 }
 
@@ -90,9 +88,7 @@ absl::Status EdgeNode::CheckRoutesKnown() const {
 }
 
 void EdgeNode::UsersChanged() {
-  http_sessions_.EndRevoked();
-  mysql_sessions_.EndRevoked();
-  if (mysql_ != nullptr) mysql_->EndRevoked();
+  sessions_.EndRevoked();
   WarnOfExposure();
 }
 
@@ -107,7 +103,7 @@ void EdgeNode::WarnOfExposure() const {
 }
 
 void EdgeNode::EverySecond() {
-  http_sessions_.EverySecond();
+  sessions_.EverySecond();
   regions_.EndIdleLinks();
   server_->SetReady(logins_.CheckKnown().ok() && CheckRoutesKnown().ok());
   seconds_.After(absl::Seconds(1), [this] { EverySecond(); });
@@ -118,8 +114,7 @@ void EdgeNode::Stop() {
   logins_.Stop();
   // Sessions end before the servers that their answers go to.
   const absl::Status why = absl::UnavailableError("this edge is shutting down: connect again");
-  http_sessions_.EndAll(why, kGrace);
-  mysql_sessions_.EndAll(why, kGrace);
+  sessions_.EndAll(why, kGrace);
   pool_.Stop();
   http_ = nullptr;
   mysql_ = nullptr;

@@ -42,9 +42,9 @@ class EdgeNode {
   std::unique_ptr<RouteWatch> routes_;  // null: there is no etcd
   sql::WorkerPool pool_;
   EdgeLogins logins_;
-  EdgeSessions http_sessions_, mysql_sessions_;
-  frontend::HranaDoor hrana_{&http_sessions_, std::chrono::minutes(1), &logins_};
-  frontend::PlanetscaleDoor planetscale_{&http_sessions_, &hrana_, &logins_};
+  EdgeSessions sessions_;
+  frontend::HranaDoor hrana_{&sessions_, std::chrono::minutes(1), &logins_};
+  frontend::PlanetscaleDoor planetscale_{&sessions_, &hrana_, &logins_};
   std::unique_ptr<frontend::ServerTls> door_tls_;  // null: no TLS
   std::unique_ptr<frontend::HttpServer> http_;     // null: not asked for
   std::unique_ptr<frontend::MysqlServer> mysql_;   // likewise

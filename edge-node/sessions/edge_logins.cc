@@ -94,9 +94,9 @@ void EdgeLogins::Run() {
 }
 
 absl::StatusOr<std::vector<auth::User>> EdgeLogins::Read() {
-  ASSIGN_OR_RETURN(const std::unique_ptr<client::SqlStream> stream,
-                   regions_.Open({.is_for_edge = true}, /*is_unwritten=*/false,
-                                 run::Now() + kPatience, [] { return false; }));
+  ASSIGN_OR_RETURN(
+      const std::unique_ptr<client::SqlStream> stream,
+      regions_.Open({.is_for_edge = true}, run::Now() + kPatience, [] { return false; }));
   const absl::StatusOr<std::vector<auth::User>> users = ReadFrom(*stream);
   if (absl::IsUnavailable(users.status())) regions_.Suspect(stream->address());
   return users;

@@ -7,11 +7,12 @@
 #include <utility>
 
 #include "client/node_finder.h"
+#include "client/session_admin.h"
 #include "client/sql_calls.h"
 #include "common/base/host_port.h"
+#include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/clock.h"
-#include "common/sql/statement_kind.h"
 #include "common/sql/types.h"
 #include "common/sql/wire.h"
 #include "edge-node/sessions/sql_messages.h"
@@ -24,6 +25,7 @@ namespace {
 constexpr absl::Duration kQuick = absl::Microseconds(500);
 constexpr size_t kSmall = 16 << 10;
 constexpr absl::Duration kTokensKept = absl::Minutes(10);
+constexpr absl::Duration kKillTimeout = absl::Seconds(2);
 
 // Answers a session's question where to go, by the regions.
 class Guide final : public client::NodeFinder, private client::Transport {
@@ -31,10 +33,7 @@ class Guide final : public client::NodeFinder, private client::Transport {
   Guide(Regions* regions, std::string user) : regions_(*regions), user_(std::move(user)) {}
 
   // Of the next request.
-  void Expect(uint64_t token, bool is_unwritten) {
-    token_ = token;
-    is_unwritten_ = is_unwritten;
-  }
+  void Expect(uint64_t token) { token_ = token; }
 
   // --- NodeFinder
   client::Transport& transport() override { return *this; }
@@ -42,14 +41,14 @@ class Guide final : public client::NodeFinder, private client::Transport {
                                    const std::function<bool()>& is_cancelled) override {
     const bool needs_writer = preference == client::Preference::kWriter;
     auto opened = regions_.Open({.user = user_, .needs_writer = needs_writer, .token = token_},
-                                is_unwritten_, deadline, is_cancelled);
+                                deadline, is_cancelled);
     if (!opened.ok()) return opened.status();
     opened_ = *std::move(opened);
     return opened_->address();
   }
   std::unique_ptr<client::SqlStream> TakeNow(client::Preference preference) override {
     if (preference == client::Preference::kWriter) return nullptr;  // a commit takes its time
-    return regions_.OpenNow({.user = user_, .token = token_}, is_unwritten_);
+    return regions_.OpenNow({.user = user_, .token = token_});
   }
   void Suspect(const std::string& address) override { regions_.Suspect(address); }
   void Hint(const std::string&, const std::string&) override {}  // regions are asked all the time
@@ -67,7 +66,6 @@ class Guide final : public client::NodeFinder, private client::Transport {
   Regions& regions_;
   const std::string user_;
   uint64_t token_ = 0;
-  bool is_unwritten_ = false;
   std::unique_ptr<client::SqlStream> opened_;  // what Find has found
 };
 
@@ -79,40 +77,41 @@ struct Call {
   bool is_unwanted = false;  // the rest of its answer is
 };
 
-class EdgeSession final : public frontend::SqlSession,
-                          public std::enable_shared_from_this<EdgeSession>,
-                          private server::OpenCall {
+// An HTTP client opens a session for each request. A user's sessions from one machine therefore
+// share their token, and read what each other wrote. Empty: the session has a token of its own.
+std::string TokenOwner(const sql::SessionClient& client) {
+  const bool is_http =
+      client.protocol == sql::Protocol::kLibsql || client.protocol == sql::Protocol::kPlanetscale;
+  const std::string& address = client.address;
+  return is_http ? Text(client.login.user, "@", address.substr(0, address.rfind(':'))) : "";
+}
+
+class EdgeBackend final : public sql::SessionBackend,
+                          public std::enable_shared_from_this<EdgeBackend> {
  public:
-  // `client`: whose tokens it shares; empty: it has its own alone.
-  EdgeSession(EdgeSessions::Shared* shared, std::string client, auth::Login login)
+  EdgeBackend(EdgeSessions::Shared* shared, const sql::SessionClient& client)
       : shared_(*shared),
-        client_(std::move(client)),
-        role_(login.role),
-        guide_(std::make_shared<Guide>(&shared->regions, login.user)) {
-    const absl::Duration patience = shared->options.patience;
+        token_owner_(TokenOwner(client)),
+        asks_no_writes_(client.protocol == sql::Protocol::kMysql),
+        identity_(client.identity()),
+        guide_(std::make_shared<Guide>(&shared->regions, client.login.user)) {
+    identity_.key = ++shared->last_key;
     const client::SessionOptions options{
         .preference = client::Preference::kReader,
-        .connect_patience = patience,
-        .patience = patience,
-        .token = client_.empty() ? 0 : shared->tokens.Find(client_)};
-    calls_ = std::make_unique<client::SqlCalls>(guide_, options, ++shared->last_seed);
-    shared_.open.Add(this, std::move(login));
+        .connect_patience = shared->timeout,
+        .patience = shared->timeout,
+        .token = token_owner_.empty() ? 0 : shared->tokens.Find(token_owner_)};
+    calls_ = std::make_unique<client::SqlCalls>(guide_, options, identity_.key);
   }
-  ~EdgeSession() override { shared_.open.Remove(this); }
 
   void Execute(sql::Request request, std::shared_ptr<sql::ResponseSink> sink,
                std::function<void()> finished) override {
     const auto self = shared_from_this();
     const auto call =
         std::make_shared<Call>(Call{request.id, std::move(sink), std::move(finished)});
-    if (const absl::Status ended = BecomeBusy(); !ended.ok()) {
-      return Send(BrokenOff(call->id, ended, /*in_transaction=*/false), call);
-    }
-    const bool asks_writes = std::any_of(
-        request.statements.begin(), request.statements.end(),
-        [](const sql::Statement& statement) { return sql::AsksOwnWrites(statement.sql); });
-    guide_->Expect(std::max(calls_->token(), request.min_lsn.value()), asks_writes);
-    request.role = role_;
+    ++shared_.busy;
+    guide_->Expect(std::max(calls_->token(), request.min_lsn.value()));
+    request.on_behalf_of = identity_;
     // The closure must be copyable, and moves what it can when it runs.
     const auto message = std::make_shared<v1::SqlRequest>(sql::ToProto(std::move(request)));
     if (message->ByteSizeLong() <= kSmall && shared_.luck.IsLikely()) {
@@ -126,41 +125,62 @@ class EdgeSession final : public frontend::SqlSession,
     });
   }
 
-  void Cancel() override {
+  // Closes the link, which ends the session on the node.
+  void Cancel(const absl::Status& why) override {
     std::lock_guard lock(mutex_);
+    if (!why.ok()) why_killed_ = why;
     is_cancelled_ = true;
-    if (calls_ != nullptr) calls_->Cancel();
+    calls_->Cancel();
   }
 
-  absl::Status why_ended() const override {
+  void Interrupt(const absl::Status& why) override {
     std::lock_guard lock(mutex_);
-    return why_ended_;
+    why_interrupted_ = why;
+    is_cut_ = false;
+    const uint64_t number = ++interruptions_;
+    if (why.ok()) return;
+    shared_.pool.Post([self = shared_from_this(), number] { self->InterruptAtNode(number); });
   }
 
  private:
-  // --- OpenCall: once the request under way is answered
-  void End(const absl::Status& why) override {
-    std::unique_ptr<client::SqlCalls> over;  // without the lock
+  // The link is busy, so the node is asked by a call of its own. Where that finds no request to
+  // stop, the link is closed, and an open transaction is lost.
+  void InterruptAtNode(uint64_t number) {
+    const client::SqlCalls::Sent sent = calls_->last_sent();
+    v1::KillSessionRequest request;
+    request.set_id(identity_.session_id);
+    request.set_only_statement(true);
+    request.set_key(identity_.key);
+    request.set_request_id(sent.request_id);
+    if (!IsCurrent(number)) return;
+    if (!sent.address.empty() && client::KillSession(sent.address, request, kKillTimeout).ok()) {
+      return;
+    }
     std::lock_guard lock(mutex_);
-    why_ended_ = why;
-    if (!is_busy_) over = std::move(calls_);
+    if (interruptions_ != number) return;  // the request has ended meanwhile
+    is_cut_ = true;
+    calls_->Cancel();
   }
-  void Revoke(const absl::Status& why) override {
-    Cancel();
-    End(why);
+  bool IsCurrent(uint64_t interruption) {
+    std::lock_guard lock(mutex_);
+    return interruptions_ == interruption;
   }
 
-  absl::Status BecomeBusy() {
+  // The node, and a link that was closed, do not know who stopped the request.
+  void ExplainCancelled(sql::Error* error) {
     std::lock_guard lock(mutex_);
-    if (!why_ended_.ok()) return why_ended_;
-    is_busy_ = true;
-    ++shared_.busy;
-    return absl::OkStatus();
+    const absl::Status& why = why_killed_.ok() ? why_interrupted_ : why_killed_;
+    if (why.ok() || error->code != absl::StatusCode::kCancelled) return;
+    error->code = why.code();
+    error->message = Text(why.message(), error->outcome == sql::Outcome::kUnknown
+                                             ? "; the outcome of the commit is unknown, look "
+                                               "before you repeat it"
+                                             : "");
   }
 
   void Start(v1::SqlRequest request) {
     calls_->Start(std::move(request));
-    if (is_cancelled_) calls_->Cancel();  // what came before Start is forgotten
+    if (is_cancelled_ || is_cut_) calls_->Cancel();  // what came before Start is forgotten
   }
 
   // On the door's thread: a near region's answer to a quick read is here before another thread
@@ -199,15 +219,9 @@ class EdgeSession final : public frontend::SqlSession,
 
   // The last there is.
   void Answer(sql::Response response, const std::shared_ptr<Call>& call) {
-    calls_->LetGo(shared_.options.asks_no_writes);
-    if (!client_.empty()) shared_.tokens.Note(client_, calls_->token());
-    std::unique_ptr<client::SqlCalls> over;
-    {
-      std::lock_guard lock(mutex_);
-      is_busy_ = false;
-      if (!why_ended_.ok()) over = std::move(calls_);
-    }
-    over = nullptr;
+    calls_->LetGo(asks_no_writes_);
+    if (!token_owner_.empty()) shared_.tokens.Note(token_owner_, calls_->token());
+    if (response.error.has_value()) ExplainCancelled(&*response.error);
     response.id = call->id;
     Send(std::move(response), call);
     --shared_.busy;
@@ -219,16 +233,17 @@ class EdgeSession final : public frontend::SqlSession,
   }
 
   EdgeSessions::Shared& shared_;
-  const std::string client_;
-  const auth::Role role_;
+  const std::string token_owner_;
+  const bool asks_no_writes_;  // the protocol itself remembers what the client wrote last
+  sql::ClientIdentity identity_;
   const std::shared_ptr<Guide> guide_;
+  std::unique_ptr<client::SqlCalls> calls_;
   std::atomic<bool> is_cancelled_{false};
+  std::atomic<bool> is_cut_{false};  // the same, for the running request alone
 
-  mutable std::mutex mutex_;  // of what follows
-  // Used without the lock by the request under way.
-  std::unique_ptr<client::SqlCalls> calls_;  // null: the session is over
-  bool is_busy_ = false;
-  absl::Status why_ended_;
+  std::mutex mutex_;  // of what follows
+  absl::Status why_killed_, why_interrupted_;
+  uint64_t interruptions_ = 0;  // calls of Interrupt
 };
 
 }  // namespace
@@ -252,18 +267,19 @@ void TokenBook::EndOld(Instant now) {
   }
 }
 
-EdgeSessions::EdgeSessions(Regions* regions, sql::WorkerPool* pool,
-                           const auth::Authenticator* authenticator,
-                           const EdgeSessionsOptions& options)
-    : shared_{*regions, *pool, options} {
-  shared_.open.SetAuthenticator(authenticator);
-}
+EdgeSessions::EdgeSessions(Regions* regions, sql::WorkerPool* pool, absl::Duration timeout)
+    : shared_{.regions = *regions,
+              .pool = *pool,
+              .timeout = timeout,
+              .last_key = run::Random64() / 2} {}
 
-absl::StatusOr<std::shared_ptr<frontend::SqlSession>> EdgeSessions::Open(std::string client,
-                                                                         auth::Login login) {
-  // Of one machine: its connections come and go.
-  client = shared_.options.shares_tokens ? Text(login.user, "@", HostOf(client)) : "";
-  return std::make_shared<EdgeSession>(&shared_, std::move(client), std::move(login));
+absl::StatusOr<std::shared_ptr<sql::SessionBackend>> EdgeSessions::OpenBackend(
+    const sql::SessionClient& client, bool) {
+  {
+    std::lock_guard lock(mutex_);
+    RETURN_IF_ERROR(why_stopped_);
+  }
+  return std::make_shared<EdgeBackend>(&shared_, client);
 }
 
 absl::Status EdgeSessions::CheckServing() {
@@ -273,10 +289,14 @@ absl::Status EdgeSessions::CheckServing() {
 }
 
 void EdgeSessions::EndAll(const absl::Status& why, absl::Duration patience) {
-  shared_.open.EndAll(why);
+  {
+    std::lock_guard lock(mutex_);
+    why_stopped_ = why;
+  }
+  EndBackends(why);
   const Instant limit = run::Now() + patience;
   while (shared_.busy > 0 && run::Now() < limit) run::Pause(absl::Milliseconds(10));
-  shared_.open.CancelAll();
+  DisconnectAll();
 }
 
 }  // namespace sextant::edge

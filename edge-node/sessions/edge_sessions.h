@@ -1,4 +1,5 @@
-// EdgeSessions: SQL sessions for doors, whose statements run on compute nodes of the regions.
+// EdgeSessions is the session registry of an edge. Its sessions run on the compute nodes of the
+// regions.
 //
 // A session holds a link to a node only while a request is under way, or something of its client's
 // is on it: a transaction, settings, a write whose last_insert_rowid() may be asked for. Where the
@@ -13,22 +14,11 @@
 #include <string>
 
 #include "absl/time/time.h"
-#include "common/auth/open_calls.h"
 #include "common/run/worker_pool.h"
-#include "common/sql/sql_sessions.h"
+#include "common/sql/session_registry.h"
 #include "edge-node/regions/regions.h"
 
 namespace sextant::edge {
-
-struct EdgeSessionsOptions {
-  // How long a request may look for a node, during a failover too.
-  absl::Duration patience = absl::Seconds(10);
-  // For a door whose clients open a session for each request: a user's sessions from one machine
-  // read what each other wrote.
-  bool shares_tokens = false;
-  // For a door that keeps in mind by itself what its clients wrote last.
-  bool asks_no_writes = false;
-};
 
 // The LSN tokens of clients, for a while. Thread-safe.
 class TokenBook {
@@ -61,18 +51,13 @@ class Luck {
   std::atomic<int> misses_{0}, left_out_{0};
 };
 
-class EdgeSessions final : public frontend::SqlSessions {
+class EdgeSessions final : public sql::SessionRegistry {
  public:
-  // All outlive the sessions. `authenticator` may be null: everybody may do everything.
-  EdgeSessions(Regions* regions, sql::WorkerPool* pool, const auth::Authenticator* authenticator,
-               const EdgeSessionsOptions& options);
+  // Both outlive the sessions. A request may look for a node for `timeout`, during a failover too.
+  EdgeSessions(Regions* regions, sql::WorkerPool* pool, absl::Duration timeout);
 
-  absl::StatusOr<std::shared_ptr<frontend::SqlSession>> Open(std::string client,
-                                                             auth::Login login) override;
   absl::Status CheckServing() override;
 
-  // Users came, went or changed: ends the sessions of those who are no longer let in.
-  void EndRevoked() { shared_.open.EndRevoked(); }
   // Nothing more is run. What runs is cancelled after `patience`.
   void EndAll(const absl::Status& why, absl::Duration patience);
   // To be called now and then.
@@ -82,16 +67,20 @@ class EdgeSessions final : public frontend::SqlSessions {
   struct Shared {
     Regions& regions;
     sql::WorkerPool& pool;
-    const EdgeSessionsOptions options;
+    const absl::Duration timeout;
     TokenBook tokens = {};
-    server::OpenCalls open = {};
     Luck luck = {};
-    std::atomic<int> busy{0};  // requests under way
-    std::atomic<uint64_t> last_seed{0};
+    std::atomic<int> busy{0};           // requests under way
+    std::atomic<uint64_t> last_key{0};  // of a backend; starts at random
   };
 
  private:
+  absl::StatusOr<std::shared_ptr<sql::SessionBackend>> OpenBackend(const sql::SessionClient& client,
+                                                                   bool is_counted) override;
+
   Shared shared_;
+  std::mutex mutex_;  // of what follows
+  absl::Status why_stopped_;
 };
 
 }  // namespace sextant::edge

@@ -36,14 +36,13 @@ class EdgeSessionsTest : public ::testing::TestWithParam<bool> {
     regions_.SetRegion("near", {near_->address()});
     regions_.SetRegion("far", {far_->address()});
     SetRoute({"near", "far"});
-    auto server = frontend::MysqlServer::Start("127.0.0.1:0", &mysql_sessions_);
+    auto server = frontend::MysqlServer::Start("127.0.0.1:0", &sessions_);
     EXPECT_TRUE(server.ok()) << server.status();
     server_ = *std::move(server);
     client_ = std::make_unique<MysqlClient>(server_->address());
     EXPECT_EQ(client_->LogIn().text(), "");
   }
   ~EdgeSessionsTest() override {
-    mysql_sessions_.EndAll(absl::UnavailableError("the test is over"), absl::ZeroDuration());
     sessions_.EndAll(absl::UnavailableError("the test is over"), absl::ZeroDuration());
     pool_.Stop();
     client_.reset();
@@ -58,10 +57,10 @@ class EdgeSessionsTest : public ::testing::TestWithParam<bool> {
     return regions_.use()[region].nodes.begin()->second.links;
   }
 
-  std::shared_ptr<frontend::SqlSession> Open(auth::Role role = auth::Role::kAdmin) {
-    return *sessions_.Open("127.0.0.1:1", {.role = role});
+  std::shared_ptr<sql::ClientSession> Open(auth::Role role = auth::Role::kAdmin) {
+    return sessions_.Open({.address = "127.0.0.1:1", .login = {.role = role}});
   }
-  static Answer Run(frontend::SqlSession& session, sql::Request request) {
+  static Answer Run(sql::ClientSession& session, sql::Request request) {
     const auto sink = std::make_shared<sql::CollectingSink>();
     auto answer = sink->future();
     std::promise<void> finished;
@@ -69,7 +68,7 @@ class EdgeSessionsTest : public ::testing::TestWithParam<bool> {
     finished.get_future().wait();
     return answer.get();
   }
-  static Answer Run(frontend::SqlSession& session, const std::string& sql) {
+  static Answer Run(sql::ClientSession& session, const std::string& sql) {
     return Run(session, sql::MakeRequest({sql}));
   }
 
@@ -78,8 +77,7 @@ class EdgeSessionsTest : public ::testing::TestWithParam<bool> {
   // Both are as near, whatever is measured: the route's order counts.
   Regions regions_{{.router = {.margin = absl::Hours(1)}, .catch_up = absl::Minutes(1)}};
   sql::WorkerPool pool_{4};
-  EdgeSessions sessions_{&regions_, &pool_, nullptr, {}};
-  EdgeSessions mysql_sessions_{&regions_, &pool_, nullptr, {.asks_no_writes = true}};
+  EdgeSessions sessions_{&regions_, &pool_, absl::Seconds(10)};
   std::unique_ptr<frontend::MysqlServer> server_;
   std::unique_ptr<MysqlClient> client_;
 };

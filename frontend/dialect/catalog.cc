@@ -210,8 +210,8 @@ absl::StatusOr<Shown> Show(const Tokens& tokens, const Session& session) {
   if (rule == nullptr) {
     return absl::UnimplementedError(
         "this SHOW is MySQL's alone: there are SHOW DATABASES, TABLES, TABLE STATUS, COLUMNS, "
-        "INDEX, CREATE TABLE, CREATE VIEW, VARIABLES, STATUS, WARNINGS, ENGINES, COLLATION and "
-        "CHARACTER SET");
+        "INDEX, CREATE TABLE, CREATE VIEW, VARIABLES, STATUS, WARNINGS, ENGINES, COLLATION, "
+        "CHARACTER SET and PROCESSLIST");
   }
   Shown shown{.sql = std::string(rule->sql)};
   ReplaceIn(&shown.sql, "$VARIABLES", VariablesSql(session));

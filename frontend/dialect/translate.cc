@@ -30,7 +30,6 @@ constexpr Advice kAdviceOnStatements[] = {
     {"DATABASE", "there is one database, main"},
     {"FLUSH", "there is nothing to flush"},
     {"GRANT", "users are managed by `sextant user`"},
-    {"KILL", "close the connection"},
     {"LOAD", "use `sextant sql` with .import"},
     {"LOCK", "use START TRANSACTION, for whoever writes is alone"},
     {"OPTIMIZE", "use VACUUM"},
@@ -159,6 +158,8 @@ absl::StatusOr<Plan> Translate(const Tokens& tokens, std::string_view source,
                                const Session& session) {
   if (tokens.empty()) return absl::InvalidArgumentError("the statement is empty");
   if (std::optional<Plan> plan = TransactionPlan(tokens)) return *std::move(plan);
+  ASSIGN_OR_RETURN(const auto command, ParseSessionCommand(tokens, session.connection_id));
+  if (command.has_value()) return Plan{.kind = Plan::kSessions, .command = *command};
   if (tokens[0].Is("SET")) {
     Plan plan{.kind = Plan::kSet};
     ASSIGN_OR_RETURN(plan.settings, ReadSet(tokens, session));

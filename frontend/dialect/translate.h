@@ -11,19 +11,21 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
+#include "frontend/dialect/session_commands.h"
 #include "frontend/dialect/tokens.h"
 #include "frontend/dialect/variables.h"
 
 namespace sextant::mysql {
 
 struct Plan {
-  enum Kind { kSql, kBegin, kCommit, kRollback, kSet };
+  enum Kind { kSql, kBegin, kCommit, kRollback, kSet, kSessions };
   enum Effect { kReads, kWrites, kDefines, kControls };  // of kSql; kControls: no data
   Kind kind = kSql;
   Effect effect = kControls;
   Rendered sql;            // of kSql and kBegin
   std::string table;       // no rows mean that there is no such table
   Settings settings;       // of kSet
+  SessionCommand command;  // of kSessions
   bool is_silent = false;  // nobody wants its rows
   bool is_insert = false;
   bool is_plain_insert = false;  // every row that it changes is a new one

@@ -2,8 +2,10 @@
 #include "frontend/dialect/variables.h"
 
 #include <algorithm>
+#include <cmath>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 
@@ -38,7 +40,8 @@ constexpr Variable kVariables[] = {
     {"lock_wait_timeout", "10"},
     {"lower_case_table_names", "2"},  // kept as typed, compared in any case
     {"max_allowed_packet", "33554432"},
-    {"max_execution_time", "0"},
+    {"max_execution_time", ""},  // of the session, in milliseconds
+    {"max_statement_time", ""},  // the same in seconds, as MariaDB has it
     {"net_buffer_length", "16384"},
     {"net_read_timeout", "30"},
     {"net_write_timeout", "60"},
@@ -72,6 +75,9 @@ constexpr Variable kVariables[] = {
 std::string ValueOf(const Variable& variable, const Session& session) {
   if (variable.name == "autocommit") return session.is_autocommit ? "1" : "0";
   if (variable.name == "foreign_key_checks") return session.has_foreign_keys ? "1" : "0";
+  const uint32_t limit_ms = session.max_execution_ms.value_or(session.default_max_execution_ms);
+  if (variable.name == "max_execution_time") return Text(limit_ms);
+  if (variable.name == "max_statement_time") return Text(limit_ms / 1000.0);
   return std::string(variable.value);
 }
 
@@ -99,6 +105,24 @@ absl::StatusOr<bool> Switch(const std::string& name, const std::string& value) {
 bool IsUtf8Name(const std::string& value) {
   return value.starts_with("UTF8") || value == "BINARY" || value == "NULL" || value == "DEFAULT" ||
          value.starts_with("@");
+}
+
+absl::Status AssignTimeLimit(const std::string& name, const std::string& value,
+                             Settings* settings) {
+  if (value.starts_with("@")) return absl::OkStatus();  // as it was
+  settings->sets_time_limit = true;
+  settings->max_execution_ms = std::nullopt;
+  if (value == "DEFAULT") return absl::OkStatus();
+  const bool is_seconds = name == "max_statement_time";
+  double number = 0;
+  const double ms = absl::SimpleAtod(value, &number) ? number * (is_seconds ? 1000 : 1) : -1;
+  if (!(ms >= 0 && ms <= UINT32_MAX)) {
+    return absl::OutOfRangeError(Text(name, " is a number of ",
+                                      is_seconds ? "seconds" : "milliseconds",
+                                      ", from 0 (no limit) to 49 days, not ", value));
+  }
+  settings->max_execution_ms = static_cast<uint32_t>(ms > 0 ? std::max(1.0, std::round(ms)) : 0);
+  return absl::OkStatus();
 }
 
 // One assignment: `value` in upper case, all of it.
@@ -158,8 +182,10 @@ absl::StatusOr<Settings> ReadSet(const Tokens& tokens, const Session& session) {
   size_t at = 1;
   const auto is = [&](std::string_view word) { return at < tokens.size() && tokens[at].Is(word); };
   while (at < tokens.size()) {
-    if (is("SESSION") || is("GLOBAL") || is("LOCAL")) ++at;
+    bool is_global = is("GLOBAL");
+    if (is("SESSION") || is_global || is("LOCAL")) ++at;
     if (at == tokens.size()) break;
+    is_global |= Upper(tokens[at].text).starts_with("@@GLOBAL.");
     std::string name = PlainName(tokens[at].text);
     const bool is_own = tokens[at].kind == Token::kVariable && !tokens[at].text.starts_with("@@");
     const bool is_set = is("CHARACTER") || is("CHARSET");  // CHARACTER SET x
@@ -181,6 +207,11 @@ absl::StatusOr<Settings> ReadSet(const Tokens& tokens, const Session& session) {
       return VariableValue(Text("@", name), session).status();
     }
     if (name == "password") return Refused("users are managed by `sextant user`");
+    if (name == "max_execution_time" || name == "max_statement_time") {
+      if (is_global)
+        return Refused("the limit of a node is set by its flag --sql-max-execution-ms");
+      RETURN_IF_ERROR(AssignTimeLimit(name, value, &settings));
+    }
     if (is_set) name = "names";
     if (is_transaction) {  // every transaction is serializable
       if (value.find("READ ONLY") == std::string::npos) continue;

@@ -24,6 +24,8 @@ struct Session {
   bool is_autocommit = true;
   bool has_foreign_keys = false;
   int64_t last_insert_id = 0, row_count = -1;
+  std::optional<uint32_t> max_execution_ms;  // unset: the default
+  uint32_t default_max_execution_ms = 0;
 };
 
 // The value of "@@name", "@@session.name" or "@@global.name". NOT_FOUND: there is none.
@@ -34,6 +36,8 @@ std::string VariablesSql(const Session& session);
 // What a SET changes; the rest of it has no effect.
 struct Settings {
   std::optional<bool> is_autocommit, has_foreign_keys;
+  bool sets_time_limit = false;
+  std::optional<uint32_t> max_execution_ms;  // unset: DEFAULT
 };
 // UNIMPLEMENTED: it would change what statements mean.
 absl::StatusOr<Settings> ReadSet(const Tokens& tokens, const Session& session);

@@ -70,6 +70,7 @@ std::string_view CodeOf(const sql::Error& error) {
   if (error.sqlite_code != 0) return NameOfSqlite(error.sqlite_code);
   if (error.is_nothing_done) return "SQLITE_READONLY";  // this node only reads
   if (error.code == absl::StatusCode::kCancelled) return "SQLITE_INTERRUPT";
+  if (error.code == absl::StatusCode::kUnauthenticated) return "SQLITE_AUTH";
   // Nothing was changed, and the same may pass soon.
   if (error.is_retriable) return "SQLITE_BUSY";
   if (error.code == absl::StatusCode::kResourceExhausted) return "SQLITE_TOOBIG";

@@ -35,7 +35,7 @@ void SendUnserved(HttpAnswer& answer, const absl::Status& why) {
 
 }  // namespace
 
-HranaDoor::HranaDoor(SqlSessions* sessions, StreamBook::Clock::duration idle_limit,
+HranaDoor::HranaDoor(sql::SessionRegistry* sessions, StreamBook::Clock::duration idle_limit,
                      auth::Authenticator* authenticator)
     : sessions_(*sessions), authenticator_(authenticator), streams_(idle_limit) {}
 
@@ -94,7 +94,10 @@ absl::StatusOr<std::unique_ptr<OpenStream>> HranaDoor::FindStream(const std::str
   if (baton.empty()) {
     auto stream = std::make_unique<OpenStream>();
     stream->user = login.user;
-    ASSIGN_OR_RETURN(stream->session, sessions_.Open(std::move(client), std::move(login)));
+    stream->session = sessions_.Open({.address = std::move(client),
+                                      .protocol = sql::Protocol::kLibsql,
+                                      .login = std::move(login)});
+    RETURN_IF_ERROR(stream->session->Connect());
     return stream;
   }
   ASSIGN_OR_RETURN(std::unique_ptr<OpenStream> stream, streams_.Take(baton));

@@ -6,7 +6,7 @@
 #include <chrono>
 #include <memory>
 
-#include "common/sql/sql_sessions.h"
+#include "common/sql/session_registry.h"
 #include "frontend/http/http_server.h"
 #include "frontend/http/stream_book.h"
 
@@ -16,7 +16,7 @@ class HranaDoor final : public HttpHandler {
  public:
   // `sessions` and `authenticator` outlive it; where that is null, everybody may do everything. A
   // stream ends when nobody has asked on it for `idle_limit`.
-  explicit HranaDoor(SqlSessions* sessions,
+  explicit HranaDoor(sql::SessionRegistry* sessions,
                      StreamBook::Clock::duration idle_limit = std::chrono::minutes(1),
                      auth::Authenticator* authenticator = nullptr);
 
@@ -30,7 +30,7 @@ class HranaDoor final : public HttpHandler {
   absl::StatusOr<std::unique_ptr<OpenStream>> FindStream(const std::string& baton,
                                                          std::string client, auth::Login login);
 
-  SqlSessions& sessions_;
+  sql::SessionRegistry& sessions_;
   auth::Authenticator* const authenticator_;
   StreamBook streams_;
 };

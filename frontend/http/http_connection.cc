@@ -1,8 +1,6 @@
 // See http_connection.h.
 #include "frontend/http/http_connection.h"
 
-#include <sys/socket.h>
-
 #include <algorithm>
 #include <boost/asio/dispatch.hpp>
 #include <boost/asio/post.hpp>
@@ -12,6 +10,7 @@
 #include "common/base/text.h"
 #include "frontend/event_loop.h"
 #include "frontend/hrana/errors.h"
+#include "frontend/peer_watch.h"
 
 namespace sextant::frontend {
 
@@ -227,16 +226,11 @@ void HttpConnection::WhenGone(std::function<void()> gone) {
 void HttpConnection::WatchClient() {
   if (is_watching_) return;
   is_watching_ = true;
-  stream_.tcp().socket().async_wait(
-      net::ip::tcp::socket::wait_read, [self = shared_from_this()](Error error) {
-        self->is_watching_ = false;
-        if (!self->is_asking_ || self->gone_ == nullptr) return;
-        char next = 0;
-        const ssize_t size =
-            ::recv(self->stream_.tcp().socket().native_handle(), &next, 1, MSG_PEEK | MSG_DONTWAIT);
-        const bool is_silent = size < 0 && (errno == EAGAIN || errno == EWOULDBLOCK);
-        if (!error && is_silent) return self->WatchClient();
-        if (size <= 0) std::exchange(self->gone_, nullptr)();
+  WatchPeer(
+      &stream_.tcp().socket(), [this] { return is_asking_ && gone_ != nullptr; },
+      [this, self = shared_from_this()](bool is_gone) {
+        is_watching_ = false;
+        if (is_gone) std::exchange(gone_, nullptr)();
       });
 }
 

@@ -10,14 +10,14 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "common/sql/sql_sessions.h"
+#include "common/sql/session_registry.h"
 #include "frontend/hrana/stream.h"
 
 namespace sextant::frontend {
 
 struct OpenStream {
-  std::string user;                     // whose it is
-  std::shared_ptr<SqlSession> session;  // null until SQL is asked for
+  std::string user;                             // whose it is
+  std::shared_ptr<sql::ClientSession> session;  // null until SQL is asked for
   hrana::Stream state;
 };
 

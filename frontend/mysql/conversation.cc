@@ -16,6 +16,7 @@ enum Command : uint8_t {
   kQuery = 3,
   kFieldList = 4,
   kStatistics = 9,
+  kProcessKill = 12,
   kPing = 14,
   kPrepare = 22,
   kExecute = 23,
@@ -63,6 +64,8 @@ void Conversation::Begin(std::string_view command, uint8_t number,
       return AddNamed({Word("SELECT"), Word("*"), Word("FROM")}, packet.TextToNul());
     case kStatistics:
       return out_.Add(status());
+    case kProcessKill:
+      return statements_.AddText(Text("KILL ", packet.Integer(4)), /*takes_many=*/false);
     case kPing:
       return Done(0, 0);
     case kPrepare: {

@@ -56,7 +56,7 @@ std::pair<uint16_t, const char*> NumberOf(const sql::Error& error) {
     case absl::StatusCode::kAborted:
       return {kConflict, "40001"};
     case absl::StatusCode::kDeadlineExceeded:
-      return {1205, "HY000"};
+      return {error.sqlite_code == SQLITE_INTERRUPT ? 3024 : 1205, "HY000"};
     case absl::StatusCode::kFailedPrecondition:  // fenced
       return {error.sqlite_code == 0 ? 1053 : 1105, error.sqlite_code == 0 ? "08S01" : "HY000"};
     case absl::StatusCode::kUnavailable:
@@ -68,7 +68,7 @@ std::pair<uint16_t, const char*> NumberOf(const sql::Error& error) {
     case absl::StatusCode::kResourceExhausted:
       return {error.sqlite_code == SQLITE_FULL ? 1114 : 1041, "HY000"};
     case absl::StatusCode::kCancelled:
-      return {1317, "70100"};
+      return {error.ends_session ? 1927 : 1317, "70100"};
     default:
       return {1105, "HY000"};
   }
@@ -82,7 +82,7 @@ MysqlError ErrorOf(const sql::Error& error) {
   if (error.outcome == sql::Outcome::kPartlyCommitted) {
     ours.message += "; what the statement did before that is committed";
   }
-  ours.ends_connection = number == 1053 || number == 1045;
+  ours.ends_connection = number == 1053 || number == 1045 || error.ends_session;
   return ours;
 }
 
@@ -121,6 +121,14 @@ MysqlError DeniedError(std::string_view why) {
   return {.number = 1045,
           .state = "28000",
           .message = Text("Access denied: ", why),
+          .ends_connection = true};
+}
+
+MysqlError ClosedError(const absl::Status& why) {
+  if (!absl::IsCancelled(why)) return DeniedError(View(why.message()));
+  return {.number = 1927,
+          .state = "70100",
+          .message = std::string(why.message()),
           .ends_connection = true};
 }
 

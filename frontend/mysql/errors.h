@@ -26,6 +26,8 @@ MysqlError ShutdownError(std::string_view why, bool was_in_transaction);
 
 // The user is not let in, or no longer.
 MysqlError DeniedError(std::string_view why);
+// The session was killed or its user was revoked, as ClientSession::why_closed says.
+MysqlError ClosedError(const absl::Status& why);
 
 // The payload of an ERR packet.
 void AppendError(const MysqlError& error, std::string* out);

@@ -14,6 +14,7 @@
 #include "common/base/check.h"
 #include "common/base/text.h"
 #include "frontend/event_loop.h"
+#include "frontend/peer_watch.h"
 
 namespace sextant::frontend {
 
@@ -58,9 +59,7 @@ std::string ErrorPacket(const mysql::MysqlError& error, uint8_t number) {
 }  // namespace
 
 MysqlConnection::MysqlConnection(net::ip::tcp::socket socket, MysqlShared* shared)
-    : StatementRunner(shared->sessions, PeerOf(socket)),
-      shared_(*shared),
-      socket_(std::move(socket)) {
+    : shared_(*shared), socket_(std::move(socket)) {
   std::lock_guard lock(shared_.mutex);
   shared_.connections.insert(this);
 }
@@ -70,26 +69,17 @@ MysqlConnection::~MysqlConnection() {
   shared_.connections.erase(this);
 }
 
-// Held until they are let go of without the lock.
-std::vector<std::shared_ptr<MysqlConnection>> MysqlConnection::Those(MysqlShared* shared,
-                                                                     Clock::time_point late_at) {
-  std::vector<std::shared_ptr<MysqlConnection>> those;
-  std::lock_guard lock(shared->mutex);
-  for (MysqlConnection* connection : shared->connections) {
-    if (connection->deadline_.load() > late_at) continue;
-    if (auto held = connection->weak_from_this().lock()) those.push_back(std::move(held));
-  }
-  return those;
-}
-
 void MysqlConnection::EndLate(MysqlShared* shared) {
-  for (const auto& connection : Those(shared, Clock::now())) connection->Abort();
-}
-
-void MysqlConnection::EndRevoked(MysqlShared* shared) {
-  for (const auto& connection : Those(shared, Clock::time_point::max())) {
-    net::post(connection->socket_.get_executor(), [connection] { connection->CheckUser(); });
+  const Clock::time_point now = Clock::now();
+  std::vector<std::shared_ptr<MysqlConnection>> late;  // released without the lock
+  {
+    std::lock_guard lock(shared->mutex);
+    for (MysqlConnection* connection : shared->connections) {
+      if (connection->deadline_.load() > now) continue;
+      if (auto held = connection->weak_from_this().lock()) late.push_back(std::move(held));
+    }
   }
+  for (const auto& connection : late) connection->Abort();
 }
 
 void MysqlConnection::Start() {
@@ -108,8 +98,9 @@ void MysqlConnection::Greet() {
         .message = Text("Too many connections: ", most, " are open; close some, then retry")};
     return Write(ErrorPacket(error, 0), [self = shared_from_this()](bool) { self->Leave(); });
   }
-  login_ = std::make_unique<mysql::LoginDialog>(shared_.options.authenticator, ++shared_.last_id,
-                                                NewScramble(), shared_.options.tls != nullptr);
+  login_ =
+      std::make_unique<mysql::LoginDialog>(shared_.options.authenticator, shared_.sessions->NewId(),
+                                           NewScramble(), shared_.options.tls != nullptr);
   Write(login_->Greeting(), [self = shared_from_this()](bool is_written) {
     if (!is_written) return;
     self->Limit(self->shared_.options.limits.login);
@@ -150,7 +141,10 @@ void MysqlConnection::ReadMore() {
 }
 
 void MysqlConnection::OnRead(Error error, size_t bytes) {
-  if (error || bytes == 0) return EndSession();  // and the socket closes with this object
+  if (error || bytes == 0) {  // the socket closes with this object
+    if (session_ != nullptr) session_->Release();
+    return;
+  }
   if (login_ == nullptr && !is_leaving_ && packet_.empty() && received_.size() == bytes) {
     Limit(shared_.options.limits.read);  // it has begun
   }
@@ -220,28 +214,37 @@ void MysqlConnection::OnLogin() {
       Limit(shared_.options.limits.login);
       return ReadMore();
     }
-    conversation_.emplace(
-        mysql::Session{.connection_id = login_->connection_id(), .user = login_->user()},
-        login_->takes_many());
-    user_ = login_->login();
-    login_ = nullptr;
-    CheckUser();  // who may be out since the login was judged
+    OpenSession();
     AwaitCommand();
   });
 }
 
-// The SQL session ends by itself; a statement that runs is answered first.
-void MysqlConnection::CheckUser() {
-  auth::Authenticator* const authenticator = shared_.options.authenticator;
-  if (authenticator == nullptr || !conversation_.has_value() || is_leaving_) return;
-  why_revoked_ = authenticator->Check(user_);
-  if (is_idle_ && !why_revoked_.ok()) LeaveRevoked();
+void MysqlConnection::OpenSession() {
+  conversation_.emplace(mysql::Session{.user = login_->user()}, login_->takes_many());
+  SetSession(shared_.sessions->Open({.id = login_->connection_id(),
+                                     .address = PeerOf(socket_),
+                                     .protocol = sql::Protocol::kMysql,
+                                     .login = login_->login()}));
+  login_ = nullptr;
+  session_->SetEvents({.ended = [weak = weak_from_this()] {
+    if (const auto self = weak.lock()) {
+      net::post(self->socket_.get_executor(), [self] { self->CheckClosed(); });
+    }
+  }});
+  CheckClosed();  // the user may have been revoked since the login
+}
+
+// A statement that runs is answered first.
+void MysqlConnection::CheckClosed() {
+  if (is_leaving_) return;
+  why_closed_ = session_->why_closed();
+  if (is_idle_ && !why_closed_.ok()) LeaveClosed();
 }
 
 // Says why as if it were the answer to the next command, which may be on its way.
-void MysqlConnection::LeaveRevoked() {
+void MysqlConnection::LeaveClosed() {
   is_leaving_ = true;
-  Write(ErrorPacket(mysql::DeniedError(View(why_revoked_.message())), 1),
+  Write(ErrorPacket(mysql::ClosedError(why_closed_), 1),
         [self = shared_from_this()](bool) { self->Leave(); });
 }
 
@@ -258,7 +261,7 @@ void MysqlConnection::StartTls() {
 
 void MysqlConnection::AwaitCommand() {
   std::string().swap(packet_);
-  if (!why_revoked_.ok()) return LeaveRevoked();
+  if (!why_closed_.ok()) return LeaveClosed();
   is_idle_ = true;
   if (received_.empty()) {
     Limit(shared_.options.limits.idle);
@@ -303,7 +306,7 @@ void MysqlConnection::OnAllRun() {
   is_busy_ = false;
   Write(conversation_->TakeOutput(), [self = shared_from_this(), is_over](bool is_written) {
     if (!is_written || is_over) {
-      self->EndSession();
+      self->session_->Release();
       return self->Leave();
     }
     self->AwaitCommand();
@@ -322,16 +325,11 @@ void MysqlConnection::Abort() {
 void MysqlConnection::WatchClient() {
   if (is_watching_ || !is_busy_) return;
   is_watching_ = true;
-  socket_.async_wait(
-      net::ip::tcp::socket::wait_read, [self = shared_from_this(), this](Error error) {
+  WatchPeer(
+      &socket_, [this] { return is_busy_.load(); },
+      [this, self = shared_from_this()](bool is_gone) {
         is_watching_ = false;
-        if (!is_busy_) return;
-        char next = 0;
-        const ssize_t size = ::recv(socket_.native_handle(), &next, 1, MSG_PEEK | MSG_DONTWAIT);
-        const bool is_silent = size < 0 && (errno == EAGAIN || errno == EWOULDBLOCK);
-        if (!error && is_silent) return WatchClient();
-        if (size > 0) return;
-        GiveUp();
+        if (is_gone) GiveUp();
       });
 }
 

@@ -27,10 +27,9 @@ class MysqlConnection;
 
 // What all connections of a server share.
 struct MysqlShared {
-  SqlSessions* sessions;
+  sql::SessionRegistry* sessions;
   MysqlOptions options;
   std::chrono::steady_clock::time_point start = std::chrono::steady_clock::now();
-  std::atomic<uint32_t> last_id{0};
   std::mutex mutex;  // of what follows
   std::set<MysqlConnection*> connections;
 };
@@ -45,7 +44,6 @@ class MysqlConnection final : public StatementRunner,
   // Drops those whose time is over; to be called now and then. One look at all of them costs less
   // than a timer for every packet.
   static void EndLate(MysqlShared* shared);
-  static void EndRevoked(MysqlShared* shared);
 
   // --- ResponseSink
   void Send(sql::Response response, std::function<void(bool)> sent) override;
@@ -56,17 +54,15 @@ class MysqlConnection final : public StatementRunner,
   using Written = std::function<void(bool)>;
   using Clock = std::chrono::steady_clock;
 
-  // Of the server, those that were to be ready before `late_at`.
-  static std::vector<std::shared_ptr<MysqlConnection>> Those(MysqlShared* shared,
-                                                             Clock::time_point late_at);
   void Greet();
   void ReadMore();
   void OnRead(Error error, size_t bytes);
   // Takes the next packet off received_, if all of it is there. False: more must be read.
   bool TakePacket();
   void OnLogin();
-  void CheckUser();
-  void LeaveRevoked();
+  void OpenSession();
+  void CheckClosed();
+  void LeaveClosed();
   void StartTls();
   void OnCommand();
   mysql::Statements& statements() override { return conversation_->statements(); }
@@ -94,7 +90,7 @@ class MysqlConnection final : public StatementRunner,
   std::string sending_;
 
   std::unique_ptr<mysql::LoginDialog> login_;  // until it is done
-  absl::Status why_revoked_;                   // OK: it is not
+  absl::Status why_closed_;                    // not OK: it was killed, or its user revoked
   bool is_idle_ = false;                       // the next command is read, or waited for
   bool is_leaving_ = false;                    // what comes is no command any more
   std::optional<mysql::Conversation> conversation_;

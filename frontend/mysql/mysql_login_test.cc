@@ -84,7 +84,6 @@ TEST_F(MysqlLoginTest, WhoIsRevokedIsOut) {
 
   SetUsers({{"rea", auth::Role::kReader}});
   service_.EndRevoked();
-  server_->EndRevoked();
   EXPECT_THAT(idle->ReadReply(false).text(), HasSubstr("1045 Access denied: the user ann was"));
   EXPECT_TRUE(idle->IsClosed());
   EXPECT_EQ(writing->Query("COMMIT").error, 1045);

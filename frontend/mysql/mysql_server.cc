@@ -11,7 +11,7 @@ namespace {
 
 class MysqlServerImpl final : public MysqlServer {
  public:
-  MysqlServerImpl(SqlSessions* sessions, MysqlOptions options)
+  MysqlServerImpl(sql::SessionRegistry* sessions, MysqlOptions options)
       : shared_{sessions, std::move(options)},
         loop_(
             [this](EventLoop::Tcp::socket socket) {
@@ -21,7 +21,6 @@ class MysqlServerImpl final : public MysqlServer {
 
   absl::Status Listen(const std::string& listen) { return loop_.Listen(listen, "MySQL"); }
   const std::string& address() const override { return loop_.address(); }
-  void EndRevoked() override { MysqlConnection::EndRevoked(&shared_); }
 
  private:
   MysqlShared shared_;
@@ -31,7 +30,7 @@ class MysqlServerImpl final : public MysqlServer {
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<MysqlServer>> MysqlServer::Start(const std::string& listen,
-                                                                SqlSessions* sessions,
+                                                                sql::SessionRegistry* sessions,
                                                                 MysqlOptions options) {
   auto server = std::make_unique<MysqlServerImpl>(sessions, std::move(options));
   if (absl::Status status = server->Listen(listen); !status.ok()) return status;

@@ -11,7 +11,7 @@
 
 #include "absl/status/statusor.h"
 #include "common/auth/authenticator.h"
-#include "common/sql/sql_sessions.h"
+#include "common/sql/session_registry.h"
 
 namespace sextant::frontend {
 
@@ -40,11 +40,9 @@ class MysqlServer {
   // `listen`: HOST:PORT; port 0 picks a free one. `sessions` outlives the server. INVALID_ARGUMENT:
   // it is not that. UNAVAILABLE: it cannot be bound.
   static absl::StatusOr<std::unique_ptr<MysqlServer>> Start(const std::string& listen,
-                                                            SqlSessions* sessions,
+                                                            sql::SessionRegistry* sessions,
                                                             MysqlOptions options = {});
   virtual const std::string& address() const = 0;  // as bound
-  // Users came, went or changed: ends the connections of those who are no longer let in.
-  virtual void EndRevoked() = 0;
 };
 
 }  // namespace sextant::frontend

@@ -8,11 +8,11 @@ namespace sextant::frontend {
 void StatementRunner::RunNext() {
   if (turns_.fetch_add(1) > 0) return;  // the loop below goes on: no call within a call
   do {
-    if (is_gone_ || !statements().keeps_session()) SetSession(nullptr);
+    if (is_gone_ || !statements().keeps_session()) session_->Release();
     std::optional<sql::Request> next;
     if (!is_gone_) next = statements().Next();
     if (next.has_value()) {
-      if (const absl::Status open = OpenSession(); !open.ok()) {
+      if (const absl::Status open = session_->Connect(); !open.ok()) {
         statements().RefuseSession(open);
         next.reset();
       }
@@ -27,21 +27,12 @@ void StatementRunner::RunNext() {
 
 void StatementRunner::GiveUp() {
   is_gone_ = true;
-  std::lock_guard lock(mutex_);
-  if (session_ != nullptr) session_->Cancel();
+  session_->Cancel();
 }
 
-absl::Status StatementRunner::OpenSession() {
-  if (session_ != nullptr) return session_->why_ended();
-  auto session = sessions_.Open(client_, user_);
-  if (!session.ok()) return session.status();
-  SetSession(*std::move(session));
-  return absl::OkStatus();
-}
-
-void StatementRunner::SetSession(std::shared_ptr<SqlSession> session) {
-  std::lock_guard lock(mutex_);
-  session_.swap(session);
+void StatementRunner::SetSession(std::shared_ptr<sql::ClientSession> session) {
+  session_ = std::move(session);
+  statements().SetClientSession(session_.get());
 }
 
 }  // namespace sextant::frontend

@@ -1,5 +1,5 @@
-// StatementRunner: runs what a client's Statements ask for, on a SQL session that it has only while
-// something of the client's is on it.
+// StatementRunner runs what a client's Statements ask for. Its session keeps a backend only while
+// a transaction or a setting of the client is on it.
 //
 // What is run is in one hand at a time: that of who calls RunNext first, then that of the session's
 // callbacks, which come one after the other.
@@ -7,10 +7,8 @@
 
 #include <atomic>
 #include <memory>
-#include <mutex>
-#include <string>
 
-#include "common/sql/sql_sessions.h"
+#include "common/sql/session_registry.h"
 #include "common/sql/types.h"
 #include "frontend/mysql/statements.h"
 
@@ -21,9 +19,8 @@ class StatementRunner : public sql::ResponseSink {
   bool is_one_shot() const override { return false; }
 
  protected:
-  // `client`: HOST:PORT, for people.
-  StatementRunner(SqlSessions* sessions, std::string client)
-      : client_(std::move(client)), sessions_(*sessions) {}
+  // Call it once, before anything runs.
+  void SetSession(std::shared_ptr<sql::ClientSession> session);
 
   virtual mysql::Statements& statements() = 0;
   virtual std::shared_ptr<StatementRunner> Self() = 0;
@@ -35,22 +32,12 @@ class StatementRunner : public sql::ResponseSink {
   void RunNext();
   // From any thread: the client is gone. What runs is stopped, and nothing more is begun.
   void GiveUp();
-  void EndSession() { SetSession(nullptr); }
-  // Why the session that it has is over; OK: it is not, or there is none.
-  absl::Status WhySessionEnded() const { return session_ ? session_->why_ended() : absl::Status(); }
 
-  const std::string client_;
-  auth::Login user_;
+  std::shared_ptr<sql::ClientSession> session_;
   std::atomic<bool> is_gone_{false};
 
  private:
-  absl::Status OpenSession();
-  void SetSession(std::shared_ptr<SqlSession> session);
-
-  SqlSessions& sessions_;
   std::atomic<int> turns_{0};  // calls of RunNext that are not over
-  std::mutex mutex_;           // of what follows, where it is changed or another thread's
-  std::shared_ptr<SqlSession> session_;
 };
 
 }  // namespace sextant::frontend

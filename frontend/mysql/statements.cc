@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "common/base/text.h"
+#include "common/sql/session_registry.h"
+#include "frontend/mysql/process_list.h"
 
 namespace sextant::mysql {
 namespace {
@@ -13,6 +15,13 @@ namespace {
 constexpr size_t kMaxRowBytes = 128 << 20;
 
 }  // namespace
+
+void Statements::SetClientSession(const sql::ClientSession* client) {
+  client_ = client;
+  session_.connection_id = client->client().id;
+  session_.default_max_execution_ms =
+      absl::ToInt64Milliseconds(client->registry().default_time_limit());
+}
 
 void Statements::AddText(std::string_view text, bool takes_many, bool is_only_described) {
   std::string_view rest = text;
@@ -72,6 +81,9 @@ std::optional<sql::Request> Statements::Start(const Run& run) {
       return StartSql(run);
     case Plan::kSet:
       return StartSet(plan.settings);
+    case Plan::kSessions:
+      AnswerSessionCommand(plan.command);
+      return std::nullopt;
     case Plan::kBegin:
       is_implicit_ = false;
       // As in MySQL it commits the one that is open.
@@ -83,9 +95,15 @@ std::optional<sql::Request> Statements::Start(const Run& run) {
   }
 }
 
+void Statements::AnswerSessionCommand(const SessionCommand& command) {
+  sql::StatementResult result;
+  if (const auto error = RunSessionCommand(command, *client_, &result)) return Fail(*error);
+  if (TakeRows(result, /*is_last=*/true)) EndRun();
+}
+
 // The client has not said yet that it knows of the transaction's end. False: it begins anew.
 bool Statements::AnswerLost(Plan::Kind kind) {
-  if (kind == Plan::kSet) return false;
+  if (kind == Plan::kSet || kind == Plan::kSessions) return false;
   MysqlError error{.number = kConflict, .state = "40001", .message = lost_->why};
   if (kind == Plan::kSql) {
     error.message += "; say ROLLBACK, then begin the transaction again";
@@ -122,6 +140,7 @@ std::optional<sql::Request> Statements::StartSet(const Settings& settings) {
   }
   session_.is_autocommit = settings.is_autocommit.value_or(session_.is_autocommit);
   session_.has_foreign_keys = has_keys;
+  if (settings.sets_time_limit) session_.max_execution_ms = settings.max_execution_ms;
   if (!sql.empty()) return Ask(std::move(sql));
   EndRun();
   return std::nullopt;
@@ -166,6 +185,9 @@ sql::Request Statements::Ask(std::vector<std::string> first,
   for (std::string& sql : first) request.statements.push_back({.sql = std::move(sql)});
   if (statement.has_value()) request.statements.push_back(*std::move(statement));
   request.max_row_bytes = kMaxRowBytes;
+  if (session_.max_execution_ms.has_value()) {
+    request.max_execution_time = absl::Milliseconds(*session_.max_execution_ms);
+  }
   // Another session may serve this: it must not show an older state.
   if (!keeps_session()) request.min_lsn = position_;
   return request;
@@ -290,8 +312,8 @@ void Statements::RefuseSession(const absl::Status& why) {
   const std::string_view message = View(why.message());
   const bool was_in_transaction = in_transaction_;
   if (keeps_session()) Lose({std::string(message)});
-  Fail(absl::IsUnauthenticated(why) ? DeniedError(message)
-                                    : ShutdownError(message, was_in_transaction));
+  const bool is_closed = absl::IsUnauthenticated(why) || absl::IsCancelled(why);
+  Fail(is_closed ? ClosedError(why) : ShutdownError(message, was_in_transaction));
 }
 
 void Statements::Lose(Lost lost) {
@@ -303,7 +325,9 @@ void Statements::Lose(Lost lost) {
 void Statements::Reset() {
   in_transaction_ = is_implicit_ = has_state_ = must_roll_back_ = false;
   lost_.reset();
-  session_ = {.connection_id = session_.connection_id, .user = std::move(session_.user)};
+  session_ = {.connection_id = session_.connection_id,
+              .user = std::move(session_.user),
+              .default_max_execution_ms = session_.default_max_execution_ms};
 }
 
 }  // namespace sextant::mysql

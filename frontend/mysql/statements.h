@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "common/sql/client_session.h"
 #include "common/sql/types.h"
 #include "frontend/dialect/translate.h"
 #include "frontend/mysql/errors.h"
@@ -46,6 +47,9 @@ class Statements {
  public:
   Statements(Session session, Answers* answers)
       : session_(std::move(session)), answers_(*answers) {}
+
+  // The session on whose behalf SHOW PROCESSLIST and KILL run; it outlives the statements.
+  void SetClientSession(const sql::ClientSession* client);
 
   // Adds the one of a text, or all of them if the client `takes_many`.
   void AddText(std::string_view text, bool takes_many, bool is_only_described = false);
@@ -84,6 +88,7 @@ class Statements {
   std::optional<sql::Request> Start(const Run& run);
   std::optional<sql::Request> StartSet(const Settings& settings);
   std::optional<sql::Request> StartSql(const Run& run);
+  void AnswerSessionCommand(const SessionCommand& command);
   bool AnswerLost(Plan::Kind kind);
   // `first`: what is done before, or all there is; nothing is shown of it.
   sql::Request Ask(std::vector<std::string> first, std::optional<sql::Statement> statement = {});
@@ -94,6 +99,7 @@ class Statements {
 
   Session session_;
   Answers& answers_;
+  const sql::ClientSession* client_ = nullptr;
 
   bool in_transaction_ = false;
   // It began because autocommit is off; until it writes, losing it loses nothing.

@@ -15,16 +15,19 @@ constexpr size_t kMostWaiting = 32;
 
 }  // namespace
 
-Dialogue::Dialogue(SqlSessions* sessions, std::string client, auth::Login login,
+Dialogue::Dialogue(sql::SessionRegistry* sessions, std::string client, auth::Login login,
                    mysql::Session settings)
-    : StatementRunner(sessions, std::move(client)), statements_(std::move(settings), &result_) {
-  user_ = std::move(login);
+    : statements_(std::move(settings), &result_) {
+  SetSession(sessions->Open({.address = std::move(client),
+                             .protocol = sql::Protocol::kPlanetscale,
+                             .login = std::move(login)}));
 }
 
 void Dialogue::Run(std::string_view query, HttpAnswer* answer,
                    std::function<void(std::string)> done) {
   done_ = std::move(done);
-  if (const absl::Status ended = WhySessionEnded(); !ended.ok()) {
+  if (const absl::Status ended = session_->why_ended();
+      !ended.ok() && statements_.keeps_session()) {
     statements_.Lose({std::string(View(ended.message()))});
   }
   answer->WhenGone([weak = weak_from_this()] {

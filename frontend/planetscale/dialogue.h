@@ -19,7 +19,8 @@ namespace sextant::frontend {
 
 class Dialogue final : public StatementRunner, public std::enable_shared_from_this<Dialogue> {
  public:
-  Dialogue(SqlSessions* sessions, std::string client, auth::Login login, mysql::Session settings);
+  Dialogue(sql::SessionRegistry* sessions, std::string client, auth::Login login,
+           mysql::Session settings);
 
   // Calls `done` with "result":{...} or "error":{...}, perhaps within this call. A client that
   // leaves before takes all with it that is open.

@@ -17,24 +17,20 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr char kOpen = '@', kLost = '!';
+constexpr char kOpen = '@', kLost = '!', kTimeLimit = 't';
 
 // Vitess's names of what MySQL has numbers for.
-constexpr std::pair<uint16_t, std::string_view> kCodes[] = {{1040, "RESOURCE_EXHAUSTED"},
-                                                            {1041, "RESOURCE_EXHAUSTED"},
-                                                            {1045, "UNAUTHENTICATED"},
-                                                            {1053, "UNAVAILABLE"},
-                                                            {1062, "ALREADY_EXISTS"},
-                                                            {1114, "RESOURCE_EXHAUSTED"},
-                                                            {1142, "PERMISSION_DENIED"},
-                                                            {1146, "NOT_FOUND"},
-                                                            {1153, "RESOURCE_EXHAUSTED"},
-                                                            {1180, "UNKNOWN"},
-                                                            {1205, "DEADLINE_EXCEEDED"},
-                                                            {1213, "ABORTED"},
-                                                            {1235, "UNIMPLEMENTED"},
-                                                            {1290, "FAILED_PRECONDITION"},
-                                                            {1317, "CANCELED"}};
+constexpr std::pair<uint16_t, std::string_view> kCodes[] = {
+    {1040, "RESOURCE_EXHAUSTED"}, {1041, "RESOURCE_EXHAUSTED"},
+    {1045, "UNAUTHENTICATED"},    {1053, "UNAVAILABLE"},
+    {1062, "ALREADY_EXISTS"},     {1094, "NOT_FOUND"},
+    {1095, "PERMISSION_DENIED"},  {1114, "RESOURCE_EXHAUSTED"},
+    {1142, "PERMISSION_DENIED"},  {1146, "NOT_FOUND"},
+    {1153, "RESOURCE_EXHAUSTED"}, {1180, "UNKNOWN"},
+    {1205, "DEADLINE_EXCEEDED"},  {1213, "ABORTED"},
+    {1235, "UNIMPLEMENTED"},      {1290, "FAILED_PRECONDITION"},
+    {1317, "CANCELED"},           {1927, "CANCELED"},
+    {3024, "DEADLINE_EXCEEDED"}};
 
 std::string_view CodeOf(uint16_t number) {
   for (const auto& [known, code] : kCodes) {
@@ -51,16 +47,23 @@ absl::Status NoToken() {
 }  // namespace
 
 std::string TokenText(const SessionToken& token) {
-  std::string text = Text(token.settings.is_autocommit ? 1 : 0, ".", token.settings.last_insert_id,
-                          ".", token.settings.row_count, ".");
+  std::string text = token.settings.is_autocommit ? "1" : "0";
+  if (const auto limit = token.settings.max_execution_ms) text += kTimeLimit + Text(*limit);
+  text += Text(".", token.settings.last_insert_id, ".", token.settings.row_count, ".");
   if (!token.open.empty()) return text + kOpen + token.open;
   return token.lost.empty() ? text : text + kLost + token.lost;
 }
 
 absl::StatusOr<SessionToken> ParseToken(std::string_view text) {
-  const std::vector<std::string> parts =
+  std::vector<std::string> parts =
       absl::StrSplit(absl::string_view(text.data(), text.size()), absl::MaxSplits('.', 3));
   SessionToken token;
+  if (parts[0].size() > 1 && parts[0][1] == kTimeLimit) {
+    if (!absl::SimpleAtoi(parts[0].substr(2), &token.settings.max_execution_ms.emplace())) {
+      return NoToken();
+    }
+    parts[0].resize(1);
+  }
   const bool is_good = parts.size() == 4 && (parts[0] == "0" || parts[0] == "1") &&
                        absl::SimpleAtoi(parts[1], &token.settings.last_insert_id) &&
                        absl::SimpleAtoi(parts[2], &token.settings.row_count);

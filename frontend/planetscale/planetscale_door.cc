@@ -50,7 +50,7 @@ struct PlanetscaleDoor::Call {
   std::string open = {};  // as the session it came with, if that is still there
 };
 
-PlanetscaleDoor::PlanetscaleDoor(SqlSessions* sessions, HttpHandler* others,
+PlanetscaleDoor::PlanetscaleDoor(sql::SessionRegistry* sessions, HttpHandler* others,
                                  auth::Authenticator* authenticator, Clock::duration idle_limit)
     : sessions_(*sessions),
       others_(*others),

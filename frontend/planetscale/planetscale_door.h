@@ -6,7 +6,7 @@
 #include <chrono>
 #include <memory>
 
-#include "common/sql/sql_sessions.h"
+#include "common/sql/session_registry.h"
 #include "frontend/http/http_server.h"
 #include "frontend/planetscale/dialogue.h"
 
@@ -17,7 +17,7 @@ class PlanetscaleDoor final : public HttpHandler {
   // `sessions`, `authenticator` and `others` outlive it; where `authenticator` is null, everybody
   // may do everything. `others`: gets all other paths. What a client has open ends when it has not
   // asked for `idle_limit`.
-  PlanetscaleDoor(SqlSessions* sessions, HttpHandler* others,
+  PlanetscaleDoor(sql::SessionRegistry* sessions, HttpHandler* others,
                   auth::Authenticator* authenticator = nullptr,
                   DialogueBook::Clock::duration idle_limit = std::chrono::minutes(1));
 
@@ -32,7 +32,7 @@ class PlanetscaleDoor final : public HttpHandler {
   void Run(const std::shared_ptr<Call>& call, std::shared_ptr<Dialogue> dialogue);
   void Answer(const Call& call, std::shared_ptr<Dialogue> dialogue, const std::string& result);
 
-  SqlSessions& sessions_;
+  sql::SessionRegistry& sessions_;
   HttpHandler& others_;
   auth::Authenticator* const authenticator_;
   const std::string why_gone_;

@@ -56,6 +56,8 @@ const std::vector<GuardedCommand>& GuardedCommands() {
       {"region promote", "eu", kReader},  // this cluster has no region to promote
       {"region promote", "eu --force", kReader},
       {"region rejoin", "eu --discard", kReader},
+      {"session list", "", kReader},
+      {"session kill", "1", kReader},
       {"sql", "-e 'INSERT INTO t VALUES(1)'", kWriter},
       {"sql", "-e .status", kReader},
       {"sql", "--node writer -e 'SELECT 1'", kReader},

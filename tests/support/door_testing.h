@@ -8,7 +8,7 @@
 #include <memory>
 #include <utility>
 
-#include "compute-node/service/door_sessions.h"
+#include "compute-node/service/sql_service.h"
 #include "tests/support/sql/memory_volume.h"
 
 namespace sextant::frontend {
@@ -38,7 +38,7 @@ class SqlBehindDoors : public ::testing::Test {
   sql::MemoryVolume volume_;
   compute::WriteTicketQueue tickets_;
   server::SqlService service_;
-  server::DoorSessions sessions_{&service_};
+  sql::SessionRegistry& sessions_ = service_.sessions();
   std::unique_ptr<sql::SqlExecutor> executor_;
 };
 

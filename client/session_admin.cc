@@ -1,0 +1,48 @@
+// See session_admin.h.
+#include "client/session_admin.h"
+
+#include <grpcpp/grpcpp.h>
+
+#include "absl/time/clock.h"
+#include "common/base/text.h"
+#include "common/rpc/channel.h"
+#include "common/rpc/status.h"
+#include "sextant/v1/sql.grpc.pb.h"
+
+namespace sextant::client {
+namespace {
+
+template <typename Response, typename Call>
+absl::StatusOr<Response> CallSqlService(const std::string& address, absl::Duration timeout,
+                                        const Call& call) {
+  v1::SqlService::Stub stub(rpc::MakeChannel(address));
+  grpc::ClientContext context;
+  context.set_deadline(absl::ToChronoTime(absl::Now() + timeout));
+  Response response;
+  const absl::Status status = rpc::FromGrpc(call(stub, &context, &response), address);
+  if (status.ok()) return response;
+  if (!absl::IsUnimplemented(status)) return status;
+  return absl::UnimplementedError(Text(address, " runs a release that cannot list or kill ",
+                                       "sessions: run `sextant cluster upgrade` first"));
+}
+
+}  // namespace
+
+absl::StatusOr<v1::ListSessionsResponse> ListSessions(const std::string& address,
+                                                      absl::Duration timeout) {
+  return CallSqlService<v1::ListSessionsResponse>(
+      address, timeout, [](auto& stub, auto* context, auto* response) {
+        return stub.ListSessions(context, v1::ListSessionsRequest(), response);
+      });
+}
+
+absl::StatusOr<v1::KillSessionResponse> KillSession(const std::string& address,
+                                                    const v1::KillSessionRequest& request,
+                                                    absl::Duration timeout) {
+  return CallSqlService<v1::KillSessionResponse>(
+      address, timeout, [&request](auto& stub, auto* context, auto* response) {
+        return stub.KillSession(context, request, response);
+      });
+}
+
+}  // namespace sextant::client

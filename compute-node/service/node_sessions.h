@@ -1,0 +1,35 @@
+// NodeSessions is the session registry of a compute node. Its sessions run on the SQL executor of
+// the node's present role.
+#pragma once
+
+#include <functional>
+#include <memory>
+
+#include "common/sql/session_registry.h"
+#include "compute-node/service/attachment.h"
+#include "compute-node/service/database_users.h"
+#include "compute-node/sql/executor.h"
+
+namespace sextant::server {
+
+class NodeSessions final : public sql::SessionRegistry {
+ public:
+  // Both outlive this object. `users` may be null.
+  NodeSessions(Attachment<sql::SqlExecutor>* executor, DatabaseUsers* users)
+      : executor_(*executor), users_(users) {}
+
+  absl::Status CheckServing() override { return executor_.Take().status(); }
+  absl::Duration default_time_limit() override;
+
+ private:
+  absl::StatusOr<std::shared_ptr<sql::SessionBackend>> OpenBackend(const sql::SessionClient& client,
+                                                                   bool is_counted) override;
+  void WhenUsersAreCurrent(const std::function<void()>& done) override {
+    users_ != nullptr ? users_->WhenCurrent(done) : done();
+  }
+
+  Attachment<sql::SqlExecutor>& executor_;
+  DatabaseUsers* const users_;
+};
+
+}  // namespace sextant::server

@@ -1,0 +1,19 @@
+// Runs SHOW PROCESSLIST and KILL on the sessions of this process. Neither needs an SQL session or a
+// worker thread, so both work when all of those are taken.
+#pragma once
+
+#include <optional>
+
+#include "common/sql/client_session.h"
+#include "common/sql/types.h"
+#include "frontend/dialect/session_commands.h"
+#include "frontend/mysql/errors.h"
+
+namespace sextant::mysql {
+
+// Returns the error, or leaves the rows, if there are any, in `result`.
+std::optional<MysqlError> RunSessionCommand(const SessionCommand& command,
+                                            const sql::ClientSession& caller,
+                                            sql::StatementResult* result);
+
+}  // namespace sextant::mysql
