@@ -288,6 +288,10 @@ void MysqlClient::ReadColumns(uint64_t count, Reply* reply) {
 
 void MysqlClient::Cancel() { ::shutdown(socket_, SHUT_RDWR); }
 
+void MysqlClient::SendCloseNotify() {
+  if (tls_ != nullptr) SSL_shutdown(tls_.get());
+}
+
 void MysqlClient::Write(const std::string& payload, uint8_t number) {
   PacketWriter writer(number);
   writer.Add(payload);

@@ -71,6 +71,8 @@ class MysqlClient {
   Reply ReadReply(bool is_binary);
   // Ends what waits, from any thread; the connection is over.
   void Cancel();
+  // With TLS: announces the end of the connection, as drivers do before they close it.
+  void SendCloseNotify();
 
   // --- The protocol's parts
   void Write(const std::string& payload, uint8_t number);

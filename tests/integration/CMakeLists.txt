@@ -25,6 +25,18 @@ sextant_test(connections_test RPC
 target_compile_definitions(connections_test PRIVATE SEXTANT_BIN_DIR="${SEXTANT_TEST_PROGRAMS}")
 add_dependencies(connections_test sextant_test_programs)
 
+# One process for the whole table, whose cells share a cluster.
+sextant_test(entrances_test RPC WHOLE
+             SOURCES entrances/http_connections.cc entrances/mysql_connection.cc entrances/native_connections.cc
+                     entrances/secure_cluster.cc command.cc
+                     entrances/entrances_test.cc entrances/isolation_test.cc entrances/limits_test.cc
+                     entrances/sessions_test.cc
+             DEPS sextant_client sextant_cluster sextant_http_client sextant_mysql_client sextant_testing
+                  nlohmann_json::nlohmann_json
+             TIMEOUT 1200 LABELS integration)
+target_compile_definitions(entrances_test PRIVATE SEXTANT_BIN_DIR="${SEXTANT_TEST_PROGRAMS}")
+add_dependencies(entrances_test sextant_test_programs)
+
 # The traditional path has no storage nodes, and its tests need none of the clusters above.
 add_library(sextant_binlog_processes INTERFACE)
 target_link_libraries(sextant_binlog_processes INTERFACE sextant_client sextant_cluster sextant_binlog_testing

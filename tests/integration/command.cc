@@ -29,7 +29,10 @@ CommandResult RunCommand(const std::string& command) {
   return {exit_code, Slurp(out), Slurp(err)};
 }
 
-std::string BinaryPath(const std::string& name) { return std::string(SEXTANT_BIN_DIR "/") + name; }
+std::string BinaryPath(const std::string& name) {
+  const char* const chosen = std::getenv("SEXTANT_BIN_DIR");
+  return Text(chosen != nullptr ? chosen : SEXTANT_BIN_DIR, "/", name);
+}
 
 bool IsLogCollected(const std::string& directory) {
   const std::string status =

@@ -14,7 +14,7 @@ struct CommandResult {
 // Runs `command` with /bin/sh, with no standard input, and waits for it.
 CommandResult RunCommand(const std::string& command);
 
-// Path of a program in build/bin.
+// Path of a program in build/bin, or in the folder that SEXTANT_BIN_DIR names.
 std::string BinaryPath(const std::string& name);
 
 // By `sextant cluster status`: every segment of the cluster in `directory` holds what is older than
