@@ -31,7 +31,7 @@ sextant_binary(sextant RPC
           command/session_command.cc command/volume_command.cc command/volume_file_command.cc
           command/volume_repair_command.cc
   DEPS sextant_backup sextant_edge_routes sextant_binlog_log sextant_cli sextant_cluster_client sextant_cluster
-       sextant_fault_operations sextant_recovery sextant_region_links sextant_rpc CURL::libcurl yaml-cpp)
+       sextant_fault_operations sextant_recovery sextant_region_links sextant_rpc CURL::libcurl)
 
 
 sextant_test(cli_test RPC WHOLE

@@ -2,8 +2,10 @@
 #include <gmock/gmock.h>
 
 #include <filesystem>
+#include <fstream>
 
 #include "tests/support/command_testing.h"
+#include "tests/support/temporary_folder.h"
 
 namespace sextant::cli {
 namespace {
@@ -20,6 +22,18 @@ TEST(CommandTest, UsageErrorsExitWithTwo) {
   }
   EXPECT_EQ(Sextant("--help").exit_code, kExitOk);
   EXPECT_THAT(Sextant("version").text, StartsWith("sextant "));
+}
+
+TEST(CommandTest, TheConfigFileIsReadWholeOrRefused) {
+  const sextant::testing::TemporaryFolder folder;
+  const std::string path = folder.path() + "/sextant.yaml";
+  std::ofstream(path) << "# settings\rdir: /nonexistent/named\r";
+  EXPECT_THAT(Sextant(Text("--config ", path, " cluster status")).text,
+              HasSubstr("no cluster in /nonexistent/named"));
+  std::ofstream(path) << "timeout-ms: 1\ntimeout_ms: 2\n";
+  const Ran repeated = Sextant(Text("--config ", path, " version"));
+  EXPECT_EQ(repeated.exit_code, kExitUsage);
+  EXPECT_THAT(repeated.text, HasSubstr("in line 1 and in line 2"));
 }
 
 TEST(CommandTest, NoClusterAndNobodyThere) {

@@ -1,18 +1,17 @@
 // See config_file.h.
 #include "cli/command/config_file.h"
 
-#include <yaml-cpp/yaml.h>
-
-#include <cerrno>
 #include <cstdlib>
-#include <cstring>
-#include <exception>
-#include <fstream>
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "absl/strings/str_join.h"
+#include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/file/file.h"
+#include "common/rpc/config_file.h"
 
 namespace sextant::cli {
 namespace {
@@ -29,48 +28,28 @@ std::string ConfigPath(int argc, const char* const* argv) {
   return path == nullptr ? "" : path;
 }
 
-std::string EnvironmentName(const std::string& key) {
-  std::string name = "SEXTANT_";
-  for (char c : key) {
-    name += c == '-' ? '_' : static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+absl::Status Load(const std::string& path) {
+  ASSIGN_OR_RETURN(const std::string text, file::Read(path));
+  ASSIGN_OR_RETURN(const std::vector<rpc::ConfigEntry> entries, rpc::ParseConfig(text));
+  for (const rpc::ConfigEntry& entry : entries) {
+    if (!kKeys.contains(entry.key)) {
+      return absl::InvalidArgumentError(Text("unknown key '", entry.key, "' (line ", entry.line,
+                                             "); there are ", absl::StrJoin(kKeys, ", ")));
+    }
+    if (entry.values.empty()) continue;
+    setenv(rpc::EnvironmentName(entry.key).c_str(), absl::StrJoin(entry.values, ",").c_str(),
+           /*overwrite=*/0);
   }
-  return name;
-}
-
-std::string Joined(const YAML::Node& value) {
-  if (!value.IsSequence()) return value.as<std::string>();
-  std::string text;
-  for (const YAML::Node& part : value) text += (text.empty() ? "" : ",") + part.as<std::string>();
-  return text;
+  return absl::OkStatus();
 }
 
 }  // namespace
 
 absl::Status LoadConfigIntoEnvironment(int argc, const char* const* argv) {
   const std::string path = ConfigPath(argc, argv);
-  if (path.empty()) return absl::OkStatus();
-  if (!std::ifstream(path)) {
-    return absl::InvalidArgumentError(
-        Text("cannot read the config file ", path, ": ", std::strerror(errno)));
-  }
-  try {
-    const YAML::Node root = YAML::LoadFile(path);
-    if (root.IsNull()) return absl::OkStatus();
-    if (!root.IsMap())
-      return absl::InvalidArgumentError(Text(path, ": expected \"key: value\" lines"));
-    for (const auto& entry : root) {
-      const std::string key = entry.first.as<std::string>();
-      if (kKeys.count(key) == 0) {
-        return absl::InvalidArgumentError(Text(
-            path, ": unknown key '", key, "'; there are dir, endpoints, output, mode, timeout-ms"));
-      }
-      setenv(EnvironmentName(key).c_str(), Joined(entry.second).c_str(), /*overwrite=*/0);
-    }
-  } catch (const std::exception& error) {  // YAML's, and those of a file that cannot be read
-    return absl::InvalidArgumentError(
-        Text("cannot read the config file ", path, ": ", error.what()));
-  }
-  return absl::OkStatus();
+  const absl::Status status = path.empty() ? absl::OkStatus() : Load(path);
+  if (status.ok()) return status;
+  return absl::InvalidArgumentError(Text("config file ", path, ": ", status.message()));
 }
 
 }  // namespace sextant::cli

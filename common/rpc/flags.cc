@@ -1,7 +1,6 @@
 // CLI11 with YAML files and the environment above them. See flags.h.
 #include "common/rpc/flags.h"
 
-#include <yaml-cpp/yaml.h>
 #include <CLI/CLI.hpp>
 
 #include <unistd.h>
@@ -10,24 +9,17 @@
 #include <cstdlib>
 #include <iostream>
 #include <memory>
+#include <sstream>
 #include <vector>
 
 #include "common/base/byte_size.h"
 #include "common/base/features.h"
 #include "common/base/text.h"
 #include "common/failpoint/failpoint.h"
+#include "common/rpc/config_file.h"
 
 namespace sextant::rpc {
 namespace {
-
-// "--metrics-listen" is SEXTANT_METRICS_LISTEN.
-std::string EnvironmentName(const std::string& long_name) {
-  std::string name = "SEXTANT_";
-  for (char c : long_name) {
-    name.push_back(c == '-' ? '_' : static_cast<char>(std::toupper(static_cast<unsigned char>(c))));
-  }
-  return name;
-}
 
 bool IsSetInEnvironment(const CLI::Option& option) {
   const char* value = std::getenv(option.get_envname().c_str());
@@ -41,14 +33,20 @@ class YamlConfig : public CLI::Config {
   explicit YamlConfig(const CLI::App* app) : app_(app) {}
 
   std::vector<CLI::ConfigItem> from_config(std::istream& in) const override {
+    std::ostringstream text;
+    text << in.rdbuf();
+    const absl::StatusOr<std::vector<ConfigEntry>> entries = ParseConfig(text.str());
+    if (!entries.ok()) throw CLI::ConfigError(Text("config file: ", entries.status().message()));
     std::vector<CLI::ConfigItem> items;
-    try {
-      const YAML::Node root = YAML::Load(in);
-      if (root.IsNull()) return items;
-      if (!root.IsMap()) throw CLI::ConfigError("config file: expected \"flag-name: value\" lines");
-      Flatten(root, "", &items);
-    } catch (const YAML::Exception& e) {
-      throw CLI::ConfigError(Text("config file is not valid YAML: ", e.what()));
+    for (const ConfigEntry& entry : *entries) {
+      const CLI::Option* option = app_->get_option_no_throw("--" + entry.key);
+      if (option == nullptr || !option->get_configurable()) {
+        throw CLI::ConfigError(Text("config file: unknown key \"", entry.key, "\" (line ",
+                                    entry.line, "); ", app_->get_name(),
+                                    " --help lists the flags, which are the keys"));
+      }
+      if (entry.values.empty() || IsSetInEnvironment(*option)) continue;
+      items.push_back({.name = entry.key, .inputs = entry.values});
     }
     return items;
   }
@@ -56,37 +54,6 @@ class YamlConfig : public CLI::Config {
   std::string to_config(const CLI::App*, bool, bool, std::string) const override { return ""; }
 
  private:
-  void Flatten(const YAML::Node& map, const std::string& prefix,
-               std::vector<CLI::ConfigItem>* items) const {
-    for (const auto& entry : map) {
-      const std::string key = prefix + entry.first.as<std::string>();
-      const YAML::Node& value = entry.second;
-      if (value.IsMap()) {
-        Flatten(value, key + "-", items);
-        continue;
-      }
-      const CLI::Option* option = app_->get_option_no_throw("--" + key);
-      if (option == nullptr || !option->get_configurable()) {
-        throw CLI::ConfigError(Text("config file: unknown key \"", key, "\" (line ",
-                                    entry.first.Mark().line + 1, "); ", app_->get_name(),
-                                    " --help lists the flags, which are the keys"));
-      }
-      if (!IsSetInEnvironment(*option)) AddItem(key, value, items);
-    }
-  }
-
-  static void AddItem(const std::string& key, const YAML::Node& value,
-                      std::vector<CLI::ConfigItem>* items) {
-    CLI::ConfigItem item;
-    item.name = key;
-    if (value.IsSequence()) {
-      for (const auto& element : value) item.inputs.push_back(element.as<std::string>());
-    } else if (value.IsScalar()) {
-      item.inputs.push_back(value.as<std::string>());
-    }
-    if (!item.inputs.empty()) items->push_back(std::move(item));
-  }
-
   const CLI::App* app_;
 };
 

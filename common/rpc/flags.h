@@ -4,8 +4,7 @@
 //   flag  >  environment  >  config file  >  default
 //
 // `--metrics-listen` is SEXTANT_METRICS_LISTEN in the environment and `metrics-listen:` in the YAML
-// file that --config names. In YAML a map nests: `metrics: {listen: ...}` is the same key; a list
-// gives a repeated flag its values. An unknown key, like an unknown flag, is a usage error.
+// file that --config names (config_file.h). An unknown or repeated key is a usage error.
 // Durations are integers with the unit in the flag's name (--commit-timeout-ms); sizes take "64KiB"
 // (AddByteSize).
 //

@@ -117,6 +117,12 @@ TEST_F(FlagsTest, UnknownKeyNamesTheKeyAndItsLine) {
   EXPECT_THAT(out_, HasSubstr("unknown key \"listen-adress\" (line 2)"));
 }
 
+TEST_F(FlagsTest, ARepeatedKeyIsAUsageErrorEvenIfAFlagOverridesIt) {
+  const std::string config = Config("fast: false\nfast: true\n");
+  EXPECT_EQ(Parse({config.c_str(), "--fast"}), kExitUsage);
+  EXPECT_THAT(out_, HasSubstr("\"fast\" is set twice, in line 1 and in line 2"));
+}
+
 TEST_F(FlagsTest, KeysThatOnlyMakeSenseAsFlagsAreRefused) {
   for (const char* key : {"config", "help", "version"}) {
     CLI::App app("", "sextant-test");
