@@ -42,7 +42,7 @@ Backup Load(const std::string& folder, const std::string& name) {
 }
 
 absl::Status MakeFolder(const std::string& path) {
-  if (mkdir(path.c_str(), 0755) == 0) return absl::OkStatus();
+  if (mkdir(path.c_str(), 0700) == 0) return absl::OkStatus();
   return errno == EEXIST ? absl::AlreadyExistsError(Text(path, " exists already"))
                          : file::Error("make", path, errno);
 }

@@ -68,6 +68,34 @@ TEST_F(BackupCommandTest, ABackupIsProvedAndMakesANewCluster) {
   EXPECT_THAT(SqlOfSecond("SELECT sum(a) FROM t").text, HasSubstr("6"));
 }
 
+// Whether group or others can read the file, given the folders between it and `root`.
+bool IsExposed(fs::path path, const fs::path& root) {
+  for (; path != root; path = path.parent_path()) {
+    if ((fs::status(path).permissions() & fs::perms{0055}) == fs::perms::none) return false;
+  }
+  return true;
+}
+
+TEST_F(BackupCommandTest, OnlyTheOwnerCanReadDataAndCopies) {
+  const std::string copies = root_ + "/copies";
+  fs::create_directory(copies);
+  ASSERT_EQ(Run("volume export", copies + "/export.db").exit_code, kExitOk);
+  ASSERT_EQ(Run("backup run", "--to " + copies).exit_code, kExitOk);
+  ASSERT_EQ(Run("backup start", "--to " + copies).exit_code, kExitOk);
+  ASSERT_EQ(Run("backup stop").exit_code, kExitOk);
+  ASSERT_EQ(Sextant(Text("backup restore --from ", copies, " --to ", copies, "/r.db")).exit_code,
+            kExitOk);
+  ASSERT_EQ(Run("cluster down").exit_code, kExitOk);
+  for (const std::string& root : {copies, dir() + "/az1-a"}) {
+    int files = 0;
+    for (const fs::directory_entry& entry : fs::recursive_directory_iterator(root)) {
+      EXPECT_FALSE(IsExposed(entry.path(), root_)) << entry.path();
+      ++files;
+    }
+    EXPECT_GT(files, 6) << root;
+  }
+}
+
 TEST_F(BackupCommandTest, AnyMomentComesBackFromTheArchive) {
   const std::string key = root_ + "/key";
   std::ofstream(key) << std::string(64, 'a') << "\n";

@@ -1,7 +1,4 @@
 // .backup and .restore: the whole database to an SQLite file, and such a file into the database.
-#include <cstdio>
-#include <filesystem>
-
 #include "cli/sql/dot_commands.h"
 #include "cli/sql/dump_writer.h"
 #include "cli/sql/local_database.h"
@@ -9,6 +6,7 @@
 #include "cli/sql/value_text.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/file/atomic_file.h"
 
 namespace sextant::cli {
 namespace {
@@ -30,27 +28,23 @@ absl::Status Copy(const DumpWriter::Query& query, const DumpWriter::Write& write
 
 }  // namespace
 
-absl::Status BackUp(Shell* shell, const std::string& file) {
-  // Under its name once it is whole.
-  const std::string partial = file + ".partial";
-  std::error_code ignored;
-  std::filesystem::remove(partial, ignored);
-  absl::Status status;
+absl::Status BackUp(Shell* shell, const std::string& path) {
+  ASSIGN_OR_RETURN(file::AtomicFile file, file::AtomicFile::Create(path, file::Existing::kReplace));
   {
     ASSIGN_OR_RETURN(LocalDatabase database,
-                     LocalDatabase::Open(partial, LocalDatabase::Access::kCreate));
+                     LocalDatabase::Open(file.partial().path(), LocalDatabase::Access::kCreate));
+    absl::Status status;
     const auto write = [&](const std::string& sql) {
       if (status.ok()) status = database.Run(sql);
     };
+    write("PRAGMA journal_mode=OFF");  // an incomplete file is deleted
     write("BEGIN");
-    const absl::Status read =
-        AtOneReadPoint(shell, [&](const DumpWriter::Query& query) { return Copy(query, write); });
-    if (!read.ok()) status = read;
+    RETURN_IF_ERROR(
+        AtOneReadPoint(shell, [&](const DumpWriter::Query& query) { return Copy(query, write); }));
     write("COMMIT");
+    RETURN_IF_ERROR(status);
   }
-  if (status.ok() && std::rename(partial.c_str(), file.c_str()) == 0) return status;
-  std::filesystem::remove(partial, ignored);
-  return status.ok() ? absl::UnavailableError(Text("cannot write ", file)) : status;
+  return file.Commit();
 }
 
 absl::Status Restore(Shell* shell, const std::string& file) {

@@ -51,7 +51,7 @@ absl::Status AtOneReadPoint(
     Shell* shell, const std::function<absl::Status(const DumpWriter::Query& query)>& read);
 absl::Status DumpDatabase(Shell* shell, const Words& words);
 absl::Status ImportCsv(Shell* shell, const std::vector<std::string>& arguments);
-absl::Status BackUp(Shell* shell, const std::string& file);
+absl::Status BackUp(Shell* shell, const std::string& path);
 absl::Status Restore(Shell* shell, const std::string& file);
 absl::Status SetParameter(Shell* shell, const std::vector<std::string>& arguments);
 

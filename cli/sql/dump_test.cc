@@ -179,6 +179,16 @@ TEST_F(ShellTest, BacksUpToAnSqliteFileAndLoadsOne) {
   EXPECT_TRUE(Shell(Options()).RunFile(file).ToString().find(".restore") != std::string::npos);
 }
 
+TEST_F(ShellTest, OnlyTheOwnerCanReadACopy) {
+  const std::string old = Write("old.sql", "");
+  fs::permissions(old, fs::perms{0644});
+  Run(Text("create table t(a);\n.backup ", root_, "/b.db\n.once ", root_, "/new.sql\n.dump\n",
+           ".output ", old, "\n.dump\n"));
+  for (const char* name : {"/b.db", "/new.sql", "/old.sql"}) {
+    EXPECT_EQ(fs::status(root_ + name).permissions(), fs::perms{0600}) << name;
+  }
+}
+
 // Beyond what a message may have, and, as literals, beyond what a statement may.
 TEST_F(ShellTest, ValuesOfEverySizeComeOutAndGoInAgain) {
   Run("create table t(a, b);\ninsert into t values(1, randomblob(17000000));\n"

@@ -40,7 +40,9 @@ absl::StatusOr<LocalDatabase> LocalDatabase::Open(const std::string& path, Acces
   sqlite3* handle = nullptr;
   const int flags =
       access == Access::kRead ? SQLITE_OPEN_READONLY : SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE;
-  const int code = sqlite3_open_v2(path.c_str(), &handle, flags, nullptr);
+  // Nobody else uses a new file, and on NFS SQLite's lock would conflict with that of AtomicFile.
+  const char* const vfs = access == Access::kCreate ? "unix-none" : nullptr;
+  const int code = sqlite3_open_v2(path.c_str(), &handle, flags, vfs);
   LocalDatabase database(handle);
   if (code == SQLITE_OK) return database;
   return absl::NotFoundError(path + ": " + sqlite3_errstr(code));

@@ -10,6 +10,7 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/file/file.h"
 
 namespace sextant::cli {
 
@@ -27,9 +28,10 @@ absl::StatusOr<std::unique_ptr<OutputFile>> OutputFile::Open(const std::string& 
     const int fd = command->TakeFd();
     return std::unique_ptr<OutputFile>(new OutputFile(name, fd, std::move(command)));
   }
-  const int fd = open(name.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
-  if (fd >= 0) return std::unique_ptr<OutputFile>(new OutputFile(name, fd, nullptr));
-  return absl::UnavailableError(Text("cannot write ", name, ": ", std::strerror(errno)));
+  const int fd = open(name.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, file::kPrivate);
+  if (fd < 0) return absl::UnavailableError(file::Error("write", name, errno).message());
+  file::RestrictToOwner(name);  // if it existed
+  return std::unique_ptr<OutputFile>(new OutputFile(name, fd, nullptr));
 }
 
 absl::Status OutputFile::Close() {

@@ -15,7 +15,7 @@ namespace sextant::cli {
 
 class OutputFile {
  public:
-  // `name` is a file, or | and a command.
+  // `name` is a file, or | and a command. Only its owner can read the file: it may get a dump.
   static absl::StatusOr<std::unique_ptr<OutputFile>> Open(const std::string& name);
   ~OutputFile() { Close().IgnoreError(); }
   OutputFile(const OutputFile&) = delete;

@@ -95,6 +95,7 @@ absl::StatusOr<DataDirectory> DataDirectory::Open(const std::string& path,
                      "is not empty and is no Sextant directory (no file SEXTANT); give an empty "
                      "or a new one");
     }
+    file::RestrictToOwner(path);
     DataDirectory directory(path, owner, DrawId(), /*is_new=*/true);
     RETURN_IF_ERROR(WriteMarker(path, directory.MarkerText(/*is_ready=*/false)));
     return directory;
@@ -112,6 +113,7 @@ absl::StatusOr<DataDirectory> DataDirectory::Open(const std::string& path,
                               ", not to ", owner.node, " in ", owner.zone));
   }
   ASSIGN_OR_RETURN(const DirectoryId id, ParseId(fields["directory"], path));
+  file::RestrictToOwner(path);  // older releases left it open
   return DataDirectory(path, owner, id, /*is_new=*/fields["state"] != "ready");
 }
 

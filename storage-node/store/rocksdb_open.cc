@@ -12,6 +12,7 @@
 #include "common/base/crc32c.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/file/file.h"
 #include "common/log/batch.h"
 #include "storage-node/store/data_directory.h"
 #include "storage-node/store/disk_room.h"
@@ -324,6 +325,7 @@ absl::StatusOr<std::unique_ptr<SegmentStore>> Opening::Open() {
   }
   RETURN_IF_ERROR(BringInLine(database_, reconciled));
   RETURN_IF_ERROR(Witnessed(std::move(reconciled.contents)));
+  file::RestrictToOwner(directory_.store_path());  // the directory above may be root's mount point
   if (directory_.is_new()) RETURN_IF_ERROR(directory_.MarkReady());
   RETURN_IF_ERROR(mark_->Clear());
   return std::make_unique<RocksDbStore>(options_, first_error_, mark_, std::move(database_),

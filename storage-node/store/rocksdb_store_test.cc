@@ -237,6 +237,14 @@ TEST_F(RocksDbStoreTest, AFreshDiskIsAnEmptyDirectory) {
   EXPECT_TRUE(Open().ok());
 }
 
+TEST_F(RocksDbStoreTest, OthersAreKeptOutOfADirectoryThatWasOpenToThem) {
+  fs::create_directories(options_.directory);
+  fs::permissions(options_.directory, fs::perms{0755});
+  ASSERT_TRUE(Open().ok());
+  EXPECT_EQ(fs::status(options_.directory).permissions(), fs::perms{0700});
+  EXPECT_EQ(fs::status(options_.directory + "/rocksdb").permissions(), fs::perms{0700});
+}
+
 TEST_F(RocksDbStoreTest, AMissingParentIsAnError) {
   options_.directory = parent_ + "/no/such";
   const absl::Status status = Open();

@@ -1,6 +1,7 @@
 // See local_data.h.
 #include "compute-node/binlog/engine/local_data.h"
 
+#include <fcntl.h>
 #include <spdlog/spdlog.h>
 
 #include <filesystem>
@@ -72,9 +73,16 @@ absl::StatusOr<NodeState> ParseState(const std::string& text) {
   return absl::DataLossError("node.state does not say who this node is: seed it anew");
 }
 
+// SQLite would make a database readable by all; its WAL gets the database's mode. An existing file
+// is not opened, because closing it would release SQLite's locks. SQLite reports any error.
+void CreatePrivately(const std::string& path) {
+  file::File::Open(path, O_WRONLY | O_CREAT | O_EXCL).IgnoreError();
+}
+
 }  // namespace
 
 absl::StatusOr<DatabasePtr> OpenDatabase(const std::string& path) {
+  CreatePrivately(path);
   sql::InitializeSqlite();
   sqlite3* raw = nullptr;
   constexpr int kFlags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX |
@@ -99,6 +107,7 @@ absl::StatusOr<std::unique_ptr<LocalData>> LocalData::Open(const std::string& fo
   std::error_code error;
   std::filesystem::create_directories(folder, error);
   if (error) return absl::UnavailableError(Text("making ", folder, ": ", error.message()));
+  file::RestrictToOwner(folder);
   RETURN_IF_ERROR(data->LoadState(id));
   ASSIGN_OR_RETURN(data->store_, BinlogStore::Open(folder + "/binlog", {}, options));
   RETURN_IF_ERROR(data->DropHalfASeed(options));
@@ -270,6 +279,7 @@ absl::Status LocalData::Checkpoint() {
 
 absl::Status LocalData::CopyTo(const std::string& path) {
   ASSIGN_OR_RETURN(const DatabasePtr from, OpenDatabase(database_path_));
+  CreatePrivately(path);
   sqlite3* raw = nullptr;
   const int rc = sqlite3_open(path.c_str(), &raw);
   const DatabasePtr to(raw);

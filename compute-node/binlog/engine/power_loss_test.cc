@@ -89,6 +89,16 @@ class PowerLossTest : public EngineTest {
   std::vector<std::string> digests_;
 };
 
+TEST_F(EngineTest, OnlyTheOwnerCanReadTheFolder) {
+  StartSource({}, /*max_file_bytes=*/1 << 20);
+  ASSERT_TRUE(sql::SqlClient(*executor_).Run("CREATE TABLE t(a)").ok());
+  for (const char* name : {"", "/data.sqlite", "/data.sqlite-wal", "/binlog/binlog.000001"}) {
+    const std::filesystem::perms mode =
+        std::filesystem::status(SourceFolder() + name).permissions();
+    EXPECT_EQ(mode & std::filesystem::perms{0077}, std::filesystem::perms::none) << name;
+  }
+}
+
 TEST_F(PowerLossTest, EveryBeginningOfWalAndBinlogOpens) {
   StartSource({}, /*max_file_bytes=*/1 << 20);
   Note();

@@ -101,6 +101,7 @@ absl::Status BinlogStore::Load(const GtidSet& history) {
   std::error_code error;
   std::filesystem::create_directories(folder_, error);
   if (error) return absl::UnavailableError(Text("making ", folder_, ": ", error.message()));
+  file::RestrictToOwner(folder_);
   ASSIGN_OR_RETURN(const std::vector<uint64_t> numbers, ListFiles(folder_));
   for (const uint64_t number : numbers) {
     BinlogFile file{.number = number, .path = PathOf(folder_, number)};
