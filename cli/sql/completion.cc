@@ -22,7 +22,7 @@ std::vector<std::string> NamesInSchema(Shell* shell) {
   std::vector<std::string> names;
   shell->runner()
       .Query(
-          "SELECT name FROM sqlite_schema WHERE name NOT LIKE 'sqlite_%' "
+          "SELECT name FROM sqlite_schema WHERE substr(name, 1, 7) <> 'sqlite_' "
           "UNION SELECT c.name FROM sqlite_schema AS t, pragma_table_info(t.name) AS c "
           "WHERE t.type = 'table'",
           {}, nullptr, [&](const v1::Row& row) { names.push_back(PlainText(row.values(0))); })

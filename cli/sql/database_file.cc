@@ -21,9 +21,10 @@ absl::Status CopySettings(const DumpWriter::Query& query, const DumpWriter::Writ
   return absl::OkStatus();
 }
 
-absl::Status Copy(const DumpWriter::Query& query, const DumpWriter::Write& write) {
+absl::Status Copy(Shell* shell, const DumpWriter::Query& query, const DumpWriter::Write& write) {
   RETURN_IF_ERROR(CopySettings(query, write));
-  return DumpWriter(query, write, {.keeps_rowids = true}).WriteDatabase({});
+  const auto warn = [shell](const std::string& line) { shell->Warn(line); };
+  return DumpWriter(query, write, {.keeps_rowids = true, .warn = warn}).WriteDatabase({});
 }
 
 }  // namespace
@@ -39,8 +40,8 @@ absl::Status BackUp(Shell* shell, const std::string& path) {
     };
     write("PRAGMA journal_mode=OFF");  // an incomplete file is deleted
     write("BEGIN");
-    RETURN_IF_ERROR(
-        AtOneReadPoint(shell, [&](const DumpWriter::Query& query) { return Copy(query, write); }));
+    RETURN_IF_ERROR(AtOneReadPoint(
+        shell, [&](const DumpWriter::Query& query) { return Copy(shell, query, write); }));
     write("COMMIT");
     RETURN_IF_ERROR(status);
   }
@@ -59,10 +60,12 @@ absl::Status Restore(Shell* shell, const std::string& file) {
     if (is_well()) shell->QueueStatement(sql, file);
   };
   write("BEGIN");
-  const absl::Status status =
-      Copy([&](const std::string& sql, const auto& text_parameters,
-               const auto& on_row) { return database.Query(sql, text_parameters, on_row); },
-           write);
+  const absl::Status status = Copy(
+      shell,
+      [&](const std::string& sql, const auto& text_parameters, const auto& on_row) {
+        return database.Query(sql, text_parameters, on_row);
+      },
+      write);
   runner.Flush();
   const bool commits = status.ok() && is_well();
   if (commits) write("COMMIT");

@@ -34,7 +34,7 @@ absl::Status AtOneReadPoint(
 }
 
 absl::Status DumpDatabase(Shell* shell, const Words& words) {
-  DumpWriter::Options options;
+  DumpWriter::Options options{.warn = [shell](const std::string& line) { shell->Warn(line); }};
   bool has_data_alone = false;
   bool has_system_tables = true;
   const std::map<std::string, std::pair<bool*, bool>> flags = {

@@ -7,6 +7,11 @@
 #include <sstream>
 #include <utility>
 
+#include "absl/strings/match.h"
+#include "cli/sql/dump_writer.h"
+#include "cli/sql/local_database.h"
+#include "cli/sql/value_text.h"
+#include "common/auth/user_table.h"
 #include "tests/support/shell_testing.h"
 
 namespace sextant::cli {
@@ -144,6 +149,94 @@ TEST_F(ShellTest, AnIndexWithoutItsTextsIsNamed) {
   fs::remove(root_ + "/theirs.db");
   Sqlite(ours);
   EXPECT_EQ(Sqlite("select rowid from bare where bare match 'gone';\n"), "3\n");
+}
+
+// Dumps a database that SQLite itself has made, so it may have what a server refuses to create.
+class LocalDumpTest : public ::testing::Test {
+ protected:
+  void Make(const std::vector<std::string>& statements) {
+    for (const std::string& sql : statements) ASSERT_TRUE(from_.Run(sql).ok()) << sql;
+  }
+  // Loads the dump into to_.
+  void Copy(const std::vector<std::string>& patterns = {}) {
+    const auto query = [this](const std::string& sql, const auto& parameters, const auto& on_row) {
+      schema_scans_ += absl::StrContains(sql, "pragma_table_list") ? 1 : 0;
+      schema_scans_ += absl::StrContains(sql, "sqlite_schema") ? 1 : 0;
+      return from_.Query(sql, parameters, on_row);
+    };
+    const auto write = [this](const std::string& sql) { EXPECT_TRUE(to_.Run(sql).ok()) << sql; };
+    const auto warn = [this](const std::string& line) { warnings_ += line + "\n"; };
+    DumpWriter writer(query, write, {.keeps_rowids = true, .warn = warn});
+    ASSERT_TRUE(writer.WriteDatabase(patterns).ok());
+    ASSERT_TRUE(to_.Run("PRAGMA writable_schema=RESET").ok());
+  }
+  // The first column of what the copy answers, or its error.
+  std::string Ask(const std::string& sql) {
+    std::string text;
+    const absl::Status status =
+        to_.Query(sql, {}, [&](const v1::Row& row) { text += PlainText(row.values(0)) + ";"; });
+    return status.ok() ? text : status.ToString();
+  }
+
+  LocalDatabase from_ = *LocalDatabase::Open("", LocalDatabase::Access::kCreate);
+  LocalDatabase to_ = *LocalDatabase::Open("", LocalDatabase::Access::kCreate);
+  std::string warnings_;
+  int schema_scans_ = 0;
+};
+
+TEST_F(LocalDumpTest, AUsersTableWithAReservedNameIsDumpedAndInternalOnesAreNamed) {
+  Make({"CREATE TABLE _sextant_log(a)", "INSERT INTO _sextant_log VALUES(7)", auth::kMakeUserTable,
+        "CREATE TABLE _sextant_position(a)"});
+  Copy();
+  EXPECT_EQ(Ask("SELECT name FROM sqlite_schema"), "_sextant_log;");
+  EXPECT_EQ(Ask("SELECT a FROM _sextant_log"), "7;");
+  EXPECT_THAT(warnings_, HasSubstr("the name _sextant_log is reserved"));
+  EXPECT_THAT(warnings_, HasSubstr("_sextant_user is left out"));
+  EXPECT_THAT(warnings_, HasSubstr("_sextant_position is left out"));
+}
+
+TEST_F(LocalDumpTest, ATemporaryTableIsNamedAndDoesNotReplaceTheRealOne) {
+  Make({"CREATE TABLE t(a)", "INSERT INTO t VALUES('main')", "CREATE TEMP TABLE t(a, b)",
+        "INSERT INTO t VALUES('temp', 1)"});
+  Copy();
+  EXPECT_EQ(Ask("SELECT a FROM t"), "main;");
+  EXPECT_EQ(warnings_, "Note: temp.t is left out. It is not in main\n");
+}
+
+TEST_F(LocalDumpTest, ExternalContentIsKeptAndIndexedAgain) {
+  Make({"CREATE TABLE f_content(a)", "INSERT INTO f_content VALUES('word')",
+        "CREATE VIRTUAL TABLE f USING fts5(a, content='f_content', columnsize=0)",
+        "INSERT INTO f(f) VALUES('rebuild')"});
+  Copy();
+  EXPECT_EQ(Ask("SELECT a FROM f_content"), "word;");
+  EXPECT_EQ(Ask("SELECT rowid FROM f WHERE f MATCH 'word'"), "1;");
+}
+
+// VACUUM moves shadow tables before their virtual table.
+TEST_F(LocalDumpTest, AContentlessIndexBringsItsShadowTables) {
+  Make({"CREATE VIRTUAL TABLE f USING fts5(a, content='')", "CREATE VIRTUAL TABLE g USING fts5(a)",
+        "INSERT INTO f(rowid, a) VALUES(3, 'word')", "VACUUM"});
+  Copy({"f", "g_data"});
+  EXPECT_EQ(Ask("SELECT rowid FROM f WHERE f MATCH 'word'"), "3;");
+  EXPECT_THAT(warnings_, HasSubstr("g_data is left out. It is a part of the virtual table g"));
+}
+
+TEST_F(LocalDumpTest, RowidsAreKeptAndTheSchemaIsReadOnce) {
+  for (int i = 0; i < 10; ++i) {
+    Make({Text("CREATE TABLE t", i, "(rowid, b AS (1))"),
+          Text("CREATE TABLE w", i, "(a PRIMARY KEY) WITHOUT ROWID"),
+          Text("CREATE VIRTUAL TABLE f", i, " USING fts5(a)")});
+  }
+  Make({"INSERT INTO t0(oid, rowid) VALUES(5, 'x')", "INSERT INTO w0 VALUES(1)"});
+  Copy();
+  EXPECT_EQ(Ask("SELECT oid || rowid || a FROM t0, w0"), "5x1;");
+  EXPECT_EQ(schema_scans_, 2);
+  EXPECT_EQ(warnings_, "");
+}
+
+TEST_F(ShellTest, ATableWhoseNameResemblesSqlitesIsListed) {
+  EXPECT_EQ(Run("create table sqlite3_log(a);\n.tables\n.schema --nosys\n"),
+            "sqlite3_log\nCREATE TABLE sqlite3_log(a);\n");
 }
 
 TEST_F(ShellTest, TheSchemaStaysUnwritable) {

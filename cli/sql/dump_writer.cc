@@ -1,72 +1,147 @@
 // See dump_writer.h.
 #include "cli/sql/dump_writer.h"
 
-#include <algorithm>
-#include <regex>
+#include <optional>
+#include <set>
+#include <string_view>
+#include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_join.h"
+#include "cli/sql/internal_tables.h"
 #include "cli/sql/value_text.h"
+#include "common/auth/user_table.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/sql/lexer.h"
 
 namespace sextant::cli {
-bool DumpWriter::IsContentless(const std::string& sql) {
-  static const auto* const empty =
-      new std::regex(R"re(\bcontent\s*=\s*(''|""|``|\[\]|[,)]))re", std::regex::icase);
-  return std::regex_search(sql, *empty);
+namespace {
+
+// Whether `name` is like one of the patterns in the JSON array ?1, or there are none.
+constexpr char kNameIsWanted[] =
+    "(?1 = '[]' OR EXISTS (SELECT 1 FROM json_each(?1) WHERE name LIKE value ESCAPE '\\'))";
+
+bool IsVirtual(const std::string& sql) {
+  return absl::StartsWithIgnoreCase(sql, "create virtual table");
 }
 
-absl::StatusOr<std::vector<DumpWriter::Entry>> DumpWriter::ReadSchema(
-    const char* condition, const std::vector<std::string>& patterns) {
-  const std::string wanted = absl::StrJoin(
-      patterns, ",", [](std::string* out, const std::string& s) { *out += JsonString(s); });
-  std::vector<Entry> entries;
-  RETURN_IF_ERROR(
-      query_(Text("SELECT name, type, sql, name IN (SELECT name FROM pragma_table_list "
-                  "WHERE schema = 'main' AND type = 'shadow') FROM sqlite_schema AS s "
-                  // The node's own tables, such as that of the users.
-                  "WHERE sql IS NOT NULL AND tbl_name NOT LIKE '\\_sextant\\_%' ESCAPE '\\' AND ",
-                  condition,
-                  " AND (?1 = '[]' OR EXISTS (SELECT 1 FROM json_each(?1) WHERE s.name LIKE value "
-                  "ESCAPE '\\')) ORDER BY tbl_name = 'sqlite_sequence', rowid"),
-             {Text("[", wanted, "]")}, [&](const v1::Row& row) {
-               entries.push_back({PlainText(row.values(0)), PlainText(row.values(1)),
-                                  PlainText(row.values(2)), row.values(3).integer() != 0});
-             }));
-  return entries;
+// The option content= of an FTS table: the table that has its text, or empty if none has.
+std::optional<std::string_view> ContentOption(const std::string& create) {
+  sql::Lexer lexer(create);
+  for (sql::Token token = lexer.Next(); token.kind != sql::Token::kEnd; token = lexer.Next()) {
+    if (!token.Is("CONTENT") || !lexer.Take("=")) continue;
+    const sql::Token value = lexer.Next();
+    return value.IsAnyOf({",", ")"}) ? std::string_view() : value.Unquoted().text;
+  }
+  return std::nullopt;
+}
+
+bool IsContentless(const std::string& create) { return ContentOption(create) == ""; }
+
+}  // namespace
+
+// Both queries take time for every table of the database, so neither may run once for each table.
+absl::Status DumpWriter::ReadSchema(const std::vector<std::string>& patterns) {
+  const auto quote = [](std::string* out, const std::string& text) { *out += JsonString(text); };
+  const std::string wanted = Text("[", absl::StrJoin(patterns, ",", quote), "]");
+  RETURN_IF_ERROR(query_(Text("SELECT name, tbl_name, type, sql, ", kNameIsWanted,
+                              " FROM main.sqlite_schema WHERE sql IS NOT NULL "
+                              "ORDER BY tbl_name = 'sqlite_sequence', rowid"),
+                         {wanted}, [&](const v1::Row& row) {
+                           schema_.push_back({PlainText(row.values(0)), PlainText(row.values(1)),
+                                              PlainText(row.values(2)), PlainText(row.values(3)),
+                                              row.values(4).integer() != 0});
+                         }));
+  std::map<std::string, Entry*> tables;
+  for (Entry& entry : schema_) {
+    if (entry.type == "table") tables[absl::AsciiStrToLower(entry.name)] = &entry;
+  }
+  const auto take_table = [&](const v1::Row& row) {
+    const std::string schema = PlainText(row.values(0)), name = PlainText(row.values(1));
+    if (schema != "main") {
+      return options_.warn(Text("Note: ", schema, ".", name, " is left out. It is not in main"));
+    }
+    const std::string key = absl::AsciiStrToLower(name);
+    const auto table = tables.find(key);
+    if (table == tables.end()) return;
+    table->second->has_rowid = row.values(3).integer() == 0;
+    const size_t cut = key.rfind('_');
+    const auto owner = tables.find(key.substr(0, cut));
+    if (PlainText(row.values(2)) != "shadow" || owner == tables.end()) return;
+    // SQLite goes by the name alone. With this option, a table of that name is the user's own.
+    if (key.ends_with("_content") && ContentOption(owner->second->sql).has_value()) return;
+    table->second->owner = owner->second;
+    owner->second->shadows[key.substr(cut + 1)] = table->second;
+  };
+  return query_(Text("SELECT schema, name, type, wr FROM pragma_table_list WHERE schema = 'main' "
+                     "OR substr(name, 1, 7) <> 'sqlite_' AND type <> 'shadow' AND ",
+                     kNameIsWanted),
+                {wanted}, take_table);
 }
 
 absl::Status DumpWriter::WriteDatabase(const std::vector<std::string>& patterns) {
-  ASSIGN_OR_RETURN(const std::vector<Entry> tables, ReadSchema("type = 'table'", patterns));
-  for (const Entry& table : tables) RETURN_IF_ERROR(WriteTable(table));
+  RETURN_IF_ERROR(ReadSchema(patterns));
+  std::vector<const Entry*> others;
+  for (const Entry& entry : schema_) {
+    if (!entry.is_wanted) continue;
+    if (const std::optional<std::string> note = NoteOnInternalTable(entry.table)) {
+      options_.warn(*note);
+      continue;
+    }
+    if (auth::IsReservedName(entry.name) && entry.owner == nullptr) {
+      options_.warn(Text("Warning: the name ", entry.name,
+                         " is reserved, so `sextant sql` cannot create it from this copy. Rename "
+                         "it (ALTER TABLE ... RENAME TO ...) and repeat the command"));
+    }
+    if (entry.type == "table") {
+      RETURN_IF_ERROR(WriteTable(entry));
+    } else {
+      others.push_back(&entry);
+    }
+  }
   WriteRebuilds();
-  ASSIGN_OR_RETURN(const std::vector<Entry> others,
-                   ReadSchema("type IN ('index','trigger','view')", patterns));
-  for (const Entry& other : others) write_(other.sql);
-  if (!shadow_prefixes_.empty()) write_("PRAGMA writable_schema=OFF");
+  for (const Entry* other : others) write_(other->sql);
+  if (is_schema_writable_) write_("PRAGMA writable_schema=OFF");
   return absl::OkStatus();
 }
 
-absl::Status DumpWriter::WriteTable(const Entry& table) {
-  const bool is_virtual = absl::StartsWithIgnoreCase(table.sql, "create virtual table");
-  has_sequences_ |= absl::StrContains(absl::AsciiStrToLower(table.sql), "autoincrement");
-  if (is_virtual && IsContentless(table.sql)) return WriteSchemaEntry(table), absl::OkStatus();
-  if (is_virtual) return WriteVirtualTable(table.name, table.sql);
-  if (table.is_shadow && std::none_of(shadow_prefixes_.begin(), shadow_prefixes_.end(),
-                                      [&](const std::string& prefix) {
-                                        return absl::StartsWithIgnoreCase(table.name, prefix);
-                                      })) {
-    return absl::OkStatus();
+absl::StatusOr<std::vector<std::string>> DumpWriter::WriteVirtualTables() {
+  RETURN_IF_ERROR(ReadSchema({}));
+  std::vector<std::string> contentless;
+  for (const Entry& entry : schema_) {
+    if (!IsVirtual(entry.sql)) continue;
+    RETURN_IF_ERROR(WriteVirtualTable(entry));
+    if (IsContentless(entry.sql)) contentless.push_back(entry.name);
   }
+  WriteRebuilds();
+  return contentless;
+}
+
+absl::Status DumpWriter::WriteTable(const Entry& table) {
+  has_sequences_ |= absl::StrContains(absl::AsciiStrToLower(table.sql), "autoincrement");
+  if (IsVirtual(table.sql)) {
+    return IsContentless(table.sql) ? WriteContentlessTable(table) : WriteVirtualTable(table);
+  }
+  if (table.owner == nullptr) return WriteOrdinaryTable(table);
+  if (!table.owner->is_wanted) {
+    options_.warn(Text("Note: ", table.name, " is left out. It is a part of the virtual table ",
+                       table.owner->name));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status DumpWriter::WriteOrdinaryTable(const Entry& table) {
+  const bool is_sqlites = absl::StartsWith(table.name, "sqlite_");
   if (table.name == "sqlite_sequence") {
-    if (!has_sequences_)
-      return absl::OkStatus();  // what used it is gone, or is no part of the dump
+    // Without them, what used it is gone or is no part of the dump.
+    if (!has_sequences_) return absl::OkStatus();
     write_("DELETE FROM sqlite_sequence");
   } else if (absl::StartsWith(table.name, "sqlite_stat")) {
     write_("ANALYZE sqlite_schema");
-  } else if (absl::StartsWith(table.name, "sqlite_")) {
+  } else if (is_sqlites) {
+    options_.warn(Text("Note: ", table.name, " is left out. Its name is reserved by SQLite"));
     return absl::OkStatus();
   } else if (absl::StartsWith(table.sql, "CREATE TABLE '") ||
              absl::StartsWith(table.sql, "CREATE TABLE \"")) {
@@ -74,82 +149,72 @@ absl::Status DumpWriter::WriteTable(const Entry& table) {
   } else {
     write_(table.sql);
   }
-  ASSIGN_OR_RETURN(const std::string rowid, RowidOf(table.name));
-  // Those that an INSERT gives values for: not the generated ones.
-  std::string columns = rowid;
-  RETURN_IF_ERROR(
-      query_("SELECT name FROM pragma_table_info(?1)", {table.name}, [&](const v1::Row& row) {
-        columns += (columns.empty() ? "" : ",") + QuotedName(PlainText(row.values(0)));
-      }));
-  if (columns.empty()) return absl::OkStatus();
-  const std::string name = QuotedName(table.name);
-  return WriteRows(Text("SELECT ", columns, " FROM ", name),
-                   rowid.empty() ? name : Text(name, "(", columns, ")"));
+  std::vector<std::string> columns, key_types;
+  std::set<std::string> taken;
+  RETURN_IF_ERROR(query_("SELECT name, upper(type), pk, hidden FROM pragma_table_xinfo(?1, 'main')",
+                         {table.name}, [&](const v1::Row& row) {
+                           const std::string name = PlainText(row.values(0));
+                           taken.insert(absl::AsciiStrToLower(name));
+                           if (row.values(2).integer() > 0)
+                             key_types.push_back(PlainText(row.values(1)));
+                           const bool is_generated = row.values(3).integer() != 0;
+                           if (!is_generated) columns.push_back(QuotedName(name));
+                         }));
+  const std::string list = absl::StrJoin(columns, ","), into = QuotedName(table.name);
+  const bool is_rowid_a_column = key_types.size() == 1 && key_types[0] == "INTEGER";
+  if (options_.keeps_rowids && table.has_rowid && !is_rowid_a_column && !is_sqlites) {
+    for (const char* rowid : {"rowid", "_rowid_", "oid"}) {
+      if (taken.contains(rowid)) continue;
+      return WriteRows(Text(rowid, ",", list), into, Text(into, "(", rowid, ",", list, ")"));
+    }
+  }
+  return WriteRows(list, into, into);
 }
 
-absl::StatusOr<std::string> DumpWriter::RowidOf(const std::string& table) {
-  std::string name;
-  if (!options_.keeps_rowids || absl::StartsWith(table, "sqlite_")) return name;
-  RETURN_IF_ERROR(query_(
-      "SELECT value FROM json_each('[\"rowid\",\"_rowid_\",\"oid\"]') "
-      "WHERE (SELECT wr FROM pragma_table_list WHERE schema = 'main' AND name = ?1) = 0 "
-      "AND (SELECT count(*) <> 1 OR upper(max(type)) <> 'INTEGER' FROM pragma_table_info(?1) "
-      "WHERE pk > 0) AND value NOT IN (SELECT lower(name) FROM pragma_table_xinfo(?1)) "
-      "LIMIT 1",
-      {table}, [&](const v1::Row& row) { name = PlainText(row.values(0)); }));
-  return name;
-}
-
-void DumpWriter::WriteSchemaEntry(const Entry& table) {
-  if (shadow_prefixes_.empty()) write_("PRAGMA writable_schema=ON");
-  shadow_prefixes_.push_back(table.name + "_");
+absl::Status DumpWriter::WriteContentlessTable(const Entry& table) {
+  if (!std::exchange(is_schema_writable_, true)) write_("PRAGMA writable_schema=ON");
   write_(Text("INSERT INTO sqlite_schema(type,name,tbl_name,rootpage,sql)VALUES('table',",
               QuotedText(table.name), ",", QuotedText(table.name), ",0,", QuotedText(table.sql),
               ")"));
+  for (const auto& [suffix, shadow] : table.shadows) RETURN_IF_ERROR(WriteOrdinaryTable(*shadow));
+  return absl::OkStatus();
 }
 
-absl::Status DumpWriter::WriteRows(const std::string& select, const std::string& into) {
-  return query_(select, {}, [&](const v1::Row& row) {
+// The schema is named, because a temporary table of the same name would take precedence.
+absl::Status DumpWriter::WriteRows(const std::string& columns, const std::string& from,
+                                   const std::string& into) {
+  return query_(Text("SELECT ", columns, " FROM main.", from), {}, [&](const v1::Row& row) {
     write_(Text("INSERT INTO ", into, " ", ValuesText(row, options_.keeps_newlines)));
   });
 }
 
-absl::Status DumpWriter::WriteVirtualTable(const std::string& name, const std::string& sql) {
-  write_(sql);
-  std::vector<std::string> shadows;
-  RETURN_IF_ERROR(
-      query_("SELECT substr(name, length(?1) + 2) FROM pragma_table_list WHERE schema = 'main' "
-             "AND type = 'shadow' AND substr(name, 1, length(?1) + 1) = ?1 || '_'",
-             {name}, [&](const v1::Row& row) { shadows.push_back(PlainText(row.values(0))); }));
-  const auto has = [&](const char* shadow) {
-    return std::find(shadows.begin(), shadows.end(), shadow) != shadows.end();
-  };
-  const std::string table = QuotedName(name);
+absl::Status DumpWriter::WriteVirtualTable(const Entry& table) {
+  write_(table.sql);
+  const auto has = [&](const char* suffix) { return table.shadows.contains(suffix); };
+  const std::string name = QuotedName(table.name);
   if (has("config")) {  // of FTS5; what is set before the rows counts for them
-    RETURN_IF_ERROR(
-        WriteRows(Text("SELECT k, v FROM ", QuotedName(name + "_config"), " WHERE k <> 'version'"),
-                  Text(table, "(", table, ",rank)")));
+    RETURN_IF_ERROR(WriteRows("k, v", QuotedName(table.name + "_config") + " WHERE k <> 'version'",
+                              Text(name, "(", name, ",rank)")));
   }
   if (!has("content") && !has("node")) {
-    const bool is_index_of_another = has("docsize") || has("segdir");
-    if (is_index_of_another && !IsContentless(sql)) rebuilds_.push_back(table);
+    const bool is_index = has("idx") || has("segdir");  // FTS5, FTS4
+    if (is_index && !IsContentless(table.sql)) rebuilds_.push_back(name);
     return absl::OkStatus();
   }
   std::string columns = has("content") ? "rowid" : "";
   RETURN_IF_ERROR(
-      query_("SELECT name FROM pragma_table_xinfo(?1) WHERE hidden = 0 "
+      query_("SELECT name FROM pragma_table_xinfo(?1, 'main') WHERE hidden = 0 "
              "OR name NOT IN (?1, 'rank', 'docid', '__langid')",
-             {name}, [&](const v1::Row& row) {
+             {table.name}, [&](const v1::Row& row) {
                columns += (columns.empty() ? "" : ",") + QuotedName(PlainText(row.values(0)));
              }));
-  return WriteRows(Text("SELECT ", columns, " FROM ", table), Text(table, "(", columns, ")"));
+  return WriteRows(columns, name, Text(name, "(", columns, ")"));
 }
 
 void DumpWriter::WriteRebuilds() {
   for (const std::string& table : rebuilds_) {
     write_(Text("INSERT INTO ", table, "(", table, ") VALUES('rebuild')"));
   }
-  rebuilds_.clear();
 }
 
 }  // namespace sextant::cli

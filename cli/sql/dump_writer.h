@@ -6,6 +6,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -26,42 +27,46 @@ class DumpWriter {
   struct Options {
     bool keeps_rowids = false;    // also of tables that have no INTEGER PRIMARY KEY
     bool keeps_newlines = false;  // in strings; else each statement is one line
+    // Gets a line for everything that is left out, or that Sextant cannot load again.
+    std::function<void(const std::string& line)> warn = [](const std::string&) {};
   };
 
-  DumpWriter(Query query, Write write) : DumpWriter(std::move(query), std::move(write), {}) {}
   DumpWriter(Query query, Write write, Options options)
-      : query_(std::move(query)), write_(std::move(write)), options_(options) {}
+      : query_(std::move(query)), write_(std::move(write)), options_(std::move(options)) {}
 
   // What has a name like one of `patterns` (LIKE, with \ as its escape); everything without any.
   absl::Status WriteDatabase(const std::vector<std::string>& patterns);
-  // A virtual table, from its CREATE statement.
-  absl::Status WriteVirtualTable(const std::string& name, const std::string& sql);
-  // Indexes over other tables are made again once those have their rows.
-  void WriteRebuilds();
-
-  // An FTS table that keeps no text: nothing but its shadow tables can make it again.
-  static bool IsContentless(const std::string& sql);
+  // The virtual tables alone. Returns the names of those that are written without rows: an FTS
+  // table that keeps no text can be made again only from its shadow tables.
+  absl::StatusOr<std::vector<std::string>> WriteVirtualTables();
 
  private:
   struct Entry {
-    std::string name, type, sql;
-    bool is_shadow = false;
+    std::string name, table, type, sql;
+    bool is_wanted = false;
+    bool has_rowid = false;
+    const Entry* owner = nullptr;                 // of a shadow table
+    std::map<std::string, const Entry*> shadows;  // of a virtual table, by their suffix
   };
-  absl::StatusOr<std::vector<Entry>> ReadSchema(const char* condition,
-                                                const std::vector<std::string>& patterns);
+  absl::Status ReadSchema(const std::vector<std::string>& patterns);
   absl::Status WriteTable(const Entry& table);
-  // What the hidden column of an ordinary table can be called; empty where none needs to be kept.
-  absl::StatusOr<std::string> RowidOf(const std::string& table);
-  void WriteSchemaEntry(const Entry& table);
+  absl::Status WriteOrdinaryTable(const Entry& table);
+  absl::Status WriteVirtualTable(const Entry& table);
+  // As the sqlite3 shell does: its row of sqlite_schema, and its shadow tables.
+  absl::Status WriteContentlessTable(const Entry& table);
+  // Indexes over other tables are made again once those have their rows.
+  void WriteRebuilds();
   // `into`: what stands between INSERT INTO and VALUES.
-  absl::Status WriteRows(const std::string& select, const std::string& into);
+  absl::Status WriteRows(const std::string& columns, const std::string& from,
+                         const std::string& into);
 
   const Query query_;
   const Write write_;
   const Options options_;
-  bool has_sequences_ = false;                // of AUTOINCREMENT, in the tables written so far
-  std::vector<std::string> rebuilds_;         // virtual tables
-  std::vector<std::string> shadow_prefixes_;  // of tables whose shadow tables are written
+  std::vector<Entry> schema_;
+  bool has_sequences_ = false;  // of AUTOINCREMENT, in the tables written so far
+  bool is_schema_writable_ = false;
+  std::vector<std::string> rebuilds_;  // virtual tables
 };
 
 }  // namespace sextant::cli

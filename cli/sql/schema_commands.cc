@@ -1,4 +1,5 @@
 // .tables, .indexes, .schema, .fullschema and .databases: what is in the database.
+#include <optional>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -6,6 +7,7 @@
 #include "absl/strings/str_replace.h"
 #include "cli/sql/completion.h"
 #include "cli/sql/dot_commands.h"
+#include "cli/sql/internal_tables.h"
 #include "cli/sql/schema_text.h"
 #include "cli/sql/shell.h"
 #include "cli/sql/value_text.h"
@@ -15,8 +17,15 @@
 namespace sextant::cli {
 namespace {
 
-// The node's own tables, such as that of the users, are nobody's business.
-constexpr char kVisible[] = " AND tbl_name NOT LIKE '\\_sextant\\_%' ESCAPE '\\'";
+// In LIKE, "_" would match any character, and so hide a user's table sqlite3_log.
+constexpr char kNotSqlites[] = " AND name NOT LIKE 'sqlite\\_%' ESCAPE '\\'";
+
+// Whether a row of sqlite_schema is left out because it belongs to an internal table. Says so.
+bool LeaveOut(Shell* shell, const v1::SqlValue& tbl_name, const v1::SqlValue& type) {
+  const std::optional<std::string> note = NoteOnInternalTable(PlainText(tbl_name));
+  if (note && PlainText(type) == "table") shell->Warn(*note);
+  return note.has_value();
+}
 
 absl::StatusOr<std::vector<std::string>> DatabaseNames(Shell* shell) {
   std::vector<std::string> names;
@@ -46,9 +55,11 @@ absl::StatusOr<std::string> OfAllDatabases(Shell* shell, const std::string& quer
 absl::Status ListNames(Shell* shell, const std::string& query, const std::string& pattern) {
   ASSIGN_OR_RETURN(const std::string sql, OfAllDatabases(shell, query));
   std::vector<std::string> names;
-  RETURN_IF_ERROR(shell->runner().Query(
-      Text(sql, " ORDER BY 1"), {pattern}, nullptr,
-      [&](const v1::Row& row) { names.push_back(PlainText(row.values(0))); }));
+  RETURN_IF_ERROR(
+      shell->runner().Query(Text(sql, " ORDER BY 1"), {pattern}, nullptr, [&](const v1::Row& row) {
+        if (LeaveOut(shell, row.values(1), row.values(2))) return;
+        names.push_back(PlainText(row.values(0)));
+      }));
   PrintInColumns(names, &shell->out());
   return absl::OkStatus();
 }
@@ -112,12 +123,13 @@ void PrintEntry(Shell* shell, const SchemaEntry& entry, const SchemaOptions& opt
 
 absl::Status PrintSchema(Shell* shell, const SchemaOptions& options) {
   const std::string query = Text(
-      "SELECT $SCHEMA, type, name, sql FROM $DB.sqlite_schema WHERE sql IS NOT NULL AND "
+      "SELECT $SCHEMA, type, name, sql, tbl_name FROM $DB.sqlite_schema WHERE sql IS NOT NULL AND "
       "(tbl_name LIKE ?1 OR name LIKE ?1 OR $PREFIX || tbl_name LIKE ?1)",
-      kVisible, options.has_system_tables ? "" : " AND name NOT LIKE 'sqlite_%'");
+      options.has_system_tables ? "" : kNotSqlites);
   ASSIGN_OR_RETURN(const std::string sql, OfAllDatabases(shell, query));
   std::vector<SchemaEntry> entries;
   RETURN_IF_ERROR(shell->runner().Query(sql, {options.pattern}, nullptr, [&](const v1::Row& row) {
+    if (LeaveOut(shell, row.values(4), row.values(1))) return;
     entries.push_back({PlainText(row.values(0)), PlainText(row.values(1)), PlainText(row.values(2)),
                        PlainText(row.values(3))});
   }));
@@ -129,17 +141,16 @@ absl::Status PrintSchema(Shell* shell, const SchemaOptions& options) {
 
 absl::Status ShowTables(Shell* shell, const Words& words) {
   return ListNames(shell,
-                   Text("SELECT $PREFIX || name FROM $DB.sqlite_schema WHERE type IN "
-                        "('table','view') AND name NOT LIKE 'sqlite_%' AND name LIKE ?1",
-                        kVisible),
+                   Text("SELECT $PREFIX || name, tbl_name, type FROM $DB.sqlite_schema "
+                        "WHERE type IN ('table','view') AND name LIKE ?1",
+                        kNotSqlites),
                    words.size() > 1 ? words[1] : "%");
 }
 
 absl::Status ShowIndexes(Shell* shell, const Words& words) {
   return ListNames(shell,
-                   Text("SELECT $PREFIX || name FROM $DB.sqlite_schema WHERE type = 'index' "
-                        "AND tbl_name LIKE ?1",
-                        kVisible),
+                   "SELECT $PREFIX || name, tbl_name, type FROM $DB.sqlite_schema "
+                   "WHERE type = 'index' AND tbl_name LIKE ?1",
                    words.size() > 1 ? words[1] : "%");
 }
 

@@ -73,6 +73,8 @@ class Shell {
   ShellSettings& settings() { return settings_; }
   PagedOutput* pager() { return pager_.get(); }  // at the prompt alone
   void Quit(std::optional<int> exit_code = std::nullopt);
+  // Prints a line on the error stream, without failing.
+  void Warn(const std::string& line) { err() << line << std::endl; }
   void Fail(const std::string& message);
 
  private:

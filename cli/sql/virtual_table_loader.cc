@@ -10,6 +10,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "cli/sql/dump_writer.h"
 #include "common/base/status.h"
@@ -91,9 +92,8 @@ absl::StatusOr<bool> VirtualTableLoader::IsForShadowTable(const std::string& sta
   if (!absl::StartsWith(statement, "CREATE")) return false;
   // SQLite knows by the name whose it is, once there is such a table.
   if (!database_->Run(statement).ok()) return false;
-  RETURN_IF_ERROR(
-      database_->Query("SELECT 1 FROM pragma_table_list WHERE name = ?1 AND type = 'shadow'",
-                       {table}, [&](const v1::Row&) { shadows_.insert(table); }));
+  RETURN_IF_ERROR(database_->Query("SELECT 1 FROM pragma_table_list(?1) WHERE type = 'shadow'",
+                                   {table}, [&](const v1::Row&) { shadows_.insert(table); }));
   return shadows_.count(table) > 0;
 }
 
@@ -105,22 +105,11 @@ absl::Status VirtualTableLoader::Finish(const Write& write) {
       [&](const std::string& sql, const auto& text_parameters, const auto& on_row) {
         return database.Query(sql, text_parameters, on_row);
       },
-      write);
-  std::vector<std::pair<std::string, std::string>> tables;
-  RETURN_IF_ERROR(
-      database.Query("SELECT name, sql FROM sqlite_schema WHERE sql LIKE 'create virtual%'", {},
-                     [&](const v1::Row& row) {
-                       tables.emplace_back(row.values(0).text(), row.values(1).text());
-                     }));
-  std::string empty;
-  for (const auto& [name, sql] : tables) {
-    RETURN_IF_ERROR(writer.WriteVirtualTable(name, sql));
-    if (DumpWriter::IsContentless(sql)) empty += Text(empty.empty() ? "" : ", ", name);
-  }
-  writer.WriteRebuilds();
+      write, {});
+  ASSIGN_OR_RETURN(const std::vector<std::string> empty, writer.WriteVirtualTables());
   if (empty.empty()) return absl::OkStatus();
   return absl::FailedPreconditionError(
-      Text(empty,
+      Text(absl::StrJoin(empty, ", "),
            ": made, and left empty. An FTS table without content holds an index and no text: "
            "insert its texts again"));
 }

@@ -1,0 +1,24 @@
+// The tables that nodes keep in a user's database. Dumps and listings leave them out, and say so.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "absl/strings/match.h"
+#include "common/auth/user_table.h"
+#include "common/base/text.h"
+
+namespace sextant::cli {
+
+// The line for the error stream; nullopt if `table` is a user's table.
+inline std::optional<std::string> NoteOnInternalTable(const std::string& table) {
+  if (absl::EqualsIgnoreCase(table, auth::kUserTable)) {
+    return Text("Note: ", table, " is left out. It holds the users; see `sextant user list`");
+  }
+  if (absl::EqualsIgnoreCase(table, "_sextant_position")) {
+    return Text("Note: ", table, " is left out. It holds the node's binlog position");
+  }
+  return std::nullopt;
+}
+
+}  // namespace sextant::cli
