@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <memory>
@@ -31,7 +32,24 @@ namespace {
 // One transaction for a large file would be one mini-transaction beyond bounds.
 constexpr int kRowsPerTransaction = 5000;
 
+// Title lines are looked for in so many records after the first one.
+constexpr int kRecordsAfterTitle = 100;
+
 using Fields = std::vector<std::string>;
+
+constexpr char kOtherSeparators[] = {';', '\t', '|'};
+
+std::string SeparatorName(char separator) {
+  return separator == '\t' ? "\\t" : std::string(1, separator);
+}
+
+// How many fields a record has, or would have with another separator.
+struct Shape {
+  std::string place;
+  int64_t record = 0;
+  int width = 0;
+  char separator = 0;
+};
 
 class Import {
  public:
@@ -98,16 +116,16 @@ class Import {
     if (owns_transaction_) RETURN_IF_ERROR(Ask("BEGIN"));
     RETURN_IF_ERROR(FindColumns());
     int rows = 0;
-    bool is_first = true;
     while (!shell_.runner().is_stopped()) {
       ASSIGN_OR_RETURN(const bool has_record, NextRecord(&fields));
       if (!has_record) break;
       const bool is_blank =
           fields.size() == 1 && absl::StripAsciiWhitespace(fields[0]).empty() && columns_ > 1;
       if (is_blank) continue;
-      if (std::exchange(is_first, false)) RETURN_IF_ERROR(CheckFirstRow(fields));
-      AddRow(fields);
-      if (owns_transaction_ && ++rows % kRowsPerTransaction == 0) {
+      if (++rows == 1 && columns_ > 1) RETURN_IF_ERROR(CheckSeparator(fields));
+      if (is_new_table_ && rows <= kRecordsAfterTitle) RETURN_IF_ERROR(CheckForTitle(fields));
+      AddRow(fields, /*is_first=*/rows == 1);
+      if (owns_transaction_ && rows % kRowsPerTransaction == 0) {
         rows_->Flush();
         Commit();
         Queue("BEGIN", nullptr);
@@ -122,9 +140,9 @@ class Import {
   absl::Status CheckSeparator(const Fields& first) const {
     if (source_.is_separator_asked || reader_.names_separator() || first.size() > 1)
       return absl::OkStatus();
-    for (const char other : {';', '\t', '|'}) {
+    for (const char other : kOtherSeparators) {
       if (other == source_.separator || first[0].find(other) == std::string::npos) continue;
-      const std::string name = other == '\t' ? "\\t" : std::string(1, other);
+      const std::string name = SeparatorName(other);
       return absl::InvalidArgumentError(Text(Place(), ": one field, '", first[0], "'. If '", name,
                                              "' parts the fields, say .separator \"", name,
                                              "\" first; if not, .separator \",\""));
@@ -132,12 +150,43 @@ class Import {
     return absl::OkStatus();
   }
 
-  absl::Status CheckFirstRow(const Fields& fields) const {
-    if (columns_ > 1) return CheckSeparator(fields);
-    if (!is_new_table_ || fields.size() == 1) return absl::OkStatus();
-    return absl::InvalidArgumentError(
-        Text(Place(), ": ", fields.size(), " fields, and a single name in the first line. If the ",
-             "names stand in a later one, leave out what is before it with --skip N"));
+  // Whether the line that named the new table's columns was a title or a comment. The real names
+  // and all rows after them are then wider than the table. One wide row alone is just ragged.
+  absl::Status CheckForTitle(const Fields& fields) {
+    const Shape shape = ShapeOf(fields);
+    const Shape before = std::exchange(last_shape_, shape);
+    const bool is_repeated = shape.width == before.width && shape.separator == before.separator;
+    if (shape.width <= columns_) return absl::OkStatus();
+    if (shape.separator != source_.separator) {  // or a column of lists, so it is only a warning
+      if (is_repeated && !std::exchange(has_warned_of_separator_, true)) {
+        shell_.err() << before.place
+                     << ": this line and the next are loaded as one field each. If '"
+                     << SeparatorName(shape.separator) << "' parts their fields, drop the table, "
+                     << "set .separator and import with --skip " << before.record - 1 << std::endl;
+      }
+      return absl::OkStatus();
+    }
+    if (columns_ > 1 && !is_repeated) return absl::OkStatus();
+    const Shape& first = columns_ > 1 ? before : shape;
+    return absl::InvalidArgumentError(Text(
+        first.place, ": ", first.width, " fields, and ",
+        columns_ > 1 ? Text(columns_, " names") : "a single name",
+        " in the first line. If the names stand here, leave out the title or comment lines ",
+        "with --skip ", first.record - 1, "; to drop the extra fields, create the table first"));
+  }
+
+  Shape ShapeOf(const Fields& fields) const {
+    Shape shape{Place(), records_, static_cast<int>(fields.size()), source_.separator};
+    // Empty fields at the end come from a separator after every field.
+    while (columns_ > 1 && shape.width > 1 && fields[shape.width - 1].empty()) --shape.width;
+    if (columns_ > 1 || shape.width > 1 || source_.is_separator_asked) return shape;
+    for (const char other : kOtherSeparators) {
+      const int width = 1 + static_cast<int>(std::count(fields[0].begin(), fields[0].end(), other));
+      if (width <= shape.width) continue;
+      shape.width = width;
+      shape.separator = other;
+    }
+    return shape;
   }
 
   // Those of the table, which is made from the first record where there is none.
@@ -177,7 +226,13 @@ class Import {
     if (names != header) {
       shell_.err() << Place() << ": two columns of one name, or one without: they are called "
                    << absl::StrJoin(names, ", ")
-                   << ". If this line is a title, drop the table and import with --skip 1"
+                   << ". If this line is a title, drop the table and import with --skip 1, or with "
+                      "the number of title lines"
+                   << std::endl;
+    } else if (names[0].starts_with("# ")) {
+      shell_.err() << Place()
+                   << ": this line names the columns. If it is a comment, drop the table and "
+                      "import with --skip N"
                    << std::endl;
     }
     columns_ = static_cast<int>(names.size());
@@ -191,11 +246,12 @@ class Import {
   }
 
   // Missing fields are NULL, surplus ones are dropped, both with a word.
-  void AddRow(const Fields& fields) {
+  void AddRow(const Fields& fields, bool is_first) {
     const int found = static_cast<int>(fields.size());
     if (found != columns_) {
       shell_.err() << Place() << ": expected " << columns_ << " columns but found " << found
                    << " - " << (found < columns_ ? "filling the rest with NULL" : "extras ignored")
+                   << (is_first ? ". If the file begins with a title, use --skip N" : "")
                    << std::endl;
     }
     for (int i = 0; i < columns_; ++i) {
@@ -229,6 +285,8 @@ class Import {
   const bool owns_transaction_;
   int columns_ = 0;
   bool is_new_table_ = false;
+  Shape last_shape_;
+  bool has_warned_of_separator_ = false;
   std::optional<RowBatch> rows_;
   int64_t records_ = 0;    // read, with the header and those left out
   int64_t committed_ = 0;  // of them

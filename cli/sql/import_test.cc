@@ -70,6 +70,8 @@ TEST_F(ShellTest, RefusesFilesItWouldMisreadAndLoadsNothingOfThem) {
       {"id;name\n1;a\n", "say .separator \";\""},
       {"id\tname\n1\ta\n", "say .separator \"\\t\""},
       {"Sales 2024\nid,name\n1,a\n", "bad.csv:2: 2 fields, and a single name in the first line"},
+      {"# Exported: 2022-08-27\n# Source: shop\nid,name\n1,a\n", "comment lines with --skip 2"},
+      {"Sales, 2024\nBy region\n\nid,name,city\n1,a,b\n", "bad.csv:4: 3 fields, and 2 names"},
       {"id,name\n1,a\n2,\"open\n3,b\n", "bad.csv:3: a quote opens"},
       {"id,name\n1,a\n2,caf\xe9\n", "bad.csv:3 is not valid UTF-8. If the file is Windows-1252"},
       {"id,st\xfc"
@@ -86,6 +88,23 @@ TEST_F(ShellTest, RefusesFilesItWouldMisreadAndLoadsNothingOfThem) {
   const std::string nul = Write("nul.csv", std::string("id,name\n1,a\0b\n", 14));
   EXPECT_EQ(Run(Text(".import ", nul, " bad\n.tables\n")), "");
   EXPECT_THAT(err_.str(), HasSubstr("line 2 has a NUL byte"));
+}
+
+TEST_F(ShellTest, WarnsWhereALineMayBeATitleAndLoadsRaggedRows) {
+  const struct {
+    const char* text;
+    const char* message;
+  } files[] = {
+      {"Sales\nBy region\nid;name\n1;a\n", "set .separator and import with --skip 2"},
+      {"# Exported: Aug 27, 2022\nid,name\n1,a\n", "If it is a comment"},
+      {"id,name\n1,a\n2,b,extra\n3,c\n", "found 3 - extras ignored"},
+      {"id,name\n1,a,\n2,b,\n", "found 3 - extras ignored"},
+  };
+  for (const auto& file : files) {
+    Run(Text("drop table if exists t;\n.import ", Write("t.csv", file.text), " t\n"));
+    EXPECT_THAT(err_.str(), HasSubstr(file.message));
+    EXPECT_TRUE(result_.ok()) << file.text;
+  }
 }
 
 TEST_F(ShellTest, ABrokenImportSaysWhereToGoOn) {
