@@ -137,6 +137,9 @@ TEST_F(ShellTest, ShowsLsns) {
   options.run.show_lsn = true;
   Run("create table t(a);\n", options);
   EXPECT_THAT(err_.str(), HasSubstr("-- lsn "));
+  Run("insert into missing values(1);\n", options);
+  EXPECT_THAT(err_.str(), HasSubstr("no such table"));
+  EXPECT_THAT(err_.str(), ::testing::Not(HasSubstr("-- lsn ")));
 }
 
 }  // namespace

@@ -175,7 +175,8 @@ void StatementRunner::Wait() {
       counters_.bytes += under_way_.bytes;
       CountDone(under_way_.statements.size());
     }
-    if (options_->show_lsn && status.ok()) *err_ << "-- lsn " << last_lsn_ << std::endl;
+    if (options_->show_lsn && status.ok() && !has_error)
+      *err_ << "-- lsn " << last_lsn_ << std::endl;
     if (options_->show_time) {
       *out_ << "Run Time: real "
             << absl::StrFormat("%.3f", absl::ToDoubleSeconds(absl::Now() - start)) << "\n";
