@@ -152,6 +152,17 @@ TEST_F(ShellTest, ScriptsComeWithMarksAndInUtf16) {
   EXPECT_EQ(err_.str(), "");
 }
 
+TEST_F(ShellTest, ScriptsMayEndTheirLinesWithCr) {
+  EXPECT_EQ(Run("-- it's a script\r# it's old\r.print one\rselect -- two\r2\rgo\r"
+                "select hex('\r.'); -- data\rselect nothing;\r"),
+            "one\n2\n0D2E\n");
+  EXPECT_THAT(err_.str(), HasSubstr("near line 8"));
+  EXPECT_EQ(Run("select 1;\n-- a comment\rselect 2;\n"), "1\n");
+  out_.str("");
+  Shell(Options()).RunText("-- a comment\rselect 3;");
+  EXPECT_EQ(out_.str(), "3\n");
+}
+
 TEST_F(ShellTest, ABinaryFileIsNoScript) {
   Run("create table t(a);\n");
   const std::string binary = Write("binary", std::string("insert into t values(1);\n\x7f"

@@ -128,7 +128,7 @@ void Shell::TakeLine(const std::string& line, bool names_lines) {
       runner_.Flush();
       if (is_done()) return;
       const bool was_once = is_output_once_;
-      if (settings_.echoes) out() << line;
+      if (settings_.echoes) out() << line << (line.ends_with('\n') ? "" : "\n");
       RunDotCommand(this, text);
       if (was_once) EndOutputOnce();
     }
@@ -143,6 +143,23 @@ void Shell::TakeLine(const std::string& line, bool names_lines) {
   }
 }
 
+void Shell::TakeInput(const std::string& text, bool names_lines, bool* may_end_in_cr) {
+  size_t start = 0;
+  bool has_cr_end = false;
+  while (*may_end_in_cr && !is_done()) {
+    const size_t cr = text.find('\r', start);
+    if (cr == std::string::npos || text[cr + 1] == '\n') break;
+    const int lines = splitter_.lines();
+    TakeLine(text.substr(start, cr - start), names_lines);
+    start = cr + 1;
+    const bool is_data = splitter_.IsInsideQuotes();
+    has_cr_end |= !is_data;
+    if (splitter_.lines() == lines) splitter_.Feed(is_data ? "\r" : "\n");
+  }
+  *may_end_in_cr = has_cr_end;
+  if (!is_done() && start < text.size()) TakeLine(text.substr(start), names_lines);
+}
+
 void Shell::FinishInput(bool names_lines) {
   if (const std::optional<Statement> rest = splitter_.Rest()) TakeStatement(*rest, names_lines);
   virtual_tables_.Flush();
@@ -152,10 +169,11 @@ void Shell::FinishInput(bool names_lines) {
 
 void Shell::RunText(const std::string& text) {
   size_t start = 0;
+  bool may_end_in_cr = true;
   while (start < text.size() && !is_done()) {
     const size_t end = text.find('\n', start);
     const size_t next = end == std::string::npos ? text.size() : end + 1;
-    TakeLine(text.substr(start, next - start), /*names_lines=*/false);
+    TakeInput(text.substr(start, next - start), /*names_lines=*/false, &may_end_in_cr);
     start = next;
   }
   FinishInput(/*names_lines=*/false);
@@ -170,8 +188,9 @@ void Shell::RunReader(LineReader* reader, uint64_t total_bytes) {
     meter.Show(counters.statements, reader->bytes_read());
   });
   std::string line;
+  bool may_end_in_cr = true;
   while (!is_done() && reader->Next(&line)) {
-    TakeLine(line, /*names_lines=*/true);
+    TakeInput(line, /*names_lines=*/true, &may_end_in_cr);
     // Whoever writes to us may wait for an answer before writing on.
     if (!reader->HasMoreNow()) runner_.Flush();
   }

@@ -78,8 +78,11 @@ class Shell {
   void Fail(const std::string& message);
 
  private:
-  // One line with its line end; `is_last` where no more follows.
+  // One line, with its line end if it has one.
   void TakeLine(const std::string& line, bool names_lines);
+  // Text up to and including an LF. A CR outside quotes ends a line too, until a line shows that
+  // the input ends its lines with LF: a dump may have a CR in a comment, and SQLite reads on there.
+  void TakeInput(const std::string& text, bool names_lines, bool* may_end_in_cr);
   void RunReader(LineReader* reader, uint64_t total_bytes);
   void Send(const std::string& sql, const std::string& place);
   void TakeStatement(const Statement& statement, bool names_lines);
