@@ -21,23 +21,20 @@ double LagSummary::Percentile(double fraction) const {
 }
 
 LagSampler::LagSampler(std::vector<std::string> followers) : followers_(std::move(followers)) {
-  thread_ = std::thread([this] {
-    while (!is_over_) {
-      for (const auto& answer : AskComputeNodes(followers_)) {
-        if (answer.ok() && answer->reader().has_lag_ms()) {
-          summary_.samples_ms.push_back(answer->reader().lag_ms());
-        } else {
-          ++summary_.unknown;
-        }
+  task_.Start("lag-sampler", [this] {
+    for (const auto& answer : AskComputeNodes(followers_)) {
+      if (answer.ok() && answer->reader().has_lag_ms()) {
+        summary_.samples_ms.push_back(answer->reader().lag_ms());
+      } else {
+        ++summary_.unknown;
       }
-      absl::SleepFor(kInterval);
     }
+    return kInterval;
   });
 }
 
 const LagSummary& LagSampler::Stop() {
-  is_over_ = true;
-  if (thread_.joinable()) thread_.join();
+  task_.Stop();
   std::sort(summary_.samples_ms.begin(), summary_.samples_ms.end());
   return summary_;
 }

@@ -6,21 +6,12 @@
 
 namespace sextant::extension {
 
-ReadHolds::~ReadHolds() {
-  {
-    std::lock_guard lock(mutex_);
-    is_over_ = true;
-    changed_.notify_all();
-  }
-  if (thread_.joinable()) thread_.join();
-}
-
 void ReadHolds::Begin(uint64_t read_point) {
   std::lock_guard lock(mutex_);
   Use& use = uses_[read_point];
   if (use.transactions++ == 0) use.since = run::Now();
-  if (!thread_.joinable()) thread_ = run::Thread([this] { Run(); });
-  if (is_idle_) changed_.notify_all();
+  if (!std::exchange(has_task_, true)) task_.Start("sextant-holds", [this] { return Step(); });
+  if (is_idle_) task_.WakeNow();
 }
 
 void ReadHolds::End(uint64_t read_point) {
@@ -38,34 +29,21 @@ std::map<uint64_t, ReadHolds::Use>::iterator ReadHolds::FindDue() {
       uses_, [due](const auto& use) { return !use.second.was_tried && use.second.since <= due; });
 }
 
-void ReadHolds::Run() {
+absl::Duration ReadHolds::Step() {
   std::unique_lock lock(mutex_);
-  while (!is_over_) {
-    is_idle_ = uses_.empty();
-    if (is_idle_) {
-      changed_.wait(lock);
-      continue;
-    }
-    const auto due = FindDue();
-    if (due == uses_.end()) {
-      changed_.wait_for(lock, hold_after_);
-      continue;
-    }
-    due->second.was_tried = true;
-    const uint64_t read_point = due->first;
-    lock.unlock();
-    // Without one the transaction goes on for as long as its read point happens to be kept.
-    auto hold = source_.Hold({.lsn = read_point});
-    lock.lock();
-    const auto use = uses_.find(read_point);
-    if (hold.ok() && use != uses_.end()) {
-      use->second.hold = *std::move(hold);
-    } else if (hold.ok()) {
-      lock.unlock();
-      hold->reset();
-      lock.lock();
-    }
-  }
+  is_idle_ = uses_.empty();
+  if (is_idle_) return absl::InfiniteDuration();
+  const auto due = FindDue();
+  if (due == uses_.end()) return hold_after_;
+  due->second.was_tried = true;
+  const uint64_t read_point = due->first;
+  lock.unlock();
+  // Without one the transaction goes on for as long as its read point happens to be kept.
+  auto hold = source_.Hold({.lsn = read_point});
+  std::lock_guard again(mutex_);  // released before a hold that is no longer needed ends
+  const auto use = uses_.find(read_point);
+  if (hold.ok() && use != uses_.end()) use->second.hold = *std::move(hold);
+  return absl::ZeroDuration();
 }
 
 }  // namespace sextant::extension

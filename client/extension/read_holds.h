@@ -14,7 +14,7 @@
 
 #include "absl/time/time.h"
 #include "client/extension/page_source.h"
-#include "common/run/thread.h"
+#include "common/run/periodic_task.h"
 
 namespace sextant::extension {
 
@@ -22,7 +22,6 @@ class ReadHolds {
  public:
   ReadHolds(PageSource* source, absl::Duration hold_after)
       : source_(*source), hold_after_(hold_after) {}
-  ~ReadHolds();
 
   void Begin(uint64_t read_point);
   void End(uint64_t read_point);
@@ -35,18 +34,17 @@ class ReadHolds {
     std::unique_ptr<client::ReadPoint> hold;
   };
 
-  void Run();
+  absl::Duration Step();
   // With the mutex: the read point that needs a hold most; end(): none now.
   std::map<uint64_t, Use>::iterator FindDue();
 
   PageSource& source_;
   const absl::Duration hold_after_;
-  std::mutex mutex_;  // of what follows
-  run::Condition changed_;
+  std::mutex mutex_;              // of what follows
   std::map<uint64_t, Use> uses_;  // by read point
   bool is_idle_ = false;          // the thread waits for a transaction
-  bool is_over_ = false;
-  run::Thread thread_;
+  bool has_task_ = false;
+  run::PeriodicTask task_;
 };
 
 }  // namespace sextant::extension

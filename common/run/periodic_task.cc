@@ -6,8 +6,11 @@
 namespace sextant::run {
 
 void PeriodicTask::Start(const char* name, Step step, absl::Duration first_delay) {
-  thread_ = Thread(name, [this, step = std::move(step), first_delay] {
-    for (absl::Duration delay = first_delay; AwaitNextRun(delay);) delay = step();
+  thread_ = Thread(name, [this, step = std::move(step), first = Now() + first_delay] {
+    for (Instant due = first; AwaitNextRun(due);) {
+      const absl::Duration delay = step();
+      due = Now() + delay;
+    }
   });
 }
 
@@ -32,8 +35,7 @@ void PeriodicTask::Stop() {
   if (thread_.joinable()) thread_.join();
 }
 
-bool PeriodicTask::AwaitNextRun(absl::Duration delay) {
-  const Instant due = delay == absl::InfiniteDuration() ? Instant::Max() : Now() + delay;
+bool PeriodicTask::AwaitNextRun(Instant due) {
   std::unique_lock lock(mutex_);
   changed_.wait_until(lock, due, [this] { return is_stopping_ || is_woken_; });
   is_woken_ = false;  // before the step runs, so that no later call of WakeNow() is lost

@@ -36,7 +36,7 @@ class PeriodicTask {
   bool is_stopping() const { return is_stopping_; }
 
  private:
-  bool AwaitNextRun(absl::Duration delay);
+  bool AwaitNextRun(Instant due);
 
   std::mutex mutex_;
   Condition changed_;

@@ -32,7 +32,7 @@ Archiver::Archiver(compute::WriterVolume* volume, compute::WriteTicketQueue* tic
     : volume_(*volume),
       options_(std::move(options)),
       keeper_(volume, tickets),
-      thread_([this] { Run(); }) {}
+      thread_("archiver", [this] { Run(); }) {}
 
 void Archiver::Stop() {
   Finish(absl::ZeroDuration());

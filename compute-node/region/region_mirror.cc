@@ -33,10 +33,10 @@ absl::Status CheckSameWriter(RegionCopy* copy, const protocol::VolumeClaim& clai
 
 void RegionMirror::Start(std::optional<protocol::VolumeClaim> left, volume::NewestClaims heard) {
   heard_ = std::move(heard);
-  thread_ = run::Thread([this, left = std::move(left)] { Run(left); });
+  thread_ = run::Thread("mirror", [this, left = std::move(left)] { Run(left); });
   if (options_.watch_interval == absl::ZeroDuration()) return;
-  watch_ = std::make_unique<run::TimerQueue>();
-  watch_->After(options_.watch_interval, [this] { WatchForPromotion(); });
+  watch_.Start(
+      "mirror-watch", [this] { return WatchForPromotion(); }, options_.watch_interval);
 }
 
 void RegionMirror::Run(std::optional<protocol::VolumeClaim> left) {
@@ -77,7 +77,7 @@ absl::Status RegionMirror::CheckOwnClaim() {
   return opened;
 }
 
-void RegionMirror::WatchForPromotion() {
+absl::Duration RegionMirror::WatchForPromotion() {
   std::shared_ptr<OriginLog> log;
   std::optional<Origin> followed;
   {
@@ -89,7 +89,7 @@ void RegionMirror::WatchForPromotion() {
     const auto newest = NewestOf(options_.others, ways_.ask(), followed->epoch, followed->vdl);
     if (newest && !volume::IsSameBlock(newest->epoch, followed->epoch)) log->Cancel();
   }
-  watch_->After(options_.watch_interval, [this] { WatchForPromotion(); });
+  return options_.watch_interval;
 }
 
 absl::StatusOr<Origin> RegionMirror::FindOrigin() {
@@ -253,7 +253,7 @@ void RegionMirror::Stop(const absl::Status& why) {
     stopped_.notify_all();
     if (log_ != nullptr) log_->Cancel();
   }
-  if (watch_ != nullptr) watch_->Shutdown();
+  watch_.Stop();
   thread_.join();
   Close(why);
 }

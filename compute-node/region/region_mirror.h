@@ -19,8 +19,8 @@
 #include <string>
 #include <vector>
 
+#include "common/run/periodic_task.h"
 #include "common/run/thread.h"
-#include "common/run/timer_queue.h"
 #include "compute-node/region/other_regions.h"
 #include "compute-node/region/region_copy.h"
 
@@ -86,7 +86,7 @@ class RegionMirror {
   // Lets the segments of a region that wrote decide whether what was heard replaces it.
   absl::Status CheckOwnClaim();
   // Ends the stream of a region that has missed a promotion.
-  void WatchForPromotion();
+  absl::Duration WatchForPromotion();
   // Until the other region's log ends, or the volume must be opened anew; why.
   absl::Status Follow();
   absl::StatusOr<Origin> FindOrigin();
@@ -117,8 +117,8 @@ class RegionMirror {
   bool must_reopen_ = false;
   View view_{.trouble = "it has not heard of another region yet"};
   std::shared_ptr<OriginLog> log_;
-  std::unique_ptr<run::TimerQueue> watch_;  // null: it does not look for promotions
-  run::Thread thread_;                      // last: uses all of the above
+  run::PeriodicTask watch_;  // looks for promotions, unless the interval is zero
+  run::Thread thread_;       // last: uses all of the above
 };
 
 }  // namespace sextant::server

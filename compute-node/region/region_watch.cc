@@ -19,11 +19,12 @@ constexpr absl::Duration kUntilOpen = absl::Milliseconds(20);
 RegionWatch::RegionWatch(compute::WriterVolume* volume, compute::WriteTicketQueue* tickets,
                          Options options)
     : volume_(*volume), tickets_(*tickets), options_(std::move(options)) {
-  steps_.After(kUntilOpen, [this] { Step(); });
+  task_.Start(
+      "region-watch", [this] { return Step(); }, kUntilOpen);
 }
 
 volume::NewestClaims RegionWatch::Stop() {
-  steps_.Shutdown();
+  task_.Stop();
   return newer_;
 }
 
@@ -36,11 +37,8 @@ void RegionWatch::CommitOnce() {
   }
 }
 
-void RegionWatch::Step() {
-  if (volume_.phase() != compute::VolumePhase::kOpen) {
-    steps_.After(kUntilOpen, [this] { Step(); });
-    return;
-  }
+absl::Duration RegionWatch::Step() {
+  if (volume_.phase() != compute::VolumePhase::kOpen) return kUntilOpen;
   if (options_.takes_region) CommitOnce();
   const volume::RegionClaim own{volume_.epoch(), options_.region};
   volume::NewestClaims heard;
@@ -50,9 +48,10 @@ void RegionWatch::Step() {
     if (claim <= own || (volume != volume_.volume() && claim.writer.empty())) continue;
     volume_.Shutdown();
     newer_ = heard;
-    return options_.replaced(claim);
+    options_.replaced(claim);
+    return absl::InfiniteDuration();
   }
-  steps_.After(options_.interval, [this] { Step(); });
+  return options_.interval;
 }
 
 }  // namespace sextant::server

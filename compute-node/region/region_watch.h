@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "common/run/timer_queue.h"
+#include "common/run/periodic_task.h"
 #include "common/volume/region_claim.h"
 #include "compute-node/volume/write_ticket.h"
 #include "compute-node/volume/writer_volume.h"
@@ -40,14 +40,14 @@ class RegionWatch {
   volume::NewestClaims Stop();
 
  private:
-  void Step();
+  absl::Duration Step();
   void CommitOnce();
 
   compute::WriterVolume& volume_;
   compute::WriteTicketQueue& tickets_;
   Options options_;
   volume::NewestClaims newer_;
-  run::TimerQueue steps_;  // last: its thread uses the others
+  run::PeriodicTask task_;  // last: its thread uses the others
 };
 
 }  // namespace sextant::server

@@ -117,25 +117,9 @@ absl::StatusOr<bool> FreePages::Erase() {
 }
 
 FreePageEraser::FreePageEraser(compute::PageVolume* volume, compute::WriteTicketQueue* tickets)
-    : volume_(*volume), tickets_(*tickets), pages_(volume), thread_([this] { Run(); }) {}
-
-FreePageEraser::~FreePageEraser() {
-  {
-    std::lock_guard<std::mutex> lock(mutex_);
-    is_stopping_ = true;
-  }
-  stopped_.notify_all();
-  thread_.join();
-}
-
-void FreePageEraser::Run() {
-  std::unique_lock<std::mutex> lock(mutex_);
-  absl::Duration pause = kLookInterval;
-  while (!stopped_.wait_for(lock, pause, [this] { return is_stopping_; })) {
-    lock.unlock();
-    pause = Step();
-    lock.lock();
-  }
+    : volume_(*volume), tickets_(*tickets), pages_(volume) {
+  task_.Start(
+      "free-pages", [this] { return Step(); }, kLookInterval);
 }
 
 absl::Duration FreePageEraser::Step() {

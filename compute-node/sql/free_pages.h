@@ -9,13 +9,12 @@
 // Thread-safety: FreePages by one thread at a time. The eraser has a thread of its own.
 #pragma once
 
-#include <mutex>
 #include <set>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "common/base/ids.h"
-#include "common/run/thread.h"
+#include "common/run/periodic_task.h"
 #include "compute-node/pages/page_volume.h"
 #include "compute-node/volume/write_ticket.h"
 
@@ -50,20 +49,15 @@ class FreePageEraser {
  public:
   // Both outlive it.
   FreePageEraser(compute::PageVolume* volume, compute::WriteTicketQueue* tickets);
-  ~FreePageEraser();
 
  private:
-  void Run();
   // Until when there is nothing to do.
   absl::Duration Step();
 
   compute::PageVolume& volume_;
   compute::WriteTicketQueue& tickets_;
   FreePages pages_;
-  std::mutex mutex_;
-  run::Condition stopped_;
-  bool is_stopping_ = false;
-  run::Thread thread_;  // last: it uses the others
+  run::PeriodicTask task_;  // last: it uses the others
 };
 
 }  // namespace sextant::sql

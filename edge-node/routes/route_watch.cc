@@ -29,38 +29,31 @@ RouteWatch::RouteWatch(const std::vector<std::string>& members, std::set<std::st
       regions_(*regions),
       etcd_(members),
       lost_at_(run::Now()),
-      why_lost_(absl::UnavailableError("etcd was not asked yet")),
-      thread_([this] { Run(); }) {
-  storing_.After(kClaimCheck, [this] { StoreClaims(); });
+      why_lost_(absl::UnavailableError("etcd was not asked yet")) {
+  watching_.Start("route-watch", [this] { return Watch(); });
+  storing_.Start(
+      "route-claims", [this] { return StoreClaims(); }, kClaimCheck);
 }
 
 RouteWatch::~RouteWatch() {
-  storing_.Shutdown();
-  {
-    std::lock_guard lock(mutex_);
-    is_stopping_ = true;
-    stopped_.notify_all();
-  }
+  watching_.RequestStop();
   etcd_.CancelWatch();
-  thread_.join();
 }
 
-void RouteWatch::Run() {
-  for (;;) {
-    const absl::Status end = Follow();
-    std::unique_lock lock(mutex_);
-    if (is_stopping_) return;
-    if (absl::IsOutOfRange(end)) {
-      revision_ = 0;
-      continue;
-    }
-    if (!lost_at_.has_value()) {
-      lost_at_ = run::Now();
-      spdlog::warn("routes stay as they are: etcd cannot be watched{}", rpc::Fields("error", end));
-    }
-    why_lost_ = end;
-    stopped_.wait_for(lock, kPause, [this] { return is_stopping_; });
+absl::Duration RouteWatch::Watch() {
+  const absl::Status end = Follow();
+  if (watching_.is_stopping()) return kPause;
+  std::lock_guard lock(mutex_);
+  if (absl::IsOutOfRange(end)) {
+    revision_ = 0;
+    return absl::ZeroDuration();
   }
+  if (!lost_at_.has_value()) {
+    lost_at_ = run::Now();
+    spdlog::warn("routes stay as they are: etcd cannot be watched{}", rpc::Fields("error", end));
+  }
+  why_lost_ = end;
+  return kPause;
 }
 
 // Reads all unless something was seen before, then waits for changes.
@@ -131,7 +124,7 @@ void RouteWatch::TakeClaim(const std::string& key, const std::optional<std::stri
   regions_.WithRouter([&](Router& router) { router.Learn(record->volume, record->claim); });
 }
 
-void RouteWatch::StoreClaims() {
+absl::Duration RouteWatch::StoreClaims() {
   const volume::NewestClaims newest =
       regions_.WithRouter([](const Router& router) { return router.claims(); });
   absl::Status put;
@@ -148,7 +141,7 @@ void RouteWatch::StoreClaims() {
     spdlog::warn("cannot store a promotion in etcd, retrying{}", rpc::Fields("error", put));
   }
   why_unstored_ = put;
-  storing_.After(put.ok() ? kClaimCheck : kPause, [this] { StoreClaims(); });
+  return put.ok() ? kClaimCheck : kPause;
 }
 
 void RouteWatch::TakeRoute(const std::string& user, const std::optional<std::string>& value) {

@@ -13,8 +13,7 @@
 
 #include "absl/status/status.h"
 #include "client/routes/etcd_client.h"
-#include "common/run/thread.h"
-#include "common/run/timer_queue.h"
+#include "common/run/periodic_task.h"
 #include "edge-node/regions/regions.h"
 
 namespace sextant::edge {
@@ -36,14 +35,14 @@ class RouteWatch {
   View view() const;
 
  private:
-  void Run();
+  absl::Duration Watch();
   absl::Status Follow();
   void ReadAll(const EtcdClient::Snapshot& snapshot);
   void Take(const EtcdClient::Change& change);
   void TakeRoute(const std::string& user, const std::optional<std::string>& value);
   void TakeRegion(const std::string& name, const std::optional<std::string>& value);
   void TakeClaim(const std::string& key, const std::optional<std::string>& value);
-  void StoreClaims();
+  absl::Duration StoreClaims();
   void NoteReached(int64_t revision);
 
   const std::set<std::string> fixed_;
@@ -53,17 +52,14 @@ class RouteWatch {
   std::set<std::string> users_, own_regions_;  // that etcd has records of
 
   mutable std::mutex mutex_;  // of what follows
-  run::Condition stopped_;
-  int64_t revision_ = 0;  // seen; 0: nothing was, or it is to be read anew
+  int64_t revision_ = 0;      // seen; 0: nothing was, or it is to be read anew
   bool is_known_ = false;
   std::optional<Instant> lost_at_;
   absl::Status why_lost_;
   std::map<std::string, std::string> unreadable_;  // records, and what is wrong with them
   volume::NewestClaims stored_;                    // that the etcd has
   absl::Status why_unstored_;
-  bool is_stopping_ = false;
-  run::TimerQueue storing_;
-  run::Thread thread_;  // last: uses all of the above
+  run::PeriodicTask watching_, storing_;  // last: they use all of the above
 };
 
 }  // namespace sextant::edge

@@ -20,25 +20,13 @@ UpkeepRunner::UpkeepRunner(const UpkeepOptions& options,
     : options_(options),
       tasks_(std::move(tasks)),
       is_busy_(std::move(is_busy)),
-      budget_(options.bytes_per_second),
-      thread_([this] { Run(); }) {}
-
-UpkeepRunner::~UpkeepRunner() {
-  {
-    std::lock_guard<std::mutex> lock(mutex_);
-    is_stopping_ = true;
-    stopped_.notify_one();
-  }
-  thread_.join();
+      budget_(options.bytes_per_second) {
+  task_.Start("upkeep", [this] { return Step(); });
 }
 
-void UpkeepRunner::Run() {
-  while (true) {
-    const bool has_worked = WorkOnce();
-    const Instant next = has_worked ? budget_.ready_at() : rpc::SteadyNow() + options_.interval;
-    if (!SleepUntil(next)) return;
-    GiveWay();
-  }
+absl::Duration UpkeepRunner::Step() {
+  if (std::exchange(has_begun_, true)) GiveWay();
+  return WorkOnce() ? budget_.ready_at() - rpc::SteadyNow() : options_.interval;
 }
 
 bool UpkeepRunner::WorkOnce() {
@@ -55,13 +43,8 @@ bool UpkeepRunner::WorkOnce() {
 void UpkeepRunner::GiveWay() {
   const Instant end = rpc::SteadyNow() + kMaxGiveWay;
   while (is_busy_() && rpc::SteadyNow() < end) {
-    if (!SleepUntil(rpc::SteadyNow() + kPause)) return;
+    if (!task_.Sleep(kPause)) return;
   }
-}
-
-bool UpkeepRunner::SleepUntil(Instant at) {
-  std::unique_lock<std::mutex> lock(mutex_);
-  return !stopped_.wait_until(lock, at, [this] { return is_stopping_; });
 }
 
 }  // namespace sextant::storage

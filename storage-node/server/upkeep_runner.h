@@ -10,12 +10,11 @@
 
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <vector>
 
 #include "common/base/instant.h"
 #include "common/base/rate_budget.h"
-#include "common/run/thread.h"
+#include "common/run/periodic_task.h"
 #include "storage-node/server/storage_node.h"
 
 namespace sextant::storage {
@@ -36,25 +35,19 @@ class UpkeepRunner {
   // `is_busy`: whether foreground work is under way at this moment.
   UpkeepRunner(const UpkeepOptions& options, std::vector<std::unique_ptr<UpkeepTask>> tasks,
                std::function<bool()> is_busy);
-  ~UpkeepRunner();
 
  private:
-  void Run();
+  absl::Duration Step();
   // One step of every task; false: none had anything to do.
   bool WorkOnce();
   void GiveWay();
-  // False: stopped.
-  bool SleepUntil(Instant at);
 
   const UpkeepOptions options_;
   const std::vector<std::unique_ptr<UpkeepTask>> tasks_;
   const std::function<bool()> is_busy_;
   RateBudget budget_;
-
-  std::mutex mutex_;
-  run::Condition stopped_;
-  bool is_stopping_ = false;  // guarded by mutex_
-  run::Thread thread_;        // last: uses all of the above
+  bool has_begun_ = false;
+  run::PeriodicTask task_;  // last: uses all of the above
 };
 
 }  // namespace sextant::storage

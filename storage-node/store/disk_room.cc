@@ -4,7 +4,6 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
-#include <chrono>
 #include <filesystem>
 #include <utility>
 
@@ -15,7 +14,7 @@
 namespace sextant::storage {
 namespace {
 
-constexpr std::chrono::seconds kInterval(1);
+constexpr absl::Duration kInterval = absl::Milliseconds(1);
 constexpr char kBallastFile[] = "/BALLAST";
 // Enough for RocksDB to open (a manifest, its options, a log of what it does) and for promises.
 constexpr uint64_t kBallastBytes = 4ull << 20;
@@ -109,26 +108,14 @@ void DiskRoom::Watch(rocksdb::DB* db, std::vector<rocksdb::ColumnFamilyHandle*> 
   db_ = db;
   families_ = std::move(families);
   Look();
-  thread_ = std::thread([this] { Run(); });
-}
-
-void DiskRoom::Stop() {
-  {
-    std::lock_guard<std::mutex> lock(mutex_);
-    is_stopping_ = true;
-  }
-  stopped_.notify_all();
-  if (thread_.joinable()) thread_.join();
-}
-
-void DiskRoom::Run() {
-  std::unique_lock<std::mutex> lock(mutex_);
-  while (!stopped_.wait_for(lock, kInterval, [this] { return is_stopping_; })) {
-    lock.unlock();
+  const auto look = [this] {
     Look();
-    lock.lock();
-  }
+    return kInterval;
+  };
+  task_.Start("disk-room", look, kInterval);
 }
+
+void DiskRoom::Stop() { task_.Stop(); }
 
 void DiskRoom::Look() {
   const uint64_t counted = in_memory_;  // counts twice until the new limits stand: never not at all

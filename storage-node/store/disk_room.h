@@ -17,15 +17,14 @@
 #pragma once
 
 #include <atomic>
-#include <condition_variable>
 #include <cstdint>
 #include <memory>
 #include <mutex>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "common/run/periodic_task.h"
 #include "rocksdb/db.h"
 #include "rocksdb/sst_file_manager.h"
 #include "storage-node/store/rocksdb_store.h"
@@ -55,7 +54,6 @@ class DiskRoom {
  private:
   uint64_t Free() const;
   absl::Status Check(uint64_t bytes, uint64_t kept);
-  void Run();
   void Look();
   uint64_t CompactionNeeds() const;
   void ReleaseWriteAheadLogs(uint64_t memtable_bytes);
@@ -76,10 +74,7 @@ class DiskRoom {
 
   std::mutex ballast_mutex_;
   std::atomic<bool> has_ballast_{false};
-  std::mutex mutex_;
-  std::condition_variable stopped_;
-  bool is_stopping_ = false;
-  std::thread thread_;
+  run::PeriodicTask task_;
 };
 
 }  // namespace sextant::storage

@@ -1,7 +1,6 @@
 // DurableWaits: who waits for which transaction, and until when. Not thread-safe.
 #pragma once
 
-#include <chrono>
 #include <map>
 #include <utility>
 #include <vector>
@@ -18,7 +17,7 @@ class DurableWaits {
   using Done = sql::SqlEngine::DurableCallback;
 
   // Between two looks for waits that are over.
-  static constexpr auto kTick = std::chrono::milliseconds(5);
+  static constexpr absl::Duration kTick = absl::Milliseconds(5);
 
   static void Answer(std::vector<Done> waits, const absl::Status& status) {
     for (Done& done : waits) done(status);

@@ -22,8 +22,9 @@ ReplicaEngine::ReplicaEngine(LocalData* data, ReplicaOptions options)
     : data_(data),
       applied_(data->position().value()),
       machine_(options, data->store().history(), data->position()),
-      applier_([this] { RunApply(); }),
-      upkeep_([this] { RunUpkeep(); }) {}
+      applier_("binlog-apply", [this] { RunApply(); }) {
+  upkeep_.Start("binlog-upkeep", [this] { return ExpireWaits(); });
+}
 
 ReplicaEngine::~ReplicaEngine() { Stop(/*apply_all=*/false); }
 
@@ -35,12 +36,11 @@ void ReplicaEngine::Stop(bool apply_all) {
     must_apply_all_ = apply_all;
     waits = waits_.TakeAll();
     changed_.notify_all();
-    stopping_.notify_all();
   }
   DurableWaits::Answer(std::move(waits),
                        absl::UnavailableError("this replica is stopping: ask another node"));
   if (applier_.joinable()) applier_.join();
-  if (upkeep_.joinable()) upkeep_.join();
+  upkeep_.Stop();
 }
 
 void ReplicaEngine::Connected() {
@@ -137,16 +137,12 @@ void ReplicaEngine::Break(const absl::Status& why) {
   broken_ = why;
 }
 
-void ReplicaEngine::RunUpkeep() {
+absl::Duration ReplicaEngine::ExpireWaits() {
   std::unique_lock lock(mutex_);
-  while (!is_stopping_) {
-    stopping_.wait_for(lock, DurableWaits::kTick);
-    std::vector<DurableWaits::Done> expired = waits_.TakeExpired(rpc::SteadyNow());
-    lock.unlock();
-    DurableWaits::Answer(std::move(expired),
-                         absl::DeadlineExceededError("not applied here in time"));
-    lock.lock();
-  }
+  std::vector<DurableWaits::Done> expired = waits_.TakeExpired(rpc::SteadyNow());
+  lock.unlock();
+  DurableWaits::Answer(std::move(expired), absl::DeadlineExceededError("not applied here in time"));
+  return DurableWaits::kTick;
 }
 
 absl::StatusOr<std::unique_ptr<sql::Connection>> ReplicaEngine::Open(

@@ -12,9 +12,9 @@
 #include <mutex>
 #include <optional>
 #include <string>
-#include <thread>
 
 #include "absl/status/statusor.h"
+#include "common/run/periodic_task.h"
 #include "compute-node/binlog/engine/durable_waits.h"
 #include "compute-node/binlog/engine/local_data.h"
 #include "compute-node/binlog/engine/local_file.h"
@@ -76,20 +76,21 @@ class ReplicaEngine final : public sql::SqlEngine, private LocalHost {
 
   absl::Status Relay(std::string_view bytes, TxnSeq* last);
   void RunApply();
-  void RunUpkeep();
+  absl::Duration ExpireWaits();
   void Break(const absl::Status& why);
 
   LocalData* const data_;
   std::atomic<uint64_t> applied_;
 
   mutable std::mutex mutex_;
-  std::condition_variable changed_, stopping_;
+  std::condition_variable changed_;
   ReplicaMachine machine_;
   DurableWaits waits_;
   bool is_stopping_ = false;
   bool must_apply_all_ = false;
   absl::Status broken_;
-  std::thread applier_, upkeep_;
+  run::Thread applier_;
+  run::PeriodicTask upkeep_;
 };
 
 }  // namespace sextant::binlog

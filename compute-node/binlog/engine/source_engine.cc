@@ -36,8 +36,9 @@ absl::StatusOr<std::unique_ptr<SourceEngine>> SourceEngine::Start(
   ASSIGN_OR_RETURN(DatabasePtr committed, OpenDatabase(data->database_path()));
   std::unique_ptr<SourceEngine> engine(new SourceEngine(data, std::move(committed), tickets,
                                                         data->state().source, std::move(options)));
-  engine->syncer_ = std::thread([raw = engine.get()] { raw->RunSyncs(); });
-  engine->upkeep_ = std::thread([raw = engine.get()] { raw->RunUpkeep(); });
+  engine->syncer_ = run::Thread("binlog-sync", [raw = engine.get()] { raw->RunSyncs(); });
+  engine->upkeep_.Start(
+      "binlog-upkeep", [raw = engine.get()] { return raw->Tick(); }, DurableWaits::kTick);
   return engine;
 }
 
@@ -66,11 +67,10 @@ void SourceEngine::Stop() {
     waits = waits_.TakeAll();
     appended_.notify_all();
     synced_.notify_all();
-    stopping_.notify_all();
   }
   DurableWaits::Answer(std::move(waits), Stopped());
   if (syncer_.joinable()) syncer_.join();
-  if (upkeep_.joinable()) upkeep_.join();
+  upkeep_.Stop();
 }
 
 absl::StatusOr<std::unique_ptr<sql::Connection>> SourceEngine::Open(
@@ -185,22 +185,19 @@ void SourceEngine::CarryOut(std::unique_lock<std::mutex> lock) {
   DurableWaits::Answer(std::move(released), absl::OkStatus());
 }
 
-void SourceEngine::RunUpkeep() {
+absl::Duration SourceEngine::Tick() {
   std::unique_lock lock(mutex_);
-  while (!is_stopping_) {
-    stopping_.wait_for(lock, DurableWaits::kTick);
-    if (is_stopping_) return;
-    const Instant now = rpc::SteadyNow();
-    std::vector<DurableWaits::Done> expired = waits_.TakeExpired(now);
-    machine_.Tick(now);
-    CarryOut(std::move(lock));
-    DurableWaits::Answer(std::move(expired),
-                         absl::DeadlineExceededError("the binlog was not on enough nodes in time"));
-    if (wal_pages_.load(std::memory_order_relaxed) >= options_.checkpoint_pages) {
-      Checkpoint().IgnoreError();  // tried again at the next tick
-    }
-    lock = std::unique_lock(mutex_);
+  if (is_stopping_) return absl::InfiniteDuration();
+  const Instant now = rpc::SteadyNow();
+  std::vector<DurableWaits::Done> expired = waits_.TakeExpired(now);
+  machine_.Tick(now);
+  CarryOut(std::move(lock));
+  DurableWaits::Answer(std::move(expired),
+                       absl::DeadlineExceededError("the binlog was not on enough nodes in time"));
+  if (wal_pages_.load(std::memory_order_relaxed) >= options_.checkpoint_pages) {
+    Checkpoint().IgnoreError();  // tried again at the next tick
   }
+  return DurableWaits::kTick;
 }
 
 // The data file must never get ahead of the synced binlog, so nobody writes meanwhile.

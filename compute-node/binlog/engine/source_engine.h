@@ -13,9 +13,9 @@
 #include <memory>
 #include <mutex>
 #include <string>
-#include <thread>
 
 #include "absl/status/statusor.h"
+#include "common/run/periodic_task.h"
 #include "compute-node/binlog/engine/durable_waits.h"
 #include "compute-node/binlog/engine/local_data.h"
 #include "compute-node/binlog/engine/local_file.h"
@@ -94,7 +94,7 @@ class SourceEngine final : public sql::SqlEngine, private LocalHost {
   void WalGrew(int pages) override;
 
   void RunSyncs();
-  void RunUpkeep();
+  absl::Duration Tick();
   // Takes the machine's output and carries it out; drops the lock.
   void CarryOut(std::unique_lock<std::mutex> lock);
 
@@ -110,14 +110,15 @@ class SourceEngine final : public sql::SqlEngine, private LocalHost {
   std::atomic<uint64_t> checkpointed_{0};  // the data file itself holds so much, synced
 
   mutable std::mutex mutex_;
-  std::condition_variable appended_, synced_, stopping_;
+  std::condition_variable appended_, synced_;
   SourceMachine machine_;
   TxnSeq shown_;  // by the data; one behind the binlog while a commit is under way
   DurableWaits waits_;
   bool is_stopping_ = false;
   absl::Status failed_;
   uint64_t commits_ = 0, syncs_ = 0;
-  std::thread syncer_, upkeep_;
+  run::Thread syncer_;
+  run::PeriodicTask upkeep_;
 };
 
 }  // namespace sextant::binlog
