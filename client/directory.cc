@@ -52,7 +52,7 @@ void Directory::Ask(Preference preference) {
 
 absl::StatusOr<std::string> Directory::Find(Preference preference, Instant deadline,
                                             const std::function<bool()>& is_cancelled) {
-  std::optional<Backoff> backoff;
+  std::optional<RetryDelays> backoff;
   for (;;) {
     std::string what;
     {

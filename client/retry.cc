@@ -1,13 +1,10 @@
 // See retry.h.
 #include "client/retry.h"
 
-#include <algorithm>
+#include <utility>
 
 namespace sextant::client {
 namespace {
-
-constexpr absl::Duration kFirstPause = absl::Milliseconds(10);
-constexpr absl::Duration kLongestPause = absl::Milliseconds(500);
 
 Verdict JudgeLoss(const Setback& setback) {
   const bool is_begun = setback.kind == Setback::Kind::kLost;
@@ -41,11 +38,10 @@ Verdict Judge(const Setback& setback) {
   return setback.kind == Setback::Kind::kAnswered ? JudgeAnswer(setback) : JudgeLoss(setback);
 }
 
-absl::Duration Backoff::Next() {
-  const absl::Duration bound = bound_;
-  bound_ = std::clamp(2 * bound_, kFirstPause, kLongestPause);
-  const auto us = static_cast<uint64_t>(absl::ToInt64Microseconds(bound));
-  return absl::Microseconds(us / 2 + (us == 0 ? 0 : prng_.Below(us / 2 + 1)));
+absl::Duration RetryDelays::Next() {
+  if (std::exchange(is_first_, false)) return absl::ZeroDuration();
+  const auto us = static_cast<uint64_t>(absl::ToInt64Microseconds(bounds_.Next()));
+  return absl::Microseconds(us / 2 + prng_.Below(us / 2 + 1));
 }
 
 }  // namespace sextant::client

@@ -9,6 +9,7 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "common/base/backoff.h"
 #include "common/base/prng.h"
 
 namespace sextant::client {
@@ -43,15 +44,18 @@ Verdict Judge(const Setback& setback);
 
 // Growing, jittered pauses between attempts: 0 at first, then up to 10 ms, doubling to half a
 // second.
-class Backoff {
+class RetryDelays {
  public:
-  explicit Backoff(uint64_t seed) : prng_(seed) {}
+  explicit RetryDelays(uint64_t seed) : prng_(seed) {}
   absl::Duration Next();
-  void Reset() { bound_ = absl::ZeroDuration(); }
+  void Reset() { *this = RetryDelays(prng_); }
 
  private:
+  explicit RetryDelays(Prng prng) : prng_(prng) {}
+
   Prng prng_;
-  absl::Duration bound_;
+  bool is_first_ = true;
+  Backoff bounds_{absl::Milliseconds(10), absl::Milliseconds(500)};
 };
 
 }  // namespace sextant::client

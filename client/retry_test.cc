@@ -60,7 +60,7 @@ TEST(Judge, AnswersThatMayNot) {
 }
 
 TEST(Backoff, GrowsWithinItsBounds) {
-  Backoff backoff(1);
+  RetryDelays backoff(1);
   EXPECT_EQ(backoff.Next(), absl::ZeroDuration());
   absl::Duration bound = absl::Milliseconds(10);
   for (int i = 0; i < 20; ++i) {

@@ -118,7 +118,7 @@ class SqlCalls {
   absl::Status no_room_;                    // not OK: a node has refused another session
   bool has_changed_ = false;                // they may have changed something
   Instant give_up_at_;
-  Backoff backoff_;
+  RetryDelays backoff_;
 
   std::mutex mutex_;  // of what follows
   SqlStream* waiting_on_ = nullptr;

@@ -76,7 +76,7 @@ absl::Status VolumeCalls::Repeat(Preference preference, const Attempt& attempt,
                                  const IsCancelled& is_cancelled) {
   if (options_.preference == Preference::kOnly) preference = Preference::kOnly;
   Instant give_up_at = run::Now() + options_.patience;
-  Backoff backoff(run::Random64());
+  RetryDelays backoff(run::Random64());
   for (;;) {
     const absl::StatusOr<VolumeNode> node = Connect(preference, give_up_at, is_cancelled);
     const Tried tried = node.ok() ? attempt(*node) : Tried{.status = node.status()};

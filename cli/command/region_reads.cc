@@ -43,7 +43,7 @@ class RegionFinder final : public client::NodeFinder {
       writer_ = found.value_or("");
       return found;
     }
-    for (client::Backoff backoff(run::Random64());;) {
+    for (client::RetryDelays backoff(run::Random64());;) {
       const std::vector<ComputeNodeAnswer> answers = AskEach(endpoints_);
       if (std::optional<std::string> chosen = Choose(answers)) return *std::move(chosen);
       const absl::Duration pause = backoff.Next();

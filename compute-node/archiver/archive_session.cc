@@ -44,7 +44,8 @@ ArchiveSession::ArchiveSession(compute::WriterVolume* volume, SettingKeeper* kee
       setting_(std::move(setting)),
       options_(std::move(options)),
       goes_on_(std::move(goes_on)),
-      chore_pause_(kShortestPause) {
+      ship_backoff_(kShortestRest, kLongestRest),
+      chore_backoff_(kShortestPause, kLongestPause) {
   if (setting_.is_suspended) {
     progress_.is_refused = true;
   } else if (auto hold = volume_.OpenView(volume_.status().progress.pgmrpl); hold.ok()) {
@@ -122,10 +123,10 @@ absl::Status ArchiveSession::Ship() {
     shipped_ = shipper_->Step();
     is_log_gone_ |= absl::IsOutOfRange(shipped_);
   }
-  ship_pause_ = shipped_.ok() ? absl::ZeroDuration()
-                              : std::clamp(2 * ship_pause_, kShortestRest, kLongestRest);
-  next_ship_ = run::Now() + ship_pause_;
-  if (ship_pause_ == kShortestRest) watch_->CheckSoon();
+  if (shipped_.ok()) ship_backoff_.Reset();
+  const absl::Duration pause = shipped_.ok() ? absl::ZeroDuration() : ship_backoff_.Next();
+  next_ship_ = run::Now() + pause;
+  if (pause == kShortestRest) watch_->CheckSoon();
   return shipped_;
 }
 
@@ -243,8 +244,8 @@ void ArchiveSession::EndChore(const absl::Status& result) {
     is_assessment_due_ = true;
     // The held log is not read, so only the snapshot shows that its point is too old.
     is_log_gone_ |= is_log_held_ && absl::IsOutOfRange(result);
-    next_look_ = result.ok() ? Instant() : run::Now() + chore_pause_;
-    chore_pause_ = result.ok() ? kShortestPause : std::min(chore_pause_ * 2, kLongestPause);
+    if (result.ok()) chore_backoff_.Reset();
+    next_look_ = result.ok() ? Instant() : run::Now() + chore_backoff_.Next();
   }
   std::lock_guard lock(mutex_);
   progress_.doing = "";

@@ -16,6 +16,7 @@
 #include "backup/archive/setting.h"
 #include "backup/restore/replay.h"
 #include "backup/store/archive.h"
+#include "common/base/backoff.h"
 #include "common/base/instant.h"
 #include "compute-node/archiver/chore_thread.h"
 #include "compute-node/archiver/log_shipper.h"
@@ -94,7 +95,7 @@ class ArchiveSession {
   bool is_log_gone_ = false;
   absl::Status shipped_;  // how the last Ship ended
   Instant next_ship_;
-  absl::Duration ship_pause_;
+  Backoff ship_backoff_;
 
   // What the last Assess found. `is_whole_`: a snapshot and the log lead to the shipper's point.
   std::optional<Restorable> restorable_;
@@ -109,7 +110,7 @@ class ArchiveSession {
   Instant next_look_;
   std::optional<Instant> tidied_at_;
   absl::Status chore_result_;
-  absl::Duration chore_pause_;
+  Backoff chore_backoff_;
   mutable std::mutex mutex_;  // of the next two
   ArchiveProgress progress_;
   Instant overdue_at_;

@@ -9,6 +9,7 @@
 #include <set>
 #include <utility>
 
+#include "common/base/backoff.h"
 #include "common/base/prng.h"
 #include "common/base/text.h"
 #include "common/rpc/channel.h"
@@ -36,7 +37,7 @@ class GrpcStoragePeer final : public StoragePeer {
         timers_(timers),
         channels_(std::make_shared<const Channels>(options_.address)),
         prng_(std::random_device()()),
-        back_off_(options_.reconnect_min) {}
+        backoff_(options_.reconnect_min, options_.reconnect_max) {}
 
   ~GrpcStoragePeer() override { Shutdown(); }
 
@@ -300,7 +301,7 @@ class GrpcStoragePeer final : public StoragePeer {
     if (!BeginCall()) return;
     {
       std::lock_guard lock(mutex_);
-      back_off_ = options_.reconnect_min;
+      backoff_.Reset();
       stream_ = AppendStream::Start(
           channels_->channel, std::move(link), {name_, options_.max_queued_bytes},
           {[this](const protocol::AppendAck& ack) { events_.on_ack(ack); },
@@ -347,8 +348,7 @@ class GrpcStoragePeer final : public StoragePeer {
   void Reconnect(bool was_silent = false) {
     if (!BeginCall()) return;
     std::lock_guard lock(mutex_);
-    const absl::Duration delay = back_off_ * (50 + static_cast<int>(prng_.Below(100))) / 100;
-    back_off_ = std::min(2 * back_off_, options_.reconnect_max);
+    const absl::Duration delay = backoff_.Next() * (50 + static_cast<int>(prng_.Below(100))) / 100;
     reconnect_timer_ = timers_->After(delay, [this, was_silent] {
       {
         std::lock_guard lock(mutex_);
@@ -387,7 +387,7 @@ class GrpcStoragePeer final : public StoragePeer {
   bool is_announced_ = false;
   std::optional<absl::Status> pending_end_;
   Prng prng_;
-  absl::Duration back_off_;
+  Backoff backoff_;
   run::TimerQueue::Id reconnect_timer_ = 0;
   std::set<grpc::ClientContext*> contexts_;
   int calls_ = 0;

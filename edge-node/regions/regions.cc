@@ -89,7 +89,7 @@ void Regions::AwaitNews(Instant deadline) {
 
 absl::StatusOr<Regions::Stream> Regions::Open(const Query& query, Instant deadline,
                                               const std::function<bool()>& is_cancelled) {
-  client::Backoff backoff(query.token);
+  client::RetryDelays backoff(query.token);
   absl::Status why;
   for (;;) {
     const Decision decision =

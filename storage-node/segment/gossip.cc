@@ -30,7 +30,7 @@ void Gossip::Restart(const protocol::SegmentStatus& status, Instant now) {
   scl_ = status.scl;
   epoch_ = status.epoch;
   in_vain_ = 0;
-  backoff_ = absl::ZeroDuration();
+  backoff_.Reset();
   ask_at_ = now + options_.grace;
 }
 
@@ -64,18 +64,13 @@ void Gossip::Finished(Lsn scl, Instant now) {
   if (scl > scl_) {  // there may be more where that came from
     scl_ = scl;
     in_vain_ = 0;
-    backoff_ = absl::ZeroDuration();
+    backoff_.Reset();
     return;
   }
   turn_ = (turn_ + 1) % peer_count_;
   if (++in_vain_ < peer_count_) return;
   in_vain_ = 0;
-  ask_at_ = now + TakeBackoff();
-}
-
-absl::Duration Gossip::TakeBackoff() {
-  backoff_ = std::clamp(2 * backoff_, options_.first_backoff, options_.max_backoff);
-  return backoff_ * (0.5 + static_cast<double>(prng_.Below(513)) / 1024);
+  ask_at_ = now + backoff_.Next(prng_);
 }
 
 absl::StatusOr<std::vector<log::EncodedBatch>> GossipBatches(

@@ -18,6 +18,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "common/base/backoff.h"
 #include "common/base/instant.h"
 #include "common/base/prng.h"
 #include "common/log/batch.h"
@@ -56,7 +57,6 @@ class Gossip {
 
  private:
   void Restart(const protocol::SegmentStatus& status, Instant now);
-  absl::Duration TakeBackoff();
 
   GossipOptions options_;
   Prng prng_;
@@ -68,7 +68,7 @@ class Gossip {
   size_t turn_ = 0;  // whose turn it is, among the peers
   size_t peer_count_ = 0;
   size_t in_vain_ = 0;  // asked since the last progress, in this round
-  absl::Duration backoff_;
+  Backoff backoff_{options_.first_backoff, options_.max_backoff};
 };
 
 // A peer's answer as batches to append, in order, in the name of the segment as `status` showed it

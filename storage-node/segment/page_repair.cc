@@ -72,23 +72,18 @@ void PageRepair::Replaced(const absl::Status& status, Instant now) {
   is_busy_ = is_replacing_ = false;
   turn_ = 0;
   if (!status.ok()) {
-    not_before_ = now + TakeBackoff();
+    not_before_ = now + backoff_.Next(prng_);
     return;
   }
   damaged_.erase(current_);
   repaired_[current_] = now;
-  backoff_ = absl::ZeroDuration();
+  backoff_.Reset();
 }
 
 void PageRepair::TryAnother(Instant now) {
   if (++turn_ <= peer_count_) return;
   turn_ = 0;
-  not_before_ = now + TakeBackoff();
-}
-
-absl::Duration PageRepair::TakeBackoff() {
-  backoff_ = std::clamp(2 * backoff_, options_.first_backoff, options_.max_backoff);
-  return backoff_ * (0.5 + static_cast<double>(prng_.Below(513)) / 1024);
+  not_before_ = now + backoff_.Next(prng_);
 }
 
 }  // namespace sextant::storage

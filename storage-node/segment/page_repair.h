@@ -29,6 +29,7 @@
 #include "absl/container/btree_set.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "common/base/backoff.h"
 #include "common/base/instant.h"
 #include "common/base/prng.h"
 #include "common/protocol/storage_messages.h"
@@ -85,7 +86,6 @@ class PageRepair {
   void Replaced(const absl::Status& status, Instant now);
 
  private:
-  absl::Duration TakeBackoff();
   void TryAnother(Instant now);
 
   PageRepairOptions options_;
@@ -100,7 +100,7 @@ class PageRepair {
   size_t turn_ = 0;  // 0: this segment itself; then the peers
   size_t peer_count_ = 0;
   Instant not_before_ = Instant::Min();
-  absl::Duration backoff_;
+  Backoff backoff_{options_.first_backoff, options_.max_backoff};
 };
 
 }  // namespace sextant::storage

@@ -16,7 +16,7 @@ void Rebuild::Start(const protocol::SegmentStatus& status, Instant now) {
   progress_ = {};
   not_before_ = now;
   in_vain_ = 0;
-  backoff_ = absl::ZeroDuration();
+  backoff_.Reset();
   BeginPass();
 }
 
@@ -116,7 +116,7 @@ void Rebuild::Take(const protocol::CopyPagesReply& reply) {
     written_.push_back({page, image.lsn});
   }
   in_vain_ = 0;
-  backoff_ = absl::ZeroDuration();
+  backoff_.Reset();
   if (reply.is_last) {
     state_ = written_.empty() ? State::kFinishing : State::kReadingBack;
   } else {
@@ -136,7 +136,7 @@ void Rebuild::WasReadBack(const absl::Status& status, Instant now) {
   SEXTANT_CHECK(is_busy_ && state_ == State::kReadingBack);
   is_busy_ = false;
   if (!status.ok()) {
-    not_before_ = now + TakeBackoff();
+    not_before_ = now + backoff_.Next(prng_);
     return BeginPass();
   }
   read_back_ += reading_back_;
@@ -147,7 +147,7 @@ void Rebuild::TryAnother(Instant now) {
   turn_ = (turn_ + 1) % peer_count_;
   if (++in_vain_ < peer_count_) return;
   in_vain_ = 0;
-  not_before_ = now + TakeBackoff();
+  not_before_ = now + backoff_.Next(prng_);
 }
 
 void Rebuild::Finished(const absl::Status& status, Instant now) {
@@ -156,13 +156,8 @@ void Rebuild::Finished(const absl::Status& status, Instant now) {
   if (status.ok()) {
     state_ = State::kIdle;
   } else {
-    not_before_ = now + TakeBackoff();
+    not_before_ = now + backoff_.Next(prng_);
   }
-}
-
-absl::Duration Rebuild::TakeBackoff() {
-  backoff_ = std::clamp(2 * backoff_, options_.first_backoff, options_.max_backoff);
-  return backoff_ * (0.5 + static_cast<double>(prng_.Below(513)) / 1024);
 }
 
 }  // namespace sextant::storage

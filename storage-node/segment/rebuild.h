@@ -35,6 +35,7 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "common/base/backoff.h"
 #include "common/base/instant.h"
 #include "common/base/prng.h"
 #include "common/protocol/storage_messages.h"
@@ -100,7 +101,6 @@ class Rebuild {
   absl::Status Check(const protocol::CopyPagesReply& reply) const;
   void Take(const protocol::CopyPagesReply& reply);
   void TryAnother(Instant now);
-  absl::Duration TakeBackoff();
 
   RebuildOptions options_;
   Prng prng_;
@@ -122,7 +122,7 @@ class Rebuild {
   size_t turn_ = 0;  // whose turn it is, among the peers
   size_t peer_count_ = 0;
   size_t in_vain_ = 0;
-  absl::Duration backoff_;
+  Backoff backoff_{options_.first_backoff, options_.max_backoff};
 };
 
 }  // namespace sextant::storage

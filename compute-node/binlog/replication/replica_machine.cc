@@ -24,7 +24,7 @@ ReplicaMachine::ReplicaMachine(ReplicaOptions options, GtidSet relayed, TxnSeq a
       received_(std::move(relayed)),
       synced_(received_.last()),
       applied_(applied),
-      backoff_(options.first_backoff) {
+      backoff_(options.first_backoff, options.longest_backoff) {
   SEXTANT_CHECK(received_.IsHistory() && applied_ <= synced_)
       << received_.ToString() << ", applied through " << applied_;
 }
@@ -42,8 +42,7 @@ void ReplicaMachine::Connected() {
 void ReplicaMachine::Disconnected(Instant now) {
   is_connected_ = false;
   last_lag_.reset();
-  connect_at_ = now + backoff_;
-  backoff_ = std::min(2 * backoff_, options_.longest_backoff);
+  connect_at_ = now + backoff_.Next();
 }
 
 absl::StatusOr<bool> ReplicaMachine::Arrived(Gtid gtid, uint64_t commit_micros) {
@@ -60,7 +59,7 @@ absl::StatusOr<bool> ReplicaMachine::Arrived(Gtid gtid, uint64_t commit_micros) 
   if (received_.last() == applied_) waiting_commit_micros_ = commit_micros;
   received_.Add(gtid);
   SourceAt(gtid.seq);
-  backoff_ = options_.first_backoff;  // the stream carries
+  backoff_.Reset();  // the stream carries
   return true;
 }
 

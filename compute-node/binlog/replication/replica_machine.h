@@ -14,6 +14,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "common/base/backoff.h"
 #include "common/base/instant.h"
 #include "common/binlog/gtid.h"
 
@@ -74,7 +75,7 @@ class ReplicaMachine {
   bool is_connected_ = false;
   bool is_applying_ = false;
   Instant connect_at_ = Instant::Min();
-  absl::Duration backoff_;
+  Backoff backoff_;
   std::optional<absl::Duration> last_lag_;
   uint64_t applied_commit_micros_ = 0;  // of the newest applied
   uint64_t waiting_commit_micros_ = 0;  // of the first received after it, about
