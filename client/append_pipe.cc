@@ -27,7 +27,7 @@ void AppendPipe::Append(v1::AppendMtrRequest request, Volume::Appended done) {
   std::lock_guard lock(mutex_);
   request.set_id(++last_id_);
   entries_.push_back({std::move(request), std::move(done)});
-  if (!thread_.joinable()) thread_ = run::Thread([this] { Run(); });
+  if (!thread_.joinable()) thread_ = run::Thread("sextant-append", [this] { Run(); });
   changed_.notify_all();
 }
 
@@ -58,7 +58,7 @@ VolumeCalls::Tried AppendPipe::RunStream(const VolumeNode& node) {
     is_ending_ = false;
   }
   bool has_answers = false;
-  run::Thread reader([&] { has_answers = ReadAnswers(stream.get()); });
+  run::Thread reader("sextant-acks", [&] { has_answers = ReadAnswers(stream.get()); });
   v1::AppendMtrBatch batch;
   while (TakeBatch(node, &batch) && stream->Write(batch)) {
   }

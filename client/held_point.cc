@@ -33,7 +33,7 @@ class HeldPoint final : public ReadPoint {
 
   // Returns once it is held, or cannot be.
   absl::Status Begin() {
-    thread_ = run::Thread([this] { Run(); });
+    thread_ = run::Thread("sextant-hold", [this] { Run(); });
     ASSIGN_OR_RETURN(lsn_, first_.Take());
     return absl::OkStatus();
   }

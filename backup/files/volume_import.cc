@@ -3,13 +3,13 @@
 
 #include <algorithm>
 #include <mutex>
-#include <thread>
 #include <utility>
 #include <vector>
 
 #include "backup/archive/setting.h"
 #include "client/volume.h"
 #include "common/base/status.h"
+#include "common/run/thread.h"
 #include "common/sqlite/page_one.h"
 
 namespace sextant::backup {
@@ -38,9 +38,9 @@ class Import {
     ASSIGN_OR_RETURN(const client::Page first, volume_.ReadPage(sql::kPageOne.value()));
     if (first.bytes.find_first_not_of('\0') != std::string::npos) return HoldsData();
     first_lsn_ = first.lsn;
-    std::vector<std::thread> loaders;
-    for (int i = 0; i < kLoaders; ++i) loaders.emplace_back([this] { Load(); });
-    for (std::thread& loader : loaders) loader.join();
+    std::vector<run::Thread> loaders;
+    for (int i = 0; i < kLoaders; ++i) loaders.emplace_back("import", [this] { Load(); });
+    for (run::Thread& loader : loaders) loader.join();
     RETURN_IF_ERROR(status_);
     RETURN_IF_ERROR(file_.CheckUnchanged());
     return Finish();

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/run/outcome.h"
+#include "common/run/thread.h"
 
 namespace sextant::backup {
 namespace {
@@ -17,6 +18,7 @@ template <typename Result>
 Result PatientTarget::Await(std::function<Result(Target&)> call) const {
   const run::Outcome<Result> outcome;
   std::thread([target = target_, call = std::move(call), outcome] {
+    run::NameThisThread("store-call");
     outcome.Set(call(*target));
   }).detach();
   while (true) {

@@ -26,6 +26,7 @@
 #include "absl/status/status.h"
 #include "common/base/histogram.h"
 #include "common/rpc/status.h"
+#include "common/run/thread.h"
 
 namespace sextant::cli {
 
@@ -67,7 +68,7 @@ class LoadGenerator {
       lane->stream = hooks_.prepare(&lane->context, &queue_);
       lane->stream->StartCall(&lane->on_start);
     }
-    thread_ = std::thread([this] { Loop(); });
+    thread_ = run::Thread("load", [this] { Loop(); });
   }
   ~LoadGenerator() {
     if (thread_.joinable()) Stop();
@@ -229,7 +230,7 @@ class LoadGenerator {
   Clock::time_point due_;           // of the next request; of the thread, as what lanes hold
   grpc::CompletionQueue queue_;
   std::vector<std::unique_ptr<Lane>> lanes_;
-  std::thread thread_;
+  run::Thread thread_;
   LoadResult result_;  // of the thread, until it was joined
   std::atomic<bool> is_measuring_{false}, is_stopping_{false}, is_broken_{false};
   std::atomic<int64_t> under_way_{0};

@@ -4,7 +4,7 @@ sextant_library(sextant_cluster
                         local_cluster.cc process.cc programs.cc regions.cc security.cc
                 DEPS sextant_access sextant_base sextant_file sextant_json sextant_run absl::time)
 # sextant_relay: a network that can be cut or slowed.
-sextant_library(sextant_relay SOURCES relay.cc DEPS sextant_base absl::status absl::statusor absl::strings absl::time)
+sextant_library(sextant_relay SOURCES relay.cc DEPS sextant_base sextant_run absl::status absl::statusor absl::strings absl::time)
 # sextant_region_links: distances between regions of one machine.
 sextant_library(sextant_region_links SOURCES region_links.cc DEPS sextant_cluster sextant_relay)
 sextant_test(cluster_parts_test WHOLE SOURCES addresses_test.cc local_cluster_test.cc process_test.cc relay_test.cc

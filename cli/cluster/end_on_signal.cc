@@ -17,7 +17,7 @@ EndOnSignal::EndOnSignal(std::function<void(int signal)> end) : end_(std::move(e
   sigemptyset(&ours_);
   for (const int signal : {SIGINT, SIGTERM, SIGHUP}) sigaddset(&ours_, signal);
   pthread_sigmask(SIG_BLOCK, &ours_, &before_);
-  thread_ = std::thread([this] {
+  thread_ = run::Thread("signals", [this] {
     while (!is_over_.load()) {
       const timespec wait{0, kLookNanos};
       const int signal = sigtimedwait(&ours_, nullptr, &wait);

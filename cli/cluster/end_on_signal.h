@@ -5,7 +5,8 @@
 
 #include <atomic>
 #include <functional>
-#include <thread>
+
+#include "common/run/thread.h"
 
 namespace sextant::cli {
 
@@ -22,7 +23,7 @@ class EndOnSignal {
   const std::function<void(int)> end_;
   sigset_t ours_, before_;
   std::atomic<bool> is_over_ = false;
-  std::thread thread_;
+  run::Thread thread_;
 };
 
 }  // namespace sextant::cli

@@ -17,7 +17,6 @@
 #include <map>
 #include <mutex>
 #include <set>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -25,6 +24,7 @@
 #include "common/base/host_port.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/run/thread.h"
 
 namespace sextant::fault {
 namespace {
@@ -122,7 +122,7 @@ class Relay::Loop {
   absl::Status Start() {
     if (epoll_ < 0 || wake_ < 0) return SocketFailed("epoll");
     Watch(wake_, EPOLLIN);
-    thread_ = std::thread([this] { Run(); });
+    thread_ = run::Thread("relay", [this] { Run(); });
     return absl::OkStatus();
   }
 
@@ -359,7 +359,7 @@ class Relay::Loop {
   std::map<int, Link*> listeners_;                                              // by descriptor
   std::map<Connection*, std::unique_ptr<Connection>> connections_;
   std::map<int, Connection*> sockets_;  // both of each
-  std::thread thread_;
+  run::Thread thread_;
 };
 
 Relay::Relay(std::unique_ptr<Loop> loop) : loop_(std::move(loop)) {}

@@ -18,6 +18,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
+#include "common/run/thread.h"
 
 namespace sextant::cli {
 namespace {
@@ -91,6 +92,7 @@ void WatchForInterrupts(Shell* shell) {
   termios terminal{};
   tcgetattr(STDIN_FILENO, &terminal);
   std::thread([shell, interrupt, terminal] {
+    run::NameThisThread("signals");
     for (int signal = 0; sigwait(&interrupt, &signal) == 0;) {
       if (shell->Interrupt()) continue;
       tcsetattr(STDIN_FILENO, TCSADRAIN, &terminal);

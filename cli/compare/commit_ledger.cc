@@ -41,7 +41,7 @@ absl::StatusOr<uint64_t> CommitLedger::CountLost(const std::vector<std::string>&
 CommitLedger::CommitLedger(std::vector<std::string> endpoints, int clients, int64_t first)
     : next_(first) {
   for (int i = 0; i < clients; ++i) {
-    threads_.emplace_back([this, endpoints] { Run(endpoints); });
+    threads_.emplace_back("ledger", [this, endpoints] { Run(endpoints); });
   }
 }
 
@@ -76,7 +76,7 @@ std::optional<absl::Time> CommitLedger::FirstAnswered(absl::Time since) const {
 
 const std::set<int64_t>& CommitLedger::Stop() {
   is_over_ = true;
-  for (std::thread& thread : threads_) thread.join();
+  for (run::Thread& thread : threads_) thread.join();
   threads_.clear();
   return answered_;
 }

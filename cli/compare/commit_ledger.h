@@ -7,12 +7,12 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "common/run/thread.h"
 
 namespace sextant::cli {
 
@@ -47,7 +47,7 @@ class CommitLedger {
   mutable std::mutex mutex_;
   std::set<int64_t> answered_;
   std::vector<Answer> answers_;
-  std::vector<std::thread> threads_;
+  std::vector<run::Thread> threads_;
 };
 
 }  // namespace sextant::cli

@@ -73,7 +73,7 @@ void Database::FetchAhead(uint64_t first, uint64_t count, uint64_t read_point) {
   while (first < end && cache_.Find(first, read_point) != nullptr) ++first;
   if (first == end || !can_fetch_ahead_ || ahead_.size() >= kMaxRanges) return;
   ahead_.push_back({first, end, read_point});
-  if (!thread_.joinable()) thread_ = run::Thread([this] { RunAhead(); });
+  if (!thread_.joinable()) thread_ = run::Thread("sextant-fetch", [this] { RunAhead(); });
   changed_.notify_all();
 }
 

@@ -33,7 +33,7 @@ Loop::Loop(int most_silent)
       stop_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
   SEXTANT_CHECK(epoll_ >= 0 && stop_ >= 0) << "no descriptors left: " << std::strerror(errno);
   Watch(epoll_, stop_, nullptr);
-  thread_ = run::Thread([this] { Run(); });
+  thread_ = run::Thread("channel-loop", [this] { Run(); });
 }
 
 Loop::~Loop() {

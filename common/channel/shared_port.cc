@@ -114,7 +114,7 @@ SharedPort::~SharedPort() {
 void SharedPort::Serve(Taker take_frames, Taker take_grpc) {
   take_frames_ = std::move(take_frames);
   take_grpc_ = std::move(take_grpc);
-  thread_ = run::Thread([this] { Run(); });
+  thread_ = run::Thread("accept", [this] { Run(); });
 }
 
 void SharedPort::Run() {

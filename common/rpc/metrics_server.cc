@@ -12,6 +12,7 @@
 #include "common/base/host_port.h"
 #include "common/base/text.h"
 #include "common/rpc/cannot_listen.h"
+#include "common/run/thread.h"
 
 namespace sextant::rpc {
 namespace {
@@ -51,7 +52,7 @@ class MetricsServerImpl : public MetricsServer {
       port_ = server_.bind_to_port(host, port) ? port : -1;
     }
     if (port_ <= 0) return false;
-    thread_ = std::thread([this] {
+    thread_ = run::Thread("metrics", [this] {
       server_.listen_after_bind();
       has_ended_ = true;
     });
@@ -75,7 +76,7 @@ class MetricsServerImpl : public MetricsServer {
   const std::vector<std::shared_ptr<prometheus::Collectable>> collectables_;
   const std::function<std::string()> status_;
   httplib::Server server_;
-  std::thread thread_;
+  run::Thread thread_;
   std::atomic<bool> has_ended_ = false;
   int port_ = -1;
 };

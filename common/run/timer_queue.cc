@@ -7,7 +7,7 @@
 
 namespace sextant::run {
 
-TimerQueue::TimerQueue() : thread_([this] { Run(); }) {}
+TimerQueue::TimerQueue() : thread_("timers", [this] { Run(); }) {}
 
 TimerQueue::~TimerQueue() {
   Shutdown();

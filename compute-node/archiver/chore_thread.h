@@ -29,7 +29,7 @@ class ChoreThread {
   // It is not busy, and its last result was taken.
   void Start(std::function<absl::Status()> work) {
     is_busy_ = true;
-    thread_ = run::Thread([this, work = std::move(work)] {
+    thread_ = run::Thread("archive-chore", [this, work = std::move(work)] {
       result_ = work();
       is_busy_ = false;
     });

@@ -6,7 +6,6 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <thread>
 #include <utility>
 
 #include "absl/time/clock.h"
@@ -15,6 +14,7 @@
 #include "common/file/file.h"
 #include "common/rpc/logging.h"
 #include "common/rpc/status.h"
+#include "common/run/thread.h"
 #include "compute-node/binlog/engine/position_table.h"
 #include "compute-node/service/admission.h"
 
@@ -100,7 +100,7 @@ grpc::Status BinlogService::Follow(grpc::ServerContext* context, FollowStream* s
   }
   spdlog::info("a replica follows{}",
                rpc::Fields("node", first.hello().node(), "from", from->value()));
-  std::thread acks([&] {
+  run::Thread acks("binlog-acks", [&] {
     v1::BinlogFollowRequest request;
     while (stream->Read(&request)) {
       const absl::Status acked = source->Acked(replica, TxnSeq(request.acked_through()));

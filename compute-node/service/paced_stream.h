@@ -50,7 +50,7 @@ class PacedStream : public grpc::ServerWriteReactor<Response>, private OpenCall 
       return;
     }
     use_->calls.Add(this, std::move(login));
-    thread_ = run::Thread([this] { this->Finish(rpc::ToGrpc(Run())); });
+    thread_ = run::Thread("paced-stream", [this] { this->Finish(rpc::ToGrpc(Run())); });
   }
 
   // Sends all there is; the stream ends with what it returns. On the stream's thread.

@@ -41,7 +41,7 @@ Committer::Committer(const StorageNodeOptions& options, SegmentStore* store, Ans
       answers_(answers),
       counters_(counters),
       on_fatal_(std::move(on_fatal)),
-      thread_([this] { Run(); }) {}
+      thread_("committer", [this] { Run(); }) {}
 
 Committer::~Committer() {
   std::unique_lock<std::mutex> lock(mutex_);

@@ -40,7 +40,7 @@ GossipRunner::GossipRunner(StorageNode* node, PeerNodes peers, GossipRunnerOptio
     changed_.notify_one();
   });
   node_->SetGapHook([this] { Wake(); });
-  thread_ = run::Thread([this] { Run(); });
+  thread_ = run::Thread("gossip", [this] { Run(); });
 }
 
 GossipRunner::~GossipRunner() {

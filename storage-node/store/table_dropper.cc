@@ -10,7 +10,10 @@ namespace sextant::storage {
 
 TableDropper::TableDropper(rocksdb::DB* db, std::function<void(rocksdb::Status)> on_error,
                            std::function<rocksdb::Status()> tidy)
-    : db_(db), on_error_(std::move(on_error)), tidy_(std::move(tidy)), thread_([this] { Run(); }) {}
+    : db_(db),
+      on_error_(std::move(on_error)),
+      tidy_(std::move(tidy)),
+      thread_("table-dropper", [this] { Run(); }) {}
 
 TableDropper::~TableDropper() {
   {

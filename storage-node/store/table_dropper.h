@@ -19,9 +19,9 @@
 #include <mutex>
 #include <optional>
 #include <string>
-#include <thread>
 
 #include "common/base/ids.h"
+#include "common/run/thread.h"
 #include "rocksdb/db.h"
 
 namespace sextant::storage {
@@ -59,7 +59,7 @@ class TableDropper {
   std::condition_variable changed_;
   std::deque<Range> ranges_;  // the first one is being dropped
   bool is_stopping_ = false;
-  std::thread thread_;  // last: it uses the others
+  run::Thread thread_;  // last: it uses the others
 };
 
 }  // namespace sextant::storage

@@ -90,7 +90,7 @@ absl::Status WitnessFiles::SaveManifest(uint64_t number, uint64_t bytes) {
 
 absl::Status WitnessFiles::Start(Witness contents) {
   RETURN_IF_ERROR(Save(std::move(contents)));
-  writer_ = std::thread([this] { Run(); });
+  writer_ = run::Thread("witness", [this] { Run(); });
   return absl::OkStatus();
 }
 

@@ -18,11 +18,11 @@
 #include <mutex>
 #include <optional>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "common/run/thread.h"
 #include "storage-node/store/witness.h"
 
 namespace rocksdb {
@@ -84,7 +84,7 @@ class WitnessFiles {
   uint64_t news_ = 1;                        // counts what was taken in
   std::array<uint64_t, kCopies> written_{};  // how much of that each file holds
   bool is_stopping_ = false;
-  std::thread writer_;
+  run::Thread writer_;
 };
 
 }  // namespace sextant::storage

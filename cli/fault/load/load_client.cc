@@ -45,7 +45,7 @@ LoadClient::LoadClient(Load* load, Duty duty, uint64_t seed, const LoadDoor* doo
 }
 
 void LoadClient::Start() {
-  thread_ = run::Thread([this] { Run(); });
+  thread_ = run::Thread("load-client", [this] { Run(); });
 }
 
 void LoadClient::Run() {

@@ -28,7 +28,7 @@ class StoreClient {
       : load_(load), store_(std::move(store)), prng_(seed) {}
 
   void Start() {
-    thread_ = run::Thread([this] { Run(); });
+    thread_ = run::Thread("store-client", [this] { Run(); });
   }
   bool has_ended() const { return has_ended_.load(); }
   void Join() { thread_.join(); }
