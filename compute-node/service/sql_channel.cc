@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <list>
 #include <thread>
 #include <utility>
 
@@ -14,12 +15,17 @@
 #include "common/channel/sockets.h"
 #include "common/rpc/frame_message.h"
 #include "common/rpc/logging.h"
+#include "common/sql/memory_budget.h"
 #include "compute-node/service/session_call.h"
 
 namespace sextant::server {
 namespace {
 
 constexpr unsigned kMostLoops = 8;
+// A larger request is decoded by a worker, because the loop's thread serves other clients too.
+constexpr size_t kMaxInlineFrameBytes = 16 << 10;
+// Of frames that wait for that worker: the largest request, and one frame behind it.
+constexpr size_t kMaxBacklogBytes = rpc::kMaxPiecedBytes + channel::kMaxPayloadBytes;
 
 // Tells the client why, where there is a reason, and ends the connection.
 void EndWith(const absl::Status& why, channel::Connection* connection) {
@@ -50,21 +56,62 @@ class FrameSession final : public std::enable_shared_from_this<FrameSession>, pr
       connection_->Send(frame.kind, std::make_shared<const std::string>());
       return absl::OkStatus();
     }
-    if (frame.kind != channel::FrameKind::kSqlRequest || !is_reading_.exchange(false)) {
-      return absl::InvalidArgumentError("a client of SQL sent what nobody waits for");
+    if (frame.kind != channel::FrameKind::kSqlRequest) return Unexpected();
+    std::unique_lock lock(backlog_mutex_);
+    if (backlog_.empty() && !expects_piece_ && frame.payload.size() <= kMaxInlineFrameBytes) {
+      lock.unlock();
+      return Decode(frame.payload);
     }
-    if (!rpc::Parse(frame, &incoming())) {
-      return absl::InvalidArgumentError("a client of SQL sent what is no request");
-    }
-    OnMessage(true);
+    const size_t bytes = backlog_memory_.bytes() + frame.payload.size() + sizeof(std::string);
+    if (bytes > kMaxBacklogBytes) return Unexpected();
+    backlog_memory_.Set(bytes);
+    backlog_.emplace_back(frame.payload);
+    if (backlog_.size() == 1) pool().Post([self = shared_from_this()] { self->DecodeBacklog(); });
     return absl::OkStatus();
   }
   void Ended() {
     OnGone();
+    {
+      std::lock_guard lock(backlog_mutex_);
+      has_ended_ = true;
+      if (!backlog_.empty()) return;  // DecodeBacklog reports the end
+    }
     OnMessage(false);
   }
 
  private:
+  static absl::Status Unexpected() {
+    return absl::InvalidArgumentError("a client of SQL sent what nobody waits for");
+  }
+
+  absl::Status Decode(std::string_view payload) {
+    if (!is_reading_.exchange(false)) return Unexpected();
+    if (!rpc::Parse({channel::FrameKind::kSqlRequest, payload}, &incoming())) {
+      return absl::InvalidArgumentError("a client of SQL sent what is no request");
+    }
+    expects_piece_ = incoming().has_more_pieces();
+    OnMessage(true);
+    return absl::OkStatus();
+  }
+
+  // A frame stays in the backlog while it is decoded, so that later ones queue up behind it.
+  void DecodeBacklog() {
+    std::unique_lock lock(backlog_mutex_);
+    for (absl::Status status; !backlog_.empty(); backlog_.pop_front()) {
+      const std::string& payload = backlog_.front();
+      if (status.ok() && !has_ended_) {
+        lock.unlock();
+        status = Decode(payload);
+        if (!status.ok()) connection_->End(status);
+        lock.lock();
+      }
+      backlog_memory_.Set(backlog_memory_.bytes() - payload.size() - sizeof(std::string));
+    }
+    if (!has_ended_) return;
+    lock.unlock();
+    OnMessage(false);
+  }
+
   // --- SessionCall
   void Opened() override {
     is_reading_ = true;
@@ -85,6 +132,12 @@ class FrameSession final : public std::enable_shared_from_this<FrameSession>, pr
   const std::shared_ptr<channel::Connection> connection_;
   std::shared_ptr<FrameSession> self_;
   std::atomic<bool> is_reading_{false};
+  bool expects_piece_ = false;  // the last piece of a large request may be small
+
+  std::mutex backlog_mutex_;  // of what follows
+  std::list<std::string> backlog_;
+  sql::MemoryReservation backlog_memory_;
+  bool has_ended_ = false;
 };
 
 // Whoever has connected, and their session once they have said hello. On one thread.

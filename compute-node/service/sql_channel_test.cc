@@ -115,6 +115,20 @@ TEST_F(SqlChannelTest, AnswersInOrderWhatIsSentAhead) {
   for (int i = 0; i < 10; ++i) EXPECT_EQ(caller.Value(), "row " + std::to_string(i));
 }
 
+TEST_F(SqlChannelTest, KeepsTheOrderOfSmallRequestsBehindLargeOnes) {
+  Open();
+  Caller caller(&channel_);
+  caller.Say(FrameKind::kHello, "");
+  caller.Hear();
+  const auto ask = [&](int i, size_t blanks) {
+    caller.Ask("SELECT" + std::string(blanks, ' ') + "'row " + std::to_string(i) + "'");
+  };
+  for (int i = 0; i < 10; ++i) ask(i, i % 3 == 0 ? 20'000 : 1);
+  for (int i = 0; i < 10; ++i) EXPECT_EQ(caller.Value(), "row " + std::to_string(i));
+  caller.Say(FrameKind::kSqlRequest, std::string(20'000, '\x01'));
+  EXPECT_EQ(caller.Hear(), std::nullopt) << "it is no request";
+}
+
 TEST_F(SqlChannelTest, EndsConnectionsThatMisbehaveAndRollsBack) {
   Open();
   Caller other(&channel_);
