@@ -10,11 +10,13 @@ sextant_library(sextant_protocols
                         dialect/variables.cc mysql/errors.cc mysql/login.cc mysql/parameters.cc mysql/rows.cc
                         dialect/session_commands.cc mysql/process_list.cc
                         mysql/statement_runner.cc mysql/statements.cc mysql/wire.cc
-                        planetscale/message.cc planetscale/result.cc
-                DEPS sextant_access sextant_sessions sextant_sql_text sextant_json SQLite::SQLite3 absl::strings absl::statusor)
+                        planetscale/message.cc planetscale/result.cc json_document.cc
+                DEPS sextant_access sextant_sessions sextant_sql_text sextant_sql_memory sextant_run sextant_json
+                     SQLite::SQLite3 absl::strings absl::statusor)
 sextant_test(protocols_test WHOLE
              SOURCES hrana/pipeline_test.cc hrana/request_test.cc hrana/values_test.cc dialect/dialect_test.cc
-                     mysql/statements_test.cc planetscale/message_test.cc planetscale/result_test.cc
+                     mysql/statements_test.cc dialect/dialect_limits_test.cc json_document_test.cc planetscale/message_test.cc
+                     planetscale/result_test.cc
              DEPS sextant_protocols sextant_sql_testing)
 # sextant_mysql_client: the other side of MySQL's, for tests, benchmarks and fault runs.
 sextant_library(sextant_mysql_client SOURCES mysql/mysql_client.cc
@@ -29,7 +31,7 @@ sextant_library(sextant_doors
                 DEPS sextant_protocols sextant_cannot_listen sextant_run Boost::headers OpenSSL::SSL OpenSSL::Crypto
                      Threads::Threads)
 sextant_test(doors_test RPC WHOLE
-             SOURCES http/http_door_test.cc mysql/mysql_door_test.cc
+             SOURCES http/http_door_test.cc large_requests_test.cc mysql/mysql_door_test.cc
                      mysql/mysql_login_test.cc planetscale/planetscale_door_test.cc
              DEPS sextant_doors sextant_mysql_client sextant_sql_service sextant_sql_testing sextant_http_client
                   sextant_testing)

@@ -9,6 +9,7 @@
 #include "common/base/host_port.h"
 #include "common/base/text.h"
 #include "common/rpc/cannot_listen.h"
+#include "frontend/offload.h"
 
 namespace sextant::frontend {
 namespace {
@@ -33,7 +34,8 @@ EventLoop::EventLoop(std::function<void(Tcp::socket)> accepted, std::function<vo
       loops_(MakeLoops()),
       acceptor_(*loops_[0]),
       pause_(*loops_[0]),
-      second_(*loops_[0]) {}
+      second_(*loops_[0]),
+      workers_(static_cast<int>(loops_.size())) {}
 
 EventLoop::~EventLoop() {
   for (const auto& loop : loops_) loop->stop();
@@ -56,7 +58,8 @@ absl::Status EventLoop::Listen(const std::string& listen, std::string_view proto
   Accept();
   AwaitSecond();
   for (const auto& loop : loops_) {
-    threads_.emplace_back([&loop] {
+    threads_.emplace_back([this, &loop] {
+      workers_of_loop = &workers_;
       const auto stays = boost::asio::make_work_guard(*loop);  // before its first connection, too
       loop->run();
     });

@@ -1,5 +1,6 @@
 // EventLoop: what the servers of all doors have in common: a listening socket, and a few threads
-// that serve thousands of connections. What runs on them must not block.
+// that serve thousands of connections. What runs on them must not block, and must not
+// grow with the size of a request (offload.h).
 //
 // A connection stays on one thread, which waits for its clients by itself: handing them over would
 // cost a quick read more than its SQL.
@@ -15,6 +16,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "common/run/worker_pool.h"
 
 namespace sextant::frontend {
 
@@ -47,6 +49,7 @@ class EventLoop {
   boost::asio::steady_timer pause_, second_;
   std::string address_;
   std::vector<std::thread> threads_;
+  sql::WorkerPool workers_;  // ends before the loops
 };
 
 // HOST:PORT of the other side, for people; empty if it is gone.

@@ -39,6 +39,7 @@ class Budget {
 };
 
 inline constexpr int64_t kDefaultHeapBytes = 4ll << 30;
+inline constexpr int64_t kMinHeapBytes = 16 << 20;  // SQL does not start with less
 
 Budget& HeapBudget();
 // RESOURCE_EXHAUSTED: names the limit, its flag, and what can be done.

@@ -9,6 +9,7 @@
 #include "common/base/text.h"
 #include "common/recovery/founding.h"
 #include "common/rpc/flag_checks.h"
+#include "common/sql/memory_budget.h"
 
 namespace sextant::server {
 namespace {
@@ -36,9 +37,6 @@ absl::StatusOr<ComputeNodeAddress> ParseNamed(const char* flag, const char* exam
   return absl::InvalidArgumentError(Text(flag, " ", text, " is not ", example,
                                          "=HOST:PORT, for example reader-1=127.0.0.1:7011"));
 }
-
-// SQL does not start with less.
-constexpr uint64_t kLeastSqlMemory = 16 << 20;
 
 void AddWriterFlags(CLI::App* app, ComputeFlags* flags) {
   compute::WriterOptions& writer = flags->volume.writer;
@@ -245,9 +243,10 @@ void AddComputeFlags(CLI::App* app, ComputeFlags* flags) {
                   "The same for a transaction that only reads, which keeps old page versions.")
       ->capture_default_str()
       ->check(rpc::kAboveZero);
-  rpc::AddByteSize(app, "--sql-memory", &flags->sql_memory_bytes,
-                   "Memory for the SQL of all sessions, in addition to the page cache.",
-                   rpc::UpToMemory(kLeastSqlMemory));
+  rpc::AddByteSize(
+      app, "--sql-memory", &flags->sql_memory_bytes,
+      "Memory for the SQL of all sessions and for their requests, in addition to the page cache.",
+      rpc::UpToMemory(sql::kMinHeapBytes));
   rpc::AddByteSize(app, "--sql-temp-space", &flags->sql_temp_bytes,
                    "Disk space for sorts and temporary tables of all sessions.");
   AddWriterFlags(app, flags);

@@ -77,8 +77,9 @@ absl::StatusOr<std::shared_ptr<Session>> SqlExecutor::OpenSession(std::string cl
     std::lock_guard lock(mutex_);
     if (!why_closed_.ok()) return why_closed_;
     if (is_counted && open_ >= options_.max_sessions) {
-      return absl::ResourceExhaustedError(Text("too many SQL sessions: ", options_.max_sessions,
-                                               " are open; close some, then retry"));
+      return absl::ResourceExhaustedError(
+          Text("too many SQL sessions: ", options_.max_sessions,
+               " are open (--sql-max-sessions); close some, then retry"));
     }
     ++open_;
   }

@@ -71,6 +71,10 @@ void AddEdgeFlags(CLI::App* app, EdgeFlags* flags) {
                   "Number of threads that wait for compute nodes; more are started where answers "
                   "take long. 0: four per core, at least eight.")
       ->check(CLI::Range(0, 1024));
+  rpc::AddByteSize(
+      app, "--sql-memory", &flags->sql_memory_bytes,
+      "Memory for the requests, prepared statements and collected answers of all clients.",
+      rpc::UpToMemory(sql::kMinHeapBytes));
 }
 
 absl::Status CheckEdgeFlags(EdgeFlags* flags) {

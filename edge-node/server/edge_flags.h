@@ -1,11 +1,14 @@
 // Flags of sextant-edge-node.
 #pragma once
 
+#include <algorithm>
+#include <cstdint>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "common/rpc/flags.h"
+#include "common/sql/memory_budget.h"
 
 namespace sextant::edge {
 
@@ -25,6 +28,8 @@ struct EdgeFlags {
   std::vector<std::string> etcd;     // members; none: every user reads from all regions
   int margin_ms = 2, catch_up_ms = 100, patience_ms = 10'000;
   int sql_threads = 0;
+  uint64_t sql_memory_bytes =
+      std::min<uint64_t>(sql::kDefaultHeapBytes, rpc::UpToMemory().most / 2);
 };
 
 void AddEdgeFlags(CLI::App* app, EdgeFlags* flags);

@@ -9,6 +9,7 @@
 #include "common/base/status.h"
 #include "common/rpc/logging.h"
 #include "common/rpc/tls.h"
+#include "common/sql/memory_budget.h"
 #include "edge-node/server/edge_status.h"
 
 namespace sextant::edge {
@@ -37,6 +38,7 @@ EdgeNode::EdgeNode(EdgeFlags flags)
 }
 
 absl::Status EdgeNode::Start() {
+  sql::HeapBudget().SetLimit(static_cast<int64_t>(flags_.sql_memory_bytes));
   Route everywhere;
   for (const NamedRegion& region : flags_.regions) {
     regions_.SetRegion(region.name, region.addresses);

@@ -28,8 +28,12 @@ sql::Response Relayed(v1::SqlResponse* message) {
 
 sql::Response BrokenOff(uint64_t id, const absl::Status& why, bool in_transaction) {
   const client::ErrorInfo info = client::InfoOf(why);
+  // RESOURCE_EXHAUSTED: the node has no room for another session. The protocols report that as they
+  // do at a node.
+  constexpr int kSqliteBusy = 5;
   return {.id = id,
           .error = sql::Error{.code = CodeAtTheEdge(why.code()),
+                              .sqlite_code = absl::IsResourceExhausted(why) ? kSqliteBusy : 0,
                               .message = std::string(View(why.message())),
                               .outcome = info.outcome,
                               .is_retriable = info.is_retriable,

@@ -1,6 +1,7 @@
 // See catalog.h.
 #include "frontend/dialect/catalog.h"
 
+#include <span>
 #include <utility>
 
 #include "common/base/status.h"
@@ -134,8 +135,9 @@ constexpr ShowRule kShowRules[] = {
 constexpr std::pair<std::string_view, std::string_view> kSynonyms[] = {
     {"FIELDS", "COLUMNS"}, {"INDEXES", "INDEX"}, {"KEYS", "INDEX"}, {"CHARSET", "CHARACTER SET"}};
 
-std::string AsText(const std::string& text) {
-  return Render({{.kind = Token::kText, .text = text}}, /*takes_parameters=*/false).sql;
+std::string AsText(std::string_view text) {
+  const Token token{.kind = Token::kText, .text = text};
+  return RenderAsText({&token, 1});
 }
 
 void ReplaceIn(std::string* sql, std::string_view what, std::string_view by) {
@@ -148,7 +150,7 @@ absl::StatusOr<std::string> TakeName(const Tokens& tokens, size_t* at) {
   if (*at >= tokens.size() || !tokens[*at].IsName()) {
     return absl::InvalidArgumentError("the name of a table is missing");
   }
-  std::string name = tokens[(*at)++].text;
+  std::string name(tokens[(*at)++].text);
   while (*at + 1 < tokens.size() && tokens[*at].IsSymbol(".")) {
     name = tokens[*at + 1].text;
     *at += 2;
@@ -187,8 +189,7 @@ absl::Status Filter(const Tokens& tokens, size_t at, std::string_view column, st
     return absl::OkStatus();
   }
   if (tokens[at].Is("WHERE")) {
-    const Tokens rest(tokens.begin() + static_cast<std::ptrdiff_t>(at), tokens.end());
-    *sql = Text("SELECT * FROM (", *sql, ") ", Render(rest, /*takes_parameters=*/false).sql);
+    *sql = Text("SELECT * FROM (", *sql, ") ", RenderAsText(std::span(tokens).subspan(at)));
     return absl::OkStatus();
   }
   return absl::InvalidArgumentError(

@@ -34,7 +34,14 @@ constexpr Attribute kTableOptions[] = {{"ENGINE", 1},
 
 using At = Tokens::const_iterator;
 
-Token Own(std::string text) { return {.kind = Token::kSql, .text = std::move(text)}; }
+// Behind the parenthesis that closes the one at `open`, or `end`.
+At SkipParentheses(At open, At end) {
+  int depth = 0;
+  do {
+    depth += open->IsSymbol("(") ? 1 : open->IsSymbol(")") ? -1 : 0;
+  } while (++open < end && depth > 0);
+  return open;
+}
 
 template <size_t kSize>
 const Attribute* FindAttribute(const Token& token, const Attribute (&attributes)[kSize]) {
@@ -130,7 +137,7 @@ absl::Status CopyColumns(At begin, At end, Tokens* out) {
     if (!std::exchange(is_first, false)) out->push_back({.kind = Token::kSymbol, .text = ","});
     if (is_counter) {
       out->push_back(*definition.begin);
-      out->push_back(Own("INTEGER PRIMARY KEY AUTOINCREMENT"));
+      out->push_back({.kind = Token::kSql, .text = "INTEGER PRIMARY KEY AUTOINCREMENT"});
     } else {
       RETURN_IF_ERROR(CopyDefinition(definition.begin, definition.end, out));
     }
@@ -142,8 +149,10 @@ absl::Status CopyColumns(At begin, At end, Tokens* out) {
 
 }  // namespace
 
-absl::StatusOr<Tokens> TranslateDefinition(const Tokens& tokens) {
+absl::StatusOr<Tokens> TranslateDefinition(const Tokens& tokens, TokenMemory* memory) {
+  RETURN_IF_ERROR(memory->Reserve(tokens.size() * (sizeof(Token) + sizeof(Definition))));
   Tokens out;
+  out.reserve(tokens.size());
   if (tokens[0].Is("ALTER")) {
     RETURN_IF_ERROR(CopyDefinition(tokens.begin(), tokens.end(), &out));
     return out;
@@ -151,8 +160,7 @@ absl::StatusOr<Tokens> TranslateDefinition(const Tokens& tokens) {
   const auto open = std::find_if(tokens.begin(), tokens.end(),
                                  [](const Token& t) { return t.IsSymbol("(") || t.Is("AS"); });
   if (open == tokens.end() || !open->IsSymbol("(")) return tokens;
-  const auto behind =
-      tokens.begin() + static_cast<std::ptrdiff_t>(SkipParentheses(tokens, open - tokens.begin()));
+  const At behind = SkipParentheses(open, tokens.end());
   if (!(behind - 1)->IsSymbol(")")) return absl::InvalidArgumentError("a \")\" is missing");
   out.assign(tokens.begin(), open + 1);
   RETURN_IF_ERROR(CopyColumns(open + 1, behind - 1, &out));

@@ -12,9 +12,10 @@ using ::testing::HasSubstr;
 
 absl::StatusOr<Plan> PlanFor(std::string_view sql) {
   std::string_view rest = sql;
-  const absl::StatusOr<Tokens> tokens = TakeStatement(&rest);
+  TokenMemory memory;
+  const absl::StatusOr<Tokens> tokens = TakeStatement(&rest, &memory);
   if (!tokens.ok()) return tokens.status();
-  return Translate(*tokens, sql, {.connection_id = 7, .user = "ann"});
+  return Translate(*tokens, sql, {.connection_id = 7, .user = "ann"}, &memory);
 }
 
 std::string Sqlite(std::string_view sql) {
@@ -38,15 +39,18 @@ TEST(DialectTest, LiteralsStayWhatTheyAre) {
 TEST(DialectTest, ANulByteTravelsAsAValue) {
   const absl::StatusOr<Plan> plan = PlanFor(R"(INSERT INTO t VALUES(?, 'a\0b', LAST_INSERT_ID()))");
   ASSERT_TRUE(plan.ok());
-  EXPECT_EQ(plan->sql.sql, "INSERT INTO t VALUES(?1, ?2, ?3)");
+  EXPECT_EQ(plan->sql.sql, "INSERT INTO t VALUES(?, ?, ?)");
   EXPECT_EQ(plan->sql.parameters, 1u);
   ASSERT_EQ(plan->sql.hidden.size(), 2u);
   EXPECT_EQ(std::get<std::string>(plan->sql.hidden[0].value), std::string("a\0b", 3));
+  EXPECT_EQ(plan->sql.hidden[0].position, 1u);
   EXPECT_EQ(plan->sql.hidden[1].fact, Fact::kLastInsertId);
+  EXPECT_EQ(plan->sql.hidden[1].position, 2u);
 }
 
 TEST(DialectTest, NothingIsReadInTwoWays) {
   EXPECT_EQ(Sqlite("SELECT 5--1"), "SELECT 5- -1") << "SQLite would take -- for a comment";
+  EXPECT_EQ(Sqlite("DELETE FROM t WHERE a = ?1"), "DELETE FROM t WHERE a = ? 1");
   EXPECT_EQ(Sqlite("SELECT 1 -- one\n + 2 # two\n + 3 /* ' */ FROM t"), "SELECT 1 + 2 + 3 FROM t");
   EXPECT_EQ(Sqlite("SELECT a /*! , b */ /*!99999 , c */ FROM t"), "SELECT a , b FROM t");
   for (const char* sql :
@@ -66,6 +70,10 @@ TEST(DialectTest, FunctionsAndClauses) {
       Sqlite("DELETE FROM t WHERE a LIKE '5\\%' AND b LIKE '%' || 'x' OR c LIKE 'a' ESCAPE '!'"),
       "DELETE FROM t WHERE a LIKE '5\\%' ESCAPE '\\' AND b LIKE '%' || 'x' ESCAPE '\\' OR c "
       "LIKE 'a' ESCAPE '!'");
+  EXPECT_EQ(Sqlite("DELETE FROM t WHERE a LIKE f(b LIKE t.c) || 'x'"),
+            "DELETE FROM t WHERE a LIKE f(b LIKE t.c ESCAPE '\\') || 'x' ESCAPE '\\'");
+  EXPECT_EQ(Sqlite("INSERT INTO t SELECT * FROM u ON DUPLICATE KEY UPDATE b = 1"),
+            "INSERT INTO t SELECT * FROM u WHERE true ON CONFLICT DO UPDATE SET b = 1");
   EXPECT_EQ(Sqlite("SELECT a FROM t WHERE b <=> 1 FOR UPDATE"), "SELECT a FROM t WHERE b IS 1");
 }
 

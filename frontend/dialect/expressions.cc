@@ -2,9 +2,11 @@
 #include "frontend/dialect/expressions.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <iterator>
 #include <map>
 #include <utility>
+#include <vector>
 
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -14,9 +16,14 @@
 namespace sextant::mysql {
 namespace {
 
-Token Sql(std::string text) { return {.kind = Token::kSql, .text = std::move(text)}; }
-Token Literal(std::string text) {
-  return {.kind = Token::kText, .has_space = true, .text = std::move(text)};
+// MySQL cuts the names that it derives from expressions at this length.
+constexpr size_t kMaxColumnNameBytes = 256;
+// No type in a CAST has more tokens.
+constexpr size_t kMaxTypeTokens = 16;
+
+Token Sql(std::string_view text) { return {.kind = Token::kSql, .text = text}; }
+Token Literal(std::string_view text) {
+  return {.kind = Token::kText, .has_space = true, .text = text};
 }
 
 struct Function {
@@ -83,13 +90,25 @@ bool IsOneOf(const Token& token, const std::string_view (&words)[kSize]) {
 
 class Translation {
  public:
-  Translation(const Tokens& in, std::string_view source, const Session& session)
-      : in_(in), source_(source), session_(session) {}
+  Translation(const Tokens& in, std::string_view source, const Session& session,
+              bool takes_parameters)
+      : in_(in), source_(source), session_(session), out_(takes_parameters) {}
 
-  absl::StatusOr<Tokens> Run() {
-    while (at_ < in_.size()) RETURN_IF_ERROR(Next());
+  absl::StatusOr<Rendered> Run(TokenMemory* memory) {
+    RETURN_IF_ERROR(memory->Reserve(in_.size() * sizeof(uint32_t)));  // for behind_
+    for (size_t reserved = 0; at_ < in_.size();) {
+      RETURN_IF_ERROR(Next());
+      for (; !pattern_ends_.empty() && pattern_ends_.back() <= at_; pattern_ends_.pop_back()) {
+        out_.Add(Sql("ESCAPE '\\'"));
+      }
+      // A few tokens can become much SQL, as information_schema's tables do.
+      if (out_.bytes() <= reserved) continue;
+      const size_t more = out_.bytes() - reserved + out_.bytes() / 4;
+      RETURN_IF_ERROR(memory->Reserve(more));
+      reserved += more;
+    }
     CloseColumn();
-    return std::move(out_);
+    return out_.Take();
   }
 
  private:
@@ -99,20 +118,39 @@ class Translation {
   bool IsSymbol(size_t ahead, std::string_view symbol) const {
     return at_ + ahead < in_.size() && in_[at_ + ahead].IsSymbol(symbol);
   }
-  void Copy() { out_.push_back(in_[at_++]); }
+  void Copy() { out_.Add(in_[at_++]); }
   void Replace(size_t count, Token by) {
     by.has_space = in_[at_].has_space;
-    out_.push_back(std::move(by));
+    out_.Add(by);
     at_ += count;
     is_changed_ = true;
   }
   // With what stands for nothing here.
   void Drop(size_t count) { at_ += count; }
 
+  // The index behind the parenthesis that closes the one at `open`, or the end. All pairs are found
+  // in one pass, when the first is needed.
+  size_t Behind(size_t open) {
+    if (behind_.empty()) {
+      behind_.assign(in_.size(), in_.size());
+      std::vector<size_t> unclosed;
+      for (size_t i = 0; i < in_.size(); ++i) {
+        if (in_[i].IsSymbol("(")) unclosed.push_back(i);
+        if (unclosed.empty() || !in_[i].IsSymbol(")")) continue;
+        behind_[unclosed.back()] = i + 1;
+        unclosed.pop_back();
+      }
+    }
+    return behind_[open];
+  }
+
   absl::Status Next() {
-    if (const auto type = cast_types_.find(at_); type != cast_types_.end()) {
-      const auto& [count, sql] = type->second;
-      if (!sql.empty()) out_.push_back(Sql(sql));
+    while (!cast_types_.empty() && cast_types_.begin()->first < at_) {
+      cast_types_.erase(cast_types_.begin());
+    }
+    if (!cast_types_.empty() && cast_types_.begin()->first == at_) {
+      const auto& [count, sql] = cast_types_.begin()->second;
+      if (!sql.empty()) out_.Add(Sql(sql));
       Drop(count);
       return absl::OkStatus();
     }
@@ -120,15 +158,15 @@ class Translation {
     NoteColumn(token);
     switch (token.kind) {
       case Token::kVariable: {
-        ASSIGN_OR_RETURN(std::string value, VariableValue(token.text, session_));
+        ASSIGN_OR_RETURN(const std::string value, VariableValue(token.text, session_));
         const bool is_number = !value.empty() && value.size() < 19 &&
                                value.find_first_not_of("0123456789") == std::string::npos;
-        Replace(1, is_number ? Sql(std::move(value)) : Literal(std::move(value)));
+        Replace(1, is_number ? Sql(value) : Literal(value));
         return absl::OkStatus();
       }
       case Token::kParameter:
       case Token::kText:
-        is_changed_ = true;  // its name would be ?1, or have quotes
+        is_changed_ = true;  // its name would be ?, or have quotes
         Copy();
         return absl::OkStatus();
       case Token::kSymbol:
@@ -173,12 +211,13 @@ class Translation {
 
   absl::Status Word(const Token& token) {
     if (token.Is("LIKE")) return Like();
+    has_select_ |= token.Is("SELECT");
+    has_clause_ |= token.Is("WHERE") || token.Is("GROUP") || token.Is("ORDER") || token.Is("LIMIT");
     if (IsSymbol(1, "(")) return Call(token);
     if (token.Is("INFORMATION_SCHEMA") && IsSymbol(1, ".")) return Catalog();
     if (token.Is("IGNORE") && at_ == 1) {  // INSERT IGNORE, UPDATE IGNORE
       Replace(1, Sql("OR IGNORE"));
-    } else if (token.Is("DUPLICATE") && Is(1, "KEY") && Is(2, "UPDATE") && !out_.empty() &&
-               out_.back().Is("ON")) {
+    } else if (token.Is("ON") && Is(1, "DUPLICATE") && Is(2, "KEY") && Is(3, "UPDATE")) {
       OnDuplicate();
     } else if (token.Is("SQL_NO_CACHE")) {
       Drop(1);
@@ -213,7 +252,7 @@ class Translation {
       return absl::OkStatus();
     }
     if (name == "CAST") return Cast();
-    if (name == "VALUE" && IsInsert() && !out_.back().Is("INTO")) {  // as VALUES
+    if (name == "VALUE" && IsInsert() && !in_[at_ - 1].Is("INTO")) {  // as VALUES
       Replace(1, Sql("VALUES"));
       return absl::OkStatus();
     }
@@ -225,9 +264,9 @@ class Translation {
     for (const Function& function : kFunctions) {
       if (function.name != name) continue;
       if (function.has_arguments) {
-        Replace(1, Sql(std::string(function.sql)));
+        Replace(1, Sql(function.sql));
       } else if (is_empty) {
-        Replace(3, Sql(std::string(function.sql)));
+        Replace(3, Sql(function.sql));
       } else if (function.sql == "CURRENT_TIMESTAMP" && IsSymbol(3, ")")) {  // NOW(6)
         Replace(4, Sql("(strftime('%Y-%m-%d %H:%M:%f', 'now'))"));
       } else {
@@ -242,15 +281,15 @@ class Translation {
   bool IsInsert() const { return in_[0].Is("INSERT") || in_[0].Is("REPLACE"); }
 
   absl::Status Cast() {
-    const size_t end = SkipParentheses(in_, at_ + 1) - 1;
+    const size_t end = Behind(at_ + 1) - 1;
     size_t as = end - 1;
-    while (as > at_ && !in_[as].Is("AS")) --as;
+    while (as > at_ && end - as <= kMaxTypeTokens && !in_[as].Is("AS")) --as;
     for (const CastType& type : kCastTypes) {
-      if (as == at_ || !in_[as + 1].Is(type.name)) continue;
+      if (!in_[as].Is("AS") || !in_[as + 1].Is(type.name)) continue;
       cast_types_[as] = {end - as, type.is_function ? "" : Text("AS ", type.sql)};
       is_changed_ = true;
       if (!type.is_function) break;
-      Replace(1, Sql(std::string(type.sql)));
+      Replace(1, Sql(type.sql));
       return absl::OkStatus();
     }
     Copy();
@@ -279,22 +318,23 @@ class Translation {
   // In MySQL a backslash escapes in patterns, too, unless ESCAPE says otherwise.
   absl::Status Like() {
     Copy();
-    const size_t pattern = at_;
-    size_t end = at_;
-    do {  // what binds closer than LIKE: a || b
-      if (end > pattern) ++end;
-      if (end < in_.size() && in_[end].IsName()) {
-        for (++end; end + 1 < in_.size() && in_[end].IsSymbol("."); end += 2) {
-        }
-        if (end < in_.size() && in_[end].IsSymbol("(")) end = SkipParentheses(in_, end);
-      } else if (end < in_.size()) {
-        end = in_[end].IsSymbol("(") ? SkipParentheses(in_, end) : end + 1;
-      }
-    } while (end < in_.size() && in_[end].IsSymbol("||"));
-    const bool has_escape = end < in_.size() && in_[end].Is("ESCAPE");
-    while (at_ < end) RETURN_IF_ERROR(Next());
-    if (!has_escape) out_.push_back(Sql("ESCAPE '\\'"));
+    size_t end = OperandEnd(at_);
+    while (end < in_.size() && in_[end].IsSymbol("||")) {  // binds closer than LIKE
+      end = OperandEnd(end + 1);
+    }
+    if (end == in_.size() || !in_[end].Is("ESCAPE")) pattern_ends_.push_back(end);
     return absl::OkStatus();
+  }
+
+  // Never passes another LIKE except within parentheses, so no token is scanned twice.
+  size_t OperandEnd(size_t at) {
+    if (at == in_.size() || in_[at].Is("LIKE")) return at;
+    if (in_[at].IsName()) {
+      ++at;
+      while (at + 1 < in_.size() && in_[at].IsSymbol(".") && !in_[at + 1].Is("LIKE")) at += 2;
+      if (at == in_.size() || !in_[at].IsSymbol("(")) return at;
+    }
+    return in_[at].IsSymbol("(") ? Behind(at) : at + 1;
   }
 
   absl::Status Catalog() {
@@ -308,20 +348,15 @@ class Translation {
     }
     Replace(3, Sql(Text("(", sql, ")")));
     const bool has_alias = at_ < in_.size() && in_[at_].IsName() && !IsOneOf(in_[at_], kAfterTable);
-    if (!has_alias) out_.push_back(Sql(Text("AS ", name)));
+    if (!has_alias) out_.Add(Sql(Text("AS ", name)));
     return absl::OkStatus();
   }
 
   // ... ON DUPLICATE KEY UPDATE a = VALUES(a)
   void OnDuplicate() {
     // After a SELECT without WHERE, SQLite would take ON for a join's.
-    const auto has = [this](std::string_view word) {
-      return std::any_of(in_.begin(), in_.begin() + static_cast<std::ptrdiff_t>(at_),
-                         [word](const Token& token) { return token.Is(word); });
-    };
-    if (has("SELECT") && !has("WHERE") && !has("GROUP") && !has("ORDER") && !has("LIMIT")) {
-      out_.insert(out_.end() - 1, Sql("WHERE true"));
-    }
+    if (has_select_ && !has_clause_) out_.Add(Sql("WHERE true"));
+    Copy();
     Replace(3, Sql("CONFLICT DO UPDATE SET"));
     is_on_duplicate_ = true;
   }
@@ -350,13 +385,15 @@ class Translation {
     const size_t begin = std::exchange(column_, kNone);
     if (begin == kNone || begin >= at_ || !is_changed_ || HasName(begin)) return;
     const bool is_text = at_ == begin + 1 && in_[begin].kind == Token::kText;
-    std::string name =
-        is_text
-            ? in_[begin].text
-            : std::string(source_.substr(in_[begin].begin, in_[at_ - 1].end - in_[begin].begin));
+    std::string_view name =
+        is_text ? in_[begin].text
+                : source_.substr(in_[begin].begin, in_[at_ - 1].end - in_[begin].begin);
+    size_t size = std::min(name.size(), kMaxColumnNameBytes);
+    while (size > 0 && size < name.size() && (name[size] & 0xc0) == 0x80) --size;  // UTF-8
+    name = name.substr(0, size);
     if (name.empty() || name.find('\0') != std::string::npos || !IsUtf8(name)) return;
-    out_.push_back(Sql("AS"));
-    out_.push_back({.kind = Token::kName, .has_space = true, .text = std::move(name)});
+    out_.Add(Sql("AS"));
+    out_.Add({.kind = Token::kName, .has_space = true, .text = name});
   }
   // x AS name, x name
   bool HasName(size_t begin) const {
@@ -375,9 +412,12 @@ class Translation {
   const Tokens& in_;
   const std::string_view source_;
   const Session& session_;
-  Tokens out_;
+  Renderer out_;
   size_t at_ = 0;
-  std::vector<bool> concats_;  // open parentheses: whether each is a CONCAT's
+  std::vector<bool> concats_;                     // open parentheses: whether each is a CONCAT's
+  std::vector<uint32_t> behind_;                  // see Behind()
+  std::vector<size_t> pattern_ends_;              // of the open LIKEs that need an ESCAPE
+  bool has_select_ = false, has_clause_ = false;  // so far; a clause: WHERE or what follows it
   bool is_on_duplicate_ = false;
   // Where "AS type" of a CAST begins, how many tokens it has, and what stands there instead.
   std::map<size_t, std::pair<size_t, std::string>> cast_types_;
@@ -389,20 +429,10 @@ class Translation {
 
 }  // namespace
 
-size_t SkipParentheses(const Tokens& tokens, size_t open) {
-  size_t at = open;
-  int depth = 0;
-  do {
-    if (tokens[at].IsSymbol("(")) ++depth;
-    if (tokens[at].IsSymbol(")")) --depth;
-    ++at;
-  } while (at < tokens.size() && depth > 0);
-  return at;
-}
-
-absl::StatusOr<Tokens> TranslateExpressions(const Tokens& tokens, std::string_view source,
-                                            const Session& session) {
-  return Translation(tokens, source, session).Run();
+absl::StatusOr<Rendered> TranslateExpressions(const Tokens& tokens, std::string_view source,
+                                              const Session& session, bool takes_parameters,
+                                              TokenMemory* memory) {
+  return Translation(tokens, source, session, takes_parameters).Run(memory);
 }
 
 }  // namespace sextant::mysql

@@ -11,13 +11,12 @@ namespace sextant::mysql {
 
 // Functions, variables, LIKE, information_schema, INSERT IGNORE, ON DUPLICATE KEY UPDATE, and what
 // SELECT has beside. Columns keep the names that MySQL gives them: the text, as in `source`.
-absl::StatusOr<Tokens> TranslateExpressions(const Tokens& tokens, std::string_view source,
-                                            const Session& session);
+// Takes linear time and does not recurse. `takes_parameters`: see Renderer.
+absl::StatusOr<Rendered> TranslateExpressions(const Tokens& tokens, std::string_view source,
+                                              const Session& session, bool takes_parameters,
+                                              TokenMemory* memory);
 
 // The column definitions and options of CREATE TABLE and ALTER TABLE.
-absl::StatusOr<Tokens> TranslateDefinition(const Tokens& tokens);
-
-// The index behind the parenthesis that closes the one at `open`, or the end.
-size_t SkipParentheses(const Tokens& tokens, size_t open);
+absl::StatusOr<Tokens> TranslateDefinition(const Tokens& tokens, TokenMemory* memory);
 
 }  // namespace sextant::mysql

@@ -25,6 +25,9 @@ char ToUpper(char c) { return c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' +
 bool IsBlank(char c) { return c == ' ' || (c >= '\t' && c <= '\r'); }
 bool IsHexDigit(char c) { return IsDigit(c) || (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F'); }
 
+// A larger BLOB is bound as a parameter, because its hexadecimal literal has twice the size.
+constexpr size_t kMaxBlobLiteralBytes = 4 << 10;
+
 absl::Status Wrong(const std::string& message) { return absl::InvalidArgumentError(message); }
 
 // The longest first.
@@ -45,7 +48,7 @@ void AppendEscaped(char c, std::string* value) {
 
 class Lexer {
  public:
-  explicit Lexer(std::string_view source) : source_(source) {}
+  Lexer(std::string_view source, TokenMemory* memory) : source_(source), memory_(*memory) {}
 
   absl::StatusOr<Tokens> Statement() {
     for (;;) {
@@ -56,6 +59,7 @@ class Lexer {
         if (!tokens_.empty()) break;
         continue;
       }
+      if (tokens_.size() == tokens_.capacity()) RETURN_IF_ERROR(Grow());
       RETURN_IF_ERROR(Next());
     }
     return std::move(tokens_);
@@ -117,8 +121,20 @@ class Lexer {
     return absl::OkStatus();
   }
 
-  void Add(Token::Kind kind, std::string text, size_t begin) {
-    tokens_.push_back({kind, std::exchange(has_space_, false), std::move(text), begin, at_});
+  absl::Status Grow() {
+    const size_t more = std::max<size_t>(tokens_.size(), 32);
+    RETURN_IF_ERROR(memory_.Reserve(more * sizeof(Token)));
+    tokens_.reserve(tokens_.size() + more);
+    return absl::OkStatus();
+  }
+
+  void Add(Token::Kind kind, std::string_view text, size_t begin) {
+    tokens_.push_back({kind, std::exchange(has_space_, false), begin, at_, text});
+  }
+  absl::Status AddKept(Token::Kind kind, std::string text, size_t begin) {
+    ASSIGN_OR_RETURN(const std::string* const kept, memory_.Keep(std::move(text)));
+    Add(kind, *kept, begin);
+    return absl::OkStatus();
   }
 
   absl::Status Next() {
@@ -126,11 +142,11 @@ class Lexer {
     const char c = source_[at_];
     if (c == '\'' || c == '"') return AddText(begin, /*is_binary=*/false);
     if (c == '`') {
-      ASSIGN_OR_RETURN(std::string name, Quoted());
+      ASSIGN_OR_RETURN(const std::string_view name, Quoted());
       if (name.empty() || name.find('\0') != std::string::npos || !IsUtf8(name)) {
         return Wrong("a name in backticks is empty, or no text");
       }
-      Add(Token::kName, std::move(name), begin);
+      Add(Token::kName, name, begin);
       return absl::OkStatus();
     }
     if (c == '@') return AddVariable(begin);
@@ -140,10 +156,15 @@ class Lexer {
       return absl::OkStatus();
     }
     if (IsWordChar(c) && c != '$') return AddWord(begin);
+    if (c == ')' && depth_ > 0) --depth_;
+    if (c == '(' && ++depth_ > kMaxNesting) {
+      return Wrong(Text("parser stack overflow: parentheses are nested more than ", kMaxNesting,
+                        " deep; simplify the statement"));
+    }
     for (const std::string_view symbol : kSymbols) {
-      if (!Has(symbol)) continue;
+      if (*symbol.data() != c || !Has(symbol)) continue;
       at_ += symbol.size();
-      Add(Token::kSymbol, std::string(symbol), begin);
+      Add(Token::kSymbol, symbol, begin);
       return absl::OkStatus();
     }
     return Wrong(c == '\0'
@@ -154,13 +175,23 @@ class Lexer {
 
   // Between quotes of the kind that stand here; a doubled one is one, and in strings a backslash
   // escapes.
-  absl::StatusOr<std::string> Quoted() {
+  absl::StatusOr<std::string_view> Quoted() {
     const char quote = source_[at_++];
-    std::string value;
+    const size_t begin = at_;
+    while (at_ < source_.size() && source_[at_] != quote && source_[at_] != '\\') ++at_;
+    const std::string_view plain = source_.substr(begin, at_ - begin);
+    if (Peek() == quote && Peek(1) != quote) {
+      ++at_;
+      return plain;
+    }
+    std::string value(plain);
     while (at_ < source_.size()) {
       const char c = source_[at_++];
       if (c == quote) {
-        if (Peek() != quote || at_ == source_.size()) return value;
+        if (Peek() != quote) {
+          ASSIGN_OR_RETURN(const std::string* const kept, memory_.Keep(std::move(value)));
+          return std::string_view(*kept);
+        }
         ++at_;
         value.push_back(quote);
       } else if (c == '\\' && quote != '`') {
@@ -175,21 +206,30 @@ class Lexer {
 
   absl::Status AddText(size_t begin, bool is_binary) {
     const bool follows_text = !tokens_.empty() && tokens_.back().kind == Token::kText;
-    ASSIGN_OR_RETURN(std::string value, Quoted());
+    ASSIGN_OR_RETURN(const std::string_view value, Quoted());
     if (is_binary) {
-      Add(Token::kBlob, std::move(value), begin);
+      Add(Token::kBlob, value, begin);
       return absl::OkStatus();
     }
     if (!IsUtf8(value)) {
       return Wrong("a string is not valid UTF-8: send UTF-8, or bytes as _binary'...' or X'...'");
     }
-    if (follows_text) {  // 'a' 'b' is 'ab'
-      tokens_.back().text += value;
-      tokens_.back().end = at_;
-      has_space_ = false;
-    } else {
-      Add(Token::kText, std::move(value), begin);
+    if (follows_text) return JoinText(value);
+    joined_ = nullptr;
+    Add(Token::kText, value, begin);
+    return absl::OkStatus();
+  }
+
+  // 'a' 'b' is 'ab'
+  absl::Status JoinText(std::string_view value) {
+    Token& last = tokens_.back();
+    if (joined_ == nullptr) {
+      ASSIGN_OR_RETURN(joined_, memory_.Keep(std::string(last.text)));
     }
+    RETURN_IF_ERROR(memory_.Reserve(value.size()));
+    last.text = joined_->append(value);
+    last.end = at_;
+    has_space_ = false;
     return absl::OkStatus();
   }
 
@@ -198,21 +238,19 @@ class Lexer {
     for (at_ = name; IsWordChar(Peek()) || Peek() == '.' || Peek() == '`';) ++at_;
     std::string text(source_.substr(begin, at_ - begin));
     std::erase(text, '`');
-    Add(Token::kVariable, std::move(text), begin);
-    return absl::OkStatus();
+    return AddKept(Token::kVariable, std::move(text), begin);
   }
 
   absl::Status AddWord(size_t begin) {
     while (at_ < source_.size() && IsWordChar(source_[at_])) ++at_;
-    std::string word(source_.substr(begin, at_ - begin));
-    const std::string upper = Upper(word);
+    const std::string_view word = source_.substr(begin, at_ - begin);
     const bool is_quoted = Peek() == '\'';
+    const std::string upper = is_quoted || word[0] == '_' ? Upper(word) : std::string();
     if (is_quoted && (upper == "X" || upper == "B")) return AddDigits(begin, upper == "X");
     if (is_quoted && upper == "N") return AddText(begin, /*is_binary=*/false);
     if (word.size() > 2 && word.starts_with("0x") &&
         std::all_of(word.begin() + 2, word.end(), IsHexDigit)) {
-      AddBytes(word.substr(2), begin);
-      return absl::OkStatus();
+      return AddBytes(std::string(word.substr(2)), begin);
     }
     if (word[0] == '_') {  // _utf8mb4 'text'
       const size_t end = at_;
@@ -226,13 +264,13 @@ class Lexer {
       at_ = end;
     }
     if (!IsUtf8(word)) return Wrong("a name is not valid UTF-8");
-    Add(Token::kWord, std::move(word), begin);
+    Add(Token::kWord, word, begin);
     return absl::OkStatus();
   }
 
-  void AddBytes(std::string digits, size_t begin) {
+  absl::Status AddBytes(std::string digits, size_t begin) {
     if (digits.size() % 2 == 1) digits.insert(digits.begin(), '0');
-    Add(Token::kBlob, absl::HexStringToBytes(digits), begin);
+    return AddKept(Token::kBlob, absl::HexStringToBytes(digits), begin);
   }
 
   // X'4142' and b'1'
@@ -249,17 +287,16 @@ class Lexer {
                           : "b'...' holds 1 to 63 binary digits");
     }
     at_ = end + 1;
-    if (is_hex) {
-      AddBytes(std::move(digits), begin);
-    } else {
-      uint64_t number = 0;
-      std::from_chars(digits.data(), digits.data() + digits.size(), number, 2);
-      Add(Token::kWord, Text(number), begin);
-    }
-    return absl::OkStatus();
+    if (is_hex) return AddBytes(std::move(digits), begin);
+    uint64_t number = 0;
+    std::from_chars(digits.data(), digits.data() + digits.size(), number, 2);
+    return AddKept(Token::kWord, Text(number), begin);
   }
 
   const std::string_view source_;
+  TokenMemory& memory_;
+  std::string* joined_ = nullptr;  // the text of the last kText, if it consists of several strings
+  int depth_ = 0;
   size_t at_ = 0;
   bool has_space_ = false;
   bool is_in_executed_ = false;
@@ -280,7 +317,7 @@ std::string BlobText(std::string_view bytes) {
 bool MustPart(char last, char next) {
   return (IsWordChar(last) && (IsWordChar(next) || next == '\'' || next == '?')) ||
          (last == '-' && next == '-') || (last == '/' && next == '*') ||
-         (last == '\'' && next == '\'');
+         (last == '\'' && next == '\'') || (last == '?' && (IsWordChar(next) || next == '?'));
 }
 
 }  // namespace
@@ -297,8 +334,14 @@ bool Token::Is(std::string_view keyword) const {
                     [](char c, char upper) { return ToUpper(c) == upper; });
 }
 
-absl::StatusOr<Tokens> TakeStatement(std::string_view* source) {
-  Lexer lexer(*source);
+absl::StatusOr<std::string*> TokenMemory::Keep(std::string text) {
+  constexpr size_t kNodeBytes = sizeof(std::string) + 2 * sizeof(void*);
+  RETURN_IF_ERROR(Reserve(kNodeBytes + text.capacity()));
+  return &texts_.emplace_front(std::move(text));
+}
+
+absl::StatusOr<Tokens> TakeStatement(std::string_view* source, TokenMemory* memory) {
+  Lexer lexer(*source, memory);
   absl::StatusOr<Tokens> tokens = lexer.Statement();
   source->remove_prefix(std::min(lexer.at(), source->size()));
   return tokens;
@@ -308,56 +351,55 @@ Token FactToken(Fact fact) {
   return {.kind = Token::kHidden, .text = fact == Fact::kLastInsertId ? "id" : "count"};
 }
 
-Rendered Render(const Tokens& tokens, bool takes_parameters) {
-  Rendered out;
-  out.parameters = std::count_if(tokens.begin(), tokens.end(),
-                                 [](const Token& t) { return t.kind == Token::kParameter; });
-  size_t parameter = 0;
-  const auto hide = [&out](Hidden value) {
-    out.hidden.push_back(std::move(value));
-    return Text("?", out.parameters + out.hidden.size());
-  };
-  for (const Token& token : tokens) {
-    std::string text;
-    switch (token.kind) {
-      case Token::kName:
-        text = Enclosed(token.text, '`');  // in double quotes it could become a string
-        break;
-      case Token::kText:
-        if (token.text.find('\0') == std::string::npos) {
-          text = Enclosed(token.text, '\'');
-        } else if (takes_parameters) {
-          text = hide({.value = token.text});  // SQL text ends at a NUL
-        } else {
-          text = Text("CAST(", BlobText(token.text), " AS TEXT)");
-        }
-        break;
-      case Token::kBlob:
-        text = BlobText(token.text);
-        break;
-      case Token::kParameter:
-        text = Text("?", ++parameter);
-        break;
-      case Token::kHidden: {
-        const bool is_id = token.text == "id";
-        if (takes_parameters) {
-          text = hide({.fact = is_id ? Fact::kLastInsertId : Fact::kRowCount});
-        } else {
-          text = is_id ? "last_insert_rowid()" : "changes()";
-        }
-        break;
+void Renderer::Add(const Token& token) {
+  switch (token.kind) {
+    case Token::kName:
+      return Write(token, Enclosed(token.text, '`'));  // in double quotes it could become a string
+    case Token::kText:
+      if (token.text.find('\0') == std::string::npos) {
+        return Write(token, Enclosed(token.text, '\''));
       }
-      default:
-        text = token.text;
+      // SQL text ends at a NUL.
+      if (takes_parameters_) return Hide(token, {.value = std::string(token.text)});
+      return Write(token, Text("CAST(", BlobText(token.text), " AS TEXT)"));
+    case Token::kBlob:
+      if (takes_parameters_ && token.text.size() > kMaxBlobLiteralBytes) {
+        return Hide(token, {.value = sql::Blob{std::string(token.text)}});
+      }
+      return Write(token, BlobText(token.text));
+    case Token::kParameter:
+      ++out_.parameters;
+      return Write(token, "?");
+    case Token::kHidden: {
+      const bool is_id = token.text == "id";
+      if (!takes_parameters_) return Write(token, is_id ? "last_insert_rowid()" : "changes()");
+      return Hide(token, {.fact = is_id ? Fact::kLastInsertId : Fact::kRowCount});
     }
-    if (text.empty()) continue;
-    const bool is_apart = token.has_space || token.kind == Token::kSql;
-    if (!out.sql.empty() && (is_apart || MustPart(out.sql.back(), text.front()))) {
-      out.sql.push_back(' ');
-    }
-    out.sql += text;
+    default:
+      return Write(token, token.text);
   }
-  return out;
+}
+
+void Renderer::Write(const Token& token, std::string_view text) {
+  if (text.empty()) return;
+  const bool is_apart = token.has_space || token.kind == Token::kSql;
+  if (!out_.sql.empty() && (is_apart || MustPart(out_.sql.back(), text.front()))) {
+    out_.sql.push_back(' ');
+  }
+  out_.sql += text;
+}
+
+void Renderer::Hide(const Token& token, Hidden hidden) {
+  hidden.position = out_.parameters + out_.hidden.size();
+  out_.hidden.push_back(std::move(hidden));
+  out_.hidden_bytes += sizeof(Hidden) + token.text.size();
+  Write(token, "?");
+}
+
+std::string RenderAsText(std::span<const Token> tokens) {
+  Renderer renderer(/*takes_parameters=*/false);
+  for (const Token& token : tokens) renderer.Add(token);
+  return renderer.Take().sql;
 }
 
 }  // namespace sextant::mysql

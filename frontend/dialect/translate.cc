@@ -115,7 +115,8 @@ std::optional<Plan> TransactionPlan(const Tokens& tokens) {
   return std::nullopt;
 }
 
-absl::StatusOr<Plan> Statement(Tokens tokens, std::string_view source, const Session& session) {
+absl::StatusOr<Plan> Statement(Tokens tokens, std::string_view source, const Session& session,
+                               TokenMemory* memory) {
   Plan plan{.effect = Plan::kWrites, .advice = AdviceOn(tokens)};
   const auto* const found =
       std::find_if(std::begin(kStatements), std::end(kStatements),
@@ -145,17 +146,18 @@ absl::StatusOr<Plan> Statement(Tokens tokens, std::string_view source, const Ses
   }
   const bool is_table = Has(tokens, 1, "TABLE") || Has(tokens, 2, "TABLE");
   if (is_table && (tokens[0].Is("CREATE") || tokens[0].Is("ALTER"))) {
-    ASSIGN_OR_RETURN(tokens, TranslateDefinition(tokens));
+    ASSIGN_OR_RETURN(tokens, TranslateDefinition(tokens, memory));
   }
-  ASSIGN_OR_RETURN(const Tokens translated, TranslateExpressions(tokens, source, session));
-  plan.sql = Render(translated, /*takes_parameters=*/plan.effect != Plan::kDefines);
+  const bool takes_parameters = plan.effect != Plan::kDefines;
+  ASSIGN_OR_RETURN(plan.sql,
+                   TranslateExpressions(tokens, source, session, takes_parameters, memory));
   return plan;
 }
 
 }  // namespace
 
-absl::StatusOr<Plan> Translate(const Tokens& tokens, std::string_view source,
-                               const Session& session) {
+absl::StatusOr<Plan> Translate(Tokens tokens, std::string_view source, const Session& session,
+                               TokenMemory* memory) {
   if (tokens.empty()) return absl::InvalidArgumentError("the statement is empty");
   if (std::optional<Plan> plan = TransactionPlan(tokens)) return *std::move(plan);
   ASSIGN_OR_RETURN(const auto command, ParseSessionCommand(tokens, session.connection_id));
@@ -185,7 +187,7 @@ absl::StatusOr<Plan> Translate(const Tokens& tokens, std::string_view source,
     ASSIGN_OR_RETURN(Shown shown, Describe(tokens, 1));
     return PlanOf(std::move(shown));
   }
-  return Statement(tokens, source, session);
+  return Statement(std::move(tokens), source, session, memory);
 }
 
 }  // namespace sextant::mysql

@@ -30,11 +30,14 @@ struct Plan {
   bool is_insert = false;
   bool is_plain_insert = false;  // every row that it changes is a new one
   std::string advice;  // for when SQLite does not understand it: what only MySQL knows in it
+
+  size_t bytes() const { return sizeof(Plan) + sql.bytes() + table.size() + advice.size(); }
 };
 
 // INVALID_ARGUMENT: no SQL. UNIMPLEMENTED: only MySQL has it. NOT_FOUND: no such variable.
 // OUT_OF_RANGE: not a value of it. FAILED_PRECONDITION: no such database.
-absl::StatusOr<Plan> Translate(const Tokens& tokens, std::string_view source,
-                               const Session& session);
+// RESOURCE_EXHAUSTED: --sql-memory is used up.
+absl::StatusOr<Plan> Translate(Tokens tokens, std::string_view source, const Session& session,
+                               TokenMemory* memory);
 
 }  // namespace sextant::mysql

@@ -84,7 +84,7 @@ std::string ValueOf(const Variable& variable, const Session& session) {
 // In lower case, without what says whose it is.
 std::string PlainName(std::string_view name) {
   std::string upper = Upper(name);
-  while (upper.starts_with('@')) upper.erase(0, 1);
+  upper.erase(0, upper.find_first_not_of('@'));
   for (const std::string_view scope : {"SESSION.", "GLOBAL.", "LOCAL.", "PERSIST."}) {
     if (upper.starts_with(scope)) upper.erase(0, scope.size());
   }

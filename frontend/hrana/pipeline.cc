@@ -1,6 +1,8 @@
 // See pipeline.h.
 #include "frontend/hrana/pipeline.h"
 
+#include <sqlite3.h>
+
 #include <utility>
 
 #include "common/base/text.h"
@@ -9,12 +11,6 @@
 
 namespace sextant::hrana {
 namespace {
-
-sql::Error TooLarge(std::string_view what) {
-  return sql::ErrorFromStatus(
-      absl::ResourceExhaustedError(Text("an answer has about ", kMaxAnswerBytes, " bytes, ", what)),
-      /*is_retriable=*/false);
-}
 
 std::string JsonOf(const sql::Error& error) {
   std::string text;
@@ -96,8 +92,9 @@ std::optional<sql::Request> Pipeline::NextStep() {
     return std::nullopt;
   }
   result_.emplace(batch_->wants_rows());
-  if (size() > kMaxAnswerBytes) {
-    EndStep(TooLarge("and earlier results fill it: this statement was not run, send it again"));
+  if (const auto full =
+          CheckSize("and earlier results fill it: this statement was not run, send it again")) {
+    EndStep(full);
     return std::nullopt;
   }
   absl::StatusOr<sql::Request> ask = batch_->Ask(stream_);
@@ -108,6 +105,19 @@ std::optional<sql::Request> Pipeline::NextStep() {
 
 size_t Pipeline::size() const {
   return results_.size() + step_results_.size() + (result_.has_value() ? result_->size() : 0);
+}
+
+std::optional<sql::Error> Pipeline::CheckSize(std::string_view then) {
+  sql::Error error{.code = absl::StatusCode::kResourceExhausted};
+  if (size() > kMaxAnswerBytes) {
+    error.message = Text("an answer has about ", kMaxAnswerBytes, " bytes, ", then);
+  } else if (const absl::Status reserved = memory_.Resize(size()); !reserved.ok()) {
+    error.sqlite_code = SQLITE_NOMEM;
+    error.message = Text(reserved.message(), "; the answer has ", size(), " bytes, ", then);
+  } else {
+    return std::nullopt;
+  }
+  return error;
 }
 
 bool Pipeline::Take(const sql::Response& response) {
@@ -121,14 +131,13 @@ bool Pipeline::Take(const sql::Response& response) {
     }
   }
   // A statement that is over must not be called a failure, however long its result is.
-  const bool is_too_large = !response.is_last && size() > kMaxAnswerBytes;
-  if (!response.is_last && !is_too_large) return true;
   std::optional<sql::Error> error = response.error;
-  if (is_too_large) {
-    error = TooLarge(response.in_transaction
-                         ? "and these rows more: ask for fewer, or use /v3/cursor; what the "
-                           "statement changed stands in the open transaction"
-                         : "and these rows more: ask for fewer, or use /v3/cursor");
+  if (!response.is_last) {
+    error = CheckSize(response.in_transaction
+                          ? "and these rows more: ask for fewer, or use /v3/cursor; what the "
+                            "statement changed stands in the open transaction"
+                          : "and these rows more: ask for fewer, or use /v3/cursor");
+    if (!error.has_value()) return true;
   }
   if (batch_.has_value()) {
     EndStep(error);
@@ -139,7 +148,7 @@ bool Pipeline::Take(const sql::Response& response) {
   } else {
     Ok();
   }
-  return !is_too_large;
+  return response.is_last;
 }
 
 void Pipeline::EndStep(const std::optional<sql::Error>& error) {

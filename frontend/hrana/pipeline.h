@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "common/sql/memory_budget.h"
 #include "common/sql/types.h"
 #include "frontend/hrana/batch_run.h"
 #include "frontend/hrana/request.h"
@@ -34,6 +35,8 @@ class Pipeline {
   std::optional<sql::Request> Start(StreamRequest& request);
   std::optional<sql::Request> NextStep();
   size_t size() const;  // of the answer so far
+  // Why the answer may not grow any more; `then` says what that means for the statement.
+  std::optional<sql::Error> CheckSize(std::string_view then);
   void EndStep(const std::optional<sql::Error>& error);
   void EndBatch();
   void Ok(const std::string& fields = {});  // of the response, beside its type
@@ -44,6 +47,7 @@ class Pipeline {
   Stream& stream_;
   size_t at_ = 0;  // of requests_
   std::string results_ = "[";
+  sql::MemoryReservation memory_;  // of the answer
 
   // Of the request at_:
   std::optional<BatchRun> batch_;

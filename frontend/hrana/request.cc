@@ -1,20 +1,20 @@
 // See request.h.
 #include "frontend/hrana/request.h"
 
-#include <nlohmann/json.hpp>
-
-#include "common/base/exception_text.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/json/json_text.h"
 #include "frontend/hrana/values.h"
+#include "frontend/json_document.h"
 
 namespace sextant::hrana {
 namespace {
 
-using Json = nlohmann::json;
+using frontend::JsonDocument;
+using frontend::JsonValue;
 
 constexpr int kDeepestCondition = 64;
+// What a value or key of the JSON takes at most, once it is part of a request, besides its text.
+constexpr size_t kBytesPerJsonValue = 48;
 
 constexpr std::pair<const char*, StreamRequest::Kind> kKinds[] = {
     {"execute", StreamRequest::kExecute},
@@ -33,90 +33,81 @@ constexpr std::pair<const char*, Condition::Kind> kConditions[] = {
 
 absl::Status InvalidRequest(const std::string& what) { return absl::InvalidArgumentError(what); }
 
-// The field, or null where it is missing or says null.
-const Json* Find(const Json& object, const char* name) {
-  if (!object.is_object()) return nullptr;
-  const auto found = object.find(name);
-  return found == object.end() || found->is_null() ? nullptr : &*found;
-}
-
-absl::StatusOr<std::string> ParseType(const Json& object, const char* of_what) {
-  const Json* const type = Find(object, "type");
-  if (type != nullptr && type->is_string()) return type->get<std::string>();
+absl::StatusOr<std::string_view> ParseType(const JsonValue& object, const char* of_what) {
+  if (const auto type = object.FindText("type")) return *type;
   return InvalidRequest(Text(of_what, " is an object with a \"type\""));
 }
 
-// A missing list is empty.
-absl::StatusOr<const Json*> FindList(const Json& object, const char* name) {
-  static const Json kNone = Json::array();
-  const Json* const list = Find(object, name);
-  if (list == nullptr) return &kNone;
+// Calls `parse` with each element of the list `name`, and collects the results. A missing list is
+// empty.
+template <typename Element, typename Parse>
+absl::Status ParseList(const JsonValue& object, const char* name, std::vector<Element>* elements,
+                       const Parse& parse) {
+  const JsonValue* const list = object.Find(name);
+  if (list == nullptr) return absl::OkStatus();
   if (!list->is_array()) return InvalidRequest(Text("\"", name, "\" is a list"));
-  return list;
+  for (const JsonValue& json : *list) {
+    ASSIGN_OR_RETURN(Element element, parse(json));
+    elements->push_back(std::move(element));
+  }
+  return absl::OkStatus();
 }
 
-absl::StatusOr<int32_t> ParseSqlId(const Json& id) {
-  if (id.is_number_integer()) {
-    const auto wide = id.get<int64_t>();
-    if (wide >= INT32_MIN && wide <= INT32_MAX) return static_cast<int32_t>(wide);
-  }
+absl::StatusOr<int32_t> ParseSqlId(const JsonValue& json) {
+  const std::optional<int64_t> id = json.integer();
+  if (id.has_value() && *id >= INT32_MIN && *id <= INT32_MAX) return static_cast<int32_t>(*id);
   return InvalidRequest("\"sql_id\" is a number of 32 bits");
 }
 
-absl::StatusOr<SqlText> ParseSqlText(const Json& object) {
+absl::StatusOr<SqlText> ParseSqlText(const JsonValue& object) {
   SqlText text;
-  const Json* const sql = Find(object, "sql");
-  const Json* const id = Find(object, "sql_id");
-  if (sql != nullptr) {
-    if (!sql->is_string()) return InvalidRequest("\"sql\" is a string");
-    text.sql = sql->get<std::string>();
+  if (const JsonValue* const json = object.Find("sql")) {
+    const std::optional<std::string_view> sql = json->text();
+    if (!sql.has_value()) return InvalidRequest("\"sql\" is a string");
+    text.sql = *sql;
   }
-  if (id != nullptr) {
+  if (const JsonValue* const id = object.Find("sql_id")) {
     ASSIGN_OR_RETURN(text.id, ParseSqlId(*id));
   }
   return text;
 }
 
-absl::StatusOr<SqlText> ParseOneSqlText(const Json& object) {
-  if ((Find(object, "sql") != nullptr) == (Find(object, "sql_id") != nullptr)) {
+absl::StatusOr<SqlText> ParseOneSqlText(const JsonValue& object) {
+  if ((object.Find("sql") != nullptr) == (object.Find("sql_id") != nullptr)) {
     return InvalidRequest("a statement has either \"sql\" or \"sql_id\"");
   }
   return ParseSqlText(object);
 }
 
-absl::StatusOr<Stmt> ParseStmt(const Json* json) {
+absl::StatusOr<std::pair<std::string, sql::Value>> ParseNamedValue(const JsonValue& json) {
+  const std::optional<std::string_view> name = json.FindText("name");
+  const JsonValue* const value = json.Find("value");
+  if (!name.has_value() || value == nullptr) {
+    return InvalidRequest("one of \"named_args\" has a \"name\" and a \"value\"");
+  }
+  ASSIGN_OR_RETURN(sql::Value parsed, ParseValue(*value));
+  return std::pair(std::string(*name), std::move(parsed));
+}
+
+absl::StatusOr<Stmt> ParseStmt(const JsonValue* json) {
   if (json == nullptr || !json->is_object()) return InvalidRequest("\"stmt\" is an object");
   Stmt stmt;
   ASSIGN_OR_RETURN(stmt.text, ParseOneSqlText(*json));
-  ASSIGN_OR_RETURN(const Json* const args, FindList(*json, "args"));
-  for (const Json& arg : *args) {
-    ASSIGN_OR_RETURN(sql::Value value, ParseValue(arg));
-    stmt.args.push_back(std::move(value));
+  RETURN_IF_ERROR(ParseList(*json, "args", &stmt.args, ParseValue));
+  RETURN_IF_ERROR(ParseList(*json, "named_args", &stmt.named_args, ParseNamedValue));
+  if (const JsonValue* const wants_rows = json->Find("want_rows")) {
+    if (!wants_rows->boolean().has_value()) return InvalidRequest("\"want_rows\" is true or false");
+    stmt.wants_rows = wants_rows->boolean() == true;
   }
-  ASSIGN_OR_RETURN(const Json* const named_args, FindList(*json, "named_args"));
-  for (const Json& arg : *named_args) {
-    const Json* const name = Find(arg, "name");
-    const Json* const value = Find(arg, "value");
-    if (name == nullptr || !name->is_string() || value == nullptr) {
-      return InvalidRequest("one of \"named_args\" has a \"name\" and a \"value\"");
-    }
-    ASSIGN_OR_RETURN(sql::Value parsed, ParseValue(*value));
-    stmt.named_args.emplace_back(name->get<std::string>(), std::move(parsed));
-  }
-  const Json* const wants_rows = Find(*json, "want_rows");
-  if (wants_rows != nullptr && !wants_rows->is_boolean()) {
-    return InvalidRequest("\"want_rows\" is true or false");
-  }
-  stmt.wants_rows = wants_rows == nullptr || wants_rows->get<bool>();
   return stmt;
 }
 
 // `step`: the one that it belongs to, which can depend on earlier ones alone.
-absl::StatusOr<Condition> ParseCondition(const Json& json, size_t step, int depth) {
+absl::StatusOr<Condition> ParseCondition(const JsonValue& json, size_t step, int depth) {
   if (depth > kDeepestCondition) {
     return InvalidRequest(Text("conditions are nested more than ", kDeepestCondition, " deep"));
   }
-  ASSIGN_OR_RETURN(const std::string type, ParseType(json, "a condition"));
+  ASSIGN_OR_RETURN(const std::string_view type, ParseType(json, "a condition"));
   Condition condition;
   bool is_known = false;
   for (const auto& [name, kind] : kConditions) {
@@ -126,49 +117,47 @@ absl::StatusOr<Condition> ParseCondition(const Json& json, size_t step, int dept
   }
   if (!is_known) return InvalidRequest(Text("no condition has the type ", type));
   if (condition.kind == Condition::kOk || condition.kind == Condition::kError) {
-    const Json* const of = Find(json, "step");
-    if (of == nullptr || !of->is_number_unsigned() || of->get<uint64_t>() >= step) {
+    const JsonValue* const of = json.Find("step");
+    const int64_t named = of != nullptr ? of->integer().value_or(-1) : -1;
+    if (named < 0 || static_cast<size_t>(named) >= step) {
       return InvalidRequest(Text("the condition of step ", step, " names no step before it"));
     }
-    condition.step = of->get<size_t>();
+    condition.step = static_cast<size_t>(named);
   } else if (condition.kind == Condition::kNot) {
-    const Json* const part = Find(json, "cond");
+    const JsonValue* const part = json.Find("cond");
     if (part == nullptr) return InvalidRequest("a condition \"not\" has a \"cond\"");
     ASSIGN_OR_RETURN(Condition parsed, ParseCondition(*part, step, depth + 1));
     condition.parts.push_back(std::move(parsed));
   } else if (condition.kind != Condition::kIsAutocommit) {
-    ASSIGN_OR_RETURN(const Json* const parts, FindList(json, "conds"));
-    for (const Json& part : *parts) {
-      ASSIGN_OR_RETURN(Condition parsed, ParseCondition(part, step, depth + 1));
-      condition.parts.push_back(std::move(parsed));
-    }
+    const auto parse = [&](const JsonValue& part) { return ParseCondition(part, step, depth + 1); };
+    RETURN_IF_ERROR(ParseList(json, "conds", &condition.parts, parse));
   }
   return condition;
 }
 
-absl::StatusOr<std::vector<Step>> ParseBatch(const Json& object) {
-  const Json* const batch = Find(object, "batch");
+absl::StatusOr<std::vector<Step>> ParseBatch(const JsonValue& object) {
+  const JsonValue* const batch = object.Find("batch");
   if (batch == nullptr || !batch->is_object()) return InvalidRequest("\"batch\" is an object");
-  ASSIGN_OR_RETURN(const Json* const list, FindList(*batch, "steps"));
   std::vector<Step> steps;
-  for (const Json& json : *list) {
+  const auto parse = [&steps](const JsonValue& json) -> absl::StatusOr<Step> {
     Step step;
-    ASSIGN_OR_RETURN(step.stmt, ParseStmt(Find(json, "stmt")));
-    if (const Json* const condition = Find(json, "condition")) {
+    ASSIGN_OR_RETURN(step.stmt, ParseStmt(json.Find("stmt")));
+    if (const JsonValue* const condition = json.Find("condition")) {
       ASSIGN_OR_RETURN(step.condition, ParseCondition(*condition, steps.size(), 1));
     }
-    steps.push_back(std::move(step));
-  }
+    return step;
+  };
+  RETURN_IF_ERROR(ParseList(*batch, "steps", &steps, parse));
   return steps;
 }
 
-absl::StatusOr<StreamRequest> ParseRequest(const Json& json) {
-  ASSIGN_OR_RETURN(const std::string type, ParseType(json, "a request"));
+absl::StatusOr<StreamRequest> ParseRequest(const JsonValue& json) {
+  ASSIGN_OR_RETURN(const std::string_view type, ParseType(json, "a request"));
   for (const auto& [name, kind] : kKinds) {
     if (type != name) continue;
     StreamRequest request{.kind = kind};
     if (kind == StreamRequest::kExecute) {
-      ASSIGN_OR_RETURN(Stmt stmt, ParseStmt(Find(json, "stmt")));
+      ASSIGN_OR_RETURN(Stmt stmt, ParseStmt(json.Find("stmt")));
       request.steps.push_back({std::nullopt, std::move(stmt)});
     } else if (kind == StreamRequest::kBatch) {
       ASSIGN_OR_RETURN(request.steps, ParseBatch(json));
@@ -176,7 +165,7 @@ absl::StatusOr<StreamRequest> ParseRequest(const Json& json) {
       ASSIGN_OR_RETURN(request.text, ParseOneSqlText(json));
     } else if (kind == StreamRequest::kStoreSql || kind == StreamRequest::kCloseSql) {
       ASSIGN_OR_RETURN(request.text, ParseSqlText(json));
-      const bool has_sql = kind == StreamRequest::kCloseSql || Find(json, "sql") != nullptr;
+      const bool has_sql = kind == StreamRequest::kCloseSql || json.Find("sql") != nullptr;
       if (!request.text.id.has_value() || !has_sql) {
         return InvalidRequest(Text("a request ", type, " lacks \"sql_id\" or \"sql\""));
       }
@@ -186,23 +175,18 @@ absl::StatusOr<StreamRequest> ParseRequest(const Json& json) {
   return InvalidRequest(Text("no request has the type ", type));
 }
 
-absl::StatusOr<Json> ParseObject(std::string_view text) {
-  try {
-    Json json = ParseJson(text);
-    if (json.is_object()) return json;
-  } catch (const Json::exception& error) {
-    return InvalidRequest(Text("the body is not JSON in UTF-8: ", ExceptionText(error.what())));
+// What both kinds of body have, and the memory for their requests.
+absl::StatusOr<Body> BeginBody(const JsonDocument& json, size_t text_bytes) {
+  if (!json.root().is_object()) return InvalidRequest("the body is a JSON object");
+  Body body;
+  if (const JsonValue* const baton = json.root().Find("baton")) {
+    body.baton = baton->text().value_or("");
+    if (body.baton.empty()) {
+      return InvalidRequest("\"baton\" is null, or the string that the last answer had");
+    }
   }
-  return InvalidRequest("the body is a JSON object");
-}
-
-absl::StatusOr<std::string> ParseBaton(const Json& json) {
-  const Json* const baton = Find(json, "baton");
-  if (baton == nullptr) return std::string();
-  if (!baton->is_string() || baton->get_ref<const std::string&>().empty()) {
-    return InvalidRequest("\"baton\" is null, or the string that the last answer had");
-  }
-  return baton->get<std::string>();
+  RETURN_IF_ERROR(body.memory.Resize(text_bytes + json.size() * kBytesPerJsonValue));
+  return body;
 }
 
 }  // namespace
@@ -215,22 +199,16 @@ const char* NameOf(StreamRequest::Kind kind) {
 }
 
 absl::StatusOr<Body> ParsePipeline(std::string_view text) {
-  ASSIGN_OR_RETURN(const Json json, ParseObject(text));
-  Body body;
-  ASSIGN_OR_RETURN(body.baton, ParseBaton(json));
-  ASSIGN_OR_RETURN(const Json* const requests, FindList(json, "requests"));
-  for (const Json& request : *requests) {
-    ASSIGN_OR_RETURN(StreamRequest parsed, ParseRequest(request));
-    body.requests.push_back(std::move(parsed));
-  }
+  ASSIGN_OR_RETURN(const JsonDocument json, JsonDocument::Parse(text));
+  ASSIGN_OR_RETURN(Body body, BeginBody(json, text.size()));
+  RETURN_IF_ERROR(ParseList(json.root(), "requests", &body.requests, ParseRequest));
   return body;
 }
 
 absl::StatusOr<Body> ParseCursor(std::string_view text) {
-  ASSIGN_OR_RETURN(const Json json, ParseObject(text));
-  Body body;
-  ASSIGN_OR_RETURN(body.baton, ParseBaton(json));
-  ASSIGN_OR_RETURN(std::vector<Step> steps, ParseBatch(json));
+  ASSIGN_OR_RETURN(const JsonDocument json, JsonDocument::Parse(text));
+  ASSIGN_OR_RETURN(Body body, BeginBody(json, text.size()));
+  ASSIGN_OR_RETURN(std::vector<Step> steps, ParseBatch(json.root()));
   body.requests.push_back({.kind = StreamRequest::kBatch, .steps = std::move(steps)});
   return body;
 }

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "common/sql/memory_budget.h"
 #include "common/sql/types.h"
 
 namespace sextant::hrana {
@@ -61,9 +62,10 @@ const char* NameOf(StreamRequest::Kind kind);
 struct Body {
   std::string baton;  // empty: a new stream
   std::vector<StreamRequest> requests;
+  sql::MemoryReservation memory;  // of the requests: to be kept until they are done
 };
 
-// INVALID_ARGUMENT: what is wrong, and where.
+// INVALID_ARGUMENT: what is wrong, and where. RESOURCE_EXHAUSTED: --sql-memory is used up.
 absl::StatusOr<Body> ParsePipeline(std::string_view json);
 // One kBatch.
 absl::StatusOr<Body> ParseCursor(std::string_view json);

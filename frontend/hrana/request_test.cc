@@ -72,7 +72,8 @@ TEST(HranaRequestTest, NestedConditionsHaveALimit) {
   };
   EXPECT_EQ(Refusal(nested(60)), "parsed");
   EXPECT_THAT(Refusal(nested(64)), HasSubstr("nested more than 64 deep"));
-  EXPECT_THAT(Refusal(nested(20'000)), HasSubstr("nested more than 64 deep"));
+  EXPECT_THAT(Refusal(nested(200)), HasSubstr("nested more than 64 deep"));
+  EXPECT_THAT(Refusal(nested(20'000)), HasSubstr("nested more than 256 deep"));
 }
 
 // Whatever comes is parsed or refused.

@@ -3,9 +3,15 @@
 
 #include <utility>
 
+#include "common/base/status.h"
 #include "common/base/text.h"
 
 namespace sextant::hrana {
+namespace {
+
+constexpr size_t kStoredEntryBytes = 80;  // of the map, for each text
+
+}  // namespace
 
 absl::Status Stream::Store(int32_t id, std::string sql) {
   if (stored_.count(id) > 0) {
@@ -15,6 +21,7 @@ absl::Status Stream::Store(int32_t id, std::string sql) {
     return absl::ResourceExhaustedError(
         Text("a stream stores at most ", kMaxStoredBytes, " bytes of SQL: send the text itself"));
   }
+  RETURN_IF_ERROR(memory_.Grow(kStoredEntryBytes + sql.size()));
   stored_bytes_ += sql.size();
   stored_.emplace(id, std::move(sql));
   return absl::OkStatus();
@@ -23,6 +30,7 @@ absl::Status Stream::Store(int32_t id, std::string sql) {
 void Stream::Forget(int32_t id) {
   const auto found = stored_.find(id);
   if (found == stored_.end()) return;
+  memory_.Set(memory_.bytes() - kStoredEntryBytes - found->second.size());
   stored_bytes_ -= found->second.size();
   stored_.erase(found);
 }

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "common/sql/memory_budget.h"
 #include "frontend/hrana/request.h"
 
 namespace sextant::hrana {
@@ -20,6 +21,7 @@ class Stream {
   void Forget(int32_t id);
   // Puts the text that is meant into `text->sql`. NOT_FOUND: none is stored under its number.
   absl::Status Resolve(SqlText* text) const;
+  size_t stored_bytes() const { return stored_bytes_; }
 
   bool in_transaction = false;
   bool is_closed = false;
@@ -27,6 +29,7 @@ class Stream {
  private:
   std::map<int32_t, std::string> stored_;
   size_t stored_bytes_ = 0;
+  sql::MemoryReservation memory_;
 };
 
 }  // namespace sextant::hrana

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <charconv>
 #include <cmath>
+#include <nlohmann/json.hpp>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/escaping.h"
@@ -14,34 +16,29 @@
 namespace sextant::hrana {
 namespace {
 
-using Json = nlohmann::json;
+using frontend::JsonValue;
 
 absl::Status InvalidValue(const std::string& what) { return absl::InvalidArgumentError(what); }
 
-absl::StatusOr<sql::Value> ParseInteger(const Json* value) {
-  if (value != nullptr && value->is_string()) {
-    const std::string& text = value->get_ref<const std::string&>();
+absl::StatusOr<sql::Value> ParseInteger(const JsonValue* value) {
+  if (const auto text = value != nullptr ? value->text() : std::nullopt) {
     int64_t parsed = 0;
-    const char* const end = text.data() + text.size();
-    const auto [stopped, error] = std::from_chars(text.data(), end, parsed);
+    const char* const end = text->data() + text->size();
+    const auto [stopped, error] = std::from_chars(text->data(), end, parsed);
     if (error == std::errc() && stopped == end) return parsed;
   }
-  // As people write it by hand; nlohmann keeps all 64 bits.
-  if (value != nullptr && value->is_number_integer()) {
-    if (!value->is_number_unsigned()) return value->get<int64_t>();
-    if (value->get<uint64_t>() <= INT64_MAX) return value->get<int64_t>();
-  }
+  // As people write it by hand.
+  if (const auto integer = value != nullptr ? value->integer() : std::nullopt) return *integer;
   return InvalidValue("the value of an integer is a string with a number of 64 bits, as \"42\"");
 }
 
-absl::StatusOr<sql::Value> ParseBlob(const Json& value) {
-  const auto base64 = value.find("base64");
-  if (base64 == value.end()) return sql::Blob{};  // the Go client leaves out what is empty
+absl::StatusOr<sql::Value> ParseBlob(const JsonValue& value) {
+  const JsonValue* const base64 = value.Find("base64");
+  if (base64 == nullptr) return sql::Blob{};  // the Go client leaves out what is empty
+  const std::optional<std::string_view> text = base64->text();
   sql::Blob blob;
-  if (base64->is_string() &&
-      absl::Base64Unescape(base64->get_ref<const std::string&>(), &blob.bytes)) {
+  if (text.has_value() && absl::Base64Unescape({text->data(), text->size()}, &blob.bytes))
     return blob;
-  }
   return InvalidValue("a blob has its bytes in \"base64\", with the letters + and /");
 }
 
@@ -63,7 +60,7 @@ void AppendReal(double value, std::string* out) {
   if (std::isinf(value)) {
     out->append(value > 0 ? "1e999" : "-1e999");
   } else {
-    out->append(JsonText(Json(value)));
+    out->append(JsonText(nlohmann::json(value)));
   }
 }
 
@@ -75,23 +72,22 @@ bool NeedsNoEscape(std::string_view text) {
 
 }  // namespace
 
-absl::StatusOr<sql::Value> ParseValue(const Json& value) {
-  const auto type = value.is_object() ? value.find("type") : value.end();
-  if (!value.is_object() || type == value.end() || !type->is_string()) {
+absl::StatusOr<sql::Value> ParseValue(const JsonValue& value) {
+  const std::optional<std::string_view> type = value.FindText("type");
+  if (!type.has_value()) {
     return InvalidValue(R"(a value is an object with a type, as {"type": "text", "value": "a"})");
   }
-  const std::string& name = type->get_ref<const std::string&>();
-  const auto found = value.find("value");
-  const Json* const content = found != value.end() ? &*found : nullptr;
+  const std::string_view name = *type;
+  const JsonValue* const content = value.Find("value");
   if (name == "null") return std::monostate{};
   if (name == "integer") return ParseInteger(content);
   if (name == "blob") return ParseBlob(value);
   if (name == "float") {
-    if (content != nullptr && content->is_number()) return content->get<double>();
+    if (const auto number = content != nullptr ? content->number() : std::nullopt) return *number;
     return InvalidValue("the value of a float is a number");
   }
   if (name == "text") {
-    if (content != nullptr && content->is_string()) return content->get<std::string>();
+    if (const auto text = value.FindText("value")) return std::string(*text);
     return InvalidValue("the value of a text is a string");
   }
   return InvalidValue(
@@ -133,7 +129,7 @@ void AppendText(std::string_view text, std::string* out) {
     out->push_back('"');
     return;
   }
-  out->append(JsonText(Json(text)));
+  out->append(JsonText(nlohmann::json(text)));
 }
 
 void AppendTextOrNull(std::string_view text, std::string* out) {

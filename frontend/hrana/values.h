@@ -2,18 +2,17 @@
 // for most languages read JSON's numbers as doubles; blobs are base64.
 #pragma once
 
-#include <nlohmann/json.hpp>
-
 #include <string>
 #include <string_view>
 
 #include "absl/status/statusor.h"
 #include "common/sql/types.h"
+#include "frontend/json_document.h"
 
 namespace sextant::hrana {
 
 // INVALID_ARGUMENT: what is wrong with it.
-absl::StatusOr<sql::Value> ParseValue(const nlohmann::json& value);
+absl::StatusOr<sql::Value> ParseValue(const frontend::JsonValue& value);
 
 // Text that is not UTF-8 goes as a blob, so that it arrives as it is.
 void AppendValue(const sql::Value& value, std::string* out);

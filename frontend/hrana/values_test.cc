@@ -12,7 +12,6 @@
 namespace sextant::hrana {
 namespace {
 
-using Json = nlohmann::json;
 using ::testing::HasSubstr;
 
 std::string Written(const sql::Value& value) {
@@ -21,8 +20,12 @@ std::string Written(const sql::Value& value) {
   return text;
 }
 
+absl::StatusOr<sql::Value> ValueOfJson(const std::string& json) {
+  return ParseValue(frontend::JsonDocument::Parse(json).value().root());
+}
+
 std::string WhyNot(const char* json) {
-  const absl::StatusOr<sql::Value> value = ParseValue(Json::parse(json));
+  const absl::StatusOr<sql::Value> value = ValueOfJson(json);
   return value.ok() ? "parsed" : std::string(value.status().message());
 }
 
@@ -53,7 +56,7 @@ TEST(HranaValuesTest, EveryValueComesBackAsItWas) {
     if (!std::isfinite(real)) real = 0.5;
     for (const sql::Value& value : {sql::Value(text), sql::Value(sql::Blob{bytes}),
                                     sql::Value(static_cast<int64_t>(bits)), sql::Value(real)}) {
-      const absl::StatusOr<sql::Value> parsed = ParseValue(Json::parse(Written(value)));
+      const absl::StatusOr<sql::Value> parsed = ValueOfJson(Written(value));
       ASSERT_TRUE(parsed.ok()) << parsed.status();
       ASSERT_EQ(*parsed, value) << Written(value);
     }
@@ -61,7 +64,7 @@ TEST(HranaValuesTest, EveryValueComesBackAsItWas) {
 }
 
 TEST(HranaValuesTest, SpellingsThatClientsUse) {
-  const auto parse = [](const char* json) { return *ParseValue(Json::parse(json)); };
+  const auto parse = [](const char* json) { return *ValueOfJson(json); };
   EXPECT_EQ(parse(R"({"type":"integer","value":42})"), sql::Value(int64_t{42}));
   EXPECT_EQ(parse(R"({"type":"float","value":1})"), sql::Value(1.0)) << "how JavaScript writes 1.0";
   EXPECT_EQ(parse(R"({"type":"blob","base64":"YQ=="})"), sql::Value(sql::Blob{"a"}));

@@ -5,17 +5,24 @@
 
 #include "common/base/text.h"
 #include "frontend/hrana/values.h"
+#include "frontend/offload.h"
 
 namespace sextant::frontend {
 
-void HranaCall::Start() {
+void HranaCall::Start(size_t body_bytes, sql::MemoryReservation memory) {
+  memory_ = std::move(memory);
+  work_bytes_ = body_bytes + stream_->state.stored_bytes();
   answer_->WhenGone([weak = weak_from_this(), session = stream_->session] {
     const auto self = weak.lock();
     if (self == nullptr) return;
     self->is_client_gone_ = true;
     session->Cancel();
   });
-  RunNext();
+  RunNextOffLoop();
+}
+
+void HranaCall::RunNextOffLoop() {
+  OffloadIfLarge(work_bytes_, [self = shared_from_this()] { self->RunNext(); });
 }
 
 void HranaCall::RunNext() {
@@ -25,7 +32,7 @@ void HranaCall::RunNext() {
     if (is_client_gone_) return;  // and the stream ends with this call
     std::optional<sql::Request> next = Next();
     if (!next.has_value()) return Finish();
-    stream_->session->Execute(*std::move(next), self, [self] { self->RunNext(); });
+    stream_->session->Execute(*std::move(next), self, [self] { self->RunNextOffLoop(); });
   } while (turns_.fetch_sub(1) > 1);
 }
 

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "common/sql/memory_budget.h"
 #include "frontend/hrana/cursor.h"
 #include "frontend/hrana/pipeline.h"
 #include "frontend/http/http_server.h"
@@ -23,7 +24,8 @@ class HranaCall : public sql::ResponseSink, public std::enable_shared_from_this<
             std::shared_ptr<HttpAnswer> answer)
       : streams_(*streams), stream_(std::move(stream)), answer_(std::move(answer)) {}
 
-  void Start();
+  // `body_bytes` and `memory`: of the requests.
+  void Start(size_t body_bytes, sql::MemoryReservation memory);
 
   // --- ResponseSink
   bool is_one_shot() const override { return false; }
@@ -44,8 +46,14 @@ class HranaCall : public sql::ResponseSink, public std::enable_shared_from_this<
   StreamBook& streams_;
   std::unique_ptr<OpenStream> stream_;
   const std::shared_ptr<HttpAnswer> answer_;
+  sql::MemoryReservation memory_;
   std::atomic<bool> is_client_gone_{false};
   std::atomic<int> turns_{0};  // calls of RunNext that are not over
+
+ private:
+  void RunNextOffLoop();
+
+  size_t work_bytes_ = 0;  // of the requests, and of the stored texts that they may name
 };
 
 class PipelineCall final : public HranaCall {

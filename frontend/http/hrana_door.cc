@@ -71,7 +71,11 @@ void HranaDoor::HandlePost(HttpRequest request, const std::shared_ptr<HttpAnswer
   if (!login.ok()) return SendLoginError(*answer, login.status());
   absl::StatusOr<hrana::Body> body =
       is_cursor ? hrana::ParseCursor(request.body) : hrana::ParsePipeline(request.body);
+  if (absl::IsResourceExhausted(body.status())) {
+    return SendError(*answer, 503, View(body.status().message()), hrana::kNoMemory);
+  }
   if (!body.ok()) return SendError(*answer, 400, View(body.status().message()));
+  const size_t body_bytes = request.body.size();
   std::string().swap(request.body);
   auto stream = FindStream(body->baton, std::move(request.client), *std::move(login));
   if (absl::IsNotFound(stream.status())) {
@@ -81,10 +85,10 @@ void HranaDoor::HandlePost(HttpRequest request, const std::shared_ptr<HttpAnswer
   if (is_cursor) {
     std::make_shared<CursorCall>(std::move(body->requests[0].steps), &streams_, *std::move(stream),
                                  answer)
-        ->Start();
+        ->Start(body_bytes, std::move(body->memory));
   } else {
     std::make_shared<PipelineCall>(std::move(body->requests), &streams_, *std::move(stream), answer)
-        ->Start();
+        ->Start(body_bytes, std::move(body->memory));
   }
 }
 

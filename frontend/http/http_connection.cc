@@ -10,6 +10,7 @@
 #include "common/base/text.h"
 #include "frontend/event_loop.h"
 #include "frontend/hrana/errors.h"
+#include "frontend/offload.h"
 #include "frontend/peer_watch.h"
 
 namespace sextant::frontend {
@@ -21,14 +22,16 @@ namespace net = boost::asio;
 namespace {
 
 constexpr size_t kMaxHeaderBytes = 16 << 10;
+// Beast reads only as much at once as its buffer has room for.
+constexpr size_t kBodyReadBytes = 64 << 10;
 // No page of another site can send it, for its browser asks first whether it may, and is told no.
 constexpr char kConsoleHeader[] = "X-Sextant-Console";
 // For a client that still sends what was refused, so that it sees why.
 constexpr auto kDrainLimit = std::chrono::seconds(2);
 
 // Clients of libSQL read this object, PlanetScale's reads the one in it.
-std::string ErrorBody(const std::string& message) {
-  const std::string text = hrana::ErrorText(message, hrana::kBadRequest);
+std::string ErrorBody(std::string_view message, std::string_view code = hrana::kBadRequest) {
+  const std::string text = hrana::ErrorText(message, code);
   return Text(text.substr(0, text.size() - 1), R"(,"error":)", text, "}");
 }
 
@@ -75,6 +78,7 @@ void HttpConnection::ReadHeader() {
 void HttpConnection::OnHeader(Error error) {
   if (error) return Refuse(error);
   version_ = parser_->get().version();
+  parser_->eager(true);  // all chunks that have come, in one call
   stream_.tcp().expires_after(shared_.limits.body);
   const bool is_waiting =
       beast::iequals(parser_->get()[http::field::expect], "100-continue") && !parser_->is_done();
@@ -87,12 +91,23 @@ void HttpConnection::OnHeader(Error error) {
 }
 
 void HttpConnection::ReadBody() {
-  http::async_read(stream_, buffer_, *parser_,
-                   [self = shared_from_this()](Error error, size_t) { self->OnBody(error); });
+  if (parser_->is_done()) return OnBody();
+  if (parser_->get().body().size() > kMaxInlineBytes) buffer_.reserve(kBodyReadBytes);
+  http::async_read_some(
+      stream_, buffer_, *parser_,
+      [self = shared_from_this()](Error error, size_t) { self->OnBodyPart(error); });
 }
 
-void HttpConnection::OnBody(Error error) {
+// Counts what has come and not what is announced, because the client has not logged in yet.
+void HttpConnection::OnBodyPart(Error error) {
   if (error) return Refuse(error);
+  const absl::Status reserved = memory_.Resize(parser_->get().body().size());
+  if (reserved.ok()) return ReadBody();
+  keeps_alive_ = false;
+  SendNow(503, ErrorBody(View(reserved.message()), hrana::kNoMemory));
+}
+
+void HttpConnection::OnBody() {
   auto request = parser_->release();
   parser_.reset();
   keeps_alive_ = request.keep_alive();
@@ -110,7 +125,9 @@ void HttpConnection::OnBody(Error error) {
                    .origin = Whole(request[http::field::origin]),
                    .is_from_web_page = request.count(http::field::origin) > 0,
                    .is_from_console = request.count(kConsoleHeader) > 0};
-  shared_.handler->Handle(std::move(ours), shared_from_this());
+  OffloadIfLarge(memory_.bytes(), [self = shared_from_this(), ours = std::move(ours)]() mutable {
+    self->shared_.handler->Handle(std::move(ours), self);
+  });
 }
 
 void HttpConnection::Refuse(Error error) {
@@ -138,6 +155,8 @@ void HttpConnection::Send(int status, std::string body, HttpHeaders headers) {
 
 void HttpConnection::SendNow(int status, std::string body, const HttpHeaders& headers) {
   gone_ = nullptr;
+  parser_.reset();  // of a request that is refused
+  memory_.Set(body.size());
   response_.emplace(static_cast<http::status>(status), version_);
   response_->set(http::field::content_type, "application/json");
   for (const auto& [name, value] : headers) response_->set(name, value);
@@ -190,6 +209,7 @@ void HttpConnection::WriteNow(std::string part, std::function<void(bool)> writte
 
 void HttpConnection::OnAnswered(Error error) {
   is_asking_ = false;
+  memory_.Set(0);
   if (error) return;
   if (keeps_alive_) return ReadHeader();
   if (stream_.has_tls()) {

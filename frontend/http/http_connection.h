@@ -12,6 +12,7 @@
 #include <optional>
 #include <string>
 
+#include "common/sql/memory_budget.h"
 #include "frontend/http/http_server.h"
 #include "frontend/tls/door_stream.h"
 
@@ -49,7 +50,8 @@ class HttpConnection final : public HttpAnswer,
   void ReadHeader();
   void OnHeader(Error error);
   void ReadBody();
-  void OnBody(Error error);
+  void OnBodyPart(Error error);
+  void OnBody();
   void Refuse(Error error);
   void SendNow(int status, std::string body, const HttpHeaders& headers = {});
   void WriteNow(std::string part, std::function<void(bool)> written);
@@ -61,6 +63,7 @@ class HttpConnection final : public HttpAnswer,
   DoorStream stream_;
   boost::beast::flat_buffer buffer_;
   std::optional<boost::beast::http::request_parser<boost::beast::http::string_body>> parser_;
+  sql::MemoryReservation memory_;  // of the request's body, then of the answer's
   unsigned version_ = 11;
   bool keeps_alive_ = false;
 

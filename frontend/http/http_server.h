@@ -55,7 +55,7 @@ struct HttpLimits {
   std::chrono::milliseconds write = std::chrono::minutes(1);
 };
 
-// Called on threads of the event loop, which it must not block.
+// Called on threads of the event loop, which it must not block; on a worker if the body is large.
 class HttpHandler {
  public:
   virtual ~HttpHandler() = default;

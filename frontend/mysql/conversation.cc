@@ -34,7 +34,15 @@ constexpr size_t kMaxPrepared = 1024;
 constexpr size_t kMaxPreparedBytes = 32 << 20;
 constexpr size_t kMaxLongBytes = 64 << 20;
 
-Token Word(std::string_view text) { return {.has_space = true, .text = std::string(text)}; }
+// What a parameter takes besides the bytes of its value: an entry in a map, or a formatted date.
+constexpr size_t kParameterBytes = sizeof(sql::Value) + 40;
+
+Token Word(std::string_view text) { return {.has_space = true, .text = text}; }
+
+// With room for the type and the long data of each parameter.
+size_t PreparedBytes(const Plan& plan) {
+  return plan.bytes() + plan.sql.parameters * kParameterBytes;
+}
 
 MysqlError BadPacket(absl::string_view why) {
   return {.number = 1835, .message = Text("malformed packet: ", why)};
@@ -44,6 +52,14 @@ MysqlError BadPacket(absl::string_view why) {
 
 Conversation::Conversation(Session session, bool takes_many)
     : statements_(std::move(session), this), takes_many_(takes_many) {}
+
+size_t Conversation::WorkOf(std::string_view command) const {
+  PacketReader packet(command);
+  const auto found =
+      packet.Integer(1) == kExecute ? prepared_.find(packet.Integer(4)) : prepared_.end();
+  if (found == prepared_.end()) return command.size();
+  return command.size() + found->second.plan.bytes() + found->second.long_bytes;
+}
 
 void Conversation::Begin(std::string_view command, uint8_t number,
                          const std::function<std::string()>& status) {
@@ -75,7 +91,7 @@ void Conversation::Begin(std::string_view command, uint8_t number,
       return statements_.AddText(text, /*takes_many=*/false, /*is_only_described=*/true);
     }
     case kExecute:
-      return Execute(packet);
+      return Execute(packet, WorkOf(command));
     case kSendLongData:
       return KeepLongData(packet);
     case kClose:
@@ -84,8 +100,7 @@ void Conversation::Begin(std::string_view command, uint8_t number,
       const auto found = prepared_.find(packet.Integer(4));
       if (found == prepared_.end())
         return statements_.Fail({.number = 1243, .message = "unknown statement"});
-      found->second.notes.long_data.clear();
-      found->second.is_too_long = false;
+      DropLongData(&found->second);
       return Done(0, 0);
     }
     case kSetOption:
@@ -105,11 +120,12 @@ void Conversation::AddNamed(Tokens tokens, std::string_view name) {
   if (!IsUtf8(name)) {
     return statements_.Fail(ErrorOfText(absl::InvalidArgumentError("a name is no UTF-8")));
   }
-  tokens.push_back({.kind = Token::kName, .has_space = true, .text = std::string(name)});
-  statements_.Add(tokens, {}, /*is_only_described=*/use_ == Use::kListFields);
+  tokens.push_back({.kind = Token::kName, .has_space = true, .text = name});
+  TokenMemory memory;
+  statements_.Add(std::move(tokens), {}, &memory, /*is_only_described=*/use_ == Use::kListFields);
 }
 
-void Conversation::Execute(PacketReader packet) {
+void Conversation::Execute(PacketReader packet, size_t bytes) {
   const uint32_t id = packet.Integer(4);
   packet.Integer(5);  // a cursor is not opened; the statement runs once
   const auto found = prepared_.find(id);
@@ -118,25 +134,14 @@ void Conversation::Execute(PacketReader packet) {
         {.number = 1243, .message = Text("there is no prepared statement ", id)});
   }
   Prepared& prepared = found->second;
-  if (std::exchange(prepared.is_too_long, false)) {
-    prepared.notes.long_data.clear();
-    return statements_.Fail(
-        {.number = 1153,
-         .state = "08S01",
-         .message = Text("values sent ahead have at most ", kMaxLongBytes, " bytes")});
-  }
-  auto values = ReadParameters(prepared.plan.sql.parameters, &packet, &prepared.notes);
+  const std::optional<MysqlError> long_error = prepared.long_error;
+  const size_t count = prepared.plan.sql.parameters;
+  auto values = ReadParameters(count, &packet, &prepared.notes);
+  DropLongData(&prepared);
+  if (long_error.has_value()) return statements_.Fail(*long_error);
   if (!values.ok()) return statements_.Fail(BadPacket(values.status().message()));
   use_ = Use::kBinary;
-  statements_.AddPrepared(prepared.plan, *std::move(values));
-}
-
-size_t Conversation::LongBytes() const {
-  size_t bytes = 0;
-  for (const auto& [id, prepared] : prepared_) {
-    for (const auto& [parameter, data] : prepared.notes.long_data) bytes += data.size();
-  }
-  return bytes;
+  statements_.AddPrepared(prepared.plan, *std::move(values), bytes + count * kParameterBytes);
 }
 
 // Never answered: what is wrong with it is said when the statement runs.
@@ -144,21 +149,39 @@ void Conversation::KeepLongData(PacketReader packet) {
   const auto found = prepared_.find(packet.Integer(4));
   const size_t parameter = packet.Integer(2);
   const std::string_view part = packet.Rest();
-  if (found == prepared_.end() || parameter >= found->second.plan.sql.parameters) return;
-  found->second.is_too_long |= LongBytes() + part.size() > kMaxLongBytes;
-  if (!found->second.is_too_long) found->second.notes.long_data[parameter].append(part);
+  if (found == prepared_.end()) return;
+  Prepared& prepared = found->second;
+  if (parameter >= prepared.plan.sql.parameters || prepared.long_error.has_value()) return;
+  if (long_memory_.bytes() + part.size() > kMaxLongBytes) {
+    prepared.long_error = {
+        .number = 1153,
+        .state = "08S01",
+        .message = Text("values sent ahead have at most ", kMaxLongBytes, " bytes")};
+  } else if (const absl::Status reserved = long_memory_.Grow(part.size()); !reserved.ok()) {
+    prepared.long_error = ErrorOfText(reserved);
+  } else {
+    prepared.notes.long_data[parameter].append(part);
+    prepared.long_bytes += part.size();
+  }
+}
+
+void Conversation::DropLongData(Prepared* prepared) {
+  long_memory_.Set(long_memory_.bytes() - std::exchange(prepared->long_bytes, 0));
+  prepared->notes.long_data.clear();
+  prepared->long_error.reset();
 }
 
 void Conversation::Close(uint32_t statement) {
   const auto found = prepared_.find(statement);
   if (found == prepared_.end()) return;
+  DropLongData(&found->second);
   prepared_bytes_ -= found->second.bytes;
+  prepared_memory_.Set(prepared_memory_.bytes() - PreparedBytes(found->second.plan));
   prepared_.erase(found);
 }
 
 void Conversation::ResetConnection() {
-  prepared_.clear();
-  prepared_bytes_ = 0;
+  while (!prepared_.empty()) Close(prepared_.begin()->first);
   statements_.Reset();  // the session goes, with what was open
   Done(0, 0);
 }
@@ -235,6 +258,9 @@ void Conversation::Described(Plan plan, const std::vector<sql::Column>& columns)
          .state = "42000",
          .message = Text("a connection keeps at most ", kMaxPrepared, " prepared statements, of ",
                          kMaxPreparedBytes, " bytes together: close some")});
+  }
+  if (const absl::Status reserved = prepared_memory_.Grow(PreparedBytes(plan)); !reserved.ok()) {
+    return statements_.Fail(ErrorOfText(reserved));
   }
   const size_t parameters = plan.sql.parameters;
   prepared_bytes_ += bytes_;

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "common/sql/memory_budget.h"
 #include "frontend/mysql/parameters.h"
 #include "frontend/mysql/rows.h"
 #include "frontend/mysql/statements.h"
@@ -26,8 +27,11 @@ class Conversation final : private Answers {
   // A command, without its packets' headers; the answer's are numbered from `number` on. `status`
   // makes a line for people, if they ask for it.
   void Begin(std::string_view command, uint8_t number, const std::function<std::string()>& status);
+  // How many bytes Begin() would work on: the command, and the prepared statement that it names.
+  size_t WorkOf(std::string_view command) const;
   Statements& statements() { return statements_; }
   std::string TakeOutput() { return out_.Take(); }
+  size_t output_bytes() const { return out_.size(); }
   bool is_over() const { return is_over_; }  // close the connection once all is sent
 
  private:
@@ -36,7 +40,8 @@ class Conversation final : private Answers {
     Plan plan;
     size_t bytes = 0;  // of its text
     ParameterNotes notes;
-    bool is_too_long = false;  // what was sent ahead
+    size_t long_bytes = 0;                 // of notes.long_data
+    std::optional<MysqlError> long_error;  // why some of it was dropped
   };
 
   // --- Answers
@@ -49,11 +54,11 @@ class Conversation final : private Answers {
   void Described(Plan plan, const std::vector<sql::Column>& columns) override;
 
   void AddNamed(Tokens tokens, std::string_view name);
-  void Execute(PacketReader packet);
+  void Execute(PacketReader packet, size_t bytes);
   void KeepLongData(PacketReader packet);
   void Close(uint32_t statement);
   void ResetConnection();
-  size_t LongBytes() const;
+  void DropLongData(Prepared* prepared);
   void WriteColumns(const std::vector<sql::Column>& columns);
   void End();  // of columns, or rows
   uint16_t status() const;
@@ -63,6 +68,7 @@ class Conversation final : private Answers {
   std::map<uint32_t, Prepared> prepared_;
   uint32_t last_prepared_ = 0;
   size_t prepared_bytes_ = 0;
+  sql::MemoryReservation prepared_memory_, long_memory_;
 
   // Of the command under way:
   PacketWriter out_;

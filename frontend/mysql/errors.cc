@@ -18,11 +18,15 @@ struct Constraint {
   uint16_t number;
   const char* state;
 };
-constexpr Constraint kConstraints[] = {
-    {SQLITE_CONSTRAINT_UNIQUE, 1062, "23000"},     {SQLITE_CONSTRAINT_PRIMARYKEY, 1062, "23000"},
-    {SQLITE_CONSTRAINT_ROWID, 1062, "23000"},      {SQLITE_CONSTRAINT_NOTNULL, 1048, "23000"},
-    {SQLITE_CONSTRAINT_FOREIGNKEY, 1452, "23000"}, {SQLITE_CONSTRAINT_CHECK, 3819, "HY000"},
-    {SQLITE_CONSTRAINT_TRIGGER, 1644, "45000"},    {SQLITE_MISMATCH, 1366, "HY000"}};
+constexpr Constraint kConstraints[] = {{SQLITE_CONSTRAINT_UNIQUE, 1062, "23000"},
+                                       {SQLITE_CONSTRAINT_PRIMARYKEY, 1062, "23000"},
+                                       {SQLITE_CONSTRAINT_ROWID, 1062, "23000"},
+                                       {SQLITE_CONSTRAINT_NOTNULL, 1048, "23000"},
+                                       {SQLITE_CONSTRAINT_FOREIGNKEY, 1452, "23000"},
+                                       {SQLITE_CONSTRAINT_CHECK, 3819, "HY000"},
+                                       {SQLITE_CONSTRAINT_TRIGGER, 1644, "45000"},
+                                       {SQLITE_MISMATCH, 1366, "HY000"},
+                                       {SQLITE_TOOBIG, 1153, "08S01"}};
 
 struct MistakeNumber {
   sql::Mistake mistake;
@@ -77,6 +81,10 @@ std::pair<uint16_t, const char*> NumberOf(const sql::Error& error) {
 }  // namespace
 
 MysqlError ErrorOf(const sql::Error& error) {
+  // This is how an edge reports a node that has no room for another session.
+  if (error.code == absl::StatusCode::kResourceExhausted && error.sqlite_code == SQLITE_BUSY) {
+    return TooManySessionsError(error.message);
+  }
   const auto [number, state] = NumberOf(error);
   MysqlError ours{.number = number, .state = state, .message = error.message};
   if (error.outcome == sql::Outcome::kPartlyCommitted) {
@@ -102,6 +110,10 @@ MysqlError ErrorOfText(const absl::Status& why) {
     case absl::StatusCode::kFailedPrecondition:
       error.number = 1049;
       break;
+    case absl::StatusCode::kResourceExhausted:
+      error.number = 1041;
+      error.state = "HY000";
+      break;
     default:
       break;
   }
@@ -115,6 +127,10 @@ MysqlError ShutdownError(std::string_view why, bool was_in_transaction) {
                                    ? "; the transaction is rolled back: connect again and repeat it"
                                    : "; nothing was done: connect again"),
           .ends_connection = true};
+}
+
+MysqlError TooManySessionsError(std::string_view why) {
+  return {.number = 1040, .state = "08004", .message = std::string(why), .ends_connection = true};
 }
 
 MysqlError DeniedError(std::string_view why) {

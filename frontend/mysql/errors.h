@@ -24,6 +24,8 @@ MysqlError ErrorOfText(const absl::Status& why);
 // The node serves no SQL any more.
 MysqlError ShutdownError(std::string_view why, bool was_in_transaction);
 
+// --sql-max-sessions is reached. Ends the connection, because the statement may have been a BEGIN.
+MysqlError TooManySessionsError(std::string_view why);
 // The user is not let in, or no longer.
 MysqlError DeniedError(std::string_view why);
 // The session was killed or its user was revoked, as ClientSession::why_closed says.

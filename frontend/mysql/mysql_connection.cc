@@ -14,6 +14,7 @@
 #include "common/base/check.h"
 #include "common/base/text.h"
 #include "frontend/event_loop.h"
+#include "frontend/offload.h"
 #include "frontend/peer_watch.h"
 
 namespace sextant::frontend {
@@ -24,6 +25,8 @@ namespace {
 
 // Read at once: little while nothing is known of what comes, for thousands are idle here.
 constexpr size_t kSmallRead = 1024, kLargeRead = 256 << 10;
+// The answers to the statements of one text are collected up to this size.
+constexpr size_t kMaxUnsentBytes = 64 << 10;
 constexpr size_t kMaxLoginBytes = 64 << 10;
 // For a client that still sends what was refused, so that it sees why.
 constexpr auto kDrainTime = std::chrono::seconds(2);
@@ -112,20 +115,16 @@ void MysqlConnection::Greet() {
 
 void MysqlConnection::ReadMore() {
   if (is_leaving_) return Drain();
-  const size_t most = login_ != nullptr ? kMaxLoginBytes : shared_.options.limits.max_packet_bytes;
-  const bool is_whole = TakePacket();
-  if (is_whole && packet_.size() <= most) return login_ != nullptr ? OnLogin() : OnCommand();
-  if (is_whole || packet_.size() + received_.size() + wanted_ > most + mysql::kHeaderBytes) {
-    const mysql::MysqlError error{
-        .number = 1153,
-        .state = "08S01",
-        .message = Text("a packet has at most ", most, " bytes: send the rest in others")};
+  std::optional<mysql::MysqlError> refusal;
+  if (TakePacket(&refusal)) return login_ != nullptr ? OnLogin() : OnCommand();
+  if (refusal.has_value()) {
     is_idle_ = false;
-    return Write(ErrorPacket(error, number_ + 1),
+    return Write(ErrorPacket(*refusal, number_ + 1),
                  [self = shared_from_this()](bool) { self->Leave(); });
   }
   // Until TLS may have begun, nothing is read beyond the packet.
-  const size_t size = login_ != nullptr ? wanted_ : std::clamp(wanted_, kSmallRead, kLargeRead);
+  const size_t wanted = part_left_ > 0 ? part_left_ : mysql::kHeaderBytes - received_.size();
+  const size_t size = login_ != nullptr ? wanted : std::clamp(wanted, kSmallRead, kLargeRead);
   const size_t before = received_.size();
   received_.resize(before + size);
   const auto buffer = net::buffer(received_.data() + before, size);
@@ -145,28 +144,50 @@ void MysqlConnection::OnRead(Error error, size_t bytes) {
     if (session_ != nullptr) session_->Release();
     return;
   }
-  if (login_ == nullptr && !is_leaving_ && packet_.empty() && received_.size() == bytes) {
+  if (login_ == nullptr && !is_leaving_ && packet_memory_.bytes() == 0 &&
+      received_.size() == bytes) {
     Limit(shared_.options.limits.read);  // it has begun
   }
   ReadMore();
 }
 
-bool MysqlConnection::TakePacket() {
+bool MysqlConnection::TakePacket(std::optional<mysql::MysqlError>* error) {
   for (;;) {
-    wanted_ = mysql::kHeaderBytes - std::min(received_.size(), mysql::kHeaderBytes);
-    if (wanted_ > 0) return false;
-    mysql::PacketReader header(received_);
-    const size_t size = header.Integer(3);
-    number_ = header.Integer(1);
-    const size_t whole = mysql::kHeaderBytes + size;
-    if (received_.size() < whole) {
-      wanted_ = whole - received_.size();
-      return false;
-    }
-    packet_.append(received_, mysql::kHeaderBytes, size);
-    received_.erase(0, whole);
-    if (size < mysql::kMaxPartBytes) return true;
+    const size_t taken = std::min(part_left_, received_.size());
+    packet_.append(received_, 0, taken);
+    received_.erase(0, taken);
+    part_left_ -= taken;
+    if (part_left_ > 0) return false;
+    if (std::exchange(is_last_part_, false)) return true;
+    if (received_.size() < mysql::kHeaderBytes) return false;
+    *error = BeginPart();
+    if (error->has_value()) return false;
   }
+}
+
+// Takes a header off received_. A packet is refused by its announced size, before it is read.
+std::optional<mysql::MysqlError> MysqlConnection::BeginPart() {
+  mysql::PacketReader header(received_);
+  part_left_ = header.Integer(3);
+  number_ = header.Integer(1);
+  received_.erase(0, mysql::kHeaderBytes);
+  is_last_part_ = part_left_ < mysql::kMaxPartBytes;
+  const size_t size = packet_.size() + part_left_;
+  const size_t most = login_ != nullptr ? kMaxLoginBytes : shared_.options.limits.max_packet_bytes;
+  if (size > most) {
+    return mysql::MysqlError{
+        .number = 1153,
+        .state = "08S01",
+        .message = Text("a packet has at most ", most, " bytes",
+                        login_ != nullptr ? " during the login"
+                                          : " (max_allowed_packet): split the statement")};
+  }
+  if (login_ != nullptr) return std::nullopt;
+  if (const absl::Status reserved = packet_memory_.Resize(size); !reserved.ok()) {
+    return mysql::ErrorOfText(reserved);
+  }
+  packet_.reserve(is_last_part_ ? size : most);  // so that it is never copied
+  return std::nullopt;
 }
 
 void MysqlConnection::Write(std::string bytes, Written written) {
@@ -260,7 +281,7 @@ void MysqlConnection::StartTls() {
 // --- Commands
 
 void MysqlConnection::AwaitCommand() {
-  std::string().swap(packet_);
+  if (received_.capacity() > 2 * kSmallRead) received_.shrink_to_fit();
   if (!why_closed_.ok()) return LeaveClosed();
   is_idle_ = true;
   if (received_.empty()) {
@@ -276,12 +297,16 @@ void MysqlConnection::OnCommand() {
   is_idle_ = false;
   deadline_ = Clock::time_point::max();
   is_busy_ = true;
-  conversation_->Begin(packet_, number_ + 1, [this] {
-    const auto uptime =
-        std::chrono::duration_cast<std::chrono::seconds>(Clock::now() - shared_.start);
-    return Text("Uptime: ", uptime.count(), "  Connections: ", Connections());
+  OffloadIfLarge(conversation_->WorkOf(packet_), [this, self = shared_from_this()] {
+    conversation_->Begin(packet_, number_ + 1, [this] {
+      const auto uptime =
+          std::chrono::duration_cast<std::chrono::seconds>(Clock::now() - shared_.start);
+      return Text("Uptime: ", uptime.count(), "  Connections: ", Connections());
+    });
+    std::string().swap(packet_);
+    packet_memory_.Set(0);
+    RunNext();
   });
-  RunNext();
   WatchClient();
 }
 
@@ -291,8 +316,11 @@ size_t MysqlConnection::Connections() const {
 }
 
 void MysqlConnection::Send(sql::Response response, std::function<void(bool)> sent) {
+  const bool has_more = statements().has_more();
   const bool goes_on = statements().Take(response);
-  if (!goes_on || response.is_last) return sent(goes_on);
+  const bool is_due =
+      !response.is_last || (has_more && conversation_->output_bytes() > kMaxUnsentBytes);
+  if (!goes_on || !is_due) return sent(goes_on);
   Write(conversation_->TakeOutput(),
         [this, self = shared_from_this(), sent = std::move(sent)](bool is_written) {
           if (!is_written) is_gone_ = true;

@@ -1,7 +1,7 @@
 // MysqlConnection: one client's connection. Internal to frontend/mysql.
 //
-// The socket is touched on its thread of the event loop alone. A command is in that thread's hand
-// until SQL runs.
+// The socket is touched on its thread of the event loop alone. A small command is in that thread's
+// hand until SQL runs.
 #pragma once
 
 #include <atomic>
@@ -16,6 +16,7 @@
 #include <string>
 #include <vector>
 
+#include "common/sql/memory_budget.h"
 #include "frontend/mysql/conversation.h"
 #include "frontend/mysql/login.h"
 #include "frontend/mysql/mysql_server.h"
@@ -57,8 +58,9 @@ class MysqlConnection final : public StatementRunner,
   void Greet();
   void ReadMore();
   void OnRead(Error error, size_t bytes);
-  // Takes the next packet off received_, if all of it is there. False: more must be read.
-  bool TakePacket();
+  // Moves what has come from received_ to packet_. False: more must be read, or *error is set.
+  bool TakePacket(std::optional<mysql::MysqlError>* error);
+  std::optional<mysql::MysqlError> BeginPart();
   void OnLogin();
   void OpenSession();
   void CheckClosed();
@@ -86,7 +88,9 @@ class MysqlConnection final : public StatementRunner,
   std::string received_;  // not yet taken
   std::string packet_;    // all parts of one
   uint8_t number_ = 0;    // of its last part
-  size_t wanted_ = 0;     // bytes that are missing, at least
+  size_t part_left_ = 0;  // bytes that this part still lacks
+  bool is_last_part_ = false;
+  sql::MemoryReservation packet_memory_;
   std::string sending_;
 
   std::unique_ptr<mysql::LoginDialog> login_;  // until it is done

@@ -7,6 +7,7 @@
 #include "frontend/mysql/mysql_client.h"
 #include "frontend/mysql/mysql_server.h"
 #include "tests/support/door_testing.h"
+#include "tests/support/repeated.h"
 #include "tests/support/sql/sql_client.h"
 
 namespace sextant::frontend {
@@ -16,6 +17,7 @@ using mysql::ColumnType;
 using mysql::Escaped;
 using mysql::MysqlClient;
 using mysql::Reply;
+using ::sextant::testing::Repeated;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
@@ -277,6 +279,48 @@ TEST_F(MysqlDoorTest, SlowSilentAndTooManyClientsAreLetGo) {
   EXPECT_TRUE(client_->IsClosed());
   Listen({.limits = {.max_connections = 1}});
   EXPECT_THAT(NewClient()->LogIn().text(), HasSubstr("1040 Too many connections"));
+}
+
+TEST_F(MysqlDoorTest, OwnParametersStandBetweenTheClients) {
+  const std::string bytes(5000, 'x');
+  const Reply select =
+      client_->Prepare("SELECT length(_binary'" + bytes + "'), ?, hex('a\\0'), ?, ROW_COUNT()");
+  EXPECT_EQ(client_->Execute(select.statement, {"one", "two"}).text(), "5000|one|6100|two|-1;");
+}
+
+TEST_F(MysqlDoorTest, ParametersHaveALimit) {
+  const auto select = [](size_t count) {
+    return "SELECT 'z' IN (" + Repeated("?,", count - 1) + "?)";
+  };
+  std::vector<std::optional<std::string>> values(65'535);
+  values.back() = "z";
+  EXPECT_EQ(client_->Execute(client_->Prepare(select(65'535)).statement, values).text(), "1;");
+  const Reply refused = client_->Prepare(select(65'536));
+  EXPECT_EQ(refused.error, 1390);
+  EXPECT_THAT(refused.message, HasSubstr("65535"));
+}
+
+TEST_F(MysqlDoorTest, MaxAllowedPacketIsTheLimitOfAStatement) {
+  const size_t most = std::stoul(Run("SELECT @@max_allowed_packet"));
+  const std::string head = "SELECT length(_binary'", tail = "')";
+  const size_t bytes = most - 1 - head.size() - tail.size();  // a byte names the command
+  EXPECT_EQ(Run(head + std::string(bytes, 'x') + tail), Text(bytes, ";"));
+  const Reply refused = client_->Query(head + std::string(bytes + 1, 'x') + tail);
+  EXPECT_EQ(refused.error, 1153);
+  EXPECT_THAT(refused.message, HasSubstr(Text(most, " bytes (max_allowed_packet)")));
+  EXPECT_EQ(Connect()->Query("SELECT zeroblob(70000000)").error, 1153);
+}
+
+TEST_F(MysqlDoorTest, SessionsHaveALimit) {
+  std::vector<std::unique_ptr<MysqlClient>> clients;
+  for (int i = 0; i < 8; ++i) {
+    clients.push_back(Connect());
+    ASSERT_EQ(clients.back()->Query("START TRANSACTION READ ONLY").text(), "");
+  }
+  const Reply refused = client_->Query("BEGIN");
+  EXPECT_EQ(refused.error, 1040);
+  EXPECT_THAT(refused.message, HasSubstr("8 are open (--sql-max-sessions)"));
+  EXPECT_TRUE(client_->IsClosed()) << "what follows was meant for the transaction";
 }
 
 TEST_F(MysqlDoorTest, AClientThatLeavesStopsItsStatement) {

@@ -1,5 +1,6 @@
 // See statement_runner.h.
 #include "frontend/mysql/statement_runner.h"
+#include "frontend/offload.h"
 
 #include <utility>
 
@@ -21,7 +22,9 @@ void StatementRunner::RunNext() {
       turns_ = 0;  // nothing calls until the next command
       return OnAllRun();
     }
-    session_->Execute(*std::move(next), Self(), [self = Self()] { self->RunNext(); });
+    session_->Execute(*std::move(next), Self(), [self = Self()] {
+      OffloadIfLarge(self->statements().command_bytes(), [self] { self->RunNext(); });
+    });
   } while (turns_.fetch_sub(1) > 1);
 }
 

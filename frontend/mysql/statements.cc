@@ -13,6 +13,49 @@ namespace {
 
 // A row is as large as SQLite lets it be.
 constexpr size_t kMaxRowBytes = 128 << 20;
+// The protocol counts a prepared statement's parameters in two bytes.
+constexpr size_t kMaxParameters = 65'535;
+constexpr size_t kMaxSqliteParameters = 250'000;
+// As in the engine: twice a packet, because literals may double in size.
+constexpr size_t kMaxTranslatedBytes = 64 << 20;
+
+std::optional<MysqlError> ExceededLimit(const Rendered& sql) {
+  if (sql.parameters > kMaxParameters) {
+    return MysqlError{
+        .number = 1390,
+        .message = Text("the statement has ", sql.parameters, " placeholders, and the limit is ",
+                        kMaxParameters, "; split the statement")};
+  }
+  if (sql.parameters + sql.hidden.size() > kMaxSqliteParameters) {
+    return MysqlError{
+        .number = 1390,
+        .message = Text("the statement has more than ", kMaxSqliteParameters,
+                        " placeholders, strings with NUL bytes and calls of LAST_INSERT_ID() "
+                        "or ROW_COUNT() together; split the statement")};
+  }
+  if (sql.sql.size() <= kMaxTranslatedBytes) return std::nullopt;
+  return MysqlError{.number = 1153,
+                    .state = "08S01",
+                    .message = Text("the statement has ", sql.sql.size(),
+                                    " bytes in SQLite's dialect, and the limit is ",
+                                    kMaxTranslatedBytes, "; split the statement")};
+}
+
+// The client's values, with the translator's own in their positions.
+std::vector<sql::Value> AllParameters(const std::vector<sql::Value>& values,
+                                      const std::vector<Hidden>& hidden, const Session& session) {
+  std::vector<sql::Value> all;
+  all.reserve(values.size() + hidden.size());
+  auto next = values.begin();
+  for (const Hidden& own : hidden) {
+    while (all.size() < own.position && next != values.end()) all.push_back(*next++);
+    const int64_t fact =
+        own.fact == Fact::kLastInsertId ? session.last_insert_id : session.row_count;
+    all.push_back(own.fact.has_value() ? sql::Value(fact) : own.value);
+  }
+  all.insert(all.end(), next, values.end());
+  return all;
+}
 
 }  // namespace
 
@@ -26,7 +69,8 @@ void Statements::SetClientSession(const sql::ClientSession* client) {
 void Statements::AddText(std::string_view text, bool takes_many, bool is_only_described) {
   std::string_view rest = text;
   while (runs_.empty() || !rest.empty()) {
-    const absl::StatusOr<Tokens> tokens = TakeStatement(&rest);
+    TokenMemory memory;
+    absl::StatusOr<Tokens> tokens = TakeStatement(&rest, &memory);
     if (!tokens.ok()) return Fail(ErrorOfText(tokens.status()));
     if (tokens->empty() && !runs_.empty()) return;
     const bool is_comment = text.find_first_not_of(" \t\r\n;") != std::string_view::npos;
@@ -36,13 +80,14 @@ void Statements::AddText(std::string_view text, bool takes_many, bool is_only_de
           Text("more than one statement in a text, near \"", (*tokens)[0].text,
                "\": send them one by one, or connect with multiple statements switched on"))));
     }
-    if (!Add(*tokens, text, is_only_described)) return;
+    if (!Add(*std::move(tokens), text, &memory, is_only_described)) return;
     text = rest;
   }
 }
 
-bool Statements::Add(const Tokens& tokens, std::string_view source, bool is_only_described) {
-  absl::StatusOr<Plan> plan = Translate(tokens, source, session_);
+bool Statements::Add(Tokens tokens, std::string_view source, TokenMemory* memory,
+                     bool is_only_described) {
+  absl::StatusOr<Plan> plan = Translate(std::move(tokens), source, session_, memory);
   if (plan.ok() && !is_only_described && plan->sql.parameters > 0) {
     plan = absl::InvalidArgumentError("\"?\" stands for a value only in a prepared statement");
   }
@@ -50,12 +95,24 @@ bool Statements::Add(const Tokens& tokens, std::string_view source, bool is_only
     Fail(ErrorOfText(plan.status()));
     return false;
   }
+  if (const std::optional<MysqlError> error = ExceededLimit(plan->sql)) {
+    Fail(*error);
+    return false;
+  }
+  if (!Reserve(plan->bytes())) return false;
   runs_.push_back({.plan = *std::move(plan), .is_only_described = is_only_described});
   return true;
 }
 
-void Statements::AddPrepared(const Plan& plan, std::vector<sql::Value> values) {
-  runs_.push_back({.plan = plan, .values = std::move(values)});
+void Statements::AddPrepared(const Plan& plan, std::vector<sql::Value> values, size_t bytes) {
+  if (Reserve(bytes)) runs_.push_back({.plan = plan, .values = std::move(values)});
+}
+
+bool Statements::Reserve(size_t bytes) {
+  // Twice: the request is a copy, because a statement may have to be repeated.
+  const absl::Status reserved = memory_.Grow(2 * bytes);
+  if (!reserved.ok()) Fail(ErrorOfText(reserved));
+  return reserved.ok();
 }
 
 // What the first of runs_ needs, until one needs SQL.
@@ -64,6 +121,7 @@ std::optional<sql::Request> Statements::Next() {
     std::optional<sql::Request> request = Start(runs_.front());
     if (request.has_value()) return request;
   }
+  memory_.Set(0);
   return std::nullopt;
 }
 
@@ -153,12 +211,7 @@ std::optional<sql::Request> Statements::StartSql(const Run& run) {
     statement.is_only_described = true;
     return Ask({}, std::move(statement));
   }
-  statement.parameters = run.values;
-  for (const Hidden& hidden : plan.sql.hidden) {
-    const bool is_id = hidden.fact == Fact::kLastInsertId;
-    const int64_t fact = is_id ? session_.last_insert_id : session_.row_count;
-    statement.parameters.push_back(hidden.fact.has_value() ? sql::Value(fact) : hidden.value);
-  }
+  statement.parameters = AllParameters(run.values, plan.sql.hidden, session_);
   std::vector<std::string> first;
   const bool has_data = plan.effect == Plan::kReads || plan.effect == Plan::kWrites;
   if (!session_.is_autocommit && !in_transaction_ && has_data) {
@@ -306,12 +359,14 @@ void Statements::Fail(const MysqlError& error) {
   session_.row_count = -1;
   has_rows_ = false;
   runs_.clear();
+  memory_.Set(0);
 }
 
 void Statements::RefuseSession(const absl::Status& why) {
   const std::string_view message = View(why.message());
   const bool was_in_transaction = in_transaction_;
   if (keeps_session()) Lose({std::string(message)});
+  if (absl::IsResourceExhausted(why)) return Fail(TooManySessionsError(message));
   const bool is_closed = absl::IsUnauthenticated(why) || absl::IsCancelled(why);
   Fail(is_closed ? ClosedError(why) : ShutdownError(message, was_in_transaction));
 }

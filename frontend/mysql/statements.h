@@ -15,6 +15,7 @@
 
 #include "absl/status/status.h"
 #include "common/sql/client_session.h"
+#include "common/sql/memory_budget.h"
 #include "common/sql/types.h"
 #include "frontend/dialect/translate.h"
 #include "frontend/mysql/errors.h"
@@ -54,8 +55,9 @@ class Statements {
   // Adds the one of a text, or all of them if the client `takes_many`.
   void AddText(std::string_view text, bool takes_many, bool is_only_described = false);
   // False: it cannot be run, and the client is told.
-  bool Add(const Tokens& tokens, std::string_view source, bool is_only_described);
-  void AddPrepared(const Plan& plan, std::vector<sql::Value> values);
+  bool Add(Tokens tokens, std::string_view source, TokenMemory* memory, bool is_only_described);
+  // `bytes`: the size of both.
+  void AddPrepared(const Plan& plan, std::vector<sql::Value> values, size_t bytes);
 
   std::optional<sql::Request> Next();
   // False: the statement is to be stopped.
@@ -75,6 +77,8 @@ class Statements {
   bool is_in_transaction() const { return in_transaction_ || lost_.has_value(); }
   const std::optional<Lost>& lost() const { return lost_; }
   bool has_more() const { return runs_.size() > 1; }  // than the one that is answered
+  // The size of the statements that were added for the command under way.
+  size_t command_bytes() const { return memory_.bytes(); }
 
  private:
   struct Run {
@@ -84,6 +88,8 @@ class Statements {
     bool is_repeated = false;
   };
 
+  // False: --sql-memory is used up, and the client is told.
+  bool Reserve(size_t bytes);
   // Each gives what to run, or has answered.
   std::optional<sql::Request> Start(const Run& run);
   std::optional<sql::Request> StartSet(const Settings& settings);
@@ -110,9 +116,10 @@ class Statements {
   Lsn position_;
 
   // Of the command under way:
-  std::deque<Run> runs_;  // the first is under way
-  size_t unshown_ = 0;    // results that come before its own
-  bool begins_ = false;   // a transaction, which is not the client's own BEGIN
+  std::deque<Run> runs_;           // the first is under way
+  sql::MemoryReservation memory_;  // of runs_
+  size_t unshown_ = 0;             // results that come before its own
+  bool begins_ = false;            // a transaction, which is not the client's own BEGIN
   size_t commit_at_ = 0;  // index of the request's COMMIT; without one, the number of statements
   int64_t changes_ = 0, insert_id_ = 0;
   bool has_rows_ = false;

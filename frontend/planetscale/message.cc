@@ -1,7 +1,7 @@
 // See message.h.
 #include "frontend/planetscale/message.h"
 
-#include <nlohmann/json.hpp>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -9,13 +9,14 @@
 #include "absl/strings/str_split.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/json/json_text.h"
 #include "frontend/hrana/values.h"
+#include "frontend/json_document.h"
 
 namespace sextant::planetscale {
 namespace {
 
-using Json = nlohmann::json;
+using frontend::JsonDocument;
+using frontend::JsonValue;
 
 constexpr char kOpen = '@', kLost = '!', kTimeLimit = 't';
 
@@ -77,17 +78,15 @@ absl::StatusOr<SessionToken> ParseToken(std::string_view text) {
 }
 
 absl::StatusOr<ExecuteCall> ParseExecute(std::string_view body) {
-  const Json json = TryParseJson(body);
+  ASSIGN_OR_RETURN(const JsonDocument document, JsonDocument::Parse(body));
+  const JsonValue& json = document.root();
   if (!json.is_object()) return absl::InvalidArgumentError("the body is no object of JSON");
-  const auto query = json.find("query");
-  if (query == json.end() || !query->is_string()) {
-    return absl::InvalidArgumentError("\"query\" is a string: the statement");
+  const std::optional<std::string_view> query = json.FindText("query");
+  if (!query.has_value()) return absl::InvalidArgumentError("\"query\" is a string: the statement");
+  ExecuteCall call{.query = std::string(*query)};
+  if (const JsonValue* const session = json.Find("session")) {
+    ASSIGN_OR_RETURN(call.session, ParseToken(session->text().value_or("")));
   }
-  ExecuteCall call{.query = query->get<std::string>()};
-  const auto session = json.find("session");
-  if (session == json.end() || session->is_null()) return call;
-  if (!session->is_string()) return NoToken();
-  ASSIGN_OR_RETURN(call.session, ParseToken(session->get<std::string>()));
   return call;
 }
 

@@ -26,7 +26,7 @@ struct ExecuteCall {
   std::string query;
   SessionToken session;
 };
-// INVALID_ARGUMENT: what is wrong with the body.
+// INVALID_ARGUMENT: what is wrong with the body. RESOURCE_EXHAUSTED: --sql-memory is used up.
 absl::StatusOr<ExecuteCall> ParseExecute(std::string_view body);
 
 // {"code":"ALREADY_EXISTS","message":"... (errno 1062) (sqlstate 23000)"}: programs look for the

@@ -7,6 +7,7 @@
 #include "common/base/text.h"
 #include "frontend/hrana/values.h"
 #include "frontend/http/stream_book.h"
+#include "frontend/offload.h"
 
 namespace sextant::frontend {
 namespace {
@@ -91,6 +92,10 @@ void PlanetscaleDoor::Handle(HttpRequest request, std::shared_ptr<HttpAnswer> an
 void PlanetscaleDoor::Execute(HttpRequest request, auth::Login login,
                               std::shared_ptr<HttpAnswer> answer) {
   absl::StatusOr<planetscale::ExecuteCall> asked = planetscale::ParseExecute(request.body);
+  std::string().swap(request.body);  // its reservation now stands for the query
+  if (absl::IsResourceExhausted(asked.status())) {
+    return SendMysqlError(*answer, 503, mysql::ErrorOfText(asked.status()));
+  }
   if (!asked.ok()) {
     return SendMysqlError(*answer, 400,
                           {.number = 1835, .message = std::string(View(asked.status().message()))});
@@ -100,8 +105,10 @@ void PlanetscaleDoor::Execute(HttpRequest request, auth::Login login,
   const auto call = std::make_shared<Call>(
       Call{*std::move(asked), std::move(request.client), std::move(login), std::move(answer)});
   if (open.empty()) return Run(call, nullptr);
-  const bool has_turn = book_.Take(
-      name, [this, call](std::shared_ptr<Dialogue> dialogue) { Run(call, std::move(dialogue)); });
+  const bool has_turn = book_.Take(name, [this, call](const std::shared_ptr<Dialogue>& dialogue) {
+    // A call that had to wait goes on wherever the one before it ends.
+    OffloadIfLarge(call->asked.query.size(), [this, call, dialogue] { Run(call, dialogue); });
+  });
   if (has_turn) return;
   SendMysqlError(
       *call->answer, 429,

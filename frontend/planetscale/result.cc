@@ -86,9 +86,14 @@ void AppendRow(const sql::Row& row, std::string* out) {
 
 }  // namespace
 
+std::string Result::Take() {
+  memory_.Set(0);
+  return std::exchange(text_, {});
+}
+
 void Result::Fail(const mysql::MysqlError& error) {
   text_ = Text(R"("error":)", ErrorText(error));
-  rows_.clear();
+  std::vector<sql::Row>().swap(rows_);
 }
 
 void Result::Done(int64_t changes, int64_t insert_id) {
@@ -115,6 +120,9 @@ std::optional<mysql::MysqlError> Result::AddRow(const sql::Row& row) {
         .state = "08S01",
         .message = Text("an answer has about ", kMaxAnswerBytes, " bytes: ask for fewer rows")};
   }
+  const size_t row_bytes = sizeof(sql::Row) + row.size() * sizeof(sql::Value);
+  const absl::Status reserved = memory_.Resize(2 * bytes_ + (rows_.size() + 1) * row_bytes);
+  if (!reserved.ok()) return mysql::ErrorOfText(reserved);
   rows_.push_back(row);
   return std::nullopt;
 }

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "common/sql/memory_budget.h"
 #include "frontend/mysql/statements.h"
 
 namespace sextant::planetscale {
@@ -16,7 +17,7 @@ inline constexpr size_t kMaxAnswerBytes = 16 << 20;  // about
 class Result final : public mysql::Answers {
  public:
   // "result":{...} or "error":{...}
-  std::string Take() { return std::exchange(text_, {}); }
+  std::string Take();
 
   // --- Answers
   void Fail(const mysql::MysqlError& error) override;
@@ -31,7 +32,8 @@ class Result final : public mysql::Answers {
   std::string text_;
   std::vector<sql::Column> columns_;
   std::vector<sql::Row> rows_;
-  size_t bytes_ = 0;  // of rows_, once they are written
+  size_t bytes_ = 0;               // of rows_, once they are written
+  sql::MemoryReservation memory_;  // of rows_ and text_
 };
 
 }  // namespace sextant::planetscale

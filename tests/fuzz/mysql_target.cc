@@ -1,7 +1,9 @@
 // Fuzzes what a client of MySQL sends: its login, its commands, and its statements. Whatever comes,
-// the answers are whole packets, and a text that a driver escapes stays one value.
+// the answers are whole packets, a text that a driver escapes stays one value, and no statement
+// is taken that nests beyond the limit.
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "common/base/check.h"
 #include "common/base/utf8.h"
@@ -9,6 +11,7 @@
 #include "frontend/mysql/login.h"
 #include "tests/fuzz/fuzz_input.h"
 #include "tests/fuzz/fuzz_target.h"
+#include "tests/fuzz/nested_input.h"
 #include "tests/fuzz/sql_answer.h"
 
 namespace sextant::fuzz {
@@ -54,6 +57,19 @@ void Converse(const uint8_t* data, size_t size) {
   }
 }
 
+void TranslateNested(std::string_view text) {
+  std::string_view rest = text;
+  mysql::TokenMemory memory;
+  absl::StatusOr<Tokens> tokens = mysql::TakeStatement(&rest, &memory);
+  if (!tokens.ok()) return;
+  int depth = 0;
+  for (const Token& token : *tokens) {
+    depth += token.IsSymbol("(") ? 1 : token.IsSymbol(")") && depth > 0 ? -1 : 0;
+    SEXTANT_CHECK(depth <= mysql::kMaxNesting);
+  }
+  mysql::Translate(*std::move(tokens), text, {}, &memory).IgnoreError();
+}
+
 void Quote(std::string_view text) {
   if (!IsUtf8(text)) return;
   std::string sql = "SELECT '";
@@ -63,7 +79,8 @@ void Quote(std::string_view text) {
   }
   sql += "' , 1";
   std::string_view rest = sql;
-  const absl::StatusOr<Tokens> tokens = mysql::TakeStatement(&rest);
+  mysql::TokenMemory memory;
+  const absl::StatusOr<Tokens> tokens = mysql::TakeStatement(&rest, &memory);
   SEXTANT_CHECK(tokens.ok() && tokens->size() == 4 && rest.empty()) << sql;
   SEXTANT_CHECK((*tokens)[1].kind == Token::kText && (*tokens)[1].text == text) << sql;
 }
@@ -77,5 +94,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   LogIn(bytes);
   Converse(data, size);
   Quote(bytes);
+  TranslateNested(ExpandNesting(data, size));
   return 0;
 }

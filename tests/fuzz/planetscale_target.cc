@@ -4,11 +4,13 @@
 #include <string>
 #include <string_view>
 
+#include "common/json/json_text.h"
 #include "frontend/mysql/statements.h"
 #include "frontend/planetscale/message.h"
 #include "frontend/planetscale/result.h"
 #include "tests/fuzz/fuzz_input.h"
 #include "tests/fuzz/fuzz_target.h"
+#include "tests/fuzz/nested_input.h"
 #include "tests/fuzz/sql_answer.h"
 
 namespace sextant::fuzz {
@@ -40,12 +42,14 @@ void Run(const planetscale::ExecuteCall& call, FuzzInput* input) {
 // What SQL answers is in front, up to the body.
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace sextant;
-  const std::string_view bytes(reinterpret_cast<const char*>(data), size);
-  const size_t begin = std::min(bytes.find('{'), size);
-  fuzz::FuzzInput input(data, begin);
+  const std::string text = fuzz::ExpandNesting(data, size);
+  const std::string_view bytes = text;
+  const size_t begin = std::min(bytes.find('{'), bytes.size());
+  fuzz::FuzzInput input(reinterpret_cast<const uint8_t*>(text.data()), begin);
   if (const auto token = planetscale::ParseToken(bytes); token.ok()) fuzz::CheckToken(*token);
   const auto call = planetscale::ParseExecute(bytes.substr(begin));
   if (!call.ok()) return 0;
+  SEXTANT_CHECK(MeasureJson(bytes.substr(begin)).depth <= kMaxJsonDepth);
   fuzz::CheckToken(call->session);
   fuzz::Run(*call, &input);
   return 0;
