@@ -24,7 +24,7 @@ sextant_public_library(client TARGET sextant_client HEADERS
 sextant_test(client_rules_test WHOLE SOURCES errors_test.cc node_book_test.cc retry_test.cc
              DEPS sextant_client)
 sextant_test(client_session_test RPC WHOLE
-             SOURCES directory_test.cc quiet_session_test.cc session_state_test.cc session_test.cc volume_test.cc
+             SOURCES directory_test.cc quiet_session_test.cc session_admin_test.cc session_state_test.cc session_test.cc volume_test.cc
              DEPS sextant_client sextant_compute_service sextant_embedded sextant_fault_tools sextant_sql_service
                   sextant_sql_testing sextant_testing)
 

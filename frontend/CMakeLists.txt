@@ -32,6 +32,6 @@ sextant_library(sextant_doors
                      Threads::Threads)
 sextant_test(doors_test RPC WHOLE
              SOURCES http/http_door_test.cc large_requests_test.cc mysql/mysql_door_test.cc
-                     mysql/mysql_login_test.cc planetscale/planetscale_door_test.cc
+                     mysql/mysql_login_test.cc mysql/process_list_test.cc planetscale/planetscale_door_test.cc
              DEPS sextant_doors sextant_mysql_client sextant_sql_service sextant_sql_testing sextant_http_client
                   sextant_testing)

@@ -54,9 +54,7 @@ class Filler {
   }
 
   // The transport handles these itself.
-  const std::set<std::string> not_converted_ = {
-      "piece",        "has_more_pieces", "max_execution_ms", "on_behalf_of", "ends_sessions_of",
-      "ends_session", "session_id"};
+  const std::set<std::string> not_converted_ = {"piece", "has_more_pieces"};
   int number_ = 0;
 };
 

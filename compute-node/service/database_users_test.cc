@@ -166,5 +166,29 @@ TEST_F(DatabaseUsersTest, ARevokedUsersSessionEndsAtOnce) {
   EXPECT_EQ(Say(admin.get(), Request("SELECT 1")), "done");
 }
 
+TEST_F(DatabaseUsersTest, AUserWhoIsBeingChangedCannotTakeTheWriteLockAgain) {
+  AddUser("", "ada", "admin");
+  AddUser("ada:ada-secret", "wri", "writer");
+  EXPECT_EQ(Ask("wri-secret", "CREATE TABLE t(a)"), "done");
+  grpc::ClientContext context, manager;
+  const auto writer = Open("wri-secret", &context), admin = Open("ada-secret", &manager);
+  EXPECT_EQ(Say(writer.get(), Request("BEGIN")), "done");
+  v1::SqlRequest begin = Request("BEGIN IMMEDIATE", true);
+  begin.set_ends_sessions_of("ada");
+  EXPECT_THAT(Ask("wri-secret", begin), HasSubstr("may not manage users"));
+  begin.set_ends_sessions_of("wri");
+  EXPECT_EQ(Say(admin.get(), begin), "done");
+  EXPECT_THAT(Say(writer.get(), Request("COMMIT")), HasSubstr("wri is being removed or changed"));
+  EXPECT_THAT(Ask("wri-secret", "INSERT INTO t VALUES(1)"), HasSubstr("is being removed"));
+  v1::SqlRequest through_edge = Request("INSERT INTO t VALUES(1)");
+  through_edge.mutable_on_behalf_of()->set_user("wri");
+  EXPECT_THAT(Ask("ada-secret", through_edge), HasSubstr("is being removed"));
+  through_edge.mutable_on_behalf_of()->set_user("ada");
+  EXPECT_THAT(Ask("wri-secret", through_edge), HasSubstr("is being removed"))
+      << "only an admin may act for another user";
+  EXPECT_EQ(Say(admin.get(), Request("ROLLBACK")), "done");
+  EXPECT_EQ(Ask("wri-secret", "INSERT INTO t VALUES(1)"), "done");
+}
+
 }  // namespace
 }  // namespace sextant::server

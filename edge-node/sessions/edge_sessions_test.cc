@@ -6,6 +6,8 @@
 
 #include <future>
 
+#include "client/session_admin.h"
+#include "common/base/text.h"
 #include "frontend/mysql/mysql_client.h"
 #include "frontend/mysql/mysql_server.h"
 #include "tests/support/sql/sql_client.h"
@@ -129,6 +131,64 @@ TEST_P(EdgeSessionsTest, NobodySeesWhatOthersDidOnALink) {
   EXPECT_TRUE(Run(*writer, "PRAGMA foreign_keys = ON").ok());
   EXPECT_EQ(Run(*writer, "PRAGMA foreign_keys").rows(), "1;");
   EXPECT_EQ(Run(*Open(), "PRAGMA foreign_keys").rows(), "0;");
+}
+
+// Whatever the text of a request says: a view and a default hide the functions.
+TEST_P(EdgeSessionsTest, TheNextClientOfALinkStartsAnew) {
+  SetRoute({"far"});
+  Sql("CREATE TABLE t(a INTEGER PRIMARY KEY)");
+  Run(*Open(), "CREATE TABLE d(a DEFAULT (last_insert_rowid()))");
+  Run(*Open(), "CREATE VIEW v AS SELECT last_insert_rowid(), changes(), total_changes()");
+  const auto write = [&] { EXPECT_TRUE(Run(*Open(), "REPLACE INTO t VALUES(1370)").ok()); };
+  write();
+  EXPECT_EQ(Run(*Open(), "SELECT * FROM v").rows(), "0|0|0;");
+  write();
+  EXPECT_EQ(Sql("SELECT * FROM v"), "0|0|0;");
+  write();
+  EXPECT_EQ(Run(*Open(), "INSERT OR IGNORE INTO t VALUES(1370)").results.at(0).last_insert_rowid,
+            0);
+  write();
+  EXPECT_EQ(Run(*Open(), "INSERT INTO d DEFAULT VALUES RETURNING a").rows(), "0;");
+  Sql("SET max_execution_time = 70000");
+  EXPECT_EQ(Sql("PRAGMA max_execution_time"), "70000;");
+  EXPECT_EQ(Run(*Open(), "PRAGMA max_execution_time").rows(), "0;");
+  EXPECT_EQ(Links("far"), 1u) << "all of them have used the same link";
+  EXPECT_TRUE(Run(*Open(), "PRAGMA max_execution_time = 70000").ok());
+  EXPECT_EQ(Run(*Open(), "PRAGMA max_execution_time").rows(), "0;");
+}
+
+TEST_P(EdgeSessionsTest, KillAndTheTimeLimitReachTheNode) {
+  const std::string endless =
+      "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) SELECT max(i) FROM n";
+  const std::string id = *client_->Query("SELECT CONNECTION_ID()").rows.at(0).at(0);
+  // The node lists the edge's client under the edge's id.
+  const auto is_at_node = [&](const std::string& state) {
+    const auto list = client::ListSessions(far_->address(), absl::Minutes(1));
+    return list.ok() &&
+           std::any_of(list->sessions().begin(), list->sessions().end(), [&](const auto& info) {
+             return Text(info.id()) == id && info.state() == state && !info.edge().empty();
+           });
+  };
+  const auto kill_endless = [&](const std::string& kill) {
+    EXPECT_TRUE(sql::Eventually([&] { return is_at_node("idle in transaction"); }));
+    auto running = std::async(std::launch::async, [&] { return Sql(endless); });
+    EXPECT_TRUE(sql::Eventually([&] { return is_at_node("running"); }));
+    MysqlClient other(server_->address());
+    other.LogIn();
+    EXPECT_EQ(other.Query(kill + id).text(), "");
+    return running.get();
+  };
+  Sql("CREATE TABLE t(a)");
+  Sql("BEGIN");
+  Sql("INSERT INTO t VALUES(1)");
+  EXPECT_EQ(kill_endless("KILL QUERY "), "1317 the statement was killed by an admin");
+  Sql("SET max_execution_time = 20");
+  EXPECT_EQ(client_->Query(endless).error, 3024);
+  Sql("SET max_execution_time = 0");
+  EXPECT_EQ(Sql("SELECT a FROM t"), "1;") << "the transaction has outlived both";
+  EXPECT_EQ(kill_endless("KILL "), "1927 the session was killed by an admin");
+  EXPECT_TRUE(client_->IsClosed());
+  EXPECT_EQ(Run(*Open(), "DELETE FROM t RETURNING a").rows(), "");
 }
 
 TEST_P(EdgeSessionsTest, ARoleGoesWithEachRequest) {

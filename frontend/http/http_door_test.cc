@@ -121,7 +121,8 @@ TEST_F(HttpDoorTest, IdleStreamsEnd) {
   Open();
   StreamBook streams(std::chrono::seconds(10));
   auto stream = std::make_unique<OpenStream>();
-  stream->session = *sessions_.Open("test", {});
+  stream->session = sessions_.Open({});
+  ASSERT_TRUE(stream->session->Connect().ok());
   streams.Put("a", std::move(stream));
   EXPECT_EQ(executor_->open_sessions(), 1u);
   streams.EndIdle(StreamBook::Clock::now() + std::chrono::seconds(9));
@@ -182,7 +183,8 @@ TEST_F(HttpDoorTest, AClientThatLeavesStopsItsStatement) {
   const std::string forever =
       "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i+1 FROM n) SELECT max(i) FROM n";
   const std::string body = Ask(forever);
-  std::thread leaver([&] {
+  // With TLS, the last bytes are close_notify, which the server does not read meanwhile.
+  for (const std::string_view last_bytes : {"", "unread"}) {
     const int fd = ::socket(AF_INET, SOCK_STREAM, 0);
     sockaddr_in at{.sin_family = AF_INET, .sin_port = htons(port_)};
     ::inet_pton(AF_INET, "127.0.0.1", &at.sin_addr);
@@ -191,10 +193,10 @@ TEST_F(HttpDoorTest, AClientThatLeavesStopsItsStatement) {
         Text("POST /v2/pipeline HTTP/1.1\r\nContent-Length: ", body.size(), "\r\n\r\n", body);
     ASSERT_EQ(::send(fd, request.data(), request.size(), MSG_NOSIGNAL), ssize_t(request.size()));
     EXPECT_TRUE(sql::Eventually([this] { return executor_->open_sessions() == 1; }));
+    ::send(fd, last_bytes.data(), last_bytes.size(), MSG_NOSIGNAL);
     ::close(fd);
-  });
-  leaver.join();
-  EXPECT_TRUE(sql::Eventually([this] { return executor_->open_sessions() == 0; }));
+    EXPECT_TRUE(sql::Eventually([this] { return executor_->open_sessions() == 0; })) << last_bytes;
+  }
 }
 
 }  // namespace

@@ -32,7 +32,9 @@ using ::testing::HasSubstr;
 class SecurityTest : public ::testing::Test {
  protected:
   void SetUp() override {
-    const CommandResult up = Sextant("cluster up --secure --readers 1 --segment-size 64MiB");
+    // The limit on idle transactions never frees the write lock within a test.
+    const CommandResult up = Sextant("cluster up --secure --readers 1 --segment-size 64MiB",
+                                     "SEXTANT_MAX_IDLE_WRITE_MS=3600000 ");
     ASSERT_EQ(up.exit_code, 0) << up.errors;
   }
   void TearDown() override {
@@ -193,12 +195,44 @@ TEST_F(SecurityTest, ARevokedUserIsOutAtOnce) {
   EXPECT_EQ(mysql.Query("BEGIN; ").text(), "");
   EXPECT_EQ(mysql.Query("INSERT INTO t VALUES(3)").text(), "");
 
+  // The user holds the write lock, and would keep it for an hour.
+  EXPECT_THAT(Sextant("session list").output, HasSubstr("idle in transaction"));
+  EXPECT_EQ(Sextant("user list").exit_code, 0);
+  EXPECT_EQ(Sextant("user remove nobody").exit_code, 1);
   EXPECT_EQ(Sextant("user remove wri").exit_code, 0);
   EXPECT_EQ(mysql.Query("COMMIT").error, 1045);
   const absl::Status refused = session->Execute("INSERT INTO t VALUES(2)").status();
   EXPECT_TRUE(absl::IsUnauthenticated(refused)) << refused;
   EXPECT_EQ(ask(token), 401);
   EXPECT_THAT(Sql("SELECT count(*) FROM t").output, HasSubstr("1"));
+}
+
+TEST_F(SecurityTest, AnOperatorEndsTheSessionThatHoldsTheWriteLock) {
+  EXPECT_EQ(Sql("CREATE TABLE t(a)").exit_code, 0);
+  const std::string login = AddUser("wri", "writer"), other = AddUser("oth", "writer");
+  const std::string as_other = Text("SEXTANT_LOGIN=", other, " ");
+  mysql::MysqlClient mysql(DoorOf("writer", "mysql"));
+  const std::string password = login.substr(login.find(':') + 1);
+  ASSERT_EQ(mysql.LogIn({.user = "wri", .password = password, .has_tls = true}).text(), "");
+  const std::string id = *mysql.Query("SELECT CONNECTION_ID()").rows.at(0).at(0);
+  EXPECT_EQ(mysql.Query("BEGIN").text(), "");
+  EXPECT_EQ(mysql.Query("INSERT INTO t VALUES('private')").text(), "");
+
+  const std::string listed = Sextant("session list --output json").output;
+  EXPECT_THAT(listed, HasSubstr("\"id\": " + id));
+  EXPECT_THAT(listed, HasSubstr("INSERT INTO t VALUES(?)"));
+  EXPECT_THAT(Sextant("session list", as_other).output, ::testing::Not(HasSubstr(id)));
+  EXPECT_EQ(Sextant("session kill " + id, as_other).exit_code, 1);
+  const CommandResult blocked = Sextant("user renew oth");
+  EXPECT_EQ(blocked.exit_code, 3) << "nothing was changed";
+  EXPECT_THAT(blocked.errors, HasSubstr("sextant session kill " + id));
+  EXPECT_EQ(Sextant("session kill " + id).exit_code, 0);
+  EXPECT_EQ(mysql.Query("COMMIT").error, 1927);
+  EXPECT_EQ(Sextant("session kill " + id).exit_code, 1);
+  EXPECT_EQ(Sql("INSERT INTO t VALUES(1)", other).exit_code, 0);
+
+  EXPECT_EQ(Sextant("cluster kill reader-1").exit_code, 0);
+  EXPECT_EQ(Sextant("session list").exit_code, 3) << "the sessions of one node are not known";
 }
 
 TEST_F(SecurityTest, NodesTakeNewCertificatesAndEachOthersPlaces) {
