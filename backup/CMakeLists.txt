@@ -5,7 +5,7 @@ find_package(CURL REQUIRED)     # libcurl4-openssl-dev
 find_package(OpenSSL REQUIRED)  # libssl-dev
 find_library(ZSTD_LIBRARY zstd REQUIRED)  # libzstd-dev
 sextant_library(sextant_backup
-                SOURCES full/backup.cc full/manifest.cc full/pieces.cc full/proof.cc
+                SOURCES full/backup.cc full/manifest.cc
                         files/database_scan.cc files/sqlite_check.cc files/sqlite_file.cc files/volume_export.cc
                         files/volume_import.cc files/write_setting.cc
                         restore/inventory.cc restore/page_file.cc restore/replay.cc restore/rival_log.cc

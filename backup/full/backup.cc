@@ -1,16 +1,16 @@
-// See backup.h. Proving is in proof.cc.
+// See backup.h.
 #include "backup/full/backup.h"
 
-#include <sys/stat.h>
-
 #include <algorithm>
-#include <cerrno>
-#include <filesystem>
+#include <set>
+#include <string_view>
 #include <utility>
 
+#include "absl/strings/str_format.h"
 #include "absl/time/clock.h"
-#include "backup/full/pieces.h"
-#include "backup/full/proof.h"
+#include "backup/files/sqlite_check.h"
+#include "backup/store/sealer.h"
+#include "common/base/crc32c.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/file/atomic_file.h"
@@ -19,10 +19,10 @@
 namespace sextant::backup {
 namespace {
 
-namespace fs = std::filesystem;
-
 constexpr char kManifest[] = "/manifest.json";
+constexpr char kProof[] = "/proof.json";
 constexpr char kNameFormat[] = "%Y-%m-%dT%H-%M-%SZ";
+constexpr size_t kPieceBytes = 16 << 20;
 
 // Other folders in there are not ours.
 bool IsBackupName(const std::string& name) {
@@ -31,73 +31,95 @@ bool IsBackupName(const std::string& name) {
   return absl::ParseTime(kNameFormat, name, &time, &error);
 }
 
-absl::StatusOr<Manifest> ReadManifest(const std::string& path) {
-  ASSIGN_OR_RETURN(const std::string text, file::Read(path + kManifest));
-  return ManifestFromJson(text);
+Backup Load(const std::shared_ptr<ObjectStore>& store, const std::string& name) {
+  const absl::StatusOr<std::string> text = store->Get(name + kManifest);
+  return {.store = store,
+          .name = name,
+          .path = store->PathOf(name),
+          .manifest = text.ok() ? ManifestFromJson(*text) : text.status(),
+          .proof = ProofFromJson(store->Get(name + kProof).value_or(""))};
 }
 
-Backup Load(const std::string& folder, const std::string& name) {
-  const std::string path = folder + "/" + name;
-  return {name, path, ReadManifest(path), ReadProof(path)};
+// Each piece is a zstd frame of its own, so that `cat pages-* | zstd -d` gives the database, too.
+absl::Status PutPiece(Target* target, const std::string& name, std::string_view pages,
+                      Manifest* manifest) {
+  const std::string stored = Compress(pages);
+  manifest->pieces.push_back(
+      {.file = absl::StrFormat("pages-%08d.zst", manifest->pieces.size() + 1),
+       .stored_bytes = stored.size(),
+       .stored_checksum = Crc32c(stored),
+       .bytes = pages.size(),
+       .checksum = Crc32c(pages)});
+  return target->Put(Text(name, "/", manifest->pieces.back().file), stored);
 }
 
-absl::Status MakeFolder(const std::string& path) {
-  if (mkdir(path.c_str(), 0700) == 0) return absl::OkStatus();
-  return errno == EEXIST ? absl::AlreadyExistsError(Text(path, " exists already"))
-                         : file::Error("make", path, errno);
+absl::StatusOr<std::string> GetPiece(const Backup& backup, const Piece& piece) {
+  const std::string name = Text(backup.name, "/", piece.file);
+  ASSIGN_OR_RETURN(const std::string stored, GetRequired(backup.store.get(), name));
+  const auto damaged = [&](const auto&... how) {
+    return absl::DataLossError(Text(backup.store->PathOf(name), " is damaged: ", how...));
+  };
+  if (stored.size() != piece.stored_bytes) {
+    return damaged("it has ", stored.size(), " of ", piece.stored_bytes, " bytes");
+  }
+  if (Crc32c(stored) != piece.stored_checksum) return damaged("its checksum differs");
+  absl::StatusOr<std::string> pages = Decompress(stored);
+  if (pages.ok() && pages->size() == piece.bytes && Crc32c(*pages) == piece.checksum) return pages;
+  return damaged("its pages differ");
 }
 
-absl::Status Fill(const std::string& address, const std::string& path, Manifest* manifest,
-                  const Progress& progress) {
-  PieceWriter writer(path);
-  ASSIGN_OR_RETURN(manifest->database,
-                   ScanDatabase(address, {}, progress,
-                                [&](std::string_view pages) { return writer.Append(pages); }));
-  ASSIGN_OR_RETURN(manifest->pieces, writer.Finish());
-  ASSIGN_OR_RETURN(file::AtomicFile file,
-                   file::AtomicFile::Create(path + kManifest, file::Existing::kKeep));
-  RETURN_IF_ERROR(file.Append(ToJson(*manifest)));
-  return file.Commit();
+absl::Status Fill(const std::string& address, Target* target, const std::string& name,
+                  Manifest manifest, const Progress& progress) {
+  std::string pending;
+  const auto take = [&](std::string_view pages) {
+    pending += pages;
+    if (pending.size() < kPieceBytes) return absl::OkStatus();
+    return PutPiece(target, name, std::exchange(pending, {}), &manifest);
+  };
+  ASSIGN_OR_RETURN(manifest.database, ScanDatabase(address, {}, progress, take));
+  if (!pending.empty()) RETURN_IF_ERROR(PutPiece(target, name, pending, &manifest));
+  return target->Put(name + kManifest, ToJson(manifest));
+}
+
+// The manifest goes first, so that what remains after an error is never taken for a backup.
+absl::Status Discard(Target* target, const std::string& name) {
+  RETURN_IF_ERROR(target->Delete(name + kManifest));
+  ASSIGN_OR_RETURN(const std::vector<StoredObject> objects, target->List(name + "/"));
+  for (const StoredObject& object : objects) RETURN_IF_ERROR(target->Delete(object.name));
+  return absl::OkStatus();
 }
 
 }  // namespace
 
-absl::StatusOr<std::vector<Backup>> ListBackups(const std::string& folder) {
-  std::error_code error;
-  fs::directory_iterator entries(folder, error);
-  if (error) return file::Error("read", folder, error.value());
+absl::StatusOr<std::vector<Backup>> ListBackups(const std::shared_ptr<ObjectStore>& store) {
+  ASSIGN_OR_RETURN(const std::set<std::string> names, store->ListFolders());
   std::vector<Backup> backups;
-  for (const fs::directory_entry& entry : entries) {
-    const std::string name = entry.path().filename().string();
-    if (IsBackupName(name)) backups.push_back(Load(folder, name));
+  for (const std::string& name : names) {
+    if (IsBackupName(name)) backups.push_back(Load(store, name));
   }
-  std::sort(backups.begin(), backups.end(),
-            [](const Backup& a, const Backup& b) { return a.name < b.name; });
   return backups;
 }
 
-absl::StatusOr<Backup> FindBackup(const std::string& folder, const std::string& name) {
-  ASSIGN_OR_RETURN(std::vector<Backup> backups, ListBackups(folder));
+absl::StatusOr<Backup> FindBackup(const std::shared_ptr<ObjectStore>& store,
+                                  const std::string& name) {
+  ASSIGN_OR_RETURN(std::vector<Backup> backups, ListBackups(store));
   const auto found = std::find_if(backups.rbegin(), backups.rend(), [&](const Backup& backup) {
     return name.empty() ? backup.is_proved() : backup.name == name;
   });
   if (found != backups.rend()) return std::move(*found);
-  return absl::NotFoundError(name.empty() ? Text("there is no proved backup in ", folder)
-                                          : Text("there is no backup ", name, " in ", folder));
+  return absl::NotFoundError(Text("there is no ", name.empty() ? "proved backup" : "backup " + name,
+                                  " in ", store->PathOf("")));
 }
 
 absl::StatusOr<Backup> TakeBackup(const std::string& address, const std::string& volume,
-                                  const std::string& folder, const Progress& progress) {
-  const absl::Status made = MakeFolder(folder);
-  if (!made.ok() && !absl::IsAlreadyExists(made)) return made;
-  Manifest manifest{.volume = volume, .begun = absl::Now(), .is_secure = rpc::IsTlsOn()};
+                                  const std::shared_ptr<ObjectStore>& store,
+                                  const Progress& progress) {
+  const Manifest manifest{.volume = volume, .begun = absl::Now(), .is_secure = rpc::IsTlsOn()};
   const std::string name = absl::FormatTime(kNameFormat, manifest.begun, absl::UTCTimeZone());
-  const std::string path = folder + "/" + name;
-  RETURN_IF_ERROR(MakeFolder(path));
-  const absl::Status filled = Fill(address, path, &manifest, progress);
-  if (filled.ok()) return Load(folder, name);
-  std::error_code ignored;
-  fs::remove_all(path, ignored);
+  RETURN_IF_ERROR(store->CreateFolder(name));
+  const absl::Status filled = Fill(address, store.get(), name, manifest, progress);
+  if (filled.ok()) return Load(store, name);
+  Discard(store.get(), name).IgnoreError();
   return filled;
 }
 
@@ -106,7 +128,7 @@ absl::Status ReadBackup(const Backup& backup, const Progress& progress, const Ta
   const Manifest& manifest = *backup.manifest;
   uint64_t bytes = 0;
   for (const Piece& piece : manifest.pieces) {
-    ASSIGN_OR_RETURN(const std::string pages, ReadPiece(backup.path, piece));
+    ASSIGN_OR_RETURN(const std::string pages, GetPiece(backup, piece));
     RETURN_IF_ERROR(take(pages));
     bytes += pages.size();
     if (progress) progress(bytes, manifest.database.bytes());
@@ -114,6 +136,22 @@ absl::Status ReadBackup(const Backup& backup, const Progress& progress, const Ta
   if (bytes == manifest.database.bytes()) return absl::OkStatus();
   return absl::DataLossError(
       Text(backup.path, " has pieces for ", bytes, " of ", manifest.database.bytes(), " bytes"));
+}
+
+absl::Status ProveBackup(Backup* backup, const Progress& progress) {
+  ASSIGN_OR_RETURN(
+      const file::AtomicFile scratch,
+      file::AtomicFile::Create(backup->store->ScratchPath(backup->name + "/restored.db"),
+                               file::Existing::kReplace));
+  const absl::Status read =
+      ReadBackup(*backup, progress, [&](std::string_view pages) { return scratch.Append(pages); });
+  if (!read.ok() && !absl::IsDataLoss(read)) return read;
+  const Proof proof{.at = absl::Now(),
+                    .fault = std::string(read.message()),
+                    .warning = read.ok() ? FaultOfDatabase(scratch.partial().path()) : ""};
+  RETURN_IF_ERROR(backup->store->Put(backup->name + kProof, ToJson(proof)));
+  backup->proof = proof;
+  return absl::OkStatus();
 }
 
 }  // namespace sextant::backup

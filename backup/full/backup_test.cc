@@ -10,6 +10,7 @@
 #include "backup/files/sqlite_file.h"
 #include "backup/files/volume_export.h"
 #include "backup/files/volume_import.h"
+#include "tests/support/s3_server.h"
 #include "tests/support/status_matchers.h"
 #include "tests/support/temporary_folder.h"
 #include "tests/support/volume_server_testing.h"
@@ -28,7 +29,7 @@ class BackupTest : public ::testing::Test {
     MakeDatabase(from);
     EXPECT_OK(ImportVolume(server_.address(), *SqliteFile::Open(from, 4096), {}));
   }
-  absl::StatusOr<Backup> Take() { return TakeBackup(server_.address(), "a", to_, {}); }
+  absl::StatusOr<Backup> Take() { return TakeBackup(server_.address(), "a", store_, {}); }
   absl::StatusOr<std::string> Restore(const Backup& backup) {
     std::string database;
     const absl::Status status = ReadBackup(backup, {}, [&](std::string_view pages) {
@@ -41,6 +42,7 @@ class BackupTest : public ::testing::Test {
 
   testing::TemporaryFolder folder_;
   const std::string to_ = folder_.path() + "/backups";
+  std::shared_ptr<ObjectStore> store_ = *OpenTarget(to_);
   VolumeServer server_;
 };
 
@@ -49,13 +51,13 @@ TEST_F(BackupTest, GivesBackWhatWasThereAndIsProved) {
   ASSERT_OK(backup);
   EXPECT_TRUE(backup->is_whole());
   EXPECT_FALSE(backup->is_proved());
-  EXPECT_THAT(FindBackup(to_, ""), StatusIs(absl::StatusCode::kNotFound));
+  EXPECT_THAT(FindBackup(store_, ""), StatusIs(absl::StatusCode::kNotFound));
   ASSERT_OK(ProveBackup(&*backup, {}));
   EXPECT_TRUE(backup->is_proved()) << backup->proof->fault;
 
   const std::string now = folder_.path() + "/now.db";
   ASSERT_OK(ExportVolume(server_.address(), {}, now, file::Existing::kKeep, {}));
-  const auto found = FindBackup(to_, "");
+  const auto found = FindBackup(store_, "");
   ASSERT_OK(found);
   EXPECT_TRUE(Restore(*found) == file::Read(now));
   EXPECT_LT(found->manifest->StoredBytes(), fs::file_size(now));
@@ -77,7 +79,7 @@ TEST_F(BackupTest, NamesTheDamagedPiece) {
   EXPECT_THAT(Restore(*backup), StatusIs(absl::StatusCode::kDataLoss, HasSubstr(piece)));
   ASSERT_OK(ProveBackup(&*backup, {}));
   EXPECT_FALSE(backup->is_proved());
-  const auto listed = ListBackups(to_);
+  const auto listed = ListBackups(store_);
   ASSERT_OK(listed);
   ASSERT_EQ(listed->size(), 1u);
   EXPECT_THAT(listed->front().proof->fault, HasSubstr(piece));
@@ -89,15 +91,39 @@ TEST_F(BackupTest, IsNoneWithoutItsManifest) {
   const auto backup = Take();
   ASSERT_OK(backup);
   fs::remove(backup->path + "/manifest.json");
-  const auto listed = ListBackups(to_);
+  const auto listed = ListBackups(store_);
   ASSERT_OK(listed);
   ASSERT_EQ(listed->size(), 1u);
   EXPECT_FALSE(listed->front().is_whole());
   EXPECT_THAT(Restore(listed->front()), StatusIs(absl::StatusCode::kNotFound));
 }
 
+TEST_F(BackupTest, GoesToS3AndIsVerifiedThere) {
+  S3Server bucket;
+  store_ = bucket.Open("s3://bucket/backups");
+  auto backup = Take();
+  ASSERT_OK(backup);
+  ASSERT_OK(ProveBackup(&*backup, {}));
+  const auto found = FindBackup(store_, "");
+  ASSERT_OK(found);
+  const std::string now = folder_.path() + "/now.db";
+  ASSERT_OK(ExportVolume(server_.address(), {}, now, file::Existing::kKeep, {}));
+  EXPECT_TRUE(Restore(*found) == file::Read(now));
+
+  ASSERT_OK(store_->Put(backup->name + "/pages-00000001.zst", "cut"));
+  ASSERT_OK(ProveBackup(&*backup, {}));
+  EXPECT_THAT(backup->proof->fault, HasSubstr(backup->path + "/pages-00000001.zst is damaged"));
+  EXPECT_THAT(FindBackup(store_, ""), StatusIs(absl::StatusCode::kNotFound));
+
+  store_ = bucket.Open("s3://bucket/failed");
+  server_.cluster().KillNodes();
+  server_.cluster().writer().Shutdown();
+  EXPECT_FALSE(Take().ok());
+  EXPECT_TRUE(store_->List("")->empty());
+}
+
 TEST_F(BackupTest, LeavesNothingWhereItFails) {
-  EXPECT_THAT(TakeBackup(server_.address(), "a", folder_.path() + "/not/there", {}),
+  EXPECT_THAT(TakeBackup(server_.address(), "a", *OpenTarget(folder_.path() + "/not/there"), {}),
               StatusIs(absl::StatusCode::kNotFound));
   server_.cluster().KillNodes();
   server_.cluster().writer().Shutdown();

@@ -52,6 +52,24 @@ uint64_t Manifest::StoredBytes() const {
   return bytes;
 }
 
+std::string ToJson(const Proof& proof) {
+  const Json json = {{"at", absl::FormatTime(absl::RFC3339_sec, proof.at, absl::UTCTimeZone())},
+                     {"at_us", absl::ToUnixMicros(proof.at)},
+                     {"fault", proof.fault},
+                     {"warning", proof.warning}};
+  return JsonText(json, 2) + "\n";
+}
+
+std::optional<Proof> ProofFromJson(std::string_view text) {
+  try {
+    const Json json = ParseJson<Json>(text);
+    return Proof{absl::FromUnixMicros(json.at("at_us").get<int64_t>()),
+                 json.at("fault").get<std::string>(), json.value("warning", std::string())};
+  } catch (const Json::exception&) {
+    return std::nullopt;
+  }
+}
+
 std::string ToJson(const Manifest& manifest) {
   Json pieces = Json::array();
   for (const Piece& piece : manifest.pieces) pieces.push_back(PieceToJson(piece));

@@ -32,6 +32,17 @@ struct Manifest {
   uint64_t StoredBytes() const;
 };
 
+// What came of restoring a backup to see whether it can be.
+struct Proof {
+  absl::Time at;
+  std::string fault;    // of the backup; empty: there is none
+  std::string warning;  // what SQLite finds wrong with the database, which the volume had too
+};
+
+std::string ToJson(const Proof& proof);
+// nullopt: it is damaged.
+std::optional<Proof> ProofFromJson(std::string_view text);
+
 std::string ToJson(const Manifest& manifest);
 // DATA_LOSS: it is damaged. UNIMPLEMENTED: it is of a later format.
 absl::StatusOr<Manifest> ManifestFromJson(std::string_view text);

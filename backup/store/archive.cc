@@ -110,12 +110,8 @@ absl::Status Archive::Put(const std::string& name, std::string_view bytes) {
 }
 
 absl::StatusOr<std::string> Archive::Get(const std::string& name) const {
-  const absl::StatusOr<std::string> sealed = target_->Get(folder_ + name);
-  if (absl::IsNotFound(sealed.status())) {
-    return absl::DataLossError(Text(PathOf(name), " is missing"));
-  }
-  RETURN_IF_ERROR(sealed.status());
-  absl::StatusOr<std::string> bytes = SealerOf(name).Open(folder_ + name, *sealed);
+  ASSIGN_OR_RETURN(const std::string sealed, GetRequired(target_.get(), folder_ + name));
+  absl::StatusOr<std::string> bytes = SealerOf(name).Open(folder_ + name, sealed);
   if (bytes.ok()) return bytes;
   return absl::Status(bytes.status().code(),
                       Text(PathOf(name), ": ", View(bytes.status().message())));
@@ -211,16 +207,21 @@ absl::StatusOr<History> Archive::HistoryOf(TimelineId timeline) const {
   return GuessHistory(objects, timeline);
 }
 
-absl::StatusOr<std::vector<VolumeId>> ListVolumes(Target* target) {
-  ASSIGN_OR_RETURN(const std::vector<StoredObject> objects, target->List(""));
-  std::set<VolumeId> volumes;
-  for (const StoredObject& object : objects) {
-    const size_t slash = object.name.find('/');
-    if (slash == std::string::npos || !ParseName(object.name.substr(slash + 1))) continue;
-    const VolumeId volume(std::strtoull(object.name.c_str(), nullptr, 16));
-    if (object.name.substr(0, slash) == FormatVolumeId(volume)) volumes.insert(volume);
+absl::StatusOr<std::vector<VolumeId>> ListVolumes(ObjectStore* store) {
+  std::vector<VolumeId> volumes;
+  const absl::StatusOr<std::set<std::string>> folders = store->ListFolders();
+  if (absl::IsNotFound(folders.status())) return volumes;
+  RETURN_IF_ERROR(folders.status());
+  for (const std::string& folder : *folders) {
+    const VolumeId volume(std::strtoull(folder.c_str(), nullptr, 16));
+    if (folder != FormatVolumeId(volume)) continue;
+    ASSIGN_OR_RETURN(const std::vector<StoredObject> objects, store->List(folder + "/"));
+    const auto is_archived = [&](const StoredObject& object) {
+      return ParseName(object.name.substr(folder.size() + 1)).has_value();
+    };
+    if (std::any_of(objects.begin(), objects.end(), is_archived)) volumes.push_back(volume);
   }
-  return std::vector<VolumeId>(volumes.begin(), volumes.end());
+  return volumes;
 }
 
 }  // namespace sextant::backup

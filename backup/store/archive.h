@@ -48,7 +48,7 @@ class Archive {
   bool Has(const std::string& name) const;
   size_t object_count() const;
   std::string PathOf(const std::string& name) const { return target_->PathOf(folder_ + name); }
-  std::string scratch_folder() const { return target_->scratch_folder(); }
+  std::string ScratchPath(const std::string& name) const { return target_->ScratchPath(name); }
 
   // Names as in moments/object_names.h. Errors name the object.
   absl::Status Put(const std::string& name, std::string_view bytes);
@@ -95,6 +95,6 @@ class Archive {
 };
 
 // The volumes that a target holds archives of.
-absl::StatusOr<std::vector<VolumeId>> ListVolumes(Target* target);
+absl::StatusOr<std::vector<VolumeId>> ListVolumes(ObjectStore* store);
 
 }  // namespace sextant::backup

@@ -1,6 +1,7 @@
 // See folder_target.h.
 #include "backup/store/folder_target.h"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -60,6 +61,25 @@ absl::StatusOr<std::vector<StoredObject>> FolderTarget::List(const std::string& 
     if (error == std::errc::no_such_file_or_directory) continue;
     return file::Error("read", PathOf(root), error.value());
   }
+}
+
+absl::StatusOr<std::set<std::string>> FolderTarget::ListFolders() {
+  std::set<std::string> names;
+  std::error_code error;
+  for (fs::directory_iterator entry(folder_, error), end; !error && entry != end;
+       entry.increment(error)) {
+    std::error_code gone;
+    if (entry->is_directory(gone)) names.insert(entry->path().filename().string());
+  }
+  if (error) return file::Error("read", folder_, error.value());
+  return names;
+}
+
+absl::Status FolderTarget::CreateFolder(const std::string& name) {
+  RETURN_IF_ERROR(file::MakePrivateDirectory(folder_));
+  if (mkdir(PathOf(name).c_str(), S_IRWXU) == 0) return file::SyncDirectory(folder_);
+  return errno == EEXIST ? absl::AlreadyExistsError(PathOf(name) + " exists already")
+                         : file::Error("make", PathOf(name), errno);
 }
 
 absl::Status FolderTarget::Delete(const std::string& name) {

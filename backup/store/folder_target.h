@@ -1,6 +1,7 @@
 // FolderTarget: objects as files, in a folder that may be on another machine's disk.
 #pragma once
 
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -10,7 +11,7 @@
 namespace sextant::backup {
 
 // The folder is made with the first object, but not the folder that it is in.
-class FolderTarget final : public Target {
+class FolderTarget final : public ObjectStore {
  public:
   explicit FolderTarget(std::string folder) : folder_(std::move(folder)) {}
 
@@ -18,9 +19,11 @@ class FolderTarget final : public Target {
   absl::StatusOr<std::string> Get(const std::string& name) override;
   absl::StatusOr<std::vector<StoredObject>> List(const std::string& prefix) override;
   absl::Status Delete(const std::string& name) override;
+  absl::StatusOr<std::set<std::string>> ListFolders() override;
+  absl::Status CreateFolder(const std::string& name) override;
   absl::StatusOr<uint64_t> Identify(bool may_create) override;
   std::string PathOf(const std::string& name) const override { return folder_ + "/" + name; }
-  std::string scratch_folder() const override { return folder_; }
+  std::string ScratchPath(const std::string& name) const override { return PathOf(name); }
 
  private:
   const std::string folder_;

@@ -25,7 +25,9 @@ class PatientTarget final : public Target {
   absl::Status Delete(const std::string& name) override;
   absl::StatusOr<uint64_t> Identify(bool may_create) override;
   std::string PathOf(const std::string& name) const override { return target_->PathOf(name); }
-  std::string scratch_folder() const override { return target_->scratch_folder(); }
+  std::string ScratchPath(const std::string& name) const override {
+    return target_->ScratchPath(name);
+  }
 
  private:
   template <typename Result>

@@ -10,10 +10,12 @@
 #include <cstdlib>
 #include <filesystem>
 #include <mutex>
+#include <set>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_replace.h"
 #include "backup/store/sealer.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -86,7 +88,7 @@ absl::Status ErrorOf(const Answer& answer, const std::string& path) {
   return absl::UnavailableError(text);
 }
 
-class S3Target final : public Target {
+class S3Target final : public ObjectStore {
  public:
   S3Target(const S3Place& place, S3Access access) : place_(place), access_(std::move(access)) {
     static const CURLcode initialised = curl_global_init(CURL_GLOBAL_DEFAULT);
@@ -117,6 +119,41 @@ class S3Target final : public Target {
   }
 
   absl::StatusOr<std::vector<StoredObject>> List(const std::string& prefix) override {
+    return Walk(prefix, /*skips_folders=*/false);
+  }
+  absl::StatusOr<std::set<std::string>> ListFolders() override {
+    ASSIGN_OR_RETURN(const std::vector<StoredObject> objects, Walk("", /*skips_folders=*/true));
+    std::set<std::string> names;
+    for (const StoredObject& object : objects) {
+      const size_t slash = object.name.find('/');
+      if (slash != std::string::npos) names.insert(object.name.substr(0, slash));
+    }
+    return names;
+  }
+  // S3 has no folders, so an empty object NAME/ stands for one. The listing serves services that
+  // ignore the condition, or that answer it with 501.
+  absl::Status CreateFolder(const std::string& name) override {
+    absl::Status exists = absl::AlreadyExistsError(PathOf(name) + " exists already");
+    ASSIGN_OR_RETURN(const std::vector<StoredObject> objects, List(name + "/"));
+    if (!objects.empty()) return exists;
+    ASSIGN_OR_RETURN(const Answer answer,
+                     Ask("PUT", place_.prefix + name + "/", "", "", "If-None-Match: *"));
+    if (answer.code == 409 || answer.code == 412) return exists;
+    if (answer.code == 501) return Put(name + "/", "");
+    return answer.code == 200 ? absl::OkStatus() : ErrorOf(answer, PathOf(name));
+  }
+
+  std::string PathOf(const std::string& name) const override {
+    return Text(kScheme, place_.bucket, "/", place_.prefix, name);
+  }
+  std::string ScratchPath(const std::string& name) const override {
+    return (std::filesystem::temp_directory_path() / absl::StrReplaceAll(name, {{"/", "-"}}))
+        .string();
+  }
+
+ private:
+  // `skips_folders`: each page begins after the top folder in which the one before ended.
+  absl::StatusOr<std::vector<StoredObject>> Walk(const std::string& prefix, bool skips_folders) {
     std::vector<StoredObject> objects;
     std::string last;
     while (true) {
@@ -136,17 +173,11 @@ class S3Target final : public Target {
         objects.push_back({last.substr(place_.prefix.size()), bytes});
       }
       if (TextOf(answer.body, "IsTruncated") != "true" || objects.size() == before) return objects;
+      const size_t slash = last.find('/', place_.prefix.size());
+      if (skips_folders && slash != std::string::npos) last = last.substr(0, slash) + char{'/' + 1};
     }
   }
 
-  std::string PathOf(const std::string& name) const override {
-    return Text(kScheme, place_.bucket, "/", place_.prefix, name);
-  }
-  std::string scratch_folder() const override {
-    return std::filesystem::temp_directory_path().string();
-  }
-
- private:
   CURL* TakeHandle() {
     std::lock_guard lock(mutex_);
     if (idle_.empty()) return curl_easy_init();
@@ -157,7 +188,8 @@ class S3Target final : public Target {
   }
 
   absl::StatusOr<Answer> Ask(const std::string& method, const std::string& key,
-                             const std::string& query, std::string_view body) {
+                             const std::string& query, std::string_view body,
+                             const char* condition = nullptr) {
     CURL* const handle = TakeHandle();
     if (handle == nullptr) return absl::ResourceExhaustedError("libcurl has no memory");
     const std::string url = base_ + key + (query.empty() ? "" : "?" + query);
@@ -168,6 +200,7 @@ class S3Target final : public Target {
     };
     add("x-amz-content-sha256: " + HexOf(DigestOf(body)));
     if (!access_.session_token.empty()) add("x-amz-security-token: " + access_.session_token);
+    if (condition != nullptr) add(condition);
     Answer answer;
     char error[CURL_ERROR_SIZE] = "";
     curl_easy_setopt(handle, CURLOPT_URL, url.c_str());
@@ -263,7 +296,7 @@ absl::StatusOr<S3Access> S3AccessFromEnvironment() {
   return access;
 }
 
-std::shared_ptr<Target> MakeS3Target(const S3Place& place, S3Access access) {
+std::shared_ptr<ObjectStore> MakeS3Target(const S3Place& place, S3Access access) {
   return std::make_shared<S3Target>(place, std::move(access));
 }
 

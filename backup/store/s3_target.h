@@ -34,6 +34,6 @@ struct S3Access {
 // INVALID_ARGUMENT names the variable that is missing.
 absl::StatusOr<S3Access> S3AccessFromEnvironment();
 
-std::shared_ptr<Target> MakeS3Target(const S3Place& place, S3Access access);
+std::shared_ptr<ObjectStore> MakeS3Target(const S3Place& place, S3Access access);
 
 }  // namespace sextant::backup

@@ -1,19 +1,12 @@
-// S3Target against a small server that checks signatures by itself, as AWS describes them.
+// S3Target against a small server of our own.
 #include "backup/store/s3_target.h"
 
 #include <gmock/gmock.h>
-#include <httplib.h>
-#include <openssl/hmac.h>
 
-#include <algorithm>
 #include <cstdlib>
-#include <map>
-#include <mutex>
-#include <thread>
 
-#include "absl/strings/str_split.h"
-#include "backup/store/sealer.h"
 #include "common/base/text.h"
+#include "tests/support/s3_server.h"
 #include "tests/support/status_matchers.h"
 
 namespace sextant::backup {
@@ -21,139 +14,6 @@ namespace {
 
 using ::testing::HasSubstr;
 using testing::StatusIs;
-
-constexpr char kSecret[] = "secret/+=";
-
-std::string Hmac(const std::string& key, const std::string& text) {
-  unsigned char out[32];
-  HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()),
-       reinterpret_cast<const unsigned char*>(text.data()), text.size(), out, nullptr);
-  return {reinterpret_cast<char*>(out), sizeof out};
-}
-
-std::string Hex(const std::string& bytes) {
-  Digest digest;
-  std::copy(bytes.begin(), bytes.end(), digest.begin());
-  return HexOf(digest);
-}
-
-// Between `begin` and the next comma or the end.
-std::string PartOf(const std::string& text, const std::string& begin) {
-  const size_t at = text.find(begin);
-  if (at == std::string::npos) return "";
-  return text.substr(at + begin.size(), text.find(',', at) - at - begin.size());
-}
-
-// Signature Version 4: the signature that the request should have.
-std::string SignatureOf(const httplib::Request& request) {
-  const std::string authorization = request.get_header_value("Authorization");
-  const std::string names = PartOf(authorization, "SignedHeaders=");
-  const size_t query = request.target.find('?');
-  std::string canonical =
-      Text(request.method, "\n", request.target.substr(0, query), "\n",
-           query == std::string::npos ? "" : request.target.substr(query + 1), "\n");
-  for (const auto& name : absl::StrSplit(names, ';')) {
-    const std::string header(name);
-    canonical += Text(header, ":", request.get_header_value(header.c_str()), "\n");
-  }
-  canonical += Text("\n", names, "\n", request.get_header_value("x-amz-content-sha256"));
-  const std::vector<std::string> scope =
-      absl::StrSplit(PartOf(authorization, "Credential="), '/');  // key, day, region, service
-  if (scope.size() != 5) return "";
-  const std::string to_sign =
-      Text("AWS4-HMAC-SHA256\n", request.get_header_value("x-amz-date"), "\n", scope[1], "/",
-           scope[2], "/", scope[3], "/aws4_request\n", HexOf(DigestOf(canonical)));
-  std::string key = Text("AWS4", kSecret);
-  for (const std::string& part : {scope[1], scope[2], scope[3], std::string("aws4_request")}) {
-    key = Hmac(key, part);
-  }
-  return Hex(Hmac(key, to_sign));
-}
-
-class S3Server {
- public:
-  S3Server() {
-    const auto checked =
-        [this](void (S3Server::*serve)(const httplib::Request&, httplib::Response&)) {
-          return [this, serve](const httplib::Request& request, httplib::Response& response) {
-            std::lock_guard lock(mutex_);
-            const bool is_signed =
-                PartOf(request.get_header_value("Authorization"), "Signature=") ==
-                    SignatureOf(request) &&
-                request.get_header_value("x-amz-content-sha256") == HexOf(DigestOf(request.body));
-            if (!is_signed) return Refuse(403, "SignatureDoesNotMatch", response);
-            if (full_ && request.method == "PUT") return Refuse(507, "QuotaExceeded", response);
-            (this->*serve)(request, response);
-          };
-        };
-    server_.Get("/bucket/", checked(&S3Server::List));
-    server_.Get("/bucket/.+", checked(&S3Server::Get));
-    server_.Put("/bucket/.+", checked(&S3Server::Put));
-    server_.Delete("/bucket/.+", checked(&S3Server::Delete));
-    port_ = server_.bind_to_any_port("127.0.0.1");
-    thread_ = std::thread([this] { server_.listen_after_bind(); });
-  }
-  ~S3Server() {
-    server_.stop();
-    thread_.join();
-  }
-
-  std::shared_ptr<Target> Open(const std::string& text, const std::string& secret = kSecret) {
-    return MakeS3Target(*ParseS3(text), {.key_id = "key",
-                                         .secret = secret,
-                                         .session_token = "token",
-                                         .region = "eu-x-1",
-                                         .endpoint = Text("http://127.0.0.1:", port_)});
-  }
-  void SetFull() {
-    std::lock_guard lock(mutex_);
-    full_ = true;
-  }
-
- private:
-  static void Refuse(int status, const char* code, httplib::Response& response) {
-    response.status = status;
-    response.set_content(Text("<Error><Code>", code, "</Code></Error>"), "application/xml");
-  }
-  static std::string KeyOf(const httplib::Request& request) {
-    return request.path.substr(std::string("/bucket/").size());
-  }
-  void Put(const httplib::Request& request, httplib::Response&) {
-    objects_[KeyOf(request)] = request.body;
-  }
-  void Get(const httplib::Request& request, httplib::Response& response) {
-    const auto object = objects_.find(KeyOf(request));
-    if (object == objects_.end()) return Refuse(404, "NoSuchKey", response);
-    response.set_content(object->second, "application/octet-stream");
-  }
-  void Delete(const httplib::Request& request, httplib::Response& response) {
-    objects_.erase(KeyOf(request));
-    response.status = 204;
-  }
-  void List(const httplib::Request& request, httplib::Response& response) {
-    constexpr int kAtOnce = 3;
-    const std::string prefix = request.get_param_value("prefix");
-    std::string xml;
-    int count = 0;
-    for (auto it = objects_.upper_bound(request.get_param_value("start-after"));
-         it != objects_.end(); ++it) {
-      if (!it->first.starts_with(prefix)) continue;
-      if (++count > kAtOnce) break;
-      xml += Text("<Contents><Key>", it->first, "</Key><Size>", it->second.size(),
-                  "</Size></Contents>");
-    }
-    response.set_content(Text("<ListBucketResult><IsTruncated>", count > kAtOnce ? "true" : "false",
-                              "</IsTruncated>", xml, "</ListBucketResult>"),
-                         "application/xml");
-  }
-
-  std::mutex mutex_;  // of what follows
-  std::map<std::string, std::string> objects_;
-  bool full_ = false;
-  httplib::Server server_;
-  int port_ = 0;
-  std::thread thread_;
-};
 
 TEST(S3TargetTest, HoldsObjectsUnderItsPrefix) {
   S3Server server;
@@ -172,6 +32,25 @@ TEST(S3TargetTest, HoldsObjectsUnderItsPrefix) {
   ASSERT_OK(target->Delete("v/log/3"));
   ASSERT_OK(target->Delete("v/log/3"));
   EXPECT_THAT(target->Get("v/log/3"), StatusIs(absl::StatusCode::kNotFound));
+}
+
+TEST(S3TargetTest, ListsFoldersWithoutReadingThroughThem) {
+  S3Server server;
+  const auto store = server.Open("s3://bucket/place");
+  for (int i = 0; i < 30; ++i) ASSERT_OK(store->Put(Text("a/", i), ""));
+  for (const char* name : {"a-b/1", "a0/1", "file", "z/deep/1"}) ASSERT_OK(store->Put(name, ""));
+  EXPECT_THAT(*store->ListFolders(), ::testing::ElementsAre("a", "a-b", "a0", "z"));
+  EXPECT_EQ(server.listings(), 2);
+}
+
+TEST(S3TargetTest, OnlyOneCallerCreatesAFolder) {
+  S3Server server;
+  const auto store = server.Open("s3://bucket");
+  ASSERT_OK(store->Put("copied/1", ""));
+  EXPECT_THAT(store->CreateFolder("copied"), StatusIs(absl::StatusCode::kAlreadyExists));
+  server.SetListingsStale();  // as for two callers that both list before either writes
+  ASSERT_OK(store->CreateFolder("new"));
+  EXPECT_THAT(store->CreateFolder("new"), StatusIs(absl::StatusCode::kAlreadyExists));
 }
 
 TEST(S3TargetTest, SaysWhyItCannot) {

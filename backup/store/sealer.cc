@@ -31,10 +31,25 @@ absl::Status Damaged(std::string_view how) {
   return absl::DataLossError(Text("it is damaged: ", how));
 }
 
+using Cipher = std::unique_ptr<EVP_CIPHER_CTX, void (*)(EVP_CIPHER_CTX*)>;
+Cipher NewCipher() { return {EVP_CIPHER_CTX_new(), EVP_CIPHER_CTX_free}; }
+
+unsigned char* Bytes(std::string* text, size_t at = 0) {
+  return reinterpret_cast<unsigned char*>(text->data() + at);
+}
+const unsigned char* Bytes(std::string_view text) {
+  return reinterpret_cast<const unsigned char*>(text.data());
+}
+
+}  // namespace
+
 std::string Compress(std::string_view bytes) {
   std::string out(ZSTD_compressBound(bytes.size()), '\0');
+  const std::unique_ptr<ZSTD_CCtx, size_t (*)(ZSTD_CCtx*)> context(ZSTD_createCCtx(),
+                                                                   ZSTD_freeCCtx);
+  ZSTD_CCtx_setParameter(context.get(), ZSTD_c_checksumFlag, 1);  // for `zstd -d`
   const size_t size =
-      ZSTD_compress(out.data(), out.size(), bytes.data(), bytes.size(), ZSTD_CLEVEL_DEFAULT);
+      ZSTD_compress2(context.get(), out.data(), out.size(), bytes.data(), bytes.size());
   SEXTANT_CHECK(!ZSTD_isError(size)) << ZSTD_getErrorName(size);
   out.resize(size);
   return out;
@@ -50,18 +65,6 @@ absl::StatusOr<std::string> Decompress(std::string_view frame) {
   if (ZSTD_isError(got) || got != out.size()) return Damaged("it cannot be decompressed");
   return out;
 }
-
-using Cipher = std::unique_ptr<EVP_CIPHER_CTX, void (*)(EVP_CIPHER_CTX*)>;
-Cipher NewCipher() { return {EVP_CIPHER_CTX_new(), EVP_CIPHER_CTX_free}; }
-
-unsigned char* Bytes(std::string* text, size_t at = 0) {
-  return reinterpret_cast<unsigned char*>(text->data() + at);
-}
-const unsigned char* Bytes(std::string_view text) {
-  return reinterpret_cast<const unsigned char*>(text.data());
-}
-
-}  // namespace
 
 Digest DigestOf(std::string_view bytes) {
   Digest digest;

@@ -15,6 +15,9 @@
 
 namespace sextant::backup {
 
+std::string Compress(std::string_view bytes);                    // one zstd frame
+absl::StatusOr<std::string> Decompress(std::string_view frame);  // DATA_LOSS: it is damaged
+
 Digest DigestOf(std::string_view bytes);  // SHA-256
 std::string HexOf(const Digest& digest);
 

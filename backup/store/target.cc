@@ -8,6 +8,12 @@
 
 namespace sextant::backup {
 
+absl::StatusOr<std::string> GetRequired(Target* target, const std::string& name) {
+  absl::StatusOr<std::string> bytes = target->Get(name);
+  if (!absl::IsNotFound(bytes.status())) return bytes;
+  return absl::DataLossError(Text(target->PathOf(name), " is missing"));
+}
+
 absl::Status CheckTarget(const std::string& text) {
   if (IsS3(text)) return ParseS3(text).status();
   if (text.find("://") != std::string::npos) {
@@ -18,7 +24,7 @@ absl::Status CheckTarget(const std::string& text) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<std::shared_ptr<Target>> OpenTarget(const std::string& text) {
+absl::StatusOr<std::shared_ptr<ObjectStore>> OpenTarget(const std::string& text) {
   RETURN_IF_ERROR(CheckTarget(text));
   if (!IsS3(text)) return std::make_shared<FolderTarget>(text);
   ASSIGN_OR_RETURN(const S3Place place, ParseS3(text));

@@ -1,10 +1,11 @@
-// Target: where the objects of an archive lie. A folder, or an S3 bucket.
+// Target: where the objects of archives and backups lie. A folder, or an S3 bucket.
 //
 // As little as every kind of storage can do: whole objects by name. Nothing is written over, so a
 // list that is old, or an answer that got lost, does no harm (moments/object_names.h).
 #pragma once
 
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,8 +16,8 @@
 
 namespace sextant::backup {
 
-// Thread-safety: all methods from any thread. Names are made of a-z, 0-9, '-', '.' and '/'. Errors:
-// UNAVAILABLE: try again; RESOURCE_EXHAUSTED: it is full; PERMISSION_DENIED.
+// Thread-safety: all methods from any thread. Names are made of letters, digits, '-', '.' and '/'.
+// Errors: UNAVAILABLE: try again; RESOURCE_EXHAUSTED: it is full; PERMISSION_DENIED.
 class Target {
  public:
   virtual ~Target() = default;
@@ -34,13 +35,25 @@ class Target {
 
   // For messages.
   virtual std::string PathOf(const std::string& name) const = 0;
-  // A folder with room for a whole database.
-  virtual std::string scratch_folder() const = 0;
+  // Where a temporary file of this name has room for a whole database.
+  virtual std::string ScratchPath(const std::string& name) const = 0;
 };
+
+// A target as a user names it, with one folder for each archive and each full backup.
+class ObjectStore : public Target {
+ public:
+  // The folders at the top, without looking into them. NOT_FOUND: the store's path leads nowhere.
+  virtual absl::StatusOr<std::set<std::string>> ListFolders() = 0;
+  // ALREADY_EXISTS: for all callers but one, even if they call at the same time.
+  virtual absl::Status CreateFolder(const std::string& name) = 0;
+};
+
+// An object that must be there. DATA_LOSS: it is missing.
+absl::StatusOr<std::string> GetRequired(Target* target, const std::string& name);
 
 // `text`: a folder, or s3://BUCKET/PREFIX. Contacts nobody yet. INVALID_ARGUMENT: it is neither, or
 // the environment lacks what S3 needs (s3_target.h).
-absl::StatusOr<std::shared_ptr<Target>> OpenTarget(const std::string& text);
+absl::StatusOr<std::shared_ptr<ObjectStore>> OpenTarget(const std::string& text);
 // INVALID_ARGUMENT: no target is written so. The environment is not looked at.
 absl::Status CheckTarget(const std::string& text);
 

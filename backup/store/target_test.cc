@@ -49,6 +49,15 @@ TEST_F(TargetTest, AFolderHoldsWholeObjects) {
               StatusIs(absl::StatusCode::kNotFound));
 }
 
+TEST_F(TargetTest, OnlyOneCallerCreatesAFolder) {
+  const auto store = *OpenTarget(root_);
+  EXPECT_THAT(store->ListFolders(), StatusIs(absl::StatusCode::kNotFound));
+  ASSERT_OK(store->CreateFolder("a"));
+  EXPECT_THAT(store->CreateFolder("a"), StatusIs(absl::StatusCode::kAlreadyExists));
+  ASSERT_OK(store->Put("file", ""));
+  EXPECT_THAT(*store->ListFolders(), ::testing::ElementsAre("a"));
+}
+
 TEST_F(TargetTest, IsNamedInWordsThatCount) {
   for (const char* text :
        {"", "s3://", "s3:///a", "s3://b//c", "s3://b/ä", "gs://b", "ftp://x/y"}) {
@@ -72,7 +81,7 @@ TEST_F(TargetTest, APatientOneIsLeftWhenItHangs) {
     }
     absl::Status Delete(const std::string&) override { return absl::OkStatus(); }
     std::string PathOf(const std::string& name) const override { return name; }
-    std::string scratch_folder() const override { return ""; }
+    std::string ScratchPath(const std::string& name) const override { return name; }
     run::Outcome<bool> asked_;
     run::Outcome<absl::Status> answer_;
   };

@@ -194,7 +194,7 @@ absl::StatusOr<std::vector<std::unique_ptr<Archive>>> OpenArchives(const Archive
     return absl::InvalidArgumentError(Text(
         "--timeline ", flags.timeline, " is not 16 hex digits, as `sextant backup list` shows"));
   }
-  ASSIGN_OR_RETURN(const std::shared_ptr<backup::Target> target, backup::OpenTarget(flags.target));
+  ASSIGN_OR_RETURN(const auto target, backup::OpenTarget(flags.target));
   ASSIGN_OR_RETURN(const backup::Sealer sealer, backup::Sealer::Make(flags.key_file));
   ASSIGN_OR_RETURN(const std::vector<VolumeId> volumes, backup::ListVolumes(target.get()));
   std::vector<std::unique_ptr<Archive>> archives;

@@ -8,8 +8,8 @@
 #include "backup/files/sqlite_file.h"
 #include "backup/full/backup.h"
 #include "backup/restore/replay.h"
-#include "backup/store/s3_target.h"
 #include "backup/store/secure_mark.h"
+#include "backup/store/target.h"
 #include "cli/command/archive_command.h"
 #include "cli/command/archive_list.h"
 #include "cli/command/as_of.h"
@@ -29,7 +29,7 @@ using backup::Backup;
 using Json = nlohmann::ordered_json;
 
 struct BackupFlags {
-  ArchiveFlags archive;  // its target is the folder of the backups, too
+  ArchiveFlags archive;  // its target holds the full backups, too
   std::string name;
   std::optional<backup::Moment> as_of;
   std::string file;
@@ -98,19 +98,13 @@ absl::Status Prove(const GlobalOptions& options, Backup backup) {
              : absl::DataLossError(Text("the backup cannot be restored: ", backup.proof->fault));
 }
 
-absl::Status CheckFolder(const BackupFlags& flags) {
-  if (!backup::IsS3(flags.archive.target)) return absl::OkStatus();
-  return absl::InvalidArgumentError(
-      "a backup by itself goes to a folder; `sextant backup start` archives the volume to S3");
-}
-
 absl::Status RunBackup(const GlobalOptions& options, const BackupFlags& flags) {
-  RETURN_IF_ERROR(CheckFolder(flags));
+  ASSIGN_OR_RETURN(const auto store, backup::OpenTarget(flags.archive.target));
   ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriterOfVolume(options));
   const std::string volume = FormatVolumeId(VolumeId(writer.status.volume()));
   absl::StatusOr<Backup> taken = [&] {
     ProgressMeter meter(0);
-    return backup::TakeBackup(writer.address, volume, flags.archive.target, meter.ForBytes());
+    return backup::TakeBackup(writer.address, volume, store, meter.ForBytes());
   }();
   RETURN_IF_ERROR(taken.status());
   return Prove(options, *std::move(taken));
@@ -122,10 +116,8 @@ absl::Status ListAll(const GlobalOptions& options, const BackupFlags& flags) {
   for (const auto& archive : archives) {
     ASSIGN_OR_RETURN(inventories.emplace_back(), backup::TakeInventory(*archive));
   }
-  std::vector<Backup> backups;
-  if (!backup::IsS3(flags.archive.target)) {
-    ASSIGN_OR_RETURN(backups, backup::ListBackups(flags.archive.target));
-  }
+  ASSIGN_OR_RETURN(const auto store, backup::OpenTarget(flags.archive.target));
+  ASSIGN_OR_RETURN(const std::vector<Backup> backups, backup::ListBackups(store));
   if (options.json()) {
     Json json = {{"backups", BackupsJson(backups)}, {"archives", Json::array()}};
     for (size_t i = 0; i < archives.size(); ++i) {
@@ -143,15 +135,15 @@ absl::Status ListAll(const GlobalOptions& options, const BackupFlags& flags) {
 }
 
 absl::Status ProveOne(const GlobalOptions& options, const BackupFlags& flags) {
-  RETURN_IF_ERROR(CheckFolder(flags));
+  ASSIGN_OR_RETURN(const auto store, backup::OpenTarget(flags.archive.target));
   std::string name = flags.name;
   if (name.empty()) {
-    ASSIGN_OR_RETURN(const std::vector<Backup> backups, backup::ListBackups(flags.archive.target));
+    ASSIGN_OR_RETURN(const std::vector<Backup> backups, backup::ListBackups(store));
     if (backups.empty())
       return absl::NotFoundError(Text("there is no backup in ", flags.archive.target));
     name = backups.back().name;
   }
-  ASSIGN_OR_RETURN(Backup backup, backup::FindBackup(flags.archive.target, name));
+  ASSIGN_OR_RETURN(Backup backup, backup::FindBackup(store, name));
   RETURN_IF_ERROR(backup.manifest.status());
   return Prove(options, std::move(backup));
 }
@@ -198,9 +190,9 @@ Source SourceOf(const std::shared_ptr<backup::Archive>& archive, const backup::M
 }
 
 // An archive that was stopped can be older than a backup beside it.
-void WarnOfNewerBackup(const BackupFlags& flags, const backup::Archive& archive) {
-  if (flags.as_of || backup::IsS3(flags.archive.target)) return;
-  const absl::StatusOr<Backup> newest = backup::FindBackup(flags.archive.target, "");
+void WarnOfNewerBackup(const std::shared_ptr<backup::ObjectStore>& store,
+                       const backup::Archive& archive) {
+  const absl::StatusOr<Backup> newest = backup::FindBackup(store, "");
   const std::vector<backup::Window> windows = backup::Windows(archive.catalog());
   if (!newest.ok() || !newest->is_whole() || windows.empty()) return;
   if (newest->manifest->volume != FormatVolumeId(archive.volume())) return;
@@ -211,6 +203,7 @@ void WarnOfNewerBackup(const BackupFlags& flags, const backup::Archive& archive)
 
 // An archive in the target comes first: it has every moment.
 absl::StatusOr<Source> ChooseSource(const BackupFlags& flags) {
+  ASSIGN_OR_RETURN(const auto store, backup::OpenTarget(flags.archive.target));
   if (flags.name.empty()) {
     ASSIGN_OR_RETURN(auto archives, OpenArchives(flags.archive));
     if (archives.size() > 1) {
@@ -221,16 +214,16 @@ absl::StatusOr<Source> ChooseSource(const BackupFlags& flags) {
                " holds archives of several volumes: choose one with --volume:", names));
     }
     if (!archives.empty()) {
-      WarnOfNewerBackup(flags, *archives.front());
+      if (!flags.as_of) WarnOfNewerBackup(store, *archives.front());
       return SourceOf(std::move(archives.front()), flags.as_of.value_or(backup::Moment()));
     }
   }
-  if (flags.as_of || !flags.archive.timeline.empty() || backup::IsS3(flags.archive.target)) {
+  if (flags.as_of || !flags.archive.timeline.empty()) {
     return absl::NotFoundError(Text("there is no archive in ", flags.archive.target,
                                     flags.archive.volume.empty() ? "" : " of that volume",
                                     ": `sextant backup start` begins one"));
   }
-  ASSIGN_OR_RETURN(Backup backup, backup::FindBackup(flags.archive.target, flags.name));
+  ASSIGN_OR_RETURN(Backup backup, backup::FindBackup(store, flags.name));
   RETURN_IF_ERROR(backup.manifest.status());
   return SourceOf(backup);
 }

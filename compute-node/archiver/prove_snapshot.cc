@@ -32,7 +32,7 @@ class Prover {
   absl::Status Prove(const std::function<ArchivedPoint()>& point) {
     // Under a name of the volume's own: what a killed process left there is written over.
     const std::string path =
-        Text(archive_.scratch_folder(), "/proof-", FormatVolumeId(archive_.volume()), ".db");
+        archive_.ScratchPath(Text("proof-", FormatVolumeId(archive_.volume()), ".db"));
     ASSIGN_OR_RETURN(file::AtomicFile scratch,
                      file::AtomicFile::Create(path, file::Existing::kReplace));
     PageFile file(scratch.partial(), volume_.geometry().page_bytes);

@@ -60,7 +60,9 @@ class FaultyTarget final : public Target {
     return target_->Identify(may_create);
   }
   std::string PathOf(const std::string& name) const override { return target_->PathOf(name); }
-  std::string scratch_folder() const override { return target_->scratch_folder(); }
+  std::string ScratchPath(const std::string& name) const override {
+    return target_->ScratchPath(name);
+  }
 
  private:
   static absl::Status Gone() { return absl::UnavailableError("the target is gone"); }
