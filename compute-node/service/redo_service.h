@@ -3,8 +3,8 @@
 #pragma once
 
 #include "absl/time/time.h"
-#include "common/auth/open_calls.h"
 #include "compute-node/service/attachment.h"
+#include "compute-node/service/open_calls.h"
 #include "compute-node/volume/writer_volume.h"
 #include "sextant/v1/redo.grpc.pb.h"
 

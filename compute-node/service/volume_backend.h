@@ -6,8 +6,8 @@
 #include <optional>
 
 #include "absl/time/time.h"
-#include "common/auth/open_calls.h"
 #include "compute-node/service/attachment.h"
+#include "compute-node/service/open_calls.h"
 #include "compute-node/volume/mtr_appender.h"
 #include "compute-node/volume/write_ticket.h"
 #include "compute-node/volume/writer_volume.h"
