@@ -7,8 +7,8 @@ sextant_test(sql_memory_test WHOLE SOURCES memory_budget_test.cc DEPS sextant_sq
 
 # sextant_sql_wire: requests and responses as Protobuf messages.
 sextant_library(sextant_sql_wire RPC SOURCES wire.cc DEPS sextant_sql_text sextant_proto)
-# sextant_sessions: the sessions of clients, in a compute node or an edge.
-sextant_library(sextant_sessions SOURCES client_session.cc session_registry.cc
+# sextant_sessions: the sessions of clients and the users that they log in as, in a compute node or an edge.
+sextant_library(sextant_sessions SOURCES client_session.cc session_registry.cc user_cache.cc
                 DEPS sextant_sql_text sextant_access sextant_run)
 
 sextant_test(sql_text_test RPC WHOLE

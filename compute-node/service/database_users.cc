@@ -3,11 +3,10 @@
 
 #include <spdlog/spdlog.h>
 
-#include <string>
+#include <string_view>
 #include <utility>
 
 #include "common/auth/user_table.h"
-#include "common/base/status.h"
 #include "common/rpc/logging.h"
 #include "common/run/outcome.h"
 
@@ -16,35 +15,29 @@ namespace {
 
 constexpr absl::Duration kInterval = absl::Milliseconds(200);
 
-sql::Response Ask(sql::SqlExecutor& executor, const char* query) {
+absl::StatusOr<std::vector<sql::Row>> QueryUsers(sql::SqlExecutor& executor, const char* query) {
   const run::Outcome<sql::Response> answer;
   executor.Batch(
       {.statements = {{.sql = query}}, .manages_users = true},
       [answer](sql::Response response) { answer.Set(std::move(response)); }, "users");
-  return answer.Take();
-}
-
-std::string BytesOf(const sql::Value& value) {
-  if (const auto* text = std::get_if<std::string>(&value)) return *text;
-  const auto* blob = std::get_if<sql::Blob>(&value);
-  return blob != nullptr ? blob->bytes : "";
+  sql::Response response = answer.Take();
+  if (!response.error.has_value()) return std::move(response.results[0].rows);
+  // Another engine's volume: it holds no SQL, and so no users.
+  const sql::Error& error = *response.error;
+  const bool is_no_database =
+      error.code == absl::StatusCode::kInvalidArgument && error.sqlite_code == 0;
+  if (is_no_database && query == std::string_view(auth::kHasUserTable))
+    return std::vector<sql::Row>();
+  return absl::Status(error.code, error.message);
 }
 
 }  // namespace
 
 DatabaseUsers::DatabaseUsers(bool needs_login, std::function<void()> changed)
     : changed_(std::move(changed)),
-      book_(needs_login, [] { return run::Now(); }),
       executor_(absl::UnavailableError("no database is served")),
-      thread_([this] { Run(); }) {}
-
-DatabaseUsers::~DatabaseUsers() {
-  {
-    std::lock_guard lock(mutex_);
-    is_stopping_ = true;
-    woken_.notify_all();
-  }
-  thread_.join();
+      cache_(needs_login) {
+  cache_.Start(kInterval, [this] { ReadIfChanged(); });
 }
 
 bool DatabaseUsers::is_known() const {
@@ -56,8 +49,7 @@ void DatabaseUsers::Attach(sql::SqlExecutor* executor, std::function<void()> kno
   executor_.Attach(executor);
   std::lock_guard lock(mutex_);
   seen_ = std::nullopt;
-  is_wanted_ = true;
-  woken_.notify_all();
+  cache_.Refresh();
   if (is_known_) {
     known();
   } else {
@@ -71,29 +63,7 @@ void DatabaseUsers::Detach(const absl::Status& why) {
   known_ = nullptr;
 }
 
-void DatabaseUsers::WhenCurrent(std::function<void()> done) {
-  std::lock_guard lock(mutex_);
-  waiting_.push_back(std::move(done));
-  is_wanted_ = true;
-  woken_.notify_all();
-}
-
-void DatabaseUsers::Run() {
-  std::unique_lock lock(mutex_);
-  for (;;) {
-    woken_.wait_for(lock, kInterval, [this] { return is_stopping_ || is_wanted_; });
-    const bool is_over = is_stopping_;
-    is_wanted_ = false;
-    const auto waiting = std::exchange(waiting_, {});
-    lock.unlock();
-    if (!is_over) Look();
-    for (const auto& done : waiting) done();
-    if (is_over) return;
-    lock.lock();
-  }
-}
-
-void DatabaseUsers::Look() {
+void DatabaseUsers::ReadIfChanged() {
   const auto executor = executor_.Take();
   if (!executor.ok()) return;
   const Lsn now = (*executor)->engine().vdl();
@@ -101,42 +71,20 @@ void DatabaseUsers::Look() {
     std::lock_guard lock(mutex_);
     if (seen_ == now) return;
   }
-  const absl::StatusOr<std::vector<auth::User>> users = Read(**executor);
+  const absl::StatusOr<sql::Users> users =
+      sql::ReadUsers([&](const char* query) { return QueryUsers(**executor, query); });
   if (!users.ok()) {
     spdlog::debug("the users cannot be read now{}", rpc::Fields("error", users.status()));
     return;
   }
-  const bool are_others = book_.SetUsers(*users);
+  const bool has_changed = cache_.Set(*users);
   {
     std::lock_guard lock(mutex_);
     seen_ = now;
     is_known_ = true;
     if (known_) std::exchange(known_, nullptr)();
   }
-  if (are_others) changed_();
-}
-
-absl::StatusOr<std::vector<auth::User>> DatabaseUsers::Read(sql::SqlExecutor& executor) {
-  const auto failure = [](const sql::Response& response) {
-    return absl::Status(response.error->code, response.error->message);
-  };
-  const sql::Response tables = Ask(executor, auth::kHasUserTable);
-  if (tables.error.has_value()) {
-    // Another engine's volume: it holds no SQL, and so no users.
-    const bool is_no_database =
-        tables.error->code == absl::StatusCode::kInvalidArgument && tables.error->sqlite_code == 0;
-    if (is_no_database) return std::vector<auth::User>();
-    return failure(tables);
-  }
-  if (tables.results[0].rows[0][0] == sql::Value(int64_t{0})) return std::vector<auth::User>();
-  const sql::Response rows = Ask(executor, auth::kSelectUsers);
-  if (rows.error.has_value()) return failure(rows);
-  std::vector<auth::User> users;
-  for (const sql::Row& row : rows.results[0].rows) {
-    users.push_back(
-        auth::UserOf(BytesOf(row[0]), BytesOf(row[1]), BytesOf(row[2]), BytesOf(row[3])));
-  }
-  return users;
+  if (has_changed) changed_();
 }
 
 }  // namespace sextant::server

@@ -8,12 +8,11 @@
 
 #include <functional>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <utility>
-#include <vector>
 
-#include "common/auth/user_book.h"
-#include "common/run/thread.h"
+#include "common/sql/user_cache.h"
 #include "compute-node/service/attachment.h"
 #include "compute-node/sql/executor.h"
 
@@ -24,13 +23,12 @@ class DatabaseUsers {
   // `changed`: told on the thread, while an executor is attached, when the users are known and
   // whenever they are others.
   DatabaseUsers(bool needs_login, std::function<void()> changed);
-  ~DatabaseUsers();
 
-  auth::Authenticator& authenticator() { return book_; }
-  const auth::Authenticator& authenticator() const { return book_; }
+  auth::Authenticator& authenticator() { return cache_.book(); }
+  const auth::Authenticator& authenticator() const { return cache_.book(); }
   bool is_known() const;
   // The message with which logins are refused until the users are known.
-  void ExplainUnknown(std::string why) { book_.ExplainUnknown(std::move(why)); }
+  void ExplainUnknown(std::string why) { cache_.book().ExplainUnknown(std::move(why)); }
 
   // `executor` lives until AwaitUnused has returned. Calls `known` once the users are, which may be
   // now; not after Detach.
@@ -39,26 +37,19 @@ class DatabaseUsers {
   void AwaitUnused() { executor_.AwaitUnused(); }
 
   // Calls `done` when what is committed by now counts, or cannot be read.
-  void WhenCurrent(std::function<void()> done);
+  void WhenCurrent(std::function<void()> done) { cache_.Refresh(std::move(done)); }
 
  private:
-  void Run();
-  void Look();
-  absl::StatusOr<std::vector<auth::User>> Read(sql::SqlExecutor& executor);
+  void ReadIfChanged();
 
   const std::function<void()> changed_;
-  auth::UserBook book_;
   Attachment<sql::SqlExecutor> executor_;
 
-  mutable std::mutex mutex_;  // of what follows
-  run::Condition woken_;
+  mutable std::mutex mutex_;     // of what follows
   std::function<void()> known_;  // of the executor attached last, until it was called
-  std::vector<std::function<void()>> waiting_;
-  std::optional<Lsn> seen_;  // how far the database was when it was read; unset: read it anyway
+  std::optional<Lsn> seen_;      // how far the database was when it was read; unset: read it anyway
   bool is_known_ = false;
-  bool is_wanted_ = false;
-  bool is_stopping_ = false;
-  run::Thread thread_;
+  sql::UserCache cache_;  // last: its thread uses all of the above
 };
 
 }  // namespace sextant::server

@@ -19,8 +19,6 @@ class OpenCall {
   virtual void End(const absl::Status& why) = 0;
   // Gives up on answers too.
   virtual void Cancel() = 0;
-  // As End, for its user is no longer let in: what runs is to stop.
-  virtual void Revoke(const absl::Status& why) { End(why); }
 };
 
 class OpenCalls {
@@ -68,7 +66,7 @@ class OpenCalls {
   void RevokeIfOver(const Entry& entry) {
     if (authenticator_ == nullptr) return;
     const absl::Status still = authenticator_->Check(entry.second);
-    if (!still.ok()) entry.first->Revoke(still);
+    if (!still.ok()) entry.first->End(still);
   }
 
   std::mutex mutex_;

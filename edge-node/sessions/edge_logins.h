@@ -10,10 +10,8 @@
 #include <functional>
 #include <mutex>
 #include <string>
-#include <vector>
 
-#include "common/auth/user_book.h"
-#include "common/run/thread.h"
+#include "common/sql/user_cache.h"
 #include "edge-node/regions/regions.h"
 
 namespace sextant::edge {
@@ -24,11 +22,10 @@ class EdgeLogins final : public auth::Authenticator {
   // route is known yet; OK: they are.
   EdgeLogins(Regions* regions, bool needs_login, std::function<absl::Status()> routes_known,
              std::function<void()> changed);
-  ~EdgeLogins() override { Stop(); }
 
   // Begins to read the users, and ends it.
   void Start();
-  void Stop();
+  void Stop() { cache_.Stop(); }
   // OK: the users are known.
   absl::Status CheckKnown() const;
 
@@ -42,24 +39,20 @@ class EdgeLogins final : public auth::Authenticator {
                                                  std::string_view reply) override;
   absl::StatusOr<auth::Login> WithSha2Password(std::string_view user, std::string_view scramble,
                                                std::string_view reply) override;
-  absl::Status Check(const auth::Login& login) const override { return book_.Check(login); }
+  absl::Status Check(const auth::Login& login) const override { return cache_.book().Check(login); }
 
  private:
-  void Run();
-  absl::StatusOr<std::vector<auth::User>> Read();
+  void Refresh();
+  absl::StatusOr<sql::Users> Read();
   absl::StatusOr<auth::Login> LetIn(absl::StatusOr<auth::Login> login) const;
 
   Regions& regions_;
   const std::function<absl::Status()> routes_known_;
   const std::function<void()> changed_;
-  auth::UserBook book_;
 
-  mutable std::mutex mutex_;  // of what follows
-  run::Condition stopped_;
-  Instant read_at_ = Instant::Min();
+  mutable std::mutex mutex_;  // of trouble_
   absl::Status trouble_;
-  bool is_stopping_ = false;
-  run::Thread thread_;  // last: uses all of the above
+  sql::UserCache cache_;  // last: its thread uses all of the above
 };
 
 }  // namespace sextant::edge
