@@ -154,6 +154,8 @@ std::optional<sql::Request> Statements::Start(const Run& run) {
 }
 
 void Statements::AnswerSessionCommand(const SessionCommand& command) {
+  if (client_ == nullptr)
+    return Fail(ErrorOfText(absl::UnimplementedError("there are no sessions")));
   sql::StatementResult result;
   if (const auto error = RunSessionCommand(command, *client_, &result)) return Fail(*error);
   if (TakeRows(result, /*is_last=*/true)) EndRun();
