@@ -12,15 +12,16 @@ namespace {
 // Each address is a region of one node. They answer in the order in which they are asked.
 class DirectoryTest : public ::testing::Test, private Transport {
  protected:
-  void Shows(const std::string& region, const std::string& role, uint64_t epoch) {
+  void Shows(const std::string& region, RoleKind role, uint64_t epoch) {
     nodes_[region] = {.address = region,
                       .answers = true,
                       .node = region,
                       .role = role,
-                      .phase = "open",
+                      .phase = NodePhase::kOpen,
                       .epoch = epoch};
-    nodes_[region].in_region = {.volume = VolumeId(9),
-                                .claim = {VolumeEpoch(epoch), role == "writer" ? region : ""}};
+    nodes_[region].in_region = {
+        .volume = VolumeId(9),
+        .claim = {VolumeEpoch(epoch), role == RoleKind::kWriter ? region : ""}};
   }
   absl::StatusOr<std::string> Writer() {
     return directory_.Find(Preference::kWriter, run::Now(), [] { return false; });
@@ -42,8 +43,8 @@ class DirectoryTest : public ::testing::Test, private Transport {
 };
 
 TEST_F(DirectoryTest, HearsEveryRegionFirstAndNeverGoesBack) {
-  Shows("eu", "writer", 1);
-  Shows("us", "writer", 459'000);
+  Shows("eu", RoleKind::kWriter, 1);
+  Shows("us", RoleKind::kWriter, 459'000);
   EXPECT_EQ(Writer().value_or(""), "us");
   nodes_["us"] = {.address = "us"};
   directory_.Suspect("us");
@@ -51,11 +52,11 @@ TEST_F(DirectoryTest, HearsEveryRegionFirstAndNeverGoesBack) {
 }
 
 TEST_F(DirectoryTest, ASessionStaysAtANodeThatHasFollowedThePromotionSince) {
-  Shows("eu", "reader", 1);
-  Shows("us", "writer", 259'000);
+  Shows("eu", RoleKind::kReader, 1);
+  Shows("us", RoleKind::kWriter, 259'000);
   EXPECT_EQ(Writer().value_or(""), "us");
   EXPECT_TRUE(directory_.IsOutdated("eu"));
-  Shows("eu", "reader", 259'000);
+  Shows("eu", RoleKind::kReader, 259'000);
   EXPECT_FALSE(directory_.IsOutdated("eu"));
 }
 

@@ -90,11 +90,11 @@ bool NodeBook::has_unasked() const {
                      [](const auto& entry) { return !entry.second.was_asked; });
 }
 
-bool NodeBook::IsUsable(const Node& node, const std::string& role) const {
+bool NodeBook::IsUsable(const Node& node, RoleKind role) const {
   if (!node.last.answers || node.is_suspect || node.last.role != role) return false;
-  if (role != "writer") return !IsOutdated(node);
+  if (role != RoleKind::kWriter) return !IsOutdated(node);
   const std::optional<NodeReport::InRegion>& shown = node.last.in_region;
-  return node.last.phase == "open" &&
+  return node.last.phase == NodePhase::kOpen &&
          (!shown.has_value() || claims_.MayWrite(shown->volume, shown->claim));
 }
 
@@ -103,7 +103,8 @@ std::optional<std::string> NodeBook::Writer() const {
   uint64_t best_epoch = 0;
   for (const std::string& address : addresses_) {
     const Node& node = nodes_.at(address);
-    if (!IsUsable(node, "writer") || (best.has_value() && node.last.epoch <= best_epoch)) continue;
+    if (!IsUsable(node, RoleKind::kWriter) || (best.has_value() && node.last.epoch <= best_epoch))
+      continue;
     best = address;
     best_epoch = node.last.epoch;
   }
@@ -116,7 +117,7 @@ std::vector<std::string> NodeBook::Choices(Preference preference) const {
   std::vector<std::string> choices;
   if (preference != Preference::kWriter) {
     for (const std::string& address : addresses_) {
-      if (IsUsable(nodes_.at(address), "reader")) choices.push_back(address);
+      if (IsUsable(nodes_.at(address), RoleKind::kReader)) choices.push_back(address);
     }
   }
   const bool takes_writer = preference != Preference::kReader || choices.empty();

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "client/options.h"
+#include "common/protocol/node_state.h"
 #include "common/volume/region_claim.h"
 
 namespace sextant::client {
@@ -26,7 +27,9 @@ struct NodeReport {
   std::string address;  // where it was asked
   bool answers = false;
   bool is_slow = false;  // no answer in time, and no refusal either: it may be alive
-  std::string node, role, phase;
+  std::string node;
+  std::optional<RoleKind> role;  // kWriter or kReader: the part that the node plays for a client
+  std::optional<NodePhase> phase;
   uint64_t epoch = 0;
   uint64_t reached = 0;      // the LSN that it shows, at least
   bool takes_edges = false;  // ComputeStatus has it
@@ -82,7 +85,7 @@ class NodeBook {
   void Learn(const std::string& node, const std::string& address);
   void LearnClaim(const NodeReport::InRegion& heard);
   bool IsOutdated(const Node& node) const;
-  bool IsUsable(const Node& node, const std::string& role) const;
+  bool IsUsable(const Node& node, RoleKind role) const;
 
   std::vector<std::string> addresses_;
   std::map<std::string, Node> nodes_;  // by address

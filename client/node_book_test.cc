@@ -10,11 +10,11 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::UnorderedElementsAre;
 
-NodeReport Writer(const std::string& address, uint64_t epoch, const std::string& phase = "open") {
+NodeReport Writer(const std::string& address, uint64_t epoch, NodePhase phase = NodePhase::kOpen) {
   return {.address = address,
           .answers = true,
           .node = "n-" + address,
-          .role = "writer",
+          .role = RoleKind::kWriter,
           .phase = phase,
           .epoch = epoch};
 }
@@ -22,8 +22,8 @@ NodeReport Reader(const std::string& address) {
   return {.address = address,
           .answers = true,
           .node = "n-" + address,
-          .role = "reader",
-          .phase = "following",
+          .role = RoleKind::kReader,
+          .phase = NodePhase::kFollowing,
           .epoch = 3};
 }
 
@@ -32,7 +32,7 @@ TEST(NodeBook, TakesTheOpenWriterOfTheHighestEpoch) {
   EXPECT_EQ(book.Writer(), std::nullopt);
   book.Heard(Writer("a", 3));
   EXPECT_EQ(book.Writer(), "a");
-  book.Heard(Writer("b", 4, "recovering"));
+  book.Heard(Writer("b", 4, NodePhase::kRecovering));
   EXPECT_EQ(book.Writer(), "a") << "one that still recovers serves nobody";
   book.Heard(Writer("b", 4));
   EXPECT_EQ(book.Writer(), "b");

@@ -9,11 +9,10 @@
 namespace sextant::client {
 namespace {
 
-// The traditional path's nodes do what a writer and its readers do.
-std::string RoleOf(const v1::ComputeStatus& answer) {
-  if (answer.role() == "binlog-source") return "writer";
-  if (answer.role() == "mirror") return "reader";  // of another region's log
-  return answer.role() == "binlog-replica" ? "reader" : answer.role();
+// A binlog source takes writes as a writer does. Binlog replicas and mirrors serve reads.
+std::optional<RoleKind> RoleForClients(std::optional<RoleKind> role) {
+  if (role == RoleKind::kBinlogSource) return RoleKind::kWriter;
+  return role == RoleKind::kMirror || role == RoleKind::kBinlogReplica ? RoleKind::kReader : role;
 }
 
 NodeReport Read(const std::string& address, const absl::Status& status,
@@ -22,14 +21,14 @@ NodeReport Read(const std::string& address, const absl::Status& status,
   if (absl::IsUnimplemented(status)) {
     // A server of SqlService alone: it is all there is.
     report.answers = true;
-    report.role = "writer";
-    report.phase = "open";
+    report.role = RoleKind::kWriter;
+    report.phase = NodePhase::kOpen;
   }
   report.is_slow = absl::IsDeadlineExceeded(status);
   if (!status.ok()) return report;
   report.node = answer.node();
-  report.role = RoleOf(answer);
-  report.phase = answer.phase();
+  report.role = RoleForClients(rpc::RoleOf(answer));
+  report.phase = rpc::PhaseOf(answer);
   report.epoch = answer.epoch();
   report.reached = answer.vdl();
   report.takes_edges = answer.takes_edges();
@@ -47,8 +46,12 @@ NodeReport Read(const std::string& address, const absl::Status& status,
   return report;
 }
 
-std::string Said(const NodeReport& report, const absl::Status& status) {
-  if (report.answers) return Text(report.role, ", ", report.phase);
+std::string Said(const NodeReport& report, const absl::Status& status,
+                 const v1::ComputeStatus& answer) {
+  if (report.answers) {
+    return Text(report.role ? NameOf(*report.role) : answer.role(), ", ",
+                report.phase ? NameOf(*report.phase) : answer.phase());
+  }
   if (report.is_slow) return "does not answer";
   const bool is_cut = View(status.message()).find("TLS") != std::string_view::npos;
   return is_cut ? "unreachable: is it TLS that one of you does not speak?" : "unreachable";
@@ -59,9 +62,10 @@ std::string Said(const NodeReport& report, const absl::Status& status) {
 NodeReport ReportOf(const std::string& address, const std::string& peer, const absl::Status& status,
                     const v1::ComputeStatus& answer) {
   NodeReport report = Read(address, status, answer);
-  report.said = Said(report, status);
-  const bool is_opening = report.phase == "waiting" || report.phase == "recovering";
-  if (is_opening && report.role == "writer" && !answer.detail().empty()) {
+  report.said = Said(report, status, answer);
+  const bool is_opening =
+      report.phase == NodePhase::kWaiting || report.phase == NodePhase::kRecovering;
+  if (is_opening && report.role == RoleKind::kWriter && !answer.detail().empty()) {
     report.said += ": " + answer.detail();
   }
   const bool has_channel =

@@ -19,6 +19,7 @@
 #include "client/admin/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/rpc/status_wire.h"
 
 namespace sextant::cli {
 namespace {
@@ -62,7 +63,7 @@ std::string WholePath(const std::string& path) {
 absl::StatusOr<WriterAnswer> AskArchivingWriter(const GlobalOptions& options) {
   ASSIGN_OR_RETURN(WriterAnswer writer, AskWriterOfVolume(options));
   if (writer.status.has_archive()) return writer;
-  if (writer.status.role() == "mirror") {
+  if (rpc::RoleOf(writer.status) == RoleKind::kMirror) {
     return absl::FailedPreconditionError(
         Text("region ", writer.status.region(),
              " does not write, and only the writing region keeps "

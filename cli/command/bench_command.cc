@@ -11,6 +11,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
+#include "common/rpc/status_wire.h"
 
 namespace sextant::cli {
 namespace {
@@ -20,7 +21,8 @@ using RunBench = absl::StatusOr<BenchReport> (*)(const BenchOptions&, const Benc
 // In a following region, the mirror answers a workload that only reads.
 absl::StatusOr<std::string> ChooseBenchEndpoint(const GlobalOptions& options, Workload workload) {
   ASSIGN_OR_RETURN(const WriterAnswer leader, AskWriter(options));
-  if (leader.status.role() != "mirror" || workload == Workload::kRead) return leader.address;
+  if (rpc::RoleOf(leader.status) != RoleKind::kMirror || workload == Workload::kRead)
+    return leader.address;
   std::cerr << "note: region " << leader.status.region()
             << " does not write: this workload runs in the writing region\n";
   return client::Client({leader.address}).FindWriter(absl::Seconds(10));

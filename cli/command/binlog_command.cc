@@ -11,6 +11,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/binlog/describe.h"
+#include "common/protocol/node_state.h"
 #include "common/rpc/channel.h"
 #include "common/rpc/status.h"
 #include "sextant/v1/binlog.grpc.pb.h"
@@ -72,7 +73,7 @@ void PrintBinlogNode(const Node& node, const absl::StatusOr<v1::BinlogStatus>& s
     return;
   }
   std::cout << status->node() << "  " << status->role() << "  tenure " << status->tenure();
-  if (status->role() == "binlog-source") {
+  if (ParseRole(status->role()) == RoleKind::kBinlogSource) {
     std::cout << "  " << status->mode() << "  answered through " << status->durable() << " of "
               << status->head();
   } else {

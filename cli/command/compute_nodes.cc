@@ -8,6 +8,7 @@
 #include "client/admin/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/rpc/status_wire.h"
 
 namespace sextant::cli {
 namespace {
@@ -55,14 +56,14 @@ absl::StatusOr<WriterAnswer> AskWriter(const GlobalOptions& options) {
   ASSIGN_OR_RETURN(std::vector<ComputeNodeAnswer> answers, AskAllComputeNodes(options));
   ComputeNodeAnswer& chosen = answers[IndexOfWriter(answers)];
   RETURN_IF_ERROR(chosen.status.status());
-  if (chosen.status->phase() != "open") RETURN_IF_ERROR(FirstRefusal(answers));
+  if (!rpc::IsOpen(*chosen.status)) RETURN_IF_ERROR(FirstRefusal(answers));
   return WriterAnswer{std::move(chosen.address), *std::move(chosen.status)};
 }
 
 absl::StatusOr<WriterAnswer> AskWriterOfVolume(const GlobalOptions& options) {
   RETURN_IF_ERROR(CheckMode(options, "log"));
   ASSIGN_OR_RETURN(WriterAnswer writer, AskWriter(options));
-  if (writer.status.role().rfind("binlog-", 0) != 0) return writer;
+  if (!IsBinlogRole(rpc::RoleOf(writer.status))) return writer;
   return absl::FailedPreconditionError(
       Text(writer.address, " has no volume: it is a ", writer.status.role()));
 }

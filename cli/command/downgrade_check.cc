@@ -17,6 +17,7 @@
 #include "common/base/features.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/rpc/status_wire.h"
 #include "common/rpc/tls.h"
 
 namespace sextant::cli {
@@ -39,7 +40,7 @@ absl::StatusOr<std::string> ArchiveTargetAt(const std::string& address) {
 // Only the writer or mirror is asked for data: a reader may be behind.
 void ObserveDatabase(std::vector<ComputeNodeAnswer> answers, ClusterFacts* facts) {
   const ComputeNodeAnswer& leader = answers[IndexOfWriter(answers)];
-  if (leader.status.ok() && leader.status->phase() == "open") {
+  if (leader.status.ok() && rpc::IsOpen(*leader.status)) {
     facts->users = CountUsers(leader.address);
     if (!facts->is_binlog) facts->archive = ArchiveTargetAt(leader.address);
   } else {
@@ -130,7 +131,7 @@ absl::StatusOr<std::vector<FeatureLoss>> LossesOf(const std::vector<std::string>
   RETURN_IF_ERROR(leader.status());
   ClusterFacts facts{.is_secure = rpc::IsTlsOn(),
                      .is_region = !leader->region().empty(),
-                     .is_binlog = leader->role().starts_with("binlog-")};
+                     .is_binlog = IsBinlogRole(rpc::RoleOf(*leader))};
   std::vector<std::string> storage;
   for (const v1::StorageEndpoint& node : leader->storage_endpoints()) {
     storage.push_back(node.address());

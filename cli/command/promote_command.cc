@@ -13,6 +13,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
+#include "common/rpc/status_wire.h"
 
 namespace sextant::cli {
 namespace {
@@ -35,7 +36,9 @@ void TellOldWriters(const GlobalOptions& options, const std::string& promoted) {
   const auto nodes = AskAllComputeNodes(options);
   if (!nodes.ok()) return;
   for (const ComputeNodeAnswer& node : *nodes) {
-    if (!node.status.ok() || node.status->role() != "writer" || node.address == promoted) continue;
+    if (!node.status.ok() || rpc::RoleOf(*node.status) != RoleKind::kWriter ||
+        node.address == promoted)
+      continue;
     client::Volume({node.address},
                    {.preference = client::Preference::kOnly, .patience = kPatienceWithOldWriters})
         .ReadPage(0)
@@ -77,7 +80,8 @@ int RunPromote(const GlobalOptions& options, const PromoteFlags& flags) {
   if (status.ok() && !flags.no_wait) {
     // A reader of a following region becomes its mirror.
     std::set<std::string> roles = {answer->role()};
-    if (before.ok() && before->role() == "reader") roles.insert("mirror");
+    if (before.ok() && rpc::RoleOf(*before) == RoleKind::kReader)
+      roles.insert(NameOf(RoleKind::kMirror));
     const absl::StatusOr<std::string> role =
         WaitUntilOpenAs(address, roles, begin + absl::Milliseconds(flags.timeout_ms));
     status = role.status();

@@ -14,6 +14,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
+#include "common/rpc/status_wire.h"
 
 namespace sextant::cli {
 namespace {
@@ -44,8 +45,8 @@ absl::Status EndOutdatedWriter(const std::vector<std::string>& addresses,
     ASSIGN_OR_RETURN(RegionViews views, LookAtRegions(addresses));
     const RegionView& view = views[flags.region];
     const bool is_low = view.outdated_by != 0 || view.status.epoch() <= flags.above_epoch;
-    if (view.status.role() != "writer" || !is_low) return absl::OkStatus();
-    if (view.status.phase() != "open" && !has_asked) return absl::OkStatus();
+    if (rpc::RoleOf(view.status) != RoleKind::kWriter || !is_low) return absl::OkStatus();
+    if (!rpc::IsOpen(view.status) && !has_asked) return absl::OkStatus();
     if (!std::exchange(has_asked, true)) RETURN_IF_ERROR(HandOver(view.address, kControlTimeout));
   }
   return absl::UnavailableError(Text("region ", flags.region, " has not handed over yet"));

@@ -17,6 +17,7 @@
 #include "common/base/text.h"
 #include "common/json/json_text.h"
 #include "common/quorum/quorum.h"
+#include "common/rpc/status_wire.h"
 
 namespace sextant::cli {
 namespace {
@@ -39,7 +40,7 @@ std::string AdviceFor(const RegionView& region, const GlobalOptions& options) {
                                           : Text(" --endpoints ", region.address),
                 " --export FILE.db\n");
   }
-  if (region.outdated_by == 0 || region.status.role() != "writer") return "";
+  if (region.outdated_by == 0 || rpc::RoleOf(region.status) != RoleKind::kWriter) return "";
   return Text("  it has not heard of the promotion with epoch ", region.outdated_by,
               " and still accepts commits, which will be lost: stop it\n");
 }

@@ -10,6 +10,7 @@
 #include "client/directory.h"
 #include "client/retry.h"
 #include "common/base/text.h"
+#include "common/rpc/status_wire.h"
 #include "common/run/clock.h"
 #include "common/run/thread.h"
 
@@ -71,16 +72,17 @@ class RegionFinder final : public client::NodeFinder {
   std::optional<std::string> Choose(const std::vector<ComputeNodeAnswer>& answers) const {
     std::vector<std::string> choices;
     for (const ComputeNodeAnswer& answer : answers) {
-      const bool is_reader = answer.status.ok() && answer.status->role() == "reader";
+      const bool is_reader = answer.status.ok() && rpc::RoleOf(*answer.status) == RoleKind::kReader;
       if (is_reader && reads_from_ != Preference::kWriter &&
-          answer.status->phase() != "recovering" && answer.status->replaced_by() == 0) {
+          rpc::PhaseOf(*answer.status) != NodePhase::kRecovering &&
+          answer.status->replaced_by() == 0) {
         choices.push_back(answer.address);
       }
     }
     const ComputeNodeAnswer& leader = answers[IndexOfWriter(answers)];
     const bool takes_leader = reads_from_ != Preference::kReader || choices.empty();
-    if (takes_leader && leader.status.ok() && leader.status->role() != "reader" &&
-        leader.status->phase() == "open") {
+    if (takes_leader && leader.status.ok() && rpc::RoleOf(*leader.status) != RoleKind::kReader &&
+        rpc::IsOpen(*leader.status)) {
       choices.push_back(leader.address);
     }
     if (choices.empty()) return std::nullopt;

@@ -15,17 +15,12 @@
 #include "client/admin/wholeness.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/rpc/status_wire.h"
 
 namespace sextant::cli {
 namespace {
 
 constexpr absl::Duration kRestartPoll = absl::Milliseconds(20);
-
-bool IsOpenLeader(const v1::ComputeStatus& status) {
-  const std::string& role = status.role();
-  return (role == "writer" || role == "mirror" || role == "binlog-source") &&
-         status.phase() == "open";
-}
 
 // A node keeps the settings of its environment, unless this command's environment has others.
 absl::StatusOr<std::vector<std::string>> KeptSettings(const NodeState& node) {
@@ -48,10 +43,11 @@ absl::Status RollingRestart::Run() {
   for (const NodeState& node : nodes) {
     if (node.is_compute() && node.listen != leader.address) RETURN_IF_ERROR(Restart(node));
   }
-  if (leader.status.role() == "writer") RETURN_IF_ERROR(PromoteReader("writer"));
+  if (rpc::RoleOf(leader.status) == RoleKind::kWriter)
+    RETURN_IF_ERROR(PromoteReader(RoleKind::kWriter));
   for (const NodeState& node : nodes) {
     if (node.listen != leader.address) continue;
-    RETURN_IF_ERROR(Restart(node, /*is_mirror=*/leader.status.role() == "mirror"));
+    RETURN_IF_ERROR(Restart(node, /*is_mirror=*/rpc::RoleOf(leader.status) == RoleKind::kMirror));
   }
   return absl::OkStatus();
 }
@@ -62,7 +58,7 @@ absl::Status RollingRestart::Restart(const NodeState& node, bool is_mirror) {
     ASSIGN_OR_RETURN(const std::vector<std::string> settings, KeptSettings(node));
     cluster_.Stop({node.name}, grace_);
     // Not before the stop: a new mirror does not fence the old one, as a new writer does.
-    const absl::Status replaced = is_mirror ? PromoteReader("mirror") : absl::OkStatus();
+    const absl::Status replaced = is_mirror ? PromoteReader(RoleKind::kMirror) : absl::OkStatus();
     RETURN_IF_ERROR(cluster_.Start({node.name}, "", timeout_, {}, settings).status());
     RETURN_IF_ERROR(replaced);
     RETURN_IF_ERROR(WaitForComputeNodes(&cluster_, {node.name}, Deadline()));
@@ -80,7 +76,7 @@ absl::StatusOr<WriterAnswer> RollingRestart::AwaitLeader() const {
     ComputeNodeAnswer& answer = answers[IndexOfWriter(answers)];
     if (answer.status.ok()) {
       const v1::ComputeStatus& status = *answer.status;
-      if (IsOpenLeader(status)) return WriterAnswer{answer.address, *std::move(answer.status)};
+      if (rpc::IsOpen(status)) return WriterAnswer{answer.address, *std::move(answer.status)};
       seen = Text(status.node(), " is ", status.role(), ", ", status.phase(),
                   status.detail().empty() ? "" : ": ", status.detail());
     }
@@ -102,20 +98,22 @@ absl::StatusOr<WriterAnswer> RollingRestart::AwaitHealthy() const {
 
 // In a following region, a promoted reader finds that its segments hold another region's log, and
 // becomes the mirror.
-absl::Status RollingRestart::PromoteReader(const std::string& role) const {
+absl::Status RollingRestart::PromoteReader(RoleKind role) const {
   const std::vector<std::string> addresses = cluster_.state().ComputeAddresses();
   const auto answers = AskComputeNodes(addresses);
   for (const absl::StatusOr<v1::ComputeStatus>& answer : answers) {
     // A reader has already replaced the stopped mirror.
-    if (role == "mirror" && answer.ok() && answer->role() == role) return absl::OkStatus();
+    if (role == RoleKind::kMirror && answer.ok() && rpc::RoleOf(*answer) == role)
+      return absl::OkStatus();
   }
   const std::optional<size_t> next = MostAdvanced(answers);
   if (!next.has_value()) {
-    std::cerr << "there is no reader: nothing is answered while the " << role << " is restarted\n";
+    std::cerr << "there is no reader: nothing is answered while the " << NameOf(role)
+              << " is restarted\n";
     return absl::OkStatus();
   }
   RETURN_IF_ERROR(Promote(addresses[*next], /*is_forced=*/false, kControlTimeout).status());
-  return WaitUntilLeads(addresses[*next], role, Deadline());
+  return WaitUntilLeads(addresses[*next], NameOf(role), Deadline());
 }
 
 }  // namespace sextant::cli

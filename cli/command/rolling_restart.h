@@ -10,6 +10,7 @@
 #include "absl/time/time.h"
 #include "cli/cluster/local_cluster.h"
 #include "cli/command/compute_nodes.h"
+#include "common/protocol/node_state.h"
 
 namespace sextant::cli {
 
@@ -29,7 +30,7 @@ class RollingRestart {
   absl::StatusOr<WriterAnswer> AwaitLeader() const;
   // `is_mirror`: a reader takes the node's place while it is stopped.
   absl::Status Restart(const NodeState& node, bool is_mirror = false);
-  absl::Status PromoteReader(const std::string& role) const;
+  absl::Status PromoteReader(RoleKind role) const;
 
   LocalCluster& cluster_;
   const absl::Duration timeout_, grace_;

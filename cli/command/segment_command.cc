@@ -15,6 +15,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
+#include "common/rpc/status_wire.h"
 
 namespace sextant::cli {
 namespace {
@@ -75,7 +76,8 @@ int ShowStatus(const GlobalOptions& options) {
     std::cout << "pg " << pg.pg() << "  membership " << pg.membership()
               << (pg.is_in_effect() ? "" : " (not in effect yet)") << " ";
     for (const v1::MemberProgress& member : pg.members()) {
-      std::cout << " " << member.node() << (member.state() == "lost" ? " (lost)" : "");
+      std::cout << " " << member.node()
+                << (rpc::StateOf(member) == MemberState::kLost ? " (lost)" : "");
     }
     std::cout << "\n";
     if (!picture.ok()) continue;
@@ -123,7 +125,8 @@ class ProgressPrinter {
 
 // Null: the node has no open volume with that group.
 const v1::PgProgress* GroupOf(const v1::ComputeStatus& status, uint32_t pg) {
-  if (status.phase() == "fenced" || pg >= static_cast<uint32_t>(status.pgs_size())) return nullptr;
+  if (rpc::PhaseOf(status) == NodePhase::kFenced || pg >= static_cast<uint32_t>(status.pgs_size()))
+    return nullptr;
   return &status.pgs(static_cast<int>(pg));
 }
 
@@ -164,7 +167,7 @@ absl::StatusOr<std::optional<uint32_t>> Request(const GlobalOptions& options,
       const v1::PgProgress* pg = GroupOf(writer->status, wish.pg);
       return pg == nullptr ? std::nullopt : SlotToReplace(*pg, wish.from);
     }
-    const bool is_mirror = writer.ok() && writer->status.role() == "mirror";
+    const bool is_mirror = writer.ok() && rpc::RoleOf(writer->status) == RoleKind::kMirror;
     const bool insists =
         flags.wait ? absl::Now() < deadline : is_mirror && absl::Now() < reopened_by;
     if (!absl::IsUnavailable(status) || !insists) return status;

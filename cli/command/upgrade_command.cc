@@ -17,6 +17,7 @@
 #include "common/base/text.h"
 #include "common/rpc/channel.h"
 #include "common/rpc/flag_checks.h"
+#include "common/rpc/status_wire.h"
 
 namespace sextant::cli {
 namespace {
@@ -97,7 +98,7 @@ absl::Status CheckCluster(UpgradedCluster* each, const Binaries& target,
   RETURN_IF_ERROR(RefuseLosses(losses, target, flags.is_forced, each->prefix));
   if (state.is_stopped()) return absl::OkStatus();
   ASSIGN_OR_RETURN(const WriterAnswer leader, each->Restarts(flags).AwaitHealthy());
-  each->writes = leader.status.role() != "mirror";
+  each->writes = rpc::RoleOf(leader.status) != RoleKind::kMirror;
   return state.settings.is_binlog() ? absl::OkStatus() : CheckAdmin(state, leader.address);
 }
 

@@ -12,6 +12,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/json/json_text.h"
+#include "common/rpc/status_wire.h"
 
 namespace sextant::cli {
 namespace {
@@ -44,7 +45,7 @@ int Show(const GlobalOptions& options) {
   const auto answer = AskWriterOfVolume(options);
   if (!answer.ok()) return Fail(answer.status(), "`sextant cluster status` shows what runs");
   const v1::ComputeStatus& status = answer->status;
-  if (status.phase() != "open") {
+  if (!rpc::IsOpen(status)) {
     return Fail(absl::UnavailableError(
         Text("the volume is not open: ", status.phase(), " ", status.detail())));
   }
@@ -87,7 +88,7 @@ int Tail(const GlobalOptions& options, const TailFlags& flags) {
   const auto answer = AskWriterOfVolume(options);
   if (!answer.ok()) return Fail(answer.status(), "`sextant cluster status` shows what runs");
   const v1::ComputeStatus& status = answer->status;
-  if (!status.region().empty() && status.phase() != "open") {
+  if (!status.region().empty() && !rpc::IsOpen(status)) {
     return Fail(absl::UnavailableError(Text("region ", status.region(), " has no open writer or ",
                                             "mirror: ", status.phase(), " ", status.detail())));
   }
@@ -98,7 +99,7 @@ int Tail(const GlobalOptions& options, const TailFlags& flags) {
   const uint64_t end = status.vdl();
   if (flags.no_follow && flags.after >= end) return kExitOk;
   // The library follows the log at the writer, which for a mirror is in another region.
-  const bool is_mirror = status.role() == "mirror";
+  const bool is_mirror = rpc::RoleOf(status) == RoleKind::kMirror;
   client::Volume volume({answer->address}, {.preference = is_mirror ? client::Preference::kOnly
                                                                     : client::Preference::kWriter});
   const std::unique_ptr<client::LogTail> tail = volume.Tail(flags.after);

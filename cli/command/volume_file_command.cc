@@ -3,6 +3,7 @@
 #include <iostream>
 #include <memory>
 #include <nlohmann/json.hpp>
+#include <optional>
 
 #include "absl/strings/str_format.h"
 #include "absl/time/clock.h"
@@ -17,6 +18,7 @@
 #include "client/volume.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/rpc/status_wire.h"
 
 namespace sextant::cli {
 namespace {
@@ -70,14 +72,14 @@ Exported ExportFromBestSource(const GlobalOptions& options, const FileFlags& fla
   if (flags.from_storage) return ExportByStorage(options, flags);
   const absl::StatusOr<WriterAnswer> node = AskWriterOfVolume(options);
   if (!node.ok() && (!flags.as_of.is_now() || !IsOutage(node.status()))) return node.status();
-  const std::string phase = node.ok() ? node->status.phase() : "";
-  if (!flags.as_of.is_now() || phase == "open" || phase == "following") {
+  const std::optional<NodePhase> phase = node.ok() ? rpc::PhaseOf(node->status) : std::nullopt;
+  if (!flags.as_of.is_now() || phase == NodePhase::kOpen || phase == NodePhase::kFollowing) {
     Exported copied = ExportByNode(node->address, flags);
     if (!flags.as_of.is_now() || !IsOutage(copied.status())) return copied;
   }
   Exported copied = ExportByStorage(options, flags);
   if (copied.ok()) std::cerr << "note: no compute node serves; the storage nodes were read\n";
-  if (phase != "cut-off" || !IsOutage(copied.status())) return copied;
+  if (phase != NodePhase::kCutOff || !IsOutage(copied.status())) return copied;
   std::cerr << "warning: " << View(copied.status().message()) << "\nwarning: exporting from reader "
             << node->status.node() << ", which may lack the latest commits\n";
   return ExportByNode(node->address, flags);

@@ -14,6 +14,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
+#include "common/rpc/status_wire.h"
 
 namespace sextant::cli {
 namespace {
@@ -40,7 +41,7 @@ class Repairer {
   absl::StatusOr<RepairReport> Call(const std::vector<std::string>& lost) {
     const absl::StatusOr<WriterAnswer> node = AskWriterOfVolume(options_);
     if (address_.empty()) RETURN_IF_ERROR(node.status());
-    if (node.ok() && (address_.empty() || node->status.phase() == "open")) address_ = node->address;
+    if (node.ok() && (address_.empty() || rpc::IsOpen(node->status))) address_ = node->address;
     absl::StatusOr<RepairReport> report = RepairVolume(address_, lost, kRepairCallTimeout);
     if (report.ok()) return report;
     const std::string address = std::exchange(address_, "");

@@ -12,6 +12,7 @@
 #include "client/session.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/rpc/status_wire.h"
 
 namespace sextant::cli {
 namespace {
@@ -22,11 +23,11 @@ constexpr int kLedgerClients = 4;
 constexpr uint64_t kCommitsBeforeAKill = 200;
 
 bool Leads(const absl::StatusOr<v1::ComputeStatus>& status) {
-  return status.ok() && status->phase() == "open" &&
-         (status->role() == "writer" || status->role() == "binlog-source");
+  return status.ok() && rpc::IsOpen(*status) && rpc::RoleOf(*status) != RoleKind::kMirror;
 }
 bool Follows(const absl::StatusOr<v1::ComputeStatus>& status) {
-  return status.ok() && status->phase() == "following" && status->reader().is_connected();
+  return status.ok() && rpc::PhaseOf(*status) == NodePhase::kFollowing &&
+         status->reader().is_connected();
 }
 
 class PathRun {

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "common/base/text.h"
+#include "common/rpc/status_wire.h"
 
 namespace sextant::cli {
 namespace {
@@ -18,7 +19,8 @@ bool Stays(const v1::MemberProgress* member, bool is_by_itself, std::optional<ui
   if (member == nullptr) return false;
   if (slot && member->has_slot()) return member->slot() == *slot;
   // Without slots, a node has replaced itself only if it has a segment now.
-  return !is_by_itself || (member->state() != "streaming" && member->state() != "behind");
+  return !is_by_itself || (rpc::StateOf(*member) != MemberState::kStreaming &&
+                           rpc::StateOf(*member) != MemberState::kBehind);
 }
 
 }  // namespace

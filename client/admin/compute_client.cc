@@ -8,6 +8,7 @@
 #include "common/base/text.h"
 #include "common/rpc/channel.h"
 #include "common/rpc/status.h"
+#include "common/rpc/status_wire.h"
 #include "sextant/v1/compute.grpc.pb.h"
 
 namespace sextant::cli {
@@ -98,7 +99,7 @@ absl::StatusOr<std::string> WaitUntilOpenAs(const std::string& address,
     if (IsLoginRejected(status.status())) return status.status();
     if (IsRefusal(status.status())) seen = std::string(status.status().message());
     if (status.ok()) {
-      if (roles.contains(status->role()) && status->phase() == "open") return status->role();
+      if (roles.contains(status->role()) && rpc::IsOpen(*status)) return status->role();
       seen = Text(status->role(), ", ", status->phase());
       if (!status->detail().empty() && status->detail() != status->phase()) {
         seen += ": " + status->detail();
@@ -122,13 +123,13 @@ std::optional<size_t> MostAdvanced(const std::vector<absl::StatusOr<v1::ComputeS
   const auto holds = [&](size_t i) {
     const v1::ComputeStatus& status = *answers[i];
     // Transactions of a later tenure outweigh any number of an earlier one.
-    return status.role() == "binlog-replica"
+    return rpc::RoleOf(status) == RoleKind::kBinlogReplica
                ? std::make_pair(status.epoch(), status.vcl())
                : std::make_pair(uint64_t{0}, status.reader().published());
   };
   for (size_t i = 0; i < answers.size(); ++i) {
     if (!answers[i].ok()) continue;
-    if (answers[i]->role() != "reader" && answers[i]->role() != "binlog-replica") continue;
+    if (!IsFollowerRole(rpc::RoleOf(*answers[i]))) continue;
     if (!best.has_value() || holds(i) > holds(*best)) best = i;
   }
   return best;

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "client/admin/wholeness.h"
+#include "common/rpc/status_wire.h"
 
 namespace sextant::cli {
 namespace {
@@ -23,7 +24,7 @@ std::optional<int> StreamingMembers(const v1::ComputeStatus& status) {
   for (const v1::PgProgress& pg : status.pgs()) {
     std::multiset<std::string> streaming;
     for (const v1::MemberProgress& member : pg.members()) {
-      if (member.state() == "streaming") streaming.insert(member.node());
+      if (rpc::StateOf(member) == MemberState::kStreaming) streaming.insert(member.node());
     }
     fewest = std::min(fewest.value_or(pg.members_size()), CountTowardsQuorum(pg, streaming));
   }

@@ -2,6 +2,7 @@
 #include "client/admin/region_promotion.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "absl/time/clock.h"
@@ -10,6 +11,7 @@
 #include "client/admin/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/rpc/status_wire.h"
 
 namespace sextant::cli {
 namespace {
@@ -23,16 +25,15 @@ constexpr absl::Duration kPutBackTimeout = absl::Seconds(60);
 constexpr int kRoundsInHand = 4;  // of catching up, that the time limit must still have room for
 
 // On the way to a copy that could write.
-bool IsOpening(const std::string& phase) {
-  return phase == "recovering" || phase == "changing-role" || phase == "copying";
+bool IsOpening(std::optional<NodePhase> phase) {
+  return phase == NodePhase::kRecovering || phase == NodePhase::kChangingRole ||
+         phase == NodePhase::kCopying;
 }
 
 // Whether a region shows neither a writer nor a mirror: it may be busy.
 bool IsUnclear(const RegionViews& views) {
-  return std::ranges::any_of(views, [](const auto& view) {
-    const std::string& role = view.second.status.role();
-    return role != "writer" && role != "mirror";
-  });
+  return std::ranges::any_of(
+      views, [](const auto& view) { return !IsVolumeOwnerRole(rpc::RoleOf(view.second.status)); });
 }
 
 // One that opens its copy will be able to write once it has.
@@ -47,9 +48,10 @@ absl::StatusOr<RegionViews> LookOnceOpen(const std::vector<std::string>& address
     if (!views.ok()) return views;
     if (!promotion.is_forced && looks < kLooksIfUnclear && IsUnclear(*views)) continue;
     const auto next = views->find(promotion.region);
-    const std::string phase = next == views->end() ? "" : next->second.status.phase();
+    const std::optional<NodePhase> phase =
+        next == views->end() ? std::nullopt : rpc::PhaseOf(next->second.status);
     const bool opens = IsOpening(phase);
-    if (!opens && phase != "waiting") return views;
+    if (!opens && phase != NodePhase::kWaiting) return views;
     if (absl::Now() >= (opens ? promotion.deadline : long_enough)) return views;
     if (!std::exchange(is_told, true)) {
       promotion.say(Text("region ", promotion.region, " opens its copy first"));
@@ -104,7 +106,7 @@ absl::StatusOr<uint64_t> StopWriting(const RegionView& writer, const RegionPromo
   ASSIGN_OR_RETURN(const v1::ComputeStatus left,
                    WaitFor(writer.address, Text("region ", writer.name, " has not handed over yet"),
                            promotion.deadline, [](const v1::ComputeStatus& status) {
-                             return status.role() == "mirror" && status.phase() == "open";
+                             return rpc::IsOpenAs(status, RoleKind::kMirror);
                            }));
   return left.vdl();
 }
@@ -128,13 +130,15 @@ absl::Status PutBack(const RegionView& before, const RegionView& next, const abs
   promotion.say(Text("region ", before.name, " takes the writes back"));
   const absl::StatusOr<RegionViews> views = LookAtRegions({before.address});
   absl::Status back = views.status();
-  const auto leads = [](const auto& view) { return view.second.status.role() == "writer"; };
+  const auto leads = [](const auto& view) {
+    return rpc::RoleOf(view.second.status) == RoleKind::kWriter;
+  };
   if (back.ok() && std::ranges::any_of(*views, leads)) {
     return WithAdvice(why, "Another promotion has begun meanwhile: see `sextant region list`");
   }
   const absl::Time deadline = absl::Now() + kPutBackTimeout;
   if (back.ok()) back = Promote(before.address, /*is_forced=*/false, kControlTimeout).status();
-  back = back.ok() ? WaitUntilLeads(before.address, "writer", deadline)
+  back = back.ok() ? WaitUntilLeads(before.address, NameOf(RoleKind::kWriter), deadline)
                    : MakeWrite(before, /*is_forced=*/true, deadline);
   if (back.ok())
     return WithAdvice(why, Text("Region ", before.name, " writes again, and no commit is lost"));

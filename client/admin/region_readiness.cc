@@ -10,6 +10,7 @@
 #include "client/admin/status_client.h"
 #include "common/base/text.h"
 #include "common/quorum/quorum.h"
+#include "common/rpc/status_wire.h"
 
 namespace sextant::cli {
 namespace {
@@ -22,7 +23,8 @@ std::string WhyNoWriteQuorum(const v1::PgProgress& pg, const std::set<std::strin
   std::set<std::string> places;  // by the member that had it before any change
   std::vector<std::string> causes;
   for (const v1::MemberProgress& member : pg.members()) {
-    const bool works = member.state() == "streaming" || member.state() == "behind";
+    const bool works = rpc::StateOf(member) == MemberState::kStreaming ||
+                       rpc::StateOf(member) == MemberState::kBehind;
     if (works && !silent.contains(member.node())) continue;
     const auto change = std::ranges::find(pg.changes(), member.node(), &v1::ChangeProgress::to);
     places.insert(change == pg.changes().end() ? member.node() : change->from());
@@ -65,7 +67,7 @@ std::string WhatItLacks(const absl::StatusOr<v1::ComputeStatus>& status, const C
 }  // namespace
 
 std::string WhyNotWritable(const v1::ComputeStatus& mirror, const std::set<std::string>& silent) {
-  if (mirror.role() != "mirror" || mirror.phase() != "open") {
+  if (!rpc::IsOpenAs(mirror, RoleKind::kMirror)) {
     return Text("its node is ", mirror.role(), ", ", mirror.phase(),
                 mirror.detail().empty() ? "" : ": ", mirror.detail());
   }

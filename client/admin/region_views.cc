@@ -10,14 +10,15 @@
 #include "client/admin/status_client.h"
 #include "common/base/text.h"
 #include "common/rpc/region_wire.h"
+#include "common/rpc/status_wire.h"
 
 namespace sextant::cli {
 namespace {
 
 // How much a node's word counts for its region.
 auto WeightOf(const v1::ComputeStatus& status) {
-  const bool leads = status.role() == "writer" || status.role() == "mirror";
-  return std::tuple(leads && status.phase() == "open", leads, status.epoch());
+  const bool leads = IsVolumeOwnerRole(rpc::RoleOf(status));
+  return std::tuple(leads && rpc::IsOpen(status), leads, status.epoch());
 }
 
 void MarkOutdated(RegionViews* views) {
@@ -97,7 +98,7 @@ std::string DoesWhat(const RegionView& view) {
   if (view.status.role().empty()) return view.refusal.ok() ? view.silence : "refuses";
   if (view.writes()) return "writes";
   if (view.is_replaced()) return "is replaced";
-  if (view.outdated_by != 0 && view.status.role() == "writer") return "is outdated";
+  if (view.outdated_by != 0 && rpc::RoleOf(view.status) == RoleKind::kWriter) return "is outdated";
   if (!view.mirrors()) return Text(view.status.role(), ", ", view.status.phase());
   const v1::MirrorProgress& mirror = view.status.mirror();
   if (mirror.stands_still()) return "stands still";

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "common/rpc/status_wire.h"
 #include "sextant/v1/compute.pb.h"
 
 namespace sextant::cli {
@@ -20,10 +21,8 @@ struct RegionView {
   uint64_t outdated_by = 0;
   // Its segments say that another region has replaced it.
   bool is_replaced() const { return status.replaced_by() != 0; }
-  bool writes() const {
-    return status.role() == "writer" && status.phase() == "open" && outdated_by == 0;
-  }
-  bool mirrors() const { return status.role() == "mirror" && status.phase() == "open"; }
+  bool writes() const { return rpc::IsOpenAs(status, RoleKind::kWriter) && outdated_by == 0; }
+  bool mirrors() const { return rpc::IsOpenAs(status, RoleKind::kMirror); }
 };
 using RegionViews = std::map<std::string, RegionView>;
 

@@ -2,6 +2,7 @@
 #include "client/admin/wholeness.h"
 
 #include "common/base/text.h"
+#include "common/rpc/status_wire.h"
 
 namespace sextant::cli {
 
@@ -9,7 +10,7 @@ std::string WhatMembersLack(const v1::ComputeStatus& writer, bool is_idle) {
   for (const v1::PgProgress& pg : writer.pgs()) {
     for (const v1::MemberProgress& member : pg.members()) {
       const bool has_all = !is_idle || member.scl() >= pg.last_lsn();
-      if (member.state() == "streaming" && has_all) continue;
+      if (rpc::StateOf(member) == MemberState::kStreaming && has_all) continue;
       return Text("pg ", pg.pg(), " on ", member.node(), " is ", member.state(), ", SCL ",
                   member.scl(), " of ", pg.last_lsn());
     }

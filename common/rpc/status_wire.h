@@ -1,10 +1,32 @@
 // Reads a compute node's status message.
 #pragma once
 
+#include <optional>
+
 #include "absl/status/status.h"
+#include "common/protocol/node_state.h"
 #include "sextant/v1/compute.pb.h"
 
 namespace sextant::rpc {
+
+inline std::optional<RoleKind> RoleOf(const v1::ComputeStatus& status) {
+  return ParseRole(status.role());
+}
+inline std::optional<NodePhase> PhaseOf(const v1::ComputeStatus& status) {
+  return ParsePhase(status.phase());
+}
+inline std::optional<MemberState> StateOf(const v1::MemberProgress& member) {
+  return ParseMemberState(member.state());
+}
+
+// Only a node that leads is ever open: a writer, a mirror or a binlog source.
+inline bool IsOpen(const v1::ComputeStatus& status) { return PhaseOf(status) == NodePhase::kOpen; }
+inline bool IsOpenAs(const v1::ComputeStatus& status, RoleKind role) {
+  return RoleOf(status) == role && IsOpen(status);
+}
+inline bool HasOpenVolume(const v1::ComputeStatus& status) {
+  return IsVolumeOwnerRole(RoleOf(status)) && IsOpen(status);
+}
 
 // Why the node withheld its status from this caller; OK if the status is complete. A withheld
 // status holds only what a client needs to find the writer.

@@ -18,6 +18,7 @@
 #include "common/rpc/redo_wire.h"
 #include "common/rpc/region_wire.h"
 #include "common/rpc/status.h"
+#include "common/rpc/status_wire.h"
 #include "sextant/v1/redo.grpc.pb.h"
 #include "sextant/v1/volume.grpc.pb.h"
 
@@ -25,8 +26,6 @@ namespace sextant::server {
 namespace {
 
 constexpr std::chrono::seconds kClaimTimeout(10);
-constexpr char kWriter[] = "writer", kMirror[] = "mirror";  // roles
-constexpr char kOpen[] = "open", kCopying[] = "copying";    // phases
 
 }  // namespace
 
@@ -36,10 +35,10 @@ std::optional<Origin> NewestOf(const std::vector<ComputeNodeAddress>& nodes,
   const auto rank = [](const Origin& o) { return std::tuple(o.epoch, o.writes, o.vdl); };
   std::optional<Origin> newest;
   for (size_t i = 0; i < nodes.size(); ++i) {
-    if (!answers[i].ok() || answers[i]->phase() != kOpen) continue;
+    if (!answers[i].ok() || !rpc::IsOpen(*answers[i])) continue;
     const v1::ComputeStatus& status = *answers[i];
-    const bool writes = status.role() == kWriter;
-    if (!writes && status.role() != kMirror) continue;
+    const bool writes = rpc::RoleOf(status) == RoleKind::kWriter;
+    if (!writes && rpc::RoleOf(status) != RoleKind::kMirror) continue;
     const Origin origin{.region = nodes[i].node,
                         .address = nodes[i].address,
                         .writes = writes,
@@ -72,12 +71,12 @@ absl::Status CheckHandedOver(const std::vector<ComputeNodeAddress>& nodes,
     Region& region = regions[nodes[i].node];
     if (!answers[i].ok()) continue;
     const v1::ComputeStatus& status = *answers[i];
-    region.writes |= status.role() == kWriter;
+    region.writes |= rpc::RoleOf(status) == RoleKind::kWriter;
     region.is_replaced |= status.replaced_by() != 0;
     region.epoch = std::max(region.epoch, rpc::ClaimOf(status).epoch);
-    if (status.role() != kMirror) continue;
+    if (rpc::RoleOf(status) != RoleKind::kMirror) continue;
     region.has_mirror = true;
-    if (status.phase() != kOpen && status.phase() != kCopying) continue;
+    if (!rpc::IsOpen(status) && rpc::PhaseOf(status) != NodePhase::kCopying) continue;
     region.vdl = std::max(region.vdl.value_or(Lsn()), Lsn(status.vdl()));
   }
   for (const auto& [name, region] : regions) {

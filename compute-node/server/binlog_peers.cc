@@ -8,6 +8,7 @@
 #include <random>
 #include <thread>
 
+#include "common/protocol/node_state.h"
 #include "common/rpc/channel.h"
 #include "common/rpc/status.h"
 
@@ -70,7 +71,7 @@ std::vector<BinlogPeer> BinlogPeers::AskToPledge(const binlog::Pledge& pledge,
 const BinlogPeer* BinlogPeers::FindSource(const std::vector<BinlogPeer>& peers, uint64_t tenure) {
   const BinlogPeer* best = nullptr;
   for (const BinlogPeer& peer : peers) {
-    if (!peer.is_reachable() || peer.status.role() != "binlog-source") continue;
+    if (!peer.is_reachable() || ParseRole(peer.status.role()) != RoleKind::kBinlogSource) continue;
     if (peer.status.tenure() < tenure) continue;
     if (best == nullptr || peer.status.tenure() > best->status.tenure()) best = &peer;
   }

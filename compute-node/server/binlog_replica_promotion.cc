@@ -114,7 +114,7 @@ absl::StatusOr<std::vector<Candidate>> BinlogReplicaRole::Collect(const binlog::
                    rpc::Fields("node", peer.address.node, "why", peer.answer));
       continue;
     }
-    if (peer.status.role() != RoleName(RoleKind::kBinlogReplica)) continue;  // the old source
+    if (ParseRole(peer.status.role()) != RoleKind::kBinlogReplica) continue;  // the old source
     ASSIGN_OR_RETURN(binlog::GtidSet received, binlog::GtidSet::Parse(peer.status.history()));
     candidates.push_back({peer.address.node, std::move(received), peer.status.tenure(),
                           peer.status.held(), peer.status.is_whole(), peer.status.followed_acks()});

@@ -115,14 +115,14 @@ void BinlogReplicaRole::FillStatus(v1::ComputeStatus* status) const {
   const std::shared_ptr<Copy> now = copy();
   if (now == nullptr) {
     std::lock_guard lock(mutex_);
-    status->set_phase("seeding");
+    status->set_phase(NameOf(NodePhase::kSeeding));
     status->set_detail(seeding_);
     return;
   }
   const binlog::ReplicaStatus replica = now->engine->status();
-  status->set_phase(!replica.broken.ok()   ? "failed"
-                    : replica.is_connected ? "following"
-                                           : "cut-off");
+  status->set_phase(NameOf(!replica.broken.ok()   ? NodePhase::kFailed
+                           : replica.is_connected ? NodePhase::kFollowing
+                                                  : NodePhase::kCutOff));
   const binlog::NodeState state = now->data->state();
   const std::optional<binlog::Pledge> awaited = binlog::Awaited(state.pledges, state.tenure);
   if (!replica.broken.ok()) {
@@ -144,7 +144,7 @@ void BinlogReplicaRole::FillStatus(v1::ComputeStatus* status) const {
 
 void BinlogReplicaRole::FillStatus(v1::BinlogStatus* status) const {
   status->set_node(context_.flags.node);
-  status->set_role(RoleName(kind()));
+  status->set_role(NameOf(kind()));
   status->set_acks(static_cast<uint32_t>(context_.flags.binlog.semi_sync_acks));
   std::shared_ptr<Copy> now;
   {

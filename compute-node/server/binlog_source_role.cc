@@ -108,9 +108,9 @@ absl::Status BinlogSourceRole::Pledge(const binlog::Pledge& asked) {
 }
 
 void BinlogSourceRole::FillStatus(v1::ComputeStatus* status) const {
-  if (engine_ == nullptr) return status->set_phase("replaced");
+  if (engine_ == nullptr) return status->set_phase(NameOf(NodePhase::kReplaced));
   const binlog::SourceStatus now = engine_->status();
-  status->set_phase("open");
+  status->set_phase(NameOf(NodePhase::kOpen));
   status->set_epoch(now.tenure);
   status->set_detail(Text("replication ", NameOf(now.mode), ", ", now.joined, " followers"));
   status->set_head(now.head.value());
@@ -123,7 +123,7 @@ void BinlogSourceRole::FillStatus(v1::ComputeStatus* status) const {
 void BinlogSourceRole::FillStatus(v1::BinlogStatus* status) const {
   const binlog::SourceStatus now = engine_->status();
   status->set_node(context_.flags.node);
-  status->set_role(RoleName(kind()));
+  status->set_role(NameOf(kind()));
   status->set_history(now.history.Through(now.synced).ToString());
   status->set_applied(now.head.value());
   status->set_mode(NameOf(now.mode));

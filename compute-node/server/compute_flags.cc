@@ -7,6 +7,7 @@
 #include "common/base/host_port.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/protocol/node_state.h"
 #include "common/recovery/founding.h"
 #include "common/rpc/flag_checks.h"
 #include "common/sql/memory_budget.h"
@@ -271,7 +272,7 @@ absl::Status CheckComputeFlags(ComputeFlags* flags) {
     ASSIGN_OR_RETURN(ComputeNodeAddress node, ParseNamed("--compute-node", "NAME", text));
     flags->compute_nodes.push_back(std::move(node));
   }
-  if (flags->role.rfind("binlog-", 0) == 0) return CheckBinlogFlags(*flags);
+  if (IsBinlogRole(ParseRole(flags->role))) return CheckBinlogFlags(*flags);
   for (const std::string& text : flags->other_region_texts) {
     ASSIGN_OR_RETURN(ComputeNodeAddress node, ParseNamed("--other-region", "REGION", text));
     if (node.node == flags->region) {

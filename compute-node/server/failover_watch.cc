@@ -11,6 +11,7 @@
 #include "common/rpc/channel.h"
 #include "common/rpc/clock.h"
 #include "common/rpc/status.h"
+#include "common/rpc/status_wire.h"
 #include "common/rpc/storage_wire.h"
 
 namespace sextant::server {
@@ -30,7 +31,8 @@ bool HasWriteQuorum(const v1::ComputeStatus& writer) {
   if (writer.pgs().empty()) return true;
   const auto& members = writer.pgs(0).members();
   return std::count_if(members.begin(), members.end(), [](const v1::MemberProgress& member) {
-           return member.state() != "down" && member.state() != "lost";
+           return rpc::StateOf(member) != MemberState::kDown &&
+                  rpc::StateOf(member) != MemberState::kLost;
          }) >= quorum::kWriteQuorum;
 }
 
@@ -39,7 +41,7 @@ bool HasWriteQuorum(const v1::ComputeStatus& writer) {
 compute::ComputeNodeWord WordOf(const v1::ComputeStatus& status) {
   using Standing = compute::ComputeNodeWord::Standing;
   compute::ComputeNodeWord word{.node = status.node()};
-  if (status.role() == "reader") {
+  if (rpc::RoleOf(status) == RoleKind::kReader) {
     word.standing = Standing::kFollows;
     const v1::FailoverProgress& failover = status.reader().failover();
     word.may_lead = failover.may_lead() && failover.obstacle().empty();
@@ -47,9 +49,10 @@ compute::ComputeNodeWord WordOf(const v1::ComputeStatus& status) {
     word.vdl = Lsn(status.vdl());
   } else if (status.replaced_by() != 0) {
     word.standing = Standing::kLeads;  // no other node of its region could do more
-  } else if (status.phase() == "open") {
+  } else if (rpc::IsOpen(status)) {
     word.standing = HasWriteQuorum(status) ? Standing::kLeads : Standing::kSilent;
-  } else if (status.phase() != "fenced" && status.phase() != "failed") {
+  } else if (rpc::PhaseOf(status) != NodePhase::kFenced &&
+             rpc::PhaseOf(status) != NodePhase::kFailed) {
     word.standing = Standing::kOpens;
   }
   return word;

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "common/base/text.h"
+#include "common/rpc/status_wire.h"
 #include "compute-node/server/compute_metrics.h"
 
 namespace sextant::server {
@@ -46,7 +47,7 @@ void FillMirrorProgress(const compute::VolumeStatus& volume, const MirrorObserva
 
 std::vector<prometheus::MetricFamily> MirrorMetrics(const v1::ComputeStatus& status) {
   const v1::MirrorProgress& mirror = status.mirror();
-  const bool follows = status.phase() == "open" && mirror.trouble().empty();
+  const bool follows = rpc::IsOpen(status) && mirror.trouble().empty();
   std::vector<prometheus::MetricFamily> families = {
       Gauge("sextant_region_is_following",
             "1 while this region receives the log of another one and makes it durable", follows)};

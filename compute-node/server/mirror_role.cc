@@ -8,6 +8,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/region_wire.h"
+#include "common/rpc/status_wire.h"
 #include "compute-node/server/mirror_report.h"
 #include "compute-node/server/served_copy.h"
 #include "compute-node/server/writer_report.h"
@@ -50,8 +51,10 @@ MirrorRole::MirrorRole(const RoleContext& context)
 bool MirrorRole::HasOtherMirror() const {
   const auto nodes = cli::AskComputeNodes(AddressesOf(context_.flags.OtherComputeNodes()));
   return std::ranges::any_of(nodes, [](const absl::StatusOr<v1::ComputeStatus>& node) {
-    if (!node.ok() || node->role() != RoleName(RoleKind::kMirror)) return false;
-    return node->phase() == "open" || node->phase() == "copying" || node->phase() == "recovering";
+    if (!node.ok() || rpc::RoleOf(*node) != RoleKind::kMirror) return false;
+    const std::optional<NodePhase> phase = rpc::PhaseOf(*node);
+    return phase == NodePhase::kOpen || phase == NodePhase::kCopying ||
+           phase == NodePhase::kRecovering;
   });
 }
 
@@ -127,7 +130,7 @@ void MirrorRole::FillStatus(v1::ComputeStatus* status) const {
     return rpc::FillReplaced(view.volume, view.replaced_by, view.trouble, status);
   }
   if (view.copy == nullptr) {
-    status->set_phase("waiting");
+    status->set_phase(NameOf(NodePhase::kWaiting));
     status->set_detail(view.trouble);
     return;
   }
@@ -137,8 +140,8 @@ void MirrorRole::FillStatus(v1::ComputeStatus* status) const {
   static_cast<const ServedCopy&>(*view.copy).sql().Ask([&](const sql::SqlExecutor& sql) {
     AddReadHolds(sql, view.copy->volume(), status);
   });
-  if (status->phase() == "open" && !view.copy->is_serving()) {
-    status->set_phase("copying");
+  if (rpc::IsOpen(*status) && !view.copy->is_serving()) {
+    status->set_phase(NameOf(NodePhase::kCopying));
     status->set_detail("its storage nodes copy the volume from the other region");
   }
 }

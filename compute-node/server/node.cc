@@ -19,6 +19,7 @@
 #include "common/base/text.h"
 #include "common/rpc/logging.h"
 #include "common/rpc/metric_values.h"
+#include "common/rpc/status_wire.h"
 #include "common/rpc/tls.h"
 #include "compute-node/server/crash_restart.h"
 
@@ -58,7 +59,7 @@ Node::Node(ComputeFlags flags)
       binlog_service_(&users_.authenticator()),
       context_{flags_,          *this,      sql_service_, volume_service_, redo_service_,
                binlog_service_, latencies_, handover_,    activity_},
-      kind_(RoleNamed(flags_.role).value_or(RoleKind::kWriter)) {}
+      kind_(ParseRole(flags_.role).value_or(RoleKind::kWriter)) {}
 
 Node::~Node() { Stop().IgnoreError(); }
 
@@ -149,7 +150,8 @@ void Node::ExplainWait(const v1::ComputeStatus& status) {
     volume_service_.Explain(absl::UnavailableError(status.detail()));
     return users_.ExplainUnknown(status.detail());
   }
-  const bool is_opening = status.phase() == "waiting" || status.phase() == "recovering";
+  const bool is_opening =
+      rpc::PhaseOf(status) == NodePhase::kWaiting || rpc::PhaseOf(status) == NodePhase::kRecovering;
   if (!is_opening || status.detail().empty() || flags_.storage_nodes.empty()) return;
   const std::string& obstacle = status.reader().failover().obstacle();
   std::string why =
@@ -190,14 +192,11 @@ bool Node::HasWriterElsewhere() const {
 
 // A courtesy as well: epochs, and what the storage nodes were claimed for, decide.
 RoleKind Node::RoleAmongRegions() const {
-  const auto is_open = [](const v1::ComputeStatus& status, RoleKind role) {
-    return status.phase() == "open" && status.role() == RoleName(role);
-  };
   bool is_slow = true;
   for (int round = 0; round < kRoundsForSlowNodes && is_slow; ++round) {
     is_slow = false;
     for (const auto& node : cli::AskComputeNodes(AddressesOf(flags_.OtherComputeNodes()))) {
-      if (node.ok() && (is_open(*node, RoleKind::kWriter) || is_open(*node, RoleKind::kMirror))) {
+      if (node.ok() && rpc::HasOpenVolume(*node)) {
         return RoleKind::kReader;
       }
       is_slow |= View(node.status().message()).ends_with(cli::kNoAnswer);
@@ -205,7 +204,7 @@ RoleKind Node::RoleAmongRegions() const {
   }
   for (const auto& node : cli::AskComputeNodes(AddressesOf(flags_.other_regions))) {
     if (node.ok() && node->replaced_by() != 0 && !flags_.volume.create) return RoleKind::kMirror;
-    if (node.ok() && (is_open(*node, RoleKind::kWriter) || is_open(*node, RoleKind::kMirror))) {
+    if (node.ok() && rpc::HasOpenVolume(*node)) {
       return RoleKind::kMirror;  // it finds out whose log is the newest
     }
   }
@@ -235,8 +234,8 @@ absl::Status Node::Stop() {
 
 absl::Status Node::StartRole(RoleKind kind) {
   ASSIGN_OR_RETURN(std::unique_ptr<Role> role, MakeRole(kind, context_));
-  spdlog::info("role begins{}", rpc::Fields("role", RoleName(kind)));
-  KeepForRestart(RoleName(kind));
+  spdlog::info("role begins{}", rpc::Fields("role", NameOf(kind)));
+  KeepForRestart(NameOf(kind));
   RETURN_IF_ERROR(role->Start());
   std::unique_lock lock(role_mutex_);
   role_ = std::move(role);
@@ -303,7 +302,7 @@ std::string Node::Exposure() const {
 void Node::ChangeRole(RoleKind next, const absl::Status& why) {
   std::lock_guard lock(mutex_);
   if (kind_ == next || is_stopping_) return;
-  spdlog::info("role changes{}", rpc::Fields("from", RoleName(kind_), "to", RoleName(next), "why",
+  spdlog::info("role changes{}", rpc::Fields("from", NameOf(kind_), "to", NameOf(next), "why",
                                              std::string(why.message())));
   kind_ = next;
   change_ = Change{next, why};
@@ -361,7 +360,7 @@ void Node::FillStatus(v1::ComputeStatus* status) const {
   status->set_utc_offset(absl::FormatTime("%z", absl::Now(), absl::LocalTimeZone()));
   {
     std::lock_guard lock(mutex_);
-    status->set_role(RoleName(kind_));
+    status->set_role(NameOf(kind_));
     status->set_http(http_address_);
   }
   for (const ComputeNodeAddress& node : flags_.compute_nodes) {
@@ -376,10 +375,10 @@ void Node::FillStatus(v1::ComputeStatus* status) const {
   }
   std::shared_lock lock(role_mutex_);
   if (role_ == nullptr) {
-    status->set_phase("changing-role");
+    status->set_phase(NameOf(NodePhase::kChangingRole));
     return;
   }
-  status->set_role(RoleName(role_->kind()));
+  status->set_role(NameOf(role_->kind()));
   if (const std::optional<ComputeNodeAddress> writer = role_->Writer()) {
     status->mutable_writer()->set_node(writer->node);
     status->mutable_writer()->set_address(writer->address);
@@ -420,11 +419,11 @@ absl::Status Node::Promote(const v1::PromoteRequest& request, v1::PromoteRespons
   answer = WithRole<absl::StatusOr<PromotionAnswer>>(
       [&request](Role& role) { return role.Promotion(request.force()); }, answer);
   RETURN_IF_ERROR(answer.status());
-  response->set_role(RoleName(answer->next));
+  response->set_role(NameOf(answer->next));
   response->set_warning(answer->warning);
   ChangeRole(answer->next,
              absl::UnavailableError(Text("this node was promoted: it opens the volume as its ",
-                                         RoleName(answer->next), ", connect again")));
+                                         NameOf(answer->next), ", connect again")));
   return absl::OkStatus();
 }
 

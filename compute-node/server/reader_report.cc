@@ -1,6 +1,7 @@
 // See reader_report.h.
 #include "compute-node/server/reader_report.h"
 
+#include "common/protocol/node_state.h"
 #include "compute-node/server/compute_metrics.h"
 #include "compute-node/server/page_metrics.h"
 
@@ -15,9 +16,9 @@ double MillisecondsAt(const Histogram& lag_us, double fraction) {
   return static_cast<double>(lag_us.Percentile(fraction)) / 1000;
 }
 
-const char* PhaseOf(const compute::ReaderStatus& status) {
-  if (!status.is_open) return "recovering";
-  return status.is_following ? "following" : "cut-off";
+NodePhase PhaseOf(const compute::ReaderStatus& status) {
+  if (!status.is_open) return NodePhase::kRecovering;
+  return status.is_following ? NodePhase::kFollowing : NodePhase::kCutOff;
 }
 
 // No sample: unknown.
@@ -38,7 +39,7 @@ MetricFamily Lag(const compute::ReaderStatus& status) {
 }  // namespace
 
 void FillReaderStatus(const compute::ReaderStatus& status, v1::ComputeStatus* out) {
-  out->set_phase(PhaseOf(status));
+  out->set_phase(NameOf(PhaseOf(status)));
   out->set_detail(status.detail);
   out->set_volume(status.volume.value());
   out->set_epoch(status.epoch.value());

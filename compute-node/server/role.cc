@@ -1,8 +1,6 @@
 // See role.h. The one place that knows every role.
 #include "compute-node/server/role.h"
 
-#include <utility>
-
 #include "common/base/text.h"
 #include "compute-node/server/binlog_replica_role.h"
 #include "compute-node/server/binlog_source_role.h"
@@ -13,34 +11,13 @@
 namespace sextant::server {
 namespace {
 
-constexpr std::pair<RoleKind, const char*> kRoles[] = {
-    {RoleKind::kWriter, "writer"},
-    {RoleKind::kReader, "reader"},
-    {RoleKind::kMirror, "mirror"},
-    {RoleKind::kBinlogSource, "binlog-source"},
-    {RoleKind::kBinlogReplica, "binlog-replica"}};
-
 absl::Status OnlyTheWriter(RoleKind kind) {
   return absl::FailedPreconditionError(
-      Text("this node is a ", RoleName(kind),
+      Text("this node is a ", NameOf(kind),
            ", and only the writer changes members: ask it, or in a following region the mirror"));
 }
 
 }  // namespace
-
-const char* RoleName(RoleKind kind) {
-  for (const auto& [role, name] : kRoles) {
-    if (role == kind) return name;
-  }
-  return "unknown";
-}
-
-std::optional<RoleKind> RoleNamed(const std::string& name) {
-  for (const auto& [role, known] : kRoles) {
-    if (name == known) return role;
-  }
-  return std::nullopt;
-}
 
 void Role::ReplaceSegment(const v1::ReplaceSegmentRequest&,
                           std::function<void(absl::Status)> done) {
@@ -51,7 +28,7 @@ absl::Status Role::UndoReplace(const v1::UndoReplaceRequest&) { return OnlyTheWr
 
 absl::Status Role::HandOver() {
   return absl::FailedPreconditionError(
-      Text("this node is a ", RoleName(kind()), ", and only the writer hands over: ask it"));
+      Text("this node is a ", NameOf(kind()), ", and only the writer hands over: ask it"));
 }
 
 absl::StatusOr<std::unique_ptr<Role>> MakeRole(RoleKind kind, const RoleContext& context) {

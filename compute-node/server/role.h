@@ -14,6 +14,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "common/protocol/node_state.h"
 #include "common/protocol/redo_messages.h"
 #include "common/volume/region_claim.h"
 #include "compute-node/server/activity.h"
@@ -26,10 +27,6 @@
 #include "sextant/v1/compute.pb.h"
 
 namespace sextant::server {
-
-enum class RoleKind { kWriter, kReader, kMirror, kBinlogSource, kBinlogReplica };
-const char* RoleName(RoleKind kind);                         // "writer", "reader", ...
-std::optional<RoleKind> RoleNamed(const std::string& name);  // nullopt: none is called that
 
 // What a role may ask of its process. All methods from any thread, none blocks.
 class RoleHost {

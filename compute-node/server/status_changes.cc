@@ -8,6 +8,7 @@
 #include <string>
 
 #include "common/base/text.h"
+#include "common/rpc/status_wire.h"
 
 namespace sextant::server {
 namespace {
@@ -25,10 +26,10 @@ NodeViews ViewsOf(const v1::ComputeStatus& status) {
     for (const v1::MemberProgress& member : pg.members()) {
       NodeView& node = nodes[member.node()];
       ++node.segments;
-      node.down += member.state() == "down" ? 1 : 0;
-      node.damaged += member.state() == "damaged" ? 1 : 0;
-      node.lost += member.state() == "lost" ? 1 : 0;
-      node.full += member.state() == "no-space" ? 1 : 0;
+      node.down += rpc::StateOf(member) == MemberState::kDown ? 1 : 0;
+      node.damaged += rpc::StateOf(member) == MemberState::kDamaged ? 1 : 0;
+      node.lost += rpc::StateOf(member) == MemberState::kLost ? 1 : 0;
+      node.full += rpc::StateOf(member) == MemberState::kNoSpace ? 1 : 0;
     }
   }
   return nodes;
@@ -50,31 +51,31 @@ class Events {
   std::vector<v1::ClusterEvent> events_;
 };
 
-bool Leads(const v1::ComputeStatus& status) {
-  return (status.role() == "writer" || status.role() == "mirror") && status.phase() == "open";
-}
+bool Leads(const v1::ComputeStatus& status) { return rpc::HasOpenVolume(status); }
 
 void AddLeadership(const v1::ComputeStatus& before, const v1::ComputeStatus& after,
                    Events* events) {
   const std::string& node = after.node();
   const bool led = Leads(before);
   if (Leads(after) && (!led || before.epoch() != after.epoch())) {
-    events->News("writer", Text(node, after.role() == "mirror" ? " is the mirror" : " leads",
-                                ": volume epoch ", after.epoch(), ", opened in ",
-                                static_cast<int>(after.recovery_seconds() * 1000), " ms"));
+    events->News("writer",
+                 Text(node, rpc::RoleOf(after) == RoleKind::kMirror ? " is the mirror" : " leads",
+                      ": volume epoch ", after.epoch(), ", opened in ",
+                      static_cast<int>(after.recovery_seconds() * 1000), " ms"));
   } else if (led && !Leads(after)) {
-    events->Trouble("writer", Text(node, before.role() == "mirror" ? " has closed its copy"
-                                                                   : " no longer leads"));
+    events->Trouble("writer",
+                    Text(node, rpc::RoleOf(before) == RoleKind::kMirror ? " has closed its copy"
+                                                                        : " no longer leads"));
   }
   if (after.mirror().stands_still() && !before.mirror().stands_still()) {
     events->Trouble("writer", Text("this region stands still: ", after.mirror().trouble()));
   } else if (before.mirror().stands_still() && !after.mirror().stands_still() && Leads(after)) {
     events->News("writer", "this region no longer stands still");
   }
-  if (after.role() != "reader" || before.phase() == after.phase()) return;
-  if (after.phase() == "following") {
+  if (rpc::RoleOf(after) != RoleKind::kReader || before.phase() == after.phase()) return;
+  if (rpc::PhaseOf(after) == NodePhase::kFollowing) {
     events->News("reader", Text(node, " reads, and follows the writer"));
-  } else if (after.phase() == "cut-off") {
+  } else if (rpc::PhaseOf(after) == NodePhase::kCutOff) {
     events->Trouble("reader", Text(node, " is cut off from the writer"));
   }
 }

@@ -10,6 +10,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/recovery/repair_plan.h"
+#include "common/rpc/status_wire.h"
 #include "common/rpc/storage_wire.h"
 #include "common/run/outcome.h"
 
@@ -23,14 +24,16 @@ constexpr absl::Duration kSurveyTimeout = absl::Seconds(3);
 constexpr size_t kGroupsAtOnce = 32;
 
 bool IsOpenWriter(const v1::ComputeStatus& status) {
-  return status.role() == "writer" && status.phase() == "open";
+  return rpc::IsOpenAs(status, RoleKind::kWriter);
 }
 
 // Both the storage nodes and the writer must say so. A replacement that the operator holds may
 // stay.
 bool HasSixCopies(const compute::GroupCopies& group, const v1::PgProgress& progress) {
   const auto is_rebuilding = [](const auto& segment) { return segment.second.rebuild.has_value(); };
-  const auto is_streaming = [](const auto& member) { return member.state() == "streaming"; };
+  const auto is_streaming = [](const auto& member) {
+    return rpc::StateOf(member) == MemberState::kStreaming;
+  };
   return group.CountWhole() == quorum::kMembers &&
          std::ranges::none_of(group.segments, is_rebuilding) && progress.is_in_effect() &&
          std::ranges::all_of(progress.members(), is_streaming) &&
@@ -135,12 +138,12 @@ absl::Status VolumeRepair::Step(const v1::RepairVolumeRequest& request, RepairRe
   RETURN_IF_ERROR(repairable);
   RETURN_IF_ERROR(CheckDeclared(needed, lost));
   if (survey.HasWriteQuorum() && response->is_open()) return Replace(found, lost, response);
-  if (survey.HasWriteQuorum() && found.own.phase() == "following") {
+  if (survey.HasWriteQuorum() && rpc::PhaseOf(found.own) == NodePhase::kFollowing) {
     return absl::UnavailableError("another compute node is the writer: ask it");
   }
   const bool is_new = reopen_(lost, VolumeEpoch(found.own.epoch()));
-  const bool is_recovering =
-      !is_new && found.own.role() == "writer" && found.own.phase() == "recovering";
+  const bool is_recovering = !is_new && rpc::RoleOf(found.own) == RoleKind::kWriter &&
+                             rpc::PhaseOf(found.own) == NodePhase::kRecovering;
   response->set_progress(Text(is_recovering ? found.own.detail() : "starting a recovery",
                               DescribeCopying(found.answers)));
   return absl::OkStatus();

@@ -4,28 +4,6 @@
 namespace sextant::server {
 namespace {
 
-using compute::MemberState;
-
-const char* StateName(MemberState state) {
-  switch (state) {
-    case MemberState::kDown:
-      return "down";
-    case MemberState::kRaisingEpoch:
-      return "raising-epoch";
-    case MemberState::kStreaming:
-      return "streaming";
-    case MemberState::kBehind:
-      return "behind";
-    case MemberState::kDamaged:
-      return "damaged";
-    case MemberState::kNoSpace:
-      return "no-space";
-    case MemberState::kLost:
-      return "lost";
-  }
-  return "unknown";
-}
-
 void AddPg(uint32_t pg, const compute::WriterProgress& writer, const volume::Membership& membership,
            v1::ComputeStatus* out) {
   const compute::PgProgress& progress = writer.pgs[pg];
@@ -40,7 +18,7 @@ void AddPg(uint32_t pg, const compute::WriterProgress& writer, const volume::Mem
     row->set_node(membership.members[slot].node);
     row->set_zone(membership.members[slot].zone);
     row->set_slot(static_cast<uint32_t>(slot));
-    row->set_state(StateName(member.state));
+    row->set_state(NameOf(member.state));
     row->set_scl(member.scl.value());
     row->set_lag_records(writer.Lag(member.scl, progress.last_lsn));
   }

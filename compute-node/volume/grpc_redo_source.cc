@@ -12,6 +12,7 @@
 #include "common/rpc/channel.h"
 #include "common/rpc/redo_wire.h"
 #include "common/rpc/status.h"
+#include "common/rpc/status_wire.h"
 #include "compute-node/redo/writer_choice.h"
 #include "sextant/v1/compute.grpc.pb.h"
 #include "sextant/v1/redo.grpc.pb.h"
@@ -202,7 +203,8 @@ class GrpcRedoSource::Search : public std::enable_shared_from_this<Search> {
 
   const v1::ComputeStatus* ReplacedMirror() const {
     for (const Call& call : calls_) {
-      const bool is_replaced = call.status.role() == "mirror" && call.status.replaced_by() != 0;
+      const bool is_replaced =
+          rpc::RoleOf(call.status) == RoleKind::kMirror && call.status.replaced_by() != 0;
       if (call.is_answered && is_replaced) return &call.status;
     }
     return nullptr;
@@ -213,8 +215,7 @@ class GrpcRedoSource::Search : public std::enable_shared_from_this<Search> {
     for (size_t i = 0; i < calls_.size(); ++i) {
       const v1::ComputeStatus& status = calls_[i].status;
       answers.push_back({.node = owner_.options_.nodes[i].node,
-                         .is_open_writer = calls_[i].is_answered && status.phase() == "open" &&
-                                           (status.role() == "writer" || status.role() == "mirror"),
+                         .is_open_writer = calls_[i].is_answered && rpc::HasOpenVolume(status),
                          .volume = VolumeId(status.volume()),
                          .epoch = VolumeEpoch(status.epoch())});
     }

@@ -10,20 +10,14 @@
 
 #include "absl/status/statusor.h"
 #include "common/base/instant.h"
+#include "common/protocol/node_state.h"
 #include "common/protocol/storage_messages.h"
 #include "common/recovery/member_address.h"
 
 namespace sextant::compute {
 
-enum class MemberState {
-  kDown,          // no stream
-  kRaisingEpoch,  // has not answered for this epoch yet
-  kStreaming,
-  kBehind,   // streaming, but lacks records that the writer no longer keeps
-  kDamaged,  // holds less than it once acknowledged, or is not the segment it was: not counted
-  kNoSpace,  // refuses for want of disk; tried again
-  kLost,     // its node answers and does not have the segment; only in Writer::Progress
-};
+using sextant::MemberState;
+
 // Whether it has its segment and answers, whatever it lacks.
 constexpr bool IsReachable(MemberState state) {
   return state == MemberState::kStreaming || state == MemberState::kBehind ||

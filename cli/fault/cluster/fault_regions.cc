@@ -16,6 +16,7 @@
 #include "client/admin/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/rpc/status_wire.h"
 
 namespace sextant::fault {
 namespace {
@@ -215,7 +216,7 @@ std::string FaultRegions::WhatIsMissing() const {
     const std::string& name = region->options().region;
     const auto mirror = cli::AskComputeNodes({region->LeaderEndpoint()})[0];
     if (!mirror.ok()) return Text("the mirror of ", name, " does not answer");
-    if (mirror->role() != "mirror" || !mirror->mirror().trouble().empty()) {
+    if (rpc::RoleOf(*mirror) != RoleKind::kMirror || !mirror->mirror().trouble().empty()) {
       return Text(name, " keeps no log: ", mirror->role(), ", ", mirror->mirror().trouble());
     }
     if (mirror->vdl() == answers[0]->vdl() && mirror->epoch() == answers[0]->epoch()) continue;

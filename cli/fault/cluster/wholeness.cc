@@ -6,6 +6,7 @@
 #include "client/admin/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/rpc/status_wire.h"
 
 namespace sextant::fault {
 
@@ -30,7 +31,7 @@ std::string FaultCluster::WhatIsMissing(bool idle) {
   const auto answer =
       cli::AskComputeNodes({Find(leader_)->listen}, cli::kStatusTimeout, &channels_)[0];
   if (!answer.ok()) return Text(leader_, ": ", std::string(View(answer.status().message())));
-  if (answer->phase() != "open") {
+  if (!rpc::IsOpen(*answer)) {
     FollowTheLead(ComputeEndpoints());
     return Text(leader_, " is ", answer->phase(), ": ", answer->detail());
   }
@@ -44,8 +45,7 @@ bool FaultCluster::FollowTheLead(const std::vector<std::string>& endpoints,
   uint64_t epoch = 0;
   for (const absl::StatusOr<v1::ComputeStatus>& answer :
        cli::AskComputeNodes(endpoints, cli::kStatusTimeout, kept)) {
-    if (!answer.ok() || answer->phase() != "open") continue;
-    if (answer->role() != "writer" && answer->role() != "mirror") continue;
+    if (!answer.ok() || !rpc::HasOpenVolume(*answer)) continue;
     if (answer->epoch() <= epoch) continue;
     epoch = answer->epoch();
     leader_ = answer->node();
@@ -60,7 +60,8 @@ std::string FaultCluster::WhatReplicasLack(const v1::ComputeStatus& source, bool
     if (name == leader_) continue;
     if (!answers[i].ok()) return Text(name, ": ", View(answers[i].status().message()));
     const v1::ComputeStatus& status = *answers[i];
-    if (status.role() != "binlog-replica" || status.phase() != "following") {
+    if (rpc::RoleOf(status) != RoleKind::kBinlogReplica ||
+        rpc::PhaseOf(status) != NodePhase::kFollowing) {
       return Text(name, " is ", status.role(), ", ", status.phase(), ": ", status.detail());
     }
     const bool has_all = status.epoch() == source.epoch() && status.vdl() == source.head();

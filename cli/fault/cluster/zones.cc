@@ -5,6 +5,7 @@
 
 #include "client/admin/status_client.h"
 #include "common/base/text.h"
+#include "common/rpc/status_wire.h"
 
 namespace sextant::fault {
 namespace {
@@ -15,9 +16,10 @@ std::map<std::string, char> MarksOf(const v1::ComputeStatus& status) {
   for (const v1::PgProgress& pg : status.pgs()) {
     for (const v1::MemberProgress& member : pg.members()) {
       char& mark = marks.emplace(member.node(), '+').first->second;
-      if (member.state() == "down" || member.state() == "lost") {
+      if (rpc::StateOf(member) == MemberState::kDown ||
+          rpc::StateOf(member) == MemberState::kLost) {
         mark = 'x';
-      } else if (member.state() != "streaming" && mark == '+') {
+      } else if (rpc::StateOf(member) != MemberState::kStreaming && mark == '+') {
         mark = '~';
       }
     }
@@ -37,7 +39,7 @@ std::string LineOf(const cli::ClusterState& state) {
   std::string roles;
   for (size_t i = 0; i < answers.size(); ++i) {
     roles += Text(" ", names[i], " ", answers[i].ok() ? answers[i]->phase() : "away");
-    if (answers[i].ok() && answers[i]->phase() == "open") marks = MarksOf(*answers[i]);
+    if (answers[i].ok() && rpc::IsOpen(*answers[i])) marks = MarksOf(*answers[i]);
   }
   std::string line, zone;
   for (const cli::NodeState& node : state.nodes) {

@@ -12,6 +12,7 @@
 #include "client/access.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/rpc/status_wire.h"
 
 namespace sextant::fault {
 namespace {
@@ -138,18 +139,18 @@ absl::Status Deployment::CheckProcesses() const {
 }
 
 absl::StatusOr<v1::ComputeStatus> Deployment::Leader(const std::string& region) {
-  const std::string role = region == primary_ ? "writer" : "mirror";
+  const RoleKind role = region == primary_ ? RoleKind::kWriter : RoleKind::kMirror;
   absl::StatusOr<v1::ComputeStatus> leader;
   std::string seen;
   for (auto& answer : cli::AskComputeNodes(state(region).ComputeAddresses())) {
     if (!answer.ok()) continue;
     seen += Text("; ", answer->node(), " is ", answer->role(), ", ", answer->phase(), " ",
                  answer->detail());
-    if (answer->role() != role || answer->phase() != "open") continue;
+    if (!rpc::IsOpenAs(*answer, role)) continue;
     if (!leader.ok() || answer->epoch() > leader->epoch()) leader = std::move(answer);
   }
   if (leader.ok()) return leader;
-  return absl::UnavailableError(Text(region, " has no open ", role, seen));
+  return absl::UnavailableError(Text(region, " has no open ", NameOf(role), seen));
 }
 
 absl::StatusOr<v1::ComputeStatus> Deployment::AwaitLeader(const std::string& region) {

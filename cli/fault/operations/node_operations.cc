@@ -11,6 +11,7 @@
 #include "cli/fault/scenario/draw.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/rpc/status_wire.h"
 
 namespace sextant::fault {
 namespace {
@@ -91,8 +92,9 @@ absl::Status NodeOperations::ReplaceLostSegments(const std::string& region,
     ASSIGN_OR_RETURN(const v1::ComputeStatus leader, deployment_.Leader(region));
     for (const v1::PgProgress& pg : leader.pgs()) {
       const auto member = std::ranges::find(pg.members(), node, &v1::MemberProgress::node);
-      if (member == pg.members().end() || member->state() == "streaming") continue;
-      if (member->state() != "lost") {
+      if (member == pg.members().end() || rpc::StateOf(*member) == MemberState::kStreaming)
+        continue;
+      if (rpc::StateOf(*member) != MemberState::kLost) {
         return absl::UnavailableError(
             Text(region, ": pg ", pg.pg(), " on ", node, " is ", member->state()));
       }

@@ -6,6 +6,7 @@
 #include "cli/cluster/security.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/rpc/status_wire.h"
 
 namespace sextant::fault {
 namespace {
@@ -18,8 +19,8 @@ absl::Status CheckMembers(const Deployment& deployment, const std::string& regio
     }
     for (const v1::MemberProgress& member : pg.members()) {
       const bool is_down = deployment.IsDown(region, member.node());
-      const bool is_current =
-          member.state() == "streaming" && (!is_idle || member.scl() >= pg.last_lsn());
+      const bool is_current = rpc::StateOf(member) == MemberState::kStreaming &&
+                              (!is_idle || member.scl() >= pg.last_lsn());
       if (is_current != is_down) continue;
       return absl::UnavailableError(Text(region, ": pg ", pg.pg(), " on ", member.node(),
                                          is_down ? ", which is down," : "", " is reported as ",
@@ -86,7 +87,7 @@ absl::Status CheckOneWriter(Deployment* deployment) {
   if (!deployment->plan().has_regions) return absl::OkStatus();
   const std::string region = deployment->secondary();
   for (const auto& node : cli::AskComputeNodes(deployment->state(region).ComputeAddresses())) {
-    if (!node.ok() || node->role() != "writer" || node->phase() != "open") continue;
+    if (!node.ok() || !rpc::IsOpenAs(*node, RoleKind::kWriter)) continue;
     return absl::InternalError(
         Text(region, "/", node->node(), " writes, though ", deployment->primary(), " does"));
   }

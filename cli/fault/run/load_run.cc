@@ -9,6 +9,7 @@
 #include "client/admin/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/rpc/status_wire.h"
 
 namespace sextant::fault {
 namespace {
@@ -16,7 +17,7 @@ namespace {
 bool AnyIsOfBinlog(const std::vector<std::string>& endpoints) {
   const auto answers = cli::AskComputeNodes(endpoints);
   return std::any_of(answers.begin(), answers.end(), [](const auto& answer) {
-    return answer.ok() && answer->role().rfind("binlog-", 0) == 0;
+    return answer.ok() && IsBinlogRole(rpc::RoleOf(*answer));
   });
 }
 

@@ -204,9 +204,10 @@ void ComputeHost::ServeSql(const SqlTurn& turn, const SqlAnswer& answer) {
 }
 
 client::NodeReport ComputeHost::Report() const {
-  client::NodeReport report{.answers = true, .node = Text("writer-", compute_), .role = "writer"};
+  client::NodeReport report{
+      .answers = true, .node = Text("writer-", compute_), .role = RoleKind::kWriter};
   if (!is_open()) return report;
-  report.phase = "open";
+  report.phase = NodePhase::kOpen;
   report.epoch = epoch().value();
   return report;
 }

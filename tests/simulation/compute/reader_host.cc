@@ -96,7 +96,7 @@ void ReaderHost::ServeSql(const SqlTurn& turn, const SqlAnswer& answer) {
 }
 
 client::NodeReport ReaderHost::Report() const {
-  return {.answers = true, .node = Text("reader-", reader_), .role = "reader"};
+  return {.answers = true, .node = Text("reader-", reader_), .role = RoleKind::kReader};
 }
 
 void ReaderHost::CountWhatItDid() {
