@@ -1,8 +1,4 @@
 // Transport over the network. See transport.h; streams are in sql_stream.cc and channel_stream.cc.
-#include <grpcpp/channel.h>
-#include <grpcpp/client_context.h>
-#include <grpcpp/completion_queue.h>
-
 #include <map>
 #include <mutex>
 #include <optional>
@@ -12,66 +8,10 @@
 #include "client/channel_stream.h"
 #include "client/node_report.h"
 #include "client/transport.h"
-#include "common/base/text.h"
-#include "common/rpc/channel.h"
-#include "common/rpc/status.h"
-#include "sextant/v1/compute.grpc.pb.h"
+#include "common/rpc/status_poller.h"
 
 namespace sextant::client {
 namespace {
-
-constexpr absl::Duration kAnswerTimeout = absl::Seconds(1);
-
-// One question to every node. On a queue of its own, polled by whoever asks: nothing of it is left
-// when it is destroyed, on any thread.
-class Round {
- public:
-  explicit Round(const std::vector<std::string>& addresses) {
-    for (const std::string& address : addresses) {
-      Call& call = *calls_.emplace_back(std::make_unique<Call>());
-      call.address = address;
-      call.context.set_deadline(absl::ToChronoTime(absl::Now() + kAnswerTimeout));
-      v1::ComputeService::Stub stub(rpc::MakeChannel(address));
-      call.reader = stub.AsyncGetStatus(&call.context, v1::ComputeStatusRequest(), &queue_);
-      call.reader->Finish(&call.answer, &call.status, &call);
-    }
-    open_ = calls_.size();
-  }
-  ~Round() {
-    for (const auto& call : calls_) call->context.TryCancel();
-    while (Next().has_value()) {
-    }
-    queue_.Shutdown();
-    void* tag = nullptr;
-    bool ok = false;
-    while (queue_.Next(&tag, &ok)) {
-    }
-  }
-  // Waits for the next answer; nullopt: all have been taken.
-  std::optional<NodeReport> Next() {
-    if (open_ == 0) return std::nullopt;
-    void* tag = nullptr;
-    bool ok = false;
-    if (!queue_.Next(&tag, &ok)) return std::nullopt;
-    --open_;
-    const Call& call = *static_cast<Call*>(tag);
-    const absl::Status status = rpc::FromGrpc(call.status, call.address);
-    return ReportOf(call.address, call.context.peer(), status, call.answer);
-  }
-
- private:
-  struct Call {
-    std::string address;
-    grpc::ClientContext context;
-    std::unique_ptr<grpc::ClientAsyncResponseReader<v1::ComputeStatus>> reader;
-    v1::ComputeStatus answer;
-    grpc::Status status;
-  };
-
-  grpc::CompletionQueue queue_;
-  std::vector<std::unique_ptr<Call>> calls_;
-  size_t open_ = 0;
-};
 
 class NetworkTransport final : public Transport {
  public:
@@ -88,11 +28,13 @@ class NetworkTransport final : public Transport {
   }
   void Ask(const std::vector<std::string>& addresses,
            const std::function<bool(const NodeReport&)>& hear) override {
-    Round round(addresses);
-    while (const std::optional<NodeReport> report = round.Next()) {
-      if (report->answers) Note(report->address, report->channel);
-      if (hear(*report)) return;
-    }
+    // A poller for each round leaves no thread and no connection behind in the user's process.
+    rpc::StatusPoller().PollEach(addresses, rpc::ComputeQuery{rpc::kComputeStatusMethod},
+                                 [&](const rpc::Answer<v1::ComputeStatus>& answer) {
+                                   const NodeReport report = ReportOf(answer);
+                                   if (report.answers) Note(report.address, report.channel);
+                                   return hear(report);
+                                 });
   }
 
  private:

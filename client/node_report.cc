@@ -59,9 +59,11 @@ std::string Said(const NodeReport& report, const absl::Status& status,
 
 }  // namespace
 
-NodeReport ReportOf(const std::string& address, const std::string& peer, const absl::Status& status,
-                    const v1::ComputeStatus& answer) {
-  NodeReport report = Read(address, status, answer);
+NodeReport ReportOf(const rpc::Answer<v1::ComputeStatus>& polled) {
+  const absl::Status& status = polled.status.status();
+  const v1::ComputeStatus& answer =
+      status.ok() ? *polled.status : v1::ComputeStatus::default_instance();
+  NodeReport report = Read(polled.address, status, answer);
   report.said = Said(report, status, answer);
   const bool is_opening =
       report.phase == NodePhase::kWaiting || report.phase == NodePhase::kRecovering;
@@ -70,7 +72,7 @@ NodeReport ReportOf(const std::string& address, const std::string& peer, const a
   }
   const bool has_channel =
       rpc::IsTlsOn() ? answer.takes_sql_channel_by_tls() : answer.takes_sql_channel();
-  if (has_channel) report.channel = peer;
+  if (has_channel) report.channel = polled.peer;
   return report;
 }
 

@@ -168,12 +168,12 @@ std::vector<pid_t> BenchCluster::Processes() const {
 }
 
 absl::StatusOr<v1::ComputeStatus> BenchCluster::WriterStatus() const {
-  return cli::AskComputeNodes({writer()})[0];
+  return admin::AskComputeNodes({writer()})[0];
 }
 
 absl::Status BenchCluster::AwaitServing() {
   return Await("the writer's start", [this]() -> std::string {
-    const absl::StatusOr<bool> is_serving = cli::IsServing(writer());
+    const absl::StatusOr<bool> is_serving = admin::IsServing(writer());
     return is_serving.ok() && *is_serving ? "" : "it does not serve";
   });
 }
@@ -195,7 +195,7 @@ absl::Status BenchCluster::AwaitWhole() {
 
 absl::Status BenchCluster::AwaitFollowers() {
   return Await("the followers' start", [this]() -> std::string {
-    for (const auto& status : cli::AskComputeNodes(followers())) {
+    for (const auto& status : admin::AskComputeNodes(followers())) {
       if (!status.ok()) return std::string(View(status.status().message()));
       if (status->phase() != "following") return Text(status->node(), " is ", status->phase());
     }

@@ -13,7 +13,7 @@ absl::Status Lag(const SuiteOptions& suite, benchmark::State* state) {
   options.seconds = suite.lag_seconds;
   absl::StatusOr<v1::ComputeStatus> before, after;
   const auto ask = [&](bool begins) {
-    (begins ? before : after) = cli::AskComputeNodes(cluster->followers())[0];
+    (begins ? before : after) = admin::AskComputeNodes(cluster->followers())[0];
   };
   RETURN_IF_ERROR(MeasureLoad(*cluster, options, cli::RunSqlBench, state, ask));
   RETURN_IF_ERROR(before.status());

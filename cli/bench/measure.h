@@ -37,7 +37,7 @@ absl::Status Measure(Generator* generator, const BenchProgress& progress, BenchR
   using Clock = std::chrono::steady_clock;
   const BenchOptions& options = report->options;
   if (WatchFor(*generator, options.warmup_seconds, "warm-up", progress)) {
-    auto before = AskComputeNodes({options.endpoint})[0];
+    auto before = admin::AskComputeNodes({options.endpoint})[0];
     if (options.on_measuring) options.on_measuring(true);
     const auto start = Clock::now();
     generator->SetMeasuring(true);
@@ -45,7 +45,7 @@ absl::Status Measure(Generator* generator, const BenchProgress& progress, BenchR
     generator->SetMeasuring(false);
     report->seconds = std::chrono::duration<double>(Clock::now() - start).count();
     if (options.on_measuring) options.on_measuring(false);
-    auto after = AskComputeNodes({options.endpoint})[0];
+    auto after = admin::AskComputeNodes({options.endpoint})[0];
     report->has_counters = before.ok() && after.ok();
     if (report->has_counters) {
       report->before = *std::move(before);

@@ -88,7 +88,7 @@ absl::StatusOr<bool> AwaitStart(const GlobalOptions& options, const ArchiveSetti
   absl::Time troubled_since = absl::InfiniteFuture();
   for (;; absl::SleepFor(kPollInterval)) {
     const auto writer = AskWriterOfVolume(options);
-    if (IsLoginRejected(writer.status())) return writer.status();
+    if (admin::IsLoginRejected(writer.status())) return writer.status();
     const bool has_begun = writer.ok() && IsAbout(writer->status.archive(), setting);
     const v1::ArchiveProgress archive =
         has_begun ? writer->status.archive() : v1::ArchiveProgress();

@@ -108,7 +108,7 @@ int ShowBinlogStatus(const GlobalOptions& options) {
     if (!options.json()) PrintBinlogNode(node, status);
     if (status.ok()) silence = absl::OkStatus();
     // RESOURCE_EXHAUSTED: too many wrong logins.
-    if (IsLoginRejected(status.status()) || absl::IsResourceExhausted(status.status())) {
+    if (admin::IsLoginRejected(status.status()) || absl::IsResourceExhausted(status.status())) {
       refusal = status.status();
     }
   }

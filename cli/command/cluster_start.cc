@@ -24,14 +24,14 @@ absl::Status WaitUntilServing(const LocalCluster& cluster, const NodeState& node
   ProgressLine progress;
   std::string seen = "it does not answer yet";
   while (absl::Now() < deadline) {
-    const absl::StatusOr<bool> serving = IsServing(node.listen);
+    const absl::StatusOr<bool> serving = admin::IsServing(node.listen);
     if (serving.ok() && *serving) return absl::OkStatus();
     if (StateOf(node.process) == ProcessState::kStopped) {
       return absl::UnavailableError(Text(node.name, " ended. The end of ",
                                          LogPath(cluster.dir(), node.name), ":\n",
                                          LogTail(cluster.dir(), node.name)));
     }
-    if (const auto answer = AskComputeNodes({node.listen})[0]; answer.ok()) {
+    if (const auto answer = admin::AskComputeNodes({node.listen})[0]; answer.ok()) {
       if (answer->replaced_by() != 0) {
         return absl::FailedPreconditionError(
             Text("region ", answer->region(), ": ", answer->detail()));

@@ -14,6 +14,7 @@
 #include "cli/command/region_list.h"
 #include "cli/command/terminal.h"
 #include "cli/status/draw.h"
+#include "cli/status/local_nodes.h"
 #include "client/admin/status_client.h"
 #include "common/base/printable.h"
 #include "common/base/status.h"
@@ -40,8 +41,7 @@ auto AskBusy(const ClusterState& state, const std::vector<std::string>& addresse
     std::vector<size_t> late;
     std::vector<std::string> again;
     for (size_t i = 0; i < answers.size(); ++i) {
-      const bool is_late = View(answers[i].status().message()).ends_with(kNoAnswer);
-      if (!is_late || !IsRunning(state, addresses[i])) continue;
+      if (!admin::IsLate(answers[i].status()) || !IsRunning(state, addresses[i])) continue;
       late.push_back(i);
       again.push_back(addresses[i]);
     }
@@ -52,44 +52,49 @@ auto AskBusy(const ClusterState& state, const std::vector<std::string>& addresse
   return answers;
 }
 
-ClusterPicture AskCluster(const ClusterState& state) {
-  std::future<std::vector<StorageAnswer>> storage = std::async(std::launch::async, [&state] {
+admin::ClusterStatus AskCluster(const ClusterState& state) {
+  std::future<std::vector<admin::StorageAnswer>> storage = std::async(std::launch::async, [&state] {
     return AskBusy(state, state.StorageAddresses(),
-                   [](const auto& addresses) { return AskStorageNodes(addresses); });
+                   [](const auto& addresses) { return admin::AskStorageNodes(addresses); });
   });
   const std::vector<std::string> addresses = state.ComputeAddresses();
-  auto statuses = AskBusy(state, addresses, [](const auto& some) { return AskComputeNodes(some); });
+  auto statuses =
+      AskBusy(state, addresses, [](const auto& some) { return admin::AskComputeNodes(some); });
   std::vector<ComputeNodeAnswer> compute;
   for (size_t i = 0; i < addresses.size(); ++i) {
     compute.push_back({addresses[i], std::move(statuses[i])});
   }
-  return MakePicture(state, storage.get(), compute);
+  return admin::MakeClusterStatus(LocalNodes(state), storage.get(), compute);
 }
 
 // Nobody is asked: whoever answers at its addresses is not of this folder.
-ClusterPicture PictureOfStopped(const ClusterState& state) {
+admin::ClusterStatus StatusOfStopped(const ClusterState& state) {
   const absl::Status stopped = absl::UnavailableError("it is stopped");
   std::vector<ComputeNodeAnswer> compute;
   for (const std::string& address : state.ComputeAddresses()) compute.push_back({address, stopped});
-  return MakePicture(state, std::vector<StorageAnswer>(state.StorageAddresses().size(), stopped),
-                     compute);
+  return admin::MakeClusterStatus(
+      LocalNodes(state),
+      std::vector<admin::StorageAnswer>(state.StorageAddresses().size(), stopped), compute);
 }
 
-bool IsStopped(const ClusterPicture& picture) {
-  const auto is_stopped = [](const auto& node) { return node.process == "stopped"; };
-  return is_stopped(picture.writer) &&
-         std::all_of(picture.nodes.begin(), picture.nodes.end(), is_stopped) &&
-         std::all_of(picture.readers.begin(), picture.readers.end(), is_stopped);
+bool IsStopped(const admin::ClusterStatus& cluster) {
+  const auto is_stopped = [](const auto& node) {
+    return IsProcessIn(node, ProcessState::kStopped);
+  };
+  return is_stopped(cluster.writer) &&
+         std::all_of(cluster.nodes.begin(), cluster.nodes.end(), is_stopped) &&
+         std::all_of(cluster.readers.begin(), cluster.readers.end(), is_stopped);
 }
 
-std::string Render(const GlobalOptions& options, const ClusterPicture& picture, bool watch) {
-  if (options.json()) return PrintableLines(PictureToJson(picture, /*indent=*/!watch)) + "\n";
-  if (IsStopped(picture)) {
+std::string Render(const GlobalOptions& options, const admin::ClusterStatus& cluster, bool watch) {
+  if (options.json())
+    return PrintableLines(JsonText(admin::ClusterJson(cluster), watch ? kOneLine : 2)) + "\n";
+  if (IsStopped(cluster)) {
     const std::string dir = Printable(options.dir);
     return Text("the cluster in ", dir, " is stopped; its data is kept: `sextant cluster up --dir ",
                 dir, "` starts it\n");
   }
-  return DrawCluster(picture, StyleOfStdout());
+  return DrawCluster(cluster, StyleOfStdout());
 }
 
 // Appends what is known to *text, with its control characters escaped. An error means that the
@@ -98,14 +103,14 @@ absl::Status AppendStatus(const GlobalOptions& options, bool watch, std::string*
   if (options.endpoints.empty()) {
     ASSIGN_OR_RETURN(const std::vector<Region> regions, LoadRegions(options.dir));
     if (!regions.empty()) {
-      ASSIGN_OR_RETURN(const RegionViews views, RegionsOf(options));
+      ASSIGN_OR_RETURN(const admin::RegionViews views, RegionsOf(options));
       *text += PrintableLines(TextOf(views, options, /*is_one_of_many=*/watch));
-      return FirstRefusal(views);
+      return admin::FirstRefusal(views);
     }
   }
-  ASSIGN_OR_RETURN(const ClusterPicture picture, GatherPicture(options));
-  *text += Render(options, picture, watch);
-  return picture.refusal;
+  ASSIGN_OR_RETURN(const admin::ClusterStatus cluster, GatherStatus(options));
+  *text += Render(options, cluster, watch);
+  return cluster.refusal;
 }
 
 int ShowClusterStatus(const GlobalOptions& options) {
@@ -122,7 +127,7 @@ int WatchClusterStatus(const GlobalOptions& options, absl::Duration interval) {
     std::string text;
     const absl::Status status = AppendStatus(options, /*watch=*/true, &text);
     if (text.empty()) {
-      if (IsLoginRejected(status)) return Fail(status);
+      if (admin::IsLoginRejected(status)) return Fail(status);
       const std::string error(status.message());
       text = PrintableLines(options.json() ? JsonText(nlohmann::json{{"error", error}}) : error);
       text += "\n";
@@ -143,15 +148,15 @@ int RunStatus(const GlobalOptions& options, const StatusFlags& flags) {
 
 }  // namespace
 
-absl::StatusOr<ClusterPicture> GatherPicture(const GlobalOptions& options) {
+absl::StatusOr<admin::ClusterStatus> GatherStatus(const GlobalOptions& options) {
   if (!options.endpoints.empty()) {
     ASSIGN_OR_RETURN(const std::vector<ComputeNodeAnswer> compute, AskAllComputeNodes(options));
-    RETURN_IF_ERROR(compute[IndexOfWriter(compute)].status.status());
-    return MakePicture(std::nullopt, {}, compute);
+    RETURN_IF_ERROR(compute[admin::FindWriter(compute)].status.status());
+    return admin::MakeClusterStatus({}, {}, compute);
   }
   ASSIGN_OR_RETURN(const ClusterState state, LoadState(options.dir));
   RETURN_IF_ERROR(SpeakTo(options.dir, state));
-  return state.is_stopped() ? PictureOfStopped(state) : AskCluster(state);
+  return state.is_stopped() ? StatusOfStopped(state) : AskCluster(state);
 }
 
 void AddStatusVerb(CLI::App* noun, Cli* cli, StatusFlags* flags) {

@@ -1,9 +1,9 @@
-// `sextant cluster status`, also the shell's .status: gathers a ClusterPicture and prints it.
+// `sextant cluster status`, also the shell's .status: gathers a ClusterStatus and prints it.
 #pragma once
 
 #include "absl/status/statusor.h"
 #include "cli/command/context.h"
-#include "client/admin/picture.h"
+#include "client/admin/cluster_status.h"
 
 namespace sextant::cli {
 
@@ -14,7 +14,7 @@ struct StatusFlags {
 
 // Asks every process and node that `options` leads to. Never waits longer than kStatusTimeout for
 // one. Fails only where there is no cluster to ask, or none of the endpoints answers.
-absl::StatusOr<ClusterPicture> GatherPicture(const GlobalOptions& options);
+absl::StatusOr<admin::ClusterStatus> GatherStatus(const GlobalOptions& options);
 
 void AddStatusVerb(CLI::App* noun, Cli* cli, StatusFlags* flags);
 

@@ -34,29 +34,21 @@ std::vector<std::string> Named(const std::vector<ComputeNodeAnswer>& answers) {
 
 }  // namespace
 
-std::vector<ComputeNodeAnswer> AskEach(const std::vector<std::string>& addresses) {
-  auto statuses = AskComputeNodes(addresses);
-  std::vector<ComputeNodeAnswer> answers;
-  for (size_t i = 0; i < addresses.size(); ++i) {
-    answers.push_back({addresses[i], std::move(statuses[i])});
-  }
-  return answers;
-}
-
 absl::StatusOr<std::vector<ComputeNodeAnswer>> AskAllComputeNodes(const GlobalOptions& options) {
   ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, ComputeEndpoints(options));
-  std::vector<ComputeNodeAnswer> answers = AskEach(endpoints);
-  for (ComputeNodeAnswer& answer : AskEach(Named(answers))) answers.push_back(std::move(answer));
+  std::vector<ComputeNodeAnswer> answers = admin::AskEach(endpoints);
+  for (ComputeNodeAnswer& answer : admin::AskEach(Named(answers)))
+    answers.push_back(std::move(answer));
   const auto is_known = [](const ComputeNodeAnswer& answer) { return answer.status.ok(); };
-  if (std::ranges::none_of(answers, is_known)) RETURN_IF_ERROR(FirstRefusal(answers));
+  if (std::ranges::none_of(answers, is_known)) RETURN_IF_ERROR(admin::FirstRefusal(answers));
   return answers;
 }
 
 absl::StatusOr<WriterAnswer> AskWriter(const GlobalOptions& options) {
   ASSIGN_OR_RETURN(std::vector<ComputeNodeAnswer> answers, AskAllComputeNodes(options));
-  ComputeNodeAnswer& chosen = answers[IndexOfWriter(answers)];
+  ComputeNodeAnswer& chosen = answers[admin::FindWriter(answers)];
   RETURN_IF_ERROR(chosen.status.status());
-  if (!rpc::IsOpen(*chosen.status)) RETURN_IF_ERROR(FirstRefusal(answers));
+  if (!rpc::IsOpen(*chosen.status)) RETURN_IF_ERROR(admin::FirstRefusal(answers));
   return WriterAnswer{std::move(chosen.address), *std::move(chosen.status)};
 }
 

@@ -6,12 +6,11 @@
 
 #include "absl/status/statusor.h"
 #include "cli/command/context.h"
-#include "client/admin/picture.h"
+#include "client/admin/status_client.h"
 
 namespace sextant::cli {
 
-// What the compute nodes at these addresses say, in this order.
-std::vector<ComputeNodeAnswer> AskEach(const std::vector<std::string>& addresses);
+using admin::ComputeNodeAnswer;
 
 // Every compute node that `options` leads to, with what it says: the endpoints that were given, or
 // the folder's, and those that they name. If all that answer withhold their status, the error is

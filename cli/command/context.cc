@@ -92,7 +92,8 @@ int Fail(const absl::Status& status, const std::string& hint) {
   // A message that names a command has said what to do.
   const bool is_told = View(status.message()).find("`sextant ") != std::string_view::npos;
   // The commands' hints are about outages, and would mislead after a rejected login.
-  if (!hint.empty() && !is_told && !IsLoginRejected(status)) std::cerr << "hint: " << hint << "\n";
+  if (!hint.empty() && !is_told && !admin::IsLoginRejected(status))
+    std::cerr << "hint: " << hint << "\n";
   return ExitCodeOf(status);
 }
 

@@ -38,8 +38,8 @@ absl::StatusOr<std::string> ArchiveTargetAt(const std::string& address) {
 }
 
 // Only the writer or mirror is asked for data: a reader may be behind.
-void ObserveDatabase(std::vector<ComputeNodeAnswer> answers, ClusterFacts* facts) {
-  const ComputeNodeAnswer& leader = answers[IndexOfWriter(answers)];
+void ObserveDatabase(std::vector<ComputeNodeAnswer> answers, admin::ClusterFacts* facts) {
+  const ComputeNodeAnswer& leader = answers[admin::FindWriter(answers)];
   if (leader.status.ok() && rpc::IsOpen(*leader.status)) {
     facts->users = CountUsers(leader.address);
     if (!facts->is_binlog) facts->archive = ArchiveTargetAt(leader.address);
@@ -51,10 +51,10 @@ void ObserveDatabase(std::vector<ComputeNodeAnswer> answers, ClusterFacts* facts
     facts->compute_nodes.push_back(std::move(answer.status));
 }
 
-ClusterFacts ObserveCluster(const ClusterState& state) {
-  ClusterFacts facts{.is_secure = state.is_secure,
-                     .is_region = !state.region.empty(),
-                     .is_binlog = state.settings.is_binlog()};
+admin::ClusterFacts ObserveCluster(const ClusterState& state) {
+  admin::ClusterFacts facts{.is_secure = state.is_secure,
+                            .is_region = !state.region.empty(),
+                            .is_binlog = state.settings.is_binlog()};
   if (state.is_stopped()) {  // whoever answers at its addresses is not of this folder
     const absl::Status stopped = absl::UnavailableError("the cluster is stopped; start it first");
     facts.users = stopped;
@@ -63,15 +63,15 @@ ClusterFacts ObserveCluster(const ClusterState& state) {
     facts.storage_nodes.assign(state.StorageAddresses().size(), stopped);
     return facts;
   }
-  ObserveDatabase(AskEach(state.ComputeAddresses()), &facts);
-  facts.storage_nodes = AskStorageNodes(state.StorageAddresses(), kFactTimeout);
+  ObserveDatabase(admin::AskEach(state.ComputeAddresses()), &facts);
+  facts.storage_nodes = admin::AskStorageNodes(state.StorageAddresses(), kFactTimeout);
   return facts;
 }
 
 // A server refuses a flag that it does not know, but ignores such an environment variable.
-absl::StatusOr<std::vector<FeatureLoss>> IgnoredSettings(const ClusterState& state,
-                                                         const Binaries& target) {
-  std::vector<FeatureLoss> losses;
+absl::StatusOr<std::vector<admin::FeatureLoss>> IgnoredSettings(const ClusterState& state,
+                                                                const Binaries& target) {
+  std::vector<admin::FeatureLoss> losses;
   for (const bool is_compute : {false, true}) {
     Environment settings;
     for (const NodeState& node : state.nodes) {
@@ -84,7 +84,7 @@ absl::StatusOr<std::vector<FeatureLoss>> IgnoredSettings(const ClusterState& sta
                      VariablesOf(is_compute ? target.compute_node : target.storage_node));
     for (const auto& [name, value] : settings) {
       if (known.contains(name)) continue;
-      losses.push_back({FeatureLoss::Kind::kInUse,
+      losses.push_back({admin::FeatureLoss::Kind::kInUse,
                         Text(is_compute ? "compute" : "storage", " nodes run with ", name, "=",
                              value, ", which the programs would ignore"),
                         "setting"});
@@ -110,28 +110,28 @@ absl::StatusOr<int64_t> CountUsers(const std::string& address) {
   return count(Text("SELECT count(*) FROM main.", auth::kUserTable));
 }
 
-absl::StatusOr<std::vector<FeatureLoss>> LossesOf(const ClusterState& state,
-                                                  const Binaries& target) {
+absl::StatusOr<std::vector<admin::FeatureLoss>> LossesOf(const ClusterState& state,
+                                                         const Binaries& target) {
   ASSIGN_OR_RETURN(const FeatureSet has, FeaturesOf(target));
   ASSIGN_OR_RETURN(const FeatureSet had, FeaturesOf(state));
   const FeatureSet missing = MissingFeatures(had, has);
-  std::vector<FeatureLoss> losses;
-  if (!missing.empty()) losses = FindLosses(missing, ObserveCluster(state));
-  ASSIGN_OR_RETURN(const std::vector<FeatureLoss> settings, IgnoredSettings(state, target));
+  std::vector<admin::FeatureLoss> losses;
+  if (!missing.empty()) losses = admin::FindLosses(missing, ObserveCluster(state));
+  ASSIGN_OR_RETURN(const std::vector<admin::FeatureLoss> settings, IgnoredSettings(state, target));
   losses.insert(losses.end(), settings.begin(), settings.end());
   return losses;
 }
 
-absl::StatusOr<std::vector<FeatureLoss>> LossesOf(const std::vector<std::string>& endpoints,
-                                                  const Binaries& target) {
+absl::StatusOr<std::vector<admin::FeatureLoss>> LossesOf(const std::vector<std::string>& endpoints,
+                                                         const Binaries& target) {
   ASSIGN_OR_RETURN(const FeatureSet has, FeaturesOf(target));
   ASSIGN_OR_RETURN(std::vector<ComputeNodeAnswer> answers,
                    AskAllComputeNodes({.endpoints = endpoints}));
-  const absl::StatusOr<v1::ComputeStatus>& leader = answers[IndexOfWriter(answers)].status;
+  const absl::StatusOr<v1::ComputeStatus>& leader = answers[admin::FindWriter(answers)].status;
   RETURN_IF_ERROR(leader.status());
-  ClusterFacts facts{.is_secure = rpc::IsTlsOn(),
-                     .is_region = !leader->region().empty(),
-                     .is_binlog = IsBinlogRole(rpc::RoleOf(*leader))};
+  admin::ClusterFacts facts{.is_secure = rpc::IsTlsOn(),
+                            .is_region = !leader->region().empty(),
+                            .is_binlog = IsBinlogRole(rpc::RoleOf(*leader))};
   std::vector<std::string> storage;
   for (const v1::StorageEndpoint& node : leader->storage_endpoints()) {
     storage.push_back(node.address());
@@ -139,21 +139,21 @@ absl::StatusOr<std::vector<FeatureLoss>> LossesOf(const std::vector<std::string>
   if (storage.empty()) {
     facts.storage_nodes.emplace_back(absl::UnavailableError("the node names no storage nodes"));
   } else {
-    facts.storage_nodes = AskStorageNodes(storage, kFactTimeout);
+    facts.storage_nodes = admin::AskStorageNodes(storage, kFactTimeout);
   }
   ObserveDatabase(std::move(answers), &facts);
-  return FindLosses(MissingFeatures({std::begin(feature::kAll), std::end(feature::kAll)}, has),
-                    facts);
+  return admin::FindLosses(
+      MissingFeatures({std::begin(feature::kAll), std::end(feature::kAll)}, has), facts);
 }
 
-absl::Status RefuseLosses(const std::vector<FeatureLoss>& losses, const Binaries& target,
+absl::Status RefuseLosses(const std::vector<admin::FeatureLoss>& losses, const Binaries& target,
                           bool is_forced, const std::string& prefix) {
   std::string refusals, warnings;
   bool can_start = true;
-  for (const FeatureLoss& loss : losses) {
-    const bool is_fatal = loss.kind == FeatureLoss::Kind::kCannotStart;
+  for (const admin::FeatureLoss& loss : losses) {
+    const bool is_fatal = loss.kind == admin::FeatureLoss::Kind::kCannotStart;
     can_start &= !is_fatal;
-    if (is_fatal || (!is_forced && loss.kind != FeatureLoss::Kind::kWarning)) {
+    if (is_fatal || (!is_forced && loss.kind != admin::FeatureLoss::Kind::kWarning)) {
       refusals += Text("  ", loss.feature, ": ", loss.text, "\n");
     } else {
       warnings += Text("warning: ", prefix, loss.feature, ": ", loss.text, "\n");

@@ -12,17 +12,17 @@
 namespace sextant::cli {
 
 // The features and settings of a local cluster or region that `target` lacks.
-absl::StatusOr<std::vector<FeatureLoss>> LossesOf(const ClusterState& state,
-                                                  const Binaries& target);
+absl::StatusOr<std::vector<admin::FeatureLoss>> LossesOf(const ClusterState& state,
+                                                         const Binaries& target);
 
 // The same for the cluster of the compute nodes at `endpoints`, whose programs cannot be run here.
 // They are assumed to have the features of this release.
-absl::StatusOr<std::vector<FeatureLoss>> LossesOf(const std::vector<std::string>& endpoints,
-                                                  const Binaries& target);
+absl::StatusOr<std::vector<admin::FeatureLoss>> LossesOf(const std::vector<std::string>& endpoints,
+                                                         const Binaries& target);
 
 // Prints the losses that do not prevent the change as warnings, after `prefix`. FAILED_PRECONDITION
 // lists the others.
-absl::Status RefuseLosses(const std::vector<FeatureLoss>& losses, const Binaries& target,
+absl::Status RefuseLosses(const std::vector<admin::FeatureLoss>& losses, const Binaries& target,
                           bool is_forced, const std::string& prefix = "");
 
 // The number of users of the database, read at one compute node. UNAUTHENTICATED or

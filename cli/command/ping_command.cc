@@ -17,7 +17,7 @@ struct PingFlags {
 
 int Ping(const PingFlags& flags) {
   const absl::StatusOr<bool> serving =
-      IsServing(flags.address, absl::Milliseconds(flags.timeout_ms));
+      admin::IsServing(flags.address, absl::Milliseconds(flags.timeout_ms));
   if (!serving.ok()) return Fail(serving.status());
   if (*serving) {
     std::cout << flags.address << " serves\n";

@@ -55,7 +55,7 @@ absl::StatusOr<Candidate> TheBest(const GlobalOptions& options) {
   ASSIGN_OR_RETURN(std::vector<ComputeNodeAnswer> nodes, AskAllComputeNodes(options));
   std::vector<absl::StatusOr<v1::ComputeStatus>> answers;
   for (ComputeNodeAnswer& node : nodes) answers.push_back(std::move(node.status));
-  const std::optional<size_t> best = MostAdvanced(answers);
+  const std::optional<size_t> best = admin::MostAdvanced(answers);
   if (best.has_value()) return Candidate{answers[*best]->node(), nodes[*best].address};
   return absl::UnavailableError("no reader or replica answers: there is none to promote");
 }
@@ -71,8 +71,9 @@ int RunPromote(const GlobalOptions& options, const PromoteFlags& flags) {
   if (!candidate.ok()) return Fail(candidate.status());
   const std::string &name = candidate->name, &address = candidate->address;
   const absl::Time begin = absl::Now();
-  const absl::StatusOr<v1::ComputeStatus> before = AskComputeNodes({address})[0];
-  absl::StatusOr<v1::PromoteResponse> answer = Promote(address, flags.force, kControlTimeout);
+  const absl::StatusOr<v1::ComputeStatus> before = admin::AskComputeNodes({address})[0];
+  absl::StatusOr<v1::PromoteResponse> answer =
+      admin::Promote(address, flags.force, admin::kControlTimeout);
   absl::Status status = answer.status();
   if (status.ok() && !answer->warning().empty()) {
     std::cerr << "sextant: warning: " << answer->warning() << "\n";
@@ -83,7 +84,7 @@ int RunPromote(const GlobalOptions& options, const PromoteFlags& flags) {
     if (before.ok() && rpc::RoleOf(*before) == RoleKind::kReader)
       roles.insert(NameOf(RoleKind::kMirror));
     const absl::StatusOr<std::string> role =
-        WaitUntilOpenAs(address, roles, begin + absl::Milliseconds(flags.timeout_ms));
+        admin::WaitUntilOpenAs(address, roles, begin + absl::Milliseconds(flags.timeout_ms));
     status = role.status();
     if (role.ok()) answer->set_role(*role);
   }

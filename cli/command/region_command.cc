@@ -31,10 +31,10 @@ struct RegionFlagsOfPromote {
 };
 
 int ShowRegions(const GlobalOptions& options) {
-  const absl::StatusOr<RegionViews> regions = RegionsOf(options);
+  const absl::StatusOr<admin::RegionViews> regions = RegionsOf(options);
   if (!regions.ok()) return Fail(regions.status());
   std::cout << TextOf(*regions, options);
-  const absl::Status refusal = FirstRefusal(*regions);
+  const absl::Status refusal = admin::FirstRefusal(*regions);
   return refusal.ok() ? kExitOk : Fail(refusal);
 }
 
@@ -42,12 +42,13 @@ int ShowRegions(const GlobalOptions& options) {
 absl::Status EndOutdatedWriter(const std::vector<std::string>& addresses,
                                const RegionFlagsOfPromote& flags, absl::Time deadline) {
   for (bool has_asked = false; absl::Now() < deadline; absl::SleepFor(absl::Milliseconds(20))) {
-    ASSIGN_OR_RETURN(RegionViews views, LookAtRegions(addresses));
-    const RegionView& view = views[flags.region];
+    ASSIGN_OR_RETURN(admin::RegionViews views, admin::LookAtRegions(addresses));
+    const admin::RegionView& view = views[flags.region];
     const bool is_low = view.outdated_by != 0 || view.status.epoch() <= flags.above_epoch;
     if (rpc::RoleOf(view.status) != RoleKind::kWriter || !is_low) return absl::OkStatus();
     if (!rpc::IsOpen(view.status) && !has_asked) return absl::OkStatus();
-    if (!std::exchange(has_asked, true)) RETURN_IF_ERROR(HandOver(view.address, kControlTimeout));
+    if (!std::exchange(has_asked, true))
+      RETURN_IF_ERROR(admin::HandOver(view.address, admin::kControlTimeout));
   }
   return absl::UnavailableError(Text("region ", flags.region, " has not handed over yet"));
 }
@@ -61,17 +62,17 @@ int PromoteAndTell(const GlobalOptions& options, const RegionFlagsOfPromote& fla
     const absl::Status ended = EndOutdatedWriter(*addresses, flags, deadline);
     if (!ended.ok()) return Fail(ended);
   }
-  const absl::StatusOr<RegionView> promoted =
-      PromoteRegion(*addresses, {.region = flags.region,
-                                 .is_forced = flags.force,
-                                 .above_epoch = flags.above_epoch,
-                                 .deadline = deadline,
-                                 .say = [](const auto& line) { std::cerr << line << "\n"; }});
+  const absl::StatusOr<admin::RegionView> promoted = admin::PromoteRegion(
+      *addresses, {.region = flags.region,
+                   .is_forced = flags.force,
+                   .above_epoch = flags.above_epoch,
+                   .deadline = deadline,
+                   .say = [](const auto& line) { std::cerr << line << "\n"; }});
   if (!promoted.ok()) return Fail(promoted.status());
   const double ms = absl::ToDoubleMilliseconds(absl::Now() - begin);
   Json vdl = promoted->status.vdl();
   if (promoted->is_replaced()) {  // it showed none before
-    const auto now = AskComputeNodes({promoted->address}, kControlTimeout)[0];
+    const auto now = admin::AskComputeNodes({promoted->address}, admin::kControlTimeout)[0];
     vdl = now.ok() ? Json(now->vdl()) : Json(nullptr);
   }
   if (options.json()) {

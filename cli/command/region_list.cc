@@ -33,7 +33,7 @@ std::string NumberIfKnown(const v1::ComputeStatus& status, uint64_t number) {
   return status.epoch() == 0 ? "-" : Text(number);
 }
 
-std::string AdviceFor(const RegionView& region, const GlobalOptions& options) {
+std::string AdviceFor(const admin::RegionView& region, const GlobalOptions& options) {
   if (region.is_replaced()) {
     return Text("  run: sextant region rejoin ", region.name,
                 options.endpoints.empty() ? Text(" --dir ", options.dir)
@@ -47,12 +47,12 @@ std::string AdviceFor(const RegionView& region, const GlobalOptions& options) {
 
 // The folder knows all that there are. Who does not run is not asked: whoever answers at its
 // addresses is not of this folder.
-absl::StatusOr<RegionViews> RegionsIn(const std::vector<Region>& regions) {
+absl::StatusOr<admin::RegionViews> RegionsIn(const std::vector<Region>& regions) {
   RETURN_IF_ERROR(SpeakTo(regions.front().dir, regions.front().state));
-  RegionViews views;
+  admin::RegionViews views;
   std::vector<std::string> addresses;
   for (const Region& region : regions) {
-    RegionView& view = views[region.name];
+    admin::RegionView& view = views[region.name];
     view.name = region.name;
     if (region.state.is_stopped()) {
       view.silence = "is stopped";
@@ -60,9 +60,9 @@ absl::StatusOr<RegionViews> RegionsIn(const std::vector<Region>& regions) {
     }
     std::ranges::move(region.state.ComputeAddresses(), std::back_inserter(addresses));
   }
-  const auto answers = AskComputeNodes(addresses);
+  const auto answers = admin::AskComputeNodes(addresses);
   for (size_t i = 0; i < addresses.size(); ++i) {
-    if (answers[i].ok()) AddToViews(addresses[i], *answers[i], &views);
+    if (answers[i].ok()) admin::AddToViews(addresses[i], *answers[i], &views);
   }
   return views;
 }
@@ -83,18 +83,19 @@ absl::StatusOr<std::vector<std::string>> AddressesInRegions(const GlobalOptions&
   return addresses;
 }
 
-absl::StatusOr<RegionViews> RegionsOf(const GlobalOptions& options) {
+absl::StatusOr<admin::RegionViews> RegionsOf(const GlobalOptions& options) {
   if (options.endpoints.empty()) {
     ASSIGN_OR_RETURN(const std::vector<Region> regions, LoadRegions(options.dir));
     if (!regions.empty()) return RegionsIn(regions);
   }
   ASSIGN_OR_RETURN(std::vector<std::string> addresses, AddressesInRegions(options));
-  return LookAtRegions(std::move(addresses));
+  return admin::LookAtRegions(std::move(addresses));
 }
 
-std::string TextOf(const RegionViews& regions, const GlobalOptions& options, bool is_one_of_many) {
+std::string TextOf(const admin::RegionViews& regions, const GlobalOptions& options,
+                   bool is_one_of_many) {
   if (options.json()) {
-    const nlohmann::ordered_json json = {{"regions", RegionsJson(regions)}};
+    const nlohmann::ordered_json json = {{"regions", admin::RegionsJson(regions)}};
     return JsonText(json, is_one_of_many ? -1 : 2) + "\n";
   }
   const auto writer =
@@ -106,10 +107,10 @@ std::string TextOf(const RegionViews& regions, const GlobalOptions& options, boo
     const v1::MirrorProgress& mirror = status.mirror();
     std::optional<double> lag, distance;
     if (mirror.has_lag_ms()) lag = mirror.lag_ms();
-    if (writer != regions.end()) distance = DistancesFrom(status)[writer->first];
-    const std::optional<int> streaming = StreamingMembers(status);
+    if (writer != regions.end()) distance = admin::DistancesFrom(status)[writer->first];
+    const std::optional<int> streaming = admin::StreamingMembers(status);
     text += absl::StrFormat(
-        kLine, name.empty() ? "-" : Printable(name), Printable(DoesWhat(region)),
+        kLine, name.empty() ? "-" : Printable(name), Printable(admin::DoesWhat(region)),
         Printable(status.node()), NumberIfKnown(status, status.epoch()),
         NumberIfKnown(status, status.vdl()), Millis(lag), Millis(distance),
         streaming ? Text(*streaming, " of ", quorum::kMembers) : "-", region.address);

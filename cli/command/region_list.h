@@ -14,10 +14,10 @@ namespace sextant::cli {
 absl::StatusOr<std::vector<std::string>> AddressesInRegions(const GlobalOptions& options);
 
 // What all regions do that `options` leads to. UNAVAILABLE: no endpoint answers.
-absl::StatusOr<RegionViews> RegionsOf(const GlobalOptions& options);
+absl::StatusOr<admin::RegionViews> RegionsOf(const GlobalOptions& options);
 
 // As a table or JSON, as `options` has it. `is_one_of_many`: JSON on one line.
-std::string TextOf(const RegionViews& regions, const GlobalOptions& options,
+std::string TextOf(const admin::RegionViews& regions, const GlobalOptions& options,
                    bool is_one_of_many = false);
 
 }  // namespace sextant::cli

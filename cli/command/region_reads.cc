@@ -45,7 +45,7 @@ class RegionFinder final : public client::NodeFinder {
       return found;
     }
     for (client::RetryDelays backoff(run::Random64());;) {
-      const std::vector<ComputeNodeAnswer> answers = AskEach(endpoints_);
+      const std::vector<ComputeNodeAnswer> answers = admin::AskEach(endpoints_);
       if (std::optional<std::string> chosen = Choose(answers)) return *std::move(chosen);
       const absl::Duration pause = backoff.Next();
       if (run::Now() + pause >= deadline || is_cancelled()) return CannotServe(answers);
@@ -79,7 +79,7 @@ class RegionFinder final : public client::NodeFinder {
         choices.push_back(answer.address);
       }
     }
-    const ComputeNodeAnswer& leader = answers[IndexOfWriter(answers)];
+    const ComputeNodeAnswer& leader = answers[admin::FindWriter(answers)];
     const bool takes_leader = reads_from_ != Preference::kReader || choices.empty();
     if (takes_leader && leader.status.ok() && rpc::RoleOf(*leader.status) != RoleKind::kReader &&
         rpc::IsOpen(*leader.status)) {

@@ -54,7 +54,8 @@ struct PrimaryRegion {
   protocol::VolumeClaim claim;
 };
 
-absl::StatusOr<PrimaryRegion> FindPrimaryRegion(const RegionViews& views, const std::string& of) {
+absl::StatusOr<PrimaryRegion> FindPrimaryRegion(const admin::RegionViews& views,
+                                                const std::string& of) {
   for (const auto& [name, view] : views) {
     if (!view.writes()) continue;
     if (name == of) {
@@ -62,7 +63,7 @@ absl::StatusOr<PrimaryRegion> FindPrimaryRegion(const RegionViews& views, const 
           Text("region ", of, " is the primary: `sextant region promote` makes another one write"));
     }
     grpc::ClientContext context;
-    context.set_deadline(absl::ToChronoTime(absl::Now() + kControlTimeout));
+    context.set_deadline(absl::ToChronoTime(absl::Now() + admin::kControlTimeout));
     v1::VolumeClaim answer;
     const auto stub = v1::RedoService::NewStub(rpc::MakeChannel(view.address));
     RETURN_IF_ERROR(rpc::FromGrpc(stub->GetClaim(&context, {}, &answer), view.address));
@@ -74,7 +75,7 @@ absl::StatusOr<PrimaryRegion> FindPrimaryRegion(const RegionViews& views, const 
            "primary region; if it is lost, run `sextant region promote REGION --force`"));
 }
 
-bool FollowsPrimary(const RegionView& view, const PrimaryRegion& primary) {
+bool FollowsPrimary(const admin::RegionView& view, const PrimaryRegion& primary) {
   return view.mirrors() && view.status.mirror().trouble().empty() &&
          view.status.epoch() >= primary.claim.epoch.value() &&
          view.status.vdl() >= primary.claim.vdl.value();
@@ -125,7 +126,8 @@ std::vector<std::string> Rejoin::Nodes(bool compute) const {
 }
 
 absl::StatusOr<compute::RejoinPlan> Rejoin::Plan() const {
-  const auto answers = AskStorageNodes(cluster_.state().StorageAddresses(), kControlTimeout);
+  const auto answers =
+      admin::AskStorageNodes(cluster_.state().StorageAddresses(), admin::kControlTimeout);
   std::vector<protocol::NodeStatus> nodes;
   for (const auto& answer : answers) {
     if (!answer.ok()) continue;
@@ -199,8 +201,8 @@ absl::StatusOr<bool> Rejoin::AwaitFollowing() const {
   const absl::Time deadline = absl::Now() + absl::Milliseconds(flags_.timeout_ms);
   std::string seen;
   for (absl::Time tell_at = absl::Now(); absl::Now() < deadline; absl::SleepFor(kRejoinPoll)) {
-    ASSIGN_OR_RETURN(RegionViews views, RegionsOf(world_));
-    const RegionView& view = views[flags_.region];
+    ASSIGN_OR_RETURN(admin::RegionViews views, RegionsOf(world_));
+    const admin::RegionView& view = views[flags_.region];
     if (FollowsPrimary(view, primary_)) return true;
     if (view.is_replaced()) return false;
     if (const NodeState& node = cluster_.state().writer();
@@ -210,7 +212,7 @@ absl::StatusOr<bool> Rejoin::AwaitFollowing() const {
                                          LogTail(cluster_.dir(), node.name)));
     }
     const std::string& trouble = view.status.mirror().trouble();
-    seen = Text(DoesWhat(view), ", at lsn ", view.status.vdl(), " of ", primary_.claim.vdl,
+    seen = Text(admin::DoesWhat(view), ", at lsn ", view.status.vdl(), " of ", primary_.claim.vdl,
                 trouble.empty() ? "" : ": ", trouble);
     if (absl::Now() < tell_at) continue;
     tell_at = absl::Now() + absl::Seconds(5);
@@ -267,7 +269,7 @@ absl::Status RejoinAndTell(const GlobalOptions& options, const RejoinFlags& flag
       return absl::InvalidArgumentError(Text(options.dir, " has no regions"));
     world.dir = std::filesystem::canonical(options.dir).parent_path().string();
   }
-  ASSIGN_OR_RETURN(const RegionViews views, RegionsOf(world));
+  ASSIGN_OR_RETURN(const admin::RegionViews views, RegionsOf(world));
   if (!views.contains(flags.region)) {
     return absl::InvalidArgumentError(
         Text("no region '", flags.region, "': `sextant region list` shows those that there are"));
@@ -279,7 +281,7 @@ absl::Status RejoinAndTell(const GlobalOptions& options, const RejoinFlags& flag
     ASSIGN_OR_RETURN(
         LocalCluster cluster,
         LocalCluster::Open(std::ranges::find(regions, flags.region, &Region::name)->dir,
-                           kControlTimeout, [](const std::string&) {}));
+                           admin::kControlTimeout, [](const std::string&) {}));
     RETURN_IF_ERROR(cluster.EnsureOwnAddresses());
     Rejoin rejoin(world, flags, primary, std::move(cluster));
     RETURN_IF_ERROR(rejoin.Run());
@@ -287,8 +289,8 @@ absl::Status RejoinAndTell(const GlobalOptions& options, const RejoinFlags& flag
     has_exported = rejoin.has_exported();
   } else {
     // Under load a follower is always a little behind, so it is asked after the primary.
-    ASSIGN_OR_RETURN(RegionViews later, RegionsOf(world));
-    const RegionView& view = later[flags.region];
+    ASSIGN_OR_RETURN(admin::RegionViews later, RegionsOf(world));
+    const admin::RegionView& view = later[flags.region];
     if (view.mirrors() && view.outdated_by == 0 && !FollowsPrimary(view, primary)) {
       return absl::UnavailableError(Text("region ", flags.region, " has not caught up yet"));
     }

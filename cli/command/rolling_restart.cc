@@ -72,8 +72,8 @@ absl::Status RollingRestart::Restart(const NodeState& node, bool is_mirror) {
 absl::StatusOr<WriterAnswer> RollingRestart::AwaitLeader() const {
   std::string seen = "no node leads";
   for (const absl::Time deadline = Deadline(); absl::Now() < deadline;) {
-    std::vector<ComputeNodeAnswer> answers = AskEach(cluster_.state().ComputeAddresses());
-    ComputeNodeAnswer& answer = answers[IndexOfWriter(answers)];
+    std::vector<ComputeNodeAnswer> answers = admin::AskEach(cluster_.state().ComputeAddresses());
+    ComputeNodeAnswer& answer = answers[admin::FindWriter(answers)];
     if (answer.status.ok()) {
       const v1::ComputeStatus& status = *answer.status;
       if (rpc::IsOpen(status)) return WriterAnswer{answer.address, *std::move(answer.status)};
@@ -89,7 +89,7 @@ absl::StatusOr<WriterAnswer> RollingRestart::AwaitHealthy() const {
   std::string missing;
   for (const absl::Time deadline = Deadline(); absl::Now() < deadline;) {
     ASSIGN_OR_RETURN(WriterAnswer leader, AwaitLeader());
-    missing = WhatMembersLack(leader.status, /*is_idle=*/false);
+    missing = admin::WhatMembersLack(leader.status, /*is_idle=*/false);
     if (missing.empty()) return leader;
     absl::SleepFor(kRestartPoll);
   }
@@ -100,20 +100,21 @@ absl::StatusOr<WriterAnswer> RollingRestart::AwaitHealthy() const {
 // becomes the mirror.
 absl::Status RollingRestart::PromoteReader(RoleKind role) const {
   const std::vector<std::string> addresses = cluster_.state().ComputeAddresses();
-  const auto answers = AskComputeNodes(addresses);
+  const auto answers = admin::AskComputeNodes(addresses);
   for (const absl::StatusOr<v1::ComputeStatus>& answer : answers) {
     // A reader has already replaced the stopped mirror.
     if (role == RoleKind::kMirror && answer.ok() && rpc::RoleOf(*answer) == role)
       return absl::OkStatus();
   }
-  const std::optional<size_t> next = MostAdvanced(answers);
+  const std::optional<size_t> next = admin::MostAdvanced(answers);
   if (!next.has_value()) {
     std::cerr << "there is no reader: nothing is answered while the " << NameOf(role)
               << " is restarted\n";
     return absl::OkStatus();
   }
-  RETURN_IF_ERROR(Promote(addresses[*next], /*is_forced=*/false, kControlTimeout).status());
-  return WaitUntilLeads(addresses[*next], NameOf(role), Deadline());
+  RETURN_IF_ERROR(
+      admin::Promote(addresses[*next], /*is_forced=*/false, admin::kControlTimeout).status());
+  return admin::WaitUntilLeads(addresses[*next], NameOf(role), Deadline());
 }
 
 }  // namespace sextant::cli

@@ -9,8 +9,8 @@
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
 #include "client/admin/change_outcome.h"
+#include "client/admin/cluster_status.h"
 #include "client/admin/compute_client.h"
-#include "client/admin/picture.h"
 #include "client/admin/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -27,7 +27,7 @@ constexpr absl::Duration kShowInterval = absl::Seconds(1);
 constexpr absl::Duration kReopenPatience = absl::Seconds(10);
 
 struct SegmentFlags {
-  SegmentReplacement replacement;
+  admin::SegmentReplacement replacement;
   bool wait = false;
   int timeout_ms = 600'000;
 };
@@ -71,7 +71,7 @@ int ShowStatus(const GlobalOptions& options) {
     PrintJson(Json({{"pgs", json}}));
     return kExitOk;
   }
-  const absl::StatusOr<ClusterPicture> picture = GatherPicture(options);
+  const absl::StatusOr<admin::ClusterStatus> cluster = GatherStatus(options);
   for (const v1::PgProgress& pg : status->pgs()) {
     std::cout << "pg " << pg.pg() << "  membership " << pg.membership()
               << (pg.is_in_effect() ? "" : " (not in effect yet)") << " ";
@@ -80,9 +80,9 @@ int ShowStatus(const GlobalOptions& options) {
                 << (rpc::StateOf(member) == MemberState::kLost ? " (lost)" : "");
     }
     std::cout << "\n";
-    if (!picture.ok()) continue;
-    for (const ChangePicture& change : picture->changes) {
-      if (change.pg == pg.pg()) std::cout << "      " << DescribeChange(change) << "\n";
+    if (!cluster.ok()) continue;
+    for (const admin::ChangeView& change : cluster->changes) {
+      if (change.pg == pg.pg()) std::cout << "      " << admin::DescribeChange(change) << "\n";
     }
   }
   return kExitOk;
@@ -91,20 +91,20 @@ int ShowStatus(const GlobalOptions& options) {
 // What is new of a change, to standard error, at most once a second.
 class ProgressPrinter {
  public:
-  void Show(const GlobalOptions& options, const SegmentReplacement& wish) {
+  void Show(const GlobalOptions& options, const admin::SegmentReplacement& wish) {
     const absl::Time now = absl::Now();
     if (now < next_at_) return;
     next_at_ = now + kShowInterval;
-    const absl::StatusOr<ClusterPicture> picture = GatherPicture(options);
-    if (!picture.ok()) return;
-    for (const ChangePicture& change : picture->changes) {
-      if (change.pg == wish.pg && change.from == wish.from) Print(change, now);
+    const absl::StatusOr<admin::ClusterStatus> cluster = GatherStatus(options);
+    if (!cluster.ok()) return;
+    for (const admin::ChangeView& change : cluster->changes) {
+      if (change.pg == wish.pg && change.progress.from() == wish.from) Print(change, now);
     }
   }
 
  private:
-  void Print(const ChangePicture& change, absl::Time now) {
-    std::string text = DescribeChange(change);
+  void Print(const admin::ChangeView& change, absl::Time now) {
+    std::string text = admin::DescribeChange(change);
     if (text == shown_) return;
     shown_ = text;
     if (change.copied_bytes > copied_bytes_ && copied_bytes_ > 0) {
@@ -132,16 +132,16 @@ const v1::PgProgress* GroupOf(const v1::ComputeStatus& status, uint32_t pg) {
 
 // Until the group has no change of `from` and its membership is in effect. Somebody else may have
 // undone the change, or a new writer finished what was to be undone.
-absl::Status WaitUntilOver(const GlobalOptions& options, const SegmentReplacement& wish,
+absl::Status WaitUntilOver(const GlobalOptions& options, const admin::SegmentReplacement& wish,
                            bool is_undo, std::optional<uint32_t> slot, absl::Time deadline) {
   ProgressPrinter printer;
   while (absl::Now() < deadline) {
     const absl::StatusOr<v1::ComputeStatus> status = AskWriterStatus(options);
-    if (IsLoginRejected(status.status())) return status.status();
+    if (admin::IsLoginRejected(status.status())) return status.status();
     if (const v1::PgProgress* pg = status.ok() ? GroupOf(*status, wish.pg) : nullptr) {
       const bool is_under_way =
           std::ranges::count(pg->changes(), wish.from, &v1::ChangeProgress::from) > 0;
-      if (pg->is_in_effect() && !is_under_way) return CheckOutcome(*pg, wish, is_undo, slot);
+      if (pg->is_in_effect() && !is_under_way) return admin::CheckOutcome(*pg, wish, is_undo, slot);
       printer.Show(options, wish);
     }
     absl::SleepFor(kPollInterval);
@@ -154,18 +154,19 @@ absl::Status WaitUntilOver(const GlobalOptions& options, const SegmentReplacemen
 absl::StatusOr<std::optional<uint32_t>> Request(const GlobalOptions& options,
                                                 const SegmentFlags& flags, bool is_undo,
                                                 absl::Time deadline) {
-  const SegmentReplacement& wish = flags.replacement;
+  const admin::SegmentReplacement& wish = flags.replacement;
   const absl::Time reopened_by = std::min(deadline, absl::Now() + kReopenPatience);
   while (true) {
     const absl::StatusOr<WriterAnswer> writer = AskWriterOfVolume(options);
     absl::Status status = writer.status();
     if (writer.ok()) {
-      status = is_undo ? UndoReplace({writer->address}, wish.pg, wish.from, kControlTimeout)
-                       : ReplaceSegment({writer->address}, wish, kControlTimeout);
+      status = is_undo ? admin::UndoReplace({writer->address}, wish.pg, wish.from,
+                                            admin::kControlTimeout)
+                       : admin::ReplaceSegment({writer->address}, wish, admin::kControlTimeout);
     }
     if (status.ok()) {
       const v1::PgProgress* pg = GroupOf(writer->status, wish.pg);
-      return pg == nullptr ? std::nullopt : SlotToReplace(*pg, wish.from);
+      return pg == nullptr ? std::nullopt : admin::SlotToReplace(*pg, wish.from);
     }
     const bool is_mirror = writer.ok() && rpc::RoleOf(writer->status) == RoleKind::kMirror;
     const bool insists =
@@ -176,7 +177,7 @@ absl::StatusOr<std::optional<uint32_t>> Request(const GlobalOptions& options,
 }
 
 int RunChange(const GlobalOptions& options, const SegmentFlags& flags, bool is_undo) {
-  const SegmentReplacement& wish = flags.replacement;
+  const admin::SegmentReplacement& wish = flags.replacement;
   const absl::Time begin = absl::Now();
   const absl::Time deadline = begin + absl::Milliseconds(flags.timeout_ms);
   const absl::StatusOr<std::optional<uint32_t>> slot = Request(options, flags, is_undo, deadline);

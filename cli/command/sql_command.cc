@@ -48,9 +48,9 @@ client::SessionOptions SessionOptionsOf(const SqlFlags& flags) {
 }
 
 absl::Status PrintClusterStatus(const GlobalOptions& options, std::ostream& out) {
-  ASSIGN_OR_RETURN(const ClusterPicture picture, GatherPicture(options));
-  out << DrawCluster(picture, StyleOfStdout());
-  return picture.refusal;
+  ASSIGN_OR_RETURN(const admin::ClusterStatus cluster, GatherStatus(options));
+  out << DrawCluster(cluster, StyleOfStdout());
+  return cluster.refusal;
 }
 
 // Empty: reads are not confined to a region.

@@ -27,7 +27,7 @@ class GrpcStorageReader final : public compute::StorageReader {
 
   compute::NodeAnswers GetStatuses() override {
     compute::NodeAnswers answers;
-    const auto replies = AskStorageNodes(addresses_, kStatusDeadline, &channels_);
+    const auto replies = admin::AskStorageNodes(addresses_, kStatusDeadline, &poller_);
     for (size_t i = 0; i < replies.size(); ++i) {
       absl::StatusOr<protocol::NodeStatus> status =
           replies[i].ok() ? rpc::FromProto(*replies[i]) : replies[i].status();
@@ -66,7 +66,7 @@ class GrpcStorageReader final : public compute::StorageReader {
   template <typename Message, typename Method, typename Request, typename Response>
   absl::Status Call(const std::string& node, Method method, const Request& request,
                     Response* response) {
-    Stub stub(channels_.To(address_of_.at(node)));
+    Stub stub(poller_.ChannelTo(address_of_.at(node)));
     grpc::ClientContext context;
     context.set_deadline(absl::ToChronoTime(absl::Now() + kReadDeadline));
     Message message;
@@ -75,7 +75,7 @@ class GrpcStorageReader final : public compute::StorageReader {
   }
 
   const std::vector<std::string> addresses_;
-  KeptChannels channels_;
+  rpc::StatusPoller poller_;
   std::map<std::string, std::string> address_of_;  // by node
   absl::Status last_error_;
 };

@@ -94,7 +94,7 @@ absl::Status CheckCluster(UpgradedCluster* each, const Binaries& target,
                           const UpgradeFlags& flags) {
   const ClusterState& state = each->cluster.state();
   RETURN_IF_ERROR(SpeakTo(each->cluster.dir(), state));
-  ASSIGN_OR_RETURN(const std::vector<FeatureLoss> losses, LossesOf(state, target));
+  ASSIGN_OR_RETURN(const std::vector<admin::FeatureLoss> losses, LossesOf(state, target));
   RETURN_IF_ERROR(RefuseLosses(losses, target, flags.is_forced, each->prefix));
   if (state.is_stopped()) return absl::OkStatus();
   ASSIGN_OR_RETURN(const WriterAnswer leader, each->Restarts(flags).AwaitHealthy());
@@ -166,7 +166,7 @@ absl::Status UpgradeFolder(const std::string& dir, const UpgradeFlags& flags, st
 
 absl::Status CheckEndpoints(const std::vector<std::string>& endpoints, const UpgradeFlags& flags) {
   ASSIGN_OR_RETURN(const Binaries target, FindBinaries(AbsoluteFolder(flags.to)));
-  ASSIGN_OR_RETURN(const std::vector<FeatureLoss> losses, LossesOf(endpoints, target));
+  ASSIGN_OR_RETURN(const std::vector<admin::FeatureLoss> losses, LossesOf(endpoints, target));
   RETURN_IF_ERROR(RefuseLosses(losses, target, flags.is_forced));
   PrintChecked(target);
   return absl::OkStatus();

@@ -42,7 +42,7 @@ class Repairer {
     const absl::StatusOr<WriterAnswer> node = AskWriterOfVolume(options_);
     if (address_.empty()) RETURN_IF_ERROR(node.status());
     if (node.ok() && (address_.empty() || rpc::IsOpen(node->status))) address_ = node->address;
-    absl::StatusOr<RepairReport> report = RepairVolume(address_, lost, kRepairCallTimeout);
+    absl::StatusOr<RepairReport> report = admin::RepairVolume(address_, lost, kRepairCallTimeout);
     if (report.ok()) return report;
     const std::string address = std::exchange(address_, "");
     if (absl::IsDeadlineExceeded(report.status())) {
@@ -160,7 +160,7 @@ void WarnOfSilentComputeNodes(const GlobalOptions& options) {
   const auto nodes = AskAllComputeNodes(options);
   if (!nodes.ok()) return;
   for (const ComputeNodeAnswer& node : *nodes) {
-    if (node.status.ok() || IsRefusal(node.status.status())) continue;
+    if (node.status.ok() || admin::IsRefusal(node.status.status())) continue;
     std::cerr << "warning: compute node " << node.address << " does not answer; make sure that it "
               << "is stopped before the lost storage nodes return with their data\n";
   }

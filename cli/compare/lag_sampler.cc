@@ -22,7 +22,7 @@ double LagSummary::Percentile(double fraction) const {
 
 LagSampler::LagSampler(std::vector<std::string> followers) : followers_(std::move(followers)) {
   task_.Start("lag-sampler", [this] {
-    for (const auto& answer : AskComputeNodes(followers_)) {
+    for (const auto& answer : admin::AskComputeNodes(followers_)) {
       if (answer.ok() && answer->reader().has_lag_ms()) {
         summary_.samples_ms.push_back(answer->reader().lag_ms());
       } else {

@@ -90,7 +90,7 @@ class PathRun {
   absl::Status AwaitFollowers() {
     return Await("the followers' catching up", [&] {
       size_t following = 0, leading = 0;
-      for (const auto& status : AskComputeNodes(Endpoints())) {
+      for (const auto& status : admin::AskComputeNodes(Endpoints())) {
         following += Follows(status) ? 1 : 0;
         leading += Leads(status) ? 1 : 0;
       }
@@ -131,7 +131,7 @@ class PathRun {
     std::string name;
     const std::vector<std::string> endpoints = Endpoints();
     RETURN_IF_ERROR(Await("finding who leads", [&] {
-      const auto answers = AskComputeNodes(endpoints);
+      const auto answers = admin::AskComputeNodes(endpoints);
       for (size_t i = 0; i < answers.size(); ++i) {
         if (Leads(answers[i])) name = answers[i]->node();
       }
@@ -193,9 +193,9 @@ class PathRun {
   absl::Status PromoteBest() {
     const std::vector<std::string> endpoints = Endpoints();
     return Await("a promotion", [&] {
-      const std::optional<size_t> best = MostAdvanced(AskComputeNodes(endpoints));
+      const std::optional<size_t> best = admin::MostAdvanced(admin::AskComputeNodes(endpoints));
       return best.has_value() &&
-             Promote(endpoints[*best], /*is_forced=*/false, absl::Seconds(5)).ok();
+             admin::Promote(endpoints[*best], /*is_forced=*/false, absl::Seconds(5)).ok();
     });
   }
 

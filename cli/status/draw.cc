@@ -9,17 +9,20 @@
 #include <cmath>
 #include <cstdlib>
 #include <map>
+#include <optional>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
+#include "cli/status/local_nodes.h"
 #include "common/base/byte_size.h"
 #include "common/base/ids.h"
 #include "common/base/printable.h"
 #include "common/base/text.h"
 #include "common/quorum/quorum.h"
+#include "common/rpc/status_wire.h"
 
 namespace sextant::cli {
 namespace {
@@ -58,14 +61,17 @@ class Canvas {
   std::string text_;
 };
 
-Tone ToneOfState(const std::string& state) {
-  if (state == "streaming" || state == "running" || state == "open" || state == "following")
-    return Tone::kGood;
-  if (state == "down" || state == "damaged" || state == "stopped" || state == "failed" ||
-      state == "fenced" || state == "no-space" || state == "lost") {
-    return Tone::kBad;
-  }
-  return Tone::kWarning;
+Tone ToneOfSegment(const std::string& name) {
+  const std::optional<MemberState> state = ParseMemberState(name);
+  if (state == MemberState::kStreaming) return Tone::kGood;
+  const bool is_passing =
+      !state || state == MemberState::kBehind || state == MemberState::kRaisingEpoch;
+  return is_passing ? Tone::kWarning : Tone::kBad;
+}
+
+Tone ToneOfPhase(std::optional<NodePhase> phase) {
+  if (phase == NodePhase::kOpen || phase == NodePhase::kFollowing) return Tone::kGood;
+  return phase == NodePhase::kFailed || phase == NodePhase::kFenced ? Tone::kBad : Tone::kWarning;
 }
 
 std::string Count(uint64_t n, const char* one, const char* many) {
@@ -73,25 +79,26 @@ std::string Count(uint64_t n, const char* one, const char* many) {
 }
 
 // The one segment of a node.
-std::vector<Span> SegmentLines(const SegmentPicture& segment) {
+std::vector<Span> SegmentLines(const admin::SegmentView& segment) {
   std::string numbers = segment.scl ? Text("  SCL ", *segment.scl) : "  SCL ?";
   if (segment.lag) numbers += Text("  lag ", *segment.lag);
-  return {{"  " + segment.state, ToneOfState(segment.state)}, {numbers}};
+  return {{"  " + segment.state, ToneOfSegment(segment.state)}, {numbers}};
 }
 
 // Many segments of a node: how many in which state, the shortest and the one most behind.
-std::vector<Span> SummaryLines(const std::vector<SegmentPicture>& segments) {
+std::vector<Span> SummaryLines(const std::vector<admin::SegmentView>& segments) {
   std::map<std::string, int> by_state;
-  const SegmentPicture* lowest = nullptr;
-  const SegmentPicture* worst = nullptr;
-  for (const SegmentPicture& segment : segments) {
+  const admin::SegmentView* lowest = nullptr;
+  const admin::SegmentView* worst = nullptr;
+  for (const admin::SegmentView& segment : segments) {
     ++by_state[segment.state];
     if (segment.scl && (lowest == nullptr || *segment.scl < *lowest->scl)) lowest = &segment;
     if (segment.lag && (worst == nullptr || *segment.lag > *worst->lag)) worst = &segment;
   }
   std::vector<Span> lines;
   for (const auto& [state, count] : by_state) {
-    lines.push_back({Text("  ", count, "/", segments.size(), " PGs ", state), ToneOfState(state)});
+    lines.push_back(
+        {Text("  ", count, "/", segments.size(), " PGs ", state), ToneOfSegment(state)});
   }
   lines.push_back({lowest == nullptr ? "  SCL ?" : Text("  SCL min ", *lowest->scl)});
   if (worst != nullptr) {
@@ -102,15 +109,20 @@ std::vector<Span> SummaryLines(const std::vector<SegmentPicture>& segments) {
   return lines;
 }
 
-std::vector<Span> NodeLines(const NodePicture& node) {
+std::vector<Span> NodeLines(const admin::StorageNodeView& node) {
   std::vector<Span> lines;
-  const std::string process = node.process.empty() ? "" : Text("  ", node.process);
-  const Tone tone = node.process.empty() ? Tone::kBold : ToneOfState(node.process);
-  lines.push_back({node.name + process, tone});
-  if (!node.answers && node.process == "running")
-    lines.push_back({"  " + node.error, Tone::kWarning});
-  if (!node.answers && node.process == "paused")
-    lines.push_back({"  does not answer", Tone::kWarning});
+  const bool runs = IsProcessIn(node, ProcessState::kRunning);
+  const bool is_paused = IsProcessIn(node, ProcessState::kPaused);
+  if (node.process.empty()) {
+    lines.push_back({node.name, Tone::kBold});
+  } else {
+    lines.push_back({Text(node.name, "  ", node.process), runs        ? Tone::kGood
+                                                          : is_paused ? Tone::kWarning
+                                                                      : Tone::kBad});
+  }
+  if (!node.answers && (runs || is_paused)) {
+    lines.push_back({runs ? "  " + node.error : "  does not answer", Tone::kWarning});
+  }
   const std::vector<Span> segments =
       node.segments.empty()
           ? std::vector<Span>{{node.answers ? "  no segment" : "  segments unknown", Tone::kFaint}}
@@ -121,10 +133,11 @@ std::vector<Span> NodeLines(const NodePicture& node) {
 }
 
 // A node that was not polled is judged by the writer's view of its segments.
-bool IsDown(const NodePicture& node) {
+bool IsDown(const admin::StorageNodeView& node) {
   if (node.answers || !node.error.empty()) return !node.answers;
-  return std::ranges::all_of(node.segments,
-                             [](const SegmentPicture& segment) { return segment.state == "down"; });
+  return std::ranges::all_of(node.segments, [](const admin::SegmentView& segment) {
+    return ParseMemberState(segment.state) == MemberState::kDown;
+  });
 }
 
 struct Zone {
@@ -137,9 +150,9 @@ struct Zone {
   }
 };
 
-std::vector<Zone> Zones(const ClusterPicture& picture) {
+std::vector<Zone> Zones(const admin::ClusterStatus& cluster) {
   std::vector<Zone> zones;
-  for (const NodePicture& node : picture.nodes) {
+  for (const admin::StorageNodeView& node : cluster.nodes) {
     if (zones.empty() || zones.back().name != node.zone) zones.push_back({node.zone});
     zones.back().is_down &= IsDown(node);
     const std::vector<Span> lines = NodeLines(node);
@@ -149,17 +162,19 @@ std::vector<Zone> Zones(const ClusterPicture& picture) {
 }
 
 // Only if a zone is down, or the write quorum has no member to spare.
-void DrawHeadline(const ClusterPicture& picture, const std::vector<Zone>& zones, Canvas* out) {
+void DrawHeadline(const admin::ClusterStatus& cluster, const std::vector<Zone>& zones,
+                  Canvas* out) {
   std::vector<std::string> alerts;
   for (const Zone& zone : zones) {
     if (zone.is_down) alerts.push_back(Text("zone ", zone.name, " is down"));
   }
-  const int members = picture.streaming_members;
-  const std::string work =
-      picture.writer.role == "mirror" ? "replication to this region" : "commits";
+  const std::optional<int> members = cluster.streaming_members;
+  const std::string work = rpc::RoleOf(cluster.writer.status) == RoleKind::kMirror
+                               ? "replication to this region"
+                               : "commits";
   if (members == quorum::kWriteQuorum) {
     alerts.push_back(Text("one more loss stops ", work));
-  } else if (members >= 0 && members < quorum::kWriteQuorum) {
+  } else if (members && *members < quorum::kWriteQuorum) {
     alerts.push_back(Text("too few copies for ", work));
   }
   if (!alerts.empty()) out->Add("alert    " + absl::StrJoin(alerts, "; "), Tone::kBad).EndLine();
@@ -210,20 +225,19 @@ void DrawZones(const std::vector<Zone>& zones, const DrawStyle& style, Canvas* o
   }
 }
 
-void DrawVolume(const ClusterPicture& picture, Canvas* out) {
-  if (picture.binlog) {
-    const BinlogPicture& binlog = *picture.binlog;
-    return out
-        ->Add(Text("binlog   tenure ", binlog.tenure, "  transactions ", binlog.head, "  synced ",
-                   binlog.synced, "  answered ", binlog.answered))
-        .EndLine();
+void DrawVolume(const admin::ClusterStatus& cluster, Canvas* out) {
+  const v1::ComputeStatus& writer = cluster.writer.status;
+  if (cluster.has_binlog_source()) {
+    out->Add(Text("binlog   tenure ", writer.epoch(), "  transactions ", writer.head(), "  synced ",
+                  writer.vcl(), "  answered ", writer.vdl()));
+    return out->EndLine();
   }
-  if (picture.is_binlog) return out->Add("binlog   no source answers").EndLine();
-  if (!picture.volume) return out->Add("volume   none that a node who answers knows of").EndLine();
-  const VolumePicture& volume = *picture.volume;
+  if (cluster.is_binlog) return out->Add("binlog   no source answers").EndLine();
+  if (!cluster.volume) return out->Add("volume   none that a node who answers knows of").EndLine();
+  const admin::VolumeView& volume = *cluster.volume;
   out->Add(Text("volume   ", FormatVolumeId(VolumeId(volume.id))), Tone::kBold);
   out->Add(Text("  epoch ", volume.epoch, "  VDL ", volume.vdl));
-  out->Add(volume.is_from_writer ? Text("  VCL ", volume.vcl, "  head ", volume.head)
+  out->Add(volume.is_from_writer ? Text("  VCL ", writer.vcl(), "  head ", writer.head())
                                  : " or above (no writer answers)");
   out->EndLine();
   out->AddNote(Text(Count(volume.protection_groups, "protection group", "protection groups"),
@@ -232,88 +246,94 @@ void DrawVolume(const ClusterPicture& picture, Canvas* out) {
 }
 
 // The start of a compute node's line.
-void DrawComputeNode(const ComputePicture& node, const std::string& name, Canvas* out) {
-  const std::string state = !node.phase.empty()         ? node.phase
-                            : node.process.empty()      ? node.error
-                            : node.process == "running" ? Text("running, ", node.error)
-                                                        : node.process;
-  out->Add(absl::StrFormat("%-8s ", name)).Add(state, ToneOfState(state)).Add("  " + node.address);
+void DrawComputeNode(const admin::ComputeNodeView& node, const std::string& name, Canvas* out) {
+  out->Add(absl::StrFormat("%-8s ", name));
+  if (node.answers) {
+    out->Add(node.status.phase(), ToneOfPhase(rpc::PhaseOf(node.status)));
+  } else if (node.process.empty()) {
+    out->Add(node.error, Tone::kWarning);
+  } else if (IsProcessIn(node, ProcessState::kRunning)) {
+    out->Add("running, " + node.error, Tone::kWarning);
+  } else {
+    out->Add(node.process, IsProcessIn(node, ProcessState::kStopped) ? Tone::kBad : Tone::kWarning);
+  }
+  out->Add("  " + node.address);
   if (node.pid != 0) out->Add(Text("  pid ", node.pid));
 }
 
-void DrawWriter(const ClusterPicture& picture, Canvas* out) {
-  const WriterPicture& writer = picture.writer;
+void DrawWriter(const admin::ClusterStatus& cluster, Canvas* out) {
+  const admin::ComputeNodeView& writer = cluster.writer;
   if (writer.address.empty()) {
-    out->Add(picture.is_binlog ? "source   " : "writer   ").Add("none", Tone::kBad);
-    out->Add(picture.is_binlog ? ": `sextant promote` makes the replica that holds most the source"
+    out->Add(cluster.is_binlog ? "source   " : "writer   ").Add("none", Tone::kBad);
+    out->Add(cluster.is_binlog ? ": `sextant promote` makes the replica that holds most the source"
                                : ": `sextant promote NODE` makes one of these the writer");
     return out->EndLine();
   }
   const std::string name = !writer.name.empty() ? writer.name
-                           : picture.is_binlog  ? "source"
+                           : cluster.is_binlog  ? "source"
                                                 : "writer";
   DrawComputeNode(writer, name, out);
-  if (!writer.role.empty() && writer.role != name) out->Add("  " + writer.role);
-  if (writer.answers) out->Add(Text("  commits ", writer.commits, "  waiting ", writer.waits));
+  const v1::ComputeStatus& status = writer.status;
+  if (!status.role().empty() && status.role() != name) out->Add("  " + status.role());
+  if (writer.answers) out->Add(Text("  commits ", status.commits(), "  waiting ", status.waits()));
   out->EndLine();
-  if (writer.detail != writer.phase) out->AddNote(writer.detail);
-  if (!writer.mirror_trouble.empty() && writer.mirror_trouble != writer.detail) {
-    out->Add("region   ")
-        .Add("does not follow", Tone::kBad)
-        .Add(": " + writer.mirror_trouble)
-        .EndLine();
-  }
+  if (status.detail() != status.phase()) out->AddNote(status.detail());
+  const std::string& trouble = status.mirror().trouble();
+  if (trouble.empty() || trouble == status.detail()) return;
+  out->Add("region   ").Add("does not follow", Tone::kBad).Add(": " + trouble).EndLine();
 }
 
-void DrawQuorum(const ClusterPicture& picture, Canvas* out) {
-  const int members = picture.streaming_members;
-  if (members < 0) return;
+void DrawQuorum(const admin::ClusterStatus& cluster, Canvas* out) {
+  if (!cluster.streaming_members) return;
+  const int members = *cluster.streaming_members;
   const Tone tone = members > quorum::kWriteQuorum    ? Tone::kGood
                     : members == quorum::kWriteQuorum ? Tone::kWarning
                                                       : Tone::kBad;
   out->Add("quorum   ").Add(Text(members, " of ", quorum::kMembers, " segments streaming"), tone);
   out->Add(Text(" (a commit needs ", quorum::kWriteQuorum, ")")).EndLine();
-  if (members < quorum::kWriteQuorum && picture.writer.role == "writer") {
+  if (members < quorum::kWriteQuorum && rpc::RoleOf(cluster.writer.status) == RoleKind::kWriter) {
     out->AddNote("if storage nodes are lost for good, run `sextant volume repair`");
   }
-  for (const ChangePicture& change : picture.changes) {
-    out->Add(Text("change   pg ", change.pg, "  ", DescribeChange(change))).EndLine();
+  for (const admin::ChangeView& change : cluster.changes) {
+    out->Add(Text("change   pg ", change.pg, "  ", admin::DescribeChange(change))).EndLine();
   }
 }
 
-void DrawReader(const ReaderPicture& reader, bool is_binlog, Canvas* out) {
-  DrawComputeNode(reader,
-                  !reader.name.empty() ? reader.name
-                  : is_binlog          ? "replica"
-                                       : "reader",
-                  out);
-  if (reader.published != 0) out->Add(Text(is_binlog ? "  applied " : "  VDL ", reader.published));
-  if (reader.role == "writer") {
-    out->Add(Text("  writer of epoch ", reader.epoch));  // and does not know yet that it is over
-  } else if (reader.role == "binlog-source") {
-    out->Add(Text("  source of tenure ", reader.epoch));  // likewise
-  } else if (reader.lag_p50_ms && reader.lag_p99_ms) {
-    out->Add(absl::StrFormat("  lag %.1f ms, p99 %.1f ms", *reader.lag_p50_ms, *reader.lag_p99_ms));
-  } else if (reader.lag_ms) {
-    out->Add(absl::StrFormat("  lag %.1f ms", *reader.lag_ms));
-  } else if (reader.answers) {
-    out->Add(reader.is_connected ? "  no commits lately" : "  lag unknown");
+void DrawReader(const admin::ComputeNodeView& node, bool is_binlog, Canvas* out) {
+  const v1::ComputeStatus& status = node.status;
+  const v1::ReaderProgress& reader = status.reader();
+  DrawComputeNode(node, !node.name.empty() ? node.name : is_binlog ? "replica" : "reader", out);
+  if (reader.published() != 0)
+    out->Add(Text(is_binlog ? "  applied " : "  VDL ", reader.published()));
+  if (rpc::RoleOf(status) == RoleKind::kWriter) {
+    out->Add(Text("  writer of epoch ", status.epoch()));  // and does not know yet that it is over
+  } else if (rpc::RoleOf(status) == RoleKind::kBinlogSource) {
+    out->Add(Text("  source of tenure ", status.epoch()));  // likewise
+  } else if (reader.has_lag_p50_ms() && reader.has_lag_p99_ms()) {
+    out->Add(
+        absl::StrFormat("  lag %.1f ms, p99 %.1f ms", reader.lag_p50_ms(), reader.lag_p99_ms()));
+  } else if (reader.has_lag_ms()) {
+    out->Add(absl::StrFormat("  lag %.1f ms", reader.lag_ms()));
+  } else if (node.answers) {
+    out->Add(reader.is_connected() ? "  no commits lately" : "  lag unknown");
   }
   out->EndLine();
-  if (reader.detail != reader.phase) out->AddNote(reader.detail);
+  if (status.detail() != status.phase()) out->AddNote(status.detail());
 }
 
 // Who would take the writer's place, or why nobody would. Nothing where no reader says.
-void DrawNextWriter(const ClusterPicture& picture, Canvas* out) {
-  if (picture.writer.phase == "replaced") return;  // no node of the region may lead
-  if (const ReaderPicture* const next = NextWriter(picture)) {
+void DrawNextWriter(const admin::ClusterStatus& cluster, Canvas* out) {
+  // No node of a replaced region may lead.
+  if (rpc::PhaseOf(cluster.writer.status) == NodePhase::kReplaced) return;
+  if (const admin::ComputeNodeView* const next = admin::NextWriter(cluster)) {
     return out->Add(Text("next     ", next->name, " takes over when the writer is gone")).EndLine();
   }
   std::string reason;
-  for (const ReaderPicture& reader : picture.readers) {
-    if (!reader.failover) continue;
-    reason = reader.failover->may_lead ? reader.failover->obstacle : "no reader is allowed to";
-    if (reader.failover->may_lead) break;
+  for (const admin::ComputeNodeView& node : cluster.readers) {
+    if (!node.status.reader().has_failover()) continue;
+    const v1::FailoverProgress& failover = node.status.reader().failover();
+    reason = failover.may_lead() ? failover.obstacle() : "no reader is allowed to";
+    if (failover.may_lead()) break;
   }
   if (reason.empty()) return;
   out->Add("next     ").Add("nobody", Tone::kWarning);
@@ -353,23 +373,25 @@ std::string Shortened(std::string statement) {
   return statement.substr(0, CompleteUtf8Length(statement)) + "...";
 }
 
-void DrawHold(const HoldPicture& hold, Canvas* out) {
+void DrawHold(const admin::HoldView& view, Canvas* out) {
+  const v1::ReadHold& hold = view.hold;
   constexpr double kLong = 5;  // seconds; everything that reads holds something for a moment
-  if (hold.seconds < kLong) return;
-  const std::string age = absl::FormatDuration(absl::Seconds(std::floor(hold.seconds)));
-  out->Add("log held ").Add(Text("for ", age, ", ", hold.bytes >> 20, " MiB"), Tone::kWarning);
-  out->Add("  by " + hold.node);
-  if (!hold.client.empty()) {
-    out->Add(Text(", client ", hold.client, hold.is_running ? ", runs " : ", idle after ",
-                  Shortened(hold.statement)));
+  if (hold.seconds() < kLong) return;
+  const std::string age = absl::FormatDuration(absl::Seconds(std::floor(hold.seconds())));
+  out->Add("log held ")
+      .Add(Text("for ", age, ", ", hold.held_bytes() >> 20, " MiB"), Tone::kWarning);
+  out->Add("  by " + view.node);
+  if (!hold.client().empty()) {
+    out->Add(Text(", client ", hold.client(), hold.is_running() ? ", runs " : ", idle after ",
+                  Shortened(hold.statement())));
   }
   out->EndLine();
 }
 
-void DrawWarnings(const ClusterPicture& picture, Canvas* out) {
-  if (!picture.exposure.empty()) out->Add("warning  " + picture.exposure, Tone::kBad).EndLine();
-  if (picture.time_zones.empty()) return;
-  out->Add(Text("warning  time zones differ (", picture.time_zones,
+void DrawWarnings(const admin::ClusterStatus& cluster, Canvas* out) {
+  if (!cluster.exposure.empty()) out->Add("warning  " + cluster.exposure, Tone::kBad).EndLine();
+  if (cluster.time_zones.empty()) return;
+  out->Add(Text("warning  time zones differ (", cluster.time_zones,
                 "): what SQL calls localtime changes with the node. Start all compute nodes "
                 "with the same TZ"),
            Tone::kWarning);
@@ -407,19 +429,20 @@ DrawStyle StyleOfStdout() {
   return style;
 }
 
-std::string DrawCluster(const ClusterPicture& picture, const DrawStyle& style) {
+std::string DrawCluster(const admin::ClusterStatus& cluster, const DrawStyle& style) {
   Canvas out(style.color);
-  const std::vector<Zone> zones = Zones(picture);
-  DrawHeadline(picture, zones, &out);
-  DrawVolume(picture, &out);
+  const std::vector<Zone> zones = Zones(cluster);
+  DrawHeadline(cluster, zones, &out);
+  DrawVolume(cluster, &out);
   DrawZones(zones, style, &out);
-  DrawWriter(picture, &out);
-  DrawQuorum(picture, &out);
-  for (const ReaderPicture& reader : picture.readers) DrawReader(reader, picture.is_binlog, &out);
-  DrawNextWriter(picture, &out);
-  DrawArchive(picture.writer.archive, &out);
-  for (const HoldPicture& hold : picture.holds) DrawHold(hold, &out);
-  DrawWarnings(picture, &out);
+  DrawWriter(cluster, &out);
+  DrawQuorum(cluster, &out);
+  for (const admin::ComputeNodeView& reader : cluster.readers)
+    DrawReader(reader, cluster.is_binlog, &out);
+  DrawNextWriter(cluster, &out);
+  DrawArchive(cluster.writer.status.archive(), &out);
+  for (const admin::HoldView& hold : cluster.holds) DrawHold(hold, &out);
+  DrawWarnings(cluster, &out);
   return out.text();
 }
 

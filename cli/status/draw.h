@@ -1,9 +1,9 @@
-// Draws a ClusterPicture for people: three zones side by side, the volume, the writer. Pure.
+// Draws a ClusterStatus for people: three zones side by side, the volume, the writer. Pure.
 #pragma once
 
 #include <string>
 
-#include "client/admin/picture.h"
+#include "client/admin/cluster_status.h"
 
 namespace sextant::cli {
 
@@ -16,6 +16,6 @@ struct DrawStyle {
 // variables.
 DrawStyle StyleOfStdout();
 
-std::string DrawCluster(const ClusterPicture& picture, const DrawStyle& style);
+std::string DrawCluster(const admin::ClusterStatus& cluster, const DrawStyle& style);
 
 }  // namespace sextant::cli

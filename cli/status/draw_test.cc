@@ -1,9 +1,11 @@
-// The drawing, held against whole pictures.
+// The drawing, held against whole outputs.
 #include "cli/status/draw.h"
 
 #include <gtest/gtest.h>
 
 #include <nlohmann/json.hpp>
+
+#include "cli/status/local_nodes.h"
 
 namespace sextant::cli {
 namespace {
@@ -44,21 +46,22 @@ TEST(DrawTest, AChangeUnderWay) {
   change->set_to("az3-a");
   change->set_scl(100);
   change->set_target(123);
-  ClusterPicture picture = MakePicture(std::nullopt, {}, {{"127.0.0.1:9", status}});
-  ASSERT_EQ(picture.changes.size(), 1u);
-  picture.changes[0].rebuilt_percent = 41;
-  picture.changes[0].copied_bytes = 12 << 20;
+  admin::ClusterStatus cluster = admin::MakeClusterStatus({}, {}, {{"127.0.0.1:9", status}});
+  ASSERT_EQ(cluster.changes.size(), 1u);
+  cluster.changes[0].rebuilt_percent = 41;
+  cluster.changes[0].copied_bytes = 12 << 20;
   EXPECT_NE(
-      DrawCluster(picture, {})
+      DrawCluster(cluster, {})
           .find("change   pg 0  az3-b -> az3-a: SCL 100 of 123, pages copied 41 % (12 MiB)\n"),
       std::string::npos);
-  const auto json = nlohmann::json::parse(PictureToJson(picture, false));
+  const auto json = admin::ClusterJson(cluster);
   EXPECT_EQ(json["changes"][0]["rebuilt_percent"], 41);
 }
 
 TEST(DrawTest, ThreeZonesSideBySide) {
-  const ClusterPicture picture = MakePicture(std::nullopt, {}, {{"127.0.0.1:9", OpenWriter(1, 5)}});
-  EXPECT_EQ(DrawCluster(picture, {}),
+  const admin::ClusterStatus cluster =
+      admin::MakeClusterStatus({}, {}, {{"127.0.0.1:9", OpenWriter(1, 5)}});
+  EXPECT_EQ(DrawCluster(cluster, {}),
             "volume   00000000000000ab  epoch 2  VDL 120  VCL 121  head 123\n"
             "         1 protection group of 64MiB, pages of 4KiB\n"
             "+ az1 -------------------+ + az2 -------------------+ + az3 -------------------+\n"
@@ -74,8 +77,9 @@ TEST(DrawTest, ThreeZonesSideBySide) {
 }
 
 TEST(DrawTest, ManyProtectionGroupsAreSummed) {
-  const ClusterPicture picture = MakePicture(std::nullopt, {}, {{"127.0.0.1:9", OpenWriter(3, 4)}});
-  const std::string text = DrawCluster(picture, {.color = false, .utf8 = false, .width = 40});
+  const admin::ClusterStatus cluster =
+      admin::MakeClusterStatus({}, {}, {{"127.0.0.1:9", OpenWriter(3, 4)}});
+  const std::string text = DrawCluster(cluster, {.color = false, .utf8 = false, .width = 40});
   EXPECT_NE(text.find("+ az3 DOWN --------------+\n"
                       "| az3-a                  |\n"
                       "|   3/3 PGs down         |\n"
@@ -89,7 +93,7 @@ TEST(DrawTest, ManyProtectionGroupsAreSummed) {
 TEST(DrawTest, TheHeadlineNamesADeadZoneAndTheMargin) {
   const auto headline = [](int streaming) {
     const std::string text =
-        DrawCluster(MakePicture(std::nullopt, {}, {{"a:1", OpenWriter(1, streaming)}}), {});
+        DrawCluster(admin::MakeClusterStatus({}, {}, {{"a:1", OpenWriter(1, streaming)}}), {});
     return text.substr(0, text.find("volume   "));
   };
   EXPECT_EQ(headline(6), "");
@@ -100,7 +104,7 @@ TEST(DrawTest, TheHeadlineNamesADeadZoneAndTheMargin) {
 
 TEST(DrawTest, NoQuorumIsShownWithoutMembers) {
   const std::string text =
-      DrawCluster(MakePicture(std::nullopt, {}, {{"a:1", OpenWriter(0, 0)}}), {});
+      DrawCluster(admin::MakeClusterStatus({}, {}, {{"a:1", OpenWriter(0, 0)}}), {});
   EXPECT_EQ(text.find("quorum"), std::string::npos) << text;
 }
 
@@ -117,7 +121,7 @@ TEST(DrawTest, TextOfClientsAndNodesIsEscaped) {
     hold->set_seconds(10);
     hold->set_client(text);
     hold->set_statement("SELECT \x1b[2J");
-    return DrawCluster(MakePicture(std::nullopt, {}, {{"a:1", status}}), {});
+    return DrawCluster(admin::MakeClusterStatus({}, {}, {{"a:1", status}}), {});
   };
   const std::string text = draw("\x1b]0;x\a\r\n\xc2\x9b");
   EXPECT_EQ(text, draw("\\x1b]0;x\\x07\\r\\n\\u009b"));
@@ -125,18 +129,19 @@ TEST(DrawTest, TextOfClientsAndNodesIsEscaped) {
 }
 
 TEST(DrawTest, ColoursOnlyWhenAsked) {
-  const ClusterPicture picture = MakePicture(std::nullopt, {}, {{"127.0.0.1:9", OpenWriter(1, 6)}});
-  EXPECT_EQ(DrawCluster(picture, {}).find('\x1b'), std::string::npos);
-  EXPECT_NE(DrawCluster(picture, {.color = true}).find("\x1b[32m  streaming\x1b[0m"),
+  const admin::ClusterStatus cluster =
+      admin::MakeClusterStatus({}, {}, {{"127.0.0.1:9", OpenWriter(1, 6)}});
+  EXPECT_EQ(DrawCluster(cluster, {}).find('\x1b'), std::string::npos);
+  EXPECT_NE(DrawCluster(cluster, {.color = true}).find("\x1b[32m  streaming\x1b[0m"),
             std::string::npos);
 }
 
-TEST(PictureTest, WithoutAWriterTheSegmentsSpeakForThemselves) {
+TEST(ClusterStatusTest, WithoutAWriterTheSegmentsSpeakForThemselves) {
   const ClusterState state = NewClusterState({});
-  std::vector<StorageAnswer> answers;
+  std::vector<admin::StorageAnswer> answers;
   for (int i = 0; i < 6; ++i) {
     if (i == 5) {
-      answers.push_back(absl::UnavailableError("127.0.0.1:1: does not answer"));
+      answers.push_back(admin::LateError("127.0.0.1:1"));
       continue;
     }
     v1::NodeStatus node;
@@ -149,44 +154,45 @@ TEST(PictureTest, WithoutAWriterTheSegmentsSpeakForThemselves) {
     segment->set_epoch(3);
     answers.push_back(node);
   }
-  const ClusterPicture picture =
-      MakePicture(state, answers, {{"127.0.0.1:1", absl::UnavailableError("refused")}});
-  ASSERT_TRUE(picture.volume.has_value());
-  EXPECT_EQ(picture.volume->vdl, 95u);
-  EXPECT_EQ(picture.volume->segment_bytes, 65536u);
-  EXPECT_FALSE(picture.volume->is_from_writer);
-  EXPECT_EQ(picture.nodes[0].segments[0].lag, 10u);
-  EXPECT_EQ(picture.nodes[0].segments[0].state, "idle");
-  EXPECT_FALSE(picture.nodes[5].answers);
-  EXPECT_EQ(picture.nodes[5].error, "does not answer");
-  EXPECT_EQ(picture.writer.error, "unreachable");
-  EXPECT_EQ(picture.streaming_members, -1);
+  const admin::ClusterStatus cluster = admin::MakeClusterStatus(
+      LocalNodes(state), answers, {{"127.0.0.1:1", absl::UnavailableError("refused")}});
+  ASSERT_TRUE(cluster.volume.has_value());
+  EXPECT_EQ(cluster.volume->vdl, 95u);
+  EXPECT_EQ(cluster.volume->segment_bytes, 65536u);
+  EXPECT_FALSE(cluster.volume->is_from_writer);
+  EXPECT_EQ(cluster.nodes[0].segments[0].lag, 10u);
+  EXPECT_EQ(cluster.nodes[0].segments[0].state, "idle");
+  EXPECT_FALSE(cluster.nodes[5].answers);
+  EXPECT_EQ(cluster.nodes[5].error, "does not answer");
+  EXPECT_EQ(cluster.writer.error, "unreachable");
+  EXPECT_EQ(cluster.streaming_members, std::nullopt);
 }
 
-TEST(PictureTest, NothingIsKnownOfASegmentThatTheWriterNeverHeard) {
+TEST(ClusterStatusTest, NothingIsKnownOfASegmentThatTheWriterNeverHeard) {
   v1::ComputeStatus status = OpenWriter(1, 5);
   v1::MemberProgress* away = status.mutable_pgs(0)->mutable_members(5);
   away->set_scl(0);
   away->set_lag_records(123);
-  const ClusterPicture picture = MakePicture(std::nullopt, {}, {{"127.0.0.1:9", status}});
-  EXPECT_EQ(picture.nodes[5].segments[0].lag, std::nullopt);
-  EXPECT_NE(DrawCluster(picture, {}).find("SCL ?"), std::string::npos);
+  const admin::ClusterStatus cluster = admin::MakeClusterStatus({}, {}, {{"127.0.0.1:9", status}});
+  EXPECT_EQ(cluster.nodes[5].segments[0].lag, std::nullopt);
+  EXPECT_NE(DrawCluster(cluster, {}).find("SCL ?"), std::string::npos);
 }
 
 // The writer goes on calling it a member that streams, for some seconds.
-TEST(PictureTest, ANodeThatDoesNotAnswerIsNotCounted) {
-  std::vector<StorageAnswer> answers(6, v1::NodeStatus());
-  answers[5] = absl::UnavailableError("127.0.0.1:1: does not answer");
-  const ClusterPicture picture =
-      MakePicture(NewClusterState({}), answers, {{"127.0.0.1:9", OpenWriter(1, 6)}});
-  EXPECT_EQ(picture.streaming_members, 5);
-  EXPECT_EQ(picture.nodes[5].segments[0].state, "down");
-  EXPECT_EQ(picture.nodes[4].segments[0].state, "streaming");
+TEST(ClusterStatusTest, ANodeThatDoesNotAnswerIsNotCounted) {
+  std::vector<admin::StorageAnswer> answers(6, v1::NodeStatus());
+  answers[5] = admin::LateError("127.0.0.1:1");
+  const admin::ClusterStatus cluster = admin::MakeClusterStatus(
+      LocalNodes(NewClusterState({})), answers, {{"127.0.0.1:9", OpenWriter(1, 6)}});
+  EXPECT_EQ(cluster.streaming_members, 5);
+  EXPECT_EQ(cluster.nodes[5].segments[0].state, "down");
+  EXPECT_EQ(cluster.nodes[4].segments[0].state, "streaming");
 }
 
-TEST(PictureTest, JsonHoldsEverySegment) {
-  const ClusterPicture picture = MakePicture(std::nullopt, {}, {{"127.0.0.1:9", OpenWriter(2, 6)}});
-  const nlohmann::json json = nlohmann::json::parse(PictureToJson(picture, false));
+TEST(ClusterStatusTest, JsonHoldsEverySegment) {
+  const admin::ClusterStatus cluster =
+      admin::MakeClusterStatus({}, {}, {{"127.0.0.1:9", OpenWriter(2, 6)}});
+  const auto json = admin::ClusterJson(cluster);
   EXPECT_EQ(json["volume"]["vdl"], 120);
   EXPECT_EQ(json["nodes"].size(), 6u);
   EXPECT_EQ(json["nodes"][3]["segments"].size(), 2u);
@@ -213,16 +219,16 @@ TEST(DrawTest, TheWriterIsWhoSaysSoAndTheOthersRead) {
   v1::ComputeStatus lagging = Following("reader-2");
   lagging.mutable_reader()->set_lag_p50_ms(0.42);
   lagging.mutable_reader()->set_lag_p99_ms(3.1);
-  const ClusterPicture picture =
-      MakePicture(std::nullopt, {}, {{"a:1", reader}, {"b:1", promoted}, {"c:1", lagging}});
-  const std::string text = DrawCluster(picture, {});
+  const admin::ClusterStatus cluster =
+      admin::MakeClusterStatus({}, {}, {{"a:1", reader}, {"b:1", promoted}, {"c:1", lagging}});
+  const std::string text = DrawCluster(cluster, {});
   EXPECT_NE(text.find("reader-1 open  b:1  writer  commits 40"), std::string::npos) << text;
   EXPECT_NE(text.find("writer   following  a:1  VDL 119  no commits lately\n"), std::string::npos)
       << text;
   EXPECT_NE(text.find("reader-2 following  c:1  VDL 119  lag 0.4 ms, p99 3.1 ms\n"),
             std::string::npos)
       << text;
-  const auto json = nlohmann::json::parse(PictureToJson(picture, false));
+  const auto json = admin::ClusterJson(cluster);
   EXPECT_EQ(json["writer"]["name"], "reader-1");
   EXPECT_TRUE(json["readers"][0]["lag_p50_ms"].is_null());
   EXPECT_EQ(json["readers"][1]["lag_p99_ms"], 3.1);
@@ -231,18 +237,18 @@ TEST(DrawTest, TheWriterIsWhoSaysSoAndTheOthersRead) {
 TEST(DrawTest, AnExposedNodeIsShown) {
   v1::ComputeStatus status = OpenWriter(1, 5);
   EXPECT_EQ(
-      DrawCluster(MakePicture(std::nullopt, {}, {{"127.0.0.1:9", status}}), {}).find("warning"),
+      DrawCluster(admin::MakeClusterStatus({}, {}, {{"127.0.0.1:9", status}}), {}).find("warning"),
       std::string::npos);
   status.set_exposure("anybody may come in");
-  const ClusterPicture picture = MakePicture(std::nullopt, {}, {{"127.0.0.1:9", status}});
-  EXPECT_NE(DrawCluster(picture, {}).find("warning  writer: anybody may come in"),
+  const admin::ClusterStatus cluster = admin::MakeClusterStatus({}, {}, {{"127.0.0.1:9", status}});
+  EXPECT_NE(DrawCluster(cluster, {}).find("warning  writer: anybody may come in"),
             std::string::npos);
 }
 
 TEST(DrawTest, DifferentTimeZonesAreShown) {
   v1::ComputeStatus writer = OpenWriter(1, 5), reader = Following("reader-1");
   const auto draw = [&] {
-    return DrawCluster(MakePicture(std::nullopt, {}, {{"a:1", writer}, {"b:1", reader}}), {});
+    return DrawCluster(admin::MakeClusterStatus({}, {}, {{"a:1", writer}, {"b:1", reader}}), {});
   };
   reader.set_utc_offset("+0100");  // the writer is of an earlier release
   EXPECT_EQ(draw().find("time zones"), std::string::npos);
@@ -265,7 +271,7 @@ TEST(DrawTest, WhoWouldLeadNextIsNamed) {
   const v1::ComputeStatus stuck = reader("reader-3", 0, "3 segments answer");
   const auto draw = [&] {
     return DrawCluster(
-        MakePicture(std::nullopt, {}, {{"a:1", first}, {"b:1", second}, {"c:1", stuck}}), {});
+        admin::MakeClusterStatus({}, {}, {{"a:1", first}, {"b:1", second}, {"c:1", stuck}}), {});
   };
   EXPECT_NE(draw().find("\nnext     reader-2 takes over when the writer is gone\n"),
             std::string::npos)
@@ -287,7 +293,7 @@ TEST(DrawTest, AWriterThatDoesNotKnowYetIsTold) {
   promoted.set_node("reader-1");
   promoted.set_epoch(3);
   const std::string text =
-      DrawCluster(MakePicture(std::nullopt, {}, {{"a:1", old}, {"b:1", promoted}}), {});
+      DrawCluster(admin::MakeClusterStatus({}, {}, {{"a:1", old}, {"b:1", promoted}}), {});
   EXPECT_NE(text.find("reader-1 open  b:1  writer"), std::string::npos) << text;
   EXPECT_NE(text.find("writer   open  a:1  writer of epoch 2\n"), std::string::npos) << text;
 }
@@ -296,16 +302,16 @@ TEST(DrawTest, AClusterWithoutAWriter) {
   v1::ComputeStatus alone = Following("reader-1");
   alone.set_phase("cut-off");
   alone.mutable_reader()->set_is_connected(false);
-  EXPECT_NE(DrawCluster(MakePicture(std::nullopt, {}, {{"b:1", alone}}), {})
+  EXPECT_NE(DrawCluster(admin::MakeClusterStatus({}, {}, {{"b:1", alone}}), {})
                 .find("writer   none: `sextant promote NODE` makes one of these the writer\n"
                       "reader-1 cut-off  b:1  VDL 119  lag unknown\n"),
             std::string::npos);
   // Who does not answer must have been it.
-  const ClusterPicture picture = MakePicture(
-      std::nullopt, {}, {{"a:1", absl::UnavailableError("a:1: refused")}, {"b:1", alone}});
-  EXPECT_EQ(picture.writer.address, "a:1");
-  EXPECT_FALSE(picture.writer.answers);
-  EXPECT_EQ(picture.readers.size(), 1u);
+  const admin::ClusterStatus cluster = admin::MakeClusterStatus(
+      {}, {}, {{"a:1", absl::UnavailableError("a:1: refused")}, {"b:1", alone}});
+  EXPECT_EQ(cluster.writer.address, "a:1");
+  EXPECT_FALSE(cluster.writer.answers);
+  EXPECT_EQ(cluster.readers.size(), 1u);
 }
 
 TEST(DrawTest, WhoKeepsTheLogIsNamed) {
@@ -331,17 +337,16 @@ TEST(DrawTest, WhoKeepsTheLogIsNamed) {
     follower->set_held_seconds(20);
     follower->set_held_bytes(2 << 20);
   }
-  const ClusterPicture picture = MakePicture(
-      std::nullopt, {},
-      {{"a:1", writer}, {"b:1", reader}, {"c:1", absl::UnavailableError("c:1: refused")}});
-  const std::string text = DrawCluster(picture, {});
+  const admin::ClusterStatus cluster = admin::MakeClusterStatus(
+      {}, {}, {{"a:1", writer}, {"b:1", reader}, {"c:1", absl::UnavailableError("c:1: refused")}});
+  const std::string text = DrawCluster(cluster, {});
   EXPECT_EQ(text.substr(text.find("log held")),
             "log held for 10m12s, 341 MiB  by reader-1, client 127.0.0.1:8, runs SELECT sum(a) "
             "FROM t\n"
             "log held for 20s, 2 MiB  by reader-2\n"
             "log held for 8s, 341 MiB  by reader-1, client 127.0.0.1:9, idle after " +
                 std::string(58, 'x') + "\xc3\xa9...\n");
-  const auto json = nlohmann::json::parse(PictureToJson(picture, false));
+  const auto json = admin::ClusterJson(cluster);
   ASSERT_EQ(json["read_holds"].size(), 4u);
   EXPECT_EQ(json["read_holds"][0]["client"], "127.0.0.1:8");
   EXPECT_EQ(json["read_holds"][0]["held_bytes"], 341 << 20);
@@ -377,9 +382,9 @@ TEST(DrawTest, ABinlogClusterSpeaksOfSourceAndReplicas) {
   waiting.set_detail(
       "waits for replica-1 to lead as tenure 4: bring it back, or promote another replica");
   waiting.mutable_reader()->set_is_connected(false);
-  const ClusterPicture picture = MakePicture(
-      std::nullopt, {}, {{"a:1", Source("source", 3)}, {"b:1", lagging}, {"c:1", waiting}});
-  EXPECT_EQ(DrawCluster(picture, {}),
+  const admin::ClusterStatus cluster = admin::MakeClusterStatus(
+      {}, {}, {{"a:1", Source("source", 3)}, {"b:1", lagging}, {"c:1", waiting}});
+  EXPECT_EQ(DrawCluster(cluster, {}),
             "binlog   tenure 3  transactions 70  synced 69  answered 68\n"
             "source   open  a:1  binlog-source  commits 40  waiting 2\n"
             "         replication semi-sync, 1 followers\n"
@@ -390,15 +395,17 @@ TEST(DrawTest, ABinlogClusterSpeaksOfSourceAndReplicas) {
 }
 
 TEST(DrawTest, ABinlogClusterWithoutASource) {
-  EXPECT_EQ(DrawCluster(MakePicture(std::nullopt, {}, {{"b:1", BinlogReplica("replica-1")}}), {}),
-            "binlog   no source answers\n"
-            "source   none: `sextant promote` makes the replica that holds most the source\n"
-            "replica-1 following  b:1  applied 67  no commits lately\n");
+  EXPECT_EQ(
+      DrawCluster(admin::MakeClusterStatus({}, {}, {{"b:1", BinlogReplica("replica-1")}}), {}),
+      "binlog   no source answers\n"
+      "source   none: `sextant promote` makes the replica that holds most the source\n"
+      "replica-1 following  b:1  applied 67  no commits lately\n");
   // Who does not answer must have been it.
-  const std::string text = DrawCluster(MakePicture(std::nullopt, {},
-                                                   {{"a:1", absl::UnavailableError("a:1: refused")},
-                                                    {"b:1", BinlogReplica("replica-1")}}),
-                                       {});
+  const std::string text = DrawCluster(
+      admin::MakeClusterStatus(
+          {}, {},
+          {{"a:1", absl::UnavailableError("a:1: refused")}, {"b:1", BinlogReplica("replica-1")}}),
+      {});
   EXPECT_NE(text.find("binlog   no source answers\nsource   "), std::string::npos) << text;
   EXPECT_EQ(text.find("writer"), std::string::npos) << text;
   EXPECT_EQ(text.find("volume"), std::string::npos) << text;
@@ -406,8 +413,8 @@ TEST(DrawTest, ABinlogClusterWithoutASource) {
 
 TEST(DrawTest, AnOldSourceThatDoesNotKnowYetIsTold) {
   const std::string text =
-      DrawCluster(MakePicture(std::nullopt, {},
-                              {{"a:1", Source("source", 2)}, {"b:1", Source("replica-1", 3)}}),
+      DrawCluster(admin::MakeClusterStatus(
+                      {}, {}, {{"a:1", Source("source", 2)}, {"b:1", Source("replica-1", 3)}}),
                   {});
   EXPECT_NE(text.find("binlog   tenure 3  "), std::string::npos) << text;
   EXPECT_NE(text.find("replica-1 open  b:1  binlog-source"), std::string::npos) << text;
@@ -422,8 +429,8 @@ TEST(DrawTest, AFencedWriterIsNotTheWriterAgain) {
   recovering.set_role("writer");
   recovering.set_phase("recovering");
   recovering.set_epoch(0);
-  EXPECT_EQ(IndexOfWriter({{"a:1", fenced}, {"b:1", recovering}}), 1u);
-  EXPECT_EQ(IndexOfWriter({{"a:1", absl::UnavailableError("")}, {"b:1", Following("b")}}), 1u);
+  EXPECT_EQ(admin::FindWriter({{"a:1", fenced}, {"b:1", recovering}}), 1u);
+  EXPECT_EQ(admin::FindWriter({{"a:1", absl::UnavailableError("")}, {"b:1", Following("b")}}), 1u);
 }
 
 }  // namespace

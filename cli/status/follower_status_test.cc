@@ -20,31 +20,32 @@ v1::PgProgress StreamingGroup() {
 }
 
 TEST(ChangeOutcome, OnlyAnotherSlotShowsThatANodeHasReplacedItself) {
-  const SegmentReplacement wish{.from = "az1-a", .to = "az1-a"};
+  const admin::SegmentReplacement wish{.from = "az1-a", .to = "az1-a"};
   v1::PgProgress pg = StreamingGroup();
-  const std::optional<uint32_t> slot = SlotToReplace(pg, wish.from);
-  EXPECT_THAT(std::string(CheckOutcome(pg, wish, false, slot).message()),
+  const std::optional<uint32_t> slot = admin::SlotToReplace(pg, wish.from);
+  EXPECT_THAT(std::string(admin::CheckOutcome(pg, wish, false, slot).message()),
               ::testing::HasSubstr("was undone"));
-  EXPECT_TRUE(CheckOutcome(pg, wish, /*is_undo=*/true, slot).ok());
+  EXPECT_TRUE(admin::CheckOutcome(pg, wish, /*is_undo=*/true, slot).ok());
   pg.mutable_members(0)->set_slot(6);
-  EXPECT_TRUE(CheckOutcome(pg, wish, false, slot).ok());
-  EXPECT_FALSE(CheckOutcome(pg, wish, /*is_undo=*/true, slot).ok()) << "it was finished first";
+  EXPECT_TRUE(admin::CheckOutcome(pg, wish, false, slot).ok());
+  EXPECT_FALSE(admin::CheckOutcome(pg, wish, /*is_undo=*/true, slot).ok())
+      << "it was finished first";
 }
 
 TEST(ChangeOutcome, AnOlderWriterIsJudgedByTheStateOfTheMember) {
-  const SegmentReplacement wish{.from = "az1-a", .to = "az1-a"};
+  const admin::SegmentReplacement wish{.from = "az1-a", .to = "az1-a"};
   v1::PgProgress pg = StreamingGroup();
   pg.mutable_members(0)->clear_slot();
-  EXPECT_TRUE(CheckOutcome(pg, wish, false, SlotToReplace(pg, wish.from)).ok());
+  EXPECT_TRUE(admin::CheckOutcome(pg, wish, false, admin::SlotToReplace(pg, wish.from)).ok());
   pg.mutable_members(0)->set_state("raising-epoch");
-  EXPECT_FALSE(CheckOutcome(pg, wish, false, SlotToReplace(pg, wish.from)).ok());
+  EXPECT_FALSE(admin::CheckOutcome(pg, wish, false, admin::SlotToReplace(pg, wish.from)).ok());
 }
 
 TEST(ChangeOutcome, AReplacementByAnotherNodeIsNotTheOneThatWasAskedFor) {
   v1::PgProgress pg = StreamingGroup();
   pg.mutable_members(0)->set_node("az1-d");
-  EXPECT_FALSE(CheckOutcome(pg, {.from = "az1-a", .to = "az1-c"}, false, 0).ok());
-  EXPECT_TRUE(CheckOutcome(pg, {.from = "az1-a", .to = "az1-d"}, false, 0).ok());
+  EXPECT_FALSE(admin::CheckOutcome(pg, {.from = "az1-a", .to = "az1-c"}, false, 0).ok());
+  EXPECT_TRUE(admin::CheckOutcome(pg, {.from = "az1-a", .to = "az1-d"}, false, 0).ok());
 }
 
 TEST(RegionReadiness, EveryGroupNeedsAWriteQuorumWithAndWithoutItsCandidate) {
@@ -57,8 +58,8 @@ TEST(RegionReadiness, EveryGroupNeedsAWriteQuorumWithAndWithoutItsCandidate) {
   second->set_pg(1);
   second->mutable_members(0)->set_state("lost");
   second->mutable_members(2)->set_state("down");
-  EXPECT_EQ(WhyNotWritable(mirror, {}), "");
-  EXPECT_EQ(WhyNotWritable(mirror, {"az3-a"}),
+  EXPECT_EQ(admin::WhyNotWritable(mirror, {}), "");
+  EXPECT_EQ(admin::WhyNotWritable(mirror, {"az3-a"}),
             "protection group 1 has no write quorum (az1-a is lost, az2-a is down, az3-a does not "
             "answer)");
 
@@ -68,7 +69,7 @@ TEST(RegionReadiness, EveryGroupNeedsAWriteQuorumWithAndWithoutItsCandidate) {
   v1::ChangeProgress* change = second->add_changes();
   change->set_from("az3-b");
   change->set_to("az3-c");
-  EXPECT_THAT(WhyNotWritable(mirror, {}), ::testing::HasSubstr("az3-c is down"));
+  EXPECT_THAT(admin::WhyNotWritable(mirror, {}), ::testing::HasSubstr("az3-c is down"));
 }
 
 }  // namespace

@@ -6,7 +6,7 @@
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
 
-namespace sextant::cli {
+namespace sextant::admin {
 namespace {
 
 const v1::MemberProgress* MemberOn(const v1::PgProgress& pg, const std::string& node) {
@@ -49,4 +49,4 @@ absl::Status CheckOutcome(const v1::PgProgress& pg, const SegmentReplacement& wi
       "pg ", wish.pg, ": ", wish.from, " was replaced meanwhile; see `sextant segment status`"));
 }
 
-}  // namespace sextant::cli
+}  // namespace sextant::admin

@@ -9,7 +9,7 @@
 #include "client/admin/compute_client.h"
 #include "sextant/v1/compute.pb.h"
 
-namespace sextant::cli {
+namespace sextant::admin {
 
 // The slot that a replacement of `node` would take away. Empty: it is no member, or the status is
 // of a release that reports no slots.
@@ -20,4 +20,4 @@ std::optional<uint32_t> SlotToReplace(const v1::PgProgress& pg, const std::strin
 absl::Status CheckOutcome(const v1::PgProgress& pg, const SegmentReplacement& wish, bool is_undo,
                           std::optional<uint32_t> slot);
 
-}  // namespace sextant::cli
+}  // namespace sextant::admin

@@ -11,7 +11,7 @@
 #include "common/rpc/status_wire.h"
 #include "sextant/v1/compute.grpc.pb.h"
 
-namespace sextant::cli {
+namespace sextant::admin {
 namespace {
 
 constexpr absl::Duration kPromotePoll = absl::Milliseconds(10);
@@ -135,4 +135,4 @@ std::optional<size_t> MostAdvanced(const std::vector<absl::StatusOr<v1::ComputeS
   return best;
 }
 
-}  // namespace sextant::cli
+}  // namespace sextant::admin

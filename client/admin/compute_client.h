@@ -11,7 +11,7 @@
 #include "absl/time/time.h"
 #include "sextant/v1/compute.pb.h"
 
-namespace sextant::cli {
+namespace sextant::admin {
 
 // For a writer that has to ask its storage nodes first.
 inline constexpr absl::Duration kControlTimeout = absl::Seconds(10);
@@ -59,4 +59,4 @@ absl::StatusOr<std::string> WaitUntilOpenAs(const std::string& address,
 // The region of the writer at `endpoint` ceases to write. Returns when that is under way.
 absl::Status HandOver(const std::string& endpoint, absl::Duration timeout);
 
-}  // namespace sextant::cli
+}  // namespace sextant::admin

@@ -9,7 +9,7 @@
 #include "common/base/text.h"
 #include "common/volume/region_claim.h"
 
-namespace sextant::cli {
+namespace sextant::admin {
 namespace {
 
 using LossKind = FeatureLoss::Kind;
@@ -142,4 +142,4 @@ std::vector<FeatureLoss> FindLosses(const std::set<std::string>& missing,
   return losses;
 }
 
-}  // namespace sextant::cli
+}  // namespace sextant::admin

@@ -10,7 +10,7 @@
 #include "sextant/v1/compute.pb.h"
 #include "sextant/v1/storage.pb.h"
 
-namespace sextant::cli {
+namespace sextant::admin {
 
 // What was observed of one cluster or region. An error stands for what could not be observed.
 struct ClusterFacts {
@@ -42,4 +42,4 @@ struct FeatureLoss {
 std::vector<FeatureLoss> FindLosses(const std::set<std::string>& missing,
                                     const ClusterFacts& facts);
 
-}  // namespace sextant::cli
+}  // namespace sextant::admin

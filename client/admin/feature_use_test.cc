@@ -9,7 +9,7 @@
 #include "common/base/features.h"
 #include "common/volume/region_claim.h"
 
-namespace sextant::cli {
+namespace sextant::admin {
 namespace {
 
 using Kind = FeatureLoss::Kind;
@@ -75,4 +75,4 @@ TEST(FeatureUseTest, FindsTheStoredStateOfARegion) {
 }
 
 }  // namespace
-}  // namespace sextant::cli
+}  // namespace sextant::admin

@@ -7,7 +7,7 @@
 #include "client/admin/wholeness.h"
 #include "common/rpc/status_wire.h"
 
-namespace sextant::cli {
+namespace sextant::admin {
 namespace {
 
 using RegionJson = nlohmann::ordered_json;
@@ -70,4 +70,4 @@ nlohmann::ordered_json RegionsJson(const RegionViews& views) {
   return json;
 }
 
-}  // namespace sextant::cli
+}  // namespace sextant::admin

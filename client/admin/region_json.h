@@ -10,7 +10,7 @@
 #include "client/admin/region_views.h"
 #include "sextant/v1/compute.pb.h"
 
-namespace sextant::cli {
+namespace sextant::admin {
 
 // Members that stream in the protection group that has the fewest, as the node has it; nullopt: it
 // does not know.
@@ -24,4 +24,4 @@ DistancesOfNode DistancesFrom(const v1::ComputeStatus& status);
 nlohmann::ordered_json RegionsJson(const RegionViews& views);
 nlohmann::ordered_json DistancesJson(const DistancesOfNode& distances);
 
-}  // namespace sextant::cli
+}  // namespace sextant::admin

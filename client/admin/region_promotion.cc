@@ -13,7 +13,7 @@
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
 
-namespace sextant::cli {
+namespace sextant::admin {
 namespace {
 
 constexpr absl::Duration kPoll = absl::Milliseconds(20);
@@ -224,4 +224,4 @@ absl::StatusOr<RegionView> PromoteRegion(const std::vector<std::string>& address
   return next;
 }
 
-}  // namespace sextant::cli
+}  // namespace sextant::admin

@@ -9,7 +9,7 @@
 #include "absl/time/time.h"
 #include "client/admin/region_views.h"
 
-namespace sextant::cli {
+namespace sextant::admin {
 
 struct RegionPromotion {
   std::string region;        // that is to write
@@ -27,4 +27,4 @@ struct RegionPromotion {
 absl::StatusOr<RegionView> PromoteRegion(const std::vector<std::string>& addresses,
                                          const RegionPromotion& promotion);
 
-}  // namespace sextant::cli
+}  // namespace sextant::admin

@@ -12,7 +12,7 @@
 #include "common/quorum/quorum.h"
 #include "common/rpc/status_wire.h"
 
-namespace sextant::cli {
+namespace sextant::admin {
 namespace {
 
 constexpr absl::Duration kLookAgain = absl::Milliseconds(20);
@@ -100,4 +100,4 @@ absl::Status AwaitCaughtUp(const RegionView& target, const CatchUp& goal) {
   }
 }
 
-}  // namespace sextant::cli
+}  // namespace sextant::admin

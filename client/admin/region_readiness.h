@@ -11,7 +11,7 @@
 #include "absl/time/time.h"
 #include "client/admin/region_views.h"
 
-namespace sextant::cli {
+namespace sextant::admin {
 
 // Why the mirror with this status could not open its volume for writing; empty: it could.
 // `silent`: its storage nodes that do not answer, whatever the mirror still believes of them.
@@ -28,4 +28,4 @@ struct CatchUp {
 };
 absl::Status AwaitCaughtUp(const RegionView& target, const CatchUp& goal);
 
-}  // namespace sextant::cli
+}  // namespace sextant::admin

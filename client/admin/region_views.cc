@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <iterator>
 #include <set>
-#include <tuple>
 #include <utility>
 
 #include "client/admin/status_client.h"
@@ -12,14 +11,8 @@
 #include "common/rpc/region_wire.h"
 #include "common/rpc/status_wire.h"
 
-namespace sextant::cli {
+namespace sextant::admin {
 namespace {
-
-// How much a node's word counts for its region.
-auto WeightOf(const v1::ComputeStatus& status) {
-  const bool leads = IsVolumeOwnerRole(rpc::RoleOf(status));
-  return std::tuple(leads && rpc::IsOpen(status), leads, status.epoch());
-}
 
 void MarkOutdated(RegionViews* views) {
   volume::NewestClaims claims;
@@ -39,7 +32,7 @@ void MarkOutdated(RegionViews* views) {
 void AddToViews(const std::string& address, const v1::ComputeStatus& status, RegionViews* views) {
   RegionView& view = (*views)[status.region()];
   view.name = status.region();
-  if (view.address.empty() || WeightOf(status) > WeightOf(view.status)) {
+  if (view.address.empty() || FindWriter({{view.address, view.status}, {address, status}}) == 1) {
     view.address = address;
     view.status = status;
   }
@@ -105,4 +98,4 @@ std::string DoesWhat(const RegionView& view) {
   return mirror.trouble().empty() ? Text("follows ", mirror.region()) : "follows none";
 }
 
-}  // namespace sextant::cli
+}  // namespace sextant::admin

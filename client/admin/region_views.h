@@ -9,7 +9,7 @@
 #include "common/rpc/status_wire.h"
 #include "sextant/v1/compute.pb.h"
 
-namespace sextant::cli {
+namespace sextant::admin {
 
 // Of the node that writes or keeps the log, else of any.
 struct RegionView {
@@ -42,4 +42,4 @@ absl::Status FirstRefusal(const RegionViews& views);
 // "writes", "follows eu", "is replaced"
 std::string DoesWhat(const RegionView& view);
 
-}  // namespace sextant::cli
+}  // namespace sextant::admin

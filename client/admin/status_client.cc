@@ -1,168 +1,78 @@
-// Status calls, made in parallel over gRPC's callback interface.
+// See status_client.h.
 #include "client/admin/status_client.h"
 
-#include <grpcpp/channel.h>
-#include <grpcpp/client_context.h>
-#include <grpcpp/generic/generic_stub.h>
-#include <grpcpp/support/byte_buffer.h>
-
-#include <chrono>
-#include <condition_variable>
-#include <functional>
-#include <memory>
-#include <mutex>
+#include <tuple>
+#include <utility>
 
 #include "absl/strings/cord.h"
-#include "absl/time/clock.h"
+#include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/rpc/channel.h"
-#include "common/rpc/status.h"
+#include "common/rpc/region_wire.h"
 #include "common/rpc/status_wire.h"
-#include "common/run/clock.h"
-#include "sextant/v1/compute.grpc.pb.h"
-#include "sextant/v1/storage.grpc.pb.h"
 
-namespace sextant::cli {
+namespace sextant::admin {
 namespace {
 
-// Counts answers that are still to come.
-class Countdown {
- public:
-  explicit Countdown(size_t count) : count_(count) {}
-  void Done() {
-    std::lock_guard lock(mutex_);
-    if (--count_ == 0) all_done_.notify_all();
-  }
-  void Wait() {
-    std::unique_lock lock(mutex_);
-    all_done_.wait(lock, [this] { return count_ == 0; });
-  }
-
- private:
-  std::mutex mutex_;
-  std::condition_variable all_done_;
-  size_t count_;
-};
-
-void SetDeadline(grpc::ClientContext* context, absl::Duration timeout) {
-  context->set_deadline(absl::ToChronoTime(absl::Now() + timeout));
-}
-
-template <typename Reply>
-struct Call {
-  std::shared_ptr<grpc::Channel> channel;
-  grpc::ClientContext context;
-  Reply reply;
-  grpc::Status status;
-};
-
-// Calls `start(channel, context, reply, on_done)` for every address and waits for all of them.
-template <typename Reply, typename Start>
-std::vector<absl::StatusOr<Reply>> AskAll(const std::vector<std::string>& addresses,
-                                          absl::Duration timeout, KeptChannels* kept, Start start) {
-  std::vector<std::unique_ptr<Call<Reply>>> calls;
-  Countdown countdown(addresses.size());
-  for (const std::string& address : addresses) {
-    auto call = std::make_unique<Call<Reply>>();
-    call->channel = kept != nullptr ? kept->To(address) : rpc::MakeChannel(address);
-    SetDeadline(&call->context, timeout);
-    Call<Reply>* raw = call.get();
-    start(raw, [raw, &countdown](grpc::Status status) {
-      raw->status = std::move(status);
-      countdown.Done();
-    });
-    calls.push_back(std::move(call));
-  }
-  if (!addresses.empty()) countdown.Wait();
-  std::vector<absl::StatusOr<Reply>> answers;
-  for (size_t i = 0; i < calls.size(); ++i) {
-    if (calls[i]->status.ok()) {
-      answers.push_back(std::move(calls[i]->reply));
-    } else {
-      const absl::Status status = rpc::FromGrpc(calls[i]->status, addresses[i]);
-      answers.push_back(absl::IsDeadlineExceeded(status)
-                            ? absl::UnavailableError(Text(addresses[i], ": ", kNoAnswer))
-                            : status);
-    }
-  }
-  return answers;
-}
-
+// Payloads of errors.
+constexpr char kLateMark[] = "sextant/status-late";
 constexpr char kRefusalMark[] = "sextant/status-refused";
 
-// Callers must not mistake the empty fields of a withheld status for observations.
-std::vector<absl::StatusOr<v1::ComputeStatus>> WithRefusalsAsErrors(
-    const std::vector<std::string>& addresses,
-    std::vector<absl::StatusOr<v1::ComputeStatus>> answers) {
-  for (size_t i = 0; i < answers.size(); ++i) {
-    const absl::Status refusal = answers[i].ok() ? rpc::RefusalIn(*answers[i]) : absl::OkStatus();
-    if (refusal.ok()) continue;
-    absl::Status error(refusal.code(), Text(addresses[i], ": ", refusal.message()));
-    error.SetPayload(kRefusalMark, absl::Cord());
-    answers[i] = error;
+absl::Status MarkedError(const std::string& address, const absl::Status& error, const char* mark) {
+  absl::Status marked(error.code(), Text(address, ": ", error.message()));
+  marked.SetPayload(mark, absl::Cord());
+  return marked;
+}
+
+// A command reports DEADLINE_EXCEEDED as an unknown outcome, which a late status is not.
+template <typename Query>
+auto PollNodes(const std::vector<std::string>& addresses, const Query& query,
+               rpc::StatusPoller* poller) {
+  auto answers = poller != nullptr ? poller->PollAll(addresses, query)
+                                   : rpc::StatusPoller().PollAll(addresses, query);
+  for (auto& answer : answers) {
+    if (!absl::IsDeadlineExceeded(answer.status.status())) continue;
+    answer.status = LateError(answer.address);
   }
   return answers;
 }
 
-// Debian packages no generated code for grpc.health.v1. Its request for the whole server is an
-// empty message, its reply one enumeration: field 1, where 1 is SERVING.
-std::vector<absl::StatusOr<grpc::ByteBuffer>> AskForHealth(
-    const std::vector<std::string>& addresses, absl::Duration timeout, KeptChannels* kept,
-    const std::function<void(size_t)>& answered) {
-  const grpc::Slice empty;  // a buffer without a slice is no message
-  const grpc::ByteBuffer request(&empty, 1);
-  size_t asked = 0;
-  return AskAll<grpc::ByteBuffer>(addresses, timeout, kept, [&](auto* call, auto on_done) {
-    grpc::GenericStub stub(call->channel);
-    stub.UnaryCall(&call->context, "/grpc.health.v1.Health/Check", {}, &request, &call->reply,
-                   [&answered, i = asked++, on_done](grpc::Status status) {
-                     answered(i);
-                     on_done(std::move(status));
-                   });
-  });
+template <typename Response>
+std::vector<absl::StatusOr<Response>> StatusesOf(std::vector<rpc::Answer<Response>> answers) {
+  std::vector<absl::StatusOr<Response>> statuses;
+  for (rpc::Answer<Response>& answer : answers) statuses.push_back(std::move(answer.status));
+  return statuses;
 }
 
 }  // namespace
 
-std::shared_ptr<grpc::Channel> KeptChannels::To(const std::string& address) {
-  std::lock_guard lock(mutex_);
-  std::shared_ptr<grpc::Channel>& channel = channels_[address];
-  if (channel == nullptr) channel = rpc::MakeChannel(address);
-  return channel;
+std::vector<ComputeNodeAnswer> AskEach(const std::vector<std::string>& addresses,
+                                       const rpc::ComputeQuery& query, rpc::StatusPoller* poller) {
+  std::vector<ComputeNodeAnswer> answers = PollNodes(addresses, query, poller);
+  for (ComputeNodeAnswer& answer : answers) {
+    if (!answer.status.ok()) continue;
+    // Callers must not mistake the empty fields of a withheld status for observations.
+    const absl::Status refusal = rpc::RefusalIn(*answer.status);
+    if (!refusal.ok()) answer.status = MarkedError(answer.address, refusal, kRefusalMark);
+  }
+  return answers;
+}
+
+std::vector<absl::StatusOr<v1::ComputeStatus>> AskComputeNodes(
+    const std::vector<std::string>& addresses, absl::Duration timeout, rpc::StatusPoller* poller) {
+  return StatusesOf(AskEach(addresses, {rpc::kComputeStatusMethod, {}, timeout}, poller));
 }
 
 std::vector<absl::StatusOr<v1::NodeStatus>> AskStorageNodes(
-    const std::vector<std::string>& addresses, absl::Duration timeout, KeptChannels* kept) {
-  const v1::GetStatusRequest request;
-  return AskAll<v1::NodeStatus>(addresses, timeout, kept, [&request](auto* call, auto on_done) {
-    v1::StorageService::Stub stub(call->channel);
-    stub.async()->GetStatus(&call->context, &request, &call->reply, std::move(on_done));
-  });
+    const std::vector<std::string>& addresses, absl::Duration timeout, rpc::StatusPoller* poller) {
+  return StatusesOf(
+      PollNodes(addresses, rpc::StorageQuery{rpc::kStorageStatusMethod, {}, timeout}, poller));
 }
 
-std::vector<absl::StatusOr<v1::ComputeStatus>> AskComputeNodes(
-    const std::vector<std::string>& addresses, absl::Duration timeout, KeptChannels* kept) {
-  const v1::ComputeStatusRequest request;
-  const auto start = [&request](auto* call, auto on_done) {
-    v1::ComputeService::Stub stub(call->channel);
-    stub.async()->GetStatus(&call->context, &request, &call->reply, std::move(on_done));
-  };
-  return WithRefusalsAsErrors(addresses,
-                              AskAll<v1::ComputeStatus>(addresses, timeout, kept, start));
+absl::Status LateError(const std::string& address) {
+  return MarkedError(address, absl::UnavailableError("does not answer"), kLateMark);
 }
 
-std::vector<absl::StatusOr<v1::ComputeStatus>> AskComputeNodes(
-    const std::vector<std::string>& addresses, const v1::ComputeStatusRequest& request,
-    const std::string& authorization, KeptChannels* kept) {
-  const auto start = [&](auto* call, auto on_done) {
-    if (!authorization.empty()) call->context.AddMetadata("authorization", authorization);
-    v1::ComputeService::Stub stub(call->channel);
-    stub.async()->GetStatus(&call->context, &request, &call->reply, std::move(on_done));
-  };
-  return WithRefusalsAsErrors(addresses,
-                              AskAll<v1::ComputeStatus>(addresses, kStatusTimeout, kept, start));
-}
-
+bool IsLate(const absl::Status& error) { return error.GetPayload(kLateMark).has_value(); }
 bool IsRefusal(const absl::Status& error) { return error.GetPayload(kRefusalMark).has_value(); }
 
 bool IsLoginRejected(const absl::Status& error) {
@@ -170,28 +80,43 @@ bool IsLoginRejected(const absl::Status& error) {
          (IsRefusal(error) && !absl::IsUnavailable(error));
 }
 
-absl::StatusOr<bool> IsServing(const std::string& address, absl::Duration timeout,
-                               KeptChannels* kept) {
-  const auto answers = AskForHealth({address}, timeout, kept, [](size_t) {});
-  if (!answers[0].ok()) return answers[0].status();
-  grpc::Slice slice;
-  if (!answers[0]->DumpToSingleSlice(&slice).ok()) return false;
-  return std::string(reinterpret_cast<const char*>(slice.begin()), slice.size()) ==
-         std::string("\x08\x01", 2);
-}
-
-std::vector<absl::StatusOr<absl::Duration>> TimeAnswers(const std::vector<std::string>& addresses,
-                                                        KeptChannels* kept) {
-  const Instant begin = run::Now();
-  std::vector<absl::Duration> took(addresses.size());
-  const auto answers = AskForHealth(addresses, kStatusTimeout, kept,
-                                    [&](size_t i) { took[i] = run::Now() - begin; });
-  std::vector<absl::StatusOr<absl::Duration>> times;
-  for (size_t i = 0; i < answers.size(); ++i) {
-    times.push_back(answers[i].ok() ? absl::StatusOr<absl::Duration>(took[i])
-                                    : answers[i].status());
+absl::Status FirstRefusal(const std::vector<ComputeNodeAnswer>& answers) {
+  for (const ComputeNodeAnswer& answer : answers) {
+    if (IsRefusal(answer.status.status())) return answer.status.status();
   }
-  return times;
+  return absl::OkStatus();
 }
 
-}  // namespace sextant::cli
+size_t FindWriter(const std::vector<ComputeNodeAnswer>& answers) {
+  volume::NewestClaims claims;
+  for (const ComputeNodeAnswer& answer : answers) {
+    if (!answer.status.ok() || answer.status->region().empty()) continue;
+    claims.Learn(VolumeId(answer.status->volume()), rpc::ClaimOf(*answer.status));
+  }
+  // Every reason outweighs those after it.
+  const auto rank = [&claims](const ComputeNodeAnswer& answer) {
+    if (!answer.status.ok()) return std::tuple(false, false, uint64_t{0}, false);
+    const v1::ComputeStatus& status = *answer.status;
+    const bool is_writer = !IsFollowerRole(rpc::RoleOf(status));
+    const volume::RegionClaim claim = rpc::ClaimOf(status);
+    const bool is_current = claims.MayRead(VolumeId(status.volume()), claim);
+    return std::tuple(is_writer && rpc::IsOpen(status) && is_current,
+                      is_writer && rpc::PhaseOf(status) != NodePhase::kFenced,
+                      is_writer ? claim.epoch.value() : 0, true);
+  };
+  size_t best = 0;
+  for (size_t i = 1; i < answers.size(); ++i) {
+    if (rank(answers[i]) > rank(answers[best])) best = i;
+  }
+  return best;
+}
+
+absl::StatusOr<bool> IsServing(const std::string& address, absl::Duration timeout,
+                               rpc::StatusPoller* poller) {
+  constexpr int kServing = 1;
+  const auto answers = PollNodes({address}, HealthQuery{kHealthMethod, {}, timeout}, poller);
+  RETURN_IF_ERROR(answers[0].status.status());
+  return answers[0].status->value() == kServing;
+}
+
+}  // namespace sextant::admin

@@ -1,62 +1,57 @@
-// Asks nodes how they are: all at once, with short deadlines, so that a paused node delays nobody.
+// Blocking status requests for commands and the console, and the choice of the writer among the
+// answers. All nodes are polled at once, so a paused node delays no other.
 #pragma once
 
-#include <map>
-#include <memory>
-#include <mutex>
+#include <google/protobuf/empty.pb.h>
+#include <google/protobuf/wrappers.pb.h>
+
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "common/rpc/status_poller.h"
 #include "sextant/v1/compute.pb.h"
 #include "sextant/v1/storage.pb.h"
 
-namespace grpc {
-class Channel;
-}
+namespace sextant::admin {
 
-namespace sextant::cli {
+using ComputeNodeAnswer = rpc::Answer<v1::ComputeStatus>;
 
-// Connections that stay between questions, for who asks again and again. Thread-safe.
-class KeptChannels {
- public:
-  std::shared_ptr<grpc::Channel> To(const std::string& address);
-
- private:
-  std::mutex mutex_;
-  std::map<std::string, std::shared_ptr<grpc::Channel>> channels_;  // by address
-};
-
-inline constexpr absl::Duration kStatusTimeout = absl::Seconds(1);
-inline constexpr char kNoAnswer[] = "does not answer";
-
-// Answers in the order of `addresses` ("host:port"). UNAVAILABLE where a node cannot be reached, or
-// does not answer in time: the message then ends in kNoAnswer. `kept`: null: each question has a
-// connection of its own.
+// The answers stand in the order of `addresses`. UNAVAILABLE means that a node cannot be reached or
+// is late. A withheld status is an error too. Without a `poller`, each request opens a connection.
+std::vector<ComputeNodeAnswer> AskEach(const std::vector<std::string>& addresses,
+                                       const rpc::ComputeQuery& query = {rpc::kComputeStatusMethod},
+                                       rpc::StatusPoller* poller = nullptr);
+std::vector<absl::StatusOr<v1::ComputeStatus>> AskComputeNodes(
+    const std::vector<std::string>& addresses, absl::Duration timeout = rpc::kStatusTimeout,
+    rpc::StatusPoller* poller = nullptr);
 std::vector<absl::StatusOr<v1::NodeStatus>> AskStorageNodes(
-    const std::vector<std::string>& addresses, absl::Duration timeout = kStatusTimeout,
-    KeptChannels* kept = nullptr);
-std::vector<absl::StatusOr<v1::ComputeStatus>> AskComputeNodes(
-    const std::vector<std::string>& addresses, absl::Duration timeout = kStatusTimeout,
-    KeptChannels* kept = nullptr);
-// The same question for a user, whose `authorization` this is (common/auth/authorization.h).
-std::vector<absl::StatusOr<v1::ComputeStatus>> AskComputeNodes(
-    const std::vector<std::string>& addresses, const v1::ComputeStatusRequest& request,
-    const std::string& authorization, KeptChannels* kept);
+    const std::vector<std::string>& addresses, absl::Duration timeout = rpc::kStatusTimeout,
+    rpc::StatusPoller* poller = nullptr);
 
-// Whether this error of AskComputeNodes comes from a node that answered and withheld its status.
-// Its code is UNAVAILABLE if the node cannot check logins now.
+// The error for a node that did not answer in time. It may be busy.
+absl::Status LateError(const std::string& address);
+bool IsLate(const absl::Status& error);
+// Whether the node answered and withheld its status. The code is UNAVAILABLE if it cannot check
+// logins now.
 bool IsRefusal(const absl::Status& error);
 // Whether a node has rejected the login or its role. Repeating the request does not help.
 bool IsLoginRejected(const absl::Status& error);
+// The first refusal among the answers; OK if there is none.
+absl::Status FirstRefusal(const std::vector<ComputeNodeAnswer>& answers);
 
-// gRPC health (grpc.health.v1): true when the server says SERVING for itself as a whole.
-absl::StatusOr<bool> IsServing(const std::string& address, absl::Duration timeout = kStatusTimeout,
-                               KeptChannels* kept = nullptr);
+// The index of the node that leads: the open one with the highest epoch that no region has
+// outdated; else one that tries to lead; else the first that answers; else 0.
+size_t FindWriter(const std::vector<ComputeNodeAnswer>& answers);
 
-// How long the same question takes there and back, where it has its answer within kStatusTimeout.
-std::vector<absl::StatusOr<absl::Duration>> TimeAnswers(const std::vector<std::string>& addresses,
-                                                        KeptChannels* kept);
+// Debian packages no generated code for grpc.health.v1. These two messages have the same encoding.
+using HealthQuery = rpc::StatusQuery<google::protobuf::Empty, google::protobuf::Int32Value>;
+inline constexpr char kHealthMethod[] = "/grpc.health.v1.Health/Check";
 
-}  // namespace sextant::cli
+// Whether gRPC's health service reports SERVING for the whole server.
+absl::StatusOr<bool> IsServing(const std::string& address,
+                               absl::Duration timeout = rpc::kStatusTimeout,
+                               rpc::StatusPoller* poller = nullptr);
+
+}  // namespace sextant::admin

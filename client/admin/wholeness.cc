@@ -4,7 +4,7 @@
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
 
-namespace sextant::cli {
+namespace sextant::admin {
 
 std::string WhatMembersLack(const v1::ComputeStatus& writer, bool is_idle) {
   for (const v1::PgProgress& pg : writer.pgs()) {
@@ -26,4 +26,4 @@ int CountTowardsQuorum(const v1::PgProgress& pg, const std::multiset<std::string
   return count;
 }
 
-}  // namespace sextant::cli
+}  // namespace sextant::admin

@@ -6,7 +6,7 @@
 
 #include "sextant/v1/compute.pb.h"
 
-namespace sextant::cli {
+namespace sextant::admin {
 
 // Of an open writer: which member of which group is not there, or lacks something; empty: none
 // does. `is_idle`: nobody writes, so that each must hold the very last record.
@@ -16,4 +16,4 @@ std::string WhatMembersLack(const v1::ComputeStatus& writer, bool is_idle);
 // and its candidate count as one, and only if both are among them.
 int CountTowardsQuorum(const v1::PgProgress& pg, const std::multiset<std::string>& members);
 
-}  // namespace sextant::cli
+}  // namespace sextant::admin

@@ -63,9 +63,9 @@ LookJson ActivityJson(const v1::ComputeStatus& status) {
           {"events", std::move(events)}};
 }
 
-void AddTo(cli::RegionViews* regions, const std::vector<cli::ComputeNodeAnswer>& answers) {
-  for (const cli::ComputeNodeAnswer& answer : answers) {
-    if (answer.status.ok()) cli::AddToViews(answer.address, *answer.status, regions);
+void AddTo(admin::RegionViews* regions, const std::vector<admin::ComputeNodeAnswer>& answers) {
+  for (const admin::ComputeNodeAnswer& answer : answers) {
+    if (answer.status.ok()) admin::AddToViews(answer.address, *answer.status, regions);
   }
 }
 
@@ -74,14 +74,15 @@ void AddTo(cli::RegionViews* regions, const std::vector<cli::ComputeNodeAnswer>&
 ClusterLook::ClusterLook(const ComputeFlags& flags, NodeControl* self)
     : self_(*self), name_(flags.node), address_(OwnAddress(flags)) {
   for (const StorageNodeAddress& node : flags.storage_nodes) {
-    cli::NodePicture& picture = storage_nodes_.emplace_back();
-    picture.name = node.member.node;
-    picture.zone = node.member.zone;
-    picture.address = node.address;
+    known_.storage.push_back(
+        {{.name = node.member.node, .address = node.address}, node.member.zone, {}});
     storage_addresses_.push_back(node.address);
   }
-  others_ = flags.OtherComputeNodes();
-  other_addresses_ = AddressesOf(others_);
+  known_.compute.push_back({.name = name_, .address = address_});
+  for (const ComputeNodeAddress& node : flags.OtherComputeNodes()) {
+    known_.compute.push_back({.name = node.node, .address = node.address});
+    other_addresses_.push_back(node.address);
+  }
   region_addresses_ = AddressesOf(flags.other_regions);
 }
 
@@ -124,83 +125,59 @@ void ClusterLook::Rounds() {
 
 std::string ClusterLook::Round(uint64_t since_ms, const std::string& authorization) {
   auto storage = std::async(std::launch::async, [this] {
-    return cli::AskStorageNodes(storage_addresses_, cli::kStatusTimeout, &channels_);
+    return admin::AskStorageNodes(storage_addresses_, rpc::kStatusTimeout, &poller_);
   });
   auto elsewhere = std::async(std::launch::async, [&] {
-    return Ask(region_addresses_, v1::ComputeStatusRequest(), authorization);
+    return admin::AskEach(region_addresses_,
+                          {.method = rpc::kComputeStatusMethod, .authorization = authorization},
+                          &poller_);
   });
-  const std::vector<cli::ComputeNodeAnswer> compute = AskComputeNodes(since_ms, authorization);
-  cli::ClusterPicture picture = cli::MakePicture(storage_nodes_, storage.get(), compute);
-  NameSilentNodes(&picture);
+  const std::vector<admin::ComputeNodeAnswer> compute = AskComputeNodes(since_ms, authorization);
+  const admin::ClusterStatus cluster = admin::MakeClusterStatus(known_, storage.get(), compute);
   LookJson activity = LookJson::array();
-  for (const cli::ComputeNodeAnswer& answer : compute) {
+  for (const admin::ComputeNodeAnswer& answer : compute) {
     if (answer.status.ok()) activity.push_back(ActivityJson(*answer.status));
   }
-  cli::RegionViews regions;
+  admin::RegionViews regions;
   if (!region_addresses_.empty()) {
     AddTo(&regions, compute);
     AddTo(&regions, elsewhere.get());
   }
-  const LookJson head = {{"node", name_},
-                         {"now_ms", absl::ToUnixMillis(absl::Now())},
-                         {"regions", cli::RegionsJson(regions)},
-                         {"distances", cli::DistancesJson(cli::DistancesFrom(*compute[0].status))}};
-  std::string text = JsonText(head);
-  text.pop_back();
-  return Text(text, R"(,"cluster":)", cli::PictureToJson(picture, /*indent=*/false),
-              R"(,"activity":)", JsonText(activity), "}");
+  return JsonText(
+      LookJson{{"node", name_},
+               {"now_ms", absl::ToUnixMillis(absl::Now())},
+               {"regions", admin::RegionsJson(regions)},
+               {"distances", admin::DistancesJson(admin::DistancesFrom(*compute[0].status))},
+               {"cluster", admin::ClusterJson(cluster)},
+               {"activity", std::move(activity)}});
 }
 
-std::vector<cli::ComputeNodeAnswer> ClusterLook::AskComputeNodes(uint64_t since_ms,
-                                                                 const std::string& authorization) {
-  v1::ComputeStatusRequest request;
-  request.set_activity_since_ms(since_ms);
+std::vector<admin::ComputeNodeAnswer> ClusterLook::AskComputeNodes(
+    uint64_t since_ms, const std::string& authorization) {
+  rpc::ComputeQuery query{.method = rpc::kComputeStatusMethod, .authorization = authorization};
+  query.request.set_activity_since_ms(since_ms);
   v1::ComputeStatus own;
   self_.FillStatus(&own);
   self_.FillActivity(since_ms, own.mutable_activity());
-  std::vector<cli::ComputeNodeAnswer> answers;
+  std::vector<admin::ComputeNodeAnswer> answers;
   answers.push_back({address_, std::move(own)});
-  std::ranges::move(Ask(other_addresses_, request, authorization), std::back_inserter(answers));
+  std::ranges::move(admin::AskEach(other_addresses_, query, &poller_), std::back_inserter(answers));
   return answers;
-}
-
-std::vector<cli::ComputeNodeAnswer> ClusterLook::Ask(const std::vector<std::string>& addresses,
-                                                     const v1::ComputeStatusRequest& request,
-                                                     const std::string& authorization) {
-  auto statuses = cli::AskComputeNodes(addresses, request, authorization, &channels_);
-  std::vector<cli::ComputeNodeAnswer> answers;
-  for (size_t i = 0; i < addresses.size(); ++i) {
-    answers.push_back({addresses[i], std::move(statuses[i])});
-  }
-  return answers;
-}
-
-void ClusterLook::NameSilentNodes(cli::ClusterPicture* picture) const {
-  const auto name = [this](cli::ComputePicture* node) {
-    if (!node->name.empty()) return;
-    for (const ComputeNodeAddress& other : others_) {
-      if (other.address == node->address) node->name = other.node;
-    }
-  };
-  name(&picture->writer);
-  for (cli::ReaderPicture& reader : picture->readers) name(&reader);
 }
 
 void ClusterLook::Promote(std::string node, std::string authorization,
                           std::function<void(absl::StatusOr<std::string>)> done) {
-  std::string address = node == name_ ? address_ : "";
-  for (const ComputeNodeAddress& other : others_) {
-    if (other.node == node) address = other.address;
-  }
-  if (address.empty()) {
+  const auto named = std::ranges::find(known_.compute, node, &admin::NodeView::name);
+  if (named == known_.compute.end()) {
     return done(absl::NotFoundError(Text("this node knows of no compute node ", node)));
   }
-  pool_.Post([address, authorization = std::move(authorization), done = std::move(done)] {
-    const auto answer =
-        cli::Promote(address, /*is_forced=*/false, cli::kControlTimeout, authorization);
-    if (!answer.ok()) return done(answer.status());
-    done(answer->warning());
-  });
+  pool_.Post(
+      [address = named->address, authorization = std::move(authorization), done = std::move(done)] {
+        const auto answer =
+            admin::Promote(address, /*is_forced=*/false, admin::kControlTimeout, authorization);
+        if (!answer.ok()) return done(answer.status());
+        done(answer->warning());
+      });
 }
 
 }  // namespace sextant::server

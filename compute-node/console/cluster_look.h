@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "client/admin/picture.h"
+#include "client/admin/cluster_status.h"
 #include "client/admin/status_client.h"
 #include "common/run/worker_pool.h"
 #include "compute-node/console/console_node.h"
@@ -42,22 +42,16 @@ class ClusterLook final : public frontend::ConsoleNode {
   void Rounds();
   std::string Round(uint64_t since_ms, const std::string& authorization);
   // This node's answer is the first.
-  std::vector<cli::ComputeNodeAnswer> AskComputeNodes(uint64_t since_ms,
-                                                      const std::string& authorization);
-  std::vector<cli::ComputeNodeAnswer> Ask(const std::vector<std::string>& addresses,
-                                          const v1::ComputeStatusRequest& request,
-                                          const std::string& authorization);
-  // Nodes that do not answer have the names that they were given.
-  void NameSilentNodes(cli::ClusterPicture* picture) const;
+  std::vector<admin::ComputeNodeAnswer> AskComputeNodes(uint64_t since_ms,
+                                                        const std::string& authorization);
 
   NodeControl& self_;
-  const std::string name_, address_;             // of this node
-  std::vector<cli::NodePicture> storage_nodes_;  // by name, zone and address
-  std::vector<std::string> storage_addresses_;   // of them
-  std::vector<ComputeNodeAddress> others_;       // compute nodes
-  std::vector<std::string> other_addresses_;     // of them
-  std::vector<std::string> region_addresses_;    // of compute nodes in other regions
-  cli::KeptChannels channels_;
+  const std::string name_, address_;  // of this node
+  admin::KnownNodes known_;           // as the flags name them
+  std::vector<std::string> storage_addresses_;
+  std::vector<std::string> other_addresses_;   // of the other compute nodes
+  std::vector<std::string> region_addresses_;  // of compute nodes in other regions
+  rpc::StatusPoller poller_;
 
   std::mutex mutex_;  // of what follows
   std::vector<Viewer> viewers_;

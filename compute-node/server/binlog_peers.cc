@@ -1,16 +1,11 @@
 // See binlog_peers.h.
 #include "compute-node/server/binlog_peers.h"
 
-#include <grpcpp/grpcpp.h>
-
 #include <algorithm>
-#include <chrono>
 #include <random>
-#include <thread>
+#include <utility>
 
 #include "common/protocol/node_state.h"
-#include "common/rpc/channel.h"
-#include "common/rpc/status.h"
 
 namespace sextant::server {
 
@@ -23,29 +18,26 @@ BinlogPeers::BinlogPeers(const std::vector<ComputeNodeAddress>& nodes, const std
   for (const ComputeNodeAddress& node : nodes) {
     if (node.node == self) continue;
     peers_.push_back(
-        {.address = node, .stub = v1::BinlogService::NewStub(rpc::MakeChannel(node.address))});
+        {.address = node, .stub = v1::BinlogService::NewStub(poller_.ChannelTo(node.address))});
   }
 }
 
-std::vector<BinlogPeer> BinlogPeers::AskAll(absl::Duration timeout, const Call& call) const {
-  std::vector<BinlogPeer> answers = peers_;
-  const auto deadline = std::chrono::system_clock::now() + absl::ToChronoMilliseconds(timeout);
-  std::vector<std::thread> threads;
-  for (BinlogPeer& peer : answers) {
-    threads.emplace_back([&peer, &call, deadline] {
-      grpc::ClientContext context;
-      context.set_deadline(deadline);
-      peer.answer = rpc::FromGrpc(call(&context, &peer), peer.address.node);
-    });
+template <typename Request>
+std::vector<BinlogPeer> BinlogPeers::AskAll(
+    const rpc::StatusQuery<Request, v1::BinlogStatus>& query) const {
+  std::vector<std::string> addresses;
+  for (const BinlogPeer& peer : peers_) addresses.push_back(peer.address.address);
+  auto answers = poller_.PollAll(addresses, query);
+  std::vector<BinlogPeer> peers = peers_;
+  for (size_t i = 0; i < peers.size(); ++i) {
+    peers[i].answer = answers[i].status.status();
+    if (answers[i].status.ok()) peers[i].status = *std::move(answers[i].status);
   }
-  for (std::thread& thread : threads) thread.join();
-  return answers;
+  return peers;
 }
 
 std::vector<BinlogPeer> BinlogPeers::Ask() const {
-  return AskAll(kPatience, [](grpc::ClientContext* context, BinlogPeer* peer) {
-    return peer->stub->GetStatus(context, v1::BinlogStatusRequest(), &peer->status);
-  });
+  return AskAll<v1::BinlogStatusRequest>({"/sextant.v1.BinlogService/GetStatus", {}, kPatience});
 }
 
 std::vector<BinlogPeer> BinlogPeers::AskPatiently() const {
@@ -63,9 +55,7 @@ std::vector<BinlogPeer> BinlogPeers::AskToPledge(const binlog::Pledge& pledge,
   v1::BinlogPledgeRequest request;
   request.set_tenure(pledge.tenure);
   request.set_candidate(pledge.candidate);
-  return AskAll(timeout, [&request](grpc::ClientContext* context, BinlogPeer* peer) {
-    return peer->stub->Pledge(context, request, &peer->status);
-  });
+  return AskAll<v1::BinlogPledgeRequest>({"/sextant.v1.BinlogService/Pledge", request, timeout});
 }
 
 const BinlogPeer* BinlogPeers::FindSource(const std::vector<BinlogPeer>& peers, uint64_t tenure) {

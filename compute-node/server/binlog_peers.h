@@ -1,12 +1,12 @@
 // BinlogPeers: the other nodes of the traditional path, as they answer now.
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "absl/time/time.h"
+#include "common/rpc/status_poller.h"
 #include "compute-node/binlog/replication/pledge.h"
 #include "compute-node/server/compute_flags.h"
 #include "sextant/v1/binlog.grpc.pb.h"
@@ -50,9 +50,10 @@ class BinlogPeers {
   static uint64_t HighestPledge(const std::vector<BinlogPeer>& peers);
 
  private:
-  using Call = std::function<grpc::Status(grpc::ClientContext* context, BinlogPeer* peer)>;
-  std::vector<BinlogPeer> AskAll(absl::Duration timeout, const Call& call) const;
+  template <typename Request>
+  std::vector<BinlogPeer> AskAll(const rpc::StatusQuery<Request, v1::BinlogStatus>& query) const;
 
+  mutable rpc::StatusPoller poller_;
   std::vector<BinlogPeer> peers_;
 };
 

@@ -108,7 +108,9 @@ absl::StatusOr<std::vector<Candidate>> BinlogReplicaRole::Collect(const binlog::
   std::vector<Candidate> candidates = {
       {context_.flags.node, now->engine->received(), own.tenure, own.held, own.is_whole, own.acks}};
   for (const BinlogPeer& peer : others) {
-    if (absl::IsFailedPrecondition(peer.answer)) return peer.answer;
+    if (absl::IsFailedPrecondition(peer.answer)) {
+      return absl::FailedPreconditionError(Text(peer.address.node, " at ", peer.answer.message()));
+    }
     if (!peer.is_reachable()) {
       spdlog::warn("a node does not take part in this promotion{}",
                    rpc::Fields("node", peer.address.node, "why", peer.answer));

@@ -1,16 +1,11 @@
 // See failover_watch.h.
 #include "compute-node/server/failover_watch.h"
 
-#include <grpcpp/grpcpp.h>
-
 #include <algorithm>
-#include <chrono>
 #include <utility>
 
 #include "common/quorum/quorum.h"
-#include "common/rpc/channel.h"
 #include "common/rpc/clock.h"
-#include "common/rpc/status.h"
 #include "common/rpc/status_wire.h"
 #include "common/rpc/storage_wire.h"
 
@@ -59,14 +54,7 @@ compute::ComputeNodeWord WordOf(const v1::ComputeStatus& status) {
 }
 
 FailoverWatch::FailoverWatch(FailoverWatchOptions options)
-    : options_(std::move(options)), machine_(MachineOptions(options_)) {
-  for (const auto& node : options_.storage_nodes) {
-    storage_[node.node] = v1::StorageService::NewStub(rpc::MakeChannel(node.address));
-  }
-  for (const auto& node : options_.compute_nodes) {
-    compute_.push_back(v1::ComputeService::NewStub(rpc::MakeChannel(node.address)));
-  }
-}
+    : options_(std::move(options)), machine_(MachineOptions(options_)) {}
 
 void FailoverWatch::Start() { Tick(); }
 
@@ -86,77 +74,43 @@ void FailoverWatch::Do(const std::function<void(compute::Failover*)>& step) {
     has_claimed_ |= duties.claims;
   }
   for (const std::string& node : duties.storage_nodes) AskStorageNode(node);
-  for (size_t i = 0; duties.asks_compute_nodes && i < compute_.size(); ++i) AskComputeNode(i);
+  if (duties.asks_compute_nodes) AskComputeNodes();
   if (duties.claims) options_.claim();
 }
 
 void FailoverWatch::AskStorageNode(const std::string& node) {
   using Reply = absl::StatusOr<protocol::NodeStatus>;
-  v1::GetStatusRequest request;
-  request.set_pg(0);
-  Ask<v1::NodeStatus>(storage_[node].get(), std::move(request),
-                      [this, node](const grpc::Status& outcome, const v1::NodeStatus& response) {
-                        const Reply reply = outcome.ok() ? rpc::FromProto(response)
-                                                         : Reply(rpc::FromGrpc(outcome, node));
-                        Do([&](compute::Failover* machine) {
-                          machine->StorageAnswered(node, reply, rpc::SteadyNow());
-                        });
-                      });
+  rpc::StorageQuery query{.method = rpc::kStorageStatusMethod, .timeout = poll_timeout()};
+  query.request.set_pg(0);
+  const auto named =
+      std::ranges::find(options_.storage_nodes, node, &FailoverWatchOptions::Node::node);
+  poller_.Start(named->address, query, [this, node](const rpc::Answer<v1::NodeStatus>& answer) {
+    const Reply reply =
+        answer.status.ok() ? rpc::FromProto(*answer.status) : Reply(answer.status.status());
+    Do([&](compute::Failover* machine) {
+      machine->StorageAnswered(node, reply, rpc::SteadyNow());
+    });
+  });
 }
 
-void FailoverWatch::AskComputeNode(size_t index) {
-  Ask<v1::ComputeStatus>(compute_[index].get(), v1::ComputeStatusRequest(),
-                         [this](const grpc::Status& outcome, const v1::ComputeStatus& response) {
-                           const compute::ComputeNodeWord word =
-                               outcome.ok() ? WordOf(response) : compute::ComputeNodeWord();
-                           Do([&](compute::Failover* machine) {
-                             machine->ComputeNodeAnswered(word, rpc::SteadyNow());
-                           });
-                         });
-}
-
-template <typename Response, typename Stub, typename Request>
-void FailoverWatch::Ask(Stub* stub, Request request,
-                        std::function<void(const grpc::Status&, const Response&)> done) {
-  struct Call {
-    grpc::ClientContext context;
-    Request request;
-    Response response;
-  };
-  auto call = std::make_shared<Call>();
-  call->request = std::move(request);
-  call->context.set_deadline(std::chrono::system_clock::now() +
-                             absl::ToChronoMilliseconds(options_.machine.after / 4));
-  {
-    std::lock_guard lock(mutex_);
-    if (is_shut_down_) return;
-    contexts_.insert(&call->context);
-    ++calls_;
+void FailoverWatch::AskComputeNodes() {
+  const rpc::ComputeQuery query{.method = rpc::kComputeStatusMethod, .timeout = poll_timeout()};
+  for (const auto& node : options_.compute_nodes) {
+    poller_.Start(node.address, query, [this](const rpc::Answer<v1::ComputeStatus>& answer) {
+      const compute::ComputeNodeWord word =
+          answer.status.ok() ? WordOf(*answer.status) : compute::ComputeNodeWord();
+      Do([&](compute::Failover* machine) { machine->ComputeNodeAnswered(word, rpc::SteadyNow()); });
+    });
   }
-  Call* const started = call.get();
-  stub->async()->GetStatus(
-      &started->context, &started->request, &started->response,
-      [this, call = std::move(call), done = std::move(done)](const grpc::Status& outcome) mutable {
-        {
-          std::lock_guard lock(mutex_);
-          contexts_.erase(&call->context);
-        }
-        done(outcome, call->response);
-        call = nullptr;  // its context refers to the channel
-        std::lock_guard lock(mutex_);
-        if (--calls_ == 0) idle_.notify_all();
-      });
 }
 
 void FailoverWatch::Shutdown() {
   {
     std::lock_guard lock(mutex_);
     is_shut_down_ = true;
-    for (grpc::ClientContext* context : contexts_) context->TryCancel();
   }
   timers_.Shutdown();
-  std::unique_lock lock(mutex_);
-  idle_.wait(lock, [this] { return calls_ == 0; });
+  poller_.Shutdown();
 }
 
 void FailoverWatch::FillStatus(v1::FailoverProgress* status) const {

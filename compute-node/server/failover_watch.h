@@ -2,22 +2,16 @@
 // shell around Failover (failover/failover.h), which decides.
 #pragma once
 
-#include <grpcpp/client_context.h>
-
 #include <functional>
-#include <map>
-#include <memory>
 #include <mutex>
-#include <set>
 #include <string>
 #include <vector>
 
 #include "absl/time/time.h"
-#include "common/run/thread.h"
+#include "common/rpc/status_poller.h"
 #include "common/run/timer_queue.h"
 #include "compute-node/failover/failover.h"
-#include "sextant/v1/compute.grpc.pb.h"
-#include "sextant/v1/storage.grpc.pb.h"
+#include "sextant/v1/compute.pb.h"
 
 namespace sextant::server {
 
@@ -50,23 +44,16 @@ class FailoverWatch {
   // Carries out what the machine wants after `step`.
   void Do(const std::function<void(compute::Failover*)>& step);
   void AskStorageNode(const std::string& node);
-  void AskComputeNode(size_t index);
-  // Calls back once, also where there is no answer in time; not at all after Shutdown.
-  template <typename Response, typename Stub, typename Request>
-  void Ask(Stub* stub, Request request,
-           std::function<void(const grpc::Status&, const Response&)> done);
+  void AskComputeNodes();
+  absl::Duration poll_timeout() const { return options_.machine.after / 4; }
 
   const FailoverWatchOptions options_;
-  std::map<std::string, std::unique_ptr<v1::StorageService::Stub>> storage_;  // by node
-  std::vector<std::unique_ptr<v1::ComputeService::Stub>> compute_;
+  rpc::StatusPoller poller_;
 
   mutable std::mutex mutex_;  // of what follows
   compute::Failover machine_;
   bool has_claimed_ = false;
   bool is_shut_down_ = false;
-  std::set<grpc::ClientContext*> contexts_;
-  int calls_ = 0;
-  run::Condition idle_;
   run::TimerQueue timers_;  // last: its thread uses all of the above
 };
 

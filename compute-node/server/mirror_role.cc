@@ -35,7 +35,7 @@ MirrorRole::MirrorRole(const RoleContext& context)
       mirror_(
           {.others = context.flags.other_regions, .region = context.flags.region},
           {.ask =
-               [this] { return cli::AskComputeNodes(AddressesOf(context_.flags.other_regions)); },
+               [this] { return admin::AskComputeNodes(AddressesOf(context_.flags.other_regions)); },
            .connect = [](const std::string& address) { return ConnectToOrigin(address); },
            .open =
                [this](compute::Adoption adoption) -> absl::StatusOr<std::shared_ptr<RegionCopy>> {
@@ -49,7 +49,7 @@ MirrorRole::MirrorRole(const RoleContext& context)
            .step_down = [this](const absl::Status& why) { return StepDown(why); }}) {}
 
 bool MirrorRole::HasOtherMirror() const {
-  const auto nodes = cli::AskComputeNodes(AddressesOf(context_.flags.OtherComputeNodes()));
+  const auto nodes = admin::AskComputeNodes(AddressesOf(context_.flags.OtherComputeNodes()));
   return std::ranges::any_of(nodes, [](const absl::StatusOr<v1::ComputeStatus>& node) {
     if (!node.ok() || rpc::RoleOf(*node) != RoleKind::kMirror) return false;
     const std::optional<NodePhase> phase = rpc::PhaseOf(*node);

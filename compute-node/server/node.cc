@@ -195,14 +195,14 @@ RoleKind Node::RoleAmongRegions() const {
   bool is_slow = true;
   for (int round = 0; round < kRoundsForSlowNodes && is_slow; ++round) {
     is_slow = false;
-    for (const auto& node : cli::AskComputeNodes(AddressesOf(flags_.OtherComputeNodes()))) {
+    for (const auto& node : admin::AskComputeNodes(AddressesOf(flags_.OtherComputeNodes()))) {
       if (node.ok() && rpc::HasOpenVolume(*node)) {
         return RoleKind::kReader;
       }
-      is_slow |= View(node.status().message()).ends_with(cli::kNoAnswer);
+      is_slow |= admin::IsLate(node.status());
     }
   }
-  for (const auto& node : cli::AskComputeNodes(AddressesOf(flags_.other_regions))) {
+  for (const auto& node : admin::AskComputeNodes(AddressesOf(flags_.other_regions))) {
     if (node.ok() && node->replaced_by() != 0 && !flags_.volume.create) return RoleKind::kMirror;
     if (node.ok() && rpc::HasOpenVolume(*node)) {
       return RoleKind::kMirror;  // it finds out whose log is the newest

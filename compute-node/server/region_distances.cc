@@ -5,6 +5,8 @@
 #include <cstddef>
 #include <iterator>
 
+#include "client/admin/status_client.h"
+
 namespace sextant::server {
 namespace {
 
@@ -28,32 +30,20 @@ absl::Duration DistanceOf(const std::deque<absl::Duration>& ways) {
 
 RegionDistances::RegionDistances(const std::vector<ComputeNodeAddress>& nodes)
     : nodes_(nodes), ways_(nodes.size()) {
-  if (!nodes_.empty()) thread_ = run::Thread([this] { Run(); });
+  if (!nodes_.empty()) task_.Start("region-rtt", [this] { return Measure(); });
 }
 
-RegionDistances::~RegionDistances() {
-  {
-    std::lock_guard lock(mutex_);
-    is_stopping_ = true;
-    stopped_.notify_all();
+// The health check is constant in size. A status grows with the volume, and so would its time.
+absl::Duration RegionDistances::Measure() {
+  const auto answers =
+      poller_.PollAll(AddressesOf(nodes_), admin::HealthQuery{admin::kHealthMethod});
+  std::lock_guard lock(mutex_);
+  for (size_t i = 0; i < answers.size(); ++i) {
+    ways_[i].push_back(answers[i].status.ok() ? answers[i].round_trip : absl::InfiniteDuration());
+    if (ways_[i].size() > kKept) ways_[i].pop_front();
   }
-  if (thread_.joinable()) thread_.join();
-}
-
-void RegionDistances::Run() {
-  const std::vector<std::string> addresses = AddressesOf(nodes_);
-  std::unique_lock lock(mutex_);
-  for (int round = 1; !is_stopping_; ++round) {
-    lock.unlock();
-    const auto times = cli::TimeAnswers(addresses, &channels_);
-    lock.lock();
-    for (size_t i = 0; i < times.size(); ++i) {
-      ways_[i].push_back(times[i].value_or(absl::InfiniteDuration()));
-      if (ways_[i].size() > kKept) ways_[i].pop_front();
-    }
-    if (round < kFirstRounds) continue;
-    stopped_.wait_for(lock, kBetweenRounds, [this] { return is_stopping_; });
-  }
+  rounds_ = std::min(rounds_ + 1, kFirstRounds);
+  return rounds_ < kFirstRounds ? absl::ZeroDuration() : kBetweenRounds;
 }
 
 void RegionDistances::Fill(v1::ComputeStatus* status) const {

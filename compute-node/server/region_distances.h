@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "client/admin/status_client.h"
-#include "common/run/thread.h"
+#include "common/rpc/status_poller.h"
+#include "common/run/periodic_task.h"
 #include "compute-node/server/compute_flags.h"
 #include "sextant/v1/compute.pb.h"
 
@@ -20,22 +20,21 @@ class RegionDistances {
  public:
   // Measures once a second from now on, where there are other regions.
   explicit RegionDistances(const std::vector<ComputeNodeAddress>& nodes);
-  ~RegionDistances();
 
   // The status's other regions.
   void Fill(v1::ComputeStatus* status) const;
 
  private:
-  void Run();
+  // Returns the delay before the next round.
+  absl::Duration Measure();
 
   const std::vector<ComputeNodeAddress> nodes_;
-  cli::KeptChannels channels_;
+  rpc::StatusPoller poller_;
+  int rounds_ = 0;            // used by task_ alone
   mutable std::mutex mutex_;  // of what follows
   std::vector<std::deque<absl::Duration>>
-      ways_;  // of each node: the last few, there and back; infinite: no answer
-  run::Condition stopped_;
-  bool is_stopping_ = false;
-  run::Thread thread_;  // last: uses all of the above
+      ways_;                // of each node: the last few, there and back; infinite: no answer
+  run::PeriodicTask task_;  // last: uses all of the above
 };
 
 }  // namespace sextant::server

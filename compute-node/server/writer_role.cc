@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "client/admin/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/logging.h"
@@ -76,7 +77,8 @@ absl::Status WriterRole::Start() {
 void WriterRole::WatchOtherRegions(bool takes_region) {
   RegionWatch::Options options{.region = context_.flags.region, .takes_region = takes_region};
   options.ask = [this] {
-    return cli::AskComputeNodes(AddressesOf(context_.flags.other_regions), {}, "", &channels_);
+    return admin::AskComputeNodes(AddressesOf(context_.flags.other_regions), rpc::kStatusTimeout,
+                                  &region_poller_);
   };
   options.replaced = [this](const volume::RegionClaim& newer) {
     context_.host.ChangeRole(

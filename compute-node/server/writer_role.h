@@ -4,7 +4,7 @@
 #include <atomic>
 #include <memory>
 
-#include "client/admin/status_client.h"
+#include "common/rpc/status_poller.h"
 #include "common/run/timer_queue.h"
 #include "compute-node/archiver/archiver.h"
 #include "compute-node/region/region_watch.h"
@@ -52,7 +52,7 @@ class WriterRole final : public Role {
   ServedSql sql_;
   std::unique_ptr<sql::FreePageEraser> eraser_;  // uses volume and tickets
   std::unique_ptr<backup::Archiver> archiver_;   // uses volume and tickets
-  cli::KeptChannels channels_;                   // to the other regions
+  rpc::StatusPoller region_poller_;              // to the other regions
   std::unique_ptr<RegionWatch> region_watch_;    // uses volume and tickets; null: one region
 };
 

@@ -12,5 +12,5 @@ sextant_library(sextant_writer_volume
 sextant_library(sextant_reader_volume SOURCES reader_volume.cc reader_volume_pages.cc
                 DEPS sextant_redo sextant_volume_reads)
 sextant_library(sextant_redo_source RPC SOURCES grpc_redo_source.cc
-                DEPS sextant_reader_volume sextant_wire sextant_proto)
+                DEPS sextant_node_status sextant_reader_volume sextant_wire sextant_proto)
 sextant_test(write_ticket_test WHOLE SOURCES write_ticket_test.cc DEPS sextant_write_ticket)

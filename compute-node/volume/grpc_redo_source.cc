@@ -9,12 +9,11 @@
 #include <utility>
 
 #include "common/base/text.h"
-#include "common/rpc/channel.h"
 #include "common/rpc/redo_wire.h"
 #include "common/rpc/status.h"
+#include "common/rpc/status_poller.h"
 #include "common/rpc/status_wire.h"
 #include "compute-node/redo/writer_choice.h"
-#include "sextant/v1/compute.grpc.pb.h"
 #include "sextant/v1/redo.grpc.pb.h"
 
 namespace sextant::compute {
@@ -24,9 +23,8 @@ class GrpcRedoSource final : public RedoSource {
  public:
   explicit GrpcRedoSource(GrpcRedoSourceOptions options) : options_(std::move(options)) {
     for (const ComputeNodeName& node : options_.nodes) {
-      const auto channel = rpc::MakeChannel(node.address);
-      asks_.push_back(v1::ComputeService::NewStub(channel));
-      redo_.push_back(v1::RedoService::NewStub(channel));
+      addresses_.push_back(node.address);
+      redo_.push_back(v1::RedoService::NewStub(poller_.ChannelTo(node.address)));
     }
   }
   ~GrpcRedoSource() override { Shutdown(); }
@@ -37,8 +35,11 @@ class GrpcRedoSource final : public RedoSource {
   void Shutdown() override;
 
  private:
-  class Search;
   class Stream;
+  using Answers = std::vector<rpc::Answer<v1::ComputeStatus>>;  // by node
+
+  void FollowWriterAmong(const Answers& answers, const protocol::FollowHello& hello,
+                         const Events& events);
 
   // Counts calls under way; Shutdown waits for them.
   bool Begin() {
@@ -53,8 +54,9 @@ class GrpcRedoSource final : public RedoSource {
   }
 
   const GrpcRedoSourceOptions options_;
-  std::vector<std::unique_ptr<v1::ComputeService::Stub>> asks_;  // by node
-  std::vector<std::unique_ptr<v1::RedoService::Stub>> redo_;     // likewise
+  rpc::StatusPoller poller_;
+  std::vector<std::string> addresses_;                        // by node
+  std::vector<std::unique_ptr<v1::RedoService::Stub>> redo_;  // likewise
   std::mutex mutex_;
   std::condition_variable idle_;
   int under_way_ = 0;
@@ -162,93 +164,42 @@ class GrpcRedoSource::Stream final
   absl::Status error_;
 };
 
-// Asks all nodes; once all have answered, or their time is over, follows the writer among them.
-class GrpcRedoSource::Search : public std::enable_shared_from_this<Search> {
- public:
-  Search(GrpcRedoSource* owner, protocol::FollowHello hello, Events events)
-      : owner_(*owner),
-        hello_(std::move(hello)),
-        events_(std::move(events)),
-        calls_(owner_.asks_.size()) {}
-
-  void Run() {
-    left_ = calls_.size();
-    if (left_ == 0) return Finish();
-    for (size_t i = 0; i < calls_.size(); ++i) {
-      calls_[i].context.set_deadline(std::chrono::system_clock::now() +
-                                     absl::ToChronoMilliseconds(owner_.options_.ask_timeout));
-      owner_.asks_[i]->async()->GetStatus(
-          &calls_[i].context, &request_, &calls_[i].status,
-          [self = shared_from_this(), i](const grpc::Status& outcome) {
-            self->Answered(i, outcome.ok());
-          });
-    }
-  }
-
- private:
-  struct Call {
-    grpc::ClientContext context;
-    v1::ComputeStatus status;
-    bool is_answered = false;
-  };
-
-  void Answered(size_t i, bool ok) {
-    {
-      std::lock_guard lock(mutex_);
-      calls_[i].is_answered = ok;
-      if (--left_ > 0) return;
-    }
-    Finish();
-  }
-
-  const v1::ComputeStatus* ReplacedMirror() const {
-    for (const Call& call : calls_) {
-      const bool is_replaced =
-          rpc::RoleOf(call.status) == RoleKind::kMirror && call.status.replaced_by() != 0;
-      if (call.is_answered && is_replaced) return &call.status;
-    }
-    return nullptr;
-  }
-
-  void Finish() {
-    std::vector<ComputeNodeAnswer> answers;
-    for (size_t i = 0; i < calls_.size(); ++i) {
-      const v1::ComputeStatus& status = calls_[i].status;
-      answers.push_back({.node = owner_.options_.nodes[i].node,
-                         .is_open_writer = calls_[i].is_answered && rpc::HasOpenVolume(status),
-                         .volume = VolumeId(status.volume()),
-                         .epoch = VolumeEpoch(status.epoch())});
-    }
-    const auto chosen = ChooseWriter(answers, hello_.volume, hello_.epoch);
-    if (const auto& tell = owner_.options_.on_searched) tell(chosen ? nullptr : ReplacedMirror());
-    std::shared_ptr<Stream> stream;
-    if (chosen) {
-      std::lock_guard lock(owner_.mutex_);
-      if (!owner_.is_shut_down_) {
-        stream = owner_.stream_ =
-            Stream::Make(&owner_, owner_.options_.nodes[*chosen].node, events_);
-      }
-    }
-    if (stream == nullptr) {
-      events_.on_end(absl::UnavailableError("waiting for a writer to open the volume"));
-      return owner_.End();
-    }
-    events_.on_found(owner_.options_.nodes[*chosen]);
-    stream->Start(owner_.redo_[*chosen].get(), hello_);
-  }
-
-  GrpcRedoSource& owner_;
-  const protocol::FollowHello hello_;
-  const Events events_;
-  const v1::ComputeStatusRequest request_;
-  std::mutex mutex_;
-  size_t left_ = 0;
-  std::vector<Call> calls_;
-};
-
 void GrpcRedoSource::Open(protocol::FollowHello hello, Events events) {
   if (!Begin()) return;
-  std::make_shared<Search>(this, std::move(hello), std::move(events))->Run();
+  poller_.StartAll(
+      addresses_, rpc::ComputeQuery{rpc::kComputeStatusMethod, {}, options_.ask_timeout},
+      [this, hello = std::move(hello), events = std::move(events)](const Answers& answers) {
+        FollowWriterAmong(answers, hello, events);
+      });
+}
+
+void GrpcRedoSource::FollowWriterAmong(const Answers& answers, const protocol::FollowHello& hello,
+                                       const Events& events) {
+  std::vector<ComputeNodeAnswer> nodes;
+  const v1::ComputeStatus* replaced_mirror = nullptr;
+  for (size_t i = 0; i < answers.size(); ++i) {
+    const v1::ComputeStatus& status =
+        answers[i].status.ok() ? *answers[i].status : v1::ComputeStatus::default_instance();
+    nodes.push_back({.node = options_.nodes[i].node,
+                     .is_open_writer = rpc::HasOpenVolume(status),
+                     .volume = VolumeId(status.volume()),
+                     .epoch = VolumeEpoch(status.epoch())});
+    const bool is_replaced = rpc::RoleOf(status) == RoleKind::kMirror && status.replaced_by() != 0;
+    if (is_replaced && replaced_mirror == nullptr) replaced_mirror = &status;
+  }
+  const auto chosen = ChooseWriter(nodes, hello.volume, hello.epoch);
+  if (options_.on_searched) options_.on_searched(chosen ? nullptr : replaced_mirror);
+  std::shared_ptr<Stream> stream;
+  if (chosen) {
+    std::lock_guard lock(mutex_);
+    if (!is_shut_down_) stream = stream_ = Stream::Make(this, options_.nodes[*chosen].node, events);
+  }
+  if (stream == nullptr) {
+    events.on_end(absl::UnavailableError("waiting for a writer to open the volume"));
+    return End();
+  }
+  events.on_found(options_.nodes[*chosen]);
+  stream->Start(redo_[*chosen].get(), hello);
 }
 
 void GrpcRedoSource::Report(const protocol::FollowProgress& progress) {
@@ -275,6 +226,7 @@ void GrpcRedoSource::Shutdown() {
     is_shut_down_ = true;
   }
   Close();
+  poller_.Shutdown();
   std::unique_lock lock(mutex_);
   idle_.wait(lock, [this] { return under_way_ == 0; });
 }

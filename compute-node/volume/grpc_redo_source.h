@@ -16,7 +16,7 @@ struct GrpcRedoSourceOptions {
   // A node that does not answer in so long is no writer for now.
   absl::Duration ask_timeout = absl::Seconds(1);
   // After each search for the writer: the status of a mirror which says that another region has
-  // replaced this one; null: none does. Called on a thread of gRPC's, and must not block.
+  // replaced this one; null: none does. Called on the poller's thread, and must not block.
   std::function<void(const v1::ComputeStatus*)> on_searched;
 };
 

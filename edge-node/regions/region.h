@@ -8,7 +8,6 @@
 #include <atomic>
 #include <functional>
 #include <map>
-#include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -16,6 +15,8 @@
 
 #include "common/base/instant.h"
 #include "common/base/prng.h"
+#include "common/rpc/status_poller.h"
+#include "common/run/periodic_task.h"
 #include "common/run/thread.h"
 #include "edge-node/regions/region_book.h"
 
@@ -31,7 +32,7 @@ class Region {
     std::function<void(const std::string& address)> lost;
   };
   Region(const std::vector<std::string>& addresses, Events events);
-  ~Region();  // waits for the round under way
+  ~Region() = default;  // waits for the round under way
   Region(const Region&) = delete;
 
   const std::vector<std::string>& addresses() const { return addresses_; }
@@ -50,24 +51,21 @@ class Region {
   std::map<std::string, std::string> Said() const;
 
  private:
-  class Node;
-
-  void Run();
-  std::optional<Measurement> Ask();
+  // Returns the delay before the next round.
+  absl::Duration PollRound();
 
   const std::vector<std::string> addresses_;
   const Events events_;
-  std::vector<std::unique_ptr<Node>> nodes_;  // of the thread
+  rpc::StatusPoller poller_;  // its connections stay, so that it measures only the round trip
+  std::map<std::string, int> misses_;  // in a row, by address; used by task_ alone
   std::atomic<uint64_t> queries_{0};
 
   mutable std::mutex mutex_;  // of what follows
   RegionBook book_;
   Prng prng_;
-  run::Condition changed_;
+  run::Condition round_ended_;
   int rounds_ = 0;
-  bool is_wanted_ = false;  // a round, now
-  bool is_stopping_ = false;
-  run::Thread thread_;  // last: uses all of the above
+  run::PeriodicTask task_;  // last: uses all of the above
 };
 
 }  // namespace sextant::edge

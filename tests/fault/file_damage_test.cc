@@ -76,7 +76,7 @@ class FileDamageTest : public ::testing::Test {
       if (!node.is_compute()) addresses.push_back(node.listen);
     }
     std::vector<v1::SegmentStatus> segments;
-    for (const auto& answer : cli::AskStorageNodes(addresses)) {
+    for (const auto& answer : admin::AskStorageNodes(addresses)) {
       if (!answer.ok()) return {};
       segments.insert(segments.end(), answer->segments().begin(), answer->segments().end());
     }

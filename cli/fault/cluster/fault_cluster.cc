@@ -248,12 +248,12 @@ absl::Status FaultCluster::Promote(const Names& names) {
   absl::Status status = absl::UnavailableError("none of those that may lead answers");
   while (absl::Now() < deadline) {
     // The best may be between two streams, and know nobody to ask; or another one is it by now.
-    const std::optional<size_t> best = cli::MostAdvanced(cli::AskComputeNodes(endpoints));
+    const std::optional<size_t> best = admin::MostAdvanced(admin::AskComputeNodes(endpoints));
     if (best.has_value()) {
-      const auto answer = cli::Promote(endpoints[*best], /*is_forced=*/false, absl::Seconds(10));
+      const auto answer = admin::Promote(endpoints[*best], /*is_forced=*/false, absl::Seconds(10));
       if (answer.ok()) {
         leader_ = names[*best];
-        return cli::WaitUntilLeads(endpoints[*best], answer->role(), deadline);
+        return admin::WaitUntilLeads(endpoints[*best], answer->role(), deadline);
       }
       status = answer.status();
     }
@@ -267,7 +267,7 @@ absl::Status FaultCluster::AwaitSuccessor(const Names& names) {
   for (const std::string& name : names) endpoints.push_back(Find(name)->listen);
   const absl::Time deadline = absl::Now() + kStartTimeout;
   while (absl::Now() < deadline) {
-    if (FollowTheLead(endpoints, &channels_)) return absl::OkStatus();
+    if (FollowTheLead(endpoints, &poller_)) return absl::OkStatus();
     absl::SleepFor(absl::Milliseconds(10));
   }
   return absl::DeadlineExceededError(Text("nobody takes the place of ", leader_, ":\n",

@@ -114,7 +114,8 @@ class FaultCluster final : public Stage {
   std::string WhatIsMissing(bool idle);
   // That of the nodes at `endpoints` which says that it is the open writer, or mirror, leads from
   // now on; false: none says so.
-  bool FollowTheLead(const std::vector<std::string>& endpoints, cli::KeptChannels* kept = nullptr);
+  bool FollowTheLead(const std::vector<std::string>& endpoints,
+                     rpc::StatusPoller* poller = nullptr);
   std::string WhatReplicasLack(const v1::ComputeStatus& source, bool idle) const;
 
   FaultClusterOptions options_;
@@ -124,7 +125,7 @@ class FaultCluster final : public Stage {
   std::string leader_;
   std::set<std::string> up_;  // should be running, or paused
   // For polling nodes that should be up. A new connection each time costs more than the clients do.
-  mutable cli::KeptChannels channels_;
+  mutable rpc::StatusPoller poller_;
   std::unique_ptr<Disks> disks_;
   std::unique_ptr<Relay> relay_;
   std::map<std::pair<std::string, std::string>, int> link_ports_;  // from, to

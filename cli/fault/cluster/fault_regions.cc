@@ -164,10 +164,10 @@ absl::Status FaultRegions::Promote(const std::string& region, bool is_forced) {
   // Through an edge clients learn neither node nor LSN.
   if (edge_ != nullptr) before_it = {edge_->mysql(), edge_->http()};
   const absl::Time deadline = absl::Now() + kTimeout;
-  absl::StatusOr<cli::RegionView> promoted;
+  absl::StatusOr<admin::RegionView> promoted;
   do {  // it is refused while the region still copies the volume
-    promoted = cli::PromoteRegion(ComputeEndpoints(),
-                                  {.region = region, .is_forced = is_forced, .deadline = deadline});
+    promoted = admin::PromoteRegion(
+        ComputeEndpoints(), {.region = region, .is_forced = is_forced, .deadline = deadline});
     if (!absl::IsFailedPrecondition(promoted.status())) break;
     absl::SleepFor(absl::Milliseconds(20));
   } while (absl::Now() < deadline);
@@ -208,13 +208,13 @@ absl::Status FaultRegions::Mend(const Step& step) {
 }
 
 std::string FaultRegions::WhatIsMissing() const {
-  const auto answers = cli::AskComputeNodes({LeaderEndpoint()});
+  const auto answers = admin::AskComputeNodes({LeaderEndpoint()});
   if (!answers[0].ok()) return "the region that writes does not answer";
   for (const auto& region : regions_) {
     if (region.get() == writing_) continue;
     region->FindLeader();
     const std::string& name = region->options().region;
-    const auto mirror = cli::AskComputeNodes({region->LeaderEndpoint()})[0];
+    const auto mirror = admin::AskComputeNodes({region->LeaderEndpoint()})[0];
     if (!mirror.ok()) return Text("the mirror of ", name, " does not answer");
     if (rpc::RoleOf(*mirror) != RoleKind::kMirror || !mirror->mirror().trouble().empty()) {
       return Text(name, " keeps no log: ", mirror->role(), ", ", mirror->mirror().trouble());

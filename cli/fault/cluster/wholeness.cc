@@ -14,7 +14,7 @@ absl::Status FaultCluster::AwaitServing(absl::Duration timeout) {
   const absl::Time deadline = absl::Now() + timeout;
   while (true) {
     const absl::StatusOr<bool> is_serving =
-        cli::IsServing(Find(leader_)->listen, cli::kStatusTimeout, &channels_);
+        admin::IsServing(Find(leader_)->listen, rpc::kStatusTimeout, &poller_);
     if (is_serving.ok() && *is_serving) {
       state_.is_volume_created = true;
       return cli::SaveState(options_.directory, &state_);
@@ -29,32 +29,29 @@ absl::Status FaultCluster::AwaitServing(absl::Duration timeout) {
 
 std::string FaultCluster::WhatIsMissing(bool idle) {
   const auto answer =
-      cli::AskComputeNodes({Find(leader_)->listen}, cli::kStatusTimeout, &channels_)[0];
+      admin::AskComputeNodes({Find(leader_)->listen}, rpc::kStatusTimeout, &poller_)[0];
   if (!answer.ok()) return Text(leader_, ": ", std::string(View(answer.status().message())));
   if (!rpc::IsOpen(*answer)) {
     FollowTheLead(ComputeEndpoints());
     return Text(leader_, " is ", answer->phase(), ": ", answer->detail());
   }
   if (is_binlog()) return WhatReplicasLack(*answer, idle);
-  return cli::WhatMembersLack(*answer, idle);
+  return admin::WhatMembersLack(*answer, idle);
 }
 
 // Where readers lead by themselves, two may claim the place one after the other: the later counts.
 bool FaultCluster::FollowTheLead(const std::vector<std::string>& endpoints,
-                                 cli::KeptChannels* kept) {
-  uint64_t epoch = 0;
-  for (const absl::StatusOr<v1::ComputeStatus>& answer :
-       cli::AskComputeNodes(endpoints, cli::kStatusTimeout, kept)) {
-    if (!answer.ok() || !rpc::HasOpenVolume(*answer)) continue;
-    if (answer->epoch() <= epoch) continue;
-    epoch = answer->epoch();
-    leader_ = answer->node();
-  }
-  return epoch > 0;
+                                 rpc::StatusPoller* poller) {
+  const auto answers = admin::AskEach(endpoints, {rpc::kComputeStatusMethod}, poller);
+  if (answers.empty()) return false;
+  const absl::StatusOr<v1::ComputeStatus>& writer = answers[admin::FindWriter(answers)].status;
+  if (!writer.ok() || !rpc::HasOpenVolume(*writer)) return false;
+  leader_ = writer->node();
+  return true;
 }
 
 std::string FaultCluster::WhatReplicasLack(const v1::ComputeStatus& source, bool idle) const {
-  const auto answers = cli::AskComputeNodes(ComputeEndpoints(), cli::kStatusTimeout, &channels_);
+  const auto answers = admin::AskComputeNodes(ComputeEndpoints(), rpc::kStatusTimeout, &poller_);
   for (size_t i = 0; i < answers.size(); ++i) {
     const std::string& name = state_.nodes[i].name;
     if (name == leader_) continue;
@@ -75,7 +72,7 @@ std::string FaultCluster::WhatReplicasLack(const v1::ComputeStatus& source, bool
 
 bool FaultCluster::HasCollected() const {
   for (const auto& answer :
-       cli::AskStorageNodes(state_.StorageAddresses(), cli::kStatusTimeout, &channels_)) {
+       admin::AskStorageNodes(state_.StorageAddresses(), rpc::kStatusTimeout, &poller_)) {
     if (!answer.ok()) continue;
     for (const v1::SegmentStatus& segment : answer->segments()) {
       if (segment.log_start() > 0) return true;

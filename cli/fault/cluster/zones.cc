@@ -34,7 +34,7 @@ std::string LineOf(const cli::ClusterState& state) {
     endpoints.push_back(node.listen);
     names.push_back(node.name);
   }
-  const auto answers = cli::AskComputeNodes(endpoints, absl::Milliseconds(500));
+  const auto answers = admin::AskComputeNodes(endpoints, absl::Milliseconds(500));
   std::map<std::string, char> marks;
   std::string roles;
   for (size_t i = 0; i < answers.size(); ++i) {

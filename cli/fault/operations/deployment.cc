@@ -142,7 +142,7 @@ absl::StatusOr<v1::ComputeStatus> Deployment::Leader(const std::string& region) 
   const RoleKind role = region == primary_ ? RoleKind::kWriter : RoleKind::kMirror;
   absl::StatusOr<v1::ComputeStatus> leader;
   std::string seen;
-  for (auto& answer : cli::AskComputeNodes(state(region).ComputeAddresses())) {
+  for (auto& answer : admin::AskComputeNodes(state(region).ComputeAddresses())) {
     if (!answer.ok()) continue;
     seen += Text("; ", answer->node(), " is ", answer->role(), ", ", answer->phase(), " ",
                  answer->detail());

@@ -210,7 +210,7 @@ absl::Status NodeOperations::ForceRegion(Prng* prng) {
 
   RETURN_IF_ERROR(deployment_.Start(lost, AllNodes(lost)));
   RETURN_IF_ERROR(deployment_.Await([&] {
-    const auto nodes = cli::AskComputeNodes(deployment_.state(lost).ComputeAddresses());
+    const auto nodes = admin::AskComputeNodes(deployment_.state(lost).ComputeAddresses());
     const bool knows = std::ranges::any_of(
         nodes, [](const auto& node) { return node.ok() && node->replaced_by() != 0; });
     return knows ? absl::OkStatus()

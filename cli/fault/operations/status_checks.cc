@@ -42,7 +42,7 @@ absl::Status CheckSegments(const Deployment& deployment, const std::string& regi
   }
   std::vector<absl::StatusOr<v1::NodeStatus>> nodes;
   RETURN_IF_ERROR(deployment.Await([&]() -> absl::Status {
-    nodes = cli::AskStorageNodes(addresses, deployment.timeout() / 4);
+    nodes = admin::AskStorageNodes(addresses, deployment.timeout() / 4);
     for (const auto& node : nodes) RETURN_IF_ERROR(node.status());
     return absl::OkStatus();
   }));
@@ -86,7 +86,7 @@ absl::Status AwaitTrueHealth(Deployment* deployment, bool is_idle) {
 absl::Status CheckOneWriter(Deployment* deployment) {
   if (!deployment->plan().has_regions) return absl::OkStatus();
   const std::string region = deployment->secondary();
-  for (const auto& node : cli::AskComputeNodes(deployment->state(region).ComputeAddresses())) {
+  for (const auto& node : admin::AskComputeNodes(deployment->state(region).ComputeAddresses())) {
     if (!node.ok() || !rpc::IsOpenAs(*node, RoleKind::kWriter)) continue;
     return absl::InternalError(
         Text(region, "/", node->node(), " writes, though ", deployment->primary(), " does"));

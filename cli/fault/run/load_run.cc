@@ -15,7 +15,7 @@ namespace sextant::fault {
 namespace {
 
 bool AnyIsOfBinlog(const std::vector<std::string>& endpoints) {
-  const auto answers = cli::AskComputeNodes(endpoints);
+  const auto answers = admin::AskComputeNodes(endpoints);
   return std::any_of(answers.begin(), answers.end(), [](const auto& answer) {
     return answer.ok() && IsBinlogRole(rpc::RoleOf(*answer));
   });

@@ -1,0 +1,14 @@
+// The nodes of a local cluster, with the state of their processes.
+#pragma once
+
+#include "cli/cluster/cluster_state.h"
+#include "client/admin/cluster_status.h"
+
+namespace sextant::cli {
+
+admin::KnownNodes LocalNodes(const ClusterState& state);
+
+// False for a node whose process this command cannot see.
+bool IsProcessIn(const admin::NodeView& node, ProcessState state);
+
+}  // namespace sextant::cli

@@ -1,0 +1,115 @@
+// ClusterStatus: what `cluster status` and the console show. It keeps the messages of the nodes,
+// and adds only what has to be derived from several of them. Pure: it polls nobody.
+#pragma once
+
+#include <sys/types.h>
+
+#include <cstdint>
+#include <nlohmann/json_fwd.hpp>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "client/admin/status_client.h"
+#include "common/protocol/node_state.h"
+#include "sextant/v1/compute.pb.h"
+#include "sextant/v1/storage.pb.h"
+
+namespace sextant::admin {
+
+// One copy of a protection group, as its node and the writer report it together.
+struct SegmentView {
+  uint32_t pg = 0;
+  // The name of a MemberState, "rebuilding", or "idle" if only the segment's node reports it.
+  std::string state;
+  std::optional<uint64_t> scl;         // nullopt: unknown
+  std::optional<uint64_t> lag;         // LSNs behind the last one of its protection group
+  std::optional<int> rebuilt_percent;  // while it is rebuilt from its peers' pages
+  v1::SegmentStatus status;            // empty if its node did not answer
+};
+
+struct NodeView {
+  std::string name;     // empty: unknown
+  std::string address;  // empty: unknown
+  std::string process;  // running, stopped or paused; empty outside a local cluster
+  pid_t pid = 0;
+  bool answers = false;
+  std::string error;  // why it does not answer; empty if it does, or was not polled
+};
+
+struct StorageNodeView : NodeView {
+  std::string zone;
+  std::vector<SegmentView> segments;
+};
+
+struct ComputeNodeView : NodeView {
+  v1::ComputeStatus status;  // empty if it does not answer
+};
+
+struct VolumeView {
+  uint64_t id = 0;
+  uint64_t epoch = 0;
+  uint64_t vdl = 0;  // without the writer: the highest that a segment was told
+  uint32_t page_bytes = 0;
+  uint64_t segment_bytes = 0;
+  uint32_t protection_groups = 0;
+  bool is_from_writer = false;
+};
+
+// A member that is being replaced.
+struct ChangeView {
+  uint32_t pg = 0;
+  v1::ChangeProgress progress;
+  std::optional<int> rebuilt_percent = {};  // of the new member
+  uint64_t copied_bytes = 0;                // by it, so far
+};
+
+// A read that keeps the log from being collected.
+struct HoldView {
+  std::string node;
+  v1::ReadHold hold;  // has no client if the node is silent and the writer holds the log for it
+};
+
+struct ClusterStatus {
+  bool is_binlog = false;
+  std::optional<VolumeView> volume;      // nullopt: no node that answers knows of one
+  std::vector<StorageNodeView> nodes;    // by zone and name
+  ComputeNodeView writer;                // has no address if all nodes are readers
+  std::vector<ComputeNodeView> readers;  // the other compute nodes
+  // In the protection group that has the fewest; nullopt if no writer reports its members.
+  std::optional<int> streaming_members;
+  std::vector<ChangeView> changes;
+  std::vector<HoldView> holds;  // the oldest first
+  std::string exposure;         // a node's warning that it admits too many clients; empty: none
+  std::string time_zones;       // of the compute nodes if they differ, else empty
+  absl::Status refusal;         // of a compute node that withheld its status; OK if none did
+
+  bool has_binlog_source() const { return IsBinlogRole(ParseRole(writer.status.role())); }
+};
+
+// What is known of a cluster before any node is polled.
+struct KnownNodes {
+  std::vector<StorageNodeView> storage;
+  std::vector<NodeView> compute;  // matched with the answers by address
+  bool is_binlog = false;
+};
+
+using StorageAnswer = absl::StatusOr<v1::NodeStatus>;
+
+// `storage` stands in the order of `known.storage`. `compute` is not empty.
+ClusterStatus MakeClusterStatus(KnownNodes known, const std::vector<StorageAnswer>& storage,
+                                const std::vector<ComputeNodeAnswer>& compute);
+
+// "az3-b -> az3-c: SCL 10 of 90, pages copied 41 % (12 MiB)".
+std::string DescribeChange(const ChangeView& change);
+
+// The reader that would take the writer's place; null: none. Among those of equal priority the one
+// that is furthest in the log goes first, which is known only then: here the first by name.
+const ComputeNodeView* NextWriter(const ClusterStatus& cluster);
+
+// The output of `cluster status --output json`.
+nlohmann::ordered_json ClusterJson(const ClusterStatus& cluster);
+
+}  // namespace sextant::admin
