@@ -88,6 +88,10 @@ class SimDisk final : public storage::SegmentStore {
   void LoseAll();
 
   const Image& image() const { return image_; }
+  // A write of the page was lost, and nobody has read the page since.
+  bool HasUnreadLostWrite(SegmentId segment, PageNo page) const {
+    return never_written_.contains({segment, page});
+  }
   // Whether a version of the page in [from, through] is there, damaged or not, also after a crash.
   bool HasFlushedVersion(SegmentId segment, PageNo page, Lsn from, Lsn through) const;
   bool HasDamagedPage(SegmentId segment) const;

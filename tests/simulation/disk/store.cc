@@ -20,12 +20,19 @@ absl::Status CheckLife() {
 
 absl::Status Store::Read() {
   RETURN_IF_ERROR(CheckLife());
+  CountFoundLoss();
   if (!sim_.rng.OneIn(kReadsOfAWait)) return absl::OkStatus();
   run::Pause(kReadsOfAWait * disk_.ReadTime());
   return CheckLife();
 }
 
+void Store::CountFoundLoss() {
+  const std::optional<uint64_t> before = std::exchange(failures_at_lost_read_, std::nullopt);
+  if (before.has_value() && collect_failures_() > *before) sim_.Count(Rare::kLostPageWriteFound);
+}
+
 void Store::CountInterrupted() {
+  CountFoundLoss();
   if (has_flushed_) sim_.Count(Rare::kKilledBeforeLogDrop);
   if (has_collected_) sim_.Count(Rare::kKilledAfterLogDrop);
 }
@@ -99,6 +106,9 @@ absl::StatusOr<std::string> Store::ReadRecord(SegmentId segment, storage::LogPos
 absl::StatusOr<std::optional<page::PageImage>> Store::ReadPage(SegmentId segment, PageNo page,
                                                                Lsn at_or_below) {
   RETURN_IF_ERROR(Read());
+  if (collect_failures_ != nullptr && disk_.HasUnreadLostWrite(segment, page)) {
+    failures_at_lost_read_ = collect_failures_();
+  }
   return disk_.ReadPage(segment, page, at_or_below);
 }
 

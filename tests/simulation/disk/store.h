@@ -8,6 +8,10 @@
 #include <string>
 #include <vector>
 
+#include <functional>
+#include <optional>
+#include <utility>
+
 #include "tests/simulation/disk/sim_disk.h"
 
 namespace sextant::simulation {
@@ -42,17 +46,26 @@ class Store final : public storage::SegmentStore {
   absl::Status DropPageVersions(SegmentId segment, PageNo page, Lsn below) override;
   absl::Status DropPageVersion(SegmentId segment, PageNo page, Lsn lsn) override;
 
+  // `failures` gives the number of rounds of collection that have failed on this store.
+  void WatchCollection(std::function<uint64_t()> failures) {
+    collect_failures_ = std::move(failures);
+  }
   // The process dies: counts what it leaves half done.
   void CountInterrupted();
 
  private:
   // Waits for a read, now and then; an error once the process is dead.
   absl::Status Read();
+  // A round of collection that fails between the read of a lost page write and the next read has
+  // found the loss by its read-back. No other step of a round fails on a missing version.
+  void CountFoundLoss();
 
   Sim& sim_;
   SimDisk& disk_;
   bool has_flushed_ = false;    // page versions, since the log was last collected
   bool has_collected_ = false;  // and the versions that this replaced are there yet
+  std::function<uint64_t()> collect_failures_;
+  std::optional<uint64_t> failures_at_lost_read_;  // set if the last read met a lost write
 };
 
 }  // namespace sextant::simulation

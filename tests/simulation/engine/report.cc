@@ -64,6 +64,7 @@ constexpr std::array<std::string_view, kRares> kRareNames = {
     "a rebuild from peers' pages began",
     "a rebuild from peers' pages ended",
     "a page was read after the disk had lost a write of it",
+    "a lost page write was found by read-back, and the log was kept",
     "damage of the log found while running",
     "a damaged page version was replaced",
     "a reader jumped",

@@ -85,6 +85,7 @@ enum class Rare {
   kRebuildBegun,
   kRebuildFinished,
   kLostPageWriteRead,
+  kLostPageWriteFound,
   kDamageFoundAtWork,
   kPageRepaired,
   kReaderJumped,

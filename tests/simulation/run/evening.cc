@@ -1,6 +1,7 @@
 // The evening of a Day (day.h): faults end, and what must then come by itself is waited for; then
 // everything that is left is compared.
 #include <algorithm>
+#include <optional>
 #include <set>
 
 #include "tests/simulation/run/day.h"
@@ -308,17 +309,29 @@ void Day::CheckQuiet() {
     for (const auto& node : nodes_) sum += node->is_up() ? node->gossip_requests() : 0;
     return sum;
   };
-  // There may be news once more, as when a member that was away is no longer waited for.
-  constexpr int kLooks = 3;
-  uint64_t before = 0;
-  for (int look = 0; look < kLooks; ++look) {
-    before = noise();
-    RunUntil(absl::Seconds(2), [] { return false; });
-    if (noise() == before) return;
+  // The writer may send one burst, as when it stops waiting for a member that was away. A burst
+  // spans at most two windows, and a whole window of silence must follow it.
+  constexpr absl::Duration kLongestBurst = absl::Seconds(1), kWindow = absl::Seconds(2);
+  const uint64_t before = noise();
+  uint64_t heard = before;
+  std::optional<Instant> burst_began;
+  bool is_one_burst = true;
+  const auto listen = [&] {
+    if (sim_.loop.is_stopped() || noise() == heard) return false;
+    heard = noise();
+    if (!burst_began.has_value()) burst_began = sim_.loop.now();
+    is_one_burst = sim_.loop.now() - *burst_began <= kLongestBurst;
+    return false;
+  };
+  while (is_one_burst) {
+    const uint64_t heard_earlier = heard;
+    RunUntil(kWindow, listen);
+    if (heard == heard_earlier) return;
   }
   std::string gossip;
   for (const auto& node : nodes_) gossip += Text(" ", node->is_up() ? node->gossip_requests() : 0);
-  sim_.Violate("I16", noise() - before, " heartbeats and gossip requests in two idle seconds; ",
+  sim_.Violate("I16", heard - before,
+               " heartbeats and gossip requests while idle, in more than one burst; ",
                host->writer()->counters().heartbeats, " heartbeats, gossip", gossip);
 }
 

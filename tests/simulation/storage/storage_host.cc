@@ -87,6 +87,8 @@ void StorageHost::Open() {
                                  std::move(store), [this](const absl::Status&) { EndItself(); });
   SEXTANT_CHECK(node.ok()) << node.status().ToString();
   running_->node = *std::move(node);
+  running_->store->WatchCollection(
+      [node = running_->node.get()] { return node->counters().collect_failures; });
   const std::vector<protocol::SegmentStatus> segments = Statuses();
   for (const protocol::SegmentStatus& segment : segments) {
     if (segment.is_damaged) sim_.Count(Rare::kDamageFoundAtStart);
