@@ -94,6 +94,7 @@ struct Error {
   bool is_nothing_done = false;        // nor by the statements before, for this node only reads
   std::optional<NodeAddress> writer;   // who writes then
   bool ends_session = false;           // the session was killed, or its user was revoked
+  bool is_queue_timeout = false;       // the request timed out before a worker began it; not sent
   bool is_write_lock_timeout = false;  // ClientSession adds the holder to the message; not sent
 };
 // An error that is not SQLite's; nothing was committed.

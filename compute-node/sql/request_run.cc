@@ -78,11 +78,13 @@ void RequestRun::BeginAnew() {
 
 bool RequestRun::RefusesLate() {
   if (wait_left_ > absl::ZeroDuration()) return false;
-  return !Fail(ErrorFromStatus(
-      absl::DeadlineExceededError(Text("this node had too much to do for ",
-                                       absl::FormatDuration(timeout_),
-                                       ", nothing was done: retry, or give a longer timeout")),
-      /*is_retriable=*/true));
+  Error error =
+      ErrorFromStatus(absl::DeadlineExceededError(
+                          Text("this node had too much to do for ", absl::FormatDuration(timeout_),
+                               ", nothing was done: retry, or give a longer timeout")),
+                      /*is_retriable=*/true);
+  error.is_queue_timeout = true;
+  return !Fail(std::move(error));
 }
 
 Task<bool> RequestRun::RunStatements() {

@@ -57,7 +57,8 @@ TEST(WriteTicketQueue, TimesOutAWaiterAndServesTheNext) {
 // it has its deadline all the same.
 TEST(WriteTicketQueue, TimesOutWhoCameBehindOneThatWasNotServedYet) {
   absl::StatusOr<WriteTicket> served = absl::UnknownError("not yet");
-  while (!served.ok()) {  // on a busy machine its own time may be over first
+  for (int attempt = 0; !served.ok(); ++attempt) {  // on a busy machine it may time out first
+    ASSERT_LT(attempt, 100) << "the first waiter is never served: " << served.status();
     WriteTicketQueue queue;
     std::promise<absl::StatusCode> late;
     queue.Acquire(kLong, [&](absl::StatusOr<WriteTicket> ticket) {

@@ -125,9 +125,11 @@ class SqlClient {
   Answer Run(const std::string& sql) { return Run(MakeRequest({sql})); }
   // Again where its short time was over before it began, as on a busy machine: nothing was done.
   Answer RunInTime(const Request& request) {
-    while (true) {
+    constexpr int kAttempts = 20;
+    for (int attempt = 1;; ++attempt) {
       Answer answer = Run(request);
-      if (answer.message().find("had too much to do") == std::string::npos) return answer;
+      if (answer.ok() || !answer.error->is_queue_timeout) return answer;
+      SEXTANT_CHECK(attempt < kAttempts) << "no worker began the request: " << answer.message();
       if (answer.is_rolled_back) Run("ROLLBACK");
     }
   }
