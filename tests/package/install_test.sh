@@ -22,6 +22,7 @@ PATH="/usr/lib/ccache:$PATH"
 fetched=()
 git -C "$checkout" rev-parse HEAD >/dev/null 2>&1 && fetched=("file://$checkout") # sources may come without their history
 "$checkout/tests/package/use_client.sh" "$checkout" "$folder/prefix" "${fetched[@]}"
+"$checkout/tests/package/released_headers.sh" "$checkout" "$folder/prefix/include"
 
 sql() { prefix/bin/sextant sql --dir data --mode csv -e "$1"; }
 endpoint=$(prefix/bin/sextant cluster up --dir data --readers 0 --output json | sed -nE 's/^  "endpoint": "(.*)",$/\1/p')
