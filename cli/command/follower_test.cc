@@ -6,42 +6,29 @@
 #include <future>
 
 #include "tests/support/await.h"
-#include "tests/support/command_testing.h"
+#include "tests/support/region_command_testing.h"
 
 namespace sextant::cli {
 namespace {
 
-class FollowerCommandTest : public ClusterCommandTest {
+class FollowerCommandTest : public RegionsTest {
  protected:
-  ~FollowerCommandTest() override {
-    for (const char* region : {"eu", "us"}) In(region, "cluster kill", "all");
-  }
   void StartRegions(const std::string& flags, const std::string& environment = "") {
-    const Ran up =
-        Sextant(Text("cluster up --regions eu,us --segment-size 16MiB --dir ", dir(), " ", flags),
-                environment);
-    ASSERT_EQ(up.exit_code, kExitOk) << up.text;
-    ASSERT_EQ(Write("eu", "CREATE TABLE t(x); INSERT INTO t VALUES(1)"), "");
+    ASSERT_TRUE(Up("eu,us", flags, environment));
+    ASSERT_EQ(Sql("eu", "CREATE TABLE t(x); INSERT INTO t VALUES(1)"), "");
     ASSERT_TRUE(Arrives("1\n"));
-  }
-  Ran In(const std::string& region, const std::string& verb, const std::string& arguments = "") {
-    return Sextant(Text(verb, " --dir ", dir(), "/", region, " ", arguments));
-  }
-  std::string Write(const std::string& region, const std::string& sql) {
-    return In(region, "sql", Text("-e \"", sql, "\"")).text;
   }
   // Whether the mirror of us comes to show this sum.
   bool Arrives(const std::string& sum) {
     return sextant::testing::Await([&] {
-      const std::string node = Us().value("node", "");
-      return In("us", "sql", Text("--node ", node, " -e 'SELECT sum(x) FROM t'")).text == sum;
+      const std::string node = Region("us").value("node", "");
+      return Sql("us", "SELECT sum(x) FROM t", "--node " + node) == sum;
     });
   }
   bool Prints(const std::string& region, const std::string& verb, const std::string& text) {
     return sextant::testing::Await(
         [&] { return In(region, verb).text.find(text) != std::string::npos; });
   }
-  nlohmann::json Us() { return Json("region list")["regions"][1]; }
   void LoseDisk(const std::string& region, const std::string& node) {
     ASSERT_EQ(In(region, "cluster kill", node).exit_code, kExitOk);
     std::filesystem::remove_all(Text(dir(), "/", region, "/", node));
@@ -58,7 +45,7 @@ TEST_F(FollowerCommandTest, ItsMembersAreReplacedAndItIsPromotedDuringAChange) {
   for (const std::string node : {"az1-a", "az2-a", "az3-a"}) {
     LoseDisk("us", node);
     EXPECT_TRUE(Prints("us", "segment status", node + " (lost)"));
-    EXPECT_EQ(Write("eu", "INSERT INTO t VALUES(1)"), "");
+    EXPECT_EQ(Sql("eu", "INSERT INTO t VALUES(1)"), "");
     ASSERT_NO_FATAL_FAILURE(Segment("replace", Text("--from ", node, " --to ", node, " --wait")));
   }
   EXPECT_TRUE(Arrives("4\n"));
@@ -81,7 +68,7 @@ TEST_F(FollowerCommandTest, ItsMembersAreReplacedAndItIsPromotedDuringAChange) {
   Segment("replace", "--from az3-b --to az3-c --hold");
   const Ran writes = Run("region promote", "us");
   ASSERT_EQ(writes.exit_code, kExitOk) << writes.text;
-  EXPECT_EQ(Write("us", "INSERT INTO t VALUES(1); SELECT sum(x) FROM t"), "5\n");
+  EXPECT_EQ(Sql("us", "INSERT INTO t VALUES(1); SELECT sum(x) FROM t"), "5\n");
 }
 
 TEST_F(FollowerCommandTest, SparesAndEmptyNodesTakeOverByThemselvesInEveryRegion) {
@@ -94,15 +81,14 @@ TEST_F(FollowerCommandTest, SparesAndEmptyNodesTakeOverByThemselvesInEveryRegion
     EXPECT_TRUE(Prints(region, "cluster status", "6 of 6 segments streaming"))
         << In(region, "cluster status").text;
   }
-  EXPECT_EQ(Write("eu", "INSERT INTO t VALUES(1)"), "");
+  EXPECT_EQ(Sql("eu", "INSERT INTO t VALUES(1)"), "");
   EXPECT_TRUE(Arrives("2\n"));
 }
 
 TEST_F(FollowerCommandTest, ACommitLargerThanOtherMessagesArrives) {
   ASSERT_NO_FATAL_FAILURE(StartRegions("--readers 0"));
   EXPECT_EQ(
-      Write(
-          "eu",
+      Sql("eu",
           "BEGIN; CREATE TABLE b AS SELECT randomblob(18000000); INSERT INTO t VALUES(1); COMMIT"),
       "");
   EXPECT_TRUE(Arrives("2\n")) << Run("region list").text;
@@ -111,8 +97,9 @@ TEST_F(FollowerCommandTest, ACommitLargerThanOtherMessagesArrives) {
 TEST_F(FollowerCommandTest, ARegionThatStandsStillSaysSoAndIsNotPromoted) {
   ASSERT_NO_FATAL_FAILURE(StartRegions("--readers 0"));
   for (const char* node : {"az1-a", "az2-a", "az3-a"}) LoseDisk("us", node);
-  EXPECT_TRUE(sextant::testing::Await([&] { return Us()["does"] == "stands still"; })) << Us();
-  EXPECT_TRUE(Us()["lag_ms"].is_null());
+  EXPECT_TRUE(sextant::testing::Await([&] { return Region("us")["does"] == "stands still"; }))
+      << Region("us");
+  EXPECT_TRUE(Region("us")["lag_ms"].is_null());
   EXPECT_TRUE(Prints("us", "cluster status", "has no write quorum"));
 
   const nlohmann::json epoch = Json("region list")["regions"][0]["epoch"];
@@ -120,7 +107,7 @@ TEST_F(FollowerCommandTest, ARegionThatStandsStillSaysSoAndIsNotPromoted) {
   EXPECT_NE(refused.exit_code, kExitOk);
   EXPECT_THAT(refused.text, ::testing::HasSubstr("az3-a is lost"));
   EXPECT_EQ(Json("region list")["regions"][0]["epoch"], epoch) << "its writer was never stopped";
-  EXPECT_EQ(Write("eu", "INSERT INTO t VALUES(1)"), "");
+  EXPECT_EQ(Sql("eu", "INSERT INTO t VALUES(1)"), "");
 }
 
 TEST_F(FollowerCommandTest, TheOldRegionWritesAgainIfTheTargetFailsAfterTheHandover) {
@@ -135,7 +122,7 @@ TEST_F(FollowerCommandTest, TheOldRegionWritesAgainIfTheTargetFailsAfterTheHando
   const Ran failed = promotion.get();
   EXPECT_NE(failed.exit_code, kExitOk);
   EXPECT_THAT(failed.text, ::testing::HasSubstr("Region eu writes again"));
-  EXPECT_EQ(Write("eu", "INSERT INTO t VALUES(1); SELECT sum(x) FROM t"), "2\n");
+  EXPECT_EQ(Sql("eu", "INSERT INTO t VALUES(1); SELECT sum(x) FROM t"), "2\n");
   In("us", "cluster up", "--no-wait");
   EXPECT_TRUE(Arrives("2\n")) << Run("region list").text;
 }

@@ -5,7 +5,7 @@
 #include <fstream>
 
 #include "tests/support/await.h"
-#include "tests/support/command_testing.h"
+#include "tests/support/region_command_testing.h"
 
 namespace sextant::cli {
 namespace {
@@ -13,23 +13,14 @@ namespace {
 using sextant::testing::Await;
 using ::testing::HasSubstr;
 
-class RegionAccessTest : public ClusterCommandTest {
+class RegionAccessTest : public RegionsTest {
  protected:
   ~RegionAccessTest() override {
     Run("cluster down", "--grace-ms 0");
     Sextant(Text("cluster kill all --dir ", restored_));
   }
-  static ::testing::AssertionResult Succeeds(const Ran& ran) {
-    return ::testing::AssertionResult(ran.exit_code == kExitOk) << ran.text;
-  }
-  Ran In(const std::string& region, const std::string& command, const std::string& variables = "") {
-    return Sextant(Text(command, " --dir ", dir(), "/", region), variables);
-  }
-  Ran Sql(const std::string& region, const std::string& sql, const std::string& variables = "") {
-    return In(region, Text("sql -e '", sql, "'"), variables);
-  }
   bool Shows(const std::string& region, const std::string& sum) {
-    return Await([&] { return Sql(region, "SELECT sum(x) FROM t").text == sum + "\n"; });
+    return AwaitRows(region, "SELECT sum(x) FROM t", "", sum + "\n");
   }
   // Without the operator's certificate.
   static Ran AsClient(const std::string& cluster, const std::string& authority,
@@ -44,7 +35,7 @@ class RegionAccessTest : public ClusterCommandTest {
 
 TEST_F(RegionAccessTest, SecureRegionsMirrorPromoteAndRestore) {
   ASSERT_TRUE(Succeeds(Run("cluster up", "--regions eu --readers 0 --secure")));
-  ASSERT_TRUE(Succeeds(Sql("eu", "CREATE TABLE t(x); INSERT INTO t VALUES(1)")));
+  ASSERT_TRUE(Succeeds(RunSql("eu", "CREATE TABLE t(x); INSERT INTO t VALUES(1)")));
   ASSERT_TRUE(Succeeds(In("eu", Text("backup run --to ", root_, "/backups"))));
   ASSERT_TRUE(Succeeds(Run("cluster down")));
   // The new region is secure, too.
@@ -58,7 +49,7 @@ TEST_F(RegionAccessTest, SecureRegionsMirrorPromoteAndRestore) {
   EXPECT_NE(AsClient(dir() + "/us", dir() + "/eu", "").exit_code, kExitOk);
 
   ASSERT_TRUE(Succeeds(Run("region promote", "us")));
-  ASSERT_TRUE(Succeeds(Sql("eu", "INSERT INTO t VALUES(2)")));
+  ASSERT_TRUE(Succeeds(RunSql("eu", "INSERT INTO t VALUES(2)")));
   EXPECT_TRUE(Shows("eu", "3"));
   EXPECT_THAT(Run("cluster status").text, HasSubstr("follows us"));
 
@@ -87,21 +78,20 @@ TEST_F(RegionAccessTest, ARegionFollowsADatabaseWithUsersAndWithoutTls) {
            nlohmann::json::parse(In("eu", "user add ada --role admin --output json").text)
                .value("password", ""),
            " ");
-  ASSERT_TRUE(Succeeds(Sql("eu", "CREATE TABLE t(x); INSERT INTO t VALUES(1)", login)));
-  EXPECT_TRUE(Await([&] { return Sql("us", "SELECT x FROM t", login).text == "1\n"; }));
-  EXPECT_NE(Sql("us", "SELECT x FROM t").exit_code, kExitOk);
+  ASSERT_TRUE(Succeeds(RunSql("eu", "CREATE TABLE t(x); INSERT INTO t VALUES(1)", "", login)));
+  EXPECT_TRUE(Await([&] { return RunSql("us", "SELECT x FROM t", "", login).text == "1\n"; }));
+  EXPECT_NE(RunSql("us", "SELECT x FROM t").exit_code, kExitOk);
 }
 
 TEST_F(RegionAccessTest, ReadsStayInTheRegion) {
   ASSERT_TRUE(Succeeds(Run("cluster up", "--regions eu,us --readers 0 --latency eu-us=100ms")));
-  EXPECT_EQ(Sql("us", "CREATE TABLE t(x); INSERT INTO t VALUES(1); SELECT sum(x) FROM t").text,
-            "1\n")
+  EXPECT_EQ(Sql("us", "CREATE TABLE t(x); INSERT INTO t VALUES(1); SELECT sum(x) FROM t"), "1\n")
       << "a session reads its own writes";
-  EXPECT_THAT(Sql("us", "BEGIN; SELECT 1; COMMIT").text, HasSubstr("reads in the writing region"));
+  EXPECT_THAT(Sql("us", "BEGIN; SELECT 1; COMMIT"), HasSubstr("reads in the writing region"));
   EXPECT_TRUE(Succeeds(In("us", "bench sql --workload read --rows 10 --seconds 0.1 --warmup 0")));
 
   In("eu", "cluster pause all");
-  EXPECT_EQ(Sql("us", "BEGIN READ ONLY; SELECT sum(x) FROM t; COMMIT").text, "1\n");
+  EXPECT_EQ(Sql("us", "BEGIN READ ONLY; SELECT sum(x) FROM t; COMMIT"), "1\n");
   EXPECT_TRUE(Succeeds(In("us", "volume tail --no-follow --count 1")));
   EXPECT_TRUE(Succeeds(In("us", Text("volume export ", root_, "/us.db"))));
   In("eu", "cluster resume all");
@@ -109,7 +99,7 @@ TEST_F(RegionAccessTest, ReadsStayInTheRegion) {
   // Without its storage nodes the mirror does not open, but it still names the writer of eu.
   In("us", "cluster kill all");
   ASSERT_TRUE(Succeeds(In("us", "cluster start writer --no-wait")));
-  ASSERT_TRUE(Await([&] { return Sql("us", "INSERT INTO t VALUES(2)").exit_code == kExitOk; }));
+  ASSERT_TRUE(Await([&] { return RunSql("us", "INSERT INTO t VALUES(2)").exit_code == kExitOk; }));
   EXPECT_EQ(In("us", "volume tail --no-follow").exit_code, kExitUnavailable);
   for (const char* sql : {"SELECT sum(x) FROM t", "INSERT INTO t VALUES(3); SELECT x FROM t"}) {
     const Ran refused = In("us", Text("sql --patience-ms 2000 -e '", sql, "'"));
@@ -121,16 +111,16 @@ TEST_F(RegionAccessTest, ReadsStayInTheRegion) {
 TEST_F(RegionAccessTest, RegionsWithALatencyStartOneAfterTheOther) {
   const std::string up = "--regions eu,us --readers 0 --latency eu-us=2ms";
   ASSERT_TRUE(Succeeds(Run("cluster up", up)));
-  ASSERT_TRUE(Succeeds(Sql("eu", "CREATE TABLE t(x); INSERT INTO t VALUES(1)")));
+  ASSERT_TRUE(Succeeds(RunSql("eu", "CREATE TABLE t(x); INSERT INTO t VALUES(1)")));
   ASSERT_TRUE(Succeeds(Run("cluster down")));
   ASSERT_TRUE(Succeeds(In("us/", "cluster up")));  // with a slash, as a shell completes it
   EXPECT_THAT(In("eu", "cluster up --secure").text, HasSubstr("all regions have TLS or none"));
   ASSERT_TRUE(Succeeds(Run("cluster up")));
-  ASSERT_TRUE(Succeeds(Sql("eu", "INSERT INTO t VALUES(2)")));
+  ASSERT_TRUE(Succeeds(RunSql("eu", "INSERT INTO t VALUES(2)")));
   EXPECT_TRUE(Shows("us", "3"));
   // A new relay listens where the running nodes expect it.
   ASSERT_TRUE(Succeeds(Run("cluster up", "--latency eu-us=4ms")));
-  ASSERT_TRUE(Succeeds(Sql("eu", "INSERT INTO t VALUES(3)")));
+  ASSERT_TRUE(Succeeds(RunSql("eu", "INSERT INTO t VALUES(3)")));
   EXPECT_TRUE(Shows("us", "6"));
 }
 

@@ -6,32 +6,25 @@
 #include <filesystem>
 
 #include "tests/support/await.h"
-#include "tests/support/command_testing.h"
+#include "tests/support/region_command_testing.h"
 
 namespace sextant::cli {
 namespace {
 
-class RegionFencingTest : public ClusterCommandTest {
+class RegionFencingTest : public RegionsTest {
  protected:
   static constexpr char kRows[] = "SELECT group_concat(who) FROM t";
 
-  ~RegionFencingTest() override {
-    for (const char* region : {"eu", "us", "ap"}) In(region, "cluster kill", "all");
-  }
   void Start(const std::vector<std::string>& followers, const std::string& flags) {
     std::string regions = "eu";
     for (const std::string& follower : followers) regions += "," + follower;
-    const Ran up = Run("cluster up", Text("--segment-size 16MiB --regions ", regions, " ", flags));
-    ASSERT_EQ(up.exit_code, kExitOk) << up.text;
+    ASSERT_TRUE(Up(regions, flags));
     ASSERT_EQ(At("eu", "CREATE TABLE t(who); INSERT INTO t VALUES('all')").text, "");
     for (const std::string& follower : followers) ASSERT_TRUE(Shows(follower, "all"));
   }
-  Ran In(const std::string& region, const std::string& verb, const std::string& arguments) {
-    return Sextant(Text(verb, " --dir ", dir(), "/", region, " ", arguments));
-  }
   // At that very node, wherever writes go.
   Ran At(const std::string& region, const std::string& sql, const std::string& node = "writer") {
-    return In(region, "sql", Text("--node ", node, " --patience-ms 1000 -e \"", sql, "\""));
+    return RunSql(region, sql, Text("--node ", node, " --patience-ms 1000"));
   }
   Ran Insert(const std::string& region, const std::string& who) {
     return At(region, Text("INSERT INTO t VALUES('", who, "')"));
@@ -39,14 +32,8 @@ class RegionFencingTest : public ClusterCommandTest {
   bool Shows(const std::string& region, const std::string& rows) {
     return sextant::testing::Await([&] { return At(region, kRows).text == rows + "\n"; });
   }
-  nlohmann::json Listed(const std::string& name) {
-    for (const auto& region : Json("region list").value("regions", nlohmann::json::array())) {
-      if (region["region"] == name) return region;
-    }
-    return {};
-  }
   bool IsReplaced(const std::string& region) {
-    return sextant::testing::Await([&] { return Listed(region)["does"] == "is replaced"; });
+    return sextant::testing::Await([&] { return Region(region)["does"] == "is replaced"; });
   }
   void Expect(int exit_code, const std::string& verb, const std::string& arguments,
               const std::string& says = "") {
@@ -81,7 +68,7 @@ TEST_F(RegionFencingTest, AReplacedRegionRemembersItAndIsSavedAndRejoined) {
   EXPECT_TRUE(sextant::testing::Await([&] { return At("eu", kRows, "reader-1").exit_code != 0; }))
       << "its reader shows a commit that is lost";
   Expect(kExitFailed, "region promote", "eu", "region rejoin");
-  EXPECT_EQ(Listed("us")["writes"], true) << "the refusal has stopped the primary";
+  EXPECT_EQ(Region("us")["writes"], true) << "the refusal has stopped the primary";
 
   // It starts again with nobody to ask.
   Expect(kExitOk, "cluster down", "");
@@ -99,7 +86,7 @@ TEST_F(RegionFencingTest, AReplacedRegionRemembersItAndIsSavedAndRejoined) {
   Expect(kExitFailed, "region rejoin", Text("eu --export ", exported), "exists");
   Expect(kExitUsage, "region rejoin", Text("eu --export ", dir(), "/eu/az1-a/saved.db"), "outside");
   const Ran remote = Sextant(
-      Text("region rejoin eu --discard --endpoints ", Listed("us")["address"].get<std::string>()));
+      Text("region rejoin eu --discard --endpoints ", Region("us")["address"].get<std::string>()));
   EXPECT_EQ(remote.exit_code, kExitFailed);
   EXPECT_THAT(remote.text, ::testing::HasSubstr("empty the --data-dir"));
 
@@ -119,18 +106,18 @@ TEST_F(RegionFencingTest, OfTwoForcedPromotionsOneGoesOn) {
   In("ap", "cluster kill", "writer");
   Expect(kExitOk, "region promote", "us --force");
   ASSERT_EQ(Insert("us", "us").text, "");
-  const uint64_t us_epoch = Listed("us")["epoch"];
+  const uint64_t us_epoch = Region("us")["epoch"];
   In("us", "cluster pause", "all");
   In("ap", "cluster start", "writer");
   Expect(kExitOk, "region promote", "ap --force");
   ASSERT_EQ(Insert("ap", "ap").text, "");
-  const uint64_t ap_epoch = Listed("ap")["epoch"];
+  const uint64_t ap_epoch = Region("ap")["epoch"];
   ASSERT_NE(us_epoch, ap_epoch);
   const std::string winner = us_epoch > ap_epoch ? "us" : "ap";
   const std::string loser = us_epoch > ap_epoch ? "ap" : "us";
   In("us", "cluster resume", "all");
   ASSERT_TRUE(IsReplaced(loser)) << Run("region list").text;
-  EXPECT_EQ(Listed(winner)["writes"], true);
+  EXPECT_EQ(Region(winner)["writes"], true);
 
   // The operator prefers the other one.
   Expect(kExitOk, "region promote", loser + " --force");
@@ -139,7 +126,7 @@ TEST_F(RegionFencingTest, OfTwoForcedPromotionsOneGoesOn) {
   EXPECT_EQ(At("eu", kRows).text, Text("all,", loser, "\n"));
   Expect(kExitOk, "region promote", "eu");  // a replaced region is not in the way
   Expect(kExitOk, "region promote", "eu --force --above-epoch 5000000");
-  EXPECT_GT(Listed("eu")["epoch"], 5'000'000);
+  EXPECT_GT(Region("eu")["epoch"], 5'000'000);
 }
 
 TEST_F(RegionFencingTest, AFollowerThatWasAheadIsRejoined) {

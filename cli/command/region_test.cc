@@ -6,7 +6,7 @@
 
 #include "absl/strings/ascii.h"
 #include "tests/support/await.h"
-#include "tests/support/command_testing.h"
+#include "tests/support/region_command_testing.h"
 
 namespace sextant::cli {
 namespace {
@@ -14,37 +14,20 @@ namespace {
 using sextant::testing::Await;
 using ::testing::HasSubstr;
 
-class RegionCommandTest : public ClusterCommandTest {
+class RegionCommandTest : public RegionsTest {
  protected:
-  ~RegionCommandTest() override {
-    for (const char* region : {"eu", "us", "ap"}) In(region, "cluster kill", "all");
-  }
   // Two of them; what the first one wrote has arrived in the other.
   void StartTwo() {
-    const Ran up = Run("cluster up", "--regions eu,us --readers 1 --segment-size 16MiB");
-    ASSERT_EQ(up.exit_code, kExitOk) << up.text;
+    ASSERT_TRUE(Up("eu,us", "--readers 1"));
     EXPECT_EQ(Sql("eu", "CREATE TABLE t(x); INSERT INTO t VALUES(1)"), "");
     EXPECT_TRUE(Shows("us", "SELECT x FROM t", "1\n")) << ReadIn("us", "SELECT x FROM t");
   }
-  Ran In(const std::string& region, const std::string& verb, const std::string& arguments) {
-    return Sextant(Text(verb, " --dir ", dir(), "/", region, " ", arguments));
-  }
-  std::string Sql(const std::string& region, const std::string& sql) {
-    return In(region, "sql", Text("-e \"", sql, "\"")).text;
-  }
   // As of what the region's own nodes show.
   std::string ReadIn(const std::string& region, const std::string& sql) {
-    return In(region, "sql", Text("--reads-from reader -e \"", sql, "\"")).text;
+    return Sql(region, sql, "--reads-from reader");
   }
   bool Shows(const std::string& region, const std::string& sql, const std::string& rows) {
-    return Await([&] { return ReadIn(region, sql) == rows; });
-  }
-  nlohmann::json Region(const std::string& name) {
-    const nlohmann::json list = Json("region list");
-    for (const nlohmann::json& region : list.value("regions", nlohmann::json::array())) {
-      if (region["region"] == name) return region;
-    }
-    return {};
+    return AwaitRows(region, sql, "--reads-from reader", rows);
   }
 };
 
@@ -129,9 +112,7 @@ TEST_F(RegionCommandTest, ANewOneCopiesPagesWhereTheLogIsGone) {
   // The nodes inherit it: their log is collected soon.
   const std::string collects =
       "SEXTANT_COLLECT_LOG=256KiB SEXTANT_RETAIN_S=0 SEXTANT_READER_HOLD_S=0 ";
-  const std::string up_verb = Text("cluster up --readers 0 --segment-size 16MiB --dir ", dir());
-  const Ran up = Sextant(Text(up_verb, " --regions eu"), collects);
-  ASSERT_EQ(up.exit_code, kExitOk) << up.text;
+  ASSERT_TRUE(Up("eu", "--readers 0", collects));
   Sql("eu", "CREATE TABLE t(x, y)");
   const std::string fill =
       "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1500) "
@@ -152,8 +133,7 @@ TEST_F(RegionCommandTest, ANewOneCopiesPagesWhereTheLogIsGone) {
   EXPECT_EQ(Sextant(Text("cluster start writer --dir ", dir(), "/eu"), collects).exit_code,
             kExitOk);
 
-  const Ran more = Sextant(Text(up_verb, " --regions ap"), collects);
-  ASSERT_EQ(more.exit_code, kExitOk) << more.text;
+  ASSERT_TRUE(Up("ap", "--readers 0", collects));
   EXPECT_TRUE(Shows("ap", sum, rows)) << Run("region list").text;
   EXPECT_EQ(Region("ap")["does"], "follows eu");
   EXPECT_EQ(Region("ap")["vdl"], Region("eu")["vdl"]);
