@@ -9,6 +9,7 @@
 #include "absl/time/clock.h"
 #include "tests/support/await.h"
 #include "tests/support/command_testing.h"
+#include "tests/support/releases.h"
 
 namespace sextant::cli {
 namespace {
@@ -184,9 +185,12 @@ TEST_F(ArchiveHistoryTest, StartAndStopReportTheTargetThatTheyName) {
   EXPECT_EQ(Restored("", "disk/archive"), "first last between ok ");
 }
 
-TEST_F(ArchiveHistoryTest, AnArchiveOfAReleaseGoesOnAcrossAnUpgradeAndBack) {
-  const std::string release = Text(SEXTANT_RELEASES, "/bc3070b/bin.tar.zst");
-  if (!fs::exists(release)) GTEST_SKIP() << "no release at " << release;
+class ReleasedArchiveTest : public ArchiveHistoryTest,
+                            public ::testing::WithParamInterface<std::string> {};
+
+TEST_P(ReleasedArchiveTest, GoesOnAcrossAnUpgradeAndBack) {
+  SKIP_WITHOUT_RELEASE(GetParam());
+  const std::string release = sextant::testing::ReleaseFolder(GetParam()) + "/bin.tar.zst";
   Shell(Text("tar -xf ", release, " && bin/sextant cluster up --readers 0 --dir prod",
              " && bin/sextant backup start --dir prod --to archive"));
   Insert("prod", "old");
@@ -209,6 +213,10 @@ TEST_F(ArchiveHistoryTest, AnArchiveOfAReleaseGoesOnAcrossAnUpgradeAndBack) {
   Shell("bin/sextant backup restore --from archive --to by-release.db");
   EXPECT_EQ(Listed()["reaches"].size(), 1u) << Listed();
 }
+
+INSTANTIATE_TEST_SUITE_P(Releases, ReleasedArchiveTest,
+                         ::testing::ValuesIn(sextant::testing::Releases("sextant backup start")),
+                         sextant::testing::NameOfRelease);
 
 }  // namespace
 }  // namespace sextant::cli

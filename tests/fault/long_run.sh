@@ -46,5 +46,9 @@ play binlog-power-loss 50 2.5
 for scenario in binlog-replica-kill binlog-replicas-gone binlog-pause; do
   play "$scenario" 30 3
 done
+# Upgrades, replacements and damaged files, under five times the load that they have in `make test`.
+SEXTANT_HEAVY_LOAD=1 ctest --test-dir "$(dirname "$sextant")/.." --output-on-failure \
+  -R 'UnderLoad|StandInTest|DamagedFilesTest' >"$dir/heavy-load.log" 2>&1 || failed=1
+echo "heavy load: $(grep 'tests passed' "$dir/heavy-load.log")"
 tests/fault/summary.py "$dir" || failed=1
 exit "$failed"

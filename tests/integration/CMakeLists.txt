@@ -5,15 +5,16 @@ target_link_libraries(sextant_integration PUBLIC sextant_options sextant_client 
                       sextant_cluster sextant_testing)
 target_compile_definitions(sextant_integration PUBLIC
   SEXTANT_BIN_DIR="${SEXTANT_TEST_PROGRAMS}" SEXTANT_SOURCE_DIR="${PROJECT_SOURCE_DIR}"
-  SEXTANT_CHINOOK="${PROJECT_SOURCE_DIR}/../shared/data/chinook.sql")
+  SEXTANT_RELEASES="${PROJECT_SOURCE_DIR}/../shared/releases")
 sextant_reads_headers(sextant_integration shell)
 add_dependencies(sextant_integration sextant_test_programs)
 
 sextant_test(cluster_test RPC
              SOURCES chinook_test.cc cluster_growth_test.cc damaged_files_test.cc paused_writer_test.cc
                      cluster_test.cc promotion_test.cc replacement_test.cc sql_crash_test.cc unattended_failover_test.cc upgrade_test.cc
-                     quiet_client_test.cc
-             DEPS sextant_integration sextant_fault_load nlohmann_json::nlohmann_json TIMEOUT 300 LABELS integration)
+                     quiet_client_test.cc stored_data_test.cc
+             DEPS sextant_integration sextant_fault_load sextant_http_client nlohmann_json::nlohmann_json
+             TIMEOUT 300 LABELS integration)
 
 # Start their clusters by the command, and come by HTTP, in a browser where there is one, with users and
 # certificates, and through an edge with an etcd of the test's own.

@@ -5,8 +5,11 @@
 #include <gtest/gtest.h>
 
 #include <filesystem>
+#include <fstream>
 
+#include "absl/strings/str_join.h"
 #include "tests/integration/binlog_processes.h"
+#include "tests/support/releases.h"
 
 namespace sextant::testing {
 namespace {
@@ -29,40 +32,38 @@ constexpr const char* kStatements[] = {
     "CREATE TABLE c AS SELECT * FROM g; COMMIT; ANALYZE; PRAGMA user_version = 5",
 };
 
-class BinlogReleaseTest : public BinlogTest {
+class BinlogSqlTest : public BinlogTest {
  protected:
-  // Where the programs and data of the release are unpacked; empty: there is none.
-  std::string Unpack(const std::string& commit) {
-    const std::string release = Text(SEXTANT_RELEASES, "/", commit);
-    if (!std::filesystem::exists(release)) return "";
-    const std::string target = folder_.path() + "/release";
-    std::filesystem::create_directory(target);
-    for (const char* archive : {"bin", "data"}) {
-      const CommandResult unpacked =
-          RunCommand(Text("tar -C ", target, " -xf ", release, "/", archive, ".tar.zst"));
-      EXPECT_EQ(unpacked.exit_code, 0) << unpacked.errors;
-    }
-    return target;
-  }
   void RunAll() {
     SqlClient client(nodes_[0].address);
     for (const char* sql : kStatements) client.Execute(sql).IgnoreError();
   }
 };
 
-constexpr const char* kRelease = "2d756be";
+class BinlogReleaseTest : public BinlogSqlTest, public ::testing::WithParamInterface<std::string> {
+ protected:
+  void SetUp() override {
+    SKIP_WITHOUT_RELEASE(GetParam());
+    std::filesystem::create_directory(release_);
+    for (const char* archive : {"bin.tar.zst", "data.tar.zst binlog binlog.expected"}) {
+      const CommandResult unpacked =
+          RunCommand(Text("tar -C ", release_, " -xf ", ReleaseFolder(GetParam()), "/", archive));
+      ASSERT_EQ(unpacked.exit_code, 0) << unpacked.errors;
+    }
+  }
 
-TEST_F(BinlogReleaseTest, ReplicasFollowWhateverSqlThereIs) {
+  const std::string release_ = folder_.path() + "/release";
+};
+
+TEST_F(BinlogSqlTest, ReplicasFollowWhateverSqlThereIs) {
   Up(/*replicas=*/1, /*acks=*/0);
   RunAll();
   AwaitEqual();
 }
 
-TEST_F(BinlogReleaseTest, AnOldReplicaFollowsThisSource) {
-  const std::string release = Unpack(kRelease);
-  if (release.empty()) GTEST_SKIP() << "no release " << kRelease;
+TEST_P(BinlogReleaseTest, AnOldReplicaFollowsThisSource) {
   Plan(/*replicas=*/2, /*acks=*/0);
-  nodes_[1].binary = release + "/bin/sextant-compute-node";
+  nodes_[1].binary = release_ + "/bin/sextant-compute-node";
   StartAll();
   RunAll();
   AwaitEqual();
@@ -70,13 +71,11 @@ TEST_F(BinlogReleaseTest, AnOldReplicaFollowsThisSource) {
 
 // The folders of a released source and its replica; the old source goes on until the new replica
 // leads, and follows that.
-TEST_F(BinlogReleaseTest, AReleasedClusterIsUpgradedByAFailover) {
-  const std::string release = Unpack(kRelease);
-  if (release.empty()) GTEST_SKIP() << "no release " << kRelease;
+TEST_P(BinlogReleaseTest, AReleasedClusterIsUpgradedByAFailover) {
   Plan(/*replicas=*/1, /*acks=*/1);
-  std::filesystem::rename(release + "/binlog/source", nodes_[0].folder);
-  std::filesystem::rename(release + "/binlog/replica-1", nodes_[1].folder);
-  nodes_[0].binary = release + "/bin/sextant-compute-node";
+  std::filesystem::rename(release_ + "/binlog/source", nodes_[0].folder);
+  std::filesystem::rename(release_ + "/binlog/replica-1", nodes_[1].folder);
+  nodes_[0].binary = release_ + "/bin/sextant-compute-node";
   StartAll();
   Do(nodes_[0], "CREATE TABLE later(a INTEGER PRIMARY KEY, b); INSERT INTO later VALUES(1, 1)");
   Do(nodes_[0], "UPDATE later SET b = 2");
@@ -85,9 +84,14 @@ TEST_F(BinlogReleaseTest, AReleasedClusterIsUpgradedByAFailover) {
   SqlClient client(nodes_[1].address);
   const auto big = client.Execute("SELECT count(*), sum(k), sum(length(v)) FROM big");
   ASSERT_OK(big.status());
-  EXPECT_EQ(big->rows.front(), (TextRow{"240", "36000", "1526"}));
+  std::string expected;
+  std::getline(std::ifstream(release_ + "/binlog.expected"), expected);
+  EXPECT_EQ(absl::StrJoin(big->rows.front(), "|"), expected);
   AwaitEqual();
 }
+
+INSTANTIATE_TEST_SUITE_P(Releases, BinlogReleaseTest, ::testing::ValuesIn(Releases()),
+                         NameOfRelease);
 
 }  // namespace
 }  // namespace sextant::testing

@@ -5,7 +5,6 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
-#include <filesystem>
 #include <thread>
 
 #include "client/session.h"
@@ -22,9 +21,7 @@ namespace {
 class ChinookTest : public ::testing::Test {
  protected:
   void SetUp() override {
-    if (!std::filesystem::exists(SEXTANT_CHINOOK)) {
-      GTEST_SKIP() << "the sample data is not beside the checkout: " << SEXTANT_CHINOOK;
-    }
+    ASSERT_EQ(RunCommand(Text("zstd -dc ", kData, " >", data())).exit_code, 0);
     directory_ = folder_.path() + "/cluster";
     // Small segments: the database spans several protection groups.
     cluster_ = MakeProcessCluster({.directory = directory_,
@@ -44,11 +41,11 @@ class ChinookTest : public ::testing::Test {
   }
 
   void LoadBoth() {
-    const CommandResult loaded = Sql(SEXTANT_CHINOOK);
+    const CommandResult loaded = Sql(data());
     ASSERT_EQ(loaded.exit_code, 0) << loaded.output << loaded.errors;
     const CommandResult prepared = Sql(kSetup);
     ASSERT_EQ(prepared.exit_code, 0) << prepared.output << prepared.errors;
-    for (const std::string& file : {std::string(SEXTANT_CHINOOK), kSetup}) {
+    for (const std::string& file : {data(), kSetup}) {
       ASSERT_EQ(RunCommand(Text("sqlite3 ", reference(), " < ", file)).exit_code, 0);
     }
     const CommandResult expected = RunCommand(Text("sqlite3 ", reference(), " < ", kQueries));
@@ -63,8 +60,10 @@ class ChinookTest : public ::testing::Test {
     EXPECT_EQ(actual.output, expected_);
   }
 
+  std::string data() const { return folder_.path() + "/chinook.sql"; }
   std::string reference() const { return folder_.path() + "/reference.db"; }
 
+  const std::string kData = SEXTANT_SOURCE_DIR "/tests/integration/chinook/chinook.sql.zst";
   const std::string kSetup = SEXTANT_SOURCE_DIR "/tests/integration/chinook/setup.sql";
   const std::string kQueries = SEXTANT_SOURCE_DIR "/tests/integration/chinook/queries.sql";
   TemporaryFolder folder_;

@@ -170,7 +170,7 @@ TEST_F(DamagedFilesTest, TwoCopiesAreDetectedRepairedAndReadRight) {
     EXPECT_GT(FlipIn(Files(node, ".log")), 0u);
   }
   ASSERT_OK(cluster_->Up());
-  Ledger ledger(cluster_->sql_endpoint(), 2, Ledger::kLongRest);
+  Ledger ledger(cluster_->sql_endpoint(), 2, Ledger::BackgroundRest());
   ASSERT_OK(ledger.WaitForProgress(30));
   for (const std::string& node : victims) {
     // Scrub meets what the start did not; where compaction met it the node has mended it already.

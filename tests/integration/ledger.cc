@@ -2,6 +2,7 @@
 #include "tests/integration/ledger.h"
 
 #include <chrono>
+#include <cstdlib>
 #include <map>
 
 #include "common/base/status.h"
@@ -22,6 +23,10 @@ std::string Padding(int thread, int64_t n, std::string_view side) {
 }
 
 }  // namespace
+
+std::chrono::milliseconds Ledger::BackgroundRest() {
+  return std::getenv("SEXTANT_HEAVY_LOAD") != nullptr ? kShortRest : 5 * kShortRest;
+}
 
 absl::Status Ledger::Create(const std::string& endpoint) {
   SqlClient client(endpoint);

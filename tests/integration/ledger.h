@@ -23,9 +23,11 @@ class Ledger {
   // Creates the table.
   static absl::Status Create(const std::string& endpoint);
 
-  // A writer's rest between two pairs: the tests beside it need the machine too. The long one is
-  // for a load that goes on beside seconds of other work, such as a repair.
-  static constexpr std::chrono::milliseconds kShortRest{5}, kLongRest{25};
+  // A writer's rest between two pairs: the tests beside it need the machine too.
+  static constexpr std::chrono::milliseconds kShortRest{5};
+  // The rest of a load that accompanies seconds of other work, such as a repair. It is five times
+  // as long, unless SEXTANT_HEAVY_LOAD is set, as in tests/fault/long_run.sh.
+  static std::chrono::milliseconds BackgroundRest();
 
   // Starts `threads` writers, which go on (following the writer among the nodes) until Stop().
   Ledger(std::vector<std::string> endpoints, int threads,

@@ -2,13 +2,16 @@
 // by a spare, by themselves, after an undo in the middle of a rebuild, with the writer killed.
 // Their peers have collected the log, so pages are copied; afterwards every copy must be whole.
 #include <gtest/gtest.h>
+#include <httplib.h>
 
 #include <cstdlib>
 #include <filesystem>
 #include <future>
+#include <nlohmann/json.hpp>
 #include <string>
 #include <vector>
 
+#include "cli/cluster/cluster_state.h"
 #include "common/base/text.h"
 #include "tests/integration/cluster.h"
 #include "tests/integration/command.h"
@@ -28,7 +31,7 @@ class ReplacementTest : public ::testing::Test {
   void SetUp() override {
     // The nodes inherit them: the log is collected soon, and copying takes seconds.
     setenv("SEXTANT_COLLECT_LOG", "64KiB", 1);
-    setenv("SEXTANT_REPAIR_RATE", "1536KiB", 1);
+    setenv("SEXTANT_REPAIR_RATE", "768KiB", 1);
     setenv("SEXTANT_MAX_MEMBER_ABSENCE_S", "1", 1);
     setenv("SEXTANT_RETAIN_S", "0", 1);
     setenv("SEXTANT_READER_HOLD_S", "0", 1);
@@ -71,6 +74,29 @@ class ReplacementTest : public ::testing::Test {
   bool IsMember(const std::string& node) {
     return Segment("status").output.find(node) != std::string::npos;
   }
+  // The segment on `node` is being rebuilt, and has some pages already.
+  bool IsRebuilding(const std::string& node) {
+    const CommandResult result = RunCommand(
+        Text(BinaryPath("sextant"), " cluster status --output json --dir ", Directory()));
+    nlohmann::json status = nlohmann::json::parse(result.output, nullptr, false);
+    if (!status.is_object()) return false;
+    for (nlohmann::json& listed : status["nodes"]) {
+      if (listed["name"] != node) continue;
+      nlohmann::json& segment = listed["segments"][0];
+      return segment["state"] == "rebuilding" && segment["rebuilt_percent"] > 0;
+    }
+    return false;
+  }
+  // The node reports that it has finished no rebuild.
+  bool HasNeverRebuilt(const std::string& node) {
+    const auto state = cli::LoadState(Directory());
+    for (const cli::NodeState& listed : state->nodes) {
+      if (listed.name != node) continue;
+      const httplib::Result page = httplib::Client("http://" + listed.metrics).Get("/metrics");
+      return page && page->body.find("\nsextant_storage_rebuilds_total 0\n") != std::string::npos;
+    }
+    return false;
+  }
   void WaitUntilReplaced(const std::string& from, const std::string& to) {
     EXPECT_TRUE(Await([&] { return !IsMember(from) && IsMember(to); }));
   }
@@ -94,15 +120,16 @@ class ReplacementTest : public ::testing::Test {
 // A rebuild that was undone half-way and asked for again once left out the pages copied before:
 // the new segment counted as whole, and its reads gave zeros.
 TEST_F(ReplacementTest, RebuiltFromPagesUnderLoadWithAnUndoAndADeadWriter) {
-  Ledger ledger(cluster_->sql_endpoint(), 2, Ledger::kLongRest);
+  Ledger ledger(cluster_->sql_endpoint(), 2, Ledger::BackgroundRest());
   ASSERT_OK(ledger.WaitForProgress(50));
   ASSERT_TRUE(Await([this] { return IsLogCollected(Directory()); })) << "the log is not collected";
   auto held = std::async(std::launch::async, [this] {  // it is not over before it is undone
     return Segment("replace --pg 0 --from az2-b --to az2-c --hold --wait --timeout-ms 240000");
   });
-  ASSERT_TRUE(Await([this] { return IsMember("az2-c"); }));
+  EXPECT_TRUE(Await([this] { return IsRebuilding("az2-c"); }));
   ASSERT_OK(ledger.WaitForProgress(20));  // the copy takes longer
   ASSERT_EQ(Segment("undo --pg 0 --from az2-b --wait").exit_code, 0);
+  EXPECT_TRUE(HasNeverRebuilt("az2-c")) << "the undo came too late to interrupt the rebuild";
   const CommandResult undone = held.get();
   EXPECT_EQ(undone.exit_code, 1) << undone.output;
   EXPECT_NE(undone.errors.find("the change was undone"), std::string::npos) << undone.errors;
@@ -133,7 +160,7 @@ class StandInTest : public ReplacementTest {
 };
 
 TEST_F(StandInTest, ASpareTakesThePlaceOfANodeThatStaysAway) {
-  Ledger ledger(cluster_->sql_endpoint(), 2, Ledger::kLongRest);
+  Ledger ledger(cluster_->sql_endpoint(), 2, Ledger::BackgroundRest());
   ASSERT_OK(ledger.WaitForProgress(20));
   ASSERT_OK(cluster_->KillNode("az1-a"));
   EXPECT_TRUE(Await([&] {

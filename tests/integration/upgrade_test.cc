@@ -15,6 +15,7 @@
 #include "tests/integration/command.h"
 #include "tests/integration/ledger.h"
 #include "tests/support/await.h"
+#include "tests/support/releases.h"
 #include "tests/support/status_matchers.h"
 #include "tests/support/temporary_folder.h"
 
@@ -24,7 +25,9 @@ namespace {
 class UpgradeTest : public ::testing::TestWithParam<std::string> {
  protected:
   void SetUp() override {
-    if (!std::filesystem::exists(release_)) GTEST_SKIP() << "no release at " << release_;
+    SKIP_WITHOUT_RELEASE(GetParam());
+    ASSERT_TRUE(Succeeds(RunCommand(
+        Text("tar -C ", folder_.path(), " -xf ", ReleaseFolder(GetParam()), "/bin.tar.zst"))));
   }
   void TearDown() override {
     Sextant("cluster down");
@@ -62,17 +65,11 @@ class UpgradeTest : public ::testing::TestWithParam<std::string> {
     }
   }
 
-  // "bin" or "data" of the release, into the test's folder.
-  void Unpack(const std::string& archive) {
-    EXPECT_TRUE(Succeeds(
-        RunCommand(Text("tar -C ", folder_.path(), " -xf ", release_, "/", archive, ".tar.zst"))));
-  }
   static std::string ReadFile(const std::string& path) {
     std::ifstream file(path);
     return {std::istreambuf_iterator<char>(file), {}};
   }
 
-  const std::string release_ = Text(SEXTANT_SOURCE_DIR, "/../shared/releases/", GetParam());
   TemporaryFolder folder_;
   std::string directory_ = folder_.path() + "/cluster";
   const std::string old_ = folder_.path() + "/bin";
@@ -80,7 +77,6 @@ class UpgradeTest : public ::testing::TestWithParam<std::string> {
 };
 
 TEST_P(UpgradeTest, FromAReleaseAndBackUnderLoad) {
-  Unpack("bin");
   // With two groups a new writer has the geometry stored as confirmed.
   ASSERT_TRUE(
       Succeeds(OldSextant("cluster up --segment-size 64MiB --protection-groups 2 --readers 1")));
@@ -88,7 +84,7 @@ TEST_P(UpgradeTest, FromAReleaseAndBackUnderLoad) {
   ASSERT_OK(state);
   const std::vector<std::string> endpoints = state->ComputeAddresses();
   ASSERT_OK(Ledger::Create(endpoints[0]));
-  Ledger ledger(endpoints, /*threads=*/2, Ledger::kLongRest);
+  Ledger ledger(endpoints, /*threads=*/2, Ledger::BackgroundRest());
   ASSERT_OK(ledger.WaitForProgress(50));
 
   ASSERT_TRUE(Succeeds(Sextant(Text("cluster upgrade --to ", new_))));
@@ -104,34 +100,16 @@ TEST_P(UpgradeTest, FromAReleaseAndBackUnderLoad) {
   EXPECT_OK(ledger.Verify(cli::LoadState(directory_)->writer().listen));
 }
 
-// A cluster that the release left behind, with queries and what it answered. One of the traditional
-// path: binlog_release_test.cc.
-TEST_P(UpgradeTest, WhatAReleaseHasStoredOpensWhole) {
-  Unpack("data");
-  directory_ = folder_.path() + "/log";
-  ASSERT_TRUE(Succeeds(Sextant("cluster up")));
-  std::ifstream queries(release_ + "/queries.sql");
-  std::string answers;
-  for (std::string query; std::getline(queries, query);) {
-    answers += Sextant(Text("sql --mode csv -e \"", query, "\"")).output;
-  }
-  EXPECT_EQ(answers, ReadFile(directory_ + ".expected"));
-}
-
-std::string NameOfRelease(const ::testing::TestParamInfo<std::string>& info) { return info.param; }
-
-INSTANTIATE_TEST_SUITE_P(Releases, UpgradeTest, ::testing::Values("2d756be", "bc3070b"),
-                         NameOfRelease);
+INSTANTIATE_TEST_SUITE_P(Releases, UpgradeTest, ::testing::ValuesIn(Releases()), NameOfRelease);
 
 using RegionUpgradeTest = UpgradeTest;
 
 TEST_P(RegionUpgradeTest, AllRegionsAndBackUnderLoad) {
-  Unpack("bin");
   const std::string eu = directory_ + "/eu", us = directory_ + "/us";
   ASSERT_TRUE(Succeeds(OldSextant("cluster up --regions eu,us --readers 1 --segment-size 64MiB")));
   const std::vector<std::string> endpoints = cli::LoadState(eu)->ComputeAddresses();
   ASSERT_OK(Ledger::Create(endpoints[0]));
-  Ledger ledger(endpoints, /*threads=*/2, Ledger::kLongRest);
+  Ledger ledger(endpoints, /*threads=*/2, Ledger::BackgroundRest());
   ASSERT_OK(ledger.WaitForProgress(50));
 
   const CommandResult upgraded = Sextant(Text("cluster upgrade --to ", new_));
@@ -155,9 +133,14 @@ TEST_P(RegionUpgradeTest, AllRegionsAndBackUnderLoad) {
   EXPECT_TRUE(Await([&] { return ledger.Verify(copy).ok(); })) << ledger.Verify(copy);
 }
 
+INSTANTIATE_TEST_SUITE_P(Releases, RegionUpgradeTest, ::testing::ValuesIn(Releases("--regions")),
+                         NameOfRelease);
+
+// The remaining tests are about features that one release lacks.
+using RegionDowngradeTest = UpgradeTest;
+
 // The release keeps an archive, but without timelines.
-TEST_P(RegionUpgradeTest, AnArchiveWithTimelinesKeepsAllRegionsFromGoingBack) {
-  Unpack("bin");
+TEST_P(RegionDowngradeTest, AnArchiveWithTimelinesKeepsAllRegionsFromGoingBack) {
   ASSERT_TRUE(Succeeds(Sextant("cluster up --regions eu,us --readers 0")));
   const std::string world = std::exchange(directory_, directory_ + "/eu");
   ASSERT_TRUE(Succeeds(Sextant(Text("backup start --to ", folder_.path(), "/archive"))));
@@ -171,12 +154,12 @@ TEST_P(RegionUpgradeTest, AnArchiveWithTimelinesKeepsAllRegionsFromGoingBack) {
   ExpectAllRun(world + "/us", new_);
 }
 
-INSTANTIATE_TEST_SUITE_P(Releases, RegionUpgradeTest, ::testing::Values("bc3070b"), NameOfRelease);
+INSTANTIATE_TEST_SUITE_P(Releases, RegionDowngradeTest, ::testing::Values("bc3070b"),
+                         NameOfRelease);
 
 using DowngradeTest = UpgradeTest;
 
 TEST_P(DowngradeTest, IsRefusedWhileUsersOrAnArchiveWouldBeIgnored) {
-  Unpack("bin");
   ASSERT_TRUE(Succeeds(Sextant("cluster up --readers 1", "SEXTANT_READ_GUARD=quorum ")));
   const std::string down = Text("cluster upgrade --to ", old_);
   ExpectRefused(down, "SEXTANT_READ_GUARD=quorum");
@@ -202,7 +185,6 @@ TEST_P(DowngradeTest, IsRefusedWhileUsersOrAnArchiveWouldBeIgnored) {
 }
 
 TEST_P(DowngradeTest, IsRefusedForAStoppedOrSecureCluster) {
-  Unpack("bin");
   ASSERT_TRUE(Succeeds(Sextant("cluster up --readers 0")));
   ASSERT_TRUE(Succeeds(Sextant("cluster down")));
   const std::string down = Text("cluster upgrade --to ", old_);

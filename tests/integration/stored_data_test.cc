@@ -1,0 +1,167 @@
+// The present programs open everything that a release has stored, give the answers that the release
+// gave, and go on writing. The data comes from tests/fixtures and from the folders of the releases.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+#include <ostream>
+#include <string>
+#include <vector>
+
+#include "common/base/text.h"
+#include "tests/integration/command.h"
+#include "tests/support/await.h"
+#include "tests/support/releases.h"
+#include "tests/support/temporary_folder.h"
+
+namespace sextant::testing {
+namespace {
+
+struct StoredData {
+  std::string name;
+  std::string archive;
+  std::string queries;  // empty: queries.sql in the archive
+};
+void PrintTo(const StoredData& data, std::ostream* out) { *out << data.name; }
+
+std::vector<StoredData> AllStoredData() {
+  std::vector<StoredData> all;
+  for (const auto& entry :
+       std::filesystem::directory_iterator(SEXTANT_SOURCE_DIR "/tests/fixtures")) {
+    if (entry.path().extension() != ".zst") continue;
+    all.push_back({"fixture_" + entry.path().stem().stem().string(), entry.path(), ""});
+  }
+  for (const std::string& commit : Releases()) {
+    const std::string folder = ReleaseFolder(commit);
+    all.push_back({"release_" + commit, folder + "/data.tar.zst", folder + "/queries.sql"});
+  }
+  std::sort(all.begin(), all.end(), [](const auto& a, const auto& b) { return a.name < b.name; });
+  return all;
+}
+
+class StoredDataTest : public ::testing::TestWithParam<StoredData> {
+ protected:
+  void SetUp() override {
+    const StoredData& data = GetParam();
+    if (!std::filesystem::exists(data.archive)) GTEST_SKIP() << "no release at " << data.archive;
+    const CommandResult unpacked = RunCommand(Text("tar -C ", Path(""), " -xf ", data.archive));
+    ASSERT_EQ(unpacked.exit_code, 0) << unpacked.errors;
+    std::ifstream file(data.queries.empty() ? Path("queries.sql") : data.queries);
+    for (std::string query; std::getline(file, query);) queries_.push_back(query);
+    ASSERT_FALSE(queries_.empty());
+  }
+  void TearDown() override {
+    if (HasFailure()) folder_.Keep();
+  }
+
+  std::string Path(const std::string& name) const { return Text(folder_.path(), "/", name); }
+  std::string Contents(const std::string& name) const {
+    std::ifstream file(Path(name));
+    EXPECT_TRUE(file.is_open()) << name;
+    return {std::istreambuf_iterator<char>(file), {}};
+  }
+  CommandResult Sextant(const std::string& dir, const std::string& command) const {
+    return RunCommand(Text(login_, BinaryPath("sextant"), " ", command, " --dir ", Path(dir)));
+  }
+  void Must(const std::string& dir, const std::string& command) const {
+    const CommandResult result = Sextant(dir, command);
+    EXPECT_EQ(result.exit_code, 0) << command << ": " << result.errors;
+  }
+  // The rows, or the error.
+  std::string Ask(const std::string& dir, const std::string& sql, const char* flags = "") const {
+    const CommandResult result = Sextant(dir, Text("sql ", flags, " -e \"", sql, "\""));
+    return result.exit_code == 0 ? result.output : result.errors;
+  }
+  void ExpectAllAnswers(const std::string& dir) const {
+    std::string answers;
+    for (const std::string& query : queries_) answers += Ask(dir, query, "--mode csv");
+    EXPECT_EQ(answers, Contents("log.expected"));
+  }
+  void ExpectWrites(const std::string& dir) const {
+    EXPECT_EQ(Ask(dir, "CREATE TABLE later(a); INSERT INTO later VALUES(7)"), "");
+  }
+  // The node has both what was stored and what ExpectWrites wrote.
+  void ExpectFollows(const std::string& dir, const char* flags, const std::string& expected) const {
+    std::string rows;
+    EXPECT_TRUE(Await([&] { return (rows = Ask(dir, "SELECT a FROM later", flags)) == "7\n"; }))
+        << rows;
+    EXPECT_EQ(Ask(dir, queries_[0], flags), Contents(expected));
+  }
+
+  void CheckLog() const {
+    Must("log", "cluster up");
+    ExpectAllAnswers("log");
+    ExpectWrites("log");
+    Must("log", "cluster kill all");
+  }
+  void CheckRestore(const std::string& from) const {
+    const std::string dir = from + "-restored";
+    Must(dir, "backup restore --from " + Path(from));
+    ExpectAllAnswers(dir);
+    ExpectWrites(dir);
+    Must(dir, "cluster kill all");
+  }
+  void CheckBinlog() const {
+    Must("binlog", "cluster up");
+    EXPECT_EQ(Ask("binlog", queries_[0]), Contents("binlog.expected"));
+    ExpectWrites("binlog");
+    ExpectFollows("binlog", "--node replica-1", "binlog.expected");
+    Must("binlog", "cluster kill all");
+  }
+  void CheckUsers() {
+    using ::testing::HasSubstr;
+    login_ = Text("SEXTANT_LOGIN_FILE=", Path("users.admin.login"), " ");
+    Must("users", "cluster up");
+    ExpectWrites("users");
+    login_ = Text("SEXTANT_LOGIN_FILE=", Path("users.reader.login"), " ");
+    EXPECT_EQ(Ask("users", queries_[0]), Contents("users.expected"));
+    EXPECT_THAT(Ask("users", "DELETE FROM later"), HasSubstr("may not write"));
+    login_.clear();
+    EXPECT_THAT(Ask("users", queries_[0]), HasSubstr("login"));
+    Must("users", "cluster kill all");
+  }
+  void CheckRegions() const {
+    Must("world", "cluster up");
+    EXPECT_EQ(Ask("world/eu", queries_[0]), Contents("world.expected"));
+    ExpectWrites("world/eu");
+    ExpectFollows("world/us", "--node writer", "world.expected");
+    Must("world", "cluster down --grace-ms 0");
+  }
+
+  TemporaryFolder folder_;
+  std::vector<std::string> queries_;
+  std::string login_;  // "NAME=VALUE " in the environment of the command
+};
+
+TEST_P(StoredDataTest, OpensWhole) {
+  std::vector<std::string> names;
+  for (const auto& entry : std::filesystem::directory_iterator(folder_.path())) {
+    if (entry.is_directory()) names.push_back(entry.path().filename());
+  }
+  EXPECT_THAT(names, ::testing::IsSupersetOf({"log", "binlog"}));
+  for (const std::string& name : names) {
+    SCOPED_TRACE(name);
+    if (name == "log") {
+      CheckLog();
+    } else if (name == "archive" || name == "backup") {
+      CheckRestore(name);
+    } else if (name == "binlog") {
+      CheckBinlog();
+    } else if (name == "users") {
+      CheckUsers();
+    } else if (name == "world") {
+      CheckRegions();
+    } else {
+      ADD_FAILURE() << "this test has no check for the stored data " << name;
+    }
+  }
+}
+
+INSTANTIATE_TEST_SUITE_P(, StoredDataTest, ::testing::ValuesIn(AllStoredData()),
+                         ::testing::PrintToStringParamName());
+
+}  // namespace
+}  // namespace sextant::testing
