@@ -22,7 +22,8 @@ sextant_binary(sextant-edge-node RPC SOURCES server/main.cc server/edge_flags.cc
                DEPS sextant_edge_sessions sextant_doors
                     sextant_route_watch sextant_rpc sextant_allocator sextant_json)
 sextant_test(edge_node_test RPC WHOLE
-             SOURCES router/router_test.cc routes/route_watch_test.cc sessions/edge_logins_test.cc
+             SOURCES regions/region_book_test.cc
+                     router/router_test.cc routes/route_watch_test.cc sessions/edge_logins_test.cc
                      sessions/edge_sessions_test.cc
              DEPS sextant_cluster sextant_doors sextant_edge_sessions sextant_mysql_client sextant_route_watch
                   sextant_sql_service sextant_sql_testing sextant_testing)

@@ -9,6 +9,7 @@
 #include "common/auth/certificate.h"
 #include "common/rpc/channel.h"
 #include "common/rpc/server.h"
+#include "common/rpc/status_wire.h"
 #include "sextant/v1/storage.grpc.pb.h"
 #include "tests/support/await.h"
 #include "tests/support/temporary_folder.h"
@@ -91,6 +92,20 @@ TEST_F(TlsTest, WhereUsersComeInTheyAreToldFromNodes) {
   EXPECT_THAT(Ask(foreign), HasSubstr("refused"));
   EXPECT_THAT(Ask({.ca = others_ + "/ca.pem"}), HasSubstr("refused"));
   EXPECT_THAT(Ask({}), HasSubstr("refused"));
+}
+
+TEST_F(TlsTest, AWithheldStatusIsRecognizedWithoutItsMark) {
+  v1::ComputeStatus status;
+  status.set_role("writer");
+  status.set_phase("open");
+  EXPECT_TRUE(RefusalIn(status).ok()) << "without TLS, nodes withhold nothing";
+  ASSERT_TRUE(UseTls({.ca = dir_ + "/ca.pem"}).ok());
+  EXPECT_THAT(RefusalIn(status).ToString(),
+              HasSubstr("UNAUTHENTICATED: this server takes a login"));
+  UseLogin("Bearer secret");
+  EXPECT_THAT(RefusalIn(status).ToString(), HasSubstr("wrong user or password"));
+  status.set_takes_edges(true);
+  EXPECT_TRUE(RefusalIn(status).ok());
 }
 
 TEST_F(TlsTest, AServersNameMustBeInItsCertificate) {
