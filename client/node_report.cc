@@ -3,6 +3,7 @@
 
 #include "common/base/text.h"
 #include "common/rpc/region_wire.h"
+#include "common/rpc/status.h"
 #include "common/rpc/status_wire.h"
 #include "common/rpc/tls.h"
 
@@ -53,8 +54,8 @@ std::string Said(const NodeReport& report, const absl::Status& status,
                 report.phase ? NameOf(*report.phase) : answer.phase());
   }
   if (report.is_slow) return "does not answer";
-  const bool is_cut = View(status.message()).find("TLS") != std::string_view::npos;
-  return is_cut ? "unreachable: is it TLS that one of you does not speak?" : "unreachable";
+  return rpc::MayBeTlsMismatch(status) ? "unreachable: is it TLS that one of you does not speak?"
+                                       : "unreachable";
 }
 
 }  // namespace

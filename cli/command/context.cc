@@ -3,6 +3,7 @@
 
 #include <iostream>
 
+#include "absl/strings/cord.h"
 #include "cli/cluster/security.h"
 #include "client/access.h"
 #include "client/admin/status_client.h"
@@ -14,6 +15,23 @@
 #include "common/rpc/tls.h"
 
 namespace sextant::cli {
+namespace {
+
+constexpr char kNeedsNoHint[] = "needs_no_hint";
+
+// Marks an error whose message already says what to do.
+absl::Status WithoutHint(absl::Status error) {
+  error.SetPayload(kNeedsNoHint, absl::Cord("yes"));
+  return error;
+}
+
+absl::StatusOr<ClusterState> LoadCluster(const std::string& dir) {
+  absl::StatusOr<ClusterState> state = LoadState(dir);
+  if (!state.ok()) return WithoutHint(state.status());
+  return state;
+}
+
+}  // namespace
 
 ExitCode ExitCodeOf(const absl::Status& status) {
   switch (status.code()) {
@@ -89,8 +107,7 @@ absl::Status SpeakTo(const std::string& dir, const ClusterState& state) {
 int Fail(const absl::Status& status, const std::string& hint) {
   std::cout.flush();
   std::cerr << "sextant: " << PrintableLines(View(status.message())) << "\n";
-  // A message that names a command has said what to do.
-  const bool is_told = View(status.message()).find("`sextant ") != std::string_view::npos;
+  const bool is_told = status.GetPayload(kNeedsNoHint).has_value();
   // The commands' hints are about outages, and would mislead after a rejected login.
   if (!hint.empty() && !is_told && !admin::IsLoginRejected(status))
     std::cerr << "hint: " << hint << "\n";
@@ -98,17 +115,17 @@ int Fail(const absl::Status& status, const std::string& hint) {
 }
 
 absl::StatusOr<ClusterState> LoadRunningCluster(const GlobalOptions& options) {
-  ASSIGN_OR_RETURN(ClusterState state, LoadState(options.dir));
+  ASSIGN_OR_RETURN(ClusterState state, LoadCluster(options.dir));
   RETURN_IF_ERROR(SpeakTo(options.dir, state));
   if (!state.is_stopped()) return state;
-  return absl::UnavailableError(Text("the cluster in ", options.dir,
-                                     " is stopped: start it with `sextant cluster up --dir ",
-                                     options.dir, "`"));
+  return WithoutHint(absl::UnavailableError(
+      Text("the cluster in ", options.dir, " is stopped: start it with `sextant cluster up --dir ",
+           options.dir, "`")));
 }
 
 absl::Status CheckMode(const GlobalOptions& options, const std::string& mode) {
   if (!options.endpoints.empty()) return absl::OkStatus();
-  ASSIGN_OR_RETURN(const ClusterState state, LoadState(options.dir));
+  ASSIGN_OR_RETURN(const ClusterState state, LoadCluster(options.dir));
   if (state.settings.mode == mode) return absl::OkStatus();
   return absl::FailedPreconditionError(Text("the cluster in ", options.dir,
                                             mode == "log" ? " has no volume" : " keeps no binlog",

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/cord.h"
 #include "common/rpc/tls.h"
 
 namespace sextant::rpc {
@@ -21,16 +22,16 @@ std::string_view CutAtCharacter(std::string_view text, size_t limit) {
   return text.substr(0, limit);
 }
 
-// What gRPC says of a connection between one side that speaks TLS and one that does not, or whose
-// certificate the other does not take, is for people who know gRPC.
-std::string_view HintAtTls(const grpc::Status& status) {
+constexpr char kTlsMismatch[] = "tls_mismatch";
+
+// gRPC reports a failed TLS handshake, or one side without TLS, as UNAVAILABLE like any other
+// failure to connect. Only its message tells them apart, and this is the only place that reads it.
+bool IsFailedHandshake(const grpc::Status& status) {
   const std::string& message = status.error_message();
-  const bool is_cut = message.find("failed to connect") != std::string::npos &&
-                      (message.find("Socket closed") != std::string::npos ||
-                       message.find("andshake") != std::string::npos);
-  if (status.error_code() != grpc::StatusCode::UNAVAILABLE || !is_cut) return "";
-  return IsTlsOn() ? " (does it speak TLS, and do both sides know each other's authority?)"
-                   : " (does it speak TLS? That takes --tls-ca)";
+  return status.error_code() == grpc::StatusCode::UNAVAILABLE &&
+         message.find("failed to connect") != std::string::npos &&
+         (message.find("Socket closed") != std::string::npos ||
+          message.find("andshake") != std::string::npos);
 }
 
 }  // namespace
@@ -47,8 +48,19 @@ absl::Status FromGrpc(const grpc::Status& status, std::string_view peer) {
   if (status.ok()) return absl::OkStatus();
   const int code = static_cast<int>(status.error_code());
   const bool is_known = code > 0 && code <= static_cast<int>(absl::StatusCode::kUnauthenticated);
-  return absl::Status(is_known ? static_cast<absl::StatusCode>(code) : absl::StatusCode::kUnknown,
-                      Text(peer, ": ", status.error_message(), HintAtTls(status)));
+  const std::string message = Text(peer, ": ", status.error_message());
+  if (!IsFailedHandshake(status)) {
+    return {is_known ? static_cast<absl::StatusCode>(code) : absl::StatusCode::kUnknown, message};
+  }
+  absl::Status mismatch = absl::UnavailableError(Text(
+      message, IsTlsOn() ? " (does it speak TLS, and do both sides know each other's authority?)"
+                         : " (does it speak TLS? That takes --tls-ca)"));
+  mismatch.SetPayload(kTlsMismatch, absl::Cord("possible"));
+  return mismatch;
+}
+
+bool MayBeTlsMismatch(const absl::Status& status) {
+  return status.GetPayload(kTlsMismatch).has_value();
 }
 
 }  // namespace sextant::rpc

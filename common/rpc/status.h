@@ -13,5 +13,7 @@ namespace sextant::rpc {
 grpc::Status ToGrpc(const absl::Status& status);
 // `peer` names who said it, for the message: "storage node az1-a (127.0.0.1:7001)".
 absl::Status FromGrpc(const grpc::Status& status, std::string_view peer);
+// Of a result of FromGrpc: the connection failed as it does when the two sides disagree about TLS.
+bool MayBeTlsMismatch(const absl::Status& status);
 
 }  // namespace sextant::rpc

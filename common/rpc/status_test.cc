@@ -27,6 +27,14 @@ TEST(RpcStatus, ACodeThatAbseilDoesNotKnowIsUnknown) {
   EXPECT_EQ(FromGrpc(odd, "node").code(), absl::StatusCode::kUnknown);
 }
 
+TEST(RpcStatus, OnlyAFailedHandshakeSuggestsATlsMismatch) {
+  const auto suggests = [](const char* message) {
+    return MayBeTlsMismatch(FromGrpc({grpc::StatusCode::UNAVAILABLE, message}, "TLS-node"));
+  };
+  EXPECT_TRUE(suggests("failed to connect to all addresses; last error: Ssl handshake failed"));
+  EXPECT_FALSE(suggests("failed to connect to all addresses; last error: Connection refused"));
+}
+
 TEST(RpcStatus, ALongMessageIsCutBetweenCharacters) {
   std::string text(1999, 'x');
   text += "\xc3\xa9 and more";  // the e-acute lies across the limit
