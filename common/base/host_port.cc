@@ -15,10 +15,6 @@ size_t PortColon(std::string_view address) {
 
 }  // namespace
 
-std::string HostPort::ToString() const {
-  return host.find(':') == std::string::npos ? Text(host, ":", port) : Text("[", host, "]:", port);
-}
-
 std::optional<HostPort> ParseHostPort(std::string_view address) {
   const size_t colon = PortColon(address);
   if (colon == std::string_view::npos) return std::nullopt;

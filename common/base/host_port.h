@@ -11,8 +11,6 @@ namespace sextant {
 struct HostPort {
   std::string host;  // an IPv6 address without its brackets
   uint16_t port = 0;
-
-  std::string ToString() const;
 };
 
 // nullopt: the host is empty, or the port is missing or no number up to 65535.

@@ -92,7 +92,6 @@ class VolumeFile final : public SessionFile {
   absl::StatusOr<compute::PageRef> ReadVersion(PageNo page);
   void FetchAhead(const compute::ReadView& view, PageNo page);
   absl::Status LoadPageOne();
-  int ReadWithoutLock(char* to, int bytes, int64_t offset);
   int ReadLocked(char* to, int bytes, int64_t offset);
   void CopyOut(PageNo page, std::string_view image, uint32_t offset, char* to, uint32_t bytes);
   int BecomeWriter();

@@ -133,8 +133,6 @@ class Growth {
   Phase phase() const { return phase_; }
   // Members whose segment is still to be made.
   size_t missing_members() const { return missing_.size(); }
-  // Groups that the step under way adds.
-  size_t groups_under_way() const { return memberships_.size(); }
   // One line for people; empty when nothing goes on.
   std::string Describe() const;
 

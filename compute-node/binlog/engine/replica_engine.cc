@@ -53,11 +53,6 @@ void ReplicaEngine::Disconnected() {
   machine_.Disconnected(rpc::SteadyNow());
 }
 
-std::optional<Instant> ReplicaEngine::connect_at() const {
-  std::lock_guard lock(mutex_);
-  return machine_.connect_at();
-}
-
 GtidSet ReplicaEngine::received() const {
   std::lock_guard lock(mutex_);
   return machine_.received().Through(machine_.synced());

@@ -43,8 +43,6 @@ class ReplicaEngine final : public sql::SqlEngine, private LocalHost {
   // --- the stream
   void Connected();
   void Disconnected();
-  // When to connect again.
-  std::optional<Instant> connect_at() const;
   // Whole transactions, in order; what to acknowledge now. An error: the stream must end.
   absl::StatusOr<std::optional<TxnSeq>> Receive(std::string_view bytes);
   std::optional<TxnSeq> TakeAck();

@@ -66,7 +66,6 @@ class EmbeddedCluster {
   absl::Status LaunchWriter();
   // Ends it as a killed process would: nothing is drained.
   void KillWriter();
-  bool has_writer() const { return writer_ != nullptr; }
   compute::WriterVolume& writer();
   compute::WriteTicketQueue& tickets();
 
