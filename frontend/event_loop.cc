@@ -35,7 +35,7 @@ EventLoop::EventLoop(std::function<void(Tcp::socket)> accepted, std::function<vo
       acceptor_(*loops_[0]),
       pause_(*loops_[0]),
       second_(*loops_[0]),
-      workers_(static_cast<int>(loops_.size())) {}
+      workers_("frontend-work", static_cast<int>(loops_.size())) {}
 
 EventLoop::~EventLoop() {
   for (const auto& loop : loops_) loop->stop();

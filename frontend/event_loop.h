@@ -49,7 +49,7 @@ class EventLoop {
   boost::asio::steady_timer pause_, second_;
   std::string address_;
   std::vector<std::thread> threads_;
-  sql::WorkerPool workers_;  // ends before the loops
+  run::WorkerPool workers_;  // ends before the loops
 };
 
 // HOST:PORT of the other side, for people; empty if it is gone.

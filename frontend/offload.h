@@ -14,7 +14,7 @@ namespace sextant::frontend {
 inline constexpr size_t kMaxInlineBytes = 16 << 10;
 
 // The workers of the event loop that this thread runs; null on all other threads.
-inline thread_local sql::WorkerPool* workers_of_loop = nullptr;
+inline thread_local run::WorkerPool* workers_of_loop = nullptr;
 
 // Does `work`, whose cost grows with `bytes`: at once, or on a worker if it would stall a loop.
 template <typename Work>

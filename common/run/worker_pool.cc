@@ -8,7 +8,7 @@
 
 #include "common/base/check.h"
 
-namespace sextant::sql {
+namespace sextant::run {
 namespace {
 
 // Work that has taken so long gives up its place. Nearly all is done in less than one.
@@ -25,12 +25,13 @@ int ThreadCount(int wanted) {
   return static_cast<int>(std::max(kLeastThreads, 4 * std::thread::hardware_concurrency()));
 }
 
-WorkerPool::WorkerPool(int threads) {
+WorkerPool::WorkerPool(const char* name, int threads, size_t max_queued)
+    : name_(name), max_queued_(max_queued) {
   std::lock_guard lock(mutex_);
   for (int i = 0; i < std::max(threads, 1); ++i) {
     SEXTANT_CHECK(StartWorkerLocked()) << "no thread for the pool";
   }
-  timer_ = run::Thread([this] { RunTimer(); });
+  timer_ = Thread("pool-timer", [this] { RunTimer(); });
 }
 
 WorkerPool::~WorkerPool() {
@@ -38,24 +39,26 @@ WorkerPool::~WorkerPool() {
   while (posting_.load(std::memory_order_acquire) != 0) std::this_thread::yield();
 }
 
-void WorkerPool::Post(Work work, Instant limit) {
+bool WorkerPool::Enqueue(Work work, Instant limit, size_t max_queued) {
   // Counted, for the work may be what lets the pool be destroyed while this thread still notifies;
   // notified without the lock, so that who wakes does not at once wait for it.
   posting_.fetch_add(1, std::memory_order_relaxed);
-  bool must_wake;
+  bool is_taken, must_wake;
   {
     std::lock_guard lock(mutex_);
-    queue_.push_back({std::move(work), limit});
+    is_taken = queue_.size() < max_queued;
+    if (is_taken) queue_.push_back({std::move(work), limit});
     must_wake = ShouldWakeLocked();
   }
   if (must_wake) work_arrived_.notify_one();
   posting_.fetch_sub(1, std::memory_order_release);
+  return is_taken;
 }
 
 bool WorkerPool::ShouldWakeLocked() {
   if (queue_.empty()) return false;
   if (idle_ == 0 && next_look_ == kNever) {
-    next_look_ = run::Now() + kBetweenLooks;
+    next_look_ = Now() + kBetweenLooks;
     timer_changed_.notify_one();
   }
   if (idle_ == 0 || is_waking_) return false;
@@ -64,7 +67,7 @@ bool WorkerPool::ShouldWakeLocked() {
 }
 
 void WorkerPool::After(absl::Duration delay, Work work) {
-  const Instant when = run::Now() + delay;
+  const Instant when = Now() + delay;
   std::lock_guard lock(mutex_);
   timers_.emplace(when, std::move(work));
   timer_changed_.notify_one();
@@ -82,7 +85,7 @@ size_t WorkerPool::threads() const {
 
 void WorkerPool::Stop() {
   Workers workers;
-  run::Thread retired, timer;
+  Thread retired, timer;
   {
     std::lock_guard lock(mutex_);
     is_stopping_ = true;  // from here on no worker is started, and none retires
@@ -93,7 +96,7 @@ void WorkerPool::Stop() {
   work_arrived_.notify_all();
   timer_changed_.notify_all();
   for (Worker& worker : workers) worker.thread.join();
-  for (run::Thread* thread : {&retired, &timer}) {
+  for (Thread* thread : {&retired, &timer}) {
     if (thread->joinable()) thread->join();
   }
 }
@@ -102,7 +105,7 @@ void WorkerPool::Stop() {
 bool WorkerPool::StartWorkerLocked() {
   const auto place = workers_.emplace(workers_.end());
   try {
-    place->thread = run::Thread([this, place] { RunWorker(place); });
+    place->thread = Thread(name_, [this, place] { RunWorker(place); });
     return true;
   } catch (const std::system_error&) {  // the process has as many as it may
     workers_.erase(place);
@@ -122,7 +125,7 @@ void WorkerPool::RunWorker(Workers::iterator self) {
     if (queue_.empty()) return;
     Work work = std::move(queue_.front().work);
     queue_.pop_front();
-    self->busy_since = run::Now();
+    self->busy_since = Now();
     const bool must_wake = ShouldWakeLocked();
     lock.unlock();
     if (must_wake) work_arrived_.notify_one();
@@ -133,7 +136,7 @@ void WorkerPool::RunWorker(Workers::iterator self) {
     self->busy_since = kNever;
   }
   // Who ends joins the one that ended before it; Stop joins the last.
-  run::Thread before = std::exchange(retired_, std::move(self->thread));
+  Thread before = std::exchange(retired_, std::move(self->thread));
   workers_.erase(self);
   lock.unlock();
   if (before.joinable()) before.join();
@@ -143,7 +146,7 @@ void WorkerPool::RelieveLocked(Instant now) {
   next_look_ = queue_.empty() ? kNever : now + kBetweenLooks;
   std::stable_partition(queue_.begin(), queue_.end(),
                         [now](const Waiting& waiting) { return waiting.limit <= now; });
-  if (idle_ > 0) return;
+  if (idle_ > 0 || max_queued_ != kNoQueueLimit) return;
   for (Worker& worker : workers_) {  // those that are started are appended, and idle
     const bool is_long = now >= worker.busy_since + kLong;
     if (!is_long || worker.has_given_way || !StartWorkerLocked()) continue;
@@ -154,7 +157,7 @@ void WorkerPool::RelieveLocked(Instant now) {
 void WorkerPool::RunTimer() {
   std::unique_lock lock(mutex_);
   while (!is_stopping_) {
-    const Instant now = run::Now();
+    const Instant now = Now();
     if (next_look_ <= now) RelieveLocked(now);
     const auto first = timers_.begin();
     if (first != timers_.end() && first->first <= now) {
@@ -168,4 +171,4 @@ void WorkerPool::RunTimer() {
   }
 }
 
-}  // namespace sextant::sql
+}  // namespace sextant::run

@@ -1,23 +1,29 @@
-// WorkerPool: the threads that run statements, and a timer that hands them work later.
+// WorkerPool: threads that run posted work, and a timer that hands them work later.
 //
 // Work may take long: a statement that computes, a page that does not come, a large rollback. It
 // never keeps others waiting: when all workers are busy, each whose work has taken long gives its
 // place to a new thread, and ends with its work. So there are as many threads as the pool was made
 // with, and one for each piece of long work.
+//
+// A pool with a queue limit starts no further threads. It refuses work instead, which suits work
+// that waits for a shared resource such as a disk.
 #pragma once
 
 #include <atomic>
+#include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <functional>
 #include <list>
 #include <map>
 #include <mutex>
+#include <utility>
 
 #include "absl/time/time.h"
 #include "common/base/instant.h"
 #include "common/run/thread.h"
 
-namespace sextant::sql {
+namespace sextant::run {
 
 // What --sql-threads means. 0: four per core, at least eight.
 int ThreadCount(int wanted);
@@ -26,19 +32,25 @@ class WorkerPool {
  public:
   using Work = std::function<void()>;
 
-  // At least one thread.
-  explicit WorkerPool(int threads);
+  static constexpr size_t kNoQueueLimit = SIZE_MAX;
+
+  // Starts at least one thread. `name` names the threads, and must outlive the pool.
+  WorkerPool(const char* name, int threads, size_t max_queued = kNoQueueLimit);
   ~WorkerPool();  // Stop()
   WorkerPool(const WorkerPool&) = delete;
 
   // First come, first served; but what still waits at its `limit` goes first, for it wants to be
   // told.
-  void Post(Work work, Instant limit = Instant::Max());
+  void Post(Work work, Instant limit = Instant::Max()) {
+    Enqueue(std::move(work), limit, kNoQueueLimit);
+  }
+  // Like Post, but returns false and drops the work if the queue is at its limit.
+  bool TryPost(Work work) { return Enqueue(std::move(work), Instant::Max(), max_queued_); }
   // Posts `work` when `delay` has passed; dropped if the pool stops first.
   void After(absl::Duration delay, Work work);
   // How much waits for its delay to pass.
   size_t delayed() const;
-  // That run statements now, or wait for some.
+  // That run work now, or wait for some.
   size_t threads() const;
   // Runs what has been posted, then ends the threads. What is posted later is never run.
   void Stop();
@@ -49,12 +61,13 @@ class WorkerPool {
     Instant limit;
   };
   struct Worker {
-    run::Thread thread;
+    Thread thread;
     Instant busy_since = Instant::Max();  // max: idle
     bool has_given_way = false;
   };
   using Workers = std::list<Worker>;
 
+  bool Enqueue(Work work, Instant limit, size_t max_queued);
   // False: the process may have no more threads.
   bool StartWorkerLocked();
   void RunWorker(Workers::iterator self);
@@ -66,8 +79,10 @@ class WorkerPool {
   // while work waits and a worker is idle, one is on its way. While none is, the timer looks.
   bool ShouldWakeLocked();
 
+  const char* const name_;
+  const size_t max_queued_;
   mutable std::mutex mutex_;
-  run::Condition work_arrived_, timer_changed_;
+  Condition work_arrived_, timer_changed_;
   std::deque<Waiting> queue_;
   int idle_ = 0;                        // workers that wait
   bool is_waking_ = false;              // one of them was notified and has not looked yet
@@ -76,8 +91,8 @@ class WorkerPool {
   bool is_stopping_ = false;
   std::atomic<int> posting_{0};  // threads inside Post
   Workers workers_;
-  run::Thread retired_;  // the last that ended, for the next to join
-  run::Thread timer_;
+  Thread retired_;  // the last that ended, for the next to join
+  Thread timer_;
 };
 
-}  // namespace sextant::sql
+}  // namespace sextant::run

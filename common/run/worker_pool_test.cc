@@ -5,12 +5,13 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <future>
 #include <latch>
 #include <vector>
 
 #include "tests/support/await.h"
 
-namespace sextant::sql {
+namespace sextant::run {
 namespace {
 
 constexpr int kThreads = 4;
@@ -18,7 +19,7 @@ constexpr int kThreads = 4;
 TEST(WorkerPoolTest, WorkBehindBlockedWorkersRunsOnTheIdleOne) {
   std::latch release(1);
   std::atomic<int> blocked{0}, done{0};
-  WorkerPool pool(kThreads);
+  WorkerPool pool("test", kThreads);
   for (int i = 0; i < kThreads - 1; ++i) {
     pool.Post([&] {
       ++blocked;
@@ -33,7 +34,7 @@ TEST(WorkerPoolTest, WorkBehindBlockedWorkersRunsOnTheIdleOne) {
 TEST(WorkerPoolTest, ABurstReachesEveryWorkerIfEachBlocks) {
   std::latch release(1);
   std::atomic<int> blocked{0};
-  WorkerPool pool(kThreads);
+  WorkerPool pool("test", kThreads);
   for (int round = 0; round < kThreads; ++round) {
     pool.Post([&] {
       ++blocked;
@@ -46,7 +47,7 @@ TEST(WorkerPoolTest, ABurstReachesEveryWorkerIfEachBlocks) {
 
 TEST(WorkerPoolTest, LongWorkGivesItsPlaceToOthersAndEndsInTheirStead) {
   std::atomic<int> blocked{0}, done{0};
-  WorkerPool pool(kThreads);
+  WorkerPool pool("test", kThreads);
   for (int round = 0; round < 3; ++round) {
     std::latch release(1);
     for (int i = 0; i < 3 * kThreads; ++i) {
@@ -69,7 +70,7 @@ TEST(WorkerPoolTest, WhatHasWaitedForTooLongGoesFirst) {
   constexpr int kOthers = 30;
   std::latch release(1);
   std::atomic<int> begun{0}, begun_before{-1};
-  WorkerPool pool(1);
+  WorkerPool pool("test", 1);
   for (int i = 0; i < kOthers; ++i) {
     pool.Post([&] {
       ++begun;
@@ -81,14 +82,14 @@ TEST(WorkerPoolTest, WhatHasWaitedForTooLongGoesFirst) {
         begun_before = begun.load();
         release.count_down();
       },
-      run::Now());
+      Now());
   EXPECT_TRUE(testing::Await([&] { return begun == kOthers; }));
   EXPECT_LT(begun_before, kOthers);
 }
 
 TEST(WorkerPoolTest, WorkThatPostsAndTimersAreAllRun) {
   std::atomic<int> done{0};
-  WorkerPool pool(kThreads);
+  WorkerPool pool("test", kThreads);
   for (int i = 0; i < 1000; ++i) {
     pool.Post([&] { pool.Post([&] { ++done; }); });
     pool.After(absl::Microseconds(i), [&] { ++done; });
@@ -96,13 +97,29 @@ TEST(WorkerPoolTest, WorkThatPostsAndTimersAreAllRun) {
   EXPECT_TRUE(testing::Await([&] { return done == 2000; }));
 }
 
+TEST(WorkerPoolTest, APoolWithAQueueLimitRefusesWork) {
+  std::promise<void> begun, released;
+  std::atomic<int> done = 0;
+  WorkerPool pool("test", 1, /*max_queued=*/2);
+  pool.Post([&] {
+    begun.set_value();
+    released.get_future().wait();
+  });
+  begun.get_future().wait();
+  for (const bool is_taken : {true, true, false})
+    EXPECT_EQ(pool.TryPost([&] { ++done; }), is_taken);
+  released.set_value();
+  pool.Stop();
+  EXPECT_EQ(done, 2);
+}
+
 TEST(WorkerPoolTest, StopRunsWhatWasPosted) {
   std::atomic<int> done{0};
-  WorkerPool pool(kThreads);
+  WorkerPool pool("test", kThreads);
   for (int i = 0; i < 100; ++i) pool.Post([&] { ++done; });
   pool.Stop();
   EXPECT_EQ(done, 100);
 }
 
 }  // namespace
-}  // namespace sextant::sql
+}  // namespace sextant::run

@@ -57,7 +57,8 @@ class ClusterLook final : public frontend::ConsoleNode {
   std::vector<Viewer> viewers_;
   bool is_asking_ = false;
   bool is_stopped_ = false;
-  sql::WorkerPool pool_{2};  // rounds; promotions. Last: its threads use all of the above
+  run::WorkerPool pool_{"console",
+                        2};  // rounds; promotions. Last: its threads use all of the above
 };
 
 }  // namespace sextant::server

@@ -60,7 +60,7 @@ class ComputeService final : public v1::ComputeService::CallbackService {
  private:
   NodeControl& node_;
   auth::Authenticator* const authenticator_;
-  sql::WorkerPool promotions_{1};
+  run::WorkerPool promotions_{"promotion", 1};
   std::mutex promoting_;  // one after the other
 };
 

@@ -41,7 +41,7 @@ class SessionCall {
   // The client is gone, and wants no answers.
   void OnGone();
   v1::SqlRequest& incoming() { return incoming_; }
-  sql::WorkerPool& pool() { return use_->pool(); }
+  run::WorkerPool& pool() { return use_->pool(); }
 
   // --- the wire
   // The session is there: says so, and takes the first message into incoming().

@@ -113,7 +113,7 @@ struct Detached {
 inline internal::Detached Spawn(Task<void> task) { co_await task; }
 
 struct GoTo {
-  WorkerPool* pool;
+  run::WorkerPool* pool;
 
   bool await_ready() const noexcept { return false; }
   void await_suspend(std::coroutine_handle<> waiter) const {
@@ -128,8 +128,10 @@ class [[nodiscard]] Callback {
   using Done = std::function<void(T)>;
 
   // `start` is called once, with a function to be called once. `resume_on`: where to go on if it
-  // was not called at once, and by when, as for WorkerPool::Post; null: on the thread that calls.
-  Callback(std::function<void(Done)> start, WorkerPool* resume_on, Instant limit = Instant::Max())
+  // was not called at once, and by when, as for run::WorkerPool::Post; null: on the thread that
+  // calls.
+  Callback(std::function<void(Done)> start, run::WorkerPool* resume_on,
+           Instant limit = Instant::Max())
       : start_(std::move(start)), resume_on_(resume_on), limit_(limit) {}
   Callback(const Callback&) = delete;
 
@@ -140,7 +142,7 @@ class [[nodiscard]] Callback {
     start([this](T value) {
       value_.emplace(std::move(value));
       const std::coroutine_handle<> waiter = waiter_;
-      WorkerPool* const pool = resume_on_;
+      run::WorkerPool* const pool = resume_on_;
       const Instant limit = limit_;
       if (!rendezvous_.ArriveLast()) return;
       if (pool != nullptr) {
@@ -155,7 +157,7 @@ class [[nodiscard]] Callback {
 
  private:
   std::function<void(Done)> start_;
-  WorkerPool* const resume_on_;
+  run::WorkerPool* const resume_on_;
   const Instant limit_;
   std::coroutine_handle<> waiter_;
   internal::Rendezvous rendezvous_;

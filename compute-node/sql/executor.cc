@@ -61,13 +61,13 @@ SqlExecutor::SqlExecutor(compute::PageVolume* volume, compute::WriteTicketQueue*
       engine_(owned_engine_.get()),
       tickets_(tickets),
       options_(std::move(options)),
-      pool_(std::make_unique<WorkerPool>(ThreadCount(options_.threads))) {}
+      pool_(std::make_unique<run::WorkerPool>("sql", run::ThreadCount(options_.threads))) {}
 
 SqlExecutor::SqlExecutor(SqlEngine* engine, compute::WriteTicketQueue* tickets, SqlOptions options)
     : engine_(engine),
       tickets_(tickets),
       options_(std::move(options)),
-      pool_(std::make_unique<WorkerPool>(ThreadCount(options_.threads))) {}
+      pool_(std::make_unique<run::WorkerPool>("sql", run::ThreadCount(options_.threads))) {}
 
 SqlExecutor::~SqlExecutor() { Stop(); }
 

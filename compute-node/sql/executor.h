@@ -85,7 +85,7 @@ class SqlExecutor {
   absl::Status why_closed() const;
 
   // --- for sessions
-  WorkerPool& pool() { return *pool_; }
+  run::WorkerPool& pool() { return *pool_; }
   compute::WriteTicketQueue& tickets() { return *tickets_; }
   SqlEngine& engine() { return *engine_; }
   const SqlOptions& options() const { return options_; }
@@ -115,7 +115,7 @@ class SqlExecutor {
   SqlEngine* const engine_;
   compute::WriteTicketQueue* const tickets_;
   const SqlOptions options_;
-  std::unique_ptr<WorkerPool> pool_;
+  std::unique_ptr<run::WorkerPool> pool_;
 
   mutable std::mutex mutex_;
   run::Condition gone_;                                         // a session or a connection

@@ -10,9 +10,6 @@
 namespace sextant::sql {
 namespace {
 
-constexpr absl::Duration kFirstBackoff = absl::Milliseconds(1);
-constexpr absl::Duration kLongestBackoff = absl::Milliseconds(50);
-
 // A read that took less may run on the thread that brings it.
 constexpr absl::Duration kQuick = absl::Microseconds(50);
 
@@ -180,7 +177,7 @@ Task<bool> RequestRun::Execute(PreparedStatement& statement, Shown shown) {
   }
   const bool is_stopped = statement.control() != Control::kRollback && !session_.why_stopped().ok();
   if (is_stopped) co_return FailCancelled();
-  backoff_ = kFirstBackoff;
+  backoff_.Reset();
   connection().file().TakeError().IgnoreError();  // of an earlier statement
   if (RefusesWrite(stmt)) co_return false;
   // Statements that are each too small to be stopped add up in a transaction or a temporary table.
@@ -381,11 +378,10 @@ Task<bool> RequestRun::TakeTicket() {
 }
 
 Task<bool> RequestRun::BackOff() {
-  if (wait_left_ <= backoff_) co_return false;
+  const absl::Duration delay = backoff_.Next();
+  if (wait_left_ <= delay) co_return false;
   const Instant start = run::Now();
-  WorkerPool& timers = pool();
-  const absl::Duration delay = backoff_;
-  backoff_ = std::min(2 * backoff_, kLongestBackoff);
+  run::WorkerPool& timers = pool();
   Callback<bool> passed(
       [&timers, delay](Callback<bool>::Done done) {
         timers.After(delay, [done = std::move(done)] { done(true); });

@@ -60,7 +60,7 @@ bool RequestRun::WouldBegin(StatementKind kind) const {
 // The client is told that its statement failed; what that changed must not stay in the transaction,
 // to be done twice when it is said again.
 Task<void> RequestRun::RollBackUnshown() {
-  WorkerPool& workers = pool();
+  run::WorkerPool& workers = pool();
   Callback<bool> on_pool(
       [&workers](Callback<bool>::Done done) {
         workers.Post([done = std::move(done)] { done(true); });

@@ -27,7 +27,7 @@ RequestRun::RequestRun(Session& session, Request request, std::shared_ptr<Respon
   CountWait(*request_.waits_since);
 }
 
-WorkerPool& RequestRun::pool() const { return session_.executor().pool(); }
+run::WorkerPool& RequestRun::pool() const { return session_.executor().pool(); }
 
 void RequestRun::CountWait(Instant since) {
   wait_left_ = std::max(absl::ZeroDuration(), wait_left_ - (run::Now() - since));
@@ -213,7 +213,7 @@ void RequestRun::CheckOneShotEnd() {
       /*is_retriable=*/false));
 }
 
-Task<absl::Status> RequestRun::AwaitDurable(Lsn lsn, WorkerPool* resume_on) {
+Task<absl::Status> RequestRun::AwaitDurable(Lsn lsn, run::WorkerPool* resume_on) {
   SqlEngine& engine = session_.executor().engine();
   if (engine.vdl() >= lsn) co_return absl::OkStatus();
   const Instant start = run::Now();
@@ -230,7 +230,7 @@ Task<absl::Status> RequestRun::AwaitDurable(Lsn lsn, WorkerPool* resume_on) {
 
 // A record appended after the request came in proves with its acknowledgements that this node was
 // the writer then. Everything else needs a proof of its own, one for the whole request.
-Task<absl::Status> RequestRun::AwaitPresentable(WorkerPool* resume_on) {
+Task<absl::Status> RequestRun::AwaitPresentable(run::WorkerPool* resume_on) {
   const Lsn position = connection().file().position();
   absl::Status status = co_await AwaitDurable(position, resume_on);
   if (!status.ok() || is_current_ || position > head_before_) co_return status;
@@ -304,7 +304,7 @@ Response RequestRun::MakeResponse(bool is_last) {
 Task<bool> RequestRun::Send(Response response) {
   auto shared = std::make_shared<Response>(std::move(response));
   // The last response needs no SQL after it: wherever it was sent, the request ends there.
-  WorkerPool* const resume_on = shared->is_last ? nullptr : &pool();
+  run::WorkerPool* const resume_on = shared->is_last ? nullptr : &pool();
   Callback<bool> sent(
       [this, shared](Callback<bool>::Done done) {
         sink_->Send(std::move(*shared), std::move(done));

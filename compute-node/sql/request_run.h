@@ -16,6 +16,7 @@
 #include <string_view>
 
 #include "absl/time/time.h"
+#include "common/base/backoff.h"
 #include "common/sql/statement_text.h"
 #include "common/sql/types.h"
 #include "compute-node/sql/async.h"
@@ -60,12 +61,12 @@ class RequestRun {
   // What `start` calls back with; an error as soon as the session is cancelled, for its place may
   // be wanted. T is made of a status.
   template <typename T>
-  Task<T> AwaitOrCancel(std::function<void(std::function<void(T)>)> start, WorkerPool* resume_on,
-                        bool is_interruptible = false);
+  Task<T> AwaitOrCancel(std::function<void(std::function<void(T)>)> start,
+                        run::WorkerPool* resume_on, bool is_interruptible = false);
   // These go on on `resume_on`, or where the volume calls back.
-  Task<absl::Status> AwaitDurable(Lsn lsn, WorkerPool* resume_on);
+  Task<absl::Status> AwaitDurable(Lsn lsn, run::WorkerPool* resume_on);
   // Until what was read and written may be shown.
-  Task<absl::Status> AwaitPresentable(WorkerPool* resume_on);
+  Task<absl::Status> AwaitPresentable(run::WorkerPool* resume_on);
   Task<bool> SendChunk();
   Task<bool> Send(Response response);
   Task<void> Finish();
@@ -106,7 +107,7 @@ class RequestRun {
   size_t StatementsDone(bool is_last) const;
   bool ShowsData() const;
   Error PresentError(const absl::Status& status) const;
-  WorkerPool& pool() const;
+  run::WorkerPool& pool() const;
   // A wait that is over; what is left is for the next.
   void CountWait(Instant since);
   Connection& connection() const { return session_.connection(); }
@@ -131,7 +132,7 @@ class RequestRun {
   bool is_unshown_ = false;  // what the request read or did could not be shown
   // Of timeout_; only waiting counts, be it for a thread, the ticket or a quorum, not running.
   absl::Duration wait_left_;
-  absl::Duration backoff_;
+  Backoff backoff_{absl::Milliseconds(1), absl::Milliseconds(50)};
   const bool is_in_past_;  // time travel
   Lsn snapshot_;           // to here
   // What was appended above it was appended after the request came in.
@@ -145,7 +146,7 @@ class RequestRun {
 
 template <typename T>
 Task<T> RequestRun::AwaitOrCancel(std::function<void(std::function<void(T)>)> start,
-                                  WorkerPool* resume_on, bool is_interruptible) {
+                                  run::WorkerPool* resume_on, bool is_interruptible) {
   Callback<T> first(
       [this, is_interruptible, start = std::move(start)](typename Callback<T>::Done done) {
         auto first_of = std::make_shared<FirstOf<T>>(std::move(done));

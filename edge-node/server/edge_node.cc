@@ -29,7 +29,7 @@ RegionsOptions RegionsOptionsOf(const EdgeFlags& flags) {
 EdgeNode::EdgeNode(EdgeFlags flags)
     : flags_(std::move(flags)),
       regions_(RegionsOptionsOf(flags_)),
-      pool_(sql::ThreadCount(flags_.sql_threads)),
+      pool_("sql", run::ThreadCount(flags_.sql_threads)),
       logins_(
           &regions_, flags_.needs_login || rpc::IsTlsOn(), [this] { return CheckRoutesKnown(); },
           [this] { UsersChanged(); }),

@@ -40,7 +40,7 @@ class EdgeNode {
   const EdgeFlags flags_;
   Regions regions_;
   std::unique_ptr<RouteWatch> routes_;  // null: there is no etcd
-  sql::WorkerPool pool_;
+  run::WorkerPool pool_;
   EdgeLogins logins_;
   EdgeSessions sessions_;
   frontend::HranaDoor hrana_{&sessions_, std::chrono::minutes(1), &logins_};

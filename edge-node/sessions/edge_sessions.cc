@@ -267,7 +267,7 @@ void TokenBook::EndOld(Instant now) {
   }
 }
 
-EdgeSessions::EdgeSessions(Regions* regions, sql::WorkerPool* pool, absl::Duration timeout)
+EdgeSessions::EdgeSessions(Regions* regions, run::WorkerPool* pool, absl::Duration timeout)
     : shared_{.regions = *regions,
               .pool = *pool,
               .timeout = timeout,

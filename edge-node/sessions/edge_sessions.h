@@ -54,7 +54,7 @@ class Luck {
 class EdgeSessions final : public sql::SessionRegistry {
  public:
   // Both outlive the sessions. A request may look for a node for `timeout`, during a failover too.
-  EdgeSessions(Regions* regions, sql::WorkerPool* pool, absl::Duration timeout);
+  EdgeSessions(Regions* regions, run::WorkerPool* pool, absl::Duration timeout);
 
   absl::Status CheckServing() override;
 
@@ -66,7 +66,7 @@ class EdgeSessions final : public sql::SessionRegistry {
   // What all sessions have in common; for them.
   struct Shared {
     Regions& regions;
-    sql::WorkerPool& pool;
+    run::WorkerPool& pool;
     const absl::Duration timeout;
     TokenBook tokens = {};
     Luck luck = {};

@@ -78,7 +78,7 @@ class EdgeSessionsTest : public ::testing::TestWithParam<bool> {
   std::unique_ptr<FakeNode> near_, far_;
   // Both are as near, whatever is measured: the route's order counts.
   Regions regions_{{.router = {.margin = absl::Hours(1)}, .catch_up = absl::Minutes(1)}};
-  sql::WorkerPool pool_{4};
+  run::WorkerPool pool_{"test", 4};
   EdgeSessions sessions_{&regions_, &pool_, absl::Seconds(10)};
   std::unique_ptr<frontend::MysqlServer> server_;
   std::unique_ptr<MysqlClient> client_;

@@ -6,7 +6,7 @@ sextant_library(sextant_storage_node
                 DEPS sextant_segment sextant_store_codec sextant_rpc sextant_run
                      spdlog::spdlog)
 sextant_library(sextant_storage_service RPC
-                SOURCES storage_service.cc append_stream.cc redo_channel.cc gossip_peers.cc worker_pool.cc
+                SOURCES storage_service.cc append_stream.cc redo_channel.cc gossip_peers.cc
                         node_metrics.cc
                 DEPS sextant_storage_node sextant_channel sextant_rpc sextant_proto prometheus-cpp::core)
 sextant_binary(sextant-storage-node SOURCES main.cc

@@ -9,10 +9,10 @@
 #include "common/rpc/status.h"
 #include "common/rpc/storage_wire.h"
 #include "common/rpc/tls.h"
+#include "common/run/worker_pool.h"
 #include "sextant/v1/storage.grpc.pb.h"
 #include "storage-node/server/append_stream.h"
 #include "storage-node/server/redo_channel.h"
-#include "storage-node/server/worker_pool.h"
 
 namespace sextant::storage {
 namespace {
@@ -29,7 +29,7 @@ using Base = Api::WithRawCallbackMethod_Append<
 class StorageServiceImpl : public StorageService, public Base {
  public:
   StorageServiceImpl(StorageNode* node, StorageServiceOptions options)
-      : node_(node), workers_(options.worker_threads, options.max_queued_calls) {
+      : node_(node), workers_("page-reads", options.worker_threads, options.max_queued_calls) {
     if (options.takes_redo_channel) redo_ = std::make_unique<RedoChannel>(node);
   }
 
@@ -136,7 +136,7 @@ class StorageServiceImpl : public StorageService, public Base {
   template <typename Call>
   ServerUnaryReactor* OnWorker(CallbackServerContext* context, Call call) {
     ServerUnaryReactor* reactor = context->DefaultReactor();
-    const bool is_taken = workers_.Submit([=] { reactor->Finish(rpc::ToGrpc(call())); });
+    const bool is_taken = workers_.TryPost([=] { reactor->Finish(rpc::ToGrpc(call())); });
     if (!is_taken) {
       reactor->Finish(rpc::ToGrpc(
           absl::ResourceExhaustedError("storage node: too many reads wait, try elsewhere")));
@@ -147,7 +147,8 @@ class StorageServiceImpl : public StorageService, public Base {
   StorageNode* const node_;
   AppendStreams streams_;
   std::unique_ptr<RedoChannel> redo_;  // null: gRPC alone
-  WorkerPool workers_;
+  // gRPC has few callback threads, and a read that blocked one would delay every arriving batch.
+  run::WorkerPool workers_;
 };
 
 }  // namespace
