@@ -19,13 +19,13 @@
 #include <functional>
 #include <memory>
 #include <string>
-#include <thread>
 #include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "common/base/histogram.h"
 #include "common/rpc/status.h"
+#include "common/run/poll.h"
 #include "common/run/thread.h"
 
 namespace sextant::cli {
@@ -81,13 +81,12 @@ class LoadGenerator {
   // No new requests; those under way get up to ten seconds. The result is then final.
   const LoadResult& Stop() {
     is_stopping_ = true;
-    const auto deadline = Clock::now() + std::chrono::seconds(10);
-    while (under_way_ > 0 && !is_broken_ && Clock::now() < deadline) {
-      std::this_thread::sleep_for(std::chrono::milliseconds(1));
-    }
+    run::PollUntil(absl::Seconds(10), absl::Milliseconds(1),
+                   [&] { return under_way_ == 0 || is_broken_; });
     for (auto& lane : lanes_) lane->context.TryCancel();
     // Each lane answers with its end; only then may the queue close.
-    while (finished_ < lanes_.size()) std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    run::PollUntil(absl::InfiniteDuration(), absl::Milliseconds(1),
+                   [&] { return finished_ >= lanes_.size(); });
     // None is set any more: the thread has seen that we are stopping, or it had not seen the ends.
     for (auto& lane : lanes_) {
       for (Client& client : lane->clients) client.alarm.Cancel();

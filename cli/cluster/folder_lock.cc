@@ -9,9 +9,9 @@
 #include <cstring>
 #include <system_error>
 
-#include "absl/time/clock.h"
 #include "cli/cluster/cluster_state.h"
 #include "common/base/text.h"
+#include "common/run/poll.h"
 
 namespace sextant::cli {
 
@@ -20,19 +20,18 @@ absl::StatusOr<FolderLock> FolderLock::Take(const std::string& dir, absl::Durati
   const int fd = open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644);
   if (fd < 0) return CannotUse("write in", dir, {errno, std::generic_category()});
   FolderLock lock(fd);
-  const absl::Time deadline = absl::Now() + patience;
+  run::Poll poll(patience, absl::Milliseconds(20));
   while (flock(fd, LOCK_EX | LOCK_NB) != 0) {
     if (errno != EWOULDBLOCK && errno != EINTR) {
       return absl::UnavailableError(Text("cannot lock ", path, ": ", std::strerror(errno)));
     }
-    if (absl::Now() >= deadline) {
+    if (!poll.Next()) {
       char holder[32] = "";
       const ssize_t length = pread(fd, holder, sizeof holder - 1, 0);
       return absl::AbortedError(Text("another sextant command (pid ",
                                      length > 0 ? holder : "unknown", ") is at work on ", dir,
                                      ": wait until it has ended, then try again"));
     }
-    absl::SleepFor(absl::Milliseconds(20));
   }
   const std::string pid = std::to_string(getpid());
   if (ftruncate(fd, 0) != 0 || pwrite(fd, pid.data(), pid.size(), 0) < 0) {

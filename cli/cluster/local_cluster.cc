@@ -22,6 +22,7 @@
 #include "common/file/directory_origin.h"
 #include "common/file/file.h"
 #include "common/json/json_text.h"
+#include "common/run/poll.h"
 #include "common/volume/new_volume.h"
 
 namespace sextant::cli {
@@ -139,12 +140,8 @@ bool IsReady(const std::string& path, pid_t pid) {
 }
 
 bool WaitForState(ProcessId process, ProcessState state) {
-  const absl::Time deadline = absl::Now() + absl::Seconds(5);
-  while (StateOf(process) != state) {
-    if (absl::Now() >= deadline) return false;
-    absl::SleepFor(absl::Milliseconds(2));
-  }
-  return true;
+  return run::PollUntil(absl::Seconds(5), absl::Milliseconds(2),
+                        [&] { return StateOf(process) == state; });
 }
 
 // Sends `signal` to every one of `names` that lives, then waits until each is in `state`.
@@ -385,18 +382,16 @@ std::vector<NodeOutcome> ResumeNodes(const ClusterState& state, const Names& nam
 
 absl::Status AwaitReady(const std::string& dir, const NodeState& node, absl::Time deadline,
                         uint64_t log_begin) {
-  while (!IsReady(ReadyPath(dir, node.name), node.process.pid)) {
-    const bool has_ended = WaitForExit(node.process, absl::ZeroDuration());
-    if (has_ended || absl::Now() >= deadline) {
-      const std::string what =
-          has_ended ? " ended while it was starting"
-                    : Text(" runs (pid ", node.process.pid, ") but did not open its ports");
-      return absl::UnavailableError(Text(node.name, what, ". The end of ", LogPath(dir, node.name),
-                                         ":\n", LogTail(dir, node.name, 12, log_begin)));
-    }
-    absl::SleepFor(absl::Milliseconds(5));
+  bool has_ended = false;
+  for (run::Poll poll(deadline, absl::Milliseconds(5)); !has_ended && poll.Next();) {
+    if (IsReady(ReadyPath(dir, node.name), node.process.pid)) return absl::OkStatus();
+    has_ended = WaitForExit(node.process, absl::ZeroDuration());
   }
-  return absl::OkStatus();
+  const std::string what =
+      has_ended ? " ended while it was starting"
+                : Text(" runs (pid ", node.process.pid, ") but did not open its ports");
+  return absl::UnavailableError(Text(node.name, what, ". The end of ", LogPath(dir, node.name),
+                                     ":\n", LogTail(dir, node.name, 12, log_begin)));
 }
 
 std::string LogTail(const std::string& dir, const std::string& node, int lines, uint64_t begin) {

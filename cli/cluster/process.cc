@@ -13,9 +13,9 @@
 #include <filesystem>
 #include <sstream>
 
-#include "absl/time/clock.h"
 #include "common/base/text.h"
 #include "common/file/file.h"
+#include "common/run/poll.h"
 
 extern char** environ;
 
@@ -143,14 +143,11 @@ absl::Status Signal(ProcessId process, int signal) {
 }
 
 bool WaitForExit(ProcessId process, absl::Duration timeout) {
-  const absl::Time deadline = absl::Now() + timeout;
-  while (true) {
+  return run::PollUntil(timeout, absl::Milliseconds(10), [process] {
     const bool has_ended = StateOf(process) == ProcessState::kStopped;
     ReapIfChild(process.pid);  // after looking: one that ends in between is reaped the next time
-    if (has_ended) return true;
-    if (absl::Now() >= deadline) return false;
-    absl::SleepFor(absl::Milliseconds(10));
-  }
+    return has_ended;
+  });
 }
 
 absl::StatusOr<ProcessId> Launch(const LaunchOptions& options) {

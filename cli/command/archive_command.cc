@@ -20,6 +20,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
+#include "common/run/poll.h"
 
 namespace sextant::cli {
 namespace {
@@ -84,39 +85,37 @@ bool IsAbout(const v1::ArchiveProgress& archive, const ArchiveSetting& setting) 
 // target works, and the snapshot is still being taken.
 absl::StatusOr<bool> AwaitStart(const GlobalOptions& options, const ArchiveSetting& setting,
                                 uint64_t vdl) {
-  const absl::Time deadline = absl::Now() + kWriterTimeout;
+  v1::ArchiveProgress archive;
+  std::string trouble;
   absl::Time troubled_since = absl::InfiniteFuture();
-  for (;; absl::SleepFor(kPollInterval)) {
+  for (run::Poll poll(kWriterTimeout, kPollInterval); poll.Next();) {
     const auto writer = AskWriterOfVolume(options);
     if (admin::IsLoginRejected(writer.status())) return writer.status();
     const bool has_begun = writer.ok() && IsAbout(writer->status.archive(), setting);
-    const v1::ArchiveProgress archive =
-        has_begun ? writer->status.archive() : v1::ArchiveProgress();
-    std::string trouble = archive.trouble();
+    archive = has_begun ? writer->status.archive() : v1::ArchiveProgress();
+    trouble = archive.trouble();
     if (trouble.empty() && archive.lsn() >= std::max<uint64_t>(vdl, 1)) return true;
     if (archive.is_refused() && !trouble.empty()) return absl::FailedPreconditionError(trouble);
     if (trouble.empty()) trouble = archive.snapshot_trouble();
     const absl::Time now = absl::Now();
     troubled_since = trouble.empty() ? absl::InfiniteFuture() : std::min(troubled_since, now);
-    if (!trouble.empty() && (now - troubled_since >= kTroubleTimeout || now >= deadline)) {
-      return absl::UnavailableError(
-          Text("the archive is set up, and the writer cannot write to it yet: ", trouble,
-               ". It goes on trying; `sextant backup stop` ends that"));
-    }
-    if (now < deadline) continue;
-    if (archive.has_checked_seconds()) return false;
-    return absl::DeadlineExceededError(
-        "the archive is set up, and nothing is archived yet: `sextant cluster status` tells how "
-        "far it is");
+    if (now - troubled_since >= kTroubleTimeout) break;
   }
+  if (!trouble.empty()) {
+    return absl::UnavailableError(
+        Text("the archive is set up, and the writer cannot write to it yet: ", trouble,
+             ". It goes on trying; `sextant backup stop` ends that"));
+  }
+  if (archive.has_checked_seconds()) return false;
+  return absl::DeadlineExceededError(
+      "the archive is set up, and nothing is archived yet: `sextant cluster status` tells how "
+      "far it is");
 }
 
 // Asks the writer until `is_done` or the timeout. Returns what it said last.
 v1::ArchiveProgress AwaitArchive(const GlobalOptions& options, v1::ArchiveProgress archive,
                                  const std::function<bool(const v1::ArchiveProgress&)>& is_done) {
-  const absl::Time deadline = absl::Now() + kWriterTimeout;
-  while (!is_done(archive) && absl::Now() < deadline) {
-    absl::SleepFor(kPollInterval);
+  for (run::Poll poll(kWriterTimeout, kPollInterval); !is_done(archive) && poll.Next();) {
     if (const auto writer = AskWriterOfVolume(options); writer.ok()) {
       archive = writer->status.archive();
     }

@@ -12,6 +12,7 @@
 #include "client/admin/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/run/poll.h"
 
 namespace sextant::cli {
 namespace {
@@ -23,7 +24,7 @@ absl::Status WaitUntilServing(const LocalCluster& cluster, const NodeState& node
                               absl::Time deadline) {
   ProgressLine progress;
   std::string seen = "it does not answer yet";
-  while (absl::Now() < deadline) {
+  for (run::Poll poll(deadline, absl::Milliseconds(50)); poll.Next();) {
     const absl::StatusOr<bool> serving = admin::IsServing(node.listen);
     if (serving.ok() && *serving) return absl::OkStatus();
     if (StateOf(node.process) == ProcessState::kStopped) {
@@ -41,7 +42,6 @@ absl::Status WaitUntilServing(const LocalCluster& cluster, const NodeState& node
           has_detail ? Text(answer->phase(), ": ", answer->detail()) : answer->phase();
       if (std::exchange(seen, now) != now) progress.Show(node.name + ": " + seen);
     }
-    absl::SleepFor(absl::Milliseconds(50));
   }
   return absl::UnavailableError(
       Text(node.name, " does not serve yet (", seen, "). The processes go on. The end of ",

@@ -15,6 +15,7 @@
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
 #include "common/rpc/status_wire.h"
+#include "common/run/poll.h"
 
 namespace sextant::cli {
 namespace {
@@ -41,7 +42,8 @@ int ShowRegions(const GlobalOptions& options) {
 // A region whose writer has too low an epoch hands over first, so that it can be promoted again.
 absl::Status EndOutdatedWriter(const std::vector<std::string>& addresses,
                                const RegionFlagsOfPromote& flags, absl::Time deadline) {
-  for (bool has_asked = false; absl::Now() < deadline; absl::SleepFor(absl::Milliseconds(20))) {
+  bool has_asked = false;
+  for (run::Poll poll(deadline, absl::Milliseconds(20)); poll.Next();) {
     ASSIGN_OR_RETURN(admin::RegionViews views, admin::LookAtRegions(addresses));
     const admin::RegionView& view = views[flags.region];
     const bool is_low = view.outdated_by != 0 || view.status.epoch() <= flags.above_epoch;

@@ -32,6 +32,7 @@
 #include "common/rpc/redo_wire.h"
 #include "common/rpc/status.h"
 #include "common/rpc/storage_wire.h"
+#include "common/run/poll.h"
 #include "sextant/v1/redo.grpc.pb.h"
 
 namespace sextant::cli {
@@ -198,9 +199,9 @@ absl::Status Rejoin::EmptyStorage() {
 }
 
 absl::StatusOr<bool> Rejoin::AwaitFollowing() const {
-  const absl::Time deadline = absl::Now() + absl::Milliseconds(flags_.timeout_ms);
   std::string seen;
-  for (absl::Time tell_at = absl::Now(); absl::Now() < deadline; absl::SleepFor(kRejoinPoll)) {
+  absl::Time tell_at = absl::Now();
+  for (run::Poll poll(absl::Milliseconds(flags_.timeout_ms), kRejoinPoll); poll.Next();) {
     ASSIGN_OR_RETURN(admin::RegionViews views, RegionsOf(world_));
     const admin::RegionView& view = views[flags_.region];
     if (FollowsPrimary(view, primary_)) return true;

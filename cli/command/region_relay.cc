@@ -7,13 +7,13 @@
 #include <filesystem>
 #include <utility>
 
-#include "absl/time/clock.h"
 #include "cli/cluster/distances.h"
 #include "cli/cluster/region_links.h"
 #include "cli/cluster/regions.h"
 #include "cli/cluster/relay.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/run/poll.h"
 
 namespace sextant::cli {
 namespace {
@@ -47,11 +47,10 @@ absl::Status EnsureRelay(const std::string& dir) {
                    Launch({.command = {std::filesystem::read_symlink("/proc/self/exe", error),
                                        "region", "relay", "--dir", dir},
                            .log_file = dir + "/relay.log"}));
-  const absl::Time deadline = absl::Now() + kPatience;
-  while (absl::Now() < deadline && StateOf(distances.relay) == ProcessState::kRunning) {
+  run::Poll poll(kPatience, absl::Milliseconds(10));
+  while (poll.Next() && StateOf(distances.relay) == ProcessState::kRunning) {
     ASSIGN_OR_RETURN(const Distances now, LoadDistances(dir));
     if (now.relay == distances.relay) return absl::OkStatus();
-    absl::SleepFor(absl::Milliseconds(10));
   }
   return absl::UnavailableError(
       Text("the relay between the regions has not begun: ", dir, "/relay.log tells why"));

@@ -7,7 +7,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/time/clock.h"
 #include "cli/cluster/programs.h"
 #include "cli/command/cluster_start.h"
 #include "client/admin/compute_client.h"
@@ -16,6 +15,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
+#include "common/run/poll.h"
 
 namespace sextant::cli {
 namespace {
@@ -71,7 +71,7 @@ absl::Status RollingRestart::Restart(const NodeState& node, bool is_mirror) {
 
 absl::StatusOr<WriterAnswer> RollingRestart::AwaitLeader() const {
   std::string seen = "no node leads";
-  for (const absl::Time deadline = Deadline(); absl::Now() < deadline;) {
+  for (run::Poll poll(Deadline(), kRestartPoll); poll.Next();) {
     std::vector<ComputeNodeAnswer> answers = admin::AskEach(cluster_.state().ComputeAddresses());
     ComputeNodeAnswer& answer = answers[admin::FindWriter(answers)];
     if (answer.status.ok()) {
@@ -80,18 +80,16 @@ absl::StatusOr<WriterAnswer> RollingRestart::AwaitLeader() const {
       seen = Text(status.node(), " is ", status.role(), ", ", status.phase(),
                   status.detail().empty() ? "" : ": ", status.detail());
     }
-    absl::SleepFor(kRestartPoll);
   }
   return absl::UnavailableError(seen);
 }
 
 absl::StatusOr<WriterAnswer> RollingRestart::AwaitHealthy() const {
   std::string missing;
-  for (const absl::Time deadline = Deadline(); absl::Now() < deadline;) {
+  for (run::Poll poll(Deadline(), kRestartPoll); poll.Next();) {
     ASSIGN_OR_RETURN(WriterAnswer leader, AwaitLeader());
     missing = admin::WhatMembersLack(leader.status, /*is_idle=*/false);
     if (missing.empty()) return leader;
-    absl::SleepFor(kRestartPoll);
   }
   return absl::UnavailableError(Text("not every storage node has what there is: ", missing));
 }

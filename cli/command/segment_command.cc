@@ -16,6 +16,7 @@
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
 #include "common/rpc/status_wire.h"
+#include "common/run/poll.h"
 
 namespace sextant::cli {
 namespace {
@@ -135,7 +136,7 @@ const v1::PgProgress* GroupOf(const v1::ComputeStatus& status, uint32_t pg) {
 absl::Status WaitUntilOver(const GlobalOptions& options, const admin::SegmentReplacement& wish,
                            bool is_undo, std::optional<uint32_t> slot, absl::Time deadline) {
   ProgressPrinter printer;
-  while (absl::Now() < deadline) {
+  for (run::Poll poll(deadline, kPollInterval); poll.Next();) {
     const absl::StatusOr<v1::ComputeStatus> status = AskWriterStatus(options);
     if (admin::IsLoginRejected(status.status())) return status.status();
     if (const v1::PgProgress* pg = status.ok() ? GroupOf(*status, wish.pg) : nullptr) {
@@ -144,7 +145,6 @@ absl::Status WaitUntilOver(const GlobalOptions& options, const admin::SegmentRep
       if (pg->is_in_effect() && !is_under_way) return admin::CheckOutcome(*pg, wish, is_undo, slot);
       printer.Show(options, wish);
     }
-    absl::SleepFor(kPollInterval);
   }
   return absl::UnavailableError("the change is not over yet; it goes on: see `segment status`");
 }
@@ -156,9 +156,10 @@ absl::StatusOr<std::optional<uint32_t>> Request(const GlobalOptions& options,
                                                 absl::Time deadline) {
   const admin::SegmentReplacement& wish = flags.replacement;
   const absl::Time reopened_by = std::min(deadline, absl::Now() + kReopenPatience);
-  while (true) {
+  absl::Status status;
+  for (run::Poll poll(deadline, kPollInterval); poll.Next();) {
     const absl::StatusOr<WriterAnswer> writer = AskWriterOfVolume(options);
-    absl::Status status = writer.status();
+    status = writer.status();
     if (writer.ok()) {
       status = is_undo ? admin::UndoReplace({writer->address}, wish.pg, wish.from,
                                             admin::kControlTimeout)
@@ -169,11 +170,10 @@ absl::StatusOr<std::optional<uint32_t>> Request(const GlobalOptions& options,
       return pg == nullptr ? std::nullopt : admin::SlotToReplace(*pg, wish.from);
     }
     const bool is_mirror = writer.ok() && rpc::RoleOf(writer->status) == RoleKind::kMirror;
-    const bool insists =
-        flags.wait ? absl::Now() < deadline : is_mirror && absl::Now() < reopened_by;
-    if (!absl::IsUnavailable(status) || !insists) return status;
-    absl::SleepFor(kPollInterval);
+    const bool insists = flags.wait || (is_mirror && absl::Now() < reopened_by);
+    if (!absl::IsUnavailable(status) || !insists) break;
   }
+  return status;
 }
 
 int RunChange(const GlobalOptions& options, const SegmentFlags& flags, bool is_undo) {

@@ -15,6 +15,7 @@
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
 #include "common/rpc/status_wire.h"
+#include "common/run/poll.h"
 
 namespace sextant::cli {
 namespace {
@@ -128,31 +129,27 @@ void PrintRepairReport(const GlobalOptions& options, const RepairReport& report)
 
 // Repeats the call until the volume is whole.
 absl::StatusOr<RepairReport> AwaitRepair(const GlobalOptions& options, const RepairFlags& flags) {
-  const absl::Time deadline = flags.timeout_ms == 0
-                                  ? absl::InfiniteFuture()
-                                  : absl::Now() + absl::Milliseconds(flags.timeout_ms);
+  const absl::Duration timeout =
+      flags.timeout_ms == 0 ? absl::InfiniteDuration() : absl::Milliseconds(flags.timeout_ms);
   absl::Time errors_end_it_at = absl::InfinitePast();
   absl::Time next_line_at = absl::InfinitePast();
-  std::string shown;
+  std::string progress, shown;
   Repairer repairer(options);
-  for (;; absl::SleepFor(kRepairPoll)) {
+  for (run::Poll poll(timeout, kRepairPoll); poll.Next();) {
     absl::StatusOr<RepairReport> report = repairer.Call(flags.lost);
     const absl::Time now = absl::Now();
     if (report.ok() ? report->state() == RepairReport::WHOLE : now >= errors_end_it_at) {
       return report;
     }
     if (report.ok()) errors_end_it_at = now + kRepairErrorTimeout;
-    const std::string progress =
-        report.ok() ? report->progress() : std::string(report.status().message());
-    if (now >= deadline) {
-      return absl::UnavailableError(Text("the repair is not finished (", progress,
-                                         "): repeat `sextant volume repair` to continue it"));
-    }
+    progress = report.ok() ? report->progress() : std::string(report.status().message());
     if (progress == shown || now < next_line_at) continue;
     std::cerr << progress << "\n";
     shown = progress;
     next_line_at = now + kRepairProgressInterval;
   }
+  return absl::UnavailableError(Text("the repair is not finished (", progress,
+                                     "): repeat `sextant volume repair` to continue it"));
 }
 
 // docs/PROTOCOL.md, "Repair": only the survivors can tell an old writer that it is fenced.

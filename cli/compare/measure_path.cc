@@ -13,6 +13,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
+#include "common/run/poll.h"
 
 namespace sextant::cli {
 namespace {
@@ -76,14 +77,8 @@ class PathRun {
 
   template <typename Condition>
   absl::Status Await(const std::string& what, Condition condition) {
-    const absl::Time deadline = absl::Now() + kPatience;
-    while (!condition()) {
-      if (absl::Now() > deadline) {
-        return absl::UnavailableError(Text(path_.name, ": ", what, " took too long"));
-      }
-      absl::SleepFor(kPoll);
-    }
-    return absl::OkStatus();
+    if (run::PollUntil(kPatience, kPoll, condition)) return absl::OkStatus();
+    return absl::UnavailableError(Text(path_.name, ": ", what, " took too long"));
   }
 
   // One leads, all others follow it.

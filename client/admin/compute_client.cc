@@ -9,6 +9,7 @@
 #include "common/rpc/channel.h"
 #include "common/rpc/status.h"
 #include "common/rpc/status_wire.h"
+#include "common/run/poll.h"
 #include "sextant/v1/compute.grpc.pb.h"
 
 namespace sextant::admin {
@@ -94,7 +95,7 @@ absl::StatusOr<std::string> WaitUntilOpenAs(const std::string& address,
                                             const std::set<std::string>& roles,
                                             absl::Time deadline) {
   std::string seen = "it does not answer";
-  while (absl::Now() < deadline) {
+  for (run::Poll poll(deadline, kPromotePoll); poll.Next();) {
     const absl::StatusOr<v1::ComputeStatus> status = AskComputeNodes({address})[0];
     if (IsLoginRejected(status.status())) return status.status();
     if (IsRefusal(status.status())) seen = std::string(status.status().message());
@@ -105,7 +106,6 @@ absl::StatusOr<std::string> WaitUntilOpenAs(const std::string& address,
         seen += ": " + status->detail();
       }
     }
-    absl::SleepFor(kPromotePoll);
   }
   return absl::UnavailableError(Text("the promotion goes on, but is not over yet (", seen,
                                      "): `sextant cluster status` shows it"));

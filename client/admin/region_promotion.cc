@@ -12,6 +12,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
+#include "common/run/poll.h"
 
 namespace sextant::admin {
 namespace {
@@ -65,11 +66,10 @@ template <typename IsDone>
 absl::StatusOr<v1::ComputeStatus> WaitFor(const std::string& address, const std::string& what,
                                           absl::Time deadline, const IsDone& is_done) {
   std::string seen = "it does not answer";
-  while (absl::Now() < deadline) {
+  for (run::Poll poll(deadline, kPoll); poll.Next();) {
     const absl::StatusOr<v1::ComputeStatus> status = AskComputeNodes({address})[0];
     if (status.ok() ? is_done(*status) : IsLoginRejected(status.status())) return status;
     if (status.ok()) seen = Text(status->role(), ", ", status->phase(), ", vdl ", status->vdl());
-    absl::SleepFor(kPoll);
   }
   return absl::UnavailableError(
       Text(what, " (", address, ": ", seen, "): the same command again goes on with it"));
@@ -115,10 +115,10 @@ absl::StatusOr<uint64_t> StopWriting(const RegionView& writer, const RegionPromo
 absl::Status MakeWrite(const RegionView& region, bool is_forced, absl::Time deadline,
                        uint64_t above_epoch = 0) {
   absl::StatusOr<v1::PromoteResponse> answer;
-  do {
+  for (run::Poll poll(deadline, kPoll); poll.Next();) {
     answer = Promote(region.address, is_forced, kControlTimeout, "", above_epoch);
-    if (absl::IsUnavailable(answer.status())) absl::SleepFor(kPoll);
-  } while (absl::IsUnavailable(answer.status()) && absl::Now() < deadline);
+    if (!absl::IsUnavailable(answer.status())) break;
+  }
   RETURN_IF_ERROR(answer.status());
   return WaitUntilLeads(region.address, answer->role(), deadline);
 }

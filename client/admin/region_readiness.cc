@@ -11,6 +11,7 @@
 #include "common/base/text.h"
 #include "common/quorum/quorum.h"
 #include "common/rpc/status_wire.h"
+#include "common/run/poll.h"
 
 namespace sextant::admin {
 namespace {
@@ -80,7 +81,8 @@ std::string WhyNotWritable(const v1::ComputeStatus& mirror, const std::set<std::
 absl::Status AwaitCaughtUp(const RegionView& target, const CatchUp& goal) {
   std::tuple<uint64_t, uint64_t> furthest;
   absl::Time moved_at = absl::Now(), told_at = moved_at;
-  while (true) {
+  std::string text;
+  for (run::Poll poll(goal.deadline, kLookAgain); poll.Next();) {
     const absl::StatusOr<v1::ComputeStatus> status = AskComputeNodes({target.address})[0];
     const std::string lacks = WhatItLacks(status, goal);
     if (lacks.empty()) return absl::OkStatus();
@@ -89,15 +91,14 @@ absl::Status AwaitCaughtUp(const RegionView& target, const CatchUp& goal) {
       furthest = {status->epoch(), status->vdl()};
       moved_at = now;
     }
-    const std::string text = Text("region ", target.name, " is not ready to write: ", lacks);
+    text = Text("region ", target.name, " is not ready to write: ", lacks);
     if (now - moved_at >= goal.patience) return absl::FailedPreconditionError(text);
-    if (now >= goal.deadline) return absl::UnavailableError(text);
     if (now - told_at >= kTellEvery) {
       told_at = now;
       goal.say(text);
     }
-    absl::SleepFor(kLookAgain);
   }
+  return absl::UnavailableError(text);
 }
 
 }  // namespace sextant::admin

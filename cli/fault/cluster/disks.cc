@@ -16,9 +16,9 @@
 #include <vector>
 
 #include "absl/strings/str_join.h"
-#include "absl/time/clock.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/run/poll.h"
 
 extern char** environ;
 
@@ -102,10 +102,9 @@ absl::Status Disks::CutPower(const std::string& name) {
 
 absl::Status Disks::RestorePower(const std::string& name) {
   const std::string& folder = mounts_.at(name);
-  const absl::Time deadline = absl::Now() + absl::Seconds(30);
+  run::Poll poll(absl::Seconds(30), absl::Milliseconds(5));
   while (umount(folder.c_str()) != 0) {  // busy until the kernel has let go of a killed process
-    if (errno != EBUSY || absl::Now() >= deadline) return Failed(Text("unmount ", folder));
-    absl::SleepFor(absl::Milliseconds(5));
+    if (errno != EBUSY || !poll.Next()) return Failed(Text("unmount ", folder));
   }
   return Mount(Image(name), folder);
 }

@@ -20,6 +20,7 @@
 #include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/run/poll.h"
 
 namespace sextant::fault {
 namespace {
@@ -246,7 +247,7 @@ absl::Status FaultCluster::Promote(const Names& names) {
   for (const std::string& name : names) endpoints.push_back(Find(name)->listen);
   const absl::Time deadline = absl::Now() + kStartTimeout;
   absl::Status status = absl::UnavailableError("none of those that may lead answers");
-  while (absl::Now() < deadline) {
+  for (run::Poll poll(deadline, absl::Milliseconds(20)); poll.Next();) {
     // The best may be between two streams, and know nobody to ask; or another one is it by now.
     const std::optional<size_t> best = admin::MostAdvanced(admin::AskComputeNodes(endpoints));
     if (best.has_value()) {
@@ -257,7 +258,6 @@ absl::Status FaultCluster::Promote(const Names& names) {
       }
       status = answer.status();
     }
-    absl::SleepFor(absl::Milliseconds(20));
   }
   return status;
 }
@@ -265,10 +265,8 @@ absl::Status FaultCluster::Promote(const Names& names) {
 absl::Status FaultCluster::AwaitSuccessor(const Names& names) {
   Names endpoints;
   for (const std::string& name : names) endpoints.push_back(Find(name)->listen);
-  const absl::Time deadline = absl::Now() + kStartTimeout;
-  while (absl::Now() < deadline) {
+  for (run::Poll poll(kStartTimeout, absl::Milliseconds(10)); poll.Next();) {
     if (FollowTheLead(endpoints, &poller_)) return absl::OkStatus();
-    absl::SleepFor(absl::Milliseconds(10));
   }
   return absl::DeadlineExceededError(Text("nobody takes the place of ", leader_, ":\n",
                                           cli::LogTail(options_.directory, names[0])));

@@ -10,7 +10,6 @@
 #include <utility>
 
 #include "absl/strings/str_join.h"
-#include "absl/time/clock.h"
 #include "cli/cluster/addresses.h"
 #include "cli/cluster/etcd_launch.h"
 #include "cli/cluster/launch_command.h"
@@ -19,6 +18,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/json/json_text.h"
+#include "common/run/poll.h"
 
 namespace sextant::fault {
 namespace {
@@ -33,12 +33,8 @@ constexpr char kPatienceMs[] = "10000";
 
 template <typename IsDone>
 absl::Status Await(absl::Duration timeout, const std::string& what, const IsDone& is_done) {
-  const absl::Time deadline = absl::Now() + timeout;
-  while (!is_done()) {
-    if (absl::Now() >= deadline) return absl::DeadlineExceededError(what);
-    absl::SleepFor(absl::Milliseconds(20));
-  }
-  return absl::OkStatus();
+  if (run::PollUntil(timeout, absl::Milliseconds(20), is_done)) return absl::OkStatus();
+  return absl::DeadlineExceededError(what);
 }
 
 // The regions of everybody's route, in the order that counts now.

@@ -17,6 +17,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
+#include "common/run/poll.h"
 
 namespace sextant::fault {
 namespace {
@@ -165,12 +166,12 @@ absl::Status FaultRegions::Promote(const std::string& region, bool is_forced) {
   if (edge_ != nullptr) before_it = {edge_->mysql(), edge_->http()};
   const absl::Time deadline = absl::Now() + kTimeout;
   absl::StatusOr<admin::RegionView> promoted;
-  do {  // it is refused while the region still copies the volume
+  // It is refused while the region still copies the volume.
+  for (run::Poll poll(deadline, absl::Milliseconds(20)); poll.Next();) {
     promoted = admin::PromoteRegion(
         ComputeEndpoints(), {.region = region, .is_forced = is_forced, .deadline = deadline});
     if (!absl::IsFailedPrecondition(promoted.status())) break;
-    absl::SleepFor(absl::Milliseconds(20));
-  } while (absl::Now() < deadline);
+  }
   RETURN_IF_ERROR(promoted.status());
   if (is_forced) cut_ = HistoryCut{.nodes = before_it, .kept = Lsn(promoted->status.vdl())};
   writing_ = Find(region);
@@ -229,9 +230,9 @@ std::string FaultRegions::WhatIsMissing() const {
 absl::Status FaultRegions::AwaitWhole(absl::Duration timeout, bool idle) {
   const absl::Time deadline = absl::Now() + timeout;
   RETURN_IF_ERROR(writing_->AwaitWhole(timeout, idle));
+  run::Poll poll(deadline, absl::Milliseconds(20));
   for (std::string missing; idle && !(missing = WhatIsMissing()).empty();) {
-    if (absl::Now() >= deadline) return absl::DeadlineExceededError(missing);
-    absl::SleepFor(absl::Milliseconds(20));
+    if (!poll.Next()) return absl::DeadlineExceededError(missing);
   }
   for (const auto& region : regions_) {
     const absl::Status whole = region->AwaitWhole(deadline - absl::Now(), idle);

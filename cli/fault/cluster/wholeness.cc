@@ -1,30 +1,26 @@
 // FaultCluster: whether the leader serves, and everybody has what there is. See fault_cluster.h.
 #include "client/admin/wholeness.h"
-#include "absl/time/clock.h"
 #include "cli/cluster/local_cluster.h"
 #include "cli/fault/cluster/fault_cluster.h"
 #include "client/admin/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
+#include "common/run/poll.h"
 
 namespace sextant::fault {
 
 absl::Status FaultCluster::AwaitServing(absl::Duration timeout) {
-  const absl::Time deadline = absl::Now() + timeout;
-  while (true) {
+  for (run::Poll poll(timeout, absl::Milliseconds(10)); poll.Next();) {
     const absl::StatusOr<bool> is_serving =
         admin::IsServing(Find(leader_)->listen, rpc::kStatusTimeout, &poller_);
     if (is_serving.ok() && *is_serving) {
       state_.is_volume_created = true;
       return cli::SaveState(options_.directory, &state_);
     }
-    if (absl::Now() >= deadline) {
-      return absl::DeadlineExceededError(
-          Text(leader_, " does not serve:\n", cli::LogTail(options_.directory, leader_)));
-    }
-    absl::SleepFor(absl::Milliseconds(10));
   }
+  return absl::DeadlineExceededError(
+      Text(leader_, " does not serve:\n", cli::LogTail(options_.directory, leader_)));
 }
 
 std::string FaultCluster::WhatIsMissing(bool idle) {
@@ -83,15 +79,12 @@ bool FaultCluster::HasCollected() const {
 
 absl::Status FaultCluster::AwaitWhole(absl::Duration timeout, bool idle) {
   RETURN_IF_ERROR(AwaitServing(timeout));
-  const absl::Time deadline = absl::Now() + timeout;
-  while (true) {
-    const std::string missing = WhatIsMissing(idle);
+  std::string missing;
+  for (run::Poll poll(timeout, absl::Milliseconds(20)); poll.Next();) {
+    missing = WhatIsMissing(idle);
     if (missing.empty()) return absl::OkStatus();
-    if (absl::Now() >= deadline) {
-      return absl::DeadlineExceededError(Text("the cluster does not become whole: ", missing));
-    }
-    absl::SleepFor(absl::Milliseconds(20));
   }
+  return absl::DeadlineExceededError(Text("the cluster does not become whole: ", missing));
 }
 
 }  // namespace sextant::fault

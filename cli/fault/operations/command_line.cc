@@ -15,6 +15,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/file/file.h"
+#include "common/run/poll.h"
 
 namespace sextant::fault {
 namespace {
@@ -26,10 +27,8 @@ std::string VariableName(const std::string& variable) {
 // The exit status of a child, or 128 and its signal. Empty: it still runs at `deadline`.
 std::optional<int> ExitStatus(cli::ProcessId child, absl::Time deadline) {
   int status = 0;
-  while (waitpid(child.pid, &status, WNOHANG) == 0) {
-    if (absl::Now() >= deadline) return std::nullopt;
-    absl::SleepFor(absl::Milliseconds(5));
-  }
+  const auto has_ended = [&] { return waitpid(child.pid, &status, WNOHANG) != 0; };
+  if (!run::PollUntil(deadline, absl::Milliseconds(5), has_ended)) return std::nullopt;
   return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }
 

@@ -6,13 +6,13 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
-#include "absl/time/clock.h"
 #include "cli/cluster/local_cluster.h"
 #include "cli/cluster/security.h"
 #include "client/access.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
+#include "common/run/poll.h"
 
 namespace sextant::fault {
 namespace {
@@ -160,17 +160,14 @@ absl::StatusOr<v1::ComputeStatus> Deployment::AwaitLeader(const std::string& reg
 }
 
 absl::Status Deployment::Await(const std::function<absl::Status()>& check) const {
-  const absl::Time deadline = absl::Now() + timeout_;
-  while (true) {
-    const absl::Status status = check();
+  absl::Status status;
+  for (run::Poll poll(timeout_, absl::Milliseconds(200)); poll.Next();) {
+    status = check();
     if (status.ok()) return status;
     RETURN_IF_ERROR(CheckProcesses());
-    if (absl::Now() >= deadline) {
-      return absl::DeadlineExceededError(
-          Text("after ", absl::FormatDuration(timeout_), ": ", status.message()));
-    }
-    absl::SleepFor(absl::Milliseconds(200));
   }
+  return absl::DeadlineExceededError(
+      Text("after ", absl::FormatDuration(timeout_), ": ", status.message()));
 }
 
 std::string RegionName(const std::string& region) {

@@ -10,6 +10,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
+#include "common/run/poll.h"
 
 namespace sextant::fault {
 namespace {
@@ -46,11 +47,9 @@ absl::StatusOr<RunResult> RunLoad(const std::vector<std::string>& endpoints,
         &load, [] { return std::string(); }, options.say);
     live.SetDoing("");
     absl::SleepFor(options.duration);
-    const absl::Time deadline = absl::Now() + options.patience;
     const int64_t target = load.commits() + 1;  // it is open at the end
-    while (load.commits() < target && absl::Now() < deadline) {
-      absl::SleepFor(absl::Milliseconds(10));
-    }
+    run::PollUntil(options.patience, absl::Milliseconds(10),
+                   [&] { return load.commits() >= target; });
     load.Stop();
   }
   round.healed = round.ended = MonotonicNow();

@@ -9,6 +9,7 @@
 #include "cli/fault/load/clock.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/run/poll.h"
 
 namespace sextant::fault {
 namespace {
@@ -36,27 +37,24 @@ void RoundPlayer::Expect(const char* kind, int64_t (Load::*counter)() const, int
   const int64_t target = (load_.*counter)() + more;
   const absl::Time begin = absl::Now();
   absl::Time next_look = begin;
-  while ((load_.*counter)() < target) {
+  for (run::Poll poll(Patience(), absl::Milliseconds(2)); (load_.*counter)() < target;) {
     if (absl::Now() >= next_look) {  // a process that has ended may be what it waits for
       CheckProcesses();
       next_look += kLookInterval;
     }
-    if (absl::Now() >= begin + Patience()) {
+    if (!poll.Next()) {
       return Complain(kind, Text("not ", more, " more in ", absl::FormatDuration(Patience())));
     }
-    absl::SleepFor(absl::Milliseconds(2));
   }
 }
 
 void RoundPlayer::ExpectCollection() {
   // What an edge suffers has nothing to do with it, and its clients write little.
   if (stage_->is_binlog() || stage_->edge() != nullptr) return;
-  const absl::Time deadline = absl::Now() + Patience();
-  while (!stage_->HasCollected()) {
-    if (absl::Now() >= deadline)
-      return Complain("log-not-collected", "no segment collects its log");
-    absl::SleepFor(absl::Milliseconds(100));  // segments look once a second
-  }
+  // Segments look once a second.
+  if (run::PollUntil(Patience(), absl::Milliseconds(100), [&] { return stage_->HasCollected(); }))
+    return;
+  Complain("log-not-collected", "no segment collects its log");
 }
 
 absl::Duration RoundPlayer::Patience() const {
@@ -161,7 +159,7 @@ void RoundPlayer::CheckCommitsWaited() {
 }
 
 void RoundPlayer::CompareCopies() {
-  const absl::Time deadline = absl::Now() + Patience();
+  run::Poll poll(Patience(), absl::Milliseconds(50));
   while (true) {
     const auto differences = stage_->CompareCopies();
     if (differences.ok()) {
@@ -169,8 +167,7 @@ void RoundPlayer::CompareCopies() {
       return;
     }
     // A member may still mend a damaged page, and rightly refuses to show it until then.
-    if (absl::Now() >= deadline) return Complain("no-digests", differences.status().ToString());
-    absl::SleepFor(absl::Milliseconds(50));
+    if (!poll.Next()) return Complain("no-digests", differences.status().ToString());
   }
 }
 
