@@ -1,7 +1,7 @@
 # sextant_sql: SQLite on a PageVolume; VFS, connections, sessions.
 sextant_library(sextant_sql
                 SOURCES pragma_policy.cc write_overlay.cc volume_file.cc volume_file_write.cc
-                        volume_vfs.cc crash_book.cc sql_budget.cc temp_file.cc parameter_map.cc schema_guard.cc table_references.cc
+                        volume_vfs.cc crash_book.cc sql_budget.cc temp_file.cc parameter_map.cc program_check.cc schema_guard.cc table_references.cc
                         statement_cache.cc connection.cc statement_io.cc
                         sql_error.cc request_execute.cc request_rolled_back.cc request_run.cc
                         request_stopped.cc time_limit_pragma.cc

@@ -8,7 +8,9 @@
 #include "common/auth/user_table.h"
 #include "common/base/text.h"
 #include "common/sql/lexer.h"
+#include "common/sql/statement_text.h"
 #include "compute-node/sql/crash_book.h"
+#include "compute-node/sql/program_check.h"
 #include "compute-node/sql/table_references.h"
 
 namespace sextant::sql {
@@ -39,6 +41,16 @@ bool IsCreation(int action) {
   static_assert(SQLITE_CREATE_INDEX == 1 && SQLITE_CREATE_VIEW == 8);
   return (action >= SQLITE_CREATE_INDEX && action <= SQLITE_CREATE_VIEW) ||
          action == SQLITE_CREATE_VTABLE;
+}
+
+bool StoresSql(int action) {
+  return action == SQLITE_CREATE_VIEW || action == SQLITE_CREATE_TEMP_VIEW ||
+         action == SQLITE_CREATE_TRIGGER || action == SQLITE_CREATE_TEMP_TRIGGER;
+}
+
+bool ContainsUserTable(std::string_view sql) {
+  const std::vector<std::string> names = AllNames(sql);
+  return std::find(names.begin(), names.end(), auth::kUserTable) != names.end();
 }
 
 std::string UserTableIsClosed() {
@@ -96,6 +108,7 @@ int SchemaGuard::Load(Closed* closed) {
     const int rc = ForEachObject(db_, [&](std::string_view type, std::string_view name,
                                           std::string_view sql, bool has_pages) {
       if (closed->tables.empty() && !MentionsReservedName(sql)) return;
+      if (!has_pages && ContainsUserTable(sql)) is_name_stored_ = true;
       const std::vector<std::string> references = TableReferences(sql);
       if (std::none_of(references.begin(), references.end(), is_closed)) return;
       if (has_pages) {
@@ -113,6 +126,7 @@ int SchemaGuard::Load(Closed* closed) {
 
 void SchemaGuard::BeginCompile() {
   reserved_.reset();
+  stores_sql_ = false;
   is_reusable_ = true;
 }
 
@@ -136,6 +150,7 @@ int SchemaGuard::Authorize(int action, const char* a, const char* b, const char*
     Refuse(UserTableIsClosed());
     return SQLITE_DENY;
   }
+  stores_sql_ |= StoresSql(action);
   if (IsCreation(action) && a != nullptr && auth::IsReservedName(a)) {
     reserved_ = {a, action == SQLITE_CREATE_TRIGGER, IsNamed(database, "main")};
   }
@@ -143,7 +158,8 @@ int SchemaGuard::Authorize(int action, const char* a, const char* b, const char*
 }
 
 int SchemaGuard::Check(std::string_view sql) {
-  if (closed_.tables.empty() && !MentionsReservedName(sql)) return SQLITE_OK;
+  if (!is_name_stored_ && !MentionsReservedName(sql)) return SQLITE_OK;
+  if (stores_sql_ && !manages_users_ && ContainsUserTable(sql)) return Refuse(UserTableIsClosed());
   for (const std::string& name : TableReferences(sql)) {
     if (closed_.tables.contains(name)) return Refuse(ObjectIsClosed(name));
     if (name != auth::kUserTable) continue;
@@ -152,7 +168,19 @@ int SchemaGuard::Check(std::string_view sql) {
   }
   const std::optional<std::string> target = RenameTarget(sql);
   if (target.has_value() && auth::IsReservedName(*target)) return Refuse(NameIsReserved(*target));
-  return reserved_.has_value() ? CheckCreation(*reserved_) : SQLITE_OK;
+  const int rc = reserved_.has_value() ? CheckCreation(*reserved_) : SQLITE_OK;
+  return rc == SQLITE_OK && !manages_users_ ? CheckProgram(sql) : rc;
+}
+
+int SchemaGuard::CheckProgram(std::string_view sql) {
+  SkipToStatement(&sql);
+  // The first two contain no query, and may open every table. EXPLAIN runs nothing.
+  if (Lexer(sql).Next().IsAnyOf({"PRAGMA", "REINDEX", "EXPLAIN"})) return SQLITE_OK;
+  const bool was_reusable = is_reusable_;
+  bool opens = false;
+  const int rc = OpensTable(db_, sql, auth::kUserTable, &opens);
+  is_reusable_ = was_reusable;  // the check itself names the table
+  return opens ? Refuse(UserTableIsClosed()) : rc;
 }
 
 // CREATE ... IF NOT EXISTS passes if an earlier release created the object.

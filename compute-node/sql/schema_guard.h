@@ -2,10 +2,12 @@
 //
 // SQLite's authorizer is not enough: SQLite does not call it for the columns of a NATURAL or USING
 // join, or when INSERT ... SELECT * copies whole records. But a program can open a table only
-// through its name, either in the statement or in a view, trigger or virtual table. So the guard
-// refuses every statement that names the table, including those that would store the name in the
-// schema. The result does not depend on page numbers, so it still holds when SQLite compiles a
-// statement again, and a cached statement needs no check.
+// through its name, either in the statement or in a view, trigger or virtual table. So:
+// - No new view, trigger or virtual table may contain the name, not even as a value.
+// - A statement that uses the name as a table is refused (table_references.h). This verdict does
+//   not depend on the schema, so a cached statement needs no check.
+// - Independently, wherever the name occurs at all, the compiled program must not open the table's
+//   root pages (program_check.h).
 //
 // Earlier releases could store such objects. The guard finds them in the schema and closes them
 // too. They can still be dropped.
@@ -64,6 +66,7 @@ class SchemaGuard {
   };
 
   int Load(Closed* closed);
+  int CheckProgram(std::string_view sql);
   int CheckCreation(const Creation& creation);
   int Refuse(std::string why);
 
@@ -71,6 +74,8 @@ class SchemaGuard {
   bool manages_users_ = false;
   bool is_stale_ = true;
   Closed closed_;
+  bool is_name_stored_ = false;       // a view or a trigger contains it, possibly only as a value
+  bool stores_sql_ = false;           // the statement creates a view or a trigger
   std::optional<Creation> reserved_;  // what the statement creates under a reserved name
   bool is_reusable_ = true;
   std::string refusal_;

@@ -3,9 +3,13 @@
 #include <gtest/gtest.h>
 
 #include <string>
+#include <vector>
 
 #include "common/auth/user_table.h"
+#include "common/base/prng.h"
 #include "common/base/text.h"
+#include "compute-node/sql/program_check.h"
+#include "compute-node/sql/table_references.h"
 #include "tests/support/sql/memory_volume.h"
 #include "tests/support/sql/query.h"
 #include "tests/support/sql/sql_client.h"
@@ -71,7 +75,7 @@ TEST_F(SchemaGuardTest, NoStatementNamesTheTableOfUsers) {
         "VACUUM main INTO (SELECT json_extract('{}', name) FROM _sextant_user)",
         "CREATE TRIGGER t AFTER DELETE ON c BEGIN INSERT INTO c SELECT * FROM _sextant_user; END",
         "CREATE TRIGGER t AFTER INSERT ON _sextant_user BEGIN SELECT 1; END",
-        "CREATE TABLE f(name REFERENCES _sextant_user)",
+        "CREATE VIEW v AS SELECT '_sextant_user'", "CREATE TABLE f(name REFERENCES _sextant_user)",
         "ALTER TABLE c ADD COLUMN who REFERENCES '_sextant_user'(name)",
         "CREATE VIRTUAL TABLE f USING fts5(name, content='_sextant_user')",
         "CREATE INDEX i ON _sextant_user(sha1)", "ALTER TABLE _sextant_user RENAME TO x"}) {
@@ -90,6 +94,60 @@ TEST_F(SchemaGuardTest, TheNameIsAValueAndTheWholeDatabaseCanBeMaintained) {
   EXPECT_EQ(client.Run("INSERT INTO c(name, role) VALUES('a', '_sextant_user')").message(), "");
   EXPECT_EQ(client.Script("ANALYZE; SELECT tbl FROM sqlite_stat1").rows(), "c;");
   EXPECT_EQ(client.Script("VACUUM; VACUUM main; PRAGMA integrity_check").rows(), "ok;");
+}
+
+// The connection has read the schema before these objects exist, so only the program shows them.
+TEST_F(SchemaGuardTest, AProgramThatOpensTheTableIsRefusedWhateverItsTextSays) {
+  SqlClient client(executor_);
+  client.Run("PRAGMA recursive_triggers = ON");  // it keeps its connection
+  Unguarded(Text("CREATE VIEW v AS ", kJoin,
+                 "; CREATE VIEW by_index AS SELECT 1 FROM (SELECT 'ada' name) JOIN _sextant_user "
+                 "USING(name); CREATE TABLE t(a); CREATE TRIGGER copy AFTER INSERT ON t BEGIN "
+                 "INSERT INTO c SELECT * FROM _sextant_user; END"));
+  for (const char* sql : {"SELECT *, '_sextant' FROM v", "SELECT *, '_sextant' FROM by_index",
+                          "INSERT INTO t VALUES('_sextant')"}) {
+    ExpectDenied(client, sql, "_sextant_user is closed");
+  }
+}
+
+std::string RandomFrom(Prng& prng, int depth) {
+  const auto pick = [&](const std::vector<std::string>& texts) {
+    return texts[prng.Below(texts.size())];
+  };
+  std::string from;
+  for (uint64_t i = 0, items = prng.Between(1, 3); i < items; ++i) {
+    if (i > 0) from += pick({",", " JOIN ", " CROSS JOIN ", " LEFT OUTER JOIN ", " FULL JOIN "});
+    const std::string inner = depth > 0 ? RandomFrom(prng, depth - 1) : "c";
+    from += pick({"c", "c", "c", "json_each('[1]', '$')", "(VALUES(1), (2))", "(" + inner + ")",
+                  "(SELECT 1 FROM " + inner + " ORDER BY 1)",
+                  "(WITH w AS (SELECT 1) SELECT 1 FROM w UNION SELECT 2 FROM " + inner + ")",
+                  pick({"", "main.", "'main' . "}) +
+                      pick({"_sextant_user", "'_SEXTANT_USER'", "[_sextant_user]"})});
+    from +=
+        pick({"", "", " window", " AS 'from'", " \"where\"", " offset", " /* ) */", " AS filter"});
+    if (i > 0)
+      from += pick(
+          {"", " USING(name)", " ON (1, 2) IS DISTINCT FROM (SELECT 1, 2)", " ON 1 IN (1, 2)"});
+  }
+  return from;
+}
+
+TEST(TableReferencesTest, FindsEveryTableThatSqliteOpens) {
+  InitializeSqlite();
+  sqlite3* db = nullptr;
+  ASSERT_EQ(sqlite3_open(":memory:", &db), SQLITE_OK);
+  ASSERT_EQ(Query(db, Text(auth::kMakeUserTable, "; CREATE TABLE c(name)")), "");
+  Prng prng(1);
+  int opened = 0;
+  for (int i = 0; i < 3000; ++i) {
+    const std::string sql = "SELECT 1 FROM " + RandomFrom(prng, 2);
+    bool opens = false;
+    if (OpensTable(db, sql, auth::kUserTable, &opens) != SQLITE_OK || !opens) continue;
+    ++opened;
+    ASSERT_THAT(TableReferences(sql), ::testing::Contains(auth::kUserTable)) << sql;
+  }
+  EXPECT_GT(opened, 200);
+  sqlite3_close(db);
 }
 
 TEST_F(SchemaGuardTest, WhatManagesUsersIsNotCachedForOthers) {

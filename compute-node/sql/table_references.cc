@@ -23,15 +23,16 @@ std::string NameIn(const Token& token) {
   return FoldName(name);
 }
 
-std::vector<std::string> AllNames(Lexer lexer) {
+}  // namespace
+
+std::vector<std::string> AllNames(std::string_view sql) {
+  Lexer lexer(sql);
   std::vector<std::string> names;
   for (Token token = lexer.Next(); token.kind != Token::kEnd; token = lexer.Next()) {
     if (CanBeName(token)) names.push_back(NameIn(token));
   }
   return names;
 }
-
-}  // namespace
 
 std::string FoldName(std::string_view name) {
   std::string folded(name);
@@ -43,7 +44,7 @@ std::string FoldName(std::string_view name) {
 std::vector<std::string> TableReferences(std::string_view sql) {
   SkipToStatement(&sql);
   Lexer lexer(sql);
-  if (lexer.Take("CREATE") && lexer.Take("VIRTUAL")) return AllNames(lexer);
+  if (lexer.Take("CREATE") && lexer.Take("VIRTUAL")) return AllNames(lexer.rest());
   enum Next { kAnything, kTable, kFromItem };  // an item may also be a list in parentheses
   Next next = kAnything;
   std::vector<bool> is_in_from{false};  // for each open parenthesis

@@ -14,6 +14,9 @@ namespace sextant::sql {
 // table can stand.
 std::vector<std::string> TableReferences(std::string_view sql);
 
+// Every word, quoted name and string of the text, in the same form.
+std::vector<std::string> AllNames(std::string_view sql);
+
 // The new name in ALTER TABLE ... RENAME TO, in lower case.
 std::optional<std::string> RenameTarget(std::string_view sql);
 
