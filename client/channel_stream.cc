@@ -19,8 +19,8 @@
 #include "common/channel/wire.h"
 #include "common/rpc/channel.h"
 #include "common/rpc/frame_message.h"
-#include "common/rpc/frame_tls.h"
 #include "common/rpc/pieces.h"
+#include "common/rpc/tls_context.h"
 
 namespace sextant::client {
 namespace {
@@ -55,7 +55,7 @@ int ConnectSocket(const std::string& channel, absl::Time deadline) {
 class ChannelStream final : public SqlStream {
  public:
   // By TLS, if that is on.
-  ChannelStream(const std::string& address, int fd, rpc::FrameTls* tls)
+  ChannelStream(const std::string& address, int fd, rpc::TlsContext* tls)
       : SqlStream(address), wire_(fd, tls != nullptr ? tls->Connect(address) : nullptr) {}
   ~ChannelStream() override { wire_.Close(); }
 
@@ -220,7 +220,7 @@ absl::StatusOr<std::optional<std::unique_ptr<SqlStream>>> OpenChannel(const std:
                                                                       absl::Time deadline) {
   const int fd = ConnectSocket(channel, deadline);
   if (fd < 0) return std::nullopt;
-  auto stream = std::make_unique<ChannelStream>(address, fd, rpc::FrameTlsInUse().get());
+  auto stream = std::make_unique<ChannelStream>(address, fd, rpc::TlsContextInUse().get());
   if (stream->Begin(deadline)) return stream;
   if (stream->is_unanswered_unbegun()) return stream->end();
   return std::nullopt;

@@ -1,5 +1,5 @@
 # sextant_connect: what a client needs of this folder; nothing of a server.
-sextant_library(sextant_connect RPC SOURCES channel.cc frame_tls.cc status.cc tls.cc
+sextant_library(sextant_connect RPC SOURCES channel.cc tls_context.cc status.cc tls.cc
                 DEPS sextant_base sextant_channel sextant_run gRPC::grpc++ OpenSSL::SSL OpenSSL::Crypto)
 # sextant_node_status: requests the status of nodes, and reads it.
 sextant_library(sextant_node_status RPC SOURCES status_poller.cc status_wire.cc DEPS sextant_connect sextant_proto)
@@ -28,4 +28,4 @@ sextant_test(rpc_test RPC WHOLE
              SOURCES config_file_test.cc flags_test.cc logging_test.cc redo_wire_test.cc server_test.cc status_test.cc storage_wire_test.cc
              DEPS sextant_http_client sextant_wire sextant_rpc sextant_testing)
 sextant_test(rpc_channel_test RPC WHOLE SOURCES channel_test.cc status_poller_test.cc DEPS sextant_rpc sextant_testing)
-sextant_test(rpc_tls_test RPC WHOLE SOURCES frame_tls_test.cc tls_test.cc DEPS sextant_rpc sextant_access sextant_testing)
+sextant_test(rpc_tls_test RPC WHOLE SOURCES tls_context_test.cc tls_test.cc DEPS sextant_rpc sextant_access sextant_testing)

@@ -41,7 +41,7 @@ struct ServerOptions {
   int keepalive_interval_ms = kQuietIntervalMs;
   int keepalive_timeout_ms = kQuietTimeoutMs;
   // When set, `listen` takes channels of frames too (common/channel), and gives their sockets to
-  // this, with TLS before its handshake (frame_tls.h).
+  // this, with TLS before its handshake (tls_context.h).
   std::function<void(int fd)> take_frames = nullptr;
   // With TLS: clients without a certificate come in, too; the services ask them who they are.
   bool lets_users_in = false;

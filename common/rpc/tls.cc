@@ -14,7 +14,7 @@
 #include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/rpc/frame_tls.h"
+#include "common/rpc/tls_context.h"
 
 namespace sextant::rpc {
 namespace {
@@ -25,7 +25,7 @@ struct Tls {
   TlsFiles files;
   std::shared_ptr<grpc::experimental::FileWatcherCertificateProvider> provider;
   std::shared_ptr<grpc::ChannelCredentials> channel;
-  std::shared_ptr<FrameTls> frames;
+  std::shared_ptr<TlsContext> frames;
 };
 Tls& InUse() {
   static auto* const tls = new Tls;  // gRPC's threads may outlive main()
@@ -80,7 +80,7 @@ absl::Status UseTls(const TlsFiles& files) {
     return absl::OkStatus();
   }
   RETURN_IF_ERROR(CheckFiles(files));
-  ASSIGN_OR_RETURN(tls.frames, FrameTls::Make(files));
+  ASSIGN_OR_RETURN(tls.frames, TlsContext::Make(files));
   tls.files = files;
   tls.provider = std::make_shared<grpc::experimental::FileWatcherCertificateProvider>(
       files.key, files.cert, files.ca, kLookEverySeconds);
@@ -100,7 +100,7 @@ std::shared_ptr<grpc::ChannelCredentials> ChannelCredentials() {
   return IsTlsOn() ? InUse().channel : grpc::InsecureChannelCredentials();
 }
 
-std::shared_ptr<FrameTls> FrameTlsInUse() { return InUse().frames; }
+std::shared_ptr<TlsContext> TlsContextInUse() { return InUse().frames; }
 
 std::shared_ptr<grpc::ServerCredentials> ServerCredentials(bool needs_certificate) {
   if (!IsTlsOn()) return grpc::InsecureServerCredentials();

@@ -21,7 +21,7 @@ class ServerCredentials;
 
 namespace sextant::rpc {
 
-class FrameTls;
+class TlsContext;
 
 // Names of PEM files. One file may hold both the certificate and the key.
 struct TlsFiles {
@@ -41,8 +41,8 @@ std::shared_ptr<grpc::ChannelCredentials> ChannelCredentials();
 // `needs_certificate`: whoever has none is not even heard.
 std::shared_ptr<grpc::ServerCredentials> ServerCredentials(bool needs_certificate);
 
-// For channels of frames (frame_tls.h); null: no TLS.
-std::shared_ptr<FrameTls> FrameTlsInUse();
+// For channels of frames (tls_context.h); null: no TLS.
+std::shared_ptr<TlsContext> TlsContextInUse();
 
 // Whether the caller showed a certificate of the authority. False without TLS.
 bool HasCertificate(const grpc::ServerContextBase& context);

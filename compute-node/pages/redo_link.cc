@@ -8,8 +8,8 @@
 #include "common/base/text.h"
 #include "common/channel/sockets.h"
 #include "common/rpc/frame_message.h"
-#include "common/rpc/frame_tls.h"
 #include "common/rpc/storage_wire.h"
+#include "common/rpc/tls_context.h"
 #include "sextant/v1/storage.pb.h"
 
 namespace sextant::compute {
@@ -30,7 +30,7 @@ absl::StatusOr<std::shared_ptr<RedoLink>> RedoLink::Open(channel::Loop* loop, Op
                                                          Opened opened) {
   ASSIGN_OR_RETURN(const int socket, channel::ConnectTo(options.address));
   const std::shared_ptr<RedoLink> link(new RedoLink(std::move(options), std::move(opened)));
-  const std::shared_ptr<rpc::FrameTls> tls = rpc::FrameTlsInUse();
+  const std::shared_ptr<rpc::TlsContext> tls = rpc::TlsContextInUse();
   // The connection holds the link until it has ended.
   link->connection_ = loop->Add(
       socket, {.peer = link->options_.peer, .max_queued_bytes = link->options_.max_queued_bytes},

@@ -174,7 +174,7 @@ class Visitor {
 
 }  // namespace
 
-SqlChannel::SqlChannel(SqlService* service) : service_(*service), tls_(rpc::FrameTlsInUse()) {
+SqlChannel::SqlChannel(SqlService* service) : service_(*service), tls_(rpc::TlsContextInUse()) {
   const unsigned count = std::clamp(std::thread::hardware_concurrency(), 1u, kMostLoops);
   for (unsigned i = 0; i < count; ++i) loops_.push_back(std::make_unique<channel::Loop>());
 }

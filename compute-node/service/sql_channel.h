@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "common/channel/loop.h"
-#include "common/rpc/frame_tls.h"
+#include "common/rpc/tls_context.h"
 #include "compute-node/service/sql_service.h"
 
 namespace sextant::server {
@@ -26,7 +26,7 @@ class SqlChannel {
 
  private:
   SqlService& service_;
-  const std::shared_ptr<rpc::FrameTls> tls_;           // null: plain
+  const std::shared_ptr<rpc::TlsContext> tls_;         // null: plain
   std::mutex mutex_;                                   // of what follows
   std::vector<std::unique_ptr<channel::Loop>> loops_;  // empty: it is over
   size_t next_ = 0;                                    // of the next connection

@@ -9,7 +9,7 @@
 #include <mutex>
 
 #include "common/channel/loop.h"
-#include "common/rpc/frame_tls.h"
+#include "common/rpc/tls_context.h"
 #include "storage-node/server/storage_node.h"
 
 namespace sextant::storage {
@@ -18,7 +18,7 @@ class RedoChannel {
  public:
   // By TLS, if that is on; then for writers with a certificate alone.
   explicit RedoChannel(StorageNode* node)
-      : node_(node), tls_(rpc::FrameTlsInUse()), loop_(std::make_unique<channel::Loop>()) {}
+      : node_(node), tls_(rpc::TlsContextInUse()), loop_(std::make_unique<channel::Loop>()) {}
 
   // Owns the socket.
   void Take(int fd);
@@ -28,7 +28,7 @@ class RedoChannel {
 
  private:
   StorageNode* const node_;
-  const std::shared_ptr<rpc::FrameTls> tls_;  // null: plain
+  const std::shared_ptr<rpc::TlsContext> tls_;  // null: plain
   std::mutex mutex_;
   std::unique_ptr<channel::Loop> loop_;  // guarded by mutex_; null: it is over
 };

@@ -1,5 +1,5 @@
 // Connections of frames by TLS: what they carry, who is refused and why, and how they end.
-#include "common/rpc/frame_tls.h"
+#include "common/rpc/tls_context.h"
 
 #include <openssl/ssl.h>
 #include <sys/socket.h>
@@ -74,9 +74,9 @@ class End {
   std::shared_ptr<Connection> connection_;
 };
 
-class FrameTlsTest : public ::testing::Test {
+class TlsContextTest : public ::testing::Test {
  protected:
-  FrameTlsTest() {
+  TlsContextTest() {
     for (const std::string& dir : {dir_, others_}) {
       EXPECT_OK(auth::MakeAuthority(dir));
       EXPECT_OK(auth::MakeCertificate(dir, "node", {"10.0.0.1", "writer.example"}));
@@ -89,8 +89,8 @@ class FrameTlsTest : public ::testing::Test {
             .key = dir + "/node.pem",
             .ca = (ca_dir.empty() ? dir : ca_dir) + "/ca.pem"};
   }
-  static std::shared_ptr<FrameTls> Tls(const TlsFiles& files) {
-    auto tls = FrameTls::Make(files);
+  static std::shared_ptr<TlsContext> Tls(const TlsFiles& files) {
+    auto tls = TlsContext::Make(files);
     EXPECT_OK(tls);
     return *std::move(tls);
   }
@@ -114,12 +114,12 @@ class FrameTlsTest : public ::testing::Test {
   const testing::TemporaryFolder folder_;
   const std::string dir_ = folder_.path() + "/own", others_ = folder_.path() + "/others";
   const std::string at_ = "10.0.0.1:7001";
-  std::shared_ptr<FrameTls> own_;
+  std::shared_ptr<TlsContext> own_;
   channel::Loop client_loop_, server_loop_;
   std::unique_ptr<End> client_, server_;
 };
 
-TEST_F(FrameTlsTest, CarriesFramesOfAllSizesBothWaysAtOnce) {
+TEST_F(TlsContextTest, CarriesFramesOfAllSizesBothWaysAtOnce) {
   Connect(own_->Connect(at_), own_->Accept(/*needs_certificate=*/true));
   ASSERT_TRUE(Await([&] { return server_->frames_ == 1; }));
   EXPECT_TRUE(server_->is_certain_);
@@ -152,7 +152,7 @@ TEST_F(FrameTlsTest, CarriesFramesOfAllSizesBothWaysAtOnce) {
               StatusIs(absl::StatusCode::kUnavailable, HasSubstr("the peer ended the connection")));
 }
 
-TEST_F(FrameTlsTest, RefusesWhomGrpcRefuses) {
+TEST_F(TlsContextTest, RefusesWhomGrpcRefuses) {
   const auto stranger = Tls(Files(others_));
   const auto pretender = Tls(Files(others_, dir_));  // trusts this authority, and is not of it
   const auto user = Tls({.ca = dir_ + "/ca.pem"});
@@ -186,7 +186,7 @@ TEST_F(FrameTlsTest, RefusesWhomGrpcRefuses) {
   EXPECT_FALSE(server_->is_certain_);
 }
 
-TEST_F(FrameTlsTest, NeitherSideGoesOnWithoutTls) {
+TEST_F(TlsContextTest, NeitherSideGoesOnWithoutTls) {
   Connect(nullptr, own_->Accept(false));
   EXPECT_THAT(server_->Why(), StatusIs(kRefused, HasSubstr("does not speak TLS")));
   EXPECT_FALSE(client_->Why().ok());
@@ -197,7 +197,7 @@ TEST_F(FrameTlsTest, NeitherSideGoesOnWithoutTls) {
   EXPECT_EQ(server_->frames_, 0);
 }
 
-TEST_F(FrameTlsTest, EndsWithPeersThatStopHalfway) {
+TEST_F(TlsContextTest, EndsWithPeersThatStopHalfway) {
   const std::string first(own_->Connect(at_)->outgoing());
   const auto say = [](int fd, std::string_view bytes) {
     EXPECT_EQ(::send(fd, bytes.data(), bytes.size(), MSG_NOSIGNAL), bytes.size());
@@ -219,7 +219,7 @@ TEST_F(FrameTlsTest, EndsWithPeersThatStopHalfway) {
   ::close(garbled);
 }
 
-TEST_F(FrameTlsTest, UsesARenewedCertificateWithoutARestart) {
+TEST_F(TlsContextTest, UsesARenewedCertificateWithoutARestart) {
   const std::string at = "10.0.0.9:7001";
   const auto is_taken = [&](const std::string& address) {
     Connect(own_->Connect(address), own_->Accept(true));
@@ -245,7 +245,7 @@ void CountKeys(int is_written, int, int type, const void* bytes, size_t size, SS
   }
 }
 
-TEST_F(FrameTlsTest, ChangesKeysAsItGoesOn) {
+TEST_F(TlsContextTest, ChangesKeysAsItGoesOn) {
   const std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)> context(SSL_CTX_new(TLS_method()),
                                                                   &SSL_CTX_free);
   const std::string file = dir_ + "/node.pem";

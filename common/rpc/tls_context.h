@@ -1,4 +1,4 @@
-// FrameTls: TLS for channels of frames (common/channel), as gRPC has it in this process (tls.h):
+// TlsContext: TLS for channels of frames (common/channel), as gRPC has it in this process (tls.h):
 // the same files, which are looked at every second, and the same demands on the other end.
 //
 // Thread-safe.
@@ -17,10 +17,10 @@
 
 namespace sextant::rpc {
 
-class FrameTls {
+class TlsContext {
  public:
   // INVALID_ARGUMENT: OpenSSL does not take the files.
-  static absl::StatusOr<std::shared_ptr<FrameTls>> Make(const TlsFiles& files);
+  static absl::StatusOr<std::shared_ptr<TlsContext>> Make(const TlsFiles& files);
 
   // For a connection to "host:port", whose certificate must be for that host.
   std::unique_ptr<channel::TlsEnd> Connect(const std::string& address);
@@ -30,7 +30,7 @@ class FrameTls {
  private:
   using Contexts = run::ReadAnew<std::shared_ptr<SSL_CTX>>;
 
-  explicit FrameTls(std::unique_ptr<Contexts> contexts) : contexts_(std::move(contexts)) {}
+  explicit TlsContext(std::unique_ptr<Contexts> contexts) : contexts_(std::move(contexts)) {}
 
   const std::unique_ptr<Contexts> contexts_;
 };

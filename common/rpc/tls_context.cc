@@ -1,5 +1,5 @@
-// See frame_tls.h.
-#include "common/rpc/frame_tls.h"
+// See tls_context.h.
+#include "common/rpc/tls_context.h"
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>
@@ -61,14 +61,14 @@ absl::StatusOr<std::shared_ptr<SSL_CTX>> Read(const TlsFiles& files) {
 
 }  // namespace
 
-absl::StatusOr<std::shared_ptr<FrameTls>> FrameTls::Make(const TlsFiles& files) {
+absl::StatusOr<std::shared_ptr<TlsContext>> TlsContext::Make(const TlsFiles& files) {
   ASSIGN_OR_RETURN(
       std::unique_ptr<Contexts> contexts,
       Contexts::Begin({files.cert, files.key, files.ca}, [files] { return Read(files); }));
-  return std::shared_ptr<FrameTls>(new FrameTls(std::move(contexts)));
+  return std::shared_ptr<TlsContext>(new TlsContext(std::move(contexts)));
 }
 
-std::unique_ptr<channel::TlsEnd> FrameTls::Connect(const std::string& address) {
+std::unique_ptr<channel::TlsEnd> TlsContext::Connect(const std::string& address) {
   auto ssl = NewSsl(contexts_->Newest().get());
   SSL_set_connect_state(ssl.get());
   SSL_set_verify(ssl.get(), SSL_VERIFY_PEER, nullptr);
@@ -82,7 +82,7 @@ std::unique_ptr<channel::TlsEnd> FrameTls::Connect(const std::string& address) {
   return std::make_unique<channel::TlsEnd>(ssl.release());
 }
 
-std::unique_ptr<channel::TlsEnd> FrameTls::Accept(bool needs_certificate) {
+std::unique_ptr<channel::TlsEnd> TlsContext::Accept(bool needs_certificate) {
   auto ssl = NewSsl(contexts_->Newest().get());
   SSL_set_accept_state(ssl.get());
   SSL_set_verify(ssl.get(),
