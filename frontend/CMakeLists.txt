@@ -24,11 +24,10 @@ sextant_library(sextant_mysql_client SOURCES mysql/mysql_client.cc
 
 # sextant_doors: the servers that speak them.
 sextant_library(sextant_doors
-                SOURCES event_loop.cc peer_watch.cc tls/door_stream.cc tls/server_tls.cc http/http_connection.cc http/http_server.cc
-                        mysql/mysql_connection.cc mysql/mysql_server.cc # Asio is read in one unit
-                        http/hrana_call.cc http/hrana_door.cc http/stream_book.cc
+                SOURCES connection.cc event_loop.cc http/http_connection.cc mysql/mysql_connection.cc # Asio is read in one unit
+                        http/hrana_call.cc http/hrana_door.cc listeners.cc
                         planetscale/dialogue.cc planetscale/planetscale_door.cc
-                DEPS sextant_protocols sextant_cannot_listen sextant_run Boost::headers OpenSSL::SSL OpenSSL::Crypto
+                DEPS sextant_protocols sextant_cannot_listen sextant_connect sextant_run Boost::headers OpenSSL::SSL OpenSSL::Crypto
                      Threads::Threads)
 sextant_test(doors_test RPC WHOLE
              SOURCES http/http_door_test.cc large_requests_test.cc mysql/mysql_door_test.cc

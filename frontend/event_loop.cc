@@ -7,8 +7,10 @@
 #include <utility>
 
 #include "common/base/host_port.h"
+#include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/cannot_listen.h"
+#include "common/run/thread.h"
 #include "frontend/offload.h"
 
 namespace sextant::frontend {
@@ -28,9 +30,15 @@ std::vector<std::unique_ptr<boost::asio::io_context>> MakeLoops() {
 
 }  // namespace
 
-EventLoop::EventLoop(std::function<void(Tcp::socket)> accepted, std::function<void()> every_second)
-    : accepted_(std::move(accepted)),
-      every_second_(std::move(every_second)),
+absl::StatusOr<std::unique_ptr<Server>> EventLoop::Start(const std::string& listen,
+                                                         Protocol protocol) {
+  std::unique_ptr<EventLoop> loop(new EventLoop(std::move(protocol)));
+  RETURN_IF_ERROR(loop->Listen(listen));
+  return std::unique_ptr<Server>(std::move(loop));
+}
+
+EventLoop::EventLoop(Protocol protocol)
+    : protocol_(std::move(protocol)),
       loops_(MakeLoops()),
       acceptor_(*loops_[0]),
       pause_(*loops_[0]),
@@ -42,11 +50,11 @@ EventLoop::~EventLoop() {
   for (std::thread& thread : threads_) thread.join();
 }
 
-absl::Status EventLoop::Listen(const std::string& listen, std::string_view protocol) {
+absl::Status EventLoop::Listen(const std::string& listen) {
   const std::optional<HostPort> at = ParseHostPort(listen);
   if (!at) {
-    return absl::InvalidArgumentError(
-        Text(protocol, " address \"", listen, "\" is not HOST:PORT, for example 127.0.0.1:8080"));
+    return absl::InvalidArgumentError(Text(protocol_.name, " address \"", listen,
+                                           "\" is not HOST:PORT, for example 127.0.0.1:8080"));
   }
   boost::system::error_code error;
   const auto found = Tcp::resolver(*loops_[0])
@@ -59,6 +67,7 @@ absl::Status EventLoop::Listen(const std::string& listen, std::string_view proto
   AwaitSecond();
   for (const auto& loop : loops_) {
     threads_.emplace_back([this, &loop] {
+      run::NameThisThread("sql-frontend");
       workers_of_loop = &workers_;
       const auto stays = boost::asio::make_work_guard(*loop);  // before its first connection, too
       loop->run();
@@ -83,7 +92,14 @@ void EventLoop::Accept() {
       return;
     }
     auto accepted = std::make_shared<Tcp::socket>(std::move(socket));
-    boost::asio::post(loop, [this, accepted] { accepted_(std::move(*accepted)); });
+    boost::asio::post(loop, [this, accepted] {
+      const std::shared_ptr<Connection> connection = protocol_.connect(std::move(*accepted), this);
+      {
+        std::lock_guard lock(mutex_);
+        connections_[connection.get()] = connection;
+      }
+      connection->Start();
+    });
     Accept();
   });
 }
@@ -91,15 +107,32 @@ void EventLoop::Accept() {
 void EventLoop::AwaitSecond() {
   second_.expires_after(std::chrono::seconds(1));
   second_.async_wait([this](boost::system::error_code) {
-    every_second_();
+    AbortLate();
+    protocol_.every_second();
     AwaitSecond();
   });
 }
 
-std::string PeerOf(const EventLoop::Tcp::socket& socket) {
-  boost::system::error_code unknown;
-  const auto peer = socket.remote_endpoint(unknown);
-  return unknown ? "" : Text(peer.address().to_string(), ":", peer.port());
+void EventLoop::AbortLate() {
+  std::vector<std::shared_ptr<Connection>> all;  // called and released without the lock
+  {
+    std::lock_guard lock(mutex_);
+    for (const auto& [key, weak] : connections_) {
+      if (auto connection = weak.lock()) all.push_back(std::move(connection));
+    }
+  }
+  const Connection::Clock::time_point now = Connection::Clock::now();
+  for (const auto& connection : all) connection->AbortIfLate(now);
+}
+
+size_t EventLoop::connections() const {
+  std::lock_guard lock(mutex_);
+  return connections_.size();
+}
+
+void EventLoop::Remove(const Connection* connection) {
+  std::lock_guard lock(mutex_);
+  connections_.erase(connection);
 }
 
 }  // namespace sextant::frontend

@@ -1,6 +1,5 @@
-// EventLoop: what the servers of all doors have in common: a listening socket, and a few threads
-// that serve thousands of connections. What runs on them must not block, and must not
-// grow with the size of a request (offload.h).
+// EventLoop: the Server of every protocol. A few threads serve thousands of connections. What runs
+// on them must not block, and must not grow with the size of a request (offload.h).
 //
 // A connection stays on one thread, which waits for its clients by itself: handing them over would
 // cost a quick read more than its SQL.
@@ -10,39 +9,56 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <functional>
+#include <map>
 #include <memory>
+#include <mutex>
 #include <string>
+#include <string_view>
 #include <thread>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "common/run/worker_pool.h"
+#include "frontend/connection.h"
+#include "frontend/server.h"
 
 namespace sextant::frontend {
 
-class EventLoop {
+class EventLoop final : public Server {
  public:
-  using Tcp = boost::asio::ip::tcp;
+  struct Protocol {
+    std::string_view name;
+    // Both are called on the loop's threads. What `connect` holds outlives the connections.
+    std::function<std::shared_ptr<Connection>(Connection::Socket, EventLoop*)> connect;
+    std::function<void()> every_second = [] {};
+  };
 
-  // Both are called on the loop's threads: with each new connection, on the thread that all its
-  // handlers will have, and once a second.
-  EventLoop(std::function<void(Tcp::socket)> accepted, std::function<void()> every_second);
-  // Drops all connections: declare the loop after what they use.
-  ~EventLoop();
-  EventLoop(const EventLoop&) = delete;
+  // `listen`: HOST:PORT; port 0 picks a free one. INVALID_ARGUMENT: it is not that. UNAVAILABLE: it
+  // cannot be bound.
+  static absl::StatusOr<std::unique_ptr<Server>> Start(const std::string& listen,
+                                                       Protocol protocol);
+  ~EventLoop() override;
 
-  // `listen`: HOST:PORT; port 0 picks a free one. INVALID_ARGUMENT: it is not that, and the message
-  // calls it an address of `protocol`. UNAVAILABLE: it cannot be bound.
-  absl::Status Listen(const std::string& listen, std::string_view protocol);
-  const std::string& address() const { return address_; }  // as bound
+  const std::string& address() const override { return address_; }
+  Connection::Clock::duration uptime() const { return Connection::Clock::now() - start_; }
+  size_t connections() const;
+  void Remove(const Connection* connection);
 
  private:
+  using Tcp = boost::asio::ip::tcp;
+
+  explicit EventLoop(Protocol protocol);
+  absl::Status Listen(const std::string& listen);
   void Bind(const Tcp::endpoint& endpoint, boost::system::error_code* error);
   void Accept();
   void AwaitSecond();
+  void AbortLate();
 
-  const std::function<void(Tcp::socket)> accepted_;
-  const std::function<void()> every_second_;
+  const Protocol protocol_;
+  const Connection::Clock::time_point start_ = Connection::Clock::now();
+  mutable std::mutex mutex_;  // of connections_
+  std::map<const Connection*, std::weak_ptr<Connection>> connections_;
   std::vector<std::unique_ptr<boost::asio::io_context>> loops_;  // of a thread each
   size_t next_ = 0;                                              // for the next connection
   Tcp::acceptor acceptor_;
@@ -51,8 +67,5 @@ class EventLoop {
   std::vector<std::thread> threads_;
   run::WorkerPool workers_;  // ends before the loops
 };
-
-// HOST:PORT of the other side, for people; empty if it is gone.
-std::string PeerOf(const EventLoop::Tcp::socket& socket);
 
 }  // namespace sextant::frontend

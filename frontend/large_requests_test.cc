@@ -53,8 +53,8 @@ class LargeRequestsTest : public SqlBehindDoors {
     Open();
     hrana_.emplace(sessions);
     planetscale_.emplace(sessions, &*hrana_);
-    http_ = HttpServer::Start("127.0.0.1:0", &*planetscale_).value();
-    mysql_ = MysqlServer::Start("127.0.0.1:0", sessions).value();
+    http_ = StartHttpServer("127.0.0.1:0", {&*planetscale_}).value();
+    mysql_ = StartMysqlServer("127.0.0.1:0", {sessions}).value();
   }
 
   std::unique_ptr<mysql::MysqlClient> Connect() const {
@@ -90,8 +90,8 @@ class LargeRequestsTest : public SqlBehindDoors {
   ThreadWatch watch_;
   std::optional<HranaDoor> hrana_;
   std::optional<PlanetscaleDoor> planetscale_;
-  std::unique_ptr<HttpServer> http_;
-  std::unique_ptr<MysqlServer> mysql_;
+  std::unique_ptr<Server> http_;
+  std::unique_ptr<Server> mysql_;
 };
 
 TEST_F(LargeRequestsTest, OnlySmallRequestsAreParsedOnTheLoop) {

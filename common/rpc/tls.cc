@@ -25,7 +25,7 @@ struct Tls {
   TlsFiles files;
   std::shared_ptr<grpc::experimental::FileWatcherCertificateProvider> provider;
   std::shared_ptr<grpc::ChannelCredentials> channel;
-  std::shared_ptr<TlsContext> frames;
+  std::shared_ptr<TlsContext> context;
 };
 Tls& InUse() {
   static auto* const tls = new Tls;  // gRPC's threads may outlive main()
@@ -80,7 +80,7 @@ absl::Status UseTls(const TlsFiles& files) {
     return absl::OkStatus();
   }
   RETURN_IF_ERROR(CheckFiles(files));
-  ASSIGN_OR_RETURN(tls.frames, TlsContext::Make(files));
+  ASSIGN_OR_RETURN(tls.context, TlsContext::Make(files));
   tls.files = files;
   tls.provider = std::make_shared<grpc::experimental::FileWatcherCertificateProvider>(
       files.key, files.cert, files.ca, kLookEverySeconds);
@@ -100,7 +100,7 @@ std::shared_ptr<grpc::ChannelCredentials> ChannelCredentials() {
   return IsTlsOn() ? InUse().channel : grpc::InsecureChannelCredentials();
 }
 
-std::shared_ptr<TlsContext> TlsContextInUse() { return InUse().frames; }
+std::shared_ptr<TlsContext> TlsContextInUse() { return InUse().context; }
 
 std::shared_ptr<grpc::ServerCredentials> ServerCredentials(bool needs_certificate) {
   if (!IsTlsOn()) return grpc::InsecureServerCredentials();

@@ -41,7 +41,7 @@ std::shared_ptr<grpc::ChannelCredentials> ChannelCredentials();
 // `needs_certificate`: whoever has none is not even heard.
 std::shared_ptr<grpc::ServerCredentials> ServerCredentials(bool needs_certificate);
 
-// For channels of frames (tls_context.h); null: no TLS.
+// For all that is not gRPC (tls_context.h); null: no TLS.
 std::shared_ptr<TlsContext> TlsContextInUse();
 
 // Whether the caller showed a certificate of the authority. False without TLS.

@@ -1,5 +1,6 @@
-// TlsContext: TLS for channels of frames (common/channel), as gRPC has it in this process (tls.h):
-// the same files, which are looked at every second, and the same demands on the other end.
+// TlsContext: the one OpenSSL context of a process, for channels of frames (common/channel) and for
+// SQL clients (frontend). It uses the same files as gRPC (tls.h), which are checked for changes
+// every second, and makes the same demands on the other end of a channel.
 //
 // Thread-safe.
 #pragma once
@@ -26,6 +27,8 @@ class TlsContext {
   std::unique_ptr<channel::TlsEnd> Connect(const std::string& address);
   // For one that a server takes. `needs_certificate`: whoever has none is refused.
   std::unique_ptr<channel::TlsEnd> Accept(bool needs_certificate);
+  // For a connection that drives OpenSSL by itself.
+  std::shared_ptr<SSL_CTX> Current() { return contexts_->Newest(); }
 
  private:
   using Contexts = run::ReadAnew<std::shared_ptr<SSL_CTX>>;

@@ -47,7 +47,7 @@ class NothingElse final : public HttpHandler {
 class ConsoleDoorTest : public ::testing::Test {
  protected:
   ConsoleDoorTest() {
-    auto server = HttpServer::Start("127.0.0.1:0", &door_);
+    auto server = StartHttpServer("127.0.0.1:0", {&door_});
     EXPECT_TRUE(server.ok()) << server.status();
     server_ = *std::move(server);
     client_ = std::make_unique<httplib::Client>(Text("http://", server_->address()));
@@ -84,7 +84,7 @@ class ConsoleDoorTest : public ::testing::Test {
   FakeNode node_;
   NothingElse others_;
   ConsoleDoor door_{&node_, &others_, &users_, {.node = "writer", .hosts = {"db.example.com"}}};
-  std::unique_ptr<HttpServer> server_;
+  std::unique_ptr<Server> server_;
   std::unique_ptr<httplib::Client> client_;
 };
 

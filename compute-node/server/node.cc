@@ -64,20 +64,8 @@ Node::Node(ComputeFlags flags)
 Node::~Node() { Stop().IgnoreError(); }
 
 absl::Status Node::Start() {
-  if (rpc::IsTlsOn()) {
-    const rpc::TlsFiles& files = rpc::TlsInUse();
-    ASSIGN_OR_RETURN(door_tls_, frontend::ServerTls::Make(files.cert, files.key));
-  }
-  if (!flags_.http_listen.empty()) RETURN_IF_ERROR(OpenHttp());
-  if (!flags_.mysql_listen.empty()) {
-    frontend::MysqlOptions options{.authenticator = &users_.authenticator()};
-    if (door_tls_ != nullptr) options.tls = [tls = door_tls_.get()] { return tls->context(); };
-    ASSIGN_OR_RETURN(mysql_,
-                     frontend::MysqlServer::Start(flags_.mysql_listen, &sql_service_.sessions(),
-                                                  std::move(options)));
-  }
-  const std::string http = http_ != nullptr ? http_->address() : "";
-  const std::string mysql = mysql_ != nullptr ? mysql_->address() : "";
+  RETURN_IF_ERROR(StartListeners());
+  const std::string http = listeners_.http_address(), mysql = listeners_.mysql_address();
   rpc::ServerOptions options = flags_.common.server;
   if (flags_.has_sql_channel) {
     sql_channel_ = std::make_unique<SqlChannel>(&sql_service_);
@@ -117,18 +105,17 @@ size_t Node::OpenChannels() const {
   return sql_channel_ != nullptr ? sql_channel_->open_connections() : 0;
 }
 
-absl::Status Node::OpenHttp() {
-  frontend::ConsoleOptions options{.node = flags_.node, .has_tls = door_tls_ != nullptr};
+absl::Status Node::StartListeners() {
+  frontend::ConsoleOptions options{.node = flags_.node, .has_tls = rpc::IsTlsOn()};
   std::string own = flags_.common.server.listen;
   for (const ComputeNodeAddress& node : flags_.compute_nodes) {
     options.hosts.push_back(HostOf(node.address));
     if (node.node == flags_.node) own = node.address;
   }
-  console_ = std::make_unique<frontend::ConsoleDoor>(&look_, &planetscale_, &users_.authenticator(),
-                                                     std::move(options));
-  ASSIGN_OR_RETURN(
-      http_, frontend::HttpServer::Start(flags_.http_listen, console_.get(), {}, door_tls_.get()));
-  const std::string& bound = http_->address();
+  console_ = std::make_unique<frontend::ConsoleDoor>(&look_, listeners_.sql_handler(),
+                                                     &users_.authenticator(), std::move(options));
+  RETURN_IF_ERROR(listeners_.Start(flags_.http_listen, flags_.mysql_listen, console_.get()));
+  const std::string bound = listeners_.http_address();
   const HostPort at = ParseHostPort(bound).value_or(HostPort());
   const bool is_everywhere = at.host == "0.0.0.0" || at.host == "::";
   std::lock_guard lock(mutex_);
@@ -222,8 +209,7 @@ absl::Status Node::Stop() {
   look_.Stop();
   if (server_ != nullptr) {
     StopRole(absl::UnavailableError("this node is shutting down: connect to another one"));
-    http_ = nullptr;
-    mysql_ = nullptr;
+    listeners_.Stop();
     if (sql_channel_ != nullptr) sql_channel_->EndAll();
     server_->Stop();
     server_ = nullptr;

@@ -23,9 +23,7 @@
 #include "compute-node/server/role.h"
 #include "compute-node/server/volume_repair.h"
 #include "compute-node/service/sql_channel.h"
-#include "frontend/http/hrana_door.h"
-#include "frontend/mysql/mysql_server.h"
-#include "frontend/planetscale/planetscale_door.h"
+#include "frontend/listeners.h"
 
 namespace sextant::server {
 
@@ -70,7 +68,7 @@ class Node final : public NodeControl, private RoleHost {
   bool HasWriterElsewhere() const;
   // Where there are several regions: what a node begins as that was started to write.
   RoleKind RoleAmongRegions() const;
-  absl::Status OpenHttp();
+  absl::Status StartListeners();
   size_t OpenChannels() const;
   // Every second.
   void WatchActivity();
@@ -104,19 +102,13 @@ class Node final : public NodeControl, private RoleHost {
   const RoleContext context_;
   std::unique_ptr<SqlChannel> sql_channel_;  // null: gRPC alone
   std::unique_ptr<rpc::Server> server_;
-  frontend::HranaDoor hrana_{&sql_service_.sessions(), std::chrono::minutes(1),
-                             &users_.authenticator()};
-  frontend::PlanetscaleDoor planetscale_{&sql_service_.sessions(), &hrana_,
-                                         &users_.authenticator()};
   RegionDistances distances_{flags_.other_regions};
   ClusterLook look_{flags_, this};
   VolumeRepair repair_{flags_, this,
                        [this](const auto& lost, VolumeEpoch seen) { return Reopen(lost, seen); }};
   std::unique_ptr<frontend::ConsoleDoor> console_;
-  std::unique_ptr<frontend::ServerTls> door_tls_;  // null: no TLS
-  std::unique_ptr<frontend::HttpServer> http_;     // null: not asked for
-  std::unique_ptr<frontend::MysqlServer> mysql_;   // likewise
-  ComputeNodeAddress self_;                        // constant once the server listens
+  frontend::Listeners listeners_{&sql_service_.sessions(), &users_.authenticator()};
+  ComputeNodeAddress self_;  // constant once the server listens
 
   mutable std::shared_mutex role_mutex_;  // shared: the role stays while it is used
   std::unique_ptr<Role> role_;            // changed by the thread of roles; null between two

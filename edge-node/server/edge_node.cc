@@ -51,7 +51,8 @@ absl::Status EdgeNode::Start() {
         flags_.etcd, std::set<std::string>(everywhere.regions.begin(), everywhere.regions.end()),
         &regions_);
   }
-  RETURN_IF_ERROR(OpenDoors());
+  RETURN_IF_ERROR(
+      listeners_.Start(flags_.http_listen, flags_.mysql_listen, listeners_.sql_handler()));
   rpc::ServerOptions options = flags_.common.server;
   options.lets_users_in = true;  // there is nothing but the health service
   options.status = [this] {
@@ -61,27 +62,9 @@ absl::Status EdgeNode::Start() {
                    rpc::Server::Start(options, {}, nullptr, {MakeRegionMetrics(&regions_)}));
   spdlog::info("edge node listens{}",
                rpc::Fields("listen", server_->address(), "metrics", server_->metrics_address(),
-                           "mysql", mysql_ != nullptr ? mysql_->address() : "", "http",
-                           http_ != nullptr ? http_->address() : ""));
+                           "mysql", listeners_.mysql_address(), "http", listeners_.http_address()));
   logins_.Start();
   EverySecond();
-  return absl::OkStatus();
-}
-
-absl::Status EdgeNode::OpenDoors() {
-  if (rpc::IsTlsOn()) {
-    const rpc::TlsFiles& files = rpc::TlsInUse();
-    ASSIGN_OR_RETURN(door_tls_, frontend::ServerTls::Make(files.cert, files.key));
-  }
-  if (!flags_.http_listen.empty()) {
-    ASSIGN_OR_RETURN(
-        http_, frontend::HttpServer::Start(flags_.http_listen, &planetscale_, {}, door_tls_.get()));
-  }
-  if (flags_.mysql_listen.empty()) return absl::OkStatus();
-  frontend::MysqlOptions options{.authenticator = &logins_};
-  if (door_tls_ != nullptr) options.tls = [tls = door_tls_.get()] { return tls->context(); };
-  ASSIGN_OR_RETURN(
-      mysql_, frontend::MysqlServer::Start(flags_.mysql_listen, &sessions_, std::move(options)));
   return absl::OkStatus();
 }
 
@@ -118,8 +101,7 @@ void EdgeNode::Stop() {
   const absl::Status why = absl::UnavailableError("this edge is shutting down: connect again");
   sessions_.EndAll(why, kGrace);
   pool_.Stop();
-  http_ = nullptr;
-  mysql_ = nullptr;
+  listeners_.Stop();
   if (server_ != nullptr) server_->Stop();
   server_ = nullptr;
 }

@@ -1,7 +1,6 @@
 // EdgeNode: the process of an edge: its doors, and behind them the regions.
 #pragma once
 
-#include <chrono>
 #include <memory>
 #include <string>
 
@@ -14,10 +13,7 @@
 #include "edge-node/server/edge_flags.h"
 #include "edge-node/sessions/edge_logins.h"
 #include "edge-node/sessions/edge_sessions.h"
-#include "frontend/http/hrana_door.h"
-#include "frontend/http/http_server.h"
-#include "frontend/mysql/mysql_server.h"
-#include "frontend/planetscale/planetscale_door.h"
+#include "frontend/listeners.h"
 
 namespace sextant::edge {
 
@@ -31,7 +27,6 @@ class EdgeNode {
   void Stop();
 
  private:
-  absl::Status OpenDoors();
   absl::Status CheckRoutesKnown() const;
   void UsersChanged();
   void WarnOfExposure() const;
@@ -43,11 +38,7 @@ class EdgeNode {
   run::WorkerPool pool_;
   EdgeLogins logins_;
   EdgeSessions sessions_;
-  frontend::HranaDoor hrana_{&sessions_, std::chrono::minutes(1), &logins_};
-  frontend::PlanetscaleDoor planetscale_{&sessions_, &hrana_, &logins_};
-  std::unique_ptr<frontend::ServerTls> door_tls_;  // null: no TLS
-  std::unique_ptr<frontend::HttpServer> http_;     // null: not asked for
-  std::unique_ptr<frontend::MysqlServer> mysql_;   // likewise
+  frontend::Listeners listeners_{&sessions_, &logins_};
   std::unique_ptr<rpc::Server> server_;
   run::TimerQueue seconds_;  // last: its thread uses all of the above
 };

@@ -24,7 +24,6 @@ namespace {
 // sends by itself.
 constexpr absl::Duration kQuick = absl::Microseconds(500);
 constexpr size_t kSmall = 16 << 10;
-constexpr absl::Duration kTokensKept = absl::Minutes(10);
 constexpr absl::Duration kKillTimeout = absl::Seconds(2);
 
 // Answers a session's question where to go, by the regions.
@@ -96,11 +95,10 @@ class EdgeBackend final : public sql::SessionBackend,
         identity_(client.identity()),
         guide_(std::make_shared<Guide>(&shared->regions, client.login.user)) {
     identity_.key = ++shared->last_key;
-    const client::SessionOptions options{
-        .preference = client::Preference::kReader,
-        .connect_patience = shared->timeout,
-        .patience = shared->timeout,
-        .token = token_owner_.empty() ? 0 : shared->tokens.Find(token_owner_)};
+    const client::SessionOptions options{.preference = client::Preference::kReader,
+                                         .connect_patience = shared->timeout,
+                                         .patience = shared->timeout,
+                                         .token = ShareToken(0)};
     calls_ = std::make_unique<client::SqlCalls>(guide_, options, identity_.key);
   }
 
@@ -217,10 +215,19 @@ class EdgeBackend final : public sql::SessionBackend,
     }
   }
 
+  // Raises the token of this session's owner, if there is one, and returns it.
+  uint64_t ShareToken(uint64_t token) {
+    if (token_owner_.empty()) return token;
+    shared_.tokens.Update(token_owner_, [&](std::optional<uint64_t>& known) {
+      known = token = std::max(token, known.value_or(0));
+    });
+    return token;
+  }
+
   // The last there is.
   void Answer(sql::Response response, const std::shared_ptr<Call>& call) {
     calls_->LetGo(asks_no_writes_);
-    if (!token_owner_.empty()) shared_.tokens.Note(token_owner_, calls_->token());
+    ShareToken(calls_->token());
     if (response.error.has_value()) ExplainCancelled(&*response.error);
     response.id = call->id;
     Send(std::move(response), call);
@@ -247,25 +254,6 @@ class EdgeBackend final : public sql::SessionBackend,
 };
 
 }  // namespace
-
-uint64_t TokenBook::Find(const std::string& client) {
-  std::lock_guard lock(mutex_);
-  const auto found = entries_.find(client);
-  return found == entries_.end() ? 0 : found->second.token;
-}
-
-void TokenBook::Note(const std::string& client, uint64_t token) {
-  std::lock_guard lock(mutex_);
-  Entry& entry = entries_[client];
-  entry = {std::max(entry.token, token), run::Now()};
-}
-
-void TokenBook::EndOld(Instant now) {
-  std::lock_guard lock(mutex_);
-  for (auto entry = entries_.begin(); entry != entries_.end();) {
-    entry = now - entry->second.noted_at >= kTokensKept ? entries_.erase(entry) : std::next(entry);
-  }
-}
 
 EdgeSessions::EdgeSessions(Regions* regions, run::WorkerPool* pool, absl::Duration timeout)
     : shared_{.regions = *regions,

@@ -8,33 +8,17 @@
 
 #include <algorithm>
 #include <atomic>
-#include <map>
 #include <memory>
 #include <mutex>
 #include <string>
 
 #include "absl/time/time.h"
+#include "common/run/expiring_map.h"
 #include "common/run/worker_pool.h"
 #include "common/sql/session_registry.h"
 #include "edge-node/regions/regions.h"
 
 namespace sextant::edge {
-
-// The LSN tokens of clients, for a while. Thread-safe.
-class TokenBook {
- public:
-  uint64_t Find(const std::string& client);
-  void Note(const std::string& client, uint64_t token);
-  void EndOld(Instant now);
-
- private:
-  struct Entry {
-    uint64_t token = 0;
-    Instant noted_at;
-  };
-  std::mutex mutex_;  // of what follows
-  std::map<std::string, Entry> entries_;
-};
 
 // Whether it is worth while to wait for an answer at once. Each time in a row that none came in
 // time twice as many are left out: a far region is hardly ever waited for.
@@ -61,14 +45,15 @@ class EdgeSessions final : public sql::SessionRegistry {
   // Nothing more is run. What runs is cancelled after `patience`.
   void EndAll(const absl::Status& why, absl::Duration patience);
   // To be called now and then.
-  void EverySecond() { shared_.tokens.EndOld(run::Now()); }
+  void EverySecond() { shared_.tokens.Expire(run::Now()); }
 
   // What all sessions have in common; for them.
   struct Shared {
     Regions& regions;
     run::WorkerPool& pool;
     const absl::Duration timeout;
-    TokenBook tokens = {};
+    // The LSN tokens of clients.
+    run::ExpiringMap<uint64_t> tokens{absl::Minutes(10)};
     Luck luck = {};
     std::atomic<int> busy{0};           // requests under way
     std::atomic<uint64_t> last_key{0};  // of a backend; starts at random

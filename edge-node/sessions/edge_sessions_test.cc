@@ -38,7 +38,7 @@ class EdgeSessionsTest : public ::testing::TestWithParam<bool> {
     regions_.SetRegion("near", {near_->address()});
     regions_.SetRegion("far", {far_->address()});
     SetRoute({"near", "far"});
-    auto server = frontend::MysqlServer::Start("127.0.0.1:0", &sessions_);
+    auto server = frontend::StartMysqlServer("127.0.0.1:0", {&sessions_});
     EXPECT_TRUE(server.ok()) << server.status();
     server_ = *std::move(server);
     client_ = std::make_unique<MysqlClient>(server_->address());
@@ -80,7 +80,7 @@ class EdgeSessionsTest : public ::testing::TestWithParam<bool> {
   Regions regions_{{.router = {.margin = absl::Hours(1)}, .catch_up = absl::Minutes(1)}};
   run::WorkerPool pool_{"test", 4};
   EdgeSessions sessions_{&regions_, &pool_, absl::Seconds(10)};
-  std::unique_ptr<frontend::MysqlServer> server_;
+  std::unique_ptr<frontend::Server> server_;
   std::unique_ptr<MysqlClient> client_;
 };
 

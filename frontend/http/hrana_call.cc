@@ -1,13 +1,24 @@
 // See hrana_call.h.
 #include "frontend/http/hrana_call.h"
 
+#include <openssl/rand.h>
+
+#include <array>
 #include <utility>
 
+#include "absl/strings/escaping.h"
+#include "common/base/check.h"
 #include "common/base/text.h"
 #include "frontend/hrana/values.h"
 #include "frontend/offload.h"
 
 namespace sextant::frontend {
+
+std::string NewBaton() {
+  std::array<unsigned char, 24> bytes;
+  SEXTANT_CHECK(RAND_bytes(bytes.data(), bytes.size()) == 1) << "no random numbers";
+  return absl::WebSafeBase64Escape({reinterpret_cast<const char*>(bytes.data()), bytes.size()});
+}
 
 void HranaCall::Start(size_t body_bytes, sql::MemoryReservation memory) {
   memory_ = std::move(memory);
@@ -51,7 +62,7 @@ void PipelineCall::Send(sql::Response response, std::function<void(bool)> sent) 
 }
 
 void PipelineCall::Finish() {
-  const std::string baton = stream_->state.is_closed ? "" : StreamBook::NewBaton();
+  const std::string baton = stream_->state.is_closed ? "" : NewBaton();
   std::string body = Text(Head(baton), R"(,"results":)", pipeline_.TakeResults(), "}");
   KeepStream(baton);
   stream_.reset();

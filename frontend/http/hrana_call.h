@@ -10,17 +10,28 @@
 #include <string>
 #include <vector>
 
+#include "common/run/expiring_map.h"
+#include "common/sql/client_session.h"
 #include "common/sql/memory_budget.h"
 #include "frontend/hrana/cursor.h"
 #include "frontend/hrana/pipeline.h"
 #include "frontend/http/http_server.h"
-#include "frontend/http/stream_book.h"
 
 namespace sextant::frontend {
 
+struct OpenStream {
+  std::string user;  // whose it is
+  std::shared_ptr<sql::ClientSession> session;
+  hrana::Stream state;
+};
+// The streams between two requests, by the baton that the next request names.
+using IdleStreams = run::ExpiringMap<std::unique_ptr<OpenStream>>;
+// A random number of 192 bits, as text.
+std::string NewBaton();
+
 class HranaCall : public sql::ResponseSink, public std::enable_shared_from_this<HranaCall> {
  public:
-  HranaCall(StreamBook* streams, std::unique_ptr<OpenStream> stream,
+  HranaCall(IdleStreams* streams, std::unique_ptr<OpenStream> stream,
             std::shared_ptr<HttpAnswer> answer)
       : streams_(*streams), stream_(std::move(stream)), answer_(std::move(answer)) {}
 
@@ -43,7 +54,7 @@ class HranaCall : public sql::ResponseSink, public std::enable_shared_from_this<
   // {"baton":"...","base_url":null
   static std::string Head(const std::string& baton);
 
-  StreamBook& streams_;
+  IdleStreams& streams_;
   std::unique_ptr<OpenStream> stream_;
   const std::shared_ptr<HttpAnswer> answer_;
   sql::MemoryReservation memory_;
@@ -58,7 +69,7 @@ class HranaCall : public sql::ResponseSink, public std::enable_shared_from_this<
 
 class PipelineCall final : public HranaCall {
  public:
-  PipelineCall(std::vector<hrana::StreamRequest> requests, StreamBook* streams,
+  PipelineCall(std::vector<hrana::StreamRequest> requests, IdleStreams* streams,
                std::unique_ptr<OpenStream> stream, std::shared_ptr<HttpAnswer> answer)
       : HranaCall(streams, std::move(stream), std::move(answer)),
         pipeline_(std::move(requests), &stream_->state) {}
@@ -74,11 +85,11 @@ class PipelineCall final : public HranaCall {
 
 class CursorCall final : public HranaCall {
  public:
-  CursorCall(std::vector<hrana::Step> steps, StreamBook* streams,
+  CursorCall(std::vector<hrana::Step> steps, IdleStreams* streams,
              std::unique_ptr<OpenStream> stream, std::shared_ptr<HttpAnswer> answer)
       : HranaCall(streams, std::move(stream), std::move(answer)),
         cursor_(std::move(steps), &stream_->state),
-        baton_(StreamBook::NewBaton()),
+        baton_(NewBaton()),
         lines_(Head(baton_) + "}\n") {}
 
   void Send(sql::Response response, std::function<void(bool)> sent) override;

@@ -9,7 +9,6 @@
 #include "common/sql/types.h"
 #include "frontend/hrana/errors.h"
 #include "frontend/hrana/request.h"
-#include "frontend/http/hrana_call.h"
 
 namespace sextant::frontend {
 namespace {
@@ -35,8 +34,8 @@ void SendUnserved(HttpAnswer& answer, const absl::Status& why) {
 
 }  // namespace
 
-HranaDoor::HranaDoor(sql::SessionRegistry* sessions, StreamBook::Clock::duration idle_limit,
-                     auth::Authenticator* authenticator)
+HranaDoor::HranaDoor(sql::SessionRegistry* sessions, auth::Authenticator* authenticator,
+                     absl::Duration idle_limit)
     : sessions_(*sessions), authenticator_(authenticator), streams_(idle_limit) {}
 
 void HranaDoor::Handle(HttpRequest request, std::shared_ptr<HttpAnswer> answer) {
@@ -104,7 +103,13 @@ absl::StatusOr<std::unique_ptr<OpenStream>> HranaDoor::FindStream(const std::str
     RETURN_IF_ERROR(stream->session->Connect());
     return stream;
   }
-  ASSIGN_OR_RETURN(std::unique_ptr<OpenStream> stream, streams_.Take(baton));
+  std::unique_ptr<OpenStream> stream = streams_.Take(baton).value_or(nullptr);
+  if (stream == nullptr) {
+    return absl::NotFoundError(
+        Text("no stream waits for this baton: each is good for one request, a stream ends after ",
+             absl::ToInt64Seconds(streams_.lifetime()),
+             " s without one, and with its node; its transaction is rolled back, begin it again"));
+  }
   if (stream->user != login.user) return absl::NotFoundError("the stream is another user's");
   const absl::Status ended = stream->session->why_ended();
   if (ended.ok()) return stream;

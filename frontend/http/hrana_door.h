@@ -3,12 +3,11 @@
 //   GET /health /v2 /v3    POST /v2/pipeline /v3/pipeline /v3/cursor
 #pragma once
 
-#include <chrono>
 #include <memory>
 
 #include "common/sql/session_registry.h"
+#include "frontend/http/hrana_call.h"
 #include "frontend/http/http_server.h"
-#include "frontend/http/stream_book.h"
 
 namespace sextant::frontend {
 
@@ -16,12 +15,11 @@ class HranaDoor final : public HttpHandler {
  public:
   // `sessions` and `authenticator` outlive it; where that is null, everybody may do everything. A
   // stream ends when nobody has asked on it for `idle_limit`.
-  explicit HranaDoor(sql::SessionRegistry* sessions,
-                     StreamBook::Clock::duration idle_limit = std::chrono::minutes(1),
-                     auth::Authenticator* authenticator = nullptr);
+  explicit HranaDoor(sql::SessionRegistry* sessions, auth::Authenticator* authenticator = nullptr,
+                     absl::Duration idle_limit = absl::Minutes(1));
 
   void Handle(HttpRequest request, std::shared_ptr<HttpAnswer> answer) override;
-  void EverySecond() override { streams_.EndIdle(); }
+  void EverySecond() override { streams_.Expire(run::Now()); }
   size_t idle_streams() const { return streams_.size(); }
 
  private:
@@ -32,7 +30,7 @@ class HranaDoor final : public HttpHandler {
 
   sql::SessionRegistry& sessions_;
   auth::Authenticator* const authenticator_;
-  StreamBook streams_;
+  IdleStreams streams_;
 };
 
 }  // namespace sextant::frontend

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <boost/asio/dispatch.hpp>
-#include <boost/asio/post.hpp>
 #include <boost/asio/write.hpp>
 #include <utility>
 
@@ -11,7 +10,6 @@
 #include "frontend/event_loop.h"
 #include "frontend/hrana/errors.h"
 #include "frontend/offload.h"
-#include "frontend/peer_watch.h"
 
 namespace sextant::frontend {
 
@@ -26,8 +24,6 @@ constexpr size_t kMaxHeaderBytes = 16 << 10;
 constexpr size_t kBodyReadBytes = 64 << 10;
 // No page of another site can send it, for its browser asks first whether it may, and is told no.
 constexpr char kConsoleHeader[] = "X-Sextant-Console";
-// For a client that still sends what was refused, so that it sees why.
-constexpr auto kDrainLimit = std::chrono::seconds(2);
 
 // Clients of libSQL read this object, PlanetScale's reads the one in it.
 std::string ErrorBody(std::string_view message, std::string_view code = hrana::kBadRequest) {
@@ -39,28 +35,24 @@ std::string Whole(beast::string_view text) { return std::string(text.data(), tex
 
 }  // namespace
 
-HttpConnection::HttpConnection(net::ip::tcp::socket socket, HttpShared* shared)
-    : shared_(*shared), stream_(std::move(socket)) {
-  ++shared_.connections;
+absl::StatusOr<std::unique_ptr<Server>> StartHttpServer(const std::string& listen,
+                                                        const HttpOptions& options) {
+  const auto connect = [options](Connection::Socket socket, EventLoop* loop) {
+    return std::make_shared<HttpConnection>(std::move(socket), loop, &options);
+  };
+  return EventLoop::Start(
+      listen, {"HTTP", connect, [handler = options.handler] { handler->EverySecond(); }});
 }
 
-HttpConnection::~HttpConnection() { --shared_.connections; }
-
 void HttpConnection::Start() {
-  beast::error_code ignored;
-  stream_.tcp().socket().set_option(net::ip::tcp::no_delay(true), ignored);
-  net::dispatch(stream_.get_executor(), [self = shared_from_this()] {
-    if (self->shared_.tls == nullptr) return self->Greet();
-    self->stream_.tcp().expires_after(self->shared_.limits.body);
-    self->stream_.BeginTls(self->shared_.tls->context(), [self](Error error) {
-      if (!error) self->Greet();
-    });
-  });
+  if (options_.tls == nullptr) return Greet();
+  SetTimeout(options_.limits.body);
+  StartTls(options_.tls.get(), [this] { Greet(); });
 }
 
 void HttpConnection::Greet() {
-  if (shared_.connections <= shared_.limits.max_connections) return ReadHeader();
-  SendNow(503, ErrorBody(Text("too many connections: ", shared_.limits.max_connections,
+  if (loop_.connections() <= options_.limits.max_connections) return ReadHeader();
+  SendNow(503, ErrorBody(Text("too many connections: ", options_.limits.max_connections,
                               " are open; close some, then retry")));
 }
 
@@ -68,24 +60,23 @@ void HttpConnection::ReadHeader() {
   buffer_.shrink_to_fit();  // thousands of connections are idle here
   parser_.emplace();
   parser_->header_limit(kMaxHeaderBytes);
-  parser_->body_limit(shared_.limits.max_body_bytes);
-  stream_.tcp().expires_after(shared_.limits.idle);
-  http::async_read_header(
-      stream_, buffer_, *parser_,
-      [self = shared_from_this()](Error error, size_t) { self->OnHeader(error); });
+  parser_->body_limit(options_.limits.max_body_bytes);
+  SetTimeout(options_.limits.idle);
+  http::async_read_header(stream(), buffer_, *parser_,
+                          [self = Self()](Error error, size_t) { self->OnHeader(error); });
 }
 
 void HttpConnection::OnHeader(Error error) {
   if (error) return Refuse(error);
   version_ = parser_->get().version();
   parser_->eager(true);  // all chunks that have come, in one call
-  stream_.tcp().expires_after(shared_.limits.body);
+  SetTimeout(options_.limits.body);
   const bool is_waiting =
       beast::iequals(parser_->get()[http::field::expect], "100-continue") && !parser_->is_done();
   if (!is_waiting) return ReadBody();
   static constexpr char kGoOn[] = "HTTP/1.1 100 Continue\r\n\r\n";
-  net::async_write(stream_, net::buffer(kGoOn, sizeof kGoOn - 1),
-                   [self = shared_from_this()](Error failed, size_t) {
+  net::async_write(stream(), net::buffer(kGoOn, sizeof kGoOn - 1),
+                   [self = Self()](Error failed, size_t) {
                      if (!failed) self->ReadBody();
                    });
 }
@@ -93,9 +84,8 @@ void HttpConnection::OnHeader(Error error) {
 void HttpConnection::ReadBody() {
   if (parser_->is_done()) return OnBody();
   if (parser_->get().body().size() > kMaxInlineBytes) buffer_.reserve(kBodyReadBytes);
-  http::async_read_some(
-      stream_, buffer_, *parser_,
-      [self = shared_from_this()](Error error, size_t) { self->OnBodyPart(error); });
+  http::async_read_some(stream(), buffer_, *parser_,
+                        [self = Self()](Error error, size_t) { self->OnBodyPart(error); });
 }
 
 // Counts what has come and not what is announced, because the client has not logged in yet.
@@ -112,28 +102,28 @@ void HttpConnection::OnBody() {
   parser_.reset();
   keeps_alive_ = request.keep_alive();
   is_asking_ = true;
-  stream_.tcp().expires_never();
+  ClearTimeout();
   const std::string target = Whole(request.target());
   const size_t question = std::min(target.find('?'), target.size());
   HttpRequest ours{.method = Whole(request.method_string()),
                    .path = target.substr(0, question),
                    .query = question < target.size() ? target.substr(question + 1) : "",
                    .body = std::move(request.body()),
-                   .client = PeerOf(stream_.tcp().socket()),
+                   .client = peer(),
                    .authorization = Whole(request[http::field::authorization]),
                    .host = Whole(request[http::field::host]),
                    .origin = Whole(request[http::field::origin]),
                    .is_from_web_page = request.count(http::field::origin) > 0,
                    .is_from_console = request.count(kConsoleHeader) > 0};
-  OffloadIfLarge(memory_.bytes(), [self = shared_from_this(), ours = std::move(ours)]() mutable {
-    self->shared_.handler->Handle(std::move(ours), self);
+  OffloadIfLarge(memory_.bytes(), [self = Self(), ours = std::move(ours)]() mutable {
+    self->options_.handler->Handle(std::move(ours), self);
   });
 }
 
 void HttpConnection::Refuse(Error error) {
   keeps_alive_ = false;
   if (error == http::error::body_limit) {
-    return SendNow(413, ErrorBody(Text("a request has at most ", shared_.limits.max_body_bytes,
+    return SendNow(413, ErrorBody(Text("a request has at most ", options_.limits.max_body_bytes,
                                        " bytes: send the rest in others")));
   }
   if (error == http::error::header_limit) {
@@ -147,8 +137,8 @@ void HttpConnection::Refuse(Error error) {
 }
 
 void HttpConnection::Send(int status, std::string body, HttpHeaders headers) {
-  net::dispatch(stream_.get_executor(), [self = shared_from_this(), status, body = std::move(body),
-                                         headers = std::move(headers)]() mutable {
+  net::dispatch(get_executor(), [self = Self(), status, body = std::move(body),
+                                 headers = std::move(headers)]() mutable {
     self->SendNow(status, std::move(body), headers);
   });
 }
@@ -163,22 +153,22 @@ void HttpConnection::SendNow(int status, std::string body, const HttpHeaders& he
   response_->keep_alive(keeps_alive_);
   response_->body() = std::move(body);
   response_->prepare_payload();
-  stream_.tcp().expires_after(shared_.limits.write);
-  http::async_write(stream_, *response_, [self = shared_from_this()](Error error, size_t) {
+  SetTimeout(options_.limits.write);
+  http::async_write(stream(), *response_, [self = Self()](Error error, size_t) {
     self->response_.reset();
     self->OnAnswered(error);
   });
 }
 
 void HttpConnection::Write(std::string part, std::function<void(bool)> written) {
-  net::dispatch(stream_.get_executor(), [self = shared_from_this(), part = std::move(part),
-                                         written = std::move(written)]() mutable {
-    self->WriteNow(std::move(part), std::move(written));
-  });
+  net::dispatch(get_executor(),
+                [self = Self(), part = std::move(part), written = std::move(written)]() mutable {
+                  self->WriteNow(std::move(part), std::move(written));
+                });
 }
 
 void HttpConnection::End() {
-  Write({}, [self = shared_from_this()](bool is_written) {
+  Write({}, [self = Self()](bool is_written) {
     self->gone_ = nullptr;
     self->serializer_.reset();
     self->parts_.reset();
@@ -199,10 +189,10 @@ void HttpConnection::WriteNow(std::string part, std::function<void(bool)> writte
   }
   part_ = std::move(part);
   parts_->body() = {part_.empty() ? nullptr : part_.data(), part_.size(), !part_.empty()};
-  stream_.tcp().expires_after(shared_.limits.write);
-  http::async_write(stream_, *serializer_,
-                    [self = shared_from_this(), written = std::move(written)](Error error, size_t) {
-                      self->stream_.tcp().expires_never();
+  SetTimeout(options_.limits.write);
+  http::async_write(stream(), *serializer_,
+                    [self = Self(), written = std::move(written)](Error error, size_t) {
+                      self->ClearTimeout();
                       written(!error || error == http::error::need_buffer);
                     });
 }
@@ -212,46 +202,14 @@ void HttpConnection::OnAnswered(Error error) {
   memory_.Set(0);
   if (error) return;
   if (keeps_alive_) return ReadHeader();
-  if (stream_.has_tls()) {
-    stream_.tcp().expires_after(kDrainLimit);
-    return stream_.EndTls([self = shared_from_this()](Error) {});
-  }
-  beast::error_code ignored;
-  stream_.tcp().socket().shutdown(net::ip::tcp::socket::shutdown_send, ignored);
-  stream_.tcp().expires_after(kDrainLimit);
-  Drain();
-}
-
-// Closing while something comes in would take the answer away from the client.
-void HttpConnection::Drain() {
-  buffer_.clear();
-  stream_.async_read_some(buffer_.prepare(kMaxHeaderBytes),
-                          [self = shared_from_this()](Error error, size_t) {
-                            if (!error) self->Drain();
-                          });
-}
-
-void HttpConnection::Abort() {
-  net::dispatch(stream_.get_executor(),
-                [self = shared_from_this()] { self->stream_.tcp().close(); });
+  Leave();
 }
 
 void HttpConnection::WhenGone(std::function<void()> gone) {
-  net::dispatch(stream_.get_executor(), [self = shared_from_this(), gone = std::move(gone)] {
+  net::dispatch(get_executor(), [self = Self(), gone = std::move(gone)] {
     self->gone_ = gone;
     self->WatchClient();
   });
-}
-
-void HttpConnection::WatchClient() {
-  if (is_watching_) return;
-  is_watching_ = true;
-  WatchPeer(
-      &stream_.tcp().socket(), [this] { return is_asking_ && gone_ != nullptr; },
-      [this, self = shared_from_this()](bool is_gone) {
-        is_watching_ = false;
-        if (is_gone) std::exchange(gone_, nullptr)();
-      });
 }
 
 }  // namespace sextant::frontend

@@ -1,51 +1,42 @@
 // HttpConnection: one client's connection, on Boost.Beast. Internal to frontend/http.
 //
-// Its state is touched on its strand alone; what others call is posted there.
+// Its state is touched on its thread of the event loop alone; what others call is posted there.
 #pragma once
 
-#include <atomic>
-#include <boost/asio/ip/tcp.hpp>
 #include <boost/beast/core.hpp>
 #include <boost/beast/http.hpp>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "common/sql/memory_budget.h"
+#include "frontend/connection.h"
 #include "frontend/http/http_server.h"
-#include "frontend/tls/door_stream.h"
 
 namespace sextant::frontend {
 
-// What all connections of a server share.
-struct HttpShared {
-  HttpHandler* handler;
-  HttpLimits limits;
-  ServerTls* tls;  // null: plain HTTP
-  std::atomic<size_t> connections{0};
-};
-
-class HttpConnection final : public HttpAnswer,
-                             public std::enable_shared_from_this<HttpConnection> {
+class HttpConnection final : public Connection, public HttpAnswer {
  public:
-  HttpConnection(boost::asio::ip::tcp::socket socket, HttpShared* shared);
-  ~HttpConnection() override;
+  HttpConnection(Socket socket, EventLoop* loop, const HttpOptions* options)
+      : Connection(std::move(socket), loop), options_(*options) {}
 
-  void Start();
+  void Start() override;
 
   // --- HttpAnswer
   void Send(int status, std::string body, HttpHeaders headers) override;
   void Write(std::string part, std::function<void(bool)> written) override;
   void End() override;
-  void Abort() override;
+  void Abort() override { Connection::Abort(); }
   void WhenGone(std::function<void()> gone) override;
 
  private:
-  using Error = boost::beast::error_code;
   using StringResponse = boost::beast::http::response<boost::beast::http::string_body>;
   using PartsResponse = boost::beast::http::response<boost::beast::http::buffer_body>;
 
+  std::shared_ptr<HttpConnection> Self() { return {shared_from_this(), this}; }
+  Connection& stream() { return *this; }
   void Greet();
   void ReadHeader();
   void OnHeader(Error error);
@@ -56,11 +47,10 @@ class HttpConnection final : public HttpAnswer,
   void SendNow(int status, std::string body, const HttpHeaders& headers = {});
   void WriteNow(std::string part, std::function<void(bool)> written);
   void OnAnswered(Error error);
-  void WatchClient();
-  void Drain();
+  bool is_awaiting_answer() const override { return is_asking_ && gone_ != nullptr; }
+  void OnClientGone() override { std::exchange(gone_, nullptr)(); }
 
-  HttpShared& shared_;
-  DoorStream stream_;
+  const HttpOptions& options_;
   boost::beast::flat_buffer buffer_;
   std::optional<boost::beast::http::request_parser<boost::beast::http::string_body>> parser_;
   sql::MemoryReservation memory_;  // of the request's body, then of the answer's
@@ -69,7 +59,6 @@ class HttpConnection final : public HttpAnswer,
 
   // Of the answer under way.
   bool is_asking_ = false;
-  bool is_watching_ = false;
   std::function<void()> gone_;
   std::optional<StringResponse> response_;
   std::string part_;

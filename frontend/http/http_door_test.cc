@@ -20,11 +20,11 @@ namespace {
 using Json = nlohmann::json;
 using ::testing::HasSubstr;
 
-class HttpDoorTest : public DoorTest<HttpServer> {
+class HttpDoorTest : public DoorTest {
  protected:
   HttpDoorTest() { Listen({}); }
   void Listen(HttpLimits limits) {
-    DoorTest::Listen(&door_, limits);
+    DoorTest::Listen(HttpOptions{.handler = &door_, .limits = limits});
     const std::string& at = server_->address();
     port_ = std::stoi(at.substr(at.rfind(':') + 1));
     client_ = std::make_unique<httplib::Client>("127.0.0.1", port_);
@@ -119,18 +119,18 @@ TEST_F(HttpDoorTest, AStreamEndsWithItsNodesRole) {
 
 TEST_F(HttpDoorTest, IdleStreamsEnd) {
   Open();
-  StreamBook streams(std::chrono::seconds(10));
+  IdleStreams streams(absl::Seconds(10));
   auto stream = std::make_unique<OpenStream>();
   stream->session = sessions_.Open({});
   ASSERT_TRUE(stream->session->Connect().ok());
   streams.Put("a", std::move(stream));
   EXPECT_EQ(executor_->open_sessions(), 1u);
-  streams.EndIdle(StreamBook::Clock::now() + std::chrono::seconds(9));
+  streams.Expire(run::Now() + absl::Seconds(9));
   EXPECT_EQ(streams.size(), 1u);
-  streams.EndIdle(StreamBook::Clock::now() + std::chrono::seconds(11));
+  streams.Expire(run::Now() + absl::Seconds(11));
   EXPECT_EQ(streams.size(), 0u);
   EXPECT_EQ(executor_->open_sessions(), 0u);
-  EXPECT_TRUE(absl::IsNotFound(streams.Take("a").status()));
+  EXPECT_FALSE(streams.Take("a").has_value());
 }
 
 TEST_F(HttpDoorTest, ACursorStreamsManyRows) {

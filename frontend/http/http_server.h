@@ -1,5 +1,4 @@
-// HttpServer: HTTP/1.1 on an event loop of a few threads. A client that is slow, silent or gone
-// holds a socket and a little memory, never a thread, and is let go at a limit.
+// The server for HTTP/1.1, and the interface of those who handle its requests.
 #pragma once
 
 #include <chrono>
@@ -10,7 +9,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "frontend/tls/server_tls.h"
+#include "common/rpc/tls_context.h"
+#include "frontend/server.h"
 
 namespace sextant::frontend {
 
@@ -63,16 +63,14 @@ class HttpHandler {
   virtual void EverySecond() {}
 };
 
-class HttpServer {
- public:
-  virtual ~HttpServer() = default;  // drops all connections; no answer may be used any more
-  // `listen`: HOST:PORT; port 0 picks a free one. `handler` and `tls` outlive the server; without
-  // `tls` it speaks plain HTTP. INVALID_ARGUMENT: it is not that. UNAVAILABLE: it cannot be bound.
-  static absl::StatusOr<std::unique_ptr<HttpServer>> Start(const std::string& listen,
-                                                           HttpHandler* handler,
-                                                           HttpLimits limits = {},
-                                                           ServerTls* tls = nullptr);
-  virtual const std::string& address() const = 0;  // as bound
+struct HttpOptions {
+  HttpHandler* handler = nullptr;                  // outlives the server
+  std::shared_ptr<rpc::TlsContext> tls = nullptr;  // null: plain HTTP
+  HttpLimits limits = {};
 };
+
+// `listen` and errors: see EventLoop::Start. No answer may be used once the server is destroyed.
+absl::StatusOr<std::unique_ptr<Server>> StartHttpServer(const std::string& listen,
+                                                        const HttpOptions& options);
 
 }  // namespace sextant::frontend

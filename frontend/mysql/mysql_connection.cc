@@ -15,7 +15,6 @@
 #include "common/base/text.h"
 #include "frontend/event_loop.h"
 #include "frontend/offload.h"
-#include "frontend/peer_watch.h"
 
 namespace sextant::frontend {
 
@@ -28,8 +27,6 @@ constexpr size_t kSmallRead = 1024, kLargeRead = 256 << 10;
 // The answers to the statements of one text are collected up to this size.
 constexpr size_t kMaxUnsentBytes = 64 << 10;
 constexpr size_t kMaxLoginBytes = 64 << 10;
-// For a client that still sends what was refused, so that it sees why.
-constexpr auto kDrainTime = std::chrono::seconds(2);
 
 std::string NewScramble() {
   std::string bytes(20, '\0');
@@ -61,53 +58,30 @@ std::string ErrorPacket(const mysql::MysqlError& error, uint8_t number) {
 
 }  // namespace
 
-MysqlConnection::MysqlConnection(net::ip::tcp::socket socket, MysqlShared* shared)
-    : shared_(*shared), socket_(std::move(socket)) {
-  std::lock_guard lock(shared_.mutex);
-  shared_.connections.insert(this);
-}
-
-MysqlConnection::~MysqlConnection() {
-  std::lock_guard lock(shared_.mutex);
-  shared_.connections.erase(this);
-}
-
-void MysqlConnection::EndLate(MysqlShared* shared) {
-  const Clock::time_point now = Clock::now();
-  std::vector<std::shared_ptr<MysqlConnection>> late;  // released without the lock
-  {
-    std::lock_guard lock(shared->mutex);
-    for (MysqlConnection* connection : shared->connections) {
-      if (connection->deadline_.load() > now) continue;
-      if (auto held = connection->weak_from_this().lock()) late.push_back(std::move(held));
-    }
-  }
-  for (const auto& connection : late) connection->Abort();
+absl::StatusOr<std::unique_ptr<Server>> StartMysqlServer(const std::string& listen,
+                                                         const MysqlOptions& options) {
+  const auto connect = [options](Connection::Socket socket, EventLoop* loop) {
+    return std::make_shared<MysqlConnection>(std::move(socket), loop, &options);
+  };
+  return EventLoop::Start(listen, {"MySQL", connect});
 }
 
 void MysqlConnection::Start() {
-  Error ignored;
-  socket_.set_option(net::ip::tcp::no_delay(true), ignored);
   KeepAlive(socket_.native_handle());
-  Greet();
-}
-
-void MysqlConnection::Greet() {
-  const size_t most = shared_.options.limits.max_connections;
-  if (Connections() > most) {
+  const size_t most = options_.limits.max_connections;
+  if (loop_.connections() > most) {
     const mysql::MysqlError error{
         .number = 1040,
         .state = "",
         .message = Text("Too many connections: ", most, " are open; close some, then retry")};
-    return Write(ErrorPacket(error, 0), [self = shared_from_this()](bool) { self->Leave(); });
+    return Write(ErrorPacket(error, 0), [this, self = shared_from_this()](bool) { Leave(); });
   }
-  login_ =
-      std::make_unique<mysql::LoginDialog>(shared_.options.authenticator, shared_.sessions->NewId(),
-                                           NewScramble(), shared_.options.tls != nullptr);
-  Write(login_->Greeting(), [self = shared_from_this()](bool is_written) {
+  login_ = std::make_unique<mysql::LoginDialog>(options_.authenticator, options_.sessions->NewId(),
+                                                NewScramble(), options_.tls != nullptr);
+  Write(login_->Greeting(), [this, self = shared_from_this()](bool is_written) {
     if (!is_written) return;
-    self->Limit(self->shared_.options.limits.login);
-    self->ReadMore();
+    SetTimeout(options_.limits.login);
+    ReadMore();
   });
 }
 
@@ -120,23 +94,18 @@ void MysqlConnection::ReadMore() {
   if (refusal.has_value()) {
     is_idle_ = false;
     return Write(ErrorPacket(*refusal, number_ + 1),
-                 [self = shared_from_this()](bool) { self->Leave(); });
+                 [this, self = shared_from_this()](bool) { Leave(); });
   }
   // Until TLS may have begun, nothing is read beyond the packet.
   const size_t wanted = part_left_ > 0 ? part_left_ : mysql::kHeaderBytes - received_.size();
   const size_t size = login_ != nullptr ? wanted : std::clamp(wanted, kSmallRead, kLargeRead);
   const size_t before = received_.size();
   received_.resize(before + size);
-  const auto buffer = net::buffer(received_.data() + before, size);
-  auto done = [self = shared_from_this(), before](Error error, size_t bytes) {
-    self->received_.resize(before + bytes);
-    self->OnRead(error, bytes);
-  };
-  if (tls_ != nullptr) {
-    tls_->async_read_some(buffer, std::move(done));
-  } else {
-    socket_.async_read_some(buffer, std::move(done));
-  }
+  async_read_some(net::buffer(received_.data() + before, size),
+                  [this, self = shared_from_this(), before](Error error, size_t bytes) {
+                    received_.resize(before + bytes);
+                    OnRead(error, bytes);
+                  });
 }
 
 void MysqlConnection::OnRead(Error error, size_t bytes) {
@@ -146,7 +115,7 @@ void MysqlConnection::OnRead(Error error, size_t bytes) {
   }
   if (login_ == nullptr && !is_leaving_ && packet_memory_.bytes() == 0 &&
       received_.size() == bytes) {
-    Limit(shared_.options.limits.read);  // it has begun
+    SetTimeout(options_.limits.read);  // it has begun
   }
   ReadMore();
 }
@@ -173,7 +142,7 @@ std::optional<mysql::MysqlError> MysqlConnection::BeginPart() {
   received_.erase(0, mysql::kHeaderBytes);
   is_last_part_ = part_left_ < mysql::kMaxPartBytes;
   const size_t size = packet_.size() + part_left_;
-  const size_t most = login_ != nullptr ? kMaxLoginBytes : shared_.options.limits.max_packet_bytes;
+  const size_t most = login_ != nullptr ? kMaxLoginBytes : options_.limits.max_packet_bytes;
   if (size > most) {
     return mysql::MysqlError{
         .number = 1153,
@@ -191,34 +160,29 @@ std::optional<mysql::MysqlError> MysqlConnection::BeginPart() {
 }
 
 void MysqlConnection::Write(std::string bytes, Written written) {
-  net::dispatch(socket_.get_executor(), [self = shared_from_this(), bytes = std::move(bytes),
-                                         written = std::move(written)]() mutable {
-    self->WriteNow(std::move(bytes), std::move(written));
+  net::dispatch(get_executor(), [this, self = shared_from_this(), bytes = std::move(bytes),
+                                 written = std::move(written)]() mutable {
+    WriteNow(std::move(bytes), std::move(written));
   });
 }
 
 void MysqlConnection::WriteNow(std::string bytes, Written written) {
   // Most answers find room at once.
   size_t sent = 0;
-  if (tls_ == nullptr) {
+  if (!has_tls()) {
     const ssize_t size =
         ::send(socket_.native_handle(), bytes.data(), bytes.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
     sent = static_cast<size_t>(std::max<ssize_t>(size, 0));
     if (sent == bytes.size()) return written(true);
   }
   sending_ = std::move(bytes);
-  Limit(shared_.options.limits.write);
-  auto done = [self = shared_from_this(), written = std::move(written)](Error error, size_t) {
-    self->deadline_ = Clock::time_point::max();
-    std::string().swap(self->sending_);
+  SetTimeout(options_.limits.write);
+  auto done = [this, self = shared_from_this(), written = std::move(written)](Error error, size_t) {
+    ClearTimeout();
+    std::string().swap(sending_);
     written(!error);
   };
-  const auto rest = net::buffer(sending_) + sent;
-  if (tls_ != nullptr) {
-    net::async_write(*tls_, rest, std::move(done));
-  } else {
-    net::async_write(socket_, rest, std::move(done));
-  }
+  net::async_write(static_cast<Connection&>(*this), net::buffer(sending_) + sent, std::move(done));
 }
 
 // --- Login
@@ -227,12 +191,15 @@ void MysqlConnection::OnLogin() {
   using Step = mysql::LoginDialog::Step;
   const Step step = login_->Take(packet_, number_);
   packet_.clear();
-  if (step == Step::kStartTls) return StartTls();
-  Write(login_->TakeOutput(), [self = shared_from_this(), this, step](bool is_written) {
+  if (step == Step::kStartTls) {
+    if (!has_tls()) StartTls(options_.tls.get(), [this] { ReadMore(); });  // no client asks twice
+    return;
+  }
+  Write(login_->TakeOutput(), [this, self = shared_from_this(), step](bool is_written) {
     if (!is_written) return;
     if (step == Step::kRefused) return Leave();
     if (step == Step::kReadMore) {
-      Limit(shared_.options.limits.login);
+      SetTimeout(options_.limits.login);
       return ReadMore();
     }
     OpenSession();
@@ -242,14 +209,14 @@ void MysqlConnection::OnLogin() {
 
 void MysqlConnection::OpenSession() {
   conversation_.emplace(mysql::Session{.user = login_->user()}, login_->takes_many());
-  SetSession(shared_.sessions->Open({.id = login_->connection_id(),
-                                     .address = PeerOf(socket_),
-                                     .protocol = sql::Protocol::kMysql,
-                                     .login = login_->login()}));
+  SetSession(options_.sessions->Open({.id = login_->connection_id(),
+                                      .address = peer(),
+                                      .protocol = sql::Protocol::kMysql,
+                                      .login = login_->login()}));
   login_ = nullptr;
-  session_->SetEvents({.ended = [weak = weak_from_this()] {
+  session_->SetEvents({.ended = [this, weak = weak_from_this()] {
     if (const auto self = weak.lock()) {
-      net::post(self->socket_.get_executor(), [self] { self->CheckClosed(); });
+      net::post(get_executor(), [this, self] { CheckClosed(); });
     }
   }});
   CheckClosed();  // the user may have been revoked since the login
@@ -266,16 +233,7 @@ void MysqlConnection::CheckClosed() {
 void MysqlConnection::LeaveClosed() {
   is_leaving_ = true;
   Write(ErrorPacket(mysql::ClosedError(why_closed_), 1),
-        [self = shared_from_this()](bool) { self->Leave(); });
-}
-
-void MysqlConnection::StartTls() {
-  if (tls_ != nullptr) return;  // asked for twice: no client does
-  tls_context_ = shared_.options.tls();
-  tls_ = std::make_unique<net::ssl::stream<net::ip::tcp::socket&>>(socket_, *tls_context_);
-  tls_->async_handshake(net::ssl::stream_base::server, [self = shared_from_this()](Error error) {
-    if (!error) self->ReadMore();
-  });
+        [this, self = shared_from_this()](bool) { Leave(/*is_reading=*/is_idle_); });
 }
 
 // --- Commands
@@ -285,34 +243,28 @@ void MysqlConnection::AwaitCommand() {
   if (!why_closed_.ok()) return LeaveClosed();
   is_idle_ = true;
   if (received_.empty()) {
-    Limit(shared_.options.limits.idle);
+    SetTimeout(options_.limits.idle);
     return ReadMore();
   }
   // A client that sends ahead: its next command is no part of this one's call.
-  Limit(shared_.options.limits.read);
-  net::post(socket_.get_executor(), [self = shared_from_this()] { self->ReadMore(); });
+  SetTimeout(options_.limits.read);
+  net::post(get_executor(), [this, self = shared_from_this()] { ReadMore(); });
 }
 
 void MysqlConnection::OnCommand() {
   is_idle_ = false;
-  deadline_ = Clock::time_point::max();
+  ClearTimeout();
   is_busy_ = true;
   OffloadIfLarge(conversation_->WorkOf(packet_), [this, self = shared_from_this()] {
     conversation_->Begin(packet_, number_ + 1, [this] {
-      const auto uptime =
-          std::chrono::duration_cast<std::chrono::seconds>(Clock::now() - shared_.start);
-      return Text("Uptime: ", uptime.count(), "  Connections: ", Connections());
+      const auto uptime = std::chrono::duration_cast<std::chrono::seconds>(loop_.uptime());
+      return Text("Uptime: ", uptime.count(), "  Connections: ", loop_.connections());
     });
     std::string().swap(packet_);
     packet_memory_.Set(0);
     RunNext();
   });
   WatchClient();
-}
-
-size_t MysqlConnection::Connections() const {
-  std::lock_guard lock(shared_.mutex);
-  return shared_.connections.size();
 }
 
 void MysqlConnection::Send(sql::Response response, std::function<void(bool)> sent) {
@@ -332,48 +284,18 @@ void MysqlConnection::OnAllRun() {
   if (is_gone_) return;  // the connection ends with its last callback
   const bool is_over = conversation_->is_over();
   is_busy_ = false;
-  Write(conversation_->TakeOutput(), [self = shared_from_this(), is_over](bool is_written) {
+  Write(conversation_->TakeOutput(), [this, self = shared_from_this(), is_over](bool is_written) {
     if (!is_written || is_over) {
-      self->session_->Release();
-      return self->Leave();
+      session_->Release();
+      return Leave();
     }
-    self->AwaitCommand();
+    AwaitCommand();
   });
 }
 
 void MysqlConnection::Abort() {
   is_gone_ = true;
-  net::dispatch(socket_.get_executor(), [self = shared_from_this()] {
-    Error ignored;
-    self->socket_.close(ignored);
-  });
-}
-
-// While SQL runs: whoever leaves wants no answer.
-void MysqlConnection::WatchClient() {
-  if (is_watching_ || !is_busy_) return;
-  is_watching_ = true;
-  WatchPeer(
-      &socket_, [this] { return is_busy_.load(); },
-      [this, self = shared_from_this()](bool is_gone) {
-        is_watching_ = false;
-        if (is_gone) GiveUp();
-      });
-}
-
-void MysqlConnection::Leave() {
-  Error ignored;
-  socket_.shutdown(net::ip::tcp::socket::shutdown_send, ignored);
-  Limit(kDrainTime);
-  if (!is_idle_) Drain();  // else a read is under way, which goes on so
-}
-
-// Closing while something comes in would take the answer away from the client.
-void MysqlConnection::Drain() {
-  received_.resize(kSmallRead);
-  socket_.async_read_some(net::buffer(received_), [self = shared_from_this()](Error error, size_t) {
-    if (!error) self->Drain();
-  });
+  Connection::Abort();
 }
 
 }  // namespace sextant::frontend

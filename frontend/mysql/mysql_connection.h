@@ -5,18 +5,14 @@
 #pragma once
 
 #include <atomic>
-#include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/ssl/stream.hpp>
-#include <chrono>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <optional>
-#include <set>
 #include <string>
-#include <vector>
+#include <utility>
 
 #include "common/sql/memory_budget.h"
+#include "frontend/connection.h"
 #include "frontend/mysql/conversation.h"
 #include "frontend/mysql/login.h"
 #include "frontend/mysql/mysql_server.h"
@@ -24,38 +20,20 @@
 
 namespace sextant::frontend {
 
-class MysqlConnection;
-
-// What all connections of a server share.
-struct MysqlShared {
-  sql::SessionRegistry* sessions;
-  MysqlOptions options;
-  std::chrono::steady_clock::time_point start = std::chrono::steady_clock::now();
-  std::mutex mutex;  // of what follows
-  std::set<MysqlConnection*> connections;
-};
-
-class MysqlConnection final : public StatementRunner,
-                              public std::enable_shared_from_this<MysqlConnection> {
+class MysqlConnection final : public Connection, public StatementRunner {
  public:
-  MysqlConnection(boost::asio::ip::tcp::socket socket, MysqlShared* shared);
-  ~MysqlConnection() override;
+  MysqlConnection(Socket socket, EventLoop* loop, const MysqlOptions* options)
+      : Connection(std::move(socket), loop), options_(*options) {}
 
-  void Start();
-  // Drops those whose time is over; to be called now and then. One look at all of them costs less
-  // than a timer for every packet.
-  static void EndLate(MysqlShared* shared);
+  void Start() override;
 
   // --- ResponseSink
   void Send(sql::Response response, std::function<void(bool)> sent) override;
   void Abort() override;
 
  private:
-  using Error = boost::system::error_code;
   using Written = std::function<void(bool)>;
-  using Clock = std::chrono::steady_clock;
 
-  void Greet();
   void ReadMore();
   void OnRead(Error error, size_t bytes);
   // Moves what has come from received_ to packet_. False: more must be read, or *error is set.
@@ -65,26 +43,17 @@ class MysqlConnection final : public StatementRunner,
   void OpenSession();
   void CheckClosed();
   void LeaveClosed();
-  void StartTls();
   void OnCommand();
   mysql::Statements& statements() override { return conversation_->statements(); }
-  std::shared_ptr<StatementRunner> Self() override { return shared_from_this(); }
+  std::shared_ptr<StatementRunner> Self() override { return {shared_from_this(), this}; }
   void OnAllRun() override;
-  size_t Connections() const;  // of the server
   void AwaitCommand();
   void Write(std::string bytes, Written written);  // from any thread
   void WriteNow(std::string bytes, Written written);
-  void Limit(std::chrono::milliseconds time) { deadline_ = Clock::now() + time; }
-  void WatchClient();
-  void Leave();
-  void Drain();
+  bool is_awaiting_answer() const override { return is_busy_; }
+  void OnClientGone() override { GiveUp(); }
 
-  MysqlShared& shared_;
-  boost::asio::ip::tcp::socket socket_;
-  std::atomic<Clock::time_point> deadline_{Clock::time_point::max()};
-  std::unique_ptr<boost::asio::ssl::stream<boost::asio::ip::tcp::socket&>> tls_;
-  std::shared_ptr<boost::asio::ssl::context> tls_context_;  // of tls_
-
+  const MysqlOptions& options_;
   std::string received_;  // not yet taken
   std::string packet_;    // all parts of one
   uint8_t number_ = 0;    // of its last part
@@ -99,7 +68,6 @@ class MysqlConnection final : public StatementRunner,
   bool is_leaving_ = false;                    // what comes is no command any more
   std::optional<mysql::Conversation> conversation_;
   std::atomic<bool> is_busy_{false};
-  bool is_watching_ = false;
 };
 
 }  // namespace sextant::frontend

@@ -23,7 +23,7 @@ using ::testing::HasSubstr;
 
 constexpr int kInTransaction = 1;
 
-class MysqlDoorTest : public DoorTest<MysqlServer> {
+class MysqlDoorTest : public DoorTest {
  protected:
   MysqlDoorTest() {
     Open();
@@ -31,7 +31,8 @@ class MysqlDoorTest : public DoorTest<MysqlServer> {
   }
   void Listen(MysqlOptions options) {
     client_.reset();
-    DoorTest::Listen(&sessions_, std::move(options));
+    options.sessions = &sessions_;
+    DoorTest::Listen(options);
     client_ = Connect();
   }
   std::unique_ptr<MysqlClient> NewClient() const {

@@ -4,9 +4,9 @@
 
 #include "common/auth/certificate.h"
 #include "common/auth/user_book.h"
+#include "common/rpc/tls_context.h"
 #include "frontend/mysql/mysql_client.h"
 #include "frontend/mysql/mysql_server.h"
-#include "frontend/tls/server_tls.h"
 #include "tests/support/door_testing.h"
 #include "tests/support/temporary_folder.h"
 
@@ -18,7 +18,7 @@ using mysql::MysqlClient;
 using mysql::Reply;
 using ::testing::HasSubstr;
 
-class MysqlLoginTest : public DoorTest<MysqlServer> {
+class MysqlLoginTest : public DoorTest {
  protected:
   MysqlLoginTest() {
     service_.sessions().SetAuthenticator(&book_);
@@ -26,10 +26,9 @@ class MysqlLoginTest : public DoorTest<MysqlServer> {
     SetUsers({{"ann", auth::Role::kWriter}, {"rea", auth::Role::kReader}});
     Listen(/*tls=*/nullptr);
   }
-  void Listen(ServerTls* tls) {
-    MysqlOptions options{.authenticator = &book_};
-    if (tls != nullptr) options.tls = [tls] { return tls->context(); };
-    DoorTest::Listen(&sessions_, std::move(options));
+  void Listen(std::shared_ptr<rpc::TlsContext> tls) {
+    DoorTest::Listen(
+        MysqlOptions{.sessions = &sessions_, .authenticator = &book_, .tls = std::move(tls)});
   }
   void SetUsers(const std::vector<std::pair<std::string, auth::Role>>& users) {
     std::vector<auth::User> all;
@@ -96,9 +95,10 @@ TEST_F(MysqlLoginTest, WithTlsThereIsNothingElse) {
   ASSERT_TRUE(auth::MakeAuthority(folder.path()).ok());
   ASSERT_TRUE(auth::MakeCertificate(folder.path(), "writer", {"127.0.0.1"}).ok());
   const std::string file = folder.path() + "/writer.pem";
-  const auto tls = ServerTls::Make(file, file);
+  const auto tls =
+      rpc::TlsContext::Make({.cert = file, .key = file, .ca = folder.path() + "/ca.pem"});
   ASSERT_TRUE(tls.ok()) << tls.status();
-  Listen(tls->get());
+  Listen(*tls);
   const auto client = NewClient();
   EXPECT_EQ(client->LogIn({.password = secret_, .has_sha2 = true, .has_tls = true}).text(), "");
   EXPECT_EQ(client->Query("SELECT hex(zeroblob(100000))").rows[0][0]->size(), 200'000u);
@@ -106,7 +106,6 @@ TEST_F(MysqlLoginTest, WithTlsThereIsNothingElse) {
   EXPECT_EQ(Try({.password = secret_}).error, 3159);
   // Who only says that it has TLS is not let in either.
   EXPECT_EQ(Try({.password = secret_, .capabilities = 1 << 11}).error, 3159);
-  Listen(/*tls=*/nullptr);  // nobody asks for the certificate any more
 }
 
 }  // namespace

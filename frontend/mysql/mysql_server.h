@@ -1,17 +1,15 @@
-// MysqlServer: MySQL's wire protocol on SQL sessions, on an event loop of a few threads. A client
-// that is slow, silent or gone holds a socket and a little memory, never a thread, and is let go at
-// a limit.
+// The server for MySQL's wire protocol.
 #pragma once
 
-#include <boost/asio/ssl/context.hpp>
 #include <chrono>
-#include <functional>
 #include <memory>
 #include <string>
 
 #include "absl/status/statusor.h"
 #include "common/auth/authenticator.h"
+#include "common/rpc/tls_context.h"
 #include "common/sql/session_registry.h"
+#include "frontend/server.h"
 
 namespace sextant::frontend {
 
@@ -27,22 +25,14 @@ struct MysqlLimits {
 };
 
 struct MysqlOptions {
-  auth::Authenticator* authenticator = nullptr;  // null: everybody may come in
-  // What a new connection's TLS works with; empty: there is no TLS.
-  std::function<std::shared_ptr<boost::asio::ssl::context>()> tls;
-  MysqlLimits limits;
+  sql::SessionRegistry* sessions = nullptr;        // outlives the server
+  auth::Authenticator* authenticator = nullptr;    // null: everybody may come in
+  std::shared_ptr<rpc::TlsContext> tls = nullptr;  // null: there is no TLS
+  MysqlLimits limits = {};
 };
 
-class MysqlServer {
- public:
-  // Drops all connections. What runs SQL for them has ended before.
-  virtual ~MysqlServer() = default;
-  // `listen`: HOST:PORT; port 0 picks a free one. `sessions` outlives the server. INVALID_ARGUMENT:
-  // it is not that. UNAVAILABLE: it cannot be bound.
-  static absl::StatusOr<std::unique_ptr<MysqlServer>> Start(const std::string& listen,
-                                                            sql::SessionRegistry* sessions,
-                                                            MysqlOptions options = {});
-  virtual const std::string& address() const = 0;  // as bound
-};
+// `listen` and errors: see EventLoop::Start.
+absl::StatusOr<std::unique_ptr<Server>> StartMysqlServer(const std::string& listen,
+                                                         const MysqlOptions& options);
 
 }  // namespace sextant::frontend

@@ -19,7 +19,7 @@ namespace {
 using ::testing::HasSubstr;
 using ::testing::Not;
 
-class ProcessListTest : public DoorTest<MysqlServer> {
+class ProcessListTest : public DoorTest {
  protected:
   using Client = std::unique_ptr<mysql::MysqlClient>;
   static constexpr char kEndless[] =
@@ -31,7 +31,7 @@ class ProcessListTest : public DoorTest<MysqlServer> {
   ProcessListTest() {
     SetUsers(/*has_ann=*/true);
     sessions_.SetAuthenticator(&users_);
-    Listen(&sessions_, MysqlOptions{.authenticator = &users_});
+    Listen(MysqlOptions{.sessions = &sessions_, .authenticator = &users_});
     Open(options_);
     ada_ = Connect("ada");
     ann_ = Connect("ann");

@@ -1,8 +1,8 @@
 // See dialogue.h.
 #include "frontend/planetscale/dialogue.h"
 
+#include <optional>
 #include <utility>
-#include <vector>
 
 #include "common/base/text.h"
 
@@ -45,60 +45,39 @@ void Dialogue::OnAllRun() {
   std::exchange(done_, nullptr)(result_.Take());
 }
 
-bool DialogueBook::Take(const std::string& name, User user) {
+bool OpenDialogues::Take(const std::string& name, const User& user) {
   std::shared_ptr<Dialogue> dialogue;
-  {
-    std::lock_guard lock(mutex_);
-    const auto found = entries_.find(name);
-    if (found != entries_.end()) {
-      Entry& entry = found->second;
-      if (entry.dialogue == nullptr) {
-        if (entry.waiting.size() >= kMostWaiting) return false;
-        entry.waiting.push_back(std::move(user));
-        return true;
-      }
-      dialogue = std::move(entry.dialogue);
+  bool is_busy = false, is_full = false;
+  entries_.Update(name, [&](std::optional<Entry>& entry) {
+    if (!entry.has_value()) return;
+    dialogue = std::move(entry->dialogue);
+    is_busy = dialogue == nullptr;
+    is_full = is_busy && entry->waiting.size() >= kMostWaiting;
+    if (is_busy && !is_full) entry->waiting.push_back(user);
+  });
+  if (!is_busy) user(std::move(dialogue));
+  return !is_full;
+}
+
+std::function<void()> OpenDialogues::Put(const std::string& name,
+                                         std::shared_ptr<Dialogue> dialogue) {
+  std::deque<User> next;
+  entries_.Update(name, [&](std::optional<Entry>& entry) {
+    if (!entry.has_value()) entry = Entry();
+    if (dialogue == nullptr) {
+      next = std::move(entry->waiting);
+      entry.reset();
+    } else if (entry->waiting.empty()) {
+      entry->dialogue = std::move(dialogue);
+    } else {
+      next.push_back(std::move(entry->waiting.front()));
+      entry->waiting.pop_front();
     }
-  }
-  user(std::move(dialogue));
-  return true;
-}
-
-std::function<void()> DialogueBook::Put(const std::string& name,
-                                        std::shared_ptr<Dialogue> dialogue) {
-  std::lock_guard lock(mutex_);
-  Entry& entry = entries_[name];
-  if (dialogue == nullptr) {
-    std::deque<User> waiting = std::move(entry.waiting);
-    entries_.erase(name);
-    if (waiting.empty()) return nullptr;
-    return [waiting = std::move(waiting)] {
-      for (const User& user : waiting) user(nullptr);
-    };
-  }
-  if (entry.waiting.empty()) {
-    entry.dialogue = std::move(dialogue);
-    entry.since = Clock::now();
-    return nullptr;
-  }
-  User next = std::move(entry.waiting.front());
-  entry.waiting.pop_front();
-  return [next = std::move(next), dialogue = std::move(dialogue)] { next(dialogue); };
-}
-
-void DialogueBook::EndIdle(Clock::time_point now) {
-  std::vector<std::shared_ptr<Dialogue>> ended;  // without the lock
-  std::lock_guard lock(mutex_);
-  for (auto at = entries_.begin(); at != entries_.end();) {
-    const bool is_over = at->second.dialogue != nullptr && now - at->second.since >= idle_limit_;
-    if (is_over) ended.push_back(std::move(at->second.dialogue));
-    at = is_over ? entries_.erase(at) : std::next(at);
-  }
-}
-
-size_t DialogueBook::size() const {
-  std::lock_guard lock(mutex_);
-  return entries_.size();
+  });
+  if (next.empty()) return nullptr;
+  return [next = std::move(next), dialogue = std::move(dialogue)] {
+    for (const User& user : next) user(dialogue);
+  };
 }
 
 }  // namespace sextant::frontend

@@ -1,15 +1,13 @@
 // Dialogue: a client's statements, one call after the other, and what goes on between them.
-// DialogueBook: those that have something open, a transaction mostly, by the name in their token.
+// OpenDialogues: those that have something open, a transaction mostly, by the name in their token.
 #pragma once
 
-#include <chrono>
 #include <deque>
 #include <functional>
-#include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 
+#include "common/run/expiring_map.h"
 #include "frontend/http/http_server.h"
 #include "frontend/mysql/statement_runner.h"
 #include "frontend/planetscale/message.h"
@@ -43,33 +41,31 @@ class Dialogue final : public StatementRunner, public std::enable_shared_from_th
 };
 
 // Thread-safe.
-class DialogueBook {
+class OpenDialogues {
  public:
-  using Clock = std::chrono::steady_clock;
   // Null: there is none, or no longer.
   using User = std::function<void(std::shared_ptr<Dialogue>)>;
 
   // One ends when no call has named it for so long.
-  explicit DialogueBook(Clock::duration idle_limit) : idle_limit_(idle_limit) {}
+  explicit OpenDialogues(absl::Duration idle_limit) : entries_(idle_limit) {}
 
   // Has it to itself until Put; whoever comes meanwhile waits. False: too many do.
-  bool Take(const std::string& name, User user);
+  bool Take(const std::string& name, const User& user);
   // Null: it is over. To be called then, unless null: whoever waited.
   std::function<void()> Put(const std::string& name, std::shared_ptr<Dialogue> dialogue);
   // To be called now and then.
-  void EndIdle(Clock::time_point now = Clock::now());
-  size_t size() const;
+  void EndIdle(Instant now) {
+    entries_.Expire(now, [](const Entry& entry) { return entry.dialogue == nullptr; });
+  }
+  size_t size() const { return entries_.size(); }
 
  private:
   struct Entry {
     std::shared_ptr<Dialogue> dialogue;  // null: somebody has it
     std::deque<User> waiting;
-    Clock::time_point since;
   };
 
-  const Clock::duration idle_limit_;
-  mutable std::mutex mutex_;
-  std::map<std::string, Entry> entries_;
+  run::ExpiringMap<Entry> entries_;
 };
 
 }  // namespace sextant::frontend

@@ -1,18 +1,19 @@
 // See planetscale_door.h.
 #include "frontend/planetscale/planetscale_door.h"
 
+#include <chrono>
 #include <utility>
 
 #include "common/auth/authorization.h"
 #include "common/base/text.h"
 #include "frontend/hrana/values.h"
-#include "frontend/http/stream_book.h"
+#include "frontend/http/hrana_call.h"
 #include "frontend/offload.h"
 
 namespace sextant::frontend {
 namespace {
 
-using Clock = DialogueBook::Clock;
+using Clock = std::chrono::steady_clock;
 using planetscale::SessionToken;
 
 constexpr std::string_view kService = "/psdb.v1alpha1.Database/";
@@ -36,7 +37,7 @@ std::string SessionField(const SessionToken& token) {
 }
 
 // A user finds only what is their own.
-std::string NameInBook(const std::string& user, const std::string& open) {
+std::string DialogueKey(const std::string& user, const std::string& open) {
   return Text(user, " ", open);
 }
 
@@ -52,18 +53,17 @@ struct PlanetscaleDoor::Call {
 };
 
 PlanetscaleDoor::PlanetscaleDoor(sql::SessionRegistry* sessions, HttpHandler* others,
-                                 auth::Authenticator* authenticator, Clock::duration idle_limit)
+                                 auth::Authenticator* authenticator, absl::Duration idle_limit)
     : sessions_(*sessions),
       others_(*others),
       authenticator_(authenticator),
-      why_gone_(Text("the transaction is gone: one ends after ",
-                     std::chrono::duration_cast<std::chrono::seconds>(idle_limit).count(),
+      why_gone_(Text("the transaction is gone: one ends after ", absl::ToInt64Seconds(idle_limit),
                      " s without a statement, with its node, and with a client that does not "
                      "wait for its answer")),
-      book_(idle_limit) {}
+      dialogues_(idle_limit) {}
 
 void PlanetscaleDoor::EverySecond() {
-  book_.EndIdle();
+  dialogues_.EndIdle(run::Now());
   others_.EverySecond();
 }
 
@@ -101,14 +101,15 @@ void PlanetscaleDoor::Execute(HttpRequest request, auth::Login login,
                           {.number = 1835, .message = std::string(View(asked.status().message()))});
   }
   const std::string open = asked->session.open;
-  const std::string name = NameInBook(login.user, open);
+  const std::string name = DialogueKey(login.user, open);
   const auto call = std::make_shared<Call>(
       Call{*std::move(asked), std::move(request.client), std::move(login), std::move(answer)});
   if (open.empty()) return Run(call, nullptr);
-  const bool has_turn = book_.Take(name, [this, call](const std::shared_ptr<Dialogue>& dialogue) {
-    // A call that had to wait goes on wherever the one before it ends.
-    OffloadIfLarge(call->asked.query.size(), [this, call, dialogue] { Run(call, dialogue); });
-  });
+  const bool has_turn =
+      dialogues_.Take(name, [this, call](const std::shared_ptr<Dialogue>& dialogue) {
+        // A call that had to wait goes on wherever the one before it ends.
+        OffloadIfLarge(call->asked.query.size(), [this, call, dialogue] { Run(call, dialogue); });
+      });
   if (has_turn) return;
   SendMysqlError(
       *call->answer, 429,
@@ -138,7 +139,7 @@ void PlanetscaleDoor::Answer(const Call& call, std::shared_ptr<Dialogue> dialogu
   SessionToken token{.settings = statements.session()};
   const bool is_open = statements.keeps_session();
   if (is_open) {
-    token.open = call.open.empty() ? StreamBook::NewBaton() : call.open;
+    token.open = call.open.empty() ? NewBaton() : call.open;
   } else if (statements.lost().has_value()) {
     // What is unknown here stays so.
     const bool is_unknown = statements.lost()->may_be_committed;
@@ -152,7 +153,8 @@ void PlanetscaleDoor::Answer(const Call& call, std::shared_ptr<Dialogue> dialogu
   std::function<void()> next;
   if (is_open || !call.open.empty()) {
     const std::string& open = is_open ? token.open : call.open;
-    next = book_.Put(NameInBook(call.login.user, open), is_open ? std::move(dialogue) : nullptr);
+    next =
+        dialogues_.Put(DialogueKey(call.login.user, open), is_open ? std::move(dialogue) : nullptr);
   }
   call.answer->Send(200, body);
   if (next != nullptr) next();

@@ -3,7 +3,6 @@
 //   POST /psdb.v1alpha1.Database/Execute /psdb.v1alpha1.Database/CreateSession
 #pragma once
 
-#include <chrono>
 #include <memory>
 
 #include "common/sql/session_registry.h"
@@ -19,11 +18,11 @@ class PlanetscaleDoor final : public HttpHandler {
   // asked for `idle_limit`.
   PlanetscaleDoor(sql::SessionRegistry* sessions, HttpHandler* others,
                   auth::Authenticator* authenticator = nullptr,
-                  DialogueBook::Clock::duration idle_limit = std::chrono::minutes(1));
+                  absl::Duration idle_limit = absl::Minutes(1));
 
   void Handle(HttpRequest request, std::shared_ptr<HttpAnswer> answer) override;
   void EverySecond() override;
-  size_t open_dialogues() const { return book_.size(); }
+  size_t open_dialogues() const { return dialogues_.size(); }
 
  private:
   struct Call;
@@ -36,7 +35,7 @@ class PlanetscaleDoor final : public HttpHandler {
   HttpHandler& others_;
   auth::Authenticator* const authenticator_;
   const std::string why_gone_;
-  DialogueBook book_;
+  OpenDialogues dialogues_;
 };
 
 }  // namespace sextant::frontend

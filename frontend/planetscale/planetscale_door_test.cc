@@ -42,13 +42,13 @@ std::string EscapedByClient(std::string_view text) {
   return literal + "'";
 }
 
-class PlanetscaleDoorTest : public DoorTest<HttpServer> {
+class PlanetscaleDoorTest : public DoorTest {
  protected:
   PlanetscaleDoorTest() {
     service_.sessions().SetAuthenticator(&users_);
     users_.SetUsers({});
     Open();
-    Listen(&door_);
+    Listen(HttpOptions{.handler = &door_});
   }
 
   struct Reply {
@@ -97,7 +97,7 @@ class PlanetscaleDoorTest : public DoorTest<HttpServer> {
   Client NewClient() const { return {*this}; }
 
   auth::UserBook users_{/*needs_login=*/false, [] { return Instant(); }};
-  HranaDoor hrana_{&sessions_, std::chrono::minutes(1), &users_};
+  HranaDoor hrana_{&sessions_, &users_};
   PlanetscaleDoor door_{&sessions_, &hrana_, &users_};
 };
 
@@ -195,7 +195,7 @@ TEST_F(PlanetscaleDoorTest, AFailoverInATransactionIsSaidUntilRollback) {
 }
 
 TEST_F(PlanetscaleDoorTest, IdleTransactionsEnd) {
-  DialogueBook book(std::chrono::seconds(10));
+  OpenDialogues book(absl::Seconds(10));
   const auto dialogue =
       std::make_shared<Dialogue>(&sessions_, "test", auth::Login{}, mysql::Session());
   std::vector<bool> found;
@@ -203,9 +203,9 @@ TEST_F(PlanetscaleDoorTest, IdleTransactionsEnd) {
     found.push_back(taken != nullptr);
   };
   EXPECT_EQ(book.Put("a", dialogue), nullptr);
-  book.EndIdle(DialogueBook::Clock::now() + std::chrono::seconds(9));
+  book.EndIdle(run::Now() + absl::Seconds(9));
   EXPECT_TRUE(book.Take("a", note));
-  book.EndIdle(DialogueBook::Clock::now() + std::chrono::seconds(11));
+  book.EndIdle(run::Now() + absl::Seconds(11));
   for (int i = 0; i < 32; ++i) EXPECT_TRUE(book.Take("a", note));
   EXPECT_FALSE(book.Take("a", note)) << "too many wait";
   EXPECT_EQ(found.size(), 1u);
@@ -215,7 +215,7 @@ TEST_F(PlanetscaleDoorTest, IdleTransactionsEnd) {
   EXPECT_TRUE(found[1]);
   EXPECT_FALSE(found[2]) << "it ended meanwhile";
   book.Put("a", dialogue);
-  book.EndIdle(DialogueBook::Clock::now() + std::chrono::seconds(11));
+  book.EndIdle(run::Now() + absl::Seconds(11));
   EXPECT_EQ(book.size(), 0u);
 }
 
@@ -286,7 +286,7 @@ TEST_F(PlanetscaleDoorTest, PathsAndBadRequests) {
   EXPECT_EQ(Post(kExecute, "{").json["error"]["code"], "INVALID_ARGUMENT");
   const Reply page = Post(kExecute, R"({"query":"SELECT 1"})", {{"Origin", "http://example.org"}});
   EXPECT_EQ(page.status, 403) << "any web page could read the database";
-  Listen(&door_, HttpLimits{.max_body_bytes = 100});
+  Listen(HttpOptions{.handler = &door_, .limits = {.max_body_bytes = 100}});
   const Reply large = Post(kExecute, std::string(101, ' '));
   EXPECT_EQ(large.status, 413);
   EXPECT_THAT(large.json["error"]["message"], HasSubstr("at most 100 bytes"));

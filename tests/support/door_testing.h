@@ -9,6 +9,8 @@
 #include <utility>
 
 #include "compute-node/service/sql_service.h"
+#include "frontend/http/http_server.h"
+#include "frontend/mysql/mysql_server.h"
 #include "tests/support/sql/memory_volume.h"
 
 namespace sextant::frontend {
@@ -42,24 +44,25 @@ class SqlBehindDoors : public ::testing::Test {
   std::unique_ptr<sql::SqlExecutor> executor_;
 };
 
-template <typename Server>
 class DoorTest : public SqlBehindDoors {
  protected:
   void TearDown() override { End(); }
-  // In place of the one before. `options`: as Server::Start takes them after the address.
-  template <typename... Options>
-  void Listen(Options&&... options) {
-    const bool has_sql = executor_ != nullptr;
-    End();
-    auto server = Server::Start("127.0.0.1:0", std::forward<Options>(options)...);
-    ASSERT_TRUE(server.ok()) << server.status();
-    server_ = *std::move(server);
-    if (has_sql) Open();
-  }
+  // In place of the one before.
+  void Listen(const HttpOptions& options) { Replace(StartHttpServer, options); }
+  void Listen(const MysqlOptions& options) { Replace(StartMysqlServer, options); }
 
   std::unique_ptr<Server> server_;
 
  private:
+  template <typename Start, typename Options>
+  void Replace(Start start, const Options& options) {
+    const bool has_sql = executor_ != nullptr;
+    End();
+    auto server = start("127.0.0.1:0", options);
+    ASSERT_TRUE(server.ok()) << server.status();
+    server_ = *std::move(server);
+    if (has_sql) Open();
+  }
   void End() {
     Close();
     server_.reset();

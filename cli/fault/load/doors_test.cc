@@ -16,8 +16,8 @@ class LoadAtDoorsTest : public frontend::SqlBehindDoors {
  protected:
   void SetUp() override {
     Open();
-    auto http = frontend::HttpServer::Start("127.0.0.1:0", &hrana_);
-    auto mysql = frontend::MysqlServer::Start("127.0.0.1:0", &sessions_);
+    auto http = frontend::StartHttpServer("127.0.0.1:0", {&hrana_});
+    auto mysql = frontend::StartMysqlServer("127.0.0.1:0", {&sessions_});
     ASSERT_TRUE(http.ok() && mysql.ok());
     http_ = *std::move(http);
     mysql_ = *std::move(mysql);
@@ -25,8 +25,8 @@ class LoadAtDoorsTest : public frontend::SqlBehindDoors {
   void Open() { SqlBehindDoors::Open({.threads = 2}); }
 
   frontend::HranaDoor hrana_{&sessions_};
-  std::unique_ptr<frontend::HttpServer> http_;
-  std::unique_ptr<frontend::MysqlServer> mysql_;
+  std::unique_ptr<frontend::Server> http_;
+  std::unique_ptr<frontend::Server> mysql_;
 };
 
 TEST_F(LoadAtDoorsTest, AFailoverIsExplained) {

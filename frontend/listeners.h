@@ -1,0 +1,46 @@
+// Listeners: the ports at which a compute node or an edge accepts SQL clients.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "absl/status/status.h"
+#include "common/auth/authenticator.h"
+#include "common/sql/session_registry.h"
+#include "frontend/http/hrana_door.h"
+#include "frontend/planetscale/planetscale_door.h"
+#include "frontend/server.h"
+
+namespace sextant::frontend {
+
+class Listeners {
+ public:
+  // Both outlive it.
+  Listeners(sql::SessionRegistry* sessions, auth::Authenticator* authenticator)
+      : sessions_(sessions),
+        authenticator_(authenticator),
+        hrana_(sessions, authenticator),
+        planetscale_(sessions, &hrana_, authenticator) {}
+
+  // Serves libSQL's and PlanetScale's paths.
+  HttpHandler* sql_handler() { return &planetscale_; }
+  // Listens at each address that is not empty, with TLS if the process has it. `handler` gets all
+  // HTTP requests: sql_handler(), or one that passes SQL on to it.
+  absl::Status Start(const std::string& http_listen, const std::string& mysql_listen,
+                     HttpHandler* handler);
+  // Drops all connections. Their sessions must have ended before.
+  void Stop();
+
+  // As bound; empty: it does not listen.
+  std::string http_address() const { return http_ != nullptr ? http_->address() : ""; }
+  std::string mysql_address() const { return mysql_ != nullptr ? mysql_->address() : ""; }
+
+ private:
+  sql::SessionRegistry* const sessions_;
+  auth::Authenticator* const authenticator_;
+  HranaDoor hrana_;
+  PlanetscaleDoor planetscale_;
+  std::unique_ptr<Server> http_, mysql_;
+};
+
+}  // namespace sextant::frontend
