@@ -22,6 +22,12 @@ add_library(sextant_http_client INTERFACE)
 target_link_libraries(sextant_http_client INTERFACE cpp-httplib OpenSSL::SSL OpenSSL::Crypto)
 target_compile_definitions(sextant_http_client INTERFACE
   CPPHTTPLIB_OPENSSL_SUPPORT CPPHTTPLIB_ZLIB_SUPPORT CPPHTTPLIB_BROTLI_SUPPORT)
+# MariaDB's client library, by which fault runs and benchmarks speak MySQL's protocol.
+find_path(MARIADB_INCLUDE_DIR mariadb/mysql.h REQUIRED)
+find_library(MARIADB_LIBRARY mariadb REQUIRED)
+add_library(sextant_mariadb INTERFACE)
+target_include_directories(sextant_mariadb SYSTEM INTERFACE ${MARIADB_INCLUDE_DIR})
+target_link_libraries(sextant_mariadb INTERFACE ${MARIADB_LIBRARY})
 # Tells systemd when a server serves.
 find_library(SYSTEMD_LIBRARY systemd REQUIRED)
 add_library(sextant_systemd INTERFACE)

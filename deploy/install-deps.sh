@@ -18,16 +18,18 @@ libraries=(
   librocksdb-dev libgflags-dev libsnappy-dev libzstd-dev liblz4-dev libbz2-dev
   libsqlite3-dev libspdlog-dev libfmt-dev libyaml-cpp-dev libcli11-dev nlohmann-json3-dev libedit-dev
   prometheus-cpp-dev libcurl4-openssl-dev libcivetweb-dev libcpp-httplib-dev libjemalloc-dev libboost1.74-dev libsystemd-dev
+  libmariadb-dev
 )
 testing=(libgtest-dev libgmock-dev libboost-context-dev libbenchmark-dev sqlite3 python3 python3-yaml clang-format clang-tidy shellcheck flake8 mypy gnuplot-nox e2fsprogs zstd
   etcd-server # edge-node/routes
   python3-pymysql mariadb-client-core sysbench) # what examples/ need; Go and npm are left out, for their size
 fuzzing=(clang-14 libclang-rt-14-dev)
 # The databases that bench/peers starts by itself, in folders of its own.
-peers=(postgresql-15 libpq-dev mariadb-server-core mariadb-client-core libmariadb-dev etcd-server etcd-client gnuplot-nox)
+peers=(postgresql-15 libpq-dev mariadb-server-core mariadb-client-core etcd-server etcd-client gnuplot-nox)
 runtime=(
   libgrpc++1.51 libprotobuf32 libabsl20220623 librocksdb7.8 libsqlite3-0 libzstd1 libspdlog1.10 libyaml-cpp0.7
   libprometheus-cpp-core1.0 libprometheus-cpp-pull1.0 libcpp-httplib0.11 libcurl4 libedit2 libjemalloc2 libsystemd0
+  libmariadb3
 )
 
 packages=("${compiler[@]}" "${libraries[@]}" "${testing[@]}")

@@ -18,9 +18,6 @@ sextant_test(protocols_test WHOLE
                      mysql/statements_test.cc dialect/dialect_limits_test.cc json_document_test.cc planetscale/message_test.cc
                      planetscale/result_test.cc
              DEPS sextant_protocols sextant_sql_testing)
-# sextant_mysql_client: the other side of MySQL's, for tests, benchmarks and fault runs.
-sextant_library(sextant_mysql_client SOURCES mysql/mysql_client.cc
-                DEPS sextant_protocols sextant_base OpenSSL::SSL OpenSSL::Crypto)
 
 # sextant_doors: the servers that speak them.
 sextant_library(sextant_doors

@@ -13,11 +13,11 @@
 
 #include "common/base/text.h"
 #include "frontend/http/hrana_door.h"
-#include "frontend/mysql/mysql_client.h"
 #include "frontend/mysql/mysql_server.h"
 #include "frontend/offload.h"
 #include "frontend/planetscale/planetscale_door.h"
 #include "tests/support/door_testing.h"
+#include "tests/support/mysql_client.h"
 #include "tests/support/repeated.h"
 #include "tests/support/sql/memory_limit.h"
 #include "tests/support/sql/sql_client.h"

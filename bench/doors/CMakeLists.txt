@@ -1,2 +1,2 @@
 sextant_binary(sextant-bench-doors RPC SOURCES main.cc
-               DEPS sextant_base sextant_client sextant_mysql_client nlohmann_json::nlohmann_json)
+               DEPS sextant_base sextant_client sextant_mariadb nlohmann_json::nlohmann_json)

@@ -1,4 +1,10 @@
 // sextant-bench-doors: the same read through each door, by turns, and what idle connections take.
+#include <arpa/inet.h>
+#include <mariadb/mysql.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <chrono>
@@ -6,6 +12,7 @@
 #include <functional>
 #include <iostream>
 #include <map>
+#include <memory>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <thread>
@@ -15,9 +22,9 @@
 #include "client/session.h"
 #include "client/sql_stream.h"
 #include "common/base/check.h"
+#include "common/base/host_port.h"
 #include "common/base/prng.h"
 #include "common/base/text.h"
-#include "frontend/mysql/mysql_client.h"
 
 namespace sextant::bench {
 namespace {
@@ -58,48 +65,80 @@ Read ByGrpc(const std::string& address) {
   };
 }
 
-// With one write for a request; httplib's own client sends headers and body apart. The answer ends
-// with `end`; empty: it did not come.
-std::string Post(mysql::MysqlClient& client, const char* path, const std::string& body,
-                 const char* end) {
-  client.WriteRaw(Text("POST ", path, " HTTP/1.1\r\nHost: a\r\nContent-Length: ", body.size(),
-                       "\r\n\r\n", body));
-  std::string answer;
-  while (!answer.ends_with(end)) {
-    const std::string part = client.ReadSome();
-    if (part.empty()) return "";
-    answer += part;
+// Sends a request with one write; httplib's own client sends headers and body apart.
+class HttpSocket {
+ public:
+  explicit HttpSocket(const std::string& address) {
+    const HostPort at = ParseHostPort(address).value_or(HostPort());
+    sockaddr_in to{.sin_family = AF_INET, .sin_port = htons(at.port)};
+    const int on = 1;
+    ::setsockopt(socket_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+    SEXTANT_CHECK(::inet_pton(AF_INET, at.host.c_str(), &to.sin_addr) == 1 &&
+                  ::connect(socket_, reinterpret_cast<const sockaddr*>(&to), sizeof to) == 0)
+        << "cannot connect to " << address;
   }
-  return answer;
-}
+  HttpSocket(const HttpSocket&) = delete;
+  ~HttpSocket() { ::close(socket_); }
+
+  // The answer ends with `end`; empty: it did not come.
+  std::string Post(const char* path, const std::string& body, const char* end) const {
+    const std::string request = Text(
+        "POST ", path, " HTTP/1.1\r\nHost: a\r\nContent-Length: ", body.size(), "\r\n\r\n", body);
+    if (::send(socket_, request.data(), request.size(), MSG_NOSIGNAL) < 0) return "";
+    std::string answer;
+    while (!answer.ends_with(end)) {
+      char part[4096];
+      const ssize_t size = ::recv(socket_, part, sizeof part, 0);
+      if (size <= 0) return "";
+      answer.append(part, size);
+    }
+    return answer;
+  }
+
+ private:
+  const int socket_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+};
 
 Read ByHttp(const std::string& address) {
-  auto client = std::make_shared<mysql::MysqlClient>(address);  // for its socket
+  auto client = std::make_shared<HttpSocket>(address);
   return [client](int64_t row) {
     const std::string body =
         Text(R"({"requests":[{"type":"execute","stmt":{"sql":")", kSelect,
              R"(","args":[{"type":"integer","value":")", row, R"("}]}},{"type":"close"}]})");
-    return Post(*client, "/v2/pipeline", body, "\"}}]}").find("xxxxxxxx") != std::string::npos;
+    return client->Post("/v2/pipeline", body, "\"}}]}").find("xxxxxxxx") != std::string::npos;
   };
 }
 
 // PlanetScale's API, whose client puts the values into the text.
 Read ByPlanetscale(const std::string& address) {
-  auto client = std::make_shared<mysql::MysqlClient>(address);
+  auto client = std::make_shared<HttpSocket>(address);
   return [client](int64_t row) {
     const std::string sql = Text(std::string(kSelect, sizeof kSelect - 2), row);  // without "?"
     const std::string body = Text(R"({"query":")", sql, R"(","session":null})");
-    const std::string answer = Post(*client, "/psdb.v1alpha1.Database/Execute", body, "\"}]}}");
+    const std::string answer = client->Post("/psdb.v1alpha1.Database/Execute", body, "\"}]}}");
     return answer.find("eHh4eHh4") != std::string::npos;  // "xxxxxx"
   };
 }
 
 Read ByMysql(const std::string& address) {
-  auto client = std::make_shared<mysql::MysqlClient>(address);
-  SEXTANT_CHECK(client->LogIn().error == 0);
-  const uint32_t statement = client->Prepare(kSelect).statement;
-  return [client, statement](int64_t row) {
-    return client->Execute(statement, {Text(row)}).rows.size() == 1;
+  const HostPort at = ParseHostPort(address).value_or(HostPort());
+  SEXTANT_CHECK(at.port != 0) << address << " is not HOST:PORT";
+  const std::shared_ptr<MYSQL> mysql(mysql_init(nullptr), mysql_close);
+  const unsigned protocol = MYSQL_PROTOCOL_TCP;
+  mysql_options(mysql.get(), MYSQL_OPT_PROTOCOL, &protocol);
+  SEXTANT_CHECK(mysql_real_connect(mysql.get(), at.host.c_str(), "bench", "", nullptr, at.port,
+                                   nullptr, 0) != nullptr)
+      << mysql_error(mysql.get());
+  // The deleter keeps the connection until the statement is closed.
+  const std::shared_ptr<MYSQL_STMT> statement(
+      mysql_stmt_init(mysql.get()), [mysql](MYSQL_STMT* done) { mysql_stmt_close(done); });
+  SEXTANT_CHECK(mysql_stmt_prepare(statement.get(), kSelect, sizeof kSelect - 1) == 0)
+      << mysql_stmt_error(statement.get());
+  return [statement](int64_t row) {
+    MYSQL_BIND id{.buffer = &row, .buffer_type = MYSQL_TYPE_LONGLONG};
+    MYSQL_STMT* const select = statement.get();
+    return mysql_stmt_bind_param(select, &id) == 0 && mysql_stmt_execute(select) == 0 &&
+           mysql_stmt_store_result(select) == 0 && mysql_stmt_num_rows(select) == 1;
   };
 }
 

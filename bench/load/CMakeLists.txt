@@ -2,7 +2,7 @@
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(SEXTANT_PEERS QUIET IMPORTED_TARGET libpq libmariadb)
 if(NOT SEXTANT_PEERS_FOUND)
-  message(STATUS "bench/load: left out, no libpq and libmariadb (deploy/install-deps.sh --peers)")
+  message(STATUS "bench/load: left out, no libpq (deploy/install-deps.sh --peers)")
   return()
 endif()
 

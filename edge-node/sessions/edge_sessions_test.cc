@@ -8,8 +8,8 @@
 
 #include "client/session_admin.h"
 #include "common/base/text.h"
-#include "frontend/mysql/mysql_client.h"
 #include "frontend/mysql/mysql_server.h"
+#include "tests/support/mysql_client.h"
 #include "tests/support/sql/sql_client.h"
 #include "tests/support/two_nodes_testing.h"
 

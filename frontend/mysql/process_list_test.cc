@@ -8,9 +8,9 @@
 
 #include "common/auth/user_book.h"
 #include "common/base/text.h"
-#include "frontend/mysql/mysql_client.h"
 #include "frontend/mysql/mysql_server.h"
 #include "tests/support/door_testing.h"
+#include "tests/support/mysql_client.h"
 #include "tests/support/sql/sql_client.h"
 
 namespace sextant::frontend {

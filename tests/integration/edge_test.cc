@@ -12,10 +12,10 @@
 
 #include "cli/cluster/cluster_state.h"
 #include "common/base/text.h"
-#include "frontend/mysql/mysql_client.h"
 #include "tests/integration/command.h"
 #include "tests/support/await.h"
 #include "tests/support/etcd_testing.h"
+#include "tests/support/mysql_client.h"
 #include "tests/support/temporary_folder.h"
 
 namespace sextant::testing {

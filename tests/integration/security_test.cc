@@ -17,11 +17,11 @@
 #include "common/auth/certificate.h"
 #include "common/base/text.h"
 #include "common/rpc/channel.h"
-#include "frontend/mysql/mysql_client.h"
 #include "sextant/v1/compute.grpc.pb.h"
 #include "sextant/v1/storage.grpc.pb.h"
 #include "tests/integration/command.h"
 #include "tests/support/await.h"
+#include "tests/support/mysql_client.h"
 #include "tests/support/temporary_folder.h"
 
 namespace sextant::testing {

@@ -4,6 +4,8 @@ sextant_library(sextant_store_memory SOURCES memory_store.cc DEPS sextant_store_
 sextant_library(sextant_fault_injection_env SOURCES fault_injection_env.cc DEPS sextant_store_rocksdb)
 sextant_library(sextant_sql_testing SOURCES sql/memory_volume.cc sql/recording_vfs.cc DEPS sextant_sql sextant_base)
 sextant_library(sextant_binlog_testing SOURCES binlog/database_digest.cc DEPS sextant_binlog_engine)
+sextant_library(sextant_mysql_client SOURCES mysql_client.cc
+                DEPS sextant_protocols sextant_base OpenSSL::SSL OpenSSL::Crypto)
 add_subdirectory(embedded)
 
 sextant_test(support_test WHOLE SOURCES memory_store_test.cc record_chain_test.cc

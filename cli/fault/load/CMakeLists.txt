@@ -4,7 +4,7 @@ sextant_library(sextant_fault_load RPC
   DEPS sextant_fault_core sextant_client sextant_cluster_client sextant_run sextant_base absl::time)
 # Its ways in by the other doors and by the log service; the simulator has none.
 sextant_library(sextant_fault_doors RPC SOURCES engine.cc http_stream.cc mysql_stream.cc
-  DEPS sextant_fault_load sextant_client sextant_example_store sextant_protocols sextant_mysql_client sextant_http_client
+  DEPS sextant_fault_load sextant_client sextant_example_store sextant_protocols sextant_mariadb sextant_http_client
        sextant_json)
 sextant_test(fault_doors_test RPC WHOLE SOURCES doors_test.cc
              DEPS sextant_fault_doors sextant_doors sextant_sql_service sextant_sql_testing

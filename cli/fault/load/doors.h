@@ -13,11 +13,9 @@
 #include "absl/time/time.h"
 #include "client/sql_stream.h"
 
-namespace sextant::mysql {
-class MysqlClient;
-}
-
 namespace sextant::fault {
+
+class MariadbConnection;
 
 absl::StatusOr<std::unique_ptr<client::SqlStream>> OpenOverHttp(const std::string& address,
                                                                 absl::Duration patience);
@@ -36,7 +34,7 @@ class KeptConnections {
 
  private:
   std::mutex mutex_;
-  std::map<std::thread::id, std::shared_ptr<mysql::MysqlClient>> connections_;
+  std::map<std::thread::id, std::shared_ptr<MariadbConnection>> connections_;
   std::atomic<int> lost_ = 0;
 };
 

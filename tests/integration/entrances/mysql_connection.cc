@@ -3,8 +3,8 @@
 #include <optional>
 #include <string>
 
-#include "frontend/mysql/mysql_client.h"
 #include "tests/integration/entrances/connection.h"
+#include "tests/support/mysql_client.h"
 
 namespace sextant::testing {
 namespace {

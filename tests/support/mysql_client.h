@@ -1,5 +1,5 @@
-// MysqlClient: MySQL's protocol as a client speaks it, blocking; for tests, benchmarks and fault
-// runs.
+// MysqlClient: MySQL's protocol as a client speaks it, blocking. Unlike a client library, it lets a
+// test send malformed packets and look at every part of an answer.
 //
 // Of one thread, but for Cancel().
 #pragma once

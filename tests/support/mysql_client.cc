@@ -1,5 +1,5 @@
 // See mysql_client.h.
-#include "frontend/mysql/mysql_client.h"
+#include "tests/support/mysql_client.h"
 
 #include <arpa/inet.h>
 #include <netinet/tcp.h>
