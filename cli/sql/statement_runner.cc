@@ -1,6 +1,8 @@
 // Groups of statements on a session, one group under way at a time.
 #include "cli/sql/statement_runner.h"
 
+#include <sqlite3.h>
+
 #include <algorithm>
 #include <iterator>
 #include <optional>
@@ -288,6 +290,8 @@ void StatementRunner::ReportError(const QueuedStatement& statement, const v1::Sq
          place.has_value() ? Text(message, "\n", ShowPlace(statement.sql.sql(), *place)) : message);
   const auto code = static_cast<absl::StatusCode>(error.code());
   Worsen(is_unknown ? absl::DeadlineExceededError(message)
+         // The statement was stopped, as by its time limit. Trying later does not help.
+         : error.sqlite_code() == SQLITE_INTERRUPT ? absl::CancelledError(message)
          // Too late, and nothing was done: it may succeed later.
          : code == absl::StatusCode::kDeadlineExceeded ? absl::UnavailableError(message)
          // The statement was wrong, not the way this command was called.

@@ -230,6 +230,11 @@ TEST_F(SecurityTest, AnOperatorEndsTheSessionThatHoldsTheWriteLock) {
   EXPECT_EQ(mysql.Query("COMMIT").error, 1927);
   EXPECT_EQ(Sextant("session kill " + id).exit_code, 1);
   EXPECT_EQ(Sql("INSERT INTO t VALUES(1)", other).exit_code, 0);
+  const CommandResult slow =
+      Sql("PRAGMA max_execution_time = 20; "
+          "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) SELECT max(i) FROM n");
+  EXPECT_THAT(slow.errors, HasSubstr("its time limit"));
+  EXPECT_EQ(slow.exit_code, 1) << "the cluster is available";
 
   EXPECT_EQ(Sextant("cluster kill reader-1").exit_code, 0);
   EXPECT_EQ(Sextant("session list").exit_code, 3) << "the sessions of one node are not known";
