@@ -38,11 +38,11 @@ TEST(PlanetscaleMessageTest, ABodyHasAStatementAndPerhapsASession) {
   EXPECT_EQ(ParseExecute(R"({"query":"SELECT 1","session":null})")->query, "SELECT 1");
   EXPECT_EQ(ParseExecute(R"({"query":"a","session":"1.5.0."})")->session.settings.last_insert_id,
             5);
-  EXPECT_THAT(Problem("{"), HasSubstr("no object of JSON"));
+  EXPECT_THAT(Problem("{"), HasSubstr("not JSON in UTF-8"));
   EXPECT_THAT(Problem("[]"), HasSubstr("no object of JSON"));
   EXPECT_THAT(Problem(R"({"query":1})"), HasSubstr("\"query\" is a string"));
   EXPECT_THAT(Problem(R"({"query":"a","session":42})"), HasSubstr("\"session\""));
-  EXPECT_THAT(Problem(R"({"query":"\ud800"})"), HasSubstr("no object of JSON")) << "half a letter";
+  EXPECT_THAT(Problem(R"({"query":"\ud800"})"), HasSubstr("not JSON in UTF-8")) << "half a letter";
 }
 
 TEST(PlanetscaleMessageTest, ErrorsHaveMysqlsNumbersWhereVitessHasThem) {
