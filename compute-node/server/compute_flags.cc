@@ -246,8 +246,10 @@ void AddComputeFlags(CLI::App* app, ComputeFlags* flags) {
       ->check(rpc::kAboveZero);
   rpc::AddByteSize(
       app, "--sql-memory", &flags->sql_memory_bytes,
-      "Memory for the SQL of all sessions and for their requests, in addition to the page cache.",
-      rpc::UpToMemory(sql::kMinHeapBytes));
+      "Memory for the SQL of all sessions and for their requests, in addition to the page cache. "
+      "By default 4GiB, or half of the machine's memory if that is less.",
+      rpc::UpToMemory(sql::kMinHeapBytes))
+      ->default_str("");
   rpc::AddByteSize(app, "--sql-temp-space", &flags->sql_temp_bytes,
                    "Disk space for sorts and temporary tables of all sessions.");
   AddWriterFlags(app, flags);

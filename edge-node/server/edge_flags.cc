@@ -73,8 +73,10 @@ void AddEdgeFlags(CLI::App* app, EdgeFlags* flags) {
       ->check(CLI::Range(0, 1024));
   rpc::AddByteSize(
       app, "--sql-memory", &flags->sql_memory_bytes,
-      "Memory for the requests, prepared statements and collected answers of all clients.",
-      rpc::UpToMemory(sql::kMinHeapBytes));
+      "Memory for the requests, prepared statements and collected answers of all clients. "
+      "By default 4GiB, or half of the machine's memory if that is less.",
+      rpc::UpToMemory(sql::kMinHeapBytes))
+      ->default_str("");
 }
 
 absl::Status CheckEdgeFlags(EdgeFlags* flags) {
