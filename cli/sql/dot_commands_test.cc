@@ -56,7 +56,10 @@ TEST_F(ShellTest, CommandsPrintWhatTheSqliteShellPrints) {
     ServeEmptyVolume();
     std::filesystem::remove(root_ + "/theirs.db");
     EXPECT_EQ(Run(std::string(kSchema) + script), Sqlite(std::string(kSchema) + script)) << script;
-    EXPECT_EQ(err_.str(), "") << script;
+    const bool matches_temp_table = std::string(script).find(".dump t%") != std::string::npos;
+    EXPECT_EQ(err_.str(),
+              matches_temp_table ? "Note: temp.tt is left out. It is not in main\n" : "")
+        << script;
   }
 }
 

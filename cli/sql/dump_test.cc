@@ -234,6 +234,23 @@ TEST_F(LocalDumpTest, RowidsAreKeptAndTheSchemaIsReadOnce) {
   EXPECT_EQ(warnings_, "");
 }
 
+TEST_F(ShellTest, EveryCommandThatLeavesTheUsersOutSaysSo) {
+  v1::SqlRequest request;
+  request.set_manages_users(true);
+  request.add_statements()->set_sql(auth::kMakeUserTable);
+  const auto calls = *Options().connect();
+  calls->Start(request);
+  v1::SqlResponse response;
+  ASSERT_TRUE(calls->Receive(&response).ok());
+  ASSERT_FALSE(response.has_error()) << response.error().message();
+  for (const std::string& command : {Text(".tables"), Text(".schema"), Text(".fullschema"),
+                                     Text(".dump"), Text(".backup ", root_, "/b.db")}) {
+    EXPECT_THAT(Run(command), Not(HasSubstr("_sextant"))) << command;
+    EXPECT_THAT(err_.str(), HasSubstr("_sextant_user is left out")) << command;
+    EXPECT_TRUE(result_.ok()) << command;
+  }
+}
+
 TEST_F(ShellTest, ATableWhoseNameResemblesSqlitesIsListed) {
   EXPECT_EQ(Run("create table sqlite3_log(a);\n.tables\n.schema --nosys\n"),
             "sqlite3_log\nCREATE TABLE sqlite3_log(a);\n");
