@@ -136,25 +136,28 @@ TEST_P(EdgeSessionsTest, NobodySeesWhatOthersDidOnALink) {
 // Whatever the text of a request says: a view and a default hide the functions.
 TEST_P(EdgeSessionsTest, TheNextClientOfALinkStartsAnew) {
   SetRoute({"far"});
+  // A new client each time. With this protocol the link is back in the pool before the answer.
+  const auto run = [&](const std::string& sql) {
+    return Run(*sessions_.Open({.protocol = sql::Protocol::kMysql}), sql);
+  };
   Sql("CREATE TABLE t(a INTEGER PRIMARY KEY)");
-  Run(*Open(), "CREATE TABLE d(a DEFAULT (last_insert_rowid()))");
-  Run(*Open(), "CREATE VIEW v AS SELECT last_insert_rowid(), changes(), total_changes()");
-  const auto write = [&] { EXPECT_TRUE(Run(*Open(), "REPLACE INTO t VALUES(1370)").ok()); };
+  run("CREATE TABLE d(a DEFAULT (last_insert_rowid()))");
+  run("CREATE VIEW v AS SELECT last_insert_rowid(), changes(), total_changes()");
+  const auto write = [&] { EXPECT_TRUE(run("REPLACE INTO t VALUES(1370)").ok()); };
   write();
-  EXPECT_EQ(Run(*Open(), "SELECT * FROM v").rows(), "0|0|0;");
+  EXPECT_EQ(run("SELECT * FROM v").rows(), "0|0|0;");
   write();
   EXPECT_EQ(Sql("SELECT * FROM v"), "0|0|0;");
   write();
-  EXPECT_EQ(Run(*Open(), "INSERT OR IGNORE INTO t VALUES(1370)").results.at(0).last_insert_rowid,
-            0);
+  EXPECT_EQ(run("INSERT OR IGNORE INTO t VALUES(1370)").results.at(0).last_insert_rowid, 0);
   write();
-  EXPECT_EQ(Run(*Open(), "INSERT INTO d DEFAULT VALUES RETURNING a").rows(), "0;");
+  EXPECT_EQ(run("INSERT INTO d DEFAULT VALUES RETURNING a").rows(), "0;");
   Sql("SET max_execution_time = 70000");
   EXPECT_EQ(Sql("PRAGMA max_execution_time"), "70000;");
-  EXPECT_EQ(Run(*Open(), "PRAGMA max_execution_time").rows(), "0;");
+  EXPECT_EQ(run("PRAGMA max_execution_time").rows(), "0;");
   EXPECT_EQ(Links("far"), 1u) << "all of them have used the same link";
-  EXPECT_TRUE(Run(*Open(), "PRAGMA max_execution_time = 70000").ok());
-  EXPECT_EQ(Run(*Open(), "PRAGMA max_execution_time").rows(), "0;");
+  EXPECT_TRUE(run("PRAGMA max_execution_time = 70000").ok());
+  EXPECT_EQ(run("PRAGMA max_execution_time").rows(), "0;");
 }
 
 TEST_P(EdgeSessionsTest, KillAndTheTimeLimitReachTheNode) {
