@@ -31,7 +31,15 @@ constexpr Pattern kPatterns[] = {
     {"values for", Mistake::kValueCount},
     {"values were supplied", Mistake::kValueCount},
     {"misuse of aggregate: ", Mistake::kWrongCall, "()"},
-    {"wrong number of arguments to function ", Mistake::kWrongCall, "()"}};
+    {"wrong number of arguments to function ", Mistake::kWrongCall, "()"},
+    {"parser stack overflow", Mistake::kTooDeep},
+    {"too many SQL variables", Mistake::kTooManyParameters},
+    {"too many columns", Mistake::kTooManyColumns},
+    {"too many terms in compound SELECT", Mistake::kTooManySelects},
+    {"too many terms in ", Mistake::kTooManyColumns},
+    {"too many arguments on function", Mistake::kTooManyArguments},
+    {"too many levels of trigger recursion", Mistake::kTooManyTriggerLevels},
+    {"LIKE or GLOB pattern too complex", Mistake::kPatternTooLong}};
 
 }  // namespace
 
@@ -43,7 +51,8 @@ SqliteMessage ParseSqliteMessage(std::string_view message) {
     const size_t at = message.find(pattern.phrase);
     if (at >= earliest) continue;
     earliest = at;
-    parsed = {pattern.mistake};
+    // Other text before the phrase of a limit may be a user's.
+    parsed = {at > 0 && pattern.mistake >= Mistake::kTooDeep ? Mistake::kOther : pattern.mistake};
     // After a prefix such as "error in view v: ", the subject is not in the statement.
     if (at > 0 || !pattern.end.has_value()) continue;
     const std::string_view rest = message.substr(pattern.phrase.size());

@@ -21,6 +21,14 @@ enum class Mistake {
   kAlreadyExists,
   kValueCount,  // a row has more or fewer values than there are columns
   kWrongCall,   // of a function that exists
+  // A limit is exceeded:
+  kTooDeep,
+  kTooManyParameters,
+  kTooManyColumns,  // or terms of ORDER BY or GROUP BY
+  kTooManySelects,
+  kTooManyArguments,
+  kTooManyTriggerLevels,
+  kPatternTooLong,
 };
 
 struct SqliteMessage {

@@ -7,6 +7,7 @@
 
 #include "common/base/byte_size.h"
 #include "common/base/text.h"
+#include "common/sql/sqlite_message.h"
 #include "common/sqlite/newer_functions.h"
 #include "compute-node/sql/sql_budget.h"
 #include "compute-node/sql/temp_file.h"
@@ -86,20 +87,18 @@ std::string ExplainLimit(sqlite3* db, int sqlite_code, std::string_view message)
     return Text(": the limit for a value or a row is ",
                 FormatByteSize(sqlite3_limit(db, SQLITE_LIMIT_LENGTH, -1)));
   }
-  constexpr int kParserStack = -1;  // fixed when SQLite is built
-  constexpr std::pair<std::string_view, int> kLimits[] = {
-      {"parser stack overflow", kParserStack},
-      {"too many SQL variables", SQLITE_LIMIT_VARIABLE_NUMBER},
-      {"too many columns", SQLITE_LIMIT_COLUMN},
-      {"too many terms in compound SELECT", SQLITE_LIMIT_COMPOUND_SELECT},
-      {"too many terms in ", SQLITE_LIMIT_COLUMN},
-      {"too many arguments on function", SQLITE_LIMIT_FUNCTION_ARG},
-      {"too many levels of trigger recursion", SQLITE_LIMIT_TRIGGER_DEPTH},
-      {"LIKE or GLOB pattern too complex", SQLITE_LIMIT_LIKE_PATTERN_LENGTH}};
-  for (const auto& [start, limit] : kLimits) {
-    if (!message.starts_with(start)) continue;
-    return limit == kParserStack ? ": the limit is 100 levels of nested syntax"
-                                 : Text(": the limit is ", sqlite3_limit(db, limit, -1));
+  const Mistake mistake = ParseSqliteMessage(message).mistake;
+  // This limit is fixed when SQLite is built.
+  if (mistake == Mistake::kTooDeep) return ": the limit is 100 levels of nested syntax";
+  constexpr std::pair<Mistake, int> kLimits[] = {
+      {Mistake::kTooManyParameters, SQLITE_LIMIT_VARIABLE_NUMBER},
+      {Mistake::kTooManyColumns, SQLITE_LIMIT_COLUMN},
+      {Mistake::kTooManySelects, SQLITE_LIMIT_COMPOUND_SELECT},
+      {Mistake::kTooManyArguments, SQLITE_LIMIT_FUNCTION_ARG},
+      {Mistake::kTooManyTriggerLevels, SQLITE_LIMIT_TRIGGER_DEPTH},
+      {Mistake::kPatternTooLong, SQLITE_LIMIT_LIKE_PATTERN_LENGTH}};
+  for (const auto& [exceeded, limit] : kLimits) {
+    if (exceeded == mistake) return Text(": the limit is ", sqlite3_limit(db, limit, -1));
   }
   return "";
 }
