@@ -33,6 +33,18 @@ struct VolumeReads::Fetch {
   Instant deadline;
 };
 
+absl::StatusOr<PgId> GroupOfPage(const volume::Geometry& geometry, PageNo page) {
+  if (geometry.Contains(page)) return geometry.PgOf(page);
+  return absl::OutOfRangeError(
+      Text("page ", page, " is beyond the volume's end, ", geometry.PageCount(), " pages"));
+}
+
+std::vector<StoragePeer*> PeersOf(const std::vector<std::unique_ptr<StoragePeer>>& peers) {
+  std::vector<StoragePeer*> plain;
+  for (const auto& peer : peers) plain.push_back(peer.get());
+  return plain;
+}
+
 VolumeReads::VolumeReads(PageCache* cache, PageFetcher* fetcher, ReadSource* source)
     : cache_(*cache), fetcher_(*fetcher), source_(*source) {}
 
@@ -65,7 +77,18 @@ absl::StatusOr<PageRef> VolumeReads::ReadBlocking(PgId pg, PageNo page, Lsn at, 
       Text("page ", page, " has not come in time from the storage nodes of protection group ", pg));
 }
 
-void VolumeReads::Prefetch(PgId pg, const std::vector<PageNo>& pages, Lsn at, Instant deadline) {
+void VolumeReads::Prefetch(const volume::Geometry& geometry, const ReadView& view,
+                           const std::vector<PageNo>& pages) {
+  std::map<PgId, std::vector<PageNo>> by_pg;
+  for (PageNo page : pages) {
+    if (geometry.Contains(page)) by_pg[geometry.PgOf(page)].push_back(page);
+  }
+  const Instant deadline = rpc::SteadyNow() + view.patience();
+  for (const auto& [pg, group] : by_pg) PrefetchGroup(pg, group, view.read_point(), deadline);
+}
+
+void VolumeReads::PrefetchGroup(PgId pg, const std::vector<PageNo>& pages, Lsn at,
+                                Instant deadline) {
   std::vector<PageNo> missing;
   const auto fetch = [&] {
     if (!missing.empty()) StartFetch(pg, std::exchange(missing, {}), at, deadline);

@@ -47,6 +47,11 @@ class ReadSource {
   virtual void Fenced() = 0;
 };
 
+// The protection group of `page`. OUT_OF_RANGE: the page is beyond the volume's end.
+absl::StatusOr<PgId> GroupOfPage(const volume::Geometry& geometry, PageNo page);
+// For a PageFetcher, which does not own its peers.
+std::vector<StoragePeer*> PeersOf(const std::vector<std::unique_ptr<StoragePeer>>& peers);
+
 class VolumeReads {
  public:
   using Done = std::function<void(absl::StatusOr<PageRef>)>;
@@ -59,8 +64,9 @@ class VolumeReads {
   void Read(PgId pg, PageNo page, Lsn at, Instant deadline, Done done);
   // Never later.
   absl::StatusOr<PageRef> ReadBlocking(PgId pg, PageNo page, Lsn at, Instant deadline);
-  // Fetches those of `pages` (all of `pg`) that are not there, in few requests.
-  void Prefetch(PgId pg, const std::vector<PageNo>& pages, Lsn at, Instant deadline);
+  // Fetches those of `pages` that the volume has and the cache lacks, in few requests.
+  void Prefetch(const volume::Geometry& geometry, const ReadView& view,
+                const std::vector<PageNo>& pages);
 
   // Fails all reads under way, and later ones, with UNAVAILABLE.
   void Shutdown();
@@ -74,6 +80,7 @@ class VolumeReads {
   };
   struct Fetch;
 
+  void PrefetchGroup(PgId pg, const std::vector<PageNo>& pages, Lsn at, Instant deadline);
   void StartFetch(PgId pg, std::vector<PageNo> pages, Lsn at, Instant deadline);
   void FetchDone(const Fetch& fetch, absl::StatusOr<protocol::ReadPagesReply> reply);
   void PageDone(const Fetch& fetch, PageNo page, const absl::StatusOr<PageRef>& result);

@@ -11,18 +11,6 @@
 #include "spdlog/spdlog.h"
 
 namespace sextant::compute {
-namespace {
-
-// Steps in which the grace read points follow the published VDL.
-constexpr int kGraceSteps = 4;
-
-std::vector<StoragePeer*> PeersOf(const std::vector<std::unique_ptr<StoragePeer>>& peers) {
-  std::vector<StoragePeer*> plain;
-  for (const auto& peer : peers) plain.push_back(peer.get());
-  return plain;
-}
-
-}  // namespace
 
 ReaderVolume::ReaderVolume(ReaderVolumeOptions options,
                            std::vector<std::unique_ptr<StoragePeer>> peers,
@@ -35,6 +23,7 @@ ReaderVolume::ReaderVolume(ReaderVolumeOptions options,
       source_(std::move(source)),
       machine_(options_.node, options_.machine),
       commits_(options_.max_waits),
+      points_(&mutex_, options_.fetch.deadline, options_.read_point_grace),
       held_alarm_(options_.large_held_bytes) {
   SEXTANT_CHECK(options_.storage_nodes.size() == peers_.size());
 }
@@ -216,33 +205,26 @@ void ReaderVolume::ReportProgress(Instant now) {
 }
 
 void ReaderVolume::MoveReadPointGrace(Instant now) {
-  if (now < next_grace_) return;
-  next_grace_ = now + options_.read_point_grace / kGraceSteps;
+  if (!points_.IsGraceStepDue(now)) return;
   held_log_.Note(vdl(), redo_bytes_, now);
   held_log_.Forget(LowestPoint());
   const HeldLog::Held held = held_log_.Above(LowestPoint());
   if (held_alarm_.Rings(held.bytes)) reads_warning_ = {ReadsWarning::Kind::kLarge, held};
-  grace_.push_back(vdl());
-  if (grace_.size() > kGraceSteps + 1) grace_.erase(grace_.begin());
+  points_.AddGracePoint(vdl(), now);
 }
 
 void ReaderVolume::RaiseFloor(Lsn floor) {
-  const auto ended = points_.lower_bound(floor_);
-  if (ended != points_.end() && ended->first < floor) {
-    reads_warning_ = {ReadsWarning::Kind::kEnded, held_log_.Above(ended->first)};
+  if (const std::optional<Lsn> lowest = points_.LowestOpen(); lowest && *lowest < floor) {
+    reads_warning_ = {ReadsWarning::Kind::kEnded, held_log_.Above(*lowest)};
   }
-  floor_ = floor;
-  kept_from_.store(floor.value(), std::memory_order_release);
+  points_.PublishFloor(floor);
 }
 
 // Of those that can still be read.
 Lsn ReaderVolume::LowestPoint() const {
-  Lsn lowest = vdl();
-  const auto point = points_.lower_bound(floor_);
-  if (point != points_.end()) lowest = std::min(lowest, point->first);
-  const auto grace = std::lower_bound(grace_.begin(), grace_.end(), floor_);
-  if (grace != grace_.end()) lowest = std::min(lowest, *grace);
-  return lowest;
+  const Lsn shown = vdl();
+  return std::min(
+      {shown, points_.LowestOpen().value_or(shown), points_.LowestGrace().value_or(shown)});
 }
 
 void ReaderVolume::Release(std::vector<WaitRelease> releases) {
@@ -298,7 +280,7 @@ ReaderStatus ReaderVolume::status() const {
   status.epoch = epoch_;
   status.geometry = shape_.descriptor.geometry;
   status.published = vdl();
-  status.floor = floor_;
+  status.floor = points_.floor();
   status.lowest_read_point = LowestPoint();
   status.pending_bytes = pending_bytes_;
   status.waits = commits_.size();

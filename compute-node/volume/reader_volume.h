@@ -18,7 +18,6 @@
 
 #include <atomic>
 #include <functional>
-#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -30,6 +29,7 @@
 #include "common/base/histogram.h"
 #include "common/run/thread.h"
 #include "common/run/timer_queue.h"
+#include "compute-node/pages/open_read_points.h"
 #include "compute-node/pages/page_cache.h"
 #include "compute-node/pages/page_fetcher.h"
 #include "compute-node/pages/page_volume.h"
@@ -137,8 +137,6 @@ class ReaderVolume final : public ServedVolume, private ReadSource {
   void WhenCurrent(absl::Duration timeout, DurableCallback done) override;
 
  private:
-  class View;
-
   // --- following (reader_volume.cc)
   void Connect();
   void Found(const ComputeNodeName& writer);
@@ -159,15 +157,12 @@ class ReaderVolume final : public ServedVolume, private ReadSource {
   std::vector<NodeIndex> CompleteNodes(const ReadGrant& grant) override;
   void Fetched(absl::Duration latency) override;
   void Fenced() override {}  // ReadPage sees to it
-  absl::Status CheckKept(Lsn read_point) const;
   struct ReadPlan {
     PgId pg;
     VolumeEpoch epoch;
   };
   absl::StatusOr<ReadPlan> PlanRead(Lsn at, PageNo page) const;
   bool AwaitEpochAfter(VolumeEpoch epoch, Instant deadline);
-  void OpenPoint(Lsn lsn) { ++points_[lsn]; }
-  void ClosePoint(Lsn lsn);
 
   const ReaderVolumeOptions options_;
   run::TimerQueue timers_;
@@ -178,7 +173,6 @@ class ReaderVolume final : public ServedVolume, private ReadSource {
   const std::unique_ptr<RedoSource> source_;
   std::function<void()> on_open_;
   std::atomic<uint64_t> published_{0};
-  std::atomic<uint64_t> kept_from_{0};  // floor_, for those who do not hold the mutex
   std::atomic<bool> is_open_{false};
 
   // Of the stream's events and of Connect. Before mutex_, where both are held.
@@ -191,17 +185,15 @@ class ReaderVolume final : public ServedVolume, private ReadSource {
   protocol::VolumeShape shape_;
   VolumeEpoch epoch_;
   std::vector<Lsn> tails_;  // by PG
-  Lsn floor_;
   std::optional<ComputeNodeName> writer_;
   bool is_following_ = false;  // a stream has begun
   bool is_connecting_ = false;
   std::string detail_ = "looking for the writer";
-  Instant heard_at_, connect_at_, reported_at_, next_grace_;
+  Instant heard_at_, connect_at_, reported_at_;
   protocol::FollowProgress reported_;
   CommitQueue commits_;
   WaitTable waits_;
-  std::map<Lsn, int> points_;  // open read points, with their counts
-  std::vector<Lsn> grace_;     // ascending: for callers that have an LSN and no view yet
+  OpenReadPoints points_;
   LagWindow lags_;
   absl::Duration last_lag_;
   HeldLog held_log_;

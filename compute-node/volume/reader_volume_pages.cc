@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/clock.h"
@@ -18,38 +17,10 @@ absl::Status NewWriterNotFound() {
 
 }  // namespace
 
-class ReaderVolume::View final : public ReadView {
- public:
-  View(ReaderVolume* volume, Lsn read_point) : volume_(*volume), read_point_(read_point) {
-    SetPatience(volume_.options_.fetch.deadline);
-  }
-  ~View() override {
-    std::lock_guard lock(volume_.mutex_);
-    volume_.ClosePoint(read_point_);
-  }
-  Lsn read_point() const override { return read_point_; }
-
- private:
-  ReaderVolume& volume_;
-  const Lsn read_point_;
-};
-
-void ReaderVolume::ClosePoint(Lsn lsn) {
-  const auto point = points_.find(lsn);
-  SEXTANT_CHECK(point != points_.end());
-  if (--point->second == 0) points_.erase(point);
-}
-
 volume::Geometry ReaderVolume::geometry() const {
   std::lock_guard lock(mutex_);
   if (!is_open_) return volume::Geometry{.pg_count = 0};
   return shape_.descriptor.geometry;
-}
-
-// With the mutex.
-absl::Status ReaderVolume::CheckKept(Lsn read_point) const {
-  if (read_point >= floor_) return absl::OkStatus();
-  return SnapshotTooOld(read_point, floor_);
 }
 
 absl::StatusOr<std::unique_ptr<ReadView>> ReaderVolume::OpenView(Lsn read_point) {
@@ -60,9 +31,7 @@ absl::StatusOr<std::unique_ptr<ReadView>> ReaderVolume::OpenView(Lsn read_point)
     return absl::OutOfRangeError(
         Text("read point ", read_point, " is above what this reader shows, lsn ", vdl()));
   }
-  RETURN_IF_ERROR(CheckKept(read_point));
-  OpenPoint(read_point);
-  return std::make_unique<View>(this, read_point);
+  return points_.OpenView(read_point);
 }
 
 HeldLog::Held ReaderVolume::HeldAbove(Lsn read_point) const {
@@ -82,18 +51,13 @@ absl::StatusOr<Lsn> ReaderVolume::AsOfTime(absl::Time time) const {
 
 absl::StatusOr<ReaderVolume::ReadPlan> ReaderVolume::PlanRead(Lsn at, PageNo page) const {
   std::lock_guard lock(mutex_);
-  RETURN_IF_ERROR(CheckKept(at));
-  const volume::Geometry& geometry = shape_.descriptor.geometry;
-  if (!geometry.Contains(page)) {
-    return absl::OutOfRangeError(
-        Text("page ", page, " is beyond the volume's end, ", geometry.PageCount(), " pages"));
-  }
-  return ReadPlan{geometry.PgOf(page), epoch_};
+  RETURN_IF_ERROR(points_.CheckKept(at));
+  ASSIGN_OR_RETURN(const PgId pg, GroupOfPage(shape_.descriptor.geometry, page));
+  return ReadPlan{pg, epoch_};
 }
 
 absl::Status ReaderVolume::CheckView(const ReadView& view) const {
-  const Lsn floor(kept_from_.load(std::memory_order_acquire));
-  return view.read_point() < floor ? SnapshotTooOld(view.read_point(), floor) : absl::OkStatus();
+  return points_.CheckKept(view.read_point());
 }
 
 absl::StatusOr<PageRef> ReaderVolume::ReadPage(const ReadView& view, PageNo page) {
@@ -129,13 +93,7 @@ bool ReaderVolume::AwaitEpochAfter(VolumeEpoch epoch, Instant deadline) {
 }
 
 void ReaderVolume::Prefetch(const ReadView& view, const std::vector<PageNo>& pages) {
-  const volume::Geometry geometry = this->geometry();
-  std::map<PgId, std::vector<PageNo>> by_pg;
-  for (PageNo page : pages) {
-    if (geometry.Contains(page)) by_pg[geometry.PgOf(page)].push_back(page);
-  }
-  const Instant deadline = rpc::SteadyNow() + view.patience();
-  for (const auto& [pg, group] : by_pg) reads_.Prefetch(pg, group, view.read_point(), deadline);
+  reads_.Prefetch(geometry(), view, pages);
 }
 
 absl::StatusOr<ReadGrant> ReaderVolume::BeginRead(PgId pg, Lsn at) {
@@ -148,13 +106,13 @@ absl::StatusOr<ReadGrant> ReaderVolume::BeginRead(PgId pg, Lsn at) {
   // As much as the group needs at the read point, or more, but never more than that asks for.
   grant.pg_lsn = std::min(tails_[pg.value()], at);
   grant.page_bytes = shape_.descriptor.geometry.page_bytes;
-  OpenPoint(at);
+  points_.Open(at);
   return grant;
 }
 
 void ReaderVolume::EndRead(const ReadGrant& grant) {
   std::lock_guard lock(mutex_);
-  ClosePoint(grant.read_point);
+  points_.Close(grant.read_point);
 }
 
 // How far segments are is not known here: one that is behind says so, and another is asked

@@ -1,0 +1,80 @@
+// See open_read_points.h.
+#include "compute-node/pages/open_read_points.h"
+
+#include <algorithm>
+
+#include "common/base/check.h"
+#include "compute-node/writer/held_log.h"
+#include "compute-node/writer/writer.h"
+
+namespace sextant::compute {
+namespace {
+
+// The number of grace points that are added in one grace period.
+constexpr int kGraceSteps = 4;
+
+}  // namespace
+
+class OpenReadPoints::View final : public ReadView {
+ public:
+  View(OpenReadPoints* points, Lsn read_point) : points_(*points), read_point_(read_point) {
+    SetPatience(points_.read_timeout_);
+  }
+  ~View() override {
+    std::lock_guard lock(points_.mutex_);
+    points_.Close(read_point_);
+  }
+  Lsn read_point() const override { return read_point_; }
+
+ private:
+  OpenReadPoints& points_;
+  const Lsn read_point_;
+};
+
+absl::StatusOr<std::unique_ptr<ReadView>> OpenReadPoints::OpenView(Lsn read_point) {
+  if (read_point < floor()) return SnapshotTooOld(read_point, floor());
+  Open(read_point);
+  return std::make_unique<View>(this, read_point);
+}
+
+void OpenReadPoints::Open(Lsn lsn) {
+  ++open_[lsn];
+  if (writer_ != nullptr) writer_->OpenReadPoint(lsn);
+}
+
+void OpenReadPoints::Close(Lsn lsn) {
+  const auto point = open_.find(lsn);
+  SEXTANT_CHECK(point != open_.end());
+  if (--point->second == 0) open_.erase(point);
+  if (writer_ != nullptr) writer_->CloseReadPoint(lsn);
+}
+
+void OpenReadPoints::AddGracePoint(Lsn vdl, Instant now) {
+  next_grace_ = now + grace_period_ / kGraceSteps;
+  grace_.push_back(vdl);
+  if (writer_ != nullptr) writer_->OpenReadPoint(vdl);
+  if (grace_.size() <= kGraceSteps + 1) return;
+  if (writer_ != nullptr) writer_->CloseReadPoint(grace_.front());
+  grace_.erase(grace_.begin());
+}
+
+std::optional<Lsn> OpenReadPoints::LowestOpen() const {
+  const auto point = open_.lower_bound(floor());
+  return point == open_.end() ? std::nullopt : std::optional(point->first);
+}
+
+std::optional<Lsn> OpenReadPoints::LowestGrace() const {
+  const auto point = std::lower_bound(grace_.begin(), grace_.end(), floor());
+  return point == grace_.end() ? std::nullopt : std::optional(*point);
+}
+
+Lsn OpenReadPoints::floor() const {
+  return writer_ != nullptr ? writer_->pgmrpl() : Lsn(published_floor_.load());
+}
+
+absl::Status OpenReadPoints::CheckKept(Lsn read_point) const {
+  const Lsn floor(published_floor_.load(std::memory_order_acquire));
+  return read_point < floor ? SnapshotTooOld(read_point, floor) : absl::OkStatus();
+}
+
+}  // namespace sextant::compute
