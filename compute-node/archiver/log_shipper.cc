@@ -131,7 +131,7 @@ absl::Status LogShipper::TakeTime(log::RedoRecord* last) {
 // The recorded time of the commit at point(), which the next stamp counts from. The log may have
 // been collected through that commit, but then a piece or a sign of life in the archive has it.
 absl::StatusOr<std::optional<int64_t>> LogShipper::TimeOfPoint() const {
-  const absl::StatusOr<int64_t> known = volume_.CommitTimeOf(point_.lsn);
+  const absl::StatusOr<int64_t> known = volume_.history().CommitTimeOf(point_.lsn);
   if (known.ok()) return *known;
   const Catalog catalog = archive_.catalog();
   for (const LogPiece& piece : catalog.log) {
@@ -180,7 +180,7 @@ absl::Status LogShipper::PutWhole(LogPiece piece) {
 
 // Without it, a time after the last commit would look like one that the archive does not reach.
 absl::Status LogShipper::PutSignOfLife() {
-  const protocol::DurableStep complete = volume_.CompleteThrough();
+  const protocol::DurableStep complete = volume_.history().CompleteThrough();
   // A writer that was succeeded does not know what has been committed since.
   const run::Outcome<absl::Status> current;
   volume_.WhenCurrent(kAnswerPatience,

@@ -62,7 +62,8 @@ absl::StatusOr<ArchivedPoint> PointAt(compute::WriterVolume* volume, Lsn lsn, in
 
 absl::StatusOr<ArchivedPoint> NewestPoint(compute::WriterVolume* volume, int64_t not_before_us) {
   const Lsn vdl = volume->vdl();
-  const int64_t time_us = volume->CommitTimeOf(vdl).value_or(absl::ToUnixMicros(run::WallTime()));
+  const int64_t time_us =
+      volume->history().CommitTimeOf(vdl).value_or(absl::ToUnixMicros(run::WallTime()));
   return PointAt(volume, vdl, std::max(time_us, not_before_us));
 }
 

@@ -93,7 +93,7 @@ absl::Status RegionCopy::Append(v1::TailResponse* log, const std::function<bool(
     RETURN_IF_ERROR(appended);
     changes.clear();
   }
-  volume_->NoteOriginComplete(log->complete_us());
+  volume_->history().NoteOriginComplete(log->complete_us());
   MeasureLag(Lsn(log->records().rbegin()->lsn()), log->sent_us());
   return absl::OkStatus();
 }
@@ -129,8 +129,8 @@ std::optional<absl::Duration> RegionCopy::lag() const {
 
 absl::Status RegionCopy::GrowTo(const volume::Geometry& geometry, absl::Duration timeout) {
   const run::Outcome<absl::Status> grown;
-  volume_->WhenGrown(PageNo(geometry.PageCount() - 1), timeout,
-                     [grown](absl::Status status) { grown.Set(std::move(status)); });
+  volume_->growth().WhenGrown(PageNo(geometry.PageCount() - 1), timeout,
+                              [grown](absl::Status status) { grown.Set(std::move(status)); });
   return grown.Take();
 }
 

@@ -152,7 +152,7 @@ absl::Status RegionMirror::FollowLog(OriginLog* log) {
     }
     RETURN_IF_ERROR(next.status());
     if (next->records().empty()) {
-      Copy()->volume().NoteOriginComplete(next->complete_us());
+      Copy()->volume().history().NoteOriginComplete(next->complete_us());
       continue;
     }
     if (VolumeEpoch(next->records().rbegin()->epoch()) > Copy()->volume().epoch()) {
@@ -188,7 +188,7 @@ absl::Status RegionMirror::Open(compute::Adoption adoption) {
   adoption.region = options_.region;
   ASSIGN_OR_RETURN(const std::shared_ptr<RegionCopy> copy, ways_.open(std::move(adoption)));
   copy->volume().WhenMustReopen([this] { InterruptToReopen(); });
-  copy->volume().ResumeAbsences(absences_);
+  copy->volume().members().ResumeAbsences(absences_);
   {
     std::lock_guard lock(mutex_);
     view_.copy = copy;
@@ -232,7 +232,7 @@ void RegionMirror::Close(const absl::Status& why) {
     copy = std::exchange(view_.copy, nullptr);
   }
   if (copy == nullptr) return;
-  absences_ = copy->volume().absences();
+  absences_ = copy->volume().members().absences();
   copy->End(why);
 }
 

@@ -69,7 +69,7 @@ void MirrorRole::ReplaceSegment(const v1::ReplaceSegmentRequest& request,
   const RegionMirror::View view = mirror_.view();
   if (view.copy == nullptr) return done(NoCopy(view));
   // The callback runs before the volume's shutdown returns, so the copy outlives it.
-  view.copy->volume().ReplaceSegment(
+  view.copy->volume().members().ReplaceSegment(
       PgId(request.pg()), request.from(), request.to(), request.hold(),
       [copy = view.copy.get(), done = std::move(done)](absl::Status status) {
         done(AskAgainUnlessOpen(*copy, std::move(status)));
@@ -79,8 +79,8 @@ void MirrorRole::ReplaceSegment(const v1::ReplaceSegmentRequest& request,
 absl::Status MirrorRole::UndoReplace(const v1::UndoReplaceRequest& request) {
   const RegionMirror::View view = mirror_.view();
   if (view.copy == nullptr) return NoCopy(view);
-  return AskAgainUnlessOpen(
-      *view.copy, view.copy->volume().UndoReplacement(PgId(request.pg()), request.from()));
+  return AskAgainUnlessOpen(*view.copy, view.copy->volume().members().UndoReplacement(
+                                            PgId(request.pg()), request.from()));
 }
 
 absl::Status MirrorRole::Start() {

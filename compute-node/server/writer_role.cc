@@ -211,12 +211,12 @@ std::optional<ComputeNodeAddress> WriterRole::Writer() const {
 
 void WriterRole::ReplaceSegment(const v1::ReplaceSegmentRequest& request,
                                 std::function<void(absl::Status)> done) {
-  volume_->ReplaceSegment(PgId(request.pg()), request.from(), request.to(), request.hold(),
-                          std::move(done));
+  volume_->members().ReplaceSegment(PgId(request.pg()), request.from(), request.to(),
+                                    request.hold(), std::move(done));
 }
 
 absl::Status WriterRole::UndoReplace(const v1::UndoReplaceRequest& request) {
-  return volume_->UndoReplacement(PgId(request.pg()), request.from());
+  return volume_->members().UndoReplacement(PgId(request.pg()), request.from());
 }
 
 }  // namespace sextant::server

@@ -46,7 +46,7 @@ class FollowStream final : public Reactor, public compute::RedoFollower {
     if (!ok) return EndWith(absl::CancelledError("the reader is gone"));
     if (request_.has_progress()) {
       if (const auto id = this->id()) {
-        (*use_)->volume.FollowerProgressed(*id, rpc::FromProto(request_.progress()));
+        (*use_)->volume.readers().FollowerProgressed(*id, rpc::FromProto(request_.progress()));
       }
     } else if (absl::Status opened = Open(); !opened.ok()) {
       return EndWith(opened);
@@ -61,10 +61,10 @@ class FollowStream final : public Reactor, public compute::RedoFollower {
       if (why_) return FinishLocked();
       if (ok) sent = id_;
     }
-    if (sent) (*use_)->volume.FollowerSent(*sent);
+    if (sent) (*use_)->volume.readers().FollowerSent(*sent);
   }
   void OnDone() override {
-    if (const auto id = this->id()) (*use_)->volume.StopFollowing(*id);
+    if (const auto id = this->id()) (*use_)->volume.readers().StopFollowing(*id);
     (*use_)->calls.Remove(&call_);
     use_.reset();
     std::exchange(self_, nullptr).reset();
@@ -86,7 +86,7 @@ class FollowStream final : public Reactor, public compute::RedoFollower {
     // Under the lock: a message may be sent, and done with, before Follow returns.
     std::lock_guard lock(mutex_);
     if (id_) return absl::InvalidArgumentError("a redo stream has one hello");
-    auto id = (*use_)->volume.Follow(*hello, self_);
+    auto id = (*use_)->volume.readers().Follow(*hello, self_);
     if (!id.ok()) return id.status();
     id_ = *id;
     return absl::OkStatus();

@@ -45,7 +45,7 @@ absl::Status TailStream::Run() {
       ToProto(std::move(record), response.add_records());
     }
     if (with_times_) {
-      const protocol::DurableStep complete = use_->writer->CompleteThrough();
+      const protocol::DurableStep complete = use_->writer->history().CompleteThrough();
       if (complete.vdl <= tail_.position()) response.set_complete_us(complete.time_us);
     }
     response.set_vdl(use_->volume.vdl().value());

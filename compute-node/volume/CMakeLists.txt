@@ -3,10 +3,10 @@
 sextant_library(sextant_write_ticket SOURCES write_ticket.cc
                 DEPS sextant_run absl::status absl::statusor absl::time)
 sextant_library(sextant_writer_volume
-                SOURCES log_tail.cc mtr_appender.cc redo_feed.cc writer_volume.cc writer_volume_growth.cc
-                        writer_volume_holds.cc writer_volume_membership.cc writer_volume_nodes.cc
-                        writer_volume_pages.cc writer_volume_readers.cc writer_volume_regions.cc writer_volume_stand_ins.cc
-                        writer_volume_times.cc
+                SOURCES commit_history.cc commit_waits.cc log_tail.cc membership_changes.cc
+                        mtr_appender.cc mtr_encoder.cc read_holds.cc reader_feed.cc storage_calls.cc
+                        storage_streams.cc volume_growth.cc writer_appends.cc writer_reads.cc writer_state.cc
+                        writer_volume.cc
                 DEPS sextant_writer sextant_redo sextant_volume_reads sextant_write_ticket sextant_failpoint
                      absl::flat_hash_map absl::inlined_vector)
 sextant_library(sextant_reader_volume SOURCES reader_volume.cc reader_volume_pages.cc

@@ -62,11 +62,11 @@ class PendingAppend : public std::enable_shared_from_this<PendingAppend> {
   // Pages beyond the volume's end make it grow first.
   void Start() {
     const auto pages = Pages();
-    volume_.WhenGrown(*std::max_element(pages.begin(), pages.end()), timeout_,
-                      [self = shared_from_this()](absl::Status grown) {
-                        if (!grown.ok()) return self->Finish(std::move(grown));
-                        self->ReadThenAppend();
-                      });
+    volume_.growth().WhenGrown(*std::max_element(pages.begin(), pages.end()), timeout_,
+                               [self = shared_from_this()](absl::Status grown) {
+                                 if (!grown.ok()) return self->Finish(std::move(grown));
+                                 self->ReadThenAppend();
+                               });
   }
 
  private:

@@ -1,106 +1,48 @@
-// WriterVolume: the volume as its one writer has it, over six storage nodes. PageVolume's
-// implementation.
+// WriterVolume: the volume as its one writer has it, over six storage nodes. It implements
+// PageVolume.
 //
-// A shell. One mutex guards the machines: Opening until the volume is open, then Writer. Inputs
-// come from transports, callers and a tick; duties leave in the order in which the machine gave
-// them. Nothing that may call out (transports, callbacks) runs under the mutex. An acknowledgement
-// that makes a commit durable runs that commit's callback on the thread that brought it: one hop
-// from ack to reply.
+// It drives two state machines: Opening until the volume is open, then Writer. Their inputs come
+// from the parts that are listed at the end of the class, and from a tick. This class joins the
+// parts, runs the life cycle, and ends every step: FinishStep distributes the output under
+// the mutex, and sends and calls back after it has released the mutex.
 //
-// The pages of a commit are published to the cache under the same mutex that moves head() and
-// vdl(), so a read point never shows a commit whose pages are not there.
+// All parts share one mutex (writer_state.h), so a step is atomic. The acknowledgement that makes a
+// commit durable runs the commit's callback on the same thread, without a hand-off.
 //
 // Thread-safety: all methods from any thread. Views must be gone before the volume is destroyed.
 #pragma once
 
-#include <atomic>
-#include <deque>
+#include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
-#include <mutex>
-#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
-#include "absl/container/flat_hash_map.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "common/recovery/opening.h"
-#include "common/run/thread.h"
 #include "common/run/timer_queue.h"
+#include "compute-node/pages/open_read_points.h"
 #include "compute-node/pages/page_cache.h"
 #include "compute-node/pages/page_fetcher.h"
-#include "compute-node/pages/page_volume.h"
-#include "compute-node/pages/reads_warning.h"
 #include "compute-node/pages/storage_peer.h"
-#include "compute-node/pages/volume_reads.h"
-#include "compute-node/redo/commit_clock.h"
-#include "compute-node/redo/commit_times.h"
 #include "compute-node/redo/followers.h"
 #include "compute-node/redo/redo_ring.h"
-#include "compute-node/volume/growth_waits.h"
-#include "compute-node/volume/outbox.h"
-#include "compute-node/volume/redo_feed.h"
+#include "compute-node/volume/commit_history.h"
+#include "compute-node/volume/commit_waits.h"
+#include "compute-node/volume/membership_changes.h"
+#include "compute-node/volume/read_holds.h"
+#include "compute-node/volume/reader_feed.h"
 #include "compute-node/volume/served_volume.h"
-#include "compute-node/volume/wait_table.h"
-#include "compute-node/writer/held_log.h"
-#include "compute-node/writer/stand_ins.h"
-#include "compute-node/writer/writer.h"
+#include "compute-node/volume/storage_calls.h"
+#include "compute-node/volume/storage_streams.h"
+#include "compute-node/volume/volume_growth.h"
+#include "compute-node/volume/writer_appends.h"
+#include "compute-node/volume/writer_reads.h"
+#include "compute-node/volume/writer_state.h"
+#include "compute-node/volume/writer_volume_options.h"
 
 namespace sextant::compute {
-
-struct WriterVolumeOptions {
-  // In the order of the peers: the six that a volume is founded on, then the spares.
-  std::vector<volume::Member> nodes;
-  // What to make if the nodes hold no volume; nullopt: then refuse.
-  std::optional<volume::Geometry> create;
-  WriterOptions writer;
-  Recovery::Options recovery;
-  PageFetcher::Options fetch;
-  uint64_t page_cache_bytes = 256ull << 20;
-  int page_cache_shards = 16;
-  // Of recent redo in memory, for readers and those who tail the log.
-  uint64_t redo_ring_bytes = 64ull << 20;
-  MtrLimits mtr_limits;
-  // `followers.hold` is also how long readers have, after an opening, to come back to what they
-  // were reading.
-  Followers::Options followers;
-  // A reader is sent something at most this often.
-  absl::Duration feed_interval = absl::Milliseconds(1);
-  // For time travel: everything is kept as it was so long ago.
-  absl::Duration retain;
-  // A read that needs the volume as it was longer ago is ended, here and on readers, unless that is
-  // retained anyway: it would keep ever more log. Zero: none is.
-  absl::Duration max_snapshot_age = absl::Hours(1);
-  // A storage node that stays away for so long is replaced by a spare of its zone. Zero: only when
-  // somebody asks for it.
-  absl::Duration replace_after;
-  // Where that is not zero, a node that answers without its segment replaces itself after so long.
-  // Zero: only when somebody asks for it.
-  absl::Duration replace_lost_after;
-  // The log warns when reads hold so much redo.
-  uint64_t large_held_bytes = 256ull << 20;
-  // The commits that this node knew of as a reader (ReaderVolume::History).
-  std::vector<protocol::DurableStep> history;
-  absl::Duration tick = absl::Milliseconds(10);
-  // While it opens, nodes that have not answered are asked again so often.
-  absl::Duration opening_retry = absl::Milliseconds(500);
-  // A view may be opened this long after head() or vdl() returned its read point, at least.
-  absl::Duration read_point_grace = absl::Seconds(1);
-  // For metrics; called on any thread, must be quick. May be empty.
-  std::function<void(absl::Duration)> on_durable;  // from WhenDurable to its OK
-  std::function<void(absl::Duration)> on_fetched;  // a page read from segments
-  std::function<void(absl::Duration)> on_grown;    // protection groups added, one step
-  // For the log: whose reads on this node hold redo. On the timers' thread; may ask the volume.
-  std::function<std::string()> name_sessions;
-  // For who judges the machines: after each of their inputs, with the volume's mutex held. There is
-  // a writer once the volume is open. May be empty.
-  std::function<void(const Opening&, const Writer*)> on_step;
-};
-
-enum class VolumePhase { kWaiting, kCreating, kRecovering, kOpen, kFenced, kFailed, kShutDown };
-const char* PhaseName(VolumePhase phase);  // "waiting", "creating", "recovering", "open", ...
 
 struct VolumeStatus {
   VolumePhase phase = VolumePhase::kWaiting;
@@ -118,7 +60,7 @@ struct VolumeStatus {
   HeldLog::Held held;            // kept for reads, readers' among them, and for time travel
 };
 
-class WriterVolume final : public ServedVolume, private ReadSource {
+class WriterVolume final : public ServedVolume {
  public:
   // `peers` in the order of options.nodes. INVALID_ARGUMENT: the nodes are not two in each of three
   // zones.
@@ -136,288 +78,139 @@ class WriterVolume final : public ServedVolume, private ReadSource {
   // Stops all traffic. What waits gets UNAVAILABLE. No callback comes after it returns.
   void Shutdown();
 
-  VolumePhase phase() const { return phase_; }
+  // --- the parts that callers use directly
+  ReaderFeed& readers() { return readers_; }
+  MembershipChanges& members() { return members_; }
+  VolumeGrowth& growth() { return growth_; }
+  CommitHistory& history() { return history_; }
+
+  // --- status
+  VolumePhase phase() const { return state_.phase(); }
   // OK, or why the volume cannot be used now: UNAVAILABLE with what is waited for,
   // FAILED_PRECONDITION when fenced or refused.
-  absl::Status CheckOpen() const override;
+  absl::Status CheckOpen() const override { return state_.CheckOpen(); }
+  // The same, and FAILED_PRECONDITION on a mirror, which takes no writes of its own region.
+  absl::Status CheckWrites() const { return state_.CheckWrites(); }
   VolumeStatus status() const;
+  VolumeEpoch epoch() const override;
+  VolumeId volume() const override;
+  HeldLog::Held HeldAbove(Lsn read_point) const override;
+  // NodeStatus::copy_id of each member of group 0 that has answered since the volume opened.
+  std::vector<uint64_t> MemberCopyIds() const { return streams_.MemberCopyIds(); }
   PageCacheCounters cache_counters() const { return cache_.counters(); }
   PageFetcherCounters fetch_counters() const { return fetcher_.counters(); }
 
-  void ReadPageAsync(const ReadView& view, PageNo page, VolumeReads::Done done) override;
-  HeldLog::Held HeldAbove(Lsn read_point) const override;
-
+  // --- reading pages
+  volume::Geometry geometry() const override;
+  Lsn head() const override { return state_.published_head(); }
+  Lsn vdl() const override { return state_.published_vdl(); }
+  absl::StatusOr<Lsn> AsOfLsn(Lsn lsn) const override { return history_.AsOfLsn(lsn); }
+  absl::StatusOr<Lsn> AsOfTime(absl::Time time) const override { return history_.AsOfTime(time); }
+  absl::StatusOr<std::unique_ptr<ReadView>> OpenView(Lsn read_point) override {
+    return reads_.OpenView(read_point);
+  }
+  absl::Status CheckView(const ReadView& view) const override {
+    return points_.CheckKept(view.read_point());
+  }
+  absl::StatusOr<PageRef> ReadPage(const ReadView& view, PageNo page) override {
+    return reads_.ReadPage(view, page);
+  }
+  void ReadPageAsync(const ReadView& view, PageNo page, VolumeReads::Done done) override {
+    reads_.ReadPageAsync(view, page, std::move(done));
+  }
+  void Prefetch(const ReadView& view, const std::vector<PageNo>& pages) override {
+    reads_.Prefetch(view, pages);
+  }
   // Whether the newest version of every page is cached.
   bool HasHeads(const std::vector<PageNo>& pages) const;
-  VolumeEpoch epoch() const override;
-  VolumeId volume() const override;
-  // NodeStatus::copy_id of each member of group 0 that has answered since the volume opened.
-  std::vector<uint64_t> MemberCopyIds() const;
 
-  // Replaces the segment of `pg` on node `from` by one on node `to`; membership_changer.h has the
-  // rules. `done`, on any thread: OK when the change is under way; status() tells how far it is.
-  // NOT_FOUND: no such group, member or storage node; UNAVAILABLE: ask again.
-  void ReplaceSegment(PgId pg, const std::string& from, const std::string& to, bool hold,
-                      std::function<void(absl::Status)> done);
-  // OK: it will be undone.
-  absl::Status UndoReplacement(PgId pg, const std::string& from);
+  // --- committing
+  absl::Status CheckAppend(uint64_t bytes, const std::vector<PageNo>& pages) const override;
+  absl::Status CheckRoom(uint64_t bytes, RoomUse use) const override;
+  absl::StatusOr<Lsn> Append(std::vector<PageWrite> writes) override {
+    return appends_.Append(std::move(writes), /*is_gathered=*/false);
+  }
+  // The same for one of several that a caller has at hand: they share a batch, which leaves with
+  // the caller's WhenDurable of the last of them, or with whatever else happens before.
+  absl::StatusOr<Lsn> AppendGathered(std::vector<PageWrite> writes) {
+    return appends_.Append(std::move(writes), /*is_gathered=*/true);
+  }
+  void WhenDurable(Lsn lsn, absl::Duration timeout, DurableCallback done) override {
+    waits_.WhenDurable(lsn, timeout, std::move(done));
+  }
+  void WhenCurrent(absl::Duration timeout, DurableCallback done) override {
+    waits_.WhenCurrent(timeout, std::move(done));
+  }
 
+  // --- reading the log (log_tail.h)
   // Redo above `after` that is still in memory, durable mini-transactions only; see RedoRing::Read.
   bool RecentRedo(Lsn after, uint64_t max_bytes,
                   std::vector<std::shared_ptr<const AppendedMtr>>* out) const;
-  // The recorded time of a commit. NOT_FOUND: it is not known here. UNAVAILABLE: not yet.
-  absl::StatusOr<int64_t> CommitTimeOf(Lsn commit) const;
-  // VDL, and a time through which no commit above it was made. Time 0: a mirror knows none.
-  protocol::DurableStep CompleteThrough() const;
-  // One member's log, read from a complete member, others tried in turn. Blocks.
+  // One group's log, read from a complete member, others tried in turn. Blocks.
   absl::StatusOr<protocol::ReadLogReply> ReadLog(PgId pg, Lsn after, Lsn through,
-                                                 uint64_t max_bytes);
-
-  // --- readers: the redo stream (redo/followers.h)
-  // `follower` is given messages until it is ended; FollowerSent asks for the next. Errors as
-  // CheckOpen and Followers::Add.
-  absl::StatusOr<FollowerId> Follow(const protocol::FollowHello& hello,
-                                    std::shared_ptr<RedoFollower> follower);
-  void FollowerProgressed(FollowerId id, const protocol::FollowProgress& progress);
-  void FollowerSent(FollowerId id);
-  // The reader's end is gone: no call reaches `follower` that has not begun already.
-  void StopFollowing(FollowerId id);
-
-  // --- regions
-  // OK: the volume is open, and takes what is written here. FAILED_PRECONDITION too where it keeps
-  // another region's log.
-  absl::Status CheckWrites() const;
-  // For another region that is to keep this volume's log.
+                                                 uint64_t max_bytes) {
+    return reads_.ReadLog(pg, after, through, max_bytes);
+  }
+  // What another region needs to keep this volume's log.
   absl::StatusOr<protocol::VolumeClaim> Claim();
+
+  // --- on a mirror, which keeps another region's log (Adoption)
+  // Appends that region's next mini-transaction at the LSNs that it has there, and takes `changes`
+  // if it succeeds. Errors as CheckAppend; INVALID_ARGUMENT: it was appended before.
+  absl::Status AppendCopy(Lsn first_lsn, std::vector<page::PageChange>* changes) {
+    return appends_.AppendCopy(first_lsn, changes);
+  }
+  // Whether pages must be copied from that region before any is read (RecoveredVolume).
+  bool IsCopyDoubtful() const;
   // `tell` is called with every tick, on the timers' thread, from the moment this mirror must open
   // the volume again under a new term (Writer::must_reopen).
   void WhenMustReopen(std::function<void()> tell);
-  // Since when storage nodes have been missing, to be carried over to the next opening.
-  StandIns::Absences absences() const;
-  void ResumeAbsences(const StandIns::Absences& absences);
-  // Whether pages must be copied from another region before any is read (RecoveredVolume).
-  bool IsCopyDoubtful() const;
-  // Where this volume keeps another region's log (Adoption): its next mini-transaction, at the LSNs
-  // that it has there; `changes` are taken if it is OK. Errors as CheckAppend; INVALID_ARGUMENT: it
-  // was appended before.
-  absl::Status AppendCopy(Lsn first_lsn, std::vector<page::PageChange>* changes);
-  // Every commit that the other region acknowledged before this time has been appended here.
-  void NoteOriginComplete(int64_t time_us);
-
-  // --- PageVolume
-  volume::Geometry geometry() const override;
-  Lsn head() const override { return Lsn(head_.load(std::memory_order_acquire)); }
-  Lsn vdl() const override { return Lsn(vdl_.load(std::memory_order_acquire)); }
-  absl::StatusOr<std::unique_ptr<ReadView>> OpenView(Lsn read_point) override;
-  absl::StatusOr<Lsn> AsOfLsn(Lsn lsn) const override;
-  absl::StatusOr<Lsn> AsOfTime(absl::Time time) const override;
-  absl::Status CheckView(const ReadView& view) const override;
-  absl::StatusOr<PageRef> ReadPage(const ReadView& view, PageNo page) override;
-  void Prefetch(const ReadView& view, const std::vector<PageNo>& pages) override;
-  absl::Status CheckAppend(uint64_t bytes, const std::vector<PageNo>& pages) const override;
-  absl::Status CheckRoom(uint64_t bytes, RoomUse use) const override;
-  absl::StatusOr<Lsn> Append(std::vector<PageWrite> writes) override;
-  // The same for one of several that a caller has at hand: they share a batch, which leaves with
-  // the caller's WhenDurable of the last of them, or with whatever else happens before.
-  absl::StatusOr<Lsn> AppendGathered(std::vector<PageWrite> writes);
-  void WhenDurable(Lsn lsn, absl::Duration timeout, DurableCallback done) override;
-  void WhenCurrent(absl::Duration timeout, DurableCallback done) override;
-  // Calls `done` once: OK when the volume holds the page, which makes it grow if need be (at once
-  // if it already does); OUT_OF_RANGE: it never will; RESOURCE_EXHAUSTED: not within `timeout`;
-  // otherwise as CheckOpen. On any thread; must not block.
-  void WhenGrown(PageNo page, absl::Duration timeout, DurableCallback done);
 
  private:
-  // A node that does not answer in so long is taken for absent, and asked again later.
-  static constexpr absl::Duration kCallTimeout = absl::Seconds(3);
-  // What a record costs beside its payload, about: for back-pressure and the limit of a
-  // mini-transaction.
-  static constexpr uint64_t kRecordOverheadBytes = 48;
+  struct Effects;
 
-  class View;
-  class Effects;  // what must be done once the mutex is released
-  struct PreparedAppend {
-    std::vector<PageWrite> writes;  // `after` moved to `images`
-    std::vector<page::PageChange> changes;
-    std::vector<PageNo> pages;
-    uint64_t bytes = 0;
-    std::vector<std::shared_ptr<page::PageImage>> images;
-    bool is_gathered = false;
-    Lsn first_lsn, commit_lsn;  // once appended
-  };
-
-  struct Node {
-    Node(volume::Member member, std::unique_ptr<StoragePeer> peer)
-        : member(std::move(member)), peer(std::move(peer)), outbox(this->peer.get()) {}
-    volume::Member member;
-    std::unique_ptr<StoragePeer> peer;
-    Outbox outbox;
-    bool is_up = false;
-    uint64_t connection = 0;  // counts ups and downs, so that late answers are known
-    std::optional<uint64_t> copy_id;
-  };
-
-  WriterVolume(WriterVolumeOptions options, volume::Membership membership,
+  WriterVolume(WriterVolumeOptions options, const volume::Membership& membership,
                std::vector<std::unique_ptr<StoragePeer>> peers);
 
-  // --- opening and duties (writer_volume.cc, writer_volume_nodes.cc)
   void Tick();
-  // Takes the machine's duties and moves phase, head and VDL; `effects` carries out the rest.
-  void Settle(Effects* effects);
-  void FollowOpening(Effects* effects);
-  void PublishPoints();
-  // Since the last call: whether readers have something to be sent.
-  bool HasRedoNews();
-  absl::Status BecomeOpen(const RecoveredVolume& recovered);
-  // Takes note of groups that the writer has and this object does not know yet.
-  void FollowGrowth(Effects* effects);
-  void ReleaseGrown(Effects* effects);
-  void SetPhase(VolumePhase phase, Effects* effects);
-  void TellPhases();
-  void Perform(Opening::Duty duty);
-  void PerformRaise(const WriterOutput::RaiseEpoch& raise);
-  void PerformCreate(const WriterOutput::CreateSegment& create);
-  void PerformDrop(const WriterOutput::DropSegment& drop);
-  void NodeUp(NodeIndex node);
-  void NodeDown(NodeIndex node, const absl::Status& why);
-  void NodeAcked(NodeIndex node, const protocol::AppendAck& ack);
-  void NodeAnswered(NodeIndex node, const protocol::EpochAnswer& answer);
-  void AskForMembers(NodeIndex node, uint64_t connection);
-  void MembersAnswered(NodeIndex node, uint64_t connection,
-                       const absl::StatusOr<protocol::NodeStatus>& reply);
-  std::optional<NodeIndex> NodeNamed(const std::string& name) const;
-  std::optional<NodeIndex> NodeOf(MemberAddress member) const;
-  std::string WhyNotOpen() const;
-  // Only once open; without the mutex.
-  volume::Geometry OpenGeometry() const;
-
-  // --- storage nodes that stay away (writer_volume_stand_ins.cc)
-  bool LookForStandIns();  // true: members are changing
-  void WatchForStandIns();
-
-  // --- readers (writer_volume_readers.cc)
-  struct Outgoing;
-  bool FeedReaders();
-  std::vector<Outgoing> PlanFeed();
-  void Encode(Outgoing* out);
-  void FinishFeed(std::vector<Outgoing>* all);
-  RedoFeedState FeedState();
-  void EndReaders(const absl::Status& why);
-
-  // --- commit times (writer_volume_times.cc)
-  void ResumeTimes();
-  void LoadTimes();
-  protocol::DurableStep TimeOfCopy(Lsn commit, const page::PageChange& last);
-  void NoteCommitTimes();
-  int64_t CompleteMicros() const;
-
-  // --- what reads hold (writer_volume_holds.cc)
-  void MoveReadPointGrace();
-  void MoveReadersHold(Instant now);
-  void HoldFor(Lsn read_point);
-  std::optional<Lsn> Retained() const;
-  std::optional<Lsn> LowestRead() const;
-  Lsn OldestToHold() const;
-  void EndReadsBelow(Lsn oldest);
-  void WatchReads();
-
-  // --- reading and appending (writer_volume_pages.cc)
-  absl::StatusOr<ReadGrant> BeginRead(PgId pg, Lsn at) override;
-  void EndRead(const ReadGrant& grant) override;
-  std::vector<NodeIndex> CompleteNodes(const ReadGrant& grant) override;
-  void Fetched(absl::Duration latency) override;
-  void Fenced() override;
-  // Whether segments have granted the leases that spare a reply the proof.
-  bool HoldsLease();
-  // Parks `done` and lets `ask` put the question to the writer's machine.
-  void Wait(DurableCallback done, bool is_commit,
-            const std::function<void(WaitToken, Instant now)>& ask);
-  Lsn LowestPoint() const;
-  void OpenPoint(Lsn lsn);
-  void ClosePoint(Lsn lsn);
-  absl::StatusOr<Lsn> AppendWrites(std::vector<PageWrite> writes, bool is_gathered);
-  absl::StatusOr<Lsn> AppendPrepared(PreparedAppend* append);
-  absl::Status CheckPrepared(const PreparedAppend& append);
-  absl::Status CheckGoesOn() const;
-  void AppendPart(PreparedAppend* append, size_t begin, size_t end);
-  // All of it has its LSNs.
-  void Appended(AppendedMtr mtr, const protocol::DurableStep& time);
+  void FinishStep(WriterState::Lock lock, Effects* effects);
+  void CarryOut(Effects* effects);
+  // With the mutex.
+  void SettleOpening(Effects* effects);
+  void SettleWriter(Effects* effects);
+  absl::Status CheckMembersAreKnown() const;
+  void Open();
+  void PublishWatermarks();
 
   const WriterVolumeOptions options_;
-  const volume::Membership membership_;
   const Instant started_at_;
-  Instant next_report_;  // of the tick's thread
+  std::function<void(VolumePhase)> on_phase_;  // constant after Start
+
+  // These have locks of their own.
   run::TimerQueue timers_;
-  std::vector<std::unique_ptr<Node>> nodes_;  // by NodeIndex
   PageCache cache_;
   PageFetcher fetcher_;
-  VolumeReads reads_;
-  std::function<void(VolumePhase)> on_phase_;
 
-  std::atomic<VolumePhase> phase_{VolumePhase::kWaiting};
-  std::atomic<uint64_t> head_{0};
-  std::atomic<uint64_t> vdl_{0};
-  std::atomic<uint64_t> pgmrpl_{0};
-  std::atomic<uint32_t> pg_count_{0};  // of recovered_'s geometry, as it has grown since
-
-  mutable std::mutex mutex_;  // of all that follows
-  std::unique_ptr<Opening> opening_;
-  std::unique_ptr<Writer> writer_;
-  // Written before phase_ becomes kOpen, constant from then on; groups that were added since, and
-  // changes of members, are the writer's to tell.
-  std::optional<RecoveredVolume> recovered_;
-  std::vector<VolumePhase> untold_phases_;  // for on_phase_, in order; one thread tells them
-  bool is_telling_phases_ = false;
-  GrowthWaits growth_waits_;
-  StandIns stand_ins_;
-  std::vector<StandIns::Step> last_stand_ins_;  // of the look before
+  WriterState state_;  // its mutex guards what follows
+  Instant next_opening_report_;
   std::function<void()> tell_must_reopen_;
-  Instant grows_since_ = Instant::Max();  // Max: no growth is under way
-  absl::Status error_;
-  Instant opened_at_;
-  WaitTable waits_;
+
+  // Each of these is used by more than one part.
+  OpenReadPoints points_;
   RedoRing ring_;
-  RedoFeed feed_;
-  MtrEncoder encoder_;  // of the feed's thread
-  std::atomic<bool> has_readers_{false};
   Followers followers_;
-  struct Ending {
-    std::shared_ptr<RedoFollower> follower;
-    absl::Status why;
-  };
-  std::map<FollowerId, std::shared_ptr<RedoFollower>> readers_;
-  std::vector<Ending> endings_;  // for the feed's thread
-  uint64_t next_follower_ = 1;
-  std::pair<Lsn, Lsn> fed_;                     // head and VDL at which the feed was woken last
-  std::vector<MembershipEpoch> shape_members_;  // by PG, at shape_version_
-  uint64_t shape_version_ = 0;
-  CommitTimes times_;
-  CommitClock clock_;
-  std::deque<protocol::DurableStep> undurable_;  // commits above VDL
-  protocol::DurableStep opened_;                 // VDL and time of the opening; constant from then
-  bool is_loading_times_ = false;                // of the commits before the opening
-  run::Condition times_wake_;
-  run::Thread times_loader_;
-  // Of a mirror. The marks are NoteOriginComplete's times that wait for VDL.
-  StampReader copied_stamps_;
-  std::deque<protocol::DurableStep> origin_marks_;
-  int64_t origin_complete_us_ = 0;
-  std::optional<Lsn> readers_hold_;  // open as a read point, for readers and for time travel
-  Instant readers_return_by_;        // what they held before this opening is kept so long
-  Lsn opening_pgmrpl_;
-  HeldLog held_log_;
-  HeldLogAlarm held_alarm_;
-  ReadsWarning reads_warning_;  // for the next tick
-  // The newest LSN of every page written since this node opened the volume: what the base of a
-  // write is held against. A page that is not here is as recovery left it.
-  absl::flat_hash_map<PageNo, Lsn> written_;
-  bool is_appending_ = false;  // parts of a mini-transaction are missing
-  // Open read points of views and reads, with their counts. `grace_`, ascending: those held for
-  // callers that have an LSN and have not opened their view yet.
-  std::map<Lsn, int> points_;
-  std::vector<Lsn> grace_;
-  Instant next_grace_;
-  bool is_shut_down_ = false;
+
+  // The parts. None calls a part that is declared below it.
+  StorageStreams streams_;
+  StorageCalls calls_;
+  MembershipChanges members_;
+  VolumeGrowth growth_;
+  CommitHistory history_;
+  ReadHolds holds_;
+  WriterReads reads_;
+  WriterAppends appends_;
+  CommitWaits waits_;
+  ReaderFeed readers_;
 };
 
 }  // namespace sextant::compute

@@ -117,7 +117,8 @@ absl::StatusOr<Lsn> Clients::TryCommit(ComputeHost* host, const std::vector<Page
   if (!volume.geometry().Contains(pages.back())) {
     sim_.Count(Rare::kWaitedForGrowth);
     const run::Outcome<absl::Status> grown;
-    volume.WhenGrown(pages.back(), timeout, [grown](absl::Status status) { grown.Set(status); });
+    volume.growth().WhenGrown(pages.back(), timeout,
+                              [grown](absl::Status status) { grown.Set(status); });
     const absl::Status status = grown.Take();
     if (absl::IsOutOfRange(status)) sim_.Count(Rare::kVolumeFull);
     RETURN_IF_ERROR(status);

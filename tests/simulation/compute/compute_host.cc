@@ -262,13 +262,13 @@ void ComputeHost::ServeRedo(const RedoRequest& request, RedoAnswer answer) {
     if (request.hello) {
       redo.follower = std::make_shared<Follower>();
       redo.follower->Ask(answer);
-      const auto id = volume().Follow(*request.hello, redo.follower);
+      const auto id = volume().readers().Follow(*request.hello, redo.follower);
       if (!id.ok()) return redo.follower->End(id.status());
       redo.id = *id;
     } else {
       redo.follower->Ask(answer);
-      volume().FollowerProgressed(redo.id, request.progress);
-      volume().FollowerSent(redo.id);
+      volume().readers().FollowerProgressed(redo.id, request.progress);
+      volume().readers().FollowerSent(redo.id);
     }
     // A reader that asks for nothing more has gone.
     const ComputePlan& plan = *world_.links.plan;
@@ -284,7 +284,7 @@ void ComputeHost::ServeRedo(const RedoRequest& request, RedoAnswer answer) {
 
 void ComputeHost::StopFollowing(RedoStreamId stream) {
   Do([this, stream] {
-    volume().StopFollowing(running_->redo[stream].id);
+    volume().readers().StopFollowing(running_->redo[stream].id);
     running_->redo.erase(stream);
   });
 }
@@ -295,7 +295,7 @@ void ComputeHost::ReplaceSegment(PgId pg, const std::string& from, const std::st
                                  Done done) {
   ++running_->replacements;
   Do([this, pg, from, to, hold, done] {
-    volume().ReplaceSegment(pg, from, to, hold, [this, done](const absl::Status& status) {
+    volume().members().ReplaceSegment(pg, from, to, hold, [this, done](const absl::Status& status) {
       if (Life::IsOver()) return;
       --running_->replacements;
       done(status);
@@ -305,7 +305,7 @@ void ComputeHost::ReplaceSegment(PgId pg, const std::string& from, const std::st
 
 absl::Status ComputeHost::UndoReplacement(PgId pg, const std::string& from) {
   absl::Status status;
-  Do([&] { status = volume().UndoReplacement(pg, from); });  // which waits for nothing
+  Do([&] { status = volume().members().UndoReplacement(pg, from); });  // which waits for nothing
   return status;
 }
 

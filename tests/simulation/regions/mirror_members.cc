@@ -13,19 +13,20 @@ void MirrorHost::ReplaceSegment(PgId pg, const std::string& from, const std::str
   Do([this, pg, from, to, hold] {
     const std::shared_ptr<server::RegionCopy> open = changeable();
     if (open == nullptr) return;
-    open->volume().ReplaceSegment(pg, from, to, hold, [=, this](const absl::Status& status) {
-      if (Life::IsOver()) return;
-      sim_.Tell("mirror ", number_, ", pg ", pg, ": replace ", from, " by ", to, ": ",
-                status.ToString());
-      if (status.ok()) sim_.Count(Rare::kMirrorChangedMembers);
-    });
+    open->volume().members().ReplaceSegment(
+        pg, from, to, hold, [=, this](const absl::Status& status) {
+          if (Life::IsOver()) return;
+          sim_.Tell("mirror ", number_, ", pg ", pg, ": replace ", from, " by ", to, ": ",
+                    status.ToString());
+          if (status.ok()) sim_.Count(Rare::kMirrorChangedMembers);
+        });
   });
 }
 
 void MirrorHost::UndoReplacement(PgId pg, const std::string& from) {
   Do([this, pg, from] {
     const std::shared_ptr<server::RegionCopy> open = changeable();
-    if (open != nullptr) (void)open->volume().UndoReplacement(pg, from);
+    if (open != nullptr) (void)open->volume().members().UndoReplacement(pg, from);
   });
 }
 

@@ -67,7 +67,7 @@ void LocalRedoSource::Begin(const protocol::FollowHello& hello, Events events) {
   const bool is_connected = faults_->is_connected();
   if (is_connected) {
     link_->With([&](compute::WriterVolume& writer) {
-      const auto id = writer.Follow(hello, std::make_shared<Follower>(this, number));
+      const auto id = writer.readers().Follow(hello, std::make_shared<Follower>(this, number));
       refused = id.status();
       if (id.ok()) stream_->id = *id;
     });
@@ -80,12 +80,13 @@ void LocalRedoSource::Deliver(uint64_t number, protocol::FollowMessage message) 
   faults_->AwaitUnpaused();
   if (number != stream_number_ || !stream_) return;
   if (!faults_->is_connected()) {
-    link_->With([&](compute::WriterVolume& writer) { writer.StopFollowing(*stream_->id); });
+    link_->With(
+        [&](compute::WriterVolume& writer) { writer.readers().StopFollowing(*stream_->id); });
     return End(number, absl::UnavailableError("cut off"));
   }
   stream_->events.on_message(std::move(message));
   if (!stream_) return;
-  link_->With([&](compute::WriterVolume& writer) { writer.FollowerSent(*stream_->id); });
+  link_->With([&](compute::WriterVolume& writer) { writer.readers().FollowerSent(*stream_->id); });
 }
 
 void LocalRedoSource::End(uint64_t number, const absl::Status& why) {
@@ -98,8 +99,9 @@ void LocalRedoSource::End(uint64_t number, const absl::Status& why) {
 void LocalRedoSource::Report(const protocol::FollowProgress& progress) {
   tasks_->Post([this, progress] {
     if (!stream_ || !stream_->id || !faults_->is_connected()) return;
-    link_->With(
-        [&](compute::WriterVolume& writer) { writer.FollowerProgressed(*stream_->id, progress); });
+    link_->With([&](compute::WriterVolume& writer) {
+      writer.readers().FollowerProgressed(*stream_->id, progress);
+    });
   });
 }
 
@@ -107,7 +109,8 @@ void LocalRedoSource::Close() {
   tasks_->Post([this] {
     if (!stream_) return;
     if (stream_->id) {
-      link_->With([&](compute::WriterVolume& writer) { writer.StopFollowing(*stream_->id); });
+      link_->With(
+          [&](compute::WriterVolume& writer) { writer.readers().StopFollowing(*stream_->id); });
     }
     End(stream_number_, absl::CancelledError("closed"));
   });
@@ -118,7 +121,8 @@ void LocalRedoSource::Shutdown() {
   if (!thread_.joinable()) return;
   tasks_->Post([this] {
     if (stream_ && stream_->id) {
-      link_->With([&](compute::WriterVolume& writer) { writer.StopFollowing(*stream_->id); });
+      link_->With(
+          [&](compute::WriterVolume& writer) { writer.readers().StopFollowing(*stream_->id); });
     }
     stream_ = std::nullopt;
   });

@@ -74,8 +74,8 @@ class ReplaceSegmentTest : public ::testing::Test {
     absl::Status status;
     for (const absl::Time end = absl::Now() + kLong; absl::Now() < end;) {
       std::promise<absl::Status> done;
-      volume().ReplaceSegment(kPg, from, to, hold,
-                              [&](absl::Status s) { done.set_value(std::move(s)); });
+      volume().members().ReplaceSegment(kPg, from, to, hold,
+                                        [&](absl::Status s) { done.set_value(std::move(s)); });
       status = done.get_future().get();
       if (!absl::IsUnavailable(status)) return status;
       std::this_thread::yield();  // each asking waits for an answer
@@ -177,7 +177,8 @@ TEST_F(ReplaceSegmentTest, WhatAnUnfinishedGrowthLeftIsNotTakenForTheGroup) {
   cluster_->SetConnected("az3-b", false);
   ASSERT_OK(cluster_->StartWriter(kLong));
   std::promise<absl::Status> added;
-  volume().WhenGrown(PageNo(300), kLong, [&](const absl::Status& s) { added.set_value(s); });
+  volume().growth().WhenGrown(PageNo(300), kLong,
+                              [&](const absl::Status& s) { added.set_value(s); });
   ASSERT_OK(added.get_future().get());
   ASSERT_OK(Commit(300, "acknowledged"));
   for (const std::string zone : {"az1", "az2", "az3"}) {
@@ -207,12 +208,13 @@ TEST_F(ReplaceSegmentTest, UndoneAndTheOldOneServesOn) {
   ASSERT_OK(Replace("az1-a", "az1-c", /*hold=*/true));
   ASSERT_TRUE(Await([this] { return Group().is_in_effect && HoldsSegment("az1-c"); }));
   ASSERT_OK(Commit(1, "during"));
-  ASSERT_OK(volume().UndoReplacement(kPg, "az1-a"));
+  ASSERT_OK(volume().members().UndoReplacement(kPg, "az1-a"));
   ASSERT_TRUE(AwaitRest());
   EXPECT_TRUE(IsMember("az1-a"));
   EXPECT_FALSE(IsMember("az1-c"));
   ASSERT_TRUE(Await([this] { return !HoldsSegment("az1-c"); }));
-  EXPECT_THAT(volume().UndoReplacement(kPg, "az1-a"), StatusIs(absl::StatusCode::kNotFound));
+  EXPECT_THAT(volume().members().UndoReplacement(kPg, "az1-a"),
+              StatusIs(absl::StatusCode::kNotFound));
   ASSERT_OK(Commit(1, "after"));
   EXPECT_EQ(TextOf(1), "after");
 }

@@ -116,7 +116,8 @@ TEST_F(CommitTimeTest, IsTheSameAtAMirrorAndAfterItsPromotion) {
   CopyLogTo(&mirror->writer());
   EXPECT_THAT(mirror->writer().AsOfTime(commits_.rbegin()->second),
               testing::StatusIs(absl::StatusCode::kUnavailable));
-  mirror->writer().NoteOriginComplete(origin_->writer().CompleteThrough().time_us);
+  mirror->writer().history().NoteOriginComplete(
+      origin_->writer().history().CompleteThrough().time_us);
   ExpectExact(mirror->writer());
   adoption_.reset();
   ASSERT_OK(mirror->StartWriter(kLong));

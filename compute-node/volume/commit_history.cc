@@ -1,5 +1,6 @@
-// WriterVolume and the times of its commits: noting them, reading them back from the log after an
-// opening, and resolving a point in time. docs/PROTOCOL.md, "Commit times".
+// See commit_history.h.
+#include "compute-node/volume/commit_history.h"
+
 #include <algorithm>
 #include <utility>
 
@@ -7,7 +8,6 @@
 #include "common/base/text.h"
 #include "common/rpc/logging.h"
 #include "compute-node/volume/log_tail.h"
-#include "compute-node/volume/writer_volume.h"
 #include "spdlog/spdlog.h"
 
 namespace sextant::compute {
@@ -54,102 +54,117 @@ absl::Status ReadMissingTimes(WriterVolume* volume, Lsn floor, const protocol::D
 
 }  // namespace
 
-void WriterVolume::ResumeTimes() {
-  const int64_t now_us = WallMicros();
-  times_.Resume(options_.history, recovered_->vdl, now_us);
+void CommitHistory::Open() {
+  const WriterVolumeOptions& options = state_.options();
+  opened_ = {state_.recovered().vdl, WallMicros()};
+  times_.Resume(options.history, opened_.vdl, opened_.time_us);
   clock_ = CommitClock(times_.newest_time_us());
-  opened_ = {recovered_->vdl, now_us};
-  is_loading_times_ =
-      options_.retain > absl::ZeroDuration() && opened_.vdl > Lsn() && !times_.TimeOf(opened_.vdl);
-  times_wake_.notify_all();
+  is_loading_ =
+      options.retain > absl::ZeroDuration() && opened_.vdl > Lsn() && !times_.TimeOf(opened_.vdl);
+  WakeLoader();
 }
 
-// On a thread of its own, so that neither the opening nor a commit waits for the log to be read.
-void WriterVolume::LoadTimes() {
-  std::unique_lock lock(mutex_);
-  times_wake_.wait(lock, [this] { return is_shut_down_ || writer_ != nullptr; });
-  if (!is_loading_times_) return;
-  const Lsn floor = opening_pgmrpl_;
+void CommitHistory::StartLoader(WriterVolume* volume) {
+  if (state_.options().retain <= absl::ZeroDuration()) return;
+  loader_ = run::Thread("commit-times", [this, volume] { Load(volume); });
+}
+
+void CommitHistory::JoinLoader() {
+  if (loader_.joinable()) loader_.join();
+}
+
+void CommitHistory::Load(WriterVolume* volume) {
+  WriterState::Lock lock = state_.lock();
+  wake_.wait(lock, [this] { return state_.is_shut_down() || state_.has_writer(); });
+  if (!is_loading_) return;
+  const Lsn floor = state_.recovered().pgmrpl;
   CommitTimes earlier;
-  for (const protocol::DurableStep& known : options_.history) {
+  for (const protocol::DurableStep& known : state_.options().history) {
     if (known.vdl <= opened_.vdl) earlier.Committed(known);
   }
   earlier.ForgetUnrecordedEnd();
   if (!earlier.is_empty() && earlier.newest() < floor) earlier.Begin({});
   absl::Status read = TimesLoadingError();
-  for (int attempt = 0; attempt < kTimesAttempts && !is_shut_down_; ++attempt) {
+  for (int attempt = 0; attempt < kTimesAttempts && !state_.is_shut_down(); ++attempt) {
     lock.unlock();
-    read = ReadMissingTimes(this, floor, opened_, &earlier);
+    read = ReadMissingTimes(volume, floor, opened_, &earlier);
     lock.lock();
     if (!absl::IsUnavailable(read) && !absl::IsDeadlineExceeded(read)) break;
-    times_wake_.wait_for(lock, kTimesPause, [this] { return is_shut_down_; });
+    wake_.wait_for(lock, kTimesPause, [this] { return state_.is_shut_down(); });
   }
-  is_loading_times_ = false;
+  is_loading_ = false;
   if (read.ok()) {
     times_.Prepend(std::move(earlier));
-  } else if (!is_shut_down_) {
+  } else if (!state_.is_shut_down()) {
     spdlog::info("time travel does not reach back before this opening{}",
                  rpc::Fields("vdl", opened_.vdl, "error", read));
   }
 }
 
-protocol::DurableStep WriterVolume::TimeOfCopy(Lsn commit, const page::PageChange& last) {
-  const auto time_us = copied_stamps_.Next(page::ReadTimeStamp(last.payload, last.is_full_image));
-  return {commit, time_us.value_or(WallMicros()), !time_us};
+int64_t CommitHistory::Stamp(std::string_view after, page::PageChange* last) {
+  return clock_.Stamp(WallMicros(), after, last);
 }
 
-void WriterVolume::NoteCommitTimes() {
-  for (; !origin_marks_.empty() && origin_marks_.front().vdl <= writer_->vdl();
-       origin_marks_.pop_front()) {
+void CommitHistory::Advance() {
+  const Lsn vdl = state_.writer().vdl();
+  for (; !origin_marks_.empty() && origin_marks_.front().vdl <= vdl; origin_marks_.pop_front()) {
     origin_complete_us_ = std::max(origin_complete_us_, origin_marks_.front().time_us);
   }
-  if (undurable_.empty() || undurable_.front().vdl > writer_->vdl()) return;
+  if (undurable_.empty() || undurable_.front().vdl > vdl) return;
   const int64_t now_us = WallMicros();
-  for (; !undurable_.empty() && undurable_.front().vdl <= writer_->vdl(); undurable_.pop_front()) {
+  for (; !undurable_.empty() && undurable_.front().vdl <= vdl; undurable_.pop_front()) {
     undurable_.front().durable_after_us = now_us - undurable_.front().time_us;
     times_.Committed(undurable_.front());
   }
 }
 
-void WriterVolume::NoteOriginComplete(int64_t time_us) {
-  std::lock_guard lock(mutex_);
-  if (writer_ == nullptr || time_us == 0) return;
-  if (!origin_marks_.empty() && origin_marks_.back().vdl == head()) origin_marks_.pop_back();
-  origin_marks_.push_back({head(), time_us});
+void CommitHistory::NoteOriginComplete(int64_t time_us) {
+  const WriterState::Lock lock = state_.lock();
+  if (!state_.has_writer() || time_us == 0) return;
+  const Lsn head = state_.published_head();
+  if (!origin_marks_.empty() && origin_marks_.back().vdl == head) origin_marks_.pop_back();
+  origin_marks_.push_back({head, time_us});
 }
 
-int64_t WriterVolume::CompleteMicros() const {
-  if (options_.recovery.adoption) return origin_complete_us_;
+int64_t CommitHistory::CompleteMicros() const {
+  if (state_.is_mirror()) return origin_complete_us_;
   const int64_t now_us = WallMicros();
   return undurable_.empty() ? now_us : std::min(now_us, undurable_.front().time_us - 1);
 }
 
-protocol::DurableStep WriterVolume::CompleteThrough() const {
-  std::lock_guard lock(mutex_);
-  return {vdl(), CompleteMicros()};
+protocol::DurableStep CommitHistory::CompleteThrough() const {
+  const WriterState::Lock lock = state_.lock();
+  return {state_.published_vdl(), CompleteMicros()};
 }
 
-absl::StatusOr<int64_t> WriterVolume::CommitTimeOf(Lsn commit) const {
-  std::lock_guard lock(mutex_);
+std::optional<Lsn> CommitHistory::RetainedFrom() const {
+  const absl::Duration retain = state_.options().retain;
+  if (retain <= absl::ZeroDuration()) return std::nullopt;
+  if (is_loading_) return state_.recovered().pgmrpl;
+  return times_.NeededFrom(absl::ToUnixMicros(run::WallTime() - retain));
+}
+
+absl::StatusOr<int64_t> CommitHistory::CommitTimeOf(Lsn commit) const {
+  const WriterState::Lock lock = state_.lock();
   if (const std::optional<int64_t> time_us = times_.TimeOf(commit)) return *time_us;
-  if (is_loading_times_) return TimesLoadingError();
+  if (is_loading_) return TimesLoadingError();
   return absl::NotFoundError(Text("the time of lsn ", commit, " is not known"));
 }
 
-absl::StatusOr<Lsn> WriterVolume::AsOfLsn(Lsn lsn) const {
-  RETURN_IF_ERROR(CheckOpen());
-  std::lock_guard lock(mutex_);
-  if (is_loading_times_ && lsn < times_.oldest()) return TimesLoadingError();
+absl::StatusOr<Lsn> CommitHistory::AsOfLsn(Lsn lsn) const {
+  RETURN_IF_ERROR(state_.CheckOpen());
+  const WriterState::Lock lock = state_.lock();
+  if (is_loading_ && lsn < times_.oldest()) return TimesLoadingError();
   return times_.AtLsn(lsn);
 }
 
-absl::StatusOr<Lsn> WriterVolume::AsOfTime(absl::Time time) const {
-  RETURN_IF_ERROR(CheckOpen());
+absl::StatusOr<Lsn> CommitHistory::AsOfTime(absl::Time time) const {
+  RETURN_IF_ERROR(state_.CheckOpen());
   const int64_t time_us = absl::ToUnixMicros(time);
-  std::lock_guard lock(mutex_);
+  const WriterState::Lock lock = state_.lock();
   const absl::StatusOr<Lsn> commit = times_.AtTime(time_us);
-  if (!commit.ok()) return is_loading_times_ ? TimesLoadingError() : commit;
-  if (options_.recovery.adoption) {
+  if (!commit.ok()) return is_loading_ ? TimesLoadingError() : commit;
+  if (state_.is_mirror()) {
     RETURN_IF_ERROR(times_.CheckArrived(time_us, origin_complete_us_, WallMicros()));
   }
   return commit;

@@ -1,5 +1,5 @@
-// See redo_feed.h.
-#include "compute-node/volume/redo_feed.h"
+// See mtr_encoder.h.
+#include "compute-node/volume/mtr_encoder.h"
 
 #include <algorithm>
 #include <utility>
@@ -36,41 +36,6 @@ const std::string* MtrEncoder::Encode(const AppendedMtr& mtr) {
     newest_.pop_front();
   }
   return kept->bytes.empty() ? nullptr : &kept->bytes;
-}
-
-void RedoFeed::Start(absl::Duration idle, std::function<bool()> feed) {
-  thread_ = run::Thread([this, idle, feed = std::move(feed)] { Run(idle, feed); });
-}
-
-void RedoFeed::Wake() {
-  if (is_wanted_.exchange(true, std::memory_order_acq_rel)) return;
-  std::lock_guard lock(mutex_);
-  wake_.notify_one();
-}
-
-void RedoFeed::Stop() {
-  {
-    std::lock_guard lock(mutex_);
-    is_stopping_ = true;
-    wake_.notify_one();
-  }
-  if (thread_.joinable()) thread_.join();
-}
-
-void RedoFeed::Run(absl::Duration idle, const std::function<bool()>& feed) {
-  std::unique_lock lock(mutex_);
-  while (!is_stopping_) {
-    lock.unlock();
-    is_wanted_.store(false, std::memory_order_release);
-    const bool has_sent = feed();
-    lock.lock();
-    // Not woken by what comes before the interval is over.
-    if (has_sent) {
-      wake_.wait_for(lock, interval_, [this] { return is_stopping_; });
-    }
-    wake_.wait_for(lock, idle,
-                   [this] { return is_stopping_ || is_wanted_.load(std::memory_order_acquire); });
-  }
 }
 
 }  // namespace sextant::compute

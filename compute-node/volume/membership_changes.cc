@@ -1,0 +1,153 @@
+// See membership_changes.h.
+#include "compute-node/volume/membership_changes.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/rpc/clock.h"
+#include "common/rpc/logging.h"
+#include "spdlog/spdlog.h"
+
+namespace sextant::compute {
+namespace {
+
+// The number of checks in the time after which a node is replaced.
+constexpr int kChecksUntilReplacement = 20;
+// Bounds of the pause between two checks. While members change, the next group must not wait long.
+constexpr absl::Duration kMinCheckPause = absl::Milliseconds(100);
+constexpr absl::Duration kMaxBusyCheckPause = absl::Seconds(1);
+constexpr absl::Duration kMaxCheckPause = absl::Seconds(30);
+
+}  // namespace
+
+MembershipChanges::MembershipChanges(WriterState* state, StorageStreams* streams,
+                                     run::TimerQueue* timers)
+    : state_(*state),
+      streams_(*streams),
+      timers_(*timers),
+      stand_ins_(state->options().replace_after, state->options().replace_lost_after) {}
+
+void MembershipChanges::ReplaceSegment(PgId pg, const std::string& from, const std::string& to,
+                                       bool hold, std::function<void(absl::Status)> done) {
+  if (absl::Status open = state_.CheckOpen(); !open.ok()) return done(std::move(open));
+  const std::optional<NodeIndex> node = streams_.NodeNamed(to);
+  if (!node) {
+    return done(absl::NotFoundError(Text("no storage node ", to,
+                                         ": the compute node knows those that --storage-node and "
+                                         "--spare-node name")));
+  }
+  const auto answered = [this, pg, from, to, hold, done = std::move(done)](
+                            const absl::StatusOr<protocol::NodeStatus>& reply) {
+    if (!reply.ok()) return done(reply.status());
+    if (reply->node != to) {
+      return done(absl::InvalidArgumentError(
+          Text("storage node ", to, " calls itself ", reply->node, ": correct its --node")));
+    }
+    done(BeginReplacement(pg, from, *reply, hold));
+  };
+  streams_.peer(*node).GetStatus(kStorageCallTimeout, answered);
+}
+
+absl::Status MembershipChanges::BeginReplacement(PgId pg, const std::string& from,
+                                                 const protocol::NodeStatus& to, bool hold) {
+  WriterState::Lock lock = state_.lock();
+  if (state_.is_shut_down()) return ShuttingDownError();
+  absl::Status status = state_.writer().ReplaceMember(pg, from, to, hold);
+  state_.FinishStep(std::move(lock));
+  if (status.ok()) {
+    spdlog::info("segment is being replaced{}", rpc::Fields("pg", pg, "from", from, "to", to.node));
+  }
+  return status;
+}
+
+absl::Status MembershipChanges::UndoReplacement(PgId pg, const std::string& from) {
+  RETURN_IF_ERROR(state_.CheckOpen());
+  WriterState::Lock lock = state_.lock();
+  if (state_.is_shut_down()) return ShuttingDownError();
+  absl::Status status = state_.writer().UndoReplacement(pg, from);
+  state_.FinishStep(std::move(lock));
+  return status;
+}
+
+// --- automatic replacement
+
+StandIns::Absences MembershipChanges::absences() const {
+  const WriterState::Lock lock = state_.lock();
+  return stand_ins_.absences();
+}
+
+void MembershipChanges::ResumeAbsences(const StandIns::Absences& absences) {
+  const WriterState::Lock lock = state_.lock();
+  stand_ins_.Resume(absences);
+}
+
+void MembershipChanges::Start() {
+  if (state_.options().replace_after > absl::ZeroDuration()) CheckNodes();
+}
+
+void MembershipChanges::CheckNodes() {
+  const Plan plan = PlanReplacements();
+  for (const StandIns::Step& step : plan.steps) CarryOut(step);
+  const absl::Duration pause =
+      std::clamp(state_.options().replace_after / kChecksUntilReplacement, kMinCheckPause,
+                 plan.is_busy ? kMaxBusyCheckPause : kMaxCheckPause);
+  timers_.After(pause, [this] { CheckNodes(); });
+}
+
+MembershipChanges::Plan MembershipChanges::PlanReplacements() {
+  const WriterState::Lock lock = state_.lock();
+  if (state_.is_shut_down()) return {};
+  if (state_.phase() != VolumePhase::kOpen) return {.is_busy = !state_.has_writer()};
+  const Instant now = rpc::SteadyNow();
+  // Until the nodes have said what they hold, one without its segments would look healthy.
+  if (!stand_ins_.absences().empty() && state_.is_mirror() &&
+      now < state_.opened_at() + state_.options().writer.retry_interval) {
+    return {.is_busy = true};
+  }
+  std::vector<StandIns::Node> nodes;
+  for (const volume::Member& member : state_.options().nodes) {
+    nodes.push_back({member, streams_.IsUp(NodeIndex(static_cast<uint32_t>(nodes.size())))});
+  }
+  Plan plan;
+  const Writer& writer = state_.writer();
+  std::vector<quorum::SlotSet> healthy;  // by PG
+  for (const volume::Membership& group : writer.memberships()) {
+    const PgId pg(static_cast<uint32_t>(healthy.size()));
+    quorum::SlotSet& slots = healthy.emplace_back();
+    for (const quorum::Slot slot : group.ActiveSlots()) {
+      if (IsReachable(writer.Member({pg, slot}).state)) slots.Insert(slot);
+      if (!writer.IsLost({pg, slot})) continue;
+      if (const auto node = streams_.NodeOf({pg, slot})) nodes[node->value()].lost.insert(pg);
+    }
+    plan.is_busy |= !group.changes.empty();
+  }
+  plan.steps = stand_ins_.Look(now, nodes, writer.memberships(), healthy);
+  plan.is_busy |= std::exchange(last_steps_, plan.steps) != plan.steps;
+  return plan;
+}
+
+void MembershipChanges::CarryOut(const StandIns::Step& step) {
+  const auto log_failure = [step](const absl::Status& status) {
+    if (status.ok()) return;
+    spdlog::warn("a storage node cannot be replaced yet{}",
+                 rpc::Fields("pg", step.pg, "from", step.from, "to", step.to, "error", status));
+  };
+  if (step.to.empty()) {
+    spdlog::info("a storage node is back before its spare was ready, and stays{}",
+                 rpc::Fields("pg", step.pg, "storage_node", step.from));
+    return log_failure(UndoReplacement(step.pg, step.from));
+  }
+  if (step.to == step.from) {
+    spdlog::warn("a storage node has lost its segment, and gets a new one{}",
+                 rpc::Fields("pg", step.pg, "storage_node", step.from));
+  } else {
+    spdlog::warn("a storage node stays away, a spare takes its place{}",
+                 rpc::Fields("pg", step.pg, "from", step.from, "to", step.to, "after",
+                             absl::FormatDuration(state_.options().replace_after)));
+  }
+  ReplaceSegment(step.pg, step.from, step.to, /*hold=*/false, log_failure);
+}
+
+}  // namespace sextant::compute

@@ -1,0 +1,106 @@
+// See read_holds.h.
+#include "compute-node/volume/read_holds.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "common/rpc/clock.h"
+#include "common/rpc/logging.h"
+#include "spdlog/spdlog.h"
+
+namespace sextant::compute {
+
+ReadHolds::ReadHolds(WriterState* state, OpenReadPoints* points, Followers* followers,
+                     CommitHistory* history)
+    : state_(*state),
+      points_(*points),
+      followers_(*followers),
+      history_(*history),
+      alarm_(state->options().large_held_bytes) {}
+
+void ReadHolds::Open() {
+  points_.HoldIn(&state_.writer());
+  readers_return_by_ = state_.opened_at();
+  // A volume that was never written has had no readers.
+  if (state_.recovered().vdl > Lsn()) {
+    readers_return_by_ = readers_return_by_ + state_.options().followers.hold;
+  }
+  Tick(rpc::SteadyNow());
+}
+
+void ReadHolds::Tick(Instant now) {
+  if (!points_.IsGraceStepDue(now)) return;
+  const Writer& writer = state_.writer();
+  held_log_.Note(writer.vdl(), writer.counters().redo_bytes, now);
+  MoveHold(now);
+  CheckHeldBytes();
+  points_.AddGracePoint(writer.vdl(), now);
+}
+
+void ReadHolds::HoldFor(Lsn read_point) {
+  if (!hold_ || read_point < *hold_) MoveHold(rpc::SteadyNow());
+}
+
+ReadsWarning ReadHolds::TakeWarning() { return std::exchange(warning_, {}); }
+
+// One read point covers what readers hold, what time travel may reach, and after an opening what
+// readers held before it. A hold below PGMRPL comes too late.
+void ReadHolds::MoveHold(Instant now) {
+  for (const std::string& reader : followers_.Expire(now)) {
+    spdlog::warn("reader is silent, what it reads is held for it no longer{}",
+                 rpc::Fields("reader", reader));
+  }
+  Writer& writer = state_.writer();
+  std::optional<Lsn> hold = followers_.LowestHold();
+  const auto add = [&hold](Lsn lsn) { hold = std::min(hold.value_or(lsn), lsn); };
+  if (now < readers_return_by_) add(state_.recovered().pgmrpl);
+  if (const std::optional<Lsn> retained = history_.RetainedFrom()) add(*retained);
+  const Lsn oldest = OldestToHold();
+  if (hold) hold = std::max({*hold, oldest, writer.pgmrpl()});
+  history_.Forget(writer.pgmrpl());
+  if (hold != hold_) {
+    if (hold) writer.OpenReadPoint(*hold);
+    if (hold_) writer.CloseReadPoint(*hold_);
+    hold_ = hold;
+  }
+  EndReadsBelow(oldest);
+}
+
+// Of the reads that still hold something, here and on readers.
+std::optional<Lsn> ReadHolds::LowestRead() const {
+  const std::optional<Lsn> local = points_.LowestOpen();
+  const std::optional<Lsn> remote = followers_.LowestHold();
+  if (!remote || *remote < state_.writer().pgmrpl()) return local;
+  return std::min(*remote, local.value_or(*remote));
+}
+
+// A read costs nothing more for what time travel keeps anyway. LSN 0: there is no limit.
+Lsn ReadHolds::OldestToHold() const {
+  const absl::Duration max_age = state_.options().max_snapshot_age;
+  if (max_age <= absl::ZeroDuration()) return Lsn();
+  const Lsn newest = held_log_.NewestBefore(max_age);
+  return std::min(newest, history_.RetainedFrom().value_or(newest));
+}
+
+void ReadHolds::EndReadsBelow(Lsn oldest) {
+  const std::optional<Lsn> lowest = LowestRead();
+  if (!lowest || *lowest >= oldest) return;
+  warning_ = {ReadsWarning::Kind::kEnded, held_log_.Above(*lowest),
+              followers_.NamesHolding(oldest)};
+  state_.writer().EndReadPointsBelow(oldest);
+}
+
+void ReadHolds::CheckHeldBytes() {
+  held_log_.Forget(state_.writer().pgmrpl());
+  HeldLog::Held held;
+  const std::optional<Lsn> lowest = LowestRead();
+  if (lowest) held = held_log_.Above(*lowest);
+  if (const auto retained = history_.RetainedFrom()) {
+    held.bytes -= std::min(held.bytes, held_log_.Above(*retained).bytes);
+  }
+  if (!alarm_.Rings(held.bytes)) return;
+  warning_ = {ReadsWarning::Kind::kLarge, held, followers_.NamesHolding(*lowest + 1)};
+}
+
+}  // namespace sextant::compute

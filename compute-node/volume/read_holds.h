@@ -1,0 +1,53 @@
+// ReadHolds: decides how far PGMRPL is held back for readers and for time travel, ends reads that
+// are too old, and notices reads that keep much redo from being collected. The views of this node
+// hold PGMRPL themselves (pages/open_read_points.h).
+//
+// Thread-safety: every method needs the volume's mutex.
+#pragma once
+
+#include <optional>
+
+#include "common/base/instant.h"
+#include "compute-node/pages/open_read_points.h"
+#include "compute-node/pages/reads_warning.h"
+#include "compute-node/redo/followers.h"
+#include "compute-node/volume/commit_history.h"
+#include "compute-node/volume/writer_state.h"
+#include "compute-node/writer/held_log.h"
+
+namespace sextant::compute {
+
+class ReadHolds {
+ public:
+  ReadHolds(WriterState* state, OpenReadPoints* points, Followers* followers,
+            CommitHistory* history);
+
+  void Open();
+  void Tick(Instant now);
+  // Holds a reader's read point at once, because PGMRPL may rise with the next acknowledgement.
+  void HoldFor(Lsn read_point);
+
+  // What a read at `read_point` keeps from being collected.
+  HeldLog::Held HeldAbove(Lsn read_point) const { return held_log_.Above(read_point); }
+  // The caller logs it after it has released the mutex.
+  ReadsWarning TakeWarning();
+
+ private:
+  void MoveHold(Instant now);
+  std::optional<Lsn> LowestRead() const;
+  Lsn OldestToHold() const;
+  void EndReadsBelow(Lsn oldest);
+  void CheckHeldBytes();
+
+  WriterState& state_;
+  OpenReadPoints& points_;
+  Followers& followers_;
+  CommitHistory& history_;
+  std::optional<Lsn> hold_;    // open as a read point in the writer
+  Instant readers_return_by_;  // until then, what readers held before the opening is kept
+  HeldLog held_log_;
+  HeldLogAlarm alarm_;
+  ReadsWarning warning_;
+};
+
+}  // namespace sextant::compute

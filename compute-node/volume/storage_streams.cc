@@ -1,0 +1,188 @@
+// See storage_streams.h.
+#include "compute-node/volume/storage_streams.h"
+
+#include <algorithm>
+
+#include "common/rpc/clock.h"
+#include "common/rpc/logging.h"
+#include "spdlog/spdlog.h"
+
+namespace sextant::compute {
+namespace {
+
+constexpr absl::Duration kStatusRetryPause = absl::Milliseconds(500);
+
+}  // namespace
+
+StorageStreams::StorageStreams(WriterState* state, run::TimerQueue* timers,
+                               std::vector<std::unique_ptr<StoragePeer>> peers)
+    : state_(*state), timers_(*timers) {
+  for (size_t i = 0; i < peers.size(); ++i) {
+    nodes_.push_back(std::make_unique<Node>(state_.options().nodes[i].node, std::move(peers[i])));
+  }
+}
+
+void StorageStreams::Connect() {
+  for (uint32_t i = 0; i < nodes_.size(); ++i) {
+    const NodeIndex node(i);
+    peer(node).OpenStream(
+        {[this, node] { OnUp(node); },
+         [this, node](const protocol::AppendAck& ack) { OnAck(node, ack); },
+         [this, node](const absl::Status& why) { OnDown(node, why); },
+         [this, node](const protocol::EpochAnswer& answer) { OnProbeAnswer(node, answer); }});
+  }
+}
+
+void StorageStreams::Shutdown() {
+  for (auto& node : nodes_) node->peer->Shutdown();
+}
+
+std::optional<NodeIndex> StorageStreams::NodeNamed(const std::string& name) const {
+  for (uint32_t i = 0; i < nodes_.size(); ++i) {
+    if (nodes_[i]->name == name) return NodeIndex(i);
+  }
+  return std::nullopt;
+}
+
+std::optional<NodeIndex> StorageStreams::NodeOf(MemberAddress member) const {
+  const std::string& node = state_.writer().NodeAt(member);
+  return node.empty() ? std::nullopt : NodeNamed(node);
+}
+
+std::vector<StorageStreams::Connection> StorageStreams::Connections() const {
+  std::vector<Connection> connections;
+  for (uint32_t i = 0; i < nodes_.size(); ++i) {
+    if (nodes_[i]->is_up) connections.push_back({NodeIndex(i), nodes_[i]->connection});
+  }
+  return connections;
+}
+
+std::vector<uint64_t> StorageStreams::MemberCopyIds() const {
+  std::vector<uint64_t> ids;
+  const WriterState::Lock lock = state_.lock();
+  if (!state_.has_writer()) return ids;
+  const volume::Membership& members = state_.writer().MembershipOf(PgId(0));
+  for (const auto& node : nodes_) {
+    if (node->copy_id && members.SlotOf(node->name)) ids.push_back(*node->copy_id);
+  }
+  return ids;
+}
+
+void StorageStreams::Enqueue(WriterOutput::Send send, Sends* sends) {
+  const std::optional<NodeIndex> node = NodeOf(send.member);
+  if (!node) return;
+  nodes_[node->value()]->outbox.Enqueue(std::move(send.batch));
+  sends->outboxes |= 1u << node->value();
+}
+
+void StorageStreams::Enqueue(const WriterOutput::Probe& probe, Sends* sends) const {
+  if (const auto node = NodeOf(probe.member)) sends->probes.push_back({*node, probe.probe});
+}
+
+void StorageStreams::Send(const Sends& sends) {
+  for (uint32_t node = 0; node < nodes_.size(); ++node) {
+    if (sends.outboxes >> node & 1) nodes_[node]->outbox.Flush();
+  }
+  for (const auto& [node, probe] : sends.probes) peer(node).SendProbe(probe);
+}
+
+void StorageStreams::OnUp(NodeIndex index) {
+  Node& node = *nodes_[index.value()];
+  WriterState::Lock lock = state_.lock();
+  node.is_up = true;
+  const Connection connection{index, ++node.connection};
+  const bool is_open = state_.has_writer();
+  lock.unlock();
+  spdlog::info("storage node is connected{}", rpc::Fields("storage_node", node.name));
+  if (is_open) RequestSegments(connection);
+}
+
+void StorageStreams::OnDown(NodeIndex index, const absl::Status& why) {
+  Node& node = *nodes_[index.value()];
+  spdlog::warn("storage node is disconnected, reconnecting{}",
+               rpc::Fields("storage_node", node.name, "error", why));
+  WriterState::Lock lock = state_.lock();
+  node.is_up = false;
+  ++node.connection;
+  if (!state_.has_writer()) return;
+  Writer& writer = state_.writer();
+  for (PgId pg(0); pg.value() < writer.memberships().size(); pg = pg.Next()) {
+    if (const auto slot = writer.SlotOf(node.name, pg)) writer.MemberDown({pg, *slot});
+  }
+  writer.NodeKnowsTerms(node.name, true);  // until it answers again
+  state_.FinishStep(std::move(lock));
+}
+
+void StorageStreams::OnAck(NodeIndex index, const protocol::AppendAck& ack) {
+  const std::string& node = nodes_[index.value()]->name;
+  const PgId pg = ack.segment.pg;
+  WriterState::Lock lock = state_.lock();
+  if (state_.is_shut_down() || ack.segment.volume != state_.opening().volume()) return;
+  if (state_.has_writer()) {
+    const auto slot = state_.writer().SlotOf(node, pg);
+    if (!slot) return;
+    state_.writer().Acked({pg, *slot}, ack);
+  } else if (const auto slot = state_.opening().SlotOf(node, pg)) {
+    state_.opening().BatchAcked({pg, *slot}, ack, rpc::SteadyNow());
+  }
+  state_.FinishStep(std::move(lock));
+}
+
+void StorageStreams::OnProbeAnswer(NodeIndex index, const protocol::EpochAnswer& answer) {
+  const PgId pg = answer.segment.pg;
+  WriterState::Lock lock = state_.lock();
+  if (state_.is_shut_down() || !state_.has_writer()) return;
+  const auto slot = state_.writer().SlotOf(nodes_[index.value()]->name, pg);
+  if (!slot) return;
+  state_.writer().EpochAnswered({pg, *slot}, answer);
+  state_.FinishStep(std::move(lock));
+}
+
+bool StorageStreams::IsCurrent(Connection connection) const {
+  return !state_.is_shut_down() && nodes_[connection.node.value()]->connection == connection.number;
+}
+
+void StorageStreams::RequestSegments(Connection connection) {
+  peer(connection.node).GetStatus(kStorageCallTimeout, [this, connection](const auto& reply) {
+    OnSegments(connection, reply);
+  });
+}
+
+void StorageStreams::OnSegments(Connection connection,
+                                const absl::StatusOr<protocol::NodeStatus>& reply) {
+  WriterState::Lock lock = state_.lock();
+  if (!IsCurrent(connection)) return;
+  if (!reply.ok()) {
+    timers_.After(kStatusRetryPause, [this, connection] {
+      if (const WriterState::Lock relock = state_.lock(); !IsCurrent(connection)) return;
+      RequestSegments(connection);
+    });
+    return;
+  }
+  Node& node = *nodes_[connection.node.value()];
+  node.copy_id = reply->copy_id;
+  NoteSegments(node.name, *reply);
+  state_.FinishStep(std::move(lock));
+}
+
+void StorageStreams::NoteSegments(const std::string& node, const protocol::NodeStatus& status) {
+  Writer& writer = state_.writer();
+  const VolumeId volume = state_.recovered().descriptor.volume;
+  std::vector<bool> is_there(writer.memberships().size());  // by PG
+  for (const protocol::SegmentStatus& segment : status.segments) {
+    const size_t pg = segment.segment.pg.value();
+    if (segment.segment.volume == volume && pg < is_there.size()) is_there[pg] = true;
+  }
+  const bool is_well = std::ranges::count(is_there, true) > 0;
+  writer.NodeKnowsTerms(node, status.knows_terms);
+  writer.NodeSeen(node, status.directory, is_well);
+  for (const protocol::SegmentStatus& segment : status.segments) writer.SegmentSeen(node, segment);
+  for (uint32_t pg = 0; pg < is_there.size(); ++pg) {
+    const auto slot = writer.MembershipOf(PgId(pg)).SlotOf(node);
+    if (is_there[pg] || !slot || writer.SegmentMissing({PgId(pg), *slot}, is_well)) continue;
+    spdlog::error("storage node lacks its segment: its data directory was lost or exchanged{}",
+                  rpc::Fields("storage_node", node, "volume", FormatVolumeId(volume), "pg", pg));
+  }
+}
+
+}  // namespace sextant::compute

@@ -1,0 +1,95 @@
+// StorageStreams: the writer's append streams to all storage nodes, spares included. It sends
+// batches and probes, and turns what happens on a stream into steps of the state machines.
+//
+// Thread-safety: the volume's mutex guards the state of each connection. The list of nodes is
+// constant. An outbox has its own mutex, which is taken after the volume's.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/container/inlined_vector.h"
+#include "absl/time/time.h"
+#include "common/run/timer_queue.h"
+#include "compute-node/pages/storage_peer.h"
+#include "compute-node/volume/outbox.h"
+#include "compute-node/volume/writer_state.h"
+
+namespace sextant::compute {
+
+// A node that does not answer a call in this time counts as absent, and is asked again later.
+inline constexpr absl::Duration kStorageCallTimeout = absl::Seconds(3);
+
+class StorageStreams {
+ public:
+  static constexpr size_t kMaxNodes = 32;  // the bits of Sends::outboxes
+
+  // What one step has to send.
+  struct Sends {
+    uint32_t outboxes = 0;  // a bit for each NodeIndex
+    absl::InlinedVector<std::pair<NodeIndex, protocol::EpochProbe>, 8> probes;
+  };
+  // One stream to a node, from its start to its loss.
+  struct Connection {
+    NodeIndex node;
+    uint64_t number = 0;
+  };
+
+  // `peers` are in the order of the options' nodes.
+  StorageStreams(WriterState* state, run::TimerQueue* timers,
+                 std::vector<std::unique_ptr<StoragePeer>> peers);
+
+  // --- With or without the mutex.
+  std::optional<NodeIndex> NodeNamed(const std::string& name) const;
+  StoragePeer& peer(NodeIndex node) const { return *nodes_[node.value()]->peer; }
+
+  // --- Without the mutex.
+  void Connect();
+  // No event and no answer to a call arrives after it returns.
+  void Shutdown();
+  void Send(const Sends& sends);
+  // The writer uses a stream once it knows the state of the segments at its end.
+  void RequestSegments(Connection connection);
+  // See WriterVolume.
+  std::vector<uint64_t> MemberCopyIds() const;
+
+  // --- With the mutex.
+  // The mutex gives batches their order. A member that has just ceased to count gets nothing.
+  void Enqueue(WriterOutput::Send send, Sends* sends);
+  void Enqueue(const WriterOutput::Probe& probe, Sends* sends) const;
+  // Empty: no member counts at this address.
+  std::optional<NodeIndex> NodeOf(MemberAddress member) const;
+  bool IsUp(NodeIndex node) const { return nodes_[node.value()]->is_up; }
+  std::vector<Connection> Connections() const;
+
+ private:
+  struct Node {
+    Node(std::string name, std::unique_ptr<StoragePeer> peer)
+        : name(std::move(name)), peer(std::move(peer)), outbox(this->peer.get()) {}
+    const std::string name;
+    const std::unique_ptr<StoragePeer> peer;
+    Outbox outbox;
+    bool is_up = false;
+    uint64_t connection = 0;  // counts ups and downs, so that late answers are recognized
+    std::optional<uint64_t> copy_id;
+  };
+
+  void OnUp(NodeIndex index);
+  void OnDown(NodeIndex index, const absl::Status& why);
+  void OnAck(NodeIndex index, const protocol::AppendAck& ack);
+  void OnProbeAnswer(NodeIndex index, const protocol::EpochAnswer& answer);
+  void OnSegments(Connection connection, const absl::StatusOr<protocol::NodeStatus>& reply);
+  // With the mutex.
+  bool IsCurrent(Connection connection) const;
+  void NoteSegments(const std::string& node, const protocol::NodeStatus& status);
+
+  WriterState& state_;
+  run::TimerQueue& timers_;
+  std::vector<std::unique_ptr<Node>> nodes_;  // by NodeIndex
+};
+
+}  // namespace sextant::compute

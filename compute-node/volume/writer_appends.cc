@@ -1,0 +1,164 @@
+// See writer_appends.h.
+#include "compute-node/volume/writer_appends.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/rpc/logging.h"
+#include "common/run/thread.h"
+#include "spdlog/spdlog.h"
+
+namespace sextant::compute {
+namespace {
+
+// The approximate cost of a record beside its payload, for back-pressure and the size limit.
+constexpr uint64_t kRecordOverheadBytes = 48;
+
+// The pages of one step under the mutex: about a millisecond of work.
+constexpr size_t kPartPages = 256;
+constexpr absl::Duration kPartPause = absl::Microseconds(100);
+
+}  // namespace
+
+// A mini-transaction without LSNs. Its vectors have one entry for each changed page.
+struct WriterAppends::Prepared {
+  std::vector<PageWrite> writes;  // `after` is moved to `images`
+  std::vector<page::PageChange> changes;
+  std::vector<PageNo> pages;
+  std::vector<std::shared_ptr<page::PageImage>> images;
+  uint64_t bytes = 0;
+  Lsn first_lsn, commit_lsn;  // set by AppendPart
+};
+
+// A large mini-transaction is appended and sent part by part, so that acknowledgements, reads and
+// other sessions get the mutex in between. None of it is visible before its last part.
+absl::StatusOr<Lsn> WriterAppends::Append(std::vector<PageWrite> writes, bool is_gathered) {
+  RETURN_IF_ERROR(state_.CheckWrites());
+  ASSIGN_OR_RETURN(Prepared mtr, Prepare(std::move(writes)));
+  const size_t size = mtr.changes.size();
+  if (size == 0) return state_.published_head();
+  const size_t part = is_gathered ? size : kPartPages;
+  for (size_t begin = 0;; begin += part) {
+    const size_t end = std::min(begin + part, size);
+    WriterState::Lock lock = state_.lock();
+    if (state_.is_shut_down()) return ShuttingDownError();
+    RETURN_IF_ERROR(begin == 0 ? CheckFirstPart(mtr) : CheckLaterPart());
+    AppendPart(&mtr, begin, end);
+    if (is_gathered) return mtr.commit_lsn;  // the next step sends it
+    state_.FinishStep(std::move(lock));
+    if (end == size) return mtr.commit_lsn;
+    // Otherwise this thread would have the mutex again before those that wait for it are awake.
+    run::Pause(kPartPause);
+  }
+}
+
+absl::StatusOr<WriterAppends::Prepared> WriterAppends::Prepare(
+    std::vector<PageWrite> writes) const {
+  const uint32_t page_bytes = state_.recovered().descriptor.geometry.page_bytes;
+  Prepared mtr{.writes = std::move(writes)};
+  std::erase_if(mtr.writes, [&](const PageWrite& write) {
+    if (!write.base || write.after.size() != page_bytes) return false;  // refused below
+    page::Diff diff = page::DiffPages(write.base->bytes, write.after);
+    if (diff.payload.empty()) return true;
+    mtr.bytes += diff.payload.size() + kRecordOverheadBytes;
+    mtr.pages.push_back(write.page);
+    mtr.changes.push_back(
+        {write.page, write.base->lsn, diff.is_full_image, std::move(diff.payload)});
+    return false;
+  });
+  if (mtr.changes.size() != mtr.writes.size()) {
+    return absl::InvalidArgumentError(
+        Text("a page write has no base, or its page is not of ", page_bytes, " bytes"));
+  }
+  for (PageWrite& write : mtr.writes) {
+    mtr.images.push_back(
+        std::make_shared<page::PageImage>(page::PageImage{Lsn(0), std::move(write.after)}));
+  }
+  return mtr;
+}
+
+absl::Status WriterAppends::CheckFirstPart(const Prepared& mtr) const {
+  for (const PageWrite& write : mtr.writes) {
+    const auto newest = written_.find(write.page);
+    if (newest != written_.end() && newest->second != write.base->lsn) {
+      return absl::AbortedError(Text("page ", write.page, " was changed at lsn ", newest->second,
+                                     " after it was read at lsn ", write.base->lsn,
+                                     ": start over"));
+    }
+  }
+  RETURN_IF_ERROR(state_.writer().CheckAppend(mtr.bytes, mtr.pages));
+  if (!is_between_parts_) return absl::OkStatus();
+  return absl::AbortedError("a large mini-transaction is being appended: start over");
+}
+
+// The next recovery removes a mini-transaction that lacks its last part.
+absl::Status WriterAppends::CheckLaterPart() const {
+  return state_.writer().is_fenced() ? state_.error() : absl::OkStatus();
+}
+
+void WriterAppends::AppendPart(Prepared* mtr, size_t begin, size_t end) {
+  Writer& writer = state_.writer();
+  const bool is_last = end == mtr->changes.size();
+  const Lsn prev_lsn = writer.head();
+  const int64_t time_us =
+      is_last ? history_.Stamp(mtr->images.back()->bytes, &mtr->changes.back()) : 0;
+  const Writer::Appended appended =
+      writer.AppendPart(absl::MakeConstSpan(mtr->changes).subspan(begin, end - begin), is_last);
+  for (size_t i = begin; i < end; ++i) {
+    const Lsn lsn = appended.first_lsn + (i - begin);
+    mtr->images[i]->lsn = lsn;
+    written_[mtr->pages[i]] = lsn;
+    cache_.Publish(mtr->pages[i], std::move(mtr->images[i]));
+  }
+  if (begin == 0) mtr->first_lsn = appended.first_lsn;
+  is_between_parts_ = !is_last;
+  if (!is_last) return;
+  mtr->commit_lsn = appended.commit_lsn;
+  Publish({prev_lsn, mtr->first_lsn, mtr->commit_lsn, std::move(mtr->changes)},
+          {mtr->commit_lsn, time_us});
+}
+
+absl::Status WriterAppends::AppendCopy(Lsn first_lsn, std::vector<page::PageChange>* changes) {
+  RETURN_IF_ERROR(state_.CheckOpen());
+  std::vector<PageNo> pages;
+  uint64_t bytes = 0;
+  for (const page::PageChange& change : *changes) {
+    pages.push_back(change.page);
+    bytes += change.payload.size() + kRecordOverheadBytes;
+  }
+  WriterState::Lock lock = state_.lock();
+  if (state_.is_shut_down()) return ShuttingDownError();
+  Writer& writer = state_.writer();
+  if (first_lsn < writer.next_lsn()) {
+    return absl::InvalidArgumentError(
+        Text("lsn ", first_lsn, " comes again: lsn ", writer.next_lsn(), " is next"));
+  }
+  writer.SkipTo(first_lsn);
+  RETURN_IF_ERROR(writer.CheckAppend(bytes, pages));
+  const Lsn prev_lsn = writer.head();
+  const Writer::Appended appended = writer.Append(*changes);
+  for (size_t i = 0; i < changes->size(); ++i) {
+    const auto fits = cache_.Apply((*changes)[i], appended.first_lsn + i, /*is_notice=*/false);
+    if (fits.ok()) continue;
+    spdlog::error("a copied page is read anew{}", rpc::Fields("error", fits.status()));
+  }
+  // If the log does not tell the commit's time, the present is an upper bound for it.
+  const page::PageChange& last = changes->back();
+  const auto time_us = copied_stamps_.Next(page::ReadTimeStamp(last.payload, last.is_full_image));
+  Publish({prev_lsn, appended.first_lsn, appended.commit_lsn, std::move(*changes)},
+          {appended.commit_lsn, time_us.value_or(absl::ToUnixMicros(run::WallTime())), !time_us});
+  state_.FinishStep(std::move(lock));
+  return absl::OkStatus();
+}
+
+// All of the mini-transaction has its LSNs, and its pages are in the cache.
+void WriterAppends::Publish(AppendedMtr mtr, const protocol::DurableStep& time) {
+  state_.PublishHead(mtr.commit_lsn);
+  history_.Appended(time);
+  ring_.Push(std::move(mtr), state_.writer().vdl());
+}
+
+}  // namespace sextant::compute

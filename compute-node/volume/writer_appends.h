@@ -1,0 +1,56 @@
+// WriterAppends: puts mini-transactions into the log, those of this node and, on a mirror, copies
+// of another region's.
+//
+// One step gives a commit its LSNs, publishes its pages to the cache and moves the head. A read
+// point therefore never shows a commit whose pages are missing. Pages are compared before that
+// step, without the mutex.
+//
+// Thread-safety: all methods from any thread, without the volume's mutex, which guards its state.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/status/statusor.h"
+#include "compute-node/pages/page_cache.h"
+#include "compute-node/pages/page_volume.h"
+#include "compute-node/redo/commit_clock.h"
+#include "compute-node/redo/redo_ring.h"
+#include "compute-node/volume/commit_history.h"
+#include "compute-node/volume/writer_state.h"
+
+namespace sextant::compute {
+
+class WriterAppends {
+ public:
+  WriterAppends(WriterState* state, PageCache* cache, RedoRing* ring, CommitHistory* history)
+      : state_(*state), cache_(*cache), ring_(*ring), history_(*history) {}
+
+  // See WriterVolume's Append, AppendGathered and AppendCopy.
+  absl::StatusOr<Lsn> Append(std::vector<PageWrite> writes, bool is_gathered);
+  absl::Status AppendCopy(Lsn first_lsn, std::vector<page::PageChange>* changes);
+
+ private:
+  struct Prepared;
+
+  absl::StatusOr<Prepared> Prepare(std::vector<PageWrite> writes) const;
+  // With the mutex.
+  absl::Status CheckFirstPart(const Prepared& mtr) const;
+  absl::Status CheckLaterPart() const;
+  void AppendPart(Prepared* mtr, size_t begin, size_t end);
+  void Publish(AppendedMtr mtr, const protocol::DurableStep& time);
+
+  WriterState& state_;
+  PageCache& cache_;
+  RedoRing& ring_;
+  CommitHistory& history_;
+  // The newest LSN of every page written since the opening. The base of a write must have it. A
+  // page that is not listed is as recovery left it.
+  absl::flat_hash_map<PageNo, Lsn> written_;
+  bool is_between_parts_ = false;  // of a large mini-transaction
+  StampReader copied_stamps_;      // on a mirror
+};
+
+}  // namespace sextant::compute

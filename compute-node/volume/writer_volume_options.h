@@ -1,0 +1,69 @@
+// The options of a WriterVolume and of its parts.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/time/time.h"
+#include "common/protocol/redo_messages.h"
+#include "common/recovery/opening.h"
+#include "compute-node/pages/page_fetcher.h"
+#include "compute-node/redo/followers.h"
+#include "compute-node/volume/mtr_encoder.h"
+#include "compute-node/writer/writer.h"
+
+namespace sextant::compute {
+
+struct WriterVolumeOptions {
+  // In the order of the peers: the six that a volume is founded on, then the spares.
+  std::vector<volume::Member> nodes;
+  // What to make if the nodes hold no volume; nullopt: then refuse.
+  std::optional<volume::Geometry> create;
+  WriterOptions writer;
+  Recovery::Options recovery;
+  PageFetcher::Options fetch;
+  uint64_t page_cache_bytes = 256ull << 20;
+  int page_cache_shards = 16;
+  // Of recent redo in memory, for readers and those who tail the log.
+  uint64_t redo_ring_bytes = 64ull << 20;
+  MtrLimits mtr_limits;
+  // `followers.hold` is also how long readers have, after an opening, to come back to what they
+  // were reading.
+  Followers::Options followers;
+  // A reader is sent something at most this often.
+  absl::Duration feed_interval = absl::Milliseconds(1);
+  // For time travel: everything is kept as it was so long ago.
+  absl::Duration retain;
+  // A read that needs the volume as it was longer ago is ended, here and on readers, unless that is
+  // retained anyway: it would keep ever more log. Zero: none is.
+  absl::Duration max_snapshot_age = absl::Hours(1);
+  // A storage node that stays away for so long is replaced by a spare of its zone. Zero: only when
+  // somebody asks for it.
+  absl::Duration replace_after;
+  // Where that is not zero, a node that answers without its segment replaces itself after so long.
+  // Zero: only when somebody asks for it.
+  absl::Duration replace_lost_after;
+  // The log warns when reads hold so much redo.
+  uint64_t large_held_bytes = 256ull << 20;
+  // The commits that this node knew of as a reader (ReaderVolume::History).
+  std::vector<protocol::DurableStep> history;
+  absl::Duration tick = absl::Milliseconds(10);
+  // While it opens, nodes that have not answered are asked again so often.
+  absl::Duration opening_retry = absl::Milliseconds(500);
+  // A view may be opened this long after head() or vdl() returned its read point, at least.
+  absl::Duration read_point_grace = absl::Seconds(1);
+  // For metrics; called on any thread, must be quick. May be empty.
+  std::function<void(absl::Duration)> on_durable;  // from WhenDurable to its OK
+  std::function<void(absl::Duration)> on_fetched;  // a page read from segments
+  std::function<void(absl::Duration)> on_grown;    // protection groups added, one step
+  // For the log: whose reads on this node hold redo. On the timers' thread; may ask the volume.
+  std::function<std::string()> name_sessions;
+  // For who judges the machines: after each of their inputs, with the volume's mutex held. There is
+  // a writer once the volume is open. May be empty.
+  std::function<void(const Opening&, const Writer*)> on_step;
+};
+
+}  // namespace sextant::compute
