@@ -11,7 +11,6 @@
 #include "common/base/text.h"
 #include "common/rpc/logging.h"
 #include "compute-node/server/compute_metrics.h"
-#include "compute-node/server/role_parts.h"
 
 namespace sextant::server {
 
@@ -59,20 +58,12 @@ std::shared_ptr<BinlogReplicaRole::Copy> BinlogReplicaRole::copy() const {
 
 absl::Status BinlogReplicaRole::OpenCopy() {
   const BinlogFlags& flags = context_.flags.binlog;
-  auto fresh = std::make_shared<Copy>();
+  auto fresh = std::make_shared<Copy>(context_);
   ASSIGN_OR_RETURN(fresh->data, binlog::LocalData::Open(flags.data_dir, binlog::ReplicaId(DrawId()),
                                                         {.max_file_bytes = flags.file_bytes}));
   fresh->engine =
       std::make_unique<binlog::ReplicaEngine>(fresh->data.get(), binlog::ReplicaOptions{});
-  sql::SqlOptions options = MakeSqlOptions(context_.flags, &context_.activity);
-  options.is_read_only = true;
-  options.find_writer = [this]() -> std::optional<sql::NodeAddress> {
-    const std::optional<ComputeNodeAddress> writer = Writer();
-    if (!writer.has_value()) return std::nullopt;
-    return sql::NodeAddress{writer->node, writer->address};
-  };
-  fresh->sql = std::make_unique<sql::SqlExecutor>(fresh->engine.get(), &fresh->tickets, options);
-  context_.sql.Attach(fresh->sql.get());
+  fresh->attached.AttachSql(fresh->engine.get(), [this] { return Writer(); });
   std::lock_guard lock(mutex_);
   copy_ = std::move(fresh);
   return absl::OkStatus();
@@ -88,11 +79,7 @@ absl::Status BinlogReplicaRole::CloseCopy(const absl::Status& why) {
     old = std::exchange(copy_, nullptr);
   }
   if (old == nullptr) return absl::OkStatus();
-  context_.sql.Detach(why);
-  old->sql->CloseSessions(why);
-  old->engine->Stop(/*apply_all=*/false);
-  context_.sql.AwaitUnused(kAnswerPatience);
-  old->sql->Stop();
+  old->attached.Detach(why, {.stop = [&old] { old->engine->Stop(/*apply_all=*/false); }});
   return absl::OkStatus();
 }
 

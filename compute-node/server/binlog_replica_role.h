@@ -13,10 +13,10 @@
 
 #include "compute-node/binlog/engine/replica_engine.h"
 #include "compute-node/binlog/replication/failover.h"
+#include "compute-node/server/attached_volume.h"
 #include "compute-node/server/binlog_peers.h"
 #include "compute-node/server/role.h"
 #include "compute-node/service/binlog_service.h"
-#include "compute-node/sql/executor.h"
 
 namespace sextant::server {
 
@@ -38,10 +38,10 @@ class BinlogReplicaRole final : public Role, private BinlogNode {
   using Stream = grpc::ClientReaderWriter<v1::BinlogFollowRequest, v1::BinlogFollowResponse>;
   // A copy and what runs on it; replaced as a whole when it is rewound or seeded.
   struct Copy {
+    explicit Copy(const RoleContext& context) : attached(context) {}
     std::shared_ptr<binlog::LocalData> data;
     std::unique_ptr<binlog::ReplicaEngine> engine;
-    compute::WriteTicketQueue tickets;  // nobody writes
-    std::unique_ptr<sql::SqlExecutor> sql;
+    AttachedVolume attached;
   };
 
   // --- BinlogNode

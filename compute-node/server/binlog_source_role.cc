@@ -10,7 +10,6 @@
 #include "common/base/text.h"
 #include "common/rpc/logging.h"
 #include "compute-node/server/compute_metrics.h"
-#include "compute-node/server/role_parts.h"
 
 namespace sextant::server {
 
@@ -30,11 +29,9 @@ absl::Status BinlogSourceRole::Start() {
                        .may_fall_back = flags.fall_back_ms > 0,
                        .fall_back_after = absl::Milliseconds(flags.fall_back_ms)};
   options.on_failed = [this](const absl::Status& why) { context_.host.Fail(why); };
-  ASSIGN_OR_RETURN(engine_, binlog::SourceEngine::Start(data_.get(), &tickets_,
+  ASSIGN_OR_RETURN(engine_, binlog::SourceEngine::Start(data_.get(), &attached_.tickets(),
                                                         binlog::SourceId(DrawId()), options));
-  sql_ = std::make_unique<sql::SqlExecutor>(engine_.get(), &tickets_,
-                                            MakeSqlOptions(context_.flags, &context_.activity));
-  context_.sql.Attach(sql_.get());
+  attached_.AttachSql(engine_.get());
   context_.binlog.Attach(this);
   context_.host.SetReady(true);
   spdlog::info("this node is the source{}", rpc::Fields("tenure", data_->state().tenure, "history",
@@ -88,14 +85,11 @@ void BinlogSourceRole::Stop(const absl::Status& why) {
     stopping_.notify_all();
   }
   if (watch_.joinable()) watch_.join();
-  context_.sql.Detach(why);
-  context_.binlog.Detach(why);
-  tickets_.Shutdown();
-  if (sql_ != nullptr) sql_->CloseSessions(why);
-  if (engine_ != nullptr) engine_->Stop();
-  context_.sql.AwaitUnused(kAnswerPatience);
+  const auto stop_engine = [this] {
+    if (engine_ != nullptr) engine_->Stop();
+  };
+  attached_.Detach(why, {.drain = [&] { context_.binlog.Detach(why); }, .stop = stop_engine});
   context_.binlog.AwaitUnused();
-  if (sql_ != nullptr) sql_->Stop();
 }
 
 // It goes on as the source: without acknowledgements it answers nobody, and if the promotion is

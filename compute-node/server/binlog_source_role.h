@@ -6,10 +6,10 @@
 #include <mutex>
 #include <thread>
 
+#include "compute-node/server/attached_volume.h"
 #include "compute-node/server/binlog_peers.h"
 #include "compute-node/server/role.h"
 #include "compute-node/service/binlog_service.h"
-#include "compute-node/sql/executor.h"
 
 namespace sextant::server {
 
@@ -42,10 +42,9 @@ class BinlogSourceRole final : public Role, private BinlogNode {
 
   const RoleContext context_;
   const BinlogPeers peers_;
-  compute::WriteTicketQueue tickets_;
   std::shared_ptr<binlog::LocalData> data_;
   std::unique_ptr<binlog::SourceEngine> engine_;
-  std::unique_ptr<sql::SqlExecutor> sql_;
+  AttachedVolume attached_{context_};
 
   std::mutex pledge_mutex_;
   std::mutex mutex_;

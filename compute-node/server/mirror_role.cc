@@ -12,7 +12,6 @@
 #include "compute-node/server/mirror_report.h"
 #include "compute-node/server/served_copy.h"
 #include "compute-node/server/writer_report.h"
-#include "compute-node/service/read_holds.h"
 
 namespace sextant::server {
 namespace {
@@ -137,9 +136,7 @@ void MirrorRole::FillStatus(v1::ComputeStatus* status) const {
   const compute::VolumeStatus volume = view.copy->volume().status();
   FillWriterStatus(volume, status);
   FillMirrorProgress(volume, {view.trouble, view.copy->lag(), view.copy->waited()}, progress);
-  static_cast<const ServedCopy&>(*view.copy).sql().Ask([&](const sql::SqlExecutor& sql) {
-    AddReadHolds(sql, view.copy->volume(), status);
-  });
+  static_cast<const ServedCopy&>(*view.copy).attached().AddReadHolds(status);
   if (rpc::IsOpen(*status) && !view.copy->is_serving()) {
     status->set_phase(NameOf(NodePhase::kCopying));
     status->set_detail("its storage nodes copy the volume from the other region");
@@ -155,7 +152,7 @@ std::vector<prometheus::MetricFamily> MirrorRole::Metrics() const {
   for (prometheus::MetricFamily& family : WriterMetrics(copy->volume())) {
     families.push_back(std::move(family));
   }
-  families.push_back(OpenSessions(static_cast<const ServedCopy&>(*copy).sql()));
+  families.push_back(static_cast<const ServedCopy&>(*copy).attached().SessionsMetric());
   return families;
 }
 

@@ -8,7 +8,7 @@
 #include "common/base/status.h"
 #include "common/rpc/region_wire.h"
 #include "compute-node/server/reader_report.h"
-#include "compute-node/service/read_holds.h"
+#include "compute-node/server/role_parts.h"
 #include "compute-node/volume/grpc_redo_source.h"
 
 namespace sextant::server {
@@ -44,14 +44,16 @@ absl::Status ReaderRole::Start() {
     latencies.ObserveLag(lag, commits);
     context_.activity.NoteLag(lag, commits);
   };
-  options.name_sessions = [this] { return NameSessions(); };
+  options.name_sessions = [this] { return attached_.NameReadHolds(); };
   context_.redo.Refuse(NotTheWriter());
   volume_ = std::make_unique<compute::ReaderVolume>(
       std::move(options), MakePeers(context_.flags, &timers_),
       MakeSource(context_, [this](const v1::ComputeStatus* mirror) { NoteReplaced(mirror); }));
-  log_ = std::make_unique<VolumeBackend>(volume_.get(), VolumeServiceOptions{});
-  context_.volume.Attach(log_.get());
-  volume_->Start([this] { Serve(); });
+  attached_.AttachReadOnlyLog(volume_.get());
+  volume_->Start([this] {
+    attached_.AttachSql(volume_.get(), [this] { return Writer(); });
+    context_.host.SetReady(true);
+  });
   if (!context_.flags.failover.is_off) WatchTheWriter();
   return absl::OkStatus();
 }
@@ -92,39 +94,19 @@ void ReaderRole::NoteReplaced(const v1::ComputeStatus* mirror) {
   }
 }
 
-void ReaderRole::Serve() {
-  sql_.Serve([this] {
-    auto sql = std::make_unique<sql::SqlExecutor>(
-        volume_.get(), &tickets_,
-        MakeReadOnlySqlOptions(context_.flags, &context_.activity, [this] { return Writer(); }));
-    context_.sql.Attach(sql.get());
-    return sql;
-  });
-  context_.host.SetReady(true);
-}
-
 void ReaderRole::Stop(const absl::Status& why) {
   if (failover_ != nullptr) {
     failover_->Shutdown();
     context_.handover.failed_claims += failover_->has_claimed() ? 1 : 0;
   }
-  sql::SqlExecutor* const sql = sql_.Close();
-  context_.sql.Detach(why);
-  context_.volume.Detach(log_.get(), why);
-  tickets_.Shutdown();
-  if (sql != nullptr) sql->CloseSessions(why);
-  // What still waits is answered now, so that the calls that wait can end.
-  volume_->Shutdown();
+  attached_.Detach(why, {.stop = [this] { volume_->Shutdown(); }});
   context_.handover.history = volume_->History();
   context_.handover.was_promoted = was_promoted_;
-  context_.sql.AwaitUnused(kAnswerPatience);
-  context_.volume.AwaitUnused(log_.get(), kAnswerPatience);
-  if (sql != nullptr) sql->Stop();
 }
 
 void ReaderRole::FillStatus(v1::ComputeStatus* status) const {
   FillReaderStatus(volume_->status(), status);
-  sql_.Ask([&](const sql::SqlExecutor& sql) { AddReadHolds(sql, *volume_, status); });
+  attached_.AddReadHolds(status);
   v1::FailoverProgress* failover = status->mutable_reader()->mutable_failover();
   failover->set_may_lead(failover_ != nullptr);
   if (failover_ != nullptr) failover_->FillStatus(failover);
@@ -135,15 +117,9 @@ void ReaderRole::FillStatus(v1::ComputeStatus* status) const {
   }
 }
 
-std::string ReaderRole::NameSessions() const {
-  std::string names;
-  sql_.Ask([&](const sql::SqlExecutor& sql) { names = NameReadHolds(sql, *volume_); });
-  return names;
-}
-
 std::vector<prometheus::MetricFamily> ReaderRole::Metrics() const {
   std::vector<prometheus::MetricFamily> families = ReaderMetrics(*volume_);
-  families.push_back(OpenSessions(sql_));
+  families.push_back(attached_.SessionsMetric());
   return families;
 }
 

@@ -7,11 +7,10 @@
 #include <optional>
 
 #include "common/run/timer_queue.h"
+#include "compute-node/server/attached_volume.h"
 #include "compute-node/server/failover_watch.h"
 #include "compute-node/server/role.h"
-#include "compute-node/server/role_parts.h"
 #include "compute-node/volume/reader_volume.h"
-#include "compute-node/volume/write_ticket.h"
 
 namespace sextant::server {
 
@@ -31,21 +30,17 @@ class ReaderRole final : public Role {
   std::optional<ComputeNodeAddress> Writer() const override;
 
  private:
-  void Serve();
   void WatchTheWriter();
   // `mirror`: of this region, which says that the region is replaced; null: none does.
   void NoteReplaced(const v1::ComputeStatus* mirror);
-  std::string NameSessions() const;
 
   const RoleContext context_;
   std::atomic<bool> was_promoted_{false};
   mutable std::mutex mutex_;  // of replaced_mirror_
   std::optional<v1::ComputeStatus> replaced_mirror_;
   run::TimerQueue timers_;
-  compute::WriteTicketQueue tickets_;  // never given: nothing writes here
   std::unique_ptr<compute::ReaderVolume> volume_;
-  std::unique_ptr<VolumeBackend> log_;
-  ServedSql sql_;
+  AttachedVolume attached_{context_};
   std::unique_ptr<FailoverWatch> failover_;  // null: it was told never to lead by itself
 };
 

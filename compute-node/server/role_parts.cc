@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "compute-node/pages/grpc_storage_peer.h"
-#include "compute-node/server/compute_metrics.h"
 #include "compute-node/sql/sql_budget.h"
 
 namespace sextant::server {
@@ -34,24 +33,6 @@ sql::SqlOptions MakeSqlOptions(const ComputeFlags& flags, Activity* activity) {
   options.idle_write_limit = absl::Milliseconds(flags.max_idle_write_ms);
   options.idle_read_limit = absl::Milliseconds(flags.max_idle_read_ms);
   return options;
-}
-
-sql::SqlOptions MakeReadOnlySqlOptions(const ComputeFlags& flags, Activity* activity,
-                                       std::function<std::optional<ComputeNodeAddress>()> writer) {
-  sql::SqlOptions options = MakeSqlOptions(flags, activity);
-  options.is_read_only = true;
-  options.find_writer = [writer = std::move(writer)]() -> std::optional<sql::NodeAddress> {
-    const std::optional<ComputeNodeAddress> known = writer();
-    if (!known) return std::nullopt;
-    return sql::NodeAddress{known->node, known->address};
-  };
-  return options;
-}
-
-prometheus::MetricFamily OpenSessions(const ServedSql& sql) {
-  uint64_t sessions = 0;
-  sql.Ask([&](const sql::SqlExecutor& executor) { sessions = executor.open_sessions(); });
-  return Gauge("sextant_sql_sessions", "SQL sessions and batches under way", sessions);
 }
 
 }  // namespace sextant::server

@@ -11,8 +11,8 @@
 #include "common/base/text.h"
 #include "common/rpc/logging.h"
 #include "common/run/clock.h"
+#include "compute-node/server/role_parts.h"
 #include "compute-node/server/writer_report.h"
-#include "compute-node/service/read_holds.h"
 
 namespace sextant::server {
 
@@ -53,7 +53,7 @@ absl::Status WriterRole::Start() {
   };
   options.on_grown = [&latencies](absl::Duration took) { latencies.ObserveGrowth(took); };
   options.on_fetched = [&latencies](absl::Duration took) { latencies.ObservePageRead(took); };
-  options.name_sessions = [this] { return NameSessions(); };
+  options.name_sessions = [this] { return attached_.NameReadHolds(); };
   options.history = std::exchange(context_.handover.history, {});
   const bool takes_region = std::exchange(context_.handover.takes_region, false);
   options.recovery.takes_region = takes_region;
@@ -61,15 +61,11 @@ absl::Status WriterRole::Start() {
   if (takes_region) options.recovery.above = context_.handover.above_epoch;
   ASSIGN_OR_RETURN(volume_, compute::WriterVolume::Make(std::move(options),
                                                         MakePeers(context_.flags, &timers_)));
-  log_ = std::make_unique<VolumeBackend>(
-      volume_.get(), &tickets_,
-      VolumeServiceOptions{.commit_timeout = absl::Milliseconds(context_.flags.commit_timeout_ms)});
-  context_.volume.Attach(log_.get());
-  redo_ = std::make_unique<RedoBackend>(volume_.get());
-  context_.redo.Attach(redo_.get());
+  attached_.AttachLog(volume_.get(),
+                      {.commit_timeout = absl::Milliseconds(context_.flags.commit_timeout_ms)});
   volume_->Start([this](VolumePhase phase) { PhaseChanged(phase); });
-  eraser_ = std::make_unique<sql::FreePageEraser>(volume_.get(), &tickets_);
-  archiver_ = std::make_unique<backup::Archiver>(volume_.get(), &tickets_);
+  eraser_ = std::make_unique<sql::FreePageEraser>(volume_.get(), &attached_.tickets());
+  archiver_ = std::make_unique<backup::Archiver>(volume_.get(), &attached_.tickets());
   if (!context_.flags.other_regions.empty()) WatchOtherRegions(takes_region);
   return absl::OkStatus();
 }
@@ -86,13 +82,14 @@ void WriterRole::WatchOtherRegions(bool takes_region) {
         absl::UnavailableError(Text("another region writes with epoch ", newer.epoch,
                                     " by now, and this one must not: connect to it")));
   };
-  region_watch_ = std::make_unique<RegionWatch>(volume_.get(), &tickets_, std::move(options));
+  region_watch_ =
+      std::make_unique<RegionWatch>(volume_.get(), &attached_.tickets(), std::move(options));
 }
 
 void WriterRole::PhaseChanged(VolumePhase phase) {
   if (phase == VolumePhase::kOpen) {
     was_open_ = true;
-    Serve();
+    attached_.AttachSql(volume_.get());
   }
   context_.host.SetReady(phase == VolumePhase::kOpen);
   if (phase == VolumePhase::kFenced) {
@@ -120,41 +117,27 @@ void WriterRole::PhaseChanged(VolumePhase phase) {
   context_.host.Fail(error);
 }
 
-void WriterRole::Serve() {
-  sql_.Serve([this] {
-    auto sql = std::make_unique<sql::SqlExecutor>(
-        volume_.get(), &tickets_, MakeSqlOptions(context_.flags, &context_.activity));
-    context_.sql.Attach(sql.get());
-    return sql;
-  });
-}
-
 void WriterRole::Stop(const absl::Status& why) {
-  sql::SqlExecutor* const sql = sql_.Close();
-  context_.sql.Detach(why);
-  context_.volume.Detach(log_.get(), why);
-  context_.redo.Detach(redo_.get(), why);
-  tickets_.Shutdown();
-  if (region_watch_ != nullptr) context_.handover.heard = region_watch_->Stop();
-  if (volume_->phase() == VolumePhase::kOpen) {
-    const Instant deadline = run::Now() + absl::Milliseconds(context_.flags.drain_timeout_ms);
-    tickets_.AwaitFree(deadline - run::Now());  // who is writing may finish
-    const absl::Status drained = volume_->Drain(deadline - run::Now());
-    if (!drained.ok()) spdlog::warn("commits were left waiting{}", rpc::Fields("error", drained));
-    if (hands_over_) LeaveClaim();
-  }
-  if (sql != nullptr) sql->CloseSessions(why);
-  archiver_->Finish(kArchivePatience);
-  // What still waits is answered now, so that the calls that wait can end.
-  volume_->Shutdown();
+  attached_.Detach(why, {.drain = [this] { Drain(); }, .stop = [this] { StopVolume(); }});
   if (was_open_) context_.handover.failed_claims = 0;
   if (was_open_) context_.handover.was_promoted = false;
+}
+
+void WriterRole::Drain() {
+  if (region_watch_ != nullptr) context_.handover.heard = region_watch_->Stop();
+  if (volume_->phase() != VolumePhase::kOpen) return;
+  const Instant deadline = run::Now() + absl::Milliseconds(context_.flags.drain_timeout_ms);
+  attached_.tickets().AwaitFree(deadline - run::Now());  // the holder may finish
+  const absl::Status drained = volume_->Drain(deadline - run::Now());
+  if (!drained.ok()) spdlog::warn("commits were left waiting{}", rpc::Fields("error", drained));
+  if (hands_over_) LeaveClaim();
+}
+
+void WriterRole::StopVolume() {
+  archiver_->Finish(kArchivePatience);
+  volume_->Shutdown();
   eraser_.reset();
   archiver_->Stop();
-  context_.sql.AwaitUnused(kAnswerPatience);
-  context_.volume.AwaitUnused(log_.get(), kAnswerPatience);
-  context_.redo.AwaitUnused(redo_.get(), kAnswerPatience);
-  if (sql != nullptr) sql->Stop();
 }
 
 void WriterRole::LeaveClaim() {
@@ -180,18 +163,12 @@ absl::Status WriterRole::HandOver() {
 void WriterRole::FillStatus(v1::ComputeStatus* status) const {
   FillWriterStatus(volume_->status(), status);
   FillArchiveProgress(archiver_->status(), status->mutable_archive());
-  sql_.Ask([&](const sql::SqlExecutor& sql) { AddReadHolds(sql, *volume_, status); });
-}
-
-std::string WriterRole::NameSessions() const {
-  std::string names;
-  sql_.Ask([&](const sql::SqlExecutor& sql) { names = NameReadHolds(sql, *volume_); });
-  return names;
+  attached_.AddReadHolds(status);
 }
 
 std::vector<prometheus::MetricFamily> WriterRole::Metrics() const {
   std::vector<prometheus::MetricFamily> families = WriterMetrics(*volume_);
-  families.push_back(OpenSessions(sql_));
+  families.push_back(attached_.SessionsMetric());
   const backup::ArchiverStatus archive = archiver_->status();
   if (archive.setting) {
     families.push_back(Gauge("sextant_archive_behind_seconds",

@@ -8,10 +8,9 @@
 #include "common/run/timer_queue.h"
 #include "compute-node/archiver/archiver.h"
 #include "compute-node/region/region_watch.h"
+#include "compute-node/server/attached_volume.h"
 #include "compute-node/server/role.h"
-#include "compute-node/server/role_parts.h"
 #include "compute-node/sql/free_pages.h"
-#include "compute-node/volume/write_ticket.h"
 #include "compute-node/volume/writer_volume.h"
 
 namespace sextant::server {
@@ -36,20 +35,17 @@ class WriterRole final : public Role {
 
  private:
   void PhaseChanged(compute::VolumePhase phase);
-  void Serve();
   void WatchOtherRegions(bool takes_region);
+  void Drain();
+  void StopVolume();
   // What the region keeps on by when this role has ended.
   void LeaveClaim();
-  std::string NameSessions() const;
 
   const RoleContext context_;
   std::atomic<bool> was_open_{false}, hands_over_{false};
   run::TimerQueue timers_;
-  compute::WriteTicketQueue tickets_;
   std::unique_ptr<compute::WriterVolume> volume_;
-  std::unique_ptr<VolumeBackend> log_;
-  std::unique_ptr<RedoBackend> redo_;
-  ServedSql sql_;
+  AttachedVolume attached_{context_};
   std::unique_ptr<sql::FreePageEraser> eraser_;  // uses volume and tickets
   std::unique_ptr<backup::Archiver> archiver_;   // uses volume and tickets
   rpc::StatusPoller region_poller_;              // to the other regions

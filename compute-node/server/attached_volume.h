@@ -1,0 +1,76 @@
+// AttachedVolume: puts the volume or binlog engine of a role behind the node's services, and takes
+// it away again in the one safe order. It owns what stands between the two: the write lock, the SQL
+// executor and the backends of the log services.
+//
+// Thread-safety: all methods from any thread. The log is attached before AttachSql and Detach.
+#pragma once
+
+#include <prometheus/metric_family.h>
+
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "compute-node/server/role.h"
+#include "compute-node/sql/executor.h"
+#include "compute-node/volume/write_ticket.h"
+
+namespace sextant::server {
+
+class AttachedVolume {
+ public:
+  // Who writes, as far as a node that does not write knows.
+  using FindWriter = std::function<std::optional<ComputeNodeAddress>()>;
+  // The parts of Detach that differ between roles.
+  struct Stages {
+    // New calls are refused, and sessions still run. Work under way may finish here.
+    std::function<void()> drain = [] {};
+    // Stops the volume, which answers all that waits for it.
+    std::function<void()> stop;
+  };
+
+  // `context` outlives this object. What is attached must live until Detach has returned.
+  explicit AttachedVolume(const RoleContext& context) : context_(context) {}
+
+  compute::WriteTicketQueue& tickets() { return tickets_; }
+
+  // VolumeService and RedoService.
+  void AttachLog(compute::WriterVolume* volume, VolumeServiceOptions options = {});
+  // VolumeService alone, for reads.
+  void AttachReadOnlyLog(compute::ServedVolume* volume);
+  // SqlService, over a PageVolume or a SqlEngine. With `find_writer` it only reads. A volume may
+  // open while its role is being stopped, so this does nothing once Detach has begun.
+  template <typename Database>
+  void AttachSql(Database* database, FindWriter find_writer = nullptr) {
+    std::lock_guard lock(mutex_);
+    if (is_detached_) return;
+    sql_ =
+        std::make_unique<sql::SqlExecutor>(database, &tickets_, OptionsFor(std::move(find_writer)));
+    context_.sql.Attach(sql_.get());
+  }
+
+  // Refuses new calls and ends sessions with `why`. Returns when no call uses the volume any more.
+  void Detach(const absl::Status& why, const Stages& stages);
+
+  // The sessions whose reads keep redo from being collected, for the status and for the log.
+  void AddReadHolds(v1::ComputeStatus* status) const;
+  std::string NameReadHolds() const;
+  prometheus::MetricFamily SessionsMetric() const;
+
+ private:
+  sql::SqlOptions OptionsFor(FindWriter find_writer) const;
+
+  const RoleContext& context_;
+  compute::WriteTicketQueue tickets_;
+  std::unique_ptr<VolumeBackend> log_;  // set before sql_; null in binlog mode
+  std::unique_ptr<RedoBackend> redo_;   // null there and on a reader
+
+  mutable std::mutex mutex_;  // guards what follows
+  std::unique_ptr<sql::SqlExecutor> sql_;
+  bool is_detached_ = false;
+};
+
+}  // namespace sextant::server
