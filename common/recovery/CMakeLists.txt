@@ -1,7 +1,7 @@
 # sextant_recovery: from six nodes to an open volume, pure.
 sextant_core_library(sextant_recovery
   SOURCES adoption.cc discovery.cc founding.cc mirror_terms.cc opening.cc recovery.cc recovery_duties.cc
-          recovery_regions.cc recovery_repair.cc rejoin.cc repair_plan.cc
+          recovery_regions.cc recovery_repair.cc recovery_tail.cc rejoin.cc repair_plan.cc
           stored_volume.cc survey.cc tail_analysis.cc tail_reader.cc write_back.cc
   DEPS sextant_base
        absl::btree absl::inlined_vector absl::strings)
