@@ -11,9 +11,6 @@
 
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
-#include "client/admin/status_client.h"
-#include "client/node_book.h"
-#include "client/transport.h"
 #include "common/base/host_port.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -22,11 +19,10 @@
 #include "common/rpc/status_wire.h"
 #include "common/rpc/tls.h"
 #include "compute-node/server/crash_restart.h"
+#include "compute-node/server/first_role.h"
 
 namespace sextant::server {
 namespace {
-
-constexpr int kRoundsForSlowNodes = 5;  // of a second each
 
 absl::Status BetweenRoles() {
   return absl::UnavailableError("this node is changing its role: ask again");
@@ -88,13 +84,7 @@ absl::Status Node::Start() {
   for (const ComputeNodeAddress& node : flags_.compute_nodes) {
     if (node.node == flags_.node) self_ = node;
   }
-  if (kind_ == RoleKind::kWriter && !flags_.takes_over) {
-    if (!flags_.other_regions.empty()) {
-      kind_ = RoleAmongRegions();
-    } else if (HasWriterElsewhere()) {
-      kind_ = RoleKind::kReader;
-    }
-  }
+  kind_ = ChooseFirstRole(kind_, flags_, self_);
   RETURN_IF_ERROR(StartRole(kind_));
   thread_ = std::thread([this] { RunChanges(); });
   WatchActivity();
@@ -151,51 +141,6 @@ void Node::ExplainWait(const v1::ComputeStatus& status) {
   }
   sql_service_.executor().Explain(absl::UnavailableError(why));
   users_.ExplainUnknown(std::move(why));
-}
-
-// A node that comes back after another was promoted must not take the volume away from it. Only a
-// courtesy: two writers at once are what epochs are for. A writer that is slow to answer is asked
-// again, for it may be busy with commits.
-bool Node::HasWriterElsewhere() const {
-  const std::vector<std::string> others = AddressesOf(flags_.OtherComputeNodes());
-  if (others.empty()) return false;
-  client::NodeBook book(others);
-  bool is_slow = false;
-  for (int round = 0; round < kRoundsForSlowNodes && (is_slow || book.has_unasked()); ++round) {
-    is_slow = false;
-    client::Network().Ask(book.addresses(), [&](const client::NodeReport& report) {
-      book.Heard(report);
-      is_slow |= report.is_slow;
-      return book.Writer().has_value();
-    });
-    if (book.Writer().has_value()) break;
-  }
-  const std::optional<std::string> writer = book.Writer();
-  // Nodes tell of each other: the one that is found may be an old address of this very node.
-  if (!writer || *writer == self_.address) return false;
-  spdlog::info("another node is the writer: this one reads{}", rpc::Fields("writer", *writer));
-  return true;
-}
-
-// A courtesy as well: epochs, and what the storage nodes were claimed for, decide.
-RoleKind Node::RoleAmongRegions() const {
-  bool is_slow = true;
-  for (int round = 0; round < kRoundsForSlowNodes && is_slow; ++round) {
-    is_slow = false;
-    for (const auto& node : admin::AskComputeNodes(AddressesOf(flags_.OtherComputeNodes()))) {
-      if (node.ok() && rpc::HasOpenVolume(*node)) {
-        return RoleKind::kReader;
-      }
-      is_slow |= admin::IsLate(node.status());
-    }
-  }
-  for (const auto& node : admin::AskComputeNodes(AddressesOf(flags_.other_regions))) {
-    if (node.ok() && node->replaced_by() != 0 && !flags_.volume.create) return RoleKind::kMirror;
-    if (node.ok() && rpc::HasOpenVolume(*node)) {
-      return RoleKind::kMirror;  // it finds out whose log is the newest
-    }
-  }
-  return RoleKind::kWriter;
 }
 
 absl::Status Node::Stop() {

@@ -65,9 +65,6 @@ class Node final : public NodeControl, private RoleHost {
   void RestartRole(const absl::Status& why) override;
   void Fail(const absl::Status& error) override;
 
-  bool HasWriterElsewhere() const;
-  // Where there are several regions: what a node begins as that was started to write.
-  RoleKind RoleAmongRegions() const;
   absl::Status StartListeners();
   size_t OpenChannels() const;
   // Every second.

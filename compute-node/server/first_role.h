@@ -1,0 +1,17 @@
+// The role in which a compute node starts.
+//
+// A node that returns after another one was promoted should not take the volume away from it. This
+// check only avoids a needless failover: epochs are what keeps two writers apart.
+#pragma once
+
+#include "common/protocol/node_state.h"
+#include "compute-node/server/compute_flags.h"
+
+namespace sextant::server {
+
+// Returns `wanted`, unless that is the writer and another node or region already has the volume.
+// It asks the other compute nodes, which takes seconds if they are slow.
+RoleKind ChooseFirstRole(RoleKind wanted, const ComputeFlags& flags,
+                         const ComputeNodeAddress& self);
+
+}  // namespace sextant::server
