@@ -11,7 +11,7 @@
 #include "backup/archive/setting.h"
 #include "common/base/instant.h"
 #include "common/volume/descriptor.h"
-#include "compute-node/volume/write_ticket.h"
+#include "compute-node/volume/write_lock.h"
 #include "compute-node/volume/writer_volume.h"
 
 namespace sextant::backup {

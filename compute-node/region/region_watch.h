@@ -13,7 +13,7 @@
 #include "absl/status/statusor.h"
 #include "common/run/periodic_task.h"
 #include "common/volume/region_claim.h"
-#include "compute-node/volume/write_ticket.h"
+#include "compute-node/volume/write_lock.h"
 #include "compute-node/volume/writer_volume.h"
 #include "sextant/v1/compute.pb.h"
 

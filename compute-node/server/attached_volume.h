@@ -16,7 +16,7 @@
 
 #include "compute-node/server/role.h"
 #include "compute-node/sql/executor.h"
-#include "compute-node/volume/write_ticket.h"
+#include "compute-node/volume/write_lock.h"
 
 namespace sextant::server {
 

@@ -9,7 +9,7 @@
 #include "compute-node/service/attachment.h"
 #include "compute-node/service/open_calls.h"
 #include "compute-node/volume/mtr_appender.h"
-#include "compute-node/volume/write_ticket.h"
+#include "compute-node/volume/write_lock.h"
 #include "compute-node/volume/writer_volume.h"
 
 namespace sextant::server {

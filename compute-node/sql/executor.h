@@ -22,7 +22,7 @@
 #include "compute-node/sql/engine.h"
 #include "compute-node/sql/session.h"
 #include "compute-node/sql/statement_watch.h"
-#include "compute-node/volume/write_ticket.h"
+#include "compute-node/volume/write_lock.h"
 
 namespace sextant::sql {
 

@@ -16,7 +16,7 @@
 #include "common/base/ids.h"
 #include "common/run/periodic_task.h"
 #include "compute-node/pages/page_volume.h"
-#include "compute-node/volume/write_ticket.h"
+#include "compute-node/volume/write_lock.h"
 
 namespace sextant::sql {
 

@@ -25,7 +25,7 @@
 #include "common/sql/types.h"
 #include "compute-node/sql/connection.h"
 #include "compute-node/sql/snapshot_hold.h"
-#include "compute-node/volume/write_ticket.h"
+#include "compute-node/volume/write_lock.h"
 
 namespace sextant::sql {
 

@@ -14,7 +14,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "common/base/ids.h"
-#include "compute-node/volume/write_ticket.h"
+#include "compute-node/volume/write_lock.h"
 #include "compute-node/volume/writer_volume.h"
 
 namespace sextant::compute {

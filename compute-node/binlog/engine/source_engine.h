@@ -21,7 +21,7 @@
 #include "compute-node/binlog/engine/local_file.h"
 #include "compute-node/binlog/replication/source_machine.h"
 #include "compute-node/sql/engine.h"
-#include "compute-node/volume/write_ticket.h"
+#include "compute-node/volume/write_lock.h"
 
 namespace sextant::binlog {
 

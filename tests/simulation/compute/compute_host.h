@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "compute-node/failover/failover.h"
-#include "compute-node/volume/write_ticket.h"
+#include "compute-node/volume/write_lock.h"
 #include "compute-node/volume/writer_volume.h"
 #include "tests/simulation/compute/node_link.h"
 #include "tests/simulation/compute/observed_volume.h"

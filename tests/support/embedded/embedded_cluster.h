@@ -26,7 +26,7 @@
 #include "absl/time/time.h"
 #include "common/volume/geometry.h"
 #include "compute-node/volume/reader_volume.h"
-#include "compute-node/volume/write_ticket.h"
+#include "compute-node/volume/write_lock.h"
 #include "compute-node/volume/writer_volume.h"
 #include "tests/support/embedded/local_node.h"
 #include "tests/support/embedded/local_redo_source.h"

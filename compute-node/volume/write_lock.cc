@@ -1,5 +1,5 @@
-// See write_ticket.h. One list of waiters, one thread for their deadlines.
-#include "compute-node/volume/write_ticket.h"
+// See write_lock.h. One list of waiters, one thread for their deadlines.
+#include "compute-node/volume/write_lock.h"
 
 #include <cstdint>
 #include <deque>

@@ -1,5 +1,5 @@
 // WriteTicketQueue: order, time-outs, shutdown, and that quick holders do not nest.
-#include "compute-node/volume/write_ticket.h"
+#include "compute-node/volume/write_lock.h"
 
 #include <atomic>
 #include <future>
