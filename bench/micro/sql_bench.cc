@@ -18,11 +18,11 @@ namespace {
 
 constexpr int kRows = 20000;
 
-// sysbench's table, one connection that holds the write ticket throughout.
+// sysbench's table, one connection that holds the write lock throughout.
 class Table {
  public:
   Table() : connection_(*Connection::Open(vfs_, {})) {
-    connection_->file().SetHoldsTicket(true);
+    connection_->file().SetHoldsWriteLock(true);
     Query(connection_->db(),
           Text("CREATE TABLE t(id INTEGER PRIMARY KEY, k INT, c CHAR(120), pad CHAR(60));"
                "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < ",
@@ -79,8 +79,8 @@ BENCHMARK(BM_Insert);
 // One request through a session: pool, coroutine, prepared statement from the cache, response.
 void BM_SessionPointSelect(benchmark::State& state) {
   MemoryVolume volume;
-  compute::WriteTicketQueue tickets;
-  SqlExecutor executor(&volume, &tickets, {.threads = 1});
+  compute::WriteLock write_lock;
+  SqlExecutor executor(&volume, &write_lock, {.threads = 1});
   SqlClient client(executor);
   client.Script("CREATE TABLE t(id INTEGER PRIMARY KEY, c); INSERT INTO t VALUES(1, 'one')");
   for (auto _ : state) {

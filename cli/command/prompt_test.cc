@@ -113,8 +113,8 @@ class PromptTest : public ::testing::Test {
 
   sextant::testing::TemporaryFolder folder_;
   sql::MemoryVolume volume_;
-  compute::WriteTicketQueue tickets_;
-  sql::SqlExecutor executor_{&volume_, &tickets_, sql::SqlOptions{.threads = 2}};
+  compute::WriteLock write_lock_;
+  sql::SqlExecutor executor_{&volume_, &write_lock_, sql::SqlOptions{.threads = 2}};
   server::SqlService service_;
   std::unique_ptr<grpc::Server> server_;
   int port_ = 0;

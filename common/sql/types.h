@@ -39,7 +39,7 @@ struct Request {
   uint64_t id = 0;  // echoed
   std::vector<Statement> statements;
   bool is_atomic = false;  // one transaction around all of them
-  // For all that it waits for, together: a thread, the write ticket, its commit. Zero: the default.
+  // For all that it waits for, together: a thread, the write lock, its commit. Zero: the default.
   absl::Duration timeout;
   // Since when it waits; unset: since SqlExecutor::StartClock.
   std::optional<Instant> waits_since;

@@ -151,7 +151,7 @@ TEST_F(ArchiveHealthTest, MakesRoomInAFullTarget) {
 
 TEST_F(ArchiveHealthTest, ArchivesTheLastCommitsWhenItIsStopped) {
   StopArchiver();
-  archiver_ = std::make_unique<Archiver>(&volume(), &cluster_->tickets(),
+  archiver_ = std::make_unique<Archiver>(&volume(), &cluster_->write_lock(),
                                          ArchiverOptions{.interval = absl::Hours(1)});
   ASSERT_TRUE(testing::Await([&] { return IsArchived(last_); }));
   ASSERT_EQ(Sql("INSERT INTO t VALUES (0, 0, '')"), "");

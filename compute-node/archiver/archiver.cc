@@ -27,11 +27,11 @@ void BeNice() {
 
 }  // namespace
 
-Archiver::Archiver(compute::WriterVolume* volume, compute::WriteTicketQueue* tickets,
+Archiver::Archiver(compute::WriterVolume* volume, compute::WriteLock* write_lock,
                    ArchiverOptions options)
     : volume_(*volume),
       options_(std::move(options)),
-      keeper_(volume, tickets),
+      keeper_(volume, write_lock),
       thread_("archiver", [this] { Run(); }) {}
 
 void Archiver::Stop() {

@@ -28,8 +28,8 @@ struct ArchiverStatus {
 
 class Archiver {
  public:
-  // The volume need not be open yet. Volume and tickets outlive it.
-  Archiver(compute::WriterVolume* volume, compute::WriteTicketQueue* tickets,
+  // The volume need not be open yet. Volume and write lock outlive it.
+  Archiver(compute::WriterVolume* volume, compute::WriteLock* write_lock,
            ArchiverOptions options = {});
   ~Archiver() { Stop(); }
 

@@ -96,7 +96,8 @@ absl::Status SettingKeeper::Record(uint64_t place) {
 absl::Status SettingKeeper::Store() {
   is_stored_ = false;
   const auto append = [this]() -> absl::StatusOr<Lsn> {
-    ASSIGN_OR_RETURN(const compute::WriteTicket ticket, tickets_.AcquireBlocking(kRecordTimeout));
+    ASSIGN_OR_RETURN(const compute::WriteLock::Guard guard,
+                     write_lock_.AcquireBlocking(kRecordTimeout));
     ASSIGN_OR_RETURN(compute::PageRef base, PageAt(volume_.head()));
     ASSIGN_OR_RETURN(std::string updated, Updated(*base));
     const PageNo page = SettingPage(volume_.geometry().page_bytes);

@@ -19,9 +19,9 @@ namespace sextant::backup {
 // Thread-safety: Read from any thread; the rest by one. The volume is open.
 class SettingKeeper {
  public:
-  // Volume and tickets outlive it.
-  SettingKeeper(compute::WriterVolume* volume, compute::WriteTicketQueue* tickets)
-      : volume_(*volume), tickets_(*tickets) {}
+  // Volume and write lock outlive it.
+  SettingKeeper(compute::WriterVolume* volume, compute::WriteLock* write_lock)
+      : volume_(*volume), write_lock_(*write_lock) {}
 
   absl::StatusOr<std::optional<ArchiveSetting>> Read() const;
   // As Read, and brings the page up to date. CANCELLED: too few storage nodes have answered yet to
@@ -42,7 +42,7 @@ class SettingKeeper {
   absl::Status Store();
 
   compute::WriterVolume& volume_;
-  compute::WriteTicketQueue& tickets_;
+  compute::WriteLock& write_lock_;
   bool is_loaded_ = false;
   std::optional<Instant> answers_due_;
   TimelineId timeline_;

@@ -5,7 +5,7 @@
 // implements the read half.
 //
 // Thread-safety: all methods may be called from any thread. Appends are serialised by the caller
-// (one writer at a time: the SQL front's write ticket); a second appender gets ABORTED if pages
+// (one writer at a time: the SQL front's write lock); a second appender gets ABORTED if pages
 // moved.
 #pragma once
 

@@ -16,9 +16,9 @@ constexpr absl::Duration kUntilOpen = absl::Milliseconds(20);
 
 }  // namespace
 
-RegionWatch::RegionWatch(compute::WriterVolume* volume, compute::WriteTicketQueue* tickets,
+RegionWatch::RegionWatch(compute::WriterVolume* volume, compute::WriteLock* write_lock,
                          Options options)
-    : volume_(*volume), tickets_(*tickets), options_(std::move(options)) {
+    : volume_(*volume), write_lock_(*write_lock), options_(std::move(options)) {
   task_.Start(
       "region-watch", [this] { return Step(); }, kUntilOpen);
 }
@@ -29,7 +29,7 @@ volume::NewestClaims RegionWatch::Stop() {
 }
 
 void RegionWatch::CommitOnce() {
-  const absl::Status committed = sql::CommitNothing(&volume_, &tickets_, options_.interval);
+  const absl::Status committed = sql::CommitNothing(&volume_, &write_lock_, options_.interval);
   options_.takes_region = !committed.ok();
   if (!committed.ok()) {
     spdlog::warn("clients of the region that wrote before may wait{}",

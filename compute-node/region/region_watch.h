@@ -34,7 +34,7 @@ class RegionWatch {
     std::function<void(const volume::RegionClaim& newer)> replaced;
   };
   // Both outlive it.
-  RegionWatch(compute::WriterVolume* volume, compute::WriteTicketQueue* tickets, Options options);
+  RegionWatch(compute::WriterVolume* volume, compute::WriteLock* write_lock, Options options);
 
   // Returns the claims that have replaced this writer; none if it was not replaced.
   volume::NewestClaims Stop();
@@ -44,7 +44,7 @@ class RegionWatch {
   void CommitOnce();
 
   compute::WriterVolume& volume_;
-  compute::WriteTicketQueue& tickets_;
+  compute::WriteLock& write_lock_;
   Options options_;
   volume::NewestClaims newer_;
   run::PeriodicTask task_;  // last: its thread uses the others

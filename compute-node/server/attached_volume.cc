@@ -18,7 +18,7 @@ constexpr int kMaxReadHolds = 10;
 }  // namespace
 
 void AttachedVolume::AttachLog(compute::WriterVolume* volume, VolumeServiceOptions options) {
-  log_ = std::make_unique<VolumeBackend>(volume, &tickets_, options);
+  log_ = std::make_unique<VolumeBackend>(volume, &write_lock_, options);
   context_.volume.Attach(log_.get());
   redo_ = std::make_unique<RedoBackend>(volume);
   context_.redo.Attach(redo_.get());
@@ -49,7 +49,7 @@ void AttachedVolume::Detach(const absl::Status& why, const Stages& stages) {
   context_.sql.Detach(why);
   if (log_ != nullptr) context_.volume.Detach(log_.get(), why);
   if (redo_ != nullptr) context_.redo.Detach(redo_.get(), why);
-  tickets_.Shutdown();
+  write_lock_.Shutdown();
   stages.drain();
   if (sql_ != nullptr) sql_->CloseSessions(why);
   // Calls that wait for the volume can end only after it has answered them.

@@ -35,7 +35,7 @@ class AttachedVolume {
   // `context` outlives this object. What is attached must live until Detach has returned.
   explicit AttachedVolume(const RoleContext& context) : context_(context) {}
 
-  compute::WriteTicketQueue& tickets() { return tickets_; }
+  compute::WriteLock& write_lock() { return write_lock_; }
 
   // VolumeService and RedoService.
   void AttachLog(compute::WriterVolume* volume, VolumeServiceOptions options = {});
@@ -47,8 +47,8 @@ class AttachedVolume {
   void AttachSql(Database* database, FindWriter find_writer = nullptr) {
     std::lock_guard lock(mutex_);
     if (is_detached_) return;
-    sql_ =
-        std::make_unique<sql::SqlExecutor>(database, &tickets_, OptionsFor(std::move(find_writer)));
+    sql_ = std::make_unique<sql::SqlExecutor>(database, &write_lock_,
+                                              OptionsFor(std::move(find_writer)));
     context_.sql.Attach(sql_.get());
   }
 
@@ -64,7 +64,7 @@ class AttachedVolume {
   sql::SqlOptions OptionsFor(FindWriter find_writer) const;
 
   const RoleContext& context_;
-  compute::WriteTicketQueue tickets_;
+  compute::WriteLock write_lock_;
   std::unique_ptr<VolumeBackend> log_;  // set before sql_; null in binlog mode
   std::unique_ptr<RedoBackend> redo_;   // null there and on a reader
 

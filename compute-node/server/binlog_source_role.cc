@@ -29,7 +29,7 @@ absl::Status BinlogSourceRole::Start() {
                        .may_fall_back = flags.fall_back_ms > 0,
                        .fall_back_after = absl::Milliseconds(flags.fall_back_ms)};
   options.on_failed = [this](const absl::Status& why) { context_.host.Fail(why); };
-  ASSIGN_OR_RETURN(engine_, binlog::SourceEngine::Start(data_.get(), &attached_.tickets(),
+  ASSIGN_OR_RETURN(engine_, binlog::SourceEngine::Start(data_.get(), &attached_.write_lock(),
                                                         binlog::SourceId(DrawId()), options));
   attached_.AttachSql(engine_.get());
   context_.binlog.Attach(this);

@@ -64,8 +64,8 @@ absl::Status WriterRole::Start() {
   attached_.AttachLog(volume_.get(),
                       {.commit_timeout = absl::Milliseconds(context_.flags.commit_timeout_ms)});
   volume_->Start([this](VolumePhase phase) { PhaseChanged(phase); });
-  eraser_ = std::make_unique<sql::FreePageEraser>(volume_.get(), &attached_.tickets());
-  archiver_ = std::make_unique<backup::Archiver>(volume_.get(), &attached_.tickets());
+  eraser_ = std::make_unique<sql::FreePageEraser>(volume_.get(), &attached_.write_lock());
+  archiver_ = std::make_unique<backup::Archiver>(volume_.get(), &attached_.write_lock());
   if (!context_.flags.other_regions.empty()) WatchOtherRegions(takes_region);
   return absl::OkStatus();
 }
@@ -83,7 +83,7 @@ void WriterRole::WatchOtherRegions(bool takes_region) {
                                     " by now, and this one must not: connect to it")));
   };
   region_watch_ =
-      std::make_unique<RegionWatch>(volume_.get(), &attached_.tickets(), std::move(options));
+      std::make_unique<RegionWatch>(volume_.get(), &attached_.write_lock(), std::move(options));
 }
 
 void WriterRole::PhaseChanged(VolumePhase phase) {
@@ -127,7 +127,7 @@ void WriterRole::Drain() {
   if (region_watch_ != nullptr) context_.handover.heard = region_watch_->Stop();
   if (volume_->phase() != VolumePhase::kOpen) return;
   const Instant deadline = run::Now() + absl::Milliseconds(context_.flags.drain_timeout_ms);
-  attached_.tickets().AwaitFree(deadline - run::Now());  // the holder may finish
+  attached_.write_lock().AwaitFree(deadline - run::Now());  // the holder may finish
   const absl::Status drained = volume_->Drain(deadline - run::Now());
   if (!drained.ok()) spdlog::warn("commits were left waiting{}", rpc::Fields("error", drained));
   if (hands_over_) LeaveClaim();

@@ -46,10 +46,10 @@ class WriterRole final : public Role {
   run::TimerQueue timers_;
   std::unique_ptr<compute::WriterVolume> volume_;
   AttachedVolume attached_{context_};
-  std::unique_ptr<sql::FreePageEraser> eraser_;  // uses volume and tickets
-  std::unique_ptr<backup::Archiver> archiver_;   // uses volume and tickets
+  std::unique_ptr<sql::FreePageEraser> eraser_;  // uses volume and write lock
+  std::unique_ptr<backup::Archiver> archiver_;   // uses volume and write lock
   rpc::StatusPoller region_poller_;              // to the other regions
-  std::unique_ptr<RegionWatch> region_watch_;    // uses volume and tickets; null: one region
+  std::unique_ptr<RegionWatch> region_watch_;    // uses volume and write lock; null: one region
 };
 
 }  // namespace sextant::server

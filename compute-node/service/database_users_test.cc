@@ -90,10 +90,10 @@ class DatabaseUsersTest : public ::testing::Test {
   }
 
   sql::MemoryVolume volume_;
-  compute::WriteTicketQueue tickets_;
+  compute::WriteLock write_lock_;
   DatabaseUsers users_{/*needs_login=*/false, [this] { service_.EndRevoked(); }};
   SqlService service_{&users_};
-  sql::SqlExecutor executor_{&volume_, &tickets_, sql::SqlOptions{.threads = 2}};
+  sql::SqlExecutor executor_{&volume_, &write_lock_, sql::SqlOptions{.threads = 2}};
   std::unique_ptr<grpc::Server> server_;
   std::unique_ptr<v1::SqlService::Stub> stub_;
   std::list<grpc::ClientContext> manager_;

@@ -74,7 +74,7 @@ class SqlChannelTest : public ::testing::Test {
  protected:
   ~SqlChannelTest() override { Close(); }
   void Open() {
-    executor_.emplace(&volume_, &tickets_, sql::SqlOptions{.threads = 2});
+    executor_.emplace(&volume_, &write_lock_, sql::SqlOptions{.threads = 2});
     service_.Attach(&*executor_);
   }
   void Close() {
@@ -84,7 +84,7 @@ class SqlChannelTest : public ::testing::Test {
   }
 
   sql::MemoryVolume volume_;
-  compute::WriteTicketQueue tickets_;
+  compute::WriteLock write_lock_;
   SqlService service_;
   SqlChannel channel_{&service_};
   std::optional<sql::SqlExecutor> executor_;

@@ -35,7 +35,7 @@ class SqlServiceTest : public ::testing::Test {
   }
   void Open() {
     executor_ =
-        std::make_unique<sql::SqlExecutor>(&volume_, &tickets_, sql::SqlOptions{.threads = 2});
+        std::make_unique<sql::SqlExecutor>(&volume_, &write_lock_, sql::SqlOptions{.threads = 2});
     service_.Attach(executor_.get());
   }
   void Close() {
@@ -51,7 +51,7 @@ class SqlServiceTest : public ::testing::Test {
   }
 
   sql::MemoryVolume volume_;
-  compute::WriteTicketQueue tickets_;
+  compute::WriteLock write_lock_;
   SqlService service_;
   std::unique_ptr<sql::SqlExecutor> executor_;
   std::unique_ptr<grpc::Server> server_;

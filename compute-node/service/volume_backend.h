@@ -22,10 +22,10 @@ struct VolumeServiceOptions {
 
 struct VolumeBackend {
   // Both outlive the backend.
-  VolumeBackend(compute::WriterVolume* volume, compute::WriteTicketQueue* tickets,
+  VolumeBackend(compute::WriterVolume* volume, compute::WriteLock* write_lock,
                 VolumeServiceOptions options)
       : volume(*volume), writer(volume), options(options) {
-    appender.emplace(volume, tickets);
+    appender.emplace(volume, write_lock);
   }
   // Of a reader; outlives the backend.
   VolumeBackend(compute::ServedVolume* volume, VolumeServiceOptions options)

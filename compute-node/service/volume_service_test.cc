@@ -58,7 +58,7 @@ class VolumeServiceTest : public ::testing::Test {
     cluster_ = *EmbeddedCluster::Create(std::move(options));
     ASSERT_EQ(cluster_->StartNodes(), absl::OkStatus());
     ASSERT_EQ(cluster_->StartWriter(kLong), absl::OkStatus());
-    backend_ = std::make_unique<VolumeBackend>(&cluster_->writer(), &cluster_->tickets(),
+    backend_ = std::make_unique<VolumeBackend>(&cluster_->writer(), &cluster_->write_lock(),
                                                VolumeServiceOptions{});
     service_ = std::make_unique<VolumeService>();
     service_->Attach(backend_.get());
@@ -376,15 +376,15 @@ TEST_F(VolumeServiceTest, AnOutcomeIsUnknownWithoutAQuorumAndStatusShowsTheMembe
   EXPECT_TRUE(stream->Finish().ok());
 }
 
-TEST_F(VolumeServiceTest, AWaitForTheTicketThatEndsInTimeHasDoneNothing) {
-  absl::StatusOr<compute::WriteTicket> ticket = cluster_->tickets().AcquireBlocking(kLong);
-  ASSERT_TRUE(ticket.ok()) << ticket.status();
+TEST_F(VolumeServiceTest, AWaitForTheLockThatEndsInTimeHasDoneNothing) {
+  absl::StatusOr<compute::WriteLock::Guard> guard = cluster_->write_lock().AcquireBlocking(kLong);
+  ASSERT_TRUE(guard.ok()) << guard.status();
   v1::AppendMtrRequest request = Edit(1, 1, 0, "never");
   request.set_timeout_ms(50);
   const auto head = cluster_->writer().head();
   EXPECT_EQ(Append(request).error_code(), grpc::StatusCode::DEADLINE_EXCEEDED);
   EXPECT_TRUE(is_nothing_done_) << "the same code as that of an unknown outcome";
-  ticket->Release();
+  guard->Release();
   EXPECT_EQ(cluster_->writer().head(), head);
 }
 

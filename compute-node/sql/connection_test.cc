@@ -21,7 +21,7 @@ class ConnectionTest : public ::testing::Test {
   std::unique_ptr<Connection> Open(bool is_writer = false) {
     auto connection = Connection::Open(vfs_, {});
     EXPECT_TRUE(connection.ok()) << connection.status();
-    (*connection)->file().SetHoldsTicket(is_writer);
+    (*connection)->file().SetHoldsWriteLock(is_writer);
     return *std::move(connection);
   }
 
@@ -57,7 +57,7 @@ TEST_F(ConnectionTest, WritingFromAnOldSnapshotIsBusySnapshot) {
   Query(writer->db(), "CREATE TABLE t(a); INSERT INTO t VALUES(1)");
   EXPECT_EQ(Query(late->db(), "BEGIN DEFERRED; SELECT a FROM t"), "1\n");
   Query(writer->db(), "UPDATE t SET a = 2");
-  late->file().SetHoldsTicket(true);
+  late->file().SetHoldsWriteLock(true);
   EXPECT_THAT(Query(late->db(), "UPDATE t SET a = 3"), StartsWith("error 517"));
   EXPECT_EQ(late->file().TakeError().code(), absl::StatusCode::kAborted);
   EXPECT_EQ(Query(late->db(), "ROLLBACK; UPDATE t SET a = a + 1; SELECT a FROM t"), "3\n");
@@ -94,7 +94,7 @@ TEST_F(ConnectionTest, ReadersSeeOnlyWhatIsDurableAndWritersTheirOwnCommits) {
   Query(writer->db(), "CREATE TABLE t(a); INSERT INTO t VALUES(1)");
   volume_.SetAutomatic(false);
   Query(writer->db(), "UPDATE t SET a = 2");
-  writer->file().SetHoldsTicket(false);
+  writer->file().SetHoldsWriteLock(false);
   EXPECT_EQ(Query(reader->db(), "SELECT a FROM t"), "1\n");
   EXPECT_EQ(Query(writer->db(), "SELECT a FROM t"), "2\n");
   EXPECT_GT(writer->file().position(), volume_.vdl());
@@ -313,7 +313,7 @@ TEST_F(ConnectionTest, MemoryOfATransactionIsBounded) {
   auto opened = Connection::Open(vfs_, {.max_memory_bytes = 2 << 20});
   ASSERT_TRUE(opened.ok());
   Connection& connection = **opened;
-  connection.file().SetHoldsTicket(true);
+  connection.file().SetHoldsWriteLock(true);
   EXPECT_THAT(
       Query(connection.db(),
             "CREATE TABLE t(v);"

@@ -9,9 +9,9 @@
 
 namespace sextant::sql {
 
-absl::Status CommitNothing(compute::PageVolume* volume, compute::WriteTicketQueue* tickets,
+absl::Status CommitNothing(compute::PageVolume* volume, compute::WriteLock* write_lock,
                            absl::Duration timeout) {
-  ASSIGN_OR_RETURN(const compute::WriteTicket ticket, tickets->AcquireBlocking(timeout));
+  ASSIGN_OR_RETURN(const compute::WriteLock::Guard guard, write_lock->AcquireBlocking(timeout));
   ASSIGN_OR_RETURN(const auto head, volume->OpenView(volume->head()));
   ASSIGN_OR_RETURN(compute::PageRef base, volume->ReadPage(*head, kPageOne));
   if (!IsSqliteDatabase(base->bytes)) return absl::OkStatus();

@@ -12,7 +12,7 @@
 namespace sextant::sql {
 
 // Nothing at all where there is no database yet. Waits `timeout` for the write ticket.
-absl::Status CommitNothing(compute::PageVolume* volume, compute::WriteTicketQueue* tickets,
+absl::Status CommitNothing(compute::PageVolume* volume, compute::WriteLock* write_lock,
                            absl::Duration timeout);
 
 }  // namespace sextant::sql

@@ -17,20 +17,20 @@ class EmptyCommitTest : public ::testing::Test {
   // Whether the volume has a newer LSN by it.
   bool CommitsOne() {
     const Lsn before = volume_.head();
-    EXPECT_OK(CommitNothing(&volume_, &tickets_, absl::Seconds(10)));
+    EXPECT_OK(CommitNothing(&volume_, &write_lock_, absl::Seconds(10)));
     return volume_.head() > before;
   }
 
   MemoryVolume volume_;
   VolumeVfs vfs_{&volume_};
-  compute::WriteTicketQueue tickets_;
+  compute::WriteLock write_lock_;
 };
 
 TEST_F(EmptyCommitTest, EachHasAnLsnAndTheDatabaseStays) {
   EXPECT_FALSE(CommitsOne()) << "there is no database";
   auto connection = Connection::Open(vfs_, {});
   ASSERT_OK(connection);
-  (*connection)->file().SetHoldsTicket(true);
+  (*connection)->file().SetHoldsWriteLock(true);
   sqlite3* const db = (*connection)->db();
   Query(db, "CREATE TABLE t(x); INSERT INTO t VALUES(1)");
   EXPECT_TRUE(CommitsOne());

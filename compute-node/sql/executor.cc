@@ -55,17 +55,17 @@ class BatchSink : public ResponseSink {
 
 }  // namespace
 
-SqlExecutor::SqlExecutor(compute::PageVolume* volume, compute::WriteTicketQueue* tickets,
+SqlExecutor::SqlExecutor(compute::PageVolume* volume, compute::WriteLock* write_lock,
                          SqlOptions options)
     : owned_engine_(std::make_unique<VolumeEngine>(volume)),
       engine_(owned_engine_.get()),
-      tickets_(tickets),
+      write_lock_(write_lock),
       options_(std::move(options)),
       pool_(std::make_unique<run::WorkerPool>("sql", run::ThreadCount(options_.threads))) {}
 
-SqlExecutor::SqlExecutor(SqlEngine* engine, compute::WriteTicketQueue* tickets, SqlOptions options)
+SqlExecutor::SqlExecutor(SqlEngine* engine, compute::WriteLock* write_lock, SqlOptions options)
     : engine_(engine),
-      tickets_(tickets),
+      write_lock_(write_lock),
       options_(std::move(options)),
       pool_(std::make_unique<run::WorkerPool>("sql", run::ThreadCount(options_.threads))) {}
 

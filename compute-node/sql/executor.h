@@ -51,8 +51,8 @@ struct SqlOptions {
 class SqlExecutor {
  public:
   // Both outlive the executor.
-  SqlExecutor(compute::PageVolume* volume, compute::WriteTicketQueue* tickets, SqlOptions options);
-  SqlExecutor(SqlEngine* engine, compute::WriteTicketQueue* tickets, SqlOptions options);
+  SqlExecutor(compute::PageVolume* volume, compute::WriteLock* write_lock, SqlOptions options);
+  SqlExecutor(SqlEngine* engine, compute::WriteLock* write_lock, SqlOptions options);
   ~SqlExecutor();  // Stop()
   SqlExecutor(const SqlExecutor&) = delete;
 
@@ -86,7 +86,7 @@ class SqlExecutor {
 
   // --- for sessions
   run::WorkerPool& pool() { return *pool_; }
-  compute::WriteTicketQueue& tickets() { return *tickets_; }
+  compute::WriteLock& write_lock() { return *write_lock_; }
   SqlEngine& engine() { return *engine_; }
   const SqlOptions& options() const { return options_; }
   void SessionGone();
@@ -113,7 +113,7 @@ class SqlExecutor {
 
   const std::unique_ptr<SqlEngine> owned_engine_;  // over a volume
   SqlEngine* const engine_;
-  compute::WriteTicketQueue* const tickets_;
+  compute::WriteLock* const write_lock_;
   const SqlOptions options_;
   std::unique_ptr<run::WorkerPool> pool_;
 

@@ -116,8 +116,8 @@ absl::StatusOr<bool> FreePages::Erase() {
   return status;
 }
 
-FreePageEraser::FreePageEraser(compute::PageVolume* volume, compute::WriteTicketQueue* tickets)
-    : volume_(*volume), tickets_(*tickets), pages_(volume) {
+FreePageEraser::FreePageEraser(compute::PageVolume* volume, compute::WriteLock* write_lock)
+    : volume_(*volume), write_lock_(*write_lock), pages_(volume) {
   task_.Start(
       "free-pages", [this] { return Step(); }, kLookInterval);
 }
@@ -125,8 +125,9 @@ FreePageEraser::FreePageEraser(compute::PageVolume* volume, compute::WriteTicket
 absl::Duration FreePageEraser::Step() {
   if (!pages_.Look().ok()) return kLookInterval;  // the volume is not open, or holds no database
   if (volume_.CheckRoom(0, compute::RoomUse::kGrows).ok()) return kLookInterval;
-  const absl::StatusOr<compute::WriteTicket> ticket = tickets_.AcquireBlocking(kLookInterval);
-  if (!ticket.ok()) return kLookInterval;
+  const absl::StatusOr<compute::WriteLock::Guard> guard =
+      write_lock_.AcquireBlocking(kLookInterval);
+  if (!guard.ok()) return kLookInterval;
   const absl::StatusOr<bool> has_erased = pages_.Erase();
   if (!has_erased.ok())
     return kLookInterval;  // for want of room, mostly: what was erased makes some

@@ -48,14 +48,14 @@ class FreePages {
 class FreePageEraser {
  public:
   // Both outlive it.
-  FreePageEraser(compute::PageVolume* volume, compute::WriteTicketQueue* tickets);
+  FreePageEraser(compute::PageVolume* volume, compute::WriteLock* write_lock);
 
  private:
   // Until when there is nothing to do.
   absl::Duration Step();
 
   compute::PageVolume& volume_;
-  compute::WriteTicketQueue& tickets_;
+  compute::WriteLock& write_lock_;
   FreePages pages_;
   run::PeriodicTask task_;  // last: it uses the others
 };

@@ -18,7 +18,7 @@ class FreePagesTest : public ::testing::Test {
     auto connection = Connection::Open(vfs_, {});
     EXPECT_OK(connection);
     connection_ = *std::move(connection);
-    connection_->file().SetHoldsTicket(true);
+    connection_->file().SetHoldsWriteLock(true);
   }
   std::string Run(const std::string& sql) { return Query(connection_->db(), sql); }
   void EraseAll() {

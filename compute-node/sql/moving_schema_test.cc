@@ -40,8 +40,8 @@ class MovingVolume : public MemoryVolume {
 
 TEST(MovingSchemaTest, AVirtualTableIsOpenedAllTheSame) {
   MovingVolume volume;
-  compute::WriteTicketQueue tickets;
-  SqlExecutor executor(&volume, &tickets, SqlOptions{.threads = 3});
+  compute::WriteLock write_lock;
+  SqlExecutor executor(&volume, &write_lock, SqlOptions{.threads = 3});
   {
     SqlClient writer(executor), reader(executor);
     ASSERT_TRUE(writer.Run("CREATE VIRTUAL TABLE word USING fts5(text)").ok());

@@ -58,7 +58,7 @@ TEST_P(OptimizerFaultsTest, IsAnsweredRightly) {
   VolumeVfs vfs(&volume);
   auto connection = Connection::Open(vfs, {});
   ASSERT_TRUE(connection.ok()) << connection.status();
-  (*connection)->file().SetHoldsTicket(true);
+  (*connection)->file().SetHoldsWriteLock(true);
   ASSERT_EQ(Query((*connection)->db(), GetParam().data), "");
   EXPECT_EQ(Query((*connection)->db(), GetParam().query), GetParam().answer);
   // What another statement has switched off is on again, and no more than that.
@@ -75,7 +75,7 @@ TEST(OptimizerFaults, RowsAreFoundBeforeAnyIsChanged) {
   VolumeVfs vfs(&volume);
   auto connection = Connection::Open(vfs, {});
   ASSERT_TRUE(connection.ok()) << connection.status();
-  (*connection)->file().SetHoldsTicket(true);
+  (*connection)->file().SetHoldsWriteLock(true);
   sqlite3* const db = (*connection)->db();
   ASSERT_EQ(Query(db,
                   "CREATE TABLE users(id INTEGER PRIMARY KEY, banned INT, score INT);"

@@ -197,7 +197,7 @@ Task<bool> RequestRun::Execute(PreparedStatement& statement, Shown shown) {
     connection().file().SetPatience(session_.runs_here() ? absl::ZeroDuration() : wait_left_);
     absl::Status refused = connection().file().BeginStatement(stmt);
     if (!refused.ok()) {
-      session_.ReleaseTicketIfDone();
+      session_.ReleaseWriteLockIfDone();
       co_return Fail(ErrorFromStatus(refused, /*is_retriable=*/false));
     }
     if (is_write && statement.control() == Control::kNone) has_written_ = true;
@@ -217,7 +217,7 @@ Task<bool> RequestRun::Execute(PreparedStatement& statement, Shown shown) {
     connection().NoteRun(stmt);
     refused = connection().file().EndStatement(stmt, /*is_abandoned=*/!stepped, &rc);
     const bool has_committed = NoteEffects(statement.control(), was_in_transaction, rc);
-    session_.ReleaseTicketIfDone();
+    session_.ReleaseWriteLockIfDone();
     session_.NoteSnapshot();
     if (!stepped) co_return false;
     if (!refused.ok()) co_return Fail(ErrorFromStatus(refused, /*is_retriable=*/false));
@@ -269,9 +269,9 @@ bool RequestRun::FailStatement(int rc, bool has_committed, bool is_rolled_back) 
 }
 
 Task<bool> RequestRun::PrepareToRunAgain() {
-  if (!session_.holds_ticket() && !connection().in_transaction()) {
-    const bool has_ticket = co_await TakeTicket();
-    if (!has_ticket) co_return false;
+  if (!session_.holds_write_lock() && !connection().in_transaction()) {
+    const bool has_lock = co_await TakeWriteLock();
+    if (!has_lock) co_return false;
   }
   const bool has_waited = co_await BackOff();
   co_return has_waited;
@@ -333,9 +333,9 @@ bool RequestRun::CheckSize(bool can_send) {
 }
 
 Task<bool> RequestRun::PrepareToWrite() {
-  if (!session_.holds_ticket()) {
-    const bool has_ticket = co_await TakeTicket();
-    if (!has_ticket) co_return false;
+  if (!session_.holds_write_lock()) {
+    const bool has_lock = co_await TakeWriteLock();
+    if (!has_lock) co_return false;
   }
   for (;;) {
     const absl::Status room = session_.executor().engine().CheckWrite();
@@ -347,33 +347,33 @@ Task<bool> RequestRun::PrepareToWrite() {
   }
 }
 
-Task<bool> RequestRun::TakeTicket() {
+Task<bool> RequestRun::TakeWriteLock() {
   if (session_.is_cancelled()) co_return FailCancelled();
   if (RefusesUser(auth::Deed::kWriteRows)) co_return false;
-  compute::WriteTicketQueue& tickets = session_.executor().tickets();
+  compute::WriteLock& write_lock = session_.executor().write_lock();
   const Instant start = run::Now();
   const absl::Duration patience = wait_left_;
-  using Granted = absl::StatusOr<compute::WriteTicket>;
+  using Granted = absl::StatusOr<compute::WriteLock::Guard>;
   Task<Granted> granted = AwaitOrCancel<Granted>(
-      [&tickets, patience](compute::WriteTicketQueue::Granted done) {
-        tickets.Acquire(patience, std::move(done));
+      [&write_lock, patience](compute::WriteLock::Granted done) {
+        write_lock.Acquire(patience, std::move(done));
       },
       &pool(), /*is_interruptible=*/true);
-  Granted ticket = co_await granted;
+  Granted guard = co_await granted;
   CountWait(start);
   if (session_.is_cancelled()) co_return FailCancelled();
-  if (!ticket.ok()) {
+  if (!guard.ok()) {
     const std::string message =
-        absl::IsDeadlineExceeded(ticket.status())
+        absl::IsDeadlineExceeded(guard.status())
             ? Text("others were writing for ", absl::FormatDuration(timeout_),
                    ", nothing was changed: retry, or give a longer timeout")
-            : std::string(View(ticket.status().message()));
-    Error error = ErrorFromStatus(absl::Status(ticket.status().code(), message), true);
-    error.is_write_lock_timeout = absl::IsDeadlineExceeded(ticket.status());
+            : std::string(View(guard.status().message()));
+    Error error = ErrorFromStatus(absl::Status(guard.status().code(), message), true);
+    error.is_write_lock_timeout = absl::IsDeadlineExceeded(guard.status());
     co_return Fail(std::move(error));
   }
   if (RefusesLate()) co_return false;  // granted in time, but no thread was free to go on with it
-  session_.TakeTicket(*std::move(ticket));
+  session_.TakeWriteLock(*std::move(guard));
   co_return true;
 }
 

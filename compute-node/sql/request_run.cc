@@ -63,7 +63,7 @@ Task<void> RequestRun::Run() {
     session_.SetRolledBack("was rolled back, for its snapshot is too old");
   }
   CheckOneShotEnd();
-  session_.ReleaseTicketIfDone();
+  session_.ReleaseWriteLockIfDone();
   if (!connection().in_transaction()) connection().ReadNewest();
   co_await Finish();
 }
@@ -330,7 +330,7 @@ Task<bool> RequestRun::SendChunk() {
   // Whoever takes no rows must not keep the others from writing, or old versions from being
   // collected.
   const absl::Duration patience =
-      session_.holds_ticket() ? options_.idle_write_limit : options_.idle_read_limit;
+      session_.holds_write_lock() ? options_.idle_write_limit : options_.idle_read_limit;
   auto is_sent = std::make_shared<std::atomic<bool>>(false);
   const auto disconnect = [is_sent, weak = std::weak_ptr(sink_)] {
     const auto sink = weak.lock();

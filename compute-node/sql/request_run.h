@@ -54,7 +54,7 @@ class RequestRun {
   Task<bool> StepToEnd(sqlite3_stmt* stmt);
   Task<bool> PrepareToRunAgain();
   Task<bool> PrepareToWrite();
-  Task<bool> TakeTicket();
+  Task<bool> TakeWriteLock();
   Task<bool> BackOff();
   bool GoBack();
   Task<bool> AwaitMinLsn(StatementKind kind);

@@ -33,7 +33,7 @@ class SchemaGuardTest : public ::testing::Test {
     VolumeVfs vfs(&volume_);
     const auto connection = Connection::Open(vfs, {});
     SEXTANT_CHECK(connection.ok());
-    (*connection)->file().SetHoldsTicket(true);
+    (*connection)->file().SetHoldsWriteLock(true);
     EXPECT_EQ(Query((*connection)->db(), sql), "");
     return (*connection)->file().last_commit();
   }
@@ -49,8 +49,8 @@ class SchemaGuardTest : public ::testing::Test {
   static constexpr char kJoin[] =
       "SELECT name FROM (SELECT 1 name) NATURAL FULL JOIN _sextant_user";
   MemoryVolume volume_{{.keeps_versions = true}};
-  compute::WriteTicketQueue tickets_;
-  SqlExecutor executor_{&volume_, &tickets_, {.threads = 2}};
+  compute::WriteLock write_lock_;
+  SqlExecutor executor_{&volume_, &write_lock_, {.threads = 2}};
 };
 
 TEST_F(SchemaGuardTest, NoStatementNamesTheTableOfUsers) {

@@ -59,21 +59,21 @@ std::unique_ptr<Connection> Session::Detach() {
   return std::move(connection_);
 }
 
-void Session::TakeTicket(compute::WriteTicket ticket) {
-  ticket_ = std::move(ticket);
+void Session::TakeWriteLock(compute::WriteLock::Guard guard) {
+  write_guard_ = std::move(guard);
   locked_since_ = run::Now();
-  connection_->file().SetHoldsTicket(true);
+  connection_->file().SetHoldsWriteLock(true);
 }
 
-void Session::ReleaseTicketIfDone() {
+void Session::ReleaseWriteLockIfDone() {
   if (!connection_->in_transaction()) {
     is_read_only_ = is_in_past_ = false;
     snapshot_ = std::nullopt;
   }
-  if (!ticket_.is_held() || connection_->in_write_transaction()) return;
-  connection_->file().SetHoldsTicket(false);
+  if (!write_guard_.is_held() || connection_->in_write_transaction()) return;
+  connection_->file().SetHoldsWriteLock(false);
   locked_since_ = Instant::Max();
-  ticket_.Release();
+  write_guard_.Release();
 }
 
 void Session::NoteSnapshot() {
@@ -86,7 +86,7 @@ void Session::RollBack() {
   if (connection_->in_transaction()) {
     sqlite3_exec(connection_->db(), "ROLLBACK", nullptr, nullptr, nullptr);
   }
-  ReleaseTicketIfDone();
+  ReleaseWriteLockIfDone();
 }
 
 std::optional<absl::Duration> Session::write_lock_time() const {
@@ -347,7 +347,7 @@ void Session::DropConnection() {
 
 absl::Duration Session::IdleLimit() const {
   const SqlOptions& options = executor_->options();
-  return holds_ticket() ? options.idle_write_limit : options.idle_read_limit;
+  return holds_write_lock() ? options.idle_write_limit : options.idle_read_limit;
 }
 
 // One that is under way looks again when it comes: a timer for each request would outlive thousands
@@ -372,7 +372,7 @@ void Session::OnIdleTimer() {
   }
   SetRolledBack(Text("was rolled back after ", absl::FormatDuration(IdleLimit()),
                      " without a statement, for it kept ",
-                     holds_ticket() ? "others from writing" : "old page versions alive"));
+                     holds_write_lock() ? "others from writing" : "old page versions alive"));
   RollBack();
   EndRequest([] {});
 }

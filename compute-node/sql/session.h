@@ -70,11 +70,11 @@ class Session : public std::enable_shared_from_this<Session> {
   void SetRunning(sqlite3_stmt* stmt, absl::Duration time_limit = absl::ZeroDuration());
   bool ShouldStop() const;
   std::optional<absl::Duration>& time_limit() { return time_limit_; }
-  bool holds_ticket() const { return ticket_.is_held(); }
-  void TakeTicket(compute::WriteTicket ticket);
+  bool holds_write_lock() const { return write_guard_.is_held(); }
+  void TakeWriteLock(compute::WriteLock::Guard guard);
   // Lets the write ticket go unless a write transaction is open: right after its commit is
   // appended, before it is durable, so that commits follow each other closely.
-  void ReleaseTicketIfDone();
+  void ReleaseWriteLockIfDone();
   bool is_read_only() const { return is_read_only_; }
   void SetReadOnly(bool is_read_only) { is_read_only_ = is_read_only; }
   // On the thread that brought the request: nothing may wait or take long.
@@ -129,7 +129,7 @@ class Session : public std::enable_shared_from_this<Session> {
   std::unique_ptr<Connection> connection_;  // null: see Attach
   Connection::Writes writes_;               // of the last connection, for the next; as
   Lsn position_;
-  compute::WriteTicket ticket_;
+  compute::WriteLock::Guard write_guard_;
   bool runs_here_ = false;
   bool is_read_only_ = false;  // the open transaction was begun READ ONLY
   std::optional<Lsn> snapshot_;

@@ -24,7 +24,7 @@ class SessionFile {
   virtual ~SessionFile() = default;
 
   // While set, transactions start at the newest state and may write; without it writing is refused.
-  virtual void SetHoldsTicket(bool holds) = 0;
+  virtual void SetHoldsWriteLock(bool holds) = 0;
   // The newest position that this connection read at or committed: its token, and what a reply
   // waits for. It never reads below it again, until it is set for another user of the connection.
   virtual Lsn position() const = 0;

@@ -112,7 +112,7 @@ TEST_F(TwoSessions, WhoLeavesWhileItWaitsMakesRoomAtOnce) {
   {
     SqlClient leaving(*executor_);
     auto waiting = leaving.Start("INSERT INTO t VALUES(2)");
-    ASSERT_TRUE(Eventually([&] { return tickets_.waiting() == 1; }));
+    ASSERT_TRUE(Eventually([&] { return write_lock_.waiting() == 1; }));
     leaving.session().Cancel();
     EXPECT_EQ(waiting.get().error->code, absl::StatusCode::kCancelled);
   }
@@ -120,7 +120,7 @@ TEST_F(TwoSessions, WhoLeavesWhileItWaitsMakesRoomAtOnce) {
   std::promise<Response> done;
   const auto cancel = executor_->Batch(MakeRequest({"INSERT INTO t VALUES(3)"}),
                                        [&](Response r) { done.set_value(std::move(r)); });
-  ASSERT_TRUE(Eventually([&] { return tickets_.waiting() == 2; }));
+  ASSERT_TRUE(Eventually([&] { return write_lock_.waiting() == 2; }));
   cancel();
   EXPECT_EQ(done.get_future().get().error->code, absl::StatusCode::kCancelled);
   ASSERT_TRUE(Eventually([&] { return executor_->open_sessions() == 1; }));

@@ -65,7 +65,7 @@ TEST_F(SessionTest, ErrorsLeaveTheSessionUsable) {
   EXPECT_EQ(twice.error->outcome, Outcome::kNotCommitted);
   EXPECT_FALSE(twice.error->is_retriable);
   EXPECT_EQ(client.Run("SELECT a FROM t").rows(), "1;");
-  EXPECT_EQ(tickets_.waiting(), 0u);
+  EXPECT_EQ(write_lock_.waiting(), 0u);
 }
 
 TEST_F(SessionTest, FirstErrorStopsARequestAndSaysWhere) {
@@ -156,7 +156,7 @@ TEST_F(SessionTest, WritersTakeTurnsInOrder) {
   for (size_t i = 0; i < kWriters; ++i) {
     clients.push_back(std::make_unique<SqlClient>(*executor_));
     answers.push_back(clients[i]->Start(Text("INSERT INTO t(who) VALUES(", i, ")")));
-    ASSERT_TRUE(Eventually([&] { return tickets_.waiting() == i + 1; }));
+    ASSERT_TRUE(Eventually([&] { return write_lock_.waiting() == i + 1; }));
   }
   EXPECT_TRUE(first.Run("COMMIT").ok());
   for (auto& answer : answers) EXPECT_TRUE(answer.get().ok());

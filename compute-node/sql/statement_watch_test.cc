@@ -46,11 +46,11 @@ TEST(StatementWatch, IsBoundedAndKeepsTheSlowest) {
 
 TEST(StatementWatch, HearsOfWhatSessionsRun) {
   MemoryVolume volume;
-  compute::WriteTicketQueue tickets;
+  compute::WriteLock write_lock;
   StatementWatch watch;
   SqlOptions options{.threads = 2};
   options.watch = &watch;
-  SqlExecutor executor(&volume, &tickets, options);
+  SqlExecutor executor(&volume, &write_lock, options);
   {
     SqlClient client(executor);
     client.Run("CREATE TABLE t(a)");

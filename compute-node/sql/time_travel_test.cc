@@ -23,8 +23,8 @@ class TimeTravel : public ::testing::Test {
   }
 
   MemoryVolume volume_{{.keeps_versions = true}};
-  compute::WriteTicketQueue tickets_;
-  SqlExecutor executor_{&volume_, &tickets_, {.threads = 2}};
+  compute::WriteLock write_lock_;
+  SqlExecutor executor_{&volume_, &write_lock_, {.threads = 2}};
 };
 
 TEST_F(TimeTravel, EveryCommitCanBeReadAgainAndSoCanTheNewest) {

@@ -40,9 +40,9 @@ class Digest : public ::testing::TestWithParam<int> {
   }
   std::string OnVolume(size_t which, const std::string& sql) {
     Connection& connection = *connections_[which];
-    connection.file().SetHoldsTicket(true);
+    connection.file().SetHoldsWriteLock(true);
     std::string rows = Query(connection.db(), sql);
-    connection.file().SetHoldsTicket(connection.in_write_transaction());
+    connection.file().SetHoldsWriteLock(connection.in_write_transaction());
     return rows;
   }
   // A failed statement leaves its transaction open on both sides.

@@ -55,7 +55,7 @@ absl::StatusOr<Lsn> VolumeFile::ReadAsOf(std::optional<Lsn> lsn, std::optional<a
 
 Lsn VolumeFile::ChooseReadPoint() const {
   if (as_of_.has_value()) return *as_of_;
-  if (holds_ticket_) return volume_.head();
+  if (holds_write_lock_) return volume_.head();
   return std::max(volume_.vdl(), position_);
 }
 

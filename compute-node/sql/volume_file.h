@@ -41,7 +41,7 @@ class VolumeFile final : public SessionFile {
 
   // --- for the session that owns the connection
   // While set, transactions start at head() and may write; without it writing is refused with BUSY.
-  void SetHoldsTicket(bool holds) override { holds_ticket_ = holds; }
+  void SetHoldsWriteLock(bool holds) override { holds_write_lock_ = holds; }
   // From now on PRAGMAs that would change how the volume is used have no effect, or are refused.
   void LockPragmas() { are_pragmas_locked_ = true; }
   bool answers_pragmas() const override { return true; }
@@ -103,7 +103,7 @@ class VolumeFile final : public SessionFile {
   VolumeVfs* const vfs_;
   compute::PageVolume& volume_;
   const uint32_t page_bytes_;
-  bool holds_ticket_ = false;
+  bool holds_write_lock_ = false;
   bool are_pragmas_locked_ = false;
 
   int lock_level_ = 0;

@@ -32,7 +32,7 @@ int AppendErrorCode(const absl::Status& status) {
 }  // namespace
 
 int VolumeFile::BecomeWriter() {
-  if (!holds_ticket_) {
+  if (!holds_write_lock_) {
     return Fail(SQLITE_BUSY, absl::AbortedError("this connection does not hold the write ticket"));
   }
   if (volume_.head() > read_point_) {

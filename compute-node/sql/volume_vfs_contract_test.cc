@@ -30,7 +30,7 @@ class VfsContract : public ::testing::Test {
               SQLITE_OK);
     VolumeFile* file = nullptr;
     sqlite3_file_control(db_, "main", kFcntlVolumeFile, &file);
-    file->SetHoldsTicket(true);
+    file->SetHoldsWriteLock(true);
     Run("PRAGMA journal_mode=MEMORY; PRAGMA synchronous=OFF; PRAGMA cache_spill=OFF;"
         "PRAGMA secure_delete=OFF; PRAGMA temp_store=MEMORY; PRAGMA mmap_size=1;"
         "CREATE TABLE t(id INTEGER PRIMARY KEY, v); INSERT INTO t VALUES(1, 'a'), (2, 'b');");

@@ -49,10 +49,10 @@ std::string Apply(const PageEdit& edit, const std::string& base) {
 // One append under way; kept alive by the callbacks it waits for.
 class PendingAppend : public std::enable_shared_from_this<PendingAppend> {
  public:
-  PendingAppend(WriterVolume* volume, WriteTicketQueue* tickets, std::vector<PageEdit> edits,
+  PendingAppend(WriterVolume* volume, WriteLock* write_lock, std::vector<PageEdit> edits,
                 absl::Duration timeout, MtrAppender::Appended appended)
       : volume_(*volume),
-        tickets_(*tickets),
+        write_lock_(*write_lock),
         edits_(std::move(edits)),
         timeout_(timeout),
         appended_(std::move(appended)),
@@ -71,8 +71,8 @@ class PendingAppend : public std::enable_shared_from_this<PendingAppend> {
 
  private:
   void ReadThenAppend() {
-    if (volume_.HasHeads(Pages())) return AskForTicket();
-    ReadBases([self = shared_from_this()] { self->AskForTicket(); });
+    if (volume_.HasHeads(Pages())) return AskForLock();
+    ReadBases([self = shared_from_this()] { self->AskForLock(); });
   }
 
   std::vector<PageNo> Pages() const {
@@ -81,12 +81,13 @@ class PendingAppend : public std::enable_shared_from_this<PendingAppend> {
     return pages;
   }
 
-  void AskForTicket() {
-    tickets_.Acquire(timeout_, [self = shared_from_this()](absl::StatusOr<WriteTicket> ticket) {
-      if (!ticket.ok()) return self->Finish(ticket.status());
-      self->ticket_ = *std::move(ticket);
-      self->ReadBases([self] { self->AppendNow(); });
-    });
+  void AskForLock() {
+    write_lock_.Acquire(timeout_,
+                        [self = shared_from_this()](absl::StatusOr<WriteLock::Guard> guard) {
+                          if (!guard.ok()) return self->Finish(guard.status());
+                          self->write_guard_ = *std::move(guard);
+                          self->ReadBases([self] { self->AppendNow(); });
+                        });
   }
 
   // Reads every page as of head() and goes on with `next`; or finishes with the first error.
@@ -129,24 +130,24 @@ class PendingAppend : public std::enable_shared_from_this<PendingAppend> {
     const absl::StatusOr<Lsn> lsn = volume_.AppendGathered(std::move(writes));
     if (!lsn.ok() || *lsn > head_before_) return Finish(lsn);
     // Nothing was to be changed, as far as the pages here tell: they must be the newest.
-    ticket_.Release();
+    write_guard_.Release();
     volume_.WhenCurrent(timeout_, [self = shared_from_this(), lsn](const absl::Status& current) {
       self->Finish(current.ok() ? lsn : current);
     });
   }
 
   void Finish(absl::StatusOr<Lsn> result) {
-    ticket_.Release();
+    write_guard_.Release();
     std::exchange(appended_, nullptr)(std::move(result));
   }
 
   WriterVolume& volume_;
-  WriteTicketQueue& tickets_;
+  WriteLock& write_lock_;
   const std::vector<PageEdit> edits_;
   const absl::Duration timeout_;
   MtrAppender::Appended appended_;
   const Lsn head_before_;
-  WriteTicket ticket_;
+  WriteLock::Guard write_guard_;
   std::unique_ptr<ReadView> view_;
   std::vector<absl::StatusOr<PageRef>> bases_;
   std::atomic<size_t> left_{0};
@@ -158,7 +159,7 @@ void MtrAppender::Append(std::vector<PageEdit> edits, absl::Duration timeout, Ap
   absl::Status checked = volume_.CheckWrites();
   if (checked.ok()) checked = CheckEdits(edits, volume_.geometry());
   if (!checked.ok()) return appended(std::move(checked));
-  std::make_shared<PendingAppend>(&volume_, &tickets_, std::move(edits), timeout,
+  std::make_shared<PendingAppend>(&volume_, &write_lock_, std::move(edits), timeout,
                                   std::move(appended))
       ->Start();
 }

@@ -1,8 +1,8 @@
 // MtrAppender: mini-transactions given as byte ranges, for engines that do not hold pages
 // themselves.
 //
-// Takes the write ticket, reads the pages that the edits touch as of head(), applies the edits and
-// appends. Pages that are not cached are fetched before the ticket is asked for, so that a miss
+// Takes the write lock, reads the pages that the edits touch as of head(), applies the edits and
+// appends. Pages that are not cached are fetched before the write lock is asked for, so that a miss
 // does not hold up other writers. Nothing blocks.
 #pragma once
 
@@ -43,16 +43,16 @@ class MtrAppender {
   using Appended = std::function<void(absl::StatusOr<Lsn>)>;
 
   // Both outlive the appender and every append under way.
-  MtrAppender(WriterVolume* volume, WriteTicketQueue* tickets)
-      : volume_(*volume), tickets_(*tickets) {}
+  MtrAppender(WriterVolume* volume, WriteLock* write_lock)
+      : volume_(*volume), write_lock_(*write_lock) {}
 
-  // `timeout`: for the ticket, and for each page. `appended` runs inside the call, on a transport's
-  // or a ticket's thread.
+  // `timeout`: for the write lock, and for each page. `appended` runs inside the call, on a
+  // transport's or the write lock's thread.
   void Append(std::vector<PageEdit> edits, absl::Duration timeout, Appended appended);
 
  private:
   WriterVolume& volume_;
-  WriteTicketQueue& tickets_;
+  WriteLock& write_lock_;
 };
 
 }  // namespace sextant::compute

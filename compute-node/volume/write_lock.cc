@@ -10,18 +10,17 @@
 #include "common/run/outcome.h"
 
 namespace sextant::compute {
-namespace internal {
 
-// Shared by the queue and every ticket, so that a ticket may be dropped after its queue.
-class TicketState : public std::enable_shared_from_this<TicketState> {
+// Shared by the lock and its guard, so that the guard may outlive the lock.
+class WriteLock::State : public std::enable_shared_from_this<State> {
  public:
-  explicit TicketState(size_t max_waiting) : max_waiting_(max_waiting) {}
+  explicit State(size_t max_waiting) : max_waiting_(max_waiting) {}
 
   void StartTimer() {
-    timer_ = run::Thread([this] { RunTimer(); });
+    timer_ = run::Thread("write-lock", [this] { RunTimer(); });
   }
 
-  void Acquire(absl::Duration timeout, WriteTicketQueue::Granted granted) {
+  void Acquire(absl::Duration timeout, Granted granted) {
     absl::Status refusal;
     {
       std::lock_guard lock(mutex_);
@@ -30,13 +29,13 @@ class TicketState : public std::enable_shared_from_this<TicketState> {
       } else if (waiters_.size() >= max_waiting_) {
         refusal = absl::ResourceExhaustedError("too many transactions wait to write: retry later");
       } else {
-        const uint64_t ticket = next_++;
+        const uint64_t arrival = next_++;
         const Instant deadline = run::Now() + timeout;
-        // Whoever finds the ticket free is served in a moment: waking the timer for that would cost
-        // more than the ticket does.
+        // A request that finds the lock free is granted in a moment. Waking the timer for it would
+        // cost more than the lock does.
         const bool must_wait = is_held_ || !waiters_.empty();
-        const auto timer = deadlines_.emplace(deadline, ticket);
-        waiters_.emplace(ticket, Waiter{std::move(granted), timer});
+        const auto timer = deadlines_.emplace(deadline, arrival);
+        waiters_.emplace(arrival, Waiter{std::move(granted), timer});
         if (must_wait && deadline < timer_sleeps_until_) wake_.notify_one();
       }
     }
@@ -67,7 +66,7 @@ class TicketState : public std::enable_shared_from_this<TicketState> {
       deadlines_.clear();
       wake_.notify_one();
     }
-    for (auto& [ticket, waiter] : refused) {
+    for (auto& [arrival, waiter] : refused) {
       waiter.granted(absl::UnavailableError("this node is shutting down: retry on another"));
     }
     if (timer_.joinable()) timer_.join();
@@ -81,11 +80,11 @@ class TicketState : public std::enable_shared_from_this<TicketState> {
  private:
   using Deadlines = std::multimap<Instant, uint64_t>;
   struct Waiter {
-    WriteTicketQueue::Granted granted;
+    Granted granted;
     Deadlines::iterator timer;
   };
 
-  // Hands the ticket to the longest waiter. One thread at a time loops here; a release inside a
+  // Hands the lock to the longest waiter. One thread at a time loops here; a release inside a
   // callback is seen by the loop that called it, so that a chain of quick holders does not nest.
   void Dispatch() {
     std::unique_lock lock(mutex_);
@@ -98,7 +97,7 @@ class TicketState : public std::enable_shared_from_this<TicketState> {
       waiters_.erase(first);
       is_held_ = true;
       lock.unlock();
-      granted(WriteTicket(shared_from_this()));
+      granted(Guard(shared_from_this()));
       granted = nullptr;
       lock.lock();
     }
@@ -113,13 +112,13 @@ class TicketState : public std::enable_shared_from_this<TicketState> {
         wake_.wait(lock);
         continue;
       }
-      const auto [deadline, ticket] = *deadlines_.begin();
+      const auto [deadline, arrival] = *deadlines_.begin();
       if (deadline > run::Now()) {
         timer_sleeps_until_ = deadline;
         wake_.wait_until(lock, deadline);
         continue;
       }
-      auto late = waiters_.extract(ticket);
+      auto late = waiters_.extract(arrival);
       deadlines_.erase(deadlines_.begin());
       lock.unlock();
       late.mapped().granted(
@@ -142,9 +141,7 @@ class TicketState : public std::enable_shared_from_this<TicketState> {
   run::Thread timer_;
 };
 
-}  // namespace internal
-
-WriteTicket& WriteTicket::operator=(WriteTicket&& other) noexcept {
+WriteLock::Guard& WriteLock::Guard::operator=(Guard&& other) noexcept {
   if (this != &other) {
     Release();
     state_ = std::move(other.state_);
@@ -152,32 +149,30 @@ WriteTicket& WriteTicket::operator=(WriteTicket&& other) noexcept {
   return *this;
 }
 
-void WriteTicket::Release() {
+void WriteLock::Guard::Release() {
   if (auto state = std::exchange(state_, nullptr)) state->Release();
 }
 
-WriteTicketQueue::WriteTicketQueue(size_t max_waiting)
-    : state_(std::make_shared<internal::TicketState>(max_waiting)) {
+WriteLock::WriteLock(size_t max_waiting) : state_(std::make_shared<State>(max_waiting)) {
   state_->StartTimer();
 }
 
-WriteTicketQueue::~WriteTicketQueue() { Shutdown(); }
+WriteLock::~WriteLock() { Shutdown(); }
 
-void WriteTicketQueue::Acquire(absl::Duration timeout, Granted granted) {
+void WriteLock::Acquire(absl::Duration timeout, Granted granted) {
   state_->Acquire(timeout, std::move(granted));
 }
 
-absl::StatusOr<WriteTicket> WriteTicketQueue::AcquireBlocking(absl::Duration timeout) {
-  const run::Outcome<absl::StatusOr<WriteTicket>> outcome;
-  Acquire(timeout,
-          [outcome](absl::StatusOr<WriteTicket> ticket) { outcome.Set(std::move(ticket)); });
+absl::StatusOr<WriteLock::Guard> WriteLock::AcquireBlocking(absl::Duration timeout) {
+  const run::Outcome<absl::StatusOr<Guard>> outcome;
+  Acquire(timeout, [outcome](absl::StatusOr<Guard> guard) { outcome.Set(std::move(guard)); });
   return outcome.Take();
 }
 
-size_t WriteTicketQueue::waiting() const { return state_->waiting(); }
+size_t WriteLock::waiting() const { return state_->waiting(); }
 
-void WriteTicketQueue::Shutdown() { state_->Shutdown(); }
+void WriteLock::Shutdown() { state_->Shutdown(); }
 
-bool WriteTicketQueue::AwaitFree(absl::Duration timeout) { return state_->AwaitFree(timeout); }
+bool WriteLock::AwaitFree(absl::Duration timeout) { return state_->AwaitFree(timeout); }
 
 }  // namespace sextant::compute

@@ -1,16 +1,17 @@
-// WriteTicketQueue: who may append next. One ticket, given out first come, first served.
+// WriteLock: the right to append to a volume. It has one holder at a time, and is granted in the
+// order of the requests.
 //
-// PageVolume wants its appends serialised. SQL sessions and VolumeService share one queue, so
-// neither can starve the other: a holder reads head pages, appends, and lets go without waiting for
-// durability. Nothing blocks: a waiter leaves a callback, so that no thread is parked while another
-// transaction is under way.
+// PageVolume needs its appends serialized. SQL sessions, VolumeService and background tasks all use
+// this one lock, so none can starve another. A holder reads head pages, appends, and releases the
+// lock without waiting for durability. A waiter leaves a callback and occupies no thread.
 //
-// Thread-safety: all methods from any thread. A ticket may be moved to and released on any thread.
+// Thread-safety: all methods from any thread. A guard may be moved to and released on any thread.
 #pragma once
 
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -18,56 +19,56 @@
 
 namespace sextant::compute {
 
-namespace internal {
-class TicketState;
-}
+class WriteLock {
+  class State;
 
-// The right to append, held until released or destroyed. Outlives its queue harmlessly.
-class WriteTicket {
  public:
-  WriteTicket() = default;
-  WriteTicket(WriteTicket&& other) noexcept = default;
-  WriteTicket& operator=(WriteTicket&& other) noexcept;
-  ~WriteTicket() { Release(); }
+  // Holds the lock until it is released or destroyed. It may outlive the lock.
+  class Guard {
+   public:
+    Guard() = default;
+    Guard(Guard&& other) noexcept = default;
+    Guard& operator=(Guard&& other) noexcept;
+    ~Guard() { Release(); }
 
-  // Whether this is a ticket at all: not default-constructed, moved from or released.
-  bool is_held() const { return state_ != nullptr; }
-  // Gives it to the next waiter, whose callback may run inside this call.
-  void Release();
+    // False if the guard is default-constructed, moved from or released.
+    bool is_held() const { return state_ != nullptr; }
+    // Passes the lock to the next waiter, whose callback may run inside this call.
+    void Release();
 
- private:
-  friend class internal::TicketState;
-  explicit WriteTicket(std::shared_ptr<internal::TicketState> state) : state_(std::move(state)) {}
-  std::shared_ptr<internal::TicketState> state_;
-};
+   private:
+    friend class State;
+    explicit Guard(std::shared_ptr<State> state) : state_(std::move(state)) {}
+    std::shared_ptr<State> state_;
+  };
 
-class WriteTicketQueue {
- public:
-  // Called once. DEADLINE_EXCEEDED: the wait was too long, nothing was appended.
-  // RESOURCE_EXHAUSTED: too many wait already. UNAVAILABLE: the queue was shut down. Runs inside
-  // Acquire, inside another ticket's release or on the timer's thread, with no lock held: it must
-  // be cheap and hand real work to an executor. Dropping the ticket inside it is allowed and passes
-  // it on.
-  using Granted = std::function<void(absl::StatusOr<WriteTicket>)>;
+  // Called once. DEADLINE_EXCEEDED: the wait was too long. RESOURCE_EXHAUSTED: too many wait
+  // already. UNAVAILABLE: the lock was shut down. It runs inside Acquire, inside a release or on
+  // the timer's thread, with no mutex held, and must hand real work to an executor. It may drop the
+  // guard, which passes the lock on.
+  using Granted = std::function<void(absl::StatusOr<Guard>)>;
 
-  explicit WriteTicketQueue(size_t max_waiting = 65536);
-  ~WriteTicketQueue();  // Shutdown()
-  WriteTicketQueue(const WriteTicketQueue&) = delete;
-  WriteTicketQueue& operator=(const WriteTicketQueue&) = delete;
+  explicit WriteLock(size_t max_waiting = 65536);
+  ~WriteLock();  // Shutdown()
+  WriteLock(const WriteLock&) = delete;
+  WriteLock& operator=(const WriteLock&) = delete;
 
-  // Asks for the ticket; at once if it is free and nobody waits.
+  // --- for those who write
+  // Grants the lock at once if it is free and nobody waits.
   void Acquire(absl::Duration timeout, Granted granted);
   // The same, blocking: for callers with a thread of their own.
-  absl::StatusOr<WriteTicket> AcquireBlocking(absl::Duration timeout);
-  // How many wait; the holder not counted.
+  absl::StatusOr<Guard> AcquireBlocking(absl::Duration timeout);
+  // The number of waiters, without the holder.
   size_t waiting() const;
-  // Refuses all waiters and all later calls with UNAVAILABLE. The present holder keeps its ticket.
+
+  // --- for the owner
+  // Refuses all waiters and all later requests with UNAVAILABLE. The holder keeps the lock.
   void Shutdown();
-  // After Shutdown: waits until the present holder has let go. False: not within `timeout`.
+  // After Shutdown: waits until the holder has released the lock. False: not within `timeout`.
   bool AwaitFree(absl::Duration timeout);
 
  private:
-  std::shared_ptr<internal::TicketState> state_;
+  std::shared_ptr<State> state_;
 };
 
 }  // namespace sextant::compute

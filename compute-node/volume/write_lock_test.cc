@@ -1,4 +1,4 @@
-// WriteTicketQueue: order, time-outs, shutdown, and that quick holders do not nest.
+// WriteLock: order, time-outs, shutdown, and that quick holders do not nest.
 #include "compute-node/volume/write_lock.h"
 
 #include <atomic>
@@ -13,60 +13,60 @@ namespace {
 
 constexpr auto kLong = absl::Minutes(10);
 
-TEST(WriteTicketQueue, GivesAFreeTicketAtOnce) {
-  WriteTicketQueue queue;
-  auto ticket = queue.AcquireBlocking(kLong);
-  ASSERT_TRUE(ticket.ok());
-  EXPECT_TRUE(ticket->is_held());
-  EXPECT_EQ(queue.waiting(), 0u);
+TEST(WriteLock, GivesAFreeLockAtOnce) {
+  WriteLock lock;
+  auto guard = lock.AcquireBlocking(kLong);
+  ASSERT_TRUE(guard.ok());
+  EXPECT_TRUE(guard->is_held());
+  EXPECT_EQ(lock.waiting(), 0u);
 }
 
-TEST(WriteTicketQueue, ServesWaitersInOrder) {
-  WriteTicketQueue queue;
-  auto first = queue.AcquireBlocking(kLong);
+TEST(WriteLock, ServesWaitersInOrder) {
+  WriteLock lock;
+  auto first = lock.AcquireBlocking(kLong);
   std::vector<int> order;
-  std::vector<WriteTicket> held(3);
+  std::vector<WriteLock::Guard> held(3);
   for (int i = 0; i < 3; ++i) {
-    queue.Acquire(kLong, [&, i](absl::StatusOr<WriteTicket> ticket) {
+    lock.Acquire(kLong, [&, i](absl::StatusOr<WriteLock::Guard> guard) {
       order.push_back(i);
-      held[i] = *std::move(ticket);
+      held[i] = *std::move(guard);
     });
   }
-  EXPECT_EQ(queue.waiting(), 3u);
+  EXPECT_EQ(lock.waiting(), 3u);
   EXPECT_TRUE(order.empty());
   first->Release();
   EXPECT_EQ(order, std::vector<int>({0}));
   held[0].Release();
-  held[1] = WriteTicket();  // assignment releases too
+  held[1] = WriteLock::Guard();  // assignment releases too
   EXPECT_EQ(order, std::vector<int>({0, 1, 2}));
 }
 
-TEST(WriteTicketQueue, TimesOutAWaiterAndServesTheNext) {
-  WriteTicketQueue queue;
-  auto first = queue.AcquireBlocking(kLong);
-  std::promise<WriteTicket> next;
+TEST(WriteLock, TimesOutAWaiterAndServesTheNext) {
+  WriteLock lock;
+  auto first = lock.AcquireBlocking(kLong);
+  std::promise<WriteLock::Guard> next;
   auto late =
-      std::async(std::launch::async, [&] { return queue.AcquireBlocking(absl::Milliseconds(1)); });
+      std::async(std::launch::async, [&] { return lock.AcquireBlocking(absl::Milliseconds(1)); });
   EXPECT_EQ(late.get().status().code(), absl::StatusCode::kDeadlineExceeded);
-  queue.Acquire(kLong, [&](absl::StatusOr<WriteTicket> t) { next.set_value(*std::move(t)); });
+  lock.Acquire(kLong, [&](absl::StatusOr<WriteLock::Guard> t) { next.set_value(*std::move(t)); });
   first->Release();
   EXPECT_TRUE(next.get_future().get().is_held());
 }
 
-// A first waiter who finds the ticket free is served without the timer's help; the next one behind
-// it has its deadline all the same.
-TEST(WriteTicketQueue, TimesOutWhoCameBehindOneThatWasNotServedYet) {
-  absl::StatusOr<WriteTicket> served = absl::UnknownError("not yet");
+// A first waiter who finds the write lock free is served without the timer's help; the next one
+// behind it has its deadline all the same.
+TEST(WriteLock, TimesOutWhoCameBehindOneThatWasNotServedYet) {
+  absl::StatusOr<WriteLock::Guard> served = absl::UnknownError("not yet");
   for (int attempt = 0; !served.ok(); ++attempt) {  // on a busy machine it may time out first
     ASSERT_LT(attempt, 100) << "the first waiter is never served: " << served.status();
-    WriteTicketQueue queue;
+    WriteLock lock;
     std::promise<absl::StatusCode> late;
-    queue.Acquire(kLong, [&](absl::StatusOr<WriteTicket> ticket) {
-      ticket->Release();  // free, but nobody is served before this callback returns
-      queue.Acquire(absl::Milliseconds(1),
-                    [&](absl::StatusOr<WriteTicket> t) { served = std::move(t); });
-      queue.Acquire(absl::Milliseconds(2),
-                    [&](absl::StatusOr<WriteTicket> t) { late.set_value(t.status().code()); });
+    lock.Acquire(kLong, [&](absl::StatusOr<WriteLock::Guard> guard) {
+      guard->Release();  // free, but nobody is served before this callback returns
+      lock.Acquire(absl::Milliseconds(1),
+                   [&](absl::StatusOr<WriteLock::Guard> t) { served = std::move(t); });
+      lock.Acquire(absl::Milliseconds(2),
+                   [&](absl::StatusOr<WriteLock::Guard> t) { late.set_value(t.status().code()); });
     });
     auto told = late.get_future();
     ASSERT_EQ(told.wait_for(std::chrono::minutes(1)), std::future_status::ready);
@@ -74,56 +74,56 @@ TEST(WriteTicketQueue, TimesOutWhoCameBehindOneThatWasNotServedYet) {
   }
 }
 
-TEST(WriteTicketQueue, ManyWhoDropItInTheirCallbackDoNotNest) {
-  WriteTicketQueue queue(200'000);
-  auto first = queue.AcquireBlocking(kLong);
+TEST(WriteLock, ManyWhoDropItInTheirCallbackDoNotNest) {
+  WriteLock lock(200'000);
+  auto first = lock.AcquireBlocking(kLong);
   int served = 0;
   for (int i = 0; i < 100'000; ++i) {
-    queue.Acquire(kLong, [&](absl::StatusOr<WriteTicket>) { ++served; });
+    lock.Acquire(kLong, [&](absl::StatusOr<WriteLock::Guard>) { ++served; });
   }
   first->Release();
   EXPECT_EQ(served, 100'000);
 }
 
-TEST(WriteTicketQueue, ShutdownRefusesWaitersAndTicketsOutliveIt) {
+TEST(WriteLock, ShutdownRefusesWaitersAndGuardsOutliveIt) {
   absl::StatusCode refused = absl::StatusCode::kOk;
-  absl::StatusOr<WriteTicket> held;
+  absl::StatusOr<WriteLock::Guard> held;
   {
-    WriteTicketQueue queue;
-    held = queue.AcquireBlocking(kLong);
-    queue.Acquire(kLong, [&](absl::StatusOr<WriteTicket> t) { refused = t.status().code(); });
+    WriteLock lock;
+    held = lock.AcquireBlocking(kLong);
+    lock.Acquire(kLong, [&](absl::StatusOr<WriteLock::Guard> t) { refused = t.status().code(); });
   }
   EXPECT_EQ(refused, absl::StatusCode::kUnavailable);
   held->Release();
 }
 
-TEST(WriteTicketQueue, ItsLastHolderIsWaitedFor) {
-  WriteTicketQueue queue;
-  auto held = queue.AcquireBlocking(kLong);
-  queue.Shutdown();
-  EXPECT_FALSE(queue.AwaitFree(absl::Milliseconds(1)));
+TEST(WriteLock, ItsLastHolderIsWaitedFor) {
+  WriteLock lock;
+  auto held = lock.AcquireBlocking(kLong);
+  lock.Shutdown();
+  EXPECT_FALSE(lock.AwaitFree(absl::Milliseconds(1)));
   std::thread holder([&] { held->Release(); });
-  EXPECT_TRUE(queue.AwaitFree(kLong));
+  EXPECT_TRUE(lock.AwaitFree(kLong));
   holder.join();
-  EXPECT_TRUE(queue.AwaitFree(absl::ZeroDuration()));
+  EXPECT_TRUE(lock.AwaitFree(absl::ZeroDuration()));
 }
 
-TEST(WriteTicketQueue, RefusesMoreThanItsBound) {
-  WriteTicketQueue queue(1);
-  auto first = queue.AcquireBlocking(kLong);
-  queue.Acquire(kLong, [](absl::StatusOr<WriteTicket>) {});
-  EXPECT_EQ(queue.AcquireBlocking(kLong).status().code(), absl::StatusCode::kResourceExhausted);
+TEST(WriteLock, RefusesMoreThanItsBound) {
+  WriteLock lock(1);
+  auto first = lock.AcquireBlocking(kLong);
+  lock.Acquire(kLong, [](absl::StatusOr<WriteLock::Guard>) {});
+  EXPECT_EQ(lock.AcquireBlocking(kLong).status().code(), absl::StatusCode::kResourceExhausted);
 }
 
-TEST(WriteTicketQueue, ExcludesThreads) {
-  WriteTicketQueue queue;
-  int counter = 0;  // guarded by the ticket alone
+TEST(WriteLock, ExcludesThreads) {
+  WriteLock lock;
+  int counter = 0;  // guarded by the write lock alone
   std::vector<std::thread> threads;
   for (int t = 0; t < 4; ++t) {
     threads.emplace_back([&] {
       for (int i = 0; i < 500; ++i) {
-        auto ticket = queue.AcquireBlocking(kLong);
-        ASSERT_TRUE(ticket.ok());
+        auto guard = lock.AcquireBlocking(kLong);
+        ASSERT_TRUE(guard.ok());
         ++counter;
       }
     });

@@ -128,7 +128,7 @@ TEST_F(ProcessListTest, KillQueryEndsAWaitForTheWriteLock) {
   const Client bob = Connect("bob");
   bob->Query("BEGIN");
   auto waiting = StartAsAnn("INSERT INTO t VALUES(1)");
-  ASSERT_TRUE(sql::Eventually([&] { return tickets_.waiting() == 1; }));
+  ASSERT_TRUE(sql::Eventually([&] { return write_lock_.waiting() == 1; }));
   ada_->Query("KILL QUERY " + ann_id_);
   EXPECT_EQ(waiting.get().error, 1317);
   bob->Query("COMMIT");

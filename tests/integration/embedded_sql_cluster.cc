@@ -40,7 +40,7 @@ class EmbeddedSqlCluster final : public Cluster {
 
   absl::Status StartWriter() override {
     RETURN_IF_ERROR(cluster_->StartWriter(kOpenTimeout));
-    executor_ = std::make_unique<sql::SqlExecutor>(&cluster_->writer(), &cluster_->tickets(),
+    executor_ = std::make_unique<sql::SqlExecutor>(&cluster_->writer(), &cluster_->write_lock(),
                                                    sql::SqlOptions());
     service_.Attach(executor_.get());
     // The same port each time, as a process that restarts has.

@@ -100,7 +100,7 @@ class ArchiverTest : public ::testing::Test {
   void StartWriter() {
     EXPECT_OK(cluster_->StartWriter(embedded::kLong));
     executor_ =
-        std::make_unique<sql::SqlExecutor>(&volume(), &cluster_->tickets(), sql::SqlOptions());
+        std::make_unique<sql::SqlExecutor>(&volume(), &cluster_->write_lock(), sql::SqlOptions());
   }
   void StopSql() {
     if (executor_ != nullptr) volume().Shutdown();
@@ -117,7 +117,7 @@ class ArchiverTest : public ::testing::Test {
   }
 
   absl::Status Set(const std::optional<ArchiveSetting>& setting) {
-    const auto ticket = cluster_->tickets().AcquireBlocking(embedded::kLong);
+    const auto guard = cluster_->write_lock().AcquireBlocking(embedded::kLong);
     const PageNo page = SettingPage(4096);
     auto base = volume().ReadPage(**volume().OpenView(volume().head()), page);
     if (!base.ok()) return base.status();
@@ -133,7 +133,7 @@ class ArchiverTest : public ::testing::Test {
     options.open_target = [this](const std::string& to) {
       return std::make_shared<FaultyTarget>(to, faults_);
     };
-    archiver_ = std::make_unique<Archiver>(&volume(), &cluster_->tickets(), std::move(options));
+    archiver_ = std::make_unique<Archiver>(&volume(), &cluster_->write_lock(), std::move(options));
   }
   void StopArchiver() {
     if (archiver_ != nullptr) archiver_->Finish(embedded::kLong);

@@ -22,7 +22,7 @@ class SqlBehindDoors : public ::testing::Test {
   // Statements run from here on.
   void Open(const sql::SqlOptions& options = {
                 .threads = 2, .max_sessions = 8, .default_timeout = absl::Minutes(1)}) {
-    executor_ = std::make_unique<sql::SqlExecutor>(&volume_, &tickets_, options);
+    executor_ = std::make_unique<sql::SqlExecutor>(&volume_, &write_lock_, options);
     service_.Attach(executor_.get());
   }
   // As in a failover. Before the end of a server: what SQL runs holds its connections, also once it
@@ -38,7 +38,7 @@ class SqlBehindDoors : public ::testing::Test {
   void TearDown() override { Close(); }
 
   sql::MemoryVolume volume_;
-  compute::WriteTicketQueue tickets_;
+  compute::WriteLock write_lock_;
   server::SqlService service_;
   sql::SessionRegistry& sessions_ = service_.sessions();
   std::unique_ptr<sql::SqlExecutor> executor_;

@@ -28,7 +28,7 @@ class ShellTest : public ::testing::Test {
   ~ShellTest() override { StopServing(); }
   void Serve(absl::Duration idle_write_limit = absl::Seconds(30)) {
     executor_ = std::make_unique<sql::SqlExecutor>(
-        volume_.get(), &tickets_,
+        volume_.get(), &write_lock_,
         sql::SqlOptions{.threads = 2, .idle_write_limit = idle_write_limit});
     service_ = std::make_unique<server::SqlService>();
     service_->Attach(executor_.get());
@@ -100,7 +100,7 @@ class ShellTest : public ::testing::Test {
   sextant::testing::TemporaryFolder folder_;
   const std::string root_ = folder_.path();
   std::unique_ptr<sql::MemoryVolume> volume_ = std::make_unique<sql::MemoryVolume>();
-  compute::WriteTicketQueue tickets_;
+  compute::WriteLock write_lock_;
   std::unique_ptr<sql::SqlExecutor> executor_;
   std::unique_ptr<server::SqlService> service_;
   std::unique_ptr<grpc::Server> server_;

@@ -48,11 +48,11 @@ class FakeNode : public v1::ComputeService::Service {
       epoch_ = epoch;
     }
     if (role.empty()) return;
-    tickets_ = std::make_unique<compute::WriteTicketQueue>();
+    write_lock_ = std::make_unique<compute::WriteLock>();
     sql::SqlOptions options{
         .threads = 2, .max_sessions = max_sessions, .is_read_only = role == "reader"};
     options.find_writer = [this] { return FindWriter(); };
-    executor_ = std::make_unique<sql::SqlExecutor>(&volume_, tickets_.get(), options);
+    executor_ = std::make_unique<sql::SqlExecutor>(&volume_, write_lock_.get(), options);
     sql_.Attach(executor_.get());
   }
   // Connections break; nothing is said.
@@ -103,7 +103,7 @@ class FakeNode : public v1::ComputeService::Service {
     if (executor_ == nullptr) return;
     const absl::Status why = absl::UnavailableError("this node changes its role");
     sql_.Detach(why);
-    tickets_->Shutdown();
+    write_lock_->Shutdown();
     executor_->CloseSessions(why);
     sql_.AwaitUnused(absl::Seconds(1));
     executor_->Stop();
@@ -118,7 +118,7 @@ class FakeNode : public v1::ComputeService::Service {
 
   const std::string name_;
   sql::MemoryVolume& volume_;
-  std::unique_ptr<compute::WriteTicketQueue> tickets_;
+  std::unique_ptr<compute::WriteLock> write_lock_;
   const bool has_channel_;
   server::SqlService sql_;
   std::unique_ptr<sql::SqlExecutor> executor_;

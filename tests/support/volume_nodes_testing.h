@@ -112,8 +112,8 @@ class VolumeTest : public ::testing::Test {
     Stop();
     EXPECT_OK(cluster_->StartWriter(embedded::kLong));
     leader_ = node;
-    node->Serve(std::make_unique<server::VolumeBackend>(&cluster_->writer(), &cluster_->tickets(),
-                                                        server::VolumeServiceOptions{}),
+    node->Serve(std::make_unique<server::VolumeBackend>(
+                    &cluster_->writer(), &cluster_->write_lock(), server::VolumeServiceOptions{}),
                 "writer");
   }
 

@@ -22,7 +22,7 @@ class VolumeServer {
     cluster_ = *embedded::EmbeddedCluster::Create(std::move(options));
     EXPECT_EQ(cluster_->StartNodes(), absl::OkStatus());
     EXPECT_EQ(cluster_->StartWriter(absl::Seconds(60)), absl::OkStatus());
-    backend_ = std::make_unique<server::VolumeBackend>(&cluster_->writer(), &cluster_->tickets(),
+    backend_ = std::make_unique<server::VolumeBackend>(&cluster_->writer(), &cluster_->write_lock(),
                                                        server::VolumeServiceOptions{});
     service_.Attach(backend_.get());
     int port = 0;

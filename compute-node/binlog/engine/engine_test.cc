@@ -84,10 +84,10 @@ TEST_F(EngineTest, AReplicaShowsNothingBeyondThePositionThatItTells) {
   auto data = LocalData::Open(ReplicaFolder(), kReplica.folder, {});
   ASSERT_OK(data.status());
   ReplicaEngine replica(data->get(), {});
-  compute::WriteTicketQueue tickets;
+  compute::WriteLock write_lock;
   sql::SqlOptions options;
   options.is_read_only = true;
-  sql::SqlExecutor executor(&replica, &tickets, options);
+  sql::SqlExecutor executor(&replica, &write_lock, options);
   std::atomic<bool> is_over = false;
   int beyond = 0;
   std::thread reading([&] {

@@ -22,7 +22,7 @@ class LocalHost {
   virtual ~LocalHost() = default;
   // A read that has ended saw no transaction above it.
   virtual TxnSeq Head() const = 0;
-  // --- a source's, for the holder of the write ticket
+  // --- a source's, for the holder of the write lock
   virtual Gtid NextGtid() const = 0;
   // Puts the transaction into the binlog. An error: it must not be committed.
   virtual absl::Status AppendToBinlog(Gtid gtid, std::string_view bytes) = 0;
@@ -45,7 +45,7 @@ class LocalFile final : public sql::SessionFile {
       const sql::ConnectionOptions& options);
 
   // --- SessionFile
-  void SetHoldsTicket(bool holds) override { holds_ticket_ = holds; }
+  void SetHoldsWriteLock(bool holds) override { holds_write_lock_ = holds; }
   Lsn position() const override;
   void SetPosition(Lsn position) override { position_ = position; }
   Lsn last_commit() const override { return last_commit_; }
@@ -68,7 +68,7 @@ class LocalFile final : public sql::SessionFile {
   sqlite3* const db_;
   std::unique_ptr<RowCapture> capture_;
   StatementPtr begin_, commit_, rollback_;
-  bool holds_ticket_ = false;
+  bool holds_write_lock_ = false;
   bool is_alone_ = false;
   bool is_running_ = false;
   StatementKind began_with_ = StatementKind::kRead;  // the open transaction, or the next

@@ -14,7 +14,7 @@
 namespace sextant::binlog {
 namespace {
 
-constexpr absl::Duration kTicketPatience = absl::Seconds(1);
+constexpr absl::Duration kWriteLockTimeout = absl::Seconds(1);
 
 absl::Status Stopped() {
   return absl::UnavailableError("this node is no longer the source: connect to the one that is");
@@ -22,9 +22,10 @@ absl::Status Stopped() {
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<SourceEngine>> SourceEngine::Start(
-    LocalData* data, compute::WriteTicketQueue* tickets, SourceId new_source,
-    SourceOptions options) {
+absl::StatusOr<std::unique_ptr<SourceEngine>> SourceEngine::Start(LocalData* data,
+                                                                  compute::WriteLock* write_lock,
+                                                                  SourceId new_source,
+                                                                  SourceOptions options) {
   if (data->state().source == SourceId(0)) {
     RETURN_IF_ERROR(data->UpdateState([data, new_source](NodeState* state) {
       state->source = new_source;
@@ -34,7 +35,7 @@ absl::StatusOr<std::unique_ptr<SourceEngine>> SourceEngine::Start(
     }));
   }
   ASSIGN_OR_RETURN(DatabasePtr committed, OpenDatabase(data->database_path()));
-  std::unique_ptr<SourceEngine> engine(new SourceEngine(data, std::move(committed), tickets,
+  std::unique_ptr<SourceEngine> engine(new SourceEngine(data, std::move(committed), write_lock,
                                                         data->state().source, std::move(options)));
   engine->syncer_ = run::Thread("binlog-sync", [raw = engine.get()] { raw->RunSyncs(); });
   engine->upkeep_.Start(
@@ -42,11 +43,10 @@ absl::StatusOr<std::unique_ptr<SourceEngine>> SourceEngine::Start(
   return engine;
 }
 
-SourceEngine::SourceEngine(LocalData* data, DatabasePtr committed,
-                           compute::WriteTicketQueue* tickets, SourceId tenure,
-                           SourceOptions options)
+SourceEngine::SourceEngine(LocalData* data, DatabasePtr committed, compute::WriteLock* write_lock,
+                           SourceId tenure, SourceOptions options)
     : data_(data),
-      tickets_(tickets),
+      write_lock_(write_lock),
       options_(std::move(options)),
       tenure_(tenure),
       committed_(std::move(committed)),
@@ -202,10 +202,11 @@ absl::Duration SourceEngine::Tick() {
 
 // The data file must never get ahead of the synced binlog, so nobody writes meanwhile.
 absl::Status SourceEngine::Checkpoint() {
-  ASSIGN_OR_RETURN(const compute::WriteTicket ticket, tickets_->AcquireBlocking(kTicketPatience));
+  ASSIGN_OR_RETURN(const compute::WriteLock::Guard guard,
+                   write_lock_->AcquireBlocking(kWriteLockTimeout));
   RETURN_IF_ERROR(CheckWrite());  // after a failure the data lack what the binlog has
   const TxnSeq head = Head();
-  if (head > TxnSeq(0) && AwaitSynced(TxnSeq(head.value() - 1), kTicketPatience) < head) {
+  if (head > TxnSeq(0) && AwaitSynced(TxnSeq(head.value() - 1), kWriteLockTimeout) < head) {
     return absl::UnavailableError("the binlog was not synced in time");
   }
   if (absl::Status status = data_->Checkpoint(); !status.ok()) {

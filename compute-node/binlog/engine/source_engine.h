@@ -44,10 +44,10 @@ struct SourceStatus {
 
 class SourceEngine final : public sql::SqlEngine, private LocalHost {
  public:
-  // `data` is the engine's alone until it is stopped; `tickets` outlives it. A node that was no
+  // `data` is the engine's alone until it is stopped; `write_lock` outlives it. A node that was no
   // source before gets `new_source` as its id of this tenure.
   static absl::StatusOr<std::unique_ptr<SourceEngine>> Start(LocalData* data,
-                                                             compute::WriteTicketQueue* tickets,
+                                                             compute::WriteLock* write_lock,
                                                              SourceId new_source,
                                                              SourceOptions options);
   ~SourceEngine() override;
@@ -82,7 +82,7 @@ class SourceEngine final : public sql::SqlEngine, private LocalHost {
   LocalData& data() { return *data_; }
 
  private:
-  SourceEngine(LocalData* data, DatabasePtr committed, compute::WriteTicketQueue* tickets,
+  SourceEngine(LocalData* data, DatabasePtr committed, compute::WriteLock* write_lock,
                SourceId tenure, SourceOptions options);
 
   // --- LocalHost
@@ -99,11 +99,11 @@ class SourceEngine final : public sql::SqlEngine, private LocalHost {
   void CarryOut(std::unique_lock<std::mutex> lock);
 
   LocalData* const data_;
-  compute::WriteTicketQueue* const tickets_;
+  compute::WriteLock* const write_lock_;
   const SourceOptions options_;
   const SourceId tenure_;
   const DatabasePtr committed_;
-  CaptureShared shared_;  // guarded by the write ticket
+  CaptureShared shared_;  // guarded by the write lock
   std::atomic<uint64_t> head_;
   std::atomic<uint64_t> durable_;  // and shown by the data
   std::atomic<int> wal_pages_{0};

@@ -123,9 +123,9 @@ absl::StatusOr<Lsn> Clients::TryCommit(ComputeHost* host, const std::vector<Page
     if (absl::IsOutOfRange(status)) sim_.Count(Rare::kVolumeFull);
     RETURN_IF_ERROR(status);
   }
-  ASSIGN_OR_RETURN(compute::WriteTicket ticket, host->tickets().AcquireBlocking(timeout));
+  ASSIGN_OR_RETURN(compute::WriteLock::Guard guard, host->write_lock().AcquireBlocking(timeout));
   ASSIGN_OR_RETURN(const Lsn commit, Append(host, pages));
-  ticket.Release();
+  guard.Release();
   const run::Outcome<absl::Status> durable;
   host->pages().WhenDurable(commit, timeout,
                             [durable](absl::Status status) { durable.Set(status); });

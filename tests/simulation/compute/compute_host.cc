@@ -69,11 +69,11 @@ void ComputeHost::Open() {
   auto volume = compute::WriterVolume::Make(Options(), std::move(peers));
   SEXTANT_CHECK(volume.ok()) << volume.status().ToString();
   running_->volume = *std::move(volume);
-  running_->tickets = std::make_unique<compute::WriteTicketQueue>();
+  running_->write_lock = std::make_unique<compute::WriteLock>();
   running_->pages = std::make_unique<ObservedVolume>(&sim_, this, running_->volume.get());
   running_->sql =
       std::make_unique<SqlDoor>(&sim_, life_.get(), process_, *world_.sql, running_->pages.get(),
-                                running_->tickets.get(), /*is_read_only=*/false);
+                                running_->write_lock.get(), /*is_read_only=*/false);
   running_->volume->Start();
 }
 
@@ -85,14 +85,14 @@ void ComputeHost::Kill() {
   sim_.loop.Kill(process_);
   life_->End([this] {
     // In the order of a node that stops (WriterRole::Stop).
-    running_->tickets->Shutdown();
+    running_->write_lock->Shutdown();
     running_->sql->Close(absl::UnavailableError("the node stops"));
     running_->volume->Shutdown();
     running_->errands.AwaitAll();
     running_->sql->Stop();
     running_->sql = nullptr;
     running_->pages = nullptr;
-    running_->tickets = nullptr;
+    running_->write_lock = nullptr;
     running_->volume = nullptr;
   });
   running_ = nullptr;

@@ -63,7 +63,7 @@ class ComputeHost {
   // --- for clients: code that runs as a thread of the process, and what it uses.
   void Do(std::function<void()> errand) { running_->errands.Run(life_.get(), std::move(errand)); }
   compute::WriterVolume& volume() { return *running_->volume; }
-  compute::WriteTicketQueue& tickets() { return *running_->tickets; }
+  compute::WriteLock& write_lock() { return *running_->write_lock; }
   compute::PageVolume& pages() { return *running_->pages; }
   // A view of a client's is open at `lsn` from here to there.
   void ViewOpened(Lsn lsn) { ++running_->views[lsn]; }
@@ -98,7 +98,7 @@ class ComputeHost {
   };
   struct Running {  // a process's memory
     std::unique_ptr<compute::WriterVolume> volume;
-    std::unique_ptr<compute::WriteTicketQueue> tickets;
+    std::unique_ptr<compute::WriteLock> write_lock;
     std::unique_ptr<ObservedVolume> pages;
     std::unique_ptr<SqlDoor> sql;
     Errands errands;

@@ -31,7 +31,7 @@ OriginEndpoint ComputeHost::endpoint() {
 // In the order of a writer that hands over (WriterRole::Stop).
 void ComputeHost::HandOver(absl::Duration patience, std::function<void(Claim)> done) {
   Do([this, patience, done = std::move(done)] {
-    running_->tickets->Shutdown();
+    running_->write_lock->Shutdown();
     volume().Drain(patience).IgnoreError();
     Claim claim = volume().Claim();
     if (claim.ok()) claim->epoch = claim->epoch.Next();

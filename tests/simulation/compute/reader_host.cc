@@ -54,10 +54,10 @@ void ReaderHost::Open() {
   }
   running_->volume = std::make_unique<compute::ReaderVolume>(std::move(options), std::move(peers),
                                                              std::move(redo));
-  running_->tickets = std::make_unique<compute::WriteTicketQueue>();
+  running_->write_lock = std::make_unique<compute::WriteLock>();
   running_->sql =
       std::make_unique<SqlDoor>(&sim_, life_.get(), process_, *world_.sql, running_->volume.get(),
-                                running_->tickets.get(), /*is_read_only=*/true);
+                                running_->write_lock.get(), /*is_read_only=*/true);
   running_->volume->Start();
   BeginWatching();
 }
@@ -77,13 +77,13 @@ void ReaderHost::Kill() {
   observer().ReaderDied(reader_);
   sim_.loop.Kill(process_);
   life_->End([this] {
-    running_->tickets->Shutdown();
+    running_->write_lock->Shutdown();
     running_->sql->Close(absl::UnavailableError("the node stops"));
     running_->volume->Shutdown();
     running_->errands.AwaitAll();
     running_->sql->Stop();
     running_->sql = nullptr;
-    running_->tickets = nullptr;
+    running_->write_lock = nullptr;
     running_->volume = nullptr;
   });
   running_ = nullptr;

@@ -61,8 +61,8 @@ class ReaderHost final : public ReadingHost {
  private:
   struct Running {  // a process's memory
     std::unique_ptr<compute::ReaderVolume> volume;
-    RedoLink* redo = nullptr;                            // the volume's
-    std::unique_ptr<compute::WriteTicketQueue> tickets;  // nobody writes
+    RedoLink* redo = nullptr;                        // the volume's
+    std::unique_ptr<compute::WriteLock> write_lock;  // nobody writes
     std::unique_ptr<SqlDoor> sql;
     Errands errands;
     VolumeEpoch epoch;                                   // that was published last

@@ -62,13 +62,13 @@ void RegionNode::Kill() {
   life_->End([this] {
     if (running_->mirror != nullptr) running_->mirror->Stop(absl::UnavailableError("it stops"));
     if (running_->volume != nullptr) {
-      running_->tickets->Shutdown();
+      running_->write_lock->Shutdown();
       running_->watch->Stop();
       running_->volume->Shutdown();
     }
     running_->errands.AwaitAll();
     running_->watch = nullptr;
-    running_->tickets = nullptr;
+    running_->write_lock = nullptr;
     running_->volume = nullptr;
     running_->mirror = nullptr;
     running_->copies.clear();
@@ -131,7 +131,7 @@ void RegionNode::OpenVolume(const Writing& how) {
   auto volume = compute::WriterVolume::Make(std::move(options), Peers());
   SEXTANT_CHECK(volume.ok()) << volume.status().ToString();
   running_->volume = *std::move(volume);
-  running_->tickets = std::make_unique<compute::WriteTicketQueue>();
+  running_->write_lock = std::make_unique<compute::WriteLock>();
   Watch(how.takes_region);
   running_->volume->Start([this](compute::VolumePhase phase) { PhaseChanged(phase); });
 }
@@ -154,7 +154,7 @@ void RegionNode::Watch(bool takes_region) {
     ChangeRole([this, heard] { StartMirror(heard); });
   };
   running_->watch = std::make_unique<server::RegionWatch>(
-      running_->volume.get(), running_->tickets.get(), std::move(options));
+      running_->volume.get(), running_->write_lock.get(), std::move(options));
 }
 
 // A fenced writer would become a reader, which these runs do without.
@@ -173,7 +173,7 @@ absl::StatusOr<VolumeEpoch> RegionNode::Commit() {
                                 .was_replaced = world_.checker->IsReplaced(region_),
                                 .heard = running_->heard};
   {
-    ASSIGN_OR_RETURN(const auto ticket, running_->tickets->AcquireBlocking(kQueryTimeout));
+    ASSIGN_OR_RETURN(const auto guard, running_->write_lock->AcquireBlocking(kQueryTimeout));
     const PageNo page(sim_.rng.Below(world_.plan->geometry.PageCount()));
     ASSIGN_OR_RETURN(const auto view, volume.OpenView(volume.head()));
     ASSIGN_OR_RETURN(compute::PageRef base, volume.ReadPage(*view, page));

@@ -56,7 +56,7 @@ class RegionNode {
   class Copy;
   struct Running {                                  // a process's memory
     std::unique_ptr<compute::WriterVolume> volume;  // of a writer
-    std::unique_ptr<compute::WriteTicketQueue> tickets;
+    std::unique_ptr<compute::WriteLock> write_lock;
     std::unique_ptr<server::RegionWatch> watch;
     std::unique_ptr<server::RegionMirror> mirror;
     // Closed ones too: simulated links last as long as their process.

@@ -34,7 +34,7 @@ void Day::Promote() {
   if (edge_) CheckEdge("second");
   late_clients_->StopWriting();
   late_clients_->StopReading();
-  // A commit that was begun may wait for a growth and a ticket before it is appended.
+  // A commit that was begun may wait for a growth and the write lock before it is appended.
   RunUntil(2 * plan_.clients.timeout_high, [] { return false; });
   CompareRegions();
 }

@@ -40,17 +40,17 @@ class Answers final : public sql::ResponseSink {
 }  // namespace
 
 SqlDoor::SqlDoor(Sim* sim, Life* life, ProcessId process, const SqlPlan& plan,
-                 compute::PageVolume* volume, compute::WriteTicketQueue* tickets, bool is_read_only)
+                 compute::PageVolume* volume, compute::WriteLock* write_lock, bool is_read_only)
     : sim_(*sim),
       life_(*life),
       process_(process),
       plan_(plan),
       volume_(*volume),
-      tickets_(*tickets),
+      write_lock_(*write_lock),
       is_read_only_(is_read_only) {}
 
 void SqlDoor::Serve(const SqlTurn& turn, const SqlAnswer& answer) {
-  if (!executor_) executor_.emplace(&volume_, &tickets_, OptionsOf(plan_, is_read_only_));
+  if (!executor_) executor_.emplace(&volume_, &write_lock_, OptionsOf(plan_, is_read_only_));
   Open& open = sessions_[turn.session];
   if (turn.turn <= open.turn) return;  // it came twice
   const bool is_first = std::exchange(open.turn, turn.turn) == 0;

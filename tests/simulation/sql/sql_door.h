@@ -25,7 +25,7 @@ class SqlDoor {
  public:
   // What it is given outlives it. The executor begins with the first request.
   SqlDoor(Sim* sim, Life* life, ProcessId process, const SqlPlan& plan, compute::PageVolume* volume,
-          compute::WriteTicketQueue* tickets, bool is_read_only);
+          compute::WriteLock* write_lock, bool is_read_only);
 
   void Serve(const SqlTurn& turn, const SqlAnswer& answer);
   // As a node that stops: before its volume shuts down, and after.
@@ -51,7 +51,7 @@ class SqlDoor {
   const ProcessId process_;
   const SqlPlan& plan_;
   compute::PageVolume& volume_;
-  compute::WriteTicketQueue& tickets_;
+  compute::WriteLock& write_lock_;
   const bool is_read_only_;
   std::optional<sql::SqlExecutor> executor_;
   std::map<SqlSessionId, Open> sessions_;  // those that are over too: turns may come late

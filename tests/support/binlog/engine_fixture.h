@@ -32,12 +32,12 @@ class EngineTest : public ::testing::Test {
     auto data = LocalData::Open(SourceFolder(), ReplicaId(1), {.max_file_bytes = max_file_bytes});
     ASSERT_OK(data.status());
     data_ = *std::move(data);
-    auto engine = SourceEngine::Start(data_.get(), &tickets_, SourceId(0xa), std::move(options));
+    auto engine = SourceEngine::Start(data_.get(), &write_lock_, SourceId(0xa), std::move(options));
     ASSERT_OK(engine.status());
     source_ = *std::move(engine);
     sql::SqlOptions sql_options;
     sql_options.threads = 3;
-    executor_ = std::make_unique<sql::SqlExecutor>(source_.get(), &tickets_, sql_options);
+    executor_ = std::make_unique<sql::SqlExecutor>(source_.get(), &write_lock_, sql_options);
   }
   void StopSource() {
     if (source_ != nullptr) source_->Stop();
@@ -74,7 +74,7 @@ class EngineTest : public ::testing::Test {
   }
 
   testing::TemporaryFolder folder_;
-  compute::WriteTicketQueue tickets_;
+  compute::WriteLock write_lock_;
   std::unique_ptr<LocalData> data_;
   std::unique_ptr<SourceEngine> source_;
   std::unique_ptr<sql::SqlExecutor> executor_;

@@ -119,7 +119,7 @@ absl::Status EmbeddedCluster::LaunchWriter() {
   std::vector<std::unique_ptr<compute::StoragePeer>> peers;
   for (auto& node : nodes_) peers.push_back(node->MakePeer());
   ASSIGN_OR_RETURN(writer_, compute::WriterVolume::Make(std::move(options), std::move(peers)));
-  tickets_ = std::make_unique<compute::WriteTicketQueue>();
+  write_lock_ = std::make_unique<compute::WriteLock>();
   writer_link_->Set(writer_.get());
   writer_->Start();
   return absl::OkStatus();
@@ -131,11 +131,11 @@ absl::Status EmbeddedCluster::StartWriter(absl::Duration timeout) {
 }
 
 void EmbeddedCluster::KillWriter() {
-  if (tickets_) tickets_->Shutdown();
+  if (write_lock_) write_lock_->Shutdown();
   if (writer_) writer_->Shutdown();
   writer_link_->Set(nullptr);
   writer_ = nullptr;
-  tickets_ = nullptr;
+  write_lock_ = nullptr;
 }
 
 compute::WriterVolume& EmbeddedCluster::writer() {
@@ -143,9 +143,9 @@ compute::WriterVolume& EmbeddedCluster::writer() {
   return *writer_;
 }
 
-compute::WriteTicketQueue& EmbeddedCluster::tickets() {
-  SEXTANT_CHECK(tickets_ != nullptr);
-  return *tickets_;
+compute::WriteLock& EmbeddedCluster::write_lock() {
+  SEXTANT_CHECK(write_lock_ != nullptr);
+  return *write_lock_;
 }
 
 absl::Status EmbeddedCluster::StartReader(const std::string& name, absl::Duration timeout) {

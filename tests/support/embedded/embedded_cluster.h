@@ -67,7 +67,7 @@ class EmbeddedCluster {
   // Ends it as a killed process would: nothing is drained.
   void KillWriter();
   compute::WriterVolume& writer();
-  compute::WriteTicketQueue& tickets();
+  compute::WriteLock& write_lock();
 
   // Starts a reader of that name, which follows whatever writer there is, and waits until it has
   // reached one.
@@ -88,7 +88,7 @@ class EmbeddedCluster {
 
   const EmbeddedOptions options_;
   std::vector<std::unique_ptr<LocalNode>> nodes_;
-  std::unique_ptr<compute::WriteTicketQueue> tickets_;
+  std::unique_ptr<compute::WriteLock> write_lock_;
   std::unique_ptr<compute::WriterVolume> writer_;
   const std::shared_ptr<WriterLink> writer_link_ = std::make_shared<WriterLink>();
   std::map<std::string, Reader> readers_;

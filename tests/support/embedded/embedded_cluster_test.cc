@@ -300,7 +300,7 @@ TEST_F(EmbeddedClusterTest, ASmallCacheReadsEveryPageBackFromSegments) {
   EXPECT_GT(volume().fetch_counters().fetches, 0u);
 }
 
-TEST_F(EmbeddedClusterTest, ManyThreadsAppendUnderTheTicketWhileOthersRead) {
+TEST_F(EmbeddedClusterTest, ManyThreadsAppendUnderTheLockWhileOthersRead) {
   constexpr int kThreads = 4, kCommits = 50;
   std::atomic<int> durable = 0;
   std::atomic<bool> stop = false;
@@ -308,10 +308,10 @@ TEST_F(EmbeddedClusterTest, ManyThreadsAppendUnderTheTicketWhileOthersRead) {
   for (int t = 0; t < kThreads; ++t) {
     threads.emplace_back([&, t] {
       for (int i = 0; i < kCommits; ++i) {
-        auto ticket = cluster_->tickets().AcquireBlocking(kLong);
-        ASSERT_TRUE(ticket.ok());
+        auto guard = cluster_->write_lock().AcquireBlocking(kLong);
+        ASSERT_TRUE(guard.ok());
         const auto lsn = Append({PageNo(0), PageNo(1 + t)}, Text(t, ":", i));
-        ticket->Release();
+        guard->Release();
         ASSERT_TRUE(lsn.ok()) << lsn.status();
         ASSERT_EQ(Durable(*lsn).get(), absl::OkStatus());
         ++durable;

@@ -39,7 +39,7 @@ class GrowthTest : public ::testing::Test {
 
   // Appends `text` to the start of the page and waits until it is durable.
   absl::Status Commit(PageNo page, const std::string& text) {
-    compute::MtrAppender appender(&volume(), &cluster_->tickets());
+    compute::MtrAppender appender(&volume(), &cluster_->write_lock());
     auto done = std::make_shared<std::promise<absl::Status>>();
     auto future = done->get_future();
     compute::PageEdit edit{.page = page, .ranges = {{.offset = 0, .bytes = text}}};

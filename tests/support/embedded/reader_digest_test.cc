@@ -81,7 +81,7 @@ TEST_F(ReaderDigest, TablesAreEqualAtTheSameLsn) {
   sql::VolumeVfs vfs(&cluster_->writer());
   auto connection = sql::Connection::Open(vfs, {.cache_kib = 64});
   ASSERT_TRUE(connection.ok()) << connection.status();
-  (*connection)->file().SetHoldsTicket(true);
+  (*connection)->file().SetHoldsWriteLock(true);
   sqlite3* const db = (*connection)->db();
   sql::RandomSql random(11);
   std::map<Lsn, size_t> truth;

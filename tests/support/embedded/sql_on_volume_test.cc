@@ -43,7 +43,7 @@ class SqlOnVolume : public ::testing::TestWithParam<int> {
     for (size_t i = 0; i < kConnections; ++i) {
       auto connection = sql::Connection::Open(*vfs_, {.cache_kib = 64});
       ASSERT_TRUE(connection.ok()) << connection.status();
-      (*connection)->file().SetHoldsTicket(true);
+      (*connection)->file().SetHoldsWriteLock(true);
       connections_.push_back(*std::move(connection));
     }
   }

@@ -15,7 +15,7 @@ class SessionTest : public ::testing::Test {
  protected:
   explicit SessionTest(SqlOptions options = {}) {
     options.threads = 3;
-    executor_ = std::make_unique<SqlExecutor>(&volume_, &tickets_, options);
+    executor_ = std::make_unique<SqlExecutor>(&volume_, &write_lock_, options);
   }
   // Also proves that nothing is left waiting, and no page version held.
   ~SessionTest() override {
@@ -24,7 +24,7 @@ class SessionTest : public ::testing::Test {
   }
 
   MemoryVolume volume_;
-  compute::WriteTicketQueue tickets_;
+  compute::WriteLock write_lock_;
   std::unique_ptr<SqlExecutor> executor_;
 };
 
