@@ -19,6 +19,21 @@ TEXT_ENDINGS = SOURCE_ENDINGS + (".md", ".txt", ".cmake", ".py", ".sh", ".yml", 
 PLAIN_NAMES = {"Makefile", "Dockerfile", "run"}
 THIS_FILE = "tests/lint/check.py"
 
+# The top-level folders that the product code of each folder may include, beside its own. Tests, benchmarks and examples
+# may include everything. docs/ARCHITECTURE.md draws this table.
+MAY_INCLUDE = {
+    "storage-node": ("common", "proto"),
+    "compute-node": ("backup", "client", "frontend", "common", "proto"),
+    "edge-node": ("client", "frontend", "common", "proto"),
+    "cli": ("backup", "client", "frontend", "common", "proto"),
+    "backup": ("client", "common", "proto"),
+    "client": ("common", "proto"),
+    "frontend": ("common",),
+    "common": ("proto",),
+    "proto": (),
+}
+UNRESTRICTED_FOLDERS = ("tests", "bench", "examples")
+
 CORE_FOLDERS = ("common/base/", "common/log/", "common/quorum/", "common/volume/", "common/page/",
                 "common/protocol/", "storage-node/segment/", "common/recovery/", "compute-node/writer/",
                 "compute-node/redo/", "compute-node/failover/", "common/binlog/",
@@ -54,6 +69,14 @@ class Tree:
         return ((p, lines) for p, lines in self.files.items() if p.endswith(endings))
 
 
+def project_include(line):
+    """The file of this project that `line` includes, or None. Generated headers count as files of proto/."""
+    include = re.match(r'#include "(([^/]+)/.*)"', line)
+    if include and include[2] == "sextant":
+        return "proto/" + include[1]
+    return include[1] if include and include[2] in (*MAY_INCLUDE, *UNRESTRICTED_FOLDERS) else None
+
+
 def core_is_pure(tree):
     """Core folders hold state machines: nothing that does I/O, waits, or asks the clock or chance."""
     for path, lines in tree.sources((".h", ".cc")):
@@ -62,9 +85,23 @@ def core_is_pure(tree):
         for number, line in enumerate(lines, 1):
             if IMPURE.search(line.split("//")[0]):
                 yield Finding(path, number, "core code may not use this: " + line.strip())
-            ours = re.match(r'#include "((?:common|storage-node|compute-node|backup|embedded|cli|sextant)/.*)"', line)
-            if ours and not ours[1].startswith(CORE_FOLDERS) and ours[1] not in CORE_HEADERS:
-                yield Finding(path, number, "core code may include core folders only, not " + ours[1])
+            ours = project_include(line)
+            if ours and not ours.startswith(CORE_FOLDERS) and ours not in CORE_HEADERS:
+                yield Finding(path, number, "core code may include core folders only, not " + ours)
+
+
+def includes_run_downwards(tree):
+    for path, lines in tree.sources((".h", ".cc")):
+        folder = path.split("/")[0]
+        if folder in UNRESTRICTED_FOLDERS or path.endswith(("_test.cc", "_testing.h")):
+            continue
+        if folder not in MAY_INCLUDE:
+            yield Finding(path, 0, f"{folder}/ is not in the table MAY_INCLUDE")
+            continue
+        for number, line in enumerate(lines, 1):
+            ours = project_include(line)
+            if ours and (ours.split("/")[0] not in (folder, *MAY_INCLUDE[folder]) or ours.endswith("_testing.h")):
+                yield Finding(path, number, f"{folder}/ may not include {ours}")
 
 
 def files_say_what_they_are_for(tree):
@@ -196,9 +233,9 @@ def no_machine_paths(tree):
                 yield Finding(path, number, "names a path of one machine: " + line.strip())
 
 
-RULES = [core_is_pure, files_say_what_they_are_for, folders_have_readmes, files_are_small, functions_are_short,
-         nothing_is_left_to_do, grpc_codes_stay_in_rpc, json_is_written_in_one_place, sources_are_built,
-         tests_do_not_sleep, markdown_links_resolve, no_machine_paths]
+RULES = [core_is_pure, includes_run_downwards, files_say_what_they_are_for, folders_have_readmes, files_are_small,
+         functions_are_short, nothing_is_left_to_do, grpc_codes_stay_in_rpc, json_is_written_in_one_place,
+         sources_are_built, tests_do_not_sleep, markdown_links_resolve, no_machine_paths]
 
 
 def list_what_grows(tree):

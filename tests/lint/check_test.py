@@ -33,6 +33,8 @@ class CheckTest(unittest.TestCase):
         head = "// A thing: what it is for, in one line. Core.\n"
         cases = {
             "core_is_pure": {"common/log/a.cc": head + "#include <thread>\n"},
+            "includes_run_downwards": {"cli/README.md": "# cli\n",
+                                       "cli/b.h": head + '#pragma once\n#include "edge-node/router/router.h"\n'},
             "files_say_what_they_are_for": {"common/log/a.cc": "#include <string>\n"},
             "folders_have_readmes": {"cli/CMakeLists.txt": "b.cc", "cli/b.cc": head},
             "files_are_small": {"common/log/a.cc": head + "\n" * 700},
@@ -54,6 +56,12 @@ class CheckTest(unittest.TestCase):
     def test_core_may_not_include_a_shell(self):
         shell = "// Includes what it may not, one line. Core.\n#include \"common/rpc/server.h\"\n"
         self.assertEqual(findings({"common/log/a.cc": shell}), ["core_is_pure"])
+
+    def test_only_tests_include_test_support(self):
+        text = '// Includes test support, in one line.\n#include "tests/support/await.h"\n'
+        folder = {"cli/README.md": "# cli\n", "cli/CMakeLists.txt": "b.cc b_test.cc"}
+        self.assertEqual(findings({**folder, "cli/b_test.cc": text}), [])
+        self.assertEqual(findings({**folder, "cli/b.cc": text}), ["includes_run_downwards"])
 
     def test_anchors(self):
         good = {"docs/x.md": "# A b, c\n[x](#a-b-c) [y](../common/log/README.md#log)\n"}
