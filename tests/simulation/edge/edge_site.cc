@@ -72,10 +72,8 @@ void EdgeSite::Measure(const std::string& name) {
         [describe = door.describe](const auto& answer) { answer(describe()); },
         [this, name, address = address, asked_at](absl::StatusOr<v1::ComputeStatus> status) {
           if (status.ok()) status->set_takes_edges(true);
-          const v1::ComputeStatus said = status.value_or(v1::ComputeStatus());
           Region& region = regions_.at(name);
-          region.book.Heard(client::ReportOf(address, "", status.status(), said),
-                            sim_.loop.now() - asked_at);
+          region.book.Heard(client::ReportOf({address, status}), sim_.loop.now() - asked_at);
           if (--region.unheard == 0) EndRound(name);
         });
   }

@@ -49,8 +49,7 @@ void FencingEdge::Measure(size_t region) {
         [node = nodes_[i]](const auto& answer) { answer(node->Status()); },
         [this, region, i, round, asked_at](const absl::StatusOr<v1::ComputeStatus>& status) {
           const v1::ComputeStatus said = status.value_or(v1::ComputeStatus());
-          books_[region].Heard(client::ReportOf(Text(i), "", status.status(), said),
-                               sim_.loop.now() - asked_at);
+          books_[region].Heard(client::ReportOf({Text(i), status}), sim_.loop.now() - asked_at);
           round->highest = std::max(round->highest, VolumeEpoch(said.epoch()));
           if (--round->unheard > 0) return;
           floor_ = std::max(floor_, checker_.PromotionOf(round->highest));
