@@ -10,6 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "backup/store/archive.h"
+#include "common/run/thread.h"
 
 namespace sextant::backup {
 
@@ -22,8 +23,10 @@ class OrderedFetch {
   // The next one; there is one.
   absl::StatusOr<std::string> Next() {
     while (asked_ < names_.size() && coming_.size() < ahead_) {
-      coming_.push_back(std::async(std::launch::async,
-                                   [this, name = names_[asked_]] { return archive_.Get(name); }));
+      coming_.push_back(std::async(std::launch::async, [this, name = names_[asked_]] {
+        run::NameThisThread("archive-fetch");
+        return archive_.Get(name);
+      }));
       ++asked_;
     }
     absl::StatusOr<std::string> object = coming_.front().get();

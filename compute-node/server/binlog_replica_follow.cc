@@ -27,44 +27,35 @@ constexpr uint64_t kReplayAtMost = 1000;
 
 }  // namespace
 
-bool BinlogReplicaRole::PauseFor(absl::Duration how_long) {
-  std::unique_lock lock(mutex_);
-  stopping_.wait_for(lock, absl::ToChronoMilliseconds(how_long), [this] { return is_stopping_; });
-  return !is_stopping_;
+absl::Duration BinlogReplicaRole::FollowSource() {
+  const std::shared_ptr<Copy> now = copy();
+  const binlog::NodeState state = now == nullptr ? binlog::NodeState() : now->data->state();
+  const std::vector<BinlogPeer> others = peers_.Ask();
+  if (const absl::Status released = Release(state.pledges, others); !released.ok()) {
+    context_.host.Fail(released);
+  }
+  const BinlogPeer* source = BinlogPeers::FindSource(others, state.tenure);
+  absl::Status why = absl::UnavailableError("no source answers");
+  if (now == nullptr && source != nullptr) {
+    why = Seed(*source);  // an earlier attempt failed half-way
+  } else if (source != nullptr) {
+    why = Follow(*source);
+    now->engine->Disconnected();  // if it was not replaced meanwhile
+  }
+  if (why.ToString() != last_words_) {
+    last_words_ = why.ToString();
+    spdlog::warn("not following a source{}", rpc::Fields("why", why));
+  }
+  return kRetry;
 }
 
-void BinlogReplicaRole::RunFollow() {
-  std::string last_words;
-  while (PauseFor(absl::ZeroDuration())) {
-    const std::shared_ptr<Copy> now = copy();
-    const binlog::NodeState state = now == nullptr ? binlog::NodeState() : now->data->state();
-    const std::vector<BinlogPeer> others = peers_.Ask();
-    if (const absl::Status released = Release(state.pledges, others); !released.ok()) {
-      context_.host.Fail(released);
-    }
-    const BinlogPeer* source = BinlogPeers::FindSource(others, state.tenure);
-    absl::Status why = absl::UnavailableError("no source answers");
-    if (now == nullptr && source != nullptr) {
-      why = Seed(*source);  // an earlier attempt failed half-way
-    } else if (source != nullptr) {
-      why = Follow(*source);
-      now->engine->Disconnected();  // if it was not replaced meanwhile
-    }
-    if (why.ToString() != last_words) {
-      last_words = why.ToString();
-      spdlog::warn("not following a source{}", rpc::Fields("why", why));
-    }
-    if (!PauseFor(kRetry)) return;
-  }
-}
-
-void BinlogReplicaRole::Watch() {
-  while (PauseFor(BinlogPeers::kWatchInterval)) {
-    const std::vector<BinlogPeer> others = peers_.Ask();
-    std::lock_guard lock(mutex_);
-    if (call_ == nullptr || followed_tenure_ == 0) continue;
-    if (BinlogPeers::FindSource(others, followed_tenure_ + 1) != nullptr) call_->TryCancel();
-  }
+absl::Duration BinlogReplicaRole::Watch() {
+  const std::vector<BinlogPeer> others = peers_.Ask();
+  std::lock_guard lock(mutex_);
+  const bool is_following = call_ != nullptr && followed_tenure_ != 0;
+  if (is_following && BinlogPeers::FindSource(others, followed_tenure_ + 1) != nullptr)
+    call_->TryCancel();
+  return BinlogPeers::kWatchInterval;
 }
 
 BinlogReplicaRole::Plan BinlogReplicaRole::Judge(const v1::BinlogWelcome& welcome) const {

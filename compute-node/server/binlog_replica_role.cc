@@ -31,8 +31,9 @@ absl::Status BinlogReplicaRole::Start() {
     }
   }
   context_.host.SetReady(state.is_whole);
-  follow_ = std::thread([this] { RunFollow(); });
-  watch_ = std::thread([this] { Watch(); });
+  follow_.Start("binlog-follow", [this] { return FollowSource(); });
+  watch_.Start(
+      "binlog-watch", [this] { return Watch(); }, BinlogPeers::kWatchInterval);
   return absl::OkStatus();
 }
 
@@ -41,10 +42,10 @@ void BinlogReplicaRole::Stop(const absl::Status& why) {
     std::lock_guard lock(mutex_);
     is_stopping_ = true;
     if (call_ != nullptr) call_->TryCancel();
-    stopping_.notify_all();
   }
-  if (follow_.joinable()) follow_.join();
-  if (watch_.joinable()) watch_.join();
+  watch_.RequestStop();
+  follow_.Stop();
+  watch_.Stop();
   SavePromotion();
   context_.binlog.Detach(why);
   context_.binlog.AwaitUnused();

@@ -6,11 +6,10 @@
 // cannot be (schema changes, purged transactions), or is new, is seeded by a snapshot.
 #pragma once
 
-#include <condition_variable>
 #include <memory>
 #include <mutex>
-#include <thread>
 
+#include "common/run/periodic_task.h"
 #include "compute-node/binlog/engine/replica_engine.h"
 #include "compute-node/binlog/replication/failover.h"
 #include "compute-node/server/attached_volume.h"
@@ -66,8 +65,7 @@ class BinlogReplicaRole final : public Role, private BinlogNode {
   absl::Status CloseCopy(const absl::Status& why);
   void SavePromotion();
 
-  void RunFollow();
-  bool PauseFor(absl::Duration how_long);
+  absl::Duration FollowSource();
   // What a source's welcome means to this copy.
   struct Plan {
     absl::Status status;  // not OK: the source is not one to follow
@@ -87,7 +85,7 @@ class BinlogReplicaRole final : public Role, private BinlogNode {
   absl::Status SaveFollowed(const Copy& copy, const v1::BinlogWelcome& welcome,
                             const binlog::GtidSet& source, binlog::TxnSeq holds);
   // Cancels the stream when a source of a higher tenure is there.
-  void Watch();
+  absl::Duration Watch();
   absl::Status Rewind(const binlog::GtidSet& source);
   absl::Status Seed(const BinlogPeer& source);
   absl::Status Download(const BinlogPeer& source, const std::string& path,
@@ -97,7 +95,6 @@ class BinlogReplicaRole final : public Role, private BinlogNode {
   const BinlogPeers peers_;
 
   mutable std::mutex mutex_;
-  std::condition_variable stopping_;
   bool is_stopping_ = false;
   std::shared_ptr<Copy> copy_;  // null while it is being replaced
   std::optional<ComputeNodeAddress> source_;
@@ -107,7 +104,8 @@ class BinlogReplicaRole final : public Role, private BinlogNode {
   // Of a promotion under way: the tenure that it asks for, and, once it is decided, begins next.
   // 0: none.
   uint64_t claim_ = 0, promoted_ = 0;
-  std::thread follow_, watch_;
+  std::string last_words_;  // why it last did not follow; used by follow_ only
+  run::PeriodicTask follow_, watch_;
 };
 
 }  // namespace sextant::server

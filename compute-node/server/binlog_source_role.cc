@@ -36,7 +36,8 @@ absl::Status BinlogSourceRole::Start() {
   context_.host.SetReady(true);
   spdlog::info("this node is the source{}", rpc::Fields("tenure", data_->state().tenure, "history",
                                                         engine_->status().history.ToString()));
-  watch_ = std::thread([this] { Watch(); });
+  watch_.Start(
+      "binlog-watch", [this] { return Watch(); }, BinlogPeers::kWatchInterval);
   return absl::OkStatus();
 }
 
@@ -63,28 +64,16 @@ void BinlogSourceRole::StepDown(const std::string& why) {
       absl::UnavailableError(Text("this node is not the source (", why, "): connect again")));
 }
 
-void BinlogSourceRole::Watch() {
-  std::unique_lock lock(mutex_);
-  while (!is_stopping_) {
-    stopping_.wait_for(lock, absl::ToChronoMilliseconds(BinlogPeers::kWatchInterval));
-    if (is_stopping_) return;
-    lock.unlock();
-    const std::vector<BinlogPeer> others = peers_.Ask();
-    const BinlogPeer* source = BinlogPeers::FindSource(others, data_->state().tenure + 1);
-    if (source != nullptr) {
-      return StepDown(Text(source->address.node, " is, of tenure ", source->status.tenure()));
-    }
-    lock.lock();
-  }
+absl::Duration BinlogSourceRole::Watch() {
+  const std::vector<BinlogPeer> others = peers_.Ask();
+  const BinlogPeer* source = BinlogPeers::FindSource(others, data_->state().tenure + 1);
+  if (source == nullptr) return BinlogPeers::kWatchInterval;
+  StepDown(Text(source->address.node, " is, of tenure ", source->status.tenure()));
+  return absl::InfiniteDuration();
 }
 
 void BinlogSourceRole::Stop(const absl::Status& why) {
-  {
-    std::lock_guard lock(mutex_);
-    is_stopping_ = true;
-    stopping_.notify_all();
-  }
-  if (watch_.joinable()) watch_.join();
+  watch_.Stop();
   const auto stop_engine = [this] {
     if (engine_ != nullptr) engine_->Stop();
   };

@@ -1,11 +1,10 @@
 // BinlogSourceRole: this node runs the transactions of the traditional path, and is followed.
 #pragma once
 
-#include <condition_variable>
 #include <memory>
 #include <mutex>
-#include <thread>
 
+#include "common/run/periodic_task.h"
 #include "compute-node/server/attached_volume.h"
 #include "compute-node/server/binlog_peers.h"
 #include "compute-node/server/role.h"
@@ -36,7 +35,7 @@ class BinlogSourceRole final : public Role, private BinlogNode {
   absl::Status Pledge(const binlog::Pledge& asked) override;
 
   // Steps down when another node is the source of a higher tenure.
-  void Watch();
+  absl::Duration Watch();
   std::string WhyNotToLead() const;  // empty: it may
   void StepDown(const std::string& why);
 
@@ -47,10 +46,7 @@ class BinlogSourceRole final : public Role, private BinlogNode {
   AttachedVolume attached_{context_};
 
   std::mutex pledge_mutex_;
-  std::mutex mutex_;
-  std::condition_variable stopping_;
-  bool is_stopping_ = false;
-  std::thread watch_;
+  run::PeriodicTask watch_;
 };
 
 }  // namespace sextant::server

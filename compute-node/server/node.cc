@@ -86,8 +86,9 @@ absl::Status Node::Start() {
   }
   kind_ = ChooseFirstRole(kind_, flags_, self_);
   RETURN_IF_ERROR(StartRole(kind_));
-  thread_ = std::thread([this] { RunChanges(); });
-  WatchActivity();
+  thread_ = run::Thread("roles", [this] { RunChanges(); });
+  seconds_.Start(
+      "every-second", [this] { return WatchActivity(); }, WatchActivity());
   return absl::OkStatus();
 }
 
@@ -113,12 +114,12 @@ absl::Status Node::StartListeners() {
   return absl::OkStatus();
 }
 
-void Node::WatchActivity() {
+absl::Duration Node::WatchActivity() {
   v1::ComputeStatus status;
   FillStatus(&status);
   activity_.Tick(status, absl::Now());
   ExplainWait(status);
-  seconds_.After(absl::Seconds(1), [this] { WatchActivity(); });
+  return absl::Seconds(1);
 }
 
 void Node::ExplainWait(const v1::ComputeStatus& status) {
@@ -150,7 +151,7 @@ absl::Status Node::Stop() {
     changed_.notify_all();
   }
   if (thread_.joinable()) thread_.join();
-  seconds_.Shutdown();
+  seconds_.Stop();
   look_.Stop();
   if (server_ != nullptr) {
     StopRole(absl::UnavailableError("this node is shutting down: connect to another one"));

@@ -11,10 +11,9 @@
 #include <optional>
 #include <shared_mutex>
 #include <string>
-#include <thread>
 
 #include "common/rpc/server.h"
-#include "common/run/timer_queue.h"
+#include "common/run/periodic_task.h"
 #include "compute-node/console/cluster_look.h"
 #include "compute-node/console/console_door.h"
 #include "compute-node/server/activity.h"
@@ -68,7 +67,7 @@ class Node final : public NodeControl, private RoleHost {
   absl::Status StartListeners();
   size_t OpenChannels() const;
   // Every second.
-  void WatchActivity();
+  absl::Duration WatchActivity();
   absl::Status StartRole(RoleKind kind);
   void StopRole(const absl::Status& why);
   void RunChanges();  // the thread of roles
@@ -121,8 +120,8 @@ class Node final : public NodeControl, private RoleHost {
   bool is_ready_ = false;     // as the role says; users must be known, too
   std::string http_address_;  // as others reach it; empty: nowhere
   absl::Status error_;
-  std::thread thread_;
-  run::TimerQueue seconds_;  // last: its thread uses all of the above
+  run::Thread thread_;
+  run::PeriodicTask seconds_;  // last: its thread uses all of the above
 };
 
 }  // namespace sextant::server

@@ -64,7 +64,8 @@ absl::Status EdgeNode::Start() {
                rpc::Fields("listen", server_->address(), "metrics", server_->metrics_address(),
                            "mysql", listeners_.mysql_address(), "http", listeners_.http_address()));
   logins_.Start();
-  EverySecond();
+  seconds_.Start(
+      "every-second", [this] { return EverySecond(); }, EverySecond());
   return absl::OkStatus();
 }
 
@@ -87,15 +88,15 @@ void EdgeNode::WarnOfExposure() const {
   }
 }
 
-void EdgeNode::EverySecond() {
+absl::Duration EdgeNode::EverySecond() {
   sessions_.EverySecond();
   regions_.EndIdleLinks();
   server_->SetReady(logins_.CheckKnown().ok() && CheckRoutesKnown().ok());
-  seconds_.After(absl::Seconds(1), [this] { EverySecond(); });
+  return absl::Seconds(1);
 }
 
 void EdgeNode::Stop() {
-  seconds_.Shutdown();
+  seconds_.Stop();
   logins_.Stop();
   // Sessions end before the servers that their answers go to.
   const absl::Status why = absl::UnavailableError("this edge is shutting down: connect again");

@@ -6,7 +6,7 @@
 
 #include "absl/status/status.h"
 #include "common/rpc/server.h"
-#include "common/run/timer_queue.h"
+#include "common/run/periodic_task.h"
 #include "common/run/worker_pool.h"
 #include "edge-node/regions/regions.h"
 #include "edge-node/routes/route_watch.h"
@@ -30,7 +30,7 @@ class EdgeNode {
   absl::Status CheckRoutesKnown() const;
   void UsersChanged();
   void WarnOfExposure() const;
-  void EverySecond();
+  absl::Duration EverySecond();
 
   const EdgeFlags flags_;
   Regions regions_;
@@ -40,7 +40,7 @@ class EdgeNode {
   EdgeSessions sessions_;
   frontend::Listeners listeners_{&sessions_, &logins_};
   std::unique_ptr<rpc::Server> server_;
-  run::TimerQueue seconds_;  // last: its thread uses all of the above
+  run::PeriodicTask seconds_;  // last: its thread uses all of the above
 };
 
 }  // namespace sextant::edge
