@@ -108,9 +108,8 @@ int Fail(const absl::Status& status, const std::string& hint) {
   std::cout.flush();
   std::cerr << "sextant: " << PrintableLines(View(status.message())) << "\n";
   const bool is_told = status.GetPayload(kNeedsNoHint).has_value();
-  // The commands' hints are about outages, and would mislead after a rejected login.
-  if (!hint.empty() && !is_told && !admin::IsLoginRejected(status))
-    std::cerr << "hint: " << hint << "\n";
+  // The commands' hints are about outages, and would mislead after a refusal.
+  if (!hint.empty() && !is_told && !admin::IsRefusal(status)) std::cerr << "hint: " << hint << "\n";
   return ExitCodeOf(status);
 }
 

@@ -23,7 +23,8 @@ sextant_test(connections_test RPC
              DEPS sextant_access sextant_client sextant_cluster sextant_edge_routes sextant_http_client
                   sextant_mysql_client sextant_testing nlohmann_json::nlohmann_json
              TIMEOUT 300 LABELS integration)
-target_compile_definitions(connections_test PRIVATE SEXTANT_BIN_DIR="${SEXTANT_TEST_PROGRAMS}")
+target_compile_definitions(connections_test PRIVATE SEXTANT_BIN_DIR="${SEXTANT_TEST_PROGRAMS}"
+                           SEXTANT_RELEASES="${PROJECT_SOURCE_DIR}/../shared/releases")
 add_dependencies(connections_test sextant_test_programs)
 
 # One process for the whole table, whose cells share a cluster.

@@ -121,8 +121,8 @@ TEST_F(ConsoleTest, ThePageWorksInABrowser) {
   EXPECT_THAT(page.output, Not(HasSubstr("zone down")));
 
   const std::string slow =
-      "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i+1 FROM n WHERE i < 2000000) "
-      "SELECT count(*) FROM n AS [a\x1b]";
+      "WITH RECURSIVE [a\x1b](i) AS (SELECT 1 UNION ALL SELECT i+1 FROM [a\x1b] WHERE i < 2000000) "
+      "SELECT count(*) FROM [a\x1b]";
   ASSERT_EQ(Sextant(Text("sql -e '", slow, "'")).exit_code, 0);
   ASSERT_EQ(Sextant("cluster kill az2").exit_code, 0);
   ASSERT_TRUE(Shows("reader-1", "\"streaming_members\":4"));

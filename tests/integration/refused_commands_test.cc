@@ -12,6 +12,7 @@
 #include "common/auth/role.h"
 #include "common/base/text.h"
 #include "tests/integration/command.h"
+#include "tests/support/releases.h"
 #include "tests/support/temporary_folder.h"
 
 namespace sextant::testing {
@@ -115,7 +116,7 @@ class RefusedCommandsTest : public ::testing::Test {
     endpoint_ = state->ComputeAddresses().front();
   }
   CommandResult AsOperator(const std::string& command) {
-    return RunCommand(Text(BinaryPath("sextant"), " ", command, " --dir ", dir_));
+    return RunCommand(Text(operator_program_, " ", command, " --dir ", dir_));
   }
   std::string AddUser(const std::string& name, const std::string& role) {
     const std::string login = AsOperator(Text("user add ", name, " --role ", role)).output;
@@ -148,6 +149,7 @@ class RefusedCommandsTest : public ::testing::Test {
 
   TemporaryFolder folder_;
   const std::string dir_ = folder_.path() + "/cluster";
+  std::string operator_program_ = BinaryPath("sextant");  // starts the servers beside it
   std::string endpoint_;
   std::string reader_, writer_;  // logins
 };
@@ -181,6 +183,26 @@ TEST_F(RefusedCommandsTest, OnlyTheSqlShellPrintsControlCharacters) {
               ::testing::HasSubstr("a\x1b[2J"))
       << "query results stay as they are";
 }
+
+// Older servers withhold the status without saying so.
+class RefusedByReleaseTest : public RefusedCommandsTest,
+                             public ::testing::WithParamInterface<std::string> {};
+
+TEST_P(RefusedByReleaseTest, StatusCommandsFailWithTheReason) {
+  SKIP_WITHOUT_RELEASE(GetParam());
+  const std::string archive = ReleaseFolder(GetParam()) + "/bin.tar.zst";
+  ASSERT_EQ(RunCommand(Text("tar --zstd -xf ", archive, " -C ", folder_.path())).exit_code, 0);
+  operator_program_ = folder_.path() + "/bin/sextant";
+  ASSERT_NO_FATAL_FAILURE(StartCluster("--segment-size 64MiB"));
+  for (const GuardedCommand& command : GuardedCommands()) {
+    if (command.verb.ends_with("status") && command.least == auth::Role::kReader)
+      ExpectRefused(command);
+  }
+  EXPECT_EQ(As(reader_, "cluster status").exit_code, 0);
+}
+
+INSTANTIATE_TEST_SUITE_P(Releases, RefusedByReleaseTest, ::testing::ValuesIn(Releases("--secure")),
+                         NameOfRelease);
 
 }  // namespace
 }  // namespace sextant::testing

@@ -7,6 +7,7 @@
 #include "cli/fault/report/live_line.h"
 #include "cli/fault/run/run.h"
 #include "client/admin/status_client.h"
+#include "client/session.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
@@ -22,10 +23,24 @@ bool AnyIsOfBinlog(const std::vector<std::string>& endpoints) {
   });
 }
 
+// The load repeats whatever fails, which does not help against a rejected login.
+absl::Status CheckLoginMayWrite(const std::vector<std::string>& endpoints) {
+  const auto session = client::Client(endpoints).NewSession();
+  absl::Status status = session->Execute("BEGIN").status();
+  if (status.ok()) {
+    status = session->Execute("CREATE TABLE load_login_check(a)").status();
+    session->Execute("ROLLBACK").IgnoreError();
+  }
+  // RESOURCE_EXHAUSTED: too many wrong logins, or too many sessions.
+  const bool is_rejected = admin::IsLoginRejected(status) || absl::IsResourceExhausted(status);
+  return is_rejected ? status : absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<RunResult> RunLoad(const std::vector<std::string>& endpoints,
                                   const RunOptions& options) {
+  RETURN_IF_ERROR(CheckLoginMayWrite(endpoints));
   RETURN_IF_ERROR(Load::Prepare(endpoints, options.patience));
   LoadOptions load_options;
   load_options.writers = endpoints;
