@@ -1,4 +1,9 @@
-// Runs each suite of checks at the entrances that it applies to.
+// One table of checks. Its rows are the entrances to a database (entrances.h). Its columns are the
+// checks of isolation_test.cc, sessions_test.cc and limits_test.cc. All cells share one cluster.
+//
+// To add an entrance, add it to kEntrances. To add a check, write a TEST_P of the suite that has
+// what the check needs. To add a limit, add a line to kLimits. --gtest_filter='*MysqlAtEdge' runs
+// one row, and SEXTANT_BIN_DIR=FOLDER runs the checks against the programs in that folder.
 #include <gtest/gtest.h>
 
 #include <algorithm>
