@@ -2,6 +2,8 @@
 #pragma once
 
 #include <chrono>
+#include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <ostream>
 #include <string>
@@ -65,6 +67,7 @@ std::unique_ptr<Connection> ConnectByPlanetscale(const Endpoint& endpoint);
 
 // Requests that only one protocol has, for the checks of its limits. Each uses a new session.
 
+Answer BindNullsByLibrary(const Endpoint& endpoint, const std::string& sql, size_t count);
 // Prepares `sql` `count` times, and returns the first error.
 Answer PrepareByMysql(const Endpoint& endpoint, const std::string& sql, int count);
 // `request` is the JSON of one request of a pipeline.

@@ -16,7 +16,7 @@ namespace sextant::testing {
 
 // An error as each protocol reports it. An empty code matches every error.
 struct Refusal {
-  std::string text;  // a part of the message
+  std::string text = {};  // a part of the message
   std::string native = {}, libsql = {}, mysql = {};
 
   const std::string& CodeAt(const Entrance& entrance) const {

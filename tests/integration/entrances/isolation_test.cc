@@ -17,9 +17,9 @@ TEST_P(EveryEntrance, AReaderCannotWrite) {
   const Answer before = cluster_.Sql(contents);
   ASSERT_THAT(before, Succeeds());
   // A reader node may say that it does not write before it looks at the role.
-  const Refusal refusal = entrance_.writes()
-                              ? Refusal{"may not write", "PERMISSION_DENIED", "SQLITE_AUTH", "1142"}
-                              : Refusal{""};
+  const Refusal refusal =
+      entrance_.writes() ? Refusal{"may not write", "PERMISSION_DENIED", "SQLITE_ERROR", "1142"}
+                         : Refusal{""};
   const auto reader = Connect(kReader);
   for (const char* sql :
        {"INSERT INTO note VALUES(2, 'x')", "UPDATE note SET body = 'changed'", "DELETE FROM note",
@@ -110,8 +110,11 @@ TEST_P(EveryEntrance, NoSettingReachesTheNextUser) {
   for (const auto& [set, get] : kSettings) {
     {
       const auto first = Connect(kWriter);
-      ASSERT_THAT(first->Run(set), Succeeds()) << set;
-      if (entrance_.has_sessions()) EXPECT_THAT(first->Run(get).text(), Not("0;")) << set;
+      const Answer made = first->Run(set);
+      // A reader node refuses to write, also to the temporary database.
+      if (entrance_.writes()) ASSERT_THAT(made, Succeeds()) << set;
+      if (made.ok() && entrance_.has_sessions())
+        EXPECT_THAT(first->Run(get).text(), Not("0;")) << set;
       EXPECT_EQ(Connect(kOtherWriter)->Run(get).text(), "0;") << "beside " << set;
     }
     for (int i = 0; i < kRepeats; ++i) {

@@ -62,6 +62,11 @@ Answer Parentheses(const Entrance& at, int64_t n) {
 Answer MysqlParameters(const Entrance& at, int64_t n) {
   return PrepareByMysql(EndpointAt(at), Text("SELECT 1 IN (?", Repeat(",?", n - 1), ") AS t"), 1);
 }
+Answer Parameters(const Entrance& at, int64_t n) {
+  const std::string sql = Text("SELECT ?", n, " IS NULL");
+  if (at.api() == Api::kNative) return BindNullsByLibrary(EndpointAt(at), sql, n);
+  return RequestByLibsql(EndpointAt(at), Text(R"({"type":"describe","sql":")", sql, R"("})"));
+}
 Answer PreparedStatements(const Entrance& at, int64_t n) {
   return PrepareByMysql(EndpointAt(at), "SELECT 1", static_cast<int>(n));
 }
@@ -93,6 +98,7 @@ bool ByMysql(const Entrance& at) { return at.api() == Api::kMysql; }
 bool ByLibsql(const Entrance& at) { return at.api() == Api::kLibsql; }
 bool ByHttp(const Entrance& at) { return ByLibsql(at) || at.api() == Api::kPlanetscale; }
 bool ByStream(const Entrance& at) { return at.api() == Api::kNative && at.has_sessions(); }
+bool ByLibraryOrLibsql(const Entrance& at) { return at.protocol == &kLibrary || ByLibsql(at); }
 bool ByBatch(const Entrance& at) { return at.protocol == &kBatch; }
 
 struct Limit {
@@ -119,6 +125,7 @@ const Limit kLimits[] = {
     // SQLite keeps about 2 MiB of a temporary table in memory.
     {"TempSpace", Everywhere, TempSpace, kTempSpace, kTempSpace + 4 * kMiB, {"--sql-temp-space", "RESOURCE_EXHAUSTED"}},
     {"Parentheses", InDialect, Parentheses, 90, 101, {.text = "100", .mysql = "1064"}},
+    {"Parameters", ByLibraryOrLibsql, Parameters, 250000, 250001, {"250000"}},
     {"Parameters", ByMysql, MysqlParameters, 65535, 65536, {.text = "65535", .mysql = "1390"}},
     {"PreparedStatements", ByMysql, PreparedStatements, 1024, 1025, {.text = "1024", .mysql = "1461"}},
     {"StoredSql", ByLibsql, StoredSql, kMiB - kKiB, kMiB + 1, {"1048576"}},
@@ -164,13 +171,15 @@ TEST_P(EntranceWithSessions, TheLimitOfSessionsIsTheTrueOne) {
   const Node last_node = entrance_.node == Node::kReader ? Node::kReader : Node::kWriter;
   std::vector<std::unique_ptr<Connection>> open;
   Answer answer;
-  while (answer.ok() && std::ssize(open) <= 2 * kMaxSessions) {
+  const std::string too_many = Text("too many SQL sessions: ", kMaxSessions);
+  if (entrance_.node == Node::kEdge) cluster_.RestartEdge(/*patience_ms=*/1000);
+  // An error that is not about the limit, as on a busy machine, does not end the loop.
+  for (int i = 0; i < 3 * kMaxSessions && answer.message.find(too_many) == std::string::npos; ++i) {
     open.push_back(Connect(kReader));
     answer = open.back()->Run(entrance_.begin_read_only());
     if (answer.ok()) answer = open.back()->Run("SELECT count(*) FROM note");
   }
-  EXPECT_THAT(answer, IsRefused({Text("too many SQL sessions: ", kMaxSessions),
-                                 "RESOURCE_EXHAUSTED", "SQLITE_BUSY", "1040"}));
+  EXPECT_THAT(answer, IsRefused({too_many, "RESOURCE_EXHAUSTED", "SQLITE_BUSY", "1040"}));
   EXPECT_EQ(cluster_.Metric(last_node, "sextant_sql_sessions"), kMaxSessions);
   open.clear();
   if (entrance_.node == Node::kEdge) cluster_.RestartEdge();  // it keeps idle sessions for a while

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/time/clock.h"
 #include "client/access.h"
@@ -113,21 +114,26 @@ class LibraryConnection final : public Connection {
   explicit LibraryConnection(Endpoint endpoint)
       : endpoint_(std::move(endpoint)),
         session_(client::Client({endpoint_.address})
-                     .NewSession({.preference = client::Preference::kOnly})) {
-    Run("SELECT 1");  // connects, so that a later statement does not race with another login
+                     .NewSession({.preference = client::Preference::kOnly,
+                                  .connect_patience = absl::Seconds(5)})) {
+    // Connects now, so that a later statement does not race with the login of another connection.
+    LogInAs(endpoint_);
+    connected_ = session_->Execute("SELECT 1").status();
   }
   ~LibraryConnection() override {
     if (answer_.valid()) session_->Cancel();
   }
 
   void Send(const std::string& sql) override {
+    if (!connected_.ok()) return;
     LogInAs(endpoint_);  // the library connects again after the end of a session
     answer_ =
         std::async(std::launch::async, [this, sql] { return AnswerOf(session_->Execute(sql)); });
   }
-  Answer Receive() override { return answer_.get(); }
+  Answer Receive() override { return connected_.ok() ? answer_.get() : AnswerOf(connected_); }
 
  private:
+  absl::Status connected_;
   const Endpoint endpoint_;
   const std::unique_ptr<client::Session> session_;
   std::future<Answer> answer_;  // last: its destructor waits for the call
@@ -158,6 +164,12 @@ std::unique_ptr<Connection> ConnectByChannel(const Endpoint& endpoint) {
 
 std::unique_ptr<Connection> ConnectByLibrary(const Endpoint& endpoint) {
   return std::make_unique<LibraryConnection>(endpoint);
+}
+
+Answer BindNullsByLibrary(const Endpoint& endpoint, const std::string& sql, size_t count) {
+  LogInAs(endpoint);
+  const auto session = client::Client({endpoint.address}).NewSession();
+  return AnswerOf(session->Execute(sql, std::vector<client::Value>(count)));
 }
 
 }  // namespace sextant::testing

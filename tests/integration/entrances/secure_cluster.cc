@@ -7,6 +7,7 @@
 #include <csignal>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "cli/cluster/addresses.h"
 #include "cli/cluster/security.h"
 #include "common/base/text.h"
@@ -34,7 +35,9 @@ std::string NodeSettings() {
 
 }  // namespace
 
-std::string DisposableUser(const Entrance& entrance) { return "user_of_" + entrance.name(); }
+std::string DisposableUser(const Entrance& entrance) {
+  return absl::AsciiStrToLower("user_of_" + entrance.name());
+}
 
 SecureCluster& SecureCluster::Get() { return *static_cast<SecureCluster*>(kCluster); }
 
@@ -84,13 +87,14 @@ void SecureCluster::Up() {
 }
 
 // The reader is the near region, so the edge sends reads there and writes to the writer.
-void SecureCluster::RestartEdge() {
+void SecureCluster::RestartEdge(int patience_ms) {
   StopEdge();
   const auto launched = cli::Launch(
       {.command = {BinaryPath("sextant-edge-node"), "--http-listen=" + edge_addresses_[0],
                    "--mysql-listen=" + edge_addresses_[1],
                    "--tls-cert=" + cli::CertificatePath(dir_, "edge"),
                    "--tls-ca=" + cli::AuthorityPath(dir_), "--order-margin-ms=3600000",
+                   Text("--patience-ms=", patience_ms),
                    "--region=near=" + StateOf(Node::kReader).listen,
                    "--region=far=" + StateOf(Node::kWriter).listen},
        .log_file = folder_.path() + "/edge.log",

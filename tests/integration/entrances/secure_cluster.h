@@ -25,7 +25,7 @@ std::string DisposableUser(const Entrance& entrance);
 
 // The limits that the nodes are started with.
 inline constexpr int64_t kMiB = 1 << 20;
-inline constexpr int64_t kSqlMemory = 384 * kMiB, kTempSpace = 16 * kMiB, kMaxSessions = 64;
+inline constexpr int64_t kSqlMemory = 384 * kMiB, kTempSpace = 16 * kMiB, kMaxSessions = 48;
 
 class SecureCluster final : public ::testing::Environment {
  public:
@@ -37,7 +37,8 @@ class SecureCluster final : public ::testing::Environment {
   void Restart();
   // Starts the nodes that are down, and waits until all serve.
   void Up();
-  void RestartEdge();
+  // The edge waits `patience_ms` for a node that takes a statement.
+  void RestartEdge(int patience_ms = 10000);
 
   // Runs `sextant COMMAND` as `user`; empty: with the operator's certificate.
   CommandResult Sextant(const std::string& command, const std::string& user = "") const;

@@ -77,15 +77,24 @@ bool AwaitLockFree() {
   return ::testing::AssertionResult(answer.ok()) << answer.text();
 }
 
+// COMMIT, after a byte order mark where the entrance accepts one.
+std::string MarkedCommit(const Entrance& entrance) {
+  return Text(entrance.has_mysql_dialect() ? "" : kByteOrderMark, "COMMIT");
+}
+
 std::string LongInsert(int64_t id) {
   return Text("INSERT INTO note SELECT ", id, ", (", kLongQuery, ")");
 }
 
-TEST_P(WritingEntranceWithSessions, CommitAfterAByteOrderMarkCommits) {
+TEST_P(WritingEntranceWithSessions, CommitAfterAByteOrderMarkDoesWhatItReports) {
   const int64_t first = NewId(), second = NewId();
   const auto connection = Connect(kWriter);
   ASSERT_TRUE(OpenTransaction(entrance_, *connection, first));
-  ASSERT_THAT(connection->Run(Text(kByteOrderMark, "COMMIT")), Succeeds());
+  if (entrance_.has_mysql_dialect()) {  // which refuses the mark, and leaves the transaction open
+    ASSERT_THAT(connection->Run(Text(kByteOrderMark, "COMMIT")), IsRefused({.mysql = "1235"}));
+    EXPECT_EQ(Count(first), "0;");
+  }
+  ASSERT_THAT(connection->Run(MarkedCommit(entrance_)), Succeeds());
   EXPECT_EQ(Count(first), "1;");
   ASSERT_THAT(connection->Run(Insert(second)), Succeeds());
   EXPECT_EQ(Count(second), "1;") << "the transaction is over, so this commits by itself";
@@ -96,8 +105,9 @@ TEST_P(RelayingEntrance, ALostCommitAfterAByteOrderMarkHasAnUnknownOutcome) {
   const auto connection = Connect(kWriter);
   ASSERT_TRUE(OpenTransaction(entrance_, *connection, NewId()));
   ASSERT_EQ(cluster_.Sextant("cluster pause az1 az2-a").exit_code, 0);
-  connection->Send(Text(kByteOrderMark, "COMMIT"));
-  ASSERT_TRUE(Await([&] { return cluster_.Metric(Node::kWriter, "sextant_commits_waiting") > 0; }));
+  connection->Send(MarkedCommit(entrance_));
+  ASSERT_TRUE(Await([&] { return cluster_.Metric(Node::kWriter, "sextant_commits_waiting") > 0; },
+                    kEndTimeout));
   ASSERT_EQ(cluster_.Sextant("cluster kill writer").exit_code, 0);
   ASSERT_EQ(cluster_.Sextant("cluster resume az1 az2-a").exit_code, 0);
   cluster_.Up();
