@@ -44,7 +44,7 @@ class ThreadWatch final : public sql::SessionRegistry {
   }
 };
 
-class LargeRequestsTest : public SqlBehindDoors {
+class LargeRequestsTest : public SqlBehindFrontends {
  protected:
   using Ask = std::function<std::string(const std::string& sql)>;
 
@@ -88,8 +88,8 @@ class LargeRequestsTest : public SqlBehindDoors {
   }
 
   ThreadWatch watch_;
-  std::optional<HranaDoor> hrana_;
-  std::optional<PlanetscaleDoor> planetscale_;
+  std::optional<HranaHandler> hrana_;
+  std::optional<PlanetscaleHandler> planetscale_;
   std::unique_ptr<Server> http_;
   std::unique_ptr<Server> mysql_;
 };

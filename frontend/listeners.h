@@ -38,8 +38,8 @@ class Listeners {
  private:
   sql::SessionRegistry* const sessions_;
   auth::Authenticator* const authenticator_;
-  HranaDoor hrana_;
-  PlanetscaleDoor planetscale_;
+  HranaHandler hrana_;
+  PlanetscaleHandler planetscale_;
   std::unique_ptr<Server> http_, mysql_;
 };
 

@@ -16,34 +16,34 @@ std::string TimeText(int64_t time_us) {
                           absl::UTCTimeZone());
 }
 
-bool IsAfterBegin(const SnapshotId& id, const Moment& moment) {
+bool IsAfterBegin(const SnapshotId& id, const RestorePoint& moment) {
   return moment.is_now() ||
          (moment.time_us != 0 ? id.time_us <= moment.time_us : id.lsn <= moment.lsn);
 }
 
-bool Reaches(const Chain& chain, const Moment& moment) {
+bool Reaches(const Chain& chain, const RestorePoint& moment) {
   return moment.is_now() ||
          (moment.time_us != 0 ? chain.time_us >= moment.time_us : chain.reach >= moment.lsn);
 }
 
 // Without the log that lies wholly above the moment.
-std::vector<LogPiece> Needed(std::vector<LogPiece> log, const Moment& moment) {
+std::vector<LogChunk> Needed(std::vector<LogChunk> log, const RestorePoint& moment) {
   if (moment.is_now()) return log;
-  const auto end = std::find_if(log.begin(), log.end(), [&](const LogPiece& piece) {
-    return moment.time_us != 0 ? piece.time_us > moment.time_us : piece.through >= moment.lsn;
+  const auto end = std::find_if(log.begin(), log.end(), [&](const LogChunk& chunk) {
+    return moment.time_us != 0 ? chunk.time_us > moment.time_us : chunk.through >= moment.lsn;
   });
   if (end != log.end()) log.erase(std::next(end), log.end());
   return log;
 }
 
-// `note` is that piece, but for its size. It may be gone.
-void SetAside(const LogPiece& note, Catalog* catalog) {
-  const auto piece = std::ranges::find_if(catalog->log, [&note](const LogPiece& each) {
+// `note` is that chunk, but for its size. It may be gone.
+void SetAside(const LogChunk& note, Catalog* catalog) {
+  const auto chunk = std::ranges::find_if(catalog->log, [&note](const LogChunk& each) {
     return each.after == note.after && NameOf(each) == NameOf(note);
   });
-  const bool is_there = piece != catalog->log.end();
-  catalog->damaged.push_back(is_there ? *piece : note);
-  if (is_there) catalog->log.erase(piece);
+  const bool is_there = chunk != catalog->log.end();
+  catalog->damaged.push_back(is_there ? *chunk : note);
+  if (is_there) catalog->log.erase(chunk);
 }
 
 absl::Status NoRoute(const Catalog& catalog) {
@@ -60,8 +60,8 @@ absl::Status NoRoute(const Catalog& catalog) {
 // The newest commit that any object bears witness to.
 Lsn NewestKnown(const Catalog& catalog) {
   Lsn newest = catalog.snapshots.empty() ? Lsn() : catalog.snapshots.back().id.lsn;
-  for (const LogPiece& piece : catalog.log) newest = std::max(newest, piece.through);
-  for (const LogPiece& piece : catalog.damaged) newest = std::max(newest, piece.through);
+  for (const LogChunk& chunk : catalog.log) newest = std::max(newest, chunk.through);
+  for (const LogChunk& chunk : catalog.damaged) newest = std::max(newest, chunk.through);
   return newest;
 }
 
@@ -76,9 +76,9 @@ absl::Status StopsShort(Lsn reach, Lsn newest) {
 // Untagged objects may be of any history, so tagged log is better applied to a tagged snapshot.
 bool LeadsFromUntaggedToTagged(const Route& route) {
   bool is_untagged = route.snapshot.id.tag == 0;
-  for (const LogPiece& piece : route.log) {
-    if (is_untagged && piece.tag != 0) return true;
-    is_untagged = piece.tag == 0;
+  for (const LogChunk& chunk : route.log) {
+    if (is_untagged && chunk.tag != 0) return true;
+    is_untagged = chunk.tag == 0;
   }
   return false;
 }
@@ -93,8 +93,8 @@ uint64_t Snapshot::bytes() const {
 
 uint64_t Catalog::bytes() const {
   uint64_t bytes = 0;
-  for (const LogPiece& piece : log) bytes += piece.bytes;
-  for (const LogPiece& piece : damaged) bytes += piece.bytes;
+  for (const LogChunk& chunk : log) bytes += chunk.bytes;
+  for (const LogChunk& chunk : damaged) bytes += chunk.bytes;
   for (const Snapshot& snapshot : snapshots) bytes += snapshot.bytes();
   return bytes;
 }
@@ -102,7 +102,7 @@ uint64_t Catalog::bytes() const {
 Catalog MakeCatalog(const std::vector<StoredObject>& objects) {
   Catalog catalog;
   std::map<SnapshotId, Snapshot> snapshots;
-  std::vector<LogPiece> notes;  // of damage; without sizes
+  std::vector<LogChunk> notes;  // of damage; without sizes
   for (const StoredObject& object : objects) {
     std::optional<ParsedName> parsed = ParseName(object.name);
     if (!parsed) continue;
@@ -119,16 +119,16 @@ Catalog MakeCatalog(const std::vector<StoredObject>& objects) {
       Snapshot& snapshot = snapshots[*parsed->snapshot];
       snapshot.id = *parsed->snapshot;
       snapshot.is_whole |= parsed->part == kIndex;
-      snapshot.is_proved |= parsed->part == kProved;
+      snapshot.is_verified |= parsed->part == kVerified;
       snapshot.is_damaged |= parsed->part == kDamaged;
       snapshot.objects.push_back(object);
     }
   }
   std::sort(catalog.log.begin(), catalog.log.end());
   std::ranges::sort(catalog.histories);
-  for (const LogPiece& note : notes) SetAside(note, &catalog);
+  for (const LogChunk& note : notes) SetAside(note, &catalog);
   for (auto& [id, snapshot] : snapshots) {
-    snapshot.is_proved &= snapshot.is_usable();
+    snapshot.is_verified &= snapshot.is_usable();
     catalog.snapshots.push_back(std::move(snapshot));
   }
   return catalog;
@@ -139,14 +139,14 @@ Chain ChainFrom(const Catalog& catalog, const SnapshotId& snapshot) {
   auto next = catalog.log.begin();
   while (true) {
     // Of those that begin at or below what is reached, the one that goes furthest.
-    const LogPiece* best = nullptr;
+    const LogChunk* best = nullptr;
     for (; next != catalog.log.end() && next->after <= chain.reach; ++next) {
       if (next->through == chain.reach) chain.time_us = std::max(chain.time_us, next->time_us);
       if (next->through <= chain.reach) continue;
       if (best == nullptr || next->through > best->through) best = &*next;
     }
     if (best == nullptr) return chain;
-    chain.pieces.push_back(*best);
+    chain.chunks.push_back(*best);
     chain.reach = best->through;
     chain.time_us = std::max(chain.time_us, best->time_us);
   }
@@ -158,12 +158,12 @@ std::vector<Window> Windows(const Catalog& catalog) {
     if (!snapshot.is_usable()) continue;
     if (!windows.empty() && snapshot.id.lsn <= windows.back().last) {
       // The same log leads from both of them to the same end.
-      windows.back().is_proved |= snapshot.is_proved;
+      windows.back().is_verified |= snapshot.is_verified;
       continue;
     }
     const Chain chain = ChainFrom(catalog, snapshot.id);
     windows.push_back(
-        {snapshot.id.lsn, chain.reach, snapshot.id.time_us, chain.time_us, snapshot.is_proved});
+        {snapshot.id.lsn, chain.reach, snapshot.id.time_us, chain.time_us, snapshot.is_verified});
   }
   return windows;
 }
@@ -176,17 +176,17 @@ std::vector<Hole> Holes(const Catalog& catalog) {
     const Lsn end = is_last ? NewestKnown(catalog) : windows[i + 1].first;
     if (end <= windows[i].last) continue;
     Hole hole{.after = windows[i].last, .before = end};
-    for (const LogPiece& piece : catalog.log) {
-      if (piece.after <= hole.after || piece.after >= end || piece.is_sign_of_life()) continue;
-      hole.before = std::min(hole.before, piece.after);
-      hole.log_through = std::max(hole.log_through, std::min(piece.through, end));
+    for (const LogChunk& chunk : catalog.log) {
+      if (chunk.after <= hole.after || chunk.after >= end || chunk.is_sign_of_life()) continue;
+      hole.before = std::min(hole.before, chunk.after);
+      hole.log_through = std::max(hole.log_through, std::min(chunk.through, end));
     }
     holes.push_back(hole);
   }
   return holes;
 }
 
-absl::StatusOr<std::vector<Route>> RoutesTo(const Catalog& catalog, const Moment& moment) {
+absl::StatusOr<std::vector<Route>> RoutesTo(const Catalog& catalog, const RestorePoint& moment) {
   std::vector<Route> routes;
   Lsn furthest;
   for (auto it = catalog.snapshots.rbegin(); it != catalog.snapshots.rend(); ++it) {
@@ -195,14 +195,14 @@ absl::StatusOr<std::vector<Route>> RoutesTo(const Catalog& catalog, const Moment
     if (!Reaches(chain, moment)) continue;
     if (moment.is_now() && chain.reach < furthest) continue;  // there is something newer
     furthest = chain.reach;
-    routes.push_back({*it, Needed(std::move(chain.pieces), moment)});
+    routes.push_back({*it, Needed(std::move(chain.chunks), moment)});
   }
   if (routes.empty()) return NoRoute(catalog);
   if (const Lsn newest = NewestKnown(catalog); moment.is_now() && furthest < newest) {
     return StopsShort(furthest, newest);
   }
   std::stable_partition(routes.begin(), routes.end(), [](const Route& route) {
-    return route.snapshot.is_proved && !LeadsFromUntaggedToTagged(route);
+    return route.snapshot.is_verified && !LeadsFromUntaggedToTagged(route);
   });
   return routes;
 }

@@ -1,6 +1,6 @@
 // Catalog: what an archive holds, by the names of its objects, and what can be made of it. Core.
 //
-// A list may be old, and two writers may have archived the same log: pieces may overlap, which is
+// A list may be old, and two writers may have archived the same log: chunks may overlap, which is
 // harmless, for what is durable never changes. Chains, windows and routes assume one history, so
 // they take a catalog that OnTimeline (timeline.h) has filtered.
 #pragma once
@@ -18,7 +18,7 @@ namespace sextant::backup {
 struct Snapshot {
   SnapshotId id;
   bool is_whole = false;
-  bool is_proved = false;
+  bool is_verified = false;
   bool is_damaged = false;
   std::vector<StoredObject> objects;  // all of its folder
 
@@ -32,8 +32,8 @@ struct HalfWritten {
 };
 
 struct Catalog {
-  std::vector<LogPiece> log;        // ascending by `after`
-  std::vector<LogPiece> damaged;    // log that was found to be
+  std::vector<LogChunk> log;        // ascending by `after`
+  std::vector<LogChunk> damaged;    // log that was found to be
   std::vector<Snapshot> snapshots;  // ascending by LSN
   std::vector<HalfWritten> halves;
   std::vector<HistoryId> histories;  // ascending
@@ -45,7 +45,7 @@ Catalog MakeCatalog(const std::vector<StoredObject>& objects);
 
 // The log from one commit on, as far as it goes without a gap.
 struct Chain {
-  std::vector<LogPiece> pieces;  // may overlap
+  std::vector<LogChunk> chunks;  // may overlap
   Lsn reach;                     // the last commit
   int64_t time_us = 0;           // what was durable by then lies at or below it
 };
@@ -55,7 +55,7 @@ Chain ChainFrom(const Catalog& catalog, const SnapshotId& snapshot);
 struct Window {
   Lsn first, last;
   int64_t first_us = 0, last_us = 0;
-  bool is_proved = false;  // a snapshot of it was
+  bool is_verified = false;  // a snapshot of it was
 };
 std::vector<Window> Windows(const Catalog& catalog);
 
@@ -70,10 +70,10 @@ std::vector<Hole> Holes(const Catalog& catalog);
 // A way to a moment: the pages of a snapshot, then the log.
 struct Route {
   Snapshot snapshot;
-  std::vector<LogPiece> log;
+  std::vector<LogChunk> log;
 };
 // All of them, the best first; each is enough. OUT_OF_RANGE: there is none, and what there is.
 // DATA_LOSS: the newest state is asked for, and it lies behind a hole.
-absl::StatusOr<std::vector<Route>> RoutesTo(const Catalog& catalog, const Moment& moment);
+absl::StatusOr<std::vector<Route>> RoutesTo(const Catalog& catalog, const RestorePoint& moment);
 
 }  // namespace sextant::backup

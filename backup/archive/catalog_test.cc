@@ -12,7 +12,7 @@ using ::testing::HasSubstr;
 using testing::StatusIs;
 
 // Time runs as LSNs do: LSN n is durable at 10 n.
-LogPiece Log(uint64_t after, uint64_t through, uint64_t epoch = 1) {
+LogChunk Log(uint64_t after, uint64_t through, uint64_t epoch = 1) {
   return {Lsn(after), Lsn(through), VolumeEpoch(epoch), static_cast<int64_t>(10 * through)};
 }
 SnapshotId Pages(uint64_t lsn, uint64_t epoch = 1) {
@@ -21,8 +21,8 @@ SnapshotId Pages(uint64_t lsn, uint64_t epoch = 1) {
 
 class List {
  public:
-  List& Add(const LogPiece& piece) { return Add(NameOf(piece)); }
-  List& Add(const SnapshotId& id, const char* verdict = kProved) {
+  List& Add(const LogChunk& chunk) { return Add(NameOf(chunk)); }
+  List& Add(const SnapshotId& id, const char* verdict = kVerified) {
     Add(PagesName(id, 0));
     Add(FolderOf(id) + kIndex);
     return Add(FolderOf(id) + verdict);
@@ -43,7 +43,7 @@ TEST(CatalogTest, FollowsTheLogOverPiecesThatOverlap) {
   const auto routes = RoutesTo(catalog, {});
   ASSERT_OK(routes);
   ASSERT_EQ(routes->size(), 1u);
-  const std::vector<LogPiece>& log = routes->front().log;
+  const std::vector<LogChunk>& log = routes->front().log;
   ASSERT_EQ(log.size(), 2u);
   EXPECT_EQ(log[1].through, Lsn(40));
   EXPECT_EQ(RoutesTo(catalog, {.lsn = Lsn(12)})->front().log.size(), 1u);
@@ -58,9 +58,10 @@ TEST(CatalogTest, KnowsAGapAndSaysWhatThereIs) {
   ASSERT_EQ(windows.size(), 2u);
   EXPECT_EQ(windows[0].last, Lsn(20));
   EXPECT_EQ(windows[1].first, Lsn(25));
-  for (const Moment& moment : {Moment{.lsn = Lsn(22)}, Moment{.lsn = Lsn(31)},
-                               Moment{.lsn = Lsn(9)}, Moment{.time_us = 301}, Moment{.time_us = 99},
-                               Moment{.time_us = 201}, Moment{.time_us = 249}}) {
+  for (const RestorePoint& moment :
+       {RestorePoint{.lsn = Lsn(22)}, RestorePoint{.lsn = Lsn(31)}, RestorePoint{.lsn = Lsn(9)},
+        RestorePoint{.time_us = 301}, RestorePoint{.time_us = 99}, RestorePoint{.time_us = 201},
+        RestorePoint{.time_us = 249}}) {
     EXPECT_THAT(RoutesTo(catalog, moment),
                 StatusIs(absl::StatusCode::kOutOfRange, HasSubstr("LSN 10 to 20 ")));
   }
@@ -96,9 +97,9 @@ TEST(CatalogTest, AnyLaterObjectShowsThatTheLastPieceIsMissing) {
 TEST(CatalogTest, ASignOfLifeMovesTheTimeAlone) {
   List list;
   list.Add(Pages(10)).Add(Log(10, 20));
-  const Moment later{.time_us = 500};
+  const RestorePoint later{.time_us = 500};
   EXPECT_FALSE(RoutesTo(list.catalog(), later).ok());
-  list.Add(LogPiece{Lsn(20), Lsn(20), VolumeEpoch(1), 600});
+  list.Add(LogChunk{Lsn(20), Lsn(20), VolumeEpoch(1), 600});
   const auto routes = RoutesTo(list.catalog(), later);
   ASSERT_OK(routes);
   EXPECT_EQ(routes->front().log.size(), 1u);
@@ -108,13 +109,13 @@ TEST(CatalogTest, ASignOfLifeMovesTheTimeAlone) {
 TEST(CatalogTest, PrefersWhatIsProvedAndLeavesOutWhatIsDamaged) {
   List list;
   list.Add(Pages(10)).Add(Log(10, 20)).Add(Pages(20), kDamaged).Add(Log(20, 30)).Add(Log(30, 40));
-  const SnapshotId unproved = Pages(30);
-  list.Add(PagesName(unproved, 0)).Add(FolderOf(unproved) + kIndex);
+  const SnapshotId unverified = Pages(30);
+  list.Add(PagesName(unverified, 0)).Add(FolderOf(unverified) + kIndex);
   const auto routes = RoutesTo(list.catalog(), {.lsn = Lsn(35)});
   ASSERT_OK(routes);
   ASSERT_EQ(routes->size(), 2u);
   EXPECT_EQ(routes->front().snapshot.id.lsn, Lsn(10));
-  EXPECT_EQ(routes->back().snapshot.id, unproved);
+  EXPECT_EQ(routes->back().snapshot.id, unverified);
 
   list.Add(DamagedNameOf(Log(20, 30)));
   EXPECT_FALSE(RoutesTo(list.catalog(), {.lsn = Lsn(25)}).ok());
@@ -124,9 +125,9 @@ TEST(CatalogTest, PrefersWhatIsProvedAndLeavesOutWhatIsDamaged) {
 
 TEST(CatalogTest, ASnapshotIsOneWithItsIndex) {
   const SnapshotId id = Pages(10);
-  const Catalog catalog = List().Add(PagesName(id, 0)).Add(FolderOf(id) + kProved).catalog();
+  const Catalog catalog = List().Add(PagesName(id, 0)).Add(FolderOf(id) + kVerified).catalog();
   EXPECT_FALSE(catalog.snapshots.front().is_usable());
-  EXPECT_FALSE(catalog.snapshots.front().is_proved);
+  EXPECT_FALSE(catalog.snapshots.front().is_verified);
   EXPECT_THAT(RoutesTo(catalog, {}), StatusIs(absl::StatusCode::kOutOfRange));
 }
 

@@ -68,30 +68,30 @@ TEST(LogRunTest, IsRefusedWithAHoleOrOfAnotherVolume) {
 }
 
 TEST(PageIndexTest, ComesBackAsItWas) {
-  PageIndex index{.page_bytes = 4096, .pages = 1025, .pages_in_piece = 1024};
-  index.pieces = {{"pages/a/00000000", {1, 2}}, {"pages/b/00000001", {3}}};
+  PageIndex index{.page_bytes = 4096, .pages = 1025, .pages_in_chunk = 1024};
+  index.chunks = {{"pages/a/00000000", {1, 2}}, {"pages/b/00000001", {3}}};
   const std::string bytes = EncodePageIndex(index);
   const auto read = DecodePageIndex(bytes);
   ASSERT_OK(read);
-  EXPECT_EQ(read->pieces, index.pieces);
+  EXPECT_EQ(read->chunks, index.chunks);
   EXPECT_EQ(read->PagesIn(0), 1024u);
   EXPECT_EQ(read->PagesIn(1), 1u);
   for (size_t size = 0; size < bytes.size(); ++size) {
     EXPECT_FALSE(DecodePageIndex(std::string_view(bytes).substr(0, size)).ok()) << size;
   }
-  ASSERT_OK(DecodePageIndex(EncodePageIndex({.page_bytes = 4096, .pages_in_piece = 1024})));
+  ASSERT_OK(DecodePageIndex(EncodePageIndex({.page_bytes = 4096, .pages_in_chunk = 1024})));
 }
 
 TEST(ObjectNamesTest, SayWhatTheObjectsAre) {
-  const LogPiece piece{Lsn(10), Lsn(300), VolumeEpoch(4), 1'766'000'000'123'456};
-  EXPECT_EQ(ParseName(NameOf(piece))->log, piece);
-  EXPECT_TRUE(ParseName(DamagedNameOf(piece))->is_damaged);
-  EXPECT_TRUE(ParseName(NameOf(piece) + ".partial")->is_half);
+  const LogChunk chunk{Lsn(10), Lsn(300), VolumeEpoch(4), 1'766'000'000'123'456};
+  EXPECT_EQ(ParseName(NameOf(chunk))->log, chunk);
+  EXPECT_TRUE(ParseName(DamagedNameOf(chunk))->is_damaged);
+  EXPECT_TRUE(ParseName(NameOf(chunk) + ".partial")->is_half);
   const SnapshotId snapshot{Lsn(300), VolumeEpoch(4), 1'766'000'000'123'456, 17};
   EXPECT_EQ(ParseName(PagesName(snapshot, 3))->snapshot, snapshot);
   EXPECT_EQ(ParseName(FolderOf(snapshot) + kIndex)->part, kIndex);
   for (const std::string& other :
-       {std::string("proof.db"), std::string("log/1-2-3-4"), NameOf(piece) + "x",
+       {std::string("proof.db"), std::string("log/1-2-3-4"), NameOf(chunk) + "x",
         FolderOf(snapshot), std::string("2026-12-19T23-42-19Z/manifest.json")}) {
     EXPECT_FALSE(ParseName(other)) << other;
   }

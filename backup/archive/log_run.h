@@ -1,4 +1,4 @@
-// LogRun: a stretch of a volume's log, as a piece of an archive holds it. Core.
+// LogRun: a stretch of a volume's log, as a chunk of an archive holds it. Core.
 #pragma once
 
 #include <cstdint>

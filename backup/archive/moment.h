@@ -1,4 +1,4 @@
-// Moment: which state of a database is meant. Core.
+// RestorePoint: which state of a database is meant. Core.
 #pragma once
 
 #include <cstdint>
@@ -8,7 +8,7 @@
 namespace sextant::backup {
 
 // The newest commit at or below an LSN, or made by a time. At most one is set; neither: now.
-struct Moment {
+struct RestorePoint {
   Lsn lsn;
   int64_t time_us = 0;  // microseconds since 1970
 

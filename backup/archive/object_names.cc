@@ -63,15 +63,15 @@ std::string NameOf(const HistoryId& history) {
                          history.timeline.value(), static_cast<uint64_t>(history.time_us));
 }
 
-std::string NameOf(const LogPiece& piece) {
-  if (!piece.cut_from.empty()) return piece.cut_from;
+std::string NameOf(const LogChunk& chunk) {
+  if (!chunk.cut_from.empty()) return chunk.cut_from;
   return std::string(kLogFolder) +
-         Join({piece.after.value(), piece.through.value(), piece.timeline().value(),
-               static_cast<uint64_t>(piece.time_us)});
+         Join({chunk.after.value(), chunk.through.value(), chunk.timeline().value(),
+               static_cast<uint64_t>(chunk.time_us)});
 }
 
-std::string DamagedNameOf(const LogPiece& piece) {
-  return NameOf(piece) + std::string(kDamagedLog);
+std::string DamagedNameOf(const LogChunk& chunk) {
+  return NameOf(chunk) + std::string(kDamagedLog);
 }
 
 std::string FolderOf(const SnapshotId& snapshot) {
@@ -81,8 +81,8 @@ std::string FolderOf(const SnapshotId& snapshot) {
          "/";
 }
 
-std::string PagesName(const SnapshotId& snapshot, uint64_t piece) {
-  return FolderOf(snapshot) + absl::StrFormat("%08d", piece);
+std::string PagesName(const SnapshotId& snapshot, uint64_t chunk) {
+  return FolderOf(snapshot) + absl::StrFormat("%08d", chunk);
 }
 
 TimelineId ParsedName::timeline() const {
@@ -110,7 +110,7 @@ std::optional<ParsedName> ParseName(std::string_view name) {
     parsed.is_damaged = Take(&name, kDamagedLog);
     if (!name.empty()) return {};
     const TimelineId timeline = TimelineId::FromValue(numbers[2]);
-    parsed.log = LogPiece{.after = Lsn(numbers[0]),
+    parsed.log = LogChunk{.after = Lsn(numbers[0]),
                           .through = Lsn(numbers[1]),
                           .epoch = timeline.epoch,
                           .time_us = static_cast<int64_t>(numbers[3]),

@@ -50,26 +50,26 @@ struct HistoryId {
 inline constexpr char kHistoryFolder[] = "timelines/";
 std::string NameOf(const HistoryId& history);
 
-// A piece of the log: what lies in (after, through], both of them commits. Where the two are the
+// A chunk of the log: what lies in (after, through], both of them commits. Where the two are the
 // same it holds nothing, and says that nothing else was durable at that time.
-struct LogPiece {
+struct LogChunk {
   Lsn after;
   Lsn through;
   VolumeEpoch epoch;    // of the writer that put it there
   int64_t time_us = 0;  // what was durable by then lies at or below `through`
   uint64_t bytes = 0;   // stored
   uint32_t tag = 0;     // of that writer's timeline
-  // The name of the object, if it goes on beyond `through` on an abandoned branch. Such a piece
+  // The name of the object, if it goes on beyond `through` on an abandoned branch. Such a chunk
   // says nothing about time.
   std::string cut_from = {};
 
   TimelineId timeline() const { return {epoch, tag}; }
   bool is_sign_of_life() const { return after == through; }
-  auto operator<=>(const LogPiece&) const = default;
+  auto operator<=>(const LogChunk&) const = default;
 };
-std::string NameOf(const LogPiece& piece);
+std::string NameOf(const LogChunk& chunk);
 // Of the note that it cannot be read.
-std::string DamagedNameOf(const LogPiece& piece);
+std::string DamagedNameOf(const LogChunk& chunk);
 
 // All pages as of one commit.
 struct SnapshotId {
@@ -85,20 +85,20 @@ struct SnapshotId {
 // Of its objects' names, ending in a slash.
 std::string FolderOf(const SnapshotId& snapshot);
 
-// In a snapshot's folder, besides pieces of pages. The index is written last and makes it one.
+// In a snapshot's folder, besides chunks of pages. The index is written last and makes it one.
 inline constexpr char kIndex[] = "index";
 // At most one of them, else the worse counts. They hold a report for people.
-inline constexpr char kProved[] = "proved";
+inline constexpr char kVerified[] = "proved";
 inline constexpr char kDamaged[] = "damaged";
-std::string PagesName(const SnapshotId& snapshot, uint64_t piece);
+std::string PagesName(const SnapshotId& snapshot, uint64_t chunk);
 
 struct ParsedName {
-  std::optional<LogPiece> log;
+  std::optional<LogChunk> log;
   std::optional<SnapshotId> snapshot;
   std::optional<HistoryId> history;
   std::string part;         // of the snapshot: kIndex, ...
   bool is_half = false;     // what was being written when a process was killed
-  bool is_damaged = false;  // a note that this piece of the log cannot be read
+  bool is_damaged = false;  // a note that this chunk of the log cannot be read
 
   TimelineId timeline() const;
 };

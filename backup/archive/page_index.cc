@@ -8,19 +8,19 @@
 
 namespace sextant::backup {
 
-uint64_t PageIndex::PagesIn(size_t piece) const {
-  return std::min(pages_in_piece, pages - piece * pages_in_piece);
+uint64_t PageIndex::PagesIn(size_t chunk) const {
+  return std::min(pages_in_chunk, pages - chunk * pages_in_chunk);
 }
 
 std::string EncodePageIndex(const PageIndex& index) {
   std::string out;
   PutVarint(&out, index.page_bytes);
   PutVarint(&out, index.pages);
-  PutVarint(&out, index.pages_in_piece);
-  for (const PagePiece& piece : index.pieces) {
-    PutVarint(&out, piece.name.size());
-    out += piece.name;
-    out.append(reinterpret_cast<const char*>(piece.digest.data()), piece.digest.size());
+  PutVarint(&out, index.pages_in_chunk);
+  for (const PageChunk& chunk : index.chunks) {
+    PutVarint(&out, chunk.name.size());
+    out += chunk.name;
+    out.append(reinterpret_cast<const char*>(chunk.digest.data()), chunk.digest.size());
   }
   return out;
 }
@@ -30,26 +30,26 @@ absl::StatusOr<PageIndex> DecodePageIndex(std::string_view bytes) {
   PageIndex index;
   uint64_t page_bytes = 0;
   if (!GetVarint(&bytes, &page_bytes) || !GetVarint(&bytes, &index.pages) ||
-      !GetVarint(&bytes, &index.pages_in_piece)) {
+      !GetVarint(&bytes, &index.pages_in_chunk)) {
     return damaged;
   }
   index.page_bytes = static_cast<uint32_t>(page_bytes);
   while (!bytes.empty()) {
     uint64_t size = 0;
     std::string_view name, digest;
-    PagePiece piece;
+    PageChunk chunk;
     if (!GetVarint(&bytes, &size) || !GetBytes(&bytes, size, &name) ||
-        !GetBytes(&bytes, piece.digest.size(), &digest)) {
+        !GetBytes(&bytes, chunk.digest.size(), &digest)) {
       return damaged;
     }
-    piece.name = std::string(name);
-    std::memcpy(piece.digest.data(), digest.data(), digest.size());
-    index.pieces.push_back(std::move(piece));
+    chunk.name = std::string(name);
+    std::memcpy(chunk.digest.data(), digest.data(), digest.size());
+    index.chunks.push_back(std::move(chunk));
   }
-  const uint64_t pieces = index.pages_in_piece == 0
+  const uint64_t chunks = index.pages_in_chunk == 0
                               ? 0
-                              : (index.pages + index.pages_in_piece - 1) / index.pages_in_piece;
-  if (index.page_bytes == 0 || pieces != index.pieces.size() || (pieces == 0 && index.pages > 0)) {
+                              : (index.pages + index.pages_in_chunk - 1) / index.pages_in_chunk;
+  if (index.page_bytes == 0 || chunks != index.chunks.size() || (chunks == 0 && index.pages > 0)) {
     return damaged;
   }
   return index;

@@ -1,7 +1,7 @@
 // PageIndex: what a snapshot of a volume's pages consists of. Core.
 //
-// A piece that has not changed since the snapshot before is not stored again: its name is of that
-// one's folder. Only snapshots of one writer share pieces, so that a writer that was succeeded and
+// A chunk that has not changed since the snapshot before is not stored again: its name is of that
+// one's folder. Only snapshots of one writer share chunks, so that a writer that was succeeded and
 // does not know it yet deletes nothing that its successor needs.
 #pragma once
 
@@ -17,20 +17,20 @@ namespace sextant::backup {
 
 using Digest = std::array<uint8_t, 32>;  // SHA-256
 
-struct PagePiece {
+struct PageChunk {
   std::string name;
   Digest digest;  // of the pages
-  bool operator==(const PagePiece&) const = default;
+  bool operator==(const PageChunk&) const = default;
 };
 
 struct PageIndex {
   uint32_t page_bytes = 0;
   // Those of the database. What lies behind its end comes whole with the log, where it is needed.
   uint64_t pages = 0;
-  uint64_t pages_in_piece = 0;  // fewer in the last
-  std::vector<PagePiece> pieces;
+  uint64_t pages_in_chunk = 0;  // fewer in the last
+  std::vector<PageChunk> chunks;
 
-  uint64_t PagesIn(size_t piece) const;
+  uint64_t PagesIn(size_t chunk) const;
   uint64_t bytes() const { return pages * page_bytes; }
 };
 

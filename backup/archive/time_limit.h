@@ -34,7 +34,7 @@ class TimeLimit {
   int64_t certain_us_;  // of certain_
   bool is_in_doubt_ = false;
   bool is_reached_ = false;
-  // In pieces of release bc3070b: the step that the last commit belongs to.
+  // In chunks of release bc3070b: the step that the last commit belongs to.
   Lsn step_;
   bool is_step_repeated_ = false;
 };

@@ -11,11 +11,11 @@ namespace {
 
 constexpr int64_t kSecondUs = 1'000'000;
 
-// A piece that the writer of epoch 2 archived after a snapshot of LSN 10 at second 10. It has one
+// A chunk that the writer of epoch 2 archived after a snapshot of LSN 10 at second 10. It has one
 // commit for each LSN from 11 on, and those through `inherited` are of epoch 1.
-class TimedPiece {
+class TimedChunk {
  public:
-  TimedPiece(std::vector<CommitTime> times_in_seconds, bool is_old, uint64_t inherited) {
+  TimedChunk(std::vector<CommitTime> times_in_seconds, bool is_old, uint64_t inherited) {
     LogRun run{.times = std::move(times_in_seconds), .are_times_from_memory = is_old};
     for (CommitTime& time : run.times) {
       time.time_us *= kSecondUs;
@@ -52,56 +52,56 @@ auto RefusedBetween(int first, int last) {
 }
 
 TEST(TimeLimitTest, RecordedTimesAreExactWhoeverArchivedThem) {
-  const TimedPiece piece({{Lsn(11), 20}, {Lsn(12), 20}, {Lsn(13), 30}}, /*is_old=*/false, 12);
-  EXPECT_EQ(piece.AsOf(19), "10");
-  EXPECT_EQ(piece.AsOf(20), "12");
-  EXPECT_EQ(piece.AsOf(30), "13");
+  const TimedChunk chunk({{Lsn(11), 20}, {Lsn(12), 20}, {Lsn(13), 30}}, /*is_old=*/false, 12);
+  EXPECT_EQ(chunk.AsOf(19), "10");
+  EXPECT_EQ(chunk.AsOf(20), "12");
+  EXPECT_EQ(chunk.AsOf(30), "13");
 }
 
 TEST(TimeLimitTest, CommitsWithoutAStampAreRefusedBetweenTheirBounds) {
-  const TimedPiece piece({{Lsn(11), 20}, {Lsn(13), 40, 25}, {Lsn(14), 50}}, /*is_old=*/false, 13);
-  EXPECT_EQ(piece.AsOf(25), "11");
-  EXPECT_THAT(piece.AsOf(26), RefusedBetween(11, 13));
-  EXPECT_THAT(piece.AsOf(39), RefusedBetween(11, 13));
-  EXPECT_EQ(piece.AsOf(40), "13");
+  const TimedChunk chunk({{Lsn(11), 20}, {Lsn(13), 40, 25}, {Lsn(14), 50}}, /*is_old=*/false, 13);
+  EXPECT_EQ(chunk.AsOf(25), "11");
+  EXPECT_THAT(chunk.AsOf(26), RefusedBetween(11, 13));
+  EXPECT_THAT(chunk.AsOf(39), RefusedBetween(11, 13));
+  EXPECT_EQ(chunk.AsOf(40), "13");
 }
 
 TEST(TimeLimitTest, ALaterRecordedTimeSettlesCommitsWithoutAStamp) {
-  const TimedPiece piece({{Lsn(12), 90, 10}, {Lsn(13), 30}}, /*is_old=*/false, 13);
-  EXPECT_THAT(piece.AsOf(29), RefusedBetween(10, 12));
-  EXPECT_EQ(piece.AsOf(30), "13");
+  const TimedChunk chunk({{Lsn(12), 90, 10}, {Lsn(13), 30}}, /*is_old=*/false, 13);
+  EXPECT_THAT(chunk.AsOf(29), RefusedBetween(10, 12));
+  EXPECT_EQ(chunk.AsOf(30), "13");
 }
 
 TEST(TimeLimitTest, AnOldPieceOfOneWriterRestoresAsBefore) {
-  const TimedPiece piece({{Lsn(11), 20}, {Lsn(14), 21}, {Lsn(15), 50}}, /*is_old=*/true, 0);
-  EXPECT_EQ(piece.AsOf(19), "10");
-  EXPECT_EQ(piece.AsOf(20), "11");
-  EXPECT_EQ(piece.AsOf(49), "14");
-  EXPECT_EQ(piece.AsOf(50), "15");
+  const TimedChunk chunk({{Lsn(11), 20}, {Lsn(14), 21}, {Lsn(15), 50}}, /*is_old=*/true, 0);
+  EXPECT_EQ(chunk.AsOf(19), "10");
+  EXPECT_EQ(chunk.AsOf(20), "11");
+  EXPECT_EQ(chunk.AsOf(49), "14");
+  EXPECT_EQ(chunk.AsOf(50), "15");
 }
 
 // LSN 12 got the time of a sign of life, and LSN 14 that of the opening.
 TEST(TimeLimitTest, AnOldPieceCannotTellTheTimesOfAnEarlierWriter) {
-  const TimedPiece piece({{Lsn(12), 15}, {Lsn(14), 40}, {Lsn(15), 50}}, /*is_old=*/true, 14);
-  EXPECT_EQ(piece.AsOf(10), "10");
-  EXPECT_THAT(piece.AsOf(12), RefusedBetween(10, 14));
-  EXPECT_THAT(piece.AsOf(20), RefusedBetween(10, 14));
-  EXPECT_EQ(piece.AsOf(45), "14");
+  const TimedChunk chunk({{Lsn(12), 15}, {Lsn(14), 40}, {Lsn(15), 50}}, /*is_old=*/true, 14);
+  EXPECT_EQ(chunk.AsOf(10), "10");
+  EXPECT_THAT(chunk.AsOf(12), RefusedBetween(10, 14));
+  EXPECT_THAT(chunk.AsOf(20), RefusedBetween(10, 14));
+  EXPECT_EQ(chunk.AsOf(45), "14");
 }
 
 TEST(TimeLimitTest, AnOldPieceKeepsTheTimesThatAPromotedReaderKnew) {
-  const TimedPiece piece({{Lsn(11), 20}, {Lsn(12), 25}, {Lsn(13), 40}, {Lsn(14), 50}},
+  const TimedChunk chunk({{Lsn(11), 20}, {Lsn(12), 25}, {Lsn(13), 40}, {Lsn(14), 50}},
                          /*is_old=*/true, 13);
-  EXPECT_EQ(piece.AsOf(19), "10");
-  EXPECT_EQ(piece.AsOf(24), "11");
-  EXPECT_THAT(piece.AsOf(30), RefusedBetween(12, 13));
+  EXPECT_EQ(chunk.AsOf(19), "10");
+  EXPECT_EQ(chunk.AsOf(24), "11");
+  EXPECT_THAT(chunk.AsOf(30), RefusedBetween(12, 13));
 }
 
 TEST(TimeLimitTest, AnOldPieceCannotTellTimesThatItsWriterForgot) {
-  const TimedPiece repeated({{Lsn(11), 20}, {Lsn(13), 20}, {Lsn(14), 50}}, /*is_old=*/true, 0);
+  const TimedChunk repeated({{Lsn(11), 20}, {Lsn(13), 20}, {Lsn(14), 50}}, /*is_old=*/true, 0);
   EXPECT_THAT(repeated.AsOf(30), RefusedBetween(11, 13));
   EXPECT_EQ(repeated.AsOf(50), "14");
-  const TimedPiece borrowed({{Lsn(11), 20}, {Lsn(15), 30}}, /*is_old=*/true, 0);
+  const TimedChunk borrowed({{Lsn(11), 20}, {Lsn(15), 30}}, /*is_old=*/true, 0);
   EXPECT_THAT(borrowed.AsOf(25), RefusedBetween(11, 14));
   EXPECT_EQ(borrowed.AsOf(30), "15");
 }

@@ -12,28 +12,28 @@ namespace {
 
 constexpr uint64_t kHistoryFormat = 1;
 
-// nullopt: the history has nothing of the piece.
-std::optional<LogPiece> PartOn(const History& history, LogPiece piece) {
-  const std::optional<Lsn> end = history.EndOf(piece.timeline());
+// nullopt: the history has nothing of the chunk.
+std::optional<LogChunk> PartOn(const History& history, LogChunk chunk) {
+  const std::optional<Lsn> end = history.EndOf(chunk.timeline());
   if (!end) return std::nullopt;
-  if (piece.is_sign_of_life()) {
+  if (chunk.is_sign_of_life()) {
     // A replaced region that is idle does not know that another one commits.
-    const bool is_replaced = *end != kEndless && piece.through == *end &&
-                             !volume::IsSameBlock(piece.epoch, history.timeline.epoch);
+    const bool is_replaced = *end != kEndless && chunk.through == *end &&
+                             !volume::IsSameBlock(chunk.epoch, history.timeline.epoch);
     if (is_replaced) return std::nullopt;
   }
-  if (piece.through <= *end) return piece;
-  if (piece.after >= *end) return std::nullopt;
-  piece.cut_from = NameOf(piece);
-  piece.through = *end;
-  piece.time_us = 0;
-  return piece;
+  if (chunk.through <= *end) return chunk;
+  if (chunk.after >= *end) return std::nullopt;
+  chunk.cut_from = NameOf(chunk);
+  chunk.through = *end;
+  chunk.time_us = 0;
+  return chunk;
 }
 
-std::vector<LogPiece> PartsOn(const History& history, const std::vector<LogPiece>& pieces) {
-  std::vector<LogPiece> parts;
-  for (const LogPiece& piece : pieces) {
-    if (std::optional<LogPiece> part = PartOn(history, piece)) parts.push_back(*std::move(part));
+std::vector<LogChunk> PartsOn(const History& history, const std::vector<LogChunk>& chunks) {
+  std::vector<LogChunk> parts;
+  for (const LogChunk& chunk : chunks) {
+    if (std::optional<LogChunk> part = PartOn(history, chunk)) parts.push_back(*std::move(part));
   }
   std::ranges::sort(parts);
   return parts;
@@ -141,8 +141,8 @@ std::map<TimelineId, TimelineExtent> TimelinesIn(const Catalog& all) {
     extent.last = std::max(extent.last, lsn);
     extent.last_us = std::max(extent.last_us, time_us);
   };
-  for (const LogPiece& piece : all.log) note(piece.timeline(), piece.through, piece.time_us);
-  for (const LogPiece& piece : all.damaged) note(piece.timeline(), piece.through, piece.time_us);
+  for (const LogChunk& chunk : all.log) note(chunk.timeline(), chunk.through, chunk.time_us);
+  for (const LogChunk& chunk : all.damaged) note(chunk.timeline(), chunk.through, chunk.time_us);
   for (const Snapshot& each : all.snapshots) {
     note(each.id.timeline(), each.id.lsn, each.id.taken_us);
   }
@@ -175,10 +175,10 @@ std::vector<TimelineId> BranchesOf(const Catalog& all, const History& history) {
 std::vector<std::string> ExpiredBranches(const Catalog& all, const History& history,
                                          int64_t horizon_us) {
   std::vector<std::string> names;
-  const bool is_proved = std::ranges::any_of(all.snapshots, [&](const Snapshot& snapshot) {
-    return snapshot.is_proved && IsOn(history, snapshot.id);
+  const bool is_verified = std::ranges::any_of(all.snapshots, [&](const Snapshot& snapshot) {
+    return snapshot.is_verified && IsOn(history, snapshot.id);
   });
-  if (!is_proved) return names;
+  if (!is_verified) return names;
   const std::map<TimelineId, TimelineExtent> timelines = TimelinesIn(all);
   const auto is_expired = [&](TimelineId timeline) {
     return timelines.at(timeline).last_us <= horizon_us;
@@ -187,13 +187,13 @@ std::vector<std::string> ExpiredBranches(const Catalog& all, const History& hist
   for (auto it = all.snapshots.rbegin(); it != all.snapshots.rend(); ++it) {
     if (is_expired(it->id.timeline()) && !IsOn(history, it->id)) AddNamesOf(*it, &names);
   }
-  for (const LogPiece& piece : all.log) {
-    if (is_expired(piece.timeline()) && !PartOn(history, piece)) names.push_back(NameOf(piece));
+  for (const LogChunk& chunk : all.log) {
+    if (is_expired(chunk.timeline()) && !PartOn(history, chunk)) names.push_back(NameOf(chunk));
   }
-  for (const LogPiece& piece : all.damaged) {
-    if (!is_expired(piece.timeline()) || PartOn(history, piece)) continue;
-    names.push_back(NameOf(piece));
-    names.push_back(DamagedNameOf(piece));
+  for (const LogChunk& chunk : all.damaged) {
+    if (!is_expired(chunk.timeline()) || PartOn(history, chunk)) continue;
+    names.push_back(NameOf(chunk));
+    names.push_back(DamagedNameOf(chunk));
   }
   for (const HistoryId& file : all.histories) {
     if (file != all.histories.back() && is_expired(file.timeline)) names.push_back(NameOf(file));

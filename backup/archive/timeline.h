@@ -64,12 +64,12 @@ struct TimelineExtent {
 };
 std::map<TimelineId, TimelineExtent> TimelinesIn(const Catalog& all);
 
-// The objects of one history. A piece that goes on beyond a fork is cut there.
+// The objects of one history. A chunk that goes on beyond a fork is cut there.
 Catalog OnTimeline(const Catalog& all, const History& history);
 // The timelines with commits that `history` does not have.
 std::vector<TimelineId> BranchesOf(const Catalog& all, const History& history);
 // The objects outside `history` whose timeline has been silent since `horizon_us`, and history
-// files of that age. Nothing goes before `history` has a proved snapshot.
+// files of that age. Nothing goes before `history` has a verified snapshot.
 std::vector<std::string> ExpiredBranches(const Catalog& all, const History& history,
                                          int64_t horizon_us);
 

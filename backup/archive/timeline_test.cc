@@ -47,7 +47,7 @@ class TimelineTest : public ::testing::Test {
   }
   void Add(const std::string& name) { objects_.push_back({name, 1}); }
   std::string AddLog(TimelineId by, uint64_t after, uint64_t through, int64_t time_us = 0) {
-    Add(NameOf(LogPiece{.after = Lsn(after),
+    Add(NameOf(LogChunk{.after = Lsn(after),
                         .through = Lsn(through),
                         .epoch = by.epoch,
                         .time_us = time_us != 0 ? time_us : static_cast<int64_t>(through),
@@ -58,7 +58,7 @@ class TimelineTest : public ::testing::Test {
     const auto time_us = static_cast<int64_t>(lsn);
     const std::string folder = FolderOf({Lsn(lsn), by.epoch, time_us, time_us, by.tag});
     Add(folder + kIndex);
-    Add(folder + kProved);
+    Add(folder + kVerified);
   }
   Catalog All() const { return MakeCatalog(objects_); }
   Catalog Current() const { return OnTimeline(All(), *current_); }
@@ -78,10 +78,11 @@ TEST_F(TimelineTest, APromotedRegionLeavesTheLostCommitsOnABranch) {
   AddLog(kEu, 40, 5000);
   AddSnapshot(kEu, 5000);
 
-  for (const Moment& moment : {Moment(), Moment{.time_us = 1035}, Moment{.lsn = Lsn(1040)}}) {
+  for (const RestorePoint& moment :
+       {RestorePoint(), RestorePoint{.time_us = 1035}, RestorePoint{.lsn = Lsn(1040)}}) {
     const auto routes = RoutesTo(Current(), moment);
     ASSERT_OK(routes);
-    const std::vector<LogPiece>& log = routes->front().log;
+    const std::vector<LogChunk>& log = routes->front().log;
     ASSERT_EQ(log.size(), 3u);
     EXPECT_EQ(log[1].through, Lsn(30));
     EXPECT_EQ(ParseName(NameOf(log[1]))->log->through, Lsn(40));
@@ -167,7 +168,7 @@ TEST_F(TimelineTest, AWriterWithoutTimelinesContinuesTheCurrentOne) {
   AddLog(next.history.timeline, 1050, 2060);
   AddSnapshot(next.history.timeline, 1050);
   std::erase_if(objects_, [](const StoredObject& each) {
-    return each.name.ends_with(kProved) && ParseName(each.name)->timeline() != kEu;
+    return each.name.ends_with(kVerified) && ParseName(each.name)->timeline() != kEu;
   });
   EXPECT_EQ(RoutesTo(Current(), {})->front().snapshot.id.lsn, Lsn(1050))
       << "the untagged log may be of another history, so the unproved snapshot is the better one";
@@ -177,7 +178,7 @@ TEST_F(TimelineTest, ABranchIsKeptAsLongAsTheRest) {
   const std::string lost = AddLog(kEu, 40, 50);
   const Applicant us = WriterOf({{kEu, 0}, {kUs, 30}});
   Join(us);
-  AddLog(kUs, 20, 1040);  // covers what the current history has of eu's second piece
+  AddLog(kUs, 20, 1040);  // covers what the current history has of eu's second chunk
   EXPECT_THAT(Needless(Current(), 0, kUs.epoch, std::nullopt), ::testing::IsEmpty());
   EXPECT_THAT(ExpiredBranches(All(), us.history, 49), ::testing::IsEmpty());
   EXPECT_THAT(ExpiredBranches(All(), us.history, 2000),

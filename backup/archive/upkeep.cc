@@ -18,11 +18,11 @@ const Snapshot* NewestUsable(const Catalog& catalog) {
   return newest == catalog.snapshots.rend() ? nullptr : &*newest;
 }
 
-// The newest that is proved and not younger than the horizon: every kept moment can begin there.
+// The newest that is verified and not younger than the horizon: every kept moment can begin there.
 const Snapshot* Oldest(const Catalog& catalog, int64_t horizon_us) {
   const Snapshot* oldest = nullptr;
   for (const Snapshot& snapshot : catalog.snapshots) {
-    if (snapshot.is_proved && snapshot.id.time_us <= horizon_us) oldest = &snapshot;
+    if (snapshot.is_verified && snapshot.id.time_us <= horizon_us) oldest = &snapshot;
   }
   return oldest;
 }
@@ -42,7 +42,7 @@ class Sweep {
       if (object.name == folder + kIndex) Drop(object.name, snapshot.id.epoch);
     }
     for (const StoredObject& object : snapshot.objects) {
-      const bool is_pages = object.name != folder + kProved && object.name != folder + kDamaged;
+      const bool is_pages = object.name != folder + kVerified && object.name != folder + kDamaged;
       if (object.name == folder + kIndex) continue;
       if (is_pages && (!referenced_ || referenced_->contains(object.name))) continue;
       Drop(object.name, snapshot.id.epoch);
@@ -57,13 +57,13 @@ class Sweep {
   std::set<std::string> seen_;
 };
 
-// Log that is in a longer piece as well, and signs of life that something came after.
+// Log that is in a longer chunk as well, and signs of life that something came after.
 void DropCovered(const Catalog& catalog, Sweep* sweep) {
   Lsn reach, last;
   int64_t alive_us = 0;
-  for (const LogPiece& piece : catalog.log) last = std::max(last, piece.through);
-  for (const LogPiece& piece : catalog.log) {
-    if (piece.through == last) alive_us = std::max(alive_us, piece.time_us);
+  for (const LogChunk& chunk : catalog.log) last = std::max(last, chunk.through);
+  for (const LogChunk& chunk : catalog.log) {
+    if (chunk.through == last) alive_us = std::max(alive_us, chunk.time_us);
   }
   for (auto it = catalog.log.begin(); it != catalog.log.end(); ++it) {
     if (it->is_sign_of_life()) {
@@ -74,7 +74,7 @@ void DropCovered(const Catalog& catalog, Sweep* sweep) {
     const auto next = std::next(it);
     const bool is_in_next = next != catalog.log.end() && next->after == it->after;
     if (it->through <= reach || is_in_next) {
-      // The rest of a cut piece belongs to a branch.
+      // The rest of a cut chunk belongs to a branch.
       if (it->cut_from.empty()) sweep->Drop(NameOf(*it), it->epoch);
     } else {
       reach = it->through;
@@ -84,20 +84,21 @@ void DropCovered(const Catalog& catalog, Sweep* sweep) {
 
 }  // namespace
 
-Chore NextChore(const Catalog& catalog, Lsn reach, int64_t now_us, absl::Duration keep) {
+MaintenanceTask NextMaintenanceTask(const Catalog& catalog, Lsn reach, int64_t now_us,
+                                    absl::Duration keep) {
   const Snapshot* const newest = NewestUsable(catalog);
-  if (newest == nullptr) return Chore::kTakeSnapshot;
+  if (newest == nullptr) return MaintenanceTask::kTakeSnapshot;
   const Chain chain = ChainFrom(catalog, newest->id);
   const bool is_damaged = catalog.snapshots.back().is_damaged;
-  if (chain.reach < reach || is_damaged) return Chore::kTakeSnapshot;
+  if (chain.reach < reach || is_damaged) return MaintenanceTask::kTakeSnapshot;
   const absl::Duration interval =
       std::clamp(keep / kSnapshotsInKeep, kShortestInterval, kLongestInterval);
   const bool is_old = absl::Microseconds(now_us - newest->id.taken_us) >= interval;
   uint64_t log_bytes = 0;
-  for (const LogPiece& piece : chain.pieces) log_bytes += piece.bytes;
+  for (const LogChunk& chunk : chain.chunks) log_bytes += chunk.bytes;
   const bool is_far = log_bytes >= std::max(kMuchLog, newest->bytes());
-  if (newest->id.lsn < reach && (is_old || is_far)) return Chore::kTakeSnapshot;
-  return newest->is_proved ? Chore::kNone : Chore::kProveSnapshot;
+  if (newest->id.lsn < reach && (is_old || is_far)) return MaintenanceTask::kTakeSnapshot;
+  return newest->is_verified ? MaintenanceTask::kNone : MaintenanceTask::kVerifySnapshot;
 }
 
 std::vector<const Snapshot*> Kept(const Catalog& catalog, int64_t horizon_us) {
@@ -121,18 +122,18 @@ std::vector<std::string> Needless(const Catalog& catalog, int64_t horizon_us, Vo
   for (const Snapshot& snapshot : catalog.snapshots) {
     const bool is_past = oldest != nullptr && snapshot.id < oldest->id;
     // While there is nothing better, a damaged one may still be of use to somebody.
-    const bool is_useless = snapshot.is_damaged && newest != nullptr && newest->is_proved;
+    const bool is_useless = snapshot.is_damaged && newest != nullptr && newest->is_verified;
     if (is_past || !snapshot.is_whole || is_useless) sweep.Drop(snapshot);
   }
   if (oldest != nullptr) {
-    for (const LogPiece& piece : catalog.damaged) {
-      if (piece.through > oldest->id.lsn) continue;
-      sweep.Drop(NameOf(piece), piece.epoch);  // the note goes last
-      sweep.Drop(DamagedNameOf(piece), piece.epoch);
+    for (const LogChunk& chunk : catalog.damaged) {
+      if (chunk.through > oldest->id.lsn) continue;
+      sweep.Drop(NameOf(chunk), chunk.epoch);  // the note goes last
+      sweep.Drop(DamagedNameOf(chunk), chunk.epoch);
     }
-    for (const LogPiece& piece : catalog.log) {
-      if (piece.through <= oldest->id.lsn && !piece.is_sign_of_life()) {
-        sweep.Drop(NameOf(piece), piece.epoch);
+    for (const LogChunk& chunk : catalog.log) {
+      if (chunk.through <= oldest->id.lsn && !chunk.is_sign_of_life()) {
+        sweep.Drop(NameOf(chunk), chunk.epoch);
       }
     }
   }

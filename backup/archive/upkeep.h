@@ -1,4 +1,4 @@
-// Upkeep: what an archive needs next, and what it needs no more. Core.
+// Maintenance: what an archive needs next, and what it needs no more. Core.
 #pragma once
 
 #include <optional>
@@ -11,15 +11,16 @@
 
 namespace sextant::backup {
 
-enum class Chore { kNone, kTakeSnapshot, kProveSnapshot };
+enum class MaintenanceTask { kNone, kTakeSnapshot, kVerifySnapshot };
 
 // `reach`: everything through it is archived. A snapshot is due when there is none from which the
 // log leads there, when the newest is damaged or old, or when so much log has come since that a
 // restore takes much longer for it.
-Chore NextChore(const Catalog& catalog, Lsn reach, int64_t now_us, absl::Duration keep);
+MaintenanceTask NextMaintenanceTask(const Catalog& catalog, Lsn reach, int64_t now_us,
+                                    absl::Duration keep);
 
 // The snapshots of use to moments since `horizon_us`, the oldest first. All of them, where nothing
-// proved is that old.
+// verified is that old.
 std::vector<const Snapshot*> Kept(const Catalog& catalog, int64_t horizon_us);
 
 // The names of what can go, in an order that can be cut off anywhere: at each step what is left is

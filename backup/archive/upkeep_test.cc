@@ -1,4 +1,4 @@
-// Upkeep: what is deleted is never missed, wherever the deletion is cut off.
+// Maintenance: what is deleted is never missed, wherever the deletion is cut off.
 #include "backup/archive/upkeep.h"
 
 #include <gtest/gtest.h>
@@ -26,9 +26,9 @@ class Sample {
       const uint64_t back = epoch_ > 1 ? prng_.Below(3) : 0;  // what the one before wrote, too
       const uint64_t begin = at - std::min(at, back);
       at += 1 + prng_.Below(9);
-      Add(LogPiece{Lsn(begin), Lsn(at), VolumeEpoch(epoch_), Time(at)});
+      Add(LogChunk{Lsn(begin), Lsn(at), VolumeEpoch(epoch_), Time(at)});
       if (prng_.Below(6) == 0) {
-        Add(LogPiece{Lsn(at), Lsn(at), VolumeEpoch(epoch_), Time(at) + kSecond / 2});
+        Add(LogChunk{Lsn(at), Lsn(at), VolumeEpoch(epoch_), Time(at) + kSecond / 2});
       }
       if (prng_.Below(8) == 0) AddSnapshot(at);
     }
@@ -48,8 +48,8 @@ class Sample {
   std::set<std::string> Named(const std::vector<const Snapshot*>& snapshots) const {
     std::set<std::string> names;
     for (const Snapshot* snapshot : snapshots) {
-      const auto& pieces = indexes_.at(snapshot->id);
-      names.insert(pieces.begin(), pieces.end());
+      const auto& chunks = indexes_.at(snapshot->id);
+      names.insert(chunks.begin(), chunks.end());
     }
     return names;
   }
@@ -57,23 +57,23 @@ class Sample {
   static int64_t Time(uint64_t lsn) { return static_cast<int64_t>(lsn) * kSecond; }
 
  private:
-  void Add(const LogPiece& piece) { objects_[NameOf(piece)] = 10; }
+  void Add(const LogChunk& chunk) { objects_[NameOf(chunk)] = 10; }
   void AddSnapshot(uint64_t lsn) {
     const SnapshotId id{Lsn(lsn), VolumeEpoch(epoch_), Time(lsn), Time(lsn)};
-    std::vector<std::string> pieces;
+    std::vector<std::string> chunks;
     for (uint64_t i = 0; i < 3; ++i) {
       const bool is_shared = last_epoch_ == epoch_ && prng_.Below(2) == 0;
-      pieces.push_back(is_shared ? last_pieces_[i] : PagesName(id, i));
-      objects_[pieces.back()] = 100;
+      chunks.push_back(is_shared ? last_chunks_[i] : PagesName(id, i));
+      objects_[chunks.back()] = 100;
     }
     const bool is_cut_off = prng_.Below(8) == 0;
     if (!is_cut_off) objects_[FolderOf(id) + kIndex] = 1;
     const uint64_t verdict = prng_.Below(8);
-    if (!is_cut_off && verdict > 1) objects_[FolderOf(id) + kProved] = 1;
+    if (!is_cut_off && verdict > 1) objects_[FolderOf(id) + kVerified] = 1;
     if (verdict == 0) objects_[FolderOf(id) + kDamaged] = 1;
-    indexes_[id] = pieces;
+    indexes_[id] = chunks;
     if (is_cut_off || verdict <= 1) return;
-    last_pieces_ = pieces;
+    last_chunks_ = chunks;
     last_epoch_ = epoch_;
   }
 
@@ -81,11 +81,11 @@ class Sample {
   uint64_t epoch_ = 1, last_epoch_ = 0, end_ = 0;
   std::map<std::string, uint64_t> objects_;
   std::map<SnapshotId, std::vector<std::string>> indexes_;
-  std::vector<std::string> last_pieces_;
+  std::vector<std::string> last_chunks_;
 };
 
 // By its best way, all of which is there.
-bool IsReached(const Sample& history, const Catalog& catalog, const Moment& moment) {
+bool IsReached(const Sample& history, const Catalog& catalog, const RestorePoint& moment) {
   const auto routes = RoutesTo(catalog, moment);
   if (!routes.ok()) return false;
   for (const std::string& name : history.Named({&routes->front().snapshot})) {
@@ -94,11 +94,12 @@ bool IsReached(const Sample& history, const Catalog& catalog, const Moment& mome
   return true;
 }
 
-std::vector<Moment> ReachedSince(const Sample& history, uint64_t begin) {
-  std::vector<Moment> reached;
+std::vector<RestorePoint> ReachedSince(const Sample& history, uint64_t begin) {
+  std::vector<RestorePoint> reached;
   const Catalog catalog = history.catalog();
   for (uint64_t lsn = begin; lsn <= history.end(); ++lsn) {
-    for (const Moment& moment : {Moment{.lsn = Lsn(lsn)}, Moment{.time_us = Sample::Time(lsn)}}) {
+    for (const RestorePoint& moment :
+         {RestorePoint{.lsn = Lsn(lsn)}, RestorePoint{.time_us = Sample::Time(lsn)}}) {
       if (IsReached(history, catalog, moment)) reached.push_back(moment);
     }
   }
@@ -111,7 +112,7 @@ TEST(UpkeepTest, NothingThatIsDeletedIsMissedWhereverItStops) {
     SCOPED_TRACE(seed);
     Sample history(seed);
     const uint64_t begin = Prng(seed).Below(history.end());
-    const std::vector<Moment> kept = ReachedSince(history, begin);
+    const std::vector<RestorePoint> kept = ReachedSince(history, begin);
     const Catalog catalog = history.catalog();
     const auto named = history.Named(Kept(catalog, Sample::Time(begin)));
     const std::vector<std::string> needless =
@@ -120,7 +121,7 @@ TEST(UpkeepTest, NothingThatIsDeletedIsMissedWhereverItStops) {
       history.Delete(needless[i]);
       if (i % 5 != 0 && i + 1 != needless.size()) continue;
       const Catalog left = history.catalog();
-      for (const Moment& moment : kept) {
+      for (const RestorePoint& moment : kept) {
         ASSERT_TRUE(IsReached(history, left, moment))
             << "LSN " << moment.lsn << " or time " << moment.time_us << " after " << needless[i];
       }
@@ -148,26 +149,26 @@ TEST(UpkeepTest, LeavesToANewerWriterWhatIsIts) {
 TEST(UpkeepTest, TakesASnapshotWhenOneIsDue) {
   const SnapshotId id{Lsn(10), VolumeEpoch(1), 0, 0};
   const std::string folder = FolderOf(id);
-  const LogPiece log{Lsn(10), Lsn(20), VolumeEpoch(1), kSecond};
+  const LogChunk log{Lsn(10), Lsn(20), VolumeEpoch(1), kSecond};
   std::vector<StoredObject> objects;
   const auto next = [&](uint64_t reach, absl::Duration age) {
-    return NextChore(MakeCatalog(objects), Lsn(reach), absl::ToInt64Microseconds(age),
-                     absl::Hours(168));
+    return NextMaintenanceTask(MakeCatalog(objects), Lsn(reach), absl::ToInt64Microseconds(age),
+                               absl::Hours(168));
   };
-  EXPECT_EQ(next(10, {}), Chore::kTakeSnapshot);
+  EXPECT_EQ(next(10, {}), MaintenanceTask::kTakeSnapshot);
   objects.push_back({folder + kIndex, 1});
-  EXPECT_EQ(next(10, {}), Chore::kProveSnapshot);
-  objects.push_back({folder + kProved, 1});
-  EXPECT_EQ(next(10, absl::Hours(48)), Chore::kNone) << "nothing has changed";
-  EXPECT_EQ(next(20, {}), Chore::kTakeSnapshot) << "the log does not lead there";
+  EXPECT_EQ(next(10, {}), MaintenanceTask::kVerifySnapshot);
+  objects.push_back({folder + kVerified, 1});
+  EXPECT_EQ(next(10, absl::Hours(48)), MaintenanceTask::kNone) << "nothing has changed";
+  EXPECT_EQ(next(20, {}), MaintenanceTask::kTakeSnapshot) << "the log does not lead there";
   objects.push_back({NameOf(log), 1});
-  EXPECT_EQ(next(20, absl::Hours(23)), Chore::kNone);
-  EXPECT_EQ(next(20, absl::Hours(24)), Chore::kTakeSnapshot);
+  EXPECT_EQ(next(20, absl::Hours(23)), MaintenanceTask::kNone);
+  EXPECT_EQ(next(20, absl::Hours(24)), MaintenanceTask::kTakeSnapshot);
   objects.back().bytes = 300 << 20;
-  EXPECT_EQ(next(20, {}), Chore::kTakeSnapshot) << "much log";
+  EXPECT_EQ(next(20, {}), MaintenanceTask::kTakeSnapshot) << "much log";
   objects.back().bytes = 1;
   objects.push_back({folder + kDamaged, 1});
-  EXPECT_EQ(next(20, {}), Chore::kTakeSnapshot);
+  EXPECT_EQ(next(20, {}), MaintenanceTask::kTakeSnapshot);
 }
 
 }  // namespace

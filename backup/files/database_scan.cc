@@ -17,8 +17,8 @@ constexpr client::VolumeOptions kThatNode{.preference = client::Preference::kOnl
                                           .patience = absl::Seconds(5)};
 
 // Zero is none.
-client::Moment ToClient(const Moment& moment) {
-  client::Moment at;
+client::RestorePoint ToClient(const RestorePoint& moment) {
+  client::RestorePoint at;
   if (moment.lsn > Lsn()) at.lsn = moment.lsn.value();
   if (moment.time_us != 0) at.time = absl::FromUnixMicros(moment.time_us);
   return at;
@@ -70,12 +70,12 @@ class Scanner {
 
 }  // namespace
 
-absl::StatusOr<CopiedDatabase> ScanDatabase(const std::string& address, const Moment& moment,
+absl::StatusOr<CopiedDatabase> ScanDatabase(const std::string& address, const RestorePoint& moment,
                                             const Progress& progress, const TakePages& take) {
   return ScanPages(PagesOfNode(address, moment), progress, take);
 }
 
-PageSource PagesOfNode(const std::string& address, const Moment& moment) {
+PageSource PagesOfNode(const std::string& address, const RestorePoint& moment) {
   return [address, moment](const TakePage& take) -> absl::StatusOr<Lsn> {
     client::Volume volume({address}, kThatNode);
     ASSIGN_OR_RETURN(const uint64_t read_point,

@@ -30,7 +30,7 @@ using TakePages = std::function<absl::Status(std::string_view pages)>;
 // `address`: of a compute node. A volume without a database has no pages. OUT_OF_RANGE: the moment
 // is too long ago, or yet to come; INVALID_ARGUMENT: the volume is another engine's; UNIMPLEMENTED:
 // the node is of a release that cannot do it.
-absl::StatusOr<CopiedDatabase> ScanDatabase(const std::string& address, const Moment& moment,
+absl::StatusOr<CopiedDatabase> ScanDatabase(const std::string& address, const RestorePoint& moment,
                                             const Progress& progress, const TakePages& take);
 
 // Gives a volume's pages to `take`, from the first on, until that returns false or the volume ends.
@@ -38,7 +38,7 @@ absl::StatusOr<CopiedDatabase> ScanDatabase(const std::string& address, const Mo
 using TakePage = std::function<bool(std::string_view page)>;
 using PageSource = std::function<absl::StatusOr<Lsn>(const TakePage& take)>;
 // The pages that the compute node at `address` has as of `moment`.
-PageSource PagesOfNode(const std::string& address, const Moment& moment);
+PageSource PagesOfNode(const std::string& address, const RestorePoint& moment);
 // As ScanDatabase, from any source.
 absl::StatusOr<CopiedDatabase> ScanPages(const PageSource& source, const Progress& progress,
                                          const TakePages& take);

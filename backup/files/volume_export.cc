@@ -5,7 +5,7 @@
 
 namespace sextant::backup {
 
-absl::StatusOr<CopiedDatabase> ExportVolume(const std::string& address, const Moment& moment,
+absl::StatusOr<CopiedDatabase> ExportVolume(const std::string& address, const RestorePoint& moment,
                                             const std::string& path, file::Existing existing,
                                             const Progress& progress) {
   return ExportPages(PagesOfNode(address, moment), path, existing, progress);

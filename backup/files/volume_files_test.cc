@@ -26,7 +26,7 @@ class VolumeFilesTest : public ::testing::Test {
     if (!file.ok()) return file.status();
     return ImportVolume(server_.address(), *file, progress);
   }
-  absl::StatusOr<CopiedDatabase> Export(const Moment& moment = {}) {
+  absl::StatusOr<CopiedDatabase> Export(const RestorePoint& moment = {}) {
     return ExportVolume(server_.address(), moment, to_, Existing::kReplace, {});
   }
 

@@ -22,7 +22,7 @@ namespace {
 constexpr char kManifest[] = "/manifest.json";
 constexpr char kProof[] = "/proof.json";
 constexpr char kNameFormat[] = "%Y-%m-%dT%H-%M-%SZ";
-constexpr size_t kPieceBytes = 16 << 20;
+constexpr size_t kChunkBytes = 16 << 20;
 
 // Other folders in there are not ours.
 bool IsBackupName(const std::string& name) {
@@ -40,31 +40,31 @@ Backup Load(const std::shared_ptr<ObjectStore>& store, const std::string& name) 
           .proof = ProofFromJson(store->Get(name + kProof).value_or(""))};
 }
 
-// Each piece is a zstd frame of its own, so that `cat pages-* | zstd -d` gives the database, too.
-absl::Status PutPiece(Target* target, const std::string& name, std::string_view pages,
+// Each chunk is a zstd frame of its own, so that `cat pages-* | zstd -d` gives the database, too.
+absl::Status PutChunk(Target* target, const std::string& name, std::string_view pages,
                       Manifest* manifest) {
   const std::string stored = Compress(pages);
-  manifest->pieces.push_back(
-      {.file = absl::StrFormat("pages-%08d.zst", manifest->pieces.size() + 1),
+  manifest->chunks.push_back(
+      {.file = absl::StrFormat("pages-%08d.zst", manifest->chunks.size() + 1),
        .stored_bytes = stored.size(),
        .stored_checksum = Crc32c(stored),
        .bytes = pages.size(),
        .checksum = Crc32c(pages)});
-  return target->Put(Text(name, "/", manifest->pieces.back().file), stored);
+  return target->Put(Text(name, "/", manifest->chunks.back().file), stored);
 }
 
-absl::StatusOr<std::string> GetPiece(const Backup& backup, const Piece& piece) {
-  const std::string name = Text(backup.name, "/", piece.file);
+absl::StatusOr<std::string> GetChunk(const Backup& backup, const Chunk& chunk) {
+  const std::string name = Text(backup.name, "/", chunk.file);
   ASSIGN_OR_RETURN(const std::string stored, GetRequired(backup.store.get(), name));
   const auto damaged = [&](const auto&... how) {
     return absl::DataLossError(Text(backup.store->PathOf(name), " is damaged: ", how...));
   };
-  if (stored.size() != piece.stored_bytes) {
-    return damaged("it has ", stored.size(), " of ", piece.stored_bytes, " bytes");
+  if (stored.size() != chunk.stored_bytes) {
+    return damaged("it has ", stored.size(), " of ", chunk.stored_bytes, " bytes");
   }
-  if (Crc32c(stored) != piece.stored_checksum) return damaged("its checksum differs");
+  if (Crc32c(stored) != chunk.stored_checksum) return damaged("its checksum differs");
   absl::StatusOr<std::string> pages = Decompress(stored);
-  if (pages.ok() && pages->size() == piece.bytes && Crc32c(*pages) == piece.checksum) return pages;
+  if (pages.ok() && pages->size() == chunk.bytes && Crc32c(*pages) == chunk.checksum) return pages;
   return damaged("its pages differ");
 }
 
@@ -73,11 +73,11 @@ absl::Status Fill(const std::string& address, Target* target, const std::string&
   std::string pending;
   const auto take = [&](std::string_view pages) {
     pending += pages;
-    if (pending.size() < kPieceBytes) return absl::OkStatus();
-    return PutPiece(target, name, std::exchange(pending, {}), &manifest);
+    if (pending.size() < kChunkBytes) return absl::OkStatus();
+    return PutChunk(target, name, std::exchange(pending, {}), &manifest);
   };
   ASSIGN_OR_RETURN(manifest.database, ScanDatabase(address, {}, progress, take));
-  if (!pending.empty()) RETURN_IF_ERROR(PutPiece(target, name, pending, &manifest));
+  if (!pending.empty()) RETURN_IF_ERROR(PutChunk(target, name, pending, &manifest));
   return target->Put(name + kManifest, ToJson(manifest));
 }
 
@@ -104,7 +104,7 @@ absl::StatusOr<Backup> FindBackup(const std::shared_ptr<ObjectStore>& store,
                                   const std::string& name) {
   ASSIGN_OR_RETURN(std::vector<Backup> backups, ListBackups(store));
   const auto found = std::find_if(backups.rbegin(), backups.rend(), [&](const Backup& backup) {
-    return name.empty() ? backup.is_proved() : backup.name == name;
+    return name.empty() ? backup.is_verified() : backup.name == name;
   });
   if (found != backups.rend()) return std::move(*found);
   return absl::NotFoundError(Text("there is no ", name.empty() ? "proved backup" : "backup " + name,
@@ -127,8 +127,8 @@ absl::Status ReadBackup(const Backup& backup, const Progress& progress, const Ta
   RETURN_IF_ERROR(backup.manifest.status());
   const Manifest& manifest = *backup.manifest;
   uint64_t bytes = 0;
-  for (const Piece& piece : manifest.pieces) {
-    ASSIGN_OR_RETURN(const std::string pages, GetPiece(backup, piece));
+  for (const Chunk& chunk : manifest.chunks) {
+    ASSIGN_OR_RETURN(const std::string pages, GetChunk(backup, chunk));
     RETURN_IF_ERROR(take(pages));
     bytes += pages.size();
     if (progress) progress(bytes, manifest.database.bytes());
@@ -138,7 +138,7 @@ absl::Status ReadBackup(const Backup& backup, const Progress& progress, const Ta
       Text(backup.path, " has pieces for ", bytes, " of ", manifest.database.bytes(), " bytes"));
 }
 
-absl::Status ProveBackup(Backup* backup, const Progress& progress) {
+absl::Status VerifyBackup(Backup* backup, const Progress& progress) {
   ASSIGN_OR_RETURN(
       const file::AtomicFile scratch,
       file::AtomicFile::Create(backup->store->ScratchPath(backup->name + "/restored.db"),

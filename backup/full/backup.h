@@ -1,6 +1,6 @@
 // Full backups of volumes, in a folder or a bucket: taking, proving, listing and reading them.
 //
-// Each has a folder of its own in there, named by the time when it began: pieces, then the
+// Each has a folder of its own in there, named by the time when it began: chunks, then the
 // manifest, then the proof. One without a manifest was cut off, or is being made.
 #pragma once
 
@@ -24,27 +24,27 @@ struct Backup {
   std::optional<Proof> proof;
 
   bool is_whole() const { return manifest.ok(); }
-  bool is_proved() const { return is_whole() && proof.has_value() && proof->fault.empty(); }
+  bool is_verified() const { return is_whole() && proof.has_value() && proof->fault.empty(); }
 };
 
 // The newest last. NOT_FOUND: there is no such folder.
 absl::StatusOr<std::vector<Backup>> ListBackups(const std::shared_ptr<ObjectStore>& store);
 
-// The one of that name; without a name the newest that is proved. NOT_FOUND: there is none.
+// The one of that name; without a name the newest that is verified. NOT_FOUND: there is none.
 absl::StatusOr<Backup> FindBackup(const std::shared_ptr<ObjectStore>& store,
                                   const std::string& name);
 
-// The database of the volume behind `address`, as of one moment; not proved yet. `volume`: what the
-// manifest calls it. After an error nothing is left of it, unless the store cannot be reached.
+// The database of the volume behind `address`, as of one moment; not verified yet. `volume`: what
+// the manifest calls it. After an error nothing is left of it, unless the store cannot be reached.
 absl::StatusOr<Backup> TakeBackup(const std::string& address, const std::string& volume,
                                   const std::shared_ptr<ObjectStore>& store,
                                   const Progress& progress);
 
-// All pages, each piece verified before any of it is taken. DATA_LOSS names the damaged file.
+// All pages, each chunk verified before any of it is taken. DATA_LOSS names the damaged file.
 absl::Status ReadBackup(const Backup& backup, const Progress& progress, const TakePages& take);
 
 // Restores it into a scratch file, has SQLite check that, and notes what came of it. An
 // error: it could not be tried, or noted.
-absl::Status ProveBackup(Backup* backup, const Progress& progress);
+absl::Status VerifyBackup(Backup* backup, const Progress& progress);
 
 }  // namespace sextant::backup

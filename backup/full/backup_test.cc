@@ -50,10 +50,10 @@ TEST_F(BackupTest, GivesBackWhatWasThereAndIsProved) {
   auto backup = Take();
   ASSERT_OK(backup);
   EXPECT_TRUE(backup->is_whole());
-  EXPECT_FALSE(backup->is_proved());
+  EXPECT_FALSE(backup->is_verified());
   EXPECT_THAT(FindBackup(store_, ""), StatusIs(absl::StatusCode::kNotFound));
-  ASSERT_OK(ProveBackup(&*backup, {}));
-  EXPECT_TRUE(backup->is_proved()) << backup->proof->fault;
+  ASSERT_OK(VerifyBackup(&*backup, {}));
+  EXPECT_TRUE(backup->is_verified()) << backup->proof->fault;
 
   const std::string now = folder_.path() + "/now.db";
   ASSERT_OK(ExportVolume(server_.address(), {}, now, file::Existing::kKeep, {}));
@@ -69,21 +69,21 @@ TEST_F(BackupTest, GivesBackWhatWasThereAndIsProved) {
 TEST_F(BackupTest, NamesTheDamagedPiece) {
   auto backup = Take();
   ASSERT_OK(backup);
-  const std::string piece = backup->path + "/pages-00000001.zst";
+  const std::string chunk = backup->path + "/pages-00000001.zst";
   {
-    std::fstream file(piece, std::ios::in | std::ios::out);
-    file.seekp(static_cast<std::streamoff>(fs::file_size(piece) / 2));
+    std::fstream file(chunk, std::ios::in | std::ios::out);
+    file.seekp(static_cast<std::streamoff>(fs::file_size(chunk) / 2));
     const int byte = file.peek();
     file.put(static_cast<char>(byte ^ 1));
   }
-  EXPECT_THAT(Restore(*backup), StatusIs(absl::StatusCode::kDataLoss, HasSubstr(piece)));
-  ASSERT_OK(ProveBackup(&*backup, {}));
-  EXPECT_FALSE(backup->is_proved());
+  EXPECT_THAT(Restore(*backup), StatusIs(absl::StatusCode::kDataLoss, HasSubstr(chunk)));
+  ASSERT_OK(VerifyBackup(&*backup, {}));
+  EXPECT_FALSE(backup->is_verified());
   const auto listed = ListBackups(store_);
   ASSERT_OK(listed);
   ASSERT_EQ(listed->size(), 1u);
-  EXPECT_THAT(listed->front().proof->fault, HasSubstr(piece));
-  fs::remove(piece);
+  EXPECT_THAT(listed->front().proof->fault, HasSubstr(chunk));
+  fs::remove(chunk);
   EXPECT_THAT(Restore(*backup), StatusIs(absl::StatusCode::kDataLoss, HasSubstr("missing")));
 }
 
@@ -103,7 +103,7 @@ TEST_F(BackupTest, GoesToS3AndIsVerifiedThere) {
   store_ = bucket.Open("s3://bucket/backups");
   auto backup = Take();
   ASSERT_OK(backup);
-  ASSERT_OK(ProveBackup(&*backup, {}));
+  ASSERT_OK(VerifyBackup(&*backup, {}));
   const auto found = FindBackup(store_, "");
   ASSERT_OK(found);
   const std::string now = folder_.path() + "/now.db";
@@ -111,7 +111,7 @@ TEST_F(BackupTest, GoesToS3AndIsVerifiedThere) {
   EXPECT_TRUE(Restore(*found) == file::Read(now));
 
   ASSERT_OK(store_->Put(backup->name + "/pages-00000001.zst", "cut"));
-  ASSERT_OK(ProveBackup(&*backup, {}));
+  ASSERT_OK(VerifyBackup(&*backup, {}));
   EXPECT_THAT(backup->proof->fault, HasSubstr(backup->path + "/pages-00000001.zst is damaged"));
   EXPECT_THAT(FindBackup(store_, ""), StatusIs(absl::StatusCode::kNotFound));
 

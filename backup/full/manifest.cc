@@ -16,15 +16,15 @@ using Json = nlohmann::ordered_json;
 constexpr int kFormat = 1;
 constexpr char kChecksum[] = "checksum";  // of the text without it
 
-Json PieceToJson(const Piece& piece) {
-  return {{"file", piece.file},
-          {"stored_bytes", piece.stored_bytes},
-          {"stored_crc32c", piece.stored_checksum},
-          {"bytes", piece.bytes},
-          {"crc32c", piece.checksum}};
+Json ChunkToJson(const Chunk& chunk) {
+  return {{"file", chunk.file},
+          {"stored_bytes", chunk.stored_bytes},
+          {"stored_crc32c", chunk.stored_checksum},
+          {"bytes", chunk.bytes},
+          {"crc32c", chunk.checksum}};
 }
 
-Piece PieceFromJson(const Json& json) {
+Chunk ChunkFromJson(const Json& json) {
   return {.file = json.at("file").get<std::string>(),
           .stored_bytes = json.at("stored_bytes").get<uint64_t>(),
           .stored_checksum = json.at("stored_crc32c").get<uint32_t>(),
@@ -39,7 +39,7 @@ Manifest FromJson(const Json& json) {
   manifest.database.lsn = Lsn(json.at("lsn").get<uint64_t>());
   manifest.database.page_bytes = json.at("page_bytes").get<uint32_t>();
   manifest.database.pages = json.at("pages").get<uint64_t>();
-  for (const Json& piece : json.at("pieces")) manifest.pieces.push_back(PieceFromJson(piece));
+  for (const Json& chunk : json.at("pieces")) manifest.chunks.push_back(ChunkFromJson(chunk));
   if (json.contains("secure")) manifest.is_secure = json.at("secure").get<bool>();
   return manifest;
 }
@@ -48,7 +48,7 @@ Manifest FromJson(const Json& json) {
 
 uint64_t Manifest::StoredBytes() const {
   uint64_t bytes = 0;
-  for (const Piece& piece : pieces) bytes += piece.stored_bytes;
+  for (const Chunk& chunk : chunks) bytes += chunk.stored_bytes;
   return bytes;
 }
 
@@ -71,8 +71,8 @@ std::optional<Proof> ProofFromJson(std::string_view text) {
 }
 
 std::string ToJson(const Manifest& manifest) {
-  Json pieces = Json::array();
-  for (const Piece& piece : manifest.pieces) pieces.push_back(PieceToJson(piece));
+  Json chunks = Json::array();
+  for (const Chunk& chunk : manifest.chunks) chunks.push_back(ChunkToJson(chunk));
   Json json = {{"format", kFormat},
                {"volume", manifest.volume},
                {"begun", absl::FormatTime(absl::RFC3339_sec, manifest.begun, absl::UTCTimeZone())},
@@ -80,7 +80,7 @@ std::string ToJson(const Manifest& manifest) {
                {"lsn", manifest.database.lsn.value()},
                {"page_bytes", manifest.database.page_bytes},
                {"pages", manifest.database.pages},
-               {"pieces", pieces}};
+               {"pieces", chunks}};
   if (manifest.is_secure.has_value()) json["secure"] = *manifest.is_secure;
   json[kChecksum] = Crc32c(JsonText(json));
   return JsonText(json, 2) + "\n";

@@ -14,7 +14,7 @@
 namespace sextant::backup {
 
 // Consecutive pages of the database, compressed, in a file of their own. Checksums are CRC32C.
-struct Piece {
+struct Chunk {
   std::string file;
   uint64_t stored_bytes = 0;
   uint32_t stored_checksum = 0;
@@ -26,7 +26,7 @@ struct Manifest {
   std::string volume;
   absl::Time begun;
   CopiedDatabase database;
-  std::vector<Piece> pieces;
+  std::vector<Chunk> chunks;
   std::optional<bool> is_secure;  // whether the cluster had TLS; unset: by an older release
 
   uint64_t StoredBytes() const;

@@ -14,7 +14,7 @@ Manifest SomeManifest() {
   return {.volume = "1c9c2a9c3f7a5be1",
           .begun = absl::FromUnixMicros(1'766'000'000'123'456),
           .database = {4096, 77, Lsn(1234)},
-          .pieces = {{"pages-00000001.zst", 1000, 0xfedcba98, 77 * 4096, 17}}};
+          .chunks = {{"pages-00000001.zst", 1000, 0xfedcba98, 77 * 4096, 17}}};
 }
 
 TEST(ManifestTest, ComesBackAsItWas) {

@@ -1,4 +1,4 @@
-// The warning that a proved snapshot carries if SQLite finds fault with the database itself.
+// The warning that a verified snapshot carries if SQLite finds fault with the database itself.
 //
 // Such a snapshot equals the volume page for page, so it is restored like any other.
 #pragma once

@@ -20,13 +20,13 @@ absl::Status FindMissingPages(const Archive& archive, Catalog* catalog,
     if (!absl::IsDataLoss(index.status())) {
       RETURN_IF_ERROR(index.status());
       const auto lost = std::ranges::find_if(
-          index->pieces, [&](const PagePiece& piece) { return !archive.Has(piece.name); });
-      if (lost == index->pieces.end()) continue;
+          index->chunks, [&](const PageChunk& chunk) { return !archive.Has(chunk.name); });
+      if (lost == index->chunks.end()) continue;
       name = lost->name;
     }
     (*missing)[snapshot.id] = archive.PathOf(name);
     snapshot.is_damaged = true;
-    snapshot.is_proved = false;
+    snapshot.is_verified = false;
   }
   return absl::OkStatus();
 }

@@ -19,23 +19,23 @@ constexpr size_t kAhead = 4;
 
 std::vector<std::string> NamesOf(const PageIndex& index) {
   std::vector<std::string> names;
-  for (const PagePiece& piece : index.pieces) names.push_back(piece.name);
+  for (const PageChunk& chunk : index.chunks) names.push_back(chunk.name);
   return names;
 }
 
-// Calls `take` with the first page's number and the pages of each piece, verified.
+// Calls `take` with the first page's number and the pages of each chunk, verified.
 absl::Status VisitPieces(const Archive& archive, const PageIndex& index, const Pace& pace,
                          const std::function<absl::Status(uint64_t, const std::string&)>& take) {
-  OrderedFetch pieces(archive, NamesOf(index), kAhead);
-  for (size_t i = 0; i < index.pieces.size(); ++i) {
-    ASSIGN_OR_RETURN(const std::string pages, pieces.Next());
+  OrderedFetch chunks(archive, NamesOf(index), kAhead);
+  for (size_t i = 0; i < index.chunks.size(); ++i) {
+    ASSIGN_OR_RETURN(const std::string pages, chunks.Next());
     const bool is_sound = pages.size() == index.PagesIn(i) * index.page_bytes &&
-                          DigestOf(pages) == index.pieces[i].digest;
+                          DigestOf(pages) == index.chunks[i].digest;
     if (!is_sound) {
       return absl::DataLossError(
-          Text(archive.PathOf(index.pieces[i].name), " holds other pages than its snapshot says"));
+          Text(archive.PathOf(index.chunks[i].name), " holds other pages than its snapshot says"));
     }
-    RETURN_IF_ERROR(take(i * index.pages_in_piece, pages));
+    RETURN_IF_ERROR(take(i * index.pages_in_chunk, pages));
     RETURN_IF_ERROR(pace(pages.size()));
   }
   return absl::OkStatus();
@@ -75,7 +75,7 @@ absl::StatusOr<std::optional<uint64_t>> FirstDifference(const Archive& archive,
   return differs;
 }
 
-// The pages that a piece of the log changes: written once for all its commits.
+// The pages that a chunk of the log changes: written once for all its commits.
 class Replay::Changes {
  public:
   Changes(PageFile* file, PageLsns* written) : file_(*file), written_(*written) {}
@@ -114,9 +114,9 @@ class Replay::Changes {
   absl::flat_hash_map<uint64_t, std::string> pages_;
 };
 
-absl::StatusOr<bool> Replay::Apply(const LoggedCommit& commit, const Moment& moment,
+absl::StatusOr<bool> Replay::Apply(const LoggedCommit& commit, const RestorePoint& moment,
                                    Changes* changes) {
-  if (commit.lsn <= lsn_) return true;                       // pieces may overlap
+  if (commit.lsn <= lsn_) return true;                       // chunks may overlap
   if (piece_ && commit.lsn > piece_->through) return false;  // the rest is of a branch
   if (moment.lsn != Lsn() && commit.lsn > moment.lsn) return false;
   if (moment.time_us != 0 && !limit_.Admits(commit, piece_->epoch, moment.time_us)) return false;
@@ -141,15 +141,16 @@ absl::StatusOr<bool> Replay::Apply(const LoggedCommit& commit, const Moment& mom
   return true;
 }
 
-absl::Status Replay::Run(const std::vector<LogPiece>& log, const Moment& moment, const Pace& pace) {
+absl::Status Replay::Run(const std::vector<LogChunk>& log, const RestorePoint& moment,
+                         const Pace& pace) {
   std::vector<std::string> names;
-  for (const LogPiece& piece : log) names.push_back(NameOf(piece));
-  OrderedFetch pieces(archive_, std::move(names), kAhead);
-  for (const LogPiece& piece : log) {
-    piece_ = piece;
+  for (const LogChunk& chunk : log) names.push_back(NameOf(chunk));
+  OrderedFetch chunks(archive_, std::move(names), kAhead);
+  for (const LogChunk& chunk : log) {
+    piece_ = chunk;
     const Lsn lsn = lsn_;
     const TimeLimit limit = limit_;
-    ASSIGN_OR_RETURN(const std::string bytes, pieces.Next());
+    ASSIGN_OR_RETURN(const std::string bytes, chunks.Next());
     ASSIGN_OR_RETURN(const LogRun run, DecodeLogRun(bytes));
     Changes changes(&file_, &page_lsns_);
     const absl::Status read = VisitCommits(archive_.volume(), run, [&](const LoggedCommit& commit) {
@@ -159,19 +160,19 @@ absl::Status Replay::Run(const std::vector<LogPiece>& log, const Moment& moment,
       lsn_ = lsn;
       limit_ = limit;
       return absl::Status(read.code(),
-                          Text(archive_.PathOf(NameOf(piece)), ": ", View(read.message())));
+                          Text(archive_.PathOf(NameOf(chunk)), ": ", View(read.message())));
     }
     RETURN_IF_ERROR(changes.Write());
-    RETURN_IF_ERROR(pace(piece.bytes));
+    RETURN_IF_ERROR(pace(chunk.bytes));
   }
   return absl::OkStatus();
 }
 
-absl::Status Replay::Follow(const std::function<std::vector<LogPiece>()>& list,
-                            const Moment& moment, const Pace& pace) {
-  std::vector<LogPiece> log = list();
+absl::Status Replay::Follow(const std::function<std::vector<LogChunk>()>& list,
+                            const RestorePoint& moment, const Pace& pace) {
+  std::vector<LogChunk> log = list();
   while (true) {
-    std::erase_if(log, [this](const LogPiece& piece) { return piece.through <= lsn_; });
+    std::erase_if(log, [this](const LogChunk& chunk) { return chunk.through <= lsn_; });
     const absl::Status followed = Run(log, moment, pace);
     if (!absl::IsDataLoss(followed)) return followed;
     log = list();
@@ -183,7 +184,7 @@ absl::Status Replay::Follow(const std::function<std::vector<LogPiece>()>& list,
 namespace {
 
 // What leads there from the snapshot by now; empty: nothing does any more.
-std::vector<LogPiece> ListAgain(const SnapshotId& snapshot, const Moment& moment,
+std::vector<LogChunk> ListAgain(const SnapshotId& snapshot, const RestorePoint& moment,
                                 Archive* archive) {
   if (!archive->Refresh().ok()) return {};
   const absl::StatusOr<std::vector<Route>> routes = RoutesTo(archive->catalog(), moment);
@@ -194,11 +195,11 @@ std::vector<LogPiece> ListAgain(const SnapshotId& snapshot, const Moment& moment
   return {};
 }
 
-absl::StatusOr<RestoredDatabase> Follow(const Route& route, const Moment& moment, PageFile* file,
-                                        const PageIndex& index, const Progress& progress,
-                                        Archive* archive) {
+absl::StatusOr<RestoredDatabase> Follow(const Route& route, const RestorePoint& moment,
+                                        PageFile* file, const PageIndex& index,
+                                        const Progress& progress, Archive* archive) {
   uint64_t done = 0, of = index.bytes();
-  for (const LogPiece& piece : route.log) of += piece.bytes;
+  for (const LogChunk& chunk : route.log) of += chunk.bytes;
   const Pace pace = [&](uint64_t bytes) {
     done += bytes;
     if (progress) progress(std::min(done, of), of);
@@ -218,12 +219,12 @@ absl::StatusOr<RestoredDatabase> Follow(const Route& route, const Moment& moment
   RETURN_IF_ERROR(replay.CheckTime());
   ASSIGN_OR_RETURN(const uint64_t pages, file->Finish());
   return RestoredDatabase{.database = {index.page_bytes, pages, replay.lsn()},
-                          .is_proved = route.snapshot.is_proved,
+                          .is_verified = route.snapshot.is_verified,
                           .warning = WarningOf(*archive, route.snapshot)};
 }
 
 // A listing is not atomic. One that overlaps the writer's work can show a hole that never existed.
-absl::StatusOr<std::vector<Route>> FindRoutes(const Moment& moment, Archive* archive) {
+absl::StatusOr<std::vector<Route>> FindRoutes(const RestorePoint& moment, Archive* archive) {
   constexpr int kListings = 3;
   for (int listing = 1;; ++listing) {
     absl::StatusOr<std::vector<Route>> routes = RoutesTo(archive->catalog(), moment);
@@ -235,7 +236,7 @@ absl::StatusOr<std::vector<Route>> FindRoutes(const Moment& moment, Archive* arc
 
 }  // namespace
 
-absl::StatusOr<RestoredDatabase> RestoreDatabase(Archive* archive, const Moment& moment,
+absl::StatusOr<RestoredDatabase> RestoreDatabase(Archive* archive, const RestorePoint& moment,
                                                  const file::File& to, const Progress& progress) {
   ASSIGN_OR_RETURN(const std::vector<Route> routes, FindRoutes(moment, archive));
   absl::Status trouble;

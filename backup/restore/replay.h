@@ -24,7 +24,7 @@ namespace sextant::backup {
 // work with it.
 using Pace = std::function<absl::Status(uint64_t bytes)>;
 
-// Writes the snapshot's pages into the file. DATA_LOSS: a piece is damaged or gone.
+// Writes the snapshot's pages into the file. DATA_LOSS: a chunk is damaged or gone.
 absl::Status LoadPages(const Archive& archive, const PageIndex& index, PageFile* file,
                        const Pace& pace);
 // The first page of the database in which the file and the snapshot differ.
@@ -43,25 +43,26 @@ class Replay {
         lsn_(snapshot.lsn),
         limit_(snapshot.lsn, snapshot.time_us) {}
 
-  // Through the moment, or the end of the log. DATA_LOSS: a piece is damaged, gone or of another
-  // history; the file is as the pieces before left it, and others may follow.
-  absl::Status Run(const std::vector<LogPiece>& log, const Moment& moment, const Pace& pace);
-  // The same while the archive's writer puts pieces together, and deletes those: where one is gone,
+  // Through the moment, or the end of the log. DATA_LOSS: a chunk is damaged, gone or of another
+  // history; the file is as the chunks before left it, and others may follow.
+  absl::Status Run(const std::vector<LogChunk>& log, const RestorePoint& moment, const Pace& pace);
+  // The same while the archive's writer puts chunks together, and deletes those: where one is gone,
   // `list` is asked again for what leads to the moment.
-  absl::Status Follow(const std::function<std::vector<LogPiece>()>& list, const Moment& moment,
-                      const Pace& pace);
+  absl::Status Follow(const std::function<std::vector<LogChunk>()>& list,
+                      const RestorePoint& moment, const Pace& pace);
 
   // The commit that the file shows.
   Lsn lsn() const { return lsn_; }
   // OUT_OF_RANGE: the archive cannot tell whether that is the commit as of the moment's time.
   absl::Status CheckTime() const { return limit_.Check(); }
   // What was read last: the culprit, where there is one.
-  const std::optional<LogPiece>& piece() const { return piece_; }
+  const std::optional<LogChunk>& chunk() const { return piece_; }
 
  private:
   class Changes;
   using PageLsns = absl::flat_hash_map<uint64_t, Lsn>;
-  absl::StatusOr<bool> Apply(const LoggedCommit& commit, const Moment& moment, Changes* changes);
+  absl::StatusOr<bool> Apply(const LoggedCommit& commit, const RestorePoint& moment,
+                             Changes* changes);
 
   const Archive& archive_;
   const SnapshotId snapshot_;
@@ -69,19 +70,19 @@ class Replay {
   PageFile& file_;
   Lsn lsn_;
   TimeLimit limit_;
-  std::optional<LogPiece> piece_;
+  std::optional<LogChunk> piece_;
   PageLsns page_lsns_;  // of the pages that the log has changed
 };
 
 struct RestoredDatabase {
   CopiedDatabase database;
-  bool is_proved = false;  // the snapshot that it was made from
-  std::string warning;     // what SQLite found wrong with the database when that was proved
+  bool is_verified = false;  // the snapshot that it was made from
+  std::string warning;       // what SQLite found wrong with the database when that was verified
 };
 // Makes the file the database as of the moment, while the archive's writer may be at work. Where a
-// piece is damaged, other ways to the same moment are tried. OUT_OF_RANGE: the archive does not
+// chunk is damaged, other ways to the same moment are tried. OUT_OF_RANGE: the archive does not
 // reach it, and what it holds. DATA_LOSS: also if the newest state lies behind a hole.
-absl::StatusOr<RestoredDatabase> RestoreDatabase(Archive* archive, const Moment& moment,
+absl::StatusOr<RestoredDatabase> RestoreDatabase(Archive* archive, const RestorePoint& moment,
                                                  const file::File& to, const Progress& progress);
 
 }  // namespace sextant::backup

@@ -27,11 +27,11 @@ struct RecordPrint {
 };
 using RecordPrints = std::map<Lsn, RecordPrint>;
 
-// Empty if the piece is gone, damaged or has another key: then it contradicts nothing.
-absl::StatusOr<RecordPrints> PrintsOf(const Archive& archive, const LogPiece& piece) {
+// Empty if the chunk is gone, damaged or has another key: then it contradicts nothing.
+absl::StatusOr<RecordPrints> PrintsOf(const Archive& archive, const LogChunk& chunk) {
   RecordPrints prints;
   const auto read = [&]() -> absl::Status {
-    ASSIGN_OR_RETURN(const std::string bytes, archive.Get(NameOf(piece)));
+    ASSIGN_OR_RETURN(const std::string bytes, archive.Get(NameOf(chunk)));
     ASSIGN_OR_RETURN(const LogRun run, DecodeLogRun(bytes));
     return VisitCommits(archive.volume(), run, [&](const LoggedCommit& commit) {
       for (const log::RecordView& record : commit.records) {
@@ -58,24 +58,24 @@ bool IsDifferentIn(const RecordPrints& own, const RecordPrints& rival, Lsn after
 
 }  // namespace
 
-absl::Status CheckNoRivalLog(const Archive& archive, const std::vector<LogPiece>& log, Lsn after,
+absl::Status CheckNoRivalLog(const Archive& archive, const std::vector<LogChunk>& log, Lsn after,
                              Lsn through) {
-  if (std::ranges::all_of(log, &LogPiece::tag)) return absl::OkStatus();
+  if (std::ranges::all_of(log, &LogChunk::tag)) return absl::OkStatus();
   const Catalog catalog = archive.catalog();
-  for (const LogPiece& piece : log) {
-    if (piece.tag != 0) continue;
+  for (const LogChunk& chunk : log) {
+    if (chunk.tag != 0) continue;
     std::optional<RecordPrints> own;
-    for (const LogPiece& other : catalog.log) {
-      const Lsn from = std::max({after, piece.after, other.after});
-      const Lsn to = std::min({through, piece.through, other.through});
-      if (other.timeline() != piece.timeline() || from >= to || other == piece) continue;
+    for (const LogChunk& other : catalog.log) {
+      const Lsn from = std::max({after, chunk.after, other.after});
+      const Lsn to = std::min({through, chunk.through, other.through});
+      if (other.timeline() != chunk.timeline() || from >= to || other == chunk) continue;
       if (!own) {
-        ASSIGN_OR_RETURN(own, PrintsOf(archive, piece));
+        ASSIGN_OR_RETURN(own, PrintsOf(archive, chunk));
       }
       ASSIGN_OR_RETURN(const RecordPrints rival, PrintsOf(archive, other));
       if (!IsDifferentIn(*own, rival, from, to)) continue;
       return absl::DataLossError(
-          Text("the archive mixes two histories of the volume: two writers of epoch ", piece.epoch,
+          Text("the archive mixes two histories of the volume: two writers of epoch ", chunk.epoch,
                " have archived different commits after LSN ", from,
                ". Two forced promotions or a copy of the cluster wrote to it. `--as-of ", from,
                "` restores the state before that"));

@@ -12,8 +12,8 @@
 
 namespace sextant::backup {
 
-// DATA_LOSS: an untagged piece of `log` and another piece of its epoch differ in (after, through].
-absl::Status CheckNoRivalLog(const Archive& archive, const std::vector<LogPiece>& log, Lsn after,
+// DATA_LOSS: an untagged chunk of `log` and another chunk of its epoch differ in (after, through].
+absl::Status CheckNoRivalLog(const Archive& archive, const std::vector<LogChunk>& log, Lsn after,
                              Lsn through);
 
 }  // namespace sextant::backup

@@ -10,7 +10,7 @@
 namespace sextant::backup {
 namespace {
 
-constexpr absl::Duration kBetweenLooks = absl::Milliseconds(200);
+constexpr absl::Duration kBetweenChecks = absl::Milliseconds(200);
 
 }  // namespace
 
@@ -22,7 +22,7 @@ Result PatientTarget::Await(std::function<Result(Target&)> call) const {
     outcome.Set(call(*target));
   }).detach();
   while (true) {
-    if (std::optional<Result> result = outcome.TakeUntil(run::Now() + kBetweenLooks)) {
+    if (std::optional<Result> result = outcome.TakeUntil(run::Now() + kBetweenChecks)) {
       return *std::move(result);
     }
     if (absl::Status status = goes_on_(); !status.ok()) return status;

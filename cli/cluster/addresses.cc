@@ -69,10 +69,10 @@ absl::Status GiveAddresses(ClusterState* state) {
     node.listen = *next++;
     node.metrics = *next++;
   }
-  return GiveDoors(state);
+  return AssignListeners(state);
 }
 
-absl::Status GiveDoors(ClusterState* state) {
+absl::Status AssignListeners(ClusterState* state) {
   ASSIGN_OR_RETURN(const std::vector<std::string> addresses,
                    PickAddresses(2 * state->ComputeAddresses().size()));
   auto next = addresses.begin();

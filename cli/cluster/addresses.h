@@ -20,7 +20,7 @@ absl::StatusOr<std::vector<std::string>> PickAddresses(size_t count);
 // Gives every node of `state` new ones.
 absl::Status GiveAddresses(ClusterState* state);
 // The compute nodes alone get new ones for the clients of libSQL and MySQL.
-absl::Status GiveDoors(ClusterState* state);
+absl::Status AssignListeners(ClusterState* state);
 
 // Whether a server could listen at `address` now.
 bool CanListen(const std::string& address);

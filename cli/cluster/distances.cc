@@ -22,12 +22,12 @@ std::pair<std::string, std::string> InOrder(const std::string& a, const std::str
 
 }  // namespace
 
-absl::Duration Distances::Between(const std::string& a, const std::string& b) const {
+absl::Duration Latencies::Between(const std::string& a, const std::string& b) const {
   const auto found = round_trips.find(InOrder(a, b));
   return found == round_trips.end() ? absl::ZeroDuration() : found->second;
 }
 
-std::string Distances::Route(const std::string& from, const std::string& to,
+std::string Latencies::Route(const std::string& from, const std::string& to,
                              const std::string& node, const std::string& address) const {
   const auto link = links.find(LinkName(from, to, node));
   return link == links.end() ? address : link->second;
@@ -37,8 +37,8 @@ std::string LinkName(const std::string& from, const std::string& to, const std::
   return Text(from, " to ", to, "/", node);
 }
 
-absl::Status AddDistance(const std::string& text, const std::vector<std::string>& regions,
-                         Distances* distances) {
+absl::Status AddLatency(const std::string& text, const std::vector<std::string>& regions,
+                        Latencies* latencies) {
   const size_t equals = text.find('=');
   absl::Duration time;
   if (equals != std::string::npos && absl::ParseDuration(text.substr(equals + 1), &time) &&
@@ -47,7 +47,7 @@ absl::Status AddDistance(const std::string& text, const std::vector<std::string>
     for (const std::string& a : regions) {
       for (const std::string& b : regions) {
         if (a == b || pair != Text(a, "-", b)) continue;
-        distances->round_trips[InOrder(a, b)] = time;
+        latencies->round_trips[InOrder(a, b)] = time;
         return absl::OkStatus();
       }
     }
@@ -58,39 +58,39 @@ absl::Status AddDistance(const std::string& text, const std::vector<std::string>
            "example eu-us=80ms"));
 }
 
-absl::StatusOr<Distances> LoadDistances(const std::string& dir) {
-  Distances distances;
+absl::StatusOr<Latencies> LoadLatencies(const std::string& dir) {
+  Latencies latencies;
   const absl::StatusOr<std::string> text = file::Read(PathOf(dir));
-  if (!text.ok()) return distances;
+  if (!text.ok()) return latencies;
   try {
     const Json json = ParseJson<Json>(*text);
     for (const Json& pair : json.at("round_trips")) {
-      distances.round_trips[{pair.at("from"), pair.at("to")}] =
+      latencies.round_trips[{pair.at("from"), pair.at("to")}] =
           absl::Microseconds(pair.at("us").get<int64_t>());
     }
     // A copy of the folder must not use the original's relay, which leads to the original's nodes.
     const std::string folder = HomeOf(dir).folder;
-    if (json.value("folder", folder) != folder) return distances;
-    distances.relay = {json.at("pid").get<pid_t>(), json.at("start_time").get<uint64_t>()};
-    distances.links = json.at("links").get<std::map<std::string, std::string>>();
-    return distances;
+    if (json.value("folder", folder) != folder) return latencies;
+    latencies.relay = {json.at("pid").get<pid_t>(), json.at("start_time").get<uint64_t>()};
+    latencies.links = json.at("links").get<std::map<std::string, std::string>>();
+    return latencies;
   } catch (const nlohmann::json::exception&) {
     return absl::InvalidArgumentError(
         Text(PathOf(dir), " is damaged: delete it, and name the distances again with --latency"));
   }
 }
 
-absl::Status SaveDistances(const std::string& dir, const Distances& distances) {
+absl::Status SaveLatencies(const std::string& dir, const Latencies& latencies) {
   Json pairs = Json::array();
-  for (const auto& [pair, time] : distances.round_trips) {
+  for (const auto& [pair, time] : latencies.round_trips) {
     pairs.push_back(
         {{"from", pair.first}, {"to", pair.second}, {"us", absl::ToInt64Microseconds(time)}});
   }
   const Json json = {{"round_trips", std::move(pairs)},
                      {"folder", HomeOf(dir).folder},
-                     {"pid", distances.relay.pid},
-                     {"start_time", distances.relay.start_time},
-                     {"links", distances.links}};
+                     {"pid", latencies.relay.pid},
+                     {"start_time", latencies.relay.start_time},
+                     {"links", latencies.links}};
   return file::WriteAtomically(PathOf(dir), JsonText(json, 2) + "\n", file::kPublic);
 }
 

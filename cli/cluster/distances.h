@@ -1,4 +1,4 @@
-// Distances between regions on one machine: a relay process that delays what they say to each
+// Latencies between regions on one machine: a relay process that delays what they say to each
 // other. DIR/distances.json says how long each way takes, and where the relay listens.
 #pragma once
 
@@ -13,7 +13,7 @@
 
 namespace sextant::cli {
 
-struct Distances {
+struct Latencies {
   // There and back, by both regions' names in order.
   std::map<std::pair<std::string, std::string>, absl::Duration> round_trips;
   ProcessId relay;
@@ -29,11 +29,11 @@ struct Distances {
 std::string LinkName(const std::string& from, const std::string& to, const std::string& node);
 
 // "eu-us=80ms". INVALID_ARGUMENT: it is none, or not of two of `regions`.
-absl::Status AddDistance(const std::string& text, const std::vector<std::string>& regions,
-                         Distances* distances);
+absl::Status AddLatency(const std::string& text, const std::vector<std::string>& regions,
+                        Latencies* latencies);
 
 // Of the regions in `dir`; empty: there are none, and no relay.
-absl::StatusOr<Distances> LoadDistances(const std::string& dir);
-absl::Status SaveDistances(const std::string& dir, const Distances& distances);
+absl::StatusOr<Latencies> LoadLatencies(const std::string& dir);
+absl::Status SaveLatencies(const std::string& dir, const Latencies& latencies);
 
 }  // namespace sextant::cli

@@ -240,7 +240,7 @@ absl::Status LocalCluster::EnsureOwnAddresses() {
                            std::any_of(state_.nodes.begin(), state_.nodes.end(), is_taken);
   if (!state_.is_copy && !is_old_copy) {
     // An old release made the folder, or wrote it last.
-    return state_.writer().http.empty() ? GiveDoors(&state_) : absl::OkStatus();
+    return state_.writer().http.empty() ? AssignListeners(&state_) : absl::OkStatus();
   }
   for (const NodeState& node : state_.nodes) {
     // A storage directory of an older release cannot tell that it is a copy.

@@ -33,15 +33,15 @@ std::string EndOfLink(const std::string& region, const std::string& node) {
 }
 
 absl::Status LinkRegions(const std::vector<Region>& regions, fault::Relay* relay,
-                         Distances* distances) {
+                         Latencies* latencies) {
   for (const Region& from : regions) {
     for (const Region& to : regions) {
-      const absl::Duration one_way = distances->Between(from.name, to.name) / 2;
+      const absl::Duration one_way = latencies->Between(from.name, to.name) / 2;
       for (const NodeState& node : to.state.nodes) {
         const std::string link_name = LinkName(from.name, to.name, node.name);
-        if (one_way == absl::ZeroDuration() && !distances->links.contains(link_name)) continue;
+        if (one_way == absl::ZeroDuration() && !latencies->links.contains(link_name)) continue;
         const std::string name = EndOfLink(to.name, node.name);
-        std::string& link = distances->links[link_name];
+        std::string& link = latencies->links[link_name];
         RETURN_IF_ERROR(OpenLink(from, name, node.listen, relay, &link));
         RETURN_IF_ERROR(
             relay->Set(from.name, name, {.there = {.delay = one_way}, .back = {.delay = one_way}}));

@@ -11,9 +11,9 @@
 namespace sextant::cli {
 
 // From each region to every node of those at a distance, under LinkName's region and node; where
-// they begin is noted in `distances`.
+// they begin is noted in `latencies`.
 absl::Status LinkRegions(const std::vector<Region>& regions, fault::Relay* relay,
-                         Distances* distances);
+                         Latencies* latencies);
 
 // The node at the end of such a link: "us/az1-a".
 std::string EndOfLink(const std::string& region, const std::string& node);

@@ -43,13 +43,13 @@ absl::StatusOr<std::vector<std::string>> RegionFlags(const std::string& dir,
   if (node.is_compute()) flags = {"--region", state.region};
   const std::string beside = fs::path(dir).parent_path().string();
   ASSIGN_OR_RETURN(const std::vector<Region> regions, LoadRegions(beside));
-  ASSIGN_OR_RETURN(const Distances distances, LoadDistances(beside));
+  ASSIGN_OR_RETURN(const Latencies latencies, LoadLatencies(beside));
   for (const Region& region : regions) {
     if (region.name == state.region) continue;
     for (const NodeState& other : region.state.nodes) {
       if (other.is_compute() != node.is_compute()) continue;
       const std::string address =
-          distances.Route(state.region, region.name, other.name, other.listen);
+          latencies.Route(state.region, region.name, other.name, other.listen);
       flags.push_back(node.is_compute() ? "--other-region" : "--remote-peer");
       flags.push_back(node.is_compute() ? Text(region.name, "=", address)
                                         : Text(region.name, "-", other.name, "=", address));

@@ -34,10 +34,10 @@ std::string StateOfSnapshot(const Archive& archive, const Inventory& inventory,
       lost != inventory.missing_pages.end()) {
     return Text("DAMAGED ", lost->second, " is missing or cannot be read");
   }
-  const bool is_judged = snapshot.is_proved || snapshot.is_damaged;
+  const bool is_judged = snapshot.is_verified || snapshot.is_damaged;
   if (!is_judged) return "NOT PROVED yet";
   const auto report = archive.Get(backup::FolderOf(snapshot.id) +
-                                  (snapshot.is_damaged ? backup::kDamaged : backup::kProved));
+                                  (snapshot.is_damaged ? backup::kDamaged : backup::kVerified));
   return Text(snapshot.is_damaged ? "DAMAGED " : "proved ",
               report.ok() ? *report : std::string(View(report.status().message())));
 }
@@ -49,7 +49,7 @@ std::string WindowText(const Window& window) {
                             absl::UTCTimeZone());
   };
   return Text("any commit from ", exact(window.first_us), " to ", exact(window.last_us), " (LSN ",
-              window.first, " to ", window.last, ")", window.is_proved ? "" : "  NOT PROVED yet");
+              window.first, " to ", window.last, ")", window.is_verified ? "" : "  NOT PROVED yet");
 }
 
 std::string HoleText(const Hole& hole) {
@@ -69,7 +69,7 @@ Json WindowsJson(const std::vector<Window>& windows) {
                     {"last_time", TimeText(window.last_us)},
                     {"first_time_us", window.first_us},
                     {"last_time_us", window.last_us},
-                    {"proved", window.is_proved}});
+                    {"proved", window.is_verified}});
   }
   return list;
 }
@@ -94,7 +94,7 @@ void PrintArchive(const Archive& archive, const Inventory& inventory) {
               << "  " << DecimalSize(snapshot.bytes()) << "  "
               << StateOfSnapshot(archive, inventory, snapshot) << "\n";
   }
-  for (const backup::LogPiece& piece : inventory.catalog.damaged) {
+  for (const backup::LogChunk& piece : inventory.catalog.damaged) {
     std::cout << "  log DAMAGED between LSN " << piece.after << " and " << piece.through << ": "
               << archive.PathOf(backup::NameOf(piece)) << "\n";
   }
@@ -123,11 +123,11 @@ Json ArchiveToJson(const Archive& archive, const Inventory& inventory) {
     json["snapshots"].push_back({{"lsn", snapshot.id.lsn.value()},
                                  {"time", TimeText(snapshot.id.time_us)},
                                  {"stored_bytes", snapshot.bytes()},
-                                 {"proved", snapshot.is_proved},
+                                 {"proved", snapshot.is_verified},
                                  {"state", StateOfSnapshot(archive, inventory, snapshot)}});
   }
   json["damaged_log"] = Json::array();
-  for (const backup::LogPiece& piece : inventory.catalog.damaged) {
+  for (const backup::LogChunk& piece : inventory.catalog.damaged) {
     json["damaged_log"].push_back(
         {{"after_lsn", piece.after.value()}, {"through_lsn", piece.through.value()}});
   }
@@ -148,16 +148,16 @@ void WarnOfArchive(const Inventory& inventory) {
   } else if (!inventory.holes.empty() && inventory.holes.back().after == windows.back().last) {
     std::cerr << "warning: the newest commits of the archive lie behind a hole, and cannot be "
                  "restored\n";
-  } else if (windows.empty() || !windows.back().is_proved) {
+  } else if (windows.empty() || !windows.back().is_verified) {
     std::cerr << "warning: the newest part of the archive is not proved: do not rely on it\n";
   }
 }
 
-void WarnOfBranch(const Archive& archive, const backup::Moment& moment, Lsn restored) {
+void WarnOfBranch(const Archive& archive, const backup::RestorePoint& moment, Lsn restored) {
   const std::optional<backup::History> history = archive.history();
   if (!history) return;
   const backup::Catalog all = archive.all();
-  for (const backup::LogPiece& piece : all.log) {
+  for (const backup::LogChunk& piece : all.log) {
     const Lsn after = std::max(piece.after, history->EndOf(piece.timeline()).value_or(Lsn()));
     // A restore by time that ends at a fork may have been meant for the commits after it.
     const bool is_meant = moment.time_us != 0 ? restored == after && after < piece.through

@@ -15,6 +15,6 @@ nlohmann::ordered_json ArchiveToJson(const backup::Archive& archive,
 // On standard error: what keeps the newest state from being restored, or from being trusted.
 void WarnOfArchive(const backup::Inventory& inventory);
 // On standard error: the point that was asked for, and gave `restored`, may lie on a branch.
-void WarnOfBranch(const backup::Archive& archive, const backup::Moment& moment, Lsn restored);
+void WarnOfBranch(const backup::Archive& archive, const backup::RestorePoint& moment, Lsn restored);
 
 }  // namespace sextant::cli

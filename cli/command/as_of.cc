@@ -12,7 +12,7 @@
 namespace sextant::cli {
 namespace {
 
-backup::Moment ParseAsOf(const std::string& text) {
+backup::RestorePoint ParseAsOf(const std::string& text) {
   const absl::StatusOr<client::Moment> moment = client::ParseMoment(text, absl::Now());
   if (!moment.ok()) {
     throw CLI::ValidationError("--as-of", std::string(View(moment.status().message())));
@@ -24,7 +24,7 @@ backup::Moment ParseAsOf(const std::string& text) {
 }  // namespace
 
 void AddAsOf(CLI::App* verb, const std::string& help,
-             std::function<void(const backup::Moment&)> take) {
+             std::function<void(const backup::RestorePoint&)> take) {
   verb->add_option_function<std::string>(
           "--as-of", [take = std::move(take)](const std::string& text) { take(ParseAsOf(text)); },
           help + " An LSN, a time (2026-11-22T13:45:00Z), or a time before now (-30s).")

@@ -31,7 +31,7 @@ using Json = nlohmann::ordered_json;
 struct BackupFlags {
   ArchiveFlags archive;  // its target holds the full backups, too
   std::string name;
-  std::optional<backup::Moment> as_of;
+  std::optional<backup::RestorePoint> as_of;
   std::string file;
   std::string new_cluster;
   std::optional<bool> is_secure;  // of the new cluster; unset: as the original
@@ -53,7 +53,7 @@ std::string StateOf(const Backup& backup) {
 Json BackupJson(const Backup& backup) {
   Json json = {{"name", backup.name},
                {"path", backup.path},
-               {"proved", backup.is_proved()},
+               {"proved", backup.is_verified()},
                {"state", StateOf(backup)}};
   if (!backup.is_whole()) return json;
   if (backup.proof && !backup.proof->warning.empty()) json["warning"] = backup.proof->warning;
@@ -90,10 +90,10 @@ void PrintBackups(const GlobalOptions& options, const std::vector<Backup>& backu
 absl::Status Prove(const GlobalOptions& options, Backup backup) {
   {
     ProgressMeter meter(0);
-    RETURN_IF_ERROR(backup::ProveBackup(&backup, meter.ForBytes()));
+    RETURN_IF_ERROR(backup::VerifyBackup(&backup, meter.ForBytes()));
   }
   PrintBackups(options, {backup});
-  return backup.is_proved()
+  return backup.is_verified()
              ? absl::OkStatus()
              : absl::DataLossError(Text("the backup cannot be restored: ", backup.proof->fault));
 }
@@ -129,7 +129,7 @@ absl::Status ListAll(const GlobalOptions& options, const BackupFlags& flags) {
     PrintBackups(options, backups);
   }
   for (const backup::Inventory& inventory : inventories) WarnOfArchive(inventory);
-  if (backups.empty() || backups.back().is_proved()) return absl::OkStatus();
+  if (backups.empty() || backups.back().is_verified()) return absl::OkStatus();
   std::cerr << "warning: the newest backup is not proved: do not rely on it\n";
   return absl::OkStatus();
 }
@@ -172,7 +172,8 @@ Source SourceOf(const Backup& backup) {
           backup.manifest->is_secure};
 }
 
-Source SourceOf(const std::shared_ptr<backup::Archive>& archive, const backup::Moment& moment) {
+Source SourceOf(const std::shared_ptr<backup::Archive>& archive,
+                const backup::RestorePoint& moment) {
   return {"the archive of volume " + FormatVolumeId(archive->volume()),
           [archive, moment](file::AtomicFile* file) -> absl::StatusOr<backup::CopiedDatabase> {
             ProgressMeter meter(0);
@@ -180,7 +181,7 @@ Source SourceOf(const std::shared_ptr<backup::Archive>& archive, const backup::M
                 const backup::RestoredDatabase restored,
                 backup::RestoreDatabase(archive.get(), moment, file->partial(), meter.ForBytes()));
             WarnOfBranch(*archive, moment, restored.database.lsn);
-            if (!restored.is_proved) {
+            if (!restored.is_verified) {
               std::cerr << "warning: the snapshot that this comes from is not proved\n";
             }
             WarnOfDatabase(restored.warning);
@@ -215,7 +216,7 @@ absl::StatusOr<Source> ChooseSource(const BackupFlags& flags) {
     }
     if (!archives.empty()) {
       if (!flags.as_of) WarnOfNewerBackup(store, *archives.front());
-      return SourceOf(std::move(archives.front()), flags.as_of.value_or(backup::Moment()));
+      return SourceOf(std::move(archives.front()), flags.as_of.value_or(backup::RestorePoint()));
     }
   }
   if (flags.as_of || !flags.archive.timeline.empty()) {
@@ -339,7 +340,7 @@ void AddBackupCommands(CLI::App* app, Cli* cli) {
           Restore);
   add_name(restore, "A backup, as `list` names it [the archive; else the newest that is proved].");
   AddAsOf(restore, "Restores the database as it was.",
-          [flags](const backup::Moment& moment) { flags->as_of = moment; });
+          [flags](const backup::RestorePoint& moment) { flags->as_of = moment; });
   add_key(restore, "Key of an encrypted archive.");
   add_volume(restore);
   restore

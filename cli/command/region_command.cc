@@ -44,7 +44,7 @@ absl::Status EndOutdatedWriter(const std::vector<std::string>& addresses,
                                const RegionFlagsOfPromote& flags, absl::Time deadline) {
   bool has_asked = false;
   for (run::Poll poll(deadline, absl::Milliseconds(20)); poll.Next();) {
-    ASSIGN_OR_RETURN(admin::RegionViews views, admin::LookAtRegions(addresses));
+    ASSIGN_OR_RETURN(admin::RegionViews views, admin::PollRegions(addresses));
     const admin::RegionView& view = views[flags.region];
     const bool is_low = view.outdated_by != 0 || view.status.epoch() <= flags.above_epoch;
     if (rpc::RoleOf(view.status) != RoleKind::kWriter || !is_low) return absl::OkStatus();

@@ -89,7 +89,7 @@ absl::StatusOr<admin::RegionViews> RegionsOf(const GlobalOptions& options) {
     if (!regions.empty()) return RegionsIn(regions);
   }
   ASSIGN_OR_RETURN(std::vector<std::string> addresses, AddressesInRegions(options));
-  return admin::LookAtRegions(std::move(addresses));
+  return admin::PollRegions(std::move(addresses));
 }
 
 std::string TextOf(const admin::RegionViews& regions, const GlobalOptions& options,
@@ -107,7 +107,7 @@ std::string TextOf(const admin::RegionViews& regions, const GlobalOptions& optio
     const v1::MirrorProgress& mirror = status.mirror();
     std::optional<double> lag, distance;
     if (mirror.has_lag_ms()) lag = mirror.lag_ms();
-    if (writer != regions.end()) distance = admin::DistancesFrom(status)[writer->first];
+    if (writer != regions.end()) distance = admin::RoundTripsFrom(status)[writer->first];
     const std::optional<int> streaming = admin::StreamingMembers(status);
     text += absl::StrFormat(
         kLine, name.empty() ? "-" : Printable(name), Printable(admin::DoesWhat(region)),

@@ -38,40 +38,40 @@ void AwaitEnd(const sigset_t& ends) {
 }  // namespace
 
 absl::Status EnsureRelay(const std::string& dir) {
-  ASSIGN_OR_RETURN(Distances distances, LoadDistances(dir));
-  if (distances.round_trips.empty() || StateOf(distances.relay) == ProcessState::kRunning) {
+  ASSIGN_OR_RETURN(Latencies latencies, LoadLatencies(dir));
+  if (latencies.round_trips.empty() || StateOf(latencies.relay) == ProcessState::kRunning) {
     return absl::OkStatus();
   }
   std::error_code error;
-  ASSIGN_OR_RETURN(distances.relay,
+  ASSIGN_OR_RETURN(latencies.relay,
                    Launch({.command = {std::filesystem::read_symlink("/proc/self/exe", error),
                                        "region", "relay", "--dir", dir},
                            .log_file = dir + "/relay.log"}));
   run::Poll poll(kPatience, absl::Milliseconds(10));
-  while (poll.Next() && StateOf(distances.relay) == ProcessState::kRunning) {
-    ASSIGN_OR_RETURN(const Distances now, LoadDistances(dir));
-    if (now.relay == distances.relay) return absl::OkStatus();
+  while (poll.Next() && StateOf(latencies.relay) == ProcessState::kRunning) {
+    ASSIGN_OR_RETURN(const Latencies now, LoadLatencies(dir));
+    if (now.relay == latencies.relay) return absl::OkStatus();
   }
   return absl::UnavailableError(
       Text("the relay between the regions has not begun: ", dir, "/relay.log tells why"));
 }
 
 void StopRelay(const std::string& dir) {
-  const absl::StatusOr<Distances> distances = LoadDistances(dir);
-  if (distances.ok() && Signal(distances->relay, SIGTERM).ok()) {
-    WaitForExit(distances->relay, kPatience);
+  const absl::StatusOr<Latencies> latencies = LoadLatencies(dir);
+  if (latencies.ok() && Signal(latencies->relay, SIGTERM).ok()) {
+    WaitForExit(latencies->relay, kPatience);
   }
 }
 
 absl::Status RunRelay(const std::string& dir) {
   const sigset_t ends = BlockEnds();
-  ASSIGN_OR_RETURN(Distances distances, LoadDistances(dir));
+  ASSIGN_OR_RETURN(Latencies latencies, LoadLatencies(dir));
   ASSIGN_OR_RETURN(const std::vector<Region> regions, LoadRegions(dir));
   ASSIGN_OR_RETURN(const std::unique_ptr<fault::Relay> relay, fault::Relay::Start());
-  RETURN_IF_ERROR(LinkRegions(regions, relay.get(), &distances));
+  RETURN_IF_ERROR(LinkRegions(regions, relay.get(), &latencies));
   const std::optional<ProcessStat> self = ReadProcessStat(getpid());
-  distances.relay = {getpid(), self ? self->start_time : 0};
-  RETURN_IF_ERROR(SaveDistances(dir, distances));
+  latencies.relay = {getpid(), self ? self->start_time : 0};
+  RETURN_IF_ERROR(SaveLatencies(dir, latencies));
   AwaitEnd(ends);
   return absl::OkStatus();
 }

@@ -42,15 +42,15 @@ absl::StatusOr<bool> ChooseSecurity(const std::string& dir, const std::vector<Re
 }
 
 // A running node keeps the addresses that it was started with.
-void WarnOfOldRoutes(const std::vector<Region>& before, const Distances& old_distances,
-                     const Distances& distances, const LocalCluster::Progress& progress) {
+void WarnOfOldRoutes(const std::vector<Region>& before, const Latencies& old_distances,
+                     const Latencies& latencies, const LocalCluster::Progress& progress) {
   for (const Region& region : before) {
     const auto is_new = [&](const auto& entry) {
       const auto& [a, b] = entry.first;
       return (a == region.name || b == region.name) && entry.second > absl::ZeroDuration() &&
              old_distances.Between(a, b) == absl::ZeroDuration();
     };
-    if (region.state.is_stopped() || std::ranges::none_of(distances.round_trips, is_new)) continue;
+    if (region.state.is_stopped() || std::ranges::none_of(latencies.round_trips, is_new)) continue;
     progress(Text("warning: region ", region.name,
                   " is running: a new latency applies to its requests after its nodes restart"));
   }
@@ -117,15 +117,15 @@ absl::Status StartRegions(const std::string& dir, const std::vector<std::string>
     clusters.push_back(std::move(cluster));
   }
   if (!latencies.empty()) {
-    ASSIGN_OR_RETURN(const Distances old_distances, LoadDistances(dir));
-    Distances distances = old_distances;
+    ASSIGN_OR_RETURN(const Latencies old_distances, LoadLatencies(dir));
+    Latencies latencies = old_distances;
     for (const std::string& text : latencies) {
-      RETURN_IF_ERROR(AddDistance(text, all, &distances));
+      RETURN_IF_ERROR(AddLatency(text, all, &latencies));
     }
-    if (distances.round_trips != old_distances.round_trips) {
-      WarnOfOldRoutes(before, old_distances, distances, progress);
-      StopRelay(dir);  // one that knows the new distances takes its place
-      RETURN_IF_ERROR(SaveDistances(dir, distances));
+    if (latencies.round_trips != old_distances.round_trips) {
+      WarnOfOldRoutes(before, old_distances, latencies, progress);
+      StopRelay(dir);  // one that knows the new latencies takes its place
+      RETURN_IF_ERROR(SaveLatencies(dir, latencies));
     }
   }
   RETURN_IF_ERROR(EnsureRelay(dir));

@@ -171,7 +171,7 @@ void AddSqlCommand(CLI::App* app, Cli* cli) {
   noun->add_option("--node", flags.node, "Name of the only compute node to talk to.");
   noun->add_option("--min-lsn", flags.min_lsn,
                    "Reads nothing older than this LSN, which --show-lsn printed.");
-  AddAsOf(noun, "Reads the database as it was.", [](const backup::Moment& moment) {
+  AddAsOf(noun, "Reads the database as it was.", [](const backup::RestorePoint& moment) {
     flags.run.as_of_lsn = moment.lsn.value();
     flags.run.as_of_time_us = moment.time_us;
   });

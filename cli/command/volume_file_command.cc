@@ -25,7 +25,7 @@ namespace {
 
 struct FileFlags {
   std::string file;
-  backup::Moment as_of;
+  backup::RestorePoint as_of;
   bool overwrite = false;
   bool from_storage = false;
 
@@ -128,7 +128,7 @@ void AddVolumeFileVerbs(CLI::App* noun, Cli* cli) {
   AddGlobalOptions(to_file, &cli->options, Reach::kAnyCluster);
   to_file->add_option("file", flags->file, "File to make.")->required()->type_name("FILE.db");
   AddAsOf(to_file, "Exports the database as it was.",
-          [flags](const backup::Moment& moment) { flags->as_of = moment; });
+          [flags](const backup::RestorePoint& moment) { flags->as_of = moment; });
   to_file->add_flag("--overwrite", flags->overwrite, "Replaces the file if there is one.");
   to_file
       ->add_flag("--from-storage", flags->from_storage,

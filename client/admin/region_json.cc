@@ -31,8 +31,8 @@ std::optional<int> StreamingMembers(const v1::ComputeStatus& status) {
   return fewest;
 }
 
-DistancesOfNode DistancesFrom(const v1::ComputeStatus& status) {
-  DistancesOfNode distances;
+RoundTripsOfNode RoundTripsFrom(const v1::ComputeStatus& status) {
+  RoundTripsOfNode distances;
   for (const v1::RegionNode& node : status.other_regions()) {
     std::optional<double>& distance = distances[node.region()];
     if (!node.has_distance_ms()) continue;
@@ -41,7 +41,7 @@ DistancesOfNode DistancesFrom(const v1::ComputeStatus& status) {
   return distances;
 }
 
-nlohmann::ordered_json DistancesJson(const DistancesOfNode& distances) {
+nlohmann::ordered_json RoundTripsJson(const RoundTripsOfNode& distances) {
   RegionJson json = RegionJson::object();
   for (const auto& [region, distance] : distances) json[region] = KnownJson(distance);
   return json;
@@ -65,7 +65,7 @@ nlohmann::ordered_json RegionsJson(const RegionViews& views) {
                     {"lag_ms", mirror.has_lag_ms() ? RegionJson(mirror.lag_ms()) : RegionJson()},
                     {"trouble", mirror.trouble()},
                     {"streaming_members", KnownJson(StreamingMembers(status))},
-                    {"distances", DistancesJson(DistancesFrom(status))}});
+                    {"distances", RoundTripsJson(RoundTripsFrom(status))}});
   }
   return json;
 }

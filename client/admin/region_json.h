@@ -18,10 +18,10 @@ std::optional<int> StreamingMembers(const v1::ComputeStatus& status);
 
 // The way there and back to each other region in ms, as the node measures it; nullopt: it does not
 // reach it.
-using DistancesOfNode = std::map<std::string, std::optional<double>>;
-DistancesOfNode DistancesFrom(const v1::ComputeStatus& status);
+using RoundTripsOfNode = std::map<std::string, std::optional<double>>;
+RoundTripsOfNode RoundTripsFrom(const v1::ComputeStatus& status);
 
 nlohmann::ordered_json RegionsJson(const RegionViews& views);
-nlohmann::ordered_json DistancesJson(const DistancesOfNode& distances);
+nlohmann::ordered_json RoundTripsJson(const RoundTripsOfNode& distances);
 
 }  // namespace sextant::admin

@@ -20,8 +20,8 @@ namespace {
 constexpr absl::Duration kPoll = absl::Milliseconds(20);
 // How long the target may make no progress: before the writer is stopped, and afterwards, when it
 // must also reopen its copy. Both exceed the longest pause of a mirror.
-constexpr absl::Duration kCheckPatience = absl::Seconds(10);
-constexpr absl::Duration kHandOverPatience = absl::Seconds(15);
+constexpr absl::Duration kCheckTimeout = absl::Seconds(10);
+constexpr absl::Duration kHandOverTimeout = absl::Seconds(15);
 constexpr absl::Duration kPutBackTimeout = absl::Seconds(60);
 constexpr int kRoundsInHand = 4;  // of catching up, that the time limit must still have room for
 
@@ -38,16 +38,16 @@ bool IsUnclear(const RegionViews& views) {
 }
 
 // One that opens its copy will be able to write once it has.
-absl::StatusOr<RegionViews> LookOnceOpen(const std::vector<std::string>& addresses,
+absl::StatusOr<RegionViews> PollOnceOpen(const std::vector<std::string>& addresses,
                                          const RegionPromotion& promotion) {
   // Without a copy it is about to open one, or never will.
   const absl::Time long_enough = std::min(absl::Now() + kControlTimeout, promotion.deadline);
-  constexpr int kLooksIfUnclear = 3;
+  constexpr int kPollsIfUnclear = 3;
   bool is_told = false;
   for (int looks = 1;; ++looks) {
-    absl::StatusOr<RegionViews> views = LookAtRegions(addresses);
+    absl::StatusOr<RegionViews> views = PollRegions(addresses);
     if (!views.ok()) return views;
-    if (!promotion.is_forced && looks < kLooksIfUnclear && IsUnclear(*views)) continue;
+    if (!promotion.is_forced && looks < kPollsIfUnclear && IsUnclear(*views)) continue;
     const auto next = views->find(promotion.region);
     const std::optional<NodePhase> phase =
         next == views->end() ? std::nullopt : rpc::PhaseOf(next->second.status);
@@ -87,7 +87,7 @@ absl::Status CheckTarget(const RegionView& next, const RegionView& writer,
     ASSIGN_OR_RETURN(const v1::ComputeStatus now, std::move(AskComputeNodes({writer.address})[0]));
     RETURN_IF_ERROR(AwaitCaughtUp(next, {.epoch = now.epoch(),
                                          .vdl = now.vdl(),
-                                         .patience = kCheckPatience,
+                                         .patience = kCheckTimeout,
                                          .deadline = promotion.deadline,
                                          .say = promotion.say}));
     const absl::Time end = absl::Now();
@@ -128,7 +128,7 @@ absl::Status MakeWrite(const RegionView& region, bool is_forced, absl::Time dead
 absl::Status PutBack(const RegionView& before, const RegionView& next, const absl::Status& why,
                      const RegionPromotion& promotion) {
   promotion.say(Text("region ", before.name, " takes the writes back"));
-  const absl::StatusOr<RegionViews> views = LookAtRegions({before.address});
+  const absl::StatusOr<RegionViews> views = PollRegions({before.address});
   absl::Status back = views.status();
   const auto leads = [](const auto& view) {
     return rpc::RoleOf(view.second.status) == RoleKind::kWriter;
@@ -177,7 +177,7 @@ absl::Status HandOverTo(const RegionView& next, const RegionViews& views,
   }
   promotion.say(Text("region ", next.name, " takes in what it lacks, up to lsn ", vdl));
   const absl::Status ready = AwaitCaughtUp(next, {.vdl = vdl,
-                                                  .patience = kHandOverPatience,
+                                                  .patience = kHandOverTimeout,
                                                   .deadline = promotion.deadline,
                                                   .say = promotion.say});
   if (!ready.ok() && stopped != nullptr) return PutBack(*stopped, next, ready, promotion);
@@ -194,7 +194,7 @@ absl::Status HandOverTo(const RegionView& next, const RegionViews& views,
 
 absl::StatusOr<RegionView> PromoteRegion(const std::vector<std::string>& addresses,
                                          const RegionPromotion& promotion) {
-  ASSIGN_OR_RETURN(const RegionViews views, LookOnceOpen(addresses, promotion));
+  ASSIGN_OR_RETURN(const RegionViews views, PollOnceOpen(addresses, promotion));
   if (!promotion.is_forced) RETURN_IF_ERROR(FirstRefusal(views));
   const auto found = views.find(promotion.region);
   if (found == views.end()) {

@@ -16,7 +16,7 @@
 namespace sextant::admin {
 namespace {
 
-constexpr absl::Duration kLookAgain = absl::Milliseconds(20);
+constexpr absl::Duration kPollInterval = absl::Milliseconds(20);
 constexpr absl::Duration kTellEvery = absl::Seconds(2);
 
 // During a change both members must work, because a quorum is needed with each of them.
@@ -82,7 +82,7 @@ absl::Status AwaitCaughtUp(const RegionView& target, const CatchUp& goal) {
   std::tuple<uint64_t, uint64_t> furthest;
   absl::Time moved_at = absl::Now(), told_at = moved_at;
   std::string text;
-  for (run::Poll poll(goal.deadline, kLookAgain); poll.Next();) {
+  for (run::Poll poll(goal.deadline, kPollInterval); poll.Next();) {
     const absl::StatusOr<v1::ComputeStatus> status = AskComputeNodes({target.address})[0];
     const std::string lacks = WhatItLacks(status, goal);
     if (lacks.empty()) return absl::OkStatus();

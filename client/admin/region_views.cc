@@ -50,7 +50,7 @@ uint64_t HighestEpoch(const RegionViews& views) {
   return highest.value();
 }
 
-absl::StatusOr<RegionViews> LookAtRegions(std::vector<std::string> addresses) {
+absl::StatusOr<RegionViews> PollRegions(std::vector<std::string> addresses) {
   RegionViews views;
   std::set<std::string> asked;
   std::map<std::string, std::string> region_at;  // by address, as other nodes name it

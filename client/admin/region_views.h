@@ -28,7 +28,7 @@ using RegionViews = std::map<std::string, RegionView>;
 
 // Asks those at `addresses`, and whoever they know in other regions. UNAVAILABLE: none answers.
 // If all that answer withhold their status, the error is their refusal.
-absl::StatusOr<RegionViews> LookAtRegions(std::vector<std::string> addresses);
+absl::StatusOr<RegionViews> PollRegions(std::vector<std::string> addresses);
 
 // The same of one that has answered, from `address`.
 void AddToViews(const std::string& address, const v1::ComputeStatus& status, RegionViews* views);

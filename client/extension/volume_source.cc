@@ -13,12 +13,12 @@ namespace sextant::extension {
 namespace {
 
 // For a page, while another writer is found. SQLite cannot be interrupted meanwhile.
-constexpr absl::Duration kPatience = absl::Seconds(30);
+constexpr absl::Duration kTimeout = absl::Seconds(30);
 
 class VolumeSource final : public PageSource {
  public:
   explicit VolumeSource(const Place& place)
-      : volume_(place.endpoints, {.preference = place.reads_from, .patience = kPatience}) {}
+      : volume_(place.endpoints, {.preference = place.reads_from, .patience = kTimeout}) {}
 
   absl::StatusOr<client::VolumeFacts> Facts() { return volume_.Facts(); }
 

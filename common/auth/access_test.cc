@@ -34,23 +34,24 @@ std::string Sha2Reply(const std::string& password, const std::string& scramble) 
 
 const std::string kScramble = "abcdefghij0123456789";
 
-class UserBookTest : public ::testing::Test {
+class UserRegistryTest : public ::testing::Test {
  protected:
   static User Make(const std::string& name, Role role, const std::string& secret) {
     return {.name = name, .role = role, .secret = HashSecret(secret)};
   }
   Instant now_ = Instant::FromNanos(0);
-  UserBook book_{/*needs_login=*/false, [this] { return now_; }};
+  UserRegistry book_{/*needs_login=*/false, [this] { return now_; }};
 };
 
 TEST(RoleTest, EachMayDoWhatThoseBeforeItMay) {
-  EXPECT_TRUE(CheckMay(Role::kReader, Deed::kReadRows).ok());
-  EXPECT_TRUE(absl::IsPermissionDenied(CheckMay(Role::kReader, Deed::kWriteRows)));
-  EXPECT_TRUE(CheckMay(Role::kWriter, Deed::kWriteRows).ok());
-  EXPECT_TRUE(absl::IsPermissionDenied(CheckMay(Role::kWriter, Deed::kManageUsers)));
-  for (const Deed deed : {Deed::kSeeStatus, Deed::kReadRows, Deed::kWriteRows, Deed::kUseLog,
-                          Deed::kManageUsers, Deed::kControlCluster}) {
-    EXPECT_TRUE(CheckMay(Role::kAdmin, deed).ok());
+  EXPECT_TRUE(CheckMay(Role::kReader, Permission::kReadRows).ok());
+  EXPECT_TRUE(absl::IsPermissionDenied(CheckMay(Role::kReader, Permission::kWriteRows)));
+  EXPECT_TRUE(CheckMay(Role::kWriter, Permission::kWriteRows).ok());
+  EXPECT_TRUE(absl::IsPermissionDenied(CheckMay(Role::kWriter, Permission::kManageUsers)));
+  for (const Permission permission :
+       {Permission::kSeeStatus, Permission::kReadRows, Permission::kWriteRows, Permission::kUseLog,
+        Permission::kManageUsers, Permission::kControlCluster}) {
+    EXPECT_TRUE(CheckMay(Role::kAdmin, permission).ok());
   }
   EXPECT_EQ(RoleNamed("Writer"), Role::kWriter);
   EXPECT_EQ(RoleNamed("root"), std::nullopt);
@@ -69,25 +70,25 @@ TEST(UserNameTest, IsTheSameInAnyCase) {
   }
 }
 
-TEST_F(UserBookTest, LetsNobodyInBeforeItKnowsWhoThereIs) {
+TEST_F(UserRegistryTest, LetsNobodyInBeforeItKnowsWhoThereIs) {
   EXPECT_TRUE(book_.IsLoginRequired());
   EXPECT_TRUE(absl::IsUnavailable(book_.WithoutLogin().status()));
   EXPECT_TRUE(absl::IsUnavailable(book_.WithToken("x").status()));
 }
 
-TEST_F(UserBookTest, WithoutUsersEverybodyMayDoEverything) {
+TEST_F(UserRegistryTest, WithoutUsersEverybodyMayDoEverything) {
   book_.SetUsers({});
   EXPECT_FALSE(book_.IsLoginRequired());
   EXPECT_EQ(book_.WithoutLogin()->role, Role::kAdmin);
   EXPECT_EQ(book_.WithPassword("ada", "any")->role, Role::kAdmin);
 
-  UserBook strict(/*needs_login=*/true, [this] { return now_; });
+  UserRegistry strict(/*needs_login=*/true, [this] { return now_; });
   strict.SetUsers({});
   EXPECT_TRUE(strict.IsLoginRequired());
   EXPECT_TRUE(absl::IsUnauthenticated(strict.WithoutLogin().status()));
 }
 
-TEST_F(UserBookTest, EveryWayToLogInTakesTheSecretAndNothingElse) {
+TEST_F(UserRegistryTest, EveryWayToLogInTakesTheSecretAndNothingElse) {
   const std::string secret = NewSecret();
   book_.SetUsers({Make("ada", Role::kWriter, secret), Make("bob", Role::kReader, NewSecret())});
   EXPECT_TRUE(absl::IsUnauthenticated(book_.WithoutLogin().status()));
@@ -110,7 +111,7 @@ TEST_F(UserBookTest, EveryWayToLogInTakesTheSecretAndNothingElse) {
   }
 }
 
-TEST_F(UserBookTest, TakesAnAuthorizationHeader) {
+TEST_F(UserRegistryTest, TakesAnAuthorizationHeader) {
   book_.SetUsers({Make("ada", Role::kWriter, "one")});
   EXPECT_EQ(LogInByHeader(&book_, *HeaderOf("ada:one\n"))->user, "ada");
   EXPECT_EQ(LogInByHeader(&book_, *HeaderOf("one"))->user, "ada");
@@ -123,7 +124,7 @@ TEST_F(UserBookTest, TakesAnAuthorizationHeader) {
   }
 }
 
-TEST_F(UserBookTest, ALoginEndsWhenItsUserChanges) {
+TEST_F(UserRegistryTest, ALoginEndsWhenItsUserChanges) {
   const User ada = Make("ada", Role::kWriter, "one");
   EXPECT_TRUE(book_.SetUsers({}));
   const Login anybody = *book_.WithoutLogin();
@@ -141,7 +142,7 @@ TEST_F(UserBookTest, ALoginEndsWhenItsUserChanges) {
   EXPECT_TRUE(book_.Check({.is_by_certificate = true}).ok());
 }
 
-TEST_F(UserBookTest, WrongLoginsAreLimitedAndRightOnesAreNot) {
+TEST_F(UserRegistryTest, WrongLoginsAreLimitedAndRightOnesAreNot) {
   book_.SetUsers({Make("ada", Role::kWriter, "one")});
   for (int i = 0; i < 20; ++i) EXPECT_TRUE(absl::IsUnauthenticated(book_.WithToken("x").status()));
   EXPECT_TRUE(absl::IsResourceExhausted(book_.WithToken("x").status()));

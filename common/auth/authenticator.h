@@ -2,7 +2,7 @@
 //
 //   login = has_credentials ? auth.WithPassword(user, password) : auth.WithoutLogin();
 //   ...
-//   CheckMay(login->role, Deed::kWriteRows);  // role.h
+//   CheckMay(login->role, Permission::kWriteRows);  // role.h
 //   auth.Check(*login);                       // is the user still let in?
 //
 // A SQL session that was opened for a login ends by itself when that login does.

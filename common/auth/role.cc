@@ -10,17 +10,17 @@ namespace {
 constexpr const char* kRoleNames[] = {"reader", "writer", "admin"};
 
 struct Right {
-  Deed deed;
+  Permission permission;
   Role least;
   const char* what;
 };
 constexpr Right kRights[] = {
-    {Deed::kSeeStatus, Role::kReader, "see the cluster's status"},
-    {Deed::kReadRows, Role::kReader, "read"},
-    {Deed::kWriteRows, Role::kWriter, "write"},
-    {Deed::kUseLog, Role::kAdmin, "use the log service"},
-    {Deed::kManageUsers, Role::kAdmin, "manage users"},
-    {Deed::kControlCluster, Role::kAdmin, "control the cluster"},
+    {Permission::kSeeStatus, Role::kReader, "see the cluster's status"},
+    {Permission::kReadRows, Role::kReader, "read"},
+    {Permission::kWriteRows, Role::kWriter, "write"},
+    {Permission::kUseLog, Role::kAdmin, "use the log service"},
+    {Permission::kManageUsers, Role::kAdmin, "manage users"},
+    {Permission::kControlCluster, Role::kAdmin, "control the cluster"},
 };
 
 }  // namespace
@@ -36,9 +36,9 @@ std::optional<Role> RoleNamed(std::string_view name) {
   return std::nullopt;
 }
 
-absl::Status CheckMay(Role role, Deed deed) {
+absl::Status CheckMay(Role role, Permission permission) {
   for (const Right& right : kRights) {
-    if (right.deed != deed) continue;
+    if (right.permission != permission) continue;
     if (role >= right.least) return absl::OkStatus();
     return absl::PermissionDeniedError(Text("a user with the role ", RoleName(role), " may not ",
                                             right.what, ": it takes the role ",

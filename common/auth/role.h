@@ -14,7 +14,7 @@ const char* RoleName(Role role);  // "reader"
 // In any case of letters; nullopt: none is called that.
 std::optional<Role> RoleNamed(std::string_view name);
 
-enum class Deed {
+enum class Permission {
   kSeeStatus,
   kReadRows,
   kWriteRows,  // and the schema
@@ -24,6 +24,6 @@ enum class Deed {
 };
 
 // PERMISSION_DENIED, with the role that it takes.
-absl::Status CheckMay(Role role, Deed deed);
+absl::Status CheckMay(Role role, Permission permission);
 
 }  // namespace sextant::auth

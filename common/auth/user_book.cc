@@ -35,10 +35,10 @@ absl::StatusOr<std::string> CheckUserName(std::string_view name) {
            " letters of ASCII, digits, \"_\", \"-\", \".\" and \"@\""));
 }
 
-UserBook::UserBook(bool needs_login, std::function<Instant()> now)
+UserRegistry::UserRegistry(bool needs_login, std::function<Instant()> now)
     : needs_login_(needs_login), now_(std::move(now)) {}
 
-bool UserBook::SetUsers(const std::vector<User>& users) {
+bool UserRegistry::SetUsers(const std::vector<User>& users) {
   std::map<std::string, User> by_name;
   for (const User& user : users) by_name.emplace(user.name, user);
   std::unique_lock lock(mutex_);
@@ -48,25 +48,25 @@ bool UserBook::SetUsers(const std::vector<User>& users) {
   return is_change;
 }
 
-void UserBook::ExplainUnknown(std::string why) {
+void UserRegistry::ExplainUnknown(std::string why) {
   std::unique_lock lock(mutex_);
   why_unknown_ = std::move(why);
 }
 
-bool UserBook::IsLoginRequired() const {
+bool UserRegistry::IsLoginRequired() const {
   std::shared_lock lock(mutex_);
   return needs_login_ || !is_known_ || !users_.empty();
 }
 
-absl::StatusOr<Login> UserBook::WithoutLogin() const {
+absl::StatusOr<Login> UserRegistry::WithoutLogin() const {
   std::shared_lock lock(mutex_);
   if (!is_known_) return absl::UnavailableError(why_unknown_);
   if (!needs_login_ && users_.empty()) return Login{};
   return absl::UnauthenticatedError("this server takes a login: give a user and a password");
 }
 
-absl::StatusOr<Login> UserBook::LogIn(std::optional<std::string_view> name,
-                                      const IsRight& is_right) {
+absl::StatusOr<Login> UserRegistry::LogIn(std::optional<std::string_view> name,
+                                          const IsRight& is_right) {
   const std::string_view given = name.value_or("");
   const std::string wanted = absl::AsciiStrToLower(absl::string_view(given.data(), given.size()));
   {
@@ -86,7 +86,7 @@ absl::StatusOr<Login> UserBook::LogIn(std::optional<std::string_view> name,
   return Refuse();
 }
 
-absl::Status UserBook::Refuse() {
+absl::Status UserRegistry::Refuse() {
   std::lock_guard lock(refusals_mutex_);
   const Instant now = now_();
   const double passed = absl::ToDoubleSeconds(now - std::exchange(last_wrong_, now));
@@ -99,27 +99,29 @@ absl::Status UserBook::Refuse() {
       "too many wrong logins: wait a few seconds, and look at the user and the password");
 }
 
-absl::StatusOr<Login> UserBook::WithPassword(std::string_view user, std::string_view password) {
+absl::StatusOr<Login> UserRegistry::WithPassword(std::string_view user, std::string_view password) {
   return LogIn(user, [&](const SecretHashes& hashes) { return IsSecretOf(hashes, password); });
 }
 
-absl::StatusOr<Login> UserBook::WithToken(std::string_view token) {
+absl::StatusOr<Login> UserRegistry::WithToken(std::string_view token) {
   return LogIn(std::nullopt, [&](const SecretHashes& hashes) { return IsSecretOf(hashes, token); });
 }
 
-absl::StatusOr<Login> UserBook::WithNativePassword(std::string_view user, std::string_view scramble,
-                                                   std::string_view reply) {
+absl::StatusOr<Login> UserRegistry::WithNativePassword(std::string_view user,
+                                                       std::string_view scramble,
+                                                       std::string_view reply) {
   return LogIn(
       user, [&](const SecretHashes& hashes) { return IsNativeReplyOf(hashes, scramble, reply); });
 }
 
-absl::StatusOr<Login> UserBook::WithSha2Password(std::string_view user, std::string_view scramble,
-                                                 std::string_view reply) {
+absl::StatusOr<Login> UserRegistry::WithSha2Password(std::string_view user,
+                                                     std::string_view scramble,
+                                                     std::string_view reply) {
   return LogIn(user,
                [&](const SecretHashes& hashes) { return IsSha2ReplyOf(hashes, scramble, reply); });
 }
 
-absl::Status UserBook::Check(const Login& login) const {
+absl::Status UserRegistry::Check(const Login& login) const {
   if (login.is_by_certificate) return absl::OkStatus();
   if (login.user.empty()) return WithoutLogin().status();
   std::shared_lock lock(mutex_);

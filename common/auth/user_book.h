@@ -1,4 +1,4 @@
-// UserBook: the Authenticator of a server, from the list of users that it was last given.
+// UserRegistry: the Authenticator of a server, from the list of users that it was last given.
 #pragma once
 
 #include <functional>
@@ -30,11 +30,11 @@ User UserOf(std::string name, std::string_view role, std::string sha256, std::st
 // "." and "@".
 absl::StatusOr<std::string> CheckUserName(std::string_view name);
 
-class UserBook final : public Authenticator {
+class UserRegistry final : public Authenticator {
  public:
   // Lets nobody in before SetUsers. `needs_login`: even where there are no users. `now`: a
   // monotonic clock.
-  UserBook(bool needs_login, std::function<Instant()> now);
+  UserRegistry(bool needs_login, std::function<Instant()> now);
 
   // From now on there are these. True: they are others than before.
   bool SetUsers(const std::vector<User>& users);

@@ -14,7 +14,7 @@ namespace {
 // Work that has taken so long gives up its place. Nearly all is done in less than one.
 constexpr absl::Duration kLong = absl::Milliseconds(20);
 // Between two looks at a queue that no worker is free for.
-constexpr absl::Duration kBetweenLooks = absl::Milliseconds(5);
+constexpr absl::Duration kBetweenChecks = absl::Milliseconds(5);
 constexpr Instant kNever = Instant::Max();
 constexpr unsigned kLeastThreads = 8;
 
@@ -57,8 +57,8 @@ bool WorkerPool::Enqueue(Work work, Instant limit, size_t max_queued) {
 
 bool WorkerPool::ShouldWakeLocked() {
   if (queue_.empty()) return false;
-  if (idle_ == 0 && next_look_ == kNever) {
-    next_look_ = Now() + kBetweenLooks;
+  if (idle_ == 0 && next_check_ == kNever) {
+    next_check_ = Now() + kBetweenChecks;
     timer_changed_.notify_one();
   }
   if (idle_ == 0 || is_waking_) return false;
@@ -143,7 +143,7 @@ void WorkerPool::RunWorker(Workers::iterator self) {
 }
 
 void WorkerPool::RelieveLocked(Instant now) {
-  next_look_ = queue_.empty() ? kNever : now + kBetweenLooks;
+  next_check_ = queue_.empty() ? kNever : now + kBetweenChecks;
   std::stable_partition(queue_.begin(), queue_.end(),
                         [now](const Waiting& waiting) { return waiting.limit <= now; });
   if (idle_ > 0 || max_queued_ != kNoQueueLimit) return;
@@ -158,7 +158,7 @@ void WorkerPool::RunTimer() {
   std::unique_lock lock(mutex_);
   while (!is_stopping_) {
     const Instant now = Now();
-    if (next_look_ <= now) RelieveLocked(now);
+    if (next_check_ <= now) RelieveLocked(now);
     const auto first = timers_.begin();
     if (first != timers_.end() && first->first <= now) {
       queue_.push_back({std::move(first->second), /*.limit=*/first->first});
@@ -166,7 +166,7 @@ void WorkerPool::RunTimer() {
       if (ShouldWakeLocked()) work_arrived_.notify_one();
       continue;
     }
-    const Instant next = first == timers_.end() ? next_look_ : std::min(first->first, next_look_);
+    const Instant next = first == timers_.end() ? next_check_ : std::min(first->first, next_check_);
     timer_changed_.wait_until(lock, next);
   }
 }

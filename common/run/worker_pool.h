@@ -84,9 +84,9 @@ class WorkerPool {
   mutable std::mutex mutex_;
   Condition work_arrived_, timer_changed_;
   std::deque<Waiting> queue_;
-  int idle_ = 0;                        // workers that wait
-  bool is_waking_ = false;              // one of them was notified and has not looked yet
-  Instant next_look_ = Instant::Max();  // of RelieveLocked; max: none
+  int idle_ = 0;                         // workers that wait
+  bool is_waking_ = false;               // one of them was notified and has not looked yet
+  Instant next_check_ = Instant::Max();  // of RelieveLocked; max: none
   std::multimap<Instant, Work> timers_;
   bool is_stopping_ = false;
   std::atomic<int> posting_{0};  // threads inside Post

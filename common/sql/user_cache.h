@@ -36,13 +36,13 @@ class UserCache {
   // Reads the users now, and then calls `done`, even if they could not be read.
   void Refresh(std::function<void()> done = [] {});
 
-  auth::UserBook& book() { return book_; }
-  const auth::UserBook& book() const { return book_; }
+  auth::UserRegistry& book() { return book_; }
+  const auth::UserRegistry& book() const { return book_; }
   // Since the last Set; infinite before the first.
   absl::Duration age() const;
 
  private:
-  auth::UserBook book_;
+  auth::UserRegistry book_;
   std::atomic<Instant> read_at_{Instant::Min()};
   std::mutex mutex_;  // of what follows
   std::vector<std::function<void()>> waiting_;

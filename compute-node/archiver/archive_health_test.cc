@@ -18,7 +18,7 @@ class ArchiveHealthTest : public ArchiverTest {
  protected:
   void SetUp() override {
     StartArchiver();
-    ASSERT_TRUE(testing::Await([&] { return HasProved(1); }));
+    ASSERT_TRUE(testing::Await([&] { return HasVerified(1); }));
     for (int i = 0; i < 3; ++i) ASSERT_TRUE(InsertAndArchive());
   }
 
@@ -37,12 +37,12 @@ class ArchiveHealthTest : public ArchiverTest {
   std::string CountRows(const std::string& key = "") {
     return Ask({}, "SELECT count(*) FROM t", key);
   }
-  std::vector<LogPiece> Log() {
-    std::vector<LogPiece> log = OpenArchive()->catalog().log;
-    std::erase_if(log, [](const LogPiece& piece) { return piece.is_sign_of_life(); });
+  std::vector<LogChunk> Log() {
+    std::vector<LogChunk> log = OpenArchive()->catalog().log;
+    std::erase_if(log, [](const LogChunk& chunk) { return chunk.is_sign_of_life(); });
     return log;
   }
-  std::string PathOfLastButOnePiece() { return OpenArchive()->PathOf(NameOf(Log().end()[-2])); }
+  std::string PathOfLastButOneChunk() { return OpenArchive()->PathOf(NameOf(Log().end()[-2])); }
   void ExpectRepair() {
     ASSERT_TRUE(BecomesUpToDate()) << archiver_->status().trouble;
     EXPECT_EQ(CountRows(), "3;");
@@ -64,13 +64,13 @@ TEST_F(ArchiveHealthTest, ReportsATargetThatWasEmptiedWhileNoWriterRan) {
 }
 
 TEST_F(ArchiveHealthTest, ClosesAHoleInTheLog) {
-  fs::remove(PathOfLastButOnePiece());
+  fs::remove(PathOfLastButOneChunk());
   ExpectRepair();
   EXPECT_EQ(TakeInventory(*OpenArchive())->holes.size(), 1u);
 }
 
 TEST_F(ArchiveHealthTest, NoticesAPieceThatWasCutShort) {
-  fs::resize_file(PathOfLastButOnePiece(), 10);
+  fs::resize_file(PathOfLastButOneChunk(), 10);
   ExpectRepair();
 }
 
@@ -126,9 +126,9 @@ TEST_F(ArchiveHealthTest, TakesUpAKeyThatWasReplacedInPlace) {
   const std::string key = folder_.path() + "/key";
   std::ofstream(key) << std::string(64, 'a');
   ASSERT_OK(Set(ArchiveSetting{.to = root_, .keep = absl::Hours(1), .key_file = key}));
-  ASSERT_TRUE(testing::Await([&] { return HasProved(2); }));
+  ASSERT_TRUE(testing::Await([&] { return HasVerified(2); }));
   std::ofstream(key) << std::string(64, 'b');
-  ASSERT_TRUE(testing::Await([&] { return HasProved(3); }));
+  ASSERT_TRUE(testing::Await([&] { return HasVerified(3); }));
   ASSERT_TRUE(InsertAndArchive());
   EXPECT_EQ(CountRows(key), "4;");
 }
@@ -138,7 +138,7 @@ TEST_F(ArchiveHealthTest, MakesRoomInAFullTarget) {
   const std::string key = folder_.path() + "/key";
   std::ofstream(key) << std::string(64, 'a');
   ASSERT_OK(Set(ArchiveSetting{.to = root_, .keep = absl::Hours(1), .key_file = key}));
-  ASSERT_TRUE(testing::Await([&] { return HasProved(2); }));
+  ASSERT_TRUE(testing::Await([&] { return HasVerified(2); }));
   StopArchiver();
   faults_->is_full = true;
   ASSERT_OK(Set(ArchiveSetting{.to = root_, .keep = absl::ZeroDuration(), .key_file = key}));
@@ -164,8 +164,8 @@ TEST_F(ArchiveHealthTest, ArchivesTheLastCommitsWhenItIsStopped) {
 TEST_F(ArchiveHealthTest, ReplayRefusesASplice) {
   StopArchiver();
   const std::unique_ptr<Archive> archive = OpenArchive();
-  const LogPiece last = Log().back();
-  const LogPiece spliced{last.through, last.through + 1, VolumeEpoch(1000), last.time_us};
+  const LogChunk last = Log().back();
+  const LogChunk spliced{last.through, last.through + 1, VolumeEpoch(1000), last.time_us};
   // The link of the volume points below the end of the log. Then only that of the page does.
   for (const Lsn previous : {last.after, last.through}) {
     LogRun run;
@@ -187,19 +187,19 @@ TEST_F(ArchiveHealthTest, ReplayRefusesASplice) {
 TEST_F(ArchiveHealthTest, ARestoreRefusesRivalsOfOneEpoch) {
   StopArchiver();
   const std::unique_ptr<Archive> archive = OpenArchive();
-  const LogPiece last = Log().back();
-  LogPiece piece{last.through, last.through + 1, VolumeEpoch(1000), last.time_us};
+  const LogChunk last = Log().back();
+  LogChunk chunk{last.through, last.through + 1, VolumeEpoch(1000), last.time_us};
   const auto put = [&](const std::string& payload) {
     LogRun run;
     run.Append(archive->volume(),
-               {.lsn = piece.through,
-                .prev_volume_lsn = piece.after,
+               {.lsn = chunk.through,
+                .prev_volume_lsn = chunk.after,
                 .page = PageNo(50),
-                .epoch = piece.epoch,
+                .epoch = chunk.epoch,
                 .is_cpl = true},
                payload);
-    ++piece.time_us;
-    return archive->Put(NameOf(piece), EncodeLogRun(run));
+    ++chunk.time_us;
+    return archive->Put(NameOf(chunk), EncodeLogRun(run));
   };
   ASSERT_OK(put("\1\1x"));
   ASSERT_OK(put("\1\1x"));

@@ -22,10 +22,10 @@
 namespace sextant::backup {
 namespace {
 
-constexpr absl::Duration kChoreInterval = absl::Seconds(5);
-constexpr absl::Duration kTidyInterval = absl::Minutes(10);
-constexpr absl::Duration kTidyIntervalWhenFull = absl::Seconds(10);
-// After a snapshot that could not be taken, or proved.
+constexpr absl::Duration kMaintenanceInterval = absl::Seconds(5);
+constexpr absl::Duration kPruneInterval = absl::Minutes(10);
+constexpr absl::Duration kPruneIntervalWhenFull = absl::Seconds(10);
+// After a snapshot that could not be taken, or verified.
 constexpr absl::Duration kShortestPause = absl::Seconds(2);
 constexpr absl::Duration kLongestPause = absl::Hours(1);
 // After log that could not be stored.
@@ -45,7 +45,7 @@ ArchiveSession::ArchiveSession(compute::WriterVolume* volume, SettingKeeper* kee
       options_(std::move(options)),
       goes_on_(std::move(goes_on)),
       ship_backoff_(kShortestRest, kLongestRest),
-      chore_backoff_(kShortestPause, kLongestPause) {
+      task_backoff_(kShortestPause, kLongestPause) {
   if (setting_.is_suspended) {
     progress_.is_refused = true;
   } else if (auto hold = volume_.OpenView(volume_.status().progress.pgmrpl); hold.ok()) {
@@ -72,22 +72,22 @@ absl::Status ArchiveSession::Step() {
     is_assessment_due_ = true;
     const absl::StatusOr<Sealer> key = Sealer::Make(setting_.key_file);
     has_stale_key_ = key.ok() && !key->HasSameKey(archive_->sealer());
-    if (!was_well) next_ship_ = next_look_ = Instant();
+    if (!was_well) next_ship_ = next_check_ = Instant();
   }
-  if (const std::optional<absl::Status> result = chores_.TakeResult()) EndChore(*result);
+  if (const std::optional<absl::Status> result = tasks_.TakeResult()) EndTask(*result);
   absl::Status trouble = watch_->verdict();
   if (trouble.ok()) {
     trouble = Ship();
   } else {
     is_assessment_valid_ = false;
   }
-  if (watch_->is_refused() && !chores_.is_busy()) {
+  if (watch_->is_refused() && !tasks_.is_busy()) {
     // The storage nodes need not keep log for an archive that belongs to somebody else.
     hold_ = nullptr;
     shipper_ = nullptr;
   }
   Publish();
-  ContinueChores(trouble);
+  ContinueMaintenance(trouble);
   return trouble;
 }
 
@@ -109,7 +109,7 @@ absl::Status ArchiveSession::Open() {
 }
 
 absl::Status ArchiveSession::Ship() {
-  if (is_log_gone_ && !chores_.is_busy()) shipper_ = nullptr;
+  if (is_log_gone_ && !tasks_.is_busy()) shipper_ = nullptr;
   const bool is_due = run::Now() >= next_ship_;
   if (is_due) shipped_ = shipper_ == nullptr ? Begin() : absl::OkStatus();
   // A loss must show even while the log cannot be stored.
@@ -148,11 +148,11 @@ absl::Status ArchiveSession::Begin() {
   is_assessment_due_ = true;
   restorable_.reset();
   hold_ = nullptr;
-  next_look_ = Instant();
+  next_check_ = Instant();
   // The first snapshot does not wait for a pause in the log.
   const bool is_first = start.is_log_held || start.is_new;
-  if (is_first && !chores_.is_busy()) {
-    if (const absl::Status started = StartSnapshot(); !started.ok()) EndChore(started);
+  if (is_first && !tasks_.is_busy()) {
+    if (const absl::Status started = StartSnapshot(); !started.ok()) EndTask(started);
   }
   return absl::OkStatus();
 }
@@ -171,7 +171,7 @@ absl::Status ArchiveSession::Assess() {
     NoteLoss(found->reach == Lsn()
                  ? "the target has lost the archive's snapshots"
                  : Text("the target has lost log between LSN ", found->reach, " and LSN ", point));
-    next_look_ = Instant();
+    next_check_ = Instant();
   } else if (found->has_found_damage ||
              (was_whole && restorable_ && found->holes > restorable_->holes)) {
     NoteLoss("the target has lost objects of the archive");
@@ -202,54 +202,55 @@ void ArchiveSession::Publish() {
 }
 
 // `trouble`: why the log is not archived now.
-void ArchiveSession::ContinueChores(const absl::Status& trouble) {
-  if (const std::optional<absl::Status> result = chores_.TakeResult()) return EndChore(*result);
-  if (chores_.is_busy() || !watch_->is_admitted()) return;
+void ArchiveSession::ContinueMaintenance(const absl::Status& trouble) {
+  if (const std::optional<absl::Status> result = tasks_.TakeResult()) return EndTask(*result);
+  if (tasks_.is_busy() || !watch_->is_admitted()) return;
   const Instant now = run::Now();
   // Deleting does not wait for the rest: it may be what makes room for the rest.
   const bool is_full =
-      absl::IsResourceExhausted(trouble) || absl::IsResourceExhausted(chore_result_);
-  if (!tidied_at_ || now >= *tidied_at_ + (is_full ? kTidyIntervalWhenFull : kTidyInterval)) {
+      absl::IsResourceExhausted(trouble) || absl::IsResourceExhausted(task_result_);
+  if (!tidied_at_ || now >= *tidied_at_ + (is_full ? kPruneIntervalWhenFull : kPruneInterval)) {
     tidied_at_ = now;
-    is_tidying_ = true;
-    return chores_.Start([this] {
-      return Tidy(&volume_, archive_.get(), setting_.keep, Tell("deletes what is too old", 0));
+    is_pruning_ = true;
+    return tasks_.Start([this] {
+      return Prune(&volume_, archive_.get(), setting_.keep, Tell("deletes what is too old", 0));
     });
   }
-  if (!trouble.ok() || is_assessment_due_ || !shipper_->is_even() || now < next_look_) return;
-  next_look_ = now + kChoreInterval;
+  if (!trouble.ok() || is_assessment_due_ || !shipper_->is_even() || now < next_check_) return;
+  next_check_ = now + kMaintenanceInterval;
   const Catalog catalog = archive_->catalog();
-  const Chore chore = needs_snapshot_ || !is_whole_
-                          ? Chore::kTakeSnapshot
-                          : NextChore(catalog, shipper_->point().lsn, NowUs(), setting_.keep);
-  if (chore == Chore::kTakeSnapshot) {
-    if (const absl::Status started = StartSnapshot(); !started.ok()) EndChore(started);
-  } else if (chore == Chore::kProveSnapshot) {
-    const auto unproved =
+  const MaintenanceTask task =
+      needs_snapshot_ || !is_whole_
+          ? MaintenanceTask::kTakeSnapshot
+          : NextMaintenanceTask(catalog, shipper_->point().lsn, NowUs(), setting_.keep);
+  if (task == MaintenanceTask::kTakeSnapshot) {
+    if (const absl::Status started = StartSnapshot(); !started.ok()) EndTask(started);
+  } else if (task == MaintenanceTask::kVerifySnapshot) {
+    const auto unverified =
         std::find_if(catalog.snapshots.rbegin(), catalog.snapshots.rend(),
                      [](const Snapshot& snapshot) { return snapshot.is_usable(); });
-    chores_.Start([this, id = unproved->id] { return Prove(id, Tell("proves a snapshot", 0)); });
+    tasks_.Start([this, id = unverified->id] { return Verify(id, Tell("proves a snapshot", 0)); });
   }
 }
 
-void ArchiveSession::EndChore(const absl::Status& result) {
+void ArchiveSession::EndTask(const absl::Status& result) {
   if (!result.ok() && !absl::IsCancelled(result)) {
     spdlog::warn("the archive's snapshots are behind{}",
                  rpc::Fields("target", setting_.to, "error", result));
   }
-  if (std::exchange(is_tidying_, false)) {
-    if (absl::IsResourceExhausted(chore_result_)) next_look_ = Instant();
+  if (std::exchange(is_pruning_, false)) {
+    if (absl::IsResourceExhausted(task_result_)) next_check_ = Instant();
   } else {
-    chore_result_ = result;
+    task_result_ = result;
     is_assessment_due_ = true;
     // The held log is not read, so only the snapshot shows that its point is too old.
     is_log_gone_ |= is_log_held_ && absl::IsOutOfRange(result);
-    if (result.ok()) chore_backoff_.Reset();
-    next_look_ = result.ok() ? Instant() : run::Now() + chore_backoff_.Next();
+    if (result.ok()) task_backoff_.Reset();
+    next_check_ = result.ok() ? Instant() : run::Now() + task_backoff_.Next();
   }
   std::lock_guard lock(mutex_);
   progress_.doing = "";
-  progress_.trouble = std::string((result.ok() ? chore_result_ : result).message());
+  progress_.trouble = std::string((result.ok() ? task_result_ : result).message());
 }
 
 // The log that follows has to fit it, so it begins where nothing is on its way.
@@ -262,32 +263,32 @@ absl::Status ArchiveSession::StartSnapshot() {
                       .time_us = point.time_us,
                       .taken_us = NowUs(),
                       .tag = archive_->tag()};
-  chores_.Start([this, point, pages, id]() -> absl::Status {
+  tasks_.Start([this, point, pages, id]() -> absl::Status {
     const uint64_t bytes = pages * volume_.geometry().page_bytes;
     RETURN_IF_ERROR(
         TakeSnapshot(&volume_, archive_.get(), id, point, pages, Tell("takes a snapshot", bytes)));
     needs_snapshot_ = false;
     is_assessment_due_ = true;
-    return Prove(id, Tell("proves a snapshot", 0));
+    return Verify(id, Tell("proves a snapshot", 0));
   });
   return absl::OkStatus();
 }
 
-absl::Status ArchiveSession::Prove(const SnapshotId& id, const Pace& pace) {
+absl::Status ArchiveSession::Verify(const SnapshotId& id, const Pace& pace) {
   const auto find = [&] {
     const Catalog catalog = archive_->catalog();
     const auto found = std::ranges::find(catalog.snapshots, id, &Snapshot::id);
     return found != catalog.snapshots.end() ? *found : Snapshot{.id = id};  // the target lost it
   };
-  RETURN_IF_ERROR(ProveSnapshot(
+  RETURN_IF_ERROR(VerifySnapshot(
       &volume_, archive_.get(), find(), [this] { return shipper_->point(); }, pace));
-  if (!find().is_proved) {
+  if (!find().is_verified) {
     return absl::DataLossError(
         "a snapshot is damaged, or the log after it: `sextant backup list` tells more. Another one "
         "is taken");
   }
   if (progress().is_refused) return absl::OkStatus();
-  return Tidy(&volume_, archive_.get(), setting_.keep, pace);
+  return Prune(&volume_, archive_.get(), setting_.keep, pace);
 }
 
 Pace ArchiveSession::Tell(const std::string& what, uint64_t of) {

@@ -72,10 +72,10 @@ class ArchiveSession {
   absl::Status Assess();
   void NoteLoss(const std::string& what);
   void Publish();
-  void ContinueChores(const absl::Status& trouble);
-  void EndChore(const absl::Status& result);
+  void ContinueMaintenance(const absl::Status& trouble);
+  void EndTask(const absl::Status& result);
   absl::Status StartSnapshot();
-  absl::Status Prove(const SnapshotId& id, const Pace& pace);
+  absl::Status Verify(const SnapshotId& id, const Pace& pace);
   Pace Tell(const std::string& what, uint64_t of);
   void Say(std::string doing);
 
@@ -106,15 +106,15 @@ class ArchiveSession {
 
   std::atomic<bool> needs_snapshot_{false};
   bool is_log_held_ = false;  // while a snapshot is needed (starting_point.h)
-  bool is_tidying_ = false;
-  Instant next_look_;
+  bool is_pruning_ = false;
+  Instant next_check_;
   std::optional<Instant> tidied_at_;
-  absl::Status chore_result_;
-  Backoff chore_backoff_;
+  absl::Status task_result_;
+  Backoff task_backoff_;
   mutable std::mutex mutex_;  // of the next two
   ArchiveProgress progress_;
   Instant overdue_at_;
-  ChoreThread chores_;  // last: it uses the others
+  TaskThread tasks_;  // last: it uses the others
 };
 
 }  // namespace sextant::backup

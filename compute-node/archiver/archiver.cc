@@ -89,7 +89,7 @@ void Archiver::Run() {
 
 absl::Status Archiver::Step() {
   if (!volume_.CheckOpen().ok()) return absl::OkStatus();  // its status says why
-  absl::Status status = Look();
+  absl::Status status = CheckSetting();
   if (session_ == nullptr) return status;
   const Instant before = run::Now();
   const Lsn vdl = volume_.vdl();
@@ -100,18 +100,18 @@ absl::Status Archiver::Step() {
 }
 
 // Begins and ends what the setting says.
-absl::Status Archiver::Look() {
+absl::Status Archiver::CheckSetting() {
   {
     std::lock_guard lock(mutex_);
-    if (run::Now() < next_look_ && !absl::IsCancelled(looked_)) return looked_;
-    next_look_ = run::Now() + kSettingInterval;
+    if (run::Now() < next_check_ && !absl::IsCancelled(checked_)) return checked_;
+    next_check_ = run::Now() + kSettingInterval;
   }
   const absl::StatusOr<std::optional<ArchiveSetting>> setting = keeper_.Poll();
-  looked_ = setting.status();
+  checked_ = setting.status();
   if (setting.ok() && (*setting != setting_ || (session_ && session_->has_stale_key()))) {
     ChangeSession(*setting);
   }
-  return looked_;
+  return checked_;
 }
 
 void Archiver::ChangeSession(const std::optional<ArchiveSetting>& setting) {
@@ -150,7 +150,7 @@ absl::Status Archiver::CheckGoesOn(uint64_t session) {
     std::lock_guard lock(mutex_);
     if (session != session_number_) return changed;
     if (is_stopping_ && run::Now() >= stop_by_) return absl::CancelledError("the node stops");
-    if (is_stopping_ || run::Now() < std::max(next_look_, flush_by_)) return absl::OkStatus();
+    if (is_stopping_ || run::Now() < std::max(next_check_, flush_by_)) return absl::OkStatus();
     setting = setting_;
   }
   const absl::StatusOr<std::optional<ArchiveSetting>> now = keeper_.Read();

@@ -43,14 +43,14 @@ class Archiver {
  private:
   void Run();
   absl::Status Step();
-  absl::Status Look();
+  absl::Status CheckSetting();
   void ChangeSession(const std::optional<ArchiveSetting>& setting);
   absl::Status CheckGoesOn(uint64_t session);
 
   compute::WriterVolume& volume_;
   const ArchiverOptions options_;
   SettingKeeper keeper_;
-  absl::Status looked_;                      // how the last look at the setting ended
+  absl::Status checked_;                     // how the last look at the setting ended
   std::shared_ptr<ArchiveSession> session_;  // changed by the archiver's thread, under the mutex
   mutable std::mutex mutex_;                 // of what follows
   run::Condition changed_;
@@ -59,7 +59,7 @@ class Archiver {
   Instant stop_by_;
   std::optional<ArchiveSetting> setting_;
   uint64_t session_number_ = 0;
-  Instant next_look_;
+  Instant next_check_;
   Instant flush_by_;  // the session may use the target until then, although its setting is gone
   Instant even_at_;   // everything that was durable then is archived
   absl::Status trouble_;

@@ -20,7 +20,7 @@ namespace fs = std::filesystem;
 
 TEST_F(ArchiverTest, BringsBackWhatADeleteTook) {
   StartArchiver();
-  ASSERT_TRUE(testing::Await([&] { return HasProved(1); }))
+  ASSERT_TRUE(testing::Await([&] { return HasVerified(1); }))
       << archiver_->status().trouble << archiver_->status().progress.trouble;
   ASSERT_EQ(Sql("INSERT INTO t VALUES (1, 1, zeroblob(9000)), (1, 2, '')"), "");
   const Lsn before = last_;
@@ -36,19 +36,19 @@ TEST_F(ArchiverTest, BringsBackWhatADeleteTook) {
 
 TEST_F(ArchiverTest, EndsAndBeginsAnewAsTheSettingSays) {
   StartArchiver();
-  ASSERT_TRUE(testing::Await([&] { return HasProved(1); }));
+  ASSERT_TRUE(testing::Await([&] { return HasVerified(1); }));
   ASSERT_OK(Set(std::nullopt));
   ASSERT_TRUE(testing::Await([&] { return !archiver_->status().setting; }));
   const std::string key = folder_.path() + "/key";
   std::ofstream(key) << std::string(64, 'k');
   ASSERT_OK(Set(ArchiveSetting{.to = root_, .keep = absl::Hours(1), .key_file = key}));
   ASSERT_EQ(Sql("INSERT INTO t VALUES (1, 1, '')"), "");
-  ASSERT_TRUE(testing::Await([&] { return HasProved(2) && IsArchived(last_); }));
+  ASSERT_TRUE(testing::Await([&] { return HasVerified(2) && IsArchived(last_); }));
   EXPECT_EQ(Ask({}, "SELECT n FROM t", key), "1;");
   EXPECT_THAT(Ask({}, "SELECT n FROM t"), ::testing::HasSubstr("--key-file"));
 }
 
-// The process dies at every step of its first snapshot and its first pieces of log, once before the
+// The process dies at every step of its first snapshot and its first chunks of log, once before the
 // step and once after it; the next one goes on.
 TEST_F(ArchiverTest, GoesOnAfterADeathAtAnyStep) {
   std::map<Lsn, std::string> expected;
@@ -69,7 +69,7 @@ TEST_F(ArchiverTest, GoesOnAfterADeathAtAnyStep) {
   faults_->is_gone = false;
   faults_->calls_left = 1 << 30;
   StartArchiver();
-  ASSERT_TRUE(testing::Await([&] { return HasProved(1) && IsArchived(last_); }))
+  ASSERT_TRUE(testing::Await([&] { return HasVerified(1) && IsArchived(last_); }))
       << archiver_->status().trouble << archiver_->status().progress.trouble;
   const Lsn first = Windows(OpenArchive()->catalog()).front().first;
   EXPECT_EQ(Windows(OpenArchive()->catalog()).size(), 1u) << "no log was lost on the way";
@@ -82,11 +82,11 @@ TEST_F(ArchiverTest, GoesOnAfterADeathAtAnyStep) {
 TEST_F(ArchiverTest, FindsADamagedPieceAndTakesAnotherSnapshot) {
   StartArchiver();
   ASSERT_EQ(Sql("INSERT INTO t VALUES (1, 1, randomblob(100000))"), "");
-  ASSERT_TRUE(testing::Await([&] { return HasProved(1); }));
+  ASSERT_TRUE(testing::Await([&] { return HasVerified(1); }));
   StopArchiver();
   const Snapshot snapshot = OpenArchive()->catalog().snapshots.back();
   const std::string path = OpenArchive()->PathOf(PagesName(snapshot.id, 0));
-  ASSERT_OK(OpenArchive()->Delete(FolderOf(snapshot.id) + kProved));  // it is tried again
+  ASSERT_OK(OpenArchive()->Delete(FolderOf(snapshot.id) + kVerified));  // it is tried again
   {
     std::fstream file(path, std::ios::in | std::ios::out);
     file.seekp(static_cast<std::streamoff>(fs::file_size(path) / 2));
@@ -98,7 +98,7 @@ TEST_F(ArchiverTest, FindsADamagedPieceAndTakesAnotherSnapshot) {
     const Catalog catalog = OpenArchive()->catalog();
     return std::ranges::any_of(catalog.snapshots, &Snapshot::is_damaged);
   }));
-  EXPECT_TRUE(testing::Await([&] { return HasProved(1); })) << "after a pause";
+  EXPECT_TRUE(testing::Await([&] { return HasVerified(1); })) << "after a pause";
   EXPECT_EQ(Ask({}, "SELECT n FROM t"), "1;");
 }
 
@@ -111,7 +111,7 @@ TEST_F(ArchiverTest, ArchivesTheTimesOfAnEarlierWriter) {
     StartArchiver();
     ASSERT_EQ(Sql("INSERT INTO t VALUES (0, 0, '')"), "");
     ++rows;
-    ASSERT_TRUE(testing::Await([&] { return HasProved(1) && IsArchived(last_); }));
+    ASSERT_TRUE(testing::Await([&] { return HasVerified(1) && IsArchived(last_); }));
     archiver_ = nullptr;
     for (int i = 0; i < 3; ++i) {
       ASSERT_EQ(Sql("INSERT INTO t VALUES (0, 0, '')"), "");
@@ -167,13 +167,13 @@ TEST_F(ArchiverTest, RandomMomentsAreWhatClientsSaw) {
     }
     for (std::thread& client : clients) client.join();
     for (const auto& each : of) seen.insert(seen.end(), each.begin(), each.end());
-    ASSERT_TRUE(testing::Await([&] { return HasProved(1); }));
+    ASSERT_TRUE(testing::Await([&] { return HasVerified(1); }));
     n += 20 + moments;
     if (round + 1 < kRounds) RestartWriter();
   }
   Lsn last;
   for (const Seen& each : seen) last = std::max(last, each.lsn);
-  ASSERT_TRUE(testing::Await([&] { return HasProved(1) && IsArchived(last); }));
+  ASSERT_TRUE(testing::Await([&] { return HasVerified(1) && IsArchived(last); }));
   const std::vector<Window> windows = Windows(OpenArchive()->catalog());
   ASSERT_EQ(windows.size(), 1u);
   for (int i = 0; i < moments; ++i) {

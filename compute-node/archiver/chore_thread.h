@@ -1,4 +1,4 @@
-// ChoreThread: one long piece of work at a time, beside the thread that asks for it.
+// TaskThread: one long task at a time, beside the thread that asks for it.
 #pragma once
 
 #include <atomic>
@@ -12,9 +12,9 @@
 namespace sextant::backup {
 
 // Used by one thread. Whoever destroys it waits for the work to end.
-class ChoreThread {
+class TaskThread {
  public:
-  ~ChoreThread() {
+  ~TaskThread() {
     if (thread_.joinable()) thread_.join();
   }
 

@@ -13,9 +13,9 @@ namespace sextant::backup {
 namespace {
 
 constexpr absl::Duration kSignInterval = absl::Seconds(10);
-constexpr absl::Duration kAnswerPatience = absl::Seconds(10);
-constexpr size_t kPieceBytes = 4 << 20;  // before compression
-constexpr size_t kMostSmallPieces = 100;
+constexpr absl::Duration kAnswerTimeout = absl::Seconds(10);
+constexpr size_t kChunkBytes = 4 << 20;  // before compression
+constexpr size_t kMostSmallChunks = 100;
 
 }  // namespace
 
@@ -42,7 +42,7 @@ absl::Status LogShipper::Step() {
   RETURN_IF_ERROR(Take());
   const Instant now = run::Now();
   if (!fresh_.records.empty()) {
-    const bool is_due = fresh_.records.size() >= kPieceBytes || now >= fresh_since_ + interval_;
+    const bool is_due = fresh_.records.size() >= kChunkBytes || now >= fresh_since_ + interval_;
     return is_due ? PutFresh() : absl::OkStatus();
   }
   return now >= next_sign_ || clock_.is_behind ? PutSignOfLife() : absl::OkStatus();
@@ -57,7 +57,7 @@ absl::Status LogShipper::Flush(Lsn through) {
 }
 
 absl::Status LogShipper::Take() {
-  while (volume_.vdl() > tail_->position() && fresh_.records.size() < kPieceBytes) {
+  while (volume_.vdl() > tail_->position() && fresh_.records.size() < kChunkBytes) {
     if (fresh_.records.empty()) fresh_since_ = run::Now();
     const absl::Status taken = TakeRecords();
     if (!taken.ok()) {
@@ -99,7 +99,7 @@ bool LogShipper::NeedsImage(const log::RecordHeader& header) const {
 
 absl::StatusOr<std::string> LogShipper::PageAsOf(Lsn commit, PageNo page) const {
   ASSIGN_OR_RETURN(const std::unique_ptr<compute::ReadView> view, volume_.OpenView(commit));
-  view->SetPatience(kAnswerPatience);
+  view->SetPatience(kAnswerTimeout);
   ASSIGN_OR_RETURN(const compute::PageRef image, volume_.ReadPage(*view, page));
   return image->bytes;
 }
@@ -129,14 +129,14 @@ absl::Status LogShipper::TakeTime(log::RedoRecord* last) {
 }
 
 // The recorded time of the commit at point(), which the next stamp counts from. The log may have
-// been collected through that commit, but then a piece or a sign of life in the archive has it.
+// been collected through that commit, but then a chunk or a sign of life in the archive has it.
 absl::StatusOr<std::optional<int64_t>> LogShipper::TimeOfPoint() const {
   const absl::StatusOr<int64_t> known = volume_.history().CommitTimeOf(point_.lsn);
   if (known.ok()) return *known;
   const Catalog catalog = archive_.catalog();
-  for (const LogPiece& piece : catalog.log) {
-    if (piece.through != point_.lsn) continue;
-    const absl::StatusOr<std::string> bytes = archive_.Get(NameOf(piece));
+  for (const LogChunk& chunk : catalog.log) {
+    if (chunk.through != point_.lsn) continue;
+    const absl::StatusOr<std::string> bytes = archive_.Get(NameOf(chunk));
     if (absl::IsDataLoss(bytes.status()) || absl::IsFailedPrecondition(bytes.status())) continue;
     RETURN_IF_ERROR(bytes.status());
     const absl::StatusOr<LogRun> run = DecodeLogRun(*bytes);
@@ -149,30 +149,30 @@ absl::StatusOr<std::optional<int64_t>> LogShipper::TimeOfPoint() const {
 }
 
 absl::Status LogShipper::PutFresh() {
-  const LogPiece piece{.after = point_.lsn,
+  const LogChunk chunk{.after = point_.lsn,
                        .through = tail_->position(),
                        .epoch = volume_.epoch(),
                        .time_us = clock_.time_us,
                        .tag = archive_.tag()};
   const size_t bytes = gathered_.records.size() + fresh_.records.size();
-  if (bytes >= kPieceBytes || small_.size() >= kMostSmallPieces) return PutWhole(piece);
-  RETURN_IF_ERROR(archive_.Put(NameOf(piece), EncodeLogRun(fresh_)));
-  small_.push_back(piece);
+  if (bytes >= kChunkBytes || small_.size() >= kMostSmallChunks) return PutWhole(chunk);
+  RETURN_IF_ERROR(archive_.Put(NameOf(chunk), EncodeLogRun(fresh_)));
+  small_.push_back(chunk);
   gathered_.Append(fresh_);
-  MoveTo(piece.through);
+  MoveTo(chunk.through);
   return absl::OkStatus();
 }
 
-absl::Status LogShipper::PutWhole(LogPiece piece) {
+absl::Status LogShipper::PutWhole(LogChunk chunk) {
   LogRun all = gathered_;
   all.Append(fresh_);
-  piece.after = gathered_after_;
-  RETURN_IF_ERROR(archive_.Put(NameOf(piece), EncodeLogRun(all)));
+  chunk.after = gathered_after_;
+  RETURN_IF_ERROR(archive_.Put(NameOf(chunk), EncodeLogRun(all)));
   gathered_.Clear();
-  gathered_after_ = piece.through;
-  MoveTo(piece.through);
+  gathered_after_ = chunk.through;
+  MoveTo(chunk.through);
   // What stays after an error is in the way of nobody, and goes later (moments/upkeep.h).
-  for (const LogPiece& small : std::exchange(small_, {})) {
+  for (const LogChunk& small : std::exchange(small_, {})) {
     RETURN_IF_ERROR(archive_.Delete(NameOf(small)));
   }
   return absl::OkStatus();
@@ -183,11 +183,11 @@ absl::Status LogShipper::PutSignOfLife() {
   const protocol::DurableStep complete = volume_.history().CompleteThrough();
   // A writer that was succeeded does not know what has been committed since.
   const run::Outcome<absl::Status> current;
-  volume_.WhenCurrent(kAnswerPatience,
+  volume_.WhenCurrent(kAnswerTimeout,
                       [current](const absl::Status& status) { current.Set(status); });
   RETURN_IF_ERROR(current.Take());
   if (complete.vdl != point_.lsn) return absl::OkStatus();
-  const LogPiece sign{.after = point_.lsn,
+  const LogChunk sign{.after = point_.lsn,
                       .through = point_.lsn,
                       .epoch = volume_.epoch(),
                       .time_us = std::max(complete.time_us, clock_.time_us),

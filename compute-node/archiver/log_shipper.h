@@ -1,7 +1,7 @@
 // LogShipper: copies a volume's log into an archive as it becomes durable.
 //
-// Small pieces go out every few seconds, so that the archive is never far behind. When there is
-// enough of them, one piece takes their place, so that they stay few. Whatever fails is tried again
+// Small chunks go out every few seconds, so that the archive is never far behind. When there is
+// enough of them, one chunk takes their place, so that they stay few. Whatever fails is tried again
 // with the next step; the log waits on the storage nodes meanwhile.
 #pragma once
 
@@ -61,7 +61,7 @@ class LogShipper {
   absl::Status TakeTime(log::RedoRecord* last);
   absl::StatusOr<std::optional<int64_t>> TimeOfPoint() const;
   absl::Status PutFresh();
-  absl::Status PutWhole(LogPiece piece);
+  absl::Status PutWhole(LogChunk chunk);
   absl::Status PutSignOfLife();
   void MoveTo(Lsn lsn);
 
@@ -74,10 +74,10 @@ class LogShipper {
   LogRun fresh_;  // not yet put
   Instant fresh_since_;
   Clock clock_, clock_at_point_;  // at the end of fresh_, and before it
-  // What was put in small pieces since the last large one.
+  // What was put in small chunks since the last large one.
   LogRun gathered_;
   Lsn gathered_after_;
-  std::vector<LogPiece> small_;
+  std::vector<LogChunk> small_;
   Instant next_sign_;
   std::string last_sign_;
 

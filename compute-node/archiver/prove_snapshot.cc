@@ -1,4 +1,4 @@
-// See ProveSnapshot in snapshot.h.
+// See VerifySnapshot in snapshot.h.
 #include <algorithm>
 #include <map>
 #include <optional>
@@ -21,15 +21,15 @@ namespace sextant::backup {
 namespace {
 
 constexpr uint64_t kPagesAtOnce = 256;
-constexpr absl::Duration kComparePatience = absl::Minutes(5);
+constexpr absl::Duration kCompareTimeout = absl::Minutes(5);
 
-class Prover {
+class Verifier {
  public:
-  Prover(compute::WriterVolume* volume, Archive* archive, const Snapshot& snapshot,
-         const Pace& pace)
+  Verifier(compute::WriterVolume* volume, Archive* archive, const Snapshot& snapshot,
+           const Pace& pace)
       : volume_(*volume), archive_(*archive), snapshot_(snapshot), pace_(pace) {}
 
-  absl::Status Prove(const std::function<ArchivedPoint()>& point) {
+  absl::Status Verify(const std::function<ArchivedPoint()>& point) {
     // Under a name of the volume's own: what a killed process left there is written over.
     const std::string path =
         archive_.ScratchPath(Text("proof-", FormatVolumeId(archive_.volume()), ".db"));
@@ -44,12 +44,12 @@ class Prover {
   }
 
  private:
-  // From the proved snapshot before, along the log, to this one.
+  // From the verified snapshot before, along the log, to this one.
   absl::Status FollowFromBefore(const PageIndex& index, PageFile* file) {
     const Catalog catalog = archive_.catalog();
     const Snapshot* before = nullptr;
     for (const Snapshot& each : catalog.snapshots) {
-      if (each.is_proved && each.id < snapshot_.id) before = &each;
+      if (each.is_verified && each.id < snapshot_.id) before = &each;
     }
     if (before == nullptr) return absl::OkStatus();
     if (ChainFrom(catalog, before->id).reach < snapshot_.id.lsn) return absl::OkStatus();  // a gap
@@ -99,7 +99,7 @@ class Prover {
     }
     // The snapshot is right, so the way that leads elsewhere is not.
     if (!doubt_.empty()) RETURN_IF_ERROR(Note(suspect_, kDamaged, doubt_));
-    return Note(snapshot_.id, kProved,
+    return Note(snapshot_.id, kVerified,
                 Text(doubt_.empty() ? report_ : "", "restored, followed to LSN ", point.lsn, ", ",
                      pages, " pages equal to the volume's, ",
                      fault.empty() ? "sound to SQLite" : IntegrityWarning(fault)));
@@ -107,8 +107,8 @@ class Prover {
 
   absl::Status FollowLog(const SnapshotId& from, Lsn to, Replay* replay) {
     const auto list = [&] {
-      std::vector<LogPiece> log = ChainFrom(archive_.catalog(), from).pieces;
-      std::erase_if(log, [to](const LogPiece& piece) { return piece.after >= to; });
+      std::vector<LogChunk> log = ChainFrom(archive_.catalog(), from).chunks;
+      std::erase_if(log, [to](const LogChunk& chunk) { return chunk.after >= to; });
       return log;
     };
     return from.lsn < to ? replay->Follow(list, {.lsn = to}, pace_) : absl::OkStatus();
@@ -117,7 +117,7 @@ class Prover {
   absl::StatusOr<std::optional<uint64_t>> FirstUnlikeVolume(const ArchivedPoint& point,
                                                             const PageFile& file) {
     ASSIGN_OR_RETURN(const uint64_t pages, CountDatabasePages(&volume_, point));
-    point.view->SetPatience(kComparePatience);
+    point.view->SetPatience(kCompareTimeout);
     for (uint64_t first = 0; first < pages; first += kPagesAtOnce) {
       const uint64_t count = std::min(kPagesAtOnce, pages - first);
       std::vector<PageNo> asked;
@@ -135,20 +135,20 @@ class Prover {
     return std::nullopt;
   }
 
-  // A piece of pages can be of several snapshots.
+  // A chunk of pages can be of several snapshots.
   absl::Status NoteDamagedPages(const SnapshotId& id, const absl::StatusOr<PageIndex>& index) {
     if (!index.ok()) return Note(id, kDamaged, index.status().message());
     std::map<std::string, absl::Status> damaged;
-    for (const PagePiece& piece : index->pieces) {
-      const absl::Status read = archive_.Get(piece.name).status();
-      if (absl::IsDataLoss(read)) damaged[piece.name] = read;
+    for (const PageChunk& chunk : index->chunks) {
+      const absl::Status read = archive_.Get(chunk.name).status();
+      if (absl::IsDataLoss(read)) damaged[chunk.name] = read;
     }
     const Catalog catalog = archive_.catalog();
     for (const Snapshot* each : Kept(catalog, 0)) {
       const absl::StatusOr<PageIndex> named = archive_.GetIndex(each->id);
       if (!named.ok()) continue;
-      for (const PagePiece& piece : named->pieces) {
-        const auto found = damaged.find(piece.name);
+      for (const PageChunk& chunk : named->chunks) {
+        const auto found = damaged.find(chunk.name);
         if (found == damaged.end()) continue;
         RETURN_IF_ERROR(Note(each->id, kDamaged, found->second.message()));
         break;
@@ -159,18 +159,18 @@ class Prover {
 
   absl::Status NoteDamage(absl::string_view how) { return Note(snapshot_.id, kDamaged, how); }
 
-  // The piece may be sound, and the snapshot not what it goes on from.
+  // The chunk may be sound, and the snapshot not what it goes on from.
   absl::Status NoteLogDamage(const SnapshotId& from, const Replay& replay,
                              const absl::Status& how) {
-    const LogPiece& piece = *replay.piece();
-    const absl::Status read = CheckPiece(piece);
+    const LogChunk& chunk = *replay.chunk();
+    const absl::Status read = CheckChunk(chunk);
     if (read.ok()) return Note(from, kDamaged, how.message());
     if (!absl::IsDataLoss(read)) return read;
-    return archive_.Put(DamagedNameOf(piece), View(read.message()));
+    return archive_.Put(DamagedNameOf(chunk), View(read.message()));
   }
 
-  absl::Status CheckPiece(const LogPiece& piece) {
-    ASSIGN_OR_RETURN(const std::string bytes, archive_.Get(NameOf(piece)));
+  absl::Status CheckChunk(const LogChunk& chunk) {
+    ASSIGN_OR_RETURN(const std::string bytes, archive_.Get(NameOf(chunk)));
     ASSIGN_OR_RETURN(const LogRun run, DecodeLogRun(bytes));
     return VisitCommits(archive_.volume(), run, [](const LoggedCommit&) { return true; });
   }
@@ -180,7 +180,7 @@ class Prover {
     const std::string time =
         absl::FormatTime("%Y-%m-%d %H:%M:%S UTC", run::WallTime(), absl::UTCTimeZone());
     RETURN_IF_ERROR(archive_.Put(FolderOf(id) + verdict, Text(time, ": ", View(text))));
-    return archive_.Delete(FolderOf(id) + (verdict == kProved ? kDamaged : kProved));
+    return archive_.Delete(FolderOf(id) + (verdict == kVerified ? kDamaged : kVerified));
   }
 
   compute::WriterVolume& volume_;
@@ -195,10 +195,10 @@ class Prover {
 
 }  // namespace
 
-absl::Status ProveSnapshot(compute::WriterVolume* volume, Archive* archive,
-                           const Snapshot& snapshot, const std::function<ArchivedPoint()>& point,
-                           const Pace& pace) {
-  return Prover(volume, archive, snapshot, pace).Prove(point);
+absl::Status VerifySnapshot(compute::WriterVolume* volume, Archive* archive,
+                            const Snapshot& snapshot, const std::function<ArchivedPoint()>& point,
+                            const Pace& pace) {
+  return Verifier(volume, archive, snapshot, pace).Verify(point);
 }
 
 }  // namespace sextant::backup

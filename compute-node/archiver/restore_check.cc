@@ -52,9 +52,9 @@ absl::StatusOr<std::string> RestoreCheck::FaultOf(const SnapshotId& snapshot) {
     index_ = *std::move(index);
     indexed_ = snapshot;
   }
-  for (const PagePiece& piece : index_.pieces) {
-    if (!archive_.Has(piece.name)) return Text(archive_.PathOf(piece.name), " is missing");
-    if (resized_.contains(piece.name)) return Text(archive_.PathOf(piece.name), " was altered");
+  for (const PageChunk& chunk : index_.chunks) {
+    if (!archive_.Has(chunk.name)) return Text(archive_.PathOf(chunk.name), " is missing");
+    if (resized_.contains(chunk.name)) return Text(archive_.PathOf(chunk.name), " was altered");
   }
   return std::string();
 }

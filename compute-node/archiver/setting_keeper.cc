@@ -14,7 +14,7 @@
 namespace sextant::backup {
 namespace {
 
-constexpr absl::Duration kSettingPatience = absl::Seconds(5);
+constexpr absl::Duration kSettingTimeout = absl::Seconds(5);
 constexpr absl::Duration kRecordTimeout = absl::Seconds(10);
 constexpr absl::Duration kLateAnswerTimeout = absl::Seconds(2);
 constexpr size_t kGroupMembers = 6;
@@ -33,7 +33,7 @@ absl::StatusOr<compute::PageRef> SettingKeeper::PageAt(Lsn read_point) const {
     return compute::PageRef(std::move(blank));
   }
   ASSIGN_OR_RETURN(const std::unique_ptr<compute::ReadView> view, volume_.OpenView(read_point));
-  view->SetPatience(kSettingPatience);
+  view->SetPatience(kSettingTimeout);
   return volume_.ReadPage(*view, page);
 }
 

@@ -18,7 +18,7 @@ namespace sextant::backup {
 absl::StatusOr<uint64_t> CountDatabasePages(compute::WriterVolume* volume,
                                             const ArchivedPoint& point);
 
-// Pages that have not changed since the snapshot before, if that is this writer's and proved, are
+// Pages that have not changed since the snapshot before, if that is this writer's and verified, are
 // not stored again. `pages`: CountDatabasePages.
 absl::Status TakeSnapshot(compute::WriterVolume* volume, Archive* archive, const SnapshotId& id,
                           const ArchivedPoint& point, uint64_t pages, const Pace& pace);
@@ -26,11 +26,11 @@ absl::Status TakeSnapshot(compute::WriterVolume* volume, Archive* archive, const
 // Restores it into a scratch file, follows the log to the newest `point`, and compares every page
 // of the database with the volume at that LSN; then SQLite checks the file, and what it finds
 // is a warning about the database, not damage of the snapshot. Before, it follows the
-// log from the proved snapshot before to this one, so that every piece of the log is read once.
+// log from the verified snapshot before to this one, so that every chunk of the log is read once.
 // Notes in the archive what came of it, also of others that turn out to be damaged. OK: it was
 // tried. An error: it could not be.
-absl::Status ProveSnapshot(compute::WriterVolume* volume, Archive* archive,
-                           const Snapshot& snapshot, const std::function<ArchivedPoint()>& point,
-                           const Pace& pace);
+absl::Status VerifySnapshot(compute::WriterVolume* volume, Archive* archive,
+                            const Snapshot& snapshot, const std::function<ArchivedPoint()>& point,
+                            const Pace& pace);
 
 }  // namespace sextant::backup

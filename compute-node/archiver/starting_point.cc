@@ -36,15 +36,15 @@ absl::StatusOr<std::optional<Tip>> ReadTip(const Archive& archive, const Catalog
   }
   if (newest == nullptr) return std::nullopt;
   tip.chain = ChainFrom(catalog, newest->id);
-  tip.is_tagged = newest->id.tag != 0 && std::ranges::all_of(tip.chain.pieces, &LogPiece::tag);
+  tip.is_tagged = newest->id.tag != 0 && std::ranges::all_of(tip.chain.chunks, &LogChunk::tag);
   return tip;
 }
 
 // Whether a snapshot may be taken at the end of a chain that could be of another history.
 absl::StatusOr<bool> IsOwnCommit(compute::WriterVolume* volume, const Catalog& catalog,
                                  const History& history, const Chain& chain) {
-  const bool is_cut = !chain.pieces.empty() && !chain.pieces.back().cut_from.empty();
-  const auto is_beyond = [&](const LogPiece& piece) { return piece.through > chain.reach; };
+  const bool is_cut = !chain.chunks.empty() && !chain.chunks.back().cut_from.empty();
+  const auto is_beyond = [&](const LogChunk& chunk) { return chunk.through > chain.reach; };
   if (is_cut || std::ranges::any_of(catalog.log, is_beyond)) return false;
   if (std::ranges::count(history.ancestors, chain.reach, &Ancestor::end) > 0) return true;
   if (chain.reach == Lsn()) return false;
@@ -91,9 +91,9 @@ absl::StatusOr<StartingPoint> FindStartingPoint(compute::WriterVolume* volume,
   ASSIGN_OR_RETURN(start.point, std::move(point));
   // A release without timelines restores from the newest snapshot, so one must follow each fork.
   const Catalog all = archive.all();
-  const bool is_at_fork = std::ranges::any_of(all.log, [&](const LogPiece& piece) {
-    return piece.through >
-           std::max(start.point.lsn, history.EndOf(piece.timeline()).value_or(Lsn()));
+  const bool is_at_fork = std::ranges::any_of(all.log, [&](const LogChunk& chunk) {
+    return chunk.through >
+           std::max(start.point.lsn, history.EndOf(chunk.timeline()).value_or(Lsn()));
   });
   start.needs_snapshot = start.is_new || start.is_log_held || is_at_fork;
   return start;

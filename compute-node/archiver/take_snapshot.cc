@@ -12,17 +12,17 @@
 namespace sextant::backup {
 namespace {
 
-constexpr uint64_t kPagePieceBytes = 4 << 20;
+constexpr uint64_t kPageChunkBytes = 4 << 20;
 // For one page; a busy cluster must not cost hours of copying.
-constexpr absl::Duration kPagePatience = absl::Minutes(5);
+constexpr absl::Duration kPageTimeout = absl::Minutes(5);
 
-// What may be referred to: of a snapshot that is proved, for a piece that was damaged there would
+// What may be referred to: of a snapshot that is verified, for a chunk that was damaged there would
 // be damaged for ever; and of this writer (moments/page_index.h).
 std::optional<PageIndex> IndexBefore(const Archive& archive, const SnapshotId& id) {
   const Catalog catalog = archive.catalog();
   if (catalog.snapshots.empty()) return std::nullopt;
   const Snapshot& last = catalog.snapshots.back();
-  if (!last.is_proved || last.id.timeline() != id.timeline()) return std::nullopt;
+  if (!last.is_verified || last.id.timeline() != id.timeline()) return std::nullopt;
   absl::StatusOr<PageIndex> index = archive.GetIndex(last.id);
   if (!index.ok()) return std::nullopt;
   return *std::move(index);
@@ -58,21 +58,21 @@ absl::StatusOr<uint64_t> CountDatabasePages(compute::WriterVolume* volume,
 
 absl::Status TakeSnapshot(compute::WriterVolume* volume, Archive* archive, const SnapshotId& id,
                           const ArchivedPoint& point, uint64_t pages, const Pace& pace) {
-  point.view->SetPatience(kPagePatience);
+  point.view->SetPatience(kPageTimeout);
   PageIndex index{.page_bytes = volume->geometry().page_bytes, .pages = pages};
-  index.pages_in_piece = kPagePieceBytes / index.page_bytes;
+  index.pages_in_chunk = kPageChunkBytes / index.page_bytes;
   const std::optional<PageIndex> before = IndexBefore(*archive, id);
-  for (uint64_t first = 0; first < pages; first += index.pages_in_piece) {
-    const size_t number = index.pieces.size();
+  for (uint64_t first = 0; first < pages; first += index.pages_in_chunk) {
+    const size_t number = index.chunks.size();
     ASSIGN_OR_RETURN(const std::string bytes,
                      ReadPages(volume, *point.view, first, index.PagesIn(number), pages));
-    PagePiece piece{PagesName(id, number), DigestOf(bytes)};
-    if (before && number < before->pieces.size() && before->pieces[number].digest == piece.digest) {
-      piece.name = before->pieces[number].name;
+    PageChunk chunk{PagesName(id, number), DigestOf(bytes)};
+    if (before && number < before->chunks.size() && before->chunks[number].digest == chunk.digest) {
+      chunk.name = before->chunks[number].name;
     } else {
-      RETURN_IF_ERROR(archive->Put(piece.name, bytes));
+      RETURN_IF_ERROR(archive->Put(chunk.name, bytes));
     }
-    index.pieces.push_back(std::move(piece));
+    index.chunks.push_back(std::move(chunk));
     RETURN_IF_ERROR(pace(bytes.size()));
   }
   return archive->Put(FolderOf(id) + kIndex, EncodePageIndex(index));

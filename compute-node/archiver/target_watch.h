@@ -78,7 +78,7 @@ class TargetWatch {
   bool is_full_ = true;
   uint64_t place_ = 0;
   std::optional<History> current_;
-  ChoreThread surveys_;  // last: it uses the others
+  TaskThread surveys_;  // last: it uses the others
 };
 
 }  // namespace sextant::backup

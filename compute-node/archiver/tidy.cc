@@ -14,7 +14,7 @@
 namespace sextant::backup {
 namespace {
 
-constexpr absl::Duration kCurrentPatience = absl::Seconds(10);
+constexpr absl::Duration kCurrentTimeout = absl::Seconds(10);
 
 // nullopt: not all indexes can be read, for they are damaged or encrypted with another key.
 absl::StatusOr<std::optional<std::set<std::string>>> PagesThatAreNamed(
@@ -26,17 +26,17 @@ absl::StatusOr<std::optional<std::set<std::string>>> PagesThatAreNamed(
       return std::nullopt;
     }
     RETURN_IF_ERROR(index.status());
-    for (const PagePiece& piece : index->pieces) names.insert(piece.name);
+    for (const PageChunk& chunk : index->chunks) names.insert(chunk.name);
   }
   return names;
 }
 
 }  // namespace
 
-absl::Status Tidy(compute::WriterVolume* volume, Archive* archive, absl::Duration keep,
-                  const Pace& pace) {
+absl::Status Prune(compute::WriterVolume* volume, Archive* archive, absl::Duration keep,
+                   const Pace& pace) {
   const run::Outcome<absl::Status> current;
-  volume->WhenCurrent(kCurrentPatience,
+  volume->WhenCurrent(kCurrentTimeout,
                       [current](const absl::Status& status) { current.Set(status); });
   RETURN_IF_ERROR(current.Take());
   const int64_t horizon_us = absl::ToUnixMicros(run::WallTime() - keep);

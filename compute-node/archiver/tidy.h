@@ -10,7 +10,7 @@
 namespace sextant::backup {
 
 // Only a proven writer does so. Not while a snapshot is taken.
-absl::Status Tidy(compute::WriterVolume* volume, Archive* archive, absl::Duration keep,
-                  const Pace& pace);
+absl::Status Prune(compute::WriterVolume* volume, Archive* archive, absl::Duration keep,
+                   const Pace& pace);
 
 }  // namespace sextant::backup

@@ -16,7 +16,7 @@
 namespace sextant::server {
 namespace {
 
-using LookJson = nlohmann::ordered_json;
+using ViewJson = nlohmann::ordered_json;
 
 std::string OwnAddress(const ComputeFlags& flags) {
   for (const ComputeNodeAddress& node : flags.compute_nodes) {
@@ -25,9 +25,9 @@ std::string OwnAddress(const ComputeFlags& flags) {
   return flags.common.server.listen;
 }
 
-LookJson SampleJson(const v1::ActivitySample& sample) {
+ViewJson SampleJson(const v1::ActivitySample& sample) {
   const auto known = [](bool is_known, double value) {
-    return is_known ? LookJson(value) : LookJson();
+    return is_known ? ViewJson(value) : ViewJson();
   };
   return {{"at_ms", sample.at_ms()},
           {"commits", sample.commits()},
@@ -38,8 +38,8 @@ LookJson SampleJson(const v1::ActivitySample& sample) {
           {"lag_p99_ms", known(sample.has_lag_p99_ms(), sample.lag_p99_ms())}};
 }
 
-LookJson ActivityJson(const v1::ComputeStatus& status) {
-  LookJson samples = LookJson::array(), statements = LookJson::array(), events = LookJson::array();
+ViewJson ActivityJson(const v1::ComputeStatus& status) {
+  ViewJson samples = ViewJson::array(), statements = ViewJson::array(), events = ViewJson::array();
   for (const v1::ActivitySample& sample : status.activity().samples()) {
     samples.push_back(SampleJson(sample));
   }
@@ -71,7 +71,7 @@ void AddTo(admin::RegionViews* regions, const std::vector<admin::ComputeNodeAnsw
 
 }  // namespace
 
-ClusterLook::ClusterLook(const ComputeFlags& flags, NodeControl* self)
+ClusterView::ClusterView(const ComputeFlags& flags, NodeControl* self)
     : self_(*self), name_(flags.node), address_(OwnAddress(flags)) {
   for (const StorageNodeAddress& node : flags.storage_nodes) {
     known_.storage.push_back(
@@ -86,7 +86,7 @@ ClusterLook::ClusterLook(const ComputeFlags& flags, NodeControl* self)
   region_addresses_ = AddressesOf(flags.other_regions);
 }
 
-void ClusterLook::Stop() {
+void ClusterView::Stop() {
   {
     std::lock_guard lock(mutex_);
     is_stopped_ = true;
@@ -95,7 +95,7 @@ void ClusterLook::Stop() {
   pool_.Stop();
 }
 
-void ClusterLook::Look(uint64_t since_ms, std::string authorization,
+void ClusterView::Look(uint64_t since_ms, std::string authorization,
                        std::function<void(std::string)> done) {
   {
     std::lock_guard lock(mutex_);
@@ -106,7 +106,7 @@ void ClusterLook::Look(uint64_t since_ms, std::string authorization,
   pool_.Post([this] { Rounds(); });
 }
 
-void ClusterLook::Rounds() {
+void ClusterView::Rounds() {
   for (;;) {
     std::vector<Viewer> viewers;
     {
@@ -123,7 +123,7 @@ void ClusterLook::Rounds() {
   }
 }
 
-std::string ClusterLook::Round(uint64_t since_ms, const std::string& authorization) {
+std::string ClusterView::Round(uint64_t since_ms, const std::string& authorization) {
   auto storage = std::async(std::launch::async, [this] {
     return admin::AskStorageNodes(storage_addresses_, rpc::kStatusTimeout, &poller_);
   });
@@ -134,7 +134,7 @@ std::string ClusterLook::Round(uint64_t since_ms, const std::string& authorizati
   });
   const std::vector<admin::ComputeNodeAnswer> compute = AskComputeNodes(since_ms, authorization);
   const admin::ClusterStatus cluster = admin::MakeClusterStatus(known_, storage.get(), compute);
-  LookJson activity = LookJson::array();
+  ViewJson activity = ViewJson::array();
   for (const admin::ComputeNodeAnswer& answer : compute) {
     if (answer.status.ok()) activity.push_back(ActivityJson(*answer.status));
   }
@@ -144,15 +144,15 @@ std::string ClusterLook::Round(uint64_t since_ms, const std::string& authorizati
     AddTo(&regions, elsewhere.get());
   }
   return JsonText(
-      LookJson{{"node", name_},
+      ViewJson{{"node", name_},
                {"now_ms", absl::ToUnixMillis(absl::Now())},
                {"regions", admin::RegionsJson(regions)},
-               {"distances", admin::DistancesJson(admin::DistancesFrom(*compute[0].status))},
+               {"distances", admin::RoundTripsJson(admin::RoundTripsFrom(*compute[0].status))},
                {"cluster", admin::ClusterJson(cluster)},
                {"activity", std::move(activity)}});
 }
 
-std::vector<admin::ComputeNodeAnswer> ClusterLook::AskComputeNodes(
+std::vector<admin::ComputeNodeAnswer> ClusterView::AskComputeNodes(
     uint64_t since_ms, const std::string& authorization) {
   rpc::ComputeQuery query{.method = rpc::kComputeStatusMethod, .authorization = authorization};
   query.request.set_activity_since_ms(since_ms);
@@ -165,7 +165,7 @@ std::vector<admin::ComputeNodeAnswer> ClusterLook::AskComputeNodes(
   return answers;
 }
 
-void ClusterLook::Promote(std::string node, std::string authorization,
+void ClusterView::Promote(std::string node, std::string authorization,
                           std::function<void(absl::StatusOr<std::string>)> done) {
   const auto named = std::ranges::find(known_.compute, node, &admin::NodeView::name);
   if (named == known_.compute.end()) {

@@ -1,4 +1,4 @@
-// ClusterLook: what the console shows: all nodes of the cluster are asked, whichever of them it is.
+// ClusterView: what the console shows: all nodes of the cluster are asked, whichever of them it is.
 // Internal to server/.
 //
 // One round of questions at a time; whoever asks meanwhile shares the next. Nobody asks: no round.
@@ -19,10 +19,10 @@
 
 namespace sextant::server {
 
-class ClusterLook final : public frontend::ConsoleNode {
+class ClusterView final : public frontend::ConsoleNode {
  public:
   // `self` outlives it and is asked without a connection.
-  ClusterLook(const ComputeFlags& flags, NodeControl* self);
+  ClusterView(const ComputeFlags& flags, NodeControl* self);
 
   // No callback comes after it returns.
   void Stop();

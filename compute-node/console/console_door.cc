@@ -102,15 +102,15 @@ uint64_t SinceOf(std::string_view query) {
 
 }  // namespace
 
-ConsoleDoor::ConsoleDoor(ConsoleNode* node, HttpHandler* others, auth::Authenticator* authenticator,
-                         ConsoleOptions options)
+ConsoleHandler::ConsoleHandler(ConsoleNode* node, HttpHandler* others,
+                               auth::Authenticator* authenticator, ConsoleOptions options)
     : node_(*node),
       others_(*others),
       authenticator_(authenticator),
       options_(std::move(options)),
       others_hosts_(AnyPortOfAll(options_)) {}
 
-void ConsoleDoor::Handle(HttpRequest request, std::shared_ptr<HttpAnswer> answer) {
+void ConsoleHandler::Handle(HttpRequest request, std::shared_ptr<HttpAnswer> answer) {
   const std::string_view path = request.path;
   const bool is_get = request.method == "GET";
   const bool is_page = path == "/console" || path == kFolder || (path == "/" && is_get);
@@ -132,13 +132,13 @@ void ConsoleDoor::Handle(HttpRequest request, std::shared_ptr<HttpAnswer> answer
 }
 
 // Whoever stands in front of this server may end the TLS.
-bool ConsoleDoor::IsOwnPage(const HttpRequest& request) {
+bool ConsoleHandler::IsOwnPage(const HttpRequest& request) {
   return request.origin.ends_with(Text("://", request.host));
 }
 
 // An address, a name without dots, and the names that the cluster uses: whoever owns another name
 // can point it here, and their page would then count as our own.
-bool ConsoleDoor::IsOwnHost(const std::string& host) const {
+bool ConsoleHandler::IsOwnHost(const std::string& host) const {
   const std::string name = WithoutPort(host);
   const bool is_address =
       host.starts_with("[") || name.find_first_not_of("0123456789.") == std::string::npos;
@@ -150,8 +150,8 @@ bool ConsoleDoor::IsOwnHost(const std::string& host) const {
 
 // The page looks whether other nodes are there when its own is gone, and at what port they take
 // HTTP only they know.
-void ConsoleDoor::SendFile(const std::string& name, const std::string& host,
-                           HttpAnswer& answer) const {
+void ConsoleHandler::SendFile(const std::string& name, const std::string& host,
+                              HttpAnswer& answer) const {
   const PageFile file = FindPageFile(name);
   if (file.text.empty()) return Refuse(answer, 404, Text("the console has no ", name));
   HttpHeaders headers = Guards("no-cache");
@@ -166,7 +166,7 @@ void ConsoleDoor::SendFile(const std::string& name, const std::string& host,
 }
 
 // Always 200: a browser reports anything else as an error of the page.
-void ConsoleDoor::TellAccess(const HttpRequest& request, HttpAnswer& answer) {
+void ConsoleHandler::TellAccess(const HttpRequest& request, HttpAnswer& answer) {
   const bool needs_login = NeedsLogin();
   Json told = {{"node", options_.node},
                {"needs_login", needs_login},
@@ -181,7 +181,7 @@ void ConsoleDoor::TellAccess(const HttpRequest& request, HttpAnswer& answer) {
     if (login.ok()) {
       told["user"] = login->user;
       told["role"] = auth::RoleName(login->role);
-      told["may_promote"] = auth::CheckMay(login->role, auth::Deed::kControlCluster).ok();
+      told["may_promote"] = auth::CheckMay(login->role, auth::Permission::kControlCluster).ok();
     } else {
       told["trouble"] = std::string(View(login.status().message()));
     }
@@ -189,7 +189,7 @@ void ConsoleDoor::TellAccess(const HttpRequest& request, HttpAnswer& answer) {
   SendJson(answer, 200, Dump(told));
 }
 
-void ConsoleDoor::TellStatus(HttpRequest request, const std::shared_ptr<HttpAnswer>& answer) {
+void ConsoleHandler::TellStatus(HttpRequest request, const std::shared_ptr<HttpAnswer>& answer) {
   if (!NeedsLogin() && !IsOwnHost(request.host)) {
     return Refuse(*answer, 403,
                   Text("this node does not know itself as ", request.host,
@@ -197,13 +197,13 @@ void ConsoleDoor::TellStatus(HttpRequest request, const std::shared_ptr<HttpAnsw
   }
   absl::StatusOr<auth::Login> login = auth::LogInByHeader(authenticator_, request.authorization);
   absl::Status admitted = login.status();
-  if (login.ok()) admitted = auth::CheckMay(login->role, auth::Deed::kSeeStatus);
+  if (login.ok()) admitted = auth::CheckMay(login->role, auth::Permission::kSeeStatus);
   if (!admitted.ok()) return Refuse(*answer, admitted);
   node_.Look(SinceOf(request.query), std::move(request.authorization),
              [answer](std::string json) { SendJson(*answer, 200, std::move(json)); });
 }
 
-void ConsoleDoor::Promote(HttpRequest request, const std::shared_ptr<HttpAnswer>& answer) {
+void ConsoleHandler::Promote(HttpRequest request, const std::shared_ptr<HttpAnswer>& answer) {
   if (!request.is_from_console) {
     return Refuse(*answer, 403, "a change takes the header X-Sextant-Console: 1");
   }
@@ -213,7 +213,7 @@ void ConsoleDoor::Promote(HttpRequest request, const std::shared_ptr<HttpAnswer>
   }
   absl::StatusOr<auth::Login> login = auth::LogInByHeader(authenticator_, request.authorization);
   absl::Status admitted = login.status();
-  if (login.ok()) admitted = auth::CheckMay(login->role, auth::Deed::kControlCluster);
+  if (login.ok()) admitted = auth::CheckMay(login->role, auth::Permission::kControlCluster);
   if (!admitted.ok()) return Refuse(*answer, admitted);
   const Json body = TryParseJson(request.body);
   if (!body.is_object() || !body.contains("node") || !body["node"].is_string()) {

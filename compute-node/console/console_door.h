@@ -1,4 +1,4 @@
-// ConsoleDoor: a page that shows the cluster, and the JSON behind it, on the HTTP server.
+// ConsoleHandler: a page that shows the cluster, and the JSON behind it, on the HTTP server.
 //
 //   GET / /console /console/FILE /console/access /console/status    POST /console/promote
 //
@@ -23,11 +23,11 @@ struct ConsoleOptions {
   bool has_tls = false;
 };
 
-class ConsoleDoor final : public HttpHandler {
+class ConsoleHandler final : public HttpHandler {
  public:
   // All outlive it. `others` gets all other paths. `authenticator`: null: everybody may see all.
-  ConsoleDoor(ConsoleNode* node, HttpHandler* others, auth::Authenticator* authenticator,
-              ConsoleOptions options);
+  ConsoleHandler(ConsoleNode* node, HttpHandler* others, auth::Authenticator* authenticator,
+                 ConsoleOptions options);
 
   void Handle(HttpRequest request, std::shared_ptr<HttpAnswer> answer) override;
   void EverySecond() override { others_.EverySecond(); }

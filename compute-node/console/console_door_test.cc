@@ -44,10 +44,10 @@ class NothingElse final : public HttpHandler {
   }
 };
 
-class ConsoleDoorTest : public ::testing::Test {
+class ConsoleHandlerTest : public ::testing::Test {
  protected:
-  ConsoleDoorTest() {
-    auto server = StartHttpServer("127.0.0.1:0", {&door_});
+  ConsoleHandlerTest() {
+    auto server = StartHttpServer("127.0.0.1:0", {&handler_});
     EXPECT_TRUE(server.ok()) << server.status();
     server_ = *std::move(server);
     client_ = std::make_unique<httplib::Client>(Text("http://", server_->address()));
@@ -80,15 +80,16 @@ class ConsoleDoorTest : public ::testing::Test {
     return answer ? answer->status : 0;
   }
 
-  auth::UserBook users_{/*needs_login=*/false, [] { return Instant(); }};
+  auth::UserRegistry users_{/*needs_login=*/false, [] { return Instant(); }};
   FakeNode node_;
   NothingElse others_;
-  ConsoleDoor door_{&node_, &others_, &users_, {.node = "writer", .hosts = {"db.example.com"}}};
+  ConsoleHandler handler_{
+      &node_, &others_, &users_, {.node = "writer", .hosts = {"db.example.com"}}};
   std::unique_ptr<Server> server_;
   std::unique_ptr<httplib::Client> client_;
 };
 
-TEST_F(ConsoleDoorTest, GivesThePageAndItsFiles) {
+TEST_F(ConsoleHandlerTest, GivesThePageAndItsFiles) {
   for (const char* path : {"/", "/console", "/console/"}) {
     const auto page = client_->Get(path);
     ASSERT_TRUE(page) << path;
@@ -109,7 +110,7 @@ TEST_F(ConsoleDoorTest, GivesThePageAndItsFiles) {
   EXPECT_EQ(client_->Get("/v2")->status, 404) << "likewise";
 }
 
-TEST_F(ConsoleDoorTest, ThePageAsksNobodyElse) {
+TEST_F(ConsoleHandlerTest, ThePageAsksNobodyElse) {
   for (const char* name : {"console.html", "console.css", "main.js", "cluster.js", "lists.js",
                            "plots.js", "text.js"}) {
     const std::string text(FindPageFile(name).text);
@@ -124,7 +125,7 @@ TEST_F(ConsoleDoorTest, ThePageAsksNobodyElse) {
   }
 }
 
-TEST_F(ConsoleDoorTest, WithoutUsersEverybodyLooksAndNobodyChanges) {
+TEST_F(ConsoleHandlerTest, WithoutUsersEverybodyLooksAndNobodyChanges) {
   EXPECT_EQ(Access()["needs_login"], false);
   EXPECT_EQ(Access()["may_promote"], false);
   const auto status = client_->Get("/console/status?since=42");
@@ -134,7 +135,7 @@ TEST_F(ConsoleDoorTest, WithoutUsersEverybodyLooksAndNobodyChanges) {
   EXPECT_EQ(node_.promoted(), "");
 }
 
-TEST_F(ConsoleDoorTest, WithUsersItTakesALogin) {
+TEST_F(ConsoleHandlerTest, WithUsersItTakesALogin) {
   SetUsers({Named("ada", auth::Role::kAdmin), Named("eve", auth::Role::kReader)});
   EXPECT_EQ(Access()["needs_login"], true);
   EXPECT_EQ(Access()["logged_in"], false);
@@ -149,7 +150,7 @@ TEST_F(ConsoleDoorTest, WithUsersItTakesALogin) {
   EXPECT_EQ(Access(LoginOf("ada"))["may_promote"], true);
 }
 
-TEST_F(ConsoleDoorTest, ChangesTakeAnAdminAndThePagesOwnHeader) {
+TEST_F(ConsoleHandlerTest, ChangesTakeAnAdminAndThePagesOwnHeader) {
   SetUsers({Named("ada", auth::Role::kAdmin), Named("eve", auth::Role::kReader)});
   const auto from_page = [](const char* name) {
     return With(LoginOf(name), "X-Sextant-Console", "1");
@@ -169,7 +170,7 @@ TEST_F(ConsoleDoorTest, ChangesTakeAnAdminAndThePagesOwnHeader) {
   EXPECT_EQ(node_.promoted(), "reader-1");
 }
 
-TEST_F(ConsoleDoorTest, OtherPagesGetNothing) {
+TEST_F(ConsoleHandlerTest, OtherPagesGetNothing) {
   EXPECT_EQ(Status({{"Origin", "http://example.org"}}), 403);
   EXPECT_EQ(Status({{"Origin", "null"}}), 403);
   // A name of somebody else's that leads here: their page would be of the same origin.

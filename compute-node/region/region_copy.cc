@@ -17,7 +17,7 @@ namespace {
 constexpr absl::Duration kLook = absl::Milliseconds(50);    // whether it is whole
 constexpr absl::Duration kLongestRead = absl::Seconds(10);  // of a page, to see whether it can be
 constexpr absl::Duration kBackOff = absl::Milliseconds(2);  // while the volume takes no more
-constexpr absl::Duration kLagPatience = absl::Minutes(1);
+constexpr absl::Duration kLagTimeout = absl::Minutes(1);
 
 }  // namespace
 
@@ -59,8 +59,8 @@ void RegionCopy::Serve() {
 bool RegionCopy::CanBeRead() {
   const absl::StatusOr<std::unique_ptr<compute::ReadView>> view = volume_->OpenView(volume_->vdl());
   if (!view.ok()) return false;
-  read_patience_ = std::clamp(read_patience_ * 2, kLook, kLongestRead);
-  (*view)->SetPatience(read_patience_);
+  read_timeout_ = std::clamp(read_timeout_ * 2, kLook, kLongestRead);
+  (*view)->SetPatience(read_timeout_);
   const volume::Geometry geometry = volume_->geometry();
   for (uint64_t pg = 0; pg < began_with_.size(); ++pg) {
     if (!volume_->ReadPage(**view, PageNo(pg * geometry.pages_per_pg)).ok()) return false;
@@ -100,7 +100,7 @@ absl::Status RegionCopy::Append(v1::TailResponse* log, const std::function<bool(
 
 void RegionCopy::MeasureLag(Lsn commit, int64_t sent_us) {
   if (sent_us == 0 || is_measuring_.exchange(true)) return;
-  volume_->WhenDurable(commit, kLagPatience, [this, sent_us](const absl::Status& durable) {
+  volume_->WhenDurable(commit, kLagTimeout, [this, sent_us](const absl::Status& durable) {
     if (durable.ok()) lag_us_ = std::max<int64_t>(absl::ToUnixMicros(run::WallTime()) - sent_us, 0);
     is_measuring_ = false;
   });

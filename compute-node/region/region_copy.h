@@ -61,7 +61,7 @@ class RegionCopy {
   run::TimerQueue looks_;
   std::vector<Lsn> began_with_;  // by group: its last LSN when the volume was opened
   bool is_new_ = false, is_told_to_serve_ = false;
-  absl::Duration read_patience_;
+  absl::Duration read_timeout_;
   std::atomic<bool> is_serving_{false}, is_measuring_{false};
   std::atomic<int64_t> lag_us_{-1};
   mutable std::mutex arrivals_mutex_;

@@ -163,7 +163,7 @@ absl::Status RegionMirror::FollowLog(OriginLog* log) {
       view_.origin_vdl = Lsn(next->vdl());
     }
     // Its storage nodes may wait for those over there, which answer a new writer alone by now.
-    const Instant limit = run::Now() + options_.append_patience;
+    const Instant limit = run::Now() + options_.append_timeout;
     RETURN_IF_ERROR(Copy()->Append(
         &*next, [&] { return !IsStopping() && !MustReopen() && run::Now() < limit; }));
   }
@@ -210,14 +210,14 @@ absl::Status RegionMirror::Open(compute::Adoption adoption) {
 }
 
 absl::Status RegionMirror::AwaitOpen(RegionCopy* copy, VolumeEpoch epoch) {
-  Instant look_at = run::Now() + options_.opening_patience;
+  Instant look_at = run::Now() + options_.opening_timeout;
   while (true) {
     const absl::Status open = copy->volume().WaitUntilOpen(kStep);
     if (open.ok() && !copy->volume().IsCopyDoubtful()) copy->Serve();
     if (!absl::IsDeadlineExceeded(open)) return open;
     if (IsStopping()) return StoppingError();
     if (run::Now() < look_at) continue;
-    look_at = run::Now() + options_.opening_patience;
+    look_at = run::Now() + options_.opening_timeout;
     // Its storage nodes may lack what those over there give to the newest writer's claim alone.
     if (const auto origin = FindOrigin(); origin.ok() && origin->epoch > epoch) {
       return absl::UnavailableError("the other region has a new writer, whose claim is taken over");

@@ -33,9 +33,9 @@ struct MirrorOptions {
   absl::Duration long_pause = absl::Seconds(5);    // after one that people must mend
   absl::Duration growth_timeout = absl::Seconds(30);
   // While the volume does not open; then another region's newer claim is looked for.
-  absl::Duration opening_patience = absl::Seconds(10);
+  absl::Duration opening_timeout = absl::Seconds(10);
   // While the volume takes no more; then the other regions are asked again.
-  absl::Duration append_patience = absl::Seconds(5);
+  absl::Duration append_timeout = absl::Seconds(5);
   // How often it looks for a promotion elsewhere while it follows a log; zero: never.
   absl::Duration watch_interval = absl::Seconds(2);
 };

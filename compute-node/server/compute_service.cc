@@ -52,11 +52,11 @@ grpc::ServerUnaryReactor* ComputeService::GetStatus(grpc::CallbackServerContext*
                                                     const v1::ComputeStatusRequest* request,
                                                     v1::ComputeStatus* response) {
   node_.FillStatus(response);
-  const absl::Status admitted = AdmitNode(authenticator_, *context, auth::Deed::kSeeStatus);
+  const absl::Status admitted = AdmitNode(authenticator_, *context, auth::Permission::kSeeStatus);
   if (!admitted.ok()) *response = ForStrangers(*response, admitted);
   // Statements are the users' own: a node has to say for whom it asks.
   if (request->has_activity_since_ms() &&
-      Admit(authenticator_, *context, auth::Deed::kSeeStatus).ok()) {
+      Admit(authenticator_, *context, auth::Permission::kSeeStatus).ok()) {
     node_.FillActivity(request->activity_since_ms(), response->mutable_activity());
   }
   return FinishNow(context, absl::OkStatus());
@@ -65,7 +65,7 @@ grpc::ServerUnaryReactor* ComputeService::GetStatus(grpc::CallbackServerContext*
 grpc::ServerUnaryReactor* ComputeService::ReplaceSegment(grpc::CallbackServerContext* context,
                                                          const v1::ReplaceSegmentRequest* request,
                                                          v1::ReplaceSegmentResponse*) {
-  const auto login = Admit(authenticator_, *context, auth::Deed::kControlCluster);
+  const auto login = Admit(authenticator_, *context, auth::Permission::kControlCluster);
   if (!login.ok()) return FinishNow(context, login.status());
   grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
   node_.ReplaceSegment(
@@ -76,7 +76,7 @@ grpc::ServerUnaryReactor* ComputeService::ReplaceSegment(grpc::CallbackServerCon
 grpc::ServerUnaryReactor* ComputeService::UndoReplace(grpc::CallbackServerContext* context,
                                                       const v1::UndoReplaceRequest* request,
                                                       v1::UndoReplaceResponse*) {
-  const auto login = Admit(authenticator_, *context, auth::Deed::kControlCluster);
+  const auto login = Admit(authenticator_, *context, auth::Permission::kControlCluster);
   if (!login.ok()) return FinishNow(context, login.status());
   return FinishNow(context, node_.UndoReplace(*request));
 }
@@ -84,7 +84,7 @@ grpc::ServerUnaryReactor* ComputeService::UndoReplace(grpc::CallbackServerContex
 grpc::ServerUnaryReactor* ComputeService::Promote(grpc::CallbackServerContext* context,
                                                   const v1::PromoteRequest* request,
                                                   v1::PromoteResponse* response) {
-  const auto login = Admit(authenticator_, *context, auth::Deed::kControlCluster);
+  const auto login = Admit(authenticator_, *context, auth::Permission::kControlCluster);
   if (!login.ok()) return FinishNow(context, login.status());
   grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
   // Request and response live until the reactor is finished.
@@ -98,11 +98,12 @@ grpc::ServerUnaryReactor* ComputeService::Promote(grpc::CallbackServerContext* c
 grpc::ServerUnaryReactor* ComputeService::RepairVolume(grpc::CallbackServerContext* context,
                                                        const v1::RepairVolumeRequest* request,
                                                        v1::RepairVolumeResponse* response) {
-  absl::Status admitted = Admit(authenticator_, *context, auth::Deed::kControlCluster).status();
+  absl::Status admitted =
+      Admit(authenticator_, *context, auth::Permission::kControlCluster).status();
   // The users are rows of the volume that cannot be opened. The node then admits the callers that
   // the storage nodes would obey: with TLS, only those with a certificate.
   if (absl::IsUnavailable(admitted) &&
-      !AdmitNode(authenticator_, *context, auth::Deed::kControlCluster).ok()) {
+      !AdmitNode(authenticator_, *context, auth::Permission::kControlCluster).ok()) {
     admitted = absl::UnauthenticatedError(kCannotCheckLogins);
   }
   if (!admitted.ok() && !absl::IsUnavailable(admitted)) return FinishNow(context, admitted);
@@ -117,7 +118,7 @@ grpc::ServerUnaryReactor* ComputeService::RepairVolume(grpc::CallbackServerConte
 grpc::ServerUnaryReactor* ComputeService::HandOver(grpc::CallbackServerContext* context,
                                                    const v1::HandOverRequest*,
                                                    v1::HandOverResponse*) {
-  const auto login = Admit(authenticator_, *context, auth::Deed::kControlCluster);
+  const auto login = Admit(authenticator_, *context, auth::Permission::kControlCluster);
   return FinishNow(context, login.ok() ? node_.HandOver() : login.status());
 }
 

@@ -103,8 +103,8 @@ absl::Status Node::StartListeners() {
     options.hosts.push_back(HostOf(node.address));
     if (node.node == flags_.node) own = node.address;
   }
-  console_ = std::make_unique<frontend::ConsoleDoor>(&look_, listeners_.sql_handler(),
-                                                     &users_.authenticator(), std::move(options));
+  console_ = std::make_unique<frontend::ConsoleHandler>(
+      &look_, listeners_.sql_handler(), &users_.authenticator(), std::move(options));
   RETURN_IF_ERROR(listeners_.Start(flags_.http_listen, flags_.mysql_listen, console_.get()));
   const std::string bound = listeners_.http_address();
   const HostPort at = ParseHostPort(bound).value_or(HostPort());

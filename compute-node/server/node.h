@@ -99,10 +99,10 @@ class Node final : public NodeControl, private RoleHost {
   std::unique_ptr<SqlChannel> sql_channel_;  // null: gRPC alone
   std::unique_ptr<rpc::Server> server_;
   RegionDistances distances_{flags_.other_regions};
-  ClusterLook look_{flags_, this};
+  ClusterView look_{flags_, this};
   VolumeRepair repair_{flags_, this,
                        [this](const auto& lost, VolumeEpoch seen) { return Reopen(lost, seen); }};
-  std::unique_ptr<frontend::ConsoleDoor> console_;
+  std::unique_ptr<frontend::ConsoleHandler> console_;
   frontend::Listeners listeners_{&sql_service_.sessions(), &users_.authenticator()};
   ComputeNodeAddress self_;  // constant once the server listens
 

@@ -21,15 +21,16 @@ struct Proof {
 // Who logs in is that user, whatever else they could be. `authenticator` null: everybody may do
 // everything. Errors: as the authenticator's, and PERMISSION_DENIED.
 absl::StatusOr<auth::Login> Admit(auth::Authenticator* authenticator, const Proof& proof,
-                                  auth::Deed deed);
+                                  auth::Permission permission);
 
 // By its certificate, or by `authorization` in its metadata.
 absl::StatusOr<auth::Login> Admit(auth::Authenticator* authenticator,
-                                  const grpc::ServerContextBase& context, auth::Deed deed);
+                                  const grpc::ServerContextBase& context,
+                                  auth::Permission permission);
 
 // What nodes ask each other. They have certificates; without TLS they cannot show who they are, and
 // everybody is let in.
 absl::Status AdmitNode(auth::Authenticator* authenticator, const grpc::ServerContextBase& context,
-                       auth::Deed deed);
+                       auth::Permission permission);
 
 }  // namespace sextant::server

@@ -64,7 +64,7 @@ BinlogService::BinlogService(auth::Authenticator* authenticator)
     : authenticator_(authenticator), node_(NotBinlog()) {}
 
 absl::StatusOr<BinlogService::NodeUse> BinlogService::Take(const grpc::ServerContext& context) {
-  RETURN_IF_ERROR(AdmitNode(authenticator_, context, auth::Deed::kUseLog));
+  RETURN_IF_ERROR(AdmitNode(authenticator_, context, auth::Permission::kUseLog));
   return node_.Take();
 }
 

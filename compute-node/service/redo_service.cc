@@ -145,7 +145,7 @@ void RedoService::AwaitUnused(RedoBackend* backend, absl::Duration patience) {
 }
 
 Reactor* RedoService::Follow(grpc::CallbackServerContext* context) {
-  const absl::Status admitted = AdmitNode(authenticator_, *context, auth::Deed::kUseLog);
+  const absl::Status admitted = AdmitNode(authenticator_, *context, auth::Permission::kUseLog);
   if (!admitted.ok()) return new RefusedCall<Reactor>(admitted);
   absl::StatusOr<RedoUse> use = backend_.Take();
   if (use.ok()) return FollowStream::Start(context, *std::move(use));
@@ -156,7 +156,7 @@ grpc::ServerUnaryReactor* RedoService::GetClaim(grpc::CallbackServerContext* con
                                                 const v1::GetClaimRequest*,
                                                 v1::VolumeClaim* response) {
   const auto ask = [&]() -> absl::Status {
-    RETURN_IF_ERROR(AdmitNode(authenticator_, *context, auth::Deed::kUseLog));
+    RETURN_IF_ERROR(AdmitNode(authenticator_, *context, auth::Permission::kUseLog));
     ASSIGN_OR_RETURN(RedoUse use, backend_.Take());
     ASSIGN_OR_RETURN(const protocol::VolumeClaim claim, use->volume.Claim());
     rpc::ToProto(claim, response);

@@ -13,7 +13,7 @@ namespace {
 
 constexpr uint64_t kMessageBytes = 1 << 20;
 // Nobody looks at a screen meanwhile, and a busy cluster must not cost hours of copying.
-constexpr absl::Duration kPatience = absl::Minutes(5);
+constexpr absl::Duration kTimeout = absl::Minutes(5);
 constexpr uint64_t kAheadBytes = 4 << 20;  // asked of segments before they are needed
 
 bool IsZeros(const std::string& image) {
@@ -66,7 +66,7 @@ absl::Status ScanStream::Run() {
   RETURN_IF_ERROR(volume.CheckOpen());
   ASSIGN_OR_RETURN(const Lsn read_point, ChooseReadPoint());
   ASSIGN_OR_RETURN(const std::unique_ptr<compute::ReadView> view, volume.OpenView(read_point));
-  view->SetPatience(kPatience);
+  view->SetPatience(kTimeout);
   const volume::Geometry geometry = volume.geometry();
   const uint64_t begin = std::min(request_.first_page(), geometry.PageCount());
   const uint64_t rest = geometry.PageCount() - begin;

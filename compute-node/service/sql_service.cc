@@ -142,7 +142,7 @@ void SqlService::AwaitUnused(absl::Duration patience) {
 
 absl::StatusOr<SessionOrigin> SqlService::AdmitSession(std::string client, const Proof& proof) {
   ASSIGN_OR_RETURN(ExecutorUse use, executor_.Take());
-  ASSIGN_OR_RETURN(auth::Login login, Admit(authenticator(), proof, auth::Deed::kReadRows));
+  ASSIGN_OR_RETURN(auth::Login login, Admit(authenticator(), proof, auth::Permission::kReadRows));
   return SessionOrigin{std::move(use), sessions_.Open({.address = std::move(client),
                                                        .protocol = sql::Protocol::kChannel,
                                                        .login = std::move(login)})};
@@ -150,7 +150,7 @@ absl::StatusOr<SessionOrigin> SqlService::AdmitSession(std::string client, const
 
 absl::StatusOr<SessionOrigin> SqlService::AdmitCall(const grpc::CallbackServerContext& context) {
   ASSIGN_OR_RETURN(ExecutorUse use, executor_.Take());
-  ASSIGN_OR_RETURN(auth::Login login, Admit(authenticator(), context, auth::Deed::kReadRows));
+  ASSIGN_OR_RETURN(auth::Login login, Admit(authenticator(), context, auth::Permission::kReadRows));
   return SessionOrigin{std::move(use),
                        sessions_.Open({.address = ClientOf(context), .login = std::move(login)})};
 }
@@ -185,7 +185,7 @@ grpc::ServerUnaryReactor* SqlService::Batch(grpc::CallbackServerContext* context
 grpc::ServerUnaryReactor* SqlService::ListSessions(grpc::CallbackServerContext* context,
                                                    const v1::ListSessionsRequest*,
                                                    v1::ListSessionsResponse* response) {
-  const auto login = Admit(authenticator(), *context, auth::Deed::kReadRows);
+  const auto login = Admit(authenticator(), *context, auth::Permission::kReadRows);
   if (!login.ok()) return FinishCall(context, login.status());
   for (const sql::SessionInfo& info : sessions_.List(*login)) AddSession(info, response);
   return FinishCall(context, absl::OkStatus());
@@ -194,7 +194,7 @@ grpc::ServerUnaryReactor* SqlService::ListSessions(grpc::CallbackServerContext* 
 grpc::ServerUnaryReactor* SqlService::KillSession(grpc::CallbackServerContext* context,
                                                   const v1::KillSessionRequest* request,
                                                   v1::KillSessionResponse* response) {
-  const auto login = Admit(authenticator(), *context, auth::Deed::kReadRows);
+  const auto login = Admit(authenticator(), *context, auth::Permission::kReadRows);
   if (!login.ok()) return FinishCall(context, login.status());
   const absl::StatusOr<size_t> killed =
       sessions_.Kill({.id = request->id(),

@@ -74,7 +74,7 @@ void VolumeService::Detach(VolumeBackend* backend, const absl::Status& why) {
 
 absl::StatusOr<VolumeUse> VolumeService::Take(const grpc::ServerContextBase& context,
                                               auth::Login* login) {
-  ASSIGN_OR_RETURN(*login, Admit(authenticator_, context, auth::Deed::kUseLog));
+  ASSIGN_OR_RETURN(*login, Admit(authenticator_, context, auth::Permission::kUseLog));
   return backend_.Take();
 }
 

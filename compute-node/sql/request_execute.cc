@@ -109,7 +109,7 @@ Task<bool> RequestRun::RunScript(const Statement& statement) {
 Task<bool> RequestRun::RunBegin(Begin begin, Shown shown) {
   const bool is_read_only = begin.is_read_only || is_in_past_;
   const bool is_deferred = begin.is_deferred || is_read_only || options_.is_read_only ||
-                           !auth::CheckMay(request_.role, auth::Deed::kWriteRows).ok();
+                           !auth::CheckMay(request_.role, auth::Permission::kWriteRows).ok();
   const bool ok = co_await RunControl(is_deferred ? "BEGIN" : "BEGIN IMMEDIATE", shown);
   if (ok) session_.SetReadOnly(is_read_only);
   if (!ok && shown == Shown::kYes) NoteNotBegun();
@@ -125,14 +125,14 @@ Task<bool> RequestRun::RunControl(const char* sql, Shown shown) {
   co_return ok;
 }
 
-bool RequestRun::RefusesUser(auth::Deed deed) {
+bool RequestRun::RefusesUser(auth::Permission deed) {
   const absl::Status may = auth::CheckMay(request_.role, deed);
   return !may.ok() && !Fail(ErrorFromStatus(may, /*is_retriable=*/false));
 }
 
 bool RequestRun::RefusesWrite(sqlite3_stmt* stmt) {
   if (!IsWrite(stmt)) return false;
-  if (RefusesUser(auth::Deed::kWriteRows)) return true;
+  if (RefusesUser(auth::Permission::kWriteRows)) return true;
   if (is_in_past_ || session_.is_in_past())
     return !Fail(Invalid("the past cannot be written: leave as_of out"));
   if (options_.is_read_only) return !Fail(NotTheWriter());
@@ -349,7 +349,7 @@ Task<bool> RequestRun::PrepareToWrite() {
 
 Task<bool> RequestRun::TakeWriteLock() {
   if (session_.is_cancelled()) co_return FailCancelled();
-  if (RefusesUser(auth::Deed::kWriteRows)) co_return false;
+  if (RefusesUser(auth::Permission::kWriteRows)) co_return false;
   compute::WriteLock& write_lock = session_.executor().write_lock();
   const Instant start = run::Now();
   const absl::Duration patience = wait_left_;

@@ -97,7 +97,7 @@ Task<bool> RequestRun::RunStatements() {
     if (WouldBegin(first)) NoteNotBegun();
     co_return false;
   }
-  if (request_.manages_users && RefusesUser(auth::Deed::kManageUsers)) co_return false;
+  if (request_.manages_users && RefusesUser(auth::Permission::kManageUsers)) co_return false;
   connection().SetSeesUsers(request_.manages_users);
   bool ok = false;
   if (request_.is_atomic) {

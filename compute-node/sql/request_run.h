@@ -85,7 +85,7 @@ class RequestRun {
   // Whether this statement may not write, here or now; error_ says why.
   bool RefusesWrite(sqlite3_stmt* stmt);
   // Whether the user may not write; error_ says so.
-  bool RefusesUser(auth::Deed deed);
+  bool RefusesUser(auth::Permission deed);
   Error NotTheWriter() const;
   bool FailWithSqlite(int code);
   bool FailCancelled();

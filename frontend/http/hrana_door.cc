@@ -34,11 +34,11 @@ void SendUnserved(HttpAnswer& answer, const absl::Status& why) {
 
 }  // namespace
 
-HranaDoor::HranaDoor(sql::SessionRegistry* sessions, auth::Authenticator* authenticator,
-                     absl::Duration idle_limit)
+HranaHandler::HranaHandler(sql::SessionRegistry* sessions, auth::Authenticator* authenticator,
+                           absl::Duration idle_limit)
     : sessions_(*sessions), authenticator_(authenticator), streams_(idle_limit) {}
 
-void HranaDoor::Handle(HttpRequest request, std::shared_ptr<HttpAnswer> answer) {
+void HranaHandler::Handle(HttpRequest request, std::shared_ptr<HttpAnswer> answer) {
   const std::string& path = request.path;
   const bool is_cursor = path == "/v3/cursor";
   const bool is_post = is_cursor || path == "/v2/pipeline" || path == "/v3/pipeline";
@@ -63,8 +63,8 @@ void HranaDoor::Handle(HttpRequest request, std::shared_ptr<HttpAnswer> answer) 
   answer->Send(200, R"({"status":"ok"})");
 }
 
-void HranaDoor::HandlePost(HttpRequest request, const std::shared_ptr<HttpAnswer>& answer,
-                           bool is_cursor) {
+void HranaHandler::HandlePost(HttpRequest request, const std::shared_ptr<HttpAnswer>& answer,
+                              bool is_cursor) {
   absl::StatusOr<auth::Login> login = LogInByHeader(authenticator_, request.authorization);
   if (absl::IsUnavailable(login.status())) return SendUnserved(*answer, login.status());
   if (!login.ok()) return SendLoginError(*answer, login.status());
@@ -91,9 +91,9 @@ void HranaDoor::HandlePost(HttpRequest request, const std::shared_ptr<HttpAnswer
   }
 }
 
-absl::StatusOr<std::unique_ptr<OpenStream>> HranaDoor::FindStream(const std::string& baton,
-                                                                  std::string client,
-                                                                  auth::Login login) {
+absl::StatusOr<std::unique_ptr<OpenStream>> HranaHandler::FindStream(const std::string& baton,
+                                                                     std::string client,
+                                                                     auth::Login login) {
   if (baton.empty()) {
     auto stream = std::make_unique<OpenStream>();
     stream->user = login.user;

@@ -1,4 +1,4 @@
-// HranaDoor: libSQL's protocol over HTTP, versions 2 and 3 in JSON, on SQL sessions.
+// HranaHandler: libSQL's protocol over HTTP, versions 2 and 3 in JSON, on SQL sessions.
 //
 //   GET /health /v2 /v3    POST /v2/pipeline /v3/pipeline /v3/cursor
 #pragma once
@@ -11,12 +11,13 @@
 
 namespace sextant::frontend {
 
-class HranaDoor final : public HttpHandler {
+class HranaHandler final : public HttpHandler {
  public:
   // `sessions` and `authenticator` outlive it; where that is null, everybody may do everything. A
   // stream ends when nobody has asked on it for `idle_limit`.
-  explicit HranaDoor(sql::SessionRegistry* sessions, auth::Authenticator* authenticator = nullptr,
-                     absl::Duration idle_limit = absl::Minutes(1));
+  explicit HranaHandler(sql::SessionRegistry* sessions,
+                        auth::Authenticator* authenticator = nullptr,
+                        absl::Duration idle_limit = absl::Minutes(1));
 
   void Handle(HttpRequest request, std::shared_ptr<HttpAnswer> answer) override;
   void EverySecond() override { streams_.Expire(run::Now()); }

@@ -20,11 +20,11 @@ namespace {
 using Json = nlohmann::json;
 using ::testing::HasSubstr;
 
-class HttpDoorTest : public DoorTest {
+class HttpServerTest : public FrontendTest {
  protected:
-  HttpDoorTest() { Listen({}); }
+  HttpServerTest() { Listen({}); }
   void Listen(HttpLimits limits) {
-    DoorTest::Listen(HttpOptions{.handler = &door_, .limits = limits});
+    FrontendTest::Listen(HttpOptions{.handler = &handler_, .limits = limits});
     const std::string& at = server_->address();
     port_ = std::stoi(at.substr(at.rfind(':') + 1));
     client_ = std::make_unique<httplib::Client>("127.0.0.1", port_);
@@ -70,12 +70,12 @@ class HttpDoorTest : public DoorTest {
     return answer;
   }
 
-  HranaDoor door_{&sessions_};
+  HranaHandler handler_{&sessions_};
   std::unique_ptr<httplib::Client> client_;
   int port_ = 0;
 };
 
-TEST_F(HttpDoorTest, VersionsAndHealth) {
+TEST_F(HttpServerTest, VersionsAndHealth) {
   EXPECT_EQ(client_->Get("/v2")->status, 200);
   EXPECT_EQ(client_->Get("/v3?x=1")->status, 200);
   EXPECT_EQ(client_->Get("/v3-protobuf")->status, 404) << "clients go on with JSON then";
@@ -88,7 +88,7 @@ TEST_F(HttpDoorTest, VersionsAndHealth) {
   EXPECT_EQ(client_->Get("/v2/pipeline")->status, 405);
 }
 
-TEST_F(HttpDoorTest, AStreamLivesByItsBatons) {
+TEST_F(HttpServerTest, AStreamLivesByItsBatons) {
   Open();
   EXPECT_TRUE(Run("CREATE TABLE t(a)").json["baton"].is_null()) << "it was closed";
   const Json first = Run("BEGIN", nullptr, /*closes=*/false).json["baton"];
@@ -100,10 +100,10 @@ TEST_F(HttpDoorTest, AStreamLivesByItsBatons) {
   EXPECT_EQ(FirstValue(Run("SELECT count(*) FROM t")), "\"0\"") << "not committed";
   EXPECT_EQ(Run("COMMIT", second).json["results"][0]["type"], "ok");
   EXPECT_EQ(FirstValue(Run("SELECT count(*) FROM t")), "\"1\"");
-  EXPECT_EQ(door_.idle_streams(), 0u);
+  EXPECT_EQ(handler_.idle_streams(), 0u);
 }
 
-TEST_F(HttpDoorTest, AStreamEndsWithItsNodesRole) {
+TEST_F(HttpServerTest, AStreamEndsWithItsNodesRole) {
   Open();
   Run("CREATE TABLE t(a)");
   const Json baton = Run("BEGIN; ", nullptr, /*closes=*/false).json["baton"];
@@ -117,7 +117,7 @@ TEST_F(HttpDoorTest, AStreamEndsWithItsNodesRole) {
   EXPECT_EQ(FirstValue(Run("SELECT count(*) FROM t")), "\"0\"");
 }
 
-TEST_F(HttpDoorTest, IdleStreamsEnd) {
+TEST_F(HttpServerTest, IdleStreamsEnd) {
   Open();
   IdleStreams streams(absl::Seconds(10));
   auto stream = std::make_unique<OpenStream>();
@@ -133,7 +133,7 @@ TEST_F(HttpDoorTest, IdleStreamsEnd) {
   EXPECT_FALSE(streams.Take("a").has_value());
 }
 
-TEST_F(HttpDoorTest, ACursorStreamsManyRows) {
+TEST_F(HttpServerTest, ACursorStreamsManyRows) {
   Open();
   const std::string count =
       "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i+1 FROM n WHERE i < 50000) SELECT i, "
@@ -153,7 +153,7 @@ TEST_F(HttpDoorTest, ACursorStreamsManyRows) {
   EXPECT_EQ(whole.json["results"][0]["error"]["code"], "SQLITE_TOOBIG");
 }
 
-TEST_F(HttpDoorTest, BadRequestsGetTheReason) {
+TEST_F(HttpServerTest, BadRequestsGetTheReason) {
   Open();
   EXPECT_EQ(Post("/v2/pipeline", "{").status, 400);
   EXPECT_THAT(Post("/v2/pipeline", "{").json["message"], HasSubstr("not JSON"));
@@ -166,7 +166,7 @@ TEST_F(HttpDoorTest, BadRequestsGetTheReason) {
   EXPECT_THAT(Raw("POST /v2/pipeline HTTP/1.1\r\nContent-Length: 101\r\n\r\n"), HasSubstr("413"));
 }
 
-TEST_F(HttpDoorTest, SlowAndSilentClientsAreLetGo) {
+TEST_F(HttpServerTest, SlowAndSilentClientsAreLetGo) {
   Open();
   using std::chrono::milliseconds;
   Listen({.idle = milliseconds(50), .body = milliseconds(50)});
@@ -178,7 +178,7 @@ TEST_F(HttpDoorTest, SlowAndSilentClientsAreLetGo) {
   EXPECT_THAT(Raw("GET /v2 HTTP/1.1\r\n\r\n"), HasSubstr("too many connections"));
 }
 
-TEST_F(HttpDoorTest, AClientThatLeavesStopsItsStatement) {
+TEST_F(HttpServerTest, AClientThatLeavesStopsItsStatement) {
   Open();
   const std::string forever =
       "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i+1 FROM n) SELECT max(i) FROM n";

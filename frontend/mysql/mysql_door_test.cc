@@ -23,16 +23,16 @@ using ::testing::HasSubstr;
 
 constexpr int kInTransaction = 1;
 
-class MysqlDoorTest : public DoorTest {
+class MysqlServerTest : public FrontendTest {
  protected:
-  MysqlDoorTest() {
+  MysqlServerTest() {
     Open();
     Listen({});
   }
   void Listen(MysqlOptions options) {
     client_.reset();
     options.sessions = &sessions_;
-    DoorTest::Listen(options);
+    FrontendTest::Listen(options);
     client_ = Connect();
   }
   std::unique_ptr<MysqlClient> NewClient() const {
@@ -48,7 +48,7 @@ class MysqlDoorTest : public DoorTest {
   std::unique_ptr<MysqlClient> client_;
 };
 
-TEST_F(MysqlDoorTest, StatementsAndTheirCounts) {
+TEST_F(MysqlServerTest, StatementsAndTheirCounts) {
   EXPECT_EQ(Run("CREATE TABLE t (id INT NOT NULL AUTO_INCREMENT, a VARCHAR(9), b DECIMAL(9,2), "
                 "PRIMARY KEY (id)) ENGINE=InnoDB"),
             "");
@@ -66,7 +66,7 @@ TEST_F(MysqlDoorTest, StatementsAndTheirCounts) {
 }
 
 // As the tests of drivers have them.
-TEST_F(MysqlDoorTest, HabitsOfPrograms) {
+TEST_F(MysqlServerTest, HabitsOfPrograms) {
   EXPECT_EQ(Run("DO 1"), "");
   EXPECT_EQ(client_->Execute(client_->Prepare("DO 1").statement, {}).text(), "");
   EXPECT_EQ(Run("-- only a comment"), "");
@@ -77,7 +77,7 @@ TEST_F(MysqlDoorTest, HabitsOfPrograms) {
             "7|2011-11-20;8|2011-11-20;");
 }
 
-TEST_F(MysqlDoorTest, ErrorsHaveMysqlsNumbers) {
+TEST_F(MysqlServerTest, ErrorsHaveMysqlsNumbers) {
   Run("CREATE TABLE t (id INTEGER PRIMARY KEY, a TEXT NOT NULL CHECK (a <> 'no'))");
   Run("INSERT INTO t VALUES(1, 'x')");
   const std::pair<const char*, std::pair<int, const char*>> kExpected[] = {
@@ -106,7 +106,7 @@ TEST_F(MysqlDoorTest, ErrorsHaveMysqlsNumbers) {
 }
 
 // What a driver escapes, and what it sends apart from the statement, arrives as the program has it.
-TEST_F(MysqlDoorTest, RandomTextsArriveAsTyped) {
+TEST_F(MysqlServerTest, RandomTextsArriveAsTyped) {
   Run("CREATE TABLE t (id INTEGER PRIMARY KEY, a TEXT, b TEXT)");
   const uint32_t insert = client_->Prepare("INSERT INTO t VALUES(1, ?, ?)").statement;
   const uint32_t select = client_->Prepare("SELECT a, b FROM t WHERE a = ?").statement;
@@ -136,7 +136,7 @@ TEST_F(MysqlDoorTest, RandomTextsArriveAsTyped) {
   }
 }
 
-TEST_F(MysqlDoorTest, PreparedStatements) {
+TEST_F(MysqlServerTest, PreparedStatements) {
   Run("CREATE TABLE t (a INT, b REAL, c BLOB)");
   const Reply insert = client_->Prepare("INSERT INTO t VALUES(?, ?, ?)");
   EXPECT_EQ(client_->Execute(insert.statement, {"7", "2.5", "\xff"}).changes, 1u);
@@ -159,7 +159,7 @@ TEST_F(MysqlDoorTest, PreparedStatements) {
   EXPECT_EQ(client_->Execute(client_->Prepare("COMMIT").statement, {}).status & kInTransaction, 0);
 }
 
-TEST_F(MysqlDoorTest, TransactionsAndAutocommit) {
+TEST_F(MysqlServerTest, TransactionsAndAutocommit) {
   Run("CREATE TABLE t (a)");
   const auto other = Connect();
   EXPECT_EQ(client_->Query("START TRANSACTION").status & kInTransaction, 1);
@@ -184,7 +184,7 @@ TEST_F(MysqlDoorTest, TransactionsAndAutocommit) {
   EXPECT_EQ(other->Query("SHOW TABLES").text(), "t;u;") << "definitions commit by themselves";
 }
 
-TEST_F(MysqlDoorTest, AFailoverInATransactionEndsTheConnection) {
+TEST_F(MysqlServerTest, AFailoverInATransactionEndsTheConnection) {
   Run("CREATE TABLE t (a)");
   const auto idle = Connect();
   Run("BEGIN");
@@ -199,7 +199,7 @@ TEST_F(MysqlDoorTest, AFailoverInATransactionEndsTheConnection) {
   EXPECT_EQ(idle->Query("SELECT count(*) FROM t").text(), "0;") << "who had nothing open goes on";
 }
 
-TEST_F(MysqlDoorTest, IdleConnectionsHoldNoSession) {
+TEST_F(MysqlServerTest, IdleConnectionsHoldNoSession) {
   std::vector<std::unique_ptr<MysqlClient>> clients;
   for (int i = 0; i < 50; ++i) {
     clients.push_back(Connect());
@@ -208,7 +208,7 @@ TEST_F(MysqlDoorTest, IdleConnectionsHoldNoSession) {
   EXPECT_LE(executor_->open_sessions(), 1u) << "of 8 that there may be";
 }
 
-TEST_F(MysqlDoorTest, ManyRowsAndManyStatements) {
+TEST_F(MysqlServerTest, ManyRowsAndManyStatements) {
   const std::string rows =
       "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 30000) SELECT ";
   EXPECT_EQ(client_->Query(rows + "i, hex(zeroblob(100)) FROM n").rows.size(), 30'000u);
@@ -222,7 +222,7 @@ TEST_F(MysqlDoorTest, ManyRowsAndManyStatements) {
 }
 
 // Programs send these when they begin, whatever the database.
-TEST_F(MysqlDoorTest, SettingsOfSqlitePrograms) {
+TEST_F(MysqlServerTest, SettingsOfSqlitePrograms) {
   for (const char* sql : {"PRAGMA journal_mode=WAL", "PRAGMA synchronous=NORMAL",
                           "PRAGMA busy_timeout=5000", "PRAGMA mmap_size=268435456",
                           "PRAGMA temp_store=MEMORY", "PRAGMA journal_size_limit=1000000"}) {
@@ -233,7 +233,7 @@ TEST_F(MysqlDoorTest, SettingsOfSqlitePrograms) {
   EXPECT_EQ(Run("PRAGMA journal_mode=WAL"), "memory;") << "what is in force";
 }
 
-TEST_F(MysqlDoorTest, WhatTheShellsAsk) {
+TEST_F(MysqlServerTest, WhatTheShellsAsk) {
   Run("CREATE TABLE note (id INTEGER PRIMARY KEY, body VARCHAR(20) NOT NULL DEFAULT 'x')");
   Run("CREATE UNIQUE INDEX bodies ON note(body)");
   EXPECT_EQ(Run("show tables"), "note;");
@@ -263,7 +263,7 @@ TEST_F(MysqlDoorTest, WhatTheShellsAsk) {
   EXPECT_THAT(client_->Read(), HasSubstr("Uptime: "));
 }
 
-TEST_F(MysqlDoorTest, SlowSilentAndTooManyClientsAreLetGo) {
+TEST_F(MysqlServerTest, SlowSilentAndTooManyClientsAreLetGo) {
   using std::chrono::milliseconds;
   Listen({.limits = {.login = milliseconds(50)}});
   EXPECT_NE(NewClient()->Read(), "");
@@ -282,14 +282,14 @@ TEST_F(MysqlDoorTest, SlowSilentAndTooManyClientsAreLetGo) {
   EXPECT_THAT(NewClient()->LogIn().text(), HasSubstr("1040 Too many connections"));
 }
 
-TEST_F(MysqlDoorTest, OwnParametersStandBetweenTheClients) {
+TEST_F(MysqlServerTest, OwnParametersStandBetweenTheClients) {
   const std::string bytes(5000, 'x');
   const Reply select =
       client_->Prepare("SELECT length(_binary'" + bytes + "'), ?, hex('a\\0'), ?, ROW_COUNT()");
   EXPECT_EQ(client_->Execute(select.statement, {"one", "two"}).text(), "5000|one|6100|two|-1;");
 }
 
-TEST_F(MysqlDoorTest, ParametersHaveALimit) {
+TEST_F(MysqlServerTest, ParametersHaveALimit) {
   const auto select = [](size_t count) {
     return "SELECT 'z' IN (" + Repeated("?,", count - 1) + "?)";
   };
@@ -301,7 +301,7 @@ TEST_F(MysqlDoorTest, ParametersHaveALimit) {
   EXPECT_THAT(refused.message, HasSubstr("65535"));
 }
 
-TEST_F(MysqlDoorTest, MaxAllowedPacketIsTheLimitOfAStatement) {
+TEST_F(MysqlServerTest, MaxAllowedPacketIsTheLimitOfAStatement) {
   const size_t most = std::stoul(Run("SELECT @@max_allowed_packet"));
   const std::string head = "SELECT length(_binary'", tail = "')";
   const size_t bytes = most - 1 - head.size() - tail.size();  // a byte names the command
@@ -312,7 +312,7 @@ TEST_F(MysqlDoorTest, MaxAllowedPacketIsTheLimitOfAStatement) {
   EXPECT_EQ(Connect()->Query("SELECT zeroblob(70000000)").error, 1153);
 }
 
-TEST_F(MysqlDoorTest, SessionsHaveALimit) {
+TEST_F(MysqlServerTest, SessionsHaveALimit) {
   std::vector<std::unique_ptr<MysqlClient>> clients;
   for (int i = 0; i < 8; ++i) {
     clients.push_back(Connect());
@@ -324,7 +324,7 @@ TEST_F(MysqlDoorTest, SessionsHaveALimit) {
   EXPECT_TRUE(client_->IsClosed()) << "what follows was meant for the transaction";
 }
 
-TEST_F(MysqlDoorTest, AClientThatLeavesStopsItsStatement) {
+TEST_F(MysqlServerTest, AClientThatLeavesStopsItsStatement) {
   const std::string forever =
       "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) SELECT max(i) FROM n";
   client_->Write("\x03" + forever, 0);

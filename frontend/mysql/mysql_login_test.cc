@@ -18,7 +18,7 @@ using mysql::MysqlClient;
 using mysql::Reply;
 using ::testing::HasSubstr;
 
-class MysqlLoginTest : public DoorTest {
+class MysqlLoginTest : public FrontendTest {
  protected:
   MysqlLoginTest() {
     service_.sessions().SetAuthenticator(&book_);
@@ -27,7 +27,7 @@ class MysqlLoginTest : public DoorTest {
     Listen(/*tls=*/nullptr);
   }
   void Listen(std::shared_ptr<rpc::TlsContext> tls) {
-    DoorTest::Listen(
+    FrontendTest::Listen(
         MysqlOptions{.sessions = &sessions_, .authenticator = &book_, .tls = std::move(tls)});
   }
   void SetUsers(const std::vector<std::pair<std::string, auth::Role>>& users) {
@@ -41,7 +41,7 @@ class MysqlLoginTest : public DoorTest {
   Reply Try(const LoginOptions& login) const { return NewClient()->LogIn(login); }
 
   const std::string secret_ = auth::NewSecret();
-  auth::UserBook book_{/*needs_login=*/false, [] { return Instant(); }};
+  auth::UserRegistry book_{/*needs_login=*/false, [] { return Instant(); }};
 };
 
 TEST_F(MysqlLoginTest, TakesBothMethodsAndOnlyTheRightPassword) {

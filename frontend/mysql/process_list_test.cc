@@ -19,7 +19,7 @@ namespace {
 using ::testing::HasSubstr;
 using ::testing::Not;
 
-class ProcessListTest : public DoorTest {
+class ProcessListTest : public FrontendTest {
  protected:
   using Client = std::unique_ptr<mysql::MysqlClient>;
   static constexpr char kEndless[] =
@@ -76,7 +76,7 @@ class ProcessListTest : public DoorTest {
                            .default_timeout = absl::Hours(1),
                            .idle_write_limit = absl::Hours(1),
                            .idle_read_limit = absl::Hours(1)};
-  auth::UserBook users_{/*needs_login=*/false, [] { return Instant(); }};
+  auth::UserRegistry users_{/*needs_login=*/false, [] { return Instant(); }};
   Client ada_, ann_;
   std::string ann_id_;
 };

@@ -43,7 +43,7 @@ std::string DialogueKey(const std::string& user, const std::string& open) {
 
 }  // namespace
 
-struct PlanetscaleDoor::Call {
+struct PlanetscaleHandler::Call {
   planetscale::ExecuteCall asked;
   std::string client;
   auth::Login login;
@@ -52,8 +52,9 @@ struct PlanetscaleDoor::Call {
   std::string open = {};  // as the session it came with, if that is still there
 };
 
-PlanetscaleDoor::PlanetscaleDoor(sql::SessionRegistry* sessions, HttpHandler* others,
-                                 auth::Authenticator* authenticator, absl::Duration idle_limit)
+PlanetscaleHandler::PlanetscaleHandler(sql::SessionRegistry* sessions, HttpHandler* others,
+                                       auth::Authenticator* authenticator,
+                                       absl::Duration idle_limit)
     : sessions_(*sessions),
       others_(*others),
       authenticator_(authenticator),
@@ -62,12 +63,12 @@ PlanetscaleDoor::PlanetscaleDoor(sql::SessionRegistry* sessions, HttpHandler* ot
                      "wait for its answer")),
       dialogues_(idle_limit) {}
 
-void PlanetscaleDoor::EverySecond() {
+void PlanetscaleHandler::EverySecond() {
   dialogues_.EndIdle(run::Now());
   others_.EverySecond();
 }
 
-void PlanetscaleDoor::Handle(HttpRequest request, std::shared_ptr<HttpAnswer> answer) {
+void PlanetscaleHandler::Handle(HttpRequest request, std::shared_ptr<HttpAnswer> answer) {
   const std::string_view path = request.path;
   if (!path.starts_with(kService)) return others_.Handle(std::move(request), std::move(answer));
   const std::string_view method = path.substr(kService.size());
@@ -89,8 +90,8 @@ void PlanetscaleDoor::Handle(HttpRequest request, std::shared_ptr<HttpAnswer> an
   answer->Send(200, Text("{", SessionField({}), "}"));
 }
 
-void PlanetscaleDoor::Execute(HttpRequest request, auth::Login login,
-                              std::shared_ptr<HttpAnswer> answer) {
+void PlanetscaleHandler::Execute(HttpRequest request, auth::Login login,
+                                 std::shared_ptr<HttpAnswer> answer) {
   absl::StatusOr<planetscale::ExecuteCall> asked = planetscale::ParseExecute(request.body);
   std::string().swap(request.body);  // its reservation now stands for the query
   if (absl::IsResourceExhausted(asked.status())) {
@@ -116,7 +117,8 @@ void PlanetscaleDoor::Execute(HttpRequest request, auth::Login login,
       {.number = 1041, .message = "too many statements wait for this transaction: await some"});
 }
 
-void PlanetscaleDoor::Run(const std::shared_ptr<Call>& call, std::shared_ptr<Dialogue> dialogue) {
+void PlanetscaleHandler::Run(const std::shared_ptr<Call>& call,
+                             std::shared_ptr<Dialogue> dialogue) {
   if (dialogue == nullptr) {
     const SessionToken& token = call->asked.session;
     mysql::Session settings = token.settings;
@@ -133,8 +135,8 @@ void PlanetscaleDoor::Run(const std::shared_ptr<Call>& call, std::shared_ptr<Dia
                 });
 }
 
-void PlanetscaleDoor::Answer(const Call& call, std::shared_ptr<Dialogue> dialogue,
-                             const std::string& result) {
+void PlanetscaleHandler::Answer(const Call& call, std::shared_ptr<Dialogue> dialogue,
+                                const std::string& result) {
   const mysql::Statements& statements = dialogue->statements();
   SessionToken token{.settings = statements.session()};
   const bool is_open = statements.keeps_session();

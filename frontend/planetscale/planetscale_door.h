@@ -1,4 +1,5 @@
-// PlanetscaleDoor: PlanetScale's API over HTTP, on SQL sessions, with the rules of frontend/mysql.
+// PlanetscaleHandler: PlanetScale's API over HTTP, on SQL sessions, with the rules of
+// frontend/mysql.
 //
 //   POST /psdb.v1alpha1.Database/Execute /psdb.v1alpha1.Database/CreateSession
 #pragma once
@@ -11,14 +12,14 @@
 
 namespace sextant::frontend {
 
-class PlanetscaleDoor final : public HttpHandler {
+class PlanetscaleHandler final : public HttpHandler {
  public:
   // `sessions`, `authenticator` and `others` outlive it; where `authenticator` is null, everybody
   // may do everything. `others`: gets all other paths. What a client has open ends when it has not
   // asked for `idle_limit`.
-  PlanetscaleDoor(sql::SessionRegistry* sessions, HttpHandler* others,
-                  auth::Authenticator* authenticator = nullptr,
-                  absl::Duration idle_limit = absl::Minutes(1));
+  PlanetscaleHandler(sql::SessionRegistry* sessions, HttpHandler* others,
+                     auth::Authenticator* authenticator = nullptr,
+                     absl::Duration idle_limit = absl::Minutes(1));
 
   void Handle(HttpRequest request, std::shared_ptr<HttpAnswer> answer) override;
   void EverySecond() override;

@@ -42,13 +42,13 @@ std::string EscapedByClient(std::string_view text) {
   return literal + "'";
 }
 
-class PlanetscaleDoorTest : public DoorTest {
+class PlanetscaleHandlerTest : public FrontendTest {
  protected:
-  PlanetscaleDoorTest() {
+  PlanetscaleHandlerTest() {
     service_.sessions().SetAuthenticator(&users_);
     users_.SetUsers({});
     Open();
-    Listen(HttpOptions{.handler = &door_});
+    Listen(HttpOptions{.handler = &handler_});
   }
 
   struct Reply {
@@ -66,7 +66,7 @@ class PlanetscaleDoorTest : public DoorTest {
 
   // Statements one after the other, each with the session of the answer before.
   struct Client {
-    const PlanetscaleDoorTest& test;
+    const PlanetscaleHandlerTest& test;
     Json session = nullptr;
 
     Json Execute(const std::string& sql) {
@@ -96,12 +96,12 @@ class PlanetscaleDoorTest : public DoorTest {
   };
   Client NewClient() const { return {*this}; }
 
-  auth::UserBook users_{/*needs_login=*/false, [] { return Instant(); }};
-  HranaDoor hrana_{&sessions_, &users_};
-  PlanetscaleDoor door_{&sessions_, &hrana_, &users_};
+  auth::UserRegistry users_{/*needs_login=*/false, [] { return Instant(); }};
+  HranaHandler hrana_{&sessions_, &users_};
+  PlanetscaleHandler handler_{&sessions_, &hrana_, &users_};
 };
 
-TEST_F(PlanetscaleDoorTest, StatementsFollowMysqlsRules) {
+TEST_F(PlanetscaleHandlerTest, StatementsFollowMysqlsRules) {
   Client client = NewClient();
   client.Run("CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, a TEXT) ENGINE=InnoDB");
   const Json inserted = client.Execute("INSERT INTO t(a) VALUES ('O\\'Br'), (x'c3bc')")["result"];
@@ -114,11 +114,11 @@ TEST_F(PlanetscaleDoorTest, StatementsFollowMysqlsRules) {
   EXPECT_EQ(error["code"], "ALREADY_EXISTS");
   EXPECT_THAT(error["message"], HasSubstr("(errno 1062) (sqlstate 23000)"));
   EXPECT_THAT(client.Run("SELECT 1; SELECT 2"), HasSubstr("(errno 1064)"));
-  EXPECT_EQ(door_.open_dialogues(), 0u);
+  EXPECT_EQ(handler_.open_dialogues(), 0u);
   EXPECT_LE(executor_->open_sessions(), 1u);
 }
 
-TEST_F(PlanetscaleDoorTest, ATransactionGoesOnBySession) {
+TEST_F(PlanetscaleHandlerTest, ATransactionGoesOnBySession) {
   Client client = NewClient(), other = NewClient();
   client.Run("CREATE TABLE t (a)");
   EXPECT_EQ(client.Run("BEGIN"), "");
@@ -129,7 +129,7 @@ TEST_F(PlanetscaleDoorTest, ATransactionGoesOnBySession) {
   EXPECT_THAT(client.Run("SELECT b FROM t"), HasSubstr("errno 1054"));
   EXPECT_EQ(client.Run("COMMIT"), "");
   EXPECT_EQ(other.Run("SELECT count(*) FROM t"), "1;");
-  EXPECT_EQ(door_.open_dialogues(), 0u);
+  EXPECT_EQ(handler_.open_dialogues(), 0u);
   // As if the answer had not come.
   client.session = session;
   EXPECT_THAT(client.Run("COMMIT"), HasSubstr("look whether it was committed before (errno 1180)"));
@@ -141,7 +141,7 @@ TEST_F(PlanetscaleDoorTest, ATransactionGoesOnBySession) {
   EXPECT_EQ(client.Run("SELECT count(*) FROM t"), "1;");
 }
 
-TEST_F(PlanetscaleDoorTest, SettingsStay) {
+TEST_F(PlanetscaleHandlerTest, SettingsStay) {
   Client client = NewClient(), other = NewClient();
   client.Run("CREATE TABLE t (a)");
   EXPECT_EQ(client.Run("SET autocommit = 0"), "");
@@ -156,7 +156,7 @@ TEST_F(PlanetscaleDoorTest, SettingsStay) {
 }
 
 // Programs await several statements of a transaction together.
-TEST_F(PlanetscaleDoorTest, StatementsAtTheSameTimeTakeTurns) {
+TEST_F(PlanetscaleHandlerTest, StatementsAtTheSameTimeTakeTurns) {
   Client client = NewClient();
   client.Run("CREATE TABLE t (a)");
   client.Run("BEGIN");
@@ -170,7 +170,7 @@ TEST_F(PlanetscaleDoorTest, StatementsAtTheSameTimeTakeTurns) {
   EXPECT_EQ(client.Run("SELECT count(DISTINCT a) FROM t"), "8;");
 }
 
-TEST_F(PlanetscaleDoorTest, AFailoverInATransactionIsSaidUntilRollback) {
+TEST_F(PlanetscaleHandlerTest, AFailoverInATransactionIsSaidUntilRollback) {
   Client client = NewClient(), idle = NewClient();
   client.Run("CREATE TABLE t (a)");
   idle.Run("SELECT 1");
@@ -194,7 +194,7 @@ TEST_F(PlanetscaleDoorTest, AFailoverInATransactionIsSaidUntilRollback) {
   EXPECT_EQ(client.Run("SELECT a FROM t"), "3;");
 }
 
-TEST_F(PlanetscaleDoorTest, IdleTransactionsEnd) {
+TEST_F(PlanetscaleHandlerTest, IdleTransactionsEnd) {
   OpenDialogues book(absl::Seconds(10));
   const auto dialogue =
       std::make_shared<Dialogue>(&sessions_, "test", auth::Login{}, mysql::Session());
@@ -219,7 +219,7 @@ TEST_F(PlanetscaleDoorTest, IdleTransactionsEnd) {
   EXPECT_EQ(book.size(), 0u);
 }
 
-TEST_F(PlanetscaleDoorTest, RandomTextsArriveAsTyped) {
+TEST_F(PlanetscaleHandlerTest, RandomTextsArriveAsTyped) {
   Client client = NewClient();
   client.Run("CREATE TABLE t (id INTEGER PRIMARY KEY, a TEXT)");
   const std::string_view kParts[] = {"\\",   "'",    "\"",  std::string_view("\0", 1),
@@ -243,7 +243,7 @@ TEST_F(PlanetscaleDoorTest, RandomTextsArriveAsTyped) {
   }
 }
 
-TEST_F(PlanetscaleDoorTest, UsersLogInAndAreOutWhenRevoked) {
+TEST_F(PlanetscaleHandlerTest, UsersLogInAndAreOutWhenRevoked) {
   const std::string secret = auth::NewSecret();
   const auto set_role = [&](auth::Role role) {
     users_.SetUsers({{"ann", role, auth::HashSecret(secret)}});
@@ -276,7 +276,7 @@ TEST_F(PlanetscaleDoorTest, UsersLogInAndAreOutWhenRevoked) {
       << "it is another user's";
 }
 
-TEST_F(PlanetscaleDoorTest, PathsAndBadRequests) {
+TEST_F(PlanetscaleHandlerTest, PathsAndBadRequests) {
   const Reply created = Post("/psdb.v1alpha1.Database/CreateSession", "{}");
   Client client = NewClient();
   client.session = created.json["session"];
@@ -286,13 +286,13 @@ TEST_F(PlanetscaleDoorTest, PathsAndBadRequests) {
   EXPECT_EQ(Post(kExecute, "{").json["error"]["code"], "INVALID_ARGUMENT");
   const Reply page = Post(kExecute, R"({"query":"SELECT 1"})", {{"Origin", "http://example.org"}});
   EXPECT_EQ(page.status, 403) << "any web page could read the database";
-  Listen(HttpOptions{.handler = &door_, .limits = {.max_body_bytes = 100}});
+  Listen(HttpOptions{.handler = &handler_, .limits = {.max_body_bytes = 100}});
   const Reply large = Post(kExecute, std::string(101, ' '));
   EXPECT_EQ(large.status, 413);
   EXPECT_THAT(large.json["error"]["message"], HasSubstr("at most 100 bytes"));
 }
 
-TEST_F(PlanetscaleDoorTest, AClientThatLeavesEndsItsTransaction) {
+TEST_F(PlanetscaleHandlerTest, AClientThatLeavesEndsItsTransaction) {
   Client client = NewClient();
   client.Run("CREATE TABLE t (a)");
   client.Run("BEGIN");

@@ -158,14 +158,15 @@ class ArchiverTest : public ::testing::Test {
     return *Archive::Open(*OpenTarget(root_), *Sealer::Make(key_file), volume().volume());
   }
   bool IsArchived(Lsn lsn) { return archiver_->status().progress.lsn >= lsn; }
-  bool HasProved(size_t count) {
+  bool HasVerified(size_t count) {
     const Catalog catalog = OpenArchive()->catalog();
-    return std::ranges::count_if(catalog.snapshots, &Snapshot::is_proved) >=
+    return std::ranges::count_if(catalog.snapshots, &Snapshot::is_verified) >=
            static_cast<ptrdiff_t>(count);
   }
 
   // The answer of the database as of the moment, or the error.
-  std::string Ask(const Moment& moment, const std::string& query, const std::string& key = "") {
+  std::string Ask(const RestorePoint& moment, const std::string& query,
+                  const std::string& key = "") {
     const std::string path = folder_.path() + "/restored.db";
     auto file = *file::AtomicFile::Create(path, file::Existing::kReplace);
     const auto restored = RestoreDatabase(OpenArchive(key).get(), moment, file.partial(), {});

@@ -1,5 +1,5 @@
-// DoorTest: a door on loopback, with SQL on a volume in memory behind it. SqlBehindDoors: without
-// the door.
+// FrontendTest: a door on loopback, with SQL on a volume in memory behind it. SqlBehindFrontends:
+// without the door.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -17,7 +17,7 @@ namespace sextant::frontend {
 
 inline constexpr std::chrono::seconds kPatience(60);  // of a slow machine
 
-class SqlBehindDoors : public ::testing::Test {
+class SqlBehindFrontends : public ::testing::Test {
  protected:
   // Statements run from here on.
   void Open(const sql::SqlOptions& options = {
@@ -44,7 +44,7 @@ class SqlBehindDoors : public ::testing::Test {
   std::unique_ptr<sql::SqlExecutor> executor_;
 };
 
-class DoorTest : public SqlBehindDoors {
+class FrontendTest : public SqlBehindFrontends {
  protected:
   void TearDown() override { End(); }
   // In place of the one before.

@@ -64,17 +64,17 @@ absl::StatusOr<std::unique_ptr<FaultRegions>> FaultRegions::Make(
 absl::Status FaultRegions::MakeLinks() {
   ASSIGN_OR_RETURN(relay_, Relay::Start());
   ASSIGN_OR_RETURN(places_, cli::LoadRegions(directory_));
-  distances_.round_trips[{kFirst, kSecond}] = kThereAndBack;
+  latencies_.round_trips[{kFirst, kSecond}] = kThereAndBack;
   if (edge_ != nullptr) {
     for (cli::Region& place : edge_->places()) places_.push_back(std::move(place));
     // Short ways, for a transaction that writes goes there and back with each of its statements.
-    distances_.round_trips[{kEdge, kFirst}] = kFurther;
-    distances_.round_trips[{kEdge, kSecond}] = distances_.round_trips[{kEdge, kEtcd}] = kNear;
+    latencies_.round_trips[{kEdge, kFirst}] = kFurther;
+    latencies_.round_trips[{kEdge, kSecond}] = latencies_.round_trips[{kEdge, kEtcd}] = kNear;
   }
   const std::optional<cli::ProcessStat> self = cli::ReadProcessStat(getpid());
-  distances_.relay = {getpid(), self ? self->start_time : 0};
-  RETURN_IF_ERROR(cli::LinkRegions(places_, relay_.get(), &distances_));
-  return cli::SaveDistances(directory_, distances_);  // each node is told of the others' by it
+  latencies_.relay = {getpid(), self ? self->start_time : 0};
+  RETURN_IF_ERROR(cli::LinkRegions(places_, relay_.get(), &latencies_));
+  return cli::SaveLatencies(directory_, latencies_);  // each node is told of the others' by it
 }
 
 absl::Status FaultRegions::StartAll(absl::Duration patience) {
@@ -130,7 +130,7 @@ const cli::Region* FaultRegions::FindPlace(const std::string& name) const {
 
 absl::Status FaultRegions::SetLinks(const Step& step, const LinkFault& fault) {
   const auto set = [&](const std::string& from, const std::string& to, LinkFault link) {
-    const absl::Duration one_way = distances_.Between(from, to) / 2;
+    const absl::Duration one_way = latencies_.Between(from, to) / 2;
     link.there.delay += one_way;
     link.back.delay += one_way;
     for (const cli::NodeState& node : FindPlace(to)->state.nodes) {

@@ -44,7 +44,7 @@ class FaultRegions final : public Stage {
   const cli::Region* FindPlace(const std::string& name) const;  // null: it is none's name
   std::string Reach(const std::string& from, const cli::Region& to,
                     const cli::NodeState& node) const {
-    return distances_.Route(from, to.name, node.name, node.listen);
+    return latencies_.Route(from, to.name, node.name, node.listen);
   }
   // Between places; `fault` comes on top of their distance.
   absl::Status SetLinks(const Step& step, const LinkFault& fault);
@@ -56,7 +56,7 @@ class FaultRegions final : public Stage {
 
   const std::string directory_;
   std::unique_ptr<Relay> relay_;  // outlives the nodes
-  cli::Distances distances_;
+  cli::Latencies latencies_;
   std::vector<std::unique_ptr<FaultCluster>> regions_;
   FaultCluster* writing_ = nullptr;
   std::unique_ptr<FaultEdge> edge_;  // null: there is none

@@ -35,7 +35,7 @@ Names Stage::ReaderEndpoints() const {
                      [](const auto& node) { return node.is_reader; });
 }
 
-Names Stage::AtDoor(std::string cli::NodeState::*door, const Names& endpoints) const {
+Names Stage::ListenerAddresses(std::string cli::NodeState::*door, const Names& endpoints) const {
   return AddressesOf(*this, door, [&](const cli::NodeState& node) {
     return absl::c_linear_search(endpoints, node.listen);
   });

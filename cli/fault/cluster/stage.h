@@ -38,8 +38,8 @@ class Stage {
   std::vector<std::string> WriterEndpoints() const;
   std::vector<std::string> ReaderEndpoints() const;
   // Where the compute nodes that have these endpoints have that door: &NodeState::http, or mysql.
-  std::vector<std::string> AtDoor(std::string cli::NodeState::*door,
-                                  const std::vector<std::string>& endpoints) const;
+  std::vector<std::string> ListenerAddresses(std::string cli::NodeState::*door,
+                                             const std::vector<std::string>& endpoints) const;
 
   // Null: clients go to the nodes themselves.
   virtual const FaultEdge* edge() const { return nullptr; }

@@ -1,4 +1,4 @@
-// DoorStream: a session through one of the doors in the place of a gRPC stream, so that a Load
+// ProtocolStream: a session through one of the doors in the place of a gRPC stream, so that a Load
 // judges them, too. Internal to load/.
 //
 // Doors know no tokens: what they answer has no LSN, and they serve the writer's clients alone.
@@ -13,9 +13,9 @@
 namespace sextant::fault {
 
 // Above the servers' own limits, so that they say what became of a request.
-inline constexpr std::chrono::seconds kDoorPatience(15);
+inline constexpr std::chrono::seconds kProtocolTimeout(15);
 
-class DoorStream : public client::SqlStream {
+class ProtocolStream : public client::SqlStream {
  public:
   using SqlStream::SqlStream;
 

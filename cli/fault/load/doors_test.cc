@@ -12,7 +12,7 @@
 namespace sextant::fault {
 namespace {
 
-class LoadAtDoorsTest : public frontend::SqlBehindDoors {
+class LoadOverProtocolsTest : public frontend::SqlBehindFrontends {
  protected:
   void SetUp() override {
     Open();
@@ -22,14 +22,14 @@ class LoadAtDoorsTest : public frontend::SqlBehindDoors {
     http_ = *std::move(http);
     mysql_ = *std::move(mysql);
   }
-  void Open() { SqlBehindDoors::Open({.threads = 2}); }
+  void Open() { SqlBehindFrontends::Open({.threads = 2}); }
 
-  frontend::HranaDoor hrana_{&sessions_};
+  frontend::HranaHandler hrana_{&sessions_};
   std::unique_ptr<frontend::Server> http_;
   std::unique_ptr<frontend::Server> mysql_;
 };
 
-TEST_F(LoadAtDoorsTest, AFailoverIsExplained) {
+TEST_F(LoadOverProtocolsTest, AFailoverIsExplained) {
   LoadOptions options;
   options.writers = {http_->address()};
   options.open = OpenOverHttp;
@@ -53,7 +53,7 @@ TEST_F(LoadAtDoorsTest, AFailoverIsExplained) {
   }
 }
 
-TEST_F(LoadAtDoorsTest, AKeptConnectionOutlivesSessionsAndNotWhatTheyLeaveOpen) {
+TEST_F(LoadOverProtocolsTest, AKeptConnectionOutlivesSessionsAndNotWhatTheyLeaveOpen) {
   KeptConnections kept;
   SqlCaller caller(
       {mysql_->address()}, absl::Seconds(60), /*must_write=*/false,

@@ -49,10 +49,10 @@ void AddResult(const Json& result, v1::SqlResponse* response) {
   }
 }
 
-class HttpStream final : public DoorStream {
+class HttpStream final : public ProtocolStream {
  public:
   HttpStream(const std::string& address, absl::Duration patience)
-      : DoorStream(address), http_("http://" + address) {
+      : ProtocolStream(address), http_("http://" + address) {
     http_.set_connection_timeout(absl::ToChronoMilliseconds(patience));
     http_.set_read_timeout(absl::ToChronoMilliseconds(patience));
     http_.set_keep_alive(true);
@@ -67,7 +67,7 @@ class HttpStream final : public DoorStream {
   }
   bool IsServing() {
     const httplib::Result health = http_.Get("/health");
-    http_.set_read_timeout(kDoorPatience);
+    http_.set_read_timeout(kProtocolTimeout);
     return health && health->status == 200;
   }
   void Cancel() override { http_.stop(); }

@@ -32,7 +32,7 @@ class MariadbConnection {
     // The library counts in whole seconds, and takes 0 for no limit.
     const auto connect_seconds =
         static_cast<unsigned>(std::max<int64_t>(absl::ToInt64Seconds(timeout), 1));
-    const auto answer_seconds = static_cast<unsigned>(kDoorPatience.count());
+    const auto answer_seconds = static_cast<unsigned>(kProtocolTimeout.count());
     const unsigned protocol = MYSQL_PROTOCOL_TCP, sends_files = 0;
     mysql_options(mysql_, MYSQL_OPT_CONNECT_TIMEOUT, &connect_seconds);
     mysql_options(mysql_, MYSQL_OPT_READ_TIMEOUT, &answer_seconds);
@@ -106,10 +106,10 @@ absl::StatusOr<Connection> Connect(const std::string& address, absl::Duration pa
   return client;
 }
 
-class MysqlStream : public DoorStream {
+class MysqlStream : public ProtocolStream {
  public:
   MysqlStream(const std::string& address, Connection client)
-      : DoorStream(address), client_(std::move(client)) {}
+      : ProtocolStream(address), client_(std::move(client)) {}
 
   void Cancel() override { client_->Cancel(); }
 

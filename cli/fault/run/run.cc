@@ -122,9 +122,10 @@ class Run {
       load.writers_move = true;
     }
     if (options_.has_doors) {
-      load.doors = {{OpenOverGrpc, load.writers},
-                    {OpenOverHttp, stage_->AtDoor(&cli::NodeState::http, load.writers)},
-                    {OpenOverMysql, stage_->AtDoor(&cli::NodeState::mysql, load.writers)}};
+      load.doors = {
+          {OpenOverGrpc, load.writers},
+          {OpenOverHttp, stage_->ListenerAddresses(&cli::NodeState::http, load.writers)},
+          {OpenOverMysql, stage_->ListenerAddresses(&cli::NodeState::mysql, load.writers)}};
     }
     if (options_.has_engine && !stage_->is_binlog()) {
       const std::vector<std::string> endpoints = stage_->ComputeEndpoints();

@@ -68,7 +68,7 @@ Plan LinkOfEdge(const Topology& topology, absl::Duration span, Prng* prng) {
 
 // The region that reads is far from the edge, then the one that writes. Both are far from each
 // other meanwhile, so that what is read near is behind.
-Plan DistancesChange(const Topology& topology, absl::Duration span, Prng* prng) {
+Plan LatenciesChange(const Topology& topology, absl::Duration span, Prng* prng) {
   const std::string &writes = topology.region, &reads = topology.others.front().region;
   const auto are_far = [&](const std::string& one, const std::string& other, absl::Duration at) {
     return Step{.at = at,
@@ -149,7 +149,7 @@ std::vector<Scenario> RegionScenarios() {
        kBehindAnEdge,
        {true, true},
        {},
-       DistancesChange},
+       LatenciesChange},
       {"edge-promotion",
        "Behind an edge another region is promoted, and then the first one again; clients keep "
        "their connections.",

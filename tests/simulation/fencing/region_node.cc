@@ -198,8 +198,8 @@ void RegionNode::OpenMirror(volume::NewestClaims heard) {
                                 .pause = pause,
                                 .long_pause = 4 * pause + kWatchInterval,
                                 .growth_timeout = 10 * patience,
-                                .opening_patience = 10 * patience,
-                                .append_patience = 10 * patience,
+                                .opening_timeout = 10 * patience,
+                                .append_timeout = 10 * patience,
                                 .watch_interval = kWatchInterval};
   for (size_t i = 0; i < others_.size(); ++i) {
     options.others.push_back({kRegionNames[others_[i]->region()], Text(i)});

@@ -100,8 +100,8 @@ void MirrorHost::Start(std::optional<protocol::VolumeClaim> left) {
     server::MirrorOptions options{.pause = world_.pause,
                                   .long_pause = 2 * world_.pause,
                                   .growth_timeout = 10 * world_.patience,
-                                  .opening_patience = 10 * world_.patience,
-                                  .append_patience = 10 * world_.patience,
+                                  .opening_timeout = 10 * world_.patience,
+                                  .append_timeout = 10 * world_.patience,
                                   .watch_interval = absl::ZeroDuration()};
     for (size_t i = 0; i < origins_.size(); ++i) {
       options.others.push_back({"other", Text(i)});
