@@ -22,12 +22,12 @@ sextant_test(protocols_test WHOLE
 # sextant_doors: the servers that speak them.
 sextant_library(sextant_doors
                 SOURCES connection.cc event_loop.cc http/http_connection.cc mysql/mysql_connection.cc # Asio is read in one unit
-                        http/hrana_call.cc http/hrana_door.cc listeners.cc
-                        planetscale/dialogue.cc planetscale/planetscale_door.cc
+                        http/hrana_call.cc http/hrana_handler.cc listeners.cc
+                        planetscale/dialogue.cc planetscale/planetscale_handler.cc
                 DEPS sextant_protocols sextant_cannot_listen sextant_connect sextant_run Boost::headers OpenSSL::SSL OpenSSL::Crypto
                      Threads::Threads)
 sextant_test(doors_test RPC WHOLE
-             SOURCES http/http_door_test.cc large_requests_test.cc mysql/mysql_door_test.cc
-                     mysql/mysql_login_test.cc mysql/process_list_test.cc planetscale/planetscale_door_test.cc
+             SOURCES http/http_server_test.cc large_requests_test.cc mysql/mysql_server_test.cc
+                     mysql/mysql_login_test.cc mysql/process_list_test.cc planetscale/planetscale_handler_test.cc
              DEPS sextant_doors sextant_mysql_client sextant_sql_service sextant_sql_testing sextant_http_client
                   sextant_testing)

@@ -12,11 +12,11 @@
 #include <vector>
 
 #include "common/base/text.h"
-#include "frontend/http/hrana_door.h"
+#include "frontend/http/hrana_handler.h"
 #include "frontend/mysql/mysql_server.h"
 #include "frontend/offload.h"
-#include "frontend/planetscale/planetscale_door.h"
-#include "tests/support/door_testing.h"
+#include "frontend/planetscale/planetscale_handler.h"
+#include "tests/support/frontend_testing.h"
 #include "tests/support/mysql_client.h"
 #include "tests/support/repeated.h"
 #include "tests/support/sql/memory_limit.h"

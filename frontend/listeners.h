@@ -7,8 +7,8 @@
 #include "absl/status/status.h"
 #include "common/auth/authenticator.h"
 #include "common/sql/session_registry.h"
-#include "frontend/http/hrana_door.h"
-#include "frontend/planetscale/planetscale_door.h"
+#include "frontend/http/hrana_handler.h"
+#include "frontend/planetscale/planetscale_handler.h"
 #include "frontend/server.h"
 
 namespace sextant::frontend {

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "backup/archive/moment.h"
 #include "backup/archive/object_names.h"
+#include "backup/archive/restore_point.h"
 
 namespace sextant::backup {
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "backup/archive/admission.h"
-#include "backup/archive/upkeep.h"
+#include "backup/archive/maintenance.h"
 #include "tests/support/status_matchers.h"
 
 namespace sextant::backup {

@@ -8,7 +8,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "backup/archive/moment.h"
+#include "backup/archive/restore_point.h"
 #include "common/log/lsn.h"
 
 namespace sextant::backup {

@@ -1,6 +1,6 @@
 # sextant_cluster: a local cluster's processes.
 sextant_library(sextant_cluster
-                SOURCES addresses.cc cluster_state.cc distances.cc end_on_signal.cc folder_lock.cc home.cc launch_command.cc
+                SOURCES addresses.cc cluster_state.cc latencies.cc end_on_signal.cc folder_lock.cc home.cc launch_command.cc
                         local_cluster.cc process.cc programs.cc regions.cc security.cc
                 DEPS sextant_access sextant_base sextant_file sextant_json sextant_run absl::time)
 # sextant_relay: a network that can be cut or slowed.

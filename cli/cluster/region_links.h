@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "cli/cluster/distances.h"
+#include "cli/cluster/latencies.h"
 #include "cli/cluster/regions.h"
 #include "cli/cluster/relay.h"
 

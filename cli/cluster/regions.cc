@@ -5,8 +5,8 @@
 #include <filesystem>
 #include <utility>
 
-#include "cli/cluster/distances.h"
-#include "common/auth/user_book.h"
+#include "cli/cluster/latencies.h"
+#include "common/auth/user_registry.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 

@@ -3,7 +3,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "backup/archive/moment.h"
+#include "backup/archive/restore_point.h"
 #include "backup/restore/inventory.h"
 #include "backup/store/archive.h"
 

@@ -4,7 +4,7 @@
 #include <CLI/CLI.hpp>
 #include <functional>
 
-#include "backup/archive/moment.h"
+#include "backup/archive/restore_point.h"
 
 namespace sextant::cli {
 

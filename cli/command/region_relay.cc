@@ -7,7 +7,7 @@
 #include <filesystem>
 #include <utility>
 
-#include "cli/cluster/distances.h"
+#include "cli/cluster/latencies.h"
 #include "cli/cluster/region_links.h"
 #include "cli/cluster/regions.h"
 #include "cli/cluster/relay.h"

@@ -1,5 +1,5 @@
 // The relay that puts regions at a distance, `sextant region relay`: between those of one machine
-// (cli/cluster/distances.h), where `sextant cluster up --latency` starts it in the background, or
+// (cli/cluster/latencies.h), where `sextant cluster up --latency` starts it in the background, or
 // in front of one region.
 #pragma once
 

@@ -6,7 +6,7 @@
 #include <set>
 #include <utility>
 
-#include "cli/cluster/distances.h"
+#include "cli/cluster/latencies.h"
 #include "cli/cluster/regions.h"
 #include "cli/command/cluster_start.h"
 #include "cli/command/region_relay.h"

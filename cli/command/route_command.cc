@@ -12,7 +12,7 @@
 #include "client/routes/etcd_client.h"
 #include "client/routes/everybody.h"
 #include "client/routes/route_record.h"
-#include "common/auth/user_book.h"
+#include "common/auth/user_registry.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/json/json_text.h"

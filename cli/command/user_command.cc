@@ -10,7 +10,7 @@
 #include "client/session.h"
 #include "client/session_admin.h"
 #include "common/auth/secret.h"
-#include "common/auth/user_book.h"
+#include "common/auth/user_registry.h"
 #include "common/auth/user_table.h"
 #include "common/base/status.h"
 #include "common/base/text.h"

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "absl/strings/str_join.h"
-#include "client/admin/wholeness.h"
+#include "client/admin/member_health.h"
 #include "common/base/text.h"
 #include "common/quorum/quorum.h"
 #include "common/rpc/status_wire.h"

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "client/admin/wholeness.h"
+#include "client/admin/member_health.h"
 #include "common/rpc/status_wire.h"
 
 namespace sextant::admin {

@@ -5,7 +5,7 @@
 #include "common/auth/authorization.h"
 #include "common/auth/role.h"
 #include "common/auth/secret.h"
-#include "common/auth/user_book.h"
+#include "common/auth/user_registry.h"
 
 namespace sextant::auth {
 namespace {

@@ -11,7 +11,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "common/auth/user_book.h"
+#include "common/auth/user_registry.h"
 #include "common/base/instant.h"
 #include "common/run/periodic_task.h"
 #include "common/sql/value.h"

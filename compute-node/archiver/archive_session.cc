@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "backup/archive/upkeep.h"
+#include "backup/archive/maintenance.h"
 #include "backup/store/patient_target.h"
 #include "backup/store/secure_mark.h"
 #include "common/base/status.h"
@@ -15,9 +15,9 @@
 #include "common/rpc/tls.h"
 #include "common/run/clock.h"
 #include "compute-node/archiver/pace.h"
+#include "compute-node/archiver/prune.h"
 #include "compute-node/archiver/snapshot.h"
 #include "compute-node/archiver/starting_point.h"
-#include "compute-node/archiver/tidy.h"
 
 namespace sextant::backup {
 namespace {

@@ -18,11 +18,11 @@
 #include "backup/store/archive.h"
 #include "common/base/backoff.h"
 #include "common/base/instant.h"
-#include "compute-node/archiver/chore_thread.h"
 #include "compute-node/archiver/log_shipper.h"
 #include "compute-node/archiver/restore_check.h"
 #include "compute-node/archiver/setting_keeper.h"
 #include "compute-node/archiver/target_watch.h"
+#include "compute-node/archiver/task_thread.h"
 #include "compute-node/volume/writer_volume.h"
 
 namespace sextant::backup {

@@ -1,4 +1,4 @@
-// See snapshot.h. Proving is in prove_snapshot.cc.
+// See snapshot.h. Proving is in verify_snapshot.cc.
 #include <algorithm>
 #include <optional>
 #include <utility>

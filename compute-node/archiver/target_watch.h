@@ -13,8 +13,8 @@
 #include "backup/store/archive.h"
 #include "backup/store/pinned_target.h"
 #include "common/base/instant.h"
-#include "compute-node/archiver/chore_thread.h"
 #include "compute-node/archiver/setting_keeper.h"
+#include "compute-node/archiver/task_thread.h"
 #include "compute-node/volume/writer_volume.h"
 
 namespace sextant::backup {

@@ -10,8 +10,8 @@ add_custom_command(
   DEPENDS ${SEXTANT_CONSOLE_FILES} embed.cmake VERBATIM)
 
 # sextant_console: the page and its routes. sextant_cluster_look: the status that it shows.
-sextant_library(sextant_console SOURCES console_door.cc ALONE ${SEXTANT_CONSOLE_PAGE} DEPS sextant_doors)
-sextant_library(sextant_cluster_look RPC SOURCES cluster_look.cc
+sextant_library(sextant_console SOURCES console_handler.cc ALONE ${SEXTANT_CONSOLE_PAGE} DEPS sextant_doors)
+sextant_library(sextant_cluster_look RPC SOURCES cluster_view.cc
                 DEPS sextant_console sextant_cluster_client sextant_compute_service)
-sextant_test(console_door_test RPC WHOLE SOURCES console_door_test.cc
+sextant_test(console_door_test RPC WHOLE SOURCES console_handler_test.cc
              DEPS sextant_console sextant_sql_service sextant_sql_testing sextant_http_client sextant_testing)

@@ -14,8 +14,8 @@
 
 #include "common/rpc/server.h"
 #include "common/run/periodic_task.h"
-#include "compute-node/console/cluster_look.h"
-#include "compute-node/console/console_door.h"
+#include "compute-node/console/cluster_view.h"
+#include "compute-node/console/console_handler.h"
 #include "compute-node/server/activity.h"
 #include "compute-node/server/compute_service.h"
 #include "compute-node/server/region_distances.h"

@@ -3,10 +3,10 @@
 #include <gtest/gtest.h>
 
 #include "common/auth/certificate.h"
-#include "common/auth/user_book.h"
+#include "common/auth/user_registry.h"
 #include "common/rpc/tls_context.h"
 #include "frontend/mysql/mysql_server.h"
-#include "tests/support/door_testing.h"
+#include "tests/support/frontend_testing.h"
 #include "tests/support/mysql_client.h"
 #include "tests/support/temporary_folder.h"
 

@@ -6,10 +6,10 @@
 #include <memory>
 #include <string>
 
-#include "common/auth/user_book.h"
+#include "common/auth/user_registry.h"
 #include "common/base/text.h"
 #include "frontend/mysql/mysql_server.h"
-#include "tests/support/door_testing.h"
+#include "tests/support/frontend_testing.h"
 #include "tests/support/mysql_client.h"
 #include "tests/support/sql/sql_client.h"
 

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/cluster/distances.h"
+#include "cli/cluster/latencies.h"
 #include "cli/fault/cluster/fault_cluster.h"
 #include "cli/fault/cluster/fault_edge.h"
 

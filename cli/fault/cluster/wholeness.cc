@@ -1,7 +1,7 @@
 // FaultCluster: whether the leader serves, and everybody has what there is. See fault_cluster.h.
-#include "client/admin/wholeness.h"
 #include "cli/cluster/local_cluster.h"
 #include "cli/fault/cluster/fault_cluster.h"
+#include "client/admin/member_health.h"
 #include "client/admin/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"

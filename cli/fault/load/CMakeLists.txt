@@ -6,6 +6,6 @@ sextant_library(sextant_fault_load RPC
 sextant_library(sextant_fault_doors RPC SOURCES engine.cc http_stream.cc mysql_stream.cc
   DEPS sextant_fault_load sextant_client sextant_example_store sextant_protocols sextant_mariadb sextant_http_client
        sextant_json)
-sextant_test(fault_doors_test RPC WHOLE SOURCES doors_test.cc
+sextant_test(fault_doors_test RPC WHOLE SOURCES protocols_test.cc
              DEPS sextant_fault_doors sextant_doors sextant_sql_service sextant_sql_testing
                   sextant_testing)

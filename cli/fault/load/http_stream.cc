@@ -1,11 +1,11 @@
-// A Load's session by HTTP, as libSQL's clients have theirs. See doors.h.
+// A Load's session by HTTP, as libSQL's clients have theirs. See protocols.h.
 #include <httplib.h>
 
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "cli/fault/load/door_stream.h"
-#include "cli/fault/load/doors.h"
+#include "cli/fault/load/protocol_stream.h"
+#include "cli/fault/load/protocols.h"
 #include "common/base/text.h"
 #include "common/json/json_text.h"
 #include "frontend/hrana/errors.h"

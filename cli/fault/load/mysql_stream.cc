@@ -1,4 +1,4 @@
-// A Load's session by MySQL's protocol. See doors.h.
+// A Load's session by MySQL's protocol. See protocols.h.
 #include <fcntl.h>
 #include <mariadb/errmsg.h>
 #include <mariadb/mysql.h>
@@ -9,8 +9,8 @@
 #include <functional>
 #include <utility>
 
-#include "cli/fault/load/door_stream.h"
-#include "cli/fault/load/doors.h"
+#include "cli/fault/load/protocol_stream.h"
+#include "cli/fault/load/protocols.h"
 #include "common/base/host_port.h"
 #include "common/base/status.h"
 #include "common/base/text.h"

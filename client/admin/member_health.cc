@@ -1,5 +1,5 @@
-// See wholeness.h.
-#include "client/admin/wholeness.h"
+// See member_health.h.
+#include "client/admin/member_health.h"
 
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"

@@ -1,5 +1,5 @@
 // The door as PlanetScale's client sees it, on a volume in memory.
-#include "frontend/planetscale/planetscale_door.h"
+#include "frontend/planetscale/planetscale_handler.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -9,11 +9,11 @@
 #include <thread>
 
 #include "absl/strings/escaping.h"
-#include "common/auth/user_book.h"
+#include "common/auth/user_registry.h"
 #include "common/base/prng.h"
 #include "common/base/text.h"
-#include "frontend/http/hrana_door.h"
-#include "tests/support/door_testing.h"
+#include "frontend/http/hrana_handler.h"
+#include "tests/support/frontend_testing.h"
 #include "tests/support/sql/sql_client.h"
 
 namespace sextant::frontend {

@@ -1,5 +1,5 @@
-// See hrana_door.h.
-#include "frontend/http/hrana_door.h"
+// See hrana_handler.h.
+#include "frontend/http/hrana_handler.h"
 
 #include <utility>
 

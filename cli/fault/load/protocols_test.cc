@@ -1,13 +1,13 @@
 // A Load through HTTP and MySQL's protocol, on a node that gives up its role in the middle.
-#include "cli/fault/load/doors.h"
+#include "cli/fault/load/protocols.h"
 
 #include <gtest/gtest.h>
 
 #include "cli/fault/load/load.h"
-#include "frontend/http/hrana_door.h"
+#include "frontend/http/hrana_handler.h"
 #include "frontend/mysql/mysql_server.h"
 #include "tests/support/await.h"
-#include "tests/support/door_testing.h"
+#include "tests/support/frontend_testing.h"
 
 namespace sextant::fault {
 namespace {

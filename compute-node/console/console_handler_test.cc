@@ -1,6 +1,6 @@
 // The console's routes as a browser sees them: who may look, who may change something, and what
 // other web pages get.
-#include "compute-node/console/console_door.h"
+#include "compute-node/console/console_handler.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -8,7 +8,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "common/auth/user_book.h"
+#include "common/auth/user_registry.h"
 #include "common/base/text.h"
 #include "compute-node/console/page_files.h"
 

@@ -1,5 +1,5 @@
-// See cluster_look.h.
-#include "compute-node/console/cluster_look.h"
+// See cluster_view.h.
+#include "compute-node/console/cluster_view.h"
 
 #include <algorithm>
 #include <future>

@@ -1,5 +1,5 @@
-// See distances.h.
-#include "cli/cluster/distances.h"
+// See latencies.h.
+#include "cli/cluster/latencies.h"
 
 #include <algorithm>
 #include <nlohmann/json.hpp>

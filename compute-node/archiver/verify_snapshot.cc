@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/time/time.h"
-#include "backup/archive/upkeep.h"
+#include "backup/archive/maintenance.h"
 #include "backup/files/sqlite_check.h"
 #include "backup/restore/database_warning.h"
 #include "common/base/status.h"

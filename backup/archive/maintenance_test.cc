@@ -1,5 +1,5 @@
 // Maintenance: what is deleted is never missed, wherever the deletion is cut off.
-#include "backup/archive/upkeep.h"
+#include "backup/archive/maintenance.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
-// See upkeep.h.
-#include "backup/archive/upkeep.h"
+// See maintenance.h.
+#include "backup/archive/maintenance.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,5 +1,5 @@
-// See planetscale_door.h.
-#include "frontend/planetscale/planetscale_door.h"
+// See planetscale_handler.h.
+#include "frontend/planetscale/planetscale_handler.h"
 
 #include <chrono>
 #include <utility>

@@ -10,8 +10,8 @@
 #include <thread>
 
 #include "common/base/text.h"
-#include "frontend/http/hrana_door.h"
-#include "tests/support/door_testing.h"
+#include "frontend/http/hrana_handler.h"
+#include "tests/support/frontend_testing.h"
 #include "tests/support/sql/sql_client.h"
 
 namespace sextant::frontend {

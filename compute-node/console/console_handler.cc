@@ -1,5 +1,5 @@
-// See console_door.h.
-#include "compute-node/console/console_door.h"
+// See console_handler.h.
+#include "compute-node/console/console_handler.h"
 
 #include <algorithm>
 #include <charconv>

@@ -1,5 +1,5 @@
-// See user_book.h.
-#include "common/auth/user_book.h"
+// See user_registry.h.
+#include "common/auth/user_registry.h"
 
 #include <algorithm>
 #include <utility>

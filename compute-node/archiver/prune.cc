@@ -1,12 +1,12 @@
-// See tidy.h.
-#include "compute-node/archiver/tidy.h"
+// See prune.h.
+#include "compute-node/archiver/prune.h"
 
 #include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
-#include "backup/archive/upkeep.h"
+#include "backup/archive/maintenance.h"
 #include "common/base/status.h"
 #include "common/run/clock.h"
 #include "common/run/outcome.h"

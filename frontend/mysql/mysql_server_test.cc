@@ -5,7 +5,7 @@
 #include "common/base/prng.h"
 #include "common/base/text.h"
 #include "frontend/mysql/mysql_server.h"
-#include "tests/support/door_testing.h"
+#include "tests/support/frontend_testing.h"
 #include "tests/support/mysql_client.h"
 #include "tests/support/repeated.h"
 #include "tests/support/sql/sql_client.h"
