@@ -10,7 +10,7 @@ sextant_library(sextant_region_book SOURCES regions/region_book.cc DEPS sextant_
 sextant_library(sextant_regions RPC SOURCES regions/links.cc regions/region.cc regions/regions.cc
                 DEPS sextant_region_book)
 
-# sextant_edge_sessions: what doors ask, run in the regions.
+# sextant_edge_sessions: runs the requests of clients in the regions.
 sextant_library(sextant_edge_sessions RPC
                 SOURCES sessions/edge_logins.cc sessions/edge_sessions.cc sessions/sql_messages.cc
                 DEPS sextant_regions sextant_sessions sextant_access sextant_rpc sextant_run sextant_sql_wire)
@@ -19,11 +19,11 @@ sextant_library(sextant_edge_sessions RPC
 sextant_library(sextant_route_watch RPC SOURCES routes/route_watch.cc DEPS sextant_edge_routes sextant_regions)
 
 sextant_binary(sextant-edge-node RPC SOURCES server/main.cc server/edge_flags.cc server/edge_node.cc server/edge_status.cc
-               DEPS sextant_edge_sessions sextant_doors
+               DEPS sextant_edge_sessions sextant_frontend
                     sextant_route_watch sextant_rpc sextant_allocator sextant_json)
 sextant_test(edge_node_test RPC WHOLE
              SOURCES regions/region_book_test.cc
                      router/router_test.cc routes/route_watch_test.cc sessions/edge_logins_test.cc
                      sessions/edge_sessions_test.cc
-             DEPS sextant_cluster sextant_doors sextant_edge_sessions sextant_mysql_client sextant_route_watch
+             DEPS sextant_cluster sextant_frontend sextant_edge_sessions sextant_mysql_client sextant_route_watch
                   sextant_sql_service sextant_sql_testing sextant_testing)

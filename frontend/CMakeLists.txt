@@ -19,15 +19,15 @@ sextant_test(protocols_test WHOLE
                      planetscale/result_test.cc
              DEPS sextant_protocols sextant_sql_testing)
 
-# sextant_doors: the servers that speak them.
-sextant_library(sextant_doors
+# sextant_frontend: the servers that speak them.
+sextant_library(sextant_frontend
                 SOURCES connection.cc event_loop.cc http/http_connection.cc mysql/mysql_connection.cc # Asio is read in one unit
                         http/hrana_call.cc http/hrana_handler.cc listeners.cc
                         planetscale/dialogue.cc planetscale/planetscale_handler.cc
                 DEPS sextant_protocols sextant_cannot_listen sextant_connect sextant_run Boost::headers OpenSSL::SSL OpenSSL::Crypto
                      Threads::Threads)
-sextant_test(doors_test RPC WHOLE
+sextant_test(frontend_test RPC WHOLE
              SOURCES http/http_server_test.cc large_requests_test.cc mysql/mysql_server_test.cc
                      mysql/mysql_login_test.cc mysql/process_list_test.cc planetscale/planetscale_handler_test.cc
-             DEPS sextant_doors sextant_mysql_client sextant_sql_service sextant_sql_testing sextant_http_client
+             DEPS sextant_frontend sextant_mysql_client sextant_sql_service sextant_sql_testing sextant_http_client
                   sextant_testing)

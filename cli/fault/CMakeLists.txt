@@ -23,7 +23,7 @@ sextant_library(sextant_fault_run RPC
                         report/files.cc report/live_line.cc report/plot.cc report/round.cc
                         run/load_run.cc run/round_player.cc run/run.cc
                 DEPS sextant_client sextant_cluster sextant_cluster_client sextant_edge_routes sextant_fault_core
-                     sextant_fault_doors sextant_fault_load sextant_fault_tools sextant_http_client
+                     sextant_fault_protocols sextant_fault_load sextant_fault_tools sextant_http_client
                      sextant_region_links sextant_json absl::str_format)
 
 # sextant_fault_operations: the scenario `everything`, played through the `sextant` command.

@@ -1,4 +1,4 @@
-// Authenticator: who may come in. Every door asks the same one.
+// Authenticator: checks logins. Every protocol uses the same one.
 //
 //   login = has_credentials ? auth.WithPassword(user, password) : auth.WithoutLogin();
 //   ...

@@ -9,9 +9,9 @@ add_custom_command(
           -P ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake
   DEPENDS ${SEXTANT_CONSOLE_FILES} embed.cmake VERBATIM)
 
-# sextant_console: the page and its routes. sextant_cluster_look: the status that it shows.
-sextant_library(sextant_console SOURCES console_handler.cc ALONE ${SEXTANT_CONSOLE_PAGE} DEPS sextant_doors)
-sextant_library(sextant_cluster_look RPC SOURCES cluster_view.cc
+# sextant_console: the page and its routes. sextant_cluster_view: the status that it shows.
+sextant_library(sextant_console SOURCES console_handler.cc ALONE ${SEXTANT_CONSOLE_PAGE} DEPS sextant_frontend)
+sextant_library(sextant_cluster_view RPC SOURCES cluster_view.cc
                 DEPS sextant_console sextant_cluster_client sextant_compute_service)
-sextant_test(console_door_test RPC WHOLE SOURCES console_handler_test.cc
+sextant_test(console_test RPC WHOLE SOURCES console_handler_test.cc
              DEPS sextant_console sextant_sql_service sextant_sql_testing sextant_http_client sextant_testing)

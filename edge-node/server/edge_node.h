@@ -1,4 +1,4 @@
-// EdgeNode: the process of an edge: its doors, and behind them the regions.
+// EdgeNode: the process of an edge: its listeners, and behind them the regions.
 #pragma once
 
 #include <memory>

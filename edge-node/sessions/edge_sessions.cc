@@ -20,8 +20,8 @@
 namespace sextant::edge {
 namespace {
 
-// How long a door's thread waits for an answer, which keeps its other clients waiting, and what it
-// sends by itself.
+// How long a listener's thread waits for an answer, which keeps its other clients waiting, and what
+// it sends by itself.
 constexpr absl::Duration kQuick = absl::Microseconds(500);
 constexpr size_t kSmall = 16 << 10;
 constexpr absl::Duration kKillTimeout = absl::Seconds(2);
@@ -181,7 +181,7 @@ class EdgeBackend final : public sql::SessionBackend,
     if (is_cancelled_ || is_cut_) calls_->Cancel();  // what came before Start is forgotten
   }
 
-  // On the door's thread: a near region's answer to a quick read is here before another thread
+  // On the listener's thread: a near region's answer to a quick read is here before another thread
   // would be awake.
   bool AnswerNow(const std::shared_ptr<Call>& call) {
     v1::SqlResponse message;

@@ -1,4 +1,4 @@
-// The edge's sessions, directly and behind MySQL's door, on two regions of a node each.
+// The edge's sessions, directly and behind the MySQL server, on two regions of a node each.
 #include "edge-node/sessions/edge_sessions.h"
 
 #include <gmock/gmock.h>

@@ -10,8 +10,8 @@
 namespace sextant::edge {
 namespace {
 
-// A door ends a connection whose node is gone. Here the connection stays, and "not now" is all that
-// it means.
+// A listener ends a connection whose node is gone. Here the connection stays, and "not now" is all
+// that it means.
 absl::StatusCode CodeAtTheEdge(absl::StatusCode code) {
   return code == absl::StatusCode::kUnavailable ? absl::StatusCode::kDeadlineExceeded : code;
 }

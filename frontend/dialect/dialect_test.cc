@@ -1,5 +1,5 @@
 // What statements of MySQL's clients become. That SQLite takes them, and what they do, is tested at
-// the door (mysql_door_test.cc).
+// the server (mysql_server_test.cc).
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-// Translate: one statement of a MySQL client, as what the door does for it.
+// Translate: one statement of a MySQL client, as what the server does for it.
 //
 // The dialect is SQLite's. What clients of MySQL send by themselves, and what every program of
 // theirs uses, is translated: by tables, for there is no end to what could be. A statement never

@@ -1,4 +1,4 @@
-// The door as a client of any language sees it, on a volume in memory.
+// The server as a client of any language sees it, on a volume in memory.
 #include <arpa/inet.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

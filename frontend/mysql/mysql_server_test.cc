@@ -1,4 +1,4 @@
-// The door as a client of MySQL sees it, on a volume in memory.
+// The server as a client of MySQL sees it, on a volume in memory.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

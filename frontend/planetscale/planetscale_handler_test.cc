@@ -1,4 +1,4 @@
-// The door as PlanetScale's client sees it, on a volume in memory.
+// The server as PlanetScale's client sees it, on a volume in memory.
 #include "frontend/planetscale/planetscale_handler.h"
 
 #include <gmock/gmock.h>

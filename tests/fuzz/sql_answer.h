@@ -1,4 +1,4 @@
-// What SQL might answer, by fuzz bytes; for the targets of doors.
+// What SQL might answer, by fuzz bytes; for the targets of the protocols.
 #pragma once
 
 #include <string>

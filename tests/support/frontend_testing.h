@@ -1,5 +1,5 @@
-// FrontendTest: a door on loopback, with SQL on a volume in memory behind it. SqlBehindFrontends:
-// without the door.
+// FrontendTest: a server on loopback, with SQL on a volume in memory behind it. SqlBehindFrontends:
+// without the server.
 #pragma once
 
 #include <gtest/gtest.h>

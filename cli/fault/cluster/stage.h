@@ -37,7 +37,7 @@ class Stage {
   std::vector<std::string> ComputeEndpoints() const;
   std::vector<std::string> WriterEndpoints() const;
   std::vector<std::string> ReaderEndpoints() const;
-  // Where the compute nodes that have these endpoints have that door: &NodeState::http, or mysql.
+  // The addresses of one listener (&NodeState::http or mysql) of the nodes with these endpoints.
   std::vector<std::string> ListenerAddresses(std::string cli::NodeState::*door,
                                              const std::vector<std::string>& endpoints) const;
 

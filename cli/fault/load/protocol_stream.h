@@ -1,7 +1,7 @@
-// ProtocolStream: a session through one of the doors in the place of a gRPC stream, so that a Load
+// ProtocolStream: a session over HTTP or MySQL in the place of a gRPC stream, so that a Load
 // judges them, too. Internal to load/.
 //
-// Doors know no tokens: what they answer has no LSN, and they serve the writer's clients alone.
+// These protocols have no tokens: an answer has no LSN, and only the writer is used.
 #pragma once
 
 #include <chrono>

@@ -1,5 +1,5 @@
-// The doors as a Load's clients come in by them, in place of OpenAsClients (sql_caller.h). Each
-// takes the address that a node's door has, and no request that needs a reader's promises.
+// Clients of a Load for HTTP and MySQL, in place of OpenAsClients (sql_caller.h). Each
+// takes the address of a listener, and no request that needs a reader's promises.
 #pragma once
 
 #include <atomic>
