@@ -6,12 +6,12 @@ TEST_JOBS ?= 6
 TARGETS ?= all
 BUILD := $(if $(filter dev,$(PRESET)),build,build/$(PRESET))
 
-# Debian's gRPC and Abseil are not instrumented (docs/TESTING.md, "Sanitizers").
+# Debian's gRPC and Abseil are not instrumented (docs/design/testing.md, "Sanitizers").
 export ASAN_OPTIONS ?= detect_container_overflow=0
 export TSAN_OPTIONS ?= ignore_noninstrumented_modules=1
 
 .DEFAULT_GOAL := help
-.PHONY: help setup build demo test lint-new bench bench-full bench-memory bench-micro fuzz lint format image compose-test package package-test clean
+.PHONY: help setup build demo test lint-new bench bench-full bench-memory bench-micro fuzz lint format docs image compose-test package package-test clean
 
 help: ## Shows this list
 	@sed -nE 's/^([a-z-]+):.*## (.*)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 22
@@ -49,7 +49,7 @@ bench-memory: ## Watches memory under a steady load for MINUTES=60; writes bench
 bench-micro: build ## Runs the micro benchmarks
 	@for b in $(filter-out %-floor,$(wildcard $(BUILD)/bench-bin/*)); do echo "== $$b"; "$$b" --benchmark_min_time=0.2 || exit 1; done
 
-fuzz: ## Fuzzes TARGET=record|batch|page_delta|... for SECONDS=60 (tests/fuzz/README.md)
+fuzz: ## Fuzzes TARGET=record|batch|page_delta|... for SECONDS=60 (docs/design/testing.md)
 	@tests/fuzz/run.sh "$(TARGET)" "$(or $(SECONDS),60)"
 
 lint: setup ## Checks the repository's rules and the format
@@ -58,6 +58,10 @@ lint: setup ## Checks the repository's rules and the format
 
 lint-new: build ## Runs clang-tidy, shellcheck, flake8 and mypy on files that release 2d756be did not have
 	@python3 tests/lint/new_code.py $(BUILD)
+
+docs: ## Generates the reference of commands and flags from --help
+	@$(MAKE) --no-print-directory build TARGETS="sextant sextant-storage-node sextant-compute-node sextant-edge-node"
+	@python3 tests/docs/reference.py $(BUILD)/bin
 
 format: setup ## Formats every source file
 	@deploy/format.sh

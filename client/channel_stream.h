@@ -1,5 +1,5 @@
-// SqlStream over the SQL channel (docs/FORMATS.md): a socket of its own, which whoever waits for an
-// answer reads. It costs a request less than half of what gRPC does. Internal to client/.
+// SqlStream over the SQL channel (docs/design/formats.md): a socket of its own, which whoever waits
+// for an answer reads. It costs a request less than half of what gRPC does. Internal to client/.
 #pragma once
 
 #include <memory>

@@ -9,7 +9,7 @@
 //
 // It finds the writer, follows it when another node is promoted, and repeats what is safe to repeat
 // and nothing else. Errors are told as in errors.h: unless the outcome is unknown, nothing was
-// appended. docs/ENGINES.md is the manual.
+// appended. docs/guides/engine.md is the manual.
 //
 // Thread-safety: all methods from any thread. What a Volume gives out may outlive it.
 #pragma once

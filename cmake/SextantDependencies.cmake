@@ -44,7 +44,7 @@ if(SEXTANT_BUILD_BENCH)
   find_package(benchmark CONFIG REQUIRED)
 endif()
 
-# What the servers allocate with (docs/decisions/2026-11-23-jemalloc.md); sanitizers bring their own.
+# What the servers allocate with (docs/design/rationale.md); sanitizers bring their own.
 add_library(sextant_allocator INTERFACE)
 if(NOT SEXTANT_SANITIZER)
   find_library(JEMALLOC_LIBRARY jemalloc REQUIRED)

@@ -1,4 +1,4 @@
-# Mutants: code under test with a wrong rule that its tests must catch (tests/simulation/mutants/README.md).
+# Mutants: code under test with a wrong rule that its tests must catch (docs/design/testing.md).
 #
 #   sextant_mutants(result table folder)   sets `result` to the ids that the table lists, and for each id
 #                                          ID_SOURCES (changed copies, made while building) and

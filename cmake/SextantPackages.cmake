@@ -17,7 +17,7 @@ foreach(package server:sextant-server command:sextant dev:libsextant-dev sqlite:
   list(POP_FRONT package component)
   install(FILES LICENSE DESTINATION /usr/share/doc/${package} RENAME copyright COMPONENT ${component} EXCLUDE_FROM_ALL)
 endforeach()
-install(FILES docs/INSTALLING.md DESTINATION /usr/share/doc/sextant-server COMPONENT server EXCLUDE_FROM_ALL)
+install(FILES docs/guides/install.md DESTINATION /usr/share/doc/sextant-server COMPONENT server EXCLUDE_FROM_ALL)
 
 set(CPACK_GENERATOR DEB)
 set(CPACK_DEB_COMPONENT_INSTALL ON)

@@ -75,7 +75,7 @@ function(sextant_core_library name)
     get_property(is_core TARGET ${dep} PROPERTY SEXTANT_CORE)
     if(NOT is_core)
       message(FATAL_ERROR "core library ${name} may not link ${dep}: only core libraries and Abseil's "
-                          "value types are allowed (docs/ARCHITECTURE.md, 'Pure core, thin shell')")
+                          "value types are allowed (docs/design/architecture.md, 'State machines and drivers')")
     endif()
   endforeach()
   if(ARG_SOURCES OR ARG_ALONE)

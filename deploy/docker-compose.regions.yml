@@ -8,7 +8,7 @@
 #   docker compose exec eu-sql sextant region list --endpoints 127.0.0.1:7200
 #   mysql -h 127.0.0.1 -P 3307                                    through the edge: reads in us, writes in eu
 #
-# deploy/README.md has more to try. A region is a network of its own: all of its nodes share the one of the container
+# docs/guides/docker.md has more to try. A region is a network of its own: all of its nodes share the one of the container
 # that has the region's name. That is the way in from elsewhere, a relay that delays what passes. Nodes are at 71xx and
 # 7200 for their own region, at 81xx and 8200 for others.
 #

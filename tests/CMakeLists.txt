@@ -1,4 +1,5 @@
 add_subdirectory(deploy)
+add_subdirectory(docs)
 add_subdirectory(fault)
 add_subdirectory(fuzz)
 add_subdirectory(lint)

@@ -2,7 +2,7 @@
 //
 // A name says everything that has to be known to choose objects: which LSNs, which time, whose
 // epoch. So a list of names is a catalogue, two writers never give one name to different things,
-// and nothing that was written is ever written over. docs/FORMATS.md, "Continuous archive".
+// and nothing that was written is ever written over. docs/design/formats.md, "Continuous archive".
 #pragma once
 
 #include <compare>

@@ -2,7 +2,7 @@
 //
 // It lies in the volume itself: on the one page that SQLite never uses, because its byte 2^30 is
 // set aside for locks (https://www.sqlite.org/fileformat2.html, section 1.4). So it is as durable
-// as the data, and every writer finds it. docs/decisions/2026-12-20-continuous-archive.md.
+// as the data, and every writer finds it. docs/design/rationale.md.
 #pragma once
 
 #include <cstdint>

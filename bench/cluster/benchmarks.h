@@ -1,5 +1,5 @@
 // What sextant-bench-cluster measures, by family. Each registers Google Benchmarks with manual
-// time, one iteration a run; figures are counters. README.md says what the counters are.
+// time, one iteration a run; figures are counters. bench/README.md says what the counters are.
 #pragma once
 
 #include <benchmark/benchmark.h>

@@ -1,6 +1,6 @@
 // What SQL costs on one thread through the VFS: statements on a volume in memory, no network, no
 // disk. redo_B is redo a transaction, as the log encodes it; goals: SQLite on a volume,
-// docs/SQL.md.
+// docs/reference/sql.md.
 #include <benchmark/benchmark.h>
 
 #include <future>

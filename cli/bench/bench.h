@@ -13,7 +13,7 @@
 
 namespace sextant::cli {
 
-// What a SQL client does over and over; each is one transaction. docs/PERFORMANCE.md.
+// What a SQL client does over and over; each is one transaction. docs/reference/performance.md.
 enum class Workload { kUpsert, kRead, kInsert, kIndexedUpdate, kMix, kBatch };
 // NOT_FOUND: there is none of that name, and which there are.
 absl::StatusOr<Workload> WorkloadOf(std::string_view name);

@@ -271,7 +271,7 @@ absl::Status Restore(const GlobalOptions& options, const BackupFlags& flags) {
 void AddBackupCommands(CLI::App* app, Cli* cli) {
   CLI::App* noun = app->add_subcommand("backup", "Backups of a volume, and its archive.");
   noun->require_subcommand(1);
-  noun->footer("docs/BACKUP.md is the manual.");
+  noun->footer("docs/guides/backup.md is the manual.");
   const auto flags = std::make_shared<BackupFlags>();
   using Verb = std::function<absl::Status(const GlobalOptions&, const BackupFlags&)>;
   const auto add = [&](const char* name, const char* help, const char* target_flag,

@@ -135,7 +135,7 @@ void AddVolumeFileVerbs(CLI::App* noun, Cli* cli) {
                  "Reads the storage nodes directly; three copies are enough. This is the default "
                  "if no compute node serves.")
       ->excludes("--as-of");
-  to_file->footer("docs/BACKUP.md tells how to get deleted rows back with it.");
+  to_file->footer("docs/guides/backup.md tells how to get deleted rows back with it.");
   to_file->callback(
       [cli, flags] { cli->run = [cli, flags] { return Export(cli->options, *flags); }; });
 

@@ -152,7 +152,7 @@ absl::StatusOr<RepairReport> AwaitRepair(const GlobalOptions& options, const Rep
                                      "): repeat `sextant volume repair` to continue it"));
 }
 
-// docs/PROTOCOL.md, "Repair": only the survivors can tell an old writer that it is fenced.
+// docs/design/protocol.md, "Repair": only the survivors can tell an old writer that it is fenced.
 void WarnOfSilentComputeNodes(const GlobalOptions& options) {
   const auto nodes = AskAllComputeNodes(options);
   if (!nodes.ok()) return;
@@ -188,7 +188,7 @@ void AddVolumeRepairVerb(CLI::App* noun, Cli* cli) {
       ->check(rpc::kAboveZero);
   verb->footer(
       "Declare a node lost only if it is off or empty, not if it is merely unreachable. See "
-      "docs/OPERATIONS.md, \"Three storage nodes are lost\".");
+      "docs/guides/monitor.md, \"Three storage nodes are lost\".");
   verb->callback(
       [cli, flags] { cli->run = [cli, flags] { return RunRepair(cli->options, *flags); }; });
 }

@@ -1,4 +1,4 @@
-// Records that etcd holds for edges, as keys and values. FORMATS.md has them.
+// Records that etcd holds for edges, as keys and values. See docs/design/formats.md.
 #pragma once
 
 #include <optional>

@@ -1,4 +1,4 @@
-// The events of a binlog, and their bytes (docs/FORMATS.md, "Binlog"). Core.
+// The events of a binlog, and their bytes (docs/design/formats.md, "Binlog"). Core.
 //
 // A transaction is Gtid, then any of Table, Row, Statement and Sequence, then Commit. A file is
 // Format, transactions, and, once it is closed, Rotate. Every event has its own CRC32C. Decoding is
@@ -104,7 +104,7 @@ absl::StatusOr<Event> DecodeEvent(std::string_view* in);
 void PutValue(const Value& value, std::string* out);
 // Takes what PutValue gave from the front of *in. False: it is something else.
 bool GetValue(std::string_view* in, Value* value);
-// Frames an event whose body has been encoded already. `type`: the bytes of docs/FORMATS.md.
+// Frames an event whose body has been encoded already. `type`: the bytes of docs/design/formats.md.
 enum class EventType : uint8_t {
   kFormat = 1,
   kGtid = 2,

@@ -33,7 +33,7 @@ class TransactionBuilder {
   // The index of the table in this transaction; adds its Table event where it is new, or where its
   // shape has changed since.
   uint64_t TableIndex(std::string_view name, bool has_rowid, uint64_t columns);
-  // A Row event whose body is encoded already (docs/FORMATS.md), or given whole.
+  // A Row event whose body is encoded already (docs/design/formats.md), or given whole.
   void AddRow(const RowEvent& row) { Add(row); }
   void AddStatement(std::string_view sql) { Add(StatementEvent{sql}); }
   void AddSequence(const SequenceEvent& sequence) { Add(sequence); }

@@ -1,4 +1,5 @@
-// Events and transactions: there and back, the bytes of docs/FORMATS.md, and every kind of damage.
+// Events and transactions: there and back, the bytes of docs/design/formats.md, and every kind of
+// damage.
 #include "common/binlog/transaction.h"
 
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // Frames of the redo and SQL channels: how the bytes of a connection become messages. Core.
-// docs/FORMATS.md, "Channels", has the tables.
+// docs/design/formats.md, "Channels", has the tables.
 #pragma once
 
 #include <array>

@@ -4,7 +4,7 @@
 // back out of it. Its header carries what every member must learn with it: the sender's epochs, how
 // far the volume is durable, and how far page versions may be collected. A batch of no records is a
 // heartbeat. Header and records have their own CRCs, so every byte is covered once.
-// docs/FORMATS.md, "Batch".
+// docs/design/formats.md, "Batch".
 #pragma once
 
 #include <memory>

@@ -1,4 +1,4 @@
-// The bytes of docs/FORMATS.md, pinned: a change here is a new format version, not a new
+// The bytes of docs/design/formats.md, pinned: a change here is a new format version, not a new
 // expectation.
 #include <gtest/gtest.h>
 

@@ -2,7 +2,7 @@
 //
 // 64 bits, one per record, dense within a writer's epoch, never reused, not even across crashes
 // (SIGMOD'17, section 4.1). Lsn{0} means "before the first record". The watermarks SCL, PGCL, VCL,
-// VDL and PGMRPL are all Lsns; docs/GLOSSARY.md says who holds which.
+// VDL and PGMRPL are all Lsns; docs/reference/glossary.md says who holds which.
 #pragma once
 
 #include "common/base/check.h"

@@ -4,7 +4,7 @@
 // says what the payload means). Three back links let a hole be found without a list of what should
 // exist: by volume (recovery computes VCL), by protection group (a segment computes its SCL) and by
 // page (a page is materialised along it). SIGMOD'17 section 4.1, SIGMOD'18 section 2.3. The byte
-// layout is in docs/FORMATS.md, "Redo record".
+// layout is in docs/design/formats.md, "Redo record".
 #pragma once
 
 #include <string>

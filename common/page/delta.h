@@ -2,7 +2,7 @@
 //
 // Storage nodes apply payloads without knowing the engine. A delta payload is a list of
 // (gap from the end of the previous range, length, bytes), gap and length as varints; a full-image
-// payload is the page itself. docs/FORMATS.md, "Record payload".
+// payload is the page itself. docs/design/formats.md, "Record payload".
 #pragma once
 
 #include <cstdint>

@@ -3,8 +3,8 @@
 // A stamp is a number. It is written as extra ranges that set bytes to the value they have anyway,
 // and as extra boundaries within ranges. A stamped payload is therefore an ordinary delta, which
 // every release applies with the same result. DiffPages leaves more than 8 bytes between two
-// ranges, so a smaller gap identifies a stamp. docs/FORMATS.md, "Commit time", has the layout, and
-// compute-node/redo/commit_clock.h the meaning of the number.
+// ranges, so a smaller gap identifies a stamp. docs/design/formats.md, "Commit time", has the
+// layout, and compute-node/redo/commit_clock.h the meaning of the number.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // Mini-transactions as the redo stream carries them: encoded once by the writer, sent to every
-// reader. Core. The layout is in docs/FORMATS.md, "Mini-transaction on the redo stream".
+// reader. Core. The layout is in docs/design/formats.md, "Mini-transaction on the redo stream".
 #pragma once
 
 #include <string>

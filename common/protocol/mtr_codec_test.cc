@@ -34,7 +34,7 @@ TEST(MtrCodec, SurvivesTheStream) {
   EXPECT_TRUE(in.empty());
 }
 
-// docs/FORMATS.md shows these bytes.
+// docs/design/formats.md shows these bytes.
 TEST(MtrCodec, LayoutIsAsDocumented) {
   RedoMtr mtr{.prev_lsn = Lsn(6), .first_lsn = Lsn(7), .commit_lsn = Lsn(7)};
   mtr.changes.push_back({PageNo(300), Lsn(5), false, "hi"});

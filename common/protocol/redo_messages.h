@@ -1,9 +1,9 @@
 // What a writer and its readers say to each other: the redo stream, as plain structs. Core.
 //
 // A reader opens one stream to the writer (FollowHello), then tells how far it is (FollowProgress).
-// The writer sends FollowMessages, one at a time. docs/PROTOCOL.md, "Readers"; SIGMOD'18, section
-// 3.2 (replicas consume the redo stream, never ahead of VDL). proto/sextant/v1/redo.proto is the
-// same contract on the wire.
+// The writer sends FollowMessages, one at a time. docs/design/protocol.md, "Readers"; SIGMOD'18,
+// section 3.2 (replicas consume the redo stream, never ahead of VDL). proto/sextant/v1/redo.proto
+// is the same contract on the wire.
 #pragma once
 
 #include <cstdint>
@@ -33,7 +33,7 @@ struct RedoMtr {
 };
 
 // The durable commits above the step before, through `vdl`, and their commit time: microseconds
-// since 1970 by the clock of the writer that made them. docs/PROTOCOL.md, "Commit times".
+// since 1970 by the clock of the writer that made them. docs/design/protocol.md, "Commit times".
 struct DurableStep {
   Lsn vdl;
   int64_t time_us = 0;

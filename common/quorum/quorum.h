@@ -6,7 +6,7 @@
 // section 2.2). During a membership change both must satisfy every member set: that is what the
 // vectors of sets are for. (SIGMOD'18, section 4.1, lets a read satisfy any one set; that finds
 // what was written before the change only if the new member already holds it.
-// docs/decisions/2026-11-22-reads-need-every-set.md.)
+// docs/design/rationale.md.)
 #pragma once
 
 #include <array>

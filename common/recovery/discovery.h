@@ -3,14 +3,14 @@
 // First step of recovery (recovery.h). There is no metadata server: a read quorum of every
 // protection group says what the geometry, the memberships, the highest epoch and the truncations
 // are. The highest epoch wins in each. The geometry is what segments of protection group 0 say,
-// nobody else, and of those the latest writer's (docs/PROTOCOL.md, "Growth"). Segments of groups
-// beyond it are leftovers of a growth that was not finished: all they tell is which epochs were
-// claimed. Those of a group within it may be leftovers too, as long as none has a membership of the
-// writer that confirmed the geometry, or of a later one. A truncation list is taken whole, from
-// whoever's last truncation is of the highest epoch: lists are never merged, because a truncation
-// that its recovery did not finish may be missing from the later list for good (docs/PROTOCOL.md,
-// "Recovery"). Of the members those count that the newest membership heard of names. A copy that
-// a repair is still filling is ignored (provisional.h).
+// nobody else, and of those the latest writer's (docs/design/protocol.md, "Growth"). Segments of
+// groups beyond it are leftovers of a growth that was not finished: all they tell is which epochs
+// were claimed. Those of a group within it may be leftovers too, as long as none has a membership
+// of the writer that confirmed the geometry, or of a later one. A truncation list is taken whole,
+// from whoever's last truncation is of the highest epoch: lists are never merged, because a
+// truncation that its recovery did not finish may be missing from the later list for good
+// (docs/design/protocol.md, "Recovery"). Of the members those count that the newest membership
+// heard of names. A copy that a repair is still filling is ignored (provisional.h).
 #pragma once
 
 #include <map>

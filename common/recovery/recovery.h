@@ -2,9 +2,9 @@
 //
 // The normal start-up of a writer, and the promotion of a reader. No redo is replayed: recovery
 // fences, finds how far the volume is durable, makes that safe, cuts off the rest, and opens
-// (SIGMOD'17 section 4.3, SIGMOD'18 section 2.4; docs/PROTOCOL.md, "Recovery"). Restartable at
-// every step: whatever a crashed recovery left is either invisible or repeated by the next, under a
-// higher epoch.
+// (SIGMOD'17 section 4.3, SIGMOD'18 section 2.4; docs/design/protocol.md, "Recovery"). Restartable
+// at every step: whatever a crashed recovery left is either invisible or repeated by the next,
+// under a higher epoch.
 //
 //   - kDiscover: nodes say which segments they hold, their epochs, truncations; a read quorum a PG.
 //   - kFence: new epoch = highest seen + 1, claimed on a write quorum of every PG. A change of

@@ -1,5 +1,5 @@
 // The part of Recovery (recovery.h) for members that are lost: a repair from a read quorum, and
-// losses after the fence. docs/PROTOCOL.md, "Repair", says why each step is safe.
+// losses after the fence. docs/design/protocol.md, "Repair", says why each step is safe.
 #include <algorithm>
 #include <utility>
 

@@ -1,8 +1,8 @@
 // Where a repair puts new copies, and when it must refuse. Core, pure functions.
 //
-// A repair has two parts (docs/PROTOCOL.md, "Repair"). Recovery restores each group's write quorum
-// by exchanging at most one member (PlanSwap). The open writer then replaces the other lost members
-// by ordinary membership changes (NextReplacements).
+// A repair has two parts (docs/design/protocol.md, "Repair"). Recovery restores each group's write
+// quorum by exchanging at most one member (PlanSwap). The open writer then replaces the other lost
+// members by ordinary membership changes (NextReplacements).
 #pragma once
 
 #include <optional>

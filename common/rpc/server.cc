@@ -94,7 +94,7 @@ class ServerImpl : public Server {
     if (!IsTlsOn() && !options.lets_users_in && !IsLocalAddress(address_)) {
       spdlog::warn(
           "ANYBODY WHO REACHES THIS NODE MAY READ AND CHANGE WHAT IT STORES: it listens "
-          "beyond this host, without TLS (docs/SECURITY.md){}",
+          "beyond this host, without TLS (docs/guides/security.md){}",
           Fields("listen", address_));
     }
     SetReady(false);

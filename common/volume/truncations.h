@@ -4,7 +4,7 @@
 // that opened its epoch. LAL is set per writer, so the next one cannot know it from its own flags;
 // it reads it off the list. A truncation reaches at least its own writer's LAL beyond all that lay
 // behind it, and so the distance is stored with the volume, on a write quorum, before that writer
-// gives out its first LSN (docs/PROTOCOL.md, "Recovery").
+// gives out its first LSN (docs/design/protocol.md, "Recovery").
 #pragma once
 
 #include <cstdint>

@@ -13,8 +13,8 @@ namespace sextant::frontend {
 class ConsoleNode {
  public:
   virtual ~ConsoleNode() = default;
-  // Gives the JSON of GET /console/status (docs/CONSOLE.md), with what went on after `since_ms`.
-  // `authorization`: the viewer's header, for other nodes.
+  // Gives the JSON of GET /console/status (docs/reference/http.md), with what went on after
+  // `since_ms`. `authorization`: the viewer's header, for other nodes.
   virtual void Look(uint64_t since_ms, std::string authorization,
                     std::function<void(std::string)> done) = 0;
   // Makes a compute node lead. Gives what may be lost by it, mostly nothing. NOT_FOUND: there is

@@ -10,9 +10,10 @@
 // is fetched at R becomes the head only if it is known not to have changed since R
 // (redo/change_index.h). Views open only at what was applied whole.
 //
-// Invariant, at a writer: a version with LSN > VDL is in the cache (docs/PROTOCOL.md, "Reads": a
-// dirty page is evicted only when LSN <= VDL). So a miss at read point S proves that the page did
-// not change in (VDL, S], and a segment may be asked at min(S, VDL), VDL taken after the miss.
+// Invariant, at a writer: a version with LSN > VDL is in the cache (docs/design/protocol.md,
+// "Reads": a dirty page is evicted only when LSN <= VDL). So a miss at read point S proves that the
+// page did not change in (VDL, S], and a segment may be asked at min(S, VDL), VDL taken after the
+// miss.
 //
 // Does not fetch anything (pages/page_fetcher.h) and knows nothing of commits
 // (volume/writer_volume.h). Thread-safety: all methods from any thread; locks are per shard of

@@ -1,10 +1,10 @@
 // SegmentChoice: which segment to read from, and when to ask a second one. Pure: time and chance go
 // in.
 //
-// A page is read from one segment that is known to be complete (docs/PROTOCOL.md, "Reads"). Among
-// those the one that answered fastest lately is asked; now and then another, so that its measure
-// stays fresh; and when the first is late, a second one as well (SIGMOD'18, section 3.1). Latency
-// belongs to the storage node, not to the protection group, so it is kept by node.
+// A page is read from one segment that is known to be complete (docs/design/protocol.md, "Reads").
+// Among those the one that answered fastest lately is asked; now and then another, so that its
+// measure stays fresh; and when the first is late, a second one as well (SIGMOD'18, section 3.1).
+// Latency belongs to the storage node, not to the protection group, so it is kept by node.
 #pragma once
 
 #include <cstdint>

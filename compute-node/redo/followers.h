@@ -6,7 +6,8 @@
 //
 // A reader's lowest read point holds PGMRPL down until nothing was heard of the reader for
 // `hold`: also over a lost connection, so that long reads survive one. That time only frees what is
-// held. Safety is the segments': they refuse a read below PGMRPL. docs/PROTOCOL.md, "Readers".
+// held. Safety is the segments': they refuse a read below PGMRPL. docs/design/protocol.md,
+// "Readers".
 //
 // Invariants: no VDL is announced above what was sent on the stream; what is announced never falls.
 #pragma once

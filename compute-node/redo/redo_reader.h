@@ -3,8 +3,8 @@
 // Redo comes when it is appended, VDL when it has moved. A mini-transaction is handed out for
 // application only once VDL has passed its CPL, whole, in LSN order, with the chain of volume links
 // checked; then that VDL is published, and views may open at it. So nothing above the published VDL
-// is ever visible, and no view shows part of a mini-transaction (docs/PROTOCOL.md, "Readers";
-// SIGMOD'18, section 3.2).
+// is ever visible, and no view shows part of a mini-transaction (docs/design/protocol.md,
+// "Readers"; SIGMOD'18, section 3.2).
 //
 // Invariants: the published VDL never falls, whatever writers come and go; redo that was sent by
 // one stream is never mixed with another's; a writer of an older epoch is not followed.

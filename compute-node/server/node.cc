@@ -228,7 +228,7 @@ std::string Node::Exposure() const {
   if (is_hidden || !users_.is_known() || users_.authenticator().IsLoginRequired()) return "";
   return "ANYBODY WHO REACHES THIS NODE MAY READ AND CHANGE EVERYTHING: it listens beyond this "
          "host, "
-         "without TLS and without users (docs/SECURITY.md)";
+         "without TLS and without users (docs/guides/security.md)";
 }
 
 void Node::ChangeRole(RoleKind next, const absl::Status& why) {

@@ -1,7 +1,7 @@
 // SqlEngine: what sessions run on; how far it is, when it is durable. A volume, or a plain file.
 //
 // The seam under SqlExecutor: sessions, batches and their rules are the same whatever holds the
-// data (docs/decisions/2026-11-22-sql-engine.md).
+// data (docs/design/rationale.md).
 //
 // Thread-safety: all methods from any thread.
 #pragma once

@@ -1,6 +1,6 @@
 // CommitHistory: the times of the writer's commits. It stamps new commits, reads the times of
 // earlier ones back from the log after an opening, and resolves a point in time to an LSN.
-// docs/PROTOCOL.md, "Commit times".
+// docs/design/protocol.md, "Commit times".
 //
 // Thread-safety: the volume's mutex guards its state. One thread of its own reads the log, so that
 // neither the opening nor a commit waits for that.

@@ -7,7 +7,7 @@
 //
 // It goes on serving at its last VDL while it is cut off, and looks for the writer for ever. When
 // the writer has changed, segments refuse reads of the old epoch; such reads wait until the new
-// writer was found, within the deadline of a read. docs/PROTOCOL.md, "Readers".
+// writer was found, within the deadline of a read. docs/design/protocol.md, "Readers".
 //
 // What WhenDurable and WhenCurrent mean here: a reader promises published VDLs, not the newest. So
 // WhenDurable(lsn) waits until this reader shows `lsn` (an LSN token), and WhenCurrent is answered

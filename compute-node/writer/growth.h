@@ -1,6 +1,7 @@
 // Growth adds protection groups to an open volume, one step at a time. Core.
 //
-// A step adds the groups that hold the pages that were asked for (docs/PROTOCOL.md, "Growth"):
+// A step adds the groups that hold the pages that were asked for (docs/design/protocol.md,
+// "Growth"):
 //
 //   kGroups    CreateSegment on the six members of every new group, then this writer's claim on
 //              each; done when a write quorum of every new group has answered for it

@@ -6,7 +6,7 @@
 // DurabilityTracker (VCL, VDL), CommitQueue (who waits for which LSN), ReadPoints (PGMRPL),
 // HeldByAll (for how long segments keep their log), EpochGuard (proof that this is still the
 // writer), MembershipChanger (who the members are), Growth (more protection groups). It owns no
-// thread, clock or socket; docs/PROTOCOL.md sections "Watermarks" and "Commit".
+// thread, clock or socket; docs/design/protocol.md sections "Watermarks" and "Commit".
 //
 // Invariants: VDL never falls; VDL <= VCL, VDL <= head; no LSN above max(VDL, U) + LAL is given
 // out, U being the upper end of the truncation that opened this epoch; no wait is released with OK

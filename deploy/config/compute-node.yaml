@@ -6,7 +6,7 @@ role: writer                  # or reader
 listen: 0.0.0.0:7200          # gRPC: SQL, the log service, status
 metrics-listen: 0.0.0.0:7201  # http://HOST:PORT/metrics
 
-# Without these and without users, whoever reaches the port may do everything (docs/SECURITY.md).
+# Without these and without users, whoever reaches the port may do everything (docs/guides/security.md).
 # tls-cert: /etc/sextant/writer.pem   # certificate and key
 # tls-ca: /etc/sextant/ca.pem
 # require-login: false

@@ -12,10 +12,10 @@ region:
 #  - eu=10.1.0.1:7200,10.1.0.2:7200
 #  - us=10.2.0.1:7200
 
-# Routes of users, as `sextant route` writes them (docs/EDGE.md); without it everybody reads from all regions.
+# Routes of users, as `sextant route` writes them (docs/guides/edge.md); without it everybody reads from all regions.
 # etcd: [10.1.0.5:2379]
 
-# Without these and without users, whoever reaches the ports may do everything (docs/SECURITY.md).
+# Without these and without users, whoever reaches the ports may do everything (docs/guides/security.md).
 # tls-cert: /etc/sextant/edge-eu.pem   # certificate and key
 # tls-ca: /etc/sextant/ca.pem
 

@@ -7,7 +7,7 @@ data-dir: /var/lib/sextant/storage-node
 listen: 0.0.0.0:7100          # gRPC; for nodes alone
 metrics-listen: 0.0.0.0:7101  # http://HOST:PORT/metrics
 
-# Without these, whoever reaches the port may do everything (docs/SECURITY.md).
+# Without these, whoever reaches the port may do everything (docs/guides/security.md).
 # tls-cert: /etc/sextant/az1-a.pem   # certificate and key
 # tls-ca: /etc/sextant/ca.pem
 

@@ -103,7 +103,7 @@ spec:
             # For `sextant` in this container.
             - {name: SEXTANT_ENDPOINTS, value: "127.0.0.1:7200"}
           envFrom:
-            - secretRef: {name: sextant-s3, optional: true} # AWS_*, for an archive there (docs/BACKUP.md)
+            - secretRef: {name: sextant-s3, optional: true} # AWS_*, for an archive there (docs/guides/backup.md)
           ports:
             - {name: grpc, containerPort: 7200}
             - {name: metrics, containerPort: 7201}
@@ -199,7 +199,7 @@ spec:
             # For `sextant` in this container.
             - {name: SEXTANT_ENDPOINTS, value: "127.0.0.1:7200"}
           envFrom:
-            - secretRef: {name: sextant-s3, optional: true} # AWS_*, for an archive there (docs/BACKUP.md)
+            - secretRef: {name: sextant-s3, optional: true} # AWS_*, for an archive there (docs/guides/backup.md)
           ports:
             - {name: grpc, containerPort: 7200}
             - {name: metrics, containerPort: 7201}

@@ -1,4 +1,4 @@
-# A secure cluster on Kubernetes (docs/KUBERNETES.md):
+# A secure cluster on Kubernetes (docs/guides/kubernetes.md):
 #
 #   sextant certificate make az{1,2,3}-{0,1}.storage {writer-0,reader-0,reader-1}.compute.sextant \
 #     --host localhost,127.0.0.1,sextant,sextant.sextant --folder deploy/kubernetes/tls

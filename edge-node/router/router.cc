@@ -161,7 +161,7 @@ Decision Router::TellWhy(std::string_view what, const std::vector<std::string>& 
     if (!Answers(name) || !IsOutdated(name)) continue;
     const Region& region = regions_.at(name);
     names += Text(" (at epoch ", region.claim.epoch, ", but a promotion has reached epoch ",
-                  claims_.Of(region.volume).epoch, ": see docs/REGIONS.md)");
+                  claims_.Of(region.volume).epoch, ": see docs/guides/regions.md)");
   }
   if (is_any_there) {
     return {.kind = Decision::kWait, .why = absl::UnavailableError(Text(what, ": ", names))};

@@ -83,7 +83,7 @@ void EdgeNode::WarnOfExposure() const {
     if (listen.empty() || rpc::IsLocalAddress(listen) || logins_.IsLoginRequired()) continue;
     spdlog::warn(
         "ANYBODY WHO REACHES THIS EDGE MAY READ AND CHANGE EVERYTHING: it listens beyond this "
-        "host, and the database has no users (docs/SECURITY.md){}",
+        "host, and the database has no users (docs/guides/security.md){}",
         rpc::Fields("listen", listen));
   }
 }

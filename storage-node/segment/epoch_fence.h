@@ -8,7 +8,8 @@
 //
 // Truncation lists are taken whole and never merged: of two, the one whose last truncation is of
 // the higher epoch wins. It holds every truncation that an opened epoch made; one that it lacks was
-// never finished, and may annul what a later recovery found durable (docs/PROTOCOL.md, "Recovery").
+// never finished, and may annul what a later recovery found durable (docs/design/protocol.md,
+// "Recovery").
 //
 // Invariants: the epoch never falls, nor does that of the last truncation; a truncation never
 // changes.

@@ -1,12 +1,12 @@
 // Gossip is a state machine: when one segment asks which peer for the log records it lacks. Core.
 //
-// docs/PROTOCOL.md, "Gossip". A writer resends only what it still retains, and a new writer retains
-// nothing; what a member missed before that it gets from its peers. They are asked for records that
-// the segment was told are durable, and it knows every truncation that could have annulled one of
-// those (a writer tells VDL only to segments that know its truncations): a peer that does not know
-// them yet can offer annulled records, and the segment drops them. Above VDL it asks only for what
-// fills the gap below records that it holds already, and only once the recovery of its epoch is
-// over, so that what recovery looks at does not move.
+// docs/design/protocol.md, "Gossip". A writer resends only what it still retains, and a new writer
+// retains nothing; what a member missed before that it gets from its peers. They are asked for
+// records that the segment was told are durable, and it knows every truncation that could have
+// annulled one of those (a writer tells VDL only to segments that know its truncations): a peer
+// that does not know them yet can offer annulled records, and the segment drops them. Above VDL it
+// asks only for what fills the gap below records that it holds already, and only once the recovery
+// of its epoch is over, so that what recovery looks at does not move.
 //
 // One request at a time. The next peer is asked when one fails or has nothing to add; when all have
 // been asked in vain the next round waits, longer each time. It decides who is asked for what; the

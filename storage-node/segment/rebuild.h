@@ -1,12 +1,12 @@
 // Rebuild is a state machine: one segment gets the pages of its peers, since their log no longer
 // reaches down to it. Core.
 //
-// docs/PROTOCOL.md, "Rebuild". Gossip closes a gap from the peers' logs; where they have collected
-// what is missing (ReadLog: OUT_OF_RANGE), their pages hold its effect. The machine asks one peer
-// at a time for all pages in order of number; each reply gives them as of a read point of its own,
-// the VDL that the peer was told. What it gives are true versions at or below a durable VDL, so
-// they may be stored as they come and do no harm if the rebuild never ends. When the last one is
-// there,
+// docs/design/protocol.md, "Rebuild". Gossip closes a gap from the peers' logs; where they have
+// collected what is missing (ReadLog: OUT_OF_RANGE), their pages hold its effect. The machine asks
+// one peer at a time for all pages in order of number; each reply gives them as of a read point of
+// its own, the VDL that the peer was told. What it gives are true versions at or below a durable
+// VDL, so they may be stored as they come and do no harm if the rebuild never ends. When the last
+// one is there,
 //
 //   - the segment holds the effect of everything through S, the lowest `pg_lsn` of all replies:
 //     a page that was copied earlier than S was reached has no record in between, or that record

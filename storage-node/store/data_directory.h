@@ -3,7 +3,7 @@
 // A storage node's directory holds a marker file SEXTANT (text: format, node, zone, directory,
 // state) and the store in the subdirectory rocksdb/. The marker is written before the store is made
 // and rewritten once that is done, so that a store which went missing later is noticed, not
-// replaced by an empty one. docs/FORMATS.md, "Storage node directory".
+// replaced by an empty one. docs/design/formats.md, "Storage node directory".
 #pragma once
 
 #include <cstdint>

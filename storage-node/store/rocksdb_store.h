@@ -2,7 +2,8 @@
 //
 // Column families: log (batches), high_water, meta (segment states), pages (versions, written
 // without the write-ahead log: while the redo log is kept they can be made again). One Commit is
-// one WriteBatch and one sync. Keys, values and options: docs/FORMATS.md, "Storage node directory".
+// one WriteBatch and one sync. Keys, values and options: docs/design/formats.md, "Storage node
+// directory".
 #pragma once
 
 #include <cstdint>

@@ -3,8 +3,8 @@
 //
 // What a segment must keep, and the order in which it must become durable, with no word of how.
 // Implemented on RocksDB (rocksdb_store.h) and in memory (memory_store.h, and the simulator's
-// disk), where a crash drops what was not synced. Layout on disk: docs/FORMATS.md, "Storage node
-// directory".
+// disk), where a crash drops what was not synced. Layout on disk: docs/design/formats.md, "Storage
+// node directory".
 //
 // The log of a segment is a dense sequence of batches, numbered by LogPosition from 1 in the order
 // in which they were stored (not LSN order: gossip and retries may bring older records later). Its

@@ -2,7 +2,8 @@
 //
 // Keys are big-endian, so that byte order is number order. Every value that the store itself must
 // trust carries a CRC32C over its key and its bytes, so that right bytes at the wrong place fail
-// the check. Batches carry their own CRCs (log/batch.h). docs/FORMATS.md, "Storage node directory".
+// the check. Batches carry their own CRCs (log/batch.h). docs/design/formats.md, "Storage node
+// directory".
 #pragma once
 
 #include <cstdint>

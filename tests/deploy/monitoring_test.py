@@ -27,7 +27,7 @@ PROMTOOL = shutil.which("promtool")
 # What Prometheus adds to the samples of a node (prometheus.yml).
 TARGET_LABELS = {"job", "instance", "zone"}
 PATIENCE_S = 120
-CERTIFICATE_LIFE_S = 825 * 24 * 3600  # docs/SECURITY.md
+CERTIFICATE_LIFE_S = 825 * 24 * 3600  # docs/guides/security.md
 bin_folder = os.path.join(ROOT, "build/bin")
 
 

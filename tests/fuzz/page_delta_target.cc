@@ -1,4 +1,4 @@
-// Fuzzes the page delta: any payload is applied as docs/FORMATS.md says or leaves the page
+// Fuzzes the page delta: any payload is applied as docs/design/formats.md says or leaves the page
 // untouched, and the diff of two pages leads from one to the other. First byte: bit 0 a full image,
 // bit 1 a page of 16 bytes instead of 512; the rest is the payload.
 #include <optional>

@@ -8,7 +8,7 @@
 namespace sextant::fuzz {
 namespace {
 
-constexpr VolumeId kVolume{0x0123456789abcdef};  // of the example in docs/FORMATS.md
+constexpr VolumeId kVolume{0x0123456789abcdef};  // of the example in docs/design/formats.md
 constexpr PgId kPg{0};
 
 void Decode(std::string_view bytes) {

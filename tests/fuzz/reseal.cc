@@ -1,5 +1,5 @@
-// See reseal.h. Knows the layout of docs/FORMATS.md a second time, on purpose: it must not stop
-// where the decoder would.
+// See reseal.h. Knows the layout of docs/design/formats.md a second time, on purpose: it must not
+// stop where the decoder would.
 #include "tests/fuzz/reseal.h"
 
 #include <cstring>

@@ -18,7 +18,7 @@ ninja -C build/fuzz "fuzz_$target"
 found="build/fuzz/found/$target"
 mkdir -p "$found"
 python3 tests/fuzz/corpus.py unpack "tests/fuzz/corpus/$target" "build/fuzz/corpus/$target"
-# Debian's protobuf and Abseil are not instrumented (docs/TESTING.md, "Sanitizers").
+# Debian's protobuf and Abseil are not instrumented (docs/design/testing.md, "Sanitizers").
 export ASAN_OPTIONS=detect_container_overflow=0
 exec "build/fuzz/test-bin/fuzz_$target" -max_total_time="$seconds" -max_len=2048 -len_control=20 -timeout=10 -rss_limit_mb=1024 \
   -print_final_stats=1 -artifact_prefix="$found/" "$found" "build/fuzz/corpus/$target"

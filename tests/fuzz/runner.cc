@@ -2,8 +2,9 @@
 //
 //   fuzz_record [--mutations N] [--seed S] CORPUS_FOLDER_OR_FILE...
 //
-// Files that end in .hex are text (tests/fuzz/README.md), others are the input itself, as libFuzzer
-// leaves them. An input that ends the process is printed as hex, to be kept in the corpus.
+// Files that end in .hex are text (docs/design/testing.md), others are the input itself, as
+// libFuzzer leaves them. An input that ends the process is printed as hex, to be kept in the
+// corpus.
 #include <unistd.h>
 
 #include <algorithm>

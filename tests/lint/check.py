@@ -20,7 +20,7 @@ PLAIN_NAMES = {"Makefile", "Dockerfile", "run"}
 THIS_FILE = "tests/lint/check.py"
 
 # The top-level folders that the product code of each folder may include, beside its own. Tests, benchmarks and examples
-# may include everything. docs/ARCHITECTURE.md draws this table.
+# may include everything. docs/design/architecture.md draws this table.
 MAY_INCLUDE = {
     "storage-node": ("common", "proto"),
     "compute-node": ("backup", "client", "frontend", "common", "proto"),
@@ -113,13 +113,12 @@ def files_say_what_they_are_for(tree):
 
 
 def folders_have_readmes(tree):
-    # A protobuf package's folders repeat its name; one page at the top of them is enough.
-    folders = sorted({"proto" if path.startswith("proto/") else os.path.dirname(path)
-                      for path, _ in tree.sources()})
+    """Each top-level folder with sources has one."""
+    folders = sorted({path.split("/")[0] for path, _ in tree.sources()})
     for folder in folders:
         readme = os.path.join(folder, "README.md")
         if readme not in tree.files:
-            yield Finding(folder, 0, "needs a README.md: its duty, what is in it, who may depend on it")
+            yield Finding(folder, 0, "needs a README.md: its purpose and its parts")
         elif len(tree.files[readme]) > README_LINES_MAX:
             yield Finding(readme, 0, f"longer than one screen ({README_LINES_MAX} lines)")
 

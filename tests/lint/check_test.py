@@ -8,7 +8,7 @@ import unittest
 import check
 
 CLEAN = {
-    "common/log/README.md": "# log\n",
+    "common/README.md": "# log\n",
     "common/log/CMakeLists.txt": "sextant_core_library(x SOURCES a.cc)\n",
     "common/log/a.h": "// A thing: what it is for, in one line. Core.\n#pragma once\n",
     "common/log/a.cc": "// A thing: how it does it, in one line. Core.\n#include \"common/log/a.h\"\n",
@@ -45,8 +45,8 @@ class CheckTest(unittest.TestCase):
             "sources_are_built": {"common/log/b.cc": head},
             "tests_do_not_sleep": {"common/log/CMakeLists.txt": "a.cc a_test.cc",
                                    "common/log/a_test.cc": head + "usleep(1);\n"},
-            "markdown_links_resolve": {"common/log/README.md": "[x](gone.md)\n"},
-            "no_machine_paths": {"common/log/README.md": "see /wo" + "rk/x\n"},
+            "markdown_links_resolve": {"common/README.md": "[x](gone.md)\n"},
+            "no_machine_paths": {"common/README.md": "see /wo" + "rk/x\n"},
         }
         self.assertEqual(sorted(cases), sorted(rule.__name__ for rule in check.RULES))
         for rule, changes in cases.items():
@@ -64,9 +64,9 @@ class CheckTest(unittest.TestCase):
         self.assertEqual(findings({**folder, "cli/b.cc": text}), ["includes_run_downwards"])
 
     def test_anchors(self):
-        good = {"docs/x.md": "# A b, c\n[x](#a-b-c) [y](../common/log/README.md#log)\n"}
+        good = {"docs/x.md": "# A b, c\n[x](#a-b-c) [y](../common/README.md#log)\n"}
         self.assertEqual(findings(good), [])
-        self.assertEqual(findings({"docs/x.md": "[y](../common/log/README.md#no)\n"}), ["markdown_links_resolve"])
+        self.assertEqual(findings({"docs/x.md": "[y](../common/README.md#no)\n"}), ["markdown_links_resolve"])
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds the program of client/README.md outside the checkout, in each way that docs/INSTALLING.md names:
+# Builds the program of docs/reference/client.md outside the checkout, in each way that docs/guides/install.md names:
 #
 #   use_client.sh CHECKOUT PREFIX          by find_package and by pkg-config, with what is installed in PREFIX
 #   use_client.sh CHECKOUT PREFIX GIT_URL  and by FetchContent, with the newest commit there
@@ -9,7 +9,7 @@ set -euo pipefail
 checkout="$1" prefix="$2" url="${3:-}"
 
 # shellcheck disable=SC2016 # backquotes of Markdown
-program() { sed -n '/^```cpp$/,/^```$/{/^```/!p}' "$checkout/client/README.md"; }
+program() { sed -n '/^```cpp$/,/^```$/{/^```/!p}' "$checkout/docs/reference/client.md"; }
 project() { # name, the lines that bring sextant::client; what follows goes to cmake
   mkdir -p "$1"
   program >"$1/app.cc"

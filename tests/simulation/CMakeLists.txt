@@ -1,7 +1,7 @@
 find_package(Boost 1.74 REQUIRED COMPONENTS context)
 
 # The simulator: a library of its parts, and the binary. Mutants: the same with one source file of the
-# code under test replaced (mutants/README.md).
+# code under test replaced (docs/design/testing.md).
 sextant_library(sextant_simulation RPC
                 SOURCES check/collect_checker.cc check/commit_checker.cc check/durable_index.cc
                         check/endpoint_checker.cc check/history.cc check/membership_checker.cc check/mirror_checker.cc

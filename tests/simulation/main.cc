@@ -1,4 +1,5 @@
-// sextant-simulator: the deterministic simulator's command line. README.md says what it does.
+// sextant-simulator: the deterministic simulator's command line. docs/design/testing.md describes
+// it.
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>

@@ -7,7 +7,7 @@
 // cycle of dependencies is what no order can explain.
 //
 // And by LSN, which says more: a transaction that was told its LSN must have seen exactly what was
-// committed at or below it, whoever answered (docs/PROTOCOL.md, "Readers").
+// committed at or below it, whoever answered (docs/design/protocol.md, "Readers").
 #pragma once
 
 #include <vector>

@@ -1,4 +1,5 @@
-// The scenario `everything`: operator actions and faults across all features (docs/FAULTS.md).
+// The scenario `everything`: operator actions and faults across all features
+// (docs/guides/fault-tests.md).
 #pragma once
 
 #include "absl/status/statusor.h"

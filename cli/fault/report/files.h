@@ -1,5 +1,5 @@
 // The files of a run: history.jsonl, journal.jsonl, timeline.csv, result.json, plot.svg
-// (docs/FAULTS.md).
+// (docs/guides/fault-tests.md).
 #pragma once
 
 #include <string>

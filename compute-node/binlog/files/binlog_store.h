@@ -1,9 +1,10 @@
 // BinlogStore: a folder of binlog files; the source's binlog, or a replica's relay log.
 //
-// Files are binlog.000001 and on: Format, transactions, Rotate (docs/FORMATS.md, "Binlog"). A
-// transaction is appended with one write and is durable after the next Sync. Opening reads the last
-// file and cuts off what a crash left half written, which nothing whole can follow: where something
-// does, it is damage, and nothing is cut. Older files were synced whole before the next one began.
+// Files are binlog.000001 and on: Format, transactions, Rotate (docs/design/formats.md, "Binlog").
+// A transaction is appended with one write and is durable after the next Sync. Opening reads the
+// last file and cuts off what a crash left half written, which nothing whole can follow: where
+// something does, it is damage, and nothing is cut. Older files were synced whole before the next
+// one began.
 //
 // Thread-safety: all methods from any thread; one appender at a time. Readers use files of their
 // own.

@@ -2,7 +2,7 @@
 //
 // The product's own shells run in it, unchanged. Their threads are fibers: one of all processes
 // runs at a time, until it waits, and the seed decides who is next. Locks are never waited for, so
-// none may be held by who waits (common/run/README.md).
+// none may be held by who waits (docs/design/rationale.md).
 //
 // A process that died has no effect on the world any more, but its memory must still be taken down,
 // and that takes threads. They end in a time of their own, which passes at once: every wait is over

@@ -19,7 +19,7 @@ bool Injector::MayInjure(NodeNo node, bool for_good) const {
 }
 
 // Recovery reads three undamaged members of every set. A candidate that was not made yet has lost
-// nothing, but it is none of them (docs/decisions/2026-11-22-reads-need-every-set.md, "Price").
+// nothing, but it is none of them (docs/design/rationale.md).
 Injector::Harm Injector::HarmOf(PgId pg, const volume::Membership& members,
                                 std::optional<NodeNo> node, bool for_good) const {
   Harm most;

@@ -1,0 +1,66 @@
+#!/usr/bin/env python3
+"""Runs the `console` blocks of the tutorial and the README in an empty folder: `tutorial_test.py BIN`.
+
+Every command must succeed. If a page shows output below a command, the command must print exactly that. A line `...`
+stands for any lines.
+"""
+
+import os
+import re
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+PROGRAMS = Path(sys.argv.pop(1)).resolve()
+SEPARATOR = "\x1e"
+
+
+def steps_of(page):
+    """[(command, the lines shown below it)]."""
+    steps = []
+    for block in re.findall(r"^```console\n(.*?)^```", page.read_text(encoding="utf-8"), re.MULTILINE | re.DOTALL):
+        for line in block.splitlines():
+            if line.startswith("$ "):
+                steps.append((line[2:], []))
+            else:
+                steps[-1][1].append(line)
+    return steps
+
+
+def pattern_of(lines):
+    return "".join(r"(.*\n)*" if line == "..." else re.escape(line) + r"\n" for line in lines)
+
+
+class PageTest(unittest.TestCase):
+    def follow(self, page):
+        steps = steps_of(page)
+        self.assertGreater(len(steps), 3)
+        environment = {name: value for name, value in os.environ.items() if not name.startswith("SEXTANT_")}
+        environment["PATH"] = f"{PROGRAMS}:{environment['PATH']}"
+        script = "set -euo pipefail\n" + "".join(f"{command}\nprintf '{SEPARATOR}'\n" for command, _ in steps)
+        with tempfile.TemporaryDirectory() as folder:
+            how = {"cwd": folder, "env": environment, "encoding": "utf-8", "capture_output": True,
+                   "stdin": subprocess.DEVNULL, "check": False}
+            try:
+                run = subprocess.run(["bash", "-c", script], timeout=240, **how)
+            finally:
+                subprocess.run(["sextant", "cluster", "kill", "all"], **how)
+        outputs = run.stdout.split(SEPARATOR)
+        if run.returncode != 0:
+            self.fail(f"`{steps[len(outputs) - 1][0]}` exited with {run.returncode}:\n{outputs[-1]}{run.stderr}")
+        for (command, shown), output in zip(steps, outputs):
+            if shown:
+                self.assertRegex(output, rf"\A{pattern_of(shown)}\Z", command)
+
+    def test_tutorial(self):
+        self.follow(ROOT / "docs" / "start.md")
+
+    def test_readme(self):
+        self.follow(ROOT / "README.md")
+
+
+if __name__ == "__main__":
+    unittest.main()
