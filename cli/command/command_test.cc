@@ -59,7 +59,7 @@ TEST(CommandTest, SaysWhatWouldBeRight) {
       {"--dir x cluster status", "sextant cluster status --dir x"},
       {"cluster status --clients 8", "`sextant cluster status` does not take --clients 8"},
       {"cluster status --endpoints localhost", "has no port: write HOST:PORT"},
-      {"ping localhost:99999", "99999 is no port (1 to 65535)"},
+      {"ping localhost:99999", "99999 is not a valid port (1 to 65535)"},
       {"cluster status --interval-ms 0", "must be a number above 0, not 0"},
       {"fault run nonsense --clients 2", "sextant fault list"},
       {"cluster up --protection-groups 100000000 --dir /nonexistent", "from 1 to 512"},

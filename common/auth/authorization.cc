@@ -35,7 +35,7 @@ absl::StatusOr<Login> LogInByHeader(Authenticator* authenticator, std::string_vi
                                        text.substr(std::min(colon + 1, text.size())));
   }
   return absl::UnauthenticatedError(
-      "this Authorization is not understood: it is \"Bearer TOKEN\", or \"Basic\" and Base64");
+      "invalid Authorization header: expected \"Bearer TOKEN\", or \"Basic\" and Base64");
 }
 
 absl::StatusOr<std::string> HeaderOf(std::string_view login) {

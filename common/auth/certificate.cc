@@ -58,7 +58,7 @@ absl::StatusOr<Authority> ReadAuthority(const std::string& dir) {
   }
   if (authority.certificate != nullptr && authority.key != nullptr) return authority;
   return absl::NotFoundError(
-      Text("there is no authority in ", dir, ": it takes ca.pem and ca-key.pem"));
+      Text("no certificate authority found in ", dir, ": expected ca.pem and ca-key.pem"));
 }
 
 void AddExtension(X509* certificate, X509* issuer, int kind, const std::string& value) {
@@ -135,13 +135,13 @@ absl::Status MakeCertificate(const std::string& dir, const std::string& name,
                              const std::vector<std::string>& hosts, absl::Duration life) {
   if (!IsHostName(name) || name.size() > 64 || name.front() == '.' || name == "ca" ||
       name == "ca-key") {
-    return absl::InvalidArgumentError(
-        Text("\"", name, "\" is no name for a certificate: take up to 64 letters, digits, \"-\""));
+    return absl::InvalidArgumentError(Text(
+        "\"", name, "\" is not a valid certificate name: use up to 64 letters, digits, \"-\""));
   }
   std::string known_as = Text("DNS:", name);
   for (const std::string& host : hosts) {
     if (!IsAddress(host) && !IsHostName(host)) {
-      return absl::InvalidArgumentError(Text("\"", host, "\" is no host name and no address"));
+      return absl::InvalidArgumentError(Text("\"", host, "\" is not a host name or an address"));
     }
     known_as += Text(IsAddress(host) ? ",IP:" : ",DNS:", host);
   }

@@ -41,7 +41,7 @@ absl::Status CheckMay(Role role, Permission permission) {
     if (right.permission != permission) continue;
     if (role >= right.least) return absl::OkStatus();
     return absl::PermissionDeniedError(Text("a user with the role ", RoleName(role), " may not ",
-                                            right.what, ": it takes the role ",
+                                            right.what, ": that requires the role ",
                                             RoleName(right.least)));
   }
   return absl::PermissionDeniedError("nobody may do this");

@@ -31,8 +31,8 @@ absl::StatusOr<std::string> CheckUserName(std::string_view name) {
                        });
   if (is_good) return absl::AsciiStrToLower(absl::string_view(name.data(), name.size()));
   return absl::InvalidArgumentError(
-      Text("a user's name has 1 to ", kMaxNameBytes,
-           " letters of ASCII, digits, \"_\", \"-\", \".\" and \"@\""));
+      Text("a user name must have 1 to ", kMaxNameBytes,
+           " characters: ASCII letters, digits, \"_\", \"-\", \".\" and \"@\""));
 }
 
 UserRegistry::UserRegistry(bool needs_login, std::function<Instant()> now)
@@ -62,7 +62,7 @@ absl::StatusOr<Login> UserRegistry::WithoutLogin() const {
   std::shared_lock lock(mutex_);
   if (!is_known_) return absl::UnavailableError(why_unknown_);
   if (!needs_login_ && users_.empty()) return Login{};
-  return absl::UnauthenticatedError("this server takes a login: give a user and a password");
+  return absl::UnauthenticatedError("this server requires a login: give a user and a password");
 }
 
 absl::StatusOr<Login> UserRegistry::LogIn(std::optional<std::string_view> name,
@@ -96,7 +96,7 @@ absl::Status UserRegistry::Refuse() {
   }
   wrong_logins_ = kMostWrongLogins + 1;
   return absl::ResourceExhaustedError(
-      "too many wrong logins: wait a few seconds, and look at the user and the password");
+      "too many failed logins: wait a few seconds, and check the user and the password");
 }
 
 absl::StatusOr<Login> UserRegistry::WithPassword(std::string_view user, std::string_view password) {

@@ -214,7 +214,7 @@ template <typename T>
 absl::StatusOr<Event> DecodeBody(std::string_view body) {
   T event;
   if (!Get(&body, &event) || !body.empty()) {
-    return absl::DataLossError("a binlog event's content makes no sense");
+    return absl::DataLossError("a binlog event has invalid content");
   }
   return Event(std::move(event));
 }

@@ -80,7 +80,8 @@ absl::StatusOr<TransactionView> DecodeTransaction(std::string_view* in) {
   std::string_view rest = *in;
   ASSIGN_OR_RETURN(const Event first, DecodeEvent(&rest));
   const auto* header = std::get_if<GtidEvent>(&first);
-  if (header == nullptr) return absl::DataLossError("a binlog transaction begins with no Gtid");
+  if (header == nullptr)
+    return absl::DataLossError("a binlog transaction does not begin with a Gtid event");
   TransactionView transaction{.header = *header};
   if (header->body_bytes > rest.size()) {
     return absl::OutOfRangeError("cut short in a binlog transaction");
@@ -94,7 +95,7 @@ absl::StatusOr<TransactionView> DecodeTransaction(std::string_view* in) {
     if (!event.ok()) return Nonsense(header->gtid, View(event.status().message()));
     if (const auto* commit = std::get_if<CommitEvent>(&*event)) {
       if (commit->events != transaction.events.size() || !body.empty()) {
-        return Nonsense(header->gtid, "its commit does not count its events");
+        return Nonsense(header->gtid, "the event count in its commit is wrong");
       }
       break;
     }

@@ -45,9 +45,9 @@ bool Connection::Queue(FrameKind kind, std::shared_ptr<const std::string> payloa
     WatchLocked();
   }
   if (queued_bytes_ > options_.max_queued_bytes) {
-    EndLocked(absl::ResourceExhaustedError(Text(
-        options_.peer, " does not take what it is sent as fast as that is made: dropped it with ",
-        options_.max_queued_bytes >> 20, " MiB waiting")));
+    EndLocked(absl::ResourceExhaustedError(
+        Text(options_.peer, " is receiving too slowly: closed the connection with ",
+             options_.max_queued_bytes >> 20, " MiB waiting")));
     return false;
   }
   if (has_sent_all() || *sent == nullptr) return true;
@@ -162,7 +162,7 @@ absl::Status Connection::Read() {
 
 void Connection::EndIfSilent(Instant now) {
   if (!is_silent() || now < hello_by_) return;
-  End(absl::DeadlineExceededError(Text(options_.peer, " says no hello")));
+  End(absl::DeadlineExceededError(Text(options_.peer, " sent no hello")));
 }
 
 void Connection::Finish() {

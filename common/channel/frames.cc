@@ -21,8 +21,8 @@ thread_local std::string spare;
 absl::Status CheckHeader(FrameKind kind, size_t payload_bytes, bool has_begun) {
   // Whoever is refused hears why in the place of a hello.
   if (!has_begun && kind != FrameKind::kHello && kind != FrameKind::kSqlEnd) {
-    return absl::InvalidArgumentError(
-        absl::StrFormat("began with byte 0x%02x, which is no hello", static_cast<uint8_t>(kind)));
+    return absl::InvalidArgumentError(absl::StrFormat(
+        "began with byte 0x%02x, which is not a hello", static_cast<uint8_t>(kind)));
   }
   const bool is_known = kind >= FrameKind::kBatch && kind <= FrameKind::kSqlEnd;
   if (has_begun && !is_known) {
@@ -32,7 +32,7 @@ absl::Status CheckHeader(FrameKind kind, size_t payload_bytes, bool has_begun) {
   const size_t most = kind == FrameKind::kHello ? kMaxHelloBytes : kMaxPayloadBytes;
   if (payload_bytes <= most) return absl::OkStatus();
   return absl::InvalidArgumentError(
-      Text("announced a frame of ", payload_bytes, " bytes, where ", most, " are the limit"));
+      Text("announced a frame of ", payload_bytes, " bytes, but ", most, " is the limit"));
 }
 
 }  // namespace

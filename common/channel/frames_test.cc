@@ -68,12 +68,12 @@ TEST(FrameReaderTest, GivesFramesHoweverTheBytesAreCut) {
 TEST(FrameReaderTest, RefusesWhatIsNoRedoChannel) {
   const std::string hello = Encode(FrameKind::kHello, "");
   EXPECT_THAT(ErrorOf("GET / HTTP/1.1\r\n").message(), HasSubstr("began with byte 0x47"));
-  EXPECT_THAT(ErrorOf(Encode(FrameKind::kBatch, "x")).message(), HasSubstr("no hello"));
+  EXPECT_THAT(ErrorOf(Encode(FrameKind::kBatch, "x")).message(), HasSubstr("not a hello"));
   EXPECT_THAT(ErrorOf(hello + hello).message(), HasSubstr("a frame of kind 0xd7"));
   EXPECT_THAT(ErrorOf(hello + std::string("\x01\x01\x00\x00\x01", 5)).message(),
               HasSubstr("a frame of 16777217 bytes"));
   EXPECT_THAT(ErrorOf(std::string("\xd7\x01\x04\x00\x00", 5)).message(),
-              HasSubstr("1024 are the limit"));
+              HasSubstr("1024 is the limit"));
   EXPECT_OK(ErrorOf(hello + std::string("\x01\x00\x00\x00\x01", 5)));
 }
 

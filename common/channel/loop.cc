@@ -54,7 +54,7 @@ std::shared_ptr<Connection> Loop::Add(int fd, ConnectionOptions options, Connect
   Watch(epoll_, fd, connection.get());
   if (is_one_too_many) {
     connection->End(absl::ResourceExhaustedError(
-        Text(most_silent_, " connections are open that say no hello: took no more")));
+        Text(most_silent_, " open connections have sent no hello: refused a new one")));
   }
   return connection;
 }

@@ -36,7 +36,7 @@ absl::StatusOr<int> ConnectTo(const std::string& peer) {
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;
   if (!to || ::getaddrinfo(to->host.c_str(), Text(to->port).c_str(), &hints, &found) != 0) {
-    return absl::UnavailableError(Text("no TCP address: ", peer));
+    return absl::UnavailableError(Text("not a TCP address: ", peer));
   }
   const int fd = ::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
   const bool is_well =

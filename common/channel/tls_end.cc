@@ -73,7 +73,7 @@ TlsEnd::~TlsEnd() = default;
 absl::Status TlsEnd::CheckBeginning(std::string_view* bytes) {
   for (; begun_ < sizeof kBeginning && !bytes->empty(); ++begun_) {
     if (bytes->front() != kBeginning[begun_]) {
-      return absl::UnauthenticatedError("it does not speak TLS, and this side speaks nothing else");
+      return absl::UnauthenticatedError("the peer does not speak TLS, which this side requires");
     }
     if (begun_ == 0) bytes->remove_prefix(1);  // the second is OpenSSL's
   }

@@ -42,9 +42,9 @@ absl::Status Failpoint::Act() {
   if (!IsTurn()) return absl::OkStatus();
   switch (action_) {
     case Action::kError:
-      return absl::UnavailableError(Text("failpoint ", name_, ": an error that was asked for"));
+      return absl::UnavailableError(Text("failpoint ", name_, ": injected error"));
     case Action::kCrash:
-      spdlog::warn("failpoint {}: the process ends here, as it was asked to", name_);
+      spdlog::warn("failpoint {}: injected crash, the process exits", name_);
       spdlog::default_logger()->flush();
       kill(getpid(), SIGKILL);
       pause();  // the signal is on its way
@@ -74,7 +74,7 @@ absl::Status ArmFailpoint(const std::string& spec) {
   uint64_t from = 1;
   if (const size_t at = action.find('@'); at != std::string_view::npos) {
     const std::optional<uint64_t> number = NumberIn(action.substr(at + 1));
-    if (!number || *number == 0) return wrong("what follows '@' is no number from 1 on");
+    if (!number || *number == 0) return wrong("what follows '@' is not a positive number");
     from = *number;
     action = action.substr(0, at);
   }
@@ -87,7 +87,7 @@ absl::Status ArmFailpoint(const std::string& spec) {
     failpoint.action_ = Failpoint::Action::kOn;
   } else if (action.starts_with("delay:")) {
     const std::optional<uint64_t> delay = NumberIn(action.substr(6));
-    if (!delay || *delay > 60'000) return wrong("the delay is no number of milliseconds");
+    if (!delay || *delay > 60'000) return wrong("the delay is not a number of milliseconds");
     failpoint.action_ = Failpoint::Action::kDelay;
     failpoint.delay_ms_ = static_cast<int>(*delay);
   } else {

@@ -93,7 +93,7 @@ absl::StatusOr<Claimed> Adopt(const Adoption& adoption, const Discovery::Found& 
   const auto& claim = adoption.claim;
   if (!claim) {
     if (is_mirror) return Claimed{found.highest_epoch, found.writer, found.truncations};
-    return WithDuty(absl::FailedPreconditionError("this region writes by itself"),
+    return WithDuty(absl::FailedPreconditionError("this region is the primary"),
                     RegionDuty::kWrites);
   }
   // At one epoch the other region keeps the log of this one.
@@ -120,12 +120,11 @@ absl::StatusOr<VolumeEpoch> NextEpoch(const Discovery::Found& found, VolumeEpoch
   }
   if (writes) return region ? volume::NextEpochOfRegion(highest, *region) : highest.Next();
   if (replaced) return ReplacedError(*replaced);
-  return WithDuty(
-      absl::FailedPreconditionError(
-          "these storage nodes keep the log of another region, which writes: tell this "
-          "node of its compute nodes with --other-region, or let this region write with "
-          "`sextant region promote`"),
-      RegionDuty::kMirrors);
+  return WithDuty(absl::FailedPreconditionError(
+                      "these storage nodes belong to a region that follows another one: name the "
+                      "primary region's compute nodes with --other-region, or make this region the "
+                      "primary with `sextant region promote`"),
+                  RegionDuty::kMirrors);
 }
 
 }  // namespace sextant::compute

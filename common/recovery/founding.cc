@@ -33,8 +33,8 @@ absl::Status CheckIdentity(const volume::Membership& membership, const NodeAnswe
     const protocol::NodeStatus& status = answer->second;
     if (status.node == member.node && status.zone == member.zone) continue;
     return absl::FailedPreconditionError(
-        Text("storage node ", member.node, "@", member.zone, " calls itself ", status.node, "@",
-             status.zone, ": correct --storage-node or the node's own --node and --zone"));
+        Text("storage node ", member.node, "@", member.zone, " identifies itself as ", status.node,
+             "@", status.zone, ": correct --storage-node or the node's own --node and --zone"));
   }
   return absl::OkStatus();
 }

@@ -60,7 +60,7 @@ void Opening::Decide(Instant now) {
         return Fail(absl::FailedPreconditionError(
             Text("the storage nodes hold volume ", FormatVolumeId(volume_), ", the other region ",
                  FormatVolumeId(adoption->claim->descriptor.volume),
-                 ": start them with empty data directories to keep its log")));
+                 ": start them with empty data directories to follow that region")));
       }
       return StartRecovery(now);
     case FoundingVerdict::Kind::kCreate:

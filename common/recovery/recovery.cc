@@ -94,7 +94,7 @@ void Recovery::ChooseClaim() {
 void Recovery::Restart(const std::string& why, Instant now) {
   if (attempts_ == options_.max_attempts) {
     return Fail(absl::FailedPreconditionError(
-        Text("another claimant keeps winning volume ", FormatVolumeId(volume_), " after ",
+        Text("another compute node keeps claiming volume ", FormatVolumeId(volume_), " after ",
              attempts_, " attempts (", why, "); let it be the writer, or stop it and try again")));
   }
   // Rivals draw different pauses, growing, so that one of them gets through.

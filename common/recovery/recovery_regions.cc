@@ -84,8 +84,8 @@ bool Recovery::GoesOnCopying(const std::vector<PgTail>& tails) {
 void Recovery::Doubt() {
   if (!HasClaim()) {
     return Fail(absl::UnavailableError(
-        "this region copies the pages of another one and does not have the whole volume yet: it "
-        "can go on when that region is reached"));
+        "this region is copying pages from another one and does not have the whole volume yet: it "
+        "can continue when that region is reachable"));
   }
   is_doubtful_ = true;
   analysis_ = {.at_vdl = std::vector<Lsn>(pg_count())};

@@ -93,7 +93,7 @@ void Recovery::AdvanceReadTail() {
     return Fail(absl::DataLossError(
         Text("pg ", pg, ": fewer than ", quorum::kReadQuorum,
              " members are undamaged, so records above LSN ", tails_[i].cursor(),
-             " that were acknowledged may exist only damaged; restore or replace members")));
+             " that were acknowledged may have no intact copy; restore or replace members")));
   }
   if (is_done) BeginWriteBack();
 }
@@ -161,10 +161,10 @@ void Recovery::AdvanceWriteBack() {
     if (!write_backs_[i].IsStuck() || !IsEveryMemberFenced(pg)) continue;
     // As above: whoever could not read a record then may hold it again.
     if (!std::exchange(is_tail_loss_doubted_, true)) return BeginFence();
-    return Fail(
-        absl::DataLossError(Text("pg ", pg, ": records after LSN ", write_backs_[i].stuck_after(),
-                                 " through ", write_backs_[i].target(),
-                                 " are found only damaged; restore a member that has them whole")));
+    return Fail(absl::DataLossError(
+        Text("pg ", pg, ": records after LSN ", write_backs_[i].stuck_after(), " through ",
+             write_backs_[i].target(),
+             " are damaged in every copy found; restore a member that has them intact")));
   }
   if (is_done) BeginTruncate();
 }

@@ -29,14 +29,14 @@ int TryToListen(const addrinfo& at) {
 std::string Reason(int error) {
   switch (error) {
     case 0:
-      return "another program had the port a moment ago. Start this server again";
+      return "another program was using the port a moment ago. Start this server again";
     case EADDRINUSE:
-      return "another program has the port (`ss -ltnp` shows which). End it, then start this "
+      return "another program is using the port (`ss -ltnp` shows which). Stop it, then start this "
              "server again";
     case EADDRNOTAVAIL:
-      return "the address is not of this host";
+      return "the address does not belong to this host";
     case EACCES:
-      return "a port so low is for root alone";
+      return "only root can listen on this port";
     default:
       return std::strerror(error);
   }

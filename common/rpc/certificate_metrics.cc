@@ -36,7 +36,7 @@ std::vector<prometheus::MetricFamily> CertificateMetrics::Collect() const {
   const std::optional<time_t> own = EndOf(TlsInUse().cert), authority = EndOf(TlsInUse().ca);
   if (!own || !authority) return {};  // being replaced
   return {Gauge("sextant_certificate_expiry_timestamp_seconds",
-                "When the certificate of this node or of its authority ends, the first of them",
+                "Expiry time of this node's certificate or its authority's, whichever is earlier",
                 static_cast<uint64_t>(std::min(*own, *authority)))};
 }
 

@@ -34,7 +34,7 @@ inline const CLI::Validator kAddress(
         return "'" + text + "' has no port: write HOST:PORT";
       }
       if (HostOf(text).empty()) return "'" + text + "' has no host: write HOST:PORT";
-      return text.substr(text.rfind(':') + 1) + " is no port (1 to 65535)";
+      return text.substr(text.rfind(':') + 1) + " is not a valid port (1 to 65535)";
     },
     "");
 

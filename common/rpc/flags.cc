@@ -59,21 +59,22 @@ class YamlConfig : public CLI::Config {
 
 void AddTlsFlags(CLI::App* app, TlsFiles* files) {
   app->add_option("--tls-cert", files->cert,
-                  "PEM file of this node's certificate: with it, everything speaks TLS. It is read "
-                  "anew when it changes.")
+                  "PEM file of this node's certificate: with it, all connections use TLS. It is "
+                  "reloaded when it changes.")
       ->type_name("FILE");
   app->add_option("--tls-key", files->key, "PEM file of its private key. [the file of --tls-cert]")
       ->type_name("FILE");
   app->add_option("--tls-ca", files->ca,
-                  "PEM file of the cluster's own authority. Who has a certificate of it is a node, "
-                  "or controls the cluster.")
+                  "PEM file of the cluster's own authority. Any holder of a certificate that it "
+                  "signed can act as a node or control the cluster.")
       ->type_name("FILE");
   app->final_callback([files] {
     if (files->key.empty()) files->key = files->cert;
     const bool is_whole = files->cert.empty() == files->ca.empty();
     const absl::Status status =
-        is_whole ? UseTls(*files)
-                 : absl::InvalidArgumentError("a server takes it together with --tls-ca, or none");
+        is_whole
+            ? UseTls(*files)
+            : absl::InvalidArgumentError("a server needs both this flag and --tls-ca, or neither");
     if (!status.ok()) throw CLI::ValidationError("--tls-cert", std::string(status.message()));
   });
 }

@@ -46,14 +46,14 @@ class PieceJoiner {
     *is_whole = !message->has_more_pieces();
     if (message->piece().empty()) return absl::OkStatus();
     if (encoded_.size() + message->piece().size() > kMaxPiecedBytes) {
-      return absl::ResourceExhaustedError("a message in pieces is larger than 128 MiB");
+      return absl::ResourceExhaustedError("a chunked message is larger than 128 MiB");
     }
     encoded_ += message->piece();
     if (!*is_whole) return absl::OkStatus();
     const bool is_parsed = message->ParseFromString(encoded_);
     encoded_ = {};
     return is_parsed ? absl::OkStatus()
-                     : absl::InvalidArgumentError("the pieces of a message make none");
+                     : absl::InvalidArgumentError("the chunks do not form a valid message");
   }
 
  private:

@@ -39,7 +39,7 @@ void ToProto(const FollowHello& hello, v1::FollowHello* out) {
 }
 
 absl::StatusOr<FollowHello> FromProto(const v1::FollowHello& in) {
-  if (in.node().empty()) return absl::InvalidArgumentError("a reader must say its name");
+  if (in.node().empty()) return absl::InvalidArgumentError("a reader must send its name");
   return FollowHello{.node = in.node(),
                      .volume = VolumeId(in.volume()),
                      .epoch = VolumeEpoch(in.epoch()),

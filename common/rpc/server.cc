@@ -231,7 +231,8 @@ int WaitForStopSignal(const std::vector<std::string>& folders) {
     if (const auto signal = AwaitStopSignal(absl::Seconds(1))) return *signal;
     for (const WatchedFolder& folder : watched) {
       if (!folder.is_deleted()) continue;
-      spdlog::error("this server ends: its folder was deleted{}", Fields("folder", folder.path()));
+      spdlog::error("server is stopping: its folder was deleted{}",
+                    Fields("folder", folder.path()));
       return 0;
     }
   }

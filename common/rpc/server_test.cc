@@ -138,16 +138,16 @@ TEST_F(ServerTest, TwoServersOfOneProcessDoNotShareAPort) {
   auto second = Server::Start({.listen = (*first)->address()}, {&other}, nullptr);
   EXPECT_EQ(second.status().code(), absl::StatusCode::kUnavailable);
   EXPECT_THAT(second.status().ToString(), HasSubstr((*first)->address()));
-  EXPECT_THAT(second.status().ToString(), HasSubstr("another program has the port"));
+  EXPECT_THAT(second.status().ToString(), HasSubstr("another program is using the port"));
 
   auto third = Server::Start({.metrics_listen = (*first)->metrics_address()}, {&other}, nullptr);
   EXPECT_EQ(third.status().code(), absl::StatusCode::kUnavailable);
   EXPECT_THAT(third.status().ToString(), HasSubstr((*first)->metrics_address()));
-  EXPECT_THAT(third.status().ToString(), HasSubstr("another program has the port"));
+  EXPECT_THAT(third.status().ToString(), HasSubstr("another program is using the port"));
 
   // An address for documentation: no host has it.
   auto elsewhere = Server::Start({.listen = "192.0.2.1:0"}, {&other}, nullptr);
-  EXPECT_THAT(elsewhere.status().ToString(), HasSubstr("is not of this host"));
+  EXPECT_THAT(elsewhere.status().ToString(), HasSubstr("does not belong to this host"));
 }
 
 TEST_F(ServerTest, RefusesAddressesAndReadyFilesThatCannotBe) {

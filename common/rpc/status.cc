@@ -54,7 +54,7 @@ absl::Status FromGrpc(const grpc::Status& status, std::string_view peer) {
   }
   absl::Status mismatch = absl::UnavailableError(Text(
       message, IsTlsOn() ? " (does it speak TLS, and do both sides know each other's authority?)"
-                         : " (does it speak TLS? That takes --tls-ca)"));
+                         : " (does it speak TLS? That requires --tls-ca)"));
   mismatch.SetPayload(kTlsMismatch, absl::Cord("possible"));
   return mismatch;
 }

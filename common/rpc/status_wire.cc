@@ -16,7 +16,7 @@ absl::Status RefusalIn(const v1::ComputeStatus& status) {
   // sets `takes_edges` in a complete status.
   if (!IsTlsOn() || status.takes_edges() || status.page_bytes() != 0) return absl::OkStatus();
   return absl::UnauthenticatedError(
-      LoginInUse().empty() ? "this server takes a login: give a user and a password"
+      LoginInUse().empty() ? "this server requires a login: give a user and a password"
                            : "wrong user or password, or the node cannot check logins yet");
 }
 

@@ -17,7 +17,7 @@ absl::Duration ReadLease(uint32_t ms) {
 
 absl::StatusOr<quorum::Slot> SlotFromProto(uint32_t slot) {
   // A segment that was replaced keeps its slot, which is nobody's then.
-  if (slot >= quorum::kMaxSlots) return Malformed("a slot beyond the last");
+  if (slot >= quorum::kMaxSlots) return Malformed("a slot number out of range");
   return static_cast<quorum::Slot>(slot);
 }
 
@@ -170,11 +170,11 @@ void ToProto(const volume::Membership& membership, v1::Membership* out) {
 absl::StatusOr<volume::Membership> FromProto(const v1::Membership& in) {
   volume::Membership membership{.epoch = MembershipEpoch(in.epoch()), .members = {}};
   for (const v1::Member& m : in.members()) membership.members.push_back({m.node(), m.zone()});
-  if (in.base() > UINT8_MAX) return Malformed("members beyond the last slot");
+  if (in.base() > UINT8_MAX) return Malformed("more members than slots");
   membership.base = quorum::SlotSet::FromBits(in.base());
   for (const v1::MemberChange& c : in.changes()) {
     if (c.from() >= quorum::kMaxSlots || c.to() >= quorum::kMaxSlots) {
-      return Malformed("a change of a slot beyond the last");
+      return Malformed("a change whose slot is out of range");
     }
     membership.changes.push_back(
         {static_cast<quorum::Slot>(c.from()), static_cast<quorum::Slot>(c.to())});
@@ -296,7 +296,8 @@ absl::StatusOr<protocol::CreateSegmentRequest> FromProto(const v1::CreateSegment
   }
   ASSIGN_OR_RETURN(request.membership, FromProto(in.membership()));
   ASSIGN_OR_RETURN(request.slot, SlotFromProto(in.slot()));
-  if (!request.membership.IsActive(request.slot)) return Malformed("a slot that is no member's");
+  if (!request.membership.IsActive(request.slot))
+    return Malformed("a slot that is not assigned to a member");
   request.directory = DirectoryId(in.directory());
   return request;
 }
@@ -326,7 +327,7 @@ absl::StatusOr<protocol::RaiseEpochRequest> FromProto(const v1::RaiseEpochReques
   ASSIGN_OR_RETURN(request.copy_goal, CopyGoalOf(in.copy_goal()));
   request.term = MirrorTerm(in.term());
   request.claimant = WriterId(in.claimant());
-  if (request.term > volume::kLastTerm) return Malformed("a term beyond the last");
+  if (request.term > volume::kLastTerm) return Malformed("a term out of range");
   if (request.term > MirrorTerm() && !volume::IsMirror(request.writer)) {
     return Malformed("a term in a claim that is not a mirror's");
   }

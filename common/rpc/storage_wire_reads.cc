@@ -112,8 +112,8 @@ absl::StatusOr<protocol::ReadPagesReply> FromProto(const v1::ReadPagesResponse& 
     const v1::ReadPagesResponse::Page& p = in.pages(i);
     const PageNo page = request.pages[static_cast<size_t>(i)];
     if (PageCrc(page, Lsn(p.lsn()), p.image()) != p.crc()) {
-      return absl::DataLossError(Text("page ", page, " at lsn ", p.lsn(),
-                                      ": checksum mismatch, damaged between the nodes"));
+      return absl::DataLossError(
+          Text("page ", page, " at lsn ", p.lsn(), ": checksum mismatch, damaged in transit"));
     }
     reply.pages.push_back({Lsn(p.lsn()), p.image()});
   }
@@ -161,8 +161,8 @@ absl::StatusOr<protocol::CopyPagesReply> FromProto(const v1::CopyPagesResponse& 
   reply.pages.reserve(static_cast<size_t>(in.pages_size()));
   for (const v1::CopyPagesResponse::Page& p : in.pages()) {
     if (PageCrc(PageNo(p.page()), Lsn(p.lsn()), p.image()) != p.crc()) {
-      return absl::DataLossError(Text("page ", p.page(), " at lsn ", p.lsn(),
-                                      ": checksum mismatch, damaged between the nodes"));
+      return absl::DataLossError(
+          Text("page ", p.page(), " at lsn ", p.lsn(), ": checksum mismatch, damaged in transit"));
     }
     if (p.lsn() > in.read_point()) return Malformed("a page newer than the read point");
     reply.pages.push_back({PageNo(p.page()), {Lsn(p.lsn()), p.image()}});

@@ -330,7 +330,7 @@ TEST(StorageWire, AMembershipUnderChange) {
 
   auto message = Sent<v1::Membership>(change);
   message.mutable_changes(0)->set_to(8);
-  EXPECT_THAT(FromProto(message), StatusIs(kInvalid, HasSubstr("last")));
+  EXPECT_THAT(FromProto(message), StatusIs(kInvalid, HasSubstr("out of range")));
   message.mutable_changes(0)->set_to(4);
   EXPECT_THAT(FromProto(message), StatusIs(kInvalid, HasSubstr("cannot replace")));
 }

@@ -64,7 +64,7 @@ absl::Status CheckFiles(const TlsFiles& files) {
   }
   if (X509_check_private_key(certificate.get(), key.get()) == 1) return absl::OkStatus();
   return absl::InvalidArgumentError(
-      Text("the key in ", files.key, " is not that of the certificate in ", files.cert));
+      Text("the key in ", files.key, " does not match the certificate in ", files.cert));
 }
 
 }  // namespace
@@ -74,7 +74,7 @@ absl::Status UseTls(const TlsFiles& files) {
   if (files.ca.empty()) {
     if (!files.cert.empty() || !files.key.empty()) {
       return absl::InvalidArgumentError(
-          "TLS takes the authority's certificate too, to know others by");
+          "TLS also needs the authority's certificate, to verify peers");
     }
     tls = {};
     return absl::OkStatus();

@@ -54,8 +54,8 @@ absl::StatusOr<std::shared_ptr<SSL_CTX>> Read(const TlsFiles& files) {
   }
   const char* const reason = ERR_reason_error_string(ERR_peek_error());
   ERR_clear_error();
-  return absl::InvalidArgumentError(Text("TLS does not take ", files.ca, has_own ? " with " : "",
-                                         files.cert, ": ",
+  return absl::InvalidArgumentError(Text("cannot set up TLS from ", files.ca,
+                                         has_own ? " with " : "", files.cert, ": ",
                                          reason != nullptr ? reason : "a file cannot be read"));
 }
 

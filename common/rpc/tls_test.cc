@@ -101,7 +101,7 @@ TEST_F(TlsTest, AWithheldStatusIsRecognizedWithoutItsMark) {
   EXPECT_TRUE(RefusalIn(status).ok()) << "without TLS, nodes withhold nothing";
   ASSERT_TRUE(UseTls({.ca = dir_ + "/ca.pem"}).ok());
   EXPECT_THAT(RefusalIn(status).ToString(),
-              HasSubstr("UNAUTHENTICATED: this server takes a login"));
+              HasSubstr("UNAUTHENTICATED: this server requires a login"));
   UseLogin("Bearer secret");
   EXPECT_THAT(RefusalIn(status).ToString(), HasSubstr("wrong user or password"));
   status.set_takes_edges(true);

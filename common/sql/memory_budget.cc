@@ -21,9 +21,9 @@ Budget& HeapBudget() { return heap_budget; }
 
 absl::Status HeapUsedUp() {
   return absl::ResourceExhaustedError(
-      Text("the SQL of this node may use ", FormatByteSize(heap_budget.limit()),
-           " of memory together (--sql-memory), which is used up: try again later, close sessions "
-           "that have a transaction or temporary tables, or have the limit raised"));
+      Text("SQL on this node is limited to ", FormatByteSize(heap_budget.limit()),
+           " of memory in total (--sql-memory), which is used up: try again later, close sessions "
+           "that have a transaction or temporary tables, or raise the limit"));
 }
 
 absl::Status MemoryReservation::Resize(size_t bytes) {

@@ -255,7 +255,7 @@ std::string ExplainMissingFunction(std::string_view sqlite_error) {
   const std::string name(parsed.subject);
   for (const Missing& missing : kMissing) {
     if (sqlite3_stricmp(name.c_str(), missing.name.data()) != 0) continue;
-    return Text(" (SQLite has it since ", missing.since, ", and this is ", sqlite3_libversion(),
+    return Text(" (it was added in SQLite ", missing.since, ", and this is ", sqlite3_libversion(),
                 ")");
   }
   return "";

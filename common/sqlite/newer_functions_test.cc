@@ -86,7 +86,7 @@ TEST_F(NewerFunctionsTest, IndexesMayUseThem) {
 
 TEST_F(NewerFunctionsTest, TheRestIsNamedWithItsRelease) {
   EXPECT_EQ(ExplainMissingFunction("no such function: json_pretty"),
-            Text(" (SQLite has it since 3.46, and this is ", sqlite3_libversion(), ")"));
+            Text(" (it was added in SQLite 3.46, and this is ", sqlite3_libversion(), ")"));
   EXPECT_EQ(ExplainMissingFunction("no such function: my_own"), "");
   EXPECT_EQ(ExplainMissingFunction("no such table: json_pretty"), "");
 }

@@ -79,7 +79,7 @@ absl::Status CheckNames(const Membership& membership) {
     }
     const std::string& node = membership.members[slot].node;
     if (!membership.IsActive(slot)) {
-      return absl::InvalidArgumentError(Text("node ", node, " has a slot and is no member"));
+      return absl::InvalidArgumentError(Text("node ", node, " has a slot but is not a member"));
     }
     const auto [known, is_new] = nodes.emplace(node, slot);
     if (is_new) continue;
@@ -206,7 +206,7 @@ absl::Status ValidateMembership(const Membership& membership) {
 
 absl::StatusOr<Membership> BeginChange(const Membership& membership, Slot from, Member to) {
   if (from >= quorum::kMaxSlots || !membership.base.Contains(from)) {
-    return absl::InvalidArgumentError(Text("slot ", int{from}, " is no member"));
+    return absl::InvalidArgumentError(Text("slot ", int{from}, " is not assigned to a member"));
   }
   const std::string& old_node = membership.members[from].node;
   if (FindChange(membership, from) != nullptr) {
@@ -230,7 +230,8 @@ absl::StatusOr<Membership> BeginChange(const Membership& membership, Slot from, 
 
 absl::StatusOr<Membership> FinishChange(const Membership& membership, Slot from) {
   const MemberChange* change = FindChange(membership, from);
-  if (change == nullptr) return absl::NotFoundError(Text("slot ", int{from}, " is not replaced"));
+  if (change == nullptr)
+    return absl::NotFoundError(Text("slot ", int{from}, " is not being replaced"));
   Membership next = membership;
   next.base = Replaced(next.base, *change);
   std::erase(next.changes, *change);
@@ -239,7 +240,8 @@ absl::StatusOr<Membership> FinishChange(const Membership& membership, Slot from)
 
 absl::StatusOr<Membership> UndoChange(const Membership& membership, Slot from) {
   const MemberChange* change = FindChange(membership, from);
-  if (change == nullptr) return absl::NotFoundError(Text("slot ", int{from}, " is not replaced"));
+  if (change == nullptr)
+    return absl::NotFoundError(Text("slot ", int{from}, " is not being replaced"));
   Membership next = membership;
   std::erase(next.changes, *change);
   return Next(std::move(next));

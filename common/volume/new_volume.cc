@@ -12,7 +12,7 @@ absl::Status CheckNewVolumeSize(uint64_t segment_bytes, uint32_t pg_count) {
   if (pg_count > kMaxNewGroups) {
     return absl::InvalidArgumentError(Text("a new volume has from 1 to ", kMaxNewGroups,
                                            " protection groups, not ", pg_count,
-                                           ": it grows by itself as it is written to"));
+                                           ": it grows automatically as data is written"));
   }
   if (pg_count > 0 && segment_bytes > kMaxNewBytes / pg_count) {
     return absl::InvalidArgumentError(

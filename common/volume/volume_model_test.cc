@@ -153,7 +153,8 @@ TEST(MemberChange, ANodeMayReplaceItself) {
 
 TEST(MemberChange, ImpossibleOnesAreRefused) {
   const Membership rest = SixMembers();
-  EXPECT_THAT(BeginChange(rest, 6, kSpare), StatusIs(kInvalid, HasSubstr("no member")));
+  EXPECT_THAT(BeginChange(rest, 6, kSpare),
+              StatusIs(kInvalid, HasSubstr("not assigned to a member")));
   EXPECT_THAT(BeginChange(rest, 0, kSpare), StatusIs(kInvalid, HasSubstr("zone")));
   EXPECT_THAT(BeginChange(rest, 5, {"az3-a", "az3"}), StatusIs(kInvalid, HasSubstr("twice")));
   EXPECT_THAT(BeginChange(*BeginChange(rest, 5, kSpare), 5, {"az3-d", "az3"}),

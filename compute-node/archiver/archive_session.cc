@@ -138,7 +138,7 @@ absl::Status ArchiveSession::Begin() {
   } else if (start.is_new && watch_->was_emptied()) {
     NoteLoss("the target has lost the archive");
   }
-  spdlog::info("the log is archived{}",
+  spdlog::info("log archiving has started{}",
                rpc::Fields("target", setting_.to, "after", start.point.lsn));
   shipper_ = std::make_unique<LogShipper>(&volume_, archive_.get(), options_.interval,
                                           std::move(start.point), std::move(start.bases));
@@ -284,8 +284,8 @@ absl::Status ArchiveSession::Verify(const SnapshotId& id, const Pace& pace) {
       &volume_, archive_.get(), find(), [this] { return shipper_->point(); }, pace));
   if (!find().is_verified) {
     return absl::DataLossError(
-        "a snapshot is damaged, or the log after it: `sextant backup list` tells more. Another one "
-        "is taken");
+        "a snapshot is damaged, or the log after it is: see `sextant backup list` for details. A "
+        "new snapshot will be taken");
   }
   if (progress().is_refused) return absl::OkStatus();
   return Prune(&volume_, archive_.get(), setting_.keep, pace);

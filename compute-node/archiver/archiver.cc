@@ -70,9 +70,9 @@ void Archiver::Run() {
     const bool is_news = done.message() != trouble_.message();
     trouble_ = absl::IsCancelled(done) ? absl::OkStatus() : done;
     if (!trouble_.ok() && is_news) {
-      spdlog::warn("the log is not archived now{}", rpc::Fields("error", trouble_));
+      spdlog::warn("log archiving is interrupted{}", rpc::Fields("error", trouble_));
     } else if (done.ok() && is_news && setting_) {
-      spdlog::info("the log is archived again{}", rpc::Fields("target", setting_->to));
+      spdlog::info("log archiving has resumed{}", rpc::Fields("target", setting_->to));
     }
     changed_.wait_for(lock, kStepInterval, [this] { return is_stopping_; });
   }
@@ -123,7 +123,7 @@ void Archiver::ChangeSession(const std::optional<ArchiveSetting>& setting) {
   // A new session in the same target continues the log anyway, and may have a new key for it.
   if (is_well && (!setting || setting->to != setting_->to)) {
     if (const absl::Status flushed = session_->Flush(); !flushed.ok()) {
-      spdlog::warn("the last commits are not in the archive that has ended{}",
+      spdlog::warn("archiving has ended without the last commits{}",
                    rpc::Fields("target", setting_->to, "error", flushed));
     }
   }
@@ -149,7 +149,7 @@ absl::Status Archiver::CheckGoesOn(uint64_t session) {
   {
     std::lock_guard lock(mutex_);
     if (session != session_number_) return changed;
-    if (is_stopping_ && run::Now() >= stop_by_) return absl::CancelledError("the node stops");
+    if (is_stopping_ && run::Now() >= stop_by_) return absl::CancelledError("the node is stopping");
     if (is_stopping_ || run::Now() < std::max(next_check_, flush_by_)) return absl::OkStatus();
     setting = setting_;
   }

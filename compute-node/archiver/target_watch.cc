@@ -46,7 +46,7 @@ absl::Status Refusal(Admission admission, const ArchiveSetting& setting) {
           ? Text("this cluster is a copy, and the archive in ", setting.to,
                  " belongs to the original")
           : Text("the archive in ", setting.to,
-                 " holds another history of this volume: this cluster was put back from an older "
+                 " holds another history of this volume: this cluster was restored from an older "
                  "copy, or a copy of it archives there");
   return absl::FailedPreconditionError(
       Text(cause,

@@ -123,7 +123,7 @@ void ConsoleHandler::Handle(HttpRequest request, std::shared_ptr<HttpAnswer> ans
     return Refuse(*answer, 405, Text(path, " takes ", is_change ? "POST" : "GET", " alone"));
   }
   if (request.is_from_web_page && !IsOwnPage(request)) {
-    return Refuse(*answer, 403, "only the console's own page may ask this");
+    return Refuse(*answer, 403, "only the console's own page may send this request");
   }
   if (is_change) return Promote(std::move(request), answer);
   if (name == "access") return TellAccess(request, *answer);
@@ -192,8 +192,8 @@ void ConsoleHandler::TellAccess(const HttpRequest& request, HttpAnswer& answer) 
 void ConsoleHandler::TellStatus(HttpRequest request, const std::shared_ptr<HttpAnswer>& answer) {
   if (!NeedsLogin() && !IsOwnHost(request.host)) {
     return Refuse(*answer, 403,
-                  Text("this node does not know itself as ", request.host,
-                       ": ask it by its address, or name it so in --compute-node"));
+                  Text("this node does not recognize the host name ", request.host,
+                       ": use its address, or give it that name in --compute-node"));
   }
   absl::StatusOr<auth::Login> login = auth::LogInByHeader(authenticator_, request.authorization);
   absl::Status admitted = login.status();
@@ -205,11 +205,11 @@ void ConsoleHandler::TellStatus(HttpRequest request, const std::shared_ptr<HttpA
 
 void ConsoleHandler::Promote(HttpRequest request, const std::shared_ptr<HttpAnswer>& answer) {
   if (!request.is_from_console) {
-    return Refuse(*answer, 403, "a change takes the header X-Sextant-Console: 1");
+    return Refuse(*answer, 403, "a change requires the header X-Sextant-Console: 1");
   }
   if (!NeedsLogin()) {
     return Refuse(*answer, 403,
-                  "without users the console changes nothing: run `sextant promote NAME`");
+                  "the console is read-only while there are no users: run `sextant promote NAME`");
   }
   absl::StatusOr<auth::Login> login = auth::LogInByHeader(authenticator_, request.authorization);
   absl::Status admitted = login.status();

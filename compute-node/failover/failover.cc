@@ -54,7 +54,7 @@ struct Failover::Picture {
 std::string Failover::Picture::Obstacle() const {
   if (volumes.empty()) return "no storage node that answers holds a volume";
   if (volumes.size() > 1) return "the storage nodes hold segments of different volumes";
-  if (epoch == VolumeEpoch()) return "the volume is still being made";
+  if (epoch == VolumeEpoch()) return "the volume is still being created";
   if (!HasWriteQuorum()) {
     const quorum::QuorumSets sets = membership.Sets();
     return Text(sets.CountInShortestSet(answered),
@@ -64,8 +64,8 @@ std::string Failover::Picture::Obstacle() const {
   }
   if (Silence().has_value()) return "";
   return Text(std::string(absl::StrJoin(mute, ", ")),
-              " cannot say when they heard from a writer, for they run an earlier release: "
-              "update them");
+              " run an earlier release that does not report when they last heard from a writer: "
+              "upgrade them");
 }
 
 Failover::Failover(Options options) : options_(std::move(options)) {

@@ -85,9 +85,9 @@ void AppendStream::Send(const log::EncodedBatch& batch) {
     WriteNextLocked();
     if (queued_bytes_ <= options_.max_queued_bytes) return;
   }
-  End(absl::ResourceExhaustedError(
-      Text(options_.peer, " does not take redo as fast as it is made: dropped its stream with ",
-           options_.max_queued_bytes >> 20, " MiB waiting")));
+  End(absl::ResourceExhaustedError(Text(options_.peer,
+                                        " is receiving redo too slowly: dropped its stream with ",
+                                        options_.max_queued_bytes >> 20, " MiB waiting")));
 }
 
 void AppendStream::Send(const protocol::EpochProbe& probe) {
@@ -151,7 +151,7 @@ void AppendStream::End(absl::Status why) {
   }
   // An end that came from the other side brings its own status: cancelling would hide it.
   if (is_own) context_.TryCancel();
-  if (link_ != nullptr) link_->End(absl::CancelledError("the stream beside it has ended"));
+  if (link_ != nullptr) link_->End(absl::CancelledError("a parallel stream has ended"));
   RemoveHold();
 }
 

@@ -246,7 +246,7 @@ class GrpcStoragePeer final : public StoragePeer {
     const auto answered = [this](const absl::StatusOr<protocol::NodeStatus>& status) {
       if (!status.ok()) return Reconnect(/*was_silent=*/true);
       if (status->node != options_.node) {
-        spdlog::error("the storage node at this address has another name than configured{}",
+        spdlog::error("the storage node at this address does not have the configured name{}",
                       rpc::Fields("address", options_.address, "expected", options_.node, "name",
                                   status->node));
         return Reconnect();
@@ -291,7 +291,7 @@ class GrpcStoragePeer final : public StoragePeer {
   // What lies between may know gRPC alone.
   void NoLink(const absl::Status& why) {
     if (!absl::IsCancelled(why)) {
-      spdlog::warn("no redo channel to a storage node, batches go by gRPC{}",
+      spdlog::warn("no redo channel to a storage node; sending batches by gRPC{}",
                    rpc::Fields("node", options_.node, "error", why));
     }
     StreamUp(nullptr);

@@ -57,7 +57,7 @@ absl::StatusOr<PageCache::Applied> PageCache::Apply(const page::PageChange& chan
   absl::Status fits = absl::OkStatus();
   if (head->lsn != change.base_lsn) {
     fits = absl::DataLossError(Text("page ", change.page, " is cached at lsn ", head->lsn,
-                                    ", but lsn ", lsn, " was made on lsn ", change.base_lsn));
+                                    ", but lsn ", lsn, " is based on lsn ", change.base_lsn));
   } else {
     image->bytes = head->bytes;
     fits = page::ApplyPayload(change.payload, change.is_full_image, &image->bytes);

@@ -186,7 +186,7 @@ class PageFetcher::Run : public std::enable_shared_from_this<Run> {
         code,
         Text("waited ", absl::FormatDuration(waited), " for page ", fetch_.request.pages.front(),
              " from the storage nodes of protection group ", fetch_.request.segment.pg, ": ",
-             answers.last.ok() ? "none is known to hold all of it and to be reachable"
+             answers.last.ok() ? "no reachable node is known to have a complete segment"
                                : View(answers.last.message())));
   }
 

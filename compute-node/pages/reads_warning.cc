@@ -11,7 +11,7 @@ void Log(const ReadsWarning& warning, const std::function<std::string()>& name_s
   spdlog::warn("{}{}",
                warning.kind == ReadsWarning::Kind::kLarge
                    ? "a long read keeps the log from being collected"
-                   : "reads are ended, for what they need is not kept any longer",
+                   : "aborting reads whose snapshots are no longer kept",
                rpc::Fields("held_bytes", warning.held.bytes, "seconds",
                            absl::ToInt64Seconds(warning.held.age), "sessions",
                            name_sessions ? name_sessions() : "", "readers", warning.readers));

@@ -73,8 +73,8 @@ absl::StatusOr<PageRef> VolumeReads::ReadBlocking(PgId pg, PageNo page, Lsn at, 
   Read(pg, page, at, deadline,
        [read](absl::StatusOr<PageRef> result) { read.Set(std::move(result)); });
   if (auto result = read.TakeUntil(deadline + kLastWords)) return *std::move(result);
-  return absl::DeadlineExceededError(
-      Text("page ", page, " has not come in time from the storage nodes of protection group ", pg));
+  return absl::DeadlineExceededError(Text(
+      "page ", page, " did not arrive in time from the storage nodes of protection group ", pg));
 }
 
 void VolumeReads::Prefetch(const volume::Geometry& geometry, const ReadView& view,

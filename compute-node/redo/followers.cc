@@ -17,11 +17,11 @@ absl::StatusOr<std::optional<FollowerId>> Followers::Add(FollowerId id, const Fo
   if (hello.epoch > feed.epoch) {
     return absl::FailedPreconditionError(
         Text("reader ", hello.node, " has followed a writer of epoch ", hello.epoch,
-             "; this one is of epoch ", feed.epoch, " and has been succeeded"));
+             "; this one is of epoch ", feed.epoch, " and has been superseded"));
   }
   if (hello.volume != VolumeId() && hello.volume != feed.volume) {
     return absl::FailedPreconditionError(
-        Text("reader ", hello.node, " reads another volume than this writer's"));
+        Text("reader ", hello.node, " reads a different volume than this writer"));
   }
   std::optional<FollowerId> old;
   if (const auto known = readers_.find(hello.node); known != readers_.end()) {

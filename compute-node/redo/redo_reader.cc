@@ -117,8 +117,8 @@ absl::StatusOr<RedoReader::Mtrs> RedoReader::Check(const FollowMessage& message)
   }
   if (pending_bytes > options_.max_pending_bytes) {
     return absl::ResourceExhaustedError(
-        Text(pending_bytes, " bytes of redo wait for their VDL, at most ",
-             options_.max_pending_bytes, " may: this reader jumps"));
+        Text(pending_bytes, " bytes of redo are waiting to become durable, and the limit is ",
+             options_.max_pending_bytes, ": this reader skips ahead"));
   }
   if (message.durable) {
     const Lsn published = message.start ? message.start->after : published_.Get();
@@ -130,7 +130,7 @@ absl::StatusOr<RedoReader::Mtrs> RedoReader::Check(const FollowMessage& message)
 absl::Status RedoReader::CheckStart(const FollowStart& start) const {
   if (start.epoch < epoch_) {
     return absl::FailedPreconditionError(Text("a writer of epoch ", start.epoch,
-                                              " has been succeeded: epoch ", epoch_,
+                                              " has been superseded: epoch ", epoch_,
                                               " was followed already"));
   }
   bool fits = start.is_jump ? start.after >= published() : is_open() && start.after == published();
@@ -155,7 +155,7 @@ absl::Status RedoReader::CheckShape(const VolumeShape& shape) const {
   if (shape.descriptor.volume != now.volume || geometry.page_bytes != now.geometry.page_bytes ||
       geometry.pages_per_pg != now.geometry.pages_per_pg ||
       geometry.pg_count < now.geometry.pg_count) {
-    return absl::InvalidArgumentError("the redo stream is of another volume");
+    return absl::InvalidArgumentError("the redo stream belongs to another volume");
   }
   return absl::OkStatus();
 }
@@ -169,7 +169,7 @@ absl::Status RedoReader::CheckDurable(const FollowDurable& durable, bool starts,
   const bool is_pending = !starts && has_commit(pending_);
   if (durable.vdl == published || is_pending || has_commit(mtrs)) return absl::OkStatus();
   return absl::InvalidArgumentError(Text("the redo stream announces VDL ", durable.vdl,
-                                         ", which is no commit that it has sent above lsn ",
+                                         ", which is not a commit that it has sent above lsn ",
                                          published));
 }
 

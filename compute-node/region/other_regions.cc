@@ -87,22 +87,24 @@ absl::Status CheckHandedOver(const std::vector<ComputeNodeAddress>& nodes,
     if (region.writes) {
       obstacle = "writes";
     } else if (differs) {
-      return absl::UnavailableError(
-          Text("region ", name, " knows of a promotion with epoch ", region.epoch,
-               ", which this region has not followed yet: try again in a while"));
+      return absl::UnavailableError(Text("region ", name, " knows of a promotion with epoch ",
+                                         region.epoch,
+                                         ", which this region has not followed yet: retry later"));
     } else if (!region.vdl && region.has_mirror) {
       return absl::UnavailableError(
-          Text("region ", name, " has not opened its volume yet: try again in a while"));
+          Text("region ", name, " has not opened its volume yet: retry later"));
     } else if (!region.vdl) {
-      return absl::UnavailableError(Text(
-          "region ", name, " does not answer: `sextant region promote` has it hand over first"));
+      return absl::UnavailableError(
+          Text("region ", name,
+               " does not answer: use `sextant region promote`, which makes it hand over first"));
     } else if (*region.vdl > vdl) {
       obstacle = Text("has everything through lsn ", *region.vdl, ", this one through ", vdl);
     } else {
       continue;
     }
     return absl::FailedPreconditionError(
-        Text("region ", name, " ", obstacle, ": `sextant region promote` has it hand over first"));
+        Text("region ", name, " ", obstacle,
+             ": use `sextant region promote`, which makes it hand over first"));
   }
   return absl::OkStatus();
 }

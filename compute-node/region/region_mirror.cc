@@ -69,7 +69,8 @@ absl::Status RegionMirror::OpenOwn(std::optional<protocol::VolumeClaim> left) {
 
 absl::Status RegionMirror::CheckOwnClaim() {
   if (!wrote_itself_ || heard_.all().empty()) return absl::OkStatus();
-  Close(absl::UnavailableError("this region checks whether it still writes: retry in a moment"));
+  Close(absl::UnavailableError(
+      "this region is checking whether it is still the primary: retry in a moment"));
   absl::Status opened = OpenOwn(std::nullopt);
   if (!opened.ok()) Close(opened);
   if (compute::DutyOf(opened) == compute::RegionDuty::kWrites) return absl::OkStatus();
@@ -101,7 +102,7 @@ absl::StatusOr<Origin> RegionMirror::FindOrigin() {
   std::optional<Origin> origin = NewestOf(options_.others, answers, epoch, vdl);
   if (origin) return *std::move(origin);
   const absl::Status none = absl::UnavailableError(
-      "no other region is reached that has more than this one: reads go on as of what there is");
+      "no reachable region is ahead of this one: reads continue on the local data");
   return wrote_itself_ ? compute::WithDuty(none, compute::RegionDuty::kWrites) : none;
 }
 
@@ -122,8 +123,9 @@ absl::Status RegionMirror::Follow() {
   Lsn shown;
   if (Copy() != nullptr && Copy()->volume().epoch() != claim.epoch) {
     shown = Copy()->volume().vdl();
-    Close(absl::UnavailableError(
-        "the other region has a new writer, and this one opens its copy anew: retry in a moment"));
+    Close(
+        absl::UnavailableError("the other region has a new writer, and this one is reopening its "
+                               "copy: retry in a moment"));
   }
   if (Copy() == nullptr) {
     const absl::Status opened = Open({.claim = std::move(claim), .shown = shown});
@@ -140,7 +142,7 @@ absl::Status RegionMirror::Follow() {
 absl::Status RegionMirror::FollowLog(OriginLog* log) {
   SetTrouble("");
   const Lsn vdl = Copy()->volume().vdl();
-  spdlog::info("the log of another region is followed{}",
+  spdlog::info("following the log of another region{}",
                rpc::Fields("region", view().origin->region, "address", view().origin->address,
                            "epoch", Copy()->volume().epoch(), "vdl", vdl));
   log->Begin(Copy()->volume().head());
@@ -172,9 +174,9 @@ absl::Status RegionMirror::FollowLog(OriginLog* log) {
 absl::Status RegionMirror::CopyPages(OriginLog* log) {
   ASSIGN_OR_RETURN(protocol::VolumeClaim claim, log->Claim());
   RETURN_IF_ERROR(Copy()->GrowTo(claim.descriptor.geometry, options_.growth_timeout));
-  spdlog::info("the other region keeps no log so old: its pages are copied{}",
+  spdlog::info("the other region no longer has the required log; copying its pages{}",
                rpc::Fields("from", Copy()->volume().vdl(), "to", claim.vdl));
-  Close(absl::UnavailableError("pages are copied from the other region: retry in a while"));
+  Close(absl::UnavailableError("pages are being copied from the other region: retry later"));
   const Lsn vdl = claim.vdl;
   RETURN_IF_ERROR(Open({.claim = std::move(claim), .begins_there = true}));
   log->Begin(vdl);
@@ -201,7 +203,7 @@ absl::Status RegionMirror::Open(compute::Adoption adoption) {
   if (is_replaced) Close(opened);
   std::lock_guard lock(mutex_);
   if (is_replaced && view_.replaced_by == VolumeEpoch()) {
-    spdlog::error("this region is replaced{}", rpc::Fields("error", opened));
+    spdlog::error("this region has been replaced{}", rpc::Fields("error", opened));
   }
   if (is_replaced) view_.trouble = std::string(opened.message());
   view_.replaced_by = replaced_by;
@@ -220,7 +222,8 @@ absl::Status RegionMirror::AwaitOpen(RegionCopy* copy, VolumeEpoch epoch) {
     look_at = run::Now() + options_.opening_timeout;
     // Its storage nodes may lack what those over there give to the newest writer's claim alone.
     if (const auto origin = FindOrigin(); origin.ok() && origin->epoch > epoch) {
-      return absl::UnavailableError("the other region has a new writer, whose claim is taken over");
+      return absl::UnavailableError(
+          "the other region has a new writer, and this region is adopting its claim");
     }
   }
 }
@@ -243,7 +246,7 @@ void RegionMirror::CloseToGrow() {
   if (copy == nullptr) return;
   const Lsn vdl = copy->volume().vdl();
   if (std::exchange(closed_to_grow_at_, vdl) == vdl) return;
-  Close(absl::UnavailableError("this region's volume has grown, and is opened anew: retry"));
+  Close(absl::UnavailableError("this region's volume has grown, and is being reopened: retry"));
 }
 
 void RegionMirror::Stop(const absl::Status& why) {
@@ -262,7 +265,8 @@ void RegionMirror::SetTrouble(const std::string& trouble) {
   std::lock_guard lock(mutex_);
   if (view_.replaced_by != VolumeEpoch()) return;  // that stays the cause
   if (!trouble.empty() && trouble != view_.trouble) {
-    spdlog::warn("the other region's log is not followed now{}", rpc::Fields("error", trouble));
+    spdlog::warn("not following the other region's log at present{}",
+                 rpc::Fields("error", trouble));
   }
   view_.trouble = trouble;
 }
@@ -296,7 +300,7 @@ absl::Status RegionMirror::CheckPromotion(bool is_forced) const {
   const std::shared_ptr<RegionCopy>& copy = now.copy;
   if (copy == nullptr || !copy->is_serving()) {
     return absl::UnavailableError(
-        "this region has not all of the volume yet, or opens it anew: try again in a while");
+        "this region does not have the whole volume yet, or is reopening it: retry later");
   }
   if (is_forced) return absl::OkStatus();
   const VolumeEpoch epoch = copy->volume().epoch();

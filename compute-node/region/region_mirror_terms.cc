@@ -25,7 +25,7 @@ bool RegionMirror::ReopenWithTerm() {
   const bool is_fenced = copy != nullptr && copy->volume().phase() == compute::VolumePhase::kFenced;
   const absl::Status why = absl::UnavailableError(
       is_fenced ? "another node has taken over as this region's mirror: connect again"
-                : "the mirror reopens its volume to change members: retry in a moment");
+                : "the mirror is reopening its volume to change members: retry in a moment");
   spdlog::info("the volume is closed{}", rpc::Fields("why", why));
   Close(why);
   wants_term_ = true;

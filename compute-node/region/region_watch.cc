@@ -32,7 +32,7 @@ void RegionWatch::CommitOnce() {
   const absl::Status committed = sql::CommitNothing(&volume_, &write_lock_, options_.interval);
   options_.takes_region = !committed.ok();
   if (!committed.ok()) {
-    spdlog::warn("clients of the region that wrote before may wait{}",
+    spdlog::warn("clients of the previous primary region may have to wait{}",
                  rpc::Fields("error", committed));
   }
 }

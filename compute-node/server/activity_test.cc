@@ -66,12 +66,12 @@ TEST(StatusChanges, TellOfStorageNodesOnceForAllTheirSegments) {
   v1::ComputeStatus damaged = Writer();
   damaged.mutable_pgs(1)->mutable_members(2)->set_state("damaged");
   EXPECT_THAT(Texts(Writer(), damaged), ElementsAre(HasSubstr("az2-a found damaged files")));
-  EXPECT_THAT(Texts(damaged, Writer()), ElementsAre("az2-a has mended its damaged files"));
+  EXPECT_THAT(Texts(damaged, Writer()), ElementsAre("az2-a has repaired its damaged files"));
 
   v1::ComputeStatus full = Writer();
   full.mutable_pgs(1)->mutable_members(2)->set_state("no-space");
   EXPECT_THAT(Texts(Writer(), full), ElementsAre("az2-a has a full disk"));
-  EXPECT_THAT(Texts(full, Writer()), ElementsAre("az2-a has room again"));
+  EXPECT_THAT(Texts(full, Writer()), ElementsAre("az2-a has free space again"));
 }
 
 TEST(StatusChanges, TellOfReplacementsWhenTheyAreDone) {

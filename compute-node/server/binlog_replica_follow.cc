@@ -70,8 +70,9 @@ BinlogReplicaRole::Plan BinlogReplicaRole::Judge(const v1::BinlogWelcome& welcom
   plan.must_seed = mine.is_empty() && plan.source.last().value() > kReplayAtMost;
   plan.must_rewind = binlog::PlanRewind(mine, plan.source).is_needed();
   if (welcome.tenure() < tenure) {
-    plan.status = absl::FailedPreconditionError(Text(welcome.node(), " is a source of tenure ",
-                                                     welcome.tenure(), ", and there is ", tenure));
+    plan.status =
+        absl::FailedPreconditionError(Text(welcome.node(), " is the source of term ",
+                                           welcome.tenure(), ", but the newest term is ", tenure));
   } else if (const absl::Status pledged = CheckMayFollow(*now, welcome); !pledged.ok()) {
     plan.status = pledged;
   } else if (welcome.tenure() == tenure && plan.must_rewind) {
@@ -126,7 +127,7 @@ absl::Status BinlogReplicaRole::Follow(const BinlogPeer& source) {
     absl::Status status = Rewind(plan.source);
     const bool is_impossible = absl::IsFailedPrecondition(status) || absl::IsOutOfRange(status);
     if (!is_impossible) return status;
-    spdlog::warn("what this copy has too much of cannot be undone: it is seeded{}",
+    spdlog::warn("cannot undo this copy's extra transactions; it will be seeded again{}",
                  rpc::Fields("why", status));
   }
   if (plan.must_seed || plan.must_rewind || absl::IsOutOfRange(ended)) return Seed(source);
@@ -137,9 +138,9 @@ absl::Status BinlogReplicaRole::CheckMayFollow(const Copy& copy, const v1::Binlo
   const binlog::Pledges pledges = copy.data->state().pledges;
   if (binlog::MayFollow(pledges, welcome.tenure(), welcome.node())) return absl::OkStatus();
   return absl::FailedPreconditionError(
-      Text("this node takes part in the promotion of ", pledges.binding.rbegin()->second,
-           " to tenure ", pledges.binding.rbegin()->first, ", and ", welcome.node(),
-           " is the source of tenure ", welcome.tenure()));
+      Text("this node is taking part in the promotion of ", pledges.binding.rbegin()->second,
+           " to term ", pledges.binding.rbegin()->first, ", and ", welcome.node(),
+           " is the source of term ", welcome.tenure()));
 }
 
 // Before anything is acknowledged: what a tenure begins with counts once it is held. Whoever holds
@@ -273,7 +274,7 @@ absl::Status BinlogReplicaRole::Download(const BinlogPeer& source, const std::st
   call_ = nullptr;
   seeding_.clear();
   if (status.ok() && done != first->total_bytes()) {
-    status = absl::UnavailableError("the snapshot came cut short");
+    status = absl::UnavailableError("the received snapshot is incomplete");
   }
   return status;
 }

@@ -24,7 +24,7 @@ Failpoint binlog_promoted("binlog-promoted");
 constexpr absl::Duration kPledgePatience = absl::Seconds(3);
 
 absl::Status NoCopy() {
-  return absl::UnavailableError("this copy is being rewound or seeded: not now");
+  return absl::UnavailableError("this copy is being rewound or seeded: retry later");
 }
 
 }  // namespace
@@ -34,7 +34,7 @@ absl::Status BinlogReplicaRole::Pledge(const binlog::Pledge& asked) {
   if (copy_ == nullptr) return NoCopy();
   if (promoted_ != 0) {
     return absl::FailedPreconditionError(
-        Text("this node is about to begin tenure ", promoted_, ": ask again"));
+        Text("this node is about to begin term ", promoted_, ": ask again"));
   }
   const NodeState state = copy_->data->state();
   RETURN_IF_ERROR(binlog::CheckPledge(state.pledges, state.tenure, asked));
@@ -45,7 +45,7 @@ absl::Status BinlogReplicaRole::Pledge(const binlog::Pledge& asked) {
   // From here on nothing is received or acknowledged; that the stream ends comes later.
   copy_->engine->Disconnected();
   if (call_ != nullptr) call_->TryCancel();
-  spdlog::info("pledged to follow no source of a lower tenure{}",
+  spdlog::info("voted for a candidate; sources of lower terms will be refused{}",
                rpc::Fields("tenure", asked.tenure, "candidate", asked.candidate));
   return absl::OkStatus();
 }
@@ -136,7 +136,7 @@ absl::StatusOr<PromotionAnswer> BinlogReplicaRole::Lead(const binlog::Pledge& pl
   if (choice.may_lose_acknowledged) {
     answer.warning =
         Text("transactions after ", choice.history.last(),
-             " may have been answered to clients, and are lost with this promotion: ",
+             " may have been acknowledged to clients, and are lost with this promotion: ",
              question.replicas + 1 - question.reachable.size(), " nodes were not counted");
     spdlog::error("promoted by force{}", rpc::Fields("loss", answer.warning));
   }

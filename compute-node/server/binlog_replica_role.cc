@@ -75,7 +75,7 @@ absl::Status BinlogReplicaRole::CloseCopy(const absl::Status& why) {
   {
     std::lock_guard lock(mutex_);
     if (claim_ != 0 && !is_stopping_) {
-      return absl::CancelledError("this node is being promoted with what it holds");
+      return absl::CancelledError("this node is being promoted with the transactions that it has");
     }
     old = std::exchange(copy_, nullptr);
   }
@@ -116,7 +116,7 @@ void BinlogReplicaRole::FillStatus(v1::ComputeStatus* status) const {
   if (!replica.broken.ok()) {
     status->set_detail(std::string(View(replica.broken.message())));
   } else if (awaited.has_value()) {
-    status->set_detail(Text("waits for ", awaited->candidate, " to lead as tenure ",
+    status->set_detail(Text("waits for ", awaited->candidate, " to become the source of term ",
                             awaited->tenure, ": bring it back, or promote another replica"));
   }
   // What it lacks of a later one, it cannot show.
@@ -161,13 +161,15 @@ std::vector<prometheus::MetricFamily> BinlogReplicaRole::Metrics() const {
             replica.synced.value()),
       Gauge("sextant_binlog_applied", "Newest transaction visible to reads",
             replica.applied.value()),
-      Gauge("sextant_binlog_connected", "1 while the source can be heard", replica.is_connected),
-      Gauge("sextant_binlog_broken", "1 when nothing is applied any more", !replica.broken.ok()),
+      Gauge("sextant_binlog_connected", "1 while connected to the source", replica.is_connected),
+      Gauge("sextant_binlog_broken", "1 if the replica has stopped applying transactions",
+            !replica.broken.ok()),
       Total("sextant_binlog_bytes_total", "Bytes written to the relay log", replica.relay_bytes),
   };
   if (replica.lag.has_value()) {  // unknown is not 0
     families.push_back(Gauge("sextant_binlog_lag_milliseconds",
-                             "Commit on the source to visible here, by both clocks",
+                             "Time from a commit on the source until it is visible here, measured "
+                             "with both nodes' clocks",
                              static_cast<uint64_t>(absl::ToInt64Milliseconds(*replica.lag))));
   }
   return families;

@@ -52,10 +52,10 @@ std::string BinlogSourceRole::WhyNotToLead() const {
     return "the other nodes have had a source, and this folder is new";
   }
   if (state.source == binlog::SourceId(0) && !is_first) {
-    return "this node was replaced as the source, or never was it";
+    return "this node was replaced as the source, or never was the source";
   }
   if (heard <= state.tenure) return "";
-  return Text("there is a tenure ", heard, ", and this node's is ", state.tenure);
+  return Text("the newest term is ", heard, ", and this node's is ", state.tenure);
 }
 
 void BinlogSourceRole::StepDown(const std::string& why) {
@@ -68,7 +68,7 @@ absl::Duration BinlogSourceRole::Watch() {
   const std::vector<BinlogPeer> others = peers_.Ask();
   const BinlogPeer* source = BinlogPeers::FindSource(others, data_->state().tenure + 1);
   if (source == nullptr) return BinlogPeers::kWatchInterval;
-  StepDown(Text(source->address.node, " is, of tenure ", source->status.tenure()));
+  StepDown(Text(source->address.node, " is the source of term ", source->status.tenure()));
   return absl::InfiniteDuration();
 }
 
@@ -132,12 +132,13 @@ std::vector<prometheus::MetricFamily> BinlogSourceRole::Metrics() const {
   return {
       Gauge("sextant_binlog_head", "Newest transaction of the binlog", now.head.value()),
       Gauge("sextant_binlog_synced", "Newest transaction synced", now.synced.value()),
-      Gauge("sextant_binlog_durable", "Newest transaction answered to clients",
+      Gauge("sextant_binlog_durable", "Newest transaction acknowledged to clients",
             now.durable.value()),
       Gauge("sextant_binlog_followers", "Replicas that follow", now.joined),
       Gauge("sextant_binlog_degraded", "1 while semi-sync has fallen back to async",
             now.mode == binlog::SyncMode::kDegraded),
-      Gauge("sextant_commits_waiting", "Replies parked until enough nodes hold them", now.waits),
+      Gauge("sextant_commits_waiting", "Replies waiting until enough nodes hold their commits",
+            now.waits),
       Total("sextant_commits_total", "Transactions appended to the binlog", now.commits),
       Total("sextant_binlog_syncs_total", "Syncs of the binlog, one for a group of commits",
             now.syncs),

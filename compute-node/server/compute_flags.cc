@@ -65,8 +65,8 @@ void AddWriterFlags(CLI::App* app, ComputeFlags* flags) {
                   "Interval of heartbeats to idle segments.")
       ->check(rpc::kAboveZero);
   app->add_option("--read-guard", flags->read_guard,
-                  "How a writer makes sure that no other has taken its place before it answers a "
-                  "read: by a lease, or by asking a read quorum each time, which trusts no clock.")
+                  "How a writer confirms that it is still the writer before it answers a read: by "
+                  "a lease, or by asking a read quorum each time, which does not depend on clocks.")
       ->check(CLI::IsMember({"lease", "quorum"}))
       ->capture_default_str();
   app->add_option("--max-member-absence-s", flags->max_member_absence_s,
@@ -74,14 +74,14 @@ void AddWriterFlags(CLI::App* app, ComputeFlags* flags) {
                   "later may be rebuilt from pages.")
       ->check(rpc::kAboveZero);
   app->add_option("--replace-after-s", flags->replace_after_s,
-                  "Time after which a spare (--spare-node) takes the place of a storage node that "
-                  "stays away, and after which a node that came back empty gets new segments. 0: "
-                  "only when `sextant segment replace` says so.")
+                  "Time after which a spare (--spare-node) replaces an unreachable storage node, "
+                  "and after which a node that came back empty gets new segments. 0: only on "
+                  "`sextant segment replace`.")
       ->capture_default_str()
       ->check(rpc::kNotNegative);
   app->add_option("--reader-hold-s", flags->reader_hold_s,
-                  "How long the read point of a silent reader is kept, and after an "
-                  "opening those of readers that have not returned yet.")
+                  "How long to keep the read point of a reader that is silent, or has not "
+                  "reconnected since the volume was opened.")
       ->capture_default_str()
       ->check(rpc::kNotNegative);
   app->add_option("--retain-s", flags->retain_s,
@@ -121,8 +121,8 @@ void AddBinlogFlags(CLI::App* app, BinlogFlags* flags) {
 
 void AddFailoverFlags(CLI::App* app, FailoverFlags* flags) {
   app->add_option("--failover-after-ms", flags->after_ms,
-                  "As a reader, takes the writer's place when the storage nodes have heard from no "
-                  "writer for so long [2000].")
+                  "As a reader, takes the writer's place when the storage nodes have not heard "
+                  "from a writer for this long [2000].")
       ->check(CLI::Range(1000, 3'600'000));
   app->add_option(
          "--failover-priority", flags->priority,
@@ -139,8 +139,9 @@ absl::Status CheckBinlogFlags(const ComputeFlags& flags) {
     return absl::InvalidArgumentError(
         Text("--role ", flags.role, " takes no ",
              flags.failover.after_ms ? "--failover-after-ms" : "--failover-priority",
-             ": without storage nodes nobody can tell a source that is gone from one that is cut "
-             "off and still answers commits. Leave it out, and choose with `sextant promote`"));
+             ": without storage nodes, a failed source cannot be distinguished from one that is "
+             "cut off and still acknowledges commits. Omit the flag, and choose the new source "
+             "with `sextant promote`"));
   }
   if (flags.binlog.data_dir.empty()) {
     return absl::InvalidArgumentError(
@@ -177,12 +178,11 @@ void AddComputeFlags(CLI::App* app, ComputeFlags* flags) {
       "Serves SQL by MySQL's wire protocol too, at HOST:PORT; without the flag there is "
       "none.");
   app->add_option("--sql-channel", flags->has_sql_channel,
-                  "Take SQL on connections of its own, at the same port as gRPC. Clients use gRPC "
+                  "Accept SQL on dedicated connections, on the same port as gRPC. Clients use gRPC "
                   "where this is off.")
       ->capture_default_str();
   app->add_flag("--require-login", flags->needs_login,
-                "Lets nobody in without a login, even while there are no users. With --tls-cert it "
-                "is always so.");
+                "Requires a login, even while there are no users. Implied by --tls-cert.");
   app->add_option("--role", flags->role,
                   "Role of this node: writer or reader; in binlog mode, "
                   "binlog-source or binlog-replica.")
@@ -241,7 +241,8 @@ void AddComputeFlags(CLI::App* app, ComputeFlags* flags) {
       ->capture_default_str()
       ->check(rpc::kAboveZero);
   app->add_option("--max-idle-read-ms", flags->max_idle_read_ms,
-                  "The same for a transaction that only reads, which keeps old page versions.")
+                  "Idle time after which a read-only transaction is rolled back, because it keeps "
+                  "old page versions.")
       ->capture_default_str()
       ->check(rpc::kAboveZero);
   rpc::AddByteSize(

@@ -92,7 +92,7 @@ void BecomeWhatItWas(ComputeFlags* flags) {
   flags->takes_over = false;  // somebody may have been promoted since
   const CrashBook::Entry last = CrashBook::Entries().front();
   spdlog::error(
-      "SQLite crashed on a statement, and the compute node began anew{}",
+      "SQLite crashed on a statement, and the compute node restarted{}",
       rpc::Fields("crashes", last.times, "sql", sql::RedactSql(last.sql, 1000), "from_now_on",
                   last.times == 1 ? "runs without the optimiser" : "refused"));
 }
@@ -102,7 +102,8 @@ void BecomeWhatItWas(ComputeFlags* flags) {
 void RestartAfterCrashes(char** argv, ComputeFlags* flags) {
   const std::string file = TakeTold(kBook);
   if (!CrashBook::Open(file.empty() ? -1 : std::atoi(file.c_str()))) {
-    spdlog::warn("no memory to note crashes in: a crash of SQLite ends this process");
+    spdlog::warn(
+        "cannot allocate memory to record crashes: a crash of SQLite will end this process");
     return;
   }
   if (!file.empty()) BecomeWhatItWas(flags);

@@ -36,7 +36,8 @@ bool HasWriterElsewhere(const ComputeFlags& flags, const ComputeNodeAddress& sel
   const std::optional<std::string> writer = book.Writer();
   // Nodes tell of each other: the one that is found may be an old address of this very node.
   if (!writer || *writer == self.address) return false;
-  spdlog::info("another node is the writer: this one reads{}", rpc::Fields("writer", *writer));
+  spdlog::info("another node is the writer: starting as a reader{}",
+               rpc::Fields("writer", *writer));
   return true;
 }
 

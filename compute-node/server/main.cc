@@ -25,7 +25,7 @@ absl::Status Run(ComputeFlags flags) {
   Node node(std::move(flags));
   RETURN_IF_ERROR(node.Start());
   const int signal = rpc::WaitForStopSignal(folders);
-  spdlog::info("compute node stops{}", rpc::Fields("signal", signal));
+  spdlog::info("compute node is stopping{}", rpc::Fields("signal", signal));
   return node.Stop();
 }
 

@@ -53,7 +53,7 @@ std::vector<prometheus::MetricFamily> MirrorMetrics(const v1::ComputeStatus& sta
             "1 while this region receives the log of another one and makes it durable", follows)};
   if (!mirror.has_lag_ms()) return families;
   families.push_back({"sextant_region_lag_seconds",
-                      "From a commit being sent in the other region to its being durable here",
+                      "Time from when the other region sends a commit until it is durable here",
                       prometheus::MetricType::Gauge,
                       {MetricValue(prometheus::MetricType::Gauge, mirror.lag_ms() / 1000)}});
   return families;

@@ -24,8 +24,8 @@ NodePhase PhaseOf(const compute::ReaderStatus& status) {
 // No sample: unknown.
 MetricFamily Lag(const compute::ReaderStatus& status) {
   MetricFamily family{"sextant_replica_lag_recent_seconds",
-                      "From a commit's becoming durable to its being visible here, of the last ten "
-                      "seconds; absent while cut off, or where nothing was committed",
+                      "Time from when a commit is durable until it is visible here, over the last "
+                      "ten seconds; absent while cut off, or if nothing was committed",
                       MetricType::Gauge,
                       {}};
   if (!status.lag_us || status.lag_us->count() == 0) return family;
@@ -68,14 +68,15 @@ std::vector<MetricFamily> ReaderMetrics(const compute::ReaderVolume& volume) {
             status.is_following),
       Gauge("sextant_volume_epoch", "Volume epoch of the writer that is followed",
             status.epoch.value()),
-      Gauge("sextant_replica_published_lsn", "VDL that this reader shows",
+      Gauge("sextant_replica_published_lsn", "VDL visible on this reader",
             status.published.value()),
       Gauge("sextant_replica_read_point_lsn", "Lowest read point in use here",
             status.lowest_read_point.value()),
       Lag(status),
-      Total("sextant_replica_jumps_total",
-            "Fell behind or lost the stream, and went on at the writer's VDL",
-            status.counters.jumps),
+      Total(
+          "sextant_replica_jumps_total",
+          "Times that this reader fell behind or lost the stream, and skipped to the writer's VDL",
+          status.counters.jumps),
       Total("sextant_replica_streams_total", "Redo streams begun", status.counters.streams),
       Total("sextant_replica_mtrs_total", "Mini-transactions made visible", status.counters.mtrs),
       Total("sextant_replica_changes_applied_total", "Page changes applied to cached pages",

@@ -15,8 +15,7 @@ namespace sextant::server {
 namespace {
 
 absl::Status NotTheWriter() {
-  return absl::FailedPreconditionError(
-      "this node only reads: ask its ComputeService who the writer is");
+  return absl::FailedPreconditionError("this node only reads: its ComputeService names the writer");
 }
 
 std::unique_ptr<compute::RedoSource> MakeSource(

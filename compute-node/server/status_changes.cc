@@ -68,9 +68,9 @@ void AddLeadership(const v1::ComputeStatus& before, const v1::ComputeStatus& aft
                                                                         : " no longer leads"));
   }
   if (after.mirror().stands_still() && !before.mirror().stands_still()) {
-    events->Trouble("writer", Text("this region stands still: ", after.mirror().trouble()));
+    events->Trouble("writer", Text("this region is stalled: ", after.mirror().trouble()));
   } else if (before.mirror().stands_still() && !after.mirror().stands_still() && Leads(after)) {
-    events->News("writer", "this region no longer stands still");
+    events->News("writer", "this region is no longer stalled");
   }
   if (rpc::RoleOf(after) != RoleKind::kReader || before.phase() == after.phase()) return;
   if (rpc::PhaseOf(after) == NodePhase::kFollowing) {
@@ -125,16 +125,17 @@ void AddStorageNodes(const v1::ComputeStatus& before, const v1::ComputeStatus& a
     if (now.is_down() && !was.is_down()) events->Trouble("node", Text(name, " does not answer"));
     if (!now.is_down() && was.is_down()) events->News("node", Text(name, " is back"));
     if (now.damaged > was.damaged) {
-      events->Trouble("segment", Text(name, " found damaged files, and heals from its peers"));
+      events->Trouble("segment",
+                      Text(name, " found damaged files, and is repairing them from its peers"));
     }
     if (now.damaged == 0 && was.damaged > 0 && !now.is_down()) {
-      events->News("segment", Text(name, " has mended its damaged files"));
+      events->News("segment", Text(name, " has repaired its damaged files"));
     }
     if (now.lost > 0 && was.lost == 0) {
       events->Trouble("segment", Text(name, " has lost its segments, and must be replaced"));
     }
     if (now.full > 0 && was.full == 0) events->Trouble("node", Text(name, " has a full disk"));
-    if (now.full == 0 && was.full > 0) events->News("node", Text(name, " has room again"));
+    if (now.full == 0 && was.full > 0) events->News("node", Text(name, " has free space again"));
   }
 }
 

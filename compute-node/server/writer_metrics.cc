@@ -41,7 +41,7 @@ MetricFamily MemberLag(const compute::VolumeStatus& status) {
 
 MetricFamily StreamingMembers(const compute::VolumeStatus& status) {
   return PerMember(status, "sextant_member_is_streaming",
-                   "1 while a segment takes redo as it comes, and counts for the write quorum",
+                   "1 while a segment receives the redo stream and counts toward the write quorum",
                    [](const compute::PgProgress&, const compute::MemberProgress& member) {
                      return member.state == compute::MemberState::kStreaming ? 1.0 : 0.0;
                    });
@@ -49,7 +49,7 @@ MetricFamily StreamingMembers(const compute::VolumeStatus& status) {
 
 MetricFamily ReaderLsns(const compute::VolumeStatus& status) {
   MetricFamily family{"sextant_reader_published_lsn",
-                      "VDL that a connected reader shows, as it said last",
+                      "VDL last reported by a connected reader",
                       MetricType::Gauge,
                       {}};
   for (const compute::FollowerStatus& reader : status.readers) {
@@ -85,9 +85,9 @@ std::vector<MetricFamily> WriterMetrics(const compute::WriterVolume& volume) {
             status.geometry.pg_count),
       Total("sextant_protection_groups_added_total", "Protection groups added since start",
             c.added_groups),
-      Gauge("sextant_segments_missing", "Segments of added groups that are still to be made",
+      Gauge("sextant_segments_missing", "Segments of added groups that are not created yet",
             p.missing_members),
-      Gauge("sextant_commits_waiting", "Replies parked until their LSN is durable", p.waits),
+      Gauge("sextant_commits_waiting", "Replies waiting until their LSN is durable", p.waits),
       Gauge("sextant_unacked_redo_bytes", "Redo appended and not on a write quorum",
             p.unacked_bytes),
       Gauge("sextant_retained_redo_bytes", "Redo kept for members that are behind",
@@ -96,13 +96,15 @@ std::vector<MetricFamily> WriterMetrics(const compute::WriterVolume& volume) {
       StreamingMembers(status),
       Total("sextant_commits_total", "Mini-transactions appended", c.mtrs),
       Total("sextant_redo_records_total", "Redo records appended", c.records),
-      Total("sextant_redo_bytes_total", "Encoded bytes of them, one copy", c.redo_bytes),
+      Total("sextant_redo_bytes_total", "Encoded bytes of appended redo records, counting one copy",
+            c.redo_bytes),
       Total("sextant_batches_total", "Batches sealed, once for all members", c.batches),
       Total("sextant_batch_sends_total", "Batches sent to members", c.sends),
-      Total("sextant_batch_sent_bytes_total", "Bytes of them", c.sent_bytes),
-      Total("sextant_proofs_total", "Replies that needed proof that this node is the writer",
+      Total("sextant_batch_sent_bytes_total", "Bytes of batches sent to members", c.sent_bytes),
+      Total("sextant_proofs_total", "Replies that needed confirmation that this node is the writer",
             c.proofs),
-      Total("sextant_proof_rounds_total", "Rounds of probes that gave it", c.proof_rounds),
+      Total("sextant_proof_rounds_total",
+            "Rounds of probes that confirmed that this node is the writer", c.proof_rounds),
   };
   AddPageMetrics(volume.cache_counters(), volume.fetch_counters(), &families);
   return families;

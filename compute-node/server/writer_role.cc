@@ -79,8 +79,8 @@ void WriterRole::WatchOtherRegions(bool takes_region) {
   options.replaced = [this](const volume::RegionClaim& newer) {
     context_.host.ChangeRole(
         RoleKind::kMirror,
-        absl::UnavailableError(Text("another region writes with epoch ", newer.epoch,
-                                    " by now, and this one must not: connect to it")));
+        absl::UnavailableError(Text("another region is now the primary, with epoch ", newer.epoch,
+                                    ", and this one must not write: connect to that region")));
   };
   region_watch_ =
       std::make_unique<RegionWatch>(volume_.get(), &attached_.write_lock(), std::move(options));
@@ -99,8 +99,8 @@ void WriterRole::PhaseChanged(VolumePhase phase) {
     if (!context_.flags.OtherComputeNodes().empty()) {
       context_.host.ChangeRole(
           RoleKind::kReader,
-          absl::UnavailableError("another node is the writer now, and this one only reads from "
-                                 "here on: connect again"));
+          absl::UnavailableError(
+              "another node is the writer now, and this one has become a reader: connect again"));
     }
   }
   if (phase != VolumePhase::kFailed) return;
@@ -111,7 +111,7 @@ void WriterRole::PhaseChanged(VolumePhase phase) {
         RoleKind::kMirror,
         absl::UnavailableError(compute::DutyOf(error) == compute::RegionDuty::kReplaced
                                    ? error.message()
-                                   : "this region keeps the log of another one"));
+                                   : "this region follows another one"));
   }
   // A volume that cannot be opened ends the process; a person must look at the storage nodes first.
   context_.host.Fail(error);
@@ -171,9 +171,10 @@ std::vector<prometheus::MetricFamily> WriterRole::Metrics() const {
   families.push_back(attached_.SessionsMetric());
   const backup::ArchiverStatus archive = archiver_->status();
   if (archive.setting) {
-    families.push_back(Gauge("sextant_archive_behind_seconds",
-                             "What was durable so long ago is archived",
-                             static_cast<uint64_t>(absl::ToInt64Seconds(archive.behind))));
+    families.push_back(
+        Gauge("sextant_archive_behind_seconds",
+              "Archive lag: all commits that were durable this many seconds ago are archived",
+              static_cast<uint64_t>(absl::ToInt64Seconds(archive.behind))));
     families.push_back(Gauge("sextant_archive_restorable",
                              "1 if the target holds a state of the database that can be restored",
                              archive.progress.lsn != Lsn() ? 1 : 0));

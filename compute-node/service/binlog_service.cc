@@ -105,7 +105,7 @@ grpc::Status BinlogService::Follow(grpc::ServerContext* context, FollowStream* s
     while (stream->Read(&request)) {
       const absl::Status acked = source->Acked(replica, TxnSeq(request.acked_through()));
       if (acked.ok()) continue;
-      spdlog::warn("a replica acknowledged nonsense{}", rpc::Fields("error", acked));
+      spdlog::warn("a replica sent an invalid acknowledgement{}", rpc::Fields("error", acked));
       break;
     }
     context->TryCancel();  // whoever cannot acknowledge follows no more

@@ -103,7 +103,7 @@ TEST_F(DatabaseUsersTest, FromTheFirstUserOnEverybodyLogsIn) {
   EXPECT_EQ(Ask("", "CREATE TABLE t(a)"), "done");
   EXPECT_EQ(Ask("any:thing", "INSERT INTO t VALUES('one')"), "done");
   AddUser("", "ada", "admin");
-  EXPECT_THAT(Ask("", "SELECT a FROM t"), HasSubstr("takes a login"));
+  EXPECT_THAT(Ask("", "SELECT a FROM t"), HasSubstr("requires a login"));
   EXPECT_THAT(Ask("any:thing", "SELECT a FROM t"), HasSubstr("wrong user or password"));
   EXPECT_EQ(Ask("ada:ada-secret", "SELECT a FROM t"), "one");
   EXPECT_EQ(Ask("ada-secret", "SELECT a FROM t"), "one") << "as a token";

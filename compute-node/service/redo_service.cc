@@ -80,12 +80,13 @@ class FollowStream final : public Reactor, public compute::RedoFollower {
   }
 
   absl::Status Open() {
-    if (!request_.has_hello()) return absl::InvalidArgumentError("a redo stream begins with hello");
+    if (!request_.has_hello())
+      return absl::InvalidArgumentError("a redo stream must begin with a hello");
     auto hello = rpc::FromProto(request_.hello());
     if (!hello.ok()) return hello.status();
     // Under the lock: a message may be sent, and done with, before Follow returns.
     std::lock_guard lock(mutex_);
-    if (id_) return absl::InvalidArgumentError("a redo stream has one hello");
+    if (id_) return absl::InvalidArgumentError("a redo stream must have only one hello");
     auto id = (*use_)->volume.readers().Follow(*hello, self_);
     if (!id.ok()) return id.status();
     id_ = *id;
@@ -131,7 +132,7 @@ class FollowStream final : public Reactor, public compute::RedoFollower {
 RedoService::RedoService(auth::Authenticator* authenticator)
     : authenticator_(authenticator),
       backend_(absl::FailedPreconditionError(
-          "this node is not the writer: ask its ComputeService who is")) {}
+          "this node is not the writer: its ComputeService names the writer")) {}
 
 void RedoService::Detach(RedoBackend* backend, const absl::Status& why) {
   backend_.Detach(why);

@@ -282,7 +282,7 @@ TEST_F(RedoServiceTest, AReaderThatKnowsANewerEpochIsRefused) {
                request.mutable_hello());
   const grpc::Status refused = FollowWith(request);
   EXPECT_EQ(refused.error_code(), grpc::StatusCode::FAILED_PRECONDITION);
-  EXPECT_THAT(refused.error_message(), HasSubstr("has been succeeded"));
+  EXPECT_THAT(refused.error_message(), HasSubstr("has been superseded"));
   EXPECT_TRUE(writer().status().readers.empty());
 }
 

@@ -81,13 +81,13 @@ class FrameSession final : public std::enable_shared_from_this<FrameSession>, pr
 
  private:
   static absl::Status Unexpected() {
-    return absl::InvalidArgumentError("a client of SQL sent what nobody waits for");
+    return absl::InvalidArgumentError("an SQL client sent an unexpected message");
   }
 
   absl::Status Decode(std::string_view payload) {
     if (!is_reading_.exchange(false)) return Unexpected();
     if (!rpc::Parse({channel::FrameKind::kSqlRequest, payload}, &incoming())) {
-      return absl::InvalidArgumentError("a client of SQL sent what is no request");
+      return absl::InvalidArgumentError("an SQL client sent an invalid request");
     }
     expects_piece_ = incoming().has_more_pieces();
     OnMessage(true);
@@ -150,7 +150,7 @@ class Visitor {
     if (session_ != nullptr) return session_->Take(frame);
     v1::SqlHello hello;
     if (!rpc::Parse(frame, &hello)) {
-      return absl::InvalidArgumentError("a client of SQL said no hello");
+      return absl::InvalidArgumentError("an SQL client sent no hello");
     }
     absl::StatusOr<SessionOrigin> origin =
         service_.AdmitSession(address_, {hello.authorization(), connection->has_certificate()});

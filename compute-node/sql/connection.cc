@@ -224,11 +224,12 @@ void Connection::WarnOfPragma(const char* name, const char* value) {
   int is_on = 0;
   sqlite3_db_config(db_, SQLITE_DBCONFIG_ENABLE_FKEY, -1, &is_on);
   if (IsOff(value) == (is_on == 0)) return;
-  warning_ = is_on != 0 ? "PRAGMA foreign_keys=OFF has no effect inside a transaction: DROP TABLE "
-                          "still deletes the rows that refer to the table with ON DELETE CASCADE. "
-                          "Say it before BEGIN"
-                        : "PRAGMA foreign_keys=ON has no effect inside a transaction: foreign keys "
-                          "are still not enforced. Say it before BEGIN";
+  warning_ =
+      is_on != 0
+          ? "PRAGMA foreign_keys=OFF has no effect inside a transaction: DROP TABLE still deletes "
+            "the rows that refer to the table with ON DELETE CASCADE. Run it before BEGIN"
+          : "PRAGMA foreign_keys=ON has no effect inside a transaction: foreign keys are still not "
+            "enforced. Run it before BEGIN";
 }
 
 int Connection::Authorize(void* self, int action, const char* a, const char* b,

@@ -94,7 +94,7 @@ Task<bool> RequestRun::RunScript(const Statement& statement) {
     PreparedStatement prepared;
     const int rc = connection().statements().PrepareNext(&rest, &prepared);
     if (rc != SQLITE_OK) co_return FailToPrepare(rc);
-    if (prepared.get() == nullptr) co_return Fail(Invalid("a NUL byte stands in the script"));
+    if (prepared.get() == nullptr) co_return Fail(Invalid("the script contains a NUL byte"));
     if (const absl::Status bound = BindParameters(statement, prepared); !bound.ok()) {
       co_return Fail(ErrorFromStatus(bound, /*is_retriable=*/false));
     }
@@ -168,7 +168,7 @@ Task<bool> RequestRun::Execute(PreparedStatement& statement, Shown shown) {
   sqlite3_stmt* const stmt = statement.get();
   if (request_.is_atomic && shown == Shown::kYes && IsOutermost(statement.control())) {
     co_return Fail(
-        Invalid("an atomic request is one transaction, and nothing of it was done: leave BEGIN, "
+        Invalid("an atomic request is one transaction, and none of it took effect: leave BEGIN, "
                 "COMMIT and ROLLBACK out of it"));
   }
   if (shown == Shown::kYes) {
@@ -263,7 +263,8 @@ bool RequestRun::FailStatement(int rc, bool has_committed, bool is_rolled_back) 
   // ON CONFLICT ROLLBACK and RAISE(ROLLBACK) are the client's own end of its transaction; that of
   // an atomic request ends with it.
   if (is_rolled_back && !is_constraint && !request_.is_atomic) {
-    session_.SetRolledBack(Text("was rolled back, for a statement failed (", error_->message, ")"));
+    session_.SetRolledBack(
+        Text("was rolled back because a statement failed (", error_->message, ")"));
   }
   return false;
 }
@@ -325,7 +326,7 @@ bool RequestRun::CheckSize(bool can_send) {
   return Fail(ErrorFromStatus(
       absl::ResourceExhaustedError(
           is_row ? Text("a row is larger than the ", most,
-                        " bytes that this client takes: read its values in parts, with substr()")
+                        " bytes that this client accepts: read its values in parts, with substr()")
                  : Text("the result is larger than ", most,
                         " bytes, and cannot be sent in parts: read it in a session, outside "
                         "atomic requests")),
@@ -365,7 +366,7 @@ Task<bool> RequestRun::TakeWriteLock() {
   if (!guard.ok()) {
     const std::string message =
         absl::IsDeadlineExceeded(guard.status())
-            ? Text("others were writing for ", absl::FormatDuration(timeout_),
+            ? Text("timed out waiting for the write lock after ", absl::FormatDuration(timeout_),
                    ", nothing was changed: retry, or give a longer timeout")
             : std::string(View(guard.status().message()));
     Error error = ErrorFromStatus(absl::Status(guard.status().code(), message), true);

@@ -25,7 +25,7 @@ std::optional<bool> RequestRun::AnswerRolledBack(const PreparedStatement& statem
     case Control::kCommit:
       session_.ForgetRolledBack();
       return Fail(ErrorFromStatus(absl::AbortedError(Text("nothing was committed: the transaction ",
-                                                          why, "; start it over")),
+                                                          why, "; retry the transaction")),
                                   /*is_retriable=*/false));
     default:
       return RefuseRolledBack();
@@ -35,7 +35,7 @@ std::optional<bool> RequestRun::AnswerRolledBack(const PreparedStatement& statem
 bool RequestRun::RefuseRolledBack() {
   return Fail(
       ErrorFromStatus(absl::AbortedError(Text("the transaction ", *session_.why_rolled_back(),
-                                              ": say ROLLBACK, then start it over")),
+                                              ": run ROLLBACK, then retry the transaction")),
                       /*is_retriable=*/false));
 }
 
@@ -69,7 +69,7 @@ Task<void> RequestRun::RollBackUnshown() {
   co_await on_pool;
   if (!connection().in_transaction()) co_return;
   session_.RollBack();
-  session_.SetRolledBack("was rolled back, for what a statement did could not be shown");
+  session_.SetRolledBack("was rolled back because a statement's result could not be returned");
   error_->is_retriable = false;
 }
 

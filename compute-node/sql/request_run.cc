@@ -60,7 +60,7 @@ Task<void> RequestRun::Run() {
   const bool is_too_old = error_.has_value() && error_->code == absl::StatusCode::kOutOfRange;
   if (is_too_old && connection().file().is_snapshot_ended()) {
     session_.RollBack();
-    session_.SetRolledBack("was rolled back, for its snapshot is too old");
+    session_.SetRolledBack("was rolled back because its snapshot is too old");
   }
   CheckOneShotEnd();
   session_.ReleaseWriteLockIfDone();
@@ -113,8 +113,8 @@ Task<bool> RequestRun::RunStatements() {
 bool RequestRun::GoBack() {
   if (connection().in_transaction()) {
     return Fail(ErrorFromStatus(
-        absl::InvalidArgumentError("a transaction is open, and stays where it began: end it, then "
-                                   "read as of another time"),
+        absl::InvalidArgumentError(
+            "an open transaction cannot change its snapshot: end it, then read as of another time"),
         /*is_retriable=*/false));
   }
   const absl::StatusOr<Lsn> snapshot =
@@ -264,9 +264,9 @@ Error RequestRun::PresentError(const absl::Status& status) const {
     error.message =
         is_late ? Text("the commit was not durable ", session_.executor().engine().durable_where(),
                        " within ", absl::FormatDuration(timeout_),
-                       ": it may yet become so, look before you repeat it")
+                       ": it may still become durable, so check the data before you repeat it")
                 : Text("the outcome of the commit is unknown: ", status.message(),
-                       "; look before you repeat it");
+                       "; check the data before you repeat it");
     return error;
   }
   if (status == session_.why_stopped()) {
@@ -275,7 +275,7 @@ Error RequestRun::PresentError(const absl::Status& status) const {
   }
   // Another writer took over: this node will never answer again.
   error.is_retriable = !absl::IsFailedPrecondition(status);
-  error.message = Text("what was read cannot be shown",
+  error.message = Text("the result of the read cannot be returned",
                        is_late ? Text(", after ", absl::FormatDuration(timeout_)) : std::string(),
                        ": ", status.message());
   return error;

@@ -19,8 +19,8 @@ absl::Duration RequestRun::TimeLimit() const {
 Task<bool> RequestRun::RunTimeLimitPragma(TimeLimitPragma pragma, bool is_only_described) {
   if (pragma.kind == TimeLimitPragma::kInvalid) {
     co_return Fail(ErrorFromStatus(
-        absl::InvalidArgumentError("max_execution_time is a number of milliseconds from 0 (no "
-                                   "limit) to 4294967295"),
+        absl::InvalidArgumentError(
+            "max_execution_time must be a number of milliseconds from 0 (no limit) to 4294967295"),
         /*is_retriable=*/false));
   }
   const bool is_set = pragma.kind == TimeLimitPragma::kSet;

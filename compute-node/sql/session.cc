@@ -371,7 +371,7 @@ void Session::OnIdleTimer() {
     state_ = State::kRollingBack;
   }
   SetRolledBack(Text("was rolled back after ", absl::FormatDuration(IdleLimit()),
-                     " without a statement, for it kept ",
+                     " without a statement, because it kept ",
                      holds_write_lock() ? "others from writing" : "old page versions alive"));
   RollBack();
   EndRequest([] {});

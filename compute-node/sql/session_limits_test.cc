@@ -301,7 +301,7 @@ TEST_F(SessionTest, ForeignKeysThatStayInForceAreWarnedOf) {
   };
   EXPECT_EQ(warning("PRAGMA foreign_keys=ON"), "");
   client.Run("BEGIN");
-  EXPECT_THAT(warning("PRAGMA foreign_keys = off"), HasSubstr("Say it before BEGIN"));
+  EXPECT_THAT(warning("PRAGMA foreign_keys = off"), HasSubstr("Run it before BEGIN"));
   EXPECT_EQ(warning("SELECT 1"), "");
   EXPECT_EQ(warning("PRAGMA foreign_keys=1"), "") << "so it is";
   EXPECT_EQ(warning("PRAGMA foreign_keys"), "");
@@ -320,7 +320,7 @@ TEST_F(SessionTest, FunctionsOfLaterReleasesAreThereOrNamed) {
 TEST_F(SessionTest, AStatementThatNamesAFileIsToldWhyItIsRefused) {
   SqlClient client(*executor_);
   for (const char* sql : {"ATTACH '/tmp/x.db' AS x", "VACUUM INTO '/tmp/x.db'"}) {
-    EXPECT_THAT(client.Run(sql).message(), HasSubstr("nothing beside the volume")) << sql;
+    EXPECT_THAT(client.Run(sql).message(), HasSubstr("can access only the volume")) << sql;
   }
   EXPECT_THAT(client.Run("SELECT * FROM nowhere").message(), HasSubstr("no such table"));
 }

@@ -27,7 +27,7 @@ class RolledBackTest : public SessionTest {
       EXPECT_EQ(refused.error->code, absl::StatusCode::kAborted);
       EXPECT_EQ(refused.error->outcome, Outcome::kNotCommitted);
       EXPECT_THAT(refused.message(), HasSubstr(why));
-      EXPECT_THAT(refused.message(), HasSubstr("say ROLLBACK"));
+      EXPECT_THAT(refused.message(), HasSubstr("run ROLLBACK"));
       EXPECT_TRUE(refused.in_transaction);
       EXPECT_TRUE(refused.is_rolled_back);
     }
@@ -85,7 +85,7 @@ TEST_F(RolledBackTest, WhatWasToFollowABeginThatFailedIsRefused) {
     EXPECT_EQ(late.error->code, absl::StatusCode::kDeadlineExceeded);
     EXPECT_TRUE(late.in_transaction);
     EXPECT_TRUE(late.is_rolled_back);
-    ExpectRefusal(client, "could not begin (others were writing");
+    ExpectRefusal(client, "could not begin (timed out waiting for the write lock");
   }
   holding.Run("ROLLBACK");
   EXPECT_TRUE(client.Run("BEGIN").ok());
@@ -121,7 +121,7 @@ TEST_F(RolledBackTest, AFailureThatTakesTheTransactionAlong) {
   volume_.FailReads(absl::UnavailableError("no segment answers"));
   EXPECT_TRUE(client.Run("SELECT a FROM other").is_rolled_back);
   volume_.FailReads(absl::OkStatus());
-  ExpectRefusal(client, "for a statement failed");
+  ExpectRefusal(client, "because a statement failed");
   EXPECT_TRUE(client.Run("ROLLBACK").ok());
   EXPECT_EQ(Rows(), "NULL;");
 }
@@ -183,7 +183,7 @@ TEST_F(RolledBackTest, AChangeThatCannotBeShownTakesTheTransactionAlong) {
   EXPECT_TRUE(unshown.is_rolled_back);
   EXPECT_FALSE(unshown.error->is_retriable);
   volume_.SetAutomatic(true);
-  ExpectRefusal(client, "could not be shown");
+  ExpectRefusal(client, "could not be returned");
   EXPECT_FALSE(client.Run("COMMIT").ok());
   pending.wait();
   EXPECT_EQ(Rows(), "1;");

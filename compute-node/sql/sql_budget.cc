@@ -63,10 +63,11 @@ void* Resize(void* piece, int bytes) {
 Budget& TempBudget() { return temp_budget; }
 
 absl::Status TempUsedUp() {
-  return absl::ResourceExhaustedError(Text(
-      "the sorts and temporary tables of this node may use ", FormatByteSize(temp_budget.limit()),
-      " of disk together (--sql-temp-space), and would need more: take fewer rows at a time, "
-      "make an index that gives their order, or have the limit raised"));
+  return absl::ResourceExhaustedError(
+      Text("sorts and temporary tables on this node are limited to ",
+           FormatByteSize(temp_budget.limit()),
+           " of disk in total (--sql-temp-space), and need more: process fewer rows at a time, "
+           "create an index for the sort order, or raise the limit"));
 }
 
 MemoryWatch::MemoryWatch(std::function<bool()> has_room) : has_room_(std::move(has_room)) {

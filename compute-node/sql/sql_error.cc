@@ -58,12 +58,12 @@ absl::Status UsedUp(int sqlite_code, StopReason stop, const ConnectionOptions& o
   if (sqlite_code == kTempSpaceUsedUp) return TempUsedUp();
   if (sqlite_code == kTempDiskFull) {
     return absl::ResourceExhaustedError(
-        "the disk of this node's temporary files is full: sort fewer rows at a time, or have room "
-        "made, or another folder named in TMPDIR");
+        "the disk of this node's temporary files is full: sort fewer rows at a time, free some "
+        "space, or set the node's TMPDIR to another folder");
   }
   if (sqlite_code == SQLITE_IOERR_GETTEMPPATH) {
     return absl::ResourceExhaustedError(
-        "this node has no folder that it may write temporary files to: have one named in TMPDIR");
+        "this node has no writable folder for temporary files: set its TMPDIR to one");
   }
   const bool is_nomem = PrimaryCode(sqlite_code) == SQLITE_NOMEM;
   if (!is_nomem && sqlite_code != SQLITE_INTERRUPT) return absl::OkStatus();
@@ -161,9 +161,9 @@ Error ErrorFromSqlite(Connection& connection, int sqlite_code) {
   }
   if (stop == StopReason::kNamesAFile) {
     error.message =
-        "ATTACH and VACUUM INTO of a file are refused: a session reaches nothing beside the "
-        "volume. In `sextant sql`, .restore FILE loads the tables of a database file and .backup "
-        "FILE writes one";
+        "ATTACH and VACUUM INTO of a file are refused: a session can access only the volume. In "
+        "`sextant sql`, .restore FILE loads the tables of a database file and .backup FILE writes "
+        "one";
   }
   if (stop == StopReason::kCancelled) error.message = "cancelled: the client went away";
   error.is_retriable = PrimaryCode(sqlite_code) == SQLITE_BUSY;

@@ -79,7 +79,8 @@ TEST_F(TimeTravel, ATransactionStaysWhereItBegan) {
   ASSERT_TRUE(client.Run(AsOf(first, {"BEGIN"})).ok());
   EXPECT_EQ(client.Run("SELECT count(*) FROM t").rows(), "0;");
   EXPECT_FALSE(client.Run("INSERT INTO t VALUES(2)").ok());
-  EXPECT_THAT(client.Run(AsOf(first, {"SELECT 1"})).message(), HasSubstr("a transaction is open"));
+  EXPECT_THAT(client.Run(AsOf(first, {"SELECT 1"})).message(),
+              HasSubstr("an open transaction cannot change its snapshot"));
   ASSERT_TRUE(client.Run("COMMIT").ok());
   EXPECT_EQ(client.Run("SELECT count(*) FROM t").rows(), "1;");
 }
@@ -88,7 +89,8 @@ TEST_F(TimeTravel, ATransactionOfNowStaysInThePresent) {
   SqlClient client(executor_);
   const Lsn first = client.Run("CREATE TABLE t(a)").position;
   ASSERT_TRUE(client.Run("BEGIN").ok());
-  EXPECT_THAT(client.Run(AsOf(first, {"SELECT 1"})).message(), HasSubstr("a transaction is open"));
+  EXPECT_THAT(client.Run(AsOf(first, {"SELECT 1"})).message(),
+              HasSubstr("an open transaction cannot change its snapshot"));
   EXPECT_EQ(client.Run("INSERT INTO t VALUES(1)").message(), "");
   EXPECT_TRUE(client.Run("COMMIT").ok());
 }

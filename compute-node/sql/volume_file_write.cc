@@ -33,13 +33,13 @@ int AppendErrorCode(const absl::Status& status) {
 
 int VolumeFile::BecomeWriter() {
   if (!holds_write_lock_) {
-    return Fail(SQLITE_BUSY, absl::AbortedError("this connection does not hold the write ticket"));
+    return Fail(SQLITE_BUSY, absl::AbortedError("this connection does not hold the write lock"));
   }
   if (volume_.head() > read_point_) {
-    return Fail(
-        SQLITE_BUSY_SNAPSHOT,
-        absl::AbortedError(Text("others committed since this transaction's snapshot at LSN ",
-                                read_point_, ": roll back and start over with BEGIN")));
+    return Fail(SQLITE_BUSY_SNAPSHOT,
+                absl::AbortedError(Text(
+                    "other transactions have committed since this transaction's snapshot at LSN ",
+                    read_point_, ": roll back and start over with BEGIN")));
   }
   int64_t bytes = 0;
   if (const int rc = Size(&bytes); rc != SQLITE_OK) return rc;

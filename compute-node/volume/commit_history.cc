@@ -96,7 +96,7 @@ void CommitHistory::Load(WriterVolume* volume) {
   if (read.ok()) {
     times_.Prepend(std::move(earlier));
   } else if (!state_.is_shut_down()) {
-    spdlog::info("time travel does not reach back before this opening{}",
+    spdlog::info("time travel cannot reach commits from before the volume was opened{}",
                  rpc::Fields("vdl", opened_.vdl, "error", read));
   }
 }

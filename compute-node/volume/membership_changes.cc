@@ -34,16 +34,16 @@ void MembershipChanges::ReplaceSegment(PgId pg, const std::string& from, const s
   if (absl::Status open = state_.CheckOpen(); !open.ok()) return done(std::move(open));
   const std::optional<NodeIndex> node = streams_.NodeNamed(to);
   if (!node) {
-    return done(absl::NotFoundError(Text("no storage node ", to,
-                                         ": the compute node knows those that --storage-node and "
-                                         "--spare-node name")));
+    return done(absl::NotFoundError(
+        Text("no storage node ", to,
+             ": the compute node knows only those given with --storage-node and --spare-node")));
   }
   const auto answered = [this, pg, from, to, hold, done = std::move(done)](
                             const absl::StatusOr<protocol::NodeStatus>& reply) {
     if (!reply.ok()) return done(reply.status());
     if (reply->node != to) {
-      return done(absl::InvalidArgumentError(
-          Text("storage node ", to, " calls itself ", reply->node, ": correct its --node")));
+      return done(absl::InvalidArgumentError(Text("storage node ", to, " identifies itself as ",
+                                                  reply->node, ": correct its --node")));
     }
     done(BeginReplacement(pg, from, *reply, hold));
   };
@@ -135,7 +135,7 @@ void MembershipChanges::CarryOut(const StandIns::Step& step) {
                  rpc::Fields("pg", step.pg, "from", step.from, "to", step.to, "error", status));
   };
   if (step.to.empty()) {
-    spdlog::info("a storage node is back before its spare was ready, and stays{}",
+    spdlog::info("a storage node returned before its spare was ready, and remains a member{}",
                  rpc::Fields("pg", step.pg, "storage_node", step.from));
     return log_failure(UndoReplacement(step.pg, step.from));
   }
@@ -143,7 +143,7 @@ void MembershipChanges::CarryOut(const StandIns::Step& step) {
     spdlog::warn("a storage node has lost its segment, and gets a new one{}",
                  rpc::Fields("pg", step.pg, "storage_node", step.from));
   } else {
-    spdlog::warn("a storage node stays away, a spare takes its place{}",
+    spdlog::warn("a storage node is still unreachable; replacing it with a spare{}",
                  rpc::Fields("pg", step.pg, "from", step.from, "to", step.to, "after",
                              absl::FormatDuration(state_.options().replace_after)));
   }

@@ -121,8 +121,8 @@ class PendingAppend : public std::enable_shared_from_this<PendingAppend> {
     for (size_t i = 0; i < edits_.size(); ++i) {
       const Lsn base = (*bases_[i])->lsn;
       if (edits_[i].base_lsn.value_or(base) != base) {
-        return Finish(absl::AbortedError(Text("page ", edits_[i].page, " is of lsn ", base,
-                                              " by now, not ", *edits_[i].base_lsn)));
+        return Finish(absl::AbortedError(
+            Text("page ", edits_[i].page, " is now at lsn ", base, ", not ", *edits_[i].base_lsn)));
       }
       std::string after = Apply(edits_[i], (*bases_[i])->bytes);
       writes.push_back({edits_[i].page, *std::move(bases_[i]), std::move(after)});

@@ -48,8 +48,7 @@ ReadsWarning ReadHolds::TakeWarning() { return std::exchange(warning_, {}); }
 // readers held before it. A hold below PGMRPL comes too late.
 void ReadHolds::MoveHold(Instant now) {
   for (const std::string& reader : followers_.Expire(now)) {
-    spdlog::warn("reader is silent, what it reads is held for it no longer{}",
-                 rpc::Fields("reader", reader));
+    spdlog::warn("reader timed out; its read point was released{}", rpc::Fields("reader", reader));
   }
   Writer& writer = state_.writer();
   std::optional<Lsn> hold = followers_.LowestHold();

@@ -87,7 +87,7 @@ void ReaderVolume::Took(protocol::FollowMessage message) {
     if (on_open_) on_open_();
   }
   if (refused.ok()) return;
-  spdlog::warn("reader leaves its redo stream and begins another{}", rpc::Fields("error", refused));
+  spdlog::warn("reader is restarting its redo stream{}", rpc::Fields("error", refused));
   source_->Close();
 }
 
@@ -235,7 +235,7 @@ void ReaderVolume::Release(std::vector<WaitRelease> releases) {
       wait = waits_.Take(release.wait);
       if (absl::IsDeadlineExceeded(release.status)) {
         release.status = absl::DeadlineExceededError(
-            Text("this reader does not show the lsn asked for yet: it is at lsn ", vdl(),
+            Text("this reader has not reached the requested lsn yet: it is at lsn ", vdl(),
                  is_following_ ? "" : ", cut off from the writer", "; retry, or ask the writer"));
       }
     }

@@ -28,8 +28,9 @@ absl::StatusOr<std::unique_ptr<ReadView>> ReaderVolume::OpenView(Lsn read_point)
   std::lock_guard lock(mutex_);
   if (is_shut_down_) return absl::UnavailableError("this node is shutting down");
   if (read_point > vdl()) {
-    return absl::OutOfRangeError(
-        Text("read point ", read_point, " is above what this reader shows, lsn ", vdl()));
+    return absl::OutOfRangeError(Text("read point ", read_point,
+                                      " is above the newest commit visible on this reader, lsn ",
+                                      vdl()));
   }
   return points_.OpenView(read_point);
 }

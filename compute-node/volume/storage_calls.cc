@@ -132,7 +132,7 @@ void StorageCalls::Call(const WriterOutput::CreateSegment& create) {
     if (!streams_.IsUp(index)) state_.writer().MemberDown(member);
     state_.FinishStep(std::move(lock));
     if (reply.ok()) return;
-    spdlog::warn("a new member's segment is not made yet{}",
+    spdlog::warn("a new member's segment is not created yet{}",
                  rpc::Fields("storage_node", name, "pg", member.pg, "error", reply.status()));
   };
   streams_.peer(*node).CreateSegment(create.request, kDiskCallTimeout, done);

@@ -121,9 +121,8 @@ class WriteLock::State : public std::enable_shared_from_this<State> {
       auto late = waiters_.extract(arrival);
       deadlines_.erase(deadlines_.begin());
       lock.unlock();
-      late.mapped().granted(
-          absl::DeadlineExceededError("waited too long for the write ticket: another transaction "
-                                      "held it; nothing was written"));
+      late.mapped().granted(absl::DeadlineExceededError(
+          "waited too long for the write lock: another transaction held it; nothing was written"));
       lock.lock();
     }
   }

@@ -134,7 +134,7 @@ absl::Status WriterAppends::AppendCopy(Lsn first_lsn, std::vector<page::PageChan
   Writer& writer = state_.writer();
   if (first_lsn < writer.next_lsn()) {
     return absl::InvalidArgumentError(
-        Text("lsn ", first_lsn, " comes again: lsn ", writer.next_lsn(), " is next"));
+        Text("lsn ", first_lsn, " was already appended: lsn ", writer.next_lsn(), " is next"));
   }
   writer.SkipTo(first_lsn);
   RETURN_IF_ERROR(writer.CheckAppend(bytes, pages));
@@ -143,7 +143,7 @@ absl::Status WriterAppends::AppendCopy(Lsn first_lsn, std::vector<page::PageChan
   for (size_t i = 0; i < changes->size(); ++i) {
     const auto fits = cache_.Apply((*changes)[i], appended.first_lsn + i, /*is_notice=*/false);
     if (fits.ok()) continue;
-    spdlog::error("a copied page is read anew{}", rpc::Fields("error", fits.status()));
+    spdlog::error("reading a copied page again{}", rpc::Fields("error", fits.status()));
   }
   // If the log does not tell the commit's time, the present is an upper bound for it.
   const page::PageChange& last = changes->back();

@@ -76,7 +76,7 @@ absl::Status WriterState::CheckWrites() const {
   RETURN_IF_ERROR(CheckOpen());
   if (!is_mirror()) return absl::OkStatus();
   return absl::FailedPreconditionError(
-      "this region keeps the log of another one, which writes: ask its writer");
+      "this region follows another one: use the primary region's writer");
 }
 
 absl::Status WriterState::NotOpenError() const {

@@ -58,8 +58,8 @@ absl::StatusOr<std::unique_ptr<WriterVolume>> WriterVolume::Make(
   std::set<std::string> names;
   for (const volume::Member& node : options.nodes) names.insert(node.node);
   if (names.size() != options.nodes.size() || names.size() > StorageStreams::kMaxNodes) {
-    return absl::InvalidArgumentError(Text("storage nodes and spares must be at most ",
-                                           StorageStreams::kMaxNodes, " and differ in name"));
+    return absl::InvalidArgumentError(Text("storage nodes and spares must number at most ",
+                                           StorageStreams::kMaxNodes, " and have distinct names"));
   }
   return std::unique_ptr<WriterVolume>(
       new WriterVolume(std::move(options), membership, std::move(peers)));

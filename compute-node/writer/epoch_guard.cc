@@ -50,7 +50,7 @@ void EpochGuard::CountLeases() {
 absl::Status EpochGuard::Park(WaitToken wait, Instant deadline) {
   if (size() >= max_waits_) {
     return absl::ResourceExhaustedError(
-        Text(size(), " replies wait for proof that this node is the writer: retry"));
+        Text(size(), " replies are waiting for confirmation that this node is the writer: retry"));
   }
   parked_.push_back({wait, deadline});
   earliest_ = std::min(earliest_, deadline);
@@ -114,8 +114,8 @@ void EpochGuard::Expire(Instant now, std::vector<WaitRelease>* released) {
   if (now < earliest_) return;
   earliest_ = Instant::Max();
   const absl::Status late = absl::DeadlineExceededError(
-      Text("could not make sure in time that this node is still the writer: of protection group 0 ",
-           quorum::kReadQuorum, " segments must answer, ", answered_.size(),
+      Text("could not confirm in time that this node is still the writer: ", quorum::kReadQuorum,
+           " segments of protection group 0 must answer, ", answered_.size(),
            " have: retry when storage nodes are back"));
   for (std::vector<Wait>* waits : {&asked_, &parked_}) {
     std::erase_if(*waits, [&](const Wait& wait) {

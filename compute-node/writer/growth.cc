@@ -67,9 +67,9 @@ absl::Status Growth::Check(PageNo page, const volume::Geometry& geometry) const 
              options_.max_volume_bytes, " bytes: the volume is full; raise --max-volume-bytes"));
   }
   if (!impossible_.ok()) return impossible_;
-  return absl::ResourceExhaustedError(Text("page ", page, " is beyond the volume's end (",
-                                           geometry.PageCount(),
-                                           " pages), which is being moved: retry in a moment"));
+  return absl::ResourceExhaustedError(
+      Text("page ", page, " is beyond the volume's end (", geometry.PageCount(),
+           " pages), and the volume is growing: retry in a moment"));
 }
 
 void Growth::Want(PageNo page, const volume::Geometry& geometry) {
@@ -87,7 +87,7 @@ bool Growth::Written(PageNo page, const volume::Geometry& geometry) {
 void Growth::Heard(uint32_t pg_count) { wanted_groups_ = std::max(wanted_groups_, pg_count); }
 
 void Growth::Missing(MemberAddress member) {
-  missing_.try_emplace(member, absl::UnavailableError("its segment was never made"));
+  missing_.try_emplace(member, absl::UnavailableError("its segment was never created"));
 }
 
 void Growth::Found(MemberAddress member) { missing_.erase(member); }
@@ -218,7 +218,7 @@ void Growth::FindImpossible() {
     }
     if (memberships_[i].Sets().IsWriteQuorum(willing)) continue;
     impossible_ = absl::OutOfRangeError(
-        Text("the volume cannot grow: storage nodes refuse to make segments of pg ", pg, ": ",
+        Text("the volume cannot grow: storage nodes refuse to create segments of pg ", pg, ": ",
              View(why.message())));
   }
 }
@@ -322,8 +322,9 @@ std::string Growth::Describe() const {
   }
   if (!missing_.empty()) {
     const auto& [member, why] = *missing_.begin();
-    text += Text(text.empty() ? "" : "; ", missing_.size(), " segments are not made yet, first pg ",
-                 member.pg, " slot ", int{member.slot}, ": ", View(why.message()));
+    text +=
+        Text(text.empty() ? "" : "; ", missing_.size(), " segments are not created yet, first pg ",
+             member.pg, " slot ", int{member.slot}, ": ", View(why.message()));
   }
   return text;
 }

@@ -48,10 +48,10 @@ Lsn HeldLog::NewestBefore(absl::Duration age) const {
 }
 
 absl::Status SnapshotTooOld(Lsn read_point, Lsn floor) {
-  return absl::OutOfRangeError(Text(
-      "snapshot too old: nothing below lsn ", floor, " is kept for readers, asked for ", read_point,
-      "; read again from the newest, or in smaller parts, or give the writer a "
-      "longer --max-snapshot-age-s"));
+  return absl::OutOfRangeError(Text("snapshot too old: nothing below lsn ", floor,
+                                    " is kept for readers, asked for ", read_point,
+                                    "; read again from the newest commit, or in smaller parts, or "
+                                    "give the writer a longer --max-snapshot-age-s"));
 }
 
 }  // namespace sextant::compute

@@ -17,7 +17,7 @@ LsnAllocator::LsnAllocator(Lsn next, uint64_t lal)
 absl::Status LsnAllocator::Check(uint64_t count, Lsn vdl) const {
   if (count > lal_) {
     return absl::InvalidArgumentError(Text("a mini-transaction of ", count, " records; at most ",
-                                           lal_, " are possible: split it"));
+                                           lal_, " are allowed: split it"));
   }
   const Lsn bound = std::max(vdl, base_) + lal_;
   const uint64_t used = next_ - Lsn(1);

@@ -40,9 +40,9 @@ absl::Status MembershipChanger::Replace(const std::string& from, volume::Member 
   const std::optional<Slot> slot = BaseSlotOf(newest_, from);
   if (!slot.has_value()) {
     const bool is_over = BaseSlotOf(newest_, to.node).has_value();
-    return absl::NotFoundError(
-        Text("node ", from, " holds no member of this protection group",
-             is_over ? Text(", and ", to.node, " holds one: it has taken its place already") : ""));
+    return absl::NotFoundError(Text(
+        "node ", from, " holds no member of this protection group",
+        is_over ? Text(", and ", to.node, " holds one: the replacement is already complete") : ""));
   }
   const MemberChange* known = ChangeOf(newest_, *slot);
   if (known != nullptr && newest_.members[known->to] == to && !to_undo_.contains(*slot)) {

@@ -60,7 +60,7 @@ absl::Status Writer::CheckAppend(uint64_t bytes, const std::vector<PageNo>& page
   if (bytes > options_.max_mtr_bytes) {
     return absl::InvalidArgumentError(Text("a mini-transaction of ", bytes,
                                            " bytes of redo; at most ", options_.max_mtr_bytes,
-                                           " are possible: split the transaction"));
+                                           " are allowed: split the transaction"));
   }
   if (!pages.empty()) {
     const PageNo last = *std::ranges::max_element(pages);
@@ -72,8 +72,9 @@ absl::Status Writer::CheckAppend(uint64_t bytes, const std::vector<PageNo>& page
   }
   if (buffer_.unacked_bytes() >= options_.max_unacked_bytes) {
     return absl::ResourceExhaustedError(
-        Text(buffer_.unacked_bytes(), " bytes of redo wait for their write quorum, ",
-             options_.max_unacked_bytes, " may; retry when segments have caught up"));
+        Text(buffer_.unacked_bytes(),
+             " bytes of redo are waiting for their write quorum, and the limit is ",
+             options_.max_unacked_bytes, "; retry when segments have caught up"));
   }
   return lsns_.Check(std::max<uint64_t>(pages.size(), 1), vdl());
 }

@@ -85,7 +85,7 @@ absl::Status Writer::ReplaceMember(PgId pg, const std::string& from, const proto
   }
   if (pg.value() >= changers_.size()) {
     return absl::NotFoundError(
-        Text("the volume has ", changers_.size(), " protection groups, there is no number ", pg));
+        Text("the volume has ", changers_.size(), " protection groups, so there is no group ", pg));
   }
   MembershipChanger& changer = changers_[pg.value()];
   const std::optional<quorum::Slot> replaced = changer.newest().SlotOf(from);
@@ -101,11 +101,11 @@ absl::Status Writer::ReplaceMember(PgId pg, const std::string& from, const proto
   if (is_held) {
     return absl::FailedPreconditionError(
         Text("node ", from, " still holds its segment of pg ", pg,
-             ": to make it anew stop the node, move its data directory away and start it again"));
+             ": to recreate it, stop the node, move its data directory away and start it again"));
   }
   if (membership_duties_[pg.value()].orphans.contains(to.node)) {
     return absl::UnavailableError(Text("node ", to.node, " holds a segment of pg ", pg,
-                                       " that counts no more and is being dropped: ask again"));
+                                       " that is obsolete and is being dropped: ask again"));
   }
   if (replaced) RETURN_IF_ERROR(CheckWhoIsLeft(pg, *replaced, {to.node, to.zone}));
   // A request that would be refused anyway must not make a mirror reopen its volume.
@@ -140,9 +140,9 @@ absl::Status Writer::CheckWhoIsLeft(PgId pg, quorum::Slot from, volume::Member t
     }
     if (left >= quorum::kWriteQuorum) continue;
     return absl::UnavailableError(
-        Text("of the members of pg ", pg, " that would be left only ", left,
-             " are known to have their segment, ", quorum::kWriteQuorum,
-             " must be: bring the others back, or replace those that lost theirs first"));
+        Text("of the remaining members of pg ", pg, ", only ", left,
+             " are known to have their segment, and ", quorum::kWriteQuorum,
+             " are required: bring the others back, or replace those that lost theirs first"));
   }
   return absl::OkStatus();
 }
@@ -157,7 +157,7 @@ absl::Status Writer::UndoReplacement(PgId pg, const std::string& from) {
   }
   if (pg.value() >= changers_.size()) {
     return absl::NotFoundError(
-        Text("the volume has ", changers_.size(), " protection groups, there is no number ", pg));
+        Text("the volume has ", changers_.size(), " protection groups, so there is no group ", pg));
   }
   RETURN_IF_ERROR(MembershipChanger(changers_[pg.value()]).Undo(from));
   RETURN_IF_ERROR(RequireTerm(pg, /*candidate=*/nullptr));

@@ -243,7 +243,7 @@ TEST_F(MembershipStory, UndoneBeforeAndAfterItIsInEffect) {
   EXPECT_TRUE(Group().changes.empty());
   EXPECT_THAT(Undo("az3-b"), StatusIs(absl::StatusCode::kNotFound, HasSubstr("finished")));
   EXPECT_THAT(Replace("az3-b", kSpare),
-              StatusIs(absl::StatusCode::kNotFound, HasSubstr("taken its place already")));
+              StatusIs(absl::StatusCode::kNotFound, HasSubstr("replacement is already complete")));
 }
 
 TEST_F(MembershipStory, TwoChangesNestAndEndInAnyOrder) {
@@ -273,7 +273,7 @@ TEST_F(MembershipStory, AMemberThatWasNotToldIsToldWhenItRefuses) {
   ASSERT_OK(Replace("az3-b", kSpare));
   Answer({0, 1, 2, 3});
   rig_.raises.clear();
-  rig_.Ack(At(0, 4), 40, absl::FailedPreconditionError("tell of the members"));
+  rig_.Ack(At(0, 4), 40, absl::FailedPreconditionError("send the membership"));
   ASSERT_EQ(rig_.raises.size(), 1u);
   EXPECT_EQ(*rig_.raises[0].request.membership, Newest());
   Answer({4});

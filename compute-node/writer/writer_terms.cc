@@ -57,7 +57,7 @@ absl::Status Writer::RequireTerm(PgId pg, const protocol::NodeStatus* candidate)
              "are lost, fill the region again with `sextant region rejoin`"));
   }
   must_reopen_ = true;
-  return absl::UnavailableError("the mirror reopens its volume to change members: ask again");
+  return absl::UnavailableError("the mirror is reopening its volume to change members: ask again");
 }
 
 std::optional<PgId> Writer::GroupWithoutWriteQuorum() const {

@@ -34,7 +34,8 @@ absl::Status CollectRound::Made(Lsn version) {
   SEXTANT_CHECK(step_ == Step::kMakeVersion);
   if (version == Lsn() || version > plan_.through) {
     return absl::AbortedError(Text("page ", page(), " as of lsn ", plan_.through,
-                                   " came out as of ", version, ": the log starts later by now"));
+                                   " was built as of ", version,
+                                   ": the start of the log has advanced"));
   }
   versions_.push_back(version);
   NextPage(Step::kFlush);

@@ -28,9 +28,9 @@ absl::StatusOr<SegmentState> DroppedSegments::Make(const protocol::CreateSegment
   if (request.membership.epoch < left.membership.epoch) {
     return absl::FailedPreconditionError(
         Text("the segment of pg ", request.pg, " was replaced and dropped by membership ",
-             volume::FormatMembershipEpoch(left.membership.epoch), ", it is not made for ",
+             volume::FormatMembershipEpoch(left.membership.epoch), ", and is not created for ",
              volume::FormatMembershipEpoch(request.membership.epoch),
-             ": the request is late, or of a writer that was succeeded"));
+             ": the request is late, or comes from a superseded writer"));
   }
   state.epoch = left.epoch;
   state.writer = left.writer;

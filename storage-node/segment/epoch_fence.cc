@@ -26,9 +26,10 @@ absl::Status CheckReach(const std::vector<volume::Truncation>& truncations, Volu
       volume::ReachOf({truncations.begin(), truncations.end() - 1}, own.vdl);
   const uint64_t lal = std::max(own.upper, reach.behind) - reach.behind;
   if (lal >= reach.lal) return absl::OkStatus();
-  return absl::InvalidArgumentError(
-      Text("the writer of epoch ", claimed, " has --lal ", lal, ", an earlier one had ", reach.lal,
-           " and may have left records above what is cut off now: start the writer with that"));
+  return absl::InvalidArgumentError(Text("the writer of epoch ", claimed, " has --lal ", lal,
+                                         ", an earlier one had ", reach.lal,
+                                         " and may have left records above the range now "
+                                         "truncated: start the writer with the earlier value"));
 }
 
 }  // namespace
@@ -52,7 +53,7 @@ EpochFence::EpochFence(VolumeEpoch epoch, WriterId writer,
 absl::Status EpochFence::Admit(VolumeEpoch epoch) const {
   if (epoch == epoch_) return absl::OkStatus();
   if (epoch < epoch_) {
-    return absl::FailedPreconditionError(Text("fenced: volume epoch ", epoch, " was succeeded by ",
+    return absl::FailedPreconditionError(Text("fenced: volume epoch ", epoch, " was superseded by ",
                                               epoch_, "; another writer has taken over"));
   }
   return absl::FailedPreconditionError(Text("segment is behind, at volume epoch ", epoch_,

@@ -29,8 +29,8 @@ absl::Status PageFold::Apply(const log::RecordView& record) {
   if (header.lsn <= image_.lsn) return absl::OkStatus();
   if (!header.is_full_image && header.prev_page_lsn != image_.lsn) {
     return absl::DataLossError(Text("page ", page_, ": page chain broken, lsn ", header.lsn,
-                                    " was made on ", header.prev_page_lsn, " and ", image_.lsn,
-                                    " is what there is"));
+                                    " is based on ", header.prev_page_lsn,
+                                    ", but the page is at lsn ", image_.lsn));
   }
   if (absl::Status status = page::ApplyPayload(record.payload, header.is_full_image, &image_.bytes);
       !status.ok()) {

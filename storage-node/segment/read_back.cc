@@ -10,8 +10,9 @@ absl::Status CheckReadBack(const PageVersion& written,
                            const absl::StatusOr<std::optional<page::PageImage>>& found) {
   RETURN_IF_ERROR(found.status());
   if (found->has_value() && (*found)->lsn == written.lsn) return absl::OkStatus();
-  return absl::DataLossError(Text("page ", written.page, ": the version at lsn ", written.lsn,
-                                  " was written and is not there: nothing is given up for it"));
+  return absl::DataLossError(
+      Text("page ", written.page, ": the version at lsn ", written.lsn,
+           " was written but cannot be read back: the data that it replaces is kept"));
 }
 
 absl::Status ReadBackPage(SegmentStore* store, SegmentId segment, const PageVersion& written,

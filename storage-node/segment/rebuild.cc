@@ -102,7 +102,7 @@ absl::Status Rebuild::Check(const protocol::CopyPagesReply& reply) const {
   }
   if (!reply.is_last && (reply.next < next || reply.next == request_.from)) {
     return absl::DataLossError(
-        Text("a copy of pages goes on at page ", reply.next, " after page ", next));
+        Text("a copy of pages continues at page ", reply.next, " after page ", next));
   }
   return absl::OkStatus();
 }

@@ -103,7 +103,7 @@ absl::Status Segment::CheckBatch(const log::BatchView& view) const {
   if (header.membership > members.epoch) {
     return absl::FailedPreconditionError(Text(Name(), ": membership epoch is ", members.epoch,
                                               ", the batch's ", header.membership,
-                                              ": tell of the members before sending batches"));
+                                              ": send the membership before sending batches"));
   }
   // An earlier mirror would count its batches by sets of members that have changed since.
   const MirrorTerm term = volume::TermOf(members.epoch, header.epoch);
@@ -113,7 +113,7 @@ absl::Status Segment::CheckBatch(const log::BatchView& view) const {
   }
   if (!members.IsActive(state_.slot)) {
     return absl::NotFoundError(Text(Name(), ": was replaced in membership epoch ", members.epoch,
-                                    " and takes no part any more"));
+                                    " and is no longer a member"));
   }
   if (header.pg_lsn_at_vdl > header.vdl) {
     return absl::InvalidArgumentError(Text(Name(), ": batch says that lsn ", header.pg_lsn_at_vdl,
@@ -238,7 +238,7 @@ absl::Status Segment::CheckDrop(const protocol::DropSegmentRequest& request,
   const bool counts = told.IsActive(state_.slot) && told.members[state_.slot].node == node;
   if (told.epoch >= known.epoch && !counts) return absl::OkStatus();
   return absl::FailedPreconditionError(
-      Text(Name(), ": not dropped, it counts in membership ",
+      Text(Name(), ": not dropped, it is still part of membership ",
            volume::FormatMembershipEpoch(std::max(told.epoch, known.epoch))));
 }
 
@@ -391,7 +391,7 @@ void Segment::ApplyState(SegmentState state) {
 
 void Segment::PersistRefused(PersistTicket ticket, const absl::Status& why) {
   const absl::Status refusal = absl::ResourceExhaustedError(
-      Text(Name(), ": not stored, no room on the node's disk: ", View(why.message())));
+      Text(Name(), ": not stored, no space on the node's disk: ", View(why.message())));
   for (const PendingWrite& write : pending_.TakeRefused(ticket)) {
     for (ReplyToken to : write.ack_to) Refuse(to, refusal);
     for (const PendingRaise& raise : write.raises) epoch_replies_.push_back({raise.from, refusal});

@@ -28,10 +28,11 @@ std::optional<CollectPlan> Segment::PlanCollect(const CollectOptions& options) c
 absl::Status Segment::CheckLogStart(const LogStart& to) const {
   if (to.lsn < log_.start()) {
     return absl::OutOfRangeError(Text(Name(), ": the log starts at ", log_.start(),
-                                      " already and cannot be let begin at ", to.lsn));
+                                      " already and cannot be moved to ", to.lsn));
   }
   if (to.lsn <= log_.end() && !log_.IsOfChain(to.lsn)) {
-    return absl::AbortedError(Text(Name(), ": lsn ", to.lsn, " is not of the chain (any more)"));
+    return absl::AbortedError(
+        Text(Name(), ": lsn ", to.lsn, " is not, or is no longer, in the chain"));
   }
   return absl::OkStatus();
 }
@@ -39,8 +40,8 @@ absl::Status Segment::CheckLogStart(const LogStart& to) const {
 void Segment::MoveLogStart(const LogStart& to, ReplyToken from) {
   absl::Status status = CheckLogStart(to);
   if (log_start_due_.has_value()) {
-    status = absl::AbortedError(Text(Name(), ": its log start is moved to ", log_start_due_->lsn,
-                                     " at this moment: try again after that"));
+    status = absl::AbortedError(Text(Name(), ": its log start is being moved to ",
+                                     log_start_due_->lsn, ": retry when that has finished"));
   }
   const bool is_there = to.lsn == state_.log_start && to.read_floor <= state_.read_floor;
   if (!status.ok() || is_there) {

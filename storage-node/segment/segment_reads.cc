@@ -12,7 +12,7 @@ namespace sextant::storage {
 absl::Status Segment::CheckReadEpoch(VolumeEpoch epoch) const {
   if (epoch < fence_.epoch()) {
     return absl::FailedPreconditionError(Text(Name(), ": fenced, the read's volume epoch ", epoch,
-                                              " was succeeded by ", fence_.epoch()));
+                                              " was superseded by ", fence_.epoch()));
   }
   // A promise that is not durable yet could be forgotten in a crash: it answers for nothing.
   if (epoch > state_.epoch) {
@@ -42,7 +42,7 @@ absl::StatusOr<Lsn> Segment::LastRecordToRead(const protocol::ReadPagesRequest& 
   }
   if (scl < log_.end()) {
     return absl::DataLossError(Text(Name(), ": a part of the log above lsn ", scl,
-                                    " is damaged and not fetched anew yet: read elsewhere"));
+                                    " is damaged and not yet fetched again: read elsewhere"));
   }
   return absl::OutOfRangeError(Text(Name(), ": not complete through read point ",
                                     request.read_point, ", scl is ", scl, ": read elsewhere"));
@@ -111,7 +111,7 @@ absl::StatusOr<LogReadPlan> Segment::PlanLogRead(const protocol::ReadLogRequest&
   if (plan.is_last && plan.scl < log_.end() && plan.scl < request.through) {
     if (plan.records.empty()) {
       return absl::DataLossError(Text(Name(), ": the log above lsn ", plan.scl,
-                                      " is damaged and not fetched anew yet: read elsewhere"));
+                                      " is damaged and not yet fetched again: read elsewhere"));
     }
     plan.is_last = false;
   }

@@ -124,7 +124,7 @@ absl::StatusOr<uint64_t> CollectTask::MakeVersion() {
 
 void CollectTask::Failed(const absl::Status& why, Instant now) {
   counters_->collect_failures.Add();
-  spdlog::warn("log is not collected, it is kept{}",
+  spdlog::warn("log collection failed; the log is kept{}",
                rpc::Fields("volume", FormatVolumeId(slot_->id.volume), "pg", slot_->id.pg,
                            "through", round_->through(), "error", why));
   round_.reset();

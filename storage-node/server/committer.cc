@@ -242,9 +242,9 @@ void Committer::TellOfRoom(const absl::Status& status) {
   const bool is_full = absl::IsResourceExhausted(status);
   if (std::exchange(is_full_, is_full) == is_full) return;
   if (is_full) {
-    spdlog::warn("no room on the disk, batches are refused until there is: {}", status.ToString());
+    spdlog::warn("disk full; refusing batches until there is free space: {}", status.ToString());
   } else {
-    spdlog::info("there is room on the disk again: takes batches");
+    spdlog::info("the disk has free space again; accepting batches");
   }
 }
 

@@ -18,7 +18,7 @@ void DamageBook::Batch(SegmentSlot* slot, LogPosition position, const absl::Stat
   }
   if (records == 0) return;
   counters_->damaged_batches.Add();
-  spdlog::warn("a batch of the log is damaged, its records are fetched anew{}",
+  spdlog::warn("a batch of the log is damaged; fetching its records again{}",
                rpc::Fields("volume", FormatVolumeId(slot->id.volume), "pg", slot->id.pg, "position",
                            position, "records", records, "scl", scl, "error", why));
   wake_();

@@ -181,7 +181,7 @@ bool GossipRunner::ServeGossip(const protocol::SegmentStatus& status, Machines* 
   Helped(status, machines, scl > status.scl || is_collected);
   if (!is_collected) return scl > status.scl;
   machines->rebuild.Start(status, rpc::SteadyNow());
-  spdlog::info("peers keep no log so old: the segment is rebuilt from their pages{}",
+  spdlog::info("peers no longer have the required log; rebuilding the segment from their pages{}",
                rpc::Fields("node", name_, "volume", FormatVolumeId(status.segment.volume), "pg",
                            status.segment.pg, "scl", status.scl, "wanted", status.pg_lsn_at_vdl));
   return true;
@@ -264,7 +264,7 @@ bool GossipRunner::ReadBack(SegmentId segment, const Rebuild::ReadBack& what, Re
   const absl::Status status = node_->ReadBack(segment, what);
   rebuild->WasReadBack(status, rpc::SteadyNow());
   if (status.ok()) return true;
-  spdlog::warn("pages copied from peers are not all there, they are copied anew{}",
+  spdlog::warn("pages copied from peers are incomplete; copying them again{}",
                rpc::Fields("node", name_, "volume", FormatVolumeId(segment.volume), "pg",
                            segment.pg, "error", status));
   return false;
@@ -281,12 +281,12 @@ bool GossipRunner::FinishRebuild(SegmentId segment, const Rebuild::Finish& finis
                   "pages", progress.pages_copied, "bytes", progress.bytes_copied, "log_start",
                   finish.log_start, "read_floor", finish.read_floor, "error", status);
   if (!status.ok()) {
-    spdlog::warn("the log of a rebuilt segment could not be begun{}", fields);
+    spdlog::warn("the log of a rebuilt segment could not be started{}", fields);
     return false;
   }
   ++rebuilds_;
   node_->SetRebuild(segment, std::nullopt);
-  spdlog::info("pages copied from peers, the log goes on{}", fields);
+  spdlog::info("pages copied from peers; resuming the log{}", fields);
   return true;
 }
 
@@ -342,10 +342,10 @@ void GossipRunner::NoteReachable(const std::string& name, Peer* peer, const absl
   if (peer->is_out) peer->rests_until = rpc::SteadyNow() + options_.peer_rest;
   if (peer->is_out && !was_out) {
     // Unreachable, or it answered that it cannot help now: the error tells.
-    spdlog::warn("a peer does not help for now{}",
+    spdlog::warn("peer unavailable, retrying{}",
                  rpc::Fields("node", name_, "peer", name, "error", status));
   } else if (was_out && !peer->is_out) {
-    spdlog::info("a peer helps again{}", rpc::Fields("node", name_, "peer", name));
+    spdlog::info("peer is available again{}", rpc::Fields("node", name_, "peer", name));
   }
 }
 

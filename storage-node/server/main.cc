@@ -70,8 +70,8 @@ void AddFlags(CLI::App* app, Flags* flags) {
       "A storage node of another region, REGION-NAME=HOST:PORT, once for each node. It is "
       "asked for what no node of this region has.");
   app->add_option("--redo-channel", flags->has_redo_channel,
-                  "Take redo on connections of its own, at the same port as gRPC. Writers use gRPC "
-                  "where this is off.")
+                  "Accept redo on dedicated connections, on the same port as gRPC. Writers use "
+                  "gRPC where this is off.")
       ->capture_default_str();
   rpc::AddByteSize(app, "--disk-reserve", &flags->store.disk_reserve_bytes,
                    "Disk space that writes must leave free.");
@@ -99,7 +99,7 @@ void AddUpkeepFlags(CLI::App* app, UpkeepOptions* upkeep) {
   rpc::AddByteSize(app, "--upkeep-rate", &upkeep->bytes_per_second,
                    "Maximum rate of background reads and writes, per second.");
   rpc::AddByteSize(app, "--collect-log", &upkeep->collect.min_bytes,
-                   "Disk space that deleting a segment's log must free before it is worth it.");
+                   "Minimum disk space that deleting a segment's log must free.");
 }
 
 std::atomic<bool> is_told_to_stop{false};
@@ -113,13 +113,11 @@ std::atomic<bool> is_told_to_stop{false};
   const bool is_full = absl::IsAborted(error);
   if ((is_damage || is_full) && is_told_to_stop) _exit(0);  // whoever says so starts it again
   if (is_damage) {
-    spdlog::error("a table is damaged: the storage node starts anew to rewrite it{}",
-                  rpc::Fields("error", error));
+    spdlog::error("a table is damaged; restarting to rewrite it{}", rpc::Fields("error", error));
   } else if (is_full) {
-    spdlog::warn("the disk is full to the brim: the storage node starts anew, to wait for room{}",
-                 rpc::Fields("error", error));
+    spdlog::warn("disk full; restarting to wait for free space{}", rpc::Fields("error", error));
   } else {
-    spdlog::error("first failed write or sync: the storage node ends{}",
+    spdlog::error("a write or sync failed; the storage node is exiting{}",
                   rpc::Fields("error", error));
   }
   spdlog::default_logger()->flush();
@@ -140,10 +138,11 @@ absl::StatusOr<std::unique_ptr<SegmentStore>> OpenStore(const RocksDbStoreOption
     absl::StatusOr<std::unique_ptr<SegmentStore>> store = OpenRocksDbStore(options);
     if (!absl::IsAborted(store.status())) return store;
     if (!std::exchange(is_told, true)) {
-      spdlog::warn("no room on the disk to open the store, waits until there is{}",
+      spdlog::warn("not enough disk space to open the store; waiting for free space{}",
                    rpc::Fields("data_dir", options.directory, "error", store.status()));
     }
-    if (rpc::AwaitStopSignal(kPause)) return absl::CancelledError("stopped while it waited");
+    if (rpc::AwaitStopSignal(kPause))
+      return absl::CancelledError("stopped while waiting for free space");
   }
 }
 
@@ -184,7 +183,7 @@ absl::Status Serve(Flags flags, PeerNodes peers, char** argv) {
   const int signal =
       rpc::WaitForStopSignal({flags.store.directory, rpc::ReadyFolder(flags.common.server)});
   is_told_to_stop = true;
-  spdlog::info("storage node stops{}", rpc::Fields("signal", signal));
+  spdlog::info("storage node is stopping{}", rpc::Fields("signal", signal));
   service->EndStreams();
   server->Stop();
   return absl::OkStatus();

@@ -48,8 +48,8 @@ std::vector<MetricFamily> NodeMetrics::Collect() const {
   using Segment = protocol::SegmentStatus;
   return {
       Total("sextant_storage_batches_total", "Batches received whole", c.batches),
-      Total("sextant_storage_records_total", "Redo records in them", c.records),
-      Total("sextant_storage_batch_bytes_total", "Bytes of them", c.batch_bytes),
+      Total("sextant_storage_records_total", "Redo records in received batches", c.records),
+      Total("sextant_storage_batch_bytes_total", "Bytes of received batches", c.batch_bytes),
       Total("sextant_storage_commits_total", "Syncs of the store", c.commits),
       Total("sextant_storage_page_reads_total", "Pages served", c.page_reads),
       Total("sextant_storage_page_read_errors_total", "Page reads refused or failed",
@@ -73,7 +73,8 @@ std::vector<MetricFamily> NodeMetrics::Collect() const {
       Refusals(c),
       PerSegment(status, "sextant_storage_segment_scl", "Segment complete LSN",
                  [](const Segment& s) { return s.scl.value(); }),
-      PerSegment(status, "sextant_storage_segment_epoch", "Volume epoch answered for",
+      PerSegment(status, "sextant_storage_segment_epoch",
+                 "Volume epoch that the segment has acknowledged",
                  [](const Segment& s) { return s.epoch.value(); }),
       PerSegment(status, "sextant_storage_segment_log_bytes", "Bytes of log held",
                  [](const Segment& s) { return s.log_bytes; }),
@@ -93,7 +94,7 @@ std::vector<MetricFamily> DiskMetrics::Collect() const {
   if (error) return {};
   return {Gauge("sextant_storage_disk_bytes", "Size of the disk with the data directory",
                 space.capacity),
-          Gauge("sextant_storage_disk_free_bytes", "What of it the node can still take",
+          Gauge("sextant_storage_disk_free_bytes", "Free disk space that the node can still use",
                 space.available)};
 }
 
@@ -102,11 +103,12 @@ std::vector<MetricFamily> GossipMetrics::Collect() const {
   return {
       Total("sextant_storage_gossip_requests_total", "Requests to peers for missing log records",
             c.requests),
-      Total("sextant_storage_gossip_failures_total", "Of them unanswered, refused or damaged",
+      Total("sextant_storage_gossip_failures_total",
+            "Requests to peers that were unanswered, refused or answered with damaged data",
             c.failures),
       Total("sextant_storage_gossip_records_total", "Log records fetched from peers", c.records),
       Total("sextant_storage_rebuild_pages_total", "Pages copied from peers", c.pages),
-      Total("sextant_storage_rebuilds_total", "Passes of copying pages that came to their end",
+      Total("sextant_storage_rebuilds_total", "Completed passes of copying pages from peers",
             c.rebuilds),
       Total("sextant_storage_repaired_pages_total", "Damaged page versions replaced",
             c.repaired_pages),

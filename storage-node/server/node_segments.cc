@@ -69,21 +69,23 @@ absl::Status NodeSegments::CheckCreate(const protocol::CreateSegmentRequest& req
       geometry.page_bytes, geometry.pages_per_pg * geometry.page_bytes, geometry.pg_count));
   if (request.pg.value() >= geometry.pg_count) {
     return absl::InvalidArgumentError(Text("the volume has ", geometry.pg_count,
-                                           " protection groups, there is no number ", request.pg));
+                                           " protection groups, so there is no group ",
+                                           request.pg));
   }
   RETURN_IF_ERROR(volume::ValidateMembership(request.membership));
   if (!request.membership.IsActive(request.slot)) {
-    return absl::InvalidArgumentError(Text("slot ", int{request.slot}, " is no member's"));
+    return absl::InvalidArgumentError(
+        Text("slot ", int{request.slot}, " is not assigned to a member"));
   }
   const std::string& member = request.membership.members[request.slot].node;
   if (member == options_.node) {
     if (request.directory == store_->directory()) return absl::OkStatus();
-    return absl::FailedPreconditionError(
-        Text("the segment of pg ", request.pg, " was to be made in another data directory of node ",
-             options_.node, ", which is lost with what it held: replace the member"));
+    return absl::FailedPreconditionError(Text(
+        "the segment of pg ", request.pg, " was to be created in another data directory of node ",
+        options_.node, ", which was lost with its contents: replace the member"));
   }
-  return absl::InvalidArgumentError(Text("slot ", int{request.slot}, " is node ", member,
-                                         "'s, this is node ", options_.node,
+  return absl::InvalidArgumentError(Text("slot ", int{request.slot}, " belongs to node ", member,
+                                         ", but this is node ", options_.node,
                                          ": check the addresses of the storage nodes"));
 }
 

@@ -32,7 +32,7 @@ class RedoStream {
     }
     v1::RedoHello hello;
     if (frame.kind != channel::FrameKind::kHello || !rpc::Parse(frame, &hello)) {
-      return absl::InvalidArgumentError("a writer sent what only a storage node does");
+      return absl::InvalidArgumentError("a writer sent a message that only storage nodes may send");
     }
     stream_ = node_->OpenStream(
         [connection](std::vector<protocol::AppendAck> acks) { Send(std::move(acks), connection); });

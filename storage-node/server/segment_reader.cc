@@ -68,7 +68,7 @@ absl::StatusOr<protocol::ReadPagesReply> SegmentReader::TryReadPages(
   protocol::ReadPagesReply reply;
   for (size_t i = 0; i < plans->size(); ++i) {
     const PageReadPlan& plan = (*plans)[i];
-    if (plan.log_start != log_start) return absl::AbortedError("the log starts later by now");
+    if (plan.log_start != log_start) return absl::AbortedError("the start of the log has advanced");
     const bool was_damaged = bases[i].is_damaged;
     ASSIGN_OR_RETURN(Made made, MakePage(slot, plan, std::move(bases[i])));
     const bool is_worth_it = made.applied >= store_page_after_records_ || was_damaged;

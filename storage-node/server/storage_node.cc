@@ -184,8 +184,8 @@ void StorageNodeImpl::Append(ReplyToken from, std::shared_ptr<const std::string>
   if (!committer_.ReserveBacklog(bytes)) {
     counters_.refused_backlog.Add();
     return Refuse(from, id,
-                  absl::ResourceExhaustedError(
-                      Text("storage node ", options_.node, " has too much waiting for its disk")));
+                  absl::ResourceExhaustedError(Text("storage node ", options_.node,
+                                                    " has too much data waiting for its disk")));
   }
   counters_.batches.Add();
   counters_.records.Add(view->entries.size());
@@ -254,7 +254,7 @@ absl::Status CheckLeases(const protocol::RaiseEpochRequest& request, SegmentSlot
   if (request.waits_for_leases || !is_new || left == absl::ZeroDuration()) return absl::OkStatus();
   slot->no_lease_until = rpc::SteadyNow() + protocol::kMaxReadLease;
   return absl::UnavailableError(
-      Text("the writer before may answer reads for another ", absl::FormatDuration(left)));
+      Text("the previous writer may answer reads for another ", absl::FormatDuration(left)));
 }
 
 }  // namespace

@@ -400,7 +400,7 @@ TEST_F(StorageNodeTest, CreatingIsIdempotentAndExact) {
   request.slot = 0;
   request.directory = DirectoryId(4711);
   EXPECT_THAT(node_->CreateSegment(request),
-              StatusIs(absl::StatusCode::kFailedPrecondition, ::testing::HasSubstr("is lost")));
+              StatusIs(absl::StatusCode::kFailedPrecondition, ::testing::HasSubstr("was lost")));
   request.directory = node_->Status().directory;
   EXPECT_OK(node_->CreateSegment(request));  // another volume on the same node
   EXPECT_THAT(node_->Status().segments, SizeIs(3));

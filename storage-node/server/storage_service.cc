@@ -139,7 +139,7 @@ class StorageServiceImpl : public StorageService, public Base {
     const bool is_taken = workers_.TryPost([=] { reactor->Finish(rpc::ToGrpc(call())); });
     if (!is_taken) {
       reactor->Finish(rpc::ToGrpc(
-          absl::ResourceExhaustedError("storage node: too many reads wait, try elsewhere")));
+          absl::ResourceExhaustedError("storage node: too many reads are waiting, try elsewhere")));
     }
     return reactor;
   }

@@ -68,7 +68,7 @@ DirectoryId DrawId() {
 absl::StatusOr<DirectoryId> ParseId(const std::string& text, const std::string& path) {
   uint64_t id = 0;
   if (text.empty() || absl::SimpleAtoi(text, &id)) return DirectoryId(id);
-  return Refused(path, Text("has '", text, "' for the number of the directory in its marker"));
+  return Refused(path, Text("has '", text, "' as the directory id in its marker"));
 }
 
 absl::Status WriteMarker(const std::string& path, const std::string& text) {
@@ -81,7 +81,7 @@ absl::StatusOr<DataDirectory> DataDirectory::Open(const std::string& path,
                                                   const DirectoryOwner& owner) {
   struct stat info;
   if (::stat(path.c_str(), &info) != 0) {
-    if (errno != ENOENT) return SystemError("cannot look at data directory", path);
+    if (errno != ENOENT) return SystemError("cannot inspect data directory", path);
     const absl::Status made = file::MakePrivateDirectory(path);
     if (!made.ok()) return absl::UnavailableError(Text("data directory: ", View(made.message())));
   } else if (!S_ISDIR(info.st_mode)) {
@@ -92,7 +92,7 @@ absl::StatusOr<DataDirectory> DataDirectory::Open(const std::string& path,
     ASSIGN_OR_RETURN(const bool is_empty, IsEmpty(path));
     if (!is_empty) {
       return Refused(path,
-                     "is not empty and is no Sextant directory (no file SEXTANT); give an empty "
+                     "is not empty and is not a Sextant directory (no file SEXTANT); give an empty "
                      "or a new one");
     }
     file::RestrictToOwner(path);
@@ -119,7 +119,7 @@ absl::StatusOr<DataDirectory> DataDirectory::Open(const std::string& path,
 
 absl::Status DataDirectory::MendMarker(const std::string& path, const std::string& text) {
   if (file::Read(path + kMarker).value_or("") == text) return absl::OkStatus();
-  spdlog::error("store: the marker of {} was damaged, it is written anew", path);
+  spdlog::error("store: the marker of {} was damaged; rewriting it", path);
   return WriteMarker(path, text);
 }
 
@@ -140,7 +140,7 @@ absl::Status DataDirectory::MarkReady() {
 
 absl::StatusOr<uint64_t> FreeDiskBytes(const std::string& path) {
   struct statvfs info;
-  if (::statvfs(path.c_str(), &info) != 0) return SystemError("cannot ask for free space of", path);
+  if (::statvfs(path.c_str(), &info) != 0) return SystemError("cannot get the free space of", path);
   return static_cast<uint64_t>(info.f_bavail) * info.f_frsize;
 }
 

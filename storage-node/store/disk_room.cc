@@ -76,7 +76,7 @@ absl::Status DiskRoom::Check(uint64_t bytes, uint64_t kept) {
     in_memory_ += bytes;
     return absl::OkStatus();
   }
-  return absl::ResourceExhaustedError(Text("no room on the disk of ", options_.directory, ": ",
+  return absl::ResourceExhaustedError(Text("no space on the disk of ", options_.directory, ": ",
                                            free, " bytes free, ", kept, " kept in reserve"));
 }
 
@@ -170,7 +170,7 @@ void DiskRoom::EndCramped() {
     db_->SetOptions(families_[i], {{"write_buffer_size", std::to_string(buffer_bytes_[i])}});
   }
   db_->Flush(InBackground(), families_);
-  spdlog::info("store: {} has room again for what is in memory", options_.directory);
+  spdlog::info("store: {} has enough free space again for the data in memory", options_.directory);
   is_cramped_ = false;
 }
 

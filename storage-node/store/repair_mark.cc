@@ -56,8 +56,8 @@ void RepairMark::SetVerify() {
   if (status.ok()) {
     spdlog::warn("store: a table in {} is damaged; it is rewritten at the next start", directory_);
   } else {
-    spdlog::error("store: a table in {} is damaged, and that cannot be noted: {}", directory_,
-                  status.ToString());
+    spdlog::error("store: a table in {} is damaged, and the damage cannot be recorded: {}",
+                  directory_, status.ToString());
   }
 }
 

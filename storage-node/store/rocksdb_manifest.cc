@@ -65,7 +65,7 @@ absl::Status CheckManifest(rocksdb::Env* env, const std::string& store_path,
     return absl::DataLossError(Text(path, " is damaged, or has lost its end"));
   }
   if (is_there && number == seen.manifest_number) return absl::OkStatus();
-  spdlog::error("store: {} was damaged, it is written anew", current);
+  spdlog::error("store: {} was damaged; rewriting it", current);
   const std::string draft = Text(store_path, "/CURRENT.dbtmp");  // RocksDB removes what is left
   rocksdb::Status status =
       rocksdb::WriteStringToFile(env, seen_name + "\n", draft, /*should_sync=*/true);

@@ -103,7 +103,7 @@ absl::StatusOr<std::map<SegmentId, LogHighWater>> ReadMarks(const RocksDatabase&
   RETURN_IF_ERROR(
       ReadFamily(database, kHighWater, [&](std::string_view key, std::string_view value) {
         if (key.size() != kSegmentKeyBytes)
-          return absl::DataLossError("log high-water mark under a strange key");
+          return absl::DataLossError("log high-water mark under an invalid key");
         const SegmentId segment = ParseSegmentKey(key);
         const absl::StatusOr<LogHighWater> mark = DecodeHighWater(segment, value);
         if (mark.ok()) marks[segment] = *mark;
@@ -128,7 +128,8 @@ absl::Status BringInLine(const RocksDatabase& database, const Reconciled& reconc
   database.PutVersion(reconciled.contents.version, &batch);
   rocksdb::WriteOptions sync;
   sync.sync = true;
-  return FromRocks(database.db->Write(sync, &batch), "bring the database in line");
+  return FromRocks(database.db->Write(sync, &batch),
+                   "reconcile the database with the witness files");
 }
 
 }  // namespace
@@ -259,8 +260,8 @@ absl::Status Opening::GiveUp(const absl::Status& why) {
              "replace), then give the node an empty directory"));
   }
   spdlog::error(
-      "store: {} is too damaged to be opened; all its segments begin anew and repair themselves "
-      "from their peers: {}",
+      "store: {} is too damaged to be opened; all its segments start empty and are repaired from "
+      "their peers: {}",
       directory_.store_path(), why.ToString());
   lost_.clear();
   return GiveTablesUp(directory_.store_path(), mark_.get());

@@ -79,7 +79,7 @@ absl::Status RewriteLogFile(rocksdb::Env* env, const std::string& file) {
   RETURN_IF_ERROR(FromRocks(status, Text("rewrite ", file)));
   spdlog::error(
       "store: the write-ahead log {} is damaged in {} places; {} whole records of it were kept, "
-      "segments that lack something repair themselves from their peers",
+      "incomplete segments are repaired from their peers",
       file, salvaged.damages, salvaged.records);
   return absl::OkStatus();
 }

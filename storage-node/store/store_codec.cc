@@ -252,7 +252,7 @@ std::string EncodeState(const SegmentState& state) {
 
 absl::StatusOr<SegmentState> DecodeState(std::string_view key, std::string_view value) {
   if (key.size() != kSegmentKeyBytes)
-    return absl::DataLossError("segment state under a strange key");
+    return absl::DataLossError("segment state under an invalid key");
   SegmentState state;
   state.segment = ParseSegmentKey(key);
   state.descriptor.volume = state.segment.volume;

@@ -114,13 +114,13 @@ bool IsBehind(const DatabaseContents& database, const Reconciled& result) {
 bool PreferWitness(const DatabaseContents& database, const Witness& witness, Reconciled* result) {
   if (!database.states.ok() || !database.version.ok()) {
     result->losses.push_back(Text(
-        "the segment states in the database are damaged, those of the witness files stand: ",
+        "the segment states in the database are damaged; using those of the witness files: ",
         (database.states.ok() ? database.version.status() : database.states.status()).ToString()));
     return true;
   }
   if (*database.version >= witness.version) return false;
   result->losses.push_back(Text("the database lost ", witness.version - *database.version,
-                                " changes of segment states, those of the witness files stand"));
+                                " changes of segment states; using those of the witness files"));
   return true;
 }
 
@@ -213,8 +213,8 @@ absl::StatusOr<Reconciled> Reconcile(const DatabaseContents& database,
     RETURN_IF_ERROR(database.version.status());
     RETURN_IF_ERROR(database.states.status());
     result.losses.push_back(
-        Text("nothing can tell whether the logs are whole: they count as damaged for good; "
-             "replace the segments of this node (sextant segment replace): ",
+        Text("cannot determine whether the logs are complete: they are treated as permanently "
+             "damaged; replace the segments of this node (sextant segment replace): ",
              witness.status().ToString()));
     contents.version = *database.version;
     contents.states = *database.states;
@@ -228,7 +228,7 @@ absl::StatusOr<Reconciled> Reconcile(const DatabaseContents& database,
     contents.marks = MarksThatCount(witness->marks, witness->states, contents.states);
     if (!database.marks.ok()) {
       result.losses.push_back(Text(
-          "the high-water marks in the database are damaged, those of the witness files stand: ",
+          "the high-water marks in the database are damaged; using those of the witness files: ",
           database.marks.status().ToString()));
     } else if (database.states.ok()) {
       FindLostEnds(database_marks, contents.marks, &result.losses);

@@ -158,7 +158,7 @@ TEST_F(BinlogTest, ForceAcceptsALossAndSaysSo) {
   std::string warning;
   const grpc::Status forced = nodes_[2].Promote(/*is_forced=*/true, &warning);
   EXPECT_TRUE(forced.ok()) << forced.error_message();
-  EXPECT_NE(warning.find("may have been answered to clients"), std::string::npos) << warning;
+  EXPECT_NE(warning.find("may have been acknowledged to clients"), std::string::npos) << warning;
   nodes_[0].Start();  // what they have too much of is undone
   nodes_[1].Start();
   AwaitEqual();
@@ -275,7 +275,7 @@ TEST_F(LateCandidateTest, AnswersNoWriteWhileItHearsNobody) {
     const v1::BinlogStatus status = nodes_[1].Status();
     return status.role() == "binlog-replica" && status.is_connected();
   }));
-  EXPECT_NE(nodes_[1].Log().find(Text(source->name, " is, of tenure ")), std::string::npos)
+  EXPECT_NE(nodes_[1].Log().find(Text(source->name, " is the source of term ")), std::string::npos)
       << "it says why it steps down";
   Do(*source, "INSERT INTO log VALUES(-1, 'goes on')");
   nodes_[0].Start();

@@ -141,8 +141,8 @@ class RefusedCommandsTest : public ::testing::Test {
     }
   }
   void ExpectRefused(const GuardedCommand& command) {
-    ExpectRefused(command, "", "takes a login");
-    ExpectRefused(command, "ada:wrong", "wrong user or password|too many wrong logins");
+    ExpectRefused(command, "", "(requires|takes) a login");
+    ExpectRefused(command, "ada:wrong", "wrong user or password|too many (failed|wrong) logins");
     if (command.least > auth::Role::kReader) ExpectRefused(command, reader_, "may not");
     if (command.least > auth::Role::kWriter) ExpectRefused(command, writer_, "may not");
   }

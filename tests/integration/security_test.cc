@@ -121,7 +121,7 @@ TEST_F(SecurityTest, LetsInWhomItKnowsAndNobodyElse) {
   const std::string at = AddressOf("writer"), ca = cli::AuthorityPath(dir_);
   EXPECT_NE(Sextant(Text("sql --endpoints ", at, " -e 'SELECT 1'")).exit_code, 0);
   EXPECT_THAT(Sextant(Text("sql --endpoints ", at, " --tls-ca ", ca, " -e 'SELECT 1'")).errors,
-              HasSubstr("takes a login"));
+              HasSubstr("requires a login"));
   EXPECT_EQ(Sextant(Text("ping ", at, " --tls-ca ", ca)).exit_code, 0);
   EXPECT_NE(Sextant(Text("ping ", AddressOf("az1-a"), " --tls-ca ", ca)).exit_code, 0);
 }

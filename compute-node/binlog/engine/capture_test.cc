@@ -323,9 +323,9 @@ TEST_F(CaptureTest, Sequences) {
 TEST_F(CaptureTest, RefusedWithAReason) {
   Same("CREATE TABLE t(a); INSERT INTO t VALUES(1)");
   Refused("VACUUM", "renumbers the rows");
-  Refused("CREATE VIRTUAL TABLE f USING fts5(a)", "use the mode over storage nodes");
-  Refused("PRAGMA optimize", "does it itself");
-  Refused("PRAGMA auto_vacuum = FULL", "the node has set it");
+  Refused("CREATE VIRTUAL TABLE f USING fts5(a)", "use a cluster with storage nodes");
+  Refused("PRAGMA optimize", "the node manages it");
+  Refused("PRAGMA auto_vacuum = FULL", "the node manages it");
   Refused("CREATE TABLE h(rowid, _rowid_, oid)", "hide its row ids");
   Refused("BEGIN; CREATE TABLE h(rowid, _rowid_, oid)", "hide its row ids");
   is_as_plain_ = false;

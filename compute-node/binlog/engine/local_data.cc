@@ -70,7 +70,7 @@ absl::StatusOr<NodeState> ParseState(const std::string& text) {
   }
   state.held = held.value_or(state.tenure);
   if (known == 3) return state;
-  return absl::DataLossError("node.state does not say who this node is: seed it anew");
+  return absl::DataLossError("node.state does not identify this node: seed it again");
 }
 
 // SQLite would make a database readable by all; its WAL gets the database's mode. An existing file
@@ -148,7 +148,8 @@ absl::Status LocalData::OpenData() {
 absl::Status LocalData::DropHalfASeed(BinlogStoreOptions options) {
   if (std::filesystem::exists(database_path_)) return absl::OkStatus();
   if (store_->files().front().before.is_empty()) return absl::OkStatus();
-  spdlog::warn("this copy was seeded only half: it begins again{}", rpc::Fields("folder", folder_));
+  spdlog::warn("this copy was only partly seeded; starting again{}",
+               rpc::Fields("folder", folder_));
   const std::string folder = folder_ + "/binlog";
   store_ = nullptr;
   RETURN_IF_ERROR(file::RemoveDirectory(folder));
@@ -189,7 +190,7 @@ absl::Status LocalData::CatchUp() {
   if (at.seq > TxnSeq(0) && !history.Contains(at)) {
     return absl::DataLossError(Text("the data goes through ", FormatGtid(at),
                                     ", the binlog through ", history.last(),
-                                    ": they do not belong together, seed this node anew"));
+                                    ": they do not belong together, seed this node again"));
   }
   if (store_->torn_bytes() > 0) {
     spdlog::warn("a torn end of the binlog was cut off{}",

@@ -198,14 +198,14 @@ bool LocalFile::MayDo(int action, const char* first, const char* second, const c
       if ((second != nullptr &&
            IsOneOf(first, std::begin(kFixedPragmas), std::end(kFixedPragmas))) ||
           IsOneOf(first, std::begin(kRefusedPragmas), std::end(kRefusedPragmas))) {
-        Forbid(Text("PRAGMA ", first), "the node has set it, or does it itself; remove it");
+        Forbid(Text("PRAGMA ", first), "the node manages it; remove it");
         return false;
       }
       return true;
     case SQLITE_CREATE_VTABLE:
       if (capture_ == nullptr || sqlite3_stricmp(database, "main") != 0) return true;
       Forbid("CREATE VIRTUAL TABLE",
-             "the tables behind it are its module's own; use the mode over storage nodes");
+             "its module manages the underlying tables; use a cluster with storage nodes");
       return false;
     case SQLITE_INSERT:
     case SQLITE_UPDATE:
@@ -221,7 +221,8 @@ bool LocalFile::MayDo(int action, const char* first, const char* second, const c
     default:
       return true;
   }
-  Forbid(Text("a change of ", kPositionTable), "it says how far the data goes");
+  Forbid(Text("a change of ", kPositionTable),
+         "that table records the binlog position of the data");
   return false;
 }
 

@@ -136,7 +136,9 @@ absl::Duration ReplicaEngine::ExpireWaits() {
   std::unique_lock lock(mutex_);
   std::vector<DurableWaits::Done> expired = waits_.TakeExpired(rpc::SteadyNow());
   lock.unlock();
-  DurableWaits::Answer(std::move(expired), absl::DeadlineExceededError("not applied here in time"));
+  DurableWaits::Answer(
+      std::move(expired),
+      absl::DeadlineExceededError("timed out waiting for this replica to apply the transaction"));
   return DurableWaits::kTick;
 }
 

@@ -13,7 +13,7 @@ namespace {
 
 absl::Status Differs(std::string_view what) {
   return absl::DataLossError(
-      Text("this copy is not what the source's was: ", what, "; seed it anew"));
+      Text("this copy differs from the source's: ", what, "; seed it again"));
 }
 
 RowEvent Reversed(const RowEvent& row) {
@@ -94,7 +94,7 @@ absl::Status RowApply::Undo(const TransactionView& transaction) {
     if (std::holds_alternative<StatementEvent>(event)) {
       return absl::FailedPreconditionError(
           Text("transaction ", FormatGtid(transaction.header.gtid),
-               " changes the schema and cannot be undone: seed this copy anew"));
+               " changes the schema and cannot be undone: seed this copy again"));
     }
     if (const auto* table = std::get_if<TableEvent>(&event)) tables.push_back(table);
   }
@@ -123,7 +123,7 @@ absl::StatusOr<RowApply::Table*> RowApply::Find(const TableEvent& event) {
   }
   const TableShape& shape = it->second.shape;
   if (shape.has_rowid != event.has_rowid || shape.columns.size() != event.columns) {
-    return Differs(Text("table ", event.name, " has another shape"));
+    return Differs(Text("table ", event.name, " has a different definition"));
   }
   return &it->second;
 }

@@ -76,7 +76,7 @@ absl::StatusOr<RowReader::Sequences> RowReader::ReadSequences() {
     const bool is_integer = sqlite3_column_type(stmt, 1) == SQLITE_INTEGER;
     if (is_integer && sequences.emplace(table, sqlite3_column_int64(stmt, 1)).second) continue;
     status = absl::FailedPreconditionError(
-        Text("sqlite_sequence holds no one number for table ", table));
+        Text("sqlite_sequence does not hold exactly one number for table ", table));
   }
   if (sqlite3_reset(stmt) != SQLITE_OK) return SqliteError(db_, "reading sqlite_sequence");
   RETURN_IF_ERROR(status);

@@ -17,7 +17,7 @@ namespace {
 constexpr absl::Duration kWriteLockTimeout = absl::Seconds(1);
 
 absl::Status Stopped() {
-  return absl::UnavailableError("this node is no longer the source: connect to the one that is");
+  return absl::UnavailableError("this node is no longer the source: connect to the new source");
 }
 
 }  // namespace
@@ -138,10 +138,10 @@ void SourceEngine::Fail(const absl::Status& why) {
   {
     std::lock_guard lock(mutex_);
     if (!failed_.ok()) return;
-    failed_ = absl::UnavailableError(Text("the source must start again: ", why.message()));
+    failed_ = absl::UnavailableError(Text("the source must be restarted: ", why.message()));
     waits = waits_.TakeAll();
   }
-  spdlog::error("the source cannot go on{}", rpc::Fields("error", why));
+  spdlog::error("the source cannot continue{}", rpc::Fields("error", why));
   DurableWaits::Answer(std::move(waits), failed_);
   if (options_.on_failed) options_.on_failed(failed_);
 }

@@ -30,7 +30,8 @@ absl::Status BinlogReader::OpenFile() {
   const std::vector<BinlogFile> files = store_->files();
   if (files.front().before.last() >= next_) {
     return absl::OutOfRangeError(Text("transaction ", next_, " was purged; the oldest here is ",
-                                      files.front().before.last().Next(), ": seed anew"));
+                                      files.front().before.last().Next(),
+                                      ": seed the replica again"));
   }
   const auto behind = std::find_if(files.begin(), files.end(), [&](const BinlogFile& file) {
     return file.before.last() >= next_;

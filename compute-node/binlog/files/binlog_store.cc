@@ -47,7 +47,7 @@ absl::StatusOr<FormatEvent> TakeFormat(const std::string& path, std::string_view
     return absl::Status(event.status().code(), Text(path, ": ", event.status().message()));
   }
   if (auto* format = std::get_if<FormatEvent>(&*event)) return std::move(*format);
-  return absl::DataLossError(Text(path, ": does not begin as a binlog does"));
+  return absl::DataLossError(Text(path, ": does not begin with a binlog header"));
 }
 
 // Where, in what cannot be read on from its first byte, something whole stands all the same;
@@ -78,11 +78,11 @@ absl::Status CheckIsTornEnd(const std::string& path, size_t bytes, std::string_v
   }
   if (!whole.has_value()) whole = FindWholeEvent(bad);
   if (!whole.has_value()) return absl::OkStatus();
-  return absl::DataLossError(Text(
-      path, ": damaged at byte ", bytes - bad.size(), ", for what stands at byte ",
-      bytes - bad.size() + *whole,
-      " is whole, so this is no torn end: nothing was cut off; let another node lead, empty this "
-      "node's folder and start it, and it is seeded"));
+  return absl::DataLossError(
+      Text(path, ": damaged at byte ", bytes - bad.size(), ", but the data at byte ",
+           bytes - bad.size() + *whole,
+           " is intact, so this is not a torn write: nothing was cut off; make another node the "
+           "source, then empty this node's folder and start it to seed it again"));
 }
 
 }  // namespace

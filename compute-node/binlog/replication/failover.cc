@@ -25,9 +25,9 @@ absl::Status CheckOneLine(const std::vector<Candidate>& candidates, const Candid
     if (candidate.held < longest.held) continue;
     if (longest.received.Contains(candidate.received)) continue;
     return absl::DataLossError(Text("the replicas ", longest.name, " and ", candidate.name,
-                                    " went apart after transaction ",
+                                    " diverged after transaction ",
                                     CommonThrough(longest.received, candidate.received),
-                                    ": follow one of them by hand and seed the other anew"));
+                                    ": follow one of them by hand and seed the other again"));
   }
   return absl::OkStatus();
 }
@@ -72,7 +72,7 @@ std::string Remedy(const FailoverQuestion& question, const FailoverChoice& choic
     return Text("bring the source back until ", candidate.name,
                 ", whose folder is new, has caught up with it,");
   }
-  return "bring a replica that does not answer back";
+  return "bring back a replica that does not answer";
 }
 
 }  // namespace

@@ -8,16 +8,17 @@
 namespace sextant::binlog {
 
 absl::Status CheckPledge(const Pledges& held, uint64_t tenure, const Pledge& asked) {
-  if (asked.candidate.empty()) return absl::InvalidArgumentError("a pledge to nobody");
+  if (asked.candidate.empty())
+    return absl::InvalidArgumentError("the vote request names no candidate");
   if (asked.tenure <= tenure) {
     return absl::FailedPreconditionError(
-        Text("tenure ", asked.tenure, " is over: this node has heard of ", tenure));
+        Text("term ", asked.tenure, " is over: this node knows of term ", tenure));
   }
   if (asked.tenure > held.highest) return absl::OkStatus();
   // A number whose promotion was given up is not used again: its messages may still be under way.
   const auto same = held.binding.find(asked.tenure);
   if (same != held.binding.end() && same->second == asked.candidate) return absl::OkStatus();
-  return absl::FailedPreconditionError(Text("this node takes part in a promotion to tenure ",
+  return absl::FailedPreconditionError(Text("this node is taking part in a promotion to term ",
                                             held.highest, ", and was asked for ", asked.tenure,
                                             ": ask again"));
 }

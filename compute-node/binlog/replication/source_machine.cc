@@ -49,13 +49,13 @@ void SourceMachine::Synced(TxnSeq seq, Instant now) {
 absl::StatusOr<TxnSeq> SourceMachine::Join(const ReplicaCopy& replica, const GtidSet& received,
                                            Instant now) {
   if (!received.IsHistory()) {
-    return absl::InvalidArgumentError("a replica's transactions are not one history");
+    return absl::InvalidArgumentError("a replica's transactions do not form a single history");
   }
   // Received beyond the sync is no doubt of it, only too early to be true: it cannot be ours.
   if (!history_.Through(synced_).Contains(received)) {
     return absl::FailedPreconditionError(
         Text("the replica holds transactions that the source does not, after ",
-             CommonThrough(history_, received), ": it must rewind them, or be seeded anew"));
+             CommonThrough(history_, received), ": it must rewind them, or be seeded again"));
   }
   Replica& entry = replicas_[replica.node];
   if (entry.folder != replica.folder) entry = {.folder = replica.folder};
@@ -74,9 +74,9 @@ SourceMachine::Replica* SourceMachine::Find(const ReplicaCopy& replica) {
 absl::Status SourceMachine::Acked(const ReplicaCopy& replica, TxnSeq through, Instant now) {
   Replica* const entry = Find(replica);
   if (entry == nullptr || !entry->is_joined() || through > synced_) {
-    return absl::InvalidArgumentError(
-        Text("an acknowledgement through ", through,
-             " of what was not sent, or by a copy that its node has replaced"));
+    return absl::InvalidArgumentError(Text("an acknowledgement through ", through,
+                                           " covers transactions that were not sent, or comes from "
+                                           "a copy that its node has replaced"));
   }
   entry->acked = std::max(entry->acked, through);
   Judge(now);

@@ -59,8 +59,9 @@ std::string TryToWrite() {
       .errors;
 }
 bool AwaitLockHeld() {
-  return Await([] { return TryToWrite().find("others were writing") != std::string::npos; },
-               kEndTimeout);
+  return Await(
+      [] { return TryToWrite().find("timed out waiting for the write lock") != std::string::npos; },
+      kEndTimeout);
 }
 bool AwaitLockFree() {
   return Await([] { return TryToWrite().empty(); }, kEndTimeout);
@@ -205,8 +206,9 @@ TEST_P(WritingEntranceWithSessions, ItIsNamedAsTheHolderOfTheWriteLock) {
   const auto holder = Connect(kWriter);
   ASSERT_TRUE(OpenTransaction(entrance_, *holder, NewId()));
   std::string error;
-  ASSERT_TRUE(
-      Await([&] { return (error = TryToWrite()).find("others were") != std::string::npos; }));
+  ASSERT_TRUE(Await([&] {
+    return (error = TryToWrite()).find("timed out waiting for the write lock") != std::string::npos;
+  }));
   EXPECT_THAT(error, HasSubstr(Text("of user ", kWriter)));
   EXPECT_THAT(error, HasSubstr("session " + AwaitSession(entrance_, kWriter, kInTransaction)));
 }

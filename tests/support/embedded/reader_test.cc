@@ -99,7 +99,8 @@ TEST_F(ReaderTest, ATokenIsWaitedForAndThenShown) {
   ExpectAll(*ViewAt(reader().vdl()), 1);
   const absl::Status late = Shows(token + 1'000'000, absl::Milliseconds(50));
   EXPECT_EQ(late.code(), absl::StatusCode::kDeadlineExceeded);
-  EXPECT_THAT(std::string(late.message()), HasSubstr("this reader does not show"));
+  EXPECT_THAT(std::string(late.message()),
+              HasSubstr("this reader has not reached the requested lsn"));
 }
 
 TEST_F(ReaderTest, AppendsAreRefused) {
