@@ -58,7 +58,7 @@ int Main(int argc, char** argv) {
     return app.exit(success);
   } catch (const CLI::ParseError& error) {
     std::cerr << "sextant: " << ExplainUsageError(app, error)
-              << "\nhint: --help after any noun or verb shows what it takes\n";
+              << "\nhint: --help after any command shows its usage\n";
     return kExitUsage;
   }
   if (const absl::Status access = UseAccess(cli.options); !access.ok()) return Fail(access);

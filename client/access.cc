@@ -18,7 +18,7 @@ absl::StatusOr<std::string> FirstLine(const std::string& path) {
   std::string line;
   if (std::getline(file, line)) return line;
   return absl::InvalidArgumentError(
-      Text("cannot read a login from ", path, ": its first line is to be USER:PASSWORD"));
+      Text("cannot read a login from ", path, ": its first line must be USER:PASSWORD"));
 }
 
 }  // namespace

@@ -65,7 +65,7 @@ class ChannelStream final : public SqlStream {
     deadline = std::min(deadline, absl::Now() + absl::Seconds(kLostAfter));
     while (!wire_.is_open()) {
       const ssize_t got = wire_.Receive(room.begin, room.size, 0);
-      if (got != -EAGAIN && got != -EINTR) return Break("the node and this side fail at TLS");
+      if (got != -EAGAIN && got != -EINTR) return Break("the TLS handshake with the node failed");
       if (absl::Now() > deadline) return Break("the node does not answer");
     }
     v1::SqlHello hello;
@@ -78,7 +78,7 @@ class ChannelStream final : public SqlStream {
       return absl::OkStatus();
     }
     return absl::OutOfRangeError(Text("the request has ", request.ByteSizeLong(), " bytes and ",
-                                      address(), " takes ", rpc::kMaxPiecedBytes,
+                                      address(), " accepts at most ", rpc::kMaxPiecedBytes,
                                       ": load large values in parts"));
   }
 
@@ -175,7 +175,7 @@ class ChannelStream final : public SqlStream {
       } else if ((*next)->kind == FrameKind::kSqlEnd) {
         TakeEnd(**next);
       } else if ((*next)->kind != FrameKind::kLifeSign) {
-        Break("the node says what was not asked");
+        Break("the node sent an unexpected response");
       }
     }
     return std::nullopt;

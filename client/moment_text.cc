@@ -17,9 +17,9 @@ absl::StatusOr<Moment> ParseMoment(std::string_view text, absl::Time now) {
   std::string error;
   if (text.starts_with("-") && absl::ParseDuration(given, &ago)) return Moment{.time = now + ago};
   if (absl::ParseTime(absl::RFC3339_full, given, &time, &error)) return Moment{.time = time};
-  return absl::InvalidArgumentError(Text("'", text,
-                                         "' is no LSN, no time like 2026-11-22T13:45:00Z, and no "
-                                         "time before now like -30s"));
+  return absl::InvalidArgumentError(Text(
+      "'", text,
+      "' is not an LSN, a time such as 2026-11-22T13:45:00Z, or a relative time such as -30s"));
 }
 
 }  // namespace sextant::client

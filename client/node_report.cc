@@ -54,8 +54,7 @@ std::string Said(const NodeReport& report, const absl::Status& status,
                 report.phase ? NameOf(*report.phase) : answer.phase());
   }
   if (report.is_slow) return "does not answer";
-  return rpc::MayBeTlsMismatch(status) ? "unreachable: is it TLS that one of you does not speak?"
-                                       : "unreachable";
+  return rpc::MayBeTlsMismatch(status) ? "unreachable: does only one side use TLS?" : "unreachable";
 }
 
 }  // namespace

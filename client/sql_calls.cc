@@ -260,12 +260,10 @@ absl::Status SqlCalls::ReportLostState() {
   const bool has_settings = std::exchange(lost_, {}).has_settings;
   return WithInfo(
       absl::AbortedError(
-          has_settings
-              ? "the session broke off, and its settings (PRAGMA), temporary tables and attached "
-                "databases went with it: nothing was run, make them again first"
-              : "the session broke off, and what its last write did (last_insert_rowid, changes) "
-                "is "
-                "not known any more: nothing was run, look at the data instead"),
+          has_settings ? "the session was lost, along with its settings (PRAGMA), temporary tables "
+                         "and attached databases: nothing was run; recreate them first"
+                       : "the session was lost, along with the result of its last write "
+                         "(last_insert_rowid, changes): nothing was run; query the data instead"),
       {.statement_index = done_});
 }
 
@@ -364,16 +362,16 @@ absl::Status SqlCalls::ReportLoss(Verdict verdict, absl::StatusCode code, const 
   if (is_cancelled_) return WithInfo(absl::CancelledError("interrupted"), info);
   switch (verdict) {
     case Verdict::kReportUnknown:
-      return WithInfo(absl::UnavailableError(
-                          Text(lost,
-                               ": whether the commit took effect is unknown, look before you "
-                               "repeat it")),
-                      info);
+      return WithInfo(
+          absl::UnavailableError(
+              Text(lost,
+                   ": whether the commit took effect is unknown; check the data before you retry")),
+          info);
     case Verdict::kReportLostTransaction:
       info.is_retriable = true;
-      return WithInfo(
-          absl::AbortedError(Text(lost, ": the open transaction was rolled back, start it over")),
-          info);
+      return WithInfo(absl::AbortedError(Text(
+                          lost, ": the open transaction was rolled back; retry the transaction")),
+                      info);
     default:
       info.is_retriable = !has_changed_;
       return WithInfo(absl::Status(code, lost), info);

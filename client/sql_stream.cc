@@ -195,7 +195,8 @@ absl::Status GrpcSqlStream::CheckSize(const v1::SqlRequest& request) const {
   const size_t most = takes_pieces ? rpc::kMaxPiecedBytes : rpc::kMaxMessageBytes;
   if (request.ByteSizeLong() <= most) return absl::OkStatus();
   return absl::OutOfRangeError(Text("the request has ", request.ByteSizeLong(), " bytes and ",
-                                    address(), " takes ", most, ": load large values in parts"));
+                                    address(), " accepts at most ", most,
+                                    ": load large values in parts"));
 }
 
 // A write to a connection that the node has closed seems to succeed. Only a read shows its end.

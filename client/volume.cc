@@ -40,7 +40,7 @@ absl::StatusOr<Page> ReadAt(VolumeCalls* calls, uint64_t number,
     context.set_deadline(ReadDeadline(*calls));
     const grpc::Status status = node.stub->ReadPage(&context, request, &response);
     if (status.ok() && response.read_point() < at_least) {
-      return {.status = absl::OutOfRangeError("the node does not show that yet")};
+      return {.status = absl::OutOfRangeError("the node has not reached that LSN yet")};
     }
     return TriedRead(status, node);
   }));
@@ -71,8 +71,8 @@ v1::AppendMtrRequest AppendRequestOf(std::vector<PageEdit> edits, absl::Duration
 absl::Status CheckSize(const v1::AppendMtrRequest& request) {
   constexpr size_t kMost = rpc::kMaxMessageBytes - (1 << 20);
   if (request.ByteSizeLong() <= kMost) return absl::OkStatus();
-  return absl::InvalidArgumentError(
-      Text("the mini-transaction has ", request.ByteSizeLong(), " bytes, and may have ", kMost));
+  return absl::InvalidArgumentError(Text("the mini-transaction has ", request.ByteSizeLong(),
+                                         " bytes, and the limit is ", kMost));
 }
 
 }  // namespace

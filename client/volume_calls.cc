@@ -28,8 +28,8 @@ bool IsRetriable(absl::StatusCode code) {
 absl::Status StatusFrom(const grpc::Status& status, const VolumeNode& node) {
   const absl::Status said = rpc::FromGrpc(status, node.address);
   if (!absl::IsUnimplemented(said)) return said;
-  return absl::UnimplementedError(
-      Text(node.address, ": the node keeps no log, or is of a release that cannot do that"));
+  return absl::UnimplementedError(Text(
+      node.address, ": the node keeps no log, or runs a release that does not support this call"));
 }
 
 }  // namespace
@@ -117,7 +117,7 @@ absl::Status VolumeCalls::Read(const Attempt& attempt) {
 absl::Status UnknownOutcome(const absl::Status& why) {
   return WithInfo(absl::Status(why.code(), Text(View(why.message()),
                                                 ": whether the mini-transaction took effect is "
-                                                "unknown, look before you repeat it")),
+                                                "unknown; check the data before you retry")),
                   {.outcome = Outcome::kUnknown});
 }
 

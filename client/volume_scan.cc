@@ -65,8 +65,9 @@ class PageScan {
   absl::Status Take(const v1::ScanResponse& response) {
     if (response.read_point() != read_point_.value_or(response.read_point()) ||
         response.first() > next_) {
-      return absl::AbortedError(Text("the scan at lsn ", *read_point_,
-                                     " cannot go on where another node took over: start it over"));
+      return absl::AbortedError(
+          Text("the scan at lsn ", *read_point_,
+               " cannot continue after another node took over: restart the scan"));
     }
     // From here on, at whatever node.
     read_point_ = response.read_point();

@@ -53,8 +53,8 @@ absl::Status NoRoute(const Catalog& catalog) {
                     " (", TimeText(window.first_us), " to ", TimeText(window.last_us), ")");
   }
   return absl::OutOfRangeError(
-      windows.empty() ? "the archive holds no whole snapshot yet"
-                      : Text("the archive does not reach that moment: it holds ", windows));
+      windows.empty() ? "the archive holds no complete snapshot yet"
+                      : Text("the archive does not cover that point in time: it holds ", windows));
 }
 
 // The newest commit that any object bears witness to.
@@ -68,7 +68,7 @@ Lsn NewestKnown(const Catalog& catalog) {
 absl::Status StopsShort(Lsn reach, Lsn newest) {
   return absl::DataLossError(
       Text("the newest state cannot be restored: the log after LSN ", reach,
-           " is missing or damaged, and the archive goes on to LSN ", newest,
+           " is missing or damaged, and the archive continues to LSN ", newest,
            ". A running writer closes the hole with a new snapshot. `--as-of ", reach,
            "` restores the last state before the hole, and `sextant backup list` shows the rest"));
 }

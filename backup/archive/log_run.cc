@@ -15,7 +15,7 @@ namespace {
 constexpr PgId kNoGroup{0};
 
 absl::Status Damaged(std::string_view how) {
-  return absl::DataLossError(Text("a piece of the log is damaged: ", how));
+  return absl::DataLossError(Text("a log chunk is damaged: ", how));
 }
 
 CommitTime TimeOf(Lsn commit, const LogRun& run) {
@@ -83,12 +83,12 @@ std::string EncodeLogRun(const LogRun& run) {
 absl::StatusOr<LogRun> DecodeLogRun(std::string_view bytes) {
   LogRun run{.are_times_from_memory = true};
   uint64_t count = 0;
-  if (!GetVarint(&bytes, &count)) return Damaged("it is cut short");
+  if (!GetVarint(&bytes, &count)) return Damaged("it is truncated");
   CommitTime last;
   for (uint64_t i = 0; i < count; ++i) {
     uint64_t lsns = 0, time_us = 0;
     if (!GetVarint(&bytes, &lsns) || !GetVarint(&bytes, &time_us)) {
-      return Damaged("it is cut short");
+      return Damaged("it is truncated");
     }
     last = {last.through + lsns,
             static_cast<int64_t>(static_cast<uint64_t>(last.time_us) + time_us)};

@@ -62,8 +62,8 @@ bool GetExtension(std::string_view page, ArchiveSetting* setting, Lineage* linea
 absl::StatusOr<PageContent> DecodePage(VolumeId volume, std::string_view page) {
   if (page.find_first_not_of('\0') == std::string_view::npos) return PageContent();
   const absl::Status unknown = absl::DataLossError(
-      "the page that says whether the volume is archived holds something else: `sextant backup "
-      "start` or `stop` writes it anew");
+      "the volume's archive settings page is invalid: run `sextant backup start` or `stop` to "
+      "rewrite it");
   if (page.substr(0, kMagic.size()) != kMagic) return unknown;
   page.remove_prefix(kMagic.size());
   uint64_t format = 0, of = 0, keep = 0;

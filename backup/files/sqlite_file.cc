@@ -35,10 +35,10 @@ absl::Status SqliteFile::Check() {
   const auto refuse = [this](const auto&... why) {
     return absl::InvalidArgumentError(Text(path(), why...));
   };
-  if (!S_ISREG(stat_.st_mode)) return refuse(" is no file");
+  if (!S_ISREG(stat_.st_mode)) return refuse(" is not a file");
   ASSIGN_OR_RETURN(const std::string header, file_.ReadAt(0, kHeaderBytes));
   if (header.size() < kHeaderBytes || !sql::IsSqliteDatabase(header)) {
-    return refuse(" is no SQLite database. If it is an encrypted one, decrypt it first");
+    return refuse(" is not a SQLite database. If it is encrypted, decrypt it first");
   }
   if (const uint32_t has = sql::PageSizeOf(header); has != page_bytes_) {
     return refuse(" has pages of ", has, " bytes, the volume of ", page_bytes_, ": `sqlite3 ",
@@ -47,7 +47,7 @@ absl::Status SqliteFile::Check() {
   }
   pages_ = sql::IsLengthKnown(header) ? sql::DatabasePages(header) : size / page_bytes_;
   if (pages_ == 0 || pages_ * page_bytes_ > size) {
-    return refuse(" is cut short: it has ", size, " of ", pages_ * page_bytes_, " bytes");
+    return refuse(" is truncated: it has ", size, " of ", pages_ * page_bytes_, " bytes");
   }
   return CheckNothingBeside();
 }
@@ -55,18 +55,17 @@ absl::Status SqliteFile::Check() {
 absl::Status SqliteFile::CheckNothingBeside() const {
   // While a program has the file open in WAL mode, its newest commits are in there alone.
   if (access((path() + "-wal").c_str(), F_OK) == 0) {
-    return absl::InvalidArgumentError(
-        Text(path(),
-             "-wal lies beside the database and may hold commits of it: close the programs "
-             "that use it, then run `sqlite3 ",
-             path(), " 'PRAGMA journal_mode=DELETE'`"));
+    return absl::InvalidArgumentError(Text(path(),
+                                           "-wal exists next to the database and may hold commits: "
+                                           "close the programs that use it, then run `sqlite3 ",
+                                           path(), " 'PRAGMA journal_mode=DELETE'`"));
   }
   char first = '\0';
   if (std::ifstream(path() + "-journal").get(first) && first != '\0') {
     return absl::InvalidArgumentError(
         Text(path(),
-             "-journal lies beside the database: a transaction is under way, or was cut "
-             "off. Open the database with sqlite3 once, which ends it"));
+             "-journal exists next to the database: a transaction is in progress or was "
+             "interrupted. Open the database once with sqlite3 to recover it"));
   }
   return absl::OkStatus();
 }

@@ -55,7 +55,7 @@ TEST_F(SqliteFileTest, GivesThePagesOfADatabase) {
 
 TEST_F(SqliteFileTest, TakesADatabaseThatLeftWalMode) {
   Run("PRAGMA journal_mode=WAL; CREATE TABLE t(a)");
-  ExpectRefused("-wal lies beside");
+  ExpectRefused("-wal exists next to");
   Close();
   const auto file = SqliteFile::Open(path_, 4096);
   ASSERT_OK(file);
@@ -65,7 +65,7 @@ TEST_F(SqliteFileTest, TakesADatabaseThatLeftWalMode) {
 TEST_F(SqliteFileTest, RefusesWhatAVolumeCannotTake) {
   EXPECT_THAT(SqliteFile::Open(path_, 4096), StatusIs(absl::StatusCode::kNotFound));
   std::ofstream(path_) << "";
-  ExpectRefused("no SQLite database");
+  ExpectRefused("not a SQLite database");
   std::ofstream(path_) << std::string(8192, 'x');
   ExpectRefused("encrypted");
   fs::remove(path_);
@@ -74,12 +74,12 @@ TEST_F(SqliteFileTest, RefusesWhatAVolumeCannotTake) {
   ExpectRefused("--page-size 1024");
   EXPECT_OK(SqliteFile::Open(path_, 1024));
   fs::resize_file(path_, 1500);
-  ExpectRefused("cut short", 1024);
+  ExpectRefused("is truncated", 1024);
 }
 
 TEST_F(SqliteFileTest, RefusesADatabaseInTheMiddleOfATransaction) {
   Run("PRAGMA cache_size=1; CREATE TABLE t(a); BEGIN; INSERT INTO t VALUES (zeroblob(100000))");
-  ExpectRefused("-journal lies beside");
+  ExpectRefused("-journal exists next to");
   Run("SELECT 1");
   EXPECT_OK(SqliteFile::Open(path_, 4096));
 }

@@ -24,8 +24,8 @@ constexpr client::VolumeOptions kPatient{.patience = absl::Minutes(2),
 
 absl::Status HoldsData() {
   return absl::FailedPreconditionError(
-      "the volume holds a database already, and a file is imported into an empty one only: make a "
-      "new cluster with `sextant cluster up --dir NEW`, or load the tables with `.restore FILE` in "
+      "the volume already holds a database, and an import needs an empty volume: create a new "
+      "cluster with `sextant cluster up --dir NEW`, or load the tables with `.restore FILE` in "
       "`sextant sql`");
 }
 

@@ -107,8 +107,9 @@ absl::StatusOr<Backup> FindBackup(const std::shared_ptr<ObjectStore>& store,
     return name.empty() ? backup.is_verified() : backup.name == name;
   });
   if (found != backups.rend()) return std::move(*found);
-  return absl::NotFoundError(Text("there is no ", name.empty() ? "proved backup" : "backup " + name,
-                                  " in ", store->PathOf("")));
+  return absl::NotFoundError(Text("there is no ",
+                                  name.empty() ? "verified backup" : "backup " + name, " in ",
+                                  store->PathOf("")));
 }
 
 absl::StatusOr<Backup> TakeBackup(const std::string& address, const std::string& volume,
@@ -135,7 +136,7 @@ absl::Status ReadBackup(const Backup& backup, const Progress& progress, const Ta
   }
   if (bytes == manifest.database.bytes()) return absl::OkStatus();
   return absl::DataLossError(
-      Text(backup.path, " has pieces for ", bytes, " of ", manifest.database.bytes(), " bytes"));
+      Text(backup.path, " has chunks for ", bytes, " of ", manifest.database.bytes(), " bytes"));
 }
 
 absl::Status VerifyBackup(Backup* backup, const Progress& progress) {

@@ -96,7 +96,7 @@ absl::StatusOr<Manifest> ManifestFromJson(std::string_view text) {
     }
     if (const int format = json.at("format").get<int>(); format != kFormat) {
       return absl::UnimplementedError(
-          Text("the backup has format ", format, ", which is of a later release of sextant"));
+          Text("the backup has format ", format, ", which needs a later release of sextant"));
     }
     return FromJson(json);
   } catch (const Json::exception& error) {

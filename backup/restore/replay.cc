@@ -32,8 +32,8 @@ absl::Status VisitPieces(const Archive& archive, const PageIndex& index, const P
     const bool is_sound = pages.size() == index.PagesIn(i) * index.page_bytes &&
                           DigestOf(pages) == index.chunks[i].digest;
     if (!is_sound) {
-      return absl::DataLossError(
-          Text(archive.PathOf(index.chunks[i].name), " holds other pages than its snapshot says"));
+      return absl::DataLossError(Text(archive.PathOf(index.chunks[i].name),
+                                      " does not hold the pages that its snapshot lists"));
     }
     RETURN_IF_ERROR(take(i * index.pages_in_chunk, pages));
     RETURN_IF_ERROR(pace(pages.size()));
@@ -42,11 +42,11 @@ absl::Status VisitPieces(const Archive& archive, const PageIndex& index, const P
 }
 
 absl::Status Splice(Lsn lsn, std::string_view relation, Lsn expected, Lsn found) {
-  return absl::DataLossError(
-      Text("the archive mixes two histories of the volume: LSN ", lsn, " ", relation, " LSN ",
-           expected, ", but the log before it leads to LSN ", found,
-           ". A forced promotion or a copy of the cluster wrote to it. Restore a point before the "
-           "histories part with --as-of"));
+  return absl::DataLossError(Text("the archive mixes two histories of the volume: LSN ", lsn, " ",
+                                  relation, " LSN ", expected,
+                                  ", but the log before it leads to LSN ", found,
+                                  ". A forced promotion or a copy of the cluster wrote to it. "
+                                  "Restore a point before the histories diverge with --as-of"));
 }
 
 }  // namespace

@@ -168,7 +168,7 @@ class S3Target final : public ObjectStore {
         uint64_t bytes = 0;
         if (!last.starts_with(place_.prefix) ||
             !absl::SimpleAtoi(TextOf(*object, "Size"), &bytes)) {
-          return absl::DataLossError(Text(PathOf(prefix), ": S3 answers with no list of objects"));
+          return absl::DataLossError(Text(PathOf(prefix), ": the S3 response has no object list"));
         }
         objects.push_back({last.substr(place_.prefix.size()), bytes});
       }
@@ -191,7 +191,7 @@ class S3Target final : public ObjectStore {
                              const std::string& query, std::string_view body,
                              const char* condition = nullptr) {
     CURL* const handle = TakeHandle();
-    if (handle == nullptr) return absl::ResourceExhaustedError("libcurl has no memory");
+    if (handle == nullptr) return absl::ResourceExhaustedError("libcurl is out of memory");
     const std::string url = base_ + key + (query.empty() ? "" : "?" + query);
     const std::string signer = Text("aws:amz:", access_.region, ":s3");
     curl_slist* headers = nullptr;
@@ -272,9 +272,10 @@ absl::StatusOr<S3Place> ParseS3(const std::string& text) {
   if (!place.bucket.empty() && !has_gap && std::all_of(rest.begin(), rest.end(), is_plain)) {
     return place;
   }
-  return absl::InvalidArgumentError(
-      Text("'", text, "' is no S3 target: write s3://BUCKET/PREFIX, of letters, digits, '-', '.', ",
-           "'_' and single '/'"));
+  return absl::InvalidArgumentError(Text(
+      "'", text,
+      "' is not a valid S3 target: use s3://BUCKET/PREFIX with only letters, digits, '-', '.', ",
+      "'_' and single '/'"));
 }
 
 absl::StatusOr<S3Access> S3AccessFromEnvironment() {

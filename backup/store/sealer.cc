@@ -58,7 +58,7 @@ std::string Compress(std::string_view bytes) {
 absl::StatusOr<std::string> Decompress(std::string_view frame) {
   const unsigned long long size = ZSTD_getFrameContentSize(frame.data(), frame.size());
   if (size == ZSTD_CONTENTSIZE_ERROR || size == ZSTD_CONTENTSIZE_UNKNOWN) {
-    return Damaged("it holds nothing that was compressed");
+    return Damaged("it holds no compressed data");
   }
   std::string out(size, '\0');
   const size_t got = ZSTD_decompress(out.data(), out.size(), frame.data(), frame.size());
@@ -109,7 +109,7 @@ absl::StatusOr<std::string> Sealer::Open(std::string_view name, std::string_view
   std::string_view magic, kind;
   if (!GetBytes(&sealed, kMagic.size(), &magic) || magic != kMagic ||
       !GetBytes(&sealed, 1, &kind)) {
-    return Damaged("it does not begin as an object of an archive");
+    return Damaged("it has no archive object header");
   }
   if (kind[0] == kEncrypted) {
     ASSIGN_OR_RETURN(const std::string frame, Decrypt(name, sealed));
@@ -118,9 +118,8 @@ absl::StatusOr<std::string> Sealer::Open(std::string_view name, std::string_view
   if (kind[0] != kPlain) return absl::UnimplementedError("it was written by a later release");
   if (key_) {
     return absl::FailedPreconditionError(
-        "it is not encrypted, though a key file is given: whoever can write there may have made "
-        "it. "
-        "Without the key file it is taken as it is");
+        "it is not encrypted, although a key file was given: anyone with write access to the "
+        "target could have created it. Omit the key file to accept it as it is");
   }
   uint32_t checksum = 0;
   if (!GetFixed32(&sealed, &checksum) || Crc32c(sealed, Crc32c(name)) != checksum) {
@@ -153,12 +152,13 @@ absl::StatusOr<std::string> Sealer::Decrypt(std::string_view name, std::string_v
   std::string_view id, nonce;
   if (!GetBytes(&sealed, kKeyIdBytes, &id) || !GetBytes(&sealed, kNonceBytes, &nonce) ||
       sealed.size() < kTagBytes) {
-    return Damaged("it is cut short");
+    return Damaged("it is truncated");
   }
-  if (!key_) return absl::FailedPreconditionError("it is encrypted: --key-file names the key");
+  if (!key_)
+    return absl::FailedPreconditionError("it is encrypted: specify the key with --key-file");
   if (id != key_id_) {
     return absl::FailedPreconditionError(
-        Text("it is encrypted with another key than that in ", key_file_));
+        Text("it is encrypted with a different key than the one in ", key_file_));
   }
   std::string tag(sealed.substr(sealed.size() - kTagBytes));
   sealed.remove_suffix(kTagBytes);
@@ -174,7 +174,7 @@ absl::StatusOr<std::string> Sealer::Decrypt(std::string_view name, std::string_v
                         static_cast<int>(sealed.size())) == 1 &&
       EVP_CIPHER_CTX_ctrl(cipher.get(), EVP_CTRL_GCM_SET_TAG, kTagBytes, tag.data()) == 1 &&
       EVP_DecryptFinal_ex(cipher.get(), Bytes(&out, out.size()), &size) == 1;
-  if (!is_whole) return Damaged("somebody or something has changed it");
+  if (!is_whole) return Damaged("it was modified after it was written");
   return out;
 }
 

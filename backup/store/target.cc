@@ -18,7 +18,7 @@ absl::Status CheckTarget(const std::string& text) {
   if (IsS3(text)) return ParseS3(text).status();
   if (text.find("://") != std::string::npos) {
     return absl::InvalidArgumentError(
-        Text("'", text, "' is no target: use a folder, or s3://BUCKET/PREFIX"));
+        Text("'", text, "' is not a valid target: use a folder, or s3://BUCKET/PREFIX"));
   }
   if (text.empty()) return absl::InvalidArgumentError("the target has no name");
   return absl::OkStatus();

@@ -121,7 +121,7 @@ TEST_F(TargetTest, AWrongKeyIsCalledSo) {
   const std::string sealed = one.Seal("n", "text");
   EXPECT_OK(same.Open("n", sealed));
   EXPECT_THAT(other.Open("n", sealed),
-              StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("another key")));
+              StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("a different key")));
   EXPECT_THAT(plain.Open("n", sealed),
               StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("--key-file")));
   EXPECT_THAT(one.Open("n", plain.Seal("n", "text")),

@@ -60,7 +60,7 @@ absl::Status Measure(Generator* generator, const BenchProgress& progress, BenchR
   report->latency_ns = result.latency_ns;
   if (!result.broken.ok()) return result.broken;
   if (result.commits == 0) {
-    return absl::UnavailableError(result.first_error.empty() ? "nothing was answered in time"
+    return absl::UnavailableError(result.first_error.empty() ? "no request completed in time"
                                                              : result.first_error);
   }
   return absl::OkStatus();

@@ -194,11 +194,11 @@ absl::StatusOr<ClusterState> StateFromJson(const std::string& text) {
     const auto end = text.begin() + static_cast<long>(std::min(error.byte, text.size()));
     return absl::InvalidArgumentError(
         Text("it is damaged (line ", 1 + std::count(text.begin(), end, '\n'),
-             "): restore it from a copy. The data beside it is whole"));
+             "): restore it from a copy. The cluster's data is not affected"));
   } catch (const nlohmann::json::exception& error) {
-    return absl::InvalidArgumentError(Text("it is damaged (", ExceptionText(error.what()),
-                                           "): restore it from a copy. The data beside it is "
-                                           "whole"));
+    return absl::InvalidArgumentError(
+        Text("it is damaged (", ExceptionText(error.what()),
+             "): restore it from a copy. The cluster's data is not affected"));
   }
 }
 

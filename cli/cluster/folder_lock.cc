@@ -29,8 +29,8 @@ absl::StatusOr<FolderLock> FolderLock::Take(const std::string& dir, absl::Durati
       char holder[32] = "";
       const ssize_t length = pread(fd, holder, sizeof holder - 1, 0);
       return absl::AbortedError(Text("another sextant command (pid ",
-                                     length > 0 ? holder : "unknown", ") is at work on ", dir,
-                                     ": wait until it has ended, then try again"));
+                                     length > 0 ? holder : "unknown", ") is using ", dir,
+                                     ": wait until it finishes, then try again"));
     }
   }
   const std::string pid = std::to_string(getpid());

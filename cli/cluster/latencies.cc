@@ -54,8 +54,7 @@ absl::Status AddLatency(const std::string& text, const std::vector<std::string>&
   }
   return absl::InvalidArgumentError(
       Text("--latency ", text,
-           ": write two regions and the time there and back, up to 10 s, for "
-           "example eu-us=80ms"));
+           ": expected two regions and a round-trip time, up to 10 s, for example eu-us=80ms"));
 }
 
 absl::StatusOr<Latencies> LoadLatencies(const std::string& dir) {
@@ -76,7 +75,7 @@ absl::StatusOr<Latencies> LoadLatencies(const std::string& dir) {
     return latencies;
   } catch (const nlohmann::json::exception&) {
     return absl::InvalidArgumentError(
-        Text(PathOf(dir), " is damaged: delete it, and name the distances again with --latency"));
+        Text(PathOf(dir), " is damaged: delete it, and set the latencies again with --latency"));
   }
 }
 

@@ -105,7 +105,8 @@ absl::StatusOr<Binaries> FindBinaries(std::string folder) {
     std::error_code error;
     folder = std::filesystem::read_symlink("/proc/self/exe", error).parent_path();
     if (error)
-      return absl::NotFoundError("cannot tell where this binary lies; set SEXTANT_BIN_DIR");
+      return absl::NotFoundError(
+          "cannot determine the location of this binary; set SEXTANT_BIN_DIR");
   }
   const Binaries binaries{folder + "/sextant-storage-node", folder + "/sextant-compute-node",
                           folder};

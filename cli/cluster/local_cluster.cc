@@ -92,9 +92,10 @@ absl::Status CheckRoom(const std::string& dir) {
   if (error || free >= 2 * kReserve) return absl::OkStatus();
   const uint64_t tenths = free * 10 >> 20;
   return absl::ResourceExhaustedError(
-      Text("no room in ", dir, ": ", tenths / 10, ".", tenths % 10, " MiB free, each node keeps ",
-           FormatByteSize(kReserve), " in reserve and a new cluster needs ",
-           FormatByteSize(2 * kReserve), ". Free some, or name another --dir"));
+      Text("not enough free space in ", dir, ": ", tenths / 10, ".", tenths % 10,
+           " MiB free, each node keeps ", FormatByteSize(kReserve),
+           " in reserve and a new cluster needs ", FormatByteSize(2 * kReserve),
+           ". Free some space, or name another --dir"));
 }
 
 absl::StatusOr<ClusterSettings> NewSettings(const RequestedSettings& requested) {
@@ -109,7 +110,8 @@ absl::StatusOr<ClusterSettings> NewSettings(const RequestedSettings& requested) 
   settings.semi_sync_acks = requested.semi_sync_acks.value_or(settings.semi_sync_acks);
   if (settings.semi_sync_acks > settings.replicas) {
     return absl::InvalidArgumentError(Text("--semi-sync-acks ", settings.semi_sync_acks, " of ",
-                                           settings.replicas, " replicas: no commit would end"));
+                                           settings.replicas,
+                                           " replicas: no commit could complete"));
   }
   settings.protection_groups = requested.protection_groups.value_or(settings.protection_groups);
   RETURN_IF_ERROR(volume::ValidateNewVolume(settings.page_bytes, settings.segment_bytes,
@@ -195,8 +197,8 @@ absl::StatusOr<LocalCluster> LocalCluster::OpenOrCreate(const std::string& dir,
     if (requested.is_secure && !state.is_secure && !state.is_stopped()) {
       return absl::FailedPreconditionError(
           Text("the nodes in ", dir,
-               " run without TLS, and those with it could not talk to them: "
-               "`sextant cluster down` first"));
+               " run without TLS, so nodes with TLS could not connect to them: run `sextant "
+               "cluster down` first"));
     }
   } else {
     RETURN_IF_ERROR(CheckRoom(path));
@@ -247,7 +249,7 @@ absl::Status LocalCluster::EnsureOwnAddresses() {
     const std::string data = DataPath(dir_, node.name);
     std::error_code absent;
     if (fs::exists(data + "/SEXTANT", absent) && !file::MarkDirectoryAsCopy(data)) {
-      return absl::UnavailableError(Text("cannot write to ", data, " that it is a copy"));
+      return absl::UnavailableError(Text("cannot mark ", data, " as a copy"));
     }
   }
   RETURN_IF_ERROR(GiveAddresses(&state_));

@@ -164,7 +164,7 @@ absl::StatusOr<ProcessId> Launch(const LaunchOptions& options) {
   }
   const std::optional<ProcessStat> stat = ReadProcessStat(pid);
   if (!stat)
-    return absl::UnavailableError(Text(command[0], " ended at once; see ", options.log_file));
+    return absl::UnavailableError(Text(command[0], " exited immediately; see ", options.log_file));
   return ProcessId{pid, stat->start_time};
 }
 

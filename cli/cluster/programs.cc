@@ -46,7 +46,7 @@ absl::StatusOr<std::string> OutputOf(const std::string& program, const std::stri
   if (!process.ok()) return absl::FailedPreconditionError(process.status().message());
   if (has_ended) return text;
   Signal(*process, SIGKILL).IgnoreError();
-  return absl::FailedPreconditionError(Text("`", program, " ", flag, "` does not end"));
+  return absl::FailedPreconditionError(Text("`", program, " ", flag, "` did not exit"));
 }
 
 FeatureSet FeaturesOfBc3070b() {

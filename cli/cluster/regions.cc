@@ -17,8 +17,9 @@ namespace fs = std::filesystem;
 absl::Status CheckRegionName(const std::string& name) {
   const absl::StatusOr<std::string> checked = auth::CheckUserName(name);
   if (checked.ok() && *checked == name && name.front() != '.') return absl::OkStatus();
-  return absl::InvalidArgumentError(Text(
-      "'", name, "' is no region's name: take lower case letters, digits, \"-\", \"_\", \".\""));
+  return absl::InvalidArgumentError(
+      Text("'", name,
+           "' is not a valid region name: use lower case letters, digits, \"-\", \"_\", \".\""));
 }
 
 absl::StatusOr<std::vector<Region>> LoadRegions(const std::string& dir) {

@@ -46,7 +46,7 @@ absl::StatusOr<sockaddr_in> SocketAddress(const std::string& text) {
   address.sin_family = AF_INET;
   if (!parsed || ::inet_pton(AF_INET, parsed->host.c_str(), &address.sin_addr) != 1) {
     return absl::InvalidArgumentError(
-        Text("relay: ", text, " is no IPv4 address with a port, as 127.0.0.1:7010 is"));
+        Text("relay: ", text, " is not an IPv4 address with a port, such as 127.0.0.1:7010"));
   }
   address.sin_port = htons(parsed->port);
   return address;
@@ -138,7 +138,8 @@ class Relay::Loop {
     const auto [place, is_new] = links_.emplace(std::pair(from, to), std::move(link));
     if (!is_new) {
       ::close(listener);
-      return absl::AlreadyExistsError(Text("relay: there is a link from ", from, " to ", to));
+      return absl::AlreadyExistsError(
+          Text("relay: there is already a link from ", from, " to ", to));
     }
     listeners_[listener] = place->second.get();
     Watch(listener, EPOLLIN);

@@ -58,7 +58,7 @@ absl::Status EnsureCertificates(const std::string& dir, const ClusterState& stat
   const std::string folder = Folder(dir);
   std::error_code error;  // the data is no less of a secret than the keys
   std::filesystem::permissions(dir, std::filesystem::perms::owner_all, error);
-  if (error) return CannotUse("keep others out of", dir, error);
+  if (error) return CannotUse("restrict access to", dir, error);
   if (!state.region.empty()) RETURN_IF_ERROR(ShareAuthority(dir));
   RETURN_IF_ERROR(auth::MakeAuthority(folder));
   RETURN_IF_ERROR(Ensure(folder, kOperator, {}));

@@ -50,7 +50,8 @@ absl::StatusOr<absl::Duration> ParseKeep(const std::string& text) {
   if (is_days) {
     keep = days * absl::Hours(24);
   } else if (!absl::ParseDuration(plain, &keep)) {
-    return absl::InvalidArgumentError(Text("--keep ", text, " is no time like 7d, 36h or 90m"));
+    return absl::InvalidArgumentError(
+        Text("--keep ", text, " is not a duration such as 7d, 36h or 90m"));
   }
   if (keep >= kShortestKeep && keep <= kLongestKeep) return keep;
   return absl::InvalidArgumentError(Text("--keep ", text, " is not between 1m and 3660d"));
@@ -67,12 +68,12 @@ absl::StatusOr<WriterAnswer> AskArchivingWriter(const GlobalOptions& options) {
   if (rpc::RoleOf(writer.status) == RoleKind::kMirror) {
     return absl::FailedPreconditionError(
         Text("region ", writer.status.region(),
-             " does not write, and only the writing region keeps "
-             "the archive: run the command there (`sextant region list` names it)"));
+             " is not the primary, and only the primary region writes the archive: run the command "
+             "there (`sextant region list` names it)"));
   }
   return absl::FailedPreconditionError(
-      "the writer is of a release that keeps no archives, or has not opened the volume: `sextant "
-      "cluster status` tells, and `sextant cluster upgrade` updates it");
+      "the writer runs a release without archiving, or has not opened the volume: check `sextant "
+      "cluster status`, and run `sextant cluster upgrade` if the release is too old");
 }
 
 // Whether the status is about the setting, and not about the one before it.
@@ -103,13 +104,13 @@ absl::StatusOr<bool> AwaitStart(const GlobalOptions& options, const ArchiveSetti
   }
   if (!trouble.empty()) {
     return absl::UnavailableError(
-        Text("the archive is set up, and the writer cannot write to it yet: ", trouble,
-             ". It goes on trying; `sextant backup stop` ends that"));
+        Text("the archive is set up, but the writer cannot write to it yet: ", trouble,
+             ". The writer keeps retrying; run `sextant backup stop` to cancel"));
   }
   if (archive.has_checked_seconds()) return false;
   return absl::DeadlineExceededError(
-      "the archive is set up, and nothing is archived yet: `sextant cluster status` tells how "
-      "far it is");
+      "the archive is set up, but nothing is archived yet: `sextant cluster status` shows its "
+      "progress");
 }
 
 // Asks the writer until `is_done` or the timeout. Returns what it said last.
@@ -183,7 +184,7 @@ absl::Status StopArchive(const GlobalOptions& options) {
   } else if (to.empty()) {
     std::cout << "the volume was not archived\n";
   } else {
-    std::cout << "the volume is archived no longer; what is in " << to << " stays\n";
+    std::cout << "the volume is no longer archived; the data in " << to << " is kept\n";
   }
   return absl::OkStatus();
 }

@@ -143,7 +143,7 @@ TEST_F(ArchiveHistoryTest, ARestoreFollowsThePromotedRegion) {
   Insert("data/eu", "both");
   ASSERT_TRUE(Await(
       [&] { return At("data/us", "sql --node writer -e 'SELECT v FROM t'").text == "both\n"; }));
-  EXPECT_THAT(At("data/us", "backup stop").text, HasSubstr("region us does not write"));
+  EXPECT_THAT(At("data/us", "backup stop").text, HasSubstr("region us is not the primary"));
   EXPECT_THAT(At("data", "backup stop").text, HasSubstr("holds regions"));
   Must("data/us", "cluster kill writer");
   Insert("data/eu", "lost");

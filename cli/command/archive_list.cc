@@ -56,7 +56,7 @@ std::string HoleText(const Hole& hole) {
   std::string text = Text("HOLE: the log between LSN ", hole.after, " and ", hole.before,
                           " is missing or damaged");
   if (hole.log_through == Lsn()) return text;
-  return Text(text, "; the log behind it, through LSN ", hole.log_through,
+  return Text(text, "; the log after it, through LSN ", hole.log_through,
               ", cannot be restored without it");
 }
 
@@ -146,10 +146,10 @@ void WarnOfArchive(const Inventory& inventory) {
   if (!inventory.doubt.ok()) {
     std::cerr << "warning: " << View(inventory.doubt.message()) << "\n";
   } else if (!inventory.holes.empty() && inventory.holes.back().after == windows.back().last) {
-    std::cerr << "warning: the newest commits of the archive lie behind a hole, and cannot be "
-                 "restored\n";
+    std::cerr
+        << "warning: the newest commits of the archive come after a hole, and cannot be restored\n";
   } else if (windows.empty() || !windows.back().is_verified) {
-    std::cerr << "warning: the newest part of the archive is not proved: do not rely on it\n";
+    std::cerr << "warning: the newest part of the archive is not verified: do not rely on it\n";
   }
 }
 

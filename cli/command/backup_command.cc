@@ -130,7 +130,7 @@ absl::Status ListAll(const GlobalOptions& options, const BackupFlags& flags) {
   }
   for (const backup::Inventory& inventory : inventories) WarnOfArchive(inventory);
   if (backups.empty() || backups.back().is_verified()) return absl::OkStatus();
-  std::cerr << "warning: the newest backup is not proved: do not rely on it\n";
+  std::cerr << "warning: the newest backup is not verified: do not rely on it\n";
   return absl::OkStatus();
 }
 
@@ -182,7 +182,7 @@ Source SourceOf(const std::shared_ptr<backup::Archive>& archive,
                 backup::RestoreDatabase(archive.get(), moment, file->partial(), meter.ForBytes()));
             WarnOfBranch(*archive, moment, restored.database.lsn);
             if (!restored.is_verified) {
-              std::cerr << "warning: the snapshot that this comes from is not proved\n";
+              std::cerr << "warning: the snapshot used for this restore is not verified\n";
             }
             WarnOfDatabase(restored.warning);
             return restored.database;
@@ -222,7 +222,7 @@ absl::StatusOr<Source> ChooseSource(const BackupFlags& flags) {
   if (flags.as_of || !flags.archive.timeline.empty()) {
     return absl::NotFoundError(Text("there is no archive in ", flags.archive.target,
                                     flags.archive.volume.empty() ? "" : " of that volume",
-                                    ": `sextant backup start` begins one"));
+                                    ": run `sextant backup start` to create one"));
   }
   ASSIGN_OR_RETURN(Backup backup, backup::FindBackup(store, flags.name));
   RETURN_IF_ERROR(backup.manifest.status());
@@ -246,7 +246,8 @@ NewCluster NewClusterOf(const Source& source, const BackupFlags& flags) {
 
 absl::Status Restore(const GlobalOptions& options, const BackupFlags& flags) {
   if (flags.file.empty() && flags.new_cluster.empty()) {
-    return absl::InvalidArgumentError("say where to: --to FILE.db, or --dir DIR for a new cluster");
+    return absl::InvalidArgumentError(
+        "specify a destination: --to FILE.db, or --dir DIR for a new cluster");
   }
   ASSIGN_OR_RETURN(const Source source, ChooseSource(flags));
   const bool is_file = !flags.file.empty();
@@ -269,7 +270,7 @@ absl::Status Restore(const GlobalOptions& options, const BackupFlags& flags) {
 }  // namespace
 
 void AddBackupCommands(CLI::App* app, Cli* cli) {
-  CLI::App* noun = app->add_subcommand("backup", "Backups of a volume, and its archive.");
+  CLI::App* noun = app->add_subcommand("backup", "Backs up, archives and restores a volume.");
   noun->require_subcommand(1);
   noun->footer("docs/guides/backup.md is the manual.");
   const auto flags = std::make_shared<BackupFlags>();
@@ -303,43 +304,48 @@ void AddBackupCommands(CLI::App* app, Cli* cli) {
     verb->add_option("--key-file", flags->archive.key_file, help)->type_name("FILE");
   };
   const auto add_volume = [&](CLI::App* verb) {
-    verb->add_option("--volume", flags->archive.volume, "Of which volume [the only one there].")
+    verb->add_option("--volume", flags->archive.volume,
+                     "Volume to use [the only one in the target].")
         ->type_name("ID");
   };
 
   CLI::App* start = add(
-      "start", "Archives every commit from now on, so that any moment can be restored.", "--to",
+      "start", "Archives every commit from now on, so that any point in time can be restored.",
+      "--to",
       [](const auto& options, const auto& given) { return StartArchive(options, given.archive); });
   AddGlobalOptions(start, &cli->options, Reach::kAnyCluster);
-  start->add_option("--keep", flags->archive.keep, "How far back it reaches: 7d, 36h, 90m.")
+  start->add_option("--keep", flags->archive.keep, "Retention period of the archive: 7d, 36h, 90m.")
       ->type_name("TIME")
       ->capture_default_str();
-  add_key(start, "Encrypts the archive with this key, which lies there on every compute node.");
+  add_key(start,
+          "Encrypts the archive with this key file, which must exist at this path on every compute "
+          "node.");
   start->add_flag("--take-over", flags->archive.take_over,
                   "Continues the archive of the cluster that this one was copied from. That "
                   "cluster must never run again.");
   CLI::App* stop =
-      add("stop", "Archives the last commits and ends the archive; what is in it stays.", "",
+      add("stop", "Archives the last commits and stops archiving; the archived data is kept.", "",
           [](const auto& options, const auto&) { return StopArchive(options); });
   AddGlobalOptions(stop, &cli->options, Reach::kAnyCluster);
 
-  CLI::App* run = add("run", "Makes a backup of the present moment, and proves it by restoring it.",
-                      "--to", RunBackup);
+  CLI::App* run =
+      add("run", "Backs up the current state, and verifies the backup with a test restore.", "--to",
+          RunBackup);
   AddGlobalOptions(run, &cli->options, Reach::kAnyCluster);
   CLI::App* list =
-      add("list", "Lists archives and backups, and whether they are proved.", "--from", ListAll);
+      add("list", "Lists archives and backups, and whether they are verified.", "--from", ListAll);
   add_output(list);
   add_key(list, "Key of an encrypted archive.");
   add_volume(list);
-  CLI::App* prove =
-      add("prove", "Restores a backup to see whether it can be, and notes it.", "--from", ProveOne);
-  add_name(prove, "Which one [the newest].");
+  CLI::App* prove = add("prove", "Verifies a backup with a test restore, and records the result.",
+                        "--from", ProveOne);
+  add_name(prove, "Backup to verify [the newest].");
   add_output(prove);
   CLI::App* restore =
       add("restore", "Restores an archive or a backup to a SQLite file or a new cluster.", "--from",
           Restore);
-  add_name(restore, "A backup, as `list` names it [the archive; else the newest that is proved].");
-  AddAsOf(restore, "Restores the database as it was.",
+  add_name(restore, "A backup, as `list` names it [the archive; else the newest verified backup].");
+  AddAsOf(restore, "Restores the database as of a point in time.",
           [flags](const backup::RestorePoint& moment) { flags->as_of = moment; });
   add_key(restore, "Key of an encrypted archive.");
   add_volume(restore);
@@ -348,12 +354,12 @@ void AddBackupCommands(CLI::App* app, Cli* cli) {
                    "Restores a branch that `list` shows [the current timeline].")
       ->type_name("ID");
   add_output(restore);
-  CLI::Option* file = restore->add_option("--to", flags->file, "SQLite file to make.");
+  CLI::Option* file = restore->add_option("--to", flags->file, "SQLite file to create.");
   file->type_name("FILE.db");
   restore->add_flag("--overwrite", flags->overwrite, "Replaces the file if there is one.")
       ->needs(file);
-  CLI::Option* dir = restore->add_option("--dir", flags->new_cluster,
-                                         "Folder of the cluster to make; it is started.");
+  CLI::Option* dir = restore->add_option(
+      "--dir", flags->new_cluster, "Folder of the new cluster, which is created and started.");
   dir->type_name("DIR")->excludes(file);
   restore
       ->add_flag_function(

@@ -42,7 +42,7 @@ TEST_F(BackupCommandTest, DeletedRowsComeBackFromAFile) {
       kExitOk);
   const Ran refused = Run("volume import", file_);
   EXPECT_EQ(refused.exit_code, kExitFailed);
-  EXPECT_THAT(refused.text, HasSubstr("holds a database already"));
+  EXPECT_THAT(refused.text, HasSubstr("already holds a database"));
 
   ASSERT_EQ(Sextant(Text("cluster up --dir ", second_)).exit_code, kExitOk);
   const Ran imported = Sextant(Text("volume import ", file_, " --dir ", second_));
@@ -58,7 +58,7 @@ TEST_F(BackupCommandTest, ABackupIsProvedAndMakesANewCluster) {
   EXPECT_THAT(listed.text, HasSubstr("proved 20"));
   EXPECT_EQ(Sextant(Text("backup restore --from ", backups_)).exit_code, kExitUsage);
   EXPECT_THAT(Sextant(Text("backup restore --from ", backups_, " --dir ", dir())).text,
-              HasSubstr("into a new cluster only"));
+              HasSubstr("only be restored into a new cluster"));
 
   const std::string from = Text("backup restore --from ", backups_);
   EXPECT_EQ(Sextant(Text(from, " --to ", file_)).exit_code, kExitOk);
@@ -100,7 +100,7 @@ TEST_F(BackupCommandTest, AnyMomentComesBackFromTheArchive) {
   const std::string key = root_ + "/key";
   std::ofstream(key) << std::string(64, 'a') << "\n";
   const std::string to = Text("--to ", backups_, " --key-file ", key);
-  EXPECT_THAT(Run("backup start", Text(to, " --keep yesterday")).text, HasSubstr("like 7d"));
+  EXPECT_THAT(Run("backup start", Text(to, " --keep yesterday")).text, HasSubstr("such as 7d"));
   const Ran started = Run("backup start", Text(to, " --keep '2 D'"));
   ASSERT_EQ(started.exit_code, kExitOk) << started.text;
   const uint64_t before = Json("cluster status")["volume"]["vdl"];
@@ -119,8 +119,8 @@ TEST_F(BackupCommandTest, AnyMomentComesBackFromTheArchive) {
   EXPECT_EQ(restored.exit_code, kExitOk) << restored.text;
   EXPECT_THAT(SqlOfSecond("SELECT sum(a) FROM t").text, HasSubstr("6"));
   EXPECT_THAT(Sextant(Text("backup restore", from, " --as-of 1 --to ", file_)).text,
-              HasSubstr("does not reach that moment"));
-  EXPECT_THAT(Run("backup stop").text, HasSubstr("archived no longer"));
+              HasSubstr("does not cover that point in time"));
+  EXPECT_THAT(Run("backup stop").text, HasSubstr("no longer archived"));
   EXPECT_TRUE(sextant::testing::Await([&] { return Json("cluster status")["archive"].is_null(); }));
 }
 

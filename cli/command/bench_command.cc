@@ -24,7 +24,7 @@ absl::StatusOr<std::string> ChooseBenchEndpoint(const GlobalOptions& options, Wo
   if (rpc::RoleOf(leader.status) != RoleKind::kMirror || workload == Workload::kRead)
     return leader.address;
   std::cerr << "note: region " << leader.status.region()
-            << " does not write: this workload runs in the writing region\n";
+            << " is not the primary: this workload runs in the primary region\n";
   return client::Client({leader.address}).FindWriter(absl::Seconds(10));
 }
 

@@ -193,7 +193,7 @@ void AddBinlogCommands(CLI::App* app, Cli* cli) {
                         [&options, flags] { return Purge(options, *flags); });
   purge
       ->add_option("--through", flags->through,
-                   "Deletes files whose every transaction is at or below this one.")
+                   "Deletes files that hold only transactions up to this one.")
       ->required();
 }
 

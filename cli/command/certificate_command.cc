@@ -34,20 +34,22 @@ void AddCertificateCommand(CLI::App* app, Cli* cli) {
   noun->require_subcommand(1);
   CLI::App* const verb = noun->add_subcommand(
       "make",
-      "Makes FOLDER/NAME.pem, certificate and key in one, of the authority in FOLDER, which is "
-      "made "
-      "if there is none. Its holder may do everything. Running nodes take a new one up by "
-      "themselves.");
-  verb->add_option("name", flags.names, "Nodes or people; a node's name is also a host name of it.")
+      "Creates FOLDER/NAME.pem, a certificate with its key, signed by the certificate authority in "
+      "FOLDER, which is created if there is none. The certificate grants full access. Running "
+      "nodes load a new certificate automatically.");
+  verb->add_option("name", flags.names,
+                   "Names of nodes or people; a node's name is also one of its host names.")
       ->required();
-  verb->add_option("--folder", flags.folder, "Where ca.pem and ca-key.pem are, or are to be.")
+  verb->add_option("--folder", flags.folder,
+                   "Folder that holds ca.pem and ca-key.pem, or in which they are created.")
       ->type_name("FOLDER")
       ->capture_default_str();
-  verb->add_option("--host", flags.hosts, "More host names and addresses of all that are named.")
+  verb->add_option("--host", flags.hosts,
+                   "Additional host names and addresses for every certificate.")
       ->type_name("HOST[,...]")
       ->delimiter(',')
       ->allow_extra_args(false);  // what follows is a name
-  verb->add_option("--days", flags.days, "How long they are good for.")
+  verb->add_option("--days", flags.days, "Number of days that the certificates are valid.")
       ->check(CLI::Range(1, 3650))
       ->capture_default_str();
   verb->callback([cli] {

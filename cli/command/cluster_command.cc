@@ -91,9 +91,10 @@ void PrintUp(const GlobalOptions& options, const LocalCluster& cluster, bool is_
               << ", those of MySQL at " << writer.mysql << "\n";
   }
   if (!cluster.state().is_secure) return;
-  std::cout << "it speaks TLS, and whoever can read the folder controls it; programs know it by "
+  std::cout << "the cluster uses TLS, and anyone who can read its folder has full access; clients "
+               "verify it with "
             << AuthorityPath(cluster.dir())
-            << "\nand log in as users: `sextant user add NAME --role writer` makes one\n";
+            << "\nand log in as users: `sextant user add NAME --role writer` creates one\n";
 }
 
 // A flag that is of the other kind of cluster does nothing.
@@ -121,7 +122,7 @@ absl::Status Up(const GlobalOptions& options, const ClusterFlags& flags) {
                                  flags.log_level, flags.no_wait, deadline, PrintProgress));
     std::cout << "the regions are up in " << options.dir << ": `sextant region list --dir "
               << options.dir << "` shows them, and --dir " << options.dir
-              << "/REGION leads each command to one of them\n";
+              << "/REGION selects one of them for a command\n";
     return absl::OkStatus();
   }
   if (flags.settings.is_secure) RETURN_IF_ERROR(CheckMayBecomeSecure(options.dir));
@@ -147,10 +148,11 @@ absl::Status Up(const GlobalOptions& options, const ClusterFlags& flags) {
 int RunUp(const GlobalOptions& options, const ClusterFlags& flags) {
   const absl::Status status = Up(options, flags);
   if (status.ok()) return kExitOk;
-  return Fail(status, absl::IsUnavailable(status)
-                          ? Text("`sextant cluster status --dir ", options.dir,
-                                 "` shows what runs; `cluster up` again restarts what does not")
-                          : "");
+  return Fail(status,
+              absl::IsUnavailable(status)
+                  ? Text("`sextant cluster status --dir ", options.dir,
+                         "` shows what runs; run `cluster up` again to restart the other nodes")
+                  : "");
 }
 
 int RunDown(const GlobalOptions& options, const ClusterFlags& flags) {
@@ -202,8 +204,7 @@ int RunSignal(const GlobalOptions& options, const ClusterFlags& flags, SignalVer
 void AddUp(CLI::App* noun, Cli* cli, ClusterFlags* flags) {
   CLI::App* verb = noun->add_subcommand("up",
                                         "Starts a cluster of six storage nodes in three zones, a "
-                                        "writer and readers, or what of it is "
-                                        "down.");
+                                        "writer and readers, or restarts its stopped nodes.");
   AddGlobalOptions(verb, &cli->options, Reach::kLocalOnly);
   const auto set_size = [flags](const std::string& text) {
     const absl::StatusOr<uint64_t> bytes = ParseByteSize(text);
@@ -217,22 +218,21 @@ void AddUp(CLI::App* noun, Cli* cli, ClusterFlags* flags) {
       ->default_str("10GiB");
   verb->add_option("--protection-groups", flags->settings.protection_groups,
                    "Number of protection groups (new clusters only) [1].");
-  verb->add_option(
-          "--spares", flags->settings.spares,
-          "Number of spare storage nodes, one in a zone, for `segment replace` (new clusters "
-          "only) [0].")
+  verb->add_option("--spares", flags->settings.spares,
+                   "Number of spare storage nodes, one per zone, for `segment replace` (new "
+                   "clusters only) [0].")
       ->check(CLI::Range(0, 3));
   verb->add_option("--readers", flags->settings.readers,
                    "Number of readers: reader-1, reader-2, ... (new clusters only) [2].")
       ->check(CLI::Range(0, 15));
   verb->add_option("--regions", flags->regions,
-                   "Starts so many clusters, one in each folder DIR/REGION, that hold the same "
-                   "database: the first one writes, the others keep its log.")
+                   "Starts one cluster per region, in DIR/REGION, all with the same database: the "
+                   "first is the primary, and the others replicate its log.")
       ->delimiter(',')
       ->type_name("REGION,...");
   verb->add_option("--latency", flags->latencies,
-                   "Time there and back between two regions, which a relay adds, for example "
-                   "eu-us=80ms. A new pair applies to running nodes after their restart.")
+                   "Round-trip time that a relay adds between two regions, for example eu-us=80ms. "
+                   "A new pair applies to running nodes after their restart.")
       ->delimiter(',')
       ->type_name("A-B=TIME,...");
   verb->add_option(
@@ -243,10 +243,9 @@ void AddUp(CLI::App* noun, Cli* cli, ClusterFlags* flags) {
   verb->add_option("--replicas", flags->settings.replicas,
                    "Number of replicas: replica-1, replica-2, ... (--mode binlog) [2].")
       ->check(CLI::Range(0, 15));
-  verb->add_option(
-          "--semi-sync-acks", flags->settings.semi_sync_acks,
-          "Number of replicas that must have synced a commit before it is answered (--mode "
-          "binlog) [0].")
+  verb->add_option("--semi-sync-acks", flags->settings.semi_sync_acks,
+                   "Number of replicas that must have synced a commit before it is acknowledged "
+                   "(--mode binlog) [0].")
       ->check(CLI::Range(0, 15));
   const auto set_page = [flags](const std::string& text) {
     const absl::StatusOr<uint64_t> bytes = ParseByteSize(text);
@@ -260,8 +259,8 @@ void AddUp(CLI::App* noun, Cli* cli, ClusterFlags* flags) {
       ->type_name("SIZE")
       ->default_str("4KiB");
   verb->add_flag("--secure", flags->settings.is_secure,
-                 "Lets in only who has a certificate of the cluster or logs in as a user, and "
-                 "encrypts everything; also for a stopped cluster that was made without.");
+                 "Requires a cluster certificate or a user login, and encrypts all connections; "
+                 "also works on a stopped cluster that was created without it.");
   verb->add_option("--log-level", flags->log_level, "Lowest level that the nodes log.")
       ->check(CLI::IsMember({"trace", "debug", "info", "warn", "error", "off"}));
   verb->add_option("--timeout-ms", flags->timeout_ms, "Time limit for the writer to serve.")

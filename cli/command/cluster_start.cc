@@ -44,7 +44,7 @@ absl::Status WaitUntilServing(const LocalCluster& cluster, const NodeState& node
     }
   }
   return absl::UnavailableError(
-      Text(node.name, " does not serve yet (", seen, "). The processes go on. The end of ",
+      Text(node.name, " does not serve yet (", seen, "). The processes keep running. The end of ",
            LogPath(cluster.dir(), node.name), ":\n", LogTail(cluster.dir(), node.name)));
 }
 

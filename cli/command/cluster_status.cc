@@ -160,10 +160,10 @@ absl::StatusOr<admin::ClusterStatus> GatherStatus(const GlobalOptions& options) 
 }
 
 void AddStatusVerb(CLI::App* noun, Cli* cli, StatusFlags* flags) {
-  CLI::App* verb = noun->add_subcommand(
-      "status",
-      "Shows the zones, each segment's state, SCL and lag, VCL and VDL; of a folder with regions "
-      "what each of them does.");
+  CLI::App* verb =
+      noun->add_subcommand("status",
+                           "Shows the zones, each segment's state, SCL and lag, VCL and VDL; for a "
+                           "folder with regions, the state of each region.");
   AddGlobalOptions(verb, &cli->options, Reach::kAnyCluster);
   verb->add_flag("--watch", flags->watch, "Repeats the status until interrupted.");
   verb->add_option("--interval-ms", flags->interval_ms, "Time between two updates.")

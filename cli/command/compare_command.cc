@@ -30,7 +30,7 @@ int RunCompare(const GlobalOptions& global, CompareFlags flags) {
   }
   if (std::filesystem::exists(options.dir)) {
     return Fail(absl::FailedPreconditionError(
-        Text(options.dir, " is there already: remove it, or give another --dir")));
+        Text(options.dir, " already exists: remove it, or give another --dir")));
   }
   if (options.load.seed == 0) options.load.seed = std::random_device{}();
   ProgressLine progress;

@@ -80,7 +80,7 @@ void AddAccessOptions(CLI::App* verb, GlobalOptions* options) {
       ->envname("SEXTANT_LOGIN_FILE")
       ->type_name("FILE");
   verb->add_option("--tls-ca", options->tls_ca,
-                   "Speaks TLS to --endpoints; the PEM file of the cluster's authority.")
+                   "PEM file of the cluster's certificate authority; enables TLS to --endpoints.")
       ->envname("SEXTANT_TLS_CA")
       ->type_name("FILE");
   verb->add_option("--tls-cert", options->tls_cert,

@@ -137,7 +137,7 @@ absl::StatusOr<std::vector<admin::FeatureLoss>> LossesOf(const std::vector<std::
     storage.push_back(node.address());
   }
   if (storage.empty()) {
-    facts.storage_nodes.emplace_back(absl::UnavailableError("the node names no storage nodes"));
+    facts.storage_nodes.emplace_back(absl::UnavailableError("the node reports no storage nodes"));
   } else {
     facts.storage_nodes = admin::AskStorageNodes(storage, kFactTimeout);
   }

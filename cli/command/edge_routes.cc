@@ -28,7 +28,7 @@ size_t TakeBody(char* data, size_t size, size_t count, void* body) {
 
 absl::StatusOr<Json> StatusOfEdge(const std::string& edge) {
   const std::unique_ptr<CURL, void (*)(CURL*)> handle(curl_easy_init(), curl_easy_cleanup);
-  if (handle == nullptr) return absl::ResourceExhaustedError("libcurl has no memory");
+  if (handle == nullptr) return absl::ResourceExhaustedError("libcurl is out of memory");
   const std::string url = Text("http://", edge, "/status");
   std::string body;
   curl_easy_setopt(handle.get(), CURLOPT_URL, url.c_str());
@@ -39,12 +39,12 @@ absl::StatusOr<Json> StatusOfEdge(const std::string& edge) {
   const CURLcode code = curl_easy_perform(handle.get());
   if (code != CURLE_OK) {
     return absl::UnavailableError(Text("no edge answers at ", edge, ": ", curl_easy_strerror(code),
-                                       ". It is asked at its --metrics-listen"));
+                                       ". Use the edge's --metrics-listen address"));
   }
   const Json status = TryParseJson<Json>(body);
   if (status.is_object() && status.contains("routes") && status.contains("regions")) return status;
   return absl::InvalidArgumentError(
-      Text("who answers at ", edge, " is no edge: give the --metrics-listen of one"));
+      Text("the server at ", edge, " is not an edge: use an edge's --metrics-listen address"));
 }
 
 // In the edge's order; who takes no queries now comes last, as those are passed over.

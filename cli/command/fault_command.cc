@@ -118,7 +118,7 @@ int RunFaults(const FaultFlags& flags) {
     return kExitUsage;
   }
   if (const std::string obstacle = fault::Prepare(*scenario); !obstacle.empty()) {
-    std::cerr << "sextant: " << scenario->name << " cannot be played here: " << obstacle << "\n";
+    std::cerr << "sextant: " << scenario->name << " cannot run here: " << obstacle << "\n";
     return kExitUnavailable;
   }
   return PlayScenario(*scenario, flags, directory);
@@ -143,7 +143,7 @@ void AddLoadOptions(CLI::App* verb, FaultFlags* flags) {
 void AddLoadVerb(CLI::App* noun, Cli* cli) {
   CLI::App* verb = noun->add_subcommand(
       "load",
-      "Runs clients on a running cluster and judges what they saw, without injecting faults.");
+      "Runs clients on a running cluster and checks their results, without injecting faults.");
   auto flags = std::make_shared<FaultFlags>();
   AddGlobalOptions(verb, &cli->options, Reach::kAnyCluster);
   AddLoadOptions(verb, flags.get());
@@ -156,15 +156,14 @@ void AddLoadVerb(CLI::App* noun, Cli* cli) {
 }
 
 void AddRunVerb(CLI::App* noun, Cli* cli) {
-  CLI::App* verb =
-      noun->add_subcommand("run",
-                           "Plays a scenario on a cluster of its own, under load, and judges what "
-                           "clients saw. Those that "
-                           "begin with binlog- play on a source and two replicas, for comparison.");
+  CLI::App* verb = noun->add_subcommand(
+      "run",
+      "Runs a scenario on its own cluster, under load, and checks the clients' results. Scenarios "
+      "that begin with binlog- run on a source and two replicas, for comparison.");
   auto flags = std::make_shared<FaultFlags>();
-  verb->add_option(
-          "SCENARIO", flags->scenario,
-          "A scenario that `sextant fault list` names, or all: each of them except everything.")
+  verb->add_option("SCENARIO", flags->scenario,
+                   "A scenario that `sextant fault list` names, or `all` for every scenario except "
+                   "`everything`.")
       ->required();
   AddLoadOptions(verb, flags.get());
   verb->add_option("--rounds", flags->rounds, "Number of rounds, with consecutive seeds.")
@@ -176,9 +175,8 @@ void AddRunVerb(CLI::App* noun, Cli* cli) {
       ->capture_default_str();
   verb->add_option("--dir", flags->directory,
                    "Folder for the run's files [./sextant-fault/SCENARIO-SEED].");
-  verb->add_flag(
-      "--doors", flags->doors,
-      "Lets some of the clients come by gRPC, some by HTTP, and some by MySQL's protocol.");
+  verb->add_flag("--doors", flags->doors,
+                 "Spreads the clients over gRPC, HTTP and the MySQL protocol.");
   verb->add_flag("--engine", flags->engine,
                  "Adds two clients that keep keys and values on the log service, without SQL.");
   verb->add_flag("--keep", flags->keep, "Keeps the cluster's data after a successful run too.");

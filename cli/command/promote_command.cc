@@ -111,15 +111,15 @@ void AddPromoteCommand(CLI::App* app, Cli* cli) {
   static PromoteFlags flags;  // lives as long as the callback that reads it
   CLI::App* verb = app->add_subcommand(
       "promote",
-      "Makes a compute node lead: a reader becomes the writer, and the old writer is fenced; or a "
+      "Promotes a compute node: a reader becomes the writer, and the old writer is fenced; or a "
       "binlog replica becomes the source. In a following region a reader becomes the mirror.");
   AddGlobalOptions(verb, &cli->options, Reach::kAnyCluster);
   verb->add_option("node", flags.node,
-                   "Name of the compute node to promote [the follower that has the most].");
+                   "Name of the compute node to promote [the most up-to-date follower].");
   verb->add_flag(
       "--force", flags.force,
-      "Promotes a binlog replica although answered transactions may be lost, and prints which: "
-      "when too few other replicas answer, or one of them has more.");
+      "Promotes a binlog replica even if too few other replicas answer or one of them is further "
+      "ahead. Acknowledged transactions may be lost; the command prints which.");
   verb->add_flag("--no-wait", flags.no_wait, "Returns without waiting for the node to serve.");
   verb->add_option("--timeout-ms", flags.timeout_ms, "Time limit.")
       ->check(rpc::kAboveZero)

@@ -87,7 +87,7 @@ TEST_F(RegionAccessTest, ReadsStayInTheRegion) {
   ASSERT_TRUE(Succeeds(Run("cluster up", "--regions eu,us --readers 0 --latency eu-us=100ms")));
   EXPECT_EQ(Sql("us", "CREATE TABLE t(x); INSERT INTO t VALUES(1); SELECT sum(x) FROM t"), "1\n")
       << "a session reads its own writes";
-  EXPECT_THAT(Sql("us", "BEGIN; SELECT 1; COMMIT"), HasSubstr("reads in the writing region"));
+  EXPECT_THAT(Sql("us", "BEGIN; SELECT 1; COMMIT"), HasSubstr("reads in the primary region"));
   EXPECT_TRUE(Succeeds(In("us", "bench sql --workload read --rows 10 --seconds 0.1 --warmup 0")));
 
   In("eu", "cluster pause all");
@@ -114,7 +114,7 @@ TEST_F(RegionAccessTest, RegionsWithALatencyStartOneAfterTheOther) {
   ASSERT_TRUE(Succeeds(RunSql("eu", "CREATE TABLE t(x); INSERT INTO t VALUES(1)")));
   ASSERT_TRUE(Succeeds(Run("cluster down")));
   ASSERT_TRUE(Succeeds(In("us/", "cluster up")));  // with a slash, as a shell completes it
-  EXPECT_THAT(In("eu", "cluster up --secure").text, HasSubstr("all regions have TLS or none"));
+  EXPECT_THAT(In("eu", "cluster up --secure").text, HasSubstr("all regions or none must use TLS"));
   ASSERT_TRUE(Succeeds(Run("cluster up")));
   ASSERT_TRUE(Succeeds(RunSql("eu", "INSERT INTO t VALUES(2)")));
   EXPECT_TRUE(Shows("us", "3"));

@@ -91,7 +91,7 @@ int PromoteAndTell(const GlobalOptions& options, const RegionFlagsOfPromote& fla
     std::cout << "it has its own commits; those of the region that replaced it are not in it\n";
   } else if (flags.force) {
     std::cout << "it has every commit up to lsn " << promoted->status.vdl()
-              << "; what was answered elsewhere after that is not in it\n";
+              << "; later commits that were acknowledged elsewhere are missing\n";
   }
   return kExitOk;
 }
@@ -100,21 +100,20 @@ void AddRelayVerb(CLI::App* noun, Cli* cli) {
   static std::vector<std::string> links;
   static absl::Duration latency;
   CLI::App* const relay = noun->add_subcommand(
-      "relay",
-      "Passes on to a region what others say to it, later: for trying what a distance does.");
+      "relay", "Forwards traffic to a region with a delay, to simulate network latency.");
   AddGlobalOptions(relay, &cli->options, Reach::kLocalOnly);  // `cluster up --latency` gives --dir
   relay
       ->add_option("--link", links,
-                   "Where to listen, and who gets what comes there; any number. Without one: the "
+                   "Address to listen on and address to forward to; may be repeated. Default: the "
                    "links of the regions in --dir.")
       ->type_name("IP:PORT=IP:PORT");
   const auto take_latency = [](const std::string& text) {
     if (absl::ParseDuration(text, &latency) && latency >= absl::ZeroDuration()) return;
-    throw CLI::ValidationError("--latency", text + " is no time, as 80ms is");
+    throw CLI::ValidationError("--latency", text + " is not a duration such as 80ms");
   };
   relay
       ->add_option_function<std::string>("--latency", take_latency,
-                                         "Time there and back that a link adds.")
+                                         "Round-trip time that a link adds.")
       ->type_name("TIME");
   relay->callback([cli] {
     cli->run = [cli] {
@@ -129,11 +128,10 @@ void AddRelayVerb(CLI::App* noun, Cli* cli) {
 
 void AddRegionCommands(CLI::App* app, Cli* cli) {
   CLI::App* noun = app->add_subcommand(
-      "region", "Shows the regions of a database, and decides which one writes.");
+      "region", "Shows the regions of a database, and changes which one is the primary.");
   noun->require_subcommand(1);
   static RegionFlagsOfPromote flags;  // lives as long as the callback that reads it
-  CLI::App* list =
-      noun->add_subcommand("list", "Shows each region: what it does and how far it is.");
+  CLI::App* list = noun->add_subcommand("list", "Shows each region's role and log position.");
   AddGlobalOptions(list, &cli->options, Reach::kAnyCluster);
   list->callback([cli] { cli->run = [cli] { return ShowRegions(cli->options); }; });
 
@@ -141,13 +139,14 @@ void AddRegionCommands(CLI::App* app, Cli* cli) {
   AddRejoinVerb(noun, cli);
 
   CLI::App* promote = noun->add_subcommand(
-      "promote", "Lets another region write: the present one hands over, and nothing is lost.");
+      "promote",
+      "Makes another region the primary: the current one hands over, and no commit is lost.");
   AddGlobalOptions(promote, &cli->options, Reach::kAnyCluster);
-  promote->add_option("region", flags.region, "The region that is to write.")->required();
-  CLI::Option* const force = promote->add_flag(
-      "--force", flags.force,
-      "Promotes it without the region that writes, which is lost. Commits that it "
-      "answered and this one lacks are lost, too.");
+  promote->add_option("region", flags.region, "The region to promote.")->required();
+  CLI::Option* const force =
+      promote->add_flag("--force", flags.force,
+                        "Promotes the region without a handover, when the primary is lost. "
+                        "Acknowledged commits that have not reached this region are lost.");
   promote
       ->add_option("--above-epoch", flags.above_epoch,
                    "Claims a higher epoch than this one, which clients or edges have seen in a "

@@ -59,7 +59,7 @@ class RegionFinder final : public client::NodeFinder {
 
   void NoteReadAt(const std::string& writer) override {
     if (IsInRegion(writer) || std::exchange(has_noted_, true)) return;
-    std::cerr << "note: this session reads in the writing region, not in " << region_
+    std::cerr << "note: this session reads in the primary region, not in " << region_
               << ", while it has a transaction that is not READ ONLY, PRAGMA settings or temporary "
                  "tables there\n";
   }

@@ -61,7 +61,8 @@ absl::StatusOr<PrimaryRegion> FindPrimaryRegion(const admin::RegionViews& views,
     if (!view.writes()) continue;
     if (name == of) {
       return absl::FailedPreconditionError(
-          Text("region ", of, " is the primary: `sextant region promote` makes another one write"));
+          Text("region ", of,
+               " is the primary: run `sextant region promote` to make another region the primary"));
     }
     grpc::ClientContext context;
     context.set_deadline(absl::ToChronoTime(absl::Now() + admin::kControlTimeout));
@@ -72,7 +73,7 @@ absl::StatusOr<PrimaryRegion> FindPrimaryRegion(const admin::RegionViews& views,
     return PrimaryRegion{name, std::move(claim)};
   }
   return absl::UnavailableError(
-      Text("no region writes that ", of, " could follow, and nothing was changed. Start the ",
+      Text("there is no primary region for ", of, " to follow, and nothing was changed. Start the ",
            "primary region; if it is lost, run `sextant region promote REGION --force`"));
 }
 
@@ -153,8 +154,8 @@ absl::Status Rejoin::Export(VolumeEpoch epoch) {
   const std::string folder = std::filesystem::weakly_canonical(cluster_.dir(), ignored).string();
   if (file.starts_with(folder + "/")) {
     return absl::InvalidArgumentError(
-        Text("--export ", flags_.file, " lies in the folder that is emptied: name a file outside ",
-             cluster_.dir()));
+        Text("--export ", flags_.file,
+             " is in the folder that will be emptied: name a file outside ", cluster_.dir()));
   }
   const bool is_own = note.file == file && epoch.value() <= note.epoch;
   if (!is_own && std::filesystem::exists(file)) {
@@ -220,7 +221,7 @@ absl::StatusOr<bool> Rejoin::AwaitFollowing() const {
     std::cerr << "waiting for " << flags_.region << " (" << seen << ")\n";
   }
   return absl::UnavailableError(Text("region ", flags_.region, " does not follow yet (", seen,
-                                     "). It goes on trying; repeat the command to wait for it"));
+                                     "). It keeps retrying; repeat the command to wait for it"));
 }
 
 // A follower that is ahead takes two rounds if it was stopped: its mirror finds that out first.
@@ -254,13 +255,12 @@ absl::Status RejoinByHand(const std::string& region) {
       Text("`region rejoin` cannot empty the storage nodes of a cluster that is named by "
            "--endpoints. In region ",
            region,
-           ":\n"
-           "  1. save its database: sextant volume export FILE.db --from-storage --endpoints "
+           ":\n  1. save its database: sextant volume export FILE.db --from-storage --endpoints "
            "ITS_COMPUTE_NODES\n"
            "  2. stop all compute nodes and storage nodes\n"
            "  3. empty the --data-dir of every storage node, spares included\n"
            "  4. start all nodes again, without --create-volume\n"
-           "This command ends with 0 once the region follows"));
+           "This command exits with 0 once the region follows"));
 }
 
 absl::Status RejoinAndTell(const GlobalOptions& options, const RejoinFlags& flags) {
@@ -273,7 +273,7 @@ absl::Status RejoinAndTell(const GlobalOptions& options, const RejoinFlags& flag
   ASSIGN_OR_RETURN(const admin::RegionViews views, RegionsOf(world));
   if (!views.contains(flags.region)) {
     return absl::InvalidArgumentError(
-        Text("no region '", flags.region, "': `sextant region list` shows those that there are"));
+        Text("no region '", flags.region, "': `sextant region list` shows the regions"));
   }
   ASSIGN_OR_RETURN(const PrimaryRegion primary, FindPrimaryRegion(views, flags.region));
   bool has_emptied = false, has_exported = false;
@@ -320,7 +320,7 @@ void AddRejoinVerb(CLI::App* noun, Cli* cli) {
   CLI::App* const verb = noun->add_subcommand(
       "rejoin", "Makes a region that a forced promotion has replaced follow the primary again.");
   AddGlobalOptions(verb, &cli->options, Reach::kAnyCluster);
-  verb->add_option("region", flags->region, "The region that is to follow.")->required();
+  verb->add_option("region", flags->region, "The region to rejoin.")->required();
   CLI::Option* const file =
       verb->add_option("--export", flags->file, "Saves the region's database in this file first.")
           ->type_name("FILE.db");

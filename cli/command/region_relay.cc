@@ -53,7 +53,7 @@ absl::Status EnsureRelay(const std::string& dir) {
     if (now.relay == latencies.relay) return absl::OkStatus();
   }
   return absl::UnavailableError(
-      Text("the relay between the regions has not begun: ", dir, "/relay.log tells why"));
+      Text("the relay between the regions did not start: see ", dir, "/relay.log"));
 }
 
 void StopRelay(const std::string& dir) {
@@ -84,7 +84,7 @@ absl::Status RunRelay(const std::vector<std::string>& links, absl::Duration roun
     const size_t equals = link.find('=');
     if (equals == std::string::npos) {
       return absl::InvalidArgumentError(
-          Text("--link ", link, " is not LISTEN=TARGET, as 0.0.0.0:8010=127.0.0.1:7010 is"));
+          Text("--link ", link, " is not LISTEN=TARGET, such as 0.0.0.0:8010=127.0.0.1:7010"));
     }
     const std::string listen = link.substr(0, equals), target = link.substr(equals + 1);
     RETURN_IF_ERROR(relay->AddLink(listen, target, target, listen).status());

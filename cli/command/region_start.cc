@@ -83,8 +83,9 @@ absl::Status CheckMayBecomeSecure(const std::string& dir) {
   const std::string world = FolderOfRegions(dir);
   ASSIGN_OR_RETURN(const std::vector<Region> regions, LoadRegions(world));
   if (regions.size() < 2) return absl::OkStatus();
-  return absl::FailedPreconditionError(Text(
-      "all regions have TLS or none has: run `sextant cluster up --secure --dir ", world, "`"));
+  return absl::FailedPreconditionError(
+      Text("either all regions or none must use TLS: run `sextant cluster up --secure --dir ",
+           world, "`"));
 }
 
 absl::Status StartRegions(const std::string& dir, const std::vector<std::string>& names,

@@ -29,8 +29,8 @@ absl::Status CheckNew(const std::string& dir) {
   }
   return absl::AlreadyExistsError(
       Text(dir,
-           " holds something, and a backup is restored into a new cluster only. If it is from "
-           "a restore that was cut off: `sextant cluster down --dir ",
+           " is not empty, and a backup can only be restored into a new cluster. If it is left "
+           "from an interrupted restore, run `sextant cluster down --dir ",
            dir, "`, and delete it"));
 }
 
@@ -84,7 +84,7 @@ absl::StatusOr<backup::CopiedDatabase> RestoreCluster(const NewCluster& wanted,
   rpc::UseLogin("");  // the empty volume has no users yet
   RETURN_IF_ERROR(StartAll(&cluster, "", /*no_wait=*/false, absl::Now() + wanted.timeout));
   if (settings.is_secure) {
-    std::cerr << "the new cluster is secure, and has its own authority: clients need "
+    std::cerr << "the new cluster is secure, and has its own certificate authority: clients need "
               << AuthorityPath(cluster.dir()) << "\n";
   }
   if (database.pages == 0) return database;

@@ -70,7 +70,7 @@ absl::Status RollingRestart::Restart(const NodeState& node, bool is_mirror) {
 }
 
 absl::StatusOr<WriterAnswer> RollingRestart::AwaitLeader() const {
-  std::string seen = "no node leads";
+  std::string seen = "no node is the leader";
   for (run::Poll poll(Deadline(), kRestartPoll); poll.Next();) {
     std::vector<ComputeNodeAnswer> answers = admin::AskEach(cluster_.state().ComputeAddresses());
     ComputeNodeAnswer& answer = answers[admin::FindWriter(answers)];
@@ -91,7 +91,7 @@ absl::StatusOr<WriterAnswer> RollingRestart::AwaitHealthy() const {
     missing = admin::WhatMembersLack(leader.status, /*is_idle=*/false);
     if (missing.empty()) return leader;
   }
-  return absl::UnavailableError(Text("not every storage node has what there is: ", missing));
+  return absl::UnavailableError(Text("not every storage node has caught up: ", missing));
 }
 
 // In a following region, a promoted reader finds that its segments hold another region's log, and
@@ -106,7 +106,7 @@ absl::Status RollingRestart::PromoteReader(RoleKind role) const {
   }
   const std::optional<size_t> next = admin::MostAdvanced(answers);
   if (!next.has_value()) {
-    std::cerr << "there is no reader: nothing is answered while the " << NameOf(role)
+    std::cerr << "there is no reader: no query is served while the " << NameOf(role)
               << " is restarted\n";
     return absl::OkStatus();
   }

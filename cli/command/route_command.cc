@@ -50,8 +50,9 @@ int RemoveRecord(const GlobalOptions& options, const RouteFlags& flags, std::str
                  const char* what) {
   const absl::StatusOr<bool> removed = edge::EtcdClient(flags.etcd).Remove(Text(kind, flags.name));
   if (removed.ok() && !*removed) {
-    return Fail(absl::NotFoundError(
-        Text(flags.name, " has no ", what, " in etcd: `sextant route list` shows what there is")));
+    return Fail(
+        absl::NotFoundError(Text(flags.name, " has no ", what,
+                                 " in etcd: `sextant route list` shows the routes and regions")));
   }
   return DidRoute(options, removed.status(), flags.name, Text("has no ", what, " any more"));
 }
@@ -72,7 +73,7 @@ int ListRoutes(const GlobalOptions& options, const RouteFlags& flags) {
     return kExitOk;
   }
   if (flags.etcd.empty()) {
-    return Fail(absl::InvalidArgumentError("give --etcd, or the --edge that is to be asked"));
+    return Fail(absl::InvalidArgumentError("specify --etcd, or an --edge to query"));
   }
   const auto read = edge::EtcdClient(flags.etcd).Read(edge::kRecords);
   if (!read.ok()) return Fail(read.status());
@@ -145,15 +146,15 @@ CLI::App* AddRouteVerb(CLI::App* noun, Cli* cli, RouteFlags* flags, const char* 
 
 void AddRouteCommands(CLI::App* app, Cli* cli) {
   static RouteFlags flags;  // lives as long as the callbacks that read it
-  CLI::App* const noun =
-      app->add_subcommand("route", "Says which regions users read from, for edges with an etcd.");
+  CLI::App* const noun = app->add_subcommand(
+      "route", "Manages the regions that users read from, for edges that use etcd.");
   noun->require_subcommand(1);
   const auto add = [&](const char* name, const char* help, RouteVerb run) {
     return AddRouteVerb(noun, cli, &flags, name, help, run);
   };
   const auto take_user = [](const std::string& text) { flags.name = CheckRouteUser(text); };
   const auto take_region = [](const std::string& text) { flags.name = CheckRegion(text); };
-  constexpr char kUser[] = "User of the database; '*': all who have no route of their own.";
+  constexpr char kUser[] = "User of the database; '*' means all users without their own route.";
 
   CLI::App* const set =
       add("set", "Gives a user a route. Their next statement follows it, on open connections too.",
@@ -161,15 +162,15 @@ void AddRouteCommands(CLI::App* app, Cli* cli) {
   set->add_option_function<std::string>("user", take_user, kUser)->required();
   AddRegionsOfRoute(set, &flags)->required();
 
-  CLI::App* const remove = add("remove", "Takes a user's route away.", RemoveRoute);
+  CLI::App* const remove = add("remove", "Removes a user's route.", RemoveRoute);
   remove->add_option_function<std::string>("user", take_user, kUser)->required();
 
   CLI::App* const list = add("list", "Shows routes and regions.", ListRoutes);
   list->get_option("--etcd")->required(false);
-  list->add_option("--edge", flags.edge,
-                   "Shows the routes as this edge follows them: the regions in the order in which "
-                   "it would ask them now, and how far they are. It is asked at its "
-                   "--metrics-listen.")
+  list->add_option(
+          "--edge", flags.edge,
+          "Shows the routes as this edge applies them: the regions in its current order of "
+          "preference, with their round-trip times. Use the edge's --metrics-listen address.")
       ->type_name("HOST:PORT")
       ->check(rpc::kAddress);
 
@@ -181,9 +182,9 @@ void AddRouteCommands(CLI::App* app, Cli* cli) {
       ->required()
       ->check(rpc::kAddress);
 
-  CLI::App* const remove_region = add(
-      "remove-region",
-      "Takes a region away from all edges, but for those that name it in --region.", RemoveRegion);
+  CLI::App* const remove_region =
+      add("remove-region",
+          "Removes a region from all edges, except those that name it in --region.", RemoveRegion);
   remove_region->add_option_function<std::string>("name", take_region, "Name of the region.")
       ->required();
 }

@@ -19,7 +19,8 @@ CLI::Option* AddEtcdOption(CLI::App* verb, RouteFlags* flags) {
 }
 
 CLI::Option* AddRegionsOfRoute(CLI::App* verb, RouteFlags* flags) {
-  verb->add_option("--days", flags->days, "How long the route is good for. 0: until it is removed.")
+  verb->add_option("--days", flags->days,
+                   "Number of days that the route is valid. 0: until it is removed.")
       ->check(CLI::Range(0, 36500));
   return verb->add_option("region", flags->values, "Regions, the nearest first.");
 }

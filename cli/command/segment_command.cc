@@ -146,7 +146,8 @@ absl::Status WaitUntilOver(const GlobalOptions& options, const admin::SegmentRep
       printer.Show(options, wish);
     }
   }
-  return absl::UnavailableError("the change is not over yet; it goes on: see `segment status`");
+  return absl::UnavailableError(
+      "the change is not finished yet and continues: see `segment status`");
 }
 
 // Asks for the change; the slot that the member had then. UNAVAILABLE means to ask again: an
@@ -216,10 +217,9 @@ void AddSegmentCommands(CLI::App* app, Cli* cli) {
   noun->require_subcommand(1);
   auto flags = std::make_shared<SegmentFlags>();
 
-  CLI::App* replace = noun->add_subcommand(
-      "replace",
-      "Replaces the segment on one storage node by one on another of its zone, or by a "
-      "new one on the same node if that lost it.");
+  CLI::App* replace = noun->add_subcommand("replace",
+                                           "Moves a segment to another storage node in the same "
+                                           "zone, or rebuilds a lost segment on the same node.");
   AddChangeOptions(replace, cli, flags.get());
   replace->add_option("--to", flags->replacement.to, "The storage node that replaces it.")
       ->required();

@@ -171,12 +171,14 @@ void AddSqlCommand(CLI::App* app, Cli* cli) {
   noun->add_option("--node", flags.node, "Name of the only compute node to talk to.");
   noun->add_option("--min-lsn", flags.min_lsn,
                    "Reads nothing older than this LSN, which --show-lsn printed.");
-  AddAsOf(noun, "Reads the database as it was.", [](const backup::RestorePoint& moment) {
-    flags.run.as_of_lsn = moment.lsn.value();
-    flags.run.as_of_time_us = moment.time_us;
-  });
-  noun->add_option("--patience-ms", flags.patience_ms,
-                   "Time to look for a new writer and to repeat what is safe.")
+  AddAsOf(noun, "Reads the database as of a point in time.",
+          [](const backup::RestorePoint& moment) {
+            flags.run.as_of_lsn = moment.lsn.value();
+            flags.run.as_of_time_us = moment.time_us;
+          });
+  noun->add_option(
+          "--patience-ms", flags.patience_ms,
+          "Timeout for finding a new writer and retrying statements that are safe to repeat.")
       ->check(rpc::kNotNegative)
       ->capture_default_str();
   noun->add_option("--timeout-ms", flags.run.timeout_ms,

@@ -126,7 +126,7 @@ void PrintUpgraded(const std::vector<UpgradedCluster>& clusters, const std::stri
     std::cout << each.prefix
               << (state.is_stopped() ? "the cluster is stopped: its nodes will start with "
                                      : "every node runs ")
-              << "the programs " << (programs.empty() ? "beside this command" : "in " + programs)
+              << "the programs " << (programs.empty() ? "next to this command" : "in " + programs)
               << "\n";
     for (const NodeState& node : state.nodes) {
       if (StateOf(node.process) != ProcessState::kPaused) continue;
@@ -157,8 +157,8 @@ absl::Status UpgradeFolder(const std::string& dir, const UpgradeFlags& flags, st
     RETURN_IF_ERROR(each.cluster.UsePrograms(programs, {features.begin(), features.end()}));
   }
   // A second --back would turn round again.
-  *hint = flags.is_back ? Text("run it with --to ", target.folder, " to go on")
-                        : "run it again to go on, or with --back to return";
+  *hint = flags.is_back ? Text("run it with --to ", target.folder, " to continue")
+                        : "run it again to continue, or with --back to revert";
   RETURN_IF_ERROR(RestartClusters(&clusters, flags));
   PrintUpgraded(clusters, programs);
   return absl::OkStatus();
@@ -188,8 +188,8 @@ void AddUpgradeVerb(CLI::App* noun, Cli* cli) {
       "Changes the servers' programs under the running cluster, one node at a time; in a folder "
       "with regions, those of all regions.");
   AddGlobalOptions(verb, &cli->options, Reach::kLocalOnly);
-  CLI::Option* to = verb->add_option(
-      "--to", flags->to, "Folder of the new programs [the one that this command lies in].");
+  CLI::Option* to = verb->add_option("--to", flags->to,
+                                     "Folder of the new programs [the folder of this command].");
   to->type_name("DIR");
   CLI::Option* back =
       verb->add_flag("--back", flags->is_back, "Returns to the programs before the last upgrade.");

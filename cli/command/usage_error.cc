@@ -82,7 +82,7 @@ std::string ExplainUsageError(const CLI::App& app, const CLI::ParseError& error)
   }
   const std::vector<std::string> commands = CommandsOf(*named.command);
   const bool lacks_command = !commands.empty() && error.get_name() == "RequiredError";
-  if (lacks_command && unknown.empty()) return Text("say what to do:\n", named.command->help());
+  if (lacks_command && unknown.empty()) return Text("specify a command:\n", named.command->help());
   if (lacks_command) {  // CLI11 finds that one is missing before it looks at what stands there
     const std::string below = FindBelow(*named.command, unknown.front());
     const std::string meant = below.empty() ? NearestWord(unknown.front(), commands) : below;

@@ -87,7 +87,7 @@ absl::Status CheckChange(UserTable& table, const std::string& name, const std::s
     return absl::OkStatus();
   }
   return absl::FailedPreconditionError(
-      Text(name, " is the last admin, and nobody could manage users then: add another one first"));
+      Text(name, " is the last admin, and only admins can manage users: add another admin first"));
 }
 
 // The exit code follows from the error's code, and must say whether something may have changed.
@@ -154,7 +154,7 @@ int Done(const GlobalOptions& options, const absl::Status& status, const std::st
   }
   std::cerr << name << " " << did << "\n";
   if (secret.empty()) return kExitOk;
-  std::cerr << "the login, shown this once (the part after \":\" is also a token):\n";
+  std::cerr << "the login, shown only once (the part after \":\" is also a token):\n";
   std::cout << name << ":" << secret << "\n";
   return kExitOk;
 }
@@ -175,8 +175,8 @@ absl::Status Add(UserTable& table, const std::string& name, const std::string& r
   }
   if (users.empty() && role != "admin" && !HasCertificate()) {
     return absl::FailedPreconditionError(
-        "from the first user on everybody has to log in, and somebody must be able to manage "
-        "users: make the first one an admin (--role admin)");
+        "once a user exists, every client must log in, and only admins can manage users: make the "
+        "first user an admin (--role admin)");
   }
   RETURN_IF_ERROR(table.Ask(auth::kMakeUserTable).status());
   std::vector<Value> row = HashesOf(secret);
@@ -228,7 +228,7 @@ int RunAddGlobal(const GlobalOptions& options, const UserFlags& flags) {
                         Text("is ", WithArticle(flags.role), reads), secret);
   if (routed.ok()) return code;
   return Fail({routed.code(), Text("the route of ", flags.name, " was not written: ",
-                                   routed.message(), "; the same command again does it")});
+                                   routed.message(), "; repeat the command to write it")});
 }
 
 int RunRenew(const GlobalOptions& options, const UserFlags& flags) {
@@ -255,10 +255,9 @@ int RunRemove(const GlobalOptions& options, const UserFlags& flags) {
     RETURN_IF_ERROR(CheckChange(table, flags.name, ""));
     ASSIGN_OR_RETURN(const auto users, table.List());
     if (users.size() == 1 && !flags.opens && !HasCertificate()) {
-      return absl::FailedPreconditionError(
-          Text(flags.name,
-               " is the last user, and without users everybody may do everything: say "
-               "--open-to-all if that is meant"));
+      return absl::FailedPreconditionError(Text(flags.name,
+                                                " is the last user, and without users every client "
+                                                "has full access: add --open-to-all to confirm"));
     }
     return absl::OkStatus();
   };
@@ -282,7 +281,7 @@ int RunList(const GlobalOptions& options, const UserFlags&) {
     PrintJson(Json({{"users", json}}));
   } else if (lines.empty()) {
     std::cerr << "there are no users"
-              << (rpc::IsTlsOn() ? "\n" : ": everybody may do everything\n");
+              << (rpc::IsTlsOn() ? "\n" : ": every client has full access\n");
   }
   if (!options.json()) std::cout << lines;
   return kExitOk;
@@ -312,7 +311,7 @@ CLI::App* AddVerb(CLI::App* noun, Cli* cli, const char* name, const char* help, 
   if (run == RunAdd) {
     CLI::Option* const global = verb->add_flag(
         "--global", flags.is_global,
-        "Gives the user a route, too, as `sextant route set` does: for edges with an etcd.");
+        "Gives the user a route, too, as `sextant route set` does, for edges that use etcd.");
     CLI::Option* const regions = AddRegionsOfRoute(verb, &flags.route);
     regions->needs(global);
     verb->get_option("--days")->needs(global);
@@ -320,7 +319,7 @@ CLI::App* AddVerb(CLI::App* noun, Cli* cli, const char* name, const char* help, 
   }
   if (run == RunRemove) {
     verb->add_flag("--open-to-all", flags.opens,
-                   "Removes even the last user; then everybody may do everything.");
+                   "Removes even the last user; every client then has full access.");
   }
   verb->callback([cli, run] {
     cli->run = [cli, run = flags.is_global ? RunAddGlobal : run] {
@@ -333,13 +332,14 @@ CLI::App* AddVerb(CLI::App* noun, Cli* cli, const char* name, const char* help, 
 }  // namespace
 
 void AddUserCommands(CLI::App* app, Cli* cli) {
-  CLI::App* const noun = app->add_subcommand("user", "Says who may log in, and as what.");
+  CLI::App* const noun = app->add_subcommand("user", "Manages users and their roles.");
   noun->require_subcommand(1);
   AddVerb(noun, cli, "add", "Adds a user, and prints their password once.", RunAdd);
   AddVerb(noun, cli, "list", "Shows the users and their roles.", RunList);
-  AddVerb(noun, cli, "remove", "Removes a user, whose connections end at once.", RunRemove);
+  AddVerb(noun, cli, "remove", "Removes a user, and closes their connections immediately.",
+          RunRemove);
   AddVerb(noun, cli, "role", "Gives a user another role.", RunRole);
-  AddVerb(noun, cli, "renew", "Gives a user a new password; the old one ends.", RunRenew);
+  AddVerb(noun, cli, "renew", "Gives a user a new password; the old one stops working.", RunRenew);
 }
 
 }  // namespace sextant::cli

@@ -96,7 +96,7 @@ int Export(const GlobalOptions& options, const FileFlags& flags) {
   if (IsOutage(copied.status())) hint = "`sextant cluster status` shows what runs";
   if (absl::IsAlreadyExists(copied.status())) hint = "--overwrite replaces it";
   if (absl::IsUnimplemented(copied.status())) {
-    hint = "the node is of an older release; `.backup FILE` in `sextant sql` works with it, too";
+    hint = "the node runs an older release; `.backup FILE` in `sextant sql` works with it, too";
   }
   return Fail(copied.status(), hint);
 }
@@ -124,10 +124,10 @@ int Import(const GlobalOptions& options, const FileFlags& flags) {
 void AddVolumeFileVerbs(CLI::App* noun, Cli* cli) {
   const auto flags = std::make_shared<FileFlags>();
   CLI::App* to_file = noun->add_subcommand(
-      "export", "Writes the database to a SQLite file, all of it as of one moment.");
+      "export", "Writes the database to a SQLite file, as of a single point in time.");
   AddGlobalOptions(to_file, &cli->options, Reach::kAnyCluster);
-  to_file->add_option("file", flags->file, "File to make.")->required()->type_name("FILE.db");
-  AddAsOf(to_file, "Exports the database as it was.",
+  to_file->add_option("file", flags->file, "File to create.")->required()->type_name("FILE.db");
+  AddAsOf(to_file, "Exports the database as of a point in time.",
           [flags](const backup::RestorePoint& moment) { flags->as_of = moment; });
   to_file->add_flag("--overwrite", flags->overwrite, "Replaces the file if there is one.");
   to_file

@@ -83,7 +83,7 @@ class PathRun {
 
   // One leads, all others follow it.
   absl::Status AwaitFollowers() {
-    return Await("the followers' catching up", [&] {
+    return Await("waiting for the followers to catch up", [&] {
       size_t following = 0, leading = 0;
       for (const auto& status : admin::AskComputeNodes(Endpoints())) {
         following += Follows(status) ? 1 : 0;
@@ -125,7 +125,7 @@ class PathRun {
   absl::StatusOr<std::string> Leader() {
     std::string name;
     const std::vector<std::string> endpoints = Endpoints();
-    RETURN_IF_ERROR(Await("finding who leads", [&] {
+    RETURN_IF_ERROR(Await("finding the leader", [&] {
       const auto answers = admin::AskComputeNodes(endpoints);
       for (size_t i = 0; i < answers.size(); ++i) {
         if (Leads(answers[i])) name = answers[i]->node();

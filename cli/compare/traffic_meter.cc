@@ -114,7 +114,7 @@ absl::StatusOr<uint64_t> DiskBytes(pid_t pid) {
   while (file >> key >> value) {
     if (key == "write_bytes:") return value;
   }
-  return absl::UnavailableError(Text("/proc/", pid, "/io does not say what was written"));
+  return absl::UnavailableError(Text("/proc/", pid, "/io does not report the bytes written"));
 }
 
 absl::StatusOr<double> CpuSeconds(pid_t pid) {

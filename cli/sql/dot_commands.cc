@@ -119,7 +119,7 @@ const std::vector<DotCommand>& Commands() {
       {"import", "FILE TABLE", "Loads a CSV file (--skip N: leaves out its first N records)", 2, 9,
        [](S* s, const Words& w) { return ImportCsv(s, Words(w.begin() + 1, w.end())); }},
       {"indexes", "?TABLE?", "Lists the indexes", 0, 1, ShowIndexes},
-      {"indices", "?TABLE?", "The same", 0, 1, ShowIndexes},
+      {"indices", "?TABLE?", "The same as .indexes", 0, 1, ShowIndexes},
       {"lsn", "on|off", "Shows each statement's commit LSN", 1, 1,
        [](S* s, const Words& w) { return SetBool(w[1], &s->run_options().show_lsn); }},
       {"mode", "?MODE?", "Sets how rows are printed", 0, 6, SetMode},
@@ -141,8 +141,8 @@ const std::vector<DotCommand>& Commands() {
       {"save", "FILE", "The same as .backup", 1, 2,
        [](S* s, const Words& w) { return BackUp(s, w.back()); }},
       {"schema", "?--indent? ?PATTERN?", "Prints the CREATE statements", 0, 3, ShowSchema},
-      {"separator", "TEXT ?ROW?", "Sets what stands between values, also for .import, and rows", 1,
-       2, SetSeparator},
+      {"separator", "TEXT ?ROW?",
+       "Sets the column separator, also for .import, and the row separator", 1, 2, SetSeparator},
       {"shell", "COMMAND...", "Runs a command of the system's shell", 1, 1000, RunOutside},
       {"show", "", "Shows the settings", 0, 0, ShowSettings},
       {"status", "", "Shows the cluster", 0, 0,
@@ -245,7 +245,7 @@ std::vector<std::string> DotCommandNames() {
 
 void RunDotCommand(Shell* shell, const std::string& line) {
   Words words = SplitWords(std::string(absl::StripAsciiWhitespace(line)).substr(1));
-  if (words.empty()) return shell->Fail("a dot and no command: .help lists them");
+  if (words.empty()) return shell->Fail("missing command after the dot: .help lists the commands");
   const DotCommand* command = Find(words[0]);
   if (command == nullptr) {
     return shell->Fail(Text("there is no command .", words[0], ": ", InsteadOf(words[0])));

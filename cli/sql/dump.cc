@@ -52,7 +52,7 @@ absl::Status DumpDatabase(Shell* shell, const Words& words) {
     if (flag == flags.end()) {
       return absl::InvalidArgumentError(
           Text("there is no option ", words[i],
-               ": --data-only, --newlines, --nosys and --preserve-rowids are"));
+               ": the options are --data-only, --newlines, --nosys and --preserve-rowids"));
     }
     *flag->second.first = flag->second.second;
   }

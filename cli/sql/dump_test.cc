@@ -141,7 +141,7 @@ TEST_F(ShellTest, AnIndexWithoutItsTextsIsNamed) {
       "insert into bare(rowid, a) values(3, 'gone');\ncreate table t(x);\n";
   Sqlite(script);
   EXPECT_EQ(Run(Sqlite(".dump\n")), "");
-  EXPECT_THAT(err_.str(), HasSubstr("bare: made, and left empty"));
+  EXPECT_THAT(err_.str(), HasSubstr("bare: created, but left empty"));
   EXPECT_EQ(Run("select count(*) from t; select count(*) from bare;\n"), "0\n0\n");
   // The sqlite3 shell can have it all.
   Run("insert into bare(rowid, a) values(3, 'gone');\n");

@@ -68,7 +68,7 @@ class Import {
     if (status.ok() && !runner.is_stopped()) return status;
     if (owns_transaction_ && runner.in_transaction()) Ask("ROLLBACK").IgnoreError();
     std::string message(View(status.message()));
-    if (status.ok()) message = Text(source_.file, ": the import was broken off");
+    if (status.ok()) message = Text(source_.file, ": the import was interrupted");
     return absl::Status(status.ok() ? absl::StatusCode::kAborted : status.code(),
                         Text(message, owns_transaction_ ? WhereToGoOn() : ""));
   }
@@ -80,11 +80,11 @@ class Import {
 
   std::string WhereToGoOn() const {
     if (absl::IsDeadlineExceeded(shell_.runner().worst())) {
-      return Text(". The first ", committed_, " records are in, and perhaps up to ",
-                  records_ - committed_, " more: look before you go on with --skip");
+      return Text(". The first ", committed_, " records are loaded, and possibly up to ",
+                  records_ - committed_, " more: check the table before you continue with --skip");
     }
     if (committed_ <= source_.skip) return ". Nothing was loaded";
-    return Text(". What stands before is loaded; to go on: ", source_.CommandFrom(committed_));
+    return Text(". The earlier records are loaded; to continue: ", source_.CommandFrom(committed_));
   }
 
   // False at the end of the file. INVALID_ARGUMENT: the file is wrong there.
@@ -144,7 +144,7 @@ class Import {
       if (other == source_.separator || first[0].find(other) == std::string::npos) continue;
       const std::string name = SeparatorName(other);
       return absl::InvalidArgumentError(Text(Place(), ": one field, '", first[0], "'. If '", name,
-                                             "' parts the fields, say .separator \"", name,
+                                             "' separates the fields, run .separator \"", name,
                                              "\" first; if not, .separator \",\""));
     }
     return absl::OkStatus();
@@ -161,7 +161,8 @@ class Import {
       if (is_repeated && !std::exchange(has_warned_of_separator_, true)) {
         shell_.err() << before.place
                      << ": this line and the next are loaded as one field each. If '"
-                     << SeparatorName(shape.separator) << "' parts their fields, drop the table, "
+                     << SeparatorName(shape.separator)
+                     << "' separates their fields, drop the table, "
                      << "set .separator and import with --skip " << before.record - 1 << std::endl;
       }
       return absl::OkStatus();
@@ -171,7 +172,7 @@ class Import {
     return absl::InvalidArgumentError(Text(
         first.place, ": ", first.width, " fields, and ",
         columns_ > 1 ? Text(columns_, " names") : "a single name",
-        " in the first line. If the names stand here, leave out the title or comment lines ",
+        " in the first line. If this line has the column names, omit the title or comment lines ",
         "with --skip ", first.record - 1, "; to drop the extra fields, create the table first"));
   }
 
@@ -224,7 +225,7 @@ class Import {
   absl::Status CreateTable(const Fields& header) {
     const Fields names = DistinctNames(header);
     if (names != header) {
-      shell_.err() << Place() << ": two columns of one name, or one without: they are called "
+      shell_.err() << Place() << ": duplicate or empty column names: the columns are named "
                    << absl::StrJoin(names, ", ")
                    << ". If this line is a title, drop the table and import with --skip 1, or with "
                       "the number of title lines"

@@ -27,7 +27,7 @@ absl::Status SetSeparators(const PrintOptions& print, ImportSource* source) {
                                                            : ",";
   if (separator.size() != 1) {
     return absl::InvalidArgumentError(
-        Text("fields are parted by one character, not by '", separator, "': see .separator"));
+        Text("the field separator must be one character, not '", separator, "': see .separator"));
   }
   source->separator = separator[0];
   // Lines end as they do in files, whatever .mode wrote.

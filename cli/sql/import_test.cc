@@ -55,7 +55,7 @@ TEST_F(ShellTest, NamesColumnsAsSqliteDoesAndSaysSo) {
   const std::string twice = Write("twice.csv", "id,name,Name\n1,a,b\n");
   const std::string title = Write("title.csv", "Sales 2024,,\nid,name,price\n1,a,2\n");
   EXPECT_EQ(Run(Text(".import ", twice, " twice\nselect name_2, name_3 from twice;\n")), "a|b\n");
-  EXPECT_THAT(err_.str(), HasSubstr("twice.csv:1: two columns of one name"));
+  EXPECT_THAT(err_.str(), HasSubstr("twice.csv:1: duplicate or empty column names"));
   EXPECT_EQ(Run(Text(".import --skip 1 ", title, " title\nselect price from title;\n")), "2\n");
   EXPECT_EQ(err_.str(), "");
   Run(Text(".import ", title, " other\n"));
@@ -67,8 +67,8 @@ TEST_F(ShellTest, RefusesFilesItWouldMisreadAndLoadsNothingOfThem) {
     const char* text;
     std::string message;
   } files[] = {
-      {"id;name\n1;a\n", "say .separator \";\""},
-      {"id\tname\n1\ta\n", "say .separator \"\\t\""},
+      {"id;name\n1;a\n", "run .separator \";\""},
+      {"id\tname\n1\ta\n", "run .separator \"\\t\""},
       {"Sales 2024\nid,name\n1,a\n", "bad.csv:2: 2 fields, and a single name in the first line"},
       {"# Exported: 2022-08-27\n# Source: shop\nid,name\n1,a\n", "comment lines with --skip 2"},
       {"Sales, 2024\nBy region\n\nid,name,city\n1,a,b\n", "bad.csv:4: 3 fields, and 2 names"},

@@ -6,16 +6,18 @@
 namespace sextant::cli {
 
 std::string InsteadOf(const std::string& command) {
-  static const char* const kDebugging = "it looks into SQLite's own workings, for its developers";
+  static const char* const kDebugging = "it inspects SQLite's internals, for SQLite's developers";
   static const char* const kFile = "there is no database file here; .status shows where data is";
   static const auto* const others = new std::map<std::string, std::string>{
-      {"archive", "tables are no archive: use tar or zip"},
+      {"archive", "SQL archives are not supported: use tar or zip"},
       {"auth", "users and their roles are set with sextant user"},
       {"binary", "output is written as it is"},
       {"check", kDebugging},
       {"clone", ".backup FILE writes an SQLite file"},
       {"connection", "start a second shell"},
-      {"crnl", ".separator COLUMN \"\\r\\n\" ends rows so"},
+      {"crnl",
+       ".separator COLUMN \"\\r\\n"
+       "\" ends rows with CRLF"},
       {"dbconfig", kDebugging},
       {"dbinfo", kFile},
       {"excel", ".mode csv and .once --bom FILE.csv write a file for it"},
@@ -24,7 +26,7 @@ std::string InsteadOf(const std::string& command) {
       {"imposter", kDebugging},
       {"limit", "the server has limits of its own: docs/reference/sql.md lists them"},
       {"lint", "PRAGMA foreign_key_list(TABLE) and .indexes show what lacks an index"},
-      {"load", "a server takes no foreign code"},
+      {"load", "the server does not load extensions"},
       {"log", "the nodes keep logs: those of a local cluster are in its folder, under logs"},
       {"nonce", "there is no safe mode"},
       {"open",
@@ -32,8 +34,8 @@ std::string InsteadOf(const std::string& command) {
        "an "
        "SQLite file into this one"},
       {"progress", "Ctrl-C ends a statement, .timeout limits how long it waits"},
-      {"prompt", "the prompt tells of an open transaction, and stays"},
-      {"recover", "storage nodes mend themselves; .dump prints what is there"},
+      {"prompt", "the prompt is fixed, and shows whether a transaction is open"},
+      {"recover", "storage nodes repair their data automatically; .dump prints the database"},
       {"scanstats", "use .eqp on and .timer on"},
       {"selftest", "storage nodes check their data all the time: see .status"},
       {"session", "sextant binlog shows changes, on clusters made with --mode binlog"},

@@ -19,7 +19,8 @@ bool LineReader::Fill() {
   do {
     count = read(fd_, chunk, sizeof chunk);
   } while (count < 0 && errno == EINTR);
-  if (count < 0) status_ = absl::UnavailableError(Text("cannot read on: ", std::strerror(errno)));
+  if (count < 0)
+    status_ = absl::UnavailableError(Text("cannot read input: ", std::strerror(errno)));
   if (count > 0) {
     bytes_read_ += static_cast<uint64_t>(count);
     status_ = decoder_.Decode({chunk, static_cast<size_t>(count)}, &buffer_);

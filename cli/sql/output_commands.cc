@@ -54,7 +54,7 @@ absl::Status TakeModeOptions(const Words& words, PrintOptions* print) {
     } else if (name[0] == '-') {
       return absl::InvalidArgumentError(
           Text("there is no option ", words[i],
-               ": --wrap N, --wordwrap on|off, --ww, --quote and --noquote are"));
+               ": the options are --wrap N, --wordwrap on|off, --ww, --quote and --noquote"));
     } else if (i == 1) {
       print->mode = name == "qbox" ? "box" : FullMode(name);
       print->quotes = name == "qbox";

@@ -42,7 +42,7 @@ absl::Status OutputFile::Close() {
     return absl::OkStatus();
   }
   if (has_all) return absl::OkStatus();
-  return absl::UnavailableError(Text(name_, " has not taken all output: ", std::strerror(errno)));
+  return absl::UnavailableError(Text(name_, " did not accept all output: ", std::strerror(errno)));
 }
 
 }  // namespace sextant::cli

@@ -176,7 +176,8 @@ absl::Status SetParameter(Shell* shell, const std::vector<std::string>& argument
   const std::string& name = arguments[1];
   const std::vector<std::string> names = ParametersIn(name);
   if (names.empty() || names.back() != name) {
-    return absl::InvalidArgumentError(Text("'", name, "' is no parameter: :a, @a, $a and ?1 are"));
+    return absl::InvalidArgumentError(
+        Text("'", name, "' is not a parameter name: use a form such as :a, @a, $a or ?1"));
   }
   // An expression, or where it is none, text: as the sqlite3 shell takes it.
   v1::SqlValue value;

@@ -312,10 +312,9 @@ bool Shell::Interrupt() {
 
 void Shell::WarnOfOpenTransaction() {
   if (!runner_.in_transaction() || !has_changes_) return;
-  err()
-      << "Warning: the input ended inside a transaction, which is rolled back: say COMMIT to keep "
-         "its changes"
-      << std::endl;
+  err() << "Warning: the input ended inside a transaction, which is rolled back: run COMMIT to "
+           "keep its changes"
+        << std::endl;
 }
 
 void Shell::Fail(const std::string& message) {

@@ -33,7 +33,7 @@ absl::Status CheckSendable(const v1::SqlStatement& statement) {
   if (statement.sql().size() >= rpc::kMaxMessageBytes) {
     return absl::OutOfRangeError(
         Text("the statement is longer than ", rpc::kMaxMessageBytes >> 20,
-             " MiB, without the values in it that are longer than 1 KiB: use several statements"));
+             " MiB, not counting values longer than 1 KiB: use several statements"));
   }
   if (statement.ByteSizeLong() > rpc::kMaxPiecedBytes - 4096) {
     return absl::OutOfRangeError(Text("the statement and its values are longer than ",

@@ -47,7 +47,8 @@ absl::StatusOr<std::unique_ptr<SystemCommand>> SystemCommand::Start(const std::s
                                                                     Pipe pipe) {
   int ends[2] = {-1, -1};  // to read, to write
   if (pipe != Pipe::kNone && pipe2(ends, O_CLOEXEC) != 0) {
-    return absl::UnavailableError(Text("no pipe to ", command, ": ", std::strerror(errno)));
+    return absl::UnavailableError(
+        Text("cannot open a pipe to ", command, ": ", std::strerror(errno)));
   }
   const int theirs = pipe == Pipe::kFromIt ? 1 : 0;
   const pid_t pid = Spawn(command, ends[theirs], theirs);

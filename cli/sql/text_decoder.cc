@@ -32,7 +32,7 @@ absl::Status TextDecoder::Recognize(std::string_view* bytes) {
   }
   if (start.size() == 2 && (start[0] == '\0') != (start[1] == '\0')) {
     return absl::InvalidArgumentError(
-        Text(file_, " looks like UTF-16 without a mark: convert it with iconv -f UTF-16",
+        Text(file_, " looks like UTF-16 without a byte order mark: convert it with iconv -f UTF-16",
              start[0] == '\0' ? "BE" : "LE", " -t UTF-8 ", file_));
   }
   return absl::OkStatus();
@@ -51,7 +51,7 @@ absl::Status TextDecoder::Convert(std::string_view bytes, std::string* text) {
     text->append(buffer, out);
     if (is_done || error == EINVAL) break;  // all, or all but half a character
     if (error != E2BIG) {
-      return absl::InvalidArgumentError(Text(file_, " begins as UTF-16 and does not go on so"));
+      return absl::InvalidArgumentError(Text(file_, " begins as UTF-16, but is not valid UTF-16"));
     }
   }
   rest_.erase(0, rest_.size() - in_size);

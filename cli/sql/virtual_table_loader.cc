@@ -110,7 +110,7 @@ absl::Status VirtualTableLoader::Finish(const Write& write) {
   if (empty.empty()) return absl::OkStatus();
   return absl::FailedPreconditionError(
       Text(absl::StrJoin(empty, ", "),
-           ": made, and left empty. An FTS table without content holds an index and no text: "
+           ": created, but left empty. An FTS table without content holds an index and no text: "
            "insert its texts again"));
 }
 

@@ -233,7 +233,7 @@ void DrawVolume(const admin::ClusterStatus& cluster, Canvas* out) {
     return out->EndLine();
   }
   if (cluster.is_binlog) return out->Add("binlog   no source answers").EndLine();
-  if (!cluster.volume) return out->Add("volume   none that a node who answers knows of").EndLine();
+  if (!cluster.volume) return out->Add("volume   not known to any node that answers").EndLine();
   const admin::VolumeView& volume = *cluster.volume;
   out->Add(Text("volume   ", FormatVolumeId(VolumeId(volume.id))), Tone::kBold);
   out->Add(Text("  epoch ", volume.epoch, "  VDL ", volume.vdl));
@@ -265,7 +265,7 @@ void DrawWriter(const admin::ClusterStatus& cluster, Canvas* out) {
   const admin::ComputeNodeView& writer = cluster.writer;
   if (writer.address.empty()) {
     out->Add(cluster.is_binlog ? "source   " : "writer   ").Add("none", Tone::kBad);
-    out->Add(cluster.is_binlog ? ": `sextant promote` makes the replica that holds most the source"
+    out->Add(cluster.is_binlog ? ": `sextant promote` makes the most up-to-date replica the source"
                                : ": `sextant promote NODE` makes one of these the writer");
     return out->EndLine();
   }

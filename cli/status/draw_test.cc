@@ -398,7 +398,7 @@ TEST(DrawTest, ABinlogClusterWithoutASource) {
   EXPECT_EQ(
       DrawCluster(admin::MakeClusterStatus({}, {}, {{"b:1", BinlogReplica("replica-1")}}), {}),
       "binlog   no source answers\n"
-      "source   none: `sextant promote` makes the replica that holds most the source\n"
+      "source   none: `sextant promote` makes the most up-to-date replica the source\n"
       "replica-1 following  b:1  applied 67  no commits lately\n");
   // Who does not answer must have been it.
   const std::string text = DrawCluster(

@@ -42,7 +42,7 @@ absl::Status CheckOutcome(const v1::PgProgress& pg, const SegmentReplacement& wi
     if (is_undo) return absl::OkStatus();
     return absl::FailedPreconditionError(Text("pg ", wish.pg, ": the change was undone and ",
                                               wish.from, " stays (it is ", member->state(),
-                                              "); see `sextant segment status`, and ask again"));
+                                              "); see `sextant segment status`, and retry"));
   }
   if (!is_undo && MemberOn(pg, wish.to) != nullptr) return absl::OkStatus();
   return absl::FailedPreconditionError(Text(

@@ -107,8 +107,8 @@ absl::StatusOr<std::string> WaitUntilOpenAs(const std::string& address,
       }
     }
   }
-  return absl::UnavailableError(Text("the promotion goes on, but is not over yet (", seen,
-                                     "): `sextant cluster status` shows it"));
+  return absl::UnavailableError(
+      Text("the promotion is still in progress (", seen, "): `sextant cluster status` shows it"));
 }
 
 absl::Status HandOver(const std::string& endpoint, absl::Duration timeout) {

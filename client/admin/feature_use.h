@@ -17,9 +17,9 @@ struct ClusterFacts {
   bool is_secure = false;
   bool is_region = false;
   bool is_binlog = false;
-  absl::StatusOr<int64_t> users = absl::UnknownError("nobody was asked");
+  absl::StatusOr<int64_t> users = absl::UnknownError("no node was queried");
   // Its target; empty: the volume is not archived.
-  absl::StatusOr<std::string> archive = absl::UnknownError("nobody was asked");
+  absl::StatusOr<std::string> archive = absl::UnknownError("no node was queried");
   std::vector<absl::StatusOr<v1::ComputeStatus>> compute_nodes;
   std::vector<absl::StatusOr<v1::NodeStatus>> storage_nodes;
 };

@@ -72,7 +72,7 @@ absl::StatusOr<v1::ComputeStatus> WaitFor(const std::string& address, const std:
     if (status.ok()) seen = Text(status->role(), ", ", status->phase(), ", vdl ", status->vdl());
   }
   return absl::UnavailableError(
-      Text(what, " (", address, ": ", seen, "): the same command again goes on with it"));
+      Text(what, " (", address, ": ", seen, "): repeat the command to continue"));
 }
 
 absl::Status WithAdvice(const absl::Status& error, const std::string& advice) {
@@ -101,7 +101,7 @@ absl::Status CheckTarget(const RegionView& next, const RegionView& writer,
 
 // The region that writes ceases to; the VDL that it leaves.
 absl::StatusOr<uint64_t> StopWriting(const RegionView& writer, const RegionPromotion& promotion) {
-  promotion.say(Text("region ", writer.name, " ceases to write"));
+  promotion.say(Text("region ", writer.name, " stops writing"));
   RETURN_IF_ERROR(HandOver(writer.address, kControlTimeout));
   ASSIGN_OR_RETURN(const v1::ComputeStatus left,
                    WaitFor(writer.address, Text("region ", writer.name, " has not handed over yet"),
@@ -127,7 +127,7 @@ absl::Status MakeWrite(const RegionView& region, bool is_forced, absl::Time dead
 // has written since the handover, so `before` has every commit, even if `next` does not answer.
 absl::Status PutBack(const RegionView& before, const RegionView& next, const absl::Status& why,
                      const RegionPromotion& promotion) {
-  promotion.say(Text("region ", before.name, " takes the writes back"));
+  promotion.say(Text("region ", before.name, " becomes the primary again"));
   const absl::StatusOr<RegionViews> views = PollRegions({before.address});
   absl::Status back = views.status();
   const auto leads = [](const auto& view) {
@@ -144,8 +144,8 @@ absl::Status PutBack(const RegionView& before, const RegionView& next, const abs
     return WithAdvice(why, Text("Region ", before.name, " writes again, and no commit is lost"));
   return WithAdvice(
       why, Text("No region writes now (", View(back.message()), "). `sextant region promote ",
-                before.name, "` ends that; add --force if region ", next.name,
-                " does not answer, which loses no commit"));
+                before.name, "` makes that region writable again; add --force if region ",
+                next.name, " does not answer, which loses no commit"));
 }
 
 // Once `next` was asked to write it may do so at any moment, so only a person can decide.
@@ -175,7 +175,7 @@ absl::Status HandOverTo(const RegionView& next, const RegionViews& views,
     if (&view != &next && (has >= vdl || furthest == &next)) furthest = &view;
     vdl = std::max(vdl, has);
   }
-  promotion.say(Text("region ", next.name, " takes in what it lacks, up to lsn ", vdl));
+  promotion.say(Text("region ", next.name, " fetches the missing log, up to lsn ", vdl));
   const absl::Status ready = AwaitCaughtUp(next, {.vdl = vdl,
                                                   .patience = kHandOverTimeout,
                                                   .deadline = promotion.deadline,
@@ -211,10 +211,9 @@ absl::StatusOr<RegionView> PromoteRegion(const std::vector<std::string>& address
   if (!promotion.is_forced) {
     for (const auto& [name, view] : views) {
       if (!view.status.role().empty()) continue;
-      return absl::UnavailableError(
-          Text("region ", name,
-               " does not answer, and may be the one that writes. If it is lost, "
-               "make sure that it stays off, and promote with --force"));
+      return absl::UnavailableError(Text("region ", name,
+                                         " does not answer, and may be the primary. If it is lost, "
+                                         "make sure that it stays off, and promote with --force"));
     }
   }
   const uint64_t above = std::max(promotion.above_epoch, HighestEpoch(views));

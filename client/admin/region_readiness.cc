@@ -61,7 +61,7 @@ std::string WhatItLacks(const absl::StatusOr<v1::ComputeStatus>& status, const C
                 trouble.empty() ? "" : ": ", trouble);
   }
   if (must_follow && !trouble.empty()) return trouble;
-  if (status->epoch() < goal.epoch) return "it does not follow the present writer yet";
+  if (status->epoch() < goal.epoch) return "it does not follow the current writer yet";
   return WhyNotWritable(*status, SilentStorageNodes(*status));
 }
 

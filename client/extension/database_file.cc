@@ -59,10 +59,10 @@ int DatabaseFile::Lock(int level) {
   if (!error_.ok()) return Complain(SQLITE_CANTOPEN, error_);
   if (level >= SQLITE_LOCK_RESERVED) {
     return Complain(SQLITE_READONLY,
-                    absl::FailedPreconditionError(Text(
-                        "a database that is opened with vfs=sextant can only be read: write by SQL "
-                        "at the cluster, as with: sextant sql --endpoints ",
-                        opened_.endpoints)));
+                    absl::FailedPreconditionError(
+                        Text("a database that is opened with vfs=sextant is read-only: send writes "
+                             "to the cluster, for example with: sextant sql --endpoints ",
+                             opened_.endpoints)));
   }
   if (lock_level_ == SQLITE_LOCK_NONE) {
     if (const absl::Status begun = Begin(); !begun.ok()) return Complain(SQLITE_IOERR_LOCK, begun);

@@ -40,7 +40,7 @@ int Load(sqlite3* db, char** message, const sqlite3_api_routines* api, Opener op
   (void)api;  // of no use where SQLite is linked
   if (sqlite3_libversion_number() < 3031000) {
     *message =
-        sqlite3_mprintf("sextant takes SQLite 3.31 or later, this is %s", sqlite3_libversion());
+        sqlite3_mprintf("sextant requires SQLite 3.31 or later, this is %s", sqlite3_libversion());
     return SQLITE_ERROR;
   }
   if (const int rc = RegisterVfs(std::move(opener)); rc != SQLITE_OK) return rc;

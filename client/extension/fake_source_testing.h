@@ -93,7 +93,7 @@ class FakeSource final : public PageSource {
   absl::StatusOr<client::Page> Find(uint64_t page, uint64_t read_point) {
     std::lock_guard lock(mutex_);
     if (!error_.ok()) return error_;
-    if (read_point > shown_) return absl::OutOfRangeError("the node does not show that yet");
+    if (read_point > shown_) return absl::OutOfRangeError("the node has not reached that LSN yet");
     if (read_point < kept_from_ && holds_ == 0) return absl::OutOfRangeError("snapshot too old");
     const auto state = std::prev(states_.upper_bound(read_point));
     const size_t offset = page * kPageBytes;

@@ -22,8 +22,8 @@ bool IsForked() { return is_forked.load(std::memory_order_relaxed); }
 
 absl::Status ForkedError() {
   return absl::FailedPreconditionError(
-      "this process was forked from one that had already opened a Sextant database, which works in "
-      "that one alone: open it after the fork only, or start a new program");
+      "this process was forked from one that had already opened a Sextant database, which works "
+      "only in the parent process: open it only after the fork, or start a new program");
 }
 
 }  // namespace sextant::extension

@@ -21,15 +21,15 @@ constexpr std::string_view kOfSqlite[] = {"vfs", "mode", "cache"};
 absl::Status CheckAddress(const std::string& address) {
   const std::optional<HostPort> parsed = ParseHostPort(address);
   if (parsed && parsed->port > 0 && address.find('/') == std::string::npos) return absl::OkStatus();
-  return absl::InvalidArgumentError(
-      Text("'", address, "' is no address of a compute node: open file:HOST:PORT?vfs=sextant"));
+  return absl::InvalidArgumentError(Text(
+      "'", address, "' is not the address of a compute node: open file:HOST:PORT?vfs=sextant"));
 }
 
 absl::StatusOr<client::Preference> PreferenceOf(const std::string& text) {
   if (text == "writer") return client::Preference::kWriter;
   if (text == "reader") return client::Preference::kReader;
   if (text == "any") return client::Preference::kAny;
-  return absl::InvalidArgumentError(Text("reads_from=", text, ": say writer, reader or any"));
+  return absl::InvalidArgumentError(Text("reads_from=", text, ": expected writer, reader or any"));
 }
 
 std::string FromEnvironment(const char* name) {
@@ -52,7 +52,7 @@ absl::Status Set(const std::string& key, const std::string& value, absl::Time no
     // The value may be a password.
     return absl::InvalidArgumentError(
         Text("there is no parameter ", key,
-             ": as_of, reads_from, login_file, tls_ca and tls_cert are known"));
+             ": the parameters are as_of, reads_from, login_file, tls_ca and tls_cert"));
   }
   return absl::OkStatus();
 }

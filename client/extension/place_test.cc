@@ -32,7 +32,7 @@ TEST(PlaceTest, MomentsAreWrittenAsForTheCommand) {
   EXPECT_EQ(ParsePlace("a:1", {{"as_of", "1970-01-01T00:00:05Z"}}, now)->as_of->time,
             absl::FromUnixSeconds(5));
   EXPECT_THAT(ParsePlace("a:1", {{"as_of", "yesterday"}}, now).status(),
-              StatusIs(kInvalid, HasSubstr("'yesterday' is no LSN")));
+              StatusIs(kInvalid, HasSubstr("'yesterday' is not an LSN")));
 }
 
 TEST(PlaceTest, WhatIsNoAddressIsRefused) {

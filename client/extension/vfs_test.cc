@@ -108,7 +108,7 @@ TEST_F(ExtensionTest, ANodeThatLagsIsNotBelieved) {
   EXPECT_EQ(db.One("SELECT b FROM t"), "two");
   the_source->Show(10);
   EXPECT_EQ(db.One("SELECT b FROM t"), "disk I/O error");
-  EXPECT_THAT(db.One("SELECT sextant_error()"), HasSubstr("does not show that yet"));
+  EXPECT_THAT(db.One("SELECT sextant_error()"), HasSubstr("has not reached that LSN yet"));
   the_source->Show(20);
   EXPECT_EQ(db.One("SELECT b FROM t"), "two");
 }

@@ -60,7 +60,7 @@ absl::Status UseAccess(const Place& place) {
   if (in_use->has_value()) {
     return absl::InvalidArgumentError(
         "this process has opened a Sextant database with another login or other TLS files: all "
-        "that it opens take the same");
+        "databases in a process must use the same ones");
   }
   RETURN_IF_ERROR(client::UseAccess(access));
   *in_use = std::move(wanted);

@@ -16,7 +16,7 @@ using Json = nlohmann::json;
 absl::StatusOr<Json> ParseObject(std::string_view value) {
   Json json = TryParseJson(value);
   if (json.is_object()) return json;
-  return absl::InvalidArgumentError("it is no JSON object");
+  return absl::InvalidArgumentError("it is not a JSON object");
 }
 
 absl::StatusOr<std::vector<std::string>> TextsOf(const Json& json, const char* name) {
@@ -28,7 +28,7 @@ absl::StatusOr<std::vector<std::string>> TextsOf(const Json& json, const char* n
     }
     if (texts.size() == found->size() && !texts.empty()) return texts;
   }
-  return absl::InvalidArgumentError(Text("it has no list of texts called ", name));
+  return absl::InvalidArgumentError(Text("it has no list of strings named ", name));
 }
 
 }  // namespace
@@ -54,7 +54,7 @@ absl::StatusOr<RouteRecord> ParseRoute(std::string_view value) {
     record.expires = time;
     return record;
   }
-  return absl::InvalidArgumentError("its time of expiry is none, as 2026-12-31T00:00:00Z is");
+  return absl::InvalidArgumentError("its expiry is not a time such as 2026-12-31T00:00:00Z");
 }
 
 std::string ToValue(const std::vector<std::string>& addresses) {

@@ -31,7 +31,8 @@ TEST_F(ArchiverTest, BringsBackWhatADeleteTook) {
   EXPECT_EQ(archiver_->status().behind, absl::ZeroDuration());
   EXPECT_EQ(Ask({.lsn = before}, "SELECT client, n FROM t"), "1|1;1|2;");
   EXPECT_EQ(Ask({}, "SELECT client, n FROM t"), "2|3;");
-  EXPECT_THAT(Ask({.lsn = last_ + 1000}, ""), ::testing::HasSubstr("does not reach that moment"));
+  EXPECT_THAT(Ask({.lsn = last_ + 1000}, ""),
+              ::testing::HasSubstr("does not cover that point in time"));
 }
 
 TEST_F(ArchiverTest, EndsAndBeginsAnewAsTheSettingSays) {

@@ -104,7 +104,7 @@ absl::StatusOr<Regions::Stream> Regions::Open(const Query& query, Instant deadli
     }
     const absl::Duration pause = backoff.Next();
     if (is_cancelled() || run::Now() + pause >= deadline) {
-      return why.ok() ? absl::UnavailableError("no region takes this query") : why;
+      return why.ok() ? absl::UnavailableError("no region can serve this query") : why;
     }
     run::Pause(pause);
   }

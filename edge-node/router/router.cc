@@ -130,9 +130,9 @@ const Route* Router::Find(std::string_view user, Instant now) const {
 absl::Status Router::CheckRoute(std::string_view user, Instant now) const {
   if (Find(user, now) != nullptr) return absl::OkStatus();
   const bool is_over = routes_.count(std::string(user)) > 0;
-  return absl::NotFoundError(Text(user.empty() ? "who comes without a login" : Text("user ", user),
+  return absl::NotFoundError(Text(user.empty() ? "a client without a login" : Text("user ", user),
                                   is_over ? " has a route that has expired" : " has no route",
-                                  ": `sextant route set` makes one"));
+                                  ": run `sextant route set` to create one"));
 }
 
 // --- Queries
@@ -203,7 +203,7 @@ Decision Router::Choose(const Query& query, Instant now) const {
   }
   // All are behind: the nearest is waited for.
   if (!serving.empty()) return {.region = *serving[0]};
-  return TellWhy("no region of the route serves", route->regions);
+  return TellWhy("no region of the route is serving", route->regions);
 }
 
 std::map<std::string, Router::RegionView> Router::regions() const {

@@ -177,12 +177,12 @@ TEST_F(RouterTest, ARouteOfOnesOwnCountsUntilItExpires) {
   const Instant later = Instant::FromNanos(5);
   EXPECT_EQ(router_.Choose({.user = "ann"}, later).kind, Decision::kRefuse);
   EXPECT_EQ(router_.CheckRoute("ann", later).message(),
-            "user ann has a route that has expired: `sextant route set` makes one");
+            "user ann has a route that has expired: run `sextant route set` to create one");
   router_.RemoveRoute(kEverybody);
   router_.SetRoute("ann", {.regions = {"us"}});
   EXPECT_EQ(Read(0, "ann"), "us");
   EXPECT_EQ(router_.CheckRoute("bob", kNow).message(),
-            "user bob has no route: `sextant route set` makes one");
+            "user bob has no route: run `sextant route set` to create one");
 }
 
 TEST_F(RouterTest, ARouteMayNameARegionThatIsNotThere) {

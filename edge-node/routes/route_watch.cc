@@ -50,7 +50,7 @@ absl::Duration RouteWatch::Watch() {
   }
   if (!lost_at_.has_value()) {
     lost_at_ = run::Now();
-    spdlog::warn("routes stay as they are: etcd cannot be watched{}", rpc::Fields("error", end));
+    spdlog::warn("cannot watch etcd; keeping the current routes{}", rpc::Fields("error", end));
   }
   why_lost_ = end;
   return kPause;
@@ -76,7 +76,7 @@ void RouteWatch::NoteReached(int64_t revision) {
   revision_ = revision;
   if (!lost_at_.has_value()) return;
   lost_at_.reset();
-  spdlog::info("routes follow etcd{}", rpc::Fields("revision", revision));
+  spdlog::info("watching routes in etcd{}", rpc::Fields("revision", revision));
 }
 
 void RouteWatch::ReadAll(const EtcdClient::Snapshot& snapshot) {

@@ -35,47 +35,46 @@ void AddEdgeFlags(CLI::App* app, EdgeFlags* flags) {
   rpc::AddCommonFlags(app, &flags->common);
   app->add_option("--node-name", flags->node, "Name of this node.")->capture_default_str();
   app->add_option("--region", flags->region_texts,
-                  "A region and its compute nodes, NAME=HOST:PORT,HOST:PORT; any number. Name the "
-                  "nearest first.");
+                  "A region and its compute nodes, NAME=HOST:PORT,HOST:PORT; may be repeated. List "
+                  "the nearest first.");
   app->add_option("--etcd", flags->etcd,
-                  "Members of an etcd that has the routes of users, and more regions, as `sextant "
-                  "route` writes them; \"https://\" before one means TLS. Without it every user "
-                  "reads from all regions.")
+                  "Members of the etcd that holds the user routes and additional regions that "
+                  "`sextant route` writes; \"https://\" before one means TLS. Without it every "
+                  "user reads from all regions.")
       ->type_name("HOST:PORT[,...]")
       ->delimiter(',');
   app->add_option("--http-listen", flags->http_listen,
-                  "Serves SQL by HTTP, for libSQL's and PlanetScale's clients, at HOST:PORT.");
+                  "Serves SQL over HTTP, for libSQL's and PlanetScale's clients, at HOST:PORT.");
   app->add_option("--mysql-listen", flags->mysql_listen,
-                  "Serves SQL by MySQL's wire protocol, at HOST:PORT.");
+                  "Serves SQL over the MySQL wire protocol, at HOST:PORT.");
   app->add_option("--login-file", flags->login_file,
                   "File whose first line is the login of an admin, USER:PASSWORD, for a database "
-                  "with users; SEXTANT_LOGIN in the environment does the same. A certificate of "
-                  "the cluster's authority (--tls-cert) needs none.");
+                  "with users; SEXTANT_LOGIN in the environment does the same. No login is needed "
+                  "with a certificate from the cluster's certificate authority (--tls-cert).");
   app->add_flag("--require-login", flags->needs_login,
-                "Lets nobody in without a login, even while there are no users. With --tls-cert it "
-                "is always so.");
-  app->add_option("--order-margin-ms", flags->margin_ms,
-                  "How much nearer a region must be than another to go before it.")
+                "Requires a login even while there are no users. Always on with --tls-cert.");
+  app->add_option(
+         "--order-margin-ms", flags->margin_ms,
+         "How much lower a region's round-trip time must be for it to be preferred over another.")
       ->capture_default_str()
       ->check(rpc::kNotNegative);
   app->add_option("--catch-up-ms", flags->catch_up_ms,
-                  "How long a read waits for a region that has not yet what its client wrote or "
-                  "saw, before the next one is asked.")
+                  "How long a read waits for a region to catch up with what the client wrote or "
+                  "read, before it tries the next region.")
       ->capture_default_str()
       ->check(rpc::kAboveZero);
   app->add_option("--patience-ms", flags->patience_ms,
-                  "How long a query waits for a node that takes it, during a failover.")
+                  "How long a query waits for a node that can serve it during a failover.")
       ->capture_default_str()
       ->check(rpc::kAboveZero);
   app->add_option("--sql-threads", flags->sql_threads,
-                  "Number of threads that wait for compute nodes; more are started where answers "
-                  "take long. 0: four per core, at least eight.")
+                  "Number of threads that wait for compute nodes; more are started when responses "
+                  "are slow. 0: four per core, at least eight.")
       ->check(CLI::Range(0, 1024));
-  rpc::AddByteSize(
-      app, "--sql-memory", &flags->sql_memory_bytes,
-      "Memory for the requests, prepared statements and collected answers of all clients. "
-      "By default 4GiB, or half of the machine's memory if that is less.",
-      rpc::UpToMemory(sql::kMinHeapBytes))
+  rpc::AddByteSize(app, "--sql-memory", &flags->sql_memory_bytes,
+                   "Memory for the requests, prepared statements and buffered results of all "
+                   "clients. By default 4GiB, or half of the machine's memory if that is less.",
+                   rpc::UpToMemory(sql::kMinHeapBytes))
       ->default_str("");
 }
 
@@ -90,10 +89,10 @@ absl::Status CheckEdgeFlags(EdgeFlags* flags) {
   }
   if (flags->regions.empty() && flags->etcd.empty()) {
     return absl::InvalidArgumentError(
-        "no region: give --region NAME=HOST:PORT,HOST:PORT, or an --etcd that has some");
+        "no region: specify --region NAME=HOST:PORT,HOST:PORT, or an --etcd that lists regions");
   }
   if (flags->http_listen.empty() && flags->mysql_listen.empty()) {
-    return absl::InvalidArgumentError("no door: give --http-listen, --mysql-listen or both");
+    return absl::InvalidArgumentError("no listener: specify --http-listen, --mysql-listen or both");
   }
   ASSIGN_OR_RETURN(const client::Access access, client::ReadLogin(flags->login_file));
   if (access.login.empty()) return absl::OkStatus();

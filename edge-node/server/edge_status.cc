@@ -40,7 +40,7 @@ class RegionMetrics final : public prometheus::Collectable {
     };
     MetricFamily latency =
         gauge("sextant_edge_region_latency_seconds",
-              "The way to a region and back; a region that does not answer has none");
+              "Round-trip time to a region; absent if the region does not answer");
     MetricFamily answers = gauge("sextant_edge_region_up", "Whether a region answers");
     MetricFamily links = gauge("sextant_edge_links", "Connections to a compute node");
     for (const auto& [name, region] : Look(&regions_).regions) {

@@ -27,8 +27,8 @@ absl::Status Run(EdgeFlags flags) {
 
 int Main(int argc, char** argv) {
   CLI::App app(
-      "Takes SQL from clients near to it, by HTTP and by MySQL's protocol, and has it run in the "
-      "regions of a database: reads in the nearest, writes where it is written.",
+      "A SQL proxy for nearby clients, over HTTP and the MySQL protocol. It sends reads to the "
+      "nearest region and writes to the primary region.",
       "sextant-edge-node");
   EdgeFlags flags;
   AddEdgeFlags(&app, &flags);

@@ -45,7 +45,7 @@ EdgeLogins::EdgeLogins(Regions* regions, bool needs_login,
     : regions_(*regions),
       routes_known_(std::move(routes_known)),
       changed_(std::move(changed)),
-      trouble_(absl::UnavailableError("they were not asked for yet")),
+      trouble_(absl::UnavailableError("they have not been requested yet")),
       cache_(needs_login) {}
 
 void EdgeLogins::Start() {
@@ -77,7 +77,7 @@ absl::Status EdgeLogins::CheckKnown() const {
   if (cache_.age() < kRemembered) return absl::OkStatus();
   std::lock_guard lock(mutex_);
   return absl::UnavailableError(
-      Text("the edge cannot ask any region who its users are: ", trouble_.message()));
+      Text("the edge cannot read the users from any region: ", trouble_.message()));
 }
 
 absl::StatusOr<auth::Login> EdgeLogins::LetIn(absl::StatusOr<auth::Login> login) const {

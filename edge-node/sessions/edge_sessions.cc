@@ -170,10 +170,11 @@ class EdgeBackend final : public sql::SessionBackend,
     const absl::Status& why = why_killed_.ok() ? why_interrupted_ : why_killed_;
     if (why.ok() || error->code != absl::StatusCode::kCancelled) return;
     error->code = why.code();
-    error->message = Text(why.message(), error->outcome == sql::Outcome::kUnknown
-                                             ? "; the outcome of the commit is unknown, look "
-                                               "before you repeat it"
-                                             : "");
+    error->message =
+        Text(why.message(),
+             error->outcome == sql::Outcome::kUnknown
+                 ? "; the outcome of the commit is unknown; check the data before you retry"
+                 : "");
   }
 
   void Start(v1::SqlRequest request) {

@@ -210,9 +210,9 @@ absl::StatusOr<Shown> Show(const Tokens& tokens, const Session& session) {
   const ShowRule* const rule = FindRule(tokens, &at);
   if (rule == nullptr) {
     return absl::UnimplementedError(
-        "this SHOW is MySQL's alone: there are SHOW DATABASES, TABLES, TABLE STATUS, COLUMNS, "
-        "INDEX, CREATE TABLE, CREATE VIEW, VARIABLES, STATUS, WARNINGS, ENGINES, COLLATION, "
-        "CHARACTER SET and PROCESSLIST");
+        "this SHOW statement is not supported: the supported ones are SHOW DATABASES, TABLES, "
+        "TABLE STATUS, COLUMNS, INDEX, CREATE TABLE, CREATE VIEW, VARIABLES, STATUS, WARNINGS, "
+        "ENGINES, COLLATION, CHARACTER SET and PROCESSLIST");
   }
   Shown shown{.sql = std::string(rule->sql)};
   ReplaceIn(&shown.sql, "$VARIABLES", VariablesSql(session));

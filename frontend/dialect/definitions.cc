@@ -67,7 +67,7 @@ absl::Status CopyDefinition(At at, At end, Tokens* out) {
                         at[2].IsSymbol("(") && at[3].text.find_first_of("0123456789") != 0;
   if (is_index || is(at, "FULLTEXT") || is(at, "SPATIAL")) {
     return absl::UnimplementedError(
-        "a table's definition holds no index here: make it by CREATE INDEX name ON table(columns)");
+        "an index in a table definition is not supported: use CREATE INDEX name ON table(columns)");
   }
   for (; at < end; ++at) {
     if (is(at, "CHARACTER") && is(at + 1, "SET")) {
@@ -77,7 +77,7 @@ absl::Status CopyDefinition(At at, At end, Tokens* out) {
     } else if (is(at, "ON") && is(at + 1, "UPDATE") && at + 2 < end &&
                Upper(at[2].text).starts_with("CURRENT_TIMESTAMP")) {
       return absl::UnimplementedError(
-          "ON UPDATE CURRENT_TIMESTAMP is MySQL's alone: set the column in a trigger");
+          "ON UPDATE CURRENT_TIMESTAMP is not supported: set the column in a trigger");
     } else if (const Attribute* attribute = FindAttribute(*at, kColumnAttributes);
                attribute != nullptr && !out->empty() && !out->back().IsSymbol("(") &&
                !out->back().IsSymbol(",")) {
@@ -144,7 +144,7 @@ absl::Status CopyColumns(At begin, At end, Tokens* out) {
   }
   if (counter.empty() || has_key) return absl::OkStatus();
   return absl::UnimplementedError(
-      "an AUTO_INCREMENT column is the table's PRIMARY KEY, by itself, here");
+      "an AUTO_INCREMENT column must be the table's only PRIMARY KEY column");
 }
 
 }  // namespace

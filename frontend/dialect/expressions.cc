@@ -258,7 +258,7 @@ class Translation {
     }
     if (name == "LAST_INSERT_ID" && !is_empty) {
       return absl::UnimplementedError(
-          "LAST_INSERT_ID(value) is not offered: only LAST_INSERT_ID()");
+          "LAST_INSERT_ID(value) is not supported: use LAST_INSERT_ID()");
     }
     if (is_empty && CallFact(name)) return absl::OkStatus();
     for (const Function& function : kFunctions) {
@@ -343,8 +343,8 @@ class Translation {
     if (sql.empty()) {
       return absl::UnimplementedError(
           Text("information_schema.", name,
-               " is not offered: there are SCHEMATA, TABLES, VIEWS, COLUMNS, STATISTICS and "
-               "KEY_COLUMN_USAGE"));
+               " is not supported: the available tables are SCHEMATA, TABLES, VIEWS, COLUMNS, "
+               "STATISTICS and KEY_COLUMN_USAGE"));
     }
     Replace(3, Sql(Text("(", sql, ")")));
     const bool has_alias = at_ < in_.size() && in_[at_].IsName() && !IsOneOf(in_[at_], kAfterTable);

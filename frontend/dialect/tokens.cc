@@ -96,12 +96,12 @@ class Lexer {
         return absl::OkStatus();
       }
     }
-    return is_in_executed_ ? Wrong("a comment has no end") : absl::OkStatus();
+    return is_in_executed_ ? Wrong("unterminated comment") : absl::OkStatus();
   }
 
   absl::Status SkipComment() {
     const size_t end = source_.find("*/", at_ + 2);
-    if (end == std::string_view::npos) return Wrong("a comment has no end");
+    if (end == std::string_view::npos) return Wrong("unterminated comment");
     at_ = end + 2;
     return absl::OkStatus();
   }
@@ -115,7 +115,7 @@ class Lexer {
       version = version * 10 + (source_[end] - '0');
     }
     if (version > kVersion) return SkipComment();
-    if (is_in_executed_) return Wrong("a comment within a comment");
+    if (is_in_executed_) return Wrong("nested comments are not supported");
     is_in_executed_ = true;
     at_ = end;
     return absl::OkStatus();
@@ -144,7 +144,7 @@ class Lexer {
     if (c == '`') {
       ASSIGN_OR_RETURN(const std::string_view name, Quoted());
       if (name.empty() || name.find('\0') != std::string::npos || !IsUtf8(name)) {
-        return Wrong("a name in backticks is empty, or no text");
+        return Wrong("a name in backticks is empty or is not valid text");
       }
       Add(Token::kName, name, begin);
       return absl::OkStatus();
@@ -168,7 +168,7 @@ class Lexer {
       return absl::OkStatus();
     }
     return Wrong(c == '\0'
-                     ? "a NUL byte stands outside of a literal"
+                     ? "unexpected NUL byte outside a literal"
                      : Text("\"", source_.substr(at_, 1), "\" is not understood here: near \"",
                             source_.substr(at_, 20), "\""));
   }
@@ -200,7 +200,7 @@ class Lexer {
         value.push_back(c);
       }
     }
-    return Wrong(Text("a ", quote == '`' ? "name" : "string", " has no end: its closing ",
+    return Wrong(Text("a ", quote == '`' ? "name" : "string", " is unterminated: its closing ",
                       std::string(1, quote), " is missing"));
   }
 
@@ -259,7 +259,7 @@ class Lexer {
         if (upper == "_BINARY" || upper.starts_with("_UTF8")) {
           return AddText(begin, upper == "_BINARY");
         }
-        return Wrong(Text("strings are UTF-8 here, or _binary: not ", word));
+        return Wrong(Text("strings must be UTF-8 or _binary, not ", word));
       }
       at_ = end;
     }
@@ -283,8 +283,8 @@ class Lexer {
                : !digits.empty() && digits.size() < 64 &&
                      digits.find_first_not_of("01") == std::string::npos;
     if (end == std::string_view::npos || !is_right) {
-      return Wrong(is_hex ? "X'...' holds pairs of hexadecimal digits"
-                          : "b'...' holds 1 to 63 binary digits");
+      return Wrong(is_hex ? "X'...' must hold pairs of hexadecimal digits"
+                          : "b'...' must hold 1 to 63 binary digits");
     }
     at_ = end + 1;
     if (is_hex) return AddBytes(std::move(digits), begin);

@@ -31,14 +31,14 @@ constexpr Advice kAdviceOnStatements[] = {
     {"FLUSH", "there is nothing to flush"},
     {"GRANT", "users are managed by `sextant user`"},
     {"LOAD", "use `sextant sql` with .import"},
-    {"LOCK", "use START TRANSACTION, for whoever writes is alone"},
+    {"LOCK", "use START TRANSACTION; only one transaction writes at a time"},
     {"OPTIMIZE", "use VACUUM"},
     {"PROCEDURE", "keep the logic in your program, or in triggers"},
     {"RENAME", "use ALTER TABLE a RENAME TO b"},
     {"REVOKE", "users are managed by `sextant user`"},
     {"UNLOCK", "use COMMIT"},
     {"USER", "users are managed by `sextant user`"},
-    {"XA", "there are no transactions over several databases"},
+    {"XA", "transactions cannot span several databases"},
 };
 constexpr Advice kAdviceOnWords[] = {
     {"CONCAT_WS", "join the texts with ||"},
@@ -46,7 +46,7 @@ constexpr Advice kAdviceOnWords[] = {
     {"DATE_ADD", "use datetime(time, '+1 day')"},
     {"DATE_FORMAT", "use strftime(format, time)"},
     {"DATE_SUB", "use datetime(time, '-1 day')"},
-    {"DIV", "whole numbers are divided without a remainder by /"},
+    {"DIV", "use /, which divides integers without a remainder"},
     {"ENUM", "use TEXT with CHECK (column IN (...))"},
     {"FROM_UNIXTIME", "use datetime(seconds, 'unixepoch')"},
     {"INTERVAL", "use datetime(time, '+1 day')"},
@@ -62,7 +62,7 @@ constexpr Advice kAdviceOnWords[] = {
 template <size_t kSize>
 std::string AdviceAmong(const Advice (&all)[kSize], const Token& token) {
   for (const auto& [word, advice] : all) {
-    if (token.Is(word)) return Text(word, " is MySQL's alone here: ", advice);
+    if (token.Is(word)) return Text(word, " is not supported: ", advice);
   }
   return {};
 }
@@ -125,7 +125,8 @@ absl::StatusOr<Plan> Statement(Tokens tokens, std::string_view source, const Ses
     return absl::UnimplementedError(
         !plan.advice.empty()
             ? plan.advice
-            : Text("near \"", tokens[0].text, "\": SQL of SQLite is spoken here, which has none"));
+            : Text("near \"", tokens[0].text,
+                   "\": this server uses SQLite's dialect, which has no such statement"));
   }
   plan.effect = found->second;
   plan.is_insert = tokens[0].Is("INSERT") || tokens[0].Is("REPLACE");

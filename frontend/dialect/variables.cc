@@ -117,7 +117,7 @@ absl::Status AssignTimeLimit(const std::string& name, const std::string& value,
   double number = 0;
   const double ms = absl::SimpleAtod(value, &number) ? number * (is_seconds ? 1000 : 1) : -1;
   if (!(ms >= 0 && ms <= UINT32_MAX)) {
-    return absl::OutOfRangeError(Text(name, " is a number of ",
+    return absl::OutOfRangeError(Text(name, " must be a number of ",
                                       is_seconds ? "seconds" : "milliseconds",
                                       ", from 0 (no limit) to 49 days, not ", value));
   }
@@ -136,20 +136,21 @@ absl::Status Assign(const std::string& name, const std::string& value, Settings*
     for (const char* mode : {"ANSI", "NO_BACKSLASH_ESCAPES"}) {
       if (value.find(mode) == std::string::npos) continue;
       return Refused(Text("sql_mode ", mode,
-                          " is not offered: strings stand in single or double quotes, names in "
-                          "backticks, and a backslash escapes"));
+                          " is not supported: strings use single or double quotes, names use "
+                          "backticks, and backslash is the escape character"));
     }
   } else if (name.starts_with("character_set_") || name == "names") {
     if (!IsUtf8Name(value)) {
-      return Refused(Text("character set ", value, " is not offered: texts are UTF-8 (utf8mb4)"));
+      return Refused(
+          Text("character set ", value, " is not supported: text is always UTF-8 (utf8mb4)"));
     }
   } else if (name == "time_zone") {
     const bool is_utc = value == "+00:00" || value == "UTC" || value == "SYSTEM" ||
                         value == "DEFAULT" || value.starts_with("@");
-    if (!is_utc) return Refused(Text("time zone ", value, " is not offered: NOW() is in UTC"));
+    if (!is_utc) return Refused(Text("time zone ", value, " is not supported: NOW() is in UTC"));
   } else if (name == "transaction_read_only" || name == "tx_read_only") {
     ASSIGN_OR_RETURN(const bool is_read_only, Switch(name, value));
-    if (is_read_only) return Refused("say START TRANSACTION READ ONLY for each transaction");
+    if (is_read_only) return Refused("use START TRANSACTION READ ONLY for each transaction");
   }
   return absl::OkStatus();
 }
@@ -158,8 +159,8 @@ absl::Status Assign(const std::string& name, const std::string& value, Settings*
 
 absl::StatusOr<std::string> VariableValue(std::string_view name, const Session& session) {
   if (!name.starts_with("@@")) {
-    return Refused(
-        Text("variables of your own are not offered (", name, "): keep the value in your program"));
+    return Refused(Text("user-defined variables are not supported (", name,
+                        "): keep the value in your program"));
   }
   const std::string plain = PlainName(name);
   for (const Variable& variable : kVariables) {
@@ -215,7 +216,7 @@ absl::StatusOr<Settings> ReadSet(const Tokens& tokens, const Session& session) {
     if (is_set) name = "names";
     if (is_transaction) {  // every transaction is serializable
       if (value.find("READ ONLY") == std::string::npos) continue;
-      return Refused("say START TRANSACTION READ ONLY for each transaction");
+      return Refused("use START TRANSACTION READ ONLY for each transaction");
     }
     if (name != "names") RETURN_IF_ERROR(VariableValue(Text("@@", name), session).status());
     RETURN_IF_ERROR(Assign(name, value, &settings));

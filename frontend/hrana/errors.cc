@@ -80,9 +80,9 @@ std::string_view CodeOf(const sql::Error& error) {
 void AppendError(const sql::Error& error, std::string* out) {
   std::string message = error.message;
   if (error.outcome == sql::Outcome::kPartlyCommitted) {
-    message += "; what the statement did before that is committed";
+    message += "; the statement's earlier changes are committed";
   } else if (error.outcome == sql::Outcome::kUnknown && error.sqlite_code != 0) {
-    message += "; the commit may yet take effect, look before you repeat it";
+    message += "; the commit may still take effect; check the data before you retry";
   }
   out->append(ErrorText(message, CodeOf(error)));
 }

@@ -110,10 +110,10 @@ size_t Pipeline::size() const {
 std::optional<sql::Error> Pipeline::CheckSize(std::string_view then) {
   sql::Error error{.code = absl::StatusCode::kResourceExhausted};
   if (size() > kMaxAnswerBytes) {
-    error.message = Text("an answer has about ", kMaxAnswerBytes, " bytes, ", then);
+    error.message = Text("a response is limited to about ", kMaxAnswerBytes, " bytes, ", then);
   } else if (const absl::Status reserved = memory_.Resize(size()); !reserved.ok()) {
     error.sqlite_code = SQLITE_NOMEM;
-    error.message = Text(reserved.message(), "; the answer has ", size(), " bytes, ", then);
+    error.message = Text(reserved.message(), "; the response has ", size(), " bytes, ", then);
   } else {
     return std::nullopt;
   }
@@ -134,9 +134,9 @@ bool Pipeline::Take(const sql::Response& response) {
   std::optional<sql::Error> error = response.error;
   if (!response.is_last) {
     error = CheckSize(response.in_transaction
-                          ? "and these rows more: ask for fewer, or use /v3/cursor; what the "
-                            "statement changed stands in the open transaction"
-                          : "and these rows more: ask for fewer, or use /v3/cursor");
+                          ? "and these rows do not fit: request fewer rows, or use /v3/cursor; "
+                            "the statement's changes remain in the open transaction"
+                          : "and these rows do not fit: request fewer rows, or use /v3/cursor");
     if (!error.has_value()) return true;
   }
   if (batch_.has_value()) {

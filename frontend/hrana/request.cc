@@ -35,7 +35,7 @@ absl::Status InvalidRequest(const std::string& what) { return absl::InvalidArgum
 
 absl::StatusOr<std::string_view> ParseType(const JsonValue& object, const char* of_what) {
   if (const auto type = object.FindText("type")) return *type;
-  return InvalidRequest(Text(of_what, " is an object with a \"type\""));
+  return InvalidRequest(Text(of_what, " must be an object with a \"type\""));
 }
 
 // Calls `parse` with each element of the list `name`, and collects the results. A missing list is
@@ -45,7 +45,7 @@ absl::Status ParseList(const JsonValue& object, const char* name, std::vector<El
                        const Parse& parse) {
   const JsonValue* const list = object.Find(name);
   if (list == nullptr) return absl::OkStatus();
-  if (!list->is_array()) return InvalidRequest(Text("\"", name, "\" is a list"));
+  if (!list->is_array()) return InvalidRequest(Text("\"", name, "\" must be a list"));
   for (const JsonValue& json : *list) {
     ASSIGN_OR_RETURN(Element element, parse(json));
     elements->push_back(std::move(element));
@@ -56,14 +56,14 @@ absl::Status ParseList(const JsonValue& object, const char* name, std::vector<El
 absl::StatusOr<int32_t> ParseSqlId(const JsonValue& json) {
   const std::optional<int64_t> id = json.integer();
   if (id.has_value() && *id >= INT32_MIN && *id <= INT32_MAX) return static_cast<int32_t>(*id);
-  return InvalidRequest("\"sql_id\" is a number of 32 bits");
+  return InvalidRequest("\"sql_id\" must be a 32-bit integer");
 }
 
 absl::StatusOr<SqlText> ParseSqlText(const JsonValue& object) {
   SqlText text;
   if (const JsonValue* const json = object.Find("sql")) {
     const std::optional<std::string_view> sql = json->text();
-    if (!sql.has_value()) return InvalidRequest("\"sql\" is a string");
+    if (!sql.has_value()) return InvalidRequest("\"sql\" must be a string");
     text.sql = *sql;
   }
   if (const JsonValue* const id = object.Find("sql_id")) {
@@ -74,7 +74,7 @@ absl::StatusOr<SqlText> ParseSqlText(const JsonValue& object) {
 
 absl::StatusOr<SqlText> ParseOneSqlText(const JsonValue& object) {
   if ((object.Find("sql") != nullptr) == (object.Find("sql_id") != nullptr)) {
-    return InvalidRequest("a statement has either \"sql\" or \"sql_id\"");
+    return InvalidRequest("a statement must have either \"sql\" or \"sql_id\"");
   }
   return ParseSqlText(object);
 }
@@ -83,20 +83,21 @@ absl::StatusOr<std::pair<std::string, sql::Value>> ParseNamedValue(const JsonVal
   const std::optional<std::string_view> name = json.FindText("name");
   const JsonValue* const value = json.Find("value");
   if (!name.has_value() || value == nullptr) {
-    return InvalidRequest("one of \"named_args\" has a \"name\" and a \"value\"");
+    return InvalidRequest("each of \"named_args\" must have a \"name\" and a \"value\"");
   }
   ASSIGN_OR_RETURN(sql::Value parsed, ParseValue(*value));
   return std::pair(std::string(*name), std::move(parsed));
 }
 
 absl::StatusOr<Stmt> ParseStmt(const JsonValue* json) {
-  if (json == nullptr || !json->is_object()) return InvalidRequest("\"stmt\" is an object");
+  if (json == nullptr || !json->is_object()) return InvalidRequest("\"stmt\" must be an object");
   Stmt stmt;
   ASSIGN_OR_RETURN(stmt.text, ParseOneSqlText(*json));
   RETURN_IF_ERROR(ParseList(*json, "args", &stmt.args, ParseValue));
   RETURN_IF_ERROR(ParseList(*json, "named_args", &stmt.named_args, ParseNamedValue));
   if (const JsonValue* const wants_rows = json->Find("want_rows")) {
-    if (!wants_rows->boolean().has_value()) return InvalidRequest("\"want_rows\" is true or false");
+    if (!wants_rows->boolean().has_value())
+      return InvalidRequest("\"want_rows\" must be true or false");
     stmt.wants_rows = wants_rows->boolean() == true;
   }
   return stmt;
@@ -115,17 +116,17 @@ absl::StatusOr<Condition> ParseCondition(const JsonValue& json, size_t step, int
     condition.kind = kind;
     is_known = true;
   }
-  if (!is_known) return InvalidRequest(Text("no condition has the type ", type));
+  if (!is_known) return InvalidRequest(Text("unknown condition type ", type));
   if (condition.kind == Condition::kOk || condition.kind == Condition::kError) {
     const JsonValue* const of = json.Find("step");
     const int64_t named = of != nullptr ? of->integer().value_or(-1) : -1;
     if (named < 0 || static_cast<size_t>(named) >= step) {
-      return InvalidRequest(Text("the condition of step ", step, " names no step before it"));
+      return InvalidRequest(Text("the condition of step ", step, " must refer to an earlier step"));
     }
     condition.step = static_cast<size_t>(named);
   } else if (condition.kind == Condition::kNot) {
     const JsonValue* const part = json.Find("cond");
-    if (part == nullptr) return InvalidRequest("a condition \"not\" has a \"cond\"");
+    if (part == nullptr) return InvalidRequest("a condition \"not\" must have a \"cond\"");
     ASSIGN_OR_RETURN(Condition parsed, ParseCondition(*part, step, depth + 1));
     condition.parts.push_back(std::move(parsed));
   } else if (condition.kind != Condition::kIsAutocommit) {
@@ -137,7 +138,7 @@ absl::StatusOr<Condition> ParseCondition(const JsonValue& json, size_t step, int
 
 absl::StatusOr<std::vector<Step>> ParseBatch(const JsonValue& object) {
   const JsonValue* const batch = object.Find("batch");
-  if (batch == nullptr || !batch->is_object()) return InvalidRequest("\"batch\" is an object");
+  if (batch == nullptr || !batch->is_object()) return InvalidRequest("\"batch\" must be an object");
   std::vector<Step> steps;
   const auto parse = [&steps](const JsonValue& json) -> absl::StatusOr<Step> {
     Step step;
@@ -172,17 +173,17 @@ absl::StatusOr<StreamRequest> ParseRequest(const JsonValue& json) {
     }
     return request;
   }
-  return InvalidRequest(Text("no request has the type ", type));
+  return InvalidRequest(Text("unknown request type ", type));
 }
 
 // What both kinds of body have, and the memory for their requests.
 absl::StatusOr<Body> BeginBody(const JsonDocument& json, size_t text_bytes) {
-  if (!json.root().is_object()) return InvalidRequest("the body is a JSON object");
+  if (!json.root().is_object()) return InvalidRequest("the body must be a JSON object");
   Body body;
   if (const JsonValue* const baton = json.root().Find("baton")) {
     body.baton = baton->text().value_or("");
     if (body.baton.empty()) {
-      return InvalidRequest("\"baton\" is null, or the string that the last answer had");
+      return InvalidRequest("\"baton\" must be null, or the string from the last response");
     }
   }
   RETURN_IF_ERROR(body.memory.Resize(text_bytes + json.size() * kBytesPerJsonValue));

@@ -46,16 +46,16 @@ TEST(HranaRequestTest, AFirstRequestHasNoBaton) {
 }
 
 TEST(HranaRequestTest, RefusedWithTheReason) {
-  EXPECT_THAT(Refusal(R"({"type":"dance"})"), HasSubstr("no request has the type dance"));
-  EXPECT_THAT(Refusal(R"({"type":"execute"})"), HasSubstr("\"stmt\" is an object"));
+  EXPECT_THAT(Refusal(R"({"type":"dance"})"), HasSubstr("unknown request type dance"));
+  EXPECT_THAT(Refusal(R"({"type":"execute"})"), HasSubstr("\"stmt\" must be an object"));
   EXPECT_THAT(Refusal(R"({"type":"execute","stmt":{}})"), HasSubstr("either \"sql\" or"));
   EXPECT_THAT(Refusal(R"({"type":"execute","stmt":{"sql":"a","sql_id":1}})"), HasSubstr("either"));
   EXPECT_THAT(Refusal(R"({"type":"execute","stmt":{"sql":"a","args":{}}})"), HasSubstr("a list"));
   EXPECT_THAT(Refusal(R"({"type":"store_sql","sql":"a"})"), HasSubstr("lacks \"sql_id\""));
-  EXPECT_THAT(Refusal(R"({"type":"close_sql","sql_id":2147483648})"), HasSubstr("32 bits"));
+  EXPECT_THAT(Refusal(R"({"type":"close_sql","sql_id":2147483648})"), HasSubstr("32-bit integer"));
   EXPECT_THAT(Refusal(R"({"type":"batch","batch":{"steps":[{"stmt":{"sql":"a"},
                           "condition":{"type":"ok","step":0}}]}})"),
-              HasSubstr("names no step before it"));
+              HasSubstr("must refer to an earlier step"));
   EXPECT_THAT(std::string(ParsePipeline("[1]").status().message()), HasSubstr("a JSON object"));
   EXPECT_THAT(std::string(ParsePipeline("{\"a\":\"\xff\"}").status().message()),
               HasSubstr("not JSON in UTF-8"));

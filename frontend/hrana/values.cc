@@ -29,7 +29,8 @@ absl::StatusOr<sql::Value> ParseInteger(const JsonValue* value) {
   }
   // As people write it by hand.
   if (const auto integer = value != nullptr ? value->integer() : std::nullopt) return *integer;
-  return InvalidValue("the value of an integer is a string with a number of 64 bits, as \"42\"");
+  return InvalidValue(
+      "the value of an integer must be a string with a 64-bit number, such as \"42\"");
 }
 
 absl::StatusOr<sql::Value> ParseBlob(const JsonValue& value) {
@@ -39,7 +40,7 @@ absl::StatusOr<sql::Value> ParseBlob(const JsonValue& value) {
   sql::Blob blob;
   if (text.has_value() && absl::Base64Unescape({text->data(), text->size()}, &blob.bytes))
     return blob;
-  return InvalidValue("a blob has its bytes in \"base64\", with the letters + and /");
+  return InvalidValue("a blob must have its bytes in \"base64\", with the letters + and /");
 }
 
 // Base64 without padding, as the reference server sends it and the Go client insists on.
@@ -75,7 +76,8 @@ bool NeedsNoEscape(std::string_view text) {
 absl::StatusOr<sql::Value> ParseValue(const JsonValue& value) {
   const std::optional<std::string_view> type = value.FindText("type");
   if (!type.has_value()) {
-    return InvalidValue(R"(a value is an object with a type, as {"type": "text", "value": "a"})");
+    return InvalidValue(
+        R"(a value must be an object with a type, such as {"type": "text", "value": "a"})");
   }
   const std::string_view name = *type;
   const JsonValue* const content = value.Find("value");
@@ -84,14 +86,14 @@ absl::StatusOr<sql::Value> ParseValue(const JsonValue& value) {
   if (name == "blob") return ParseBlob(value);
   if (name == "float") {
     if (const auto number = content != nullptr ? content->number() : std::nullopt) return *number;
-    return InvalidValue("the value of a float is a number");
+    return InvalidValue("the value of a float must be a number");
   }
   if (name == "text") {
     if (const auto text = value.FindText("value")) return std::string(*text);
-    return InvalidValue("the value of a text is a string");
+    return InvalidValue("the value of a text must be a string");
   }
   return InvalidValue(
-      Text("no value has the type ", name, ": there are null, integer, float, text and blob"));
+      Text("unknown value type ", name, ": the types are null, integer, float, text and blob"));
 }
 
 void AppendValue(const sql::Value& value, std::string* out) {

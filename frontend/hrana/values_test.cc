@@ -72,15 +72,15 @@ TEST(HranaValuesTest, SpellingsThatClientsUse) {
 }
 
 TEST(HranaValuesTest, RefusedWithTheReason) {
-  EXPECT_THAT(WhyNot(R"({"type":"integer","value":"9223372036854775808"})"), HasSubstr("64 bits"));
-  EXPECT_THAT(WhyNot(R"({"type":"integer","value":9223372036854775808})"), HasSubstr("64 bits"));
-  EXPECT_THAT(WhyNot(R"({"type":"integer","value":"1 "})"), HasSubstr("64 bits"));
-  EXPECT_THAT(WhyNot(R"({"type":"integer","value":1.5})"), HasSubstr("64 bits"));
-  EXPECT_THAT(WhyNot(R"({"type":"integer"})"), HasSubstr("64 bits"));
-  EXPECT_THAT(WhyNot(R"({"type":"float","value":"1"})"), HasSubstr("is a number"));
-  EXPECT_THAT(WhyNot(R"({"type":"text","value":1})"), HasSubstr("is a string"));
+  EXPECT_THAT(WhyNot(R"({"type":"integer","value":"9223372036854775808"})"), HasSubstr("64-bit"));
+  EXPECT_THAT(WhyNot(R"({"type":"integer","value":9223372036854775808})"), HasSubstr("64-bit"));
+  EXPECT_THAT(WhyNot(R"({"type":"integer","value":"1 "})"), HasSubstr("64-bit"));
+  EXPECT_THAT(WhyNot(R"({"type":"integer","value":1.5})"), HasSubstr("64-bit"));
+  EXPECT_THAT(WhyNot(R"({"type":"integer"})"), HasSubstr("64-bit"));
+  EXPECT_THAT(WhyNot(R"({"type":"float","value":"1"})"), HasSubstr("must be a number"));
+  EXPECT_THAT(WhyNot(R"({"type":"text","value":1})"), HasSubstr("must be a string"));
   EXPECT_THAT(WhyNot(R"({"type":"blob","base64":"%"})"), HasSubstr("base64"));
-  EXPECT_THAT(WhyNot(R"({"type":"boolean","value":true})"), HasSubstr("no value has the type"));
+  EXPECT_THAT(WhyNot(R"({"type":"boolean","value":true})"), HasSubstr("unknown value type"));
   EXPECT_THAT(WhyNot("1"), HasSubstr("an object with a type"));
 }
 

@@ -14,7 +14,7 @@ namespace sextant::frontend {
 namespace {
 
 constexpr char kPaths[] =
-    "there are GET /health, /v2 and /v3, POST /v2/pipeline, /v3/pipeline and /v3/cursor";
+    "the endpoints are GET /health, /v2 and /v3, POST /v2/pipeline, /v3/pipeline and /v3/cursor";
 
 void SendError(HttpAnswer& answer, int status, std::string_view message,
                std::string_view code = hrana::kBadRequest) {
@@ -44,15 +44,15 @@ void HranaHandler::Handle(HttpRequest request, std::shared_ptr<HttpAnswer> answe
   const bool is_post = is_cursor || path == "/v2/pipeline" || path == "/v3/pipeline";
   const bool is_version = path == "/v2" || path == "/v3";
   if (!is_post && !is_version && path != "/health") {
-    return SendError(*answer, 404, Text("nothing is at ", path, ": ", kPaths));
+    return SendError(*answer, 404, Text("no endpoint at ", path, ": ", kPaths));
   }
   if (request.method != (is_post ? "POST" : "GET")) {
-    return SendError(*answer, 405, Text(path, " takes no ", request.method, ": ", kPaths));
+    return SendError(*answer, 405, Text(path, " does not accept ", request.method, ": ", kPaths));
   }
   // Any site that somebody visits could otherwise run SQL on a database that their machine reaches.
   if (request.is_from_web_page) {
     return SendError(*answer, 403,
-                     "web pages may not ask a database: ask it from a server's program");
+                     "requests from web pages are not allowed: query the database from a server");
   }
   if (is_post) return HandlePost(std::move(request), answer, is_cursor);
   if (is_version) {
@@ -106,15 +106,17 @@ absl::StatusOr<std::unique_ptr<OpenStream>> HranaHandler::FindStream(const std::
   std::unique_ptr<OpenStream> stream = streams_.Take(baton).value_or(nullptr);
   if (stream == nullptr) {
     return absl::NotFoundError(
-        Text("no stream waits for this baton: each is good for one request, a stream ends after ",
+        Text("no stream waits for this baton: a baton is valid for one request, and a stream ends "
+             "after ",
              absl::ToInt64Seconds(streams_.lifetime()),
-             " s without one, and with its node; its transaction is rolled back, begin it again"));
+             " s without a request or when its node stops; its transaction is rolled back, retry "
+             "the transaction"));
   }
-  if (stream->user != login.user) return absl::NotFoundError("the stream is another user's");
+  if (stream->user != login.user) return absl::NotFoundError("the stream belongs to another user");
   const absl::Status ended = stream->session->why_ended();
   if (ended.ok()) return stream;
   return absl::NotFoundError(
-      Text(ended.message(), "; the stream and its transaction are gone, begin it again"));
+      Text(ended.message(), "; the stream and its transaction are gone, retry the transaction"));
 }
 
 }  // namespace sextant::frontend

@@ -123,17 +123,17 @@ void HttpConnection::OnBody() {
 void HttpConnection::Refuse(Error error) {
   keeps_alive_ = false;
   if (error == http::error::body_limit) {
-    return SendNow(413, ErrorBody(Text("a request has at most ", options_.limits.max_body_bytes,
-                                       " bytes: send the rest in others")));
+    return SendNow(413, ErrorBody(Text("a request is limited to ", options_.limits.max_body_bytes,
+                                       " bytes: split it into several requests")));
   }
   if (error == http::error::header_limit) {
-    return SendNow(431, ErrorBody(Text("headers have at most ", kMaxHeaderBytes, " bytes")));
+    return SendNow(431, ErrorBody(Text("headers are limited to ", kMaxHeaderBytes, " bytes")));
   }
   const bool is_gone = error == http::error::end_of_stream || error == http::error::partial_message;
   const bool is_nonsense =
       error.category() == http::make_error_code(http::error::bad_method).category();
   if (is_gone || !is_nonsense) return;  // nobody is there; the socket closes with this object
-  SendNow(400, ErrorBody(Text("this is no HTTP request: ", error.message())));
+  SendNow(400, ErrorBody(Text("this is not an HTTP request: ", error.message())));
 }
 
 void HttpConnection::Send(int status, std::string body, HttpHeaders headers) {

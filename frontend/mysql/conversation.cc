@@ -112,13 +112,13 @@ void Conversation::Begin(std::string_view command, uint8_t number,
       return statements_.Fail(
           {.number = 1047,
            .state = "08S01",
-           .message = Text("command ", kind, " is not offered: connect anew instead")});
+           .message = Text("command ", kind, " is not supported: reconnect instead")});
   }
 }
 
 void Conversation::AddNamed(Tokens tokens, std::string_view name) {
   if (!IsUtf8(name)) {
-    return statements_.Fail(ErrorOfText(absl::InvalidArgumentError("a name is no UTF-8")));
+    return statements_.Fail(ErrorOfText(absl::InvalidArgumentError("a name is not valid UTF-8")));
   }
   tokens.push_back({.kind = Token::kName, .has_space = true, .text = name});
   TokenMemory memory;
@@ -156,7 +156,7 @@ void Conversation::KeepLongData(PacketReader packet) {
     prepared.long_error = {
         .number = 1153,
         .state = "08S01",
-        .message = Text("values sent ahead have at most ", kMaxLongBytes, " bytes")};
+        .message = Text("values sent as long data are limited to ", kMaxLongBytes, " bytes")};
   } else if (const absl::Status reserved = long_memory_.Grow(part.size()); !reserved.ok()) {
     prepared.long_error = ErrorOfText(reserved);
   } else {

@@ -88,7 +88,7 @@ MysqlError ErrorOf(const sql::Error& error) {
   const auto [number, state] = NumberOf(error);
   MysqlError ours{.number = number, .state = state, .message = error.message};
   if (error.outcome == sql::Outcome::kPartlyCommitted) {
-    ours.message += "; what the statement did before that is committed";
+    ours.message += "; the statement's earlier changes are committed";
   }
   ours.ends_connection = number == 1053 || number == 1045 || error.ends_session;
   return ours;

@@ -81,7 +81,9 @@ LoginDialog::Step LoginDialog::Take(std::string_view bytes, uint8_t number) {
   const auto collation = static_cast<uint8_t>(packet.Integer(1));
   packet.Bytes(23);
   if (packet.is_short() || (capabilities_ & kProtocol41) == 0) {
-    return Refuse({.number = 1043, .state = "08S01", .message = "this is no login of MySQL 4.1+"});
+    return Refuse({.number = 1043,
+                   .state = "08S01",
+                   .message = "the login does not use the MySQL 4.1+ protocol"});
   }
   if ((capabilities_ & kTls) != 0 && bytes.size() == kSslRequestBytes && !is_encrypted_) {
     is_encrypted_ = has_tls_;
@@ -89,16 +91,15 @@ LoginDialog::Step LoginDialog::Take(std::string_view bytes, uint8_t number) {
     return Refuse({.number = 1043, .state = "08S01", .message = "this server has no TLS"});
   }
   if (has_tls_ && !is_encrypted_) {
-    return Refuse(
-        {.number = 3159,
-         .state = "HY000",
-         .message = "this server takes connections with TLS only: set your client to it"});
+    return Refuse({.number = 3159,
+                   .state = "HY000",
+                   .message = "this server requires TLS: enable TLS in your client"});
   }
   if (std::find(std::begin(kUnsafeCollations), std::end(kUnsafeCollations), collation) !=
       std::end(kUnsafeCollations)) {
     return Refuse({.number = 1115,
                    .state = "42000",
-                   .message = "connect with the character set utf8mb4: texts are UTF-8 here"});
+                   .message = "connect with the character set utf8mb4: text is always UTF-8"});
   }
   user_ = packet.TextToNul();
   std::string reply;

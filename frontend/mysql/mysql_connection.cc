@@ -147,7 +147,7 @@ std::optional<mysql::MysqlError> MysqlConnection::BeginPart() {
     return mysql::MysqlError{
         .number = 1153,
         .state = "08S01",
-        .message = Text("a packet has at most ", most, " bytes",
+        .message = Text("a packet is limited to ", most, " bytes",
                         login_ != nullptr ? " during the login"
                                           : " (max_allowed_packet): split the statement")};
   }

@@ -122,7 +122,7 @@ absl::Status RowWriter::WriteRow(const sql::Row& row, PacketWriter* out) {
     if (std::holds_alternative<std::monostate>(row[i]) || Fits(row[i], types_[i])) continue;
     return absl::FailedPreconditionError(
         Text("column ", columns_[i].name,
-             " holds a value of another type than its first rows: ask for CAST(", columns_[i].name,
+             " holds a value of a different type than its first rows: use CAST(", columns_[i].name,
              " AS TEXT)"));
   }
   std::string* const packet = out->Begin();

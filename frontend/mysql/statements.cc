@@ -77,7 +77,7 @@ void Statements::AddText(std::string_view text, bool takes_many, bool is_only_de
     if (tokens->empty() && is_comment && !is_only_described) return answers_.Done(0, 0);
     if (!runs_.empty() && (!takes_many || is_only_described)) {
       return Fail(ErrorOfText(absl::InvalidArgumentError(
-          Text("more than one statement in a text, near \"", (*tokens)[0].text,
+          Text("more than one statement in a query, near \"", (*tokens)[0].text,
                "\": send them one by one, or connect with multiple statements switched on"))));
     }
     if (!Add(*std::move(tokens), text, &memory, is_only_described)) return;
@@ -166,7 +166,7 @@ bool Statements::AnswerLost(Plan::Kind kind) {
   if (kind == Plan::kSet || kind == Plan::kSessions) return false;
   MysqlError error{.number = kConflict, .state = "40001", .message = lost_->why};
   if (kind == Plan::kSql) {
-    error.message += "; say ROLLBACK, then begin the transaction again";
+    error.message += "; run ROLLBACK, then retry the transaction";
     Fail(error);
     return true;
   }
@@ -176,9 +176,9 @@ bool Statements::AnswerLost(Plan::Kind kind) {
   if (kind == Plan::kRollback) {
     EndRun();
   } else if (may_be_committed) {
-    Fail({.number = 1180, .message = error.message + "; look whether it was committed before"});
+    Fail({.number = 1180, .message = error.message + "; check whether it was already committed"});
   } else {
-    error.message += "; nothing was committed, begin the transaction again";
+    error.message += "; nothing was committed, retry the transaction";
     Fail(error);
   }
   return true;

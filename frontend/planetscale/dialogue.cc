@@ -40,7 +40,8 @@ void Dialogue::Run(std::string_view query, HttpAnswer* answer,
 void Dialogue::OnAllRun() {
   // A call that waited behind the one whose client left is answered, too.
   if (is_gone_) {
-    statements_.RefuseSession(absl::UnavailableError("a client left before it had its answer"));
+    statements_.RefuseSession(
+        absl::UnavailableError("a client disconnected before it received its response"));
   }
   std::exchange(done_, nullptr)(result_.Take());
 }

@@ -42,7 +42,8 @@ std::string_view CodeOf(uint16_t number) {
 
 absl::Status NoToken() {
   return absl::InvalidArgumentError(
-      "\"session\" is none of this database: send null, or what the last answer had");
+      "\"session\" is not a session of this database: send null, or the value from the last "
+      "response");
 }
 
 }  // namespace
@@ -80,9 +81,10 @@ absl::StatusOr<SessionToken> ParseToken(std::string_view text) {
 absl::StatusOr<ExecuteCall> ParseExecute(std::string_view body) {
   ASSIGN_OR_RETURN(const JsonDocument document, JsonDocument::Parse(body));
   const JsonValue& json = document.root();
-  if (!json.is_object()) return absl::InvalidArgumentError("the body is no object of JSON");
+  if (!json.is_object()) return absl::InvalidArgumentError("the body is not a JSON object");
   const std::optional<std::string_view> query = json.FindText("query");
-  if (!query.has_value()) return absl::InvalidArgumentError("\"query\" is a string: the statement");
+  if (!query.has_value())
+    return absl::InvalidArgumentError("\"query\" must be a string with the statement");
   ExecuteCall call{.query = std::string(*query)};
   if (const JsonValue* const session = json.Find("session")) {
     ASSIGN_OR_RETURN(call.session, ParseToken(session->text().value_or("")));

@@ -39,8 +39,8 @@ TEST(PlanetscaleMessageTest, ABodyHasAStatementAndPerhapsASession) {
   EXPECT_EQ(ParseExecute(R"({"query":"a","session":"1.5.0."})")->session.settings.last_insert_id,
             5);
   EXPECT_THAT(Problem("{"), HasSubstr("not JSON in UTF-8"));
-  EXPECT_THAT(Problem("[]"), HasSubstr("no object of JSON"));
-  EXPECT_THAT(Problem(R"({"query":1})"), HasSubstr("\"query\" is a string"));
+  EXPECT_THAT(Problem("[]"), HasSubstr("not a JSON object"));
+  EXPECT_THAT(Problem(R"({"query":1})"), HasSubstr("\"query\" must be a string"));
   EXPECT_THAT(Problem(R"({"query":"a","session":42})"), HasSubstr("\"session\""));
   EXPECT_THAT(Problem(R"({"query":"\ud800"})"), HasSubstr("not JSON in UTF-8")) << "half a letter";
 }

@@ -58,9 +58,10 @@ PlanetscaleHandler::PlanetscaleHandler(sql::SessionRegistry* sessions, HttpHandl
     : sessions_(*sessions),
       others_(*others),
       authenticator_(authenticator),
-      why_gone_(Text("the transaction is gone: one ends after ", absl::ToInt64Seconds(idle_limit),
-                     " s without a statement, with its node, and with a client that does not "
-                     "wait for its answer")),
+      why_gone_(Text("the transaction is gone: a transaction ends after ",
+                     absl::ToInt64Seconds(idle_limit),
+                     " s without a statement, when its node stops, or when a client does not wait "
+                     "for its response")),
       dialogues_(idle_limit) {}
 
 void PlanetscaleHandler::EverySecond() {
@@ -77,12 +78,14 @@ void PlanetscaleHandler::Handle(HttpRequest request, std::shared_ptr<HttpAnswer>
         *answer, 404,
         {.number = 1047,
          .state = "08S01",
-         .message = Text("there are POST ", kService, "Execute and CreateSession")});
+         .message = Text("the endpoints are POST ", kService, "Execute and CreateSession")});
   }
   // Any site that somebody visits could otherwise run SQL on a database that their machine reaches.
   if (request.is_from_web_page) {
     return SendMysqlError(
-        *answer, 403, mysql::DeniedError("web pages may not ask a database: ask it from a server"));
+        *answer, 403,
+        mysql::DeniedError(
+            "requests from web pages are not allowed: query the database from a server"));
   }
   absl::StatusOr<auth::Login> login = LogInByHeader(authenticator_, request.authorization);
   if (!login.ok()) return SendMysqlLoginError(*answer, login.status());
@@ -114,7 +117,8 @@ void PlanetscaleHandler::Execute(HttpRequest request, auth::Login login,
   if (has_turn) return;
   SendMysqlError(
       *call->answer, 429,
-      {.number = 1041, .message = "too many statements wait for this transaction: await some"});
+      {.number = 1041,
+       .message = "too many statements wait for this transaction: wait for some to finish"});
 }
 
 void PlanetscaleHandler::Run(const std::shared_ptr<Call>& call,

@@ -132,7 +132,8 @@ TEST_F(PlanetscaleHandlerTest, ATransactionGoesOnBySession) {
   EXPECT_EQ(handler_.open_dialogues(), 0u);
   // As if the answer had not come.
   client.session = session;
-  EXPECT_THAT(client.Run("COMMIT"), HasSubstr("look whether it was committed before (errno 1180)"));
+  EXPECT_THAT(client.Run("COMMIT"),
+              HasSubstr("check whether it was already committed (errno 1180)"));
   client.session = session;
   for (int i = 0; i < 2; ++i) {
     EXPECT_THAT(client.Run("INSERT INTO t VALUES (2)"), HasSubstr("errno 1213")) << i;
@@ -180,7 +181,7 @@ TEST_F(PlanetscaleHandlerTest, AFailoverInATransactionIsSaidUntilRollback) {
   Open();
   for (int i = 0; i < 3; ++i) {
     const std::string error = client.Run("INSERT INTO t VALUES (2)");
-    EXPECT_THAT(error, HasSubstr("another node is the writer now; say ROLLBACK")) << i;
+    EXPECT_THAT(error, HasSubstr("another node is the writer now; run ROLLBACK")) << i;
     EXPECT_THAT(error, HasSubstr("(errno 1213) (sqlstate 40001)"));
   }
   EXPECT_EQ(idle.Run("SELECT count(*) FROM t"), "0;") << "who had nothing open goes on";
@@ -289,7 +290,7 @@ TEST_F(PlanetscaleHandlerTest, PathsAndBadRequests) {
   Listen(HttpOptions{.handler = &handler_, .limits = {.max_body_bytes = 100}});
   const Reply large = Post(kExecute, std::string(101, ' '));
   EXPECT_EQ(large.status, 413);
-  EXPECT_THAT(large.json["error"]["message"], HasSubstr("at most 100 bytes"));
+  EXPECT_THAT(large.json["error"]["message"], HasSubstr("limited to 100 bytes"));
 }
 
 TEST_F(PlanetscaleHandlerTest, AClientThatLeavesEndsItsTransaction) {

@@ -115,10 +115,10 @@ std::optional<mysql::MysqlError> Result::AddRow(const sql::Row& row) {
     bytes_ += size * 4 / 3 + kBytesBeside;
   }
   if (bytes_ > kMaxAnswerBytes) {
-    return mysql::MysqlError{
-        .number = 1153,
-        .state = "08S01",
-        .message = Text("an answer has about ", kMaxAnswerBytes, " bytes: ask for fewer rows")};
+    return mysql::MysqlError{.number = 1153,
+                             .state = "08S01",
+                             .message = Text("a response is limited to about ", kMaxAnswerBytes,
+                                             " bytes: ask for fewer rows")};
   }
   const size_t row_bytes = sizeof(sql::Row) + row.size() * sizeof(sql::Value);
   const absl::Status reserved = memory_.Resize(2 * bytes_ + (rows_.size() + 1) * row_bytes);

@@ -90,7 +90,7 @@ TEST_F(HttpTest, WritesReadsAndAFailoverInATransaction) {
   const Json commit = Ask("writer", "COMMIT", written);
   EXPECT_EQ(commit["http"], 400);
   EXPECT_EQ(commit["code"], "STREAM_EXPIRED") << commit;
-  EXPECT_THAT(commit["message"], HasSubstr("begin it again"));
+  EXPECT_THAT(commit["message"], HasSubstr("retry the transaction"));
   EXPECT_EQ(One("reader-1", "SELECT group_concat(a) FROM (SELECT a FROM t ORDER BY a)"), "1,4");
 }
 

@@ -64,7 +64,7 @@ absl::Status Mount(const std::string& image, const std::string& folder) {
 }  // namespace
 
 std::string Disks::Prepare() {
-  if (geteuid() != 0) return "file systems of their own need root";
+  if (geteuid() != 0) return "separate file systems need root";
   for (const char* tool : {"/sbin/mkfs.ext4", "/bin/mount"}) {
     if (access(tool, X_OK) != 0) return Text("there is no ", tool);
   }
@@ -116,7 +116,7 @@ absl::Status Disks::FillUp(const std::string& name, uint64_t free_bytes) {
   struct statvfs space {};
   if (fstatvfs(fd, &space) != 0) {
     close(fd);
-    return Failed(Text("ask for the free space of ", path));
+    return Failed(Text("read the free space of ", path));
   }
   const uint64_t free = uint64_t{space.f_bavail} * space.f_frsize;
   const uint64_t taken = free > free_bytes ? free - free_bytes : 0;

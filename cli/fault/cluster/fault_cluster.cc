@@ -246,7 +246,7 @@ absl::Status FaultCluster::Promote(const Names& names) {
   Names endpoints;
   for (const std::string& name : names) endpoints.push_back(Find(name)->listen);
   const absl::Time deadline = absl::Now() + kStartTimeout;
-  absl::Status status = absl::UnavailableError("none of those that may lead answers");
+  absl::Status status = absl::UnavailableError("no candidate for leader answers");
   for (run::Poll poll(deadline, absl::Milliseconds(20)); poll.Next();) {
     // The best may be between two streams, and know nobody to ask; or another one is it by now.
     const std::optional<size_t> best = admin::MostAdvanced(admin::AskComputeNodes(endpoints));
@@ -268,8 +268,8 @@ absl::Status FaultCluster::AwaitSuccessor(const Names& names) {
   for (run::Poll poll(kStartTimeout, absl::Milliseconds(10)); poll.Next();) {
     if (FollowTheLead(endpoints, &poller_)) return absl::OkStatus();
   }
-  return absl::DeadlineExceededError(Text("nobody takes the place of ", leader_, ":\n",
-                                          cli::LogTail(options_.directory, names[0])));
+  return absl::DeadlineExceededError(
+      Text("no node took over from ", leader_, ":\n", cli::LogTail(options_.directory, names[0])));
 }
 
 absl::Status FaultCluster::FillAnew(absl::Duration patience) {
@@ -327,7 +327,7 @@ std::vector<std::string> FaultCluster::UnexpectedEnds() {
     cli::WaitForExit(node.process, absl::ZeroDuration());  // reaps it
     up_.erase(node.name);
     ends.push_back(
-        Text(node.name, " ended by itself:\n", cli::LogTail(options_.directory, node.name)));
+        Text(node.name, " exited unexpectedly:\n", cli::LogTail(options_.directory, node.name)));
   }
   return ends;
 }

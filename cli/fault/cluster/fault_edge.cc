@@ -120,7 +120,7 @@ absl::Status FaultEdge::Inflict(const Step& step) {
     case Fault::kPause:
       return etcd_.Send(SIGSTOP);
     default:
-      return absl::InternalError("an etcd does not suffer that");
+      return absl::InternalError("this fault does not apply to etcd");
   }
 }
 

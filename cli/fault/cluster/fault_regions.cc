@@ -210,7 +210,7 @@ absl::Status FaultRegions::Mend(const Step& step) {
 
 std::string FaultRegions::WhatIsMissing() const {
   const auto answers = admin::AskComputeNodes({LeaderEndpoint()});
-  if (!answers[0].ok()) return "the region that writes does not answer";
+  if (!answers[0].ok()) return "the primary region does not answer";
   for (const auto& region : regions_) {
     if (region.get() == writing_) continue;
     region->FindLeader();

@@ -55,7 +55,7 @@ std::string NameOf(Harm harm) {
 absl::Status Inflict(Harm harm, const std::string& path) {
   std::error_code error;
   const uint64_t size = fs::file_size(path, error);
-  if (error) return absl::UnavailableError(Text("cannot look at ", path, ": ", error.message()));
+  if (error) return absl::UnavailableError(Text("cannot stat ", path, ": ", error.message()));
   const uint64_t last = size - std::min<uint64_t>(size, sizeof(kStrange) - 1);
   switch (harm) {
     case Harm::kBeginning:
@@ -81,7 +81,7 @@ absl::Status Inflict(Harm harm, const std::string& path) {
       break;
   }
   if (!error) return absl::OkStatus();
-  return absl::UnavailableError(Text("cannot harm ", path, ": ", error.message()));
+  return absl::UnavailableError(Text("cannot damage ", path, ": ", error.message()));
 }
 
 absl::Status DamageTables(const std::string& data_folder, Prng* prng) {

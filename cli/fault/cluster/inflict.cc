@@ -151,7 +151,7 @@ absl::Status Inflict(const Step& step, FaultCluster* cluster) {
     case Fault::kSetRoute:
       break;
   }
-  return absl::InternalError("this cluster is no region");
+  return absl::InternalError("this cluster is not a region");
 }
 
 absl::Status Mend(const Step& step, FaultCluster* cluster) {

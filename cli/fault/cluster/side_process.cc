@@ -44,7 +44,7 @@ bool SideProcess::End() {
 std::string SideProcess::UnexpectedEnd() {
   if (!is_up_ || cli::StateOf(process_) != cli::ProcessState::kStopped) return "";
   is_up_ = false;
-  return Text(name_, " ended by itself: ", launch_.log_file, " tells why");
+  return Text(name_, " exited unexpectedly: ", launch_.log_file, " has the details");
 }
 
 }  // namespace sextant::fault

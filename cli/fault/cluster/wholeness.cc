@@ -84,7 +84,7 @@ absl::Status FaultCluster::AwaitWhole(absl::Duration timeout, bool idle) {
     missing = WhatIsMissing(idle);
     if (missing.empty()) return absl::OkStatus();
   }
-  return absl::DeadlineExceededError(Text("the cluster does not become whole: ", missing));
+  return absl::DeadlineExceededError(Text("the cluster did not fully recover: ", missing));
 }
 
 }  // namespace sextant::fault

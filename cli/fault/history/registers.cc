@@ -38,7 +38,8 @@ class Search {
       if (const auto next = NextCandidate()) {
         Place(*next);
       } else if (!TakeBack()) {
-        return Anomaly{"not-linearizable", "no moment can be found for " + ShowOp(ops_[*stuck_])};
+        return Anomaly{"not-linearizable",
+                       "no linearization point exists for " + ShowOp(ops_[*stuck_])};
       }
     }
   }

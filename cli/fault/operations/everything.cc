@@ -71,7 +71,7 @@ absl::StatusOr<RunResult> RunEverything(const RunOptions& options) {
   const cli::EndOnSignal end_on_signal([&](int signal) {
     current.KillAll();
     options.say(Text("ended by SIG", sigabbrev_np(signal), ": killed the servers in ",
-                     options.directory, "; this round is not judged"));
+                     options.directory, "; this round is not checked"));
   });
   RunResult result{.facts = {kEverything, options.seed, options.rounds, options.clients, ""}};
   for (int number = 1; number <= options.rounds && result.is_explained(); ++number) {

@@ -109,7 +109,7 @@ class Run {
   void End(int signal) {
     const size_t ended = stage_->EndAll();
     options_.say(Text("ended by SIG", sigabbrev_np(signal), ": killed ", ended, " servers of ",
-                      options_.directory, "/cluster; this round is not judged"));
+                      options_.directory, "/cluster; this round is not checked"));
   }
 
   void PlayOne(int number) {
@@ -177,7 +177,7 @@ class Run {
       if (!checksum.ok()) {
         round.anomalies.push_back({"no-last-read", checksum.status().ToString()});
       } else if (*checksum != closed.checksum) {
-        round.anomalies.push_back({"changed-later", "its keys hold something else at the end"});
+        round.anomalies.push_back({"changed-later", "its keys have different values at the end"});
       }
     }
   }

@@ -62,7 +62,7 @@ Plan PowerLoss(const Topology& topology, absl::Duration span, Prng* prng) {
 std::vector<Scenario> BinlogScenarios() {
   return {
       {"binlog-source-kill",
-       "Binlog: the source dies and the replica that holds most is promoted; the old one rewinds "
+       "Binlog: the source dies and the most up-to-date replica is promoted; the old one rewinds "
        "and follows.",
        kAnyMayLead,
        {},
@@ -75,13 +75,13 @@ std::vector<Scenario> BinlogScenarios() {
        {},
        SourceReturn},
       {"binlog-replica-kill",
-       "Binlog: one replica after the other dies and comes back; commits go on with the other.",
+       "Binlog: one replica after the other dies and comes back; commits continue with the other.",
        kSourceAndTwo,
        {true, true},
        {},
        ReplicaKill},
       {"binlog-replicas-gone",
-       "Binlog: all replicas die; commits wait, and go on when these are back.",
+       "Binlog: all replicas die; commits wait, and resume when the replicas return.",
        kSourceAndTwo,
        {.commits_wait = true},
        {},
@@ -93,7 +93,7 @@ std::vector<Scenario> BinlogScenarios() {
        {},
        Pause},
       {"binlog-power-loss",
-       "Binlog: source and replicas lose power, and all that was not synced.",
+       "Binlog: source and replicas lose power and all unsynced data.",
        {.disks = true, .replicas = 2, .semi_sync_acks = 1},
        {},
        {},

@@ -60,14 +60,15 @@ Plan ZoneLost(const Topology& topology, absl::Duration span, Prng* prng) {
 std::vector<Scenario> FailoverScenarios() {
   return {
       {"failover",
-       "The writer dies and a reader takes its place by itself; the old writer comes back and "
+       "The writer dies and a reader takes over automatically; the old writer comes back and "
        "reads.",
        kByThemselves,
        {},
        {},
        WriterKilled},
       {"failover-pause",
-       "The writer sleeps, a reader takes its place by itself, the old writer wakes and reads.",
+       "The writer is paused, a reader takes over automatically, the old writer resumes as a "
+       "reader.",
        kByThemselves,
        {},
        {},
@@ -79,13 +80,14 @@ std::vector<Scenario> FailoverScenarios() {
        {},
        CutOffFromStorage},
       {"failover-zone",
-       "A zone dies with the writer and a reader in it: the other reader leads, on four of six.",
+       "A zone dies with the writer and a reader in it: the other reader takes over, on four of "
+       "six copies.",
        kByThemselves,
        {},
        {},
        ZoneLost},
       {"readers-cut-off",
-       "No reader reaches the writer: it is left alone, and commits go on.",
+       "No reader reaches the writer: no failover happens, and commits continue.",
        kOverLinks,
        {true, true},
        {},

@@ -114,13 +114,13 @@ std::vector<Scenario> RegionScenarios() {
        {},
        ThereAndBack},
       {"region-link",
-       "Two regions: the link between them is stalled, reset and slow; commits go on.",
+       "Two regions: the link between them is stalled, reset and slow; commits continue.",
        kTwo,
        {true, true},
        {},
        LinkOfRegions},
       {"region-zone",
-       "Two regions: the one that reads loses a zone, and with it the node that keeps the log.",
+       "Two regions: the following region loses a zone, and with it its mirror.",
        kTwoWithReaders,
        {true, true},
        {},
@@ -132,8 +132,8 @@ std::vector<Scenario> RegionScenarios() {
        {},
        WriterKilled},
       {"region-lost",
-       "Two regions: the one that writes is lost and the other one promoted by force; the lost one "
-       "comes back, and is filled anew.",
+       "Two regions: the primary is lost and the other one promoted by force; the lost one comes "
+       "back and rejoins.",
        kTwoWithReaders,
        {.reads_go_on = true},
        {},
@@ -158,7 +158,7 @@ std::vector<Scenario> RegionScenarios() {
        {},
        ThereAndBack},
       {"edge-lost",
-       "Behind an edge the region that writes is lost and the other one promoted by force; clients "
+       "Behind an edge the primary region is lost and the other one promoted by force; clients "
        "keep their connections, and write again.",
        kBehindAnEdge,
        {},

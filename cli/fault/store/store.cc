@@ -41,7 +41,7 @@ std::string Encode(const Node& node) {
 }
 
 absl::StatusOr<Node> Decode(std::string_view bytes) {
-  const absl::Status damaged = absl::DataLossError("this is no page of a store");
+  const absl::Status damaged = absl::DataLossError("this page does not belong to a store");
   Node node{.kind = bytes[0]};
   bytes.remove_prefix(1);
   uint64_t count = 0, key = 0, value = 0;
