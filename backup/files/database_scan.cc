@@ -17,8 +17,8 @@ constexpr client::VolumeOptions kThatNode{.preference = client::Preference::kOnl
                                           .patience = absl::Seconds(5)};
 
 // Zero is none.
-client::RestorePoint ToClient(const RestorePoint& moment) {
-  client::RestorePoint at;
+client::Moment ToClient(const RestorePoint& moment) {
+  client::Moment at;
   if (moment.lsn > Lsn()) at.lsn = moment.lsn.value();
   if (moment.time_us != 0) at.time = absl::FromUnixMicros(moment.time_us);
   return at;
