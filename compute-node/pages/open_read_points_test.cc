@@ -10,7 +10,7 @@
 namespace sextant::compute {
 namespace {
 
-class OpenReadPointsTest : public testing::Test {
+class OpenReadPointsTest : public ::testing::Test {
  protected:
   std::mutex mutex_;
   OpenReadPoints points_{&mutex_, absl::Seconds(3), /*grace=*/absl::Seconds(1)};
