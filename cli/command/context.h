@@ -14,7 +14,7 @@
 
 namespace sextant::cli {
 
-// docs/guides/monitor.md, "Exit codes".
+// docs/reference/errors.md, "Exit codes".
 enum ExitCode : int {
   kExitOk = 0,
   kExitFailed = 1,       // it was understood, and failed

@@ -118,15 +118,15 @@ absl::Status StartRegions(const std::string& dir, const std::vector<std::string>
     clusters.push_back(std::move(cluster));
   }
   if (!latencies.empty()) {
-    ASSIGN_OR_RETURN(const Latencies old_distances, LoadLatencies(dir));
-    Latencies latencies = old_distances;
+    ASSIGN_OR_RETURN(const Latencies old, LoadLatencies(dir));
+    Latencies wanted = old;
     for (const std::string& text : latencies) {
-      RETURN_IF_ERROR(AddLatency(text, all, &latencies));
+      RETURN_IF_ERROR(AddLatency(text, all, &wanted));
     }
-    if (latencies.round_trips != old_distances.round_trips) {
-      WarnOfOldRoutes(before, old_distances, latencies, progress);
+    if (wanted.round_trips != old.round_trips) {
+      WarnOfOldRoutes(before, old, wanted, progress);
       StopRelay(dir);  // one that knows the new latencies takes its place
-      RETURN_IF_ERROR(SaveLatencies(dir, latencies));
+      RETURN_IF_ERROR(SaveLatencies(dir, wanted));
     }
   }
   RETURN_IF_ERROR(EnsureRelay(dir));
