@@ -74,7 +74,8 @@ std::optional<size_t> ErrorOffset(const std::string& sql, std::string_view messa
     selects += absl::EqualsIgnoreCase(candidate.text, "select") ? 1 : 0;
   }
   // Where there are several queries, one may know the name and another not.
-  const bool is_first_wrong = selects <= 1 && mistake != sql::Mistake::kSyntax;
+  const bool is_first_wrong =
+      selects <= 1 && mistake != sql::Mistake::kSyntax && mistake != sql::Mistake::kTooDeep;
   if (places.empty() || (places.size() > 1 && !is_first_wrong)) return std::nullopt;
   return places.front();
 }

@@ -18,7 +18,6 @@ constexpr Pattern kPatterns[] = {
     {"syntax error", Mistake::kSyntax},
     {"incomplete input", Mistake::kSyntax},
     {"unrecognized token", Mistake::kSyntax},
-    {"parser stack overflow", Mistake::kSyntax},
     {"no such table", Mistake::kNoSuchTable},
     {"no such column: ", Mistake::kNoSuchColumn, ""},
     {"has no column named", Mistake::kNoSuchColumn},

@@ -34,6 +34,7 @@ struct MistakeNumber {
   const char* state;
 };
 constexpr MistakeNumber kMistakes[] = {{sql::Mistake::kSyntax, 1064, "42000"},
+                                       {sql::Mistake::kTooDeep, 1064, "42000"},
                                        {sql::Mistake::kNoSuchTable, 1146, "42S02"},
                                        {sql::Mistake::kNoSuchColumn, 1054, "42S22"},
                                        {sql::Mistake::kNoSuchFunction, 1305, "42000"},
