@@ -228,6 +228,9 @@ absl::StatusOr<ClusterState> LoadState(const std::string& dir) {
   }
   if (!text.ok()) {
     std::error_code ignored;
+    if (std::filesystem::exists(StatePath(dir), ignored)) {
+      return absl::InvalidArgumentError(text.status().message());
+    }
     for (const auto& entry : std::filesystem::directory_iterator(dir, ignored)) {
       const auto inner = StateFromJson(file::Read(StatePath(entry.path().string())).value_or(""));
       if (!inner.ok() || inner->region.empty()) continue;

@@ -41,6 +41,10 @@ class Repairer {
 
   absl::StatusOr<RepairReport> Call(const std::vector<std::string>& lost) {
     const absl::StatusOr<WriterAnswer> node = AskWriterOfVolume(options_);
+    // Logins cannot be checked before the repair is done, so a retry would not help.
+    if (address_.empty() && admin::IsRefusal(node.status()) && absl::IsUnavailable(node.status())) {
+      return absl::UnauthenticatedError(node.status().message());
+    }
     if (address_.empty()) RETURN_IF_ERROR(node.status());
     if (node.ok() && (address_.empty() || rpc::IsOpen(node->status))) address_ = node->address;
     absl::StatusOr<RepairReport> report = admin::RepairVolume(address_, lost, kRepairCallTimeout);
