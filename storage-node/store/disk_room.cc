@@ -14,7 +14,7 @@
 namespace sextant::storage {
 namespace {
 
-constexpr absl::Duration kInterval = absl::Milliseconds(1);
+constexpr absl::Duration kInterval = absl::Seconds(1);
 constexpr char kBallastFile[] = "/BALLAST";
 // Enough for RocksDB to open (a manifest, its options, a log of what it does) and for promises.
 constexpr uint64_t kBallastBytes = 4ull << 20;
