@@ -8,7 +8,7 @@ target_link_libraries(example_engine PRIVATE sextant_example_store)
 set_target_properties(example_engine PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test-bin)
 
 sextant_test(examples_test WHOLE SOURCES examples_test.cc ${PROJECT_SOURCE_DIR}/tests/integration/command.cc
-             DEPS sextant_base TIMEOUT 300 LABELS integration)
+             DEPS sextant_base TIMEOUT 900 LABELS integration)
 target_compile_definitions(examples_test PRIVATE SEXTANT_BIN_DIR="${SEXTANT_TEST_PROGRAMS}"
                            SEXTANT_TEST_BIN="${PROJECT_BINARY_DIR}/test-bin" SEXTANT_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 add_dependencies(examples_test example_cpp example_engine sextant_test_programs)

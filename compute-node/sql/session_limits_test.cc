@@ -314,7 +314,7 @@ TEST_F(SessionTest, ForeignKeysThatStayInForceAreWarnedOf) {
 TEST_F(SessionTest, FunctionsOfLaterReleasesAreThereOrNamed) {
   SqlClient client(*executor_);
   EXPECT_EQ(client.Run("SELECT concat('a', 1), unistr('\\0041')").rows(), "a1|A;");
-  EXPECT_THAT(client.Run("SELECT json_pretty('{}')").message(), HasSubstr("since 3.46"));
+  EXPECT_THAT(client.Run("SELECT json_pretty('{}')").message(), HasSubstr("added in SQLite 3.46"));
 }
 
 TEST_F(SessionTest, AStatementThatNamesAFileIsToldWhyItIsRefused) {

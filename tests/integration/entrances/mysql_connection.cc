@@ -9,7 +9,7 @@
 namespace sextant::testing {
 namespace {
 
-Answer AnswerOf(const mysql::Reply& reply) {
+Answer AnswerOfMysql(const mysql::Reply& reply) {
   constexpr int kOutcomeUnknown = 1180;
   if (reply.error != 0) {
     return {.code = reply.error < 0 ? Answer::kDisconnected : std::to_string(reply.error),
@@ -23,7 +23,7 @@ class MysqlConnection final : public Connection {
  public:
   explicit MysqlConnection(const Endpoint& endpoint)
       : client_(endpoint.address, kAnswerTimeout),
-        login_(AnswerOf(client_.LogIn(
+        login_(AnswerOfMysql(client_.LogIn(
             {.user = endpoint.user, .password = endpoint.password, .has_tls = true}))) {}
   ~MysqlConnection() override { client_.SendCloseNotify(); }
 
@@ -32,10 +32,10 @@ class MysqlConnection final : public Connection {
     if (login_.ok()) client_.Write(kQuery + sql, 0);
   }
   Answer Receive() override {
-    return login_.ok() ? AnswerOf(client_.ReadReply(/*is_binary=*/false)) : login_;
+    return login_.ok() ? AnswerOfMysql(client_.ReadReply(/*is_binary=*/false)) : login_;
   }
   Answer Prepare(const std::string& sql) {
-    return login_.ok() ? AnswerOf(client_.Prepare(sql)) : login_;
+    return login_.ok() ? AnswerOfMysql(client_.Prepare(sql)) : login_;
   }
 
  private:
