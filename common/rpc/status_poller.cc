@@ -2,6 +2,7 @@
 // outlive a call and delay some answers, which would distort the round-trip times.
 #include "common/rpc/status_poller.h"
 
+#include <grpcpp/channel.h>
 #include <grpcpp/client_context.h>
 #include <grpcpp/completion_queue.h>
 #include <grpcpp/generic/generic_stub.h>

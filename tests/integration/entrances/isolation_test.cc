@@ -42,8 +42,8 @@ TEST_P(EveryEntrance, NobodyReadsTheUsers) {
     const auto connection = Connect(user);
     for (const char* sql :
          {"SELECT * FROM _sextant_user", "SELECT count(*) FROM main.`_SEXTANT_USER`",
-          "SELECT name, role, hex(sha1) FROM (SELECT 1 name, 1 role, 1 sha1) "
-          "NATURAL FULL JOIN _sextant_user",
+          ("SELECT name, role, hex(sha1) FROM (SELECT 1 name, 1 role, 1 sha1) "
+           "NATURAL FULL JOIN _sextant_user"),
           "SELECT 1 FROM (SELECT 'ada' name, 'admin' role) JOIN _sextant_user USING(name, role)",
           "SELECT ('ada', 'admin', x'', x'') IN _sextant_user"}) {
       EXPECT_THAT(connection->Run(sql), IsRefused(kUsersAreClosed)) << user << ": " << sql;

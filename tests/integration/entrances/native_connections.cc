@@ -1,4 +1,5 @@
 // Connections that speak SqlService: by gRPC, by the SQL channel, and by the client library.
+#include <grpcpp/channel.h>
 #include <grpcpp/client_context.h>
 
 #include <future>
