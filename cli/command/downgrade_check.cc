@@ -110,6 +110,9 @@ absl::StatusOr<int64_t> CountUsers(const std::string& address) {
   return count(Text("SELECT count(*) FROM main.", auth::kUserTable));
 }
 
+// A node answers a request that manages users only after it has read them again.
+void AwaitImportedUsers(const std::string& address) { CountUsers(address).IgnoreError(); }
+
 absl::StatusOr<std::vector<admin::FeatureLoss>> LossesOf(const ClusterState& state,
                                                          const Binaries& target) {
   ASSIGN_OR_RETURN(const FeatureSet has, FeaturesOf(target));

@@ -28,5 +28,8 @@ absl::Status RefuseLosses(const std::vector<admin::FeatureLoss>& losses, const B
 // The number of users of the database, read at one compute node. UNAUTHENTICATED or
 // PERMISSION_DENIED: this process is not logged in as an admin.
 absl::StatusOr<int64_t> CountUsers(const std::string& address);
+// Returns when the node enforces the users of a database that was just imported. A node that
+// refuses the request enforces them already, and a volume of another engine has none.
+void AwaitImportedUsers(const std::string& address);
 
 }  // namespace sextant::cli

@@ -59,7 +59,7 @@ TEST_F(RegionAccessTest, SecureRegionsMirrorPromoteAndRestore) {
   const Ran restored = Sextant(Text("backup restore --from ", archive, " --dir ", second));
   EXPECT_TRUE(Succeeds(restored));
   EXPECT_THAT(restored.text, ::testing::Not(HasSubstr("does not say whether")));
-  EXPECT_TRUE(Await([&] { return AsClient(second, second, login).text == "7\n"; }));
+  EXPECT_EQ(AsClient(second, second, login).text, "7\n") << "its users can log in at once";
   Sextant(Text("cluster kill all --dir ", second));
 
   // The backup has no users. The restored cluster still admits nobody, and the operator can add

@@ -13,6 +13,7 @@
 #include "cli/cluster/security.h"
 #include "cli/command/cluster_start.h"
 #include "cli/command/context.h"
+#include "cli/command/downgrade_check.h"
 #include "cli/sql/progress_meter.h"
 #include "common/auth/user_table.h"
 #include "common/base/status.h"
@@ -93,6 +94,7 @@ absl::StatusOr<backup::CopiedDatabase> RestoreCluster(const NewCluster& wanted,
   ProgressMeter meter(0);
   RETURN_IF_ERROR(
       backup::ImportVolume(cluster.state().writer().listen, file, meter.ForBytes()).status());
+  AwaitImportedUsers(cluster.state().writer().listen);
   return database;
 }
 

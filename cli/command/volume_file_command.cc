@@ -13,6 +13,7 @@
 #include "cli/command/as_of.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
+#include "cli/command/downgrade_check.h"
 #include "cli/command/storage_export.h"
 #include "cli/sql/progress_meter.h"
 #include "client/volume.h"
@@ -108,7 +109,10 @@ absl::StatusOr<backup::CopiedDatabase> ImportFile(const GlobalOptions& options,
   ASSIGN_OR_RETURN(const backup::SqliteFile file,
                    backup::SqliteFile::Open(path, volume.page_bytes));
   ProgressMeter meter(0);
-  return backup::ImportVolume(writer.address, file, meter.ForBytes());
+  ASSIGN_OR_RETURN(const backup::CopiedDatabase imported,
+                   backup::ImportVolume(writer.address, file, meter.ForBytes()));
+  AwaitImportedUsers(writer.address);
+  return imported;
 }
 
 int Import(const GlobalOptions& options, const FileFlags& flags) {
