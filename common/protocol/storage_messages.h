@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "common/base/directory_id.h"
 #include "common/base/ids.h"
@@ -118,6 +119,9 @@ struct NodeStatus {
   uint64_t copy_id = 0;     // identifies this copy of the directory; 0: it is the original
   bool knows_terms = true;  // false: an older release, which does not fence one mirror for another
 };
+
+// The answers to a list of claims or creations, in the order of the requests.
+using SegmentReplies = std::vector<absl::StatusOr<SegmentStatus>>;
 
 // Makes a segment of a new protection group. Idempotent for an equal descriptor and membership, and
 // where the node holds a segment of that id and slot that never held a record, left by a growth

@@ -14,7 +14,7 @@ if(SEXTANT_PRECOMPILED_HEADERS)
 endif()
 
 # sextant_wire: the product's values in Protobuf's messages, and back.
-sextant_library(sextant_wire RPC SOURCES redo_wire.cc storage_wire.cc storage_wire_reads.cc DEPS sextant_base sextant_proto)
+sextant_library(sextant_wire RPC SOURCES redo_wire.cc storage_wire.cc storage_wire_lists.cc storage_wire_reads.cc DEPS sextant_base sextant_proto)
 # sextant_cannot_listen: why a server did not get its port, for those without gRPC too.
 sextant_library(sextant_cannot_listen SOURCES cannot_listen.cc DEPS sextant_base)
 sextant_library(sextant_rpc RPC

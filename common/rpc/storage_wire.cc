@@ -1,5 +1,5 @@
 // Field by field, both ways; every check of what came from the network. See storage_wire.h. Reads:
-// storage_wire_reads.cc.
+// storage_wire_reads.cc. Lists of segments: storage_wire_lists.cc.
 #include "common/rpc/storage_wire.h"
 
 #include <algorithm>
@@ -33,7 +33,47 @@ absl::StatusOr<volume::CopyGoal> CopyGoalOf(const v1::CopyGoal& in) {
   return volume::CopyGoal{Lsn(in.vdl()), Lsn(in.pg_lsn())};
 }
 
+// The membership and the truncations of a status or a claim, which may repeat the previous ones.
+template <typename Value, typename Message>
+void SetMembersAndTruncations(const Value& value, const Value* previous,
+                              const volume::Membership* membership, Message* out) {
+  if (previous != nullptr && value.membership == previous->membership) {
+    out->set_repeats_membership(true);
+  } else if (membership != nullptr) {
+    rpc::ToProto(*membership, out->mutable_membership());
+  }
+  if (previous != nullptr && value.truncations == previous->truncations) {
+    out->set_repeats_truncations(true);
+  } else {
+    rpc::ToProto(value.truncations, out->mutable_truncations());
+  }
+}
+
+template <typename Message, typename Value>
+absl::Status TakeMembersAndTruncations(const Message& in, const Value* previous,
+                                       bool has_membership, Value* value) {
+  if (previous == nullptr && (in.repeats_membership() || in.repeats_truncations())) {
+    return Malformed("the first element of a list refers to a previous one");
+  }
+  if (in.repeats_membership()) {
+    value->membership = previous->membership;
+  } else if (has_membership) {
+    ASSIGN_OR_RETURN(value->membership, rpc::FromProto(in.membership()));
+  }
+  if (in.repeats_truncations()) {
+    value->truncations = previous->truncations;
+  } else {
+    ASSIGN_OR_RETURN(value->truncations, rpc::FromProto(in.truncations()));
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
+
+absl::Status StatusFromProto(uint32_t code, const std::string& message) {
+  const bool is_known = code <= static_cast<uint32_t>(absl::StatusCode::kUnauthenticated);
+  return {is_known ? static_cast<absl::StatusCode>(code) : absl::StatusCode::kUnknown, message};
+}
 
 void ToProto(const std::vector<volume::Truncation>& truncations, TruncationsProto* out) {
   for (const volume::Truncation& truncation : truncations) {
@@ -81,14 +121,11 @@ void ToProto(const protocol::AppendAck& ack, v1::AppendAck* out) {
 }
 
 protocol::AppendAck FromProto(const v1::AppendAck& in) {
-  const bool is_known = in.code() <= static_cast<uint32_t>(absl::StatusCode::kUnauthenticated);
-  const auto code =
-      is_known ? static_cast<absl::StatusCode>(in.code()) : absl::StatusCode::kUnknown;
   return {.segment = {VolumeId(in.volume()), PgId(in.pg())},
           .incarnation = IncarnationId(in.incarnation()),
           .epoch = VolumeEpoch(in.epoch()),
           .scl = Lsn(in.scl()),
-          .status = absl::Status(code, in.message()),
+          .status = StatusFromProto(in.code(), in.message()),
           .room = in.has_room() ? std::optional<uint64_t>(in.room()) : std::nullopt,
           .term = MirrorTerm(in.term())};
 }
@@ -183,15 +220,15 @@ absl::StatusOr<volume::Membership> FromProto(const v1::Membership& in) {
   return membership;
 }
 
-void ToProto(const protocol::SegmentStatus& status, v1::SegmentStatus* out) {
+void ToProto(const protocol::SegmentStatus& status, v1::SegmentStatus* out,
+             const protocol::SegmentStatus* previous) {
   ToProto(status.segment, out->mutable_segment());
   out->set_incarnation(status.incarnation.value());
   ToProto(status.descriptor, out->mutable_descriptor_());
-  ToProto(status.membership, out->mutable_membership());
+  SetMembersAndTruncations(status, previous, &status.membership, out);
   out->set_slot(status.slot);
   out->set_epoch(status.epoch.value());
   out->set_writer(status.writer.value());
-  ToProto(status.truncations, out->mutable_truncations());
   out->set_scl(status.scl.value());
   out->set_known_vdl(status.known_vdl.value());
   out->set_pg_lsn_at_vdl(status.pg_lsn_at_vdl.value());
@@ -218,16 +255,16 @@ void ToProto(const protocol::SegmentStatus& status, v1::SegmentStatus* out) {
   out->mutable_rebuild()->set_next(status.rebuild->next.value());
 }
 
-absl::StatusOr<protocol::SegmentStatus> FromProto(const v1::SegmentStatus& in) {
+absl::StatusOr<protocol::SegmentStatus> FromProto(const v1::SegmentStatus& in,
+                                                  const protocol::SegmentStatus* previous) {
   protocol::SegmentStatus status;
   status.segment = FromProto(in.segment());
   status.incarnation = IncarnationId(in.incarnation());
   ASSIGN_OR_RETURN(status.descriptor, FromProto(in.descriptor_()));
-  ASSIGN_OR_RETURN(status.membership, FromProto(in.membership()));
+  RETURN_IF_ERROR(TakeMembersAndTruncations(in, previous, /*has_membership=*/true, &status));
   ASSIGN_OR_RETURN(status.slot, SlotFromProto(in.slot()));
   status.epoch = VolumeEpoch(in.epoch());
   status.writer = WriterId(in.writer());
-  ASSIGN_OR_RETURN(status.truncations, FromProto(in.truncations()));
   status.scl = Lsn(in.scl());
   status.known_vdl = Lsn(in.known_vdl());
   status.pg_lsn_at_vdl = Lsn(in.pg_lsn_at_vdl());
@@ -250,31 +287,6 @@ absl::StatusOr<protocol::SegmentStatus> FromProto(const v1::SegmentStatus& in) {
                       .pages_copied = in.rebuild().pages_copied(),
                       .bytes_copied = in.rebuild().bytes_copied(),
                       .next = PageNo(in.rebuild().next())};
-  }
-  return status;
-}
-
-void ToProto(const protocol::NodeStatus& status, v1::NodeStatus* out) {
-  out->set_node(status.node);
-  out->set_zone(status.zone);
-  for (const protocol::SegmentStatus& segment : status.segments) {
-    ToProto(segment, out->add_segments());
-  }
-  out->set_directory(status.directory.value());
-  out->set_knows_terms(status.knows_terms);
-  out->set_copy_id(status.copy_id);
-}
-
-absl::StatusOr<protocol::NodeStatus> FromProto(const v1::NodeStatus& in) {
-  protocol::NodeStatus status{.node = in.node(),
-                              .zone = in.zone(),
-                              .segments = {},
-                              .directory = DirectoryId(in.directory()),
-                              .copy_id = in.copy_id()};
-  status.knows_terms = in.knows_terms();
-  for (const v1::SegmentStatus& s : in.segments()) {
-    ASSIGN_OR_RETURN(protocol::SegmentStatus segment, FromProto(s));
-    status.segments.push_back(std::move(segment));
   }
   return status;
 }
@@ -302,20 +314,22 @@ absl::StatusOr<protocol::CreateSegmentRequest> FromProto(const v1::CreateSegment
   return request;
 }
 
-void ToProto(const protocol::RaiseEpochRequest& request, v1::RaiseEpochRequest* out) {
+void ToProto(const protocol::RaiseEpochRequest& request, v1::RaiseEpochRequest* out,
+             const protocol::RaiseEpochRequest* previous) {
   ToProto(request.segment, out->mutable_segment());
   out->set_epoch(request.epoch.value());
   out->set_writer(request.writer.value());
-  ToProto(request.truncations, out->mutable_truncations());
   if (request.descriptor.has_value()) ToProto(*request.descriptor, out->mutable_descriptor_());
-  if (request.membership.has_value()) ToProto(*request.membership, out->mutable_membership());
+  SetMembersAndTruncations(request, previous, request.membership ? &*request.membership : nullptr,
+                           out);
   out->set_waits_for_leases(request.waits_for_leases);
   SetCopyGoal(request.copy_goal, out);
   out->set_term(request.term.value());
   out->set_claimant(request.claimant.value());
 }
 
-absl::StatusOr<protocol::RaiseEpochRequest> FromProto(const v1::RaiseEpochRequest& in) {
+absl::StatusOr<protocol::RaiseEpochRequest> FromProto(const v1::RaiseEpochRequest& in,
+                                                      const protocol::RaiseEpochRequest* previous) {
   protocol::RaiseEpochRequest request{.segment = FromProto(in.segment()),
                                       .epoch = VolumeEpoch(in.epoch()),
                                       .writer = WriterId(in.writer()),
@@ -323,7 +337,7 @@ absl::StatusOr<protocol::RaiseEpochRequest> FromProto(const v1::RaiseEpochReques
                                       .descriptor = std::nullopt,
                                       .membership = std::nullopt,
                                       .waits_for_leases = in.waits_for_leases()};
-  ASSIGN_OR_RETURN(request.truncations, FromProto(in.truncations()));
+  RETURN_IF_ERROR(TakeMembersAndTruncations(in, previous, in.has_membership(), &request));
   ASSIGN_OR_RETURN(request.copy_goal, CopyGoalOf(in.copy_goal()));
   request.term = MirrorTerm(in.term());
   request.claimant = WriterId(in.claimant());
@@ -333,9 +347,6 @@ absl::StatusOr<protocol::RaiseEpochRequest> FromProto(const v1::RaiseEpochReques
   }
   if (in.has_descriptor_()) {
     ASSIGN_OR_RETURN(request.descriptor, FromProto(in.descriptor_()));
-  }
-  if (in.has_membership()) {
-    ASSIGN_OR_RETURN(request.membership, FromProto(in.membership()));
   }
   return request;
 }

@@ -7,6 +7,7 @@
 // bad input.
 #pragma once
 
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -40,17 +41,34 @@ absl::StatusOr<std::vector<volume::Truncation>> FromProto(const TruncationsProto
 void ToProto(const volume::Membership& membership, v1::Membership* out);
 absl::StatusOr<volume::Membership> FromProto(const v1::Membership& in);
 
-void ToProto(const protocol::SegmentStatus& status, v1::SegmentStatus* out);
-absl::StatusOr<protocol::SegmentStatus> FromProto(const v1::SegmentStatus& in);
+// In a list, the membership and the truncations are left out if `previous` has the same. Otherwise
+// a message would grow with the product of protection groups and failovers.
+void ToProto(const protocol::SegmentStatus& status, v1::SegmentStatus* out,
+             const protocol::SegmentStatus* previous = nullptr);
+absl::StatusOr<protocol::SegmentStatus> FromProto(
+    const v1::SegmentStatus& in, const protocol::SegmentStatus* previous = nullptr);
 
-void ToProto(const protocol::NodeStatus& status, v1::NodeStatus* out);
+void ToProto(const protocol::NodeStatus& status, v1::NodeStatus* out, bool uses_repeats = false);
 absl::StatusOr<protocol::NodeStatus> FromProto(const v1::NodeStatus& in);
 
 void ToProto(const protocol::CreateSegmentRequest& request, v1::CreateSegmentRequest* out);
 absl::StatusOr<protocol::CreateSegmentRequest> FromProto(const v1::CreateSegmentRequest& in);
 
-void ToProto(const protocol::RaiseEpochRequest& request, v1::RaiseEpochRequest* out);
-absl::StatusOr<protocol::RaiseEpochRequest> FromProto(const v1::RaiseEpochRequest& in);
+void ToProto(const protocol::RaiseEpochRequest& request, v1::RaiseEpochRequest* out,
+             const protocol::RaiseEpochRequest* previous = nullptr);
+absl::StatusOr<protocol::RaiseEpochRequest> FromProto(
+    const v1::RaiseEpochRequest& in, const protocol::RaiseEpochRequest* previous = nullptr);
+
+void ToProto(const std::vector<protocol::CreateSegmentRequest>& requests,
+             v1::CreateSegmentsRequest* out);
+absl::StatusOr<std::vector<protocol::CreateSegmentRequest>> FromProto(
+    const v1::CreateSegmentsRequest& in);
+void ToProto(const std::vector<protocol::RaiseEpochRequest>& requests, v1::RaiseEpochsRequest* out);
+absl::StatusOr<std::vector<protocol::RaiseEpochRequest>> FromProto(
+    const v1::RaiseEpochsRequest& in);
+void ToProto(const protocol::SegmentReplies& replies, v1::SegmentReplies* out);
+// `requests`: how many replies there must be.
+absl::StatusOr<protocol::SegmentReplies> FromProto(const v1::SegmentReplies& in, size_t requests);
 
 // FromProto lowers max_bytes to what fits one reply.
 void ToProto(const protocol::ReadLogRequest& request, v1::ReadLogRequest* out);
@@ -85,6 +103,9 @@ absl::StatusOr<protocol::CopyPagesReply> FromProto(const v1::CopyPagesResponse& 
 
 void ToProto(const protocol::DropSegmentRequest& request, v1::DropSegmentRequest* out);
 absl::StatusOr<protocol::DropSegmentRequest> FromProto(const v1::DropSegmentRequest& in);
+
+// The status with a code from the network; an unknown code becomes UNKNOWN.
+absl::Status StatusFromProto(uint32_t code, const std::string& message);
 
 // What FromProto answers for what no honest peer sends.
 absl::Status Malformed(std::string_view what);

@@ -368,5 +368,44 @@ TEST(StorageWire, CopiedPages) {
   EXPECT_THAT(FromProto(message), StatusIs(kInvalid));
 }
 
+TEST(StorageWireLists, StateMembersAndTruncationsOnlyWhereTheyChange) {
+  protocol::NodeStatus node{.segments = {SomeStatus(), SomeStatus(), SomeStatus(), SomeStatus()}};
+  node.segments[2].membership.epoch = MembershipEpoch(10);
+  node.segments[3].truncations.clear();
+  v1::NodeStatus message;
+  ToProto(node, &message, /*uses_repeats=*/true);
+  EXPECT_FALSE(message.segments(1).has_membership());
+  EXPECT_EQ(message.segments(2).truncations_size(), 0);
+  const auto parsed = FromProto(OverTheWire(message));
+  ASSERT_OK(parsed);
+  ASSERT_EQ(parsed->segments.size(), 4u);
+  for (size_t i = 0; i < 4; ++i) ExpectSame(parsed->segments[i], node.segments[i]);
+
+  EXPECT_TRUE(Sent<v1::NodeStatus>(node).segments(1).has_membership()) << "for older callers";
+  EXPECT_THAT(FromProto(message.segments(1)), StatusIs(kInvalid));
+}
+
+TEST(StorageWireLists, ClaimsAndTheirRepliesSurvive) {
+  const protocol::RaiseEpochRequest claim{
+      .segment = kSegment, .truncations = SomeStatus().truncations, .membership = SomeMembership()};
+  const std::vector claims = {claim, claim, protocol::RaiseEpochRequest{.segment = kSegment}};
+  const auto parsed = FromProto(Sent<v1::RaiseEpochsRequest>(claims));
+  ASSERT_OK(parsed);
+  ASSERT_EQ(parsed->size(), 3u);
+  for (size_t i = 0; i < 3; ++i) {
+    EXPECT_EQ((*parsed)[i].membership, claims[i].membership);
+    EXPECT_EQ((*parsed)[i].truncations, claims[i].truncations);
+  }
+
+  const protocol::SegmentReplies replies = {SomeStatus(), absl::NotFoundError("none"),
+                                            SomeStatus()};
+  const auto answered = FromProto(Sent<v1::SegmentReplies>(replies), 3);
+  ASSERT_OK(answered);
+  EXPECT_EQ((*answered)[1].status(), absl::NotFoundError("none"));
+  ASSERT_OK((*answered)[2]);
+  ExpectSame(*(*answered)[2], SomeStatus());
+  EXPECT_THAT(FromProto(Sent<v1::SegmentReplies>(replies), 4), StatusIs(kInvalid));
+}
+
 }  // namespace
 }  // namespace sextant::rpc

@@ -2,6 +2,7 @@
 #include "storage-node/server/append_stream.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "common/base/coding.h"
@@ -85,15 +86,16 @@ absl::StatusOr<ParsedAppend> ParseAppendRequest(const grpc::ByteBuffer& request)
 }
 
 void MergeAcks(std::vector<protocol::AppendAck> acks, std::vector<protocol::AppendAck>* waiting) {
+  if (waiting->empty() && acks.size() == 1) return waiting->swap(acks);
+  std::map<SegmentId, size_t> places;  // of the acknowledgements that are OK
+  for (size_t i = 0; i < waiting->size(); ++i) {
+    if ((*waiting)[i].status.ok()) places[(*waiting)[i].segment] = i;
+  }
   for (protocol::AppendAck& ack : acks) {
-    const auto same = std::find_if(waiting->begin(), waiting->end(), [&](const auto& earlier) {
-      return earlier.segment == ack.segment && earlier.status.ok() && ack.status.ok();
-    });
-    if (same == waiting->end()) {
-      waiting->push_back(std::move(ack));
-    } else {
-      *same = std::move(ack);
-    }
+    const size_t end = waiting->size();
+    const size_t place = ack.status.ok() ? places.try_emplace(ack.segment, end).first->second : end;
+    if (place == end) waiting->emplace_back();
+    (*waiting)[place] = std::move(ack);
   }
 }
 

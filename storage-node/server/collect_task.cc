@@ -16,6 +16,11 @@ namespace {
 // What made a round fail, damage mostly, will not pass in a moment.
 constexpr absl::Duration kRestAfterFailure = absl::Seconds(10);
 
+// A search that finds nothing is followed by a rest in proportion to the segments that it visited.
+// Otherwise every step of a scrub would search all segments.
+constexpr size_t kSegmentsPerSearch = 64;
+constexpr absl::Duration kRestPerSearch = absl::Milliseconds(10);
+
 // Versions are written before the log that they replace goes. Where room is short a round is small
 // enough to come to its end, and worth it for little.
 constexpr uint64_t kShortOfRoom = 64ull << 20;
@@ -71,6 +76,7 @@ void CollectTask::Begin(Instant now) {
     round_.emplace(*std::move(plan));
     return;
   }
+  rests_until_ = now + kRestPerSearch * (slots.size() / kSegmentsPerSearch);
 }
 
 absl::StatusOr<uint64_t> CollectTask::Carry() {

@@ -69,19 +69,30 @@ void Committer::Enqueue(SegmentSlot* slot) {
   Wake(std::move(lock));
 }
 
-void Committer::Create(SegmentState state, std::function<void(absl::Status)> done) {
+void Committer::EnqueueAll(const std::vector<SegmentSlot*>& slots) {
+  std::unique_lock<std::mutex> lock(mutex_);
+  for (SegmentSlot* slot : slots) {
+    if (!slot->is_queued.exchange(true)) queue_.slots.push_back(slot);
+  }
+  Wake(std::move(lock));
+}
+
+void Committer::Create(std::vector<SegmentState> states, std::function<void(absl::Status)> done) {
   std::unique_lock<std::mutex> lock(mutex_);
   if (has_failed() || is_stopping_) {
     lock.unlock();
     done(absl::UnavailableError("the storage node is stopping"));
     return;
   }
-  queue_.creations.push_back({std::move(state), std::move(done)});
+  for (SegmentState& state : states) {
+    queue_.creations.push_back({std::move(state), [](const absl::Status&) {}});
+  }
+  queue_.creations.back().done = std::move(done);
   Wake(std::move(lock));
 }
 
 void Committer::Drop(SegmentState remains, std::function<void(absl::Status)> done) {
-  Create(std::move(remains), std::move(done));  // what is left of it is a state, too
+  Create({std::move(remains)}, std::move(done));  // what is left of it is a state, too
 }
 
 void Committer::ReportFatal(absl::Status error) {

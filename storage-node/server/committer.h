@@ -37,8 +37,10 @@ class Committer {
 
   // The segment has something to persist or to answer.
   void Enqueue(SegmentSlot* slot);
-  // Makes the state of a new segment durable; `done` is told.
-  void Create(SegmentState state, std::function<void(absl::Status)> done);
+  // The same for many, which share one round.
+  void EnqueueAll(const std::vector<SegmentSlot*>& slots);
+  // Makes the states of new segments durable in one round; `done` is told. Never empty.
+  void Create(std::vector<SegmentState> states, std::function<void(absl::Status)> done);
   // Takes a segment off the disk but for `remains`; its slot is_dropped. `done` is told.
   void Drop(SegmentState remains, std::function<void(absl::Status)> done);
   // A write elsewhere failed: the node ends.

@@ -14,6 +14,11 @@
 
 namespace sextant::storage {
 
+absl::Status NoSuchSegment(SegmentId segment) {
+  return absl::NotFoundError(
+      Text("this storage node has no segment ", FormatVolumeId(segment.volume), "/", segment.pg));
+}
+
 absl::Status NodeSegments::Load() {
   ASSIGN_OR_RETURN(std::vector<SegmentState> states, store_->LoadStates());
   for (SegmentState& state : states) {
@@ -42,7 +47,7 @@ absl::Status NodeSegments::LoadSegment(SegmentState state) {
       status.scl, "batches", batches, "log_bytes", status.log_bytes, "ahead", status.records_ahead);
   if (status.is_damaged) {
     spdlog::error("segment loaded, part of its log is damaged or lost{}", fields);
-  } else {
+  } else if (batches > 0 || slot->id.pg == PgId(0)) {
     spdlog::info("segment loaded{}", fields);
   }
   slots_.emplace(slot->id, std::move(slot));
@@ -89,29 +94,60 @@ absl::Status NodeSegments::CheckCreate(const protocol::CreateSegmentRequest& req
                                          ": check the addresses of the storage nodes"));
 }
 
-absl::StatusOr<protocol::SegmentStatus> NodeSegments::Create(
-    const protocol::CreateSegmentRequest& request) {
-  RETURN_IF_ERROR(CheckCreate(request));
+protocol::SegmentReplies NodeSegments::Create(
+    const std::vector<protocol::CreateSegmentRequest>& requests) {
   std::lock_guard one_at_a_time(turn_);
-  const SegmentId id{request.descriptor.volume, request.pg};
-  if (SegmentSlot* slot = Find(id)) {
-    std::lock_guard<std::mutex> lock(slot->mutex);
-    RETURN_IF_ERROR(slot->segment.CheckCreate(request));
-    return slot->segment.Status();
+  std::map<SegmentId, SegmentState> states;
+  std::vector<absl::Status> checks;
+  for (const auto& request : requests) checks.push_back(AddState(request, &states));
+  const absl::Status stored = states.empty() ? absl::OkStatus() : Store(std::move(states));
+  protocol::SegmentReplies replies;
+  for (size_t i = 0; i < requests.size(); ++i) {
+    replies.push_back(checks[i].ok() ? Answer(requests[i], stored) : checks[i]);
   }
+  return replies;
+}
+
+// Adds nothing if the segment exists, or an earlier request of the list creates it.
+absl::Status NodeSegments::AddState(const protocol::CreateSegmentRequest& request,
+                                    std::map<SegmentId, SegmentState>* states) const {
+  RETURN_IF_ERROR(CheckCreate(request));
+  const SegmentId id{request.descriptor.volume, request.pg};
+  if (Find(id) != nullptr) return absl::OkStatus();
   ASSIGN_OR_RETURN(SegmentState state, dropped_.Make(request, IncarnationId(run::Random64())));
+  states->try_emplace(id, std::move(state));
+  return absl::OkStatus();
+}
+
+absl::Status NodeSegments::Store(std::map<SegmentId, SegmentState> states) {
+  std::vector<SegmentState> list;
+  for (const auto& [id, state] : states) list.push_back(state);
   const run::Outcome<absl::Status> committed;
-  committer_->Create(state, [committed](absl::Status status) { committed.Set(std::move(status)); });
+  committer_->Create(std::move(list),
+                     [committed](absl::Status status) { committed.Set(std::move(status)); });
   RETURN_IF_ERROR(committed.Take());
-  dropped_.MadeAnew(id);
-  auto slot = std::make_unique<SegmentSlot>(std::move(state), options_.read_lease);
-  slot->segment.FinishRestore(std::nullopt);
-  protocol::SegmentStatus status = slot->segment.Status();
-  spdlog::info("segment created{}", rpc::Fields("volume", FormatVolumeId(id.volume), "pg", id.pg,
-                                                "slot", int{request.slot}));
-  std::lock_guard<std::shared_mutex> lock(mutex_);
-  slots_.emplace(id, std::move(slot));
-  return status;
+  const SegmentState& first = states.begin()->second;
+  spdlog::info("segment created{}",
+               rpc::Fields("volume", FormatVolumeId(first.segment.volume), "pg", first.segment.pg,
+                           "slot", int{first.slot}, "segments", states.size()));
+  for (auto& [id, state] : states) {
+    dropped_.MadeAnew(id);
+    auto slot = std::make_unique<SegmentSlot>(std::move(state), options_.read_lease);
+    slot->segment.FinishRestore(std::nullopt);
+    std::lock_guard<std::shared_mutex> lock(mutex_);
+    slots_.emplace(id, std::move(slot));
+  }
+  return absl::OkStatus();
+}
+
+// The segment is missing only if storing it has failed.
+absl::StatusOr<protocol::SegmentStatus> NodeSegments::Answer(
+    const protocol::CreateSegmentRequest& request, const absl::Status& stored) const {
+  SegmentSlot* slot = Find({request.descriptor.volume, request.pg});
+  if (slot == nullptr) return stored;
+  std::lock_guard<std::mutex> lock(slot->mutex);
+  RETURN_IF_ERROR(slot->segment.CheckCreate(request));
+  return slot->segment.Status();
 }
 
 absl::Status NodeSegments::Drop(const protocol::DropSegmentRequest& request) {

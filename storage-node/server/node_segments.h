@@ -1,5 +1,5 @@
-// NodeSegments: the segments that a storage node has, from its start on; made and dropped one at a
-// time. Internal to server/.
+// NodeSegments: the segments that a storage node has, from its start on; one creation or drop runs
+// at a time. Internal to server/.
 //
 // Thread-safety: everything but Load().
 #pragma once
@@ -20,6 +20,9 @@
 
 namespace sextant::storage {
 
+// NOT_FOUND.
+absl::Status NoSuchSegment(SegmentId segment);
+
 class NodeSegments {
  public:
   // All outlive it, and the committer's thread ends first.
@@ -28,7 +31,7 @@ class NodeSegments {
 
   // What the store holds.
   absl::Status Load();
-  absl::StatusOr<protocol::SegmentStatus> Create(const protocol::CreateSegmentRequest& request);
+  protocol::SegmentReplies Create(const std::vector<protocol::CreateSegmentRequest>& requests);
   absl::Status Drop(const protocol::DropSegmentRequest& request);
 
   // Slots stay valid as long as this, also when their segment is dropped.
@@ -38,6 +41,12 @@ class NodeSegments {
  private:
   absl::Status LoadSegment(SegmentState state);
   absl::Status CheckCreate(const protocol::CreateSegmentRequest& request) const;
+  // With turn_ held.
+  absl::Status AddState(const protocol::CreateSegmentRequest& request,
+                        std::map<SegmentId, SegmentState>* states) const;
+  absl::Status Store(std::map<SegmentId, SegmentState> states);
+  absl::StatusOr<protocol::SegmentStatus> Answer(const protocol::CreateSegmentRequest& request,
+                                                 const absl::Status& stored) const;
 
   const StorageNodeOptions& options_;
   SegmentStore* const store_;

@@ -36,7 +36,7 @@ class RedoStream {
     }
     stream_ = node_->OpenStream(
         [connection](std::vector<protocol::AppendAck> acks) { Send(std::move(acks), connection); });
-    hello.set_node(node_->Status().node);
+    hello.set_node(node_->StatusOf(PgId(0)).node);
     connection->Send(channel::FrameKind::kHello, rpc::Payload(hello));
     return absl::OkStatus();
   }

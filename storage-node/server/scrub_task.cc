@@ -24,6 +24,8 @@ ScrubTask::ScrubTask(const UpkeepOptions& options, SegmentStore* store, DamageBo
 UpkeepTask::Step ScrubTask::Work(Instant now) {
   if (now < budget_.ready_at()) return {.is_idle = true};
   const std::vector<SegmentSlot*> slots = slots_();
+  // Listing the segments costs about as much as verifying this many empty ones.
+  size_t empty_steps = slots.size() / 64;
   for (size_t i = 0; i < slots.size(); ++i) {
     SegmentSlot* slot = slots[turn_++ % slots.size()];
     Scrub& scrub = scrubs_.try_emplace(slot->id, options_).first->second;
@@ -36,6 +38,7 @@ UpkeepTask::Step ScrubTask::Work(Instant now) {
     } else {
       continue;
     }
+    if (bytes == 0 && i + 1 < slots.size() && empty_steps-- > 0) continue;
     counters_->scrub_bytes.Add(bytes);
     budget_.Spend(bytes, now);
     return {.bytes = bytes};

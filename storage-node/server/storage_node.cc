@@ -14,6 +14,7 @@
 #include "storage-node/server/collect_task.h"
 #include "storage-node/server/committer.h"
 #include "storage-node/server/damage_book.h"
+#include "storage-node/server/node_claims.h"
 #include "storage-node/server/node_counters.h"
 #include "storage-node/server/node_segments.h"
 #include "storage-node/server/page_copier.h"
@@ -26,11 +27,6 @@
 namespace sextant::storage {
 namespace {
 
-absl::Status NoSuchSegment(SegmentId segment) {
-  return absl::NotFoundError(
-      Text("this storage node has no segment ", FormatVolumeId(segment.volume), "/", segment.pg));
-}
-
 class StorageNodeImpl : public StorageNode {
  public:
   StorageNodeImpl(StorageNodeOptions options, std::unique_ptr<SegmentStore> store,
@@ -39,6 +35,7 @@ class StorageNodeImpl : public StorageNode {
         store_(std::move(store)),
         segments_(&options_, store_.get(), &committer_),
         committer_(options_, store_.get(), &answers_, &counters_, std::move(on_fatal)),
+        claims_(options_.read_lease, &segments_, &committer_, &answers_),
         book_(store_.get(), &counters_, [this] { committer_.CallGapHook(); }),
         reader_(store_.get(), &counters_, &book_, options_.store_page_after_records,
                 [this](absl::Status error) { committer_.ReportFatal(std::move(error)); }),
@@ -47,12 +44,20 @@ class StorageNodeImpl : public StorageNode {
   absl::Status Load();
 
   std::unique_ptr<AppendStream> OpenStream(AckSink sink) override;
-  protocol::EpochAnswer AnswerProbe(const protocol::EpochProbe& probe) const override;
+  protocol::EpochAnswer AnswerProbe(const protocol::EpochProbe& probe) const override {
+    return claims_.AnswerProbe(probe);
+  }
   void RaiseEpoch(const protocol::RaiseEpochRequest& request,
-                  std::function<void(absl::StatusOr<protocol::SegmentStatus>)> done) override;
-  absl::StatusOr<protocol::SegmentStatus> CreateSegment(
-      const protocol::CreateSegmentRequest& request) override {
-    return segments_.Create(request);
+                  std::function<void(absl::StatusOr<protocol::SegmentStatus>)> done) override {
+    claims_.Raise(request, std::move(done));
+  }
+  void RaiseEpochs(const std::vector<protocol::RaiseEpochRequest>& requests,
+                   std::function<void(protocol::SegmentReplies)> done) override {
+    claims_.RaiseAll(requests, std::move(done));
+  }
+  protocol::SegmentReplies CreateSegments(
+      const std::vector<protocol::CreateSegmentRequest>& requests) override {
+    return segments_.Create(requests);
   }
   absl::Status DropSegment(const protocol::DropSegmentRequest& request) override {
     return segments_.Drop(request);
@@ -74,7 +79,7 @@ class StorageNodeImpl : public StorageNode {
   }
   absl::Status ReplacePage(SegmentId segment, const PageRepair::Replace& replace) override;
   void SetGapHook(std::function<void()> hook) override { committer_.SetGapHook(std::move(hook)); }
-  protocol::NodeStatus Status() const override;
+  protocol::NodeStatus StatusOf(std::optional<PgId> pg) const override;
   StorageNodeCounters counters() const override { return counters_.Read(); }
 
  private:
@@ -97,6 +102,7 @@ class StorageNodeImpl : public StorageNode {
   AnswerRouter answers_;
   NodeSegments segments_;
   Committer committer_;  // its thread uses all of the above
+  NodeClaims claims_;
   DamageBook book_;
   SegmentReader reader_;
   PageCopier copier_;
@@ -219,76 +225,6 @@ void StorageNodeImpl::Refuse(ReplyToken from, SegmentId segment, absl::Status wh
   answers_.DeliverAcks({{from, std::move(ack)}});
 }
 
-protocol::EpochAnswer StorageNodeImpl::AnswerProbe(const protocol::EpochProbe& probe) const {
-  SegmentSlot* slot = Find(probe.segment);
-  if (slot == nullptr) return {.segment = probe.segment, .round = probe.round};
-  std::lock_guard<std::mutex> lock(slot->mutex);
-  if (probe.writer_epoch != VolumeEpoch()) slot->HearWriter(probe.writer_epoch);
-  protocol::EpochAnswer answer = slot->segment.Answer(probe);
-  const Instant now = rpc::SteadyNow();
-  if (probe.wants_lease && probe.writer_epoch == answer.epoch && now >= slot->no_lease_until) {
-    answer.lease = options_.read_lease;
-    slot->leased_until = std::max(slot->leased_until, now + answer.lease);
-  }
-  return answer;
-}
-
-namespace {
-
-// Who claims asks again and again: a person must look, and is told once.
-void LogRefusedClaim(SegmentSlot* slot, const absl::Status& why) {
-  {
-    std::lock_guard<std::mutex> lock(slot->mutex);
-    if (std::exchange(slot->refused_claim, why) == why) return;
-  }
-  spdlog::error(
-      "a writer's claim is refused{}",
-      rpc::Fields("volume", FormatVolumeId(slot->id.volume), "pg", slot->id.pg, "error", why));
-}
-
-// Of an older release, whose writers know of no lease: it has to come back when there is none, and
-// none is granted until then.
-absl::Status CheckLeases(const protocol::RaiseEpochRequest& request, SegmentSlot* slot) {
-  const bool is_new = request.epoch > slot->segment.promised_epoch();
-  const absl::Duration left = slot->LeaseLeft();
-  if (request.waits_for_leases || !is_new || left == absl::ZeroDuration()) return absl::OkStatus();
-  slot->no_lease_until = rpc::SteadyNow() + protocol::kMaxReadLease;
-  return absl::UnavailableError(
-      Text("the previous writer may answer reads for another ", absl::FormatDuration(left)));
-}
-
-}  // namespace
-
-void StorageNodeImpl::RaiseEpoch(
-    const protocol::RaiseEpochRequest& request,
-    std::function<void(absl::StatusOr<protocol::SegmentStatus>)> done) {
-  SegmentSlot* slot = Find(request.segment);
-  if (slot == nullptr) return done(NoSuchSegment(request.segment));
-  const ReplyToken token = answers_.AddRaise(
-      [slot, done = std::move(done)](absl::StatusOr<protocol::SegmentStatus> reply) {
-        if (absl::IsInvalidArgument(reply.status())) LogRefusedClaim(slot, reply.status());
-        if (reply.ok()) {
-          std::lock_guard<std::mutex> lock(slot->mutex);
-          reply->lease_left = slot->LeaseLeft();
-        }
-        done(std::move(reply));
-      });
-  if (committer_.has_failed()) {
-    return answers_.DeliverRaise({token, absl::UnavailableError("the storage node is stopping")});
-  }
-  absl::Status refusal;
-  {
-    std::lock_guard<std::mutex> lock(slot->mutex);
-    refusal = CheckLeases(request, slot);
-    if (refusal.ok()) {
-      slot->HearWriter(request.epoch);
-      slot->segment.RaiseEpoch(request, token);
-    }
-  }
-  if (!refusal.ok()) return answers_.DeliverRaise({token, std::move(refusal)});
-  committer_.Enqueue(slot);
-}
-
 // --- reading
 
 absl::StatusOr<protocol::ReadLogReply> StorageNodeImpl::ReadLog(
@@ -377,12 +313,13 @@ absl::Status StorageNodeImpl::ReplacePage(SegmentId segment, const PageRepair::R
   return Written(store_->DropPageVersion(segment, replace.page, *replace.drop));
 }
 
-protocol::NodeStatus StorageNodeImpl::Status() const {
+protocol::NodeStatus StorageNodeImpl::StatusOf(std::optional<PgId> pg) const {
   protocol::NodeStatus status{.node = options_.node, .zone = options_.zone};
   status.directory = store_->directory();
   status.copy_id = options_.copy_id;
   const bool is_table_damaged = store_->IsMendedByOpening();
   for (SegmentSlot* slot : segments_.All()) {
+    if (pg.has_value() && slot->id.pg != *pg) continue;
     std::lock_guard<std::mutex> lock(slot->mutex);
     status.segments.push_back(slot->segment.Status());
     status.segments.back().writer_silence = rpc::SteadyNow() - slot->writer_heard_at;

@@ -12,7 +12,9 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -101,9 +103,16 @@ class StorageNode {
 
   virtual void RaiseEpoch(const protocol::RaiseEpochRequest& request,
                           std::function<void(absl::StatusOr<protocol::SegmentStatus>)> done) = 0;
+  // The same for many segments, with one sync.
+  virtual void RaiseEpochs(const std::vector<protocol::RaiseEpochRequest>& requests,
+                           std::function<void(protocol::SegmentReplies)> done) = 0;
   // These block for the disk.
-  virtual absl::StatusOr<protocol::SegmentStatus> CreateSegment(
-      const protocol::CreateSegmentRequest& request) = 0;
+  virtual protocol::SegmentReplies CreateSegments(
+      const std::vector<protocol::CreateSegmentRequest>& requests) = 0;
+  absl::StatusOr<protocol::SegmentStatus> CreateSegment(
+      const protocol::CreateSegmentRequest& request) {
+    return std::move(CreateSegments({request}).front());
+  }
   virtual absl::Status DropSegment(const protocol::DropSegmentRequest& request) = 0;
   virtual absl::StatusOr<protocol::ReadLogReply> ReadLog(
       const protocol::ReadLogRequest& request) = 0;
@@ -137,7 +146,9 @@ class StorageNode {
   // called any more. Empty: none.
   virtual void SetGapHook(std::function<void()> hook) = 0;
 
-  virtual protocol::NodeStatus Status() const = 0;
+  protocol::NodeStatus Status() const { return StatusOf(std::nullopt); }
+  // Lists only the segments of `pg`, if it is given.
+  virtual protocol::NodeStatus StatusOf(std::optional<PgId> pg) const = 0;
   virtual StorageNodeCounters counters() const = 0;
 };
 

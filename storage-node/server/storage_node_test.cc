@@ -127,6 +127,40 @@ TEST_F(StorageNodeTest, AppendsAcknowledgesAndReads) {
   EXPECT_EQ(node_->counters().batches, 1u);
 }
 
+TEST_F(StorageNodeTest, ManySegmentsAreCreatedAndClaimedWithOneSyncEach) {
+  Start();
+  const volume::Geometry geometry = kTwoGroups.Grown(300);
+  std::vector<protocol::CreateSegmentRequest> creations;
+  std::vector<protocol::RaiseEpochRequest> claims;
+  for (PgId pg(0); pg.value() < geometry.pg_count; pg = pg.Next()) {
+    creations.push_back(CreateRequest(kVolume, geometry, pg));
+    claims.push_back({.segment = {kVolume, pg}, .epoch = VolumeEpoch(1), .writer = WriterId(1)});
+  }
+  creations[5].directory = DirectoryId(0xbad);
+  creations.push_back(creations[9]);
+  const protocol::SegmentReplies created = node_->CreateSegments(creations);
+  EXPECT_EQ(node_->counters().commits, 1u);
+  ASSERT_THAT(created, SizeIs(301));
+  EXPECT_TRUE(absl::IsFailedPrecondition(created[5].status()));
+  ASSERT_OK(created[300]);
+  EXPECT_EQ(created[300]->incarnation, created[9]->incarnation) << "it was requested twice";
+
+  std::promise<protocol::SegmentReplies> answer;
+  node_->RaiseEpochs(claims, [&](auto replies) { answer.set_value(std::move(replies)); });
+  const protocol::SegmentReplies claimed = answer.get_future().get();
+  EXPECT_EQ(node_->counters().commits, 2u);
+  ASSERT_THAT(claimed, SizeIs(300));
+  EXPECT_TRUE(absl::IsNotFound(claimed[5].status()));
+  ASSERT_OK(claimed[299]);
+  EXPECT_EQ(claimed[299]->segment.pg, PgId(299));
+
+  Restart();
+  EXPECT_THAT(node_->Status().segments, SizeIs(299));
+  EXPECT_THAT(node_->Status().segments,
+              ::testing::Each(Field(&protocol::SegmentStatus::epoch, VolumeEpoch(1))));
+  EXPECT_THAT(node_->StatusOf(PgId(7)).segments, SizeIs(1));
+}
+
 TEST_F(StorageNodeTest, ManyBatchesShareASync) {
   StartWithSegments();
   const uint64_t commits_before = node_->counters().commits;

@@ -3,6 +3,7 @@
 
 #include <grpcpp/grpcpp.h>
 
+#include <optional>
 #include <utility>
 
 #include "common/base/status.h"
@@ -24,7 +25,8 @@ using Base = Api::WithRawCallbackMethod_Append<
     Api::WithCallbackMethod_GetStatus<Api::WithCallbackMethod_CreateSegment<
         Api::WithCallbackMethod_RaiseEpoch<Api::WithCallbackMethod_ReadLog<
             Api::WithCallbackMethod_ReadPages<Api::WithCallbackMethod_CopyPages<
-                Api::WithCallbackMethod_DropSegment<Api::Service>>>>>>>>;
+                Api::WithCallbackMethod_DropSegment<Api::WithCallbackMethod_CreateSegments<
+                    Api::WithCallbackMethod_RaiseEpochs<Api::Service>>>>>>>>>>;
 
 class StorageServiceImpl : public StorageService, public Base {
  public:
@@ -51,13 +53,8 @@ class StorageServiceImpl : public StorageService, public Base {
   ServerUnaryReactor* GetStatus(CallbackServerContext* context, const v1::GetStatusRequest* request,
                                 v1::NodeStatus* response) override {
     ServerUnaryReactor* reactor = context->DefaultReactor();
-    protocol::NodeStatus status = node_->Status();
-    if (request->has_pg()) {
-      std::erase_if(status.segments, [pg = PgId(request->pg())](const auto& segment) {
-        return segment.segment.pg != pg;
-      });
-    }
-    rpc::ToProto(status, response);
+    const auto pg = request->has_pg() ? std::optional(PgId(request->pg())) : std::nullopt;
+    rpc::ToProto(node_->StatusOf(pg), response, request->takes_repeats());
     // Two fields, for programs that know no channel with TLS would connect without it.
     response->set_takes_redo_channel(redo_ != nullptr && !rpc::IsTlsOn());
     response->set_takes_redo_channel_by_tls(redo_ != nullptr && rpc::IsTlsOn());
@@ -88,6 +85,32 @@ class StorageServiceImpl : public StorageService, public Base {
       ASSIGN_OR_RETURN(const auto parsed, rpc::FromProto(*request));
       ASSIGN_OR_RETURN(const auto status, node_->CreateSegment(parsed));
       rpc::ToProto(status, response);
+      return absl::OkStatus();
+    });
+  }
+
+  ServerUnaryReactor* RaiseEpochs(CallbackServerContext* context,
+                                  const v1::RaiseEpochsRequest* request,
+                                  v1::SegmentReplies* response) override {
+    ServerUnaryReactor* reactor = context->DefaultReactor();
+    const auto parsed = rpc::FromProto(*request);
+    if (!parsed.ok()) {
+      reactor->Finish(rpc::ToGrpc(parsed.status()));
+      return reactor;
+    }
+    node_->RaiseEpochs(*parsed, [=](const protocol::SegmentReplies& replies) {
+      rpc::ToProto(replies, response);
+      reactor->Finish(grpc::Status::OK);
+    });
+    return reactor;
+  }
+
+  ServerUnaryReactor* CreateSegments(CallbackServerContext* context,
+                                     const v1::CreateSegmentsRequest* request,
+                                     v1::SegmentReplies* response) override {
+    return OnWorker(context, [=, this]() -> absl::Status {
+      ASSIGN_OR_RETURN(const auto parsed, rpc::FromProto(*request));
+      rpc::ToProto(node_->CreateSegments(parsed), response);
       return absl::OkStatus();
     });
   }

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/check.h"
 #include "common/base/coding.h"
 #include "common/base/crc32c.h"
 #include "common/base/status.h"
@@ -147,12 +148,23 @@ void Witness::RaiseMark(const LogHighWater& mark) {
   high.scl = std::max(high.scl, mark.scl);
 }
 
+std::string EncodeStates(const Witness& witness) {
+  std::string states;
+  PutEntries(witness.states, EncodeState, &states);
+  return states;
+}
+
 std::string EncodeWitness(const Witness& witness) {
+  return EncodeWitness(witness, EncodeStates(witness));
+}
+
+std::string EncodeWitness(const Witness& witness, std::string_view states) {
   std::string body;
   PutFixed32(&body, kDirectoryFormat);
   PutFixed64(&body, witness.sequence);
   PutFixed64(&body, witness.version);
-  PutEntries(witness.states, EncodeState, &body);
+  SEXTANT_CHECK(kHeaderBytes + body.size() == kWitnessStatesOffset);
+  body.append(states);
   PutEntries(witness.marks, EncodeHighWater, &body);
   return WithHeader(body);
 }

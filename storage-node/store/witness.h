@@ -47,6 +47,10 @@ struct Witness {
 bool ChangesStates(const StoreWrite& write);
 
 std::string EncodeWitness(const Witness& witness);
+// The same with the result of EncodeStates, which begins at kWitnessStatesOffset of the file.
+std::string EncodeWitness(const Witness& witness, std::string_view states);
+std::string EncodeStates(const Witness& witness);
+inline constexpr size_t kWitnessStatesOffset = 28;
 // DATA_LOSS: damaged. FAILED_PRECONDITION: of another format. Bytes that follow are left alone.
 absl::StatusOr<Witness> DecodeWitness(std::string_view bytes);
 

@@ -17,6 +17,8 @@ namespace {
 using Lock = std::lock_guard<std::mutex>;
 
 constexpr std::chrono::milliseconds kPause(100);
+// Smaller states are written every time, which repairs a damaged file soon.
+constexpr size_t kLargeStatesBytes = 16 << 10;
 
 Failpoint forget_marks("forget-marks");  // a planted bug: a node that lost its end does not notice
 
@@ -98,6 +100,7 @@ absl::Status WitnessFiles::Save(Witness contents) {
   {
     Lock lock(mutex_);
     contents_ = std::move(contents);
+    has_new_states_ = true;
   }
   for (size_t copy = 0; copy < kCopies; ++copy) {
     if (env_->FileExists(Path(copy)).IsNotFound()) {
@@ -120,6 +123,7 @@ absl::Status WitnessFiles::Commit(const StoreWrite& write) {
     Lock lock(mutex_);
     was_idle = *std::min_element(written_.begin(), written_.end()) == news_;
     if (!forgets) contents_.Apply(write);
+    has_new_states_ |= ChangesStates(write);
     ++news_;
   }
   if (ChangesStates(write)) return WriteCopies();
@@ -139,20 +143,29 @@ absl::Status WitnessFiles::WriteCopy(size_t copy) {
   {
     Lock lock(mutex_);
     ++contents_.sequence;
-    bytes = EncodeWitness(contents_) + EncodeSurroundings(surroundings_);
+    if (std::exchange(has_new_states_, false)) {
+      states_ = EncodeStates(contents_);
+      has_states_.fill(false);
+    }
+    bytes = EncodeWitness(contents_, states_) + EncodeSurroundings(surroundings_);
     news = news_;
   }
-  RETURN_IF_ERROR(WriteFile(Path(copy), bytes));
+  const bool keeps = std::exchange(has_states_[copy], false) && states_.size() >= kLargeStatesBytes;
+  RETURN_IF_ERROR(WriteFile(Path(copy), bytes, keeps ? states_.size() : 0));
+  has_states_[copy] = true;
   Lock lock(mutex_);
   written_[copy] = news;
   return absl::OkStatus();
 }
 
 // In place: the file keeps its size, so that the sync needs no journal of the file system.
-absl::Status WitnessFiles::WriteFile(const std::string& path, const std::string& bytes) {
+absl::Status WitnessFiles::WriteFile(const std::string& path, std::string_view bytes,
+                                     size_t kept_states) {
   std::unique_ptr<rocksdb::RandomRWFile> file;
   rocksdb::Status status = env_->NewRandomRWFile(path, &file, rocksdb::EnvOptions());
-  if (status.ok()) status = file->Write(0, bytes);
+  const size_t rest = kept_states == 0 ? 0 : kWitnessStatesOffset + kept_states;
+  if (status.ok() && rest > 0) status = file->Write(0, {bytes.data(), kWitnessStatesOffset});
+  if (status.ok()) status = file->Write(rest, {bytes.data() + rest, bytes.size() - rest});
   if (status.ok()) status = file->Sync();
   if (status.ok()) status = file->Close();
   return FromRocks(status, Text("write ", path));

@@ -5,7 +5,7 @@
 // the other, each synced before the next: a crash can tear one of them, and damage to one leaves
 // the other. A change of states is in both before Commit returns. Marks alone are written in the
 // background, by turns, at most every 100 ms while there is news, until both have them; an append
-// never waits for that.
+// never waits for that. Such a write skips the states if they are large and the file has them.
 //
 // Thread-safety: Commit by one thread at a time, the queries by any.
 #pragma once
@@ -18,6 +18,7 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -69,17 +70,20 @@ class WitnessFiles {
   std::string Path(size_t copy) const;
   absl::Status WriteCopy(size_t copy);
   absl::Status WriteCopies();
-  absl::Status WriteFile(const std::string& path, const std::string& bytes);
+  absl::Status WriteFile(const std::string& path, std::string_view bytes, size_t kept_states);
   void Run();
 
   rocksdb::Env* const env_;
   const std::string directory_;
   const std::function<void(absl::Status)> on_error_;
 
-  std::mutex files_mutex_;  // taken before mutex_
+  std::mutex files_mutex_;                  // taken before mutex_; guards the next two
+  std::string states_;                      // of contents_, encoded
+  std::array<bool, kCopies> has_states_{};  // the file holds states_
   mutable std::mutex mutex_;
   std::condition_variable changed_;
   Witness contents_;
+  bool has_new_states_ = true;  // states_ is out of date
   Surroundings surroundings_;
   uint64_t news_ = 1;                        // counts what was taken in
   std::array<uint64_t, kCopies> written_{};  // how much of that each file holds

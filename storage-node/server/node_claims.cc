@@ -1,0 +1,118 @@
+// See node_claims.h.
+#include "storage-node/server/node_claims.h"
+
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <atomic>
+#include <memory>
+#include <mutex>
+#include <utility>
+
+#include "common/base/text.h"
+#include "common/rpc/clock.h"
+#include "common/rpc/logging.h"
+
+namespace sextant::storage {
+namespace {
+
+// Who claims asks again and again: a person must look, and is told once.
+void LogRefusedClaim(SegmentSlot* slot, const absl::Status& why) {
+  {
+    std::lock_guard<std::mutex> lock(slot->mutex);
+    if (std::exchange(slot->refused_claim, why) == why) return;
+  }
+  spdlog::error(
+      "a writer's claim is refused{}",
+      rpc::Fields("volume", FormatVolumeId(slot->id.volume), "pg", slot->id.pg, "error", why));
+}
+
+// Of an older release, whose writers know of no lease: it has to come back when there is none, and
+// none is granted until then.
+absl::Status CheckLeases(const protocol::RaiseEpochRequest& request, SegmentSlot* slot) {
+  const bool is_new = request.epoch > slot->segment.promised_epoch();
+  const absl::Duration left = slot->LeaseLeft();
+  if (request.waits_for_leases || !is_new || left == absl::ZeroDuration()) return absl::OkStatus();
+  slot->no_lease_until = rpc::SteadyNow() + protocol::kMaxReadLease;
+  return absl::UnavailableError(
+      Text("the previous writer may answer reads for another ", absl::FormatDuration(left)));
+}
+
+}  // namespace
+
+protocol::EpochAnswer NodeClaims::AnswerProbe(const protocol::EpochProbe& probe) const {
+  SegmentSlot* slot = segments_.Find(probe.segment);
+  if (slot == nullptr) return {.segment = probe.segment, .round = probe.round};
+  std::lock_guard<std::mutex> lock(slot->mutex);
+  if (probe.writer_epoch != VolumeEpoch()) slot->HearWriter(probe.writer_epoch);
+  protocol::EpochAnswer answer = slot->segment.Answer(probe);
+  const Instant now = rpc::SteadyNow();
+  if (probe.wants_lease && probe.writer_epoch == answer.epoch && now >= slot->no_lease_until) {
+    answer.lease = read_lease_;
+    slot->leased_until = std::max(slot->leased_until, now + answer.lease);
+  }
+  return answer;
+}
+
+void NodeClaims::Raise(const protocol::RaiseEpochRequest& request, AnswerRouter::RaiseDone done) {
+  if (SegmentSlot* slot = Promise(request, std::move(done))) committer_.Enqueue(slot);
+}
+
+void NodeClaims::RaiseAll(const std::vector<protocol::RaiseEpochRequest>& requests,
+                          std::function<void(protocol::SegmentReplies)> done) {
+  if (requests.empty()) return done({});
+  struct Pending {
+    protocol::SegmentReplies replies;
+    std::atomic<size_t> answered{0};
+    std::function<void(protocol::SegmentReplies)> done;
+  };
+  const auto pending = std::make_shared<Pending>();
+  const size_t count = requests.size();
+  pending->replies.resize(count);
+  pending->done = std::move(done);
+  std::vector<SegmentSlot*> slots;
+  for (size_t i = 0; i < count; ++i) {
+    const auto answer = [pending, i, count](absl::StatusOr<protocol::SegmentStatus> reply) {
+      pending->replies[i] = std::move(reply);
+      if (++pending->answered == count) pending->done(std::move(pending->replies));
+    };
+    if (SegmentSlot* slot = Promise(requests[i], answer)) slots.push_back(slot);
+  }
+  committer_.EnqueueAll(slots);
+}
+
+SegmentSlot* NodeClaims::Promise(const protocol::RaiseEpochRequest& request,
+                                 AnswerRouter::RaiseDone done) {
+  SegmentSlot* slot = segments_.Find(request.segment);
+  if (slot == nullptr) {
+    done(NoSuchSegment(request.segment));
+    return nullptr;
+  }
+  const ReplyToken token = answers_.AddRaise(
+      [slot, done = std::move(done)](absl::StatusOr<protocol::SegmentStatus> reply) {
+        if (absl::IsInvalidArgument(reply.status())) LogRefusedClaim(slot, reply.status());
+        if (reply.ok()) {
+          const std::lock_guard<std::mutex> lock(slot->mutex);
+          reply->lease_left = slot->LeaseLeft();
+        }
+        done(std::move(reply));
+      });
+  if (committer_.has_failed()) {
+    answers_.DeliverRaise({token, absl::UnavailableError("the storage node is stopping")});
+    return nullptr;
+  }
+  absl::Status refusal;
+  {
+    const std::lock_guard<std::mutex> lock(slot->mutex);
+    refusal = CheckLeases(request, slot);
+    if (refusal.ok()) {
+      slot->HearWriter(request.epoch);
+      slot->segment.RaiseEpoch(request, token);
+    }
+  }
+  if (refusal.ok()) return slot;
+  answers_.DeliverRaise({token, std::move(refusal)});
+  return nullptr;
+}
+
+}  // namespace sextant::storage
