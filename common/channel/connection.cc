@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <climits>
 #include <cstring>
 #include <optional>
 #include <utility>
@@ -28,17 +29,26 @@ Connection::Connection(int epoll, int fd, std::unique_ptr<TlsEnd> tls, Connectio
 Connection::~Connection() = default;
 
 void Connection::Send(FrameKind kind, std::shared_ptr<const std::string> payload, Sent sent) {
-  const bool is_sent = Queue(kind, std::move(payload), &sent);
+  const bool is_sent = Queue(kind, {&payload, 1}, &sent);
   if (sent != nullptr) sent(is_sent);
 }
 
+void Connection::SendAll(FrameKind kind,
+                         std::span<const std::shared_ptr<const std::string>> payloads) {
+  Sent none;
+  Queue(kind, payloads, &none);
+}
+
 // Whether it has left; if it may do so later, `sent` is taken.
-bool Connection::Queue(FrameKind kind, std::shared_ptr<const std::string> payload, Sent* sent) {
+bool Connection::Queue(FrameKind kind, std::span<const std::shared_ptr<const std::string>> payloads,
+                       Sent* sent) {
   std::lock_guard lock(mutex_);
   if (is_ending_) return false;
   const bool is_first = queue_.empty();
-  queue_.push_back({FrameHeader(kind, payload->size()), std::move(payload)});
-  queued_bytes_ += queue_.back().size();
+  for (const auto& payload : payloads) {
+    queue_.push_back({FrameHeader(kind, payload->size()), payload});
+    queued_bytes_ += queue_.back().size();
+  }
   if (is_first) {
     WriteLocked();
   } else {
@@ -75,7 +85,7 @@ bool Connection::has_certificate() {
 
 // A broken socket is told to whoever reads it.
 void Connection::WriteLocked() {
-  constexpr size_t kMostFrames = 32;
+  constexpr size_t kMostFrames = IOV_MAX / 2;
   while (!has_sent_all()) {
     iovec parts[2 * kMostFrames];
     size_t count = 0, offered = 0, skip = sent_of_first_;

@@ -11,6 +11,7 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <span>
 #include <string>
 
 #include "absl/status/status.h"
@@ -45,6 +46,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
   // In order; dropped once the connection is ending. Where `sent` is given, only one is under way.
   void Send(FrameKind kind, std::shared_ptr<const std::string> payload, Sent sent = nullptr);
+  // The same for several frames, with one write if the socket takes them.
+  void SendAll(FrameKind kind, std::span<const std::shared_ptr<const std::string>> payloads);
   // Says nothing more and hears nothing more; on_end follows. The first reason counts.
   void End(absl::Status why);
   // Whether the other end has shown a certificate, which then is good. Known from its hello on.
@@ -67,7 +70,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   bool is_silent() const { return !incoming_.has_begun(); }  // no hello has come
   void Finish();
 
-  bool Queue(FrameKind kind, std::shared_ptr<const std::string> payload, Sent* sent);
+  bool Queue(FrameKind kind, std::span<const std::shared_ptr<const std::string>> payloads,
+             Sent* sent);
   absl::Status Read();
   ssize_t Receive(const FrameReader::Room& room);
   void WriteLocked();

@@ -75,13 +75,15 @@ std::shared_ptr<AppendStream> AppendStream::Start(const std::shared_ptr<grpc::Ch
   return stream;
 }
 
-void AppendStream::Send(const log::EncodedBatch& batch) {
-  if (link_ != nullptr) return link_->Send(batch);
+void AppendStream::Send(std::span<const log::EncodedBatch> batches) {
+  if (link_ != nullptr) return link_->Send(batches);
   {
     std::lock_guard lock(mutex_);
     if (is_ending_) return;
-    queue_.push_back(batch.bytes);
-    queued_bytes_ += batch.bytes->size();
+    for (const log::EncodedBatch& batch : batches) {
+      queue_.push_back(batch.bytes);
+      queued_bytes_ += batch.bytes->size();
+    }
     WriteNextLocked();
     if (queued_bytes_ <= options_.max_queued_bytes) return;
   }

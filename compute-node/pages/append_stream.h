@@ -18,6 +18,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <span>
 #include <string>
 
 #include "absl/status/status.h"
@@ -45,7 +46,7 @@ class AppendStream final : public grpc::ClientBidiReactor<grpc::ByteBuffer, grpc
   static std::shared_ptr<AppendStream> Start(const std::shared_ptr<grpc::Channel>& channel,
                                              std::shared_ptr<RedoLink> link, Options options,
                                              Events events);
-  void Send(const log::EncodedBatch& batch);  // dropped once the stream is ending
+  void Send(std::span<const log::EncodedBatch> batches);  // dropped once the stream is ending
   // The same; only the newest probe waits.
   void Send(const protocol::EpochProbe& probe);
   void Cancel();

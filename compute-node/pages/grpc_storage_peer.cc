@@ -5,9 +5,11 @@
 
 #include <condition_variable>
 #include <mutex>
+#include <optional>
 #include <random>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include "common/base/backoff.h"
 #include "common/base/prng.h"
@@ -18,6 +20,7 @@
 #include "common/rpc/storage_wire.h"
 #include "common/rpc/tls.h"
 #include "compute-node/pages/append_stream.h"
+#include "compute-node/pages/call_batcher.h"
 #include "sextant/v1/storage.grpc.pb.h"
 #include "spdlog/spdlog.h"
 
@@ -28,6 +31,28 @@ constexpr absl::Duration kConnectTimeout = absl::Seconds(3);
 
 using Stub = v1::StorageService::Stub;
 
+// The messages and methods for one request and for a list of them.
+template <typename Request>
+struct SegmentCalls;
+template <>
+struct SegmentCalls<protocol::CreateSegmentRequest> {
+  using One = v1::CreateSegmentRequest;
+  using List = v1::CreateSegmentsRequest;
+  static void StartOne(Stub& stub, auto... call) {
+    stub.async()->CreateSegment(std::move(call)...);
+  }
+  static void StartList(Stub& stub, auto... call) {
+    stub.async()->CreateSegments(std::move(call)...);
+  }
+};
+template <>
+struct SegmentCalls<protocol::RaiseEpochRequest> {
+  using One = v1::RaiseEpochRequest;
+  using List = v1::RaiseEpochsRequest;
+  static void StartOne(Stub& stub, auto... call) { stub.async()->RaiseEpoch(std::move(call)...); }
+  static void StartList(Stub& stub, auto... call) { stub.async()->RaiseEpochs(std::move(call)...); }
+};
+
 // What calls under way hold on to. `calls_` counts everything that may still call back.
 class GrpcStoragePeer final : public StoragePeer {
  public:
@@ -35,6 +60,8 @@ class GrpcStoragePeer final : public StoragePeer {
       : options_(std::move(options)),
         name_(Text("storage node ", options_.node, " (", options_.address, ")")),
         timers_(timers),
+        creations_(MakeBatcher<protocol::CreateSegmentRequest>()),
+        claims_(MakeBatcher<protocol::RaiseEpochRequest>()),
         channels_(std::make_shared<const Channels>(options_.address)),
         prng_(std::random_device()()),
         backoff_(options_.reconnect_min, options_.reconnect_max) {}
@@ -52,7 +79,11 @@ class GrpcStoragePeer final : public StoragePeer {
   }
 
   void SendBatch(const log::EncodedBatch& batch) override {
-    if (const auto stream = Stream()) stream->Send(batch);
+    if (const auto stream = Stream()) stream->Send({&batch, 1});
+  }
+
+  void SendBatches(const std::vector<log::EncodedBatch>& batches) override {
+    if (const auto stream = Stream()) stream->Send(batches);
   }
 
   void SendProbe(const protocol::EpochProbe& probe) override {
@@ -60,7 +91,11 @@ class GrpcStoragePeer final : public StoragePeer {
   }
 
   void GetStatus(absl::Duration timeout, Done<protocol::NodeStatus> done) override {
-    AskStatus(timeout, std::move(done), /*route=*/nullptr);
+    AskStatus(std::nullopt, timeout, std::move(done), /*route=*/nullptr);
+  }
+
+  void GetGroupStatus(PgId pg, absl::Duration timeout, Done<protocol::NodeStatus> done) override {
+    AskStatus(pg, timeout, std::move(done), /*route=*/nullptr);
   }
 
   // `route`, if any, is told how batches get to the node.
@@ -72,9 +107,13 @@ class GrpcStoragePeer final : public StoragePeer {
     return {context.peer(),
             rpc::IsTlsOn() ? status.takes_redo_channel_by_tls() : status.takes_redo_channel()};
   }
-  void AskStatus(absl::Duration timeout, Done<protocol::NodeStatus> done, Route* route) {
+  void AskStatus(std::optional<PgId> pg, absl::Duration timeout, Done<protocol::NodeStatus> done,
+                 Route* route) {
+    v1::GetStatusRequest wire;
+    wire.set_takes_repeats(true);
+    if (pg.has_value()) wire.set_pg(pg->value());
     Call<v1::GetStatusRequest, v1::NodeStatus, protocol::NodeStatus>(
-        {}, timeout, std::move(done),
+        std::move(wire), timeout, std::move(done),
         [this, route](grpc::ClientContext* context, auto* request, auto* response, auto finish) {
           ToNode()->control->async()->GetStatus(
               context, request, response,
@@ -88,14 +127,7 @@ class GrpcStoragePeer final : public StoragePeer {
 
   void CreateSegment(const protocol::CreateSegmentRequest& request, absl::Duration timeout,
                      Done<protocol::SegmentStatus> done) override {
-    v1::CreateSegmentRequest wire;
-    rpc::ToProto(request, &wire);
-    Call<v1::CreateSegmentRequest, v1::SegmentStatus, protocol::SegmentStatus>(
-        std::move(wire), timeout, std::move(done),
-        [this](auto* context, auto* request, auto* response, auto finish) {
-          ToNode()->control->async()->CreateSegment(context, request, response, std::move(finish));
-        },
-        [](const v1::SegmentStatus& response) { return rpc::FromProto(response); });
+    creations_.Call(request, timeout, std::move(done));
   }
 
   void DropSegment(const protocol::DropSegmentRequest& request, absl::Duration timeout,
@@ -114,14 +146,9 @@ class GrpcStoragePeer final : public StoragePeer {
 
   void RaiseEpoch(const protocol::RaiseEpochRequest& request, absl::Duration timeout,
                   Done<protocol::SegmentStatus> done) override {
-    v1::RaiseEpochRequest wire;
-    rpc::ToProto(request, &wire);
-    Call<v1::RaiseEpochRequest, v1::SegmentStatus, protocol::SegmentStatus>(
-        std::move(wire), timeout, std::move(done),
-        [this](auto* context, auto* request, auto* response, auto finish) {
-          ToNode()->control->async()->RaiseEpoch(context, request, response, std::move(finish));
-        },
-        [](const v1::SegmentStatus& response) { return rpc::FromProto(response); });
+    // The claims of group 0 tell readers that a writer lives, so they wait behind no others.
+    if (request.segment.pg == PgId(0)) return SendOne(request, timeout, std::move(done));
+    claims_.Call(request, timeout, std::move(done));
   }
 
   void ReadLog(const protocol::ReadLogRequest& request, absl::Duration timeout,
@@ -190,6 +217,43 @@ class GrpcStoragePeer final : public StoragePeer {
     return stream_;
   }
 
+  template <typename Request>
+  CallBatcher<Request> MakeBatcher() {
+    return {[this](const Request& request, absl::Duration timeout, auto done) {
+              SendOne(request, timeout, std::move(done));
+            },
+            [this](const std::vector<Request>& requests, absl::Duration timeout, auto done) {
+              SendList(requests, timeout, std::move(done));
+            }};
+  }
+
+  template <typename Request>
+  void SendOne(const Request& request, absl::Duration timeout, Done<protocol::SegmentStatus> done) {
+    typename SegmentCalls<Request>::One wire;
+    rpc::ToProto(request, &wire);
+    Call<decltype(wire), v1::SegmentStatus, protocol::SegmentStatus>(
+        std::move(wire), timeout, std::move(done),
+        [this](auto... call) {
+          SegmentCalls<Request>::StartOne(*ToNode()->control, std::move(call)...);
+        },
+        [](const v1::SegmentStatus& response) { return rpc::FromProto(response); });
+  }
+
+  template <typename Request>
+  void SendList(const std::vector<Request>& requests, absl::Duration timeout,
+                Done<protocol::SegmentReplies> done) {
+    typename SegmentCalls<Request>::List wire;
+    rpc::ToProto(requests, &wire);
+    Call<decltype(wire), v1::SegmentReplies, protocol::SegmentReplies>(
+        std::move(wire), timeout, std::move(done),
+        [this](auto... call) {
+          SegmentCalls<Request>::StartList(*ToNode()->control, std::move(call)...);
+        },
+        [count = requests.size()](const v1::SegmentReplies& response) {
+          return rpc::FromProto(response, count);
+        });
+  }
+
   // One unary call. `start` hands it to gRPC, `convert` makes the reply of the response.
   template <typename Request, typename Response, typename Reply, typename Start, typename Convert>
   void Call(Request request, absl::Duration timeout, Done<Reply> done, Start start,
@@ -254,7 +318,7 @@ class GrpcStoragePeer final : public StoragePeer {
       if (!route_.takes_redo_channel) return StreamUp(nullptr);
       OpenLink();
     };
-    AskStatus(kConnectTimeout, answered, &route_);
+    AskStatus(PgId(0), kConnectTimeout, answered, &route_);
   }
 
   void OpenLink() {
@@ -376,6 +440,8 @@ class GrpcStoragePeer final : public StoragePeer {
   run::TimerQueue* const timers_;
   const std::shared_ptr<channel::Loop> loop_ = RedoLink::SharedLoop();
   Route route_;  // as the last Connect() found it
+  CallBatcher<protocol::CreateSegmentRequest> creations_;
+  CallBatcher<protocol::RaiseEpochRequest> claims_;
 
   std::mutex mutex_;
   std::condition_variable idle_;

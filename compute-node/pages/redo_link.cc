@@ -4,6 +4,7 @@
 #include <mutex>
 #include <utility>
 
+#include "absl/container/inlined_vector.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/channel/sockets.h"
@@ -42,8 +43,10 @@ absl::StatusOr<std::shared_ptr<RedoLink>> RedoLink::Open(channel::Loop* loop, Op
   return link;
 }
 
-void RedoLink::Send(const log::EncodedBatch& batch) {
-  connection_->Send(channel::FrameKind::kBatch, batch.bytes);
+void RedoLink::Send(std::span<const log::EncodedBatch> batches) {
+  absl::InlinedVector<std::shared_ptr<const std::string>, 4> payloads;
+  for (const log::EncodedBatch& batch : batches) payloads.push_back(batch.bytes);
+  connection_->SendAll(channel::FrameKind::kBatch, {payloads.data(), payloads.size()});
 }
 
 void RedoLink::End(absl::Status why) { connection_->End(std::move(why)); }

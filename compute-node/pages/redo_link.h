@@ -8,6 +8,7 @@
 
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -41,8 +42,8 @@ class RedoLink {
                                                         Opened opened);
 
   void Start(Events events) { events_ = std::move(events); }
-  void Send(const log::EncodedBatch& batch);  // dropped once it is ending
-  void End(absl::Status why);                 // the first reason counts
+  void Send(std::span<const log::EncodedBatch> batches);  // dropped once it is ending
+  void End(absl::Status why);                             // the first reason counts
 
  private:
   RedoLink(Options options, Opened opened);

@@ -9,6 +9,8 @@
 
 #include <functional>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -39,11 +41,20 @@ class StoragePeer {
   virtual void OpenStream(StreamEvents events) = 0;
   // In order; not copied. Dropped, silently, while the stream is down: on_up is the time to resend.
   virtual void SendBatch(const log::EncodedBatch& batch) = 0;
+  // The same for several, with one network write where the transport allows that.
+  virtual void SendBatches(const std::vector<log::EncodedBatch>& batches) {
+    for (const log::EncodedBatch& batch : batches) SendBatch(batch);
+  }
   // Overtakes batches that wait, and takes the place of a probe that still does. Dropped, silently,
   // while the stream is down.
   virtual void SendProbe(const protocol::EpochProbe& probe) = 0;
 
   virtual void GetStatus(absl::Duration timeout, Done<protocol::NodeStatus> done) = 0;
+  // The answer need not list the segments of other groups.
+  virtual void GetGroupStatus(PgId /*pg*/, absl::Duration timeout,
+                              Done<protocol::NodeStatus> done) {
+    GetStatus(timeout, std::move(done));
+  }
   virtual void CreateSegment(const protocol::CreateSegmentRequest& request, absl::Duration timeout,
                              Done<protocol::SegmentStatus> done) = 0;
   virtual void DropSegment(const protocol::DropSegmentRequest& request, absl::Duration timeout,
