@@ -62,7 +62,7 @@ TEST(CommandTest, SaysWhatWouldBeRight) {
       {"ping localhost:99999", "99999 is not a valid port (1 to 65535)"},
       {"cluster status --interval-ms 0", "must be a number above 0, not 0"},
       {"fault run nonsense --clients 2", "sextant fault list"},
-      {"cluster up --protection-groups 100000000 --dir /nonexistent", "from 1 to 512"},
+      {"cluster up --protection-groups 100000000 --dir /nonexistent", "from 1 to 4096"},
   };
   for (const auto& [arguments, said] : cases) {
     const Ran ran = Sextant(arguments);

@@ -6,6 +6,6 @@ sextant_core_library(sextant_recovery
   DEPS sextant_base
        absl::btree absl::inlined_vector absl::strings)
 sextant_test(recovery_test WHOLE
-             SOURCES adoption_test.cc discovery_test.cc founding_test.cc recovery_losses_test.cc recovery_regions_test.cc
+             SOURCES adoption_test.cc discovery_test.cc founding_test.cc large_volume_test.cc recovery_losses_test.cc recovery_regions_test.cc
                      mirror_terms_test.cc recovery_test.cc repair_test.cc tail_test.cc
              DEPS sextant_recovery)

@@ -2,6 +2,7 @@
 #include "common/recovery/founding.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -43,15 +44,15 @@ absl::Status CheckIdentity(const volume::Membership& membership, const NodeAnswe
 std::vector<NodeCreateRequest> MissingSegments(const volume::Membership& membership,
                                                const NodeAnswers& answers,
                                                const volume::Descriptor& descriptor) {
+  std::map<std::string, std::set<SegmentId>> held;  // by node
+  for (const auto& [node, status] : answers) {
+    for (const auto& segment : status.segments) held[node].insert(segment.segment);
+  }
   std::vector<NodeCreateRequest> requests;
   for (uint32_t pg = 0; pg < descriptor.geometry.pg_count; ++pg) {
     for (size_t slot = 0; slot < membership.members.size(); ++slot) {
       const std::string& node = membership.members[slot].node;
-      const auto& held = answers.at(node).segments;
-      const SegmentId segment{descriptor.volume, PgId(pg)};
-      const bool is_held = std::any_of(
-          held.begin(), held.end(), [&](const auto& status) { return status.segment == segment; });
-      if (is_held) continue;
+      if (held[node].contains({descriptor.volume, PgId(pg)})) continue;
       requests.push_back({node,
                           {descriptor, PgId(pg), membership, static_cast<quorum::Slot>(slot),
                            answers.at(node).directory}});

@@ -93,7 +93,7 @@ TEST_F(FoundingTest, OnlyANewVolumeMayNotHaveTooManyGroups) {
   AnswerAllEmpty();
   const auto verdict = DecideFounding(membership_, answers_, Fresh(77, 100'000'000));
   EXPECT_EQ(verdict.kind, Kind::kRefuse);
-  EXPECT_THAT(verdict.error.ToString(), HasSubstr("from 1 to 512"));
+  EXPECT_THAT(verdict.error.ToString(), HasSubstr("from 1 to 4096"));
   Hold("az1-a", 0, /*epoch=*/3);
   EXPECT_EQ(DecideFounding(membership_, answers_, Fresh(78, 1000)).kind, Kind::kRecover);
 }

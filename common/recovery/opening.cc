@@ -30,17 +30,21 @@ std::vector<std::string> Opening::Nodes() const {
 void Opening::NodeAnswered(const std::string& node,
                            const absl::StatusOr<protocol::NodeStatus>& reply, Instant now) {
   asked_.erase(node);
+  if (reply.ok()) NoteGroups(reply->segments.size());
+  if (recovery_) {
+    recovery_->NodeAnswered(node, reply, now);
+    return FollowRecovery();
+  }
   if (reply.ok()) {
     answers_[node] = *reply;
   } else {
     answers_.erase(node);
   }
-  if (recovery_) {
-    recovery_->NodeAnswered(node, reply, now);
-    FollowRecovery();
-  } else if (phase_ == Phase::kWaiting) {
-    Decide(now);
-  }
+  if (phase_ == Phase::kWaiting) Decide(now);
+}
+
+void Opening::NoteGroups(size_t count) {
+  has_many_groups_ |= count > options_.recovery.max_eager_groups;
 }
 
 void Opening::Decide(Instant now) {
@@ -68,6 +72,7 @@ void Opening::Decide(Instant now) {
       phase_ = Phase::kCreating;
       creating_ = static_cast<int>(verdict.requests.size());
       creation_failed_ = false;
+      NoteGroups(verdict.requests.size() / quorum::kMembers);
       for (NodeCreateRequest& request : verdict.requests) {
         duties_.push_back(CreateSegment{std::move(request.node), std::move(request.request)});
       }
@@ -100,6 +105,12 @@ void Opening::StartRecovery(Instant now) {
   phase_ = Phase::kRecovering;
   recovery_ = std::make_unique<Recovery>(volume_, options_.writer, Nodes(), options_.recovery);
   recovery_->Start(now);
+  // The status of many segments is large, so it is not requested a second time.
+  for (auto& [node, status] : std::exchange(answers_, {})) {
+    if (has_many_groups_ && !status.segments.empty()) {
+      recovery_->NodeAnswered(node, std::move(status), now);
+    }
+  }
   FollowRecovery();
 }
 
@@ -142,6 +153,7 @@ void Opening::Tick(Instant now) {
 void Opening::FollowRecovery() {
   for (Recovery::Duty& duty : recovery_->TakeDuties()) {
     if (auto* ask = std::get_if<Recovery::AskNode>(&duty)) {
+      if (has_many_groups_ && !asked_.insert(ask->node).second) continue;
       duties_.push_back(AskNode{std::move(ask->node)});
     } else if (auto* raise = std::get_if<Recovery::RaiseEpoch>(&duty)) {
       duties_.push_back(RaiseEpoch{recovery_->NodeOf(raise->member), std::move(*raise)});

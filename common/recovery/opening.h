@@ -87,6 +87,7 @@ class Opening {
 
  private:
   void AskAll(Instant now);
+  void NoteGroups(size_t count);
   void Decide(Instant now);
   void StartRecovery(Instant now);
   void FollowRecovery();
@@ -102,6 +103,7 @@ class Opening {
   std::set<std::string> asked_;  // under way
   int creating_ = 0;             // segments asked for and not yet answered
   bool creation_failed_ = false;
+  bool has_many_groups_ = false;
   Instant next_ask_;
   std::unique_ptr<Recovery> recovery_;
   std::vector<Duty> duties_;

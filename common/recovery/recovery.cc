@@ -127,10 +127,15 @@ void Recovery::Fail(absl::Status error) {
 
 // --- fence
 
+void Recovery::BeginRound() {
+  ++round_;
+  unanswered_.assign(pg_count(), {});
+}
+
 void Recovery::BeginFence() {
   if (is_swapped_) return AskAnew();  // the new members do not have the data yet
   phase_ = Phase::kFence;
-  ++round_;
+  BeginRound();
   goals_.clear();
   is_doubtful_ = false;
   fenced_ = RecoveryQuorum(found_.memberships);
@@ -154,6 +159,7 @@ void Recovery::EpochRaised(MemberAddress member,
                            const absl::StatusOr<protocol::SegmentStatus>& reply, Instant now,
                            std::optional<uint64_t> round) {
   if (phase_ == Phase::kDiscover || phase_ >= Phase::kOpen || !IsMember(member)) return;
+  if (round.value_or(round_) == round_) unanswered_[member.pg.value()].Erase(member.slot);
   // A mirror fences no other mirror, so an answer to an earlier question may be long past.
   if (options_.adoption && round.value_or(round_) != round_) return;
   // A repair must know which membership was answered, and may have given the slot to another node.
@@ -252,7 +258,7 @@ void Recovery::Advance(Instant now) {
 
 void Recovery::BeginTruncate() {
   phase_ = Phase::kTruncate;
-  ++round_;
+  BeginRound();
   final_descriptor_ = found_.descriptor;
   final_descriptor_.confirmed_by = pg_count() > 1 ? epoch_ : VolumeEpoch();
   final_truncations_ = found_.truncations;

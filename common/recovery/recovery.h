@@ -161,6 +161,10 @@ class Recovery {
   // Advance and Pursue look at every group. After each answer of a large volume that would take
   // quadratic time, and the answers would fall behind the retries.
   bool HasManyGroups() const { return pg_count() > options_.max_eager_groups; }
+  // Whether the group has what the phase needs of it.
+  bool IsSettled(PgId pg) const;
+  bool IsRaiseDue(MemberAddress member, bool has_answered, Instant now);
+  void BeginRound();
   bool WaitsForTick() const { return HasManyGroups() && !is_ticking_; }
   // Whether the reply is a member's answer to this very claim; a rival's claim restarts recovery.
   bool IsOurs(MemberAddress member, const protocol::SegmentStatus& status, Instant now);
@@ -255,7 +259,8 @@ class Recovery {
   Discovery discovery_;
   Discovery::Found found_;
   VolumeEpoch epoch_;
-  uint64_t round_ = 0;  // counts the fences and truncations that were begun
+  uint64_t round_ = 0;                       // counts the fences and truncations that were begun
+  std::vector<quorum::SlotSet> unanswered_;  // by PG: claims of this round that are in flight
   RecoveryQuorum fenced_;
   std::map<MemberAddress, protocol::SegmentStatus> fenced_statuses_;
   std::map<MemberAddress, int> lacks_;  // how often, in this fence, it had no segment

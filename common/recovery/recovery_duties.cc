@@ -69,14 +69,39 @@ void Recovery::PursueTruncation(Instant now) {
   }
 }
 
+bool Recovery::IsSettled(PgId pg) const {
+  switch (phase_) {
+    case Phase::kReadTail:
+      return tails_[pg.value()].IsDone();
+    case Phase::kWriteBack:
+      return write_backs_[pg.value()].IsDone();
+    case Phase::kTruncate:
+      return truncated_.IsWriteQuorum(pg);
+    default:
+      return fenced_.IsWriteQuorum(pg);
+  }
+}
+
 // Whoever has answered is asked again now and then, and says if another writer took over since. It
 // may have replaced those that are waited for, and they will never answer.
+//
+// With many groups, repeated claims would arrive faster than the nodes answer them. A claim is then
+// repeated only after its call has ended, and a settled group is left alone. Group 0 is claimed at
+// every interval, which also tells readers that this writer is at work.
+bool Recovery::IsRaiseDue(MemberAddress member, bool has_answered, Instant now) {
+  const DutyBook::Key key{
+      has_answered ? DutyBook::Kind::kRaiseAgain : DutyBook::Kind::kRaise, member, {}};
+  if (HasManyGroups()) {
+    if (member.pg == PgId(0)) return book_.Issue(key, now);
+    if (unanswered_[member.pg.value()].Contains(member.slot)) return false;
+    if (has_answered && IsSettled(member.pg)) return false;
+  }
+  return has_answered ? book_.IssueAgain(key, now) : book_.Issue(key, now);
+}
+
 void Recovery::IssueRaise(MemberAddress member, Claim claim, bool has_answered, Instant now) {
-  if (PursueNewcomer(member, now)) return;
-  const bool is_due = has_answered
-                          ? book_.IssueAgain({DutyBook::Kind::kRaiseAgain, member, {}}, now)
-                          : book_.Issue({DutyBook::Kind::kRaise, member, {}}, now);
-  if (!is_due) return;
+  if (PursueNewcomer(member, now) || !IsRaiseDue(member, has_answered, now)) return;
+  unanswered_[member.pg.value()].Insert(member.slot);
   const size_t pg = member.pg.value();
   const bool is_final = claim == Claim::kFinal;
   const auto before = before_undoing_.find(member.pg);

@@ -113,7 +113,7 @@ void Recovery::SwapMembers() {
   std::erase_if(swaps_, [this](const auto& swap) { return fenced_.IsWriteQuorum(swap.first); });
   if (swaps_.empty()) return;
   is_swapped_ = true;
-  ++round_;
+  BeginRound();
   for (auto& [pg, swap] : swaps_) {
     volume::Membership& found = found_.memberships[pg.value()];
     swap.members.epoch = found.epoch;

@@ -7,8 +7,8 @@
 
 namespace sextant::volume {
 
-// It grows by itself, so it needs few groups to begin with; making so many takes a minute.
-inline constexpr uint32_t kMaxNewGroups = 512;
+// It grows by itself, so it needs few groups to begin with.
+inline constexpr uint32_t kMaxNewGroups = 4096;
 inline constexpr uint64_t kMaxNewBytes = 64ull << 40;
 
 // These limits alone. INVALID_ARGUMENT with what is allowed.

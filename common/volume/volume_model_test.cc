@@ -55,7 +55,7 @@ TEST(Geometry, ImpossibleOnesAreRefusedWithWhatIsAllowed) {
 TEST(Geometry, NewVolumesAreNoLargerThanCanBeMade) {
   EXPECT_OK(ValidateNewVolume(4096, kDefaultSegmentBytes, kMaxNewGroups));
   EXPECT_THAT(ValidateNewVolume(4096, 1 << 20, 100'000'000),
-              StatusIs(kInvalid, HasSubstr("from 1 to 512")));
+              StatusIs(kInvalid, HasSubstr("from 1 to 4096")));
   EXPECT_THAT(ValidateNewVolume(4096, 1ull << 40, 65), StatusIs(kInvalid, HasSubstr("64TiB")));
   EXPECT_THAT(ValidateNewVolume(4096, 1 << 20, 0), StatusIs(kInvalid, HasSubstr("at least one")));
   EXPECT_OK(ValidateGeometry(4096, 1 << 20, 1000)) << "older ones stay as they are";
