@@ -29,7 +29,7 @@ class NetworkTransport final : public Transport {
   void Ask(const std::vector<std::string>& addresses,
            const std::function<bool(const NodeReport&)>& hear) override {
     // A poller for each round leaves no thread and no connection behind in the user's process.
-    rpc::StatusPoller().PollEach(addresses, rpc::ComputeQuery{rpc::kComputeStatusMethod},
+    rpc::StatusPoller().PollEach(addresses, rpc::BriefComputeQuery(),
                                  [&](const rpc::Answer<v1::ComputeStatus>& answer) {
                                    const NodeReport report = ReportOf(answer);
                                    if (report.answers) Note(report.address, report.channel);

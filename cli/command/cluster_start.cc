@@ -32,7 +32,7 @@ absl::Status WaitUntilServing(const LocalCluster& cluster, const NodeState& node
                                          LogPath(cluster.dir(), node.name), ":\n",
                                          LogTail(cluster.dir(), node.name)));
     }
-    if (const auto answer = admin::AskComputeNodes({node.listen})[0]; answer.ok()) {
+    if (const auto answer = admin::AskRoles({node.listen})[0]; answer.ok()) {
       if (answer->replaced_by() != 0) {
         return absl::FailedPreconditionError(
             Text("region ", answer->region(), ": ", answer->detail()));

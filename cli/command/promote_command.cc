@@ -71,7 +71,7 @@ int RunPromote(const GlobalOptions& options, const PromoteFlags& flags) {
   if (!candidate.ok()) return Fail(candidate.status());
   const std::string &name = candidate->name, &address = candidate->address;
   const absl::Time begin = absl::Now();
-  const absl::StatusOr<v1::ComputeStatus> before = admin::AskComputeNodes({address})[0];
+  const absl::StatusOr<v1::ComputeStatus> before = admin::AskRoles({address})[0];
   absl::StatusOr<v1::PromoteResponse> answer =
       admin::Promote(address, flags.force, admin::kControlTimeout);
   absl::Status status = answer.status();

@@ -96,7 +96,7 @@ absl::StatusOr<std::string> WaitUntilOpenAs(const std::string& address,
                                             absl::Time deadline) {
   std::string seen = "it does not answer";
   for (run::Poll poll(deadline, kPromotePoll); poll.Next();) {
-    const absl::StatusOr<v1::ComputeStatus> status = AskComputeNodes({address})[0];
+    const absl::StatusOr<v1::ComputeStatus> status = AskRoles({address})[0];
     if (IsLoginRejected(status.status())) return status.status();
     if (IsRefusal(status.status())) seen = std::string(status.status().message());
     if (status.ok()) {

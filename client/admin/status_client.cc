@@ -62,6 +62,12 @@ std::vector<absl::StatusOr<v1::ComputeStatus>> AskComputeNodes(
   return StatusesOf(AskEach(addresses, {rpc::kComputeStatusMethod, {}, timeout}, poller));
 }
 
+std::vector<absl::StatusOr<v1::ComputeStatus>> AskRoles(const std::vector<std::string>& addresses,
+                                                        absl::Duration timeout,
+                                                        rpc::StatusPoller* poller) {
+  return StatusesOf(AskEach(addresses, rpc::BriefComputeQuery(timeout), poller));
+}
+
 std::vector<absl::StatusOr<v1::NodeStatus>> AskStorageNodes(
     const std::vector<std::string>& addresses, absl::Duration timeout, rpc::StatusPoller* poller) {
   return StatusesOf(

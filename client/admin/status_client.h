@@ -26,6 +26,10 @@ std::vector<ComputeNodeAnswer> AskEach(const std::vector<std::string>& addresses
 std::vector<absl::StatusOr<v1::ComputeStatus>> AskComputeNodes(
     const std::vector<std::string>& addresses, absl::Duration timeout = rpc::kStatusTimeout,
     rpc::StatusPoller* poller = nullptr);
+// As AskComputeNodes, but an answer lists only protection group 0.
+std::vector<absl::StatusOr<v1::ComputeStatus>> AskRoles(
+    const std::vector<std::string>& addresses, absl::Duration timeout = rpc::kStatusTimeout,
+    rpc::StatusPoller* poller = nullptr);
 std::vector<absl::StatusOr<v1::NodeStatus>> AskStorageNodes(
     const std::vector<std::string>& addresses, absl::Duration timeout = rpc::kStatusTimeout,
     rpc::StatusPoller* poller = nullptr);

@@ -46,6 +46,14 @@ uint64_t Histogram::Percentile(double fraction) const {
   return max_;
 }
 
+std::vector<Histogram::Bucket> Histogram::Buckets() const {
+  std::vector<Bucket> buckets;
+  for (size_t i = 0; i < buckets_.size(); ++i) {
+    if (buckets_[i] > 0) buckets.push_back({UpperBound(static_cast<int>(i)), buckets_[i]});
+  }
+  return buckets;
+}
+
 double Histogram::Mean() const { return count_ == 0 ? 0 : sum_ / static_cast<double>(count_); }
 
 }  // namespace sextant

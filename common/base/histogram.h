@@ -6,6 +6,7 @@
 
 #include <array>
 #include <cstdint>
+#include <vector>
 
 namespace sextant {
 
@@ -17,6 +18,11 @@ class Histogram {
   // The smallest bucket bound that at least `fraction` (0..1) of the values do not exceed; 0 when
   // empty.
   uint64_t Percentile(double fraction) const;
+  struct Bucket {
+    uint64_t upper_bound = 0;
+    uint64_t count = 0;
+  };
+  std::vector<Bucket> Buckets() const;  // those that are not empty, ascending
   uint64_t count() const { return count_; }
   uint64_t max() const { return max_; }
   double Mean() const;

@@ -58,6 +58,13 @@ using StorageQuery = StatusQuery<v1::GetStatusRequest, v1::NodeStatus>;
 inline constexpr char kComputeStatusMethod[] = "/sextant.v1.ComputeService/GetStatus";
 inline constexpr char kStorageStatusMethod[] = "/sextant.v1.StorageService/GetStatus";
 
+// For callers that look for a role. The answer lists only group 0, so it is small for any volume.
+inline ComputeQuery BriefComputeQuery(absl::Duration timeout = kStatusTimeout) {
+  ComputeQuery query{.method = kComputeStatusMethod, .timeout = timeout};
+  query.request.set_max_pgs(1);
+  return query;
+}
+
 class StatusPoller {
  public:
   explicit StatusPoller(const ChannelOptions& options = {});

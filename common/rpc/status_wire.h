@@ -1,6 +1,7 @@
 // Reads a compute node's status message.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 
 #include "absl/status/status.h"
@@ -8,6 +9,8 @@
 #include "sextant/v1/compute.pb.h"
 
 namespace sextant::rpc {
+
+inline constexpr uint32_t kAllPgs = UINT32_MAX;  // as a value of max_pgs
 
 inline std::optional<RoleKind> RoleOf(const v1::ComputeStatus& status) {
   return ParseRole(status.role());

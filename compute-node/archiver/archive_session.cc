@@ -48,7 +48,8 @@ ArchiveSession::ArchiveSession(compute::WriterVolume* volume, SettingKeeper* kee
       task_backoff_(kShortestPause, kLongestPause) {
   if (setting_.is_suspended) {
     progress_.is_refused = true;
-  } else if (auto hold = volume_.OpenView(volume_.status().progress.pgmrpl); hold.ok()) {
+  } else if (auto hold = volume_.OpenView(volume_.status(/*max_pgs=*/0).progress.pgmrpl);
+             hold.ok()) {
     hold_ = *std::move(hold);
   }
 }

@@ -12,6 +12,7 @@
 #include "client/admin/region_json.h"
 #include "common/base/text.h"
 #include "common/json/json_text.h"
+#include "common/rpc/status_wire.h"
 
 namespace sextant::server {
 namespace {
@@ -157,7 +158,7 @@ std::vector<admin::ComputeNodeAnswer> ClusterView::AskComputeNodes(
   rpc::ComputeQuery query{.method = rpc::kComputeStatusMethod, .authorization = authorization};
   query.request.set_activity_since_ms(since_ms);
   v1::ComputeStatus own;
-  self_.FillStatus(&own);
+  self_.FillStatus(&own, rpc::kAllPgs);
   self_.FillActivity(since_ms, own.mutable_activity());
   std::vector<admin::ComputeNodeAnswer> answers;
   answers.push_back({address_, std::move(own)});

@@ -37,13 +37,23 @@ void Activity::NoteLag(absl::Duration lag, uint64_t commits) {
   lags_us_.Record(Micros(lag), commits);
 }
 
+bool Activity::NeedsGroups() const {
+  constexpr uint32_t kGroupsPerTick = 256;
+  return ticks_without_groups_ >= last_status_.pg_count() / kGroupsPerTick;
+}
+
 void Activity::Tick(const v1::ComputeStatus& status, absl::Time now) {
   v1::ActivitySample sample;
   sample.set_at_ms(UnixMillis(now));
   const uint64_t reads = statements_.reads();
   sample.set_reads(static_cast<uint32_t>(reads - std::exchange(last_reads_, reads)));
   std::vector<v1::ClusterEvent> events = ChangesBetween(last_status_, status);
-  last_status_ = status;
+  v1::ComputeStatus before = std::exchange(last_status_, status);
+  const bool lacks_groups = status.pgs().empty() && status.pg_count() > 0;
+  ticks_without_groups_ = lacks_groups ? ticks_without_groups_ + 1 : 0;
+  if (lacks_groups && before.epoch() == status.epoch()) {
+    last_status_.mutable_pgs()->Swap(before.mutable_pgs());
+  }
   std::lock_guard lock(mutex_);
   sample.set_commits(static_cast<uint32_t>(commits_us_.count()));
   if (commits_us_.count() > 0) {

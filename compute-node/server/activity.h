@@ -27,6 +27,9 @@ class Activity {
 
   // To be called every second. `status`: of this node; what differs from the last one are events.
   void Tick(const v1::ComputeStatus& status, absl::Time now);
+  // Whether the next Tick should get the protection groups. The more there are, the less often they
+  // are compared.
+  bool NeedsGroups() const;
 
   // Samples and events after `since_ms`, and all statements.
   void Fill(uint64_t since_ms, v1::Activity* out) const;
@@ -35,6 +38,7 @@ class Activity {
   sql::StatementWatch statements_;
   v1::ComputeStatus last_status_;
   uint64_t last_reads_ = 0;
+  uint32_t ticks_without_groups_ = 0;
 
   mutable std::mutex mutex_;        // of what follows
   Histogram commits_us_, lags_us_;  // of the second under way

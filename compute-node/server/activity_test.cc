@@ -96,6 +96,24 @@ TEST(StatusChanges, TellOfReplacementsWhenTheyAreDone) {
   EXPECT_THAT(Texts(under_way, undone), IsEmpty());
 }
 
+TEST(Activity, ComparesManyGroupsLessOftenAndMissesNoChange) {
+  Activity activity;
+  v1::ComputeStatus status = Writer();
+  status.set_pg_count(1024);
+  activity.Tick(status, kStart);
+  v1::ComputeStatus brief = status;
+  brief.clear_pgs();
+  int brief_ticks = 0;
+  for (; !activity.NeedsGroups() && brief_ticks < 100; ++brief_ticks) activity.Tick(brief, kStart);
+  EXPECT_EQ(brief_ticks, 4);
+  status.mutable_pgs(1)->mutable_members(2)->set_state("no-space");
+  activity.Tick(status, kStart);
+  v1::Activity all;
+  activity.Fill(0, &all);
+  ASSERT_EQ(all.events_size(), 2);
+  EXPECT_EQ(all.events(1).text(), "az2-a has a full disk");
+}
+
 TEST(Activity, SamplesASecondAndForgetsIt) {
   Activity activity;
   activity.NoteCommit(absl::Milliseconds(2));

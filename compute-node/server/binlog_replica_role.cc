@@ -99,7 +99,7 @@ std::optional<ComputeNodeAddress> BinlogReplicaRole::Writer() const {
   return source_;
 }
 
-void BinlogReplicaRole::FillStatus(v1::ComputeStatus* status) const {
+void BinlogReplicaRole::FillStatus(v1::ComputeStatus* status, uint32_t /*max_pgs*/) const {
   const std::shared_ptr<Copy> now = copy();
   if (now == nullptr) {
     std::lock_guard lock(mutex_);

@@ -26,7 +26,7 @@ class BinlogReplicaRole final : public Role, private BinlogNode {
   RoleKind kind() const override { return RoleKind::kBinlogReplica; }
   absl::Status Start() override;
   void Stop(const absl::Status& why) override;
-  void FillStatus(v1::ComputeStatus* status) const override;
+  void FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const override;
   std::vector<prometheus::MetricFamily> Metrics() const override;
   // FAILED_PRECONDITION: transactions that clients were told of might be lost. Asks the other nodes
   // to pledge (binlog/replication/pledge.h), and takes seconds where some do not answer.

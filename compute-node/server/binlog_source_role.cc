@@ -90,7 +90,7 @@ absl::Status BinlogSourceRole::Pledge(const binlog::Pledge& asked) {
   return data_->UpdateState([&asked](binlog::NodeState* now) { Give(asked, &now->pledges); });
 }
 
-void BinlogSourceRole::FillStatus(v1::ComputeStatus* status) const {
+void BinlogSourceRole::FillStatus(v1::ComputeStatus* status, uint32_t /*max_pgs*/) const {
   if (engine_ == nullptr) return status->set_phase(NameOf(NodePhase::kReplaced));
   const binlog::SourceStatus now = engine_->status();
   status->set_phase(NameOf(NodePhase::kOpen));

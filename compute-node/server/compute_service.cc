@@ -2,6 +2,7 @@
 #include "compute-node/server/compute_service.h"
 
 #include "common/rpc/status.h"
+#include "common/rpc/status_wire.h"
 #include "compute-node/service/admission.h"
 
 namespace sextant::server {
@@ -51,7 +52,7 @@ absl::Status NodeControl::RepairVolume(const v1::RepairVolumeRequest&, v1::Repai
 grpc::ServerUnaryReactor* ComputeService::GetStatus(grpc::CallbackServerContext* context,
                                                     const v1::ComputeStatusRequest* request,
                                                     v1::ComputeStatus* response) {
-  node_.FillStatus(response);
+  node_.FillStatus(response, request->has_max_pgs() ? request->max_pgs() : rpc::kAllPgs);
   const absl::Status admitted = AdmitNode(authenticator_, *context, auth::Permission::kSeeStatus);
   if (!admitted.ok()) *response = ForStrangers(*response, admitted);
   // Statements are the users' own: a node has to say for whom it asks.

@@ -16,7 +16,8 @@ namespace sextant::server {
 class NodeControl {
  public:
   virtual ~NodeControl() = default;
-  virtual void FillStatus(v1::ComputeStatus* status) const = 0;
+  // Lists the first `max_pgs` protection groups.
+  virtual void FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const = 0;
   virtual void FillActivity(uint64_t since_ms, v1::Activity* activity) const = 0;
   virtual void ReplaceSegment(const v1::ReplaceSegmentRequest& request,
                               std::function<void(absl::Status)> done) = 0;

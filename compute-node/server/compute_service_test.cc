@@ -16,7 +16,7 @@ namespace {
 
 class SlowNode final : public NodeControl {
  public:
-  void FillStatus(v1::ComputeStatus*) const override {}
+  void FillStatus(v1::ComputeStatus*, uint32_t /*max_pgs*/) const override {}
   void FillActivity(uint64_t, v1::Activity*) const override {}
   void ReplaceSegment(const v1::ReplaceSegmentRequest&,
                       std::function<void(absl::Status)> done) override {

@@ -94,7 +94,7 @@ void FailoverWatch::AskStorageNode(const std::string& node) {
 }
 
 void FailoverWatch::AskComputeNodes() {
-  const rpc::ComputeQuery query{.method = rpc::kComputeStatusMethod, .timeout = poll_timeout()};
+  const rpc::ComputeQuery query = rpc::BriefComputeQuery(poll_timeout());
   for (const auto& node : options_.compute_nodes) {
     poller_.Start(node.address, query, [this](const rpc::Answer<v1::ComputeStatus>& answer) {
       const compute::ComputeNodeWord word =

@@ -45,12 +45,12 @@ RoleKind RoleAmongRegions(const ComputeFlags& flags) {
   bool is_slow = true;
   for (int round = 0; round < kRoundsForSlowNodes && is_slow; ++round) {
     is_slow = false;
-    for (const auto& node : admin::AskComputeNodes(AddressesOf(flags.OtherComputeNodes()))) {
+    for (const auto& node : admin::AskRoles(AddressesOf(flags.OtherComputeNodes()))) {
       if (node.ok() && rpc::HasOpenVolume(*node)) return RoleKind::kReader;
       is_slow |= admin::IsLate(node.status());
     }
   }
-  for (const auto& node : admin::AskComputeNodes(AddressesOf(flags.other_regions))) {
+  for (const auto& node : admin::AskRoles(AddressesOf(flags.other_regions))) {
     if (node.ok() && node->replaced_by() != 0 && !flags.volume.create) return RoleKind::kMirror;
     if (node.ok() && rpc::HasOpenVolume(*node)) {
       return RoleKind::kMirror;  // it finds out whose log is the newest

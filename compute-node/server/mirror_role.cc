@@ -33,8 +33,7 @@ MirrorRole::MirrorRole(const RoleContext& context)
     : context_(context),
       mirror_(
           {.others = context.flags.other_regions, .region = context.flags.region},
-          {.ask =
-               [this] { return admin::AskComputeNodes(AddressesOf(context_.flags.other_regions)); },
+          {.ask = [this] { return admin::AskRoles(AddressesOf(context_.flags.other_regions)); },
            .connect = [](const std::string& address) { return ConnectToOrigin(address); },
            .open =
                [this](compute::Adoption adoption) -> absl::StatusOr<std::shared_ptr<RegionCopy>> {
@@ -48,7 +47,7 @@ MirrorRole::MirrorRole(const RoleContext& context)
            .step_down = [this](const absl::Status& why) { return StepDown(why); }}) {}
 
 bool MirrorRole::HasOtherMirror() const {
-  const auto nodes = admin::AskComputeNodes(AddressesOf(context_.flags.OtherComputeNodes()));
+  const auto nodes = admin::AskRoles(AddressesOf(context_.flags.OtherComputeNodes()));
   return std::ranges::any_of(nodes, [](const absl::StatusOr<v1::ComputeStatus>& node) {
     if (!node.ok() || rpc::RoleOf(*node) != RoleKind::kMirror) return false;
     const std::optional<NodePhase> phase = rpc::PhaseOf(*node);
@@ -100,7 +99,7 @@ void MirrorRole::Stop(const absl::Status& why) {
 absl::StatusOr<PromotionAnswer> MirrorRole::Promotion(bool is_forced) {
   RETURN_IF_ERROR(mirror_.CheckPromotion(is_forced));
   v1::ComputeStatus status;
-  FillStatus(&status);
+  FillStatus(&status, /*max_pgs=*/0);
   if (!is_forced && status.mirror().stands_still()) {
     return absl::UnavailableError(
         Text("this region cannot write now: ", status.mirror().trouble()));
@@ -116,7 +115,7 @@ std::optional<ComputeNodeAddress> MirrorRole::Writer() const {
   return ComputeNodeAddress{Text("region ", origin->region), origin->address};
 }
 
-void MirrorRole::FillStatus(v1::ComputeStatus* status) const {
+void MirrorRole::FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const {
   const RegionMirror::View view = mirror_.view();
   v1::MirrorProgress* const progress = status->mutable_mirror();
   progress->set_trouble(view.trouble);
@@ -133,9 +132,10 @@ void MirrorRole::FillStatus(v1::ComputeStatus* status) const {
     status->set_detail(view.trouble);
     return;
   }
-  const compute::VolumeStatus volume = view.copy->volume().status();
-  FillWriterStatus(volume, status);
+  compute::VolumeStatus volume = view.copy->volume().status();
   FillMirrorProgress(volume, {view.trouble, view.copy->lag(), view.copy->waited()}, progress);
+  if (volume.progress.pgs.size() > max_pgs) volume.progress.pgs.resize(max_pgs);
+  FillWriterStatus(volume, status);
   static_cast<const ServedCopy&>(*view.copy).attached().AddReadHolds(status);
   if (rpc::IsOpen(*status) && !view.copy->is_serving()) {
     status->set_phase(NameOf(NodePhase::kCopying));
@@ -146,7 +146,7 @@ void MirrorRole::FillStatus(v1::ComputeStatus* status) const {
 std::vector<prometheus::MetricFamily> MirrorRole::Metrics() const {
   const std::shared_ptr<RegionCopy> copy = mirror_.view().copy;
   v1::ComputeStatus status;
-  FillStatus(&status);
+  FillStatus(&status, /*max_pgs=*/0);
   std::vector<prometheus::MetricFamily> families = MirrorMetrics(status);
   if (copy == nullptr) return families;
   for (prometheus::MetricFamily& family : WriterMetrics(copy->volume())) {

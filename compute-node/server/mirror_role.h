@@ -19,7 +19,7 @@ class MirrorRole final : public Role {
   RoleKind kind() const override { return RoleKind::kMirror; }
   absl::Status Start() override;
   void Stop(const absl::Status& why) override;
-  void FillStatus(v1::ComputeStatus* status) const override;
+  void FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const override;
   std::vector<prometheus::MetricFamily> Metrics() const override;
   // This region writes from then on; RegionMirror::CheckPromotion says when it may.
   absl::StatusOr<PromotionAnswer> Promotion(bool is_forced) override;

@@ -116,7 +116,7 @@ absl::Status Node::StartListeners() {
 
 absl::Duration Node::WatchActivity() {
   v1::ComputeStatus status;
-  FillStatus(&status);
+  FillStatus(&status, activity_.NeedsGroups() ? rpc::kAllPgs : 0);
   activity_.Tick(status, absl::Now());
   ExplainWait(status);
   return absl::Seconds(1);
@@ -280,7 +280,7 @@ Result Node::WithRole(const std::function<Result(Role&)>& use, Result otherwise)
   return role_ != nullptr ? use(*role_) : otherwise;
 }
 
-void Node::FillStatus(v1::ComputeStatus* status) const {
+void Node::FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const {
   status->set_node(flags_.node);
   status->set_exposure(Exposure());
   // Two fields, for clients that know no channel with TLS would connect without it.
@@ -315,7 +315,7 @@ void Node::FillStatus(v1::ComputeStatus* status) const {
     status->mutable_writer()->set_node(writer->node);
     status->mutable_writer()->set_address(writer->address);
   }
-  role_->FillStatus(status);
+  role_->FillStatus(status, max_pgs);
 }
 
 void Node::FillActivity(uint64_t since_ms, v1::Activity* activity) const {

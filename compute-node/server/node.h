@@ -37,7 +37,7 @@ class Node final : public NodeControl, private RoleHost {
   absl::Status Stop();
 
   // --- NodeControl
-  void FillStatus(v1::ComputeStatus* status) const override;
+  void FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const override;
   void FillActivity(uint64_t since_ms, v1::Activity* activity) const override;
   void ReplaceSegment(const v1::ReplaceSegmentRequest& request,
                       std::function<void(absl::Status)> done) override;

@@ -103,7 +103,7 @@ void ReaderRole::Stop(const absl::Status& why) {
   context_.handover.was_promoted = was_promoted_;
 }
 
-void ReaderRole::FillStatus(v1::ComputeStatus* status) const {
+void ReaderRole::FillStatus(v1::ComputeStatus* status, uint32_t /*max_pgs*/) const {
   FillReaderStatus(volume_->status(), status);
   attached_.AddReadHolds(status);
   v1::FailoverProgress* failover = status->mutable_reader()->mutable_failover();

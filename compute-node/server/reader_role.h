@@ -21,7 +21,7 @@ class ReaderRole final : public Role {
   RoleKind kind() const override { return RoleKind::kReader; }
   absl::Status Start() override;
   void Stop(const absl::Status& why) override;
-  void FillStatus(v1::ComputeStatus* status) const override;
+  void FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const override;
   std::vector<prometheus::MetricFamily> Metrics() const override;
   absl::StatusOr<PromotionAnswer> Promotion(bool) override {
     was_promoted_ = true;

@@ -91,7 +91,7 @@ class Role {
   virtual void Stop(const absl::Status& why) = 0;
 
   // Fills in what the role knows; the node's name and role are there already.
-  virtual void FillStatus(v1::ComputeStatus* status) const = 0;
+  virtual void FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const = 0;
   // For /metrics.
   virtual std::vector<prometheus::MetricFamily> Metrics() const = 0;
 

@@ -93,7 +93,7 @@ absl::Status VolumeRepair::CheckNames(const NodeNames& lost) const {
 
 absl::StatusOr<VolumeRepair::Findings> VolumeRepair::Inspect() {
   Findings found;
-  node_.FillStatus(&found.own);
+  node_.FillStatus(&found.own, rpc::kAllPgs);
   std::vector<std::string> addresses;
   for (const StorageNodeAddress& node : flags_.storage_nodes) addresses.push_back(node.address);
   // By new connections: one that waits to reconnect would hide a node that has returned.

@@ -12,6 +12,7 @@ namespace sextant::server {
 
 // All but the node's name and role.
 void FillWriterStatus(const compute::VolumeStatus& status, v1::ComputeStatus* out);
+void AddAckTimes(const compute::WriterVolume& volume, v1::ComputeStatus* out);
 // Watermarks, members and counters, as they are now.
 std::vector<prometheus::MetricFamily> WriterMetrics(const compute::WriterVolume& volume);
 

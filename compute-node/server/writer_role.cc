@@ -10,6 +10,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/logging.h"
+#include "common/rpc/status_wire.h"
 #include "common/run/clock.h"
 #include "compute-node/server/role_parts.h"
 #include "compute-node/server/writer_report.h"
@@ -73,8 +74,8 @@ absl::Status WriterRole::Start() {
 void WriterRole::WatchOtherRegions(bool takes_region) {
   RegionWatch::Options options{.region = context_.flags.region, .takes_region = takes_region};
   options.ask = [this] {
-    return admin::AskComputeNodes(AddressesOf(context_.flags.other_regions), rpc::kStatusTimeout,
-                                  &region_poller_);
+    return admin::AskRoles(AddressesOf(context_.flags.other_regions), rpc::kStatusTimeout,
+                           &region_poller_);
   };
   options.replaced = [this](const volume::RegionClaim& newer) {
     context_.host.ChangeRole(
@@ -160,8 +161,9 @@ absl::Status WriterRole::HandOver() {
   return absl::OkStatus();
 }
 
-void WriterRole::FillStatus(v1::ComputeStatus* status) const {
-  FillWriterStatus(volume_->status(), status);
+void WriterRole::FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const {
+  FillWriterStatus(volume_->status(max_pgs), status);
+  if (max_pgs == rpc::kAllPgs) AddAckTimes(*volume_, status);
   FillArchiveProgress(archiver_->status(), status->mutable_archive());
   attached_.AddReadHolds(status);
 }

@@ -22,7 +22,7 @@ class WriterRole final : public Role {
   RoleKind kind() const override { return RoleKind::kWriter; }
   absl::Status Start() override;
   void Stop(const absl::Status& why) override;
-  void FillStatus(v1::ComputeStatus* status) const override;
+  void FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const override;
   std::vector<prometheus::MetricFamily> Metrics() const override;
   absl::StatusOr<PromotionAnswer> Promotion(bool) override {
     return PromotionAnswer{RoleKind::kWriter};

@@ -58,6 +58,7 @@ void FillWriterStatus(const compute::VolumeStatus& status, v1::ComputeStatus* ou
   for (uint32_t pg = 0; pg < status.progress.pgs.size(); ++pg) {
     AddPg(pg, status.progress, status.memberships[pg], out);
   }
+  if (status.progress.epoch != VolumeEpoch()) out->set_pg_count(status.geometry.pg_count);
   out->set_waits(status.progress.waits);
   out->set_unacked_bytes(status.progress.unacked_bytes);
   out->set_commits(status.counters.mtrs);
@@ -65,6 +66,7 @@ void FillWriterStatus(const compute::VolumeStatus& status, v1::ComputeStatus* ou
   out->set_redo_bytes(status.counters.redo_bytes);
   out->set_batches(status.counters.batches);
   out->set_sends(status.counters.sends);
+  out->set_network_writes(status.network_writes);
   out->set_sent_bytes(status.counters.sent_bytes);
   for (const compute::FollowerStatus& reader : status.readers) {
     v1::FollowerProgress* row = out->add_followers();
@@ -78,6 +80,17 @@ void FillWriterStatus(const compute::VolumeStatus& status, v1::ComputeStatus* ou
   }
   out->set_oldest_lsn(status.oldest.vdl.value());
   out->set_recovery_seconds(absl::ToDoubleSeconds(status.opening_time));
+}
+
+void AddAckTimes(const compute::WriterVolume& volume, v1::ComputeStatus* out) {
+  for (const compute::StorageStreams::AckTimes& times : volume.AckTimes()) {
+    v1::AckTimes* row = out->add_ack_times();
+    row->set_node(times.node);
+    for (const Histogram::Bucket& bucket : times.micros) {
+      row->add_upper_us(bucket.upper_bound);
+      row->add_counts(bucket.count);
+    }
+  }
 }
 
 }  // namespace sextant::server

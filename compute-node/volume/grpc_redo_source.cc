@@ -166,11 +166,9 @@ class GrpcRedoSource::Stream final
 
 void GrpcRedoSource::Open(protocol::FollowHello hello, Events events) {
   if (!Begin()) return;
-  poller_.StartAll(
-      addresses_, rpc::ComputeQuery{rpc::kComputeStatusMethod, {}, options_.ask_timeout},
-      [this, hello = std::move(hello), events = std::move(events)](const Answers& answers) {
-        FollowWriterAmong(answers, hello, events);
-      });
+  poller_.StartAll(addresses_, rpc::BriefComputeQuery(options_.ask_timeout),
+                   [this, hello = std::move(hello), events = std::move(events)](
+                       const Answers& answers) { FollowWriterAmong(answers, hello, events); });
 }
 
 void GrpcRedoSource::FollowWriterAmong(const Answers& answers, const protocol::FollowHello& hello,

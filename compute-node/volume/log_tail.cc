@@ -8,6 +8,7 @@
 #include "common/base/text.h"
 #include "common/run/outcome.h"
 #include "common/volume/region_claim.h"
+#include "compute-node/writer/group_sweep.h"
 
 namespace sextant::compute {
 namespace {
@@ -78,6 +79,8 @@ absl::StatusOr<std::vector<log::RedoRecord>> LogTail::FromSegments() {
   while (pieces_.size() < volume_.geometry().pg_count) {
     pieces_.emplace_back().read_through = position_;
   }
+  if (pieces_.size() > GroupSweep::Options().max_eager_groups)
+    RETURN_IF_ERROR(SkipIdleGroups(through));
   std::vector<log::RedoRecord> merged;
   while (true) {
     // What every group has been read through can be put in order.
@@ -111,6 +114,16 @@ absl::StatusOr<std::vector<log::RedoRecord>> LogTail::FromSegments() {
     }
     RETURN_IF_ERROR(ReadMore(PgId(static_cast<uint32_t>(behind - pieces_.begin())), through));
   }
+}
+
+// Spares a large volume one read for each group that has no newer record.
+absl::Status LogTail::SkipIdleGroups(Lsn through) {
+  ASSIGN_OR_RETURN(const protocol::VolumeClaim claim, volume_.Claim());
+  for (size_t pg = 0; pg < pieces_.size(); ++pg) {
+    Lsn& read_through = pieces_[pg].read_through;
+    if (claim.tails[pg] <= read_through) read_through = std::max(read_through, through);
+  }
+  return absl::OkStatus();
 }
 
 absl::Status LogTail::ReadMore(PgId pg, Lsn through) {

@@ -40,6 +40,7 @@ class LogTail {
   absl::Status CheckStart();
   void WaitForMore(absl::Duration wait);
   absl::StatusOr<std::vector<log::RedoRecord>> FromSegments();
+  absl::Status SkipIdleGroups(Lsn through);
   absl::Status ReadMore(PgId pg, Lsn through);
   absl::Status CheckChain(const std::vector<log::RedoRecord>& records) const;
 

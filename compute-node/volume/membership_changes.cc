@@ -47,7 +47,7 @@ void MembershipChanges::ReplaceSegment(PgId pg, const std::string& from, const s
     }
     done(BeginReplacement(pg, from, *reply, hold));
   };
-  streams_.peer(*node).GetStatus(kStorageCallTimeout, answered);
+  streams_.peer(*node).GetGroupStatus(pg, kStorageCallTimeout, answered);
 }
 
 absl::Status MembershipChanges::BeginReplacement(PgId pg, const std::string& from,

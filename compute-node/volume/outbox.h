@@ -33,15 +33,19 @@ class Outbox {
     is_flushing_ = true;
     while (!queue_.empty()) {
       sending_.swap(queue_);
+      ++writes_;
       lock.unlock();
-      for (const log::EncodedBatch& batch : sending_) peer_->SendBatch(batch);
+      peer_->SendBatches(sending_);
       sending_.clear();
       lock.lock();
     }
     is_flushing_ = false;
   }
 
-  StoragePeer& peer() { return *peer_; }
+  uint64_t writes() {
+    std::lock_guard lock(mutex_);
+    return writes_;
+  }
 
  private:
   StoragePeer* const peer_;
@@ -49,6 +53,7 @@ class Outbox {
   std::vector<log::EncodedBatch> queue_;
   std::vector<log::EncodedBatch> sending_;  // of the flushing thread; kept for its memory
   bool is_flushing_ = false;
+  uint64_t writes_ = 0;
 };
 
 }  // namespace sextant::compute

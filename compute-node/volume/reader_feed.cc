@@ -116,22 +116,14 @@ std::vector<FollowerStatus> ReaderFeed::Status() const {
   return readers;
 }
 
-RedoFeedState ReaderFeed::FeedState() {
+RedoFeedState ReaderFeed::FeedState() const {
   const Writer& writer = state_.writer();
-  std::vector<MembershipEpoch> members;
-  for (uint32_t pg = 0; pg < writer.geometry().pg_count; ++pg) {
-    members.push_back(writer.MembershipOf(PgId(pg)).epoch);
-  }
-  if (members != shape_members_) {
-    shape_members_ = std::move(members);
-    ++shape_version_;
-  }
   return {.volume = state_.recovered().descriptor.volume,
           .epoch = state_.recovered().epoch,
           .begin = ring_.begin(),
           .vdl = writer.vdl(),
           .head = writer.head(),
-          .shape = shape_version_};
+          .shape = writer.shape_version()};
 }
 
 // --- on the feed's thread, or after it has stopped, so that a stream has one caller at a time

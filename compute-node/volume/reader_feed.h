@@ -73,7 +73,7 @@ class ReaderFeed {
   void EndAllStreams(const absl::Status& why);
   void Encode(Outgoing* out);
   // With the mutex.
-  RedoFeedState FeedState();
+  RedoFeedState FeedState() const;
   std::vector<Outgoing> PlanMessages();
   void AddHeaders(Outgoing* out) const;
   void RecordMessage(Outgoing* out);
@@ -87,9 +87,7 @@ class ReaderFeed {
   std::map<FollowerId, std::shared_ptr<RedoFollower>> streams_;
   std::vector<std::shared_ptr<RedoFollower>> replaced_;  // the feed's thread ends them
   uint64_t next_id_ = 1;
-  std::pair<Lsn, Lsn> woken_at_;                // head and VDL
-  std::vector<MembershipEpoch> shape_members_;  // by PG, at shape_version_
-  uint64_t shape_version_ = 0;
+  std::pair<Lsn, Lsn> woken_at_;  // head and VDL
   MtrEncoder encoder_;
   run::PeriodicTask task_;
 };

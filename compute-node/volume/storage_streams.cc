@@ -44,6 +44,12 @@ std::optional<NodeIndex> StorageStreams::NodeNamed(const std::string& name) cons
   return std::nullopt;
 }
 
+uint64_t StorageStreams::NetworkWrites() const {
+  uint64_t writes = 0;
+  for (const auto& node : nodes_) writes += node->outbox.writes();
+  return writes;
+}
+
 std::optional<NodeIndex> StorageStreams::NodeOf(MemberAddress member) const {
   const std::string& node = state_.writer().NodeAt(member);
   return node.empty() ? std::nullopt : NodeNamed(node);
@@ -68,10 +74,23 @@ std::vector<uint64_t> StorageStreams::MemberCopyIds() const {
   return ids;
 }
 
+std::vector<StorageStreams::AckTimes> StorageStreams::AllAckTimes() const {
+  const WriterState::Lock lock = state_.lock();
+  std::vector<AckTimes> all = {{"", quorum_timer_.micros().Buckets()}};
+  for (const auto& node : nodes_) all.push_back({node->name, node->timer.micros().Buckets()});
+  return all;
+}
+
 void StorageStreams::Enqueue(WriterOutput::Send send, Sends* sends) {
   const std::optional<NodeIndex> node = NodeOf(send.member);
   if (!node) return;
-  nodes_[node->value()]->outbox.Enqueue(std::move(send.batch));
+  Node& to = *nodes_[node->value()];
+  if (const Lsn last = send.batch.last_lsn; last > state_.writer().vdl()) {
+    const Instant now = rpc::SteadyNow();
+    to.timer.Sent(send.member.pg, last, now);
+    quorum_timer_.Sent(PgId(0), last, now);
+  }
+  to.outbox.Enqueue(std::move(send.batch));
   sends->outboxes |= 1u << node->value();
 }
 
@@ -103,6 +122,7 @@ void StorageStreams::OnDown(NodeIndex index, const absl::Status& why) {
                rpc::Fields("storage_node", node.name, "error", why));
   WriterState::Lock lock = state_.lock();
   node.is_up = false;
+  node.timer.Forget();
   ++node.connection;
   if (!state_.has_writer()) return;
   Writer& writer = state_.writer();
@@ -122,6 +142,9 @@ void StorageStreams::OnAck(NodeIndex index, const protocol::AppendAck& ack) {
     const auto slot = state_.writer().SlotOf(node, pg);
     if (!slot) return;
     state_.writer().Acked({pg, *slot}, ack);
+    const Instant now = rpc::SteadyNow();
+    if (ack.status.ok()) nodes_[index.value()]->timer.Acked(pg, ack.scl, now);
+    quorum_timer_.Acked(PgId(0), state_.writer().vdl(), now);
   } else if (const auto slot = state_.opening().SlotOf(node, pg)) {
     state_.opening().BatchAcked({pg, *slot}, ack, rpc::SteadyNow());
   }

@@ -16,6 +16,7 @@
 #include "absl/time/time.h"
 #include "common/run/timer_queue.h"
 #include "compute-node/pages/storage_peer.h"
+#include "compute-node/volume/ack_timer.h"
 #include "compute-node/volume/outbox.h"
 #include "compute-node/volume/writer_state.h"
 
@@ -39,12 +40,19 @@ class StorageStreams {
     uint64_t number = 0;
   };
 
+  // How long batches took until a node, or a write quorum, had acknowledged them.
+  struct AckTimes {
+    std::string node;  // empty: the write quorum
+    std::vector<Histogram::Bucket> micros;
+  };
+
   // `peers` are in the order of the options' nodes.
   StorageStreams(WriterState* state, run::TimerQueue* timers,
                  std::vector<std::unique_ptr<StoragePeer>> peers);
 
   // --- With or without the mutex.
   std::optional<NodeIndex> NodeNamed(const std::string& name) const;
+  uint64_t NetworkWrites() const;  // of batches, to all nodes together
   StoragePeer& peer(NodeIndex node) const { return *nodes_[node.value()]->peer; }
 
   // --- Without the mutex.
@@ -56,6 +64,7 @@ class StorageStreams {
   void RequestSegments(Connection connection);
   // See WriterVolume.
   std::vector<uint64_t> MemberCopyIds() const;
+  std::vector<AckTimes> AllAckTimes() const;
 
   // --- With the mutex.
   // The mutex gives batches their order. A member that has just ceased to count gets nothing.
@@ -76,6 +85,7 @@ class StorageStreams {
     bool is_up = false;
     uint64_t connection = 0;  // counts ups and downs, so that late answers are recognized
     std::optional<uint64_t> copy_id;
+    AckTimer timer;
   };
 
   void OnUp(NodeIndex index);
@@ -90,6 +100,7 @@ class StorageStreams {
   WriterState& state_;
   run::TimerQueue& timers_;
   std::vector<std::unique_ptr<Node>> nodes_;  // by NodeIndex
+  AckTimer quorum_timer_;                     // follows VDL, so all batches count as group 0
 };
 
 }  // namespace sextant::compute

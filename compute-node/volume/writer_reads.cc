@@ -94,7 +94,7 @@ absl::StatusOr<ReadGrant> WriterReads::BeginRead(PgId pg, Lsn at) {
   grant.read_point = std::min(at, writer.vdl());
   // The last LSN of the protection group at VDL: as much as it needs at the read point, or more,
   // but never more than the read point itself asks for.
-  grant.pg_lsn = std::min((*writer.DurableTails())[pg.value()], grant.read_point);
+  grant.pg_lsn = std::min(writer.DurableTail(pg), grant.read_point);
   grant.page_bytes = recovered.descriptor.geometry.page_bytes;
   points_.Open(grant.read_point);
   return grant;

@@ -282,7 +282,7 @@ void WriterVolume::Open() {
 
 // --- queries
 
-VolumeStatus WriterVolume::status() const {
+VolumeStatus WriterVolume::status(uint32_t max_pgs) const {
   const WriterState::Lock lock = state_.lock();
   VolumeStatus status{.phase = phase(), .error = state_.error()};
   status.volume = state_.opening().volume();
@@ -296,12 +296,13 @@ VolumeStatus WriterVolume::status() const {
   const Writer& writer = state_.writer();
   status.opening_time = state_.opened_at() - started_at_;
   status.geometry = writer.geometry();
-  status.progress = writer.Progress();
+  status.progress = writer.Progress(max_pgs);
   for (const PgProgress& pg : status.progress.pgs) status.memberships.push_back(pg.membership);
   if (status.phase == VolumePhase::kOpen && !status.progress.growth.empty()) {
     status.detail = status.progress.growth;
   }
   status.counters = writer.counters();
+  status.network_writes = streams_.NetworkWrites();
   status.readers = readers_.Status();
   status.oldest = {history_.times().oldest(), history_.times().oldest_time_us()};
   status.held = holds_.HeldAbove(writer.pgmrpl());

@@ -55,6 +55,7 @@ struct VolumeStatus {
   std::vector<volume::Membership> memberships;
   WriterProgress progress;
   WriterCounters counters;
+  uint64_t network_writes = 0;
   std::vector<FollowerStatus> readers;
   protocol::DurableStep oldest;  // that AsOfLsn and AsOfTime know
   HeldLog::Held held;            // kept for reads, readers' among them, and for time travel
@@ -91,7 +92,9 @@ class WriterVolume final : public ServedVolume {
   absl::Status CheckOpen() const override { return state_.CheckOpen(); }
   // The same, and FAILED_PRECONDITION on a mirror, which takes no writes of its own region.
   absl::Status CheckWrites() const { return state_.CheckWrites(); }
-  VolumeStatus status() const;
+  // Lists the first `max_pgs` protection groups.
+  VolumeStatus status(uint32_t max_pgs = UINT32_MAX) const;
+  std::vector<StorageStreams::AckTimes> AckTimes() const { return streams_.AllAckTimes(); }
   VolumeEpoch epoch() const override;
   VolumeId volume() const override;
   HeldLog::Held HeldAbove(Lsn read_point) const override;

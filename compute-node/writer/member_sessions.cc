@@ -111,14 +111,14 @@ void MemberSessions::Gone(MemberAddress member) {
 
 void MemberSessions::Accepted(MemberAddress member) { At(member).state = MemberState::kStreaming; }
 
-std::vector<MemberAddress> MemberSessions::TakeDue(Instant now) {
+std::vector<MemberAddress> MemberSessions::TakeDue(const std::vector<PgId>& groups, Instant now) {
   std::vector<MemberAddress> due;
-  for (size_t pg = 0; pg < groups_.size(); ++pg) {
-    for (size_t slot = 0; slot < groups_[pg].size(); ++slot) {
-      Session& session = groups_[pg][slot];
+  for (const PgId pg : groups) {
+    for (size_t slot = 0; slot < groups_[pg.value()].size(); ++slot) {
+      Session& session = groups_[pg.value()][slot];
       if (session.retry_at > now) continue;
       session.retry_at = Instant::Max();
-      due.push_back({PgId(static_cast<uint32_t>(pg)), static_cast<quorum::Slot>(slot)});
+      due.push_back({pg, static_cast<quorum::Slot>(slot)});
     }
   }
   return due;

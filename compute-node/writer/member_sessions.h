@@ -79,7 +79,7 @@ class MemberSessions {
 
   // Members to try again, each once: raise the epoch of those that are kRaisingEpoch, send the
   // others again.
-  std::vector<MemberAddress> TakeDue(Instant now);
+  std::vector<MemberAddress> TakeDue(const std::vector<PgId>& groups, Instant now);
 
   // Never kBehind, which the Shipper knows.
   MemberState state(MemberAddress member) const { return At(member).state; }

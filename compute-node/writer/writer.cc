@@ -1,4 +1,5 @@
-// See writer.h. Appending and acknowledgements; members coming and going are in writer_members.cc.
+// See writer.h. Appending and acknowledgements; members coming and going are in writer_members.cc,
+// and periodic work is in writer_tick.cc.
 #include "compute-node/writer/writer.h"
 
 #include <algorithm>
@@ -10,10 +11,6 @@
 
 namespace sextant::compute {
 namespace {
-
-// A member that owes acknowledgements and whose SCL stands still for so many retry intervals is
-// sent the first of its batches again.
-constexpr int kSilentRounds = 3;
 
 absl::Status FencedError(VolumeEpoch epoch) {
   return absl::FailedPreconditionError(
@@ -35,6 +32,7 @@ Writer::Writer(RecoveredVolume volume, WriterOptions options)
       shipper_({.max_retained_bytes = options.max_retained_bytes,
                 .max_member_unacked_bytes = options.max_member_unacked_bytes}),
       growth_(options.growth),
+      sweep_(options.sweep, options.heartbeat_interval),
       sessions_({.volume = volume_.descriptor.volume,
                  .epoch = volume_.epoch,
                  .writer = volume_.writer,
@@ -110,14 +108,20 @@ log::BatchHeader Writer::HeaderOf(PgId pg) const {
           .held_by_all = held_by_all_[pg.value()].lsn()};
 }
 
+void Writer::NoteSent(PgId pg, const log::BatchHeader& header) {
+  LastSent& last = last_sent_[pg.value()];
+  last.vdl = header.vdl;
+  last.pg_lsn_at_vdl = header.pg_lsn_at_vdl;
+  last.pgmrpl = header.pgmrpl;
+  last.held_by_all = header.held_by_all;
+  last.at = now_;
+}
+
 void Writer::SealReady(PgId pg) {
   while (buffer_.MaySeal(pg)) {
     const log::BatchHeader header = HeaderOf(pg);
     shipper_.Push(pg, buffer_.Seal(pg, header));
-    last_sent_[pg.value()].vdl = header.vdl;
-    last_sent_[pg.value()].pgmrpl = header.pgmrpl;
-    last_sent_[pg.value()].held_by_all = header.held_by_all;
-    last_sent_[pg.value()].at = now_;
+    NoteSent(pg, header);
     ++counters_.batches;
   }
 }
@@ -220,94 +224,6 @@ void Writer::Fence() {
 void Writer::OpenReadPoint(Lsn lsn) { read_points_.Open(lsn); }
 void Writer::CloseReadPoint(Lsn lsn) { read_points_.Close(lsn); }
 void Writer::EndReadPointsBelow(Lsn lsn) { read_points_.EndBelow(lsn); }
-
-void Writer::Tick(Instant now) {
-  now_ = std::max(now_, now);
-  commits_.Expire(now_, &output_.releases);
-  guard_.Expire(now_, &output_.releases);
-  if (is_fenced_) return;
-  if (now_ >= next_life_sign_) {
-    owes_life_sign_ = true;
-    next_life_sign_ = now_ + options_.life_sign_interval;
-  }
-  for (MemberAddress member : sessions_.TakeDue(now_)) {
-    if (sessions_.state(member) == MemberState::kRaisingEpoch) {
-      RaiseEpochOf(member);
-    } else {
-      shipper_.Resend(member);
-    }
-  }
-  UpdateHeldByAll();
-  TickMemberships();
-  SendHeartbeats();
-  AskMembersBehind();
-  PursueGrowth();
-}
-
-void Writer::UpdateHeldByAll() {
-  std::vector<HeldByAll::Member> members;
-  for (size_t i = 0; i < held_by_all_.size(); ++i) {
-    members.clear();
-    for (quorum::Slot slot : changers_[i].newest().ActiveSlots()) {
-      const MemberAddress member{PgId(static_cast<uint32_t>(i)), slot};
-      members.push_back({.slot = slot,
-                         .is_here = sessions_.IsUp(member) && acks_[i].IsCounted(slot),
-                         .scl = acks_[i].scl(slot)});
-    }
-    held_by_all_[i].Update(members, now_);
-  }
-}
-
-// A batch that arrives so damaged that nobody can tell whose it is gets no answer; what is lost
-// like that must not wait for the stream to break. A member that is merely slow is sent one batch
-// twice.
-void Writer::ResendToSilent(MemberAddress member, Silence* silence) {
-  const Lsn scl = shipper_.scl(member);
-  if (!shipper_.IsAwaiting(member) || scl != silence->scl) {
-    *silence = {scl};
-  } else if (++silence->rounds == kSilentRounds) {
-    *silence = {scl};
-    shipper_.Resend(member);
-  }
-}
-
-// A member that holds nothing above its gap has nothing to acknowledge when its peers close it: a
-// heartbeat makes it say how far it has come, so that an idle volume does not look damaged for
-// ever.
-void Writer::AskMembersBehind() {
-  for (size_t i = 0; i < last_sent_.size(); ++i) {
-    const PgId pg(static_cast<uint32_t>(i));
-    if (now_ - last_sent_[i].question_at < options_.retry_interval) continue;
-    for (quorum::Slot slot = 0; slot < quorum::kMaxSlots; ++slot) {
-      const MemberAddress member{pg, slot};
-      ResendToSilent(member, &last_sent_[i].silences[slot]);
-      // One that is short of room says by its answer when it has some again.
-      if (!shipper_.IsSending(member)) continue;
-      if (!shipper_.IsBehind(member) && !sessions_.IsRoomShort(member)) continue;
-      shipper_.HeartbeatTo(member, buffer_.SealHeartbeat(pg, HeaderOf(pg)));
-    }
-    last_sent_[i].question_at = now_;
-  }
-}
-
-void Writer::SendHeartbeats() {
-  for (size_t i = 0; i < last_sent_.size(); ++i) {
-    const PgId pg(static_cast<uint32_t>(i));
-    LastSent& last = last_sent_[i];
-    const bool is_news = last.is_owed || last.vdl != vdl() ||
-                         last.pgmrpl != read_points_.pgmrpl() ||
-                         last.held_by_all != held_by_all_[i].lsn();
-    if (!is_news || !buffer_.IsIdle(pg) || now_ - last.at < options_.heartbeat_interval) continue;
-    const log::BatchHeader header = HeaderOf(pg);
-    const bool is_sent_to_all = shipper_.Heartbeat(pg, buffer_.SealHeartbeat(pg, header));
-    last.vdl = header.vdl;
-    last.pgmrpl = header.pgmrpl;
-    last.held_by_all = header.held_by_all;
-    last.at = now_;
-    last.is_owed = !is_sent_to_all;
-    ++counters_.heartbeats;
-  }
-}
 
 void Writer::SealAppended() {
   for (const PgId pg : appended_) {

@@ -38,6 +38,7 @@
 #include "compute-node/writer/commit_queue.h"
 #include "compute-node/writer/durability_tracker.h"
 #include "compute-node/writer/epoch_guard.h"
+#include "compute-node/writer/group_sweep.h"
 #include "compute-node/writer/growth.h"
 #include "compute-node/writer/held_by_all.h"
 #include "compute-node/writer/log_buffer.h"
@@ -69,7 +70,7 @@ struct WriterOptions {
   // Largest mini-transaction, in bytes of redo.
   uint64_t max_mtr_bytes = 256ull << 20;
   // A group that was sent nothing for so long gets a heartbeat (a batch of no records) if VDL or
-  // PGMRPL is news.
+  // PGMRPL is news. In a large volume only news of the group itself counts, except in group 0.
   absl::Duration heartbeat_interval = absl::Milliseconds(200);
   // The members of the guard group get a probe so often, whatever else they are sent: a sign that
   // this writer lives, by which readers know that none is to take its place.
@@ -84,6 +85,7 @@ struct WriterOptions {
   // long, a batch that was damaged in flight after a tenth of it.
   absl::Duration retry_interval = absl::Seconds(1);
   GrowthOptions growth;
+  GroupSweep::Options sweep;
 };
 
 // A picture for status, metrics and segment choice.
@@ -284,8 +286,12 @@ class Writer {
   // unchanged.
   std::shared_ptr<const std::vector<Lsn>> HeadTails();
   std::shared_ptr<const std::vector<Lsn>> DurableTails();
+  Lsn DurableTail(PgId pg) const { return durable_tails_.Get(pg); }
+  // Changes whenever the geometry or a membership does.
+  uint64_t shape_version() const { return shape_version_; }
   MemberProgress Member(MemberAddress member) const;
-  WriterProgress Progress() const;
+  // Lists the first `max_pgs` groups.
+  WriterProgress Progress(uint32_t max_pgs = UINT32_MAX) const;
   const WriterCounters& counters() const;
 
  private:
@@ -294,7 +300,7 @@ class Writer {
     int rounds = 0;  // of questions, in which its SCL has not moved
   };
   struct LastSent {  // to one protection group, with a batch or a heartbeat
-    Lsn vdl, pgmrpl, held_by_all;
+    Lsn vdl, pg_lsn_at_vdl, pgmrpl, held_by_all;
     Instant at;
     Instant question_at;
     std::array<Silence, quorum::kMaxSlots> silences;  // by slot
@@ -311,6 +317,7 @@ class Writer {
   };
 
   log::BatchHeader HeaderOf(PgId pg) const;
+  void NoteSent(PgId pg, const log::BatchHeader& header);
   void SealReady(PgId pg);
   void SealAppended();
   void Obey(MemberAddress member, MemberSessions::Verdict verdict,
@@ -338,7 +345,7 @@ class Writer {
   void TellMembers(PgId pg);
   void CreateCandidates(PgId pg);
   void DropOrphans(PgId pg);
-  void TickMemberships();
+  void TickMembership(PgId pg);
   std::vector<ChangeProgress> Changes(PgId pg) const;
   // writer_terms.cc
   const std::string* OlderMember() const;  // null: no member is of an older release
@@ -350,10 +357,13 @@ class Writer {
   // Fences this mirror if a segment has promised a later term of its epoch; true if so.
   bool YieldsTo(VolumeEpoch epoch, MirrorTerm term);
   void Fence();
-  void UpdateHeldByAll();
-  void SendHeartbeats();
-  void AskMembersBehind();
+  // writer_tick.cc
+  void UpdateHeldByAll(PgId pg);
+  bool HasNews(PgId pg) const;
+  void SendHeartbeat(PgId pg);
+  void AskMembersBehind(PgId pg);
   void ResendToSilent(MemberAddress member, Silence* silence);
+
   void TakeProbes();
   bool MayProve(MemberAddress member) const;
   void HearOfGroups(MemberAddress member, const protocol::SegmentStatus& status);
@@ -373,6 +383,8 @@ class Writer {
   LogBuffer buffer_;
   Shipper shipper_;
   Growth growth_;
+  GroupSweep sweep_;
+  uint64_t shape_version_ = 1;
   MemberSessions sessions_;
   std::vector<AckTracker> acks_;                     // by PG
   std::vector<HeldByAll> held_by_all_;               // by PG

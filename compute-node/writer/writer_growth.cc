@@ -95,6 +95,7 @@ void Writer::AddGroup(const volume::Membership& membership, Lsn tail) {
 void Writer::AddGroups(Growth::Done done) {
   SEXTANT_CHECK(done.descriptor.geometry.pg_count == acks_.size() + done.memberships.size());
   ++counters_.growths;
+  ++shape_version_;
   counters_.added_groups += done.memberships.size();
   volume_.descriptor = done.descriptor;
   for (const volume::Membership& membership : done.memberships) {

@@ -174,7 +174,7 @@ uint64_t WriterProgress::Lag(Lsn scl, Lsn last_lsn) const {
   return spans_gap ? distance - (first_lsn - opened_at - 1) : distance;
 }
 
-WriterProgress Writer::Progress() const {
+WriterProgress Writer::Progress(uint32_t max_pgs) const {
   WriterProgress progress{.head = head_,
                           .vcl = std::min(durability_.vcl(), head_),  // of whole ones
                           .vdl = vdl(),
@@ -188,7 +188,7 @@ WriterProgress Writer::Progress() const {
                           .is_fenced = is_fenced_,
                           .growth = growth_.Describe(),
                           .missing_members = growth_.missing_members()};
-  for (size_t i = 0; i < acks_.size(); ++i) {
+  for (size_t i = 0; i < acks_.size() && i < max_pgs; ++i) {
     const PgId pg(static_cast<uint32_t>(i));
     PgProgress& group = progress.pgs.emplace_back();
     group.last_lsn = buffer_.last_lsn(pg);

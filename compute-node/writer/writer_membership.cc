@@ -198,6 +198,8 @@ void Writer::CountByNewSets(PgId pg) {
       shipper_.Join(member);
     }
   }
+  if (volume_.memberships[pg.value()].epoch != changer.newest().epoch) ++shape_version_;
+  sweep_.SetBusy(pg, !changer.IsAtRest());
   volume_.memberships[pg.value()] = changer.newest();
   sessions_.SetMembership(pg, changer.in_effect().epoch);
   if (pg == kGuardPg) guard_.SetSets(sets);
@@ -286,15 +288,14 @@ void Writer::SegmentDropped(const std::string& node, SegmentId segment,
 
 // --- time, and the picture
 
-void Writer::TickMemberships() {
-  for (size_t i = 0; i < changers_.size(); ++i) {
-    const PgId pg(static_cast<uint32_t>(i));
-    const MembershipDuties& duties = membership_duties_[i];
-    if (now_ >= duties.tell_at) TellMembers(pg);
-    if (!changers_[i].newest().changes.empty() && now_ >= duties.create_at) CreateCandidates(pg);
-    if (!duties.orphans.empty() && now_ >= duties.drop_at) DropOrphans(pg);
-    if (!changers_[i].IsAtRest()) AdvanceMembership(pg);
-  }
+void Writer::TickMembership(PgId pg) {
+  const MembershipChanger& changer = changers_[pg.value()];
+  const MembershipDuties& duties = membership_duties_[pg.value()];
+  if (now_ >= duties.tell_at) TellMembers(pg);
+  if (!changer.newest().changes.empty() && now_ >= duties.create_at) CreateCandidates(pg);
+  if (!duties.orphans.empty() && now_ >= duties.drop_at) DropOrphans(pg);
+  if (!changer.IsAtRest()) AdvanceMembership(pg);
+  sweep_.SetBusy(pg, !changer.IsAtRest());
 }
 
 std::vector<ChangeProgress> Writer::Changes(PgId pg) const {

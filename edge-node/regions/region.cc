@@ -38,7 +38,7 @@ absl::Duration Region::PollRound() {
     book_.Heard(std::move(report), answer.round_trip);
     return false;
   };
-  poller_.PollEach(addresses_, rpc::ComputeQuery{rpc::kComputeStatusMethod}, take);
+  poller_.PollEach(addresses_, rpc::BriefComputeQuery(), take);
   std::unique_lock lock(mutex_);
   const std::optional<Measurement> measured = book_.EndRound();
   lock.unlock();

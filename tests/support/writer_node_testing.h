@@ -12,9 +12,9 @@ namespace sextant::server {
 class WriterNode final : public NodeControl {
  public:
   explicit WriterNode(const compute::WriterVolume* volume) : volume_(*volume) {}
-  void FillStatus(v1::ComputeStatus* status) const override {
+  void FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const override {
     status->set_role("writer");
-    FillWriterStatus(volume_.status(), status);
+    FillWriterStatus(volume_.status(max_pgs), status);
   }
   void FillActivity(uint64_t, v1::Activity*) const override {}
   void ReplaceSegment(const v1::ReplaceSegmentRequest&,
