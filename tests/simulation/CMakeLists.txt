@@ -82,6 +82,8 @@ add_test(NAME simulation_copied_regions COMMAND sextant-simulator --regions --ev
 add_test(NAME simulation_changed_regions
          COMMAND sextant-simulator --regions --every-day --copied-regions --changed-regions --seeds 1-40)
 set_tests_properties(simulation_changed_regions PROPERTIES TIMEOUT 600 LABELS simulation COST 30)
+add_test(NAME simulation_many_groups COMMAND sextant-simulator --many-groups --regions --copied-regions --seeds 1-100)
+set_tests_properties(simulation_many_groups PROPERTIES TIMEOUT 600 LABELS simulation COST 30)
 add_test(NAME simulation_repair COMMAND sextant-simulator --repair --seeds 1-80)
 set_tests_properties(simulation_repair PROPERTIES TIMEOUT 600 LABELS simulation COST 30)
 set_tests_properties(simulation_copied_regions simulation_fresh simulation_regions simulation_twice

@@ -90,6 +90,7 @@ int Run(Flags* flags) {
   const std::string mutant = MutantName();
   run.replay = "build/bin/sextant-simulator" + (mutant.empty() ? "" : " --mutant " + mutant);
   if (run.repairs) run.replay += " --repair";
+  if (run.has_many_groups) run.replay += " --many-groups";
   if (run.regions.is_on) run.replay += " --regions";
   if (run.regions.is_daily) run.replay += " --every-day";
   if (run.regions.changes_members) run.replay += " --changed-regions";
@@ -151,6 +152,8 @@ int Main(int argc, char** argv) {
   app.add_flag("--copied-regions", flags.run.regions.copies_pages,
                "With --regions: the second region copies pages, where the log is collected")
       ->needs("--regions");
+  app.add_flag("--many-groups", flags.run.has_many_groups,
+               "Follows the rules for large volumes, with up to 300 protection groups");
   app.add_flag("--repair", flags.run.repairs,
                "Loses three members after the faults of each run, and repairs the volume")
       ->excludes("--regions");

@@ -228,6 +228,18 @@ void DrawMtrLimits(Prng own, compute::MtrLimits* limits) {
   if (own.OneIn(2)) limits->max_encoded_bytes = Spread(&own, 20, 5);
 }
 
+// Writers treat the volume as a large one. Most runs keep few groups, which is much faster.
+void DrawManyGroups(Prng own, Plan* plan) {
+  uint32_t& groups = plan->geometry.pg_count;
+  if (!plan->sql.is_on) {
+    groups = static_cast<uint32_t>(own.OneIn(16) ? own.Between(100, 300) : own.Between(2, 8));
+  }
+  plan->compute.recovery.max_eager_groups = 1;
+  plan->compute.writer.sweep = {
+      .max_eager_groups = 1,
+      .groups_per_turn = 1 + groups / static_cast<uint32_t>(own.Between(1, 3))};
+}
+
 void DrawLibrary(Prng own, SqlPlan* sql) { sql->by_library = own.OneIn(2); }
 
 // Time-outs that no answer could meet would make every day the same.
@@ -244,7 +256,7 @@ void FitTimeouts(Plan* plan) {
 
 }  // namespace
 
-Plan DrawPlan(Prng* rng, const RegionChoice& regions) {
+Plan DrawPlan(Prng* rng, const RegionChoice& regions, bool has_many_groups) {
   Plan plan;
   plan.geometry = {.page_bytes = 512,
                    .pages_per_pg = rng->Between(2, 12),
@@ -291,6 +303,7 @@ Plan DrawPlan(Prng* rng, const RegionChoice& regions) {
   DrawUpkeep(rng, &plan);
   DrawReaders(rng, &plan);
   DrawSql(Apart(*rng, 5), &plan);
+  if (has_many_groups) DrawManyGroups(Apart(*rng, 22), &plan);
   DrawGrowth(rng, &plan);
   FitTimeouts(&plan);
   DrawEnds(Apart(*rng, 0), &plan.faults);

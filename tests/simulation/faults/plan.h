@@ -78,6 +78,6 @@ struct Plan {
   FaultRates faults;
 };
 
-Plan DrawPlan(Prng* rng, const RegionChoice& regions);
+Plan DrawPlan(Prng* rng, const RegionChoice& regions, bool has_many_groups = false);
 
 }  // namespace sextant::simulation

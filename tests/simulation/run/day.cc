@@ -29,9 +29,9 @@ std::vector<volume::Member> AllNodes() {
 
 }  // namespace
 
-Day::Day(uint64_t seed, bool is_verbose, const RegionChoice& regions)
+Day::Day(uint64_t seed, bool is_verbose, const RegionChoice& regions, bool has_many_groups)
     : sim_(seed),
-      plan_(DrawPlan(&sim_.rng, regions)),
+      plan_(DrawPlan(&sim_.rng, regions, has_many_groups)),
       history_(&sim_),
       endpoints_(&sim_),
       checks_(&sim_, &history_, &endpoints_),

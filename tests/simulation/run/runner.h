@@ -15,6 +15,7 @@ struct RunOptions {
   bool is_verbose = false;
   bool is_twice = false;  // each seed twice, with equal traces
   RegionChoice regions;
+  bool has_many_groups = false;
   bool repairs = false;
   bool keeps_going = false;  // past the first seed that breaks a rule
   std::string replay;        // the command that repeats one seed, to be followed by its number
