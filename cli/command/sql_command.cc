@@ -3,7 +3,9 @@
 #include <termios.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <iostream>
+#include <optional>
 #include <thread>
 
 #include "absl/time/clock.h"
@@ -23,13 +25,16 @@
 namespace sextant::cli {
 namespace {
 
+constexpr int kDefaultConnectTimeoutMs = 3000;
+constexpr int kDefaultRetryTimeoutMs = 30'000;
+
 struct SqlFlags {
   std::vector<std::string> statements;  // -e
   std::string file;
   std::string mode;
   RunOptions run;
-  int connect_timeout_ms = 3000;
-  int patience_ms = 30'000;
+  std::optional<int> connect_timeout_ms;
+  std::optional<int> patience_ms;
   std::string reads_from;  // empty: the writer, or the mirror of the region in --dir
   std::string node;
   uint64_t min_lsn = 0;
@@ -37,8 +42,9 @@ struct SqlFlags {
 
 client::SessionOptions SessionOptionsOf(const SqlFlags& flags) {
   client::SessionOptions options;
-  options.connect_patience = absl::Milliseconds(flags.connect_timeout_ms);
-  options.patience = absl::Milliseconds(flags.patience_ms);
+  options.connect_patience = absl::Milliseconds(flags.connect_timeout_ms.value_or(
+      std::max(flags.patience_ms.value_or(0), kDefaultConnectTimeoutMs)));
+  options.patience = absl::Milliseconds(flags.patience_ms.value_or(kDefaultRetryTimeoutMs));
   options.token = flags.min_lsn;
   options.preference = !flags.node.empty()            ? client::Preference::kOnly
                        : flags.reads_from == "reader" ? client::Preference::kReader
@@ -180,14 +186,15 @@ void AddSqlCommand(CLI::App* app, Cli* cli) {
           "--patience-ms", flags.patience_ms,
           "Timeout for finding a new writer and retrying statements that are safe to repeat.")
       ->check(rpc::kNotNegative)
-      ->capture_default_str();
+      ->default_str(std::to_string(kDefaultRetryTimeoutMs));
   noun->add_option("--timeout-ms", flags.run.timeout_ms,
                    "Time limit of a commit; 0: the server's default.")
       ->envname("SEXTANT_TIMEOUT_MS")
       ->capture_default_str();
-  noun->add_option("--connect-timeout-ms", flags.connect_timeout_ms,
-                   "Time limit for a compute node to answer.")
-      ->capture_default_str();
+  noun->add_option(
+          "--connect-timeout-ms", flags.connect_timeout_ms,
+          "Time limit for the first connection. A longer --patience-ms raises the default.")
+      ->default_str(std::to_string(kDefaultConnectTimeoutMs));
   noun->callback([cli] { cli->run = [cli] { return RunSql(cli->options, flags); }; });
 }
 
