@@ -67,6 +67,7 @@ absl::StatusOr<Latencies> LoadLatencies(const std::string& dir) {
       latencies.round_trips[{pair.at("from"), pair.at("to")}] =
           absl::Microseconds(pair.at("us").get<int64_t>());
     }
+    latencies.jitter = absl::Microseconds(json.value("jitter_us", int64_t{0}));
     // A copy of the folder must not use the original's relay, which leads to the original's nodes.
     const std::string folder = HomeOf(dir).folder;
     if (json.value("folder", folder) != folder) return latencies;
@@ -86,6 +87,7 @@ absl::Status SaveLatencies(const std::string& dir, const Latencies& latencies) {
         {{"from", pair.first}, {"to", pair.second}, {"us", absl::ToInt64Microseconds(time)}});
   }
   const Json json = {{"round_trips", std::move(pairs)},
+                     {"jitter_us", absl::ToInt64Microseconds(latencies.jitter)},
                      {"folder", HomeOf(dir).folder},
                      {"pid", latencies.relay.pid},
                      {"start_time", latencies.relay.start_time},

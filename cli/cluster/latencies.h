@@ -1,5 +1,5 @@
-// Latencies between regions on one machine: a relay process that delays what they say to each
-// other. DIR/distances.json says how long each way takes, and where the relay listens.
+// Latencies between the regions of one machine, or between the zones of one cluster. A relay
+// process adds them. DIR/distances.json has the round-trip times, and the addresses of the relay.
 #pragma once
 
 #include <map>
@@ -16,6 +16,7 @@ namespace sextant::cli {
 struct Latencies {
   // There and back, by both regions' names in order.
   std::map<std::pair<std::string, std::string>, absl::Duration> round_trips;
+  absl::Duration jitter;  // a round trip takes up to this much longer
   ProcessId relay;
   // Where a region reaches a node of another one, by LinkName.
   std::map<std::string, std::string> links;

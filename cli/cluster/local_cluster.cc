@@ -14,6 +14,7 @@
 #include "cli/cluster/launch_command.h"
 #include "cli/cluster/regions.h"
 #include "cli/cluster/security.h"
+#include "cli/cluster/zone_latencies.h"
 #include "common/base/byte_size.h"
 #include "common/base/check.h"
 #include "common/base/file_system_entry.h"
@@ -265,9 +266,15 @@ absl::Status LocalCluster::LaunchNode(NodeState* node, const std::string& log_le
   fs::remove(ReadyPath(dir_, node->name), ignored);
   ASSIGN_OR_RETURN(Names all_flags, RegionFlags(dir_, state_, *node));
   all_flags.insert(all_flags.end(), flags.begin(), flags.end());
-  ASSIGN_OR_RETURN(node->process,
-                   Launch(NodeLaunch(binaries, dir_, state_, *node, log_level,
-                                     {.flags = std::move(all_flags), .environment = environment})));
+  ASSIGN_OR_RETURN(const Latencies zones, LoadLatencies(dir_));
+  const auto route = [&](const NodeState& from, const NodeState& to) {
+    return RouteBetweenZones(zones, state_, from, to);
+  };
+  ASSIGN_OR_RETURN(
+      node->process,
+      Launch(
+          NodeLaunch(binaries, dir_, state_, *node, log_level,
+                     {.route = route, .flags = std::move(all_flags), .environment = environment})));
   const absl::Status saved = SaveState(dir_, &state_);
   if (!saved.ok()) (void)Signal(node->process, SIGKILL);  // nobody could find it to stop it
   return saved;

@@ -43,8 +43,8 @@ absl::Status LinkRegions(const std::vector<Region>& regions, fault::Relay* relay
         const std::string name = EndOfLink(to.name, node.name);
         std::string& link = latencies->links[link_name];
         RETURN_IF_ERROR(OpenLink(from, name, node.listen, relay, &link));
-        RETURN_IF_ERROR(
-            relay->Set(from.name, name, {.there = {.delay = one_way}, .back = {.delay = one_way}}));
+        const fault::Direction way{.delay = one_way, .jitter = latencies->jitter / 2};
+        RETURN_IF_ERROR(relay->Set(from.name, name, {.there = way, .back = way}));
       }
     }
   }

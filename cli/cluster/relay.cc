@@ -4,8 +4,10 @@
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -22,6 +24,7 @@
 
 #include "common/base/check.h"
 #include "common/base/host_port.h"
+#include "common/base/prng.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/thread.h"
@@ -89,8 +92,10 @@ struct Pipe {
   std::deque<Chunk> chunks;
   size_t held_bytes = 0;
   size_t sent_of_first = 0;
-  bool has_ended = false;  // the sender has closed
-  bool has_told = false;   // ... and the receiver knows
+  uint32_t interest = EPOLLIN | EPOLLRDHUP;  // for which `in` is watched
+  bool is_blocked = false;                   // a chunk is due, and `out` does not take it
+  bool has_ended = false;                    // the sender has closed
+  bool has_told = false;                     // ... and the receiver knows
   bool is_broken =
       false;  // the sender has gone while it was stalled: the receiver must not know yet
 };
@@ -99,6 +104,7 @@ struct Connection {
   Link* link = nullptr;
   Pipe there, back;
   bool is_connecting = true;
+  bool has_event = true;  // since it was last served
 };
 
 }  // namespace
@@ -179,16 +185,24 @@ class Relay::Loop {
     epoll_event event{.events = events, .data = {.fd = fd}};
     SEXTANT_CHECK(::epoll_ctl(epoll_, EPOLL_CTL_ADD, fd, &event) == 0) << std::strerror(errno);
   }
-  void Rewatch(int fd, uint32_t events) {
-    epoll_event event{.events = events, .data = {.fd = fd}};
-    SEXTANT_CHECK(::epoll_ctl(epoll_, EPOLL_CTL_MOD, fd, &event) == 0) << std::strerror(errno);
+  void Rewatch(Pipe* pipe, uint32_t events) const {
+    if (pipe->is_broken || std::exchange(pipe->interest, events) == events) return;
+    epoll_event event{.events = events, .data = {.fd = pipe->in}};
+    SEXTANT_CHECK(::epoll_ctl(epoll_, EPOLL_CTL_MOD, pipe->in, &event) == 0)
+        << std::strerror(errno);
   }
 
+  // Delays may be fractions of a millisecond, which epoll_wait cannot wait for.
   void Run() {
+    ::prctl(PR_SET_TIMERSLACK, 1UL);
     std::vector<epoll_event> events(64);
     while (!is_stopping_) {
+      pollfd polled{.fd = epoll_, .events = POLLIN, .revents = 0};
+      const timespec timeout = absl::ToTimespec(TimeToNextChunk());
       const int count =
-          ::epoll_wait(epoll_, events.data(), static_cast<int>(events.size()), TimeoutMs());
+          ::ppoll(&polled, 1, &timeout, nullptr) > 0
+              ? ::epoll_wait(epoll_, events.data(), static_cast<int>(events.size()), 0)
+              : 0;
       std::lock_guard lock(mutex_);
       for (int i = 0; i < count; ++i) Handle(events[i].data.fd, events[i].events);
       Pump();
@@ -199,9 +213,11 @@ class Relay::Loop {
     if (fd == wake_) {
       uint64_t ignored;
       [[maybe_unused]] const ssize_t got = ::read(wake_, &ignored, sizeof ignored);
+      for (const auto& [connection, owned] : connections_) connection->has_event = true;
     } else if (const auto listener = listeners_.find(fd); listener != listeners_.end()) {
       Accept(listener->second);
     } else if (const auto connection = sockets_.find(fd); connection != sockets_.end()) {
+      connection->second->has_event = true;
       if ((events & EPOLLOUT) != 0) connection->second->is_connecting = false;
       if ((events & (EPOLLERR | EPOLLHUP)) != 0) Broke(fd, connection->second);
     }
@@ -238,17 +254,23 @@ class Relay::Loop {
       connection->there.in = connection->back.out = from;
       connection->there.out = connection->back.in = to;
       sockets_[from] = sockets_[to] = connection.get();
-      Watch(from, EPOLLIN | EPOLLRDHUP);
-      Watch(to, EPOLLIN | EPOLLOUT | EPOLLRDHUP);
+      connection->back.interest |= EPOLLOUT;
+      Watch(from, connection->there.interest);
+      Watch(to, connection->back.interest);
       Connection* const key = connection.get();
       connections_.emplace(key, std::move(connection));
     }
   }
 
-  // Moves what may move, on every connection: links are few, and a test's load is small.
+  // Serves the connections that have an event, or a chunk that is due.
   void Pump() {
+    const Clock::time_point now = Clock::now();
     std::vector<Connection*> open;
-    for (const auto& [connection, owned] : connections_) open.push_back(connection);
+    for (const auto& [connection, owned] : connections_) {
+      if (std::exchange(connection->has_event, false) || NextDue(*connection) <= now) {
+        open.push_back(connection);
+      }
+    }
     for (Connection* const connection : open) {
       const LinkFault& fault = connection->link->fault;
       if (fault.is_cut || !Move(connection, &connection->there, fault.there) ||
@@ -257,7 +279,7 @@ class Relay::Loop {
       } else if (connection->there.has_told && connection->back.has_told) {
         Reset(connection);
       } else {
-        SetInterest(*connection);
+        SetInterest(connection);
       }
     }
   }
@@ -276,11 +298,15 @@ class Relay::Loop {
         pipe->has_ended = true;
         break;
       }
-      pipe->chunks.push_back({now + absl::ToChronoNanoseconds(direction.delay),
-                              std::string(buffer, static_cast<size_t>(got))});
+      const absl::Duration delay = direction.delay + direction.jitter * prng_.Below(1000) / 1000;
+      pipe->chunks.push_back(
+          {now + absl::ToChronoNanoseconds(delay), std::string(buffer, static_cast<size_t>(got))});
       pipe->held_bytes += static_cast<size_t>(got);
+      if (static_cast<size_t>(got) < sizeof buffer) break;
     }
-    return Deliver(*connection, pipe, now);
+    const bool is_alive = Deliver(*connection, pipe, now);
+    pipe->is_blocked = !pipe->chunks.empty() && pipe->chunks.front().due <= now;
+    return is_alive;
   }
 
   bool Deliver(const Connection& connection, Pipe* pipe, Clock::time_point now) {
@@ -304,43 +330,40 @@ class Relay::Loop {
     return true;
   }
 
-  void SetInterest(const Connection& connection) {
-    const LinkFault& fault = connection.link->fault;
-    const Pipe &there = connection.there, &back = connection.back;
-    if (!there.is_broken) Rewatch(there.in, Interest(there, fault.there, back, fault.back));
-    if (!back.is_broken) {
-      Rewatch(back.in, Interest(back, fault.back, there, fault.there) |
-                           (connection.is_connecting ? EPOLLOUT : 0u));
-    }
+  void SetInterest(Connection* connection) const {
+    const LinkFault& fault = connection->link->fault;
+    Pipe &there = connection->there, &back = connection->back;
+    Rewatch(&there, Interest(there, fault.there, back, fault.back));
+    Rewatch(&back, Interest(back, fault.back, there, fault.there) |
+                       (connection->is_connecting ? EPOLLOUT : 0u));
   }
 
   // Of the socket that `in` reads from and `out` writes to.
-  uint32_t Interest(const Pipe& in, const Direction& inward, const Pipe& out,
-                    const Direction& outward) const {
+  static uint32_t Interest(const Pipe& in, const Direction& inward, const Pipe& out,
+                           const Direction& outward) {
     uint32_t events = 0;
     if (!inward.is_stalled && !in.has_ended && in.held_bytes < kMaxHeldBytes) events |= EPOLLIN;
-    const bool is_due = !out.chunks.empty() && out.chunks.front().due <= Clock::now();
-    if (!outward.is_stalled && is_due) events |= EPOLLOUT;
+    if (!outward.is_stalled && out.is_blocked) events |= EPOLLOUT;
     return events;
   }
 
-  int TimeoutMs() {
+  // A blocked pipe does not count: epoll reports when its receiver takes bytes again.
+  static Clock::time_point NextDue(const Connection& connection) {
+    const auto due = [](const Pipe& pipe, const Direction& direction) {
+      const bool waits = !direction.is_stalled && !pipe.is_blocked && !pipe.chunks.empty();
+      return waits ? pipe.chunks.front().due : Clock::time_point::max();
+    };
+    const LinkFault& fault = connection.link->fault;
+    return std::min(due(connection.there, fault.there), due(connection.back, fault.back));
+  }
+
+  absl::Duration TimeToNextChunk() {
     std::lock_guard lock(mutex_);
-    Clock::time_point next = Clock::time_point::max();
-    for (const auto& [connection, owned] : connections_) {
-      const LinkFault& fault = connection->link->fault;
-      if (!fault.there.is_stalled && !connection->there.chunks.empty()) {
-        next = std::min(next, connection->there.chunks.front().due);
-      }
-      if (!fault.back.is_stalled && !connection->back.chunks.empty()) {
-        next = std::min(next, connection->back.chunks.front().due);
-      }
-    }
-    if (next == Clock::time_point::max()) return -1;
-    const auto now = Clock::now();
-    // Due and not gone: its receiver takes nothing, and epoll tells when it does.
-    if (next <= now) return 1000;
-    return static_cast<int>(std::chrono::ceil<std::chrono::milliseconds>(next - now).count());
+    const Clock::time_point now = Clock::now();
+    Clock::time_point next = now + std::chrono::hours(1);
+    for (const auto& [connection, owned] : connections_)
+      next = std::min(next, NextDue(*connection));
+    return absl::FromChrono(std::max(next, now) - now);
   }
 
   void Reset(Connection* connection) {
@@ -356,6 +379,7 @@ class Relay::Loop {
   std::atomic<bool> is_stopping_{false};
   std::mutex mutex_;  // of all below
   uint64_t passed_bytes_ = 0;
+  Prng prng_{1};
   std::map<std::pair<std::string, std::string>, std::unique_ptr<Link>> links_;  // from, to
   std::map<int, Link*> listeners_;                                              // by descriptor
   std::map<Connection*, std::unique_ptr<Connection>> connections_;

@@ -21,6 +21,7 @@ namespace sextant::fault {
 struct Direction {
   bool is_stalled = false;
   absl::Duration delay;
+  absl::Duration jitter = {};  // adds a random part of it to the delay
 };
 
 struct LinkFault {

@@ -151,6 +151,17 @@ TEST_F(RelayTest, ADelayKeepsTheOrder) {
   EXPECT_GE(absl::Now() - before, absl::Milliseconds(30));
 }
 
+TEST_F(RelayTest, JitterKeepsTheOrder) {
+  Open();
+  ASSERT_TRUE(relay_->Set("a", "b", {.there = {.jitter = absl::Microseconds(900)}}).ok());
+  std::string sent;
+  for (int i = 0; i < 500; ++i) {
+    Send(client_, std::to_string(i));
+    sent += std::to_string(i);
+  }
+  EXPECT_EQ(Receive(server_, sent.size()), sent);
+}
+
 TEST_F(RelayTest, ACutResetsWhatIsOpenAndWhatIsMade) {
   Open();
   ASSERT_TRUE(relay_->Set("a", "b", {.is_cut = true}).ok());

@@ -9,9 +9,11 @@
 #include "cli/cluster/local_cluster.h"
 #include "cli/cluster/regions.h"
 #include "cli/cluster/security.h"
+#include "cli/cluster/zone_latencies.h"
 #include "cli/command/cluster_start.h"
 #include "cli/command/cluster_status.h"
 #include "cli/command/context.h"
+#include "cli/command/region_relay.h"
 #include "cli/command/region_start.h"
 #include "common/base/byte_size.h"
 #include "common/base/status.h"
@@ -27,7 +29,8 @@ using Json = nlohmann::ordered_json;
 struct ClusterFlags {
   RequestedSettings settings{.default_readers = kUsualReaders};
   Names targets;
-  Names regions, latencies;
+  Names regions, latencies, zone_latencies;
+  std::string zone_jitter;
   std::string log_level;
   bool no_wait = false;
   int timeout_ms = 60000;
@@ -114,9 +117,29 @@ absl::StatusOr<bool> HasRegions(const std::string& dir) {
   return !regions.empty();
 }
 
+// Empty: the flags leave the latencies as they are.
+absl::StatusOr<std::optional<Latencies>> WantedZoneLatencies(const std::string& dir,
+                                                             const ClusterFlags& flags,
+                                                             bool has_regions) {
+  if (flags.zone_latencies.empty()) return std::optional<Latencies>();
+  const absl::StatusOr<ClusterState> state = LoadState(dir);
+  if (has_regions || !flags.regions.empty() || (state.ok() && !state->region.empty())) {
+    return absl::InvalidArgumentError(
+        "--zone-latency does not work with regions: use --latency for the time between them");
+  }
+  if (flags.settings.mode == "binlog" || (state.ok() && state->settings.is_binlog())) {
+    return absl::InvalidArgumentError(
+        "--zone-latency does not work with --mode binlog, which has no zones");
+  }
+  ASSIGN_OR_RETURN(Latencies wanted, ParseZoneLatencies(flags.zone_latencies, flags.zone_jitter));
+  return std::optional(std::move(wanted));
+}
+
 absl::Status Up(const GlobalOptions& options, const ClusterFlags& flags) {
   const absl::Time deadline = absl::Now() + absl::Milliseconds(flags.timeout_ms);
   ASSIGN_OR_RETURN(const bool has_regions, HasRegions(options.dir));
+  ASSIGN_OR_RETURN(const std::optional<Latencies> zones,
+                   WantedZoneLatencies(options.dir, flags, has_regions));
   if (has_regions || !flags.regions.empty()) {
     RETURN_IF_ERROR(StartRegions(options.dir, flags.regions, flags.latencies, flags.settings,
                                  flags.log_level, flags.no_wait, deadline, PrintProgress));
@@ -128,6 +151,7 @@ absl::Status Up(const GlobalOptions& options, const ClusterFlags& flags) {
   if (flags.settings.is_secure) RETURN_IF_ERROR(CheckMayBecomeSecure(options.dir));
   ASSIGN_OR_RETURN(LocalCluster cluster,
                    LocalCluster::OpenOrCreate(options.dir, flags.settings, PrintProgress));
+  if (zones.has_value()) RETURN_IF_ERROR(SetZoneLatencies(cluster, *zones));
   RETURN_IF_ERROR(EnsureRelayFor(&cluster));
   RETURN_IF_ERROR(SpeakTo(cluster.dir(), cluster.state()));
   TellOfUnusedFlags(flags.settings, cluster.state().settings.is_binlog());
@@ -138,6 +162,7 @@ absl::Status Up(const GlobalOptions& options, const ClusterFlags& flags) {
     if (is_new && absl::Now() < deadline) {
       (void)cluster.Stop(*ResolveTargets(cluster.state(), {"all"}),
                          absl::Milliseconds(flags.grace_ms));
+      StopRelay(cluster.dir());
     }
     return started;
   }
@@ -166,7 +191,9 @@ int RunDown(const GlobalOptions& options, const ClusterFlags& flags) {
       LocalCluster::Open(options.dir, absl::Seconds(30), PrintProgress);
   if (!cluster.ok()) return Fail(cluster.status());
   const absl::StatusOr<Names> names = ResolveTargets(cluster->state(), {"all"});
-  return PrintOutcomes(options, cluster->Stop(*names, grace));
+  const std::vector<NodeOutcome> outcomes = cluster->Stop(*names, grace);
+  StopRelay(cluster->dir());
+  return PrintOutcomes(options, outcomes);
 }
 
 int RunStart(const GlobalOptions& options, const ClusterFlags& flags) {
@@ -198,7 +225,23 @@ int RunSignal(const GlobalOptions& options, const ClusterFlags& flags, SignalVer
   if (!state.ok()) return Fail(state.status());
   const absl::StatusOr<Names> names = ResolveTargets(*state, flags.targets);
   if (!names.ok()) return Fail(names.status());
-  return PrintOutcomes(options, verb(*state, *names));
+  const std::vector<NodeOutcome> outcomes = verb(*state, *names);
+  if (state->is_stopped()) StopRelay(options.dir);
+  return PrintOutcomes(options, outcomes);
+}
+
+void AddZoneOptions(CLI::App* verb, ClusterFlags* flags) {
+  CLI::Option* const latency =
+      verb->add_option(
+              "--zone-latency", flags->zone_latencies,
+              "Round-trip time that a relay adds between zones: 1ms for all, az3=10ms for one slow "
+              "zone, 0 for none. The cluster keeps the setting.")
+          ->delimiter(',')
+          ->type_name("[ZONE=]TIME,...");
+  verb->add_option("--zone-jitter", flags->zone_jitter,
+                   "Longest random time that is added to a round trip between zones.")
+      ->type_name("TIME")
+      ->needs(latency);
 }
 
 void AddUp(CLI::App* noun, Cli* cli, ClusterFlags* flags) {
@@ -235,6 +278,7 @@ void AddUp(CLI::App* noun, Cli* cli, ClusterFlags* flags) {
                    "A new pair applies to running nodes after their restart.")
       ->delimiter(',')
       ->type_name("A-B=TIME,...");
+  AddZoneOptions(verb, flags);
   verb->add_option(
           "--mode", flags->settings.mode,
           "Kind of replication: log (storage nodes) or binlog (a source and replicas); new "

@@ -1,7 +1,9 @@
 // See region_relay.h.
 #include "cli/command/region_relay.h"
 
+#include <fcntl.h>
 #include <signal.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <filesystem>
@@ -11,8 +13,10 @@
 #include "cli/cluster/region_links.h"
 #include "cli/cluster/regions.h"
 #include "cli/cluster/relay.h"
+#include "cli/cluster/zone_latencies.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/file/file.h"
 #include "common/run/poll.h"
 
 namespace sextant::cli {
@@ -35,6 +39,17 @@ void AwaitEnd(const sigset_t& ends) {
   sigwait(&ends, &signal);
 }
 
+// The nodes exit when their folder is deleted, and the relay must not outlive them.
+absl::Status AwaitEndOrRemoval(const sigset_t& ends, const std::string& dir) {
+  ASSIGN_OR_RETURN(const file::File folder, file::File::Open(dir, O_RDONLY | O_DIRECTORY));
+  const timespec pause = absl::ToTimespec(absl::Seconds(2));
+  struct stat status {};
+  while (sigtimedwait(&ends, nullptr, &pause) < 0) {
+    if (::fstat(folder.fd(), &status) == 0 && status.st_nlink == 0) break;
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::Status EnsureRelay(const std::string& dir) {
@@ -53,7 +68,7 @@ absl::Status EnsureRelay(const std::string& dir) {
     if (now.relay == latencies.relay) return absl::OkStatus();
   }
   return absl::UnavailableError(
-      Text("the relay between the regions did not start: see ", dir, "/relay.log"));
+      Text("the relay that adds the latencies did not start: see ", dir, "/relay.log"));
 }
 
 void StopRelay(const std::string& dir) {
@@ -63,17 +78,32 @@ void StopRelay(const std::string& dir) {
   }
 }
 
+absl::Status SetZoneLatencies(const LocalCluster& cluster, const Latencies& wanted) {
+  ASSIGN_OR_RETURN(const Latencies old, LoadLatencies(cluster.dir()));
+  if (old.round_trips == wanted.round_trips && old.jitter == wanted.jitter) return absl::OkStatus();
+  if (!cluster.state().is_stopped()) {
+    return absl::FailedPreconditionError(
+        "the latency between zones cannot change while nodes run: run `sextant cluster down` "
+        "first");
+  }
+  StopRelay(cluster.dir());
+  return SaveLatencies(cluster.dir(), wanted);
+}
+
 absl::Status RunRelay(const std::string& dir) {
   const sigset_t ends = BlockEnds();
   ASSIGN_OR_RETURN(Latencies latencies, LoadLatencies(dir));
-  ASSIGN_OR_RETURN(const std::vector<Region> regions, LoadRegions(dir));
+  ASSIGN_OR_RETURN(std::vector<Region> regions, LoadRegions(dir));
+  if (regions.empty()) {
+    ASSIGN_OR_RETURN(const ClusterState cluster, LoadState(dir));
+    regions = ZonesOf(dir, cluster);
+  }
   ASSIGN_OR_RETURN(const std::unique_ptr<fault::Relay> relay, fault::Relay::Start());
   RETURN_IF_ERROR(LinkRegions(regions, relay.get(), &latencies));
   const std::optional<ProcessStat> self = ReadProcessStat(getpid());
   latencies.relay = {getpid(), self ? self->start_time : 0};
   RETURN_IF_ERROR(SaveLatencies(dir, latencies));
-  AwaitEnd(ends);
-  return absl::OkStatus();
+  return AwaitEndOrRemoval(ends, dir);
 }
 
 absl::Status RunRelay(const std::vector<std::string>& links, absl::Duration round_trip) {

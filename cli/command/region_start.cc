@@ -63,7 +63,10 @@ std::string FolderOfRegions(const std::string& region_dir) {
 }  // namespace
 
 absl::Status EnsureRelayFor(LocalCluster* cluster) {
-  if (cluster->state().region.empty()) return absl::OkStatus();
+  if (cluster->state().region.empty()) {
+    RETURN_IF_ERROR(cluster->EnsureOwnAddresses());
+    return EnsureRelay(cluster->dir());
+  }
   const std::string dir = FolderOfRegions(cluster->dir());
   ASSIGN_OR_RETURN(const std::vector<Region> regions, LoadRegions(dir));
   // The other regions of a copied folder still have the original's addresses.
