@@ -7,7 +7,7 @@ find_package(CURL REQUIRED)
 find_library(EDIT_LIBRARY edit REQUIRED)  # libedit-dev
 find_path(EDIT_INCLUDE_DIR histedit.h REQUIRED)
 sextant_library(sextant_cli RPC
-  SOURCES bench/log_bench.cc bench/report.cc bench/sql_bench.cc bench/workload.cc
+  SOURCES bench/latency_chart.cc bench/log_bench.cc bench/report.cc bench/sql_bench.cc bench/workload.cc
           compare/commit_ledger.cc compare/lag_sampler.cc compare/measure_path.cc compare/report.cc
           compare/traffic_meter.cc status/draw.cc status/local_nodes.cc
           sql/cell_lines.cc sql/completion.cc sql/csv_reader.cc sql/database_file.cc sql/dot_commands.cc sql/dump.cc
@@ -35,7 +35,7 @@ sextant_binary(sextant RPC
 
 
 sextant_test(cli_test RPC WHOLE
-             SOURCES bench/workload_test.cc sql/dot_commands_test.cc sql/dump_test.cc sql/import_test.cc sql/row_printer_test.cc sql/shell_test.cc
+             SOURCES bench/latency_chart_test.cc bench/workload_test.cc sql/dot_commands_test.cc sql/dump_test.cc sql/import_test.cc sql/row_printer_test.cc sql/shell_test.cc
                      sql/statement_splitter_test.cc status/draw_test.cc status/follower_status_test.cc
              DEPS sextant_cli sextant_sql_service sextant_sql_testing)
 sextant_test(cli_command_test RPC

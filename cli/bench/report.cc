@@ -3,6 +3,7 @@
 
 #include "absl/strings/str_format.h"
 #include "cli/bench/bench.h"
+#include "cli/bench/latency_chart.h"
 #include "common/base/text.h"
 #include "common/json/json_text.h"
 #include "common/quorum/quorum.h"
@@ -12,6 +13,22 @@ namespace {
 
 double Microseconds(const BenchReport& report, double fraction) {
   return static_cast<double>(report.latency_ns.Percentile(fraction)) / 1e3;
+}
+
+std::vector<LatencyRow> AckTimesOf(const BenchReport& report) {
+  if (!report.has_counters || report.options.workload == Workload::kRead) return {};
+  return AckTimesBetween(report.before, report.after);
+}
+
+// Empty if the writer has measured nothing.
+std::string ChartOf(const BenchReport& report) {
+  std::vector<LatencyRow> rows = AckTimesOf(report);
+  if (rows.empty() || report.latency_ns.count() == 0) return "";
+  Histogram& commits = rows.insert(rows.begin(), {.name = "commit"})->micros;
+  for (const Histogram::Bucket& bucket : report.latency_ns.Buckets()) {
+    commits.Record(bucket.upper_bound / 1000, bucket.count);
+  }
+  return "\n" + DrawLatencies(rows);
 }
 
 }  // namespace
@@ -28,7 +45,8 @@ CommitCosts CostsOf(const BenchReport& report) {
   if (commits == 0) return costs;
   costs.redo_bytes = delta(&S::redo_bytes) / commits;
   costs.records = delta(&S::redo_records) / commits;
-  costs.sends_per_copy = delta(&S::sends) / commits / quorum::kMembers;
+  const auto writes = report.after.has_network_writes() ? &S::network_writes : &S::sends;
+  costs.sends_per_copy = delta(writes) / commits / quorum::kMembers;
   costs.batches = delta(&S::batches) / commits;
   costs.sent_bytes = delta(&S::sent_bytes) / commits;
   return costs;
@@ -68,6 +86,12 @@ std::string ReportToJson(const BenchReport& report) {
                       {"network_writes_per_commit_and_copy", costs.sends_per_copy},
                       {"sent_bytes_per_commit", costs.sent_bytes}};
   }
+  for (const LatencyRow& row : AckTimesOf(report)) {
+    json["acknowledgements_us"][row.name] = {{"batches", row.micros.count()},
+                                             {"p50", row.micros.Percentile(0.5)},
+                                             {"p90", row.micros.Percentile(0.9)},
+                                             {"p99", row.micros.Percentile(0.99)}};
+  }
   return JsonText(json, 2) + "\n";
 }
 
@@ -91,7 +115,7 @@ std::string ReportToText(const BenchReport& report) {
     text += Text("unknown       ", report.unknown, " of the errors may have been committed\n");
   }
   if (!report.first_error.empty()) text += Text("first error   ", report.first_error, "\n");
-  return text;
+  return text + ChartOf(report);
 }
 
 }  // namespace sextant::cli
