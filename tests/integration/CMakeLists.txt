@@ -12,7 +12,7 @@ add_dependencies(sextant_integration sextant_test_programs)
 sextant_test(cluster_test RPC
              SOURCES chinook_test.cc cluster_growth_test.cc damaged_files_test.cc paused_writer_test.cc
                      cluster_test.cc idle_cluster_test.cc promotion_test.cc replacement_test.cc sql_crash_test.cc unattended_failover_test.cc upgrade_test.cc
-                     quiet_client_test.cc stored_data_test.cc
+                     many_groups_test.cc quiet_client_test.cc stored_data_test.cc zone_latency_test.cc
              DEPS sextant_integration sextant_fault_load sextant_http_client nlohmann_json::nlohmann_json
              TIMEOUT 300 LABELS integration)
 

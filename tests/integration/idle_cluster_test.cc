@@ -15,6 +15,7 @@
 #include "common/base/text.h"
 #include "common/file/file.h"
 #include "common/run/clock.h"
+#include "common/run/thread.h"
 #include "tests/integration/sextant_command_testing.h"
 #include "tests/support/status_matchers.h"
 
