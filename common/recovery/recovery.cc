@@ -100,7 +100,10 @@ void Recovery::Restart(const std::string& why, Instant now) {
   // Rivals draw different pauses, growing, so that one of them gets through.
   const WriterId own = terms_.term() > MirrorTerm() ? claimant_ : writer_;
   const auto share = static_cast<double>(own.value() % 16) / 16;
-  quiet_until_ = now + options_.retry_interval * (share * attempts_);
+  // A pause must outlast the rival's recovery, which takes longer with many groups.
+  constexpr size_t kGroupsPerInterval = 320;
+  const size_t intervals = 1 + pg_count() / kGroupsPerInterval;
+  quiet_until_ = now + options_.retry_interval * intervals * (share * attempts_);
   ++attempts_;
   AskAnew();
 }
