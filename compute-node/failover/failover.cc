@@ -26,6 +26,8 @@ constexpr int kMargin = 8;
 constexpr int kTurn = 4;
 // One that is about to lead is given so many times as long.
 constexpr int kTimesToOpen = 5;
+// It gets that time once more for each 1,024 groups, which it must discover before it can claim.
+constexpr uint32_t kGroupsPerOpening = 1024;
 constexpr int kMostDoublings = 5;
 
 }  // namespace
@@ -33,6 +35,7 @@ constexpr int kMostDoublings = 5;
 struct Failover::Picture {
   std::set<VolumeId> volumes;
   VolumeEpoch epoch;
+  uint32_t pg_count = 0;
   volume::Membership membership;
   quorum::SlotSet answered;
   std::vector<std::pair<absl::Duration, quorum::Slot>> silences;  // the longest first
@@ -114,6 +117,7 @@ Failover::Picture Failover::Look() const {
       if (!word.is_there) continue;
       picture.volumes.insert(segment.segment.volume);
       picture.epoch = std::max(picture.epoch, segment.epoch);
+      picture.pg_count = std::max(picture.pg_count, segment.descriptor.geometry.pg_count);
       if (segment.membership.epoch >= picture.membership.epoch) {
         picture.membership = segment.membership;
       }
@@ -183,7 +187,7 @@ void Failover::Decide(Instant now) {
     is_opened |= other.standing == Standing::kOpens;
     turn += GoesBefore(other) ? 1 : 0;
   }
-  if (is_opened) needed *= kTimesToOpen;
+  if (is_opened) needed *= kTimesToOpen * (1 + Look().pg_count / kGroupsPerOpening);
   if (silence_ < needed) return WaitFor(needed - silence_ - (now - silent_at_), now);
   if (!turn_began_) turn_began_ = now;
   const absl::Duration left = options_.after / kTurn * turn - (now - *turn_began_);
