@@ -36,27 +36,64 @@ uint32_t Crc32cPortable(std::string_view bytes, uint32_t crc) {
 }
 
 #if defined(__SSE4_2__) || defined(__ARM_FEATURE_CRC32)
+namespace {
+
+uint32_t AddWord(uint32_t crc, const char* bytes) {
+  uint64_t word;
+  std::memcpy(&word, bytes, 8);
+#if defined(__SSE4_2__)
+  return static_cast<uint32_t>(_mm_crc32_u64(crc, word));
+#else
+  return __crc32cd(crc, word);
+#endif
+}
+
+uint32_t AddByte(uint32_t crc, unsigned char byte) {
+#if defined(__SSE4_2__)
+  return _mm_crc32_u8(crc, byte);
+#else
+  return __crc32cb(crc, byte);
+#endif
+}
+
+// The instruction takes three cycles, and one can start in each. So three lanes run side by side.
+constexpr size_t kLaneBytes = 336;
+
+// kSkip[i][b]: what byte i of the register, with value b, becomes after a lane of zeros.
+constexpr auto kSkip = [] {
+  std::array<std::array<uint32_t, 256>, 4> skip{};
+  for (int bit = 0; bit < 32; ++bit) {
+    uint32_t crc = 1u << bit;
+    for (size_t i = 0; i < kLaneBytes; ++i) crc = (crc >> 8) ^ kTable[crc & 0xff];
+    for (uint32_t value = 0; value < 256; ++value) {
+      if ((value >> (bit % 8) & 1) != 0) skip[bit / 8][value] ^= crc;
+    }
+  }
+  return skip;
+}();
+
+uint32_t SkipLane(uint32_t crc) {
+  return kSkip[0][crc & 0xff] ^ kSkip[1][crc >> 8 & 0xff] ^ kSkip[2][crc >> 16 & 0xff] ^
+         kSkip[3][crc >> 24];
+}
+
+}  // namespace
+
 uint32_t Crc32c(std::string_view bytes, uint32_t crc) {
   const char* p = bytes.data();
   size_t n = bytes.size();
   crc = ~crc;
-#if defined(__SSE4_2__)
-  uint64_t wide = crc;
-  for (; n >= 8; p += 8, n -= 8) {
-    uint64_t word;
-    std::memcpy(&word, p, 8);
-    wide = _mm_crc32_u64(wide, word);
+  for (; n >= 3 * kLaneBytes; p += 3 * kLaneBytes, n -= 3 * kLaneBytes) {
+    uint32_t second = 0, third = 0;
+    for (size_t i = 0; i < kLaneBytes; i += 8) {
+      crc = AddWord(crc, p + i);
+      second = AddWord(second, p + kLaneBytes + i);
+      third = AddWord(third, p + 2 * kLaneBytes + i);
+    }
+    crc = SkipLane(SkipLane(crc) ^ second) ^ third;
   }
-  crc = static_cast<uint32_t>(wide);
-  for (; n > 0; ++p, --n) crc = _mm_crc32_u8(crc, static_cast<unsigned char>(*p));
-#else
-  for (; n >= 8; p += 8, n -= 8) {
-    uint64_t word;
-    std::memcpy(&word, p, 8);
-    crc = __crc32cd(crc, word);
-  }
-  for (; n > 0; ++p, --n) crc = __crc32cb(crc, static_cast<unsigned char>(*p));
-#endif
+  for (; n >= 8; p += 8, n -= 8) crc = AddWord(crc, p);
+  for (; n > 0; ++p, --n) crc = AddByte(crc, static_cast<unsigned char>(*p));
   return ~crc;
 }
 #else

@@ -35,7 +35,7 @@ TEST(Crc32c, KnownValues) {
 
 TEST(Crc32c, BothImplementationsAgreeAtEveryLengthAndAlignment) {
   Prng prng(1);
-  const std::string bytes = RandomBytes(&prng, 300);
+  const std::string bytes = RandomBytes(&prng, 2100);
   for (size_t from = 0; from < 9; ++from) {
     for (size_t size = 0; from + size <= bytes.size(); ++size) {
       const auto part = std::string_view(bytes).substr(from, size);

@@ -17,14 +17,24 @@ absl::Status Malformed(std::string_view what) {
   return absl::DataLossError(Text("page delta: ", what));
 }
 
+// Of the eight bytes at `at`, the first of which is the lowest.
+uint64_t DifferingBits(std::string_view a, std::string_view b, size_t at) {
+  uint64_t x, y;
+  std::memcpy(&x, a.data() + at, 8);
+  std::memcpy(&y, b.data() + at, 8);
+  return x ^ y;
+}
+
 // Index of the first byte at or after `from` where the two differ, or their size.
 size_t NextDifference(std::string_view a, std::string_view b, size_t from) {
+  constexpr size_t kBlockBytes = 256;
   const size_t size = a.size();
+  while (from + kBlockBytes <= size && std::memcmp(&a[from], &b[from], kBlockBytes) == 0) {
+    from += kBlockBytes;
+  }
   for (; from + 8 <= size; from += 8) {
-    uint64_t x, y;
-    std::memcpy(&x, a.data() + from, 8);
-    std::memcpy(&y, b.data() + from, 8);
-    if (x != y) return from + static_cast<size_t>(__builtin_ctzll(x ^ y)) / 8;
+    const uint64_t bits = DifferingBits(a, b, from);
+    if (bits != 0) return from + static_cast<size_t>(__builtin_ctzll(bits)) / 8;
   }
   while (from < size && a[from] == b[from]) ++from;
   return from;
@@ -34,6 +44,11 @@ size_t NextDifference(std::string_view a, std::string_view b, size_t from) {
 // kMergeGapBytes equal bytes, or the last difference.
 size_t RangeEnd(std::string_view a, std::string_view b, size_t start) {
   size_t end = start + 1;
+  while (end + 8 <= a.size()) {
+    const uint64_t bits = DifferingBits(a, b, end);
+    if (bits == 0) break;
+    end += 8 - static_cast<size_t>(__builtin_clzll(bits)) / 8;
+  }
   for (size_t i = end; i < a.size() && i - end <= kMergeGapBytes; ++i) {
     if (a[i] != b[i]) end = i + 1;
   }

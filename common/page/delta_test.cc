@@ -98,6 +98,27 @@ TEST(Delta, RangesMergeOverEqualGapsOfUpToEightBytes) {
   }
 }
 
+TEST(Delta, SeveralChangesMergeByTheSameRuleWhereverTheyLie) {
+  Prng prng(9);
+  const std::string before(1024, 'a');
+  for (int round = 0; round < 500; ++round) {
+    std::string after = before;
+    std::vector<std::pair<size_t, size_t>> spans;
+    for (size_t at = prng.Below(600); at < after.size(); at += 1 + prng.Below(12)) {
+      after[at] = 'b';
+      if (spans.empty() || at - spans.back().second > 8) spans.emplace_back(at, at);
+      spans.back().second = at + 1;
+      if (prng.OneIn(20)) at += 300;
+    }
+    std::vector<ByteRange> ranges;
+    for (const auto& [begin, end] : spans) {
+      ranges.push_back(
+          {static_cast<uint32_t>(begin), std::string_view(after).substr(begin, end - begin)});
+    }
+    ASSERT_EQ(DiffPages(before, after).payload, EncodeRanges(ranges)) << round;
+  }
+}
+
 TEST(Delta, AWholeImageIsSentWhereTheDiffIsNotSmaller) {
   const std::string before(512, 'x');
   EXPECT_TRUE(DiffPages(before, std::string(512, 'y')).is_full_image);
