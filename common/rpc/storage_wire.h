@@ -89,9 +89,9 @@ absl::StatusOr<protocol::ReadPagesRequest> FromProto(const v1::ReadPagesRequest&
 // A page travels with a CRC32C over its number, LSN and image; the number itself is not sent, so
 // that an image of another page fails the check. `request` is the one that `reply` answers.
 // DATA_LOSS: a CRC does not match, or the count of pages differs.
-void ToProto(const protocol::ReadPagesReply& reply, const protocol::ReadPagesRequest& request,
+void ToProto(protocol::ReadPagesReply reply, const protocol::ReadPagesRequest& request,
              v1::ReadPagesResponse* out);
-absl::StatusOr<protocol::ReadPagesReply> FromProto(const v1::ReadPagesResponse& in,
+absl::StatusOr<protocol::ReadPagesReply> FromProto(v1::ReadPagesResponse in,
                                                    const protocol::ReadPagesRequest& request);
 
 // Pages travel with their numbers and the same CRC. DATA_LOSS: a CRC does not match.

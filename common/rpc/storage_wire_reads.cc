@@ -1,5 +1,6 @@
 // The part of storage_wire.h that reads: log, pages, and pages for a rebuild.
 #include <algorithm>
+#include <utility>
 
 #include "common/base/check.h"
 #include "common/base/coding.h"
@@ -87,20 +88,20 @@ absl::StatusOr<protocol::ReadPagesRequest> FromProto(const v1::ReadPagesRequest&
   return request;
 }
 
-void ToProto(const protocol::ReadPagesReply& reply, const protocol::ReadPagesRequest& request,
+void ToProto(protocol::ReadPagesReply reply, const protocol::ReadPagesRequest& request,
              v1::ReadPagesResponse* out) {
   SEXTANT_CHECK(reply.pages.size() == request.pages.size())
       << reply.pages.size() << " pages for " << request.pages.size();
   for (size_t i = 0; i < reply.pages.size(); ++i) {
-    const page::PageImage& page = reply.pages[i];
+    page::PageImage& page = reply.pages[i];
     v1::ReadPagesResponse::Page* p = out->add_pages();
     p->set_lsn(page.lsn.value());
-    p->set_image(page.bytes);
     p->set_crc(PageCrc(request.pages[i], page.lsn, page.bytes));
+    p->set_image(std::move(page.bytes));
   }
 }
 
-absl::StatusOr<protocol::ReadPagesReply> FromProto(const v1::ReadPagesResponse& in,
+absl::StatusOr<protocol::ReadPagesReply> FromProto(v1::ReadPagesResponse in,
                                                    const protocol::ReadPagesRequest& request) {
   if (static_cast<size_t>(in.pages_size()) != request.pages.size()) {
     return absl::DataLossError(
@@ -109,13 +110,13 @@ absl::StatusOr<protocol::ReadPagesReply> FromProto(const v1::ReadPagesResponse& 
   protocol::ReadPagesReply reply;
   reply.pages.reserve(request.pages.size());
   for (int i = 0; i < in.pages_size(); ++i) {
-    const v1::ReadPagesResponse::Page& p = in.pages(i);
+    v1::ReadPagesResponse::Page& p = *in.mutable_pages(i);
     const PageNo page = request.pages[static_cast<size_t>(i)];
     if (PageCrc(page, Lsn(p.lsn()), p.image()) != p.crc()) {
       return absl::DataLossError(
           Text("page ", page, " at lsn ", p.lsn(), ": checksum mismatch, damaged in transit"));
     }
-    reply.pages.push_back({Lsn(p.lsn()), p.image()});
+    reply.pages.push_back({Lsn(p.lsn()), std::move(*p.mutable_image())});
   }
   return reply;
 }

@@ -1,6 +1,7 @@
 // See collect_round.h.
 #include "storage-node/segment/collect_round.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/base/check.h"
@@ -9,43 +10,50 @@
 
 namespace sextant::storage {
 
-CollectRound::CollectRound(CollectPlan plan) : plan_(std::move(plan)) {
-  versions_.reserve(plan_.pages.size());
+CollectRound::CollectRound(CollectPlan plan, size_t pages_per_step)
+    : plan_(std::move(plan)), pages_per_step_(std::max<size_t>(pages_per_step, 1)) {
+  made_.reserve(plan_.pages.size());
   if (plan_.pages.empty()) step_ = Step::kMoveLogStart;
 }
 
-PageNo CollectRound::page() const {
-  SEXTANT_CHECK(at_ < plan_.pages.size());
-  return plan_.pages[at_];
+std::span<const PageNo> CollectRound::pages() const {
+  const auto rest = std::span(plan_.pages).subspan(made_.size());
+  return rest.first(std::min(rest.size(), pages_per_step_));
 }
 
-Lsn CollectRound::version() const {
-  SEXTANT_CHECK(at_ < versions_.size());
-  return versions_[at_];
+const std::vector<PageVersion>& CollectRound::AllVersions() const {
+  return step_ == Step::kDropVersions ? replacing_ : made_;
 }
 
-void CollectRound::NextPage(Step then) {
-  if (++at_ < plan_.pages.size()) return;
+std::span<const PageVersion> CollectRound::versions() const {
+  const auto rest = std::span(AllVersions()).subspan(at_);
+  return rest.first(std::min(rest.size(), pages_per_step_));
+}
+
+void CollectRound::NextVersions(Step then) {
+  at_ += versions().size();
+  if (at_ < AllVersions().size()) return;
   at_ = 0;
   step_ = then;
 }
 
-absl::Status CollectRound::Made(Lsn version) {
-  SEXTANT_CHECK(step_ == Step::kMakeVersion);
+absl::Status CollectRound::Made(Lsn version, bool has_older) {
+  SEXTANT_CHECK(step_ == Step::kMakeVersions);
+  const PageNo page = pages().front();
   if (version == Lsn() || version > plan_.through) {
-    return absl::AbortedError(Text("page ", page(), " as of lsn ", plan_.through,
-                                   " was built as of ", version,
-                                   ": the start of the log has advanced"));
+    return absl::AbortedError(Text("page ", page, " as of lsn ", plan_.through, " was built as of ",
+                                   version, ": the start of the log has advanced"));
   }
-  versions_.push_back(version);
-  NextPage(Step::kFlush);
+  made_.push_back({page, version});
+  if (has_older) replacing_.push_back(made_.back());
+  if (made_.size() == plan_.pages.size()) step_ = Step::kFlush;
   return absl::OkStatus();
 }
 
 absl::Status CollectRound::ReadBack(const absl::Status& found) {
   SEXTANT_CHECK(step_ == Step::kReadBack);
   RETURN_IF_ERROR(found);
-  NextPage(Step::kMoveLogStart);
+  NextVersions(Step::kMoveLogStart);
   return absl::OkStatus();
 }
 
@@ -55,10 +63,10 @@ void CollectRound::Done() {
       step_ = Step::kReadBack;
       return;
     case Step::kMoveLogStart:
-      step_ = plan_.pages.empty() ? Step::kFinished : Step::kDropVersions;
+      step_ = replacing_.empty() ? Step::kFinished : Step::kDropVersions;
       return;
     case Step::kDropVersions:
-      return NextPage(Step::kFinished);
+      return NextVersions(Step::kFinished);
     default:
       SEXTANT_CHECK(false) << "step " << static_cast<int>(step_) << " is told of otherwise";
   }

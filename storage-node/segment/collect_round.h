@@ -6,11 +6,12 @@
 // is durable do older versions go. Whatever the round was cut short at, everything it relied on is
 // still there, and the next round does it again. Any error ends the round.
 //
-// The shell carries out `step()` on `page()` and tells of it; one page at a time, so that it can
-// pause in between.
+// The shell carries out `step()` and tells of it. A step takes a limited number of pages, so that
+// the shell can pause in between.
 #pragma once
 
 #include <cstddef>
+#include <span>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -23,38 +24,44 @@ namespace sextant::storage {
 class CollectRound {
  public:
   enum class Step {
-    kMakeVersion,   // of page() as of through(): Segment::PlanVersion, PageFold, WritePage; Made()
+    kMakeVersions,  // of pages() as of through(): Segment::PlanVersion, PageFold, WritePage; Made()
     kFlush,         // FlushPages; Done()
-    kReadBack,      // ReadBackPage(page() at version(), through()); ReadBack()
+    kReadBack,      // ReadBackPages(versions(), through()); ReadBack()
     kMoveLogStart,  // Segment::MoveLogStart(to()); Done() once it was answered OK
-    kDropVersions,  // DropPageVersions(page(), version()); Done()
+    kDropVersions,  // DropOlderVersions(versions()); Done()
     kFinished,
   };
 
-  explicit CollectRound(CollectPlan plan);
+  CollectRound(CollectPlan plan, size_t pages_per_step);
 
   Step step() const { return step_; }
-  PageNo page() const;  // of the step
-  Lsn version() const;  // that was made of page()
+  // Of the step, ascending.
+  std::span<const PageNo> pages() const;
+  std::span<const PageVersion> versions() const;
   Lsn through() const { return plan_.through; }
   LogStart to() const { return {.lsn = plan_.through}; }
   size_t page_count() const { return plan_.pages.size(); }
 
-  // The version made is of this LSN. ABORTED: it cannot be one as of through(), the log starts
-  // later by now (a rebuild came to its end); the round must end.
-  absl::Status Made(Lsn version);
-  // What ReadBackPage found. An error (returned as it came): the version that was made is not
+  // Once for each of pages(), in their order: the version made is of this LSN, and `has_older`
+  // unless the page is known to have had no stored version. ABORTED: it cannot be one as of
+  // through(), the log starts later by now (a rebuild came to its end); the round must end.
+  absl::Status Made(Lsn version, bool has_older);
+  // What ReadBackPages found. An error (returned as it came): a version that was made is not
   // there; the round must end.
   absl::Status ReadBack(const absl::Status& found);
   void Done();
 
  private:
-  void NextPage(Step then);
+  // Those that the step goes through.
+  const std::vector<PageVersion>& AllVersions() const;
+  void NextVersions(Step then);
 
   CollectPlan plan_;
-  Step step_ = Step::kMakeVersion;
-  size_t at_ = 0;              // in plan_.pages
-  std::vector<Lsn> versions_;  // of those made, in the plan's order
+  size_t pages_per_step_;
+  Step step_ = Step::kMakeVersions;
+  size_t at_ = 0;                       // in AllVersions()
+  std::vector<PageVersion> made_;       // in the plan's order
+  std::vector<PageVersion> replacing_;  // those of them that have older versions
 };
 
 }  // namespace sextant::storage

@@ -12,7 +12,10 @@ void PageIndex::Add(PageNo page, Lsn lsn, bool is_full_image) {
   const Entry entry = lsn.value() << 1 | (is_full_image ? 1 : 0);
   Entries& entries = pages_[page];
   if (entries.empty() || entries.back() < entry) {
-    if (entries.empty()) by_oldest_.emplace(lsn, page);
+    if (entries.empty()) {
+      by_oldest_.emplace(lsn, page);
+      by_number_.insert(by_number_.end(), page);
+    }
     entries.push_back(entry);
     return;
   }
@@ -31,17 +34,22 @@ void PageIndex::Remove(const std::vector<Lsn>& lsns) {
   auto is_removed = [&lsns](Entry entry) {
     return std::binary_search(lsns.begin(), lsns.end(), LsnOf(entry));
   };
-  for (auto it = pages_.begin(); it != pages_.end();) {
-    Entries& entries = it->second;
+  for (auto it = by_number_.begin(); it != by_number_.end();) {
+    Entries& entries = pages_.at(*it);
     const Lsn oldest = OldestOf(entries);
     auto first =
         std::upper_bound(entries.begin(), entries.end(), EndOf(Lsn(lsns.front() - Lsn(1))));
     entries.erase(std::remove_if(first, entries.end(), is_removed), entries.end());
     if (entries.empty() || OldestOf(entries) != oldest) {
-      by_oldest_.erase({oldest, it->first});
-      if (!entries.empty()) by_oldest_.emplace(OldestOf(entries), it->first);
+      by_oldest_.erase({oldest, *it});
+      if (!entries.empty()) by_oldest_.emplace(OldestOf(entries), *it);
     }
-    it = entries.empty() ? pages_.erase(it) : std::next(it);
+    if (entries.empty()) {
+      pages_.erase(*it);
+      it = by_number_.erase(it);
+    } else {
+      ++it;
+    }
   }
 }
 
@@ -54,6 +62,7 @@ void PageIndex::DropThrough(Lsn lsn) {
     entries.erase(entries.begin(), std::upper_bound(entries.begin(), entries.end(), EndOf(lsn)));
     if (entries.empty()) {
       pages_.erase(found);
+      by_number_.erase(page);
     } else {
       by_oldest_.emplace(OldestOf(entries), page);
     }
@@ -80,10 +89,11 @@ Lsn PageIndex::NewestThrough(PageNo page, Lsn lsn) const {
 
 std::vector<PageNo> PageIndex::PagesFrom(PageNo from, Lsn above, Lsn through, size_t limit) const {
   std::vector<PageNo> pages;
-  for (auto it = pages_.lower_bound(from); it != pages_.end() && pages.size() < limit; ++it) {
-    const std::vector<Entry>& entries = it->second;
+  for (auto it = by_number_.lower_bound(from); it != by_number_.end() && pages.size() < limit;
+       ++it) {
+    const Entries& entries = pages_.at(*it);
     const auto last = std::upper_bound(entries.begin(), entries.end(), EndOf(through));
-    if (last != entries.begin() && LsnOf(*(last - 1)) > above) pages.push_back(it->first);
+    if (last != entries.begin() && LsnOf(*(last - 1)) > above) pages.push_back(*it);
   }
   return pages;
 }

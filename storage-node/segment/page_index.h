@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
+#include "absl/container/flat_hash_map.h"
 #include "common/base/ids.h"
 #include "common/log/lsn.h"
 
@@ -53,7 +53,8 @@ class PageIndex {
   using Entries = std::vector<Entry>;
   Lsn OldestOf(const Entries& entries) const { return LsnOf(entries.front()); }
 
-  absl::btree_map<PageNo, Entries> pages_;             // entries ascend, none empty
+  absl::flat_hash_map<PageNo, Entries> pages_;         // entries ascend, none empty
+  absl::btree_set<PageNo> by_number_;                  // every page
   absl::btree_set<std::pair<Lsn, PageNo>> by_oldest_;  // every page, by its oldest record
 };
 

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <optional>
+#include <span>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -19,18 +20,14 @@
 
 namespace sextant::storage {
 
-// A stored version of a page.
-struct PageVersion {
-  PageNo page;
-  Lsn lsn;
-  bool operator==(const PageVersion&) const = default;
-};
-
 // What SegmentStore::FlushPages was to keep. OK: it is there as a power loss would leave it, and is
 // the page's newest at or below `at_or_below` (not less than its LSN). DATA_LOSS: it is not, or
 // something there is damaged.
 absl::Status ReadBackPage(SegmentStore* store, SegmentId segment, const PageVersion& written,
                           Lsn at_or_below);
+// The same for several, whose pages ascend.
+absl::Status ReadBackPages(SegmentStore* store, SegmentId segment,
+                           std::span<const PageVersion> written, Lsn at_or_below);
 // One of these two looks. DATA_LOSS: what was found is not the version that was written.
 absl::Status CheckReadBack(const PageVersion& written,
                            const absl::StatusOr<std::optional<page::PageImage>>& found);

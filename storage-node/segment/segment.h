@@ -98,6 +98,8 @@ struct CollectOptions {
   uint64_t min_bytes = 8ull << 20;
   // And takes no more than so many records, so that no step takes long.
   uint64_t max_records = 1 << 20;
+  // One step of a round works on pages of this size together.
+  uint64_t step_bytes = 1 << 20;
 };
 
 // What a round of collection makes (collect_round.h): a version as of `through` of each page that

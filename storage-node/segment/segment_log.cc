@@ -161,7 +161,15 @@ std::vector<RecordLocation> SegmentLog::Held(Lsn after, uint64_t max_bytes, bool
 }
 
 SegmentLog::Chain::const_iterator SegmentLog::FirstAbove(Lsn lsn) const {
-  return std::upper_bound(chain_.begin(), chain_.end(), lsn,
+  if (chain_.empty() || lsn < chain_.front().at.lsn) return chain_.begin();
+  if (lsn >= end()) return chain_.end();
+  // LSNs ascend by at least one, which leaves nothing to search where they have no gaps.
+  const auto at_most = [this](uint64_t count) {
+    return static_cast<std::ptrdiff_t>(std::min<uint64_t>(count, chain_.size()));
+  };
+  const auto first = chain_.end() - at_most(end() - lsn);
+  const auto last = chain_.begin() + at_most(lsn - chain_.front().at.lsn + 1);
+  return std::upper_bound(first, last, lsn,
                           [](Lsn wanted, const Chained& record) { return wanted < record.at.lsn; });
 }
 

@@ -4,6 +4,7 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "common/base/status.h"
@@ -73,7 +74,7 @@ void CollectTask::Begin(Instant now) {
     if (!plan.has_value()) continue;
     last_ = slot->id;
     slot_ = slot;
-    round_.emplace(*std::move(plan));
+    round_.emplace(*std::move(plan), options_.step_bytes / slot->page_bytes);
     return;
   }
   rests_until_ = now + kRestPerSearch * (slots.size() / kSegmentsPerSearch);
@@ -82,8 +83,8 @@ void CollectTask::Begin(Instant now) {
 absl::StatusOr<uint64_t> CollectTask::Carry() {
   CollectRound& round = *round_;
   switch (round.step()) {
-    case CollectRound::Step::kMakeVersion:
-      return MakeVersion();
+    case CollectRound::Step::kMakeVersions:
+      return MakeVersions();
     case CollectRound::Step::kFlush:
       if (absl::Status status = store_->FlushPages(); !status.ok()) {
         outside_.on_write_error(status);
@@ -91,16 +92,17 @@ absl::StatusOr<uint64_t> CollectTask::Carry() {
       }
       round.Done();
       return 0;
-    case CollectRound::Step::kReadBack:
-      RETURN_IF_ERROR(round.ReadBack(
-          ReadBackPage(store_, slot_->id, {round.page(), round.version()}, round.through())));
-      return 2 * uint64_t{slot_->page_bytes};
+    case CollectRound::Step::kReadBack: {
+      const std::span<const PageVersion> versions = round.versions();
+      RETURN_IF_ERROR(round.ReadBack(ReadBackPages(store_, slot_->id, versions, round.through())));
+      return versions.size() * slot_->page_bytes;
+    }
     case CollectRound::Step::kMoveLogStart:
       RETURN_IF_ERROR(outside_.move_log_start(slot_, round.to()));
       round.Done();
       return 0;
     case CollectRound::Step::kDropVersions:
-      if (absl::Status status = store_->DropPageVersions(slot_->id, round.page(), round.version());
+      if (absl::Status status = store_->DropOlderVersions(slot_->id, round.versions());
           !status.ok()) {
         outside_.on_write_error(status);
         return status;
@@ -113,19 +115,23 @@ absl::StatusOr<uint64_t> CollectTask::Carry() {
   return 0;
 }
 
-absl::StatusOr<uint64_t> CollectTask::MakeVersion() {
-  ASSIGN_OR_RETURN(const SegmentReader::Version version,
-                   reader_->MakeVersion(slot_, round_->page(), round_->through()));
-  if (version.is_new) {
-    if (absl::Status status = store_->WritePage(slot_->id, round_->page(), version.image);
-        !status.ok()) {
-      if (!absl::IsResourceExhausted(status)) outside_.on_write_error(status);
-      return status;
+absl::StatusOr<uint64_t> CollectTask::MakeVersions() {
+  const std::span<const PageNo> pages = round_->pages();
+  ASSIGN_OR_RETURN(const std::vector<SegmentReader::Version> versions,
+                   reader_->MakeVersions(slot_, pages, round_->through()));
+  for (size_t i = 0; i < pages.size(); ++i) {
+    const SegmentReader::Version& version = versions[i];
+    if (version.is_new) {
+      if (absl::Status status = store_->WritePage(slot_->id, pages[i], version.image);
+          !status.ok()) {
+        if (!absl::IsResourceExhausted(status)) outside_.on_write_error(status);
+        return status;
+      }
+      counters_->pages_stored.Add();
     }
-    counters_->pages_stored.Add();
+    RETURN_IF_ERROR(round_->Made(version.image.lsn, version.had_base));
   }
-  RETURN_IF_ERROR(round_->Made(version.image.lsn));
-  return 2 * uint64_t{slot_->page_bytes};
+  return 2 * pages.size() * slot_->page_bytes;
 }
 
 void CollectTask::Failed(const absl::Status& why, Instant now) {

@@ -1,7 +1,7 @@
 // CollectTask: makes page versions in the background and lets the log go that they replace.
 //
 // The shell around CollectRound (storage-node/segment/collect_round.h), which knows the order. One
-// segment at a time, one page a step. Internal to server/; runs on the upkeep thread.
+// segment at a time, some pages a step. Internal to server/; runs on the upkeep thread.
 #pragma once
 
 #include <functional>
@@ -37,7 +37,7 @@ class CollectTask : public UpkeepTask {
   void Begin(Instant now);
   // Carries out the round's step; gives the bytes that took.
   absl::StatusOr<uint64_t> Carry();
-  absl::StatusOr<uint64_t> MakeVersion();
+  absl::StatusOr<uint64_t> MakeVersions();
   void Failed(const absl::Status& why, Instant now);
   void Finished();
 

@@ -28,6 +28,7 @@ class CollectTaskTest : public ::testing::Test {
     options_.zone = "az1";
     options_.upkeep.interval = absl::Milliseconds(2);
     options_.upkeep.collect.min_bytes = 1;
+    options_.upkeep.collect.step_bytes = 3 * kGeometry.page_bytes;
   }
   ~CollectTaskTest() override { Stop(); }
 

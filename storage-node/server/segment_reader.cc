@@ -3,6 +3,8 @@
 
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
+#include <iterator>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -18,6 +20,14 @@ namespace {
 Lsn LogStartOf(SegmentSlot* slot) {
   std::lock_guard<std::mutex> lock(slot->mutex);
   return slot->segment.log_start();
+}
+
+// Whether copying the bytes between two records costs less than a second read.
+bool FollowsClosely(const RecordLocation& before, const RecordLocation& next) {
+  constexpr uint32_t kMaxGapBytes = 32 << 10;
+  const uint32_t end = before.offset + before.size;
+  return next.position == before.position && next.offset >= end &&
+         next.offset - end <= kMaxGapBytes;
 }
 
 }  // namespace
@@ -52,97 +62,128 @@ absl::StatusOr<protocol::ReadPagesReply> SegmentReader::ReadPages(
 
 absl::StatusOr<protocol::ReadPagesReply> SegmentReader::TryReadPages(
     SegmentSlot* slot, const protocol::ReadPagesRequest& request, Lsn log_start) {
-  std::vector<Base> bases;
+  ASSIGN_OR_RETURN(std::vector<Base> bases,
+                   ReadBases(*slot, request.pages, request.read_point, log_start));
   std::vector<Lsn> base_lsns;
-  for (const PageNo page : request.pages) {
-    ASSIGN_OR_RETURN(Base base, ReadBase(*slot, page, request.read_point, log_start));
-    base_lsns.push_back(base.image ? base.image->lsn : Lsn());
-    bases.push_back(std::move(base));
-  }
+  for (const Base& base : bases) base_lsns.push_back(base.lsn());
   absl::StatusOr<std::vector<PageReadPlan>> plans;
   {
     std::lock_guard<std::mutex> lock(slot->mutex);
     plans = slot->segment.PlanPageRead(request, base_lsns);
   }
   RETURN_IF_ERROR(plans.status());
+  if (!plans->empty() && plans->front().log_start != log_start) {
+    return absl::AbortedError("the start of the log has advanced");
+  }
+  ASSIGN_OR_RETURN(std::vector<PageFold> folds, MakePages(slot, *plans, &bases));
   protocol::ReadPagesReply reply;
-  for (size_t i = 0; i < plans->size(); ++i) {
+  reply.pages.reserve(folds.size());
+  for (size_t i = 0; i < folds.size(); ++i) {
     const PageReadPlan& plan = (*plans)[i];
-    if (plan.log_start != log_start) return absl::AbortedError("the start of the log has advanced");
-    const bool was_damaged = bases[i].is_damaged;
-    ASSIGN_OR_RETURN(Made made, MakePage(slot, plan, std::move(bases[i])));
-    const bool is_worth_it = made.applied >= store_page_after_records_ || was_damaged;
-    if (plan.may_store && made.applied > 0 && is_worth_it) Keep(*slot, plan.page, made.image);
-    reply.pages.push_back(std::move(made.image));
+    const int applied = folds[i].applied();
+    const page::PageImage& image = reply.pages.emplace_back(std::move(folds[i]).Take());
+    const bool is_worth_it = applied >= store_page_after_records_ || bases[i].is_damaged;
+    if (plan.may_store && applied > 0 && is_worth_it) Keep(*slot, plan.page, image);
   }
   counters_->page_reads.Add(reply.pages.size());
   return reply;
 }
 
-absl::StatusOr<SegmentReader::Base> SegmentReader::ReadBase(const SegmentSlot& slot, PageNo page,
-                                                            Lsn read_point, Lsn log_start) {
-  absl::StatusOr<std::optional<page::PageImage>> image =
-      store_->ReadPage(slot.id, page, read_point);
-  if (image.ok()) return Base{*std::move(image)};
-  if (!absl::IsDataLoss(image.status())) return image.status();
+absl::StatusOr<std::vector<SegmentReader::Base>> SegmentReader::ReadBases(
+    const SegmentSlot& slot, std::span<const PageNo> pages, Lsn read_point, Lsn log_start) {
+  std::vector<FoundPage> found = store_->ReadPages(slot.id, pages, read_point);
+  std::vector<Base> bases;
+  bases.reserve(pages.size());
+  for (size_t i = 0; i < pages.size(); ++i) {
+    const absl::Status& status = found[i].status();
+    if (!status.ok() && !absl::IsDataLoss(status)) return status;
+    bases.push_back(status.ok() ? Base{*std::move(found[i])}
+                                : BaseBelowDamage(slot, pages[i], read_point, log_start, status));
+  }
+  return bases;
+}
+
+SegmentReader::Base SegmentReader::BaseBelowDamage(const SegmentSlot& slot, PageNo page,
+                                                   Lsn read_point, Lsn log_start,
+                                                   const absl::Status& damage) {
   counters_->damaged_pages.Add();
   spdlog::warn("stored page version is damaged, making the page from the log{}",
                rpc::Fields("volume", FormatVolumeId(slot.id.volume), "pg", slot.id.pg, "page", page,
-                           "read_point", read_point, "error", image.status()));
+                           "read_point", read_point, "error", damage));
   book_->PageOf(slot.id, page);
   Base base{.is_damaged = true};
   // The log goes back no further than to the version that was made where it starts.
   if (log_start > Lsn() && log_start < read_point) {
-    image = store_->ReadPage(slot.id, page, log_start);
+    FoundPage image = store_->ReadPage(slot.id, page, log_start);
     if (image.ok()) base.image = *std::move(image);
   }
   return base;
 }
 
-absl::StatusOr<SegmentReader::Made> SegmentReader::MakePage(SegmentSlot* slot,
-                                                            const PageReadPlan& plan, Base base) {
-  if (base.is_damaged && plan.records.empty()) {
-    return absl::DataLossError(Text("page ", plan.page, " as of ", plan.read_point,
-                                    ": its stored version is damaged and its log, up to ",
-                                    plan.log_start, ", was collected: read elsewhere"));
+absl::StatusOr<std::vector<PageFold>> SegmentReader::MakePages(
+    SegmentSlot* slot, const std::vector<PageReadPlan>& plans, std::vector<Base>* bases) {
+  std::vector<PageFold> folds;
+  folds.reserve(plans.size());
+  std::vector<PlannedRecord> records;
+  for (size_t i = 0; i < plans.size(); ++i) {
+    const PageReadPlan& plan = plans[i];
+    Base& base = (*bases)[i];
+    if (base.is_damaged && plan.records.empty()) {
+      return absl::DataLossError(Text("page ", plan.page, " as of ", plan.read_point,
+                                      ": its stored version is damaged and its log, up to ",
+                                      plan.log_start, ", was collected: read elsewhere"));
+    }
+    ASSIGN_OR_RETURN(PageFold fold,
+                     PageFold::Start(plan.page, slot->page_bytes, std::move(base.image)));
+    folds.push_back(std::move(fold));
+    for (const RecordLocation& at : plan.records) records.push_back({at, i});
   }
-  ASSIGN_OR_RETURN(PageFold fold,
-                   PageFold::Start(plan.page, slot->page_bytes, std::move(base.image)));
-  for (const RecordLocation& at : plan.records) {
-    std::string bytes;
-    ASSIGN_OR_RETURN(const log::RecordView record, ReadRecord(slot, at, &bytes));
-    RETURN_IF_ERROR(fold.Apply(record));
+  std::ranges::sort(records, {}, [](const PlannedRecord& record) { return record.at.lsn; });
+  for (auto first = records.begin(); first != records.end();) {
+    auto end = std::next(first);
+    while (end != records.end() && FollowsClosely(std::prev(end)->at, end->at)) ++end;
+    RETURN_IF_ERROR(ApplyRun(slot, {first, end}, &folds));
+    first = end;
   }
-  const int applied = fold.applied();
-  counters_->records_applied.Add(applied);
-  return Made{std::move(fold).Take(), applied};
+  counters_->records_applied.Add(records.size());
+  return folds;
 }
 
-absl::StatusOr<log::RecordView> SegmentReader::ReadRecord(SegmentSlot* slot,
-                                                          const RecordLocation& at,
-                                                          std::string* bytes) {
-  auto found = store_->ReadRecord(slot->id, at.position, at.offset, at.size);
-  const auto verify = [&]() -> absl::StatusOr<log::RecordView> {
-    RETURN_IF_ERROR(AsLoss(found.status()));
-    *bytes = *std::move(found);
-    return VerifyRecord(slot->id, at, *bytes);
-  };
-  absl::StatusOr<log::RecordView> record = verify();
-  if (absl::IsDataLoss(record.status())) book_->Batch(slot, at.position, record.status());
-  return record;
+absl::Status SegmentReader::ApplyRun(SegmentSlot* slot, std::span<const PlannedRecord> run,
+                                     std::vector<PageFold>* folds) {
+  const RecordLocation &first = run.front().at, &last = run.back().at;
+  const absl::StatusOr<std::string> bytes = store_->ReadRecord(
+      slot->id, first.position, first.offset, last.offset + last.size - first.offset);
+  for (const auto& [at, page] : run) {
+    const absl::StatusOr<log::RecordView> record =
+        bytes.ok()
+            ? VerifyRecord(slot->id, at,
+                           std::string_view(*bytes).substr(at.offset - first.offset, at.size))
+            : AsLoss(bytes.status());
+    if (absl::IsDataLoss(record.status())) book_->Batch(slot, at.position, record.status());
+    RETURN_IF_ERROR(record.status());
+    RETURN_IF_ERROR((*folds)[page].Apply(*record));
+  }
+  return absl::OkStatus();
 }
 
-absl::StatusOr<SegmentReader::Version> SegmentReader::MakeVersion(SegmentSlot* slot, PageNo page,
-                                                                  Lsn through) {
-  ASSIGN_OR_RETURN(Base base, ReadBase(*slot, page, through, LogStartOf(slot)));
-  const bool was_damaged = base.is_damaged;
-  PageReadPlan plan;
-  {
+absl::StatusOr<std::vector<SegmentReader::Version>> SegmentReader::MakeVersions(
+    SegmentSlot* slot, std::span<const PageNo> pages, Lsn through) {
+  ASSIGN_OR_RETURN(std::vector<Base> bases, ReadBases(*slot, pages, through, LogStartOf(slot)));
+  std::vector<PageReadPlan> plans;
+  std::vector<Version> versions;
+  for (size_t i = 0; i < pages.size(); ++i) {
+    versions.push_back({.had_base = bases[i].image.has_value() || bases[i].is_damaged});
+    // Page by page, so that commits get the lock in between.
     std::lock_guard<std::mutex> lock(slot->mutex);
-    plan = slot->segment.PlanVersion(page, through, base.image ? base.image->lsn : Lsn());
+    plans.push_back(slot->segment.PlanVersion(pages[i], through, bases[i].lsn()));
   }
-  ASSIGN_OR_RETURN(Made made, MakePage(slot, plan, std::move(base)));
-  return Version{std::move(made.image), made.applied > 0 || was_damaged};
+  ASSIGN_OR_RETURN(std::vector<PageFold> folds, MakePages(slot, plans, &bases));
+  for (size_t i = 0; i < pages.size(); ++i) {
+    versions[i].is_new = folds[i].applied() > 0 || bases[i].is_damaged;
+    versions[i].image = std::move(folds[i]).Take();
+  }
+  return versions;
 }
 
 void SegmentReader::Keep(const SegmentSlot& slot, PageNo page, const page::PageImage& image) {

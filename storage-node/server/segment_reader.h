@@ -5,11 +5,13 @@
 // if that still reaches so far back; a damaged record has no such substitute here. What cannot be
 // made whole is DATA_LOSS, never an older version and never zeros. A read that a round of
 // collection overtook (its base was too old, or its records vanished) is planned anew.
-// Internal to server/.
+// The records of all pages of a request are read in the order of the log, so that one read serves
+// those of a batch. Internal to server/.
 #pragma once
 
 #include <functional>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -32,21 +34,25 @@ class SegmentReader {
                                                      const protocol::ReadPagesRequest& request);
   absl::StatusOr<protocol::ReadLogReply> ReadLog(SegmentSlot* slot,
                                                  const protocol::ReadLogRequest& request);
-  // The page as of `through`, for keeping. The log start must not move meanwhile.
   struct Version {
     page::PageImage image;
-    bool is_new = false;  // not stored yet, or only damaged
+    bool is_new = false;    // not stored yet, or only damaged
+    bool had_base = false;  // some version of the page was stored
   };
-  absl::StatusOr<Version> MakeVersion(SegmentSlot* slot, PageNo page, Lsn through);
+  // The pages as of `through`, for keeping. The log start must not move meanwhile.
+  absl::StatusOr<std::vector<Version>> MakeVersions(SegmentSlot* slot,
+                                                    std::span<const PageNo> pages, Lsn through);
 
  private:
   struct Base {
     std::optional<page::PageImage> image;
     bool is_damaged = false;  // there was a newer one, and it must be replaced
+    Lsn lsn() const { return image ? image->lsn : Lsn(); }
   };
-  struct Made {
-    page::PageImage image;
-    int applied = 0;
+  // A record, and the index of its page among those that are made together.
+  struct PlannedRecord {
+    RecordLocation at;
+    size_t page = 0;
   };
   // Reads as long as rounds of collection get in the way.
   template <typename Reply, typename Read>
@@ -57,12 +63,18 @@ class SegmentReader {
                                                         Lsn log_start);
   absl::StatusOr<protocol::ReadLogReply> TryReadLog(SegmentSlot* slot,
                                                     const protocol::ReadLogRequest& request);
-  absl::StatusOr<Base> ReadBase(const SegmentSlot& slot, PageNo page, Lsn read_point,
-                                Lsn log_start);
-  absl::StatusOr<Made> MakePage(SegmentSlot* slot, const PageReadPlan& plan, Base base);
-  // Verified; damage is reported.
-  absl::StatusOr<log::RecordView> ReadRecord(SegmentSlot* slot, const RecordLocation& at,
-                                             std::string* bytes);
+  absl::StatusOr<std::vector<Base>> ReadBases(const SegmentSlot& slot,
+                                              std::span<const PageNo> pages, Lsn read_point,
+                                              Lsn log_start);
+  Base BaseBelowDamage(const SegmentSlot& slot, PageNo page, Lsn read_point, Lsn log_start,
+                       const absl::Status& damage);
+  // Takes the images of `bases`.
+  absl::StatusOr<std::vector<PageFold>> MakePages(SegmentSlot* slot,
+                                                  const std::vector<PageReadPlan>& plans,
+                                                  std::vector<Base>* bases);
+  // Records that lie close together in one batch. They are verified, and damage is reported.
+  absl::Status ApplyRun(SegmentSlot* slot, std::span<const PlannedRecord> run,
+                        std::vector<PageFold>* folds);
   void Keep(const SegmentSlot& slot, PageNo page, const page::PageImage& image);
 
   SegmentStore* const store_;

@@ -138,8 +138,8 @@ class StorageServiceImpl : public StorageService, public Base {
                                 v1::ReadPagesResponse* response) override {
     return OnWorker(context, [=, this]() -> absl::Status {
       ASSIGN_OR_RETURN(const auto parsed, rpc::FromProto(*request));
-      ASSIGN_OR_RETURN(const auto reply, node_->ReadPages(parsed));
-      rpc::ToProto(reply, parsed, response);
+      ASSIGN_OR_RETURN(auto reply, node_->ReadPages(parsed));
+      rpc::ToProto(std::move(reply), parsed, response);
       return absl::OkStatus();
     });
   }

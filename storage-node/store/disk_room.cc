@@ -65,8 +65,8 @@ DiskRoom::DiskRoom(const RocksDbStoreOptions& options)
       kept_from_upkeep_(options.disk_reserve_bytes / 4) {}
 
 uint64_t DiskRoom::Free() const {
-  if (options_.free_bytes) return options_.free_bytes();
-  return FreeDiskBytes(options_.directory).value_or(0);
+  return last_free_ = options_.free_bytes ? options_.free_bytes()
+                                          : FreeDiskBytes(options_.directory).value_or(0);
 }
 
 absl::Status DiskRoom::Check(uint64_t bytes, uint64_t kept) {
@@ -80,8 +80,10 @@ absl::Status DiskRoom::Check(uint64_t bytes, uint64_t kept) {
                                            free, " bytes free, ", kept, " kept in reserve"));
 }
 
+// Every commit asks after its write, which has just looked.
 uint64_t DiskRoom::left() const {
-  const uint64_t free = Free();
+  const uint64_t last = last_free_;
+  const uint64_t free = last >= kPlenty && !options_.free_bytes ? last : Free();
   return free - std::min<uint64_t>(free, kept_from_batches_);
 }
 

@@ -71,6 +71,7 @@ class DiskRoom {
   std::vector<rocksdb::ColumnFamilyHandle*> families_;
   std::atomic<uint64_t> kept_from_batches_, kept_from_upkeep_;
   std::atomic<uint64_t> in_memory_{0};  // taken in since the last look, and yet to be flushed
+  mutable std::atomic<uint64_t> last_free_{0};
 
   std::mutex ballast_mutex_;
   std::atomic<bool> has_ballast_{false};

@@ -483,6 +483,16 @@ TEST_F(RocksDbDamageTest, AScanReportsDamagedPagesAndGoesOn) {
     EXPECT_TRUE(all.contains(page)) << page;
     EXPECT_THAT(*listed, ::testing::Contains(PageNo(page)));
   }
+  // In a run, too, a damaged version is never taken for an absent one.
+  const std::vector<FoundPage> run = store_->ReadPages(segment_, *listed, Lsn(999));
+  for (size_t i = 0; i < run.size(); ++i) {
+    const uint64_t page = (*listed)[i].value();
+    if (run[i].ok()) {
+      EXPECT_TRUE(run[i]->has_value() && (*run[i])->bytes == written[page]) << page;
+    } else {
+      EXPECT_TRUE(absl::IsDataLoss(run[i].status()) && damaged.contains(page)) << page;
+    }
+  }
   EXPECT_EQ(store_->ReadPage(segment_, PageNo(340), Lsn(999)).status().code(),
             absl::StatusCode::kDataLoss);
 }

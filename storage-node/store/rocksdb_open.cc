@@ -83,7 +83,7 @@ absl::StatusOr<uint64_t> ReadVersion(const RocksDatabase& database) {
 // decode(key, value) for each entry of a family.
 template <typename Decode>
 absl::Status ReadFamily(const RocksDatabase& database, Family which, Decode decode) {
-  Cursor it(database.db.get(), database.families[which], "", {});
+  Cursor it(database.db.get(), database.families[which], "", {}, Cursor::Tombstones::kConstant);
   for (it.Seek(""); it.Valid(); it.Next()) RETURN_IF_ERROR(decode(it.key(), it.value()));
   return FromRocks(it.status(), "load segments");
 }

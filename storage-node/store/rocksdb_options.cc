@@ -11,6 +11,8 @@ namespace sextant::storage {
 namespace {
 
 constexpr char kPagesName[] = "pages";  // versions are not in the write-ahead log
+// Few shards, because each must hold several batches of the log, which are up to 256 KiB large.
+constexpr int kCacheShardBits = 3;
 constexpr uint64_t kSmallMemtableBytes = 4ull << 20;
 
 rocksdb::BlockBasedTableOptions TableOptions(const std::shared_ptr<rocksdb::Cache>& cache) {
@@ -87,7 +89,7 @@ void OpenWhatCanBeRead(rocksdb::DBOptions* db) {
 }
 
 std::vector<rocksdb::ColumnFamilyDescriptor> Families(const RocksDbStoreOptions& options) {
-  const auto cache = rocksdb::NewLRUCache(options.block_cache_bytes);
+  const auto cache = rocksdb::NewLRUCache(options.block_cache_bytes, kCacheShardBits);
   const rocksdb::BlockBasedTableOptions table = TableOptions(cache);
   const auto small = FamilyOptions(kSmallMemtableBytes, table);
   // Tables of the log go as they are. Only of a very long log are they merged, when log_tables.h

@@ -16,101 +16,17 @@ namespace {
 constexpr Lsn kMaxLsn{UINT64_MAX};
 constexpr PageNo kMaxPage{UINT64_MAX};
 
-}  // namespace
-
-absl::StatusOr<std::optional<page::PageImage>> RocksDbStore::ReadPage(SegmentId segment,
-                                                                      PageNo page,
-                                                                      Lsn at_or_below) {
-  rocksdb::ReadOptions read;
-  read.prefix_same_as_start = true;
-  Cursor it(db_, family(kPages), SegmentEndKey(segment), read);
-  it.Seek(PageKey(segment, page, at_or_below));
-  RETURN_IF_ERROR(Read(it.status(), Text("read page ", page)));
-  Lsn lsn;
-  if (!it.Valid() || !ParsePageKey(it.key(), segment, page, &lsn))
-    return std::optional<page::PageImage>();
-  ASSIGN_OR_RETURN(page::PageImage image, DecodePage(segment, page, lsn, it.value()));
-  return std::optional<page::PageImage>(std::move(image));
+// Whether one walk over all tables costs less than a lookup of each page, which can skip tables.
+bool IsDenseRun(std::span<const PageNo> pages) {
+  constexpr size_t kMinPages = 8;
+  constexpr uint64_t kMaxMeanStep = 4;
+  return pages.size() >= kMinPages && std::ranges::is_sorted(pages) &&
+         pages.back() - pages.front() <= kMaxMeanStep * pages.size();
 }
 
-absl::Status RocksDbStore::WritePage(SegmentId segment, PageNo page, const page::PageImage& image) {
-  RETURN_IF_ERROR(first_error_->Get());
-  RETURN_IF_ERROR(room_->CheckUpkeep(image.bytes.size()));
-  dropper_->AwaitSegment(segment);
-  const std::string key = PageKey(segment, page, image.lsn);
-  const std::string crc = EncodePageCrc(segment, page, image);
-  const rocksdb::Slice key_part(key);
-  const std::array<rocksdb::Slice, 2> value_parts = {AsSlice(crc), AsSlice(image.bytes)};
-  rocksdb::WriteBatch batch;
-  batch.Put(family(kPages), rocksdb::SliceParts(&key_part, 1),
-            rocksdb::SliceParts(value_parts.data(), static_cast<int>(value_parts.size())));
-  return Written(db_->Write(no_wal_, &batch), "store page version");
-}
-
-absl::Status RocksDbStore::FlushPages() {
-  RETURN_IF_ERROR(first_error_->Get());
-  RETURN_IF_ERROR(Written(db_->Flush({}, family(kPages)), "flush page versions"));
-  Surroundings seen;
-  absl::Status status = NoteManifest(db_, &seen);
-  if (status.ok()) status = witness_->SaveManifest(seen.manifest_number, seen.manifest_bytes);
-  return status.ok() ? status : first_error_->Set(std::move(status));
-}
-
-absl::StatusOr<std::optional<page::PageImage>> RocksDbStore::ReadFlushedPage(SegmentId segment,
-                                                                             PageNo page, Lsn lsn) {
-  rocksdb::ReadOptions read;
-  read.read_tier = rocksdb::kPersistedTier;  // not the memtables, where no WAL has what they hold
-  rocksdb::PinnableSlice value;
-  const rocksdb::Status status =
-      db_->Get(read, family(kPages), PageKey(segment, page, lsn), &value);
-  if (status.IsNotFound()) return std::optional<page::PageImage>();
-  RETURN_IF_ERROR(Read(status, Text("read flushed page ", page)));
-  ASSIGN_OR_RETURN(page::PageImage image, DecodePage(segment, page, lsn, AsView(value)));
-  return std::optional<page::PageImage>(std::move(image));
-}
-
-PageRange PagesOf(const SegmentState& state) {
-  const uint64_t first = state.segment.pg.value() * state.descriptor.geometry.pages_per_pg;
-  return {PageNo(first), PageNo(first + state.descriptor.geometry.pages_per_pg - 1)};
-}
-
-// Where a walk through damage begins and ends.
-PageRange RocksDbStore::PagesOfSegment(SegmentId segment) const {
-  const std::optional<SegmentState> state = witness_->State(segment);
-  return state ? PagesOf(*state) : PageRange{PageNo(0), kMaxPage};
-}
-
-absl::StatusOr<std::vector<PageNo>> RocksDbStore::ListPages(SegmentId segment, PageNo from,
-                                                            size_t limit) {
-  Cursor it(db_, family(kPages), SegmentEndKey(segment), walk_);
-  const PageRange range = PagesOfSegment(segment);
-  std::vector<PageNo> pages;
-  for (PageNo next = from; pages.size() < limit;) {
-    it.Seek(PageKey(segment, next, kMaxLsn));
-    PageNo page = next;
-    Lsn lsn;
-    if (IsDamage(it.status())) {
-      repair_mark_->SetVerify();
-      if (next > range.last) break;
-      page = std::max(next, range.first);  // a damaged block: it may hold this page
-    } else {
-      RETURN_IF_ERROR(FromRocks(it.status(), "list pages"));
-      if (!it.Valid() || !ParsePageKey(it.key(), segment, &page, &lsn)) break;
-    }
-    pages.push_back(page);
-    next = page.Next();
-  }
-  return pages;
-}
-
-absl::StatusOr<std::optional<PageNo>> ScanPageFamily(
-    rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family, SegmentId segment, PageNo from,
-    const PageRange& range, size_t limit,
+absl::StatusOr<std::optional<PageNo>> ScanVersions(
+    Cursor& it, SegmentId segment, PageNo from, const PageRange& range, size_t limit,
     const std::function<void(PageNo, Lsn, const absl::StatusOr<page::PageImage>&)>& visit) {
-  rocksdb::ReadOptions walk;
-  walk.total_order_seek = true;
-  walk.fill_cache = false;
-  Cursor it(db, family, SegmentEndKey(segment), walk);
   PageNo page = from;
   std::optional<PageNo> visited;  // the last one, to count pages and not versions
   size_t pages = 0;
@@ -142,15 +58,146 @@ absl::StatusOr<std::optional<PageNo>> ScanPageFamily(
   }
 }
 
+}  // namespace
+
+std::unique_ptr<Cursor> RocksDbStore::OpenPages(SegmentId segment,
+                                                const rocksdb::ReadOptions& how) {
+  const auto open = [&](Cursor::Tombstones tombstones) {
+    return std::make_unique<Cursor>(db_, family(kPages), SegmentEndKey(segment), how, tombstones);
+  };
+  if (!may_have_dropped_pages_) {
+    std::unique_ptr<Cursor> it = open(Cursor::Tombstones::kNone);
+    if (!may_have_dropped_pages_) return it;  // no drop came in between
+  }
+  return open(Cursor::Tombstones::kMayChange);
+}
+
+FoundPage RocksDbStore::VersionAt(const Cursor& it, SegmentId segment, PageNo page) {
+  if (!it.status().ok()) return Read(it.status(), Text("read page ", page));
+  Lsn lsn;
+  if (!it.Valid() || !ParsePageKey(it.key(), segment, page, &lsn)) {
+    return std::optional<page::PageImage>();
+  }
+  ASSIGN_OR_RETURN(page::PageImage image, DecodePage(segment, page, lsn, it.value()));
+  return std::optional<page::PageImage>(std::move(image));
+}
+
+FoundPage RocksDbStore::ReadPage(SegmentId segment, PageNo page, Lsn at_or_below) {
+  rocksdb::ReadOptions read;
+  read.prefix_same_as_start = true;
+  const std::unique_ptr<Cursor> it = OpenPages(segment, read);
+  it->Seek(PageKey(segment, page, at_or_below));
+  return VersionAt(*it, segment, page);
+}
+
+std::vector<FoundPage> RocksDbStore::ReadPages(SegmentId segment, std::span<const PageNo> pages,
+                                               Lsn at_or_below) {
+  if (!IsDenseRun(pages)) return SegmentStore::ReadPages(segment, pages, at_or_below);
+  std::vector<FoundPage> found;
+  found.reserve(pages.size());
+  const std::unique_ptr<Cursor> it = OpenPages(segment, walk_);
+  for (const PageNo page : pages) {
+    it->Advance(PageKey(segment, page, at_or_below));
+    // The damage that a walk meets may be that of another page.
+    found.push_back(it->status().ok() ? VersionAt(*it, segment, page)
+                                      : ReadPage(segment, page, at_or_below));
+  }
+  return found;
+}
+
+absl::Status RocksDbStore::WritePage(SegmentId segment, PageNo page, const page::PageImage& image) {
+  RETURN_IF_ERROR(first_error_->Get());
+  RETURN_IF_ERROR(room_->CheckUpkeep(image.bytes.size()));
+  dropper_->AwaitSegment(segment);
+  const std::string key = PageKey(segment, page, image.lsn);
+  const std::string crc = EncodePageCrc(segment, page, image);
+  const rocksdb::Slice key_part(key);
+  const std::array<rocksdb::Slice, 2> value_parts = {AsSlice(crc), AsSlice(image.bytes)};
+  rocksdb::WriteBatch batch;
+  batch.Put(family(kPages), rocksdb::SliceParts(&key_part, 1),
+            rocksdb::SliceParts(value_parts.data(), static_cast<int>(value_parts.size())));
+  return Written(db_->Write(no_wal_, &batch), "store page version");
+}
+
+absl::Status RocksDbStore::FlushPages() {
+  RETURN_IF_ERROR(first_error_->Get());
+  RETURN_IF_ERROR(Written(db_->Flush({}, family(kPages)), "flush page versions"));
+  Surroundings seen;
+  absl::Status status = NoteManifest(db_, &seen);
+  if (status.ok()) status = witness_->SaveManifest(seen.manifest_number, seen.manifest_bytes);
+  return status.ok() ? status : first_error_->Set(std::move(status));
+}
+
+bool RocksDbStore::MayHaveUnflushedPages() { return HasMemtableEntries(db_, family(kPages)); }
+
+absl::StatusOr<std::optional<page::PageImage>> RocksDbStore::ReadFlushedPage(SegmentId segment,
+                                                                             PageNo page, Lsn lsn) {
+  rocksdb::ReadOptions read;
+  read.read_tier = rocksdb::kPersistedTier;  // not the memtables, where no WAL has what they hold
+  rocksdb::PinnableSlice value;
+  const rocksdb::Status status =
+      db_->Get(read, family(kPages), PageKey(segment, page, lsn), &value);
+  if (status.IsNotFound()) return std::optional<page::PageImage>();
+  RETURN_IF_ERROR(Read(status, Text("read flushed page ", page)));
+  ASSIGN_OR_RETURN(page::PageImage image, DecodePage(segment, page, lsn, AsView(value)));
+  return std::optional<page::PageImage>(std::move(image));
+}
+
+PageRange PagesOf(const SegmentState& state) {
+  const uint64_t first = state.segment.pg.value() * state.descriptor.geometry.pages_per_pg;
+  return {PageNo(first), PageNo(first + state.descriptor.geometry.pages_per_pg - 1)};
+}
+
+// Where a walk through damage begins and ends.
+PageRange RocksDbStore::PagesOfSegment(SegmentId segment) const {
+  const std::optional<SegmentState> state = witness_->State(segment);
+  return state ? PagesOf(*state) : PageRange{PageNo(0), kMaxPage};
+}
+
+absl::StatusOr<std::vector<PageNo>> RocksDbStore::ListPages(SegmentId segment, PageNo from,
+                                                            size_t limit) {
+  const std::unique_ptr<Cursor> cursor = OpenPages(segment, walk_);
+  Cursor& it = *cursor;
+  const PageRange range = PagesOfSegment(segment);
+  std::vector<PageNo> pages;
+  for (PageNo next = from; pages.size() < limit;) {
+    it.Seek(PageKey(segment, next, kMaxLsn));
+    PageNo page = next;
+    Lsn lsn;
+    if (IsDamage(it.status())) {
+      repair_mark_->SetVerify();
+      if (next > range.last) break;
+      page = std::max(next, range.first);  // a damaged block: it may hold this page
+    } else {
+      RETURN_IF_ERROR(FromRocks(it.status(), "list pages"));
+      if (!it.Valid() || !ParsePageKey(it.key(), segment, &page, &lsn)) break;
+    }
+    pages.push_back(page);
+    next = page.Next();
+  }
+  return pages;
+}
+
+absl::StatusOr<std::optional<PageNo>> ScanPageFamily(
+    rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family, SegmentId segment, PageNo from,
+    const PageRange& range, size_t limit,
+    const std::function<void(PageNo, Lsn, const absl::StatusOr<page::PageImage>&)>& visit) {
+  rocksdb::ReadOptions walk;
+  walk.total_order_seek = true;
+  walk.fill_cache = false;
+  Cursor it(db, family, SegmentEndKey(segment), walk, Cursor::Tombstones::kMayChange);
+  return ScanVersions(it, segment, from, range, limit, visit);
+}
+
 absl::StatusOr<std::optional<PageNo>> RocksDbStore::ScanPages(
     SegmentId segment, PageNo from, size_t limit,
     const std::function<void(PageNo, Lsn, const absl::StatusOr<page::PageImage>&)>& visit) {
-  return ScanPageFamily(db_, family(kPages), segment, from, PagesOfSegment(segment), limit,
-                        [&](PageNo page, Lsn lsn, const absl::StatusOr<page::PageImage>& image) {
-                          if (lsn == Lsn() && absl::IsDataLoss(image.status()))
-                            repair_mark_->SetVerify();
-                          visit(page, lsn, image);
-                        });
+  return ScanVersions(*OpenPages(segment, walk_), segment, from, PagesOfSegment(segment), limit,
+                      [&](PageNo page, Lsn lsn, const absl::StatusOr<page::PageImage>& image) {
+                        if (lsn == Lsn() && absl::IsDataLoss(image.status()))
+                          repair_mark_->SetVerify();
+                        visit(page, lsn, image);
+                      });
 }
 
 absl::Status RocksDbStore::DropPageVersion(SegmentId segment, PageNo page, Lsn lsn) {
@@ -160,19 +207,26 @@ absl::Status RocksDbStore::DropPageVersion(SegmentId segment, PageNo page, Lsn l
 }
 
 absl::Status RocksDbStore::DropPageVersions(SegmentId segment, PageNo page, Lsn below) {
+  const PageVersion kept{page, below};
+  return DropOlderVersions(segment, {&kept, 1});
+}
+
+absl::Status RocksDbStore::DropOlderVersions(SegmentId segment, std::span<const PageVersion> kept) {
   RETURN_IF_ERROR(first_error_->Get());
-  if (below == Lsn()) return absl::OkStatus();
-  const std::string begin = PageKey(segment, page, Lsn(below.value() - 1));
   rocksdb::WriteBatch batch;
-  Cursor it(db_, family(kPages), SegmentEndKey(segment), walk_);
-  Lsn lsn;
-  for (it.Seek(begin); it.Valid() && ParsePageKey(it.key(), segment, page, &lsn); it.Next()) {
-    // One by one: a range tombstone per page would make every later read slower.
-    batch.Delete(family(kPages), AsSlice(it.key()));
+  const std::unique_ptr<Cursor> it = OpenPages(segment, walk_);
+  for (const auto& [page, below] : kept) {
+    if (below == Lsn()) continue;
+    it->Advance(PageKey(segment, page, Lsn(below.value() - 1)));
+    for (Lsn lsn; it->Valid() && ParsePageKey(it->key(), segment, page, &lsn); it->Next()) {
+      // One by one: a range tombstone per page would make every later read slower.
+      batch.Delete(family(kPages), AsSlice(it->key()));
+    }
+    if (it->status().ok()) continue;
+    // What cannot be read, and what lies behind it, stays until the table is rewritten.
+    const absl::Status read = Read(it->status(), Text("drop versions of page ", page));
+    if (!absl::IsDataLoss(read)) return read;
   }
-  // What cannot be read, and what lies behind it, stays until the table is rewritten.
-  const absl::Status read = Read(it.status(), Text("drop versions of page ", page));
-  if (!absl::IsDataLoss(read)) RETURN_IF_ERROR(read);
   if (batch.Count() == 0) return absl::OkStatus();
   return Written(db_->Write(no_wal_, &batch), "drop page versions");
 }

@@ -47,6 +47,7 @@ RocksDbStore::RocksDbStore(RocksDbStoreOptions options, std::shared_ptr<FirstErr
       room_(std::move(room)),
       directory_(directory),
       lost_(std::move(lost)),
+      may_have_dropped_pages_(MayHaveRangeTombstones(db_, family(kPages))),
       log_tables_(db_, family(kLog)) {
   sync_.sync = true;
   no_wal_.disableWAL = true;
@@ -90,6 +91,7 @@ absl::Status RocksDbStore::Commit(const StoreWrite& write) {
 absl::Status RocksDbStore::Write(const StoreWrite& write) {
   RETURN_IF_ERROR(first_error_->Get());
   rocksdb::WriteBatch batch;
+  if (!write.dropped_segments.empty()) may_have_dropped_pages_ = true;
   for (const SegmentId segment : write.dropped_segments) database_.DropSegment(segment, &batch);
   for (const LogDrop& drop : write.log_drops) {
     batch.DeleteRange(family(kLog), SegmentKey(drop.segment), LogKey(drop.segment, drop.before));
@@ -153,7 +155,8 @@ absl::StatusOr<bool> ScanLogFamily(
     const std::function<void(LogPosition, std::shared_ptr<const std::string>)>& visit) {
   rocksdb::ReadOptions read;
   read.readahead_size = 1 << 20;
-  Cursor it(db, family, SegmentEndKey(segment), read);
+  // The log is scanned only at the start.
+  Cursor it(db, family, SegmentEndKey(segment), read, Cursor::Tombstones::kConstant);
   LogPosition next = from;
   bool is_damaged = false;
   it.Seek(LogKey(segment, next));

@@ -4,9 +4,11 @@
 // rocksdb_salvage.cc: what is damaged.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -16,6 +18,7 @@
 #include "storage-node/store/disk_room.h"
 #include "storage-node/store/log_tables.h"
 #include "storage-node/store/repair_mark.h"
+#include "storage-node/store/rocksdb_cursor.h"
 #include "storage-node/store/rocksdb_errors.h"
 #include "storage-node/store/rocksdb_options.h"
 #include "storage-node/store/rocksdb_store.h"
@@ -92,8 +95,11 @@ class RocksDbStore : public SegmentStore {
                                          uint32_t size) override;
   absl::StatusOr<std::optional<page::PageImage>> ReadPage(SegmentId segment, PageNo page,
                                                           Lsn at_or_below) override;
+  std::vector<FoundPage> ReadPages(SegmentId segment, std::span<const PageNo> pages,
+                                   Lsn at_or_below) override;
   absl::Status WritePage(SegmentId segment, PageNo page, const page::PageImage& image) override;
   absl::Status FlushPages() override;
+  bool MayHaveUnflushedPages() override;
   absl::StatusOr<std::optional<page::PageImage>> ReadFlushedPage(SegmentId segment, PageNo page,
                                                                  Lsn lsn) override;
   absl::StatusOr<std::vector<PageNo>> ListPages(SegmentId segment, PageNo from,
@@ -103,6 +109,7 @@ class RocksDbStore : public SegmentStore {
       const std::function<void(PageNo, Lsn, const absl::StatusOr<page::PageImage>&)>& visit)
       override;
   absl::Status DropPageVersions(SegmentId segment, PageNo page, Lsn below) override;
+  absl::Status DropOlderVersions(SegmentId segment, std::span<const PageVersion> kept) override;
   absl::Status DropPageVersion(SegmentId segment, PageNo page, Lsn lsn) override;
 
  private:
@@ -110,6 +117,9 @@ class RocksDbStore : public SegmentStore {
   absl::Status Write(const StoreWrite& write);
   // Gives back the room of what a write that is durable dropped.
   void DropTables(const StoreWrite& write);
+  std::unique_ptr<Cursor> OpenPages(SegmentId segment, const rocksdb::ReadOptions& how);
+  // The version at the cursor, if it is one of `page`.
+  FoundPage VersionAt(const Cursor& it, SegmentId segment, PageNo page);
   PageRange PagesOfSegment(SegmentId segment) const;
   // The error of a read; damage is noted for the next start.
   absl::Status Read(const rocksdb::Status& status, std::string_view doing);
@@ -126,6 +136,7 @@ class RocksDbStore : public SegmentStore {
   const std::unique_ptr<DiskRoom> room_;
   const DirectoryId directory_;
   std::vector<LostPage> lost_;
+  std::atomic<bool> may_have_dropped_pages_;  // under a range tombstone
   rocksdb::WriteOptions sync_;
   rocksdb::WriteOptions no_wal_;
   rocksdb::ReadOptions walk_;              // of many pages

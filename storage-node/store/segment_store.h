@@ -22,6 +22,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -29,6 +30,7 @@
 #include "absl/status/statusor.h"
 #include "common/base/directory_id.h"
 #include "common/base/ids.h"
+#include "common/base/status.h"
 #include "common/log/lsn.h"
 #include "common/page/delta.h"
 #include "common/quorum/quorum.h"
@@ -102,6 +104,16 @@ struct LostPage {
   Lsn lsn;
 };
 
+// A stored version of a page.
+struct PageVersion {
+  PageNo page;
+  Lsn lsn;
+  bool operator==(const PageVersion&) const = default;
+};
+
+// The outcome of looking for a stored version; nullopt if there is none.
+using FoundPage = absl::StatusOr<std::optional<page::PageImage>>;
+
 // All of it becomes durable together, with one sync, or (after a crash) none of it.
 struct StoreWrite {
   std::vector<LogAppend> log;
@@ -155,7 +167,7 @@ class SegmentStore {
   // One stored batch, whole. NOT_FOUND: that position holds nothing. DATA_LOSS: what it holds is
   // damaged, the segment has to be told.
   virtual absl::StatusOr<std::string> ReadBatch(SegmentId segment, LogPosition position) = 0;
-  // `size` bytes at `offset` of a stored batch: one encoded record. Errors as of ReadBatch.
+  // `size` bytes at `offset` of a stored batch: encoded records. Errors as of ReadBatch.
   virtual absl::StatusOr<std::string> ReadRecord(SegmentId segment, LogPosition position,
                                                  uint32_t offset, uint32_t size) = 0;
 
@@ -163,12 +175,21 @@ class SegmentStore {
   // its checksum (over volume, pg, page, LSN and bytes) does not match.
   virtual absl::StatusOr<std::optional<page::PageImage>> ReadPage(SegmentId segment, PageNo page,
                                                                   Lsn at_or_below) = 0;
+  // ReadPage for each of `pages`. Runs of ascending pages cost less than single reads.
+  virtual std::vector<FoundPage> ReadPages(SegmentId segment, std::span<const PageNo> pages,
+                                           Lsn at_or_below) {
+    std::vector<FoundPage> found;
+    for (const PageNo page : pages) found.push_back(ReadPage(segment, page, at_or_below));
+    return found;
+  }
   // Keeps a materialised version, not synced. A version of that page and LSN is replaced.
   // RESOURCE_EXHAUSTED: no room, nothing was kept.
   virtual absl::Status WritePage(SegmentId segment, PageNo page, const page::PageImage& image) = 0;
   // Once it returns, every version that was given to WritePage before the call survives a power
   // loss. Errors are for ever, as of Commit.
   virtual absl::Status FlushPages() = 0;
+  // False: everything that was read before this call would survive a power loss.
+  virtual bool MayHaveUnflushedPages() { return true; }
   // The version of exactly that LSN as a power loss would leave it: what WritePage and the drops
   // did since the last flush is looked past. For reading back what FlushPages was to keep: a copy
   // that somebody has written since would hide that it is not there. nullopt: nothing is kept of
@@ -191,6 +212,11 @@ class SegmentStore {
   // Drops the versions of a page whose LSN is below `below`. Not synced: after a crash they may be
   // there again. It never lasts while what was written before it is lost.
   virtual absl::Status DropPageVersions(SegmentId segment, PageNo page, Lsn below) = 0;
+  // DropPageVersions below each of `kept`, whose pages ascend.
+  virtual absl::Status DropOlderVersions(SegmentId segment, std::span<const PageVersion> kept) {
+    for (const auto& [page, lsn] : kept) RETURN_IF_ERROR(DropPageVersions(segment, page, lsn));
+    return absl::OkStatus();
+  }
   // Drops the version of exactly that LSN, whether it can be read or not. Not synced; likewise.
   virtual absl::Status DropPageVersion(SegmentId segment, PageNo page, Lsn lsn) = 0;
 };

@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 
+#include "common/base/prng.h"
 #include "common/base/text.h"
 #include "storage-node/store/rocksdb_store.h"
 #include "tests/support/memory_store.h"
@@ -386,6 +387,50 @@ TEST_P(StoreContractTest, OlderVersionsOfAPageAreDropped) {
   }
   ASSERT_TRUE(store_->DropPageVersions(a_, PageNo(7), Lsn(9)).ok());
   EXPECT_THAT(Pages(a_), ::testing::ElementsAre(6, 8));
+}
+
+TEST_P(StoreContractTest, RunsOfPagesAreReadAndDroppedAsSinglePagesAre) {
+  Prng prng(3);
+  std::vector<PageNo> run;
+  for (uint64_t page = 0; page < 70; page += 1 + prng.Below(2)) run.emplace_back(page);
+  const auto expect_alike = [&](uint64_t at) {
+    const std::vector<FoundPage> found = store_->ReadPages(a_, run, Lsn(at));
+    ASSERT_EQ(found.size(), run.size());
+    for (size_t i = 0; i < run.size(); ++i) {
+      ASSERT_TRUE(found[i].ok()) << found[i].status();
+      const auto& image = *found[i];
+      EXPECT_EQ(image ? Text(image->lsn, "=", image->bytes) : "none", Page(a_, run[i].value(), at));
+    }
+  };
+  ASSERT_TRUE(Keep(b_, 65, 1, "neighbour").ok());
+  for (uint64_t lsn = 1; lsn <= 300; ++lsn) {
+    ASSERT_TRUE(Keep(a_, prng.Below(1 + prng.Below(64)), lsn, Text("v", lsn)).ok());
+    if (lsn % 120 == 0) {
+      ASSERT_TRUE(store_->FlushPages().ok());
+    }
+  }
+  EXPECT_TRUE(store_->MayHaveUnflushedPages());
+  for (const uint64_t at : {1, 50, 200, 300}) expect_alike(at);
+
+  std::vector<PageVersion> kept;
+  for (const PageNo page : run) {
+    const FoundPage found = store_->ReadPage(a_, page, Lsn(200));
+    if (found->has_value()) kept.push_back({page, (*found)->lsn});
+  }
+  ASSERT_TRUE(store_->DropOlderVersions(a_, kept).ok());
+  for (const auto& [page, lsn] : kept) {
+    EXPECT_EQ(Page(a_, page.value(), 200), Text(lsn, "=v", lsn));
+    EXPECT_EQ(Page(a_, page.value(), lsn.value() - 1), "none");
+  }
+  expect_alike(200);
+
+  ASSERT_TRUE(store_->Commit({.dropped_segments = {a_}}).ok());
+  for (int round = 0; round < 2; ++round) {
+    for (const FoundPage& found : store_->ReadPages(a_, run, Lsn(300))) {
+      EXPECT_TRUE(found.ok() && !found->has_value());
+    }
+    Reopen();
+  }
 }
 
 TEST_P(StoreContractTest, AFullDiskStillCollectsGarbage) {

@@ -60,7 +60,9 @@ void DrawDisk(Prng* rng, Plan* plan) {
 
 void DrawUpkeep(Prng* rng, Plan* plan) {
   storage::UpkeepOptions& upkeep = plan->storage.upkeep;
-  upkeep.collect = {.min_bytes = Spread(rng, 200, 7), .max_records = Spread(rng, 4, 7)};
+  upkeep.collect = {.min_bytes = Spread(rng, 200, 7),
+                    .max_records = Spread(rng, 4, 7),
+                    .step_bytes = Spread(rng, 512, 4)};
   upkeep.scrub = {.interval = SpreadMs(rng, 100, 5),
                   .log_bytes_per_step = Spread(rng, 100, 6),
                   .pages_per_step = rng->Between(1, 6)};
