@@ -17,6 +17,10 @@ class LargeVolumeRecovery : public ::testing::Test {
 
   LargeVolumeRecovery() {
     recovery_.Start(now_);
+    AnswerDiscovery();
+  }
+
+  void AnswerDiscovery() {
     for (quorum::Slot slot = 0; slot < quorum::kMembers; ++slot) {
       protocol::NodeStatus node;
       for (uint32_t pg = 0; pg < kGroups; ++pg) node.segments.push_back(Empty({PgId(pg), slot}));
@@ -61,7 +65,7 @@ class LargeVolumeRecovery : public ::testing::Test {
     return counts;
   }
 
-  Recovery recovery_{testing::kVolume, testing::kMe, testing::kNodes, {}};
+  Recovery recovery_{testing::kVolume, testing::kMe, testing::kNodes, {.max_attempts_if_large = 2}};
   Instant now_;
 };
 
@@ -89,6 +93,20 @@ TEST_F(LargeVolumeRecovery, AFailedClaimIsRepeatedAndSettledGroupsAreLeftAlone) 
     for (const Recovery::RaiseEpoch& claim : Wait()) Accept(claim);
   }
   EXPECT_EQ(recovery_.phase(), Recovery::Phase::kOpen) << recovery_.Describe();
+}
+
+TEST_F(LargeVolumeRecovery, YieldsToARivalThatRefusesItsSecondClaim) {
+  const absl::Status superseded = absl::FailedPreconditionError("a higher epoch is promised");
+  Recovery::RaiseEpoch claim = Wait().at(0);
+  recovery_.EpochRaised(claim.member, superseded, now_, claim.round);
+  ASSERT_EQ(recovery_.phase(), Recovery::Phase::kDiscover);
+  Wait();
+  AnswerDiscovery();
+  claim = Wait().at(0);
+  recovery_.EpochRaised(claim.member, superseded, now_, claim.round);
+  EXPECT_EQ(recovery_.phase(), Recovery::Phase::kFailed);
+  EXPECT_TRUE(LostToRival(recovery_.error())) << recovery_.error();
+  EXPECT_FALSE(LostToRival(superseded));
 }
 
 }  // namespace

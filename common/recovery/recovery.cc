@@ -6,12 +6,20 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/cord.h"
 #include "common/base/check.h"
 #include "common/base/text.h"
 #include "common/recovery/provisional.h"
 #include "common/volume/truncations.h"
 
 namespace sextant::compute {
+namespace {
+
+constexpr char kRivalPayload[] = "sextant/lost-to-rival";
+
+}  // namespace
+
+bool LostToRival(const absl::Status& error) { return error.GetPayload(kRivalPayload).has_value(); }
 
 Recovery::Recovery(VolumeId volume, WriterId writer, std::vector<std::string> nodes,
                    Options options)
@@ -92,10 +100,13 @@ void Recovery::ChooseClaim() {
 }
 
 void Recovery::Restart(const std::string& why, Instant now) {
-  if (attempts_ == options_.max_attempts) {
-    return Fail(absl::FailedPreconditionError(
+  const bool yields_early = HasManyGroups() && !IsRepair();
+  if (attempts_ >= (yields_early ? options_.max_attempts_if_large : options_.max_attempts)) {
+    absl::Status error = absl::FailedPreconditionError(
         Text("another compute node keeps claiming volume ", FormatVolumeId(volume_), " after ",
-             attempts_, " attempts (", why, "); let it be the writer, or stop it and try again")));
+             attempts_, " attempts (", why, "); let it be the writer, or stop it and try again"));
+    error.SetPayload(kRivalPayload, absl::Cord());
+    return Fail(std::move(error));
   }
   // Rivals draw different pauses, growing, so that one of them gets through.
   const WriterId own = terms_.term() > MirrorTerm() ? claimant_ : writer_;

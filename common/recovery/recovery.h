@@ -83,16 +83,21 @@ struct RecoveredVolume {
   std::vector<volume::CopyGoal> copy_goals = {};  // by PG, for new members; empty without a term
 };
 
+// Whether a recovery has failed because another compute node claimed the volume too.
+bool LostToRival(const absl::Status& error);
+
 class Recovery {
  public:
   struct Options {
     uint64_t lal = kDefaultLal;  // of the writer to be; earlier ones may have had another
     absl::Duration retry_interval = absl::Milliseconds(500);
     int max_attempts = 16;             // claims made before another claimant is left to win
+    int max_attempts_if_large = 16;    // the same where each claim takes long
     std::optional<Adoption> adoption;  // to keep another region's log; empty: to write
     // The segments may have kept another region's log: from now on this region writes.
     bool takes_region = false;
-    size_t max_eager_groups = 16;  // a volume with more moves on at ticks only
+    size_t max_eager_groups =
+        volume::kMaxSmallVolumeGroups;  // a volume with more moves on at ticks only
     NodeNames lost;  // storage nodes that the operator has declared lost; not with `adoption`
     // At least the lease of reads that a storage node grants.
     absl::Duration lease_of_lost = absl::Seconds(1);

@@ -2,7 +2,8 @@
 //
 // A table that was filled in order lies in pages of rising number, so a scan reads upwards with few
 // gaps. Once a connection has done so for a while, what follows is asked for in one request, twice
-// as much each time, up to a bound. It is asked for again when half of it is used up.
+// as much each time, up to a bound. The next request leaves when the scan has reached the pages of
+// the last one.
 #pragma once
 
 #include <algorithm>
@@ -17,7 +18,8 @@ class ReadAhead {
   static constexpr uint64_t kMaxGap = 4;     // interior pages, pages of others
   static constexpr int kStepsToBelieve = 4;  // upwards, before anything is fetched
   static constexpr uint64_t kFirstPages = 8;
-  static constexpr uint64_t kMaxPages = 64;
+
+  explicit ReadAhead(uint64_t max_pages = 64) : max_pages_(std::max(max_pages, kFirstPages)) {}
 
   struct Range {
     PageNo first;
@@ -37,18 +39,19 @@ class ReadAhead {
     if (steps_ == kStepsToBelieve) {
       pages_ = kFirstPages;
       fetched_ = page.Next();
-    } else if (page + pages_ / 4 < fetched_) {
-      return {};  // more than half of the last, which was half as large, is ahead
+    } else if (page + pages_ < fetched_) {
+      return {};
     }
     const PageNo first = std::max(fetched_, page.Next());
     if (first >= end) return {};
     const uint64_t count = std::min(pages_, end - first);
     fetched_ = first + count;
-    pages_ = std::min(pages_ * 2, kMaxPages);
+    pages_ = std::min(pages_ * 2, max_pages_);
     return {first, count};
   }
 
  private:
+  uint64_t max_pages_;
   PageNo last_;
   int steps_ = 0;
   uint64_t pages_ = kFirstPages;

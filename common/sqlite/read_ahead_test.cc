@@ -48,5 +48,17 @@ TEST(ReadAhead, PointReadsFetchNothing) {
   EXPECT_EQ(fetched, 0u);
 }
 
+TEST(ReadAhead, StaysBetweenOneAndTwoWindowsAhead) {
+  ReadAhead ahead(512);
+  uint64_t fetched_below = 0;
+  for (uint64_t page = 0; page < 10'000; ++page) {
+    const ReadAhead::Range range = ahead.Read(PageNo(page), PageNo(100'000));
+    if (range.count > 0) fetched_below = range.first.value() + range.count;
+    if (page < 1000) continue;
+    ASSERT_GE(fetched_below - page, 512u);
+    ASSERT_LE(fetched_below - page, 1024u);
+  }
+}
+
 }  // namespace
 }  // namespace sextant::sql

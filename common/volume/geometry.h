@@ -8,6 +8,9 @@
 
 namespace sextant::volume {
 
+// A volume with more protection groups is large (docs/design/protocol.md, "Large volumes").
+inline constexpr uint32_t kMaxSmallVolumeGroups = 16;
+
 inline constexpr uint64_t kDefaultSegmentBytes = 10ull << 30;  // SIGMOD'17, section 2.2: 10 GB
 
 // Fixed at creation, but for pg_count, which grows and raises the epoch by one for every group: of

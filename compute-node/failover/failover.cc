@@ -160,6 +160,7 @@ void Failover::Weigh(Instant now, bool is_over) {
   obstacle_ = obstacle;
   turn_began_.reset();
   was_silent_ = silence >= options_.after / 2;
+  if (obstacle.empty() && !was_silent_) saw_opening_ = false;
   WaitFor(obstacle.empty() ? options_.after - silence - options_.after / kMargin
                            : options_.after / kObstacle,
           now);
@@ -180,20 +181,29 @@ void Failover::Decide(Instant now) {
   absl::Duration needed = options_.after * (1 << std::min(options_.failed_claims, kMostDoublings));
   int turn = 0;
   bool is_opened = false;
+  const uint32_t pg_count = Look().pg_count;
   for (const ComputeNodeWord& other : compute_nodes_) {
     if (other.standing == Standing::kLeads) {
       return WaitFor(options_.after / 2, now);
     }
-    is_opened |= other.standing == Standing::kOpens;
+    saw_opening_ |= other.standing == Standing::kOpens;
+    is_opened |= MayBeOpening(other, pg_count);
     turn += GoesBefore(other) ? 1 : 0;
   }
-  if (is_opened) needed *= kTimesToOpen * (1 + Look().pg_count / kGroupsPerOpening);
+  if (is_opened) needed *= kTimesToOpen * (1 + pg_count / kGroupsPerOpening);
   if (silence_ < needed) return WaitFor(needed - silence_ - (now - silent_at_), now);
   if (!turn_began_) turn_began_ = now;
   const absl::Duration left = options_.after / kTurn * turn - (now - *turn_began_);
   if (left > absl::ZeroDuration()) return WaitFor(left, now);
   phase_ = Phase::kClaims;
   duties_.claims = true;
+}
+
+// The discovery of many groups can keep a node from answering. A reader without a VDL has never
+// reached a writer, so the node that is late has probably just started too.
+bool Failover::MayBeOpening(const ComputeNodeWord& other, uint32_t pg_count) const {
+  if (other.standing != Standing::kLate) return other.standing == Standing::kOpens;
+  return pg_count >= kGroupsPerOpening && (saw_opening_ || vdl_ == Lsn());
 }
 
 bool Failover::GoesBefore(const ComputeNodeWord& other) const {

@@ -35,6 +35,7 @@ struct ComputeNodeWord {
     kLeads,    // an open writer
     kOpens,    // about to lead
     kFollows,  // a reader
+    kLate,     // it is there, but did not answer in time
   };
   Standing standing = Standing::kSilent;
   std::string node = {};
@@ -70,6 +71,8 @@ class Failover {
                        Instant now);
   void ComputeNodeAnswered(const ComputeNodeWord& word, Instant now);
 
+  // Tick has nothing to do before then, unless an answer comes.
+  Instant sleeps_until() const { return phase_ == Phase::kWaits ? next_at_ : Instant(); }
   // Why this node could not lead, for people; empty: it could.
   const std::string& obstacle() const { return obstacle_; }
 
@@ -85,6 +88,7 @@ class Failover {
   Picture Look() const;
   void Weigh(Instant now, bool is_over);
   void Decide(Instant now);
+  bool MayBeOpening(const ComputeNodeWord& other, uint32_t pg_count) const;
   bool GoesBefore(const ComputeNodeWord& other) const;
   void WaitFor(absl::Duration silence, Instant now);
 
@@ -94,9 +98,10 @@ class Failover {
   std::vector<ComputeNodeWord> compute_nodes_;  // that have answered
   Lsn vdl_;
   Instant next_at_, asked_at_;
-  absl::Duration silence_;   // that a read quorum tells of
-  Instant silent_at_;        // when it told so
-  bool was_silent_ = false;  // the time before
+  absl::Duration silence_;    // that a read quorum tells of
+  Instant silent_at_;         // when it told so
+  bool was_silent_ = false;   // the time before
+  bool saw_opening_ = false;  // a node was about to lead, and no writer was heard since
   // Since when this node would claim the place if nobody went before it.
   std::optional<Instant> turn_began_;
   std::string obstacle_ = "it has not heard of the storage nodes yet";

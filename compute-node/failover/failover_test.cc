@@ -43,6 +43,7 @@ class World {
     int open_at = 0;
     int next_sign_at = 0;
     bool reaches_storage = true;
+    bool is_late = false;  // with its status
     Lsn vdl{100};
     Failover::Options options;
     std::unique_ptr<Failover> machine;  // of a reader
@@ -96,6 +97,7 @@ class World {
   std::vector<ComputeNode> nodes;
   std::vector<std::string> claims;  // in order
   std::vector<int> claimed_at;
+  uint32_t pg_count = 1;
   int now = 0;
 
  private:
@@ -155,6 +157,7 @@ class World {
   protocol::NodeStatus Status(const std::string& name) {
     protocol::SegmentStatus segment;
     segment.segment = {VolumeId(7), PgId(0)};
+    segment.descriptor.geometry.pg_count = pg_count;
     segment.epoch = VolumeEpoch(static_cast<uint64_t>(storage[name].epoch));
     for (size_t slot = 0; slot < std::size(kNodes); ++slot) {
       segment.membership.members.push_back({kNodes[slot], std::string(kNodes[slot], 3)});
@@ -180,6 +183,7 @@ class World {
                 .priority = other->options.priority,
                 .vdl = other->vdl};
       }
+      if (other->is_late) word = {.standing = Standing::kLate};
       node->machine->ComputeNodeAnswered(word, Now());
     });
   }
@@ -342,6 +346,43 @@ TEST_F(FailoverTest, WhoCouldNotOpenWaitsLongerEachTime) {
   world.RunFor(20'000);
   ASSERT_THAT(world.claims, ElementsAre("reader-1"));
   EXPECT_GE(world.claimed_at[0] - died_at, 4 * 2000 - kLifeSign);
+}
+
+// A node that discovers the groups has claimed nothing yet, so the storage nodes do not hear it.
+void BeginDiscovery(World::ComputeNode* node) { node->open_at = node->next_sign_at = 1'000'000; }
+
+TEST_F(FailoverTest, TheDiscoveryOfManyGroupsGetsMoreTimeEvenIfItsStatusIsLate) {
+  world.pg_count = 4096;
+  Watch();
+  BeginDiscovery(&world.At("writer"));
+  world.RunFor(5'000);
+  world.At("writer").is_late = true;
+  // Answers that come late must not shorten the time: 5 * 2 s, and as much for each 1,024 groups.
+  world.RunFor(43'000);
+  EXPECT_THAT(world.claims, IsEmpty());
+  world.RunFor(10'000);
+  EXPECT_THAT(world.claims, ElementsAre("reader-1"));
+}
+
+TEST_F(FailoverTest, ReadersThatNeverSawAWriterWaitForALateNodeOfALargeVolume) {
+  world.pg_count = 4096;
+  BeginDiscovery(&world.At("writer"));
+  world.At("writer").is_late = true;
+  world.At("reader-1").vdl = world.At("reader-2").vdl = Lsn();
+  world.Begin();
+  world.RunFor(45'000);
+  EXPECT_THAT(world.claims, IsEmpty());
+  world.RunFor(10'000);
+  EXPECT_THAT(world.claims, ElementsAre("reader-1"));
+}
+
+TEST_F(FailoverTest, AFrozenWriterOfALargeVolumeIsReplacedAsSoonAsADeadOne) {
+  world.pg_count = 4096;
+  Watch();
+  world.At("writer").is_up = false;
+  world.At("writer").is_late = true;
+  world.RunFor(3'000);
+  EXPECT_THAT(world.claims, ElementsAre("reader-1"));
 }
 
 }  // namespace

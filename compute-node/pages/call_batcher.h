@@ -23,6 +23,10 @@
 
 namespace sextant::compute {
 
+// Extends the timeout of a call about many segments. It is generous, because repeating such a call
+// only adds to the load that made it late. Keepalive pings detect a dead node sooner.
+inline constexpr absl::Duration kTimePerSegment = absl::Milliseconds(10);
+
 template <typename Request>
 class CallBatcher {
  public:
@@ -46,9 +50,6 @@ class CallBatcher {
   }
 
  private:
-  // Extends the timeout of a list.
-  static constexpr absl::Duration kTimePerRequest = absl::Milliseconds(1);
-
   struct Waiting {
     Request request;
     absl::Duration timeout;
@@ -95,7 +96,7 @@ class CallBatcher {
       requests.push_back(waiting.request);
       timeout = std::max(timeout, waiting.timeout);
     }
-    send_list_(requests, timeout + kTimePerRequest * requests.size(),
+    send_list_(requests, timeout + kTimePerSegment * requests.size(),
                [this, sent = std::make_shared<List>(std::move(list))](auto replies) {
                  Answer(std::move(*sent), std::move(replies));
                });

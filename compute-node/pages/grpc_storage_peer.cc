@@ -3,6 +3,7 @@
 
 #include <grpcpp/grpcpp.h>
 
+#include <atomic>
 #include <condition_variable>
 #include <mutex>
 #include <optional>
@@ -91,7 +92,8 @@ class GrpcStoragePeer final : public StoragePeer {
   }
 
   void GetStatus(absl::Duration timeout, Done<protocol::NodeStatus> done) override {
-    AskStatus(std::nullopt, timeout, std::move(done), /*route=*/nullptr);
+    AskStatus(std::nullopt, timeout + kTimePerSegment * pg_count_.load(), std::move(done),
+              /*route=*/nullptr);
   }
 
   void GetGroupStatus(PgId pg, absl::Duration timeout, Done<protocol::NodeStatus> done) override {
@@ -174,8 +176,8 @@ class GrpcStoragePeer final : public StoragePeer {
         [this](auto* context, auto* request, auto* response, auto finish) {
           ToNode()->reads->async()->ReadPages(context, request, response, std::move(finish));
         },
-        [request](const v1::ReadPagesResponse& response) {
-          return rpc::FromProto(response, request);
+        [request](v1::ReadPagesResponse& response) {
+          return rpc::FromProto(std::move(response), request);
         });
   }
 
@@ -315,6 +317,9 @@ class GrpcStoragePeer final : public StoragePeer {
                                   status->node));
         return Reconnect();
       }
+      for (const protocol::SegmentStatus& segment : status->segments) {
+        pg_count_ = segment.descriptor.geometry.pg_count;
+      }
       if (!route_.takes_redo_channel) return StreamUp(nullptr);
       OpenLink();
     };
@@ -439,7 +444,8 @@ class GrpcStoragePeer final : public StoragePeer {
   const std::string name_;
   run::TimerQueue* const timers_;
   const std::shared_ptr<channel::Loop> loop_ = RedoLink::SharedLoop();
-  Route route_;  // as the last Connect() found it
+  Route route_;                        // as the last Connect() found it
+  std::atomic<uint32_t> pg_count_{0};  // likewise
   CallBatcher<protocol::CreateSegmentRequest> creations_;
   CallBatcher<protocol::RaiseEpochRequest> claims_;
 

@@ -10,6 +10,14 @@
 namespace sextant::compute {
 namespace {
 
+constexpr size_t kBulkPages = 16;
+
+// A scan has several fetches in flight, which delay each other. Hedging those doubles the work.
+SegmentChoice::Options ForBulk(SegmentChoice::Options options) {
+  options.min_hedge = options.max_hedge;
+  return options;
+}
+
 absl::Status CheckReply(const PageFetch& fetch, const protocol::ReadPagesReply& reply,
                         const std::string& node) {
   if (reply.pages.size() != fetch.request.pages.size()) {
@@ -34,12 +42,13 @@ class PageFetcher::Run : public std::enable_shared_from_this<Run> {
   Run(PageFetcher* owner, PageFetch fetch, Done<protocol::ReadPagesReply> done)
       : owner_(*owner),
         fetch_(std::move(fetch)),
+        choice_(fetch_.request.pages.size() >= kBulkPages ? owner->bulk_choice_ : owner->choice_),
         done_(std::move(done)),
         began_at_(rpc::SteadyNow()),
         attempt_timeout_(owner->options_.attempt_timeout) {}
 
   void StartRound() {
-    auto members = owner_.Rank(fetch_.complete());
+    auto members = owner_.Rank(choice_, fetch_.complete());
     {
       std::lock_guard lock(mutex_);
       members_ = std::move(members);
@@ -84,16 +93,16 @@ class PageFetcher::Run : public std::enable_shared_from_this<Run> {
   }
 
   void ArmHedge(NodeIndex node, Instant sent) {
-    const auto timer =
-        owner_.timers_->After(owner_.HedgeDelay(node), [weak = weak_from_this(), node, sent] {
-          const auto self = weak.lock();
-          if (!self || !self->IsUnderWay()) return;
-          {
-            std::lock_guard lock(self->owner_.mutex_);
-            self->owner_.choice_.Late(node, rpc::SteadyNow() - sent);
-          }
-          self->AskNext(/*is_hedge=*/true);
-        });
+    const auto timer = owner_.timers_->After(owner_.HedgeDelay(choice_, node),
+                                             [weak = weak_from_this(), node, sent] {
+                                               const auto self = weak.lock();
+                                               if (!self || !self->IsUnderWay()) return;
+                                               {
+                                                 std::lock_guard lock(self->owner_.mutex_);
+                                                 self->choice_.Late(node, rpc::SteadyNow() - sent);
+                                               }
+                                               self->AskNext(/*is_hedge=*/true);
+                                             });
     run::TimerQueue::Id old = 0;
     {
       std::lock_guard lock(mutex_);
@@ -117,9 +126,9 @@ class PageFetcher::Run : public std::enable_shared_from_this<Run> {
     {
       std::lock_guard lock(owner_.mutex_);
       if (reply.ok()) {
-        owner_.choice_.Answered(node, now - sent);
+        choice_.Answered(node, now - sent);
       } else {
-        owner_.choice_.Failed(node, now);
+        choice_.Failed(node, now);
       }
     }
     const bool is_final =
@@ -204,6 +213,7 @@ class PageFetcher::Run : public std::enable_shared_from_this<Run> {
 
   PageFetcher& owner_;
   const PageFetch fetch_;
+  SegmentChoice& choice_;  // guarded by the owner's mutex
   Done<protocol::ReadPagesReply> done_;
   const Instant began_at_;
   std::mutex mutex_;  // of what follows
@@ -222,6 +232,7 @@ PageFetcher::PageFetcher(std::vector<StoragePeer*> peers, run::TimerQueue* timer
       timers_(timers),
       options_(options),
       choice_(peers_.size(), options.choice),
+      bulk_choice_(peers_.size(), ForBulk(options.choice)),
       prng_(seed) {}
 
 void PageFetcher::Fetch(PageFetch fetch, Done<protocol::ReadPagesReply> done) {
@@ -229,14 +240,15 @@ void PageFetcher::Fetch(PageFetch fetch, Done<protocol::ReadPagesReply> done) {
   std::make_shared<Run>(this, std::move(fetch), std::move(done))->StartRound();
 }
 
-std::vector<NodeIndex> PageFetcher::Rank(std::vector<NodeIndex> complete) {
+std::vector<NodeIndex> PageFetcher::Rank(const SegmentChoice& choice,
+                                         std::vector<NodeIndex> complete) {
   std::lock_guard lock(mutex_);
-  return choice_.Rank(std::move(complete), rpc::SteadyNow(), &prng_);
+  return choice.Rank(std::move(complete), rpc::SteadyNow(), &prng_);
 }
 
-absl::Duration PageFetcher::HedgeDelay(NodeIndex node) const {
+absl::Duration PageFetcher::HedgeDelay(const SegmentChoice& choice, NodeIndex node) const {
   std::lock_guard lock(mutex_);
-  return choice_.HedgeDelay(node);
+  return choice.HedgeDelay(node);
 }
 
 PageFetcherCounters PageFetcher::counters() const {

@@ -62,14 +62,15 @@ class PageFetcher {
  private:
   class Run;  // one fetch under way
 
-  std::vector<NodeIndex> Rank(std::vector<NodeIndex> complete);
-  absl::Duration HedgeDelay(NodeIndex node) const;
+  std::vector<NodeIndex> Rank(const SegmentChoice& choice, std::vector<NodeIndex> complete);
+  absl::Duration HedgeDelay(const SegmentChoice& choice, NodeIndex node) const;
 
   const std::vector<StoragePeer*> peers_;
   run::TimerQueue* const timers_;
   const Options options_;
-  mutable std::mutex mutex_;  // of the two below
-  SegmentChoice choice_;
+  mutable std::mutex mutex_;  // of the three below
+  // A fetch of many pages takes far longer than one of a few, so each kind has its own measures.
+  SegmentChoice choice_, bulk_choice_;
   Prng prng_;
   std::atomic<uint64_t> fetches_{0}, requests_{0}, hedges_{0}, hedge_wins_{0}, retries_{0};
 };

@@ -84,6 +84,8 @@ class PageVolume {
   virtual absl::StatusOr<PageRef> ReadPage(const ReadView& view, PageNo page) = 0;
   // Starts fetching pages that will be wanted soon; never blocks, may do nothing.
   virtual void Prefetch(const ReadView& view, const std::vector<PageNo>& pages) = 0;
+  // How many pages a scan should prefetch at a time.
+  virtual uint64_t PrefetchWindow() const { return 64; }
 
   // Whether an append of about `bytes` of redo over `pages` would be taken now. RESOURCE_EXHAUSTED:
   // back-pressure (LAL, the unacknowledged-redo limit, or a volume that is growing to hold the

@@ -1,6 +1,7 @@
 // See volume_reads.h.
 #include "compute-node/pages/volume_reads.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/base/text.h"
@@ -10,8 +11,8 @@
 namespace sextant::compute {
 namespace {
 
-// Of one prefetch request: about 256 KiB of the usual pages.
-constexpr size_t kPrefetchPages = 64;
+// Of one prefetch request: about 512 KiB of the usual pages, and as many as a storage node accepts.
+constexpr size_t kPrefetchPages = 128;
 
 // A fetch ends by itself at its deadline, and then says more than whoever waits for it can.
 constexpr absl::Duration kLastWords = absl::Milliseconds(500);
@@ -37,6 +38,12 @@ absl::StatusOr<PgId> GroupOfPage(const volume::Geometry& geometry, PageNo page) 
   if (geometry.Contains(page)) return geometry.PgOf(page);
   return absl::OutOfRangeError(
       Text("page ", page, " is beyond the volume's end, ", geometry.PageCount(), " pages"));
+}
+
+uint64_t PrefetchWindowFor(uint64_t cache_bytes, const volume::Geometry& geometry) {
+  constexpr uint64_t kMaxWindowBytes = 2 << 20;
+  constexpr uint64_t kWindowsPerCache = 8;
+  return std::min(kMaxWindowBytes, cache_bytes / kWindowsPerCache) / geometry.page_bytes;
 }
 
 std::vector<StoragePeer*> PeersOf(const std::vector<std::unique_ptr<StoragePeer>>& peers) {

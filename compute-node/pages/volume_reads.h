@@ -49,6 +49,9 @@ class ReadSource {
 
 // The protection group of `page`. OUT_OF_RANGE: the page is beyond the volume's end.
 absl::StatusOr<PgId> GroupOfPage(const volume::Geometry& geometry, PageNo page);
+// See PageVolume::PrefetchWindow. A scan has up to two windows in the cache that it has yet to
+// read.
+uint64_t PrefetchWindowFor(uint64_t cache_bytes, const volume::Geometry& geometry);
 // For a PageFetcher, which does not own its peers.
 std::vector<StoragePeer*> PeersOf(const std::vector<std::unique_ptr<StoragePeer>>& peers);
 

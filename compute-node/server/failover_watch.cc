@@ -60,8 +60,12 @@ void FailoverWatch::Start() { Tick(); }
 
 void FailoverWatch::Tick() {
   const Lsn vdl = options_.vdl();
-  Do([vdl](compute::Failover* machine) { machine->Tick(rpc::SteadyNow(), vdl); });
-  timers_.After(kWatchTick, [this] { Tick(); });
+  Instant next;
+  Do([vdl, &next](compute::Failover* machine) {
+    machine->Tick(rpc::SteadyNow(), vdl);
+    next = machine->sleeps_until();
+  });
+  timers_.After(std::max(kWatchTick, next - rpc::SteadyNow()), [this] { Tick(); });
 }
 
 void FailoverWatch::Do(const std::function<void(compute::Failover*)>& step) {
@@ -97,8 +101,11 @@ void FailoverWatch::AskComputeNodes() {
   const rpc::ComputeQuery query = rpc::BriefComputeQuery(poll_timeout());
   for (const auto& node : options_.compute_nodes) {
     poller_.Start(node.address, query, [this](const rpc::Answer<v1::ComputeStatus>& answer) {
-      const compute::ComputeNodeWord word =
-          answer.status.ok() ? WordOf(*answer.status) : compute::ComputeNodeWord();
+      compute::ComputeNodeWord word;
+      if (answer.status.ok()) word = WordOf(*answer.status);
+      if (absl::IsDeadlineExceeded(answer.status.status())) {
+        word.standing = compute::ComputeNodeWord::Standing::kLate;
+      }
       Do([&](compute::Failover* machine) { machine->ComputeNodeAnswered(word, rpc::SteadyNow()); });
     });
   }

@@ -23,6 +23,9 @@ namespace {
 
 // For the last commits to be archived when the role ends in order.
 constexpr absl::Duration kArchivePatience = absl::Seconds(2);
+// The first claim may meet that of a node that has died. If the second is superseded too, a rival
+// is at work. This node then becomes a reader, and takes over only if the rival falls silent.
+constexpr int kClaimsOfLargeVolume = 2;
 
 void FillArchiveProgress(const backup::ArchiverStatus& status, v1::ArchiveProgress* out) {
   out->set_trouble(status.trouble);
@@ -59,6 +62,10 @@ absl::Status WriterRole::Start() {
   const bool takes_region = std::exchange(context_.handover.takes_region, false);
   options.recovery.takes_region = takes_region;
   options.recovery.lost = std::exchange(context_.handover.lost, {});
+  if (!context_.flags.OtherComputeNodes().empty() && !context_.flags.failover.is_off) {
+    options.recovery.max_attempts_if_large = kClaimsOfLargeVolume;
+  }
+  options.waiting_writers = [this] { return attached_.write_lock().waiting_or_expected(); };
   if (takes_region) options.recovery.above = context_.handover.above_epoch;
   ASSIGN_OR_RETURN(volume_, compute::WriterVolume::Make(std::move(options),
                                                         MakePeers(context_.flags, &timers_)));
@@ -113,6 +120,12 @@ void WriterRole::PhaseChanged(VolumePhase phase) {
         absl::UnavailableError(compute::DutyOf(error) == compute::RegionDuty::kReplaced
                                    ? error.message()
                                    : "this region follows another one"));
+  }
+  if (compute::LostToRival(error) && !context_.flags.OtherComputeNodes().empty()) {
+    return context_.host.ChangeRole(
+        RoleKind::kReader,
+        absl::UnavailableError(
+            "another node opens the volume, and this one has become a reader: connect again"));
   }
   // A volume that cannot be opened ends the process; a person must look at the storage nodes first.
   context_.host.Fail(error);

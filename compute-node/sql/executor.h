@@ -97,7 +97,7 @@ class SqlExecutor {
   using Connected = absl::StatusOr<std::unique_ptr<Connection>>;
   void Connect(std::function<void(Connected)> done);
   // For a read on the thread that brought it: a connection on which the statement is prepared and
-  // was quick when it ran last. Null: there is none now.
+  // was quick lately. Null: there is none now.
   std::unique_ptr<Connection> TakeQuick(const std::string& sql);
   // With nothing of its user's left on it.
   void GiveBack(std::unique_ptr<Connection> connection);

@@ -200,10 +200,15 @@ void Session::Execute(Request request, std::shared_ptr<ResponseSink> sink,
   if (BeginHere(request)) return Start(std::move(request), std::move(sink), std::move(finished));
   // The closure must be copyable, and moves what it can when it runs.
   auto shared = std::make_shared<Request>(std::move(request));
-  const auto start = [self = shared_from_this(), shared, sink, finished] {
+  const int writes = std::ranges::any_of(
+      shared->statements, [](const Statement& statement) { return statement.kind.may_change; });
+  executor_->write_lock().AddExpected(writes);
+  const auto start = [self = shared_from_this(), shared, sink, finished, writes] {
+    self->executor_->write_lock().AddExpected(-writes);
     self->Start(std::move(*shared), sink, finished);
   };
   if (TakeIn({start, limit})) return;
+  executor_->write_lock().AddExpected(-writes);
   Response closed{.id = id, .is_last = true};
   const absl::Status why = executor_->why_closed();
   closed.error = ErrorFromStatus(

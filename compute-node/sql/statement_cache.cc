@@ -95,7 +95,7 @@ void PreparedStatement::Drop() {
   sqlite3_stmt* stmt = std::exchange(stmt_, nullptr);
   if (stmt == nullptr) return;
   if (home_ != nullptr) {
-    home_->Return({stmt, control_, is_quick_, std::move(parameters_)});
+    home_->Return({stmt, control_, quick_credit_, std::move(parameters_)});
   } else {
     sqlite3_finalize(stmt);
   }
@@ -171,6 +171,7 @@ bool StatementCache::TakeIdle(const std::string& sql, PreparedStatement* stateme
   order_.erase(found->second);
   by_sql_.erase(found);
   *statement = PreparedStatement(idle.stmt, idle.control, this, std::move(idle.parameters));
+  statement->quick_credit_ = idle.quick_credit;
   return true;
 }
 
@@ -212,7 +213,7 @@ int StatementCache::PrepareNext(std::string_view* sql, PreparedStatement* statem
 
 bool StatementCache::IsQuick(const std::string& sql) const {
   const auto found = by_sql_.find(sql);
-  return found != by_sql_.end() && found->second->is_quick;
+  return found != by_sql_.end() && found->second->quick_credit > 0;
 }
 
 void StatementCache::Return(Idle idle) {

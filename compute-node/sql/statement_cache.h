@@ -8,6 +8,7 @@
 
 #include <sqlite3.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <list>
 #include <memory>
@@ -47,13 +48,13 @@ class PreparedStatement {
   PreparedStatement(PreparedStatement&& other) noexcept
       : stmt_(std::exchange(other.stmt_, nullptr)),
         control_(other.control_),
-        is_quick_(other.is_quick_),
+        quick_credit_(other.quick_credit_),
         home_(other.home_),
         parameters_(std::move(other.parameters_)) {}
   PreparedStatement& operator=(PreparedStatement&& other) noexcept {
     std::swap(stmt_, other.stmt_);
     std::swap(control_, other.control_);
-    std::swap(is_quick_, other.is_quick_);
+    std::swap(quick_credit_, other.quick_credit_);
     std::swap(home_, other.home_);
     std::swap(parameters_, other.parameters_);
     return *this;
@@ -65,13 +66,17 @@ class PreparedStatement {
   // Null unless its parameters were rewritten.
   const ParameterMap* parameters() const { return parameters_.get(); }
   // What its cache remembers of this run: see IsQuick.
-  void SetQuick(bool is_quick) { is_quick_ = is_quick; }
+  void SetQuick(bool is_quick) { quick_credit_ = is_quick ? 2 : 0; }
+  // It ran to its end, but not quickly. Once may be the scheduler's fault.
+  void NoteSlow() { quick_credit_ = std::max(quick_credit_ - 1, 0); }
   void Drop();
 
  private:
+  friend class StatementCache;
+
   sqlite3_stmt* stmt_ = nullptr;
   Control control_ = Control::kNone;
-  bool is_quick_ = false;
+  int quick_credit_ = 0;
   StatementCache* home_ = nullptr;
   std::unique_ptr<const ParameterMap> parameters_;
 };
@@ -87,7 +92,7 @@ class StatementCache {
   // prepared when `sql` holds more than one statement. An empty text (comments only) gives
   // SQLITE_OK and a statement of null.
   int Prepare(const std::string& sql, PreparedStatement* statement);
-  // Whether it is here, and was quick when it ran last.
+  // Whether it is here, and was quick in one of its last two runs.
   bool IsQuick(const std::string& sql) const;
   // Prepares the first statement of `*sql` and moves `*sql` behind it; never cached. A NUL byte
   // must follow the text, as it follows a std::string.
@@ -106,7 +111,7 @@ class StatementCache {
   struct Idle {
     sqlite3_stmt* stmt;
     Control control;
-    bool is_quick;
+    int quick_credit;
     std::unique_ptr<const ParameterMap> parameters;
     const char* typed_sql() const {
       return parameters != nullptr ? parameters->typed_sql().c_str() : sqlite3_sql(stmt);

@@ -30,7 +30,10 @@ int ReadErrorCode(const absl::Status& status) {
 }  // namespace
 
 VolumeFile::VolumeFile(VolumeVfs* vfs)
-    : vfs_(vfs), volume_(vfs->volume()), page_bytes_(volume_.geometry().page_bytes) {}
+    : vfs_(vfs),
+      volume_(vfs->volume()),
+      page_bytes_(volume_.geometry().page_bytes),
+      read_ahead_(volume_.PrefetchWindow()) {}
 
 VolumeFile::~VolumeFile() { vfs_->StopWriting(this); }
 

@@ -8,7 +8,6 @@
 #include "common/base/text.h"
 #include "common/run/outcome.h"
 #include "common/volume/region_claim.h"
-#include "compute-node/writer/group_sweep.h"
 
 namespace sextant::compute {
 namespace {
@@ -79,8 +78,7 @@ absl::StatusOr<std::vector<log::RedoRecord>> LogTail::FromSegments() {
   while (pieces_.size() < volume_.geometry().pg_count) {
     pieces_.emplace_back().read_through = position_;
   }
-  if (pieces_.size() > GroupSweep::Options().max_eager_groups)
-    RETURN_IF_ERROR(SkipIdleGroups(through));
+  if (pieces_.size() > volume::kMaxSmallVolumeGroups) RETURN_IF_ERROR(SkipIdleGroups(through));
   std::vector<log::RedoRecord> merged;
   while (true) {
     // What every group has been read through can be put in order.

@@ -62,6 +62,7 @@ class PendingAppend : public std::enable_shared_from_this<PendingAppend> {
   // Pages beyond the volume's end make it grow first.
   void Start() {
     const auto pages = Pages();
+    if (volume_.HasHeads(pages)) return AskForLock();
     volume_.growth().WhenGrown(*std::max_element(pages.begin(), pages.end()), timeout_,
                                [self = shared_from_this()](absl::Status grown) {
                                  if (!grown.ok()) return self->Finish(std::move(grown));
@@ -71,7 +72,6 @@ class PendingAppend : public std::enable_shared_from_this<PendingAppend> {
 
  private:
   void ReadThenAppend() {
-    if (volume_.HasHeads(Pages())) return AskForLock();
     ReadBases([self = shared_from_this()] { self->AskForLock(); });
   }
 
@@ -86,8 +86,19 @@ class PendingAppend : public std::enable_shared_from_this<PendingAppend> {
                         [self = shared_from_this()](absl::StatusOr<WriteLock::Guard> guard) {
                           if (!guard.ok()) return self->Finish(guard.status());
                           self->write_guard_ = *std::move(guard);
+                          if (self->TakeCachedBases()) return self->AppendNow();
                           self->ReadBases([self] { self->AppendNow(); });
                         });
+  }
+
+  // Under the write lock the newest versions are the bases, so no view is needed.
+  bool TakeCachedBases() {
+    for (size_t i = 0; i < edits_.size(); ++i) {
+      PageRef newest = volume_.CachedHead(edits_[i].page);
+      if (newest == nullptr) return false;
+      bases_[i] = std::move(newest);
+    }
+    return true;
   }
 
   // Reads every page as of head() and goes on with `next`; or finishes with the first error.

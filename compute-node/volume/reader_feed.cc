@@ -20,7 +20,7 @@ constexpr uint64_t kEncodedBytes = 4 << 20;
 // The commit times that a reader gets when it jumps, for time travel.
 constexpr size_t kHistoryCommits = 65536;
 // The longest pause between two rounds.
-constexpr absl::Duration kFeedIdle = absl::Milliseconds(100);
+constexpr absl::Duration kFeedIdle = absl::Milliseconds(250);
 
 absl::Status StreamReplacedError() {
   return absl::AbortedError("the reader has opened another redo stream");
@@ -102,10 +102,12 @@ void ReaderFeed::Shutdown() {
   EndAllStreams(ShuttingDownError());
 }
 
+// A reader can show nothing above VDL. Redo that is sent before VDL moves costs a second message,
+// and competes with the commit that waits for its quorum.
 bool ReaderFeed::HasNews() {
   if (streams_.empty()) return false;
-  const std::pair now(state_.writer().head(), state_.writer().vdl());
-  return std::exchange(woken_at_, now) != now;
+  const Lsn vdl = state_.writer().vdl();
+  return std::exchange(woken_at_, vdl) != vdl;
 }
 
 std::vector<FollowerStatus> ReaderFeed::Status() const {

@@ -60,7 +60,7 @@ class ReaderFeed {
   void Shutdown();
 
   // --- With the mutex.
-  // Whether there are readers, and head or VDL has moved since the last call that returned true.
+  // Whether there are readers, and VDL has moved since the last call that returned true.
   // Other news, such as a change of members, goes out with the next idle round.
   bool HasNews();
   std::vector<FollowerStatus> Status() const;
@@ -87,7 +87,7 @@ class ReaderFeed {
   std::map<FollowerId, std::shared_ptr<RedoFollower>> streams_;
   std::vector<std::shared_ptr<RedoFollower>> replaced_;  // the feed's thread ends them
   uint64_t next_id_ = 1;
-  std::pair<Lsn, Lsn> woken_at_;  // head and VDL
+  Lsn woken_at_;  // VDL
   MtrEncoder encoder_;
   run::PeriodicTask task_;
 };

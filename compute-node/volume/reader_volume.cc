@@ -169,6 +169,7 @@ void ReaderVolume::Tick() {
   std::vector<WaitRelease> releases;
   ReadsWarning warning;
   bool connects = false, gives_up = false;
+  absl::Duration tick = options_.tick;
   {
     std::lock_guard lock(mutex_);
     if (is_shut_down_) return;
@@ -177,6 +178,8 @@ void ReaderVolume::Tick() {
     if (is_open_) MoveReadPointGrace(now);
     warning = std::exchange(reads_warning_, {});
     if (is_following_) ReportProgress(now);
+    // Then only the reports need a timer.
+    if (is_following_ && commits_.size() == 0) tick = std::max(tick, options_.progress_interval);
     if (!is_connecting_ && now >= connect_at_) {
       connects = is_connecting_ = true;
       heard_at_ = now;
@@ -189,7 +192,7 @@ void ReaderVolume::Tick() {
   if (gives_up) source_->Close();
   if (connects) Connect();
   Release(std::move(releases));
-  timers_.After(options_.tick, [this] { Tick(); });
+  timers_.After(tick, [this] { Tick(); });
 }
 
 void ReaderVolume::ReportProgress(Instant now) {

@@ -131,6 +131,9 @@ class ReaderVolume final : public ServedVolume, private ReadSource {
   absl::Status CheckView(const ReadView& view) const override;
   absl::StatusOr<PageRef> ReadPage(const ReadView& view, PageNo page) override;
   void Prefetch(const ReadView& view, const std::vector<PageNo>& pages) override;
+  uint64_t PrefetchWindow() const override {
+    return PrefetchWindowFor(options_.page_cache_bytes, geometry());
+  }
   absl::Status CheckAppend(uint64_t bytes, const std::vector<PageNo>& pages) const override;
   absl::StatusOr<Lsn> Append(std::vector<PageWrite> writes) override;
   void WhenDurable(Lsn lsn, absl::Duration timeout, DurableCallback done) override;

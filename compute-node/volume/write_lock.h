@@ -8,6 +8,7 @@
 // Thread-safety: all methods from any thread. A guard may be moved to and released on any thread.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <functional>
 #include <memory>
@@ -60,6 +61,11 @@ class WriteLock {
   absl::StatusOr<Guard> AcquireBlocking(absl::Duration timeout);
   // The number of waiters, without the holder.
   size_t waiting() const;
+  // Counts the callers that are about to ask for the lock, for those who group commits.
+  void AddExpected(int count) { expected_.fetch_add(count, std::memory_order_relaxed); }
+  size_t waiting_or_expected() const {
+    return waiting() + expected_.load(std::memory_order_relaxed);
+  }
 
   // --- for the owner
   // Refuses all waiters and all later requests with UNAVAILABLE. The holder keeps the lock.
@@ -69,6 +75,7 @@ class WriteLock {
 
  private:
   std::shared_ptr<State> state_;
+  std::atomic<int> expected_{0};
 };
 
 }  // namespace sextant::compute

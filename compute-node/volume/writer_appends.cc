@@ -7,6 +7,7 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/rpc/clock.h"
 #include "common/rpc/logging.h"
 #include "common/run/thread.h"
 #include "spdlog/spdlog.h"
@@ -41,12 +42,15 @@ absl::StatusOr<Lsn> WriterAppends::Append(std::vector<PageWrite> writes, bool is
   const size_t size = mtr.changes.size();
   if (size == 0) return state_.published_head();
   const size_t part = is_gathered ? size : kPartPages;
+  const auto& waiting_writers = state_.options().waiting_writers;
+  const size_t waiting = waiting_writers && !is_gathered ? waiting_writers() : 0;
   for (size_t begin = 0;; begin += part) {
     const size_t end = std::min(begin + part, size);
     WriterState::Lock lock = state_.lock();
     if (state_.is_shut_down()) return ShuttingDownError();
     RETURN_IF_ERROR(begin == 0 ? CheckFirstPart(mtr) : CheckLaterPart());
     AppendPart(&mtr, begin, end);
+    JoinGroup(mtr.bytes, size > part ? 0 : waiting);
     if (is_gathered) return mtr.commit_lsn;  // the next step sends it
     state_.FinishStep(std::move(lock));
     if (end == size) return mtr.commit_lsn;
@@ -119,6 +123,28 @@ void WriterAppends::AppendPart(Prepared* mtr, size_t begin, size_t end) {
   mtr->commit_lsn = appended.commit_lsn;
   Publish({prev_lsn, mtr->first_lsn, mtr->commit_lsn, std::move(mtr->changes)},
           {mtr->commit_lsn, time_us});
+}
+
+void WriterAppends::JoinGroup(uint64_t bytes, size_t waiting) {
+  const Instant now = rpc::SteadyNow();
+  group_.Add(bytes, waiting, now);
+  state_.writer().HoldBatches(group_.is_open());
+  ArmGroupTimer(now);
+}
+
+// One timer serves all groups that open before it is due, because most of them close by themselves.
+void WriterAppends::ArmGroupTimer(Instant now) {
+  if (!group_.is_open() || std::exchange(has_group_timer_, true)) return;
+  timers_.After(group_.deadline() - now, [this] {
+    WriterState::Lock lock = state_.lock();
+    has_group_timer_ = false;
+    if (state_.is_shut_down()) return;
+    const Instant due = rpc::SteadyNow();
+    group_.Tick(due);
+    state_.writer().HoldBatches(group_.is_open());
+    ArmGroupTimer(due);
+    state_.FinishStep(std::move(lock));
+  });
 }
 
 absl::Status WriterAppends::AppendCopy(Lsn first_lsn, std::vector<page::PageChange>* changes) {

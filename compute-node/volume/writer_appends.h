@@ -14,19 +14,27 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/statusor.h"
+#include "common/run/timer_queue.h"
 #include "compute-node/pages/page_cache.h"
 #include "compute-node/pages/page_volume.h"
 #include "compute-node/redo/commit_clock.h"
 #include "compute-node/redo/redo_ring.h"
 #include "compute-node/volume/commit_history.h"
 #include "compute-node/volume/writer_state.h"
+#include "compute-node/writer/commit_group.h"
 
 namespace sextant::compute {
 
 class WriterAppends {
  public:
-  WriterAppends(WriterState* state, PageCache* cache, RedoRing* ring, CommitHistory* history)
-      : state_(*state), cache_(*cache), ring_(*ring), history_(*history) {}
+  WriterAppends(WriterState* state, run::TimerQueue* timers, PageCache* cache, RedoRing* ring,
+                CommitHistory* history)
+      : state_(*state),
+        timers_(*timers),
+        cache_(*cache),
+        ring_(*ring),
+        history_(*history),
+        group_(state->options().commit_delay) {}
 
   // See WriterVolume's Append, AppendGathered and AppendCopy.
   absl::StatusOr<Lsn> Append(std::vector<PageWrite> writes, bool is_gathered);
@@ -40,12 +48,17 @@ class WriterAppends {
   absl::Status CheckFirstPart(const Prepared& mtr) const;
   absl::Status CheckLaterPart() const;
   void AppendPart(Prepared* mtr, size_t begin, size_t end);
+  void JoinGroup(uint64_t bytes, size_t waiting);
+  void ArmGroupTimer(Instant now);
   void Publish(AppendedMtr mtr, const protocol::DurableStep& time);
 
   WriterState& state_;
+  run::TimerQueue& timers_;
   PageCache& cache_;
   RedoRing& ring_;
   CommitHistory& history_;
+  CommitGroup group_;
+  bool has_group_timer_ = false;
   // The newest LSN of every page written since the opening. The base of a write must have it. A
   // page that is not listed is as recovery left it.
   absl::flat_hash_map<PageNo, Lsn> written_;

@@ -24,6 +24,10 @@ Failpoint writer_acknowledge("writer-acknowledge");  // a commit is durable, nob
 // For the cache of a mirror, whose changes come as redo, as a reader's do.
 constexpr size_t kRememberedChanges = size_t{1} << 18;
 
+// After this time without work, ticks become rarer.
+constexpr absl::Duration kIdleAfter = absl::Seconds(1);
+constexpr int kIdleTickFactor = 10;
+
 // How often the log says what an opening waits for.
 constexpr absl::Duration kReportInterval = absl::Seconds(5);
 
@@ -88,7 +92,7 @@ WriterVolume::WriterVolume(WriterVolumeOptions options, const volume::Membership
       history_(&state_),
       holds_(&state_, &points_, &followers_, &history_),
       reads_(&state_, &streams_, &growth_, &points_, &cache_, &fetcher_),
-      appends_(&state_, &cache_, &ring_, &history_),
+      appends_(&state_, &timers_, &cache_, &ring_, &history_),
       waits_(&state_),
       readers_(&state_, &followers_, &ring_, &history_, &holds_) {}
 
@@ -153,19 +157,22 @@ void WriterVolume::Tick() {
     holds_.Tick(now);
     warning = holds_.TakeWarning();
     growth_.EndWaits(&effects.growth_answers);
+    if (!state_.writer().IsIdle() || std::exchange(head_at_tick_, head()) != head()) busy_at_ = now;
     if (state_.writer().must_reopen()) tell_must_reopen = tell_must_reopen_;
   } else {
     Opening& opening = state_.opening();
     opening.Tick(now);
+    busy_at_ = now;
     if (opening.phase() != Opening::Phase::kFailed && now >= next_opening_report_) {
       next_opening_report_ = now + kReportInterval;
       spdlog::info("opening the volume{}", rpc::Fields("waiting", opening.Describe()));
     }
   }
+  const bool is_idle = now - busy_at_ >= kIdleAfter;
   FinishStep(std::move(lock), &effects);
   Log(warning, options_.name_sessions);
   if (tell_must_reopen) tell_must_reopen();
-  timers_.After(options_.tick, [this] { Tick(); });
+  timers_.After(options_.tick * (is_idle ? kIdleTickFactor : 1), [this] { Tick(); });
 }
 
 void WriterVolume::FinishStep(WriterState::Lock lock, Effects* effects) {

@@ -124,8 +124,13 @@ class WriterVolume final : public ServedVolume {
   void Prefetch(const ReadView& view, const std::vector<PageNo>& pages) override {
     reads_.Prefetch(view, pages);
   }
+  uint64_t PrefetchWindow() const override {
+    return PrefetchWindowFor(options_.page_cache_bytes, geometry());
+  }
   // Whether the newest version of every page is cached.
   bool HasHeads(const std::vector<PageNo>& pages) const;
+  // The newest version of the page; null if it is not cached.
+  PageRef CachedHead(PageNo page) { return cache_.Get(page, head()); }
 
   // --- committing
   absl::Status CheckAppend(uint64_t bytes, const std::vector<PageNo>& pages) const override;
@@ -196,6 +201,8 @@ class WriterVolume final : public ServedVolume {
 
   WriterState state_;  // its mutex guards what follows
   Instant next_opening_report_;
+  Instant busy_at_;  // the last tick that saw work
+  Lsn head_at_tick_;
   std::function<void()> tell_must_reopen_;
 
   // Each of these is used by more than one part.

@@ -50,7 +50,12 @@ struct WriterVolumeOptions {
   uint64_t large_held_bytes = 256ull << 20;
   // The commits that this node knew of as a reader (ReaderVolume::History).
   std::vector<protocol::DurableStep> history;
+  // Ten times as long while the volume is idle.
   absl::Duration tick = absl::Milliseconds(10);
+  // How many transactions wait for the write lock. If set, a commit waits for them for at most
+  // `commit_delay` (writer/commit_group.h).
+  std::function<size_t()> waiting_writers;
+  absl::Duration commit_delay = absl::Milliseconds(5);
   // While it opens, nodes that have not answered are asked again so often.
   absl::Duration opening_retry = absl::Milliseconds(500);
   // A view may be opened this long after head() or vdl() returned its read point, at least.

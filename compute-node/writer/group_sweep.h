@@ -14,13 +14,14 @@
 #include "absl/time/time.h"
 #include "common/base/ids.h"
 #include "common/base/instant.h"
+#include "common/volume/geometry.h"
 
 namespace sextant::compute {
 
 class GroupSweep {
  public:
   struct Options {
-    uint32_t max_eager_groups = 16;  // a volume with more is large
+    uint32_t max_eager_groups = volume::kMaxSmallVolumeGroups;  // a volume with more is large
     uint32_t groups_per_turn = 512;
   };
 
@@ -31,6 +32,8 @@ class GroupSweep {
 
   // A busy group is visited at every tick.
   void SetBusy(PgId pg, bool is_busy) { is_busy ? void(busy_.insert(pg)) : void(busy_.erase(pg)); }
+
+  bool has_busy_groups() const { return !busy_.empty(); }
 
   // In ascending order.
   std::vector<PgId> Next(uint32_t pg_count, Instant now) {

@@ -118,6 +118,7 @@ void Writer::NoteSent(PgId pg, const log::BatchHeader& header) {
 }
 
 void Writer::SealReady(PgId pg) {
+  if (holds_batches_) return appended_.push_back(pg);
   while (buffer_.MaySeal(pg)) {
     const log::BatchHeader header = HeaderOf(pg);
     shipper_.Push(pg, buffer_.Seal(pg, header));
@@ -226,6 +227,7 @@ void Writer::CloseReadPoint(Lsn lsn) { read_points_.Close(lsn); }
 void Writer::EndReadPointsBelow(Lsn lsn) { read_points_.EndBelow(lsn); }
 
 void Writer::SealAppended() {
+  if (holds_batches_) return;
   for (const PgId pg : appended_) {
     if (!is_fenced_) SealReady(pg);
   }

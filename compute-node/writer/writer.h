@@ -193,6 +193,8 @@ class Writer {
   // Until then head() stays, and VDL stays below all of it. Not once it is fenced: what lacks its
   // last part never becomes durable. The first LSN is the part's.
   Appended AppendPart(absl::Span<const page::PageChange> changes, bool is_last);
+  // While set, no batch is sealed, so that the next commits share one.
+  void HoldBatches(bool holds) { holds_batches_ = holds; }
 
   // For a volume that keeps another region's log (Adoption): the next mini-transaction has this
   // first LSN there, as it is to have here. The caller knows that it is not below next_lsn().
@@ -267,6 +269,8 @@ class Writer {
   Lsn pgmrpl() const { return read_points_.pgmrpl(); }
 
   void Tick(Instant now);
+  // Nobody waits and nothing is changing, so ticks may be rare.
+  bool IsIdle() const;
   WriterOutput TakeOutput();
 
   // --- queries
@@ -377,6 +381,7 @@ class Writer {
   Instant now_;
   bool is_fenced_ = false;
   bool must_reopen_ = false;
+  bool holds_batches_ = false;
   std::set<std::string> older_nodes_;  // connected, and of a release without terms
 
   LsnAllocator lsns_;
@@ -403,7 +408,7 @@ class Writer {
   Lsn head_;
   std::vector<LastSent> last_sent_;  // by PG
   std::vector<PgRun> passed_;        // scratch, kept for its memory
-  std::vector<PgId> appended_;       // groups with new records since the last TakeOutput
+  std::vector<PgId> appended_;       // groups that may have a batch to seal
   WriterCounters counters_;
   WriterOutput output_;
 };

@@ -253,5 +253,24 @@ TEST(WriterProgressTest, LagLeavesOutTheGapThatRecoveryLeft) {
   EXPECT_EQ(progress.Lag(Lsn(1103), Lsn(1103)), 0u);
 }
 
+TEST(Writer, HeldCommitsShareABatchEvenIfAQuorumComesMeanwhile) {
+  WriterRig rig;
+  rig.AllUp();
+  rig.Append({1});
+  EXPECT_THAT(rig.SentTo(At(0, 0)), ElementsAre(101));
+  rig.Append({2});
+  rig.writer.HoldBatches(true);
+  rig.AckBy(0, {0, 1, 2, 3}, 101);
+  EXPECT_EQ(rig.writer.vdl(), Lsn(101));
+  rig.Append({11});
+  rig.Append({12});
+  EXPECT_THAT(rig.SentTo(At(0, 0)), IsEmpty());
+  EXPECT_THAT(rig.SentTo(At(1, 0)), IsEmpty());
+  rig.writer.HoldBatches(false);
+  rig.Take();
+  EXPECT_THAT(rig.SentTo(At(0, 0)), ElementsAre(102));
+  EXPECT_THAT(rig.SentTo(At(1, 0)), ElementsAre(104));
+}
+
 }  // namespace
 }  // namespace sextant::compute

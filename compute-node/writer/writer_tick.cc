@@ -37,6 +37,11 @@ void Writer::Tick(Instant now) {
   PursueGrowth();
 }
 
+bool Writer::IsIdle() const {
+  return head_ == vdl() && commits_.size() == 0 && guard_.size() == 0 && !grows() &&
+         !sweep_.has_busy_groups();
+}
+
 void Writer::UpdateHeldByAll(PgId pg) {
   const AckTracker& acks = acks_[pg.value()];
   std::vector<HeldByAll::Member> members;

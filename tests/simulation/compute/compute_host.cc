@@ -39,6 +39,8 @@ compute::WriterVolumeOptions ComputeHost::Options() {
   std::vector<volume::Member> nodes;
   for (const StorageHost* node : world_.nodes) nodes.push_back(node->member());
   compute::WriterVolumeOptions options = VolumeOptions(plan, std::move(nodes));
+  options.waiting_writers = [this] { return write_lock().waiting_or_expected(); };
+  options.commit_delay = plan.tick / 2;
   options.create = world_.fresh;
   options.recovery.lal = plan.lals.at(compute_);
   options.recovery.takes_region = takes_region_;

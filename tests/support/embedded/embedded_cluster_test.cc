@@ -359,5 +359,14 @@ TEST(EmbeddedClusterOnDisk, KeepsItsVolumeAcrossProcesses) {
   std::filesystem::remove_all(directory);
 }
 
+TEST_F(EmbeddedClusterTest, ACommitIsSentThoughTheTransactionsThatItWaitsForNeverCommit) {
+  Start({.geometry = SmallGeometry(), .adjust_writer = [](compute::WriterVolumeOptions* options) {
+           options->waiting_writers = [] { return size_t{9}; };
+         }});
+  for (const char* text : {"one", "two", "three"}) {
+    EXPECT_EQ(Commit({PageNo(1), PageNo(70)}, text), absl::OkStatus());
+  }
+}
+
 }  // namespace
 }  // namespace sextant::embedded
