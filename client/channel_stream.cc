@@ -33,6 +33,9 @@ using channel::FrameKind;
 constexpr timeval kTick = {.tv_sec = 1, .tv_usec = 0};
 constexpr int kAskAfter = 2, kLostAfter = 5;  // in ticks
 
+// A node that has answered this recently is not checked before the next request.
+constexpr absl::Duration kJustAnswered = absl::Microseconds(50);
+
 // A connected socket, which waits a tick at a time; -1: there is none by `deadline`.
 int ConnectSocket(const std::string& channel, absl::Time deadline) {
   const absl::StatusOr<int> fd = channel::ConnectTo(channel);
@@ -83,11 +86,9 @@ class ChannelStream final : public SqlStream {
   }
 
   bool Send(const v1::SqlRequest& request) override {
-    // What is sent on a connection that the node has closed is lost without a word.
-    const channel::FrameReader::Room room = incoming_.MakeRoom();
-    const ssize_t got = wire_.Receive(room.begin, room.size, MSG_DONTWAIT);
-    if (got == 0 || got == -EPROTO) return Break("the node is gone");
-    if (got > 0) incoming_.Took(static_cast<size_t>(got));
+    if (absl::Now() - answered_at_ > kJustAnswered && !IsStillOpen()) {
+      return Break("the node is gone");
+    }
     if (!rpc::NeedsPieces(request)) return Write(FrameKind::kSqlRequest, request);
     rpc::PieceCutter<v1::SqlRequest> pieces(request);
     for (v1::SqlRequest piece; !pieces.is_done();) {
@@ -114,6 +115,7 @@ class ChannelStream final : public SqlStream {
       }
     }
     incoming_.Rest();
+    answered_at_ = absl::Now();
     return true;
   }
 
@@ -129,6 +131,14 @@ class ChannelStream final : public SqlStream {
   void Cancel() override { wire_.Cut(); }
 
  private:
+  // What is sent on a connection that the node has closed is lost without a word.
+  bool IsStillOpen() {
+    const channel::FrameReader::Room room = incoming_.MakeRoom();
+    const ssize_t got = wire_.Receive(room.begin, room.size, MSG_DONTWAIT);
+    if (got > 0) incoming_.Took(static_cast<size_t>(got));
+    return got != 0 && got != -EPROTO;
+  }
+
   bool Break(std::string_view why) {
     if (end_.ok()) end_ = absl::UnavailableError(Text(address(), ": ", why));
     wire_.Cut();
@@ -209,6 +219,7 @@ class ChannelStream final : public SqlStream {
   channel::Wire wire_;
   channel::FrameReader incoming_;
   std::string outgoing_;
+  absl::Time answered_at_;
   absl::Status end_;  // not OK: it is over
   bool is_ended_by_node_ = false;
 };

@@ -1,6 +1,8 @@
 // See session.h.
 #include "client/session.h"
 
+#include <google/protobuf/arena.h>
+
 #include <utility>
 
 #include "client/convert.h"
@@ -10,6 +12,11 @@
 #include "common/run/clock.h"
 
 namespace sextant::client {
+namespace {
+
+constexpr size_t kArenaBlockBytes = 4096;
+
+}  // namespace
 
 Session::Session(std::unique_ptr<SqlCalls> calls) : calls_(std::move(calls)) {}
 Session::Session(Session&&) noexcept = default;
@@ -18,11 +25,16 @@ Session::~Session() = default;
 absl::StatusOr<Reply> Session::Execute(Request request) {
   calls_->Start(ToProto(std::move(request)));
   Reply reply;
-  v1::SqlResponse response;
-  do {
-    RETURN_IF_ERROR(calls_->Receive(&response));
-    RETURN_IF_ERROR(AddTo(&reply, &response));
-  } while (!response.is_last());
+  for (bool is_last = false; !is_last;) {
+    // A message has several objects for each row, and allocating them singly costs more than
+    // parsing does.
+    alignas(8) char first_block[kArenaBlockBytes];
+    google::protobuf::Arena arena(first_block, sizeof first_block);
+    auto* const response = google::protobuf::Arena::CreateMessage<v1::SqlResponse>(&arena);
+    RETURN_IF_ERROR(calls_->Receive(response));
+    RETURN_IF_ERROR(AddTo(&reply, response));
+    is_last = response->is_last();
+  }
   return reply;
 }
 
