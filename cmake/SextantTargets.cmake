@@ -116,7 +116,7 @@ endfunction()
 
 # One binary per call; every TEST in it is its own CTest case, so that they run in parallel.
 function(sextant_test name)
-  cmake_parse_arguments(ARG "RPC;WHOLE" "TIMEOUT" "SOURCES;DEPS;LABELS" ${ARGN})
+  cmake_parse_arguments(ARG "RPC;WHOLE" "TIMEOUT;ALONE" "SOURCES;DEPS;LABELS" ${ARGN})
   if(NOT SEXTANT_BUILD_TESTS)
     return()
   endif()
@@ -140,8 +140,13 @@ function(sextant_test name)
   if(ARG_WHOLE) # fast unit tests: one process for the whole binary
     add_test(NAME ${name} COMMAND ${name})
     set_tests_properties(${name} PROPERTIES TIMEOUT ${ARG_TIMEOUT} LABELS "${ARG_LABELS}")
-  else()
-    gtest_discover_tests(${name} TEST_PREFIX "${name}:" DISCOVERY_MODE PRE_TEST NO_PRETTY_VALUES
-                         PROPERTIES TIMEOUT ${ARG_TIMEOUT} LABELS "${ARG_LABELS}")
+    return()
   endif()
+  set(discovery TEST_PREFIX "${name}:" DISCOVERY_MODE PRE_TEST NO_PRETTY_VALUES)
+  set(properties PROPERTIES TIMEOUT ${ARG_TIMEOUT} LABELS "${ARG_LABELS}")
+  if(ARG_ALONE) # a filter for tests that fill a small machine by themselves: no other runs beside them
+    gtest_discover_tests(${name} ${discovery} TEST_FILTER ${ARG_ALONE} ${properties} RUN_SERIAL ON)
+    list(APPEND discovery TEST_FILTER -${ARG_ALONE})
+  endif()
+  gtest_discover_tests(${name} ${discovery} ${properties})
 endfunction()
