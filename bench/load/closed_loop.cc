@@ -18,6 +18,14 @@ using Clock = std::chrono::steady_clock;
 
 enum class Phase { kWarmUp, kMeasure, kStop };
 
+// Letters and digits, so that no system has to escape them, and different ones each time.
+std::string RandomValue(uint32_t bytes, Prng* prng) {
+  static constexpr char kLetters[] = "abcdefghijklmnopqrstuvwxyz0123456789";
+  std::string value(bytes, ' ');
+  for (char& letter : value) letter = kLetters[prng->Below(sizeof kLetters - 1)];
+  return value;
+}
+
 class Client {
  public:
   Client(std::unique_ptr<Connection> connection, const LoopOptions& options, uint64_t seed)
@@ -25,7 +33,7 @@ class Client {
 
   void Run(const std::atomic<Phase>* phase) {
     for (Phase now; (now = *phase) != Phase::kStop;) {
-      const std::string value = Value();
+      const std::string value = RandomValue(options_.value_bytes, &prng_);
       const std::vector<std::string> statements =
           options_.work == Work::kMix ? Mix(value) : std::vector<std::string>();
       const auto begin = Clock::now();
@@ -64,20 +72,12 @@ class Client {
     return statements;
   }
 
-  // Letters and digits, so that no system has to escape them, and different ones each time.
-  std::string Value() {
-    static constexpr char kLetters[] = "abcdefghijklmnopqrstuvwxyz0123456789";
-    std::string value(options_.value_bytes, ' ');
-    for (char& letter : value) letter = kLetters[prng_.Below(sizeof kLetters - 1)];
-    return value;
-  }
-
   const std::unique_ptr<Connection> connection_;
   const LoopOptions& options_;
   Prng prng_;
 };
 
-absl::Status Fill(Target* target, const LoopOptions& options) {
+absl::Status FillRowByRow(Target* target, const LoopOptions& options) {
   // A few at a time: one by one would take longer than the measurement.
   constexpr int kFillers = 32;
   std::atomic<uint64_t> next{1};
@@ -100,11 +100,28 @@ absl::Status Fill(Target* target, const LoopOptions& options) {
   return absl::OkStatus();
 }
 
+absl::Status Fill(Target* target, const LoopOptions& options) {
+  constexpr size_t kStatementBytes = 512 << 10;
+  RETURN_IF_ERROR(target->Prepare());
+  ASSIGN_OR_RETURN(const std::unique_ptr<Connection> connection, target->Connect());
+  Prng prng(1);
+  for (uint64_t row = 1; row <= options.rows;) {
+    std::string insert = "insert into sextant_bench values ";
+    for (; row <= options.rows && insert.size() < kStatementBytes; ++row) {
+      insert += Text("(", row, ",'", RandomValue(options.value_bytes, &prng), "'),");
+    }
+    insert.pop_back();
+    const absl::Status inserted = connection->Transact({insert});
+    if (absl::IsUnimplemented(inserted)) return FillRowByRow(target, options);
+    RETURN_IF_ERROR(inserted);
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<LoopResult> RunClosedLoop(Target* target, const LoopOptions& options) {
-  RETURN_IF_ERROR(target->Prepare());
-  RETURN_IF_ERROR(Fill(target, options));
+  if (!options.keeps_table) RETURN_IF_ERROR(Fill(target, options));
   std::vector<std::unique_ptr<Client>> clients;
   for (int i = 0; i < options.clients; ++i) {
     ASSIGN_OR_RETURN(std::unique_ptr<Connection> connection, target->Connect());

@@ -19,6 +19,7 @@ struct LoopOptions {
   int clients = 1;
   uint64_t rows = 10'000;
   uint32_t value_bytes = 100;
+  bool keeps_table = false;  // as an earlier run has left it
   double warm_up_seconds = 1;
   double seconds = 5;
 };

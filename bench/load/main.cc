@@ -64,6 +64,7 @@ int Main(int argc, char** argv) {
   app.add_option("--value-bytes", options.value_bytes, "Bytes of a row's value.")
       ->check(CLI::Range(1, 65536))
       ->capture_default_str();
+  app.add_flag("--keep-table", options.keeps_table, "Uses the table of an earlier run.");
   app.add_option("--warm-up", options.warm_up_seconds, "Seconds that do not count.")
       ->capture_default_str();
   app.add_option("--seconds", options.seconds, "Seconds that are measured.")->capture_default_str();

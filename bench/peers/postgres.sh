@@ -2,6 +2,7 @@
 # PostgreSQL with five standbys, of which three must have flushed a commit: 4 of 6, like Sextant.
 #   postgres.sh start DIR HOST PORT   prints the connection string of the primary
 #   postgres.sh stop DIR
+# SETTINGS: more settings, each NAME=VALUE. UPSTREAM_PORTS: the five ports by which the standbys reach the primary.
 PATH="/usr/lib/postgresql/15/bin:$PATH"
 source "$(dirname "$0")/common.sh"
 need initdb pg_basebackup postgres psql
@@ -9,7 +10,8 @@ make_folder "$dir"
 
 settings="listen_addresses='$host' unix_socket_directories='$dir' max_connections=300 shared_buffers=256MB
   fsync=on full_page_writes=on synchronous_commit=on wal_level=replica max_wal_senders=10 hot_standby=on
-  max_wal_size=4GB checkpoint_timeout=30min wal_keep_size=1GB"
+  max_wal_size=4GB checkpoint_timeout=30min wal_keep_size=1GB ${SETTINGS:-}"
+read -ra upstream <<<"${UPSTREAM_PORTS:-$port $port $port $port $port}"
 
 run_server() {  # FOLDER PORT
   launch "$1.log" postgres -D "$1" -p "$2"
@@ -29,6 +31,8 @@ for i in 1 2 3 4 5; do
 done
 for i in 1 2 3 4 5; do
   wait "${copies[i - 1]}" || fail "standby $i got no copy: $(tail -n 3 "$dir/basebackup$i.log")"
+  echo "primary_conninfo = 'host=$host port=${upstream[i - 1]} user=sextant application_name=s$i'" |
+    "${user[@]}" tee -a "$dir/standby$i/postgresql.auto.conf" >/dev/null
   run_server "$dir/standby$i" $((port + i))
 done
 ask="host=$host port=$port user=sextant dbname=postgres"

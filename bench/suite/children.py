@@ -1,5 +1,7 @@
 """Programs that a run starts: each with a time limit, each ended by its process id, whatever happens."""
 
+import contextlib
+import http.client
 import json
 import os
 import pathlib
@@ -64,6 +66,10 @@ def run(command: Sequence[object], timeout: float, env: Mapping[str, str] | None
     return out
 
 
+def storage_nodes(nodes: Mapping[str, Any]) -> list[Any]:
+    return [node for name, node in nodes.items() if name.startswith("az")]
+
+
 class Tools:
     """The binaries of one build, and a folder on the disk that is measured."""
 
@@ -92,10 +98,25 @@ class Tools:
         except (OSError, ValueError) as error:
             raise Failed(f"{name} wrote no figures: {error}") from None
 
-    def cluster_up(self, folder: str | os.PathLike[str], *options: str) -> str:
-        """Starts a cluster; the address of its writer."""
-        run([self.binary("sextant"), "cluster", "up", "--dir", folder, "--segment-size", "1GiB", *options], 120)
+    def cluster_up(self, folder: str | os.PathLike[str], *options: str, env: Mapping[str, str] | None = None) -> str:
+        """Starts a cluster, whose nodes inherit `env`; the address of its writer."""
+        size = [] if "--segment-size" in options else ["--segment-size", "1GiB"]
+        self.sextant(folder, "cluster", "up", *size, *options, env=env)
         return str(self.nodes(folder)["writer"]["listen"])
+
+    def sextant(self, folder: str | os.PathLike[str], *words: str, env: Mapping[str, str] | None = None) -> str:
+        """Runs the command for the cluster in `folder`."""
+        return run([self.binary("sextant"), *words, "--dir", folder], 300, env)
+
+    def storage_metrics(self, folder: str | os.PathLike[str], name: str) -> list[float]:
+        """That metric of each storage node, summed over its labels."""
+        sums = []
+        for node in storage_nodes(self.nodes(folder)):
+            with contextlib.closing(http.client.HTTPConnection(node["metrics"], timeout=30)) as connection:
+                connection.request("GET", "/metrics")
+                lines = connection.getresponse().read().decode().splitlines()
+            sums.append(sum(float(line.split()[-1]) for line in lines if line.startswith((f"{name} ", f"{name}{{"))))
+        return sums
 
     def mysql_address(self, folder: str | os.PathLike[str]) -> list[str]:
         """Host and port at which the writer of that cluster speaks MySQL's protocol."""
@@ -124,13 +145,14 @@ class Peer:
         self.script = ROOT / "bench" / "peers" / f"{name}.sh"
         self.folder = tools.work / name
         self.port = self.BASE_PORTS[name]
+        self.env: dict[str, str] = {}  # for its script
         # Of this run alone: on 127.0.0.1 another program, or another run, may have the ports.
         self.host = f"127.{random.randint(1, 254)}.{random.randint(0, 255)}.{random.randint(1, 254)}"
 
     def __enter__(self) -> str:
         self.stop()
         try:
-            return run([self.script, "start", self.folder, self.host, self.port], 300).strip().splitlines()[-1]
+            return run([self.script, "start", self.folder, self.host, self.port], 300, self.env).strip().splitlines()[-1]
         except BaseException:
             self.stop()
             raise

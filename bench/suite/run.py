@@ -74,7 +74,8 @@ class Suite:
     def take(self, name, counters):
         self.figures.add(self.round_number, name, counters)
         shown = [f"{counter} {goals.number(counters[counter])}" for counter in
-                 ("p50_us", "p99_us", "per_second", "lag_p99_ms", "recovery_ms", "us_per_page") if counter in counters]
+                 ("p50_us", "p99_us", "per_second", "lag_p99_ms", "recovery_ms", "us_per_page", "seconds", "sqlite3_s",
+                  "cpu_s_per_GB", "cpu_percent", "replaced_s", "log_kept_MiB") if counter in counters]
         self.say(f"        {name}: {', '.join(shown)}")
 
     def wanted(self):

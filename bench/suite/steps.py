@@ -5,6 +5,8 @@ import time
 from collections import namedtuple
 
 import children
+import conditions
+import scale
 import sysbench
 from figures import failures_of, from_google_benchmark
 
@@ -20,6 +22,7 @@ SQL_WORKS = {"upsert": CLIENTS, "read": CLIENTS[:3], "mix": CLIENTS[:3]}
 WORKS = {"sextant": SQL_WORKS, "postgres": SQL_WORKS, "mariadb": SQL_WORKS, "etcd": {"upsert": CLIENTS}}
 BULK_ROWS = 1_000_000
 BULK_TABLE = "create table bulk (id integer primary key, name varchar(40), city varchar(40), amount double precision)"
+VOLUME_MIB = 2048
 CATCH_UP_SECONDS = 60  # MariaDB's replicas are waited for no longer
 
 
@@ -111,6 +114,14 @@ class Round:
         finally:
             self.tools.cluster_gone(folder)
 
+    def compare(self, chosen):
+        comparison = conditions.Comparison(self.tools, self.take, self.times.seconds, self.times.warmup)
+        return lambda timeout: comparison.run(chosen, timeout)
+
+    def scale(self, measure):
+        measured = scale.Scale(self.tools, self.take)
+        return lambda _: measured.run(lambda: measure(measured))
+
     def peer(self, name):
         def run(timeout):
             with self.tools.peer(name) as at:
@@ -166,15 +177,20 @@ def steps_of(round_, short):
     return [
         Step("floor", 35, False, round_.floor),
         Step("append", 22, False, round_.cluster("^append/")),
-        Step("sextant", 90, False, round_.sextant),
-        Step("postgres", 90, False, round_.peer("postgres")),
-        Step("mariadb", 180, False, round_.peer("mariadb")),
-        Step("etcd", 30, False, round_.peer("etcd")),
-        Step("binlog", 30, False, round_.cluster("^binlog/")),
-        Step("sql", 95, False, round_.cluster("^sql/")),
+        Step("sextant", 70, False, round_.sextant),
+        Step("postgres", 60, False, round_.peer("postgres")),
         Step("members", 90, False, round_.cluster("^members/")),
-        Step("read", 40, False, round_.cluster("^read/")),
         Step("lag", 42, False, round_.cluster("^lag/")),
-        Step("micro", 10, False, round_.micro),
+        Step("idle", 15, False, round_.scale(scale.Scale.idle)),
+        Step("groups", 15, False, round_.scale(scale.Scale.groups)),
+        Step("zones", 50, True, round_.compare(conditions.ZONES)),
+        Step("sizes", 140, True, round_.compare(conditions.SIZES)),
+        Step("mariadb", 140, True, round_.peer("mariadb")),
+        Step("etcd", 30, True, round_.peer("etcd")),
+        Step("binlog", 30, True, round_.cluster("^binlog/")),
+        Step("sql", 95, True, round_.cluster("^sql/")),
+        Step("read", 40, True, round_.cluster("^read/")),
+        Step("micro", 10, True, round_.micro),
+        Step("volume", 240, True, round_.scale(lambda measured: measured.volume(VOLUME_MIB))),
         Step("recovery", 150, True, round_.cluster("^recovery/")),
     ]

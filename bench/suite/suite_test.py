@@ -81,7 +81,7 @@ class GoalsTest(unittest.TestCase):
 
     def test_every_goal_is_there_and_stands_without_figures(self):
         verdicts = goals.judge(figures.Figures(2))
-        self.assertEqual({v.goal.number for v in verdicts}, {str(number) for number in range(1, 11)})
+        self.assertEqual({v.goal.number for v in verdicts}, {"", *(str(number) for number in range(1, 12))})
         text = goals.table(verdicts)
         self.assertEqual(len(text.splitlines()), 2 + len(goals.GOALS))
         self.assertNotIn("missed", text)

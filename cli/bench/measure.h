@@ -12,6 +12,9 @@
 
 namespace sextant::cli {
 
+// The node under load may be slow to list all its protection groups.
+inline constexpr absl::Duration kCountersTimeout = absl::Seconds(30);
+
 // Waits, telling once a second how many answers came; false when a stream broke meanwhile.
 template <typename Generator>
 bool WatchFor(const Generator& generator, double seconds, const char* phase,
@@ -37,7 +40,7 @@ absl::Status Measure(Generator* generator, const BenchProgress& progress, BenchR
   using Clock = std::chrono::steady_clock;
   const BenchOptions& options = report->options;
   if (WatchFor(*generator, options.warmup_seconds, "warm-up", progress)) {
-    auto before = admin::AskComputeNodes({options.endpoint})[0];
+    auto before = admin::AskComputeNodes({options.endpoint}, kCountersTimeout)[0];
     if (options.on_measuring) options.on_measuring(true);
     const auto start = Clock::now();
     generator->SetMeasuring(true);
@@ -45,7 +48,7 @@ absl::Status Measure(Generator* generator, const BenchProgress& progress, BenchR
     generator->SetMeasuring(false);
     report->seconds = std::chrono::duration<double>(Clock::now() - start).count();
     if (options.on_measuring) options.on_measuring(false);
-    auto after = admin::AskComputeNodes({options.endpoint})[0];
+    auto after = admin::AskComputeNodes({options.endpoint}, kCountersTimeout)[0];
     report->has_counters = before.ok() && after.ok();
     if (report->has_counters) {
       report->before = *std::move(before);

@@ -98,7 +98,7 @@ int PromoteAndTell(const GlobalOptions& options, const RegionFlagsOfPromote& fla
 
 void AddRelayVerb(CLI::App* noun, Cli* cli) {
   static std::vector<std::string> links;
-  static absl::Duration latency;
+  static absl::Duration latency, jitter;
   CLI::App* const relay = noun->add_subcommand(
       "relay", "Forwards traffic to a region with a delay, to simulate network latency.");
   AddGlobalOptions(relay, &cli->options, Reach::kLocalOnly);  // `cluster up --latency` gives --dir
@@ -107,18 +107,19 @@ void AddRelayVerb(CLI::App* noun, Cli* cli) {
                    "Address to listen on and address to forward to; may be repeated. Default: the "
                    "links of the regions in --dir.")
       ->type_name("IP:PORT=IP:PORT");
-  const auto take_latency = [](const std::string& text) {
-    if (absl::ParseDuration(text, &latency) && latency >= absl::ZeroDuration()) return;
-    throw CLI::ValidationError("--latency", text + " is not a duration such as 80ms");
+  const auto add_time = [relay](const char* flag, absl::Duration* time, const char* help) {
+    const auto take = [flag, time](const std::string& text) {
+      if (absl::ParseDuration(text, time) && *time >= absl::ZeroDuration()) return;
+      throw CLI::ValidationError(flag, text + " is not a duration such as 80ms");
+    };
+    relay->add_option_function<std::string>(flag, take, help)->type_name("TIME");
   };
-  relay
-      ->add_option_function<std::string>("--latency", take_latency,
-                                         "Round-trip time that a link adds.")
-      ->type_name("TIME");
+  add_time("--latency", &latency, "Round-trip time that a link adds.");
+  add_time("--jitter", &jitter, "Longest random time that a link adds to a round trip.");
   relay->callback([cli] {
     cli->run = [cli] {
       const absl::Status status =
-          links.empty() ? RunRelay(cli->options.dir) : RunRelay(links, latency);
+          links.empty() ? RunRelay(cli->options.dir) : RunRelay(links, latency, jitter);
       return status.ok() ? static_cast<int>(kExitOk) : Fail(status);
     };
   });

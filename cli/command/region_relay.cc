@@ -106,10 +106,11 @@ absl::Status RunRelay(const std::string& dir) {
   return AwaitEndOrRemoval(ends, dir);
 }
 
-absl::Status RunRelay(const std::vector<std::string>& links, absl::Duration round_trip) {
+absl::Status RunRelay(const std::vector<std::string>& links, absl::Duration round_trip,
+                      absl::Duration jitter) {
   const sigset_t ends = BlockEnds();
   ASSIGN_OR_RETURN(const std::unique_ptr<fault::Relay> relay, fault::Relay::Start());
-  const fault::Direction way{.delay = round_trip / 2};
+  const fault::Direction way{.delay = round_trip / 2, .jitter = jitter / 2};
   for (const std::string& link : links) {
     const size_t equals = link.find('=');
     if (equals == std::string::npos) {

@@ -21,7 +21,9 @@ void StopRelay(const std::string& dir);
 absl::Status SetZoneLatencies(const LocalCluster& cluster, const Latencies& wanted);
 // What the process does, until it is told to end.
 absl::Status RunRelay(const std::string& dir);
-// The same for `links`, each "LISTEN=TARGET", where the way there and back takes `round_trip` more.
-absl::Status RunRelay(const std::vector<std::string>& links, absl::Duration round_trip);
+// The same for `links`, each "LISTEN=TARGET", where the way there and back takes `round_trip` more,
+// and a random part of `jitter`.
+absl::Status RunRelay(const std::vector<std::string>& links, absl::Duration round_trip,
+                      absl::Duration jitter);
 
 }  // namespace sextant::cli

@@ -1,0 +1,110 @@
+"""Sextant and PostgreSQL under the same real conditions: distant zones, a steady state, a database beyond the caches."""
+
+import contextlib
+import json
+import pathlib
+import subprocess
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+
+import children
+
+Take = Callable[[str, Mapping[str, float]], None]
+MIB = 1 << 20
+
+
+@dataclass(frozen=True)
+class Zones:
+    """Round-trip times between the writer's zone and the two others."""
+
+    second: str
+    third: str
+    jitter: str
+
+
+@dataclass(frozen=True)
+class Condition:
+    name: str
+    loads: Sequence[tuple[str, int]]  # work and clients
+    rows: int = 10_000
+    value_bytes: int = 100
+    time_factor: int = 1  # of the suite's time for warming up and measuring
+    zones: Zones | None = None
+    sextant: Mapping[str, str] = field(default_factory=dict)  # the nodes' environment
+    postgres: str = ""  # settings
+
+
+# Log is collected, and WAL is checkpointed, while the load runs.
+COLLECTING = {"SEXTANT_RETAIN_S": "1"}
+CHECKPOINTING = "min_wal_size=32MB max_wal_size=32MB"
+SMALL_CACHES = {"SEXTANT_PAGE_CACHE": "16MiB", "SEXTANT_BLOCK_CACHE": "16MiB"}
+
+ZONES = [
+    Condition("zones", [("upsert", 1), ("upsert", 64)], zones=Zones("1ms", "1ms", "200us")),
+    Condition("slow-zone", [("upsert", 1), ("upsert", 64)], zones=Zones("1ms", "10ms", "200us")),
+]
+SIZES = [
+    Condition("steady", [("upsert", 64)], value_bytes=900, time_factor=6, sextant=COLLECTING, postgres=CHECKPOINTING),
+    Condition("large", [("upsert", 64), ("read", 16)], rows=82_000, value_bytes=900, time_factor=4,
+              sextant={**COLLECTING, **SMALL_CACHES}, postgres=f"{CHECKPOINTING} shared_buffers=16MB"),
+]
+
+
+@dataclass
+class Comparison:
+    tools: children.Tools
+    take: Take
+    seconds: float
+    warmup: float
+
+    def run(self, conditions: Sequence[Condition], timeout: float) -> None:
+        for condition in conditions:
+            self.sextant(condition, timeout)
+            with self.postgres(condition) as at:
+                self.load("postgres", at, condition, timeout, dict)
+
+    def load(self, target: str, at: str, condition: Condition, timeout: float,
+             more_counters: Callable[[], dict[str, float]]) -> None:
+        for number, (work, clients) in enumerate(condition.loads):
+            counters = json.loads(children.run(
+                [self.tools.binary("sextant-bench-load"), target, at, "--work", work, "--clients", clients,
+                 "--rows", condition.rows, "--value-bytes", condition.value_bytes,
+                 "--seconds", self.seconds * condition.time_factor, "--warm-up", self.warmup * condition.time_factor,
+                 *(["--keep-table"] if number > 0 else [])], timeout))
+            if counters["errors"]:
+                raise children.Failed(f"{condition.name}, {target}, {work}: {counters['first_error']}")
+            counters["per_second"] = counters.pop("commits_per_second")
+            self.take(f"{condition.name}/{work}/{target}/clients:{clients}", {**counters, **more_counters()})
+
+    def sextant(self, condition: Condition, timeout: float) -> None:
+        folder = self.tools.work / condition.name
+        options = []
+        if zones := condition.zones:
+            options = ["--zone-latency", f"{zones.second},az3={zones.third}", "--zone-jitter", zones.jitter]
+        try:
+            at = self.tools.cluster_up(folder, *options, env=condition.sextant)
+            self.load("sextant", at, condition, timeout, lambda: self.log_sizes(folder))
+        finally:
+            self.tools.cluster_gone(folder)
+
+    def log_sizes(self, folder: pathlib.Path) -> dict[str, float]:
+        """In a steady state a node keeps only a small part of the log that it has received."""
+        return {"log_written_MiB": max(self.tools.storage_metrics(folder, "sextant_storage_batch_bytes_total")) / MIB,
+                "log_kept_MiB": max(self.tools.storage_metrics(folder, "sextant_storage_segment_log_bytes")) / MIB}
+
+    @contextlib.contextmanager
+    def postgres(self, condition: Condition) -> Iterator[str]:
+        """One standby is in the primary's zone, and two are in each other zone."""
+        peer = self.tools.peer("postgres")
+        peer.env["SETTINGS"] = condition.postgres
+        with contextlib.ExitStack() as stack:
+            if zones := condition.zones:
+                second, third = peer.port + 10, peer.port + 11
+                peer.env["UPSTREAM_PORTS"] = f"{peer.port} {second} {second} {third} {third}"
+                for port, latency in ((second, zones.second), (third, zones.third)):
+                    relay = subprocess.Popen(
+                        [self.tools.binary("sextant"), "region", "relay", "--latency", latency, "--jitter", zones.jitter,
+                         "--link", f"{peer.host}:{port}={peer.host}:{peer.port}"],
+                        stdin=subprocess.DEVNULL, text=True, start_new_session=True)
+                    stack.callback(children.end, relay)
+            yield stack.enter_context(peer)
