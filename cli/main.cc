@@ -2,6 +2,7 @@
 #include <csignal>
 #include <iostream>
 
+#include "absl/synchronization/mutex.h"
 #include "cli/command/config_file.h"
 #include "cli/command/context.h"
 #include "cli/command/terminal.h"
@@ -20,6 +21,8 @@ constexpr char kFooter[] =
 int Main(int argc, char** argv) {
   std::signal(SIGPIPE, SIG_IGN);  // a reader that has gone shows as a failed write
   rpc::SilenceGrpc();
+  // As in the servers. The checker would slow down the clients of `sextant bench`.
+  absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
   if (const absl::Status status = LoadConfigIntoEnvironment(argc, argv); !status.ok()) {
     return Fail(status);
   }
