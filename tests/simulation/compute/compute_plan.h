@@ -22,6 +22,7 @@ struct ComputePlan {
   absl::Duration read_point_grace = absl::Milliseconds(20);
   uint64_t max_log_read_bytes = 4096;  // several chunks for a tail
   uint64_t cache_bytes = 6000;         // of a writer, of a reader
+  bool creates_in_lists = false;       // as the gRPC transport does; otherwise one call a segment
   // --- readers
   compute::Followers::Options followers;
   uint64_t redo_ring_bytes = 4096;

@@ -87,6 +87,20 @@ void NodeLink::GetStatus(absl::Duration timeout, compute::Done<protocol::NodeSta
 
 void NodeLink::CreateSegment(const protocol::CreateSegmentRequest& request, absl::Duration timeout,
                              compute::Done<protocol::SegmentStatus> done) {
+  if (!world_.plan->creates_in_lists) return CreateOne(request, timeout, std::move(done));
+  creations_.Call(request, timeout, std::move(done));
+}
+
+void NodeLink::CreateList(const std::vector<protocol::CreateSegmentRequest>& requests,
+                          absl::Duration timeout, compute::Done<protocol::SegmentReplies> done) {
+  Call<protocol::SegmentReplies>(
+      timeout,
+      [node = &node_, requests](auto answer) { node->CreateSegments(requests, std::move(answer)); },
+      std::move(done));
+}
+
+void NodeLink::CreateOne(const protocol::CreateSegmentRequest& request, absl::Duration timeout,
+                         compute::Done<protocol::SegmentStatus> done) {
   Call<protocol::SegmentStatus>(
       timeout,
       [node = &node_, request](auto answer) { node->CreateSegment(request, std::move(answer)); },

@@ -4,7 +4,9 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <vector>
 
+#include "compute-node/pages/call_batcher.h"
 #include "compute-node/pages/storage_peer.h"
 #include "tests/simulation/compute/compute_plan.h"
 #include "tests/simulation/storage/storage_host.h"
@@ -50,6 +52,10 @@ class NodeLink final : public compute::StoragePeer {
  private:
   void Connect();
   void StreamDown();
+  void CreateOne(const protocol::CreateSegmentRequest& request, absl::Duration timeout,
+                 compute::Done<protocol::SegmentStatus> done);
+  void CreateList(const std::vector<protocol::CreateSegmentRequest>& requests,
+                  absl::Duration timeout, compute::Done<protocol::SegmentReplies> done);
   // `serve` runs at the node with the function that answers it.
   template <typename Reply>
   void Call(absl::Duration timeout, std::function<void(Network::Answer<Reply>)> serve,
@@ -60,6 +66,8 @@ class NodeLink final : public compute::StoragePeer {
   const ProcessId self_;
   StorageHost& node_;
   const Events events_;
+  compute::CallBatcher<protocol::CreateSegmentRequest> creations_{
+      std::bind_front(&NodeLink::CreateOne, this), std::bind_front(&NodeLink::CreateList, this)};
   StreamEvents stream_events_;
   StreamId stream_;
   bool is_up_ = false;

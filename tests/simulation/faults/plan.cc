@@ -236,6 +236,7 @@ void DrawManyGroups(Prng own, Plan* plan) {
   if (!plan->sql.is_on) {
     groups = static_cast<uint32_t>(own.OneIn(16) ? own.Between(100, 300) : own.Between(2, 8));
   }
+  plan->compute.creates_in_lists = true;
   plan->compute.recovery.max_eager_groups = 1;
   plan->compute.writer.sweep = {
       .max_eager_groups = 1,

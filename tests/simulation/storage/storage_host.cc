@@ -173,6 +173,11 @@ void StorageHost::CreateSegment(const protocol::CreateSegmentRequest& request,
   Do([this, request, answer] { answer(running_->node->CreateSegment(request)); });
 }
 
+void StorageHost::CreateSegments(const std::vector<protocol::CreateSegmentRequest>& requests,
+                                 Network::Answer<protocol::SegmentReplies> answer) {
+  Do([this, requests, answer] { answer(running_->node->CreateSegments(requests)); });
+}
+
 void StorageHost::DropSegment(const protocol::DropSegmentRequest& request,
                               Network::Answer<protocol::DropSegmentReply> answer) {
   Do([this, request, answer] {

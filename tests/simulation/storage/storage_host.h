@@ -61,6 +61,8 @@ class StorageHost final : public StreamServer {
                   Network::Answer<protocol::SegmentStatus> answer);
   void CreateSegment(const protocol::CreateSegmentRequest& request,
                      Network::Answer<protocol::SegmentStatus> answer);
+  void CreateSegments(const std::vector<protocol::CreateSegmentRequest>& requests,
+                      Network::Answer<protocol::SegmentReplies> answer);
   void DropSegment(const protocol::DropSegmentRequest& request,
                    Network::Answer<protocol::DropSegmentReply> answer);
   void ReadLog(const protocol::ReadLogRequest& request,
