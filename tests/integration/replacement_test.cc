@@ -31,7 +31,7 @@ class ReplacementTest : public ::testing::Test {
   void SetUp() override {
     // The nodes inherit them: the log is collected soon, and copying takes seconds.
     setenv("SEXTANT_COLLECT_LOG", "64KiB", 1);
-    setenv("SEXTANT_REPAIR_RATE", "768KiB", 1);
+    setenv("SEXTANT_REPAIR_RATE", "320KiB", 1);
     setenv("SEXTANT_MAX_MEMBER_ABSENCE_S", "1", 1);
     setenv("SEXTANT_RETAIN_S", "0", 1);
     setenv("SEXTANT_READER_HOLD_S", "0", 1);
