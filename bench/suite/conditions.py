@@ -1,4 +1,4 @@
-"""Sextant and PostgreSQL under the same real conditions: distant zones, a steady state, a database beyond the caches."""
+"""Sextant and PostgreSQL under the same real conditions: distant zones, a steady state, a large table."""
 
 import contextlib
 import json
@@ -103,8 +103,8 @@ class Comparison:
                 peer.env["UPSTREAM_PORTS"] = f"{peer.port} {second} {second} {third} {third}"
                 for port, latency in ((second, zones.second), (third, zones.third)):
                     relay = subprocess.Popen(
-                        [self.tools.binary("sextant"), "region", "relay", "--latency", latency, "--jitter", zones.jitter,
-                         "--link", f"{peer.host}:{port}={peer.host}:{peer.port}"],
+                        [self.tools.binary("sextant"), "region", "relay", "--latency", latency,
+                         "--jitter", zones.jitter, "--link", f"{peer.host}:{port}={peer.host}:{peer.port}"],
                         stdin=subprocess.DEVNULL, text=True, start_new_session=True)
                     stack.callback(children.end, relay)
             yield stack.enter_context(peer)

@@ -21,6 +21,7 @@ INSERT = ("WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE 
 INSERT_MIB = 8
 SCAN = "SELECT sum(length(value)) FROM t"
 LOG_BYTES = "sextant_storage_segment_log_bytes"
+PAGES_STORED = "sextant_storage_pages_stored_total"
 
 
 def timed(work: Callable[[], object]) -> float:
@@ -60,12 +61,15 @@ class Scale:
         pids = [node["pid"] for node in self.tools.nodes(self.folder).values()]
         before = sum(map(cpu_seconds, pids))
         seconds = timed(lambda: time.sleep(IDLE_SECONDS))
-        self.take(f"idle/processes:{len(pids)}", {"cpu_percent": 100 * (sum(map(cpu_seconds, pids)) - before) / seconds})
+        spent = sum(map(cpu_seconds, pids)) - before
+        self.take(f"idle/processes:{len(pids)}", {"cpu_percent": 100 * spent / seconds})
 
     def groups(self) -> None:
-        created = timed(lambda: self.tools.cluster_up(self.folder, "--segment-size", "1MiB", "--protection-groups", str(GROUPS)))
+        options = ("--segment-size", "1MiB", "--protection-groups", str(GROUPS))
+        created = timed(lambda: self.tools.cluster_up(self.folder, *options))
         self.sql(CREATE)
-        report = json.loads(self.tools.sextant(self.folder, "bench", "sql", "--clients", "1", "--seconds", "3", "--output", "json"))
+        report = json.loads(
+            self.tools.sextant(self.folder, "bench", "sql", "--clients", "1", "--seconds", "3", "--output", "json"))
         self.tools.sextant(self.folder, "cluster", "kill", "writer")
         replaced = timed(lambda: self.sql("INSERT INTO t(value) VALUES(1)"))
         self.take(f"groups/count:{GROUPS}", {"created_s": created, "replaced_s": replaced,
@@ -107,7 +111,7 @@ class Scale:
         before, log = [cpu_seconds(pid) for pid in pids], log_bytes()
         began = time.monotonic()
         self.sql("CREATE TABLE later(x)")
-        if not children.wait_until(lambda: min(self.tools.storage_metrics(self.folder, "sextant_storage_pages_stored_total")) > 0, 120):
+        if not children.wait_until(lambda: min(self.tools.storage_metrics(self.folder, PAGES_STORED)) > 0, 120):
             raise children.Failed("the collection did not begin in two minutes")
         meanwhile()
         if not children.wait_until(lambda: log_bytes() < 16 * MIB, 600, interval=1):
