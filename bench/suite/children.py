@@ -84,9 +84,10 @@ class Tools:
                 return path
         raise Failed(f"there is no {name} in {self.build.name}: build it")
 
-    def build_type(self) -> str:
-        cache = (self.build / "CMakeCache.txt").read_text()
-        return dict(line.split(":STRING=", 1) for line in cache.splitlines() if ":STRING=" in line)["CMAKE_BUILD_TYPE"]
+    def setting(self, name: str) -> str:
+        """A variable of the build's CMake cache."""
+        lines = (self.build / "CMakeCache.txt").read_text().splitlines()
+        return next(line.split("=", 1)[1] for line in lines if line.startswith(f"{name}:"))
 
     def benchmark(self, name: str, options: Sequence[str], timeout: float) -> Any:
         """The JSON of a Google Benchmark program."""

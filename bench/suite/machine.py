@@ -45,11 +45,11 @@ def machine(folder):
     }
 
 
-def versions():
+def versions(compiler):
     found = {name: ask(command) for name, command in PEERS.items()}
     for package in LIBRARIES:
         found[package] = ask(["dpkg-query", "-W", "-f=${Version}", package])
-    found["compiler"] = ask(["c++", "--version"])
+    found["compiler"] = ask([compiler, "--version"])
     return {name: re.sub(r"^\S*/", "", version) for name, version in found.items() if version}
 
 

@@ -114,10 +114,10 @@ class Suite:
             "rounds": self.options.rounds,
             "minutes": round(self.minutes(), 1),
             "machine": machine.machine(self.tools.work),
-            "versions": machine.versions(),
+            "versions": machine.versions(self.tools.setting("CMAKE_CXX_COMPILER")),
             "settings": {"seconds": times.seconds, "warmup_seconds": times.warmup, "lag_seconds": times.lag,
                          "rows": 10000, "value_bytes": 100, "record_bytes": 256,
-                         "build": self.tools.build_type(), "load_average_before": self.load_before},
+                         "build": self.tools.setting("CMAKE_BUILD_TYPE"), "load_average_before": self.load_before},
             "notes": self.notes,
             "figures": self.figures.values,
         }
