@@ -124,7 +124,8 @@ def main(arguments):
     finally:
         shutil.rmtree(work, ignore_errors=True)
     result = {**judge(nodes), "commit": machine.commit(), "when": time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime()),
-              "minutes": options.minutes, "rate": options.rate, "rows": options.rows, "build": tools.build_type(),
+              "minutes": options.minutes, "rate": options.rate, "rows": options.rows,
+              "build": tools.setting("CMAKE_BUILD_TYPE"),
               "commits_per_second": load["commits_per_second"], "machine": machine.machine(parent),
               "samples": {name: series[::max(1, len(series) // 120)] for name, series in nodes.items()}}
     results = pathlib.Path(options.results)
