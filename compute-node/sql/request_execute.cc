@@ -208,7 +208,11 @@ Task<bool> RequestRun::Execute(PreparedStatement& statement, Shown shown) {
     int rc = sqlite3_reset(stmt);
     const Instant end = run::Now();
     const bool is_done = stepped && rc == SQLITE_OK;
-    is_done&& end - begin >= kQuick ? statement.NoteSlow() : statement.SetQuick(is_done);
+    if (is_done && end - begin >= kQuick) {
+      statement.NoteSlow();
+    } else {
+      statement.SetQuick(is_done);
+    }
     // The node itself reads its users again and again.
     if (options_.watch != nullptr && !request_.manages_users && rc != SQLITE_BUSY) {
       const bool has_read = is_done && !is_write && statement.control() == Control::kNone;

@@ -66,15 +66,11 @@ class PendingAppend : public std::enable_shared_from_this<PendingAppend> {
     volume_.growth().WhenGrown(*std::max_element(pages.begin(), pages.end()), timeout_,
                                [self = shared_from_this()](absl::Status grown) {
                                  if (!grown.ok()) return self->Finish(std::move(grown));
-                                 self->ReadThenAppend();
+                                 self->ReadBases([self] { self->AskForLock(); });
                                });
   }
 
  private:
-  void ReadThenAppend() {
-    ReadBases([self = shared_from_this()] { self->AskForLock(); });
-  }
-
   std::vector<PageNo> Pages() const {
     std::vector<PageNo> pages;
     for (const PageEdit& edit : edits_) pages.push_back(edit.page);
