@@ -11,7 +11,7 @@ export ASAN_OPTIONS ?= detect_container_overflow=0
 export TSAN_OPTIONS ?= ignore_noninstrumented_modules=1
 
 .DEFAULT_GOAL := help
-.PHONY: help setup build demo test lint-new bench bench-full bench-memory bench-micro fuzz lint format docs image compose-test package package-test clean
+.PHONY: help setup build demo test test-compat lint-new bench bench-full bench-memory bench-micro fuzz lint format docs image compose-test package package-test clean
 
 help: ## Shows this list
 	@sed -nE 's/^([a-z-]+):.*## (.*)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 22
@@ -28,6 +28,11 @@ demo: ## Runs a cluster, real SQL, and the loss of an availability zone; cleans 
 
 test: build ## Runs every test (unit, integration, lint)
 	@ctest --test-dir $(BUILD) -j $(TEST_JOBS) --output-on-failure
+
+test-compat: ## Tests against real outside programs (tests/compat), which it installs
+	@deploy/install-deps.sh --compat
+	@$(MAKE) --no-print-directory build TARGETS="sextant sextant-storage-node sextant-compute-node sextant-edge-node"
+	@tests/compat/run.py $(BUILD)/bin
 
 BENCH_TARGETS := sextant sextant-storage-node sextant-compute-node sextant-bench-floor sextant-bench-cluster sextant-bench-sql
 BENCH_OPTIONS = --build $(BUILD) $(if $(ROUNDS),--rounds $(ROUNDS)) $(if $(ONLY),--only $(ONLY))

@@ -4,6 +4,7 @@
 #   deploy/install-deps.sh             everything
 #   deploy/install-deps.sh --runtime   only the libraries that the finished binaries load
 #   deploy/install-deps.sh --peers     what `make bench-full` compares with on top of everything; no service is started
+#   deploy/install-deps.sh --compat    what `make test-compat` runs on top of everything; no service is started
 #   deploy/install-deps.sh --fuzz      what `make fuzz` needs on top of everything (clang, libFuzzer)
 #   deploy/install-deps.sh --list      prints the package names, installs nothing
 #
@@ -24,6 +25,8 @@ testing=(libgtest-dev libgmock-dev libboost-context-dev libbenchmark-dev sqlite3
   etcd-server # edge-node/routes
   python3-pymysql mariadb-client-core sysbench) # what examples/ need; Go and npm are left out, for their size
 fuzzing=(clang-14 libclang-rt-14-dev)
+# The outside programs that tests/compat starts.
+compat=(haproxy)
 # The databases that bench/peers starts by itself, in folders of its own.
 peers=(postgresql-15 libpq-dev mariadb-server-core mariadb-client-core etcd-server etcd-client gnuplot-nox)
 runtime=(
@@ -38,8 +41,9 @@ case "${1:-}" in
   --runtime) packages=("${runtime[@]}") ;;
   --fuzz) packages+=("${fuzzing[@]}") ;;
   --peers) packages+=("${peers[@]}") ;;
+  --compat) packages+=("${compat[@]}") ;;
   --list) printf '%s\n' "${packages[@]}"; exit 0 ;;
-  *) echo "usage: $0 [--runtime | --fuzz | --peers | --list]" >&2; exit 2 ;;
+  *) echo "usage: $0 [--runtime | --fuzz | --peers | --compat | --list]" >&2; exit 2 ;;
 esac
 
 fail() { echo "install-deps: $*" >&2; exit 1; }
@@ -80,8 +84,10 @@ fi
 # In a bare image debconf complains that it cannot ask questions; nobody wants to be asked.
 apt install -y --no-install-recommends "${missing[@]}" >/dev/null 2> >(grep -v '^debconf:' >&2) ||
   fail "apt-get could not install: ${missing[*]}"
-# Tests start an etcd of their own: none is to run from the next start of the machine on.
-if [[ " ${missing[*]} " == *" etcd-server "* ]] && command -v systemctl >/dev/null; then
-  "${root[@]}" systemctl --quiet disable etcd 2>/dev/null || true
-fi
+# Tests start these servers themselves: none is to run from the next start of the machine on.
+for package in etcd-server haproxy; do
+  if [[ " ${missing[*]} " == *" $package "* ]] && command -v systemctl >/dev/null; then
+    "${root[@]}" systemctl --quiet disable "${package%-server}" 2>/dev/null || true
+  fi
+done
 echo "install-deps: done"

@@ -1,0 +1,34 @@
+#!/usr/bin/env python3
+"""Runs every *_test.py of this folder, a few at a time. `run.py FOLDER` tests the programs in FOLDER."""
+
+import os
+import pathlib
+import subprocess
+import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+HERE = pathlib.Path(__file__).resolve().parent
+FILES_AT_A_TIME = 3
+
+
+def passes(file: pathlib.Path) -> bool:
+    start = time.monotonic()
+    result = subprocess.run([sys.executable, file], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+                            check=False)
+    print(f"--- {file.name}: {time.monotonic() - start:.0f} s\n{result.stdout}", flush=True)
+    return result.returncode == 0
+
+
+def main() -> int:
+    if len(sys.argv) > 1:
+        os.environ["SEXTANT_BIN_DIR"] = sys.argv[1]
+    files = sorted(HERE.glob("*_test.py"))
+    with ThreadPoolExecutor(FILES_AT_A_TIME) as pool:
+        failed = [file.name for file, passed in zip(files, pool.map(passes, files)) if not passed]
+    print(f"compat: {len(files)} files, {len(failed)} failed", *failed)
+    return 1 if failed else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
