@@ -52,6 +52,10 @@ std::string Encoded(std::string_view text) {
   return out;
 }
 
+bool HasDotSegment(const std::string& url) {
+  return url.find("/./") != std::string::npos || url.find("/../") != std::string::npos;
+}
+
 // What stands between <tag> and </tag>, from `from` on; moves that behind it. S3 encodes keys on
 // demand, and all else that is read here are words and numbers.
 std::optional<std::string> Between(const std::string& xml, const std::string& tag, size_t* from) {
@@ -204,14 +208,15 @@ class S3Target final : public ObjectStore {
     Answer answer;
     char error[CURL_ERROR_SIZE] = "";
     curl_easy_setopt(handle, CURLOPT_URL, url.c_str());
-    curl_easy_setopt(handle, CURLOPT_PATH_AS_IS, 1L);
+    // libcurl would resolve "." and ".." in a key. From 8.14 on it refuses to sign with this
+    // option.
+    if (HasDotSegment(url)) curl_easy_setopt(handle, CURLOPT_PATH_AS_IS, 1L);
     curl_easy_setopt(handle, CURLOPT_PROTOCOLS_STR, "http,https");
     curl_easy_setopt(handle, CURLOPT_AWS_SIGV4, signer.c_str());
     curl_easy_setopt(handle, CURLOPT_USERNAME, access_.key_id.c_str());
     curl_easy_setopt(handle, CURLOPT_PASSWORD, access_.secret.c_str());
     if (method == "PUT") {
       add("Content-Type: application/octet-stream");
-      add("Expect:");
       curl_easy_setopt(handle, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(body.size()));
       curl_easy_setopt(handle, CURLOPT_POSTFIELDS, body.data());
     }

@@ -51,6 +51,7 @@ inline std::string SignatureOf(const httplib::Request& request) {
            query == std::string::npos ? "" : request.target.substr(query + 1), "\n");
   for (const auto& name : absl::StrSplit(names, ';')) {
     const std::string header(name);
+    if (!request.has_header(header.c_str())) return "";  // signed, and not sent
     canonical += Text(header, ":", request.get_header_value(header.c_str()), "\n");
   }
   canonical += Text("\n", names, "\n", request.get_header_value("x-amz-content-sha256"));
