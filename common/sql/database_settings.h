@@ -2,7 +2,13 @@
 // backed up and restored with it. Core.
 #pragma once
 
+#include <optional>
+#include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
 
 namespace sextant::sql {
 
@@ -14,5 +20,37 @@ struct DatabaseSettings {
 
   bool operator==(const DatabaseSettings&) const = default;
 };
+
+struct SettingInfo {
+  std::string_view name;
+  bool DatabaseSettings::*value;
+};
+inline constexpr SettingInfo kDatabaseSettings[] = {
+    {"concurrent_transactions", &DatabaseSettings::concurrent_transactions},
+    {"foreign_keys", &DatabaseSettings::foreign_keys},
+};
+
+// Schema tools skip the tables whose names begin with sqlite_, and SQLite refuses to drop them.
+inline constexpr char kSettingsTable[] = "sqlite_sextant_settings";
+inline constexpr char kHasSettingsTable[] =
+    "SELECT count(*) FROM main.sqlite_schema WHERE name = 'sqlite_sextant_settings'";
+inline constexpr char kSelectSettingsOn[] =
+    "SELECT name FROM main.sqlite_sextant_settings WHERE value = 'on'";
+
+// Ignores a name that this release does not know.
+void SwitchOn(std::string_view name, DatabaseSettings* settings);
+
+// Names from kDatabaseSettings, with their new values.
+using SettingChanges = std::vector<std::pair<std::string_view, bool>>;
+
+// Reads "name = on, name = off". INVALID_ARGUMENT names the settings or the values that there are.
+absl::StatusOr<SettingChanges> ParseSettingChanges(std::string_view text);
+// The settings that applications of MySQL or libSQL expect. INVALID_ARGUMENT: no such preset.
+absl::StatusOr<SettingChanges> PresetChanges(std::string_view preset);
+
+// The statement ALTER DATABASE SET name = value, ...
+std::string AlterDatabaseSql(const SettingChanges& changes);
+// Removes that statement from the front of `sql`, and returns the text after its SET.
+std::optional<std::string_view> TakeAlterDatabase(std::string_view* sql);
 
 }  // namespace sextant::sql

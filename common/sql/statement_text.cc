@@ -1,7 +1,10 @@
 // See statement_text.h.
 #include "common/sql/statement_text.h"
 
+#include <utility>
+
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 
 namespace sextant::sql {
 
@@ -67,8 +70,11 @@ void TrimSql(std::string* sql) {
 std::optional<Begin> TakeBegin(std::string_view* sql) {
   Lexer lexer(*sql);
   if (!lexer.Take("BEGIN")) return std::nullopt;
-  Begin begin{.is_deferred = lexer.Take("DEFERRED")};
-  if (!begin.is_deferred && !lexer.Take("IMMEDIATE")) lexer.Take("EXCLUSIVE");
+  const Token mode = lexer.Peek();
+  if (mode.IsAnyOf({"DEFERRED", "IMMEDIATE", "EXCLUSIVE", "CONCURRENT"})) lexer.Next();
+  Begin begin{.is_deferred = mode.Is("DEFERRED"),
+              .is_concurrent = mode.Is("CONCURRENT"),
+              .is_exclusive = mode.Is("EXCLUSIVE")};
   lexer.Take("TRANSACTION");
   if (lexer.Take("READ")) {
     begin.is_read_only = lexer.Take("ONLY");
@@ -80,6 +86,22 @@ std::optional<Begin> TakeBegin(std::string_view* sql) {
   if (last.kind != Token::kEnd && !last.Is(";")) return std::nullopt;
   *sql = lexer.rest();
   return begin;
+}
+
+bool TakeForUpdate(std::string* sql) {
+  const size_t end = sql->find_last_not_of("; \t\r\n") + 1;
+  const absl::string_view text(sql->data(), end);
+  if (!absl::EndsWithIgnoreCase(text, "UPDATE") && !absl::EndsWith(text, "*/")) return false;
+  Lexer lexer(std::string_view(sql->data(), end));
+  Token before = lexer.Next(), last = lexer.Next();
+  if (!before.IsAnyOf({"SELECT", "WITH"})) return false;
+  for (Token token = lexer.Next(); token.kind != Token::kEnd; token = lexer.Next()) {
+    before = std::exchange(last, token);
+  }
+  if (!before.Is("FOR") || !last.Is("UPDATE")) return false;
+  sql->resize(before.text.data() - sql->data());
+  absl::StripTrailingAsciiWhitespace(sql);
+  return true;
 }
 
 }  // namespace sextant::sql

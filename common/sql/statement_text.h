@@ -39,10 +39,16 @@ void TrimSql(std::string* sql);
 struct Begin {
   bool is_deferred = false;  // without DEFERRED, a transaction takes the write lock at once
   bool is_read_only = false;
+  bool is_concurrent = false;  // it takes the write lock when it commits
+  bool is_exclusive = false;   // no setting makes it concurrent
 };
 
-// Removes BEGIN [DEFERRED | IMMEDIATE | EXCLUSIVE] [TRANSACTION] [READ ONLY | READONLY | READ
-// WRITE] and its semicolon from the front of `sql`. Any other text is left unchanged for SQLite.
+// Removes BEGIN [DEFERRED | IMMEDIATE | EXCLUSIVE | CONCURRENT] [TRANSACTION] [READ ONLY | READONLY
+// | READ WRITE] and its semicolon from the front of `sql`. Any other text is left unchanged for
+// SQLite.
 std::optional<Begin> TakeBegin(std::string_view* sql);
+
+// Removes FOR UPDATE, which SQLite does not know, from the end of a SELECT. False: it is not there.
+bool TakeForUpdate(std::string* sql);
 
 }  // namespace sextant::sql

@@ -13,6 +13,7 @@
 #include "common/auth/role.h"
 #include "common/base/instant.h"
 #include "common/log/lsn.h"
+#include "common/sql/database_settings.h"
 #include "common/sql/outcome.h"
 #include "common/sql/statement_kind.h"
 #include "common/sql/value.h"
@@ -25,6 +26,7 @@ struct Statement {
   std::vector<std::pair<std::string, Value>> named_parameters;  // with or without ":", "@", "$"
   bool is_script = false;  // any number of statements, separated by semicolons; no parameters
   bool is_only_described = false;  // not run: its result has a description, and columns
+  bool is_for_update = false;      // a SELECT whose FOR UPDATE was removed (TakeForUpdate)
   StatementKind kind;              // of its first statement; set by the compute node's session
 };
 
@@ -117,6 +119,7 @@ struct Response {
   size_t statements_done = 0;  // and durable, as far as they committed
   bool has_state = false;      // of the session: settings, temporary tables, attached databases
   uint32_t session_id = 0;
+  DatabaseSettings settings;
 };
 
 // Where the answers of a request go.

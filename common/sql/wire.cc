@@ -151,6 +151,17 @@ Error FromProto(v1::SqlError* in) {
   return error;
 }
 
+uint32_t SettingsToBits(DatabaseSettings settings) {
+  return (settings.foreign_keys ? 1 : 0) | (settings.concurrent_transactions ? 2 : 0) |
+         (settings.mysql_semantics ? 4 : 0);
+}
+
+DatabaseSettings SettingsFromBits(uint32_t bits) {
+  return {.foreign_keys = (bits & 1) != 0,
+          .concurrent_transactions = (bits & 2) != 0,
+          .mysql_semantics = (bits & 4) != 0};
+}
+
 }  // namespace
 
 v1::SqlRequest ToProto(Request request) {
@@ -161,6 +172,7 @@ v1::SqlRequest ToProto(Request request) {
     added->set_sql(std::move(statement.sql));
     added->set_script(statement.is_script);
     added->set_only_described(statement.is_only_described);
+    added->set_for_update(statement.is_for_update);
     for (Value& value : statement.parameters) ToProto(std::move(value), added->add_parameters());
     for (auto& [name, value] : statement.named_parameters) {
       v1::NamedValue* const named = added->add_named_parameters();
@@ -223,6 +235,7 @@ Request FromProto(v1::SqlRequest* in) {
     out.sql = std::move(*statement.mutable_sql());
     out.is_script = statement.script();
     out.is_only_described = statement.only_described();
+    out.is_for_update = statement.for_update();
     for (v1::SqlValue& value : *statement.mutable_parameters()) {
       out.parameters.push_back(FromProto(&value));
     }
@@ -248,6 +261,7 @@ void ToProto(Response response, v1::SqlResponse* out) {
   out->set_statements_done(static_cast<uint32_t>(response.statements_done));
   out->set_has_state(response.has_state);
   out->set_session_id(response.session_id);
+  out->set_database_settings(SettingsToBits(response.settings));
 }
 
 Response FromProto(v1::SqlResponse* in) {
@@ -259,7 +273,8 @@ Response FromProto(v1::SqlResponse* in) {
                     .is_rolled_back = in->is_rolled_back(),
                     .statements_done = in->statements_done(),
                     .has_state = in->has_state(),
-                    .session_id = in->session_id()};
+                    .session_id = in->session_id(),
+                    .settings = SettingsFromBits(in->database_settings())};
   response.results.reserve(in->results_size());
   for (v1::StatementResult& result : *in->mutable_results()) {
     response.results.push_back(FromProto(&result));

@@ -1,3 +1,5 @@
+# sextant_statement_chance: random numbers and the time, repeatable for a replay.
+sextant_library(sextant_statement_chance SOURCES statement_chance.cc DEPS sextant_base SQLite::SQLite3 OpenSSL::Crypto)
 # sextant_page_one: the header of a SQLite database, for whoever copies one.
 sextant_library(sextant_page_one SOURCES page_one.cc DEPS sextant_base)
 # sextant_newer_functions: those of later releases of SQLite, for every connection to a user's database.
