@@ -2,7 +2,7 @@
 sextant_library(sextant_sql
                 SOURCES pragma_policy.cc write_overlay.cc volume_file.cc volume_file_write.cc
                         volume_vfs.cc crash_book.cc sql_budget.cc temp_file.cc parameter_map.cc program_check.cc schema_guard.cc table_references.cc
-                        statement_cache.cc connection.cc statement_io.cc
+                        optimizer_faults.cc statement_cache.cc connection.cc statement_io.cc
                         sql_error.cc request_execute.cc request_rolled_back.cc request_run.cc
                         request_stopped.cc time_limit_pragma.cc
                         session.cc executor.cc empty_commit.cc free_pages.cc statement_watch.cc

@@ -1,12 +1,9 @@
 // See statement_cache.h.
 #include "compute-node/sql/statement_cache.h"
 
-#include <algorithm>
-
-#include "common/base/text.h"
-#include "common/sql/statement_kind.h"
 #include "common/sql/statement_text.h"
 #include "compute-node/sql/crash_book.h"
+#include "compute-node/sql/optimizer_faults.h"
 #include "compute-node/sql/sql_budget.h"
 #include "compute-node/sql/sql_error.h"
 
@@ -16,58 +13,6 @@ namespace {
 constexpr uint32_t kMaxCrashes = 2;  // of one statement
 // A compiled statement can take a hundred times the size of its text, so longer ones are not kept.
 constexpr size_t kLongestCachedText = 256 << 10;
-
-// For SQLITE_TESTCTRL_OPTIMIZATIONS, in SQLite's own numbers.
-constexpr uint32_t kQueryFlattener = 0x1;
-constexpr uint32_t kOmitNoopJoin = 0x100;
-constexpr uint32_t kSeekScan = 0x20000;
-constexpr uint32_t kBloomFilter = 0x80000;
-constexpr uint32_t kAllOptimizations = ~0u;
-
-// Optimizations with which ordinary queries have wrong results, and the version that is free of it.
-constexpr struct {
-  uint32_t optimization;
-  int mended;  // as sqlite3_libversion_number() has it
-} kFaults[] = {
-    // A join over an index on an expression misses rows: the filter holds row ids instead.
-    {kBloomFilter, 3041002},
-    // `a = ? AND b IN (...) AND c <= ?` over an index on (a, b, c) returns rows with a larger c.
-    {kSeekScan, 3042000},
-    // Behind a LEFT JOIN that is left out as unused, ORDER BY ... DESC may be ascending, and LIMIT
-    // takes other rows.
-    {kOmitNoopJoin, 3047000},
-};
-
-uint32_t FaultyOptimizations() {
-  uint32_t faulty = 0;
-  for (const auto& fault : kFaults) {
-    if (sqlite3_libversion_number() < fault.mended) faulty |= fault.optimization;
-  }
-  return faulty;
-}
-
-// In any letter case.
-bool Mentions(std::string_view sql, std::string_view lower_word) {
-  return std::search(sql.begin(), sql.end(), lower_word.begin(), lower_word.end(),
-                     [](char c, char lower) { return (c | 0x20) == lower; }) != sql.end();
-}
-
-// SQLite 3.40 may crash where a subquery was flattened around a window function of another one.
-// Looked for near the beginning, for the text may be the rest of a long script.
-bool HasWindow(std::string_view sql) { return Mentions(sql.substr(0, 4096), "over"); }
-
-// Before 3.41.2 a DELETE or UPDATE may compute a subquery of its WHERE when it has changed the
-// first rows that this reads. With a LIMIT it finds all rows before it changes any.
-bool MustFindRowsFirst(sqlite3_stmt* stmt) {
-  const std::string_view sql = sqlite3_sql(stmt);
-  if (sqlite3_libversion_number() >= 3041002) return false;
-  const Verb verb = Classify(sql).verb;
-  return (verb == Verb::kDelete || verb == Verb::kUpdate) && Mentions(sql, "select");
-}
-
-std::string WithLimit(std::string_view sql) {
-  return Text(sql.substr(0, sql.find_last_not_of("; \t\r\n") + 1), "\nLIMIT -1");
-}
 
 Control ControlOf(int action, std::string_view what) {
   if (action == SQLITE_SAVEPOINT) {
@@ -128,7 +73,7 @@ int StatementCache::Compile(std::string_view text, unsigned flags, sqlite3_stmt*
     sqlite3_finalize(std::exchange(*stmt, nullptr));
     return verdict;
   }
-  if (MustFindRowsFirst(*stmt)) {
+  if (MustFindRowsFirst(sqlite3_sql(*stmt))) {
     const std::string limited = WithLimit(sqlite3_sql(*stmt));
     sqlite3_stmt* finds_first = nullptr;
     // Refused where the statement has a LIMIT already.
@@ -149,8 +94,7 @@ int StatementCache::CompileAfter(uint32_t crashes, std::string_view sql, unsigne
                                  sqlite3_stmt** stmt, const char** tail) {
   if (crashes >= kMaxCrashes) return kCrashesSqlite;
   // It stays so while the statement runs, for SQLite may compile it again then.
-  Disable(crashes > 0 ? kAllOptimizations
-                      : faulty_optimizations_ | (HasWindow(sql) ? kQueryFlattener : 0));
+  Disable(crashes > 0 ? kAllOptimizations : FaultyOptimizationsFor(sql));
   control_ = Control::kNone;
   guard_.BeginCompile();
   const RunningSql running(sql);
