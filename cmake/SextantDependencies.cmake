@@ -1,9 +1,10 @@
-# Everything Sextant links, found in Debian 12's packages (deploy/install-deps.sh) or newer ones.
+# Everything Sextant links, found in the packages of Debian 12 or 13 (deploy/install-deps.sh).
 # The client library's come first; its package asks for them, too (sextant-config.cmake).
 find_package(Threads REQUIRED)
 find_package(absl REQUIRED)
 find_package(OpenSSL REQUIRED)
 find_package(Protobuf REQUIRED)
+include(sextant-re2)
 find_package(gRPC CONFIG REQUIRED)
 if(SEXTANT_CLIENT_ONLY)
   return()
@@ -13,7 +14,16 @@ find_package(RocksDB CONFIG REQUIRED)
 find_package(spdlog CONFIG REQUIRED)
 find_package(prometheus-cpp CONFIG REQUIRED)
 find_package(yaml-cpp REQUIRED)
-find_package(SQLite3 REQUIRED)
+# CMAKE_PREFIX_PATH selects another one than the system's; installed programs then load that, too.
+find_package(SQLite3 3.40 REQUIRED)
+set(CMAKE_INSTALL_RPATH_USE_LINK_PATH ON)
+include(CheckLibraryExists)
+check_library_exists(SQLite::SQLite3 sqlite3_preupdate_hook "" SEXTANT_SQLITE_HAS_PREUPDATE_HOOK)
+if(NOT SEXTANT_SQLITE_HAS_PREUPDATE_HOOK)
+  unset(SEXTANT_SQLITE_HAS_PREUPDATE_HOOK CACHE)
+  message(FATAL_ERROR "${SQLite3_LIBRARY} was built without SQLITE_ENABLE_PREUPDATE_HOOK, which binlog mode needs. "
+                      "Use the SQLite of Debian or conda-forge, or build it with that option.")
+endif()
 find_path(CLI11_INCLUDE_DIR CLI/CLI.hpp REQUIRED)
 find_package(nlohmann_json CONFIG REQUIRED)
 # HTTP, as a client and for /metrics. The classes of cpp-httplib differ by how its library was built, which

@@ -9,7 +9,7 @@ install(TARGETS sextant_public_client EXPORT sextant COMPONENT dev
         FILE_SET HEADERS DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/sextant)
 install(EXPORT sextant NAMESPACE sextant:: FILE sextant-targets.cmake DESTINATION ${cmake_folder} COMPONENT dev)
 write_basic_package_version_file(${PROJECT_BINARY_DIR}/sextant-config-version.cmake COMPATIBILITY SameMinorVersion)
-install(FILES cmake/sextant-config.cmake ${PROJECT_BINARY_DIR}/sextant-config-version.cmake
+install(FILES cmake/sextant-config.cmake cmake/sextant-re2.cmake ${PROJECT_BINARY_DIR}/sextant-config-version.cmake
         DESTINATION ${cmake_folder} COMPONENT dev)
 
 # pkg-config calls the same libraries by other names. They are needed to link, for ours is an archive.

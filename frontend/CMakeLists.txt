@@ -1,5 +1,5 @@
 # Protocols by which programs in any language reach SQL.
-find_package(Boost 1.74 REQUIRED) # headers: Asio, Beast
+find_package(Boost 1.74 CONFIG REQUIRED) # headers: Asio, Beast
 
 # sextant_protocols: all of them without I/O; what clients ask as SQL, and what it answers in their words.
 sextant_library(sextant_protocols

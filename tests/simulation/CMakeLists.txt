@@ -1,4 +1,4 @@
-find_package(Boost 1.74 REQUIRED COMPONENTS context)
+find_package(Boost 1.74 CONFIG REQUIRED COMPONENTS context)
 
 # The simulator: a library of its parts, and the binary. Mutants: the same with one source file of the
 # code under test replaced (docs/design/testing.md).
