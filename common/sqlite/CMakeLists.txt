@@ -3,7 +3,9 @@ sextant_library(sextant_statement_chance SOURCES statement_chance.cc DEPS sextan
 # sextant_page_one: the header of a SQLite database, for whoever copies one.
 sextant_library(sextant_page_one SOURCES page_one.cc DEPS sextant_base)
 # sextant_newer_functions: those of later releases of SQLite, for every connection to a user's database.
-sextant_library(sextant_newer_functions SOURCES builtin_functions.cc newer_functions.cc
+sextant_library(sextant_newer_functions
+                SOURCES builtin_functions.cc date_functions.cc newer_functions.cc regexp.cc sqlite_internals.cc time_format.cc
                 DEPS sextant_base sextant_sql_text SQLite::SQLite3 absl::str_format absl::time)
-sextant_test(sqlite_test WHOLE SOURCES newer_functions_test.cc read_ahead_test.cc
+target_link_libraries(sextant_newer_functions PRIVATE re2::re2 ${CMAKE_DL_LIBS})
+sextant_test(sqlite_test WHOLE SOURCES date_functions_test.cc newer_functions_test.cc read_ahead_test.cc regexp_test.cc
              DEPS sextant_newer_functions sextant_sql_testing)

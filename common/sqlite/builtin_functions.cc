@@ -10,6 +10,13 @@ const BuiltinsUse& UseOf(sqlite3_context* context) {
   return *static_cast<const BuiltinsUse*>(sqlite3_user_data(context));
 }
 
+// It has the clock.
+const char* VfsOf(sqlite3_context* context) {
+  sqlite3_vfs* vfs = nullptr;
+  sqlite3_file_control(sqlite3_context_db_handle(context), "main", SQLITE_FCNTL_VFS_POINTER, &vfs);
+  return vfs != nullptr ? vfs->zName : nullptr;
+}
+
 void CallUnderOtherName(sqlite3_context* context, int count, sqlite3_value** values) {
   const SqliteStatement answer =
       Builtins::Of(context).Call(context, UseOf(context).function, count, values);
@@ -45,7 +52,7 @@ SqliteStatement Builtins::Run(sqlite3_context* context, const std::string& sql, 
                               sqlite3_value** values) {
   constexpr int kFlags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_MEMORY |
                          SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_PRIVATECACHE;
-  if (db_ == nullptr && sqlite3_open_v2(":memory:", &db_, kFlags, nullptr) != SQLITE_OK) {
+  if (db_ == nullptr && sqlite3_open_v2(":memory:", &db_, kFlags, VfsOf(context)) != SQLITE_OK) {
     sqlite3_close(std::exchange(db_, nullptr));
     sqlite3_result_error_nomem(context);
     return nullptr;

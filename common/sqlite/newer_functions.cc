@@ -8,29 +8,18 @@
 #include "common/base/text.h"
 #include "common/sql/sqlite_message.h"
 #include "common/sqlite/builtin_functions.h"
+#include "common/sqlite/date_functions.h"
+#include "common/sqlite/function_values.h"
+#include "common/sqlite/regexp.h"
 
 namespace sextant::sql {
 namespace {
 
-std::string_view TextOf(sqlite3_value* value) {
-  const auto* text = reinterpret_cast<const char*>(sqlite3_value_text(value));
-  return text == nullptr ? "" : std::string_view(text, sqlite3_value_bytes(value));
-}
-bool IsNull(sqlite3_value* value) { return sqlite3_value_type(value) == SQLITE_NULL; }
-
-void Append(std::string_view text, sqlite3_str* to) {
-  sqlite3_str_append(to, text.data(), static_cast<int>(text.size()));
-}
-
-// `text` is memory of SQLite's, which limits its size and counts it.
-void Answer(sqlite3_context* context, sqlite3_str* text) {
-  const int error = sqlite3_str_errcode(text), size = sqlite3_str_length(text);
-  char* const bytes = sqlite3_str_finish(text);
-  if (error == SQLITE_TOOBIG) return sqlite3_result_error_toobig(context);
-  if (error != SQLITE_OK) return sqlite3_result_error_nomem(context);
-  if (bytes == nullptr) return sqlite3_result_text(context, "", 0, SQLITE_STATIC);
-  sqlite3_result_text(context, bytes, size, sqlite3_free);
-}
+using functions::Answer;
+using functions::Append;
+using functions::IsNull;
+using functions::Scalar;
+using functions::TextOf;
 
 void Join(sqlite3_context* context, std::string_view separator, int count, sqlite3_value** values) {
   sqlite3_str* const joined = sqlite3_str_new(sqlite3_context_db_handle(context));
@@ -67,6 +56,43 @@ void If(sqlite3_context* context, int count, sqlite3_value** values) {
   if (count % 2 == 1) sqlite3_result_value(context, values[count - 1]);
 }
 
+// -1 for another character.
+int HexDigit(char c) {
+  if (c >= '0' && c <= '9') return c - '0';
+  return (c | 0x20) >= 'a' && (c | 0x20) <= 'f' ? (c | 0x20) - 'a' + 10 : -1;
+}
+
+std::string_view FirstCharacter(std::string_view text) {
+  size_t size = 1;
+  while (size < text.size() && (text[0] & 0xc0) == 0xc0 && (text[size] & 0xc0) == 0x80) ++size;
+  return text.substr(0, size);
+}
+
+// Pairs of digits; the characters of a second argument may stand between them. Otherwise NULL.
+void Unhex(sqlite3_context* context, int count, sqlite3_value** values) {
+  if (IsNull(values[0]) || IsNull(values[count - 1])) return;
+  std::string_view rest = TextOf(values[0]);
+  rest = rest.substr(0, rest.find('\0'));
+  const std::string_view ignored = count == 2 ? TextOf(values[1]) : "";
+  std::unique_ptr<char, void (*)(void*)> bytes(
+      static_cast<char*>(sqlite3_malloc64(rest.size() / 2 + 1)), sqlite3_free);
+  if (bytes == nullptr) return sqlite3_result_error_nomem(context);
+  int size = 0;
+  while (!rest.empty()) {
+    if (const int high = HexDigit(rest[0]); high >= 0) {
+      const int low = rest.size() > 1 ? HexDigit(rest[1]) : -1;
+      if (low < 0) return;
+      bytes.get()[size++] = static_cast<char>(high << 4 | low);
+      rest.remove_prefix(2);
+    } else {
+      const std::string_view character = FirstCharacter(rest);
+      if (ignored.find(character) == std::string_view::npos) return;
+      rest.remove_prefix(character.size());
+    }
+  }
+  sqlite3_result_blob(context, bytes.release(), size, sqlite3_free);
+}
+
 void AppendUtf8(uint32_t code, sqlite3_str* to) {
   const auto add = [to](uint32_t byte) { sqlite3_str_appendchar(to, 1, static_cast<char>(byte)); };
   const int more = code < 0x80 ? 0 : code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
@@ -83,9 +109,9 @@ bool TakeEscaped(std::string_view* text, uint32_t* code) {
   if (text->size() < digits) return false;
   *code = 0;
   for (const char c : text->substr(0, digits)) {
-    const size_t digit = std::string_view("0123456789abcdefABCDEF").find(c);
-    if (digit == std::string_view::npos) return false;
-    *code = *code << 4 | static_cast<uint32_t>(digit < 16 ? digit : digit - 6);
+    const int digit = HexDigit(c);
+    if (digit < 0) return false;
+    *code = *code << 4 | static_cast<uint32_t>(digit);
   }
   text->remove_prefix(digits);
   return *code <= 0x10ffff && (*code < 0xd800 || *code > 0xdfff);
@@ -201,10 +227,9 @@ void JsonGroupEnd(sqlite3_context* context) {
   sqlite3_result_subtype(context, kJsonSubtype);
 }
 
-using Scalar = void (*)(sqlite3_context*, int, sqlite3_value**);
-
 struct Function {
   const char* name;
+  int since;      // the release that has it, as sqlite3_libversion_number() tells it
   int arguments;  // -1: any number
   int flags;
   Scalar scalar;
@@ -213,40 +238,62 @@ struct Function {
 };
 constexpr int kFixed = SQLITE_DETERMINISTIC;
 constexpr int kTakesJson = SQLITE_DETERMINISTIC | SQLITE_SUBTYPE;
+constexpr int kJsonbSince = 3045000;
 constexpr Function kFunctions[] = {
-    {"concat", -1, kFixed, Concat},
-    {"concat_ws", -1, kFixed, ConcatWs},
-    {"octet_length", 1, kFixed, OctetLength},
-    {"unistr", 1, kFixed, Unistr},
-    {"if", -1, kFixed, If},
-    {"iif", -1, kFixed, If},  // three arguments are SQLite's
-    {"timediff", 2, 0, TimeDiff},
-    {"string_agg", 2, kFixed, nullptr, StringAggStep, StringAggEnd},
-    {"jsonb_group_array", 1, kTakesJson, nullptr, JsonArrayStep, JsonGroupEnd<'[', ']'>},
-    {"jsonb_group_object", 2, kTakesJson, nullptr, JsonObjectStep, JsonGroupEnd<'{', '}'>},
+    {"unhex", 3041000, 1, kFixed, Unhex},
+    {"unhex", 3041000, 2, kFixed, Unhex},
+    {"octet_length", 3043000, 1, kFixed, OctetLength},
+    {"timediff", 3043000, 2, 0, TimeDiff},
+    {"concat", 3044000, -1, kFixed, Concat},
+    {"string_agg", 3044000, 2, kFixed, nullptr, StringAggStep, StringAggEnd},
+    {"jsonb_group_array", kJsonbSince, 1, kTakesJson, nullptr, JsonArrayStep,
+     JsonGroupEnd<'[', ']'>},
+    {"jsonb_group_object", kJsonbSince, 2, kTakesJson, nullptr, JsonObjectStep,
+     JsonGroupEnd<'{', '}'>},
+    {"if", 3049000, -1, kFixed, If},
+    {"unistr", 3050000, 1, kFixed, Unistr},
+    {"concat_ws", 3050002, -1, kFixed, ConcatWs},  // from 3.44 on, but it lost empty texts
 };
 
-// Of later releases, and not here; with the release that brought them.
+void Define(sqlite3* db, const Function& function, const std::shared_ptr<Builtins>& builtins) {
+  if (sqlite3_libversion_number() >= function.since) return;
+  sqlite3_create_function_v2(db, function.name, function.arguments,
+                             SQLITE_UTF8 | SQLITE_INNOCUOUS | function.flags,
+                             new BuiltinsUse{builtins, ""}, function.scalar, function.step,
+                             function.end, BuiltinsUse::Drop);
+}
+
+// SQLite's own iif() of three arguments computes only the value that it returns. A function for any
+// number of arguments would hide it.
+void DefineIif(sqlite3* db) {
+  if (sqlite3_libversion_number() >= 3049000) return;
+  for (int count = 2; count <= sqlite3_limit(db, SQLITE_LIMIT_FUNCTION_ARG, -1); ++count) {
+    if (count == 3) continue;
+    sqlite3_create_function(db, "iif", count, SQLITE_UTF8 | SQLITE_INNOCUOUS | kFixed, nullptr, If,
+                            nullptr, nullptr);
+  }
+}
+
+// Of later releases, and not here; with the minor version that brought them.
 struct Missing {
-  std::string_view name, since;
+  const char* name;
+  int since;
 };
 constexpr Missing kMissing[] = {
-    {"json_error_position", "3.42"}, {"jsonb_each", "3.51"},      {"jsonb_tree", "3.51"},
-    {"json_pretty", "3.46"},         {"median", "3.47"},          {"percentile", "3.47"},
-    {"percentile_cont", "3.47"},     {"percentile_disc", "3.47"}, {"unistr_quote", "3.50"},
+    {"json_error_position", 42}, {"jsonb_each", 51},      {"jsonb_tree", 51},
+    {"json_pretty", 46},         {"median", 47},          {"percentile", 47},
+    {"percentile_cont", 47},     {"percentile_disc", 47}, {"unistr_quote", 50},
 };
 
 }  // namespace
 
 void DefineNewerFunctions(sqlite3* db) {
   const auto builtins = std::make_shared<Builtins>();
-  for (const Function& function : kFunctions) {
-    sqlite3_create_function_v2(db, function.name, function.arguments,
-                               SQLITE_UTF8 | SQLITE_INNOCUOUS | function.flags,
-                               new BuiltinsUse{builtins, ""}, function.scalar, function.step,
-                               function.end, BuiltinsUse::Drop);
-  }
-  DefineJsonb(db, builtins);
+  for (const Function& function : kFunctions) Define(db, function, builtins);
+  if (sqlite3_libversion_number() < kJsonbSince) DefineJsonb(db, builtins);
+  DefineIif(db);
+  functions::ExtendDateFunctions(db);
+  functions::DefineRegexp(db);
 }
 
 std::string ExplainMissingFunction(std::string_view sqlite_error) {
@@ -254,9 +301,10 @@ std::string ExplainMissingFunction(std::string_view sqlite_error) {
   if (parsed.mistake != Mistake::kNoSuchFunction) return "";
   const std::string name(parsed.subject);
   for (const Missing& missing : kMissing) {
-    if (sqlite3_stricmp(name.c_str(), missing.name.data()) != 0) continue;
-    return Text(" (it was added in SQLite ", missing.since, ", and this is ", sqlite3_libversion(),
-                ")");
+    if (sqlite3_stricmp(name.c_str(), missing.name) != 0) continue;
+    if (sqlite3_libversion_number() / 1000 % 1000 >= missing.since) break;  // built without it
+    return Text(" (it was added in SQLite 3.", missing.since, ", and this is ",
+                sqlite3_libversion(), ")");
   }
   return "";
 }

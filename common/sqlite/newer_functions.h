@@ -1,8 +1,8 @@
-// Functions that SQLite has had only since releases after Debian's 3.40, so that programs and dumps
-// made with those run here.
+// The functions of later releases that the loaded SQLite lacks, so that programs and dumps made
+// with those run here; and REGEXP.
 //
-// The jsonb functions give JSON as text: every JSON function of any release takes that in place of
-// SQLite's binary form.
+// Before 3.45 the jsonb functions give JSON as text: every JSON function of any release takes that
+// in place of SQLite's binary form.
 #pragma once
 
 #include <sqlite3.h>
@@ -12,7 +12,7 @@
 
 namespace sextant::sql {
 
-// On every connection that may meet them in a statement or in the schema.
+// Once on every connection that may meet them in a statement or in the schema.
 void DefineNewerFunctions(sqlite3* db);
 
 // What to add to SQLite's "no such function: json_pretty" where a later release has it; else empty.

@@ -1,4 +1,4 @@
-// What SQLite 3.50 answers, answered by 3.40 with functions of ours.
+// What SQLite 3.50 answers, answered by every release from 3.40 on.
 #include "common/sqlite/newer_functions.h"
 
 #include <gtest/gtest.h>
@@ -36,12 +36,38 @@ TEST_F(NewerFunctionsTest, ConditionsTakeTwoValuesAndMore) {
             "a|NULL|c|a\n");
 }
 
+TEST_F(NewerFunctionsTest, IifComputesOnlyWhatItReturns) {
+  EXPECT_EQ(Of("iif(json_valid(x), json(x), 'none') FROM (SELECT '{' AS x UNION SELECT '[]')"),
+            "[]\nnone\n");
+}
+
+TEST_F(NewerFunctionsTest, UnhexTakesPairsOfDigits) {
+  EXPECT_EQ(Of("quote(unhex('00fFa1')), quote(unhex('')), quote(unhex(12))"),
+            "X'00FFA1'|X''|X'12'\n");
+  EXPECT_EQ(Of("quote(unhex('-ab–cd ', '– -'))"), "X'ABCD'\n");
+  EXPECT_EQ(Of("unhex('abc'), unhex('ag'), unhex('a-b', '-'), unhex('ab—', '–'), unhex(NULL), "
+               "unhex('ab', NULL)"),
+            "NULL|NULL|NULL|NULL|NULL|NULL\n");
+}
+
+TEST_F(NewerFunctionsTest, TheLibrarysOwnAreNotHidden) {
+  const int version = sqlite3_libversion_number();
+  EXPECT_EQ(Of("typeof(jsonb('{}'))"), version >= 3045000 ? "blob\n" : "text\n");
+  EXPECT_EQ(Of("string_agg(1, ',') OVER ()") == "1\n", version >= 3044000);
+  if (version < 3050002) return;
+  EXPECT_EQ(Of("name FROM pragma_function_list WHERE NOT builtin INTERSECT "
+               "SELECT name FROM pragma_function_list WHERE builtin"),
+            "");
+}
+
 TEST_F(NewerFunctionsTest, DumpsHoldControlCharactersAsEscapes) {
   EXPECT_EQ(Of(R"(unistr('two\u000alines'), unistr('\\ \00e9 \+01f600 \U0001F600'))"),
             "two\nlines|\\ é 😀 😀\n");
-  for (const char* wrong : {R"(\u12)", R"(\x)", R"(\ud800)", "\\"}) {
+  for (const char* wrong : {R"(\u12)", R"(\x)", "\\"}) {
     EXPECT_EQ(Of(Text("unistr('", wrong, "')")), "error 1: invalid Unicode escape") << wrong;
   }
+  if (sqlite3_libversion_number() >= 3050000) return;  // SQLite's own takes half a surrogate pair
+  EXPECT_EQ(Of(R"(unistr('\ud800'))"), "error 1: invalid Unicode escape");
 }
 
 TEST_F(NewerFunctionsTest, TimeDiffLeadsFromOneTimeToTheOther) {
@@ -64,17 +90,18 @@ TEST_F(NewerFunctionsTest, TimeDiffLeadsFromOneTimeToTheOther) {
 }
 
 TEST_F(NewerFunctionsTest, JsonbIsJsonThatAllFunctionsTake) {
-  EXPECT_EQ(Of(R"(jsonb('{"a": 1}'), json_extract(jsonb('{"a":1}'), '$.a'))"), "{\"a\":1}|1\n");
-  EXPECT_EQ(Of(R"(jsonb_set('{}', '$.a', jsonb('[1]'), '$.b', '[1]'))"),
+  EXPECT_EQ(Of(R"(json(jsonb('{"a": 1}')), json_extract(jsonb('{"a":1}'), '$.a'))"),
+            "{\"a\":1}|1\n");
+  EXPECT_EQ(Of(R"(json(jsonb_set('{}', '$.a', jsonb('[1]'), '$.b', '[1]')))"),
             "{\"a\":[1],\"b\":\"[1]\"}\n");
   EXPECT_EQ(Of(R"(json_array(jsonb_extract('{"a":[1,2]}', '$.a'), jsonb_array(1, 'x')))"),
             "[[1,2],[1,\"x\"]]\n");
-  EXPECT_EQ(Of("jsonb_group_array(x), jsonb_group_object(x, jsonb_array(x)) "
+  EXPECT_EQ(Of("json(jsonb_group_array(x)), json(jsonb_group_object(x, jsonb_array(x))) "
                "FROM (SELECT 1 AS x UNION ALL SELECT 'a')"),
             "[1,\"a\"]|{\"1\":[1],\"a\":[\"a\"]}\n");
-  EXPECT_EQ(Of("jsonb_group_array(1) WHERE 0"), "[]\n");
+  EXPECT_EQ(Of("json(jsonb_group_array(1)) WHERE 0"), "[]\n");
   EXPECT_EQ(Of("jsonb('{')"), "error 1: malformed JSON");
-  EXPECT_EQ(Of("jsonb_group_array(x'00')"), "error 1: JSON cannot hold BLOB values");
+  EXPECT_EQ(Of("jsonb_group_array(x'ff')"), "error 1: JSON cannot hold BLOB values");
 }
 
 TEST_F(NewerFunctionsTest, IndexesMayUseThem) {
@@ -86,7 +113,9 @@ TEST_F(NewerFunctionsTest, IndexesMayUseThem) {
 
 TEST_F(NewerFunctionsTest, TheRestIsNamedWithItsRelease) {
   EXPECT_EQ(ExplainMissingFunction("no such function: json_pretty"),
-            Text(" (it was added in SQLite 3.46, and this is ", sqlite3_libversion(), ")"));
+            sqlite3_libversion_number() >= 3046000
+                ? ""
+                : Text(" (it was added in SQLite 3.46, and this is ", sqlite3_libversion(), ")"));
   EXPECT_EQ(ExplainMissingFunction("no such function: my_own"), "");
   EXPECT_EQ(ExplainMissingFunction("no such table: json_pretty"), "");
 }

@@ -314,6 +314,8 @@ TEST_F(SessionTest, ForeignKeysThatStayInForceAreWarnedOf) {
 TEST_F(SessionTest, FunctionsOfLaterReleasesAreThereOrNamed) {
   SqlClient client(*executor_);
   EXPECT_EQ(client.Run("SELECT concat('a', 1), unistr('\\0041')").rows(), "a1|A;");
+  EXPECT_EQ(client.Run("SELECT 'a1' REGEXP '[0-9]', time(0, 'subsec')").rows(), "1|12:00:00.000;");
+  if (sqlite3_libversion_number() >= 3046000) return;
   EXPECT_THAT(client.Run("SELECT json_pretty('{}')").message(), HasSubstr("added in SQLite 3.46"));
 }
 
