@@ -63,9 +63,10 @@ std::vector<Name> NamesIn(std::string_view sql) {
 
 std::optional<size_t> ErrorOffset(const std::string& sql, std::string_view message) {
   if (sql.size() > kLongestChecked) return std::nullopt;
+  const auto [mistake, name] = sql::ParseSqliteMessage(message);
+  if (mistake == sql::Mistake::kTooDeep) return std::nullopt;  // SQLite 3.46 could crash on it
   if (const auto offset = SyntaxErrorOffset(sql, message); offset.has_value()) return offset;
   // This includes a syntax error in a trigger, whose table an empty database does not know.
-  const auto [mistake, name] = sql::ParseSqliteMessage(message);
   if (name.empty()) return std::nullopt;
   std::vector<size_t> places;
   int selects = 0;
@@ -74,8 +75,7 @@ std::optional<size_t> ErrorOffset(const std::string& sql, std::string_view messa
     selects += absl::EqualsIgnoreCase(candidate.text, "select") ? 1 : 0;
   }
   // Where there are several queries, one may know the name and another not.
-  const bool is_first_wrong =
-      selects <= 1 && mistake != sql::Mistake::kSyntax && mistake != sql::Mistake::kTooDeep;
+  const bool is_first_wrong = selects <= 1 && mistake != sql::Mistake::kSyntax;
   if (places.empty() || (places.size() > 1 && !is_first_wrong)) return std::nullopt;
   return places.front();
 }

@@ -122,6 +122,7 @@ void Connection::SetUp(const ConnectionOptions& options) {
   sqlite3_db_config(db_, SQLITE_DBCONFIG_ENABLE_FTS3_TOKENIZER, 0, nullptr);
   sqlite3_limit(db_, SQLITE_LIMIT_LENGTH, options.max_value_bytes);
   sqlite3_limit(db_, SQLITE_LIMIT_WORKER_THREADS, 0);
+  sqlite3_limit(db_, SQLITE_LIMIT_EXPR_DEPTH, 1000);  // the default; some builds allow more
   statements_ =
       std::make_unique<StatementCache>(db_, options.cached_statements, options.max_sql_bytes);
   DefineChanges();

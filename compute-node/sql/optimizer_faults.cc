@@ -7,6 +7,7 @@
 
 #include "common/base/text.h"
 #include "common/sql/statement_kind.h"
+#include "common/sql/statement_text.h"
 
 namespace sextant::sql {
 namespace {
@@ -66,6 +67,21 @@ bool MustFindRowsFirst(std::string_view statement) {
 
 std::string WithLimit(std::string_view statement) {
   return Text(statement.substr(0, statement.find_last_not_of("; \t\r\n") + 1), "\nLIMIT -1");
+}
+
+bool IsNestedTooDeeply(std::string_view sql) {
+  constexpr int kMaxDepth = 100;
+  if (sqlite3_libversion_number() < 3046000) return false;
+  SkipToStatement(&sql);
+  Lexer lexer(sql);
+  StatementBoundary boundary;
+  int depth = 0;
+  for (Token token = lexer.Next(); token.kind != Token::kEnd; token = lexer.Next()) {
+    if (boundary.EndsAt(token)) break;
+    if (token.Is(")")) --depth;
+    if (token.Is("(") && ++depth > kMaxDepth) return true;
+  }
+  return false;
 }
 
 }  // namespace sextant::sql

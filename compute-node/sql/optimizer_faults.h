@@ -1,4 +1,4 @@
-// What the loaded version of SQLite answers wrongly, and how a statement is compiled to avoid that.
+// Where the loaded version of SQLite fails, and how a statement is compiled to avoid that.
 //
 // Sets of optimizations are bit masks for SQLITE_TESTCTRL_OPTIMIZATIONS.
 #pragma once
@@ -20,5 +20,9 @@ uint32_t FaultyOptimizationsFor(std::string_view sql);
 // first rows that this reads. With a LIMIT it finds all rows before it changes any.
 bool MustFindRowsFirst(std::string_view statement);
 std::string WithLimit(std::string_view statement);
+
+// Whether the first statement of `sql` must be refused for its nested parentheses. Before 3.46
+// SQLite's parser refuses more than 100 levels itself; 3.46 would overflow the thread's stack.
+bool IsNestedTooDeeply(std::string_view sql);
 
 }  // namespace sextant::sql

@@ -151,6 +151,7 @@ TEST_F(SmallLimitsTest, AnErrorNamesItsLimit) {
       {"SELECT zeroblob(3000000)", "value or a row is 2MiB"},
       {"SELECT" + std::string(64 << 10, ' ') + "1", "text is too long: the limit is 64KiB"},
       {"SELECT " + repeat("(", 200) + "1" + repeat(")", 200), "the limit is 100 levels"},
+      {";" + repeat("SELECT*FROM(", 4000) + "t" + repeat(")", 4000), "the limit is 100 levels"},
       {"SELECT 1" + repeat("+1", 1000), "maximum depth 1000"},
       {"SELECT 1" + repeat(",1", 2000), "the limit is 2000"},
       {"SELECT 1" + repeat(" UNION SELECT 1", 500), "the limit is 500"}};

@@ -88,7 +88,6 @@ std::string ExplainLimit(sqlite3* db, int sqlite_code, std::string_view message)
                 FormatByteSize(sqlite3_limit(db, SQLITE_LIMIT_LENGTH, -1)));
   }
   const Mistake mistake = ParseSqliteMessage(message).mistake;
-  // This limit is fixed when SQLite is built.
   if (mistake == Mistake::kTooDeep) return ": the limit is 100 levels of nested syntax";
   constexpr std::pair<Mistake, int> kLimits[] = {
       {Mistake::kTooManyParameters, SQLITE_LIMIT_VARIABLE_NUMBER},
@@ -129,8 +128,9 @@ Error ErrorFromSqlite(Connection& connection, int sqlite_code) {
                    Text("the SQL text is too long: the limit is ",
                         FormatByteSize(connection.options().max_sql_bytes), "; split it up"));
   }
-  if (sqlite_code == kTooManyParameters) {
-    const std::string message = "too many SQL variables";
+  if (sqlite_code == kTooManyParameters || sqlite_code == kNestedTooDeeply) {
+    const std::string message =
+        sqlite_code == kTooManyParameters ? "too many SQL variables" : "parser stack overflow";
     return Refused(SQLITE_ERROR, message + ExplainLimit(connection.db(), SQLITE_ERROR, message));
   }
   std::string refusal = connection.statements().guard().TakeRefusal();

@@ -60,6 +60,7 @@ int StatementCache::RefreshGuard() {
 
 int StatementCache::Compile(std::string_view text, unsigned flags, sqlite3_stmt** stmt,
                             const char** tail) {
+  if (IsNestedTooDeeply(text)) return kNestedTooDeeply;
   const uint32_t crashes = CrashBook::TimesOf(text);
   int rc = CompileAfter(crashes, text, flags, stmt, tail);
   if (rc != SQLITE_OK || *stmt == nullptr) return rc;

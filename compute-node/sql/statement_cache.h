@@ -26,9 +26,10 @@ class StatementCache;
 
 // SQLite crashed on the statement again and again (crash_book.h): it is not run any more.
 inline constexpr int kCrashesSqlite = SQLITE_INTERNAL | (0xff << 8);
-// The text has more bytes than the connection takes, or more parameters than SQLite does.
+// The text has more bytes than the connection takes, or more parameters or levels than SQLite does.
 inline constexpr int kTextTooLong = SQLITE_TOOBIG | (0xff << 8);
 inline constexpr int kTooManyParameters = SQLITE_RANGE | (0xff << 8);
+inline constexpr int kNestedTooDeeply = SQLITE_ERROR | (0xff << 8);
 
 // How often a statement is prepared where others go on changing the schema while a virtual table
 // reads its own tables to be opened. SQLite tries twice.
