@@ -91,14 +91,15 @@ MaintenanceTask NextMaintenanceTask(const Catalog& catalog, Lsn reach, int64_t n
   const Chain chain = ChainFrom(catalog, newest->id);
   const bool is_damaged = catalog.snapshots.back().is_damaged;
   if (chain.reach < reach || is_damaged) return MaintenanceTask::kTakeSnapshot;
+  if (!newest->is_verified) return MaintenanceTask::kVerifySnapshot;
   const absl::Duration interval =
       std::clamp(keep / kSnapshotsInKeep, kShortestInterval, kLongestInterval);
   const bool is_old = absl::Microseconds(now_us - newest->id.taken_us) >= interval;
   uint64_t log_bytes = 0;
   for (const LogChunk& chunk : chain.chunks) log_bytes += chunk.bytes;
   const bool is_far = log_bytes >= std::max(kMuchLog, newest->bytes());
-  if (newest->id.lsn < reach && (is_old || is_far)) return MaintenanceTask::kTakeSnapshot;
-  return newest->is_verified ? MaintenanceTask::kNone : MaintenanceTask::kVerifySnapshot;
+  const bool is_due = newest->id.lsn < reach && (is_old || is_far);
+  return is_due ? MaintenanceTask::kTakeSnapshot : MaintenanceTask::kNone;
 }
 
 std::vector<const Snapshot*> Kept(const Catalog& catalog, int64_t horizon_us) {

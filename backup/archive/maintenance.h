@@ -15,7 +15,8 @@ enum class MaintenanceTask { kNone, kTakeSnapshot, kVerifySnapshot };
 
 // `reach`: everything through it is archived. A snapshot is due when there is none from which the
 // log leads there, when the newest is damaged or old, or when so much log has come since that a
-// restore takes much longer for it.
+// restore takes much longer for it. Age and log count only once the newest is verified: until then
+// each further snapshot would be a full copy that can never be deleted.
 MaintenanceTask NextMaintenanceTask(const Catalog& catalog, Lsn reach, int64_t now_us,
                                     absl::Duration keep);
 

@@ -158,7 +158,9 @@ TEST(UpkeepTest, TakesASnapshotWhenOneIsDue) {
   EXPECT_EQ(next(10, {}), MaintenanceTask::kTakeSnapshot);
   objects.push_back({folder + kIndex, 1});
   EXPECT_EQ(next(10, {}), MaintenanceTask::kVerifySnapshot);
-  objects.push_back({folder + kVerified, 1});
+  objects.push_back({NameOf(log), 300 << 20});
+  EXPECT_EQ(next(20, absl::Hours(48)), MaintenanceTask::kVerifySnapshot) << "not one copy more";
+  objects.back() = {folder + kVerified, 1};
   EXPECT_EQ(next(10, absl::Hours(48)), MaintenanceTask::kNone) << "nothing has changed";
   EXPECT_EQ(next(20, {}), MaintenanceTask::kTakeSnapshot) << "the log does not lead there";
   objects.push_back({NameOf(log), 1});
