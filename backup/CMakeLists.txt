@@ -9,8 +9,9 @@ sextant_library(sextant_backup
                         files/database_scan.cc files/sqlite_check.cc files/sqlite_file.cc files/volume_export.cc
                         files/volume_import.cc files/write_setting.cc
                         restore/inventory.cc restore/page_file.cc restore/replay.cc restore/rival_log.cc
-                        store/archive.cc store/folder_target.cc store/patient_target.cc store/s3_target.cc
-                        store/pinned_target.cc store/sealer.cc store/target.cc
+                        store/archive.cc store/folder_target.cc store/patient_target.cc store/pinned_target.cc
+                        store/s3_access.cc store/s3_client.cc store/s3_target.cc store/scratch_file.cc
+                        store/sealer.cc store/target.cc
                 DEPS sextant_client sextant_file sextant_moments sextant_newer_functions sextant_page_one sextant_run
                      absl::flat_hash_map absl::str_format CURL::libcurl sextant_json OpenSSL::Crypto
                      SQLite::SQLite3 ${ZSTD_LIBRARY})

@@ -33,7 +33,7 @@ set(CPACK_DEBIAN_PACKAGE_SECTION database)
 
 set(CPACK_DEBIAN_SERVER_PACKAGE_NAME sextant-server)
 set(CPACK_COMPONENT_SERVER_DESCRIPTION "The servers, storage nodes, compute nodes and edges, as services.")
-set(CPACK_DEBIAN_SERVER_PACKAGE_DEPENDS adduser)
+set(CPACK_DEBIAN_SERVER_PACKAGE_DEPENDS "adduser, ca-certificates")
 set(CPACK_DEBIAN_SERVER_PACKAGE_RECOMMENDS sextant)
 set(CPACK_DEBIAN_SERVER_PACKAGE_CONTROL_EXTRA "")
 foreach(script postinst prerm postrm conffiles)
@@ -42,6 +42,7 @@ endforeach()
 
 set(CPACK_DEBIAN_COMMAND_PACKAGE_NAME sextant)
 set(CPACK_COMPONENT_COMMAND_DESCRIPTION "The command: SQL, local clusters, status, backups.")
+set(CPACK_DEBIAN_COMMAND_PACKAGE_DEPENDS ca-certificates)  # for S3
 set(CPACK_DEBIAN_COMMAND_PACKAGE_RECOMMENDS sextant-server)
 
 set(CPACK_DEBIAN_SQLITE_PACKAGE_NAME libsqlite3-mod-sextant)

@@ -33,6 +33,7 @@ runtime=(
   libgrpc++1.51 libprotobuf32 libabsl20220623 librocksdb7.8 libsqlite3-0 libzstd1 libspdlog1.10 libyaml-cpp0.7
   libprometheus-cpp-core1.0 libprometheus-cpp-pull1.0 libcpp-httplib0.11 libcurl4 libedit2 libjemalloc2 libsystemd0
   libmariadb3
+  ca-certificates # for S3; libcurl only recommends it
 )
 
 packages=("${compiler[@]}" "${libraries[@]}" "${testing[@]}")

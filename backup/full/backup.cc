@@ -9,6 +9,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/time/clock.h"
 #include "backup/files/sqlite_check.h"
+#include "backup/store/scratch_file.h"
 #include "backup/store/sealer.h"
 #include "common/base/crc32c.h"
 #include "common/base/status.h"
@@ -140,10 +141,8 @@ absl::Status ReadBackup(const Backup& backup, const Progress& progress, const Ta
 }
 
 absl::Status VerifyBackup(Backup* backup, const Progress& progress) {
-  ASSIGN_OR_RETURN(
-      const file::AtomicFile scratch,
-      file::AtomicFile::Create(backup->store->ScratchPath(backup->name + "/restored.db"),
-                               file::Existing::kReplace));
+  ASSIGN_OR_RETURN(const file::AtomicFile scratch,
+                   CreateScratchFile(backup->store->ScratchPath(backup->name + "/restored.db")));
   const absl::Status read =
       ReadBackup(*backup, progress, [&](std::string_view pages) { return scratch.Append(pages); });
   if (!read.ok() && !absl::IsDataLoss(read)) return read;

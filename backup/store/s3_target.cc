@@ -1,22 +1,18 @@
-// See s3_target.h. libcurl signs requests by itself, with two limits in version 7.88: it signs a
-// query as it is written, so parameters stand in alphabetical order and are encoded here; and it
-// takes the payload's hash from the header that is set here.
+// See s3_target.h.
 #include "backup/store/s3_target.h"
 
 #include <curl/curl.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cctype>
 #include <cstdlib>
-#include <filesystem>
-#include <mutex>
 #include <set>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_replace.h"
-#include "backup/store/sealer.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 
@@ -24,19 +20,6 @@ namespace sextant::backup {
 namespace {
 
 constexpr std::string_view kScheme = "s3://";
-constexpr long kConnectSeconds = 10;
-// A transfer that stands still for so long is given up.
-constexpr long kStandstillSeconds = 30;
-
-struct Answer {
-  long code = 0;
-  std::string body;
-};
-
-size_t TakeBody(char* bytes, size_t size, size_t count, void* to) {
-  static_cast<std::string*>(to)->append(bytes, size * count);
-  return size * count;
-}
 
 std::string Encoded(std::string_view text) {
   constexpr char kHex[] = "0123456789ABCDEF";
@@ -52,26 +35,6 @@ std::string Encoded(std::string_view text) {
   return out;
 }
 
-bool HasDotSegment(const std::string& url) {
-  return url.find("/./") != std::string::npos || url.find("/../") != std::string::npos;
-}
-
-// What stands between <tag> and </tag>, from `from` on; moves that behind it. S3 encodes keys on
-// demand, and all else that is read here are words and numbers.
-std::optional<std::string> Between(const std::string& xml, const std::string& tag, size_t* from) {
-  const std::string open = "<" + tag + ">", close = "</" + tag + ">";
-  const size_t begin = xml.find(open, *from);
-  const size_t end = begin == std::string::npos ? begin : xml.find(close, begin);
-  if (end == std::string::npos) return std::nullopt;
-  *from = end + close.size();
-  return xml.substr(begin + open.size(), end - begin - open.size());
-}
-
-std::string TextOf(const std::string& xml, const std::string& tag) {
-  size_t from = 0;
-  return Between(xml, tag, &from).value_or("");
-}
-
 std::string Decoded(const std::string& text) {
   int size = 0;
   char* const plain =
@@ -81,10 +44,17 @@ std::string Decoded(const std::string& text) {
   return out;
 }
 
-absl::Status ErrorOf(const Answer& answer, const std::string& path) {
-  const std::string code = TextOf(answer.body, "Code");
+// As for SQL's temporary files, /var/tmp comes first: /tmp is often small, or read-only.
+std::string TemporaryFolder() {
+  const char* const named = std::getenv("TMPDIR");
+  if (named != nullptr && *named != '\0') return named;
+  return access("/var/tmp", W_OK) != 0 && access("/tmp", W_OK) == 0 ? "/tmp" : "/var/tmp";
+}
+
+absl::Status ErrorOf(const S3Answer& answer, const std::string& path) {
+  const std::string code = XmlText(answer.body, "Code");
   const std::string text =
-      Text(path, ": S3 answers ", answer.code, " ", code, " ", TextOf(answer.body, "Message"));
+      Text(path, ": S3 answers ", answer.code, " ", code, " ", XmlText(answer.body, "Message"));
   if (answer.code == 403 || answer.code == 401) return absl::PermissionDeniedError(text);
   if (code == "NoSuchBucket") return absl::FailedPreconditionError(text);
   if (answer.code == 404) return absl::NotFoundError(text);
@@ -92,33 +62,42 @@ absl::Status ErrorOf(const Answer& answer, const std::string& path) {
   return absl::UnavailableError(text);
 }
 
+// Where a page of a listing begins.
+struct ListPosition {
+  std::string token;  // empty: after `key`
+  std::string key;
+
+  bool operator==(const ListPosition&) const = default;
+};
+
+std::string ListQuery(const std::string& prefix, const ListPosition& position) {
+  const std::string query = Text("encoding-type=url&list-type=2&prefix=", Encoded(prefix));
+  if (!position.token.empty()) {
+    return Text("continuation-token=", Encoded(position.token), "&", query);
+  }
+  return position.key.empty() ? query : Text(query, "&start-after=", Encoded(position.key));
+}
+
 class S3Target final : public ObjectStore {
  public:
-  S3Target(const S3Place& place, S3Access access) : place_(place), access_(std::move(access)) {
-    static const CURLcode initialised = curl_global_init(CURL_GLOBAL_DEFAULT);
-    (void)initialised;
-    // Another service need not have a name for each bucket.
-    base_ = access_.endpoint.empty()
-                ? Text("https://", place.bucket, ".s3.", access_.region, ".amazonaws.com/")
-                : Text(access_.endpoint, "/", place.bucket, "/");
-  }
-  ~S3Target() override {
-    for (CURL* handle : idle_) curl_easy_cleanup(handle);
-  }
+  S3Target(const S3Place& place, S3Access access, const S3Retries& retries)
+      : place_(place), client_(place.bucket, std::move(access), retries) {}
 
   absl::Status Put(const std::string& name, std::string_view bytes) override {
-    ASSIGN_OR_RETURN(const Answer answer, Ask("PUT", place_.prefix + name, "", bytes));
+    ASSIGN_OR_RETURN(const S3Answer answer,
+                     client_.Send({.method = "PUT", .key = place_.prefix + name, .body = bytes}));
     return answer.code == 200 ? absl::OkStatus() : ErrorOf(answer, PathOf(name));
   }
   absl::StatusOr<std::string> Get(const std::string& name) override {
-    ASSIGN_OR_RETURN(Answer answer, Ask("GET", place_.prefix + name, "", ""));
+    ASSIGN_OR_RETURN(S3Answer answer, client_.Send({.method = "GET", .key = place_.prefix + name}));
     if (answer.code != 200) return ErrorOf(answer, PathOf(name));
     return std::move(answer.body);
   }
   absl::Status Delete(const std::string& name) override {
-    ASSIGN_OR_RETURN(const Answer answer, Ask("DELETE", place_.prefix + name, "", ""));
+    ASSIGN_OR_RETURN(const S3Answer answer,
+                     client_.Send({.method = "DELETE", .key = place_.prefix + name}));
     const bool is_gone = answer.code == 200 || answer.code == 204 ||
-                         (answer.code == 404 && TextOf(answer.body, "Code") != "NoSuchBucket");
+                         (answer.code == 404 && XmlText(answer.body, "Code") != "NoSuchBucket");
     return is_gone ? absl::OkStatus() : ErrorOf(answer, PathOf(name));
   }
 
@@ -140,8 +119,9 @@ class S3Target final : public ObjectStore {
     absl::Status exists = absl::AlreadyExistsError(PathOf(name) + " exists already");
     ASSIGN_OR_RETURN(const std::vector<StoredObject> objects, List(name + "/"));
     if (!objects.empty()) return exists;
-    ASSIGN_OR_RETURN(const Answer answer,
-                     Ask("PUT", place_.prefix + name + "/", "", "", "If-None-Match: *"));
+    const S3Request request{
+        .method = "PUT", .key = place_.prefix + name + "/", .condition = "If-None-Match: *"};
+    ASSIGN_OR_RETURN(const S3Answer answer, client_.Send(request));
     if (answer.code == 409 || answer.code == 412) return exists;
     if (answer.code == 501) return Put(name + "/", "");
     return answer.code == 200 ? absl::OkStatus() : ErrorOf(answer, PathOf(name));
@@ -151,110 +131,57 @@ class S3Target final : public ObjectStore {
     return Text(kScheme, place_.bucket, "/", place_.prefix, name);
   }
   std::string ScratchPath(const std::string& name) const override {
-    return (std::filesystem::temp_directory_path() / absl::StrReplaceAll(name, {{"/", "-"}}))
-        .string();
+    return Text(TemporaryFolder(), "/", absl::StrReplaceAll(name, {{"/", "-"}}));
   }
 
  private:
   // `skips_folders`: each page begins after the top folder in which the one before ended.
   absl::StatusOr<std::vector<StoredObject>> Walk(const std::string& prefix, bool skips_folders) {
     std::vector<StoredObject> objects;
-    std::string last;
+    ListPosition position;
     while (true) {
-      std::string query =
-          Text("encoding-type=url&list-type=2&prefix=", Encoded(place_.prefix + prefix));
-      if (!last.empty()) query += "&start-after=" + Encoded(last);
-      ASSIGN_OR_RETURN(const Answer answer, Ask("GET", "", query, ""));
+      const std::string query = ListQuery(place_.prefix + prefix, position);
+      ASSIGN_OR_RETURN(const S3Answer answer, client_.Send({.method = "GET", .query = query}));
       if (answer.code != 200) return ErrorOf(answer, PathOf(prefix));
       const size_t before = objects.size();
-      for (size_t from = 0; auto object = Between(answer.body, "Contents", &from);) {
-        last = Decoded(TextOf(*object, "Key"));
-        uint64_t bytes = 0;
-        if (!last.starts_with(place_.prefix) ||
-            !absl::SimpleAtoi(TextOf(*object, "Size"), &bytes)) {
-          return absl::DataLossError(Text(PathOf(prefix), ": the S3 response has no object list"));
-        }
-        objects.push_back({last.substr(place_.prefix.size()), bytes});
+      if (!ReadObjects(answer.body, &objects)) {
+        return absl::DataLossError(Text(PathOf(prefix), ": the S3 response has no object list"));
       }
-      if (TextOf(answer.body, "IsTruncated") != "true" || objects.size() == before) return objects;
-      const size_t slash = last.find('/', place_.prefix.size());
-      if (skips_folders && slash != std::string::npos) last = last.substr(0, slash) + char{'/' + 1};
+      // A page may have no keys at all, for example where it spans only delete markers.
+      if (XmlText(answer.body, "IsTruncated") != "true") return objects;
+      ListPosition next{.token = XmlText(answer.body, "NextContinuationToken")};
+      if (objects.size() > before) {
+        const std::string& last = objects.back().name;
+        const size_t slash = last.find('/');
+        next.key = place_.prefix + last;
+        if (skips_folders && slash != std::string::npos) {
+          next = {.key = place_.prefix + last.substr(0, slash) + char{'/' + 1}};
+        }
+      }
+      if (next == position || next == ListPosition()) {
+        return absl::UnavailableError(
+            Text(PathOf(prefix), ": S3 breaks off its list without saying where it continues"));
+      }
+      position = std::move(next);
     }
   }
 
-  CURL* TakeHandle() {
-    std::lock_guard lock(mutex_);
-    if (idle_.empty()) return curl_easy_init();
-    CURL* const handle = idle_.back();
-    idle_.pop_back();
-    curl_easy_reset(handle);  // connections stay
-    return handle;
-  }
-
-  absl::StatusOr<Answer> Ask(const std::string& method, const std::string& key,
-                             const std::string& query, std::string_view body,
-                             const char* condition = nullptr) {
-    CURL* const handle = TakeHandle();
-    if (handle == nullptr) return absl::ResourceExhaustedError("libcurl is out of memory");
-    const std::string url = base_ + key + (query.empty() ? "" : "?" + query);
-    const std::string signer = Text("aws:amz:", access_.region, ":s3");
-    curl_slist* headers = nullptr;
-    const auto add = [&headers](const std::string& line) {
-      headers = curl_slist_append(headers, line.c_str());
-    };
-    add("x-amz-content-sha256: " + HexOf(DigestOf(body)));
-    if (!access_.session_token.empty()) add("x-amz-security-token: " + access_.session_token);
-    if (condition != nullptr) add(condition);
-    Answer answer;
-    char error[CURL_ERROR_SIZE] = "";
-    curl_easy_setopt(handle, CURLOPT_URL, url.c_str());
-    // libcurl would resolve "." and ".." in a key. From 8.14 on it refuses to sign with this
-    // option.
-    if (HasDotSegment(url)) curl_easy_setopt(handle, CURLOPT_PATH_AS_IS, 1L);
-    curl_easy_setopt(handle, CURLOPT_PROTOCOLS_STR, "http,https");
-    curl_easy_setopt(handle, CURLOPT_AWS_SIGV4, signer.c_str());
-    curl_easy_setopt(handle, CURLOPT_USERNAME, access_.key_id.c_str());
-    curl_easy_setopt(handle, CURLOPT_PASSWORD, access_.secret.c_str());
-    if (method == "PUT") {
-      add("Content-Type: application/octet-stream");
-      curl_easy_setopt(handle, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(body.size()));
-      curl_easy_setopt(handle, CURLOPT_POSTFIELDS, body.data());
+  // Appends those of one page. False: it is no listing of this place.
+  bool ReadObjects(const std::string& page, std::vector<StoredObject>* objects) const {
+    for (size_t from = 0; auto object = NextXmlElement(page, "Contents", &from);) {
+      const std::string key = Decoded(XmlText(*object, "Key"));
+      uint64_t bytes = 0;
+      if (!key.starts_with(place_.prefix) || !absl::SimpleAtoi(XmlText(*object, "Size"), &bytes)) {
+        return false;
+      }
+      objects->push_back({key.substr(place_.prefix.size()), bytes});
     }
-    curl_easy_setopt(handle, CURLOPT_CUSTOMREQUEST, method.c_str());
-    curl_easy_setopt(handle, CURLOPT_HTTPHEADER, headers);
-    curl_easy_setopt(handle, CURLOPT_WRITEFUNCTION, TakeBody);
-    curl_easy_setopt(handle, CURLOPT_WRITEDATA, &answer.body);
-    curl_easy_setopt(handle, CURLOPT_ERRORBUFFER, error);
-    curl_easy_setopt(handle, CURLOPT_NOSIGNAL, 1L);
-    curl_easy_setopt(handle, CURLOPT_CONNECTTIMEOUT, kConnectSeconds);
-    curl_easy_setopt(handle, CURLOPT_LOW_SPEED_LIMIT, 1L);
-    curl_easy_setopt(handle, CURLOPT_LOW_SPEED_TIME, kStandstillSeconds);
-    const CURLcode code = curl_easy_perform(handle);
-    curl_easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &answer.code);
-    curl_slist_free_all(headers);
-    {
-      std::lock_guard lock(mutex_);
-      idle_.push_back(handle);
-    }
-    if (code == CURLE_OK) return answer;
-    return absl::UnavailableError(
-        Text("cannot reach ", base_, ": ", *error != '\0' ? error : curl_easy_strerror(code)));
+    return page.find("<ListBucket") != std::string::npos;
   }
 
   const S3Place place_;
-  const S3Access access_;
-  std::string base_;
-  std::mutex mutex_;
-  std::vector<CURL*> idle_;
+  S3Client client_;
 };
-
-std::string Variable(const char* name, const char* otherwise) {
-  for (const char* each : {name, otherwise}) {
-    const char* const value = std::getenv(each);
-    if (value != nullptr && *value != '\0') return value;
-  }
-  return "";
-}
 
 }  // namespace
 
@@ -283,27 +210,9 @@ absl::StatusOr<S3Place> ParseS3(const std::string& text) {
       "'_' and single '/'"));
 }
 
-absl::StatusOr<S3Access> S3AccessFromEnvironment() {
-  S3Access access{.key_id = Variable("AWS_ACCESS_KEY_ID", "AWS_ACCESS_KEY_ID"),
-                  .secret = Variable("AWS_SECRET_ACCESS_KEY", "AWS_SECRET_ACCESS_KEY"),
-                  .session_token = Variable("AWS_SESSION_TOKEN", "AWS_SESSION_TOKEN"),
-                  .region = Variable("AWS_REGION", "AWS_DEFAULT_REGION"),
-                  .endpoint = Variable("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL")};
-  while (access.endpoint.ends_with('/')) access.endpoint.pop_back();
-  if (access.region.empty() && !access.endpoint.empty()) access.region = "us-east-1";
-  for (const auto& [value, name] : {std::pair(&access.key_id, "AWS_ACCESS_KEY_ID"),
-                                    std::pair(&access.secret, "AWS_SECRET_ACCESS_KEY"),
-                                    std::pair(&access.region, "AWS_REGION")}) {
-    if (!value->empty()) continue;
-    return absl::InvalidArgumentError(Text("S3 needs the environment variable ", name,
-                                           " in every process that uses it: for the "
-                                           "archive, in the compute nodes"));
-  }
-  return access;
-}
-
-std::shared_ptr<ObjectStore> MakeS3Target(const S3Place& place, S3Access access) {
-  return std::make_shared<S3Target>(place, std::move(access));
+std::shared_ptr<ObjectStore> MakeS3Target(const S3Place& place, S3Access access,
+                                          const S3Retries& retries) {
+  return std::make_shared<S3Target>(place, std::move(access), retries);
 }
 
 }  // namespace sextant::backup

@@ -52,7 +52,7 @@ class ObjectStore : public Target {
 absl::StatusOr<std::string> GetRequired(Target* target, const std::string& name);
 
 // `text`: a folder, or s3://BUCKET/PREFIX. Contacts nobody yet. INVALID_ARGUMENT: it is neither, or
-// the environment lacks what S3 needs (s3_target.h).
+// the environment lacks what S3 needs (s3_access.h).
 absl::StatusOr<std::shared_ptr<ObjectStore>> OpenTarget(const std::string& text);
 // INVALID_ARGUMENT: no target is written so. The environment is not looked at.
 absl::Status CheckTarget(const std::string& text);

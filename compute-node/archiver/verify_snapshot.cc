@@ -8,6 +8,7 @@
 #include "backup/archive/maintenance.h"
 #include "backup/files/sqlite_check.h"
 #include "backup/restore/database_warning.h"
+#include "backup/store/scratch_file.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/file/atomic_file.h"
@@ -33,8 +34,7 @@ class Verifier {
     // Under a name of the volume's own: what a killed process left there is written over.
     const std::string path =
         archive_.ScratchPath(Text("proof-", FormatVolumeId(archive_.volume()), ".db"));
-    ASSIGN_OR_RETURN(file::AtomicFile scratch,
-                     file::AtomicFile::Create(path, file::Existing::kReplace));
+    ASSIGN_OR_RETURN(file::AtomicFile scratch, CreateScratchFile(path));
     PageFile file(scratch.partial(), volume_.geometry().page_bytes);
     const absl::StatusOr<PageIndex> index = archive_.GetIndex(snapshot_.id);
     if (absl::IsDataLoss(index.status())) return NoteDamage(index.status().message());

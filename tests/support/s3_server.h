@@ -1,10 +1,12 @@
-// S3Server: a small bucket on loopback that checks signatures by itself, as AWS describes them.
+// S3Server: a small bucket on loopback, for the faults that a real server (tests/compat) cannot be
+// made to show. It checks signatures as AWS describes them.
 #pragma once
 
 #include <httplib.h>
 #include <openssl/hmac.h>
 
 #include <algorithm>
+#include <deque>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -70,6 +72,12 @@ inline std::string SignatureOf(const httplib::Request& request) {
 
 class S3Server {
  public:
+  static constexpr int kAttempts = 7;  // of the targets that Open returns
+  struct Fault {
+    int status = 0;  // 0: the connection breaks within the body
+    std::string body = {};
+  };
+
   S3Server() {
     const auto checked =
         [this](void (S3Server::*serve)(const httplib::Request&, httplib::Response&)) {
@@ -79,6 +87,8 @@ class S3Server {
                 PartOf(request.get_header_value("Authorization"), "Signature=") ==
                     SignatureOf(request) &&
                 request.get_header_value("x-amz-content-sha256") == HexOf(DigestOf(request.body));
+            ++requests_;
+            if (!faults_.empty()) return Fail(response);
             if (!is_signed) return Refuse(403, "SignatureDoesNotMatch", response);
             if (full_ && request.method == "PUT") return Refuse(507, "QuotaExceeded", response);
             (this->*serve)(request, response);
@@ -97,11 +107,25 @@ class S3Server {
   }
 
   std::shared_ptr<ObjectStore> Open(const std::string& text, const std::string& secret = kSecret) {
-    return MakeS3Target(*ParseS3(text), {.key_id = "key",
-                                         .secret = secret,
-                                         .session_token = "token",
-                                         .region = "eu-x-1",
-                                         .endpoint = Text("http://127.0.0.1:", port_)});
+    return MakeS3Target(*ParseS3(text),
+                        {.credentials = {"key", secret, "token"},
+                         .region = "eu-x-1",
+                         .endpoint = Text("http://127.0.0.1:", port_)},
+                        {.attempts = kAttempts, .first_pause = absl::Milliseconds(1)});
+  }
+  // The next requests get these answers.
+  void SetFaults(std::deque<Fault> faults) {
+    std::lock_guard lock(mutex_);
+    faults_ = std::move(faults);
+  }
+  // From now on a page without keys follows each page of a listing.
+  void SetEmptyPages() {
+    std::lock_guard lock(mutex_);
+    has_empty_pages_ = true;
+  }
+  int requests() {
+    std::lock_guard lock(mutex_);
+    return requests_;
   }
   void SetFull() {
     std::lock_guard lock(mutex_);
@@ -121,6 +145,16 @@ class S3Server {
   static void Refuse(int status, const char* code, httplib::Response& response) {
     response.status = status;
     response.set_content(Text("<Error><Code>", code, "</Code></Error>"), "application/xml");
+  }
+  void Fail(httplib::Response& response) {
+    const Fault fault = faults_.front();
+    faults_.pop_front();
+    if (fault.status == 0) {
+      return response.set_content_provider(
+          1, "text/plain", [](size_t, size_t, httplib::DataSink&) { return false; });
+    }
+    response.status = fault.status;
+    response.set_content(fault.body, "application/xml");
   }
   static std::string KeyOf(const httplib::Request& request) {
     return request.path.substr(std::string("/bucket/").size());
@@ -144,16 +178,25 @@ class S3Server {
     constexpr int kAtOnce = 3;
     ++listings_;
     const std::string prefix = request.get_param_value("prefix");
+    // A token is the last key, behind "gap&" if the empty page comes next and otherwise "key&".
+    const std::string token = request.get_param_value("continuation-token");
+    std::string last = token.empty() ? request.get_param_value("start-after") : token.substr(4);
+    const bool is_gap = token.starts_with("gap&");
     std::string xml;
     int count = 0;
-    for (auto it = objects_.upper_bound(request.get_param_value("start-after"));
-         it != objects_.end() && !is_listing_stale_; ++it) {
+    for (auto it = objects_.upper_bound(last);
+         it != objects_.end() && !is_listing_stale_ && !is_gap; ++it) {
       if (!it->first.starts_with(prefix)) continue;
       if (++count > kAtOnce) break;
-      xml += Text("<Contents><Key>", it->first, "</Key><Size>", it->second.size(),
-                  "</Size></Contents>");
+      last = it->first;
+      xml += Text("<Contents><Key>", last, "</Key><Size>", it->second.size(), "</Size></Contents>");
     }
-    response.set_content(Text("<ListBucketResult><IsTruncated>", count > kAtOnce ? "true" : "false",
+    const bool is_truncated = is_gap || count > kAtOnce;
+    if (is_truncated) {
+      xml += Text("<NextContinuationToken>", has_empty_pages_ && !is_gap ? "gap" : "key", "&amp;",
+                  last, "</NextContinuationToken>");
+    }
+    response.set_content(Text("<ListBucketResult><IsTruncated>", is_truncated ? "true" : "false",
                               "</IsTruncated>", xml, "</ListBucketResult>"),
                          "application/xml");
   }
@@ -162,7 +205,9 @@ class S3Server {
   std::map<std::string, std::string> objects_;
   bool full_ = false;
   bool is_listing_stale_ = false;
-  int listings_ = 0;
+  bool has_empty_pages_ = false;
+  std::deque<Fault> faults_;
+  int listings_ = 0, requests_ = 0;
   httplib::Server server_;
   int port_ = 0;
   std::thread thread_;
