@@ -112,6 +112,8 @@ TEST_F(UserRegistryTest, EveryWayToLogInTakesTheSecretAndNothingElse) {
 }
 
 TEST_F(UserRegistryTest, TakesAnAuthorizationHeader) {
+  book_.SetUsers({});
+  EXPECT_TRUE(LogInByHeader(&book_, "Bearer ").ok()) << "an empty token is no login";
   book_.SetUsers({Make("ada", Role::kWriter, "one")});
   EXPECT_EQ(LogInByHeader(&book_, *HeaderOf("ada:one\n"))->user, "ada");
   EXPECT_EQ(LogInByHeader(&book_, *HeaderOf("one"))->user, "ada");

@@ -25,7 +25,8 @@ absl::StatusOr<Login> LogInByHeader(Authenticator* authenticator, std::string_vi
   if (authenticator == nullptr) return Login{};
   absl::string_view rest(header.data(), header.size());
   rest = absl::StripAsciiWhitespace(rest);
-  if (rest.empty()) return authenticator->WithoutLogin();
+  // libSQL's Rust client sends the scheme even if it has no token.
+  if (rest.empty() || absl::EqualsIgnoreCase(rest, "Bearer")) return authenticator->WithoutLogin();
   if (ConsumeScheme("Bearer ", &rest)) return authenticator->WithToken(View(rest));
   std::string plain;
   if (ConsumeScheme("Basic ", &rest) && absl::Base64Unescape(rest, &plain)) {
