@@ -12,7 +12,7 @@ absl::Status Listeners::Start(const std::string& http_listen, const std::string&
                               HttpHandler* handler) {
   const auto tls = rpc::TlsContextInUse();
   if (!http_listen.empty()) {
-    ASSIGN_OR_RETURN(http_, StartHttpServer(http_listen, {handler, tls}));
+    ASSIGN_OR_RETURN(http_, StartHttpServer(http_listen, {handler, tls, http_limits_}));
   }
   if (!mysql_listen.empty()) {
     ASSIGN_OR_RETURN(mysql_, StartMysqlServer(mysql_listen, {sessions_, authenticator_, tls}));

@@ -8,6 +8,7 @@
 #include "common/auth/authenticator.h"
 #include "common/sql/session_registry.h"
 #include "frontend/http/hrana_handler.h"
+#include "frontend/http/http_flags.h"
 #include "frontend/planetscale/planetscale_handler.h"
 #include "frontend/server.h"
 
@@ -16,10 +17,12 @@ namespace sextant::frontend {
 class Listeners {
  public:
   // Both outlive it.
-  Listeners(sql::SessionRegistry* sessions, auth::Authenticator* authenticator)
+  Listeners(sql::SessionRegistry* sessions, auth::Authenticator* authenticator,
+            const HttpFlags& http = {})
       : sessions_(sessions),
         authenticator_(authenticator),
-        hrana_(sessions, authenticator),
+        http_limits_{.idle = std::chrono::seconds(http.idle_timeout_s)},
+        hrana_(sessions, authenticator, http.base_url),
         planetscale_(sessions, &hrana_, authenticator) {}
 
   // Serves libSQL's and PlanetScale's paths.
@@ -38,6 +41,7 @@ class Listeners {
  private:
   sql::SessionRegistry* const sessions_;
   auth::Authenticator* const authenticator_;
+  const HttpLimits http_limits_;
   HranaHandler hrana_;
   PlanetscaleHandler planetscale_;
   std::unique_ptr<Server> http_, mysql_;

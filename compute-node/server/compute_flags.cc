@@ -173,6 +173,7 @@ void AddComputeFlags(CLI::App* app, ComputeFlags* flags) {
   app->add_option("--node-name", flags->node, "Name of this node.")->capture_default_str();
   app->add_option("--http-listen", flags->http_listen,
                   "Serves SQL by HTTP too, for libSQL's clients, at HOST:PORT.");
+  frontend::AddHttpFlags(app, &flags->http);
   app->add_option(
       "--mysql-listen", flags->mysql_listen,
       "Serves SQL by MySQL's wire protocol too, at HOST:PORT; without the flag there is "

@@ -11,6 +11,7 @@
 #include "common/volume/descriptor.h"
 #include "common/volume/geometry.h"
 #include "compute-node/volume/writer_volume.h"
+#include "frontend/http/http_flags.h"
 
 namespace sextant::server {
 
@@ -41,6 +42,7 @@ struct FailoverFlags {
 
 struct ComputeFlags {
   rpc::CommonFlags common;
+  frontend::HttpFlags http;
   std::string http_listen;   // HOST:PORT; empty: no door for HTTP
   std::string mysql_listen;  // likewise, for MySQL's protocol
   bool has_sql_channel = true;

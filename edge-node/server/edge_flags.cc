@@ -2,6 +2,7 @@
 #include "edge-node/server/edge_flags.h"
 
 #include <CLI/CLI.hpp>
+#include <map>
 #include <set>
 
 #include "absl/strings/str_split.h"
@@ -29,6 +30,20 @@ absl::StatusOr<NamedRegion> ParseRegion(const std::string& text) {
            " is not NAME=HOST:PORT,HOST:PORT, for example eu=10.1.0.1:7010,10.1.0.2:7010"));
 }
 
+void AddReadYourWrites(CLI::App* app, ReadYourWrites* scope) {
+  const std::map<std::string, ReadYourWrites> scopes = {{"address", ReadYourWrites::kAddress},
+                                                        {"user", ReadYourWrites::kUser},
+                                                        {"all", ReadYourWrites::kAll}};
+  app->add_option_function<std::string>(
+         "--http-read-your-writes",
+         [scope, scopes](const std::string& name) { *scope = scopes.at(name); },
+         "Which writes a read over HTTP is sure to see. address: those of its user from its "
+         "address, through this edge. user: the same from any address. all: every write, because "
+         "the read goes to the writer.")
+      ->check(CLI::IsMember(scopes))
+      ->default_str("address");
+}
+
 }  // namespace
 
 void AddEdgeFlags(CLI::App* app, EdgeFlags* flags) {
@@ -45,6 +60,8 @@ void AddEdgeFlags(CLI::App* app, EdgeFlags* flags) {
       ->delimiter(',');
   app->add_option("--http-listen", flags->http_listen,
                   "Serves SQL over HTTP, for libSQL's and PlanetScale's clients, at HOST:PORT.");
+  frontend::AddHttpFlags(app, &flags->http);
+  AddReadYourWrites(app, &flags->http_reads);
   app->add_option("--mysql-listen", flags->mysql_listen,
                   "Serves SQL over the MySQL wire protocol, at HOST:PORT.");
   app->add_option("--login-file", flags->login_file,

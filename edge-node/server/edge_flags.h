@@ -9,6 +9,8 @@
 #include "absl/status/status.h"
 #include "common/rpc/flags.h"
 #include "common/sql/memory_budget.h"
+#include "edge-node/sessions/read_your_writes.h"
+#include "frontend/http/http_flags.h"
 
 namespace sextant::edge {
 
@@ -21,6 +23,8 @@ struct EdgeFlags {
   rpc::CommonFlags common;
   std::string node = "edge";
   std::string http_listen, mysql_listen;
+  frontend::HttpFlags http;
+  ReadYourWrites http_reads = ReadYourWrites::kAddress;
   std::string login_file;
   bool needs_login = false;
   std::vector<std::string> region_texts;

@@ -38,7 +38,7 @@ class EdgeNode {
   run::WorkerPool pool_;
   EdgeLogins logins_;
   EdgeSessions sessions_;
-  frontend::Listeners listeners_{&sessions_, &logins_};
+  frontend::Listeners listeners_{&sessions_, &logins_, flags_.http};
   std::unique_ptr<rpc::Server> server_;
   run::PeriodicTask seconds_;  // last: its thread uses all of the above
 };

@@ -76,13 +76,22 @@ struct Call {
   bool is_unwanted = false;  // the rest of its answer is
 };
 
-// An HTTP client opens a session for each request. A user's sessions from one machine therefore
-// share their token, and read what each other wrote. Empty: the session has a token of its own.
-std::string TokenOwner(const sql::SessionClient& client) {
-  const bool is_http =
-      client.protocol == sql::Protocol::kLibsql || client.protocol == sql::Protocol::kPlanetscale;
-  const std::string& address = client.address;
-  return is_http ? Text(client.login.user, "@", address.substr(0, address.rfind(':'))) : "";
+bool IsHttp(const sql::SessionClient& client) {
+  return client.protocol == sql::Protocol::kLibsql ||
+         client.protocol == sql::Protocol::kPlanetscale;
+}
+
+// Sessions with the same owner share their token, and read what each other wrote. Empty: the
+// session has a token of its own.
+std::string TokenOwner(const sql::SessionClient& client, ReadYourWrites scope) {
+  if (!IsHttp(client)) return "";
+  const std::string host = client.address.substr(0, client.address.rfind(':'));
+  return Text(client.login.user, "@", scope == ReadYourWrites::kAddress ? host : "");
+}
+
+client::Preference PreferenceOf(const sql::SessionClient& client, ReadYourWrites scope) {
+  return IsHttp(client) && scope == ReadYourWrites::kAll ? client::Preference::kWriter
+                                                         : client::Preference::kReader;
 }
 
 class EdgeBackend final : public sql::SessionBackend,
@@ -90,12 +99,12 @@ class EdgeBackend final : public sql::SessionBackend,
  public:
   EdgeBackend(EdgeSessions::Shared* shared, const sql::SessionClient& client)
       : shared_(*shared),
-        token_owner_(TokenOwner(client)),
+        token_owner_(TokenOwner(client, shared->http_reads)),
         asks_no_writes_(client.protocol == sql::Protocol::kMysql),
         identity_(client.identity()),
         guide_(std::make_shared<Guide>(&shared->regions, client.login.user)) {
     identity_.key = ++shared->last_key;
-    const client::SessionOptions options{.preference = client::Preference::kReader,
+    const client::SessionOptions options{.preference = PreferenceOf(client, shared->http_reads),
                                          .connect_patience = shared->timeout,
                                          .patience = shared->timeout,
                                          .token = ShareToken(0)};
@@ -108,6 +117,7 @@ class EdgeBackend final : public sql::SessionBackend,
     const auto call =
         std::make_shared<Call>(Call{request.id, std::move(sink), std::move(finished)});
     ++shared_.busy;
+    is_answering_ = false;
     guide_->Expect(std::max(calls_->token(), request.min_lsn.value()));
     request.on_behalf_of = identity_;
     // The closure must be copyable, and moves what it can when it runs.
@@ -142,7 +152,7 @@ class EdgeBackend final : public sql::SessionBackend,
 
  private:
   // The link is busy, so the node is asked by a call of its own. Where that finds no request to
-  // stop, the link is closed, and an open transaction is lost.
+  // stop, the link is closed and an open transaction is lost, unless the node has finished it.
   void InterruptAtNode(uint64_t number) {
     const client::SqlCalls::Sent sent = calls_->last_sent();
     v1::KillSessionRequest request;
@@ -151,8 +161,10 @@ class EdgeBackend final : public sql::SessionBackend,
     request.set_key(identity_.key);
     request.set_request_id(sent.request_id);
     if (!IsCurrent(number)) return;
-    if (!sent.address.empty() && client::KillSession(sent.address, request, kKillTimeout).ok()) {
-      return;
+    if (!sent.address.empty()) {
+      const bool has_arrived = is_answering_;
+      const absl::Status killed = client::KillSession(sent.address, request, kKillTimeout).status();
+      if (killed.ok() || (has_arrived && absl::IsNotFound(killed))) return;
     }
     std::lock_guard lock(mutex_);
     if (interruptions_ != number) return;  // the request has ended meanwhile
@@ -202,6 +214,7 @@ class EdgeBackend final : public sql::SessionBackend,
                                    ? Relayed(&message)
                                    : BrokenOff(call->id, received, calls_->in_transaction());
       if (response.is_last) return Answer(std::move(response), call);
+      is_answering_ = true;
       if (call->is_unwanted) continue;
       response.id = call->id;
       // Whoever comes second goes on: this thread, or who says that it was sent.
@@ -247,7 +260,8 @@ class EdgeBackend final : public sql::SessionBackend,
   const std::shared_ptr<Guide> guide_;
   std::unique_ptr<client::SqlCalls> calls_;
   std::atomic<bool> is_cancelled_{false};
-  std::atomic<bool> is_cut_{false};  // the same, for the running request alone
+  std::atomic<bool> is_cut_{false};        // the same, for the running request alone
+  std::atomic<bool> is_answering_{false};  // the node has sent a part of its answer to it
 
   std::mutex mutex_;  // of what follows
   absl::Status why_killed_, why_interrupted_;
@@ -256,10 +270,12 @@ class EdgeBackend final : public sql::SessionBackend,
 
 }  // namespace
 
-EdgeSessions::EdgeSessions(Regions* regions, run::WorkerPool* pool, absl::Duration timeout)
+EdgeSessions::EdgeSessions(Regions* regions, run::WorkerPool* pool, absl::Duration timeout,
+                           ReadYourWrites http_reads)
     : shared_{.regions = *regions,
               .pool = *pool,
               .timeout = timeout,
+              .http_reads = http_reads,
               .last_key = run::Random64() / 2} {}
 
 absl::StatusOr<std::shared_ptr<sql::SessionBackend>> EdgeSessions::OpenBackend(

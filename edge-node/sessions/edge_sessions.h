@@ -17,6 +17,7 @@
 #include "common/run/worker_pool.h"
 #include "common/sql/session_registry.h"
 #include "edge-node/regions/regions.h"
+#include "edge-node/sessions/read_your_writes.h"
 
 namespace sextant::edge {
 
@@ -38,7 +39,8 @@ class Luck {
 class EdgeSessions final : public sql::SessionRegistry {
  public:
   // Both outlive the sessions. A request may look for a node for `timeout`, during a failover too.
-  EdgeSessions(Regions* regions, run::WorkerPool* pool, absl::Duration timeout);
+  EdgeSessions(Regions* regions, run::WorkerPool* pool, absl::Duration timeout,
+               ReadYourWrites http_reads = ReadYourWrites::kAddress);
 
   absl::Status CheckServing() override;
 
@@ -52,6 +54,7 @@ class EdgeSessions final : public sql::SessionRegistry {
     Regions& regions;
     run::WorkerPool& pool;
     const absl::Duration timeout;
+    const ReadYourWrites http_reads;
     // The LSN tokens of clients.
     run::ExpiringMap<uint64_t> tokens{absl::Minutes(10)};
     Luck luck = {};

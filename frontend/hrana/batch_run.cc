@@ -18,6 +18,11 @@ bool MayWrite(std::string_view text) {
 
 }  // namespace
 
+bool IsQuery(std::string_view text) {
+  const sql::Verb verb = sql::Classify(text).verb;
+  return verb == sql::Verb::kSelect || verb == sql::Verb::kExplain;
+}
+
 BatchRun::BatchRun(std::vector<Step> steps)
     : steps_(std::move(steps)), outcomes_(steps_.size(), Outcome::kSkipped) {}
 
@@ -54,6 +59,14 @@ bool BatchRun::WritesLater(const Stream& stream) const {
                        SqlText text = step.stmt.text;
                        return stream.Resolve(&text).ok() && MayWrite(text.sql);
                      });
+}
+
+bool BatchRun::OnlyReadsAfter(size_t step, const Stream& stream) const {
+  const auto first = static_cast<std::ptrdiff_t>(std::min(step + 1, steps_.size()));
+  return std::all_of(steps_.begin() + first, steps_.end(), [&stream](const Step& later) {
+    SqlText text = later.stmt.text;
+    return stream.Resolve(&text).ok() && IsQuery(text.sql);
+  });
 }
 
 absl::StatusOr<sql::Request> BatchRun::Ask(const Stream& stream) {

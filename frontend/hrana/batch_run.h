@@ -2,6 +2,7 @@
 #pragma once
 
 #include <optional>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -10,6 +11,9 @@
 #include "frontend/hrana/stream.h"
 
 namespace sextant::hrana {
+
+// Whether the statement does nothing but return rows.
+bool IsQuery(std::string_view text);
 
 class BatchRun {
  public:
@@ -22,6 +26,8 @@ class BatchRun {
   bool wants_rows() const { return steps_[at_].stmt.wants_rows; }
   void End(bool is_ok);
 
+  // Whether the steps after that one can be left out without any effect.
+  bool OnlyReadsAfter(size_t step, const Stream& stream) const;
   size_t size() const { return steps_.size(); }
 
  private:

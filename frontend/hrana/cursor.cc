@@ -15,12 +15,17 @@ Cursor::Cursor(std::vector<Step> steps, Stream* stream)
     : batch_(std::move(steps)), stream_(*stream) {}
 
 std::optional<sql::Request> Cursor::Next() {
+  if (is_dropped_) return std::nullopt;
   while (const std::optional<size_t> step = batch_.Next(stream_)) {
     step_ = *step;
     has_begun_ = false;
     effects_.clear();
     absl::StatusOr<sql::Request> ask = batch_.Ask(stream_);
-    if (ask.ok()) return *std::move(ask);
+    if (ask.ok()) {
+      is_running_ = true;
+      is_query_ = IsQuery(ask->statements.front().sql);
+      return *std::move(ask);
+    }
     AddError(sql::ErrorFromStatus(ask.status(), /*is_retriable=*/false));
     batch_.End(/*is_ok=*/false);
   }
@@ -28,6 +33,8 @@ std::optional<sql::Request> Cursor::Next() {
 }
 
 void Cursor::Take(const sql::Response& response) {
+  is_running_ = !response.is_last;
+  if (is_dropped_) return TakeUnseen(response);
   stream_.in_transaction = response.in_transaction;
   // After an error a result may lack its columns, and is of no use.
   const size_t shown = response.error.has_value() && !has_begun_ ? 0 : response.results.size();
@@ -56,6 +63,27 @@ void Cursor::Take(const sql::Response& response) {
     lines_ += Text(R"({"type":"step_end",)", effects_, "}\n");
   }
   batch_.End(!response.error.has_value());
+}
+
+void Cursor::TakeUnseen(const sql::Response& response) {
+  const bool was_in_transaction = std::exchange(stream_.in_transaction, response.in_transaction);
+  has_begun_ = true;
+  if (!response.error.has_value()) return;
+  stream_.is_closed |= !is_query_ || was_in_transaction != response.in_transaction;
+}
+
+void Cursor::Drop() {
+  if (std::exchange(is_dropped_, true)) return;
+  // A write that returns rows has made all its changes before the first of them.
+  const bool is_write_pending = is_running_ && !is_query_ && !has_begun_;
+  stream_.is_closed |= is_write_pending || !batch_.OnlyReadsAfter(step_, stream_);
+}
+
+void Cursor::Drop(const absl::Status& why) {
+  Drop();
+  lines_ += R"({"type":"error","error":)";
+  AppendError(sql::ErrorFromStatus(why, /*is_retriable=*/false), &lines_);
+  lines_ += "}\n";
 }
 
 void Cursor::AddError(const sql::Error& error) {

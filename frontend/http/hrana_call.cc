@@ -23,11 +23,8 @@ std::string NewBaton() {
 void HranaCall::Start(size_t body_bytes, sql::MemoryReservation memory) {
   memory_ = std::move(memory);
   work_bytes_ = body_bytes + stream_->state.stored_bytes();
-  answer_->WhenGone([weak = weak_from_this(), session = stream_->session] {
-    const auto self = weak.lock();
-    if (self == nullptr) return;
-    self->is_client_gone_ = true;
-    session->Cancel();
+  answer_->WhenGone([weak = weak_from_this()] {
+    if (const auto self = weak.lock()) self->OnClientGone();
   });
   RunNextOffLoop();
 }
@@ -40,56 +37,48 @@ void HranaCall::RunNext() {
   if (turns_.fetch_add(1) > 0) return;  // the loop below goes on: no call within a call
   const std::shared_ptr<HranaCall> self = shared_from_this();
   do {
-    if (is_client_gone_) return;  // and the stream ends with this call
     std::optional<sql::Request> next = Next();
     if (!next.has_value()) return Finish();
     stream_->session->Execute(*std::move(next), self, [self] { self->RunNextOffLoop(); });
   } while (turns_.fetch_sub(1) > 1);
 }
 
-void HranaCall::KeepStream(const std::string& baton) {
-  if (!stream_->state.is_closed) streams_.Put(baton, std::move(stream_));
+void HranaCall::CancelSession() {
+  if (const auto session = session_.lock()) session->Cancel();
 }
 
-std::string HranaCall::Head(const std::string& baton) {
+void HranaCall::KeepStream(const std::string& baton) {
+  if (!stream_->state.is_closed) streams_.idle.Put(baton, std::move(stream_));
+  stream_.reset();
+}
+
+std::string HranaCall::Head(const std::string& baton) const {
   std::string head = R"({"baton":)";
   hrana::AppendTextOrNull(baton, &head);
-  return head + R"(,"base_url":null)";
+  head += R"(,"base_url":)";
+  hrana::AppendTextOrNull(baton.empty() ? std::string_view() : streams_.base_url, &head);
+  return head;
 }
 
 void PipelineCall::Send(sql::Response response, std::function<void(bool)> sent) {
   sent(pipeline_.Take(response));
 }
 
+std::optional<sql::Request> PipelineCall::Next() {
+  return is_client_gone_ ? std::nullopt : pipeline_.Next();
+}
+
 void PipelineCall::Finish() {
+  if (is_client_gone_) return;  // and the stream ends with this call
   const std::string baton = stream_->state.is_closed ? "" : NewBaton();
   std::string body = Text(Head(baton), R"(,"results":)", pipeline_.TakeResults(), "}");
   KeepStream(baton);
-  stream_.reset();
   answer_->Send(200, std::move(body));
 }
 
-void CursorCall::Send(sql::Response response, std::function<void(bool)> sent) {
-  cursor_.Take(response);
-  WriteLines(std::move(sent));
-}
-
-void CursorCall::WriteLines(std::function<void(bool)> written) {
-  lines_ += cursor_.TakeLines();
-  if (lines_.empty()) return written(true);
-  answer_->Write(std::exchange(lines_, {}),
-                 [self = shared_from_this(), this, written = std::move(written)](bool is_written) {
-                   if (!is_written) is_client_gone_ = true;
-                   written(is_written);
-                 });
-}
-
-void CursorCall::Finish() {
-  WriteLines([this, self = shared_from_this()](bool is_written) {
-    if (!is_written) return;
-    KeepStream(baton_);
-    answer_->End();
-  });
+void PipelineCall::OnClientGone() {
+  is_client_gone_ = true;
+  CancelSession();
 }
 
 }  // namespace sextant::frontend

@@ -1,7 +1,6 @@
-// What runs a pipeline's or a cursor's requests on their stream's session. Internal to
-// frontend/http.
+// What runs the requests of one POST on their stream's session. Internal to frontend/http.
 //
-// Each lives by the callbacks of the session. They come one after the other, so nothing is locked.
+// A call lives by the callbacks of the session, which come one after the other.
 #pragma once
 
 #include <atomic>
@@ -13,7 +12,6 @@
 #include "common/run/expiring_map.h"
 #include "common/sql/client_session.h"
 #include "common/sql/memory_budget.h"
-#include "frontend/hrana/cursor.h"
 #include "frontend/hrana/pipeline.h"
 #include "frontend/http/http_server.h"
 
@@ -29,11 +27,24 @@ using IdleStreams = run::ExpiringMap<std::unique_ptr<OpenStream>>;
 // A random number of 192 bits, as text.
 std::string NewBaton();
 
+class CursorCall;
+
+// What the calls of one handler share.
+struct HranaStreams {
+  const std::string base_url;  // where a stream's next request is to go; empty: anywhere
+  IdleStreams idle;
+  // The cursors that have sent their baton, and still use its stream.
+  run::ExpiringMap<std::weak_ptr<CursorCall>> cursors{absl::InfiniteDuration()};
+};
+
 class HranaCall : public sql::ResponseSink, public std::enable_shared_from_this<HranaCall> {
  public:
-  HranaCall(IdleStreams* streams, std::unique_ptr<OpenStream> stream,
+  HranaCall(HranaStreams* streams, std::unique_ptr<OpenStream> stream,
             std::shared_ptr<HttpAnswer> answer)
-      : streams_(*streams), stream_(std::move(stream)), answer_(std::move(answer)) {}
+      : streams_(*streams),
+        stream_(std::move(stream)),
+        session_(stream_->session),
+        answer_(std::move(answer)) {}
 
   // `body_bytes` and `memory`: of the requests.
   void Start(size_t body_bytes, sql::MemoryReservation memory);
@@ -45,31 +56,35 @@ class HranaCall : public sql::ResponseSink, public std::enable_shared_from_this<
  protected:
   virtual std::optional<sql::Request> Next() = 0;
   virtual void Finish() = 0;
+  // At any time, on the connection's thread.
+  virtual void OnClientGone() = 0;
 
-  // Called at the start and whenever the session is ready for the next request, also from within
-  // the call that gave it the last one.
-  void RunNext();
+  // Stops what runs on the session, for good. From any thread.
+  void CancelSession();
   // Has the stream wait for its next request, unless it was closed.
   void KeepStream(const std::string& baton);
   // {"baton":"...","base_url":null
-  static std::string Head(const std::string& baton);
+  std::string Head(const std::string& baton) const;
 
-  IdleStreams& streams_;
+  HranaStreams& streams_;
   std::unique_ptr<OpenStream> stream_;
+  const std::weak_ptr<sql::ClientSession> session_;
   const std::shared_ptr<HttpAnswer> answer_;
-  sql::MemoryReservation memory_;
-  std::atomic<bool> is_client_gone_{false};
-  std::atomic<int> turns_{0};  // calls of RunNext that are not over
 
  private:
+  // Called at the start and whenever the session is ready for the next request, also from within
+  // the call that gave it the last one.
+  void RunNext();
   void RunNextOffLoop();
 
-  size_t work_bytes_ = 0;  // of the requests, and of the stored texts that they may name
+  sql::MemoryReservation memory_;
+  std::atomic<int> turns_{0};  // calls of RunNext that are not over
+  size_t work_bytes_ = 0;      // of the requests, and of the stored texts that they may name
 };
 
 class PipelineCall final : public HranaCall {
  public:
-  PipelineCall(std::vector<hrana::StreamRequest> requests, IdleStreams* streams,
+  PipelineCall(std::vector<hrana::StreamRequest> requests, HranaStreams* streams,
                std::unique_ptr<OpenStream> stream, std::shared_ptr<HttpAnswer> answer)
       : HranaCall(streams, std::move(stream), std::move(answer)),
         pipeline_(std::move(requests), &stream_->state) {}
@@ -77,31 +92,12 @@ class PipelineCall final : public HranaCall {
   void Send(sql::Response response, std::function<void(bool)> sent) override;
 
  private:
-  std::optional<sql::Request> Next() override { return pipeline_.Next(); }
+  std::optional<sql::Request> Next() override;
   void Finish() override;
+  void OnClientGone() override;
 
   hrana::Pipeline pipeline_;
-};
-
-class CursorCall final : public HranaCall {
- public:
-  CursorCall(std::vector<hrana::Step> steps, IdleStreams* streams,
-             std::unique_ptr<OpenStream> stream, std::shared_ptr<HttpAnswer> answer)
-      : HranaCall(streams, std::move(stream), std::move(answer)),
-        cursor_(std::move(steps), &stream_->state),
-        baton_(NewBaton()),
-        lines_(Head(baton_) + "}\n") {}
-
-  void Send(sql::Response response, std::function<void(bool)> sent) override;
-
- private:
-  std::optional<sql::Request> Next() override { return cursor_.Next(); }
-  void Finish() override;
-  void WriteLines(std::function<void(bool)> written);
-
-  hrana::Cursor cursor_;
-  const std::string baton_;
-  std::string lines_;  // not yet written
+  std::atomic<bool> is_client_gone_{false};
 };
 
 }  // namespace sextant::frontend

@@ -9,6 +9,7 @@
 #include "common/sql/types.h"
 #include "frontend/hrana/errors.h"
 #include "frontend/hrana/request.h"
+#include "frontend/http/cursor_call.h"
 
 namespace sextant::frontend {
 namespace {
@@ -34,9 +35,20 @@ void SendUnserved(HttpAnswer& answer, const absl::Status& why) {
 
 }  // namespace
 
+struct HranaHandler::Post {
+  bool is_cursor = false;
+  hrana::Body body;
+  size_t body_bytes = 0;
+  std::string client;
+  auth::Login login;
+  std::shared_ptr<HttpAnswer> answer;
+};
+
 HranaHandler::HranaHandler(sql::SessionRegistry* sessions, auth::Authenticator* authenticator,
-                           absl::Duration idle_limit)
-    : sessions_(*sessions), authenticator_(authenticator), streams_(idle_limit) {}
+                           std::string base_url, absl::Duration idle_limit)
+    : sessions_(*sessions),
+      authenticator_(authenticator),
+      streams_{std::move(base_url), IdleStreams(idle_limit)} {}
 
 void HranaHandler::Handle(HttpRequest request, std::shared_ptr<HttpAnswer> answer) {
   const std::string& path = request.path;
@@ -74,21 +86,34 @@ void HranaHandler::HandlePost(HttpRequest request, const std::shared_ptr<HttpAns
     return SendError(*answer, 503, View(body.status().message()), hrana::kNoMemory);
   }
   if (!body.ok()) return SendError(*answer, 400, View(body.status().message()));
-  const size_t body_bytes = request.body.size();
+  Post post{is_cursor,           *std::move(body),
+            request.body.size(), std::move(request.client),
+            *std::move(login),   answer};
   std::string().swap(request.body);
-  auto stream = FindStream(body->baton, std::move(request.client), *std::move(login));
+  const std::string& baton = post.body.baton;
+  const std::shared_ptr<CursorCall> cursor =
+      baton.empty() ? nullptr
+                    : streams_.cursors.Take(baton).value_or(std::weak_ptr<CursorCall>()).lock();
+  if (cursor == nullptr) return Run(std::move(post));
+  cursor->WhenFinished(
+      [this, waiting = std::make_shared<Post>(std::move(post))] { Run(std::move(*waiting)); });
+}
+
+void HranaHandler::Run(Post post) {
+  auto stream = FindStream(post.body.baton, std::move(post.client), std::move(post.login));
   if (absl::IsNotFound(stream.status())) {
-    return SendError(*answer, 400, View(stream.status().message()), hrana::kStreamExpired);
+    return SendError(*post.answer, 400, View(stream.status().message()), hrana::kStreamExpired);
   }
-  if (!stream.ok()) return SendUnserved(*answer, stream.status());
-  if (is_cursor) {
-    std::make_shared<CursorCall>(std::move(body->requests[0].steps), &streams_, *std::move(stream),
-                                 answer)
-        ->Start(body_bytes, std::move(body->memory));
+  if (!stream.ok()) return SendUnserved(*post.answer, stream.status());
+  std::shared_ptr<HranaCall> call;
+  if (post.is_cursor) {
+    call = std::make_shared<CursorCall>(std::move(post.body.requests[0].steps), &streams_,
+                                        *std::move(stream), std::move(post.answer));
   } else {
-    std::make_shared<PipelineCall>(std::move(body->requests), &streams_, *std::move(stream), answer)
-        ->Start(body_bytes, std::move(body->memory));
+    call = std::make_shared<PipelineCall>(std::move(post.body.requests), &streams_,
+                                          *std::move(stream), std::move(post.answer));
   }
+  call->Start(post.body_bytes, std::move(post.body.memory));
 }
 
 absl::StatusOr<std::unique_ptr<OpenStream>> HranaHandler::FindStream(const std::string& baton,
@@ -103,14 +128,14 @@ absl::StatusOr<std::unique_ptr<OpenStream>> HranaHandler::FindStream(const std::
     RETURN_IF_ERROR(stream->session->Connect());
     return stream;
   }
-  std::unique_ptr<OpenStream> stream = streams_.Take(baton).value_or(nullptr);
+  std::unique_ptr<OpenStream> stream = streams_.idle.Take(baton).value_or(nullptr);
   if (stream == nullptr) {
     return absl::NotFoundError(
         Text("no stream waits for this baton: a baton is valid for one request, and a stream ends "
              "after ",
-             absl::ToInt64Seconds(streams_.lifetime()),
+             absl::ToInt64Seconds(streams_.idle.lifetime()),
              " s without a request or when its node stops; its transaction is rolled back, retry "
-             "the transaction"));
+             "the transaction. Behind a balancer, each node needs its --http-base-url"));
   }
   if (stream->user != login.user) return absl::NotFoundError("the stream belongs to another user");
   const absl::Status ended = stream->session->why_ended();

@@ -9,6 +9,7 @@
 #include "common/base/text.h"
 #include "frontend/event_loop.h"
 #include "frontend/hrana/errors.h"
+#include "frontend/http/websocket_refusal.h"
 #include "frontend/offload.h"
 
 namespace sextant::frontend {
@@ -58,6 +59,7 @@ void HttpConnection::Greet() {
 
 void HttpConnection::ReadHeader() {
   buffer_.shrink_to_fit();  // thousands of connections are idle here
+  is_head_ = false;
   parser_.emplace();
   parser_->header_limit(kMaxHeaderBytes);
   parser_->body_limit(options_.limits.max_body_bytes);
@@ -69,6 +71,7 @@ void HttpConnection::ReadHeader() {
 void HttpConnection::OnHeader(Error error) {
   if (error) return Refuse(error);
   version_ = parser_->get().version();
+  is_head_ = parser_->get().method() == http::verb::head;
   parser_->eager(true);  // all chunks that have come, in one call
   SetTimeout(options_.limits.body);
   const bool is_waiting =
@@ -100,12 +103,16 @@ void HttpConnection::OnBodyPart(Error error) {
 void HttpConnection::OnBody() {
   auto request = parser_->release();
   parser_.reset();
+  if (auto refusal = WebSocketRefusal(Whole(request[http::field::sec_websocket_key]),
+                                      Whole(request[http::field::sec_websocket_protocol]))) {
+    return SendAndLeave(*std::move(refusal));
+  }
   keeps_alive_ = request.keep_alive();
   is_asking_ = true;
   ClearTimeout();
   const std::string target = Whole(request.target());
   const size_t question = std::min(target.find('?'), target.size());
-  HttpRequest ours{.method = Whole(request.method_string()),
+  HttpRequest ours{.method = is_head_ ? "GET" : Whole(request.method_string()),
                    .path = target.substr(0, question),
                    .query = question < target.size() ? target.substr(question + 1) : "",
                    .body = std::move(request.body()),
@@ -136,6 +143,14 @@ void HttpConnection::Refuse(Error error) {
   SendNow(400, ErrorBody(Text("this is not an HTTP request: ", error.message())));
 }
 
+void HttpConnection::SendAndLeave(std::string bytes) {
+  keeps_alive_ = false;
+  part_ = std::move(bytes);
+  SetTimeout(options_.limits.write);
+  net::async_write(stream(), net::buffer(part_),
+                   [self = Self()](Error error, size_t) { self->OnAnswered(error); });
+}
+
 void HttpConnection::Send(int status, std::string body, HttpHeaders headers) {
   net::dispatch(get_executor(), [self = Self(), status, body = std::move(body),
                                  headers = std::move(headers)]() mutable {
@@ -153,6 +168,7 @@ void HttpConnection::SendNow(int status, std::string body, const HttpHeaders& he
   response_->keep_alive(keeps_alive_);
   response_->body() = std::move(body);
   response_->prepare_payload();
+  if (is_head_) response_->body().clear();  // Content-Length stays
   SetTimeout(options_.limits.write);
   http::async_write(stream(), *response_, [self = Self()](Error error, size_t) {
     self->response_.reset();

@@ -44,6 +44,7 @@ class HttpConnection final : public Connection, public HttpAnswer {
   void OnBodyPart(Error error);
   void OnBody();
   void Refuse(Error error);
+  void SendAndLeave(std::string bytes);
   void SendNow(int status, std::string body, const HttpHeaders& headers = {});
   void WriteNow(std::string part, std::function<void(bool)> written);
   void OnAnswered(Error error);
@@ -56,6 +57,7 @@ class HttpConnection final : public Connection, public HttpAnswer {
   sql::MemoryReservation memory_;  // of the request's body, then of the answer's
   unsigned version_ = 11;
   bool keeps_alive_ = false;
+  bool is_head_ = false;
 
   // Of the answer under way.
   bool is_asking_ = false;

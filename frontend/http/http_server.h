@@ -15,7 +15,7 @@
 namespace sextant::frontend {
 
 struct HttpRequest {
-  std::string method;  // "GET"
+  std::string method;  // "GET", also for HEAD: the server leaves the answer's body out
   std::string path;    // without what follows a "?"
   std::string query;   // that, without the "?"
   std::string body;

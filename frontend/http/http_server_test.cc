@@ -57,17 +57,48 @@ class HttpServerTest : public FrontendTest {
                                   : result.dump();
   }
   // What comes back on a connection of its own for these bytes, until the server closes it.
-  std::string Raw(const std::string& bytes) {
+  std::string Raw(const std::string& bytes) { return ReadToEnd(Connect(bytes)); }
+  int Connect(const std::string& bytes) {
     const int fd = ::socket(AF_INET, SOCK_STREAM, 0);
     sockaddr_in at{.sin_family = AF_INET, .sin_port = htons(port_)};
     ::inet_pton(AF_INET, "127.0.0.1", &at.sin_addr);
     EXPECT_EQ(::connect(fd, reinterpret_cast<sockaddr*>(&at), sizeof at), 0);
     EXPECT_EQ(::send(fd, bytes.data(), bytes.size(), MSG_NOSIGNAL), ssize_t(bytes.size()));
+    return fd;
+  }
+  static std::string ReadToEnd(int fd) {
     std::string answer;
     char part[4096];
     for (ssize_t size; (size = ::recv(fd, part, sizeof part, 0)) > 0;) answer.append(part, size);
     ::close(fd);
     return answer;
+  }
+
+  // A cursor of which only the first line has been read.
+  struct OpenCursor {
+    int fd = -1;
+    Json baton;
+  };
+  OpenCursor StartCursor(const std::vector<std::string>& statements, const Json& baton) {
+    Json steps = Json::array();
+    for (const std::string& sql : statements) steps.push_back({{"stmt", {{"sql", sql}}}});
+    const std::string body = Json{{"baton", baton}, {"batch", {{"steps", steps}}}}.dump();
+    const int fd = Connect(
+        Text("POST /v3/cursor HTTP/1.0\r\nContent-Length: ", body.size(), "\r\n\r\n", body));
+    std::string head;
+    for (char c = 0; !head.ends_with("}\n") && ::recv(fd, &c, 1, 0) == 1;) head += c;
+    return {fd, Json::parse(head.substr(head.find('{')))["baton"]};
+  }
+  // The baton of a transaction that has inserted one row into a new table t.
+  Json BeginWriting() {
+    Run("CREATE TABLE t(a)");
+    const Json begun = Run("BEGIN", nullptr, /*closes=*/false).json["baton"];
+    return Run("INSERT INTO t VALUES(0)", begun, /*closes=*/false).json["baton"];
+  }
+  // Rows of 100 kB each, far more than sockets hold. `limit` -1: without end.
+  static std::string LargeRows(int limit) {
+    return Text("WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i+1 FROM n LIMIT ", limit,
+                ") SELECT zeroblob(100000) FROM n");
   }
 
   HranaHandler handler_{&sessions_};
@@ -153,6 +184,51 @@ TEST_F(HttpServerTest, ACursorStreamsManyRows) {
   EXPECT_EQ(whole.json["results"][0]["error"]["code"], "SQLITE_TOOBIG");
 }
 
+TEST_F(HttpServerTest, ADroppedCursorEndsItsQueryAndNotItsTransaction) {
+  Open();
+  const OpenCursor cursor = StartCursor({LargeRows(-1), LargeRows(-1)}, BeginWriting());
+  ::close(cursor.fd);
+  EXPECT_EQ(Run("COMMIT", cursor.baton).json["results"][0]["type"], "ok");
+  EXPECT_EQ(FirstValue(Run("SELECT count(*) FROM t")), "\"1\"");
+}
+
+TEST_F(HttpServerTest, AStreamEndsIfADroppedCursorLeavesOutAWrite) {
+  Open();
+  const OpenCursor cursor = StartCursor({LargeRows(-1), "INSERT INTO t VALUES(1)"}, BeginWriting());
+  ::close(cursor.fd);
+  EXPECT_EQ(Run("COMMIT", cursor.baton).json["code"], "STREAM_EXPIRED");
+  EXPECT_EQ(FirstValue(Run("SELECT count(*) FROM t")), "\"0\"");
+}
+
+TEST_F(HttpServerTest, RowsAreKeptForAClientThatSendsItsNextRequestFirst) {
+  Open();
+  const OpenCursor cursor = StartCursor({LargeRows(200)}, BeginWriting());
+  EXPECT_EQ(Run("COMMIT", cursor.baton).json["results"][0]["type"], "ok");
+  const std::string lines = ReadToEnd(cursor.fd);
+  EXPECT_EQ(std::ranges::count(lines, '\n'), 202);
+  EXPECT_THAT(lines.substr(lines.rfind("\n{")), HasSubstr("step_end"));
+  EXPECT_EQ(Run("SELECT 1", cursor.baton).json["code"], "STREAM_EXPIRED") << "it was used";
+}
+
+TEST_F(HttpServerTest, TheRowsThatAreKeptHaveALimit) {
+  Open();
+  const OpenCursor cursor = StartCursor({LargeRows(-1)}, BeginWriting());
+  EXPECT_EQ(Run("COMMIT", cursor.baton).json["results"][0]["type"], "ok");
+  const std::string lines = ReadToEnd(cursor.fd);
+  EXPECT_THAT(lines.substr(lines.rfind("\n{")), HasSubstr("read all rows first"));
+}
+
+TEST_F(HttpServerTest, HeadIsAnsweredWithoutABody) {
+  Open();
+  const std::string answers =
+      Raw("HEAD /health HTTP/1.1\r\n\r\nHEAD /none HTTP/1.1\r\n\r\n"
+          "GET /health HTTP/1.1\r\nConnection: close\r\n\r\n");
+  EXPECT_THAT(answers, ::testing::StartsWith("HTTP/1.1 200"));
+  EXPECT_THAT(answers, HasSubstr("\r\n\r\nHTTP/1.1 404"));
+  EXPECT_THAT(answers, HasSubstr("\r\n\r\nHTTP/1.1 200"));
+  EXPECT_THAT(answers, ::testing::EndsWith("}"));
+}
+
 TEST_F(HttpServerTest, BadRequestsGetTheReason) {
   Open();
   EXPECT_EQ(Post("/v2/pipeline", "{").status, 400);
@@ -185,13 +261,8 @@ TEST_F(HttpServerTest, AClientThatLeavesStopsItsStatement) {
   const std::string body = Ask(forever);
   // With TLS, the last bytes are close_notify, which the server does not read meanwhile.
   for (const std::string_view last_bytes : {"", "unread"}) {
-    const int fd = ::socket(AF_INET, SOCK_STREAM, 0);
-    sockaddr_in at{.sin_family = AF_INET, .sin_port = htons(port_)};
-    ::inet_pton(AF_INET, "127.0.0.1", &at.sin_addr);
-    ASSERT_EQ(::connect(fd, reinterpret_cast<sockaddr*>(&at), sizeof at), 0);
-    const std::string request =
-        Text("POST /v2/pipeline HTTP/1.1\r\nContent-Length: ", body.size(), "\r\n\r\n", body);
-    ASSERT_EQ(::send(fd, request.data(), request.size(), MSG_NOSIGNAL), ssize_t(request.size()));
+    const int fd = Connect(
+        Text("POST /v2/pipeline HTTP/1.1\r\nContent-Length: ", body.size(), "\r\n\r\n", body));
     EXPECT_TRUE(sql::Eventually([this] { return executor_->open_sessions() == 1; }));
     ::send(fd, last_bytes.data(), last_bytes.size(), MSG_NOSIGNAL);
     ::close(fd);

@@ -7,6 +7,7 @@ await client.batch(["DROP TABLE IF EXISTS notes", "CREATE TABLE notes(text TEXT)
 for (const end of ["commit", "rollback"]) {
   const transaction = await client.transaction("write");
   await transaction.execute({ sql: "INSERT INTO notes VALUES(?)", args: [end] });
+  assert.equal((await transaction.execute("SELECT text FROM notes ORDER BY rowid DESC")).rows[0].text, end);
   await transaction[end]();
 }
 const { rows } = await client.execute("SELECT text FROM notes");

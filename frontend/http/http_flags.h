@@ -1,0 +1,20 @@
+// The flags that fit the HTTP listener of a compute node or an edge to a balancer in front of it.
+#pragma once
+
+#include <string>
+
+namespace CLI {
+class App;
+}  // namespace CLI
+
+namespace sextant::frontend {
+
+struct HttpFlags {
+  // Where libSQL's clients send the later requests of a stream. Empty: where they sent the first.
+  std::string base_url;
+  int idle_timeout_s = 60;
+};
+
+void AddHttpFlags(CLI::App* app, HttpFlags* flags);
+
+}  // namespace sextant::frontend
