@@ -125,6 +125,15 @@ bool Token::IsAnyOf(std::initializer_list<std::string_view> keywords) const {
                      [this](std::string_view keyword) { return Is(keyword); });
 }
 
+std::string Token::FoldedName() const {
+  const std::string_view inner = Unquoted().text;
+  const char quote = kind == kWord || text[0] == '[' ? '\0' : text[0];
+  std::string name;
+  for (size_t i = 0; i < inner.size(); i += inner[i] == quote ? 2 : 1) name += inner[i];
+  absl::AsciiStrToLower(&name);
+  return name;
+}
+
 Token Token::Unquoted() const {
   if (kind != kQuotedName && kind != kString) return *this;
   return {kWord, text.substr(1, text.size() - 2)};

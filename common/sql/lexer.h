@@ -5,6 +5,7 @@
 #pragma once
 
 #include <initializer_list>
+#include <string>
 #include <string_view>
 
 namespace sextant::sql {
@@ -34,6 +35,10 @@ struct Token {
   // A quoted name or a string without its outer quotes; any other token unchanged. Doubled quotes
   // stay doubled.
   Token Unquoted() const;
+  // SQLite takes a string for a name where only a name can stand.
+  bool CanBeName() const { return kind == kWord || kind == kQuotedName || kind == kString; }
+  // That name without its quotes, in lower case as SQLite compares names: ASCII only.
+  std::string FoldedName() const;
 };
 
 class Lexer {

@@ -8,28 +8,12 @@
 #include "common/sql/statement_text.h"
 
 namespace sextant::sql {
-namespace {
-
-bool CanBeName(const Token& token) {
-  return token.kind == Token::kWord || token.kind == Token::kQuotedName ||
-         token.kind == Token::kString;
-}
-
-std::string NameIn(const Token& token) {
-  const std::string_view inner = token.Unquoted().text;
-  const char quote = token.kind == Token::kWord || token.text[0] == '[' ? '\0' : token.text[0];
-  std::string name;
-  for (size_t i = 0; i < inner.size(); i += inner[i] == quote ? 2 : 1) name += inner[i];
-  return FoldName(name);
-}
-
-}  // namespace
 
 std::vector<std::string> AllNames(std::string_view sql) {
   Lexer lexer(sql);
   std::vector<std::string> names;
   for (Token token = lexer.Next(); token.kind != Token::kEnd; token = lexer.Next()) {
-    if (CanBeName(token)) names.push_back(NameIn(token));
+    if (token.CanBeName()) names.push_back(token.FoldedName());
   }
   return names;
 }
@@ -68,8 +52,8 @@ std::vector<std::string> TableReferences(std::string_view sql) {
       if (token.Is("ALTER")) lexer.Take("TABLE");
       if (token.Is("UPDATE") && lexer.Take("OR")) lexer.Next();
       next = kTable;
-    } else if (expected != kAnything && CanBeName(token)) {
-      names.push_back(NameIn(token));
+    } else if (expected != kAnything && token.CanBeName()) {
+      names.push_back(token.FoldedName());
       if (lexer.Take(".")) next = kTable;
     }
   }
@@ -84,7 +68,7 @@ std::optional<std::string> RenameTarget(std::string_view sql) {
   if (lexer.Take(".")) lexer.Next();
   if (!lexer.Take("RENAME") || !lexer.Take("TO")) return std::nullopt;
   const Token target = lexer.Next();
-  return CanBeName(target) ? std::optional(NameIn(target)) : std::nullopt;
+  return target.CanBeName() ? std::optional(target.FoldedName()) : std::nullopt;
 }
 
 }  // namespace sextant::sql

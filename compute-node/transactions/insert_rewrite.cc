@@ -1,0 +1,146 @@
+// See insert_rewrite.h.
+#include "compute-node/transactions/insert_rewrite.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/base/text.h"
+#include "common/sql/lexer.h"
+
+namespace sextant::sql {
+namespace {
+
+// INTO is a reserved word, so the first one is that of the statement.
+std::optional<InsertTarget> TakeTarget(Lexer* lexer) {
+  Token token = lexer->Next();
+  while (token.kind != Token::kEnd && !token.Is("INTO")) token = lexer->Next();
+  token = lexer->Next();
+  if (!token.CanBeName()) return std::nullopt;
+  InsertTarget target{.table = token.FoldedName()};
+  if (!lexer->Take(".")) return target;
+  token = lexer->Next();
+  if (!token.CanBeName()) return std::nullopt;
+  return InsertTarget{.schema = std::move(target.table), .table = token.FoldedName()};
+}
+
+class InsertRewriter {
+ public:
+  InsertRewriter(std::string_view sql, const RowidTable& table)
+      : table_(table), lexer_(sql), uncopied_(sql) {}
+
+  std::optional<RewrittenInsert> Run() {
+    if (!TakeTarget(&lexer_).has_value()) return std::nullopt;
+    if (lexer_.Take("AS")) lexer_.Next();
+    if (lexer_.Peek().Is("DEFAULT")) return RewriteDefaultValues();
+    if (lexer_.Take("(")) {
+      RewriteColumnList();
+    } else {
+      AddColumnList();
+    }
+    if (!lexer_.Take("VALUES")) return std::nullopt;
+    do {
+      if (!lexer_.Take("(") || !RewriteRow()) return std::nullopt;
+    } while (lexer_.Take(","));
+    const Token next = lexer_.Peek();
+    if (next.kind != Token::kEnd && !next.IsAnyOf({"ON", "RETURNING", ";"})) return std::nullopt;
+    result_.sql += uncopied_;
+    return std::move(result_);
+  }
+
+ private:
+  bool IsId(const std::string& name) const { return std::ranges::count(table_.id_names, name) > 0; }
+  std::string IdName() const { return QuotedName(table_.id_names.front()); }
+  std::string CallStart() const { return Text(kRowIdFunction, "(", result_.rows, ","); }
+
+  // Copies the statement up to the start of `rest`, and then `text`.
+  void InsertBefore(std::string_view rest, std::string_view text) {
+    const size_t size = rest.data() - uncopied_.data();
+    result_.sql.append(uncopied_.substr(0, size)).append(text);
+    uncopied_.remove_prefix(size);
+  }
+
+  RewrittenInsert RewriteDefaultValues() {
+    InsertBefore(lexer_.Next().text, Text("(", IdName(), ") VALUES(", CallStart(), "NULL))"));
+    lexer_.Next();
+    return {.sql = Text(result_.sql, lexer_.rest()), .rows = 1};
+  }
+
+  // Where several columns mean the rowid, SQLite takes the last.
+  void RewriteColumnList() {
+    Token token;
+    int column = 0;
+    do {
+      token = lexer_.Next();
+      if (token.CanBeName() && IsId(token.FoldedName())) id_column_ = column;
+      ++column;
+      token = lexer_.Next();
+    } while (token.Is(","));
+    if (id_column_ < 0 && token.Is(")")) InsertBefore(token.text, "," + IdName());
+  }
+
+  void AddColumnList() {
+    std::string list = " (";
+    for (int column = 0; const std::string& name : table_.columns) {
+      if (IsId(name)) id_column_ = column;
+      list += QuotedName(name) + ",";
+      ++column;
+    }
+    if (id_column_ < 0) InsertBefore(lexer_.rest(), Text(list, IdName(), ")"));
+  }
+
+  // Reads one value. Returns the comma or the parenthesis after it.
+  Token SkipValue() {
+    for (int depth = 0;;) {
+      const Token token = lexer_.Next();
+      if (token.kind == Token::kEnd || (depth == 0 && token.IsAnyOf({",", ")"}))) return token;
+      if (token.Is("(")) ++depth;
+      if (token.Is(")")) --depth;
+    }
+  }
+
+  bool RewriteRow() {
+    Token end;
+    for (int column = 0; !end.Is(")"); ++column) {
+      if (column == id_column_) InsertBefore(lexer_.rest(), CallStart());
+      end = SkipValue();
+      if (end.kind == Token::kEnd) return false;
+      if (column == id_column_) InsertBefore(end.text, ")");
+    }
+    if (id_column_ < 0) InsertBefore(end.text, Text(",", CallStart(), "NULL)"));
+    ++result_.rows;
+    return true;
+  }
+
+  const RowidTable& table_;
+  Lexer lexer_;
+  std::string_view uncopied_;
+  int id_column_ = -1;  // among the statement's values; -1: they have no id
+  RewrittenInsert result_;
+};
+
+}  // namespace
+
+std::optional<InsertTarget> FindInsertTarget(std::string_view sql) {
+  Lexer lexer(sql);
+  return TakeTarget(&lexer);
+}
+
+std::optional<RewrittenInsert> NameRowIds(std::string_view sql, const RowidTable& table) {
+  return InsertRewriter(sql, table).Run();
+}
+
+bool InsertsInto(std::string_view sql, std::string_view table) {
+  Lexer lexer(sql);
+  for (auto target = TakeTarget(&lexer); target.has_value(); target = TakeTarget(&lexer)) {
+    if (target->table == table) return true;
+  }
+  return false;
+}
+
+std::string QuotedName(std::string_view name) {
+  std::string quoted = "\"";
+  for (const char c : name) quoted.append(c == '"' ? 2 : 1, c);
+  return quoted + '"';
+}
+
+}  // namespace sextant::sql

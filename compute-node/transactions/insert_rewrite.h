@@ -1,0 +1,40 @@
+// Rewrites an INSERT so that each of its rows asks a function for its id. Core.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace sextant::sql {
+
+// sextant_row_id(number of the row, given id or NULL). SQLite may call it twice for one row.
+inline constexpr char kRowIdFunction[] = "sextant_row_id";
+
+// All names here are in lower case, without quotes.
+struct InsertTarget {
+  std::string schema;  // empty: the statement names none
+  std::string table;
+};
+// nullopt: the statement has no INTO.
+std::optional<InsertTarget> FindInsertTarget(std::string_view sql);
+
+struct RowidTable {
+  std::vector<std::string> columns;   // those that an INSERT without a column list fills
+  std::vector<std::string> id_names;  // all that mean the rowid; at least one
+};
+
+struct RewrittenInsert {
+  std::string sql;
+  int rows = 0;
+};
+// `sql` is a valid INSERT or REPLACE. nullopt: its rows are not those of VALUES or DEFAULT VALUES.
+std::optional<RewrittenInsert> NameRowIds(std::string_view sql, const RowidTable& table);
+
+// Whether the text, such as that of a trigger, inserts into the table.
+bool InsertsInto(std::string_view sql, std::string_view table);
+
+// A name in double quotes.
+std::string QuotedName(std::string_view name);
+
+}  // namespace sextant::sql
