@@ -24,6 +24,7 @@ if(NOT SEXTANT_SQLITE_HAS_PREUPDATE_HOOK)
   message(FATAL_ERROR "${SQLite3_LIBRARY} was built without SQLITE_ENABLE_PREUPDATE_HOOK, which binlog mode needs. "
                       "Use the SQLite of Debian or conda-forge, or build it with that option.")
 endif()
+find_path(XXHASH_INCLUDE_DIR xxhash.h REQUIRED) # used as a header alone
 find_path(CLI11_INCLUDE_DIR CLI/CLI.hpp REQUIRED)
 find_package(nlohmann_json CONFIG REQUIRED)
 # HTTP, as a client and for /metrics. The classes of cpp-httplib differ by how its library was built, which

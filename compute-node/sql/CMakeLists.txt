@@ -6,11 +6,17 @@ sextant_library(sextant_sql
                         sql_error.cc request_execute.cc request_rolled_back.cc request_run.cc
                         request_stopped.cc time_limit_pragma.cc
                         session.cc executor.cc empty_commit.cc free_pages.cc statement_watch.cc
-                DEPS sextant_sql_memory sextant_sql_text sextant_newer_functions sextant_roles sextant_page_one sextant_page_volume sextant_base sextant_run sextant_write_lock absl::btree absl::statusor
+                        changed_rows.cc contention_watch.cc coordinator.cc own_query.cc replay.cc request_catch_up.cc
+                        request_concurrent.cc request_row_locks.cc request_settings.cc row_ids.cc schema_facts.cc
+                        transaction_record.cc
+                DEPS sextant_statement_chance sextant_transactions sextant_sql_memory sextant_sql_text sextant_newer_functions sextant_roles sextant_page_one sextant_page_volume sextant_base sextant_run sextant_write_lock absl::btree absl::statusor
                      SQLite::SQLite3 Threads::Threads)
+target_include_directories(sextant_sql SYSTEM PRIVATE ${XXHASH_INCLUDE_DIR})
 sextant_test(sql_test WHOLE
              SOURCES connection_test.cc crash_book_test.cc empty_commit_test.cc free_pages_test.cc optimizer_faults_test.cc
                      moving_schema_test.cc session_limits_test.cc session_outcome_test.cc quick_read_test.cc session_rolled_back_test.cc session_test.cc
                      parameter_map_test.cc schema_guard_test.cc sql_budget_test.cc statement_reuse_test.cc statement_watch_test.cc time_travel_test.cc
                      volume_digest_test.cc volume_vfs_contract_test.cc
+             DEPS sextant_sql_testing sextant_testing)
+sextant_test(concurrent_test WHOLE SOURCES concurrent_test.cc row_locks_test.cc serial_order_test.cc
              DEPS sextant_sql_testing sextant_testing)

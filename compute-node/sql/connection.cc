@@ -20,8 +20,8 @@
 namespace sextant::sql {
 namespace {
 
-// Virtual machine steps between two looks at whether to go on: well under a millisecond.
-constexpr int kProgressSteps = 4000;
+// A concurrent transaction with more changed pages takes the write lock.
+constexpr int kManyChangedBytes = 8 << 20;
 
 bool Is(const char* text, std::string_view name) {
   return text != nullptr && sqlite3_stricmp(text, name.data()) == 0;
@@ -83,7 +83,7 @@ absl::StatusOr<std::unique_ptr<Connection>> Connection::Open(VolumeVfs& vfs,
     VolumeFile* file = nullptr;
     sqlite3_file_control(connection->db_, "main", kFcntlVolumeFile, &file);
     SEXTANT_CHECK(file != nullptr);
-    connection->file_ = file;
+    connection->file_ = connection->volume_file_ = file;
     RETURN_IF_ERROR(connection->Configure(file, options, vfs.volume().geometry().page_bytes));
     return connection;
   }
@@ -127,7 +127,7 @@ void Connection::SetUp(const ConnectionOptions& options) {
       std::make_unique<StatementCache>(db_, options.cached_statements, options.max_sql_bytes);
   DefineChanges();
   sqlite3_set_authorizer(db_, &Connection::Authorize, this);
-  sqlite3_progress_handler(db_, kProgressSteps, &Connection::Progress, this);
+  sqlite3_progress_handler(db_, kStepsPerTick, &Connection::Progress, this);
 }
 
 absl::Status Connection::Configure(VolumeFile* file, const ConnectionOptions& options,
@@ -142,11 +142,28 @@ absl::Status Connection::Configure(VolumeFile* file, const ConnectionOptions& op
            "PRAGMA mmap_size=1;");
   RETURN_IF_ERROR(SetUpStatus(sqlite3_exec(db_, settings.c_str(), nullptr, nullptr, nullptr)));
   DefineNewerFunctions(db_);
+  DefineRandomFunctions(db_);
+  changed_rows_.Install(db_);
+  row_ids_.Install(db_);
   file->LockPragmas();
   SetUp(options);
   RETURN_IF_ERROR(SetUpStatus(statements_->RefreshGuard()));
+  RETURN_IF_ERROR(SetUpStatus(RefreshFacts(AsOf::kLastRead)));
   file->SetPosition(Lsn(0));
   return absl::OkStatus();
+}
+
+int Connection::RefreshFacts(AsOf as_of) {
+  if (volume_file_ == nullptr || is_in_past_ || in_transaction()) return SQLITE_OK;
+  int rc = as_of == AsOf::kNewest ? volume_file_->LoadSchemaVersion() : SQLITE_OK;
+  if (rc != SQLITE_OK || facts_.schema_version == volume_file_->schema_version()) return rc;
+  const Lsn position = file_->position();
+  rc = ReadSchemaFacts(*this, &facts_);
+  file_->SetPosition(position);
+  if (!has_own_foreign_keys_) {
+    sqlite3_db_config(db_, SQLITE_DBCONFIG_ENABLE_FKEY, settings().foreign_keys ? 1 : 0, nullptr);
+  }
+  return rc;
 }
 
 Connection::Writes Connection::writes() const {
@@ -200,28 +217,42 @@ void Connection::ReadNewest() {
 int Connection::Step(sqlite3_stmt* stmt) {
   const RunningSql running(sqlite3_sql(stmt));
   const MemoryWatch watch([this] { return HasMemory(); });
+  const RepeatableRun::Scope scope(repeatable_);
   int rc = sqlite3_step(stmt);
   for (int tries = 1; PrimaryCode(rc) == SQLITE_SCHEMA && tries < kSchemaTries; ++tries) {
     sqlite3_reset(stmt);
     rc = sqlite3_step(stmt);
   }
+  last_tick_.reset();
   return rc;
 }
 
-bool Connection::HasMemory() {
+int Connection::CacheBytes() const {
   int used = 0;
   int high = 0;
   sqlite3_db_status(db_, SQLITE_DBSTATUS_CACHE_USED, &used, &high, 0);
+  return used;
+}
+
+bool Connection::HasManyChangedPages() const { return CacheBytes() > kManyChangedBytes; }
+
+bool Connection::HasMemory() {
+  const int used = CacheBytes();
   if (used <= options_.max_memory_bytes && HeapBudget().HasRoom(0)) return true;
   stop_reason_ =
       used > options_.max_memory_bytes ? StopReason::kOutOfMemory : StopReason::kNodeOutOfMemory;
   return false;
 }
 
-// SQLite ignores it in silence. Migrations that replace a table switch it off, and lose the rows
-// that refer to that table where they do so too late.
-void Connection::WarnOfPragma(const char* name, const char* value) {
-  if (value == nullptr || !Is(name, "foreign_keys") || !in_transaction()) return;
+// Inside a transaction, SQLite ignores PRAGMA foreign_keys in silence. Migrations that replace a
+// table switch it off, and lose the rows that refer to that table where they do so too late.
+void Connection::NotePragma(const char* name, const char* value) {
+  ++pragmas_;
+  if (value == nullptr || !Is(name, "foreign_keys")) return;
+  if (!in_transaction()) {
+    has_own_foreign_keys_ = true;
+    return;
+  }
   int is_on = 0;
   sqlite3_db_config(db_, SQLITE_DBCONFIG_ENABLE_FKEY, -1, &is_on);
   if (IsOff(value) == (is_on == 0)) return;
@@ -236,10 +267,13 @@ void Connection::WarnOfPragma(const char* name, const char* value) {
 int Connection::Authorize(void* self, int action, const char* a, const char* b,
                           const char* database, const char* trigger) {
   auto* connection = static_cast<Connection*>(self);
-  if (IsTainting(action, a, b, database)) connection->is_tainted_ = true;
+  if (IsTainting(action, a, b, database)) {
+    connection->is_tainted_ = true;
+    connection->has_other_schemas_ |= action != SQLITE_PRAGMA;
+  }
   connection->statements_->Authorizing(action, a);
   const bool is_main = database == nullptr || Is(database, "main");
-  if (action == SQLITE_PRAGMA) connection->WarnOfPragma(a, b);
+  if (action == SQLITE_PRAGMA) connection->NotePragma(a, b);
   if (action == SQLITE_PRAGMA && !(is_main && connection->file_->answers_pragmas()) &&
       JudgePragma(a, b).kind == PragmaVerdict::kAnswer) {
     return SQLITE_IGNORE;  // no error, and no effect
@@ -267,6 +301,12 @@ int Connection::Progress(void* self) {
   auto* connection = static_cast<Connection*>(self);
   if (connection->is_cancelled_ && connection->is_cancelled_()) {
     connection->stop_reason_ = StopReason::kCancelled;
+    return 1;
+  }
+  ++connection->ticks_;
+  if (connection->last_tick_.has_value() &&
+      (connection->ticks_ > *connection->last_tick_ || connection->HasManyChangedPages())) {
+    connection->is_over_work_limit_ = true;
     return 1;
   }
   return connection->HasMemory() ? 0 : 1;

@@ -18,6 +18,10 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "common/sqlite/statement_chance.h"
+#include "compute-node/sql/changed_rows.h"
+#include "compute-node/sql/row_ids.h"
+#include "compute-node/sql/schema_facts.h"
 #include "compute-node/sql/statement_cache.h"
 #include "compute-node/sql/volume_file.h"
 
@@ -39,6 +43,9 @@ enum class StopReason { kNone, kCancelled, kOutOfMemory, kNodeOutOfMemory, kName
 
 class Connection {
  public:
+  // Virtual machine steps between two looks at whether to go on: well under a millisecond.
+  static constexpr int kStepsPerTick = 4000;
+
   static absl::StatusOr<std::unique_ptr<Connection>> Open(VolumeVfs& vfs,
                                                           const ConnectionOptions& options);
   // A connection to another kind of database, set up by the caller but for what every session's
@@ -51,6 +58,18 @@ class Connection {
   const ConnectionOptions& options() const { return options_; }
   SessionFile& file() const { return *file_; }
   StatementCache& statements() { return *statements_; }
+  // Null unless the database is a volume. Only a volume has settings and concurrent transactions.
+  VolumeFile* volume_file() const { return volume_file_; }
+  ChangedRows& changed_rows() { return changed_rows_; }
+  RowIds& row_ids() { return row_ids_; }
+
+  const SchemaFacts& facts() const { return facts_; }
+  const DatabaseSettings& settings() const { return facts_.settings; }
+  // Outside a transaction: reads the facts again if the schema has changed, and applies the
+  // settings. Looking at the newest state costs a little; the last one was seen anyway. Returns a
+  // SQLite code.
+  enum class AsOf { kNewest, kLastRead };
+  int RefreshFacts(AsOf as_of);
 
   bool in_transaction() const { return sqlite3_get_autocommit(db_) == 0; }
   // Between BEGIN IMMEDIATE or a first write, and the end of the transaction.
@@ -58,6 +77,8 @@ class Connection {
   // Whether statements so far left something that the next user of this connection would notice:
   // settings, temporary objects, attached databases.
   bool is_tainted() const { return is_tainted_; }
+  // The same, but for settings.
+  bool has_other_schemas() const { return has_other_schemas_; }
 
   // What to tell the client of the statement that ran last, once; constant. Empty: nothing. SQLite
   // may only find it when it prepares the statement again, in its first step.
@@ -83,6 +104,16 @@ class Connection {
 
   // sqlite3_step within the limits on memory.
   int Step(sqlite3_stmt* stmt);
+  // Steps take their random numbers and their time from `run`; null: they are new each time.
+  void SetRepeatable(RepeatableRun* run) { repeatable_ = run; }
+  // Counts of all statements so far: their work in kStepsPerTick, and the PRAGMAs compiled.
+  uint64_t ticks() const { return ticks_; }
+  uint64_t pragmas() const { return pragmas_; }
+  // The next step is interrupted after so many ticks, or when too many pages are changed to replay
+  // them. TakeIsOverWorkLimit() says so, once.
+  void LimitWork(uint64_t ticks) { last_tick_ = ticks_ + ticks; }
+  bool TakeIsOverWorkLimit() { return std::exchange(is_over_work_limit_, false); }
+  bool HasManyChangedPages() const;
   // False if the transaction or the node is over its limit; TakeStopReason() says which.
   bool HasMemory();
 
@@ -98,14 +129,25 @@ class Connection {
   absl::Status SetUpStatus(int rc);
   static int Authorize(void* self, int action, const char* a, const char* b, const char* database,
                        const char* trigger);
-  void WarnOfPragma(const char* name, const char* value);
+  void NotePragma(const char* name, const char* value);
+  int CacheBytes() const;
   static int Progress(void* self);
   void DefineChanges();
 
   sqlite3* db_ = nullptr;
   SessionFile* file_ = nullptr;
   std::unique_ptr<SessionFile> owned_file_;  // where SQLite does not own it
+  VolumeFile* volume_file_ = nullptr;
   std::unique_ptr<StatementCache> statements_;
+  ChangedRows changed_rows_;
+  RowIds row_ids_{this};
+  SchemaFacts facts_;
+  RepeatableRun* repeatable_ = nullptr;
+  uint64_t ticks_ = 0, pragmas_ = 0;
+  std::optional<uint64_t> last_tick_;  // of LimitWork
+  bool is_over_work_limit_ = false;
+  bool has_own_foreign_keys_ = false;  // its session has set them, and the setting does not count
+  bool has_other_schemas_ = false;
   std::function<bool()> is_cancelled_;
   StopReason stop_reason_ = StopReason::kNone;
   std::string_view warning_;

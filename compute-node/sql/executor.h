@@ -19,6 +19,8 @@
 #include "common/run/worker_pool.h"
 #include "common/sql/types.h"
 #include "compute-node/pages/page_volume.h"
+#include "compute-node/sql/contention_watch.h"
+#include "compute-node/sql/coordinator.h"
 #include "compute-node/sql/engine.h"
 #include "compute-node/sql/session.h"
 #include "compute-node/sql/statement_watch.h"
@@ -35,6 +37,8 @@ struct SqlOptions {
   absl::Duration max_execution_time;  // of a statement whose session sets none; zero: no limit
   absl::Duration idle_write_limit = absl::Seconds(30);
   absl::Duration idle_read_limit = absl::Minutes(5);
+  // For one row lock. Half of a request's timeout is a limit, too.
+  absl::Duration max_row_lock_wait = absl::InfiniteDuration();
   size_t max_rows_per_response = 1000;
   size_t max_response_bytes = 1 << 20;
   // A result that cannot be sent in parts (a batch, rows of a commit not yet durable) is at most so
@@ -44,7 +48,8 @@ struct SqlOptions {
   // it is known. A plain BEGIN starts a transaction that reads.
   bool is_read_only = false;
   std::function<std::optional<NodeAddress>()> find_writer;  // may be empty; thread-safe
-  StatementWatch* watch = nullptr;  // hears of every statement, and outlives the executor
+  StatementWatch* watch = nullptr;        // hears of every statement, and outlives the executor
+  ContentionWatch* contention = nullptr;  // likewise, of concurrent transactions
   ConnectionOptions connection;
 };
 
@@ -88,6 +93,10 @@ class SqlExecutor {
   run::WorkerPool& pool() { return *pool_; }
   compute::WriteLock& write_lock() { return *write_lock_; }
   SqlEngine& engine() { return *engine_; }
+  TransactionCoordinator& coordinator() { return coordinator_; }
+  ContentionWatch& contention() {
+    return options_.contention != nullptr ? *options_.contention : own_contention_;
+  }
   const SqlOptions& options() const { return options_; }
   void SessionGone();
   // A connection for one request, or for as long as its session has something of its own on it.
@@ -115,6 +124,8 @@ class SqlExecutor {
   SqlEngine* const engine_;
   compute::WriteLock* const write_lock_;
   const SqlOptions options_;
+  TransactionCoordinator coordinator_;
+  ContentionWatch own_contention_;
   std::unique_ptr<run::WorkerPool> pool_;
 
   mutable std::mutex mutex_;

@@ -13,6 +13,10 @@ namespace {
 // A read that took less may run on the thread that brings it.
 constexpr absl::Duration kQuick = absl::Microseconds(50);
 
+// How often a single statement gives way to the holders of row locks.
+constexpr int kMaxYields = 3;
+constexpr char kScriptHasNul[] = "the script contains a NUL byte";
+
 Error Invalid(std::string message) {
   return ErrorFromStatus(absl::InvalidArgumentError(message), /*is_retriable=*/false);
 }
@@ -33,6 +37,7 @@ Task<bool> RequestRun::RunStatement(const Statement& statement) {
     const bool has_reached = co_await AwaitMinLsn(statement.kind);
     if (!has_reached) co_return false;
   }
+  if (!RefreshSettings(statement.kind)) co_return false;
   std::string_view text = statement.sql;
   const std::optional<Begin> begin =
       statement.kind.verb == Verb::kBegin ? TakeBegin(&text) : std::nullopt;
@@ -49,13 +54,29 @@ Task<bool> RequestRun::RunStatement(const Statement& statement) {
       co_return has_run;
     }
   }
+  if (statement.kind.verb == Verb::kAlter) {
+    const std::optional<std::string_view> assignments = TakeAlterDatabase(&text);
+    if (assignments.has_value() && IsBlankSql(text)) {
+      results_.BeginStatement();
+      if (statement.is_only_described) co_return true;
+      const bool has_run = co_await RunAlterDatabase(*assignments);
+      co_return has_run;
+    }
+  }
+  if (is_recorded() && !statement.is_only_described) {
+    const bool may_run = co_await PrepareRecorded(statement);
+    if (!may_run) co_return false;
+  }
   PreparedStatement prepared;
   const int rc = connection().statements().Prepare(statement.sql, &prepared);
   if (rc == SQLITE_MISUSE) {
     co_return Fail(
         Invalid("more than one statement in a text: send them one by one, or set script"));
   }
-  if (rc != SQLITE_OK) co_return FailToPrepare(rc);
+  if (rc != SQLITE_OK) {
+    RecordFailureToPrepare(statement, rc);
+    co_return FailToPrepare(rc);
+  }
   results_.BeginStatement();
   if (prepared.get() == nullptr) co_return true;  // comments only
   if (statement.is_only_described) {
@@ -66,7 +87,7 @@ Task<bool> RequestRun::RunStatement(const Statement& statement) {
   if (const absl::Status bound = BindParameters(statement, prepared); !bound.ok()) {
     co_return Fail(ErrorFromStatus(bound, /*is_retriable=*/false));
   }
-  const bool ok = co_await Execute(prepared, Shown::kYes);
+  const bool ok = co_await Execute(prepared, Shown::kYes, &statement);
   co_return ok;
 }
 
@@ -76,10 +97,20 @@ Task<bool> RequestRun::RunScript(const Statement& statement) {
   }
   std::string_view rest = statement.sql;
   for (SkipToStatement(&rest); !rest.empty(); SkipToStatement(&rest)) {
+    const StatementKind kind = Classify(rest);
+    if (is_recorded() || kind.verb == Verb::kAlter) {  // these need the statement's own text
+      Statement one{.sql = std::string(TakeStatement(&rest)), .kind = kind};
+      if (one.sql.find('\0') != std::string::npos) co_return Fail(Invalid(kScriptHasNul));
+      one.is_for_update = kind.verb == Verb::kSelect && TakeForUpdate(&one.sql);
+      const bool has_run = co_await RunStatement(one);
+      if (!has_run) co_return false;
+      continue;
+    }
     if (!has_reached_min_lsn_) {
-      const bool has_reached = co_await AwaitMinLsn(Classify(rest));
+      const bool has_reached = co_await AwaitMinLsn(kind);
       if (!has_reached) co_return false;
     }
+    if (!RefreshSettings(kind)) co_return false;
     results_.BeginStatement();
     if (const std::optional<Begin> begin = TakeBegin(&rest); begin.has_value()) {
       const bool has_begun = co_await RunBegin(*begin, Shown::kYes);
@@ -94,7 +125,7 @@ Task<bool> RequestRun::RunScript(const Statement& statement) {
     PreparedStatement prepared;
     const int rc = connection().statements().PrepareNext(&rest, &prepared);
     if (rc != SQLITE_OK) co_return FailToPrepare(rc);
-    if (prepared.get() == nullptr) co_return Fail(Invalid("the script contains a NUL byte"));
+    if (prepared.get() == nullptr) co_return Fail(Invalid(kScriptHasNul));
     if (const absl::Status bound = BindParameters(statement, prepared); !bound.ok()) {
       co_return Fail(ErrorFromStatus(bound, /*is_retriable=*/false));
     }
@@ -108,10 +139,14 @@ Task<bool> RequestRun::RunScript(const Statement& statement) {
 // snapshot outdated more often than not.
 Task<bool> RequestRun::RunBegin(Begin begin, Shown shown) {
   const bool is_read_only = begin.is_read_only || is_in_past_;
-  const bool is_deferred = begin.is_deferred || is_read_only || options_.is_read_only ||
+  const bool wants_concurrent = !is_read_only && WantsConcurrent(begin);
+  const bool is_deferred = begin.is_deferred || wants_concurrent || is_read_only ||
+                           options_.is_read_only ||
                            !auth::CheckMay(request_.role, auth::Permission::kWriteRows).ok();
   const bool ok = co_await RunControl(is_deferred ? "BEGIN" : "BEGIN IMMEDIATE", shown);
   if (ok) session_.SetReadOnly(is_read_only);
+  if (ok && is_read_only) session_.EndTransaction();  // nothing needs to be recorded
+  if (ok && wants_concurrent) BecomeConcurrent(begin);
   if (!ok && shown == Shown::kYes) NoteNotBegun();
   co_return ok;
 }
@@ -164,7 +199,7 @@ bool RequestRun::CanSendNow(sqlite3_stmt* stmt) const {
   return connection().in_transaction() && !connection().file().is_statement_alone();
 }
 
-Task<bool> RequestRun::Execute(PreparedStatement& statement, Shown shown) {
+Task<bool> RequestRun::Execute(PreparedStatement& statement, Shown shown, const Statement* source) {
   sqlite3_stmt* const stmt = statement.get();
   if (request_.is_atomic && shown == Shown::kYes && IsOutermost(statement.control())) {
     co_return Fail(
@@ -185,61 +220,89 @@ Task<bool> RequestRun::Execute(PreparedStatement& statement, Shown shown) {
       IsWrite(stmt) && (connection().in_transaction() || connection().is_tainted());
   if (adds_up && !connection().HasMemory()) co_return FailWithSqlite(SQLITE_NOMEM);
   session_.NoteStatement(sqlite3_sql(stmt));
-  const int64_t changes_before = sqlite3_total_changes64(db());
   const bool is_write = IsWrite(stmt);
   const Instant asked = is_write ? run::Now() : Instant();  // it may wait for others that write
-  for (;;) {
-    if (is_write) {
-      const bool may_write = co_await PrepareToWrite();
-      if (!may_write) co_return false;
-    }
-    const bool was_in_transaction = connection().in_transaction();
-    connection().file().SetPatience(session_.runs_here() ? absl::ZeroDuration() : wait_left_);
-    absl::Status refused = connection().file().BeginStatement(stmt);
-    if (!refused.ok()) {
-      session_.ReleaseWriteLockIfDone();
-      co_return Fail(ErrorFromStatus(refused, /*is_retriable=*/false));
-    }
-    if (is_write && statement.control() == Control::kNone) has_written_ = true;
-    const Instant begin = run::Now();
-    if (statement.control() == Control::kNone) session_.SetRunning(stmt, TimeLimit());
-    const bool stepped = co_await StepToEnd(stmt);
-    session_.SetRunning(nullptr);
-    int rc = sqlite3_reset(stmt);
-    const Instant end = run::Now();
-    const bool is_done = stepped && rc == SQLITE_OK;
-    if (is_done && end - begin >= kQuick) {
-      statement.NoteSlow();
-    } else {
-      statement.SetQuick(is_done);
-    }
-    // The node itself reads its users again and again.
-    if (options_.watch != nullptr && !request_.manages_users && rc != SQLITE_BUSY) {
-      const bool has_read = is_done && !is_write && statement.control() == Control::kNone;
-      options_.watch->Note(sqlite3_sql(stmt), end - (is_write ? asked : begin), end, has_read);
-    }
-    connection().NoteRun(stmt);
-    refused = connection().file().EndStatement(stmt, /*is_abandoned=*/!stepped, &rc);
-    const bool has_committed = NoteEffects(statement.control(), was_in_transaction, rc);
-    session_.ReleaseWriteLockIfDone();
-    session_.NoteSnapshot();
-    if (!stepped) co_return false;
-    if (!refused.ok()) co_return Fail(ErrorFromStatus(refused, /*is_retriable=*/false));
-    if (rc == SQLITE_OK) break;
-    if (!ShouldRunAgain(rc, stmt)) {
-      const bool is_rolled_back = was_in_transaction && !connection().in_transaction() &&
-                                  statement.control() == Control::kNone;
-      co_return FailStatement(rc, has_committed, is_rolled_back);
-    }
-    const bool will_run_again = co_await PrepareToRunAgain();
-    if (!will_run_again) co_return error_.has_value() ? false : FailWithSqlite(rc);
+  for (int attempts = 0;; ++attempts) {
+    Attempt attempt{.prepared = statement,
+                    .source = source,
+                    .is_write = is_write,
+                    .may_yield = attempts < kMaxYields};
+    const Next next = co_await RunOnce(attempt, shown, asked);
+    if (next != Next::kRunAgain) co_return next == Next::kDone;
     if (shown == Shown::kYes) results_.RestartStatement();
   }
-  if (shown == Shown::kNo) co_return true;
-  const bool has_changed = sqlite3_total_changes64(db()) != changes_before;
-  results_.EndStatement(stmt, has_changed ? sqlite3_changes64(db()) : 0,
-                        sqlite3_last_insert_rowid(db()), connection().TakeWarning());
-  co_return true;
+}
+
+Task<RequestRun::Next> RequestRun::RunOnce(Attempt& attempt, Shown shown, Instant asked) {
+  if (attempt.is_write) {
+    const bool may_write = co_await PrepareToChange(attempt);
+    if (!may_write) co_return Next::kFail;
+  }
+  sqlite3_stmt* const stmt = attempt.running().get();
+  const Control control = attempt.prepared.control();
+  const bool was_in_transaction = connection().in_transaction();
+  connection().file().SetPatience(session_.runs_here() ? absl::ZeroDuration() : wait_left_);
+  absl::Status refused = connection().file().BeginStatement(stmt);
+  if (!refused.ok()) {
+    session_.ReleaseWriteLockIfDone();
+    Fail(ErrorFromStatus(refused, /*is_retriable=*/false));
+    co_return Next::kFail;
+  }
+  if (attempt.is_write && control == Control::kNone) has_written_ = true;
+  const int64_t changes_before = sqlite3_total_changes64(db());
+  BeginAttempt(attempt);
+  const Instant begin = run::Now();
+  if (control == Control::kNone) session_.SetRunning(stmt, TimeLimit());
+  const bool stepped = co_await StepToEnd(attempt);
+  session_.SetRunning(nullptr);
+  int rc = sqlite3_reset(stmt);
+  NoteTime(attempt, rc, /*is_done=*/stepped && rc == SQLITE_OK, asked, begin);
+  connection().NoteRun(stmt);
+  const bool is_too_large = connection().TakeIsOverWorkLimit();
+  EndAttempt(attempt, stepped, is_too_large ? SQLITE_INTERRUPT : rc);
+  if (is_too_large || rc == SQLITE_CONSTRAINT_COMMITHOOK) {
+    Task<Next> again = is_too_large ? RunAgainUnderLock() : RunAgainWithRowLocks(attempt);
+    const Next next = co_await again;
+    co_return next;
+  }
+  refused = connection().file().EndStatement(stmt, /*is_abandoned=*/!stepped, &rc);
+  const bool has_committed = NoteEffects(control, was_in_transaction, rc);
+  session_.ReleaseWriteLockIfDone();
+  session_.NoteSnapshot();
+  if (stepped && !refused.ok()) Fail(ErrorFromStatus(refused, /*is_retriable=*/false));
+  if (!stepped || !refused.ok()) co_return Next::kFail;
+  if (rc == SQLITE_OK) {
+    const bool has_changed = sqlite3_total_changes64(db()) != changes_before;
+    if (shown == Shown::kYes) {
+      results_.EndStatement(stmt, has_changed ? sqlite3_changes64(db()) : 0,
+                            sqlite3_last_insert_rowid(db()), connection().TakeWarning());
+    }
+    co_return Next::kDone;
+  }
+  if (!ShouldRunAgain(rc, stmt)) {
+    const bool is_rolled_back =
+        was_in_transaction && !connection().in_transaction() && control == Control::kNone;
+    FailStatement(rc, has_committed, is_rolled_back);
+    co_return Next::kFail;
+  }
+  const bool will_run_again = co_await PrepareToRunAgain();
+  if (!will_run_again && !error_.has_value()) FailWithSqlite(rc);
+  co_return will_run_again ? Next::kRunAgain : Next::kFail;
+}
+
+void RequestRun::NoteTime(Attempt& attempt, int rc, bool is_done, Instant asked, Instant begin) {
+  const Instant end = run::Now();
+  PreparedStatement& statement = attempt.prepared;
+  if (is_done && end - begin >= kQuick) {
+    statement.NoteSlow();
+  } else {
+    statement.SetQuick(is_done);
+  }
+  // The node itself reads its users again and again.
+  if (options_.watch == nullptr || request_.manages_users || rc == SQLITE_BUSY) return;
+  const bool has_read = is_done && !attempt.is_write && statement.control() == Control::kNone;
+  options_.watch->Note(sqlite3_sql(statement.get()), end - (attempt.is_write ? asked : begin), end,
+                       has_read);
 }
 
 // What a reply must wait for follows from what the connection did.
@@ -293,8 +356,10 @@ bool RequestRun::ShouldRunAgain(int code, sqlite3_stmt* stmt) {
 
 // Steps until the end; rows go into results_. False: stopped by ourselves, error_ is set or the
 // client is gone. SQLite's own errors come from the reset that follows.
-Task<bool> RequestRun::StepToEnd(sqlite3_stmt* stmt) {
+Task<bool> RequestRun::StepToEnd(Attempt& attempt) {
+  sqlite3_stmt* const stmt = attempt.running().get();
   while (connection().Step(stmt) == SQLITE_ROW) {
+    if (attempt.recording.has_value()) attempt.recording->AddRow(stmt);
     results_.AddRow(stmt);
     if (!IsResponseFull()) continue;
     if (session_.runs_here()) co_return !Fail(Invalid("too long for this thread"));

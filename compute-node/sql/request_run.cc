@@ -65,6 +65,10 @@ Task<void> RequestRun::Run() {
   CheckOneShotEnd();
   session_.ReleaseWriteLockIfDone();
   if (!connection().in_transaction()) connection().ReadNewest();
+  // For the response. A failure leaves the settings that were known.
+  const bool only_asks = request_.statements.empty();
+  connection().RefreshFacts(only_asks ? Connection::AsOf::kNewest : Connection::AsOf::kLastRead);
+  connection().file().TakeError().IgnoreError();
   co_await Finish();
 }
 
@@ -174,6 +178,7 @@ Task<bool> RequestRun::RunAtomic() {
     if (!has_reached) co_return false;
   }
   is_atomic_write_ = !AllReadOnly();
+  if (is_atomic_write_ && !RefreshSettings(StatementKind())) co_return false;
   bool ok = co_await RunBegin({.is_deferred = !is_atomic_write_}, Shown::kNo);
   if (ok) ok = co_await RunAll();
   if (ok) {
@@ -298,7 +303,8 @@ Response RequestRun::MakeResponse(bool is_last) {
           .snapshot = snapshot_,
           .is_rolled_back = is_rolled_back,
           .statements_done = StatementsDone(is_last),
-          .has_state = connection().is_tainted() || session_.time_limit().has_value()};
+          .has_state = connection().is_tainted() || session_.time_limit().has_value(),
+          .settings = connection().settings()};
 }
 
 Task<bool> RequestRun::Send(Response response) {

@@ -4,7 +4,8 @@
 // writes (then SQLite's own lock never fails), lets it go as soon as the commit is appended, and
 // sends nothing before VDL has reached whatever the statements read at or wrote: no client sees
 // data that could still be lost. Nor does it send what was read from this node's pages before it is
-// proven that no other writer had taken over when the request came in.
+// proven that no other writer had taken over when the request came in. A concurrent transaction
+// takes the ticket only to commit (request_concurrent.cc).
 //
 // Thread-safety: none; runs on one thread at a time, SQL only on the executor's pool, but for what
 // Session::runs_here() tries.
@@ -13,6 +14,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string_view>
 
 #include "absl/time/time.h"
@@ -20,6 +22,7 @@
 #include "common/sql/statement_text.h"
 #include "common/sql/types.h"
 #include "compute-node/sql/async.h"
+#include "compute-node/sql/replay.h"
 #include "compute-node/sql/session.h"
 #include "compute-node/sql/statement_io.h"
 #include "compute-node/sql/time_limit_pragma.h"
@@ -39,6 +42,23 @@ class RequestRun {
   // Whether a statement gives a result of its own, or is ours (the BEGIN of an atomic request).
   enum class Shown { kYes, kNo };
 
+  // One try at running a statement.
+  struct Attempt {
+    PreparedStatement& prepared;
+    const Statement* const source;  // null: the statement is ours, or part of a script
+    const bool is_write;
+    const bool may_yield;        // to the holders of the locks on its rows
+    PreparedStatement with_ids;  // runs in place of `prepared`, if set
+    RowIds::Source id_source;
+    RecordedStatement recorded;  // also holds the ids of a statement that is not recorded
+    std::optional<RecordedRun> recording;
+    bool is_outside = false;           // no transaction was open before it
+    Connection::Writes writes_before;  // if it may yield
+
+    PreparedStatement& running() { return with_ids.get() != nullptr ? with_ids : prepared; }
+  };
+  enum class Next { kDone, kFail, kRunAgain };
+
   // Every Task<bool> says whether to go on; false: error_ is set, or the client is gone.
   Task<bool> RunStatements();
   // After it was tried on the thread that brought it, and could not be done there.
@@ -50,8 +70,10 @@ class RequestRun {
   Task<bool> RunBegin(Begin begin, Shown shown);
   Task<bool> RunTimeLimitPragma(TimeLimitPragma pragma, bool is_only_described);
   Task<bool> RunControl(const char* sql, Shown shown);
-  Task<bool> Execute(PreparedStatement& statement, Shown shown);
-  Task<bool> StepToEnd(sqlite3_stmt* stmt);
+  Task<bool> Execute(PreparedStatement& statement, Shown shown, const Statement* source = nullptr);
+  Task<Next> RunOnce(Attempt& attempt, Shown shown, Instant asked);
+  Task<bool> StepToEnd(Attempt& attempt);
+  void NoteTime(Attempt& attempt, int rc, bool is_done, Instant asked, Instant begin);
   Task<bool> PrepareToRunAgain();
   Task<bool> PrepareToWrite();
   Task<bool> TakeWriteLock();
@@ -70,6 +92,53 @@ class RequestRun {
   Task<bool> SendChunk();
   Task<bool> Send(Response response);
   Task<void> Finish();
+
+  // --- request_settings.cc
+  bool RefreshSettings(StatementKind kind);
+  Task<bool> RunAlterDatabase(std::string_view assignments);
+
+  // --- request_concurrent.cc
+  OpenTransaction& transaction() const { return session_.transaction(); }
+  bool is_concurrent() const { return transaction().mode == OpenTransaction::Mode::kConcurrent; }
+  bool is_recorded() const { return transaction().mode != OpenTransaction::Mode::kPlain; }
+  bool CanReplay() const;
+  bool WantsConcurrent(Begin begin) const;
+  void BecomeConcurrent(Begin begin);
+  // Before a statement of a recorded transaction is prepared.
+  Task<bool> PrepareRecorded(const Statement& statement);
+  bool NeedsWriteLock(const Statement& statement);
+  Task<bool> PrepareCommit();
+  // Makes the transaction a plain one. `is_lost`: SQLite has rolled it back.
+  Task<bool> Escalate(bool is_lost = false);
+  Task<bool> PrepareToChange(Attempt& attempt);
+  // `needs_write_lock`: no ids can be reserved for the statement.
+  bool NameIds(Attempt& attempt, bool* needs_write_lock);
+  void BeginAttempt(Attempt& attempt);
+  void EndAttempt(Attempt& attempt, bool stepped, int rc);
+  void RecordFailureToPrepare(const Statement& statement, int rc);
+  Task<Next> RunAgainUnderLock();
+
+  // --- request_catch_up.cc
+  bool IsBehind() const;
+  // Moves the transaction to the newest state, or rolls it back.
+  bool CatchUp();
+  // The same, but where a result has changed, the transaction stays at its snapshot.
+  bool TryCatchUp();
+  ReplayResult ReplayRecord();
+  void NoteConflict(const RecordedStatement* changed);
+  bool FailReplay(const ReplayResult& result);
+  bool FailOwnQuery(int rc, bool was_in_transaction);
+
+  // --- request_row_locks.cc
+  // Locks what the statement is about to read, if it says FOR UPDATE or has caused conflicts.
+  Task<bool> LockRowsOf(const Statement& statement);
+  bool FindRows(const Statement& statement, std::vector<RowKey>* keys);
+  // A lock that cannot be had is done without. `sql`: of the statement that waits.
+  Task<bool> LockRows(std::span<const RowKey> keys, LockMode mode, std::string_view sql);
+  Task<bool> AwaitRowLock(std::string_view sql);
+  Task<bool> LockChangedRows();
+  void YieldToRowLocks(Attempt& attempt);
+  Task<Next> RunAgainWithRowLocks(Attempt& attempt);
 
   bool Fail(Error error);
   // While the session's transaction is over and its client has not ended it: what a statement gets.

@@ -7,6 +7,7 @@
 
 #include "common/auth/user_table.h"
 #include "common/base/text.h"
+#include "common/sql/database_settings.h"
 #include "common/sql/lexer.h"
 #include "common/sql/statement_text.h"
 #include "compute-node/sql/crash_book.h"
@@ -41,6 +42,10 @@ bool IsCreation(int action) {
   static_assert(SQLITE_CREATE_INDEX == 1 && SQLITE_CREATE_VIEW == 8);
   return (action >= SQLITE_CREATE_INDEX && action <= SQLITE_CREATE_VIEW) ||
          action == SQLITE_CREATE_VTABLE;
+}
+
+bool ChangesRows(int action) {
+  return action == SQLITE_INSERT || action == SQLITE_UPDATE || action == SQLITE_DELETE;
 }
 
 bool StoresSql(int action) {
@@ -148,6 +153,12 @@ int SchemaGuard::Authorize(int action, const char* a, const char* b, const char*
     const std::string_view sql = RunningSql::Now();  // empty for the node's own statements
     if (manages_users_ || sql.empty() || IsPlainVacuum(sql)) return SQLITE_OK;
     Refuse(UserTableIsClosed());
+    return SQLITE_DENY;
+  }
+  if (ChangesRows(action) && IsNamed(a, kSettingsTable)) {
+    const std::string_view sql = RunningSql::Now();
+    if (sql.empty() || IsPlainVacuum(sql)) return SQLITE_OK;
+    Refuse(Text("the table ", kSettingsTable, " is read-only: use `sextant database set`"));
     return SQLITE_DENY;
   }
   stores_sql_ |= StoresSql(action);

@@ -1,4 +1,5 @@
 // SchemaGuard: keeps SQL away from the table of users, and from names that begin with _sextant_.
+// It also keeps the table of settings read-only.
 //
 // SQLite's authorizer is not enough: SQLite does not call it for the columns of a NATURAL or USING
 // join, or when INSERT ... SELECT * copies whole records. But a program can open a table only

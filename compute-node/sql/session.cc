@@ -69,11 +69,50 @@ void Session::ReleaseWriteLockIfDone() {
   if (!connection_->in_transaction()) {
     is_read_only_ = is_in_past_ = false;
     snapshot_ = std::nullopt;
+    EndTransaction();
   }
-  if (!write_guard_.is_held() || connection_->in_write_transaction()) return;
+  if (!write_guard_.is_held() || transaction_.keeps_write_lock) return;
+  const bool is_concurrent = transaction_.mode == OpenTransaction::Mode::kConcurrent;
+  if (connection_->in_write_transaction() && !is_concurrent) return;
   connection_->file().SetHoldsWriteLock(false);
   locked_since_ = Instant::Max();
   write_guard_.Release();
+}
+
+TransactionId Session::Join() {
+  if (transaction_.id == TransactionId(0)) {
+    transaction_.commit_before = connection_->file().last_commit();
+    transaction_.id =
+        executor_->coordinator().Join(transaction_.mode == OpenTransaction::Mode::kConcurrent);
+  }
+  return transaction_.id;
+}
+
+void Session::PublishInserts() {
+  if (!holds_write_lock() || !connection_->changed_rows().has_inserted()) return;
+  Join();
+  const auto machines = executor_->coordinator().access();
+  for (const auto& [table, id] : connection_->changed_rows().TakeInserted()) {
+    machines->ids.NoteInserted(table, id);
+  }
+}
+
+// Before the write lock is released, so that the next holder of a row lock learns of the commit.
+void Session::EndTransaction() {
+  ChangedRows& changed = connection_->changed_rows();
+  const bool has_joined = transaction_.id != TransactionId(0);
+  if (!has_joined && transaction_.mode == OpenTransaction::Mode::kPlain) return;
+  const Lsn commit = connection_->file().last_commit();
+  if (has_joined && commit != transaction_.commit_before) {
+    const auto machines = executor_->coordinator().access();
+    machines->locks.NoteCommit(changed.keys(), commit);
+    machines->locks.NoteCommit(transaction_.claimed, commit);
+    if (transaction_.kind.has_value()) machines->policy.NoteCommit(*transaction_.kind);
+  }
+  if (has_joined) executor_->coordinator().Leave(transaction_.id);
+  changed.Clear();
+  connection_->volume_file()->SetWritesPrivately(false);
+  transaction_ = OpenTransaction();
 }
 
 void Session::NoteSnapshot() {
@@ -196,12 +235,16 @@ void Session::Execute(Request request, std::shared_ptr<ResponseSink> sink,
   for (Statement& statement : request.statements) {
     TrimSql(&statement.sql);
     statement.kind = Classify(statement.sql);
+    if (statement.kind.verb == Verb::kSelect && !statement.is_script) {
+      statement.is_for_update |= TakeForUpdate(&statement.sql);
+    }
   }
   if (BeginHere(request)) return Start(std::move(request), std::move(sink), std::move(finished));
   // The closure must be copyable, and moves what it can when it runs.
   auto shared = std::make_shared<Request>(std::move(request));
-  const int writes = std::ranges::any_of(
-      shared->statements, [](const Statement& statement) { return statement.kind.may_change; });
+  const int writes = std::ranges::any_of(shared->statements, [this](const Statement& statement) {
+    return is_concurrent_ ? statement.kind.may_commit : statement.kind.may_change;
+  });
   executor_->write_lock().AddExpected(writes);
   const auto start = [self = shared_from_this(), shared, sink, finished, writes] {
     self->executor_->write_lock().AddExpected(-writes);
@@ -306,6 +349,8 @@ void Session::RefuseUnconnected(const Request& request, const absl::Status& why,
 void Session::EndRequest(const std::function<void()>& finished) {
   bool is_closing = false;
   std::unique_ptr<Connection> unused;
+  is_concurrent_.store(transaction_.mode == OpenTransaction::Mode::kConcurrent,
+                       std::memory_order_relaxed);
   {
     std::lock_guard lock(mutex_);
     if (waiting_.has_value()) {  // it ends the session if that was wanted meanwhile

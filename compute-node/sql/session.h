@@ -24,6 +24,7 @@
 #include "common/base/instant.h"
 #include "common/sql/types.h"
 #include "compute-node/sql/connection.h"
+#include "compute-node/sql/open_transaction.h"
 #include "compute-node/sql/snapshot_hold.h"
 #include "compute-node/volume/write_lock.h"
 
@@ -75,6 +76,12 @@ class Session : public std::enable_shared_from_this<Session> {
   // Lets the write ticket go unless a write transaction is open: right after its commit is
   // appended, before it is durable, so that commits follow each other closely.
   void ReleaseWriteLockIfDone();
+  OpenTransaction& transaction() { return transaction_; }
+  // The transaction's name at the coordinator, which it joins if it has not.
+  TransactionId Join();
+  // Tells the coordinator the ids that were inserted under the write lock.
+  void PublishInserts();
+  void EndTransaction();
   bool is_read_only() const { return is_read_only_; }
   void SetReadOnly(bool is_read_only) { is_read_only_ = is_read_only; }
   // On the thread that brought the request: nothing may wait or take long.
@@ -83,6 +90,7 @@ class Session : public std::enable_shared_from_this<Session> {
   // Where the open transaction stands, once it has read or written.
   const std::optional<Lsn>& snapshot() const { return snapshot_; }
   void NoteSnapshot();
+  void MoveSnapshot(Lsn snapshot) { snapshot_ = snapshot; }
   bool is_in_past() const { return is_in_past_; }
   void SetInPast() { is_in_past_ = true; }
   // Calls `wake` on the pool when the client goes, or has gone; null: never mind. Not when the node
@@ -130,6 +138,8 @@ class Session : public std::enable_shared_from_this<Session> {
   Connection::Writes writes_;               // of the last connection, for the next; as
   Lsn position_;
   compute::WriteLock::Guard write_guard_;
+  OpenTransaction transaction_;
+  std::atomic<bool> is_concurrent_{false};  // transaction_, as the last request left it
   bool runs_here_ = false;
   bool is_read_only_ = false;  // the open transaction was begun READ ONLY
   std::optional<Lsn> snapshot_;

@@ -125,6 +125,31 @@ absl::Status BindParameters(const Statement& statement, const PreparedStatement&
   return absl::OkStatus();
 }
 
+size_t SizeOf(const Statement& statement) {
+  size_t bytes = statement.sql.size();
+  for (const Value& value : statement.parameters) bytes += SizeOf(value);
+  for (const auto& [name, value] : statement.named_parameters) bytes += name.size() + SizeOf(value);
+  return bytes;
+}
+
+uint64_t Fingerprint(const Statement& statement) {
+  uint64_t hash = std::hash<std::string>()(statement.sql);
+  const auto add = [&hash](const Value& value) {
+    hash = hash * 1'000'003 + std::hash<std::string>()(ToText(value));
+  };
+  for (const Value& value : statement.parameters) add(value);
+  for (const auto& [name, value] : statement.named_parameters) add(value);
+  return hash;
+}
+
+Row ReadRow(sqlite3_stmt* stmt) {
+  const int count = sqlite3_column_count(stmt);
+  Row row;
+  row.reserve(count);
+  for (int i = 0; i < count; ++i) row.push_back(ReadColumn(stmt, i));
+  return row;
+}
+
 void ResultBuilder::BeginStatement() {
   results_.emplace_back();
   is_described_ = false;
@@ -146,12 +171,8 @@ void ResultBuilder::DescribeColumns(sqlite3_stmt* stmt) {
 void ResultBuilder::AddRow(sqlite3_stmt* stmt) {
   // Only now, for a changed schema may have re-prepared the statement in its first step.
   if (!is_described_) DescribeColumns(stmt);
-  const int count = sqlite3_column_count(stmt);
-  Row& row = results_.back().rows.emplace_back();
-  row.reserve(count);
-  for (int i = 0; i < count; ++i) {
-    row.push_back(ReadColumn(stmt, i));
-    bytes_ += SizeOf(row.back());
+  for (const Value& value : results_.back().rows.emplace_back(ReadRow(stmt))) {
+    bytes_ += SizeOf(value);
   }
   ++rows_;
 }

@@ -15,6 +15,14 @@ namespace sextant::sql {
 // INVALID_ARGUMENT: too many or too few parameters, or a name that the statement does not have.
 absl::Status BindParameters(const Statement& statement, const PreparedStatement& prepared);
 
+// About the bytes of its text and its values.
+size_t SizeOf(const Statement& statement);
+// A hash of its text and its values.
+uint64_t Fingerprint(const Statement& statement);
+
+// The row that `stmt` stands on.
+Row ReadRow(sqlite3_stmt* stmt);
+
 // Collects StatementResults, and cuts them where a response is full.
 class ResultBuilder {
  public:

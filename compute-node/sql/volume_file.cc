@@ -112,7 +112,39 @@ absl::StatusOr<const compute::ReadView*> VolumeFile::View() {
 absl::StatusOr<compute::PageRef> VolumeFile::ReadVersion(PageNo page) {
   ASSIGN_OR_RETURN(const compute::ReadView* view, View());
   FetchAhead(*view, page);
-  return volume_.ReadPage(*view, page);
+  absl::StatusOr<compute::PageRef> ref = volume_.ReadPage(*view, page);
+  if (listed_reads_ != nullptr && ref.ok() && page != kPageOne &&
+      listed_reads_->size() < kMaxListedReads) {
+    listed_reads_->push_back({page, (*ref)->lsn});
+  }
+  return ref;
+}
+
+bool VolumeFile::AreUnchanged(const std::vector<PageVersion>& pages) {
+  return std::ranges::all_of(pages, [this](const PageVersion& version) {
+    const absl::StatusOr<compute::PageRef> now = volume_.ReadPage(*view_, version.page);
+    return now.ok() && (*now)->lsn == version.lsn;
+  });
+}
+
+std::unique_ptr<compute::ReadView> VolumeFile::KeepSnapshot() {
+  if (is_snapshot_ended()) return nullptr;
+  auto view = volume_.OpenView(read_point_);
+  return view.ok() ? *std::move(view) : nullptr;
+}
+
+uint32_t VolumeFile::schema_version() const {
+  constexpr size_t kSchemaCookieOffset = 40;
+  return page_one_ != nullptr ? ReadBigEndian32(page_one_->bytes.data() + kSchemaCookieOffset) : 0;
+}
+
+int VolumeFile::LoadSchemaVersion() {
+  if (page_one_ != nullptr && page_one_lsn_ == ChooseReadPoint()) return SQLITE_OK;
+  const Lsn position = position_;
+  int64_t bytes = 0;
+  const int rc = Size(&bytes);
+  position_ = position;  // nothing of it is shown
+  return rc;
 }
 
 void VolumeFile::FetchAhead(const compute::ReadView& view, PageNo page) {

@@ -3,8 +3,9 @@
 //   xLock(SHARED)      pins the read point S: max(VDL, what this connection saw before), or head()
 //                      while its session holds the write ticket. Pages and the length answer as of
 //                      S. Time travel: S is a past commit, and does not count as seen.
-//   xLock(RESERVED)    starts a private overlay. BUSY_SNAPSHOT when somebody appended above S.
-//   FCNTL_SYNC         everything about a commit that can fail
+//   xLock(RESERVED)    starts a private overlay. BUSY_SNAPSHOT when somebody appended above S,
+//                      except in a concurrent transaction.
+//   FCNTL_SYNC         everything about a commit that can fail; it needs the ticket and S = head()
 //   COMMIT_PHASETWO    publishes the overlay as one mini-transaction; S becomes its commit LSN
 //   xUnlock(<=SHARED)  drops what is left of the overlay: without PHASETWO before it, a rollback
 //
@@ -34,8 +35,15 @@ namespace sextant::sql {
 // sqlite3_file_control(db, "main", kFcntlVolumeFile, VolumeFile**) finds a connection's file.
 inline constexpr int kFcntlVolumeFile = 0x53580001;
 
+struct PageVersion {
+  PageNo page;
+  Lsn lsn;
+};
+
 class VolumeFile final : public SessionFile {
  public:
+  static constexpr size_t kMaxListedReads = 1024;
+
   explicit VolumeFile(VolumeVfs* vfs);
   ~VolumeFile() override;
 
@@ -60,6 +68,24 @@ class VolumeFile final : public SessionFile {
   bool can_do_without_waiting() const override { return true; }
   // Why the last call failed, once; OK when nothing failed since.
   absl::Status TakeError() override;
+
+  // --- for concurrent transactions
+  // While set, a transaction may write without the ticket, and on any read point.
+  void SetWritesPrivately(bool writes_privately) { writes_privately_ = writes_privately; }
+  Lsn read_point() const { return read_point_; }
+  // Keeps the current read point readable while the result lives. Null: it is too old.
+  std::unique_ptr<compute::ReadView> KeepSnapshot();
+  // Transactions start at such a kept read point, until ReadNewest().
+  void ReadAt(Lsn read_point) { as_of_ = read_point; }
+  // Adds each page that SQLite reads to `pages`, up to kMaxListedReads; null: no longer. Page one
+  // is left out. SQLite's own cache hides reads from this list once the transaction writes.
+  void ListReads(std::vector<PageVersion>* pages) { listed_reads_ = pages; }
+  // Whether the pages have these versions at the current read point.
+  bool AreUnchanged(const std::vector<PageVersion>& pages);
+  // The schema cookie at the last read point.
+  uint32_t schema_version() const;
+  // Outside a transaction: updates that to the read point that the next one would have.
+  int LoadSchemaVersion();
 
   // --- sqlite3_io_methods; results are SQLite codes
   int Read(char* to, int bytes, int64_t offset);
@@ -94,6 +120,7 @@ class VolumeFile final : public SessionFile {
   absl::Status LoadPageOne();
   int ReadLocked(char* to, int bytes, int64_t offset);
   void CopyOut(PageNo page, std::string_view image, uint32_t offset, char* to, uint32_t bytes);
+  int CheckMayCommit();
   int BecomeWriter();
   void EndWrite();
   int PrepareCommit();
@@ -104,6 +131,7 @@ class VolumeFile final : public SessionFile {
   compute::PageVolume& volume_;
   const uint32_t page_bytes_;
   bool holds_write_lock_ = false;
+  bool writes_privately_ = false;
   bool are_pragmas_locked_ = false;
 
   int lock_level_ = 0;
@@ -120,6 +148,7 @@ class VolumeFile final : public SessionFile {
   WriteOverlay overlay_;
   std::vector<Pin> pins_;
   ReadAhead read_ahead_;
+  std::vector<PageVersion>* listed_reads_ = nullptr;
   absl::Status error_;
 };
 

@@ -31,7 +31,7 @@ int AppendErrorCode(const absl::Status& status) {
 
 }  // namespace
 
-int VolumeFile::BecomeWriter() {
+int VolumeFile::CheckMayCommit() {
   if (!holds_write_lock_) {
     return Fail(SQLITE_BUSY, absl::AbortedError("this connection does not hold the write lock"));
   }
@@ -41,10 +41,17 @@ int VolumeFile::BecomeWriter() {
                     "other transactions have committed since this transaction's snapshot at LSN ",
                     read_point_, ": roll back and start over with BEGIN")));
   }
-  int64_t bytes = 0;
-  if (const int rc = Size(&bytes); rc != SQLITE_OK) return rc;
   if (!vfs_->TryBecomeWriter(this)) {
     return Fail(SQLITE_BUSY, absl::AbortedError("another connection is writing"));
+  }
+  return SQLITE_OK;
+}
+
+int VolumeFile::BecomeWriter() {
+  int64_t bytes = 0;
+  if (const int rc = Size(&bytes); rc != SQLITE_OK) return rc;
+  if (!writes_privately_) {
+    if (const int rc = CheckMayCommit(); rc != SQLITE_OK) return rc;
   }
   overlay_.Open(static_cast<uint64_t>(bytes) / page_bytes_);
   if (view_ != nullptr) vfs_->PrefetchBeyond(*view_, overlay_.size_pages());
@@ -77,6 +84,9 @@ int VolumeFile::Truncate(int64_t bytes) {
 
 int VolumeFile::PrepareCommit() {
   if (!overlay_.is_open() || overlay_.is_empty()) return SQLITE_OK;
+  if (writes_privately_) {
+    if (const int rc = CheckMayCommit(); rc != SQLITE_OK) return rc;
+  }
   // Beyond the volume's end there is no base to read: the volume grows first, if it may.
   const PageNo last(overlay_.size_pages() - 1);
   if (absl::Status room = volume_.CheckAppend(0, {last}); !room.ok()) {

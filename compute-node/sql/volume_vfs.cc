@@ -10,6 +10,7 @@
 
 #include "common/base/check.h"
 #include "common/base/text.h"
+#include "common/sqlite/statement_chance.h"
 #include "compute-node/sql/sql_budget.h"
 #include "compute-node/sql/temp_file.h"
 #include "compute-node/sql/volume_file.h"
@@ -88,6 +89,12 @@ int FullPathname(sqlite3_vfs*, const char* name, int bytes, char* out) {
   return SQLITE_OK;
 }
 
+int CurrentTime(sqlite3_vfs*, sqlite3_int64* out) {
+  const int rc = Unix()->xCurrentTimeInt64(Unix(), out);
+  *out = StatementTime(*out);
+  return rc;
+}
+
 sqlite3_vfs MakeVfs(const char* name, VolumeVfs* owner) {
   return {
       .iVersion = 2,
@@ -117,8 +124,7 @@ sqlite3_vfs MakeVfs(const char* name, VolumeVfs* owner) {
       .xSleep = [](sqlite3_vfs*, int us) { return Unix()->xSleep(Unix(), us); },
       .xCurrentTime = [](sqlite3_vfs*, double* out) { return Unix()->xCurrentTime(Unix(), out); },
       .xGetLastError = [](sqlite3_vfs*, int, char*) { return 0; },
-      .xCurrentTimeInt64 =
-          [](sqlite3_vfs*, sqlite3_int64* out) { return Unix()->xCurrentTimeInt64(Unix(), out); },
+      .xCurrentTimeInt64 = CurrentTime,
   };
 }
 
@@ -150,7 +156,7 @@ VolumeVfs::~VolumeVfs() { sqlite3_vfs_unregister(vfs_.get()); }
 
 bool VolumeVfs::TryBecomeWriter(VolumeFile* file) {
   VolumeFile* nobody = nullptr;
-  return writer_.compare_exchange_strong(nobody, file);
+  return writer_.compare_exchange_strong(nobody, file) || nobody == file;
 }
 
 void VolumeVfs::StopWriting(VolumeFile* file) {

@@ -1,0 +1,40 @@
+// See own_query.h.
+#include "compute-node/sql/own_query.h"
+
+#include <utility>
+
+#include "compute-node/sql/connection.h"
+#include "compute-node/sql/statement_io.h"
+
+namespace sextant::sql {
+
+int RunOwnQuery(Connection& connection, std::string sql, std::vector<Value> parameters,
+                std::vector<Row>* rows) {
+  const Statement statement{.sql = std::move(sql), .parameters = std::move(parameters)};
+  PreparedStatement prepared;
+  const int rc = connection.statements().Prepare(statement.sql, &prepared);
+  if (rc != SQLITE_OK) return rc;
+  if (!BindParameters(statement, prepared).ok()) return SQLITE_RANGE;
+  while (connection.Step(prepared.get()) == SQLITE_ROW) {
+    if (rows != nullptr) rows->push_back(ReadRow(prepared.get()));
+  }
+  return sqlite3_reset(prepared.get());
+}
+
+int QueryOwnInteger(Connection& connection, std::string sql, std::vector<Value> parameters,
+                    int64_t* integer) {
+  std::vector<Row> rows;
+  const int rc = RunOwnQuery(connection, std::move(sql), std::move(parameters), &rows);
+  const int64_t* const first = rows.empty() ? nullptr : std::get_if<int64_t>(rows[0].data());
+  *integer = first != nullptr ? *first : 0;
+  return rc;
+}
+
+int PinSnapshot(Connection& connection, uint32_t* schema_version) {
+  int64_t version = 0;
+  const int rc = QueryOwnInteger(connection, "PRAGMA main.schema_version", {}, &version);
+  *schema_version = static_cast<uint32_t>(version);
+  return rc;
+}
+
+}  // namespace sextant::sql

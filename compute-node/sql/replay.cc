@@ -1,0 +1,68 @@
+// See replay.h.
+#include "compute-node/sql/replay.h"
+
+#include "compute-node/sql/own_query.h"
+#include "compute-node/sql/statement_io.h"
+
+namespace sextant::sql {
+namespace {
+
+int BeginAgain(Connection& connection, const TransactionRecord& record, uint32_t* schema_version) {
+  int rc = connection.in_transaction() ? RunOwnQuery(connection, "ROLLBACK") : SQLITE_OK;
+  connection.SetWrites(record.writes());  // ROLLBACK keeps the last rowid and the counts
+  connection.changed_rows().Clear();
+  if (rc == SQLITE_OK) rc = RunOwnQuery(connection, record.opener());
+  return rc == SQLITE_OK ? PinSnapshot(connection, schema_version) : rc;
+}
+
+bool IsUnaffected(Connection& connection, const RecordedStatement& recorded, uint32_t version) {
+  return recorded.reads.has_value() && recorded.reads->schema_version == version &&
+         connection.volume_file()->AreUnchanged(recorded.reads->pages);
+}
+
+// Returns the code with which the statement ended.
+int RunAgain(Connection& connection, RecordedStatement& recorded, bool* is_same,
+             const std::function<void(sqlite3_stmt*)>& running) {
+  bool are_ids_free = true;
+  int rc = connection.row_ids().AreFree(recorded.ids, &are_ids_free);
+  if (rc != SQLITE_OK || !are_ids_free) return rc;
+  PreparedStatement prepared;
+  rc = connection.statements().Prepare(
+      recorded.rewritten.empty() ? recorded.statement.sql : recorded.rewritten, &prepared);
+  sqlite3_stmt* const stmt = prepared.get();
+  if (recorded.is_prepared != (rc == SQLITE_OK)) return rc;
+  if (stmt != nullptr && !BindParameters(recorded.statement, prepared).ok()) return SQLITE_RANGE;
+  RecordedRun run(&connection, &recorded, /*may_skip=*/recorded.reads.has_value());
+  if (stmt != nullptr) {
+    connection.row_ids().Begin(&recorded.ids, {});
+    running(stmt);
+    while (connection.Step(stmt) == SQLITE_ROW) run.AddRow(stmt);
+    running(nullptr);
+    rc = sqlite3_reset(stmt);
+    connection.row_ids().End();
+    connection.NoteRun(stmt);
+  }
+  *is_same = run.Finish(stmt, rc) == recorded.digest;
+  return rc;
+}
+
+}  // namespace
+
+ReplayResult Replay(Connection& connection, TransactionRecord& record,
+                    const std::function<void(sqlite3_stmt*)>& running) {
+  uint32_t schema_version = 0;
+  if (const int rc = BeginAgain(connection, record, &schema_version); rc != SQLITE_OK) {
+    return {.sqlite_code = rc};
+  }
+  for (RecordedStatement& recorded : record.statements()) {
+    if (IsUnaffected(connection, recorded, schema_version)) continue;
+    bool is_same = false;
+    const int rc = RunAgain(connection, recorded, &is_same, running);
+    if (!IsRepeatable(rc)) return {.sqlite_code = rc};
+    // The same error may end the transaction now, if a new trigger says RAISE(ROLLBACK).
+    if (!is_same || !connection.in_transaction()) return {.changed = &recorded};
+  }
+  return {};
+}
+
+}  // namespace sextant::sql

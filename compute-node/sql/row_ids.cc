@@ -1,0 +1,194 @@
+// See row_ids.h.
+#include "compute-node/sql/row_ids.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/base/text.h"
+#include "compute-node/sql/connection.h"
+#include "compute-node/sql/own_query.h"
+#include "compute-node/sql/table_references.h"
+
+namespace sextant::sql {
+namespace {
+
+// In the order in which SQLite looks for a name. The last column: it is a rowid table of main.
+constexpr char kFindTable[] =
+    "SELECT schema = 'main' AND type = 'table' AND NOT wr FROM pragma_table_list(?1) "
+    "WHERE ?2 IN ('', lower(schema)) ORDER BY schema <> 'temp', schema <> 'main'";
+// A primary key without an index of its own is the rowid.
+constexpr char kListColumns[] =
+    "SELECT name, hidden = 0, pk > 0 AND NOT EXISTS (SELECT 1 FROM pragma_index_list(?1, 'main') "
+    "WHERE origin = 'pk') FROM pragma_table_xinfo(?1, 'main')";
+constexpr char kHasSequences[] = "SELECT 1 FROM main.sqlite_schema WHERE name = 'sqlite_sequence'";
+
+bool IsTrue(const Value& value) { return value == Value(int64_t{1}); }
+
+// All triggers, if the table ?1 has one. Naming the temporary schema would create it.
+std::string ListTriggersSql(bool with_temporary) {
+  const auto of = [](const char* schema) {
+    return Text("SELECT tbl_name, sql FROM ", schema, ".sqlite_schema WHERE type = 'trigger'");
+  };
+  return Text("WITH triggers AS (", of("main"), with_temporary ? " UNION ALL " + of("temp") : "",
+              ") SELECT sql FROM triggers "
+              "WHERE EXISTS (SELECT 1 FROM triggers WHERE lower(tbl_name) = ?1)");
+}
+
+}  // namespace
+
+void RowIds::Install(sqlite3* db) {
+  sqlite3_create_function(db, kRowIdFunction, 2, SQLITE_UTF8 | SQLITE_DIRECTONLY, this, Call,
+                          nullptr, nullptr);
+}
+
+int RowIds::Plan(std::string_view insert, InsertPlan* plan) {
+  const std::optional<InsertTarget> target = FindInsertTarget(insert);
+  if (!target.has_value()) return SQLITE_OK;
+  const Table* table = nullptr;
+  if (const int rc = FindTable(*target, &table); rc != SQLITE_OK) return rc;
+  plan->kind = table->kind;
+  if (table->kind != InsertPlan::kRewritten) return SQLITE_OK;
+  std::optional<RewrittenInsert> rewritten = NameRowIds(insert, table->names);
+  if (!rewritten.has_value()) {
+    plan->kind = InsertPlan::kUnreservable;
+    return SQLITE_OK;
+  }
+  plan->sql = std::move(rewritten->sql);
+  plan->ids = {.table = target->table,
+               .id_name = table->names.id_names.front(),
+               .by_row = std::vector<int64_t>(rewritten->rows)};
+  return FindFloor(plan->ids, table->may_have_sequence, &plan->floor);
+}
+
+// A version identifies a schema only once it is committed, and says nothing of temporary objects.
+int RowIds::FindTable(const InsertTarget& target, const Table** table) {
+  uint32_t version = 0;
+  if (const int rc = PinSnapshot(connection_, &version); rc != SQLITE_OK) return rc;
+  const bool is_lasting =
+      version == connection_.volume_file()->schema_version() && !connection_.has_other_schemas();
+  if (!is_lasting || schema_version_ != version) tables_.clear();
+  schema_version_ = is_lasting ? std::optional(version) : std::nullopt;
+  auto found = tables_.find({target.schema, target.table});
+  if (found == tables_.end()) {
+    Table read;
+    if (const int rc = ReadTable(target, &read); rc != SQLITE_OK) return rc;
+    found = tables_.emplace(std::pair(target.schema, target.table), std::move(read)).first;
+  }
+  *table = &found->second;
+  return SQLITE_OK;
+}
+
+int RowIds::ReadTable(const InsertTarget& target, Table* table) {
+  int64_t has_rowid = 0;
+  int rc = QueryOwnInteger(connection_, kFindTable, {target.table, target.schema}, &has_rowid);
+  if (rc != SQLITE_OK || has_rowid == 0 || target.table.starts_with("sqlite_")) return rc;
+  std::vector<Row> triggers;
+  int64_t has_sequences = 0;
+  rc = ReadNames(target.table, &table->names);
+  if (rc == SQLITE_OK) {
+    rc = RunOwnQuery(connection_, ListTriggersSql(connection_.has_other_schemas()), {target.table},
+                     &triggers);
+  }
+  if (rc == SQLITE_OK) rc = QueryOwnInteger(connection_, kHasSequences, {}, &has_sequences);
+  // A row that a trigger inserts could get an id that the statement has reserved for its next row.
+  const bool may_insert_itself = std::ranges::any_of(triggers, [&](const Row& trigger) {
+    const auto* const sql = std::get_if<std::string>(trigger.data());
+    return sql != nullptr && InsertsInto(*sql, target.table);
+  });
+  const bool is_reservable = !may_insert_itself && !table->names.id_names.empty();
+  table->kind = is_reservable ? InsertPlan::kRewritten : InsertPlan::kUnreservable;
+  table->may_have_sequence = has_sequences != 0;
+  return rc;
+}
+
+int RowIds::ReadNames(const std::string& table, RowidTable* names) {
+  std::vector<Row> columns;
+  const int rc = RunOwnQuery(connection_, kListColumns, {table}, &columns);
+  names->id_names = {"rowid", "_rowid_", "oid"};
+  for (const Row& column : columns) {
+    const std::string name = FoldName(std::get<std::string>(column[0]));
+    std::erase(names->id_names, name);
+    if (IsTrue(column[1])) names->columns.push_back(name);
+    if (IsTrue(column[2])) names->id_names.insert(names->id_names.begin(), name);
+  }
+  return rc;
+}
+
+int RowIds::FindFloor(const ReservedIds& ids, bool may_have_sequence, int64_t* floor) {
+  const std::string largest =
+      Text("SELECT max(", QuotedName(ids.id_name), ") FROM main.", QuotedName(ids.table));
+  int rc = QueryOwnInteger(connection_, largest, {}, floor);
+  int64_t sequence = 0;
+  if (rc == SQLITE_OK && may_have_sequence) {
+    rc = QueryOwnInteger(connection_,
+                         "SELECT seq FROM main.sqlite_sequence WHERE name = ?1 COLLATE NOCASE",
+                         {ids.table}, &sequence);
+  }
+  *floor = std::max({*floor, sequence, int64_t{0}});
+  return rc;
+}
+
+int RowIds::AreFree(const ReservedIds& ids, bool* are_free) {
+  *are_free = true;
+  if (std::ranges::all_of(ids.by_row, [](int64_t id) { return id == 0; })) return SQLITE_OK;
+  const std::string lookup =
+      Text("SELECT 1 FROM main.", QuotedName(ids.table), " WHERE ", QuotedName(ids.id_name), "=?1");
+  for (const int64_t id : ids.by_row) {
+    int64_t is_taken = 0;
+    const int rc = id != 0 ? QueryOwnInteger(connection_, lookup, {id}, &is_taken) : SQLITE_OK;
+    if (is_taken != 0) *are_free = false;
+    if (rc != SQLITE_OK || is_taken != 0) return rc;
+  }
+  return SQLITE_OK;
+}
+
+void RowIds::Begin(ReservedIds* ids, const Source& source) {
+  ids_ = ids;
+  source_ = source;
+  last_used_ = last_reserved_ = source.floor;
+}
+
+void RowIds::End() {
+  if (ids_ != nullptr) ReturnUnused();
+  ids_ = nullptr;
+}
+
+void RowIds::ReturnUnused() {
+  if (last_used_ >= last_reserved_) return;
+  source_.coordinator->access()->ids.Return(ids_->table, last_used_ + 1, last_reserved_);
+  last_reserved_ = last_used_;
+}
+
+void RowIds::Call(sqlite3_context* context, int /*count*/, sqlite3_value** arguments) {
+  auto& self = *static_cast<RowIds*>(sqlite3_user_data(context));
+  const auto row = static_cast<size_t>(sqlite3_value_int64(arguments[0]));
+  sqlite3_result_value(context, arguments[1]);
+  if (self.ids_ == nullptr || row >= self.ids_->by_row.size()) return;
+  if (sqlite3_value_type(arguments[1]) != SQLITE_NULL) {  // later rows are numbered after it
+    self.last_used_ = std::max<int64_t>(self.last_used_, sqlite3_value_int64(arguments[1]));
+  } else if (const int64_t id = self.IdOf(row); id != 0) {
+    sqlite3_result_int64(context, id);
+  }
+}
+
+// The ids of a statement are reserved as one block, because MySQL's clients compute them from the
+// first.
+int64_t RowIds::IdOf(size_t row) {
+  int64_t& id = ids_->by_row[row];
+  if (id != 0 || source_.coordinator == nullptr) return id;
+  if (last_used_ >= last_reserved_) {
+    const IdRequest request{.table = ids_->table,
+                            .floor = last_used_,
+                            .count = static_cast<int64_t>(ids_->by_row.size() - row),
+                            .has_write_lock = source_.has_write_lock};
+    const std::optional<int64_t> first =
+        source_.coordinator->access()->ids.Reserve(source_.owner, request);
+    if (!first.has_value()) return 0;
+    last_used_ = *first - 1;
+    last_reserved_ = last_used_ + request.count;
+  }
+  id = ++last_used_;
+  return id;
+}
+
+}  // namespace sextant::sql

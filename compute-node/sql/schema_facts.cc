@@ -1,0 +1,57 @@
+// See schema_facts.h.
+#include "compute-node/sql/schema_facts.h"
+
+#include <string>
+#include <vector>
+
+#include "common/base/text.h"
+#include "compute-node/sql/connection.h"
+#include "compute-node/sql/own_query.h"
+
+namespace sextant::sql {
+
+// A commit may come between the queries. The version is read first, so the facts are then read
+// again, and are never older than their version.
+int ReadSchemaFacts(Connection& connection, SchemaFacts* facts) {
+  uint32_t version = 0;
+  if (const int rc = PinSnapshot(connection, &version); rc != SQLITE_OK) return rc;
+  std::vector<Row> kinds;
+  int rc = RunOwnQuery(connection,
+                       "SELECT DISTINCT rootpage = 0 FROM main.sqlite_schema "
+                       "WHERE name = ?1 OR (rootpage = 0 AND type = 'table')",
+                       {std::string(kSettingsTable)}, &kinds);
+  SchemaFacts read{.schema_version = version};
+  std::vector<Row> names;
+  for (const Row& kind : kinds) {
+    if (kind[0] == Value(int64_t{1})) {
+      read.has_virtual_tables = true;
+    } else if (rc == SQLITE_OK) {
+      rc = RunOwnQuery(connection, kSelectSettingsOn, {}, &names);
+    }
+  }
+  for (const Row& row : names) {
+    if (const auto* name = std::get_if<std::string>(row.data())) SwitchOn(*name, &read.settings);
+  }
+  if (rc == SQLITE_OK) *facts = read;
+  return rc;
+}
+
+int WriteSettings(Connection& connection, const SettingChanges& changes) {
+  std::string sql = Text("CREATE TABLE IF NOT EXISTS main.", kSettingsTable,
+                         "(name TEXT PRIMARY KEY, value TEXT NOT NULL) WITHOUT ROWID;");
+  for (const auto& [name, is_on] : changes) {
+    sql += Text("REPLACE INTO main.", kSettingsTable, " VALUES('", name, "', '",
+                is_on ? "on" : "off", "');");
+  }
+  sql += "CREATE VIEW main._sextant_new_version AS SELECT 1; DROP VIEW main._sextant_new_version";
+  // Only this mode lets a name begin with sqlite_.
+  sqlite3* const db = connection.db();
+  sqlite3_db_config(db, SQLITE_DBCONFIG_DEFENSIVE, 0, nullptr);
+  sqlite3_db_config(db, SQLITE_DBCONFIG_WRITABLE_SCHEMA, 1, nullptr);
+  const int rc = sqlite3_exec(db, sql.c_str(), nullptr, nullptr, nullptr);
+  sqlite3_db_config(db, SQLITE_DBCONFIG_WRITABLE_SCHEMA, 0, nullptr);
+  sqlite3_db_config(db, SQLITE_DBCONFIG_DEFENSIVE, 1, nullptr);
+  return rc;
+}
+
+}  // namespace sextant::sql

@@ -1,0 +1,28 @@
+// SchemaFacts: what a connection must know of the database before a transaction starts. Changing a
+// setting changes the version of the schema, so the facts are read again only for a new version.
+//
+// Functions return a SQLite code, as in own_query.h.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "common/sql/database_settings.h"
+
+namespace sextant::sql {
+
+class Connection;
+
+struct SchemaFacts {
+  std::optional<uint32_t> schema_version;  // nullopt: they were not read
+  DatabaseSettings settings;
+  bool has_virtual_tables = false;
+};
+
+// Outside a transaction. Leaves `facts` unchanged if it fails.
+int ReadSchemaFacts(Connection& connection, SchemaFacts* facts);
+
+// Inside a write transaction.
+int WriteSettings(Connection& connection, const SettingChanges& changes);
+
+}  // namespace sextant::sql
