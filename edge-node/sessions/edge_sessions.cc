@@ -13,6 +13,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/clock.h"
+#include "common/sql/statement_text.h"
 #include "common/sql/types.h"
 #include "common/sql/wire.h"
 #include "edge-node/sessions/sql_messages.h"
@@ -120,6 +121,10 @@ class EdgeBackend final : public sql::SessionBackend,
     is_answering_ = false;
     guide_->Expect(std::max(calls_->token(), request.min_lsn.value()));
     request.on_behalf_of = identity_;
+    // As a flag, which a node of an earlier release ignores; it would refuse the words.
+    for (sql::Statement& statement : request.statements) {
+      statement.is_for_update |= !statement.is_script && sql::TakeForUpdate(&statement.sql);
+    }
     // The closure must be copyable, and moves what it can when it runs.
     const auto message = std::make_shared<v1::SqlRequest>(sql::ToProto(std::move(request)));
     if (message->ByteSizeLong() <= kSmall && shared_.luck.IsLikely()) {

@@ -74,7 +74,8 @@ TEST(DialectTest, FunctionsAndClauses) {
             "DELETE FROM t WHERE a LIKE f(b LIKE t.c ESCAPE '\\') || 'x' ESCAPE '\\'");
   EXPECT_EQ(Sqlite("INSERT INTO t SELECT * FROM u ON DUPLICATE KEY UPDATE b = 1"),
             "INSERT INTO t SELECT * FROM u WHERE true ON CONFLICT DO UPDATE SET b = 1");
-  EXPECT_EQ(Sqlite("SELECT a FROM t WHERE b <=> 1 FOR UPDATE"), "SELECT a FROM t WHERE b IS 1");
+  EXPECT_EQ(Sqlite("SELECT a FROM t WHERE b <=> 1 FOR UPDATE"),
+            "SELECT a FROM t WHERE b IS 1 FOR UPDATE");
 }
 
 TEST(DialectTest, Casts) {

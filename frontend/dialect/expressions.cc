@@ -222,7 +222,7 @@ class Translation {
     } else if (token.Is("SQL_NO_CACHE")) {
       Drop(1);
     } else if ((token.Is("FROM") && Is(1, "DUAL")) ||
-               // A transaction that writes is alone from its first statement on.
+               // Every read is validated at COMMIT, or is made under the write lock.
                (token.Is("FOR") && (Is(1, "UPDATE") || Is(1, "SHARE")) && IsEndOfSelect(2))) {
       Drop(2);
     } else if (token.Is("LOCK") && Is(1, "IN") && Is(2, "SHARE") && Is(3, "MODE")) {

@@ -103,7 +103,9 @@ std::optional<Plan> TransactionPlan(const Tokens& tokens) {
   if (is_start || Has(tokens, 0, "BEGIN")) {
     std::string sql = "BEGIN";
     if (HasPair(tokens, "READ", "ONLY")) sql = "BEGIN READ ONLY";
-    if (Has(tokens, 1, "DEFERRED")) sql = "BEGIN DEFERRED";
+    for (const char* const mode : {"DEFERRED", "CONCURRENT", "EXCLUSIVE"}) {
+      if (Has(tokens, 1, mode)) sql = Text("BEGIN ", mode);
+    }
     Plan plan = SqlPlan(std::move(sql), Plan::kControls);
     plan.kind = Plan::kBegin;
     return plan;
@@ -133,6 +135,9 @@ absl::StatusOr<Plan> Statement(Tokens tokens, std::string_view source, const Ses
                          !HasPair(tokens, "ON", "DUPLICATE") && !HasPair(tokens, "ON", "CONFLICT");
   // Who says this is about to write.
   if (HasPair(tokens, "FOR", "UPDATE")) plan.effect = Plan::kWrites;
+  const size_t end = tokens.size();
+  const bool locks_rows = tokens[0].Is("SELECT") && end > 2 && tokens[end - 2].Is("FOR") &&
+                          tokens[end - 1].Is("UPDATE");
   if (tokens[0].Is("DO")) {
     tokens[0].text = "SELECT";
     plan.is_silent = true;
@@ -151,6 +156,7 @@ absl::StatusOr<Plan> Statement(Tokens tokens, std::string_view source, const Ses
   const bool takes_parameters = plan.effect != Plan::kDefines;
   ASSIGN_OR_RETURN(plan.sql,
                    TranslateExpressions(tokens, source, session, takes_parameters, memory));
+  if (locks_rows) plan.sql.sql += " FOR UPDATE";
   return plan;
 }
 

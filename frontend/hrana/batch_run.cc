@@ -16,6 +16,8 @@ bool MayWrite(std::string_view text) {
          kind.verb != sql::Verb::kRelease;
 }
 
+bool Commits(std::string_view text) { return sql::Classify(text).verb == sql::Verb::kCommit; }
+
 }  // namespace
 
 bool IsQuery(std::string_view text) {
@@ -53,11 +55,11 @@ std::optional<size_t> BatchRun::Next(const Stream& stream) {
   return std::nullopt;
 }
 
-bool BatchRun::WritesLater(const Stream& stream) const {
+bool BatchRun::HasLater(const Stream& stream, bool (*matches)(std::string_view)) const {
   return std::any_of(steps_.begin() + static_cast<std::ptrdiff_t>(at_) + 1, steps_.end(),
-                     [&stream](const Step& step) {
+                     [&](const Step& step) {
                        SqlText text = step.stmt.text;
-                       return stream.Resolve(&text).ok() && MayWrite(text.sql);
+                       return stream.Resolve(&text).ok() && matches(text.sql);
                      });
 }
 
@@ -76,9 +78,11 @@ absl::StatusOr<sql::Request> BatchRun::Ask(const Stream& stream) {
   // snapshot outdated whenever others write: it waits for its turn at once.
   std::string_view rest = stmt.text.sql;
   const std::optional<sql::Begin> begin = sql::TakeBegin(&rest);
-  const bool is_deferred = begin.has_value() && begin->is_deferred && !begin->is_read_only;
-  if (is_deferred && sql::IsBlankSql(rest) && WritesLater(stream)) {
-    stmt.text.sql = "BEGIN IMMEDIATE";
+  const bool may_choose = begin.has_value() && !begin->is_read_only && !begin->is_concurrent &&
+                          !begin->is_exclusive && sql::IsBlankSql(rest);
+  if (may_choose && HasLater(stream, MayWrite)) {
+    // A batch with its own COMMIT holds the lock over no round trip, and need not risk a conflict.
+    stmt.text.sql = HasLater(stream, Commits) ? "BEGIN EXCLUSIVE" : "BEGIN IMMEDIATE";
   }
   sql::Request request;
   request.statements.push_back({.sql = std::move(stmt.text.sql),

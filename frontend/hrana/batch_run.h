@@ -33,7 +33,7 @@ class BatchRun {
  private:
   enum class Outcome { kSkipped, kOk, kError };
   bool Holds(const Condition& condition, const Stream& stream) const;
-  bool WritesLater(const Stream& stream) const;
+  bool HasLater(const Stream& stream, bool (*matches)(std::string_view)) const;
 
   std::vector<Step> steps_;
   std::vector<Outcome> outcomes_;

@@ -151,7 +151,7 @@ TEST_F(HranaPipelineTest, ABatchThatWritesLaterWaitsForItsTurnAtOnce) {
     Cursor cursor(std::move(body->requests[0].steps), &stream_);
     return cursor.Next()->statements[0].sql;
   };
-  EXPECT_EQ(begins("INSERT INTO t VALUES(1)"), "BEGIN IMMEDIATE");
+  EXPECT_EQ(begins("INSERT INTO t VALUES(1)"), "BEGIN EXCLUSIVE");
   EXPECT_EQ(begins("SELECT 1"), "BEGIN DEFERRED");
 }
 

@@ -190,6 +190,18 @@ TEST_F(ProcessListTest, ALockTimeoutNamesTheHolder) {
   EXPECT_THAT(late.message, HasSubstr("sextant session kill " + ann_id_));
 }
 
+TEST_F(ProcessListTest, ABeginThatTimesOutKeepsItsConnection) {
+  options_.default_timeout = absl::Milliseconds(500);
+  Reopen();
+  ASSERT_TRUE(sql::Eventually([&] { return ann_->Query("BEGIN").error == 0; }));
+  EXPECT_EQ(ada_->Query("BEGIN").error, 1205);
+  ASSERT_TRUE(sql::Eventually([&] { return ann_->Query("ROLLBACK").error == 0; }));
+  EXPECT_EQ(ada_->Query("INSERT INTO t VALUES(1)").error, 1213);  // it must not commit alone
+  EXPECT_EQ(ada_->Query("ROLLBACK").text(), "");
+  EXPECT_TRUE(
+      sql::Eventually([&] { return ada_->Query("SELECT count(*) FROM t").text() == "0;"; }));
+}
+
 TEST_F(ProcessListTest, ATimeLimitStopsReadsAndWrites) {
   EXPECT_EQ(ann_->Query("SET max_execution_time = 20").text(), "");
   EXPECT_EQ(ann_->Query(kEndless).error, 3024);

@@ -185,6 +185,11 @@ bool Statements::AnswerLost(Plan::Kind kind) {
 }
 
 std::optional<sql::Request> Statements::StartSet(const Settings& settings) {
+  // An empty request tells whether the database checks foreign keys by default.
+  if (settings.has_foreign_keys.has_value() && !keeps_session() && !runs_.front().is_repeated) {
+    runs_.front().is_repeated = asks_defaults_ = true;
+    return Ask({});
+  }
   std::vector<std::string> sql;
   const bool ends = settings.is_autocommit == true && !session_.is_autocommit && in_transaction_;
   if (ends) sql.emplace_back("COMMIT");
@@ -196,6 +201,7 @@ std::optional<sql::Request> Statements::StartSet(const Settings& settings) {
             .message = "foreign_key_checks cannot change within a transaction: end it first"});
       return std::nullopt;
     }
+    has_own_foreign_keys_ = true;
     sql.emplace_back(has_keys ? "PRAGMA foreign_keys = ON" : "PRAGMA foreign_keys = OFF");
   }
   session_.is_autocommit = settings.is_autocommit.value_or(session_.is_autocommit);
@@ -253,6 +259,8 @@ bool Statements::Take(const sql::Response& response) {
   has_state_ = response.has_state;
   position_ = std::max(position_, response.position);
   const bool is_done = response.is_last && !response.error.has_value();
+  if (is_done && !has_own_foreign_keys_) session_.has_foreign_keys = response.settings.foreign_keys;
+  if (std::exchange(asks_defaults_, false) && is_done) return true;
   for (const sql::StatementResult& result : response.results) {
     if (!result.is_continuation && unshown_ > 0) {
       --unshown_;
@@ -328,11 +336,8 @@ void Statements::TakeError(const sql::Response& response, bool was_in_transactio
       runs_.front().is_repeated = true;
       return;
     }
-    if (run.plan.kind == Plan::kBegin) {
-      error.ends_connection = true;  // what follows was meant to be in the transaction
-    } else if (!begins_) {
-      lost_ = Lost{error.message, may_be_committed};
-    }
+    // Also after a BEGIN that failed: what follows was meant to be in the transaction.
+    if (!begins_) lost_ = Lost{error.message, may_be_committed};
   }
   // Who has no connection, by HTTP, goes on all the same.
   if (error.ends_connection && (was_in_transaction || has_lost)) Lose({why, may_be_committed});
@@ -359,7 +364,7 @@ void Statements::AnswerDescribed(const std::vector<sql::Column>& columns) {
 void Statements::Fail(const MysqlError& error) {
   answers_.Fail(error);
   session_.row_count = -1;
-  has_rows_ = false;
+  has_rows_ = asks_defaults_ = false;
   runs_.clear();
   memory_.Set(0);
 }
@@ -376,11 +381,11 @@ void Statements::RefuseSession(const absl::Status& why) {
 void Statements::Lose(Lost lost) {
   lost_ = std::move(lost);
   in_transaction_ = is_implicit_ = has_state_ = must_roll_back_ = false;
-  session_.has_foreign_keys = false;
+  session_.has_foreign_keys = has_own_foreign_keys_ = false;
 }
 
 void Statements::Reset() {
-  in_transaction_ = is_implicit_ = has_state_ = must_roll_back_ = false;
+  in_transaction_ = is_implicit_ = has_state_ = must_roll_back_ = has_own_foreign_keys_ = false;
   lost_.reset();
   session_ = {.connection_id = session_.connection_id,
               .user = std::move(session_.user),

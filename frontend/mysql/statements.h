@@ -111,8 +111,9 @@ class Statements {
   // It began because autocommit is off; until it writes, losing it loses nothing.
   bool is_implicit_ = false, has_written_ = false;
   bool has_state_ = false;
-  std::optional<Lost> lost_;     // and the client has not ended it yet
-  bool must_roll_back_ = false;  // first of all, for the session stays
+  bool has_own_foreign_keys_ = false;  // the client has set them, whatever the database's default
+  std::optional<Lost> lost_;           // and the client has not ended it yet
+  bool must_roll_back_ = false;        // first of all, for the session stays
   Lsn position_;
 
   // Of the command under way:
@@ -123,6 +124,7 @@ class Statements {
   size_t commit_at_ = 0;  // index of the request's COMMIT; without one, the number of statements
   int64_t changes_ = 0, insert_id_ = 0;
   bool has_rows_ = false;
+  bool asks_defaults_ = false;  // the request is empty, and its statement runs after it
 };
 
 }  // namespace sextant::mysql
