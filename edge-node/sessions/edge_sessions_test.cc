@@ -280,6 +280,33 @@ TEST_P(LateRegionTest, ARegionThatHasNotWhatItsClientWroteIsPassedOver) {
   EXPECT_EQ(other.Query("SELECT count(*) FROM t").error, 1146) << "who has not seen it reads near";
 }
 
+TEST_P(LateRegionTest, WhichWritesAReadOverHttpSees) {
+  EdgeSessions by_user(&regions_, &pool_, absl::Seconds(10), ReadYourWrites::kUser);
+  EdgeSessions all(&regions_, &pool_, absl::Seconds(10), ReadYourWrites::kAll);
+  const auto works = [&](EdgeSessions& edge, const sql::SessionClient& client, const char* sql) {
+    auto answer = std::async(std::launch::async, [&] { return Run(*edge.Open(client), sql); });
+    EXPECT_TRUE(sql::Eventually([&] {
+      late_.ExpireWaits();
+      return answer.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
+    }));
+    return answer.get().ok();
+  };
+  const auto from = [](const char* user, const char* address) {
+    return sql::SessionClient{
+        .address = address, .protocol = sql::Protocol::kLibsql, .login = {.user = user}};
+  };
+  ASSERT_TRUE(works(sessions_, from("ann", "127.0.0.1:1"), "CREATE TABLE t(a)"));
+  EXPECT_TRUE(works(sessions_, from("ann", "127.0.0.1:2"), "SELECT * FROM t"));
+  EXPECT_FALSE(works(sessions_, from("ann", "127.0.0.2:1"), "SELECT * FROM t"));
+
+  ASSERT_TRUE(works(by_user, from("ann", "127.0.0.1:1"), "CREATE TABLE u(a)"));
+  EXPECT_TRUE(works(by_user, from("ann", "127.0.0.2:1"), "SELECT * FROM u"));
+  EXPECT_FALSE(works(by_user, from("bob", "127.0.0.1:1"), "SELECT * FROM u"));
+
+  EXPECT_TRUE(works(all, from("bob", "127.0.0.3:1"), "SELECT * FROM u"));
+  pool_.Stop();  // its work refers to the edges
+}
+
 INSTANTIATE_TEST_SUITE_P(All, LateRegionTest, ::testing::Bool(), WayOf);
 
 }  // namespace

@@ -189,5 +189,30 @@ TEST_F(HranaPipelineTest, ACursorSendsLines) {
   EXPECT_EQ(order, "step_begin row row step_end step_error step_begin step_end ");
 }
 
+TEST_F(HranaPipelineTest, ADroppedCursorClosesItsStreamUnlessItsEffectsAreKnown) {
+  const auto closes = [](const std::string& statement, bool has_rows, const sql::Response& last) {
+    absl::StatusOr<Body> body =
+        ParseCursor(Text(R"({"batch":{"steps":[{"stmt":{"sql":")", statement, R"("}}]}})"));
+    Stream stream;
+    stream.in_transaction = true;
+    Cursor cursor(std::move(body->requests[0].steps), &stream);
+    EXPECT_TRUE(cursor.Next().has_value());
+    if (has_rows) cursor.Take({.results = {{.rows = {{"a"}}}}, .in_transaction = true});
+    cursor.Drop();
+    cursor.Take(last);
+    return stream.is_closed;
+  };
+  const sql::Response done{.in_transaction = true, .is_last = true};
+  sql::Response failed = done;
+  failed.error = sql::Error{.code = absl::StatusCode::kCancelled};
+  sql::Response rolled_back = failed;
+  rolled_back.in_transaction = false;
+  EXPECT_FALSE(closes("SELECT a FROM t", /*has_rows=*/false, failed));
+  EXPECT_TRUE(closes("SELECT a FROM t", /*has_rows=*/true, rolled_back));
+  EXPECT_FALSE(closes("DELETE FROM t RETURNING a", /*has_rows=*/true, done));
+  EXPECT_TRUE(closes("DELETE FROM t RETURNING a", /*has_rows=*/true, failed));
+  EXPECT_TRUE(closes("DELETE FROM t", /*has_rows=*/false, done));
+}
+
 }  // namespace
 }  // namespace sextant::hrana

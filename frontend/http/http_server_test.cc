@@ -192,6 +192,16 @@ TEST_F(HttpServerTest, ADroppedCursorEndsItsQueryAndNotItsTransaction) {
   EXPECT_EQ(FirstValue(Run("SELECT count(*) FROM t")), "\"1\"");
 }
 
+TEST_F(HttpServerTest, AWriteWhoseRowsAreDroppedTakesEffect) {
+  Open();
+  const OpenCursor cursor = StartCursor(
+      {Text("INSERT INTO t SELECT 1 FROM (", LargeRows(200), ") RETURNING zeroblob(100000)")},
+      BeginWriting());
+  ::close(cursor.fd);
+  EXPECT_EQ(Run("COMMIT", cursor.baton).json["results"][0]["type"], "ok");
+  EXPECT_EQ(FirstValue(Run("SELECT count(*) FROM t")), "\"201\"");
+}
+
 TEST_F(HttpServerTest, AStreamEndsIfADroppedCursorLeavesOutAWrite) {
   Open();
   const OpenCursor cursor = StartCursor({LargeRows(-1), "INSERT INTO t VALUES(1)"}, BeginWriting());

@@ -59,6 +59,12 @@ class LibsqlTest(unittest.TestCase):
     def test_through_a_balancer_in_front_of_two_edges(self):
         self.use(self.balancer(*(self.edge("--http-read-your-writes", "all") for _ in range(2))))
 
+    def test_a_base_url_that_clients_cannot_use_is_refused(self):
+        for url in ("edge:8080", "ws://edge", "http://", "https://edge/path", "https://user:secret@edge"):
+            result = support.run(support.BIN / "sextant-edge-node", "--http-base-url", url, check=False)
+            self.assertEqual(result.returncode, 2)
+            self.assertIn("--http-base-url: must be http://HOST[:PORT]", result.stderr)
+
     def test_a_websocket_client_is_told_what_to_use(self):
         for address in (self.writer, self.edge()):
             result = support.run(*self.typescript, f"ws://{address}", check=False)

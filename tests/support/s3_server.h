@@ -160,6 +160,8 @@ class S3Server {
     return request.path.substr(std::string("/bucket/").size());
   }
   void Put(const httplib::Request& request, httplib::Response& response) {
+    // As Amazon's buckets with Object Lock do. MinIO checks the value.
+    if (!request.has_header("Content-MD5")) return Refuse(400, "InvalidRequest", response);
     if (request.has_header("If-None-Match") && objects_.contains(KeyOf(request))) {
       return Refuse(412, "PreconditionFailed", response);
     }
