@@ -7,7 +7,7 @@ cd "$(dirname "$0")/.."
 
 version=$(clang-format --version 2>/dev/null | sed -nE 's/.*version ([0-9]+).*/\1/p')
 if [[ "$version" != 14 ]]; then
-  echo "format: skipped, clang-format 14 is wanted and ${version:-none} is here (make setup installs it)"
+  echo "format: skipped, clang-format 14 is wanted and ${version:-none} is here (only Debian 12 has it)"
   exit 0
 fi
 if ! git rev-parse --git-dir >/dev/null 2>&1; then

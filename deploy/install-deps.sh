@@ -1,15 +1,27 @@
 #!/usr/bin/env bash
-# Installs what building, testing and checking Sextant needs, from Debian 12's own packages.
+# Installs what building, testing and checking Sextant needs, from the packages of Debian 12 or 13.
 #
 #   deploy/install-deps.sh             everything
 #   deploy/install-deps.sh --runtime   only the libraries that the finished binaries load
 #   deploy/install-deps.sh --peers     what `make bench-full` compares with on top of everything; no service is started
 #   deploy/install-deps.sh --compat    what `make test-compat` runs on top of everything; no service is started
-#   deploy/install-deps.sh --fuzz      what `make fuzz` needs on top of everything (clang, libFuzzer)
+#   deploy/install-deps.sh --fuzz      what `make fuzz` needs on top of everything (libFuzzer)
 #   deploy/install-deps.sh --list      prints the package names, installs nothing
 #
 # Safe to run again: with everything in place it asks dpkg once and ends. Needs root, or sudo.
 set -euo pipefail
+
+# Packages whose names change with the release. A newer or unknown system gets those of Debian 13.
+[[ -r /etc/os-release ]] && . /etc/os-release
+if [[ "${VERSION_CODENAME:-}" == bookworm ]]; then
+  boost=libboost1.74-dev postgresql=postgresql-15
+  versioned=(libgrpc++1.51 libprotobuf32 libabsl20220623 libre2-9 librocksdb7.8 libspdlog1.10 libyaml-cpp0.7
+    libcpp-httplib0.11 libcurl4)
+else
+  boost=libboost-dev postgresql=postgresql-17
+  versioned=(libgrpc++1.51t64 libprotobuf32t64 libabsl20240722 libre2-11 librocksdb9.10 libspdlog1.15 libyaml-cpp0.8
+    libcpp-httplib0.18 libcurl4t64)
+fi
 
 compiler=(clang-19 g++ cmake ninja-build ccache mold pkg-config make git dpkg-dev)
 # Each library, and after it what its CMake config or headers ask for in turn.
@@ -18,20 +30,19 @@ libraries=(
   libabsl-dev libc-ares-dev libre2-dev zlib1g-dev libssl-dev
   librocksdb-dev libgflags-dev libsnappy-dev libzstd-dev liblz4-dev libbz2-dev
   libsqlite3-dev libspdlog-dev libfmt-dev libyaml-cpp-dev libcli11-dev nlohmann-json3-dev libedit-dev
-  prometheus-cpp-dev libcurl4-openssl-dev libcivetweb-dev libcpp-httplib-dev libjemalloc-dev libboost1.74-dev libsystemd-dev
+  prometheus-cpp-dev libcurl4-openssl-dev libcivetweb-dev libcpp-httplib-dev libjemalloc-dev "$boost" libsystemd-dev
   libmariadb-dev libxxhash-dev
 )
 testing=(libgtest-dev libgmock-dev libboost-context-dev libbenchmark-dev sqlite3 python3 python3-yaml clang-format clang-tidy shellcheck flake8 mypy gnuplot-nox e2fsprogs zstd
   etcd-server # edge-node/routes
   python3-pymysql mariadb-client-core sysbench) # what examples/ need; Go and npm are left out, for their size
-fuzzing=(clang-14 libclang-rt-14-dev)
+fuzzing=(libclang-rt-19-dev)
 # The outside programs that tests/compat starts.
 compat=(haproxy)
 # The databases that bench/peers starts by itself, in folders of its own.
-peers=(postgresql-15 libpq-dev mariadb-server-core mariadb-client-core etcd-server etcd-client gnuplot-nox)
+peers=("$postgresql" libpq-dev mariadb-server-core mariadb-client-core etcd-server etcd-client gnuplot-nox)
 runtime=(
-  libgrpc++1.51 libprotobuf32 libabsl20220623 librocksdb7.8 libsqlite3-0 libzstd1 libspdlog1.10 libyaml-cpp0.7
-  libprometheus-cpp-core1.0 libprometheus-cpp-pull1.0 libcpp-httplib0.11 libcurl4 libedit2 libjemalloc2 libsystemd0
+  "${versioned[@]}" libsqlite3-0 libzstd1 libprometheus-cpp-core1.0 libprometheus-cpp-pull1.0 libedit2 libjemalloc2 libsystemd0
   libmariadb3
   ca-certificates # for S3; libcurl only recommends it
 )
@@ -49,7 +60,7 @@ esac
 
 fail() { echo "install-deps: $*" >&2; exit 1; }
 
-command -v dpkg-query >/dev/null || fail "this is no Debian system. Sextant builds on Debian 12 (bookworm);" \
+command -v dpkg-query >/dev/null || fail "this is no Debian system. Sextant builds on Debian 12 and 13;" \
   "elsewhere install the equivalents of: ${packages[*]}"
 
 # dpkg-query lists what it knows; what is not in its answer as installed is missing.
@@ -68,9 +79,8 @@ if ((EUID != 0)); then
   command -v sudo >/dev/null || fail "needs root to install: ${missing[*]}. Run it as root, or install sudo."
   root=(sudo)
 fi
-. /etc/os-release
-[[ "${VERSION_CODENAME:-}" == bookworm ]] ||
-  echo "install-deps: made for Debian 12 (bookworm), this is ${PRETTY_NAME:-unknown}; trying anyway" >&2
+[[ "${VERSION_CODENAME:-}" =~ ^(bookworm|trixie)$ ]] ||
+  echo "install-deps: made for Debian 12 and 13, this is ${PRETTY_NAME:-unknown}; trying anyway" >&2
 
 echo "install-deps: installing ${#missing[@]} packages: ${missing[*]}"
 apt() { "${root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get -qq -o Dpkg::Use-Pty=0 -o Acquire::Retries=3 "$@"; }

@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
-# Installs the packages of `make package` on a bare Debian 12 in a container that systemd runs, and uses them there
-# (tests/package/on_debian.sh). Non-zero on any surprise.
+# Installs the packages of `make package` on a bare Debian of this host's release, in a container that systemd runs, and
+# uses them there (tests/package/on_debian.sh). Non-zero on any surprise.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
+release=$(deploy/debian-release.sh)
 context=$(mktemp -d) container="sextant-package-test-$$"
 clean_up() {
   local code=$?
@@ -19,7 +20,8 @@ trap 'exit 130' INT TERM
 cp "${1:-build/package}"/*.deb "$context"
 # First what runs the servers alone, so that a missing dependency shows; then what builds programs.
 cat >"$context/Dockerfile" <<'END'
-FROM debian:bookworm-slim
+ARG DEBIAN
+FROM debian:${DEBIAN}-slim
 ENV DEBIAN_FRONTEND=noninteractive
 COPY sextant*.deb /packages/
 RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends systemd /packages/*.deb >/dev/null \
@@ -28,7 +30,7 @@ COPY libs*.deb /packages/
 RUN apt-get install -y -qq --no-install-recommends g++ make cmake pkg-config sqlite3 /packages/libs*.deb >/dev/null
 END
 echo "--- install"
-docker build -q --network host -t sextant:package-test "$context" >"$context/log" 2>&1 || { cat "$context/log" >&2; exit 1; }
+docker build -q --network host --build-arg DEBIAN="$release" -t sextant:package-test "$context" >"$context/log" 2>&1 || { cat "$context/log" >&2; exit 1; }
 
 # systemd wants a part of the control groups to write to: its own, for the container has a view of its own.
 hosts=() number=0

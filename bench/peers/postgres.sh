@@ -3,7 +3,7 @@
 #   postgres.sh start DIR HOST PORT   prints the connection string of the primary
 #   postgres.sh stop DIR
 # SETTINGS: more settings, each NAME=VALUE. UPSTREAM_PORTS: the five ports by which the standbys reach the primary.
-PATH="/usr/lib/postgresql/15/bin:$PATH"
+for bin in /usr/lib/postgresql/*/bin; do PATH="$bin:$PATH"; done # the newest comes first
 source "$(dirname "$0")/common.sh"
 need initdb pg_basebackup postgres psql
 make_folder "$dir"

@@ -1,5 +1,6 @@
 """What a result says of where it was taken: machine, versions, commit. Never a host's name or a path of its disk."""
 
+import glob
 import os
 import re
 import subprocess
@@ -7,11 +8,13 @@ import subprocess
 from children import ROOT
 
 PEERS = {
-    "PostgreSQL": ["/usr/lib/postgresql/15/bin/postgres", "--version"],
+    "PostgreSQL": [max(glob.glob("/usr/lib/postgresql/*/bin/postgres"), default="postgres"), "--version"],
     "MariaDB": ["mariadbd", "--version"],
     "etcd": ["etcd", "--version"],
 }
-LIBRARIES = ["libgrpc++1.51", "librocksdb7.8", "libsqlite3-0", "libprotobuf32"]
+# By their names in Debian 12 and 13; those that are not installed are left out.
+LIBRARIES = ["libgrpc++1.51", "librocksdb7.8", "libsqlite3-0", "libprotobuf32",
+             "libgrpc++1.51t64", "librocksdb9.10", "libprotobuf32t64"]
 
 
 def ask(command):

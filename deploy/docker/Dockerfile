@@ -3,8 +3,9 @@
 #   docker build --network host -t sextant:local -f deploy/docker/Dockerfile .
 #
 # `--target runtime` stops before compiling: deploy/docker/build-image.sh puts binaries that are already
-# built on top of it.
-FROM debian:bookworm-slim AS runtime
+# built on top of it. `--build-arg DEBIAN=trixie` takes Debian 13.
+ARG DEBIAN=bookworm
+FROM debian:${DEBIAN}-slim AS runtime
 COPY deploy/install-deps.sh /tmp/install-deps.sh
 RUN /tmp/install-deps.sh --runtime && rm -rf /var/lib/apt/lists/* /tmp/install-deps.sh \
  && useradd --system --uid 10001 --no-create-home sextant \
@@ -15,7 +16,7 @@ VOLUME /data
 WORKDIR /data
 CMD ["sextant", "--help"]
 
-FROM debian:bookworm-slim AS compiled
+FROM debian:${DEBIAN}-slim AS compiled
 COPY deploy/install-deps.sh /src/deploy/install-deps.sh
 RUN /src/deploy/install-deps.sh
 COPY . /src
