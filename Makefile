@@ -32,7 +32,7 @@ test: build ## Runs every test (unit, integration, lint)
 test-compat: ## Tests against real outside programs (tests/compat), which it installs
 	@deploy/install-deps.sh --compat
 	@$(MAKE) --no-print-directory build TARGETS="sextant sextant-storage-node sextant-compute-node sextant-edge-node"
-	@tests/compat/run.py $(BUILD)/bin
+	@tests/compat/run_all.py $(BUILD)/bin
 
 BENCH_TARGETS := sextant sextant-storage-node sextant-compute-node sextant-bench-floor sextant-bench-cluster sextant-bench-sql
 BENCH_OPTIONS = --build $(BUILD) $(if $(ROUNDS),--rounds $(ROUNDS)) $(if $(ONLY),--only $(ONLY))

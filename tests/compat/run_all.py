@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs every *_test.py of this folder, a few at a time. `run.py FOLDER` tests the programs in FOLDER."""
+"""Runs every *_test.py of this folder, a few at a time. `run_all.py FOLDER` tests the programs in FOLDER."""
 
 import os
 import pathlib
