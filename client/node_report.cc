@@ -54,7 +54,10 @@ std::string Said(const NodeReport& report, const absl::Status& status,
                 report.phase ? NameOf(*report.phase) : answer.phase());
   }
   if (report.is_slow) return "does not answer";
-  return rpc::MayBeTlsMismatch(status) ? "unreachable: does only one side use TLS?" : "unreachable";
+  if (!rpc::MayBeTlsMismatch(status)) return "unreachable";
+  return rpc::IsTlsOn() ? "unreachable: does only one side use TLS, or is a certificate of another "
+                          "authority?"
+                        : "unreachable: does only one side use TLS?";
 }
 
 }  // namespace

@@ -19,6 +19,7 @@ sextant_library(sextant_edge_sessions RPC
 sextant_library(sextant_route_watch RPC SOURCES routes/route_watch.cc DEPS sextant_edge_routes sextant_regions)
 
 sextant_binary(sextant-edge-node RPC SOURCES server/main.cc server/edge_flags.cc server/edge_node.cc server/edge_status.cc
+                       server/edge_health.cc server/edge_tls.cc
                DEPS sextant_edge_sessions sextant_frontend
                     sextant_route_watch sextant_rpc sextant_allocator sextant_json)
 sextant_test(edge_node_test RPC WHOLE

@@ -1,21 +1,46 @@
 // See listeners.h.
 #include "frontend/listeners.h"
 
+#include <utility>
+
 #include "common/base/status.h"
+#include "common/base/text.h"
 #include "common/rpc/tls.h"
 #include "frontend/http/http_server.h"
 #include "frontend/mysql/mysql_server.h"
 
 namespace sextant::frontend {
+namespace {
+
+absl::StatusOr<std::shared_ptr<rpc::TlsContext>> ContextForClients(const ListenerTls& tls) {
+  if (tls.cert.empty()) return rpc::TlsContextInUse();
+  auto own = rpc::TlsContext::Make({.cert = tls.cert, .key = tls.key.empty() ? tls.cert : tls.key});
+  if (own.ok()) return own;
+  return absl::InvalidArgumentError(
+      Text(own.status().message(),
+           ". The ports for clients need a certificate and its key in PEM, without a passphrase"));
+}
+
+}  // namespace
+
+bool HasTls(const ListenerTls& tls, std::string_view protocol) {
+  return !tls.IsPlaintext(protocol) && (!tls.cert.empty() || !rpc::TlsInUse().cert.empty());
+}
 
 absl::Status Listeners::Start(const std::string& http_listen, const std::string& mysql_listen,
-                              HttpHandler* handler) {
-  const auto tls = rpc::TlsContextInUse();
+                              HttpHandler* handler, const ListenerTls& tls, HealthChecks health) {
+  ASSIGN_OR_RETURN(const std::shared_ptr<rpc::TlsContext> context, ContextForClients(tls));
+  const auto tls_of = [&](const char* protocol) {
+    return HasTls(tls, protocol) ? context : nullptr;
+  };
+  health_ = std::make_unique<HealthHandler>(std::move(health), handler);
   if (!http_listen.empty()) {
-    ASSIGN_OR_RETURN(http_, StartHttpServer(http_listen, {handler, tls, http_limits_}));
+    ASSIGN_OR_RETURN(
+        http_, StartHttpServer(http_listen, {health_.get(), tls_of(kHttpProtocol), http_limits_}));
   }
   if (!mysql_listen.empty()) {
-    ASSIGN_OR_RETURN(mysql_, StartMysqlServer(mysql_listen, {sessions_, authenticator_, tls}));
+    ASSIGN_OR_RETURN(mysql_, StartMysqlServer(mysql_listen,
+                                              {sessions_, authenticator_, tls_of(kMysqlProtocol)}));
   }
   return absl::OkStatus();
 }

@@ -3,16 +3,22 @@
 
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "absl/status/status.h"
 #include "common/auth/authenticator.h"
 #include "common/sql/session_registry.h"
+#include "frontend/http/health_handler.h"
 #include "frontend/http/hrana_handler.h"
 #include "frontend/http/http_flags.h"
+#include "frontend/listeners_tls.h"
 #include "frontend/planetscale/planetscale_handler.h"
 #include "frontend/server.h"
 
 namespace sextant::frontend {
+
+// Whether the port of `protocol` speaks TLS.
+bool HasTls(const ListenerTls& tls, std::string_view protocol);
 
 class Listeners {
  public:
@@ -27,10 +33,10 @@ class Listeners {
 
   // Serves libSQL's and PlanetScale's paths.
   HttpHandler* sql_handler() { return &planetscale_; }
-  // Listens at each address that is not empty, with TLS if the process has it. `handler` gets all
-  // HTTP requests: sql_handler(), or one that passes SQL on to it.
+  // Listens at each address that is not empty. `handler` gets all HTTP requests but the health
+  // checks: sql_handler(), or one that passes SQL on to it.
   absl::Status Start(const std::string& http_listen, const std::string& mysql_listen,
-                     HttpHandler* handler);
+                     HttpHandler* handler, const ListenerTls& tls, HealthChecks health);
   // Drops all connections. Their sessions must have ended before.
   void Stop();
 
@@ -44,6 +50,7 @@ class Listeners {
   const HttpLimits http_limits_;
   HranaHandler hrana_;
   PlanetscaleHandler planetscale_;
+  std::unique_ptr<HealthHandler> health_;
   std::unique_ptr<Server> http_, mysql_;
 };
 

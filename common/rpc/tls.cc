@@ -103,7 +103,9 @@ std::shared_ptr<grpc::ChannelCredentials> ChannelCredentials() {
 std::shared_ptr<TlsContext> TlsContextInUse() { return InUse().context; }
 
 std::shared_ptr<grpc::ServerCredentials> ServerCredentials(bool needs_certificate) {
-  if (!IsTlsOn()) return grpc::InsecureServerCredentials();
+  // An edge that logs in by a password has no certificate, and offers only the health service.
+  const bool is_only_client = InUse().files.cert.empty() && !needs_certificate;
+  if (!IsTlsOn() || is_only_client) return grpc::InsecureServerCredentials();
   SEXTANT_CHECK(!InUse().files.cert.empty()) << "a server needs a certificate";
   grpc::experimental::TlsServerCredentialsOptions options(InUse().provider);
   options.watch_root_certs();

@@ -46,7 +46,8 @@ absl::StatusOr<std::shared_ptr<SSL_CTX>> Read(const TlsFiles& files) {
   SSL_CTX_set_default_passwd_cb(made, [](char*, int, int, void*) { return 0; });
   ERR_clear_error();
   const bool has_own = !files.cert.empty();
-  if (SSL_CTX_load_verify_file(made, files.ca.c_str()) == 1 &&
+  const bool has_authority = !files.ca.empty();  // ports for SQL clients verify nobody
+  if ((!has_authority || SSL_CTX_load_verify_file(made, files.ca.c_str()) == 1) &&
       (!has_own || (SSL_CTX_use_certificate_chain_file(made, files.cert.c_str()) == 1 &&
                     SSL_CTX_use_PrivateKey_file(made, files.key.c_str(), SSL_FILETYPE_PEM) == 1 &&
                     SSL_CTX_check_private_key(made) == 1))) {
@@ -55,7 +56,7 @@ absl::StatusOr<std::shared_ptr<SSL_CTX>> Read(const TlsFiles& files) {
   const char* const reason = ERR_reason_error_string(ERR_peek_error());
   ERR_clear_error();
   return absl::InvalidArgumentError(Text("cannot set up TLS from ", files.ca,
-                                         has_own ? " with " : "", files.cert, ": ",
+                                         has_own && has_authority ? " with " : "", files.cert, ": ",
                                          reason != nullptr ? reason : "a file cannot be read"));
 }
 

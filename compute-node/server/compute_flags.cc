@@ -11,6 +11,7 @@
 #include "common/recovery/founding.h"
 #include "common/rpc/flag_checks.h"
 #include "common/sql/memory_budget.h"
+#include "frontend/listeners_flags.h"
 
 namespace sextant::server {
 namespace {
@@ -178,6 +179,7 @@ void AddComputeFlags(CLI::App* app, ComputeFlags* flags) {
       "--mysql-listen", flags->mysql_listen,
       "Serves SQL by MySQL's wire protocol too, at HOST:PORT; without the flag there is "
       "none.");
+  frontend::AddListenerTlsFlags(app, &flags->listener_tls);
   app->add_option("--sql-channel", flags->has_sql_channel,
                   "Accept SQL on dedicated connections, on the same port as gRPC. Clients use gRPC "
                   "where this is off.")

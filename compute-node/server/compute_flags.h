@@ -12,6 +12,7 @@
 #include "common/volume/geometry.h"
 #include "compute-node/volume/writer_volume.h"
 #include "frontend/http/http_flags.h"
+#include "frontend/listeners_tls.h"
 
 namespace sextant::server {
 
@@ -45,6 +46,7 @@ struct ComputeFlags {
   frontend::HttpFlags http;
   std::string http_listen;   // HOST:PORT; empty: no door for HTTP
   std::string mysql_listen;  // likewise, for MySQL's protocol
+  frontend::ListenerTls listener_tls;
   bool has_sql_channel = true;
   bool needs_login = false;
   std::string node = "writer";

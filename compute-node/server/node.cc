@@ -20,6 +20,7 @@
 #include "common/rpc/tls.h"
 #include "compute-node/server/crash_restart.h"
 #include "compute-node/server/first_role.h"
+#include "compute-node/server/health.h"
 
 namespace sextant::server {
 namespace {
@@ -96,8 +97,33 @@ size_t Node::OpenChannels() const {
   return sql_channel_ != nullptr ? sql_channel_->open_connections() : 0;
 }
 
+frontend::HealthChecks Node::MakeHealthChecks() {
+  // Only the first protection group is looked at, so that a check is cheap for any volume.
+  const auto check = [this](absl::Status (*check_role)(const v1::ComputeStatus&)) -> absl::Status {
+    v1::ComputeStatus status;
+    {
+      std::shared_lock lock(role_mutex_);
+      if (role_ == nullptr) return BetweenRoles();
+      status.set_role(NameOf(role_->kind()));
+      role_->FillStatus(&status, /*max_pgs=*/1);
+    }
+    RETURN_IF_ERROR(check_role(status));
+    return sql_service_.sessions().CheckServing();
+  };
+  const auto check_logins = [this]() -> absl::Status {
+    if (users_.is_known()) return absl::OkStatus();
+    RETURN_IF_ERROR(sql_service_.sessions().CheckServing());
+    return absl::UnavailableError("this node has not read the users yet");
+  };
+  return {.logins = check_logins,
+          .writer = [check] { return check(CheckIsWriter); },
+          .reader = [check] { return check(CheckIsReader); }};
+}
+
 absl::Status Node::StartListeners() {
-  frontend::ConsoleOptions options{.node = flags_.node, .has_tls = rpc::IsTlsOn()};
+  frontend::ConsoleOptions options{
+      .node = flags_.node,
+      .has_tls = frontend::HasTls(flags_.listener_tls, frontend::kHttpProtocol)};
   std::string own = flags_.common.server.listen;
   for (const ComputeNodeAddress& node : flags_.compute_nodes) {
     options.hosts.push_back(HostOf(node.address));
@@ -105,7 +131,8 @@ absl::Status Node::StartListeners() {
   }
   console_ = std::make_unique<frontend::ConsoleHandler>(
       &look_, listeners_.sql_handler(), &users_.authenticator(), std::move(options));
-  RETURN_IF_ERROR(listeners_.Start(flags_.http_listen, flags_.mysql_listen, console_.get()));
+  RETURN_IF_ERROR(listeners_.Start(flags_.http_listen, flags_.mysql_listen, console_.get(),
+                                   flags_.listener_tls, MakeHealthChecks()));
   const std::string bound = listeners_.http_address();
   const HostPort at = ParseHostPort(bound).value_or(HostPort());
   const bool is_everywhere = at.host == "0.0.0.0" || at.host == "::";

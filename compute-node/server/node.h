@@ -65,6 +65,7 @@ class Node final : public NodeControl, private RoleHost {
   void Fail(const absl::Status& error) override;
 
   absl::Status StartListeners();
+  frontend::HealthChecks MakeHealthChecks();
   size_t OpenChannels() const;
   // Every second.
   absl::Duration WatchActivity();

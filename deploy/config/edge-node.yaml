@@ -18,6 +18,8 @@ region:
 # Without these and without users, whoever reaches the ports may do everything (docs/guides/security.md).
 # tls-cert: /etc/sextant/edge-eu.pem   # certificate and key
 # tls-ca: /etc/sextant/ca.pem
+# frontend-tls-cert: /etc/sextant/db.example.com.pem  # for clients, from any authority
+# frontend-plaintext: [http]                          # behind a balancer that terminates TLS
 
 # order-margin-ms: 2          # a region must be nearer by so much to go before another
 # catch-up-ms: 100            # how long a read waits for a region that lacks what its client wrote

@@ -2,8 +2,10 @@
 #include "edge-node/regions/regions.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
+#include "absl/strings/str_join.h"
 #include "client/retry.h"
 #include "common/base/text.h"
 #include "common/run/clock.h"
@@ -78,6 +80,19 @@ bool Regions::IsOutdated(const std::string& address) {
   });
 }
 
+absl::Status Regions::Explain(const absl::Status& why) {
+  if (!absl::IsUnavailable(why)) return why;
+  std::vector<std::string> silent;
+  for (const auto& [name, region] : use()) {
+    if (WithRouter([&name](const Router& router) { return router.Answers(name); })) continue;
+    std::set<std::string> reasons;
+    for (const auto& [address, node] : region.nodes) reasons.insert(node.said);
+    silent.push_back(Text(name, ": ", absl::StrJoin(reasons, ", ")));
+  }
+  if (silent.empty()) return why;
+  return absl::UnavailableError(Text(why.message(), " (", absl::StrJoin(silent, "; "), ")"));
+}
+
 void Regions::AwaitNews(Instant deadline) {
   std::unique_lock lock(mutex_);
   const uint64_t seen = rounds_;
@@ -94,7 +109,7 @@ absl::StatusOr<Regions::Stream> Regions::Open(const Query& query, Instant deadli
   for (;;) {
     const Decision decision =
         WithRouter([&](Router& router) { return router.Choose(query, run::Now()); });
-    if (decision.kind == Decision::kRefuse) return decision.why;
+    if (decision.kind == Decision::kRefuse) return Explain(decision.why);
     if (decision.kind == Decision::kGo) {
       absl::StatusOr<Stream> stream = TryRegion(decision, query, deadline);
       if (!stream.ok() || *stream != nullptr) return stream;

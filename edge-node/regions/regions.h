@@ -42,6 +42,9 @@ class Regions {
       const Query& query, Instant deadline, const std::function<bool()>& is_cancelled);
   // The same where nothing has to be waited for; null: Open does it.
   std::unique_ptr<client::SqlStream> OpenNow(const Query& query);
+  // A router's error, with the reasons why the nodes of silent regions do not answer. It names no
+  // address, because clients see it before they have logged in.
+  absl::Status Explain(const absl::Status& why);
   // The node there broke off or refused.
   void Suspect(const std::string& address);
   // Whether a promotion has left the node's region behind.

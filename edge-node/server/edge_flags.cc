@@ -12,6 +12,8 @@
 #include "common/base/text.h"
 #include "common/rpc/channel.h"
 #include "common/rpc/flag_checks.h"
+#include "edge-node/server/edge_tls.h"
+#include "frontend/listeners_flags.h"
 
 namespace sextant::edge {
 namespace {
@@ -48,6 +50,7 @@ void AddReadYourWrites(CLI::App* app, ReadYourWrites* scope) {
 
 void AddEdgeFlags(CLI::App* app, EdgeFlags* flags) {
   rpc::AddCommonFlags(app, &flags->common);
+  app->final_callback(nullptr);  // the other servers' rule for TLS; the edge's is SetUpTls
   app->add_option("--node-name", flags->node, "Name of this node.")->capture_default_str();
   app->add_option("--region", flags->region_texts,
                   "A region and its compute nodes, NAME=HOST:PORT,HOST:PORT; may be repeated. List "
@@ -64,12 +67,13 @@ void AddEdgeFlags(CLI::App* app, EdgeFlags* flags) {
   AddReadYourWrites(app, &flags->http_reads);
   app->add_option("--mysql-listen", flags->mysql_listen,
                   "Serves SQL over the MySQL wire protocol, at HOST:PORT.");
+  frontend::AddListenerTlsFlags(app, &flags->listener_tls);
   app->add_option("--login-file", flags->login_file,
                   "File whose first line is the login of an admin, USER:PASSWORD, for a database "
                   "with users; SEXTANT_LOGIN in the environment does the same. No login is needed "
                   "with a certificate from the cluster's certificate authority (--tls-cert).");
   app->add_flag("--require-login", flags->needs_login,
-                "Requires a login even while there are no users. Always on with --tls-cert.");
+                "Requires a login even while there are no users. Always on with --tls-ca.");
   app->add_option(
          "--order-margin-ms", flags->margin_ms,
          "How much lower a region's round-trip time must be for it to be preferred over another.")
@@ -112,6 +116,7 @@ absl::Status CheckEdgeFlags(EdgeFlags* flags) {
     return absl::InvalidArgumentError("no listener: specify --http-listen, --mysql-listen or both");
   }
   ASSIGN_OR_RETURN(const client::Access access, client::ReadLogin(flags->login_file));
+  RETURN_IF_ERROR(SetUpTls(flags->common.tls, !access.login.empty(), &flags->listener_tls));
   if (access.login.empty()) return absl::OkStatus();
   ASSIGN_OR_RETURN(std::string header, auth::HeaderOf(access.login));
   rpc::UseLogin(std::move(header));

@@ -11,6 +11,7 @@
 #include "common/sql/memory_budget.h"
 #include "edge-node/sessions/read_your_writes.h"
 #include "frontend/http/http_flags.h"
+#include "frontend/listeners_tls.h"
 
 namespace sextant::edge {
 
@@ -25,6 +26,7 @@ struct EdgeFlags {
   std::string http_listen, mysql_listen;
   frontend::HttpFlags http;
   ReadYourWrites http_reads = ReadYourWrites::kAddress;
+  frontend::ListenerTls listener_tls;
   std::string login_file;
   bool needs_login = false;
   std::vector<std::string> region_texts;
@@ -37,7 +39,7 @@ struct EdgeFlags {
 };
 
 void AddEdgeFlags(CLI::App* app, EdgeFlags* flags);
-// INVALID_ARGUMENT: what no single flag's check has seen. Logs in to compute nodes, too.
+// INVALID_ARGUMENT: what no single flag's check has seen. Sets up TLS and the login, too.
 absl::Status CheckEdgeFlags(EdgeFlags* flags);
 
 }  // namespace sextant::edge

@@ -10,6 +10,7 @@
 #include "common/rpc/logging.h"
 #include "common/rpc/tls.h"
 #include "common/sql/memory_budget.h"
+#include "edge-node/server/edge_health.h"
 #include "edge-node/server/edge_status.h"
 
 namespace sextant::edge {
@@ -51,12 +52,15 @@ absl::Status EdgeNode::Start() {
         flags_.etcd, std::set<std::string>(everywhere.regions.begin(), everywhere.regions.end()),
         &regions_);
   }
-  RETURN_IF_ERROR(
-      listeners_.Start(flags_.http_listen, flags_.mysql_listen, listeners_.sql_handler()));
+  const frontend::HealthChecks health =
+      MakeHealthChecks(&regions_, &logins_, [this] { return CheckRoutesKnown(); });
+  RETURN_IF_ERROR(listeners_.Start(flags_.http_listen, flags_.mysql_listen,
+                                   listeners_.sql_handler(), flags_.listener_tls, health));
+  WarnOfPlaintext();
   rpc::ServerOptions options = flags_.common.server;
   options.lets_users_in = true;  // there is nothing but the health service
-  options.status = [this] {
-    return StatusJson(flags_.node, &regions_, logins_.CheckKnown(), routes_.get());
+  options.status = [this, health] {
+    return StatusJson(flags_.node, &regions_, logins_, health, routes_.get());
   };
   ASSIGN_OR_RETURN(server_,
                    rpc::Server::Start(options, {}, nullptr, {MakeRegionMetrics(&regions_)}));
@@ -85,6 +89,21 @@ void EdgeNode::WarnOfExposure() const {
         "ANYBODY WHO REACHES THIS EDGE MAY READ AND CHANGE EVERYTHING: it listens beyond this "
         "host, and the database has no users (docs/guides/security.md){}",
         rpc::Fields("listen", listen));
+  }
+}
+
+// Plain text that nobody has asked for, in front of a secure cluster.
+void EdgeNode::WarnOfPlaintext() const {
+  const frontend::ListenerTls& tls = flags_.listener_tls;
+  for (const auto& [protocol, listen] :
+       {std::pair(frontend::kHttpProtocol, flags_.http_listen),
+        std::pair(frontend::kMysqlProtocol, flags_.mysql_listen)}) {
+    const bool is_settled = frontend::HasTls(tls, protocol) || tls.IsPlaintext(protocol);
+    if (listen.empty() || !rpc::IsTlsOn() || is_settled) continue;
+    spdlog::warn(
+        "the edge has no certificate, so passwords and data of its clients are not encrypted: give "
+        "--frontend-tls-cert, or confirm with --frontend-plaintext{}",
+        rpc::Fields("protocol", protocol, "listen", listen));
   }
 }
 

@@ -30,6 +30,7 @@ class EdgeNode {
   absl::Status CheckRoutesKnown() const;
   void UsersChanged();
   void WarnOfExposure() const;
+  void WarnOfPlaintext() const;
   absl::Duration EverySecond();
 
   const EdgeFlags flags_;

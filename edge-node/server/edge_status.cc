@@ -30,6 +30,14 @@ View Look(Regions* regions) {
   });
 }
 
+Json HealthJson(const frontend::HealthChecks& health) {
+  const auto describe = [&health](absl::Status status) {
+    if (status.ok()) status = health.logins();
+    return status.ok() ? "ok" : std::string(status.message());
+  };
+  return {{"writer", describe(health.writer())}, {"reader", describe(health.reader())}};
+}
+
 class RegionMetrics final : public prometheus::Collectable {
  public:
   explicit RegionMetrics(Regions* regions) : regions_(*regions) {}
@@ -72,10 +80,13 @@ class RegionMetrics final : public prometheus::Collectable {
 
 }  // namespace
 
-std::string StatusJson(const std::string& node, Regions* regions, const absl::Status& users,
-                       const RouteWatch* watch) {
+std::string StatusJson(const std::string& node, Regions* regions, const EdgeLogins& logins,
+                       const frontend::HealthChecks& health, const RouteWatch* watch) {
   const View view = Look(regions);
+  const absl::Status users = logins.CheckKnown();
   Json status = {{"node", node},
+                 {"health", HealthJson(health)},
+                 {"login_refused", logins.IsEdgeRefused()},
                  {"users", users.ok() ? "known" : std::string(sextant::View(users.message()))},
                  {"regions", Json::object()},
                  {"routes", Json::object()}};

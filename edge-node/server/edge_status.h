@@ -4,9 +4,10 @@
 #include <memory>
 #include <string>
 
-#include "absl/status/status.h"
 #include "edge-node/regions/regions.h"
 #include "edge-node/routes/route_watch.h"
+#include "edge-node/sessions/edge_logins.h"
+#include "frontend/http/health_handler.h"
 
 namespace prometheus {
 class Collectable;
@@ -14,9 +15,9 @@ class Collectable;
 
 namespace sextant::edge {
 
-// `users`: why they are not known; OK: they are. `watch`: null: there is no etcd.
-std::string StatusJson(const std::string& node, Regions* regions, const absl::Status& users,
-                       const RouteWatch* watch);
+// `watch`: null: there is no etcd.
+std::string StatusJson(const std::string& node, Regions* regions, const EdgeLogins& logins,
+                       const frontend::HealthChecks& health, const RouteWatch* watch);
 
 // `regions` outlives it.
 std::shared_ptr<prometheus::Collectable> MakeRegionMetrics(Regions* regions);

@@ -17,6 +17,7 @@ namespace {
 
 constexpr absl::Duration kInterval = absl::Seconds(1);
 constexpr absl::Duration kRemembered = absl::Minutes(1);
+constexpr absl::Duration kLately = absl::Seconds(5);
 constexpr absl::Duration kPatience = absl::Seconds(2);
 
 // The rows of one query; users are few.
@@ -57,7 +58,7 @@ void EdgeLogins::Refresh() {
   if (!users.ok()) users = Read();  // elsewhere, if the node is gone
   if (users.ok() && cache_.Set(*users)) changed_();
   std::lock_guard lock(mutex_);
-  if (!users.ok() && trouble_.ok()) {
+  if (!users.ok() && users.status() != trouble_) {
     spdlog::warn("the users cannot be read{}", rpc::Fields("error", users.status()));
   }
   trouble_ = users.status();
@@ -73,11 +74,20 @@ absl::StatusOr<sql::Users> EdgeLogins::Read() {
   return users;
 }
 
-absl::Status EdgeLogins::CheckKnown() const {
-  if (cache_.age() < kRemembered) return absl::OkStatus();
+absl::Status EdgeLogins::CheckReadWithin(absl::Duration limit) const {
+  if (cache_.age() < limit) return absl::OkStatus();
   std::lock_guard lock(mutex_);
-  return absl::UnavailableError(
-      Text("the edge cannot read the users from any region: ", trouble_.message()));
+  return absl::UnavailableError(Text("the edge cannot read the users from any region: ",
+                                     trouble_.ok() ? "the answer is late" : trouble_.message()));
+}
+
+absl::Status EdgeLogins::CheckKnown() const { return CheckReadWithin(kRemembered); }
+
+absl::Status EdgeLogins::CheckReadLately() const { return CheckReadWithin(kLately); }
+
+bool EdgeLogins::IsEdgeRefused() const {
+  std::lock_guard lock(mutex_);
+  return absl::IsUnauthenticated(trouble_) || absl::IsPermissionDenied(trouble_);
 }
 
 absl::StatusOr<auth::Login> EdgeLogins::LetIn(absl::StatusOr<auth::Login> login) const {

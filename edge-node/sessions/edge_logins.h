@@ -28,6 +28,10 @@ class EdgeLogins final : public auth::Authenticator {
   void Stop() { cache_.Stop(); }
   // OK: the users are known.
   absl::Status CheckKnown() const;
+  // OK: they were read within the last seconds, so a region has answered a query.
+  absl::Status CheckReadLately() const;
+  // Whether the last attempt failed for the edge's own login, or for the lack of one.
+  bool IsEdgeRefused() const;
 
   // --- Authenticator
   bool IsLoginRequired() const override;
@@ -42,6 +46,7 @@ class EdgeLogins final : public auth::Authenticator {
   absl::Status Check(const auth::Login& login) const override { return cache_.book().Check(login); }
 
  private:
+  absl::Status CheckReadWithin(absl::Duration limit) const;
   void Refresh();
   absl::StatusOr<sql::Users> Read();
   absl::StatusOr<auth::Login> LetIn(absl::StatusOr<auth::Login> login) const;

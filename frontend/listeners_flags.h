@@ -1,0 +1,29 @@
+// The flags of ListenerTls, which compute nodes and edges share. Inline, because only the two files
+// that define these programs' flags pay for CLI11.
+#pragma once
+
+#include <CLI/CLI.hpp>
+
+#include "frontend/listeners_tls.h"
+
+namespace sextant::frontend {
+
+inline void AddListenerTlsFlags(CLI::App* app, ListenerTls* tls) {
+  CLI::Option* const cert =
+      app->add_option("--frontend-tls-cert", tls->cert,
+                      "PEM file of the certificate that HTTP and MySQL clients are shown, from any "
+                      "authority. It is reloaded when it changes. [the file of --tls-cert]")
+          ->type_name("FILE");
+  app->add_option("--frontend-tls-key", tls->key,
+                  "PEM file of its private key. [the file of --frontend-tls-cert]")
+      ->type_name("FILE")
+      ->needs(cert);
+  app->add_option("--frontend-plaintext", tls->plaintext,
+                  "Protocols that are served without TLS although the node has a certificate, "
+                  "such as behind a balancer that terminates TLS.")
+      ->type_name("PROTOCOL,...")
+      ->delimiter(',')
+      ->check(CLI::IsMember({kHttpProtocol, kMysqlProtocol}));
+}
+
+}  // namespace sextant::frontend
