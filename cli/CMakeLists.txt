@@ -25,6 +25,7 @@ sextant_binary(sextant RPC
           command/cluster_status.cc command/compare_command.cc command/compute_nodes.cc command/config_file.cc command/context.cc command/edge_routes.cc
           command/fault_command.cc command/misc_command.cc command/ping_command.cc
           command/promote_command.cc command/region_command.cc command/region_list.cc command/region_rejoin.cc command/region_relay.cc command/region_start.cc command/route_command.cc command/route_options.cc command/segment_command.cc command/sql_command.cc
+          command/cluster_addresses.cc command/cluster_edge.cc
           command/storage_export.cc command/terminal.cc
           command/downgrade_check.cc command/region_reads.cc command/restore_cluster.cc command/rolling_restart.cc
           command/upgrade_command.cc command/usage_error.cc command/user_command.cc

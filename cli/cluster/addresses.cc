@@ -69,7 +69,17 @@ absl::Status GiveAddresses(ClusterState* state) {
     node.listen = *next++;
     node.metrics = *next++;
   }
+  if (state->edge.has_value()) RETURN_IF_ERROR(GiveEdgeAddresses(&*state->edge));
   return AssignListeners(state);
+}
+
+absl::Status GiveEdgeAddresses(NodeState* edge) {
+  ASSIGN_OR_RETURN(const std::vector<std::string> addresses, PickAddresses(4));
+  edge->listen = addresses[0];
+  edge->metrics = addresses[1];
+  edge->http = addresses[2];
+  edge->mysql = addresses[3];
+  return absl::OkStatus();
 }
 
 absl::Status AssignListeners(ClusterState* state) {

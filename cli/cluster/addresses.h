@@ -17,10 +17,12 @@ namespace sextant::cli {
 // have one are passed over, and those that the kernel gives away by itself (32768 and above) too.
 absl::StatusOr<std::vector<std::string>> PickAddresses(size_t count);
 
-// Gives every node of `state` new ones.
+// Gives every node of `state` new ones, and its edge.
 absl::Status GiveAddresses(ClusterState* state);
 // The compute nodes alone get new ones for the clients of libSQL and MySQL.
 absl::Status AssignListeners(ClusterState* state);
+// The edge alone gets new ones.
+absl::Status GiveEdgeAddresses(NodeState* edge);
 
 // Whether a server could listen at `address` now.
 bool CanListen(const std::string& address);

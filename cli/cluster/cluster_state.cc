@@ -23,10 +23,11 @@ using Json = nlohmann::ordered_json;
 
 Json NodeToJson(const NodeState& node) {
   return {{"name", node.name},
-          {"role", node.is_writer() ? "writer"
-                   : node.is_reader ? "reader"
-                   : node.is_spare  ? "spare"
-                                    : "storage"},
+          {"role", node.is_edge()     ? "edge"
+                   : node.is_writer() ? "writer"
+                   : node.is_reader   ? "reader"
+                   : node.is_spare    ? "spare"
+                                      : "storage"},
           {"zone", node.zone},
           {"listen", node.listen},
           {"metrics", node.metrics},
@@ -56,11 +57,19 @@ void DropStrangers(const std::string& dir, ClusterState* state) {
   const Home here = HomeOf(dir);
   const bool is_noted = !state->home.folder.empty();
   state->is_copy = is_noted && state->home.folder != here.folder;
-  for (NodeState& node : state->nodes) {
+  for (NodeState* node : state->servers()) {
     const bool is_ours =
-        is_noted ? state->home == here : IsStartedFor(node.process, ReadyPath(dir, node.name));
-    if (!is_ours) node.process = {};
+        is_noted ? state->home == here : IsStartedFor(node->process, ReadyPath(dir, node->name));
+    if (!is_ours) node->process = {};
   }
+}
+
+template <typename State>
+auto ServersOf(State& state) {
+  std::vector<decltype(state.nodes.data())> servers;
+  for (auto& node : state.nodes) servers.push_back(&node);
+  if (state.edge.has_value()) servers.push_back(&*state.edge);
+  return servers;
 }
 
 // Needs no free space, unlike an atomic write.
@@ -81,9 +90,12 @@ const NodeState& ClusterState::writer() const {
   return nodes.front();
 }
 
+std::vector<const NodeState*> ClusterState::servers() const { return ServersOf(*this); }
+std::vector<NodeState*> ClusterState::servers() { return ServersOf(*this); }
+
 bool ClusterState::is_stopped() const {
-  return std::all_of(nodes.begin(), nodes.end(), [](const NodeState& node) {
-    return StateOf(node.process) == ProcessState::kStopped;
+  return std::ranges::all_of(servers(), [](const NodeState* node) {
+    return StateOf(node->process) == ProcessState::kStopped;
   });
 }
 
@@ -155,6 +167,7 @@ std::string StateToJson(const ClusterState& state) {
                {"programs", state.programs},
                {"programs_before", state.programs_before},
                {"nodes", std::move(nodes)}};
+  if (state.edge.has_value()) json["edge"] = NodeToJson(*state.edge);
   if (state.features.has_value()) json["features"] = *state.features;
   return JsonText(json, 2) + "\n";
 }
@@ -185,6 +198,7 @@ absl::StatusOr<ClusterState> StateFromJson(const std::string& text) {
       state.features = json.at("features").get<std::vector<std::string>>();
     }
     for (const Json& node : json.at("nodes")) state.nodes.push_back(NodeFromJson(node));
+    if (json.contains("edge")) state.edge = NodeFromJson(json.at("edge"));
     const auto is_writer = [](const NodeState& node) { return node.is_writer(); };
     if (std::count_if(state.nodes.begin(), state.nodes.end(), is_writer) != 1) {
       return absl::InvalidArgumentError("it does not name exactly one writer");
@@ -267,21 +281,21 @@ absl::StatusOr<std::vector<std::string>> ResolveTargets(const ClusterState& stat
   std::set<std::string> wanted;
   for (const std::string& target : targets) {
     bool is_known = false;
-    for (const NodeState& node : state.nodes) {
-      if (target == "all" || target == node.name || (!node.is_compute() && target == node.zone)) {
-        wanted.insert(node.name);
+    for (const NodeState* node : state.servers()) {
+      if (target == "all" || target == node->name || (!target.empty() && target == node->zone)) {
+        wanted.insert(node->name);
         is_known = true;
       }
     }
     if (is_known) continue;
     std::string known;
-    for (const NodeState& node : state.nodes) known += node.name + " ";
+    for (const NodeState* node : state.servers()) known += node->name + " ";
     return absl::InvalidArgumentError(Text("no node or zone called '", target, "': there are ",
                                            known, "and the zones az1 az2 az3, and all"));
   }
   std::vector<std::string> names;
-  for (const NodeState& node : state.nodes) {
-    if (wanted.count(node.name) > 0) names.push_back(node.name);
+  for (const NodeState* node : state.servers()) {
+    if (wanted.count(node->name) > 0) names.push_back(node->name);
   }
   return names;
 }

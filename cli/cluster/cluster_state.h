@@ -23,11 +23,12 @@
 namespace sextant::cli {
 
 inline constexpr char kWriterName[] = "writer";
+inline constexpr char kEdgeName[] = "edge";
 inline constexpr char kSourceName[] = "source";  // of the traditional path
 
 struct NodeState {
   std::string name;        // "az1-a", "writer", "reader-1"
-  std::string zone;        // "az1"; empty for compute nodes
+  std::string zone;        // "az1"; empty for compute nodes and the edge
   std::string listen;      // gRPC, "127.83.12.7:20001"
   std::string metrics;     // HTTP
   std::string http;        // of a compute node: SQL by libSQL's protocol; empty: an old folder's
@@ -35,7 +36,8 @@ struct NodeState {
   ProcessId process;       // last one started
   bool is_spare = false;   // a storage node that the volume is not founded on
   bool is_reader = false;  // made to read, or a replica; who writes now is for the nodes to say
-  bool is_compute() const { return zone.empty(); }
+  bool is_edge() const { return name == kEdgeName; }
+  bool is_compute() const { return zone.empty() && !is_edge(); }
   bool is_writer() const { return is_compute() && !is_reader; }  // made to write
 };
 
@@ -59,7 +61,9 @@ struct ClusterState {
   // Set once the writer has been open for the first time: the volume exists.
   bool is_volume_created = false;
   std::vector<NodeState> nodes;  // storage nodes in zone order, the writer, the readers
-  Home home;                     // where and when it was written; empty: by an old release
+  // Apart from the nodes, for the commands of earlier releases would take it for a second writer.
+  std::optional<NodeState> edge;
+  Home home;  // where and when it was written; empty: by an old release
   // It was written elsewhere: the addresses are those of the folder that this one is a copy of.
   bool is_copy = false;
   bool is_secure = false;  // its nodes speak TLS (security.h)
@@ -71,7 +75,10 @@ struct ClusterState {
   std::optional<std::vector<std::string>> features;
 
   const NodeState& writer() const;
-  bool is_stopped() const;  // none of its nodes runs
+  // The nodes, and then the edge.
+  std::vector<const NodeState*> servers() const;
+  std::vector<NodeState*> servers();
+  bool is_stopped() const;  // none of its servers runs
   std::vector<std::string> StorageAddresses() const;
   std::vector<std::string> ComputeAddresses() const;
 };
@@ -98,7 +105,8 @@ absl::StatusOr<ClusterState> LoadState(const std::string& dir);
 // Notes in it that its processes and addresses are those of `dir`.
 absl::Status SaveState(const std::string& dir, ClusterState* state);
 
-// The nodes that `targets` name: a node, a zone ("az1") or "all". In the state's order, each once.
+// The nodes that `targets` name: a node, the edge, a zone ("az1") or "all". In the state's order,
+// each once.
 // INVALID_ARGUMENT names what is unknown and what there is.
 absl::StatusOr<std::vector<std::string>> ResolveTargets(const ClusterState& state,
                                                         const std::vector<std::string>& targets);

@@ -1,4 +1,4 @@
-// The flags of sextant-storage-node and sextant-compute-node, as a local cluster sets them.
+// The flags of the servers, as a local cluster sets them.
 #include "cli/cluster/launch_command.h"
 
 #include <unistd.h>
@@ -24,8 +24,7 @@ const std::vector<std::string> kOwnVariables = {
 std::vector<std::string> NodeCommand(const Binaries& binaries, const std::string& dir,
                                      const ClusterState& state, const NodeState& node,
                                      const std::string& log_level, const LaunchChanges& changes) {
-  std::vector<std::string> command = {node.is_compute() ? binaries.compute_node
-                                                        : binaries.storage_node};
+  std::vector<std::string> command = {binaries.ProgramOf(node)};
   const auto flag = [&command](const char* name, std::string value) {
     command.push_back(name);
     command.push_back(std::move(value));
@@ -41,6 +40,12 @@ std::vector<std::string> NodeCommand(const Binaries& binaries, const std::string
   if (state.is_secure) {
     flag("--tls-cert", CertificatePath(".", node.name));
     flag("--tls-ca", AuthorityPath("."));
+  }
+  if (node.is_edge()) {
+    flag("--http-listen", node.http);
+    flag("--mysql-listen", node.mysql);
+    command.insert(command.end(), changes.flags.begin(), changes.flags.end());
+    return command;
   }
   if (!node.is_compute()) {
     flag("--zone", node.zone);
@@ -82,14 +87,28 @@ std::vector<std::string> NodeCommand(const Binaries& binaries, const std::string
 }
 
 // By the environment, for a release that does not know them would refuse the flags. What the user
-// has set there stands.
-std::vector<std::string> WithDoors(const NodeState& node, std::vector<std::string> environment) {
+// has set there stands, unless it is meant for the edge.
+std::vector<std::string> WithListeners(const ClusterState& state, const NodeState& node,
+                                       std::vector<std::string> environment) {
   for (const auto& [name, address] :
        {std::pair(kHttpVariable, node.http), std::pair(kMysqlVariable, node.mysql)}) {
     const std::string prefix = Text(name, "=");
     const auto is_given = [&prefix](const std::string& entry) { return entry.starts_with(prefix); };
-    if (address.empty() || std::getenv(name) != nullptr) continue;
+    if (address.empty() || (std::getenv(name) != nullptr && !state.edge.has_value())) continue;
     if (std::ranges::none_of(environment, is_given)) environment.push_back(prefix + address);
+  }
+  return environment;
+}
+
+// Without a certificate, the edge reads the users by the login of whoever starts it.
+std::vector<std::string> WithLogin(std::vector<std::string> environment) {
+  if (const char* login = std::getenv(kLoginVariable); login != nullptr) {
+    environment.push_back(Text(kLoginVariable, "=", login));
+  }
+  if (const char* file = std::getenv("SEXTANT_LOGIN_FILE"); file != nullptr && *file != '\0') {
+    std::error_code ignored;  // the edge then reports the file
+    environment.push_back(
+        Text("SEXTANT_LOGIN_FILE=", std::filesystem::absolute(file, ignored).string()));
   }
   return environment;
 }
@@ -123,11 +142,20 @@ absl::StatusOr<Binaries> FindBinaries(std::string folder) {
 LaunchOptions NodeLaunch(const Binaries& binaries, const std::string& dir,
                          const ClusterState& state, const NodeState& node,
                          const std::string& log_level, const LaunchChanges& changes) {
-  return {.command = NodeCommand(binaries, dir, state, node, log_level, changes),
-          .log_file = LogPath(dir, node.name),
-          .drop_environment = kOwnVariables,
-          .add_environment = WithDoors(node, changes.environment),
-          .directory = dir};
+  LaunchOptions launch{.command = NodeCommand(binaries, dir, state, node, log_level, changes),
+                       .log_file = LogPath(dir, node.name),
+                       .drop_environment = kOwnVariables,
+                       .add_environment = changes.environment,
+                       .directory = dir};
+  if (state.edge.has_value()) {
+    launch.drop_environment.insert(launch.drop_environment.end(), {kHttpVariable, kMysqlVariable});
+  }
+  if (!node.is_edge()) {
+    launch.add_environment = WithListeners(state, node, changes.environment);
+  } else if (!state.is_secure) {
+    launch.add_environment = WithLogin(changes.environment);
+  }
+  return launch;
 }
 
 }  // namespace sextant::cli

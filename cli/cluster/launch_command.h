@@ -15,6 +15,11 @@ struct Binaries {
   std::string storage_node;
   std::string compute_node;
   std::string folder;
+  // Not every release has it.
+  std::string edge_node() const { return folder + "/sextant-edge-node"; }
+  std::string ProgramOf(const NodeState& node) const {
+    return node.is_edge() ? edge_node() : node.is_compute() ? compute_node : storage_node;
+  }
 };
 // The server binaries in `folder`; if it is empty, in $SEXTANT_BIN_DIR or beside this one.
 // NOT_FOUND names the folder looked at.
@@ -28,9 +33,11 @@ struct LaunchChanges {
   std::vector<std::string> environment;  // NAME=VALUE, of variables that this process lacks
 };
 
-// Where users want libSQL's and MySQL's clients served, in place of a node's own addresses.
+// Where users want libSQL's and MySQL's clients served, in place of a node's own addresses. In a
+// cluster with an edge they are the edge's (local_edge.h).
 inline constexpr char kHttpVariable[] = "SEXTANT_HTTP_LISTEN";
 inline constexpr char kMysqlVariable[] = "SEXTANT_MYSQL_LISTEN";
+inline constexpr char kLoginVariable[] = "SEXTANT_LOGIN";
 
 // How to launch `node` of the cluster in `dir`, which is absolute; `log_level` may be empty (the
 // server's default). It runs in `dir` and names its data from there: if the folder is renamed, the

@@ -12,6 +12,7 @@
 #include "absl/time/clock.h"
 #include "cli/cluster/addresses.h"
 #include "cli/cluster/launch_command.h"
+#include "cli/cluster/local_edge.h"
 #include "cli/cluster/regions.h"
 #include "cli/cluster/security.h"
 #include "cli/cluster/zone_latencies.h"
@@ -31,6 +32,8 @@ namespace {
 
 namespace fs = std::filesystem;
 using Names = std::vector<std::string>;
+
+constexpr absl::Duration kEdgeGrace = absl::Seconds(10);
 
 bool Contains(const Names& names, const std::string& name) {
   return std::find(names.begin(), names.end(), name) != names.end();
@@ -151,7 +154,8 @@ bool WaitForState(ProcessId process, ProcessState state) {
 std::vector<NodeOutcome> SignalNodes(const ClusterState& cluster, const Names& names, int signal,
                                      ProcessState state, const std::string& did) {
   std::vector<NodeOutcome> outcomes;
-  for (const NodeState& node : cluster.nodes) {
+  for (const NodeState* server : cluster.servers()) {
+    const NodeState& node = *server;
     if (!Contains(names, node.name)) continue;
     const ProcessState before = StateOf(node.process);
     if (before == state || before == ProcessState::kStopped) {
@@ -163,7 +167,8 @@ std::vector<NodeOutcome> SignalNodes(const ClusterState& cluster, const Names& n
     const absl::Status sent = Signal(node.process, signal);
     outcomes.push_back({node.name, sent.ok() ? did : std::string(View(sent.message())), sent.ok()});
   }
-  for (const NodeState& node : cluster.nodes) {
+  for (const NodeState* server : cluster.servers()) {
+    const NodeState& node = *server;
     const auto is_signalled = [&](const NodeOutcome& o) {
       return o.node == node.name && o.did == did;
     };
@@ -206,6 +211,7 @@ absl::StatusOr<LocalCluster> LocalCluster::OpenOrCreate(const std::string& dir,
     ASSIGN_OR_RETURN(state, CreateState(path, requested));
   }
   LocalCluster cluster(path, std::move(lock), std::move(state), std::move(progress));
+  RETURN_IF_ERROR(cluster.SetEdge(requested.has_edge));
   if (requested.is_secure && !cluster.state_.is_secure) {
     RETURN_IF_ERROR(cluster.EnsureOwnAddresses());  // the certificates name them
     cluster.state_.is_secure = true;
@@ -225,9 +231,22 @@ absl::StatusOr<LocalCluster> LocalCluster::Open(const std::string& dir, absl::Du
   return LocalCluster(path, std::move(lock), std::move(state), std::move(progress));
 }
 
+absl::Status LocalCluster::SetEdge(std::optional<bool> is_wanted) {
+  if (!is_wanted.value_or(false) && !state_.edge.has_value()) return absl::OkStatus();
+  RETURN_IF_ERROR(EnsureOwnAddresses());  // saving the state forgets that the folder is a copy
+  if (is_wanted.value_or(true)) {
+    ASSIGN_OR_RETURN(state_.edge, WantedEdge(state_));
+  } else if (const NodeOutcome stop = Stop({kEdgeName}, kEdgeGrace).front(); stop.is_ok) {
+    state_.edge.reset();
+  } else {
+    return absl::UnavailableError(Text("the edge ", stop.did));
+  }
+  return SaveState(dir_, &state_);
+}
+
 NodeState* LocalCluster::FindNode(const std::string& name) {
-  for (NodeState& node : state_.nodes) {
-    if (node.name == name) return &node;
+  for (NodeState* node : state_.servers()) {
+    if (node->name == name) return node;
   }
   SEXTANT_CHECK(false) << "no node " << name;
   return nullptr;
@@ -264,7 +283,8 @@ absl::Status LocalCluster::LaunchNode(NodeState* node, const std::string& log_le
   ASSIGN_OR_RETURN(const Binaries binaries, FindBinaries(state_.programs));
   std::error_code ignored;  // if it cannot be removed, its pid will not match
   fs::remove(ReadyPath(dir_, node->name), ignored);
-  ASSIGN_OR_RETURN(Names all_flags, RegionFlags(dir_, state_, *node));
+  ASSIGN_OR_RETURN(Names all_flags,
+                   node->is_edge() ? EdgeFlags(dir_, state_) : RegionFlags(dir_, state_, *node));
   all_flags.insert(all_flags.end(), flags.begin(), flags.end());
   ASSIGN_OR_RETURN(const Latencies zones, LoadLatencies(dir_));
   const auto route = [&](const NodeState& from, const NodeState& to) {
@@ -312,11 +332,12 @@ absl::StatusOr<std::vector<NodeOutcome>> LocalCluster::Start(const Names& names,
   return outcomes;
 }
 
-void LocalCluster::StopGroup(const Names& names, bool compute, absl::Duration grace,
-                             std::vector<NodeOutcome>* outcomes) {
+void LocalCluster::StopGroup(const Names& names, bool (*belongs)(const NodeState&),
+                             absl::Duration grace, std::vector<NodeOutcome>* outcomes) {
   std::vector<const NodeState*> asked;
-  for (const NodeState& node : state_.nodes) {
-    if (node.is_compute() != compute || !Contains(names, node.name)) continue;
+  for (const NodeState* server : state_.servers()) {
+    const NodeState& node = *server;
+    if (!belongs(node) || !Contains(names, node.name)) continue;
     if (!Signal(node.process, SIGTERM).ok()) {
       outcomes->push_back({node.name, "was stopped"});
       continue;
@@ -340,8 +361,12 @@ void LocalCluster::StopGroup(const Names& names, bool compute, absl::Duration gr
 
 std::vector<NodeOutcome> LocalCluster::Stop(const Names& names, absl::Duration grace) {
   std::vector<NodeOutcome> outcomes;
-  StopGroup(names, /*compute=*/true, grace, &outcomes);
-  StopGroup(names, /*compute=*/false, grace, &outcomes);
+  const auto stop = [&](bool (*belongs)(const NodeState&)) {
+    StopGroup(names, belongs, grace, &outcomes);
+  };
+  stop([](const NodeState& node) { return node.is_edge(); });
+  stop([](const NodeState& node) { return node.is_compute(); });
+  stop([](const NodeState& node) { return !node.zone.empty(); });
   return outcomes;
 }
 

@@ -1,4 +1,4 @@
-// LocalCluster: storage nodes and compute nodes as processes of this machine, kept in one folder.
+// LocalCluster: the nodes and the edge as processes of this machine, kept in one folder.
 //
 // Starts, stops and disturbs processes; asks them nothing but their ready files (whether the writer
 // serves is asked with status_client.h). Changes to the folder are made under its lock; signals
@@ -32,9 +32,10 @@ struct RequestedSettings {
   std::optional<std::string> mode;
   std::optional<uint32_t> replicas;
   std::optional<uint32_t> semi_sync_acks;
-  bool is_secure = false;    // also of a cluster that was made without, if it is stopped
-  std::string region;        // of a new cluster; empty: it is the only one
-  bool makes_volume = true;  // false: a region that begins with the log of another one
+  std::optional<bool> has_edge;  // also of a cluster that was made otherwise
+  bool is_secure = false;        // also of a cluster that was made without, if it is stopped
+  std::string region;            // of a new cluster; empty: it is the only one
+  bool makes_volume = true;      // false: a region that begins with the log of another one
 };
 
 // What became of one node.
@@ -71,7 +72,8 @@ class LocalCluster {
                                                  const std::vector<std::string>& environment = {});
   // Before anything is started: a copied folder names the addresses of the original.
   absl::Status EnsureOwnAddresses();
-  // SIGTERM to the compute nodes, then to the storage nodes; SIGKILL to what outlives `grace`.
+  // SIGTERM to the edge, the compute nodes and then the storage nodes; SIGKILL to what outlives
+  // `grace`.
   std::vector<NodeOutcome> Stop(const std::vector<std::string>& names, absl::Duration grace);
   // Nodes that are started from now on run the programs in `folder`; if it is empty, those beside
   // this one. `features`: theirs (programs.h). NOT_FOUND: there are none.
@@ -83,13 +85,15 @@ class LocalCluster {
 
  private:
   LocalCluster(std::string dir, FolderLock lock, ClusterState state, Progress progress);
+  // Adds, moves or removes the edge (local_edge.h); nullopt: the cluster keeps or lacks it.
+  absl::Status SetEdge(std::optional<bool> is_wanted);
   NodeState* FindNode(const std::string& name);
   std::string RunningPrograms() const;
   absl::Status LaunchNode(NodeState* node, const std::string& log_level,
                           const std::vector<std::string>& flags,
                           const std::vector<std::string>& environment);
-  void StopGroup(const std::vector<std::string>& names, bool compute, absl::Duration grace,
-                 std::vector<NodeOutcome>* outcomes);
+  void StopGroup(const std::vector<std::string>& names, bool (*belongs)(const NodeState&),
+                 absl::Duration grace, std::vector<NodeOutcome>* outcomes);
 
   std::string dir_;
   FolderLock lock_;

@@ -151,7 +151,8 @@ absl::StatusOr<Environment> SettingsOf(const NodeState& node) {
            (name == kMysqlVariable && value == node.mysql);
   });
   if (settings.empty()) return settings;
-  ASSIGN_OR_RETURN(const std::set<std::string> known, VariablesOf(ProgramOf(node)));
+  ASSIGN_OR_RETURN(std::set<std::string> known, VariablesOf(ProgramOf(node)));
+  if (node.is_edge()) known.insert(kLoginVariable);  // which has no flag
   std::erase_if(settings, [&known](const auto& setting) { return !known.contains(setting.first); });
   return settings;
 }

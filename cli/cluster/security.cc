@@ -62,11 +62,12 @@ absl::Status EnsureCertificates(const std::string& dir, const ClusterState& stat
   if (!state.region.empty()) RETURN_IF_ERROR(ShareAuthority(dir));
   RETURN_IF_ERROR(auth::MakeAuthority(folder));
   RETURN_IF_ERROR(Ensure(folder, kOperator, {}));
-  for (const NodeState& node : state.nodes) {
-    std::vector<std::string> hosts = {HostOf(node.listen), "localhost", "127.0.0.1"};
+  for (const NodeState* node : state.servers()) {
+    std::vector<std::string> hosts = {HostOf(node->listen), "localhost", "127.0.0.1"};
     // Programs and browsers come in by HTTP at another address of this host.
-    if (!node.http.empty()) hosts.push_back(HostOf(node.http));
-    RETURN_IF_ERROR(Ensure(folder, node.name, hosts));
+    if (!node->http.empty()) hosts.push_back(HostOf(node->http));
+    if (node->is_edge()) hosts.push_back(HostOf(node->mysql));
+    RETURN_IF_ERROR(Ensure(folder, node->name, hosts));
   }
   return absl::OkStatus();
 }

@@ -1,15 +1,13 @@
 // `sextant cluster ...`: verbs that change the processes of a local cluster. Status has its own
 // file.
-#include <cstdlib>
 #include <iostream>
 #include <nlohmann/json.hpp>
 
 #include "absl/time/clock.h"
-#include "cli/cluster/launch_command.h"
 #include "cli/cluster/local_cluster.h"
 #include "cli/cluster/regions.h"
-#include "cli/cluster/security.h"
 #include "cli/cluster/zone_latencies.h"
+#include "cli/command/cluster_addresses.h"
 #include "cli/command/cluster_start.h"
 #include "cli/command/cluster_status.h"
 #include "cli/command/context.h"
@@ -40,24 +38,6 @@ struct ClusterFlags {
 
 void PrintProgress(const std::string& line) { std::cerr << line << std::endl; }
 
-Json NodesJson(const ClusterState& state) {
-  Json nodes = Json::array();
-  for (const NodeState& node : state.nodes) {
-    nodes.push_back({{"name", node.name},
-                     {"role", node.is_writer() ? "writer"
-                              : node.is_reader ? "reader"
-                                               : "storage"},
-                     {"zone", node.zone},
-                     {"listen", node.listen},
-                     {"metrics", node.metrics},
-                     {"http", node.http},
-                     {"mysql", node.mysql},
-                     {"pid", node.process.pid},
-                     {"process", ToString(StateOf(node.process))}});
-  }
-  return nodes;
-}
-
 int PrintOutcomes(const GlobalOptions& options, const std::vector<NodeOutcome>& outcomes) {
   bool is_ok = true;
   Json json = Json::array();
@@ -68,36 +48,6 @@ int PrintOutcomes(const GlobalOptions& options, const std::vector<NodeOutcome>& 
   }
   if (options.json()) PrintJson(Json({{"nodes", json}}));
   return is_ok ? kExitOk : kExitFailed;
-}
-
-void PrintUp(const GlobalOptions& options, const LocalCluster& cluster, bool is_serving) {
-  const NodeState& writer = cluster.state().writer();
-  if (options.json()) {
-    PrintJson(Json({{"dir", cluster.dir()},
-                    {"endpoint", writer.listen},
-                    {"serving", is_serving},
-                    {"nodes", NodesJson(cluster.state())}}));
-    return;
-  }
-  std::cout << "cluster is up in " << cluster.dir() << "; the " << writer.name << " "
-            << (is_serving ? "serves at " : "was started at ") << writer.listen << "\n";
-  for (const NodeState& node : cluster.state().nodes) {
-    if (node.is_reader) std::cout << node.name << " at " << node.listen << "\n";
-  }
-  if (std::getenv(kHttpVariable) == nullptr) {
-    std::cout << "the console is at http" << (cluster.state().is_secure ? "s" : "") << "://"
-              << writer.http << "/console\n";
-  }
-  if (std::getenv(kHttpVariable) == nullptr && std::getenv(kMysqlVariable) == nullptr) {
-    std::cout << "clients of libSQL reach the " << writer.name << " at http"
-              << (cluster.state().is_secure ? "s" : "") << "://" << writer.http
-              << ", those of MySQL at " << writer.mysql << "\n";
-  }
-  if (!cluster.state().is_secure) return;
-  std::cout << "the cluster uses TLS, and anyone who can read its folder has full access; clients "
-               "verify it with "
-            << AuthorityPath(cluster.dir())
-            << "\nand log in as users: `sextant user add NAME --role writer` creates one\n";
 }
 
 // A flag that is of the other kind of cluster does nothing.
@@ -146,7 +96,7 @@ absl::Status Up(const GlobalOptions& options, const ClusterFlags& flags) {
     std::cout << "the regions are up in " << options.dir << ": `sextant region list --dir "
               << options.dir << "` shows them, and --dir " << options.dir
               << "/REGION selects one of them for a command\n";
-    return absl::OkStatus();
+    return PrintEdgesOfRegions(options.dir);
   }
   if (flags.settings.is_secure) RETURN_IF_ERROR(CheckMayBecomeSecure(options.dir));
   ASSIGN_OR_RETURN(LocalCluster cluster,
@@ -302,6 +252,10 @@ void AddUp(CLI::App* noun, Cli* cli, ClusterFlags* flags) {
                                          "Size of a page (new clusters only).")
       ->type_name("SIZE")
       ->default_str("4KiB");
+  verb->add_flag_function(
+      "--edge,!--no-edge", [flags](int64_t count) { flags->settings.has_edge = count > 0; },
+      "Adds an edge, whose addresses for MySQL and HTTP survive failovers; one per region. The "
+      "cluster keeps it until --no-edge.");
   verb->add_flag("--secure", flags->settings.is_secure,
                  "Requires a cluster certificate or a user login, and encrypts all connections; "
                  "also works on a stopped cluster that was created without it.");

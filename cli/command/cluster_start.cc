@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "cli/cluster/programs.h"
+#include "cli/command/cluster_edge.h"
 #include "cli/command/terminal.h"
 #include "client/admin/status_client.h"
 #include "common/base/status.h"
@@ -65,7 +66,8 @@ absl::Status WaitForComputeNodes(LocalCluster* cluster, const Names& names, absl
     RETURN_IF_ERROR(WaitUntilServing(*cluster, node, deadline));
     if (node.is_writer()) RETURN_IF_ERROR(cluster->MarkVolumeCreated());
   }
-  return absl::OkStatus();
+  const bool has_edge = std::ranges::count(names, kEdgeName) > 0;
+  return has_edge ? WaitForEdge(*cluster, deadline) : absl::OkStatus();
 }
 
 absl::Status CheckPrograms(LocalCluster* cluster) {
@@ -92,7 +94,10 @@ absl::Status StartAll(LocalCluster* cluster, const std::string& log_level, bool 
       NamesOf(cluster->state(), [](const NodeState& node) { return node.is_compute(); });
   RETURN_IF_ERROR(cluster->Start(storage, log_level, timeout).status());
   RETURN_IF_ERROR(cluster->Start(compute, log_level, timeout).status());
-  return no_wait ? absl::OkStatus() : WaitForComputeNodes(cluster, compute, deadline);
+  if (!no_wait) RETURN_IF_ERROR(WaitForComputeNodes(cluster, compute, deadline));
+  if (!cluster->state().edge.has_value()) return absl::OkStatus();
+  RETURN_IF_ERROR(cluster->Start({kEdgeName}, log_level, timeout).status());
+  return no_wait ? absl::OkStatus() : WaitForEdge(*cluster, deadline);
 }
 
 }  // namespace sextant::cli

@@ -10,8 +10,9 @@
 
 namespace sextant::cli {
 
-// Waits for those of `names` that are compute nodes, the writer before the readers: a reader serves
-// when it has found somebody to follow. UNAVAILABLE: one does not serve by then, or has ended.
+// Waits for those of `names` that serve SQL, the writer before the readers, and the edge last: a
+// reader serves when it has found somebody to follow. UNAVAILABLE: one does not serve by then, or
+// has ended. PERMISSION_DENIED: the edge needs a login.
 absl::Status WaitForComputeNodes(LocalCluster* cluster, const std::vector<std::string>& names,
                                  absl::Time deadline);
 
@@ -19,7 +20,8 @@ absl::Status WaitForComputeNodes(LocalCluster* cluster, const std::vector<std::s
 // last. Only `cluster upgrade` can tell whether the cluster uses it.
 absl::Status CheckPrograms(LocalCluster* cluster);
 
-// Whatever does not run: storage nodes, then compute nodes. Waits for these unless told not to.
+// Whatever does not run: storage nodes, compute nodes, the edge. Waits for these unless told not
+// to.
 absl::Status StartAll(LocalCluster* cluster, const std::string& log_level, bool no_wait,
                       absl::Time deadline);
 

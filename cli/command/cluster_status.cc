@@ -10,6 +10,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/time/clock.h"
 #include "cli/cluster/regions.h"
+#include "cli/command/cluster_edge.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/region_list.h"
 #include "cli/command/terminal.h"
@@ -86,15 +87,38 @@ bool IsStopped(const admin::ClusterStatus& cluster) {
          std::all_of(cluster.readers.begin(), cluster.readers.end(), is_stopped);
 }
 
-std::string Render(const GlobalOptions& options, const admin::ClusterStatus& cluster, bool watch) {
-  if (options.json())
-    return PrintableLines(JsonText(admin::ClusterJson(cluster), watch ? kOneLine : 2)) + "\n";
-  if (IsStopped(cluster)) {
+std::string Render(const GlobalOptions& options, const admin::ClusterStatus& cluster,
+                   const std::optional<EdgeView>& edge, bool watch) {
+  if (options.json()) {
+    nlohmann::ordered_json json = admin::ClusterJson(cluster);
+    if (edge.has_value()) json["edge"] = EdgeJson(*edge);
+    return PrintableLines(JsonText(json, watch ? kOneLine : 2)) + "\n";
+  }
+  if (IsStopped(cluster) && (!edge.has_value() || edge->process == ProcessState::kStopped)) {
     const std::string dir = Printable(options.dir);
     return Text("the cluster in ", dir, " is stopped; its data is kept: `sextant cluster up --dir ",
                 dir, "` starts it\n");
   }
-  return DrawCluster(cluster, StyleOfStdout());
+  const DrawStyle style = StyleOfStdout();
+  return DrawCluster(cluster, style) + (edge.has_value() ? DrawEdge(*edge, style) : "");
+}
+
+// Only the folder of a local cluster tells of an edge.
+std::optional<EdgeView> LocalEdge(const GlobalOptions& options) {
+  if (!options.endpoints.empty()) return std::nullopt;
+  const absl::StatusOr<ClusterState> state = LoadState(options.dir);
+  if (!state.ok() || !state->edge.has_value()) return std::nullopt;
+  return ObserveEdge(*state->edge);
+}
+
+std::string DrawEdgesOf(const std::vector<Region>& regions) {
+  std::string text;
+  for (const Region& region : regions) {
+    if (!region.state.edge.has_value()) continue;
+    text += Text(Printable(region.name), " ",
+                 DrawEdge(ObserveEdge(*region.state.edge), StyleOfStdout()));
+  }
+  return text;
 }
 
 // Appends what is known to *text, with its control characters escaped. An error means that the
@@ -105,11 +129,12 @@ absl::Status AppendStatus(const GlobalOptions& options, bool watch, std::string*
     if (!regions.empty()) {
       ASSIGN_OR_RETURN(const admin::RegionViews views, RegionsOf(options));
       *text += PrintableLines(TextOf(views, options, /*is_one_of_many=*/watch));
+      if (!options.json()) *text += DrawEdgesOf(regions);
       return admin::FirstRefusal(views);
     }
   }
   ASSIGN_OR_RETURN(const admin::ClusterStatus cluster, GatherStatus(options));
-  *text += Render(options, cluster, watch);
+  *text += Render(options, cluster, LocalEdge(options), watch);
   return cluster.refusal;
 }
 

@@ -72,22 +72,24 @@ admin::ClusterFacts ObserveCluster(const ClusterState& state) {
 absl::StatusOr<std::vector<admin::FeatureLoss>> IgnoredSettings(const ClusterState& state,
                                                                 const Binaries& target) {
   std::vector<admin::FeatureLoss> losses;
-  for (const bool is_compute : {false, true}) {
+  for (const auto& [kind, program] :
+       {std::pair("storage", target.storage_node), std::pair("compute", target.compute_node),
+        std::pair("edge", target.edge_node())}) {
     Environment settings;
-    for (const NodeState& node : state.nodes) {
-      if (node.is_compute() != is_compute) continue;
-      ASSIGN_OR_RETURN(Environment of_node, SettingsOf(node));
+    for (const NodeState* node : state.servers()) {
+      if (target.ProgramOf(*node) != program) continue;
+      ASSIGN_OR_RETURN(Environment of_node, SettingsOf(*node));
       settings.merge(of_node);
     }
+    settings.erase(kLoginVariable);  // every edge reads it, though it has no flag
     if (settings.empty()) continue;
-    ASSIGN_OR_RETURN(const std::set<std::string> known,
-                     VariablesOf(is_compute ? target.compute_node : target.storage_node));
+    ASSIGN_OR_RETURN(const std::set<std::string> known, VariablesOf(program));
     for (const auto& [name, value] : settings) {
       if (known.contains(name)) continue;
-      losses.push_back({admin::FeatureLoss::Kind::kInUse,
-                        Text(is_compute ? "compute" : "storage", " nodes run with ", name, "=",
-                             value, ", which the programs would ignore"),
-                        "setting"});
+      losses.push_back(
+          {admin::FeatureLoss::Kind::kInUse,
+           Text(kind, " nodes run with ", name, "=", value, ", which the programs would ignore"),
+           "setting"});
     }
   }
   return losses;

@@ -26,27 +26,6 @@ size_t TakeBody(char* data, size_t size, size_t count, void* body) {
   return size * count;
 }
 
-absl::StatusOr<Json> StatusOfEdge(const std::string& edge) {
-  const std::unique_ptr<CURL, void (*)(CURL*)> handle(curl_easy_init(), curl_easy_cleanup);
-  if (handle == nullptr) return absl::ResourceExhaustedError("libcurl is out of memory");
-  const std::string url = Text("http://", edge, "/status");
-  std::string body;
-  curl_easy_setopt(handle.get(), CURLOPT_URL, url.c_str());
-  curl_easy_setopt(handle.get(), CURLOPT_NOPROXY, "*");
-  curl_easy_setopt(handle.get(), CURLOPT_TIMEOUT_MS, kTimeoutMs);
-  curl_easy_setopt(handle.get(), CURLOPT_WRITEFUNCTION, TakeBody);
-  curl_easy_setopt(handle.get(), CURLOPT_WRITEDATA, &body);
-  const CURLcode code = curl_easy_perform(handle.get());
-  if (code != CURLE_OK) {
-    return absl::UnavailableError(Text("no edge answers at ", edge, ": ", curl_easy_strerror(code),
-                                       ". Use the edge's --metrics-listen address"));
-  }
-  const Json status = TryParseJson<Json>(body);
-  if (status.is_object() && status.contains("routes") && status.contains("regions")) return status;
-  return absl::InvalidArgumentError(
-      Text("the server at ", edge, " is not an edge: use an edge's --metrics-listen address"));
-}
-
 // In the edge's order; who takes no queries now comes last, as those are passed over.
 Json InOrder(const Json& names, const Json& regions) {
   std::vector<Json> order;
@@ -72,6 +51,27 @@ std::string Describe(const Json& region) {
 }
 
 }  // namespace
+
+absl::StatusOr<Json> StatusOfEdge(const std::string& edge) {
+  const std::unique_ptr<CURL, void (*)(CURL*)> handle(curl_easy_init(), curl_easy_cleanup);
+  if (handle == nullptr) return absl::ResourceExhaustedError("libcurl is out of memory");
+  const std::string url = Text("http://", edge, "/status");
+  std::string body;
+  curl_easy_setopt(handle.get(), CURLOPT_URL, url.c_str());
+  curl_easy_setopt(handle.get(), CURLOPT_NOPROXY, "*");
+  curl_easy_setopt(handle.get(), CURLOPT_TIMEOUT_MS, kTimeoutMs);
+  curl_easy_setopt(handle.get(), CURLOPT_WRITEFUNCTION, TakeBody);
+  curl_easy_setopt(handle.get(), CURLOPT_WRITEDATA, &body);
+  const CURLcode code = curl_easy_perform(handle.get());
+  if (code != CURLE_OK) {
+    return absl::UnavailableError(Text("no edge answers at ", edge, ": ", curl_easy_strerror(code),
+                                       ". Use the edge's --metrics-listen address"));
+  }
+  const Json status = TryParseJson<Json>(body);
+  if (status.is_object() && status.contains("routes") && status.contains("regions")) return status;
+  return absl::InvalidArgumentError(
+      Text("the server at ", edge, " is not an edge: use an edge's --metrics-listen address"));
+}
 
 absl::StatusOr<std::string> RoutesOfEdge(const GlobalOptions& options, const std::string& edge) {
   ASSIGN_OR_RETURN(const Json status, StatusOfEdge(edge));

@@ -94,6 +94,7 @@ int PrintNodes(const GlobalOptions& options, const NodeKinds& only) {
     if (are_targets || node.is_compute() == only.compute) names.insert(node.name);
     if (are_targets && !node.is_compute()) names.insert(node.zone);
   }
+  if (are_targets && state->edge.has_value()) names.insert(kEdgeName);
   if (are_targets) names.insert("all");
   std::cout << absl::StrJoin(names, "\n") << "\n";
   return kExitOk;

@@ -49,7 +49,8 @@ absl::Status RollingRestart::Run() {
     if (node.listen != leader.address) continue;
     RETURN_IF_ERROR(Restart(node, /*is_mirror=*/rpc::RoleOf(leader.status) == RoleKind::kMirror));
   }
-  return absl::OkStatus();
+  const std::optional<NodeState>& edge = cluster_.state().edge;
+  return edge.has_value() ? Restart(*edge) : absl::OkStatus();
 }
 
 absl::Status RollingRestart::Restart(const NodeState& node, bool is_mirror) {

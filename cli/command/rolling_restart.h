@@ -2,6 +2,7 @@
 //
 // The storage nodes come first, each only when all of them are up to date. The readers follow. Then
 // a reader takes the place of the leader (the writer, mirror or binlog source), which comes last.
+// The edge follows the nodes.
 #pragma once
 
 #include <string>

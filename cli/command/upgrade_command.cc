@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "cli/cluster/local_cluster.h"
+#include "cli/cluster/local_edge.h"
 #include "cli/cluster/programs.h"
 #include "cli/cluster/regions.h"
 #include "cli/command/context.h"
@@ -94,6 +95,7 @@ absl::Status CheckCluster(UpgradedCluster* each, const Binaries& target,
                           const UpgradeFlags& flags) {
   const ClusterState& state = each->cluster.state();
   RETURN_IF_ERROR(SpeakTo(each->cluster.dir(), state));
+  if (state.edge.has_value()) RETURN_IF_ERROR(CheckEdgeProgram(target));
   ASSIGN_OR_RETURN(const std::vector<admin::FeatureLoss> losses, LossesOf(state, target));
   RETURN_IF_ERROR(RefuseLosses(losses, target, flags.is_forced, each->prefix));
   if (state.is_stopped()) return absl::OkStatus();
@@ -128,9 +130,9 @@ void PrintUpgraded(const std::vector<UpgradedCluster>& clusters, const std::stri
                                      : "every node runs ")
               << "the programs " << (programs.empty() ? "next to this command" : "in " + programs)
               << "\n";
-    for (const NodeState& node : state.nodes) {
-      if (StateOf(node.process) != ProcessState::kPaused) continue;
-      std::cerr << "warning: " << each.prefix << node.name
+    for (const NodeState* node : state.servers()) {
+      if (StateOf(node->process) != ProcessState::kPaused) continue;
+      std::cerr << "warning: " << each.prefix << node->name
                 << " is paused and was not restarted: resume it and repeat the upgrade\n";
     }
   }

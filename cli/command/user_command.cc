@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "cli/command/cluster_edge.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
 #include "cli/command/route_options.h"
@@ -198,11 +199,20 @@ absl::Status CheckNodesHaveUsers(const GlobalOptions& options) {
   return absl::OkStatus();
 }
 
+// The edge of a secure cluster has a certificate instead.
+void RemindOfEdge(const GlobalOptions& options) {
+  if (!options.endpoints.empty() || !rpc::LoginInUse().empty()) return;
+  const absl::StatusOr<ClusterState> state = LoadState(options.dir);
+  if (!state.ok() || state->is_secure || !state->edge.has_value()) return;
+  std::cerr << HowToLogEdgeIn(options.dir) << "\n";
+}
+
 int RunAdd(const GlobalOptions& options, const UserFlags& flags) {
   if (const absl::Status able = CheckNodesHaveUsers(options); !able.ok()) return Fail(able);
   const std::string secret = auth::NewSecret();
   const absl::Status status = InTransaction(
       options, [&](UserTable& table) { return Add(table, flags.name, flags.role, secret); });
+  if (status.ok()) RemindOfEdge(options);
   return Done(options, status, flags.name, Text("is ", WithArticle(flags.role)), secret);
 }
 

@@ -446,4 +446,23 @@ std::string DrawCluster(const admin::ClusterStatus& cluster, const DrawStyle& st
   return out.text();
 }
 
+std::string DrawEdge(const EdgeView& edge, const DrawStyle& style) {
+  Canvas out(style.color);
+  out.Add("edge     ");
+  if (edge.process != ProcessState::kRunning) {
+    out.Add(std::string(ToString(edge.process)),
+            edge.process == ProcessState::kStopped ? Tone::kBad : Tone::kWarning);
+  } else if (edge.writes) {
+    out.Add("serves", Tone::kGood);
+  } else {
+    out.Add(edge.reads ? "serves only reads" : "does not serve",
+            edge.reads ? Tone::kWarning : Tone::kBad);
+  }
+  out.Add(Text("  MySQL ", edge.mysql, "  HTTP ", edge.http));
+  if (edge.pid != 0) out.Add(Text("  pid ", edge.pid));
+  out.EndLine();
+  out.AddNote(edge.trouble);
+  return out.text();
+}
+
 }  // namespace sextant::cli

@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "cli/status/edge_view.h"
 #include "client/admin/cluster_status.h"
 
 namespace sextant::cli {
@@ -17,5 +18,6 @@ struct DrawStyle {
 DrawStyle StyleOfStdout();
 
 std::string DrawCluster(const admin::ClusterStatus& cluster, const DrawStyle& style);
+std::string DrawEdge(const EdgeView& edge, const DrawStyle& style);
 
 }  // namespace sextant::cli

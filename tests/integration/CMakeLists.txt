@@ -50,3 +50,8 @@ sextant_test(binlog_test RPC
                      command.cc sql_client.cc
              DEPS sextant_binlog_processes sextant_fault_tools TIMEOUT 300 LABELS integration)
 add_dependencies(binlog_test sextant_test_programs)
+
+# The edge of a local cluster, health checks and certificates for clients, with the mariadb shell.
+add_test(NAME one_address
+         COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/one_address_test.py ${SEXTANT_TEST_PROGRAMS})
+set_tests_properties(one_address PROPERTIES TIMEOUT 600 LABELS integration)
