@@ -1,16 +1,17 @@
 #!/usr/bin/env bash
 # Brings deploy/docker-compose.yml up as a project of its own, uses it, stops a zone, cuts another off, promotes
-# a reader, and takes everything down again. Needs the image sextant:local (make image). Non-zero on any surprise.
+# a reader, keeps a mariadb shell at the edge through a failover, and takes everything down again. Needs the image
+# sextant:local (make image). Non-zero on any surprise.
 set -euo pipefail
 cd "$(dirname "$0")"
 
 export COMPOSE_PROJECT_NAME="sextanttest$$" SEXTANT_PORT=0 SEXTANT_METRICS_PORT=0 \
-  SEXTANT_READER_1_PORT=0 SEXTANT_READER_2_PORT=0 SEXTANT_SOURCE_PORT=0
+  SEXTANT_READER_1_PORT=0 SEXTANT_READER_2_PORT=0 SEXTANT_SOURCE_PORT=0 SEXTANT_MYSQL_PORT=0 SEXTANT_HTTP_PORT=0
 export SEXTANT_NO_FAILOVER=true # who leads is told by hand
 if docker compose version >/dev/null 2>&1; then compose=(docker compose); else compose=(docker-compose); fi
 compose() { "${compose[@]}" -f docker-compose.yml "$@"; }
 
-load_log=$(mktemp)
+load_log=$(mktemp) authority=$(mktemp)
 clean_up() {
   local code=$?
   trap - EXIT
@@ -19,7 +20,7 @@ clean_up() {
     compose logs --tail 20 || true
   fi
   compose --profile binlog down -v --timeout 5 >/dev/null 2>&1 || true
-  rm -f "$load_log"
+  rm -f "$load_log" "$authority"
   ((code == 0)) && echo "compose-test: passed" || echo "compose-test: FAILED" >&2
   exit "$code"
 }
@@ -66,10 +67,21 @@ under_load() { # verb that takes, AZ, verb that gives back, row that is written 
   await_six
 }
 last() { tail -n 1 | tr -d '\r'; }
+# Gives statements to the mariadb shell until the last one prints what is wanted. An error ends no session.
+in_shell() { # statements, wanted
+  local deadline=$((SECONDS + 60)) line got=""
+  until [[ "$got" == "$2" ]]; do
+    ((SECONDS < deadline)) || { echo "compose-test: $1: wanted '$2', got '$got'" >&2; exit 1; }
+    printf '%s;\nsystem echo done\n' "$1" >&"${MARIADB[1]}"
+    got=""
+    while read -r -t 60 line <&"${MARIADB[0]}" && [[ "$line" != "done" ]]; do got=$line; done
+  done
+  echo "mariadb: $got"
+}
 
 say "up (${compose[*]})"
 compose up -d --no-build 2>&1 | tail -n 1
-wait_healthy 9
+wait_healthy 10
 
 say "SQL with six of six"
 sql "CREATE TABLE t (id INTEGER PRIMARY KEY, v TEXT); INSERT INTO t VALUES (1, 'six')"
@@ -92,16 +104,40 @@ say "the writer is killed, a reader promoted, and the writer comes back to read"
 compose kill writer >/dev/null 2>&1
 compose exec -T reader-2 sextant promote reader-1 --endpoints reader-2:7200
 compose start writer >/dev/null 2>&1
-wait_healthy 9
+wait_healthy 10
 lsn=$(sql "INSERT INTO t VALUES (5, 'by reader-1')" --show-lsn 2>&1 | sed -n 's/^-- lsn \([0-9]*\).*/\1/p')
 expect "who writes" 1 "$(compose exec -T writer sextant cluster status --endpoints writer:7200 | grep -c '^reader-1 open')"
 expect "rows on what was the writer" 5 "$(sql 'SELECT count(*) FROM t' --node writer --min-lsn "$lsn" | last)"
 
 say "everything stops and starts: volumes keep it"
 compose stop --timeout 15 >/dev/null 2>&1
-compose start >/dev/null 2>&1
-wait_healthy 9
+SEXTANT_NO_FAILOVER=false compose up -d --no-build >/dev/null 2>&1
+wait_healthy 10
 expect "rows" "1,2,3,4,5" "$(sql 'SELECT group_concat(id) FROM (SELECT id FROM t ORDER BY id)' | last | tr -d '"')"
+
+say "one session of the mariadb shell, with TLS and a login, outlives zone az2 and the writer"
+compose exec -T edge cat /tls/ca.pem >"$authority"
+login=$(compose exec -T writer sextant user add app --role writer --endpoints writer:7200 2>/dev/null | last)
+mysql_address=$(compose port edge 3306) http_address=$(compose port edge 8080)
+mariadb_shell() {
+  MYSQL_PWD=${login#app:} mariadb --no-defaults --host 127.0.0.1 --port "${mysql_address##*:}" --user app \
+    --ssl-ca "$authority" --ssl-verify-server-cert --skip-column-names "$@" main
+}
+deadline=$((SECONDS + 60))
+until mariadb_shell -e "SELECT 1" >"$load_log" 2>&1; do # the edge reads the users every second
+  ((SECONDS < deadline)) || { cat "$load_log"; exit 1; }
+  sleep 0.2
+done
+coproc MARIADB { mariadb_shell --skip-reconnect --force --unbuffered; }
+in_shell "INSERT IGNORE INTO t VALUES (6, 'by the edge'); SELECT count(*) FROM t" 6
+leader=$(compose exec -T writer sextant cluster status --endpoints writer:7200 | awk '$2 == "open" {print $1}')
+./az.sh kill az2
+compose kill "$leader" >/dev/null 2>&1
+in_shell "INSERT IGNORE INTO t VALUES (7, 'without az2 and $leader'); SELECT count(*) FROM t" 7
+expect "rows by HTTP" '"value":"7"' "$(curl -sS --noproxy '*' --cacert "$authority" --user "$login" \
+  "https://$http_address/v2/pipeline" -d '{"requests":[{"type":"execute","stmt":{"sql":"BEGIN IMMEDIATE"}},
+  {"type":"execute","stmt":{"sql":"SELECT count(*) FROM t"}},{"type":"close"}]}' | grep -o '"value":"[0-9]*"')"
+echo quit >&"${MARIADB[1]}"
 
 say "the traditional path: a source is killed, a replica takes over, the source returns as a replica"
 compose down -v --timeout 5 >/dev/null 2>&1

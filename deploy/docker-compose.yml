@@ -1,5 +1,5 @@
-# Six storage nodes in three availability zones, a writer and two readers, on one region network. Works with Compose v2
-# and with docker-compose 1.29.
+# Six storage nodes in three availability zones, a writer, two readers and an edge, on one region network. Works with
+# Compose v2 and with docker-compose 1.29.
 #
 #   docker compose -f deploy/docker-compose.yml build      compiles the one image of all services
 #   docker compose -f deploy/docker-compose.yml up -d
@@ -12,8 +12,9 @@
 #
 #   docker compose -f deploy/docker-compose.yml exec writer sextant user add app --role writer --endpoints writer:7200
 #   docker compose -f deploy/docker-compose.yml cp writer:/tls/ca.pem .         what they know the servers by
+#   mariadb --host 127.0.0.1 --port 7306 --ssl-ca ca.pem --ssl-verify-server-cert --user app --password main
 #
-# Only the compute nodes' ports are published, and to this host alone.
+# Only the ports of the edge and the compute nodes are published, and to this host alone.
 x-storage-node: &storage-node
   image: ${SEXTANT_IMAGE:-sextant:local}
   command:
@@ -86,6 +87,7 @@ services:
       - >-
         test -e /tls/replica-2.pem || sextant certificate make az1-a az1-b az2-a az2-b az3-a az3-b
         writer reader-1 reader-2 source replica-1 replica-2 --folder /tls --host localhost,127.0.0.1
+        && { test -e /tls/edge.pem || sextant certificate make edge --folder /tls --host localhost,127.0.0.1; }
     volumes: ["tls:/tls"]
 
   az1-a:
@@ -157,6 +159,27 @@ services:
     environment: {SEXTANT_NODE_NAME: reader-2, SEXTANT_ROLE: reader, SEXTANT_NO_FAILOVER: "${SEXTANT_NO_FAILOVER:-false}", SEXTANT_TLS_CA: /tls/ca.pem, SEXTANT_TLS_CERT: /tls/reader-2.pem}
     volumes: ["tls:/tls:ro"]
     ports: ["127.0.0.1:${SEXTANT_READER_2_PORT:-7220}:7200"]
+
+  # The one address of applications, whichever node writes. A published port belongs to one container, so the edge is in
+  # no zone. Real zones need an edge each, behind a balancer (docs/guides/balancer.md).
+  edge:
+    <<: *compute-node
+    depends_on: {<<: *certified, writer: *begun, reader-1: *begun, reader-2: *begun}
+    command:
+      - sextant-edge-node
+      - --listen=127.0.0.1:7300
+      - --metrics-listen=0.0.0.0:7301
+      - --mysql-listen=0.0.0.0:3306
+      - --http-listen=0.0.0.0:8080
+      - --region=local=writer:7200,reader-1:7200,reader-2:7200
+    environment: {SEXTANT_NODE_NAME: edge, SEXTANT_FRONTEND_PLAINTEXT: "${SEXTANT_FRONTEND_PLAINTEXT:-}", SEXTANT_TLS_CA: /tls/ca.pem, SEXTANT_TLS_CERT: /tls/edge.pem}
+    volumes: ["tls:/tls:ro"]
+    ports:
+      - "127.0.0.1:${SEXTANT_MYSQL_PORT:-7306}:3306"
+      - "127.0.0.1:${SEXTANT_HTTP_PORT:-7380}:8080"
+    healthcheck:
+      <<: *healthcheck
+      test: [CMD, sextant, ping, "127.0.0.1:7300"]
 
   source:
     <<: *binlog-node

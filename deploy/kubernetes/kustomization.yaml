@@ -2,6 +2,7 @@
 #
 #   sextant certificate make az{1,2,3}-{0,1}.storage {writer-0,reader-0,reader-1}.compute.sextant \
 #     --host localhost,127.0.0.1,sextant,sextant.sextant --folder deploy/kubernetes/tls
+#   sextant certificate make edge --host localhost,127.0.0.1,edge.sextant --folder deploy/kubernetes/tls
 #   kubectl apply -k deploy/kubernetes
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
@@ -10,6 +11,7 @@ resources:
   - namespace.yaml
   - storage.yaml
   - compute.yaml
+  - edge.yaml
 images:
   - {name: sextant, newName: sextant, newTag: local} # where your registry has deploy/docker's image
 generatorOptions:
@@ -27,3 +29,4 @@ secretGenerator:
       - tls/writer-0.compute.sextant.pem
       - tls/reader-0.compute.sextant.pem
       - tls/reader-1.compute.sextant.pem
+      - tls/edge.pem

@@ -19,3 +19,8 @@ scrape_configs:
     static_configs:
       - targets: ["writer:7201", "reader-1:7201", "reader-2:7201"]
     relabel_configs: *name_of_node
+
+  - job_name: sextant-edge
+    static_configs:
+      - targets: ["edge:7301"]
+    relabel_configs: *name_of_node

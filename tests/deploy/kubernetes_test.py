@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Checks deploy/kubernetes without a cluster: what its objects say of each other, the programs and the Compose file.
 
-    kubernetes_test.py BIN      the folder of sextant-storage-node and sextant-compute-node
+    kubernetes_test.py BIN      the folder of the servers
 
 With SEXTANT_KUBERNETES_SCHEMA=FILE, an OpenAPI document of Kubernetes (api/openapi-spec/swagger.json in its sources),
 each object is validated against that, too; fields that it does not know are errors.
@@ -21,7 +21,7 @@ import yaml
 ROOT = os.path.abspath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../.."))
 FOLDER = os.path.join(ROOT, "deploy/kubernetes")
 SCHEMA = os.environ.get("SEXTANT_KUBERNETES_SCHEMA", "")
-PROGRAMS = ("sextant-storage-node", "sextant-compute-node")
+PROGRAMS = ("sextant-storage-node", "sextant-compute-node", "sextant-edge-node")
 bin_folder = os.path.join(ROOT, "build/bin")
 
 Object = dict[str, Any]
@@ -42,6 +42,8 @@ def of_kind(kind: str) -> list[Object]:
 
 
 SETS = of_kind("StatefulSet")
+EDGE, = of_kind("Deployment")
+OWNERS = [*SETS, EDGE]
 
 
 def pod_spec(owner: Object) -> Object:
@@ -119,14 +121,14 @@ class KubernetesTest(unittest.TestCase):
         self.assertEqual(there, set(KUSTOMIZATION["resources"]))
 
     def test_selectors_match_the_pods_that_are_meant(self) -> None:
-        for owner in SETS:
+        for owner in OWNERS:
             selector = owner["spec"]["selector"]["matchLabels"]
-            self.assertEqual([found["metadata"]["name"] for found in SETS if selects(selector, found)],
+            self.assertEqual([found["metadata"]["name"] for found in OWNERS if selects(selector, found)],
                              [owner["metadata"]["name"]])
         for found in of_kind("Service") + of_kind("PodDisruptionBudget"):
             selector = found["spec"]["selector"]
             selector = selector.get("matchLabels", selector)
-            chosen = {labels(owner)["component"] for owner in SETS if selects(selector, owner)}
+            chosen = {labels(owner)["component"] for owner in OWNERS if selects(selector, owner)}
             self.assertEqual(chosen, {found["metadata"]["labels"]["component"]}, found["metadata"]["name"])
 
     def test_a_write_quorum_is_kept(self) -> None:
@@ -192,12 +194,36 @@ class KubernetesTest(unittest.TestCase):
                      if flag in ("--peer", "--storage-node")}
             self.assertEqual(named, storage)
 
+    def test_the_edges_know_every_compute_node(self) -> None:
+        def values(owner: Object, wanted: str) -> list[str]:
+            variables = environment(owner, "pod")
+            return [expand(value, variables).partition("=")[2]
+                    for flag, value in flags(container(owner)["command"]) if flag == wanted]
+        writer = next(owner for owner in SETS if owner["metadata"]["name"] == "writer")
+        self.assertEqual(values(EDGE, "--region"), [",".join(values(writer, "--compute-node"))])
+
+    def test_the_address_of_the_edges_outlives_a_zone(self) -> None:
+        node = container(EDGE)
+        ports = {port["name"]: port["containerPort"] for port in node["ports"]}
+        given = dict(flags(node["command"]))
+        for name, port in ports.items():
+            self.assertEqual(given[f"--{name}-listen"], f"0.0.0.0:{port}")
+        service, = (found["spec"] for found in of_kind("Service") if selects(found["spec"]["selector"], EDGE))
+        self.assertEqual({port["name"]: port["port"] for port in service["ports"]},
+                         {name: ports[name] for name in ("mysql", "http")})
+        self.assertEqual(service["sessionAffinity"], "ClientIP")
+        self.assertGreaterEqual(EDGE["spec"]["replicas"], 3)
+        self.assertIn("topology.kubernetes.io/zone",
+                      [spread["topologyKey"] for spread in pod_spec(EDGE)["topologySpreadConstraints"]])
+        self.assertEqual(node["readinessProbe"]["httpGet"],
+                         {"path": "/health/reader", "port": "http", "scheme": "HTTPS"})
+
     def test_each_pod_has_its_certificate(self) -> None:
         secret, = KUSTOMIZATION["secretGenerator"]
         files = {"/" + path for path in secret["files"]}
         self.assertFalse([path for path in files if "ca-key" in path])
         needed = set()
-        for owner in SETS:
+        for owner in OWNERS:
             tls = next(found for found in pod_spec(owner)["volumes"] if found["name"] == "tls")
             self.assertEqual(tls["secret"]["secretName"], secret["name"])
             for pod in pods(owner):
@@ -207,7 +233,7 @@ class KubernetesTest(unittest.TestCase):
 
     def test_the_programs_know_every_flag(self) -> None:
         known = {program: known_flags(program) for program in PROGRAMS}
-        for owner in SETS:
+        for owner in OWNERS:
             node = container(owner)
             used = {flag for flag, _ in flags(node["command"])}
             used |= {entry["name"] for entry in node["env"] if entry["name"].startswith("SEXTANT_")}
@@ -217,20 +243,21 @@ class KubernetesTest(unittest.TestCase):
     def test_the_compose_file_says_the_same(self) -> None:
         """The image, and every flag and variable but for names of nodes; there may be more here."""
         def settings(command: list[str], names: set[str]) -> set[str]:
-            by_name = {"--peer", "--storage-node", "--compute-node"}
+            by_name = {"--peer", "--storage-node", "--compute-node", "--region"}
             return {f"{flag}={'' if flag in by_name else value}" for flag, value in flags(command)} | names
-        for owner in SETS:
+        optional = {"SEXTANT_NO_FAILOVER", "SEXTANT_FRONTEND_PLAINTEXT"}
+        for owner in OWNERS:
             node = container(owner)
             ours = settings(node["command"], {entry["name"] for entry in node["env"]})
             for other in compose_nodes(node["command"][0]):
-                theirs = settings(other["command"], set(other["environment"]) - {"SEXTANT_NO_FAILOVER"})
+                theirs = settings(other["command"], set(other["environment"]) - optional)
                 self.assertLessEqual(theirs, ours, owner["metadata"]["name"])
                 self.assertEqual(other["image"], "${SEXTANT_IMAGE:-" + node["image"] + "}")
 
     def test_pods_keep_to_the_restricted_standard(self) -> None:
         """Which the namespace enforces: the user is a number, for the kubelet cannot look up a name."""
         user = int(re.findall(r"--uid (\d+)", read("deploy/docker/Dockerfile"))[0])
-        for owner in SETS:
+        for owner in OWNERS:
             of_pod, of_node = pod_spec(owner)["securityContext"], container(owner)["securityContext"]
             self.assertEqual((of_pod["runAsUser"], of_pod["runAsNonRoot"]), (user, True))
             self.assertEqual(of_node, {"allowPrivilegeEscalation": False, "readOnlyRootFilesystem": True,
