@@ -123,6 +123,16 @@ mariadb_shell() {
   MYSQL_PWD=${login#app:} mariadb --no-defaults --host 127.0.0.1 --port "${mysql_address##*:}" --user app \
     --ssl-ca "$authority" --ssl-verify-server-cert --skip-column-names "$@" main
 }
+by_http() { # a query for one value; at the writer, which has what the shell wrote
+  python3 - "$http_address" "$authority" "${login#app:}" "$1" <<'PYTHON'
+import http.client, json, ssl, sys
+address, authority, token, query = sys.argv[1:]
+requests = [{"type": "execute", "stmt": {"sql": sql}} for sql in ("BEGIN IMMEDIATE", query, "COMMIT")]
+edge = http.client.HTTPSConnection(address, timeout=60, context=ssl.create_default_context(cafile=authority))
+edge.request("POST", "/v2/pipeline", json.dumps({"requests": requests}), {"Authorization": "Bearer " + token})
+print(json.load(edge.getresponse())["results"][1]["response"]["result"]["rows"][0][0]["value"])
+PYTHON
+}
 deadline=$((SECONDS + 60))
 until mariadb_shell -e "SELECT 1" >"$load_log" 2>&1; do # the edge reads the users every second
   ((SECONDS < deadline)) || { cat "$load_log"; exit 1; }
@@ -134,9 +144,7 @@ leader=$(compose exec -T writer sextant cluster status --endpoints writer:7200 |
 ./az.sh kill az2
 compose kill "$leader" >/dev/null 2>&1
 in_shell "INSERT IGNORE INTO t VALUES (7, 'without az2 and $leader'); SELECT count(*) FROM t" 7
-expect "rows by HTTP" '"value":"7"' "$(curl -sS --noproxy '*' --cacert "$authority" --user "$login" \
-  "https://$http_address/v2/pipeline" -d '{"requests":[{"type":"execute","stmt":{"sql":"BEGIN IMMEDIATE"}},
-  {"type":"execute","stmt":{"sql":"SELECT count(*) FROM t"}},{"type":"close"}]}' | grep -o '"value":"[0-9]*"')"
+expect "rows by HTTP" 7 "$(by_http "SELECT count(*) FROM t")"
 echo quit >&"${MARIADB[1]}"
 
 say "the traditional path: a source is killed, a replica takes over, the source returns as a replica"
