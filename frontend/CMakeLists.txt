@@ -25,7 +25,7 @@ sextant_library(sextant_frontend
                         http/cursor_call.cc http/hrana_call.cc http/hrana_handler.cc http/websocket_refusal.cc listeners.cc
                         http/health_handler.cc
                         planetscale/dialogue.cc planetscale/planetscale_handler.cc
-                ALONE http/http_flags.cc
+                ALONE http/http_flags.cc listeners_tls.cc
                 DEPS sextant_protocols sextant_cannot_listen sextant_connect sextant_run Boost::headers OpenSSL::SSL OpenSSL::Crypto
                      Threads::Threads)
 sextant_test(frontend_test RPC WHOLE

@@ -1,10 +1,14 @@
-// ListenerTls: how the ports for SQL clients are encrypted.
+// ListenerTls: how the ports for SQL clients are encrypted, and the flags that set it.
 #pragma once
 
 #include <algorithm>
 #include <string>
 #include <string_view>
 #include <vector>
+
+namespace CLI {
+class App;
+}  // namespace CLI
 
 namespace sextant::frontend {
 
@@ -20,5 +24,7 @@ struct ListenerTls {
     return std::ranges::find(plaintext, protocol) != plaintext.end();
   }
 };
+
+void AddListenerTlsFlags(CLI::App* app, ListenerTls* tls);
 
 }  // namespace sextant::frontend

@@ -11,7 +11,6 @@
 #include "common/recovery/founding.h"
 #include "common/rpc/flag_checks.h"
 #include "common/sql/memory_budget.h"
-#include "frontend/listeners_flags.h"
 
 namespace sextant::server {
 namespace {

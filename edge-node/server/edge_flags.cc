@@ -13,7 +13,6 @@
 #include "common/rpc/channel.h"
 #include "common/rpc/flag_checks.h"
 #include "edge-node/server/edge_tls.h"
-#include "frontend/listeners_flags.h"
 
 namespace sextant::edge {
 namespace {

@@ -1,14 +1,11 @@
-// The flags of ListenerTls, which compute nodes and edges share. Inline, because only the two files
-// that define these programs' flags pay for CLI11.
-#pragma once
+// See listeners_tls.h.
+#include "frontend/listeners_tls.h"
 
 #include <CLI/CLI.hpp>
 
-#include "frontend/listeners_tls.h"
-
 namespace sextant::frontend {
 
-inline void AddListenerTlsFlags(CLI::App* app, ListenerTls* tls) {
+void AddListenerTlsFlags(CLI::App* app, ListenerTls* tls) {
   CLI::Option* const cert =
       app->add_option("--frontend-tls-cert", tls->cert,
                       "PEM file of the certificate that HTTP and MySQL clients are shown, from any "
