@@ -26,6 +26,11 @@ struct StatusPoller::Call {
 StatusPoller::StatusPoller(const ChannelOptions& options) : options_(options) {}
 StatusPoller::~StatusPoller() { Shutdown(); }
 
+void StatusPoller::Forget(const std::string& address) {
+  std::lock_guard lock(mutex_);
+  channels_.erase(address);
+}
+
 void StatusPoller::Shutdown() {
   std::call_once(shutdown_, [this] {
     {

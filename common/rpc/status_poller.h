@@ -74,6 +74,8 @@ class StatusPoller {
   void Shutdown();
   // The connection that requests to `address` use.
   std::shared_ptr<grpc::Channel> ChannelTo(const std::string& address);
+  // The next request to `address` looks its name up and connects again, without a delay.
+  void Forget(const std::string& address);
 
   // Calls `done(Answer<Response>)` exactly once: on the poller's thread, or after Shutdown on the
   // caller's.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "client/node_report.h"
+#include "common/base/host_port.h"
 
 namespace sextant::edge {
 namespace {
@@ -14,6 +15,7 @@ constexpr int kMisses = 2;
 constexpr absl::Duration kLeastInterval = absl::Milliseconds(20);
 constexpr int kFirstRounds = 3;       // at once, so that it is known how far it is
 constexpr int kMaxReconnectMs = 200;  // a node that is back is to be found soon
+constexpr absl::Duration kLookupInterval = absl::Seconds(5);
 
 }  // namespace
 
@@ -26,10 +28,26 @@ Region::Region(const std::vector<std::string>& addresses, Events events)
   task_.Start("edge-region", [this] { return PollRound(); });
 }
 
+// A container or pod that returns may have another address, and gRPC would look up a name that was
+// gone only after up to two minutes.
+void Region::RenewLookup(const std::string& address, bool answers) {
+  const std::string host = HostOf(address);
+  const bool is_name = host.find(':') == std::string::npos &&
+                       host.find_first_not_of("0123456789.") != std::string::npos;
+  const Instant now = run::Now();
+  if (answers || !is_name) {
+    renew_at_.erase(address);
+  } else if (now >= renew_at_.try_emplace(address, now + kLookupInterval).first->second) {
+    poller_.Forget(address);
+    renew_at_.erase(address);
+  }
+}
+
 absl::Duration Region::PollRound() {
   const Instant begin = run::Now();
   const auto take = [this](const rpc::Answer<v1::ComputeStatus>& answer) {
     client::NodeReport report = client::ReportOf(answer);
+    RenewLookup(answer.address, report.answers);
     int& misses = misses_[answer.address];
     misses = report.answers ? 0 : misses + 1;
     if (misses == kMisses) events_.lost(answer.address);

@@ -53,11 +53,13 @@ class Region {
  private:
   // Returns the delay before the next round.
   absl::Duration PollRound();
+  void RenewLookup(const std::string& address, bool answers);
 
   const std::vector<std::string> addresses_;
   const Events events_;
   rpc::StatusPoller poller_;  // its connections stay, so that it measures only the round trip
-  std::map<std::string, int> misses_;  // in a row, by address; used by task_ alone
+  std::map<std::string, int> misses_;        // in a row, by address; used by task_ alone
+  std::map<std::string, Instant> renew_at_;  // of nodes that do not answer; likewise
   std::atomic<uint64_t> queries_{0};
 
   mutable std::mutex mutex_;  // of what follows
