@@ -188,11 +188,11 @@ class CertificatesTest(ClusterTest):
         public = self.make_public("public", host)
         certificate, authority = str(public / "db.pem"), public / "ca.pem"
         node = ("--tls-cert", str(self.folder / "tls/edge.pem"))
-        for flags, variables, of_http, of_mysql in (
-                (("--tls-cert", certificate), {"SEXTANT_LOGIN": login}, authority, authority),
-                ((), {"SEXTANT_LOGIN": login}, None, None),
-                ((*node, "--frontend-tls-cert", certificate, "--frontend-plaintext", "http"), {}, None, authority)):
-            web, mysql = self.start_edge(writer["listen"], *flags, **variables)
+        for flags, edge_login, of_http, of_mysql in (
+                (("--tls-cert", certificate), login, authority, authority),
+                ((), login, None, None),
+                ((*node, "--frontend-tls-cert", certificate, "--frontend-plaintext", "http"), "", None, authority)):
+            web, mysql = self.start_edge(writer["listen"], *flags, SEXTANT_LOGIN=edge_login)
             self.until(lambda: roles(web, of_http), ["writer", "reader"])
             self.assertEqual(query(mysql, of_mysql), "1\n", flags)
 
