@@ -9,6 +9,7 @@
 #include "cli/command/usage_error.h"
 #include "common/rpc/flags.h"
 #include "common/rpc/logging.h"
+#include "common/sqlite/version.h"
 
 namespace sextant::cli {
 namespace {
@@ -33,7 +34,7 @@ int Main(int argc, char** argv) {
   // that were not asked for as well, and those share their variables with the one that was.
   app.immediate_callback();
   app.footer(kFooter);
-  app.set_version_flag("--version", rpc::VersionLine("sextant"));
+  app.set_version_flag("--version", sql::WithSqliteVersion(rpc::VersionLine("sextant")));
   std::string config;  // read before the flags are: LoadConfigIntoEnvironment
   app.add_option("--config", config, "YAML file with defaults (keys are flag names).")
       ->type_name("FILE");

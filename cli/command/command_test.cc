@@ -22,6 +22,7 @@ TEST(CommandTest, UsageErrorsExitWithTwo) {
   }
   EXPECT_EQ(Sextant("--help").exit_code, kExitOk);
   EXPECT_THAT(Sextant("version").text, StartsWith("sextant "));
+  EXPECT_THAT(Sextant("version").text, HasSubstr(" (SQLite 3."));
 }
 
 TEST(CommandTest, TheConfigFileIsReadWholeOrRefused) {

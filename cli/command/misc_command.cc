@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "cli/command/context.h"
 #include "common/rpc/flags.h"
+#include "common/sqlite/version.h"
 
 namespace sextant::cli {
 namespace {
@@ -106,7 +107,7 @@ void AddMiscCommands(CLI::App* app, Cli* cli) {
   CLI::App* version = app->add_subcommand("version", "Prints the version.");
   version->callback([cli] {
     cli->run = [] {
-      std::cout << rpc::VersionLine("sextant") << "\n";
+      std::cout << sql::WithSqliteVersion(rpc::VersionLine("sextant")) << "\n";
       return kExitOk;
     };
   });

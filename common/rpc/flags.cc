@@ -135,7 +135,10 @@ CLI::Option* AddByteSize(CLI::App* app, const std::string& name, uint64_t* bytes
 }
 
 std::optional<int> ParseFlags(CLI::App* app, int argc, const char* const* argv) {
-  app->set_version_flag("--version", VersionLine(app->get_name()))->configurable(false);
+  if (app->get_version_ptr() == nullptr) {
+    app->set_version_flag("--version", VersionLine(app->get_name()));
+  }
+  app->get_version_ptr()->configurable(false);
   const auto print_features = [] {
     std::string line = feature::kListPrefix;
     for (const std::string_view name : feature::kAll) line += Text(" ", name);

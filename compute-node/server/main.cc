@@ -11,6 +11,7 @@
 #include "common/rpc/flags.h"
 #include "common/rpc/logging.h"
 #include "common/rpc/server.h"
+#include "common/sqlite/version.h"
 #include "compute-node/server/compute_flags.h"
 #include "compute-node/server/crash_restart.h"
 #include "compute-node/server/node.h"
@@ -36,6 +37,7 @@ int Main(int argc, char** argv) {
       "sextant-compute-node");
   ComputeFlags flags;
   AddComputeFlags(&app, &flags);
+  app.set_version_flag("--version", sql::WithSqliteVersion(rpc::VersionLine(app.get_name())));
   if (const auto exit_code = rpc::ParseFlags(&app, argc, argv)) return *exit_code;
   flags.common.log.process = "compute-node";
   flags.common.log.node = flags.node;
