@@ -49,7 +49,7 @@ constexpr Fault kFaults[] = {
      "  JOIN posts ON posts.author = authors.id WHERE authors.id = 7"
      "  ORDER BY posts.id DESC LIMIT 2",
      "4\n3\n"},
-    // Without the + they are unsorted, in 3.53 too; docs/reference/sql.md names this way around it.
+    // Without the + they are unsorted before 3.54; docs/reference/sql.md names this way around it.
     {"TextsThatEqualOneNumber",
      "CREATE TABLE a(k INTEGER PRIMARY KEY, x INT); INSERT INTO a VALUES(1, 2);"
      "CREATE TABLE c(k TEXT PRIMARY KEY); INSERT INTO c VALUES('2'), ('02'), ('2.0')",
