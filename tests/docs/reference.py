@@ -44,6 +44,11 @@ def pages(programs: Path) -> dict[str, str]:
             "servers.md": "\n".join([f"# Server flags\n\n{NOTICE}\n", *servers])}
 
 
+def content(page: str) -> str:
+    """Without the layout, which depends on CLI11: Debian 12's writes a default as `=5`, and Debian 13's as ` [5]`."""
+    return re.sub(r"[\s=\[\]]+", " ", page)
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("programs", type=Path)
@@ -54,7 +59,7 @@ def main() -> int:
         page = REFERENCE / name
         if not options.check:
             page.write_text(text, encoding="utf-8")
-        elif (stored := page.read_text(encoding="utf-8")) != text:
+        elif content(stored := page.read_text(encoding="utf-8")) != content(text):
             sys.stdout.writelines(difflib.unified_diff(stored.splitlines(True), text.splitlines(True), name, "--help"))
             print(f"docs/reference/{name} is out of date: run `make docs`")
             is_stale = True
