@@ -67,6 +67,14 @@ std::string ObjectIsClosed(std::string_view name) {
               name);
 }
 
+// Names the closed object through which the first statement of `sql` reaches the users, if any.
+std::string WhyClosed(std::string_view sql, const std::set<std::string>& closed_tables) {
+  for (const std::string& name : TableReferences(TakeStatement(&sql))) {
+    if (closed_tables.contains(name)) return ObjectIsClosed(name);
+  }
+  return UserTableIsClosed();
+}
+
 std::string NameIsReserved(std::string_view name) {
   return Text("the name ", name, " is reserved: names that begin with ", auth::kReservedStem,
               "_ belong to Sextant; choose another name");
@@ -152,7 +160,7 @@ int SchemaGuard::Authorize(int action, const char* a, const char* b, const char*
     is_reusable_ = false;
     const std::string_view sql = RunningSql::Now();  // empty for the node's own statements
     if (manages_users_ || sql.empty() || IsPlainVacuum(sql)) return SQLITE_OK;
-    Refuse(UserTableIsClosed());
+    Refuse(WhyClosed(sql, closed_.tables));
     return SQLITE_DENY;
   }
   if (ChangesRows(action) && IsNamed(a, kSettingsTable)) {
