@@ -3,7 +3,7 @@ sextant_core_library(sextant_store_codec SOURCES confirmations.cc position_set.c
                      DEPS sextant_base)
 sextant_library(sextant_store_rocksdb SOURCES rocksdb_store.cc rocksdb_pages.cc rocksdb_open.cc rocksdb_errors.cc rocksdb_options.cc
                 rocksdb_cursor.cc rocksdb_families.cc rocksdb_manifest.cc rocksdb_salvage.cc repair_mark.cc witness_files.cc table_dropper.cc
-                data_directory.cc disk_room.cc log_tables.cc
+                data_directory.cc disk_room.cc log_tables.cc table_removal.cc
                 DEPS sextant_failpoint sextant_file sextant_run sextant_store_codec RocksDB::rocksdb-shared spdlog::spdlog Threads::Threads)
 
 sextant_test(store_test WHOLE SOURCES position_set_test.cc store_contract_test.cc witness_files_test.cc witness_test.cc

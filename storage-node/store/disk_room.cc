@@ -62,7 +62,9 @@ DiskRoom::DiskRoom(const RocksDbStoreOptions& options)
       env_(options.env != nullptr ? options.env : rocksdb::Env::Default()),
       tables_(rocksdb::NewSstFileManager(env_)),
       kept_from_batches_(options.disk_reserve_bytes),
-      kept_from_upkeep_(options.disk_reserve_bytes / 4) {}
+      kept_from_upkeep_(options.disk_reserve_bytes / 4) {
+  tables_->SetCompactionBufferSize(kCompactionBufferBytes);
+}
 
 uint64_t DiskRoom::Free() const {
   return last_free_ = options_.free_bytes ? options_.free_bytes()
@@ -133,12 +135,9 @@ void DiskRoom::Look() {
   kept_from_upkeep_ = for_flushes;
   kept_from_batches_ = for_upkeep + (has_ballast_ ? 0 : kWithoutBallast);
   in_memory_ -= counted;
-  // A compaction begins if its inputs fit between what the tables take and this limit. A table that
-  // was flushed counts against the limit alone, with no buffer: it must never come near.
-  constexpr uint64_t kFar = 1ull << 50;
-  const uint64_t total = tables_->GetTotalSize();
-  tables_->SetCompactionBufferSize(kFar);
-  tables_->SetMaxAllowedSpaceUsage(total + kFar + free - std::min(free, for_flushes));
+  const uint64_t for_compactions = free - std::min(free, for_flushes);
+  tables_->SetMaxAllowedSpaceUsage(tables_->GetTotalSize() + kCompactionBufferBytes +
+                                   for_compactions);
   if (is_cramped_ && free >= for_flushes + kBallastBytes) EndCramped();
   if (is_cramped_) return;
   if (free < for_upkeep + options_.disk_reserve_bytes) ReleaseWriteAheadLogs(memtables);

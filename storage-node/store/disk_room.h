@@ -31,6 +31,10 @@
 
 namespace sextant::storage {
 
+// A compaction begins if its inputs and this buffer fit below a limit. A table that was flushed
+// counts against the limit alone, with no buffer: it must never come near.
+inline constexpr uint64_t kCompactionBufferBytes = 1ull << 50;
+
 class DiskRoom {
  public:
   explicit DiskRoom(const RocksDbStoreOptions& options);

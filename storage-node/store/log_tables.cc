@@ -9,6 +9,7 @@
 #include "rocksdb/sst_file_reader.h"
 #include "storage-node/store/rocksdb_store_impl.h"
 #include "storage-node/store/store_codec.h"
+#include "storage-node/store/table_removal.h"
 
 namespace sextant::storage {
 namespace {
@@ -54,8 +55,10 @@ rocksdb::Status LogTables::Tidy(const std::vector<SegmentState>& segments) {
       return rocksdb::Status::OK();
     }
     Merge(false);
-    const rocksdb::Status status = db_->DeleteFile(tables.back().name);
-    if (status.IsInvalidArgument()) return rocksdb::Status::OK();  // merged in the meantime
+    const rocksdb::Status status = RemoveOldestTable(db_, log_, tables.back().name);
+    if (status.IsInvalidArgument() || status.IsAborted() || status.IsCompactionTooLarge()) {
+      return rocksdb::Status::OK();  // until the next time
+    }
     if (!status.ok()) return status;
   }
 }

@@ -4,9 +4,8 @@
 // flushed, oldest first, and one in which nothing counts any more is deleted as it is. A compaction
 // would write the rest of the log anew to get rid of it, and find no room for that on a full disk.
 //
-// RocksDB lets a compaction begin with a table that it is just deleting. Both then take it off the
-// list of tables, the second one fails, and no table is ever written again. So nothing is compacted
-// while tables are deleted: only a log that has grown too long for a queue is merged.
+// Nothing is compacted while tables are deleted: only a log that has grown too long for a queue is
+// merged.
 //
 // Thread-safety: one thread.
 #pragma once

@@ -6,6 +6,7 @@
 #include "rocksdb/slice_transform.h"
 #include "rocksdb/table.h"
 #include "storage-node/store/store_codec.h"
+#include "storage-node/store/table_removal.h"
 
 namespace sextant::storage {
 namespace {
@@ -99,6 +100,7 @@ std::vector<rocksdb::ColumnFamilyDescriptor> Families(const RocksDbStoreOptions&
   log_table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
   auto log = FamilyOptions(options.log_memtable_bytes, log_table);
   log.disable_auto_compactions = true;
+  AllowTableRemoval(&log);
   log.level0_file_num_compaction_trigger = kLogTables;
   log.level0_slowdown_writes_trigger = 2 * kLogTables;
   log.level0_stop_writes_trigger = 3 * kLogTables;

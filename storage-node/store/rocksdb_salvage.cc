@@ -15,6 +15,7 @@
 #include "rocksdb/sst_file_reader.h"
 #include "storage-node/store/rocksdb_families.h"
 #include "storage-node/store/store_codec.h"
+#include "storage-node/store/table_removal.h"
 #include "storage-node/store/wal_salvage.h"
 
 namespace sextant::storage {
@@ -196,23 +197,6 @@ absl::Status CopyFamily(const RocksDatabase& database, size_t which, const Recon
   }
 }
 
-// RocksDB cannot drop this one. It holds the version of the states only, which is written anew.
-absl::Status EmptyDefaultFamily(const RocksDatabase& database) {
-  std::vector<rocksdb::LiveFileMetaData> files;
-  database.db->GetLiveFilesMetaData(&files);
-  std::erase_if(files, [](const rocksdb::LiveFileMetaData& file) {
-    return file.column_family_name != rocksdb::kDefaultColumnFamilyName;
-  });
-  // The only order in which it lets them go: the last level first, in level 0 the oldest.
-  std::ranges::sort(files, {}, [](const rocksdb::LiveFileMetaData& file) {
-    return std::pair(-file.level, file.largest_seqno);
-  });
-  for (const rocksdb::LiveFileMetaData& file : files) {
-    RETURN_IF_ERROR(FromRocks(database.db->DeleteFile(file.name), file.name));
-  }
-  return absl::OkStatus();
-}
-
 // The old family goes with its last trace in the manifest, in the moment that the new one counts.
 absl::Status RewriteFamily(RocksDatabase* database, size_t which, const Reconciled& reconciled,
                            const rocksdb::ColumnFamilyOptions& options,
@@ -255,6 +239,7 @@ absl::Status SalvageTables(const RocksDbStoreOptions& options, const std::string
   OpenWhatCanBeRead(&db);
   std::vector<rocksdb::ColumnFamilyDescriptor> wanted = Families(options);
   for (auto& family : wanted) family.options.disable_auto_compactions = true;
+  AllowEmptying(&wanted[kDefault].options);
   RocksDatabase database;
   const rocksdb::Status opened = OpenFamilies(db, wanted, store_path, &database);
   if (!opened.ok()) return FromRocks(opened, Text("open ", store_path));
@@ -262,8 +247,10 @@ absl::Status SalvageTables(const RocksDbStoreOptions& options, const std::string
   if (damaged.empty()) return absl::OkStatus();
   ASSIGN_OR_RETURN(const Reconciled reconciled, ReconcileWith(database, witness));
   for (const size_t which : damaged) {
+    // RocksDB cannot drop this one. It holds the version of the states only, which is written anew.
     if (which == kDefault) {
-      RETURN_IF_ERROR(EmptyDefaultFamily(database));
+      RETURN_IF_ERROR(FromRocks(RemoveAllTables(database.db.get(), database.families[kDefault]),
+                                "empty the default family"));
       continue;
     }
     RETURN_IF_ERROR(RewriteFamily(&database, which, reconciled, wanted[which].options, lost));
