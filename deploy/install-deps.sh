@@ -38,7 +38,7 @@ testing=(libgtest-dev libgmock-dev libboost-context-dev libbenchmark-dev sqlite3
   python3-pymysql mariadb-client-core sysbench) # what examples/ need; Go and npm are left out, for their size
 fuzzing=(libclang-rt-19-dev)
 # The outside programs that tests/compat starts.
-compat=(haproxy)
+compat=(haproxy etcd-client curl iproute2)
 # The databases that bench/peers starts by itself, in folders of its own.
 peers=("$postgresql" libpq-dev mariadb-server-core mariadb-client-core etcd-server etcd-client gnuplot-nox)
 runtime=(

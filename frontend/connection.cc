@@ -10,6 +10,7 @@
 #include <boost/asio/steady_timer.hpp>
 
 #include "common/base/text.h"
+#include "common/channel/sockets.h"
 #include "frontend/event_loop.h"
 
 namespace sextant::frontend {
@@ -31,7 +32,7 @@ Connection::~Connection() { loop_.Remove(this); }
 std::string Connection::peer() const {
   Error unknown;
   const auto peer = socket_.remote_endpoint(unknown);
-  return unknown ? "" : Text(peer.address().to_string(), ":", peer.port());
+  return unknown ? "" : channel::NumericAddress(peer.address().to_string(), Text(peer.port()));
 }
 
 void Connection::Abort() {

@@ -3,12 +3,14 @@
 
 #include <algorithm>
 #include <boost/asio/executor_work_guard.hpp>
+#include <boost/asio/ip/v6_only.hpp>
 #include <boost/asio/post.hpp>
 #include <utility>
 
 #include "common/base/host_port.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/channel/sockets.h"
 #include "common/rpc/cannot_listen.h"
 #include "common/run/thread.h"
 #include "frontend/offload.h"
@@ -57,10 +59,13 @@ absl::Status EventLoop::Listen(const std::string& listen) {
                                            "\" is not HOST:PORT, for example 127.0.0.1:8080"));
   }
   boost::system::error_code error;
-  const auto found = Tcp::resolver(*loops_[0])
-                         .resolve(at->host, Text(at->port),
-                                  Tcp::resolver::passive | Tcp::resolver::numeric_service, error);
-  if (!error) Bind(found.begin()->endpoint(), &error);
+  for (const std::string& host : channel::HostsToListenAt(at->host)) {
+    const auto found = Tcp::resolver(*loops_[0])
+                           .resolve(host, Text(at->port),
+                                    Tcp::resolver::passive | Tcp::resolver::numeric_service, error);
+    if (!error) Bind(found.begin()->endpoint(), &error);
+    if (!error) break;
+  }
   if (error) return rpc::CannotListen(listen);
   address_ = WithPort(listen, acceptor_.local_endpoint().port());
   Accept();
@@ -77,7 +82,11 @@ absl::Status EventLoop::Listen(const std::string& listen) {
 }
 
 void EventLoop::Bind(const Tcp::endpoint& endpoint, boost::system::error_code* error) {
+  acceptor_.close(*error);  // after a failed attempt
   acceptor_.open(endpoint.protocol(), *error);
+  if (!*error && endpoint.address().is_v6()) {
+    acceptor_.set_option(boost::asio::ip::v6_only(false), *error);
+  }
   if (!*error) acceptor_.set_option(Tcp::acceptor::reuse_address(true), *error);
   if (!*error) acceptor_.bind(endpoint, *error);
   if (!*error) acceptor_.listen(Tcp::acceptor::max_listen_connections, *error);

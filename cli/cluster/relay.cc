@@ -2,6 +2,7 @@
 #include "cli/cluster/relay.h"
 
 #include <arpa/inet.h>
+#include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
@@ -42,26 +43,42 @@ absl::Status SocketFailed(const char* what) {
   return absl::UnavailableError(Text("relay: ", what, ": ", std::strerror(errno)));
 }
 
-// Of "127.0.0.1:4711"; port 0 is any.
-absl::StatusOr<sockaddr_in> SocketAddress(const std::string& text) {
-  const std::optional<HostPort> parsed = ParseHostPort(text);
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  if (!parsed || ::inet_pton(AF_INET, parsed->host.c_str(), &address.sin_addr) != 1) {
-    return absl::InvalidArgumentError(
-        Text("relay: ", text, " is not an IPv4 address with a port, such as 127.0.0.1:7010"));
+struct SocketAddress {
+  sockaddr_storage storage{};
+  socklen_t size = 0;
+
+  sockaddr* get() { return reinterpret_cast<sockaddr*>(&storage); }
+  // The port is at the same place in both families.
+  int port() const { return ntohs(reinterpret_cast<const sockaddr_in*>(&storage)->sin_port); }
+  int NewSocket() const {
+    return ::socket(storage.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
   }
-  address.sin_port = htons(parsed->port);
+};
+
+// Of "127.0.0.1:4711" or "[::1]:4711"; port 0 is any.
+absl::StatusOr<SocketAddress> ParseSocketAddress(const std::string& text) {
+  const std::optional<HostPort> parsed = ParseHostPort(text);
+  addrinfo hints{};
+  hints.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV;
+  addrinfo* found = nullptr;
+  if (!parsed ||
+      ::getaddrinfo(parsed->host.c_str(), Text(parsed->port).c_str(), &hints, &found) != 0) {
+    return absl::InvalidArgumentError(
+        Text("relay: ", text,
+             " is not an IP address with a port, such as 127.0.0.1:7010 or [::1]:7010"));
+  }
+  SocketAddress address{.size = found->ai_addrlen};
+  std::memcpy(&address.storage, found->ai_addr, address.size);
+  ::freeaddrinfo(found);
   return address;
 }
 
-absl::StatusOr<int> Listen(sockaddr_in address) {
-  const int listener = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+absl::StatusOr<int> Listen(SocketAddress address) {
+  const int listener = address.NewSocket();
   if (listener < 0) return SocketFailed("socket");
   const int on = 1;  // a port of its own is taken again at once, whoever was connected to it
-  if (address.sin_port != 0) ::setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-  if (::bind(listener, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0 &&
-      ::listen(listener, 64) == 0) {
+  if (address.port() != 0) ::setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+  if (::bind(listener, address.get(), address.size) == 0 && ::listen(listener, 64) == 0) {
     return listener;
   }
   const absl::Status failed = SocketFailed("listen");
@@ -77,7 +94,7 @@ void CloseWithReset(int fd) {
 
 struct Link {
   std::string from, to;
-  sockaddr_in target{};
+  SocketAddress target;
   int listener = -1;
   LinkFault fault;
 };
@@ -134,11 +151,10 @@ class Relay::Loop {
 
   absl::StatusOr<int> AddLink(const std::string& from, const std::string& to,
                               const std::string& target, const std::string& listen) {
-    ASSIGN_OR_RETURN(const sockaddr_in target_address, SocketAddress(target));
-    ASSIGN_OR_RETURN(sockaddr_in address, SocketAddress(listen));
+    ASSIGN_OR_RETURN(const SocketAddress target_address, ParseSocketAddress(target));
+    ASSIGN_OR_RETURN(SocketAddress address, ParseSocketAddress(listen));
     ASSIGN_OR_RETURN(const int listener, Listen(address));
-    socklen_t length = sizeof address;
-    ::getsockname(listener, reinterpret_cast<sockaddr*>(&address), &length);
+    ::getsockname(listener, address.get(), &address.size);
     std::lock_guard lock(mutex_);
     auto link = std::make_unique<Link>(Link{from, to, target_address, listener, {}});
     const auto [place, is_new] = links_.emplace(std::pair(from, to), std::move(link));
@@ -149,7 +165,7 @@ class Relay::Loop {
     }
     listeners_[listener] = place->second.get();
     Watch(listener, EPOLLIN);
-    return ntohs(address.sin_port);
+    return address.port();
   }
 
   absl::Status Set(const std::string& from, const std::string& to, const LinkFault& fault) {
@@ -237,11 +253,9 @@ class Relay::Loop {
     while (true) {
       const int from = ::accept4(link->listener, nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK);
       if (from < 0) return;
-      const int to = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-      const sockaddr_in address = link->target;
+      const int to = link->target.NewSocket();
       if (link->fault.is_cut || to < 0 ||
-          (::connect(to, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 &&
-           errno != EINPROGRESS)) {
+          (::connect(to, link->target.get(), link->target.size) != 0 && errno != EINPROGRESS)) {
         CloseWithReset(from);
         if (to >= 0) ::close(to);
         continue;

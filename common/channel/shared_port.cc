@@ -89,9 +89,9 @@ absl::StatusOr<std::unique_ptr<SharedPort>> SharedPort::Listen(const std::string
   if (!parsed) return absl::InvalidArgumentError(Text(address, " is not HOST:PORT"));
   const std::string port = Text(parsed->port);
   std::vector<int> listeners;
-  // Of both families, where the host has both.
-  if (parsed->host == "0.0.0.0") listeners = ListenAtAll("::", port);
-  if (listeners.empty()) listeners = ListenAtAll(parsed->host, port);
+  for (const std::string& host : HostsToListenAt(parsed->host)) {
+    if (listeners.empty()) listeners = ListenAtAll(host, port);
+  }
   if (listeners.empty()) return absl::UnavailableError(Text("cannot listen on ", address));
   const int bound = PortOf(listeners.front());
   return std::unique_ptr<SharedPort>(new SharedPort(std::move(listeners), bound));

@@ -15,6 +15,15 @@
 #include "common/base/text.h"
 
 namespace sextant::channel {
+namespace {
+
+// "ipv4:127.0.0.1:7001", "ipv6:%5B::1%5D:7001" or "ipv6:[::1]:7001"
+std::optional<HostPort> ParsePeer(const std::string& peer) {
+  return ParseHostPort(absl::StrReplaceAll(
+      peer, {{"ipv4:", ""}, {"ipv6:", ""}, {"%5B", "["}, {"%5D", "]"}, {"%25", "%"}}));
+}
+
+}  // namespace
 
 void PrepareSocket(int fd) {
   const int on = 1, idle_s = 10, interval_s = 5, count = 3;
@@ -28,9 +37,7 @@ void PrepareSocket(int fd) {
 }
 
 absl::StatusOr<int> ConnectTo(const std::string& peer) {
-  // "ipv6:%5B::1%5D:7001" or "ipv6:[::1]:7001"
-  const std::optional<HostPort> to = ParseHostPort(
-      absl::StrReplaceAll(peer, {{"ipv4:", ""}, {"ipv6:", ""}, {"%5B", "["}, {"%5D", "]"}}));
+  const std::optional<HostPort> to = ParsePeer(peer);
   addrinfo hints{};
   hints.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV;
   hints.ai_socktype = SOCK_STREAM;
@@ -51,6 +58,15 @@ absl::StatusOr<int> ConnectTo(const std::string& peer) {
   return absl::UnavailableError(Text("cannot connect to ", peer, ": ", std::strerror(error)));
 }
 
+std::string NumericAddress(std::string_view host, std::string_view port) {
+  constexpr std::string_view kMappedIpv4 = "::ffff:";
+  if (host.starts_with(kMappedIpv4) && host.find('.') != std::string_view::npos) {
+    host.remove_prefix(kMappedIpv4.size());
+  }
+  const bool is_ipv6 = host.find(':') != std::string_view::npos;
+  return is_ipv6 ? Text("[", host, "]:", port) : Text(host, ":", port);
+}
+
 std::string RemoteAddress(int fd) {
   sockaddr_storage address{};
   socklen_t size = sizeof address;
@@ -60,7 +76,17 @@ std::string RemoteAddress(int fd) {
                     sizeof port, NI_NUMERICHOST | NI_NUMERICSERV) != 0) {
     return "an unknown address";
   }
-  return Text(host, ":", port);
+  return NumericAddress(host, port);
+}
+
+std::string AddressOfPeer(const std::string& peer) {
+  const std::optional<HostPort> at = peer.starts_with("ipv") ? ParsePeer(peer) : std::nullopt;
+  return at ? NumericAddress(at->host, Text(at->port)) : peer.substr(peer.find(':') + 1);
+}
+
+std::vector<std::string> HostsToListenAt(const std::string& host) {
+  if (host == "0.0.0.0") return {"::", host};
+  return {host};
 }
 
 }  // namespace sextant::channel

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "absl/status/statusor.h"
 
@@ -14,7 +16,15 @@ void PrepareSocket(int fd);
 // grpc::ClientContext::peer() says, "ipv4:127.0.0.1:7001". No name is looked up.
 absl::StatusOr<int> ConnectTo(const std::string& peer);
 
-// "127.0.0.1:40123"
+// "127.0.0.1:40123" or "[::1]:40123". An IPv4 client of a port that takes both families has its
+// IPv4 address.
+std::string NumericAddress(std::string_view host, std::string_view port);
+// The same of the other end of a socket, and of what grpc::ServerContext::peer() says.
 std::string RemoteAddress(int fd);
+std::string AddressOfPeer(const std::string& peer);
+
+// The hosts to try in turn for a listener. As with gRPC, 0.0.0.0 takes IPv6 too where the machine
+// has it.
+std::vector<std::string> HostsToListenAt(const std::string& host);
 
 }  // namespace sextant::channel

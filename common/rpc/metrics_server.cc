@@ -11,6 +11,7 @@
 
 #include "common/base/host_port.h"
 #include "common/base/text.h"
+#include "common/channel/sockets.h"
 #include "common/rpc/cannot_listen.h"
 #include "common/run/thread.h"
 
@@ -34,8 +35,9 @@ class MetricsServerImpl : public MetricsServer {
     server_.new_task_queue = [] { return new httplib::ThreadPool(kThreads); };
     // The library's own choice is SO_REUSEPORT, which lets two processes share a port unseen.
     server_.set_socket_options([](socket_t socket) {
-      const int on = 1;
+      const int on = 1, off = 0;
       setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+      setsockopt(socket, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off);  // fails for IPv4
     });
     server_.set_keep_alive_timeout(1);  // seconds; an idle scraper must not hold up a stop
     server_.Get("/metrics", [this](const httplib::Request&, httplib::Response& response) {
@@ -46,10 +48,8 @@ class MetricsServerImpl : public MetricsServer {
         response.set_content(status_(), "application/json");
       });
     }
-    if (port == 0) {
-      port_ = server_.bind_to_any_port(host);
-    } else {
-      port_ = server_.bind_to_port(host, port) ? port : -1;
+    for (const std::string& candidate : channel::HostsToListenAt(host)) {
+      if (port_ <= 0) port_ = Bind(candidate, port);
     }
     if (port_ <= 0) return false;
     thread_ = run::Thread("metrics", [this] {
@@ -64,6 +64,12 @@ class MetricsServerImpl : public MetricsServer {
   int port() const override { return port_; }
 
  private:
+  // The port, or -1.
+  int Bind(const std::string& host, int port) {
+    if (port == 0) return server_.bind_to_any_port(host);
+    return server_.bind_to_port(host, port) ? port : -1;
+  }
+
   std::string Serialize() const {
     std::vector<prometheus::MetricFamily> families;
     for (const auto& collectable : collectables_) {
