@@ -72,7 +72,7 @@ int ListRoutes(const GlobalOptions& options, const RouteFlags& flags) {
     std::cout << *text;
     return kExitOk;
   }
-  if (flags.etcd.empty()) {
+  if (flags.etcd.members.empty()) {
     return Fail(absl::InvalidArgumentError("specify --etcd, or an --edge to query"));
   }
   const auto read = edge::EtcdClient(flags.etcd).Read(edge::kRecords);

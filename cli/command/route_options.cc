@@ -10,12 +10,7 @@
 namespace sextant::cli {
 
 CLI::Option* AddEtcdOption(CLI::App* verb, RouteFlags* flags) {
-  return verb
-      ->add_option("--etcd", flags->etcd,
-                   "Members of the etcd that the edges watch; \"https://\" before one means TLS.")
-      ->type_name("HOST:PORT[,...]")
-      ->delimiter(',')
-      ->envname("SEXTANT_ETCD");
+  return edge::AddEtcdFlags(verb, &flags->etcd, "Members of the etcd that the edges watch.");
 }
 
 CLI::Option* AddRegionsOfRoute(CLI::App* verb, RouteFlags* flags) {

@@ -7,11 +7,12 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "client/routes/etcd_options.h"
 
 namespace sextant::cli {
 
 struct RouteFlags {
-  std::vector<std::string> etcd;
+  edge::EtcdOptions etcd;
   std::string name;                 // of a user or a region
   std::vector<std::string> values;  // regions, or addresses
   int days = 0;

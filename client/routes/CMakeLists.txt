@@ -14,5 +14,5 @@ target_link_libraries(sextant_etcd_proto PUBLIC gRPC::grpc++ protobuf::libprotob
 sextant_reads_headers(sextant_etcd_proto rpc)
 
 # sextant_edge_routes: routes in an etcd, as the command writes them.
-sextant_library(sextant_edge_routes RPC SOURCES etcd_client.cc route_record.cc
+sextant_library(sextant_edge_routes RPC SOURCES etcd_client.cc etcd_options.cc route_record.cc
                 DEPS sextant_etcd_proto sextant_rpc sextant_json)

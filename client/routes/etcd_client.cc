@@ -7,13 +7,14 @@
 #include <grpcpp/security/credentials.h>
 #include <grpcpp/support/channel_arguments.h>
 
+#include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "client/routes/etcd.grpc.pb.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/rpc/outside_tls.h"
 #include "common/rpc/status.h"
-#include "common/rpc/tls.h"
 
 namespace sextant::edge {
 namespace {
@@ -21,10 +22,31 @@ namespace {
 using KeyValues = etcdserverpb::KV::Stub;
 
 constexpr absl::Duration kTimeout = absl::Seconds(3);
-constexpr std::string_view kTls = "https://";
+constexpr char kTokenKey[] = "token";
+
+std::shared_ptr<grpc::ChannelCredentials> TlsCredentials(const EtcdOptions& options) {
+  if (!options.ca.empty()) return rpc::ChannelCredentialsFrom(TlsFilesOf(options));
+  return rpc::IsTlsOn() ? rpc::ChannelCredentials() : grpc::SslCredentials({});
+}
+
+// FromGrpc's advice is about the cluster's flags.
+absl::Status StatusOfMember(const grpc::Status& status, const std::string& member) {
+  absl::Status said = rpc::FromGrpc(status, Text("etcd at ", member));
+  if (!rpc::MayBeTlsMismatch(said)) return said;
+  return absl::UnavailableError(
+      Text("etcd at ", member, ": ", status.error_message(),
+           " (if it uses TLS, give https://, and its authority with --etcd-ca; it may also require "
+           "--etcd-cert)"));
+}
+
+// Another member would give the same answer to anything else.
+bool IsNoAnswer(const absl::Status& status) {
+  return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status) ||
+         absl::IsCancelled(status) || absl::IsUnimplemented(status);
+}
 
 // Not rpc::MakeChannel: etcd is nobody to show this process's login to.
-std::shared_ptr<grpc::Channel> Connect(const std::string& member) {
+std::shared_ptr<grpc::Channel> Connect(const EtcdOptions& options, const std::string& member) {
   grpc::ChannelArguments arguments;
   // A watch may be silent for hours: a member that is gone is noticed by these.
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, 10'000);
@@ -32,11 +54,10 @@ std::shared_ptr<grpc::Channel> Connect(const std::string& member) {
   arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 1'000);
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
-  if (!member.starts_with(kTls)) {
-    return grpc::CreateCustomChannel(member, grpc::InsecureChannelCredentials(), arguments);
-  }
-  return grpc::CreateCustomChannel(member.substr(kTls.size()), rpc::ChannelCredentials(),
-                                   arguments);
+  return grpc::CreateCustomChannel(
+      EtcdTarget(member),
+      UsesTls(options, member) ? TlsCredentials(options) : grpc::InsecureChannelCredentials(),
+      arguments);
 }
 
 std::string EndOf(std::string_view prefix) {
@@ -47,24 +68,79 @@ std::string EndOf(std::string_view prefix) {
 
 }  // namespace
 
-EtcdClient::EtcdClient(const std::vector<std::string>& members) : members_(members) {
-  for (const std::string& member : members_) channels_.push_back(Connect(member));
+EtcdClient::EtcdClient(EtcdOptions options)
+    : options_(std::move(options)), usable_(CheckEtcdOptions(options_)) {
+  if (!usable_.ok()) return;
+  for (const std::string& member : options_.members) channels_.push_back(Connect(options_, member));
 }
 
 EtcdClient::~EtcdClient() = default;
 
-absl::Status EtcdClient::Failed(const absl::Status& why) {
-  current_ = (current_ + 1) % members_.size();
-  return why;
+void EtcdClient::PassOver(size_t member) {
+  current_.compare_exchange_strong(member, (member + 1) % channels_.size());
 }
 
 absl::Status EtcdClient::Ask(const Call& call) {
-  const size_t member = current_;
+  RETURN_IF_ERROR(usable_);
+  std::vector<std::string> errors;
+  bool is_late = false;  // then a change may have taken effect
+  const size_t first = current_;
+  for (size_t i = 0; i < channels_.size(); ++i) {
+    const size_t member = (first + i) % channels_.size();
+    absl::Status status = AskMember(member, call);
+    if (!IsNoAnswer(status)) return status;
+    PassOver(member);
+    is_late |= absl::IsDeadlineExceeded(status);
+    errors.emplace_back(status.message());
+    std::lock_guard lock(mutex_);
+    if (is_cancelled_) break;
+  }
+  return {is_late ? absl::StatusCode::kDeadlineExceeded : absl::StatusCode::kUnavailable,
+          absl::StrJoin(errors, "; ")};
+}
+
+absl::Status EtcdClient::AskMember(size_t member, const Call& call) {
+  if (options_.login_file.empty()) {
+    absl::Status status = Send(member, call, "");
+    // An etcd with users answers a request without one with INVALID_ARGUMENT.
+    if (!absl::IsInvalidArgument(status) && !absl::IsPermissionDenied(status)) return status;
+    return {status.code(),
+            Text(status.message(), " (if etcd has users, give one with --etcd-login-file)")};
+  }
+  if (const std::string known = token(); !known.empty()) {
+    absl::Status status = Send(member, call, known);
+    // The token has expired, or dates from before a change of etcd's users.
+    if (!absl::IsUnauthenticated(status) && !absl::IsInvalidArgument(status)) return status;
+  }
+  RETURN_IF_ERROR(LogIn(member));
+  return Send(member, call, token());
+}
+
+absl::Status EtcdClient::Send(size_t member, const Call& call, const std::string& token) {
   grpc::ClientContext context;
   context.set_deadline(absl::ToChronoTime(absl::Now() + kTimeout));
-  const absl::Status status =
-      rpc::FromGrpc(call(channels_[member], &context), Text("etcd at ", members_[member]));
-  return status.ok() ? status : Failed(status);
+  if (!token.empty()) context.AddMetadata(kTokenKey, token);
+  return StatusOfMember(call(channels_[member], &context), options_.members[member]);
+}
+
+absl::Status EtcdClient::LogIn(size_t member) {
+  ASSIGN_OR_RETURN(const EtcdLogin login, ReadEtcdLogin(options_));
+  etcdserverpb::AuthenticateRequest request;
+  request.set_name(login.user);
+  request.set_password(login.password);
+  etcdserverpb::AuthenticateResponse response;
+  const auto authenticate = [&](const Channel& channel, grpc::ClientContext* context) {
+    return etcdserverpb::Auth::Stub(channel).Authenticate(context, request, &response);
+  };
+  RETURN_IF_ERROR(Send(member, authenticate, ""));
+  std::lock_guard lock(mutex_);
+  token_ = response.token();
+  return absl::OkStatus();
+}
+
+std::string EtcdClient::token() {
+  std::lock_guard lock(mutex_);
+  return token_;
 }
 
 absl::StatusOr<EtcdClient::Snapshot> EtcdClient::Read(std::string_view prefix) {
@@ -114,8 +190,10 @@ absl::Status EtcdClient::Compact(int64_t revision) {
 absl::Status EtcdClient::Watch(
     std::string_view prefix, int64_t revision,
     const std::function<void(const std::vector<Change>&, int64_t)>& heard) {
+  RETURN_IF_ERROR(usable_);
   const size_t member = current_;
   grpc::ClientContext context;
+  if (const std::string known = token(); !known.empty()) context.AddMetadata(kTokenKey, known);
   // A member that has lost the others ends the watch, instead of keeping still.
   context.AddMetadata("hasleader", "true");
   {
@@ -128,7 +206,9 @@ absl::Status EtcdClient::Watch(
   etcdserverpb::WatchCreateRequest& create = *request.mutable_create_request();
   create.set_key(prefix.data(), prefix.size());
   create.set_range_end(EndOf(prefix));
-  create.set_start_revision(revision + 1);
+  // etcd does not report a deletion at the very revision of a compaction. A watch that begins one
+  // revision before the first change it needs is refused instead.
+  create.set_start_revision(revision);
   create.set_progress_notify(true);
   stream->Write(request);
   absl::Status end;
@@ -152,13 +232,14 @@ absl::Status EtcdClient::Watch(
     }
   }
   if (!end.ok()) context.TryCancel();
-  const absl::Status status = rpc::FromGrpc(stream->Finish(), Text("etcd at ", members_[member]));
+  const absl::Status status = StatusOfMember(stream->Finish(), options_.members[member]);
   {
     std::lock_guard lock(mutex_);
     watch_ = nullptr;
   }
   if (absl::IsOutOfRange(end)) return end;
-  return Failed(end.ok() ? status : end);
+  PassOver(member);
+  return end.ok() ? status : end;
 }
 
 void EtcdClient::CancelWatch() {

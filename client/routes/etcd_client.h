@@ -6,6 +6,7 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <initializer_list>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -16,6 +17,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "client/routes/etcd_options.h"
 
 namespace grpc {
 class Channel;
@@ -27,9 +29,11 @@ namespace sextant::edge {
 
 class EtcdClient {
  public:
-  // HOST:PORT of its members: another is asked once one has failed. With "https://" before it a
-  // member is reached by TLS, with the certificates of this process.
-  explicit EtcdClient(const std::vector<std::string>& members);
+  // A request that a member does not answer goes to the next one. If CheckEtcdOptions refuses the
+  // options, every request fails with its error.
+  explicit EtcdClient(EtcdOptions options);
+  explicit EtcdClient(std::initializer_list<std::string> members)
+      : EtcdClient(EtcdOptions{.members = members}) {}
   ~EtcdClient();
 
   struct Snapshot {
@@ -39,7 +43,7 @@ class EtcdClient {
   // All keys that begin so. UNAVAILABLE: no answer.
   absl::StatusOr<Snapshot> Read(std::string_view prefix);
   absl::Status Put(const std::string& key, const std::string& value);
-  // False: there was none.
+  // False: there was none. A member that fails after it has removed the key makes it seem so.
   absl::StatusOr<bool> Remove(const std::string& key);
   // Keeps no changes from before `revision`, for anybody.
   absl::Status Compact(int64_t revision);
@@ -48,7 +52,8 @@ class EtcdClient {
     std::string key;
     std::optional<std::string> value;  // nullopt: it was removed
   };
-  // Tells of what has changed after `revision`, and how far that goes, until it breaks off or is
+  // Call Read first: it logs in, and finds a member that answers.
+  // Tells of the changes from `revision` on, and how far that goes, until it breaks off or is
   // cancelled. The first call comes once the watch stands. OUT_OF_RANGE: so old changes are not
   // kept, or the revision is another history's: read the whole.
   absl::Status Watch(std::string_view prefix, int64_t revision,
@@ -56,22 +61,28 @@ class EtcdClient {
   // Ends the watch under way, and all later ones at once; from any thread.
   void CancelWatch();
 
-  const std::string& member() const { return members_[current_]; }
-
  private:
   using Channel = std::shared_ptr<grpc::Channel>;
   using Call = std::function<grpc::Status(const Channel&, grpc::ClientContext*)>;
 
+  // Tries each member in turn.
   absl::Status Ask(const Call& call);
-  // Has the next member asked from now on.
-  absl::Status Failed(const absl::Status& why);
+  // Logs in first where that is needed, and again if the token has expired.
+  absl::Status AskMember(size_t member, const Call& call);
+  absl::Status Send(size_t member, const Call& call, const std::string& token);
+  absl::Status LogIn(size_t member);
+  std::string token();
+  // Has the member after this one asked from now on.
+  void PassOver(size_t member);
 
-  const std::vector<std::string> members_;
-  std::vector<Channel> channels_;  // of members_
+  const EtcdOptions options_;
+  const absl::Status usable_;
+  std::vector<Channel> channels_;  // of the members
   std::atomic<size_t> current_{0};
   std::mutex mutex_;  // of what follows
   grpc::ClientContext* watch_ = nullptr;
   bool is_cancelled_ = false;
+  std::string token_;  // of the last login
 };
 
 }  // namespace sextant::edge

@@ -14,6 +14,7 @@
 #include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/rpc/outside_tls.h"
 #include "common/rpc/tls_context.h"
 
 namespace sextant::rpc {
@@ -47,7 +48,24 @@ absl::StatusOr<Certificate> ReadCertificate(const std::string& path) {
   return absl::InvalidArgumentError(Text(path, " holds no certificate in PEM"));
 }
 
-absl::Status CheckFiles(const TlsFiles& files) {
+using Provider = grpc::experimental::FileWatcherCertificateProvider;
+
+std::shared_ptr<Provider> Watch(const TlsFiles& files) {
+  return std::make_shared<Provider>(files.key, files.cert, files.ca, kLookEverySeconds);
+}
+
+std::shared_ptr<grpc::ChannelCredentials> CredentialsOf(const TlsFiles& files,
+                                                        std::shared_ptr<Provider> provider) {
+  grpc::experimental::TlsChannelCredentialsOptions options;
+  options.set_certificate_provider(std::move(provider));
+  options.watch_root_certs();
+  if (!files.cert.empty()) options.watch_identity_key_cert_pairs();
+  return grpc::experimental::TlsCredentials(options);
+}
+
+}  // namespace
+
+absl::Status CheckTlsFiles(const TlsFiles& files) {
   if (files.cert.empty() != files.key.empty()) {
     return absl::InvalidArgumentError("a TLS certificate and its key go together: give both");
   }
@@ -67,7 +85,9 @@ absl::Status CheckFiles(const TlsFiles& files) {
       Text("the key in ", files.key, " does not match the certificate in ", files.cert));
 }
 
-}  // namespace
+std::shared_ptr<grpc::ChannelCredentials> ChannelCredentialsFrom(const TlsFiles& files) {
+  return CredentialsOf(files, Watch(files));
+}
 
 absl::Status UseTls(const TlsFiles& files) {
   Tls& tls = InUse();
@@ -79,16 +99,11 @@ absl::Status UseTls(const TlsFiles& files) {
     tls = {};
     return absl::OkStatus();
   }
-  RETURN_IF_ERROR(CheckFiles(files));
+  RETURN_IF_ERROR(CheckTlsFiles(files));
   ASSIGN_OR_RETURN(tls.context, TlsContext::Make(files));
   tls.files = files;
-  tls.provider = std::make_shared<grpc::experimental::FileWatcherCertificateProvider>(
-      files.key, files.cert, files.ca, kLookEverySeconds);
-  grpc::experimental::TlsChannelCredentialsOptions options;
-  options.set_certificate_provider(tls.provider);
-  options.watch_root_certs();
-  if (!files.cert.empty()) options.watch_identity_key_cert_pairs();
-  tls.channel = grpc::experimental::TlsCredentials(options);
+  tls.provider = Watch(files);
+  tls.channel = CredentialsOf(files, tls.provider);
   return absl::OkStatus();
 }
 

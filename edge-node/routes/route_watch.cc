@@ -23,11 +23,10 @@ Instant ToInstant(const std::optional<absl::Time>& time) {
 
 }  // namespace
 
-RouteWatch::RouteWatch(const std::vector<std::string>& members, std::set<std::string> fixed,
-                       Regions* regions)
+RouteWatch::RouteWatch(EtcdOptions etcd, std::set<std::string> fixed, Regions* regions)
     : fixed_(std::move(fixed)),
       regions_(*regions),
-      etcd_(members),
+      etcd_(std::move(etcd)),
       lost_at_(run::Now()),
       why_lost_(absl::UnavailableError("etcd was not asked yet")) {
   watching_.Start("route-watch", [this] { return Watch(); });
@@ -43,11 +42,8 @@ RouteWatch::~RouteWatch() {
 absl::Duration RouteWatch::Watch() {
   const absl::Status end = Follow();
   if (watching_.is_stopping()) return kPause;
+  if (absl::IsOutOfRange(end)) return absl::ZeroDuration();
   std::lock_guard lock(mutex_);
-  if (absl::IsOutOfRange(end)) {
-    revision_ = 0;
-    return absl::ZeroDuration();
-  }
   if (!lost_at_.has_value()) {
     lost_at_ = run::Now();
     spdlog::warn("cannot watch etcd; keeping the current routes{}", rpc::Fields("error", end));
@@ -56,15 +52,11 @@ absl::Duration RouteWatch::Watch() {
   return kPause;
 }
 
-// Reads all unless something was seen before, then waits for changes.
+// Reads all, then waits for changes. After a break the etcd may have been compacted or replaced.
 absl::Status RouteWatch::Follow() {
-  int64_t revision = view().revision;
-  if (revision == 0) {
-    ASSIGN_OR_RETURN(const EtcdClient::Snapshot snapshot, etcd_.Read(kRecords));
-    ReadAll(snapshot);
-    revision = snapshot.revision;
-  }
-  return etcd_.Watch(kRecords, revision,
+  ASSIGN_OR_RETURN(const EtcdClient::Snapshot snapshot, etcd_.Read(kRecords));
+  ReadAll(snapshot);
+  return etcd_.Watch(kRecords, snapshot.revision,
                      [this](const std::vector<EtcdClient::Change>& changes, int64_t reached) {
                        for (const EtcdClient::Change& change : changes) Take(change);
                        NoteReached(reached);
@@ -85,6 +77,7 @@ void RouteWatch::ReadAll(const EtcdClient::Snapshot& snapshot) {
   {
     std::lock_guard lock(mutex_);
     stored_ = {};  // it may be a new etcd
+    unreadable_.clear();
   }
   // What is gone meanwhile.
   for (const std::string& user : std::set<std::string>(users_)) {

@@ -9,7 +9,6 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "client/routes/etcd_client.h"
@@ -20,9 +19,8 @@ namespace sextant::edge {
 
 class RouteWatch {
  public:
-  // `members`: of the etcd, as EtcdClient has them. `fixed`: regions that stay as they are.
-  RouteWatch(const std::vector<std::string>& members, std::set<std::string> fixed,
-             Regions* regions);
+  // `fixed`: regions that stay as they are.
+  RouteWatch(EtcdOptions etcd, std::set<std::string> fixed, Regions* regions);
   ~RouteWatch();
 
   // UNAVAILABLE: no route was ever seen, and why.
@@ -52,7 +50,7 @@ class RouteWatch {
   std::set<std::string> users_, own_regions_;  // that etcd has records of
 
   mutable std::mutex mutex_;  // of what follows
-  int64_t revision_ = 0;      // seen; 0: nothing was, or it is to be read anew
+  int64_t revision_ = 0;      // seen; 0: nothing was
   bool is_known_ = false;
   std::optional<Instant> lost_at_;
   absl::Status why_lost_;

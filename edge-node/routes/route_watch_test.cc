@@ -38,7 +38,7 @@ class RouteWatchTest : public ::testing::Test {
  protected:
   void Watch() {
     watch_.reset();
-    watch_ = std::make_unique<RouteWatch>(std::vector<std::string>{etcd_->address()},
+    watch_ = std::make_unique<RouteWatch>(EtcdOptions{{etcd_->address()}},
                                           std::set<std::string>{"fixed"}, &regions_);
   }
   void Put(const std::string& user, const std::vector<std::string>& regions) {
@@ -70,7 +70,7 @@ TEST_F(RouteWatchTest, ARestartedEdgeKnowsOfAPromotion) {
   const ClaimRecord promotion{VolumeId(0xf123456789abcdef), {VolumeEpoch(207'000), "us"}};
   {
     Regions before;
-    const RouteWatch watch({etcd_->address()}, {}, &before);
+    const RouteWatch watch({.members = {etcd_->address()}}, {}, &before);
     before.WithRouter([&](Router& router) { router.Learn(promotion.volume, promotion.claim); });
     ASSERT_TRUE(Await([&] {
       const auto stored = EtcdClient({etcd_->address()}).Read(kClaims);
@@ -141,8 +141,36 @@ TEST_F(RouteWatchTest, AWatchFromBeforeACompactionIsRefused) {
       absl::IsOutOfRange(client.Watch(kRecords, old->revision, [](const auto&, int64_t) {})));
 }
 
+TEST_F(RouteWatchTest, ADeletionAtTheRevisionOfACompactionIsNotMissed) {
+  SKIP_WITHOUT_ETCD();
+  etcd_ = std::make_unique<EtcdProcess>();
+  EtcdClient client({etcd_->address()});
+  Put("ann", {"eu"});
+  const auto old = client.Read(kRecords);
+  ASSERT_OK(old);
+  ASSERT_OK(client.Remove(Text(kRoutes, "ann")));
+  ASSERT_OK(client.Compact(old->revision + 1));
+  Put("bob", {"eu"});
+  const auto stop_at_a_change = [&](const auto& changes, int64_t) {
+    if (!changes.empty()) client.CancelWatch();
+  };
+  EXPECT_TRUE(absl::IsOutOfRange(client.Watch(kRecords, old->revision, stop_at_a_change)));
+}
+
+TEST(EtcdOptionsTest, ContradictionsAreRefused) {
+  const auto check = [](const EtcdOptions& options) {
+    return CheckEtcdOptions(options).ToString();
+  };
+  EXPECT_EQ(check({{"a:1", "http://[::1]:2379/", "https://a:1"}}), "OK");
+  EXPECT_THAT(check({{"a"}}), HasSubstr("is not HOST:PORT"));
+  EXPECT_THAT(check({{"ftp://a:1"}}), HasSubstr("is not HOST:PORT"));
+  EXPECT_THAT(check({.members = {"http://a:1"}, .ca = "ca.pem"}), HasSubstr("would not use TLS"));
+  EXPECT_THAT(check({.members = {"a:1"}, .cert = "a.pem"}), HasSubstr("needs --etcd-ca"));
+  EXPECT_THAT(check({.members = {"a:1"}, .ca = "missing.pem"}), HasSubstr("cannot read"));
+}
+
 TEST_F(RouteWatchTest, AnEdgeThatNeverSawARouteSaysSo) {
-  RouteWatch watch({"127.0.0.1:1"}, {}, &regions_);
+  RouteWatch watch({.members = {"127.0.0.1:1"}}, {}, &regions_);
   ASSERT_TRUE(Await([&] { return watch.view().trouble.find("127.0.0.1:1") != std::string::npos; }));
   EXPECT_THAT(watch.CheckKnown().message(), HasSubstr("has not seen any route yet"));
 }

@@ -54,12 +54,9 @@ void AddEdgeFlags(CLI::App* app, EdgeFlags* flags) {
   app->add_option("--region", flags->region_texts,
                   "A region and its compute nodes, NAME=HOST:PORT,HOST:PORT; may be repeated. List "
                   "the nearest first.");
-  app->add_option("--etcd", flags->etcd,
-                  "Members of the etcd that holds the user routes and additional regions that "
-                  "`sextant route` writes; \"https://\" before one means TLS. Without it every "
-                  "user reads from all regions.")
-      ->type_name("HOST:PORT[,...]")
-      ->delimiter(',');
+  AddEtcdFlags(app, &flags->etcd,
+               "Members of the etcd that holds the user routes and additional regions that "
+               "`sextant route` writes. Without it every user reads from all regions.");
   app->add_option("--http-listen", flags->http_listen,
                   "Serves SQL over HTTP, for libSQL's and PlanetScale's clients, at HOST:PORT.");
   frontend::AddHttpFlags(app, &flags->http);
@@ -107,7 +104,8 @@ absl::Status CheckEdgeFlags(EdgeFlags* flags) {
     }
     flags->regions.push_back(std::move(region));
   }
-  if (flags->regions.empty() && flags->etcd.empty()) {
+  RETURN_IF_ERROR(CheckEtcdOptions(flags->etcd));
+  if (flags->regions.empty() && flags->etcd.members.empty()) {
     return absl::InvalidArgumentError(
         "no region: specify --region NAME=HOST:PORT,HOST:PORT, or an --etcd that lists regions");
   }

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "client/routes/etcd_options.h"
 #include "common/rpc/flags.h"
 #include "common/sql/memory_budget.h"
 #include "edge-node/sessions/read_your_writes.h"
@@ -31,7 +32,7 @@ struct EdgeFlags {
   bool needs_login = false;
   std::vector<std::string> region_texts;
   std::vector<NamedRegion> regions;  // CheckEdgeFlags makes them
-  std::vector<std::string> etcd;     // members; none: every user reads from all regions
+  EtcdOptions etcd;                  // no members: every user reads from all regions
   int margin_ms = 2, catch_up_ms = 100, patience_ms = 10'000;
   int sql_threads = 0;
   uint64_t sql_memory_bytes =

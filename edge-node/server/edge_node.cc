@@ -45,7 +45,7 @@ absl::Status EdgeNode::Start() {
     regions_.SetRegion(region.name, region.addresses);
     everywhere.regions.push_back(region.name);
   }
-  if (flags_.etcd.empty()) {
+  if (flags_.etcd.members.empty()) {
     regions_.WithRouter([&](Router& router) { router.SetRoute(kEverybody, everywhere); });
   } else {
     routes_ = std::make_unique<RouteWatch>(
