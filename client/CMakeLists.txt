@@ -4,7 +4,7 @@
 sextant_library(sextant_client RPC
                 ALONE moment_text.cc
                 SOURCES access.cc append_pipe.cc channel_stream.cc convert.cc directory.cc errors.cc held_point.cc log_follower.cc network.cc
-                        node_book.cc node_report.cc retry.cc session.cc session_admin.cc sql_calls.cc sql_stream.cc volume.cc volume_calls.cc volume_scan.cc
+                        node_book.cc node_report.cc open_session.cc retry.cc session.cc session_admin.cc sql_calls.cc sql_stream.cc volume.cc volume_calls.cc volume_scan.cc
                 DEPS sextant_access sextant_base sextant_channel sextant_connect sextant_node_status sextant_proto sextant_run
                      sextant_sql_wire)
 
@@ -24,7 +24,8 @@ sextant_public_library(client TARGET sextant_client HEADERS
 sextant_test(client_rules_test WHOLE SOURCES errors_test.cc node_book_test.cc retry_test.cc
              DEPS sextant_client)
 sextant_test(client_session_test RPC WHOLE
-             SOURCES directory_test.cc quiet_session_test.cc session_admin_test.cc session_state_test.cc session_test.cc volume_test.cc
+             SOURCES balancer_test.cc directory_test.cc quiet_session_test.cc session_admin_test.cc
+                     session_state_test.cc session_test.cc volume_test.cc
              DEPS sextant_client sextant_compute_service sextant_embedded sextant_fault_tools sextant_sql_service
                   sextant_sql_testing sextant_testing)
 

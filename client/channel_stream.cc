@@ -13,11 +13,13 @@
 #include <utility>
 
 #include "absl/time/clock.h"
+#include "common/base/node_address.h"
 #include "common/base/text.h"
 #include "common/channel/frames.h"
 #include "common/channel/sockets.h"
 #include "common/channel/wire.h"
 #include "common/rpc/channel.h"
+#include "common/rpc/expectation.h"
 #include "common/rpc/frame_message.h"
 #include "common/rpc/pieces.h"
 #include "common/rpc/tls_context.h"
@@ -59,11 +61,12 @@ class ChannelStream final : public SqlStream {
  public:
   // By TLS, if that is on.
   ChannelStream(const std::string& address, int fd, rpc::TlsContext* tls)
-      : SqlStream(address), wire_(fd, tls != nullptr ? tls->Connect(address) : nullptr) {}
+      : SqlStream(address),
+        wire_(fd, tls != nullptr ? tls->Connect(WithoutNode(address)) : nullptr) {}
   ~ChannelStream() override { wire_.Close(); }
 
   // False: the node refuses, or there is no such channel.
-  bool Begin(absl::Time deadline) {
+  bool Begin(absl::Time deadline, bool needs_writer) {
     const channel::FrameReader::Room room = incoming_.MakeRoom();
     deadline = std::min(deadline, absl::Now() + absl::Seconds(kLostAfter));
     while (!wire_.is_open()) {
@@ -73,8 +76,16 @@ class ChannelStream final : public SqlStream {
     }
     v1::SqlHello hello;
     hello.set_authorization(rpc::LoginInUse());
-    return Write(FrameKind::kHello, hello) && Next(FrameKind::kHello).has_value();
+    hello.set_node(NodeIn(address()));
+    hello.set_needs_writer(needs_writer);
+    if (!Write(FrameKind::kHello, hello)) return false;
+    const std::optional<Frame> answer = Next(FrameKind::kHello);
+    is_checked_ = answer.has_value() && rpc::Parse(*answer, &hello) && hello.is_checked();
+    return answer.has_value();
   }
+  // The node that has refused because it is not the expected one; empty: none has.
+  const std::string& other_node() const { return other_node_; }
+  bool is_checked() const override { return is_checked_; }
 
   absl::Status CheckSize(const v1::SqlRequest& request) const override {
     if (!rpc::NeedsPieces(request) || request.ByteSizeLong() <= rpc::kMaxPiecedBytes) {
@@ -212,6 +223,7 @@ class ChannelStream final : public SqlStream {
     const bool is_known = rpc::Parse(frame, &end) && end.code() != 0;
     if (!is_known) return (void)Break("the server ended the session");
     is_ended_by_node_ = true;
+    other_node_ = end.other_node();
     end_ = absl::Status(static_cast<absl::StatusCode>(end.code()),
                         Text(address(), ": ", end.message()));
   }
@@ -222,19 +234,31 @@ class ChannelStream final : public SqlStream {
   absl::Time answered_at_;
   absl::Status end_;  // not OK: it is over
   bool is_ended_by_node_ = false;
+  bool is_checked_ = false;
+  std::string other_node_;
 };
 
 }  // namespace
 
 absl::StatusOr<std::optional<std::unique_ptr<SqlStream>>> OpenChannel(const std::string& address,
                                                                       const std::string& channel,
-                                                                      absl::Time deadline) {
-  const int fd = ConnectSocket(channel, deadline);
-  if (fd < 0) return std::nullopt;
-  auto stream = std::make_unique<ChannelStream>(address, fd, rpc::TlsContextInUse().get());
-  if (stream->Begin(deadline)) return stream;
-  if (stream->is_unanswered_unbegun()) return stream->end();
-  return std::nullopt;
+                                                                      absl::Time deadline,
+                                                                      bool needs_writer) {
+  for (Redials redials;;) {
+    const int fd = ConnectSocket(channel, deadline);
+    if (fd < 0) return std::nullopt;
+    auto stream = std::make_unique<ChannelStream>(address, fd, rpc::TlsContextInUse().get());
+    if (stream->Begin(deadline, needs_writer)) {
+      if (NamesNode(address) && !stream->is_checked()) return std::nullopt;
+      return stream;
+    }
+    if (!stream->is_unanswered_unbegun()) return std::nullopt;
+    const std::string& other = stream->other_node();
+    if (other.empty()) return stream->end();
+    if (!redials.Missed(other) || absl::Now() >= deadline) {
+      return rpc::OtherNodeError(address, other);
+    }
+  }
 }
 
 }  // namespace sextant::client

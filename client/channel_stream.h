@@ -12,10 +12,11 @@
 namespace sextant::client {
 
 // A session of the node that is called `address` and has its channel at `channel`
-// (NodeReport::channel). An error: why the node refuses; nullopt: there is no channel to it, try
-// gRPC.
+// (NodeReport::channel). An error: why the node refuses; nullopt: there is no channel to it, or
+// its release cannot say there whether it is the node that `address` names: try gRPC.
 absl::StatusOr<std::optional<std::unique_ptr<SqlStream>>> OpenChannel(const std::string& address,
                                                                       const std::string& channel,
-                                                                      absl::Time deadline);
+                                                                      absl::Time deadline,
+                                                                      bool needs_writer = false);
 
 }  // namespace sextant::client

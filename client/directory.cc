@@ -2,6 +2,7 @@
 #include "client/directory.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_join.h"
@@ -40,10 +41,15 @@ void Directory::Ask(Preference preference) {
     std::lock_guard lock(mutex_);
     addresses = book_.addresses();
   }
+  std::set<std::string> pending(addresses.begin(), addresses.end());
+  const auto is_pending = [&](const std::string& address) { return pending.contains(address); };
   transport_.Ask(addresses, [&](const NodeReport& report) {
     std::lock_guard lock(mutex_);
     book_.Heard(report);
-    said_[report.address] = report.said;
+    said_[report.address] = said_[report.NodeAddress()] = report.said;
+    pending.erase(report.address);
+    // A node that has answered is not waited for at its other addresses.
+    if (std::ranges::none_of(book_.addresses(), is_pending)) return true;
     // Readers may still answer; for the writer alone nothing better can come.
     return preference == Preference::kWriter && Pick(preference).has_value() &&
            !book_.has_unasked_region();
@@ -79,6 +85,10 @@ absl::StatusOr<std::string> Directory::Find(Preference preference, Instant deadl
     }
     run::Pause(pause);
   }
+}
+
+absl::StatusOr<std::string> Directory::FindWriter(absl::Duration patience) {
+  return Find(Preference::kWriter, run::Now() + patience, [] { return false; });
 }
 
 std::string Directory::WhatTheySay() const {

@@ -34,6 +34,9 @@ class Directory final : public NodeFinder {
   void Hint(const std::string& node, const std::string& address) override;
   bool IsOutdated(const std::string& address) override;
 
+  // The address may name the node.
+  absl::StatusOr<std::string> FindWriter(absl::Duration patience);
+
  private:
   std::optional<std::string> Pick(Preference preference);  // with mutex_ held
   // Whether a node that was not heard of yet may be the better one.

@@ -1,13 +1,14 @@
-// Transport over the network. See transport.h; streams are in sql_stream.cc and channel_stream.cc.
+// Transport over the network. See transport.h; sessions are opened in open_session.cc.
 #include <map>
 #include <mutex>
 #include <optional>
 #include <utility>
 
 #include "absl/time/clock.h"
-#include "client/channel_stream.h"
 #include "client/node_report.h"
+#include "client/open_session.h"
 #include "client/transport.h"
+#include "common/base/node_address.h"
 #include "common/rpc/status_poller.h"
 
 namespace sextant::client {
@@ -17,14 +18,11 @@ class NetworkTransport final : public Transport {
  public:
   absl::StatusOr<std::unique_ptr<SqlStream>> Open(const std::string& address,
                                                   absl::Duration patience) override {
-    const absl::Time deadline = absl::Now() + patience;
-    if (const std::string channel = ChannelOf(address); !channel.empty()) {
-      auto opened = OpenChannel(address, channel, deadline);
-      if (!opened.ok()) return opened.status();
-      if (opened->has_value()) return **std::move(opened);
-      Forget(address);  // so that it is asked again
-    }
-    return SqlStream::Open(address, deadline);
+    return OpenAt({.address = address}, patience);
+  }
+  absl::StatusOr<std::unique_ptr<SqlStream>> OpenAtWriter(const std::string& address,
+                                                          absl::Duration patience) override {
+    return OpenAt({.address = address, .needs_writer = true}, patience);
   }
   void Ask(const std::vector<std::string>& addresses,
            const std::function<bool(const NodeReport&)>& hear) override {
@@ -38,6 +36,11 @@ class NetworkTransport final : public Transport {
   }
 
  private:
+  absl::StatusOr<std::unique_ptr<SqlStream>> OpenAt(SessionTarget target, absl::Duration patience) {
+    const absl::Time deadline = absl::Now() + patience;
+    target.channel = ChannelOf(target.address);
+    return OpenSession(target, deadline, [&] { Forget(target.address); });  // so that it is asked
+  }
   // Asks a node of which nothing is known yet.
   std::string ChannelOf(const std::string& address) {
     if (!Find(address).has_value()) Ask({address}, [](const NodeReport&) { return true; });
@@ -45,17 +48,17 @@ class NetworkTransport final : public Transport {
   }
   std::optional<std::string> Find(const std::string& address) {
     std::lock_guard lock(mutex_);
-    const auto found = channels_.find(address);
+    const auto found = channels_.find(WithoutNode(address));
     return found == channels_.end() ? std::nullopt : std::optional(found->second);
   }
   void Note(const std::string& address, const std::string& channel) {
     std::lock_guard lock(mutex_);
-    channels_[address] = channel;
+    channels_[WithoutNode(address)] = channel;
   }
 
   void Forget(const std::string& address) {
     std::lock_guard lock(mutex_);
-    channels_.erase(address);
+    channels_.erase(WithoutNode(address));
   }
 
   std::mutex mutex_;

@@ -8,22 +8,26 @@ namespace {
 
 constexpr int kLateIsSilent = 2;  // answers in a row that did not come in time
 
+// An endpoint that may lead to any node.
+bool IsShared(const NodeReport& report) { return report.NodeAddress() != report.address; }
+
 }  // namespace
 
 NodeBook::NodeBook(const std::vector<std::string>& endpoints) {
-  for (const std::string& endpoint : endpoints) {
-    if (nodes_.try_emplace(endpoint).second) addresses_.push_back(endpoint);
-  }
+  for (const std::string& endpoint : endpoints) Add(endpoint, {});
 }
 
-void NodeBook::Learn(const std::string& node, const std::string& address) {
+void NodeBook::Add(const std::string& address, const Name& expected) {
+  if (nodes_.try_emplace(address, Node{.expected = expected}).second) addresses_.push_back(address);
+}
+
+void NodeBook::Learn(const std::string& node, const std::string& address, const Name& expected) {
   if (address.empty() || nodes_.count(address) > 0) return;
   // Known by its name already, at an address that answers.
   for (const auto& [known, entry] : nodes_) {
     if (!node.empty() && entry.last.node == node && entry.last.answers) return;
   }
-  nodes_.try_emplace(address);
-  addresses_.push_back(address);
+  Add(address, expected);
 }
 
 void NodeBook::Heard(const NodeReport& report) {
@@ -41,8 +45,40 @@ void NodeBook::Heard(const NodeReport& report) {
   node.was_asked = true;
   node.is_suspect = false;
   for (const NodeReport::Named& named : report.compute_nodes) {
-    if (named.node != report.node) Learn(named.node, named.address);
+    if (named.node != report.node) Learn(named.node, named.address, {report.region, named.node});
   }
+  if (!report.nodes_behind.empty()) LearnNodesBehind(report);
+}
+
+void NodeBook::LearnNodesBehind(const NodeReport& report) {
+  seen_behind_[WithoutNode(report.address)].insert(report.node);
+  for (const std::string& node : report.nodes_behind) {
+    Add(AtNode(node, report.address), {report.region, node});
+  }
+  if (!IsShared(report)) return;
+  NodeReport named = report;
+  named.address = report.NodeAddress();
+  Heard(named);
+}
+
+bool NodeBook::IsWorthAsking(const std::string& address) const {
+  const Node& node = nodes_.at(address);
+  if (node.last.answers) return true;
+  // An endpoint that has only ever led to one other node is most likely a forwarded port.
+  const auto seen = seen_behind_.find(WithoutNode(address));
+  const bool is_unlikely = NamesNode(address) && seen != seen_behind_.end() &&
+                           seen->second.size() == 1 && !seen->second.contains(node.expected.node);
+  return std::ranges::none_of(nodes_, [&](const auto& entry) {
+    const Node& other = entry.second;
+    if (&other == &node || IsShared(other.last) || !node.expected.Matches(other.last)) return false;
+    return is_unlikely || (other.last.answers && !other.is_suspect);
+  });
+}
+
+std::vector<std::string> NodeBook::addresses() const {
+  std::vector<std::string> addresses = addresses_;
+  std::erase_if(addresses, [this](const std::string& address) { return !IsWorthAsking(address); });
+  return addresses;
 }
 
 // Nodes that a promotion leaves behind are asked once more: most of them follow it at once.
@@ -74,8 +110,10 @@ bool NodeBook::has_unasked_region() const {
   if (!writer.has_value()) return false;
   const NodeReport& report = nodes_.at(*writer).last;
   return report.in_region.has_value() && std::ranges::any_of(nodes_, [&](const auto& entry) {
-           return !entry.second.was_asked && std::ranges::count(report.compute_nodes, entry.first,
-                                                                &NodeReport::Named::address) == 0;
+           return !entry.second.was_asked && !NamesNode(entry.first) &&
+                  IsWorthAsking(entry.first) &&
+                  std::ranges::count(report.compute_nodes, entry.first,
+                                     &NodeReport::Named::address) == 0;
          });
 }
 
@@ -83,15 +121,19 @@ void NodeBook::Suspect(const std::string& address) {
   if (const auto node = nodes_.find(address); node != nodes_.end()) node->second.is_suspect = true;
 }
 
-void NodeBook::Hint(const std::string& node, const std::string& address) { Learn(node, address); }
+void NodeBook::Hint(const std::string& node, const std::string& address) {
+  Learn(node, address, {});
+}
 
 bool NodeBook::has_unasked() const {
-  return std::any_of(nodes_.begin(), nodes_.end(),
-                     [](const auto& entry) { return !entry.second.was_asked; });
+  return std::ranges::any_of(nodes_, [this](const auto& entry) {
+    return !entry.second.was_asked && IsWorthAsking(entry.first);
+  });
 }
 
 bool NodeBook::IsUsable(const Node& node, RoleKind role) const {
   if (!node.last.answers || node.is_suspect || node.last.role != role) return false;
+  if (IsShared(node.last)) return false;
   if (role != RoleKind::kWriter) return !IsOutdated(node);
   const std::optional<NodeReport::InRegion>& shown = node.last.in_region;
   return node.last.phase == NodePhase::kOpen &&
@@ -117,7 +159,13 @@ std::vector<std::string> NodeBook::Choices(Preference preference) const {
   std::vector<std::string> choices;
   if (preference != Preference::kWriter) {
     for (const std::string& address : addresses_) {
-      if (IsUsable(nodes_.at(address), RoleKind::kReader)) choices.push_back(address);
+      const Node& node = nodes_.at(address);
+      const auto is_same = [&](const std::string& chosen) {
+        return node.expected.Matches(nodes_.at(chosen).last);
+      };
+      if (IsUsable(node, RoleKind::kReader) && std::ranges::none_of(choices, is_same)) {
+        choices.push_back(address);
+      }
     }
   }
   const bool takes_writer = preference != Preference::kReader || choices.empty();

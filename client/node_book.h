@@ -4,6 +4,9 @@
 // endpoint that was given is kept whatever nodes call themselves: behind a port forward their own
 // addresses may lead nowhere. A hint, never a truth: a node that does not write says so itself.
 //
+// An endpoint that is not a node's own address may be a balancer's. It is never chosen itself: the
+// book has an address NAME@ENDPOINT for each node of the cluster, beside the node's own.
+//
 // Among regions it remembers the newest claim that any node has shown, and never again chooses a
 // node that a promotion has left behind.
 //
@@ -13,10 +16,12 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "client/options.h"
+#include "common/base/node_address.h"
 #include "common/protocol/node_state.h"
 #include "common/volume/region_claim.h"
 
@@ -47,6 +52,11 @@ struct NodeReport {
     bool is_replaced = false;
   };
   std::optional<InRegion> in_region;
+  std::string region;
+  std::vector<std::string> nodes_behind;  // of `address`, as rpc::NodesBehind has them
+
+  // The address at which the next connection reaches the same node.
+  std::string NodeAddress() const { return nodes_behind.empty() ? address : AtNode(node, address); }
 };
 
 class NodeBook {
@@ -59,8 +69,8 @@ class NodeBook {
   // The node that says who the writer is may know an address that the book lacks.
   void Hint(const std::string& node, const std::string& address);
 
-  // Where to ask: what was given first.
-  std::vector<std::string> addresses() const { return addresses_; }
+  // Where to ask: what was given first. It lacks further addresses of nodes that answer.
+  std::vector<std::string> addresses() const;
   // The open writer of the highest epoch.
   std::optional<std::string> Writer() const;
   // Whether there are addresses that nothing has been heard of, not even lasting silence: a node
@@ -76,19 +86,30 @@ class NodeBook {
   const volume::NewestClaims& claims() const { return claims_; }
 
  private:
+  struct Name {
+    std::string region, node;
+    bool Matches(const NodeReport& report) const {
+      return !node.empty() && report.node == node && report.region == region;
+    }
+  };
   struct Node {
+    Name expected;  // whose address this is said to be; empty: it was given, or a hint
     NodeReport last;
     bool is_suspect = false;
     bool was_asked = false;
     int late = 0;  // how often in a row it had no answer in time
   };
-  void Learn(const std::string& node, const std::string& address);
+  void Add(const std::string& address, const Name& expected);
+  void Learn(const std::string& node, const std::string& address, const Name& expected);
+  void LearnNodesBehind(const NodeReport& report);
+  bool IsWorthAsking(const std::string& address) const;
   void LearnClaim(const NodeReport::InRegion& heard);
   bool IsOutdated(const Node& node) const;
   bool IsUsable(const Node& node, RoleKind role) const;
 
   std::vector<std::string> addresses_;
-  std::map<std::string, Node> nodes_;  // by address
+  std::map<std::string, Node> nodes_;                         // by address
+  std::map<std::string, std::set<std::string>> seen_behind_;  // the names, by endpoint
   volume::NewestClaims claims_;
 };
 

@@ -120,5 +120,35 @@ TEST(NodeBook, LearnsNodesButNotASecondAddressOfOneThatAnswers) {
   EXPECT_THAT(book.addresses(), ElementsAre("forwarded:1", "inside:7011", "inside:7010"));
 }
 
+// The answer of `node`, one of w and r, which was asked at `address` and has another one.
+NodeReport Through(const std::string& address, const std::string& node) {
+  NodeReport report = node == "w" ? Writer(address, 3) : Reader(address);
+  report.node = node;
+  report.compute_nodes = {{"w", "w:1"}, {"r", "r:1"}};
+  if (address != node + ":1") report.nodes_behind = {"r", "w"};
+  return report;
+}
+
+TEST(NodeBook, AnEndpointThatIsNoNodesOwnAddressIsNeverChosen) {
+  NodeBook book({"lb:1"});
+  book.Heard(Through("lb:1", "r"));
+  EXPECT_THAT(book.Choices(Preference::kAny), ElementsAre("r@lb:1"));
+  EXPECT_THAT(book.addresses(), ElementsAre("lb:1", "w:1", "r@lb:1", "w@lb:1"));
+  book.Heard(Through("w@lb:1", "w"));
+  EXPECT_EQ(book.Writer(), "w@lb:1");
+  EXPECT_FALSE(book.has_unasked()) << "nobody waits for its own address, which may lead nowhere";
+  book.Heard(Through("w:1", "w"));
+  EXPECT_EQ(book.Writer(), "w:1") << "which is better where it works";
+}
+
+TEST(NodeBook, ALostNodeIsNotSoughtAtTheForwardedPortOfAnother) {
+  NodeBook book({"host:1", "host:2"});
+  book.Heard(Through("host:1", "w"));
+  book.Heard(Through("host:2", "r"));
+  book.Heard({.address = "w@host:1"});
+  EXPECT_THAT(book.addresses(), ::testing::Contains("w@host:1"));
+  EXPECT_THAT(book.addresses(), ::testing::Not(::testing::Contains("w@host:2")));
+}
+
 }  // namespace
 }  // namespace sextant::client

@@ -28,6 +28,8 @@ NodeReport Read(const std::string& address, const absl::Status& status,
   report.is_slow = absl::IsDeadlineExceeded(status);
   if (!status.ok()) return report;
   report.node = answer.node();
+  report.region = answer.region();
+  report.nodes_behind = rpc::NodesBehind(address, answer);
   report.role = RoleForClients(rpc::RoleOf(answer));
   report.phase = rpc::PhaseOf(answer);
   report.epoch = answer.epoch();

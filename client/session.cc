@@ -8,6 +8,7 @@
 #include "client/convert.h"
 #include "client/directory.h"
 #include "client/sql_calls.h"
+#include "common/base/node_address.h"
 #include "common/base/status.h"
 #include "common/run/clock.h"
 
@@ -86,7 +87,8 @@ std::unique_ptr<SqlCalls> Client::NewCalls(const SessionOptions& options) {
 }
 
 absl::StatusOr<std::string> Client::FindWriter(absl::Duration patience) {
-  return directory_->Find(Preference::kWriter, run::Now() + patience, [] { return false; });
+  ASSIGN_OR_RETURN(const std::string address, directory_->FindWriter(patience));
+  return WithoutNode(address);
 }
 
 }  // namespace sextant::client

@@ -3,10 +3,8 @@
 
 #include <grpcpp/grpcpp.h>
 
-#include "absl/time/clock.h"
 #include "common/base/text.h"
-#include "common/rpc/channel.h"
-#include "common/rpc/status.h"
+#include "common/rpc/node_connection.h"
 #include "sextant/v1/sql.grpc.pb.h"
 
 namespace sextant::client {
@@ -15,11 +13,12 @@ namespace {
 template <typename Response, typename Call>
 absl::StatusOr<Response> CallSqlService(const std::string& address, absl::Duration timeout,
                                         const Call& call) {
-  v1::SqlService::Stub stub(rpc::MakeChannel(address));
-  grpc::ClientContext context;
-  context.set_deadline(absl::ToChronoTime(absl::Now() + timeout));
   Response response;
-  const absl::Status status = rpc::FromGrpc(call(stub, &context, &response), address);
+  const absl::Status status =
+      rpc::CallNode(address, timeout, [&](const auto& channel, grpc::ClientContext* context) {
+        v1::SqlService::Stub stub(channel);
+        return call(stub, context, &response);
+      });
   if (status.ok()) return response;
   if (!absl::IsUnimplemented(status)) return status;
   return absl::UnimplementedError(Text(address, " runs a release that cannot list or kill ",

@@ -6,6 +6,7 @@
 
 #include "client/errors.h"
 #include "client/node_finder.h"
+#include "common/base/node_address.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/thread.h"
@@ -100,18 +101,26 @@ absl::Status SqlCalls::EnsureSent() {
       return found.status();
     }
     const std::string& address = *found;
+    const absl::Duration timeout = std::min(give_up_at_ - run::Now(), kConnectTimeout);
     absl::StatusOr<std::unique_ptr<SqlStream>> opened =
-        finder_->transport().Open(address, std::min(give_up_at_ - run::Now(), kConnectTimeout));
+        place_ == kWriter ? finder_->transport().OpenAtWriter(address, timeout)
+                          : finder_->transport().Open(address, timeout);
     if (!opened.ok()) {
       // One that has no room is the right one all the same.
       if (!absl::IsResourceExhausted(opened.status())) finder_->Suspect(address);
       return opened.status();
     }
     stream = *std::move(opened);
-    if (!address_.empty() && address_ != address) ++moves_;
-    address_ = address;
+    if (!address_.empty() && node_address_ != address) ++moves_;
+    NoteNode(address);
   }
   return SendTo(*stream);
+}
+
+void SqlCalls::NoteNode(const std::string& address) {
+  if (address == node_address_) return;
+  node_address_ = address;
+  address_ = WithoutNode(address);
 }
 
 absl::Status SqlCalls::SendTo(SqlStream& stream) {
@@ -146,7 +155,7 @@ bool SqlCalls::ReceiveNow(absl::Duration patience, v1::SqlResponse* response) {
       stream = finder_->TakeNow(place_ == kWriter ? Preference::kWriter : options_.preference);
     }
     if (stream == nullptr || !SendTo(*stream).ok()) return false;
-    address_ = stream->address();
+    NoteNode(stream->address());
   }
   if (!stream->AwaitAnswer(patience) || !stream->Receive(response)) return false;
   if (response->is_last() && !response->has_error()) {
@@ -228,7 +237,7 @@ void SqlCalls::NoteAnswer(const v1::SqlResponse& response) {
     was_in_transaction_ = response.in_transaction() && !may_be_new;
   }
   if (!response.is_last()) return;
-  address_ = streams_[place_]->address();
+  NoteNode(streams_[place_]->address());
   Observe(response.commit_lsn());
   pinned_ = response.in_transaction() ? streams_[place_].get() : nullptr;
   states_[place_].has_settings = response.has_state();

@@ -64,7 +64,7 @@ class SqlCalls {
   bool in_transaction() const { return pinned_ != nullptr || has_lost_transaction_; }
   uint64_t token() const { return token_; }
   void Observe(uint64_t token) { token_ = std::max(token_, token); }
-  // Of the node that answered last; empty: none yet.
+  // Of the node that answered last, HOST:PORT; empty: none yet.
   const std::string& address() const { return address_; }
   uint64_t moves() const { return moves_; }  // how often the session had to go on elsewhere
 
@@ -82,6 +82,7 @@ class SqlCalls {
   bool ShouldRepeat(const v1::SqlResponse& response);
   bool Pause(Verdict verdict);
   void Drop(Place place);
+  void NoteNode(const std::string& address);
   void NoteAnswer(const v1::SqlResponse& response);
   bool HasNotBegun(const v1::SqlError& error) const;
   // Whether something was lost with an earlier stream that the request would miss.
@@ -102,6 +103,7 @@ class SqlCalls {
   State lost_;       // with streams that broke, and not told yet
   uint64_t token_;
   uint64_t next_id_ = 1;
+  std::string node_address_;  // may name the node
   std::string address_;
   uint64_t moves_ = 0;
 

@@ -13,9 +13,12 @@
 
 #include "absl/time/clock.h"
 #include "client/connect.h"
+#include "common/base/node_address.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/channel.h"
+#include "common/rpc/expectation.h"
+#include "common/rpc/node_connection.h"
 #include "common/rpc/nothing_done.h"
 #include "common/rpc/pieces.h"
 #include "common/rpc/status.h"
@@ -48,8 +51,11 @@ constexpr absl::Duration kSilence = absl::Seconds(2);
 constexpr absl::Duration kLifeSignTimeout = absl::Seconds(3);
 
 // UNAVAILABLE: nobody answers by the deadline.
-absl::StatusOr<std::shared_ptr<grpc::Channel>> Connect(const std::string& address,
-                                                       absl::Time deadline) {
+absl::StatusOr<rpc::NodeConnection> Connect(const std::string& address, absl::Time deadline) {
+  if (NamesNode(address)) {
+    return rpc::ConnectToNode(address, deadline,
+                              [](const std::string& to) { return rpc::MakeChannel(to, kQuiet); });
+  }
   auto channel = rpc::MakeChannel(address, Shared());
   absl::Status connected =
       WaitUntilConnected(channel.get(), std::min(deadline, absl::Now() + kSharedPatience));
@@ -57,7 +63,7 @@ absl::StatusOr<std::shared_ptr<grpc::Channel>> Connect(const std::string& addres
     channel = rpc::MakeChannel(address, kQuiet);
     connected = WaitUntilConnected(channel.get(), deadline);
   }
-  if (connected.ok()) return channel;
+  if (connected.ok()) return rpc::NodeConnection{channel};
   return absl::UnavailableError(Text("no compute node answers at ", address));
 }
 
@@ -164,6 +170,11 @@ class GrpcSqlStream final : public SqlStream {
       : SqlStream(address), call_(std::move(call)) {}
   ~GrpcSqlStream() override;
 
+  bool is_checked() const override {
+    // ConnectToNode has seen the status of a node with a name.
+    return NamesNode(address()) ||
+           call_->context.GetServerInitialMetadata().count(rpc::kCheckedKey) > 0;
+  }
   absl::Status CheckSize(const v1::SqlRequest& request) const override;
   bool Send(const v1::SqlRequest& request) override;
   bool Receive(v1::SqlResponse* response) override;
@@ -273,9 +284,12 @@ bool GrpcSqlStream::is_unanswered_unbegun() {
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<SqlStream>> SqlStream::Open(const std::string& address,
-                                                           absl::Time deadline) {
+                                                           absl::Time deadline, bool needs_writer) {
+  ASSIGN_OR_RETURN(rpc::NodeConnection connection, Connect(address, deadline));
+  if (needs_writer && connection.only_reads) return rpc::NotTheWriterError(address);
   auto call = std::make_unique<Call>();
-  ASSIGN_OR_RETURN(call->channel, Connect(address, deadline));
+  call->channel = std::move(connection.channel);
+  if (needs_writer) call->context.AddMetadata(rpc::kRoleKey, rpc::kWriterRole);
   v1::SqlService::Stub stub(call->channel);
   call->messages = stub.AsyncSession(&call->context, &call->queue, call->step.Begin());
   call->Await(call->step);

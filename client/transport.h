@@ -23,6 +23,11 @@ class Transport {
   // nothing was executed.
   virtual absl::StatusOr<std::unique_ptr<SqlStream>> Open(const std::string& address,
                                                           absl::Duration patience) = 0;
+  // As Open, but a node that is not the writer refuses.
+  virtual absl::StatusOr<std::unique_ptr<SqlStream>> OpenAtWriter(const std::string& address,
+                                                                  absl::Duration patience) {
+    return Open(address, patience);
+  }
   // Asks all of them at once who they are. `hear` is told of each, also of one that gives no
   // answer; once it returns true, the others are not waited for.
   virtual void Ask(const std::vector<std::string>& addresses,

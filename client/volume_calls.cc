@@ -5,8 +5,12 @@
 
 #include "absl/time/clock.h"
 #include "client/connect.h"
+#include "common/base/node_address.h"
+#include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/channel.h"
+#include "common/rpc/expectation.h"
+#include "common/rpc/node_connection.h"
 #include "common/rpc/nothing_done.h"
 #include "common/rpc/status.h"
 #include "common/run/clock.h"
@@ -37,34 +41,53 @@ absl::Status StatusFrom(const grpc::Status& status, const VolumeNode& node) {
 VolumeCalls::VolumeCalls(std::vector<std::string> endpoints, const VolumeOptions& options)
     : options_(options), directory_(std::move(endpoints), run::Random64()) {}
 
-VolumeNode VolumeCalls::NodeAt(const std::string& address) {
-  std::lock_guard lock(mutex_);
-  VolumeNode& node = nodes_[address];
-  if (node.stub == nullptr) {
-    node.address = address;
-    node.channel = rpc::MakeChannel(address, kChannel);
-    node.stub = v1::VolumeService::NewStub(node.channel);
+absl::StatusOr<VolumeNode> VolumeCalls::NodeAt(const std::string& address, bool needs_writer,
+                                               absl::Time deadline) {
+  {
+    std::lock_guard lock(mutex_);
+    const auto known = nodes_.find({address, needs_writer});
+    // Behind a balancer, a channel that connects again may reach another node.
+    if (known != nodes_.end() &&
+        (!NamesNode(address) ||
+         known->second.channel->GetState(/*try_to_connect=*/false) == GRPC_CHANNEL_READY)) {
+      return known->second;
+    }
   }
-  return node;
+  const auto dial = [needs_writer](const std::string& to) {
+    return needs_writer ? rpc::MakeWriterChannel(to, kChannel) : rpc::MakeChannel(to, kChannel);
+  };
+  ASSIGN_OR_RETURN(const rpc::NodeConnection connection,
+                   rpc::ConnectToNode(address, deadline, dial));
+  if (needs_writer && connection.only_reads) return rpc::NotTheWriterError(address);
+  const VolumeNode node{address, connection.channel,
+                        v1::VolumeService::NewStub(connection.channel)};
+  std::lock_guard lock(mutex_);
+  return nodes_[{address, needs_writer}] = node;
 }
 
 absl::StatusOr<VolumeNode> VolumeCalls::Connect(Preference preference, Instant deadline,
                                                 const IsCancelled& is_cancelled) {
   const absl::StatusOr<std::string> address = directory_.Find(preference, deadline, is_cancelled);
   if (!address.ok()) return address.status();
-  VolumeNode node = NodeAt(*address);
   // An append on a connection that is already closed would have an unknown outcome.
   const int64_t now_ns = absl::GetCurrentTimeNanos();
   if (absl::Nanoseconds(now_ns - last_call_ns_.exchange(now_ns)) >= kQuietConnection) {
     NoticeClosedConnections();
   }
-  const absl::Duration patience = std::min(deadline - run::Now(), kNodeTimeout);
-  if (WaitUntilConnected(node.channel.get(), absl::Now() + patience).ok()) return node;
-  Suspect(node);
+  const absl::Time until = absl::Now() + std::min(deadline - run::Now(), kNodeTimeout);
+  absl::StatusOr<VolumeNode> node = NodeAt(*address, preference == Preference::kWriter, until);
+  if (node.ok() && WaitUntilConnected(node->channel.get(), until).ok()) return node;
+  directory_.Suspect(*address);
+  if (!node.ok()) return node;
   return absl::UnavailableError(Text("no compute node answers at ", *address));
 }
 
-void VolumeCalls::Suspect(const VolumeNode& node) { directory_.Suspect(node.address); }
+void VolumeCalls::Suspect(const VolumeNode& node) {
+  directory_.Suspect(node.address);
+  // Its connection may have reached another node than the next one will.
+  std::lock_guard lock(mutex_);
+  std::erase_if(nodes_, [&node](const auto& known) { return known.second.stub == node.stub; });
+}
 
 void VolumeCalls::Observe(uint64_t lsn) {
   uint64_t seen = token_;

@@ -14,6 +14,7 @@
 #include <memory>
 #include <mutex>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -67,14 +68,16 @@ class VolumeCalls {
   void Observe(uint64_t lsn);
 
  private:
-  VolumeNode NodeAt(const std::string& address);
+  absl::StatusOr<VolumeNode> NodeAt(const std::string& address, bool needs_writer,
+                                    absl::Time deadline);
 
   const VolumeOptions options_;
   Directory directory_;
   std::atomic<uint64_t> token_{0};
   std::atomic<int64_t> last_call_ns_{0};
-  std::mutex mutex_;                         // of what follows
-  std::map<std::string, VolumeNode> nodes_;  // by address
+  std::mutex mutex_;  // of what follows
+  // By address, and by whether the calls need the writer.
+  std::map<std::pair<std::string, bool>, VolumeNode> nodes_;
 };
 
 // The outcome of a call of one answer, which must be over.

@@ -8,7 +8,7 @@
 #include "common/base/prng.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/rpc/channel.h"
+#include "common/rpc/node_connection.h"
 #include "sextant/v1/volume.grpc.pb.h"
 
 namespace sextant::cli {
@@ -77,7 +77,7 @@ absl::StatusOr<BenchReport> RunLogBench(const BenchOptions& options,
   report.options = options;
   const int streams = options.streams > 0 ? options.streams : 1;
   report.options.streams = std::min(streams, options.clients);
-  Stub stub(rpc::MakeChannel(options.endpoint));
+  Stub stub(rpc::ChannelToNode(options.endpoint));
   ASSIGN_OR_RETURN(const PageSpan span, ChoosePages(&stub, options));
   Prng prng(options.seed);
   std::string value(options.value_bytes, '\0');

@@ -4,6 +4,7 @@
 #include "absl/strings/str_format.h"
 #include "cli/bench/bench.h"
 #include "cli/bench/latency_chart.h"
+#include "common/base/node_address.h"
 #include "common/base/text.h"
 #include "common/json/json_text.h"
 #include "common/quorum/quorum.h"
@@ -56,7 +57,7 @@ std::string ReportToJson(const BenchReport& report) {
   using Json = nlohmann::ordered_json;
   const BenchOptions& options = report.options;
   Json json = {{"bench", report.name},
-               {"endpoint", options.endpoint},
+               {"endpoint", WithoutNode(options.endpoint)},
                {"clients", options.clients},
                {"streams", options.streams},
                {"value_bytes", options.value_bytes},

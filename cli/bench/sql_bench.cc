@@ -6,7 +6,7 @@
 #include "client/session.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/rpc/channel.h"
+#include "common/rpc/node_connection.h"
 #include "sextant/v1/sql.grpc.pb.h"
 
 namespace sextant::cli {
@@ -43,7 +43,7 @@ absl::StatusOr<BenchReport> RunSqlBench(const BenchOptions& options,
   report.options.streams = options.clients;
   progress(Text("making sextant_bench with ", options.rows, " rows"));
   RETURN_IF_ERROR(Execute(options, SetUpStatements(options)));
-  v1::SqlService::Stub stub(rpc::MakeChannel(options.endpoint));
+  v1::SqlService::Stub stub(rpc::ChannelToNode(options.endpoint));
   WorkloadRequests requests(options);
   SqlLoad::Hooks hooks;
   hooks.prepare = [&stub](grpc::ClientContext* context, grpc::CompletionQueue* queue) {

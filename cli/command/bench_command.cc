@@ -7,11 +7,12 @@
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
 #include "cli/command/terminal.h"
-#include "client/session.h"
+#include "client/directory.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
 #include "common/rpc/status_wire.h"
+#include "common/run/clock.h"
 
 namespace sextant::cli {
 namespace {
@@ -25,7 +26,7 @@ absl::StatusOr<std::string> ChooseBenchEndpoint(const GlobalOptions& options, Wo
     return leader.address;
   std::cerr << "note: region " << leader.status.region()
             << " is not the primary: this workload runs in the primary region\n";
-  return client::Client({leader.address}).FindWriter(absl::Seconds(10));
+  return client::Directory({leader.address}, run::Random64()).FindWriter(absl::Seconds(10));
 }
 
 int Run(const GlobalOptions& options, BenchOptions bench, RunBench run) {

@@ -12,7 +12,7 @@
 #include "common/base/text.h"
 #include "common/binlog/describe.h"
 #include "common/protocol/node_state.h"
-#include "common/rpc/channel.h"
+#include "common/rpc/node_connection.h"
 #include "common/rpc/status.h"
 #include "sextant/v1/binlog.grpc.pb.h"
 
@@ -35,7 +35,7 @@ absl::StatusOr<std::vector<Node>> Nodes(const GlobalOptions& options) {
   ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, ComputeEndpoints(options));
   std::vector<Node> nodes;
   for (const std::string& address : endpoints) {
-    nodes.push_back({address, v1::BinlogService::NewStub(rpc::MakeChannel(address))});
+    nodes.push_back({address, v1::BinlogService::NewStub(rpc::ChannelToNode(address))});
   }
   return nodes;
 }

@@ -2,43 +2,19 @@
 #include "cli/command/compute_nodes.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
-#include "client/admin/status_client.h"
+#include "client/admin/discovery.h"
+#include "common/base/node_address.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
 
 namespace sextant::cli {
-namespace {
-
-// Addresses that the answers name, of nodes that have not answered themselves.
-std::vector<std::string> Named(const std::vector<ComputeNodeAnswer>& answers) {
-  std::set<std::string> nodes;
-  std::set<std::string> addresses;
-  for (const ComputeNodeAnswer& answer : answers) {
-    addresses.insert(answer.address);
-    if (answer.status.ok()) nodes.insert(answer.status->node());
-  }
-  std::vector<std::string> named;
-  for (const ComputeNodeAnswer& answer : answers) {
-    if (!answer.status.ok()) continue;
-    for (const v1::ComputeNodeAddress& node : answer.status->compute_nodes()) {
-      if (nodes.count(node.node()) > 0 || !addresses.insert(node.address()).second) continue;
-      named.push_back(node.address());
-    }
-  }
-  return named;
-}
-
-}  // namespace
 
 absl::StatusOr<std::vector<ComputeNodeAnswer>> AskAllComputeNodes(const GlobalOptions& options) {
   ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, ComputeEndpoints(options));
-  std::vector<ComputeNodeAnswer> answers = admin::AskEach(endpoints);
-  for (ComputeNodeAnswer& answer : admin::AskEach(Named(answers)))
-    answers.push_back(std::move(answer));
+  std::vector<ComputeNodeAnswer> answers = admin::AskWholeCluster(endpoints);
   const auto is_known = [](const ComputeNodeAnswer& answer) { return answer.status.ok(); };
   if (std::ranges::none_of(answers, is_known)) RETURN_IF_ERROR(admin::FirstRefusal(answers));
   return answers;
@@ -66,14 +42,14 @@ absl::StatusOr<std::string> AddressOfNode(const GlobalOptions& options, const st
     ASSIGN_OR_RETURN(const ClusterState state, LoadRunningCluster(options));
     for (const NodeState& node : state.nodes) {
       if (!node.is_compute()) continue;
-      if (node.name == name) return node.listen;
+      if (node.name == name) return AtNode(name, node.listen);
       known += " " + node.name;
     }
   } else {
     ASSIGN_OR_RETURN(const std::vector<ComputeNodeAnswer> answers, AskAllComputeNodes(options));
     for (const ComputeNodeAnswer& answer : answers) {
       if (!answer.status.ok()) continue;
-      if (answer.status->node() == name) return answer.address;
+      if (answer.status->node() == name) return AtNode(name, answer.address);
       known += " " + answer.status->node();
     }
   }

@@ -27,7 +27,7 @@ absl::StatusOr<WriterAnswer> AskWriter(const GlobalOptions& options);
 // Likewise, of a volume. FAILED_PRECONDITION: the cluster has none, for it replicates by binlog.
 absl::StatusOr<WriterAnswer> AskWriterOfVolume(const GlobalOptions& options);
 
-// Where the compute node of this name answers. INVALID_ARGUMENT: there is none of that name.
+// An address that names this compute node. INVALID_ARGUMENT: there is none of that name.
 absl::StatusOr<std::string> AddressOfNode(const GlobalOptions& options, const std::string& name);
 
 }  // namespace sextant::cli

@@ -10,6 +10,7 @@
 #include "client/admin/compute_client.h"
 #include "client/admin/status_client.h"
 #include "client/volume.h"
+#include "common/base/node_address.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
@@ -37,7 +38,7 @@ void TellOldWriters(const GlobalOptions& options, const std::string& promoted) {
   if (!nodes.ok()) return;
   for (const ComputeNodeAnswer& node : *nodes) {
     if (!node.status.ok() || rpc::RoleOf(*node.status) != RoleKind::kWriter ||
-        node.address == promoted)
+        node.status->node() == promoted)
       continue;
     client::Volume({node.address},
                    {.preference = client::Preference::kOnly, .patience = kPatienceWithOldWriters})
@@ -56,8 +57,11 @@ absl::StatusOr<Candidate> TheBest(const GlobalOptions& options) {
   std::vector<absl::StatusOr<v1::ComputeStatus>> answers;
   for (ComputeNodeAnswer& node : nodes) answers.push_back(std::move(node.status));
   const std::optional<size_t> best = admin::MostAdvanced(answers);
-  if (best.has_value()) return Candidate{answers[*best]->node(), nodes[*best].address};
-  return absl::UnavailableError("no reader or replica answers: there is none to promote");
+  if (!best.has_value()) {
+    return absl::UnavailableError("no reader or replica answers: there is none to promote");
+  }
+  const std::string& name = answers[*best]->node();
+  return Candidate{name, AtNode(name, nodes[*best].address)};
 }
 
 absl::StatusOr<Candidate> Choose(const GlobalOptions& options, const std::string& node) {
@@ -90,17 +94,18 @@ int RunPromote(const GlobalOptions& options, const PromoteFlags& flags) {
   }
   if (!status.ok()) return Fail(status);
   const double ms = absl::ToDoubleMilliseconds(absl::Now() - begin);
-  if (!flags.no_wait) TellOldWriters(options, address);
+  if (!flags.no_wait) TellOldWriters(options, name);
   if (options.json()) {
     PrintJson(Json({{"node", name},
-                    {"address", address},
+                    {"address", WithoutNode(address)},
                     {"role", answer->role()},
                     {"warning", answer->warning()},
                     {"over", !flags.no_wait},
                     {"ms", ms}}));
   } else {
     std::cout << name << (flags.no_wait ? " becomes the " : " is the ") << answer->role() << ", at "
-              << address << (flags.no_wait ? "" : absl::StrFormat(", after %.0f ms", ms)) << "\n";
+              << WithoutNode(address)
+              << (flags.no_wait ? "" : absl::StrFormat(", after %.0f ms", ms)) << "\n";
   }
   return kExitOk;
 }

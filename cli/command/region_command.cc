@@ -11,6 +11,7 @@
 #include "client/admin/compute_client.h"
 #include "client/admin/region_promotion.h"
 #include "client/admin/status_client.h"
+#include "common/base/node_address.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
@@ -79,13 +80,13 @@ int PromoteAndTell(const GlobalOptions& options, const RegionFlagsOfPromote& fla
   }
   if (options.json()) {
     PrintJson(Json({{"region", promoted->name},
-                    {"address", promoted->address},
+                    {"address", WithoutNode(promoted->address)},
                     {"forced", flags.force},
                     {"vdl", vdl},
                     {"ms", ms}}));
     return kExitOk;
   }
-  std::cout << "region " << promoted->name << " writes, at " << promoted->address
+  std::cout << "region " << promoted->name << " writes, at " << WithoutNode(promoted->address)
             << absl::StrFormat(", after %.0f ms", ms) << "\n";
   if (promoted->is_replaced()) {
     std::cout << "it has its own commits; those of the region that replaced it are not in it\n";

@@ -12,6 +12,7 @@
 #include "cli/cluster/regions.h"
 #include "client/admin/region_json.h"
 #include "client/admin/status_client.h"
+#include "common/base/node_address.h"
 #include "common/base/printable.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -37,7 +38,7 @@ std::string AdviceFor(const admin::RegionView& region, const GlobalOptions& opti
   if (region.is_replaced()) {
     return Text("  run: sextant region rejoin ", region.name,
                 options.endpoints.empty() ? Text(" --dir ", options.dir)
-                                          : Text(" --endpoints ", region.address),
+                                          : Text(" --endpoints ", WithoutNode(region.address)),
                 " --export FILE.db\n");
   }
   if (region.outdated_by == 0 || rpc::RoleOf(region.status) != RoleKind::kWriter) return "";
@@ -113,7 +114,7 @@ std::string TextOf(const admin::RegionViews& regions, const GlobalOptions& optio
         kLine, name.empty() ? "-" : Printable(name), Printable(admin::DoesWhat(region)),
         Printable(status.node()), NumberIfKnown(status, status.epoch()),
         NumberIfKnown(status, status.vdl()), Millis(lag), Millis(distance),
-        streaming ? Text(*streaming, " of ", quorum::kMembers) : "-", region.address);
+        streaming ? Text(*streaming, " of ", quorum::kMembers) : "-", WithoutNode(region.address));
     if (!mirror.trouble().empty()) text += Text("  ", Printable(mirror.trouble()), "\n");
     text += AdviceFor(region, options);
   }

@@ -27,8 +27,8 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/recovery/rejoin.h"
-#include "common/rpc/channel.h"
 #include "common/rpc/flag_checks.h"
+#include "common/rpc/node_connection.h"
 #include "common/rpc/redo_wire.h"
 #include "common/rpc/status.h"
 #include "common/rpc/storage_wire.h"
@@ -67,7 +67,7 @@ absl::StatusOr<PrimaryRegion> FindPrimaryRegion(const admin::RegionViews& views,
     grpc::ClientContext context;
     context.set_deadline(absl::ToChronoTime(absl::Now() + admin::kControlTimeout));
     v1::VolumeClaim answer;
-    const auto stub = v1::RedoService::NewStub(rpc::MakeChannel(view.address));
+    const auto stub = v1::RedoService::NewStub(rpc::ChannelToNode(view.address));
     RETURN_IF_ERROR(rpc::FromGrpc(stub->GetClaim(&context, {}, &answer), view.address));
     ASSIGN_OR_RETURN(protocol::VolumeClaim claim, rpc::FromProto(answer));
     return PrimaryRegion{name, std::move(claim)};

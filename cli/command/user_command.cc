@@ -8,6 +8,7 @@
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
 #include "cli/command/route_options.h"
+#include "client/directory.h"
 #include "client/session.h"
 #include "client/session_admin.h"
 #include "common/auth/secret.h"
@@ -16,6 +17,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/tls.h"
+#include "common/run/clock.h"
 
 namespace sextant::cli {
 namespace {
@@ -121,12 +123,12 @@ absl::Status InTransaction(const GlobalOptions& options, const Change& change) {
 absl::Status ChangeUser(const GlobalOptions& options, const std::string& name, const Change& check,
                         const std::string& sql, const std::vector<Value>& parameters) {
   ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, ComputeEndpoints(options));
-  client::Client cluster(endpoints);
-  const auto session = cluster.NewSession();
+  const auto session = client::Client(endpoints).NewSession();
   UserTable before(session.get());
   absl::Status checked = check(before);
   if (absl::IsResourceExhausted(checked)) {  // all sessions are taken, perhaps by this user
-    ASSIGN_OR_RETURN(const std::string writer, cluster.FindWriter(kKillUserTimeout));
+    ASSIGN_OR_RETURN(const std::string writer,
+                     client::Directory(endpoints, run::Random64()).FindWriter(kKillUserTimeout));
     v1::KillSessionRequest request;
     request.set_user(name);
     const auto killed = client::KillSession(writer, request, kKillUserTimeout);

@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_join.h"
 #include "client/admin/member_health.h"
+#include "common/base/node_address.h"
 #include "common/base/text.h"
 #include "common/quorum/quorum.h"
 #include "common/rpc/status_wire.h"
@@ -144,7 +145,8 @@ void AddComputeNodes(const std::vector<NodeView>& known,
     ComputeNodeView& node = i == writer ? cluster->writer : cluster->readers.emplace_back();
     const auto found = std::ranges::find(known, compute[i].address, &NodeView::address);
     if (found != known.end()) static_cast<NodeView&>(node) = *found;
-    node.address = compute[i].address;
+    node.address = WithoutNode(compute[i].address);
+    if (node.name.empty()) node.name = NodeIn(compute[i].address);
     NoteOutcome(compute[i].status.status(), &node);
     if (!node.answers) continue;
     node.status = *compute[i].status;

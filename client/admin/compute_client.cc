@@ -6,8 +6,7 @@
 #include "absl/time/clock.h"
 #include "client/admin/status_client.h"
 #include "common/base/text.h"
-#include "common/rpc/channel.h"
-#include "common/rpc/status.h"
+#include "common/rpc/node_connection.h"
 #include "common/rpc/status_wire.h"
 #include "common/run/poll.h"
 #include "sextant/v1/compute.grpc.pb.h"
@@ -22,10 +21,10 @@ template <typename Call>
 absl::Status AtOneOf(const std::vector<std::string>& endpoints, absl::Duration timeout, Call call) {
   absl::Status status = absl::UnavailableError("no compute node is known");
   for (const std::string& endpoint : endpoints) {
-    v1::ComputeService::Stub stub(rpc::MakeChannel(endpoint));
-    grpc::ClientContext context;
-    context.set_deadline(absl::ToChronoTime(absl::Now() + timeout));
-    status = rpc::FromGrpc(call(&stub, &context), endpoint);
+    status = rpc::CallNode(endpoint, timeout, [&](const auto& channel, auto* context) {
+      v1::ComputeService::Stub stub(channel);
+      return call(&stub, context);
+    });
     if (!absl::IsUnavailable(status)) return status;
   }
   return status;
@@ -95,8 +94,11 @@ absl::StatusOr<std::string> WaitUntilOpenAs(const std::string& address,
                                             const std::set<std::string>& roles,
                                             absl::Time deadline) {
   std::string seen = "it does not answer";
+  // A balancer sends no new connections to a node while it changes its role.
+  rpc::StatusPoller poller({.reconnect_max_ms = 100});
   for (run::Poll poll(deadline, kPromotePoll); poll.Next();) {
-    const absl::StatusOr<v1::ComputeStatus> status = AskRoles({address})[0];
+    const absl::StatusOr<v1::ComputeStatus> status =
+        AskRoles({address}, rpc::kStatusTimeout, &poller)[0];
     if (IsLoginRejected(status.status())) return status.status();
     if (IsRefusal(status.status())) seen = std::string(status.status().message());
     if (status.ok()) {

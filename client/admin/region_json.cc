@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "client/admin/member_health.h"
+#include "common/base/node_address.h"
 #include "common/rpc/status_wire.h"
 
 namespace sextant::admin {
@@ -57,7 +58,7 @@ nlohmann::ordered_json RegionsJson(const RegionViews& views) {
                     {"does", DoesWhat(view)},
                     {"node", status.node()},
                     {"answers", !status.role().empty()},
-                    {"address", view.address},
+                    {"address", WithoutNode(view.address)},
                     {"epoch", status.epoch()},
                     {"replaced_by", status.replaced_by()},
                     {"outdated_by", view.outdated_by},

@@ -9,6 +9,7 @@
 #include "client/admin/compute_client.h"
 #include "client/admin/region_readiness.h"
 #include "client/admin/status_client.h"
+#include "common/base/node_address.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
@@ -116,7 +117,8 @@ absl::Status MakeWrite(const RegionView& region, bool is_forced, absl::Time dead
                        uint64_t above_epoch = 0) {
   absl::StatusOr<v1::PromoteResponse> answer;
   for (run::Poll poll(deadline, kPoll); poll.Next();) {
-    answer = Promote(region.address, is_forced, kControlTimeout, "", above_epoch);
+    answer = Promote(AtNode(region.status.node(), region.address), is_forced, kControlTimeout, "",
+                     above_epoch);
     if (!absl::IsUnavailable(answer.status())) break;
   }
   RETURN_IF_ERROR(answer.status());

@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "client/admin/discovery.h"
 #include "client/admin/status_client.h"
 #include "common/base/text.h"
 #include "common/rpc/region_wire.h"
@@ -57,17 +58,18 @@ absl::StatusOr<RegionViews> PollRegions(std::vector<std::string> addresses) {
   absl::Status refusal;
   while (!addresses.empty()) {
     asked.insert(addresses.begin(), addresses.end());
-    const auto answers = AskComputeNodes(addresses);
+    const auto answers = AskLeaders(addresses);
     std::set<std::string> named;
     for (size_t i = 0; i < addresses.size(); ++i) {
-      if (IsRefusal(answers[i].status())) {
-        refusal = answers[i].status();
+      const absl::StatusOr<v1::ComputeStatus>& status = answers[i].status;
+      if (IsRefusal(status.status())) {
+        refusal = status.status();
         const auto region = region_at.find(addresses[i]);
         if (region != region_at.end()) views[region->second].refusal = refusal;
       }
-      if (!answers[i].ok()) continue;
-      AddToViews(addresses[i], *answers[i], &views);
-      for (const v1::RegionNode& other : answers[i]->other_regions()) {
+      if (!status.ok()) continue;
+      AddToViews(answers[i].address, *status, &views);
+      for (const v1::RegionNode& other : status->other_regions()) {
         named.insert(other.address());
         region_at[other.address()] = other.region();
       }

@@ -13,7 +13,8 @@ namespace sextant::admin {
 
 // Of the node that writes or keeps the log, else of any.
 struct RegionView {
-  std::string name, address;
+  std::string name;
+  std::string address;                      // may name the node (common/base/node_address.h)
   v1::ComputeStatus status;                 // without a role: none answers
   std::string silence = "does not answer";  // what is said of the region then
   absl::Status refusal;                     // of a node of it that withheld its status

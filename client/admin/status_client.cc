@@ -24,15 +24,25 @@ absl::Status MarkedError(const std::string& address, const absl::Status& error, 
 }
 
 // A command reports DEADLINE_EXCEEDED as an unknown outcome, which a late status is not.
+template <typename Response>
+void MarkLateness(rpc::Answer<Response>* answer) {
+  if (absl::IsDeadlineExceeded(answer->status.status()))
+    answer->status = LateError(answer->address);
+}
+
+// Callers must not mistake the empty fields of a withheld status for observations.
+void MarkRefusal(ComputeNodeAnswer* answer) {
+  if (!answer->status.ok()) return;
+  const absl::Status refusal = rpc::RefusalIn(*answer->status);
+  if (!refusal.ok()) answer->status = MarkedError(answer->address, refusal, kRefusalMark);
+}
+
 template <typename Query>
 auto PollNodes(const std::vector<std::string>& addresses, const Query& query,
                rpc::StatusPoller* poller) {
   auto answers = poller != nullptr ? poller->PollAll(addresses, query)
                                    : rpc::StatusPoller().PollAll(addresses, query);
-  for (auto& answer : answers) {
-    if (!absl::IsDeadlineExceeded(answer.status.status())) continue;
-    answer.status = LateError(answer.address);
-  }
+  for (auto& answer : answers) MarkLateness(&answer);
   return answers;
 }
 
@@ -48,13 +58,18 @@ std::vector<absl::StatusOr<Response>> StatusesOf(std::vector<rpc::Answer<Respons
 std::vector<ComputeNodeAnswer> AskEach(const std::vector<std::string>& addresses,
                                        const rpc::ComputeQuery& query, rpc::StatusPoller* poller) {
   std::vector<ComputeNodeAnswer> answers = PollNodes(addresses, query, poller);
-  for (ComputeNodeAnswer& answer : answers) {
-    if (!answer.status.ok()) continue;
-    // Callers must not mistake the empty fields of a withheld status for observations.
-    const absl::Status refusal = rpc::RefusalIn(*answer.status);
-    if (!refusal.ok()) answer.status = MarkedError(answer.address, refusal, kRefusalMark);
-  }
+  for (ComputeNodeAnswer& answer : answers) MarkRefusal(&answer);
   return answers;
+}
+
+void AskUntil(const std::vector<std::string>& addresses,
+              const std::function<bool(ComputeNodeAnswer)>& is_enough, rpc::StatusPoller* poller) {
+  poller->PollEach(addresses, rpc::ComputeQuery{rpc::kComputeStatusMethod},
+                   [&](ComputeNodeAnswer answer) {
+                     MarkLateness(&answer);
+                     MarkRefusal(&answer);
+                     return is_enough(std::move(answer));
+                   });
 }
 
 std::vector<absl::StatusOr<v1::ComputeStatus>> AskComputeNodes(

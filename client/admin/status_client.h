@@ -5,6 +5,7 @@
 #include <google/protobuf/empty.pb.h>
 #include <google/protobuf/wrappers.pb.h>
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,9 @@ using ComputeNodeAnswer = rpc::Answer<v1::ComputeStatus>;
 std::vector<ComputeNodeAnswer> AskEach(const std::vector<std::string>& addresses,
                                        const rpc::ComputeQuery& query = {rpc::kComputeStatusMethod},
                                        rpc::StatusPoller* poller = nullptr);
+// As AskEach, but passes each answer to `is_enough` as it arrives, until that returns true.
+void AskUntil(const std::vector<std::string>& addresses,
+              const std::function<bool(ComputeNodeAnswer)>& is_enough, rpc::StatusPoller* poller);
 std::vector<absl::StatusOr<v1::ComputeStatus>> AskComputeNodes(
     const std::vector<std::string>& addresses, absl::Duration timeout = rpc::kStatusTimeout,
     rpc::StatusPoller* poller = nullptr);

@@ -1,8 +1,9 @@
 # sextant_connect: what a client needs of this folder; nothing of a server.
 sextant_library(sextant_connect RPC SOURCES channel.cc tls_context.cc status.cc tls.cc
                 DEPS sextant_base sextant_channel sextant_run gRPC::grpc++ OpenSSL::SSL OpenSSL::Crypto)
-# sextant_node_status: requests the status of nodes, and reads it.
-sextant_library(sextant_node_status RPC SOURCES status_poller.cc status_wire.cc DEPS sextant_connect sextant_proto)
+# sextant_node_status: requests the status of nodes, reads it, and finds a node by it.
+sextant_library(sextant_node_status RPC SOURCES node_connection.cc status_poller.cc status_wire.cc
+                DEPS sextant_connect sextant_proto)
 if(SEXTANT_CLIENT_ONLY)
   return()
 endif()

@@ -6,9 +6,12 @@
 #include <grpcpp/support/channel_arguments.h>
 #include <grpcpp/support/client_interceptor.h>
 
+#include <map>
 #include <utility>
 #include <vector>
 
+#include "common/base/node_address.h"
+#include "common/rpc/expectation.h"
 #include "common/rpc/log_channel.h"
 #include "common/rpc/tls.h"
 
@@ -20,32 +23,35 @@ std::string& Login() {
   return *login;
 }
 
-// Call credentials would do the same, but gRPC takes those with TLS alone.
-class LoginInterceptor final : public grpc::experimental::Interceptor {
+using Metadata = std::multimap<std::string, std::string>;
+
+// Adds to the metadata of every call. Call credentials would do the same, but gRPC takes those with
+// TLS alone.
+class MetadataInterceptor final : public grpc::experimental::Interceptor {
  public:
-  explicit LoginInterceptor(const std::string& login) : login_(login) {}
+  explicit MetadataInterceptor(const Metadata& metadata) : metadata_(metadata) {}
   void Intercept(grpc::experimental::InterceptorBatchMethods* methods) override {
     using grpc::experimental::InterceptionHookPoints;
     if (methods->QueryInterceptionHookPoint(InterceptionHookPoints::PRE_SEND_INITIAL_METADATA)) {
-      methods->GetSendInitialMetadata()->emplace("authorization", login_);
+      methods->GetSendInitialMetadata()->insert(metadata_.begin(), metadata_.end());
     }
     methods->Proceed();
   }
 
  private:
-  const std::string& login_;
+  const Metadata& metadata_;
 };
 
-class LoginInterceptors final : public grpc::experimental::ClientInterceptorFactoryInterface {
+class MetadataInterceptors final : public grpc::experimental::ClientInterceptorFactoryInterface {
  public:
-  explicit LoginInterceptors(std::string login) : login_(std::move(login)) {}
+  explicit MetadataInterceptors(Metadata metadata) : metadata_(std::move(metadata)) {}
   grpc::experimental::Interceptor* CreateClientInterceptor(
       grpc::experimental::ClientRpcInfo*) override {
-    return new LoginInterceptor(login_);
+    return new MetadataInterceptor(metadata_);
   }
 
  private:
-  const std::string login_;
+  const Metadata metadata_;
 };
 
 }  // namespace
@@ -56,8 +62,8 @@ const std::string& LoginInUse() { return Login(); }
 namespace {
 
 std::shared_ptr<grpc::Channel> MakeWithLimit(const std::string& address,
-                                             const ChannelOptions& options,
-                                             int max_received_bytes) {
+                                             const ChannelOptions& options, int max_received_bytes,
+                                             Metadata metadata = {}) {
   grpc::ChannelArguments args;
   args.SetMaxReceiveMessageSize(max_received_bytes);
   args.SetMaxSendMessageSize(kMaxMessageBytes);
@@ -74,11 +80,14 @@ std::shared_ptr<grpc::Channel> MakeWithLimit(const std::string& address,
   args.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, options.own_connection ? 1 : 0);
   args.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);
   args.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);  // http_proxy in the environment is not for peers
-  if (LoginInUse().empty()) return grpc::CreateCustomChannel(address, ChannelCredentials(), args);
-  std::vector<std::unique_ptr<grpc::experimental::ClientInterceptorFactoryInterface>> login;
-  login.push_back(std::make_unique<LoginInterceptors>(LoginInUse()));
-  return grpc::experimental::CreateCustomChannelWithInterceptors(address, ChannelCredentials(),
-                                                                 args, std::move(login));
+  if (!LoginInUse().empty()) metadata.emplace("authorization", LoginInUse());
+  if (NamesNode(address)) metadata.emplace(kNodeKey, NodeIn(address));
+  const std::string target = WithoutNode(address);
+  if (metadata.empty()) return grpc::CreateCustomChannel(target, ChannelCredentials(), args);
+  std::vector<std::unique_ptr<grpc::experimental::ClientInterceptorFactoryInterface>> adders;
+  adders.push_back(std::make_unique<MetadataInterceptors>(std::move(metadata)));
+  return grpc::experimental::CreateCustomChannelWithInterceptors(target, ChannelCredentials(), args,
+                                                                 std::move(adders));
 }
 
 }  // namespace
@@ -86,6 +95,11 @@ std::shared_ptr<grpc::Channel> MakeWithLimit(const std::string& address,
 std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address,
                                            const ChannelOptions& options) {
   return MakeWithLimit(address, options, kMaxMessageBytes);
+}
+
+std::shared_ptr<grpc::Channel> MakeWriterChannel(const std::string& address,
+                                                 const ChannelOptions& options) {
+  return MakeWithLimit(address, options, kMaxMessageBytes, {{kRoleKey, kWriterRole}});
 }
 
 std::shared_ptr<grpc::Channel> MakeLogChannel(const std::string& address) {

@@ -9,14 +9,25 @@
 #include <grpcpp/impl/codegen/proto_utils.h>
 
 #include "absl/time/clock.h"
+#include "common/rpc/expectation.h"
 #include "common/rpc/status.h"
 #include "common/run/clock.h"
 
 namespace sextant::rpc {
 
-struct StatusPoller::Call {
+struct StatusPoller::Question {
   std::string address;
+  const char* method;
+  std::unique_ptr<google::protobuf::Message> request;
+  absl::Time deadline;
+  std::string authorization;
+  google::protobuf::Message* response;
   Finished finished;
+};
+
+struct StatusPoller::Call {
+  Question question;
+  std::shared_ptr<grpc::Channel> channel;
   Instant sent_at;
   grpc::ClientContext context;
   std::unique_ptr<grpc::ClientAsyncResponseReader<google::protobuf::Message>> reader;
@@ -47,7 +58,7 @@ void StatusPoller::Shutdown() {
 std::shared_ptr<grpc::Channel> StatusPoller::ChannelTo(const std::string& address) {
   std::lock_guard lock(mutex_);
   std::shared_ptr<grpc::Channel>& channel = channels_[address];
-  if (channel == nullptr) channel = MakeChannel(address, options_);
+  if (channel == nullptr) channel = MakeChannel(WithoutNode(address), options_);
   return channel;
 }
 
@@ -55,12 +66,19 @@ void StatusPoller::Send(const std::string& address, const char* method,
                         const google::protobuf::Message& request, absl::Duration timeout,
                         const std::string& authorization, google::protobuf::Message* response,
                         Finished finished) {
-  grpc::TemplatedGenericStub<google::protobuf::Message, google::protobuf::Message> stub(
-      ChannelTo(address));
+  std::unique_ptr<google::protobuf::Message> copy(request.New());
+  copy->CopyFrom(request);
+  Begin({address, method, std::move(copy), absl::Now() + timeout, authorization, response,
+         std::move(finished)});
+}
+
+void StatusPoller::Begin(Question question) {
+  const std::shared_ptr<grpc::Channel> channel = ChannelTo(question.address);
+  grpc::TemplatedGenericStub<google::protobuf::Message, google::protobuf::Message> stub(channel);
   std::unique_lock lock(mutex_);
   if (is_shut_down_) {
     lock.unlock();
-    return finished(absl::CancelledError("the status poller is shut down"), {}, "");
+    return question.finished(absl::CancelledError("the status poller is shut down"), {}, "");
   }
   if (queue_ == nullptr) {
     queue_ = std::make_unique<grpc::CompletionQueue>();
@@ -68,14 +86,33 @@ void StatusPoller::Send(const std::string& address, const char* method,
   }
   auto* const call = new Call;  // DeliverAnswers deletes it
   calls_.insert(call);
-  call->address = address;
-  call->finished = std::move(finished);
+  call->question = std::move(question);
+  const Question& asked = call->question;
+  call->channel = channel;
   call->sent_at = run::Now();
-  call->context.set_deadline(absl::ToChronoTime(absl::Now() + timeout));
-  if (!authorization.empty()) call->context.AddMetadata("authorization", authorization);
-  call->reader = stub.PrepareUnaryCall(&call->context, method, request, queue_.get());
+  call->context.set_deadline(absl::ToChronoTime(asked.deadline));
+  if (!asked.authorization.empty()) call->context.AddMetadata("authorization", asked.authorization);
+  call->reader = stub.PrepareUnaryCall(&call->context, asked.method, *asked.request, queue_.get());
   call->reader->StartCall();
-  call->reader->Finish(response, &call->status, call);
+  call->reader->Finish(asked.response, &call->status, call);
+}
+
+bool StatusPoller::SortConnection(const Call& call, absl::Status* status) {
+  const std::string& address = call.question.address;
+  const std::string reached =
+      status->ok() ? static_cast<const v1::ComputeStatus*>(call.question.response)->node() : "";
+  std::lock_guard lock(mutex_);
+  if (!reached.empty()) channels_[AtNode(reached, address)] = call.channel;
+  if (!NamesNode(address)) return false;
+  if (NodeLabel(reached) == NodeIn(address)) {
+    searches_.erase(address);
+    return false;
+  }
+  // Another request may have found the node meanwhile.
+  const auto known = channels_.find(address);
+  if (known != channels_.end() && known->second == call.channel) channels_.erase(known);
+  if (status->ok()) *status = OtherNodeError(address, reached);
+  return searches_[address].Missed(reached) && absl::IsUnavailable(*status);
 }
 
 void StatusPoller::DeliverAnswers() {
@@ -87,8 +124,13 @@ void StatusPoller::DeliverAnswers() {
       std::lock_guard lock(mutex_);
       calls_.erase(call.get());
     }
-    call->finished(FromGrpc(call->status, call->address), now - call->sent_at,
-                   call->context.peer());
+    absl::Status status = FromGrpc(call->status, call->question.address);
+    const bool asks_compute_node = std::string_view(call->question.method) == kComputeStatusMethod;
+    if (asks_compute_node && SortConnection(*call, &status)) {
+      Begin(std::move(call->question));
+    } else {
+      call->question.finished(std::move(status), now - call->sent_at, call->context.peer());
+    }
   }
 }
 

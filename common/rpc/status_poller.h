@@ -3,6 +3,10 @@
 // A poller keeps one connection to each address. A caller that wants new connections, without the
 // reconnection delay of old ones, makes a new poller. The first request starts the poller's thread.
 //
+// A ComputeQuery to an address that names a node (common/base/node_address.h) connects again until
+// that node answers. A connection that reaches another node is kept for requests to that one. After
+// a search has failed, each further request tries one connection.
+//
 // Thread-safety: all methods from any thread. Callbacks may call only Start, StartAll and
 // ChannelTo.
 #pragma once
@@ -19,6 +23,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "common/base/node_address.h"
 #include "common/rpc/channel.h"
 #include "common/run/outcome.h"
 #include "common/run/thread.h"
@@ -141,6 +146,7 @@ class StatusPoller {
   }
 
  private:
+  struct Question;
   struct Call;
   using Finished = std::function<void(absl::Status, absl::Duration round_trip, std::string peer)>;
 
@@ -148,12 +154,17 @@ class StatusPoller {
             const google::protobuf::Message& request, absl::Duration timeout,
             const std::string& authorization, google::protobuf::Message* response,
             Finished finished);
+  void Begin(Question question);
+  // Keeps or drops the connection of a ComputeQuery. Returns whether to send the query again; if
+  // not, *status is its result.
+  bool SortConnection(const Call& call, absl::Status* status);
   void DeliverAnswers();
 
   const ChannelOptions options_;
   std::once_flag shutdown_;
   std::mutex mutex_;                                                // of what follows
   std::map<std::string, std::shared_ptr<grpc::Channel>> channels_;  // by address
+  std::map<std::string, Redials> searches_;                         // likewise
   std::set<Call*> calls_;                                           // in progress
   bool is_shut_down_ = false;
   std::unique_ptr<grpc::CompletionQueue> queue_;  // null until the first request

@@ -3,6 +3,8 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "common/protocol/node_state.h"
@@ -30,6 +32,11 @@ inline bool IsOpenAs(const v1::ComputeStatus& status, RoleKind role) {
 inline bool HasOpenVolume(const v1::ComputeStatus& status) {
   return IsVolumeOwnerRole(RoleOf(status)) && IsOpen(status);
 }
+
+// The names of the nodes that connections to `address` may reach, given that one has answered with
+// `status` there. Empty if it is that node's own address, or if the node knows of no others: only
+// then is it neither a balancer's nor a forwarded port.
+std::vector<std::string> NodesBehind(const std::string& address, const v1::ComputeStatus& status);
 
 // Why the node withheld its status from this caller; OK if the status is complete. A withheld
 // status holds only what a client needs to find the writer.

@@ -9,7 +9,9 @@
 
 #include "absl/time/clock.h"
 #include "client/admin/compute_client.h"
+#include "client/admin/discovery.h"
 #include "client/admin/region_json.h"
+#include "common/base/node_address.h"
 #include "common/base/text.h"
 #include "common/json/json_text.h"
 #include "common/rpc/status_wire.h"
@@ -129,9 +131,9 @@ std::string ClusterView::Round(uint64_t since_ms, const std::string& authorizati
     return admin::AskStorageNodes(storage_addresses_, rpc::kStatusTimeout, &poller_);
   });
   auto elsewhere = std::async(std::launch::async, [&] {
-    return admin::AskEach(region_addresses_,
-                          {.method = rpc::kComputeStatusMethod, .authorization = authorization},
-                          &poller_);
+    return admin::AskLeaders(region_addresses_,
+                             {.method = rpc::kComputeStatusMethod, .authorization = authorization},
+                             &poller_);
   });
   const std::vector<admin::ComputeNodeAnswer> compute = AskComputeNodes(since_ms, authorization);
   const admin::ClusterStatus cluster = admin::MakeClusterStatus(known_, storage.get(), compute);
@@ -172,13 +174,13 @@ void ClusterView::Promote(std::string node, std::string authorization,
   if (named == known_.compute.end()) {
     return done(absl::NotFoundError(Text("this node knows of no compute node ", node)));
   }
-  pool_.Post(
-      [address = named->address, authorization = std::move(authorization), done = std::move(done)] {
-        const auto answer =
-            admin::Promote(address, /*is_forced=*/false, admin::kControlTimeout, authorization);
-        if (!answer.ok()) return done(answer.status());
-        done(answer->warning());
-      });
+  pool_.Post([address = AtNode(node, named->address), authorization = std::move(authorization),
+              done = std::move(done)] {
+    const auto answer =
+        admin::Promote(address, /*is_forced=*/false, admin::kControlTimeout, authorization);
+    if (!answer.ok()) return done(answer.status());
+    done(answer->warning());
+  });
 }
 
 }  // namespace sextant::server

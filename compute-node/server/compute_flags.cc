@@ -5,6 +5,7 @@
 #include <set>
 
 #include "common/base/host_port.h"
+#include "common/base/node_address.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/protocol/node_state.h"
@@ -133,8 +134,21 @@ void AddFailoverFlags(CLI::App* app, FailoverFlags* flags) {
                 "Never takes the writer's place unless told to (`sextant promote`).");
 }
 
+// Whether `node` is reached through a balancer, like another compute node.
+bool SharesAddress(const ComputeFlags& flags, const ComputeNodeAddress& node) {
+  return std::ranges::any_of(flags.compute_nodes, [&node](const ComputeNodeAddress& other) {
+    return other.address == node.address && other.node != node.node;
+  });
+}
+
 // The traditional path has no storage nodes.
 absl::Status CheckBinlogFlags(const ComputeFlags& flags) {
+  for (const ComputeNodeAddress& node : flags.compute_nodes) {
+    if (!SharesAddress(flags, node)) continue;
+    return absl::InvalidArgumentError(
+        Text("--compute-node gives the address ", node.address,
+             " to several nodes: in binlog mode each node needs an address of its own"));
+  }
   if (flags.failover.after_ms || flags.failover.priority) {
     return absl::InvalidArgumentError(
         Text("--role ", flags.role, " takes no ",
@@ -269,6 +283,9 @@ std::vector<std::string> AddressesOf(const std::vector<ComputeNodeAddress>& node
 std::vector<ComputeNodeAddress> ComputeFlags::OtherComputeNodes() const {
   std::vector<ComputeNodeAddress> others = compute_nodes;
   std::erase_if(others, [this](const ComputeNodeAddress& other) { return other.node == node; });
+  for (ComputeNodeAddress& other : others) {
+    if (SharesAddress(*this, other)) other.address = AtNode(other.node, other.address);
+  }
   return others;
 }
 

@@ -1,6 +1,7 @@
 // See compute_service.h.
 #include "compute-node/server/compute_service.h"
 
+#include "common/base/status.h"
 #include "common/rpc/status.h"
 #include "common/rpc/status_wire.h"
 #include "compute-node/service/admission.h"
@@ -49,6 +50,11 @@ absl::Status NodeControl::RepairVolume(const v1::RepairVolumeRequest&, v1::Repai
   return absl::UnimplementedError("this node cannot repair a volume");
 }
 
+absl::Status ComputeService::AdmitCommand(grpc::CallbackServerContext* context) {
+  RETURN_IF_ERROR(CheckAddressee(context, name_));
+  return Admit(authenticator_, *context, auth::Permission::kControlCluster).status();
+}
+
 grpc::ServerUnaryReactor* ComputeService::GetStatus(grpc::CallbackServerContext* context,
                                                     const v1::ComputeStatusRequest* request,
                                                     v1::ComputeStatus* response) {
@@ -66,8 +72,8 @@ grpc::ServerUnaryReactor* ComputeService::GetStatus(grpc::CallbackServerContext*
 grpc::ServerUnaryReactor* ComputeService::ReplaceSegment(grpc::CallbackServerContext* context,
                                                          const v1::ReplaceSegmentRequest* request,
                                                          v1::ReplaceSegmentResponse*) {
-  const auto login = Admit(authenticator_, *context, auth::Permission::kControlCluster);
-  if (!login.ok()) return FinishNow(context, login.status());
+  const absl::Status admitted = AdmitCommand(context);
+  if (!admitted.ok()) return FinishNow(context, admitted);
   grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
   node_.ReplaceSegment(
       *request, [reactor](const absl::Status& status) { reactor->Finish(rpc::ToGrpc(status)); });
@@ -77,16 +83,16 @@ grpc::ServerUnaryReactor* ComputeService::ReplaceSegment(grpc::CallbackServerCon
 grpc::ServerUnaryReactor* ComputeService::UndoReplace(grpc::CallbackServerContext* context,
                                                       const v1::UndoReplaceRequest* request,
                                                       v1::UndoReplaceResponse*) {
-  const auto login = Admit(authenticator_, *context, auth::Permission::kControlCluster);
-  if (!login.ok()) return FinishNow(context, login.status());
+  const absl::Status admitted = AdmitCommand(context);
+  if (!admitted.ok()) return FinishNow(context, admitted);
   return FinishNow(context, node_.UndoReplace(*request));
 }
 
 grpc::ServerUnaryReactor* ComputeService::Promote(grpc::CallbackServerContext* context,
                                                   const v1::PromoteRequest* request,
                                                   v1::PromoteResponse* response) {
-  const auto login = Admit(authenticator_, *context, auth::Permission::kControlCluster);
-  if (!login.ok()) return FinishNow(context, login.status());
+  const absl::Status admitted = AdmitCommand(context);
+  if (!admitted.ok()) return FinishNow(context, admitted);
   grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
   // Request and response live until the reactor is finished.
   promotions_.Post([this, request, response, reactor] {
@@ -99,6 +105,8 @@ grpc::ServerUnaryReactor* ComputeService::Promote(grpc::CallbackServerContext* c
 grpc::ServerUnaryReactor* ComputeService::RepairVolume(grpc::CallbackServerContext* context,
                                                        const v1::RepairVolumeRequest* request,
                                                        v1::RepairVolumeResponse* response) {
+  const absl::Status is_meant = CheckAddressee(context, name_);
+  if (!is_meant.ok()) return FinishNow(context, is_meant);
   absl::Status admitted =
       Admit(authenticator_, *context, auth::Permission::kControlCluster).status();
   // The users are rows of the volume that cannot be opened. The node then admits the callers that
@@ -119,8 +127,8 @@ grpc::ServerUnaryReactor* ComputeService::RepairVolume(grpc::CallbackServerConte
 grpc::ServerUnaryReactor* ComputeService::HandOver(grpc::CallbackServerContext* context,
                                                    const v1::HandOverRequest*,
                                                    v1::HandOverResponse*) {
-  const auto login = Admit(authenticator_, *context, auth::Permission::kControlCluster);
-  return FinishNow(context, login.ok() ? node_.HandOver() : login.status());
+  const absl::Status admitted = AdmitCommand(context);
+  return FinishNow(context, admitted.ok() ? node_.HandOver() : admitted);
 }
 
 }  // namespace sextant::server

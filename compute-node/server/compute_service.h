@@ -3,6 +3,8 @@
 
 #include <functional>
 #include <mutex>
+#include <string>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "common/auth/authenticator.h"
@@ -35,9 +37,11 @@ class NodeControl {
 class ComputeService final : public v1::ComputeService::CallbackService {
  public:
   // Outlives the service.
-  // `authenticator`: null: everybody may do everything.
-  explicit ComputeService(NodeControl* node, auth::Authenticator* authenticator = nullptr)
-      : node_(*node), authenticator_(authenticator) {}
+  // `authenticator`: null: everybody may do everything. Commands for another node than `name` are
+  // refused.
+  explicit ComputeService(NodeControl* node, auth::Authenticator* authenticator = nullptr,
+                          std::string name = "")
+      : node_(*node), authenticator_(authenticator), name_(std::move(name)) {}
 
   grpc::ServerUnaryReactor* GetStatus(grpc::CallbackServerContext* context,
                                       const v1::ComputeStatusRequest* request,
@@ -59,8 +63,11 @@ class ComputeService final : public v1::ComputeService::CallbackService {
                                          v1::RepairVolumeResponse* response) override;
 
  private:
+  absl::Status AdmitCommand(grpc::CallbackServerContext* context);
+
   NodeControl& node_;
   auth::Authenticator* const authenticator_;
+  const std::string name_;
   run::WorkerPool promotions_{"promotion", 1};
   std::mutex promoting_;  // one after the other
 };

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "client/admin/discovery.h"
 #include "client/admin/status_client.h"
 #include "client/node_book.h"
 #include "client/transport.h"
@@ -50,7 +51,7 @@ RoleKind RoleAmongRegions(const ComputeFlags& flags) {
       is_slow |= admin::IsLate(node.status());
     }
   }
-  for (const auto& node : admin::AskRoles(AddressesOf(flags.other_regions))) {
+  for (const auto& node : admin::AskLeaderRoles(AddressesOf(flags.other_regions))) {
     if (node.ok() && node->replaced_by() != 0 && !flags.volume.create) return RoleKind::kMirror;
     if (node.ok() && rpc::HasOpenVolume(*node)) {
       return RoleKind::kMirror;  // it finds out whose log is the newest

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "client/admin/discovery.h"
 #include "client/admin/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -33,8 +34,15 @@ MirrorRole::MirrorRole(const RoleContext& context)
     : context_(context),
       mirror_(
           {.others = context.flags.other_regions, .region = context.flags.region},
-          {.ask = [this] { return admin::AskRoles(AddressesOf(context_.flags.other_regions)); },
-           .connect = [](const std::string& address) { return ConnectToOrigin(address); },
+          {.ask =
+               [this] {
+                 return admin::AskLeaderRoles(AddressesOf(context_.flags.other_regions), &poller_);
+               },
+           .connect =
+               [this](const std::string& address) {
+                 return ConnectToOrigin(
+                     admin::AskLeaders({address}, rpc::BriefComputeQuery(), &poller_)[0].address);
+               },
            .open =
                [this](compute::Adoption adoption) -> absl::StatusOr<std::shared_ptr<RegionCopy>> {
              return ServedCopy::Make(context_, std::move(adoption), [this] { return Writer(); });

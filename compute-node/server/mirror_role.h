@@ -7,6 +7,7 @@
 #include <atomic>
 #include <memory>
 
+#include "common/rpc/status_poller.h"
 #include "compute-node/region/region_mirror.h"
 #include "compute-node/server/role.h"
 
@@ -37,7 +38,8 @@ class MirrorRole final : public Role {
 
   const RoleContext context_;
   std::atomic<bool> is_promoted_{false};
-  std::atomic<VolumeEpoch> overruled_;  // by a forced promotion
+  std::atomic<VolumeEpoch> overruled_;                   // by a forced promotion
+  rpc::StatusPoller poller_{{.reconnect_max_ms = 100}};  // to the other regions
   RegionMirror mirror_;
 };
 

@@ -5,6 +5,7 @@
 
 #include <utility>
 
+#include "common/base/node_address.h"
 #include "common/base/status.h"
 #include "common/rpc/region_wire.h"
 #include "compute-node/server/reader_report.h"
@@ -125,7 +126,7 @@ std::vector<prometheus::MetricFamily> ReaderRole::Metrics() const {
 std::optional<ComputeNodeAddress> ReaderRole::Writer() const {
   const std::optional<compute::ComputeNodeName> writer = volume_->writer();
   if (!writer) return std::nullopt;
-  return ComputeNodeAddress{writer->node, writer->address};
+  return ComputeNodeAddress{writer->node, WithoutNode(writer->address)};
 }
 
 }  // namespace sextant::server

@@ -22,7 +22,7 @@ absl::StatusOr<std::unique_ptr<ServedCopy>> ServedCopy::Make(const RoleContext& 
 }
 
 void ServedCopy::ServeNow() {
-  attached_.AttachLog(volume_.get());
+  attached_.AttachLog(volume_.get(), {.is_mirror = true});
   attached_.AttachSql(volume_.get(), writer_);
   context_.host.SetReady(true);
 }

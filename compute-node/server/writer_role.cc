@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "client/admin/status_client.h"
+#include "client/admin/discovery.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/logging.h"
@@ -81,8 +81,7 @@ absl::Status WriterRole::Start() {
 void WriterRole::WatchOtherRegions(bool takes_region) {
   RegionWatch::Options options{.region = context_.flags.region, .takes_region = takes_region};
   options.ask = [this] {
-    return admin::AskRoles(AddressesOf(context_.flags.other_regions), rpc::kStatusTimeout,
-                           &region_poller_);
+    return admin::AskLeaderRoles(AddressesOf(context_.flags.other_regions), &region_poller_);
   };
   options.replaced = [this](const volume::RegionClaim& newer) {
     context_.host.ChangeRole(

@@ -4,10 +4,22 @@
 #include <grpcpp/server_context.h>
 
 #include "common/auth/authorization.h"
+#include "common/base/node_address.h"
 #include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/rpc/expectation.h"
 #include "common/rpc/tls.h"
 
 namespace sextant::server {
+namespace {
+
+std::string_view MetadataOf(const grpc::ServerContextBase& context, const char* key) {
+  const auto found = context.client_metadata().find(key);
+  if (found == context.client_metadata().end()) return {};
+  return {found->second.data(), found->second.size()};
+}
+
+}  // namespace
 
 absl::StatusOr<auth::Login> Admit(auth::Authenticator* authenticator, const Proof& proof,
                                   auth::Permission permission) {
@@ -23,11 +35,7 @@ absl::StatusOr<auth::Login> Admit(auth::Authenticator* authenticator, const Proo
 absl::StatusOr<auth::Login> Admit(auth::Authenticator* authenticator,
                                   const grpc::ServerContextBase& context,
                                   auth::Permission permission) {
-  Proof proof{.has_certificate = rpc::HasCertificate(context)};
-  const auto header = context.client_metadata().find("authorization");
-  if (header != context.client_metadata().end()) {
-    proof.authorization = {header->second.data(), header->second.size()};
-  }
+  const Proof proof{MetadataOf(context, "authorization"), rpc::HasCertificate(context)};
   return Admit(authenticator, proof, permission);
 }
 
@@ -35,6 +43,28 @@ absl::Status AdmitNode(auth::Authenticator* authenticator, const grpc::ServerCon
                        auth::Permission permission) {
   if (!rpc::IsTlsOn() || rpc::HasCertificate(context)) return absl::OkStatus();
   return Admit(authenticator, context, permission).status();
+}
+
+absl::Status Expectation::CheckNode(const std::string& name) const {
+  if (node.empty() || node == NodeLabel(name)) return absl::OkStatus();
+  return absl::UnavailableError(
+      Text("this node is ", name, ", and the request is for another one: connect again"));
+}
+
+absl::Status Expectation::CheckRole(bool is_writer) const {
+  if (is_writer || !needs_writer) return absl::OkStatus();
+  return absl::UnavailableError("this node is not the writer: connect to the writer");
+}
+
+Expectation ExpectationOf(const grpc::ServerContextBase& context) {
+  return {.node = std::string(MetadataOf(context, rpc::kNodeKey)),
+          .needs_writer = MetadataOf(context, rpc::kRoleKey) == rpc::kWriterRole};
+}
+
+absl::Status CheckAddressee(grpc::CallbackServerContext* context, const std::string& name) {
+  absl::Status status = ExpectationOf(*context).CheckNode(name);
+  if (!status.ok()) context->AddTrailingMetadata(rpc::kOtherNodeKey, NodeLabel(name));
+  return status;
 }
 
 }  // namespace sextant::server

@@ -1,14 +1,17 @@
-// Who a gRPC call comes from, and whether they may do what it asks for.
+// Who a gRPC call comes from, whether they may do what it asks for, and whether it is meant for
+// this node.
 #pragma once
 
+#include <string>
 #include <string_view>
 
 #include "absl/status/statusor.h"
 #include "common/auth/authenticator.h"
 
 namespace grpc {
+class CallbackServerContext;
 class ServerContextBase;
-}
+}  // namespace grpc
 
 namespace sextant::server {
 
@@ -32,5 +35,20 @@ absl::StatusOr<auth::Login> Admit(auth::Authenticator* authenticator,
 // everybody is let in.
 absl::Status AdmitNode(auth::Authenticator* authenticator, const grpc::ServerContextBase& context,
                        auth::Permission permission);
+
+// Whom a caller expects to reach (common/rpc/expectation.h).
+struct Expectation {
+  std::string node;  // a label (common/base/node_address.h); empty: any
+  bool needs_writer = false;
+
+  // UNAVAILABLE: the caller means another node than the one called `name`.
+  absl::Status CheckNode(const std::string& name) const;
+  // UNAVAILABLE: the caller needs the writer.
+  absl::Status CheckRole(bool is_writer) const;
+};
+Expectation ExpectationOf(const grpc::ServerContextBase& context);
+
+// As Expectation::CheckNode. A refusal adds `name` to the trailing metadata.
+absl::Status CheckAddressee(grpc::CallbackServerContext* context, const std::string& name);
 
 }  // namespace sextant::server

@@ -10,6 +10,7 @@
 #include <thread>
 #include <utility>
 
+#include "common/base/node_address.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/channel/sockets.h"
@@ -28,8 +29,10 @@ constexpr size_t kMaxInlineFrameBytes = 16 << 10;
 constexpr size_t kMaxBacklogBytes = rpc::kMaxPiecedBytes + channel::kMaxPayloadBytes;
 
 // Tells the client why, where there is a reason, and ends the connection.
-void EndWith(const absl::Status& why, channel::Connection* connection) {
+void EndWith(const absl::Status& why, channel::Connection* connection,
+             const std::string& other_node = "") {
   v1::SqlEnd end;
+  end.set_other_node(other_node);
   end.set_code(static_cast<uint32_t>(why.code()));
   end.set_message(std::string(View(why.message())));
   connection->Send(channel::FrameKind::kSqlEnd, rpc::Payload(end),
@@ -115,7 +118,9 @@ class FrameSession final : public std::enable_shared_from_this<FrameSession>, pr
   // --- SessionCall
   void Opened() override {
     is_reading_ = true;
-    connection_->Send(channel::FrameKind::kHello, rpc::Payload(v1::SqlHello()));
+    v1::SqlHello hello;
+    hello.set_is_checked(true);
+    connection_->Send(channel::FrameKind::kHello, rpc::Payload(hello));
   }
   void ReadNext() override { is_reading_ = true; }
   void Write(const v1::SqlResponse& message) override {
@@ -152,10 +157,12 @@ class Visitor {
     if (!rpc::Parse(frame, &hello)) {
       return absl::InvalidArgumentError("an SQL client sent no hello");
     }
-    absl::StatusOr<SessionOrigin> origin =
-        service_.AdmitSession(address_, {hello.authorization(), connection->has_certificate()});
+    const Expectation expected{hello.node(), hello.needs_writer()};
+    absl::StatusOr<SessionOrigin> origin = service_.AdmitSession(
+        address_, {hello.authorization(), connection->has_certificate()}, expected);
     if (!origin.ok()) {
-      EndWith(origin.status(), connection);
+      const bool is_meant = expected.CheckNode(service_.node()).ok();
+      EndWith(origin.status(), connection, is_meant ? "" : NodeLabel(service_.node()));
       return absl::OkStatus();
     }
     session_ = std::make_shared<FrameSession>(connection, *std::move(origin));

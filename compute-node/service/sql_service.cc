@@ -6,6 +6,8 @@
 
 #include "common/base/status.h"
 #include "common/base/utf8.h"
+#include "common/channel/sockets.h"
+#include "common/rpc/expectation.h"
 #include "common/rpc/nothing_done.h"
 #include "common/rpc/status.h"
 #include "common/sql/wire.h"
@@ -16,12 +18,6 @@ namespace {
 
 using ExecutorUse = Attachment<sql::SqlExecutor>::Use;
 using SqlReactor = grpc::ServerBidiReactor<v1::SqlRequest, v1::SqlResponse>;
-
-// gRPC says "ipv4:127.0.0.1:4711".
-std::string ClientOf(const grpc::CallbackServerContext& context) {
-  const std::string peer = context.peer();
-  return peer.substr(peer.find(':') + 1);
-}
 
 // A client's stream. It deletes itself in OnDone, which comes after Finish.
 class GrpcSession final : public SqlReactor, private SessionCall {
@@ -44,6 +40,7 @@ class GrpcSession final : public SqlReactor, private SessionCall {
     // Tells the client that from here on a lost stream may have done something (sql.proto).
     context_.AddInitialMetadata("sextant-session", "open");
     context_.AddInitialMetadata("sextant-pieces", "taken");
+    context_.AddInitialMetadata(rpc::kCheckedKey, "yes");
     StartSendInitialMetadata();
     ReadNext();
   }
@@ -114,8 +111,9 @@ void AddSession(const sql::SessionInfo& info, v1::ListSessionsResponse* list) {
 
 }  // namespace
 
-SqlService::SqlService(DatabaseUsers* users)
+SqlService::SqlService(DatabaseUsers* users, std::string node)
     : users_(users),
+      node_(std::move(node)),
       executor_(absl::UnavailableError(
           "the volume is not open on this node, which may still be recovering: retry, or ask "
           "ComputeService what it waits for")) {
@@ -140,24 +138,36 @@ void SqlService::AwaitUnused(absl::Duration patience) {
   executor_.AwaitUnused();
 }
 
-absl::StatusOr<SessionOrigin> SqlService::AdmitSession(std::string client, const Proof& proof) {
+absl::StatusOr<SessionOrigin> SqlService::AdmitSession(std::string client, const Proof& proof,
+                                                       const Expectation& expected) {
+  RETURN_IF_ERROR(expected.CheckNode(node_));
   ASSIGN_OR_RETURN(ExecutorUse use, executor_.Take());
+  RETURN_IF_ERROR(expected.CheckRole(!use->options().is_read_only));
   ASSIGN_OR_RETURN(auth::Login login, Admit(authenticator(), proof, auth::Permission::kReadRows));
   return SessionOrigin{std::move(use), sessions_.Open({.address = std::move(client),
                                                        .protocol = sql::Protocol::kChannel,
                                                        .login = std::move(login)})};
 }
 
-absl::StatusOr<SessionOrigin> SqlService::AdmitCall(const grpc::CallbackServerContext& context) {
+absl::StatusOr<SessionOrigin> SqlService::AdmitCall(grpc::CallbackServerContext* context) {
+  RETURN_IF_ERROR(CheckAddressee(context, node_));
   ASSIGN_OR_RETURN(ExecutorUse use, executor_.Take());
-  ASSIGN_OR_RETURN(auth::Login login, Admit(authenticator(), context, auth::Permission::kReadRows));
+  RETURN_IF_ERROR(ExpectationOf(*context).CheckRole(!use->options().is_read_only));
+  ASSIGN_OR_RETURN(auth::Login login,
+                   Admit(authenticator(), *context, auth::Permission::kReadRows));
   return SessionOrigin{std::move(use),
-                       sessions_.Open({.address = ClientOf(context), .login = std::move(login)})};
+                       sessions_.Open({.address = channel::AddressOfPeer(context->peer()),
+                                       .login = std::move(login)})};
+}
+
+absl::StatusOr<auth::Login> SqlService::AdmitWithoutSession(grpc::CallbackServerContext* context) {
+  RETURN_IF_ERROR(CheckAddressee(context, node_));
+  return Admit(authenticator(), *context, auth::Permission::kReadRows);
 }
 
 grpc::ServerBidiReactor<v1::SqlRequest, v1::SqlResponse>* SqlService::Session(
     grpc::CallbackServerContext* context) {
-  absl::StatusOr<SessionOrigin> origin = AdmitCall(*context);
+  absl::StatusOr<SessionOrigin> origin = AdmitCall(context);
   if (!origin.ok()) {
     rpc::SayNothingWasDone(context);
     return new RefusedCall<SqlReactor>(origin.status());
@@ -170,7 +180,7 @@ grpc::ServerBidiReactor<v1::SqlRequest, v1::SqlResponse>* SqlService::Session(
 grpc::ServerUnaryReactor* SqlService::Batch(grpc::CallbackServerContext* context,
                                             const v1::SqlRequest* request,
                                             v1::SqlResponse* response) {
-  absl::StatusOr<SessionOrigin> origin = AdmitCall(*context);
+  absl::StatusOr<SessionOrigin> origin = AdmitCall(context);
   if (!origin.ok()) {
     rpc::SayNothingWasDone(context);
     return FinishCall(context, origin.status());
@@ -185,7 +195,7 @@ grpc::ServerUnaryReactor* SqlService::Batch(grpc::CallbackServerContext* context
 grpc::ServerUnaryReactor* SqlService::ListSessions(grpc::CallbackServerContext* context,
                                                    const v1::ListSessionsRequest*,
                                                    v1::ListSessionsResponse* response) {
-  const auto login = Admit(authenticator(), *context, auth::Permission::kReadRows);
+  const auto login = AdmitWithoutSession(context);
   if (!login.ok()) return FinishCall(context, login.status());
   for (const sql::SessionInfo& info : sessions_.List(*login)) AddSession(info, response);
   return FinishCall(context, absl::OkStatus());
@@ -194,7 +204,7 @@ grpc::ServerUnaryReactor* SqlService::ListSessions(grpc::CallbackServerContext* 
 grpc::ServerUnaryReactor* SqlService::KillSession(grpc::CallbackServerContext* context,
                                                   const v1::KillSessionRequest* request,
                                                   v1::KillSessionResponse* response) {
-  const auto login = Admit(authenticator(), *context, auth::Permission::kReadRows);
+  const auto login = AdmitWithoutSession(context);
   if (!login.ok()) return FinishCall(context, login.status());
   const absl::StatusOr<size_t> killed =
       sessions_.Kill({.id = request->id(),

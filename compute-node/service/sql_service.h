@@ -17,8 +17,10 @@ namespace sextant::server {
 
 class SqlService final : public v1::SqlService::CallbackService {
  public:
-  // `users`: null: everybody may do everything.
-  explicit SqlService(DatabaseUsers* users = nullptr);
+  // `users`: null: everybody may do everything. Calls for another node than `node` are refused.
+  explicit SqlService(DatabaseUsers* users = nullptr, std::string node = "");
+
+  const std::string& node() const { return node_; }
 
   // Calls are taken once the users are known. `executor` lives until AwaitUnused has returned.
   void Attach(sql::SqlExecutor* executor);
@@ -33,7 +35,8 @@ class SqlService final : public v1::SqlService::CallbackService {
   void AwaitUnused(absl::Duration patience);
 
   // For a session of the SQL channel. Errors: as a call is refused.
-  absl::StatusOr<SessionOrigin> AdmitSession(std::string client, const Proof& proof);
+  absl::StatusOr<SessionOrigin> AdmitSession(std::string client, const Proof& proof,
+                                             const Expectation& expected);
   Attachment<sql::SqlExecutor>& executor() { return executor_; }
   // The sessions of this node; the other protocols open theirs here too.
   sql::SessionRegistry& sessions() { return sessions_; }
@@ -51,12 +54,14 @@ class SqlService final : public v1::SqlService::CallbackService {
                                         v1::KillSessionResponse* response) override;
 
  private:
-  absl::StatusOr<SessionOrigin> AdmitCall(const grpc::CallbackServerContext& context);
+  absl::StatusOr<SessionOrigin> AdmitCall(grpc::CallbackServerContext* context);
+  absl::StatusOr<auth::Login> AdmitWithoutSession(grpc::CallbackServerContext* context);
   auth::Authenticator* authenticator() {
     return users_ != nullptr ? &users_->authenticator() : nullptr;
   }
 
   DatabaseUsers* const users_;
+  const std::string node_;
   Attachment<sql::SqlExecutor> executor_;
   NodeSessions sessions_{&executor_, users_};
 };

@@ -18,6 +18,7 @@ struct VolumeServiceOptions {
   absl::Duration commit_timeout = absl::Seconds(10);  // where a request names none
   int max_appends_per_stream = 4096;  // not yet answered; then the stream is read no further
   int max_paced_streams = 64;         // tails and scans: each has a thread
+  bool is_mirror = false;             // the log is a copy of another region's
 };
 
 struct VolumeBackend {

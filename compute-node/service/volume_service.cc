@@ -53,8 +53,9 @@ absl::StatusOr<VolumeUse> OnlyOfWriter(absl::StatusOr<VolumeUse> use) {
 
 }  // namespace
 
-VolumeService::VolumeService(auth::Authenticator* authenticator)
+VolumeService::VolumeService(auth::Authenticator* authenticator, std::string node)
     : authenticator_(authenticator),
+      node_(std::move(node)),
       backend_(absl::UnavailableError("this node has not opened the volume yet: retry")) {}
 
 void VolumeService::Attach(VolumeBackend* backend) {
@@ -72,10 +73,18 @@ void VolumeService::Detach(VolumeBackend* backend, const absl::Status& why) {
   backend->calls.EndAll(why);
 }
 
+absl::StatusOr<VolumeUse> VolumeService::TakeAsExpected(const grpc::ServerContextBase& context) {
+  const Expectation expected = ExpectationOf(context);
+  RETURN_IF_ERROR(expected.CheckNode(node_));
+  ASSIGN_OR_RETURN(VolumeUse use, backend_.Take());
+  RETURN_IF_ERROR(expected.CheckRole(use->writer != nullptr && !use->options.is_mirror));
+  return use;
+}
+
 absl::StatusOr<VolumeUse> VolumeService::Take(const grpc::ServerContextBase& context,
                                               auth::Login* login) {
   ASSIGN_OR_RETURN(*login, Admit(authenticator_, context, auth::Permission::kUseLog));
-  return backend_.Take();
+  return TakeAsExpected(context);
 }
 
 absl::StatusOr<VolumeUse> VolumeService::TakeOfWriter(const grpc::ServerContextBase& context,
@@ -195,7 +204,7 @@ grpc::ServerWriteReactor<v1::TailResponse>* VolumeService::Tail(
   const bool is_node = request->with_times() && !rpc::IsTlsOn();
   auth::Login login{.is_by_certificate = is_node};
   absl::StatusOr<VolumeUse> use =
-      is_node ? OnlyOfWriter(backend_.Take()) : TakeOfWriter(*context, &login);
+      is_node ? OnlyOfWriter(TakeAsExpected(*context)) : TakeOfWriter(*context, &login);
   if (use.ok()) {
     return TailStream::Start(context, *std::move(use), *request, std::move(login));
   }

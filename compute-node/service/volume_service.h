@@ -6,6 +6,8 @@
 // and a scan alone have a thread, because they read from segments piece by piece.
 #pragma once
 
+#include <string>
+
 #include "absl/time/time.h"
 #include "compute-node/service/volume_backend.h"
 #include "sextant/v1/volume.grpc.pb.h"
@@ -14,8 +16,9 @@ namespace sextant::server {
 
 class VolumeService final : public v1::VolumeService::CallbackService {
  public:
-  // `authenticator`: null: everybody may do everything.
-  explicit VolumeService(auth::Authenticator* authenticator = nullptr);
+  // `authenticator`: null: everybody may do everything. Calls for another node than `node` are
+  // refused.
+  explicit VolumeService(auth::Authenticator* authenticator = nullptr, std::string node = "");
 
   // `backend` lives until AwaitUnused has returned. Until Attach, and after Detach, every call is
   // refused.
@@ -51,6 +54,8 @@ class VolumeService final : public v1::VolumeService::CallbackService {
                                                    const v1::HoldRequest* request) override;
 
  private:
+  // Unless the call expects another node or role.
+  absl::StatusOr<VolumeUse> TakeAsExpected(const grpc::ServerContextBase& context);
   // For whoever may use the log. `login`: who that is.
   absl::StatusOr<VolumeUse> Take(const grpc::ServerContextBase& context, auth::Login* login);
   // For what a reader does not do: it names the writer.
@@ -58,6 +63,7 @@ class VolumeService final : public v1::VolumeService::CallbackService {
                                          auth::Login* login);
 
   auth::Authenticator* const authenticator_;
+  const std::string node_;
   Attachment<VolumeBackend> backend_;
 };
 

@@ -22,10 +22,7 @@ namespace {
 class GrpcRedoSource final : public RedoSource {
  public:
   explicit GrpcRedoSource(GrpcRedoSourceOptions options) : options_(std::move(options)) {
-    for (const ComputeNodeName& node : options_.nodes) {
-      addresses_.push_back(node.address);
-      redo_.push_back(v1::RedoService::NewStub(poller_.ChannelTo(node.address)));
-    }
+    for (const ComputeNodeName& node : options_.nodes) addresses_.push_back(node.address);
   }
   ~GrpcRedoSource() override { Shutdown(); }
 
@@ -55,8 +52,7 @@ class GrpcRedoSource final : public RedoSource {
 
   const GrpcRedoSourceOptions options_;
   rpc::StatusPoller poller_;
-  std::vector<std::string> addresses_;                        // by node
-  std::vector<std::unique_ptr<v1::RedoService::Stub>> redo_;  // likewise
+  std::vector<std::string> addresses_;  // by node
   std::mutex mutex_;
   std::condition_variable idle_;
   int under_way_ = 0;
@@ -74,8 +70,9 @@ class GrpcRedoSource::Stream final
     return stream;
   }
 
-  void Start(v1::RedoService::Stub* stub, const protocol::FollowHello& hello) {
-    stub->async()->Follow(&context_, this);
+  void Start(const std::shared_ptr<grpc::Channel>& channel, const protocol::FollowHello& hello) {
+    stub_ = v1::RedoService::NewStub(channel);
+    stub_->async()->Follow(&context_, this);
     rpc::ToProto(hello, request_.mutable_hello());
     is_writing_ = true;
     StartWrite(&request_);
@@ -154,6 +151,7 @@ class GrpcRedoSource::Stream final
   const std::string writer_;
   const Events events_;
   std::shared_ptr<Stream> self_;
+  std::unique_ptr<v1::RedoService::Stub> stub_;
   grpc::ClientContext context_;
   v1::FollowRequest request_;
   v1::FollowResponse response_;
@@ -197,7 +195,8 @@ void GrpcRedoSource::FollowWriterAmong(const Answers& answers, const protocol::F
     return End();
   }
   events.on_found(options_.nodes[*chosen]);
-  stream->Start(redo_[*chosen].get(), hello);
+  // On the connection that has just answered: behind a balancer a new one may reach another node.
+  stream->Start(poller_.ChannelTo(addresses_[*chosen]), hello);
 }
 
 void GrpcRedoSource::Report(const protocol::FollowProgress& progress) {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/time/clock.h"
-#include "client/channel_stream.h"
+#include "client/open_session.h"
 #include "common/base/status.h"
 #include "common/run/clock.h"
 
@@ -14,15 +14,11 @@ namespace {
 
 constexpr absl::Duration kIdleLimit = absl::Minutes(1);
 
+// Any query may get the link later, so one to a presumed writer must be to the writer.
 absl::StatusOr<std::unique_ptr<client::SqlStream>> Connect(const client::NodeReport& node,
                                                            absl::Duration patience) {
-  const absl::Time deadline = absl::Now() + patience;
-  if (!node.channel.empty()) {
-    auto opened = client::OpenChannel(node.address, node.channel, deadline);
-    if (!opened.ok()) return opened.status();
-    if (opened->has_value()) return **std::move(opened);
-  }
-  return client::SqlStream::Open(node.address, deadline);
+  return client::OpenSession({node.address, node.channel, node.role == RoleKind::kWriter},
+                             absl::Now() + patience);
 }
 
 }  // namespace

@@ -56,8 +56,11 @@ absl::Duration Region::PollRound() {
     book_.Heard(std::move(report), answer.round_trip);
     return false;
   };
-  poller_.PollEach(addresses_, rpc::BriefComputeQuery(), take);
   std::unique_lock lock(mutex_);
+  const std::vector<std::string> addresses = book_.addresses();
+  lock.unlock();
+  poller_.PollEach(addresses, rpc::BriefComputeQuery(), take);
+  lock.lock();
   const std::optional<Measurement> measured = book_.EndRound();
   lock.unlock();
   events_.heard(measured);
@@ -87,14 +90,18 @@ void Region::AwaitFirst(Instant deadline) {
   round_ended_.wait_until(lock, deadline, [this] { return rounds_ > 0; });
 }
 
-std::map<std::string, std::string> Region::Said() const {
+std::vector<Region::NodeView> Region::Nodes() const {
   std::lock_guard lock(mutex_);
-  std::map<std::string, std::string> said;
-  for (const std::string& address : addresses_) {
-    const auto report = book_.reports().find(address);
-    said[address] = report == book_.reports().end() ? "not asked yet" : report->second.said;
+  std::vector<NodeView> views;
+  for (const std::string& endpoint : addresses_) {
+    const std::vector<std::string> nodes = book_.NodesAt(endpoint);
+    for (const std::string& address : nodes) {
+      const auto report = book_.reports().find(address);
+      views.push_back({nodes.size() == 1 ? endpoint : address, address,
+                       report == book_.reports().end() ? "not asked yet" : report->second.said});
+    }
   }
-  return said;
+  return views;
 }
 
 }  // namespace sextant::edge

@@ -1,6 +1,7 @@
 // Region: the compute nodes of one region, which are asked all the time who they are.
 //
-// Only the nodes that were named belong to it, whatever others these know of.
+// Only the nodes at the addresses that were given belong to it, whatever others these know of. The
+// address of a balancer stands for all nodes behind it.
 //
 // Thread-safety: all methods from any thread.
 #pragma once
@@ -47,8 +48,12 @@ class Region {
   // A query of a client's was sent there.
   void CountQuery() { ++queries_; }
   uint64_t queries() const { return queries_; }
-  // What each node says, by its address: for people.
-  std::map<std::string, std::string> Said() const;
+  struct NodeView {
+    std::string shown;    // its address for people, which names it only behind a balancer
+    std::string address;  // as Pick returns it
+    std::string said;
+  };
+  std::vector<NodeView> Nodes() const;
 
  private:
   // Returns the delay before the next round.

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/node_address.h"
+
 namespace sextant::edge {
 
 void RegionBook::Heard(client::NodeReport report, absl::Duration latency) {
@@ -16,12 +18,23 @@ void RegionBook::Heard(client::NodeReport report, absl::Duration latency) {
   book_.Heard(report);
   reports_[report.address] = report;
   if (!report.answers) return;
+  report.address = report.NodeAddress();
+  reports_[report.address] = report;
+  answered_.insert(report.address);
   if (!round_.has_value()) round_ = Measurement{.latency = latency};
   round_->latency = std::min(round_->latency, latency);
   round_->reached = std::max(round_->reached, report.reached);
   if (report.in_region.has_value() && report.in_region->volume != VolumeId()) {
     volume_ = report.in_region->volume;
   }
+}
+
+std::vector<std::string> RegionBook::NodesAt(const std::string& endpoint) const {
+  std::vector<std::string> nodes;
+  for (const std::string& address : answered_) {
+    if (WithoutNode(address) == endpoint) nodes.push_back(address);
+  }
+  return nodes.empty() ? std::vector{endpoint} : nodes;
 }
 
 std::optional<Measurement> RegionBook::EndRound() {

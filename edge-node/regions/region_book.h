@@ -5,6 +5,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -28,12 +29,17 @@ class RegionBook {
   std::optional<client::NodeReport> Pick(bool needs_writer, Prng* prng) const;
   // It broke off or refused: not picked until it is heard of again.
   void Suspect(const std::string& address) { book_.Suspect(address); }
+  // Where to ask in the next round.
+  std::vector<std::string> addresses() const { return book_.addresses(); }
+  // The addresses of the nodes that have ever answered through `endpoint`; or else just that.
+  std::vector<std::string> NodesAt(const std::string& endpoint) const;
   // Of those that were asked, by their address.
   const std::map<std::string, client::NodeReport>& reports() const { return reports_; }
 
  private:
   client::NodeBook book_;
   std::map<std::string, client::NodeReport> reports_;
+  std::set<std::string> answered_;    // addresses of nodes
   std::optional<Measurement> round_;  // the one under way
   VolumeId volume_;                   // that its nodes showed last
 };

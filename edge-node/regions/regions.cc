@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_join.h"
 #include "client/retry.h"
+#include "common/base/node_address.h"
 #include "common/base/text.h"
 #include "common/run/clock.h"
 
@@ -73,10 +74,11 @@ void Regions::Suspect(const std::string& address) {
 }
 
 bool Regions::IsOutdated(const std::string& address) {
+  const std::string endpoint = WithoutNode(address);
   std::lock_guard lock(mutex_);
   return std::ranges::any_of(regions_, [&](const auto& region) {
     return router_.IsOutdated(region.first) &&
-           std::ranges::count(region.second->addresses(), address) > 0;
+           std::ranges::count(region.second->addresses(), endpoint, WithoutNode) > 0;
   });
 }
 
@@ -183,8 +185,8 @@ std::map<std::string, Regions::Use> Regions::use() {
   for (const auto& [name, region] : regions) {
     Use& use = uses[name];
     use.queries = region->queries();
-    for (const auto& [address, said] : region->Said()) {
-      use.nodes[address] = {said, links_.size(address)};
+    for (const Region::NodeView& node : region->Nodes()) {
+      use.nodes[node.shown] = {node.said, links_.size(node.address)};
     }
   }
   return uses;

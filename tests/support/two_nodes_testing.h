@@ -37,6 +37,8 @@ class FakeNode : public v1::ComputeService::Service {
 
   const std::string& address() const { return address_; }
   void Know(std::vector<FakeNode*> others) { others_ = std::move(others); }
+  // The address that the nodes name for this one from now on.
+  void Advertise(std::string address) { advertised_ = std::move(address); }
 
   // Ends the role that it has, as a promotion does, and takes another: "writer", "reader", or ""
   // for none.
@@ -69,7 +71,7 @@ class FakeNode : public v1::ComputeService::Service {
         {&sql_, static_cast<v1::ComputeService::Service*>(this)}, nullptr);
     ASSERT_OK(server.status());
     server_ = *std::move(server);
-    address_ = server_->address();
+    advertised_ = address_ = server_->address();
   }
 
   grpc::Status GetStatus(grpc::ServerContext*, const v1::ComputeStatusRequest*,
@@ -87,7 +89,7 @@ class FakeNode : public v1::ComputeService::Service {
     for (const FakeNode* other : others_) {
       v1::ComputeNodeAddress* named = status->add_compute_nodes();
       named->set_node(other->name_);
-      named->set_address(other->address_);
+      named->set_address(other->advertised_);
     }
     return grpc::Status::OK;
   }
@@ -111,7 +113,7 @@ class FakeNode : public v1::ComputeService::Service {
   }
   std::optional<sql::NodeAddress> FindWriter() const {
     for (const FakeNode* other : others_) {
-      if (other->is_writer()) return sql::NodeAddress{other->name_, other->address_};
+      if (other->is_writer()) return sql::NodeAddress{other->name_, other->advertised_};
     }
     return std::nullopt;
   }
@@ -120,11 +122,11 @@ class FakeNode : public v1::ComputeService::Service {
   sql::MemoryVolume& volume_;
   std::unique_ptr<compute::WriteLock> write_lock_;
   const bool has_channel_;
-  server::SqlService sql_;
+  server::SqlService sql_{nullptr, name_};
   std::unique_ptr<sql::SqlExecutor> executor_;
   server::SqlChannel channel_{&sql_};
   std::unique_ptr<rpc::Server> server_;
-  std::string address_;
+  std::string address_, advertised_;
   std::vector<FakeNode*> others_;
   mutable std::mutex mutex_;
   std::string role_;

@@ -74,7 +74,7 @@ class LogNode : public v1::ComputeService::Service {
   }
 
   const std::string name_;
-  server::VolumeService service_;
+  server::VolumeService service_{nullptr, name_};
   std::unique_ptr<server::VolumeBackend> backend_;
   std::unique_ptr<rpc::Server> server_;
   const LogNode* other_ = nullptr;
