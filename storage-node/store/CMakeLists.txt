@@ -9,4 +9,4 @@ sextant_library(sextant_store_rocksdb SOURCES rocksdb_store.cc rocksdb_pages.cc 
 sextant_test(store_test WHOLE SOURCES position_set_test.cc store_contract_test.cc witness_files_test.cc witness_test.cc
              DEPS sextant_store_memory sextant_store_rocksdb)
 sextant_test(rocksdb_store_test SOURCES rocksdb_store_test.cc rocksdb_damage_test.cc rocksdb_room_test.cc rocksdb_tables_test.cc
-             log_tables_test.cc DEPS sextant_fault_injection_env sextant_store_rocksdb sextant_fault_tools)
+             log_tables_test.cc table_removal_test.cc DEPS sextant_fault_injection_env sextant_store_rocksdb sextant_fault_tools)
