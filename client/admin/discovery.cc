@@ -154,6 +154,9 @@ Answers AskLeaders(const std::vector<std::string>& addresses, const rpc::Compute
                    rpc::StatusPoller* poller) {
   Answers answers =
       poller != nullptr ? AskEach(addresses, query, poller) : AskAnew(addresses, query);
+  for (const ComputeNodeAnswer& answer : answers) {
+    if (poller != nullptr && IsUnreachable(answer)) poller->Forget(answer.address);
+  }
   NameNodes(&answers);
   std::vector<std::string> candidates;
   std::vector<size_t> behind;  // for each of them, an index into `answers`

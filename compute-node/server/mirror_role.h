@@ -38,8 +38,8 @@ class MirrorRole final : public Role {
 
   const RoleContext context_;
   std::atomic<bool> is_promoted_{false};
-  std::atomic<VolumeEpoch> overruled_;                   // by a forced promotion
-  rpc::StatusPoller poller_{{.reconnect_max_ms = 100}};  // to the other regions
+  std::atomic<VolumeEpoch> overruled_;  // by a forced promotion
+  rpc::StatusPoller poller_;            // to the other regions
   RegionMirror mirror_;
 };
 
