@@ -8,7 +8,7 @@ sextant_library(sextant_sql
                         session.cc executor.cc empty_commit.cc free_pages.cc statement_watch.cc
                         changed_rows.cc contention_watch.cc coordinator.cc own_query.cc replay.cc request_catch_up.cc
                         request_concurrent.cc request_row_locks.cc request_settings.cc row_ids.cc schema_facts.cc
-                        transaction_record.cc
+                        request_write_lock.cc transaction_record.cc
                 DEPS sextant_statement_chance sextant_transactions sextant_sql_memory sextant_sql_text sextant_newer_functions sextant_roles sextant_page_one sextant_page_volume sextant_base sextant_run sextant_write_lock absl::btree absl::statusor
                      SQLite::SQLite3 Threads::Threads)
 target_include_directories(sextant_sql SYSTEM PRIVATE ${XXHASH_INCLUDE_DIR})
