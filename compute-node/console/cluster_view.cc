@@ -41,6 +41,23 @@ ViewJson SampleJson(const v1::ActivitySample& sample) {
           {"lag_p99_ms", known(sample.has_lag_p99_ms(), sample.lag_p99_ms())}};
 }
 
+ViewJson ContentionJson(const v1::Activity& activity) {
+  ViewJson statements = ViewJson::array();
+  for (const v1::ContendedStatement& statement : activity.contended()) {
+    statements.push_back({{"shape", statement.shape()},
+                          {"conflicts", statement.conflicts()},
+                          {"lock_waits", statement.lock_waits()},
+                          {"lock_wait_ms", statement.lock_wait_ms()},
+                          {"last_ms", statement.last_ms()}});
+  }
+  const v1::TransactionCounts& counts = activity.transactions();
+  return {{"concurrent", counts.concurrent()},
+          {"replays", counts.replays()},
+          {"conflicts", counts.conflicts()},
+          {"lock_waits", counts.lock_waits()},
+          {"statements", std::move(statements)}};
+}
+
 ViewJson ActivityJson(const v1::ComputeStatus& status) {
   ViewJson samples = ViewJson::array(), statements = ViewJson::array(), events = ViewJson::array();
   for (const v1::ActivitySample& sample : status.activity().samples()) {
@@ -63,6 +80,7 @@ ViewJson ActivityJson(const v1::ComputeStatus& status) {
           {"http", status.http()},
           {"samples", std::move(samples)},
           {"statements", std::move(statements)},
+          {"contention", ContentionJson(status.activity())},
           {"events", std::move(events)}};
 }
 

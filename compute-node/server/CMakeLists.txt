@@ -1,7 +1,7 @@
 # sextant_compute_service: status and metrics. sextant-compute-node: the process and its roles.
 sextant_library(sextant_compute_service RPC
                 SOURCES activity.cc compute_metrics.cc compute_service.cc mirror_report.cc page_metrics.cc
-                        reader_report.cc status_changes.cc writer_metrics.cc writer_status.cc
+                        reader_report.cc status_changes.cc transaction_metrics.cc writer_metrics.cc writer_status.cc
                 DEPS sextant_log_services sextant_region_mirror prometheus-cpp::core)
 sextant_binary(sextant-compute-node RPC SOURCES main.cc attached_volume.cc binlog_peers.cc binlog_replica_follow.cc
                        binlog_replica_promotion.cc binlog_replica_role.cc binlog_source_role.cc compute_flags.cc crash_restart.cc failover_watch.cc first_role.cc health.cc mirror_role.cc node.cc reader_role.cc region_distances.cc role.cc

@@ -92,6 +92,25 @@ void Activity::Fill(uint64_t since_ms, v1::Activity* out) const {
     row->set_longest_ms(absl::ToDoubleMilliseconds(slow.longest));
     row->set_last_ms(UnixMillis(absl::Now() - (now - slow.last)));
   }
+  FillContention(out);
+}
+
+void Activity::FillContention(v1::Activity* out) const {
+  const sql::ContentionWatch::Totals totals = contention_.totals();
+  v1::TransactionCounts* const counts = out->mutable_transactions();
+  counts->set_concurrent(totals.concurrent);
+  counts->set_replays(totals.replays);
+  counts->set_conflicts(totals.conflicts);
+  counts->set_lock_waits(totals.lock_waits);
+  const Instant now = run::Now();
+  for (const sql::ContendedStatement& statement : contention_.Statements(now)) {
+    v1::ContendedStatement* const row = out->add_contended();
+    row->set_shape(statement.shape);
+    row->set_conflicts(statement.conflicts);
+    row->set_lock_waits(statement.lock_waits);
+    row->set_lock_wait_ms(absl::ToDoubleMilliseconds(statement.lock_wait_time));
+    row->set_last_ms(UnixMillis(absl::Now() - (now - statement.last)));
+  }
 }
 
 }  // namespace sextant::server

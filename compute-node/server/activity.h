@@ -9,6 +9,7 @@
 
 #include "absl/time/time.h"
 #include "common/base/histogram.h"
+#include "compute-node/sql/contention_watch.h"
 #include "compute-node/sql/statement_watch.h"
 #include "sextant/v1/compute.pb.h"
 
@@ -24,6 +25,8 @@ class Activity {
   // On a reader: so many commits became visible, so long after they were durable.
   void NoteLag(absl::Duration lag, uint64_t commits);
   sql::StatementWatch& statements() { return statements_; }
+  sql::ContentionWatch& contention() { return contention_; }
+  const sql::ContentionWatch& contention() const { return contention_; }
 
   // To be called every second. `status`: of this node; what differs from the last one are events.
   void Tick(const v1::ComputeStatus& status, absl::Time now);
@@ -35,7 +38,10 @@ class Activity {
   void Fill(uint64_t since_ms, v1::Activity* out) const;
 
  private:
+  void FillContention(v1::Activity* out) const;
+
   sql::StatementWatch statements_;
+  sql::ContentionWatch contention_;
   v1::ComputeStatus last_status_;
   uint64_t last_reads_ = 0;
   uint32_t ticks_without_groups_ = 0;

@@ -21,6 +21,7 @@
 #include "compute-node/server/crash_restart.h"
 #include "compute-node/server/first_role.h"
 #include "compute-node/server/health.h"
+#include "compute-node/server/transaction_metrics.h"
 
 namespace sextant::server {
 namespace {
@@ -37,7 +38,9 @@ class Node::Metrics : public prometheus::Collectable {
   std::vector<prometheus::MetricFamily> Collect() const override {
     std::shared_lock lock(node_.role_mutex_);
     if (node_.role_ == nullptr) return {};
-    return node_.role_->Metrics();
+    std::vector<prometheus::MetricFamily> families = node_.role_->Metrics();
+    AddTransactionMetrics(node_.activity_.contention().totals(), &families);
+    return families;
   }
 
  private:

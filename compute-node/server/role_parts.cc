@@ -26,6 +26,7 @@ sql::SqlOptions MakeSqlOptions(const ComputeFlags& flags, Activity* activity) {
   sql::TempBudget().SetLimit(static_cast<int64_t>(flags.sql_temp_bytes));
   sql::SqlOptions options;
   options.watch = &activity->statements();
+  options.contention = &activity->contention();
   options.threads = flags.sql_threads;
   options.max_sessions = flags.sql_max_sessions;
   options.max_execution_time = absl::Milliseconds(flags.sql_max_execution_ms);

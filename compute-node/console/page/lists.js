@@ -1,4 +1,4 @@
-// Slow statements, and what happens now or has happened lately.
+// Slow and contended statements, and what happens now or has happened lately.
 import { bytes, clock, fillRows, millis, plural } from "./text.js";
 
 const kMostEvents = 100;
@@ -26,6 +26,26 @@ export function showStatements(table, activity) {
       { text: slow.shape, className: "wide", title: `last at ${clock(slow.last_ms)} on ${slow.nodes.join(", ")}` },
     ],
   }));
+  fillRows(table.tBodies[0], rows);
+  setEmpty(table, rows);
+}
+
+// The panel appears once a node has run a concurrent transaction, or has had a conflict.
+export function showContention(panel, activity) {
+  const total = (name) => activity.reduce((sum, { contention }) => sum + contention[name], 0);
+  panel.hidden = total("concurrent") + total("conflicts") === 0;
+  const counts = [plural(total("replays"), "replay"), plural(total("conflicts"), "conflict"), plural(total("lock_waits"), "lock wait")];
+  panel.querySelector("small").textContent = `${total("concurrent")} since these nodes started, with ${counts.join(", ")}`;
+  const rows = activity.flatMap(({ node, contention }) => contention.statements.map((statement) => ({
+    key: `${node} ${statement.shape}`,
+    cells: [
+      { text: statement.conflicts, className: "number" },
+      { text: statement.lock_waits, className: "number" },
+      { text: statement.lock_waits > 0 ? millis(statement.lock_wait_ms / statement.lock_waits) : "", className: "number" },
+      { text: statement.shape, className: "wide", title: `last at ${clock(statement.last_ms)} on ${node}` },
+    ],
+  })));
+  const table = panel.querySelector("table");
   fillRows(table.tBodies[0], rows);
   setEmpty(table, rows);
 }

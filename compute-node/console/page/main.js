@@ -1,6 +1,6 @@
 // Asks the node that the page came from, once a second, and goes to another when it is gone.
 import { judge, showComputeNodes, showRegions, showZones } from "./cluster.js";
-import { Events, showStatements, watchScrolling } from "./lists.js";
+import { Events, showContention, showStatements, watchScrolling } from "./lists.js";
 import { History, makePlots } from "./plots.js";
 import { clock, element, setMark, setText } from "./text.js";
 
@@ -113,6 +113,7 @@ function show(status) {
   showComputeNodes($("compute").tBodies[0], cluster, readsOf, toolsFor);
   showRegions($("regions"), status);
   showStatements($("slow"), activity);
+  showContention($("contention"), activity);
   events.show($("events"), cluster);
   draw = () => plots.draw(history, second);
 }
