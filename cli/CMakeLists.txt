@@ -28,7 +28,7 @@ sextant_binary(sextant RPC
           command/cluster_addresses.cc command/cluster_edge.cc
           command/storage_export.cc command/terminal.cc
           command/downgrade_check.cc command/region_reads.cc command/restore_cluster.cc command/rolling_restart.cc
-          command/upgrade_command.cc command/usage_error.cc command/user_command.cc
+          command/database_command.cc command/upgrade_command.cc command/usage_error.cc command/user_command.cc
           command/session_command.cc command/volume_command.cc command/volume_file_command.cc
           command/volume_repair_command.cc
   DEPS sextant_backup sextant_edge_routes sextant_binlog_log sextant_cli sextant_cluster_client sextant_cluster

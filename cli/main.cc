@@ -5,6 +5,7 @@
 #include "absl/synchronization/mutex.h"
 #include "cli/command/config_file.h"
 #include "cli/command/context.h"
+#include "cli/command/database_command.h"
 #include "cli/command/terminal.h"
 #include "cli/command/usage_error.h"
 #include "common/rpc/flags.h"
@@ -51,6 +52,7 @@ int Main(int argc, char** argv) {
   AddRegionCommands(&app, &cli);
   AddPingCommand(&app, &cli);
   AddSqlCommand(&app, &cli);
+  AddDatabaseCommands(&app, &cli);
   AddUserCommands(&app, &cli);
   AddSessionCommands(&app, &cli);
   AddRouteCommands(&app, &cli);

@@ -11,6 +11,7 @@
 #include "cli/command/cluster_start.h"
 #include "cli/command/cluster_status.h"
 #include "cli/command/context.h"
+#include "cli/command/database_command.h"
 #include "cli/command/region_relay.h"
 #include "cli/command/region_start.h"
 #include "common/base/byte_size.h"
@@ -29,6 +30,7 @@ struct ClusterFlags {
   Names targets;
   Names regions, latencies, zone_latencies;
   std::string zone_jitter;
+  std::string preset;
   std::string log_level;
   bool no_wait = false;
   int timeout_ms = 60000;
@@ -120,8 +122,23 @@ absl::Status Up(const GlobalOptions& options, const ClusterFlags& flags) {
   return absl::OkStatus();
 }
 
+absl::Status UpWithPreset(const GlobalOptions& options, const ClusterFlags& flags) {
+  if (flags.preset.empty()) return Up(options, flags);
+  const absl::StatusOr<ClusterState> state = LoadState(options.dir);
+  if (flags.settings.mode == "binlog" || (state.ok() && state->settings.is_binlog())) {
+    return absl::InvalidArgumentError(
+        "--preset does not work with --mode binlog, which has no database settings");
+  }
+  if (flags.no_wait) {
+    return absl::InvalidArgumentError(
+        "--preset does not work with --no-wait: run `sextant database set --preset` afterwards");
+  }
+  RETURN_IF_ERROR(Up(options, flags));
+  return ApplyPreset(options, flags.preset);
+}
+
 int RunUp(const GlobalOptions& options, const ClusterFlags& flags) {
-  const absl::Status status = Up(options, flags);
+  const absl::Status status = UpWithPreset(options, flags);
   if (status.ok()) return kExitOk;
   return Fail(status,
               absl::IsUnavailable(status)
@@ -211,6 +228,7 @@ void AddUp(CLI::App* noun, Cli* cli, ClusterFlags* flags) {
       ->default_str("10GiB");
   verb->add_option("--protection-groups", flags->settings.protection_groups,
                    "Number of protection groups (new clusters only) [1].");
+  AddPresetOption(verb, &flags->preset)->envname("SEXTANT_PRESET");
   verb->add_option("--spares", flags->settings.spares,
                    "Number of spare storage nodes, one per zone, for `segment replace` (new "
                    "clusters only) [0].")

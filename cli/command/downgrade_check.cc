@@ -10,6 +10,7 @@
 #include "backup/archive/setting.h"
 #include "cli/cluster/programs.h"
 #include "cli/command/compute_nodes.h"
+#include "cli/command/database_command.h"
 #include "client/admin/status_client.h"
 #include "client/session.h"
 #include "client/volume.h"
@@ -43,9 +44,13 @@ void ObserveDatabase(std::vector<ComputeNodeAnswer> answers, admin::ClusterFacts
   if (leader.status.ok() && rpc::IsOpen(*leader.status)) {
     facts->users = CountUsers(leader.address);
     if (!facts->is_binlog) facts->archive = ArchiveTargetAt(leader.address);
+    facts->settings = ReadDatabaseSettings(
+        *client::Client({leader.address})
+             .NewSession({.preference = client::Preference::kOnly, .patience = kFactTimeout}));
   } else {
     facts->users = absl::UnavailableError("no compute node has the database open");
     facts->archive = facts->users.status();
+    facts->settings = facts->users.status();
   }
   for (ComputeNodeAnswer& answer : answers)
     facts->compute_nodes.push_back(std::move(answer.status));
@@ -59,6 +64,7 @@ admin::ClusterFacts ObserveCluster(const ClusterState& state) {
     const absl::Status stopped = absl::UnavailableError("the cluster is stopped; start it first");
     facts.users = stopped;
     facts.archive = stopped;
+    facts.settings = stopped;
     facts.compute_nodes.assign(state.ComputeAddresses().size(), stopped);
     facts.storage_nodes.assign(state.StorageAddresses().size(), stopped);
     return facts;

@@ -59,7 +59,7 @@ absl::Status Restore(Shell* shell, const std::string& file) {
   const auto write = [&](const std::string& sql) {
     if (is_well()) shell->QueueStatement(sql, file);
   };
-  write("BEGIN");
+  write("BEGIN EXCLUSIVE");
   const absl::Status status = Copy(
       shell,
       [&](const std::string& sql, const auto& text_parameters, const auto& on_row) {

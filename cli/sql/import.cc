@@ -113,7 +113,7 @@ class Import {
       if (!has_record) break;
     }
     committed_ = source_.skip;
-    if (owns_transaction_) RETURN_IF_ERROR(Ask("BEGIN"));
+    if (owns_transaction_) RETURN_IF_ERROR(Ask("BEGIN EXCLUSIVE"));
     RETURN_IF_ERROR(FindColumns());
     int rows = 0;
     while (!shell_.runner().is_stopped()) {
@@ -128,7 +128,7 @@ class Import {
       if (owns_transaction_ && rows % kRowsPerTransaction == 0) {
         rows_->Flush();
         Commit();
-        Queue("BEGIN", nullptr);
+        Queue("BEGIN EXCLUSIVE", nullptr);
       }
     }
     rows_->Flush();

@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "common/auth/user_table.h"
 #include "common/base/text.h"
+#include "common/sql/database_settings.h"
 
 namespace sextant::cli {
 
@@ -17,6 +18,10 @@ inline std::optional<std::string> NoteOnInternalTable(const std::string& table) 
   }
   if (absl::EqualsIgnoreCase(table, "_sextant_position")) {
     return Text("Note: ", table, " is left out. It holds the node's binlog position");
+  }
+  if (table == sql::kSettingsTable) {
+    return Text("Note: ", table,
+                " is left out. It holds the settings; see `sextant database show`");
   }
   return std::nullopt;
 }

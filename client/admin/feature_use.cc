@@ -103,6 +103,18 @@ FeatureLoss LossOfMirrorTerms(const ClusterFacts& facts) {
   return {LossKind::kWarning, "a following region will not be able to replace storage nodes"};
 }
 
+FeatureLoss LossOfSettings(const ClusterFacts& facts) {
+  if (facts.is_binlog) return {};
+  if (!facts.settings.ok())
+    return Undetermined("the database has settings", facts.settings.status());
+  std::string names;
+  for (const sql::SettingInfo& setting : sql::kDatabaseSettings) {
+    if ((*facts.settings).*setting.value) names += Text(names.empty() ? "" : ", ", setting.name);
+  }
+  if (names.empty()) return {};
+  return {LossKind::kInUse, Text("the programs would ignore the database's settings: ", names)};
+}
+
 struct FeatureCheck {
   std::string_view feature;
   FeatureLoss (*loss)(const ClusterFacts&);
@@ -119,6 +131,7 @@ constexpr FeatureCheck kFeatureChecks[] = {
     {feature::kCommitTimes, LossOfCommitTimes},
     {feature::kRegionClaims, LossOfRegionClaims},
     {feature::kMirrorTerms, LossOfMirrorTerms},
+    {feature::kDatabaseSettings, LossOfSettings},
 };
 
 static_assert(std::ranges::equal(kFeatureChecks, feature::kAll, {}, &FeatureCheck::feature),

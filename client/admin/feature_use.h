@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "common/sql/database_settings.h"
 #include "sextant/v1/compute.pb.h"
 #include "sextant/v1/storage.pb.h"
 
@@ -20,6 +21,7 @@ struct ClusterFacts {
   absl::StatusOr<int64_t> users = absl::UnknownError("no node was queried");
   // Its target; empty: the volume is not archived.
   absl::StatusOr<std::string> archive = absl::UnknownError("no node was queried");
+  absl::StatusOr<sql::DatabaseSettings> settings = absl::UnknownError("no node was queried");
   std::vector<absl::StatusOr<v1::ComputeStatus>> compute_nodes;
   std::vector<absl::StatusOr<v1::NodeStatus>> storage_nodes;
 };

@@ -18,6 +18,7 @@ using Kinds = std::map<std::string, Kind>;
 ClusterFacts PlainCluster() {
   return {.users = int64_t{0},
           .archive = std::string(),
+          .settings = sql::DatabaseSettings(),
           .compute_nodes = {v1::ComputeStatus()},
           .storage_nodes = {v1::NodeStatus()}};
 }
@@ -38,10 +39,12 @@ TEST(FeatureUseTest, NamesEachFeatureInUse) {
   ClusterFacts facts = PlainCluster();
   facts.users = 2;
   facts.archive = "/mnt/archive";
+  facts.settings->foreign_keys = true;
   facts.is_secure = facts.is_region = true;
   EXPECT_EQ(Obstacles(facts), (Kinds{{feature::kUsers, Kind::kInUse},
                                      {feature::kArchive, Kind::kInUse},
                                      {feature::kArchiveTimelines, Kind::kInUse},
+                                     {feature::kDatabaseSettings, Kind::kInUse},
                                      {feature::kTls, Kind::kCannotStart},
                                      {feature::kRegions, Kind::kCannotStart}}));
   EXPECT_TRUE(FindLosses({}, facts).empty()) << "the programs lack nothing";
@@ -51,8 +54,9 @@ TEST(FeatureUseTest, WhatWasNotObservedIsUnknown) {
   const absl::Status silent = absl::UnavailableError("no answer");
   const ClusterFacts facts{.is_region = true, .compute_nodes = {silent}, .storage_nodes = {silent}};
   Kinds kinds = Obstacles(facts);
-  for (const char* name : {feature::kUsers, feature::kArchive, feature::kArchiveTimelines,
-                           feature::kRegionClaims, feature::kMirrorTerms}) {
+  for (const char* name :
+       {feature::kUsers, feature::kArchive, feature::kArchiveTimelines, feature::kRegionClaims,
+        feature::kMirrorTerms, feature::kDatabaseSettings}) {
     EXPECT_EQ(kinds[name], Kind::kUnknown) << name;
   }
 }

@@ -19,14 +19,16 @@ inline constexpr char kArchiveTimelines[] = "archive-timelines";
 inline constexpr char kCommitTimes[] = "commit-times";
 inline constexpr char kRegionClaims[] = "region-claims";
 inline constexpr char kMirrorTerms[] = "mirror-terms";
+inline constexpr char kDatabaseSettings[] = "database-settings";
 
 // Release bc3070b has these, and no --features flag. The list is closed.
 inline constexpr std::string_view kOfBc3070b[] = {kUsers,   kTls,      kArchive,
                                                   kRegions, kFailover, kFrontends};
 
 inline constexpr std::string_view kAll[] = {
-    kUsers,       kTls,          kArchive,     kRegions, kFailover, kFrontends, kArchiveTimelines,
-    kCommitTimes, kRegionClaims, kMirrorTerms,
+    kUsers,        kTls,         kArchive,          kRegions,
+    kFailover,     kFrontends,   kArchiveTimelines, kCommitTimes,
+    kRegionClaims, kMirrorTerms, kDatabaseSettings,
 };
 
 // The output of --features is one line: this word, then the names, separated by spaces.

@@ -1,0 +1,119 @@
+// See database_command.h.
+#include "cli/command/database_command.h"
+
+#include <iostream>
+#include <nlohmann/json.hpp>
+#include <vector>
+
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+
+namespace sextant::cli {
+namespace {
+
+struct DatabaseFlags {
+  std::vector<std::string> assignments;
+  std::string preset;
+};
+
+absl::Status ChangeSettings(client::Session& session, const sql::SettingChanges& changes) {
+  absl::Status status = session.Execute(sql::AlterDatabaseSql(changes)).status();
+  if (!absl::IsInvalidArgument(status)) return status;  // the statement itself is valid
+  return absl::FailedPreconditionError(
+      Text("the writer runs a release without database settings: upgrade it first (",
+           status.message(), ")"));
+}
+
+// Single settings come after the preset, and so override it.
+absl::StatusOr<sql::SettingChanges> WantedChanges(const DatabaseFlags& flags) {
+  sql::SettingChanges changes;
+  if (!flags.preset.empty()) {
+    ASSIGN_OR_RETURN(changes, sql::PresetChanges(flags.preset));
+  }
+  if (flags.assignments.empty()) {
+    if (!changes.empty()) return changes;
+    return absl::InvalidArgumentError("name a setting, as in foreign_keys=on, or give --preset");
+  }
+  ASSIGN_OR_RETURN(const sql::SettingChanges named,
+                   sql::ParseSettingChanges(absl::StrJoin(flags.assignments, ",")));
+  changes.insert(changes.end(), named.begin(), named.end());
+  return changes;
+}
+
+absl::Status ChangeAndShow(const GlobalOptions& options, const sql::SettingChanges& changes) {
+  ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, ComputeEndpoints(options));
+  // A region that follows has no writer.
+  const auto session = client::Client(endpoints).NewSession(
+      {.preference = changes.empty() ? client::Preference::kAny : client::Preference::kWriter});
+  if (!changes.empty()) RETURN_IF_ERROR(ChangeSettings(*session, changes));
+  ASSIGN_OR_RETURN(const sql::DatabaseSettings settings, ReadDatabaseSettings(*session));
+  nlohmann::ordered_json json;
+  for (const sql::SettingInfo& setting : sql::kDatabaseSettings) {
+    const std::string name(setting.name);
+    const bool is_on = settings.*setting.value;
+    json["settings"][name] = is_on;
+    if (!options.json()) std::cout << absl::StrFormat("%-25s%s\n", name, is_on ? "on" : "off");
+  }
+  if (options.json()) PrintJson(json);
+  return absl::OkStatus();
+}
+
+int RunDatabaseVerb(const GlobalOptions& options, const sql::SettingChanges& changes) {
+  const absl::Status status = ChangeAndShow(options, changes);
+  return status.ok() ? kExitOk : Fail(status);
+}
+
+int RunDatabaseSet(const GlobalOptions& options, const DatabaseFlags& flags) {
+  const absl::StatusOr<sql::SettingChanges> changes = WantedChanges(flags);
+  if (changes.ok()) return RunDatabaseVerb(options, *changes);
+  Fail(changes.status());
+  return kExitUsage;
+}
+
+}  // namespace
+
+absl::StatusOr<sql::DatabaseSettings> ReadDatabaseSettings(client::Session& session) {
+  sql::DatabaseSettings settings;
+  ASSIGN_OR_RETURN(const client::Value tables, session.QueryOne(sql::kHasSettingsTable));
+  if (tables == client::Value(int64_t{0})) return settings;
+  ASSIGN_OR_RETURN(const client::Reply names, session.Execute(sql::kSelectSettingsOn));
+  for (const client::Row& row : names.rows()) sql::SwitchOn(client::ToText(row[0]), &settings);
+  return settings;
+}
+
+absl::Status ApplyPreset(const GlobalOptions& options, const std::string& preset) {
+  ASSIGN_OR_RETURN(const sql::SettingChanges changes, sql::PresetChanges(preset));
+  ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, ComputeEndpoints(options));
+  return ChangeSettings(*client::Client(endpoints).NewSession(), changes);
+}
+
+CLI::Option* AddPresetOption(CLI::App* verb, std::string* preset) {
+  return verb
+      ->add_option("--preset", *preset,
+                   "Gives the database the settings that applications written for MySQL or for "
+                   "libSQL expect.")
+      ->transform(CLI::IsMember({"mysql", "libsql"}, CLI::ignore_case));
+}
+
+void AddDatabaseCommands(CLI::App* app, Cli* cli) {
+  static DatabaseFlags flags;  // lives as long as the callbacks that read it
+  CLI::App* const noun =
+      app->add_subcommand("database", "Shows and changes the settings of the database.");
+  noun->require_subcommand(1);
+
+  CLI::App* const show = noun->add_subcommand("show", "Shows the settings.");
+  AddGlobalOptions(show, &cli->options, Reach::kAnyCluster);
+  show->callback([cli] { cli->run = [cli] { return RunDatabaseVerb(cli->options, {}); }; });
+
+  CLI::App* const set = noun->add_subcommand(
+      "set", "Changes settings. Open connections use them from their next transaction.");
+  AddGlobalOptions(set, &cli->options, Reach::kAnyCluster);
+  set->add_option("settings", flags.assignments, "Settings that `database show` lists.")
+      ->type_name("NAME=on|off");
+  AddPresetOption(set, &flags.preset);
+  set->callback([cli] { cli->run = [cli] { return RunDatabaseSet(cli->options, flags); }; });
+}
+
+}  // namespace sextant::cli
