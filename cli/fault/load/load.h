@@ -1,8 +1,8 @@
 // Load: several clients at work on a cluster, each writing down what it asked and what it was told.
 //
 // Every client draws transactions over lists, single registers and transfers of a bank, as atomic
-// requests and as interactive transactions; some clients only read. Keys are left behind after a
-// few hundred operations, which keeps lists short and the judges fast.
+// requests and as interactive transactions, plain or concurrent; some clients only read. Keys are
+// left behind after a few hundred operations, which keeps lists short and the judges fast.
 //
 // Thread-safety: all methods from one thread, but for samples and counters.
 #pragma once

@@ -2,6 +2,7 @@
 #include "cli/fault/load/load_client.h"
 
 #include <charconv>
+#include <iterator>
 
 #include "cli/fault/load/clock.h"
 
@@ -117,10 +118,10 @@ SqlAnswer LoadClient::Interactive(SqlCaller* caller, const Statements& statement
     return answer;
   };
   // An outermost savepoint is a transaction, and its release the commit.
-  const bool is_savepoint = writes && prng_.OneIn(3);
-  const char* const begin = is_savepoint ? "SAVEPOINT outermost"
-                            : writes     ? "BEGIN IMMEDIATE"
-                                         : "BEGIN READ ONLY";
+  constexpr const char* kBegins[] = {"SAVEPOINT outermost", "BEGIN IMMEDIATE", "BEGIN CONCURRENT",
+                                     "BEGIN CONCURRENT"};
+  const char* const begin = writes ? kBegins[prng_.Below(std::size(kBegins))] : "BEGIN READ ONLY";
+  const bool is_savepoint = begin == kBegins[0];
   SqlAnswer begun =
       caller->Execute({SqlCaller::Statement(begin)}, false, AsksWriter(*caller) ? 0 : seen_lsn_);
   if (!begun.ok()) return aborted(std::move(begun));
@@ -156,6 +157,12 @@ void LoadClient::RunLists(bool may_write) {
     } else {
       plan.Read(key);
     }
+  }
+  // So that new rows of different clients often overlap.
+  if (plan.writes && prng_.OneIn(2)) {
+    const Statements cheque = WriteCheque(static_cast<int64_t>(prng_.Below(kAccounts)), 1, &prng_);
+    plan.statements.insert(plan.statements.end(), cheque.begin(), cheque.end());
+    plan.changes = true;
   }
   SqlCaller& caller = Choose(plan.writes);
   ListTransaction transaction;

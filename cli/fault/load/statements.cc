@@ -17,6 +17,8 @@ constexpr char kAppend[] =
 constexpr char kReplace[] =
     "REPLACE INTO lists SELECT ?1, ifnull((SELECT v FROM lists WHERE k = ?1), '') || ?2 || ','";
 
+constexpr char kMove[] = "UPDATE bank SET balance = balance + ?2 WHERE id = ?1";
+
 v1::SqlStatement Sql(const std::string& sql, const std::vector<int64_t>& parameters = {}) {
   return SqlCaller::Statement(sql, parameters);
 }
@@ -104,9 +106,25 @@ Statements WriteRegister(int64_t key, int64_t value) {
 
 v1::SqlStatement TryToWrite() { return Sql("UPDATE bank SET balance = balance WHERE FALSE"); }
 
+Statements WriteCheque(int64_t from, int64_t amount, Prng* prng) {
+  const char* const insert = prng->OneIn(2) ? "REPLACE INTO bank(balance) VALUES(?1)"
+                                            : "INSERT INTO bank(balance) SELECT ?1";
+  return {Sql(insert, {amount}), Sql(kMove, {from, -amount})};
+}
+
 Statements Transfer(int64_t from, int64_t to, int64_t amount, Prng* prng) {
-  constexpr char kMove[] = "UPDATE bank SET balance = balance + ?2 WHERE id = ?1";
-  if (!prng->OneIn(3)) return {Sql(kMove, {from, -amount}), Sql(kMove, {to, amount})};
+  switch (prng->Below(4)) {
+    case 0:
+    case 1:
+      return {Sql(kMove, {from, -amount}), Sql(kMove, {to, amount})};
+    case 2:
+      return {Sql("UPDATE bank SET balance = balance + (SELECT ifnull(sum(balance), 0) FROM bank "
+                  "WHERE id >= ?2) WHERE id = ?1",
+                  {to, kAccounts}),
+              Sql("DELETE FROM bank WHERE id >= ?1", {kAccounts})};
+    default:
+      break;
+  }
   // The account moves to a number below 0 and back: in between it is there twice.
   return {
       Sql("INSERT INTO bank SELECT -1 - id, balance - ?2 FROM bank WHERE id = ?1", {from, amount}),

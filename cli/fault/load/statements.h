@@ -46,6 +46,9 @@ Statements WriteRegister(int64_t key, int64_t value);  // kUnwritten: deletes it
 // Changes nothing, and is refused where nobody may write.
 v1::SqlStatement TryToWrite();
 
+// Moves money into a further row of the bank, with a generated id. A row that takes another's id
+// destroys that one's money. Some transfers cash all cheques.
+Statements WriteCheque(int64_t from, int64_t amount, Prng* prng);
 Statements Transfer(int64_t from, int64_t to, int64_t amount, Prng* prng);
 Statements ReadTotal();
 
