@@ -44,7 +44,7 @@ bench: ## Measures speed: one short round (3 minutes); PRESET=release, ONLY=appe
 bench-full: ## The same beside PostgreSQL, MariaDB and etcd (installs them; 40 minutes); writes bench/results. ROUNDS=3
 	@deploy/install-deps.sh --peers
 	@cmake --preset $(PRESET) >/dev/null
-	@$(MAKE) --no-print-directory build TARGETS="$(BENCH_TARGETS) sextant-bench-load"
+	@$(MAKE) --no-print-directory build TARGETS="$(BENCH_TARGETS) sextant-bench-load sextant-bench-relay"
 	@bench/suite/run.py $(BENCH_OPTIONS)
 
 bench-memory: ## Watches memory under a steady load for MINUTES=60; writes bench/results/memory.json
@@ -52,7 +52,7 @@ bench-memory: ## Watches memory under a steady load for MINUTES=60; writes bench
 	@bench/suite/memory.py --build $(BUILD) --minutes $(or $(MINUTES),60)
 
 bench-micro: build ## Runs the micro benchmarks
-	@for b in $(filter-out %-floor,$(wildcard $(BUILD)/bench-bin/*)); do echo "== $$b"; "$$b" --benchmark_min_time=0.2 || exit 1; done
+	@for b in $(filter-out %-floor %-relay,$(wildcard $(BUILD)/bench-bin/*)); do echo "== $$b"; "$$b" --benchmark_min_time=0.2 || exit 1; done
 
 fuzz: ## Fuzzes TARGET=record|batch|page_delta|... for SECONDS=60 (docs/design/testing.md)
 	@tests/fuzz/run.sh "$(TARGET)" "$(or $(SECONDS),60)"

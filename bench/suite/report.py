@@ -55,6 +55,8 @@ def details(figures):
         section(figures, "Reads and writes in one transaction, one load for all", ["mix/"], LATENCY, ("", "clients")),
         section(figures, "sysbench, through MySQL's protocol", ["sysbench/"], [("p50 µs", "p50_us"), ("per second", "per_second")],
                 ("", "clients")),
+        section(figures, "sysbench's read-write test at a round trip of 1 ms", ["round-trips/"],
+                [("p50 µs", "p50_us"), ("per second", "per_second"), ("failed %", "failed_percent")], ("", "clients")),
         section(figures, "A CSV file, by each system's shell", ["bulk/"], [("seconds", "seconds"), ("rows/s", "per_second")],
                 ("", "rows")),
         section(figures, "The traditional path: a source, five replicas, three acknowledgements", ["binlog/"],

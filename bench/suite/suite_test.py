@@ -8,6 +8,7 @@ import figures
 import goals
 import memory
 import report
+import round_trips
 import sysbench
 
 
@@ -45,6 +46,10 @@ class FiguresTest(unittest.TestCase):
         self.assertEqual(sorted(found), ["BM_PointSelect", "append/clients:1"])
         self.assertEqual(found["append/clients:1"]["p50_us"], 7.5)
         self.assertEqual(figures.failures_of(document), ["append/clients:16/iterations:1/manual_time: gone"])
+
+    def test_counts_failed_attempts_of_sysbench(self):
+        output = "transactions:   90  (9.00 per sec.)\nqueries: 1800\nignored errors:   10  (1.00 per sec.)"
+        self.assertEqual(round_trips.failed_percent(output), 10)
 
     def test_reads_sysbench(self):
         output = """    transactions:                        2750   (274.93 per sec.)

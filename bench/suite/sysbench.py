@@ -20,15 +20,19 @@ def figures_of(output: str) -> dict[str, float]:
     return {"per_second": float(transactions[1]), "p50_us": 1000 * float(latency[1])}
 
 
+def call(address: Sequence[str], test: str, words: Sequence[str], timeout: float) -> str:
+    """What sysbench prints. `address`: host, port and database."""
+    host, port, database = address
+    return children.run(["sysbench", test, "--db-driver=mysql", f"--mysql-host={host}", f"--mysql-port={port}",
+                         "--mysql-user=root", f"--mysql-db={database}", *words], timeout)
+
+
 def run(target: str, address: Sequence[str], times: Any, take: Callable[[str, dict[str, float]], None],
         timeout: float) -> None:
     """`address`: host, port and database."""
-    host, port, database = address
 
     def bench(test: str, step: str, *options: str) -> str:
-        return children.run(["sysbench", test, "--db-driver=mysql", f"--mysql-host={host}", f"--mysql-port={port}",
-                             "--mysql-user=root", f"--mysql-db={database}", f"--table-size={ROWS}", *options, step],
-                            timeout)
+        return call(address, test, [f"--table-size={ROWS}", *options, step], timeout)
 
     bench(TESTS[0], "prepare")
     for test in TESTS:

@@ -1,0 +1,2 @@
+sextant_binary(sextant-bench-relay SOURCES main.cc DEPS sextant_relay)
+set_target_properties(sextant-bench-relay PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bench-bin)
