@@ -44,6 +44,19 @@ TEST_F(ConcurrentTest, CountsErrorsAndTheSchemaAreResultsToo) {
   }
 }
 
+TEST_F(ConcurrentTest, AReadThatWasStoppedIsValidatedAsFarAsItCame) {
+  Request stopped = MakeRequest({"SELECT v, zeroblob((id - 1) * 2000000) FROM t"});
+  stopped.max_rows_per_response = 1;
+  stopped.max_row_bytes = 1000;
+  for (const int changed : {3, 1}) {
+    Do(a_, {"BEGIN CONCURRENT"});
+    EXPECT_THAT(a_.Run(stopped).message(), HasSubstr("a row is larger"));
+    Do(a_, {"INSERT INTO t(v) VALUES(0)"});
+    Do(b_, {Text("UPDATE t SET v = 0 WHERE id = ", changed)});
+    EXPECT_EQ(IsConflict(a_.Run("COMMIT")), changed == 1);
+  }
+}
+
 TEST_F(ConcurrentTest, AFullTextSearchIsValidated) {
   Do(a_, {"CREATE VIRTUAL TABLE f USING fts5(x)", "INSERT INTO f VALUES('one')", "BEGIN CONCURRENT",
           "SELECT count(*) FROM f('two')", "DELETE FROM t"});

@@ -36,7 +36,7 @@ int RunAgain(Connection& connection, RecordedStatement& recorded, bool* is_same,
   if (stmt != nullptr) {
     connection.row_ids().Begin(&recorded.ids, {});
     running(stmt);
-    while (connection.Step(stmt) == SQLITE_ROW) run.AddRow(stmt);
+    while (run.rows() < recorded.max_rows && connection.Step(stmt) == SQLITE_ROW) run.AddRow(stmt);
     running(nullptr);
     rc = sqlite3_reset(stmt);
     connection.row_ids().End();

@@ -20,7 +20,7 @@ std::string WhyConflict(const RecordedStatement* changed) {
     return Text("another transaction changed the result of: ", RedactSql(changed->statement.sql));
   }
   return "another transaction committed first, and this one could not be replayed: it had read "
-         "too much, or a statement of it was stopped midway";
+         "too much, or a write of it was stopped midway";
 }
 
 }  // namespace

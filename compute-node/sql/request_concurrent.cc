@@ -214,17 +214,7 @@ void RequestRun::EndAttempt(Attempt& attempt, bool stepped, int rc) {
     connection().changed_rows().SetCommitVeto(nullptr);
     if (rc != SQLITE_CONSTRAINT_COMMITHOOK) session_.PublishInserts();
   }
-  if (attempt.recording.has_value()) {
-    const bool has_rows = attempt.recording->has_rows();
-    const uint64_t ticks = attempt.recording->ticks();
-    attempt.recorded.digest = attempt.recording->Finish(attempt.running().get(), rc);
-    attempt.recording.reset();
-    if (stepped && IsRepeatable(rc)) {
-      open.record.Add(std::move(attempt.recorded), ticks);
-    } else if (has_rows) {  // otherwise it has shown nothing, and SQLite has undone it
-      open.record.Abandon();
-    }
-  }
+  Record(attempt, /*is_stopped=*/!stepped || !IsRepeatable(rc), rc);
   if (open.mode == Mode::kDeferred &&
       (connection().in_write_transaction() || open.record.ticks() > TransactionRecord::kMaxTicks)) {
     open.mode = Mode::kPlain;
@@ -236,6 +226,20 @@ void RequestRun::EndAttempt(Attempt& attempt, bool stepped, int rc) {
     open.mode = Mode::kDeferred;
     open.record = TransactionRecord(sqlite3_sql(attempt.prepared.get()), connection().writes());
   }
+}
+
+// A statement that was stopped before its first row has shown nothing, and SQLite has undone it.
+void RequestRun::Record(Attempt& attempt, bool is_stopped, int rc) {
+  if (!attempt.recording.has_value()) return;
+  const uint64_t rows = attempt.recording->rows();
+  const uint64_t ticks = attempt.recording->ticks();
+  attempt.recorded.digest =
+      attempt.recording->Finish(attempt.running().get(), is_stopped ? SQLITE_OK : rc);
+  attempt.recording.reset();
+  if (is_stopped && rows == 0) return;
+  if (is_stopped && attempt.is_write) return transaction().record.Abandon();
+  if (is_stopped) attempt.recorded.max_rows = rows;
+  transaction().record.Add(std::move(attempt.recorded), ticks);
 }
 
 // "No such table" tells of the schema.

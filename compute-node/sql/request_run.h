@@ -115,6 +115,7 @@ class RequestRun {
   bool NameIds(Attempt& attempt, bool* needs_write_lock);
   void BeginAttempt(Attempt& attempt);
   void EndAttempt(Attempt& attempt, bool stepped, int rc);
+  void Record(Attempt& attempt, bool is_stopped, int rc);
   void RecordFailureToPrepare(const Statement& statement, int rc);
   Task<Next> RunAgainUnderLock();
 

@@ -75,7 +75,7 @@ ResultDigest RecordedRun::Fold() {
 }
 
 void RecordedRun::AddRow(sqlite3_stmt* stmt) {
-  has_rows_ = true;
+  ++rows_;
   const int count = sqlite3_column_count(stmt);
   for (int i = 0; i < count; ++i) {
     sqlite3_value* const value = sqlite3_column_value(stmt, i);

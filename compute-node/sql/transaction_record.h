@@ -32,7 +32,8 @@ struct RecordedStatement {
   std::string rewritten;  // the text that ran, if it is another
   ReservedIds ids;
   StatementInputs inputs;
-  bool is_prepared = true;  // false: that failed, and the digest is of the error
+  bool is_prepared = true;         // false: that failed, and the digest is of the error
+  uint64_t max_rows = UINT64_MAX;  // a read that was stopped has shown only so many
   ResultDigest digest{};
   std::optional<ReadSet> reads;  // of a read before the first write; nullopt: never skip it
 };
@@ -48,7 +49,7 @@ class RecordedRun {
   RecordedRun& operator=(const RecordedRun&) = delete;
 
   void AddRow(sqlite3_stmt* stmt);
-  bool has_rows() const { return has_rows_; }
+  uint64_t rows() const { return rows_; }
   // `rc` is what resetting or preparing the statement returned. Sets the statement's read set.
   ResultDigest Finish(sqlite3_stmt* stmt, int rc);
   // The work that the run took, as Connection::ticks() counts it.
@@ -68,7 +69,7 @@ class RecordedRun {
   const uint64_t ticks_before_, pragmas_before_;
   std::vector<PageVersion> pages_;
   std::string shown_;  // the digest so far, and the bytes since
-  bool has_rows_ = false;
+  uint64_t rows_ = 0;
 };
 
 class TransactionRecord {
