@@ -134,7 +134,13 @@ absl::Status UpWithPreset(const GlobalOptions& options, const ClusterFlags& flag
         "--preset does not work with --no-wait: run `sextant database set --preset` afterwards");
   }
   RETURN_IF_ERROR(Up(options, flags));
-  return ApplyPreset(options, flags.preset);
+  GlobalOptions all = options;  // any of the regions may be the primary
+  ASSIGN_OR_RETURN(const std::vector<Region> regions, LoadRegions(options.dir));
+  for (const Region& region : regions) {
+    RETURN_IF_ERROR(SpeakTo(region.dir, region.state));
+    for (const std::string& node : region.state.ComputeAddresses()) all.endpoints.push_back(node);
+  }
+  return ApplyPreset(all, flags.preset);
 }
 
 int RunUp(const GlobalOptions& options, const ClusterFlags& flags) {
@@ -228,7 +234,7 @@ void AddUp(CLI::App* noun, Cli* cli, ClusterFlags* flags) {
       ->default_str("10GiB");
   verb->add_option("--protection-groups", flags->settings.protection_groups,
                    "Number of protection groups (new clusters only) [1].");
-  AddPresetOption(verb, &flags->preset)->envname("SEXTANT_PRESET");
+  AddPresetOption(verb, &flags->preset);
   verb->add_option("--spares", flags->settings.spares,
                    "Number of spare storage nodes, one per zone, for `segment replace` (new "
                    "clusters only) [0].")
