@@ -25,8 +25,8 @@ constexpr client::VolumeOptions kPatient{.patience = absl::Minutes(2),
 absl::Status HoldsData() {
   return absl::FailedPreconditionError(
       "the volume already holds a database, and an import needs an empty volume: create a new "
-      "cluster with `sextant cluster up --dir NEW`, or load the tables with `.restore FILE` in "
-      "`sextant sql`");
+      "cluster with `sextant cluster up --dir NEW` (without --preset), or load the tables with "
+      "`.restore FILE` in `sextant sql`");
 }
 
 class Import {

@@ -27,32 +27,8 @@ absl::Status Copy(Shell* shell, const DumpWriter::Query& query, const DumpWriter
   return DumpWriter(query, write, {.keeps_rowids = true, .warn = warn}).WriteDatabase({});
 }
 
-}  // namespace
-
-absl::Status BackUp(Shell* shell, const std::string& path) {
-  ASSIGN_OR_RETURN(file::AtomicFile file, file::AtomicFile::Create(path, file::Existing::kReplace));
-  {
-    ASSIGN_OR_RETURN(LocalDatabase database,
-                     LocalDatabase::Open(file.partial().path(), LocalDatabase::Access::kCreate));
-    absl::Status status;
-    const auto write = [&](const std::string& sql) {
-      if (status.ok()) status = database.Run(sql);
-    };
-    write("PRAGMA journal_mode=OFF");  // an incomplete file is deleted
-    write("BEGIN");
-    RETURN_IF_ERROR(AtOneReadPoint(
-        shell, [&](const DumpWriter::Query& query) { return Copy(shell, query, write); }));
-    write("COMMIT");
-    RETURN_IF_ERROR(status);
-  }
-  return file.Commit();
-}
-
-absl::Status Restore(Shell* shell, const std::string& file) {
+absl::Status LoadFile(Shell* shell, const std::string& file) {
   StatementRunner& runner = shell->runner();
-  if (runner.in_transaction()) {
-    return absl::FailedPreconditionError("a transaction is open: COMMIT or ROLLBACK it first");
-  }
   ASSIGN_OR_RETURN(LocalDatabase database, LocalDatabase::Open(file, LocalDatabase::Access::kRead));
   const uint64_t errors = runner.counters().errors;
   const auto is_well = [&] { return runner.counters().errors == errors && !runner.is_stopped(); };
@@ -80,6 +56,45 @@ absl::Status Restore(Shell* shell, const std::string& file) {
   }
   return absl::AbortedError(
       Text(file, ": not loaded", status.ok() ? "" : ": ", View(status.message())));
+}
+
+}  // namespace
+
+absl::Status BackUp(Shell* shell, const std::string& path) {
+  ASSIGN_OR_RETURN(file::AtomicFile file, file::AtomicFile::Create(path, file::Existing::kReplace));
+  {
+    ASSIGN_OR_RETURN(LocalDatabase database,
+                     LocalDatabase::Open(file.partial().path(), LocalDatabase::Access::kCreate));
+    absl::Status status;
+    const auto write = [&](const std::string& sql) {
+      if (status.ok()) status = database.Run(sql);
+    };
+    write("PRAGMA journal_mode=OFF");  // an incomplete file is deleted
+    write("BEGIN");
+    RETURN_IF_ERROR(AtOneReadPoint(
+        shell, [&](const DumpWriter::Query& query) { return Copy(shell, query, write); }));
+    write("COMMIT");
+    RETURN_IF_ERROR(status);
+  }
+  return file.Commit();
+}
+
+// A table may come before the one that it refers to, so foreign keys are off meanwhile.
+absl::Status Restore(Shell* shell, const std::string& file) {
+  StatementRunner& runner = shell->runner();
+  if (runner.in_transaction()) {
+    return absl::FailedPreconditionError("a transaction is open: COMMIT or ROLLBACK it first");
+  }
+  bool checks_keys = false;
+  const auto ask = [&](const char* pragma) {
+    return runner.Query(pragma, {}, nullptr,
+                        [&](const v1::Row& row) { checks_keys = row.values(0).integer() != 0; });
+  };
+  RETURN_IF_ERROR(ask("PRAGMA foreign_keys"));
+  if (checks_keys) RETURN_IF_ERROR(ask("PRAGMA foreign_keys=OFF"));
+  absl::Status status = LoadFile(shell, file);
+  if (checks_keys) status.Update(ask("PRAGMA foreign_keys=ON"));
+  return status;
 }
 
 }  // namespace sextant::cli

@@ -289,6 +289,19 @@ TEST_F(ShellTest, BacksUpToAnSqliteFileAndLoadsOne) {
   EXPECT_TRUE(Shell(Options()).RunFile(file).ToString().find(".restore") != std::string::npos);
 }
 
+TEST_F(ShellTest, AChildTableIsRestoredBeforeItsParent) {
+  const std::string file = root_ + "/keys.db";
+  Run(
+      Text("create table c(p references p); create table p(id integer primary key);\n"
+           "insert into p values(1); insert into c values(1);\n.backup ",
+           file, "\n"));
+  ServeEmptyVolume();
+  EXPECT_EQ(Run(Text("alter database set foreign_keys = on;\n.restore ", file,
+                     "\nselect p from c; pragma foreign_keys;\n")),
+            "1\n1\n");
+  EXPECT_TRUE(result_.ok()) << err_.str();
+}
+
 TEST_F(ShellTest, OnlyTheOwnerCanReadACopy) {
   const std::string old = Write("old.sql", "");
   fs::permissions(old, fs::perms{0644});
