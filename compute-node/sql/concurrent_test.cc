@@ -163,6 +163,16 @@ TEST_F(ConcurrentTest, ACommitThatGetsNoWriteLockRollsBack) {
   EXPECT_FALSE(answer.in_transaction);
 }
 
+TEST_F(ConcurrentTest, ACommitThatViolatesADeferredKeyRollsBack) {
+  Do(a_, {"ALTER DATABASE SET foreign_keys = on",
+          "CREATE TABLE child(parent REFERENCES t DEFERRABLE INITIALLY DEFERRED)",
+          "BEGIN CONCURRENT", "INSERT INTO child VALUES(1)"});
+  Do(b_, {"DELETE FROM t"});
+  const Answer answer = a_.Run("COMMIT");
+  EXPECT_THAT(answer.message(), HasSubstr("FOREIGN KEY"));
+  EXPECT_FALSE(answer.in_transaction || HasWriteLock(a_));
+}
+
 TEST_F(ConcurrentTest, ScriptsAndTemporaryTablesAreReplayed) {
   EXPECT_EQ(a_.Script("CREATE TEMP TABLE t2(v); BEGIN CONCURRENT; INSERT INTO t2 VALUES(1); "
                       "SELECT v FROM t WHERE id = 1 FOR UPDATE; INSERT INTO t(v) VALUES(4);")

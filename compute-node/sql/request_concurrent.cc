@@ -94,17 +94,21 @@ bool RequestRun::NeedsWriteLock(const Statement& statement) {
                     !open.record.HasRoomFor(statement) || connection().HasManyChangedPages());
 }
 
-// A transaction that wrote nothing takes effect at its snapshot. One that cannot get the lock is
-// rolled back, for a client that goes on with BEGIN must not commit it by that.
+// A transaction that wrote nothing takes effect at its snapshot.
 Task<bool> RequestRun::PrepareCommit() {
   if (!connection().in_write_transaction()) co_return true;
   bool ok = co_await LockChangedRows();
   if (ok) ok = co_await Escalate();
-  if (ok) co_return true;
+  if (!ok) FailCommit();
+  co_return ok;
+}
+
+// SQLite would keep the transaction open. It could then hold the write lock while its client is
+// idle, or be committed by the next BEGIN of a MySQL client.
+void RequestRun::FailCommit() {
   if (connection().in_transaction()) error_->message += "; the transaction is rolled back";
   session_.RollBack();
   session_.ForgetRolledBack();
-  co_return false;
 }
 
 Task<bool> RequestRun::Escalate(bool is_lost) {

@@ -88,6 +88,7 @@ Task<bool> RequestRun::RunStatement(const Statement& statement) {
     co_return Fail(ErrorFromStatus(bound, /*is_retriable=*/false));
   }
   const bool ok = co_await Execute(prepared, Shown::kYes, &statement);
+  if (!ok && statement.kind.verb == Verb::kCommit && transaction().keeps_write_lock) FailCommit();
   co_return ok;
 }
 

@@ -108,6 +108,7 @@ class RequestRun {
   Task<bool> PrepareRecorded(const Statement& statement);
   bool NeedsWriteLock(const Statement& statement);
   Task<bool> PrepareCommit();
+  void FailCommit();
   // Makes the transaction a plain one. `is_lost`: SQLite has rolled it back.
   Task<bool> Escalate(bool is_lost = false);
   Task<bool> PrepareToChange(Attempt& attempt);
