@@ -91,6 +91,7 @@ int Run(Flags* flags) {
   run.replay = "build/bin/sextant-simulator" + (mutant.empty() ? "" : " --mutant " + mutant);
   if (run.repairs) run.replay += " --repair";
   if (run.has_many_groups) run.replay += " --many-groups";
+  if (run.sql_variant != 0) run.replay += " --sql-variant " + std::to_string(run.sql_variant);
   if (run.regions.is_on) run.replay += " --regions";
   if (run.regions.is_daily) run.replay += " --every-day";
   if (run.regions.changes_members) run.replay += " --changed-regions";
@@ -154,6 +155,8 @@ int Main(int argc, char** argv) {
       ->needs("--regions");
   app.add_flag("--many-groups", flags.run.has_many_groups,
                "Follows the rules for large volumes, with up to 300 protection groups");
+  app.add_option("--sql-variant", flags.run.sql_variant,
+                 "Draws other SQL transactions under the same plan of faults");
   app.add_flag("--repair", flags.run.repairs,
                "Loses three members after the faults of each run, and repairs the volume")
       ->excludes("--regions");

@@ -27,11 +27,17 @@ std::vector<volume::Member> AllNodes() {
   return nodes;
 }
 
+Plan WithSqlVariant(Plan plan, uint64_t variant) {
+  plan.sql.variant = variant;
+  return plan;
+}
+
 }  // namespace
 
-Day::Day(uint64_t seed, bool is_verbose, const RegionChoice& regions, bool has_many_groups)
+Day::Day(uint64_t seed, bool is_verbose, const RegionChoice& regions, bool has_many_groups,
+         uint64_t sql_variant)
     : sim_(seed),
-      plan_(DrawPlan(&sim_.rng, regions, has_many_groups)),
+      plan_(WithSqlVariant(DrawPlan(&sim_.rng, regions, has_many_groups), sql_variant)),
       history_(&sim_),
       endpoints_(&sim_),
       checks_(&sim_, &history_, &endpoints_),

@@ -16,6 +16,7 @@ struct RunOptions {
   bool is_twice = false;  // each seed twice, with equal traces
   RegionChoice regions;
   bool has_many_groups = false;
+  uint64_t sql_variant = 0;
   bool repairs = false;
   bool keeps_going = false;  // past the first seed that breaks a rule
   std::string replay;        // the command that repeats one seed, to be followed by its number

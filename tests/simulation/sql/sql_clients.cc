@@ -71,7 +71,7 @@ void SqlClients::Run() {
   options.readers = AddressesOf(readers_);
   options.writers_move = true;
   options.clients = plan_.clients;
-  options.seed = sim_.rng.Next();
+  options.seed = sim_.rng.Next() + plan_.variant;
   options.timeout = plan_.timeout;
   SqlEndpoints all = writers_;
   all.insert(readers_.begin(), readers_.end());

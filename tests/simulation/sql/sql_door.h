@@ -16,6 +16,7 @@ struct SqlPlan {
   bool is_on = false;
   bool by_library = false;  // through the client library, which repeats what it may
   int clients = 3;
+  uint64_t variant = 0;                                 // of the transactions that they draw
   absl::Duration timeout = absl::Milliseconds(200);     // of a request
   absl::Duration silence = absl::Milliseconds(500);     // after which a client counts as gone
   absl::Duration idle_limit = absl::Milliseconds(300);  // of an open transaction
