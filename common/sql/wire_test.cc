@@ -68,6 +68,7 @@ TEST(Wire, EveryFieldOfARequestSurvives) {
 TEST(Wire, EveryFieldOfAResponseSurvives) {
   v1::SqlResponse message;
   Filler().Fill(&message);
+  message.set_database_settings(7);  // all that there are
   const std::string expected = message.DebugString();
   ToProto(FromProto(&message), &message);
   EXPECT_EQ(message.DebugString(), expected);

@@ -20,7 +20,7 @@ Task<bool> RequestRun::RunAlterDatabase(std::string_view assignments) {
   if (session_.why_rolled_back().has_value()) co_return RefuseRolledBack();
   absl::StatusOr<SettingChanges> changes = ParseSettingChanges(assignments);
   if (request_.role != auth::Role::kAdmin) {
-    changes = absl::PermissionDeniedError("only an admin can change the settings of the database");
+    changes = absl::PermissionDeniedError("this user may not change settings: log in as an admin");
   } else if (connection().volume_file() == nullptr) {
     changes = absl::UnimplementedError("binlog mode has no database settings");
   } else if (connection().in_transaction()) {

@@ -129,7 +129,7 @@ TEST_F(SettingsTest, NothingElseChangesThem) {
   }
   Request request = MakeRequest({"ALTER DATABASE SET foreign_keys = off"});
   request.role = auth::Role::kWriter;
-  EXPECT_THAT(a_.Run(request).message(), HasSubstr("only an admin"));
+  EXPECT_THAT(a_.Run(request).message(), HasSubstr("as an admin"));
   EXPECT_EQ(Do(a_, {kSelectSettingsOn}), "foreign_keys;");
 }
 

@@ -57,6 +57,8 @@ const std::vector<GuardedCommand>& GuardedCommands() {
       {"region promote", "eu", kReader},  // this cluster has no region to promote
       {"region promote", "eu --force", kReader},
       {"region rejoin", "eu --discard", kReader},
+      {"database show", "", kReader},
+      {"database set", "foreign_keys=on", kAdmin},
       {"session list", "", kReader},
       {"session kill", "1", kReader},
       {"sql", "-e 'INSERT INTO t VALUES(1)'", kWriter},

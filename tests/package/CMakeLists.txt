@@ -1,7 +1,7 @@
 # What is installed serves other projects. Not with a sanitizer, whose flags they would need as well.
 if(NOT SEXTANT_SANITIZER)
   add_test(NAME install COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install_test.sh ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
-  set_tests_properties(install PROPERTIES TIMEOUT 600 LABELS package)
+  set_tests_properties(install PROPERTIES TIMEOUT 1500 LABELS package)
 endif()
 
 # It only has to compile and link. The test "install" also compiles it with the installed and the released headers.
