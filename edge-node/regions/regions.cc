@@ -86,7 +86,8 @@ absl::Status Regions::Explain(const absl::Status& why) {
   if (!absl::IsUnavailable(why)) return why;
   std::vector<std::string> silent;
   for (const auto& [name, region] : use()) {
-    if (WithRouter([&name](const Router& router) { return router.Answers(name); })) continue;
+    const auto answers = [&name = name](const Router& router) { return router.Answers(name); };
+    if (WithRouter(answers)) continue;
     std::set<std::string> reasons;
     for (const auto& [address, node] : region.nodes) reasons.insert(node.said);
     silent.push_back(Text(name, ": ", absl::StrJoin(reasons, ", ")));
