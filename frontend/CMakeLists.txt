@@ -6,7 +6,10 @@ sextant_library(sextant_protocols
                 SOURCES hrana/batch_run.cc hrana/cursor.cc hrana/errors.cc hrana/pipeline.cc hrana/request.cc
                         hrana/result_text.cc hrana/stream.cc hrana/values.cc
                         mysql/conversation.cc dialect/catalog.cc dialect/definitions.cc
-                        dialect/expressions.cc dialect/tokens.cc dialect/translate.cc
+                        dialect/cursor.cc dialect/data_statements.cc dialect/functions.cc dialect/lexer.cc
+                        dialect/parse_expression.cc dialect/parse_select.cc dialect/print_call.cc
+                        dialect/print_comparison.cc dialect/print_expression.cc dialect/print_select.cc
+                        dialect/printer.cc dialect/tokens.cc dialect/translate.cc dialect/types.cc
                         dialect/variables.cc mysql/errors.cc mysql/login.cc mysql/parameters.cc mysql/rows.cc
                         dialect/session_commands.cc mysql/process_list.cc
                         mysql/statement_runner.cc mysql/statements.cc mysql/wire.cc

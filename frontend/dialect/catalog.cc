@@ -6,6 +6,7 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "frontend/dialect/printer.h"
 
 namespace sextant::mysql {
 namespace {
@@ -135,11 +136,6 @@ constexpr ShowRule kShowRules[] = {
 constexpr std::pair<std::string_view, std::string_view> kSynonyms[] = {
     {"FIELDS", "COLUMNS"}, {"INDEXES", "INDEX"}, {"KEYS", "INDEX"}, {"CHARSET", "CHARACTER SET"}};
 
-std::string AsText(std::string_view text) {
-  const Token token{.kind = Token::kText, .text = text};
-  return RenderAsText({&token, 1});
-}
-
 void ReplaceIn(std::string* sql, std::string_view what, std::string_view by) {
   const size_t at = sql->find(what);
   if (at != std::string::npos) sql->replace(at, what.size(), by);
@@ -184,12 +180,19 @@ const ShowRule* FindRule(const Tokens& tokens, size_t* at) {
 absl::Status Filter(const Tokens& tokens, size_t at, std::string_view column, std::string* sql) {
   if (at == tokens.size()) return absl::OkStatus();
   if (tokens[at].Is("LIKE") && at + 2 == tokens.size() && tokens[at + 1].kind == Token::kText) {
-    *sql = Text("SELECT * FROM (", *sql, ") WHERE ", column, " LIKE ", AsText(tokens[at + 1].text),
-                " ESCAPE '\\'");
+    *sql = Text("SELECT * FROM (", *sql, ") WHERE ", column, " LIKE ",
+                QuoteText(tokens[at + 1].text), " ESCAPE '\\'");
     return absl::OkStatus();
   }
   if (tokens[at].Is("WHERE")) {
-    *sql = Text("SELECT * FROM (", *sql, ") ", RenderAsText(std::span(tokens).subspan(at)));
+    *sql = Text("SELECT * FROM (", *sql, ")");
+    for (const Token& token : std::span(tokens).subspan(at)) {
+      const bool is_bare = token.kind == Token::kWord || token.kind == Token::kNumber ||
+                           token.kind == Token::kSymbol;
+      *sql += Text(" ", is_bare                      ? std::string(token.text)
+                        : token.kind == Token::kName ? QuoteName(token.text)
+                                                     : QuoteText(token.text));
+    }
     return absl::OkStatus();
   }
   return absl::InvalidArgumentError(
@@ -225,7 +228,7 @@ absl::StatusOr<Shown> Show(const Tokens& tokens, const Session& session) {
   if (rule->sql.find("$T ") != std::string_view::npos) {
     takes_from();
     ASSIGN_OR_RETURN(shown.table, TakeName(tokens, &at));
-    ReplaceIn(&shown.sql, "$T ", AsText(shown.table) + " ");
+    ReplaceIn(&shown.sql, "$T ", QuoteText(shown.table) + " ");
   }
   if (takes_from()) {
     ASSIGN_OR_RETURN(const std::string database, TakeName(tokens, &at));

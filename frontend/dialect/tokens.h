@@ -1,17 +1,11 @@
-// Tokens: MySQL's SQL text taken apart by MySQL's rules, and put together again by SQLite's.
-//
-// Here it is decided what is a literal and what is not. Text is written only from tokens, each in a
-// form that SQLite reads as this one token: what a program has escaped for MySQL stays a value.
-// Characters that would let SQLite see other tokens ("[", ":", "$" before a name) are refused.
+// Tokens of MySQL's SQL, and the SQL with bound values that a statement becomes.
 #pragma once
 
 #include <cstdint>
 #include <forward_list>
 #include <optional>
-#include <span>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -23,19 +17,19 @@ namespace sextant::mysql {
 // Of parentheses. SQLite's parser has a stack of 100 entries, so it takes nothing deeper.
 inline constexpr int kMaxNesting = 100;
 
-// A bulk INSERT has about one token for each byte, so a token is kept small. It does not own its
-// text, which is in the source or in a TokenMemory.
+// A token does not own its text, which is in the source or in a TokenMemory.
 struct Token {
   enum Kind : uint8_t {
-    kWord,       // a name, keyword or number, as typed
+    kWord,       // a name or keyword, as typed
+    kNumber,     // as typed; b'101' is 5
     kName,       // in backticks; without them
     kText,       // a string literal's value
     kBlob,       // the same, in bytes
+    kHex,        // the bytes of 0x41 or X'41'
     kParameter,  // ?
     kVariable,   // @@name or @name; with them
     kSymbol,     // an operator
-    kSql,        // SQL of our own
-    kHidden,     // a value that is known when the statement runs: see Hidden
+    kEnd,        // of the statement
   };
   Kind kind : 4 = kWord;
   bool has_space : 1 = false;             // before it
@@ -63,18 +57,19 @@ class TokenMemory {
 };
 
 std::string Upper(std::string_view text);
-
-// The next statement, up to its semicolon, and takes it off *source; empty: there is none.
-// INVALID_ARGUMENT: it cannot be read, and why. A trigger's body has semicolons of its own.
-absl::StatusOr<Tokens> TakeStatement(std::string_view* source, TokenMemory* memory);
+bool EqualsIgnoringCase(std::string_view a, std::string_view b);
+// As SQLite has it: what is a word here is one word there.
+bool IsWordChar(char c);
 
 // What a statement is given beside its client's parameters.
-enum class Fact { kLastInsertId, kRowCount };
+enum class Fact { kLastInsertId, kRowCount, kFoundRows, kConnectionId, kUser, kVariable };
 struct Hidden {
   std::optional<Fact> fact;  // or a value
-  sql::Value value;
-  size_t position = 0;  // among all parameters, from 0
+  sql::Value value;          // of kVariable: its name, with @ or @@
+  size_t position = 0;       // among all parameters, from 0
 };
+
+size_t BytesOf(const Hidden& hidden);
 
 struct Rendered {
   std::string sql;
@@ -84,30 +79,5 @@ struct Rendered {
 
   size_t bytes() const { return sql.size() + hidden_bytes; }
 };
-
-// Writes tokens as SQLite's SQL. Parameters are a plain "?", because SQLite looks up each "?N" in a
-// list, which takes quadratic time.
-class Renderer {
- public:
-  // `takes_parameters`: false in definitions, which SQLite keeps as text.
-  explicit Renderer(bool takes_parameters) : takes_parameters_(takes_parameters) {}
-
-  void Add(const Token& token);
-  size_t bytes() const { return out_.bytes(); }
-  Rendered Take() { return std::move(out_); }
-
- private:
-  void Write(const Token& token, std::string_view text);
-  void Hide(const Token& token, Hidden hidden);
-
-  const bool takes_parameters_;
-  Rendered out_;
-};
-
-// As a Renderer that takes no parameters.
-std::string RenderAsText(std::span<const Token> tokens);
-
-// The token kHidden for a fact.
-Token FactToken(Fact fact);
 
 }  // namespace sextant::mysql

@@ -2,79 +2,30 @@
 #include "frontend/dialect/translate.h"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "frontend/dialect/catalog.h"
-#include "frontend/dialect/expressions.h"
+#include "frontend/dialect/definitions.h"
+#include "frontend/dialect/parser.h"
+#include "frontend/dialect/printer.h"
 
 namespace sextant::mysql {
 namespace {
 
-// Statements of SQL, by their first word.
-constexpr std::pair<std::string_view, Plan::Effect> kStatements[] = {
-    {"SELECT", Plan::kReads},     {"VALUES", Plan::kReads},     {"WITH", Plan::kWrites},
-    {"INSERT", Plan::kWrites},    {"REPLACE", Plan::kWrites},   {"UPDATE", Plan::kWrites},
-    {"DELETE", Plan::kWrites},    {"DO", Plan::kReads},         {"CREATE", Plan::kDefines},
-    {"DROP", Plan::kDefines},     {"ALTER", Plan::kDefines},    {"TRUNCATE", Plan::kWrites},
-    {"ANALYZE", Plan::kDefines},  {"REINDEX", Plan::kDefines},  {"VACUUM", Plan::kDefines},
-    {"EXPLAIN", Plan::kReads},    {"PRAGMA", Plan::kControls},  {"SAVEPOINT", Plan::kReads},
-    {"RELEASE", Plan::kControls}, {"ROLLBACK", Plan::kControls}};
-
-using Advice = std::pair<std::string_view, std::string_view>;
-// What only MySQL knows, and what to do instead: what a statement is, and what stands in one.
-constexpr Advice kAdviceOnStatements[] = {
+// Statements that only MySQL has, and what to do instead.
+constexpr std::pair<std::string_view, std::string_view> kRefusedStatements[] = {
     {"CALL", "keep the logic in your program, or in triggers"},
-    {"DATABASE", "there is one database, main"},
+    {"EXECUTE", "use your driver's prepared statements"},
     {"FLUSH", "there is nothing to flush"},
     {"GRANT", "users are managed by `sextant user`"},
+    {"HANDLER", "use SELECT"},
     {"LOAD", "use `sextant sql` with .import"},
-    {"LOCK", "use START TRANSACTION; only one transaction writes at a time"},
-    {"OPTIMIZE", "use VACUUM"},
-    {"PROCEDURE", "keep the logic in your program, or in triggers"},
-    {"RENAME", "use ALTER TABLE a RENAME TO b"},
+    {"PREPARE", "use your driver's prepared statements"},
     {"REVOKE", "users are managed by `sextant user`"},
-    {"UNLOCK", "use COMMIT"},
-    {"USER", "users are managed by `sextant user`"},
     {"XA", "transactions cannot span several databases"},
 };
-constexpr Advice kAdviceOnWords[] = {
-    {"CONCAT_WS", "join the texts with ||"},
-    {"DATEDIFF", "use julianday(a) - julianday(b)"},
-    {"DATE_ADD", "use datetime(time, '+1 day')"},
-    {"DATE_FORMAT", "use strftime(format, time)"},
-    {"DATE_SUB", "use datetime(time, '-1 day')"},
-    {"DIV", "use /, which divides integers without a remainder"},
-    {"ENUM", "use TEXT with CHECK (column IN (...))"},
-    {"FROM_UNIXTIME", "use datetime(seconds, 'unixepoch')"},
-    {"INTERVAL", "use datetime(time, '+1 day')"},
-    {"MODIFY", "make a new table, copy the rows, rename it"},
-    {"REGEXP", "use LIKE or GLOB"},
-    {"RLIKE", "use LIKE or GLOB"},
-    {"SEPARATOR", "use group_concat(value, separator)"},
-    {"SQL_CALC_FOUND_ROWS", "count the rows by a second SELECT"},
-    {"UNIX_TIMESTAMP", "use unixepoch(time)"},
-    {"XOR", "use <> between the two conditions"},
-};
-
-template <size_t kSize>
-std::string AdviceAmong(const Advice (&all)[kSize], const Token& token) {
-  for (const auto& [word, advice] : all) {
-    if (token.Is(word)) return Text(word, " is not supported: ", advice);
-  }
-  return {};
-}
-
-std::string AdviceOn(const Tokens& tokens) {
-  std::string advice = AdviceAmong(kAdviceOnStatements, tokens[0]);
-  if (advice.empty() && tokens.size() > 1) advice = AdviceAmong(kAdviceOnStatements, tokens[1]);
-  for (size_t i = 0; i < tokens.size() && advice.empty(); ++i) {
-    advice = AdviceAmong(kAdviceOnWords, tokens[i]);
-  }
-  return advice;
-}
 
 Plan SqlPlan(std::string sql, Plan::Effect effect) {
   Plan plan{.effect = effect};
@@ -115,51 +66,10 @@ std::optional<Plan> TransactionPlan(const Tokens& tokens) {
   return std::nullopt;
 }
 
-absl::StatusOr<Plan> Statement(Tokens tokens, std::string_view source, const Session& session,
-                               TokenMemory* memory) {
-  Plan plan{.effect = Plan::kWrites, .advice = AdviceOn(tokens)};
-  const auto* const found =
-      std::find_if(std::begin(kStatements), std::end(kStatements),
-                   [&](const auto& statement) { return tokens[0].Is(statement.first); });
-  if (found == std::end(kStatements)) {
-    return absl::UnimplementedError(
-        !plan.advice.empty()
-            ? plan.advice
-            : Text("near \"", tokens[0].text,
-                   "\": this server uses SQLite's dialect, which has no such statement"));
-  }
-  plan.effect = found->second;
-  plan.is_insert = tokens[0].Is("INSERT") || tokens[0].Is("REPLACE");
-  plan.is_plain_insert = tokens[0].Is("INSERT") && Has(tokens, 1, "INTO") &&
-                         !HasPair(tokens, "ON", "DUPLICATE") && !HasPair(tokens, "ON", "CONFLICT");
-  // Who says this is about to write.
-  if (HasPair(tokens, "FOR", "UPDATE")) plan.effect = Plan::kWrites;
-  if (tokens[0].Is("DO")) {
-    tokens[0].text = "SELECT";
-    plan.is_silent = true;
-  }
-  if (tokens[0].Is("TRUNCATE")) {
-    tokens[0].text = "DELETE FROM";
-    if (Has(tokens, 1, "TABLE")) tokens.erase(tokens.begin() + 1);
-  }
-  if (tokens[0].Is("EXPLAIN") && !Has(tokens, 1, "QUERY")) {
-    tokens[0].text = "EXPLAIN QUERY PLAN";  // as MySQL's shows the plan
-  }
-  const bool is_table = Has(tokens, 1, "TABLE") || Has(tokens, 2, "TABLE");
-  if (is_table && (tokens[0].Is("CREATE") || tokens[0].Is("ALTER"))) {
-    ASSIGN_OR_RETURN(tokens, TranslateDefinition(tokens, memory));
-  }
-  const bool takes_parameters = plan.effect != Plan::kDefines;
-  ASSIGN_OR_RETURN(plan.sql,
-                   TranslateExpressions(tokens, source, session, takes_parameters, memory));
-  return plan;
-}
-
-}  // namespace
-
-absl::StatusOr<Plan> Translate(Tokens tokens, std::string_view source, const Session& session,
-                               TokenMemory* memory) {
-  if (tokens.empty()) return absl::InvalidArgumentError("the statement is empty");
+// Statements about the session, SHOW and DESCRIBE.
+absl::StatusOr<Plan> SessionPlan(Cursor& cursor, const Session& session) {
+  const Tokens tokens = cursor.Rest();
+  RETURN_IF_ERROR(cursor.status());
   if (std::optional<Plan> plan = TransactionPlan(tokens)) return *std::move(plan);
   ASSIGN_OR_RETURN(const auto command, ParseSessionCommand(tokens, session.connection_id));
   if (command.has_value()) return Plan{.kind = Plan::kSessions, .command = *command};
@@ -179,16 +89,116 @@ absl::StatusOr<Plan> Translate(Tokens tokens, std::string_view source, const Ses
     ASSIGN_OR_RETURN(Shown shown, Show(tokens, session));
     return PlanOf(std::move(shown));
   }
-  const bool is_of_statement =
-      Has(tokens, 1, "QUERY") ||
-      std::any_of(std::begin(kStatements), std::end(kStatements),
-                  [&](const auto& statement) { return Has(tokens, 1, statement.first); });
-  if (tokens[0].Is("DESCRIBE") || tokens[0].Is("DESC") ||
-      (tokens[0].Is("EXPLAIN") && !is_of_statement)) {
-    ASSIGN_OR_RETURN(Shown shown, Describe(tokens, 1));
-    return PlanOf(std::move(shown));
+  ASSIGN_OR_RETURN(Shown shown, Describe(tokens, 1));
+  return PlanOf(std::move(shown));
+}
+
+bool IsAtDefinition(Cursor& cursor) {
+  return cursor.IsAny({"CREATE", "ALTER", "DROP", "RENAME", "TRUNCATE", "ANALYZE", "OPTIMIZE",
+                       "REINDEX", "VACUUM"});
+}
+
+// MySQL's EXPLAIN shows the plan.
+bool TakeExplain(Cursor& cursor) {
+  if (cursor.Accept("EXPLAIN QUERY PLAN")) return true;
+  if (!cursor.IsAny({"EXPLAIN", "DESCRIBE", "DESC"})) return false;
+  if (cursor.Is("ANALYZE", 1) || cursor.Is("FORMAT =", 1)) {
+    cursor.Refuse("this form of EXPLAIN", "use plain EXPLAIN");
   }
-  return Statement(std::move(tokens), source, session, memory);
+  const bool is_of_statement = !cursor.Peek(1).IsName() || IsReserved(cursor.Peek(1)) ||
+                               cursor.Is("WITH", 1) || cursor.Is("DELETE", 1) ||
+                               cursor.Is("REPLACE", 1);
+  if (is_of_statement) cursor.Take();
+  return is_of_statement;
+}
+
+// Also DO, and what follows EXPLAIN.
+DataStatement WriteStatement(Cursor& cursor, bool explains, Schema* schema, SqlWriter* out) {
+  if (explains) out->Write("EXPLAIN QUERY PLAN ");
+  if (cursor.Accept("DO"))
+    return WriteQuery(cursor, {.cores = {{.columns = ParseResultColumns(cursor)}}}, schema, out);
+  DataStatement statement = WriteDataStatement(cursor, schema, out);
+  return explains ? DataStatement{.verb = Verb::kSelect} : statement;
+}
+
+Plan DataPlan(Cursor& cursor, bool explains, std::string_view text) {
+  const bool is_silent = cursor.Is("DO");
+  SqlWriter out(cursor, nullptr, /*is_definition=*/false);
+  const DataStatement statement = WriteStatement(cursor, explains, nullptr, &out);
+  const bool reads = statement.verb == Verb::kSelect && !statement.locks;
+  Plan plan{.effect = reads ? Plan::kReads : Plan::kWrites,
+            .sql = out.TakeRendered(),
+            .is_silent = is_silent,
+            .verb = statement.verb,
+            .has_where = statement.has_where,
+            .has_limit = statement.has_limit,
+            .is_plain_insert = statement.is_plain_insert};
+  if (out.needs_schema()) plan.source = text.substr(0, text.size() - cursor.unread().size());
+  return plan;
+}
+
+absl::StatusOr<Plan> Dispatch(Cursor& cursor, std::string_view text, const Session& session) {
+  if (IsAtDataStatement(cursor) || cursor.Is("DO"))
+    return DataPlan(cursor, /*explains=*/false, text);
+  if (TakeExplain(cursor)) return DataPlan(cursor, /*explains=*/true, text);
+  if (IsAtDefinition(cursor)) return TranslateDefinition(cursor, nullptr);
+  if (cursor.Accept("ROLLBACK WORK TO"))
+    return SqlPlan("ROLLBACK TO " + CopyRest(cursor), Plan::kControls);
+  if (cursor.IsAny({"PRAGMA", "RELEASE", "ROLLBACK TO", "ROLLBACK TRANSACTION TO"}))
+    return SqlPlan(CopyRest(cursor), Plan::kControls);
+  if (cursor.Is("SAVEPOINT")) return SqlPlan(CopyRest(cursor), Plan::kReads);
+  if (cursor.IsAny({"BEGIN", "START TRANSACTION", "COMMIT", "END", "ROLLBACK", "SET", "USE", "KILL",
+                    "SHOW", "DESCRIBE", "DESC", "EXPLAIN"})) {
+    return SessionPlan(cursor, session);
+  }
+  if (cursor.AtEnd()) return absl::InvalidArgumentError("the statement is empty");
+  for (const auto& [word, advice] : kRefusedStatements) {
+    if (cursor.Is(word)) cursor.Refuse(word, advice);
+  }
+  cursor.FailExpected("a statement");
+  return cursor.status();
+}
+
+}  // namespace
+
+absl::StatusOr<Plan> Translate(std::string_view* text, const Session& session) {
+  Cursor cursor(*text);
+  absl::StatusOr<Plan> plan = Dispatch(cursor, *text, session);
+  if (plan.ok()) cursor.ExpectEnd();
+  RETURN_IF_ERROR(cursor.status());
+  *text = cursor.unread();
+  return plan;
+}
+
+bool SkipToStatement(std::string_view* text) {
+  for (;;) {
+    text->remove_prefix(std::min(text->find_first_not_of(" \t\r\n;"), text->size()));
+    if (text->empty() || IsWordChar(text->front())) return !text->empty();
+    TokenMemory memory;
+    Lexer lexer(*text, &memory);
+    const absl::StatusOr<Token> token = lexer.Next();
+    if (!token.ok() || token->kind != Token::kEnd) return true;
+    text->remove_prefix(lexer.offset());
+  }
+}
+
+absl::StatusOr<TypedSql> TranslateWithSchema(std::string_view source, Schema& schema) {
+  Cursor cursor(source);
+  if (IsAtDefinition(cursor)) {
+    absl::StatusOr<Plan> plan = TranslateDefinition(cursor, &schema);
+    RETURN_IF_ERROR(cursor.status());
+    RETURN_IF_ERROR(plan.status());
+    return TypedSql{.sql = std::move(plan->sql.sql)};
+  }
+  SqlWriter out(cursor, &schema, /*is_definition=*/false);
+  const DataStatement statement = WriteStatement(cursor, TakeExplain(cursor), &schema, &out);
+  RETURN_IF_ERROR(cursor.status());
+  TypedSql typed{.sql = out.TakeSql(), .parameters = out.used_slots(), .warning = out.warning()};
+  for (const TypedColumn& column : statement.columns) {
+    typed.column_types.push_back(
+        column.info != nullptr ? "" : DeclaredType(column.type, schema.has_mysql_semantics()));
+  }
+  return typed;
 }
 
 }  // namespace sextant::mysql

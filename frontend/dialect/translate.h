@@ -1,16 +1,18 @@
 // Translate: one statement of a MySQL client, as what the server does for it.
 //
-// The dialect is SQLite's. What clients of MySQL send by themselves, and what every program of
-// theirs uses, is translated: by tables, for there is no end to what could be. A statement never
-// changes its meaning silently: literals stay what they are (tokens.h), and what SQLite would take
-// for something else is refused.
+// A statement is parsed into a tree, and SQLite's SQL is written from the tree. A frontend has no
+// schema, so where types could matter it sends the statement's text along, and the compute node
+// translates that again.
 #pragma once
 
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/statusor.h"
+#include "frontend/dialect/data_statements.h"
+#include "frontend/dialect/schema.h"
 #include "frontend/dialect/session_commands.h"
 #include "frontend/dialect/tokens.h"
 #include "frontend/dialect/variables.h"
@@ -27,17 +29,31 @@ struct Plan {
   Settings settings;       // of kSet
   SessionCommand command;  // of kSessions
   bool is_silent = false;  // nobody wants its rows
-  bool is_insert = false;
+  Verb verb = Verb::kOther;
+  bool has_where = false, has_limit = false;
   bool is_plain_insert = false;  // every row that it changes is a new one
-  std::string advice;  // for when SQLite does not understand it: what only MySQL knows in it
+  std::string source;  // the statement's text, if the compute node is to translate it again
 
-  size_t bytes() const { return sizeof(Plan) + sql.bytes() + table.size() + advice.size(); }
+  size_t bytes() const { return sizeof(Plan) + sql.bytes() + table.size() + source.size(); }
 };
 
+// Takes the first statement off the text.
 // INVALID_ARGUMENT: no SQL. UNIMPLEMENTED: only MySQL has it. NOT_FOUND: no such variable.
 // OUT_OF_RANGE: not a value of it. FAILED_PRECONDITION: no such database.
 // RESOURCE_EXHAUSTED: --sql-memory is used up.
-absl::StatusOr<Plan> Translate(Tokens tokens, std::string_view source, const Session& session,
-                               TokenMemory* memory);
+absl::StatusOr<Plan> Translate(std::string_view* text, const Session& session);
+
+// Takes blanks, comments and semicolons off the text. False: nothing else is left.
+bool SkipToStatement(std::string_view* text);
+
+// A Plan's source, as a compute node translates it. It takes the Plan's parameters.
+struct TypedSql {
+  std::string sql;
+  size_t parameters = 0;  // how many of them it needs
+  // For each result column, its type if it is an expression. Empty: they are not known.
+  std::vector<std::string> column_types;
+  std::string warning;
+};
+absl::StatusOr<TypedSql> TranslateWithSchema(std::string_view source, Schema& schema);
 
 }  // namespace sextant::mysql

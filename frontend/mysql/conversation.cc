@@ -6,6 +6,7 @@
 
 #include "common/base/text.h"
 #include "common/base/utf8.h"
+#include "frontend/dialect/printer.h"
 
 namespace sextant::mysql {
 namespace {
@@ -36,8 +37,6 @@ constexpr size_t kMaxLongBytes = 64 << 20;
 
 // What a parameter takes besides the bytes of its value: an entry in a map, or a formatted date.
 constexpr size_t kParameterBytes = sizeof(sql::Value) + 40;
-
-Token Word(std::string_view text) { return {.has_space = true, .text = text}; }
 
 // With room for the type and the long data of each parameter.
 size_t PreparedBytes(const Plan& plan) {
@@ -72,12 +71,12 @@ void Conversation::Begin(std::string_view command, uint8_t number,
       is_over_ = true;
       return;
     case kInitDb:
-      return AddNamed({Word("USE")}, packet.Rest());
+      return AddNamed("USE ", packet.Rest());
     case kQuery:
       return statements_.AddText(packet.Rest(), takes_many_);
     case kFieldList:
       use_ = Use::kListFields;
-      return AddNamed({Word("SELECT"), Word("*"), Word("FROM")}, packet.TextToNul());
+      return AddNamed("SELECT * FROM ", packet.TextToNul());
     case kStatistics:
       return out_.Add(status());
     case kProcessKill:
@@ -116,13 +115,12 @@ void Conversation::Begin(std::string_view command, uint8_t number,
   }
 }
 
-void Conversation::AddNamed(Tokens tokens, std::string_view name) {
+void Conversation::AddNamed(std::string_view words, std::string_view name) {
   if (!IsUtf8(name)) {
     return statements_.Fail(ErrorOfText(absl::InvalidArgumentError("a name is not valid UTF-8")));
   }
-  tokens.push_back({.kind = Token::kName, .has_space = true, .text = name});
-  TokenMemory memory;
-  statements_.Add(std::move(tokens), {}, &memory, /*is_only_described=*/use_ == Use::kListFields);
+  statements_.AddText(Text(words, QuoteName(name)), /*takes_many=*/false,
+                      /*is_only_described=*/use_ == Use::kListFields);
 }
 
 void Conversation::Execute(PacketReader packet, size_t bytes) {

@@ -53,7 +53,7 @@ class Conversation final : private Answers {
   void EndRows() override;
   void Described(Plan plan, const std::vector<sql::Column>& columns) override;
 
-  void AddNamed(Tokens tokens, std::string_view name);
+  void AddNamed(std::string_view words, std::string_view name);
   void Execute(PacketReader packet, size_t bytes);
   void KeepLongData(PacketReader packet);
   void Close(uint32_t statement);

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "common/base/text.h"
 #include "common/sql/session_registry.h"
 #include "frontend/mysql/process_list.h"
@@ -41,6 +42,19 @@ std::optional<MysqlError> ExceededLimit(const Rendered& sql) {
                                     kMaxTranslatedBytes, "; split the statement")};
 }
 
+sql::Value ValueOf(const Hidden& hidden, const Session& session) {
+  if (!hidden.fact.has_value()) return hidden.value;
+  if (hidden.fact == Fact::kLastInsertId) return session.last_insert_id;
+  if (hidden.fact == Fact::kConnectionId) return int64_t{session.connection_id};
+  if (hidden.fact == Fact::kUser) return Text(session.user, "@%");
+  if (hidden.fact != Fact::kVariable) return session.row_count;
+  const absl::StatusOr<std::string> value =
+      VariableValue(std::get<std::string>(hidden.value), session);
+  if (!value.ok()) return {};
+  int64_t number = 0;
+  return absl::SimpleAtoi(*value, &number) ? sql::Value(number) : sql::Value(*value);
+}
+
 // The client's values, with the translator's own in their positions.
 std::vector<sql::Value> AllParameters(const std::vector<sql::Value>& values,
                                       const std::vector<Hidden>& hidden, const Session& session) {
@@ -49,9 +63,7 @@ std::vector<sql::Value> AllParameters(const std::vector<sql::Value>& values,
   auto next = values.begin();
   for (const Hidden& own : hidden) {
     while (all.size() < own.position && next != values.end()) all.push_back(*next++);
-    const int64_t fact =
-        own.fact == Fact::kLastInsertId ? session.last_insert_id : session.row_count;
-    all.push_back(own.fact.has_value() ? sql::Value(fact) : own.value);
+    all.push_back(ValueOf(own, session));
   }
   all.insert(all.end(), next, values.end());
   return all;
@@ -67,27 +79,20 @@ void Statements::SetClientSession(const sql::ClientSession* client) {
 }
 
 void Statements::AddText(std::string_view text, bool takes_many, bool is_only_described) {
-  std::string_view rest = text;
-  while (runs_.empty() || !rest.empty()) {
-    TokenMemory memory;
-    absl::StatusOr<Tokens> tokens = TakeStatement(&rest, &memory);
-    if (!tokens.ok()) return Fail(ErrorOfText(tokens.status()));
-    if (tokens->empty() && !runs_.empty()) return;
-    const bool is_comment = text.find_first_not_of(" \t\r\n;") != std::string_view::npos;
-    if (tokens->empty() && is_comment && !is_only_described) return answers_.Done(0, 0);
+  const bool is_blank = text.find_first_not_of(" \t\r\n;") == std::string_view::npos;
+  if (!SkipToStatement(&text) && !is_blank && !is_only_described) return answers_.Done(0, 0);
+  do {
     if (!runs_.empty() && (!takes_many || is_only_described)) {
-      return Fail(ErrorOfText(absl::InvalidArgumentError(
-          Text("more than one statement in a query, near \"", (*tokens)[0].text,
-               "\": send them one by one, or connect with multiple statements switched on"))));
+      return Fail(ErrorOfText(
+          absl::InvalidArgumentError("more than one statement in a query: send them one by one, or "
+                                     "connect with multiple statements switched on")));
     }
-    if (!Add(*std::move(tokens), text, &memory, is_only_described)) return;
-    text = rest;
-  }
+    if (!Add(&text, is_only_described)) return;
+  } while (SkipToStatement(&text));
 }
 
-bool Statements::Add(Tokens tokens, std::string_view source, TokenMemory* memory,
-                     bool is_only_described) {
-  absl::StatusOr<Plan> plan = Translate(std::move(tokens), source, session_, memory);
+bool Statements::Add(std::string_view* text, bool is_only_described) {
+  absl::StatusOr<Plan> plan = Translate(text, session_);
   if (plan.ok() && !is_only_described && plan->sql.parameters > 0) {
     plan = absl::InvalidArgumentError("\"?\" stands for a value only in a prepared statement");
   }
@@ -276,7 +281,7 @@ bool Statements::TakeRows(const sql::StatementResult& result, bool is_last) {
   }
   if (run.plan.is_silent) return true;
   changes_ = result.changes;
-  if (run.plan.is_insert && changes_ > 0) {
+  if (run.plan.verb == Verb::kInsert && changes_ > 0) {
     // The first of the new rows, as MySQL has it; SQLite tells of the last.
     insert_id_ = result.last_insert_rowid - (run.plan.is_plain_insert ? changes_ - 1 : 0);
   }
@@ -303,11 +308,6 @@ bool Statements::TakeRows(const sql::StatementResult& result, bool is_last) {
 void Statements::TakeError(const sql::Response& response, bool was_in_transaction) {
   const Run& run = runs_.front();
   MysqlError error = ErrorOf(*response.error);
-  const bool is_unknown_text = error.number == 1064 || error.number == 1305;
-  if (is_unknown_text && !run.plan.advice.empty()) {
-    error.number = 1235;
-    error.message += Text(" (", run.plan.advice, ")");
-  }
   // BEGIN, SET autocommit and definitions commit the open transaction before they run.
   const bool has_committed = response.error->statement_index > commit_at_;
   if (has_committed) was_in_transaction = false;

@@ -55,7 +55,7 @@ class Statements {
   // Adds the one of a text, or all of them if the client `takes_many`.
   void AddText(std::string_view text, bool takes_many, bool is_only_described = false);
   // False: it cannot be run, and the client is told.
-  bool Add(Tokens tokens, std::string_view source, TokenMemory* memory, bool is_only_described);
+  bool Add(std::string_view* text, bool is_only_described);
   // `bytes`: the size of both.
   void AddPrepared(const Plan& plan, std::vector<sql::Value> values, size_t bytes);
 

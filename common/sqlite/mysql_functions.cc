@@ -1,0 +1,99 @@
+// See mysql_functions.h and mysql_call.h.
+#include "common/sqlite/mysql_functions.h"
+
+#include <algorithm>
+#include <cmath>
+
+#include "common/base/text.h"
+#include "common/sql/memory_budget.h"
+#include "common/sqlite/mysql_call.h"
+
+namespace sextant::sql {
+namespace mysql_functions {
+namespace {
+
+void Dispatch(sqlite3_context* context, int count, sqlite3_value** values) {
+  const auto& definition = *static_cast<const Definition*>(sqlite3_user_data(context));
+  Call call(context, count, values);
+  if (call.size() < definition.least) {
+    call.Fail(1582, Text("Incorrect parameter count in the call to ", definition.name, "()"));
+    return;
+  }
+  for (size_t i = 0; i < call.size() && !definition.takes_null; ++i) {
+    if (call.is_null(i)) return;
+  }
+  call.Return(definition.function(call));
+}
+
+}  // namespace
+
+int64_t Call::integer(size_t i) const {
+  if (type(i) != SQLITE_FLOAT) return sqlite3_value_int64(values_[i]);
+  return std::llround(std::clamp(real(i), -9e18, 9e18));
+}
+
+// Not sqlite3_value_text, which would turn a BLOB into a text.
+std::string_view Call::text(size_t i) const {
+  const auto* const bytes = static_cast<const char*>(sqlite3_value_blob(values_[i]));
+  return bytes == nullptr ? "" : std::string_view(bytes, sqlite3_value_bytes(values_[i]));
+}
+
+Value Call::value(size_t i) const {
+  switch (type(i)) {
+    case SQLITE_INTEGER:
+      return integer(i);
+    case SQLITE_FLOAT:
+      return real(i);
+    case SQLITE_TEXT:
+      return std::string(text(i));
+    case SQLITE_BLOB:
+      return Blob{std::string(text(i))};
+    default:
+      return {};
+  }
+}
+
+Value Call::Fail(int number, std::string_view message) {
+  if (!has_failed_) sqlite3_result_error(context_, Text("mysql:", number, " ", message).c_str(), -1);
+  has_failed_ = true;
+  return {};
+}
+
+bool Call::HasRoomFor(double bytes) {
+  if (bytes > sqlite3_limit(sqlite3_context_db_handle(context_), SQLITE_LIMIT_LENGTH, -1)) {
+    sqlite3_result_error_toobig(context_);
+    has_failed_ = true;
+  } else if (!HeapBudget().HasRoom(static_cast<int64_t>(bytes))) {
+    sqlite3_result_error_nomem(context_);
+    has_failed_ = true;
+  }
+  return !has_failed_;
+}
+
+void Call::Return(const Value& result) {
+  if (has_failed_) return;
+  if (const auto* const whole = std::get_if<int64_t>(&result)) {
+    sqlite3_result_int64(context_, *whole);
+  } else if (const auto* const number = std::get_if<double>(&result)) {
+    sqlite3_result_double(context_, *number);
+  } else if (const auto* const text = std::get_if<std::string>(&result)) {
+    sqlite3_result_text64(context_, text->data(), text->size(), SQLITE_TRANSIENT, SQLITE_UTF8);
+  } else if (const auto* const blob = std::get_if<Blob>(&result)) {
+    sqlite3_result_blob64(context_, blob->bytes.data(), blob->bytes.size(), SQLITE_TRANSIENT);
+  }
+}
+
+}  // namespace mysql_functions
+
+void DefineMysqlFunctions(sqlite3* db) {
+  using namespace mysql_functions;
+  for (const auto definitions : {NumberFunctions(), TextFunctions(), DateFunctions(), JsonFunctions()}) {
+    for (const Definition& definition : definitions) {
+      sqlite3_create_function_v2(db, definition.name, -1, SQLITE_UTF8 | SQLITE_INNOCUOUS | SQLITE_DETERMINISTIC,
+                                 const_cast<Definition*>(&definition), Dispatch, nullptr, nullptr, nullptr);
+    }
+  }
+  DefineAggregates(db);
+}
+
+}  // namespace sextant::sql

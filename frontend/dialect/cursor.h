@@ -1,0 +1,111 @@
+// Cursor: the tokens of one statement, read as a parser asks for them.
+//
+// The first error sticks: from then on every token is kEnd, so loops end by themselves, and a
+// parser checks status() once, when it is done.
+#pragma once
+
+#include <cstddef>
+#include <deque>
+#include <initializer_list>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "frontend/dialect/lexer.h"
+#include "frontend/dialect/tokens.h"
+
+namespace sextant::mysql {
+
+// Tokens and trees refer to the source and to the cursor, which must outlive them.
+class Cursor {
+ public:
+  explicit Cursor(std::string_view source) : source_(source), lexer_(source, &memory_) {}
+  Cursor(const Cursor&) = delete;
+  Cursor& operator=(const Cursor&) = delete;
+
+  // kEnd at a semicolon, at the end of the source, and after an error.
+  const Token& Peek(size_t ahead = 0);
+  Token Take();
+  bool AtEnd() { return Peek().kind == Token::kEnd; }
+
+  // `words`: keywords in upper case or symbols, separated by blanks, such as "NOT NULL" or "(".
+  bool Is(std::string_view words, size_t ahead = 0);
+  bool IsAny(std::initializer_list<std::string_view> choices);
+  bool Accept(std::string_view words);
+  // The choice that was taken, or an empty text.
+  std::string_view AcceptAny(std::initializer_list<std::string_view> choices);
+  void Expect(std::string_view words);
+  void ExpectEnd();
+  // Any word, reserved or not, or a name in backticks or quotes.
+  std::string_view ExpectName();
+  // [main.]name. FAILED_PRECONDITION: another database.
+  std::string_view ExpectTableName();
+  // (a, b)
+  std::vector<std::string_view> ExpectNames();
+  // All tokens up to the end of the statement.
+  Tokens Rest();
+  // Goes on behind the semicolon that is next, as in the body of a trigger.
+  bool AcceptSemicolon();
+
+  void Fail(absl::Status status);
+  // INVALID_ARGUMENT: near "next token": syntax error, expected `what`.
+  void FailExpected(std::string_view what);
+  // UNIMPLEMENTED: `what` is not supported: `advice`.
+  void Refuse(std::string_view what, std::string_view advice);
+  bool ok() const { return status_.ok(); }
+  const absl::Status& status() const { return status_; }
+
+  // Where the next token begins.
+  size_t offset() { return Peek().begin; }
+  // The source from that offset to the end of the last token that was taken.
+  std::string_view SourceFrom(size_t offset) const;
+  // The source behind the statement, once AtEnd().
+  std::string_view unread() const { return source_.substr(lexer_.offset()); }
+
+  // A text that lives as long as the cursor.
+  std::string_view Keep(std::string text);
+  // Each token that is taken reserves memory for a node of the tree. This returns it, when the
+  // trees so far are destroyed.
+  void ReleaseTrees() { trees_.Set(0); }
+
+  // Numbers the values that are bound when the statement runs, in the order of the source.
+  size_t AddParameter() { return parameters_++ + hidden_.size(); }
+  size_t AddHidden(Hidden hidden);
+  size_t parameters() const { return parameters_; }
+  std::vector<Hidden>& hidden() { return hidden_; }
+
+  // The greatest height of the expressions that were parsed since it was last reset.
+  int& tallest() { return tallest_; }
+
+  // Counts a level of the parser's recursion while it lives, and fails the cursor if it is too
+  // deep.
+  class Level {
+   public:
+    explicit Level(Cursor& cursor);
+    ~Level() { --cursor_.depth_; }
+    Level(const Level&) = delete;
+    Level& operator=(const Level&) = delete;
+
+   private:
+    Cursor& cursor_;
+  };
+
+ private:
+  // The number of tokens that `words` covers, or 0.
+  size_t Match(std::string_view words, size_t ahead);
+
+  const std::string_view source_;
+  TokenMemory memory_;
+  sql::MemoryReservation trees_;
+  Lexer lexer_;
+  std::deque<Token> ahead_;
+  size_t taken_end_ = 0;
+  int depth_ = 0, tallest_ = 0;
+  absl::Status status_;
+  const Token end_{.kind = Token::kEnd};
+  size_t parameters_ = 0;
+  std::vector<Hidden> hidden_;
+};
+
+}  // namespace sextant::mysql

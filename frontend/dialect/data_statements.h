@@ -1,0 +1,31 @@
+// SELECT, INSERT, REPLACE, UPDATE and DELETE, from their text to SQLite's SQL.
+#pragma once
+
+#include <vector>
+
+#include "frontend/dialect/cursor.h"
+#include "frontend/dialect/schema.h"
+#include "frontend/dialect/sql_writer.h"
+#include "frontend/dialect/types.h"
+
+namespace sextant::mysql {
+
+enum class Verb { kOther, kSelect, kInsert, kUpdate, kDelete };
+
+// What a statement turned out to be.
+struct DataStatement {
+  Verb verb = Verb::kOther;
+  bool has_where = false, has_limit = false;
+  bool locks = false;            // SELECT ... FOR UPDATE
+  bool is_plain_insert = false;  // every row that it changes is a new one
+  TypedColumns columns;          // of its result, if they are known
+};
+
+bool IsAtDataStatement(Cursor& cursor);
+// Reads one up to its end, and writes it. The rows of an INSERT are written as they are read, so
+// that only one of them is a tree at a time. `schema` may be null.
+DataStatement WriteDataStatement(Cursor& cursor, Schema* schema, SqlWriter* out);
+// The same for a query that was parsed.
+DataStatement WriteQuery(Cursor& cursor, const Select& select, Schema* schema, SqlWriter* out);
+
+}  // namespace sextant::mysql

@@ -1,0 +1,329 @@
+// See functions.h.
+#include "frontend/dialect/functions.h"
+
+#include <algorithm>
+#include <charconv>
+#include <string>
+
+#include "frontend/dialect/types.h"
+
+namespace sextant::mysql {
+namespace {
+
+constexpr int kMany = Function::kMany;
+constexpr auto kWithSchema = Function::kWithSchema;
+constexpr auto kWithSemantics = Function::kWithSemantics;
+
+// Names, separated by blanks, share an entry. The first entry that fits a call counts.
+constexpr Function kMysqlFunctions[] = {
+    // Aggregates and windows. The printer has more rules for GROUP_CONCAT, SUM and AVG.
+    {"COUNT ROW_NUMBER RANK DENSE_RANK NTILE", 0, 1, 'i', ""},
+    {"MIN MAX", 1, 1, '1', ""},
+    {"LAG LEAD FIRST_VALUE LAST_VALUE NTH_VALUE", 1, 2, '1', ""},
+    {"SUM AVG", 1, 1, '!', ""},
+    {"GROUP_CONCAT", 1, kMany, 't', ""},
+    {"ANY_VALUE", 1, 1, '1', "($1)"},
+    {"VAR_POP VARIANCE", 1, 1, 'f', "mysql_var_pop(#1)"},
+    {"VAR_SAMP", 1, 1, 'f', "mysql_var_samp(#1)"},
+    {"STDDEV_POP STDDEV STD", 1, 1, 'f', "mysql_stddev_pop(#1)"},
+    {"STDDEV_SAMP", 1, 1, 'f', "mysql_stddev_samp(#1)"},
+    // Choices
+    {"COALESCE", 1, 1, '1', "($1)"},
+    {"COALESCE IFNULL", 2, kMany, '=', ""},
+    {"NULLIF", 2, 2, '1', ""},
+    {"IF", 3, 3, '!', "iif($1, $2, $3)"},
+    {"ISNULL", 1, 1, 'B', "($1 IS NULL)"},
+    {"GREATEST", 2, kMany, '=', "max($*)"},
+    {"LEAST", 2, kMany, '=', "min($*)"},
+    {"VALUES VALUE DEFAULT", 1, 1, '1', ""},
+    // The session
+    {"DATABASE SCHEMA", 0, 0, 't', "'main'"},
+    {"VERSION", 0, 0, 't', ""},
+    {"LAST_INSERT_ID", 1, 1, 'i', "mysql_last_insert_id(#1)"},
+    // Numbers
+    {"ABS", 1, 1, '!', "abs(#1)"},
+    {"CEIL CEILING", 1, 1, '!', "ceil(#1)"},
+    {"FLOOR", 1, 1, '!', "floor(#1)"},
+    {"ROUND", 1, 2, '!', "", kWithSchema},
+    {"TRUNCATE", 2, 2, '!', "mysql_truncate(#1, #2)"},
+    {"MOD", 2, 2, '=', "mysql_mod(#1, #2)", kWithSchema},
+    {"SIGN", 1, 1, 'i', "sign(#1)"},
+    {"LOG", 1, 1, 'f', "ln(#1)"},
+    {"ATAN", 2, 2, 'f', "atan2(#1, #2)"},
+    {"COT", 1, 1, 'f', "(1 / tan(#1))"},
+    {"LOG LN LOG2 LOG10 EXP SQRT POW POWER PI SIN COS TAN ASIN ACOS ATAN ATAN2 DEGREES RADIANS", 0,
+     2, 'f', ""},
+    {"RAND", 0, 0, 'f', "((random() >> 11) / 9007199254740992.0 + 0.5)"},
+    {"FORMAT", 2, 2, 't', "mysql_format($1, $2)", kWithSchema},
+    {"CONV", 3, 3, 't', "mysql_conv(@1, #2, #3)"},
+    {"BIN", 1, 1, 't', "mysql_conv(#1, 10, 2)"},
+    {"OCT", 1, 1, 't', "mysql_conv(#1, 10, 8)"},
+    {"CRC32", 1, 1, 'i', "mysql_crc32(@1)"},
+    // Texts
+    {"CONCAT", 1, kMany, 't', ""},
+    {"CONCAT_WS", 2, kMany, 't', "mysql_concat_ws(@*)", kWithSchema},
+    {"LENGTH OCTET_LENGTH", 1, 1, 'i', "length(CAST(@1 AS BLOB))"},
+    {"BIT_LENGTH", 1, 1, 'i', "(8 * length(CAST(@1 AS BLOB)))"},
+    {"CHAR_LENGTH CHARACTER_LENGTH", 1, 1, 'i', "length(@1)"},
+    {"UPPER UCASE", 1, 1, 't', "mysql_upper(@1)", kWithSemantics},
+    {"LOWER LCASE", 1, 1, 't', "mysql_lower(@1)", kWithSemantics},
+    {"SUBSTRING SUBSTR MID", 2, 3, 't', "mysql_substring(@1, #*)", kWithSchema},
+    {"LEFT", 2, 2, 't', "substr(@1, 1, max(#2, 0))"},
+    {"RIGHT", 2, 2, 't', "mysql_right(@1, #2)"},
+    {"SUBSTRING_INDEX", 3, 3, 't', "mysql_substring_index(@1, @2, #3)"},
+    {"INSTR", 2, 2, 'i', "mysql_locate(~2, ~1)", kWithSemantics},
+    {"LOCATE POSITION", 2, 2, 'i', "mysql_locate(~1, ~2)"},
+    {"LOCATE", 3, 3, 'i', "mysql_locate(~1, ~2, #3)"},
+    {"REPLACE", 3, 3, 't', "replace(@*)"},
+    {"INSERT", 4, 4, 't', "mysql_insert(@1, #2, #3, @4)"},
+    {"TRIM LTRIM RTRIM", 1, 1, 't', ""},
+    {"TRIM_BOTH", 2, 2, 't', "mysql_trim(@2, @1, 1, 1)"},
+    {"TRIM_LEADING", 2, 2, 't', "mysql_trim(@2, @1, 1, 0)"},
+    {"TRIM_TRAILING", 2, 2, 't', "mysql_trim(@2, @1, 0, 1)"},
+    {"LPAD", 3, 3, 't', "mysql_pad(@1, #2, @3, 1)"},
+    {"RPAD", 3, 3, 't', "mysql_pad(@1, #2, @3, 0)"},
+    {"REPEAT", 2, 2, 't', "mysql_repeat(@1, #2)"},
+    {"SPACE", 1, 1, 't', "mysql_repeat(' ', #1)"},
+    {"REVERSE", 1, 1, 't', "mysql_reverse(@1)"},
+    {"ASCII", 1, 1, 'i', "mysql_ord(@1, 1)"},
+    {"ORD", 1, 1, 'i', "mysql_ord(@1, 4)"},
+    {"CHAR", 1, kMany, 'b', "mysql_char(#*)", kWithSemantics},
+    {"CHAR_USING", 1, kMany, 't', "CAST(mysql_char(#*) AS TEXT)"},
+    {"STRCMP", 2, 2, 'i', "mysql_strcmp(~1, ~2)"},
+    {"FIELD", 2, kMany, 'i', "mysql_field(~*)"},
+    {"ELT", 2, kMany, 't', "mysql_elt(#1, @*)"},
+    {"FIND_IN_SET", 2, 2, 'i', "mysql_find_in_set(~1, ~2)"},
+    {"QUOTE", 1, 1, 't', "mysql_quote(@1)", kWithSemantics},
+    {"HEX", 1, 1, 't', "mysql_hex($1)", kWithSchema},
+    {"UNHEX", 1, 1, 'b', "mysql_unhex(@1)", kWithSchema},
+    {"MD5", 1, 1, 't', "mysql_digest(@1, 5)"},
+    {"SHA SHA1", 1, 1, 't', "mysql_digest(@1, 1)"},
+    {"SHA2", 2, 2, 't', "mysql_digest(@1, #2)"},
+    {"UUID", 0, 0, 't',
+     "lower(printf('%s-%s-4%.3s-%x%.3s-%s', hex(randomblob(4)), hex(randomblob(2)), "
+     "hex(randomblob(2)), 8 + (random() & 3), hex(randomblob(2)), hex(randomblob(6))))"},
+    {"UUID_TO_BIN", 1, 1, 'b', "mysql_unhex(replace(@1, '-', ''))"},
+    {"BIN_TO_UUID", 1, 1, 't', "mysql_uuid_text($1)"},
+    {"REGEXP_LIKE", 2, 3, 'B', ""},
+    // Dates and times, all in UTC
+    {"NOW CURRENT_TIMESTAMP LOCALTIME LOCALTIMESTAMP SYSDATE UTC_TIMESTAMP", 0, 0, 'D',
+     "CURRENT_TIMESTAMP"},
+    {"NOW CURRENT_TIMESTAMP LOCALTIME LOCALTIMESTAMP SYSDATE UTC_TIMESTAMP", 1, 1, '!',
+     "rtrim(substr(strftime('%Y-%m-%d %H:%M:%f000', 'now'), 1, 20 + $1), '.')"},
+    {"CURDATE CURRENT_DATE UTC_DATE", 0, 0, 'd', "CURRENT_DATE"},
+    {"CURTIME CURRENT_TIME UTC_TIME", 0, 0, 'T', "CURRENT_TIME"},
+    {"CURTIME CURRENT_TIME UTC_TIME", 1, 1, 'T',
+     "rtrim(substr(strftime('%H:%M:%f000', 'now'), 1, 9 + $1), '.')"},
+    {"UNIX_TIMESTAMP", 0, 0, 'i', "unixepoch()"},
+    {"UNIX_TIMESTAMP", 1, 1, '!', "mysql_extract('EPOCH', $1)"},
+    {"FROM_UNIXTIME", 1, 1, 'D', "mysql_from_unixtime(#1)"},
+    {"FROM_UNIXTIME", 2, 2, 't', "mysql_date_format(mysql_from_unixtime(#1), $2)"},
+    {"DATE", 1, 1, 'd', "mysql_date($1)", kWithSemantics},
+    {"TIME", 1, 1, 'T', "mysql_time($1, 6)", kWithSemantics},
+    {"TIMESTAMP", 1, 1, 'D', "mysql_datetime($1, 6)"},
+    {"TIMESTAMP", 2, 2, 'D', "mysql_add_time(mysql_datetime($1, 6), $2, 1)"},
+    {"YEAR QUARTER MONTH DAY DAYOFMONTH DAYOFWEEK DAYOFYEAR WEEKDAY WEEKOFYEAR HOUR MINUTE SECOND "
+     "MICROSECOND TO_DAYS",
+     1, 1, 'i', "mysql_extract('$0', $1)"},
+    {"TIME_TO_SEC", 1, 1, '!', "mysql_extract('$0', $1)"},
+    {"EXTRACT", 2, 2, 'i', "mysql_extract($1, $2)"},
+    {"WEEK YEARWEEK", 1, 2, 'i', "mysql_extract('$0', $*)"},
+    {"DAYNAME", 1, 1, 't', "mysql_date_format($1, '%W')"},
+    {"MONTHNAME", 1, 1, 't', "mysql_date_format($1, '%M')"},
+    {"DATE_FORMAT", 2, 2, 't', "mysql_date_format($1, $2)"},
+    {"TIME_FORMAT", 2, 2, 't', "mysql_time_format($1, $2)"},
+    {"STR_TO_DATE", 2, 2, '!', "mysql_str_to_date(@1, $2)"},
+    {"DATE_ADD ADDDATE DATE_SUB SUBDATE", 2, 2, '!', ""},
+    {"TIMESTAMPADD", 3, 3, '!', "mysql_date_add($3, $2, $1, 1)"},
+    {"ADDTIME", 2, 2, '!', "mysql_add_time($1, $2, 1)"},
+    {"SUBTIME", 2, 2, '!', "mysql_add_time($1, $2, -1)"},
+    {"DATEDIFF", 2, 2, 'i', "mysql_timestampdiff('DAY', mysql_date($2), mysql_date($1))"},
+    {"TIMESTAMPDIFF", 3, 3, 'i', "mysql_timestampdiff($*)"},
+    {"TIMEDIFF", 2, 2, 'T', "mysql_timediff($1, $2)", kWithSchema},
+    {"SEC_TO_TIME", 1, 1, 'T', "mysql_sec_to_time(#1)"},
+    {"LAST_DAY", 1, 1, 'd', "date(mysql_date($1), 'start of month', '+1 month', '-1 day')"},
+    {"MAKEDATE", 2, 2, 'd',
+     "mysql_date_add(printf('%04d-01-01', #1), nullif(max(#2, 0), 0) - 1, 'DAY', 1)"},
+    {"FROM_DAYS", 1, 1, 'd', "date(#1 + 1721059.5)"},
+    {"CONVERT_TZ", 3, 3, 'D', "mysql_convert_tz($*)"},
+    // JSON
+    {"JSON_EXTRACT", 2, 2, 'j', "mysql_json($1 -> $2)", kWithSemantics},
+    {"JSON_EXTRACT", 3, kMany, 'j', "mysql_json(json_extract($*))", kWithSemantics},
+    {"JSON_UNQUOTE", 1, 1, 't', "mysql_json_unquote($1)"},
+    {"JSON_VALUE", 2, 2, 't', "mysql_json_unquote(nullif($1 -> $2, 'null'))"},
+    {"JSON_QUOTE", 1, 1, 't', "nullif(json_quote('' || $1), 'null')", kWithSemantics},
+    {"JSON_ARRAY JSON_OBJECT", 0, kMany, 'j', "mysql_json($0(&*))", kWithSemantics},
+    {"JSON_SET JSON_INSERT JSON_REPLACE JSON_REMOVE", 2, kMany, 'j', "mysql_json($0($1, &*))",
+     kWithSemantics},
+    {"JSON_MERGE_PATCH", 2, 2, 'j', "mysql_json(json_patch($1, $2))"},
+    {"JSON_ARRAYAGG", 1, 1, 'j', "mysql_json(nullif(json_group_array(&1)^, '[]'))"},
+    {"JSON_OBJECTAGG", 2, 2, 'j', "mysql_json(nullif(json_group_object(@1, &2)^, '{}'))"},
+    {"JSON_TYPE", 1, 1, 't', "mysql_json_type(json_type($1))", kWithSemantics},
+    {"JSON_LENGTH", 1, 1, 'i', "mysql_json_length(json($1))"},
+    {"JSON_LENGTH", 2, 2, 'i', "mysql_json_length($1 -> $2)"},
+    {"JSON_KEYS", 1, 1, 'j', "mysql_json_keys(json($1))"},
+    {"JSON_KEYS", 2, 2, 'j', "mysql_json_keys($1 -> $2)"},
+    {"JSON_CONTAINS", 2, 2, 'B', "mysql_json_contains(json($1), json($2))"},
+    {"JSON_CONTAINS", 3, 3, 'B', "mysql_json_contains($1 -> $3, json($2))"},
+    {"JSON_CONTAINS_PATH", 3, kMany, 'B', ""},
+    {"MEMBER_OF", 2, 2, 'B', "mysql_json_contains(json($2), json_quote(&1))"},
+};
+
+bool HasName(std::string_view names, std::string_view name) {
+  for (size_t at = names.find(name); at != std::string_view::npos; at = names.find(name, at + 1)) {
+    const size_t end = at + name.size();
+    if ((at == 0 || names[at - 1] == ' ') && (end == names.size() || names[end] == ' '))
+      return true;
+  }
+  return false;
+}
+
+// The digits of the seconds that an argument can have.
+uint8_t FractionOf(const Expr& value) {
+  if (value.kind == Expr::kText) {
+    const size_t point = value.text.rfind('.');
+    return point == std::string_view::npos ? 0 : std::min<size_t>(value.text.size() - point - 1, 6);
+  }
+  const ValueType::Kind kind = value.type.kind;
+  const bool is_open =
+      kind == ValueType::kUnknown || kind == ValueType::kText || kind == ValueType::kDouble;
+  return is_open ? 6 : std::min<uint8_t>(value.type.scale, 6);
+}
+
+// The value of a literal that counts digits; -1 if it is none.
+int DigitsIn(const Expr& value) {
+  if (value.kind == Expr::kUnary && value.args[0].kind == Expr::kNumber) return 0;
+  int digits = -1;
+  if (value.kind == Expr::kNumber) std::from_chars(value.text.begin(), value.text.end(), digits);
+  return std::min(digits, 30);
+}
+
+ValueType TypeOfRounding(const Expr& call) {
+  const ValueType type = Merge(NumericType(call.args[0]), {ValueType::kInteger});
+  if (type.kind != ValueType::kDecimal || call.text == "ABS") return type;
+  if (call.text != "ROUND" && call.text != "TRUNCATE") return {ValueType::kInteger};
+  const int digits = call.args.size() == 1 ? 0 : DigitsIn(call.args[1]);
+  return {ValueType::kDecimal, digits < 0 ? type.scale : static_cast<uint8_t>(digits)};
+}
+
+ValueType TypeOfParsedDate(const Expr& format) {
+  if (format.kind != Expr::kText) return {ValueType::kDateTime, 6};
+  const auto has = [&](std::string_view letters) {
+    return std::ranges::any_of(letters, [&](char c) {
+      return format.text.find(std::string{'%', c}) != std::string::npos;
+    });
+  };
+  if (!has("HhIiklrSsTf")) return {ValueType::kDate};
+  return {has("YymcdebM") ? ValueType::kDateTime : ValueType::kTime,
+          static_cast<uint8_t>(has("f") ? 6 : 0)};
+}
+
+ValueType TypeByOwnRule(const Expr& call) {
+  const std::string_view name = call.text;
+  const std::vector<Expr>& args = call.args;
+  if (name == "IF") return Merge(args[1].type, args[2].type);
+  if (name == "SUM" || name == "AVG") {
+    const ValueType type = NumericType(args[0]);
+    if (!type.is_exact()) return type;
+    return {ValueType::kDecimal,
+            static_cast<uint8_t>(std::min(type.scale + (name == "AVG" ? 4 : 0), 30))};
+  }
+  if (HasName("ABS CEIL CEILING FLOOR ROUND TRUNCATE", name)) return TypeOfRounding(call);
+  if (name == "UNIX_TIMESTAMP" || name == "TIME_TO_SEC") {
+    const uint8_t digits = FractionOf(args[0]);
+    return {digits > 0 ? ValueType::kDecimal : ValueType::kInteger, digits};
+  }
+  if (name == "STR_TO_DATE") return TypeOfParsedDate(args[1]);
+  if (name == "TIMESTAMPADD") return TypeOfDateSum(args[2], args[0].text);
+  if (name == "ADDTIME" || name == "SUBTIME") {
+    ValueType type = TypeOfDateSum(args[0], "SECOND");
+    type.scale = std::max(type.scale, FractionOf(args[1]));
+    return type;
+  }
+  if (args.size() == 2)
+    return TypeOfDateSum(args[0], args[1].kind == Expr::kInterval ? args[1].text : "DAY");
+  return {ValueType::kDateTime,
+          static_cast<uint8_t>(std::clamp(DigitsIn(args[0]), 0, 6))};  // NOW(3)
+}
+
+}  // namespace
+
+const Function* FindFunction(const Expr& call) {
+  const auto count = static_cast<int>(call.args.size());
+  const auto* const found = std::ranges::find_if(kMysqlFunctions, [&](const Function& function) {
+    return count >= function.least && count <= function.most && HasName(function.name, call.text);
+  });
+  if (found == std::end(kMysqlFunctions)) return nullptr;
+  // date('now') and format('%d', x) can only mean SQLite's functions.
+  const bool has_text = count > 0 && call.args[0].kind == Expr::kText;
+  if (has_text && call.args[0].text == "now" && HasName("DATE TIME", call.text)) return nullptr;
+  if (has_text && call.text == "FORMAT" && call.args[0].text.find('%') != std::string_view::npos) return nullptr;
+  return found;
+}
+
+ValueType TypeOfCall(const Expr& call, bool has_mysql_semantics) {
+  const Function* const function = FindFunction(call);
+  if (function == nullptr || (function->use == kWithSemantics && !has_mysql_semantics)) return {};
+  ValueType all{ValueType::kNull};
+  ValueType::Collation collation =
+      call.text.starts_with("JSON") ? ValueType::kMindsCase : ValueType::kOfLiteral;
+  uint8_t fraction = 0;
+  for (const Expr& arg : call.args) {
+    all = Merge(all, arg.type);
+    collation = std::max(collation, arg.type.collation);
+    if (call.text != "CONVERT_TZ" || &arg == call.args.data())
+      fraction = std::max(fraction, FractionOf(arg));
+  }
+  switch (function->result) {
+    case 'B':
+      return {ValueType::kBoolean};
+    case 'i':
+      return {ValueType::kInteger};
+    case 'f':
+      return {ValueType::kDouble};
+    case 't':
+      if (HasName("HEX MD5 SHA SHA1 SHA2 BIN_TO_UUID", call.text)) return {ValueType::kText};
+      return {all.kind == ValueType::kBytes ? ValueType::kBytes : ValueType::kText, 0, collation};
+    case 'b':
+      return {ValueType::kBytes, 0, ValueType::kExplicitlyBinary};
+    case 'j':
+      return {ValueType::kJson};
+    case 'd':
+      return {ValueType::kDate};
+    case 'D':
+      return {ValueType::kDateTime, fraction};
+    case 'T':
+      return {ValueType::kTime, fraction};
+    case '1':
+      return call.args[0].type;
+    case '=':
+      return all;
+    default:
+      return TypeByOwnRule(call);
+  }
+}
+
+ValueType TypeOfCast(const Expr& cast) {
+  ValueType type = TypeNamed(cast.text);
+  if (cast.text == "TIMESTAMP") type.scale = FractionOf(cast.args[0]);
+  return type;
+}
+
+// MySQL gives a text for a text, because only the value tells whether it has a time of day.
+ValueType TypeOfDateSum(const Expr& date, std::string_view unit) {
+  const uint8_t digits = unit.ends_with("MICROSECOND") ? 6 : date.type.scale;
+  if (date.type.kind == ValueType::kTime) return {ValueType::kTime, digits};
+  if (!date.type.is_date()) return {ValueType::kText};
+  const bool keeps_date =
+      date.type.kind == ValueType::kDate && HasName("DAY WEEK MONTH QUARTER YEAR YEAR_MONTH", unit);
+  return {keeps_date ? ValueType::kDate : ValueType::kDateTime, digits};
+}
+
+std::string_view SqliteCollation(std::string_view name) {
+  const std::string upper = Upper(name);
+  if (upper == "RTRIM") return "RTRIM";
+  if (upper == "NOCASE" || upper.ends_with("_CI")) return "NOCASE";
+  return upper == "BINARY" || upper.ends_with("_BIN") || upper.ends_with("_CS") ? "BINARY" : "";
+}
+
+}  // namespace sextant::mysql

@@ -1,0 +1,47 @@
+// MySQL's functions: the SQL that each becomes, and the type of its result.
+//
+// A function that is not listed is SQLite's own, and is called as it is. Those whose SQL begins
+// with "mysql_" are defined in common/sqlite/mysql_functions.h.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "frontend/dialect/tree.h"
+
+namespace sextant::mysql {
+
+struct Function {
+  // When MySQL's meaning replaces that of SQLite's function of the same name.
+  enum Use : uint8_t {
+    kAlways,
+    kWithSchema,     // not in definitions, which other programs must be able to read
+    kWithSemantics,  // programs rely on SQLite's meaning
+  };
+  static constexpr int kMany = 127;
+
+  std::string_view name;
+  int least, most;  // arguments
+  // Its type: Boolean, integer, double (f), text, bytes, json, date, Datetime, Time,
+  // that of the first argument (1), that of all arguments (=), or a rule of its own (!).
+  char result;
+  // $1 is the first argument, #1 the same as a number, @1 as a text, and &1 as a value within JSON.
+  // ~1 is a text, in lower case if the comparison ignores case. * for the digit means the remaining
+  // arguments, $0 is the name, and ^ marks the place of FILTER and OVER if it is not the end.
+  // Empty: SQLite's function of that name, or a rule of the printer.
+  std::string_view sql;
+  Use use = kAlways;
+};
+
+// Null if MySQL has none with this name and number of arguments, or it needs no translation.
+const Function* FindFunction(const Expr& call);
+
+// The arguments must have their types.
+ValueType TypeOfCall(const Expr& call, bool has_mysql_semantics);
+ValueType TypeOfCast(const Expr& cast);
+ValueType TypeOfDateSum(const Expr& date, std::string_view unit);
+
+// BINARY, NOCASE or RTRIM; empty if SQLite has nothing like it.
+std::string_view SqliteCollation(std::string_view name);
+
+}  // namespace sextant::mysql

@@ -1,0 +1,220 @@
+// See sql_writer.h: calls of functions.
+#include <algorithm>
+
+#include "common/base/text.h"
+#include "frontend/dialect/printer.h"
+#include "frontend/dialect/sql_writer.h"
+#include "frontend/dialect/variables.h"
+
+namespace sextant::mysql {
+
+void SqlWriter::Call(const Expr& call, Binding place) {
+  NeedSchema();
+  const Function* const function = FindFunction(call);
+  if (function == nullptr) return PlainCall(call.text, call);
+  const bool is_stock = is_definition_ || schema_ == nullptr;
+  if (function->use != Function::kAlways &&
+      (is_stock || (function->use == Function::kWithSemantics && !has_semantics_))) {
+    if (!is_stock) WarnOfSetting(Text(call.text, "()"));
+    const std::string_view name = call.text;
+    return PlainCall(name == "UCASE"   ? "UPPER"
+                     : name == "LCASE" ? "LOWER"
+                     : name == "MID"   ? "SUBSTR"
+                                       : name,
+                     call);
+  }
+  if (call.text.starts_with("JSON_") && call.text != "JSON_ARRAY" && call.text != "JSON_OBJECT") {
+    for (size_t i = 1; i < call.args.size(); ++i) CheckJsonPath(call.args[i]);
+  }
+  if (CallByOwnRule(call, place)) return;
+  function->sql.empty() ? PlainCall(call.text, call) : Template(function->sql, call);
+}
+
+bool SqlWriter::CallByOwnRule(const Expr& call, Binding place) {
+  const std::string_view name = call.text;
+  const std::vector<Expr>& args = call.args;
+  const bool is_exact = has_semantics_ && !is_definition_ && call.type.is_exact();
+  if (name == "CONCAT") {
+    Enclosed(place > kPipes, [&] { Concat(args); });
+  } else if (name == "GROUP_CONCAT") {
+    GroupConcat(call);
+  } else if ((name == "SUM" || name == "AVG") && is_exact) {
+    Template(Text("mysql_exact(", int{call.type.scale}, ", '', mysql_",
+                  name == "SUM" ? "sum" : "avg", "(#1)^)"),
+             call);
+  } else if (name == "ROUND") {
+    // MySQL rounds a double to the even neighbour, and an exact number away from zero.
+    Template(Text("mysql_round(#1, ", args.size() == 2 ? "#2" : "0",
+                  call.type.kind == ValueType::kDouble ? ", 1)" : ", 0)"),
+             call);
+  } else if ((name == "VALUES" || name == "VALUE") && upsert_alias_.has_value() &&
+             args[0].kind == Expr::kColumn) {
+    Write("excluded.");
+    Name(args[0].text);
+  } else if (name == "DEFAULT") {
+    Stored({.kind = Expr::kDefault}, args[0].column);
+  } else if (name == "VERSION") {
+    Write(QuoteText(kServerVersion));
+  } else if (name == "DATE_ADD" || name == "ADDDATE" || name == "DATE_SUB" || name == "SUBDATE") {
+    DateSum(args[0], args[1], name.find("SUB") != std::string_view::npos);
+  } else if (name == "REGEXP_LIKE") {
+    const std::string_view mode = args.size() == 3 ? args[2].text : "";
+    if (!mode.empty() && mode != "c" && mode != "i")
+      cursor_.Refuse("this match type", "use 'c' or 'i'");
+    Enclosed(true,
+             [&] { Regexp(args[0], args[1], mode.empty() ? IgnoresCase(args) : mode == "i"); });
+  } else if (name == "JSON_CONTAINS_PATH") {
+    ContainsPath(call);
+  } else if (name == "JSON_UNQUOTE" && args[0].kind == Expr::kCall &&
+             args[0].text == "JSON_EXTRACT" && args[0].args.size() == 2) {
+    CheckJsonPath(args[0].args[1]);
+    Template("mysql_json_unquote(mysql_json($1 -> $2))", args[0]);
+  } else if ((name == "GREATEST" || name == "LEAST") && call.type.kind == ValueType::kText &&
+             IgnoresCase(args)) {
+    Template(Text(name == "LEAST" ? "min" : "max", "(@1 COLLATE NOCASE, @*)"), call);
+  } else {
+    return false;
+  }
+  return true;
+}
+
+void SqlWriter::PlainCall(std::string_view name, const Expr& call) {
+  if (name == "RAND") cursor_.Refuse("RAND() with a seed", "use RAND()");
+  if (name == "VALUES")
+    cursor_.Refuse("VALUES() outside ON DUPLICATE KEY UPDATE", "name the column");
+  if (call.clauses != nullptr &&
+      (!call.clauses->order.empty() || call.clauses->separator.has_value())) {
+    cursor_.Refuse(Text("ORDER BY or SEPARATOR within ", name, "()"),
+                   "sort the rows in a subquery");
+  }
+  const bool is_word = !name.empty() && std::ranges::all_of(name, IsWordChar) && name[0] >= 'A';
+  Write(is_word ? std::string(name) : QuoteName(name),
+        call.clauses != nullptr && call.clauses->is_distinct ? "(DISTINCT " : "(");
+  const bool gives_text =
+      call.type.kind == ValueType::kText && (name == "COALESCE" || name == "IFNULL");
+  List(call.args, [&](const Expr& argument) { gives_text ? AsText(argument) : AsKey(argument); });
+  Write(")");
+  CallSuffix(call);
+}
+
+void SqlWriter::Template(std::string_view sql, const Expr& call) {
+  constexpr std::string_view kMarks = "$#@&~^";
+  bool is_distinct = call.clauses != nullptr && call.clauses->is_distinct;
+  const bool has_place_for_suffix = sql.find('^') != std::string_view::npos;
+  if (call.clauses != nullptr && !call.clauses->order.empty()) {
+    cursor_.Refuse(Text("ORDER BY within ", call.text, "()"), "sort the rows in a subquery");
+  }
+  size_t next = 0;
+  for (size_t at = 0; (at = sql.find_first_of(kMarks)) != std::string_view::npos;) {
+    const char form = sql[at], which = sql[at + 1];
+    const bool is_alone = at > 0 && (sql[at - 1] == '(' || sql.substr(0, at).ends_with(", ")) &&
+                          at + 2 < sql.size() && (sql[at + 2] == ',' || sql[at + 2] == ')');
+    Write(sql.substr(0, at));
+    sql.remove_prefix(at + (form == '^' ? 1 : 2));
+    if (form == '^') {
+      CallSuffix(call);
+    } else if (which == ' ') {
+      Write(std::string{form, which});  // an operator
+    } else if (which == '0') {
+      Write(call.text);
+    } else {
+      if (std::exchange(is_distinct, false)) Write("DISTINCT ");
+      const size_t first = which == '*' ? next : which - '1';
+      next = which == '*' ? call.args.size() : first + 1;
+      List(std::span(call.args).subspan(first, next - first), [&](const Expr& argument) {
+        Argument(form, call, argument, is_alone ? kLoosest : kCollate);
+      });
+    }
+  }
+  Write(sql);
+  if (!has_place_for_suffix) CallSuffix(call);
+}
+
+void SqlWriter::Argument(char form, const Expr& call, const Expr& argument, Binding place) {
+  if (form == '#') return AsNumber(argument, place);
+  if (form == '&') return AsJson(argument);
+  if (form == '$') return Print(argument, place);
+  const bool is_folded = form == '~' && IgnoresCase(call.args);
+  Write(is_folded ? "mysql_lower" : "");
+  Enclosed(is_folded, [&] { AsText(argument, place); });
+}
+
+// NULL if a part is NULL, unlike SQLite's concat().
+void SqlWriter::Concat(std::span<const Expr> parts) {
+  if (parts.size() == 1) Write("'' || ");
+  List(
+      parts, [this](const Expr& part) { AsText(part, kCollate); }, " || ");
+}
+
+void SqlWriter::GroupConcat(const Expr& call) {
+  static const CallClauses kNone;
+  const CallClauses& clauses = call.clauses != nullptr ? *call.clauses : kNone;
+  const bool is_plain = clauses.order.empty() && !clauses.separator.has_value();
+  if (is_plain && call.args.size() == 2 && !has_semantics_) {
+    WarnOfSetting("the second argument of GROUP_CONCAT()");
+    return PlainCall(call.text, call);
+  }
+  const bool is_sqlites = clauses.order.empty() && (is_plain || !clauses.is_distinct);
+  Write(is_sqlites ? "group_concat(" : "mysql_group_concat(",
+        is_sqlites && clauses.is_distinct ? "DISTINCT " : "");
+  call.args.size() == 1 ? AsText(call.args[0]) : Concat(call.args);
+  if (!is_plain) {
+    Write(", ");
+    clauses.separator.has_value() ? Print(*clauses.separator) : Write("','");
+  }
+  if (!is_sqlites) {
+    Write(!clauses.is_distinct ? ", 0" : IgnoresCase(call.args) ? ", 2" : ", 1");
+    for (const Ordering& key : clauses.order) {
+      const Expr& value = key.value.kind == Expr::kNumber ? call.args[0] : key.value;
+      const bool is_folded = value.type.collation == ValueType::kIgnoresCase;
+      Write(key.direction == "DESC" ? ", -1, " : ", 1, ", is_folded ? "lower" : "");
+      Enclosed(is_folded, [&] { Print(value); });
+    }
+  }
+  Write(")");
+  CallSuffix(call);
+}
+
+void SqlWriter::ContainsPath(const Expr& call) {
+  const bool needs_all = EqualsIgnoringCase(call.args[1].text, "all");
+  if (!needs_all && !EqualsIgnoringCase(call.args[1].text, "one")) {
+    cursor_.Refuse("this second argument of JSON_CONTAINS_PATH()", "write 'one' or 'all'");
+  }
+  Write("CASE WHEN ");
+  Print(call.args[0], kBits);
+  Write(" IS NOT NULL THEN ");
+  List(
+      std::span(call.args).subspan(2),
+      [&](const Expr& path) {
+        Print(call.args[0], kCollate);
+        Write(" -> ");
+        Print(path, kCollate);
+        Write(" IS NOT NULL");
+      },
+      needs_all ? " AND " : " OR ");
+  Write(" END");
+}
+
+// SQLite would look for a key named "*".
+void SqlWriter::CheckJsonPath(const Expr& path) {
+  if (path.kind != Expr::kText || !path.text.starts_with("$")) return;
+  for (const std::string_view wildcard : {".*", "[*]", "**"}) {
+    if (path.text.find(wildcard) == std::string_view::npos) continue;
+    cursor_.Refuse("a wildcard in a JSON path", "use json_each() or json_tree()");
+  }
+}
+
+void SqlWriter::CallSuffix(const Expr& call) {
+  if (call.clauses == nullptr) return;
+  if (call.clauses->filter.has_value()) {
+    Write(" FILTER (WHERE ");
+    Print(*call.clauses->filter);
+    Write(")");
+  }
+  if (!call.clauses->over.has_value()) return;
+  const Window& window = *call.clauses->over;
+  Write(" OVER ");
+  window.name.empty() ? PrintWindow(window) : Name(window.name);
+}
+
+}  // namespace sextant::mysql

@@ -1,0 +1,397 @@
+// See sql_writer.h: values, operators and conversions.
+#include <algorithm>
+#include <utility>
+
+#include "common/base/text.h"
+#include "frontend/dialect/printer.h"
+#include "frontend/dialect/sql_writer.h"
+#include "frontend/dialect/types.h"
+
+namespace sextant::mysql {
+namespace {
+
+// SQLite's functions take 127 arguments.
+constexpr size_t kMaxOperands = 120;
+// A double holds every decimal number of so many digits.
+constexpr size_t kExactDigits = 15;
+
+bool IsArithmetic(const Expr& expr) {
+  return expr.kind == Expr::kBinary && expr.text.size() == 1 &&
+         std::string_view("+-*/%").find(expr.text) != std::string_view::npos &&
+         expr.args[0].kind != Expr::kInterval && expr.args[1].kind != Expr::kInterval;
+}
+
+bool IsLongNumber(const Expr& expr) {
+  const Expr& number = expr.kind == Expr::kUnary && expr.text == "-" ? expr.args[0] : expr;
+  return number.kind == Expr::kNumber && number.text.size() > kExactDigits;
+}
+
+}  // namespace
+
+void SqlWriter::Print(const Expr& expr, Binding place) {
+  if (!cursor_.ok()) return;
+  switch (expr.kind) {
+    case Expr::kColumn:
+    case Expr::kStar:
+      return Column(expr);
+    case Expr::kUnary:
+      return Unary(expr, place);
+    case Expr::kBinary:
+      return Binary(expr, place);
+    case Expr::kBetween:
+      return Enclosed(place > kEquality, [&] { Comparison(expr); });
+    case Expr::kIn:
+      return Enclosed(place > kEquality, [&] { In(expr); });
+    case Expr::kCase:
+      return Case(expr);
+    case Expr::kCast:
+      return Cast(expr);
+    case Expr::kCollate:
+      if (SqliteCollation(expr.text).empty()) {
+        cursor_.Refuse(Text("collation ", expr.text),
+                       "use utf8mb4_bin or a collation that ends with _ci");
+      }
+      return Enclosed(place > kCollate, [&] {
+        Print(expr.args[0], kCollate);
+        Write(" COLLATE ", SqliteCollation(expr.text));
+      });
+    case Expr::kCall:
+      return Call(expr, place);
+    case Expr::kRow:
+      return Enclosed(true, [&] { List(expr.args, [this](const Expr& value) { Print(value); }); });
+    case Expr::kSubquery:
+      Write(expr.text);
+      return Enclosed(true, [&] { Print(*expr.select); });
+    case Expr::kDefault:
+    case Expr::kInterval:
+      return cursor_.Fail(absl::InvalidArgumentError(
+          expr.kind == Expr::kDefault
+              ? "syntax error: DEFAULT stands only for a whole value that is written"
+              : "syntax error: an INTERVAL can only be added to a date or subtracted from it"));
+    default:
+      return Literal(expr);
+  }
+}
+
+void SqlWriter::Literal(const Expr& expr) {
+  if (expr.kind == Expr::kParameter || (expr.slot != Expr::kNoSlot && !is_definition_))
+    return Slot(expr);
+  if (expr.kind == Expr::kText) return Write(QuoteText(expr.text));
+  if (expr.kind == Expr::kBlob || expr.kind == Expr::kHex) return Write(QuoteBytes(expr.text));
+  Write(expr.kind == Expr::kNull ? "NULL" : expr.text);
+}
+
+// A plain "?" where it will do, because SQLite looks up each "?N" in a list.
+void SqlWriter::Slot(const Expr& expr) {
+  if (is_definition_) {
+    if (expr.text.starts_with("LAST_INSERT")) return Write("last_insert_rowid()");
+    if (expr.text == "ROW_COUNT" || expr.text == "CHANGES") return Write("changes()");
+    return cursor_.Refuse(Text(expr.text, " in a definition"), "write the value itself");
+  }
+  Write(expr.slot == next_slot_ && !numbers_slots_ ? "?" : Text("?", expr.slot + 1));
+  next_slot_ = std::max<size_t>(next_slot_, expr.slot + 1);
+}
+
+void SqlWriter::Column(const Expr& expr) {
+  const auto assigned = remembered_.find({expr.source, expr.column});
+  if (assigned != remembered_.end() && !has_semantics_) {
+    WarnOfSetting("a column that is read after it was assigned");
+  } else if (assigned != remembered_.end()) {
+    const std::string value = sql_.substr(assigned->second.begin, assigned->second.size);
+    if (assigned->second.queries != queries_ || value.find("random") != std::string::npos) {
+      cursor_.Refuse(Text("this use of ", expr.text, " after it was assigned"),
+                     "use a second UPDATE");
+    }
+    return Write("(", value, ")");
+  }
+  if (!expr.table.empty()) {
+    const bool is_new_row =
+        upsert_alias_.has_value() && EqualsIgnoringCase(expr.table, *upsert_alias_);
+    Name(is_new_row ? "excluded" : expr.table);
+    Write(".");
+  }
+  expr.kind == Expr::kStar ? Write("*") : Name(expr.text);
+}
+
+void SqlWriter::Unary(const Expr& expr, Binding place) {
+  const Expr& value = expr.args[0];
+  if (expr.text == "BINARY") {
+    return Enclosed(place > kCollate, [&] {
+      AsText(value, kCollate);
+      Write(" COLLATE BINARY");
+    });
+  }
+  const Binding own = expr.text == "NOT" ? kNot : kSign;
+  Enclosed(place > own, [&] {
+    Write(expr.text, own == kNot ? " " : "");
+    own == kNot ? Print(value, kNot) : AsNumber(value, kAtom);  // never "--", which is a comment
+  });
+}
+
+void SqlWriter::Binary(const Expr& expr, Binding place) {
+  const std::string_view name = expr.text;
+  const Expr &left = expr.args[0], &right = expr.args[1];
+  const auto infix = [&](Binding own, void (SqlWriter::*operand)(const Expr&, Binding)) {
+    Enclosed(place > own, [&] {
+      (this->*operand)(left, own);
+      Write(" ", name, " ");
+      (this->*operand)(right, static_cast<Binding>(own + 1));
+    });
+  };
+  if (name == "AND" || name == "OR") return infix(name == "OR" ? kOr : kAnd, &SqlWriter::Print);
+  if (IsArithmetic(expr)) return Arithmetic(expr, place);
+  if (right.kind == Expr::kInterval && (name == "+" || name == "-"))
+    return DateSum(left, right, name == "-");
+  if (left.kind == Expr::kInterval && name == "+") return DateSum(right, left, false);
+  if (name == "&" || name == "|" || name == "<<" || name == ">>")
+    return infix(kBits, &SqlWriter::AsNumber);
+  if (name == "||") {
+    NeedSchema();
+    return infix(kPipes, &SqlWriter::AsText);
+  }
+  if (name == "->" || name == "->>") {
+    NeedSchema();
+    if (!has_semantics_) return infix(kPipes, &SqlWriter::Print);
+    CheckJsonPath(right);
+    return Template(
+        name == "->" ? "mysql_json($1 -> $2)" : "mysql_json_unquote(mysql_json($1 -> $2))", expr);
+  }
+  if (name == "XOR") return Template("((NOT $1) <> (NOT $2))", expr);
+  if (name == "^") return Template("mysql_xor(#1, #2)", expr);
+  if (name == "DIV") return Template("mysql_div(#1, #2)", expr);
+  if (name == ":=")
+    return cursor_.Refuse(":= within an expression", "use SET @name = value, or a window function");
+  const bool is_order = name[0] == '>' || (name[0] == '<' && name != "<>");
+  Enclosed(place > (is_order ? kOrder : kEquality), [&] {
+    name == "LIKE" || name == "REGEXP" || name == "GLOB" || name == "MATCH" ? Like(expr)
+                                                                            : Comparison(expr);
+  });
+}
+
+// A parameter beside a DECIMAL is taken for one.
+bool SqlWriter::IsExactArithmetic(const Expr& expr) const {
+  if (!has_semantics_ || is_definition_ || !IsArithmetic(expr)) return false;
+  if (expr.type.is_exact()) return true;
+  return expr.type.kind == ValueType::kUnknown &&
+         std::ranges::any_of(expr.args,
+                             [](const Expr& arg) { return arg.type.kind == ValueType::kDecimal; });
+}
+
+// `is_rounded`: false within further arithmetic, where MySQL keeps more digits of a quotient.
+void SqlWriter::Arithmetic(const Expr& expr, Binding place, bool is_rounded) {
+  NeedSchema();
+  if (IsExactArithmetic(expr)) {
+    // One call for a whole chain, because SQLite's parser has a small stack.
+    std::vector<const Expr*> operands;
+    std::string operators;
+    const Expr* first = &expr;
+    for (; IsExactArithmetic(*first) && operands.size() < kMaxOperands;
+         first = first->args.data()) {
+      operators.insert(0, first->text);
+      operands.insert(operands.begin(), &first->args[1]);
+    }
+    operands.insert(operands.begin(), first);
+    const bool has_scale = is_rounded && expr.type.is_exact();
+    Write("mysql_exact(", has_scale ? Text(int{expr.type.scale}) : "NULL", ", '", operators, "', ");
+    List(operands, [this](const Expr* operand) {
+      IsArithmetic(*operand) ? Arithmetic(*operand, kLoosest, /*is_rounded=*/false)
+                             : AsNumber(*operand);
+    });
+    return Write(")");
+  }
+  const Expr &left = expr.args[0], &right = expr.args[1];
+  const bool has_fraction = std::ranges::any_of(expr.args, [](const Expr& arg) {
+    return arg.type.kind == ValueType::kDouble ||
+           (arg.type.kind == ValueType::kDecimal && arg.type.scale > 0);
+  });
+  if (expr.text == "%" && (has_fraction || (has_semantics_ && !expr.type.is_exact()))) {
+    return Template(is_definition_ || schema_ == nullptr ? "mod(#1, #2)" : "mysql_mod(#1, #2)",
+                    expr);
+  }
+  // SQLite stores 10.00 as an integer.
+  const bool divides_reals = expr.text == "/" && (has_semantics_ || has_fraction);
+  if (expr.text == "/" && !divides_reals) WarnOfSetting("/ between integers");
+  const Binding own = expr.text == "+" || expr.text == "-" ? kSum : kProduct;
+  Enclosed(place > own, [&] {
+    AsNumber(left, own);
+    Write(divides_reals ? " * 1.0 " : " ", expr.text, " ");
+    AsNumber(right, static_cast<Binding>(own + 1));
+  });
+}
+
+void SqlWriter::DateSum(const Expr& date, const Expr& amount, bool subtracts) {
+  NeedSchema();
+  const bool has_unit = amount.kind == Expr::kInterval;
+  Write(date.type.kind == ValueType::kTime ? "mysql_time_add(" : "mysql_date_add(");
+  Print(date);
+  Write(", ");
+  AsText(has_unit ? amount.args[0] : amount);
+  Write(", ", QuoteText(has_unit ? amount.text : "DAY"), subtracts ? ", -1)" : ", 1)");
+}
+
+void SqlWriter::Case(const Expr& expr) {
+  NeedSchema();
+  const bool has_operand = !expr.text.empty();
+  const auto result = [&](const Expr& value) {
+    expr.type.kind == ValueType::kText ? AsText(value) : Print(value);
+  };
+  Write(has_operand ? "CASE " : "CASE");
+  if (has_operand) Compared(expr.args[0], expr.args[1], /*is_left=*/true);
+  for (size_t i = has_operand ? 1 : 0; i + 1 < expr.args.size(); i += 2) {
+    Write(" WHEN ");
+    has_operand ? Compared(expr.args[i], expr.args[0], /*is_left=*/false) : Print(expr.args[i]);
+    Write(" THEN ");
+    result(expr.args[i + 1]);
+  }
+  if (expr.args.back().kind != Expr::kNull) {
+    Write(" ELSE ");
+    result(expr.args.back());
+  }
+  Write(" END");
+}
+
+// SQLite would make a number of every type that it does not know.
+void SqlWriter::Cast(const Expr& expr) {
+  NeedSchema();
+  const std::string_view name = expr.text;
+  const bool is_stock = is_definition_ || schema_ == nullptr;  // only SQLite's own functions
+  const std::string scale = Text(int{expr.type.scale});
+  const size_t open = name.find('(');
+  const std::string_view length =
+      open == std::string_view::npos ? "" : name.substr(open + 1, name.size() - open - 2);
+  std::string sql;
+  switch (expr.type.kind) {
+    case ValueType::kInteger:
+      sql = is_stock || name.find("SIGNED") == std::string_view::npos ||
+                    expr.args[0].type.kind == ValueType::kText
+                ? "CAST(#1 AS INTEGER)"
+                : Text("mysql_integer(#1, ", name[0] == 'U' ? 1 : 0, ")");
+      break;
+    case ValueType::kDecimal:
+      sql = is_stock ? Text("round(#1, ", scale, ")") : Text("mysql_exact(", scale, ", '', #1)");
+      break;
+    case ValueType::kDouble:
+      sql = "CAST(#1 AS REAL)";
+      break;
+    case ValueType::kText:
+      sql = length.empty() ? "CAST(@1 AS TEXT)" : Text("substr(CAST(@1 AS TEXT), 1, ", length, ")");
+      break;
+    case ValueType::kBytes:
+      sql = length.empty()
+                ? "CAST(@1 AS BLOB)"
+                : Text("substr(CAST(@1 || zeroblob(", length, ") AS BLOB), 1, ", length, ")");
+      break;
+    case ValueType::kJson:
+      sql = is_stock                                        ? "CAST($1 AS TEXT)"
+            : expr.args[0].type.kind == ValueType::kBoolean ? "(&1)"
+                                                            : "mysql_json(json($1))";
+      break;
+    case ValueType::kDate:
+      sql = is_stock ? "date($1)" : "mysql_date($1)";
+      break;
+    case ValueType::kDateTime:
+      sql = is_stock ? "datetime($1)" : Text("mysql_datetime($1, ", scale, ")");
+      break;
+    case ValueType::kTime:
+      sql = is_stock ? "time($1)" : Text("mysql_time($1, ", scale, ")");
+      break;
+    default:
+      if (name != "NUMERIC" && name != "CLOB")
+        cursor_.Refuse(Text("CAST to ", name),
+                       "use SIGNED, DECIMAL, DOUBLE, CHAR, BINARY, JSON, DATE, TIME or DATETIME");
+      sql = Text("CAST($1 AS ", name, ")");
+  }
+  Template(sql, expr);
+}
+
+// SQLite reads the number that a text begins with, as MySQL does.
+void SqlWriter::AsNumber(const Expr& expr, Binding place) {
+  if (expr.kind == Expr::kHex && expr.text.size() <= sizeof(int64_t)) {
+    uint64_t number = 0;
+    for (const char byte : expr.text) number = number << 8 | static_cast<uint8_t>(byte);
+    return Write(Text(number));
+  }
+  const bool is_temporal = expr.type.is_date() || expr.type.kind == ValueType::kTime;
+  if (!has_semantics_ || (!is_temporal && expr.type.kind != ValueType::kJson))
+    return Print(expr, place);
+  Write(is_temporal ? "(replace(replace(replace(" : "(");
+  Print(expr, kPipes);
+  Write(!is_temporal
+            ? " ->> '$')"
+            : Text(", ':', ''), ' ', ''), '", expr.type.is_date() ? "-" : ":", "', '') + 0)"));
+}
+
+void SqlWriter::AsText(const Expr& expr, Binding place) {
+  const ValueType type = expr.type;
+  if (expr.kind == Expr::kNumber && type.kind == ValueType::kDecimal) {
+    return Write("'", expr.text[0] == '.' ? "0" : "", expr.text, "'");
+  }
+  const bool has_digits =
+      type.scale > 0 || type.kind == ValueType::kDouble || type.kind == ValueType::kDecimal;
+  if (!has_semantics_ || is_definition_ || !has_digits) return Print(expr, place);
+  Write("mysql_text(");
+  Print(expr);
+  Write(", ", type.kind == ValueType::kDouble ? "-1" : Text(int{type.scale}), ")");
+}
+
+void SqlWriter::AsJson(const Expr& expr) {
+  const ValueType type = expr.type;
+  if (type.kind == ValueType::kBoolean) {
+    Write("json(CASE ");
+    Print(expr);
+    return Write(" WHEN 1 THEN 'true' WHEN 0 THEN 'false' END)");
+  }
+  const bool is_json = type.kind == ValueType::kJson || type.kind == ValueType::kDecimal;
+  Write(is_json ? "json" : "");
+  Enclosed(is_json, [&] { type.kind == ValueType::kDouble ? Print(expr) : AsText(expr); });
+}
+
+// A column brings its collation along, but SQLite forgets it in a function's result.
+void SqlWriter::AsKey(const Expr& expr) {
+  if (!has_semantics_ || expr.kind == Expr::kColumn || expr.kind == Expr::kCollate ||
+      expr.type.kind != ValueType::kText || expr.type.collation != ValueType::kIgnoresCase) {
+    return Print(expr);
+  }
+  Print(expr, kCollate);
+  Write(" COLLATE NOCASE");
+}
+
+void SqlWriter::Stored(const Expr& value, const ColumnInfo* column) {
+  if (value.kind == Expr::kDefault) {
+    // A node that translates again replaces it; an earlier release reports a syntax error.
+    if (column == nullptr && is_definition_)
+      cursor_.Refuse("DEFAULT in a trigger", "leave the column out");
+    if (column == nullptr) return Write(schema_ == nullptr ? "DEFAULT" : "NULL");
+    if (column->is_rowid) return Write("NULL");
+    return column->default_sql.empty() ? Write("NULL") : Write("(", column->default_sql, ")");
+  }
+  if (column == nullptr || value.kind == Expr::kNull) return Print(value);
+  const ValueType type = TypeNamed(column->type);
+  if (!has_semantics_ || is_definition_) return type.is_number() ? AsNumber(value) : Print(value);
+  Write("mysql_store(");
+  if (IsLongNumber(value)) {  // SQLite would round it to a double before it is checked
+    Write(value.kind == Expr::kUnary ? Text("'-", value.args[0].text, "'")
+                                     : Text("'", value.text, "'"));
+  } else if (type.kind == ValueType::kText || type.kind == ValueType::kBytes) {
+    AsText(value);
+  } else {
+    type.is_number() ? AsNumber(value) : Print(value);
+  }
+  Write(", ", QuoteText(column->type), ", ", QuoteText(column->name), ")");
+}
+
+void SqlWriter::Remembered(const Source& table, const ColumnInfo& column) {
+  const Assigned value = remembered_[{&table, &column}];
+  Write("(", sql_.substr(value.begin, value.size), ")");
+}
+
+void SqlWriter::StoredAndRemembered(const Expr& value, const Expr& target) {
+  const size_t begin = sql_.size();
+  numbers_slots_ = schema_ != nullptr;
+  Stored(value, target.column);
+  numbers_slots_ = false;
+  if (target.column != nullptr)
+    remembered_[{target.source, target.column}] = {begin, sql_.size() - begin, queries_};
+}
+
+}  // namespace sextant::mysql

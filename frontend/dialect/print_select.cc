@@ -1,0 +1,195 @@
+// See sql_writer.h: queries.
+#include <algorithm>
+
+#include "common/base/text.h"
+#include "common/base/utf8.h"
+#include "frontend/dialect/catalog.h"
+#include "frontend/dialect/sql_writer.h"
+
+namespace sextant::mysql {
+namespace {
+
+// MySQL cuts the names that it derives from expressions at this length.
+constexpr size_t kMaxColumnNameBytes = 256;
+
+// The name that MySQL gives a column without an alias. Empty: SQLite's will do.
+std::string_view DerivedName(const ResultColumn& column) {
+  if (column.value.kind == Expr::kColumn || column.value.kind == Expr::kStar) return {};
+  std::string_view name = column.value.kind == Expr::kText ? column.value.text : column.source;
+  size_t size = std::min(name.size(), kMaxColumnNameBytes);
+  while (size > 0 && size < name.size() && (name[size] & 0xc0) == 0x80) --size;  // UTF-8
+  name = name.substr(0, size);
+  return name.find('\0') == std::string::npos && IsUtf8(name) ? name : std::string_view();
+}
+
+}  // namespace
+
+void SqlWriter::Print(const Select& select) {
+  if (!cursor_.ok()) return;
+  if (!select.into.empty())
+    cursor_.Refuse("INTO within this statement", "use SET @name = (SELECT ...)");
+  if (select.counts_rows)
+    cursor_.Refuse("SQL_CALC_FOUND_ROWS", "count the rows by a second SELECT");
+  ++queries_;
+  Print(select.with);
+  bool has_union = false;
+  for (const SelectCore& core : select.cores) {
+    if (!core.compound.empty()) {
+      NeedSchema();
+      Write(" ", core.compound, " ");
+    }
+    if (core.compound == "INTERSECT" && has_union && has_semantics_) {
+      cursor_.Refuse("INTERSECT after UNION or EXCEPT", "put it in parentheses");
+    }
+    has_union |= !core.compound.empty() && core.compound != "INTERSECT";
+    Core(core);
+  }
+  OrderBy(select.limits.order, select.cores.size() > 1);
+  LimitClause(select.limits);
+  --queries_;
+}
+
+void SqlWriter::Core(const SelectCore& core) {
+  const auto print = [this](const Expr& value) { Print(value); };
+  if (core.nested != nullptr) {
+    Write("SELECT * FROM ");
+    return Enclosed(true, [&] { Print(*core.nested); });
+  }
+  if (!core.rows.empty()) {
+    Write("VALUES ");
+    return List(core.rows, [&](const auto& row) { Enclosed(true, [&] { List(row, print); }); });
+  }
+  Write(core.is_distinct ? "SELECT DISTINCT " : "SELECT ");
+  Print(core.columns);
+  if (!core.from.empty()) Write(" FROM ");
+  Print(core.from);
+  Clause("WHERE", core.where);
+  if (!core.group.empty()) Write(" GROUP BY ");
+  List(core.group, [this](const Expr& key) { AsKey(key); });
+  Clause("HAVING", core.having);
+  if (!core.windows.empty()) Write(" WINDOW ");
+  List(core.windows, [this](const Window& window) {
+    Name(window.name);
+    Write(" AS ");
+    PrintWindow(window);
+  });
+}
+
+void SqlWriter::Print(const std::vector<ResultColumn>& columns) {
+  List(columns, [this](const ResultColumn& column) {
+    if (column.value.type.kind == ValueType::kDecimal || column.value.kind == Expr::kSubquery ||
+        column.value.kind == Expr::kUnary)
+      NeedSchema();
+    AsKey(column.value);
+    const std::string_view name = column.alias.value_or(DerivedName(column));
+    if (name.empty() && !column.alias.has_value()) return;
+    Write(" AS ");
+    Name(name);
+  });
+}
+
+void SqlWriter::Print(const With& with) {
+  if (with.tables.empty()) return;
+  Write(with.is_recursive ? "WITH RECURSIVE " : "WITH ");
+  List(with.tables, [this](const CommonTable& table) {
+    Name(table.name);
+    Names(table.columns);
+    Write(" AS ", table.materialized);
+    Enclosed(true, [&] { Print(*table.select); });
+  });
+  Write(" ");
+}
+
+void SqlWriter::Print(const std::vector<Source>& sources) {
+  for (const Source& source : sources) {
+    Write(source.join.empty() || source.join == "," ? "" : " ", source.is_natural ? "NATURAL " : "",
+          source.join, source.join.empty() ? "" : " ");
+    PrintSource(source);
+    Clause("ON", source.on);
+    if (!source.using_columns.empty()) Write(" USING");
+    Names(source.using_columns);
+  }
+}
+
+void SqlWriter::TableName(const Source& source) {
+  if (!source.database.empty()) {
+    Name(source.database);
+    Write(".");
+  }
+  Name(source.name);
+}
+
+void SqlWriter::PrintSource(const Source& source) {
+  std::string_view alias = source.alias;
+  if (!source.columns.empty()) {  // only a common table can rename its columns
+    Write("(WITH mysql_derived");
+    Names(source.columns);
+    Write(" AS (");
+    Print(*source.select);
+    Write(") SELECT * FROM mysql_derived)");
+  } else if (source.select != nullptr) {
+    Enclosed(true, [&] { Print(*source.select); });
+  } else if (!source.nested.empty()) {
+    Enclosed(true, [&] { Print(source.nested); });
+  } else if (EqualsIgnoringCase(source.database, "information_schema")) {
+    const std::string_view sql = CatalogSql(Upper(source.name));
+    if (sql.empty())
+      cursor_.Refuse(Text("information_schema.", source.name),
+                     "see the MySQL reference for the tables that exist");
+    Write("(", sql, ")");
+    alias = source.visible_name();
+  } else {
+    TableName(source);
+  }
+  if (source.arguments.has_value()) {
+    Enclosed(true, [&] { List(*source.arguments, [this](const Expr& value) { Print(value); }); });
+  }
+  if (!alias.empty()) {
+    Write(" AS ");
+    Name(alias);
+  }
+  if (!source.indexed_by.has_value()) return;
+  Write(source.indexed_by->empty() ? " NOT INDEXED" : " INDEXED BY ");
+  if (!source.indexed_by->empty()) Name(*source.indexed_by);
+}
+
+void SqlWriter::PrintWindow(const Window& window) {
+  Write("(");
+  if (!window.base.empty()) Name(window.base);
+  if (!window.partition.empty()) Write(" PARTITION BY ");
+  List(window.partition, [this](const Expr& key) { AsKey(key); });
+  OrderBy(window.order);
+  for (const Expr& part : window.frame) {
+    Write(" ");
+    Print(part, kBits);
+  }
+  Write(")");
+}
+
+void SqlWriter::OrderBy(const std::vector<Ordering>& order, bool is_of_compound) {
+  if (!order.empty()) Write(" ORDER BY ");
+  List(order, [&](const Ordering& key) {
+    const bool is_json = key.value.type.kind == ValueType::kJson && key.value.kind != Expr::kColumn;
+    if (is_of_compound) {
+      Print(key.value);
+    } else {
+      is_json ? AsNumber(key.value) : AsKey(key.value);
+    }
+    Write(key.direction.empty() ? "" : " ", key.direction, key.nulls.empty() ? "" : " ", key.nulls);
+  });
+}
+
+void SqlWriter::LimitClause(const Limits& limits) {
+  if (!limits.limit.has_value()) return;
+  // MySQL's manual recommends 18446744073709551615 for all rows.
+  const bool is_endless = limits.limit->kind == Expr::kNumber && limits.limit->text.size() >= 19;
+  is_endless ? Write(" LIMIT -1") : Clause("LIMIT", limits.limit);
+  Clause("OFFSET", limits.offset);
+}
+
+void SqlWriter::Print(const Limits& limits) {
+  OrderBy(limits.order);
+  LimitClause(limits);
+}
+
+}  // namespace sextant::mysql

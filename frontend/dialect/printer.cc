@@ -1,0 +1,136 @@
+// See printer.h, and sql_writer.h for what all parts of a statement are written with.
+#include "frontend/dialect/printer.h"
+
+#include <sqlite3.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "common/base/text.h"
+#include "frontend/dialect/data_statements.h"
+#include "frontend/dialect/sql_writer.h"
+#include "frontend/dialect/types.h"
+
+namespace sextant::mysql {
+namespace {
+
+std::string InQuotes(std::string_view text, char quote) {
+  std::string quoted(1, quote);
+  quoted.reserve(text.size() + 2);
+  for (const char c : text) quoted.append(c == quote ? 2 : 1, c);
+  quoted.push_back(quote);
+  return quoted;
+}
+
+}  // namespace
+
+std::string QuoteName(std::string_view name) { return InQuotes(name, '`'); }
+
+std::string QuoteBytes(std::string_view bytes) {
+  return Text("X'", absl::BytesToHexString({bytes.data(), bytes.size()}), "'");
+}
+
+std::string QuoteText(std::string_view text) {
+  if (text.find('\0') == std::string::npos) return InQuotes(text, '\'');
+  return Text("CAST(", QuoteBytes(text), " AS TEXT)");
+}
+
+std::string ExpressionSql(Cursor& cursor, const Expr& expr, Schema* schema,
+                          const TableInfo* table) {
+  Typer typer(cursor, schema);
+  if (table != nullptr) typer.Declare("", *table);
+  typer.Resolve(expr);
+  SqlWriter out(cursor, schema, /*is_definition=*/true);
+  out.Print(expr);
+  return out.TakeSql();
+}
+
+std::string SelectSql(Cursor& cursor, const Select& select, Schema* schema) {
+  if (!cursor.ok()) return "";
+  Typer(cursor, schema).Resolve(select);
+  SqlWriter out(cursor, schema, /*is_definition=*/true);
+  out.Print(select);
+  return out.TakeSql();
+}
+
+std::string StatementSql(Cursor& cursor, Schema* schema) {
+  SqlWriter out(cursor, schema, /*is_definition=*/true);
+  WriteDataStatement(cursor, schema, &out);
+  return out.TakeSql();
+}
+
+Rendered RenderSelect(Cursor& cursor, const Select& select) {
+  if (!cursor.ok()) return {};
+  Typer(cursor, nullptr).Resolve(select);
+  SqlWriter out(cursor, nullptr, /*is_definition=*/false);
+  out.Print(select);
+  return out.TakeRendered();
+}
+
+// Blanks between all tokens keep SQLite from reading two of them as one.
+std::string CopyRest(Cursor& cursor) {
+  std::string sql;
+  while (!cursor.AtEnd()) {
+    const Token token = cursor.Take();
+    if (token.kind == Token::kParameter || token.kind == Token::kVariable) {
+      cursor.Refuse(Text(token.text, " in this statement"), "write the value itself");
+    }
+    const bool is_close = token.IsSymbol(",") || token.IsSymbol(")") ||
+                          (!token.has_space && (token.IsSymbol("(") || token.IsSymbol(".")));
+    const bool follows_close = sql.empty() || sql.back() == '(' ||
+                               (sql.back() == '.' && token.IsName() && !token.has_space);
+    if (!is_close && !follows_close) sql.push_back(' ');
+    if (token.kind == Token::kBlob || token.kind == Token::kHex) {
+      sql += QuoteBytes(token.text);
+    } else if (token.kind == Token::kName || token.kind == Token::kText) {
+      sql += token.kind == Token::kName ? QuoteName(token.text) : QuoteText(token.text);
+    } else {
+      sql += token.text;
+    }
+  }
+  return sql;
+}
+
+void SqlWriter::Append(std::string_view text) {
+  if (!cursor_.ok()) return;
+  const size_t size = sql_.size() + text.size();
+  if (size > memory_.bytes()) cursor_.Fail(memory_.Resize(size + size / 4));
+  if (cursor_.ok()) sql_ += text;
+}
+
+void SqlWriter::Name(std::string_view name) {
+  const bool is_plain = !name.empty() && name[0] != '$' && (name[0] < '0' || name[0] > '9') &&
+                        (name[0] & 0x80) == 0 && std::ranges::all_of(name, IsWordChar) &&
+                        sqlite3_keyword_check(name.data(), static_cast<int>(name.size())) == 0 &&
+                        !EqualsIgnoringCase(name, "TRUE") && !EqualsIgnoringCase(name, "FALSE");
+  is_plain ? Append(name) : Append(QuoteName(name));
+}
+
+void SqlWriter::Names(const std::vector<std::string_view>& names) {
+  if (names.empty()) return;
+  Write(" (");
+  List(names, [this](std::string_view name) { Name(name); });
+  Write(")");
+}
+
+void SqlWriter::Clause(std::string_view keyword, const std::optional<Expr>& condition) {
+  if (!condition.has_value()) return;
+  Write(" ", keyword, " ");
+  Print(*condition);
+}
+
+void SqlWriter::WarnOfSetting(std::string_view what) {
+  warning_ = Text(what,
+                  " has SQLite's meaning, because mysql_semantics is off: for MySQL's, run "
+                  "`sextant database set mysql_semantics=on`");
+}
+
+Rendered SqlWriter::TakeRendered() {
+  Rendered rendered{
+      .sql = TakeSql(), .parameters = cursor_.parameters(), .hidden = std::move(cursor_.hidden())};
+  for (const Hidden& hidden : rendered.hidden) rendered.hidden_bytes += BytesOf(hidden);
+  return rendered;
+}
+
+}  // namespace sextant::mysql

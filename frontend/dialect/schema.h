@@ -1,0 +1,33 @@
+// Schema: what a translation knows of the tables. Only a compute node has one.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace sextant::mysql {
+
+struct ColumnInfo {
+  std::string name;
+  std::string type;           // as MySQL declares it, such as decimal(10,2)
+  std::string default_sql;    // empty: it has none
+  std::string on_update_sql;  // of ON UPDATE CURRENT_TIMESTAMP
+  bool ignores_case = false;
+  bool is_rowid = false;
+  bool is_generated = false;
+};
+
+struct TableInfo {
+  std::vector<ColumnInfo> columns;
+  bool has_rowid = true;
+};
+
+class Schema {
+ public:
+  virtual ~Schema() = default;
+  // A table or view, or null. It is valid until the translation ends.
+  virtual const TableInfo* Find(std::string_view name) = 0;
+  virtual bool has_mysql_semantics() const = 0;
+};
+
+}  // namespace sextant::mysql

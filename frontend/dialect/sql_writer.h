@@ -1,0 +1,169 @@
+// SqlWriter: writes trees, whose types are resolved, as SQLite's SQL with MySQL's meaning.
+//
+// Errors go to the cursor that the tree came from.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "common/sql/memory_budget.h"
+#include "frontend/dialect/cursor.h"
+#include "frontend/dialect/functions.h"
+#include "frontend/dialect/schema.h"
+#include "frontend/dialect/tree.h"
+
+namespace sextant::mysql {
+
+class SqlWriter {
+ public:
+  // SQLite's precedences.
+  enum Binding {
+    kLoosest,
+    kOr,
+    kAnd,
+    kNot,
+    kEquality,
+    kOrder,
+    kBits,
+    kSum,
+    kProduct,
+    kPipes,
+    kCollate,
+    kSign,
+    kAtom
+  };
+
+  // `schema` may be null. A definition is kept as text, so it cannot have parameters.
+  SqlWriter(Cursor& cursor, Schema* schema, bool is_definition)
+      : cursor_(cursor),
+        schema_(schema),
+        is_definition_(is_definition),
+        has_semantics_(schema != nullptr && schema->has_mysql_semantics()) {}
+
+  template <typename... Parts>
+  void Write(const Parts&... parts) {
+    (Append(parts), ...);
+  }
+  void Name(std::string_view name);
+  // " (a, b)", or nothing.
+  void Names(const std::vector<std::string_view>& names);
+  void TableName(const Source& source);
+  // In parentheses if it binds more loosely than its place needs.
+  void Print(const Expr& expr, Binding place = kLoosest);
+  void Print(const Select& select);
+  void Print(const With& with);
+  void Print(const Limits& limits);
+  void Print(const std::vector<Source>& sources);
+  void Print(const std::vector<ResultColumn>& columns);
+  // " WHERE condition", or nothing.
+  void Clause(std::string_view keyword, const std::optional<Expr>& condition);
+  // A value that is written to this column, which may be null.
+  void Stored(const Expr& value, const ColumnInfo* column);
+  // Later references to the column mean this value, as within MySQL's SET.
+  void StoredAndRemembered(const Expr& value, const Expr& target);
+  void Remembered(const Source& table, const ColumnInfo& column);
+
+  template <typename Items, typename PrintOne>
+  void List(const Items& items, PrintOne print, std::string_view separator = ", ") {
+    std::string_view before;
+    for (const auto& item : items) {
+      Write(std::exchange(before, separator));
+      print(item);
+    }
+  }
+
+  // From here on VALUES(a) and `alias`.a name the row that could not be inserted.
+  void BeginUpsert(std::string_view alias) { upsert_alias_ = alias; }
+  void ForgetAssignments() { remembered_.clear(); }
+  void NeedSchema() { needs_schema_ = true; }
+
+  bool has_semantics() const { return has_semantics_; }
+  // Whether a schema or mysql_semantics could change the SQL or the types of its results.
+  bool needs_schema() const { return needs_schema_; }
+  const std::string& warning() const { return warning_; }
+  size_t used_slots() const { return next_slot_; }
+  std::string TakeSql() { return std::move(sql_); }
+  // With the values that the cursor has numbered.
+  Rendered TakeRendered();
+
+ private:
+  void Append(std::string_view text);
+  template <typename PrintInside>
+  void Enclosed(bool is_needed, PrintInside print) {
+    Write(is_needed ? "(" : "");
+    print();
+    Write(is_needed ? ")" : "");
+  }
+  void WarnOfSetting(std::string_view what);
+
+  // print_expression.cc
+  void Literal(const Expr& expr);
+  void Slot(const Expr& expr);
+  void Column(const Expr& expr);
+  void Unary(const Expr& expr, Binding place);
+  void Binary(const Expr& expr, Binding place);
+  void Case(const Expr& expr);
+  void Cast(const Expr& expr);
+  void Arithmetic(const Expr& expr, Binding place, bool is_rounded = true);
+  bool IsExactArithmetic(const Expr& expr) const;
+  void DateSum(const Expr& date, const Expr& amount, bool subtracts);
+  void AsNumber(const Expr& expr, Binding place = kLoosest);
+  void AsText(const Expr& expr, Binding place = kLoosest);
+  void AsJson(const Expr& expr);
+  // A value that is sorted or grouped by.
+  void AsKey(const Expr& expr);
+
+  // print_comparison.cc
+  void Comparison(const Expr& expr);
+  void In(const Expr& expr);
+  void Like(const Expr& expr);
+  void Regexp(const Expr& text, const Expr& pattern, bool ignores_case);
+  // One side of a comparison, converted as the other side demands.
+  void Compared(const Expr& expr, const Expr& other, bool is_left);
+  bool IgnoresCase(std::span<const Expr> operands) const;
+
+  // print_call.cc
+  void Call(const Expr& call, Binding place);
+  bool CallByOwnRule(const Expr& call, Binding place);
+  void PlainCall(std::string_view name, const Expr& call);
+  void Template(std::string_view sql, const Expr& call);
+  void Argument(char form, const Expr& call, const Expr& argument, Binding place);
+  void Concat(std::span<const Expr> parts);
+  void GroupConcat(const Expr& call);
+  void ContainsPath(const Expr& call);
+  void CheckJsonPath(const Expr& path);
+  void CallSuffix(const Expr& call);
+
+  // print_select.cc
+  void Core(const SelectCore& core);
+  void PrintSource(const Source& source);
+  void PrintWindow(const Window& window);
+  void OrderBy(const std::vector<Ordering>& order, bool is_of_compound = false);
+  void LimitClause(const Limits& limits);
+
+  Cursor& cursor_;
+  Schema* const schema_;
+  const bool is_definition_;
+  const bool has_semantics_;
+  std::string sql_;
+  sql::MemoryReservation memory_;  // of sql_
+  size_t next_slot_ = 0;
+  bool numbers_slots_ = false;  // the text under way may be written again
+  bool needs_schema_ = false;
+  std::string warning_;
+  std::optional<std::string_view> upsert_alias_;
+  int queries_ = 0;  // that are being written
+  struct Assigned {
+    size_t begin, size;  // in sql_
+    int queries;
+  };
+  std::map<std::pair<const Source*, const ColumnInfo*>, Assigned> remembered_;
+};
+
+}  // namespace sextant::mysql

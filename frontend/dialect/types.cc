@@ -1,0 +1,371 @@
+// See types.h.
+#include "frontend/dialect/types.h"
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+#include "common/base/text.h"
+#include "frontend/dialect/functions.h"
+
+namespace sextant::mysql {
+namespace {
+
+constexpr size_t kMaxColumns = 2000;  // of a result in SQLite
+constexpr size_t kMaxSteps = 100'000'000;
+constexpr int kMaxScale = 30;
+constexpr int kDivisionScale = 4;  // MySQL's div_precision_increment
+
+// By how the name begins. The first that fits counts.
+constexpr std::pair<std::string_view, ValueType::Kind> kTypeNames[] = {
+    {"INT", ValueType::kInteger},        {"BIGINT", ValueType::kInteger},
+    {"TINYINT", ValueType::kInteger},    {"SMALLINT", ValueType::kInteger},
+    {"MEDIUMINT", ValueType::kInteger},  {"BOOL", ValueType::kInteger},
+    {"SIGNED", ValueType::kInteger},     {"UNSIGNED", ValueType::kInteger},
+    {"YEAR", ValueType::kInteger},       {"BIT", ValueType::kInteger},
+    {"VARCHAR", ValueType::kText},       {"CHAR", ValueType::kText},
+    {"NCHAR", ValueType::kText},         {"TEXT", ValueType::kText},
+    {"TINYTEXT", ValueType::kText},      {"MEDIUMTEXT", ValueType::kText},
+    {"LONGTEXT", ValueType::kText},      {"ENUM", ValueType::kText},
+    {"SET", ValueType::kText},           {"UUID", ValueType::kText},
+    {"DEC", ValueType::kDecimal},        {"NUMERIC(", ValueType::kDecimal},
+    {"DOUBLE", ValueType::kDouble},      {"FLOAT", ValueType::kDouble},
+    {"REAL", ValueType::kDouble},        {"DATETIME", ValueType::kDateTime},
+    {"TIMESTAMP", ValueType::kDateTime}, {"DATE", ValueType::kDate},
+    {"TIME", ValueType::kTime},          {"JSON", ValueType::kJson},
+    {"BINARY", ValueType::kBytes},       {"VARBINARY", ValueType::kBytes},
+    {"BLOB", ValueType::kBytes},         {"TINYBLOB", ValueType::kBytes},
+    {"MEDIUMBLOB", ValueType::kBytes},   {"LONGBLOB", ValueType::kBytes}};
+
+uint8_t Scale(size_t digits) { return static_cast<uint8_t>(std::min<size_t>(digits, kMaxScale)); }
+
+ValueType TypeOfNumber(std::string_view text) {
+  if (text.find_first_of("eE") != std::string_view::npos) return {ValueType::kDouble};
+  const size_t point = text.find('.');
+  if (point == std::string_view::npos) return {ValueType::kInteger};
+  return {ValueType::kDecimal, Scale(text.size() - point - 1)};
+}
+
+ValueType TypeOfArithmetic(const Expr& expr) {
+  const ValueType a = NumericType(expr.args[0]), b = NumericType(expr.args[1]);
+  if (a.kind == ValueType::kDouble || b.kind == ValueType::kDouble) return {ValueType::kDouble};
+  if (!a.is_exact() || !b.is_exact()) return {};
+  if (expr.text == "/") return {ValueType::kDecimal, Scale(a.scale + kDivisionScale)};
+  return {std::max({a.kind, b.kind, ValueType::kInteger}),
+          expr.text == "*" ? Scale(a.scale + b.scale) : std::max(a.scale, b.scale)};
+}
+
+ValueType TypeOfBinary(const Expr& expr) {
+  const std::string_view name = expr.text;
+  const Expr &left = expr.args[0], &right = expr.args[1];
+  if (right.kind == Expr::kInterval) return TypeOfDateSum(left, right.text);
+  if (left.kind == Expr::kInterval) return TypeOfDateSum(right, left.text);
+  if (name == "+" || name == "-" || name == "*" || name == "/" || name == "%")
+    return TypeOfArithmetic(expr);
+  if (name == "->") return {ValueType::kJson};
+  if (name == "->>") return {ValueType::kText, 0, ValueType::kMindsCase};
+  if (name == "||")
+    return {ValueType::kText, 0, std::max(left.type.collation, right.type.collation)};
+  const bool is_integer =
+      name == "DIV" || name == "&" || name == "|" || name == "^" || name == "<<" || name == ">>";
+  return {is_integer ? ValueType::kInteger : ValueType::kBoolean};
+}
+
+ValueType TypeOfCase(const Expr& expr) {
+  ValueType type = expr.args.back().type;
+  for (size_t i = expr.text.empty() ? 1 : 2; i < expr.args.size(); i += 2)
+    type = Merge(type, expr.args[i].type);
+  return type;
+}
+
+void Rename(const std::vector<std::string_view>& names, TypedColumns* columns) {
+  for (size_t i = 0; i < std::min(names.size(), columns->size()); ++i)
+    (*columns)[i].name = names[i];
+}
+
+}  // namespace
+
+ValueType TypeNamed(std::string_view declared) {
+  const auto* const found = std::ranges::find_if(kTypeNames, [&](const auto& name) {
+    return EqualsIgnoringCase(declared.substr(0, name.first.size()), name.first);
+  });
+  if (found == std::end(kTypeNames)) return {};
+  ValueType type{found->second};
+  const bool has_fraction = type.kind == ValueType::kDateTime || type.kind == ValueType::kTime;
+  const size_t before = declared.find(has_fraction ? '(' : ',');
+  if ((has_fraction || type.kind == ValueType::kDecimal) && before != std::string_view::npos) {
+    const size_t digits = std::min(declared.find_first_not_of(' ', before + 1), declared.size());
+    std::from_chars(declared.begin() + digits, declared.end(), type.scale);
+    type.scale = std::min<uint8_t>(type.scale, has_fraction ? 6 : kMaxScale);
+  }
+  if (type.kind == ValueType::kBytes) type.collation = ValueType::kExplicitlyBinary;
+  return type;
+}
+
+// Without the setting a column may hold any value, and nothing is rounded.
+std::string DeclaredType(ValueType type, bool has_mysql_semantics) {
+  switch (type.kind) {
+    case ValueType::kBoolean:
+    case ValueType::kInteger:
+      return has_mysql_semantics ? "BIGINT" : "";
+    case ValueType::kDecimal:
+      if (has_mysql_semantics) return Text("DECIMAL(65,", int{type.scale}, ")");
+      return type.scale > 0 ? "DOUBLE" : "";
+    case ValueType::kDouble:
+      return has_mysql_semantics ? "DOUBLE" : "";
+    case ValueType::kText:
+      return has_mysql_semantics ? "VARCHAR" : "";
+    case ValueType::kBytes:
+      return has_mysql_semantics ? "VARBINARY BLOB" : "";
+    case ValueType::kJson:
+      return has_mysql_semantics ? "JSON TEXT" : "";
+    case ValueType::kDate:
+      return "DATE";
+    case ValueType::kDateTime:
+      return Text("DATETIME(", int{type.scale}, ")");
+    case ValueType::kTime:
+      return Text("TIME(", int{type.scale}, ")");
+    default:
+      return "";
+  }
+}
+
+ValueType Merge(ValueType a, ValueType b) {
+  if (a.kind == ValueType::kNull || b.kind == ValueType::kNull)
+    return a.kind == ValueType::kNull ? b : a;
+  if (a.kind == ValueType::kUnknown || b.kind == ValueType::kUnknown) return {};
+  ValueType both{std::max(a.kind, b.kind), std::max(a.scale, b.scale),
+                 std::max(a.collation, b.collation)};
+  if (a.kind == b.kind || (a.is_number() && b.is_number()) || (a.is_date() && b.is_date()))
+    return both;
+  const bool has_bytes = a.kind == ValueType::kBytes || b.kind == ValueType::kBytes;
+  return {has_bytes ? ValueType::kBytes : ValueType::kText, 0, both.collation};
+}
+
+ValueType NumericType(const Expr& expr) {
+  const ValueType type = expr.type;
+  if (expr.kind == Expr::kHex || type.kind == ValueType::kNull) return {ValueType::kInteger};
+  if (type.is_date() || type.kind == ValueType::kTime) {
+    return {type.scale > 0 ? ValueType::kDecimal : ValueType::kInteger, type.scale};
+  }
+  return type.is_number() || type.kind == ValueType::kUnknown ? type
+                                                              : ValueType{ValueType::kDouble};
+}
+
+void Typer::Spend(size_t steps) {
+  steps_ += steps;
+  if (steps_ <= kMaxSteps) return;
+  cursor_.Fail(absl::InvalidArgumentError(
+      "the statement has too many names among too many columns; split it"));
+}
+
+void Typer::Add(std::vector<Visible>* to, Visible visible) {
+  Spend(visible.columns.size());
+  cursor_.Fail(memory_.Grow(visible.columns.size() * sizeof(TypedColumn)));
+  if (cursor_.ok()) to->push_back(std::move(visible));
+}
+
+const TableInfo* Typer::Find(const Source& source) const {
+  const bool is_ours = source.database.empty() || EqualsIgnoringCase(source.database, "main") ||
+                       EqualsIgnoringCase(source.database, "temp");
+  return schema_ != nullptr && is_ours && !source.name.empty() ? schema_->Find(source.name)
+                                                               : nullptr;
+}
+
+void Typer::Declare(std::string_view name, const TableInfo& table, const Source* source) {
+  Visible visible{.name = name, .source = source};
+  visible.columns.reserve(table.columns.size());
+  for (const ColumnInfo& column : table.columns) {
+    ValueType type = TypeNamed(column.type);
+    type.collation = std::max(
+        type.collation, column.ignores_case ? ValueType::kIgnoresCase : ValueType::kMindsCase);
+    if (type.kind != ValueType::kText && type.kind != ValueType::kBytes)
+      type.collation = ValueType::kOfLiteral;
+    visible.columns.push_back({column.name, type, &column});
+  }
+  Add(&tables_, std::move(visible));
+}
+
+void Typer::Declare(const With& with) {
+  for (const CommonTable& table : with.tables) {
+    // Within its own definition it hides a table of that name, and its types are not known yet.
+    if (with.is_recursive) Add(&common_tables_, {table.name});
+    TypedColumns columns = Resolve(*table.select);
+    Rename(table.columns, &columns);
+    Add(&common_tables_, {table.name, std::move(columns)});
+  }
+}
+
+void Typer::Declare(const std::vector<Source>& sources) {
+  for (const Source& source : sources) {
+    if (!cursor_.ok()) return;
+    Declare(source.nested);
+    if (source.arguments.has_value()) {
+      for (const Expr& argument : *source.arguments) Resolve(argument);
+    }
+    Spend(common_tables_.size());
+    const auto common =
+        std::find_if(common_tables_.rbegin(), common_tables_.rend(), [&](const Visible& table) {
+          return source.database.empty() && EqualsIgnoringCase(table.name, source.name);
+        });
+    if (source.select != nullptr) {
+      TypedColumns columns = Resolve(*source.select);
+      Rename(source.columns, &columns);
+      Add(&tables_, {source.alias, std::move(columns), &source});
+    } else if (common != common_tables_.rend()) {
+      Add(&tables_, {source.visible_name(), common->columns, &source});
+    } else if (const TableInfo* const table = Find(source)) {
+      Declare(source.visible_name(), *table, &source);
+    } else if (source.nested.empty()) {
+      Add(&tables_, {source.visible_name(), {}, &source});
+    }
+    if (source.on.has_value()) Resolve(*source.on);
+  }
+}
+
+void Typer::ResolveColumn(const Expr& expr) {
+  for (auto table = tables_.rbegin(); table != tables_.rend() && cursor_.ok(); ++table) {
+    Spend(1);
+    if (!expr.table.empty() && !EqualsIgnoringCase(table->name, expr.table)) continue;
+    Spend(table->columns.size());
+    for (const TypedColumn& column : table->columns) {
+      if (!EqualsIgnoringCase(column.name, expr.text)) continue;
+      expr.type = column.type;
+      expr.column = column.info;
+      expr.source = table->source;
+      return;
+    }
+    if (expr.table.empty()) continue;
+    expr.source = table->source;
+    return;
+  }
+}
+
+ValueType Typer::TypeOf(const Expr& expr) {
+  switch (expr.kind) {
+    case Expr::kNull:
+      return {ValueType::kNull};
+    case Expr::kNumber:
+      return TypeOfNumber(expr.text);
+    case Expr::kText:
+      return {ValueType::kText};
+    case Expr::kBlob:
+    case Expr::kHex:
+      return {ValueType::kBytes, 0, ValueType::kExplicitlyBinary};
+    case Expr::kBoolean:
+    case Expr::kBetween:
+    case Expr::kIn:
+      return {ValueType::kBoolean};
+    case Expr::kUnary:
+      if (expr.text == "BINARY") return {ValueType::kText, 0, ValueType::kExplicitlyBinary};
+      if (expr.text == "-" || expr.text == "+")
+        return Merge(NumericType(expr.args[0]), {ValueType::kInteger});
+      return {expr.text == "NOT" ? ValueType::kBoolean : ValueType::kInteger};
+    case Expr::kBinary:
+      return TypeOfBinary(expr);
+    case Expr::kCase:
+      return TypeOfCase(expr);
+    case Expr::kCast:
+      return TypeOfCast(expr);
+    case Expr::kCollate:
+      return {expr.args[0].type.kind, expr.args[0].type.scale,
+              SqliteCollation(expr.text) == "BINARY" ? ValueType::kExplicitlyBinary
+                                                     : ValueType::kIgnoresCase};
+    case Expr::kCall:
+      return TypeOfCall(expr, schema_ != nullptr && schema_->has_mysql_semantics());
+    default:
+      return {};
+  }
+}
+
+void Typer::Resolve(const Expr& expr) {
+  if (!cursor_.ok()) return;
+  if (expr.kind == Expr::kColumn) return ResolveColumn(expr);
+  for (const Expr& arg : expr.args) Resolve(arg);
+  expr.type = TypeOf(expr);
+  if (expr.select != nullptr) {
+    const TypedColumns columns = Resolve(*expr.select);
+    if (expr.text == "EXISTS") expr.type = {ValueType::kBoolean};
+    if (expr.kind == Expr::kSubquery && expr.text.empty() && columns.size() == 1)
+      expr.type = columns[0].type;
+  }
+  if (expr.clauses == nullptr) return;
+  for (const Ordering& key : expr.clauses->order) Resolve(key.value);
+  if (expr.clauses->filter.has_value()) Resolve(*expr.clauses->filter);
+  if (expr.clauses->over.has_value()) Resolve(*expr.clauses->over);
+}
+
+void Typer::Resolve(const Window& window) {
+  for (const Expr& key : window.partition) Resolve(key);
+  for (const Ordering& key : window.order) Resolve(key.value);
+}
+
+void Typer::Resolve(const Limits& limits) {
+  for (const Ordering& key : limits.order) Resolve(key.value);
+  if (limits.limit.has_value()) Resolve(*limits.limit);
+  if (limits.offset.has_value()) Resolve(*limits.offset);
+}
+
+// Empty if a star stands for columns that are not known.
+TypedColumns Typer::Resolve(const std::vector<ResultColumn>& columns) {
+  TypedColumns result;
+  bool is_known = true;
+  for (const ResultColumn& column : columns) {
+    const Expr& value = column.value;
+    if (value.kind != Expr::kStar) {
+      Resolve(value);
+      result.push_back(
+          {column.alias.value_or(value.kind == Expr::kColumn ? value.text : column.source),
+           value.type, value.column});
+      continue;
+    }
+    Spend(tables_.size());
+    for (size_t i = own_tables_; i < tables_.size() && is_known && cursor_.ok(); ++i) {
+      const Visible& table = tables_[i];
+      if (!value.table.empty() && !EqualsIgnoringCase(table.name, value.table)) continue;
+      const bool is_merged = value.table.empty() && table.source != nullptr &&
+                             (table.source->is_natural || !table.source->using_columns.empty());
+      is_known = !table.columns.empty() && !is_merged && result.size() < kMaxColumns;
+      result.insert(result.end(), table.columns.begin(), table.columns.end());
+    }
+  }
+  return is_known ? result : TypedColumns();
+}
+
+TypedColumns Typer::Resolve(const SelectCore& core, const Limits* limits) {
+  const size_t outer = std::exchange(own_tables_, tables_.size());
+  Declare(core.from);
+  TypedColumns columns = core.nested != nullptr ? Resolve(*core.nested) : Resolve(core.columns);
+  for (const std::vector<Expr>& row : core.rows) {
+    for (const Expr& value : row) Resolve(value);
+  }
+  if (core.where.has_value()) Resolve(*core.where);
+  for (const Window& window : core.windows) Resolve(window);
+  for (const Expr& key : core.group) Resolve(key);
+  if (core.having.has_value() || (limits != nullptr && !limits->order.empty())) {
+    Add(&tables_, {"", columns});  // these clauses see the aliases
+  }
+  if (core.having.has_value()) Resolve(*core.having);
+  if (limits != nullptr) Resolve(*limits);
+  tables_.resize(std::exchange(own_tables_, outer));
+  return columns;
+}
+
+TypedColumns Typer::Resolve(const Select& select) {
+  const size_t outer = common_tables_.size();
+  Declare(select.with);
+  TypedColumns columns =
+      Resolve(select.cores[0], select.cores.size() == 1 ? &select.limits : nullptr);
+  for (size_t i = 1; i < select.cores.size() && cursor_.ok(); ++i) {
+    const TypedColumns more = Resolve(select.cores[i], nullptr);
+    Spend(columns.size());
+    for (size_t k = 0; k < columns.size(); ++k) {
+      columns[k] = {columns[k].name,
+                    k < more.size() ? Merge(columns[k].type, more[k].type) : ValueType()};
+    }
+  }
+  common_tables_.resize(outer);
+  return columns;
+}
+
+}  // namespace sextant::mysql
