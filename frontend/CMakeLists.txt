@@ -1,24 +1,33 @@
 # Protocols by which programs in any language reach SQL.
 find_package(Boost 1.74 REQUIRED) # headers: Asio, Beast
 
+# sextant_dialect: MySQL's SQL as SQLite's.
+sextant_library(sextant_dialect
+                SOURCES dialect/cursor.cc dialect/data_statements.cc dialect/database_translator.cc dialect/functions.cc
+                        dialect/lexer.cc dialect/parse_expression.cc dialect/parse_select.cc dialect/print_call.cc
+                        dialect/print_comparison.cc dialect/print_expression.cc dialect/print_select.cc
+                        dialect/printer.cc dialect/tokens.cc dialect/translate.cc dialect/types.cc
+
+                        dialect/catalog.cc dialect/definitions.cc
+
+                        dialect/session_commands.cc dialect/variables.cc
+                DEPS sextant_schema sextant_sql_text sextant_sql_memory SQLite::SQLite3 absl::strings absl::statusor)
+sextant_test(dialect_test WHOLE SOURCES dialect/dialect_test.cc dialect/dialect_limits_test.cc
+             DEPS sextant_dialect sextant_newer_functions)
+
 # sextant_protocols: all of them without I/O; what clients ask as SQL, and what it answers in their words.
 sextant_library(sextant_protocols
                 SOURCES hrana/batch_run.cc hrana/cursor.cc hrana/errors.cc hrana/pipeline.cc hrana/request.cc
                         hrana/result_text.cc hrana/stream.cc hrana/values.cc
-                        mysql/conversation.cc dialect/catalog.cc dialect/definitions.cc
-                        dialect/cursor.cc dialect/data_statements.cc dialect/functions.cc dialect/lexer.cc
-                        dialect/parse_expression.cc dialect/parse_select.cc dialect/print_call.cc
-                        dialect/print_comparison.cc dialect/print_expression.cc dialect/print_select.cc
-                        dialect/printer.cc dialect/tokens.cc dialect/translate.cc dialect/types.cc
-                        dialect/variables.cc mysql/errors.cc mysql/login.cc mysql/parameters.cc mysql/rows.cc
-                        dialect/session_commands.cc mysql/process_list.cc
+                        mysql/conversation.cc mysql/errors.cc mysql/login.cc mysql/parameters.cc mysql/rows.cc
+                        mysql/process_list.cc
                         mysql/statement_runner.cc mysql/statements.cc mysql/wire.cc
                         planetscale/message.cc planetscale/result.cc json_document.cc
-                DEPS sextant_access sextant_sessions sextant_sql_text sextant_sql_memory sextant_run sextant_json
+                DEPS sextant_access sextant_dialect sextant_sessions sextant_sql_text sextant_sql_memory sextant_run sextant_json
                      SQLite::SQLite3 absl::strings absl::statusor)
 sextant_test(protocols_test WHOLE
-             SOURCES hrana/pipeline_test.cc hrana/request_test.cc hrana/values_test.cc dialect/dialect_test.cc
-                     mysql/statements_test.cc dialect/dialect_limits_test.cc json_document_test.cc planetscale/message_test.cc
+             SOURCES hrana/pipeline_test.cc hrana/request_test.cc hrana/values_test.cc
+                     mysql/statements_test.cc json_document_test.cc planetscale/message_test.cc
                      planetscale/result_test.cc
              DEPS sextant_protocols sextant_sql_testing)
 

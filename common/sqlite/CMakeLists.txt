@@ -6,6 +6,6 @@ sextant_library(sextant_mysql_functions
                 DEPS sextant_base sextant_json sextant_sql_memory sextant_sql_text SQLite::SQLite3 OpenSSL::Crypto absl::str_format absl::time)
 # sextant_newer_functions: those of later releases of SQLite, for every connection to a user's database.
 sextant_library(sextant_newer_functions SOURCES builtin_functions.cc newer_functions.cc
-                DEPS sextant_base sextant_sql_text SQLite::SQLite3 absl::str_format absl::time)
+                DEPS sextant_base sextant_mysql_functions sextant_sql_text SQLite::SQLite3 absl::str_format absl::time)
 sextant_test(sqlite_test WHOLE SOURCES newer_functions_test.cc read_ahead_test.cc
              DEPS sextant_newer_functions sextant_sql_testing)

@@ -23,7 +23,8 @@ Decimal::Decimal(const Value& value) {
     digits_ = *whole;
   } else if (const auto* const real = std::get_if<double>(&value)) {
     char text[32];
-    Parse(std::string(text, std::to_chars(text, std::end(text), *real, std::chars_format::scientific).ptr));
+    Parse(std::string(
+        text, std::to_chars(text, std::end(text), *real, std::chars_format::scientific).ptr));
     is_exact_ = CountDigits() <= kDoubleDigits;
     has_overflowed_ = !std::isfinite(*real);
   } else {
@@ -49,7 +50,8 @@ void Decimal::Parse(const std::string& text) {
     }
   }
   int64_t exponent = exponent_;
-  if (*at == 'e' || *at == 'E') exponent += std::clamp<int64_t>(std::strtoll(at + 1, nullptr, 10), -kMaxExponent, kMaxExponent);
+  if (*at == 'e' || *at == 'E')
+    exponent += std::clamp<int64_t>(std::strtoll(at + 1, nullptr, 10), -kMaxExponent, kMaxExponent);
   exponent_ = static_cast<int>(std::clamp<int64_t>(exponent, -kMaxExponent, kMaxExponent));
   if (is_negative) digits_ = -digits_;
   Normalize();
@@ -95,10 +97,13 @@ void Decimal::Apply(char operation, Decimal other) {
   } else if (operation == '%') {
     digits_ %= other.digits_;
   } else {
-    has_overflowed_ = __builtin_add_overflow(digits_, operation == '+' ? other.digits_ : -other.digits_, &digits_);
+    has_overflowed_ = __builtin_add_overflow(
+        digits_, operation == '+' ? other.digits_ : -other.digits_, &digits_);
   }
   // Room for the next product.
-  if (!is_exact_) Round(CountDigits() > kQuotientDigits ? kQuotientDigits - CountDigits() - exponent_ : kMaxExponent);
+  if (!is_exact_)
+    Round(CountDigits() > kQuotientDigits ? kQuotientDigits - CountDigits() - exponent_
+                                          : kMaxExponent);
   if (exponent_ != 0) Normalize();
 }
 
@@ -125,7 +130,8 @@ std::optional<Value> Decimal::ToValue() const {
   if (excess > 0) number.Round(-number.exponent_ - excess);
   const std::string text = Text(static_cast<int64_t>(number.digits_), "e", number.exponent_);
   double real = 0;
-  if (std::from_chars(text.data(), text.data() + text.size(), real).ec != std::errc()) return std::nullopt;
+  if (std::from_chars(text.data(), text.data() + text.size(), real).ec != std::errc())
+    return std::nullopt;
   return real;
 }
 

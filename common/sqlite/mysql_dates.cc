@@ -19,8 +19,9 @@ struct Unit {
   int64_t micros, months = 0;
 };
 // A unit such as DAY_SECOND has all from its first to its last.
-constexpr Unit kUnits[] = {{"YEAR", 0, 12}, {"MONTH", 0, 1}, {"DAY", kDay}, {"HOUR", kHour}, {"MINUTE", kMinute},
-                           {"SECOND", kSecond}, {"MICROSECOND", 1}, {"WEEK", 7 * kDay}, {"QUARTER", 0, 3}};
+constexpr Unit kUnits[] = {{"YEAR", 0, 12},    {"MONTH", 0, 1},     {"DAY", kDay},
+                           {"HOUR", kHour},    {"MINUTE", kMinute}, {"SECOND", kSecond},
+                           {"MICROSECOND", 1}, {"WEEK", 7 * kDay},  {"QUARTER", 0, 3}};
 
 // Empty if there is no such unit; the call has failed then.
 std::span<const Unit> UnitsAt(Call& call, size_t i) {
@@ -39,7 +40,8 @@ Value TextOrNull(std::optional<Moment> moment) {
 }
 
 Value Seconds(int64_t micros) {
-  return micros % kSecond == 0 ? Value(micros / kSecond) : Value(static_cast<double>(micros) / kSecond);
+  return micros % kSecond == 0 ? Value(micros / kSecond)
+                               : Value(static_cast<double>(micros) / kSecond);
 }
 
 int64_t UnixEpoch() { return Moment::Of(absl::CivilDay(1970, 1, 1)).micros; }
@@ -47,12 +49,15 @@ int64_t UnixEpoch() { return Moment::Of(absl::CivilDay(1970, 1, 1)).micros; }
 // CAST(value AS kind(digits))
 template <Moment::Kind kKind>
 Value CastMoment(Call& call) {
-  std::optional<Moment> moment = kKind == Moment::kTime ? ParseTime(call.text(0)) : ParseDate(call.text(0));
+  std::optional<Moment> moment =
+      kKind == Moment::kTime ? ParseTime(call.text(0)) : ParseDate(call.text(0));
   if (!moment.has_value()) return {};
   if (kKind == Moment::kDate) return TextOrNull(Moment{kKind, moment->micros});
   if (kKind == Moment::kTime && moment->kind != kKind) moment->micros = moment->time();
-  const auto step = static_cast<int64_t>(std::pow(10, 6 - std::clamp<int64_t>(call.integer(1), 0, 6)));
-  return TextOrNull(Moment{kKind, (moment->micros + (moment->micros < 0 ? -step : step) / 2) / step * step});
+  const auto step =
+      static_cast<int64_t>(std::pow(10, 6 - std::clamp<int64_t>(call.integer(1), 0, 6)));
+  return TextOrNull(
+      Moment{kKind, (moment->micros + (moment->micros < 0 ? -step : step) / 2) / step * step});
 }
 
 struct Interval {
@@ -76,7 +81,8 @@ std::optional<Interval> ParseInterval(std::string_view text, std::span<const Uni
   Interval interval;
   for (size_t i = 0; i < parts.size(); ++i) {
     const Unit& unit = units[units.size() - parts.size() + i];
-    const long double count = sign * (unit.micros == 1 ? TakeFraction(&parts[i]) : TakeNumber(&parts[i], 18));
+    const long double count =
+        sign * (unit.micros == 1 ? TakeFraction(&parts[i]) : TakeNumber(&parts[i], 18));
     interval.micros += count * unit.micros;
     interval.months += count * unit.months;
   }
@@ -93,19 +99,23 @@ Value AddInterval(Call& call) {
   if (!(std::abs(interval->months) < 120'000 && std::abs(interval->micros) < 4e17)) return {};
   const int64_t sign = call.integer(3) < 0 ? -1 : 1;
   if (interval->months != 0 && moment->kind != Moment::kTime) {
-    const absl::CivilMonth month = absl::CivilMonth(moment->day()) + sign * static_cast<int64_t>(interval->months);
-    const absl::CivilDay day = std::min(absl::CivilDay(month) + (moment->day().day() - 1), absl::CivilDay(month + 1) - 1);
+    const absl::CivilMonth month =
+        absl::CivilMonth(moment->day()) + sign * static_cast<int64_t>(interval->months);
+    const absl::CivilDay day =
+        std::min(absl::CivilDay(month) + (moment->day().day() - 1), absl::CivilDay(month + 1) - 1);
     moment = Moment::Of(day, moment->time(), moment->kind);
   }
   moment->micros += sign * static_cast<int64_t>(interval->micros);
-  if (moment->kind == Moment::kDate && units.back().micros % kDay != 0) moment->kind = Moment::kDateTime;
+  if (moment->kind == Moment::kDate && units.back().micros % kDay != 0)
+    moment->kind = Moment::kDateTime;
   return TextOrNull(moment);
 }
 
 Value AddTime(Call& call) {
   const std::optional<Moment> moment = ParseTime(call.text(0)), time = ParseTime(call.text(1));
   if (!moment.has_value() || !time.has_value() || time->kind != Moment::kTime) return {};
-  return TextOrNull(Moment{std::max(moment->kind, Moment::kDateTime), moment->micros + (call.integer(2) < 0 ? -time->micros : time->micros)});
+  return TextOrNull(Moment{std::max(moment->kind, Moment::kDateTime),
+                           moment->micros + (call.integer(2) < 0 ? -time->micros : time->micros)});
 }
 
 Value SubtractTimes(Call& call) {
@@ -130,8 +140,10 @@ Value CountUnits(Call& call) {
 // (unit or function, value[, mode of weeks])
 Value Extract(Call& call) {
   const std::string_view name = call.text(0);
-  const bool is_of_time = name.starts_with("HOUR") || name.starts_with("MI") || name.starts_with("SECOND") || name == "TIME_TO_SEC";
-  const std::optional<Moment> moment = is_of_time ? ParseTime(call.text(1)) : ParseDate(call.text(1));
+  const bool is_of_time = name.starts_with("HOUR") || name.starts_with("MI") ||
+                          name.starts_with("SECOND") || name == "TIME_TO_SEC";
+  const std::optional<Moment> moment =
+      is_of_time ? ParseTime(call.text(1)) : ParseDate(call.text(1));
   if (!moment.has_value()) return {};
   const absl::CivilDay day = moment->day();
   const int64_t time = moment->time(), mode = call.size() > 2 ? call.integer(2) : 0;
@@ -145,16 +157,27 @@ Value Extract(Call& call) {
   if (name == "DAYOFWEEK") return (DaysSinceMonday(day) + 1) % 7 + 1;
   if (name == "WEEK" || name == "WEEKOFYEAR") return WeekOf(day, name == "WEEK" ? mode : 3).number;
   if (name == "YEARWEEK") return WeekOf(day, mode | 2).year * 100 + WeekOf(day, mode | 2).number;
-  const int64_t fields[] = {day.year(), day.month(), day.day(), time / kHour, time / kMinute % 60, time / kSecond % 60, time % kSecond, 0, 0};
+  const int64_t fields[] = {day.year(),
+                            day.month(),
+                            day.day(),
+                            time / kHour,
+                            time / kMinute % 60,
+                            time / kSecond % 60,
+                            time % kSecond,
+                            0,
+                            0};
   uint64_t digits = 0;
-  for (const Unit& unit : UnitsAt(call, 0)) digits = digits * (unit.micros == 1 ? kSecond : 100) + fields[&unit - kUnits];
+  for (const Unit& unit : UnitsAt(call, 0))
+    digits = digits * (unit.micros == 1 ? kSecond : 100) + fields[&unit - kUnits];
   return static_cast<int64_t>(digits);
 }
 
 template <bool kIsTime>
 Value FormatValue(Call& call) {
   const std::optional<Moment> moment = kIsTime ? ParseTime(call.text(0)) : ParseDate(call.text(0));
-  if (!moment.has_value() || call.text(1).empty() || !call.HasRoomFor(6.0 * static_cast<double>(call.text(1).size()))) return {};
+  if (!moment.has_value() || call.text(1).empty() ||
+      !call.HasRoomFor(6.0 * static_cast<double>(call.text(1).size())))
+    return {};
   return FormatMoment(*moment, call.text(1));
 }
 
@@ -164,7 +187,8 @@ Value FromUnixTime(Call& call) {
 }
 
 Value SecondsToTime(Call& call) {
-  return TextOrNull(Moment{Moment::kTime, std::llround(std::clamp(call.real(0), -1e7, 1e7) * kSecond)});
+  return TextOrNull(
+      Moment{Moment::kTime, std::llround(std::clamp(call.real(0), -1e7, 1e7) * kSecond)});
 }
 
 // Abseil remembers every name that it was asked for, so only those of existing files are passed on.
@@ -173,13 +197,19 @@ std::optional<absl::TimeZone> ZoneNamed(std::string_view name) {
   if (upper == "UTC" || upper == "SYSTEM") return absl::UTCTimeZone();
   if (name.size() <= 6 && name.find(':') != std::string_view::npos) {
     const std::optional<Moment> offset = ParseTime(name.substr(name.starts_with('+') ? 1 : 0));
-    if (!offset.has_value() || offset->kind != Moment::kTime || offset->time() > 14 * kHour) return std::nullopt;
+    if (!offset.has_value() || offset->kind != Moment::kTime || offset->time() > 14 * kHour)
+      return std::nullopt;
     return absl::FixedTimeZone(static_cast<int>(offset->micros / kSecond));
   }
-  const bool is_plain = !name.empty() && absl::ascii_isupper(name[0]) && name.find("//") == std::string_view::npos &&
-                        std::ranges::all_of(name, [](char c) { return absl::ascii_isalnum(c) || c == '/' || c == '_' || c == '-' || c == '+'; });
+  const bool is_plain =
+      !name.empty() && absl::ascii_isupper(name[0]) && name.find("//") == std::string_view::npos &&
+      std::ranges::all_of(name, [](char c) {
+        return absl::ascii_isalnum(c) || c == '/' || c == '_' || c == '-' || c == '+';
+      });
   absl::TimeZone zone;
-  if (is_plain && access(Text("/usr/share/zoneinfo/", name).c_str(), R_OK) == 0 && absl::LoadTimeZone(Text(name), &zone)) return zone;
+  if (is_plain && access(Text("/usr/share/zoneinfo/", name).c_str(), R_OK) == 0 &&
+      absl::LoadTimeZone(Text(name), &zone))
+    return zone;
   return std::nullopt;
 }
 
@@ -190,7 +220,8 @@ Value ConvertZone(Call& call) {
   const absl::CivilSecond before = absl::CivilSecond(moment->day()) + moment->time() / kSecond;
   const absl::CivilSecond after = absl::ToCivilSecond(absl::FromCivil(before, *from), *to);
   const bool is_in_range = moment->micros > UnixEpoch();  // MySQL leaves earlier times as they are
-  return TextOrNull(Moment{Moment::kDateTime, moment->micros + (is_in_range ? (after - before) * kSecond : 0)});
+  return TextOrNull(
+      Moment{Moment::kDateTime, moment->micros + (is_in_range ? (after - before) * kSecond : 0)});
 }
 
 constexpr Definition kDateFunctions[] = {
@@ -205,7 +236,8 @@ constexpr Definition kDateFunctions[] = {
     {"mysql_extract", 2, Extract},
     {"mysql_date_format", 2, FormatValue<false>},
     {"mysql_time_format", 2, FormatValue<true>},
-    {"mysql_str_to_date", 2, [](Call& call) { return TextOrNull(ParseFormatted(call.text(0), call.text(1))); }},
+    {"mysql_str_to_date", 2,
+     [](Call& call) { return TextOrNull(ParseFormatted(call.text(0), call.text(1))); }},
     {"mysql_from_unixtime", 1, FromUnixTime},
     {"mysql_sec_to_time", 1, SecondsToTime},
     {"mysql_convert_tz", 3, ConvertZone},

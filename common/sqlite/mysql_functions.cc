@@ -54,7 +54,8 @@ Value Call::value(size_t i) const {
 }
 
 Value Call::Fail(int number, std::string_view message) {
-  if (!has_failed_) sqlite3_result_error(context_, Text("mysql:", number, " ", message).c_str(), -1);
+  if (!has_failed_)
+    sqlite3_result_error(context_, Text("mysql:", number, " ", message).c_str(), -1);
   has_failed_ = true;
   return {};
 }
@@ -87,10 +88,12 @@ void Call::Return(const Value& result) {
 
 void DefineMysqlFunctions(sqlite3* db) {
   using namespace mysql_functions;
-  for (const auto definitions : {NumberFunctions(), TextFunctions(), DateFunctions(), JsonFunctions()}) {
+  for (const auto definitions :
+       {NumberFunctions(), TextFunctions(), DateFunctions(), JsonFunctions()}) {
     for (const Definition& definition : definitions) {
-      sqlite3_create_function_v2(db, definition.name, -1, SQLITE_UTF8 | SQLITE_INNOCUOUS | SQLITE_DETERMINISTIC,
-                                 const_cast<Definition*>(&definition), Dispatch, nullptr, nullptr, nullptr);
+      sqlite3_create_function_v2(
+          db, definition.name, -1, SQLITE_UTF8 | SQLITE_INNOCUOUS | SQLITE_DETERMINISTIC,
+          const_cast<Definition*>(&definition), Dispatch, nullptr, nullptr, nullptr);
     }
   }
   DefineAggregates(db);

@@ -1,5 +1,5 @@
-// See mysql_call.h: functions of JSON. Their arguments come from SQLite's JSON functions, which have
-// checked them.
+// See mysql_call.h: functions of JSON. Their arguments come from SQLite's JSON functions, which
+// have checked them.
 #include <algorithm>
 #include <nlohmann/json.hpp>
 #include <optional>
@@ -16,7 +16,8 @@ using Json = nlohmann::json;
 
 std::optional<Json> DocumentAt(Call& call, size_t i) {
   constexpr double kNodeBytes = 64;
-  if (!call.HasRoomFor(kNodeBytes * static_cast<double>(MeasureJson(call.text(i)).nodes))) return std::nullopt;
+  if (!call.HasRoomFor(kNodeBytes * static_cast<double>(MeasureJson(call.text(i)).nodes)))
+    return std::nullopt;
   Json document = TryParseJson(call.text(i));
   if (!document.is_discarded()) return document;
   call.Fail(3141, "Invalid JSON text, or one that is nested too deeply");
@@ -53,7 +54,8 @@ Value JsonTypeName(Call& call) {
 
 Value JsonLength(Call& call) {
   const std::optional<Json> document = DocumentAt(call, 0);
-  return document.has_value() && document->is_structured() ? static_cast<int64_t>(document->size()) : 1;
+  return document.has_value() && document->is_structured() ? static_cast<int64_t>(document->size())
+                                                           : 1;
 }
 
 Value JsonKeys(Call& call) {
@@ -71,10 +73,15 @@ bool Contains(const Json& whole, const Json& part, int64_t* steps) {
   if (whole.is_array()) {
     const auto is_within = [&](const Json& wanted) {
       return std::any_of(whole.begin(), whole.end(), [&](const Json& element) {
-        return (!part.is_array() || element.is_array() == wanted.is_array()) ? Contains(element, wanted, steps) : --*steps < 0;
+        return (!part.is_array() || element.is_array() == wanted.is_array())
+                   ? Contains(element, wanted, steps)
+                   : --*steps < 0;
       });
     };
-    return part.is_array() ? std::all_of(part.begin(), part.end(), [&](const Json& one) { return is_within(one) && *steps >= 0; }) : is_within(part);
+    return part.is_array()
+               ? std::all_of(part.begin(), part.end(),
+                             [&](const Json& one) { return is_within(one) && *steps >= 0; })
+               : is_within(part);
   }
   if (!whole.is_object() || !part.is_object()) return whole == part;
   for (const auto& member : part.items()) {
@@ -89,7 +96,9 @@ Value JsonContains(Call& call) {
   if (!whole.has_value() || !part.has_value()) return {};
   int64_t steps = 20'000'000;
   const bool is_contained = Contains(*whole, *part, &steps);
-  if (steps < 0) return call.Fail(1235, "JSON_CONTAINS() of arrays this long is not supported: join json_each() of both");
+  if (steps < 0)
+    return call.Fail(
+        1235, "JSON_CONTAINS() of arrays this long is not supported: join json_each() of both");
   return is_contained ? 1 : 0;
 }
 

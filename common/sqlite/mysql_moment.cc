@@ -17,8 +17,11 @@ namespace {
 constexpr absl::CivilDay kFirstDay(0, 1, 1);
 constexpr int64_t kLongestTime = 839 * kHour - kSecond;
 constexpr std::string_view kDigitCharacters = "0123456789";
-constexpr std::string_view kMonthNames[] = {"January", "February", "March", "April", "May", "June", "July", "August", "September", "October", "November", "December"};
-constexpr std::string_view kDayNames[] = {"Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday", "Sunday"};
+constexpr std::string_view kMonthNames[] = {"January",   "February", "March",    "April",
+                                            "May",       "June",     "July",     "August",
+                                            "September", "October",  "November", "December"};
+constexpr std::string_view kDayNames[] = {"Monday", "Tuesday",  "Wednesday", "Thursday",
+                                          "Friday", "Saturday", "Sunday"};
 
 // Year, month, day, hour, minute, second, microsecond.
 using Fields = std::array<int64_t, 7>;
@@ -41,7 +44,8 @@ std::optional<Moment> FromFields(const Fields& fields, Moment::Kind kind) {
   const int64_t time = hour * kHour + minute * kMinute + second * kSecond + micros;
   if (kind == Moment::kTime) return Moment{kind, time};
   const absl::CivilDay date(year, month, day);
-  return date.month() == month && date.day() == day ? std::optional(Moment::Of(date, time, kind)) : std::nullopt;
+  return date.month() == month && date.day() == day ? std::optional(Moment::Of(date, time, kind))
+                                                    : std::nullopt;
 }
 
 // The position of the name, from 1; -1 if none of them is there.
@@ -56,33 +60,70 @@ int64_t TakeName(std::string_view* text, std::span<const std::string_view> names
 }
 
 std::string Expanded(std::string_view format) {
-  return absl::StrReplaceAll(Text(format), {{"%%", "%%"}, {"%T", "%H:%i:%s"}, {"%r", "%h:%i:%s %p"}});
+  return absl::StrReplaceAll(Text(format),
+                             {{"%%", "%%"}, {"%T", "%H:%i:%s"}, {"%r", "%h:%i:%s %p"}});
 }
 
 std::string FormatPart(Moment moment, char letter) {
   const absl::CivilDay day = moment.day();
   const int64_t time = moment.time(), hour = time / kHour;
-  const auto padded = [](int64_t number, int width = 2) { return absl::StrFormat("%0*d", width, number); };
+  const auto padded = [](int64_t number, int width = 2) {
+    return absl::StrFormat("%0*d", width, number);
+  };
   const int last_digit = day.day() / 10 == 1 ? 0 : day.day() % 10;
   switch (letter) {
-    case 'Y': return padded(day.year(), 4);
-    case 'y': return padded(day.year() % 100);
-    case 'm': case 'c': return padded(day.month(), letter == 'm' ? 2 : 1);
-    case 'd': case 'e': return padded(day.day(), letter == 'd' ? 2 : 1);
-    case 'D': return Text(day.day(), last_digit == 1 ? "st" : last_digit == 2 ? "nd" : last_digit == 3 ? "rd" : "th");
-    case 'j': return padded(absl::GetYearDay(day), 3);
-    case 'M': case 'b': return Text(kMonthNames[day.month() - 1].substr(0, letter == 'b' ? 3 : 9));
-    case 'W': case 'a': return Text(kDayNames[DaysSinceMonday(day)].substr(0, letter == 'a' ? 3 : 9));
-    case 'w': return Text((DaysSinceMonday(day) + 1) % 7);
-    case 'H': case 'k': return padded(hour, letter == 'H' ? 2 : 1);
-    case 'h': case 'I': case 'l': return padded((hour + 11) % 12 + 1, letter == 'l' ? 1 : 2);
-    case 'i': return padded(time / kMinute % 60);
-    case 's': case 'S': return padded(time / kSecond % 60);
-    case 'f': return padded(time % kSecond, 6);
-    case 'p': return hour % 24 < 12 ? "AM" : "PM";
-    case 'U': case 'u': case 'V': case 'v': return padded(WeekOf(day, static_cast<int64_t>(std::string_view("UuVv").find(letter))).number);
-    case 'X': case 'x': return padded(WeekOf(day, letter == 'X' ? 2 : 3).year, 4);
-    default: return {letter};
+    case 'Y':
+      return padded(day.year(), 4);
+    case 'y':
+      return padded(day.year() % 100);
+    case 'm':
+    case 'c':
+      return padded(day.month(), letter == 'm' ? 2 : 1);
+    case 'd':
+    case 'e':
+      return padded(day.day(), letter == 'd' ? 2 : 1);
+    case 'D':
+      return Text(day.day(), last_digit == 1   ? "st"
+                             : last_digit == 2 ? "nd"
+                             : last_digit == 3 ? "rd"
+                                               : "th");
+    case 'j':
+      return padded(absl::GetYearDay(day), 3);
+    case 'M':
+    case 'b':
+      return Text(kMonthNames[day.month() - 1].substr(0, letter == 'b' ? 3 : 9));
+    case 'W':
+    case 'a':
+      return Text(kDayNames[DaysSinceMonday(day)].substr(0, letter == 'a' ? 3 : 9));
+    case 'w':
+      return Text((DaysSinceMonday(day) + 1) % 7);
+    case 'H':
+    case 'k':
+      return padded(hour, letter == 'H' ? 2 : 1);
+    case 'h':
+    case 'I':
+    case 'l':
+      return padded((hour + 11) % 12 + 1, letter == 'l' ? 1 : 2);
+    case 'i':
+      return padded(time / kMinute % 60);
+    case 's':
+    case 'S':
+      return padded(time / kSecond % 60);
+    case 'f':
+      return padded(time % kSecond, 6);
+    case 'p':
+      return hour % 24 < 12 ? "AM" : "PM";
+    case 'U':
+    case 'u':
+    case 'V':
+    case 'v':
+      return padded(
+          WeekOf(day, static_cast<int64_t>(std::string_view("UuVv").find(letter))).number);
+    case 'X':
+    case 'x':
+      return padded(WeekOf(day, letter == 'X' ? 2 : 3).year, 4);
+    default:
+      return {letter};
   }
 }
 
@@ -101,10 +142,12 @@ bool TakePart(std::string_view* text, char letter, Fields* fields) {
     return true;
   }
   if (letter == 'f') (*fields)[6] = TakeFraction(text);
-  if (letter == 'M' || letter == 'b') (*fields)[1] = TakeName(text, kMonthNames, letter == 'b' ? 3 : 9);
+  if (letter == 'M' || letter == 'b')
+    (*fields)[1] = TakeName(text, kMonthNames, letter == 'b' ? 3 : 9);
   if (letter == 'W' || letter == 'a') return TakeName(text, kDayNames, letter == 'a' ? 3 : 9) > 0;
   if (letter == 'p') (*fields)[3] += 12 * (TakeName(text, kHalves, 2) - 1);
-  return letter == 'f' || letter == 'M' || letter == 'b' || letter == 'p' || (letter == '%' && TakeCharacter(text, "%"));
+  return letter == 'f' || letter == 'M' || letter == 'b' || letter == 'p' ||
+         (letter == '%' && TakeCharacter(text, "%"));
 }
 
 }  // namespace
@@ -115,21 +158,28 @@ Moment Moment::Of(absl::CivilDay day, int64_t time_of_day, Kind kind) {
 
 absl::CivilDay Moment::day() const { return kind == kTime ? kFirstDay : kFirstDay + micros / kDay; }
 
-int64_t Moment::time() const { return kind == kTime ? std::min(std::abs(micros), kLongestTime) : micros % kDay; }
+int64_t Moment::time() const {
+  return kind == kTime ? std::min(std::abs(micros), kLongestTime) : micros % kDay;
+}
 
 std::optional<std::string> Moment::ToText() const {
   if (kind != kTime && (micros < 0 || day().year() > 9999)) return std::nullopt;
   const absl::CivilDay date = day();
-  std::string text = kind != kTime ? absl::StrFormat("%04d-%02d-%02d", date.year(), date.month(), date.day()) : micros < 0 ? "-" : "";
+  std::string text = kind != kTime
+                         ? absl::StrFormat("%04d-%02d-%02d", date.year(), date.month(), date.day())
+                     : micros < 0 ? "-"
+                                  : "";
   if (kind == kDate) return text;
-  absl::StrAppendFormat(&text, "%s%02d:%02d:%02d", kind == kTime ? "" : " ", time() / kHour, time() / kMinute % 60, time() / kSecond % 60);
+  absl::StrAppendFormat(&text, "%s%02d:%02d:%02d", kind == kTime ? "" : " ", time() / kHour,
+                        time() / kMinute % 60, time() / kSecond % 60);
   if (time() % kSecond != 0) absl::StrAppendFormat(&text, ".%06d", time() % kSecond);
   return text;
 }
 
 int64_t TakeNumber(std::string_view* text, size_t most) {
   int64_t number = -1;
-  for (; most > 0 && !text->empty() && absl::ascii_isdigit(text->front()); --most, text->remove_prefix(1)) {
+  for (; most > 0 && !text->empty() && absl::ascii_isdigit(text->front());
+       --most, text->remove_prefix(1)) {
     number = std::max<int64_t>(number, 0) * 10 + (text->front() - '0');
   }
   return number;
@@ -160,9 +210,11 @@ std::optional<Moment> ParseDate(std::string_view text) {
   }
   if (count == 6 && TakeCharacter(&text, ".")) fields[6] = TakeFraction(&text);
   std::optional<Moment> moment = FromFields(fields, count > 3 ? Moment::kDateTime : Moment::kDate);
-  if (const bool is_east = text.starts_with('+'); moment.has_value() && count == 6 && TakeCharacter(&text, "+-")) {
+  if (const bool is_east = text.starts_with('+');
+      moment.has_value() && count == 6 && TakeCharacter(&text, "+-")) {
     const std::optional<Moment> offset = ParseTime(text.substr(0, 5));
-    if (offset.has_value() && offset->kind == Moment::kTime) moment->micros += is_east ? -offset->micros : offset->micros;
+    if (offset.has_value() && offset->kind == Moment::kTime)
+      moment->micros += is_east ? -offset->micros : offset->micros;
   }
   return moment.has_value() && moment->micros >= 0 ? moment : std::nullopt;
 }
@@ -170,7 +222,8 @@ std::optional<Moment> ParseDate(std::string_view text) {
 std::optional<Moment> ParseTime(std::string_view text) {
   SkipSpaces(&text);
   const size_t run = std::min(text.find_first_not_of(kDigitCharacters), text.size());
-  if (run >= 12 || (run > 0 && run < text.size() && (text[run] == '-' || text[run] == '/'))) return ParseDate(text);
+  if (run >= 12 || (run > 0 && run < text.size() && (text[run] == '-' || text[run] == '/')))
+    return ParseDate(text);
   const bool is_negative = TakeCharacter(&text, "-");
   int64_t hours = TakeNumber(&text, 7), minutes = 0, seconds = 0;
   if (hours < 0) return std::nullopt;
@@ -186,7 +239,8 @@ std::optional<Moment> ParseTime(std::string_view text) {
   }
   if (minutes < 0 || minutes > 59 || seconds < 0 || seconds > 59) return std::nullopt;
   const int64_t fraction = TakeCharacter(&text, ".") ? TakeFraction(&text) : 0;
-  const int64_t micros = std::min(hours * kHour + minutes * kMinute + seconds * kSecond + fraction, kLongestTime);
+  const int64_t micros =
+      std::min(hours * kHour + minutes * kMinute + seconds * kSecond + fraction, kLongestTime);
   return Moment{Moment::kTime, is_negative ? -micros : micros};
 }
 
@@ -207,14 +261,18 @@ std::optional<Moment> ParseFormatted(std::string_view text, std::string_view for
   for (size_t at = 0; at < letters.size(); ++at) {
     SkipSpaces(&text);
     if (letters[at] != '%' || at + 1 == letters.size()) {
-      if (letters[at] != ' ' && !text.empty() && !TakeCharacter(&text, letters.substr(at, 1))) return std::nullopt;
+      if (letters[at] != ' ' && !text.empty() && !TakeCharacter(&text, letters.substr(at, 1)))
+        return std::nullopt;
       continue;
     }
     const char letter = letters[++at];
-    (std::string_view("HkhIlisSfp").find(letter) != std::string_view::npos ? has_time : has_date) = true;
+    (std::string_view("HkhIlisSfp").find(letter) != std::string_view::npos ? has_time : has_date) =
+        true;
     if (!text.empty() && !TakePart(&text, letter, &fields)) return std::nullopt;
   }
-  return FromFields(fields, !has_time ? Moment::kDate : has_date ? Moment::kDateTime : Moment::kTime);
+  return FromFields(fields, !has_time  ? Moment::kDate
+                            : has_date ? Moment::kDateTime
+                                       : Moment::kTime);
 }
 
 int DaysSinceMonday(absl::CivilDay day) { return static_cast<int>(absl::GetWeekday(day)); }

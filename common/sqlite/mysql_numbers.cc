@@ -17,13 +17,17 @@ namespace {
 
 Value ResultOf(Call& call, const Decimal& number) {
   if (std::optional<Value> value = number.ToValue()) return *std::move(value);
-  return call.Fail(1690, "value is out of range: an exact number has up to 15 significant digits, or is an integer below 2^63; use DOUBLE for others");
+  return call.Fail(1690,
+                   "value is out of range: an exact number has up to 15 significant digits, or is "
+                   "an integer below 2^63; use DOUBLE for others");
 }
 
 // (scale or NULL, operators, operands...): applies the operators from left to right.
 Value Exact(Call& call) {
   const std::string_view operators = call.text(1);
-  if (call.size() != operators.size() + 3 || operators.find_first_not_of("+-*/%") != std::string_view::npos) return {};
+  if (call.size() != operators.size() + 3 ||
+      operators.find_first_not_of("+-*/%") != std::string_view::npos)
+    return {};
   Decimal result;
   for (size_t i = 2; i < call.size(); ++i) {
     const char operation = i == 2 ? '+' : operators[i - 3];
@@ -57,8 +61,10 @@ Value Modulo(Call& call) {
 // (number, digits, whether it is a DOUBLE)
 Value RoundNumber(Call& call) {
   if (call.integer(2) != 0) {
-    const double unit = std::pow(10.0, std::min(std::abs(call.real(1)), 308.0)), number = call.real(0);
-    const double rounded = call.real(1) < 0 ? std::nearbyint(number / unit) * unit : std::nearbyint(number * unit) / unit;
+    const double unit = std::pow(10.0, std::min(std::abs(call.real(1)), 308.0)),
+                 number = call.real(0);
+    const double rounded = call.real(1) < 0 ? std::nearbyint(number / unit) * unit
+                                            : std::nearbyint(number * unit) / unit;
     return std::isfinite(rounded) ? rounded : number;
   }
   Decimal number(call.value(0));
@@ -77,29 +83,40 @@ Value TruncateNumber(Call& call) {
 // CAST to SIGNED, or to UNSIGNED if the second argument says so.
 Value ToInteger(Call& call) {
   const int64_t number = call.integer(0);
-  if (call.integer(1) == 0 || (number >= 0 && (call.type(0) == SQLITE_INTEGER || call.real(0) < 9e18))) return number;
-  return call.Fail(1235, "an UNSIGNED value above 2^63 - 1 is not supported: use CAST(... AS SIGNED)");
+  if (call.integer(1) == 0 ||
+      (number >= 0 && (call.type(0) == SQLITE_INTEGER || call.real(0) < 9e18)))
+    return number;
+  return call.Fail(1235,
+                   "an UNSIGNED value above 2^63 - 1 is not supported: use CAST(... AS SIGNED)");
 }
 
 Value FormatNumber(Call& call) {
-  std::string text = NumberText(call.value(0), static_cast<int>(std::clamp<int64_t>(call.integer(1), 0, 30)));
+  std::string text =
+      NumberText(call.value(0), static_cast<int>(std::clamp<int64_t>(call.integer(1), 0, 30)));
   const size_t first = text[0] == '-' ? 1 : 0;
-  for (size_t at = std::min(text.find('.'), text.size()); at > first + 3;) text.insert(at -= 3, ",");
+  for (size_t at = std::min(text.find('.'), text.size()); at > first + 3;)
+    text.insert(at -= 3, ",");
   return text;
 }
 
 Value ConvertBase(Call& call) {
   const int64_t from = call.integer(1), to = call.integer(2);
-  const auto is_base = [](int64_t base) { return (base >= 2 && base <= 36) || (base <= -2 && base >= -36); };
+  const auto is_base = [](int64_t base) {
+    return (base >= 2 && base <= 36) || (base <= -2 && base >= -36);
+  };
   if (!is_base(from) || !is_base(to)) return {};
   std::string_view digits = call.text(0);
   const bool is_negative = digits.starts_with('-');
   if (is_negative) digits.remove_prefix(1);
   uint64_t number = 0;
-  if (std::from_chars(digits.begin(), digits.end(), number, static_cast<int>(std::abs(from))).ec == std::errc::result_out_of_range) number = ~uint64_t{0};
+  if (std::from_chars(digits.begin(), digits.end(), number, static_cast<int>(std::abs(from))).ec ==
+      std::errc::result_out_of_range)
+    number = ~uint64_t{0};
   if (is_negative) number = -number;
   char text[66];
-  char* const end = to < 0 ? std::to_chars(text, std::end(text), static_cast<int64_t>(number), static_cast<int>(-to)).ptr
+  char* const end = to < 0 ? std::to_chars(text, std::end(text), static_cast<int64_t>(number),
+                                           static_cast<int>(-to))
+                                 .ptr
                            : std::to_chars(text, std::end(text), number, static_cast<int>(to)).ptr;
   return absl::AsciiStrToUpper(std::string(text, end));
 }
@@ -154,8 +171,8 @@ struct Variance {
   double count = 0, mean = 0, squares = 0;
 };
 
-// (text, separator, 0 or 1 for DISTINCT or 2 for DISTINCT in any case, then for each key of ORDER BY
-// its direction and its value)
+// (text, separator, 0 or 1 for DISTINCT or 2 for DISTINCT in any case, then for each key of ORDER
+// BY its direction and its value)
 struct OrderedConcat {
   void Add(Call& call, int) {
     if (call.size() < 3 || call.is_null(0)) return;
@@ -167,16 +184,23 @@ struct OrderedConcat {
       if (rows.empty()) is_descending.push_back(call.integer(i - 1) < 0);
     }
     const std::string text(call.text(0));
-    if (call.integer(2) != 0 && !seen.insert(call.integer(2) == 2 ? absl::AsciiStrToLower(text) : text).second) return;
+    if (call.integer(2) != 0 &&
+        !seen.insert(call.integer(2) == 2 ? absl::AsciiStrToLower(text) : text).second)
+      return;
     separator = call.text(1);
     row.emplace_back(text);
     rows.push_back(std::move(row));
-    const absl::Status reserved = memory.Grow(bytes + 3 * (text.size() + sizeof(Value)) + separator.size());
+    const absl::Status reserved =
+        memory.Grow(bytes + 3 * (text.size() + sizeof(Value)) + separator.size());
     if (!reserved.ok()) call.Fail(1041, View(reserved.message()));
   }
   static bool IsLess(const Value& a, const Value& b) {
-    const auto rank = [](const Value& v) { return v.index() == 2 ? 1 : v.index(); };  // numbers are alike
-    const auto number = [](const Value& v) -> long double { return v.index() == 1 ? static_cast<long double>(std::get<int64_t>(v)) : std::get<double>(v); };
+    const auto rank = [](const Value& v) {
+      return v.index() == 2 ? 1 : v.index();
+    };  // numbers are alike
+    const auto number = [](const Value& v) -> long double {
+      return v.index() == 1 ? static_cast<long double>(std::get<int64_t>(v)) : std::get<double>(v);
+    };
     if (rank(a) != rank(b)) return rank(a) < rank(b);
     return rank(a) == 1 ? number(a) < number(b) : ToText(a) < ToText(b);
   }
@@ -190,7 +214,8 @@ struct OrderedConcat {
       return false;
     });
     std::string joined;
-    for (const Row& row : rows) joined += Text(&row == rows.data() ? "" : separator, std::get<std::string>(row.back()));
+    for (const Row& row : rows)
+      joined += Text(&row == rows.data() ? "" : separator, std::get<std::string>(row.back()));
     return joined;
   }
 
@@ -226,7 +251,8 @@ struct Aggregate {
   }
   // One with a single argument is a window function too.
   static void Define(sqlite3* db, const char* name, int arguments = 1) {
-    sqlite3_create_window_function(db, name, arguments, SQLITE_UTF8 | SQLITE_INNOCUOUS | SQLITE_DETERMINISTIC, nullptr,
+    sqlite3_create_window_function(db, name, arguments,
+                                   SQLITE_UTF8 | SQLITE_INNOCUOUS | SQLITE_DETERMINISTIC, nullptr,
                                    Step<1>, Answer<true>, arguments == 1 ? Answer<false> : nullptr,
                                    arguments == 1 ? Step<-1> : nullptr, nullptr);
   }
@@ -251,7 +277,10 @@ std::string NumberText(const Value& number, int scale) {
   if (scale >= 0 || real == nullptr) return Decimal(number).ToText(std::max(scale, 0));
   const bool is_plain = *real == 0 || (std::abs(*real) >= 1e-15 && std::abs(*real) < 1e15);
   char digits[64];
-  std::string text(digits, std::to_chars(digits, std::end(digits), *real, is_plain ? std::chars_format::fixed : std::chars_format::scientific).ptr);
+  std::string text(
+      digits, std::to_chars(digits, std::end(digits), *real,
+                            is_plain ? std::chars_format::fixed : std::chars_format::scientific)
+                  .ptr);
   std::erase(text, '+');
   return text;
 }

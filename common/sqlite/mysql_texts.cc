@@ -21,11 +21,13 @@ constexpr int64_t kEndless = int64_t{1} << 40;
 // An argument as a sequence of characters.
 class Characters {
  public:
-  Characters(const Call& call, size_t i) : is_binary_(call.type(i) == SQLITE_BLOB), text_(call.text(i)) {}
+  Characters(const Call& call, size_t i)
+      : is_binary_(call.type(i) == SQLITE_BLOB), text_(call.text(i)) {}
 
   std::string_view text() const { return text_; }
   int64_t CountBefore(size_t offset) const {
-    return std::ranges::count_if(text_.substr(0, offset), [this](char byte) { return Begins(byte); });
+    return std::ranges::count_if(text_.substr(0, offset),
+                                 [this](char byte) { return Begins(byte); });
   }
   int64_t size() const { return CountBefore(text_.size()); }
   // The offset so many characters behind `from`, or the end.
@@ -40,7 +42,9 @@ class Characters {
     return text_.substr(begin, Offset(count, begin) - begin);
   }
   // A result of the argument's kind.
-  Value Like(std::string_view bytes) const { return is_binary_ ? Value(Blob{std::string(bytes)}) : std::string(bytes); }
+  Value Like(std::string_view bytes) const {
+    return is_binary_ ? Value(Blob{std::string(bytes)}) : std::string(bytes);
+  }
 
  private:
   bool Begins(char byte) const { return is_binary_ || (byte & 0xc0) != 0x80; }
@@ -50,9 +54,13 @@ class Characters {
 };
 
 // Bounded, so that sums of positions cannot overflow.
-int64_t CountAt(const Call& call, size_t i) { return std::clamp(call.integer(i), -kEndless, kEndless); }
+int64_t CountAt(const Call& call, size_t i) {
+  return std::clamp(call.integer(i), -kEndless, kEndless);
+}
 
-std::string HexOf(std::string_view bytes) { return absl::BytesToHexString({bytes.data(), bytes.size()}); }
+std::string HexOf(std::string_view bytes) {
+  return absl::BytesToHexString({bytes.data(), bytes.size()});
+}
 
 // (value, scale): a number or a time, with the digits that its type has.
 Value ToScaledText(Call& call) {
@@ -71,7 +79,8 @@ Value JoinWith(Call& call) {
   std::string_view before;
   for (size_t i = 1; i < call.size(); ++i) {
     if (call.is_null(i)) continue;
-    if (!call.HasRoomFor(static_cast<double>(joined.size() + before.size() + call.text(i).size()))) return {};
+    if (!call.HasRoomFor(static_cast<double>(joined.size() + before.size() + call.text(i).size())))
+      return {};
     joined += Text(std::exchange(before, call.text(0)), call.text(i));
   }
   return joined;
@@ -82,7 +91,8 @@ Value ChangeCase(Call& call) {
   static const locale_t kUnicode = newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
   if (call.type(0) == SQLITE_BLOB) return call.value(0);
   const std::string_view text = call.text(0);
-  if (kUnicode == nullptr || !IsUtf8(text)) return kIsUpper ? absl::AsciiStrToUpper(Text(text)) : absl::AsciiStrToLower(Text(text));
+  if (kUnicode == nullptr || !IsUtf8(text))
+    return kIsUpper ? absl::AsciiStrToUpper(Text(text)) : absl::AsciiStrToLower(Text(text));
   std::string changed;
   for (size_t at = 0; at < text.size();) {
     wint_t code = static_cast<uint8_t>(text[at++]);
@@ -99,8 +109,10 @@ Value ChangeCase(Call& call) {
 
 Value Substring(Call& call) {
   const Characters text(call, 0);
-  const int64_t position = CountAt(call, 1), first = position < 0 ? text.size() + position : position - 1;
-  return text.Like(first < 0 ? "" : text.Part(first, call.size() > 2 ? CountAt(call, 2) : kEndless));
+  const int64_t position = CountAt(call, 1),
+                first = position < 0 ? text.size() + position : position - 1;
+  return text.Like(first < 0 ? ""
+                             : text.Part(first, call.size() > 2 ? CountAt(call, 2) : kEndless));
 }
 
 Value RightPart(Call& call) {
@@ -110,7 +122,8 @@ Value RightPart(Call& call) {
 
 // In linear time, unlike std::string_view::find.
 size_t Search(std::string_view text, std::string_view part, size_t from) {
-  const void* const found = memmem(text.data() + from, text.size() - from, part.data(), part.size());
+  const void* const found =
+      memmem(text.data() + from, text.size() - from, part.data(), part.size());
   return found == nullptr ? std::string_view::npos : static_cast<const char*>(found) - text.data();
 }
 
@@ -124,7 +137,8 @@ Value SubstringIndex(Call& call) {
     std::ranges::reverse(delimiter);
   }
   size_t at = Search(text, delimiter, 0);
-  for (int64_t left = std::abs(count); left > 1 && at != std::string::npos; --left) at = Search(text, delimiter, at + delimiter.size());
+  for (int64_t left = std::abs(count); left > 1 && at != std::string::npos; --left)
+    at = Search(text, delimiter, at + delimiter.size());
   const size_t size = std::min(at, text.size());
   return whole.Like(whole.text().substr(count < 0 ? text.size() - size : 0, size));
 }
@@ -141,7 +155,8 @@ Value InsertPart(Call& call) {
   const Characters text(call, 0);
   const int64_t first = CountAt(call, 1) - 1, count = CountAt(call, 2);
   if (first < 0 || first >= text.size()) return text.Like(text.text());
-  return text.Like(Text(text.Part(0, first), call.text(3), text.Part(count < 0 ? kEndless : first + count, kEndless)));
+  return text.Like(Text(text.Part(0, first), call.text(3),
+                        text.Part(count < 0 ? kEndless : first + count, kEndless)));
 }
 
 // (text, what to remove, whether at the beginning, whether at the end)
@@ -149,14 +164,18 @@ Value TrimPart(Call& call) {
   const Characters whole(call, 0);
   std::string_view text = whole.text();
   const std::string_view part = call.text(1);
-  while (!part.empty() && call.integer(2) != 0 && text.starts_with(part)) text.remove_prefix(part.size());
-  while (!part.empty() && call.integer(3) != 0 && text.ends_with(part)) text.remove_suffix(part.size());
+  while (!part.empty() && call.integer(2) != 0 && text.starts_with(part))
+    text.remove_prefix(part.size());
+  while (!part.empty() && call.integer(3) != 0 && text.ends_with(part))
+    text.remove_suffix(part.size());
   return whole.Like(text);
 }
 
 std::string Repeated(Call& call, std::string_view text, int64_t count) {
   std::string all;
-  if (text.empty() || count <= 0 || !call.HasRoomFor(static_cast<double>(text.size()) * static_cast<double>(count))) return all;
+  if (text.empty() || count <= 0 ||
+      !call.HasRoomFor(static_cast<double>(text.size()) * static_cast<double>(count)))
+    return all;
   while (count-- > 0) all += text;
   return all;
 }
@@ -168,7 +187,8 @@ Value Pad(Call& call) {
   if (length < 0) return {};
   if (missing <= 0) return text.Like(text.Part(0, length));
   if (unit == 0) return text.Like("");
-  const std::string filler = Text(Repeated(call, padding.text(), missing / unit), padding.Part(0, missing % unit));
+  const std::string filler =
+      Text(Repeated(call, padding.text(), missing / unit), padding.Part(0, missing % unit));
   return text.Like(call.integer(3) != 0 ? Text(filler, text.text()) : Text(text.text(), filler));
 }
 
@@ -185,7 +205,8 @@ Value ReverseText(Call& call) {
 // (text, the most bytes of its first character that count)
 Value FirstCode(Call& call) {
   int64_t code = 0;
-  for (const char byte : Characters(call, 0).Part(0, 1).substr(0, call.integer(1) > 1 ? 4 : 1)) code = code << 8 | static_cast<uint8_t>(byte);
+  for (const char byte : Characters(call, 0).Part(0, 1).substr(0, call.integer(1) > 1 ? 4 : 1))
+    code = code << 8 | static_cast<uint8_t>(byte);
   return code;
 }
 
@@ -203,7 +224,10 @@ Value BytesOfCodes(Call& call) {
 Value FieldIndex(Call& call) {
   for (size_t i = 1; i < call.size() && !call.is_null(0); ++i) {
     const bool are_numbers = call.is_number(0) || call.is_number(i);
-    if (!call.is_null(i) && (are_numbers ? call.real(0) == call.real(i) && call.integer(0) == call.integer(i) : call.text(0) == call.text(i))) return static_cast<int64_t>(i);
+    if (!call.is_null(i) &&
+        (are_numbers ? call.real(0) == call.real(i) && call.integer(0) == call.integer(i)
+                     : call.text(0) == call.text(i)))
+      return static_cast<int64_t>(i);
   }
   return 0;
 }
@@ -216,7 +240,9 @@ Value Element(Call& call) {
 Value FindInSet(Call& call) {
   const std::string set = Text(",", call.text(1), ",");
   const size_t at = Search(set, Text(",", call.text(0), ","), 0);
-  if (at == std::string::npos || call.text(1).empty() || call.text(0).find(',') != std::string_view::npos) return 0;
+  if (at == std::string::npos || call.text(1).empty() ||
+      call.text(0).find(',') != std::string_view::npos)
+    return 0;
   return std::ranges::count(std::string_view(set).substr(0, at + 1), ',');
 }
 
@@ -242,17 +268,21 @@ Value FromHex(Call& call) {
 }
 
 Value UuidText(Call& call) {
-  if (call.text(0).size() != 16) return call.Fail(1411, "Incorrect string value for function bin_to_uuid");
+  if (call.text(0).size() != 16)
+    return call.Fail(1411, "Incorrect string value for function bin_to_uuid");
   return HexOf(call.text(0)).insert(20, "-").insert(16, "-").insert(12, "-").insert(8, "-");
 }
 
 // (text, 5 for MD5, 1 for SHA-1, or the bits of SHA-2)
 Value Digest(Call& call) {
   const int64_t kind = call.integer(1);
-  const EVP_MD* const method = EVP_get_digestbyname((kind == 5 ? "MD5" : Text("SHA", kind == 0 ? 256 : kind)).c_str());
+  const EVP_MD* const method =
+      EVP_get_digestbyname((kind == 5 ? "MD5" : Text("SHA", kind == 0 ? 256 : kind)).c_str());
   unsigned char digest[EVP_MAX_MD_SIZE];
   unsigned size = 0;
-  if (method == nullptr || EVP_Digest(call.text(0).data(), call.text(0).size(), digest, &size, method, nullptr) != 1) return {};
+  if (method == nullptr ||
+      EVP_Digest(call.text(0).data(), call.text(0).size(), digest, &size, method, nullptr) != 1)
+    return {};
   return HexOf({reinterpret_cast<const char*>(digest), size});
 }
 
@@ -293,11 +323,15 @@ constexpr Definition kTextFunctions[] = {
     {"mysql_insert", 4, InsertPart},
     {"mysql_trim", 4, TrimPart},
     {"mysql_pad", 4, Pad},
-    {"mysql_repeat", 2, [](Call& call) { return Characters(call, 0).Like(Repeated(call, call.text(0), call.integer(1))); }},
+    {"mysql_repeat", 2,
+     [](Call& call) {
+       return Characters(call, 0).Like(Repeated(call, call.text(0), call.integer(1)));
+     }},
     {"mysql_reverse", 1, ReverseText},
     {"mysql_ord", 2, FirstCode},
     {"mysql_char", 1, BytesOfCodes, true},
-    {"mysql_strcmp", 2, [](Call& call) { return Value(std::clamp(call.text(0).compare(call.text(1)), -1, 1)); }},
+    {"mysql_strcmp", 2,
+     [](Call& call) { return Value(std::clamp(call.text(0).compare(call.text(1)), -1, 1)); }},
     {"mysql_field", 2, FieldIndex, true},
     {"mysql_elt", 2, Element, true},
     {"mysql_find_in_set", 2, FindInSet},

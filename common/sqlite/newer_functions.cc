@@ -8,6 +8,7 @@
 #include "common/base/text.h"
 #include "common/sql/sqlite_message.h"
 #include "common/sqlite/builtin_functions.h"
+#include "common/sqlite/mysql_functions.h"
 
 namespace sextant::sql {
 namespace {
@@ -247,6 +248,7 @@ void DefineNewerFunctions(sqlite3* db) {
                                function.end, BuiltinsUse::Drop);
   }
   DefineJsonb(db, builtins);
+  DefineMysqlFunctions(db);
 }
 
 std::string ExplainMissingFunction(std::string_view sqlite_error) {

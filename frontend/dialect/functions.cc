@@ -257,7 +257,8 @@ const Function* FindFunction(const Expr& call) {
   // date('now') and format('%d', x) can only mean SQLite's functions.
   const bool has_text = count > 0 && call.args[0].kind == Expr::kText;
   if (has_text && call.args[0].text == "now" && HasName("DATE TIME", call.text)) return nullptr;
-  if (has_text && call.text == "FORMAT" && call.args[0].text.find('%') != std::string_view::npos) return nullptr;
+  if (has_text && call.text == "FORMAT" && call.args[0].text.find('%') != std::string_view::npos)
+    return nullptr;
   return found;
 }
 

@@ -1,0 +1,144 @@
+// See database_translator.h.
+#include "frontend/dialect/database_translator.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/schema/table.h"
+#include "frontend/dialect/printer.h"
+
+namespace sextant::mysql {
+namespace {
+
+// Statements that differ in their literals soon fill this. All is dropped then.
+constexpr size_t kMaxCachedBytes = 256 << 10;
+constexpr size_t kEntryBytes = 256;
+
+TableInfo InfoOf(const schema::Table& table) {
+  TableInfo info{.has_rowid = table.has_rowid};
+  const schema::Column* const rowid = table.RowidColumn();
+  for (const schema::Column& column : table.columns) {
+    info.columns.push_back({.name = column.name,
+                            .type = column.type.Text(),
+                            .default_sql = column.default_value.sql,
+                            .on_update_sql = column.on_update_sql,
+                            .ignores_case = EqualsIgnoringCase(column.collation, "NOCASE"),
+                            .is_rowid = &column == rowid,
+                            .is_generated = !column.generated.sql.empty()});
+  }
+  return info;
+}
+
+}  // namespace
+
+DatabaseTranslator::Statement DatabaseTranslator::Prepare(const std::string& sql) {
+  sqlite3_stmt* stmt = nullptr;
+  const int code = sqlite3_prepare_v2(db_, sql.c_str(), -1, &stmt, nullptr);
+  // What is wrong with a view is reported when the statement itself is compiled.
+  if (code != SQLITE_OK && code != SQLITE_ERROR && code != SQLITE_AUTH) sqlite_code_ = code;
+  return Statement(stmt);
+}
+
+void DatabaseTranslator::Forget() {
+  tables_.clear();
+  translations_.clear();
+  bytes_ = 0;
+}
+
+bool DatabaseTranslator::CheckSchema() {
+  if (probe_ == nullptr) probe_ = Prepare("SELECT 1 FROM main.sqlite_schema LIMIT 0");
+  if (probe_ == nullptr) {
+    sqlite_code_ = sqlite3_extended_errcode(db_);
+    return false;
+  }
+  sqlite3_step(probe_.get());
+  sqlite_code_ = sqlite3_reset(probe_.get());
+  if (sqlite3_stmt_status(probe_.get(), SQLITE_STMTSTATUS_REPREPARE, 1) > 0) Forget();
+  may_be_outdated_ = sqlite_code_ != SQLITE_OK;
+  return sqlite_code_ == SQLITE_OK;
+}
+
+absl::StatusOr<DatabaseTranslator::Translation> DatabaseTranslator::Translate(
+    const std::string& source, bool has_mysql_semantics, bool has_temporary_tables) {
+  if (!CheckSchema()) return nullptr;
+  if (std::exchange(has_mysql_semantics_, has_mysql_semantics) != has_mysql_semantics) Forget();
+  has_temporary_tables_ = has_temporary_tables;
+  if (const auto known = translations_.find(source); known != translations_.end())
+    return known->second;
+  if (bytes_ > kMaxCachedBytes) {
+    translations_.clear();
+    bytes_ = 0;
+  }
+  absl::StatusOr<TypedSql> typed = TranslateWithSchema(source, *this);
+  if (sqlite_code_ != SQLITE_OK) {
+    Forget();
+    return nullptr;
+  }
+  RETURN_IF_ERROR(typed.status());
+  const size_t bytes = kEntryBytes + source.size() + typed->sql.size();
+  const auto translation = std::make_shared<const TypedSql>(*std::move(typed));
+  if (bytes > kMaxCachedBytes / 4) return translation;
+  bytes_ += bytes;
+  return translations_[source] = translation;
+}
+
+bool DatabaseTranslator::IsUnchanged(const std::string& source, const std::string& sql,
+                                     bool has_mysql_semantics) const {
+  if (may_be_outdated_ || has_mysql_semantics != has_mysql_semantics_) return false;
+  const auto known = translations_.find(source);
+  if (known == translations_.end()) return false;
+  const TypedSql& typed = *known->second;
+  return typed.sql == sql && typed.warning.empty() &&
+         std::ranges::all_of(typed.column_types, &std::string::empty);
+}
+
+void DatabaseTranslator::NoteRun(sqlite3_stmt* stmt) {
+  may_be_outdated_ |= sqlite3_stmt_status(stmt, SQLITE_STMTSTATUS_REPREPARE, 1) > 0 ||
+                      sqlite3_stmt_status(stmt, SQLITE_STMTSTATUS_RUN, 0) <= 1;
+}
+
+// Names of no table are not kept, for a client can make up any number of them.
+const TableInfo* DatabaseTranslator::Find(std::string_view name) {
+  std::string key = Upper(name);
+  if (const auto known = tables_.find(key); known != tables_.end()) return &known->second;
+  std::optional<TableInfo> table = sqlite_code_ == SQLITE_OK ? Load(name) : std::nullopt;
+  return table.has_value() ? &(tables_[std::move(key)] = *std::move(table)) : nullptr;
+}
+
+std::optional<TableInfo> DatabaseTranslator::Load(std::string_view name) {
+  for (const std::string_view database : {"temp", "main"}) {
+    if (database == "temp" && !has_temporary_tables_) continue;
+    const Statement query =
+        Prepare(Text("SELECT sql FROM ", database,
+                     ".sqlite_schema WHERE type IN ('table', 'view') AND name = ", QuoteText(name),
+                     " COLLATE NOCASE"));
+    if (query == nullptr) continue;
+    if (sqlite3_step(query.get()) != SQLITE_ROW) {
+      if (const int code = sqlite3_reset(query.get()); code != SQLITE_OK) sqlite_code_ = code;
+      continue;
+    }
+    const auto* const sql = reinterpret_cast<const char*>(sqlite3_column_text(query.get(), 0));
+    const absl::StatusOr<schema::Table> table = schema::ReadTable(sql != nullptr ? sql : "");
+    return table.ok() ? InfoOf(*table) : DescribeView(name);
+  }
+  return std::nullopt;
+}
+
+// Also a virtual table.
+std::optional<TableInfo> DatabaseTranslator::DescribeView(std::string_view name) {
+  const Statement all = Prepare(Text("SELECT * FROM ", QuoteName(name)));
+  if (all == nullptr) return std::nullopt;
+  TableInfo view{.has_rowid = false};
+  for (int i = 0; i < sqlite3_column_count(all.get()); ++i) {
+    const char* const column = sqlite3_column_name(all.get(), i);
+    const char* const declared = sqlite3_column_decltype(all.get(), i);
+    view.columns.push_back(
+        {.name = column != nullptr ? column : "",
+         .type = declared != nullptr ? schema::ParseColumnType(declared).Text() : ""});
+  }
+  return view;
+}
+
+}  // namespace sextant::mysql
