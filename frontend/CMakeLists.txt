@@ -12,7 +12,7 @@ sextant_library(sextant_dialect
 
                         dialect/session_commands.cc dialect/variables.cc
                 DEPS sextant_schema sextant_sql_text sextant_sql_memory SQLite::SQLite3 absl::strings absl::statusor)
-sextant_test(dialect_test WHOLE SOURCES dialect/dialect_test.cc dialect/dialect_limits_test.cc
+sextant_test(dialect_test WHOLE SOURCES dialect/dialect_test.cc dialect/dialect_limits_test.cc dialect/results_test.cc
              DEPS sextant_dialect sextant_newer_functions)
 
 # sextant_protocols: all of them without I/O; what clients ask as SQL, and what it answers in their words.

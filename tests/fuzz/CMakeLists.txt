@@ -34,6 +34,7 @@ sextant_fuzz_target(store_codec MUTATIONS 20000 SOURCES store_codec_target.cc DE
 sextant_fuzz_target(storage_wire MUTATIONS 20000 SOURCES storage_wire_target.cc DEPS sextant_wire)
 sextant_fuzz_target(binlog MUTATIONS 20000 SOURCES binlog_target.cc DEPS sextant_binlog_log)
 sextant_fuzz_target(mysql MUTATIONS 20000 SOURCES mysql_target.cc DEPS sextant_protocols)
+sextant_fuzz_target(dialect MUTATIONS 20000 SOURCES dialect_target.cc DEPS sextant_dialect sextant_newer_functions)
 sextant_fuzz_target(planetscale MUTATIONS 20000 SOURCES planetscale_target.cc DEPS sextant_protocols)
 sextant_fuzz_target(sql_text MUTATIONS 5000 SOURCES sql_text_target.cc DEPS sextant_sql_text SQLite::SQLite3)
 sextant_fuzz_target(hrana MUTATIONS 10000 SOURCES hrana_target.cc DEPS sextant_protocols)

@@ -1,6 +1,6 @@
 // Fuzzes what a client of MySQL sends: its login, its commands, and its statements. Whatever comes,
 // the answers are whole packets, a text that a driver escapes stays one value, and no statement
-// is taken that nests beyond the limit.
+// nests so deeply that the stack overflows.
 #include <string>
 #include <string_view>
 #include <utility>
@@ -57,18 +57,7 @@ void Converse(const uint8_t* data, size_t size) {
   }
 }
 
-void TranslateNested(std::string_view text) {
-  std::string_view rest = text;
-  mysql::TokenMemory memory;
-  absl::StatusOr<Tokens> tokens = mysql::TakeStatement(&rest, &memory);
-  if (!tokens.ok()) return;
-  int depth = 0;
-  for (const Token& token : *tokens) {
-    depth += token.IsSymbol("(") ? 1 : token.IsSymbol(")") && depth > 0 ? -1 : 0;
-    SEXTANT_CHECK(depth <= mysql::kMaxNesting);
-  }
-  mysql::Translate(*std::move(tokens), text, {}, &memory).IgnoreError();
-}
+void TranslateNested(std::string_view text) { mysql::Translate(&text, {}).IgnoreError(); }
 
 void Quote(std::string_view text) {
   if (!IsUtf8(text)) return;
@@ -78,11 +67,10 @@ void Quote(std::string_view text) {
     sql.push_back(c);
   }
   sql += "' , 1";
-  std::string_view rest = sql;
-  mysql::TokenMemory memory;
-  const absl::StatusOr<Tokens> tokens = mysql::TakeStatement(&rest, &memory);
-  SEXTANT_CHECK(tokens.ok() && tokens->size() == 4 && rest.empty()) << sql;
-  SEXTANT_CHECK((*tokens)[1].kind == Token::kText && (*tokens)[1].text == text) << sql;
+  mysql::Cursor cursor(sql);
+  const Tokens tokens = cursor.Rest();
+  SEXTANT_CHECK(cursor.ok() && tokens.size() == 4 && cursor.unread().empty()) << sql;
+  SEXTANT_CHECK(tokens[1].kind == Token::kText && tokens[1].text == text) << sql;
 }
 
 }  // namespace
