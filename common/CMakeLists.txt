@@ -11,7 +11,6 @@ if(NOT SEXTANT_CLIENT_ONLY)
   add_subdirectory(failpoint)
   add_subdirectory(json)
   add_subdirectory(recovery)
-  add_subdirectory(schema)
   add_subdirectory(sqlite)
 endif()
 add_subdirectory(file)
@@ -20,6 +19,9 @@ add_subdirectory(sql)
 add_subdirectory(run)
 add_subdirectory(channel)
 add_subdirectory(rpc)
+if(NOT SEXTANT_CLIENT_ONLY)
+  add_subdirectory(schema)
+endif()
 
 sextant_test(common_test WHOLE
              SOURCES base/check_test.cc base/coding_test.cc base/crc32c_test.cc base/histogram_test.cc base/host_port_test.cc
