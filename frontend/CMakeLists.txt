@@ -10,7 +10,7 @@ sextant_library(sextant_dialect
 
                         dialect/catalog.cc dialect/definitions.cc
 
-                        dialect/session_commands.cc dialect/variables.cc
+                        dialect/session_commands.cc dialect/session_effects.cc dialect/variables.cc
                 DEPS sextant_schema sextant_sql_text sextant_sql_memory SQLite::SQLite3 absl::strings absl::statusor)
 sextant_test(dialect_test WHOLE SOURCES dialect/dialect_test.cc dialect/dialect_limits_test.cc dialect/results_test.cc
              DEPS sextant_dialect sextant_newer_functions)
@@ -20,14 +20,15 @@ sextant_library(sextant_protocols
                 SOURCES hrana/batch_run.cc hrana/cursor.cc hrana/errors.cc hrana/pipeline.cc hrana/request.cc
                         hrana/result_text.cc hrana/stream.cc hrana/values.cc
                         mysql/conversation.cc mysql/errors.cc mysql/login.cc mysql/parameters.cc mysql/rows.cc
-                        mysql/process_list.cc
+                        mysql/field.cc mysql/process_list.cc mysql/statements_results.cc
+                        mysql/statements_transactions.cc mysql/time_value.cc
                         mysql/statement_runner.cc mysql/statements.cc mysql/wire.cc
                         planetscale/message.cc planetscale/result.cc json_document.cc
                 DEPS sextant_access sextant_dialect sextant_sessions sextant_sql_text sextant_sql_memory sextant_run sextant_json
                      SQLite::SQLite3 absl::strings absl::statusor)
 sextant_test(protocols_test WHOLE
              SOURCES hrana/pipeline_test.cc hrana/request_test.cc hrana/values_test.cc
-                     mysql/statements_test.cc json_document_test.cc planetscale/message_test.cc
+                     mysql/field_test.cc mysql/statements_test.cc json_document_test.cc planetscale/message_test.cc
                      planetscale/result_test.cc
              DEPS sextant_protocols sextant_sql_testing)
 
@@ -40,6 +41,7 @@ sextant_library(sextant_frontend
                      Threads::Threads)
 sextant_test(frontend_test RPC WHOLE
              SOURCES http/http_server_test.cc large_requests_test.cc mysql/mysql_server_test.cc
-                     mysql/mysql_login_test.cc mysql/process_list_test.cc planetscale/planetscale_handler_test.cc
+                     mysql/mysql_login_test.cc mysql/mysql_session_test.cc
+                     mysql/process_list_test.cc planetscale/planetscale_handler_test.cc
              DEPS sextant_frontend sextant_mysql_client sextant_sql_service sextant_sql_testing sextant_http_client
                   sextant_testing)

@@ -48,7 +48,9 @@ std::shared_ptr<ClientSession> SessionRegistry::Open(SessionClient client) {
 
 void SessionRegistry::Remove(uint32_t id) {
   std::lock_guard lock(mutex_);
-  sessions_.erase(id);
+  // A MySQL client that changes its user keeps its id for the new session.
+  const auto found = sessions_.find(id);
+  if (found != sessions_.end() && found->second.expired()) sessions_.erase(found);
 }
 
 std::vector<std::shared_ptr<ClientSession>> SessionRegistry::All() const {

@@ -58,6 +58,8 @@ class SessionRegistry {
   virtual absl::Status CheckServing() = 0;
   // The time limit of statements in a session that sets none. Zero: none, or not known here.
   virtual absl::Duration default_time_limit() { return absl::ZeroDuration(); }
+  // Whether writes are refused here, as on a reader.
+  virtual bool is_read_only() { return false; }
 
  private:
   friend class ClientSession;

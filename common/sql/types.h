@@ -20,6 +20,15 @@
 
 namespace sextant::sql {
 
+// Marks a statement of a MySQL client. Its result has a WriteReport, and names the tables of
+// columns.
+struct MysqlMode {
+  bool keeps_zero_id = false;        // sql_mode NO_AUTO_VALUE_ON_ZERO
+  std::optional<bool> foreign_keys;  // whether this statement checks them; unset: as the session
+  std::string
+      source;  // its text in MySQL's dialect, if the node is to translate it with the schema
+};
+
 struct Statement {
   std::string sql;
   std::vector<Value> parameters;                                // ?1, ?2, ...
@@ -28,6 +37,7 @@ struct Statement {
   bool is_only_described = false;  // not run: its result has a description, and columns
   bool is_for_update = false;      // a SELECT whose FOR UPDATE was removed (TakeForUpdate)
   StatementKind kind;              // of its first statement; set by the compute node's session
+  std::optional<MysqlMode> mysql;
 };
 
 // The client of a session. An edge sends it with each request (ProxiedClient in sql.proto).
@@ -49,6 +59,9 @@ struct Request {
   size_t max_rows_per_response = 0;  // 0: the default
   // The client takes a row so large: a message of gRPC, less what is around the row.
   size_t max_row_bytes = (16 << 20) - 4096;
+  // The write lock is not released between its statements, so nobody writes between a COMMIT and
+  // the next BEGIN.
+  bool keeps_write_lock = false;
   // Read as of then; at most one.
   std::optional<Lsn> as_of_lsn;
   std::optional<absl::Time> as_of_time;
@@ -65,6 +78,17 @@ struct Request {
 struct Column {
   std::string name;
   std::string declared_type;  // empty for an expression
+  std::string table;          // only with MysqlMode; empty for an expression
+  std::string origin;         // its name in that table, if that differs
+};
+// What MySQL reports of a statement beyond the number of changes. Triggers do not count.
+struct WriteReport {
+  int64_t updated = 0;              // rows, also by an upsert
+  int64_t unchanged = 0;            // those of them that kept all their values
+  int64_t replaced = 0;             // rows that REPLACE deleted
+  int64_t generated_id = 0;         // the first; 0: none
+  int64_t last_id = 0;              // of the last row written to an AUTOINCREMENT table
+  std::optional<int64_t> named_id;  // by LAST_INSERT_ID(x)
 };
 struct Description {
   std::vector<std::string> parameters;  // their names, ":a"; empty: it has none
@@ -79,6 +103,7 @@ struct StatementResult {
   bool is_continuation = false;  // more rows of the last result sent before
   std::string warning;           // of a statement that had no effect
   std::optional<Description> description;
+  std::optional<WriteReport> report;
 };
 
 // Where a compute node is reached.

@@ -53,11 +53,43 @@ void ToProto(Description description, v1::StatementDescription* out) {
   out->set_is_read_only(description.is_read_only);
 }
 
+void ToProto(MysqlMode mode, v1::MysqlMode* out) {
+  out->set_source(std::move(mode.source));
+  out->set_keeps_zero_id(mode.keeps_zero_id);
+  if (mode.foreign_keys.has_value()) out->set_foreign_keys(*mode.foreign_keys);
+}
+
+MysqlMode FromProto(v1::MysqlMode* in) {
+  return {.keeps_zero_id = in->keeps_zero_id(),
+          .foreign_keys = in->has_foreign_keys() ? std::optional(in->foreign_keys()) : std::nullopt,
+          .source = std::move(*in->mutable_source())};
+}
+
+void ToProto(const WriteReport& report, v1::WriteReport* out) {
+  out->set_updated(report.updated);
+  out->set_unchanged(report.unchanged);
+  out->set_replaced(report.replaced);
+  out->set_generated_id(report.generated_id);
+  out->set_last_id(report.last_id);
+  if (report.named_id.has_value()) out->set_named_id(*report.named_id);
+}
+
+WriteReport FromProto(const v1::WriteReport& in) {
+  return {.updated = in.updated(),
+          .unchanged = in.unchanged(),
+          .replaced = in.replaced(),
+          .generated_id = in.generated_id(),
+          .last_id = in.last_id(),
+          .named_id = in.has_named_id() ? std::optional<int64_t>(in.named_id()) : std::nullopt};
+}
+
 void ToProto(StatementResult result, v1::StatementResult* out) {
   for (Column& column : result.columns) {
     v1::ColumnInfo* info = out->add_columns();
     info->set_name(std::move(column.name));
     info->set_declared_type(std::move(column.declared_type));
+    if (!column.table.empty()) info->set_table(std::move(column.table));
+    if (!column.origin.empty()) info->set_origin(std::move(column.origin));
   }
   out->mutable_rows()->Reserve(static_cast<int>(result.rows.size()));
   for (Row& row : result.rows) {
@@ -69,6 +101,7 @@ void ToProto(StatementResult result, v1::StatementResult* out) {
   out->set_is_continuation(result.is_continuation);
   if (!result.warning.empty()) out->set_warning(std::move(result.warning));
   if (result.description) ToProto(*std::move(result.description), out->mutable_description());
+  if (result.report) ToProto(*result.report, out->mutable_report());
 }
 
 v1::SqlError::Outcome OutcomeOf(const Error& error) {
@@ -104,8 +137,9 @@ StatementResult FromProto(v1::StatementResult* in) {
                          .warning = in->warning()};
   result.columns.reserve(in->columns_size());
   for (v1::ColumnInfo& column : *in->mutable_columns()) {
-    result.columns.push_back(
-        {std::move(*column.mutable_name()), std::move(*column.mutable_declared_type())});
+    result.columns.push_back({std::move(*column.mutable_name()),
+                              std::move(*column.mutable_declared_type()), column.table(),
+                              column.origin()});
   }
   result.rows.reserve(in->rows_size());
   for (v1::Row& row : *in->mutable_rows()) {
@@ -113,6 +147,7 @@ StatementResult FromProto(v1::StatementResult* in) {
     values.reserve(row.values_size());
     for (v1::SqlValue& value : *row.mutable_values()) values.push_back(sql::FromProto(&value));
   }
+  if (in->has_report()) result.report = FromProto(in->report());
   if (in->has_description()) {
     const v1::StatementDescription& description = in->description();
     result.description = Description{
@@ -173,6 +208,7 @@ v1::SqlRequest ToProto(Request request) {
     added->set_script(statement.is_script);
     added->set_only_described(statement.is_only_described);
     added->set_for_update(statement.is_for_update);
+    if (statement.mysql) ToProto(*std::move(statement.mysql), added->mutable_mysql());
     for (Value& value : statement.parameters) ToProto(std::move(value), added->add_parameters());
     for (auto& [name, value] : statement.named_parameters) {
       v1::NamedValue* const named = added->add_named_parameters();
@@ -181,6 +217,7 @@ v1::SqlRequest ToProto(Request request) {
     }
   }
   out.set_atomic(request.is_atomic);
+  out.set_keeps_write_lock(request.keeps_write_lock);
   out.set_timeout_ms(static_cast<uint32_t>(absl::ToInt64Milliseconds(request.timeout)));
   out.set_min_lsn(request.min_lsn.value());
   out.set_max_rows_per_response(static_cast<uint32_t>(request.max_rows_per_response));
@@ -213,6 +250,7 @@ Request FromProto(v1::SqlRequest* in) {
                   .timeout = absl::Milliseconds(in->timeout_ms()),
                   .min_lsn = Lsn(in->min_lsn()),
                   .max_rows_per_response = in->max_rows_per_response()};
+  request.keeps_write_lock = in->keeps_write_lock();
   if (in->takes_pieces()) request.max_row_bytes = rpc::kMaxPiecedBytes - (1 << 20);
   if (in->as_of_lsn() != 0) request.as_of_lsn = Lsn(in->as_of_lsn());
   if (in->as_of_time_us() != 0) request.as_of_time = absl::FromUnixMicros(in->as_of_time_us());
@@ -236,6 +274,7 @@ Request FromProto(v1::SqlRequest* in) {
     out.is_script = statement.script();
     out.is_only_described = statement.only_described();
     out.is_for_update = statement.for_update();
+    if (statement.has_mysql()) out.mysql = FromProto(statement.mutable_mysql());
     for (v1::SqlValue& value : *statement.mutable_parameters()) {
       out.parameters.push_back(FromProto(&value));
     }

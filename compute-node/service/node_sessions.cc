@@ -38,6 +38,11 @@ absl::Duration NodeSessions::default_time_limit() {
   return use.ok() ? (*use)->options().max_execution_time : absl::ZeroDuration();
 }
 
+bool NodeSessions::is_read_only() {
+  const auto use = executor_.Take();
+  return !use.ok() || (*use)->options().is_read_only;
+}
+
 absl::StatusOr<std::shared_ptr<sql::SessionBackend>> NodeSessions::OpenBackend(
     const sql::SessionClient& client, bool is_counted) {
   ASSIGN_OR_RETURN(auto use, executor_.Take());

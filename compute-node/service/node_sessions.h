@@ -20,6 +20,7 @@ class NodeSessions final : public sql::SessionRegistry {
 
   absl::Status CheckServing() override { return executor_.Take().status(); }
   absl::Duration default_time_limit() override;
+  bool is_read_only() override;
 
  private:
   absl::StatusOr<std::shared_ptr<sql::SessionBackend>> OpenBackend(const sql::SessionClient& client,

@@ -6,8 +6,10 @@ sextant_library(sextant_sql
                         sql_error.cc request_execute.cc request_rolled_back.cc request_run.cc
                         request_stopped.cc time_limit_pragma.cc
                         session.cc executor.cc empty_commit.cc free_pages.cc statement_watch.cc
+                        named_locks.cc request_locks.cc write_watch.cc
                 DEPS sextant_sql_memory sextant_sql_text sextant_newer_functions sextant_roles sextant_page_one sextant_page_volume sextant_base sextant_run sextant_write_lock absl::btree absl::statusor
                      SQLite::SQLite3 Threads::Threads)
+target_compile_definitions(sextant_sql PUBLIC SQLITE_ENABLE_PREUPDATE_HOOK)
 sextant_test(sql_test WHOLE
              SOURCES connection_test.cc crash_book_test.cc empty_commit_test.cc free_pages_test.cc optimizer_faults_test.cc
                      moving_schema_test.cc session_limits_test.cc session_outcome_test.cc quick_read_test.cc session_rolled_back_test.cc session_test.cc

@@ -125,6 +125,7 @@ void Connection::SetUp(const ConnectionOptions& options) {
   statements_ =
       std::make_unique<StatementCache>(db_, options.cached_statements, options.max_sql_bytes);
   DefineChanges();
+  write_watch_ = std::make_unique<WriteWatch>(db_);
   sqlite3_set_authorizer(db_, &Connection::Authorize, this);
   sqlite3_progress_handler(db_, kProgressSteps, &Connection::Progress, this);
 }
@@ -165,6 +166,17 @@ void Connection::SetWrites(const Writes& writes) {
 void Connection::NoteRun(sqlite3_stmt* stmt) {
   if (changes_when_set_ == 0 || sqlite3_stmt_readonly(stmt) != 0) return;
   if (Classify(sqlite3_sql(stmt)).changes_rows()) changes_when_set_ = 0;
+}
+
+void Connection::OverrideForeignKeys(std::optional<bool> checks) {
+  if (!checks.has_value()) {
+    checks = std::exchange(own_foreign_keys_, std::nullopt);
+  } else if (!own_foreign_keys_.has_value()) {
+    int is_on = 0;
+    sqlite3_db_config(db_, SQLITE_DBCONFIG_ENABLE_FKEY, -1, &is_on);
+    own_foreign_keys_ = is_on != 0;
+  }
+  if (checks) sqlite3_db_config(db_, SQLITE_DBCONFIG_ENABLE_FKEY, *checks ? 1 : 0, nullptr);
 }
 
 // SQLite's own functions cannot be set.

@@ -20,6 +20,7 @@
 #include "absl/status/statusor.h"
 #include "compute-node/sql/statement_cache.h"
 #include "compute-node/sql/volume_file.h"
+#include "compute-node/sql/write_watch.h"
 
 namespace sextant::sql {
 
@@ -51,6 +52,7 @@ class Connection {
   const ConnectionOptions& options() const { return options_; }
   SessionFile& file() const { return *file_; }
   StatementCache& statements() { return *statements_; }
+  WriteWatch& write_watch() { return *write_watch_; }
 
   bool in_transaction() const { return sqlite3_get_autocommit(db_) == 0; }
   // Between BEGIN IMMEDIATE or a first write, and the end of the transaction.
@@ -73,6 +75,9 @@ class Connection {
   void SetWrites(const Writes& writes);
   // After each statement: those that write rows set changes(), be it to none.
   void NoteRun(sqlite3_stmt* stmt);
+
+  // Checks foreign keys or not, also inside a transaction, until it is called with nullopt.
+  void OverrideForeignKeys(std::optional<bool> checks);
 
   // Whether the requests of its user may touch the table of users (common/auth/user_table.h).
   void SetSeesUsers(bool sees_users) { statements_->guard().SetManagesUsers(sees_users); }
@@ -106,13 +111,15 @@ class Connection {
   SessionFile* file_ = nullptr;
   std::unique_ptr<SessionFile> owned_file_;  // where SQLite does not own it
   std::unique_ptr<StatementCache> statements_;
+  std::unique_ptr<WriteWatch> write_watch_;
   std::function<bool()> is_cancelled_;
   StopReason stop_reason_ = StopReason::kNone;
   std::string_view warning_;
   ConnectionOptions options_;
-  int64_t others_changes_ = 0;    // of SQLite's total_changes(): not its user's
-  int64_t total_when_set_ = 0;    // SQLite's total_changes() at SetWrites
-  int64_t changes_when_set_ = 0;  // changes() until a statement sets it
+  int64_t others_changes_ = 0;            // of SQLite's total_changes(): not its user's
+  int64_t total_when_set_ = 0;            // SQLite's total_changes() at SetWrites
+  int64_t changes_when_set_ = 0;          // changes() until a statement sets it
+  std::optional<bool> own_foreign_keys_;  // while they are overridden
   bool is_tainted_ = false;
   bool is_in_past_ = false;
 };

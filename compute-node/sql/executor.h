@@ -20,6 +20,7 @@
 #include "common/sql/types.h"
 #include "compute-node/pages/page_volume.h"
 #include "compute-node/sql/engine.h"
+#include "compute-node/sql/named_locks.h"
 #include "compute-node/sql/session.h"
 #include "compute-node/sql/statement_watch.h"
 #include "compute-node/volume/write_lock.h"
@@ -87,6 +88,7 @@ class SqlExecutor {
   // --- for sessions
   run::WorkerPool& pool() { return *pool_; }
   compute::WriteLock& write_lock() { return *write_lock_; }
+  NamedLocks& named_locks() { return named_locks_; }
   SqlEngine& engine() { return *engine_; }
   const SqlOptions& options() const { return options_; }
   void SessionGone();
@@ -115,6 +117,7 @@ class SqlExecutor {
   SqlEngine* const engine_;
   compute::WriteLock* const write_lock_;
   const SqlOptions options_;
+  NamedLocks named_locks_;
   std::unique_ptr<run::WorkerPool> pool_;
 
   mutable std::mutex mutex_;

@@ -42,6 +42,10 @@ Task<bool> RequestRun::RunStatement(const Statement& statement) {
     co_return has_begun;
   }
   if (statement.kind.verb == Verb::kPragma) {
+    if (std::optional<LockCall> call = LockCall::From(statement)) {
+      const bool has_run = co_await RunLockCall(*std::move(call));
+      co_return has_run;
+    }
     const std::optional<TimeLimitPragma> pragma = TakeTimeLimitPragma(&text);
     if (pragma.has_value() && IsBlankSql(text)) {
       results_.BeginStatement();
@@ -57,6 +61,7 @@ Task<bool> RequestRun::RunStatement(const Statement& statement) {
   }
   if (rc != SQLITE_OK) co_return FailToPrepare(rc);
   results_.BeginStatement();
+  results_.SetNamesTables(statement.mysql.has_value());
   if (prepared.get() == nullptr) co_return true;  // comments only
   if (statement.is_only_described) {
     results_.Describe(prepared);
@@ -66,7 +71,8 @@ Task<bool> RequestRun::RunStatement(const Statement& statement) {
   if (const absl::Status bound = BindParameters(statement, prepared); !bound.ok()) {
     co_return Fail(ErrorFromStatus(bound, /*is_retriable=*/false));
   }
-  const bool ok = co_await Execute(prepared, Shown::kYes);
+  const bool ok =
+      co_await Execute(prepared, Shown::kYes, statement.mysql ? &*statement.mysql : nullptr);
   co_return ok;
 }
 
@@ -164,7 +170,7 @@ bool RequestRun::CanSendNow(sqlite3_stmt* stmt) const {
   return connection().in_transaction() && !connection().file().is_statement_alone();
 }
 
-Task<bool> RequestRun::Execute(PreparedStatement& statement, Shown shown) {
+Task<bool> RequestRun::Execute(PreparedStatement& statement, Shown shown, const MysqlMode* mysql) {
   sqlite3_stmt* const stmt = statement.get();
   if (request_.is_atomic && shown == Shown::kYes && IsOutermost(statement.control())) {
     co_return Fail(
@@ -203,9 +209,11 @@ Task<bool> RequestRun::Execute(PreparedStatement& statement, Shown shown) {
     if (is_write && statement.control() == Control::kNone) has_written_ = true;
     const Instant begin = run::Now();
     if (statement.control() == Control::kNone) session_.SetRunning(stmt, TimeLimit());
+    if (mysql != nullptr) connection().write_watch().Begin(stmt, *mysql);
     const bool stepped = co_await StepToEnd(stmt);
     session_.SetRunning(nullptr);
     int rc = sqlite3_reset(stmt);
+    if (mysql != nullptr) connection().write_watch().End();
     const Instant end = run::Now();
     const bool is_done = stepped && rc == SQLITE_OK;
     if (is_done && end - begin >= kQuick) {
@@ -239,6 +247,7 @@ Task<bool> RequestRun::Execute(PreparedStatement& statement, Shown shown) {
   const bool has_changed = sqlite3_total_changes64(db()) != changes_before;
   results_.EndStatement(stmt, has_changed ? sqlite3_changes64(db()) : 0,
                         sqlite3_last_insert_rowid(db()), connection().TakeWarning());
+  if (mysql != nullptr) results_.SetReport(connection().write_watch().Report());
   co_return true;
 }
 

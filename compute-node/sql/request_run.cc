@@ -48,7 +48,9 @@ Task<void> RequestRun::Run() {
   connection().file().SetPatience(wait_left_);
   // The node may have ended a transaction in the past since the last request.
   if (!connection().in_transaction()) connection().ReadNewest();
+  session_.SetKeepsWriteLock(request_.keeps_write_lock);
   co_await RunStatements();
+  session_.SetKeepsWriteLock(false);
   if (session_.runs_here()) {
     session_.LeaveHere();
     if (error_.has_value()) {
@@ -154,7 +156,9 @@ Task<bool> RequestRun::AwaitMinLsn(StatementKind kind) {
 
 Task<bool> RequestRun::RunAll() {
   for (const Statement& statement : request_.statements) {
+    if (statement.mysql) connection().OverrideForeignKeys(statement.mysql->foreign_keys);
     const bool ok = co_await RunStatement(statement);
+    connection().OverrideForeignKeys(std::nullopt);
     if (!ok) co_return false;
     ++statement_index_;
   }
@@ -298,7 +302,8 @@ Response RequestRun::MakeResponse(bool is_last) {
           .snapshot = snapshot_,
           .is_rolled_back = is_rolled_back,
           .statements_done = StatementsDone(is_last),
-          .has_state = connection().is_tainted() || session_.time_limit().has_value()};
+          .has_state = connection().is_tainted() || session_.time_limit().has_value() ||
+                       session_.has_named_locks()};
 }
 
 Task<bool> RequestRun::Send(Response response) {

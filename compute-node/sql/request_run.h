@@ -17,6 +17,7 @@
 
 #include "absl/time/time.h"
 #include "common/base/backoff.h"
+#include "common/sql/lock_call.h"
 #include "common/sql/statement_text.h"
 #include "common/sql/types.h"
 #include "compute-node/sql/async.h"
@@ -49,8 +50,10 @@ class RequestRun {
   Task<bool> RunScript(const Statement& statement);
   Task<bool> RunBegin(Begin begin, Shown shown);
   Task<bool> RunTimeLimitPragma(TimeLimitPragma pragma, bool is_only_described);
+  Task<bool> RunLockCall(LockCall call);
+  Task<bool> TakeNamedLock(const LockCall& call);
   Task<bool> RunControl(const char* sql, Shown shown);
-  Task<bool> Execute(PreparedStatement& statement, Shown shown);
+  Task<bool> Execute(PreparedStatement& statement, Shown shown, const MysqlMode* mysql = nullptr);
   Task<bool> StepToEnd(sqlite3_stmt* stmt);
   Task<bool> PrepareToRunAgain();
   Task<bool> PrepareToWrite();

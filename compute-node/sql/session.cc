@@ -70,7 +70,7 @@ void Session::ReleaseWriteLockIfDone() {
     is_read_only_ = is_in_past_ = false;
     snapshot_ = std::nullopt;
   }
-  if (!write_guard_.is_held() || connection_->in_write_transaction()) return;
+  if (!write_guard_.is_held() || keeps_write_lock_ || connection_->in_write_transaction()) return;
   connection_->file().SetHoldsWriteLock(false);
   locked_since_ = Instant::Max();
   write_guard_.Release();
@@ -297,7 +297,7 @@ void Session::RefuseUnconnected(const Request& request, const absl::Status& why,
                    .in_transaction = is_rolled_back,
                    .is_last = true,
                    .is_rolled_back = is_rolled_back,
-                   .has_state = time_limit_.has_value()};
+                   .has_state = time_limit_.has_value() || has_named_locks_};
   refused.error = ErrorFromStatus(why, /*is_retriable=*/!absl::IsFailedPrecondition(why));
   sink->Send(std::move(refused),
              [self = shared_from_this(), sink, finished](bool) { self->EndRequest(finished); });
@@ -330,7 +330,7 @@ void Session::Close() {
     is_close_wanted_ = true;
     if (state_ != State::kIdle) return;  // closed already, or when its request ends
     state_ = State::kClosed;
-    if (connection_ != nullptr) {
+    if (connection_ != nullptr || has_named_locks_) {
       executor_->pool().Post([self = shared_from_this()] { self->DropConnection(); });
       return;
     }
@@ -346,6 +346,7 @@ void Session::DropConnection() {
     dropped = std::move(connection_);
   }
   SqlExecutor* const executor = executor_;
+  if (has_named_locks_) executor->named_locks().ReleaseAll(this);
   if (dropped != nullptr) executor->Drop(std::move(dropped));
   executor->SessionGone();
 }

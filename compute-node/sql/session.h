@@ -75,6 +75,10 @@ class Session : public std::enable_shared_from_this<Session> {
   // Lets the write ticket go unless a write transaction is open: right after its commit is
   // appended, before it is durable, so that commits follow each other closely.
   void ReleaseWriteLockIfDone();
+  // While it is set, ReleaseWriteLockIfDone keeps the lock.
+  void SetKeepsWriteLock(bool keeps) { keeps_write_lock_ = keeps; }
+  bool has_named_locks() const { return has_named_locks_; }
+  void SetHasNamedLocks(bool has_any) { has_named_locks_ = has_any; }
   bool is_read_only() const { return is_read_only_; }
   void SetReadOnly(bool is_read_only) { is_read_only_ = is_read_only; }
   // On the thread that brought the request: nothing may wait or take long.
@@ -130,6 +134,8 @@ class Session : public std::enable_shared_from_this<Session> {
   Connection::Writes writes_;               // of the last connection, for the next; as
   Lsn position_;
   compute::WriteLock::Guard write_guard_;
+  bool keeps_write_lock_ = false;
+  bool has_named_locks_ = false;
   bool runs_here_ = false;
   bool is_read_only_ = false;  // the open transaction was begun READ ONLY
   std::optional<Lsn> snapshot_;

@@ -84,6 +84,14 @@ Value ReadColumn(sqlite3_stmt* stmt, int column) {
   }
 }
 
+void NameOrigin(sqlite3_stmt* stmt, int index, Column* column) {
+  const char* const table = sqlite3_column_table_name(stmt, index);
+  const char* const origin = sqlite3_column_origin_name(stmt, index);
+  if (table == nullptr || origin == nullptr) return;
+  column->table = table;
+  if (column->name != origin) column->origin = origin;
+}
+
 size_t SizeOf(const Value& value) {
   if (const auto* text = std::get_if<std::string>(&value))
     return kValueOverheadBytes + text->size();
@@ -140,6 +148,7 @@ void ResultBuilder::DescribeColumns(sqlite3_stmt* stmt) {
     const char* type = sqlite3_column_decltype(stmt, i);
     result.columns.push_back(
         {TypedColumnName(name != nullptr ? name : ""), type != nullptr ? type : ""});
+    if (names_tables_) NameOrigin(stmt, i, &result.columns.back());
   }
 }
 

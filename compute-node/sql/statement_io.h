@@ -19,11 +19,14 @@ absl::Status BindParameters(const Statement& statement, const PreparedStatement&
 class ResultBuilder {
  public:
   void BeginStatement();
+  // Whether columns name their table from now on.
+  void SetNamesTables(bool names_tables) { names_tables_ = names_tables; }
   // The row that `stmt` stands on.
   void AddRow(sqlite3_stmt* stmt);
   // The statement is done; says what it changed.
   void EndStatement(sqlite3_stmt* stmt, int64_t changes, int64_t last_insert_rowid,
                     std::string_view warning = {});
+  void SetReport(const WriteReport& report) { results_.back().report = report; }
   // The statement is not run, but told of.
   void Describe(const PreparedStatement& prepared);
   // Forgets what the statement under way has given: it is run again.
@@ -47,6 +50,7 @@ class ResultBuilder {
 
   std::vector<StatementResult> results_;
   bool is_described_ = false;
+  bool names_tables_ = false;
   size_t rows_ = 0;
   size_t bytes_ = 0;
 };

@@ -500,14 +500,17 @@ DataStatement WriteDataStatement(Cursor& cursor, Schema* schema, SqlWriter* out)
   return WriteQuery(cursor, ParseSelect(cursor, std::move(with)), schema, out);
 }
 
-DataStatement WriteQuery(Cursor& cursor, const Select& select, Schema* schema, SqlWriter* out) {
+DataStatement WriteQuery(Cursor& cursor, Select select, Schema* schema, SqlWriter* out) {
   cursor.ExpectEnd();
+  SessionEffects effects;
+  if (cursor.ok() && !out->is_definition()) effects = TakeSessionEffects(cursor, &select);
   if (!cursor.ok()) return {};
   DataStatement query{.verb = Verb::kSelect,
                       .has_where = select.cores[0].where.has_value(),
                       .has_limit = select.limits.limit.has_value(),
                       .locks = select.locks,
-                      .columns = Typer(cursor, schema).Resolve(select)};
+                      .columns = Typer(cursor, schema).Resolve(select),
+                      .effects = std::move(effects)};
   out->Print(select);
   return query;
 }

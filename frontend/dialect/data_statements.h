@@ -5,6 +5,7 @@
 
 #include "frontend/dialect/cursor.h"
 #include "frontend/dialect/schema.h"
+#include "frontend/dialect/session_effects.h"
 #include "frontend/dialect/sql_writer.h"
 #include "frontend/dialect/types.h"
 
@@ -19,6 +20,7 @@ struct DataStatement {
   bool locks = false;            // SELECT ... FOR UPDATE
   bool is_plain_insert = false;  // every row that it changes is a new one
   TypedColumns columns;          // of its result, if they are known
+  SessionEffects effects;
 };
 
 bool IsAtDataStatement(Cursor& cursor);
@@ -26,6 +28,6 @@ bool IsAtDataStatement(Cursor& cursor);
 // that only one of them is a tree at a time. `schema` may be null.
 DataStatement WriteDataStatement(Cursor& cursor, Schema* schema, SqlWriter* out);
 // The same for a query that was parsed.
-DataStatement WriteQuery(Cursor& cursor, const Select& select, Schema* schema, SqlWriter* out);
+DataStatement WriteQuery(Cursor& cursor, Select select, Schema* schema, SqlWriter* out);
 
 }  // namespace sextant::mysql

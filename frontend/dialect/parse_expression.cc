@@ -64,7 +64,7 @@ constexpr Infix kInfixes[] = {{"=", kCompare},
 
 constexpr std::pair<std::string_view, Fact> kFactFunctions[] = {
     {"LAST_INSERT_ID", Fact::kLastInsertId},
-    {"LAST_INSERT_ROWID", Fact::kLastInsertId},
+    {"LAST_INSERT_ROWID", Fact::kLastRowid},
     {"ROW_COUNT", Fact::kRowCount},
     {"CHANGES", Fact::kRowCount},
     {"FOUND_ROWS", Fact::kFoundRows},

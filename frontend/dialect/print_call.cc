@@ -3,6 +3,7 @@
 
 #include "common/base/text.h"
 #include "frontend/dialect/printer.h"
+#include "frontend/dialect/session_effects.h"
 #include "frontend/dialect/sql_writer.h"
 #include "frontend/dialect/variables.h"
 
@@ -11,6 +12,10 @@ namespace sextant::mysql {
 void SqlWriter::Call(const Expr& call, Binding place) {
   NeedSchema();
   const Function* const function = FindFunction(call);
+  if (IsLockFunction(call.text)) {
+    return cursor_.Refuse(Text(call.text, "() in this place"),
+                          "select it as a column of its own, without FROM");
+  }
   if (function == nullptr) return PlainCall(call.text, call);
   const bool is_stock = is_definition_ || schema_ == nullptr;
   if (function->use != Function::kAlways &&

@@ -2,38 +2,103 @@
 #include "frontend/dialect/session_commands.h"
 
 #include <string>
-#include <string_view>
 
 #include "absl/strings/numbers.h"
+#include "common/base/text.h"
+#include "frontend/dialect/variables.h"
 
 namespace sextant::mysql {
+namespace {
 
-absl::StatusOr<std::optional<SessionCommand>> ParseSessionCommand(const Tokens& tokens,
-                                                                  uint32_t own_id) {
-  size_t at = 0;
-  const auto take = [&](std::string_view word) {
-    const bool is_there = at < tokens.size() && (tokens[at].Is(word) || tokens[at].IsSymbol(word));
-    if (is_there) ++at;
-    return is_there;
-  };
-  if (take("SHOW")) {
-    const SessionCommand list{take("FULL") ? SessionCommand::kListFull : SessionCommand::kList};
-    return take("PROCESSLIST") && at == tokens.size() ? std::optional(list) : std::nullopt;
+// In MySQL's forms and in SQLite's.
+SessionCommand ParseBegin(Cursor& in) {
+  const std::string_view words = in.AcceptAny({"BEGIN DEFERRED", "BEGIN IMMEDIATE", kBeginExclusive,
+                                               "BEGIN CONCURRENT", "BEGIN", "START TRANSACTION"});
+  SessionCommand begin{.kind = SessionCommand::kBegin,
+                       .begin = words.starts_with("START") ? "BEGIN" : words};
+  in.AcceptAny({"WORK", "TRANSACTION"});
+  while (!in.AtEnd()) {
+    if (in.Accept("READ ONLY")) {
+      begin.begin = kBeginReadOnly;
+    } else if (in.Accept("READ WRITE")) {
+      begin.is_read_write = true;
+    } else if (in.AcceptAny({"WITH CONSISTENT SNAPSHOT", ","}).empty()) {
+      in.ExpectEnd();
+    }
   }
-  if (!take("KILL")) return std::optional<SessionCommand>();
-  SessionCommand kill{SessionCommand::kKillQuery, own_id};
-  if (!take("QUERY")) {
-    kill.kind = SessionCommand::kKillConnection;
-    take("CONNECTION");
-  }
+  return begin;
+}
+
+SessionCommand ParseEnd(Cursor& in) {
+  SessionCommand end{.kind = in.Take().Is("ROLLBACK") ? SessionCommand::kRollback
+                                                      : SessionCommand::kCommit};
+  in.AcceptAny({"WORK", "TRANSACTION"});
+  end.chains = in.AcceptAny({"AND CHAIN", "AND NO CHAIN"}) == "AND CHAIN";
+  if (in.Is("RELEASE")) in.Refuse("RELEASE after COMMIT or ROLLBACK", "close the connection");
+  in.Accept("NO RELEASE");
+  return end;
+}
+
+// The write lock is the whole database's, so the names do not matter. Whoever only reads gets a
+// snapshot.
+SessionCommand ParseLockTables(Cursor& in) {
+  SessionCommand lock{.kind = SessionCommand::kLockTables, .begin = kBeginReadOnly};
+  do {
+    in.ExpectTableName();
+    if (in.Accept("AS") || !in.IsAny({"READ", "WRITE", "LOW_PRIORITY"})) in.ExpectName();
+    if (in.AcceptAny({"READ LOCAL", "READ"}).empty()) {
+      in.Accept("LOW_PRIORITY");
+      in.Expect("WRITE");
+      lock.begin = kBeginExclusive;
+    }
+  } while (in.Accept(","));
+  return lock;
+}
+
+SessionCommand ParseKill(Cursor& in) {
+  const bool is_query = in.AcceptAny({"QUERY", "CONNECTION"}) == "QUERY";
+  SessionCommand kill{.kind =
+                          is_query ? SessionCommand::kKillQuery : SessionCommand::kKillConnection};
   // Drivers that fill in a parameter may quote it.
-  const bool has_id =
-      take("CONNECTION_ID")
-          ? take("(") && take(")")
-          : at < tokens.size() && absl::SimpleAtoi(std::string(tokens[at++].text), &kill.id);
-  if (has_id && at == tokens.size()) return std::optional(kill);
-  return absl::InvalidArgumentError(
-      "the syntax is KILL [CONNECTION | QUERY] id, with an id from SHOW PROCESSLIST");
+  const bool has_id = in.Accept("CONNECTION_ID ( )") ||
+                      absl::SimpleAtoi(std::string(in.Take().text), &kill.id.emplace());
+  if (!has_id || !in.AtEnd()) {
+    in.Fail(absl::InvalidArgumentError(
+        "the syntax is KILL [CONNECTION | QUERY] id, with an id from SHOW PROCESSLIST"));
+  }
+  return kill;
+}
+
+SessionCommand ParseUse(Cursor& in) {
+  const std::string_view name = in.ExpectName();
+  if (!EqualsIgnoringCase(name, kDatabase)) {
+    in.Fail(
+        absl::FailedPreconditionError(Text("Unknown database '", name, "': there is one, main")));
+  }
+  return {};
+}
+
+}  // namespace
+
+std::optional<SessionCommand> ParseSessionCommand(Cursor& cursor) {
+  using Command = SessionCommand;
+  if (cursor.IsAny({"BEGIN", "START TRANSACTION"})) return ParseBegin(cursor);
+  if (cursor.IsAny({"COMMIT", "END", "ROLLBACK"}) && !cursor.Is("TO", 1) && !cursor.Is("TO", 2)) {
+    return ParseEnd(cursor);
+  }
+  if (!cursor.AcceptAny({"LOCK TABLES", "LOCK TABLE"}).empty()) return ParseLockTables(cursor);
+  if (!cursor.AcceptAny({"UNLOCK TABLES", "UNLOCK TABLE"}).empty()) {
+    return Command{.kind = Command::kUnlockTables};
+  }
+  if (cursor.Accept("KILL")) return ParseKill(cursor);
+  if (cursor.Accept("USE")) return ParseUse(cursor);
+  if (cursor.Accept("SHOW PROCESSLIST")) return Command{.kind = Command::kList};
+  if (cursor.Accept("SHOW FULL PROCESSLIST")) return Command{.kind = Command::kListFull};
+  const std::string_view show = cursor.AcceptAny(
+      {"SHOW WARNINGS", "SHOW ERRORS", "SHOW COUNT ( * ) WARNINGS", "SHOW COUNT ( * ) ERRORS"});
+  if (show.empty()) return std::nullopt;
+  return Command{.kind = show.ends_with("ERRORS") ? Command::kShowErrors : Command::kShowWarnings,
+                 .only_counts = show.starts_with("SHOW COUNT")};
 }
 
 }  // namespace sextant::mysql

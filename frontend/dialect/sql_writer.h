@@ -83,6 +83,7 @@ class SqlWriter {
   void ForgetAssignments() { remembered_.clear(); }
   void NeedSchema() { needs_schema_ = true; }
 
+  bool is_definition() const { return is_definition_; }
   bool has_semantics() const { return has_semantics_; }
   // Whether a schema or mysql_semantics could change the SQL or the types of its results.
   bool needs_schema() const { return needs_schema_; }

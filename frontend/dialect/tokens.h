@@ -62,7 +62,15 @@ bool EqualsIgnoringCase(std::string_view a, std::string_view b);
 bool IsWordChar(char c);
 
 // What a statement is given beside its client's parameters.
-enum class Fact { kLastInsertId, kRowCount, kFoundRows, kConnectionId, kUser, kVariable };
+enum class Fact {
+  kLastInsertId,
+  kLastRowid,
+  kRowCount,
+  kFoundRows,
+  kConnectionId,
+  kUser,
+  kVariable
+};
 struct Hidden {
   std::optional<Fact> fact;  // or a value
   sql::Value value;          // of kVariable: its name, with @ or @@

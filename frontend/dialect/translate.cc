@@ -39,52 +39,10 @@ Plan PlanOf(Shown shown) {
   return plan;
 }
 
-bool Has(const Tokens& tokens, size_t at, std::string_view word) {
-  return at < tokens.size() && tokens[at].Is(word);
-}
-
-bool HasPair(const Tokens& tokens, std::string_view first, std::string_view second) {
-  return std::adjacent_find(tokens.begin(), tokens.end(), [&](const Token& a, const Token& b) {
-           return a.Is(first) && b.Is(second);
-         }) != tokens.end();
-}
-
-// BEGIN, START TRANSACTION, COMMIT and ROLLBACK in their forms; nullopt: something else.
-std::optional<Plan> TransactionPlan(const Tokens& tokens) {
-  const bool is_start = Has(tokens, 0, "START") && Has(tokens, 1, "TRANSACTION");
-  if (is_start || Has(tokens, 0, "BEGIN")) {
-    std::string sql = "BEGIN";
-    if (HasPair(tokens, "READ", "ONLY")) sql = "BEGIN READ ONLY";
-    if (Has(tokens, 1, "DEFERRED")) sql = "BEGIN DEFERRED";
-    Plan plan = SqlPlan(std::move(sql), Plan::kControls);
-    plan.kind = Plan::kBegin;
-    return plan;
-  }
-  const bool is_to_savepoint = Has(tokens, 1, "TO") || Has(tokens, 2, "TO");
-  if (Has(tokens, 0, "COMMIT") || Has(tokens, 0, "END")) return Plan{.kind = Plan::kCommit};
-  if (Has(tokens, 0, "ROLLBACK") && !is_to_savepoint) return Plan{.kind = Plan::kRollback};
-  return std::nullopt;
-}
-
-// Statements about the session, SHOW and DESCRIBE.
+// SHOW and DESCRIBE.
 absl::StatusOr<Plan> SessionPlan(Cursor& cursor, const Session& session) {
   const Tokens tokens = cursor.Rest();
   RETURN_IF_ERROR(cursor.status());
-  if (std::optional<Plan> plan = TransactionPlan(tokens)) return *std::move(plan);
-  ASSIGN_OR_RETURN(const auto command, ParseSessionCommand(tokens, session.connection_id));
-  if (command.has_value()) return Plan{.kind = Plan::kSessions, .command = *command};
-  if (tokens[0].Is("SET")) {
-    Plan plan{.kind = Plan::kSet};
-    ASSIGN_OR_RETURN(plan.settings, ReadSet(tokens, session));
-    return plan;
-  }
-  if (tokens[0].Is("USE")) {
-    if (tokens.size() == 2 && Upper(tokens[1].text) == Upper(kDatabase)) {
-      return Plan{.kind = Plan::kSet};
-    }
-    return absl::FailedPreconditionError(
-        Text("Unknown database '", tokens.back().text, "': there is one, main"));
-  }
   if (tokens[0].Is("SHOW")) {
     ASSIGN_OR_RETURN(Shown shown, Show(tokens, session));
     return PlanOf(std::move(shown));
@@ -112,9 +70,16 @@ bool TakeExplain(Cursor& cursor) {
   return is_of_statement;
 }
 
-// Also DO, and what follows EXPLAIN.
+// Also DO, SET, and what follows EXPLAIN.
 DataStatement WriteStatement(Cursor& cursor, bool explains, Schema* schema, SqlWriter* out) {
   if (explains) out->Write("EXPLAIN QUERY PLAN ");
+  if (!explains && cursor.Is("SET")) {
+    std::vector<ResultColumn> values;
+    SessionEffects effects = ParseSet(cursor, &values);
+    if (!values.empty())
+      WriteQuery(cursor, {.cores = {{.columns = std::move(values)}}}, schema, out);
+    return {.verb = Verb::kSelect, .effects = std::move(effects)};
+  }
   if (cursor.Accept("DO"))
     return WriteQuery(cursor, {.cores = {{.columns = ParseResultColumns(cursor)}}}, schema, out);
   DataStatement statement = WriteDataStatement(cursor, schema, out);
@@ -123,11 +88,14 @@ DataStatement WriteStatement(Cursor& cursor, bool explains, Schema* schema, SqlW
 
 Plan DataPlan(Cursor& cursor, bool explains, std::string_view text) {
   const bool is_silent = cursor.Is("DO");
+  const Plan::Kind kind = cursor.Is("SET") ? Plan::kSet : Plan::kSql;
   SqlWriter out(cursor, nullptr, /*is_definition=*/false);
-  const DataStatement statement = WriteStatement(cursor, explains, nullptr, &out);
+  DataStatement statement = WriteStatement(cursor, explains, nullptr, &out);
   const bool reads = statement.verb == Verb::kSelect && !statement.locks;
-  Plan plan{.effect = reads ? Plan::kReads : Plan::kWrites,
+  Plan plan{.kind = kind,
+            .effect = reads ? Plan::kReads : Plan::kWrites,
             .sql = out.TakeRendered(),
+            .effects = std::move(statement.effects),
             .is_silent = is_silent,
             .verb = statement.verb,
             .has_where = statement.has_where,
@@ -138,7 +106,7 @@ Plan DataPlan(Cursor& cursor, bool explains, std::string_view text) {
 }
 
 absl::StatusOr<Plan> Dispatch(Cursor& cursor, std::string_view text, const Session& session) {
-  if (IsAtDataStatement(cursor) || cursor.Is("DO"))
+  if (IsAtDataStatement(cursor) || cursor.IsAny({"DO", "SET"}))
     return DataPlan(cursor, /*explains=*/false, text);
   if (TakeExplain(cursor)) return DataPlan(cursor, /*explains=*/true, text);
   if (IsAtDefinition(cursor)) return TranslateDefinition(cursor, nullptr);
@@ -147,8 +115,10 @@ absl::StatusOr<Plan> Dispatch(Cursor& cursor, std::string_view text, const Sessi
   if (cursor.IsAny({"PRAGMA", "RELEASE", "ROLLBACK TO", "ROLLBACK TRANSACTION TO"}))
     return SqlPlan(CopyRest(cursor), Plan::kControls);
   if (cursor.Is("SAVEPOINT")) return SqlPlan(CopyRest(cursor), Plan::kReads);
-  if (cursor.IsAny({"BEGIN", "START TRANSACTION", "COMMIT", "END", "ROLLBACK", "SET", "USE", "KILL",
-                    "SHOW", "DESCRIBE", "DESC", "EXPLAIN"})) {
+  if (const std::optional<SessionCommand> command = ParseSessionCommand(cursor)) {
+    return Plan{.kind = Plan::kCommand, .command = *command};
+  }
+  if (cursor.IsAny({"SHOW", "DESCRIBE", "DESC", "EXPLAIN"})) {
     return SessionPlan(cursor, session);
   }
   if (cursor.AtEnd()) return absl::InvalidArgumentError("the statement is empty");

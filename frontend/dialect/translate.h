@@ -20,21 +20,23 @@
 namespace sextant::mysql {
 
 struct Plan {
-  enum Kind { kSql, kBegin, kCommit, kRollback, kSet, kSessions };
+  enum Kind { kSql, kSet, kCommand };
   enum Effect { kReads, kWrites, kDefines, kControls };  // of kSql; kControls: no data
   Kind kind = kSql;
   Effect effect = kControls;
-  Rendered sql;            // of kSql and kBegin
-  std::string table;       // no rows mean that there is no such table
-  Settings settings;       // of kSet
-  SessionCommand command;  // of kSessions
+  Rendered sql;       // of kSql, and of a kSet with expressions
+  std::string table;  // no rows mean that there is no such table
+  SessionEffects effects;
+  SessionCommand command;  // of kCommand
   bool is_silent = false;  // nobody wants its rows
   Verb verb = Verb::kOther;
   bool has_where = false, has_limit = false;
   bool is_plain_insert = false;  // every row that it changes is a new one
   std::string source;  // the statement's text, if the compute node is to translate it again
 
-  size_t bytes() const { return sizeof(Plan) + sql.bytes() + table.size() + source.size(); }
+  size_t bytes() const {
+    return sizeof(Plan) + sql.bytes() + table.size() + source.size() + effects.bytes();
+  }
 };
 
 // Takes the first statement off the text.

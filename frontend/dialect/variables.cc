@@ -5,223 +5,372 @@
 #include <cmath>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_split.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "frontend/dialect/tokens.h"
 
 namespace sextant::mysql {
 namespace {
 
 struct Variable {
-  std::string_view name, value;
+  enum Use : uint8_t {
+    kIgnored,  // setting it could change no result
+    kFixed,    // it may only be set to its value
+    kSwitch,
+    kNumber,
+    kOwnRule,
+  };
+  std::string_view name, value;  // ON and OFF are read as 1 and 0
+  Use use = kIgnored;
 };
 constexpr Variable kVariables[] = {
-    {"auto_increment_increment", "1"},
-    {"auto_increment_offset", "1"},
-    {"autocommit", ""},  // of the session
-    {"character_set_client", "utf8mb4"},
-    {"character_set_connection", "utf8mb4"},
-    {"character_set_database", "utf8mb4"},
-    {"character_set_results", "utf8mb4"},
-    {"character_set_server", "utf8mb4"},
-    {"character_set_system", "utf8mb3"},
+    {"auto_increment_increment", "1", Variable::kFixed},
+    {"auto_increment_offset", "1", Variable::kFixed},
+    {"autocommit", "ON", Variable::kSwitch},
+    {"character_set_client", "utf8mb4", Variable::kOwnRule},
+    {"character_set_connection", "utf8mb4", Variable::kOwnRule},
+    {"character_set_database", "utf8mb4", Variable::kOwnRule},
+    {"character_set_results", "utf8mb4", Variable::kOwnRule},
+    {"character_set_server", "utf8mb4", Variable::kOwnRule},
+    {"character_set_system", "utf8mb3", Variable::kOwnRule},
     {"collation_connection", "utf8mb4_bin"},
     {"collation_database", "utf8mb4_bin"},
     {"collation_server", "utf8mb4_bin"},
-    {"default_storage_engine", "Sextant"},
-    {"foreign_key_checks", ""},  // of the session
+    {"default_storage_engine", "InnoDB"},
+    {"div_precision_increment", "4", Variable::kFixed},
+    {"explicit_defaults_for_timestamp", "ON", Variable::kFixed},
+    {"foreign_key_checks", "OFF", Variable::kSwitch},
     {"group_concat_max_len", "4294967295"},
-    {"have_ssl", "YES"},
-    {"hostname", "sextant"},
+    {"gtid_mode", "OFF", Variable::kFixed},
+    {"have_ssl", "YES", Variable::kFixed},
+    {"hostname", "sextant", Variable::kFixed},
+    {"identity", "0", Variable::kFixed},
+    {"information_schema_stats_expiry", "0"},
     {"init_connect", ""},
-    {"innodb_lock_wait_timeout", "10"},
+    {"innodb_default_row_format", "dynamic"},
+    {"innodb_file_per_table", "ON"},
+    {"innodb_lock_wait_timeout", "10", Variable::kNumber},
+    {"innodb_read_only", "OFF", Variable::kFixed},
+    {"innodb_strict_mode", "ON"},
     {"interactive_timeout", "28800"},
-    {"license", "Apache-2.0"},
-    {"lock_wait_timeout", "10"},
-    {"lower_case_table_names", "2"},  // kept as typed, compared in any case
+    {"last_insert_id", "0", Variable::kFixed},
+    {"lc_time_names", "en_US", Variable::kFixed},
+    {"license", "Apache-2.0", Variable::kFixed},
+    {"lock_wait_timeout", "10", Variable::kNumber},
+    {"log_bin", "OFF", Variable::kFixed},
+    {"lower_case_table_names", "2", Variable::kFixed},  // kept as typed, compared in any case
     {"max_allowed_packet", "33554432"},
-    {"max_execution_time", ""},  // of the session, in milliseconds
-    {"max_statement_time", ""},  // the same in seconds, as MariaDB has it
+    {"max_execution_time", "0", Variable::kOwnRule},  // in milliseconds
+    {"max_join_size", "18446744073709551615"},
+    {"max_statement_time", "0", Variable::kOwnRule},  // the same in seconds, as MariaDB has it
     {"net_buffer_length", "16384"},
     {"net_read_timeout", "30"},
     {"net_write_timeout", "60"},
-    {"performance_schema", "0"},
-    {"port", "0"},
-    {"protocol_version", "10"},
+    {"note_verbosity", ""},
+    {"performance_schema", "OFF", Variable::kFixed},
+    {"port", "0", Variable::kFixed},
+    {"protocol_version", "10", Variable::kFixed},
     {"query_cache_size", "0"},
     {"query_cache_type", "OFF"},
-    {"sql_auto_is_null", "0"},
-    {"sql_log_bin", "1"},
-    // "||" joins texts, as SQLite has it.
-    {"sql_mode", "PIPES_AS_CONCAT,STRICT_TRANS_TABLES"},
-    {"sql_notes", "1"},
-    {"sql_safe_updates", "0"},
-    {"sql_select_limit", "18446744073709551615"},
-    {"sql_warnings", "0"},
-    {"system_time_zone", "UTC"},
-    {"time_zone", "+00:00"},
-    {"transaction_isolation", "SERIALIZABLE"},
-    {"transaction_read_only", "0"},
-    {"tx_isolation", "SERIALIZABLE"},
-    {"tx_read_only", "0"},
-    {"unique_checks", "1"},
-    {"version", kServerVersion},
-    {"version_comment", "Sextant"},
-    {"version_compile_machine", ""},
-    {"version_compile_os", "Linux"},
+    {"read_only", "OFF", Variable::kFixed},
+    {"server_id", "1", Variable::kFixed},
+    {"socket", "", Variable::kFixed},
+    {"sql_auto_is_null", "OFF", Variable::kFixed},
+    {"sql_big_selects", "ON"},
+    {"sql_log_bin", "ON"},
+    {"sql_mode", "PIPES_AS_CONCAT", Variable::kOwnRule},  // "||" joins texts, as SQLite has it
+    {"sql_notes", "ON"},
+    {"sql_quote_show_create", "ON"},
+    {"sql_require_primary_key", "OFF", Variable::kFixed},
+    {"sql_safe_updates", "OFF", Variable::kSwitch},
+    {"sql_select_limit", "18446744073709551615", Variable::kNumber},
+    {"sql_warnings", "OFF"},
+    {"super_read_only", "OFF", Variable::kFixed},
+    {"system_time_zone", "UTC", Variable::kFixed},
+    {"time_zone", "+00:00", Variable::kOwnRule},
+    {"transaction_isolation", "SERIALIZABLE", Variable::kOwnRule},
+    {"transaction_read_only", "OFF", Variable::kSwitch},
+    {"tx_isolation", "SERIALIZABLE", Variable::kOwnRule},
+    {"tx_read_only", "OFF", Variable::kSwitch},
+    {"unique_checks", "ON"},
+    {"version", kServerVersion, Variable::kFixed},
+    {"version_comment", "Sextant", Variable::kFixed},
+    {"version_compile_machine", "", Variable::kFixed},
+    {"version_compile_os", "Linux", Variable::kFixed},
     {"wait_timeout", "28800"},
+    {"warning_count", "0", Variable::kFixed},
 };
 
-std::string ValueOf(const Variable& variable, const Session& session) {
-  if (variable.name == "autocommit") return session.is_autocommit ? "1" : "0";
-  if (variable.name == "foreign_key_checks") return session.has_foreign_keys ? "1" : "0";
+constexpr std::string_view kIsolationLevels[] = {"READ-UNCOMMITTED", "READ-COMMITTED",
+                                                 "REPEATABLE-READ", "SERIALIZABLE"};
+constexpr std::string_view kNamesOfUtc[] = {"+00:00", "+0:00",   "-00:00", "UTC",
+                                            "GMT",    "ETC/UTC", "SYSTEM"};
+// They would change how statements are read.
+constexpr std::string_view kRefusedModes[] = {
+    "ANSI",   "ANSI_QUOTES", "NO_BACKSLASH_ESCAPES", "HIGH_NOT_PRECEDENCE",
+    "ORACLE", "MSSQL",       "EMPTY_STRING_IS_NULL", "PAD_CHAR_TO_FULL_LENGTH"};
+
+template <size_t kSize>
+bool IsAmong(std::string_view word, const std::string_view (&words)[kSize]) {
+  return std::ranges::find(words, word) != std::end(words);
+}
+
+std::string LowerCase(std::string_view text) { return absl::AsciiStrToLower(std::string(text)); }
+
+// A system variable with its scope.
+struct Named {
+  const Variable* variable = nullptr;
+  std::string key;  // in Session::variables
+  bool is_global = false;
+};
+
+std::string KeyOf(std::string_view name) {
+  return name.starts_with("tx_") ? Text("transaction_", name.substr(3)) : std::string(name);
+}
+
+absl::StatusOr<Named> FindVariable(std::string_view typed) {
+  const std::string lower = LowerCase(typed.substr(2));
+  const size_t dot = lower.find('.');
+  const std::string scope = lower.substr(0, dot + 1);
+  const std::string name = lower.substr(scope.size());
+  const bool is_global = scope == "global." || scope == "persist.";
+  const bool is_next = scope == kNextScope && name.starts_with("transaction_");
+  const auto* const variable = std::ranges::find(kVariables, name, &Variable::name);
+  if (variable == std::end(kVariables) ||
+      !(scope.empty() || scope == "session." || scope == "local." || is_global || is_next)) {
+    return absl::NotFoundError(Text("Unknown system variable '", name, "'"));
+  }
+  return Named{variable, is_next ? lower : KeyOf(name), is_global};
+}
+
+std::string OnOrOff(bool is_on) { return is_on ? "ON" : "OFF"; }
+
+// As SHOW VARIABLES has it.
+std::string ShownValue(const Variable& variable, const Session& session) {
+  const std::string_view name = variable.name;
+  if (const auto set = session.variables.find(KeyOf(name)); set != session.variables.end()) {
+    return variable.use == Variable::kSwitch ? OnOrOff(set->second == sql::Value(int64_t{1}))
+                                             : sql::ToText(set->second);
+  }
   const uint32_t limit_ms = session.max_execution_ms.value_or(session.default_max_execution_ms);
-  if (variable.name == "max_execution_time") return Text(limit_ms);
-  if (variable.name == "max_statement_time") return Text(limit_ms / 1000.0);
+  if (name == "autocommit") return OnOrOff(session.is_autocommit);
+  if (name == "foreign_key_checks") return OnOrOff(session.settings.foreign_keys);
+  if (name == "max_execution_time") return Text(limit_ms);
+  if (name == "max_statement_time") return Text(limit_ms / 1000.0);
+  if (name == "last_insert_id" || name == "identity") return Text(session.last_insert_id);
+  if (name == "warning_count") return Text(session.warning_count);
+  if (name.ends_with("read_only") && variable.use == Variable::kFixed) {
+    return OnOrOff(session.is_on_reader);
+  }
+  if (session.settings.mysql_semantics) {
+    if (name == "sql_mode") return Text(variable.value, ",STRICT_TRANS_TABLES");
+    if (name.starts_with("collation_")) return "utf8mb4_general_ci";
+  }
   return std::string(variable.value);
 }
 
-// In lower case, without what says whose it is.
-std::string PlainName(std::string_view name) {
-  std::string upper = Upper(name);
-  upper.erase(0, upper.find_first_not_of('@'));
-  for (const std::string_view scope : {"SESSION.", "GLOBAL.", "LOCAL.", "PERSIST."}) {
-    if (upper.starts_with(scope)) upper.erase(0, scope.size());
-  }
-  std::transform(upper.begin(), upper.end(), upper.begin(), [](char c) {
-    return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  });
-  return upper;
-}
-
-absl::Status Refused(const std::string& message) { return absl::UnimplementedError(message); }
-
-absl::StatusOr<bool> Switch(const std::string& name, const std::string& value) {
-  if (value == "1" || value == "ON" || value == "TRUE" || value == "DEFAULT") return true;
+std::optional<bool> AsSwitch(std::string_view value) {
+  if (value == "1" || value == "ON" || value == "TRUE") return true;
   if (value == "0" || value == "OFF" || value == "FALSE") return false;
-  return absl::OutOfRangeError(Text(name, " is 0 or 1, not ", value));
+  return std::nullopt;
 }
 
-bool IsUtf8Name(const std::string& value) {
-  return value.starts_with("UTF8") || value == "BINARY" || value == "NULL" || value == "DEFAULT" ||
-         value.starts_with("@");
+absl::Status WrongValue(std::string_view name, std::string_view expected, std::string_view value) {
+  return absl::OutOfRangeError(Text(name, " is ", expected, ", not ", value));
 }
 
-absl::Status AssignTimeLimit(const std::string& name, const std::string& value,
-                             Settings* settings) {
-  if (value.starts_with("@")) return absl::OkStatus();  // as it was
-  settings->sets_time_limit = true;
-  settings->max_execution_ms = std::nullopt;
-  if (value == "DEFAULT") return absl::OkStatus();
+absl::Status SetTimeLimit(std::string_view name, const std::string& value, Session* session) {
   const bool is_seconds = name == "max_statement_time";
   double number = 0;
   const double ms = absl::SimpleAtod(value, &number) ? number * (is_seconds ? 1000 : 1) : -1;
-  if (!(ms >= 0 && ms <= UINT32_MAX)) {
+  if (std::isnan(ms) || ms < 0 || ms > UINT32_MAX) {
     return absl::OutOfRangeError(Text(name, " must be a number of ",
                                       is_seconds ? "seconds" : "milliseconds",
                                       ", from 0 (no limit) to 49 days, not ", value));
   }
-  settings->max_execution_ms = static_cast<uint32_t>(ms > 0 ? std::max(1.0, std::round(ms)) : 0);
+  session->max_execution_ms = static_cast<uint32_t>(ms > 0 ? std::max(1.0, std::round(ms)) : 0);
   return absl::OkStatus();
 }
 
-// One assignment: `value` in upper case, all of it.
-absl::Status Assign(const std::string& name, const std::string& value, Settings* settings) {
-  if (name == "autocommit") {
-    ASSIGN_OR_RETURN(settings->is_autocommit, Switch(name, value));
-  } else if (name == "foreign_key_checks") {
-    if (value.starts_with("@")) return absl::OkStatus();  // as it was
-    ASSIGN_OR_RETURN(settings->has_foreign_keys, Switch(name, value));
-  } else if (name == "sql_mode") {
-    for (const char* mode : {"ANSI", "NO_BACKSLASH_ESCAPES"}) {
-      if (value.find(mode) == std::string::npos) continue;
-      return Refused(Text("sql_mode ", mode,
-                          " is not supported: strings use single or double quotes, names use "
-                          "backticks, and backslash is the escape character"));
+absl::Status SetSqlMode(const std::string& value, Session* session,
+                        std::vector<std::string>* warnings) {
+  constexpr size_t kMaxModeBytes = 2048;
+  if (value.size() > kMaxModeBytes ||
+      value.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_, ") != std::string::npos) {
+    return WrongValue("sql_mode", "a list of modes", value);
+  }
+  std::string modes = "PIPES_AS_CONCAT";
+  for (const absl::string_view part : absl::StrSplit(value, absl::ByAnyChar(", "))) {
+    const std::string_view mode = View(part);
+    if (IsAmong(mode, kRefusedModes)) {
+      return absl::UnimplementedError(
+          Text("sql_mode ", mode,
+               " is not supported: strings use single or double quotes, names use backticks, and "
+               "backslash is the escape character"));
     }
-  } else if (name.starts_with("character_set_") || name == "names") {
-    if (!IsUtf8Name(value)) {
-      return Refused(
-          Text("character set ", value, " is not supported: text is always UTF-8 (utf8mb4)"));
+    if (mode.empty() || Text(",", modes, ",").find(Text(",", mode, ",")) != std::string::npos) {
+      continue;
     }
-  } else if (name == "time_zone") {
-    const bool is_utc = value == "+00:00" || value == "UTC" || value == "SYSTEM" ||
-                        value == "DEFAULT" || value.starts_with("@");
-    if (!is_utc) return Refused(Text("time zone ", value, " is not supported: NOW() is in UTC"));
-  } else if (name == "transaction_read_only" || name == "tx_read_only") {
-    ASSIGN_OR_RETURN(const bool is_read_only, Switch(name, value));
-    if (is_read_only) return Refused("use START TRANSACTION READ ONLY for each transaction");
+    modes += Text(",", mode);
+  }
+  session->variables["sql_mode"] = modes;
+  if (!session->settings.mysql_semantics &&
+      (session->Contains("sql_mode", "STRICT_") || session->Contains("sql_mode", "TRADITIONAL"))) {
+    warnings->emplace_back(
+        "a strict sql_mode has no effect, because mysql_semantics is off: run `sextant database "
+        "set mysql_semantics=on`");
   }
   return absl::OkStatus();
+}
+
+absl::Status SetByOwnRule(const Named& named, const std::string& value, Session* session,
+                          std::vector<std::string>* warnings) {
+  const std::string_view name = named.variable->name;
+  if (name.starts_with("max_")) return SetTimeLimit(name, value, session);
+  if (name == "sql_mode") return SetSqlMode(value, session, warnings);
+  if (name == "time_zone") {
+    if (IsAmong(value, kNamesOfUtc)) return absl::OkStatus();
+    return absl::UnimplementedError(
+        Text("time zone ", value, " is not supported: NOW() is in UTC"));
+  }
+  if (name.starts_with("character_set_")) {
+    if (value.starts_with("UTF8") || value == "BINARY" || value == "NULL") return absl::OkStatus();
+    return absl::UnimplementedError(
+        Text("character set ", value, " is not supported: text is always UTF-8 (utf8mb4)"));
+  }
+  if (!IsAmong(value, kIsolationLevels)) return WrongValue(name, "an isolation level", value);
+  session->variables[named.key] = value;
+  return absl::OkStatus();
+}
+
+// `value` is in upper case.
+absl::Status SetSystemVariable(const Named& named, const std::string& value, Session* session,
+                               std::vector<std::string>* warnings) {
+  const std::string_view name = named.variable->name;
+  const std::optional<bool> is_on = AsSwitch(value);
+  double number = 0;
+  switch (named.variable->use) {
+    case Variable::kIgnored:
+      break;
+    case Variable::kFixed: {
+      const std::string now = ShownValue(*named.variable, *session);
+      if (value == Upper(now) || (is_on.has_value() && is_on == AsSwitch(now))) break;
+      return absl::UnimplementedError(
+          Text(name, " = ", value, " is not supported: it cannot be changed from ", now));
+    }
+    case Variable::kSwitch:
+      if (!is_on.has_value()) return WrongValue(name, "0 or 1", value);
+      if (name == "autocommit") {
+        session->is_autocommit = *is_on;
+      } else {
+        session->variables[named.key] = int64_t{*is_on ? 1 : 0};
+      }
+      break;
+    case Variable::kNumber:
+      if (!absl::SimpleAtod(value, &number) || std::isnan(number) || number < 0) {
+        return WrongValue(name, "a number from 0", value);
+      }
+      session->variables[named.key] = static_cast<int64_t>(std::min(number, 9e18));
+      break;
+    case Variable::kOwnRule:
+      return SetByOwnRule(named, value, session, warnings);
+  }
+  return absl::OkStatus();
+}
+
+// A session of PlanetScale's API carries them in each request.
+absl::Status SetUserVariable(std::string_view name, const sql::Value& value, Session* session) {
+  constexpr size_t kMaxVariableBytes = 1 << 20;
+  const std::string key = LowerCase(name);
+  session->variables.erase(key);
+  if (std::holds_alternative<std::monostate>(value)) return absl::OkStatus();
+  session->variables[key] = value;
+  if (session->variable_bytes() <= kMaxVariableBytes) return absl::OkStatus();
+  session->variables.erase(key);
+  return absl::ResourceExhaustedError(Text("the variables of a session are limited to ",
+                                           kMaxVariableBytes, " bytes: set some to NULL"));
 }
 
 }  // namespace
 
-absl::StatusOr<std::string> VariableValue(std::string_view name, const Session& session) {
+std::optional<int64_t> Session::Number(std::string_view name) const {
+  const auto found = variables.find(name);
+  if (found == variables.end()) return std::nullopt;
+  const auto* const number = std::get_if<int64_t>(&found->second);
+  return number != nullptr ? std::optional(*number) : std::nullopt;
+}
+
+bool Session::Contains(std::string_view name, std::string_view text) const {
+  const auto found = variables.find(name);
+  if (found == variables.end()) return false;
+  const auto* const value = std::get_if<std::string>(&found->second);
+  return value != nullptr && value->find(text) != std::string::npos;
+}
+
+size_t Session::variable_bytes() const {
+  constexpr size_t kEntryBytes = 256;
+  size_t bytes = 0;
+  for (const auto& [name, value] : variables) {
+    bytes += kEntryBytes + name.size();
+    if (const auto* text = std::get_if<std::string>(&value)) bytes += text->size();
+    if (const auto* blob = std::get_if<sql::Blob>(&value)) bytes += blob->bytes.size();
+  }
+  return bytes;
+}
+
+absl::StatusOr<sql::Value> VariableValue(std::string_view name, const Session& session) {
   if (!name.starts_with("@@")) {
-    return Refused(Text("user-defined variables are not supported (", name,
-                        "): keep the value in your program"));
+    const auto found = session.variables.find(LowerCase(name));
+    return found != session.variables.end() ? found->second : sql::Value();
   }
-  const std::string plain = PlainName(name);
-  for (const Variable& variable : kVariables) {
-    if (variable.name == plain) return ValueOf(variable, session);
-  }
-  return absl::NotFoundError(Text("Unknown system variable '", plain, "'"));
+  ASSIGN_OR_RETURN(const Named named, FindVariable(name));
+  const Session defaults{.default_max_execution_ms = session.default_max_execution_ms,
+                         .is_on_reader = session.is_on_reader,
+                         .settings = session.settings};
+  std::string value = ShownValue(*named.variable, named.is_global ? defaults : session);
+  int64_t number = value == "ON" ? 1 : 0;
+  const bool is_switch = (value == "ON" || value == "OFF") && named.key != "gtid_mode" &&
+                         named.key != "query_cache_type";
+  if (is_switch || absl::SimpleAtoi(value, &number)) return sql::Value(number);
+  return sql::Value(std::move(value));
+}
+
+bool DependsOnSettings(std::string_view name) {
+  if (!name.starts_with("@@")) return false;
+  const absl::StatusOr<Named> named = FindVariable(name);
+  return named.ok() && (named->key == "foreign_key_checks" || named->key == "sql_mode" ||
+                        named->key.starts_with("collation_"));
 }
 
 std::string VariablesSql(const Session& session) {
   std::string rows;
   for (const Variable& variable : kVariables) {
-    rows +=
-        Text(rows.empty() ? "" : ",", "('", variable.name, "','", ValueOf(variable, session), "')");
+    rows += Text(rows.empty() ? "" : ",", "('", variable.name, "','", ShownValue(variable, session),
+                 "')");
   }
   return Text("SELECT column1 AS Variable_name, column2 AS Value FROM (VALUES", rows, ")");
 }
 
-absl::StatusOr<Settings> ReadSet(const Tokens& tokens, const Session& session) {
-  Settings settings;
-  size_t at = 1;
-  const auto is = [&](std::string_view word) { return at < tokens.size() && tokens[at].Is(word); };
-  while (at < tokens.size()) {
-    bool is_global = is("GLOBAL");
-    if (is("SESSION") || is_global || is("LOCAL")) ++at;
-    if (at == tokens.size()) break;
-    is_global |= Upper(tokens[at].text).starts_with("@@GLOBAL.");
-    std::string name = PlainName(tokens[at].text);
-    const bool is_own = tokens[at].kind == Token::kVariable && !tokens[at].text.starts_with("@@");
-    const bool is_set = is("CHARACTER") || is("CHARSET");  // CHARACTER SET x
-    const bool is_transaction = is("TRANSACTION");
-    ++at;
-    if (is("SET")) ++at;
-    if (at < tokens.size() && (tokens[at].IsSymbol("=") || tokens[at].IsSymbol(":="))) ++at;
-    std::string value;
-    for (int depth = 0; at < tokens.size() && (depth > 0 || !tokens[at].IsSymbol(",")); ++at) {
-      depth += tokens[at].IsSymbol("(") ? 1 : tokens[at].IsSymbol(")") ? -1 : 0;
-      value += Text(value.empty() || !tokens[at].has_space ? "" : " ", Upper(tokens[at].text));
-    }
-    ++at;
-    if (value.empty() && !is_transaction && name != "sql_mode" && name != "init_connect") {
-      return absl::InvalidArgumentError("SET takes NAME = VALUE");
-    }
-    if (is_own) {  // dumps keep a setting in one, to restore it at their end
-      if (value.starts_with("@@")) continue;
-      return VariableValue(Text("@", name), session).status();
-    }
-    if (name == "password") return Refused("users are managed by `sextant user`");
-    if (name == "max_execution_time" || name == "max_statement_time") {
-      if (is_global)
-        return Refused("the limit of a node is set by its flag --sql-max-execution-ms");
-      RETURN_IF_ERROR(AssignTimeLimit(name, value, &settings));
-    }
-    if (is_set) name = "names";
-    if (is_transaction) {  // every transaction is serializable
-      if (value.find("READ ONLY") == std::string::npos) continue;
-      return Refused("use START TRANSACTION READ ONLY for each transaction");
-    }
-    if (name != "names") RETURN_IF_ERROR(VariableValue(Text("@@", name), session).status());
-    RETURN_IF_ERROR(Assign(name, value, &settings));
+absl::Status SetVariable(std::string_view name, const std::optional<sql::Value>& value,
+                         Session* session, std::vector<std::string>* warnings) {
+  if (!name.starts_with("@@")) return SetUserVariable(name, value.value_or(sql::Value()), session);
+  ASSIGN_OR_RETURN(const Named named, FindVariable(name));
+  const bool is_time_limit =
+      named.variable->use == Variable::kOwnRule && named.key.starts_with("max_");
+  if (named.is_global) {
+    return absl::UnimplementedError(
+        is_time_limit ? "the limit of a node is set by its flag --sql-max-execution-ms"
+                      : "SET GLOBAL is not supported: set the variable in each session");
   }
-  return settings;
+  if (value.has_value())
+    return SetSystemVariable(named, Upper(sql::ToText(*value)), session, warnings);
+  session->variables.erase(named.key);
+  if (named.key == "autocommit") session->is_autocommit = true;
+  if (is_time_limit) session->max_execution_ms.reset();
+  return absl::OkStatus();
 }
 
 }  // namespace sextant::mysql

@@ -1,45 +1,61 @@
-// MySQL's system variables: what is in force, and what may be set.
+// The session of a MySQL client, with its system variables and user variables.
 //
-// Programs set many of them when they begin, out of habit. What changes no answer is accepted and
-// has no effect; what would make later statements mean something else is done, or refused.
+// A system variable that could change a result has its effect, or is refused. The others may be
+// set, because programs do so out of habit, and go on showing what is in force.
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/statusor.h"
-#include "frontend/dialect/tokens.h"
+#include "common/sql/database_settings.h"
+#include "common/sql/value.h"
 
 namespace sextant::mysql {
 
 inline constexpr char kServerVersion[] = "8.0.36-Sextant";
 inline constexpr char kDatabase[] = "main";  // the one that there is, by SQLite's name
+// The scope of SET TRANSACTION, as in "@@next.transaction_isolation".
+inline constexpr std::string_view kNextScope = "next.";
 
 // What a connection is, as its statements may ask.
 struct Session {
   uint32_t connection_id = 0;
   std::string user;
+  bool wants_found_rows = false;  // as the affected rows, and not the changed ones
   bool is_autocommit = true;
-  bool has_foreign_keys = false;
-  int64_t last_insert_id = 0, row_count = -1;
+  int64_t last_insert_id = 0, row_count = -1, warning_count = 0;
+  std::optional<int64_t> found_rows;
+  std::optional<int64_t> last_rowid;         // of SQLite's last_insert_rowid()
   std::optional<uint32_t> max_execution_ms;  // unset: the default
   uint32_t default_max_execution_ms = 0;
+  bool is_on_reader = false;
+  sql::DatabaseSettings settings;  // as of the last response
+  // User variables as "@name", and the other system variables that are set as "name". Lower case.
+  std::map<std::string, sql::Value, std::less<>> variables;
+
+  // Of a system variable; nullopt: it is not set.
+  std::optional<int64_t> Number(std::string_view name) const;
+  bool Contains(std::string_view name, std::string_view text) const;
+  size_t variable_bytes() const;
 };
 
-// The value of "@@name", "@@session.name" or "@@global.name". NOT_FOUND: there is none.
-absl::StatusOr<std::string> VariableValue(std::string_view name, const Session& session);
-// SQL that gives all of them, as SHOW VARIABLES does.
+// `name` is "@name", "@@name", "@@session.name" or "@@global.name". NOT_FOUND: there is no such
+// system variable.
+absl::StatusOr<sql::Value> VariableValue(std::string_view name, const Session& session);
+// Whether reading or setting it needs Session::settings.
+bool DependsOnSettings(std::string_view name);
+// SQL that gives all system variables, as SHOW VARIABLES does.
 std::string VariablesSql(const Session& session);
 
-// What a SET changes; the rest of it has no effect.
-struct Settings {
-  std::optional<bool> is_autocommit, has_foreign_keys;
-  bool sets_time_limit = false;
-  std::optional<uint32_t> max_execution_ms;  // unset: DEFAULT
-};
-// UNIMPLEMENTED: it would change what statements mean.
-absl::StatusOr<Settings> ReadSet(const Tokens& tokens, const Session& session);
+// `value`: nullopt is DEFAULT. OUT_OF_RANGE: not a value of it. UNIMPLEMENTED: it would not have
+// its effect.
+absl::Status SetVariable(std::string_view name, const std::optional<sql::Value>& value,
+                         Session* session, std::vector<std::string>* warnings);
 
 }  // namespace sextant::mysql

@@ -82,7 +82,7 @@ void Conversation::Begin(std::string_view command, uint8_t number,
     case kProcessKill:
       return statements_.AddText(Text("KILL ", packet.Integer(4)), /*takes_many=*/false);
     case kPing:
-      return Done(0, 0);
+      return Done({});
     case kPrepare: {
       const std::string_view text = packet.Rest();
       use_ = Use::kPrepare;
@@ -100,7 +100,7 @@ void Conversation::Begin(std::string_view command, uint8_t number,
       if (found == prepared_.end())
         return statements_.Fail({.number = 1243, .message = "unknown statement"});
       DropLongData(&found->second);
-      return Done(0, 0);
+      return Done({});
     }
     case kSetOption:
       takes_many_ = packet.Integer(2) == 0;
@@ -181,7 +181,7 @@ void Conversation::Close(uint32_t statement) {
 void Conversation::ResetConnection() {
   while (!prepared_.empty()) Close(prepared_.begin()->first);
   statements_.Reset();  // the session goes, with what was open
-  Done(0, 0);
+  Done({});
 }
 
 // --- Answers
@@ -193,20 +193,21 @@ void Conversation::Fail(const MysqlError& error) {
   rows_.reset();
 }
 
-void Conversation::Done(int64_t changes, int64_t insert_id) {
+void Conversation::Done(const Completion& completion) {
   std::string* const packet = out_.Begin();
   packet->push_back('\0');
-  AppendLength(changes, packet);
-  AppendLength(insert_id, packet);
+  AppendLength(completion.affected_rows, packet);
+  AppendLength(completion.insert_id, packet);
   AppendInteger(status(), 2, packet);
-  AppendInteger(0, 2, packet);
+  AppendInteger(completion.warnings, 2, packet);
+  if (!completion.info.empty()) AppendText(completion.info, packet);
   out_.End();
 }
 
 void Conversation::BeginRows(const std::vector<sql::Column>& columns,
-                             const std::vector<sql::Row>& first) {
-  rows_.emplace(columns, use_ == Use::kBinary);
-  rows_->WriteColumns(first, &out_);
+                             const std::vector<sql::Row>& first, LaterRows later) {
+  rows_.emplace(use_ == Use::kBinary);
+  rows_->WriteColumns(columns, first, later, &out_);
   End();
 }
 
@@ -216,15 +217,15 @@ std::optional<MysqlError> Conversation::AddRow(const sql::Row& row) {
   return MysqlError{.number = 1366, .message = std::string(written.message())};
 }
 
-void Conversation::EndRows() {
-  End();
+void Conversation::EndRows(uint16_t warnings) {
+  End(warnings);
   rows_.reset();
 }
 
-void Conversation::End() {
+void Conversation::End(uint16_t warnings) {
   std::string* const packet = out_.Begin();
   packet->push_back('\xfe');
-  AppendInteger(0, 2, packet);
+  AppendInteger(warnings, 2, packet);
   AppendInteger(status(), 2, packet);
   out_.End();
 }
@@ -239,7 +240,7 @@ uint16_t Conversation::status() const {
 void Conversation::WriteColumns(const std::vector<sql::Column>& columns) {
   for (const sql::Column& column : columns) {
     std::string* const packet = out_.Begin();
-    AppendColumn(column.name, DeclaredType(column.declared_type), packet);
+    AppendColumn(column, DeclaredField(column.declared_type), packet);
     if (use_ == Use::kListFields) packet->push_back('\xfb');  // no default
     out_.End();
   }
@@ -271,7 +272,7 @@ void Conversation::Described(Plan plan, const std::vector<sql::Column>& columns)
   AppendInteger(0, 3, packet);
   out_.End();
   for (size_t i = 0; i < parameters; ++i) {
-    AppendColumn("?", ColumnType::kText, out_.Begin());
+    AppendColumn({.name = "?"}, Field(), out_.Begin());
     out_.End();
   }
   if (parameters > 0) End();

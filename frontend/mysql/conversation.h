@@ -46,11 +46,11 @@ class Conversation final : private Answers {
 
   // --- Answers
   void Fail(const MysqlError& error) override;
-  void Done(int64_t changes, int64_t insert_id) override;
-  void BeginRows(const std::vector<sql::Column>& columns,
-                 const std::vector<sql::Row>& first) override;
+  void Done(const Completion& completion) override;
+  void BeginRows(const std::vector<sql::Column>& columns, const std::vector<sql::Row>& first,
+                 LaterRows later) override;
   std::optional<MysqlError> AddRow(const sql::Row& row) override;
-  void EndRows() override;
+  void EndRows(uint16_t warnings) override;
   void Described(Plan plan, const std::vector<sql::Column>& columns) override;
 
   void AddNamed(std::string_view words, std::string_view name);
@@ -60,7 +60,7 @@ class Conversation final : private Answers {
   void ResetConnection();
   void DropLongData(Prepared* prepared);
   void WriteColumns(const std::vector<sql::Column>& columns);
-  void End();  // of columns, or rows
+  void End(uint16_t warnings = 0);  // of columns, or rows
   uint16_t status() const;
 
   Statements statements_;

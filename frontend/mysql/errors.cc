@@ -3,7 +3,7 @@
 
 #include <sqlite3.h>
 
-#include <iterator>
+#include <charconv>
 #include <string_view>
 #include <utility>
 
@@ -13,112 +13,152 @@
 namespace sextant::mysql {
 namespace {
 
-struct Constraint {
-  int sqlite_code;
-  uint16_t number;
-  const char* state;
-};
-constexpr Constraint kConstraints[] = {{SQLITE_CONSTRAINT_UNIQUE, 1062, "23000"},
-                                       {SQLITE_CONSTRAINT_PRIMARYKEY, 1062, "23000"},
-                                       {SQLITE_CONSTRAINT_ROWID, 1062, "23000"},
-                                       {SQLITE_CONSTRAINT_NOTNULL, 1048, "23000"},
-                                       {SQLITE_CONSTRAINT_FOREIGNKEY, 1452, "23000"},
-                                       {SQLITE_CONSTRAINT_CHECK, 3819, "HY000"},
-                                       {SQLITE_CONSTRAINT_TRIGGER, 1644, "45000"},
-                                       {SQLITE_MISMATCH, 1366, "HY000"},
-                                       {SQLITE_TOOBIG, 1153, "08S01"}};
+// Of the numbers that do not have HY000.
+constexpr std::pair<const char*, std::string_view> kStates[] = {
+    {"08S01", "1047 1053 1153"},
+    {"21000", "1222 1241 1242"},
+    {"21S01", "1136"},
+    {"22001", "1406"},
+    {"22003", "1264 1690"},
+    {"22004", "1138"},
+    {"22007", "1292"},
+    {"22012", "1365"},
+    {"22032", "3140 3141"},
+    {"01000", "1265"},
+    {"23000", "1022 1048 1052 1062 1216 1217 1451 1452"},
+    {"25001", "1568"},
+    {"25006", "1792"},
+    {"28000", "1045"},
+    {"40001", "1213"},
+    {"42000",
+     "1049 1055 1059 1061 1063 1064 1066 1067 1068 1071 1072 1074 1075 1090 1091 1110 1115 1142 "
+     "1170 1171 1172 1227 1231 1232 1235 1239 1280 1305 1425 1426 1427 1582 1701 3057"},
+    {"42S01", "1050"},
+    {"42S02", "1051 1109 1146"},
+    {"42S21", "1060"},
+    {"42S22", "1054"},
+    {"45000", "1644"},
+    {"70100", "1317 1927"}};
 
-struct MistakeNumber {
-  sql::Mistake mistake;
-  uint16_t number;
-  const char* state;
-};
-constexpr MistakeNumber kMistakes[] = {{sql::Mistake::kSyntax, 1064, "42000"},
-                                       {sql::Mistake::kTooDeep, 1064, "42000"},
-                                       {sql::Mistake::kNoSuchTable, 1146, "42S02"},
-                                       {sql::Mistake::kNoSuchColumn, 1054, "42S22"},
-                                       {sql::Mistake::kNoSuchFunction, 1305, "42000"},
-                                       {sql::Mistake::kNoSuchIndex, 1091, "42000"},
-                                       {sql::Mistake::kNoSuchSavepoint, 1305, "42000"},
-                                       {sql::Mistake::kAmbiguousColumn, 1052, "23000"},
-                                       {sql::Mistake::kDuplicateColumn, 1060, "42S21"},
-                                       {sql::Mistake::kAlreadyExists, 1050, "42S01"},
-                                       {sql::Mistake::kValueCount, 1136, "21S01"}};
+constexpr std::pair<int, uint16_t> kSqliteCodes[] = {{SQLITE_CONSTRAINT_UNIQUE, 1062},
+                                                     {SQLITE_CONSTRAINT_PRIMARYKEY, 1062},
+                                                     {SQLITE_CONSTRAINT_ROWID, 1062},
+                                                     {SQLITE_CONSTRAINT_NOTNULL, 1048},
+                                                     {SQLITE_CONSTRAINT_FOREIGNKEY, 1452},
+                                                     {SQLITE_CONSTRAINT_CHECK, 3819},
+                                                     {SQLITE_CONSTRAINT_TRIGGER, 1644},
+                                                     {SQLITE_MISMATCH, 1366},
+                                                     {SQLITE_TOOBIG, 1153}};
 
-std::pair<uint16_t, const char*> NumberOf(const sql::Error& error) {
-  if (error.outcome == sql::Outcome::kUnknown) return {1180, "HY000"};
-  for (const Constraint& constraint : kConstraints) {
-    if (constraint.sqlite_code == error.sqlite_code) return {constraint.number, constraint.state};
+constexpr std::pair<sql::Mistake, uint16_t> kMistakes[] = {
+    {sql::Mistake::kSyntax, 1064},          {sql::Mistake::kTooDeep, 1064},
+    {sql::Mistake::kNoSuchTable, 1146},     {sql::Mistake::kNoSuchColumn, 1054},
+    {sql::Mistake::kNoSuchFunction, 1305},  {sql::Mistake::kNoSuchIndex, 1091},
+    {sql::Mistake::kNoSuchSavepoint, 1305}, {sql::Mistake::kAmbiguousColumn, 1052},
+    {sql::Mistake::kDuplicateColumn, 1060}, {sql::Mistake::kAlreadyExists, 1050},
+    {sql::Mistake::kValueCount, 1136}};
+
+uint16_t NumberOf(const sql::Error& error) {
+  if (error.outcome == sql::Outcome::kUnknown) return 1180;
+  for (const auto& [sqlite_code, number] : kSqliteCodes) {
+    if (sqlite_code == error.sqlite_code) return number;
   }
-  if (error.sqlite_code == SQLITE_ERROR) {
-    const sql::Mistake mistake = sql::ParseSqliteMessage(error.message).mistake;
-    for (const MistakeNumber& known : kMistakes) {
-      if (known.mistake == mistake) return {known.number, known.state};
+  // SQLite has the second code for a mistake that it finds after another session's definition.
+  if (error.sqlite_code == SQLITE_ERROR || error.sqlite_code == SQLITE_SCHEMA) {
+    const sql::Mistake found = sql::ParseSqliteMessage(error.message).mistake;
+    for (const auto& [mistake, number] : kMistakes) {
+      if (mistake == found) return number;
     }
   }
-  if (error.is_nothing_done) return {1290, "HY000"};  // this node only reads
+  if (error.is_nothing_done) return 1290;  // this node only reads
   switch (error.code) {
     case absl::StatusCode::kAborted:
-      return {kConflict, "40001"};
+      return kConflict;
     case absl::StatusCode::kDeadlineExceeded:
-      return {error.sqlite_code == SQLITE_INTERRUPT ? 3024 : 1205, "HY000"};
+      return error.sqlite_code == SQLITE_INTERRUPT ? 3024 : 1205;
     case absl::StatusCode::kFailedPrecondition:  // fenced
-      return {error.sqlite_code == 0 ? 1053 : 1105, error.sqlite_code == 0 ? "08S01" : "HY000"};
+      return error.sqlite_code == 0 ? 1053 : 1105;
     case absl::StatusCode::kUnavailable:
-      return {1053, "08S01"};
+      return 1053;
     case absl::StatusCode::kPermissionDenied:
-      return {1142, "42000"};
+      return 1142;
     case absl::StatusCode::kUnauthenticated:
-      return {1045, "28000"};
+      return 1045;
     case absl::StatusCode::kResourceExhausted:
-      return {error.sqlite_code == SQLITE_FULL ? 1114 : 1041, "HY000"};
+      return error.sqlite_code == SQLITE_FULL ? 1114 : 1041;
     case absl::StatusCode::kCancelled:
-      return {error.ends_session ? 1927 : 1317, "70100"};
+      return error.ends_session ? 1927 : 1317;
     default:
-      return {1105, "HY000"};
+      return 1105;
+  }
+}
+
+uint16_t NumberOf(absl::StatusCode code) {
+  switch (code) {
+    case absl::StatusCode::kUnimplemented:
+      return 1235;
+    case absl::StatusCode::kNotFound:
+      return 1193;
+    case absl::StatusCode::kOutOfRange:
+      return 1231;
+    case absl::StatusCode::kFailedPrecondition:
+      return 1049;
+    case absl::StatusCode::kResourceExhausted:
+      return 1041;
+    default:
+      return 1064;
   }
 }
 
 }  // namespace
+
+MysqlError NumberedError(uint16_t number, std::string message) {
+  MysqlError error{.number = number, .message = std::move(message)};
+  const std::string digits = Text(number);
+  for (const auto& [state, numbers] : kStates) {
+    if (numbers.find(digits) != std::string_view::npos) error.state = state;
+  }
+  return error;
+}
+
+// Elsewhere in a message, the mark would be part of a user's name or value.
+std::optional<MysqlError> MarkedError(std::string_view message) {
+  constexpr std::string_view kCheck = "CHECK constraint failed: ", kMark = "mysql:";
+  constexpr size_t kDigits = 4;
+  if (message.starts_with(kCheck)) message.remove_prefix(kCheck.size());
+  if (!message.starts_with(kMark)) return std::nullopt;
+  message.remove_prefix(kMark.size());
+  if (message.find_first_not_of("0123456789") != kDigits || message[kDigits] != ' ') {
+    return std::nullopt;
+  }
+  uint16_t number = 0;
+  std::from_chars(message.data(), message.data() + kDigits, number);
+  // These tell a client what became of its transaction or connection.
+  if (number < 1000 || number == kConflict || number == 1053 || number == 1045) return std::nullopt;
+  return NumberedError(number, std::string(message.substr(kDigits + 1)));
+}
 
 MysqlError ErrorOf(const sql::Error& error) {
   // This is how an edge reports a node that has no room for another session.
   if (error.code == absl::StatusCode::kResourceExhausted && error.sqlite_code == SQLITE_BUSY) {
     return TooManySessionsError(error.message);
   }
-  const auto [number, state] = NumberOf(error);
-  MysqlError ours{.number = number, .state = state, .message = error.message};
+  const uint16_t number = NumberOf(error);
+  MysqlError ours = NumberedError(number, error.message);
+  if (number != 1180) ours = MarkedError(error.message).value_or(ours);
+  if (number == 1290 && error.writer.has_value()) {
+    ours.message += " (that is its gRPC address: use its MySQL address, or an edge)";
+  }
   if (error.outcome == sql::Outcome::kPartlyCommitted) {
     ours.message += "; the statement's earlier changes are committed";
   }
-  ours.ends_connection = number == 1053 || number == 1045 || error.ends_session;
+  ours.ends_connection = ours.number == 1053 || ours.number == 1045 || error.ends_session;
   return ours;
 }
 
 MysqlError ErrorOfText(const absl::Status& why) {
-  MysqlError error{.number = 1064, .state = "42000", .message = std::string(View(why.message()))};
-  switch (why.code()) {
-    case absl::StatusCode::kUnimplemented:
-      error.number = 1235;
-      break;
-    case absl::StatusCode::kNotFound:
-      error.number = 1193;
-      error.state = "HY000";
-      break;
-    case absl::StatusCode::kOutOfRange:
-      error.number = 1231;
-      break;
-    case absl::StatusCode::kFailedPrecondition:
-      error.number = 1049;
-      break;
-    case absl::StatusCode::kResourceExhausted:
-      error.number = 1041;
-      error.state = "HY000";
-      break;
-    default:
-      break;
-  }
-  return error;
+  const std::string_view message = View(why.message());
+  return MarkedError(message).value_or(NumberedError(NumberOf(why.code()), std::string(message)));
 }
 
 MysqlError ShutdownError(std::string_view why, bool was_in_transaction) {

@@ -2,7 +2,9 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <string_view>
 
 #include "absl/status/status.h"
 #include "common/sql/types.h"
@@ -17,6 +19,12 @@ struct MysqlError {
 };
 
 inline constexpr uint16_t kConflict = 1213;  // the transaction is rolled back: begin it again
+
+// With the number's SQLSTATE.
+MysqlError NumberedError(uint16_t number, std::string message);
+// The dialect and the engine mark a message with MySQL's number, as in "mysql:1406 Data too long".
+// nullopt: it has no mark.
+std::optional<MysqlError> MarkedError(std::string_view message);
 
 MysqlError ErrorOf(const sql::Error& error);
 // Of the dialect: see translate.h.

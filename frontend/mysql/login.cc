@@ -71,6 +71,7 @@ std::string LoginDialog::Greeting() {
 }
 
 bool LoginDialog::takes_many() const { return (capabilities_ & kMultiStatements) != 0; }
+bool LoginDialog::wants_found_rows() const { return (capabilities_ & kFoundRows) != 0; }
 
 LoginDialog::Step LoginDialog::Take(std::string_view bytes, uint8_t number) {
   out_ = PacketWriter(number + 1);
@@ -95,12 +96,6 @@ LoginDialog::Step LoginDialog::Take(std::string_view bytes, uint8_t number) {
                    .state = "HY000",
                    .message = "this server requires TLS: enable TLS in your client"});
   }
-  if (std::find(std::begin(kUnsafeCollations), std::end(kUnsafeCollations), collation) !=
-      std::end(kUnsafeCollations)) {
-    return Refuse({.number = 1115,
-                   .state = "42000",
-                   .message = "connect with the character set utf8mb4: text is always UTF-8"});
-  }
   user_ = packet.TextToNul();
   std::string reply;
   if ((capabilities_ & kReplyWithLength) != 0) {
@@ -116,6 +111,34 @@ LoginDialog::Step LoginDialog::Take(std::string_view bytes, uint8_t number) {
   if ((capabilities_ & kPluginAuth) != 0 && !packet.AtEnd()) method_ = packet.TextToNul();
   if (packet.is_short()) {
     return Refuse({.number = 1043, .state = "08S01", .message = "the login's packet is too short"});
+  }
+  return Admit(database, collation, reply);
+}
+
+LoginDialog::Step LoginDialog::ChangeUser(std::string_view command, uint8_t number) {
+  out_ = PacketWriter(number + 1);
+  has_switched_ = false;
+  PacketReader packet(command.substr(1));
+  user_ = packet.TextToNul();
+  const std::string_view reply = (capabilities_ & kSecureConnection) != 0
+                                     ? packet.Bytes(packet.Integer(1))
+                                     : packet.TextToNul();
+  const std::string_view database = packet.TextToNul();
+  const uint16_t collation = packet.AtEnd() ? kUtf8Collation : packet.Integer(2);
+  method_ = (capabilities_ & kPluginAuth) != 0 && !packet.AtEnd() ? packet.TextToNul() : kNative;
+  if (packet.is_short()) {
+    return Refuse({.number = 1043, .state = "08S01", .message = "the login's packet is too short"});
+  }
+  return Admit(database, collation, reply);
+}
+
+LoginDialog::Step LoginDialog::Admit(std::string_view database, uint16_t collation,
+                                     std::string_view reply) {
+  if (std::find(std::begin(kUnsafeCollations), std::end(kUnsafeCollations), collation) !=
+      std::end(kUnsafeCollations)) {
+    return Refuse({.number = 1115,
+                   .state = "42000",
+                   .message = "connect with the character set utf8mb4: text is always UTF-8"});
   }
   if (!database.empty() && Upper(database) != Upper(kDatabase)) {
     return Refuse({.number = 1049,

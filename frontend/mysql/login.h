@@ -14,6 +14,8 @@
 
 namespace sextant::mysql {
 
+inline constexpr char kChangeUser = 17;  // the first byte of the command
+
 class LoginDialog {
  public:
   // `scramble`: 20 random bytes, none of them 0. `authenticator`: null: everybody may come in.
@@ -24,6 +26,8 @@ class LoginDialog {
   std::string Greeting();
   // `number`: of the packet. TakeOutput() is to be sent whatever comes of it.
   Step Take(std::string_view packet, uint8_t number);
+  // Begins another login with COM_CHANGE_USER. It goes on as the first one does.
+  Step ChangeUser(std::string_view command, uint8_t number);
   std::string TakeOutput() { return out_.Take(); }
 
   // --- once it is done
@@ -31,8 +35,10 @@ class LoginDialog {
   uint32_t connection_id() const { return connection_id_; }
   const std::string& user() const { return user_; }  // as the client calls itself
   bool takes_many() const;                           // statements in one text
+  bool wants_found_rows() const;                     // as affected rows, and not the changed ones
 
  private:
+  Step Admit(std::string_view database, uint16_t collation, std::string_view reply);
   Step Judge(std::string_view reply);
   Step Refuse(const MysqlError& error);
 

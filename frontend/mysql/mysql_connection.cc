@@ -90,7 +90,7 @@ void MysqlConnection::Start() {
 void MysqlConnection::ReadMore() {
   if (is_leaving_) return Drain();
   std::optional<mysql::MysqlError> refusal;
-  if (TakePacket(&refusal)) return login_ != nullptr ? OnLogin() : OnCommand();
+  if (TakePacket(&refusal)) return is_logged_in_ ? OnCommand() : OnLogin();
   if (refusal.has_value()) {
     is_idle_ = false;
     return Write(ErrorPacket(*refusal, number_ + 1),
@@ -98,7 +98,7 @@ void MysqlConnection::ReadMore() {
   }
   // Until TLS may have begun, nothing is read beyond the packet.
   const size_t wanted = part_left_ > 0 ? part_left_ : mysql::kHeaderBytes - received_.size();
-  const size_t size = login_ != nullptr ? wanted : std::clamp(wanted, kSmallRead, kLargeRead);
+  const size_t size = is_logged_in_ ? std::clamp(wanted, kSmallRead, kLargeRead) : wanted;
   const size_t before = received_.size();
   received_.resize(before + size);
   async_read_some(net::buffer(received_.data() + before, size),
@@ -113,8 +113,7 @@ void MysqlConnection::OnRead(Error error, size_t bytes) {
     if (session_ != nullptr) session_->Release();
     return;
   }
-  if (login_ == nullptr && !is_leaving_ && packet_memory_.bytes() == 0 &&
-      received_.size() == bytes) {
+  if (is_logged_in_ && !is_leaving_ && packet_memory_.bytes() == 0 && received_.size() == bytes) {
     SetTimeout(options_.limits.read);  // it has begun
   }
   ReadMore();
@@ -142,16 +141,16 @@ std::optional<mysql::MysqlError> MysqlConnection::BeginPart() {
   received_.erase(0, mysql::kHeaderBytes);
   is_last_part_ = part_left_ < mysql::kMaxPartBytes;
   const size_t size = packet_.size() + part_left_;
-  const size_t most = login_ != nullptr ? kMaxLoginBytes : options_.limits.max_packet_bytes;
+  const size_t most = is_logged_in_ ? options_.limits.max_packet_bytes : kMaxLoginBytes;
   if (size > most) {
     return mysql::MysqlError{
         .number = 1153,
         .state = "08S01",
-        .message = Text("a packet is limited to ", most, " bytes",
-                        login_ != nullptr ? " during the login"
-                                          : " (max_allowed_packet): split the statement")};
+        .message = Text(
+            "a packet is limited to ", most, " bytes",
+            is_logged_in_ ? " (max_allowed_packet): split the statement" : " during the login")};
   }
-  if (login_ != nullptr) return std::nullopt;
+  if (!is_logged_in_) return std::nullopt;
   if (const absl::Status reserved = packet_memory_.Resize(size); !reserved.ok()) {
     return mysql::ErrorOfText(reserved);
   }
@@ -187,10 +186,20 @@ void MysqlConnection::WriteNow(std::string bytes, Written written) {
 
 // --- Login
 
-void MysqlConnection::OnLogin() {
+void MysqlConnection::OnLogin() { GoOnLogin(login_->Take(packet_, number_)); }
+
+// Nothing of the previous user's session is left, whether or not the login succeeds.
+void MysqlConnection::ChangeUser() {
+  is_logged_in_ = false;
+  packet_memory_.Set(0);
+  session_->SetEvents({});
+  session_->Release();
+  GoOnLogin(login_->ChangeUser(packet_, number_));
+}
+
+void MysqlConnection::GoOnLogin(mysql::LoginDialog::Step step) {
   using Step = mysql::LoginDialog::Step;
-  const Step step = login_->Take(packet_, number_);
-  packet_.clear();
+  std::string().swap(packet_);
   if (step == Step::kStartTls) {
     if (!has_tls()) StartTls(options_.tls.get(), [this] { ReadMore(); });  // no client asks twice
     return;
@@ -208,12 +217,14 @@ void MysqlConnection::OnLogin() {
 }
 
 void MysqlConnection::OpenSession() {
-  conversation_.emplace(mysql::Session{.user = login_->user()}, login_->takes_many());
+  conversation_.emplace(
+      mysql::Session{.user = login_->user(), .wants_found_rows = login_->wants_found_rows()},
+      login_->takes_many());
   SetSession(options_.sessions->Open({.id = login_->connection_id(),
                                       .address = peer(),
                                       .protocol = sql::Protocol::kMysql,
                                       .login = login_->login()}));
-  login_ = nullptr;
+  is_logged_in_ = true;
   session_->SetEvents({.ended = [this, weak = weak_from_this()] {
     if (const auto self = weak.lock()) {
       net::post(get_executor(), [this, self] { CheckClosed(); });
@@ -254,6 +265,7 @@ void MysqlConnection::AwaitCommand() {
 void MysqlConnection::OnCommand() {
   is_idle_ = false;
   ClearTimeout();
+  if (packet_.starts_with(mysql::kChangeUser)) return ChangeUser();
   is_busy_ = true;
   OffloadIfLarge(conversation_->WorkOf(packet_), [this, self = shared_from_this()] {
     conversation_->Begin(packet_, number_ + 1, [this] {

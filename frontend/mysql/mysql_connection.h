@@ -40,6 +40,8 @@ class MysqlConnection final : public Connection, public StatementRunner {
   bool TakePacket(std::optional<mysql::MysqlError>* error);
   std::optional<mysql::MysqlError> BeginPart();
   void OnLogin();
+  void GoOnLogin(mysql::LoginDialog::Step step);
+  void ChangeUser();
   void OpenSession();
   void CheckClosed();
   void LeaveClosed();
@@ -62,10 +64,11 @@ class MysqlConnection final : public Connection, public StatementRunner {
   sql::MemoryReservation packet_memory_;
   std::string sending_;
 
-  std::unique_ptr<mysql::LoginDialog> login_;  // until it is done
-  absl::Status why_closed_;                    // not OK: it was killed, or its user revoked
-  bool is_idle_ = false;                       // the next command is read, or waited for
-  bool is_leaving_ = false;                    // what comes is no command any more
+  std::unique_ptr<mysql::LoginDialog> login_;
+  bool is_logged_in_ = false;
+  absl::Status why_closed_;  // not OK: it was killed, or its user revoked
+  bool is_idle_ = false;     // the next command is read, or waited for
+  bool is_leaving_ = false;  // what comes is no command any more
   std::optional<mysql::Conversation> conversation_;
   std::atomic<bool> is_busy_{false};
 };

@@ -59,6 +59,23 @@ TEST_F(MysqlLoginTest, TakesBothMethodsAndOnlyTheRightPassword) {
   EXPECT_EQ(Try({.password = secret_, .database = "shop"}).error, 1049);
 }
 
+TEST_F(MysqlLoginTest, AChangeOfUserLeavesNothingOfTheSession) {
+  const auto client = NewClient();
+  client->LogIn({.user = "ann", .password = secret_});
+  const std::string id = client->Query("SELECT CONNECTION_ID()").text();
+  for (const char* sql :
+       {"CREATE TABLE t(a)", "SET @a = 'x'", "BEGIN", "INSERT INTO t VALUES(1)"}) {
+    EXPECT_EQ(client->Query(sql).text(), "");
+  }
+  EXPECT_EQ(client->ChangeUser({.user = "rea", .password = secret_}).text(), "");
+  EXPECT_EQ(client->Query("SELECT USER(), @a, count(*) FROM t").text(), "rea@%|NULL|0;");
+  EXPECT_EQ(client->Query("SELECT CONNECTION_ID()").text(), id);
+  EXPECT_THAT(client->Query("SHOW PROCESSLIST").text(), HasSubstr("|rea|"));
+  EXPECT_EQ(client->Query("INSERT INTO t VALUES(1)").error, 1142);
+  EXPECT_EQ(client->ChangeUser({.user = "ann", .password = "wrong"}).error, 1045);
+  EXPECT_TRUE(client->IsClosed());
+}
+
 TEST_F(MysqlLoginTest, ARoleIsWhatItIsAtEveryDoor) {
   const auto writer = NewClient(), reader = NewClient();
   writer->LogIn({.user = "ann", .password = secret_});

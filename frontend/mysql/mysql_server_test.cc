@@ -13,8 +13,8 @@
 namespace sextant::frontend {
 namespace {
 
-using mysql::ColumnType;
 using mysql::Escaped;
+using mysql::FieldType;
 using mysql::MysqlClient;
 using mysql::Reply;
 using ::sextant::testing::Repeated;
@@ -59,10 +59,10 @@ TEST_F(MysqlServerTest, StatementsAndTheirCounts) {
   EXPECT_EQ(Run("SELECT LAST_INSERT_ID(), ROW_COUNT()"), "1|3;");
   EXPECT_EQ(Run("INSERT INTO t(id, a) VALUES(2, 'z') ON DUPLICATE KEY UPDATE a = VALUES(a)"), "");
   const Reply rows = client_->Query("SELECT *, CONCAT(a, '!') FROM t ORDER BY id");
-  EXPECT_EQ(rows.text(), "1|x|1|x!;2|z|2.5|z!;3|NULL|3|NULL;");
+  EXPECT_EQ(rows.text(), "1|x|1.00|x!;2|z|2.50|z!;3|NULL|3.00|NULL;");
   EXPECT_THAT(rows.names, ElementsAre("id", "a", "b", "CONCAT(a, '!')"));
-  EXPECT_THAT(rows.types, ElementsAre(ColumnType::kInteger, ColumnType::kText, ColumnType::kDecimal,
-                                      ColumnType::kText));
+  EXPECT_THAT(rows.types, ElementsAre(FieldType::kLongLong, FieldType::kVarString,
+                                      FieldType::kDecimal, FieldType::kVarString));
 }
 
 // As the tests of drivers have them.
@@ -142,8 +142,8 @@ TEST_F(MysqlServerTest, PreparedStatements) {
   EXPECT_EQ(client_->Execute(insert.statement, {"7", "2.5", "\xff"}).changes, 1u);
   EXPECT_EQ(client_->Execute(insert.statement, {std::nullopt, std::nullopt, "x"}, 252).changes, 1u);
   const Reply select = client_->Prepare("SELECT a, b, c, a + 0.5 FROM t ORDER BY a DESC");
-  EXPECT_THAT(select.types, ElementsAre(ColumnType::kInteger, ColumnType::kDouble,
-                                        ColumnType::kBlob, ColumnType::kText));
+  EXPECT_THAT(select.types, ElementsAre(FieldType::kLong, FieldType::kDouble, FieldType::kBlob,
+                                        FieldType::kVarString));
   EXPECT_EQ(client_->Execute(select.statement, {}).text(), "7|2.5|\xff|7.5;NULL|NULL|x|NULL;");
   std::string part;
   mysql::AppendInteger(insert.statement, 4, &part);
@@ -254,7 +254,7 @@ TEST_F(MysqlServerTest, WhatTheShellsAsk) {
   EXPECT_EQ(view.text(), "bodies_of|CREATE VIEW bodies_of AS SELECT body FROM note;");
   EXPECT_EQ(Run("select @@version_comment limit 1"), "Sextant;");
   EXPECT_EQ(Run("select USER(), CONNECTION_ID() > 0"), "ann@%|1;");
-  EXPECT_EQ(Run("show variables like 'autocommit'"), "autocommit|1;");
+  EXPECT_EQ(Run("show variables like 'autocommit'"), "autocommit|ON;");
   client_->Write(std::string("\x04note\0", 6), 0);
   EXPECT_THAT(client_->Read(), HasSubstr("id"));
   EXPECT_THAT(client_->Read(), HasSubstr("body"));

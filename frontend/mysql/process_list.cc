@@ -64,9 +64,10 @@ std::optional<MysqlError> RunSessionCommand(const SessionCommand& command,
     ListProcesses(caller, command.kind == SessionCommand::kListFull, result);
     return std::nullopt;
   }
-  const MysqlError unknown{.number = 1094, .message = Text("Unknown thread id: ", command.id)};
-  if (command.id > std::numeric_limits<uint32_t>::max()) return unknown;
-  const sql::KillTarget target{.id = static_cast<uint32_t>(command.id),
+  const uint64_t id = command.id.value_or(caller.client().id);
+  const MysqlError unknown{.number = 1094, .message = Text("Unknown thread id: ", id)};
+  if (id > std::numeric_limits<uint32_t>::max()) return unknown;
+  const sql::KillTarget target{.id = static_cast<uint32_t>(id),
                                .is_only_statement = command.kind == SessionCommand::kKillQuery};
   const absl::Status killed = caller.registry().Kill(target, caller.client().login).status();
   if (absl::IsNotFound(killed)) return unknown;

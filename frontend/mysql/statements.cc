@@ -4,10 +4,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/strings/numbers.h"
+#include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/sql/session_registry.h"
-#include "frontend/mysql/process_list.h"
 
 namespace sextant::mysql {
 namespace {
@@ -19,6 +18,9 @@ constexpr size_t kMaxParameters = 65'535;
 constexpr size_t kMaxSqliteParameters = 250'000;
 // As in the engine: twice a packet, because literals may double in size.
 constexpr size_t kMaxTranslatedBytes = 64 << 20;
+constexpr size_t kMaxDiagnosticBytes = 512;
+// A request's timeout is sent as milliseconds, in 32 bits.
+constexpr int64_t kMaxWaitSeconds = 4'000'000;
 
 std::optional<MysqlError> ExceededLimit(const Rendered& sql) {
   if (sql.parameters > kMaxParameters) {
@@ -42,31 +44,36 @@ std::optional<MysqlError> ExceededLimit(const Rendered& sql) {
                                     kMaxTranslatedBytes, "; split the statement")};
 }
 
-sql::Value ValueOf(const Hidden& hidden, const Session& session) {
+absl::StatusOr<sql::Value> ValueOf(const Hidden& hidden, const Session& session) {
   if (!hidden.fact.has_value()) return hidden.value;
-  if (hidden.fact == Fact::kLastInsertId) return session.last_insert_id;
-  if (hidden.fact == Fact::kConnectionId) return int64_t{session.connection_id};
-  if (hidden.fact == Fact::kUser) return Text(session.user, "@%");
-  if (hidden.fact != Fact::kVariable) return session.row_count;
-  const absl::StatusOr<std::string> value =
-      VariableValue(std::get<std::string>(hidden.value), session);
-  if (!value.ok()) return {};
-  int64_t number = 0;
-  return absl::SimpleAtoi(*value, &number) ? sql::Value(number) : sql::Value(*value);
+  switch (*hidden.fact) {
+    case Fact::kLastInsertId:
+      return session.last_insert_id;
+    case Fact::kLastRowid:
+      return session.last_rowid.value_or(session.last_insert_id);
+    case Fact::kRowCount:
+      return session.row_count;
+    case Fact::kFoundRows:
+      if (session.found_rows.has_value()) return *session.found_rows;
+      return absl::UnimplementedError(
+          "FOUND_ROWS() needs a SELECT before it, on the same connection");
+    case Fact::kConnectionId:
+      return int64_t{session.connection_id};
+    case Fact::kUser:
+      return Text(session.user, "@%");
+    case Fact::kVariable:
+      break;
+  }
+  return VariableValue(std::get<std::string>(hidden.value), session);
 }
 
-// The client's values, with the translator's own in their positions.
-std::vector<sql::Value> AllParameters(const std::vector<sql::Value>& values,
-                                      const std::vector<Hidden>& hidden, const Session& session) {
-  std::vector<sql::Value> all;
-  all.reserve(values.size() + hidden.size());
-  auto next = values.begin();
-  for (const Hidden& own : hidden) {
-    while (all.size() < own.position && next != values.end()) all.push_back(*next++);
-    all.push_back(ValueOf(own, session));
-  }
-  all.insert(all.end(), next, values.end());
-  return all;
+// Those of the last response may be outdated, and a new client has had none.
+bool NeedsSettings(const Plan& plan) {
+  const auto reads = [](const Hidden& hidden) {
+    return hidden.fact == Fact::kVariable && DependsOnSettings(std::get<std::string>(hidden.value));
+  };
+  return std::ranges::any_of(plan.sql.hidden, reads) ||
+         std::ranges::any_of(plan.effects.changes, DependsOnSettings, &VariableChange::name);
 }
 
 }  // namespace
@@ -74,13 +81,14 @@ std::vector<sql::Value> AllParameters(const std::vector<sql::Value>& values,
 void Statements::SetClientSession(const sql::ClientSession* client) {
   client_ = client;
   session_.connection_id = client->client().id;
+  session_.is_on_reader = client->registry().is_read_only();
   session_.default_max_execution_ms =
       absl::ToInt64Milliseconds(client->registry().default_time_limit());
 }
 
 void Statements::AddText(std::string_view text, bool takes_many, bool is_only_described) {
   const bool is_blank = text.find_first_not_of(" \t\r\n;") == std::string_view::npos;
-  if (!SkipToStatement(&text) && !is_blank && !is_only_described) return answers_.Done(0, 0);
+  if (!SkipToStatement(&text) && !is_blank && !is_only_described) return answers_.Done({});
   do {
     if (!runs_.empty() && (!takes_many || is_only_described)) {
       return Fail(ErrorOfText(
@@ -132,234 +140,172 @@ std::optional<sql::Request> Statements::Next() {
 
 std::optional<sql::Request> Statements::Start(const Run& run) {
   const Plan& plan = run.plan;
-  begins_ = false;
-  changes_ = insert_id_ = 0;
+  if (now_.stage == Progress::kEffects) return StartEffects(plan);
   if (run.is_only_described && plan.kind != Plan::kSql) {
-    AnswerDescribed({});
+    TakeResult({}, /*is_last=*/true);
     return std::nullopt;
   }
-  if (lost_.has_value() && AnswerLost(plan.kind)) return std::nullopt;
-  switch (plan.kind) {
-    case Plan::kSql:
-      return StartSql(run);
-    case Plan::kSet:
-      return StartSet(plan.settings);
-    case Plan::kSessions:
-      AnswerSessionCommand(plan.command);
-      return std::nullopt;
-    case Plan::kBegin:
-      is_implicit_ = false;
-      // As in MySQL it commits the one that is open.
-      return in_transaction_ ? Ask({"COMMIT", plan.sql.sql}) : Ask({plan.sql.sql});
-    default:
-      if (in_transaction_) return Ask({plan.kind == Plan::kCommit ? "COMMIT" : "ROLLBACK"});
-      EndRun();
-      return std::nullopt;
-  }
-}
-
-void Statements::AnswerSessionCommand(const SessionCommand& command) {
-  if (client_ == nullptr)
-    return Fail(ErrorOfText(absl::UnimplementedError("there are no sessions")));
-  sql::StatementResult result;
-  if (const auto error = RunSessionCommand(command, *client_, &result)) return Fail(*error);
-  if (TakeRows(result, /*is_last=*/true)) EndRun();
-}
-
-// The client has not said yet that it knows of the transaction's end. False: it begins anew.
-bool Statements::AnswerLost(Plan::Kind kind) {
-  if (kind == Plan::kSet || kind == Plan::kSessions) return false;
-  MysqlError error{.number = kConflict, .state = "40001", .message = lost_->why};
-  if (kind == Plan::kSql) {
-    error.message += "; run ROLLBACK, then retry the transaction";
-    Fail(error);
-    return true;
-  }
-  const bool may_be_committed = lost_->may_be_committed;
-  lost_.reset();
-  if (kind == Plan::kBegin) return false;
-  if (kind == Plan::kRollback) {
-    EndRun();
-  } else if (may_be_committed) {
-    Fail({.number = 1180, .message = error.message + "; check whether it was already committed"});
-  } else {
-    error.message += "; nothing was committed, retry the transaction";
-    Fail(error);
-  }
-  return true;
-}
-
-std::optional<sql::Request> Statements::StartSet(const Settings& settings) {
-  std::vector<std::string> sql;
-  const bool ends = settings.is_autocommit == true && !session_.is_autocommit && in_transaction_;
-  if (ends) sql.emplace_back("COMMIT");
-  const bool has_keys = settings.has_foreign_keys.value_or(session_.has_foreign_keys);
-  if (has_keys != session_.has_foreign_keys) {
-    if (in_transaction_ && !ends) {
-      Fail({.number = 1568,
-            .state = "25001",
-            .message = "foreign_key_checks cannot change within a transaction: end it first"});
-      return std::nullopt;
+  if (now_.stage == Progress::kNew) {
+    const bool shows_diagnostics = plan.command.kind == SessionCommand::kShowWarnings ||
+                                   plan.command.kind == SessionCommand::kShowErrors;
+    if (!shows_diagnostics) diagnostics_.clear();
+    if (lost_.has_value() && AnswerLost(plan)) return std::nullopt;
+    if (!run.is_only_described && !in_transaction_ && NeedsSettings(plan)) {
+      now_.stage = Progress::kSettings;
+      return Ask({}, sql::Statement{.sql = "SELECT 1", .mysql = sql::MysqlMode()});
     }
-    sql.emplace_back(has_keys ? "PRAGMA foreign_keys = ON" : "PRAGMA foreign_keys = OFF");
   }
-  session_.is_autocommit = settings.is_autocommit.value_or(session_.is_autocommit);
-  session_.has_foreign_keys = has_keys;
-  if (settings.sets_time_limit) session_.max_execution_ms = settings.max_execution_ms;
-  if (!sql.empty()) return Ask(std::move(sql));
-  EndRun();
-  return std::nullopt;
+  if (plan.kind == Plan::kCommand) return StartCommand(plan.command);
+  if (plan.kind == Plan::kSet && plan.sql.sql.empty()) return StartEffects(plan);
+  return StartSql(run);
 }
 
 std::optional<sql::Request> Statements::StartSql(const Run& run) {
   const Plan& plan = run.plan;
-  sql::Statement statement{.sql = plan.sql.sql};
-  if (run.is_only_described) {
-    statement.is_only_described = true;
-    return Ask({}, std::move(statement));
+  now_.stage = Progress::kStatement;
+  sql::Statement statement{.sql = plan.sql.sql, .is_only_described = run.is_only_described};
+  statement.mysql = {.keeps_zero_id = session_.Contains("sql_mode", "NO_AUTO_VALUE_ON_ZERO"),
+                     .source = plan.source};
+  if (run.is_only_described) return Ask({}, std::move(statement));
+  const std::optional<int64_t> checks = session_.Number("foreign_key_checks");
+  if (checks.has_value() && plan.verb != Verb::kSelect)
+    statement.mysql->foreign_keys = *checks != 0;
+  absl::StatusOr<std::vector<sql::Value>> parameters = AllParameters(run);
+  const std::optional<MysqlError> error =
+      parameters.ok() ? Forbids(plan) : ErrorOfText(parameters.status());
+  if (error.has_value()) {
+    Fail(*error);
+    return std::nullopt;
   }
-  statement.parameters = AllParameters(run.values, plan.sql.hidden, session_);
-  std::vector<std::string> first;
-  const bool has_data = plan.effect == Plan::kReads || plan.effect == Plan::kWrites;
-  if (!session_.is_autocommit && !in_transaction_ && has_data) {
-    // Whoever only reads must not keep the others from writing.
-    first.emplace_back(plan.effect == Plan::kWrites ? "BEGIN" : "BEGIN DEFERRED");
-    begins_ = is_implicit_ = true;
-    has_written_ = false;
-  }
-  // As in MySQL, where programs that never say COMMIT after it rely on that.
-  if (in_transaction_ && is_implicit_ && plan.effect == Plan::kDefines) {
-    first.emplace_back("COMMIT");
-  }
-  has_written_ |= plan.effect != Plan::kReads;
-  return Ask(std::move(first), std::move(statement));
+  statement.parameters = *std::move(parameters);
+  if (plan.kind == Plan::kSet) return Ask({}, std::move(statement));
+  return AskInTransaction(plan, std::move(statement));
 }
 
-sql::Request Statements::Ask(std::vector<std::string> first,
-                             std::optional<sql::Statement> statement) {
+// The client's values, with the translator's own in their positions.
+absl::StatusOr<std::vector<sql::Value>> Statements::AllParameters(const Run& run) {
+  std::vector<sql::Value> all;
+  all.reserve(run.values.size() + run.plan.sql.hidden.size());
+  if (client_ != nullptr && !run.plan.sql.hidden.empty()) {
+    session_.is_on_reader = client_->registry().is_read_only();
+  }
+  auto next = run.values.begin();
+  for (const Hidden& own : run.plan.sql.hidden) {
+    while (all.size() < own.position && next != run.values.end()) all.push_back(*next++);
+    ASSIGN_OR_RETURN(sql::Value value, ValueOf(own, session_));
+    // A short statement may name a large variable often.
+    if (own.fact == Fact::kVariable) RETURN_IF_ERROR(memory_.Grow(BytesOf({.value = value})));
+    all.push_back(std::move(value));
+  }
+  all.insert(all.end(), next, run.values.end());
+  return all;
+}
+
+sql::Request Statements::Ask(std::vector<std::string_view> first,
+                             std::optional<sql::Statement> statement,
+                             const std::vector<std::string_view>& last) {
   sql::Request request;
   if (std::exchange(must_roll_back_, false)) first.insert(first.begin(), "ROLLBACK");
-  unshown_ = first.size();
-  commit_at_ = std::find(first.begin(), first.end(), "COMMIT") - first.begin();
-  if (commit_at_ == first.size() && statement.has_value()) ++commit_at_;
-  for (std::string& sql : first) request.statements.push_back({.sql = std::move(sql)});
+  for (const std::string_view sql : first) request.statements.push_back({.sql = std::string(sql)});
   if (statement.has_value()) request.statements.push_back(*std::move(statement));
+  for (const std::string_view sql : last) request.statements.push_back({.sql = std::string(sql)});
+  now_.results = 0;
+  now_.shown_at = first.size();
+  now_.commit_at = std::ranges::find(request.statements, "COMMIT", &sql::Statement::sql) -
+                   request.statements.begin();
   request.max_row_bytes = kMaxRowBytes;
+  request.keeps_write_lock = transaction_.locks_tables;
   if (session_.max_execution_ms.has_value()) {
     request.max_execution_time = absl::Milliseconds(*session_.max_execution_ms);
   }
+  const bool defines = runs_.front().plan.effect == Plan::kDefines;
+  if (const auto seconds =
+          session_.Number(defines ? "lock_wait_timeout" : "innodb_lock_wait_timeout")) {
+    request.timeout = absl::Seconds(std::clamp<int64_t>(*seconds, 1, kMaxWaitSeconds));
+  }
   // Another session may serve this: it must not show an older state.
-  if (!keeps_session()) request.min_lsn = position_;
+  if (!in_transaction_ && !has_state_) request.min_lsn = position_;
   return request;
 }
 
 bool Statements::Take(const sql::Response& response) {
   const bool was_in_transaction = std::exchange(in_transaction_, response.in_transaction);
+  if (in_transaction_ && !response.is_rolled_back) transaction_.is_pending = false;
   has_state_ = response.has_state;
   position_ = std::max(position_, response.position);
+  // An edge that reaches no node answers by itself, and knows no settings.
+  if (!response.error.has_value()) session_.settings = response.settings;
   const bool is_done = response.is_last && !response.error.has_value();
   for (const sql::StatementResult& result : response.results) {
-    if (!result.is_continuation && unshown_ > 0) {
-      --unshown_;
-      continue;
-    }
-    if (!TakeRows(result, is_done)) return response.is_last;
+    if (!result.is_continuation) ++now_.results;
+    const bool is_shown = now_.results == now_.shown_at + 1;
+    if (is_shown && !TakeResult(result, is_done)) return response.is_last;
   }
-  if (response.error.has_value()) {
-    TakeError(response, was_in_transaction);
-  } else if (response.is_last) {
-    EndRun();
-  }
-  return true;
-}
-
-bool Statements::TakeRows(const sql::StatementResult& result, bool is_last) {
-  const Run& run = runs_.front();
-  if (run.is_only_described) {
-    AnswerDescribed(run.plan.is_silent ? std::vector<sql::Column>() : result.columns);
-    return false;
-  }
-  if (run.plan.is_silent) return true;
-  changes_ = result.changes;
-  if (run.plan.verb == Verb::kInsert && changes_ > 0) {
-    // The first of the new rows, as MySQL has it; SQLite tells of the last.
-    insert_id_ = result.last_insert_rowid - (run.plan.is_plain_insert ? changes_ - 1 : 0);
-  }
-  if (!has_rows_) {
-    if (result.columns.empty()) return true;
-    if (is_last && result.rows.empty() && !run.plan.table.empty()) {
-      Fail({.number = 1146,
-            .state = "42S02",
-            .message = Text("Table 'main.", run.plan.table, "' doesn't exist")});
-      return false;
-    }
-    has_rows_ = true;
-    answers_.BeginRows(result.columns, result.rows);
-  }
-  for (const sql::Row& row : result.rows) {
-    const std::optional<MysqlError> error = answers_.AddRow(row);
-    if (!error.has_value()) continue;
-    Fail(*error);
-    return false;
-  }
+  if (response.error.has_value()) TakeError(response, was_in_transaction);
+  if (!is_done) return true;
+  if (now_.stage == Progress::kStatement) now_.stage = Progress::kEffects;
+  if (now_.stage == Progress::kEnd) EndRun();
   return true;
 }
 
 void Statements::TakeError(const sql::Response& response, bool was_in_transaction) {
   const Run& run = runs_.front();
+  const Plan& plan = run.plan;
   MysqlError error = ErrorOf(*response.error);
+  // SQLite does not say whether the parent or the child is missing.
+  if (error.number == 1452 && plan.verb == Verb::kDelete) error.number = 1451;
   // BEGIN, SET autocommit and definitions commit the open transaction before they run.
-  const bool has_committed = response.error->statement_index > commit_at_;
+  const size_t index = response.error->statement_index;
+  const bool has_committed = index > now_.commit_at;
   if (has_committed) was_in_transaction = false;
   // A RELEASE may have committed, too.
   const bool may_be_committed =
       was_in_transaction && response.error->outcome == sql::Outcome::kUnknown;
   const std::string why = error.message;
   if (error.number == 1053) error = ShutdownError(error.message, was_in_transaction);
-  if (has_committed) error.message += " (the transaction before this statement is committed)";
-  const bool has_lost = in_transaction_ && (response.is_rolled_back || error.number == kConflict);
+  // Under LOCK TABLES a write has its own COMMIT behind it.
+  const bool is_behind = plan.kind == Plan::kSql && index > now_.shown_at;
+  if (has_committed && now_.commit_at > now_.shown_at) {
+    error = {.number = 1180,
+             .message = why + " (the statement is committed)",
+             .ends_connection = error.ends_connection};
+  } else if (has_committed) {
+    error.message += " (the transaction before this statement is committed)";
+  }
+  const bool has_lost =
+      in_transaction_ && (response.is_rolled_back || error.number == kConflict || is_behind);
+  // LOCK TABLES has failed.
+  const bool has_no_locks = plan.command.kind == SessionCommand::kLockTables;
+  if (has_no_locks) transaction_.locks_tables = false;
   if (has_lost) {
     // The session goes, and with it what may be left of the transaction; or it is told.
     in_transaction_ = false;
     must_roll_back_ = has_state_;
     // It only read, for too long: what follows may read anew.
-    const bool lost_nothing = is_implicit_ && !has_written_ && !has_rows_;
-    if (response.is_rolled_back && lost_nothing && !begins_ && !run.is_repeated) {
+    const bool lost_nothing =
+        transaction_.is_implicit && !transaction_.has_written && !now_.has_rows;
+    if (response.is_rolled_back && lost_nothing && !now_.begins && !run.is_repeated &&
+        now_.stage != Progress::kEffects) {
       runs_.front().is_repeated = true;
+      now_ = {};
       return;
     }
-    if (run.plan.kind == Plan::kBegin) {
-      error.ends_connection = true;  // what follows was meant to be in the transaction
-    } else if (!begins_) {
+    // Also after a BEGIN that failed: what follows was meant to be in the transaction.
+    if (!now_.begins && !(has_no_locks && !was_in_transaction))
       lost_ = Lost{error.message, may_be_committed};
-    }
   }
   // Who has no connection, by HTTP, goes on all the same.
   if (error.ends_connection && (was_in_transaction || has_lost)) Lose({why, may_be_committed});
   Fail(error);
 }
 
-void Statements::EndRun() {
-  if (has_rows_) {
-    answers_.EndRows();
-  } else {
-    answers_.Done(changes_, insert_id_);
-  }
-  session_.row_count = std::exchange(has_rows_, false) ? -1 : changes_;
-  if (insert_id_ > 0) session_.last_insert_id = insert_id_;
-  runs_.pop_front();
-}
-
-void Statements::AnswerDescribed(const std::vector<sql::Column>& columns) {
-  Plan plan = std::move(runs_.front().plan);
-  runs_.pop_front();
-  answers_.Described(std::move(plan), columns);
-}
-
 void Statements::Fail(const MysqlError& error) {
   answers_.Fail(error);
+  diagnostics_ = {{.is_error = true, .what = error}};
+  diagnostics_[0].what.message.resize(std::min(error.message.size(), kMaxDiagnosticBytes));
   session_.row_count = -1;
-  has_rows_ = false;
+  session_.warning_count = 1;
+  now_ = {};
   runs_.clear();
   memory_.Set(0);
 }
@@ -375,16 +321,21 @@ void Statements::RefuseSession(const absl::Status& why) {
 
 void Statements::Lose(Lost lost) {
   lost_ = std::move(lost);
-  in_transaction_ = is_implicit_ = has_state_ = must_roll_back_ = false;
-  session_.has_foreign_keys = false;
+  in_transaction_ = has_state_ = must_roll_back_ = false;
+  transaction_.is_implicit = transaction_.is_pending = false;
 }
 
 void Statements::Reset() {
-  in_transaction_ = is_implicit_ = has_state_ = must_roll_back_ = false;
+  in_transaction_ = has_state_ = must_roll_back_ = false;
+  transaction_ = {};
   lost_.reset();
+  diagnostics_.clear();
+  variable_memory_.Set(0);
   session_ = {.connection_id = session_.connection_id,
               .user = std::move(session_.user),
-              .default_max_execution_ms = session_.default_max_execution_ms};
+              .wants_found_rows = session_.wants_found_rows,
+              .default_max_execution_ms = session_.default_max_execution_ms,
+              .settings = session_.settings};
 }
 
 }  // namespace sextant::mysql

@@ -19,8 +19,17 @@
 #include "common/sql/types.h"
 #include "frontend/dialect/translate.h"
 #include "frontend/mysql/errors.h"
+#include "frontend/mysql/field.h"
 
 namespace sextant::mysql {
+
+// The answer to a statement without rows.
+struct Completion {
+  int64_t affected_rows = 0;
+  int64_t insert_id = 0;
+  uint16_t warnings = 0;
+  std::string info;  // "Rows matched: ...", which drivers read
+};
 
 // Where results go. Each statement has either Done, or rows from BeginRows to EndRows, or
 // Described; Fail ends all that were added, also in the middle of rows.
@@ -28,13 +37,13 @@ class Answers {
  public:
   virtual ~Answers() = default;
   virtual void Fail(const MysqlError& error) = 0;
-  virtual void Done(int64_t changes, int64_t insert_id) = 0;
+  virtual void Done(const Completion& completion) = 0;
   // `first`: the first rows, which are added like all others.
   virtual void BeginRows(const std::vector<sql::Column>& columns,
-                         const std::vector<sql::Row>& first) = 0;
+                         const std::vector<sql::Row>& first, LaterRows later) = 0;
   // An error: the row cannot be given, and nothing after it.
   virtual std::optional<MysqlError> AddRow(const sql::Row& row) = 0;
-  virtual void EndRows() = 0;
+  virtual void EndRows(uint16_t warnings) = 0;
   virtual void Described(Plan plan, const std::vector<sql::Column>& columns) = 0;
 };
 
@@ -54,8 +63,6 @@ class Statements {
 
   // Adds the one of a text, or all of them if the client `takes_many`.
   void AddText(std::string_view text, bool takes_many, bool is_only_described = false);
-  // False: it cannot be run, and the client is told.
-  bool Add(std::string_view* text, bool is_only_described);
   // `bytes`: the size of both.
   void AddPrepared(const Plan& plan, std::vector<sql::Value> values, size_t bytes);
 
@@ -72,9 +79,9 @@ class Statements {
   void Reset();
 
   const Session& session() const { return session_; }
-  bool keeps_session() const { return in_transaction_ || has_state_; }
+  bool keeps_session() const { return in_transaction_ || has_state_ || transaction_.is_pending; }
   // As the client has it: a lost transaction is open until it says that it has heard of it.
-  bool is_in_transaction() const { return in_transaction_ || lost_.has_value(); }
+  bool is_in_transaction() const;
   const std::optional<Lost>& lost() const { return lost_; }
   bool has_more() const { return runs_.size() > 1; }  // than the one that is answered
   // The size of the statements that were added for the command under way.
@@ -87,42 +94,89 @@ class Statements {
     std::vector<sql::Value> values;
     bool is_repeated = false;
   };
+  // Of the first run. Each stage may need a request.
+  struct Progress {
+    enum Stage { kNew, kSettings, kStatement, kEffects, kEnd };
+    Stage stage = kNew;
+    bool begins = false;  // a transaction, which is not the client's own BEGIN
+    // Indexes in the request. One that it lacks is the number of its statements.
+    size_t shown_at = 0, commit_at = 0;
+    size_t results = 0;  // of the request so far
+    Completion completion;
+    bool has_rows = false;
+    int64_t rows = 0;           // that SQLite gave
+    sql::StatementResult held;  // the row that the effects need
+    size_t locks_done = 0;
+  };
+  // The client's transaction, beyond what the SQL session knows.
+  struct Transaction {
+    std::string_view begin;  // its statement
+    // It began because autocommit is off; until it writes, losing it loses nothing.
+    bool is_implicit = false, has_written = false;
+    bool is_pending = false;    // under READ COMMITTED, it begins with its first write
+    bool locks_tables = false;  // each COMMIT begins it again, until UNLOCK TABLES
+  };
+  struct Diagnostic {
+    bool is_error = false;
+    MysqlError what;
+  };
+  using NextRequest = std::optional<sql::Request>;  // nullopt: the client is answered
 
+  // --- statements.cc
+  // False: it cannot be run, and the client is told.
+  bool Add(std::string_view* text, bool is_only_described);
   // False: --sql-memory is used up, and the client is told.
   bool Reserve(size_t bytes);
-  // Each gives what to run, or has answered.
-  std::optional<sql::Request> Start(const Run& run);
-  std::optional<sql::Request> StartSet(const Settings& settings);
-  std::optional<sql::Request> StartSql(const Run& run);
-  void AnswerSessionCommand(const SessionCommand& command);
-  bool AnswerLost(Plan::Kind kind);
-  // `first`: what is done before, or all there is; nothing is shown of it.
-  sql::Request Ask(std::vector<std::string> first, std::optional<sql::Statement> statement = {});
-  bool TakeRows(const sql::StatementResult& result, bool is_last);
+  NextRequest Start(const Run& run);
+  NextRequest StartSql(const Run& run);
+  absl::StatusOr<std::vector<sql::Value>> AllParameters(const Run& run);
+  // `first` and `last` run around the statement; nothing is shown of them.
+  sql::Request Ask(std::vector<std::string_view> first,
+                   std::optional<sql::Statement> statement = {},
+                   const std::vector<std::string_view>& last = {});
   void TakeError(const sql::Response& response, bool was_in_transaction);
+
+  // --- statements_transactions.cc
+  NextRequest StartCommand(const SessionCommand& command);
+  NextRequest Begin(const SessionCommand& command);
+  NextRequest EndTransaction(std::string_view end, bool chains);
+  std::optional<MysqlError> Forbids(const Plan& plan) const;
+  sql::Request AskInTransaction(const Plan& plan, sql::Statement statement);
+  bool IsNextReadOnly() const;
+  bool IsNextReadCommitted() const;
+  void ForgetNext();
+  bool AnswerLost(const Plan& plan);
+
+  // --- statements_results.cc
+  // These return false if the statement is answered, and no more of it is wanted.
+  bool TakeResult(const sql::StatementResult& result, bool is_last);
+  bool HoldRows(const sql::StatementResult& result);
+  bool SendRows(const sql::StatementResult& result, bool is_last);
+  void NoteWrites(const Plan& plan, const sql::StatementResult& result);
+  NextRequest StartEffects(const Plan& plan);
+  NextRequest StartLockCall(const LockColumn& lock);
+  NextRequest ChangeVariables(const Plan& plan);
+  void AnswerWithoutSql(const SessionCommand& command);
+  void Warn(std::string_view message);
   void EndRun();
-  void AnswerDescribed(const std::vector<sql::Column>& columns);
 
   Session session_;
   Answers& answers_;
   const sql::ClientSession* client_ = nullptr;
+  sql::MemoryReservation variable_memory_;
+  std::vector<Diagnostic> diagnostics_;  // of the last statement
 
-  bool in_transaction_ = false;
-  // It began because autocommit is off; until it writes, losing it loses nothing.
-  bool is_implicit_ = false, has_written_ = false;
-  bool has_state_ = false;
+  bool in_transaction_ = false, has_state_ = false;  // as the SQL session has said
+  Transaction transaction_;
   std::optional<Lost> lost_;     // and the client has not ended it yet
   bool must_roll_back_ = false;  // first of all, for the session stays
+  bool is_on_old_node_ = false;  // its release ignores sql::MysqlMode
   Lsn position_;
 
   // Of the command under way:
   std::deque<Run> runs_;           // the first is under way
   sql::MemoryReservation memory_;  // of runs_
-  size_t unshown_ = 0;             // results that come before its own
-  bool begins_ = false;            // a transaction, which is not the client's own BEGIN
-  size_t commit_at_ = 0;  // index of the request's COMMIT; without one, the number of statements
-  int64_t changes_ = 0, insert_id_ = 0;
-  bool has_rows_ = false;
+  Progress now_;
 };
 
 }  // namespace sextant::mysql

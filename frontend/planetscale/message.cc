@@ -1,16 +1,19 @@
 // See message.h.
 #include "frontend/planetscale/message.h"
 
+#include <bit>
 #include <optional>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "frontend/hrana/values.h"
 #include "frontend/json_document.h"
+#include "frontend/mysql/wire.h"
 
 namespace sextant::planetscale {
 namespace {
@@ -18,7 +21,7 @@ namespace {
 using frontend::JsonDocument;
 using frontend::JsonValue;
 
-constexpr char kOpen = '@', kLost = '!', kTimeLimit = 't';
+constexpr char kOpen = '@', kLost = '!', kTimeLimit = 't', kVariables = 'v';
 
 // Vitess's names of what MySQL has numbers for.
 constexpr std::pair<uint16_t, std::string_view> kCodes[] = {
@@ -46,11 +49,47 @@ absl::Status NoToken() {
       "response");
 }
 
+// For each: its name, the index of its value's type, and the value.
+std::string VariablesText(const mysql::Session& session) {
+  std::string bytes;
+  for (const auto& [name, value] : session.variables) {
+    mysql::AppendText(name, &bytes);
+    mysql::AppendInteger(value.index(), 1, &bytes);
+    if (const auto* integer = std::get_if<int64_t>(&value)) {
+      mysql::AppendInteger(*integer, 8, &bytes);
+    } else if (const auto* real = std::get_if<double>(&value)) {
+      mysql::AppendInteger(std::bit_cast<uint64_t>(*real), 8, &bytes);
+    } else {
+      mysql::AppendText(sql::ToText(value), &bytes);
+    }
+  }
+  return absl::WebSafeBase64Escape(bytes);
+}
+
+// They are set as by a statement, because the client may have changed them.
+bool ParseVariables(const std::string& text, mysql::Session* session) {
+  std::string bytes;
+  if (!absl::WebSafeBase64Unescape(text, &bytes)) return false;
+  std::vector<std::string> warnings;
+  for (mysql::PacketReader in(bytes); !in.AtEnd(); warnings.clear()) {
+    const std::string_view name = in.Text();
+    const uint64_t type = in.Integer(1);
+    const sql::Value value = type == 1   ? sql::Value(static_cast<int64_t>(in.Integer(8)))
+                             : type == 2 ? sql::Value(std::bit_cast<double>(in.Integer(8)))
+                             : type == 3 ? sql::Value(std::string(in.Text()))
+                                         : sql::Value(sql::Blob{std::string(in.Text())});
+    const std::string typed = Text(name.starts_with('@') ? "" : "@@", name);
+    if (in.is_short() || !mysql::SetVariable(typed, value, session, &warnings).ok()) return false;
+  }
+  return true;
+}
+
 }  // namespace
 
 std::string TokenText(const SessionToken& token) {
   std::string text = token.settings.is_autocommit ? "1" : "0";
   if (const auto limit = token.settings.max_execution_ms) text += kTimeLimit + Text(*limit);
+  if (!token.settings.variables.empty()) text += kVariables + VariablesText(token.settings);
   text += Text(".", token.settings.last_insert_id, ".", token.settings.row_count, ".");
   if (!token.open.empty()) return text + kOpen + token.open;
   return token.lost.empty() ? text : text + kLost + token.lost;
@@ -60,6 +99,10 @@ absl::StatusOr<SessionToken> ParseToken(std::string_view text) {
   std::vector<std::string> parts =
       absl::StrSplit(absl::string_view(text.data(), text.size()), absl::MaxSplits('.', 3));
   SessionToken token;
+  if (const size_t at = parts[0].find(kVariables); at != std::string::npos) {
+    if (!ParseVariables(parts[0].substr(at + 1), &token.settings)) return NoToken();
+    parts[0].resize(at);
+  }
   if (parts[0].size() > 1 && parts[0][1] == kTimeLimit) {
     if (!absl::SimpleAtoi(parts[0].substr(2), &token.settings.max_execution_ms.emplace())) {
       return NoToken();

@@ -26,6 +26,11 @@ TEST(PlanetscaleMessageTest, ASessionComesBackAsItWas) {
   EXPECT_EQ(open->settings.last_insert_id, INT64_MIN);
   EXPECT_EQ(open->settings.row_count, 7);
   EXPECT_EQ(open->open, "a-_b");
+  token.settings.variables = {
+      {"@a", 0.5}, {"@b", sql::Blob{"."}}, {"@c", "v"}, {"sql_select_limit", int64_t{3}}};
+  EXPECT_EQ(ParseToken(TokenText(token))->settings.variables, token.settings.variables);
+  SessionToken forged{.settings = {.variables = {{"sql_mode", "'"}}}};
+  EXPECT_FALSE(ParseToken(TokenText(forged)).ok());
   token.open = "";
   token.lost = "it is 1.5 s late. @!";
   EXPECT_EQ(ParseToken(TokenText(token))->lost, token.lost);

@@ -2,81 +2,71 @@
 #include "frontend/planetscale/result.h"
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 #include <utility>
 
 #include "absl/strings/escaping.h"
 #include "common/base/text.h"
 #include "frontend/hrana/values.h"
-#include "frontend/mysql/rows.h"
+#include "frontend/mysql/field.h"
 #include "frontend/planetscale/message.h"
 
 namespace sextant::planetscale {
 namespace {
 
-using mysql::ColumnType;
+using mysql::Field;
+using mysql::FieldType;
 
-// How the declared type begins, and Vitess's name. The first that fits is taken.
-using Names = std::pair<std::string_view, std::string_view>;
-constexpr Names kIntegers[] = {{"INT", "INT32"},      {"TINYINT", "INT8"},    {"BOOL", "INT8"},
-                               {"SMALLINT", "INT16"}, {"MEDIUMINT", "INT24"}, {"YEAR", "YEAR"}};
-constexpr Names kTexts[] = {
-    {"DATETIME", "DATETIME"}, {"DATE", "DATE"}, {"TIMESTAMP", "TIMESTAMP"}, {"TIME", "TIME"}};
-
-template <size_t count>
-std::string_view NameOf(const Names (&names)[count], std::string_view declared,
-                        std::string_view otherwise) {
-  for (const auto& [begin, name] : names) {
-    if (declared.starts_with(begin)) return name;
-  }
-  return otherwise;
-}
+// Vitess's names.
+struct TypeName {
+  FieldType type;
+  std::string_view name;
+  std::string_view other = name;  // if it is unsigned, or binary in place of text
+};
+constexpr TypeName kTypeNames[] = {{FieldType::kTiny, "INT8", "UINT8"},
+                                   {FieldType::kShort, "INT16", "UINT16"},
+                                   {FieldType::kInt24, "INT24", "UINT24"},
+                                   {FieldType::kLong, "INT32", "UINT32"},
+                                   {FieldType::kLongLong, "INT64", "UINT64"},
+                                   {FieldType::kDouble, "FLOAT64"},
+                                   {FieldType::kDecimal, "DECIMAL"},
+                                   {FieldType::kYear, "YEAR"},
+                                   {FieldType::kBit, "BIT"},
+                                   {FieldType::kDate, "DATE"},
+                                   {FieldType::kDateTime, "DATETIME"},
+                                   {FieldType::kTimestamp, "TIMESTAMP"},
+                                   {FieldType::kTime, "TIME"},
+                                   {FieldType::kJson, "JSON"},
+                                   {FieldType::kBlob, "TEXT", "BLOB"},
+                                   {FieldType::kVarString, "VARCHAR", "VARBINARY"},
+                                   {FieldType::kString, "CHAR", "BINARY"}};
 
 // The client makes a number of it.
 bool IsExactNumber(const sql::Value& value) {
   constexpr int64_t kMost = int64_t{1} << 53;
-  const int64_t integer = std::get<int64_t>(value);
-  return integer <= kMost && integer >= -kMost;
+  const auto* const integer = std::get_if<int64_t>(&value);
+  return integer == nullptr || (*integer <= kMost && *integer >= -kMost);
 }
-// The client takes dates as they are, one character for each byte.
-bool IsAscii(const sql::Value& value) {
-  const std::string text = mysql::ValueText(value);
-  return std::all_of(text.begin(), text.end(), [](char c) { return c >= 0; });
-}
-bool IsJson(const sql::Value& value) { return nlohmann::json::accept(mysql::ValueText(value)); }
 
-std::string_view FieldType(const sql::Column& column, size_t index,
-                           const std::vector<sql::Row>& rows) {
-  const std::string declared = mysql::Upper(column.declared_type);
-  const ColumnType type = mysql::TypeOf(column, index, rows);
-  const auto all = [&](bool (*is)(const sql::Value&)) {
-    return std::all_of(rows.begin(), rows.end(), [&](const sql::Row& row) {
-      return std::holds_alternative<std::monostate>(row[index]) || is(row[index]);
-    });
-  };
-  if (declared == "JSON" && type != ColumnType::kBlob && all(IsJson)) return "JSON";
-  switch (type) {
-    case ColumnType::kDouble:
-      return "FLOAT64";
-    case ColumnType::kDecimal:
-      return "DECIMAL";
-    case ColumnType::kBlob:
-      return "BLOB";
-    case ColumnType::kInteger:
-      return all(IsExactNumber) ? NameOf(kIntegers, declared, "INT64") : "INT64";
-    case ColumnType::kText:
-      break;
+std::string_view NameOfType(Field field, const sql::Column& column, size_t index,
+                            const std::vector<sql::Row>& rows) {
+  const auto is_exact = [index](const sql::Row& row) { return IsExactNumber(row[index]); };
+  // INT64 arrives as a string, so the declared type is named as long as a number is exact.
+  if (field.type == FieldType::kLongLong && std::ranges::all_of(rows, is_exact)) {
+    const Field declared = mysql::DeclaredField(column.declared_type);
+    if (declared.integer_bytes() > 0) field = declared;
+    if (mysql::EqualsIgnoringCase(column.declared_type, "INTEGER")) field.type = FieldType::kLong;
   }
-  const std::string_view name = NameOf(kTexts, declared, "VARCHAR");
-  return name == "VARCHAR" || all(IsAscii) ? name : "VARCHAR";
+  const TypeName& names = *std::ranges::find(kTypeNames, field.type, &TypeName::type);
+  const bool is_other = field.integer_bytes() > 0 ? field.is_unsigned() : !field.is_text();
+  return is_other ? names.other : names.name;
 }
 
-void AppendRow(const sql::Row& row, std::string* out) {
+void AppendRow(const sql::Row& row, const std::vector<Field>& fields, std::string* out) {
   std::string values;
   out->append(R"({"lengths":[)");
-  for (const sql::Value& value : row) {
-    const bool is_null = std::holds_alternative<std::monostate>(value);
-    const std::string text = is_null ? "" : mysql::ValueText(value);
+  for (size_t i = 0; i < row.size(); ++i) {
+    const bool is_null = std::holds_alternative<std::monostate>(row[i]);
+    const std::string text = is_null ? "" : mysql::ValueText(row[i], fields[i]);
     out->append(is_null ? "\"-1\"," : Text("\"", text.size(), "\","));
     values += text;
   }
@@ -96,11 +86,13 @@ void Result::Fail(const mysql::MysqlError& error) {
   std::vector<sql::Row>().swap(rows_);
 }
 
-void Result::Done(int64_t changes, int64_t insert_id) {
-  text_ = Text(R"("result":{"rowsAffected":")", changes, R"(","insertId":")", insert_id, "\"}");
+void Result::Done(const mysql::Completion& completion) {
+  text_ = Text(R"("result":{"rowsAffected":")", completion.affected_rows, R"(","insertId":")",
+               completion.insert_id, "\"}");
 }
 
-void Result::BeginRows(const std::vector<sql::Column>& columns, const std::vector<sql::Row>&) {
+void Result::BeginRows(const std::vector<sql::Column>& columns,
+                       const std::vector<sql::Row>& /*first*/, mysql::LaterRows /*later*/) {
   columns_ = columns;
   rows_.clear();
   bytes_ = 0;
@@ -127,19 +119,25 @@ std::optional<mysql::MysqlError> Result::AddRow(const sql::Row& row) {
   return std::nullopt;
 }
 
-void Result::EndRows() {
+void Result::EndRows(uint16_t /*warnings*/) {
+  std::vector<Field> fields;
   text_ = R"("result":{"fields":[)";
   for (size_t i = 0; i < columns_.size(); ++i) {
     constexpr int kUtf8 = 255, kBinary = 63;  // collations
-    const std::string_view type = FieldType(columns_[i], i, rows_);
+    const Field& field = fields.emplace_back(
+        mysql::FieldOf(columns_[i], i, rows_, mysql::LaterRows::kFitDeclaration));
+    const std::string_view type = NameOfType(field, columns_[i], i, rows_);
     text_ += R"({"name":)";
     hrana::AppendText(columns_[i].name, &text_);
-    text_ +=
-        Text(R"(,"type":")", type, R"(","charset":)", type == "VARCHAR" ? kUtf8 : kBinary, "},");
+    if (!columns_[i].table.empty()) {
+      text_ += R"(,"table":)";
+      hrana::AppendText(columns_[i].table, &text_);
+    }
+    text_ += Text(R"(,"type":")", type, R"(","charset":)", field.is_text() ? kUtf8 : kBinary, "},");
   }
   text_.back() = ']';  // there is a column
   text_ += R"(,"rows":[)";
-  for (const sql::Row& row : rows_) AppendRow(row, &text_);
+  for (const sql::Row& row : rows_) AppendRow(row, fields, &text_);
   if (rows_.empty()) {
     text_ += "]}";
   } else {

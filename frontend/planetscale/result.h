@@ -21,11 +21,11 @@ class Result final : public mysql::Answers {
 
   // --- Answers
   void Fail(const mysql::MysqlError& error) override;
-  void Done(int64_t changes, int64_t insert_id) override;
-  void BeginRows(const std::vector<sql::Column>& columns,
-                 const std::vector<sql::Row>& first) override;
+  void Done(const mysql::Completion& completion) override;
+  void BeginRows(const std::vector<sql::Column>& columns, const std::vector<sql::Row>& first,
+                 mysql::LaterRows later) override;
   std::optional<mysql::MysqlError> AddRow(const sql::Row& row) override;
-  void EndRows() override;
+  void EndRows(uint16_t warnings) override;
   void Described(mysql::Plan, const std::vector<sql::Column>&) override {}  // nobody asks
 
  private:

@@ -13,31 +13,32 @@ namespace {
 using Json = nlohmann::json;
 
 constexpr int64_t kLarge = (int64_t{1} << 53) + 1;
+constexpr auto kKnown = mysql::LaterRows::kFitDeclaration;
 
 Json Written(Result* result) { return Json::parse("{" + result->Take() + "}"); }
 
 // The type of a column that was declared so and holds these values.
 std::string TypeOf(const std::string& declared, const std::vector<sql::Value>& values) {
   Result result;
-  result.BeginRows({{"a", declared}}, {});
+  result.BeginRows({{"a", declared}}, {}, kKnown);
   for (const sql::Value& value : values) EXPECT_FALSE(result.AddRow({value}).has_value());
-  result.EndRows();
+  result.EndRows(0);
   return Written(&result)["result"]["fields"][0]["type"];
 }
 
 TEST(PlanetscaleResultTest, ARowIsLengthsAndOneText) {
   Result result;
-  result.BeginRows({{"id", "INT"}, {"b", ""}, {"c", "TEXT"}, {"d", "BLOB"}}, {});
+  result.BeginRows({{"id", "INT"}, {"b", ""}, {"c", "TEXT"}, {"d", "BLOB"}}, {}, kKnown);
   result.AddRow({int64_t{-12}, std::monostate(), "", sql::Blob{"\xff"}});
-  result.EndRows();
+  result.EndRows(0);
   const Json json = Written(&result)["result"];
   EXPECT_EQ(json["rows"], Json::parse(R"([{"lengths":["3","-1","0","1"],"values":"LTEy/w=="}])"));
   EXPECT_EQ(json["fields"][0], Json::parse(R"({"name":"id","type":"INT32","charset":63})"));
-  EXPECT_EQ(json["fields"][2], Json::parse(R"({"name":"c","type":"VARCHAR","charset":255})"));
-  result.BeginRows({{"a", ""}}, {});
-  result.EndRows();
+  EXPECT_EQ(json["fields"][2], Json::parse(R"({"name":"c","type":"TEXT","charset":255})"));
+  result.BeginRows({{"a", ""}}, {}, kKnown);
+  result.EndRows(0);
   EXPECT_EQ(Written(&result)["result"]["rows"], Json::array());
-  result.Done(2, kLarge);
+  result.Done({.affected_rows = 2, .insert_id = kLarge});
   EXPECT_EQ(Written(&result)["result"],
             Json::parse(R"({"rowsAffected":"2","insertId":"9007199254740993"})"));
 }
@@ -47,7 +48,7 @@ TEST(PlanetscaleResultTest, ColumnsHaveVitesssTypes) {
   EXPECT_EQ(TypeOf("", {int64_t{1}}), "INT64");
   EXPECT_EQ(TypeOf("BIGINT", {int64_t{1}}), "INT64");
   EXPECT_EQ(TypeOf("INTEGER", {int64_t{1}, std::monostate()}), "INT32");
-  EXPECT_EQ(TypeOf("int unsigned", {}), "INT32");
+  EXPECT_EQ(TypeOf("int unsigned", {}), "UINT32");
   EXPECT_EQ(TypeOf("INT", {int64_t{1}, kLarge}), "INT64") << "a double would not be exact";
   EXPECT_EQ(TypeOf("BOOLEAN", {int64_t{1}}), "INT8");
   EXPECT_EQ(TypeOf("INT", {int64_t{1}, 2.5}), "FLOAT64");
@@ -63,7 +64,7 @@ TEST(PlanetscaleResultTest, ColumnsHaveVitesssTypes) {
 
 TEST(PlanetscaleResultTest, AnAnswerHasALimit) {
   Result result;
-  result.BeginRows({{"a", ""}}, {});
+  result.BeginRows({{"a", ""}}, {}, kKnown);
   const sql::Row half = {std::string(kMaxAnswerBytes / 2, 'x')};
   EXPECT_FALSE(result.AddRow(half).has_value());
   const auto error = result.AddRow(half);

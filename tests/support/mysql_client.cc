@@ -76,7 +76,7 @@ std::vector<std::optional<std::string>> TextRow(std::string_view packet, size_t 
 }
 
 std::vector<std::optional<std::string>> BinaryRow(std::string_view packet,
-                                                  const std::vector<ColumnType>& types) {
+                                                  const std::vector<FieldType>& types) {
   std::vector<std::optional<std::string>> row;
   PacketReader reader(packet);
   reader.Integer(1);
@@ -84,15 +84,21 @@ std::vector<std::optional<std::string>> BinaryRow(std::string_view packet,
   for (size_t i = 0; i < types.size(); ++i) {
     if ((nulls[(i + 2) / 8] >> ((i + 2) % 8) & 1) != 0) {
       row.emplace_back();
-    } else if (types[i] == ColumnType::kInteger) {
-      row.emplace_back(Text(static_cast<int64_t>(reader.Integer(8))));
-    } else if (types[i] == ColumnType::kDouble) {
+    } else if (const size_t bytes = Field{.type = types[i]}.integer_bytes(); bytes > 0) {
+      const size_t unused_bits = 64 - 8 * bytes;
+      row.emplace_back(
+          Text(static_cast<int64_t>(reader.Integer(bytes) << unused_bits) >> unused_bits));
+    } else if (types[i] == FieldType::kDouble) {
       row.emplace_back(Text(std::bit_cast<double>(reader.Integer(8))));
     } else {
       row.emplace_back(std::string(reader.Text()));
     }
   }
   return row;
+}
+
+std::string Proof(bool has_sha2, const std::string& password, const std::string& scramble) {
+  return password.empty() ? "" : (has_sha2 ? Sha2Proof : NativeProof)(password, scramble);
 }
 
 }  // namespace
@@ -184,22 +190,27 @@ Reply MysqlClient::LogIn(const LoginOptions& options) {
     if (!StartTls()) return Failed("");
   }
   login.append(options.user).push_back('\0');
-  const auto prove = [&](bool has_sha2) -> std::string {
-    if (options.password.empty()) return "";
-    return (has_sha2 ? Sha2Proof : NativeProof)(options.password, scramble);
-  };
-  AppendText(prove(options.has_sha2), &login);
+  AppendText(Proof(options.has_sha2, options.password, scramble), &login);
   if (!options.database.empty()) login.append(options.database).push_back('\0');
   login.append(options.has_sha2 ? kSha2Method : "mysql_native_password").push_back('\0');
   const uint8_t number = options.has_tls ? 2 : 1;
   Write(login, number);
+  return FinishLogin(options.password, number);
+}
+
+// Without a proof, so that the server asks for one.
+Reply MysqlClient::ChangeUser(const LoginOptions& options) {
+  Write("\x11" + options.user + std::string(2, '\0') + options.database + '\0', 0);
+  return FinishLogin(options.password, 0);
+}
+
+Reply MysqlClient::FinishLogin(const std::string& password, uint8_t number) {
   std::string answer = Read();
   if (answer.starts_with('\xfe')) {  // the server wants it once more, by this method
     PacketReader wanted(answer);
     wanted.Integer(1);
     const bool has_sha2 = wanted.TextToNul() == kSha2Method;
-    scramble = wanted.TextToNul();
-    Write(prove(has_sha2), number + 2);
+    Write(Proof(has_sha2, password, std::string(wanted.TextToNul())), number + 2);
     answer = Read();
   }
   if (answer == "\x01\x03") answer = Read();  // the proof was right: more follows
@@ -258,6 +269,8 @@ Reply MysqlClient::ReadReply(bool is_binary) {
     reply.changes = reader.LengthOrNull().value_or(0);
     reply.insert_id = reader.LengthOrNull().value_or(0);
     reply.status = reader.Integer(2);
+    reply.warnings = reader.Integer(2);
+    reply.info = reader.Text();
     return reply;
   }
   ReadColumns(reader.LengthOrNull().value_or(0), &reply);
@@ -278,11 +291,12 @@ void MysqlClient::ReadColumns(uint64_t count, Reply* reply) {
   for (uint64_t i = 0; i < count; ++i) {
     const std::string packet = Read();
     PacketReader reader(packet);
-    for (int k = 0; k < 4; ++k) reader.Text();
+    for (int k = 0; k < 3; ++k) reader.Text();
+    reply->tables.emplace_back(reader.Text());
     reply->names.emplace_back(reader.Text());
     reader.Text();
     reader.Bytes(1 + 2 + 4);
-    reply->types.push_back(static_cast<ColumnType>(reader.Integer(1)));
+    reply->types.push_back(static_cast<FieldType>(reader.Integer(1)));
   }
 }
 

@@ -14,7 +14,8 @@
 #include <string_view>
 #include <vector>
 
-#include "frontend/mysql/rows.h"
+#include "frontend/mysql/field.h"
+#include "frontend/mysql/wire.h"
 
 struct ssl_st;
 
@@ -30,11 +31,12 @@ std::string Sha2Proof(const std::string& password, const std::string& scramble);
 struct Reply {
   int error = 0;  // -1: the server has closed, or is silent
   std::string state, message;
-  std::vector<std::string> names;
-  std::vector<ColumnType> types;
+  std::vector<std::string> names, tables;
+  std::vector<FieldType> types;
   std::vector<std::vector<std::optional<std::string>>> rows;
   uint64_t changes = 0, insert_id = 0;
-  uint16_t status = 0;
+  uint16_t status = 0, warnings = 0;
+  std::string info;
   uint32_t statement = 0;  // that was prepared
 
   // "a|b;c|NULL;", or the error's number and message.
@@ -61,6 +63,8 @@ class MysqlClient {
   // How long a packet is waited for; 0: for ever.
   void SetPatience(std::chrono::milliseconds patience);
   Reply LogIn(const LoginOptions& options = {});
+  // With COM_CHANGE_USER.
+  Reply ChangeUser(const LoginOptions& options);
   Reply Query(const std::string& sql) { return Command('\x03', sql); }
   Reply Command(char kind, const std::string& body, bool is_binary = false);
   Reply Prepare(const std::string& sql);
@@ -91,6 +95,8 @@ class MysqlClient {
   ssize_t ReadPart(char* to, size_t size);
   std::string ReadRaw(size_t size);
   bool StartTls();
+  // `number`: of the packet that began the login.
+  Reply FinishLogin(const std::string& password, uint8_t number);
   void ReadColumns(uint64_t count, Reply* reply);
 
   const int socket_;

@@ -37,13 +37,13 @@ CaptureShared::CaptureShared(sqlite3* db) : committed(db) {
 
 RowCapture::RowCapture(sqlite3* db, CaptureShared* shared)
     : db_(db), shared_(shared), current_(db) {
-  sqlite3_preupdate_hook(db_, &RowCapture::OnPreupdate, this);
+  Install(db_, this);
   sqlite3_rollback_hook(
       db_, [](void* self) { static_cast<RowCapture*>(self)->Forget(); }, this);
 }
 
 RowCapture::~RowCapture() {
-  sqlite3_preupdate_hook(db_, nullptr, nullptr);
+  Install(db_, nullptr);
   sqlite3_rollback_hook(db_, nullptr, nullptr);
 }
 
@@ -85,10 +85,9 @@ absl::Status RowCapture::EndStatement(sqlite3_stmt* stmt) {
   return broken_.ok() ? schema_.Check() : broken_;
 }
 
-void RowCapture::OnPreupdate(void* self, sqlite3*, int op, const char* database, const char* table,
-                             sqlite3_int64 rowid_before, sqlite3_int64 rowid_after) {
-  if (sqlite3_stricmp(database, "main") != 0) return;
-  static_cast<RowCapture*>(self)->OnRow(op, table, rowid_before, rowid_after);
+void RowCapture::OnPreupdate(int op, const char* database, const char* table, int64_t rowid_before,
+                             int64_t rowid_after) {
+  if (sqlite3_stricmp(database, "main") == 0) OnRow(op, table, rowid_before, rowid_after);
 }
 
 void RowCapture::OnRow(int op, std::string_view table, int64_t rowid_before, int64_t rowid_after) {

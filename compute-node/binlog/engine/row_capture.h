@@ -32,6 +32,7 @@
 #include "compute-node/binlog/engine/schema_changes.h"
 #include "compute-node/binlog/engine/sqlite_statement.h"
 #include "compute-node/binlog/engine/statement_kind.h"
+#include "compute-node/sql/row_observer.h"
 
 namespace sextant::binlog {
 
@@ -44,7 +45,7 @@ struct CaptureShared {
   uint64_t schema_generation = 0;                 // rises with every committed change of the schema
 };
 
-class RowCapture {
+class RowCapture final : private sql::RowObserver {
  public:
   // Both outlive the capture.
   RowCapture(sqlite3* db, CaptureShared* shared);
@@ -67,8 +68,8 @@ class RowCapture {
   std::string TakeCommitted(Gtid gtid, uint64_t commit_micros);
 
  private:
-  static void OnPreupdate(void* self, sqlite3* db, int op, const char* database, const char* table,
-                          sqlite3_int64 rowid_before, sqlite3_int64 rowid_after);
+  void OnPreupdate(int op, const char* database, const char* table, int64_t rowid_before,
+                   int64_t rowid_after) override;
   void OnRow(int op, std::string_view table, int64_t rowid_before, int64_t rowid_after);
   bool IsWriting() const;
   absl::Status TouchKey(const TableShape& shape, bool is_old, TouchedTable* touched);

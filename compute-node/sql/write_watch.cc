@@ -1,0 +1,151 @@
+// See write_watch.h.
+#include "compute-node/sql/write_watch.h"
+
+#include <cstring>
+#include <string_view>
+
+#include "common/sql/lexer.h"
+#include "common/sql/statement_kind.h"
+
+namespace sextant::sql {
+namespace {
+
+std::string WithoutQuotes(const Token& name) {
+  const std::string_view text = name.Unquoted().text;
+  const bool has_doubled_quotes = name.kind != Token::kWord && name.text[0] != '[';
+  std::string plain;
+  for (size_t i = 0; i < text.size(); ++i) {
+    plain += text[i];
+    if (has_doubled_quotes && text[i] == name.text[0]) ++i;
+  }
+  return plain;
+}
+
+// The table of an INSERT, REPLACE or UPDATE. Empty: it is another statement.
+std::string WrittenTable(std::string_view sql) {
+  const Verb verb = Classify(sql).verb;
+  if (verb != Verb::kInsert && verb != Verb::kUpdate) return "";
+  Lexer lexer(sql);
+  Token token = lexer.Next();
+  while (token.kind != Token::kEnd && !token.IsAnyOf({"INTO", "UPDATE"})) token = lexer.Next();
+  if (lexer.Take("OR")) lexer.Next();
+  token = lexer.Next();
+  if (lexer.Take(".")) token = lexer.Next();
+  return token.kind == Token::kEnd ? "" : WithoutQuotes(token);
+}
+
+bool IsSameValue(sqlite3_value* a, sqlite3_value* b) {
+  const int type = sqlite3_value_type(a);
+  const int other = sqlite3_value_type(b);
+  // A whole number in a REAL column may be of either type.
+  if ((type == SQLITE_FLOAT && other == SQLITE_INTEGER) ||
+      (other == SQLITE_FLOAT && (type == SQLITE_INTEGER || type == SQLITE_FLOAT))) {
+    return sqlite3_value_double(a) == sqlite3_value_double(b);
+  }
+  if (type != other) return false;
+  if (type == SQLITE_NULL) return true;
+  if (type == SQLITE_INTEGER) return sqlite3_value_int64(a) == sqlite3_value_int64(b);
+  const int size = sqlite3_value_bytes(a);
+  return size == sqlite3_value_bytes(b) &&
+         (size == 0 || std::memcmp(sqlite3_value_blob(a), sqlite3_value_blob(b), size) == 0);
+}
+
+}  // namespace
+
+WriteWatch::WriteWatch(sqlite3* db) : db_(db) {
+  sqlite3_create_function_v2(db, "mysql_given_id", 1, SQLITE_UTF8 | SQLITE_DIRECTONLY, this,
+                             &GivenId, nullptr, nullptr, nullptr);
+  sqlite3_create_function_v2(db, "mysql_last_insert_id", 1, SQLITE_UTF8 | SQLITE_DIRECTONLY, this,
+                             &LastInsertId, nullptr, nullptr, nullptr);
+}
+
+void WriteWatch::Begin(sqlite3_stmt* stmt, const MysqlMode& mode) {
+  report_ = {};
+  keeps_zero_id_ = mode.keeps_zero_id;
+  table_ = sqlite3_stmt_readonly(stmt) != 0 ? "" : WrittenTable(sqlite3_sql(stmt));
+  if (!table_.empty()) next_ = Install(db_, this);
+}
+
+void WriteWatch::End() {
+  if (!table_.empty()) Install(db_, next_);
+  keeps_zero_id_ = true;
+  given_.clear();
+}
+
+void WriteWatch::OnPreupdate(int op, const char* database, const char* table, int64_t rowid_before,
+                             int64_t rowid_after) {
+  if (next_ != nullptr) next_->OnPreupdate(op, database, table, rowid_before, rowid_after);
+  // Triggers are deeper, and a virtual table writes tables of its own.
+  if (sqlite3_preupdate_depth(db_) > 0 || sqlite3_stricmp(table, table_.c_str()) != 0) return;
+  if (op == SQLITE_DELETE) {
+    ++report_.replaced;
+    return;
+  }
+  report_.last_id = rowid_after;
+  if (op == SQLITE_UPDATE) {
+    ++report_.updated;
+    if (rowid_before == rowid_after && !IsRowChanged()) ++report_.unchanged;
+  } else if (given_.erase(rowid_after) == 0 && report_.generated_id == 0) {
+    report_.generated_id = rowid_after;
+  }
+}
+
+bool WriteWatch::IsRowChanged() const {
+  for (int i = 0; i < sqlite3_preupdate_count(db_); ++i) {
+    sqlite3_value* before = nullptr;
+    sqlite3_value* after = nullptr;
+    // Virtual columns come last, and have no old value.
+    if (sqlite3_preupdate_old(db_, i, &before) != SQLITE_OK) break;
+    if (sqlite3_preupdate_new(db_, i, &after) != SQLITE_OK) break;
+    if (!IsSameValue(before, after)) return true;
+  }
+  return false;
+}
+
+bool WriteWatch::HasAutoincrement() const {
+  int is_autoincrement = 0;
+  sqlite3_table_column_metadata(db_, nullptr, table_.c_str(), "_rowid_", nullptr, nullptr, nullptr,
+                                nullptr, &is_autoincrement);
+  return is_autoincrement != 0;
+}
+
+// Whether a column is the rowid, as INTEGER PRIMARY KEY is. The table is not read.
+bool WriteWatch::HasIdColumn() const {
+  char* const sql = sqlite3_mprintf("SELECT _rowid_ FROM \"%w\"", table_.c_str());
+  sqlite3_stmt* stmt = nullptr;
+  if (sql != nullptr) sqlite3_prepare_v2(db_, sql, -1, &stmt, nullptr);
+  const char* const column = stmt != nullptr ? sqlite3_column_origin_name(stmt, 0) : nullptr;
+  const bool has_column = column != nullptr && std::string_view(column) != "rowid";
+  sqlite3_finalize(stmt);
+  sqlite3_free(sql);
+  return has_column;
+}
+
+WriteReport WriteWatch::Report() const {
+  WriteReport report = report_;
+  if (report.last_id == 0 && report.generated_id == 0) return report;
+  if (HasAutoincrement()) return report;
+  report.last_id = 0;
+  if (report.generated_id != 0 && !HasIdColumn()) report.generated_id = 0;
+  return report;
+}
+
+void WriteWatch::GivenId(sqlite3_context* context, int /*count*/, sqlite3_value** values) {
+  auto& self = *static_cast<WriteWatch*>(sqlite3_user_data(context));
+  const int type = sqlite3_value_numeric_type(values[0]);
+  if (type == SQLITE_INTEGER || type == SQLITE_FLOAT) {
+    const bool is_zero = sqlite3_value_double(values[0]) == 0;
+    if (is_zero && !self.keeps_zero_id_ && self.HasAutoincrement()) return;
+    if (self.report_.generated_id == 0) self.given_.insert(sqlite3_value_int64(values[0]));
+  }
+  sqlite3_result_value(context, values[0]);
+}
+
+void WriteWatch::LastInsertId(sqlite3_context* context, int /*count*/, sqlite3_value** values) {
+  auto& self = *static_cast<WriteWatch*>(sqlite3_user_data(context));
+  const bool is_null = sqlite3_value_type(values[0]) == SQLITE_NULL;
+  self.report_.named_id = sqlite3_value_int64(values[0]);
+  if (!is_null) sqlite3_result_int64(context, *self.report_.named_id);
+}
+
+}  // namespace sextant::sql

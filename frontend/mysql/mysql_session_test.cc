@@ -1,0 +1,224 @@
+// What a session of MySQL keeps and reports: ids, counts, variables, warnings and locks.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "common/base/text.h"
+#include "tests/support/frontend_testing.h"
+#include "tests/support/mysql_client.h"
+#include "tests/support/sql/sql_client.h"
+
+namespace sextant::frontend {
+namespace {
+
+using ::testing::HasSubstr;
+
+class MysqlSessionTest : public FrontendTest {
+ protected:
+  MysqlSessionTest() {
+    Open();
+    Listen(MysqlOptions{.sessions = &sessions_});
+    ann_ = Connect();
+    bob_ = Connect();
+    Must("CREATE TABLE t (id INTEGER PRIMARY KEY AUTOINCREMENT, k TEXT UNIQUE, n INT)");
+  }
+  std::unique_ptr<mysql::MysqlClient> Connect(uint32_t capabilities = 0) const {
+    auto client = std::make_unique<mysql::MysqlClient>(server_->address());
+    EXPECT_EQ(client->LogIn({.capabilities = capabilities}).text(), "");
+    return client;
+  }
+  std::string Ann(const std::string& sql) { return ann_->Query(sql).text(); }
+  std::string Bob(const std::string& sql) { return bob_->Query(sql).text(); }
+  int ErrorOf(const std::string& sql) { return ann_->Query(sql).error; }
+  void Must(const std::string& sql) { EXPECT_EQ(Ann(sql), "") << sql; }
+  // The affected rows, the insert id, and LAST_INSERT_ID().
+  std::string Write(const std::string& sql) {
+    const mysql::Reply reply = ann_->Query(sql);
+    return Text(reply.text(), reply.changes, " ", reply.insert_id, " ",
+                Ann("SELECT LAST_INSERT_ID()"));
+  }
+  // Until ann's statement, sent without waiting, is running.
+  void Start(const std::string& sql) {
+    ann_->Write("\x03" + sql, 0);
+    EXPECT_TRUE(sql::Eventually(
+        [this] { return Bob("SHOW PROCESSLIST").find("named_lock") != std::string::npos; }));
+  }
+
+  std::unique_ptr<mysql::MysqlClient> ann_, bob_;
+};
+
+TEST_F(MysqlSessionTest, OnlyGeneratedIdsAreTheLastInsertId) {
+  EXPECT_EQ(Write("INSERT INTO t(k) VALUES ('a'), ('b')"), "2 1 1;");
+  EXPECT_EQ(Write("INSERT INTO t(id) VALUES (3), (4)"), "2 4 1;");
+  EXPECT_EQ(Write("INSERT INTO t(id) VALUES (40), (NULL), (0)"), "3 41 41;");
+  EXPECT_EQ(Write("INSERT IGNORE INTO t(id, k) VALUES (7, 'a'), (NULL, 'c')"), "1 43 43;");
+  Must("CREATE TABLE u (t_id INT)");
+  Must("CREATE TRIGGER copies AFTER INSERT ON u BEGIN INSERT INTO t(n) VALUES (1); END");
+  EXPECT_EQ(Write("INSERT INTO u VALUES (LAST_INSERT_ID())"), "1 0 43;");
+  EXPECT_EQ(Ann("SELECT last_insert_rowid()"), "1;");
+  Must("SET sql_mode = 'NO_AUTO_VALUE_ON_ZERO'");
+  EXPECT_EQ(Write("INSERT INTO t(id) VALUES (0)"), "1 0 43;");
+  EXPECT_EQ(Write("UPDATE t SET n = LAST_INSERT_ID(id + 5) WHERE id = 2"), "1 7 7;");
+  Must("CREATE TABLE v (id INTEGER PRIMARY KEY, a INT)");
+  EXPECT_EQ(Write("INSERT INTO v(a) VALUES (1), (2)"), "2 1 1;") << "SQLite's way to number rows";
+}
+
+TEST_F(MysqlSessionTest, UpsertsAndReplacementsCountTwice) {
+  const std::string upsert = "INSERT INTO t(k, n) VALUES ('a', 5) ON DUPLICATE KEY UPDATE n = 5";
+  Must("INSERT INTO t(k) VALUES ('a')");
+  Must("INSERT INTO t(id, k) VALUES (777, 'b')");
+  EXPECT_EQ(Write(upsert), "2 1 1;");
+  EXPECT_EQ(Write(upsert), "1 0 1;") << "the row was found";
+  EXPECT_EQ(Write("REPLACE INTO t(id, k) VALUES (1, 'b')"), "3 1 1;");
+  Must("INSERT INTO t(k, n) VALUES ('c', 1)");
+  EXPECT_THAT(ann_->Query("UPDATE t SET n = 1").info, HasSubstr("Rows matched: 2  Changed: 1"));
+}
+
+TEST_F(MysqlSessionTest, ColumnsNameTheirTable) {
+  EXPECT_THAT(ann_->Query("SELECT k, n + 1 FROM t").tables, ::testing::ElementsAre("t", ""));
+}
+
+TEST_F(MysqlSessionTest, UserVariables) {
+  Must("INSERT INTO t(n) VALUES (1), (2)");
+  Must("SET @a = 1 + 2, @B := 'x', @c = (SELECT max(n) FROM t)");
+  const uint32_t read = ann_->Prepare("SELECT @a, @b, @c, @none").statement;
+  EXPECT_EQ(ann_->Execute(read, {}).text(), "3|x|2|NULL;");
+  EXPECT_EQ(Ann("SELECT @a := @a + 1"), "4;");
+  Must("SELECT id, n INTO @b, @c FROM t WHERE id = 1");
+  EXPECT_EQ(ann_->Execute(read, {}).text(), "4|1|1|NULL;");
+  EXPECT_EQ(Bob("SELECT @a"), "NULL;");
+  EXPECT_EQ(ErrorOf("SELECT n INTO @a FROM t"), 1172);
+  EXPECT_EQ(ErrorOf("SELECT 1, 2 INTO @a"), 1222);
+  EXPECT_EQ(ErrorOf("SELECT @a := @a + 1 FROM t"), 1235);
+  EXPECT_EQ(ErrorOf("SET @a = 9, autocommit = 7"), 1231);
+  EXPECT_EQ(ErrorOf("SET @a = zeroblob(2000000)"), 1041);
+  EXPECT_EQ(ann_->Query("SELECT n INTO @a FROM t WHERE id = 9").warnings, 1);
+  EXPECT_THAT(Ann("SHOW WARNINGS"), HasSubstr("Warning|1329|No data"));
+  EXPECT_EQ(Ann("SELECT @a"), "4;");
+  EXPECT_EQ(Ann("SHOW WARNINGS"), "");
+}
+
+TEST_F(MysqlSessionTest, ASettingHasItsEffectOrIsRefused) {
+  Must("INSERT INTO t(n) VALUES (1), (2), (3)");
+  Must("SET sql_select_limit = 1, sql_safe_updates = ON");
+  EXPECT_EQ(Ann("SELECT n FROM t"), "1;");
+  EXPECT_EQ(Ann("WITH RECURSIVE c(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM c) SELECT i FROM c"),
+            "1;");
+  EXPECT_EQ(Ann("SELECT n FROM t LIMIT 2"), "1;2;");
+  EXPECT_EQ(ErrorOf("DELETE FROM t"), 1175);
+  Must("SET sql_select_limit = DEFAULT");
+  EXPECT_EQ(Ann("SELECT SQL_CALC_FOUND_ROWS n FROM t LIMIT 1, 1"), "2;");
+  EXPECT_EQ(Ann("SELECT FOUND_ROWS()"), "3;");
+  for (const char* sql : {"SET auto_increment_increment = 10", "SET GLOBAL wait_timeout = 1",
+                          "SET sql_mode = CONCAT('AN', 'SI')", "SET NAMES latin1",
+                          "SET time_zone = 'Europe/Brussels'"}) {
+    EXPECT_EQ(ErrorOf(sql), 1235) << sql;
+  }
+  Must(
+      "SET NAMES utf8mb4 COLLATE utf8mb4_unicode_ci, character_set_results = NULL, "
+      "@@SESSION.sql_mode = CONCAT(@@sql_mode, ',STRICT_ALL_TABLES'), wait_timeout = 100");
+  EXPECT_THAT(Ann("SHOW WARNINGS"), HasSubstr("mysql_semantics"));
+  Must("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED");
+  EXPECT_EQ(Ann("SELECT @@tx_isolation, @@global.tx_isolation, @@read_only"),
+            "READ-COMMITTED|SERIALIZABLE|0;");
+}
+
+TEST_F(MysqlSessionTest, ForeignKeyChecksChangeAnywhere) {
+  Must("CREATE TABLE u (t_id INT REFERENCES t(id))");
+  Must("INSERT INTO t(id) VALUES (1)");
+  Must("SET foreign_key_checks = 1");
+  Must("BEGIN");
+  Must("SET @old = @@foreign_key_checks, foreign_key_checks = 0");
+  Must("INSERT INTO u VALUES (1), (99)");
+  Must("SET foreign_key_checks = @old");
+  EXPECT_EQ(ErrorOf("INSERT INTO u VALUES (98)"), 1452);
+  EXPECT_EQ(ErrorOf("DELETE FROM t"), 1451);
+  Must("COMMIT");
+  EXPECT_EQ(Bob("INSERT INTO u VALUES (97)"), "") << "it was one session's setting";
+  Close();
+  Open();
+  EXPECT_EQ(ErrorOf("INSERT INTO u VALUES (98)"), 1452) << "also after a failover";
+}
+
+TEST_F(MysqlSessionTest, ChainedAndReadOnlyTransactions) {
+  Must("BEGIN");
+  Must("INSERT INTO t(n) VALUES (1)");
+  Must("COMMIT AND CHAIN");
+  Must("INSERT INTO t(n) VALUES (2)");
+  Must("ROLLBACK");
+  EXPECT_EQ(Ann("SELECT n FROM t"), "1;");
+  Must("SET TRANSACTION READ ONLY");
+  Must("BEGIN");
+  EXPECT_EQ(ErrorOf("DELETE FROM t"), 1792);
+  Must("COMMIT");
+  Must("UPDATE t SET n = 3");
+  Must("SET SESSION TRANSACTION READ ONLY");
+  EXPECT_EQ(ErrorOf("DELETE FROM t"), 1792);
+  Must("START TRANSACTION READ WRITE");
+  Must("DELETE FROM t");
+}
+
+TEST_F(MysqlSessionTest, LockedTablesCommitEachWriteAndKeepOthersOut) {
+  Must("LOCK TABLES t WRITE");
+  bob_->Write("\x03UPDATE t SET n = 0", 0);
+  for (int i = 0; i < 20; ++i) Must("INSERT INTO t(n) VALUES (1)");
+  EXPECT_EQ(Connect()->Query("SELECT sum(n) FROM t").text(), "20;");
+  Must("UNLOCK TABLES");
+  EXPECT_EQ(bob_->ReadReply(/*is_binary=*/false).changes, 20U);
+  Must("LOCK TABLES t READ LOCAL");
+  EXPECT_EQ(Ann("SELECT count(*) FROM t"), "20;");
+  EXPECT_EQ(Bob("DELETE FROM t"), "");
+  EXPECT_EQ(Ann("SELECT count(*) FROM t"), "20;");
+  EXPECT_EQ(ErrorOf("DELETE FROM t"), 1099);
+  Must("UNLOCK TABLES");
+  EXPECT_EQ(Ann("SELECT count(*) FROM t"), "0;");
+}
+
+TEST_F(MysqlSessionTest, ABeginThatTimesOutKeepsItsConnection) {
+  EXPECT_EQ(Bob("BEGIN"), "");
+  Must("SET innodb_lock_wait_timeout = 1");
+  EXPECT_EQ(ErrorOf("BEGIN"), 1205);
+  Must("SET innodb_lock_wait_timeout = DEFAULT");
+  EXPECT_EQ(Bob("COMMIT"), "");
+  EXPECT_EQ(ErrorOf("INSERT INTO t(n) VALUES (1)"), 1213) << "it was meant for the transaction";
+  Must("ROLLBACK");
+  EXPECT_EQ(Ann("SELECT count(*) FROM t"), "0;");
+}
+
+TEST_F(MysqlSessionTest, NamedLocks) {
+  const mysql::Reply taken =
+      ann_->Query("SELECT GET_LOCK('a', 0), 7, GET_LOCK(CONCAT('A', ''), 0) AS b");
+  EXPECT_EQ(taken.text(), "1|7|1;");
+  EXPECT_THAT(taken.names, ::testing::ElementsAre("GET_LOCK('a', 0)", "7", "b"));
+  EXPECT_EQ(
+      Bob("SELECT GET_LOCK('a', 0.01), RELEASE_LOCK('a'), RELEASE_LOCK('b'), IS_FREE_LOCK('a')"),
+      "0|0|NULL|0;");
+  EXPECT_EQ(Bob("SELECT IS_USED_LOCK('a')"), Ann("SELECT CONNECTION_ID()"));
+  EXPECT_EQ(Ann("SELECT RELEASE_LOCK('a'), IS_FREE_LOCK('a'), RELEASE_ALL_LOCKS()"), "1|0|1;");
+  EXPECT_EQ(bob_->Execute(bob_->Prepare("SELECT GET_LOCK(?, ?)").statement, {"a", "0"}).text(),
+            "1;");
+  Start("SELECT GET_LOCK('a', -1)");
+  bob_.reset();
+  EXPECT_EQ(ann_->ReadReply(/*is_binary=*/false).text(), "1;");
+  EXPECT_EQ(ErrorOf("SELECT GET_LOCK(NULL, 0)"), 3057);
+  EXPECT_EQ(ErrorOf("SELECT IF(1, GET_LOCK('a', 0), 0)"), 1235);
+  Close();
+  Open();
+  EXPECT_EQ(ErrorOf("SELECT 1"), 1053) << "the holder learns that a failover ended its lock";
+}
+
+TEST_F(MysqlSessionTest, AWaitForANamedLockEnds) {
+  const std::string id = *ann_->Query("SELECT CONNECTION_ID()").rows[0][0];
+  Must("DO GET_LOCK('a', 0)");
+  EXPECT_EQ(Bob("DO GET_LOCK('b', 0)"), "");
+  Start("SELECT GET_LOCK('b', -1)");
+  EXPECT_TRUE(sql::Eventually([this] { return bob_->Query("DO GET_LOCK('a', 0)").error == 3058; }));
+  EXPECT_EQ(Bob("KILL QUERY " + id), "");
+  EXPECT_EQ(ann_->ReadReply(/*is_binary=*/false).error, 1317);
+}
+
+}  // namespace
+}  // namespace sextant::frontend

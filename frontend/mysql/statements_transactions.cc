@@ -1,0 +1,173 @@
+// The part of Statements that begins and ends transactions, as the client says or as autocommit and
+// LOCK TABLES imply.
+#include <utility>
+
+#include "common/base/text.h"
+#include "frontend/mysql/statements.h"
+
+namespace sextant::mysql {
+namespace {
+
+constexpr std::string_view kNextIsolation = "next.transaction_isolation";
+constexpr std::string_view kNextReadOnly = "next.transaction_read_only";
+
+}  // namespace
+
+bool Statements::is_in_transaction() const {
+  const bool is_only_lock = transaction_.locks_tables && session_.is_autocommit;
+  return (in_transaction_ && !is_only_lock) || transaction_.is_pending || lost_.has_value();
+}
+
+std::optional<sql::Request> Statements::StartCommand(const SessionCommand& command) {
+  now_.stage = Progress::kEnd;
+  switch (command.kind) {
+    case SessionCommand::kBegin:
+    case SessionCommand::kLockTables:
+      return Begin(command);
+    case SessionCommand::kCommit:
+      return EndTransaction("COMMIT", command.chains);
+    case SessionCommand::kRollback:
+      return EndTransaction("ROLLBACK", command.chains);
+    case SessionCommand::kUnlockTables:
+      if (std::exchange(transaction_.locks_tables, false)) return EndTransaction("COMMIT", false);
+      EndRun();
+      return std::nullopt;
+    default:
+      AnswerWithoutSql(command);
+      return std::nullopt;
+  }
+}
+
+// As in MySQL, it commits the open transaction and unlocks the tables.
+std::optional<sql::Request> Statements::Begin(const SessionCommand& command) {
+  const bool locks_tables = command.kind == SessionCommand::kLockTables;
+  const bool is_read_only = !locks_tables && !command.is_read_write && IsNextReadOnly();
+  transaction_ = {.begin = is_read_only ? kBeginReadOnly : command.begin,
+                  .locks_tables = locks_tables};
+  // A transaction that holds the write lock sees all commits anyway.
+  const bool has_snapshot =
+      transaction_.begin == kBeginReadOnly ||
+      (transaction_.begin == "BEGIN" && session_.settings.concurrent_transactions);
+  transaction_.is_pending =
+      !in_transaction_ && !locks_tables && has_snapshot && IsNextReadCommitted();
+  ForgetNext();
+  if (in_transaction_) return Ask({"COMMIT", transaction_.begin});
+  if (!transaction_.is_pending) return Ask({transaction_.begin});
+  EndRun();
+  return std::nullopt;
+}
+
+std::optional<sql::Request> Statements::EndTransaction(std::string_view end, bool chains) {
+  now_.stage = Progress::kEnd;
+  const bool was_pending = std::exchange(transaction_.is_pending, false);
+  if (chains && !in_transaction_ && !was_pending) return Begin({.begin = "BEGIN"});
+  if (!in_transaction_) {
+    transaction_.is_pending = chains;
+    ForgetNext();
+    EndRun();
+    return std::nullopt;
+  }
+  if (!chains && !transaction_.locks_tables) return Ask({end});
+  if (transaction_.begin.empty()) transaction_.begin = "BEGIN";  // a SAVEPOINT began it
+  transaction_.has_written = false;
+  return Ask({end, transaction_.begin});
+}
+
+std::optional<MysqlError> Statements::Forbids(const Plan& plan) const {
+  if (plan.verb == Verb::kSelect || plan.effect == Plan::kReads || plan.effect == Plan::kControls) {
+    return std::nullopt;
+  }
+  const bool is_open = in_transaction_ || transaction_.is_pending;
+  const bool is_read_only = is_open ? transaction_.begin == kBeginReadOnly : IsNextReadOnly();
+  if (is_read_only && transaction_.locks_tables) {
+    return NumberedError(1099, "the tables are locked with READ: unlock them, then write");
+  }
+  if (is_read_only) {
+    return NumberedError(
+        1792, is_open ? "this transaction was begun READ ONLY: end it, then write"
+                      : "the session is READ ONLY: run SET SESSION TRANSACTION READ WRITE");
+  }
+  const bool changes_all = (plan.verb == Verb::kUpdate || plan.verb == Verb::kDelete) &&
+                           !plan.has_where && !plan.has_limit;
+  if (changes_all && session_.Number("sql_safe_updates") == 1) {
+    return NumberedError(1175, "sql_safe_updates is on: add WHERE or LIMIT to the statement");
+  }
+  return std::nullopt;
+}
+
+sql::Request Statements::AskInTransaction(const Plan& plan, sql::Statement statement) {
+  const bool has_data = plan.effect == Plan::kReads || plan.effect == Plan::kWrites;
+  const bool only_reads = plan.verb == Verb::kSelect && plan.effect == Plan::kReads;
+  const bool is_begun = transaction_.is_pending || transaction_.locks_tables;
+  std::vector<std::string_view> first;
+  if (!in_transaction_ && is_begun) {
+    now_.begins = transaction_.locks_tables || (plan.effect != Plan::kControls && !only_reads);
+  } else if (!in_transaction_) {
+    transaction_ = {};
+    now_.begins = !session_.is_autocommit && has_data && !(only_reads && IsNextReadCommitted());
+    if (now_.begins) {
+      // Whoever only reads must not keep the others from writing.
+      const std::string_view begin = plan.effect == Plan::kWrites ? "BEGIN" : "BEGIN DEFERRED";
+      transaction_ = {.begin = IsNextReadOnly() ? kBeginReadOnly : begin, .is_implicit = true};
+    }
+    if (has_data && (now_.begins || session_.is_autocommit)) ForgetNext();
+  }
+  if (now_.begins) first.push_back(transaction_.begin);
+  // As in MySQL, where programs that never say COMMIT after it rely on that.
+  if (in_transaction_ && transaction_.is_implicit && plan.effect == Plan::kDefines) {
+    first.emplace_back("COMMIT");
+  }
+  transaction_.has_written |= plan.effect != Plan::kReads;
+  const bool commits =
+      plan.effect == Plan::kDefines || (plan.effect == Plan::kWrites && session_.is_autocommit);
+  if (!transaction_.locks_tables || !commits) return Ask(std::move(first), std::move(statement));
+  return Ask(std::move(first), std::move(statement), {"COMMIT", transaction_.begin});
+}
+
+bool Statements::IsNextReadOnly() const {
+  const std::optional<int64_t> next = session_.Number(kNextReadOnly);
+  return (next.has_value() ? next : session_.Number("transaction_read_only")) == 1;
+}
+
+// Without the setting, every transaction is serializable.
+bool Statements::IsNextReadCommitted() const {
+  const bool has_next = session_.variables.contains(kNextIsolation);
+  return session_.settings.mysql_semantics &&
+         session_.Contains(has_next ? kNextIsolation : "transaction_isolation", "COMMITTED");
+}
+
+void Statements::ForgetNext() {
+  if (session_.variables.empty()) return;
+  session_.variables.erase(std::string(kNextIsolation));
+  session_.variables.erase(std::string(kNextReadOnly));
+}
+
+// The client has not said yet that it knows of the transaction's end. False: the statement runs.
+bool Statements::AnswerLost(const Plan& plan) {
+  const SessionCommand::Kind kind = plan.command.kind;
+  MysqlError error{.number = kConflict, .state = "40001", .message = lost_->why};
+  const bool begins = kind == SessionCommand::kBegin;
+  const bool unlocks = kind == SessionCommand::kUnlockTables && transaction_.locks_tables;
+  if (plan.kind == Plan::kSql || kind == SessionCommand::kLockTables) {
+    error.message += "; run ROLLBACK, then retry the transaction";
+    Fail(error);
+    return true;
+  }
+  if (!begins && !unlocks && kind != SessionCommand::kCommit && kind != SessionCommand::kRollback) {
+    return false;
+  }
+  const bool may_be_committed = lost_->may_be_committed;
+  lost_.reset();
+  transaction_ = {};
+  if (begins || kind == SessionCommand::kRollback || (unlocks && session_.is_autocommit))
+    return false;
+  if (may_be_committed) {
+    Fail({.number = 1180, .message = error.message + "; check whether it was already committed"});
+  } else {
+    error.message += "; nothing was committed, retry the transaction";
+    Fail(error);
+  }
+  return true;
+}
+
+}  // namespace sextant::mysql
