@@ -113,6 +113,22 @@ const Column* Table::RowidColumn() const {
   return column != nullptr && IsSameName(column->declared, "INTEGER") ? column : nullptr;
 }
 
+absl::Status Table::CheckSize() const {
+  constexpr size_t kMaxColumns = 2000;  // as in SQLite
+  constexpr size_t kMaxConstraints = 1000, kMaxKeyParts = 10'000;
+  if (columns.size() > kMaxColumns)
+    return NumberedError(1117, Text("Too many columns: the limit is ", kMaxColumns));
+  if (indexes.size() + foreign_keys.size() + checks.size() > kMaxConstraints) {
+    return NumberedError(1069, Text("Too many keys and checks: the limit is ", kMaxConstraints));
+  }
+  size_t parts = 0;
+  for (const Index& index : indexes) parts += index.parts.size();
+  for (const ForeignKey& key : foreign_keys) parts += key.columns.size();
+  if (parts <= kMaxKeyParts) return absl::OkStatus();
+  return NumberedError(1070,
+                       Text("Too many key parts: the limit is ", kMaxKeyParts, " in a table"));
+}
+
 void Table::NameConstraints() {
   NameAll(indexes, [](const Index& index, int number) {
     const std::string& column = index.parts[0].column;

@@ -37,7 +37,8 @@ struct Column {
   bool is_stored = false;  // of a generated column
   std::string comment;
 
-  bool is_new = false;      // the statement under way defines it
+  bool is_new = false;  // the statement under way defines it
+  bool has_new_default = false;
   std::string_view source;  // its definition, within the text that was read
 };
 
@@ -93,6 +94,8 @@ struct Table {
   bool IsKey(std::string_view column) const;
   // The column that is the rowid, and so counts up by itself; null if there is none.
   const Column* RowidColumn() const;
+  // Refuses a definition so large that checking it would take long.
+  absl::Status CheckSize() const;
   // Gives MySQL's names to the keys and checks that have none.
   void NameConstraints();
 };

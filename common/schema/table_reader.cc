@@ -8,8 +8,6 @@
 namespace sextant::schema {
 namespace {
 
-constexpr size_t kMaxDefinitions = 2000;  // SQLite's limit of columns
-
 Expression ExpressionOf(std::string_view text) {
   SqlReader in(text);
   std::string mysql = in.TakeNote().value_or("");
@@ -42,6 +40,7 @@ std::optional<std::string> ReadNow(SqlReader& in) {
 }
 
 void ReadReferences(SqlReader& in, ForeignKey key, Table* table) {
+  key.is_new = true;
   key.parent = in.Name();
   if (in.Accept(".")) key.parent = in.Name();
   if (in.Is("(")) key.parent_columns = in.Names();
@@ -68,6 +67,7 @@ void ReadCheck(SqlReader& in, std::string name, Table* table) {
 
 // Text is always UTF-8, so of another character set's collation only the letter case counts.
 std::string Utf8Collation(const std::string& name) {
+  if (name.starts_with("utf8_")) return "utf8mb3" + name.substr(4);
   if (name.starts_with("utf8")) return name;
   return name.ends_with("_ci") ? "utf8mb4_general_ci" : "utf8mb4_bin";
 }
@@ -206,7 +206,7 @@ bool IsAtIndex(const SqlReader& in) {
 
 Expression ReadDefault(SqlReader& in) {
   std::string mysql = in.TakeNote().value_or("");
-  if (std::optional<std::string> now = ReadNow(in)) return {.sql = *std::move(now)};
+  if (std::optional<std::string> now = ReadNow(in)) return {*std::move(now), std::move(mysql)};
   if (in.Is("(")) {
     const Expression inner = ExpressionOf(in.Parenthesized());
     return {Text("(", inner.sql, ")"), mysql.empty() ? inner.mysql : mysql};
@@ -231,6 +231,7 @@ Column ReadColumn(SqlReader& in, Table* table, bool is_stored) {
   }
   column.declared = in.Since(type);
   while (ReadAttribute(in, &column, table)) {
+    if (!is_stored) in.Fail(table->CheckSize());
   }
   column.source = in.Since(begin);
   if (note.has_value()) {
@@ -248,7 +249,7 @@ void ReadKey(SqlReader& in, Index* index) {
   in.Expect("(");
   do {
     index->parts.push_back(ReadPart(in));
-  } while (index->parts.size() < kMaxDefinitions && in.Accept(","));
+  } while (in.Accept(","));
   if (!in.Is("AUTOINCREMENT")) in.Expect(")");
   ReadKeyOptions(in, index);
   index->tail = ReadConflict(in);
@@ -345,12 +346,11 @@ void ReadDefinitions(SqlReader& in, Table* table, bool is_stored) {
   const std::string note = in.TakeNote().value_or("");
   for (SqlReader noted(note); ReadTableOption(noted, table);) {
   }
-  size_t count = 0;
   do {
-    if (++count > 2 * kMaxDefinitions) in.Fail(NumberedError(1117, "Too many columns"));
     if (!ReadConstraint(in, table, is_stored)) {
       table->columns.push_back(ReadColumn(in, table, is_stored));
     }
+    if (!is_stored) in.Fail(table->CheckSize());
     // SQLite needs no comma between two constraints.
   } while (in.Accept(",") ||
            in.Peek().IsAnyOf({"CONSTRAINT", "PRIMARY", "UNIQUE", "FOREIGN", "CHECK"}));
@@ -365,6 +365,7 @@ absl::StatusOr<Table> ReadTable(std::string_view sql) {
   Table table{.name = in.Name()};
   ReadDefinitions(in, &table, /*is_stored=*/true);
   RETURN_IF_ERROR(in.status());
+  for (ForeignKey& key : table.foreign_keys) key.is_new = false;
   return table;
 }
 

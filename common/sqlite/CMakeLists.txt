@@ -7,7 +7,7 @@ sextant_library(sextant_mysql_functions
                 SOURCES decimal.cc mysql_dates.cc mysql_functions.cc mysql_json.cc mysql_moment.cc mysql_numbers.cc mysql_texts.cc
                 DEPS sextant_base sextant_json sextant_sql_memory sextant_sql_text SQLite::SQLite3 OpenSSL::Crypto absl::str_format absl::time)
 # sextant_newer_functions: those of later releases of SQLite, for every connection to a user's database.
-sextant_library(sextant_newer_functions SOURCES builtin_functions.cc newer_functions.cc
-                DEPS sextant_base sextant_mysql_functions sextant_sql_text SQLite::SQLite3 absl::str_format absl::time)
+sextant_library(sextant_newer_functions SOURCES builtin_functions.cc column_functions.cc newer_functions.cc
+                DEPS sextant_base sextant_mysql_functions sextant_schema sextant_sql_text SQLite::SQLite3 absl::str_format absl::time)
 sextant_test(sqlite_test WHOLE SOURCES newer_functions_test.cc read_ahead_test.cc
              DEPS sextant_newer_functions sextant_sql_testing)

@@ -8,6 +8,7 @@
 #include "common/base/text.h"
 #include "common/sql/sqlite_message.h"
 #include "common/sqlite/builtin_functions.h"
+#include "common/sqlite/column_functions.h"
 #include "common/sqlite/mysql_functions.h"
 
 namespace sextant::sql {
@@ -249,6 +250,7 @@ void DefineNewerFunctions(sqlite3* db) {
   }
   DefineJsonb(db, builtins);
   DefineMysqlFunctions(db);
+  DefineColumnFunctions(db);
 }
 
 std::string ExplainMissingFunction(std::string_view sqlite_error) {

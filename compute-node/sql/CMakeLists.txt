@@ -5,6 +5,7 @@ sextant_library(sextant_sql
                         statement_cache.cc connection.cc statement_io.cc
                         sql_error.cc request_execute.cc request_rolled_back.cc request_run.cc
                         request_stopped.cc time_limit_pragma.cc
+                        catalog_tables.cc request_schema.cc
                         session.cc executor.cc empty_commit.cc free_pages.cc statement_watch.cc
                         named_locks.cc request_locks.cc write_watch.cc
                 DEPS sextant_sql_memory sextant_sql_text sextant_newer_functions sextant_roles sextant_page_one sextant_page_volume sextant_base sextant_run sextant_write_lock absl::btree absl::statusor
@@ -16,3 +17,4 @@ sextant_test(sql_test WHOLE
                      parameter_map_test.cc schema_guard_test.cc sql_budget_test.cc statement_reuse_test.cc statement_watch_test.cc time_travel_test.cc
                      volume_digest_test.cc volume_vfs_contract_test.cc
              DEPS sextant_sql_testing sextant_testing)
+sextant_test(schema_change_test WHOLE SOURCES schema_change_test.cc DEPS sextant_sql_testing sextant_dialect)

@@ -12,6 +12,7 @@
 #include "common/sql/statement_kind.h"
 #include "common/sqlite/newer_functions.h"
 #include "common/sqlite/page_one.h"
+#include "compute-node/sql/catalog_tables.h"
 #include "compute-node/sql/crash_book.h"
 #include "compute-node/sql/pragma_policy.h"
 #include "compute-node/sql/sql_budget.h"
@@ -126,6 +127,7 @@ void Connection::SetUp(const ConnectionOptions& options) {
       std::make_unique<StatementCache>(db_, options.cached_statements, options.max_sql_bytes);
   DefineChanges();
   write_watch_ = std::make_unique<WriteWatch>(db_);
+  DefineCatalogTables(*this);
   sqlite3_set_authorizer(db_, &Connection::Authorize, this);
   sqlite3_progress_handler(db_, kProgressSteps, &Connection::Progress, this);
 }

@@ -53,6 +53,10 @@ Task<bool> RequestRun::RunStatement(const Statement& statement) {
       co_return has_run;
     }
   }
+  if (auto change = schema::Change::Take(&text); change.has_value() && IsBlankSql(text)) {
+    const bool has_run = co_await RunChange(&*change, statement.is_only_described);
+    co_return has_run;
+  }
   PreparedStatement prepared;
   const int rc = connection().statements().Prepare(statement.sql, &prepared);
   if (rc == SQLITE_MISUSE) {
@@ -85,6 +89,11 @@ Task<bool> RequestRun::RunScript(const Statement& statement) {
     if (!has_reached_min_lsn_) {
       const bool has_reached = co_await AwaitMinLsn(Classify(rest));
       if (!has_reached) co_return false;
+    }
+    if (auto change = schema::Change::Take(&rest); change.has_value()) {
+      const bool has_run = co_await RunChange(&*change, /*is_only_described=*/false);
+      if (!has_run) co_return false;
+      continue;
     }
     results_.BeginStatement();
     if (const std::optional<Begin> begin = TakeBegin(&rest); begin.has_value()) {
@@ -136,8 +145,7 @@ bool RequestRun::RefusesUser(auth::Permission deed) {
   return !may.ok() && !Fail(ErrorFromStatus(may, /*is_retriable=*/false));
 }
 
-bool RequestRun::RefusesWrite(sqlite3_stmt* stmt) {
-  if (!IsWrite(stmt)) return false;
+bool RequestRun::RefusesWriting() {
   if (RefusesUser(auth::Permission::kWriteRows)) return true;
   if (is_in_past_ || session_.is_in_past())
     return !Fail(Invalid("the past cannot be written: leave as_of out"));
@@ -185,7 +193,7 @@ Task<bool> RequestRun::Execute(PreparedStatement& statement, Shown shown, const 
   if (is_stopped) co_return FailCancelled();
   backoff_.Reset();
   connection().file().TakeError().IgnoreError();  // of an earlier statement
-  if (RefusesWrite(stmt)) co_return false;
+  if (IsWrite(stmt) && RefusesWriting()) co_return false;
   // Statements that are each too small to be stopped add up in a transaction or a temporary table.
   const bool adds_up =
       IsWrite(stmt) && (connection().in_transaction() || connection().is_tainted());

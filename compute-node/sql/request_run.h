@@ -17,6 +17,7 @@
 
 #include "absl/time/time.h"
 #include "common/base/backoff.h"
+#include "common/schema/change.h"
 #include "common/sql/lock_call.h"
 #include "common/sql/statement_text.h"
 #include "common/sql/types.h"
@@ -52,6 +53,9 @@ class RequestRun {
   Task<bool> RunTimeLimitPragma(TimeLimitPragma pragma, bool is_only_described);
   Task<bool> RunLockCall(LockCall call);
   Task<bool> TakeNamedLock(const LockCall& call);
+  Task<bool> RunChange(schema::Change* change, bool is_only_described);
+  Task<bool> RunSteps(schema::Change* change);
+  Task<void> UndoChange(bool is_nested);
   Task<bool> RunControl(const char* sql, Shown shown);
   Task<bool> Execute(PreparedStatement& statement, Shown shown, const MysqlMode* mysql = nullptr);
   Task<bool> StepToEnd(sqlite3_stmt* stmt);
@@ -85,8 +89,8 @@ class RequestRun {
   bool FailToPrepare(int code);
   // Whether there is no time left for what would be begun now; error_ says so.
   bool RefusesLate();
-  // Whether this statement may not write, here or now; error_ says why.
-  bool RefusesWrite(sqlite3_stmt* stmt);
+  // Whether a statement may not write, here or now; error_ says why.
+  bool RefusesWriting();
   // Whether the user may not write; error_ says so.
   bool RefusesUser(auth::Permission deed);
   Error NotTheWriter() const;

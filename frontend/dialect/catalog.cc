@@ -1,258 +1,254 @@
 // See catalog.h.
 #include "frontend/dialect/catalog.h"
 
-#include <span>
+#include <algorithm>
 #include <utility>
 
-#include "common/base/status.h"
+#include "absl/strings/str_replace.h"
 #include "common/base/text.h"
+#include "frontend/dialect/parser.h"
 #include "frontend/dialect/printer.h"
 
 namespace sextant::mysql {
 namespace {
 
-struct CatalogView {
-  std::string_view name, sql;
+// "FROM $NAME" reads a virtual table of the compute node.
+constexpr std::pair<std::string_view, std::string_view> kCatalog[] = {
+    {"SCHEMATA",
+     "'def' CATALOG_NAME, 'main' SCHEMA_NAME, 'utf8mb4' DEFAULT_CHARACTER_SET_NAME, "
+     "mysql_default_collation() DEFAULT_COLLATION_NAME, NULL SQL_PATH, 'NO' DEFAULT_ENCRYPTION"},
+    {"TABLES",
+     "'def' TABLE_CATALOG, 'main' TABLE_SCHEMA, TABLE_NAME, TABLE_TYPE, ENGINE, 10 VERSION, "
+     "'Dynamic' ROW_FORMAT, NULL TABLE_ROWS, NULL AVG_ROW_LENGTH, NULL DATA_LENGTH, "
+     "NULL MAX_DATA_LENGTH, NULL INDEX_LENGTH, NULL DATA_FREE, AUTO_INCREMENT, NULL CREATE_TIME, "
+     "NULL UPDATE_TIME, NULL CHECK_TIME, TABLE_COLLATION, NULL CHECKSUM, '' CREATE_OPTIONS, "
+     "TABLE_COMMENT FROM $TABLES$"},
+    {"VIEWS",
+     "'def' TABLE_CATALOG, 'main' TABLE_SCHEMA, TABLE_NAME, VIEW_DEFINITION, 'NONE' CHECK_OPTION, "
+     "'NO' IS_UPDATABLE, 'root@%' DEFINER, 'INVOKER' SECURITY_TYPE, 'utf8mb4' "
+     "CHARACTER_SET_CLIENT, 'utf8mb4_general_ci' COLLATION_CONNECTION FROM $DEFINITIONS$ "
+     "WHERE VIEW_DEFINITION NOTNULL"},
+    {"COLUMNS",
+     "'def' TABLE_CATALOG, 'main' TABLE_SCHEMA, TABLE_NAME, COLUMN_NAME, ORDINAL_POSITION, "
+     "COLUMN_DEFAULT, IS_NULLABLE, DATA_TYPE, CHARACTER_MAXIMUM_LENGTH, CHARACTER_OCTET_LENGTH, "
+     "NUMERIC_PRECISION, NUMERIC_SCALE, DATETIME_PRECISION, CHARACTER_SET_NAME, COLLATION_NAME, "
+     "COLUMN_TYPE, COLUMN_KEY, EXTRA, 'select,insert,update,references' PRIVILEGES, "
+     "COLUMN_COMMENT, GENERATION_EXPRESSION, NULL SRS_ID FROM $COLUMNS$"},
+    {"STATISTICS",
+     "'def' TABLE_CATALOG, 'main' TABLE_SCHEMA, TABLE_NAME, NON_UNIQUE, 'main' INDEX_SCHEMA, "
+     "INDEX_NAME, SEQ_IN_INDEX, COLUMN_NAME, COLLATION, NULL CARDINALITY, SUB_PART, NULL PACKED, "
+     "NULLABLE, 'BTREE' INDEX_TYPE, '' COMMENT, INDEX_COMMENT, 'YES' IS_VISIBLE, EXPRESSION "
+     "FROM $STATISTICS$"},
+    {"KEY_COLUMN_USAGE",
+     "'def' CONSTRAINT_CATALOG, 'main' CONSTRAINT_SCHEMA, CONSTRAINT_NAME, 'def' TABLE_CATALOG, "
+     "'main' TABLE_SCHEMA, TABLE_NAME, COLUMN_NAME, ORDINAL_POSITION, "
+     "POSITION_IN_UNIQUE_CONSTRAINT, REFERENCED_TABLE_SCHEMA, REFERENCED_TABLE_NAME, "
+     "REFERENCED_COLUMN_NAME FROM $KEY_COLUMN_USAGE$"},
+    {"TABLE_CONSTRAINTS",
+     "'def' CONSTRAINT_CATALOG, 'main' CONSTRAINT_SCHEMA, CONSTRAINT_NAME, 'main' TABLE_SCHEMA, "
+     "TABLE_NAME, CONSTRAINT_TYPE, 'YES' ENFORCED FROM $TABLE_CONSTRAINTS$"},
+    {"REFERENTIAL_CONSTRAINTS",
+     "'def' CONSTRAINT_CATALOG, 'main' CONSTRAINT_SCHEMA, CONSTRAINT_NAME, 'def' "
+     "UNIQUE_CONSTRAINT_CATALOG, 'main' UNIQUE_CONSTRAINT_SCHEMA, UNIQUE_CONSTRAINT_NAME, 'NONE' "
+     "MATCH_OPTION, UPDATE_RULE, DELETE_RULE, TABLE_NAME, REFERENCED_TABLE_NAME "
+     "FROM $REFERENTIAL_CONSTRAINTS$"},
+    {"CHECK_CONSTRAINTS",
+     "'def' CONSTRAINT_CATALOG, 'main' CONSTRAINT_SCHEMA, CONSTRAINT_NAME, CHECK_CLAUSE "
+     "FROM $CHECK_CONSTRAINTS$"},
+    {"TRIGGERS",
+     "'def' TRIGGER_CATALOG, 'main' TRIGGER_SCHEMA, TRIGGER_NAME, EVENT_MANIPULATION, 'def' "
+     "EVENT_OBJECT_CATALOG, 'main' EVENT_OBJECT_SCHEMA, TABLE_NAME EVENT_OBJECT_TABLE, "
+     "ACTION_STATEMENT, 'ROW' ACTION_ORIENTATION, ACTION_TIMING, NULL CREATED, '' SQL_MODE, "
+     "'root@%' DEFINER FROM $TRIGGERS$"},
+    {"COLLATIONS",
+     "column1 COLLATION_NAME, substr(column1, 1, 7) CHARACTER_SET_NAME, column2 ID, "
+     "iif(column1 = mysql_default_collation() OR column2 = 33, 'Yes', '') IS_DEFAULT, 'Yes' "
+     "IS_COMPILED, 1 SORTLEN FROM (VALUES ('utf8mb4_bin', 46), ('utf8mb4_general_ci', 45), "
+     "('utf8mb4_unicode_ci', 224), ('utf8mb4_unicode_520_ci', 246), ('utf8mb4_0900_ai_ci', 255), "
+     "('utf8mb3_general_ci', 33), ('utf8mb3_bin', 83), ('utf8mb3_unicode_ci', 192))"},
+    {"COLLATION_CHARACTER_SET_APPLICABILITY",
+     "COLLATION_NAME, CHARACTER_SET_NAME FROM (@COLLATIONS)"},
+    {"CHARACTER_SETS",
+     "CHARACTER_SET_NAME, COLLATION_NAME DEFAULT_COLLATE_NAME, 'UTF-8' DESCRIPTION, 4 MAXLEN "
+     "FROM (@COLLATIONS) WHERE IS_DEFAULT = 'Yes'"},
+    {"ENGINES",
+     "'InnoDB' ENGINE, 'DEFAULT' SUPPORT, 'Sextant: SQLite on a replicated log' COMMENT, 'YES' "
+     "TRANSACTIONS, 'NO' XA, 'YES' SAVEPOINTS"},
+    // Tools ask for what is not supported, and find none.
+    {"ROUTINES",
+     "'' SPECIFIC_NAME, '' ROUTINE_SCHEMA, '' ROUTINE_NAME, '' ROUTINE_TYPE, '' ROUTINE_DEFINITION "
+     "LIMIT 0"},
+    {"EVENTS", "'' EVENT_SCHEMA, '' EVENT_NAME LIMIT 0"},
+    {"PARTITIONS", "'' TABLE_SCHEMA, '' TABLE_NAME, '' PARTITION_NAME, '' TABLESPACE_NAME LIMIT 0"},
+    {"FILES",
+     "'' FILE_NAME, '' FILE_TYPE, '' TABLESPACE_NAME, '' LOGFILE_GROUP_NAME, '' ENGINE, 0 "
+     "TOTAL_EXTENTS, 0 EXTENT_SIZE, 0 INITIAL_SIZE, '' EXTRA LIMIT 0"},
 };
 
-constexpr CatalogView kViews[] = {
-    {"SCHEMATA",
-     "SELECT 'def' AS CATALOG_NAME, 'main' AS SCHEMA_NAME, 'utf8mb4' AS "
-     "DEFAULT_CHARACTER_SET_NAME, 'utf8mb4_bin' AS DEFAULT_COLLATION_NAME, NULL AS SQL_PATH"},
-    {"TABLES",
-     "SELECT 'def' AS TABLE_CATALOG, 'main' AS TABLE_SCHEMA, name AS TABLE_NAME, "
-     "iif(type = 'view', 'VIEW', 'BASE TABLE') AS TABLE_TYPE, 'Sextant' AS ENGINE, 10 AS VERSION, "
-     "NULL AS TABLE_ROWS, NULL AS DATA_LENGTH, NULL AS INDEX_LENGTH, NULL AS AUTO_INCREMENT, "
-     "NULL AS CREATE_TIME, NULL AS UPDATE_TIME, 'utf8mb4_bin' AS TABLE_COLLATION, '' AS "
-     "CREATE_OPTIONS, '' AS TABLE_COMMENT FROM main.sqlite_schema "
-     "WHERE type IN ('table', 'view') AND name NOT LIKE 'sqlite~_%' ESCAPE '~'"},
-    {"VIEWS",
-     "SELECT 'def' AS TABLE_CATALOG, 'main' AS TABLE_SCHEMA, name AS TABLE_NAME, sql AS "
-     "VIEW_DEFINITION, 'NONE' AS CHECK_OPTION, 'NO' AS IS_UPDATABLE FROM main.sqlite_schema "
-     "WHERE type = 'view'"},
-    {"COLUMNS",
-     "SELECT 'def' AS TABLE_CATALOG, 'main' AS TABLE_SCHEMA, t.name AS TABLE_NAME, c.name AS "
-     "COLUMN_NAME, c.cid + 1 AS ORDINAL_POSITION, iif(c.dflt_value LIKE '''%''', "
-     "replace(substr(c.dflt_value, 2, length(c.dflt_value) - 2), '''''', ''''), c.dflt_value) AS "
-     "COLUMN_DEFAULT, iif(c.\"notnull\" OR c.pk, 'NO', 'YES') AS IS_NULLABLE, "
-     "lower(trim(substr(c.type, 1, instr(c.type || '(', '(') - 1))) AS DATA_TYPE, "
-     "NULL AS CHARACTER_MAXIMUM_LENGTH, NULL AS CHARACTER_OCTET_LENGTH, NULL AS NUMERIC_PRECISION, "
-     "NULL AS NUMERIC_SCALE, NULL AS DATETIME_PRECISION, 'utf8mb4' AS CHARACTER_SET_NAME, "
-     "'utf8mb4_bin' AS COLLATION_NAME, lower(c.type) AS COLUMN_TYPE, CASE WHEN c.pk THEN 'PRI' "
-     "WHEN EXISTS (SELECT 1 FROM pragma_index_list(t.name) i JOIN pragma_index_info(i.name) k "
-     "WHERE i.\"unique\" AND k.name = c.name AND k.seqno = 0 AND (SELECT count(*) FROM "
-     "pragma_index_info(i.name)) = 1) THEN 'UNI' WHEN EXISTS (SELECT 1 FROM "
-     "pragma_index_list(t.name) i JOIN pragma_index_info(i.name) k WHERE k.name = c.name AND "
-     "k.seqno = 0) THEN 'MUL' ELSE '' END AS COLUMN_KEY, iif(c.pk AND upper(c.type) = 'INTEGER' "
-     "AND (SELECT max(pk) FROM pragma_table_xinfo(t.name)) = 1, 'auto_increment', '') AS EXTRA, "
-     "'select,insert,update,references' AS PRIVILEGES, '' AS COLUMN_COMMENT, '' AS "
-     "GENERATION_EXPRESSION FROM main.sqlite_schema t JOIN pragma_table_xinfo(t.name) c "
-     "WHERE t.type IN ('table', 'view') AND t.name NOT LIKE 'sqlite~_%' ESCAPE '~' AND c.hidden <> "
-     "1"},
-    {"STATISTICS",
-     "SELECT 'def' AS TABLE_CATALOG, 'main' AS TABLE_SCHEMA, t.name AS TABLE_NAME, NOT "
-     "i.\"unique\" AS NON_UNIQUE, 'main' AS INDEX_SCHEMA, iif(i.origin = 'pk', 'PRIMARY', i.name) "
-     "AS INDEX_NAME, k.seqno + 1 AS SEQ_IN_INDEX, k.name AS COLUMN_NAME, 'A' AS COLLATION, NULL AS "
-     "CARDINALITY, NULL AS SUB_PART, NULL AS PACKED, '' AS NULLABLE, 'BTREE' AS INDEX_TYPE, '' AS "
-     "COMMENT, '' AS INDEX_COMMENT FROM main.sqlite_schema t JOIN pragma_index_list(t.name) i JOIN "
-     "pragma_index_info(i.name) k WHERE t.type = 'table' UNION ALL "
-     "SELECT 'def', 'main', t.name, 0, 'main', 'PRIMARY', 1, c.name, 'A', NULL, NULL, NULL, '', "
-     "'BTREE', '', '' FROM main.sqlite_schema t JOIN pragma_table_info(t.name) c WHERE t.type = "
-     "'table' AND c.pk = 1 AND NOT EXISTS (SELECT 1 FROM pragma_index_list(t.name) i WHERE "
-     "i.origin = 'pk')"},
-    {"KEY_COLUMN_USAGE",
-     "SELECT 'def' AS CONSTRAINT_CATALOG, 'main' AS CONSTRAINT_SCHEMA, 'PRIMARY' AS "
-     "CONSTRAINT_NAME, 'def' AS TABLE_CATALOG, 'main' AS TABLE_SCHEMA, t.name AS TABLE_NAME, "
-     "c.name AS COLUMN_NAME, c.pk AS ORDINAL_POSITION, NULL AS POSITION_IN_UNIQUE_CONSTRAINT, NULL "
-     "AS REFERENCED_TABLE_SCHEMA, NULL AS REFERENCED_TABLE_NAME, NULL AS REFERENCED_COLUMN_NAME "
-     "FROM main.sqlite_schema t JOIN pragma_table_info(t.name) c WHERE t.type = 'table' AND c.pk "
-     "UNION ALL SELECT 'def', 'main', i.name, 'def', 'main', t.name, k.name, k.seqno + 1, NULL, "
-     "NULL, NULL, NULL FROM main.sqlite_schema t JOIN pragma_index_list(t.name) i JOIN "
-     "pragma_index_info(i.name) k WHERE t.type = 'table' AND i.\"unique\" AND i.origin <> 'pk' "
-     "UNION ALL SELECT 'def', 'main', t.name || '_fk_' || f.id, 'def', 'main', t.name, f.\"from\", "
-     "f.seq + 1, f.seq + 1, 'main', f.\"table\", f.\"to\" FROM main.sqlite_schema t JOIN "
-     "pragma_foreign_key_list(t.name) f WHERE t.type = 'table'"},
-};
+// SQLite's own catalog has these, so they also work with a compute node of an earlier release.
+constexpr std::string_view kTableNames =
+    " FROM main.sqlite_schema WHERE type IN ('table', 'view') AND name NOT LIKE 'sqlite~_%' ESCAPE "
+    "'~' AND name NOT LIKE '~_sextant~_%' ESCAPE '~' ORDER BY name";
+constexpr std::string_view kNoRoutine = "'' Db, '' Name, '' Type LIMIT 0";
 
 struct ShowRule {
   std::string_view words;   // after SHOW
-  std::string_view sql;     // "$T": the table that is named, as text
+  std::string_view sql;     // after SELECT. "?": the name that follows. "(@NAME)": of kCatalog.
   std::string_view column;  // that LIKE is about
 };
-// SHOW FULL, EXTENDED, GLOBAL and SESSION are the same without.
 constexpr ShowRule kShowRules[] = {
-    {"DATABASES", "SELECT 'main' AS `Database`", "`Database`"},
-    {"SCHEMAS", "SELECT 'main' AS `Database`", "`Database`"},
-    {"FULL TABLES", "SELECT TABLE_NAME AS Tables_in_main, TABLE_TYPE AS Table_type FROM ($TABLES)",
+    {"DATABASES", "'main' `Database`", "`Database`"},
+    {"FULL TABLES", "name Tables_in_main, iif(type = 'view', 'VIEW', 'BASE TABLE') Table_type#",
      "Tables_in_main"},
-    {"TABLES", "SELECT TABLE_NAME AS Tables_in_main FROM ($TABLES)", "Tables_in_main"},
+    {"TABLES", "name Tables_in_main#", "Tables_in_main"},
     {"TABLE STATUS",
-     "SELECT TABLE_NAME AS Name, ENGINE AS Engine, VERSION AS Version, TABLE_COLLATION AS "
-     "Collation, TABLE_COMMENT AS Comment FROM ($TABLES)",
+     "TABLE_NAME Name, ENGINE Engine, VERSION Version, ROW_FORMAT Row_format, TABLE_ROWS `Rows`, "
+     "AVG_ROW_LENGTH Avg_row_length, DATA_LENGTH Data_length, MAX_DATA_LENGTH Max_data_length, "
+     "INDEX_LENGTH Index_length, DATA_FREE Data_free, AUTO_INCREMENT Auto_increment, CREATE_TIME "
+     "Create_time, UPDATE_TIME Update_time, CHECK_TIME Check_time, TABLE_COLLATION Collation, "
+     "CHECKSUM Checksum, CREATE_OPTIONS Create_options, TABLE_COMMENT Comment FROM (@TABLES)",
      "Name"},
     {"FULL COLUMNS",
-     "SELECT COLUMN_NAME AS Field, COLUMN_TYPE AS Type, COLLATION_NAME AS Collation, IS_NULLABLE "
-     "AS `Null`, COLUMN_KEY AS `Key`, COLUMN_DEFAULT AS `Default`, EXTRA AS Extra, PRIVILEGES AS "
-     "Privileges, COLUMN_COMMENT AS Comment FROM ($COLUMNS) WHERE TABLE_NAME = $T COLLATE NOCASE",
+     "COLUMN_NAME Field, COLUMN_TYPE Type, COLLATION_NAME Collation, IS_NULLABLE `Null`, "
+     "COLUMN_KEY `Key`, COLUMN_DEFAULT `Default`, EXTRA Extra, PRIVILEGES Privileges, "
+     "COLUMN_COMMENT Comment FROM (@COLUMNS) WHERE TABLE_NAME = ?",
      "Field"},
     {"COLUMNS",
-     "SELECT COLUMN_NAME AS Field, COLUMN_TYPE AS Type, IS_NULLABLE AS `Null`, COLUMN_KEY AS "
-     "`Key`, COLUMN_DEFAULT AS `Default`, EXTRA AS Extra FROM ($COLUMNS) WHERE TABLE_NAME = $T "
-     "COLLATE NOCASE",
+     "COLUMN_NAME Field, COLUMN_TYPE Type, IS_NULLABLE `Null`, COLUMN_KEY `Key`, COLUMN_DEFAULT "
+     "`Default`, EXTRA Extra FROM $COLUMNS$ WHERE TABLE_NAME = ?",
      "Field"},
     {"INDEX",
-     "SELECT TABLE_NAME AS `Table`, NON_UNIQUE AS Non_unique, INDEX_NAME AS Key_name, SEQ_IN_INDEX "
-     "AS Seq_in_index, COLUMN_NAME AS Column_name, COLLATION AS Collation, CARDINALITY AS "
-     "Cardinality, SUB_PART AS Sub_part, PACKED AS Packed, NULLABLE AS `Null`, INDEX_TYPE AS "
-     "Index_type, COMMENT AS Comment, INDEX_COMMENT AS Index_comment FROM ($STATISTICS) WHERE "
-     "TABLE_NAME = $T COLLATE NOCASE",
+     "TABLE_NAME `Table`, NON_UNIQUE Non_unique, INDEX_NAME Key_name, SEQ_IN_INDEX Seq_in_index, "
+     "COLUMN_NAME Column_name, COLLATION Collation, CARDINALITY Cardinality, SUB_PART Sub_part, "
+     "PACKED Packed, NULLABLE `Null`, INDEX_TYPE Index_type, COMMENT Comment, INDEX_COMMENT "
+     "Index_comment, IS_VISIBLE Visible, EXPRESSION Expression FROM (@STATISTICS) WHERE TABLE_NAME "
+     "= ?",
      "Key_name"},
     {"CREATE TABLE",
-     "SELECT name AS `Table`, sql AS `Create Table` FROM main.sqlite_schema WHERE type = 'table' "
-     "AND name = $T COLLATE NOCASE",
-     "`Table`"},
+     "TABLE_NAME `Table`, DEFINITION `Create Table` FROM $DEFINITIONS$ WHERE TABLE_NAME = ?"},
     {"CREATE VIEW",
-     "SELECT name AS `View`, sql AS `Create View` FROM main.sqlite_schema WHERE type = 'view' "
-     "AND name = $T COLLATE NOCASE",
-     "`View`"},
-    {"VARIABLES", "$VARIABLES", "Variable_name"},
-    {"STATUS", "SELECT 'Ssl_cipher' AS Variable_name, '' AS Value", "Variable_name"},
-    {"WARNINGS", "SELECT '' AS Level, 0 AS Code, '' AS Message LIMIT 0", "Level"},
-    {"ERRORS", "SELECT '' AS Level, 0 AS Code, '' AS Message LIMIT 0", "Level"},
+     "TABLE_NAME `View`, DEFINITION `Create View`, 'utf8mb4' character_set_client, "
+     "'utf8mb4_general_ci' collation_connection FROM $DEFINITIONS$ WHERE VIEW_DEFINITION NOTNULL "
+     "AND TABLE_NAME = ?"},
+    {"CREATE TRIGGER",
+     "TRIGGER_NAME `Trigger`, '' sql_mode, DEFINITION `SQL Original Statement`, 'utf8mb4' "
+     "character_set_client, 'utf8mb4_general_ci' collation_connection, mysql_default_collation() "
+     "`Database Collation`, NULL Created FROM $TRIGGERS$ WHERE TRIGGER_NAME = ?"},
+    {"CREATE DATABASE",
+     "'main' `Database`, 'CREATE DATABASE /*!32312 IF NOT EXISTS*/ `main` /*!40100 DEFAULT "
+     "CHARACTER SET utf8mb4 COLLATE ' || mysql_default_collation() || ' */' `Create Database`"},
+    {"TRIGGERS",
+     "TRIGGER_NAME `Trigger`, EVENT_MANIPULATION Event, TABLE_NAME `Table`, ACTION_STATEMENT "
+     "Statement, ACTION_TIMING Timing, NULL Created, '' sql_mode, 'root@%' Definer FROM $TRIGGERS$",
+     "`Table`"},
+    {"VARIABLES", "", "Variable_name"},
+    {"STATUS", "'Ssl_cipher' Variable_name, '' Value", "Variable_name"},
+    {"WARNINGS", "'' Level, 0 Code, '' Message LIMIT 0", "Level"},
+    {"ERRORS", "'' Level, 0 Code, '' Message LIMIT 0", "Level"},
     {"ENGINES",
-     "SELECT 'Sextant' AS Engine, 'DEFAULT' AS Support, 'SQLite on a replicated log' AS Comment, "
-     "'YES' AS Transactions, 'NO' AS XA, 'YES' AS Savepoints",
+     "ENGINE Engine, SUPPORT Support, COMMENT Comment, TRANSACTIONS Transactions, XA, SAVEPOINTS "
+     "Savepoints FROM (@ENGINES)",
      "Engine"},
     {"COLLATION",
-     "SELECT 'utf8mb4_bin' AS Collation, 'utf8mb4' AS Charset, 46 AS Id, 'Yes' AS `Default`, 'Yes' "
-     "AS Compiled, 1 AS Sortlen",
+     "COLLATION_NAME Collation, CHARACTER_SET_NAME Charset, ID Id, IS_DEFAULT `Default`, "
+     "IS_COMPILED Compiled, SORTLEN Sortlen FROM (@COLLATIONS)",
      "Collation"},
     {"CHARACTER SET",
-     "SELECT 'utf8mb4' AS Charset, 'UTF-8' AS Description, 'utf8mb4_bin' AS `Default collation`, 4 "
-     "AS Maxlen",
+     "CHARACTER_SET_NAME Charset, DESCRIPTION Description, DEFAULT_COLLATE_NAME `Default "
+     "collation`, MAXLEN Maxlen FROM (@CHARACTER_SETS)",
      "Charset"},
+    {"EVENTS", kNoRoutine, "Name"},
+    {"FUNCTION STATUS", kNoRoutine, "Name"},
+    {"PROCEDURE STATUS", kNoRoutine, "Name"},
 };
-// Other names of the same.
-constexpr std::pair<std::string_view, std::string_view> kSynonyms[] = {
-    {"FIELDS", "COLUMNS"}, {"INDEXES", "INDEX"}, {"KEYS", "INDEX"}, {"CHARSET", "CHARACTER SET"}};
+constexpr std::pair<std::string_view, std::string_view> kShowSynonyms[] = {
+    {"SCHEMAS", "DATABASES"},
+    {"FIELDS", "COLUMNS"},
+    {"FULL FIELDS", "FULL COLUMNS"},
+    {"INDEXES", "INDEX"},
+    {"KEYS", "INDEX"},
+    {"CHARSET", "CHARACTER SET"},
+    {"CREATE SCHEMA", "CREATE DATABASE"},
+    {"FULL TRIGGERS", "TRIGGERS"},
+    {"PACKAGE STATUS", "FUNCTION STATUS"},
+    {"PACKAGE BODY STATUS", "FUNCTION STATUS"}};
 
-void ReplaceIn(std::string* sql, std::string_view what, std::string_view by) {
-  const size_t at = sql->find(what);
-  if (at != std::string::npos) sql->replace(at, what.size(), by);
+// Only our own text passes through here, never a client's.
+std::string Expand(std::string_view text) {
+  std::string sql = Text("SELECT ", text);
+  if (const size_t at = sql.find("(@"); at != std::string::npos) {
+    const size_t size = sql.find(')', at) - at - 1;
+    sql.replace(at + 1, size, CatalogSql(sql.substr(at + 2, size - 1)));
+  }
+  return absl::StrReplaceAll(
+      sql, {{" $", " `information_schema."}, {"$", "`"}, {"#", Text(kTableNames)}});
 }
 
-// The last part of a name such as `main`.`table`; moves *at behind it.
-absl::StatusOr<std::string> TakeName(const Tokens& tokens, size_t* at) {
-  if (*at >= tokens.size() || !tokens[*at].IsName()) {
-    return absl::InvalidArgumentError("the name of a table is missing");
-  }
-  std::string name(tokens[(*at)++].text);
-  while (*at + 1 < tokens.size() && tokens[*at].IsSymbol(".")) {
-    name = tokens[*at + 1].text;
-    *at += 2;
-  }
-  return name;
+const ShowRule* FindShowRule(std::string_view words) {
+  return std::ranges::find(kShowRules, words, &ShowRule::words);
 }
 
-std::string_view WithoutSynonym(const std::string& word) {
-  for (const auto& [other, name] : kSynonyms) {
-    if (word == other) return name;
+const ShowRule* TakeShowRule(Cursor& cursor) {
+  cursor.AcceptAny({"EXTENDED", "GLOBAL", "SESSION", "STORAGE"});
+  for (const auto& [other, words] : kShowSynonyms) {
+    if (cursor.Accept(other)) return FindShowRule(words);
   }
-  return word;
+  for (const ShowRule& rule : kShowRules) {
+    if (cursor.Accept(rule.words)) return &rule;
+  }
+  cursor.Refuse("this SHOW statement", "see the MySQL reference for those that exist");
+  return kShowRules;
 }
 
-const ShowRule* FindRule(const Tokens& tokens, size_t* at) {
-  std::string words;
-  for (size_t i = 1; i < tokens.size() && i <= 3; ++i) {
-    const std::string word = Upper(tokens[i].text);
-    if (word == "EXTENDED" || word == "GLOBAL" || word == "SESSION") continue;
-    words += Text(words.empty() ? "" : " ", WithoutSynonym(word));
-    for (const ShowRule& rule : kShowRules) {
-      if (rule.words != words) continue;
-      *at = i + 1;
-      return &rule;
-    }
-  }
-  return nullptr;
-}
-
-// LIKE 'pattern' or WHERE ..., over the rule's result.
-absl::Status Filter(const Tokens& tokens, size_t at, std::string_view column, std::string* sql) {
-  if (at == tokens.size()) return absl::OkStatus();
-  if (tokens[at].Is("LIKE") && at + 2 == tokens.size() && tokens[at + 1].kind == Token::kText) {
-    *sql = Text("SELECT * FROM (", *sql, ") WHERE ", column, " LIKE ",
-                QuoteText(tokens[at + 1].text), " ESCAPE '\\'");
-    return absl::OkStatus();
-  }
-  if (tokens[at].Is("WHERE")) {
-    *sql = Text("SELECT * FROM (", *sql, ")");
-    for (const Token& token : std::span(tokens).subspan(at)) {
-      const bool is_bare = token.kind == Token::kWord || token.kind == Token::kNumber ||
-                           token.kind == Token::kSymbol;
-      *sql += Text(" ", is_bare                      ? std::string(token.text)
-                        : token.kind == Token::kName ? QuoteName(token.text)
-                                                     : QuoteText(token.text));
-    }
-    return absl::OkStatus();
-  }
-  return absl::InvalidArgumentError(
-      Text("near \"", tokens[at].text, "\": SHOW takes LIKE 'pattern' or WHERE"));
+void ExpectOwnDatabase(Cursor& cursor) {
+  const std::string_view name = cursor.ExpectName();
+  if (Upper(name) == Upper(kDatabase)) return;
+  cursor.Fail(absl::FailedPreconditionError(Text("Unknown database '", name, "'")));
 }
 
 }  // namespace
 
-std::string_view CatalogSql(std::string_view name) {
-  for (const CatalogView& view : kViews) {
-    if (view.name == name) return view.sql;
+std::string CatalogSql(std::string_view name) {
+  for (const auto& [known, sql] : kCatalog) {
+    if (known == name) return Expand(sql);
   }
-  return {};
+  return "";
 }
 
-absl::StatusOr<Shown> Show(const Tokens& tokens, const Session& session) {
-  size_t at = 0;
-  const ShowRule* const rule = FindRule(tokens, &at);
-  if (rule == nullptr) {
-    return absl::UnimplementedError(
-        "this SHOW statement is not supported: the supported ones are SHOW DATABASES, TABLES, "
-        "TABLE STATUS, COLUMNS, INDEX, CREATE TABLE, CREATE VIEW, VARIABLES, STATUS, WARNINGS, "
-        "ENGINES, COLLATION, CHARACTER SET and PROCESSLIST");
+Plan TranslateShow(Cursor& cursor, const Session& session, Schema* schema) {
+  const size_t begin = cursor.offset();
+  const bool is_show = cursor.Take().Is("SHOW");
+  const ShowRule* rule = is_show ? TakeShowRule(cursor) : FindShowRule("COLUMNS");
+  Plan plan;
+  if (rule->sql.ends_with('?')) {
+    cursor.AcceptAny({"FROM", "IN"});
+    plan.table = cursor.ExpectTableName();
   }
-  Shown shown{.sql = std::string(rule->sql)};
-  ReplaceIn(&shown.sql, "$VARIABLES", VariablesSql(session));
-  for (const CatalogView& view : kViews) ReplaceIn(&shown.sql, Text("$", view.name), view.sql);
-  const auto takes_from = [&] {
-    const bool does = at < tokens.size() && (tokens[at].Is("FROM") || tokens[at].Is("IN"));
-    if (does) ++at;
-    return does;
-  };
-  if (rule->sql.find("$T ") != std::string_view::npos) {
-    takes_from();
-    ASSIGN_OR_RETURN(shown.table, TakeName(tokens, &at));
-    ReplaceIn(&shown.sql, "$T ", QuoteText(shown.table) + " ");
+  // Its columns depend on whether it is a view.
+  if (rule->words == "CREATE TABLE") {
+    plan.source = cursor.SourceFrom(begin);
+    const TableInfo* const table = schema != nullptr ? schema->Find(plan.table) : nullptr;
+    if (table != nullptr && table->is_view) rule = FindShowRule("CREATE VIEW");
   }
-  if (takes_from()) {
-    ASSIGN_OR_RETURN(const std::string database, TakeName(tokens, &at));
-    if (Upper(database) != Upper(kDatabase)) {
-      return absl::FailedPreconditionError(Text("Unknown database '", database, "'"));
-    }
-  }
+  std::string& sql = plan.sql.sql;
+  sql = rule->sql.empty() ? VariablesSql(session) : Expand(rule->sql);
+  if (rule->sql.ends_with('?')) sql.replace(sql.size() - 1, 1, QuoteText(plan.table));
+  cursor.Accept("IF NOT EXISTS");
+  if (rule->words == "CREATE DATABASE" || !cursor.AcceptAny({"FROM", "IN"}).empty())
+    ExpectOwnDatabase(cursor);
   // A table may have no index, or no column like the pattern.
-  if (at < tokens.size() || rule->words == "INDEX") shown.table.clear();
-  RETURN_IF_ERROR(Filter(tokens, at, rule->column, &shown.sql));
-  return shown;
-}
-
-absl::StatusOr<Shown> Describe(const Tokens& tokens, size_t at) {
-  Tokens show = {{.text = "SHOW"}, {.text = "COLUMNS"}, {.text = "FROM"}};
-  const size_t begin = at;
-  ASSIGN_OR_RETURN(const std::string table, TakeName(tokens, &at));
-  show.insert(show.end(), tokens.begin() + static_cast<std::ptrdiff_t>(begin),
-              tokens.begin() + static_cast<std::ptrdiff_t>(at));
-  if (at < tokens.size()) {  // of one column
-    show.push_back({.text = "LIKE"});
-    show.push_back({.kind = Token::kText, .text = tokens[at].text});
+  if (!cursor.AtEnd() || rule->words == "INDEX") plan.table.clear();
+  if (cursor.AtEnd() || rule->column.empty()) return plan;
+  if (cursor.Accept("WHERE")) {
+    const Expr condition = ParseExpression(cursor);
+    if (cursor.ok())
+      sql = Text("SELECT * FROM (", sql, ") WHERE ", ExpressionSql(cursor, condition));
+    return plan;
   }
-  return Show(show, {});
+  if (is_show) cursor.Expect("LIKE");
+  sql = Text("SELECT * FROM (", sql, ") WHERE ", rule->column, " LIKE ",
+             QuoteText(cursor.ExpectName()), " ESCAPE '\\'");
+  return plan;
 }
 
 }  // namespace sextant::mysql

@@ -121,7 +121,11 @@ std::optional<TableInfo> DatabaseTranslator::Load(std::string_view name) {
     }
     const auto* const sql = reinterpret_cast<const char*>(sqlite3_column_text(query.get(), 0));
     const absl::StatusOr<schema::Table> table = schema::ReadTable(sql != nullptr ? sql : "");
-    return table.ok() ? InfoOf(*table) : DescribeView(name);
+    if (table.ok()) return InfoOf(*table);
+    std::optional<TableInfo> other = DescribeView(name);
+    if (other.has_value())
+      other->is_view = sql != nullptr && schema::SqlReader(sql).Is("CREATE VIEW");
+    return other;
   }
   return std::nullopt;
 }

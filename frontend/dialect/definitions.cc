@@ -1,12 +1,261 @@
-// See definitions.h.
+// See definitions.h. Here only tokens and expressions are translated. The clauses are read by the
+// compute node, which has the schema (common/schema/change.h).
 #include "frontend/dialect/definitions.h"
 
+#include <string>
+#include <utility>
+
+#include "common/base/text.h"
+#include "common/schema/change.h"
+#include "frontend/dialect/parser.h"
 #include "frontend/dialect/printer.h"
 
 namespace sextant::mysql {
+namespace {
 
-absl::StatusOr<Plan> TranslateDefinition(Cursor& cursor, Schema*) {
-  return Plan{.effect = Plan::kDefines, .sql = {.sql = CopyRest(cursor)}};
+constexpr std::string_view kNoRoutines = "keep the logic in your program, or in triggers";
+// What only MySQL defines, and what to do instead.
+constexpr std::pair<std::string_view, std::string_view> kRefusedObjects[] = {
+    {"DATABASE", "there is one database, main"},
+    {"SCHEMA", "there is one database, main"},
+    {"EVENT", "run the statement from a scheduler"},
+    {"FULLTEXT", "use SQLite's FTS5"},
+    {"FUNCTION", kNoRoutines},
+    {"PROCEDURE", kNoRoutines},
+    {"ROLE", "users are managed by `sextant user`"},
+    {"SEQUENCE", "use AUTO_INCREMENT"},
+    {"SPATIAL", "use SQLite's R*Tree"},
+    {"USER", "users are managed by `sextant user`"},
+};
+
+class DefinitionWriter {
+ public:
+  DefinitionWriter(Cursor& cursor, Schema* schema) : cursor_(cursor), schema_(schema) {}
+
+  std::string Write() {
+    if (cursor_.Accept("TRUNCATE")) {
+      cursor_.Accept("TABLE");
+      return schema::ChangeSql("TRUNCATE " + Path());
+    }
+    if (cursor_.Accept("ANALYZE TABLE")) return "ANALYZE " + Path();
+    if (cursor_.Is("OPTIMIZE")) cursor_.Refuse("OPTIMIZE", "use VACUUM");
+    const std::string_view verb =
+        cursor_.AcceptAny({"CREATE OR REPLACE", "CREATE", "ALTER", "DROP", "RENAME"});
+    if (verb.empty()) return CopyRest(cursor_);
+    SkipOwnership();
+    const bool is_temporary = !cursor_.AcceptAny({"TEMPORARY", "TEMP"}).empty();
+    const std::string head = Text(verb, is_temporary ? " TEMPORARY " : " ");
+    if (verb != "DROP" && cursor_.Accept("VIEW")) return View(verb == "CREATE", head);
+    if (verb == "CREATE OR REPLACE")
+      cursor_.Refuse("CREATE OR REPLACE of anything but a view", "drop it first");
+    if (verb == "CREATE" && cursor_.Accept("TRIGGER")) return Trigger(head);
+    if (verb == "CREATE" && cursor_.Accept("TABLE")) return CreateTable(head);
+    if (verb == "CREATE" && cursor_.IsAny({"INDEX", "UNIQUE INDEX"})) return CreateIndex();
+    if (!cursor_.AcceptAny({"TABLE", "TABLES"}).empty())
+      return schema::ChangeSql(head + "TABLE " + Clauses());
+    if (verb == "DROP" && cursor_.IsAny({"VIEW", "INDEX"})) return DropViewOrIndex();
+    if (IsOwnDatabase(verb))
+      return "PRAGMA main.nothing_to_do";  // SQLite ignores what it does not know
+    for (const auto& [word, advice] : kRefusedObjects) {
+      if (cursor_.Is(word)) cursor_.Refuse(Text(verb, " ", word), advice);
+    }
+    return head + CopyRest(cursor_);
+  }
+
+  bool has_expressions() const { return has_expressions_; }
+
+ private:
+  // Every object runs with the rights of its caller.
+  void SkipOwnership() {
+    while (cursor_.IsAny({"ALGORITHM =", "DEFINER =", "SQL SECURITY"})) {
+      cursor_.Take();
+      cursor_.Take();
+      cursor_.Take();
+      cursor_.Accept("( )");
+      if (cursor_.Peek().kind == Token::kVariable) cursor_.Take();
+      if (cursor_.Peek().kind == Token::kName || cursor_.Peek().kind == Token::kText)
+        cursor_.Take();
+    }
+  }
+
+  // CREATE DATABASE IF NOT EXISTS main, and ALTER DATABASE main for its character set.
+  bool IsOwnDatabase(std::string_view verb) {
+    if (!cursor_.IsAny({"DATABASE", "SCHEMA"})) return false;
+    const bool is_optional = verb == "CREATE" && cursor_.Is("IF NOT EXISTS", 1);
+    if (Upper(cursor_.Peek(is_optional ? 4 : 1).text) != "MAIN") return false;
+    if (verb == "CREATE" && !is_optional) {
+      cursor_.Fail(schema::NumberedError(1007, "Can't create database 'main'; database exists"));
+    }
+    if (is_optional) cursor_.Rest();
+    return is_optional;
+  }
+
+  std::string Path() {
+    std::string path = QuoteName(cursor_.ExpectName());
+    return cursor_.Accept(".") ? path + "." + QuoteName(cursor_.ExpectName()) : path;
+  }
+
+  std::string OptionalPath() {
+    return (cursor_.Accept("IF NOT EXISTS") ? "IF NOT EXISTS " : "") + Path();
+  }
+
+  // In parentheses, with a note of what the client wrote.
+  std::string Enclosed(Expr (*parse)(Cursor&)) {
+    has_expressions_ = true;
+    const size_t begin = cursor_.offset();
+    const Expr expr = parse(cursor_);
+    const std::string sql = cursor_.ok() ? ExpressionSql(cursor_, expr, schema_) : "";
+    const std::string_view source = cursor_.SourceFrom(begin);
+    return Text("(", source == sql ? "" : schema::Note(source), sql, ")");
+  }
+
+  std::string Parenthesized() {
+    cursor_.Expect("(");
+    std::string sql = Enclosed(ParseExpression);
+    cursor_.Expect(")");
+    return sql;
+  }
+
+  // MariaDB takes a call without parentheses around it.
+  bool IsAtComputedDefault() {
+    return cursor_.Is("(", 1) && cursor_.Peek().kind == Token::kWord &&
+           !cursor_.IsAny({"CURRENT_TIMESTAMP", "NOW", "LOCALTIME", "LOCALTIMESTAMP"});
+  }
+
+  std::string Clauses() {
+    std::string sql;
+    for (Token last; !cursor_.AtEnd();) {
+      const bool is_before_expression = last.Is("CHECK") || last.Is("AS") || last.Is("DEFAULT") ||
+                                        last.IsSymbol("(") || last.IsSymbol(",");
+      if (is_before_expression && cursor_.Is("(") && !sql.empty()) {
+        sql += " " + Parenthesized();
+        last = {};
+      } else if (last.Is("DEFAULT") && IsAtComputedDefault()) {
+        sql += " " + Enclosed(ParseOperand);
+        last = {};
+      } else {
+        const bool follows_opening =
+            last.IsSymbol("(") || (last.IsSymbol(",") && cursor_.Peek().kind == Token::kNumber);
+        last = cursor_.Take();
+        const bool is_close = follows_opening || sql.empty() || last.IsSymbol("(") ||
+                              last.IsSymbol(")") || last.IsSymbol(",");
+        sql += (is_close ? "" : " ") + TokenSql(cursor_, last);
+      }
+    }
+    return sql;
+  }
+
+  std::string CreateTable(const std::string& head) {
+    const std::string table = head + "TABLE " + OptionalPath();
+    if (!cursor_.Accept("AS") && !IsAtSelect(cursor_))
+      return schema::ChangeSql(table + " " + Clauses());
+    has_expressions_ = true;
+    return table + " AS " + SelectSql(cursor_, ParseSelect(cursor_), schema_);
+  }
+
+  std::string CreateIndex() {
+    std::string sql = cursor_.Accept("UNIQUE") ? "CREATE UNIQUE INDEX " : "CREATE INDEX ";
+    cursor_.Expect("INDEX");
+    sql += OptionalPath();
+    if (cursor_.Accept("USING")) cursor_.Take();
+    cursor_.Expect("ON");
+    sql += " ON " + QuoteName(cursor_.ExpectTableName()) + " (";
+    cursor_.Expect("(");
+    do {
+      sql += (sql.back() == '(' ? "" : ", ") + KeyPart();
+    } while (cursor_.Accept(","));
+    cursor_.Expect(")");
+    sql +=
+        cursor_.Accept("WHERE") ? ") WHERE " + Enclosed(ParseExpression) : ") " + CopyRest(cursor_);
+    return schema::ChangeSql(sql);
+  }
+
+  std::string KeyPart() {
+    const bool has_prefix =
+        cursor_.Is("(", 1) && cursor_.Peek(2).kind == Token::kNumber && cursor_.Is(")", 3);
+    const Token next = cursor_.Peek(1);
+    const bool is_column = next.IsSymbol(",") || next.IsSymbol(")") || next.Is("ASC") ||
+                           next.Is("DESC") || next.Is("COLLATE");
+    std::string sql =
+        has_prefix || is_column ? QuoteName(cursor_.ExpectName()) : Enclosed(ParseExpression);
+    for (int i = 0; has_prefix && i < 3; ++i) sql += TokenSql(cursor_, cursor_.Take());
+    if (cursor_.Accept("COLLATE")) sql += " COLLATE " + QuoteName(cursor_.ExpectName());
+    return cursor_.AcceptAny({"ASC", "DESC"}) == "DESC" ? sql + " DESC" : sql;
+  }
+
+  // Without ON, DROP INDEX is SQLite's own.
+  std::string DropViewOrIndex() {
+    const bool is_mysql =
+        cursor_.Is("VIEW") || cursor_.Is("ON", cursor_.Is("INDEX IF EXISTS") ? 4 : 2);
+    const std::string sql = "DROP " + CopyRest(cursor_);
+    return is_mysql ? schema::ChangeSql(sql) : sql;
+  }
+
+  std::string View(bool is_new, const std::string& head) {
+    has_expressions_ = true;
+    const std::string name = OptionalPath();
+    const size_t begin = cursor_.offset();
+    std::string body;
+    if (cursor_.Is("(")) {
+      const std::vector<std::string_view> columns = cursor_.ExpectNames();
+      body = schema::NamesSql({columns.begin(), columns.end()}) + " ";
+    }
+    cursor_.Expect("AS");
+    body += "AS " + SelectSql(cursor_, ParseSelect(cursor_), schema_);
+    if (cursor_.Is("WITH"))
+      cursor_.Refuse("WITH CHECK OPTION", "views cannot be written, so leave it out");
+    const std::string view = Text("VIEW ", name, NoteIfOther(begin, body), " ", body);
+    return is_new ? head + view : schema::ChangeSql("CREATE OR REPLACE " + view);
+  }
+
+  std::string NoteIfOther(size_t begin, std::string_view sql) {
+    const std::string_view source = cursor_.SourceFrom(begin);
+    return source == sql ? "" : schema::Note(source);
+  }
+
+  std::string Trigger(const std::string& head) {
+    has_expressions_ = true;
+    const std::string name = OptionalPath();
+    const size_t begin = cursor_.offset();
+    std::string body;
+    while (!cursor_.AtEnd() && !cursor_.Accept("ON"))
+      body += TokenSql(cursor_, cursor_.Take()) + " ";
+    body += "ON " + Path();
+    if (cursor_.Accept("FOR EACH ROW")) body += " FOR EACH ROW";
+    if (cursor_.IsAny({"FOLLOWS", "PRECEDES"}))
+      cursor_.Refuse("an order of triggers", "join them into one");
+    if (cursor_.Accept("WHEN")) body += " WHEN " + Enclosed(ParseExpression);
+    body += " BEGIN ";
+    const bool is_block = cursor_.Accept("BEGIN");
+    do {
+      if (const std::string_view word = cursor_.AcceptAny(
+              {"SET", "IF", "CASE", "DECLARE", "SIGNAL", "CALL", "WHILE", "LOOP", "REPEAT"});
+          !word.empty()) {
+        cursor_.Refuse(Text(word, " in a trigger"),
+                       "use INSERT, UPDATE and DELETE, and SQLite's WHEN and RAISE()");
+      }
+      body += StatementSql(cursor_, schema_) + "; ";
+    } while (is_block && cursor_.AcceptSemicolon() && !cursor_.Is("END"));
+    if (is_block) cursor_.Expect("END");
+    body += "END";
+    return Text(head, "TRIGGER ", name, NoteIfOther(begin, body), " ", body);
+  }
+
+  Cursor& cursor_;
+  Schema* const schema_;
+  bool has_expressions_ = false;
+};
+
+}  // namespace
+
+absl::StatusOr<Plan> TranslateDefinition(Cursor& cursor, Schema* schema) {
+  const size_t begin = cursor.offset();
+  // TRUNCATE is part of the transaction even where definitions commit it.
+  Plan plan{.effect = cursor.Is("TRUNCATE") ? Plan::kWrites : Plan::kDefines};
+  DefinitionWriter writer(cursor, schema);
+  plan.sql.sql = writer.Write();
+  if (writer.has_expressions()) plan.source = cursor.SourceFrom(begin);
+  return plan;
 }
 
 }  // namespace sextant::mysql

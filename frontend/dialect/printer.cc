@@ -68,26 +68,26 @@ Rendered RenderSelect(Cursor& cursor, const Select& select) {
   return out.TakeRendered();
 }
 
+std::string TokenSql(Cursor& cursor, const Token& token) {
+  if (token.kind == Token::kParameter || token.kind == Token::kVariable) {
+    cursor.Refuse(Text(token.text, " in this statement"), "write the value itself");
+  }
+  if (token.kind == Token::kBlob || token.kind == Token::kHex) return QuoteBytes(token.text);
+  if (token.kind == Token::kName) return QuoteName(token.text);
+  return token.kind == Token::kText ? QuoteText(token.text) : std::string(token.text);
+}
+
 // Blanks between all tokens keep SQLite from reading two of them as one.
 std::string CopyRest(Cursor& cursor) {
   std::string sql;
   while (!cursor.AtEnd()) {
     const Token token = cursor.Take();
-    if (token.kind == Token::kParameter || token.kind == Token::kVariable) {
-      cursor.Refuse(Text(token.text, " in this statement"), "write the value itself");
-    }
     const bool is_close = token.IsSymbol(",") || token.IsSymbol(")") ||
                           (!token.has_space && (token.IsSymbol("(") || token.IsSymbol(".")));
     const bool follows_close = sql.empty() || sql.back() == '(' ||
                                (sql.back() == '.' && token.IsName() && !token.has_space);
     if (!is_close && !follows_close) sql.push_back(' ');
-    if (token.kind == Token::kBlob || token.kind == Token::kHex) {
-      sql += QuoteBytes(token.text);
-    } else if (token.kind == Token::kName || token.kind == Token::kText) {
-      sql += token.kind == Token::kName ? QuoteName(token.text) : QuoteText(token.text);
-    } else {
-      sql += token.text;
-    }
+    sql += TokenSql(cursor, token);
   }
   return sql;
 }

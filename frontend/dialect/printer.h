@@ -25,6 +25,7 @@ std::string SelectSql(Cursor& cursor, const Select& select, Schema* schema = nul
 std::string StatementSql(Cursor& cursor, Schema* schema = nullptr);
 // The rest of the statement token by token, for syntax that is SQLite's own.
 std::string CopyRest(Cursor& cursor);
+std::string TokenSql(Cursor& cursor, const Token& token);
 
 // The plan's SQL for "SELECT a, b", with the parameters that the cursor has numbered.
 Rendered RenderSelect(Cursor& cursor, const Select& select);

@@ -20,6 +20,7 @@ struct ColumnInfo {
 struct TableInfo {
   std::vector<ColumnInfo> columns;
   bool has_rowid = true;
+  bool is_view = false;
 };
 
 class Schema {

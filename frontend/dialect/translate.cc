@@ -33,24 +33,6 @@ Plan SqlPlan(std::string sql, Plan::Effect effect) {
   return plan;
 }
 
-Plan PlanOf(Shown shown) {
-  Plan plan = SqlPlan(std::move(shown.sql), Plan::kControls);
-  plan.table = std::move(shown.table);
-  return plan;
-}
-
-// SHOW and DESCRIBE.
-absl::StatusOr<Plan> SessionPlan(Cursor& cursor, const Session& session) {
-  const Tokens tokens = cursor.Rest();
-  RETURN_IF_ERROR(cursor.status());
-  if (tokens[0].Is("SHOW")) {
-    ASSIGN_OR_RETURN(Shown shown, Show(tokens, session));
-    return PlanOf(std::move(shown));
-  }
-  ASSIGN_OR_RETURN(Shown shown, Describe(tokens, 1));
-  return PlanOf(std::move(shown));
-}
-
 bool IsAtDefinition(Cursor& cursor) {
   return cursor.IsAny({"CREATE", "ALTER", "DROP", "RENAME", "TRUNCATE", "ANALYZE", "OPTIMIZE",
                        "REINDEX", "VACUUM"});
@@ -118,9 +100,8 @@ absl::StatusOr<Plan> Dispatch(Cursor& cursor, std::string_view text, const Sessi
   if (const std::optional<SessionCommand> command = ParseSessionCommand(cursor)) {
     return Plan{.kind = Plan::kCommand, .command = *command};
   }
-  if (cursor.IsAny({"SHOW", "DESCRIBE", "DESC", "EXPLAIN"})) {
-    return SessionPlan(cursor, session);
-  }
+  if (cursor.IsAny({"SHOW", "DESCRIBE", "DESC", "EXPLAIN"}))
+    return TranslateShow(cursor, session, nullptr);
   if (cursor.AtEnd()) return absl::InvalidArgumentError("the statement is empty");
   for (const auto& [word, advice] : kRefusedStatements) {
     if (cursor.Is(word)) cursor.Refuse(word, advice);
@@ -160,6 +141,7 @@ absl::StatusOr<TypedSql> TranslateWithSchema(std::string_view source, Schema& sc
     RETURN_IF_ERROR(plan.status());
     return TypedSql{.sql = std::move(plan->sql.sql)};
   }
+  if (cursor.Is("SHOW")) return TypedSql{.sql = TranslateShow(cursor, {}, &schema).sql.sql};
   SqlWriter out(cursor, &schema, /*is_definition=*/false);
   const DataStatement statement = WriteStatement(cursor, TakeExplain(cursor), &schema, &out);
   RETURN_IF_ERROR(cursor.status());

@@ -1,0 +1,118 @@
+// See column_functions.h.
+#include "common/sqlite/column_functions.h"
+
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "common/base/text.h"
+#include "common/schema/sql_reader.h"
+#include "common/schema/stored_value.h"
+#include "common/sqlite/builtin_functions.h"
+
+namespace sextant::sql {
+namespace {
+
+std::string_view BytesOfArgument(sqlite3_value* value) {
+  const auto* const bytes = static_cast<const char*>(sqlite3_value_blob(value));
+  return {bytes != nullptr ? bytes : "", static_cast<size_t>(sqlite3_value_bytes(value))};
+}
+
+Value ValueOfArgument(sqlite3_value* value) {
+  switch (sqlite3_value_type(value)) {
+    case SQLITE_INTEGER:
+      return int64_t{sqlite3_value_int64(value)};
+    case SQLITE_FLOAT:
+      return sqlite3_value_double(value);
+    case SQLITE_TEXT:
+      return std::string(BytesOfArgument(value));
+    case SQLITE_BLOB:
+      return Blob{std::string(BytesOfArgument(value))};
+    default:
+      return {};
+  }
+}
+
+// The state of one function on one connection. SQLite's own cache for constant arguments is a list,
+// which would make an INSERT of many rows quadratic.
+class ColumnTypes {
+ public:
+  static ColumnTypes& Of(sqlite3_context* context) {
+    return *static_cast<ColumnTypes*>(sqlite3_user_data(context));
+  }
+
+  const schema::ColumnType& Parse(std::string_view text) {
+    if (const auto found = types_.find(text); found != types_.end()) return found->second;
+    if (cached_bytes_ > kMaxCachedBytes) {
+      types_.clear();
+      cached_bytes_ = 0;
+    }
+    cached_bytes_ += text.size();
+    return types_.emplace(text, schema::ParseColumnType(text)).first->second;
+  }
+
+  bool IsJson(sqlite3_context* context, sqlite3_value* value) {
+    const SqliteStatement answer =
+        builtins_.Run(context, "SELECT json_valid(CAST(? AS TEXT))", 1, &value);
+    return answer != nullptr && sqlite3_column_int(answer.get(), 0) != 0;
+  }
+
+ private:
+  static constexpr size_t kMaxCachedBytes = 16 << 10;
+
+  std::map<std::string, schema::ColumnType, std::less<>> types_;
+  size_t cached_bytes_ = 0;
+  Builtins builtins_;
+};
+
+void StoreInColumn(sqlite3_context* context, int, sqlite3_value** values) {
+  if (sqlite3_value_type(values[0]) == SQLITE_NULL) return;
+  ColumnTypes& types = ColumnTypes::Of(context);
+  const schema::ColumnType& type = types.Parse(BytesOfArgument(values[1]));
+  const std::string_view column = BytesOfArgument(values[2]);
+  absl::StatusOr<Value> stored = schema::StoredValue(ValueOfArgument(values[0]), type, column);
+  if (type.family == schema::Family::kJson && !types.IsJson(context, values[0])) {
+    stored =
+        schema::NumberedError(3140, Text("Invalid JSON text in value for column '", column, "'"));
+  }
+  if (stored.ok()) return SetFunctionResult(context, *stored);
+  sqlite3_result_error(context, std::string(stored.status().message()).c_str(), -1);
+}
+
+void CompareWithColumn(sqlite3_context* context, int, sqlite3_value** values) {
+  const schema::ColumnType& type = ColumnTypes::Of(context).Parse(BytesOfArgument(values[1]));
+  SetFunctionResult(context, schema::Comparand(ValueOfArgument(values[0]), type));
+}
+
+void FailWithMessage(sqlite3_context* context, int, sqlite3_value** values) {
+  sqlite3_result_error(context, std::string(BytesOfArgument(values[0])).c_str(), -1);
+}
+
+}  // namespace
+
+void DefineColumnFunctions(sqlite3* db) {
+  constexpr int kFlags = SQLITE_UTF8 | SQLITE_INNOCUOUS;
+  const auto drop = [](void* types) { delete static_cast<ColumnTypes*>(types); };
+  // SQLite evaluates a deterministic call on constants once, even for a statement without rows, and
+  // compares each such call with all before it.
+  sqlite3_create_function_v2(db, "mysql_store", 3, kFlags, new ColumnTypes, StoreInColumn, nullptr,
+                             nullptr, drop);
+  sqlite3_create_function_v2(db, "mysql_comparand", 2, kFlags | SQLITE_DETERMINISTIC,
+                             new ColumnTypes, CompareWithColumn, nullptr, nullptr, drop);
+  sqlite3_create_function_v2(db, "mysql_fail", 1, kFlags, nullptr, FailWithMessage, nullptr,
+                             nullptr, nullptr);
+}
+
+void SetFunctionResult(sqlite3_context* context, const Value& value) {
+  if (const auto* const whole = std::get_if<int64_t>(&value)) {
+    sqlite3_result_int64(context, *whole);
+  } else if (const auto* const real = std::get_if<double>(&value)) {
+    sqlite3_result_double(context, *real);
+  } else if (const auto* const text = std::get_if<std::string>(&value)) {
+    sqlite3_result_text64(context, text->data(), text->size(), SQLITE_TRANSIENT, SQLITE_UTF8);
+  } else if (const auto* const blob = std::get_if<Blob>(&value)) {
+    sqlite3_result_blob64(context, blob->bytes.data(), blob->bytes.size(), SQLITE_TRANSIENT);
+  }
+}
+
+}  // namespace sextant::sql

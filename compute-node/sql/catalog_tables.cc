@@ -1,0 +1,215 @@
+// See catalog_tables.h.
+#include "compute-node/sql/catalog_tables.h"
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_split.h"
+#include "common/auth/user_table.h"
+#include "common/base/text.h"
+#include "common/schema/catalog.h"
+#include "common/schema/mysql_form.h"
+#include "common/sqlite/column_functions.h"
+#include "compute-node/sql/connection.h"
+
+namespace sextant::sql {
+namespace {
+
+// Calls `take` with a function that gives a column of the row as text. Returns a SQLite code.
+template <typename Take>
+int ForEachRow(sqlite3* db, const std::string& sql, Take take) {
+  sqlite3_stmt* stmt = nullptr;
+  const int rc = sqlite3_prepare_v2(db, sql.c_str(), -1, &stmt, nullptr);
+  if (rc != SQLITE_OK) return rc;
+  while (sqlite3_step(stmt) == SQLITE_ROW) {
+    take([stmt](int column) {
+      const auto* const text = reinterpret_cast<const char*>(sqlite3_column_text(stmt, column));
+      return std::string(text != nullptr ? text : "");
+    });
+  }
+  return sqlite3_finalize(stmt);
+}
+
+// Of a view or a virtual table only SQLite knows the columns. A view whose table is gone has none.
+int Describe(sqlite3* db, const schema::Database& database, const schema::Object& object,
+             schema::Table* table) {
+  const std::string name = schema::Quoted(object.name, '\'');
+  if (absl::StatusOr<schema::Table> loaded = database.Load(object); loaded.ok()) {
+    *table = *std::move(loaded);
+    const schema::Column* const id = table->RowidColumn();
+    if (id == nullptr || !id->is_counter) return SQLITE_OK;
+    table->next_id = 1;
+    return ForEachRow(db, "SELECT seq + 1 FROM main.sqlite_sequence WHERE name = " + name,
+                      [&](auto text) { table->next_id = schema::SqlReader(text(0)).Number(); });
+  }
+  table->name = object.name;
+  const int rc = ForEachRow(db, Text("PRAGMA table_info(", name, ")"), [&](auto text) {
+    table->columns.push_back({.name = text(1), .type = schema::ParseColumnType(text(2))});
+  });
+  return rc == SQLITE_ERROR || rc == SQLITE_AUTH ? SQLITE_OK : rc;
+}
+
+schema::Database SettingsOf(Connection& connection) {
+  int checks_foreign_keys = 0;
+  sqlite3_db_config(connection.db(), SQLITE_DBCONFIG_ENABLE_FKEY, -1, &checks_foreign_keys);
+  return {.has_mysql_semantics = false, .checks_foreign_keys = checks_foreign_keys != 0};
+}
+
+struct CatalogSource : sqlite3_vtab {
+  Connection* connection = nullptr;
+  const schema::CatalogTable* table = nullptr;
+};
+
+// A join asks again and again, so the cursor keeps what it has read.
+struct CatalogCursor : sqlite3_vtab_cursor {
+  std::optional<schema::Database> database;
+  std::optional<std::string> only;  // the table that the rows are about
+  std::vector<Row> rows;
+  std::vector<int64_t> ids;
+  size_t at = 0;
+
+  static CatalogCursor& Of(sqlite3_vtab_cursor* cursor) {
+    return *static_cast<CatalogCursor*>(cursor);
+  }
+};
+
+int ConnectCatalog(sqlite3* db, void* source, int, const char* const*, sqlite3_vtab** out, char**) {
+  const auto& prototype = *static_cast<CatalogSource*>(source);
+  std::string columns;
+  const std::string names(prototype.table->columns);
+  for (const absl::string_view name : absl::StrSplit(names, ' ')) {
+    const bool is_number = name.back() == '#';
+    columns += Text(columns.empty() ? "" : ", ", name.substr(0, name.find('#')),
+                    is_number ? " INT" : " VARCHAR COLLATE NOCASE");
+  }
+  const int rc = sqlite3_declare_vtab(db, Text("CREATE TABLE x(", columns, ")").c_str());
+  if (rc == SQLITE_OK) *out = new CatalogSource(prototype);
+  return rc;
+}
+
+// The only index is the name of the table.
+int ChooseCatalogIndex(sqlite3_vtab*, sqlite3_index_info* info) {
+  info->estimatedCost = 1e6;
+  for (int i = 0; i < info->nConstraint; ++i) {
+    const auto& constraint = info->aConstraint[i];
+    if (constraint.usable == 0 || constraint.iColumn != 0 ||
+        constraint.op != SQLITE_INDEX_CONSTRAINT_EQ)
+      continue;
+    info->aConstraintUsage[i].argvIndex = 1;
+    info->estimatedCost = 1e3;
+    break;
+  }
+  return SQLITE_OK;
+}
+
+int FilterCatalog(sqlite3_vtab_cursor* base, int, const char*, int count, sqlite3_value** values) {
+  CatalogCursor& cursor = CatalogCursor::Of(base);
+  const auto& source = *static_cast<CatalogSource*>(base->pVtab);
+  std::optional<std::string> only;
+  if (count > 0) {
+    const auto* const name = reinterpret_cast<const char*>(sqlite3_value_text(values[0]));
+    only = name != nullptr ? name : "";
+  }
+  cursor.at = 0;
+  if (cursor.database.has_value() && only == cursor.only) return SQLITE_OK;
+  int rc = cursor.database.has_value()
+               ? SQLITE_OK
+               : ReadDatabase(*source.connection, &cursor.database.emplace());
+  cursor.only = only;
+  cursor.rows.clear();
+  cursor.ids.clear();
+  int64_t first_id = 0;
+  for (const schema::Object& object : cursor.database->objects) {
+    const bool is_table = object.type == "table" || object.type == "view";
+    const bool is_wanted = !only.has_value() || schema::IsSameName(*only, object.name);
+    first_id += int64_t{1} << 32;
+    if (rc != SQLITE_OK || !is_table || !is_wanted || object.is_temporary ||
+        auth::IsReservedName(object.name))
+      continue;
+    schema::Table table;
+    rc = Describe(source.connection->db(), *cursor.database, object, &table);
+    source.table->add_rows(*cursor.database, object, table, &cursor.rows);
+    for (int64_t id = first_id; cursor.ids.size() < cursor.rows.size();) cursor.ids.push_back(id++);
+  }
+  return rc;
+}
+
+constexpr sqlite3_module kCatalogModule = {
+    .xConnect = ConnectCatalog,
+    .xBestIndex = ChooseCatalogIndex,
+    .xDisconnect =
+        [](sqlite3_vtab* source) {
+          delete static_cast<CatalogSource*>(source);
+          return SQLITE_OK;
+        },
+    .xOpen =
+        [](sqlite3_vtab*, sqlite3_vtab_cursor** cursor) {
+          *cursor = new CatalogCursor();
+          return SQLITE_OK;
+        },
+    .xClose =
+        [](sqlite3_vtab_cursor* cursor) {
+          delete &CatalogCursor::Of(cursor);
+          return SQLITE_OK;
+        },
+    .xFilter = FilterCatalog,
+    .xNext =
+        [](sqlite3_vtab_cursor* cursor) {
+          ++CatalogCursor::Of(cursor).at;
+          return SQLITE_OK;
+        },
+    .xEof =
+        [](sqlite3_vtab_cursor* base) {
+          const CatalogCursor& cursor = CatalogCursor::Of(base);
+          return static_cast<int>(cursor.at >= cursor.rows.size());
+        },
+    .xColumn =
+        [](sqlite3_vtab_cursor* base, sqlite3_context* context, int column) {
+          const CatalogCursor& cursor = CatalogCursor::Of(base);
+          SetFunctionResult(context, cursor.rows[cursor.at][column]);
+          return SQLITE_OK;
+        },
+    // An OR of two conditions tells rows apart by this, so it must not depend on the filter.
+    .xRowid =
+        [](sqlite3_vtab_cursor* base, sqlite3_int64* rowid) {
+          const CatalogCursor& cursor = CatalogCursor::Of(base);
+          *rowid = cursor.ids[cursor.at];
+          return SQLITE_OK;
+        },
+};
+
+}  // namespace
+
+int ReadDatabase(Connection& connection, schema::Database* database) {
+  *database = SettingsOf(connection);
+  for (const bool is_temporary : {true, false}) {
+    if (is_temporary && !connection.is_tainted()) continue;
+    const int rc = ForEachRow(
+        connection.db(),
+        Text("SELECT type, name, tbl_name, sql FROM ", is_temporary ? "temp" : "main",
+             ".sqlite_schema WHERE name NOT LIKE 'sqlite~_%' ESCAPE '~' ORDER BY rowid"),
+        [&](auto text) {
+          database->objects.push_back({text(0), text(1), text(2), text(3), is_temporary});
+        });
+    if (rc != SQLITE_OK) return rc;
+  }
+  return SQLITE_OK;
+}
+
+void DefineCatalogTables(Connection& connection) {
+  const auto collation = [](sqlite3_context* context, int, sqlite3_value**) {
+    const schema::Database empty =
+        SettingsOf(*static_cast<Connection*>(sqlite3_user_data(context)));
+    SetFunctionResult(context, std::string(schema::CollationOf(empty, {})));
+  };
+  sqlite3_create_function_v2(connection.db(), "mysql_default_collation", 0, SQLITE_UTF8,
+                             &connection, collation, nullptr, nullptr, nullptr);
+  for (const schema::CatalogTable& table : schema::CatalogTables()) {
+    sqlite3_create_module_v2(connection.db(), Text("information_schema.", table.name).c_str(),
+                             &kCatalogModule, new CatalogSource{{}, &connection, &table},
+                             [](void* source) { delete static_cast<CatalogSource*>(source); });
+  }
+}
+
+}  // namespace sextant::sql

@@ -1,0 +1,189 @@
+// MySQL's definitions and libSQL's ALTER COLUMN, from their text to the catalog.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "frontend/dialect/translate.h"
+#include "tests/support/sql/session_fixture.h"
+
+namespace sextant::sql {
+namespace {
+
+using ::testing::HasSubstr;
+using ::testing::StartsWith;
+
+class SchemaChangeTest : public SessionTest {
+ protected:
+  // The rows of the last statement, or the first error.
+  std::string Mysql(std::string_view text) {
+    std::string rows;
+    while (mysql::SkipToStatement(&text)) {
+      const absl::StatusOr<mysql::Plan> plan = mysql::Translate(&text, {});
+      if (!plan.ok()) return std::string(plan.status().message());
+      const Answer answer = client_.Run(plan->sql.sql);
+      if (!answer.ok()) return answer.message();
+      rows = answer.rows();
+    }
+    return rows;
+  }
+  std::string Sqlite(const std::string& script) {
+    const Answer answer = client_.Script(script);
+    return answer.ok() ? answer.rows() : answer.message();
+  }
+  std::string Schema() { return Sqlite("SELECT sql FROM sqlite_schema ORDER BY name"); }
+  void MakeFamily() {
+    ASSERT_EQ(Sqlite("PRAGMA foreign_keys = ON"), "");
+    ASSERT_EQ(Mysql("CREATE TABLE p(id INT AUTO_INCREMENT PRIMARY KEY, a INT, KEY k (a));"
+                    "CREATE TABLE c(p_id INT, CONSTRAINT f FOREIGN KEY (p_id) REFERENCES p(id) "
+                    "ON DELETE CASCADE, KEY k (p_id));"
+                    "INSERT INTO p(a) VALUES (1), (NULL), (3); DELETE FROM p WHERE id = 3;"
+                    "INSERT INTO c VALUES (1)"),
+              "");
+  }
+
+  SqlClient client_{*executor_};
+};
+
+TEST_F(SchemaChangeTest, ARebuildKeepsChildrenIndexesTriggersViewsAndTheCounter) {
+  MakeFamily();
+  ASSERT_EQ(Mysql("CREATE TABLE log(a INT);"
+                  "CREATE TRIGGER g AFTER INSERT ON p FOR EACH ROW INSERT INTO log VALUES (NEW.a)"),
+            "");
+  EXPECT_EQ(Mysql("ALTER TABLE p MODIFY a BIGINT, ADD z TEXT NOT NULL FIRST"), "");
+  ASSERT_EQ(Mysql("CREATE VIEW v AS SELECT id FROM p"), "");
+  EXPECT_EQ(Mysql("ALTER TABLE p CHANGE a b INT DEFAULT 7, DROP z"), "");
+  EXPECT_EQ(Mysql("INSERT INTO p(id) VALUES (NULL); SELECT * FROM p"), "1|1;2|NULL;4|7;");
+  EXPECT_EQ(Mysql("SELECT * FROM log"), "7;");
+  EXPECT_EQ(Mysql("SELECT count(*) FROM v JOIN c ON p_id = id"), "1;");
+  EXPECT_EQ(Mysql("SELECT table_name, column_name FROM information_schema.statistics WHERE "
+                  "index_name = 'k' ORDER BY 1"),
+            "c|p_id;p|b;");
+  EXPECT_EQ(Mysql("DELETE FROM p; SELECT count(*) FROM c"), "0;") << "the key still acts";
+  EXPECT_EQ(Sqlite("PRAGMA integrity_check"), "ok;");
+}
+
+TEST_F(SchemaChangeTest, AFailedChangeLeavesNothingAndKeepsTheTransaction) {
+  MakeFamily();
+  const std::string before = Schema();
+  EXPECT_EQ(Mysql("ALTER TABLE p CHANGE a b INT NOT NULL"), "NOT NULL constraint failed: p.b");
+  EXPECT_EQ(Sqlite("BEGIN; INSERT INTO c VALUES (2)"), "");
+  EXPECT_THAT(Mysql("ALTER TABLE p ADD x INT DEFAULT 1, ADD UNIQUE (x)"), HasSubstr("UNIQUE"));
+  EXPECT_THAT(Mysql("ALTER TABLE p ADD FOREIGN KEY (id) REFERENCES nowhere(id)"),
+              StartsWith("mysql:1452"));
+  EXPECT_EQ(Sqlite("COMMIT; SELECT count(*) FROM c; PRAGMA foreign_keys"), "2;1;");
+  EXPECT_EQ(Schema(), before);
+  EXPECT_EQ(Sqlite("BEGIN"), "");
+  EXPECT_EQ(Mysql("ALTER TABLE p MODIFY a TEXT"), "");
+  EXPECT_EQ(Sqlite("ROLLBACK"), "");
+  EXPECT_EQ(Schema(), before);
+}
+
+TEST_F(SchemaChangeTest, AParentIsNotTakenFromItsChildren) {
+  MakeFamily();
+  EXPECT_THAT(Mysql("DROP TABLE p"), StartsWith("mysql:3730"));
+  EXPECT_THAT(Mysql("TRUNCATE p"), StartsWith("mysql:1701"));
+  EXPECT_THAT(Mysql("ALTER TABLE p DROP id"), StartsWith("mysql:1829"));
+  EXPECT_THAT(Mysql("DROP TABLE c, nowhere"), StartsWith("mysql:1051"));
+  EXPECT_EQ(Mysql("SELECT * FROM c"), "1;");
+  EXPECT_EQ(Mysql("DROP TABLE p, c; SHOW TABLES"), "");
+}
+
+TEST_F(SchemaChangeTest, CountersStartAndRestart) {
+  EXPECT_EQ(Mysql("CREATE TABLE t(id SERIAL, a INT) AUTO_INCREMENT = 1000;"
+                  "INSERT INTO t(a) VALUES (1); ALTER TABLE t AUTO_INCREMENT = 5;"
+                  "INSERT INTO t(a) VALUES (2); SELECT id FROM t"),
+            "1000;1001;");
+  EXPECT_EQ(Mysql("TRUNCATE TABLE t; INSERT INTO t(a) VALUES (1); SELECT id FROM t"), "1;");
+  EXPECT_THAT(Mysql("CREATE TABLE u(a INT, b INT AUTO_INCREMENT, PRIMARY KEY (a, b))"),
+              StartsWith("mysql:1235"));
+}
+
+TEST_F(SchemaChangeTest, KeywordsCanNameColumns) {
+  EXPECT_EQ(
+      Mysql("CREATE TABLE t(key VARCHAR(9) PRIMARY KEY, comment TEXT); ALTER TABLE t ADD "
+            "signed BOOLEAN, ADD COLUMN charset INT AFTER key, DROP COLUMN comment; DESCRIBE t"),
+      "key|varchar(9)|NO|PRI|NULL|;charset|int|YES||NULL|;signed|tinyint(1)|YES||NULL|;");
+}
+
+TEST_F(SchemaChangeTest, ValuesThatLookLikeNumbersStayWhatTheyAre) {
+  EXPECT_EQ(Mysql("CREATE TABLE t(b VARBINARY(9), j JSON, e ENUM('01', '2'));"
+                  "INSERT INTO t VALUES ('0012', '1.50', '01'); SELECT * FROM t"),
+            "0012|1.50|01;");
+  EXPECT_THAT(Sqlite("INSERT INTO t(e) VALUES ('3')"), HasSubstr("mysql:1265"));
+}
+
+TEST_F(SchemaChangeTest, IndexesAreNamedWithinTheirTable) {
+  EXPECT_EQ(Mysql("CREATE TABLE t(a TEXT, KEY u (a), UNIQUE KEY x (a(2))); CREATE TABLE u(a INT);"
+                  "CREATE INDEX i ON t(a); CREATE INDEX i USING BTREE ON u(a); DROP INDEX i ON t;"
+                  "ALTER TABLE t RENAME INDEX u TO w; RENAME TABLE t TO v;"
+                  "SELECT table_name, index_name, sub_part FROM information_schema.statistics "
+                  "ORDER BY 1, 2"),
+            "u|i|NULL;v|w|NULL;v|x|2;");
+  EXPECT_THAT(Mysql("CREATE INDEX i ON u(a)"), StartsWith("mysql:1061"));
+  EXPECT_THAT(Mysql("DROP INDEX i ON v"), StartsWith("mysql:1091"));
+  EXPECT_THAT(Mysql("INSERT INTO v VALUES ('abc'), ('abd')"), HasSubstr("UNIQUE"));
+}
+
+TEST_F(SchemaChangeTest, ATableOfSqliteKeepsItsOwnClauses) {
+  ASSERT_EQ(
+      Sqlite("CREATE TABLE t([a b] TEXT COLLATE NOCASE UNIQUE ON CONFLICT IGNORE, n, g AS (n + 1),"
+             "p REFERENCES t([a b]) DEFERRABLE INITIALLY DEFERRED, CHECK (n > 0) CHECK (n < 9));"
+             "CREATE INDEX i ON t(n * 2 DESC) WHERE n > 1;"
+             "INSERT INTO t(rowid, [a b], n) VALUES (7, 'x', 1)"),
+      "");
+  EXPECT_EQ(Mysql("ALTER TABLE t ADD z INT FIRST"), "");
+  EXPECT_EQ(Sqlite("INSERT INTO t([a b], n) VALUES ('X', 2); SELECT rowid, * FROM t"),
+            "7|NULL|x|1|2|NULL;");
+  EXPECT_THAT(Sqlite("UPDATE t SET n = 9"), HasSubstr("CHECK"));
+  EXPECT_THAT(Schema(), HasSubstr("((n * 2) DESC) WHERE n > 1"));
+  EXPECT_THAT(Schema(), HasSubstr("DEFERRABLE INITIALLY DEFERRED"));
+}
+
+TEST_F(SchemaChangeTest, AlterColumnReplacesOneDefinition) {
+  ASSERT_EQ(Sqlite("PRAGMA foreign_keys = ON; CREATE TABLE p(id INTEGER PRIMARY KEY, \"a\" int /* "
+                   "b */ CHECK (a > 0), z);"
+                   "CREATE TABLE c(p_id REFERENCES p ON DELETE CASCADE); CREATE INDEX i ON p(a);"
+                   "INSERT INTO p VALUES (1, 2, 3); INSERT INTO c VALUES (1)"),
+            "");
+  EXPECT_EQ(
+      Sqlite("ALTER TABLE p ALTER COLUMN a TO b text NOT NULL; SELECT typeof(b), p_id FROM p, c"),
+      "text|1;");
+  EXPECT_EQ(Sqlite("SELECT sql FROM sqlite_schema WHERE name = 'p'"),
+            "CREATE TABLE \"p\"(id INTEGER PRIMARY KEY, b text NOT NULL, z);");
+  EXPECT_EQ(Sqlite("SELECT name FROM pragma_index_info('i')"), "b;");
+  EXPECT_EQ(Sqlite("ALTER TABLE p ALTER COLUMN y TO y int"), "no such column: \"y\"");
+}
+
+TEST_F(SchemaChangeTest, TheCatalogHasMysqlsForm) {
+  MakeFamily();
+  EXPECT_EQ(
+      Mysql("SHOW CREATE TABLE c"),
+      "c|CREATE TABLE `c` (\n  `p_id` int DEFAULT NULL,\n  KEY `k` (`p_id`),\n  CONSTRAINT `f` "
+      "FOREIGN KEY (`p_id`) REFERENCES `p` (`id`) ON DELETE CASCADE\n) ENGINE=InnoDB DEFAULT "
+      "CHARSET=utf8mb4 COLLATE=utf8mb4_bin;");
+  EXPECT_EQ(
+      Mysql("SELECT k.column_name, r.delete_rule, r.unique_constraint_name FROM "
+            "information_schema.key_column_usage k JOIN "
+            "information_schema.referential_constraints r USING (constraint_name, table_name)"),
+      "p_id|CASCADE|PRIMARY;");
+  EXPECT_EQ(Mysql("SELECT table_name, auto_increment FROM information_schema.tables WHERE "
+                  "table_name = 'P' OR table_name = 'c' AND engine = 'InnoDB' ORDER BY 1"),
+            "c|NULL;p|4;");
+  EXPECT_EQ(Mysql("CREATE VIEW v AS SELECT CONCAT(a, '\\\\') x FROM p; SHOW CREATE VIEW v"),
+            "v|CREATE VIEW `v` AS SELECT CONCAT(a, '\\\\') x FROM p|utf8mb4|utf8mb4_general_ci;");
+  for (const char* what : {"TABLE STATUS", "FULL TABLES", "FULL FIELDS FROM v", "KEYS IN p",
+                           "COLLATION", "CHARSET", "ENGINES", "CREATE DATABASE main"}) {
+    EXPECT_THAT(Mysql(Text("SHOW ", what)), ::testing::EndsWith(";")) << what;
+  }
+}
+
+TEST_F(SchemaChangeTest, TheTableOfUsersStaysClosed) {
+  Request request = MakeRequest({"CREATE TABLE _sextant_user(name TEXT)"});
+  request.manages_users = true;
+  ASSERT_TRUE(client_.Run(request).ok());
+  EXPECT_THAT(Mysql("ALTER TABLE _sextant_user MODIFY name BLOB"), HasSubstr("closed"));
+  EXPECT_THAT(Mysql("DROP TABLE _sextant_user"), HasSubstr("closed"));
+  EXPECT_EQ(Mysql("SELECT count(*) FROM information_schema.columns"), "0;");
+}
+
+}  // namespace
+}  // namespace sextant::sql
