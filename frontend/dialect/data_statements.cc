@@ -360,16 +360,9 @@ class WriteTranslator {
     for (size_t i = 0; i < values.size(); ++i) {
       const Expr& value = values[i];
       const bool is_given = value.kind != Expr::kDefault && value.kind != Expr::kNull;
-      if (IsGenerated(i)) {
-        // MariaDB's dumps have these values, in rows without a list of columns.
-        if (is_given && has_names_) {
-          in_.Fail(absl::InvalidArgumentError(
-              Text("mysql:3105 The value specified for generated column '", ColumnAt(i)->name,
-                   "' is not allowed")));
-        }
-        continue;
-      }
-      const bool is_id = is_given && ColumnAt(i) != nullptr && ColumnAt(i)->is_rowid;
+      if (IsGenerated(i)) continue;  // MariaDB's dumps have values for them
+      const bool is_id =
+          is_given && ColumnAt(i) != nullptr && ColumnAt(i)->is_rowid && !out_.is_definition();
       out_.Write(std::exchange(before, ", "), is_id ? "mysql_given_id(" : "");
       typer_.Resolve(value);
       out_.Stored(value, ColumnAt(i));
@@ -378,14 +371,13 @@ class WriteTranslator {
   }
 
   void InsertRows(std::vector<std::string_view> names) {
-    has_names_ = !names.empty();
     bool is_first = true;
     do {
       in_.Accept("ROW");
       in_.Expect("(");
       std::vector<Expr> values = in_.Is(")") ? std::vector<Expr>() : ParseExpressions(in_);
       in_.Expect(")");
-      if (values.empty() && !has_names_) {  // every column gets its default
+      if (values.empty() && names.empty()) {  // every column gets its default
         if (table_ == nullptr && is_first && !in_.IsAny({",", "ON"}))
           return out_.Write(" DEFAULT VALUES");
         values.assign(table_ != nullptr ? table_->columns.size() : 1, {.kind = Expr::kDefault});
@@ -405,7 +397,7 @@ class WriteTranslator {
       names.push_back(one.target.text);
       values.push_back(std::move(one.value));
     }
-    has_names_ = true;
+
     Columns(names, values.size());
     out_.Write(" VALUES (");
     Row(values);
@@ -485,7 +477,6 @@ class WriteTranslator {
   const TableInfo* table_ = nullptr;
   std::vector<const ColumnInfo*>
       columns_;  // for each value of a row; null: there is no such column
-  bool has_names_ = false;
 };
 
 }  // namespace

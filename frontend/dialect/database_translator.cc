@@ -56,15 +56,14 @@ bool DatabaseTranslator::CheckSchema() {
   sqlite3_step(probe_.get());
   sqlite_code_ = sqlite3_reset(probe_.get());
   if (sqlite3_stmt_status(probe_.get(), SQLITE_STMTSTATUS_REPREPARE, 1) > 0) Forget();
-  may_be_outdated_ = sqlite_code_ != SQLITE_OK;
+
   return sqlite_code_ == SQLITE_OK;
 }
 
 absl::StatusOr<DatabaseTranslator::Translation> DatabaseTranslator::Translate(
-    const std::string& source, bool has_mysql_semantics, bool has_temporary_tables) {
+    const std::string& source, const State& state) {
   if (!CheckSchema()) return nullptr;
-  if (std::exchange(has_mysql_semantics_, has_mysql_semantics) != has_mysql_semantics) Forget();
-  has_temporary_tables_ = has_temporary_tables;
+  if (std::exchange(state_, state).has_mysql_semantics != state.has_mysql_semantics) Forget();
   if (const auto known = translations_.find(source); known != translations_.end())
     return known->second;
   if (bytes_ > kMaxCachedBytes) {
@@ -85,18 +84,16 @@ absl::StatusOr<DatabaseTranslator::Translation> DatabaseTranslator::Translate(
 }
 
 bool DatabaseTranslator::IsUnchanged(const std::string& source, const std::string& sql,
-                                     bool has_mysql_semantics) const {
-  if (may_be_outdated_ || has_mysql_semantics != has_mysql_semantics_) return false;
+                                     const State& state) const {
+  if (!state.schema_version.has_value() || state.schema_version != state_.schema_version ||
+      state.has_mysql_semantics != state_.has_mysql_semantics) {
+    return false;
+  }
   const auto known = translations_.find(source);
   if (known == translations_.end()) return false;
   const TypedSql& typed = *known->second;
   return typed.sql == sql && typed.warning.empty() &&
          std::ranges::all_of(typed.column_types, &std::string::empty);
-}
-
-void DatabaseTranslator::NoteRun(sqlite3_stmt* stmt) {
-  may_be_outdated_ |= sqlite3_stmt_status(stmt, SQLITE_STMTSTATUS_REPREPARE, 1) > 0 ||
-                      sqlite3_stmt_status(stmt, SQLITE_STMTSTATUS_RUN, 0) <= 1;
 }
 
 // Names of no table are not kept, for a client can make up any number of them.
@@ -109,7 +106,7 @@ const TableInfo* DatabaseTranslator::Find(std::string_view name) {
 
 std::optional<TableInfo> DatabaseTranslator::Load(std::string_view name) {
   for (const std::string_view database : {"temp", "main"}) {
-    if (database == "temp" && !has_temporary_tables_) continue;
+    if (database == "temp" && !state_.may_have_temporary_tables) continue;
     const Statement query =
         Prepare(Text("SELECT sql FROM ", database,
                      ".sqlite_schema WHERE type IN ('table', 'view') AND name = ", QuoteText(name),

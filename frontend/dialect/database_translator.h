@@ -6,6 +6,7 @@
 
 #include <sqlite3.h>
 
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <optional>
@@ -24,19 +25,21 @@ class DatabaseTranslator : private Schema {
   // It must be destroyed before the connection is closed.
   explicit DatabaseTranslator(sqlite3* db) : db_(db) {}
 
+  // What the owner knows of the connection.
+  struct State {
+    bool has_mysql_semantics = false;
+    bool may_have_temporary_tables = true;
+    std::optional<uint32_t> schema_version;  // when the database was last read
+  };
   using Translation = std::shared_ptr<const TypedSql>;
   // Reads the database, to learn whether its schema has changed. If that fails, the result is null
-  // and sqlite_code() says why. `has_temporary_tables`: whether it may have any.
-  absl::StatusOr<Translation> Translate(const std::string& source, bool has_mysql_semantics,
-                                        bool has_temporary_tables);
+  // and sqlite_code() says why.
+  absl::StatusOr<Translation> Translate(const std::string& source, const State& state);
   int sqlite_code() const { return sqlite_code_; }
 
-  // Whether the schema changed nothing in this translation when it was last looked at. A read may
-  // then run as the frontend has translated it, without another look.
-  bool IsUnchanged(const std::string& source, const std::string& sql,
-                   bool has_mysql_semantics) const;
-  // After each run. If SQLite compiled the statement for it, the schema may be new.
-  void NoteRun(sqlite3_stmt* stmt);
+  // Whether this version of the schema changes nothing in the frontend's translation, `sql`. It
+  // does not read the database.
+  bool IsUnchanged(const std::string& source, const std::string& sql, const State& state) const;
 
  private:
   struct Finalize {
@@ -45,7 +48,7 @@ class DatabaseTranslator : private Schema {
   using Statement = std::unique_ptr<sqlite3_stmt, Finalize>;
 
   const TableInfo* Find(std::string_view name) override;
-  bool has_mysql_semantics() const override { return has_mysql_semantics_; }
+  bool has_mysql_semantics() const override { return state_.has_mysql_semantics; }
 
   Statement Prepare(const std::string& sql);
   bool CheckSchema();
@@ -56,8 +59,7 @@ class DatabaseTranslator : private Schema {
   sqlite3* const db_;
   Statement probe_;  // SQLite compiles it again when the schema has changed
   int sqlite_code_ = SQLITE_OK;
-  bool has_mysql_semantics_ = false, has_temporary_tables_ = false;
-  bool may_be_outdated_ = true;
+  State state_;
   std::map<std::string, TableInfo> tables_;  // by name in upper case
   std::unordered_map<std::string, Translation> translations_;
   size_t bytes_ = 0;  // of the translations

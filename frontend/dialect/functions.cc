@@ -169,6 +169,17 @@ constexpr Function kMysqlFunctions[] = {
     {"MEMBER_OF", 2, 2, 'B', "mysql_json_contains(json($2), json_quote(&1))"},
 };
 
+constexpr std::string_view kMissingFunctions =
+    "AES_DECRYPT AES_ENCRYPT BENCHMARK BIT_AND BIT_COUNT BIT_OR BIT_XOR CHARSET COERCIBILITY "
+    "COLLATION COMPRESS EXPORT_SET "
+    "EXTRACTVALUE FROM_BASE64 GET_FORMAT GROUPING INET6_ATON INET6_NTOA INET_ATON INET_NTOA "
+    "IS_UUID JSON_ARRAY_APPEND "
+    "JSON_ARRAY_INSERT JSON_DEPTH JSON_MERGE JSON_MERGE_PRESERVE JSON_OVERLAPS JSON_SEARCH "
+    "LOAD_FILE MAKETIME MAKE_SET "
+    "PERIOD_ADD PERIOD_DIFF POINT RANDOM_BYTES REGEXP_INSTR REGEXP_REPLACE REGEXP_SUBSTR SLEEP "
+    "TO_BASE64 TO_SECONDS "
+    "UNCOMPRESS UUID_SHORT WEIGHT_STRING";
+
 bool HasName(std::string_view names, std::string_view name) {
   for (size_t at = names.find(name); at != std::string_view::npos; at = names.find(name, at + 1)) {
     const size_t end = at + name.size();
@@ -260,6 +271,10 @@ const Function* FindFunction(const Expr& call) {
   if (has_text && call.text == "FORMAT" && call.args[0].text.find('%') != std::string_view::npos)
     return nullptr;
   return found;
+}
+
+bool IsMissingFunction(std::string_view name) {
+  return name.starts_with("ST_") || HasName(kMissingFunctions, name);
 }
 
 ValueType TypeOfCall(const Expr& call, bool has_mysql_semantics) {

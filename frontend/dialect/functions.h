@@ -15,7 +15,7 @@ struct Function {
   // When MySQL's meaning replaces that of SQLite's function of the same name.
   enum Use : uint8_t {
     kAlways,
-    kWithSchema,     // not in definitions, which other programs must be able to read
+    kWithSchema,     // not in tables, which other programs must be able to read
     kWithSemantics,  // programs rely on SQLite's meaning
   };
   static constexpr int kMany = 127;
@@ -35,6 +35,9 @@ struct Function {
 
 // Null if MySQL has none with this name and number of arguments, or it needs no translation.
 const Function* FindFunction(const Expr& call);
+
+// Whether it is a function of MySQL that has no translation.
+bool IsMissingFunction(std::string_view name);
 
 // The arguments must have their types.
 ValueType TypeOfCall(const Expr& call, bool has_mysql_semantics);

@@ -17,10 +17,9 @@ void SqlWriter::Call(const Expr& call, Binding place) {
                           "select it as a column of its own, without FROM");
   }
   if (function == nullptr) return PlainCall(call.text, call);
-  const bool is_stock = is_definition_ || schema_ == nullptr;
   if (function->use != Function::kAlways &&
-      (is_stock || (function->use == Function::kWithSemantics && !has_semantics_))) {
-    if (!is_stock) WarnOfSetting(Text(call.text, "()"));
+      (is_stock_ || (function->use == Function::kWithSemantics && !has_semantics_))) {
+    if (!is_stock_) WarnOfSetting(Text(call.text, "()"));
     const std::string_view name = call.text;
     return PlainCall(name == "UCASE"   ? "UPPER"
                      : name == "LCASE" ? "LOWER"
@@ -38,7 +37,7 @@ void SqlWriter::Call(const Expr& call, Binding place) {
 bool SqlWriter::CallByOwnRule(const Expr& call, Binding place) {
   const std::string_view name = call.text;
   const std::vector<Expr>& args = call.args;
-  const bool is_exact = has_semantics_ && !is_definition_ && call.type.is_exact();
+  const bool is_exact = has_semantics_ && !is_stock_ && call.type.is_exact();
   if (name == "CONCAT") {
     Enclosed(place > kPipes, [&] { Concat(args); });
   } else if (name == "GROUP_CONCAT") {
@@ -84,6 +83,7 @@ bool SqlWriter::CallByOwnRule(const Expr& call, Binding place) {
 }
 
 void SqlWriter::PlainCall(std::string_view name, const Expr& call) {
+  if (IsMissingFunction(name)) cursor_.Refuse(Text(name, "()"), "do this in your program");
   if (name == "RAND") cursor_.Refuse("RAND() with a seed", "use RAND()");
   if (name == "VALUES")
     cursor_.Refuse("VALUES() outside ON DUPLICATE KEY UPDATE", "name the column");

@@ -55,15 +55,15 @@ void SqlWriter::Compared(const Expr& expr, const Expr& other, bool is_left) {
   if (theirs.is_number() && own.kind == ValueType::kText) return wrap("(", " + 0)");
   if (theirs.is_number() && (own.is_date() || own.kind == ValueType::kTime)) return AsNumber(expr);
   if (HasOwnSpelling(expr, other) && (is_left || !HasOwnSpelling(other, expr))) return Print(expr);
-  if (HasOwnSpelling(other, expr) && !is_definition_) {
+  if (HasOwnSpelling(other, expr) && !is_stock_) {
     if (expr.column != nullptr && expr.column->type == other.column->type) return Print(expr);
     return wrap("mysql_comparand(", Text(", ", QuoteText(other.column->type), ")"));
   }
-  if ((own.is_date() || theirs.is_date()) && !own.is_number() && !is_definition_) {
+  if ((own.is_date() || theirs.is_date()) && !own.is_number() && !is_stock_) {
     return wrap("mysql_comparand(", ", 'datetime(6)')");
   }
   if ((own.kind == ValueType::kTime || theirs.kind == ValueType::kTime) && !own.is_number() &&
-      !is_definition_) {
+      !is_stock_) {
     return wrap("mysql_extract('TIME_TO_SEC', ", ")");
   }
   if (theirs.kind == ValueType::kText && own.kind == ValueType::kBytes)

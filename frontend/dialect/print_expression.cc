@@ -170,7 +170,7 @@ void SqlWriter::Binary(const Expr& expr, Binding place) {
 
 // A parameter beside a DECIMAL is taken for one.
 bool SqlWriter::IsExactArithmetic(const Expr& expr) const {
-  if (!has_semantics_ || is_definition_ || !IsArithmetic(expr)) return false;
+  if (!has_semantics_ || is_stock_ || !IsArithmetic(expr)) return false;
   if (expr.type.is_exact()) return true;
   return expr.type.kind == ValueType::kUnknown &&
          std::ranges::any_of(expr.args,
@@ -205,8 +205,7 @@ void SqlWriter::Arithmetic(const Expr& expr, Binding place, bool is_rounded) {
            (arg.type.kind == ValueType::kDecimal && arg.type.scale > 0);
   });
   if (expr.text == "%" && (has_fraction || (has_semantics_ && !expr.type.is_exact()))) {
-    return Template(is_definition_ || schema_ == nullptr ? "mod(#1, #2)" : "mysql_mod(#1, #2)",
-                    expr);
+    return Template(is_stock_ ? "mod(#1, #2)" : "mysql_mod(#1, #2)", expr);
   }
   // SQLite stores 10.00 as an integer.
   const bool divides_reals = expr.text == "/" && (has_semantics_ || has_fraction);
@@ -254,7 +253,6 @@ void SqlWriter::Case(const Expr& expr) {
 void SqlWriter::Cast(const Expr& expr) {
   NeedSchema();
   const std::string_view name = expr.text;
-  const bool is_stock = is_definition_ || schema_ == nullptr;  // only SQLite's own functions
   const std::string scale = Text(int{expr.type.scale});
   const size_t open = name.find('(');
   const std::string_view length =
@@ -262,13 +260,13 @@ void SqlWriter::Cast(const Expr& expr) {
   std::string sql;
   switch (expr.type.kind) {
     case ValueType::kInteger:
-      sql = is_stock || name.find("SIGNED") == std::string_view::npos ||
+      sql = is_stock_ || name.find("SIGNED") == std::string_view::npos ||
                     expr.args[0].type.kind == ValueType::kText
                 ? "CAST(#1 AS INTEGER)"
                 : Text("mysql_integer(#1, ", name[0] == 'U' ? 1 : 0, ")");
       break;
     case ValueType::kDecimal:
-      sql = is_stock ? Text("round(#1, ", scale, ")") : Text("mysql_exact(", scale, ", '', #1)");
+      sql = is_stock_ ? Text("round(#1, ", scale, ")") : Text("mysql_exact(", scale, ", '', #1)");
       break;
     case ValueType::kDouble:
       sql = "CAST(#1 AS REAL)";
@@ -282,18 +280,18 @@ void SqlWriter::Cast(const Expr& expr) {
                 : Text("substr(CAST(@1 || zeroblob(", length, ") AS BLOB), 1, ", length, ")");
       break;
     case ValueType::kJson:
-      sql = is_stock                                        ? "CAST($1 AS TEXT)"
+      sql = is_stock_                                       ? "CAST($1 AS TEXT)"
             : expr.args[0].type.kind == ValueType::kBoolean ? "(&1)"
                                                             : "mysql_json(json($1))";
       break;
     case ValueType::kDate:
-      sql = is_stock ? "date($1)" : "mysql_date($1)";
+      sql = is_stock_ ? "date($1)" : "mysql_date($1)";
       break;
     case ValueType::kDateTime:
-      sql = is_stock ? "datetime($1)" : Text("mysql_datetime($1, ", scale, ")");
+      sql = is_stock_ ? "datetime($1)" : Text("mysql_datetime($1, ", scale, ")");
       break;
     case ValueType::kTime:
-      sql = is_stock ? "time($1)" : Text("mysql_time($1, ", scale, ")");
+      sql = is_stock_ ? "time($1)" : Text("mysql_time($1, ", scale, ")");
       break;
     default:
       if (name != "NUMERIC" && name != "CLOB")
@@ -328,7 +326,7 @@ void SqlWriter::AsText(const Expr& expr, Binding place) {
   }
   const bool has_digits =
       type.scale > 0 || type.kind == ValueType::kDouble || type.kind == ValueType::kDecimal;
-  if (!has_semantics_ || is_definition_ || !has_digits) return Print(expr, place);
+  if (!has_semantics_ || is_stock_ || !has_digits) return Print(expr, place);
   Write("mysql_text(");
   Print(expr);
   Write(", ", type.kind == ValueType::kDouble ? "-1" : Text(int{type.scale}), ")");

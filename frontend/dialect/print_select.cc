@@ -22,6 +22,17 @@ std::string_view DerivedName(const ResultColumn& column) {
   return name.find('\0') == std::string::npos && IsUtf8(name) ? name : std::string_view();
 }
 
+// An ENUM is sorted in the order of its definition. Empty: it is none, or has more members than a
+// function has arguments.
+std::string_view MembersOf(const Expr& expr) {
+  constexpr std::string_view kBegin = "enum(";
+  if (expr.column == nullptr || !expr.column->type.starts_with(kBegin)) return {};
+  const std::string_view type = expr.column->type;
+  return std::ranges::count(type, ',') < 120
+             ? type.substr(kBegin.size(), type.size() - kBegin.size() - 1)
+             : "";
+}
+
 }  // namespace
 
 void SqlWriter::Print(const Select& select) {
@@ -167,11 +178,18 @@ void SqlWriter::PrintWindow(const Window& window) {
 }
 
 void SqlWriter::OrderBy(const std::vector<Ordering>& order, bool is_of_compound) {
-  if (!order.empty()) Write(" ORDER BY ");
+  if (order.empty()) return;
+  NeedSchema();
+  Write(" ORDER BY ");
   List(order, [&](const Ordering& key) {
     const bool is_json = key.value.type.kind == ValueType::kJson && key.value.kind != Expr::kColumn;
     if (is_of_compound) {
       Print(key.value);
+    } else if (const std::string_view members = MembersOf(key.value);
+               has_semantics_ && !is_stock_ && !members.empty()) {
+      Write("mysql_field(");
+      Print(key.value);
+      Write(", ", members, ")");
     } else {
       is_json ? AsNumber(key.value) : AsKey(key.value);
     }

@@ -42,6 +42,7 @@ std::string ExpressionSql(Cursor& cursor, const Expr& expr, Schema* schema,
   if (table != nullptr) typer.Declare("", *table);
   typer.Resolve(expr);
   SqlWriter out(cursor, schema, /*is_definition=*/true);
+  out.UseOnlyStockFunctions();
   out.Print(expr);
   return out.TakeSql();
 }

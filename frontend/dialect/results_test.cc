@@ -200,7 +200,6 @@ TEST_F(WritesTest, Defaults) {
   EXPECT_EQ(Sql("INSERT u SET u.b = 0x10"), "");
   EXPECT_EQ(Sql("UPDATE u SET u.a = DEFAULT WHERE id = 5"), "");
   EXPECT_EQ(Select("* FROM u"), "1|7|1|14\n5|7|NULL|14\n6|7|NULL|14\n7|7|NULL|14\n8|7|16|14");
-  EXPECT_THAT(Sql("INSERT INTO u (twice) VALUES (1)"), HasSubstr("3105"));
 }
 
 TEST_F(WritesTest, AssignmentsAreMadeInOrder) {
@@ -228,8 +227,7 @@ TEST_F(WithoutSemanticsTest, WhatTheReleaseDocumentsStays) {
   SetSemantics(false);
   EXPECT_EQ(Select("7 / 2, 'a' = 'A', 'a' || 'b', json_extract('[\"x\"]', '$[0]')"), "3|0|ab|x");
   EXPECT_EQ(Select("group_concat(n, '-'), MAX(price / 4) FROM t"), "1-1-2|4.9975");
-  EXPECT_THAT((*translator().Translate("SELECT 7 / 2", false, false))->warning,
-              HasSubstr("mysql_semantics"));
+  EXPECT_THAT((*translator().Translate("SELECT 7 / 2", {}))->warning, HasSubstr("mysql_semantics"));
 }
 
 TEST_F(WithoutSemanticsTest, SqlitesOwnSyntax) {

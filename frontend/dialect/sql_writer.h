@@ -44,7 +44,11 @@ class SqlWriter {
       : cursor_(cursor),
         schema_(schema),
         is_definition_(is_definition),
-        has_semantics_(schema != nullptr && schema->has_mysql_semantics()) {}
+        has_semantics_(schema != nullptr && schema->has_mysql_semantics()),
+        is_stock_(schema == nullptr || (is_definition && !has_semantics_)) {}
+
+  // For the expressions of a table, without which other programs could not read it.
+  void UseOnlyStockFunctions() { is_stock_ = true; }
 
   template <typename... Parts>
   void Write(const Parts&... parts) {
@@ -84,7 +88,6 @@ class SqlWriter {
   void NeedSchema() { needs_schema_ = true; }
 
   bool is_definition() const { return is_definition_; }
-  bool has_semantics() const { return has_semantics_; }
   // Whether a schema or mysql_semantics could change the SQL or the types of its results.
   bool needs_schema() const { return needs_schema_; }
   const std::string& warning() const { return warning_; }
@@ -152,6 +155,7 @@ class SqlWriter {
   Schema* const schema_;
   const bool is_definition_;
   const bool has_semantics_;
+  bool is_stock_;  // SQLite's own functions serve where they come close
   std::string sql_;
   sql::MemoryReservation memory_;  // of sql_
   size_t next_slot_ = 0;

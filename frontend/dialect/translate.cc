@@ -80,6 +80,7 @@ Plan DataPlan(Cursor& cursor, bool explains, std::string_view text) {
             .effects = std::move(statement.effects),
             .is_silent = is_silent,
             .verb = statement.verb,
+            .locks = statement.locks,
             .has_where = statement.has_where,
             .has_limit = statement.has_limit,
             .is_plain_insert = statement.is_plain_insert};

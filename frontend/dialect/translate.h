@@ -30,6 +30,7 @@ struct Plan {
   SessionCommand command;  // of kCommand
   bool is_silent = false;  // nobody wants its rows
   Verb verb = Verb::kOther;
+  bool locks = false;  // SELECT ... FOR UPDATE
   bool has_where = false, has_limit = false;
   bool is_plain_insert = false;  // every row that it changes is a new one
   std::string source;  // the statement's text, if the compute node is to translate it again
