@@ -19,7 +19,7 @@ libraries=(
   librocksdb-dev libgflags-dev libsnappy-dev libzstd-dev liblz4-dev libbz2-dev
   libsqlite3-dev libspdlog-dev libfmt-dev libyaml-cpp-dev libcli11-dev nlohmann-json3-dev libedit-dev
   prometheus-cpp-dev libcurl4-openssl-dev libcivetweb-dev libcpp-httplib-dev libjemalloc-dev libboost1.74-dev libsystemd-dev
-  libmariadb-dev
+  libmariadb-dev libxxhash-dev
 )
 testing=(libgtest-dev libgmock-dev libboost-context-dev libbenchmark-dev sqlite3 python3 python3-yaml clang-format clang-tidy shellcheck flake8 mypy gnuplot-nox e2fsprogs zstd
   etcd-server # edge-node/routes
@@ -33,6 +33,7 @@ runtime=(
   libgrpc++1.51 libprotobuf32 libabsl20220623 librocksdb7.8 libsqlite3-0 libzstd1 libspdlog1.10 libyaml-cpp0.7
   libprometheus-cpp-core1.0 libprometheus-cpp-pull1.0 libcpp-httplib0.11 libcurl4 libedit2 libjemalloc2 libsystemd0
   libmariadb3
+  ca-certificates # for S3; libcurl only recommends it
 )
 
 packages=("${compiler[@]}" "${libraries[@]}" "${testing[@]}")

@@ -2,14 +2,18 @@
 sextant_library(sextant_sql
                 SOURCES pragma_policy.cc write_overlay.cc volume_file.cc volume_file_write.cc
                         volume_vfs.cc crash_book.cc sql_budget.cc temp_file.cc parameter_map.cc program_check.cc schema_guard.cc table_references.cc
-                        statement_cache.cc connection.cc statement_io.cc
+                        optimizer_faults.cc statement_cache.cc connection.cc statement_io.cc
                         sql_error.cc request_execute.cc request_rolled_back.cc request_run.cc
                         request_stopped.cc time_limit_pragma.cc
                         catalog_tables.cc request_schema.cc
                         session.cc executor.cc empty_commit.cc free_pages.cc statement_watch.cc
-                        named_locks.cc request_locks.cc write_watch.cc
-                DEPS sextant_sql_memory sextant_sql_text sextant_newer_functions sextant_roles sextant_page_one sextant_page_volume sextant_base sextant_run sextant_write_lock absl::btree absl::statusor
+                        named_locks.cc request_locks.cc request_mysql.cc write_watch.cc
+                        changed_rows.cc contention_watch.cc coordinator.cc own_query.cc replay.cc request_catch_up.cc
+                        request_concurrent.cc request_row_locks.cc request_settings.cc row_ids.cc schema_facts.cc
+                        transaction_record.cc
+                DEPS sextant_dialect sextant_statement_chance sextant_transactions sextant_sql_memory sextant_sql_text sextant_newer_functions sextant_roles sextant_page_one sextant_page_volume sextant_base sextant_run sextant_write_lock absl::btree absl::statusor
                      SQLite::SQLite3 Threads::Threads)
+target_include_directories(sextant_sql SYSTEM PRIVATE ${XXHASH_INCLUDE_DIR})
 target_compile_definitions(sextant_sql PUBLIC SQLITE_ENABLE_PREUPDATE_HOOK)
 sextant_test(sql_test WHOLE
              SOURCES connection_test.cc crash_book_test.cc empty_commit_test.cc free_pages_test.cc optimizer_faults_test.cc
@@ -18,3 +22,5 @@ sextant_test(sql_test WHOLE
                      volume_digest_test.cc volume_vfs_contract_test.cc
              DEPS sextant_sql_testing sextant_testing)
 sextant_test(schema_change_test WHOLE SOURCES schema_change_test.cc DEPS sextant_sql_testing sextant_dialect)
+sextant_test(concurrent_test WHOLE SOURCES concurrent_test.cc row_locks_test.cc serial_order_test.cc
+             DEPS sextant_sql_testing sextant_testing)

@@ -53,7 +53,8 @@ int Describe(sqlite3* db, const schema::Database& database, const schema::Object
 schema::Database SettingsOf(Connection& connection) {
   int checks_foreign_keys = 0;
   sqlite3_db_config(connection.db(), SQLITE_DBCONFIG_ENABLE_FKEY, -1, &checks_foreign_keys);
-  return {.has_mysql_semantics = false, .checks_foreign_keys = checks_foreign_keys != 0};
+  return {.has_mysql_semantics = connection.settings().mysql_semantics,
+          .checks_foreign_keys = checks_foreign_keys != 0};
 }
 
 struct CatalogSource : sqlite3_vtab {

@@ -67,6 +67,10 @@ Task<void> RequestRun::Run() {
   CheckOneShotEnd();
   session_.ReleaseWriteLockIfDone();
   if (!connection().in_transaction()) connection().ReadNewest();
+  // For the response. A failure leaves the settings that were known.
+  const bool only_asks = request_.statements.empty();
+  connection().RefreshFacts(only_asks ? Connection::AsOf::kNewest : Connection::AsOf::kLastRead);
+  connection().file().TakeError().IgnoreError();
   co_await Finish();
 }
 
@@ -157,7 +161,9 @@ Task<bool> RequestRun::AwaitMinLsn(StatementKind kind) {
 Task<bool> RequestRun::RunAll() {
   for (const Statement& statement : request_.statements) {
     if (statement.mysql) connection().OverrideForeignKeys(statement.mysql->foreign_keys);
-    const bool ok = co_await RunStatement(statement);
+    const bool has_source = statement.mysql.has_value() && !statement.mysql->source.empty();
+    Task<bool> running = has_source ? RunMysqlStatement(statement) : RunStatement(statement);
+    const bool ok = co_await running;
     connection().OverrideForeignKeys(std::nullopt);
     if (!ok) co_return false;
     ++statement_index_;
@@ -178,6 +184,7 @@ Task<bool> RequestRun::RunAtomic() {
     if (!has_reached) co_return false;
   }
   is_atomic_write_ = !AllReadOnly();
+  if (is_atomic_write_ && !RefreshSettings(StatementKind())) co_return false;
   bool ok = co_await RunBegin({.is_deferred = !is_atomic_write_}, Shown::kNo);
   if (ok) ok = co_await RunAll();
   if (ok) {
@@ -303,7 +310,8 @@ Response RequestRun::MakeResponse(bool is_last) {
           .is_rolled_back = is_rolled_back,
           .statements_done = StatementsDone(is_last),
           .has_state = connection().is_tainted() || session_.time_limit().has_value() ||
-                       session_.has_named_locks()};
+                       session_.has_named_locks(),
+          .settings = connection().settings()};
 }
 
 Task<bool> RequestRun::Send(Response response) {

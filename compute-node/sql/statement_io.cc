@@ -133,6 +133,31 @@ absl::Status BindParameters(const Statement& statement, const PreparedStatement&
   return absl::OkStatus();
 }
 
+size_t SizeOf(const Statement& statement) {
+  size_t bytes = statement.sql.size();
+  for (const Value& value : statement.parameters) bytes += SizeOf(value);
+  for (const auto& [name, value] : statement.named_parameters) bytes += name.size() + SizeOf(value);
+  return bytes;
+}
+
+uint64_t Fingerprint(const Statement& statement) {
+  uint64_t hash = std::hash<std::string>()(statement.sql);
+  const auto add = [&hash](const Value& value) {
+    hash = hash * 1'000'003 + std::hash<std::string>()(ToText(value));
+  };
+  for (const Value& value : statement.parameters) add(value);
+  for (const auto& [name, value] : statement.named_parameters) add(value);
+  return hash;
+}
+
+Row ReadRow(sqlite3_stmt* stmt) {
+  const int count = sqlite3_column_count(stmt);
+  Row row;
+  row.reserve(count);
+  for (int i = 0; i < count; ++i) row.push_back(ReadColumn(stmt, i));
+  return row;
+}
+
 void ResultBuilder::BeginStatement() {
   results_.emplace_back();
   is_described_ = false;
@@ -145,7 +170,8 @@ void ResultBuilder::DescribeColumns(sqlite3_stmt* stmt) {
   result.columns.reserve(count);
   for (int i = 0; i < count; ++i) {
     const char* name = sqlite3_column_name(stmt, i);
-    const char* type = sqlite3_column_decltype(stmt, i);
+    const bool is_typed = std::ssize(expression_types_) == count && !expression_types_[i].empty();
+    const char* type = is_typed ? expression_types_[i].c_str() : sqlite3_column_decltype(stmt, i);
     result.columns.push_back(
         {TypedColumnName(name != nullptr ? name : ""), type != nullptr ? type : ""});
     if (names_tables_) NameOrigin(stmt, i, &result.columns.back());
@@ -155,12 +181,8 @@ void ResultBuilder::DescribeColumns(sqlite3_stmt* stmt) {
 void ResultBuilder::AddRow(sqlite3_stmt* stmt) {
   // Only now, for a changed schema may have re-prepared the statement in its first step.
   if (!is_described_) DescribeColumns(stmt);
-  const int count = sqlite3_column_count(stmt);
-  Row& row = results_.back().rows.emplace_back();
-  row.reserve(count);
-  for (int i = 0; i < count; ++i) {
-    row.push_back(ReadColumn(stmt, i));
-    bytes_ += SizeOf(row.back());
+  for (const Value& value : results_.back().rows.emplace_back(ReadRow(stmt))) {
+    bytes_ += SizeOf(value);
   }
   ++rows_;
 }
@@ -170,7 +192,7 @@ void ResultBuilder::EndStatement(sqlite3_stmt* stmt, int64_t changes, int64_t la
   if (!is_described_) DescribeColumns(stmt);
   results_.back().changes = changes;
   results_.back().last_insert_rowid = last_insert_rowid;
-  results_.back().warning = warning;
+  results_.back().warning = warning.empty() ? translation_warning_ : warning;
 }
 
 void ResultBuilder::Describe(const PreparedStatement& prepared) {

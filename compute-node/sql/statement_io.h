@@ -3,6 +3,8 @@
 
 #include <sqlite3.h>
 
+#include <span>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -15,6 +17,14 @@ namespace sextant::sql {
 // INVALID_ARGUMENT: too many or too few parameters, or a name that the statement does not have.
 absl::Status BindParameters(const Statement& statement, const PreparedStatement& prepared);
 
+// About the bytes of its text and its values.
+size_t SizeOf(const Statement& statement);
+// A hash of its text and its values.
+uint64_t Fingerprint(const Statement& statement);
+
+// The row that `stmt` stands on.
+Row ReadRow(sqlite3_stmt* stmt);
+
 // Collects StatementResults, and cuts them where a response is full.
 class ResultBuilder {
  public:
@@ -26,6 +36,12 @@ class ResultBuilder {
   // The statement is done; says what it changed.
   void EndStatement(sqlite3_stmt* stmt, int64_t changes, int64_t last_insert_rowid,
                     std::string_view warning = {});
+  // The types of expression columns and a warning, for the statements from now on. Both must live
+  // until they are replaced.
+  void SetTranslation(std::span<const std::string> types, std::string_view warning) {
+    expression_types_ = types;
+    translation_warning_ = warning;
+  }
   void SetReport(const WriteReport& report) { results_.back().report = report; }
   // The statement is not run, but told of.
   void Describe(const PreparedStatement& prepared);
@@ -51,6 +67,8 @@ class ResultBuilder {
   std::vector<StatementResult> results_;
   bool is_described_ = false;
   bool names_tables_ = false;
+  std::span<const std::string> expression_types_;
+  std::string_view translation_warning_;
   size_t rows_ = 0;
   size_t bytes_ = 0;
 };
