@@ -41,7 +41,8 @@ Task<bool> RequestRun::RunLockCall(LockCall call) {
   }
   session_.SetHasNamedLocks(locks.HoldsAny(&session_));
   if (error_.has_value()) co_return false;
-  const Statement select{.sql = "SELECT ?", .parameters = {result ? Value(*result) : Value()}};
+  Statement select{.sql = "SELECT ?", .parameters = {result ? Value(*result) : Value()}};
+  select.kind = Classify(select.sql);
   const bool ok = co_await RunStatement(select);
   co_return ok;
 }

@@ -17,7 +17,7 @@ class SchemaChangeTest : public SessionTest {
   std::string Mysql(std::string_view text) {
     std::string rows;
     while (mysql::SkipToStatement(&text)) {
-      const absl::StatusOr<mysql::Plan> plan = mysql::Translate(&text, {});
+      const absl::StatusOr<mysql::Plan> plan = mysql::Translate(&text);
       if (!plan.ok()) return std::string(plan.status().message());
       const Answer answer = client_.Run(plan->sql.sql);
       if (!answer.ok()) return answer.message();

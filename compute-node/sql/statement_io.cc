@@ -7,6 +7,7 @@
 #include "common/base/byte_size.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/schema/column_type.h"
 
 namespace sextant::sql {
 namespace {
@@ -90,6 +91,13 @@ void NameOrigin(sqlite3_stmt* stmt, int index, Column* column) {
   if (table == nullptr || origin == nullptr) return;
   column->table = table;
   if (column->name != origin) column->origin = origin;
+  if (column->declared_type != "INTEGER") return;
+  // An AUTO_INCREMENT column has this type in SQLite, whatever MySQL's was.
+  const char* collation = nullptr;
+  int is_counter = 0;
+  sqlite3_table_column_metadata(sqlite3_db_handle(stmt), sqlite3_column_database_name(stmt, index),
+                                table, origin, nullptr, &collation, nullptr, nullptr, &is_counter);
+  if (is_counter != 0) column->declared_type = schema::CounterType(collation);
 }
 
 size_t SizeOf(const Value& value) {

@@ -215,7 +215,7 @@ std::string CatalogSql(std::string_view name) {
   return "";
 }
 
-Plan TranslateShow(Cursor& cursor, const Session& session, Schema* schema) {
+Plan TranslateShow(Cursor& cursor, Schema* schema) {
   const size_t begin = cursor.offset();
   const bool is_show = cursor.Take().Is("SHOW");
   const ShowRule* rule = is_show ? TakeShowRule(cursor) : FindShowRule("COLUMNS");
@@ -231,7 +231,11 @@ Plan TranslateShow(Cursor& cursor, const Session& session, Schema* schema) {
     if (table != nullptr && table->is_view) rule = FindShowRule("CREATE VIEW");
   }
   std::string& sql = plan.sql.sql;
-  sql = rule->sql.empty() ? VariablesSql(session) : Expand(rule->sql);
+  sql = Expand(rule->sql);
+  if (rule->words == "VARIABLES") {
+    sql = "SELECT key AS Variable_name, value AS Value FROM json_each(?)";
+    plan.sql.hidden.push_back({.fact = Fact::kVariable, .value = std::string(kAllVariables)});
+  }
   if (rule->sql.ends_with('?')) sql.replace(sql.size() - 1, 1, QuoteText(plan.table));
   cursor.Accept("IF NOT EXISTS");
   if (rule->words == "CREATE DATABASE" || !cursor.AcceptAny({"FROM", "IN"}).empty())

@@ -16,6 +16,6 @@ namespace sextant::mysql {
 std::string CatalogSql(std::string_view name);
 
 // The cursor is at SHOW, or at DESCRIBE or one of its other names. `schema` is null in a frontend.
-Plan TranslateShow(Cursor& cursor, const Session& session, Schema* schema);
+Plan TranslateShow(Cursor& cursor, Schema* schema);
 
 }  // namespace sextant::mysql

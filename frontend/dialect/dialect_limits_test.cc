@@ -17,7 +17,7 @@ namespace {
 using ::sextant::testing::Repeated;
 using ::testing::HasSubstr;
 
-absl::StatusOr<Plan> TranslateText(std::string_view sql) { return Translate(&sql, {}); }
+absl::StatusOr<Plan> TranslateText(std::string_view sql) { return Translate(&sql); }
 
 absl::Status StatusOfText(std::string_view sql) { return TranslateText(sql).status(); }
 

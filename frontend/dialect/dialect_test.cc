@@ -10,7 +10,7 @@ namespace {
 
 using ::testing::HasSubstr;
 
-absl::StatusOr<Plan> PlanFor(std::string_view sql) { return Translate(&sql, {}); }
+absl::StatusOr<Plan> PlanFor(std::string_view sql) { return Translate(&sql); }
 
 std::string Sqlite(std::string_view sql) {
   const absl::StatusOr<Plan> plan = PlanFor(sql);

@@ -88,7 +88,7 @@ Plan DataPlan(Cursor& cursor, bool explains, std::string_view text) {
   return plan;
 }
 
-absl::StatusOr<Plan> Dispatch(Cursor& cursor, std::string_view text, const Session& session) {
+absl::StatusOr<Plan> Dispatch(Cursor& cursor, std::string_view text) {
   if (IsAtDataStatement(cursor) || cursor.IsAny({"DO", "SET"}))
     return DataPlan(cursor, /*explains=*/false, text);
   if (TakeExplain(cursor)) return DataPlan(cursor, /*explains=*/true, text);
@@ -101,8 +101,7 @@ absl::StatusOr<Plan> Dispatch(Cursor& cursor, std::string_view text, const Sessi
   if (const std::optional<SessionCommand> command = ParseSessionCommand(cursor)) {
     return Plan{.kind = Plan::kCommand, .command = *command};
   }
-  if (cursor.IsAny({"SHOW", "DESCRIBE", "DESC", "EXPLAIN"}))
-    return TranslateShow(cursor, session, nullptr);
+  if (cursor.IsAny({"SHOW", "DESCRIBE", "DESC", "EXPLAIN"})) return TranslateShow(cursor, nullptr);
   if (cursor.AtEnd()) return absl::InvalidArgumentError("the statement is empty");
   for (const auto& [word, advice] : kRefusedStatements) {
     if (cursor.Is(word)) cursor.Refuse(word, advice);
@@ -113,9 +112,9 @@ absl::StatusOr<Plan> Dispatch(Cursor& cursor, std::string_view text, const Sessi
 
 }  // namespace
 
-absl::StatusOr<Plan> Translate(std::string_view* text, const Session& session) {
+absl::StatusOr<Plan> Translate(std::string_view* text) {
   Cursor cursor(*text);
-  absl::StatusOr<Plan> plan = Dispatch(cursor, *text, session);
+  absl::StatusOr<Plan> plan = Dispatch(cursor, *text);
   if (plan.ok()) cursor.ExpectEnd();
   RETURN_IF_ERROR(cursor.status());
   *text = cursor.unread();
@@ -142,7 +141,7 @@ absl::StatusOr<TypedSql> TranslateWithSchema(std::string_view source, Schema& sc
     RETURN_IF_ERROR(plan.status());
     return TypedSql{.sql = std::move(plan->sql.sql)};
   }
-  if (cursor.Is("SHOW")) return TypedSql{.sql = TranslateShow(cursor, {}, &schema).sql.sql};
+  if (cursor.Is("SHOW")) return TypedSql{.sql = TranslateShow(cursor, &schema).sql.sql};
   SqlWriter out(cursor, &schema, /*is_definition=*/false);
   const DataStatement statement = WriteStatement(cursor, TakeExplain(cursor), &schema, &out);
   RETURN_IF_ERROR(cursor.status());

@@ -172,6 +172,16 @@ std::string ShownValue(const Variable& variable, const Session& session) {
   return std::string(variable.value);
 }
 
+// No name or value has a character that needs an escape.
+std::string AllVariables(const Session& session) {
+  std::string json;
+  for (const Variable& variable : kVariables) {
+    json += Text(json.empty() ? "{\"" : ",\"", variable.name, "\":\"",
+                 ShownValue(variable, session), "\"");
+  }
+  return json + "}";
+}
+
 std::optional<bool> AsSwitch(std::string_view value) {
   if (value == "1" || value == "ON" || value == "TRUE") return true;
   if (value == "0" || value == "OFF" || value == "FALSE") return false;
@@ -322,6 +332,7 @@ size_t Session::variable_bytes() const {
 }
 
 absl::StatusOr<sql::Value> VariableValue(std::string_view name, const Session& session) {
+  if (name == kAllVariables) return sql::Value(AllVariables(session));
   if (!name.starts_with("@@")) {
     const auto found = session.variables.find(LowerCase(name));
     return found != session.variables.end() ? found->second : sql::Value();
@@ -339,19 +350,11 @@ absl::StatusOr<sql::Value> VariableValue(std::string_view name, const Session& s
 }
 
 bool DependsOnSettings(std::string_view name) {
+  if (name == kAllVariables) return true;
   if (!name.starts_with("@@")) return false;
   const absl::StatusOr<Named> named = FindVariable(name);
   return named.ok() && (named->key == "foreign_key_checks" || named->key == "sql_mode" ||
                         named->key.starts_with("collation_"));
-}
-
-std::string VariablesSql(const Session& session) {
-  std::string rows;
-  for (const Variable& variable : kVariables) {
-    rows += Text(rows.empty() ? "" : ",", "('", variable.name, "','", ShownValue(variable, session),
-                 "')");
-  }
-  return Text("SELECT column1 AS Variable_name, column2 AS Value FROM (VALUES", rows, ")");
 }
 
 absl::Status SetVariable(std::string_view name, const std::optional<sql::Value>& value,

@@ -23,6 +23,9 @@ inline constexpr char kDatabase[] = "main";  // the one that there is, by SQLite
 // The scope of SET TRANSACTION, as in "@@next.transaction_isolation".
 inline constexpr std::string_view kNextScope = "next.";
 
+// Its value is a JSON object of all system variables, as SHOW VARIABLES has them.
+inline constexpr std::string_view kAllVariables = "@@*";
+
 // What a connection is, as its statements may ask.
 struct Session {
   uint32_t connection_id = 0;
@@ -50,8 +53,6 @@ struct Session {
 absl::StatusOr<sql::Value> VariableValue(std::string_view name, const Session& session);
 // Whether reading or setting it needs Session::settings.
 bool DependsOnSettings(std::string_view name);
-// SQL that gives all system variables, as SHOW VARIABLES does.
-std::string VariablesSql(const Session& session);
 
 // `value`: nullopt is DEFAULT. OUT_OF_RANGE: not a value of it. UNIMPLEMENTED: it would not have
 // its effect.

@@ -61,8 +61,8 @@ TEST_F(MysqlServerTest, StatementsAndTheirCounts) {
   const Reply rows = client_->Query("SELECT *, CONCAT(a, '!') FROM t ORDER BY id");
   EXPECT_EQ(rows.text(), "1|x|1.00|x!;2|z|2.50|z!;3|NULL|3.00|NULL;");
   EXPECT_THAT(rows.names, ElementsAre("id", "a", "b", "CONCAT(a, '!')"));
-  EXPECT_THAT(rows.types, ElementsAre(FieldType::kLongLong, FieldType::kVarString,
-                                      FieldType::kDecimal, FieldType::kVarString));
+  EXPECT_THAT(rows.types, ElementsAre(FieldType::kLong, FieldType::kVarString, FieldType::kDecimal,
+                                      FieldType::kVarString));
 }
 
 // As the tests of drivers have them.

@@ -161,6 +161,54 @@ TEST_F(MysqlSessionTest, ChainedAndReadOnlyTransactions) {
   Must("DELETE FROM t");
 }
 
+TEST_F(MysqlSessionTest, TheSettingsOfTheDatabaseAreTheDefaults) {
+  Must("CREATE TABLE u (t_id INT REFERENCES t(id))");
+  Must("INSERT INTO t(k, n) VALUES ('a', 1)");
+  EXPECT_EQ(Bob("ALTER DATABASE SET foreign_keys = on, mysql_semantics = on"), "");
+  EXPECT_EQ(Ann("SELECT @@foreign_key_checks, @@sql_mode LIKE '%STRICT%'"), "1|1;");
+  EXPECT_EQ(Connect()->Query("SHOW VARIABLES LIKE 'foreign%'").text(), "foreign_key_checks|ON;");
+  Must("SET foreign_key_checks = 0");
+  Must("INSERT INTO u VALUES (99)");
+  EXPECT_EQ(bob_->Query("INSERT INTO u VALUES (99)").error, 1452);
+  Must("SET foreign_key_checks = DEFAULT");
+  EXPECT_EQ(ErrorOf("INSERT INTO u VALUES (99)"), 1452);
+  EXPECT_EQ(Write("UPDATE t SET n = 1"), "0 0 1;");
+  constexpr uint32_t kFoundRows = 2;
+  EXPECT_EQ(Connect(kFoundRows)->Query("UPDATE t SET n = 1").changes, 1U);
+}
+
+TEST_F(MysqlSessionTest, ReadCommittedSeesCommitsUntilItWrites) {
+  Must("ALTER DATABASE SET mysql_semantics = on, concurrent_transactions = on");
+  Must("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED");
+  for (const char* begin : {"BEGIN", "SET autocommit = 0"}) {
+    EXPECT_EQ(Bob("DELETE FROM t"), "");
+    Must(begin);
+    EXPECT_EQ(Ann("SELECT count(*) FROM t"), "0;");
+    EXPECT_EQ(Bob("INSERT INTO t(n) VALUES (1)"), "");
+    EXPECT_EQ(Ann("SELECT count(*) FROM t"), "1;");
+    Must("UPDATE t SET n = 2");
+    Must("ROLLBACK");
+    EXPECT_EQ(Bob("SELECT n FROM t"), "1;");
+  }
+}
+
+TEST_F(MysqlSessionTest, AReplayKeepsTheModeAndChecksTheId) {
+  Must("ALTER DATABASE SET foreign_keys = on, concurrent_transactions = on");
+  Must("CREATE TABLE u (t_id INT REFERENCES t(id))");
+  Must("BEGIN");
+  Must("SET foreign_key_checks = 0");
+  Must("INSERT INTO u VALUES (99)");
+  Must("SET foreign_key_checks = 1");
+  EXPECT_EQ(Write("INSERT INTO t(id, n) VALUES (0, 1), (0, 1)"), "2 1 1;");
+  EXPECT_EQ(Bob("INSERT INTO t(id, n) VALUES (50, 1)"), "");
+  Must("COMMIT");
+  EXPECT_EQ(Bob("SELECT id FROM t UNION ALL SELECT * FROM u"), "1;2;50;99;");
+  Must("BEGIN");
+  EXPECT_EQ(Write("UPDATE t SET n = LAST_INSERT_ID(n + 1) WHERE id = 1"), "1 2 2;");
+  EXPECT_EQ(Bob("UPDATE t SET n = LAST_INSERT_ID(n + 1) WHERE id = 1"), "");
+  EXPECT_EQ(ErrorOf("COMMIT"), 1213) << "both were told the number 2";
+}
+
 TEST_F(MysqlSessionTest, LockedTablesCommitEachWriteAndKeepOthersOut) {
   Must("LOCK TABLES t WRITE");
   bob_->Write("\x03UPDATE t SET n = 0", 0);

@@ -100,7 +100,7 @@ void Statements::AddText(std::string_view text, bool takes_many, bool is_only_de
 }
 
 bool Statements::Add(std::string_view* text, bool is_only_described) {
-  absl::StatusOr<Plan> plan = Translate(text, session_);
+  absl::StatusOr<Plan> plan = Translate(text);
   if (plan.ok() && !is_only_described && plan->sql.parameters > 0) {
     plan = absl::InvalidArgumentError("\"?\" stands for a value only in a prepared statement");
   }
@@ -152,7 +152,8 @@ std::optional<sql::Request> Statements::Start(const Run& run) {
     if (lost_.has_value() && AnswerLost(plan)) return std::nullopt;
     if (!run.is_only_described && !in_transaction_ && NeedsSettings(plan)) {
       now_.stage = Progress::kSettings;
-      return Ask({}, sql::Statement{.sql = "SELECT 1", .mysql = sql::MysqlMode()});
+      // Any PRAGMA makes the node read the newest settings.
+      return Ask({}, sql::Statement{.sql = "PRAGMA foreign_keys", .mysql = sql::MysqlMode()});
     }
   }
   if (plan.kind == Plan::kCommand) return StartCommand(plan.command);

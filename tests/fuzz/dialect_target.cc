@@ -84,7 +84,7 @@ mysql::TranslatedDatabase& Database() {
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string text = sextant::fuzz::Expand(data, size);
   std::string_view rest = text;
-  const auto plan = sextant::mysql::Translate(&rest, {});
+  const auto plan = sextant::mysql::Translate(&rest);
   if (!plan.ok() || plan->verb == sextant::mysql::Verb::kOther) return 0;
   sextant::mysql::TranslatedDatabase& database = sextant::fuzz::Database();
   database.SetSemantics(size % 4 != 0);

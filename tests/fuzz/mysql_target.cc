@@ -57,7 +57,7 @@ void Converse(const uint8_t* data, size_t size) {
   }
 }
 
-void TranslateNested(std::string_view text) { mysql::Translate(&text, {}).IgnoreError(); }
+void TranslateNested(std::string_view text) { mysql::Translate(&text).IgnoreError(); }
 
 void Quote(std::string_view text) {
   if (!IsUtf8(text)) return;
