@@ -32,10 +32,12 @@ int64_t Call::integer(size_t i) const {
   return std::llround(std::clamp(real(i), -9e18, 9e18));
 }
 
-// Not sqlite3_value_text, which would turn a BLOB into a text.
 std::string_view Call::text(size_t i) const {
-  const auto* const bytes = static_cast<const char*>(sqlite3_value_blob(values_[i]));
-  return bytes == nullptr ? "" : std::string_view(bytes, sqlite3_value_bytes(values_[i]));
+  const void* const bytes =
+      type(i) == SQLITE_BLOB ? sqlite3_value_blob(values_[i]) : sqlite3_value_text(values_[i]);
+  return bytes == nullptr
+             ? ""
+             : std::string_view(static_cast<const char*>(bytes), sqlite3_value_bytes(values_[i]));
 }
 
 Value Call::value(size_t i) const {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <vector>
 
 #include "absl/strings/ascii.h"
 #include "common/base/text.h"
@@ -43,6 +44,17 @@ Value Unquote(Call& call) {
   if (text.size() < 2 || text.front() != '"' || text.back() != '"') return std::string(text);
   const std::optional<Json> document = DocumentAt(call, 0);
   return document.has_value() ? document->get<std::string>() : Value();
+}
+
+// A scalar as SQL's value. Null, an array or an object becomes bytes that are the same for equal
+// ones.
+Value JsonComparand(Call& call) {
+  const std::optional<Json> document = DocumentAt(call, 0);
+  if (!document.has_value()) return {};
+  if (document->is_string()) return document->get<std::string>();
+  if (document->is_boolean()) return document->get<bool>() ? 1 : 0;
+  if (document->is_number_integer() && call.real(0) < 9e18) return document->get<int64_t>();
+  return document->is_number() ? Value(document->get<double>()) : Blob{JsonText(*document)};
 }
 
 // Of the name that SQLite's json_type() gives.
@@ -105,6 +117,7 @@ Value JsonContains(Call& call) {
 constexpr Definition kJsonFunctions[] = {
     {"mysql_json", 1, [](Call& call) { return Value(Spaced(call.text(0))); }},
     {"mysql_json_unquote", 1, Unquote},
+    {"mysql_json_comparand", 1, JsonComparand},
     {"mysql_json_type", 1, JsonTypeName},
     {"mysql_json_length", 1, JsonLength},
     {"mysql_json_keys", 1, JsonKeys},

@@ -54,9 +54,10 @@ TEST(DialectTest, NothingIsReadInTwoWays) {
             "DELETE FROM t WHERE 1 + 2 + 3");
   EXPECT_EQ(Sqlite("SELECT a /*! , b */ /*!99999 , c */, 1e, t.`order` FROM t"),
             "SELECT a, b, `1e`, t.`order` FROM t");
-  for (const char* sql : {"SELECT [a'] FROM t", "SELECT :a", "SELECT $a(')", "SELECT 'a",
-                          "SELECT `a", "SELECT /* a", "SELECT ?1", "SELECT \\", "SELECT x'4'",
-                          "SELECT {a}", "SELECT 1 FROM t WHERE", "SELEC 1"}) {
+  for (const char* sql :
+       {"SELECT [a'] FROM t", "SELECT :a", "SELECT $a(')", "SELECT 'a", "SELECT `a", "SELECT /* a",
+        "SELECT ?1", "SELECT \\", "SELECT x'4'", "SELECT {a}", "SELECT 1 FROM t WHERE", "SELEC 1",
+        "SELECT CAST(1 AS `CHAR(1), 2)`)"}) {
     EXPECT_THAT(Sqlite(sql), HasSubstr("INVALID_ARGUMENT")) << sql;
   }
 }

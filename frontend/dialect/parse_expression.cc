@@ -470,6 +470,7 @@ class ExpressionParser {
       type = Charset();
     } else {
       if (!in_.Accept(",")) in_.Expect("AS");
+      if (in_.Peek().kind != Token::kWord) in_.FailExpected("a type");
       type = UpperName();
       while (in_.Peek().kind == Token::kWord && !in_.IsAny({"CHARACTER SET", "CHARSET"}))
         type += Text(" ", UpperName());

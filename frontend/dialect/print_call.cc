@@ -46,6 +46,9 @@ bool SqlWriter::CallByOwnRule(const Expr& call, Binding place) {
     Template(Text("mysql_exact(", int{call.type.scale}, ", '', mysql_",
                   name == "SUM" ? "sum" : "avg", "(#1)^)"),
              call);
+  } else if ((name == "FLOOR" || name.starts_with("CEIL")) && call.type.is_exact() &&
+             has_semantics_) {
+    Template("CAST($0(#1) AS INTEGER)", call);
   } else if (name == "ROUND") {
     // MySQL rounds a double to the even neighbour, and an exact number away from zero.
     Template(Text("mysql_round(#1, ", args.size() == 2 ? "#2" : "0",

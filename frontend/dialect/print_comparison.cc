@@ -51,7 +51,7 @@ void SqlWriter::Compared(const Expr& expr, const Expr& other, bool is_left) {
   // A column of the database converts a text by itself; a computed one does not.
   if (theirs.is_number() && IsGiven(expr) && other.column == nullptr) return wrap("(", " + 0)");
   if (!has_semantics_) return Print(expr, kBits);
-  if (own.kind == ValueType::kJson) return wrap("(", " ->> '$')");
+  if (own.kind == ValueType::kJson && !is_stock_) return wrap("mysql_json_comparand(json(", "))");
   if (theirs.is_number() && own.kind == ValueType::kText) return wrap("(", " + 0)");
   if (theirs.is_number() && (own.is_date() || own.kind == ValueType::kTime)) return AsNumber(expr);
   if (HasOwnSpelling(expr, other) && (is_left || !HasOwnSpelling(other, expr))) return Print(expr);

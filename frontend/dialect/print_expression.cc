@@ -1,5 +1,6 @@
 // See sql_writer.h: values, operators and conversions.
 #include <algorithm>
+#include <charconv>
 #include <utility>
 
 #include "common/base/text.h"
@@ -24,6 +25,18 @@ bool IsArithmetic(const Expr& expr) {
 bool IsLongNumber(const Expr& expr) {
   const Expr& number = expr.kind == Expr::kUnary && expr.text == "-" ? expr.args[0] : expr;
   return number.kind == Expr::kNumber && number.text.size() > kExactDigits;
+}
+
+// Most literals of a bulk INSERT need no check when it runs.
+bool SurelyFits(const Expr& value, std::string_view type) {
+  if (value.kind == Expr::kNumber && value.type.kind == ValueType::kInteger) {
+    return value.text.size() <= 9 && (type.starts_with("int") || type.starts_with("bigint"));
+  }
+  constexpr std::string_view kVarchar = "varchar(";
+  size_t length = type == "text" || type == "mediumtext" || type == "longtext" ? 65'535 : 0;
+  if (type.starts_with(kVarchar))
+    std::from_chars(type.begin() + kVarchar.size(), type.end(), length);
+  return value.kind == Expr::kText && length > 0 && value.text.size() <= length;
 }
 
 }  // namespace
@@ -295,8 +308,9 @@ void SqlWriter::Cast(const Expr& expr) {
       break;
     default:
       if (name != "NUMERIC" && name != "CLOB")
-        cursor_.Refuse(Text("CAST to ", name),
-                       "use SIGNED, DECIMAL, DOUBLE, CHAR, BINARY, JSON, DATE, TIME or DATETIME");
+        return cursor_.Refuse(
+            Text("CAST to ", name),
+            "use SIGNED, DECIMAL, DOUBLE, CHAR, BINARY, JSON, DATE, TIME or DATETIME");
       sql = Text("CAST($1 AS ", name, ")");
   }
   Template(sql, expr);
@@ -365,7 +379,9 @@ void SqlWriter::Stored(const Expr& value, const ColumnInfo* column) {
   }
   if (column == nullptr || value.kind == Expr::kNull) return Print(value);
   const ValueType type = TypeNamed(column->type);
-  if (!has_semantics_ || is_definition_) return type.is_number() ? AsNumber(value) : Print(value);
+  if (!has_semantics_ || is_definition_ || SurelyFits(value, column->type)) {
+    return type.is_number() ? AsNumber(value) : Print(value);
+  }
   Write("mysql_store(");
   if (IsLongNumber(value)) {  // SQLite would round it to a double before it is checked
     Write(value.kind == Expr::kUnary ? Text("'-", value.args[0].text, "'")

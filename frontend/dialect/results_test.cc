@@ -176,6 +176,11 @@ TEST_F(ResultsTest, WhatNoNumberHoldsIsRefused) {
             "9223372036854775807|-9223372036854775808");
 }
 
+TEST_F(ResultsTest, JsonIsComparedByValue) {
+  EXPECT_EQ(Select("id FROM t WHERE doc->'$.a' = CAST('null' AS JSON)"), "3");
+  EXPECT_EQ(Select(R"(JSON_OBJECT('a', 1, 'b', 2) = CAST('{"b":2,"a":1}' AS JSON))"), "1");
+}
+
 TEST_F(ResultsTest, ParametersThatArriveAsText) {
   EXPECT_EQ(Sql("SELECT id FROM t WHERE n * price < ? AND day = ?", {"5", "2026-03-01 00:00:00"}),
             "1");
