@@ -20,6 +20,12 @@ Task<bool> RequestRun::RunChange(schema::Change* change, bool is_only_described)
     results_.Describe(stand_in);
     co_return true;
   }
+  if (RefusesWriting()) co_return false;
+  // A replay would not repeat the steps, so the transaction catches up before them.
+  if (is_recorded()) {
+    const bool has_caught_up = co_await Escalate();
+    if (!has_caught_up) co_return false;
+  }
   const Connection::Writes writes = connection().writes();
   const bool is_nested = connection().in_transaction();
   const bool has_begun =
@@ -37,7 +43,6 @@ Task<bool> RequestRun::RunChange(schema::Change* change, bool is_only_described)
 
 Task<bool> RequestRun::RunSteps(schema::Change* change) {
   // With the write lock, the schema is the newest and stays so.
-  if (RefusesWriting()) co_return false;
   const bool may_write = co_await PrepareToWrite();
   if (!may_write) co_return false;
   schema::Database database;
@@ -51,13 +56,12 @@ Task<bool> RequestRun::RunSteps(schema::Change* change) {
     error.sqlite_code = SQLITE_ERROR;
     co_return Fail(std::move(error));
   }
-  // Unlike the PRAGMA, this works within a transaction.
-  sqlite3_db_config(db(), SQLITE_DBCONFIG_ENABLE_FKEY, 0, nullptr);
+  const std::optional<bool> overridden = connection().OverrideForeignKeys(false);
   bool ok = true;
   for (size_t i = 0; ok && i < steps->size(); ++i) {
     ok = co_await RunControl((*steps)[i].c_str(), Shown::kNo);
   }
-  sqlite3_db_config(db(), SQLITE_DBCONFIG_ENABLE_FKEY, int{database.checks_foreign_keys}, nullptr);
+  connection().OverrideForeignKeys(overridden);
   co_return ok;
 }
 

@@ -19,7 +19,9 @@ class SchemaChangeTest : public SessionTest {
     while (mysql::SkipToStatement(&text)) {
       const absl::StatusOr<mysql::Plan> plan = mysql::Translate(&text);
       if (!plan.ok()) return std::string(plan.status().message());
-      const Answer answer = client_.Run(plan->sql.sql);
+      Request request = MakeRequest({plan->sql.sql});
+      request.statements[0].mysql = {.source = plan->source};
+      const Answer answer = client_.Run(std::move(request));
       if (!answer.ok()) return answer.message();
       rows = answer.rows();
     }
@@ -173,6 +175,33 @@ TEST_F(SchemaChangeTest, TheCatalogHasMysqlsForm) {
   for (const char* what : {"TABLE STATUS", "FULL TABLES", "FULL FIELDS FROM v", "KEYS IN p",
                            "COLLATION", "CHARSET", "ENGINES", "CREATE DATABASE main"}) {
     EXPECT_THAT(Mysql(Text("SHOW ", what)), ::testing::EndsWith(";")) << what;
+  }
+}
+
+TEST_F(SchemaChangeTest, WithMysqlSemanticsAChangeConvertsOrRefusesTheRows) {
+  ASSERT_EQ(Sqlite("ALTER DATABASE SET mysql_semantics = on"), "");
+  ASSERT_EQ(Mysql("CREATE TABLE t(s VARCHAR(9) UNIQUE, d VARCHAR(9), j JSON);"
+                  "INSERT INTO t VALUES ('Ann', '1.005', '{}')"),
+            "");
+  EXPECT_THAT(Mysql("INSERT INTO t(s) VALUES ('ann')"), HasSubstr("UNIQUE"));
+  EXPECT_THAT(Mysql("INSERT INTO t(j) VALUES ('{')"), StartsWith("mysql:3140"));
+  EXPECT_THAT(Mysql("ALTER TABLE t MODIFY s CHAR(2)"), StartsWith("mysql:1406"));
+  EXPECT_THAT(Mysql("ALTER TABLE t ADD n TINYINT DEFAULT 300"), StartsWith("mysql:1067"));
+  EXPECT_EQ(Mysql("ALTER TABLE t MODIFY d DECIMAL(5,2), ADD n INT NOT NULL"), "");
+  EXPECT_EQ(Sqlite("SELECT d, n FROM t WHERE s = 'ANN'"), "1.01|0;");
+}
+
+TEST_F(SchemaChangeTest, AConcurrentTransactionCatchesUpBeforeAChange) {
+  ASSERT_EQ(Sqlite("ALTER DATABASE SET foreign_keys = on"), "");
+  ASSERT_EQ(Mysql("CREATE TABLE p(id INT PRIMARY KEY); CREATE TABLE u(a INT);"
+                  "CREATE TABLE c(p_id INT REFERENCES p(id) ON DELETE CASCADE)"),
+            "");
+  SqlClient other(*executor_);
+  for (const char* begin : {"BEGIN CONCURRENT", "BEGIN DEFERRED"}) {
+    ASSERT_EQ(Sqlite(Text("DELETE FROM p; ", begin, "; SELECT count(*) FROM u")), "0;");
+    ASSERT_EQ(other.Script("INSERT INTO p VALUES (1); INSERT INTO c VALUES (1)").message(), "");
+    EXPECT_EQ(Mysql("TRUNCATE u; ALTER TABLE p MODIFY id BIGINT"), "") << begin;
+    EXPECT_EQ(Sqlite("COMMIT; SELECT id FROM p, c; PRAGMA foreign_keys"), "1;1;") << begin;
   }
 }
 
