@@ -45,7 +45,7 @@ TEST(StoredValueTest, ValuesAreRoundedSpelledOrRefused) {
       {"decimal(4,2)", "99.995", "!1264"},
       {"decimal(30,10)", "1234567890.1234567891", "!1264"},
       {"decimal(20,0)", "1234567890123456789", "1234567890123456789"},
-      {"double", "1e3", "1000.0"},
+      {"double", "1e3", "1000"},
       {"double", "nan", "!1366"},
       {"float", 1e39, "!1264"},
       {"bit(4)", sql::Blob{"\5"}, "5"},

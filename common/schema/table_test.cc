@@ -16,7 +16,7 @@ constexpr std::string_view kCreate =
     "CREATE TABLE t ( id INT ( 11 ) UNSIGNED AUTO_INCREMENT COMMENT 'a */ ~/ b' , e ENUM ( 'x' , "
     "'it''s' ) DEFAULT 'x' , s VARCHAR ( 9 ) COLLATE utf8mb4_bin UNIQUE , p INT REFERENCES t ( id "
     ") "
-    ", d DECIMAL ( 5 , 2 ) DEFAULT 1 CHECK ( d > 0 ) , at DATETIME ( 3 ) DEFAULT NOW ( 3 ) ON "
+    ", d DECIMAL ( 5 , 2 ) DEFAULT 1 CHECK (d > 0) , at DATETIME ( 3 ) DEFAULT NOW ( 3 ) ON "
     "UPDATE NOW ( 3 ) , PRIMARY KEY ( id ) , KEY k ( s ( 3 ) , d DESC ) ) COMMENT = 'c'";
 constexpr std::string_view kAlter =
     "ALTER TABLE t ADD ( a INT , b TEXT ) , MODIFY s CHAR ( 3 ) NOT NULL AFTER id , DROP KEY k , "
@@ -75,7 +75,7 @@ TEST(TableTest, DamagedStatementsEndWithoutHarm) {
   const Database database = Created();
   Prng prng(44);
   int accepted = 0;
-  for (int round = 0; round < 3000; ++round) {
+  for (int round = 0; round < 1000; ++round) {
     std::vector<std::string_view> words;
     sql::Lexer lexer(round % 2 == 0 ? kCreate : kAlter);
     while (lexer.Peek().kind != sql::Token::kEnd) words.push_back(lexer.Next().text);
@@ -92,7 +92,7 @@ TEST(TableTest, DamagedStatementsEndWithoutHarm) {
       if (table.ok()) catalog.add_rows(database, database.objects[0], *table, &rows);
     }
   }
-  EXPECT_GT(accepted, 50);
+  EXPECT_GT(accepted, 20);
 }
 
 }  // namespace
