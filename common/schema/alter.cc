@@ -78,6 +78,7 @@ class Clauses {
         Table ignored;
         const bool is_skipped = is_optional && table_.Find(Unquoted(in_.Peek())) != nullptr;
         Column column = ReadColumn(in_, is_skipped ? &ignored : &table_);
+        column.is_added = true;
         if (!is_skipped) Place(std::move(column), table_.columns.end());
         in_.Fail(table_.CheckSize());
       } while (is_list && in_.Accept(","));

@@ -149,6 +149,7 @@ absl::Status Change::Create(SqlReader& in, const Database& database, bool is_tem
     ASSIGN_OR_RETURN(table, database.Load(*model));
     if (like != "LIKE") in.Expect(")");
     table.foreign_keys.clear();
+    for (Check& check : table.checks) check.name.clear();
     for (Index& index : table.indexes) index.stored_name.clear();
   } else {
     ReadDefinitions(in, &table);

@@ -81,8 +81,12 @@ absl::Status DeclareDefault(Column* column) {
   if (is_now && type.family == Family::kDateTime) {
     sql = NowSql(std::min<int64_t>(type.length.value_or(0), 6));
   }
-  const std::optional<sql::Value> literal = LiteralValue(sql);
+  std::optional<sql::Value> literal = LiteralValue(sql);
   if (!literal.has_value()) return absl::OkStatus();
+  const bool is_number = type.family == Family::kInteger || type.family == Family::kDecimal;
+  if (is_number && std::holds_alternative<sql::Blob>(*literal)) {  // 0x10
+    literal = Comparand(*literal, ParseColumnType("bit(63)"));
+  }
   const absl::StatusOr<sql::Value> stored = StoredValue(*literal, type, column->name);
   if (!stored.ok())
     return NumberedError(1067, Text("Invalid default value for '", column->name, "'"));
@@ -90,11 +94,28 @@ absl::Status DeclareDefault(Column* column) {
   return absl::OkStatus();
 }
 
+// With SQLite's own functions, so that an exported file opens anywhere.
+void RoundGenerated(Column* column) {
+  Expression& value = column->generated;
+  const Family family = column->type.family;
+  if (value.sql.empty() || (family != Family::kDecimal && family != Family::kInteger)) return;
+  if (value.mysql.empty()) value.mysql = value.sql;
+  value.sql = Text("iif(typeof(", value.sql, ") = 'real', round(", value.sql, ", ",
+                   column->type.scale.value_or(0), "), ", value.sql, ")");
+}
+
 absl::Status DeclareStrictly(const Table& table, Column* column) {
   const ColumnType& type = column->type;
   if (std::ranges::count(kSpatialTypes, type.name) > 0) {
     return Unsupported(Text("the spatial type ", type.name), "use JSON, or SQLite's R*Tree");
   }
+  const bool has_fraction = type.family == Family::kDateTime || type.family == Family::kTime;
+  const int most = has_fraction ? 6 : 65;
+  if ((has_fraction || type.family == Family::kDecimal) && type.length > most) {
+    return NumberedError(1426, Text("Too-big precision ", *type.length, " specified for '",
+                                    column->name, "'. Maximum is ", most));
+  }
+  RoundGenerated(column);
   if (type.is_text() && column->collation.empty()) {
     std::string& collation = column->mysql_collation;
     const std::string& wanted = collation.empty() ? table.collation : collation;
@@ -135,7 +156,11 @@ absl::Status DeclareColumn(Table* table, Column* column, bool has_mysql_semantic
 void IndexForeignKeys(Table* table) {
   for (const ForeignKey& key : table->foreign_keys) {
     const auto serves = [&](const Index& index) { return index.BeginsWith(key.columns); };
-    if (!key.is_new || std::ranges::any_of(table->indexes, serves)) continue;
+    if (!key.is_new) continue;
+    std::erase_if(table->indexes, [&](const Index& index) {
+      return index.is_implicit && serves(index) && index.parts.size() == key.columns.size();
+    });
+    if (std::ranges::any_of(table->indexes, serves)) continue;
     Index index{.name = key.name, .is_implicit = true};
     for (const std::string& column : key.columns) index.parts.push_back({.column = column});
     table->indexes.push_back(std::move(index));

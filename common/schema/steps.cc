@@ -63,7 +63,7 @@ Copy PlanCopy(const Database& database, const Table& before, const Table& after)
     copy = {{"rowid"}, {"rowid"}};
   }
   for (const Column& column : after.columns) {
-    const bool is_old = before.Find(column.name) != nullptr;
+    const bool is_old = !column.is_added;
     if (!column.generated.sql.empty() || (!is_old && !column.default_value.sql.empty())) continue;
     const bool needs_value = column.is_not_null && !column.is_counter;
     std::string value = is_old        ? Quoted(column.name)
@@ -138,7 +138,8 @@ void ChangeTable(const Database& database, const Object& object, const Table& be
   while (kept.columns.size() > before.columns.size() && CanAppend(kept.columns.back())) {
     kept.columns.pop_back();
   }
-  if (DefinitionsSql(kept) != DefinitionsSql(before)) {
+  if (DefinitionsSql(kept) != DefinitionsSql(before) ||
+      std::ranges::any_of(kept.columns, &Column::is_added)) {
     RebuildTable(database, object, before, after, DefinitionsSql(after), steps);
   } else {
     for (const Index& index : before.indexes) {
@@ -173,6 +174,7 @@ void RebuildTable(const Database& database, const Object& object, const Table& b
            HasName(other.sql, object.name);
   });
   if (is_named_elsewhere) {
+    for (Column& column : after.columns) column.is_added = false;
     fill(object, spare, PlanCopy({}, after, after));
     steps->push_back("DROP TABLE " + spare.Path());
   } else {

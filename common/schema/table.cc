@@ -9,6 +9,8 @@
 namespace sextant::schema {
 namespace {
 
+constexpr std::string_view kForeignKeyStem = "_ibfk_";
+
 std::string InParentheses(const Expression& expression) {
   return Text("(", Note(expression.mysql), expression.sql, ")");
 }
@@ -59,8 +61,10 @@ std::string EnumCheck(const Column& column) {
               " IN (", absl::StrJoin(values, ", "), "))");
 }
 
-std::string ForeignKeySql(const ForeignKey& key) {
-  return Text("CONSTRAINT ", Quoted(key.name), " FOREIGN KEY ", NamesSql(key.columns),
+// A generated name is stored without that of its table, so that it follows when that is renamed.
+std::string ForeignKeySql(const ForeignKey& key, std::string_view table) {
+  const size_t begin = key.name.starts_with(Text(table, kForeignKeyStem)) ? table.size() : 0;
+  return Text("CONSTRAINT ", Quoted(key.name.substr(begin)), " FOREIGN KEY ", NamesSql(key.columns),
               " REFERENCES ", Quoted(key.parent),
               key.parent_columns.empty() ? "" : " " + NamesSql(key.parent_columns),
               key.on_delete.empty() ? "" : " ON DELETE " + key.on_delete,
@@ -130,12 +134,15 @@ absl::Status Table::CheckSize() const {
 }
 
 void Table::NameConstraints() {
+  for (ForeignKey& key : foreign_keys) {
+    if (key.name.starts_with(kForeignKeyStem)) key.name.insert(0, name);
+  }
   NameAll(indexes, [](const Index& index, int number) {
     const std::string& column = index.parts[0].column;
     if (IsSameName(column, "PRIMARY")) ++number;
     return Text(column.empty() ? "functional_index" : column, number > 1 ? Text("_", number) : "");
   });
-  NameAll(foreign_keys, [&](const ForeignKey&, int n) { return Text(name, "_ibfk_", n); });
+  NameAll(foreign_keys, [&](const ForeignKey&, int n) { return Text(name, kForeignKeyStem, n); });
   NameAll(checks, [&](const Check&, int n) { return Text(name, "_chk_", n); });
 }
 
@@ -186,7 +193,7 @@ std::string DefinitionsSql(const Table& table) {
                       ? "PRIMARY KEY " + PartsSql(index)
                       : Text("CONSTRAINT ", Quoted(index.name), " UNIQUE ", PartsSql(index)));
   }
-  for (const ForeignKey& key : table.foreign_keys) all.push_back(ForeignKeySql(key));
+  for (const ForeignKey& key : table.foreign_keys) all.push_back(ForeignKeySql(key, table.name));
   for (const Check& check : table.checks) {
     all.push_back(
         Text("CONSTRAINT ", Quoted(check.name), " CHECK ", InParentheses(check.condition)));

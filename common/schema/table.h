@@ -37,7 +37,8 @@ struct Column {
   bool is_stored = false;  // of a generated column
   std::string comment;
 
-  bool is_new = false;  // the statement under way defines it
+  bool is_new = false;    // the statement under way defines it
+  bool is_added = false;  // so it takes no values from a dropped column of its name
   bool has_new_default = false;
   std::string_view source;  // its definition, within the text that was read
 };

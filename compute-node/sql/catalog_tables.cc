@@ -40,7 +40,9 @@ int Describe(sqlite3* db, const schema::Database& database, const schema::Object
     const schema::Column* const id = table->RowidColumn();
     if (id == nullptr || !id->is_counter) return SQLITE_OK;
     table->next_id = 1;
-    return ForEachRow(db, "SELECT seq + 1 FROM main.sqlite_sequence WHERE name = " + name,
+    return ForEachRow(db,
+                      Text("SELECT seq + 1 FROM ", object.is_temporary ? "temp" : "main",
+                           ".sqlite_sequence WHERE name = ", name),
                       [&](auto text) { table->next_id = schema::SqlReader(text(0)).Number(); });
   }
   table->name = object.name;
@@ -121,13 +123,13 @@ int FilterCatalog(sqlite3_vtab_cursor* base, int, const char*, int count, sqlite
   cursor.rows.clear();
   cursor.ids.clear();
   int64_t first_id = 0;
+  // As in MySQL, a temporary table is shown only to whoever asks for it by name.
+  const schema::Object* const named = cursor.database->Find(only.value_or(""));
   for (const schema::Object& object : cursor.database->objects) {
     const bool is_table = object.type == "table" || object.type == "view";
-    const bool is_wanted = !only.has_value() || schema::IsSameName(*only, object.name);
+    const bool is_wanted = only.has_value() ? &object == named : !object.is_temporary;
     first_id += int64_t{1} << 32;
-    if (rc != SQLITE_OK || !is_table || !is_wanted || object.is_temporary ||
-        auth::IsReservedName(object.name))
-      continue;
+    if (rc != SQLITE_OK || !is_table || !is_wanted || auth::IsReservedName(object.name)) continue;
     schema::Table table;
     rc = Describe(source.connection->db(), *cursor.database, object, &table);
     source.table->add_rows(*cursor.database, object, table, &cursor.rows);

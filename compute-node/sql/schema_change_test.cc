@@ -99,6 +99,27 @@ TEST_F(SchemaChangeTest, CountersStartAndRestart) {
               StartsWith("mysql:1235"));
 }
 
+TEST_F(SchemaChangeTest, AColumnThatIsDroppedAndAddedLosesItsValues) {
+  ASSERT_EQ(Mysql("CREATE TABLE t(a INT, b INT); INSERT INTO t VALUES (1, 2)"), "");
+  EXPECT_EQ(Mysql("ALTER TABLE t DROP b, ADD b INT; SELECT * FROM t"), "1|NULL;");
+  EXPECT_EQ(Mysql("CREATE VIEW v AS SELECT * FROM t; ALTER TABLE t DROP a, ADD a INT NOT NULL, "
+                  "ADD id SERIAL; SELECT * FROM v"),
+            "NULL|0|1;");
+}
+
+TEST_F(SchemaChangeTest, GeneratedNamesOfForeignKeysFollowTheirTable) {
+  EXPECT_EQ(Mysql("CREATE TABLE t(a INT UNIQUE, b INT REFERENCES t(a)); RENAME TABLE t TO u;"
+                  "ALTER TABLE u DROP FOREIGN KEY u_ibfk_1"),
+            "");
+}
+
+TEST_F(SchemaChangeTest, ATemporaryTableCanBeAlteredAndDescribed) {
+  EXPECT_EQ(Mysql("CREATE TABLE t(z INT); CREATE TEMPORARY TABLE t(id SERIAL, a INT);"
+                  "ALTER TABLE t MODIFY a TEXT; DESCRIBE t a"),
+            "a|text|YES||NULL|;");
+  EXPECT_EQ(Mysql("DROP TEMPORARY TABLE t; DESCRIBE t"), "z|int|YES||NULL|;");
+}
+
 TEST_F(SchemaChangeTest, KeywordsCanNameColumns) {
   EXPECT_EQ(
       Mysql("CREATE TABLE t(key VARCHAR(9) PRIMARY KEY, comment TEXT); ALTER TABLE t ADD "
@@ -189,6 +210,8 @@ TEST_F(SchemaChangeTest, WithMysqlSemanticsAChangeConvertsOrRefusesTheRows) {
   EXPECT_THAT(Mysql("ALTER TABLE t ADD n TINYINT DEFAULT 300"), StartsWith("mysql:1067"));
   EXPECT_EQ(Mysql("ALTER TABLE t MODIFY d DECIMAL(5,2), ADD n INT NOT NULL"), "");
   EXPECT_EQ(Sqlite("SELECT d, n FROM t WHERE s = 'ANN'"), "1.01|0;");
+  EXPECT_EQ(Mysql("ALTER TABLE t ADD g DECIMAL(5,1) AS (d * 3), ADD h INT DEFAULT 0x10"), "");
+  EXPECT_EQ(Sqlite("SELECT g, h FROM t"), "3|16;");
 }
 
 TEST_F(SchemaChangeTest, AConcurrentTransactionCatchesUpBeforeAChange) {
