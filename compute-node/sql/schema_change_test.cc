@@ -48,7 +48,8 @@ class SchemaChangeTest : public SessionTest {
 TEST_F(SchemaChangeTest, ARebuildKeepsChildrenIndexesTriggersViewsAndTheCounter) {
   MakeFamily();
   ASSERT_EQ(Mysql("CREATE TABLE log(a INT);"
-                  "CREATE TRIGGER g AFTER INSERT ON p FOR EACH ROW INSERT INTO log VALUES (NEW.a)"),
+                  "CREATE DEFINER=`` TRIGGER g AFTER INSERT ON p FOR EACH ROW INSERT INTO log "
+                  "VALUES (NEW.a)"),
             "");
   EXPECT_EQ(Mysql("ALTER TABLE p MODIFY a BIGINT, ADD z TEXT NOT NULL FIRST"), "");
   ASSERT_EQ(Mysql("CREATE VIEW v AS SELECT id FROM p"), "");

@@ -137,7 +137,9 @@ absl::StatusOr<std::string_view> Lexer::Quoted() {
 
 absl::StatusOr<Token> Lexer::ReadName() {
   ASSIGN_OR_RETURN(const std::string_view name, Quoted());
-  if (name.empty() || name.find('\0') != std::string::npos || !IsUtf8(name)) {
+  // A server without accounts dumps DEFINER=``.
+  const bool may_be_empty = source_.substr(0, begin_).ends_with("DEFINER=");
+  if ((name.empty() && !may_be_empty) || name.find('\0') != std::string::npos || !IsUtf8(name)) {
     return Wrong("a name in backticks is empty or is not valid text");
   }
   return Make(Token::kName, name);
