@@ -37,6 +37,7 @@ class DefinitionWriter {
       cursor_.Accept("TABLE");
       return schema::ChangeSql("TRUNCATE " + Path());
     }
+    if (cursor_.Is("ALTER DATABASE SET")) return CopyRest(cursor_);  // the engine's settings
     if (cursor_.Accept("ANALYZE TABLE")) return "ANALYZE " + Path();
     if (cursor_.Is("OPTIMIZE")) cursor_.Refuse("OPTIMIZE", "use VACUUM");
     const std::string_view verb =
