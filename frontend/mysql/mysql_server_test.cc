@@ -241,8 +241,8 @@ TEST_F(MysqlServerTest, WhatTheShellsAsk) {
   EXPECT_EQ(Run("describe note"),
             "id|integer|NO|PRI|NULL|auto_increment;body|varchar(20)|NO|UNI|x|;");
   EXPECT_EQ(Run("show index from note where Non_unique = 0"),
-            "note|0|bodies|1|body|A|NULL|NULL|NULL||BTREE||;note|0|PRIMARY|1|id|A|NULL|NULL|NULL||"
-            "BTREE||;");
+            "note|0|PRIMARY|1|id|A|NULL|NULL|NULL||BTREE|||YES|NULL;"
+            "note|0|bodies|1|body|A|NULL|NULL|NULL||BTREE|||YES|NULL;");
   EXPECT_EQ(Run("select table_name from information_schema.tables where table_schema = database()"),
             "note;");
   EXPECT_EQ(
@@ -250,8 +250,11 @@ TEST_F(MysqlServerTest, WhatTheShellsAsk) {
       "id;");
   Run("CREATE VIEW bodies_of AS SELECT body FROM note");
   const Reply view = client_->Query("show create view bodies_of");
-  EXPECT_THAT(view.names, ElementsAre("View", "Create View"));
-  EXPECT_EQ(view.text(), "bodies_of|CREATE VIEW bodies_of AS SELECT body FROM note;");
+  EXPECT_THAT(view.names,
+              ElementsAre("View", "Create View", "character_set_client", "collation_connection"));
+  EXPECT_EQ(view.text(),
+            "bodies_of|CREATE VIEW `bodies_of` AS SELECT body FROM note|utf8mb4|"
+            "utf8mb4_general_ci;");
   EXPECT_EQ(Run("select @@version_comment limit 1"), "Sextant;");
   EXPECT_EQ(Run("select USER(), CONNECTION_ID() > 0"), "ann@%|1;");
   EXPECT_EQ(Run("show variables like 'autocommit'"), "autocommit|ON;");
