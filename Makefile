@@ -11,7 +11,7 @@ export ASAN_OPTIONS ?= detect_container_overflow=0
 export TSAN_OPTIONS ?= ignore_noninstrumented_modules=1
 
 .DEFAULT_GOAL := help
-.PHONY: help setup build demo test test-compat lint-new bench bench-full bench-memory bench-micro fuzz lint format docs image compose-test package package-test clean
+.PHONY: help setup build demo test test-compat test-frameworks lint-new bench bench-full bench-memory bench-micro fuzz lint format docs image compose-test package package-test clean
 
 help: ## Shows this list
 	@sed -nE 's/^([a-z-]+):.*## (.*)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 22
@@ -33,6 +33,11 @@ test-compat: ## Tests against real outside programs (tests/compat), which it ins
 	@deploy/install-deps.sh --compat
 	@$(MAKE) --no-print-directory build TARGETS="sextant sextant-storage-node sextant-compute-node sextant-edge-node"
 	@tests/compat/run.py $(BUILD)/bin
+
+test-frameworks: ## Runs the first hour with all nine frameworks, also through an edge and across a failover
+	@deploy/install-deps.sh --frameworks
+	@$(MAKE) --no-print-directory build TARGETS="sextant sextant-storage-node sextant-compute-node sextant-edge-node"
+	@FRAMEWORKS=all SEXTANT_BIN_DIR=$(BUILD)/bin tests/compat/frameworks_test.py
 
 BENCH_TARGETS := sextant sextant-storage-node sextant-compute-node sextant-bench-floor sextant-bench-cluster sextant-bench-sql
 BENCH_OPTIONS = --build $(BUILD) $(if $(ROUNDS),--rounds $(ROUNDS)) $(if $(ONLY),--only $(ONLY))

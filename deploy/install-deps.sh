@@ -5,6 +5,7 @@
 #   deploy/install-deps.sh --runtime   only the libraries that the finished binaries load
 #   deploy/install-deps.sh --peers     what `make bench-full` compares with on top of everything; no service is started
 #   deploy/install-deps.sh --compat    what `make test-compat` runs on top of everything; no service is started
+#   deploy/install-deps.sh --frameworks  the same for `make test-frameworks`
 #   deploy/install-deps.sh --fuzz      what `make fuzz` needs on top of everything (clang, libFuzzer)
 #   deploy/install-deps.sh --list      prints the package names, installs nothing
 #
@@ -26,7 +27,9 @@ testing=(libgtest-dev libgmock-dev libboost-context-dev libbenchmark-dev sqlite3
   python3-pymysql mariadb-client-core sysbench) # what examples/ need; Go and npm are left out, for their size
 fuzzing=(clang-14 libclang-rt-14-dev)
 # The outside programs that tests/compat starts.
-compat=(haproxy)
+compat=(haproxy
+  mariadb-server-core mariadb-client python3-django python3-mysqldb python3-alembic ruby-activerecord ruby-mysql2)
+frameworks=(php-cli php-mysql php-laravel-framework php-doctrine-dbal default-jdk-headless libmariadb-java)
 # The databases that bench/peers starts by itself, in folders of its own.
 peers=(postgresql-15 libpq-dev mariadb-server-core mariadb-client-core etcd-server etcd-client gnuplot-nox)
 runtime=(
@@ -43,8 +46,9 @@ case "${1:-}" in
   --fuzz) packages+=("${fuzzing[@]}") ;;
   --peers) packages+=("${peers[@]}") ;;
   --compat) packages+=("${compat[@]}") ;;
+  --frameworks) packages+=("${compat[@]}" "${frameworks[@]}") ;;
   --list) printf '%s\n' "${packages[@]}"; exit 0 ;;
-  *) echo "usage: $0 [--runtime | --fuzz | --peers | --compat | --list]" >&2; exit 2 ;;
+  *) echo "usage: $0 [--runtime | --fuzz | --peers | --compat | --frameworks | --list]" >&2; exit 2 ;;
 esac
 
 fail() { echo "install-deps: $*" >&2; exit 1; }

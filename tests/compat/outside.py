@@ -57,11 +57,11 @@ def conda_forge(package: str, version: str, program: str) -> pathlib.Path:
     return prefix / "bin" / program
 
 
-def node(script: str) -> list[str]:
-    """The command that runs a script of this folder, which may import the packages of package.json."""
-    program = _find("node", "install Node.js")
-    prefix = FOLDER / "npm"
-    wanted = (support.HERE / "package.json").read_text()
+def npm_packages(folder: pathlib.Path) -> pathlib.Path:
+    """A folder node_modules with the packages of the package.json in `folder`."""
+    _find("node", "install Node.js")
+    prefix = FOLDER / f"npm-{folder.name}"
+    wanted = (folder / "package.json").read_text()
     done = prefix / "installed"
     with _locked(prefix.name):
         if not done.exists() or done.read_text() != wanted:
@@ -71,8 +71,14 @@ def node(script: str) -> list[str]:
             _install(npm, "install", "--prefix", prefix, "--ignore-scripts", "--no-audit", "--no-fund",
                      "--prefer-offline", "--loglevel=error")
             done.write_text(wanted)
-        # Node looks for packages beside the script.
-        link = prefix / script
+    return prefix / "node_modules"
+
+
+def node(script: str) -> list[str]:
+    """The command that runs a script of this folder, which may import the packages of package.json."""
+    # Node looks for packages beside the script.
+    link = npm_packages(support.HERE).parent / script
+    with _locked(link.parent.name):
         link.unlink(missing_ok=True)
         link.symlink_to(support.HERE / script)
-    return [program, "--preserve-symlinks-main", str(link)]
+    return ["node", "--preserve-symlinks-main", str(link)]

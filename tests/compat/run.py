@@ -14,8 +14,7 @@ FILES_AT_A_TIME = 3
 
 def passes(file: pathlib.Path) -> bool:
     start = time.monotonic()
-    result = subprocess.run([sys.executable, file], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                            check=False)
+    result = subprocess.run([file], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
     print(f"--- {file.name}: {time.monotonic() - start:.0f} s\n{result.stdout}", flush=True)
     return result.returncode == 0
 

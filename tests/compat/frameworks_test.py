@@ -1,0 +1,105 @@
+#!/usr/bin/env python3
+"""The first hour with each framework: the programs in frameworks/, each on a new cluster with its preset.
+
+Three of them run at the writer. With FRAMEWORKS=all, all do, and then again through an edge, where the writer is killed
+at their step "failover".
+"""
+
+import os
+import shlex
+import shutil
+import unittest
+
+import mysql_servers
+import outside
+import support
+
+ALL = os.environ.get("FRAMEWORKS") == "all"
+not_in_ci = unittest.skipUnless(ALL, "runs in `make test-frameworks`")
+# Debian's packages are for this one.
+PYTHON = "/usr/bin/python3"
+
+
+class AtTheWriterTest(unittest.TestCase):
+    def setUp(self):
+        self.sandbox = support.Sandbox(self.addCleanup)
+        # Some programs write migrations beside themselves.
+        self.folder = shutil.copytree(support.HERE / "frameworks", self.sandbox.folder / "frameworks")
+
+    def start(self, preset):
+        """The addresses by protocol, and the shell command of the step "failover"."""
+        if not mysql_servers.AGAINST_MYSQL:
+            return self.sandbox.cluster("--readers", 0, "--preset", preset).node("writer"), "true"
+        if preset != "mysql":
+            self.skipTest("MySQL has no such protocol")
+        return {"mysql": mysql_servers.mysql(self.sandbox)}, "true"
+
+    def hour(self, *command, preset="mysql", folder="."):
+        addresses, failover = self.start(preset)
+        url = f"mysql://root@{addresses['mysql']}/main" if preset == "mysql" else f"http://{addresses['http']}"
+        support.run("env", "--chdir", self.folder / folder, *command, env={"DATABASE_URL": url, "FAILOVER": failover})
+
+    def node_hour(self, script, preset="mysql"):
+        (self.folder / "node_modules").symlink_to(outside.npm_packages(support.HERE / "frameworks"))
+        self.hour("node", "--test-reporter=spec", script, preset=preset)
+
+    def jdbc_hour(self, *options):
+        self.hour(outside.debian("java"), "-cp", "/usr/share/java/mariadb-java-client.jar", "JdbcHour.java", *options)
+
+    def test_django(self):
+        self.hour(PYTHON, "hour.py", folder="django_site")
+
+    def test_rails(self):
+        self.hour(outside.debian("ruby"), "rails_hour.rb")
+
+    def test_sqlalchemy(self):
+        self.hour(PYTHON, "sqlalchemy_hour.py")
+
+    @not_in_ci
+    def test_laravel(self):
+        self.hour(outside.debian("php"), "laravel_hour.php")
+
+    @not_in_ci
+    def test_sequelize(self):
+        self.node_hour("sequelize_hour.js")
+
+    @not_in_ci
+    def test_typeorm(self):
+        self.node_hour("typeorm_hour.js")
+
+    @not_in_ci
+    def test_knex(self):
+        self.node_hour("knex_hour.js")
+
+    @not_in_ci
+    def test_drizzle(self):
+        self.node_hour("drizzle_hour.js")
+
+    @not_in_ci
+    def test_drizzle_with_libsql(self):
+        self.node_hour("drizzle_hour.js", preset="libsql")
+
+    @not_in_ci
+    def test_jdbc(self):
+        self.jdbc_hour()
+
+    @not_in_ci
+    def test_jdbc_with_prepared_statements(self):
+        self.jdbc_hour("useServerPrepStmts=true")
+
+
+@not_in_ci
+@unittest.skipIf(mysql_servers.AGAINST_MYSQL, "MySQL has no edge")
+class ThroughAnEdgeTest(AtTheWriterTest):
+    def start(self, preset):
+        cluster = self.sandbox.cluster("--readers", 1, "--preset", preset)
+        nodes = ",".join(cluster.node(name)["listen"] for name in ("writer", "reader-1"))
+        edge = {protocol: support.free_address() for protocol in ("mysql", "http")}
+        self.sandbox.server(support.BIN / "sextant-edge-node", "--mysql-listen", edge["mysql"], "--http-listen",
+                            edge["http"], "--region", f"here={nodes}", address=edge["mysql"])
+        kill = [support.BIN / "sextant", "cluster", "kill", "writer", "--dir", cluster.folder]
+        return edge, shlex.join(map(str, kill))
+
+
+if __name__ == "__main__":
+    support.main()

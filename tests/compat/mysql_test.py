@@ -1,0 +1,104 @@
+#!/usr/bin/python3
+"""Sextant with `--preset mysql` against a real MariaDB: the case files, random statements, and dumps in and out.
+
+SEEDS=FIRST-LAST chooses other random runs.
+"""
+
+import contextlib
+import os
+import re
+import subprocess
+import unittest
+
+import mysql_servers
+import support
+from differential import cases, compare
+from differential.answers import Session
+
+PAGE = support.ROOT / "docs" / "reference" / "mysql.md"
+
+
+def setUpModule():
+    global SEXTANT, MARIADB
+    sandbox = support.Sandbox(unittest.addModuleCleanup)
+    SEXTANT, MARIADB = mysql_servers.sextant(sandbox), mysql_servers.mariadb(sandbox)
+
+
+class DifferentialTest(unittest.TestCase):
+    def setUp(self):
+        self.comparison = compare.Comparison(SEXTANT, MARIADB, mysql_servers.AGAINST_MYSQL)
+
+    def assert_none(self, mismatches):
+        if text := "\n".join(mismatches):
+            self.fail("\n" + text)
+
+    def test_cases(self):
+        for file in sorted(cases.HERE.glob("*.cases")):
+            for name, statements in cases.read(file).items():
+                with self.subTest(f"{file.name}: {name}"):
+                    self.assert_none(self.comparison.of_case(statements))
+
+    def test_random_statements(self):
+        first, last = map(int, os.environ.get("SEEDS", "1-20").split("-"))
+        for seed in range(first, last + 1):
+            with self.subTest(seed=seed):
+                self.assert_none(self.comparison.of_seed(seed))
+        refusals = self.comparison.refusals
+        self.assertLess(len(refusals), (last - first + 1) * compare.STATEMENTS_PER_SEED / 50, "\n".join(refusals))
+
+    def test_the_page_lists_the_differences(self):
+        section = re.search(r"^## Differences without an error\n(.*?)^#", PAGE.read_text(), re.MULTILINE | re.DOTALL)
+        self.assertEqual(re.findall(r"^- (.*)", section[1], re.MULTILINE),
+                         list(cases.read(cases.HERE / "differences.cases")))
+
+
+@unittest.skipIf(mysql_servers.AGAINST_MYSQL, "MySQL and MariaDB do not load each other's dumps")
+class DumpTest(unittest.TestCase):
+    """Dumps are bytes: a BLOB is written as it is."""
+
+    maxDiff = None
+    TABLES = ["book", "branch", "history", "lent", "loan", "member"]
+    # These show that the defaults, counters, keys and triggers came along.
+    PROBES = ["INSERT INTO member (branch_id, name, changed) VALUES (1, 'new', '2026-01-01')",
+              "INSERT INTO book (name) VALUES ('new')", "INSERT INTO loan VALUES (100, 2, '2026-02-03')",
+              "DELETE FROM loan WHERE book_id = 0", "DELETE FROM book WHERE id = 1",
+              "UPDATE member SET login = 'ann' WHERE id = 101", "UPDATE book SET kind = 'none'"]
+
+    def pipe(self, program, address, *options, script=b""):
+        result = subprocess.run([*mysql_servers.client(program, address), *options], input=script, capture_output=True,
+                                timeout=support.DEADLINE_SECONDS, check=False)
+        self.assertEqual((result.returncode, result.stderr.decode(errors="replace")), (0, ""))
+        return result.stdout
+
+    def load(self, address, script):
+        with contextlib.closing(Session(address)) as session:
+            session.drop_everything()
+        self.pipe("mariadb", address, script=script)
+
+    def answers(self, address):
+        queries = [f"SELECT * FROM {table}" for table in self.TABLES]
+        with contextlib.closing(Session(address)) as session:
+            return [(sql, session.ask(sql).line) for sql in queries + self.PROBES + queries]
+
+    def copy(self, source, target, *options):
+        self.load(source, (cases.HERE / "library.sql").read_bytes())
+        self.load(target, self.pipe("mariadb-dump", source, *options))
+        self.assertEqual(self.answers(target), self.answers(source))
+
+    def test_a_dump_of_mariadb_loads(self):
+        self.copy(MARIADB, SEXTANT)
+
+    def test_a_dump_of_sextant_loads_into_mariadb(self):
+        self.copy(SEXTANT, MARIADB)
+
+    def test_a_dump_of_sextant_loads_into_sextant(self):
+        self.load(SEXTANT, (cases.HERE / "library.sql").read_bytes())
+        dump = self.pipe("mariadb-dump", SEXTANT, "--single-transaction", "--hex-blob", "--routines", "--events",
+                         "--complete-insert", "--order-by-primary")
+        expected = self.answers(SEXTANT)
+        self.load(SEXTANT, dump)
+        self.assertEqual(self.answers(SEXTANT), expected)
+
+
+if __name__ == "__main__":
+    support.main()
