@@ -20,6 +20,9 @@ add_subdirectory(sql)
 add_subdirectory(run)
 add_subdirectory(channel)
 add_subdirectory(rpc)
+if(NOT SEXTANT_CLIENT_ONLY)
+  add_subdirectory(schema)
+endif()
 
 sextant_test(common_test WHOLE
              SOURCES base/check_test.cc base/coding_test.cc base/crc32c_test.cc base/histogram_test.cc base/host_port_test.cc

@@ -28,6 +28,7 @@ struct SettingInfo {
 inline constexpr SettingInfo kDatabaseSettings[] = {
     {"concurrent_transactions", &DatabaseSettings::concurrent_transactions},
     {"foreign_keys", &DatabaseSettings::foreign_keys},
+    {"mysql_semantics", &DatabaseSettings::mysql_semantics},
 };
 
 // Schema tools skip the tables whose names begin with sqlite_, and SQLite refuses to drop them.

@@ -8,8 +8,10 @@
 #include "common/base/text.h"
 #include "common/sql/sqlite_message.h"
 #include "common/sqlite/builtin_functions.h"
+#include "common/sqlite/column_functions.h"
 #include "common/sqlite/date_functions.h"
 #include "common/sqlite/function_values.h"
+#include "common/sqlite/mysql_functions.h"
 #include "common/sqlite/regexp.h"
 
 namespace sextant::sql {
@@ -294,6 +296,8 @@ void DefineNewerFunctions(sqlite3* db) {
   DefineIif(db);
   functions::ExtendDateFunctions(db);
   functions::DefineRegexp(db);
+  DefineMysqlFunctions(db);
+  DefineColumnFunctions(db);
 }
 
 std::string ExplainMissingFunction(std::string_view sqlite_error) {

@@ -12,10 +12,12 @@
 #include "common/sql/statement_kind.h"
 #include "common/sqlite/newer_functions.h"
 #include "common/sqlite/page_one.h"
+#include "compute-node/sql/catalog_tables.h"
 #include "compute-node/sql/crash_book.h"
 #include "compute-node/sql/pragma_policy.h"
 #include "compute-node/sql/sql_budget.h"
 #include "compute-node/sql/sql_error.h"
+#include "frontend/dialect/database_translator.h"
 
 namespace sextant::sql {
 namespace {
@@ -102,6 +104,7 @@ std::unique_ptr<Connection> Connection::Adopt(sqlite3* db, std::unique_ptr<Sessi
 }
 
 Connection::~Connection() {
+  translator_.reset();
   statements_.reset();
   owned_file_.reset();  // it may hold statements of its own
   // _v2 would leave a zombie behind where a statement is still open: that would be a bug of ours.
@@ -126,6 +129,8 @@ void Connection::SetUp(const ConnectionOptions& options) {
   statements_ =
       std::make_unique<StatementCache>(db_, options.cached_statements, options.max_sql_bytes);
   DefineChanges();
+  write_watch_ = std::make_unique<WriteWatch>(db_);
+  DefineCatalogTables(*this);
   sqlite3_set_authorizer(db_, &Connection::Authorize, this);
   sqlite3_progress_handler(db_, kStepsPerTick, &Connection::Progress, this);
 }
@@ -160,7 +165,9 @@ int Connection::RefreshFacts(AsOf as_of) {
   const Lsn position = file_->position();
   rc = ReadSchemaFacts(*this, &facts_);
   file_->SetPosition(position);
-  if (!has_own_foreign_keys_) {
+  if (!has_own_foreign_keys_ && foreign_key_override_.has_value()) {
+    own_foreign_keys_ = settings().foreign_keys;
+  } else if (!has_own_foreign_keys_) {
     sqlite3_db_config(db_, SQLITE_DBCONFIG_ENABLE_FKEY, settings().foreign_keys ? 1 : 0, nullptr);
   }
   return rc;
@@ -183,6 +190,24 @@ void Connection::SetWrites(const Writes& writes) {
 void Connection::NoteRun(sqlite3_stmt* stmt) {
   if (changes_when_set_ == 0 || sqlite3_stmt_readonly(stmt) != 0) return;
   if (Classify(sqlite3_sql(stmt)).changes_rows()) changes_when_set_ = 0;
+}
+
+mysql::DatabaseTranslator& Connection::translator() {
+  if (translator_ == nullptr) translator_ = std::make_unique<mysql::DatabaseTranslator>(db_);
+  return *translator_;
+}
+
+std::optional<bool> Connection::OverrideForeignKeys(std::optional<bool> checks) {
+  const std::optional<bool> before = std::exchange(foreign_key_override_, checks);
+  if (!checks.has_value()) {
+    checks = std::exchange(own_foreign_keys_, std::nullopt);
+  } else if (!own_foreign_keys_.has_value()) {
+    int is_on = 0;
+    sqlite3_db_config(db_, SQLITE_DBCONFIG_ENABLE_FKEY, -1, &is_on);
+    own_foreign_keys_ = is_on != 0;
+  }
+  if (checks) sqlite3_db_config(db_, SQLITE_DBCONFIG_ENABLE_FKEY, *checks ? 1 : 0, nullptr);
+  return before;
 }
 
 // SQLite's own functions cannot be set.

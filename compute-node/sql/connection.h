@@ -24,6 +24,11 @@
 #include "compute-node/sql/schema_facts.h"
 #include "compute-node/sql/statement_cache.h"
 #include "compute-node/sql/volume_file.h"
+#include "compute-node/sql/write_watch.h"
+
+namespace sextant::mysql {
+class DatabaseTranslator;
+}  // namespace sextant::mysql
 
 namespace sextant::sql {
 
@@ -58,6 +63,8 @@ class Connection {
   const ConnectionOptions& options() const { return options_; }
   SessionFile& file() const { return *file_; }
   StatementCache& statements() { return *statements_; }
+  WriteWatch& write_watch() { return *write_watch_; }
+  mysql::DatabaseTranslator& translator();
   // Null unless the database is a volume. Only a volume has settings and concurrent transactions.
   VolumeFile* volume_file() const { return volume_file_; }
   ChangedRows& changed_rows() { return changed_rows_; }
@@ -94,6 +101,10 @@ class Connection {
   void SetWrites(const Writes& writes);
   // After each statement: those that write rows set changes(), be it to none.
   void NoteRun(sqlite3_stmt* stmt);
+
+  // Checks foreign keys or not, also inside a transaction, until it is called with nullopt.
+  // Returns the override that was in force.
+  std::optional<bool> OverrideForeignKeys(std::optional<bool> checks);
 
   // Whether the requests of its user may touch the table of users (common/auth/user_table.h).
   void SetSeesUsers(bool sees_users) { statements_->guard().SetManagesUsers(sees_users); }
@@ -139,6 +150,8 @@ class Connection {
   std::unique_ptr<SessionFile> owned_file_;  // where SQLite does not own it
   VolumeFile* volume_file_ = nullptr;
   std::unique_ptr<StatementCache> statements_;
+  std::unique_ptr<WriteWatch> write_watch_;
+  std::unique_ptr<mysql::DatabaseTranslator> translator_;  // made when it is first needed
   ChangedRows changed_rows_;
   RowIds row_ids_{this};
   SchemaFacts facts_;
@@ -155,6 +168,8 @@ class Connection {
   int64_t others_changes_ = 0;    // of SQLite's total_changes(): not its user's
   int64_t total_when_set_ = 0;    // SQLite's total_changes() at SetWrites
   int64_t changes_when_set_ = 0;  // changes() until a statement sets it
+  std::optional<bool> foreign_key_override_;
+  std::optional<bool> own_foreign_keys_;  // while they are overridden
   bool is_tainted_ = false;
   bool is_in_past_ = false;
 };

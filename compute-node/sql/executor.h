@@ -22,6 +22,7 @@
 #include "compute-node/sql/contention_watch.h"
 #include "compute-node/sql/coordinator.h"
 #include "compute-node/sql/engine.h"
+#include "compute-node/sql/named_locks.h"
 #include "compute-node/sql/session.h"
 #include "compute-node/sql/statement_watch.h"
 #include "compute-node/volume/write_lock.h"
@@ -92,6 +93,7 @@ class SqlExecutor {
   // --- for sessions
   run::WorkerPool& pool() { return *pool_; }
   compute::WriteLock& write_lock() { return *write_lock_; }
+  NamedLocks& named_locks() { return named_locks_; }
   SqlEngine& engine() { return *engine_; }
   TransactionCoordinator& coordinator() { return coordinator_; }
   ContentionWatch& contention() {
@@ -124,6 +126,7 @@ class SqlExecutor {
   SqlEngine* const engine_;
   compute::WriteLock* const write_lock_;
   const SqlOptions options_;
+  NamedLocks named_locks_;
   TransactionCoordinator coordinator_;
   ContentionWatch own_contention_;
   std::unique_ptr<run::WorkerPool> pool_;

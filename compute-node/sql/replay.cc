@@ -35,10 +35,13 @@ int RunAgain(Connection& connection, RecordedStatement& recorded, bool* is_same,
   RecordedRun run(&connection, &recorded, /*may_skip=*/recorded.reads.has_value());
   if (stmt != nullptr) {
     connection.row_ids().Begin(&recorded.ids, {});
+    const std::optional<MysqlMode>& mysql = recorded.statement.mysql;
+    if (mysql.has_value()) connection.write_watch().Begin(stmt, *mysql);
     running(stmt);
     while (run.rows() < recorded.max_rows && connection.Step(stmt) == SQLITE_ROW) run.AddRow(stmt);
     running(nullptr);
     rc = sqlite3_reset(stmt);
+    if (mysql.has_value()) connection.write_watch().End();
     connection.row_ids().End();
     connection.NoteRun(stmt);
   }
@@ -57,7 +60,11 @@ ReplayResult Replay(Connection& connection, TransactionRecord& record,
   for (RecordedStatement& recorded : record.statements()) {
     if (IsUnaffected(connection, recorded, schema_version)) continue;
     bool is_same = false;
+    const std::optional<MysqlMode>& mysql = recorded.statement.mysql;
+    const std::optional<bool> outer =
+        connection.OverrideForeignKeys(mysql.has_value() ? mysql->foreign_keys : std::nullopt);
     const int rc = RunAgain(connection, recorded, &is_same, running);
+    connection.OverrideForeignKeys(outer);
     if (!IsRepeatable(rc)) return {.sqlite_code = rc};
     // The same error may end the transaction now, if a new trigger says RAISE(ROLLBACK).
     if (!is_same || !connection.in_transaction()) return {.changed = &recorded};

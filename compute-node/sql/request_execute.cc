@@ -47,6 +47,10 @@ Task<bool> RequestRun::RunStatement(const Statement& statement) {
     co_return has_begun;
   }
   if (statement.kind.verb == Verb::kPragma) {
+    if (std::optional<LockCall> call = LockCall::From(statement)) {
+      const bool has_run = co_await RunLockCall(*std::move(call));
+      co_return has_run;
+    }
     const std::optional<TimeLimitPragma> pragma = TakeTimeLimitPragma(&text);
     if (pragma.has_value() && IsBlankSql(text)) {
       results_.BeginStatement();
@@ -67,6 +71,10 @@ Task<bool> RequestRun::RunStatement(const Statement& statement) {
     const bool may_run = co_await PrepareRecorded(statement);
     if (!may_run) co_return false;
   }
+  if (auto change = schema::Change::Take(&text); change.has_value() && IsBlankSql(text)) {
+    const bool has_run = co_await RunChange(&*change, statement.is_only_described);
+    co_return has_run;
+  }
   PreparedStatement prepared;
   const int rc = connection().statements().Prepare(statement.sql, &prepared);
   if (rc == SQLITE_MISUSE) {
@@ -78,6 +86,7 @@ Task<bool> RequestRun::RunStatement(const Statement& statement) {
     co_return FailToPrepare(rc);
   }
   results_.BeginStatement();
+  results_.SetNamesTables(statement.mysql.has_value());
   if (prepared.get() == nullptr) co_return true;  // comments only
   if (statement.is_only_described) {
     results_.Describe(prepared);
@@ -166,8 +175,7 @@ bool RequestRun::RefusesUser(auth::Permission deed) {
   return !may.ok() && !Fail(ErrorFromStatus(may, /*is_retriable=*/false));
 }
 
-bool RequestRun::RefusesWrite(sqlite3_stmt* stmt) {
-  if (!IsWrite(stmt)) return false;
+bool RequestRun::RefusesWriting() {
   if (RefusesUser(auth::Permission::kWriteRows)) return true;
   if (is_in_past_ || session_.is_in_past())
     return !Fail(Invalid("the past cannot be written: leave as_of out"));
@@ -215,7 +223,7 @@ Task<bool> RequestRun::Execute(PreparedStatement& statement, Shown shown, const 
   if (is_stopped) co_return FailCancelled();
   backoff_.Reset();
   connection().file().TakeError().IgnoreError();  // of an earlier statement
-  if (RefusesWrite(stmt)) co_return false;
+  if (IsWrite(stmt) && RefusesWriting()) co_return false;
   // Statements that are each too small to be stopped add up in a transaction or a temporary table.
   const bool adds_up =
       IsWrite(stmt) && (connection().in_transaction() || connection().is_tainted());
@@ -254,9 +262,12 @@ Task<RequestRun::Next> RequestRun::RunOnce(Attempt& attempt, Shown shown, Instan
   BeginAttempt(attempt);
   const Instant begin = run::Now();
   if (control == Control::kNone) session_.SetRunning(stmt, TimeLimit());
+  const bool is_mysql = attempt.source != nullptr && attempt.source->mysql.has_value();
+  if (is_mysql) connection().write_watch().Begin(stmt, *attempt.source->mysql);
   const bool stepped = co_await StepToEnd(attempt);
   session_.SetRunning(nullptr);
   int rc = sqlite3_reset(stmt);
+  if (is_mysql) connection().write_watch().End();
   NoteTime(attempt, rc, /*is_done=*/stepped && rc == SQLITE_OK, asked, begin);
   connection().NoteRun(stmt);
   const bool is_too_large = connection().TakeIsOverWorkLimit();
@@ -277,6 +288,7 @@ Task<RequestRun::Next> RequestRun::RunOnce(Attempt& attempt, Shown shown, Instan
     if (shown == Shown::kYes) {
       results_.EndStatement(stmt, has_changed ? sqlite3_changes64(db()) : 0,
                             sqlite3_last_insert_rowid(db()), connection().TakeWarning());
+      if (is_mysql) results_.SetReport(connection().write_watch().Report());
     }
     co_return Next::kDone;
   }

@@ -76,6 +76,10 @@ class Session : public std::enable_shared_from_this<Session> {
   // Lets the write ticket go unless a write transaction is open: right after its commit is
   // appended, before it is durable, so that commits follow each other closely.
   void ReleaseWriteLockIfDone();
+  // While it is set, ReleaseWriteLockIfDone keeps the lock.
+  void SetKeepsWriteLock(bool keeps) { keeps_write_lock_ = keeps; }
+  bool has_named_locks() const { return has_named_locks_; }
+  void SetHasNamedLocks(bool has_any) { has_named_locks_ = has_any; }
   OpenTransaction& transaction() { return transaction_; }
   // The transaction's name at the coordinator, which it joins if it has not.
   TransactionId Join();
@@ -138,6 +142,8 @@ class Session : public std::enable_shared_from_this<Session> {
   Connection::Writes writes_;               // of the last connection, for the next; as
   Lsn position_;
   compute::WriteLock::Guard write_guard_;
+  bool keeps_write_lock_ = false;
+  bool has_named_locks_ = false;
   OpenTransaction transaction_;
   std::atomic<bool> is_concurrent_{false};  // transaction_, as the last request left it
   bool runs_here_ = false;

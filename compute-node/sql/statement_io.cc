@@ -7,6 +7,7 @@
 #include "common/base/byte_size.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/schema/column_type.h"
 
 namespace sextant::sql {
 namespace {
@@ -82,6 +83,21 @@ Value ReadColumn(sqlite3_stmt* stmt, int column) {
     default:
       return std::monostate{};
   }
+}
+
+void NameOrigin(sqlite3_stmt* stmt, int index, Column* column) {
+  const char* const table = sqlite3_column_table_name(stmt, index);
+  const char* const origin = sqlite3_column_origin_name(stmt, index);
+  if (table == nullptr || origin == nullptr) return;
+  column->table = table;
+  if (column->name != origin) column->origin = origin;
+  if (column->declared_type != "INTEGER") return;
+  // An AUTO_INCREMENT column has this type in SQLite, whatever MySQL's was.
+  const char* collation = nullptr;
+  int is_counter = 0;
+  sqlite3_table_column_metadata(sqlite3_db_handle(stmt), sqlite3_column_database_name(stmt, index),
+                                table, origin, nullptr, &collation, nullptr, nullptr, &is_counter);
+  if (is_counter != 0) column->declared_type = schema::CounterType(collation);
 }
 
 size_t SizeOf(const Value& value) {
@@ -162,9 +178,11 @@ void ResultBuilder::DescribeColumns(sqlite3_stmt* stmt) {
   result.columns.reserve(count);
   for (int i = 0; i < count; ++i) {
     const char* name = sqlite3_column_name(stmt, i);
-    const char* type = sqlite3_column_decltype(stmt, i);
+    const bool is_typed = std::ssize(expression_types_) == count && !expression_types_[i].empty();
+    const char* type = is_typed ? expression_types_[i].c_str() : sqlite3_column_decltype(stmt, i);
     result.columns.push_back(
         {TypedColumnName(name != nullptr ? name : ""), type != nullptr ? type : ""});
+    if (names_tables_) NameOrigin(stmt, i, &result.columns.back());
   }
 }
 
@@ -182,7 +200,7 @@ void ResultBuilder::EndStatement(sqlite3_stmt* stmt, int64_t changes, int64_t la
   if (!is_described_) DescribeColumns(stmt);
   results_.back().changes = changes;
   results_.back().last_insert_rowid = last_insert_rowid;
-  results_.back().warning = warning;
+  results_.back().warning = warning.empty() ? translation_warning_ : warning;
 }
 
 void ResultBuilder::Describe(const PreparedStatement& prepared) {

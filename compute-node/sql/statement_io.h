@@ -3,6 +3,8 @@
 
 #include <sqlite3.h>
 
+#include <span>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -27,11 +29,20 @@ Row ReadRow(sqlite3_stmt* stmt);
 class ResultBuilder {
  public:
   void BeginStatement();
+  // Whether columns name their table from now on.
+  void SetNamesTables(bool names_tables) { names_tables_ = names_tables; }
   // The row that `stmt` stands on.
   void AddRow(sqlite3_stmt* stmt);
   // The statement is done; says what it changed.
   void EndStatement(sqlite3_stmt* stmt, int64_t changes, int64_t last_insert_rowid,
                     std::string_view warning = {});
+  // The types of expression columns and a warning, for the statements from now on. Both must live
+  // until they are replaced.
+  void SetTranslation(std::span<const std::string> types, std::string_view warning) {
+    expression_types_ = types;
+    translation_warning_ = warning;
+  }
+  void SetReport(const WriteReport& report) { results_.back().report = report; }
   // The statement is not run, but told of.
   void Describe(const PreparedStatement& prepared);
   // Forgets what the statement under way has given: it is run again.
@@ -55,6 +66,9 @@ class ResultBuilder {
 
   std::vector<StatementResult> results_;
   bool is_described_ = false;
+  bool names_tables_ = false;
+  std::span<const std::string> expression_types_;
+  std::string_view translation_warning_;
   size_t rows_ = 0;
   size_t bytes_ = 0;
 };

@@ -111,6 +111,14 @@ ResultDigest RecordedRun::Finish(sqlite3_stmt* stmt, int rc) {
     AddInteger(sqlite3_total_changes64(db) != changes_before_ ? sqlite3_changes64(db) : 0);
     AddInteger(sqlite3_last_insert_rowid(db));
   }
+  if (rc == SQLITE_OK && stmt != nullptr && recorded_.statement.mysql.has_value()) {
+    const WriteReport report = connection_.write_watch().Report();
+    for (const int64_t number :
+         {report.updated, report.unchanged, report.replaced, report.generated_id, report.last_id,
+          report.named_id.value_or(0)}) {
+      AddInteger(number);
+    }
+  }
   // A virtual table may answer from its own memory, and a pragma_* table from page one.
   const SchemaFacts& facts = connection_.facts();
   const uint32_t version = connection_.volume_file()->schema_version();

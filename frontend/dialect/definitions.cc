@@ -1,181 +1,262 @@
-// See expressions.h: what only definitions of tables have.
-#include <algorithm>
-#include <iterator>
-#include <optional>
+// See definitions.h. Here only tokens and expressions are translated. The clauses are read by the
+// compute node, which has the schema (common/schema/change.h).
+#include "frontend/dialect/definitions.h"
+
+#include <string>
 #include <utility>
 
-#include "common/base/status.h"
 #include "common/base/text.h"
-#include "frontend/dialect/expressions.h"
+#include "common/schema/change.h"
+#include "frontend/dialect/parser.h"
+#include "frontend/dialect/printer.h"
 
 namespace sextant::mysql {
 namespace {
 
-// What says nothing to SQLite, with as many words or values after it; an "=" does not count.
-struct Attribute {
-  std::string_view name;
-  size_t values = 0;
-};
-constexpr Attribute kColumnAttributes[] = {
-    {"UNSIGNED"}, {"SIGNED"}, {"ZEROFILL"}, {"CHARSET", 1}, {"COMMENT", 1}};
-constexpr Attribute kTableOptions[] = {{"ENGINE", 1},
-                                       {"DEFAULT"},
-                                       {"CHARSET", 1},
-                                       {"CHARACTER"},
-                                       {"SET", 1},
-                                       {"COLLATE", 1},
-                                       {"COMMENT", 1},
-                                       {"AUTO_INCREMENT", 1},
-                                       {"ROW_FORMAT", 1},
-                                       {"KEY_BLOCK_SIZE", 1},
-                                       {"CHECKSUM", 1},
-                                       {"PACK_KEYS", 1},
-                                       {"STATS_PERSISTENT", 1}};
-
-using At = Tokens::const_iterator;
-
-// Behind the parenthesis that closes the one at `open`, or `end`.
-At SkipParentheses(At open, At end) {
-  int depth = 0;
-  do {
-    depth += open->IsSymbol("(") ? 1 : open->IsSymbol(")") ? -1 : 0;
-  } while (++open < end && depth > 0);
-  return open;
-}
-
-template <size_t kSize>
-const Attribute* FindAttribute(const Token& token, const Attribute (&attributes)[kSize]) {
-  const auto* const found = std::find_if(std::begin(attributes), std::end(attributes),
-                                         [&](auto& attribute) { return token.Is(attribute.name); });
-  return found != std::end(attributes) ? found : nullptr;
-}
-
-bool IsUtf8Collation(const Token& token) {
-  return Upper(token.text).starts_with("UTF8") || Upper(token.text) == "BINARY";
-}
-
-// One definition between the commas of CREATE TABLE (...), or what ALTER TABLE adds.
-absl::Status CopyDefinition(At at, At end, Tokens* out) {
-  const auto is = [&](At token, std::string_view word) { return token < end && token->Is(word); };
-  // UNIQUE KEY name (columns)
-  if (is(at, "UNIQUE") && (is(at + 1, "KEY") || is(at + 1, "INDEX"))) {
-    out->push_back(*at);
-    at += 2;
-    if (at < end && at->IsName()) ++at;
-  }
-  const bool is_index = (is(at, "KEY") || is(at, "INDEX")) && at + 3 < end && at[1].IsName() &&
-                        at[2].IsSymbol("(") && at[3].text.find_first_of("0123456789") != 0;
-  if (is_index || is(at, "FULLTEXT") || is(at, "SPATIAL")) {
-    return absl::UnimplementedError(
-        "an index in a table definition is not supported: use CREATE INDEX name ON table(columns)");
-  }
-  for (; at < end; ++at) {
-    if (is(at, "CHARACTER") && is(at + 1, "SET")) {
-      at += 2;
-    } else if (is(at, "COLLATE") && at + 1 < end && IsUtf8Collation(at[1])) {
-      ++at;
-    } else if (is(at, "ON") && is(at + 1, "UPDATE") && at + 2 < end &&
-               Upper(at[2].text).starts_with("CURRENT_TIMESTAMP")) {
-      return absl::UnimplementedError(
-          "ON UPDATE CURRENT_TIMESTAMP is not supported: set the column in a trigger");
-    } else if (const Attribute* attribute = FindAttribute(*at, kColumnAttributes);
-               attribute != nullptr && !out->empty() && !out->back().IsSymbol("(") &&
-               !out->back().IsSymbol(",")) {
-      at += std::min<std::ptrdiff_t>(attribute->values, end - at - 1);
-    } else {
-      out->push_back(*at);
-    }
-  }
-  return absl::OkStatus();
-}
-
-// "PRIMARY KEY (name)", as a definition of its own.
-std::optional<std::string> LonePrimaryKey(At at, At end) {
-  if (end - at >= 2 && at->Is("CONSTRAINT")) at += 2;
-  const bool is_one = end - at >= 5 && at[0].Is("PRIMARY") && at[1].Is("KEY") &&
-                      at[2].IsSymbol("(") && at[3].IsName() && at[4].IsSymbol(")");
-  return is_one ? std::optional(Upper(at[3].text)) : std::nullopt;
-}
-
-struct Definition {
-  At begin, end;
+constexpr std::string_view kNoRoutines = "keep the logic in your program, or in triggers";
+// What only MySQL defines, and what to do instead.
+constexpr std::pair<std::string_view, std::string_view> kRefusedObjects[] = {
+    {"DATABASE", "there is one database, main"},
+    {"SCHEMA", "there is one database, main"},
+    {"EVENT", "run the statement from a scheduler"},
+    {"FULLTEXT", "use SQLite's FTS5"},
+    {"FUNCTION", kNoRoutines},
+    {"PROCEDURE", kNoRoutines},
+    {"ROLE", "users are managed by `sextant user`"},
+    {"SEQUENCE", "use AUTO_INCREMENT"},
+    {"SPATIAL", "use SQLite's R*Tree"},
+    {"USER", "users are managed by `sextant user`"},
 };
 
-std::vector<Definition> Definitions(At begin, At end) {
-  std::vector<Definition> all;
-  int depth = 0;
-  for (At at = begin; at <= end; ++at) {
-    if (at == end || (depth == 0 && at->IsSymbol(","))) {
-      all.push_back({begin, at});
-      begin = at + 1;
-      if (at == end) break;
-    }
-    depth += at->IsSymbol("(") ? 1 : at->IsSymbol(")") ? -1 : 0;
-  }
-  return all;
-}
+class DefinitionWriter {
+ public:
+  DefinitionWriter(Cursor& cursor, Schema* schema) : cursor_(cursor), schema_(schema) {}
 
-bool HasWord(const Definition& definition, std::string_view word) {
-  return std::any_of(definition.begin, definition.end,
-                     [word](const Token& token) { return token.Is(word); });
-}
-
-// A column that counts up is SQLite's INTEGER PRIMARY KEY, and its key is said with it.
-absl::Status CopyColumns(At begin, At end, Tokens* out) {
-  const std::vector<Definition> all = Definitions(begin, end);
-  std::string counter;
-  for (const Definition& definition : all) {
-    if (HasWord(definition, "AUTO_INCREMENT")) counter = Upper(definition.begin->text);
+  std::string Write() {
+    if (cursor_.Accept("TRUNCATE")) {
+      cursor_.Accept("TABLE");
+      return schema::ChangeSql("TRUNCATE " + Path());
+    }
+    if (cursor_.Is("ALTER DATABASE SET")) return CopyRest(cursor_);  // the engine's settings
+    if (cursor_.Accept("ANALYZE TABLE")) return "ANALYZE " + Path();
+    if (cursor_.Is("OPTIMIZE")) cursor_.Refuse("OPTIMIZE", "use VACUUM");
+    const std::string_view verb =
+        cursor_.AcceptAny({"CREATE OR REPLACE", "CREATE", "ALTER", "DROP", "RENAME"});
+    if (verb.empty()) return CopyRest(cursor_);
+    SkipOwnership();
+    const bool is_temporary = !cursor_.AcceptAny({"TEMPORARY", "TEMP"}).empty();
+    const std::string head = Text(verb, is_temporary ? " TEMPORARY " : " ");
+    if (verb != "DROP" && cursor_.Accept("VIEW")) return View(verb == "CREATE", head);
+    if (verb == "CREATE OR REPLACE")
+      cursor_.Refuse("CREATE OR REPLACE of anything but a view", "drop it first");
+    if (verb == "CREATE" && cursor_.Accept("TRIGGER")) return Trigger(head);
+    if (verb == "CREATE" && cursor_.Accept("TABLE")) return CreateTable(head);
+    if (verb == "CREATE" && cursor_.IsAny({"INDEX", "UNIQUE INDEX"})) return CreateIndex();
+    if (!cursor_.AcceptAny({"TABLE", "TABLES"}).empty())
+      return schema::ChangeSql(head + "TABLE " + Clauses());
+    if (verb == "DROP" && cursor_.IsAny({"VIEW", "INDEX"})) return DropViewOrIndex();
+    if (IsOwnDatabase(verb))
+      return "PRAGMA main.nothing_to_do";  // SQLite ignores what it does not know
+    for (const auto& [word, advice] : kRefusedObjects) {
+      if (cursor_.Is(word)) cursor_.Refuse(Text(verb, " ", word), advice);
+    }
+    return head + CopyRest(cursor_);
   }
-  bool is_first = true, has_key = false;
-  for (const Definition& definition : all) {
-    const bool is_counter = !counter.empty() && HasWord(definition, "AUTO_INCREMENT");
-    const bool is_its_key =
-        !counter.empty() && LonePrimaryKey(definition.begin, definition.end) == counter;
-    has_key |= is_its_key || (is_counter && HasWord(definition, "PRIMARY"));
-    if (is_its_key) continue;
-    if (!std::exchange(is_first, false)) out->push_back({.kind = Token::kSymbol, .text = ","});
-    if (is_counter) {
-      out->push_back(*definition.begin);
-      out->push_back({.kind = Token::kSql, .text = "INTEGER PRIMARY KEY AUTOINCREMENT"});
-    } else {
-      RETURN_IF_ERROR(CopyDefinition(definition.begin, definition.end, out));
+
+  bool has_expressions() const { return has_expressions_; }
+
+ private:
+  // Every object runs with the rights of its caller.
+  void SkipOwnership() {
+    while (cursor_.IsAny({"ALGORITHM =", "DEFINER =", "SQL SECURITY"})) {
+      cursor_.Take();
+      cursor_.Take();
+      cursor_.Take();
+      cursor_.Accept("( )");
+      if (cursor_.Peek().kind == Token::kVariable) cursor_.Take();
+      if (cursor_.Peek().kind == Token::kName || cursor_.Peek().kind == Token::kText)
+        cursor_.Take();
     }
   }
-  if (counter.empty() || has_key) return absl::OkStatus();
-  return absl::UnimplementedError(
-      "an AUTO_INCREMENT column must be the table's only PRIMARY KEY column");
-}
+
+  // CREATE DATABASE IF NOT EXISTS main, and ALTER DATABASE main for its character set.
+  bool IsOwnDatabase(std::string_view verb) {
+    if (!cursor_.IsAny({"DATABASE", "SCHEMA"})) return false;
+    const bool is_optional = verb == "CREATE" && cursor_.Is("IF NOT EXISTS", 1);
+    if (Upper(cursor_.Peek(is_optional ? 4 : 1).text) != "MAIN") return false;
+    if (verb == "CREATE" && !is_optional) {
+      cursor_.Fail(schema::NumberedError(1007, "Can't create database 'main'; database exists"));
+    }
+    if (is_optional) cursor_.Rest();
+    return is_optional;
+  }
+
+  std::string Path() {
+    std::string path = QuoteName(cursor_.ExpectName());
+    return cursor_.Accept(".") ? path + "." + QuoteName(cursor_.ExpectName()) : path;
+  }
+
+  std::string OptionalPath() {
+    return (cursor_.Accept("IF NOT EXISTS") ? "IF NOT EXISTS " : "") + Path();
+  }
+
+  // In parentheses, with a note of what the client wrote.
+  std::string Enclosed(Expr (*parse)(Cursor&)) {
+    has_expressions_ = true;
+    const size_t begin = cursor_.offset();
+    const Expr expr = parse(cursor_);
+    const std::string sql = cursor_.ok() ? ExpressionSql(cursor_, expr, schema_) : "";
+    const std::string_view source = cursor_.SourceFrom(begin);
+    return Text("(", source == sql ? "" : schema::Note(source), sql, ")");
+  }
+
+  std::string Parenthesized() {
+    cursor_.Expect("(");
+    std::string sql = Enclosed(ParseExpression);
+    cursor_.Expect(")");
+    return sql;
+  }
+
+  // MariaDB takes a call without parentheses around it.
+  bool IsAtComputedDefault() {
+    return cursor_.Is("(", 1) && cursor_.Peek().kind == Token::kWord &&
+           !cursor_.IsAny({"CURRENT_TIMESTAMP", "NOW", "LOCALTIME", "LOCALTIMESTAMP"});
+  }
+
+  std::string Clauses() {
+    std::string sql;
+    for (Token last; !cursor_.AtEnd();) {
+      const bool is_before_expression = last.Is("CHECK") || last.Is("AS") || last.Is("DEFAULT") ||
+                                        last.IsSymbol("(") || last.IsSymbol(",");
+      if (is_before_expression && cursor_.Is("(") && !sql.empty()) {
+        sql += " " + Parenthesized();
+        last = {};
+      } else if (last.Is("DEFAULT") && IsAtComputedDefault()) {
+        sql += " " + Enclosed(ParseOperand);
+        last = {};
+      } else {
+        const bool follows_opening =
+            last.IsSymbol("(") || (last.IsSymbol(",") && cursor_.Peek().kind == Token::kNumber);
+        last = cursor_.Take();
+        const bool is_close = follows_opening || sql.empty() || last.IsSymbol("(") ||
+                              last.IsSymbol(")") || last.IsSymbol(",");
+        sql += (is_close ? "" : " ") + TokenSql(cursor_, last);
+      }
+    }
+    return sql;
+  }
+
+  std::string CreateTable(const std::string& head) {
+    const std::string table = head + "TABLE " + OptionalPath();
+    if (!cursor_.Accept("AS") && !IsAtSelect(cursor_))
+      return schema::ChangeSql(table + " " + Clauses());
+    has_expressions_ = true;
+    return table + " AS " + SelectSql(cursor_, ParseSelect(cursor_), schema_);
+  }
+
+  std::string CreateIndex() {
+    std::string sql = cursor_.Accept("UNIQUE") ? "CREATE UNIQUE INDEX " : "CREATE INDEX ";
+    cursor_.Expect("INDEX");
+    sql += OptionalPath();
+    if (cursor_.Accept("USING")) cursor_.Take();
+    cursor_.Expect("ON");
+    sql += " ON " + QuoteName(cursor_.ExpectTableName()) + " (";
+    cursor_.Expect("(");
+    do {
+      sql += (sql.back() == '(' ? "" : ", ") + KeyPart();
+    } while (cursor_.Accept(","));
+    cursor_.Expect(")");
+    sql +=
+        cursor_.Accept("WHERE") ? ") WHERE " + Enclosed(ParseExpression) : ") " + CopyRest(cursor_);
+    return schema::ChangeSql(sql);
+  }
+
+  std::string KeyPart() {
+    const bool has_prefix =
+        cursor_.Is("(", 1) && cursor_.Peek(2).kind == Token::kNumber && cursor_.Is(")", 3);
+    const Token next = cursor_.Peek(1);
+    const bool is_column = next.IsSymbol(",") || next.IsSymbol(")") || next.Is("ASC") ||
+                           next.Is("DESC") || next.Is("COLLATE");
+    std::string sql =
+        has_prefix || is_column ? QuoteName(cursor_.ExpectName()) : Enclosed(ParseExpression);
+    for (int i = 0; has_prefix && i < 3; ++i) sql += TokenSql(cursor_, cursor_.Take());
+    if (cursor_.Accept("COLLATE")) sql += " COLLATE " + QuoteName(cursor_.ExpectName());
+    return cursor_.AcceptAny({"ASC", "DESC"}) == "DESC" ? sql + " DESC" : sql;
+  }
+
+  // Without ON, DROP INDEX is SQLite's own.
+  std::string DropViewOrIndex() {
+    const bool is_mysql =
+        cursor_.Is("VIEW") || cursor_.Is("ON", cursor_.Is("INDEX IF EXISTS") ? 4 : 2);
+    const std::string sql = "DROP " + CopyRest(cursor_);
+    return is_mysql ? schema::ChangeSql(sql) : sql;
+  }
+
+  std::string View(bool is_new, const std::string& head) {
+    has_expressions_ = true;
+    const std::string name = OptionalPath();
+    const size_t begin = cursor_.offset();
+    std::string body;
+    if (cursor_.Is("(")) {
+      const std::vector<std::string_view> columns = cursor_.ExpectNames();
+      body = schema::NamesSql({columns.begin(), columns.end()}) + " ";
+    }
+    cursor_.Expect("AS");
+    body += "AS " + SelectSql(cursor_, ParseSelect(cursor_), schema_);
+    if (cursor_.Is("WITH"))
+      cursor_.Refuse("WITH CHECK OPTION", "views cannot be written, so leave it out");
+    const std::string view = Text("VIEW ", name, NoteIfOther(begin, body), " ", body);
+    return is_new ? head + view : schema::ChangeSql("CREATE OR REPLACE " + view);
+  }
+
+  std::string NoteIfOther(size_t begin, std::string_view sql) {
+    const std::string_view source = cursor_.SourceFrom(begin);
+    return source == sql ? "" : schema::Note(source);
+  }
+
+  std::string Trigger(const std::string& head) {
+    has_expressions_ = true;
+    const std::string name = OptionalPath();
+    const size_t begin = cursor_.offset();
+    std::string body;
+    while (!cursor_.AtEnd() && !cursor_.Accept("ON"))
+      body += TokenSql(cursor_, cursor_.Take()) + " ";
+    body += "ON " + Path();
+    if (cursor_.Accept("FOR EACH ROW")) body += " FOR EACH ROW";
+    if (cursor_.IsAny({"FOLLOWS", "PRECEDES"}))
+      cursor_.Refuse("an order of triggers", "join them into one");
+    if (cursor_.Accept("WHEN")) body += " WHEN " + Enclosed(ParseExpression);
+    body += " BEGIN ";
+    const bool is_block = cursor_.Accept("BEGIN");
+    do {
+      if (const std::string_view word = cursor_.AcceptAny(
+              {"SET", "IF", "CASE", "DECLARE", "SIGNAL", "CALL", "WHILE", "LOOP", "REPEAT"});
+          !word.empty()) {
+        cursor_.Refuse(Text(word, " in a trigger"),
+                       "use INSERT, UPDATE and DELETE, and SQLite's WHEN and RAISE()");
+      }
+      body += StatementSql(cursor_, schema_) + "; ";
+    } while (is_block && cursor_.AcceptSemicolon() && !cursor_.Is("END"));
+    if (is_block) cursor_.Expect("END");
+    body += "END";
+    return Text(head, "TRIGGER ", name, NoteIfOther(begin, body), " ", body);
+  }
+
+  Cursor& cursor_;
+  Schema* const schema_;
+  bool has_expressions_ = false;
+};
 
 }  // namespace
 
-absl::StatusOr<Tokens> TranslateDefinition(const Tokens& tokens, TokenMemory* memory) {
-  RETURN_IF_ERROR(memory->Reserve(tokens.size() * (sizeof(Token) + sizeof(Definition))));
-  Tokens out;
-  out.reserve(tokens.size());
-  if (tokens[0].Is("ALTER")) {
-    RETURN_IF_ERROR(CopyDefinition(tokens.begin(), tokens.end(), &out));
-    return out;
-  }
-  const auto open = std::find_if(tokens.begin(), tokens.end(),
-                                 [](const Token& t) { return t.IsSymbol("(") || t.Is("AS"); });
-  if (open == tokens.end() || !open->IsSymbol("(")) return tokens;
-  const At behind = SkipParentheses(open, tokens.end());
-  if (!(behind - 1)->IsSymbol(")")) return absl::InvalidArgumentError("a \")\" is missing");
-  out.assign(tokens.begin(), open + 1);
-  RETURN_IF_ERROR(CopyColumns(open + 1, behind - 1, &out));
-  out.push_back(*(behind - 1));
-  for (At at = behind; at < tokens.end(); ++at) {
-    const Attribute* const option = FindAttribute(*at, kTableOptions);
-    if (option == nullptr) {
-      out.push_back(*at);  // WITHOUT ROWID, STRICT, or SQLite says what it does not know
-      continue;
-    }
-    if (option->values > 0 && at + 1 < tokens.end() && at[1].IsSymbol("=")) ++at;
-    at += std::min<std::ptrdiff_t>(option->values, tokens.end() - at - 1);
-    if (at + 1 < tokens.end() && at[1].IsSymbol(",")) ++at;
-  }
-  return out;
+absl::StatusOr<Plan> TranslateDefinition(Cursor& cursor, Schema* schema) {
+  const size_t begin = cursor.offset();
+  // TRUNCATE is part of the transaction even where definitions commit it.
+  Plan plan{.effect = cursor.Is("TRUNCATE") ? Plan::kWrites : Plan::kDefines};
+  DefinitionWriter writer(cursor, schema);
+  plan.sql.sql = writer.Write();
+  if (writer.has_expressions()) plan.source = cursor.SourceFrom(begin);
+  return plan;
 }
 
 }  // namespace sextant::mysql

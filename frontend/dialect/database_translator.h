@@ -1,0 +1,68 @@
+// DatabaseTranslator: translates statements with the schema of one SQLite connection, and keeps the
+// translations until that schema changes.
+//
+// Thread-safety: none, as of the connection.
+#pragma once
+
+#include <sqlite3.h>
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+
+#include "absl/status/statusor.h"
+#include "frontend/dialect/schema.h"
+#include "frontend/dialect/translate.h"
+
+namespace sextant::mysql {
+
+class DatabaseTranslator : private Schema {
+ public:
+  // It must be destroyed before the connection is closed.
+  explicit DatabaseTranslator(sqlite3* db) : db_(db) {}
+
+  // What the owner knows of the connection.
+  struct State {
+    bool has_mysql_semantics = false;
+    bool may_have_temporary_tables = true;
+    std::optional<uint32_t> schema_version;  // when the database was last read
+  };
+  using Translation = std::shared_ptr<const TypedSql>;
+  // Reads the database, to learn whether its schema has changed. If that fails, the result is null
+  // and sqlite_code() says why.
+  absl::StatusOr<Translation> Translate(const std::string& source, const State& state);
+  int sqlite_code() const { return sqlite_code_; }
+
+  // Whether this version of the schema changes nothing in the frontend's translation, `sql`. It
+  // does not read the database.
+  bool IsUnchanged(const std::string& source, const std::string& sql, const State& state) const;
+
+ private:
+  struct Finalize {
+    void operator()(sqlite3_stmt* stmt) const { sqlite3_finalize(stmt); }
+  };
+  using Statement = std::unique_ptr<sqlite3_stmt, Finalize>;
+
+  const TableInfo* Find(std::string_view name) override;
+  bool has_mysql_semantics() const override { return state_.has_mysql_semantics; }
+
+  Statement Prepare(const std::string& sql);
+  bool CheckSchema();
+  std::optional<TableInfo> Load(std::string_view name);
+  std::optional<TableInfo> DescribeView(std::string_view name);
+  void Forget();
+
+  sqlite3* const db_;
+  Statement probe_;  // SQLite compiles it again when the schema has changed
+  int sqlite_code_ = SQLITE_OK;
+  State state_;
+  std::map<std::string, TableInfo> tables_;  // by name in upper case
+  std::unordered_map<std::string, Translation> translations_;
+  size_t bytes_ = 0;  // of the translations
+};
+
+}  // namespace sextant::mysql
