@@ -279,6 +279,12 @@ void Statements::TakeError(const sql::Response& response, bool was_in_transactio
   // LOCK TABLES has failed.
   const bool has_no_locks = plan.command.kind == SessionCommand::kLockTables;
   if (has_no_locks) transaction_.locks_tables = false;
+  // The transaction is lost, and that is all that a ROLLBACK asks for.
+  if (plan.command.kind == SessionCommand::kRollback && error.number == kConflict &&
+      !plan.command.chains && !transaction_.locks_tables) {
+    must_roll_back_ = std::exchange(in_transaction_, false) && has_state_;
+    return EndRun();
+  }
   if (has_lost) {
     // The session goes, and with it what may be left of the transaction; or it is told.
     in_transaction_ = false;

@@ -55,5 +55,16 @@ TEST_F(TransactionEnd, AReleaseWithAnUnknownOutcomeStaysUnknown) {
   EXPECT_THAT(Run("COMMIT"), ::testing::HasSubstr("errno 1180"));
 }
 
+TEST_F(TransactionEnd, ARollbackSucceedsWhenTheEdgeLosesTheNode) {
+  Run("BEGIN");
+  sql::Response lost = ShutdownAt(0);
+  lost.error->code = absl::StatusCode::kAborted;
+  lost.in_transaction = lost.is_rolled_back = true;
+  EXPECT_THAT(Run("ROLLBACK", lost), ::testing::Not(::testing::HasSubstr("errno")));
+  EXPECT_FALSE(statements_.is_in_transaction());
+  Run("BEGIN");
+  EXPECT_THAT(Run("COMMIT", lost), ::testing::HasSubstr("errno 1213"));
+}
+
 }  // namespace
 }  // namespace sextant::mysql
