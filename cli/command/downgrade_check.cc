@@ -38,19 +38,31 @@ absl::StatusOr<std::string> ArchiveTargetAt(const std::string& address) {
   return setting.has_value() ? setting->to : std::string();
 }
 
+absl::StatusOr<std::string> MysqlCallers(client::Session& session) {
+  ASSIGN_OR_RETURN(const client::Value names,
+                   session.QueryOne("SELECT ifnull(group_concat(name, ', '), '') "
+                                    "FROM main.sqlite_schema AS object WHERE EXISTS ("
+                                    "SELECT 1 FROM pragma_function_list WHERE name GLOB 'mysql_*' "
+                                    "AND instr(object.sql, name || '('))"));
+  return client::ToText(names);
+}
+
 // Only the writer or mirror is asked for data: a reader may be behind.
 void ObserveDatabase(std::vector<ComputeNodeAnswer> answers, admin::ClusterFacts* facts) {
   const ComputeNodeAnswer& leader = answers[admin::FindWriter(answers)];
   if (leader.status.ok() && rpc::IsOpen(*leader.status)) {
     facts->users = CountUsers(leader.address);
     if (!facts->is_binlog) facts->archive = ArchiveTargetAt(leader.address);
-    facts->settings = ReadDatabaseSettings(
-        *client::Client({leader.address})
-             .NewSession({.preference = client::Preference::kOnly, .patience = kFactTimeout}));
+    const auto session =
+        client::Client({leader.address})
+            .NewSession({.preference = client::Preference::kOnly, .patience = kFactTimeout});
+    facts->settings = ReadDatabaseSettings(*session);
+    facts->mysql_callers = MysqlCallers(*session);
   } else {
     facts->users = absl::UnavailableError("no compute node has the database open");
     facts->archive = facts->users.status();
     facts->settings = facts->users.status();
+    facts->mysql_callers = facts->users.status();
   }
   for (ComputeNodeAnswer& answer : answers)
     facts->compute_nodes.push_back(std::move(answer.status));
@@ -65,6 +77,7 @@ admin::ClusterFacts ObserveCluster(const ClusterState& state) {
     facts.users = stopped;
     facts.archive = stopped;
     facts.settings = stopped;
+    facts.mysql_callers = stopped;
     facts.compute_nodes.assign(state.ComputeAddresses().size(), stopped);
     facts.storage_nodes.assign(state.StorageAddresses().size(), stopped);
     return facts;

@@ -115,6 +115,15 @@ FeatureLoss LossOfSettings(const ClusterFacts& facts) {
   return {LossKind::kInUse, Text("the programs would ignore the database's settings: ", names)};
 }
 
+FeatureLoss LossOfMysqlFunctions(const ClusterFacts& facts) {
+  if (!facts.mysql_callers.ok()) {
+    return Undetermined("the schema calls MySQL's functions", facts.mysql_callers.status());
+  }
+  if (facts.mysql_callers->empty()) return {};
+  return {LossKind::kInUse,
+          Text("the programs lack functions of MySQL that these call: ", *facts.mysql_callers)};
+}
+
 struct FeatureCheck {
   std::string_view feature;
   FeatureLoss (*loss)(const ClusterFacts&);
@@ -132,6 +141,7 @@ constexpr FeatureCheck kFeatureChecks[] = {
     {feature::kRegionClaims, LossOfRegionClaims},
     {feature::kMirrorTerms, LossOfMirrorTerms},
     {feature::kDatabaseSettings, LossOfSettings},
+    {feature::kMysqlFunctions, LossOfMysqlFunctions},
 };
 
 static_assert(std::ranges::equal(kFeatureChecks, feature::kAll, {}, &FeatureCheck::feature),

@@ -19,6 +19,7 @@ ClusterFacts PlainCluster() {
   return {.users = int64_t{0},
           .archive = std::string(),
           .settings = sql::DatabaseSettings(),
+          .mysql_callers = std::string(),
           .compute_nodes = {v1::ComputeStatus()},
           .storage_nodes = {v1::NodeStatus()}};
 }
@@ -40,11 +41,13 @@ TEST(FeatureUseTest, NamesEachFeatureInUse) {
   facts.users = 2;
   facts.archive = "/mnt/archive";
   facts.settings->foreign_keys = true;
+  facts.mysql_callers = "lent";
   facts.is_secure = facts.is_region = true;
   EXPECT_EQ(Obstacles(facts), (Kinds{{feature::kUsers, Kind::kInUse},
                                      {feature::kArchive, Kind::kInUse},
                                      {feature::kArchiveTimelines, Kind::kInUse},
                                      {feature::kDatabaseSettings, Kind::kInUse},
+                                     {feature::kMysqlFunctions, Kind::kInUse},
                                      {feature::kTls, Kind::kCannotStart},
                                      {feature::kRegions, Kind::kCannotStart}}));
   EXPECT_TRUE(FindLosses({}, facts).empty()) << "the programs lack nothing";
@@ -56,7 +59,7 @@ TEST(FeatureUseTest, WhatWasNotObservedIsUnknown) {
   Kinds kinds = Obstacles(facts);
   for (const char* name :
        {feature::kUsers, feature::kArchive, feature::kArchiveTimelines, feature::kRegionClaims,
-        feature::kMirrorTerms, feature::kDatabaseSettings}) {
+        feature::kMirrorTerms, feature::kDatabaseSettings, feature::kMysqlFunctions}) {
     EXPECT_EQ(kinds[name], Kind::kUnknown) << name;
   }
 }

@@ -20,6 +20,7 @@ inline constexpr char kCommitTimes[] = "commit-times";
 inline constexpr char kRegionClaims[] = "region-claims";
 inline constexpr char kMirrorTerms[] = "mirror-terms";
 inline constexpr char kDatabaseSettings[] = "database-settings";
+inline constexpr char kMysqlFunctions[] = "mysql-functions";
 
 // Release bc3070b has these, and no --features flag. The list is closed.
 inline constexpr std::string_view kOfBc3070b[] = {kUsers,   kTls,      kArchive,
@@ -28,7 +29,7 @@ inline constexpr std::string_view kOfBc3070b[] = {kUsers,   kTls,      kArchive,
 inline constexpr std::string_view kAll[] = {
     kUsers,        kTls,         kArchive,          kRegions,
     kFailover,     kFrontends,   kArchiveTimelines, kCommitTimes,
-    kRegionClaims, kMirrorTerms, kDatabaseSettings,
+    kRegionClaims, kMirrorTerms, kDatabaseSettings, kMysqlFunctions,
 };
 
 // The output of --features is one line: this word, then the names, separated by spaces.
