@@ -1,0 +1,47 @@
+// RouterSession runs the SQL of one client on a sharded database. A statement gives what one SQLite
+// with all the rows may give, or is refused with its reason (docs/design/shards.md).
+#pragma once
+
+#include <functional>
+#include <memory>
+
+#include "absl/status/status.h"
+#include "common/sql/types.h"
+#include "frontend/router/shards.h"
+
+namespace sextant::shard {
+
+// What the sessions of one database share: its map, its schema and the routes of statements.
+// Thread-safe. Outlives its sessions.
+class Router {
+ public:
+  Router();
+  ~Router();
+
+ private:
+  friend class RouterSession;
+  struct State;
+  std::unique_ptr<State> state_;
+};
+
+// Whether a statement needs a router even while the database has one shard: EXPLAIN SHARDS and
+// PRAGMA shard_key. Reads only its first tokens.
+bool IsForRouter(const sql::Statement& statement);
+
+class RouterSession {
+ public:
+  // `shards` outlives the session.
+  RouterSession(Router* router, Shards* shards);
+  ~RouterSession();
+
+  // Blocks. The one response has is_last, and all the rows.
+  sql::Response Execute(const sql::Request& request);
+  // From any thread: stops the router's own work with the error `why`, until called with OK.
+  void Interrupt(const absl::Status& why);
+
+ private:
+  class Impl;
+  std::unique_ptr<Impl> impl_;
+};
+
+}  // namespace sextant::shard

@@ -1,0 +1,57 @@
+// Shards is what the router of one client needs of a database's shards: statements on some of
+// them, and the end of a transaction. Real writers implement it, and so do SQLite files in tests.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "common/shard/shard_map.h"
+#include "common/sql/types.h"
+
+namespace sextant::shard {
+
+enum class Scope {
+  // One call. Its statements are a transaction of their own, which is durable when it is answered.
+  kAlone,
+  // Reads at one moment of all shards. The first such call chooses it, and EndCut forgets it.
+  kCut,
+  // The session's transaction. A shard joins with its first call, and stays until the end.
+  kTransaction,
+};
+
+struct Call {
+  ShardNumber shard = 0;
+  std::vector<sql::Statement> statements;  // run in order, up to the first that fails
+};
+
+struct Reply {
+  std::vector<sql::StatementResult> results;  // one for each statement that succeeded, all rows
+  std::optional<sql::Error> error;
+  // With an error in Scope::kTransaction: it cannot go on, and the router calls Rollback.
+  bool is_transaction_lost = false;
+};
+
+// The methods block, and one thread calls them at a time. The destructor rolls back.
+class Shards {
+ public:
+  virtual ~Shards() = default;
+
+  // Precedes the calls for a client's request. Its role, identity, time limits and manages_users
+  // hold for them on every shard. The reference is valid until the request is answered.
+  virtual void BeginRequest(const sql::Request& request) = 0;
+  // Precedes the first call to a shard other than 0, and follows every change of the map.
+  virtual void UseMap(const ShardMap& map) = 0;
+
+  // The calls name different shards, in rising order, and may run at once. One reply for each.
+  virtual std::vector<Reply> Run(Scope scope, std::vector<Call> calls) = 0;
+  virtual void EndCut() = 0;
+  // On all shards that have joined, or on none. The transaction is over in any case.
+  virtual std::optional<sql::Error> Commit() = 0;
+  virtual void Rollback() = 0;
+
+  // Replaces the session's settings, such as PRAGMA foreign_keys = ON. Each shard runs them before
+  // its next call, and before it joins a transaction. Never called inside one.
+  virtual void UseSettings(std::vector<sql::Statement> settings) = 0;
+};
+
+}  // namespace sextant::shard
