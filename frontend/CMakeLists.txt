@@ -15,6 +15,8 @@ sextant_library(sextant_dialect
 sextant_test(dialect_test WHOLE SOURCES dialect/dialect_test.cc dialect/dialect_limits_test.cc dialect/results_test.cc
              DEPS sextant_dialect sextant_newer_functions)
 
+add_subdirectory(router)
+
 # sextant_protocols: all of them without I/O; what clients ask as SQL, and what it answers in their words.
 sextant_library(sextant_protocols
                 SOURCES hrana/batch_run.cc hrana/cursor.cc hrana/errors.cc hrana/pipeline.cc hrana/request.cc

@@ -28,7 +28,7 @@ using Slots = std::vector<SlotRange>;
 bool Has(const Slots& slots, Slot slot);
 
 struct ShardInfo {
-  uint64_t volume = 0;
+  uint64_t volume = 0;  // 0: that of the node which is asked
   Slots slots;
   bool is_swept = true;  // false after a split, while it still stores rows of other shards
 

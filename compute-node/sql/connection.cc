@@ -15,6 +15,7 @@
 #include "compute-node/sql/catalog_tables.h"
 #include "compute-node/sql/crash_book.h"
 #include "compute-node/sql/pragma_policy.h"
+#include "compute-node/sql/row_observer.h"
 #include "compute-node/sql/sql_budget.h"
 #include "compute-node/sql/sql_error.h"
 #include "frontend/dialect/database_translator.h"
@@ -71,6 +72,30 @@ absl::Status CheckDatabase(compute::PageVolume& volume) {
   ASSIGN_OR_RETURN(const compute::PageRef page_one, volume.ReadPage(*view, kPageOne));
   return CheckPageOne(page_one->bytes, volume.geometry().page_bytes);
 }
+
+// Shows the changed rows to an active guard, for as long as it lives.
+class GuardedRows final : private RowObserver {
+ public:
+  GuardedRows(sqlite3* db, shard::Guard* guard) : db_(db), guard_(*guard) {
+    if (guard_.is_active()) next_ = Install(db_, this);
+  }
+  ~GuardedRows() {
+    if (guard_.is_active()) Install(db_, next_);
+  }
+  GuardedRows(const GuardedRows&) = delete;
+  GuardedRows& operator=(const GuardedRows&) = delete;
+
+ private:
+  void OnPreupdate(int op, const char* database, const char* table, int64_t rowid_before,
+                   int64_t rowid_after) override {
+    if (next_ != nullptr) next_->OnPreupdate(op, database, table, rowid_before, rowid_after);
+    guard_.OnRow(op, table, rowid_before, rowid_after);
+  }
+
+  sqlite3* const db_;
+  shard::Guard& guard_;
+  RowObserver* next_ = nullptr;
+};
 
 }  // namespace
 
@@ -150,6 +175,7 @@ absl::Status Connection::Configure(VolumeFile* file, const ConnectionOptions& op
   DefineRandomFunctions(db_);
   changed_rows_.Install(db_);
   row_ids_.Install(db_);
+  shard_guard_.Install(db_);
   file->LockPragmas();
   SetUp(options);
   RETURN_IF_ERROR(SetUpStatus(statements_->RefreshGuard()));
@@ -242,7 +268,8 @@ void Connection::ReadNewest() {
 int Connection::Step(sqlite3_stmt* stmt) {
   const RunningSql running(sqlite3_sql(stmt));
   const MemoryWatch watch([this] { return HasMemory(); });
-  const RepeatableRun::Scope scope(repeatable_);
+  const RepeatableRun::Scope scope(shard_guard_.is_active() ? shard_guard_.run() : repeatable_);
+  const GuardedRows guarded(db_, &shard_guard_);
   int rc = sqlite3_step(stmt);
   for (int tries = 1; PrimaryCode(rc) == SQLITE_SCHEMA && tries < kSchemaTries; ++tries) {
     sqlite3_reset(stmt);

@@ -18,6 +18,7 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "common/shard/guard.h"
 #include "common/sqlite/statement_chance.h"
 #include "compute-node/sql/changed_rows.h"
 #include "compute-node/sql/row_ids.h"
@@ -69,6 +70,7 @@ class Connection {
   VolumeFile* volume_file() const { return volume_file_; }
   ChangedRows& changed_rows() { return changed_rows_; }
   RowIds& row_ids() { return row_ids_; }
+  shard::Guard& shard_guard() { return shard_guard_; }
 
   const SchemaFacts& facts() const { return facts_; }
   const DatabaseSettings& settings() const { return facts_.settings; }
@@ -154,6 +156,7 @@ class Connection {
   std::unique_ptr<mysql::DatabaseTranslator> translator_;  // made when it is first needed
   ChangedRows changed_rows_;
   RowIds row_ids_{this};
+  shard::Guard shard_guard_;
   SchemaFacts facts_;
   RepeatableRun* repeatable_ = nullptr;
   uint64_t ticks_ = 0, pragmas_ = 0;

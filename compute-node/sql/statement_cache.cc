@@ -2,8 +2,8 @@
 #include "compute-node/sql/statement_cache.h"
 
 #include "common/sql/statement_text.h"
+#include "common/sqlite/optimizer_faults.h"
 #include "compute-node/sql/crash_book.h"
-#include "compute-node/sql/optimizer_faults.h"
 #include "compute-node/sql/sql_budget.h"
 #include "compute-node/sql/sql_error.h"
 

@@ -2,12 +2,11 @@
 // with all the rows may give, or is refused with its reason (docs/design/shards.md).
 #pragma once
 
-#include <functional>
 #include <memory>
 
 #include "absl/status/status.h"
+#include "common/shard/shards.h"
 #include "common/sql/types.h"
-#include "frontend/router/shards.h"
 
 namespace sextant::shard {
 

@@ -5,17 +5,19 @@
 #include <optional>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "common/shard/shard_map.h"
 #include "common/sql/types.h"
 
 namespace sextant::shard {
 
 enum class Scope {
-  // One call. Its statements are a transaction of their own, which is durable when it is answered.
+  // One call. Several statements are one transaction. What it commits is durable when answered.
   kAlone,
   // Reads at one moment of all shards. The first such call chooses it, and EndCut forgets it.
   kCut,
   // The session's transaction. A shard joins with its first call, and stays until the end.
+  // If a cut is open, what was read at it becomes part of the transaction.
   kTransaction,
 };
 
@@ -45,13 +47,18 @@ class Shards {
   // The calls name different shards, in rising order, and may run at once. One reply for each.
   virtual std::vector<Reply> Run(Scope scope, std::vector<Call> calls) = 0;
   virtual void EndCut() = 0;
-  // On all shards that have joined, or on none. The transaction is over in any case.
+  // The transaction that follows takes no ticket while it uses one shard.
+  virtual void BeginConcurrent() {}
+  // On all shards that have joined, or on none. In any case the transaction and the cut are over.
   virtual std::optional<sql::Error> Commit() = 0;
   virtual void Rollback() = 0;
 
   // Replaces the session's settings, such as PRAGMA foreign_keys = ON. Each shard runs them before
   // its next call, and before it joins a transaction. Never called inside one.
   virtual void UseSettings(std::vector<sql::Statement> settings) = 0;
+
+  // From any thread: stops calls with the error `why`, until it is called with OK.
+  virtual void Interrupt(const absl::Status& why) {}
 };
 
 }  // namespace sextant::shard

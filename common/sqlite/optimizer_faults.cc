@@ -1,5 +1,5 @@
 // See optimizer_faults.h.
-#include "compute-node/sql/optimizer_faults.h"
+#include "common/sqlite/optimizer_faults.h"
 
 #include <sqlite3.h>
 

@@ -1,0 +1,94 @@
+// The shard's side of a routed statement. A router attaches Orders to each write. The Guard gives
+// the statement its time and its random numbers, and watches the rows that it changes.
+//
+// It defines these SQL functions:
+//   sextant_shard_expect(version, wanted)  fails with kStaleCode if they differ
+//   sextant_shard_verdict()                of the last statement with orders: fails with
+//                                          kGuardCode, or gives a checksum of its copied rows
+//   sextant_shard_owns(key, slots)         NULL if the value cannot be a key
+//   sextant_shard_next_id(floor, slots)    as NextIdIn
+#pragma once
+
+#include <sqlite3.h>
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "common/shard/shard_map.h"
+#include "common/sql/types.h"
+#include "common/sqlite/statement_chance.h"
+
+namespace sextant::shard {
+
+// SQLite itself uses neither.
+inline constexpr int kStaleCode = SQLITE_CONSTRAINT_FUNCTION;
+inline constexpr int kGuardCode = SQLITE_CONSTRAINT | (100 << 8);
+
+// The named parameter that carries the orders. No statement can have one of this name.
+inline constexpr std::string_view kOrdersParameter = "sextant shard";
+
+struct Orders {
+  enum Mode : uint8_t {
+    kOwnRows,     // only rows of `tables` may change, and only in `slots`
+    kCopiedRows,  // every shard runs it; changes of other tables go into the checksum
+    kUnwatched,   // a read, or a change of the schema
+  };
+  struct ShardedTable {
+    std::string name;
+    int key = 0;         // the position of its column
+    bool is_id = false;  // the key is the rowid
+  };
+
+  Mode mode = kUnwatched;
+  Slots slots;
+  std::vector<ShardedTable> tables;
+  std::array<unsigned char, 32> seed{};
+  int64_t time = 0;  // as a VFS tells it
+  int64_t last_insert_rowid = 0;
+
+  void AttachTo(sql::Statement* statement) const;
+  // The seed is the key of a cipher, so the next one gives unrelated numbers.
+  void NextSeed();
+};
+
+inline bool HasOrders(const sql::Statement& statement) {
+  const auto& named = statement.named_parameters;
+  return !named.empty() && named.back().first == kOrdersParameter;
+}
+
+// Thread-safety: none; it belongs to one connection, and must outlive its use.
+class Guard {
+ public:
+  void Install(sqlite3* db);
+
+  // Around each run of a statement. Without orders, the guard stays inactive.
+  void Begin(const sql::Statement& statement);
+  void End();
+  bool is_active() const { return run_.has_value(); }
+
+  // While it is active, each step needs a scope of this run, and a preupdate hook that calls OnRow.
+  sql::RepeatableRun* run() { return &*run_; }
+  void OnRow(int operation, const char* table, int64_t rowid_before, int64_t rowid_after);
+
+ private:
+  void CheckKey(const Orders::ShardedTable& table, int operation, int64_t rowid);
+  void AddToChecksum(int operation, std::string_view table, int64_t rowid_before,
+                     int64_t rowid_after);
+  static void Verdict(sqlite3_context* context, int count, sqlite3_value** values);
+
+  sqlite3* db_ = nullptr;
+  Orders orders_;
+  sql::StatementInputs inputs_;
+  std::optional<sql::RepeatableRun> run_;
+  uint64_t checksum_ = 0;
+  std::string violation_;  // empty: there is none
+};
+
+// A copy of the value.
+sql::Value ValueOf(sqlite3_value* value);
+
+}  // namespace sextant::shard

@@ -1,0 +1,132 @@
+// See catalog.h.
+#include "frontend/router/catalog.h"
+
+#include <utility>
+
+#include "common/auth/user_table.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "frontend/router/failure.h"
+#include "frontend/router/rules.h"
+
+namespace sextant::shard {
+namespace {
+
+// Statements that differ in their literals soon fill this. All plans are dropped then.
+constexpr size_t kMaxPlanBytes = 16 << 20;
+constexpr size_t kPlanBytes = 1024;  // without its texts
+
+constexpr char kSelectObjects[] =
+    "SELECT type, name, tbl_name, sql, coalesce(rootpage, 0) FROM main.sqlite_schema "
+    "WHERE sql NOT NULL ORDER BY rowid";
+
+std::vector<SchemaObject> ObjectsOf(const std::vector<sql::Row>& rows) {
+  std::vector<SchemaObject> objects;
+  for (const sql::Row& row : rows) {
+    SchemaObject object{sql::ToText(row[0]), sql::ToText(row[1]), sql::ToText(row[2]),
+                        sql::ToText(row[3])};
+    if (const auto* root = std::get_if<int64_t>(&row[4])) object.root_page = *root;
+    const bool is_of_sqlite =
+        object.name.starts_with("sqlite_") && object.name != sql::kSettingsTable;
+    if (!is_of_sqlite && !auth::IsReservedName(object.table)) objects.push_back(std::move(object));
+  }
+  return objects;
+}
+
+// The map and the settings may have no tables, so each reading shows what the next must ask for.
+absl::Status ReadSchema(const Catalog::Ask& ask, Schema* schema) {
+  bool asks_map = false;
+  bool asks_settings = false;
+  while (true) {
+    ASSIGN_OR_RETURN(const std::vector<sql::StatementResult> results,
+                     ask({{kSelectObjects},
+                          {asks_map ? kSelectMap : "SELECT 1 LIMIT 0"},
+                          {asks_settings ? sql::kSelectSettingsOn : "SELECT 1 LIMIT 0"}}));
+    schema->objects = ObjectsOf(results[0].rows);
+    const bool has_map = schema->FindObject("sextant_shard_version") != nullptr;
+    const bool has_settings = schema->FindObject(sql::kSettingsTable) != nullptr;
+    if (has_map == asks_map && has_settings == asks_settings) {
+      for (const sql::Row& row : results[2].rows)
+        sql::SwitchOn(sql::ToText(row[0]), &schema->settings);
+      ASSIGN_OR_RETURN(schema->map, has_map ? ParseMap(results[1].rows) : ShardMap());
+      return absl::OkStatus();
+    }
+    asks_map = has_map;
+    asks_settings = has_settings;
+  }
+}
+
+// With the number that the frontend gives to its own errors of this kind.
+absl::Status WithMysqlNumber(const absl::Status& why) {
+  if (View(why.message()).starts_with("mysql:") || absl::IsResourceExhausted(why)) return why;
+  return {why.code(), Text("mysql:", absl::IsUnimplemented(why) ? 1235 : 1064, " ", why.message())};
+}
+
+}  // namespace
+
+Catalog::Catalog()
+    : plain_([this] { return OpenPlain(schema_); }),
+      models_([this] { return Model::Open(schema_); }),
+      gatherers_([this] { return Gatherer::Open(schema_); }),
+      translators_([this]() -> absl::StatusOr<std::unique_ptr<Translating>> {
+        ASSIGN_OR_RETURN(std::unique_ptr<LocalDb> plain, OpenPlain(schema_));
+        return std::unique_ptr<Translating>(new Translating{std::move(plain)});
+      }) {}
+
+absl::StatusOr<std::shared_ptr<Catalog>> Catalog::Load(const Ask& ask) {
+  std::shared_ptr<Catalog> catalog(new Catalog);
+  RETURN_IF_ERROR(ReadSchema(ask, &catalog->schema_));
+  ASSIGN_OR_RETURN(const auto plain, catalog->plain_.Take());
+  RETURN_IF_ERROR(DescribeTables(*plain, &catalog->schema_));
+  return catalog;
+}
+
+absl::StatusOr<std::shared_ptr<const Plan>> Catalog::PlanFor(const std::string& sql) {
+  {
+    const std::lock_guard lock(mutex_);
+    if (const auto known = plans_.find(sql); known != plans_.end()) return known->second;
+  }
+  ASSIGN_OR_RETURN(const auto plain, plain_.Take());
+  ASSIGN_OR_RETURN(const auto model, models_.Take());
+  ASSIGN_OR_RETURN(Plan made, MakePlan(schema_, *plain, *model, sql));
+  auto plan = std::make_shared<const Plan>(std::move(made));
+  const size_t bytes =
+      kPlanBytes + 2 * sql.size() + plan->parameter_names.size() * sizeof(std::string);
+  if (bytes > kMaxPlanBytes / 16) return plan;
+  const std::lock_guard lock(mutex_);
+  if ((plan_bytes_ += bytes) > kMaxPlanBytes) {
+    plans_.clear();
+    plan_bytes_ = bytes;
+  }
+  plans_.emplace(sql, plan);
+  return plan;
+}
+
+absl::StatusOr<mysql::DatabaseTranslator::Translation> Catalog::Translate(
+    const std::string& source) {
+  ASSIGN_OR_RETURN(const auto translating, translators_.Take());
+  mysql::DatabaseTranslator& translator = translating->translator;
+  auto translation =
+      translator.Translate(source, {.has_mysql_semantics = schema_.settings.mysql_semantics,
+                                    .may_have_temporary_tables = false});
+  if (!translation.ok()) return WithMysqlNumber(translation.status());
+  if (*translation != nullptr) return translation;
+  return SqliteFailure(translator.sqlite_code(), sqlite3_errstr(translator.sqlite_code()));
+}
+
+absl::Status Catalog::CheckRules() {
+  ASSIGN_OR_RETURN(const auto plain, plain_.Take());
+  return shard::CheckRules(schema_, *plain);
+}
+
+std::shared_ptr<Catalog> SharedCatalog::newest() const {
+  const std::lock_guard lock(mutex_);
+  return newest_;
+}
+
+void SharedCatalog::Publish(std::shared_ptr<Catalog> catalog) {
+  const std::lock_guard lock(mutex_);
+  newest_.swap(catalog);
+}
+
+}  // namespace sextant::shard

@@ -1,0 +1,75 @@
+// Catalog: one version of a database's schema, and all that the router derives from it.
+//
+// Thread-safe.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "frontend/dialect/database_translator.h"
+#include "frontend/router/gather.h"
+#include "frontend/router/model.h"
+#include "frontend/router/plan.h"
+#include "frontend/router/pool.h"
+#include "frontend/router/schema.h"
+
+namespace sextant::shard {
+
+class Catalog {
+ public:
+  // Runs queries on one shard, in one snapshot.
+  using Ask =
+      std::function<absl::StatusOr<std::vector<sql::StatementResult>>(std::vector<sql::Statement>)>;
+  static absl::StatusOr<std::shared_ptr<Catalog>> Load(const Ask& ask);
+
+  const Schema& schema() const { return schema_; }
+  const ShardMap& map() const { return schema_.map; }
+
+  // As MakePlan. The plan is valid as long as the catalog.
+  absl::StatusOr<std::shared_ptr<const Plan>> PlanFor(const std::string& sql);
+  absl::StatusOr<mysql::DatabaseTranslator::Translation> Translate(const std::string& source);
+  absl::StatusOr<Pool<Gatherer>::Lease> TakeGatherer() { return gatherers_.Take(); }
+  absl::StatusOr<Pool<Model>::Lease> TakeModel() { return models_.Take(); }
+  absl::Status CheckRules();
+
+ private:
+  struct Translating {
+    std::unique_ptr<LocalDb> plain;
+    mysql::DatabaseTranslator translator{plain->db()};
+  };
+
+  Catalog();
+
+  Schema schema_;
+  Pool<LocalDb> plain_;
+  Pool<Model> models_;
+  Pool<Gatherer> gatherers_;
+  Pool<Translating> translators_;
+
+  std::mutex mutex_;  // of what follows
+  std::unordered_map<std::string, std::shared_ptr<const Plan>> plans_;
+  size_t plan_bytes_ = 0;
+};
+
+// What the sessions of one database share.
+class SharedCatalog {
+ public:
+  // Null before the first is published.
+  std::shared_ptr<Catalog> newest() const;
+  void Publish(std::shared_ptr<Catalog> catalog);
+  // Counts up, to spread what any shard can do.
+  uint32_t NextTurn() { return turn_.fetch_add(1, std::memory_order_relaxed); }
+
+ private:
+  mutable std::mutex mutex_;
+  std::shared_ptr<Catalog> newest_;
+  std::atomic<uint32_t> turn_ = 0;
+};
+
+}  // namespace sextant::shard

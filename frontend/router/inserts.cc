@@ -1,0 +1,263 @@
+// The part of StatementRun that computes the rows of an INSERT, numbers them, and hands them to
+// their shards.
+//
+// A shard draws the next id above its own highest whose slot it owns, so no two shards draw the
+// same. Several rows get consecutive ids above the highest of all shards, as clients expect.
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "absl/strings/str_join.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/schema/sql_reader.h"
+#include "common/shard/slot.h"
+#include "frontend/router/failure.h"
+#include "frontend/router/statement_run.h"
+
+namespace sextant::shard {
+namespace {
+
+constexpr size_t kMaxValuesInStatement = 30'000;
+// As the last rowid before a statement, it shows whether the shard has inserted a row.
+constexpr int64_t kNoRowid = INT64_MIN;
+
+std::string HighestIdSql(const Table& table) {
+  std::string sql = Text("max(0, coalesce((SELECT max(", table.Quoted(table.id), ") FROM ",
+                         table.Path(), "), 0)");
+  if (table.is_autoincrement) {
+    sql += Text(", coalesce((SELECT max(seq) FROM main.sqlite_sequence WHERE name = ",
+                schema::Quoted(table.name, '\''), "), 0)");
+  }
+  return sql + ")";
+}
+
+// `rows`: what stands between the table's name and the tail.
+sql::Statement InsertOf(const sql::Statement& original, const InsertParts& parts,
+                        const sql::Row& values, const std::string& rows, sql::Row row_values) {
+  sql::Statement insert = parts.head.With(values);
+  insert.sql += rows;
+  std::ranges::move(row_values, std::back_inserter(insert.parameters));
+  parts.tail.AppendTo(&insert, values);
+  insert.mysql = original.mysql;
+  return insert;
+}
+
+std::vector<sql::Statement> InsertsOf(const sql::Statement& original, const InsertParts& parts,
+                                      const sql::Row& values, std::vector<sql::Row> rows) {
+  std::vector<sql::Statement> inserts;
+  const size_t most = std::max<size_t>(1, kMaxValuesInStatement / parts.columns.size());
+  for (size_t first = 0; first < rows.size(); first += most) {
+    const size_t count = std::min(most, rows.size() - first);
+    sql::Row all;
+    for (size_t i = first; i < first + count; ++i)
+      std::ranges::move(rows[i], std::back_inserter(all));
+    inserts.push_back(
+        InsertOf(original, parts, values, RowsSql(parts.columns, count), std::move(all)));
+  }
+  if (rows.empty()) {  // for the columns of RETURNING
+    const std::string none = Text(" (", absl::StrJoin(parts.columns, ", "), ") SELECT ",
+                                  Placeholders(parts.columns.size()), " WHERE 0 ");
+    inserts.push_back(InsertOf(original, parts, values, none, sql::Row(parts.columns.size())));
+  }
+  return inserts;
+}
+
+// Where the rows went, in the order in which they were given.
+struct Dealing {
+  std::vector<size_t> calls;        // for each row, the index of its call
+  std::map<int64_t, size_t> by_id;  // the last row with each id
+  std::set<int64_t> drawn;
+};
+
+// SQLite promises no order for RETURNING, but programs rely on that of the rows.
+void RestoreOrder(const Dealing& dealing, size_t call_count, std::vector<sql::Row>* rows) {
+  if (rows->size() != dealing.calls.size()) return;
+  std::vector<size_t> next(call_count + 1);
+  for (const size_t call : dealing.calls) ++next[call + 1];
+  for (size_t call = 1; call < next.size(); ++call) next[call] += next[call - 1];
+  std::vector<sql::Row> ordered;
+  for (const size_t call : dealing.calls) ordered.push_back(std::move((*rows)[next[call]++]));
+  *rows = std::move(ordered);
+}
+
+// Each shard has told only of its own rows.
+void FindFirstAndLast(const Dealing& dealing, const Answers& answers, sql::StatementResult* sum) {
+  const auto keep_later = [&](int64_t id, int64_t none, int64_t* last) {
+    const auto position = [&](int64_t of) {
+      return dealing.by_id.contains(of) ? dealing.by_id.at(of) : 0;
+    };
+    if (id != none && (*last == none || position(id) >= position(*last))) *last = id;
+  };
+  int64_t last_id = 0;
+  int64_t generated_id = 0;
+  sum->last_insert_rowid = kNoRowid;
+  for (const auto& results : answers) {
+    for (const sql::StatementResult& one : results) {
+      keep_later(one.last_insert_rowid, kNoRowid, &sum->last_insert_rowid);
+      const sql::WriteReport report = one.report.value_or(sql::WriteReport());
+      keep_later(report.last_id, 0, &last_id);
+      const bool is_earlier = generated_id == 0 || report.generated_id < generated_id;
+      if (is_earlier && dealing.drawn.contains(report.generated_id))
+        generated_id = report.generated_id;
+    }
+  }
+  if (!sum->report.has_value()) return;
+  const bool are_all_new = sum->changes == std::ssize(dealing.calls) && sum->report->updated == 0;
+  sum->report->generated_id =
+      are_all_new && !dealing.drawn.empty() ? *dealing.drawn.begin() : generated_id;
+  sum->report->last_id = last_id;
+}
+
+}  // namespace
+
+StatementRun::Result StatementRun::Insert(const sql::Statement& statement, const Plan& plan,
+                                          const sql::Row& values) {
+  const InsertParts& parts = plan.insert;
+  ASSIGN_OR_RETURN(std::vector<sql::Row> rows, RowsToInsert(statement, plan, values));
+  if (rows.size() > 1 && plan.asks_session) {
+    return Cannot("call last_insert_rowid() in an INSERT of several rows",
+                  "pass it as a parameter");
+  }
+  if (!plan.table->is_sharded())
+    return WriteCopies(InsertsOf(statement, parts, values, std::move(rows)), plan.table);
+  if (rows.size() == 1 && parts.id >= 0 && rows[0][parts.id] == sql::Value()) {
+    return InsertWithNewId(statement, plan, values, std::move(rows[0]));
+  }
+  Dealing dealing;
+  ASSIGN_OR_RETURN(dealing.drawn, NumberRows(plan, &rows));
+  std::map<ShardNumber, std::vector<sql::Row>> shares;
+  std::vector<ShardNumber> owners;
+  for (sql::Row& row : rows) {
+    ASSIGN_OR_RETURN(const ShardNumber owner, OwnerOfRow(plan, row));
+    const sql::Value id = parts.id >= 0 ? AsNumber(row[parts.id]) : sql::Value();
+    if (const auto* integer = std::get_if<int64_t>(&id)) dealing.by_id[*integer] = owners.size();
+    owners.push_back(owner);
+    shares[owner].push_back(std::move(row));
+  }
+  if (shares.empty()) shares[transaction_.AnyShard()];
+  for (const ShardNumber owner : owners)
+    dealing.calls.push_back(std::distance(shares.begin(), shares.find(owner)));
+  std::vector<Call> calls;
+  for (auto& [shard, share] : shares)
+    calls.push_back({shard, InsertsOf(statement, parts, values, std::move(share))});
+  Orders orders = NewOrders(Orders::kOwnRows);
+  orders.tables = plan.table->reach;
+  if (!plan.asks_session) orders.last_insert_rowid = kNoRowid;
+  ASSIGN_OR_RETURN(Answers answers, Write(std::move(calls), std::move(orders), plan.sets_key));
+  sql::StatementResult sum = Sum(&answers);
+  RestoreOrder(dealing, answers.size(), &sum.rows);
+  FindFirstAndLast(dealing, answers, &sum);
+  if (sum.last_insert_rowid == kNoRowid) sum.last_insert_rowid = session_.values.last_insert_rowid;
+  return sum;
+}
+
+// With a value for each of the plan's columns. An id that is to be drawn is NULL.
+absl::StatusOr<std::vector<sql::Row>> StatementRun::RowsToInsert(const sql::Statement& statement,
+                                                                 const Plan& plan,
+                                                                 const sql::Row& values) {
+  const InsertParts& parts = plan.insert;
+  sql::Statement query = parts.source.With(values);
+  sql::StatementResult source;
+  if (query.sql.empty()) {
+    source.rows.emplace_back();
+  } else if (parts.is_source_constant) {
+    ASSIGN_OR_RETURN(const auto gatherer, transaction_.catalog()->TakeGatherer());
+    ASSIGN_OR_RETURN(source, Gather(*gatherer, query, nullptr));
+  } else {
+    ASSIGN_OR_RETURN(const std::shared_ptr<const Plan> reading,
+                     transaction_.catalog()->PlanFor(query.sql));
+    if (reading->reads_tables) transaction_.BeginWrite(/*has_steps=*/false);
+    query.mysql = statement.mysql;
+    ASSIGN_OR_RETURN(source, Read(query, *reading, query.parameters, /*names_columns=*/false));
+    if (source.report.has_value()) session_.values.mysql_last_insert_id = source.report->named_id;
+  }
+  const bool draws_for_zero = parts.id >= 0 && plan.table->is_autoincrement &&
+                              statement.mysql.has_value() && !statement.mysql->keeps_zero_id;
+  for (sql::Row& row : source.rows) {
+    row.resize(parts.columns.size());
+    if (draws_for_zero && AsNumber(row[parts.id]) == sql::Value(int64_t{0})) row[parts.id] = {};
+  }
+  return std::move(source.rows);
+}
+
+absl::StatusOr<ShardNumber> StatementRun::OwnerOfRow(const Plan& plan, const sql::Row& row) {
+  const Column& column = plan.table->columns[plan.table->key];
+  const sql::Value& key = row[plan.insert.key];
+  // The shard answers as its constraint says.
+  if (key == sql::Value() && column.is_not_null) return transaction_.AnyShard();
+  const std::optional<Slot> slot = SlotOf(column.is_numeric() ? AsNumber(key) : key);
+  if (slot.has_value()) return schema().map.OwnerOf(*slot);
+  return Cannot(
+      Text("store NULL or a fraction in the shard key ", plan.table->name, ".", column.name),
+      "give an integer, a text or a blob");
+}
+
+StatementRun::Result StatementRun::InsertWithNewId(const sql::Statement& statement,
+                                                   const Plan& plan, const sql::Row& values,
+                                                   sql::Row row) {
+  const InsertParts& parts = plan.insert;
+  ASSIGN_OR_RETURN(const ShardNumber shard,
+                   parts.id == parts.key ? transaction_.AnyShard() : OwnerOfRow(plan, row));
+  std::vector<std::string> expressions(row.size(), "?");
+  expressions[parts.id] = Text("sextant_shard_next_id(", HighestIdSql(*plan.table), ", ?)");
+  row[parts.id] = SlotsText(schema().map.shards[shard].slots);
+  const std::string rows = Text(" (", absl::StrJoin(parts.columns, ", "), ") VALUES (",
+                                absl::StrJoin(expressions, ", "), ") ");
+  Orders orders = NewOrders(Orders::kOwnRows);
+  orders.tables = plan.table->reach;
+  ASSIGN_OR_RETURN(Answers answers,
+                   Write({{shard, {InsertOf(statement, parts, values, rows, std::move(row))}}},
+                         std::move(orders), plan.sets_key));
+  return Sum(&answers);
+}
+
+absl::StatusOr<std::set<int64_t>> StatementRun::NumberRows(const Plan& plan,
+                                                           std::vector<sql::Row>* rows) {
+  const Table& table = *plan.table;
+  const int id = plan.insert.id;
+  const auto needs_all = [&](const sql::Row& row) {
+    return table.has_id_beside_key() || row[id] == sql::Value();
+  };
+  std::set<int64_t> drawn;
+  if (id < 0 || std::ranges::none_of(*rows, needs_all)) return drawn;
+  transaction_.BeginWrite(/*has_steps=*/true);
+  ASSIGN_OR_RETURN(int64_t highest, HighestId(table));
+  for (sql::Row& row : *rows) {
+    if (row[id] == sql::Value()) {
+      if (highest == INT64_MAX)
+        return SqliteFailure(SQLITE_FULL, "the ids of the table are used up");
+      row[id] = highest + 1;
+      drawn.insert(highest + 1);
+    }
+    const sql::Value number = AsNumber(row[id]);
+    const auto* const integer = std::get_if<int64_t>(&number);
+    if (integer == nullptr) return SqliteFailure(SQLITE_MISMATCH, "datatype mismatch");
+    if (*integer <= highest && table.has_id_beside_key()) {
+      return Cannot(Text("tell whether the id ", *integer, " of ", table.name, " is free"),
+                    Text("leave the id out, or give rising ids above ", highest));
+    }
+    highest = std::max(highest, *integer);
+  }
+  if (table.is_autoincrement) RETURN_IF_ERROR(RaiseIds(table, highest));
+  return drawn;
+}
+
+absl::StatusOr<int64_t> StatementRun::HighestId(const Table& table) {
+  ASSIGN_OR_RETURN(
+      const Answers answers,
+      transaction_.Run(OnAllShards({{"SELECT CAST(" + HighestIdSql(table) + " AS INT)"}})));
+  int64_t highest = 0;
+  for (const auto& results : answers)
+    highest = std::max(highest, std::get<int64_t>(results[0].rows[0][0]));
+  return highest;
+}
+
+absl::Status StatementRun::RaiseIds(const Table& table, int64_t highest) {
+  return transaction_
+      .Run(OnAllShards({{"DELETE FROM main.sqlite_sequence WHERE name = ?", {table.name}},
+                        {"INSERT INTO main.sqlite_sequence VALUES(?, ?)", {table.name, highest}}}))
+      .status();
+}
+
+}  // namespace sextant::shard

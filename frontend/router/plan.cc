@@ -1,0 +1,311 @@
+// See plan.h.
+#include "frontend/router/plan.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "absl/strings/str_join.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/schema/sql_reader.h"
+#include "common/shard/slot.h"
+#include "common/sql/statement_kind.h"
+#include "frontend/router/failure.h"
+#include "frontend/router/rules.h"
+
+namespace sextant::shard {
+namespace {
+
+Keys AllOf(const absl::StatusOr<KeysByCursor>& by_cursor) {
+  if (!by_cursor.ok()) return {.is_any = true};
+  Keys all;
+  for (const auto& [cursor, keys] : *by_cursor) all.Add(keys);
+  return all;
+}
+
+absl::Status CannotChangeKey(const Table& table) {
+  return Cannot(Text("change the shard key ", table.name, ".", table.columns[table.key].name),
+                "delete the row and insert it again");
+}
+
+class Planner {
+ public:
+  Planner(const Schema& schema, LocalDb& plain, const Model& model, const std::string& sql,
+          Uses uses)
+      : schema_(schema),
+        plain_(plain),
+        model_(model),
+        sql_(sql),
+        tokens_(sql),
+        uses_(std::move(uses)) {}
+
+  absl::StatusOr<Plan> Run() {
+    plan_.parameter_names = tokens_.parameter_names();
+    plan_.asks_session = uses_.Calls({"last_insert_rowid", "changes"}) != nullptr;
+    if (uses_.Calls({"total_changes"}) != nullptr) {
+      return Cannot("count total_changes()", "add up changes() instead");
+    }
+    const sql::Verb verb = sql::Classify(sql_).verb;
+    RETURN_IF_ERROR(NoteAccesses());
+    RETURN_IF_ERROR(verb == sql::Verb::kSelect ? PlanRead() : PlanWrite(verb));
+    return std::move(plan_);
+  }
+
+ private:
+  absl::Status NoteAccesses() {
+    for (const auto& [action, name, column, within] : uses_.accesses) {
+      const Table* const table = schema_.Find(name);
+      const bool is_sharded = table != nullptr && table->is_sharded();
+      if (DiffersByShard(name)) return Cannot(Text("use ", name), "each shard has its own");
+      if (action != SQLITE_READ && IsOwnTable(name)) {
+        return absl::PermissionDeniedError(Text("only Sextant itself writes the table ", name));
+      }
+      plan_.reads_tables |= action == SQLITE_READ;
+      if (name.starts_with("sqlite_") || name.starts_with("pragma_")) inner_table_ = name;
+      if (!is_sharded || (!within.empty() && action != SQLITE_READ)) continue;  // see CheckRules
+      int index = table->Find(column);
+      if (index < 0 && column == "rowid") index = table->id;
+      if (index < 0 && !column.empty()) {
+        return Cannot(Text("use the rowid of ", table->name), "use its primary key");
+      }
+      if (action != SQLITE_UPDATE) continue;
+      plan_.sets_key |= index == table->key;
+      if (index == table->id && table->has_id_beside_key()) {
+        return Cannot(Text("change an id of ", table->name), "leave it out of SET");
+      }
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status PlanRead() {
+    const absl::StatusOr<KeysByCursor> keys = model_.KeysOf(sql_);
+    plan_.keys = AllOf(keys);
+    // The authorizer is not told of the columns of USING.
+    plan_.reads_tables |= tokens_.Count({"FROM"}) > 0;
+    plan_.has_limit = tokens_.Count({"LIMIT"}) > 0;
+    plan_.has_collate = tokens_.Count({"COLLATE"}) > 0 || schema_.has_view_with_collate;
+    const char* const function =
+        uses_.Calls({"bm25", "highlight", "snippet", "matchinfo", "offsets"});
+    if (function != nullptr || !inner_table_.empty()) {
+      plan_.if_spread = Cannot(Text("use ", function != nullptr ? function : inner_table_,
+                                    " in a query over several shards"),
+                               "ask for it in a query of its own");
+    }
+    const bool may_spread =
+        plan_.keys.is_any || plan_.keys.constants.size() + plan_.keys.parameters.size() > 1;
+    if (may_spread && !plan_.asks_session) {
+      plan_.aggregate = SplitAggregate(schema_, plain_, tokens_, uses_);
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status PlanWrite(sql::Verb verb) {
+    if (HasFailClause(sql_)) return Cannot("keep half a statement", "leave OR FAIL out");
+    if (uses_.Calls({"changes"}) != nullptr) {
+      return Cannot("call changes() in a write", "read it first, and pass it as a parameter");
+    }
+    const size_t into = tokens_.Find({"INTO"});
+    const size_t target = verb == sql::Verb::kInsert ? into : tokens_.Find({"UPDATE", "FROM"});
+    size_t name = target + (tokens_[target + 1].Is("OR") ? 3 : 1);
+    if (tokens_[name + 1].Is(".")) name += 2;
+    plan_.table = schema_.Find(tokens_[name].FoldedName());
+    const bool is_sharded = plan_.table != nullptr && plan_.table->is_sharded();
+    const bool is_plain = verb == sql::Verb::kInsert && !tokens_.HasSubquery(0, tokens_.size());
+    if (!is_sharded && (is_plain || !model_.TouchesShardedTable(sql_))) {
+      plan_.kind = Plan::kCopied;
+      return absl::OkStatus();
+    }
+    if (verb == sql::Verb::kInsert) return PlanInsert(into, name);
+    if (!is_sharded) {
+      return Cannot("change a copied table by what it reads of sharded ones",
+                    "read those values first, and pass them as parameters");
+    }
+    return PlanChange();
+  }
+
+  absl::Status PlanChange() {
+    plan_.kind = Plan::kChange;
+    const absl::StatusOr<KeysByCursor> keys = model_.KeysOf(sql_);
+    if (!keys.ok()) {
+      return Cannot("tell which keys this statement touches", View(keys.status().message()));
+    }
+    plan_.keys = AllOf(keys);
+    ASSIGN_OR_RETURN(const int last_own, model_.LastOwnCursor(*plan_.table));
+    const auto reads_others = [&](const auto& one) {
+      return one.first > last_own && !one.second.empty();
+    };
+    const size_t end = tokens_.Find({"RETURNING"});
+    const size_t where = std::min(tokens_.Find({"WHERE"}), end);
+    if (plan_.sets_key) {
+      plan_.if_spread = CannotChangeKey(*plan_.table);
+    } else if (std::ranges::any_of(*keys, reads_others) ||
+               tokens_.Find({"LIMIT"}) < tokens_.size()) {
+      plan_.if_spread = Cannot("make a row depend on rows of other keys",
+                               "give the statement one shard key, or read first and then write");
+    } else if (uses_.has_chance() && tokens_.HasSubquery(0, tokens_.size())) {
+      plan_.if_spread = Cannot("draw random values beside a subquery for several keys",
+                               "pass the values as parameters");
+    }
+    plan_.before_where = tokens_.Cut(0, where);
+    plan_.where = where < end ? tokens_.Cut(where + 1, end) : Piece{"1"};
+    plan_.after_where = tokens_.Cut(end, tokens_.size());
+    return absl::OkStatus();
+  }
+
+  absl::Status PlanInsert(size_t into, size_t name) {
+    plan_.kind = Plan::kInsert;
+    InsertParts& parts = plan_.insert;
+    const size_t verb = into - (into >= 3 && tokens_[into - 2].Is("OR") ? 3 : 1);
+    size_t source = name + (tokens_[name + 1].Is("AS") ? 3 : 1);
+    parts.head = tokens_.Cut(0, source);
+    std::vector<std::string> columns;
+    if (tokens_[source].Is("(")) {
+      const size_t end = tokens_.Closing(source);
+      for (size_t at = source + 1; at < end; at += 2) columns.push_back(tokens_[at].FoldedName());
+      source = end + 1;
+    } else if (plan_.table != nullptr && !tokens_[source].Is("DEFAULT")) {
+      for (const Column& column : plan_.table->columns) {
+        if (!column.is_generated && !column.is_hidden) columns.push_back(column.name);
+      }
+    }
+    size_t tail = tokens_.Find({"ON", "RETURNING"}, source);
+    while (tokens_[tail].Is("ON") &&
+           !(tokens_[tail + 1].Is("CONFLICT") && tokens_[tail + 2].IsAnyOf({"(", "DO"}))) {
+      tail = tokens_.Find({"ON", "RETURNING"}, tail + 1);
+    }
+    parts.tail = tokens_.Cut(tail, tokens_.size());
+    parts.is_source_constant = !tokens_.HasSubquery(source, tail);
+    if (!tokens_[source].Is("DEFAULT")) CutSource(verb, source, tail);
+    if (plan_.table == nullptr) {
+      return Cannot("fill a view from sharded tables", "insert into its tables");
+    }
+    RETURN_IF_ERROR(NameColumns(columns));
+    return plan_.sets_key || tokens_.HasSubquery(tail, tokens_.size()) ? CheckTail()
+                                                                       : absl::OkStatus();
+  }
+
+  // With the WITH clause that precedes the verb.
+  void CutSource(size_t verb, size_t from, size_t to) {
+    Piece& source = plan_.insert.source = tokens_.Cut(0, verb);
+    const bool is_wrapped = verb > 0 && tokens_[from].Is("WITH");
+    source += is_wrapped ? " SELECT * FROM (" : " ";
+    (source += tokens_.Cut(from, to)) += is_wrapped ? ")" : "";
+  }
+
+  absl::Status NameColumns(const std::vector<std::string>& names) {
+    InsertParts& parts = plan_.insert;
+    const Table& table = *plan_.table;
+    for (const std::string& name : names) parts.columns.push_back(schema::Quoted(name));
+    if (!table.is_sharded()) return absl::OkStatus();
+    for (int i = 0; i < std::ssize(names); ++i) {
+      const int column = table.Find(names[i]);
+      if (column < 0) return Cannot(Text("use the rowid of ", table.name), "use its primary key");
+      int* const place = column == table.id    ? &parts.id
+                         : column == table.key ? &parts.key
+                                               : nullptr;
+      if (place != nullptr && std::exchange(*place, i) >= 0) {
+        return Cannot(Text("insert ", names[i], " twice into a row"), "name it once");
+      }
+    }
+    if (table.id >= 0 && parts.id < 0) {
+      parts.id = static_cast<int>(parts.columns.size());
+      parts.columns.push_back(table.Quoted(table.id));
+    }
+    if (table.key == table.id) parts.key = parts.id;
+    if (parts.key >= 0) return absl::OkStatus();
+    return Cannot(Text("insert into ", table.name, " without its shard key"),
+                  Text("give a value for ", table.columns[table.key].name));
+  }
+
+  // The upsert and RETURNING must keep to the key of their row.
+  absl::Status CheckTail() const {
+    const InsertParts& parts = plan_.insert;
+    const std::string probe = parts.head.sql + RowsSql(parts.columns, 1) + parts.tail.sql;
+    const Keys keys = AllOf(model_.KeysOf(probe));
+    const std::set<int> own = {static_cast<int>(parts.head.parameters.size()) + parts.key + 1};
+    const bool is_local = plan_.table->is_sharded()
+                              ? !keys.is_any && keys.constants.empty() && keys.parameters == own
+                              : !model_.TouchesShardedTable(probe);
+    if (is_local) return absl::OkStatus();
+    if (plan_.sets_key) return CannotChangeKey(*plan_.table);
+    return Cannot("read rows of other keys in an upsert or in RETURNING", "read them first");
+  }
+
+  const Schema& schema_;
+  LocalDb& plain_;
+  const Model& model_;
+  const std::string& sql_;
+  const Tokens tokens_;
+  const Uses uses_;
+  std::string inner_table_;  // one of SQLite's that is read
+  Plan plan_;
+};
+
+}  // namespace
+
+std::string RowsSql(const std::vector<std::string>& columns, size_t count) {
+  std::string sql = Text(" (", absl::StrJoin(columns, ", "), ") VALUES ");
+  const std::string row = Text("(", Placeholders(columns.size()), ")");
+  for (size_t i = 0; i < count; ++i) sql += Text(i > 0 ? ", " : "", row);
+  return sql + " ";
+}
+
+std::optional<std::set<Slot>> Plan::SlotsFor(const sql::Row& values) const {
+  std::set<Slot> slots;
+  const auto add = [&slots](const sql::Value& key) {
+    const std::optional<Slot> slot = SlotOf(key);
+    if (slot.has_value()) slots.insert(*slot);
+    return slot.has_value() || key == sql::Value();  // no row has the key NULL
+  };
+  const auto add_parameter = [&](int number) { return add(values[number - 1]); };
+  const bool are_known = !keys.is_any && std::ranges::all_of(keys.constants, add) &&
+                         std::ranges::all_of(keys.parameters, add_parameter);
+  return are_known ? std::optional(std::move(slots)) : std::nullopt;
+}
+
+absl::StatusOr<Plan> MakePlan(const Schema& schema, LocalDb& plain, const Model& model,
+                              const std::string& sql) {
+  Uses uses;
+  RETURN_IF_ERROR(plain.Prepare(sql, &uses).status());
+  return Planner(schema, plain, model, sql, std::move(uses)).Run();
+}
+
+absl::StatusOr<sql::Row> ValuesOf(const sql::Statement& statement, const Plan& plan) {
+  const std::vector<std::string>& names = plan.parameter_names;
+  const size_t given = statement.parameters.size();
+  if (given > names.size()) {
+    return absl::InvalidArgumentError(
+        Text("the statement has ", names.size(), " parameters, but ", given, " values were given"));
+  }
+  sql::Row values = statement.parameters;
+  if (given == names.size() && statement.named_parameters.empty()) return values;
+  values.resize(names.size());
+  std::map<std::string_view, size_t> index_of;
+  for (size_t i = 0; i < names.size(); ++i) {
+    if (!names[i].empty()) index_of.emplace(names[i], i);
+  }
+  std::vector<bool> is_named(names.size());
+  for (const auto& [name, value] : statement.named_parameters) {
+    auto found = index_of.end();
+    for (const char* prefix : {"", ":", "@", "$"}) {
+      if (found == index_of.end()) found = index_of.find(prefix + name);
+    }
+    if (found == index_of.end()) {
+      return absl::InvalidArgumentError(Text("the statement has no parameter ", name));
+    }
+    values[found->second] = value;
+    is_named[found->second] = true;
+  }
+  const bool may_have_gaps = given == 0 && !statement.named_parameters.empty();
+  for (size_t i = given; i < names.size(); ++i) {
+    if (is_named[i] || (names[i].empty() && may_have_gaps)) continue;
+    return absl::InvalidArgumentError(Text(
+        "parameter ", names[i].empty() ? Text("?", i + 1) : names[i], " was not given a value"));
+  }
+  return values;
+}
+
+bool IsOwnTable(std::string_view lower_name) { return lower_name.starts_with(kOwnTablePrefix); }
+
+}  // namespace sextant::shard

@@ -1,0 +1,70 @@
+// Plan: how a SELECT, INSERT, UPDATE or DELETE is routed. It depends on the text and the schema,
+// but not on the values of parameters or on where keys lie.
+#pragma once
+
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "frontend/router/aggregate.h"
+#include "frontend/router/model.h"
+#include "frontend/router/prover.h"
+#include "frontend/router/schema.h"
+#include "frontend/router/tokens.h"
+
+namespace sextant::shard {
+
+// An INSERT whose rows the router computes, and then hands to their shards.
+struct InsertParts {
+  Piece head;                        // up to the table's name and alias
+  std::vector<std::string> columns;  // quoted; none with DEFAULT VALUES
+  Piece source;                      // a query; empty with DEFAULT VALUES
+  Piece tail;                        // the upsert and RETURNING
+  int key = -1, id = -1;             // among the columns; a missing id is added as the last
+  bool is_source_constant = false;   // it reads no table
+};
+
+struct Plan {
+  enum Kind {
+    kRead,
+    kChange,  // an UPDATE or DELETE of a sharded table
+    kCopied,  // a write that touches only copied tables
+    kInsert,  // any other INSERT
+  };
+  Kind kind = kRead;
+  std::vector<std::string> parameter_names;
+  const Table* table = nullptr;  // that is written; null: a view
+  Keys keys;
+  // Why it is refused if its keys are not on one shard (kRead) or not one key (kChange); OK: it is
+  // not.
+  absl::Status if_spread;
+
+  bool reads_tables = false;
+  bool asks_session = false;  // it calls last_insert_rowid() or changes()
+  bool sets_key = false;
+  bool has_limit = false, has_collate = false;
+  std::optional<Aggregate> aggregate;
+  Piece before_where, where, after_where;  // of kChange
+  InsertParts insert;
+
+  // The slots of its keys; nullopt: they may be any.
+  std::optional<std::set<Slot>> SlotsFor(const sql::Row& values) const;
+};
+
+// UNIMPLEMENTED: refused. Any other error: the router cannot compile it.
+// `plain`: as OpenPlain makes it.
+absl::StatusOr<Plan> MakePlan(const Schema& schema, LocalDb& plain, const Model& model,
+                              const std::string& sql);
+
+// " (a, b) VALUES (?, ?), (?, ?) "
+std::string RowsSql(const std::vector<std::string>& columns, size_t count);
+
+// The values of a statement's parameters, by number.
+absl::StatusOr<sql::Row> ValuesOf(const sql::Statement& statement, const Plan& plan);
+
+// Whether only the product may write the table.
+bool IsOwnTable(std::string_view lower_name);
+
+}  // namespace sextant::shard

@@ -1,0 +1,45 @@
+// The prover answers which shard keys a statement can touch. It follows the registers through
+// SQLite's bytecode for the model (model.h), in which every sharded b-tree begins with the key.
+// Whatever it does not understand is not proved. Core.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "common/sql/value.h"
+
+namespace sextant::shard {
+
+// A row of EXPLAIN.
+struct Instruction {
+  std::string opcode;
+  int p1 = 0, p2 = 0, p3 = 0;
+  std::string p4;
+  int p5 = 0;
+};
+using Program = std::vector<Instruction>;
+
+// The values with which b-trees are sought or written.
+struct Keys {
+  bool is_any = false;  // a scan, or a computed value
+  std::vector<sql::Value> constants;
+  std::set<int> parameters;  // from 1
+
+  // None, but for the keys of rows that were found otherwise.
+  bool empty() const { return !is_any && constants.empty() && parameters.empty(); }
+  void Add(const Keys& more);
+};
+using KeysByCursor = std::map<int, Keys>;
+
+// `roots`: the root pages of the sharded b-trees. `row_keys`: in a trigger, the operands of Param
+// that are the keys of OLD and NEW. UNIMPLEMENTED: the program is not understood.
+absl::StatusOr<KeysByCursor> Prove(const Program& program, const std::set<int>& roots,
+                                   const std::set<int>& row_keys = {});
+
+// This needs no proof.
+bool OpensAny(const Program& program, const std::set<int>& roots);
+
+}  // namespace sextant::shard

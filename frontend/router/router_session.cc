@@ -1,0 +1,298 @@
+// See router_session.h. This file runs requests, and begins and ends transactions.
+#include "frontend/router/router_session.h"
+
+#include <algorithm>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "frontend/router/failure.h"
+#include "frontend/router/statement_run.h"
+
+namespace sextant::shard {
+namespace {
+
+using sql::Verb;
+
+// How often a statement finds the catalog outdated before its client is told.
+constexpr int kMaxTries = 20;
+
+bool IsOutermost(Verb verb) {
+  return verb == Verb::kBegin || verb == Verb::kCommit || verb == Verb::kRollback;
+}
+bool IsMark(Verb verb) {
+  return verb == Verb::kSavepoint || verb == Verb::kRelease || verb == Verb::kRollbackTo;
+}
+
+// The savepoint that a statement of transaction control names, if any.
+absl::StatusOr<std::string> ParseControl(const sql::Statement& statement) {
+  const Tokens tokens(statement.sql);
+  const Verb verb = statement.kind.verb;
+  size_t at = 1;
+  if (verb == Verb::kBegin && tokens[at].IsAnyOf({"DEFERRED", "IMMEDIATE", "EXCLUSIVE"})) ++at;
+  if (verb != Verb::kSavepoint && verb != Verb::kRelease && tokens[at].Is("TRANSACTION")) {
+    at += tokens[at + 1].CanBeName() && !tokens[at + 1].Is("TO") ? 2 : 1;
+  }
+  if (verb == Verb::kRollbackTo) ++at;
+  if (IsMark(verb) && verb != Verb::kSavepoint && tokens[at].Is("SAVEPOINT")) ++at;
+  const bool has_name = IsMark(verb) && tokens[at].CanBeName();
+  if (has_name == IsMark(verb) && at + (has_name ? 1 : 0) == tokens.size())
+    return has_name ? tokens[at].FoldedName() : "";
+  const sql::Token wrong = tokens[at + (has_name ? 1 : 0)];
+  return SqliteFailure(SQLITE_ERROR, wrong.text.empty()
+                                         ? "incomplete input"
+                                         : Text("near \"", wrong.text, "\": syntax error"));
+}
+
+}  // namespace
+
+struct Router::State {
+  SharedCatalog catalog;
+};
+
+Router::Router() : state_(std::make_unique<State>()) {}
+Router::~Router() = default;
+
+bool IsForRouter(const sql::Statement& statement) {
+  std::string_view rest = statement.sql;
+  do {
+    sql::SkipToStatement(&rest);
+    const sql::Token first = sql::Lexer(rest).Next();
+    if (!statement.is_script && !first.IsAnyOf({"PRAGMA", "EXPLAIN"})) return false;
+    const std::string_view one = sql::TakeStatement(&rest);
+    if (ExplainedStatement(one).has_value()) return true;
+    if (first.Is("PRAGMA") && Pragma::Parse(one).value_or(Pragma()).is_own()) return true;
+  } while (!rest.empty());
+  return false;
+}
+
+class RouterSession::Impl {
+ public:
+  Impl(SharedCatalog* catalog, Shards* shards) : shards_(*shards), transaction_(catalog, shards) {
+    session_.why_interrupted = [this] {
+      const std::lock_guard lock(mutex_);
+      return why_interrupted_;
+    };
+  }
+
+  sql::Response Execute(const sql::Request& request) {
+    request_ = &request;
+    response_ = {.id = request.id, .is_last = true};
+    shards_.BeginRequest(request);
+    if (request.has_lost_transaction && !transaction_.is_open()) {
+      why_rolled_back_ = "was lost with the node or connection that it was on";
+    }
+    if (const absl::Status status = RunRequest(); !status.ok()) {
+      response_.error = ToError(status);
+      response_.error->statement_index = response_.statements_done;
+      if (request.is_atomic) {
+        response_.results.clear();
+        response_.statements_done = 0;
+      }
+    }
+    response_.is_rolled_back = why_rolled_back_.has_value();
+    response_.in_transaction = transaction_.is_open() || response_.is_rolled_back;
+    response_.has_state = !session_.settings.empty();
+    if (transaction_.catalog() != nullptr)
+      response_.settings = transaction_.catalog()->schema().settings;
+    return std::move(response_);
+  }
+
+  void Interrupt(const absl::Status& why) {
+    const std::lock_guard lock(mutex_);
+    why_interrupted_ = why;
+    shards_.Interrupt(why);
+  }
+
+ private:
+  using Result = StatementRun::Result;
+
+  absl::Status RunRequest() {
+    if (request_->as_of_lsn.has_value() || request_->as_of_time.has_value()) {
+      return Cannot("read the past", "restore a backup of that time");
+    }
+    if (request_->manages_users)
+      RETURN_IF_ERROR(auth::CheckMay(request_->role, auth::Permission::kManageUsers));
+    if (request_->statements.empty()) return AsStatement([this] { return transaction_.Confirm(); });
+    if (!request_->is_atomic) return RunStatements();
+    if (why_rolled_back_.has_value()) return RefuseRolledBack();
+    if (transaction_.is_open()) {
+      return absl::InvalidArgumentError(
+          "an atomic request cannot run inside a transaction: end it first");
+    }
+    const auto writes = [](const sql::Statement& one) {
+      return sql::ClassifyScript(one.sql).may_change;
+    };
+    const sql::Statement& first = request_->statements[0];
+    if (request_->statements.size() == 1 && !first.is_script &&
+        !sql::Classify(first.sql).begins()) {
+      return RunStatements();
+    }
+    Begin(
+        {.is_deferred = std::ranges::none_of(request_->statements, writes), .is_exclusive = true});
+    absl::Status status = RunStatements();
+    if (status.ok()) status = transaction_.Commit();
+    if (!status.ok())
+      response_.statements_done =
+          std::min(response_.statements_done, request_->statements.size() - 1);
+    transaction_.Rollback();
+    why_rolled_back_.reset();
+    return status;
+  }
+
+  absl::Status RunStatements() {
+    for (const sql::Statement& statement : request_->statements) {
+      RETURN_IF_ERROR(statement.is_script ? RunScript(statement) : RunOne(statement));
+      ++response_.statements_done;
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status RunScript(const sql::Statement& script) {
+    if (!script.parameters.empty() || !script.named_parameters.empty()) {
+      return absl::InvalidArgumentError(
+          "a script takes no parameters: send its statements one by one");
+    }
+    std::string_view rest = script.sql;
+    for (sql::SkipToStatement(&rest); !rest.empty(); sql::SkipToStatement(&rest)) {
+      RETURN_IF_ERROR(RunOne({.sql = std::string(sql::TakeStatement(&rest))}));
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status RunOne(sql::Statement statement) {
+    sql::TrimSql(&statement.sql);
+    statement.kind = sql::Classify(statement.sql);
+    const Verb verb = statement.kind.verb;
+    if (verb == Verb::kSelect) statement.is_for_update |= sql::TakeForUpdate(&statement.sql);
+    if (verb != Verb::kRollback) RETURN_IF_ERROR(session_.why_interrupted());
+    const bool is_control = !statement.is_only_described && (IsOutermost(verb) || IsMark(verb));
+    sql::StatementResult result;
+    absl::Status status;
+    if (is_control) {
+      status = Control(statement);
+    } else {
+      status = AsStatement([&]() -> absl::Status {
+        ASSIGN_OR_RETURN(
+            result, StatementRun(*request_, &transaction_, &shards_, &session_).Run(statement));
+        return absl::OkStatus();
+      });
+    }
+    if (statement.kind.changes_rows() && !statement.is_only_described) {
+      session_.values.changes = status.ok() ? result.changes : 0;
+      if (status.ok() && verb == Verb::kInsert)
+        session_.values.last_insert_rowid = result.last_insert_rowid;
+    }
+    RETURN_IF_ERROR(status);
+    result.last_insert_rowid = session_.values.last_insert_rowid;
+    if (statement.mysql.has_value() && !result.report.has_value()) result.report.emplace();
+    response_.results.push_back(std::move(result));
+    return absl::OkStatus();
+  }
+
+  template <typename Work>
+  absl::Status AsStatement(Work work) {
+    if (why_rolled_back_.has_value())
+      return request_->statements.empty() ? absl::OkStatus() : RefuseRolledBack();
+    absl::Status status;
+    for (int tries = 0; tries < kMaxTries; ++tries) {
+      status = transaction_.BeginStatement();
+      status = transaction_.EndStatement(status.ok() ? work() : status);
+      if (!transaction_.must_repeat()) break;
+    }
+    if (!transaction_.is_lost()) return status;
+    // ON CONFLICT ROLLBACK and RAISE(ROLLBACK) are the client's own end of its transaction.
+    sql::Error error = ToError(status);
+    if ((error.sqlite_code & 0xff) == SQLITE_CONSTRAINT && error.sqlite_code != kGuardCode)
+      return status;
+    why_rolled_back_ = Text("was rolled back because a statement failed (", error.message, ")");
+    error.is_retriable = false;
+    return ToStatus(error);
+  }
+
+  absl::Status RefuseRolledBack() const {
+    return absl::AbortedError(
+        Text("the transaction ", *why_rolled_back_, ": run ROLLBACK, then retry the transaction"));
+  }
+
+  // Whoever may not write cannot take a shard's ticket.
+  void Begin(sql::Begin begin) {
+    begin.is_deferred |= !auth::CheckMay(request_->role, auth::Permission::kWriteRows).ok();
+    transaction_.Begin(begin);
+  }
+
+  absl::Status Control(const sql::Statement& statement) {
+    const Verb verb = statement.kind.verb;
+    if (request_->is_atomic && IsOutermost(verb)) {
+      return absl::InvalidArgumentError(
+          "an atomic request is one transaction, and none of it took effect: leave BEGIN, COMMIT "
+          "and ROLLBACK out of it");
+    }
+    std::string_view text = statement.sql;
+    std::optional<sql::Begin> begin = sql::TakeBegin(&text);
+    if (!sql::IsBlankSql(text)) begin.reset();
+    ASSIGN_OR_RETURN(const std::string name,
+                     begin.has_value() ? std::string() : ParseControl(statement));
+    if (verb == Verb::kBegin) return RunBegin(begin.value_or(sql::Begin()));
+    if (IsOutermost(verb)) return End(/*commits=*/verb == Verb::kCommit);
+    return AsStatement([&] {
+      if (verb == Verb::kRelease) return transaction_.Release(name);
+      if (verb == Verb::kRollbackTo) return transaction_.RollBackTo(name);
+      transaction_.Savepoint(name);
+      return absl::OkStatus();
+    });
+  }
+
+  absl::Status RunBegin(sql::Begin begin) {
+    if (transaction_.is_open())
+      return SqliteFailure(SQLITE_ERROR, "cannot start a transaction within a transaction");
+    why_rolled_back_.reset();
+    const absl::Status status = AsStatement([] { return absl::OkStatus(); });  // loads the catalog
+    if (status.ok()) Begin(begin);
+    // A client that does not notice would go on as if a transaction were open.
+    if (!status.ok()) why_rolled_back_ = Text("could not begin (", status.message(), ")");
+    return status;
+  }
+
+  absl::Status End(bool commits) {
+    if (const std::optional<std::string> why = std::exchange(why_rolled_back_, std::nullopt)) {
+      if (!commits) return absl::OkStatus();
+      return absl::AbortedError(
+          Text("nothing was committed: the transaction ", *why, "; retry the transaction"));
+    }
+    if (!transaction_.is_open()) {
+      return SqliteFailure(SQLITE_ERROR, Text("cannot ", commits ? "commit" : "rollback",
+                                              " - no transaction is active"));
+    }
+    if (commits) return transaction_.Commit();
+    transaction_.Rollback();
+    return absl::OkStatus();
+  }
+
+  Shards& shards_;
+  Transaction transaction_;
+  SessionState session_;
+  // The transaction is over, and its client has not said so yet.
+  std::optional<std::string> why_rolled_back_;
+  const sql::Request* request_ = nullptr;
+  sql::Response response_;
+
+  std::mutex mutex_;  // of what follows
+  absl::Status why_interrupted_;
+};
+
+RouterSession::RouterSession(Router* router, Shards* shards)
+    : impl_(std::make_unique<Impl>(&router->state_->catalog, shards)) {}
+
+RouterSession::~RouterSession() = default;
+
+sql::Response RouterSession::Execute(const sql::Request& request) {
+  return impl_->Execute(request);
+}
+
+void RouterSession::Interrupt(const absl::Status& why) { impl_->Interrupt(why); }
+
+}  // namespace sextant::shard

@@ -1,0 +1,196 @@
+// See statement_run.h. This part decides what kind of statement it is.
+#include "frontend/router/statement_run.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_join.h"
+#include "common/auth/user_table.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/run/clock.h"
+#include "common/schema/change.h"
+#include "frontend/router/failure.h"
+
+namespace sextant::shard {
+namespace {
+
+using sql::Verb;
+
+// MySQL's TRUNCATE arrives as a DELETE with a note.
+bool IsDefinition(const sql::Statement& statement) {
+  const Verb verb = statement.kind.verb;
+  std::string_view text = statement.sql;
+  return verb == Verb::kCreate || verb == Verb::kAlter || verb == Verb::kDrop ||
+         (verb == Verb::kDelete && schema::Change::Take(&text).has_value());
+}
+
+std::string RouteName(const Plan& plan, const std::optional<std::set<Slot>>& slots) {
+  if (plan.kind == Plan::kCopied) return "every copy";
+  if (plan.kind == Plan::kInsert) return plan.table->is_sharded() ? "by row" : "every copy";
+  if (plan.kind == Plan::kRead && plan.asks_session) return "gather";
+  if (slots.has_value() && slots->size() <= 1) return slots->empty() ? "any shard" : "one key";
+  if (!plan.if_spread.ok()) return "refused";
+  return plan.kind == Plan::kChange   ? "each shard"
+         : plan.aggregate.has_value() ? "aggregate"
+                                      : "gather";
+}
+
+}  // namespace
+
+std::optional<std::string_view> ExplainedStatement(std::string_view sql) {
+  sql::SkipToStatement(&sql);
+  sql::Lexer lexer(sql);
+  if (!lexer.Take("EXPLAIN") || !lexer.Take("SHARDS")) return std::nullopt;
+  return lexer.rest();
+}
+
+StatementRun::StatementRun(const sql::Request& request, Transaction* transaction, Shards* shards,
+                           SessionState* session)
+    : request_(request),
+      transaction_(*transaction),
+      shards_(*shards),
+      session_(*session),
+      began_(run::Now()) {}
+
+StatementRun::Result StatementRun::Run(sql::Statement statement) {
+  session_.values.has_mysql_semantics = schema().settings.mysql_semantics;
+  session_.values.mysql_last_insert_id.reset();
+  const bool is_mysql = statement.mysql.has_value();
+  const bool has_source = is_mysql && !statement.mysql->source.empty();
+  Result result = has_source ? RunTranslated(std::move(statement)) : Dispatch(statement);
+  if (result.ok() && is_mysql && session_.values.mysql_last_insert_id.has_value()) {
+    if (!result->report.has_value()) result->report.emplace();
+    result->report->named_id = session_.values.mysql_last_insert_id;
+  }
+  return result;
+}
+
+// The plan must be of the very text that the shards run, so they do not translate it again.
+StatementRun::Result StatementRun::RunTranslated(sql::Statement statement) {
+  ASSIGN_OR_RETURN(const auto typed,
+                   transaction_.catalog()->Translate(std::exchange(statement.mysql->source, {})));
+  statement.sql = typed->sql;
+  statement.kind = sql::Classify(statement.sql);
+  statement.parameters.resize(std::min(typed->parameters, statement.parameters.size()));
+  ASSIGN_OR_RETURN(sql::StatementResult result, Dispatch(statement));
+  for (size_t i = 0;
+       typed->column_types.size() == result.columns.size() && i < result.columns.size(); ++i) {
+    if (!typed->column_types[i].empty()) result.columns[i].declared_type = typed->column_types[i];
+  }
+  if (result.warning.empty()) result.warning = typed->warning;
+  return result;
+}
+
+StatementRun::Result StatementRun::Dispatch(const sql::Statement& statement) {
+  const Verb verb = statement.kind.verb;
+  if (verb == Verb::kEmpty) return sql::StatementResult();
+  if (verb == Verb::kPragma) return RunPragma(statement);
+  if (verb == Verb::kExplain) {
+    const std::optional<std::string_view> explained = ExplainedStatement(statement.sql);
+    if (explained.has_value()) return Explain(statement, *explained);
+    // SQLite applies a PRAGMA when it compiles it.
+    if (Tokens(statement.sql).Find({"PRAGMA"}) <= 3) return Cannot("explain a PRAGMA", "run it");
+    return transaction_.Ask(statement);
+  }
+  if (statement.is_only_described) return Describe(statement);
+  if (request_.manages_users && schema::HasName(statement.sql, auth::kUserTable))
+    return ChangeUsers(statement);
+  if (IsDefinition(statement)) return Define(statement);
+  if (verb == Verb::kAnalyze || verb == Verb::kReindex || verb == Verb::kVacuum)
+    return Maintain(statement);
+  if (verb == Verb::kAttach || verb == Verb::kDetach) {
+    return Cannot("attach databases", "use ordinary tables");
+  }
+  return RunPlanned(statement);
+}
+
+StatementRun::Result StatementRun::Describe(const sql::Statement& statement) {
+  return transaction_.Ask(
+      {.sql = statement.sql, .is_only_described = true, .mysql = statement.mysql});
+}
+
+// A shard words the error of a wrong statement as any node would.
+absl::StatusOr<std::shared_ptr<const Plan>> StatementRun::PlanOf(const sql::Statement& statement) {
+  absl::StatusOr<std::shared_ptr<const Plan>> plan =
+      absl::InvalidArgumentError("its verb is not known");
+  if (statement.kind.verb == Verb::kSelect || statement.kind.changes_rows()) {
+    plan = transaction_.catalog()->PlanFor(statement.sql);
+  }
+  if (!absl::IsInvalidArgument(plan.status())) return plan;
+  RETURN_IF_ERROR(Describe(statement).status());
+  return Cannot("route this statement", View(plan.status().message()));
+}
+
+StatementRun::Result StatementRun::RunPlanned(const sql::Statement& statement) {
+  const bool writes = statement.kind.changes_rows();
+  if (writes) RETURN_IF_ERROR(CheckMayWrite());
+  ASSIGN_OR_RETURN(const std::shared_ptr<const Plan> plan, PlanOf(statement));
+  ASSIGN_OR_RETURN(const sql::Row values, ValuesOf(statement, *plan));
+  if (!writes) {
+    const bool locks = statement.is_for_update && transaction_.is_open() && CheckMayWrite().ok();
+    if (locks) transaction_.BeginWrite(/*has_steps=*/false);
+    return Read(statement, *plan, values, /*names_columns=*/true);
+  }
+  if (plan->kind == Plan::kCopied) return WriteCopies({statement}, plan->table);
+  return plan->kind == Plan::kChange ? Change(statement, *plan, values)
+                                     : Insert(statement, *plan, values);
+}
+
+StatementRun::Result StatementRun::Explain(const sql::Statement& statement,
+                                           std::string_view explained) {
+  sql::StatementResult result{
+      .columns = {{"route", "TEXT"}, {"shards", "TEXT"}, {"reason", "TEXT"}}};
+  sql::Statement inner = statement;
+  inner.sql = explained;
+  inner.kind = sql::Classify(explained);
+  if (inner.kind.verb != Verb::kSelect && !inner.kind.changes_rows()) {
+    return absl::InvalidArgumentError("EXPLAIN SHARDS takes a SELECT, INSERT, UPDATE or DELETE");
+  }
+  const absl::StatusOr<std::shared_ptr<const Plan>> plan = PlanOf(inner);
+  RETURN_IF_ERROR(transaction_.Confirm());
+  if (!plan.ok() && !absl::IsUnimplemented(plan.status())) return plan.status();
+  if (statement.is_only_described) {
+    result.description = {plan.ok() ? (*plan)->parameter_names : std::vector<std::string>(), true,
+                          true};
+  } else if (!plan.ok()) {
+    result.rows = {{"refused", sql::Value(), std::string(plan.status().message())}};
+  } else {
+    const Plan& made = **plan;
+    // Without values, all parameters count as one key.
+    const bool has_values = !inner.parameters.empty() || !inner.named_parameters.empty();
+    ASSIGN_OR_RETURN(
+        const sql::Row values,
+        has_values ? ValuesOf(inner, made) : sql::Row(made.parameter_names.size(), int64_t{0}));
+    const auto slots = made.kind == Plan::kCopied || made.kind == Plan::kInsert
+                           ? std::nullopt
+                           : made.SlotsFor(values);
+    const std::string route = RouteName(made, slots);
+    sql::Row& row = result.rows.emplace_back(sql::Row{route, sql::Value(), sql::Value()});
+    const bool are_known = has_values || !slots.has_value() || made.keys.parameters.empty();
+    if (route == "refused") {
+      row[2] = std::string(made.if_spread.message());
+    } else if (are_known && route != "by row" && route != "any shard") {
+      row[1] = absl::StrJoin(ShardsOf(slots), ",");
+    }
+  }
+  return result;
+}
+
+std::vector<ShardNumber> StatementRun::ShardsOf(const std::optional<std::set<Slot>>& slots) const {
+  std::set<ShardNumber> shards;
+  if (slots.has_value()) {
+    for (const Slot slot : *slots) shards.insert(schema().map.OwnerOf(slot));
+  } else {
+    while (shards.size() < schema().map.shards.size()) shards.insert(shards.size());
+  }
+  return {shards.begin(), shards.end()};
+}
+
+std::vector<Call> StatementRun::OnAllShards(const std::vector<sql::Statement>& statements) const {
+  std::vector<Call> calls;
+  for (const ShardNumber shard : ShardsOf(std::nullopt)) calls.push_back({shard, statements});
+  return calls;
+}
+
+}  // namespace sextant::shard

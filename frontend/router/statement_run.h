@@ -1,0 +1,123 @@
+// StatementRun: one try at one statement that neither begins nor ends a transaction.
+//
+// Thread-safety: none.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "common/shard/guard.h"
+#include "common/sql/memory_budget.h"
+#include "frontend/router/transaction.h"
+
+namespace sextant::shard {
+
+// What outlives a statement.
+struct SessionState {
+  SessionValues values;
+  std::map<std::string, sql::Statement> settings;  // by the name of the PRAGMA
+  std::optional<absl::Duration> time_limit;
+  std::function<absl::Status()> why_interrupted;
+};
+
+// PRAGMA [main.]name [= value | (value)]
+struct Pragma {
+  std::string name;  // in lower case
+  std::optional<std::string> value;
+
+  static std::optional<Pragma> Parse(std::string_view sql);
+  // Whether only a router knows it.
+  bool is_own() const;
+};
+
+// The statement behind EXPLAIN SHARDS.
+std::optional<std::string_view> ExplainedStatement(std::string_view sql);
+
+class StatementRun {
+ public:
+  using Result = absl::StatusOr<sql::StatementResult>;
+
+  // All outlive it. The transaction has begun a statement.
+  StatementRun(const sql::Request& request, Transaction* transaction, Shards* shards,
+               SessionState* session);
+
+  Result Run(sql::Statement statement);
+
+ private:
+  // --- statement_run.cc
+  Result RunTranslated(sql::Statement statement);
+  Result Dispatch(const sql::Statement& statement);
+  Result RunPlanned(const sql::Statement& statement);
+  absl::StatusOr<std::shared_ptr<const Plan>> PlanOf(const sql::Statement& statement);
+  Result Describe(const sql::Statement& statement);
+  Result Explain(const sql::Statement& statement, std::string_view explained);
+  const Schema& schema() const { return transaction_.catalog()->schema(); }
+  // Their owners; all shards for nullopt.
+  std::vector<ShardNumber> ShardsOf(const std::optional<std::set<Slot>>& slots) const;
+  std::vector<Call> OnAllShards(const std::vector<sql::Statement>& statements) const;
+
+  // --- reads.cc
+  // Without `names_columns`, only its rows count.
+  Result Read(const sql::Statement& statement, const Plan& plan, const sql::Row& values,
+              bool names_columns);
+  // nullopt: the shards have too many groups.
+  absl::StatusOr<std::optional<sql::StatementResult>> ReadAggregate(
+      const Aggregate& aggregate, const sql::Row& values, const std::vector<ShardNumber>& shards);
+  Result Gather(Gatherer& gatherer, const sql::Statement& query, const Plan* plan);
+  absl::Status WhyStopped() const;
+
+  // --- writes.cc
+  absl::Status CheckMayWrite() const;
+  Orders NewOrders(Orders::Mode mode) const;
+  Result Change(const sql::Statement& statement, const Plan& plan, const sql::Row& values);
+  // `table`: that is written, if it is one.
+  Result WriteCopies(const std::vector<sql::Statement>& statements, const Table* table);
+  // Runs guarded statements. With `may_be_refused`, the guard's objection spares the transaction.
+  absl::StatusOr<Answers> Write(std::vector<Call> calls, Orders orders,
+                                bool may_be_refused = false);
+  static sql::StatementResult Sum(Answers* answers);
+
+  // --- inserts.cc
+  Result Insert(const sql::Statement& statement, const Plan& plan, const sql::Row& values);
+  absl::StatusOr<std::vector<sql::Row>> RowsToInsert(const sql::Statement& statement,
+                                                     const Plan& plan, const sql::Row& values);
+  Result InsertWithNewId(const sql::Statement& statement, const Plan& plan, const sql::Row& values,
+                         sql::Row row);
+  // Returns the ids that were drawn.
+  absl::StatusOr<std::set<int64_t>> NumberRows(const Plan& plan, std::vector<sql::Row>* rows);
+  absl::StatusOr<int64_t> HighestId(const Table& table);
+  absl::Status RaiseIds(const Table& table, int64_t highest);
+  absl::StatusOr<ShardNumber> OwnerOfRow(const Plan& plan, const sql::Row& row);
+
+  // --- definitions.cc
+  Result Define(const sql::Statement& statement);
+  absl::Status CheckDefinition(const sql::Statement& statement, const Tokens& tokens);
+  absl::Status CheckAltered(const Schema& before, const Tokens& tokens);
+  absl::Status CheckStoredKeys(const Table& table);
+  // Runs them on all shards, raises the version, and reads the catalog again.
+  Result ChangeCatalog(std::vector<sql::Statement> statements);
+  absl::Status SetKeys(const Pragma& pragma);
+  Result ChangeUsers(const sql::Statement& statement);
+
+  // --- pragmas.cc
+  Result RunPragma(const sql::Statement& statement);
+  Result RunOwnPragma(const Pragma& pragma);
+  Result Configure(const sql::Statement& statement, const Pragma& pragma);
+  Result CheckAllShards(const sql::Statement& statement);
+  Result Maintain(const sql::Statement& statement);
+
+  const sql::Request& request_;
+  Transaction& transaction_;
+  Shards& shards_;
+  SessionState& session_;
+  const Instant began_;
+  sql::MemoryReservation memory_;
+};
+
+}  // namespace sextant::shard
