@@ -34,7 +34,7 @@ bool DecodeOrders(std::string_view in, Orders* orders) {
   const auto [version, mode, time, last_insert_rowid] = numbers;
   std::string_view seed;
   std::string_view slots;
-  if (version != kOrdersVersion || mode > Orders::kUnwatched ||
+  if (version != kOrdersVersion || mode > Orders::kSweep ||
       !GetBytes(&in, orders->seed.size(), &seed) || !GetSized(&in, &slots)) {
     return false;
   }
@@ -144,7 +144,7 @@ void Guard::Install(sqlite3* db) {
   define("sextant_shard_next_id", 2, SqlNextId);
 }
 
-void Guard::Begin(const sql::Statement& statement) {
+void Guard::Begin(const sql::Statement& statement, bool may_sweep) {
   if (!HasOrders(statement)) return;
   checksum_ = 0;
   violation_.clear();
@@ -155,12 +155,24 @@ void Guard::Begin(const sql::Statement& statement) {
   sqlite3_set_last_insert_rowid(db_, orders_.last_insert_rowid);
   inputs_ = {.seed = orders_.seed, .time = orders_.time};
   run_.emplace(&inputs_);
+  if (orders_.mode != Orders::kSweep || !may_sweep) return;
+  // SQLite prepares the statement again for these.
+  sqlite3_db_config(db_, SQLITE_DBCONFIG_ENABLE_FKEY, -1, &foreign_keys_.emplace());
+  sqlite3_db_config(db_, SQLITE_DBCONFIG_ENABLE_FKEY, 0, nullptr);
+  sqlite3_db_config(db_, SQLITE_DBCONFIG_ENABLE_TRIGGER, 0, nullptr);
 }
 
-void Guard::End() { run_.reset(); }
+void Guard::End() {
+  run_.reset();
+  if (!foreign_keys_.has_value()) return;
+  sqlite3_db_config(db_, SQLITE_DBCONFIG_ENABLE_FKEY, *foreign_keys_, nullptr);
+  sqlite3_db_config(db_, SQLITE_DBCONFIG_ENABLE_TRIGGER, 1, nullptr);
+  foreign_keys_.reset();
+}
 
 void Guard::OnRow(int operation, const char* table, int64_t rowid_before, int64_t rowid_after) {
-  if (orders_.mode == Orders::kUnwatched || !violation_.empty()) return;
+  if (orders_.mode == Orders::kUnwatched || orders_.mode == Orders::kSweep) return;
+  if (!violation_.empty()) return;
   const auto sharded = std::ranges::find_if(orders_.tables, [table](const auto& one) {
     return sqlite3_stricmp(one.name.c_str(), table) == 0;
   });

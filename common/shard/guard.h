@@ -36,6 +36,7 @@ struct Orders {
     kOwnRows,     // only rows of `tables` may change, and only in `slots`
     kCopiedRows,  // every shard runs it; changes of other tables go into the checksum
     kUnwatched,   // a read, or a change of the schema
+    kSweep,       // deletes rows that have moved, so triggers and foreign keys are off
   };
   struct ShardedTable {
     std::string name;
@@ -66,7 +67,7 @@ class Guard {
   void Install(sqlite3* db);
 
   // Around each run of a statement. Without orders, the guard stays inactive.
-  void Begin(const sql::Statement& statement);
+  void Begin(const sql::Statement& statement, bool may_sweep = false);
   void End();
   bool is_active() const { return run_.has_value(); }
 
@@ -84,6 +85,7 @@ class Guard {
   Orders orders_;
   sql::StatementInputs inputs_;
   std::optional<sql::RepeatableRun> run_;
+  std::optional<int> foreign_keys_;  // during a sweep: the setting before it
   uint64_t checksum_ = 0;
   std::string violation_;  // empty: there is none
 };

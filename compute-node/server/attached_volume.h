@@ -12,6 +12,7 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <type_traits>
 #include <utility>
 
 #include "compute-node/server/role.h"
@@ -47,8 +48,9 @@ class AttachedVolume {
   void AttachSql(Database* database, FindWriter find_writer = nullptr) {
     std::lock_guard lock(mutex_);
     if (is_detached_) return;
-    sql_ = std::make_unique<sql::SqlExecutor>(database, &write_lock_,
-                                              OptionsFor(std::move(find_writer)));
+    sql::SqlOptions options = OptionsFor(std::move(find_writer));
+    if constexpr (std::is_same_v<Database, sql::ShardEngine>) options.shard = database;
+    sql_ = std::make_unique<sql::SqlExecutor>(database, &write_lock_, std::move(options));
     context_.sql.Attach(sql_.get());
   }
 

@@ -58,8 +58,10 @@ Node::Node(ComputeFlags flags)
       redo_service_(&users_.authenticator()),
       binlog_service_(&users_.authenticator()),
       context_{flags_,          *this,      sql_service_, volume_service_, redo_service_,
-               binlog_service_, latencies_, handover_,    activity_},
-      kind_(ParseRole(flags_.role).value_or(RoleKind::kWriter)) {}
+               binlog_service_, latencies_, handover_,    activity_,       shards_},
+      kind_(ParseRole(flags_.role).value_or(RoleKind::kWriter)) {
+  if (flags_.binlog.data_dir.empty()) sql_service_.sessions().SetRouters(&shards_.routers());
+}
 
 Node::~Node() { Stop().IgnoreError(); }
 

@@ -89,6 +89,8 @@ class Node final : public NodeControl, private RoleHost {
   const std::shared_ptr<prometheus::Registry> registry_;
   ComputeLatencies latencies_;
   Activity activity_;
+  ComputeNodeAddress self_;  // constant once the server listens
+  ShardRouting shards_{&flags_, &self_};
   DatabaseUsers users_;
   ComputeService compute_service_;
   VolumeService volume_service_;
@@ -105,7 +107,6 @@ class Node final : public NodeControl, private RoleHost {
                        [this](const auto& lost, VolumeEpoch seen) { return Reopen(lost, seen); }};
   std::unique_ptr<frontend::ConsoleHandler> console_;
   frontend::Listeners listeners_{&sql_service_.sessions(), &users_.authenticator(), flags_.http};
-  ComputeNodeAddress self_;  // constant once the server listens
 
   mutable std::shared_mutex role_mutex_;  // shared: the role stays while it is used
   std::unique_ptr<Role> role_;            // changed by the thread of roles; null between two

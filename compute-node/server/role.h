@@ -20,6 +20,7 @@
 #include "compute-node/server/activity.h"
 #include "compute-node/server/compute_flags.h"
 #include "compute-node/server/compute_metrics.h"
+#include "compute-node/server/shard_routing.h"
 #include "compute-node/service/binlog_service.h"
 #include "compute-node/service/redo_service.h"
 #include "compute-node/service/sql_service.h"
@@ -75,6 +76,7 @@ struct RoleContext {
   ComputeLatencies& latencies;
   RoleHandover& handover;
   Activity& activity;
+  ShardRouting& shards;
 };
 
 // Made, started and stopped once, on one thread; the const methods and the requests come from any

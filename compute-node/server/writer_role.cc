@@ -46,6 +46,19 @@ void FillArchiveProgress(const backup::ArchiverStatus& status, v1::ArchiveProgre
   out->set_is_refused(status.progress.is_refused);
 }
 
+void AddShardMetrics(const sql::ShardEngine& shard, std::vector<prometheus::MetricFamily>* out) {
+  if (!shard.has_prepared()) return;
+  const sql::ShardEngine::Stats stats = shard.stats();
+  out->push_back(rpc::Total("sextant_shard_prepares_total",
+                            "Commits across shards that this writer has prepared", stats.prepared));
+  out->push_back(rpc::Total(
+      "sextant_shard_resolutions_total",
+      "Prepared commits whose outcome this writer learned by asking their home", stats.resolved));
+  out->push_back(Gauge("sextant_shard_prepared_seconds",
+                       "How long the prepared commit has waited for its outcome; 0: there is none",
+                       static_cast<uint64_t>(absl::ToInt64Seconds(stats.prepared_for))));
+}
+
 }  // namespace
 
 absl::Status WriterRole::Start() {
@@ -69,6 +82,8 @@ absl::Status WriterRole::Start() {
   if (takes_region) options.recovery.above = context_.handover.above_epoch;
   ASSIGN_OR_RETURN(volume_, compute::WriterVolume::Make(std::move(options),
                                                         MakePeers(context_.flags, &timers_)));
+  shard_ = std::make_unique<sql::ShardEngine>(volume_.get(), &attached_.write_lock(),
+                                              context_.shards.EngineOptions());
   attached_.AttachLog(volume_.get(),
                       {.commit_timeout = absl::Milliseconds(context_.flags.commit_timeout_ms)});
   volume_->Start([this](VolumePhase phase) { PhaseChanged(phase); });
@@ -96,7 +111,8 @@ void WriterRole::WatchOtherRegions(bool takes_region) {
 void WriterRole::PhaseChanged(VolumePhase phase) {
   if (phase == VolumePhase::kOpen) {
     was_open_ = true;
-    attached_.AttachSql(volume_.get());
+    shard_->Open(volume_->volume().value());
+    attached_.AttachSql(shard_.get());
   }
   context_.host.SetReady(phase == VolumePhase::kOpen);
   if (phase == VolumePhase::kFenced) {
@@ -149,6 +165,7 @@ void WriterRole::Drain() {
 void WriterRole::StopVolume() {
   archiver_->Finish(kArchivePatience);
   volume_->Shutdown();
+  shard_->Stop();
   eraser_.reset();
   archiver_->Stop();
 }
@@ -183,6 +200,7 @@ void WriterRole::FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const {
 std::vector<prometheus::MetricFamily> WriterRole::Metrics() const {
   std::vector<prometheus::MetricFamily> families = WriterMetrics(*volume_);
   families.push_back(attached_.SessionsMetric());
+  AddShardMetrics(*shard_, &families);
   const backup::ArchiverStatus archive = archiver_->status();
   if (archive.setting) {
     families.push_back(

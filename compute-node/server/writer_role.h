@@ -45,6 +45,7 @@ class WriterRole final : public Role {
   std::atomic<bool> was_open_{false}, hands_over_{false};
   run::TimerQueue timers_;
   std::unique_ptr<compute::WriterVolume> volume_;
+  std::unique_ptr<sql::ShardEngine> shard_;  // uses the volume
   AttachedVolume attached_{context_};
   std::unique_ptr<sql::FreePageEraser> eraser_;  // uses volume and write lock
   std::unique_ptr<backup::Archiver> archiver_;   // uses volume and write lock

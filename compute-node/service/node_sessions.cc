@@ -1,34 +1,92 @@
 // See node_sessions.h.
 #include "compute-node/service/node_sessions.h"
 
+#include <mutex>
 #include <optional>
 #include <utility>
 
 #include "common/base/status.h"
+#include "common/shard/step_statement.h"
+#include "frontend/router/router_backend.h"
 
 namespace sextant::server {
 namespace {
 
-// Keeps the executor attached for as long as the session is open on it.
+// Keeps the executor attached for as long as the session is open on it. Its requests run there,
+// or on a router if the database is sharded.
 class NodeBackend final : public sql::SessionBackend {
  public:
-  NodeBackend(Attachment<sql::SqlExecutor>::Use use, std::shared_ptr<sql::Session> session)
-      : use_(std::move(use)), session_(std::move(session)) {}
+  // `routers` may be null.
+  NodeBackend(Attachment<sql::SqlExecutor>::Use use, std::shared_ptr<sql::Session> session,
+              shard::RouterBackends* routers, const sql::SessionClient& client)
+      : use_(std::move(use)), session_(std::move(session)), routers_(routers), client_(client) {
+    if (routers_ == nullptr) return;
+    is_routed_ = use_->is_sharded();
+    session_->SetRoute([this](sql::Request request, auto sink, auto finished) {
+      is_routed_ = true;
+      Router()->Execute(std::move(request), std::move(sink), std::move(finished));
+    });
+  }
   ~NodeBackend() override { session_->Close(); }
 
   void Execute(sql::Request request, std::shared_ptr<sql::ResponseSink> sink,
                std::function<void()> finished) override {
+    if (shard::IsAddressed(request)) {
+      if (client_.login.role != auth::Role::kAdmin) return Refuse(request, sink, finished);
+    } else if (NeedsRouter(request)) {
+      return Router()->Execute(std::move(request), std::move(sink), std::move(finished));
+    }
     session_->Execute(std::move(request), std::move(sink), std::move(finished));
   }
-  void Cancel(const absl::Status& why) override { session_->Cancel(why); }
-  void Interrupt(const absl::Status& why) override { session_->Interrupt(why); }
+  void Cancel(const absl::Status& why) override {
+    session_->Cancel(why);
+    std::lock_guard lock(mutex_);
+    why_cancelled_ = why;
+    if (router_ != nullptr) router_->Cancel(why);
+  }
+  void Interrupt(const absl::Status& why) override {
+    session_->Interrupt(why);
+    std::lock_guard lock(mutex_);
+    if (router_ != nullptr) router_->Interrupt(why);
+  }
   std::optional<absl::Duration> write_lock_time() const override {
     return session_->write_lock_time();
   }
 
  private:
+  bool NeedsRouter(const sql::Request& request) const {
+    if (routers_ == nullptr) return false;
+    return is_routed_ || (router_ != nullptr && router_->in_transaction()) ||
+           shard::RouterBackends::IsNeededFor(request);
+  }
+
+  std::shared_ptr<shard::RouterBackend> Router() {
+    std::lock_guard lock(mutex_);
+    if (router_ != nullptr) return router_;
+    router_ = routers_->Open(client_);
+    if (why_cancelled_.has_value()) router_->Cancel(*why_cancelled_);
+    return router_;
+  }
+
+  static void Refuse(const sql::Request& request, const std::shared_ptr<sql::ResponseSink>& sink,
+                     const std::function<void()>& finished) {
+    const absl::Status why = absl::PermissionDeniedError(
+        "only an admin may address a single shard: give the router an admin's login");
+    sink->Send({.id = request.id,
+                .error = sql::ErrorFromStatus(why, /*is_retriable=*/false),
+                .is_last = true},
+               [sink, finished](bool) { finished(); });
+  }
+
   const Attachment<sql::SqlExecutor>::Use use_;
   const std::shared_ptr<sql::Session> session_;
+  shard::RouterBackends* const routers_;
+  const sql::SessionClient client_;
+  bool is_routed_ = false;
+
+  std::mutex mutex_;  // of what follows; a request reads them without it
+  std::shared_ptr<shard::RouterBackend> router_;
+  std::optional<absl::Status> why_cancelled_;
 };
 
 }  // namespace
@@ -47,7 +105,11 @@ absl::StatusOr<std::shared_ptr<sql::SessionBackend>> NodeSessions::OpenBackend(
     const sql::SessionClient& client, bool is_counted) {
   ASSIGN_OR_RETURN(auto use, executor_.Take());
   ASSIGN_OR_RETURN(auto session, use->OpenSession(client.address, is_counted));
-  return std::make_shared<NodeBackend>(std::move(use), std::move(session));
+  return std::make_shared<NodeBackend>(std::move(use), std::move(session), routers_, client);
+}
+
+void NodeSessions::CancelRouters(const absl::Status& why) {
+  if (routers_ != nullptr) routers_->CancelAll(why);
 }
 
 }  // namespace sextant::server

@@ -10,6 +10,10 @@
 #include "compute-node/service/database_users.h"
 #include "compute-node/sql/executor.h"
 
+namespace sextant::shard {
+class RouterBackends;
+}  // namespace sextant::shard
+
 namespace sextant::server {
 
 class NodeSessions final : public sql::SessionRegistry {
@@ -17,6 +21,10 @@ class NodeSessions final : public sql::SessionRegistry {
   // Both outlive this object. `users` may be null.
   NodeSessions(Attachment<sql::SqlExecutor>* executor, DatabaseUsers* users)
       : executor_(*executor), users_(users) {}
+
+  // Before the first session. Without routers, every request runs on this node's own volume.
+  void SetRouters(shard::RouterBackends* routers) { routers_ = routers; }
+  void CancelRouters(const absl::Status& why);
 
   absl::Status CheckServing() override { return executor_.Take().status(); }
   absl::Duration default_time_limit() override;
@@ -31,6 +39,7 @@ class NodeSessions final : public sql::SessionRegistry {
 
   Attachment<sql::SqlExecutor>& executor_;
   DatabaseUsers* const users_;
+  shard::RouterBackends* routers_ = nullptr;
 };
 
 }  // namespace sextant::server

@@ -129,6 +129,7 @@ void SqlService::Detach(const absl::Status& why) {
   if (users_ != nullptr) users_->Detach(why);
   executor_.Detach(why);
   sessions_.EndBackends(why);
+  sessions_.CancelRouters(why);
 }
 
 void SqlService::AwaitUnused(absl::Duration patience) {

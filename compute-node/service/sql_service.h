@@ -39,7 +39,7 @@ class SqlService final : public v1::SqlService::CallbackService {
                                              const Expectation& expected);
   Attachment<sql::SqlExecutor>& executor() { return executor_; }
   // The sessions of this node; the other protocols open theirs here too.
-  sql::SessionRegistry& sessions() { return sessions_; }
+  NodeSessions& sessions() { return sessions_; }
 
   grpc::ServerBidiReactor<v1::SqlRequest, v1::SqlResponse>* Session(
       grpc::CallbackServerContext* context) override;

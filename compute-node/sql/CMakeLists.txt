@@ -2,7 +2,7 @@
 sextant_library(sextant_sql
                 SOURCES pragma_policy.cc write_overlay.cc volume_file.cc volume_file_write.cc
                         volume_vfs.cc crash_book.cc sql_budget.cc temp_file.cc parameter_map.cc program_check.cc schema_guard.cc table_references.cc
-                        optimizer_faults.cc statement_cache.cc connection.cc statement_io.cc
+                        statement_cache.cc connection.cc statement_io.cc
                         sql_error.cc request_execute.cc request_rolled_back.cc request_run.cc
                         request_stopped.cc time_limit_pragma.cc
                         catalog_tables.cc request_schema.cc
@@ -11,7 +11,8 @@ sextant_library(sextant_sql
                         changed_rows.cc contention_watch.cc coordinator.cc own_query.cc replay.cc request_catch_up.cc
                         request_concurrent.cc request_row_locks.cc request_settings.cc row_ids.cc schema_facts.cc
                         request_write_lock.cc transaction_record.cc
-                DEPS sextant_dialect sextant_statement_chance sextant_transactions sextant_sql_memory sextant_sql_text sextant_newer_functions sextant_roles sextant_page_one sextant_page_volume sextant_base sextant_run sextant_write_lock absl::btree absl::statusor
+                        prepared_commit.cc request_shard.cc shard_engine.cc
+                DEPS sextant_shard_steps sextant_dialect sextant_optimizer_faults sextant_shard_guard sextant_statement_chance sextant_transactions sextant_sql_memory sextant_sql_text sextant_newer_functions sextant_roles sextant_page_one sextant_page_volume sextant_base sextant_run sextant_write_lock absl::btree absl::statusor
                      SQLite::SQLite3 Threads::Threads)
 target_include_directories(sextant_sql SYSTEM PRIVATE ${XXHASH_INCLUDE_DIR})
 target_compile_definitions(sextant_sql PUBLIC SQLITE_ENABLE_PREUPDATE_HOOK)

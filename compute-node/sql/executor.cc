@@ -6,6 +6,7 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "compute-node/sql/shard_engine.h"
 #include "compute-node/sql/sql_budget.h"
 #include "compute-node/sql/sql_error.h"
 
@@ -163,6 +164,7 @@ SqlExecutor::Connected SqlExecutor::OpenConnection() {
   }
   Connected connection = engine_->Open(options_.connection);
   if (!connection.ok()) Drop(nullptr);
+  if (connection.ok() && (*connection)->facts().is_sharded) NoteSharded();
   return connection;
 }
 
@@ -216,6 +218,10 @@ Instant SqlExecutor::StartClock(Request* request) const {
   request->timeout = std::min(request->timeout, kLongestTimeout);
   if (!request->waits_since.has_value()) request->waits_since = run::Now();
   return *request->waits_since + request->timeout;
+}
+
+bool SqlExecutor::is_sharded() const {
+  return is_sharded_ || (options_.shard != nullptr && options_.shard->has_prepared());
 }
 
 void SqlExecutor::SessionGone() {

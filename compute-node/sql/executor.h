@@ -4,6 +4,7 @@
 // Thread-safety: all methods from any thread. It outlives its sessions: Stop() ends them and waits.
 #pragma once
 
+#include <atomic>
 #include <deque>
 #include <functional>
 #include <map>
@@ -29,6 +30,8 @@
 
 namespace sextant::sql {
 
+class ShardEngine;
+
 struct SqlOptions {
   int threads = 0;  // 0: four per core, at least eight; those whose work takes long do not count
   size_t max_sessions = 1024;  // batches under way count too
@@ -51,6 +54,7 @@ struct SqlOptions {
   std::function<std::optional<NodeAddress>()> find_writer;  // may be empty; thread-safe
   StatementWatch* watch = nullptr;        // hears of every statement, and outlives the executor
   ContentionWatch* contention = nullptr;  // likewise, of concurrent transactions
+  ShardEngine* shard = nullptr;           // the executor's engine; null: it serves no routers
   ConnectionOptions connection;
 };
 
@@ -90,7 +94,11 @@ class SqlExecutor {
   // OK, or what CloseSessions was given.
   absl::Status why_closed() const;
 
+  // Whether the database is known to have several shards, so that clients need a router.
+  bool is_sharded() const;
+
   // --- for sessions
+  void NoteSharded() { is_sharded_.store(true, std::memory_order_release); }
   run::WorkerPool& pool() { return *pool_; }
   compute::WriteLock& write_lock() { return *write_lock_; }
   NamedLocks& named_locks() { return named_locks_; }
@@ -126,6 +134,7 @@ class SqlExecutor {
   SqlEngine* const engine_;
   compute::WriteLock* const write_lock_;
   const SqlOptions options_;
+  std::atomic<bool> is_sharded_{false};
   NamedLocks named_locks_;
   TransactionCoordinator coordinator_;
   ContentionWatch own_contention_;

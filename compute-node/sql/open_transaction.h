@@ -22,6 +22,9 @@ struct OpenTransaction {
   TransactionRecord record;       // unless it is plain
   bool has_written = false;       // or has tried to, be it only to a temporary table
   bool keeps_write_lock = false;  // it was concurrent, and has the lock until it ends
+  // A router has taken the lock for it, and may yield that to keep the order of shards. It is
+  // recorded all the same. Once it has yielded, only its record is left.
+  bool may_yield = false, has_yielded = false;
   // A result has changed since its snapshot. It can go on reading, and a commit will fail.
   bool is_outdated = false;
 

@@ -37,9 +37,11 @@ int RunAgain(Connection& connection, RecordedStatement& recorded, bool* is_same,
     connection.row_ids().Begin(&recorded.ids, {});
     const std::optional<MysqlMode>& mysql = recorded.statement.mysql;
     if (mysql.has_value()) connection.write_watch().Begin(stmt, *mysql);
+    connection.shard_guard().Begin(recorded.statement);
     running(stmt);
     while (run.rows() < recorded.max_rows && connection.Step(stmt) == SQLITE_ROW) run.AddRow(stmt);
     running(nullptr);
+    connection.shard_guard().End();
     rc = sqlite3_reset(stmt);
     if (mysql.has_value()) connection.write_watch().End();
     connection.row_ids().End();

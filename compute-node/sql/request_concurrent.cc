@@ -59,7 +59,9 @@ Task<bool> RequestRun::PrepareRecorded(const Statement& statement) {
     const bool outlasts_rollback =
         statement.kind.may_change &&
         (verb == Verb::kPragma || verb == Verb::kAttach || verb == Verb::kDetach);
-    if (outlasts_rollback) record.Abandon();
+    if (outlasts_rollback || (transaction().may_yield && !IsReplayable(statement.kind))) {
+      record.Abandon();
+    }
     co_return true;
   }
   if (verb == Verb::kCommit) {
@@ -219,8 +221,9 @@ void RequestRun::EndAttempt(Attempt& attempt, bool stepped, int rc) {
     if (rc != SQLITE_CONSTRAINT_COMMITHOOK) session_.PublishInserts();
   }
   Record(attempt, /*is_stopped=*/!stepped || !IsRepeatable(rc), rc);
+  const bool keeps_lock = connection().in_write_transaction() && !open.may_yield;
   if (open.mode == Mode::kDeferred &&
-      (connection().in_write_transaction() || open.record.ticks() > TransactionRecord::kMaxTicks)) {
+      (keeps_lock || open.record.ticks() > TransactionRecord::kMaxTicks)) {
     open.mode = Mode::kPlain;
     open.record.Abandon();
   }

@@ -47,6 +47,10 @@ Task<bool> RequestRun::RunStatement(const Statement& statement) {
     co_return has_begun;
   }
   if (statement.kind.verb == Verb::kPragma) {
+    if (session_.addressed_to().has_value() && shard::IsStep(statement)) {
+      const bool has_run = co_await RunStep(statement);
+      co_return has_run;
+    }
     if (std::optional<LockCall> call = LockCall::From(statement)) {
       const bool has_run = co_await RunLockCall(*std::move(call));
       co_return has_run;
@@ -264,7 +268,12 @@ Task<RequestRun::Next> RequestRun::RunOnce(Attempt& attempt, Shown shown, Instan
   if (control == Control::kNone) session_.SetRunning(stmt, TimeLimit());
   const bool is_mysql = attempt.source != nullptr && attempt.source->mysql.has_value();
   if (is_mysql) connection().write_watch().Begin(stmt, *attempt.source->mysql);
+  if (statement_index_ < request_.statements.size()) {  // also for the steps of a definition
+    connection().shard_guard().Begin(request_.statements[statement_index_],
+                                     /*may_sweep=*/request_.role == auth::Role::kAdmin);
+  }
   const bool stepped = co_await StepToEnd(attempt);
+  connection().shard_guard().End();
   session_.SetRunning(nullptr);
   int rc = sqlite3_reset(stmt);
   if (is_mysql) connection().write_watch().End();

@@ -49,6 +49,7 @@ Task<void> RequestRun::Run() {
   // The node may have ended a transaction in the past since the last request.
   if (!connection().in_transaction()) connection().ReadNewest();
   session_.SetKeepsWriteLock(request_.keeps_write_lock);
+  const bool had_snapshot = session_.snapshot().has_value();
   co_await RunStatements();
   session_.SetKeepsWriteLock(false);
   if (session_.runs_here()) {
@@ -71,6 +72,8 @@ Task<void> RequestRun::Run() {
   const bool only_asks = request_.statements.empty();
   connection().RefreshFacts(only_asks ? Connection::AsOf::kNewest : Connection::AsOf::kLastRead);
   connection().file().TakeError().IgnoreError();
+  if (connection().facts().is_sharded) session_.executor().NoteSharded();
+  if (!had_snapshot) WithholdUnroutedRead();
   co_await Finish();
 }
 
@@ -104,6 +107,10 @@ Task<bool> RequestRun::RunStatements() {
     co_return false;
   }
   if (request_.manages_users && RefusesUser(auth::Permission::kManageUsers)) co_return false;
+  if (session_.addressed_to().has_value()) {
+    const bool has_entered = co_await EnterShard();
+    if (!has_entered) co_return false;
+  }
   connection().SetSeesUsers(request_.manages_users);
   bool ok = false;
   if (request_.is_atomic) {

@@ -20,6 +20,7 @@
 #include "absl/time/time.h"
 #include "common/base/backoff.h"
 #include "common/schema/change.h"
+#include "common/shard/step_statement.h"
 #include "common/sql/lock_call.h"
 #include "common/sql/statement_text.h"
 #include "common/sql/types.h"
@@ -85,7 +86,7 @@ class RequestRun {
   void NoteTime(Attempt& attempt, int rc, bool is_done, Instant asked, Instant begin);
   Task<bool> PrepareToRunAgain();
   Task<bool> PrepareToWrite();
-  Task<bool> TakeWriteLock();
+  Task<bool> TakeWriteLock(absl::Duration limit = absl::InfiniteDuration());
   Task<bool> BackOff();
   bool GoBack();
   Task<bool> AwaitMinLsn(StatementKind kind);
@@ -139,6 +140,24 @@ class RequestRun {
   void NoteConflict(const RecordedStatement* changed);
   bool FailReplay(const ReplayResult& result);
   bool FailOwnQuery(int rc, bool was_in_transaction);
+
+  // --- request_shard.cc
+  // Before the statements of a router's request.
+  Task<bool> EnterShard();
+  // What `start` calls back with. It is given the time that is left.
+  Task<absl::StatusOr<Lsn>> AwaitShard(
+      std::function<void(absl::Duration, std::function<void(absl::StatusOr<Lsn>)>)> start);
+  // Whether the database has become sharded under a client without a router; error_ says so.
+  bool RefusesUnrouted();
+  void WithholdUnroutedRead();
+  Task<bool> RunStep(const Statement& statement);
+  Task<bool> DoStep(const shard::StepCall& call, shard::Answer* answer);
+  bool KeepTicket();
+  bool YieldTicket();
+  Task<bool> Prepare(const shard::StepCall& call);
+  int WriteDecisions(const shard::Step& step);
+  Task<bool> BeginAt(Lsn snapshot);
+  Task<bool> AdvanceToOutcome(shard::CommitId id, Lsn* outcome);
 
   // --- request_row_locks.cc
   // Locks what the statement is about to read, if it says FOR UPDATE or has caused conflicts.

@@ -1,5 +1,6 @@
 // The part of RequestRun that waits until a statement may write: for the write lock, and for room
 // in the log.
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -24,12 +25,12 @@ Task<bool> RequestRun::PrepareToWrite() {
   }
 }
 
-Task<bool> RequestRun::TakeWriteLock() {
+Task<bool> RequestRun::TakeWriteLock(absl::Duration limit) {
   if (session_.is_cancelled()) co_return FailCancelled();
   if (RefusesUser(auth::Permission::kWriteRows)) co_return false;
   compute::WriteLock& write_lock = session_.executor().write_lock();
   const Instant start = run::Now();
-  const absl::Duration patience = wait_left_;
+  const absl::Duration patience = std::min(wait_left_, limit);
   using Granted = absl::StatusOr<compute::WriteLock::Guard>;
   Task<Granted> granted = AwaitOrCancel<Granted>(
       [&write_lock, patience](compute::WriteLock::Granted done) {
@@ -50,6 +51,7 @@ Task<bool> RequestRun::TakeWriteLock() {
     co_return Fail(std::move(error));
   }
   if (RefusesLate()) co_return false;  // granted in time, but no thread was free to go on with it
+  if (RefusesUnrouted()) co_return false;
   session_.TakeWriteLock(*std::move(guard));
   co_return true;
 }

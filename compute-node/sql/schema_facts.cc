@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "common/base/text.h"
+#include "common/shard/step_statement.h"
 #include "compute-node/sql/connection.h"
 #include "compute-node/sql/own_query.h"
 
@@ -17,14 +18,16 @@ int ReadSchemaFacts(Connection& connection, SchemaFacts* facts) {
   if (const int rc = PinSnapshot(connection, &version); rc != SQLITE_OK) return rc;
   std::vector<Row> kinds;
   int rc = RunOwnQuery(connection,
-                       "SELECT DISTINCT rootpage = 0 FROM main.sqlite_schema "
-                       "WHERE name = ?1 OR (rootpage = 0 AND type = 'table')",
-                       {std::string(kSettingsTable)}, &kinds);
+                       "SELECT DISTINCT rootpage = 0, name = ?2 FROM main.sqlite_schema "
+                       "WHERE name IN (?1, ?2) OR (rootpage = 0 AND type = 'table')",
+                       {std::string(kSettingsTable), std::string(shard::kDecisionsTable)}, &kinds);
   SchemaFacts read{.schema_version = version};
   std::vector<Row> names;
   for (const Row& kind : kinds) {
     if (kind[0] == Value(int64_t{1})) {
       read.has_virtual_tables = true;
+    } else if (kind[1] == Value(int64_t{1})) {
+      read.is_sharded = true;
     } else if (rc == SQLITE_OK) {
       rc = RunOwnQuery(connection, kSelectSettingsOn, {}, &names);
     }

@@ -74,9 +74,13 @@ void Session::ReleaseWriteLockIfDone() {
   if (!write_guard_.is_held() || keeps_write_lock_ || transaction_.keeps_write_lock) return;
   const bool is_concurrent = transaction_.mode == OpenTransaction::Mode::kConcurrent;
   if (connection_->in_write_transaction() && !is_concurrent) return;
+  HandOverWriteLock().Release();
+}
+
+compute::WriteLock::Guard Session::HandOverWriteLock() {
   connection_->file().SetHoldsWriteLock(false);
   locked_since_ = Instant::Max();
-  write_guard_.Release();
+  return std::move(write_guard_);
 }
 
 TransactionId Session::Join() {
@@ -101,7 +105,8 @@ void Session::PublishInserts() {
 void Session::EndTransaction() {
   ChangedRows& changed = connection_->changed_rows();
   const bool has_joined = transaction_.id != TransactionId(0);
-  if (!has_joined && transaction_.mode == OpenTransaction::Mode::kPlain) return;
+  const bool is_plain = transaction_.mode == OpenTransaction::Mode::kPlain;
+  if (!has_joined && is_plain && !transaction_.may_yield) return;
   const Lsn commit = connection_->file().last_commit();
   if (has_joined && commit != transaction_.commit_before) {
     const auto machines = executor_->coordinator().access();
@@ -231,6 +236,7 @@ void Session::Execute(Request request, std::shared_ptr<ResponseSink> sink,
                       std::function<void()> finished) {
   const uint64_t id = request.id;
   const Instant limit = executor_->StartClock(&request);
+  addressed_to_ = shard::TakeAddress(&request);
   // Equal statements shall be equal texts: they are looked up in the statement cache.
   for (Statement& statement : request.statements) {
     TrimSql(&statement.sql);
@@ -258,6 +264,12 @@ void Session::Execute(Request request, std::shared_ptr<ResponseSink> sink,
       why.ok() ? absl::UnavailableError("the session was closed: connect again") : why,
       /*is_retriable=*/true);
   sink->Send(std::move(closed), [sink, finished](bool) { finished(); });
+}
+
+// What the session has on its connection cannot follow it to a router.
+bool Session::NeedsRouter() const {
+  return route_ != nullptr && !addressed_to_.has_value() && executor_->is_sharded() &&
+         !in_transaction() && !why_rolled_back_.has_value() && !connection_->is_tainted();
 }
 
 bool Session::BeginHere(const Request& request) {
@@ -316,6 +328,12 @@ void Session::Start(Request request, std::shared_ptr<ResponseSink> sink,
         co_return;
       }
       self->Attach(*std::move(connection));
+    }
+    if (self->NeedsRouter()) {
+      self->LeaveHere();
+      self->EndRequest([] {});
+      self->route_(std::move(request), std::move(sink), std::move(finished));
+      co_return;
     }
     RequestRun run(*self, std::move(request), std::move(sink));
     Task<void> all = run.Run();

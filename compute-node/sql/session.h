@@ -41,6 +41,10 @@ class Session : public std::enable_shared_from_this<Session> {
   // Runs one request; its answers go to `sink`, the last with is_last. `finished` is called when
   // the session takes the next one, perhaps inside the call.
   void Execute(Request request, std::shared_ptr<ResponseSink> sink, std::function<void()> finished);
+  // Takes the requests that need a router, because the database has turned out to be sharded. Set
+  // it before the first request. Without it, they run on this shard alone.
+  using Route = std::function<void(Request, std::shared_ptr<ResponseSink>, std::function<void()>)>;
+  void SetRoute(Route route) { route_ = std::move(route); }
   // Stops the running statement soon, or what the request waits for, and all later requests. They
   // fail with `why`; OK: the client is gone. What has been committed stays so.
   void Cancel(const absl::Status& why = absl::OkStatus());
@@ -73,6 +77,10 @@ class Session : public std::enable_shared_from_this<Session> {
   std::optional<absl::Duration>& time_limit() { return time_limit_; }
   bool holds_write_lock() const { return write_guard_.is_held(); }
   void TakeWriteLock(compute::WriteLock::Guard guard);
+  compute::WriteLock::Guard HandOverWriteLock();
+  bool can_be_routed() const { return route_ != nullptr; }
+  // The volume that a router has sent the request to; nullopt: it is a client's.
+  const std::optional<uint64_t>& addressed_to() const { return addressed_to_; }
   // Lets the write ticket go unless a write transaction is open: right after its commit is
   // appended, before it is durable, so that commits follow each other closely.
   void ReleaseWriteLockIfDone();
@@ -121,6 +129,7 @@ class Session : public std::enable_shared_from_this<Session> {
     Instant limit;  // of its time
   };
 
+  bool NeedsRouter() const;
   // Whether the request may be tried on this thread; then the session is busy with it, and has a
   // connection.
   bool BeginHere(const Request& request);
@@ -142,6 +151,8 @@ class Session : public std::enable_shared_from_this<Session> {
   Connection::Writes writes_;               // of the last connection, for the next; as
   Lsn position_;
   compute::WriteLock::Guard write_guard_;
+  Route route_;
+  std::optional<uint64_t> addressed_to_;
   bool keeps_write_lock_ = false;
   bool has_named_locks_ = false;
   OpenTransaction transaction_;

@@ -8,6 +8,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/schema/column_type.h"
+#include "common/shard/guard.h"
 
 namespace sextant::sql {
 namespace {
@@ -119,6 +120,7 @@ absl::Status BindParameters(const Statement& statement, const PreparedStatement&
   std::vector<const Value*> values(expected + 1);
   for (int i = 0; i < given; ++i) values[i + 1] = &statement.parameters[i];
   for (const auto& [name, value] : statement.named_parameters) {
+    if (name == shard::kOrdersParameter) continue;
     const int index = ParameterIndex(prepared, name);
     if (index == 0)
       return absl::InvalidArgumentError(Text("the statement has no parameter ", name));

@@ -43,6 +43,8 @@ class ResultBuilder {
     translation_warning_ = warning;
   }
   void SetReport(const WriteReport& report) { results_.back().report = report; }
+  // The whole result of a statement that SQLite does not run.
+  void AddResult(Row row) { results_.push_back({.rows = {std::move(row)}}); }
   // The statement is not run, but told of.
   void Describe(const PreparedStatement& prepared);
   // Forgets what the statement under way has given: it is run again.

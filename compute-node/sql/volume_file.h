@@ -87,6 +87,10 @@ class VolumeFile final : public SessionFile {
   // Outside a transaction: updates that to the read point that the next one would have.
   int LoadSchemaVersion();
 
+  // --- for commits across shards
+  // While set, a commit that would succeed puts its pages into `*writes` and fails instead.
+  void DivertCommit(std::optional<std::vector<compute::PageWrite>>* writes) { diverted_ = writes; }
+
   // --- sqlite3_io_methods; results are SQLite codes
   int Read(char* to, int bytes, int64_t offset);
   int Write(const char* from, int bytes, int64_t offset);
@@ -149,6 +153,7 @@ class VolumeFile final : public SessionFile {
   std::vector<Pin> pins_;
   ReadAhead read_ahead_;
   std::vector<PageVersion>* listed_reads_ = nullptr;
+  std::optional<std::vector<compute::PageWrite>>* diverted_ = nullptr;
   absl::Status error_;
 };
 

@@ -106,7 +106,9 @@ int VolumeFile::PrepareCommit() {
   if (absl::Status room = volume_.CheckRoom(redo.bytes, overlay_.UseOfRoom()); !room.ok()) {
     return Fail(SQLITE_FULL, std::move(room));
   }
-  return SQLITE_OK;
+  if (diverted_ == nullptr) return SQLITE_OK;
+  *diverted_ = WriteOverlay(overlay_).Take();  // SQLite's rollback still writes to the overlay
+  return SQLITE_FULL;
 }
 
 int VolumeFile::PublishCommit() {

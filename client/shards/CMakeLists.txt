@@ -1,0 +1,3 @@
+# sextant_cluster_shards: transactions and cuts on the writers of a sharded database.
+sextant_library(sextant_cluster_shards RPC SOURCES cluster_shards.cc cluster_shards_send.cc shard_link.cc
+                DEPS sextant_client sextant_shard_map sextant_shard_steps sextant_sql_wire)

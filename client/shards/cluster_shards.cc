@@ -1,0 +1,285 @@
+// See cluster_shards.h. Transactions and cuts; cluster_shards_send.cc moves their requests.
+#include "client/shards/cluster_shards.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/base/text.h"
+#include "common/run/clock.h"
+#include "common/shard/commit/coordinator.h"
+#include "common/shard/commit/cut.h"
+#include "common/shard/step_statement.h"
+#include "common/sql/statement_kind.h"
+
+namespace sextant::client {
+namespace {
+
+using shard::Answer;
+using shard::Call;
+using shard::ShardNumber;
+using shard::Step;
+
+constexpr int kSqliteBusySnapshot = 517;
+
+bool MayWrite(const sql::Statement& statement) {
+  const sql::StatementKind kind =
+      statement.is_script ? sql::ClassifyScript(statement.sql) : sql::Classify(statement.sql);
+  return kind.may_change && !statement.is_only_described &&
+         (statement.is_script || kind.verb != sql::Verb::kRelease);
+}
+
+sql::Error ConflictOfOrder() {
+  return {.code = absl::StatusCode::kAborted,
+          .sqlite_code = kSqliteBusySnapshot,
+          .message =
+              "the transaction is rolled back, retry it; it needed a shard that another "
+              "transaction held, and was too large to be replayed",
+          .is_retriable = true};
+}
+
+shard::CommitId NewCommitId() { return static_cast<shard::CommitId>(run::Random64() >> 1 | 1); }
+
+}  // namespace
+
+std::vector<shard::Reply> ClusterShards::Run(shard::Scope scope, std::vector<Call> calls) {
+  switch (scope) {
+    case shard::Scope::kAlone:
+      return RunAlone(std::move(calls));
+    case shard::Scope::kCut:
+      return RunAtCut(std::move(calls));
+    case shard::Scope::kTransaction:
+      break;
+  }
+  std::vector<shard::Reply> replies = RunInTransaction(std::move(calls));
+  for (shard::Reply& reply : replies) {
+    if (reply.error.has_value()) reply.error->outcome = sql::Outcome::kNotCommitted;
+  }
+  return replies;
+}
+
+// Beside an open transaction or cut, a call gets a session of its own.
+std::vector<shard::Reply> ClusterShards::RunAlone(std::vector<Call> calls) {
+  std::map<ShardNumber, Session> aside;
+  std::vector<Exchange> exchanges;
+  for (Call& call : calls) {
+    if (IsInTransaction(call.shard)) aside.insert(sessions_.extract(call.shard));
+    const bool is_atomic = call.statements.size() > 1;
+    exchanges.push_back({call.shard, std::move(call.statements), 0, is_atomic});
+  }
+  std::vector<shard::Reply> replies = Send(std::move(exchanges));
+  for (shard::Reply& reply : replies) reply.is_transaction_lost = false;
+  for (auto& [shard, session] : aside) Release(std::exchange(sessions_[shard], std::move(session)));
+  return replies;
+}
+
+std::vector<shard::Reply> ClusterShards::RunCalls(std::vector<Call> calls) {
+  std::vector<Exchange> exchanges;
+  exchanges.reserve(calls.size());
+  for (Call& call : calls) exchanges.push_back({call.shard, std::move(call.statements)});
+  return Send(std::move(exchanges));
+}
+
+absl::StatusOr<std::vector<Lsn>> ClusterShards::TakeCut() {
+  if (!cut_.empty()) return cut_;
+  shard::Cut cut(volumes_.size());
+  Drive(cut);
+  cut_ = cut.lsns();
+  if (!cut_.empty()) return cut_;
+  const sql::Error error = failure_.value_or(sql::Error{
+      .code = absl::StatusCode::kDeadlineExceeded,
+      .message = "the shards did not answer quickly enough for a consistent read: retry"});
+  RollBackExcept({});
+  return absl::Status(error.code, error.message);
+}
+
+std::vector<shard::Reply> ClusterShards::RunAtCut(std::vector<Call> calls) {
+  absl::Status status = TakeCut().status();
+  for (const Call& call : calls) {
+    if (status.ok() && (call.shard >= cut_.size() || !IsInTransaction(call.shard))) {
+      status = absl::AbortedError(
+          Text("the snapshot of shard ", call.shard, " is lost: retry the transaction"));
+    }
+    read_at_cut_.insert(call.shard);
+  }
+  if (status.ok()) return RunCalls(std::move(calls));
+  const sql::Error error = sql::ErrorFromStatus(status, !absl::IsCancelled(status));
+  return std::vector<shard::Reply>(calls.size(), {.error = error, .is_transaction_lost = true});
+}
+
+void ClusterShards::EndCut() {
+  read_at_cut_.clear();
+  if (!std::exchange(cut_, {}).empty()) RollBackExcept({});
+}
+
+// The shards that were read replay that under their tickets.
+void ClusterShards::JoinCut() {
+  for (const ShardNumber shard : read_at_cut_) {
+    if (!IsInTransaction(shard)) failure_ = ConflictOfOrder();
+    order_.Join(shard);
+  }
+  RollBackExcept(std::exchange(read_at_cut_, {}));
+  cut_.clear();
+}
+
+std::vector<shard::Reply> ClusterShards::RunInTransaction(std::vector<Call> calls) {
+  failure_.reset();
+  if (!cut_.empty()) JoinCut();
+  const size_t count = calls.size();
+  for (const Call& call : calls) {
+    if (std::ranges::any_of(call.statements, MayWrite)) writers_.insert(call.shard);
+  }
+  if (is_concurrent_ && order_.joined().empty() && count == 1) {
+    if (only_shard_ == calls[0].shard) return RunCalls(std::move(calls));
+    if (!only_shard_.has_value()) {
+      only_shard_ = calls[0].shard;
+      calls[0].statements.insert(calls[0].statements.begin(), {.sql = "BEGIN CONCURRENT"});
+      return Send({{calls[0].shard, std::move(calls[0].statements), 1}});
+    }
+  }
+  if (only_shard_.has_value()) order_.JoinConcurrent(*std::exchange(only_shard_, std::nullopt));
+  if (count == 1 && !order_.joined().contains(calls[0].shard)) passenger_ = calls[0];
+  for (const Call& call : calls) order_.Join(call.shard);
+  if (!failure_.has_value()) Drive(order_);
+  passenger_.reset();
+  std::optional<shard::Reply> reply = std::exchange(passenger_reply_, std::nullopt);
+  if (!order_.holds_all()) {
+    return std::vector<shard::Reply>(
+        count, {.error = failure_.value_or(ConflictOfOrder()), .is_transaction_lost = true});
+  }
+  if (reply.has_value()) return {*std::move(reply)};
+  return RunCalls(std::move(calls));
+}
+
+std::optional<sql::Error> ClusterShards::Commit() {
+  const std::set<ShardNumber> shards =
+      only_shard_.has_value() ? std::set{*only_shard_} : order_.joined();
+  std::optional<sql::Error> error;
+  const auto is_open = [this](ShardNumber shard) { return IsInTransaction(shard); };
+  if (!order_.holds_all() || !std::ranges::all_of(shards, is_open)) {
+    error = sql::ErrorFromStatus(
+        absl::AbortedError("nothing was committed: the transaction was lost on a shard; retry it"),
+        /*is_retriable=*/true);
+  } else if (!shards.empty()) {
+    {
+      const std::lock_guard lock(mutex_);
+      is_ending_ = true;
+    }
+    shard::Coordinator coordinator(NewCommitId(), shards, writers_);
+    Drive(coordinator);
+    if (coordinator.result() != Answer::kDone) error = failure_;
+    if (coordinator.result() == Answer::kFailed && error->outcome == sql::Outcome::kUnknown) {
+      error = sql::ErrorFromStatus(
+          absl::AbortedError("nothing was committed: a shard has failed; retry the transaction"),
+          /*is_retriable=*/true);
+    }
+  }
+  Rollback();
+  return error;
+}
+
+void ClusterShards::Rollback() {
+  RollBackExcept({});
+  cut_.clear();
+  read_at_cut_.clear();
+  order_ = {};
+  writers_.clear();
+  is_concurrent_ = false;
+  only_shard_.reset();
+}
+
+// A session that does not roll back is closed, which does.
+void ClusterShards::RollBackExcept(const std::set<ShardNumber>& kept) {
+  std::vector<Exchange> exchanges;
+  for (const auto& [shard, session] : sessions_) {
+    if (!kept.contains(shard) && IsInTransaction(shard)) {
+      exchanges.push_back(ExchangeOf({.kind = Step::kRollback, .shard = shard}));
+    }
+  }
+  {
+    const std::lock_guard lock(mutex_);
+    is_ending_ = true;
+  }
+  Send(std::move(exchanges));
+  std::erase_if(sessions_, [&](const auto& entry) {
+    return !kept.contains(entry.first) && IsInTransaction(entry.first);
+  });
+  const std::lock_guard lock(mutex_);
+  is_ending_ = false;
+}
+
+void ClusterShards::Drive(shard::Rounds& rounds) {
+  failure_.reset();
+  std::vector<Answer> answers;
+  for (std::vector<Step> steps; !(steps = rounds.Next(answers)).empty();) {
+    std::vector<Exchange> exchanges;
+    std::vector<size_t> own_statements;
+    for (const Step& step : steps) {
+      exchanges.push_back(ExchangeOf(step));
+      own_statements.push_back(std::exchange(exchanges.back().own_statements, 0));
+    }
+    std::vector<shard::Reply> replies = Send(std::move(exchanges));
+    answers.clear();
+    for (size_t i = 0; i < steps.size(); ++i) {
+      answers.push_back(AnswerOf(steps[i], own_statements[i], std::move(replies[i])));
+    }
+  }
+}
+
+ClusterShards::Exchange ClusterShards::ExchangeOf(const Step& step) {
+  Exchange exchange{.shard = step.shard,
+                    .is_optional = step.kind == Step::kApply || step.kind == Step::kDiscard ||
+                                   step.kind == Step::kRollback};
+  std::vector<sql::Statement>& statements = exchange.statements;
+  if (step.kind == Step::kLock && !IsInTransaction(step.shard)) {
+    statements.push_back({.sql = "BEGIN DEFERRED"});
+  }
+  if (step.kind == Step::kRollback) {
+    statements.push_back({.sql = "ROLLBACK"});
+  } else if (step.kind != Step::kCommit) {
+    const ShardNumber home = step.promise.home;
+    statements.push_back(shard::ToStatement({step, home < volumes_.size() ? volumes_[home] : 0}));
+  }
+  if (step.kind == Step::kCommit || step.kind == Step::kDecide) {
+    statements.push_back({.sql = "COMMIT"});
+  }
+  exchange.own_statements = statements.size();
+  if (step.kind == Step::kLock && passenger_.has_value() && passenger_->shard == step.shard) {
+    statements.insert(statements.end(), passenger_->statements.begin(),
+                      passenger_->statements.end());
+  }
+  return exchange;
+}
+
+Answer ClusterShards::AnswerOf(const Step& step, size_t own_statements, shard::Reply reply) {
+  const bool has_passenger =
+      step.kind == Step::kLock && passenger_.has_value() && passenger_->shard == step.shard;
+  if (has_passenger && reply.results.size() >= own_statements && !reply.is_transaction_lost) {
+    reply.results.erase(reply.results.begin(),
+                        reply.results.begin() + static_cast<ptrdiff_t>(own_statements));
+    if (reply.error.has_value()) {
+      reply.error->statement_index -= std::min(reply.error->statement_index, own_statements);
+    }
+    passenger_reply_ = std::move(reply);
+    return {};
+  }
+  if (!reply.error.has_value()) {
+    const bool has_row =
+        step.kind == Step::kPin || step.kind == Step::kConfirm || step.kind == Step::kAdvance;
+    if (!has_row) return {};
+    const auto answer =
+        reply.results.empty() ? std::nullopt : shard::ParseAnswer(reply.results[0].rows);
+    if (answer.has_value()) return *answer;
+    reply.error = sql::Error{.code = absl::StatusCode::kInternal,
+                             .message = Text("the answer of shard ", step.shard, " is malformed")};
+  }
+  if (reply.error->code == shard::kStepRefused && reply.error->sqlite_code == 0) {
+    return {Answer::kRefused};
+  }
+  const bool commits = step.kind == Step::kCommit || step.kind == Step::kDecide;
+  const bool is_unknown = commits && reply.error->outcome != sql::Outcome::kNotCommitted;
+  reply.error->statement_index -= std::min(reply.error->statement_index, own_statements);
+  if (!failure_.has_value()) failure_ = std::move(reply.error);
+  return {is_unknown ? Answer::kUnknown : Answer::kFailed};
+}
+
+}  // namespace sextant::client

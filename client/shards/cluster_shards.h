@@ -1,0 +1,100 @@
+// ClusterShards runs the calls of one router session on the writers of real shards. It drives the
+// machines of common/shard/commit: the order of tickets, commits and cuts.
+//
+// Thread-safety: one thread at a time, but for Interrupt.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "client/shards/shard_link.h"
+#include "common/shard/commit/lock_order.h"
+#include "common/shard/shards.h"
+
+namespace sextant::client {
+
+class ClusterShards final : public shard::Shards {
+ public:
+  // `directory` outlives it. The shards list its sessions as those of `client`.
+  explicit ClusterShards(ShardDirectory* directory, sql::ClientIdentity client = {});
+  ~ClusterShards() override;
+
+  void BeginRequest(const sql::Request& request) override;
+  void UseMap(const shard::ShardMap& map) override;
+  std::vector<shard::Reply> Run(shard::Scope scope, std::vector<shard::Call> calls) override;
+  void EndCut() override;
+  void BeginConcurrent() override { is_concurrent_ = true; }
+  std::optional<sql::Error> Commit() override;
+  void Rollback() override;
+  void UseSettings(std::vector<sql::Statement> settings) override;
+  // A commit is still awaited. A statement that is stopped takes its transaction along.
+  void Interrupt(const absl::Status& why) override;
+
+  // Opens a cut unless one is open, and returns its LSN on each shard. Until EndCut, the shards
+  // keep their pages as of these LSNs.
+  absl::StatusOr<std::vector<Lsn>> TakeCut();
+
+ private:
+  struct Session {
+    std::unique_ptr<ShardLink> link;
+    bool has_settings = false;
+  };
+  // One request to one shard.
+  struct Exchange {
+    shard::ShardNumber shard = 0;
+    std::vector<sql::Statement> statements;
+    size_t own_statements = 0;  // at the front; the reply leaves them out
+    bool is_atomic = false;
+    bool is_optional = false;  // it is not worth a wait for a writer
+  };
+
+  std::vector<shard::Reply> RunAlone(std::vector<shard::Call> calls);
+  std::vector<shard::Reply> RunAtCut(std::vector<shard::Call> calls);
+  std::vector<shard::Reply> RunInTransaction(std::vector<shard::Call> calls);
+  std::vector<shard::Reply> RunCalls(std::vector<shard::Call> calls);
+  void JoinCut();
+  // Runs the rounds. The first error of a step is left in `failure_`.
+  void Drive(shard::Rounds& rounds);
+  Exchange ExchangeOf(const shard::Step& step);
+  shard::Answer AnswerOf(const shard::Step& step, size_t own_statements, shard::Reply reply);
+  void RollBackExcept(const std::set<shard::ShardNumber>& kept);
+
+  std::vector<shard::Reply> Send(std::vector<Exchange> exchanges);
+  // The session on the shard, with the settings.
+  absl::StatusOr<ShardLink*> Connect(shard::ShardNumber shard);
+  void Start(ShardLink& link, Exchange exchange);
+  shard::Reply Receive(ShardLink& link);
+  void Release(Session session);
+  bool IsInTransaction(shard::ShardNumber shard) const;
+
+  ShardDirectory& directory_;
+  sql::Request template_;  // what all requests have in common
+  std::vector<uint64_t> volumes_ = {0};
+  std::vector<sql::Statement> settings_;
+  std::map<shard::ShardNumber, Session> sessions_;
+
+  std::vector<Lsn> cut_;  // empty: none is open
+  std::set<shard::ShardNumber> read_at_cut_;
+
+  shard::LockOrder order_;
+  std::set<shard::ShardNumber> writers_;
+  bool is_concurrent_ = false;
+  std::optional<shard::ShardNumber> only_shard_;  // of a concurrent transaction, without its ticket
+  // A call that goes along with the step that takes its shard's ticket, and its reply.
+  std::optional<shard::Call> passenger_;
+  std::optional<shard::Reply> passenger_reply_;
+  std::optional<sql::Error> failure_;
+
+  std::mutex mutex_;  // of what follows
+  absl::Status why_interrupted_;
+  bool is_ending_ = false;  // a commit or a rollback is under way
+  std::set<ShardLink*> busy_;
+};
+
+}  // namespace sextant::client

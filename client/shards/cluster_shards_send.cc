@@ -1,0 +1,152 @@
+// The part of ClusterShards that keeps its sessions on the shards, and moves requests over them.
+#include <algorithm>
+#include <utility>
+
+#include "client/shards/cluster_shards.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/run/clock.h"
+
+namespace sextant::client {
+namespace {
+
+// To find a shard's writer, if the request has no timeout. It covers a failover.
+constexpr absl::Duration kDefaultPatience = absl::Seconds(10);
+
+}  // namespace
+
+ClusterShards::ClusterShards(ShardDirectory* directory, sql::ClientIdentity client)
+    : directory_(*directory) {
+  client.key = run::Random64() | 1;
+  template_.on_behalf_of = std::move(client);
+  template_.max_row_bytes = SIZE_MAX;
+}
+
+ClusterShards::~ClusterShards() {
+  for (auto& [shard, session] : sessions_) Release(std::move(session));
+}
+
+void ClusterShards::Release(Session session) {
+  if (session.link != nullptr && !session.has_settings)
+    directory_.GiveBack(std::move(session.link));
+}
+
+void ClusterShards::BeginRequest(const sql::Request& request) {
+  template_.timeout = request.timeout;
+  template_.role = request.role;
+  template_.manages_users = request.manages_users;
+  template_.ends_sessions_of = request.ends_sessions_of;
+  template_.max_execution_time = request.max_execution_time;
+}
+
+// A database of one shard is the caller's own, which no list of databases needs to name.
+void ClusterShards::UseMap(const shard::ShardMap& map) {
+  volumes_.clear();
+  for (const shard::ShardInfo& info : map.shards) volumes_.push_back(info.volume);
+  if (volumes_.size() == 1) volumes_ = {0};
+}
+
+void ClusterShards::UseSettings(std::vector<sql::Statement> settings) {
+  settings_ = std::move(settings);
+  std::erase_if(sessions_, [](const auto& entry) { return entry.second.has_settings; });
+}
+
+void ClusterShards::Interrupt(const absl::Status& why) {
+  const std::lock_guard lock(mutex_);
+  why_interrupted_ = why;
+  if (why.ok() || is_ending_) return;
+  for (ShardLink* const link : busy_) link->Cancel();
+}
+
+bool ClusterShards::IsInTransaction(shard::ShardNumber shard) const {
+  const auto found = sessions_.find(shard);
+  return found != sessions_.end() && found->second.link != nullptr &&
+         found->second.link->in_transaction();
+}
+
+absl::StatusOr<ShardLink*> ClusterShards::Connect(shard::ShardNumber shard) {
+  if (IsInTransaction(shard)) return sessions_[shard].link.get();
+  if (shard >= volumes_.size()) return absl::InternalError("the map has no such shard");
+  Session& session = sessions_[shard];
+  if (session.link != nullptr &&
+      (session.link->is_broken() || session.link->volume() != volumes_[shard])) {
+    Release(std::exchange(session, {}));
+  }
+  if (session.link == nullptr) {
+    ASSIGN_OR_RETURN(session.link, directory_.Take(volumes_[shard]));
+  }
+  if (session.has_settings || settings_.empty()) return session.link.get();
+  session.has_settings = true;
+  Start(*session.link, {shard, settings_});
+  const shard::Reply reply = Receive(*session.link);
+  if (!reply.error.has_value()) return session.link.get();
+  session = {};
+  return absl::Status(reply.error->code, reply.error->message);
+}
+
+void ClusterShards::Start(ShardLink& link, Exchange exchange) {
+  sql::Request request = template_;
+  request.statements = std::move(exchange.statements);
+  request.is_atomic = exchange.is_atomic;
+  const absl::Duration patience =
+      request.timeout > absl::ZeroDuration() ? request.timeout : kDefaultPatience;
+  link.Start(std::move(request), exchange.is_optional ? absl::ZeroDuration() : patience);
+  const std::lock_guard lock(mutex_);
+  busy_.insert(&link);
+  if (!why_interrupted_.ok() && !is_ending_) link.Cancel();
+}
+
+shard::Reply ClusterShards::Receive(ShardLink& link) {
+  shard::Reply reply = link.Receive();
+  const std::lock_guard lock(mutex_);
+  busy_.erase(&link);
+  std::optional<sql::Error>& error = reply.error;
+  if (error.has_value() && error->code == absl::StatusCode::kCancelled && !why_interrupted_.ok()) {
+    const bool is_unknown = error->outcome == sql::Outcome::kUnknown;
+    error->code = why_interrupted_.code();
+    error->is_retriable = absl::IsUnavailable(why_interrupted_) && !is_unknown;
+    error->message =
+        Text(View(why_interrupted_.message()),
+             is_unknown ? "; the outcome of the commit is unknown; check the data before you retry"
+                        : "");
+  }
+  return reply;
+}
+
+std::vector<shard::Reply> ClusterShards::Send(std::vector<Exchange> exchanges) {
+  std::vector<shard::Reply> replies(exchanges.size());
+  std::vector<ShardLink*> links(exchanges.size());
+  for (size_t i = 0; i < exchanges.size(); ++i) {
+    const Exchange& exchange = exchanges[i];
+    if (exchange.statements.empty()) continue;
+    const absl::StatusOr<ShardLink*> link = Connect(exchange.shard);
+    if (link.ok()) {
+      links[i] = *link;
+      Start(**link, {exchange.shard, std::move(exchanges[i].statements), 0, exchange.is_atomic,
+                     exchange.is_optional});
+      continue;
+    }
+    replies[i] = {.error = sql::ErrorFromStatus(link.status(), /*is_retriable=*/false),
+                  .is_transaction_lost = true};
+    replies[i].error->message = Text("shard ", exchange.shard, ": ", replies[i].error->message);
+  }
+  for (size_t i = 0; i < exchanges.size(); ++i) {
+    if (links[i] == nullptr) continue;
+    shard::Reply& reply = replies[i] = Receive(*links[i]);
+    const size_t own = exchanges[i].own_statements;
+    if (reply.error.has_value()) {
+      sql::Error& error = *reply.error;
+      // The statement that failed may have begun a result.
+      reply.results.resize(std::min(reply.results.size(), error.statement_index));
+      error.statement_index -= std::min(error.statement_index, own);
+      if (links[i]->is_broken() && error.code != absl::StatusCode::kCancelled) {
+        error.message = Text("shard ", exchanges[i].shard, ": ", error.message);
+      }
+    }
+    const auto dropped = static_cast<ptrdiff_t>(std::min(own, reply.results.size()));
+    reply.results.erase(reply.results.begin(), reply.results.begin() + dropped);
+  }
+  return replies;
+}
+
+}  // namespace sextant::client

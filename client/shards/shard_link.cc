@@ -1,0 +1,167 @@
+// See shard_link.h.
+#include "client/shards/shard_link.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "client/directory.h"
+#include "client/errors.h"
+#include "client/node_finder.h"
+#include "client/sql_calls.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/run/clock.h"
+#include "common/shard/step_statement.h"
+#include "common/sql/wire.h"
+
+namespace sextant::client {
+namespace {
+
+// Each is a session on its shard, and counts against --sql-max-sessions there.
+constexpr size_t kMaxIdleLinks = 32;
+constexpr absl::Duration kAskTimeout = absl::Seconds(1);
+
+sql::Error ErrorOfBrokenLink(const absl::Status& why) {
+  const ErrorInfo info = InfoOf(why);
+  // The router repeats the settings that a session has lost.
+  const bool has_lost_state = absl::IsAborted(why) && info.outcome == Outcome::kNotCommitted;
+  return {.code = why.code(),
+          .message = std::string(View(why.message())),
+          .outcome = info.outcome,
+          .is_retriable = info.is_retriable || has_lost_state,
+          .statement_index = info.statement_index};
+}
+
+void DescribeShard(sql::Error* error) {
+  error->writer.reset();
+  error->is_nothing_done = error->ends_session = false;
+  const bool is_gone = error->code == absl::StatusCode::kUnavailable ||
+                       error->code == absl::StatusCode::kFailedPrecondition;
+  if (!is_gone || error->sqlite_code != 0) return;
+  error->code = absl::StatusCode::kDeadlineExceeded;
+  error->is_retriable = error->outcome == Outcome::kNotCommitted;
+}
+
+void AddResults(std::vector<sql::StatementResult> part, std::vector<sql::StatementResult>* all) {
+  for (sql::StatementResult& result : part) {
+    if (result.is_continuation && !all->empty()) {
+      std::vector<sql::Row>& rows = all->back().rows;
+      std::ranges::move(result.rows, std::back_inserter(rows));
+      result.rows = std::move(rows);
+      if (!all->back().columns.empty()) result.columns = std::move(all->back().columns);
+      all->pop_back();
+    }
+    result.is_continuation = false;
+    all->push_back(std::move(result));
+  }
+}
+
+}  // namespace
+
+// Gives each request its own time to find a writer.
+class ShardLink::TimedFinder final : public NodeFinder {
+ public:
+  explicit TimedFinder(std::shared_ptr<NodeFinder> finder) : finder_(std::move(finder)) {}
+
+  void SetDeadline(Instant deadline) { deadline_ = deadline; }
+
+  Transport& transport() override { return finder_->transport(); }
+  absl::StatusOr<std::string> Find(Preference preference, Instant deadline,
+                                   const std::function<bool()>& is_cancelled) override {
+    if (run::Now() >= deadline_) return absl::UnavailableError("its writer cannot be reached");
+    return finder_->Find(preference, std::min(deadline, deadline_), is_cancelled);
+  }
+  void Suspect(const std::string& address) override { finder_->Suspect(address); }
+  void Hint(const std::string& node, const std::string& address) override {
+    finder_->Hint(node, address);
+  }
+
+ private:
+  const std::shared_ptr<NodeFinder> finder_;
+  Instant deadline_;
+};
+
+ShardLink::ShardLink(uint64_t volume, std::shared_ptr<NodeFinder> finder)
+    : volume_(volume),
+      finder_(std::make_shared<TimedFinder>(std::move(finder))),
+      calls_(std::make_unique<SqlCalls>(finder_, SessionOptions(), run::Random64())) {}
+
+ShardLink::~ShardLink() = default;
+
+void ShardLink::Start(sql::Request request, absl::Duration patience) {
+  finder_->SetDeadline(run::Now() + patience);
+  shard::Address(&request, volume_);
+  calls_->Start(sql::ToProto(std::move(request)));
+}
+
+shard::Reply ShardLink::Receive() {
+  shard::Reply reply;
+  v1::SqlResponse message;
+  for (bool is_last = false; !is_last;) {
+    if (const absl::Status received = calls_->Receive(&message); !received.ok()) {
+      reply.error = ErrorOfBrokenLink(received);
+      reply.is_transaction_lost = is_broken_ = true;
+      break;
+    }
+    sql::Response response = sql::FromProto(&message);
+    AddResults(std::move(response.results), &reply.results);
+    reply.error = std::move(response.error);
+    reply.is_transaction_lost = !response.in_transaction || response.is_rolled_back;
+    is_last = response.is_last;
+  }
+  reply.is_transaction_lost &= reply.error.has_value();
+  if (reply.error.has_value()) DescribeShard(&*reply.error);
+  return reply;
+}
+
+void ShardLink::Cancel() { calls_->Cancel(); }
+bool ShardLink::in_transaction() const { return calls_->in_transaction(); }
+
+ShardDirectory::MakeFinder ShardDirectory::OverNetwork(FindNodes find_nodes) {
+  return [find = std::move(find_nodes)](
+             uint64_t volume) -> absl::StatusOr<std::shared_ptr<NodeFinder>> {
+    ASSIGN_OR_RETURN(std::vector<std::string> nodes, find(volume));
+    return std::make_shared<Directory>(std::move(nodes), run::Random64());
+  };
+}
+
+absl::StatusOr<std::unique_ptr<ShardLink>> ShardDirectory::Take(uint64_t volume) {
+  std::unique_lock lock(mutex_);
+  Known& known = volumes_[volume];
+  if (!known.idle.empty()) {
+    std::unique_ptr<ShardLink> link = std::move(known.idle.back());
+    known.idle.pop_back();
+    return link;
+  }
+  if (known.finder == nullptr) {
+    lock.unlock();
+    ASSIGN_OR_RETURN(std::shared_ptr<NodeFinder> finder, make_finder_(volume));
+    lock.lock();
+    if (known.finder == nullptr) known.finder = std::move(finder);
+  }
+  return std::make_unique<ShardLink>(volume, known.finder);
+}
+
+void ShardDirectory::GiveBack(std::unique_ptr<ShardLink> link) {
+  if (link->is_broken() || link->in_transaction()) return;
+  const std::lock_guard lock(mutex_);
+  std::vector<std::unique_ptr<ShardLink>>& idle = volumes_[link->volume()].idle;
+  if (idle.size() < kMaxIdleLinks) idle.push_back(std::move(link));
+}
+
+absl::StatusOr<shard::Decisions> ShardDirectory::AskHome(uint64_t volume) {
+  ASSIGN_OR_RETURN(std::unique_ptr<ShardLink> link, Take(volume));
+  link->Start(
+      {.statements = {shard::ToStatement({{.kind = shard::Step::kAsk}})}, .timeout = kAskTimeout},
+      kAskTimeout);
+  const shard::Reply reply = link->Receive();
+  GiveBack(std::move(link));
+  if (reply.error.has_value()) return absl::Status(reply.error->code, reply.error->message);
+  const std::optional<shard::Answer> answer =
+      reply.results.empty() ? std::nullopt : shard::ParseAnswer(reply.results[0].rows);
+  if (!answer.has_value()) return absl::InternalError("the home's answer is malformed");
+  return answer->decisions;
+}
+
+}  // namespace sextant::client

@@ -1,0 +1,83 @@
+// ShardLink is one session on the writer of one shard, and ShardDirectory keeps those that are
+// idle. The client library finds the writer, and repeats what is safe.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "common/shard/commit/step.h"
+#include "common/shard/shards.h"
+#include "common/sql/types.h"
+
+namespace sextant::client {
+
+class NodeFinder;
+class SqlCalls;
+
+// Not thread-safe, but for Cancel.
+class ShardLink {
+ public:
+  ShardLink(uint64_t volume, std::shared_ptr<NodeFinder> finder);
+  ~ShardLink();  // ends the session, which rolls its transaction back
+
+  // Sends at once if it is connected. It looks for a writer for `patience`.
+  void Start(sql::Request request, absl::Duration patience);
+  // The whole answer. Its error describes the shard, so a router's client must not act on it as on
+  // one of its own node: it names no writer, and is neither UNAVAILABLE nor a fence.
+  shard::Reply Receive();
+  void Cancel();
+
+  uint64_t volume() const { return volume_; }
+  // Also if the transaction is lost, until it is ended.
+  bool in_transaction() const;
+  // The session has ended, and taken its settings along.
+  bool is_broken() const { return is_broken_; }
+
+ private:
+  class TimedFinder;
+
+  const uint64_t volume_;
+  const std::shared_ptr<TimedFinder> finder_;
+  const std::unique_ptr<SqlCalls> calls_;
+  bool is_broken_ = false;
+};
+
+// Thread-safe.
+class ShardDirectory {
+ public:
+  // The addresses of the compute nodes of a volume. Volume 0 is the caller's own database.
+  using FindNodes = std::function<absl::StatusOr<std::vector<std::string>>(uint64_t volume)>;
+  using MakeFinder = std::function<absl::StatusOr<std::shared_ptr<NodeFinder>>(uint64_t volume)>;
+
+  static MakeFinder OverNetwork(FindNodes find_nodes);
+
+  // `make_finder` is called until it has succeeded once for a volume.
+  explicit ShardDirectory(MakeFinder make_finder) : make_finder_(std::move(make_finder)) {}
+
+  absl::StatusOr<std::unique_ptr<ShardLink>> Take(uint64_t volume);
+  // The link has no transaction and no settings.
+  void GiveBack(std::unique_ptr<ShardLink> link);
+
+  // Step::kAsk, for a prepared shard. Blocks for a few seconds at most.
+  absl::StatusOr<shard::Decisions> AskHome(uint64_t volume);
+
+ private:
+  struct Known {
+    std::shared_ptr<NodeFinder> finder;
+    std::vector<std::unique_ptr<ShardLink>> idle;
+  };
+
+  const MakeFinder make_finder_;
+  std::mutex mutex_;
+  std::map<uint64_t, Known> volumes_;
+};
+
+}  // namespace sextant::client

@@ -1,0 +1,23 @@
+# sextant_shard_commit: the machines of commits and reads across shards.
+sextant_core_library(sextant_shard_commit
+                     # ALONE: mutants replace them
+                     ALONE coordinator.cc cut.cc lock_order.cc participant.cc step.cc
+                     DEPS sextant_base absl::time)
+
+# The machines under random schedules, which must catch each mutant of theirs: compiled once for all.
+if(SEXTANT_BUILD_TESTS)
+  add_library(shard_schedules OBJECT schedule_test.cc)
+  target_link_libraries(shard_schedules PUBLIC sextant_options sextant_base absl::time GTest::gtest)
+  sextant_reads_headers(shard_schedules test)
+  sextant_mutants(mutants ${CMAKE_CURRENT_SOURCE_DIR}/mutants.json ${CMAKE_CURRENT_SOURCE_DIR})
+  foreach(mutant IN LISTS mutants)
+    add_executable(shard_mutant_${mutant} ${${mutant}_SOURCES})
+    target_link_libraries(shard_mutant_${mutant} PRIVATE shard_schedules sextant_shard_commit GTest::gtest_main)
+    sextant_reads_headers(shard_mutant_${mutant} core)
+    set_target_properties(shard_mutant_${mutant} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test-bin)
+    add_test(NAME shard_mutant_${mutant}
+             COMMAND sh -c "\"$<TARGET_FILE:shard_mutant_${mutant}>\" 2>&1 | grep 'violation with seed'")
+    set_tests_properties(shard_mutant_${mutant} PROPERTIES TIMEOUT 120)
+  endforeach()
+endif()
+sextant_test(shard_commit_test WHOLE SOURCES machines_test.cc DEPS shard_schedules sextant_shard_commit)

@@ -1,0 +1,42 @@
+// How a router talks to one shard in SQL requests: the mark that keeps a request from being routed
+// again, and steps (commit/step.h) as statements.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "common/shard/commit/step.h"
+#include "common/sql/types.h"
+
+namespace sextant::shard {
+
+// A database that has this table is sharded. A home stores its decisions there.
+inline constexpr char kDecisionsTable[] = "sextant_shard_commits";
+
+// Marks a request, which has statements, as meant for the shard on `volume` alone.
+void Address(sql::Request* request, uint64_t volume);
+bool IsAddressed(const sql::Request& request);
+// Removes the mark, and returns its volume.
+std::optional<uint64_t> TakeAddress(sql::Request* request);
+
+struct StepCall {
+  Step step;
+  uint64_t home_volume = 0;
+};
+
+// A step that is refused fails with this code, so that no later statement of its request runs.
+inline constexpr absl::StatusCode kStepRefused = absl::StatusCode::kAlreadyExists;
+
+// Not for kCommit and kRollback. A COMMIT must follow kDecide.
+sql::Statement ToStatement(const StepCall& call);
+bool IsStep(const sql::Statement& statement);
+// nullopt: it is no step, or a malformed one.
+std::optional<StepCall> ParseStep(const sql::Statement& statement);
+
+// The one row of a step that is done.
+sql::Row ToRow(const Answer& answer);
+std::optional<Answer> ParseAnswer(const std::vector<sql::Row>& rows);
+
+}  // namespace sextant::shard

@@ -1,0 +1,36 @@
+// ShardRouting is what a compute node needs to reach the other shards of its database: routers for
+// its clients, and the way to a home for its writer.
+//
+// Thread-safety: all methods from any thread.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "client/shards/shard_link.h"
+#include "compute-node/server/compute_flags.h"
+#include "compute-node/sql/shard_engine.h"
+#include "frontend/router/router_backend.h"
+
+namespace sextant::server {
+
+class ShardRouting {
+ public:
+  // Both outlive it. `self` is set before the node serves SQL.
+  ShardRouting(const ComputeFlags* flags, const ComputeNodeAddress* self);
+
+  shard::RouterBackends& routers() { return routers_; }
+  sql::ShardEngine::Options EngineOptions();
+
+ private:
+  absl::StatusOr<std::vector<std::string>> FindNodes(uint64_t volume) const;
+
+  const ComputeFlags& flags_;
+  const ComputeNodeAddress& self_;
+  client::ShardDirectory directory_;
+  shard::RouterBackends routers_;
+};
+
+}  // namespace sextant::server

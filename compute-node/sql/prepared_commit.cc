@@ -1,0 +1,189 @@
+// See prepared_commit.h.
+#include "compute-node/sql/prepared_commit.h"
+
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "common/base/coding.h"
+#include "common/base/crc32c.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/sqlite/page_one.h"
+
+namespace sextant::sql {
+namespace {
+
+constexpr uint32_t kRecordVersion = 1;
+// SQLite reserves these bytes of page one, and neither reads nor changes them.
+constexpr size_t kPointerOffset = 72, kPointerBytes = 20;
+constexpr uint32_t kPointerMagic = 0x50585853;
+constexpr uint64_t kRedoOverheadBytes = 24;  // of one record, about
+
+struct RecordPointer {
+  uint32_t first_page = 0, bytes = 0, crc = 0;
+};
+
+std::string EncodePointer(const RecordPointer& pointer) {
+  std::string out;
+  for (const uint32_t field : {kPointerMagic, pointer.first_page, pointer.bytes, pointer.crc}) {
+    PutFixed32(&out, field);
+  }
+  PutFixed32(&out, Crc32c(out));
+  return out;
+}
+
+// An imported file may have anything in the reserved bytes.
+std::optional<RecordPointer> DecodePointer(std::string_view page_one) {
+  if (!IsSqliteDatabase(page_one)) return std::nullopt;
+  const std::string_view stored = page_one.substr(kPointerOffset, kPointerBytes);
+  std::string_view in = stored.substr(sizeof kPointerMagic);
+  RecordPointer pointer;
+  const bool is_pointer = GetFixed32(&in, &pointer.first_page) && GetFixed32(&in, &pointer.bytes) &&
+                          GetFixed32(&in, &pointer.crc) && EncodePointer(pointer) == stored;
+  return is_pointer ? std::optional(pointer) : std::nullopt;
+}
+
+// The page with SQLite's lock byte holds the archive's setting.
+std::vector<PageNo> PagesOf(const RecordPointer& pointer, uint32_t page_bytes) {
+  constexpr uint64_t kLockByte = 1 << 30;
+  std::vector<PageNo> pages;
+  for (uint64_t page = pointer.first_page; pages.size() * page_bytes < pointer.bytes; ++page) {
+    if (page != kLockByte / page_bytes) pages.emplace_back(page);
+  }
+  return pages;
+}
+
+std::string EncodeRecord(const PreparedCommit& commit) {
+  std::string out;
+  PutFixed32(&out, kRecordVersion);
+  PutFixed64(&out, static_cast<uint64_t>(commit.promise.id));
+  PutFixed32(&out, commit.promise.home);
+  PutFixed64(&out, commit.home_volume);
+  PutFixed32(&out, commit.shard);
+  PutFixed64(&out, commit.volume);
+  for (const page::PageChange& change : commit.changes) {
+    PutVarint(&out, change.page.value());
+    PutVarint(&out, change.payload.size() << 1 | (change.is_full_image ? 1 : 0));
+    out += change.payload;
+  }
+  return out;
+}
+
+absl::StatusOr<PreparedCommit> DecodeRecord(std::string_view in) {
+  const absl::Status malformed = absl::DataLossError("the prepared commit is malformed");
+  uint32_t version = 0;
+  if (!GetFixed32(&in, &version)) return malformed;
+  if (version != kRecordVersion) {
+    return absl::UnimplementedError(
+        Text("the prepared commit has format ", version, ": run the release that wrote it"));
+  }
+  PreparedCommit commit;
+  uint64_t id = 0;
+  if (!GetFixed64(&in, &id) || !GetFixed32(&in, &commit.promise.home) ||
+      !GetFixed64(&in, &commit.home_volume) || !GetFixed32(&in, &commit.shard) ||
+      !GetFixed64(&in, &commit.volume)) {
+    return malformed;
+  }
+  commit.promise.id = static_cast<shard::CommitId>(id);
+  while (!in.empty()) {
+    uint64_t page = 0;
+    uint64_t size = 0;
+    std::string_view payload;
+    if (!GetVarint(&in, &page) || !GetVarint(&in, &size) || !GetBytes(&in, size >> 1, &payload)) {
+      return malformed;
+    }
+    commit.changes.push_back({PageNo(page), Lsn(), (size & 1) != 0, std::string(payload)});
+  }
+  return commit;
+}
+
+absl::StatusOr<std::vector<compute::PageWrite>> ReadBases(compute::PageVolume& volume,
+                                                          const compute::ReadView& head,
+                                                          const std::vector<PageNo>& pages) {
+  if (pages.size() > 1) volume.Prefetch(head, pages);
+  std::vector<compute::PageWrite> writes;
+  for (const PageNo page : pages) {
+    ASSIGN_OR_RETURN(const compute::PageRef base, volume.ReadPage(head, page));
+    writes.push_back({page, base, base->bytes});
+  }
+  return writes;
+}
+
+}  // namespace
+
+absl::StatusOr<Lsn> AppendPrepare(compute::PageVolume& volume,
+                                  const std::vector<compute::PageWrite>& writes,
+                                  PreparedCommit* commit) {
+  const uint32_t page_bytes = volume.geometry().page_bytes;
+  ASSIGN_OR_RETURN(const auto head, volume.OpenView(volume.head()));
+  ASSIGN_OR_RETURN(const compute::PageRef page_one, volume.ReadPage(*head, kPageOne));
+  if (!IsSqliteDatabase(page_one->bytes)) {
+    return absl::InvalidArgumentError("this shard has no database yet: store the shard map first");
+  }
+  uint64_t end = DatabasePages(page_one->bytes);
+  commit->changes.clear();
+  for (const compute::PageWrite& write : writes) {
+    page::Diff diff = page::DiffPages(write.base->bytes, write.after);
+    commit->changes.push_back({write.page, Lsn(), diff.is_full_image, std::move(diff.payload)});
+    end = std::max(end, write.page.value() + 1);
+    if (write.page == kPageOne) end = std::max(end, DatabasePages(write.after));
+  }
+  const std::string record = EncodeRecord(*commit);
+  const RecordPointer pointer{static_cast<uint32_t>(end), static_cast<uint32_t>(record.size()),
+                              Crc32c(record)};
+  const std::vector<PageNo> pages = PagesOf(pointer, page_bytes);
+  const uint64_t bytes = record.size() + kPointerBytes + (pages.size() + 1) * kRedoOverheadBytes;
+  RETURN_IF_ERROR(volume.CheckAppend(bytes, pages));
+  ASSIGN_OR_RETURN(std::vector<compute::PageWrite> stored, ReadBases(volume, *head, pages));
+  for (size_t i = 0; i < stored.size(); ++i) {
+    record.copy(stored[i].after.data(), page_bytes, i * page_bytes);
+  }
+  stored.insert(stored.begin(), {kPageOne, page_one, page_one->bytes});
+  stored[0].after.replace(kPointerOffset, kPointerBytes, EncodePointer(pointer));
+  return volume.Append(std::move(stored));
+}
+
+absl::StatusOr<std::optional<PreparedCommit>> FindPrepare(compute::PageVolume& volume) {
+  ASSIGN_OR_RETURN(const auto head, volume.OpenView(volume.head()));
+  const absl::StatusOr<compute::PageRef> page_one = volume.ReadPage(*head, kPageOne);
+  // No SQL runs without page one, and a repair of it needs the ticket.
+  if (absl::IsDataLoss(page_one.status())) return std::nullopt;
+  RETURN_IF_ERROR(page_one.status());
+  const std::optional<RecordPointer> pointer = DecodePointer((*page_one)->bytes);
+  if (!pointer.has_value()) return std::nullopt;
+  const std::vector<PageNo> numbers = PagesOf(*pointer, volume.geometry().page_bytes);
+  // An export or a full backup copies the pointer, and nothing behind the end of the database.
+  if (numbers.empty() || !volume.geometry().Contains(numbers.back())) return PreparedCommit();
+  ASSIGN_OR_RETURN(const std::vector<compute::PageWrite> pages, ReadBases(volume, *head, numbers));
+  std::string record;
+  for (const compute::PageWrite& page : pages) record += page.after;
+  record.resize(pointer->bytes);
+  if (Crc32c(record) != pointer->crc) return PreparedCommit();
+  ASSIGN_OR_RETURN(PreparedCommit commit, DecodeRecord(record));
+  return commit;
+}
+
+absl::StatusOr<Lsn> AppendOutcome(compute::PageVolume& volume,
+                                  const std::vector<page::PageChange>& changes) {
+  std::vector<PageNo> pages = {kPageOne};
+  uint64_t bytes = kPointerBytes + kRedoOverheadBytes;
+  for (const page::PageChange& change : changes) {
+    if (change.page != kPageOne) pages.push_back(change.page);
+    bytes += change.payload.size() + kRedoOverheadBytes;
+  }
+  RETURN_IF_ERROR(volume.CheckAppend(bytes, pages));
+  ASSIGN_OR_RETURN(const auto head, volume.OpenView(volume.head()));
+  ASSIGN_OR_RETURN(std::vector<compute::PageWrite> writes, ReadBases(volume, *head, pages));
+  size_t next = 1;
+  for (const page::PageChange& change : changes) {
+    std::string* const page = &writes[change.page == kPageOne ? 0 : next++].after;
+    RETURN_IF_ERROR(page::ApplyPayload(change.payload, change.is_full_image, page));
+  }
+  writes[0].after.replace(kPointerOffset, kPointerBytes, kPointerBytes, '\0');
+  return volume.Append(std::move(writes));
+}
+
+}  // namespace sextant::sql

@@ -1,0 +1,168 @@
+// See router_backend.h.
+#include "frontend/router/router_backend.h"
+
+#include <algorithm>
+#include <atomic>
+#include <deque>
+#include <utility>
+#include <variant>
+
+namespace sextant::shard {
+namespace {
+
+// Most of them wait for a shard. The pool starts more when all are busy for long.
+constexpr int kRouterThreads = 64;
+constexpr size_t kRowsOfResponse = 1000, kBytesOfResponse = 1 << 20;
+
+size_t BytesOfRow(const sql::Row& row) {
+  size_t bytes = row.size() * sizeof(int64_t);
+  for (const sql::Value& value : row) {
+    if (const auto* const text = std::get_if<std::string>(&value)) bytes += text->size();
+    if (const auto* const blob = std::get_if<sql::Blob>(&value)) bytes += blob->bytes.size();
+  }
+  return bytes;
+}
+
+// Cuts a response as a compute node does.
+std::deque<sql::Response> InParts(sql::Response whole, size_t max_rows) {
+  std::deque<sql::Response> parts;
+  std::vector<sql::StatementResult> results;
+  size_t rows = 0;
+  size_t bytes = 0;
+  for (sql::StatementResult& result : whole.results) {
+    std::vector<sql::Row> all = std::exchange(result.rows, {});
+    for (sql::Row& row : all) {
+      bytes += BytesOfRow(row);
+      result.rows.push_back(std::move(row));
+      if (++rows < max_rows && bytes < kBytesOfResponse) continue;
+      results.push_back({.columns = std::exchange(result.columns, {}),
+                         .rows = std::exchange(result.rows, {}),
+                         .is_continuation = std::exchange(result.is_continuation, true)});
+      parts.push_back({.id = whole.id,
+                       .results = std::exchange(results, {}),
+                       .in_transaction = whole.in_transaction,
+                       .settings = whole.settings});
+      rows = bytes = 0;
+    }
+    results.push_back(std::move(result));
+  }
+  whole.results = std::move(results);
+  parts.push_back(std::move(whole));
+  return parts;
+}
+
+struct Delivery {
+  std::deque<sql::Response> parts;
+  std::shared_ptr<sql::ResponseSink> sink;
+  std::function<void()> finished;
+};
+
+void Deliver(run::WorkerPool* pool, const std::shared_ptr<Delivery>& delivery) {
+  sql::Response part = std::move(delivery->parts.front());
+  delivery->parts.pop_front();
+  delivery->sink->Send(std::move(part), [pool, delivery](bool is_wanted) {
+    if (!is_wanted || delivery->parts.empty()) return delivery->finished();
+    pool->Post([pool, delivery] { Deliver(pool, delivery); });
+  });
+}
+
+}  // namespace
+
+class RouterBackends::Backend final : public RouterBackend {
+ public:
+  Backend(RouterBackends* owner, std::unique_ptr<Shards> shards)
+      : owner_(*owner), state_(std::make_shared<State>(owner->router_.get(), std::move(shards))) {}
+
+  // A rollback may block.
+  ~Backend() override {
+    const std::lock_guard lock(owner_.mutex_);
+    owner_.open_.erase(this);
+    owner_.pool_->Post([state = std::move(state_)] {});
+  }
+
+  void Execute(sql::Request request, std::shared_ptr<sql::ResponseSink> sink,
+               std::function<void()> finished) override {
+    run::WorkerPool* const pool = owner_.pool_.get();
+    pool->Post([pool, state = state_, request = std::make_shared<sql::Request>(std::move(request)),
+                delivery = std::make_shared<Delivery>(
+                    Delivery{.sink = std::move(sink), .finished = std::move(finished)})] {
+      sql::Response response = state->session.Execute(*request);
+      state->in_transaction = response.in_transaction;
+      if (delivery->sink->is_one_shot()) {
+        if (response.in_transaction) RefuseOpenBatch(state->session, &response);
+        delivery->parts.push_back(std::move(response));
+      } else {
+        const size_t wanted = request->max_rows_per_response;
+        delivery->parts = InParts(std::move(response), wanted > 0 ? wanted : kRowsOfResponse);
+      }
+      Deliver(pool, delivery);
+    });
+  }
+
+  void Cancel(const absl::Status& why) override {
+    const std::lock_guard lock(mutex_);
+    is_cancelled_ = true;
+    Stop(why.ok() ? absl::CancelledError("cancelled: the client went away") : why);
+  }
+  void Interrupt(const absl::Status& why) override {
+    const std::lock_guard lock(mutex_);
+    if (!is_cancelled_) Stop(why);
+  }
+  bool in_transaction() const override { return state_->in_transaction; }
+
+ private:
+  struct State {
+    State(Router* router, std::unique_ptr<Shards> made)
+        : shards(std::move(made)), session(router, shards.get()) {}
+
+    const std::unique_ptr<Shards> shards;
+    RouterSession session;
+    std::atomic<bool> in_transaction{false};
+  };
+
+  static void RefuseOpenBatch(RouterSession& session, sql::Response* response) {
+    session.Execute({.statements = {{.sql = "ROLLBACK"}}});
+    response->in_transaction = response->is_rolled_back = false;
+    if (response->error.has_value()) return;
+    response->results.clear();
+    response->error = sql::ErrorFromStatus(
+        absl::InvalidArgumentError("the batch left a transaction open, so it was rolled back: end "
+                                   "it with COMMIT, or set atomic and leave BEGIN out"),
+        /*is_retriable=*/false);
+  }
+
+  void Stop(const absl::Status& why) {
+    state_->session.Interrupt(why);
+    state_->shards->Interrupt(why);
+  }
+
+  RouterBackends& owner_;
+  std::shared_ptr<State> state_;
+  std::mutex mutex_;
+  bool is_cancelled_ = false;
+};
+
+RouterBackends::~RouterBackends() = default;
+
+bool RouterBackends::IsNeededFor(const sql::Request& request) {
+  return std::ranges::any_of(request.statements, IsForRouter);
+}
+
+std::shared_ptr<RouterBackend> RouterBackends::Open(const sql::SessionClient& client) {
+  std::unique_ptr<Shards> shards = make_shards_(client);
+  const std::lock_guard lock(mutex_);
+  if (pool_ == nullptr) {
+    router_ = std::make_unique<Router>();
+    pool_ = std::make_unique<run::WorkerPool>("router", kRouterThreads);
+  }
+  auto backend = std::make_shared<Backend>(this, std::move(shards));
+  open_.insert(backend.get());
+  return backend;
+}
+
+void RouterBackends::CancelAll(const absl::Status& why) {
+  const std::lock_guard lock(mutex_);
+  for (Backend* const backend : open_) backend->Cancel(why);
+}
+
+}  // namespace sextant::shard

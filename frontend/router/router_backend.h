@@ -1,0 +1,52 @@
+// RouterBackends puts routers behind the sessions of a compute node or an edge. A router blocks,
+// so its requests run on threads of their own, which start with the first session.
+//
+// Thread-safety: all methods from any thread.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <set>
+
+#include "absl/status/status.h"
+#include "common/run/worker_pool.h"
+#include "common/shard/shards.h"
+#include "common/sql/client_session.h"
+#include "common/sql/session_backend.h"
+#include "frontend/router/router_session.h"
+
+namespace sextant::shard {
+
+class RouterBackend : public sql::SessionBackend {
+ public:
+  // As its last request has left it.
+  virtual bool in_transaction() const = 0;
+};
+
+class RouterBackends {
+ public:
+  using MakeShards = std::function<std::unique_ptr<Shards>(const sql::SessionClient&)>;
+
+  explicit RouterBackends(MakeShards make_shards) : make_shards_(std::move(make_shards)) {}
+  // Outlives its backends.
+  ~RouterBackends();
+
+  // Whether a request needs a router even while the database has one shard.
+  static bool IsNeededFor(const sql::Request& request);
+
+  std::shared_ptr<RouterBackend> Open(const sql::SessionClient& client);
+  // Cancels the backends that there are. They may wait for the very node that is changing its role.
+  void CancelAll(const absl::Status& why);
+
+ private:
+  class Backend;
+
+  const MakeShards make_shards_;
+  std::mutex mutex_;  // of what follows
+  std::set<Backend*> open_;
+  std::unique_ptr<Router> router_;
+  std::unique_ptr<run::WorkerPool> pool_;
+};
+
+}  // namespace sextant::shard
