@@ -68,6 +68,7 @@ int Main(int argc, char** argv) {
     return kExitUsage;
   }
   if (const absl::Status access = UseAccess(cli.options); !access.ok()) return Fail(access);
+  if (const absl::Status found = SelectDatabase(&cli.options); !found.ok()) return Fail(found);
   // The shell prints query results byte for byte, as sqlite3 does.
   if (!app.got_subcommand("sql")) EscapeStandardStreams();
   return cli.run();

@@ -30,6 +30,9 @@ sextant_test(client_session_test RPC WHOLE
                   sextant_sql_testing sextant_testing)
 
 if(NOT SEXTANT_CLIENT_ONLY)
+  # sextant_database_list: where the compute nodes of each database are.
+  sextant_library(sextant_database_list SOURCES database_list.cc DEPS sextant_base sextant_file sextant_json)
+  sextant_test(database_list_test WHOLE SOURCES database_list_test.cc DEPS sextant_database_list)
   add_subdirectory(admin)
   add_subdirectory(extension)
   add_subdirectory(routes)

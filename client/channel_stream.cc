@@ -75,7 +75,7 @@ class ChannelStream final : public SqlStream {
       if (absl::Now() > deadline) return Break("the node does not answer");
     }
     v1::SqlHello hello;
-    hello.set_authorization(rpc::LoginInUse());
+    hello.set_authorization(rpc::LoginFor(address()));
     hello.set_node(NodeIn(address()));
     hello.set_needs_writer(needs_writer);
     if (!Write(FrameKind::kHello, hello)) return false;

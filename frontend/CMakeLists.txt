@@ -36,7 +36,7 @@ sextant_test(protocols_test WHOLE
 sextant_library(sextant_frontend
                 SOURCES connection.cc event_loop.cc http/http_connection.cc mysql/mysql_connection.cc # Asio is read in one unit
                         http/cursor_call.cc http/hrana_call.cc http/hrana_handler.cc http/websocket_refusal.cc listeners.cc
-                        http/health_handler.cc
+                        http/database_handler.cc http/health_handler.cc
                         planetscale/dialogue.cc planetscale/planetscale_handler.cc
                 ALONE http/http_flags.cc listeners_tls.cc
                 DEPS sextant_protocols sextant_cannot_listen sextant_connect sextant_run Boost::headers OpenSSL::SSL OpenSSL::Crypto

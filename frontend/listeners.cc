@@ -34,13 +34,17 @@ absl::Status Listeners::Start(const std::string& http_listen, const std::string&
     return HasTls(tls, protocol) ? context : nullptr;
   };
   health_ = std::make_unique<HealthHandler>(std::move(health), handler);
+  by_name_ = std::make_unique<DatabaseHandler>(
+      Database{database_, sessions_, authenticator_, health_.get()}, others_);
   if (!http_listen.empty()) {
     ASSIGN_OR_RETURN(
-        http_, StartHttpServer(http_listen, {health_.get(), tls_of(kHttpProtocol), http_limits_}));
+        http_, StartHttpServer(http_listen, {by_name_.get(), tls_of(kHttpProtocol), http_limits_}));
   }
   if (!mysql_listen.empty()) {
-    ASSIGN_OR_RETURN(mysql_, StartMysqlServer(mysql_listen,
-                                              {sessions_, authenticator_, tls_of(kMysqlProtocol)}));
+    ASSIGN_OR_RETURN(
+        mysql_, StartMysqlServer(
+                    mysql_listen,
+                    {sessions_, authenticator_, tls_of(kMysqlProtocol), {}, database_, others_}));
   }
   return absl::OkStatus();
 }

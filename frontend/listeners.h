@@ -4,10 +4,12 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "common/auth/authenticator.h"
 #include "common/sql/session_registry.h"
+#include "frontend/http/database_handler.h"
 #include "frontend/http/health_handler.h"
 #include "frontend/http/hrana_handler.h"
 #include "frontend/http/http_flags.h"
@@ -22,14 +24,19 @@ bool HasTls(const ListenerTls& tls, std::string_view protocol);
 
 class Listeners {
  public:
-  // Both outlive it.
+  // `sessions` and `authenticator` are those of `database`. They and `others` outlive it.
   Listeners(sql::SessionRegistry* sessions, auth::Authenticator* authenticator,
-            const HttpFlags& http = {})
-      : sessions_(sessions),
+            const HttpFlags& http = {}, std::string database = kMainDatabase,
+            const OtherDatabases* others = nullptr)
+      : database_(std::move(database)),
+        others_(others),
+        sessions_(sessions),
         authenticator_(authenticator),
         http_limits_{.idle = std::chrono::seconds(http.idle_timeout_s)},
         hrana_(sessions, authenticator, http.base_url),
-        planetscale_(sessions, &hrana_, authenticator) {}
+        planetscale_(sessions, &hrana_, authenticator) {
+    planetscale_.SetDatabase(database_);
+  }
 
   // Serves libSQL's and PlanetScale's paths.
   HttpHandler* sql_handler() { return &planetscale_; }
@@ -45,12 +52,15 @@ class Listeners {
   std::string mysql_address() const { return mysql_ != nullptr ? mysql_->address() : ""; }
 
  private:
+  const std::string database_;
+  const OtherDatabases* const others_;
   sql::SessionRegistry* const sessions_;
   auth::Authenticator* const authenticator_;
   const HttpLimits http_limits_;
   HranaHandler hrana_;
   PlanetscaleHandler planetscale_;
   std::unique_ptr<HealthHandler> health_;
+  std::unique_ptr<DatabaseHandler> by_name_;
   std::unique_ptr<Server> http_, mysql_;
 };
 

@@ -1,8 +1,8 @@
 # sextant_cluster: a local cluster's processes.
 sextant_library(sextant_cluster
-                SOURCES addresses.cc cluster_state.cc latencies.cc end_on_signal.cc folder_lock.cc home.cc launch_command.cc
+                SOURCES addresses.cc cluster_state.cc databases.cc latencies.cc end_on_signal.cc folder_lock.cc home.cc launch_command.cc
                         local_cluster.cc local_edge.cc process.cc programs.cc regions.cc security.cc zone_latencies.cc
-                DEPS sextant_access sextant_base sextant_file sextant_json sextant_run absl::time)
+                DEPS sextant_access sextant_base sextant_database_list sextant_file sextant_json sextant_run absl::time)
 # sextant_relay: a network that can be cut or slowed.
 sextant_library(sextant_relay SOURCES relay.cc DEPS sextant_base sextant_run absl::status absl::statusor absl::strings absl::time)
 # sextant_region_links: distances between regions of one machine.

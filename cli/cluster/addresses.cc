@@ -66,6 +66,7 @@ absl::Status GiveAddresses(ClusterState* state) {
                    PickAddresses(2 * state->nodes.size()));
   auto next = addresses.begin();
   for (NodeState& node : state->nodes) {
+    if (!state->Owns(node)) continue;
     node.listen = *next++;
     node.metrics = *next++;
   }

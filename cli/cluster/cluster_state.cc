@@ -19,6 +19,7 @@ namespace sextant::cli {
 namespace {
 
 constexpr int kFormat = 1;
+constexpr int kDatabaseFormat = 2;  // an earlier release must not take that folder for a cluster
 using Json = nlohmann::ordered_json;
 
 Json NodeToJson(const NodeState& node) {
@@ -52,6 +53,24 @@ NodeState NodeFromJson(const Json& json) {
   return node;
 }
 
+Json DatabaseToJson(const NamedDatabase& database) {
+  return {{"name", database.name},
+          {"volume", FormatVolumeId(database.volume)},
+          {"founders", database.founders},
+          {"is_dropping", database.is_dropping}};
+}
+
+absl::StatusOr<NamedDatabase> DatabaseFromJson(const Json& json) {
+  NamedDatabase database{
+      .name = json.at("name").get<std::string>(),
+      .volume = ParseVolumeId(json.at("volume").get<std::string>()).value_or(VolumeId()),
+      .founders = json.at("founders").get<std::vector<std::string>>(),
+      .is_dropping = json.at("is_dropping").get<bool>()};
+  RETURN_IF_ERROR(CheckDatabaseName(database.name));
+  if (IsNamedVolume(database.volume)) return database;
+  return absl::InvalidArgumentError("it does not name the volume of a named database");
+}
+
 // Forgets the processes that were started for another folder, or before this machine's last start.
 void DropStrangers(const std::string& dir, ClusterState* state) {
   const Home here = HomeOf(dir);
@@ -67,7 +86,9 @@ void DropStrangers(const std::string& dir, ClusterState* state) {
 template <typename State>
 auto ServersOf(State& state) {
   std::vector<decltype(state.nodes.data())> servers;
-  for (auto& node : state.nodes) servers.push_back(&node);
+  for (auto& node : state.nodes) {
+    if (state.Owns(node)) servers.push_back(&node);
+  }
   if (state.edge.has_value()) servers.push_back(&*state.edge);
   return servers;
 }
@@ -94,9 +115,10 @@ std::vector<const NodeState*> ClusterState::servers() const { return ServersOf(*
 std::vector<NodeState*> ClusterState::servers() { return ServersOf(*this); }
 
 bool ClusterState::is_stopped() const {
-  return std::ranges::all_of(servers(), [](const NodeState* node) {
-    return StateOf(node->process) == ProcessState::kStopped;
-  });
+  const auto is_stopped = [](const NodeState& node) {
+    return StateOf(node.process) == ProcessState::kStopped;
+  };
+  return std::ranges::all_of(nodes, is_stopped) && (!edge.has_value() || is_stopped(*edge));
 }
 
 std::vector<std::string> ClusterState::StorageAddresses() const {
@@ -147,10 +169,27 @@ ClusterState NewClusterState(const ClusterSettings& settings) {
   return state;
 }
 
+void ShareFrom(const ClusterState& cluster, ClusterState* database) {
+  std::erase_if(database->nodes, [](const NodeState& node) { return !node.is_compute(); });
+  auto next = database->nodes.begin();
+  for (NodeState node : cluster.nodes) {
+    if (node.is_compute()) continue;
+    node.is_spare = std::ranges::count(database->database->founders, node.name) == 0;
+    next = database->nodes.insert(next, std::move(node)) + 1;
+  }
+  database->database->is_cluster_copy = cluster.is_copy;
+  database->is_secure = cluster.is_secure;
+  database->programs = cluster.programs;
+  database->programs_before = cluster.programs_before;
+  database->features = cluster.features;
+}
+
 std::string StateToJson(const ClusterState& state) {
   Json nodes = Json::array();
-  for (const NodeState& node : state.nodes) nodes.push_back(NodeToJson(node));
-  Json json = {{"sextant_cluster", kFormat},
+  for (const NodeState& node : state.nodes) {
+    if (state.Owns(node)) nodes.push_back(NodeToJson(node));
+  }
+  Json json = {{"sextant_cluster", state.database.has_value() ? kDatabaseFormat : kFormat},
                {"segment_bytes", state.settings.segment_bytes},
                {"page_bytes", state.settings.page_bytes},
                {"protection_groups", state.settings.protection_groups},
@@ -169,17 +208,22 @@ std::string StateToJson(const ClusterState& state) {
                {"nodes", std::move(nodes)}};
   if (state.edge.has_value()) json["edge"] = NodeToJson(*state.edge);
   if (state.features.has_value()) json["features"] = *state.features;
+  if (state.database.has_value()) json["database"] = DatabaseToJson(*state.database);
   return JsonText(json, 2) + "\n";
 }
 
 absl::StatusOr<ClusterState> StateFromJson(const std::string& text) {
   try {
     const Json json = ParseJson<Json>(text);
-    if (const int format = json.at("sextant_cluster").get<int>(); format != kFormat) {
+    const int format = json.at("sextant_cluster").get<int>();
+    if (format != kFormat && format != kDatabaseFormat) {
       return absl::InvalidArgumentError(Text("format ", format, ", while this sextant knows ",
-                                             kFormat, ": use the newer sextant"));
+                                             kDatabaseFormat, ": use the newer sextant"));
     }
     ClusterState state;
+    if (format == kDatabaseFormat) {
+      ASSIGN_OR_RETURN(state.database, DatabaseFromJson(json.at("database")));
+    }
     state.settings.segment_bytes = json.at("segment_bytes").get<uint64_t>();
     state.settings.page_bytes = json.at("page_bytes").get<uint32_t>();
     state.settings.protection_groups = json.at("protection_groups").get<uint32_t>();
@@ -217,6 +261,14 @@ absl::StatusOr<ClusterState> StateFromJson(const std::string& text) {
 }
 
 std::string StatePath(const std::string& dir) { return dir + "/cluster.json"; }
+std::string DatabasePath(const std::string& dir, const std::string& name) {
+  return Text(dir, "/databases/", name);
+}
+std::string ClusterFolder(const std::string& dir, const ClusterState& state) {
+  if (!state.database.has_value()) return dir;
+  std::error_code ignored;  // the path is empty then, and its first use fails
+  return std::filesystem::weakly_canonical(dir + "/../..", ignored).string();
+}
 std::string LogPath(const std::string& dir, const std::string& node) {
   return Text(dir, "/logs/", node, ".log");
 }
@@ -262,6 +314,10 @@ absl::StatusOr<ClusterState> LoadState(const std::string& dir) {
         Text("cannot read ", StatePath(dir), ": ", View(state.status().message())));
   }
   DropStrangers(dir, &*state);
+  if (state->database.has_value()) {
+    ASSIGN_OR_RETURN(const ClusterState cluster, LoadState(ClusterFolder(dir, *state)));
+    ShareFrom(cluster, &*state);
+  }
   return state;
 }
 
@@ -290,6 +346,11 @@ absl::StatusOr<std::vector<std::string>> ResolveTargets(const ClusterState& stat
     if (is_known) continue;
     std::string known;
     for (const NodeState* node : state.servers()) known += node->name + " ";
+    if (state.database.has_value()) {
+      return absl::InvalidArgumentError(
+          Text("the database ", state.database->name, " has no node called '", target,
+               "': there are ", known, "and all. For storage nodes, leave --database out"));
+    }
     return absl::InvalidArgumentError(Text("no node or zone called '", target, "': there are ",
                                            known, "and the zones az1 az2 az3, and all"));
   }

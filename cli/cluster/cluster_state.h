@@ -6,6 +6,7 @@
 //   cluster.json     this state          <node>/           the node's data (the writer keeps none)
 //   cluster.lock     flock of commands   logs/<node>.log   its output
 //   run/<node>.json  its ready file (common/rpc/server.h)
+//   databases/NAME/  a folder like this one for each named database (databases.h)
 #pragma once
 
 #include <cstdint>
@@ -19,6 +20,7 @@
 #include "absl/status/statusor.h"
 #include "cli/cluster/home.h"
 #include "cli/cluster/process.h"
+#include "common/base/database.h"
 
 namespace sextant::cli {
 
@@ -56,6 +58,16 @@ struct ClusterSettings {
   bool operator==(const ClusterSettings&) const = default;
 };
 
+// Of the folder of a named database. It has compute nodes of its own, and shares the storage nodes,
+// the programs and the security of its cluster.
+struct NamedDatabase {
+  std::string name;
+  VolumeId volume;
+  std::vector<std::string> founders;  // the six storage nodes that the volume was made on
+  bool is_dropping = false;
+  bool is_cluster_copy = false;  // the storage nodes' addresses are still those of the original
+};
+
 struct ClusterState {
   ClusterSettings settings;
   // Set once the writer has been open for the first time: the volume exists.
@@ -73,12 +85,16 @@ struct ClusterState {
   std::string programs, programs_before;
   // Of the programs that were started last (programs.h); unset: an older command started them.
   std::optional<std::vector<std::string>> features;
+  std::optional<NamedDatabase> database;  // unset: main
 
   const NodeState& writer() const;
-  // The nodes, and then the edge.
+  bool Owns(const NodeState& node) const { return !database.has_value() || node.is_compute(); }
+  // As storage nodes are asked for it (common/base/database.h).
+  VolumeId volume() const { return database.has_value() ? database->volume : VolumeId(); }
+  // The nodes that it owns, and then the edge.
   std::vector<const NodeState*> servers() const;
   std::vector<NodeState*> servers();
-  bool is_stopped() const;  // none of its servers runs
+  bool is_stopped() const;  // no node runs, not even a shared one, nor the edge
   std::vector<std::string> StorageAddresses() const;
   std::vector<std::string> ComputeAddresses() const;
 };
@@ -87,11 +103,17 @@ struct ClusterState {
 // its replicas. None has an address yet (addresses.h), none was started.
 ClusterState NewClusterState(const ClusterSettings& settings);
 
+// Gives the state of a named database what it shares with `cluster`.
+void ShareFrom(const ClusterState& cluster, ClusterState* database);
+
 std::string StateToJson(const ClusterState& state);
 // INVALID_ARGUMENT: not a cluster state, or one of a newer format.
 absl::StatusOr<ClusterState> StateFromJson(const std::string& json);
 
 std::string StatePath(const std::string& dir);
+std::string DatabasePath(const std::string& dir, const std::string& name);
+// The folder of the cluster whose storage nodes the one in `dir` uses; for main that is `dir`.
+std::string ClusterFolder(const std::string& dir, const ClusterState& state);
 std::string LogPath(const std::string& dir, const std::string& node);
 std::string DataPath(const std::string& dir, const std::string& node);
 std::string ReadyPath(const std::string& dir, const std::string& node);

@@ -17,9 +17,9 @@ namespace {
 // The CLI's own settings are no business of the servers, which may read variables of the same
 // prefix.
 const std::vector<std::string> kOwnVariables = {
-    "SEXTANT_DIR",    "SEXTANT_ENDPOINTS",  "SEXTANT_OUTPUT",  "SEXTANT_CONFIG",
-    "SEXTANT_MODE",   "SEXTANT_TIMEOUT_MS", "SEXTANT_LOGIN",   "SEXTANT_LOGIN_FILE",
-    "SEXTANT_TLS_CA", "SEXTANT_TLS_KEY",    "SEXTANT_TLS_CERT"};
+    "SEXTANT_DIR",    "SEXTANT_ENDPOINTS",  "SEXTANT_OUTPUT",   "SEXTANT_CONFIG",
+    "SEXTANT_MODE",   "SEXTANT_TIMEOUT_MS", "SEXTANT_LOGIN",    "SEXTANT_LOGIN_FILE",
+    "SEXTANT_TLS_CA", "SEXTANT_TLS_KEY",    "SEXTANT_TLS_CERT", "SEXTANT_DATABASE"};
 
 std::vector<std::string> NodeCommand(const Binaries& binaries, const std::string& dir,
                                      const ClusterState& state, const NodeState& node,
@@ -65,6 +65,10 @@ std::vector<std::string> NodeCommand(const Binaries& binaries, const std::string
   } else {
     flag("--role", node.is_reader ? "reader" : "writer");
   }
+  if (state.database.has_value()) {
+    flag("--database", state.database->name);
+    flag("--volume", FormatVolumeId(state.database->volume));
+  }
   for (const NodeState& other : state.nodes) {
     if (other.is_compute()) {
       if (state.settings.readers > 0 || state.settings.is_binlog()) {
@@ -86,15 +90,20 @@ std::vector<std::string> NodeCommand(const Binaries& binaries, const std::string
   return command;
 }
 
+// Whether the addresses in the user's environment are those of another server.
+bool HasOwnListeners(const ClusterState& state) {
+  return state.edge.has_value() || state.database.has_value();
+}
+
 // By the environment, for a release that does not know them would refuse the flags. What the user
-// has set there stands, unless it is meant for the edge.
+// has set there stands, unless it is meant for the edge or for main.
 std::vector<std::string> WithListeners(const ClusterState& state, const NodeState& node,
                                        std::vector<std::string> environment) {
   for (const auto& [name, address] :
        {std::pair(kHttpVariable, node.http), std::pair(kMysqlVariable, node.mysql)}) {
     const std::string prefix = Text(name, "=");
     const auto is_given = [&prefix](const std::string& entry) { return entry.starts_with(prefix); };
-    if (address.empty() || (std::getenv(name) != nullptr && !state.edge.has_value())) continue;
+    if (address.empty() || (std::getenv(name) != nullptr && !HasOwnListeners(state))) continue;
     if (std::ranges::none_of(environment, is_given)) environment.push_back(prefix + address);
   }
   return environment;
@@ -147,7 +156,7 @@ LaunchOptions NodeLaunch(const Binaries& binaries, const std::string& dir,
                        .drop_environment = kOwnVariables,
                        .add_environment = changes.environment,
                        .directory = dir};
-  if (state.edge.has_value()) {
+  if (HasOwnListeners(state)) {
     launch.drop_environment.insert(launch.drop_environment.end(), {kHttpVariable, kMysqlVariable});
   }
   if (!node.is_edge()) {

@@ -11,6 +11,7 @@
 
 #include "absl/time/clock.h"
 #include "cli/cluster/addresses.h"
+#include "cli/cluster/databases.h"
 #include "cli/cluster/launch_command.h"
 #include "cli/cluster/local_edge.h"
 #include "cli/cluster/regions.h"
@@ -200,7 +201,9 @@ absl::StatusOr<LocalCluster> LocalCluster::OpenOrCreate(const std::string& dir,
   if (fs::exists(StatePath(path))) {
     ASSIGN_OR_RETURN(state, LoadState(path));
     RETURN_IF_ERROR(CheckSettings(state.settings, requested, dir));
-    if (requested.is_secure && !state.is_secure && !state.is_stopped()) {
+    ASSIGN_OR_RETURN(const std::vector<DatabaseFolder> databases, LoadDatabases(path));
+    const bool runs = !state.is_stopped() || std::ranges::any_of(databases, &DatabaseFolder::runs);
+    if (requested.is_secure && !state.is_secure && runs) {
       return absl::FailedPreconditionError(
           Text("the nodes in ", dir,
                " run without TLS, so nodes with TLS could not connect to them: run `sextant "
@@ -275,7 +278,9 @@ absl::Status LocalCluster::EnsureOwnAddresses() {
   RETURN_IF_ERROR(GiveAddresses(&state_));
   progress_(
       Text(dir_, " is a copy of another cluster's folder: its nodes get addresses of their own"));
-  return SaveState(dir_, &state_);
+  RETURN_IF_ERROR(SaveState(dir_, &state_));
+  return state_.database.has_value() ? WriteDatabaseList(ClusterFolder(dir_, state_))
+                                     : absl::OkStatus();
 }
 
 absl::Status LocalCluster::LaunchNode(NodeState* node, const std::string& log_level,
@@ -286,7 +291,7 @@ absl::Status LocalCluster::LaunchNode(NodeState* node, const std::string& log_le
   ASSIGN_OR_RETURN(Names all_flags,
                    node->is_edge() ? EdgeFlags(dir_, state_) : RegionFlags(dir_, state_, *node));
   all_flags.insert(all_flags.end(), flags.begin(), flags.end());
-  ASSIGN_OR_RETURN(const Latencies zones, LoadLatencies(dir_));
+  ASSIGN_OR_RETURN(const Latencies zones, LoadLatencies(ClusterFolder(dir_, state_)));
   const auto route = [&](const NodeState& from, const NodeState& to) {
     return RouteBetweenZones(zones, state_, from, to);
   };
@@ -306,6 +311,7 @@ absl::StatusOr<std::vector<NodeOutcome>> LocalCluster::Start(const Names& names,
                                                              const Names& flags,
                                                              const Names& environment) {
   const absl::Time deadline = absl::Now() + timeout;
+  RETURN_IF_ERROR(CheckMayStart(state_));
   RETURN_IF_ERROR(EnsureOwnAddresses());
   if (state_.is_secure) RETURN_IF_ERROR(EnsureCertificates(dir_, state_));
   std::vector<NodeOutcome> outcomes;
@@ -396,6 +402,13 @@ absl::Status LocalCluster::RecordFeatures(Names features) {
   RETURN_IF_ERROR(EnsureOwnAddresses());  // saving the state forgets that the folder is a copy
   state_.features = std::move(features);
   return SaveState(dir_, &state_);
+}
+
+absl::Status LocalCluster::MarkDropping() {
+  RETURN_IF_ERROR(EnsureOwnAddresses());  // saving the state forgets that the folder is a copy
+  state_.database->is_dropping = true;
+  RETURN_IF_ERROR(SaveState(dir_, &state_));
+  return WriteDatabaseList(ClusterFolder(dir_, state_));
 }
 
 absl::Status LocalCluster::MarkVolumeCreated() {

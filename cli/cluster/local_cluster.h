@@ -82,6 +82,8 @@ class LocalCluster {
   absl::Status RecordFeatures(std::vector<std::string> features);
   // The volume exists from now on: later starts of the writer only open it.
   absl::Status MarkVolumeCreated();
+  // Of a named database: the edge no longer serves it, and its nodes are not started again.
+  absl::Status MarkDropping();
 
  private:
   LocalCluster(std::string dir, FolderLock lock, ClusterState state, Progress progress);

@@ -3,14 +3,17 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <optional>
 
 #include "absl/strings/str_join.h"
 #include "cli/cluster/addresses.h"
+#include "cli/cluster/databases.h"
 #include "cli/cluster/latencies.h"
 #include "cli/cluster/regions.h"
+#include "common/base/features.h"
 #include "common/base/host_port.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -64,7 +67,13 @@ absl::StatusOr<std::vector<std::string>> EdgeFlags(const std::string& dir,
     flags.insert(flags.end(), {"--region", Text(name, "=", absl::StrJoin(nodes, ","))});
   };
   add_region(state.region.empty() ? "local" : state.region, state.ComputeAddresses());
-  if (state.region.empty()) return flags;
+  if (state.region.empty()) {
+    const std::vector<std::string> features = state.features.value_or(std::vector<std::string>());
+    if (std::ranges::count(features, feature::kDatabases) == 0) return flags;
+    RETURN_IF_ERROR(WriteDatabaseList(dir));
+    flags.insert(flags.end(), {"--databases", DatabaseListPath(".")});
+    return flags;
+  }
   const std::string beside = std::filesystem::path(dir).parent_path().string();
   ASSIGN_OR_RETURN(const std::vector<Region> regions, LoadRegions(beside));
   ASSIGN_OR_RETURN(const Latencies latencies, LoadLatencies(beside));

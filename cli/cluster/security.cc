@@ -26,10 +26,13 @@ absl::Status Ensure(const std::string& folder, const std::string& name,
   return auth::MakeCertificate(folder, name, hosts);
 }
 
-// All regions of a database have one authority: that of the first one that has any.
-absl::Status ShareAuthority(const std::string& dir) {
-  ASSIGN_OR_RETURN(const std::vector<Region> regions,
-                   LoadRegions(std::filesystem::path(dir).parent_path().string()));
+// All regions of a database have one authority: that of the first one that has any. A named
+// database has that of its cluster.
+absl::Status ShareAuthority(const std::string& dir, const ClusterState& state) {
+  std::vector<Region> regions = {{.dir = ClusterFolder(dir, state)}};
+  if (!state.region.empty()) {
+    ASSIGN_OR_RETURN(regions, LoadRegions(std::filesystem::path(dir).parent_path().string()));
+  }
   std::error_code error;
   if (std::filesystem::exists(AuthorityPath(dir), error)) return absl::OkStatus();
   std::filesystem::create_directories(Folder(dir), error);
@@ -59,7 +62,9 @@ absl::Status EnsureCertificates(const std::string& dir, const ClusterState& stat
   std::error_code error;  // the data is no less of a secret than the keys
   std::filesystem::permissions(dir, std::filesystem::perms::owner_all, error);
   if (error) return CannotUse("restrict access to", dir, error);
-  if (!state.region.empty()) RETURN_IF_ERROR(ShareAuthority(dir));
+  if (!state.region.empty() || state.database.has_value()) {
+    RETURN_IF_ERROR(ShareAuthority(dir, state));
+  }
   RETURN_IF_ERROR(auth::MakeAuthority(folder));
   RETURN_IF_ERROR(Ensure(folder, kOperator, {}));
   for (const NodeState* node : state.servers()) {

@@ -98,9 +98,23 @@ absl::Status Prove(const GlobalOptions& options, Backup backup) {
              : absl::DataLossError(Text("the backup cannot be restored: ", backup.proof->fault));
 }
 
+// A restore takes the newest backup of its target, which must not be that of another database.
+absl::Status CheckOwnTarget(const std::shared_ptr<backup::ObjectStore>& store, VolumeId own) {
+  // Taking the backup reports a target that cannot be used.
+  for (const Backup& backup : backup::ListBackups(store).value_or(std::vector<Backup>())) {
+    if (!backup.is_whole()) continue;
+    if (SelectsVolume(own, ParseVolumeId(backup.manifest->volume).value_or(VolumeId()))) continue;
+    return absl::FailedPreconditionError(
+        Text(store->PathOf(""), " has backups of another database (volume ",
+             backup.manifest->volume, "): give each database a folder or prefix of its own"));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status RunBackup(const GlobalOptions& options, const BackupFlags& flags) {
   ASSIGN_OR_RETURN(const auto store, backup::OpenTarget(flags.archive.target));
   ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriterOfVolume(options));
+  RETURN_IF_ERROR(CheckOwnTarget(store, VolumeId(writer.status.volume())));
   const std::string volume = FormatVolumeId(VolumeId(writer.status.volume()));
   absl::StatusOr<Backup> taken = [&] {
     ProgressMeter meter(0);

@@ -177,7 +177,7 @@ void AddBinlogCommands(CLI::App* app, Cli* cli) {
   const auto flags = std::make_shared<BinlogFlags>();
   const auto add = [&](const char* verb, const char* help, std::function<int()> run) {
     CLI::App* added = noun->add_subcommand(verb, help);
-    AddGlobalOptions(added, &cli->options, Reach::kAnyCluster);
+    AddGlobalOptions(added, &cli->options, Reach::kAnyCluster, Scope::kCluster);
     added->callback([cli, run = std::move(run)] { cli->run = run; });
     return added;
   };

@@ -1,6 +1,8 @@
 // `sextant cluster ...`: verbs that change the processes of a local cluster. Status has its own
 // file.
+#include <algorithm>
 #include <iostream>
+#include <iterator>
 #include <nlohmann/json.hpp>
 
 #include "absl/time/clock.h"
@@ -12,6 +14,7 @@
 #include "cli/command/cluster_status.h"
 #include "cli/command/context.h"
 #include "cli/command/database_command.h"
+#include "cli/command/named_databases.h"
 #include "cli/command/region_relay.h"
 #include "cli/command/region_start.h"
 #include "common/base/byte_size.h"
@@ -118,6 +121,9 @@ absl::Status Up(const GlobalOptions& options, const ClusterFlags& flags) {
     }
     return started;
   }
+  std::vector<NodeOutcome> ignored;
+  RETURN_IF_ERROR(
+      StartDatabases(cluster.dir(), flags.log_level, flags.no_wait, deadline, &ignored));
   PrintUp(options, cluster, !flags.no_wait);
   return absl::OkStatus();
 }
@@ -143,7 +149,8 @@ absl::Status UpWithPreset(const GlobalOptions& options, const ClusterFlags& flag
   return ApplyPreset(all, flags.preset);
 }
 
-int RunUp(const GlobalOptions& options, const ClusterFlags& flags) {
+int RunUp(GlobalOptions options, const ClusterFlags& flags) {
+  options.dir = WholeCluster(options.dir);
   const absl::Status status = UpWithPreset(options, flags);
   if (status.ok()) return kExitOk;
   return Fail(status,
@@ -164,9 +171,19 @@ int RunDown(const GlobalOptions& options, const ClusterFlags& flags) {
       LocalCluster::Open(options.dir, absl::Seconds(30), PrintProgress);
   if (!cluster.ok()) return Fail(cluster.status());
   const absl::StatusOr<Names> names = ResolveTargets(cluster->state(), {"all"});
-  const std::vector<NodeOutcome> outcomes = cluster->Stop(*names, grace);
+  std::vector<NodeOutcome> outcomes;
+  const absl::Status others = ForEachDatabase(
+      cluster->dir(), &outcomes,
+      [grace](const DatabaseFolder& database) { return StopDatabase(database, grace); });
+  std::ranges::move(cluster->Stop(*names, grace), std::back_inserter(outcomes));
   StopRelay(cluster->dir());
-  return PrintOutcomes(options, outcomes);
+  const int exit_code = PrintOutcomes(options, outcomes);
+  return others.ok() ? exit_code : Fail(others);
+}
+
+// With --database main, `all` leaves the compute nodes of the other databases alone.
+bool MeansAllDatabases(const GlobalOptions& options, const ClusterFlags& flags) {
+  return options.database.empty() && std::ranges::count(flags.targets, "all") > 0;
 }
 
 int RunStart(const GlobalOptions& options, const ClusterFlags& flags) {
@@ -182,8 +199,13 @@ int RunStart(const GlobalOptions& options, const ClusterFlags& flags) {
   if (prepared.ok()) prepared = EnsureRelayFor(&*cluster);
   if (!prepared.ok()) return Fail(prepared);
   const absl::Duration timeout = absl::Milliseconds(flags.timeout_ms);
-  const auto outcomes = cluster->Start(*names, flags.log_level, timeout);
+  auto outcomes = cluster->Start(*names, flags.log_level, timeout);
   if (!outcomes.ok()) return Fail(outcomes.status());
+  if (MeansAllDatabases(options, flags)) {
+    const absl::Status others = StartDatabases(cluster->dir(), flags.log_level, flags.no_wait,
+                                               absl::Now() + timeout, &*outcomes);
+    if (!others.ok()) return Fail(others);
+  }
   if (!flags.no_wait) {
     const absl::Status status = WaitForComputeNodes(&*cluster, *names, absl::Now() + timeout);
     if (!status.ok()) return Fail(status, "--no-wait does not wait for it");
@@ -198,7 +220,14 @@ int RunSignal(const GlobalOptions& options, const ClusterFlags& flags, SignalVer
   if (!state.ok()) return Fail(state.status());
   const absl::StatusOr<Names> names = ResolveTargets(*state, flags.targets);
   if (!names.ok()) return Fail(names.status());
-  const std::vector<NodeOutcome> outcomes = verb(*state, *names);
+  std::vector<NodeOutcome> outcomes = verb(*state, *names);
+  if (MeansAllDatabases(options, flags)) {
+    const absl::Status others =
+        ForEachDatabase(options.dir, &outcomes, [verb](const DatabaseFolder& database) {
+          return verb(database.state, *ResolveTargets(database.state, {"all"}));
+        });
+    if (!others.ok()) return Fail(others);
+  }
   if (state->is_stopped()) StopRelay(options.dir);
   return PrintOutcomes(options, outcomes);
 }
@@ -221,7 +250,7 @@ void AddUp(CLI::App* noun, Cli* cli, ClusterFlags* flags) {
   CLI::App* verb = noun->add_subcommand("up",
                                         "Starts a cluster of six storage nodes in three zones, a "
                                         "writer and readers, or restarts its stopped nodes.");
-  AddGlobalOptions(verb, &cli->options, Reach::kLocalOnly);
+  AddGlobalOptions(verb, &cli->options, Reach::kLocalOnly, Scope::kCluster);
   const auto set_size = [flags](const std::string& text) {
     const absl::StatusOr<uint64_t> bytes = ParseByteSize(text);
     if (!bytes.ok())
@@ -293,7 +322,7 @@ void AddUp(CLI::App* noun, Cli* cli, ClusterFlags* flags) {
 
 void AddDownAndStart(CLI::App* noun, Cli* cli, ClusterFlags* flags) {
   CLI::App* down = noun->add_subcommand("down", "Stops all processes gracefully; the data stays.");
-  AddGlobalOptions(down, &cli->options, Reach::kLocalOnly);
+  AddGlobalOptions(down, &cli->options, Reach::kLocalOnly, Scope::kCluster);
   down->add_option("--grace-ms", flags->grace_ms,
                    "Time after which processes that still run are killed.")
       ->capture_default_str();

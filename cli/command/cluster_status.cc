@@ -12,6 +12,7 @@
 #include "cli/cluster/regions.h"
 #include "cli/command/cluster_edge.h"
 #include "cli/command/compute_nodes.h"
+#include "cli/command/database_views.h"
 #include "cli/command/region_list.h"
 #include "cli/command/terminal.h"
 #include "cli/status/draw.h"
@@ -55,8 +56,9 @@ auto AskBusy(const ClusterState& state, const std::vector<std::string>& addresse
 
 admin::ClusterStatus AskCluster(const ClusterState& state) {
   std::future<std::vector<admin::StorageAnswer>> storage = std::async(std::launch::async, [&state] {
-    return AskBusy(state, state.StorageAddresses(),
-                   [](const auto& addresses) { return admin::AskStorageNodes(addresses); });
+    return AskBusy(state, state.StorageAddresses(), [&state](const auto& addresses) {
+      return admin::AskStorageNodesOf(state.volume(), addresses);
+    });
   });
   const std::vector<std::string> addresses = state.ComputeAddresses();
   auto statuses =
@@ -88,10 +90,12 @@ bool IsStopped(const admin::ClusterStatus& cluster) {
 }
 
 std::string Render(const GlobalOptions& options, const admin::ClusterStatus& cluster,
-                   const std::optional<EdgeView>& edge, bool watch) {
+                   const std::optional<EdgeView>& edge, const std::vector<DatabaseView>& others,
+                   bool watch) {
   if (options.json()) {
     nlohmann::ordered_json json = admin::ClusterJson(cluster);
     if (edge.has_value()) json["edge"] = EdgeJson(*edge);
+    if (!others.empty()) json["databases"] = DatabasesJson(others);
     return PrintableLines(JsonText(json, watch ? kOneLine : 2)) + "\n";
   }
   if (IsStopped(cluster) && (!edge.has_value() || edge->process == ProcessState::kStopped)) {
@@ -100,7 +104,8 @@ std::string Render(const GlobalOptions& options, const admin::ClusterStatus& clu
                 dir, "` starts it\n");
   }
   const DrawStyle style = StyleOfStdout();
-  return DrawCluster(cluster, style) + (edge.has_value() ? DrawEdge(*edge, style) : "");
+  return DrawCluster(cluster, style) + (edge.has_value() ? DrawEdge(*edge, style) : "") +
+         (others.empty() ? "" : "\n" + DrawDatabases(others));
 }
 
 // Only the folder of a local cluster tells of an edge.
@@ -134,7 +139,11 @@ absl::Status AppendStatus(const GlobalOptions& options, bool watch, std::string*
     }
   }
   ASSIGN_OR_RETURN(const admin::ClusterStatus cluster, GatherStatus(options));
-  *text += Render(options, cluster, LocalEdge(options), watch);
+  std::vector<DatabaseView> others;
+  if (options.endpoints.empty()) {
+    ASSIGN_OR_RETURN(others, ObserveNamedDatabases(options.dir));
+  }
+  *text += Render(options, cluster, LocalEdge(options), others, watch);
   return cluster.refusal;
 }
 

@@ -66,7 +66,7 @@ void AddCompareCommand(CLI::App* app, Cli* cli) {
   const auto flags = std::make_shared<CompareFlags>();
   flags->json_file = "compare.json";
   flags->options.load.value_bytes = 64;
-  AddGlobalOptions(verb, &cli->options, Reach::kLocalOnly);
+  AddGlobalOptions(verb, &cli->options, Reach::kLocalOnly, Scope::kCluster);
   BenchOptions* load = &flags->options.load;
   verb->add_option("--clients", load->clients, "Number of concurrent commits.")
       ->check(CLI::Range(1, 10000))

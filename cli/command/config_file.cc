@@ -16,7 +16,8 @@
 namespace sextant::cli {
 namespace {
 
-const std::set<std::string> kKeys = {"dir", "endpoints", "output", "mode", "timeout-ms"};
+const std::set<std::string> kKeys = {"dir",    "database", "endpoints",
+                                     "output", "mode",     "timeout-ms"};
 
 std::string ConfigPath(int argc, const char* const* argv) {
   for (int i = 1; i < argc; ++i) {

@@ -1,9 +1,11 @@
 // Global options, error printing and exit codes.
 #include "cli/command/context.h"
 
+#include <filesystem>
 #include <iostream>
 
 #include "absl/strings/cord.h"
+#include "cli/cluster/databases.h"
 #include "cli/cluster/security.h"
 #include "client/access.h"
 #include "client/admin/status_client.h"
@@ -31,6 +33,24 @@ absl::StatusOr<ClusterState> LoadCluster(const std::string& dir) {
   return state;
 }
 
+absl::Status SelectEndpoints(const std::string& database, std::vector<std::string>* endpoints) {
+  std::vector<std::string> serving;
+  absl::Status why = absl::UnavailableError("none of --endpoints answers");
+  // Also a node that withholds its status names its database.
+  for (const auto& answer :
+       rpc::StatusPoller().PollAll(*endpoints, rpc::BriefComputeQuery(absl::Seconds(5)))) {
+    if (!answer.status.ok()) continue;
+    const std::string& name = answer.status->database();
+    if (database == (name.empty() ? kMainDatabase : name)) serving.push_back(answer.address);
+    why = absl::NotFoundError(Text("none of --endpoints that answer serves the database ", database,
+                                   ": ", answer.address, " serves ",
+                                   name.empty() ? kMainDatabase : name));
+  }
+  if (serving.empty()) return why;
+  *endpoints = std::move(serving);
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 ExitCode ExitCodeOf(const absl::Status& status) {
@@ -51,11 +71,16 @@ ExitCode ExitCodeOf(const absl::Status& status) {
 
 void PrintJson(const nlohmann::ordered_json& json) { std::cout << JsonText(json, 2) << "\n"; }
 
-void AddGlobalOptions(CLI::App* verb, GlobalOptions* options, Reach reach) {
+void AddGlobalOptions(CLI::App* verb, GlobalOptions* options, Reach reach, Scope scope) {
   verb->add_option("--dir", options->dir, "Folder of the local cluster.")
       ->envname("SEXTANT_DIR")
       ->type_name("DIR")
       ->capture_default_str();
+  if (scope == Scope::kDatabase) {
+    verb->add_option("--database", options->database, "Name of the database [main].")
+        ->envname("SEXTANT_DATABASE")
+        ->type_name("NAME");
+  }
   AddOutputOption(verb, options);
   if (reach == Reach::kLocalOnly) return;
   verb->add_option("--endpoints", options->endpoints,
@@ -98,10 +123,29 @@ absl::Status UseAccess(const GlobalOptions& options) {
   return client::UseAccess(access);
 }
 
+absl::Status SelectDatabase(GlobalOptions* options) {
+  const std::string& name = options->database;
+  if (name.empty()) return absl::OkStatus();
+  RETURN_IF_ERROR(CheckDatabaseName(name));
+  if (!options->endpoints.empty()) return SelectEndpoints(name, &options->endpoints);
+  const absl::StatusOr<ClusterState> state = LoadState(options->dir);
+  if (!state.ok()) return name == kMainDatabase ? absl::OkStatus() : state.status();
+  options->dir = ClusterFolder(options->dir, *state);
+  if (name == kMainDatabase) return absl::OkStatus();
+  std::error_code ignored;
+  if (!std::filesystem::exists(StatePath(DatabasePath(options->dir, name)), ignored)) {
+    return absl::NotFoundError(Text("the cluster in ", options->dir, " has no database ", name,
+                                    ": `sextant database list` shows those that it has"));
+  }
+  options->dir = DatabasePath(options->dir, name);
+  return absl::OkStatus();
+}
+
 absl::Status SpeakTo(const std::string& dir, const ClusterState& state) {
   if (!state.is_secure) return rpc::UseTls({});
+  const std::string home = ClusterFolder(dir, state);
   return rpc::UseTls(
-      {.cert = OperatorPath(dir), .key = OperatorPath(dir), .ca = AuthorityPath(dir)});
+      {.cert = OperatorPath(home), .key = OperatorPath(home), .ca = AuthorityPath(home)});
 }
 
 int Fail(const absl::Status& status, const std::string& hint) {
@@ -116,6 +160,9 @@ int Fail(const absl::Status& status, const std::string& hint) {
 absl::StatusOr<ClusterState> LoadRunningCluster(const GlobalOptions& options) {
   ASSIGN_OR_RETURN(ClusterState state, LoadCluster(options.dir));
   RETURN_IF_ERROR(SpeakTo(options.dir, state));
+  if (state.database.has_value() && state.database->is_dropping) {
+    return WithoutHint(CheckMayStart(state));
+  }
   if (!state.is_stopped()) return state;
   return WithoutHint(absl::UnavailableError(
       Text("the cluster in ", options.dir, " is stopped: start it with `sextant cluster up --dir ",

@@ -27,6 +27,7 @@ ExitCode ExitCodeOf(const absl::Status& status);
 struct GlobalOptions {
   std::string dir = "./sextant-data";
   std::vector<std::string> endpoints;  // compute nodes, "host:port"; when given, `dir` is not used
+  std::string database;                // empty: main, or the one that `endpoints` serve
   std::string output = "table";        // table, json
   // --- of `endpoints`
   std::string login_file, tls_ca, tls_cert;
@@ -62,9 +63,12 @@ void AddCertificateCommand(CLI::App* app, Cli* cli);
 void AddMiscCommands(CLI::App* app, Cli* cli);  // version, completion
 
 // Adds --dir and --output to a verb (flag, then SEXTANT_* of the environment), and --endpoints to
-// those that also work on a cluster whose processes are elsewhere.
+// those that also work on a cluster whose processes are elsewhere. Those that are about one
+// database get --database.
 enum class Reach { kLocalOnly, kAnyCluster };
-void AddGlobalOptions(CLI::App* verb, GlobalOptions* options, Reach reach);
+enum class Scope { kDatabase, kCluster };
+void AddGlobalOptions(CLI::App* verb, GlobalOptions* options, Reach reach,
+                      Scope scope = Scope::kDatabase);
 void AddOutputOption(CLI::App* verb, GlobalOptions* options);
 // How to come in there: --login-file, --tls-ca, --tls-cert; --endpoints brings them along.
 void AddAccessOptions(CLI::App* verb, GlobalOptions* options);
@@ -72,6 +76,9 @@ void AddAccessOptions(CLI::App* verb, GlobalOptions* options);
 // Logs in as SEXTANT_LOGIN or --login-file say, and speaks TLS to --endpoints if there is a
 // --tls-ca. Before a command runs.
 absl::Status UseAccess(const GlobalOptions& options);
+// Narrows `dir` or `endpoints` to those of --database, before a command runs. NOT_FOUND: there is
+// no such database.
+absl::Status SelectDatabase(GlobalOptions* options);
 // Speaks to the nodes of this cluster from now on: as its operator, if it is secure.
 absl::Status SpeakTo(const std::string& dir, const ClusterState& state);
 

@@ -99,9 +99,10 @@ CLI::Option* AddPresetOption(CLI::App* verb, std::string* preset) {
 
 void AddDatabaseCommands(CLI::App* app, Cli* cli) {
   static DatabaseFlags flags;  // lives as long as the callbacks that read it
-  CLI::App* const noun =
-      app->add_subcommand("database", "Shows and changes the settings of the database.");
+  CLI::App* const noun = app->add_subcommand(
+      "database", "Creates, lists and drops databases, and changes their settings.");
   noun->require_subcommand(1);
+  AddDatabaseVerbs(noun, cli);
 
   CLI::App* const show = noun->add_subcommand("show", "Shows the settings.");
   AddGlobalOptions(show, &cli->options, Reach::kAnyCluster);

@@ -13,6 +13,7 @@
 namespace sextant::cli {
 
 void AddDatabaseCommands(CLI::App* app, Cli* cli);
+void AddDatabaseVerbs(CLI::App* noun, Cli* cli);  // create, list, drop
 
 // Adds --preset, whose value is checked when it is parsed.
 CLI::Option* AddPresetOption(CLI::App* verb, std::string* preset);

@@ -8,6 +8,7 @@
 #include <variant>
 
 #include "backup/archive/setting.h"
+#include "cli/cluster/databases.h"
 #include "cli/cluster/programs.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/database_command.h"
@@ -68,10 +69,15 @@ void ObserveDatabase(std::vector<ComputeNodeAnswer> answers, admin::ClusterFacts
     facts->compute_nodes.push_back(std::move(answer.status));
 }
 
-admin::ClusterFacts ObserveCluster(const ClusterState& state) {
+admin::ClusterFacts ObserveCluster(const ClusterState& state,
+                                   const std::vector<DatabaseFolder>& databases) {
   admin::ClusterFacts facts{.is_secure = state.is_secure,
                             .is_region = !state.region.empty(),
-                            .is_binlog = state.settings.is_binlog()};
+                            .is_binlog = state.settings.is_binlog(),
+                            .has_database_list = true};
+  for (const DatabaseFolder& database : databases) {
+    facts.databases += Text(facts.databases.empty() ? "" : ", ", database.name);
+  }
   if (state.is_stopped()) {  // whoever answers at its addresses is not of this folder
     const absl::Status stopped = absl::UnavailableError("the cluster is stopped; start it first");
     facts.users = stopped;
@@ -83,7 +89,8 @@ admin::ClusterFacts ObserveCluster(const ClusterState& state) {
     return facts;
   }
   ObserveDatabase(admin::AskEach(state.ComputeAddresses()), &facts);
-  facts.storage_nodes = admin::AskStorageNodes(state.StorageAddresses(), kFactTimeout);
+  facts.storage_nodes =
+      admin::AskStorageNodesOf(state.volume(), state.StorageAddresses(), kFactTimeout);
   return facts;
 }
 
@@ -134,13 +141,15 @@ absl::StatusOr<int64_t> CountUsers(const std::string& address) {
 // A node answers a request that manages users only after it has read them again.
 void AwaitImportedUsers(const std::string& address) { CountUsers(address).IgnoreError(); }
 
-absl::StatusOr<std::vector<admin::FeatureLoss>> LossesOf(const ClusterState& state,
+absl::StatusOr<std::vector<admin::FeatureLoss>> LossesOf(const std::string& dir,
+                                                         const ClusterState& state,
                                                          const Binaries& target) {
   ASSIGN_OR_RETURN(const FeatureSet has, FeaturesOf(target));
   ASSIGN_OR_RETURN(const FeatureSet had, FeaturesOf(state));
   const FeatureSet missing = MissingFeatures(had, has);
   std::vector<admin::FeatureLoss> losses;
-  if (!missing.empty()) losses = admin::FindLosses(missing, ObserveCluster(state));
+  ASSIGN_OR_RETURN(const std::vector<DatabaseFolder> databases, LoadDatabases(dir));
+  if (!missing.empty()) losses = admin::FindLosses(missing, ObserveCluster(state, databases));
   ASSIGN_OR_RETURN(const std::vector<admin::FeatureLoss> settings, IgnoredSettings(state, target));
   losses.insert(losses.end(), settings.begin(), settings.end());
   return losses;

@@ -12,7 +12,8 @@
 namespace sextant::cli {
 
 // The features and settings of a local cluster or region that `target` lacks.
-absl::StatusOr<std::vector<admin::FeatureLoss>> LossesOf(const ClusterState& state,
+absl::StatusOr<std::vector<admin::FeatureLoss>> LossesOf(const std::string& dir,
+                                                         const ClusterState& state,
                                                          const Binaries& target);
 
 // The same for the cluster of the compute nodes at `endpoints`, whose programs cannot be run here.

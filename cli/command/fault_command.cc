@@ -145,7 +145,7 @@ void AddLoadVerb(CLI::App* noun, Cli* cli) {
       "load",
       "Runs clients on a running cluster and checks their results, without injecting faults.");
   auto flags = std::make_shared<FaultFlags>();
-  AddGlobalOptions(verb, &cli->options, Reach::kAnyCluster);
+  AddGlobalOptions(verb, &cli->options, Reach::kAnyCluster, Scope::kCluster);
   AddLoadOptions(verb, flags.get());
   verb->add_option("--duration", flags->duration_s, "Seconds to run.")
       ->check(rpc::kAboveZero)

@@ -102,7 +102,8 @@ void AddRelayVerb(CLI::App* noun, Cli* cli) {
   static absl::Duration latency, jitter;
   CLI::App* const relay = noun->add_subcommand(
       "relay", "Forwards traffic to a region with a delay, to simulate network latency.");
-  AddGlobalOptions(relay, &cli->options, Reach::kLocalOnly);  // `cluster up --latency` gives --dir
+  AddGlobalOptions(relay, &cli->options, Reach::kLocalOnly,
+                   Scope::kCluster);  // `cluster up --latency` gives --dir
   relay
       ->add_option("--link", links,
                    "Address to listen on and address to forward to; may be repeated. Default: the "
@@ -134,7 +135,7 @@ void AddRegionCommands(CLI::App* app, Cli* cli) {
   noun->require_subcommand(1);
   static RegionFlagsOfPromote flags;  // lives as long as the callback that reads it
   CLI::App* list = noun->add_subcommand("list", "Shows each region's role and log position.");
-  AddGlobalOptions(list, &cli->options, Reach::kAnyCluster);
+  AddGlobalOptions(list, &cli->options, Reach::kAnyCluster, Scope::kCluster);
   list->callback([cli] { cli->run = [cli] { return ShowRegions(cli->options); }; });
 
   AddRelayVerb(noun, cli);
@@ -143,7 +144,7 @@ void AddRegionCommands(CLI::App* app, Cli* cli) {
   CLI::App* promote = noun->add_subcommand(
       "promote",
       "Makes another region the primary: the current one hands over, and no commit is lost.");
-  AddGlobalOptions(promote, &cli->options, Reach::kAnyCluster);
+  AddGlobalOptions(promote, &cli->options, Reach::kAnyCluster, Scope::kCluster);
   promote->add_option("region", flags.region, "The region to promote.")->required();
   CLI::Option* const force =
       promote->add_flag("--force", flags.force,

@@ -170,7 +170,7 @@ absl::Status Rejoin::Export(VolumeEpoch epoch) {
     RETURN_IF_ERROR(write_note(false));
     std::cerr << "exporting the database of " << flags_.region << " to " << flags_.file << "\n";
     ProgressMeter meter(0);
-    RETURN_IF_ERROR(ExportFromStorage(cluster_.state().StorageAddresses(), file,
+    RETURN_IF_ERROR(ExportFromStorage({cluster_.state().StorageAddresses()}, file,
                                       file::Existing::kReplace, meter.ForBytes())
                         .status());
     RETURN_IF_ERROR(write_note(true));
@@ -319,7 +319,7 @@ void AddRejoinVerb(CLI::App* noun, Cli* cli) {
   const auto flags = std::make_shared<RejoinFlags>();
   CLI::App* const verb = noun->add_subcommand(
       "rejoin", "Makes a region that a forced promotion has replaced follow the primary again.");
-  AddGlobalOptions(verb, &cli->options, Reach::kAnyCluster);
+  AddGlobalOptions(verb, &cli->options, Reach::kAnyCluster, Scope::kCluster);
   verb->add_option("region", flags->region, "The region to rejoin.")->required();
   CLI::Option* const file =
       verb->add_option("--export", flags->file, "Saves the region's database in this file first.")

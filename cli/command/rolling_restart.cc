@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "cli/cluster/databases.h"
 #include "cli/cluster/programs.h"
 #include "cli/command/cluster_start.h"
 #include "client/admin/compute_client.h"
@@ -37,9 +38,9 @@ absl::StatusOr<std::vector<std::string>> KeptSettings(const NodeState& node) {
 absl::Status RollingRestart::Run() {
   const std::vector<NodeState>& nodes = cluster_.state().nodes;
   for (const NodeState& node : nodes) {
-    if (!node.is_compute()) RETURN_IF_ERROR(Restart(node));
+    if (!node.is_compute() && cluster_.state().Owns(node)) RETURN_IF_ERROR(Restart(node));
   }
-  ASSIGN_OR_RETURN(const WriterAnswer leader, AwaitLeader());
+  ASSIGN_OR_RETURN(const WriterAnswer leader, AwaitLeader(cluster_.state()));
   for (const NodeState& node : nodes) {
     if (node.is_compute() && node.listen != leader.address) RETURN_IF_ERROR(Restart(node));
   }
@@ -63,17 +64,18 @@ absl::Status RollingRestart::Restart(const NodeState& node, bool is_mirror) {
     RETURN_IF_ERROR(cluster_.Start({node.name}, "", timeout_, {}, settings).status());
     RETURN_IF_ERROR(replaced);
     RETURN_IF_ERROR(WaitForComputeNodes(&cluster_, {node.name}, Deadline()));
-    return AwaitHealthy().status();
+    RETURN_IF_ERROR(AwaitHealthy().status());
+    return node.zone.empty() ? absl::OkStatus() : AwaitNamedDatabases();
   }();
   if (status.ok()) return status;
   return {status.code(), Text("the upgrade stopped at ", node.name,
                               ", the nodes after it run the old programs: ", status.message())};
 }
 
-absl::StatusOr<WriterAnswer> RollingRestart::AwaitLeader() const {
+absl::StatusOr<WriterAnswer> RollingRestart::AwaitLeader(const ClusterState& state) const {
   std::string seen = "no node is the leader";
   for (run::Poll poll(Deadline(), kRestartPoll); poll.Next();) {
-    std::vector<ComputeNodeAnswer> answers = admin::AskEach(cluster_.state().ComputeAddresses());
+    std::vector<ComputeNodeAnswer> answers = admin::AskEach(state.ComputeAddresses());
     ComputeNodeAnswer& answer = answers[admin::FindWriter(answers)];
     if (answer.status.ok()) {
       const v1::ComputeStatus& status = *answer.status;
@@ -85,10 +87,20 @@ absl::StatusOr<WriterAnswer> RollingRestart::AwaitLeader() const {
   return absl::UnavailableError(seen);
 }
 
-absl::StatusOr<WriterAnswer> RollingRestart::AwaitHealthy() const {
+absl::Status RollingRestart::AwaitNamedDatabases() const {
+  ASSIGN_OR_RETURN(const std::vector<DatabaseFolder> databases, LoadDatabases(cluster_.dir()));
+  for (const DatabaseFolder& database : databases) {
+    if (!database.runs()) continue;
+    const absl::Status status = AwaitHealthy(database.state).status();
+    if (!status.ok()) return {status.code(), Text(database.name, ": ", status.message())};
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<WriterAnswer> RollingRestart::AwaitHealthy(const ClusterState& state) const {
   std::string missing;
   for (run::Poll poll(Deadline(), kRestartPoll); poll.Next();) {
-    ASSIGN_OR_RETURN(WriterAnswer leader, AwaitLeader());
+    ASSIGN_OR_RETURN(WriterAnswer leader, AwaitLeader(state));
     missing = admin::WhatMembersLack(leader.status, /*is_idle=*/false);
     if (missing.empty()) return leader;
   }

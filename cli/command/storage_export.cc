@@ -22,12 +22,12 @@ namespace {
 
 class GrpcStorageReader final : public compute::StorageReader {
  public:
-  explicit GrpcStorageReader(std::vector<std::string> addresses)
-      : addresses_(std::move(addresses)) {}
+  explicit GrpcStorageReader(const StoredVolume& stored)
+      : volume_(stored.volume), addresses_(stored.addresses) {}
 
   compute::NodeAnswers GetStatuses() override {
     compute::NodeAnswers answers;
-    const auto replies = admin::AskStorageNodes(addresses_, kStatusDeadline, &poller_);
+    const auto replies = admin::AskStorageNodesOf(volume_, addresses_, kStatusDeadline, &poller_);
     for (size_t i = 0; i < replies.size(); ++i) {
       absl::StatusOr<protocol::NodeStatus> status =
           replies[i].ok() ? rpc::FromProto(*replies[i]) : replies[i].status();
@@ -74,6 +74,7 @@ class GrpcStorageReader final : public compute::StorageReader {
     return rpc::FromGrpc((stub.*method)(&context, message, response), node);
   }
 
+  const VolumeId volume_;
   const std::vector<std::string> addresses_;
   rpc::StatusPoller poller_;
   std::map<std::string, std::string> address_of_;  // by node
@@ -100,27 +101,28 @@ absl::StatusOr<Lsn> ScanStorage(GrpcStorageReader* storage, const backup::TakePa
 
 }  // namespace
 
-absl::StatusOr<std::vector<std::string>> StorageEndpoints(const GlobalOptions& options) {
+absl::StatusOr<StoredVolume> StorageEndpoints(const GlobalOptions& options) {
   RETURN_IF_ERROR(CheckMode(options, "log"));
   if (options.endpoints.empty()) {
     ASSIGN_OR_RETURN(const ClusterState state, LoadRunningCluster(options));
-    return state.StorageAddresses();
+    return StoredVolume{state.StorageAddresses(), state.volume()};
   }
   ASSIGN_OR_RETURN(const WriterAnswer node, AskWriterOfVolume(options));
   std::vector<std::string> addresses;
   for (const v1::StorageEndpoint& storage : node.status.storage_endpoints()) {
     addresses.push_back(storage.address());
   }
-  if (!addresses.empty()) return addresses;
+  const VolumeId volume(node.status.volume());
+  if (!addresses.empty()) return StoredVolume{std::move(addresses), volume};
   return absl::UnavailableError(
       "the compute node does not name its storage nodes, because it runs an earlier release");
 }
 
-absl::StatusOr<backup::CopiedDatabase> ExportFromStorage(const std::vector<std::string>& addresses,
+absl::StatusOr<backup::CopiedDatabase> ExportFromStorage(const StoredVolume& stored,
                                                          const std::string& path,
                                                          file::Existing existing,
                                                          const backup::Progress& progress) {
-  GrpcStorageReader storage(addresses);
+  GrpcStorageReader storage(stored);
   return backup::ExportPages(
       [&storage](const backup::TakePage& take) { return ScanStorage(&storage, take); }, path,
       existing, progress);

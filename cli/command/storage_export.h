@@ -11,14 +11,19 @@
 
 namespace sextant::cli {
 
+struct StoredVolume {
+  std::vector<std::string> addresses;
+  VolumeId volume;  // as the storage nodes are asked for it
+};
+
 // The storage nodes, members and spares, of the cluster or region in --dir, or those that the
 // compute nodes at --endpoints name.
-absl::StatusOr<std::vector<std::string>> StorageEndpoints(const GlobalOptions& options);
+absl::StatusOr<StoredVolume> StorageEndpoints(const GlobalOptions& options);
 
 // Writes a SQLite file that contains every commit acknowledged before the call. It needs three
 // whole copies of each protection group and claims no epoch. UNAVAILABLE: too few copies answer.
 // Other errors as backup::ExportVolume.
-absl::StatusOr<backup::CopiedDatabase> ExportFromStorage(const std::vector<std::string>& addresses,
+absl::StatusOr<backup::CopiedDatabase> ExportFromStorage(const StoredVolume& stored,
                                                          const std::string& path,
                                                          file::Existing existing,
                                                          const backup::Progress& progress);

@@ -7,13 +7,16 @@
 #include <memory>
 #include <utility>
 
+#include "cli/cluster/databases.h"
 #include "cli/cluster/local_cluster.h"
 #include "cli/cluster/local_edge.h"
 #include "cli/cluster/programs.h"
 #include "cli/cluster/regions.h"
 #include "cli/command/context.h"
 #include "cli/command/downgrade_check.h"
+#include "cli/command/named_databases.h"
 #include "cli/command/rolling_restart.h"
+#include "client/database_login.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/channel.h"
@@ -32,7 +35,7 @@ struct UpgradeFlags {
   int grace_ms = 10'000;
 };
 
-// A cluster, or one of the regions.
+// A cluster, one of the regions, or a named database.
 struct UpgradedCluster {
   LocalCluster cluster;
   std::string prefix;  // of messages about it: "us: ", or empty
@@ -49,6 +52,13 @@ struct UpgradedCluster {
 absl::StatusOr<std::vector<UpgradedCluster>> LockClusters(const std::string& dir) {
   ASSIGN_OR_RETURN(std::vector<Region> regions, LoadRegions(dir));
   if (regions.empty()) regions.push_back({.dir = dir});
+  ASSIGN_OR_RETURN(const std::vector<DatabaseFolder> databases, LoadDatabases(dir));
+  for (const DatabaseFolder& database : databases) {
+    // The others get the cluster's programs when they are started.
+    if (!database.runs()) continue;
+    client::UseLoginOf(database.entry());
+    regions.push_back({.name = database.name, .dir = database.dir});
+  }
   std::vector<UpgradedCluster> clusters;
   for (const Region& region : regions) {
     const std::string prefix = region.name.empty() ? "" : region.name + ": ";
@@ -78,17 +88,19 @@ absl::StatusOr<std::string> ChoosePrograms(const std::vector<UpgradedCluster>& c
 }
 
 // Promoting a reader takes an admin. Without this check the upgrade would stop at its last step.
-absl::Status CheckAdmin(const ClusterState& state, const std::string& leader) {
+absl::Status CheckAdmin(const LocalCluster& cluster, const std::string& leader) {
+  const ClusterState& state = cluster.state();
   const absl::StatusOr<int64_t> users = CountUsers(leader);
   const bool is_refused =
       absl::IsUnauthenticated(users.status()) || absl::IsPermissionDenied(users.status());
   // Programs without users admit everybody, but the new programs will not.
   const bool will_be_refused =
-      users.value_or(0) > 0 && rpc::LoginInUse().empty() && !state.is_secure;
+      users.value_or(0) > 0 && rpc::LoginFor(leader).empty() && !state.is_secure;
   if (!is_refused && !will_be_refused) return absl::OkStatus();
   return absl::PermissionDeniedError(
-      Text("the upgrade needs an admin's login, in SEXTANT_LOGIN or --login-file: ",
-           is_refused ? users.status().message() : "the database has users"));
+      Text("the upgrade needs an admin's login, in ",
+           state.database.has_value() ? LoginPath(cluster.dir()) : "SEXTANT_LOGIN or --login-file",
+           ": ", is_refused ? users.status().message() : "the database has users"));
 }
 
 absl::Status CheckCluster(UpgradedCluster* each, const Binaries& target,
@@ -96,12 +108,13 @@ absl::Status CheckCluster(UpgradedCluster* each, const Binaries& target,
   const ClusterState& state = each->cluster.state();
   RETURN_IF_ERROR(SpeakTo(each->cluster.dir(), state));
   if (state.edge.has_value()) RETURN_IF_ERROR(CheckEdgeProgram(target));
-  ASSIGN_OR_RETURN(const std::vector<admin::FeatureLoss> losses, LossesOf(state, target));
+  ASSIGN_OR_RETURN(const std::vector<admin::FeatureLoss> losses,
+                   LossesOf(each->cluster.dir(), state, target));
   RETURN_IF_ERROR(RefuseLosses(losses, target, flags.is_forced, each->prefix));
   if (state.is_stopped()) return absl::OkStatus();
   ASSIGN_OR_RETURN(const WriterAnswer leader, each->Restarts(flags).AwaitHealthy());
   each->writes = rpc::RoleOf(leader.status) != RoleKind::kMirror;
-  return state.settings.is_binlog() ? absl::OkStatus() : CheckAdmin(state, leader.address);
+  return state.settings.is_binlog() ? absl::OkStatus() : CheckAdmin(each->cluster, leader.address);
 }
 
 // A following region can wait for its nodes without delaying a commit, so it tries the programs
@@ -176,8 +189,9 @@ absl::Status CheckEndpoints(const std::vector<std::string>& endpoints, const Upg
 
 int RunUpgrade(const GlobalOptions& options, const UpgradeFlags& flags) {
   std::string hint;
-  const absl::Status status = options.endpoints.empty() ? UpgradeFolder(options.dir, flags, &hint)
-                                                        : CheckEndpoints(options.endpoints, flags);
+  const absl::Status status = options.endpoints.empty()
+                                  ? UpgradeFolder(WholeCluster(options.dir), flags, &hint)
+                                  : CheckEndpoints(options.endpoints, flags);
   return status.ok() ? static_cast<int>(kExitOk) : Fail(status, hint);
 }
 
@@ -189,7 +203,7 @@ void AddUpgradeVerb(CLI::App* noun, Cli* cli) {
       "upgrade",
       "Changes the servers' programs under the running cluster, one node at a time; in a folder "
       "with regions, those of all regions.");
-  AddGlobalOptions(verb, &cli->options, Reach::kLocalOnly);
+  AddGlobalOptions(verb, &cli->options, Reach::kLocalOnly, Scope::kCluster);
   CLI::Option* to = verb->add_option("--to", flags->to,
                                      "Folder of the new programs [the folder of this command].");
   to->type_name("DIR");

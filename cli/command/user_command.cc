@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "cli/cluster/databases.h"
 #include "cli/command/cluster_edge.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
@@ -205,7 +206,12 @@ absl::Status CheckNodesHaveUsers(const GlobalOptions& options) {
 void RemindOfEdge(const GlobalOptions& options) {
   if (!options.endpoints.empty() || !rpc::LoginInUse().empty()) return;
   const absl::StatusOr<ClusterState> state = LoadState(options.dir);
-  if (!state.ok() || state->is_secure || !state->edge.has_value()) return;
+  if (!state.ok() || state->is_secure) return;
+  if (state->database.has_value()) {
+    std::cerr << "an edge and `cluster upgrade` need an admin's login for this database: write "
+              << "USER:PASSWORD to " << LoginPath(options.dir) << "\n";
+  }
+  if (!state->edge.has_value()) return;
   std::cerr << HowToLogEdgeIn(options.dir) << "\n";
 }
 

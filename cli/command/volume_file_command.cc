@@ -59,9 +59,9 @@ Exported ExportByNode(const std::string& address, const FileFlags& flags) {
 }
 
 Exported ExportByStorage(const GlobalOptions& options, const FileFlags& flags) {
-  ASSIGN_OR_RETURN(const std::vector<std::string> addresses, StorageEndpoints(options));
+  ASSIGN_OR_RETURN(const StoredVolume stored, StorageEndpoints(options));
   ProgressMeter meter(0);
-  return ExportFromStorage(addresses, flags.file, flags.existing(), meter.ForBytes());
+  return ExportFromStorage(stored, flags.file, flags.existing(), meter.ForBytes());
 }
 
 bool IsOutage(const absl::Status& status) {

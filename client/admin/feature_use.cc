@@ -124,6 +124,25 @@ FeatureLoss LossOfMysqlFunctions(const ClusterFacts& facts) {
           Text("the programs lack functions of MySQL that these call: ", *facts.mysql_callers)};
 }
 
+FeatureLoss LossOfDatabases(const ClusterFacts& facts) {
+  if (!facts.databases.empty()) {
+    return {LossKind::kCannotStart,
+            Text("the programs know only main; drop these databases first: ", facts.databases)};
+  }
+  if (facts.is_binlog || facts.is_region) return {};
+  absl::Status silence;
+  for (const absl::StatusOr<v1::NodeStatus>& node : facts.storage_nodes) {
+    silence.Update(node.status());
+    if (!node.ok()) continue;
+    if (node->named_volumes().empty()) continue;
+    return {LossKind::kInUse,
+            Text(node->node(), " holds volume ", FormatVolumeId(VolumeId(node->named_volumes(0))),
+                 " of another database; no writer could open main beside it")};
+  }
+  if (silence.ok() || facts.has_database_list) return {};
+  return Undetermined("there are other databases", silence);
+}
+
 struct FeatureCheck {
   std::string_view feature;
   FeatureLoss (*loss)(const ClusterFacts&);
@@ -142,6 +161,7 @@ constexpr FeatureCheck kFeatureChecks[] = {
     {feature::kMirrorTerms, LossOfMirrorTerms},
     {feature::kDatabaseSettings, LossOfSettings},
     {feature::kMysqlFunctions, LossOfMysqlFunctions},
+    {feature::kDatabases, LossOfDatabases},
 };
 
 static_assert(std::ranges::equal(kFeatureChecks, feature::kAll, {}, &FeatureCheck::feature),

@@ -18,6 +18,9 @@ struct ClusterFacts {
   bool is_secure = false;
   bool is_region = false;
   bool is_binlog = false;
+  // The folder of a local cluster lists the databases other than `main`; separated by commas.
+  bool has_database_list = false;
+  std::string databases;
   absl::StatusOr<int64_t> users = absl::UnknownError("no node was queried");
   // Its target; empty: the volume is not archived.
   absl::StatusOr<std::string> archive = absl::UnknownError("no node was queried");

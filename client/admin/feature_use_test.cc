@@ -36,6 +36,18 @@ Kinds Obstacles(const ClusterFacts& facts) {
 
 TEST(FeatureUseTest, APlainClusterLosesNothing) { EXPECT_EQ(Obstacles(PlainCluster()), Kinds()); }
 
+TEST(FeatureUseTest, FindsOtherDatabasesInTheFolderOrOnStorageNodes) {
+  ClusterFacts facts = PlainCluster();
+  facts.storage_nodes.emplace_back(absl::UnavailableError("down"));
+  EXPECT_EQ(Obstacles(facts), (Kinds{{"databases", Kind::kUnknown}}));
+  facts.has_database_list = true;
+  EXPECT_EQ(Obstacles(facts), Kinds());
+  facts.storage_nodes[0]->add_named_volumes(7);
+  EXPECT_EQ(Obstacles(facts), (Kinds{{"databases", Kind::kInUse}}));
+  facts.databases = "shop";
+  EXPECT_EQ(Obstacles(facts), (Kinds{{"databases", Kind::kCannotStart}}));
+}
+
 TEST(FeatureUseTest, NamesEachFeatureInUse) {
   ClusterFacts facts = PlainCluster();
   facts.users = 2;

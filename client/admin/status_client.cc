@@ -9,6 +9,7 @@
 #include "common/base/text.h"
 #include "common/rpc/region_wire.h"
 #include "common/rpc/status_wire.h"
+#include "common/rpc/storage_wire.h"
 
 namespace sextant::admin {
 namespace {
@@ -85,8 +86,20 @@ std::vector<absl::StatusOr<v1::ComputeStatus>> AskRoles(const std::vector<std::s
 
 std::vector<absl::StatusOr<v1::NodeStatus>> AskStorageNodes(
     const std::vector<std::string>& addresses, absl::Duration timeout, rpc::StatusPoller* poller) {
-  return StatusesOf(
-      PollNodes(addresses, rpc::StorageQuery{rpc::kStorageStatusMethod, {}, timeout}, poller));
+  return AskStorageNodesOf(VolumeId(), addresses, timeout, poller);
+}
+
+std::vector<absl::StatusOr<v1::NodeStatus>> AskStorageNodesOf(
+    VolumeId volume, const std::vector<std::string>& addresses, absl::Duration timeout,
+    rpc::StatusPoller* poller) {
+  rpc::StorageQuery query{rpc::kStorageStatusMethod, {}, timeout};
+  query.request.set_volume(volume.value());
+  auto nodes = StatusesOf(PollNodes(addresses, query, poller));
+  for (absl::StatusOr<v1::NodeStatus>& node : nodes) {
+    if (!node.ok()) continue;
+    if (absl::Status known = rpc::CheckKnows(*node, volume); !known.ok()) node = std::move(known);
+  }
+  return nodes;
 }
 
 absl::Status LateError(const std::string& address) {

@@ -11,6 +11,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "common/base/ids.h"
 #include "common/rpc/status_poller.h"
 #include "sextant/v1/compute.pb.h"
 #include "sextant/v1/storage.pb.h"
@@ -34,6 +35,11 @@ std::vector<absl::StatusOr<v1::ComputeStatus>> AskComputeNodes(
 std::vector<absl::StatusOr<v1::ComputeStatus>> AskRoles(
     const std::vector<std::string>& addresses, absl::Duration timeout = rpc::kStatusTimeout,
     rpc::StatusPoller* poller = nullptr);
+// The segments of the database that `volume` selects (common/base/database.h).
+std::vector<absl::StatusOr<v1::NodeStatus>> AskStorageNodesOf(
+    VolumeId volume, const std::vector<std::string>& addresses,
+    absl::Duration timeout = rpc::kStatusTimeout, rpc::StatusPoller* poller = nullptr);
+// Those of `main`.
 std::vector<absl::StatusOr<v1::NodeStatus>> AskStorageNodes(
     const std::vector<std::string>& addresses, absl::Duration timeout = rpc::kStatusTimeout,
     rpc::StatusPoller* poller = nullptr);

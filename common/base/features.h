@@ -21,6 +21,7 @@ inline constexpr char kRegionClaims[] = "region-claims";
 inline constexpr char kMirrorTerms[] = "mirror-terms";
 inline constexpr char kDatabaseSettings[] = "database-settings";
 inline constexpr char kMysqlFunctions[] = "mysql-functions";
+inline constexpr char kDatabases[] = "databases";
 
 // Release bc3070b has these, and no --features flag. The list is closed.
 inline constexpr std::string_view kOfBc3070b[] = {kUsers,   kTls,      kArchive,
@@ -30,6 +31,7 @@ inline constexpr std::string_view kAll[] = {
     kUsers,        kTls,         kArchive,          kRegions,
     kFailover,     kFrontends,   kArchiveTimelines, kCommitTimes,
     kRegionClaims, kMirrorTerms, kDatabaseSettings, kMysqlFunctions,
+    kDatabases,
 };
 
 // The output of --features is one line: this word, then the names, separated by spaces.

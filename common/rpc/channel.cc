@@ -7,6 +7,7 @@
 #include <grpcpp/support/client_interceptor.h>
 
 #include <map>
+#include <mutex>
 #include <utility>
 #include <vector>
 
@@ -21,6 +22,16 @@ namespace {
 std::string& Login() {
   static auto* const login = new std::string;
   return *login;
+}
+
+struct LoginsByAddress {
+  std::mutex mutex;
+  std::map<std::string, std::string> logins;
+};
+
+LoginsByAddress& OtherLogins() {
+  static auto* const logins = new LoginsByAddress;
+  return *logins;
 }
 
 using Metadata = std::multimap<std::string, std::string>;
@@ -59,6 +70,19 @@ class MetadataInterceptors final : public grpc::experimental::ClientInterceptorF
 void UseLogin(std::string authorization) { Login() = std::move(authorization); }
 const std::string& LoginInUse() { return Login(); }
 
+void UseLoginAt(const std::string& address, std::string authorization) {
+  LoginsByAddress& others = OtherLogins();
+  std::lock_guard lock(others.mutex);
+  others.logins[WithoutNode(address)] = std::move(authorization);
+}
+
+std::string LoginFor(const std::string& address) {
+  LoginsByAddress& others = OtherLogins();
+  std::lock_guard lock(others.mutex);
+  const auto found = others.logins.find(WithoutNode(address));
+  return found != others.logins.end() ? found->second : LoginInUse();
+}
+
 namespace {
 
 std::shared_ptr<grpc::Channel> MakeWithLimit(const std::string& address,
@@ -80,7 +104,9 @@ std::shared_ptr<grpc::Channel> MakeWithLimit(const std::string& address,
   args.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, options.own_connection ? 1 : 0);
   args.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);
   args.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);  // http_proxy in the environment is not for peers
-  if (!LoginInUse().empty()) metadata.emplace("authorization", LoginInUse());
+  if (std::string login = LoginFor(address); !login.empty()) {
+    metadata.emplace("authorization", std::move(login));
+  }
   if (NamesNode(address)) metadata.emplace(kNodeKey, NodeIn(address));
   const std::string target = WithoutNode(address);
   if (metadata.empty()) return grpc::CreateCustomChannel(target, ChannelCredentials(), args);

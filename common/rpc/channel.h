@@ -40,6 +40,9 @@ struct ChannelOptions {
 // sees it.
 void UseLogin(std::string authorization);
 const std::string& LoginInUse();
+// Replaces that for one HOST:PORT, because each database has users of its own.
+void UseLoginAt(const std::string& address, std::string authorization);
+std::string LoginFor(const std::string& address);
 
 // A channel to "host:port", by TLS if that is on (tls.h). Connects lazily and reconnects for ever;
 // never fails by itself.

@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/database.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/storage_wire.h"
@@ -47,6 +48,17 @@ absl::StatusOr<protocol::NodeStatus> FromProto(const v1::NodeStatus& in) {
   status.knows_terms = in.knows_terms();
   ASSIGN_OR_RETURN(status.segments, ListFromProto<protocol::SegmentStatus>(in.segments()));
   return status;
+}
+
+absl::Status CheckKnows(const v1::NodeStatus& node, VolumeId volume) {
+  if (!IsNamedVolume(volume) || node.knows_databases()) return absl::OkStatus();
+  return absl::UnavailableError(
+      Text("storage node ", node.node(), " runs a release with only one database: upgrade it"));
+}
+
+absl::StatusOr<protocol::NodeStatus> FromProto(const v1::NodeStatus& in, VolumeId volume) {
+  RETURN_IF_ERROR(CheckKnows(in, volume));
+  return FromProto(in);
 }
 
 void ToProto(const std::vector<protocol::CreateSegmentRequest>& requests,

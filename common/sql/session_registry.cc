@@ -24,15 +24,13 @@ absl::Status UserIsSuspended(const std::string& user) {
 
 }  // namespace
 
-SessionRegistry::SessionRegistry()
-    : last_id_(static_cast<uint32_t>(run::Random64() % kHighestFirstId)) {}
-
 uint32_t SessionRegistry::NewId() {
+  static std::atomic<uint64_t> counter{run::Random64() % kHighestFirstId};
   std::lock_guard lock(mutex_);
-  do {
-    last_id_ = last_id_ % kHighestId + 1;
-  } while (sessions_.contains(last_id_));
-  return last_id_;
+  for (;;) {
+    const auto id = static_cast<uint32_t>(counter++ % kHighestId + 1);
+    if (!sessions_.contains(id)) return id;
+  }
 }
 
 std::shared_ptr<ClientSession> SessionRegistry::Open(SessionClient client) {

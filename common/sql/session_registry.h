@@ -27,11 +27,11 @@ namespace sextant::sql {
 
 class SessionRegistry {
  public:
-  SessionRegistry();
   virtual ~SessionRegistry() = default;
 
   // An id that no open session has. Ids count up from a random number, so that a KILL which reaches
   // another node, or the same node after a restart, is unlikely to find a session there.
+  // The registries of a process share the counter: a client has its id before it names a database.
   uint32_t NewId();
   // For a client that has logged in. If its user was revoked meanwhile, the session is closed.
   std::shared_ptr<ClientSession> Open(SessionClient client);
@@ -87,7 +87,6 @@ class SessionRegistry {
   mutable std::mutex mutex_;                // of what follows
   std::map<uint32_t, std::weak_ptr<ClientSession>> sessions_;
   std::multiset<std::string> suspended_;
-  uint32_t last_id_;
 };
 
 }  // namespace sextant::sql

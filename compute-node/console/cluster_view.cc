@@ -93,7 +93,7 @@ void AddTo(admin::RegionViews* regions, const std::vector<admin::ComputeNodeAnsw
 }  // namespace
 
 ClusterView::ClusterView(const ComputeFlags& flags, NodeControl* self)
-    : self_(*self), name_(flags.node), address_(OwnAddress(flags)) {
+    : self_(*self), name_(flags.node), address_(OwnAddress(flags)), volume_(flags.volume.id) {
   for (const StorageNodeAddress& node : flags.storage_nodes) {
     known_.storage.push_back(
         {{.name = node.member.node, .address = node.address}, node.member.zone, {}});
@@ -146,7 +146,7 @@ void ClusterView::Rounds() {
 
 std::string ClusterView::Round(uint64_t since_ms, const std::string& authorization) {
   auto storage = std::async(std::launch::async, [this] {
-    return admin::AskStorageNodes(storage_addresses_, rpc::kStatusTimeout, &poller_);
+    return admin::AskStorageNodesOf(volume_, storage_addresses_, rpc::kStatusTimeout, &poller_);
   });
   auto elsewhere = std::async(std::launch::async, [&] {
     return admin::AskLeaders(region_addresses_,

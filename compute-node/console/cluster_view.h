@@ -47,6 +47,7 @@ class ClusterView final : public frontend::ConsoleNode {
 
   NodeControl& self_;
   const std::string name_, address_;  // of this node
+  const VolumeId volume_;             // of a named database
   admin::KnownNodes known_;           // as the flags name them
   std::vector<std::string> storage_addresses_;
   std::vector<std::string> other_addresses_;   // of the other compute nodes

@@ -113,6 +113,7 @@ class GrpcStoragePeer final : public StoragePeer {
                  Route* route) {
     v1::GetStatusRequest wire;
     wire.set_takes_repeats(true);
+    wire.set_volume(options_.volume.value());
     if (pg.has_value()) wire.set_pg(pg->value());
     Call<v1::GetStatusRequest, v1::NodeStatus, protocol::NodeStatus>(
         std::move(wire), timeout, std::move(done),
@@ -124,7 +125,9 @@ class GrpcStoragePeer final : public StoragePeer {
                 finish(status);
               });
         },
-        [](const v1::NodeStatus& response) { return rpc::FromProto(response); });
+        [volume = options_.volume](const v1::NodeStatus& response) {
+          return rpc::FromProto(response, volume);
+        });
   }
 
   void CreateSegment(const protocol::CreateSegmentRequest& request, absl::Duration timeout,

@@ -17,6 +17,7 @@ namespace sextant::compute {
 struct GrpcPeerOptions {
   std::string node;     // "az1-a"
   std::string address;  // "127.0.0.1:7001"
+  VolumeId volume;      // of a named database; otherwise the status is about `main`
   uint64_t max_queued_bytes = 64ull << 20;
   absl::Duration reconnect_min = absl::Milliseconds(50);
   absl::Duration reconnect_max = absl::Seconds(1);

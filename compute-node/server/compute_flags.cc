@@ -11,6 +11,7 @@
 #include "common/protocol/node_state.h"
 #include "common/recovery/founding.h"
 #include "common/rpc/flag_checks.h"
+#include "common/run/clock.h"
 #include "common/sql/memory_budget.h"
 
 namespace sextant::server {
@@ -166,6 +167,38 @@ absl::Status CheckBinlogFlags(const ComputeFlags& flags) {
       Text("--role ", flags.role, " uses no storage nodes: leave --storage-node out"));
 }
 
+void AddDatabaseFlags(CLI::App* app, ComputeFlags* flags) {
+  app->add_option("--database", flags->database,
+                  "Name of the database that this node serves. Any but main needs --volume.")
+      ->type_name("NAME")
+      ->capture_default_str();
+  app->add_option("--volume", flags->volume_text,
+                  "Id of the volume of that database, the same for all of its compute nodes.")
+      ->type_name("ID");
+}
+
+absl::Status CheckDatabaseFlags(ComputeFlags* flags) {
+  RETURN_IF_ERROR(CheckDatabaseName(flags->database));
+  if (flags->database == kMainDatabase) {
+    if (flags->volume_text.empty()) return absl::OkStatus();
+    return absl::InvalidArgumentError("--volume needs a --database other than main");
+  }
+  if (IsBinlogRole(ParseRole(flags->role))) {
+    return absl::InvalidArgumentError(
+        "--database does not work in binlog mode, which has only main");
+  }
+  if (!flags->region.empty() || !flags->other_region_texts.empty()) {
+    return absl::InvalidArgumentError(
+        "--database does not work with regions, which have only main");
+  }
+  flags->volume.id = ParseVolumeId(flags->volume_text).value_or(VolumeId());
+  if (IsNamedVolume(flags->volume.id)) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      Text("--database ", flags->database, " needs the id of its volume. For a new database, give ",
+           "all of its compute nodes --volume ",
+           FormatVolumeId(NamedVolume(static_cast<uint32_t>(run::Random64())))));
+}
+
 absl::Status NumberTheRegion(ComputeFlags* flags) {
   std::set<std::string> others;
   for (const ComputeNodeAddress& node : flags->other_regions) others.insert(node.node);
@@ -193,6 +226,7 @@ void AddComputeFlags(CLI::App* app, ComputeFlags* flags) {
       "Serves SQL by MySQL's wire protocol too, at HOST:PORT; without the flag there is "
       "none.");
   frontend::AddListenerTlsFlags(app, &flags->listener_tls);
+  AddDatabaseFlags(app, flags);
   app->add_option("--sql-channel", flags->has_sql_channel,
                   "Accept SQL on dedicated connections, on the same port as gRPC. Clients use gRPC "
                   "where this is off.")
@@ -290,6 +324,7 @@ std::vector<ComputeNodeAddress> ComputeFlags::OtherComputeNodes() const {
 }
 
 absl::Status CheckComputeFlags(ComputeFlags* flags) {
+  RETURN_IF_ERROR(CheckDatabaseFlags(flags));
   for (const std::string& text : flags->compute_node_texts) {
     ASSIGN_OR_RETURN(ComputeNodeAddress node, ParseNamed("--compute-node", "NAME", text));
     flags->compute_nodes.push_back(std::move(node));

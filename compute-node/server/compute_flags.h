@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "common/base/database.h"
 #include "common/rpc/flags.h"
 #include "common/volume/descriptor.h"
 #include "common/volume/geometry.h"
@@ -57,6 +58,8 @@ struct ComputeFlags {
   std::vector<std::string> compute_node_texts;  // NAME=HOST:PORT
   std::vector<std::string> other_region_texts;  // REGION=HOST:PORT
   std::string region;                           // of this node; may be empty where there is one
+  std::string database = kMainDatabase;
+  std::string volume_text;  // of a named database
   bool create_volume = false;
   uint32_t page_bytes = 4096;
   uint64_t segment_bytes = volume::kDefaultSegmentBytes;

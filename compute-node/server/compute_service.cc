@@ -27,6 +27,7 @@ v1::ComputeStatus ForStrangers(const v1::ComputeStatus& status, const absl::Stat
   shown.mutable_refusal()->set_message(
       std::string(absl::IsUnavailable(refusal) ? kCannotCheckLogins : refusal.message()));
   shown.set_node(status.node());
+  shown.set_database(status.database());
   shown.set_role(status.role());
   shown.set_phase(status.phase());
   shown.set_epoch(status.epoch());

@@ -86,11 +86,12 @@ void FailoverWatch::AskStorageNode(const std::string& node) {
   using Reply = absl::StatusOr<protocol::NodeStatus>;
   rpc::StorageQuery query{.method = rpc::kStorageStatusMethod, .timeout = poll_timeout()};
   query.request.set_pg(0);
+  query.request.set_volume(options_.volume.value());
   const auto named =
       std::ranges::find(options_.storage_nodes, node, &FailoverWatchOptions::Node::node);
   poller_.Start(named->address, query, [this, node](const rpc::Answer<v1::NodeStatus>& answer) {
-    const Reply reply =
-        answer.status.ok() ? rpc::FromProto(*answer.status) : Reply(answer.status.status());
+    const Reply reply = answer.status.ok() ? rpc::FromProto(*answer.status, options_.volume)
+                                           : Reply(answer.status.status());
     Do([&](compute::Failover* machine) {
       machine->StorageAnswered(node, reply, rpc::SteadyNow());
     });

@@ -20,6 +20,7 @@ struct FailoverWatchOptions {
     std::string node, address;
   };
   compute::Failover::Options machine;  // but for the nodes
+  VolumeId volume;                     // of a named database
   std::vector<Node> storage_nodes;
   std::vector<Node> compute_nodes;  // the others
   std::function<Lsn()> vdl;         // that this reader shows

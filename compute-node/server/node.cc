@@ -318,6 +318,7 @@ void Node::FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const {
   status->set_takes_sql_channel_by_tls(sql_channel_ != nullptr && rpc::IsTlsOn());
   status->set_takes_edges(true);
   status->set_region(flags_.region);
+  if (flags_.database != kMainDatabase) status->set_database(flags_.database);
   distances_.Fill(status);
   status->set_utc_offset(absl::FormatTime("%z", absl::Now(), absl::LocalTimeZone()));
   {
@@ -336,6 +337,7 @@ void Node::FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const {
     named->set_address(node.address);
   }
   std::shared_lock lock(role_mutex_);
+  status->set_volume(flags_.volume.id.value());
   if (role_ == nullptr) {
     status->set_phase(NameOf(NodePhase::kChangingRole));
     return;
@@ -346,6 +348,8 @@ void Node::FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const {
     status->mutable_writer()->set_address(writer->address);
   }
   role_->FillStatus(status, max_pgs);
+  // Tools ask the storage nodes for this volume, and none would mean that of main.
+  if (status->volume() == 0) status->set_volume(flags_.volume.id.value());
 }
 
 void Node::FillActivity(uint64_t since_ms, v1::Activity* activity) const {

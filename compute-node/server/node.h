@@ -104,7 +104,8 @@ class Node final : public NodeControl, private RoleHost {
   VolumeRepair repair_{flags_, this,
                        [this](const auto& lost, VolumeEpoch seen) { return Reopen(lost, seen); }};
   std::unique_ptr<frontend::ConsoleHandler> console_;
-  frontend::Listeners listeners_{&sql_service_.sessions(), &users_.authenticator(), flags_.http};
+  frontend::Listeners listeners_{&sql_service_.sessions(), &users_.authenticator(), flags_.http,
+                                 flags_.database};
   ComputeNodeAddress self_;  // constant once the server listens
 
   mutable std::shared_mutex role_mutex_;  // shared: the role stays while it is used

@@ -62,6 +62,7 @@ void ReaderRole::WatchTheWriter() {
   const FailoverFlags& flags = context_.flags.failover;
   FailoverWatchOptions options;
   options.machine.node = context_.flags.node;
+  options.volume = context_.flags.volume.id;
   if (flags.priority) options.machine.priority = *flags.priority;
   if (flags.after_ms) options.machine.after = absl::Milliseconds(*flags.after_ms);
   options.machine.failed_claims = context_.handover.failed_claims;

@@ -15,6 +15,7 @@ std::vector<std::unique_ptr<compute::StoragePeer>> MakePeers(const ComputeFlags&
     compute::GrpcPeerOptions options;
     options.node = node.member.node;
     options.address = node.address;
+    options.volume = flags.volume.id;
     options.max_queued_bytes = flags.max_peer_queue_bytes;
     peers.push_back(compute::MakeGrpcStoragePeer(std::move(options), timers));
   }

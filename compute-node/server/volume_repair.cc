@@ -97,7 +97,7 @@ absl::StatusOr<VolumeRepair::Findings> VolumeRepair::Inspect() {
   std::vector<std::string> addresses;
   for (const StorageNodeAddress& node : flags_.storage_nodes) addresses.push_back(node.address);
   // By new connections: one that waits to reconnect would hide a node that has returned.
-  const auto replies = admin::AskStorageNodes(addresses, kSurveyTimeout);
+  const auto replies = admin::AskStorageNodesOf(flags_.volume.id, addresses, kSurveyTimeout);
   for (size_t i = 0; i < replies.size(); ++i) {
     const std::string& name = flags_.storage_nodes[i].member.node;
     absl::StatusOr<protocol::NodeStatus> status =

@@ -1,6 +1,7 @@
 // See writer_state.h.
 #include "compute-node/volume/writer_state.h"
 
+#include "common/base/database.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/clock.h"
@@ -28,7 +29,9 @@ OpeningOptions MakeOpeningOptions(const WriterVolumeOptions& options,
   opening.retry_interval = options.opening_retry;
   opening.recovery = options.recovery;
   if (options.create) {
-    opening.fresh = volume::Descriptor{RandomId<VolumeId>(), *options.create};
+    VolumeId id = options.id;
+    while (id == VolumeId() || !SelectsVolume(options.id, id)) id = RandomId<VolumeId>();
+    opening.fresh = volume::Descriptor{id, *options.create};
   }
   if (const auto& adoption = options.recovery.adoption; adoption && adoption->claim) {
     opening.fresh = adoption->claim->descriptor;

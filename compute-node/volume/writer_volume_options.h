@@ -22,6 +22,8 @@ struct WriterVolumeOptions {
   std::vector<volume::Member> nodes;
   // What to make if the nodes hold no volume; nullopt: then refuse.
   std::optional<volume::Geometry> create;
+  // The volume of a named database; none: that of `main`, whose id is drawn when it is made.
+  VolumeId id;
   WriterOptions writer;
   Recovery::Options recovery;
   PageFetcher::Options fetch;

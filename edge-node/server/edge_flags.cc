@@ -54,6 +54,10 @@ void AddEdgeFlags(CLI::App* app, EdgeFlags* flags) {
   app->add_option("--region", flags->region_texts,
                   "A region and its compute nodes, NAME=HOST:PORT,HOST:PORT; may be repeated. List "
                   "the nearest first.");
+  app->add_option("--databases", flags->databases_file,
+                  "JSON file with the compute nodes of the databases other than main. It is "
+                  "reloaded when it changes.")
+      ->type_name("FILE");
   AddEtcdFlags(app, &flags->etcd,
                "Members of the etcd that holds the user routes and additional regions that "
                "`sextant route` writes. Without it every user reads from all regions.");

@@ -29,6 +29,7 @@ struct EdgeFlags {
   ReadYourWrites http_reads = ReadYourWrites::kAddress;
   frontend::ListenerTls listener_tls;
   std::string login_file;
+  std::string databases_file;  // empty: the edge serves only main
   bool needs_login = false;
   std::vector<std::string> region_texts;
   std::vector<NamedRegion> regions;  // CheckEdgeFlags makes them

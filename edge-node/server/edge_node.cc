@@ -52,6 +52,7 @@ absl::Status EdgeNode::Start() {
         flags_.etcd, std::set<std::string>(everywhere.regions.begin(), everywhere.regions.end()),
         &regions_);
   }
+  RETURN_IF_ERROR(databases_.Start());
   const frontend::HealthChecks health =
       MakeHealthChecks(&regions_, &logins_, [this] { return CheckRoutesKnown(); });
   RETURN_IF_ERROR(listeners_.Start(flags_.http_listen, flags_.mysql_listen,
@@ -60,7 +61,8 @@ absl::Status EdgeNode::Start() {
   rpc::ServerOptions options = flags_.common.server;
   options.lets_users_in = true;  // there is nothing but the health service
   options.status = [this, health] {
-    return StatusJson(flags_.node, &regions_, logins_, health, routes_.get());
+    return StatusJson(flags_.node, &regions_, logins_, health, routes_.get(),
+                      flags_.databases_file.empty() ? nullptr : &databases_);
   };
   ASSIGN_OR_RETURN(server_,
                    rpc::Server::Start(options, {}, nullptr, {MakeRegionMetrics(&regions_)}));
@@ -120,6 +122,7 @@ void EdgeNode::Stop() {
   // Sessions end before the servers that their answers go to.
   const absl::Status why = absl::UnavailableError("this edge is shutting down: connect again");
   sessions_.EndAll(why, kGrace);
+  databases_.Stop(why, kGrace);
   pool_.Stop();
   listeners_.Stop();
   if (server_ != nullptr) server_->Stop();

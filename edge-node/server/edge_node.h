@@ -10,6 +10,7 @@
 #include "common/run/worker_pool.h"
 #include "edge-node/regions/regions.h"
 #include "edge-node/routes/route_watch.h"
+#include "edge-node/server/edge_databases.h"
 #include "edge-node/server/edge_flags.h"
 #include "edge-node/sessions/edge_logins.h"
 #include "edge-node/sessions/edge_sessions.h"
@@ -39,7 +40,8 @@ class EdgeNode {
   run::WorkerPool pool_;
   EdgeLogins logins_;
   EdgeSessions sessions_;
-  frontend::Listeners listeners_{&sessions_, &logins_, flags_.http};
+  EdgeDatabases databases_{&flags_, &pool_};
+  frontend::Listeners listeners_{&sessions_, &logins_, flags_.http, kMainDatabase, &databases_};
   std::unique_ptr<rpc::Server> server_;
   run::PeriodicTask seconds_;  // last: its thread uses all of the above
 };

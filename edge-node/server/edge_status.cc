@@ -81,7 +81,8 @@ class RegionMetrics final : public prometheus::Collectable {
 }  // namespace
 
 std::string StatusJson(const std::string& node, Regions* regions, const EdgeLogins& logins,
-                       const frontend::HealthChecks& health, const RouteWatch* watch) {
+                       const frontend::HealthChecks& health, const RouteWatch* watch,
+                       const EdgeDatabases* databases) {
   const View view = Look(regions);
   const absl::Status users = logins.CheckKnown();
   Json status = {{"node", node},
@@ -116,6 +117,12 @@ std::string StatusJson(const std::string& node, Regions* regions, const EdgeLogi
     status["etcd"] = {{"revision", etcd.revision}, {"trouble", etcd.trouble}};
     status["etcd"]["lost_for_s"] =
         etcd.lost.has_value() ? Json(absl::ToInt64Seconds(*etcd.lost)) : Json();
+  }
+  if (databases != nullptr) {
+    status["databases"] = Json::object();
+    for (const auto& [name, writable] : databases->Health()) {
+      status["databases"][name] = writable.ok() ? "ok" : std::string(writable.message());
+    }
   }
   return JsonText(status);
 }

@@ -6,6 +6,7 @@
 
 #include "edge-node/regions/regions.h"
 #include "edge-node/routes/route_watch.h"
+#include "edge-node/server/edge_databases.h"
 #include "edge-node/sessions/edge_logins.h"
 #include "frontend/http/health_handler.h"
 
@@ -17,7 +18,8 @@ namespace sextant::edge {
 
 // `watch`: null: there is no etcd.
 std::string StatusJson(const std::string& node, Regions* regions, const EdgeLogins& logins,
-                       const frontend::HealthChecks& health, const RouteWatch* watch);
+                       const frontend::HealthChecks& health, const RouteWatch* watch,
+                       const EdgeDatabases* databases);
 
 // `regions` outlives it.
 std::shared_ptr<prometheus::Collectable> MakeRegionMetrics(Regions* regions);

@@ -42,7 +42,9 @@ constexpr std::pair<std::string_view, std::string_view> kCatalog[] = {
     {"KEY_COLUMN_USAGE",
      "'def' CONSTRAINT_CATALOG, 'main' CONSTRAINT_SCHEMA, CONSTRAINT_NAME, 'def' TABLE_CATALOG, "
      "'main' TABLE_SCHEMA, TABLE_NAME, COLUMN_NAME, ORDINAL_POSITION, "
-     "POSITION_IN_UNIQUE_CONSTRAINT, REFERENCED_TABLE_SCHEMA, REFERENCED_TABLE_NAME, "
+     "POSITION_IN_UNIQUE_CONSTRAINT, "
+     "iif(REFERENCED_TABLE_SCHEMA NOTNULL, 'main', NULL) REFERENCED_TABLE_SCHEMA, "
+     "REFERENCED_TABLE_NAME, "
      "REFERENCED_COLUMN_NAME FROM $KEY_COLUMN_USAGE$"},
     {"TABLE_CONSTRAINTS",
      "'def' CONSTRAINT_CATALOG, 'main' CONSTRAINT_SCHEMA, CONSTRAINT_NAME, 'main' TABLE_SCHEMA, "
@@ -173,12 +175,20 @@ constexpr std::pair<std::string_view, std::string_view> kShowSynonyms[] = {
     {"PACKAGE STATUS", "FUNCTION STATUS"},
     {"PACKAGE BODY STATUS", "FUNCTION STATUS"}};
 
+// The texts above are written for main. No name of a database needs escaping.
+std::string WithDatabase(std::string_view text, std::string_view database) {
+  return absl::StrReplaceAll(std::string(text),
+                             {{"'main'", Text("'", database, "'")},
+                              {"`main`", Text("`", database, "`")},
+                              {"Tables_in_main", Text("`Tables_in_", database, "`")}});
+}
+
 // Only our own text passes through here, never a client's.
-std::string Expand(std::string_view text) {
-  std::string sql = Text("SELECT ", text);
+std::string Expand(std::string_view text, std::string_view database) {
+  std::string sql = Text("SELECT ", WithDatabase(text, database));
   if (const size_t at = sql.find("(@"); at != std::string::npos) {
     const size_t size = sql.find(')', at) - at - 1;
-    sql.replace(at + 1, size, CatalogSql(sql.substr(at + 2, size - 1)));
+    sql.replace(at + 1, size, CatalogSql(sql.substr(at + 2, size - 1), database));
   }
   return absl::StrReplaceAll(
       sql, {{" $", " `information_schema."}, {"$", "`"}, {"#", Text(kTableNames)}});
@@ -200,17 +210,11 @@ const ShowRule* TakeShowRule(Cursor& cursor) {
   return kShowRules;
 }
 
-void ExpectOwnDatabase(Cursor& cursor) {
-  const std::string_view name = cursor.ExpectName();
-  if (Upper(name) == Upper(kDatabase)) return;
-  cursor.Fail(absl::FailedPreconditionError(Text("Unknown database '", name, "'")));
-}
-
 }  // namespace
 
-std::string CatalogSql(std::string_view name) {
+std::string CatalogSql(std::string_view name, std::string_view database) {
   for (const auto& [known, sql] : kCatalog) {
-    if (known == name) return Expand(sql);
+    if (known == name) return Expand(sql, database);
   }
   return "";
 }
@@ -231,7 +235,7 @@ Plan TranslateShow(Cursor& cursor, Schema* schema) {
     if (table != nullptr && table->is_view) rule = FindShowRule("CREATE VIEW");
   }
   std::string& sql = plan.sql.sql;
-  sql = Expand(rule->sql);
+  sql = Expand(rule->sql, cursor.database());
   if (rule->words == "VARIABLES") {
     sql = "SELECT key AS Variable_name, value AS Value FROM json_each(?)";
     plan.sql.hidden.push_back({.fact = Fact::kVariable, .value = std::string(kAllVariables)});
@@ -239,7 +243,7 @@ Plan TranslateShow(Cursor& cursor, Schema* schema) {
   if (rule->sql.ends_with('?')) sql.replace(sql.size() - 1, 1, QuoteText(plan.table));
   cursor.Accept("IF NOT EXISTS");
   if (rule->words == "CREATE DATABASE" || !cursor.AcceptAny({"FROM", "IN"}).empty())
-    ExpectOwnDatabase(cursor);
+    cursor.ExpectOwnDatabase();
   // A table may have no index, or no column like the pattern.
   if (!cursor.AtEnd() || rule->words == "INDEX") plan.table.clear();
   if (cursor.AtEnd() || rule->column.empty()) return plan;
@@ -250,8 +254,8 @@ Plan TranslateShow(Cursor& cursor, Schema* schema) {
     return plan;
   }
   if (is_show) cursor.Expect("LIKE");
-  sql = Text("SELECT * FROM (", sql, ") WHERE ", rule->column, " LIKE ",
-             QuoteText(cursor.ExpectName()), " ESCAPE '\\'");
+  sql = Text("SELECT * FROM (", sql, ") WHERE ", WithDatabase(rule->column, cursor.database()),
+             " LIKE ", QuoteText(cursor.ExpectName()), " ESCAPE '\\'");
   return plan;
 }
 

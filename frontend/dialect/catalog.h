@@ -13,7 +13,7 @@
 namespace sextant::mysql {
 
 // The SELECT behind information_schema.NAME; empty: there is none. `name`: in upper case.
-std::string CatalogSql(std::string_view name);
+std::string CatalogSql(std::string_view name, std::string_view database);
 
 // The cursor is at SHOW, or at DESCRIBE or one of its other names. `schema` is null in a frontend.
 Plan TranslateShow(Cursor& cursor, Schema* schema);

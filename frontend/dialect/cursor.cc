@@ -83,12 +83,27 @@ std::string_view Cursor::ExpectName() {
   return Take().text;
 }
 
+void Cursor::FailUnknownDatabase(std::string_view name) {
+  Fail(absl::FailedPreconditionError(
+      Text("Unknown database '", name, "': this connection has only ", database_)));
+}
+
+void Cursor::ExpectOwnDatabase() {
+  const std::string_view name = ExpectName();
+  if (!EqualsIgnoringCase(name, database_)) FailUnknownDatabase(name);
+}
+
+void Cursor::ResolveDatabase(size_t ahead) {
+  if (database_ == kMainDatabase || !Peek(ahead).IsName() || !Is(".", ahead + 1)) return;
+  std::string_view& name = ahead_[ahead].text;
+  if (EqualsIgnoringCase(name, kMainDatabase)) FailUnknownDatabase(name);
+  if (EqualsIgnoringCase(name, database_)) name = kMainDatabase;
+}
+
 std::string_view Cursor::ExpectTableName() {
-  const std::string_view first = ExpectName();
-  if (!Accept(".")) return first;
-  if (!EqualsIgnoringCase(first, "main")) {
-    Fail(absl::FailedPreconditionError(Text("Unknown database '", first, "': there is one, main")));
-  }
+  if (!Is(".", 1)) return ExpectName();
+  ExpectOwnDatabase();
+  Expect(".");
   return ExpectName();
 }
 

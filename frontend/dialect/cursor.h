@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "common/base/database.h"
 #include "frontend/dialect/lexer.h"
 #include "frontend/dialect/tokens.h"
 
@@ -20,7 +21,9 @@ namespace sextant::mysql {
 // Tokens and trees refer to the source and to the cursor, which must outlive them.
 class Cursor {
  public:
-  explicit Cursor(std::string_view source) : source_(source), lexer_(source, &memory_) {}
+  // `database`: the client's name for what SQLite calls main. It outlives the cursor.
+  explicit Cursor(std::string_view source, std::string_view database = kMainDatabase)
+      : source_(source), database_(database), lexer_(source, &memory_) {}
   Cursor(const Cursor&) = delete;
   Cursor& operator=(const Cursor&) = delete;
 
@@ -39,7 +42,12 @@ class Cursor {
   void ExpectEnd();
   // Any word, reserved or not, or a name in backticks or quotes.
   std::string_view ExpectName();
-  // [main.]name. FAILED_PRECONDITION: another database.
+  std::string_view database() const { return database_; }
+  // A name that must be that one. FAILED_PRECONDITION: it is another.
+  void ExpectOwnDatabase();
+  // If that token names a database, as in `shop.orders`, it becomes SQLite's name for it.
+  void ResolveDatabase(size_t ahead = 0);
+  // [database.]name. FAILED_PRECONDITION: another database.
   std::string_view ExpectTableName();
   // (a, b)
   std::vector<std::string_view> ExpectNames();
@@ -95,7 +103,9 @@ class Cursor {
   // The number of tokens that `words` covers, or 0.
   size_t Match(std::string_view words, size_t ahead);
 
-  const std::string_view source_;
+  void FailUnknownDatabase(std::string_view name);
+
+  const std::string_view source_, database_;
   TokenMemory memory_;
   sql::MemoryReservation trees_;
   Lexer lexer_;

@@ -300,6 +300,7 @@ class WriteTranslator {
     if (!replaces) in_.Expect("INSERT");
     const std::string modifiers = Modifiers();
     in_.Accept("INTO");
+    in_.ResolveDatabase();
     target_.name = in_.ExpectName();
     if (in_.Accept(".")) target_.database = std::exchange(target_.name, in_.ExpectName());
     if (in_.Accept("AS")) target_.alias = in_.ExpectName();

@@ -16,8 +16,8 @@ namespace {
 constexpr std::string_view kNoRoutines = "keep the logic in your program, or in triggers";
 // What only MySQL defines, and what to do instead.
 constexpr std::pair<std::string_view, std::string_view> kRefusedObjects[] = {
-    {"DATABASE", "there is one database, main"},
-    {"SCHEMA", "there is one database, main"},
+    {"DATABASE", "databases are managed by `sextant database`"},
+    {"SCHEMA", "databases are managed by `sextant database`"},
     {"EVENT", "run the statement from a scheduler"},
     {"FULLTEXT", "use SQLite's FTS5"},
     {"FUNCTION", kNoRoutines},
@@ -54,6 +54,9 @@ class DefinitionWriter {
     if (verb == "CREATE" && cursor_.IsAny({"INDEX", "UNIQUE INDEX"})) return CreateIndex();
     if (!cursor_.AcceptAny({"TABLE", "TABLES"}).empty())
       return schema::ChangeSql(head + "TABLE " + Clauses());
+    for (size_t i = 0; verb == "DROP" && cursor_.Peek(i).kind != Token::kEnd; ++i) {
+      cursor_.ResolveDatabase(i);
+    }
     if (verb == "DROP" && cursor_.IsAny({"VIEW", "INDEX"})) return DropViewOrIndex();
     if (IsOwnDatabase(verb))
       return "PRAGMA main.nothing_to_do";  // SQLite ignores what it does not know
@@ -83,15 +86,18 @@ class DefinitionWriter {
   bool IsOwnDatabase(std::string_view verb) {
     if (!cursor_.IsAny({"DATABASE", "SCHEMA"})) return false;
     const bool is_optional = verb == "CREATE" && cursor_.Is("IF NOT EXISTS", 1);
-    if (Upper(cursor_.Peek(is_optional ? 4 : 1).text) != "MAIN") return false;
+    const std::string_view own = cursor_.database();
+    if (!EqualsIgnoringCase(cursor_.Peek(is_optional ? 4 : 1).text, own)) return false;
     if (verb == "CREATE" && !is_optional) {
-      cursor_.Fail(schema::NumberedError(1007, "Can't create database 'main'; database exists"));
+      cursor_.Fail(
+          schema::NumberedError(1007, Text("Can't create database '", own, "'; database exists")));
     }
     if (is_optional) cursor_.Rest();
     return is_optional;
   }
 
   std::string Path() {
+    cursor_.ResolveDatabase();
     std::string path = QuoteName(cursor_.ExpectName());
     return cursor_.Accept(".") ? path + "." + QuoteName(cursor_.ExpectName()) : path;
   }
@@ -137,6 +143,7 @@ class DefinitionWriter {
       } else {
         const bool follows_opening =
             last.IsSymbol("(") || (last.IsSymbol(",") && cursor_.Peek().kind == Token::kNumber);
+        cursor_.ResolveDatabase();
         last = cursor_.Take();
         const bool is_close = follows_opening || sql.empty() || last.IsSymbol("(") ||
                               last.IsSymbol(")") || last.IsSymbol(",");

@@ -37,7 +37,7 @@ constexpr Function kMysqlFunctions[] = {
     {"LEAST", 2, kMany, '=', "min($*)"},
     {"VALUES VALUE DEFAULT", 1, 1, '1', ""},
     // The session
-    {"DATABASE SCHEMA", 0, 0, 't', "'main'"},
+    {"DATABASE SCHEMA", 0, 0, 't', ""},
     {"VERSION", 0, 0, 't', ""},
     {"LAST_INSERT_ID", 1, 1, 'i', "mysql_last_insert_id(#1)"},
     // Numbers

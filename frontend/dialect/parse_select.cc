@@ -60,6 +60,7 @@ Source ParseSource(Cursor& in) {
     in.Expect(")");
   } else {
     if (IsReserved(in.Peek())) in.FailExpected("a table");
+    in.ResolveDatabase();
     source.name = in.ExpectName();
     if (in.Accept(".")) source.database = std::exchange(source.name, in.ExpectName());
     if (in.Accept("(")) {

@@ -40,6 +40,8 @@ bool SqlWriter::CallByOwnRule(const Expr& call, Binding place) {
   const bool is_exact = has_semantics_ && !is_stock_ && call.type.is_exact();
   if (name == "CONCAT") {
     Enclosed(place > kPipes, [&] { Concat(args); });
+  } else if (name == "DATABASE" || name == "SCHEMA") {
+    Write("'", cursor_.database(), "'");
   } else if (name == "GROUP_CONCAT") {
     GroupConcat(call);
   } else if ((name == "SUM" || name == "AVG") && is_exact) {

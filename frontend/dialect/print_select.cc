@@ -143,7 +143,7 @@ void SqlWriter::PrintSource(const Source& source) {
   } else if (!source.nested.empty()) {
     Enclosed(true, [&] { Print(source.nested); });
   } else if (EqualsIgnoringCase(source.database, "information_schema")) {
-    const std::string sql = CatalogSql(Upper(source.name));
+    const std::string sql = CatalogSql(Upper(source.name), cursor_.database());
     if (sql.empty())
       cursor_.Refuse(Text("information_schema.", source.name),
                      "see the MySQL reference for the tables that exist");

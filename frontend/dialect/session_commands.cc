@@ -70,11 +70,7 @@ SessionCommand ParseKill(Cursor& in) {
 }
 
 SessionCommand ParseUse(Cursor& in) {
-  const std::string_view name = in.ExpectName();
-  if (!EqualsIgnoringCase(name, kDatabase)) {
-    in.Fail(
-        absl::FailedPreconditionError(Text("Unknown database '", name, "': there is one, main")));
-  }
+  in.ExpectOwnDatabase();
   return {};
 }
 

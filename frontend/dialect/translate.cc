@@ -88,6 +88,18 @@ Plan DataPlan(Cursor& cursor, bool explains, std::string_view text) {
   return plan;
 }
 
+constexpr std::string_view kUsePrefix = "USE ";
+
+// Takes what Translate has put before a plan's source.
+std::string_view TakeDatabase(std::string_view* source) {
+  const size_t end = source->starts_with(kUsePrefix) ? source->find("; ") : std::string_view::npos;
+  if (end == std::string_view::npos) return kMainDatabase;
+  const std::string_view name = source->substr(0, end).substr(kUsePrefix.size());
+  if (!CheckDatabaseName(name).ok()) return kMainDatabase;
+  source->remove_prefix(end + 2);
+  return name;
+}
+
 absl::StatusOr<Plan> Dispatch(Cursor& cursor, std::string_view text) {
   if (IsAtDataStatement(cursor) || cursor.IsAny({"DO", "SET"}))
     return DataPlan(cursor, /*explains=*/false, text);
@@ -112,12 +124,15 @@ absl::StatusOr<Plan> Dispatch(Cursor& cursor, std::string_view text) {
 
 }  // namespace
 
-absl::StatusOr<Plan> Translate(std::string_view* text) {
-  Cursor cursor(*text);
+absl::StatusOr<Plan> Translate(std::string_view* text, std::string_view database) {
+  Cursor cursor(*text, database);
   absl::StatusOr<Plan> plan = Dispatch(cursor, *text);
   if (plan.ok()) cursor.ExpectEnd();
   RETURN_IF_ERROR(cursor.status());
   *text = cursor.unread();
+  if (plan.ok() && database != kMainDatabase && !plan->source.empty()) {
+    plan->source.insert(0, Text(kUsePrefix, database, "; "));
+  }
   return plan;
 }
 
@@ -134,7 +149,8 @@ bool SkipToStatement(std::string_view* text) {
 }
 
 absl::StatusOr<TypedSql> TranslateWithSchema(std::string_view source, Schema& schema) {
-  Cursor cursor(source);
+  const std::string_view database = TakeDatabase(&source);
+  Cursor cursor(source, database);
   if (IsAtDefinition(cursor)) {
     absl::StatusOr<Plan> plan = TranslateDefinition(cursor, &schema);
     RETURN_IF_ERROR(cursor.status());

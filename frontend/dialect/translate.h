@@ -44,7 +44,8 @@ struct Plan {
 // INVALID_ARGUMENT: no SQL. UNIMPLEMENTED: only MySQL has it. NOT_FOUND: no such variable.
 // OUT_OF_RANGE: not a value of it. FAILED_PRECONDITION: no such database.
 // RESOURCE_EXHAUSTED: --sql-memory is used up.
-absl::StatusOr<Plan> Translate(std::string_view* text);
+// In another database than main, the plan's source begins with a USE statement that names it.
+absl::StatusOr<Plan> Translate(std::string_view* text, std::string_view database = kMainDatabase);
 
 // Takes blanks, comments and semicolons off the text. False: nothing else is left.
 bool SkipToStatement(std::string_view* text);

@@ -13,13 +13,13 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "common/base/database.h"
 #include "common/sql/database_settings.h"
 #include "common/sql/value.h"
 
 namespace sextant::mysql {
 
 inline constexpr char kServerVersion[] = "8.0.36-Sextant";
-inline constexpr char kDatabase[] = "main";  // the one that there is, by SQLite's name
 // The scope of SET TRANSACTION, as in "@@next.transaction_isolation".
 inline constexpr std::string_view kNextScope = "next.";
 
@@ -30,6 +30,7 @@ inline constexpr std::string_view kAllVariables = "@@*";
 struct Session {
   uint32_t connection_id = 0;
   std::string user;
+  std::string database = kMainDatabase;
   bool wants_found_rows = false;  // as the affected rows, and not the changed ones
   bool is_autocommit = true;
   int64_t last_insert_id = 0, row_count = -1, warning_count = 0;

@@ -207,7 +207,7 @@ void Conversation::Done(const Completion& completion) {
 void Conversation::BeginRows(const std::vector<sql::Column>& columns,
                              const std::vector<sql::Row>& first, LaterRows later) {
   rows_.emplace(use_ == Use::kBinary);
-  rows_->WriteColumns(columns, first, later, &out_);
+  rows_->WriteColumns(columns, first, later, statements_.session().database, &out_);
   End();
 }
 
@@ -240,7 +240,8 @@ uint16_t Conversation::status() const {
 void Conversation::WriteColumns(const std::vector<sql::Column>& columns) {
   for (const sql::Column& column : columns) {
     std::string* const packet = out_.Begin();
-    AppendColumn(column, DeclaredField(column.declared_type), packet);
+    AppendColumn(column, DeclaredField(column.declared_type), statements_.session().database,
+                 packet);
     if (use_ == Use::kListFields) packet->push_back('\xfb');  // no default
     out_.End();
   }
@@ -272,7 +273,7 @@ void Conversation::Described(Plan plan, const std::vector<sql::Column>& columns)
   AppendInteger(0, 3, packet);
   out_.End();
   for (size_t i = 0; i < parameters; ++i) {
-    AppendColumn({.name = "?"}, Field(), out_.Begin());
+    AppendColumn({.name = "?"}, Field(), "", out_.Begin());
     out_.End();
   }
   if (parameters > 0) End();

@@ -43,9 +43,9 @@ constexpr uint8_t kUnsafeCollations[] = {1, 13, 28, 84, 87, 88, 95, 96, 248, 249
 
 }  // namespace
 
-LoginDialog::LoginDialog(auth::Authenticator* authenticator, uint32_t connection_id,
-                         std::string scramble, bool has_tls)
-    : authenticator_(authenticator),
+LoginDialog::LoginDialog(ChooseDatabase choose, uint32_t connection_id, std::string scramble,
+                         bool has_tls)
+    : choose_(std::move(choose)),
       connection_id_(connection_id),
       scramble_(std::move(scramble)),
       has_tls_(has_tls) {}
@@ -140,11 +140,11 @@ LoginDialog::Step LoginDialog::Admit(std::string_view database, uint16_t collati
                    .state = "42000",
                    .message = "connect with the character set utf8mb4: text is always UTF-8"});
   }
-  if (!database.empty() && Upper(database) != Upper(kDatabase)) {
-    return Refuse({.number = 1049,
-                   .state = "42000",
-                   .message = Text("Unknown database '", database, "': there is one, main")});
+  const absl::StatusOr<auth::Authenticator*> chosen = choose_(database);
+  if (!chosen.ok()) {
+    return Refuse({.number = 1049, .state = "42000", .message = Text(chosen.status().message())});
   }
+  authenticator_ = *chosen;
   return Judge(reply);
 }
 

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -18,9 +19,12 @@ inline constexpr char kChangeUser = 17;  // the first byte of the command
 
 class LoginDialog {
  public:
-  // `scramble`: 20 random bytes, none of them 0. `authenticator`: null: everybody may come in.
-  LoginDialog(auth::Authenticator* authenticator, uint32_t connection_id, std::string scramble,
-              bool has_tls);
+  // Returns who checks the logins of the database that the client names, which may be none. Null:
+  // everybody may come in. NOT_FOUND: there is no such database.
+  using ChooseDatabase = std::function<absl::StatusOr<auth::Authenticator*>(std::string_view)>;
+
+  // `scramble`: 20 random bytes, none of them 0.
+  LoginDialog(ChooseDatabase choose, uint32_t connection_id, std::string scramble, bool has_tls);
 
   enum class Step { kReadMore, kStartTls, kDone, kRefused };
   std::string Greeting();
@@ -42,7 +46,8 @@ class LoginDialog {
   Step Judge(std::string_view reply);
   Step Refuse(const MysqlError& error);
 
-  auth::Authenticator* const authenticator_;
+  const ChooseDatabase choose_;
+  auth::Authenticator* authenticator_ = nullptr;
   const uint32_t connection_id_;
   const std::string scramble_;
   const bool has_tls_;

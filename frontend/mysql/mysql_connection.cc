@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "common/base/check.h"
+#include "common/base/status.h"
 #include "common/base/text.h"
 #include "frontend/event_loop.h"
 #include "frontend/offload.h"
@@ -76,8 +77,9 @@ void MysqlConnection::Start() {
         .message = Text("Too many connections: ", most, " are open; close some, then retry")};
     return Write(ErrorPacket(error, 0), [this, self = shared_from_this()](bool) { Leave(); });
   }
-  login_ = std::make_unique<mysql::LoginDialog>(options_.authenticator, options_.sessions->NewId(),
-                                                NewScramble(), options_.tls != nullptr);
+  login_ = std::make_unique<mysql::LoginDialog>(
+      [this](std::string_view name) { return Choose(name); }, options_.sessions->NewId(),
+      NewScramble(), options_.tls != nullptr);
   Write(login_->Greeting(), [this, self = shared_from_this()](bool is_written) {
     if (!is_written) return;
     SetTimeout(options_.limits.login);
@@ -186,6 +188,13 @@ void MysqlConnection::WriteNow(std::string bytes, Written written) {
 
 // --- Login
 
+absl::StatusOr<auth::Authenticator*> MysqlConnection::Choose(std::string_view database) {
+  const Database own{options_.database, options_.sessions, options_.authenticator};
+  ASSIGN_OR_RETURN(const Database* chosen, ChooseDatabase(own, options_.others, database));
+  database_ = *chosen;
+  return database_.authenticator;
+}
+
 void MysqlConnection::OnLogin() { GoOnLogin(login_->Take(packet_, number_)); }
 
 // Nothing of the previous user's session is left, whether or not the login succeeds.
@@ -217,13 +226,14 @@ void MysqlConnection::GoOnLogin(mysql::LoginDialog::Step step) {
 }
 
 void MysqlConnection::OpenSession() {
-  conversation_.emplace(
-      mysql::Session{.user = login_->user(), .wants_found_rows = login_->wants_found_rows()},
-      login_->takes_many());
-  SetSession(options_.sessions->Open({.id = login_->connection_id(),
-                                      .address = peer(),
-                                      .protocol = sql::Protocol::kMysql,
-                                      .login = login_->login()}));
+  conversation_.emplace(mysql::Session{.user = login_->user(),
+                                       .database = database_.name,
+                                       .wants_found_rows = login_->wants_found_rows()},
+                        login_->takes_many());
+  SetSession(database_.sessions->Open({.id = login_->connection_id(),
+                                       .address = peer(),
+                                       .protocol = sql::Protocol::kMysql,
+                                       .login = login_->login()}));
   is_logged_in_ = true;
   session_->SetEvents({.ended = [this, weak = weak_from_this()] {
     if (const auto self = weak.lock()) {

@@ -39,6 +39,7 @@ class MysqlConnection final : public Connection, public StatementRunner {
   // Moves what has come from received_ to packet_. False: more must be read, or *error is set.
   bool TakePacket(std::optional<mysql::MysqlError>* error);
   std::optional<mysql::MysqlError> BeginPart();
+  absl::StatusOr<auth::Authenticator*> Choose(std::string_view database);
   void OnLogin();
   void GoOnLogin(mysql::LoginDialog::Step step);
   void ChangeUser();
@@ -65,6 +66,7 @@ class MysqlConnection final : public Connection, public StatementRunner {
   std::string sending_;
 
   std::unique_ptr<mysql::LoginDialog> login_;
+  Database database_;  // of the last login
   bool is_logged_in_ = false;
   absl::Status why_closed_;  // not OK: it was killed, or its user revoked
   bool is_idle_ = false;     // the next command is read, or waited for

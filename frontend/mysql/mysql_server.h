@@ -9,6 +9,7 @@
 #include "common/auth/authenticator.h"
 #include "common/rpc/tls_context.h"
 #include "common/sql/session_registry.h"
+#include "frontend/databases.h"
 #include "frontend/server.h"
 
 namespace sextant::frontend {
@@ -29,6 +30,8 @@ struct MysqlOptions {
   auth::Authenticator* authenticator = nullptr;    // null: everybody may come in
   std::shared_ptr<rpc::TlsContext> tls = nullptr;  // null: there is no TLS
   MysqlLimits limits = {};
+  std::string database = kMainDatabase;    // that `sessions` belong to
+  const OtherDatabases* others = nullptr;  // outlive the server; null: there are none
 };
 
 // `listen` and errors: see EventLoop::Start.

@@ -23,7 +23,7 @@ std::string ShortInfo(const std::string& text) {
   return text.substr(0, end);
 }
 
-sql::Row ProcessRow(const sql::SessionInfo& info, bool is_full) {
+sql::Row ProcessRow(const sql::SessionInfo& info, std::string_view database, bool is_full) {
   const bool is_running = info.state == sql::SessionInfo::kRunning;
   const bool is_ending = info.state == sql::SessionInfo::kEnding;
   std::string state = info.state == sql::SessionInfo::kIdle ? "" : info.StateName();
@@ -34,14 +34,15 @@ sql::Row ProcessRow(const sql::SessionInfo& info, bool is_full) {
   return {int64_t{info.client.session_id},
           info.client.user,
           info.client.address,
-          std::string(kDatabase),
+          std::string(database),
           command,
           absl::ToInt64Seconds(info.time),
           std::move(state),
           std::move(statement)};
 }
 
-void ListProcesses(const sql::ClientSession& caller, bool is_full, sql::StatementResult* result) {
+void ListProcesses(const sql::ClientSession& caller, std::string_view database, bool is_full,
+                   sql::StatementResult* result) {
   result->columns = {{"Id", "BIGINT"},    {"User", "TEXT"},   {"Host", "TEXT"},  {"db", "TEXT"},
                      {"Command", "TEXT"}, {"Time", "BIGINT"}, {"State", "TEXT"}, {"Info", "TEXT"}};
   for (sql::SessionInfo& info : caller.registry().List(caller.client().login)) {
@@ -50,7 +51,7 @@ void ListProcesses(const sql::ClientSession& caller, bool is_full, sql::Statemen
       info.time = absl::ZeroDuration();
       info.statement = is_full ? "SHOW FULL PROCESSLIST" : "SHOW PROCESSLIST";
     }
-    result->rows.push_back(ProcessRow(info, is_full));
+    result->rows.push_back(ProcessRow(info, database, is_full));
   }
 }
 
@@ -58,10 +59,11 @@ void ListProcesses(const sql::ClientSession& caller, bool is_full, sql::Statemen
 
 std::optional<MysqlError> RunSessionCommand(const SessionCommand& command,
                                             const sql::ClientSession& caller,
+                                            std::string_view database,
                                             sql::StatementResult* result) {
   if (const absl::Status closed = caller.why_closed(); !closed.ok()) return ClosedError(closed);
   if (command.kind == SessionCommand::kList || command.kind == SessionCommand::kListFull) {
-    ListProcesses(caller, command.kind == SessionCommand::kListFull, result);
+    ListProcesses(caller, database, command.kind == SessionCommand::kListFull, result);
     return std::nullopt;
   }
   const uint64_t id = command.id.value_or(caller.client().id);

@@ -14,6 +14,7 @@ namespace sextant::mysql {
 // Returns the error, or leaves the rows, if there are any, in `result`.
 std::optional<MysqlError> RunSessionCommand(const SessionCommand& command,
                                             const sql::ClientSession& caller,
+                                            std::string_view database,
                                             sql::StatementResult* result);
 
 }  // namespace sextant::mysql

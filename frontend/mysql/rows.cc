@@ -2,14 +2,14 @@
 #include "frontend/mysql/rows.h"
 
 #include "common/base/text.h"
-#include "frontend/dialect/variables.h"
 
 namespace sextant::mysql {
 
-void AppendColumn(const sql::Column& column, const Field& field, std::string* out) {
+void AppendColumn(const sql::Column& column, const Field& field, std::string_view database,
+                  std::string* out) {
   constexpr uint16_t kUtf8 = 45, kBinary = 63;  // collations
   AppendText("def", out);
-  AppendText(column.table.empty() ? "" : kDatabase, out);
+  AppendText(column.table.empty() ? "" : database, out);
   AppendText(column.table, out);  // SQLite does not tell its alias
   AppendText(column.table, out);
   AppendText(column.name, out);
@@ -25,7 +25,7 @@ void AppendColumn(const sql::Column& column, const Field& field, std::string* ou
 
 void RowWriter::WriteColumns(const std::vector<sql::Column>& columns,
                              const std::vector<sql::Row>& first, LaterRows later,
-                             PacketWriter* out) {
+                             std::string_view database, PacketWriter* out) {
   AppendLength(columns.size(), out->Begin());
   out->End();
   names_.reserve(columns.size());
@@ -37,7 +37,7 @@ void RowWriter::WriteColumns(const std::vector<sql::Column>& columns,
     if (is_binary_ && later == LaterRows::kUnknown && field.integer_bytes() > 0) {
       field = DeclaredField("BIGINT");
     }
-    AppendColumn(columns[i], field, out->Begin());
+    AppendColumn(columns[i], field, database, out->Begin());
     out->End();
   }
 }

@@ -14,7 +14,8 @@
 
 namespace sextant::mysql {
 
-void AppendColumn(const sql::Column& column, const Field& field, std::string* out);
+void AppendColumn(const sql::Column& column, const Field& field, std::string_view database,
+                  std::string* out);
 
 class RowWriter {
  public:
@@ -22,7 +23,7 @@ class RowWriter {
 
   // The columns' number and definitions.
   void WriteColumns(const std::vector<sql::Column>& columns, const std::vector<sql::Row>& first,
-                    LaterRows later, PacketWriter* out);
+                    LaterRows later, std::string_view database, PacketWriter* out);
   // FAILED_PRECONDITION: a value does not fit its column.
   absl::Status WriteRow(const sql::Row& row, PacketWriter* out);
 

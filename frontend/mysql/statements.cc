@@ -100,7 +100,7 @@ void Statements::AddText(std::string_view text, bool takes_many, bool is_only_de
 }
 
 bool Statements::Add(std::string_view* text, bool is_only_described) {
-  absl::StatusOr<Plan> plan = Translate(text);
+  absl::StatusOr<Plan> plan = Translate(text, session_.database);
   if (plan.ok() && !is_only_described && plan->sql.parameters > 0) {
     plan = absl::InvalidArgumentError("\"?\" stands for a value only in a prepared statement");
   }
@@ -341,6 +341,7 @@ void Statements::Reset() {
   variable_memory_.Set(0);
   session_ = {.connection_id = session_.connection_id,
               .user = std::move(session_.user),
+              .database = std::move(session_.database),
               .wants_found_rows = session_.wants_found_rows,
               .default_max_execution_ms = session_.default_max_execution_ms,
               .settings = session_.settings};

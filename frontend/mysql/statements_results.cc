@@ -222,7 +222,8 @@ void Statements::AnswerWithoutSql(const SessionCommand& command) {
     }
   } else if (command.kind != SessionCommand::kUse) {
     if (client_ == nullptr) return Fail(NumberedError(1235, "there are no sessions"));
-    if (const auto error = RunSessionCommand(command, *client_, &result)) return Fail(*error);
+    if (const auto error = RunSessionCommand(command, *client_, session_.database, &result))
+      return Fail(*error);
   }
   if (SendRows(result, /*is_last=*/true)) EndRun();
 }

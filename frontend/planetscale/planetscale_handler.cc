@@ -127,6 +127,7 @@ void PlanetscaleHandler::Run(const std::shared_ptr<Call>& call,
     const SessionToken& token = call->asked.session;
     mysql::Session settings = token.settings;
     settings.user = call->login.user;
+    settings.database = database_;
     dialogue = std::make_shared<Dialogue>(&sessions_, call->client, call->login, settings);
     if (!token.lost.empty()) dialogue->statements().Lose({token.lost});
     if (!token.open.empty()) dialogue->statements().Lose({why_gone_, /*may_be_committed=*/true});

@@ -5,6 +5,8 @@
 #pragma once
 
 #include <memory>
+#include <string>
+#include <utility>
 
 #include "common/sql/session_registry.h"
 #include "frontend/http/http_server.h"
@@ -21,6 +23,9 @@ class PlanetscaleHandler final : public HttpHandler {
                      auth::Authenticator* authenticator = nullptr,
                      absl::Duration idle_limit = absl::Minutes(1));
 
+  // The name that MySQL's dialect has for it; before the first request.
+  void SetDatabase(std::string name) { database_ = std::move(name); }
+
   void Handle(HttpRequest request, std::shared_ptr<HttpAnswer> answer) override;
   void EverySecond() override;
   size_t open_dialogues() const { return dialogues_.size(); }
@@ -35,6 +40,7 @@ class PlanetscaleHandler final : public HttpHandler {
   sql::SessionRegistry& sessions_;
   HttpHandler& others_;
   auth::Authenticator* const authenticator_;
+  std::string database_ = kMainDatabase;
   const std::string why_gone_;
   OpenDialogues dialogues_;
 };

@@ -6,6 +6,7 @@
 #include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/volume/deletion.h"
 
 namespace sextant::storage {
 
@@ -22,6 +23,11 @@ absl::StatusOr<SegmentState> DroppedSegments::Make(const protocol::CreateSegment
                      .descriptor = request.descriptor,
                      .membership = request.membership,
                      .slot = request.slot};
+  const auto first = remains_.find({state.segment.volume, PgId(0)});
+  if (first != remains_.end() && first->second.membership.epoch == volume::kDeletionEpoch) {
+    return absl::AbortedError(Text("the database of volume ", FormatVolumeId(state.segment.volume),
+                                   " was dropped: a new database needs a new volume id"));
+  }
   const auto found = remains_.find(state.segment);
   if (found == remains_.end()) return state;
   const SegmentState& left = found->second;

@@ -26,7 +26,7 @@ class DroppedSegments {
   void MadeAnew(SegmentId segment) { remains_.erase(segment); }
 
   // The state that a segment is made with, which the node does not have. FAILED_PRECONDITION: it
-  // was dropped by a newer membership than the one that asks.
+  // was dropped by a newer membership than the one that asks. ABORTED: its volume was deleted.
   absl::StatusOr<SegmentState> Make(const protocol::CreateSegmentRequest& request,
                                     IncarnationId incarnation) const;
 

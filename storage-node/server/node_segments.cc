@@ -166,7 +166,7 @@ absl::Status NodeSegments::Drop(const protocol::DropSegmentRequest& request) {
   // Left on the disk, it comes back when the node is started, and is dropped then.
   RETURN_IF_ERROR(committed.Take());
   dropped_.Add(std::move(remains));
-  spdlog::info("segment dropped, it was replaced{}",
+  spdlog::info("segment dropped, it was replaced or its database deleted{}",
                rpc::Fields("volume", FormatVolumeId(slot->id.volume), "pg", slot->id.pg));
   std::lock_guard<std::shared_mutex> lock(mutex_);
   const auto found = slots_.find(request.segment);

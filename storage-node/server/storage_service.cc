@@ -4,8 +4,10 @@
 #include <grpcpp/grpcpp.h>
 
 #include <optional>
+#include <set>
 #include <utility>
 
+#include "common/base/database.h"
 #include "common/base/status.h"
 #include "common/rpc/status.h"
 #include "common/rpc/storage_wire.h"
@@ -54,7 +56,16 @@ class StorageServiceImpl : public StorageService, public Base {
                                 v1::NodeStatus* response) override {
     ServerUnaryReactor* reactor = context->DefaultReactor();
     const auto pg = request->has_pg() ? std::optional(PgId(request->pg())) : std::nullopt;
-    rpc::ToProto(node_->StatusOf(pg), response, request->takes_repeats());
+    protocol::NodeStatus status = node_->StatusOf(pg);
+    std::set<uint64_t> named;
+    std::erase_if(status.segments, [&](const protocol::SegmentStatus& segment) {
+      const VolumeId volume = segment.segment.volume;
+      if (IsNamedVolume(volume)) named.insert(volume.value());
+      return !SelectsVolume(VolumeId(request->volume()), volume);
+    });
+    rpc::ToProto(status, response, request->takes_repeats());
+    response->set_knows_databases(true);
+    response->mutable_named_volumes()->Add(named.begin(), named.end());
     // Two fields, for programs that know no channel with TLS would connect without it.
     response->set_takes_redo_channel(redo_ != nullptr && !rpc::IsTlsOn());
     response->set_takes_redo_channel_by_tls(redo_ != nullptr && rpc::IsTlsOn());

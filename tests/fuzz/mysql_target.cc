@@ -32,7 +32,9 @@ void CheckPackets(std::string_view output, uint8_t number) {
 }
 
 void LogIn(std::string_view bytes) {
-  mysql::LoginDialog login(nullptr, 1, "12345678901234567890", /*has_tls=*/false);
+  mysql::LoginDialog login(
+      [](std::string_view) { return static_cast<sextant::auth::Authenticator*>(nullptr); }, 1,
+      "12345678901234567890", /*has_tls=*/false);
   login.Greeting();
   login.Take(bytes, 1);
   CheckPackets(login.TakeOutput(), 2);

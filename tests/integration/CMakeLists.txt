@@ -55,3 +55,8 @@ add_dependencies(binlog_test sextant_test_programs)
 add_test(NAME one_address
          COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/one_address_test.py ${SEXTANT_TEST_PROGRAMS})
 set_tests_properties(one_address PROPERTIES TIMEOUT 600 LABELS integration)
+
+# Several databases on the same storage nodes.
+add_test(NAME databases
+         COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/databases_test.py ${SEXTANT_TEST_PROGRAMS})
+set_tests_properties(databases PROPERTIES TIMEOUT 600 LABELS integration)

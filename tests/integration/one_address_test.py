@@ -11,23 +11,11 @@ import shutil
 import socket
 import ssl
 import subprocess
-import sys
-import tempfile
-import time
 import unittest
 from pathlib import Path
-from typing import Any, Callable, Optional
+from typing import Optional
 
-PROGRAMS = Path(sys.argv.pop(1)).resolve()
-PATIENCE_S = 120
-SMALL = ("--segment-size", "64MiB")
-ENVIRONMENT = {name: value for name, value in os.environ.items()
-               if not name.startswith("SEXTANT_") and not name.lower().endswith("_proxy")}
-
-
-def run(*command: str, **variables: str) -> "subprocess.CompletedProcess[str]":
-    return subprocess.run(command, env=ENVIRONMENT | variables, text=True, capture_output=True, check=False,
-                          stdin=subprocess.DEVNULL, timeout=PATIENCE_S)
+from cluster_testing import ENVIRONMENT, PATIENCE_S, PROGRAMS, SMALL, ClusterTest, mariadb, run
 
 
 def free_address() -> str:
@@ -55,36 +43,6 @@ def health(address: str, path: str, authority: Optional[Path] = None) -> tuple[i
 
 def roles(address: str, authority: Optional[Path] = None) -> list[str]:
     return [role for role in ("writer", "reader") if health(address, f"/health/{role}", authority)[0] == 200]
-
-
-def mariadb(address: str, sql: str, *flags: str) -> "subprocess.CompletedProcess[str]":
-    host, port = address.split(":")
-    return run("mariadb", "--no-defaults", "--host", host, "--port", port, "-N", *flags, "main", "-e", sql)
-
-
-class ClusterTest(unittest.TestCase):
-    def setUp(self) -> None:
-        self.root = Path(tempfile.mkdtemp(prefix="sextant-one-address-"))
-        self.folder = self.root / "data"
-        self.addCleanup(shutil.rmtree, self.root)
-        self.addCleanup(self.attempt, "cluster", "down", "--grace-ms", "1")
-
-    def attempt(self, *arguments: str, **variables: str) -> "subprocess.CompletedProcess[str]":
-        return run(str(PROGRAMS / "sextant"), *arguments, SEXTANT_DIR=str(self.folder), **variables)
-
-    def sextant(self, *arguments: str, **variables: str) -> str:
-        done = self.attempt(*arguments, **variables)
-        self.assertEqual(done.returncode, 0, done.stderr)
-        return done.stdout
-
-    def json(self, *arguments: str, **variables: str) -> Any:
-        return json.loads(self.sextant(*arguments, "--output", "json", **variables))
-
-    def until(self, observe: Callable[[], Any], wanted: Any) -> None:
-        deadline = time.monotonic() + PATIENCE_S
-        while (seen := observe()) != wanted and time.monotonic() < deadline:
-            time.sleep(0.05)
-        self.assertEqual(seen, wanted)
 
 
 class LocalEdgeTest(ClusterTest):

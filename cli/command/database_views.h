@@ -1,0 +1,30 @@
+// What `database list` and `cluster status` show of the databases of a local cluster.
+#pragma once
+
+#include <nlohmann/json_fwd.hpp>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "cli/cluster/cluster_state.h"
+
+namespace sextant::cli {
+
+struct DatabaseView {
+  std::string name;
+  std::string state;  // open, degraded, no-writer, stopped, dropping, unknown
+  VolumeId volume;    // none: not known
+  NodeState writer;   // without a name: there is none
+  uint64_t vdl = 0;
+  std::vector<std::string> endpoints;
+};
+
+// Asks the compute nodes of the databases, all at once.
+std::vector<DatabaseView> ObserveDatabases(const std::vector<ClusterState>& states);
+// All but main.
+absl::StatusOr<std::vector<DatabaseView>> ObserveNamedDatabases(const std::string& dir);
+
+nlohmann::ordered_json DatabasesJson(const std::vector<DatabaseView>& databases);
+std::string DrawDatabases(const std::vector<DatabaseView>& databases);
+
+}  // namespace sextant::cli

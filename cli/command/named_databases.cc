@@ -1,0 +1,211 @@
+// See named_databases.h.
+#include "cli/command/named_databases.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <iostream>
+#include <map>
+#include <nlohmann/json.hpp>
+
+#include "absl/strings/str_join.h"
+#include "absl/time/clock.h"
+#include "cli/cluster/programs.h"
+#include "cli/command/cluster_start.h"
+#include "cli/command/edge_routes.h"
+#include "client/admin/status_client.h"
+#include "client/admin/volume_deletion.h"
+#include "common/base/features.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/quorum/quorum.h"
+#include "common/run/poll.h"
+
+namespace sextant::cli {
+namespace {
+
+constexpr absl::Duration kLockPatience = absl::Seconds(30);
+
+absl::StatusOr<LocalCluster> OpenDatabase(const std::string& dir, const std::string& name) {
+  return LocalCluster::Open(dir, kLockPatience, [name](const std::string& line) {
+    std::cerr << name << ": " << line << "\n";
+  });
+}
+
+std::vector<std::string> OwnNodes(const LocalCluster& database) {
+  return *ResolveTargets(database.state(), {"all"});
+}
+
+NodeOutcomes StartDatabase(const std::string& dir, const std::string& name,
+                           const std::string& log_level, bool no_wait, absl::Time deadline) {
+  ASSIGN_OR_RETURN(LocalCluster database, OpenDatabase(dir, name));
+  NodeOutcomes outcomes = database.Start(OwnNodes(database), log_level, deadline - absl::Now());
+  if (outcomes.ok() && !no_wait) {
+    RETURN_IF_ERROR(WaitForComputeNodes(&database, OwnNodes(database), deadline));
+  }
+  return outcomes;
+}
+
+absl::Status CheckMayHaveDatabases(const ClusterState& cluster) {
+  if (cluster.settings.is_binlog()) {
+    return absl::FailedPreconditionError("a cluster in binlog mode has only the database main");
+  }
+  if (!cluster.region.empty()) {
+    return absl::FailedPreconditionError("a cluster with regions has only the database main");
+  }
+  ASSIGN_OR_RETURN(const FeatureSet features, RecordedFeatures(cluster));
+  if (features.contains(feature::kDatabases)) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "the cluster's programs know only the database main: run `sextant cluster upgrade` first");
+}
+
+// Two nodes of each zone that answer. A spare stands in for one that does not.
+absl::StatusOr<std::vector<std::string>> ChooseFounders(const ClusterState& cluster) {
+  constexpr int kPerZone = quorum::kMembers / quorum::kZones;
+  const auto answers = admin::AskStorageNodes(cluster.StorageAddresses(), absl::Seconds(5));
+  std::vector<std::string> founders, silent;
+  std::map<std::string, int> per_zone;
+  auto answer = answers.begin();
+  for (const NodeState& node : cluster.nodes) {
+    if (node.is_compute()) continue;
+    const absl::StatusOr<v1::NodeStatus>& status = *answer++;
+    if (!status.ok()) {
+      silent.push_back(node.name);
+    } else if (!status->knows_databases()) {
+      return absl::FailedPreconditionError(
+          Text(node.name, " runs a release with only one database: run `sextant cluster upgrade`"));
+    } else if (per_zone[node.zone]++ < kPerZone) {
+      founders.push_back(node.name);
+    }
+  }
+  if (founders.size() == quorum::kMembers) return founders;
+  return absl::UnavailableError(
+      Text("a new database needs two storage nodes in each zone, and these do not answer: ",
+           absl::StrJoin(silent, ", ")));
+}
+
+// An edge that does not run serves the database once it is started.
+absl::Status AwaitEdgeServing(const ClusterState& cluster, const std::string& name,
+                              absl::Time deadline) {
+  std::string seen = "it does not list it";
+  for (run::Poll poll(deadline, absl::Milliseconds(50)); poll.Next();) {
+    if (!cluster.edge || StateOf(cluster.edge->process) != ProcessState::kRunning) {
+      return absl::OkStatus();
+    }
+    const absl::StatusOr<nlohmann::ordered_json> status = StatusOfEdge(cluster.edge->metrics);
+    if (!status.ok()) continue;
+    if (!status->contains("databases")) {
+      seen = "it was started without --databases; restart it";
+      break;
+    }
+    seen = status->at("databases").value(name, seen);
+    if (seen == "ok") return absl::OkStatus();
+  }
+  return absl::UnavailableError(
+      Text("the database ", name, " was created, but the edge does not serve it: ", seen));
+}
+
+}  // namespace
+
+std::string WholeCluster(const std::string& dir) {
+  const absl::StatusOr<ClusterState> state = LoadState(dir);
+  return state.ok() ? ClusterFolder(dir, *state) : dir;
+}
+
+absl::Status ForEachDatabase(const std::string& dir, std::vector<NodeOutcome>* outcomes,
+                             const std::function<NodeOutcomes(const DatabaseFolder&)>& act) {
+  ASSIGN_OR_RETURN(const std::vector<DatabaseFolder> databases, LoadDatabases(dir));
+  absl::Status first;
+  for (const DatabaseFolder& database : databases) {
+    const NodeOutcomes own = act(database);
+    if (!own.ok()) {
+      first.Update({own.status().code(), Text(database.name, ": ", own.status().message())});
+      continue;
+    }
+    for (const NodeOutcome& outcome : *own) {
+      outcomes->push_back({Text(database.name, "/", outcome.node), outcome.did, outcome.is_ok});
+    }
+  }
+  return first;
+}
+
+NodeOutcomes StopDatabase(const DatabaseFolder& database, absl::Duration grace) {
+  ASSIGN_OR_RETURN(LocalCluster opened, OpenDatabase(database.dir, database.name));
+  return opened.Stop(OwnNodes(opened), grace);
+}
+
+absl::Status StartDatabases(const std::string& dir, const std::string& log_level, bool no_wait,
+                            absl::Time deadline, std::vector<NodeOutcome>* outcomes) {
+  const auto start = [&](bool returns_at_once) {
+    return [&, returns_at_once](const DatabaseFolder& database) -> NodeOutcomes {
+      if (database.is_dropping()) return std::vector<NodeOutcome>();
+      return StartDatabase(database.dir, database.name, log_level, returns_at_once, deadline);
+    };
+  };
+  // All are started before any is waited for: one that cannot open holds up no other.
+  RETURN_IF_ERROR(ForEachDatabase(dir, outcomes, start(/*returns_at_once=*/true)));
+  std::vector<NodeOutcome> again;
+  return no_wait ? absl::OkStatus() : ForEachDatabase(dir, &again, start(false));
+}
+
+absl::Status CreateDatabase(const LocalCluster& cluster, const std::string& name,
+                            const ClusterSettings& settings, absl::Time deadline) {
+  RETURN_IF_ERROR(CheckDatabaseName(name));
+  RETURN_IF_ERROR(CheckMayHaveDatabases(cluster.state()));
+  const std::string dir = DatabasePath(cluster.dir(), name);
+  const absl::StatusOr<ClusterState> before = LoadState(dir);
+  if (before.ok()) RETURN_IF_ERROR(CheckMayStart(*before));
+  if (name == kMainDatabase || (before.ok() && before->is_volume_created)) {
+    return absl::AlreadyExistsError(Text("the cluster already has a database ", name));
+  }
+  if (absl::IsNotFound(before.status())) {
+    ASSIGN_OR_RETURN(std::vector<std::string> founders, ChooseFounders(cluster.state()));
+    RETURN_IF_ERROR(
+        MakeDatabaseFolder(cluster.dir(), cluster.state(), name, settings, std::move(founders)));
+  }
+  RETURN_IF_ERROR(StartDatabase(dir, name, "", /*no_wait=*/false, deadline).status());
+  return AwaitEdgeServing(cluster.state(), name, deadline);
+}
+
+absl::Status DeleteFromStorage(VolumeId volume, const std::vector<std::string>& names,
+                               const std::vector<std::string>& addresses, bool is_forced) {
+  const std::vector<absl::Status> outcomes = admin::DeleteVolume(volume, addresses);
+  std::vector<std::string> left;
+  absl::Status first;
+  for (size_t i = 0; i < outcomes.size(); ++i) {
+    if (!outcomes[i].ok()) left.push_back(names[i]);
+    first.Update(outcomes[i]);
+  }
+  if (first.ok()) return first;
+  const std::string where = absl::StrJoin(left, ", ");
+  if (is_forced) {
+    std::cerr << "warning: the data of volume " << FormatVolumeId(volume) << " may remain on "
+              << where << "\n";
+    return absl::OkStatus();
+  }
+  return absl::UnavailableError(
+      Text("the data is not deleted yet on ", where, " (", first.message(),
+           "): repeat the command when they answer, or with --force if they are lost"));
+}
+
+absl::Status DropDatabase(const LocalCluster& cluster, const std::string& name, bool is_forced) {
+  const std::string dir = DatabasePath(cluster.dir(), name);
+  if (absl::IsNotFound(LoadState(dir).status())) {
+    return absl::NotFoundError(Text("the cluster in ", cluster.dir(), " has no database ", name));
+  }
+  ASSIGN_OR_RETURN(LocalCluster database, OpenDatabase(dir, name));
+  RETURN_IF_ERROR(database.MarkDropping());
+  for (const NodeOutcome& stop : database.Stop(OwnNodes(database), absl::Seconds(10))) {
+    if (!stop.is_ok) return absl::UnavailableError(Text(name, "/", stop.node, " ", stop.did));
+  }
+  std::vector<std::string> names;
+  for (const NodeState& node : cluster.state().nodes) {
+    if (!node.is_compute()) names.push_back(node.name);
+  }
+  RETURN_IF_ERROR(DeleteFromStorage(database.state().volume(), names,
+                                    cluster.state().StorageAddresses(), is_forced));
+  std::error_code error;
+  std::filesystem::remove_all(dir, error);
+  return error ? CannotUse("delete", dir, error) : absl::OkStatus();
+}
+
+}  // namespace sextant::cli

@@ -1,0 +1,60 @@
+// See database_handler.h.
+#include "frontend/http/database_handler.h"
+
+#include <algorithm>
+#include <string>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
+#include "frontend/hrana/errors.h"
+
+namespace sextant::frontend {
+namespace {
+
+std::string TakeNameFromPath(std::string* path) {
+  if (!path->starts_with(kDatabasePath)) return "";
+  const size_t end = std::min(path->find('/', kDatabasePath.size()), path->size());
+  std::string name = path->substr(kDatabasePath.size(), end - kDatabasePath.size());
+  if (!name.empty()) path->erase(0, end);
+  return name;
+}
+
+// A server without users takes any user name, so what is no name of a database stays in it.
+std::string TakeNameFromUser(std::string* authorization) {
+  constexpr absl::string_view kScheme = "Basic ";
+  std::string login;
+  if (!absl::StartsWithIgnoreCase(*authorization, kScheme) ||
+      !absl::Base64Unescape(absl::string_view(*authorization).substr(kScheme.size()), &login)) {
+    return "";
+  }
+  const size_t end = std::min(login.find(':'), login.size());
+  const size_t at = login.find('+');
+  if (at >= end) return "";
+  std::string name = absl::AsciiStrToLower(login.substr(at + 1, end - at - 1));
+  if (!CheckDatabaseName(name).ok()) return "";
+  *authorization = Text(kScheme, absl::Base64Escape(login.erase(at, end - at)));
+  return name;
+}
+
+}  // namespace
+
+void DatabaseHandler::Handle(HttpRequest request, std::shared_ptr<HttpAnswer> answer) {
+  const std::string in_path = TakeNameFromPath(&request.path);
+  const std::string in_user = TakeNameFromUser(&request.authorization);
+  if (!in_path.empty() && !in_user.empty() && !absl::EqualsIgnoreCase(in_path, in_user)) {
+    return answer->Send(400, hrana::ErrorText("the path and the user name different databases",
+                                              hrana::kBadRequest));
+  }
+  const absl::StatusOr<const Database*> database =
+      ChooseDatabase(own_, others_, in_path.empty() ? in_user : in_path);
+  if (database.ok()) return (*database)->http->Handle(std::move(request), std::move(answer));
+  answer->Send(404, hrana::ErrorText(View(database.status().message()), hrana::kBadRequest));
+}
+
+void DatabaseHandler::EverySecond() {
+  own_.http->EverySecond();
+  if (others_ == nullptr) return;
+  for (const Database* other : others_->All()) other->http->EverySecond();
+}
+
+}  // namespace sextant::frontend
