@@ -53,6 +53,7 @@ int Main(int argc, char** argv) {
   AddPingCommand(&app, &cli);
   AddSqlCommand(&app, &cli);
   AddDatabaseCommands(&app, &cli);
+  AddShardCommands(&app, &cli);
   AddUserCommands(&app, &cli);
   AddSessionCommands(&app, &cli);
   AddRouteCommands(&app, &cli);

@@ -32,6 +32,17 @@ absl::StatusOr<DatabaseEntry> EntryFromJson(const nlohmann::ordered_json& json) 
 
 }  // namespace
 
+std::vector<std::string> NodesOfVolume(const std::vector<DatabaseEntry>& databases,
+                                       VolumeId volume) {
+  std::vector<std::string> nodes;
+  for (const DatabaseEntry& database : databases) {
+    if (IsNamedVolume(volume) ? database.volume != volume : database.name != kMainDatabase)
+      continue;
+    nodes.insert(nodes.end(), database.nodes.begin(), database.nodes.end());
+  }
+  return nodes;
+}
+
 std::string DatabaseListText(const std::vector<DatabaseEntry>& databases) {
   auto list = nlohmann::ordered_json::array();
   for (const DatabaseEntry& database : databases) {

@@ -17,6 +17,10 @@ struct DatabaseEntry {
   bool operator==(const DatabaseEntry&) const = default;
 };
 
+// Of the databases that `volume` selects (common/base/database.h).
+std::vector<std::string> NodesOfVolume(const std::vector<DatabaseEntry>& databases,
+                                       VolumeId volume);
+
 std::string DatabaseListText(const std::vector<DatabaseEntry>& databases);
 // INVALID_ARGUMENT: what is wrong with the text, or why the file cannot be read.
 absl::StatusOr<std::vector<DatabaseEntry>> ParseDatabaseList(const std::string& text);

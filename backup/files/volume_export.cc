@@ -1,6 +1,7 @@
 // See volume_export.h.
 #include "backup/files/volume_export.h"
 
+#include "backup/shards/merge.h"
 #include "common/base/status.h"
 
 namespace sextant::backup {
@@ -17,6 +18,7 @@ absl::StatusOr<CopiedDatabase> ExportPages(const PageSource& source, const std::
   ASSIGN_OR_RETURN(
       const CopiedDatabase copied,
       ScanPages(source, progress, [&file](std::string_view pages) { return file.Append(pages); }));
+  RETURN_IF_ERROR(CheckIsWholeDatabase(file.partial().path()));
   RETURN_IF_ERROR(file.Commit());
   return copied;
 }

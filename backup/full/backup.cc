@@ -9,6 +9,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/time/clock.h"
 #include "backup/files/sqlite_check.h"
+#include "backup/shards/merge.h"
 #include "backup/store/scratch_file.h"
 #include "backup/store/sealer.h"
 #include "common/base/crc32c.h"
@@ -69,7 +70,7 @@ absl::StatusOr<std::string> GetChunk(const Backup& backup, const Chunk& chunk) {
   return damaged("its pages differ");
 }
 
-absl::Status Fill(const std::string& address, Target* target, const std::string& name,
+absl::Status Fill(const PageSource& source, Target* target, const std::string& name,
                   Manifest manifest, const Progress& progress) {
   std::string pending;
   const auto take = [&](std::string_view pages) {
@@ -77,7 +78,7 @@ absl::Status Fill(const std::string& address, Target* target, const std::string&
     if (pending.size() < kChunkBytes) return absl::OkStatus();
     return PutChunk(target, name, std::exchange(pending, {}), &manifest);
   };
-  ASSIGN_OR_RETURN(manifest.database, ScanDatabase(address, {}, progress, take));
+  ASSIGN_OR_RETURN(manifest.database, ScanPages(source, progress, take));
   if (!pending.empty()) RETURN_IF_ERROR(PutChunk(target, name, pending, &manifest));
   return target->Put(name + kManifest, ToJson(manifest));
 }
@@ -116,10 +117,16 @@ absl::StatusOr<Backup> FindBackup(const std::shared_ptr<ObjectStore>& store,
 absl::StatusOr<Backup> TakeBackup(const std::string& address, const std::string& volume,
                                   const std::shared_ptr<ObjectStore>& store,
                                   const Progress& progress) {
+  return TakeBackupOf(PagesOfNode(address, {}), volume, store, progress);
+}
+
+absl::StatusOr<Backup> TakeBackupOf(const PageSource& source, const std::string& volume,
+                                    const std::shared_ptr<ObjectStore>& store,
+                                    const Progress& progress) {
   const Manifest manifest{.volume = volume, .begun = absl::Now(), .is_secure = rpc::IsTlsOn()};
   const std::string name = absl::FormatTime(kNameFormat, manifest.begun, absl::UTCTimeZone());
   RETURN_IF_ERROR(store->CreateFolder(name));
-  const absl::Status filled = Fill(address, store.get(), name, manifest, progress);
+  const absl::Status filled = Fill(source, store.get(), name, manifest, progress);
   if (filled.ok()) return Load(store, name);
   Discard(store.get(), name).IgnoreError();
   return filled;
@@ -143,9 +150,10 @@ absl::Status ReadBackup(const Backup& backup, const Progress& progress, const Ta
 absl::Status VerifyBackup(Backup* backup, const Progress& progress) {
   ASSIGN_OR_RETURN(const file::AtomicFile scratch,
                    CreateScratchFile(backup->store->ScratchPath(backup->name + "/restored.db")));
-  const absl::Status read =
+  absl::Status read =
       ReadBackup(*backup, progress, [&](std::string_view pages) { return scratch.Append(pages); });
   if (!read.ok() && !absl::IsDataLoss(read)) return read;
+  if (read.ok()) read = CheckIsWholeDatabase(scratch.partial().path());
   const Proof proof{.at = absl::Now(),
                     .fault = std::string(read.message()),
                     .warning = read.ok() ? FaultOfDatabase(scratch.partial().path()) : ""};

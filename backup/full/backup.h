@@ -40,6 +40,11 @@ absl::StatusOr<Backup> TakeBackup(const std::string& address, const std::string&
                                   const std::shared_ptr<ObjectStore>& store,
                                   const Progress& progress);
 
+// The same from any source of pages.
+absl::StatusOr<Backup> TakeBackupOf(const PageSource& source, const std::string& volume,
+                                    const std::shared_ptr<ObjectStore>& store,
+                                    const Progress& progress);
+
 // All pages, each chunk verified before any of it is taken. DATA_LOSS names the damaged file.
 absl::Status ReadBackup(const Backup& backup, const Progress& progress, const TakePages& take);
 

@@ -10,6 +10,7 @@
 #include "common/base/text.h"
 #include "common/file/atomic_file.h"
 #include "common/run/clock.h"
+#include "common/shard/shard_name.h"
 
 namespace sextant::cli {
 
@@ -20,7 +21,9 @@ bool DatabaseFolder::runs() const {
 }
 
 client::DatabaseEntry DatabaseFolder::entry() const {
-  return {name, state.volume(), state.ComputeAddresses(), LoginPath(dir)};
+  // All shards have the users of main.
+  const std::string home = shard::IsShardName(name) ? ClusterFolder(dir, state) : dir;
+  return {name, state.volume(), state.ComputeAddresses(), LoginPath(home)};
 }
 
 absl::StatusOr<std::vector<DatabaseFolder>> LoadDatabases(const std::string& dir) {
@@ -77,15 +80,20 @@ absl::Status CheckMayStart(const ClusterState& state) {
 std::string LoginPath(const std::string& database_dir) { return database_dir + "/login"; }
 std::string DatabaseListPath(const std::string& dir) { return dir + "/databases.json"; }
 
-absl::Status WriteDatabaseList(const std::string& dir) {
+absl::StatusOr<std::vector<client::DatabaseEntry>> ListDatabases(const std::string& dir) {
   ASSIGN_OR_RETURN(const ClusterState cluster, LoadState(dir));
   ASSIGN_OR_RETURN(const std::vector<DatabaseFolder> databases, LoadDatabases(dir));
   std::vector<client::DatabaseEntry> list = {
-      {.name = kMainDatabase, .nodes = cluster.ComputeAddresses()}};
+      {.name = kMainDatabase, .nodes = cluster.ComputeAddresses(), .login_file = LoginPath(dir)}};
   for (const DatabaseFolder& database : databases) {
     // A copy still has the addresses of the original.
     if (!database.is_dropping() && !database.state.is_copy) list.push_back(database.entry());
   }
+  return list;
+}
+
+absl::Status WriteDatabaseList(const std::string& dir) {
+  ASSIGN_OR_RETURN(const std::vector<client::DatabaseEntry> list, ListDatabases(dir));
   const std::string path = DatabaseListPath(dir), text = client::DatabaseListText(list);
   // A cluster also starts on a full disk.
   if (file::Read(path).value_or("") == text) return absl::OkStatus();

@@ -2,7 +2,7 @@
 //
 // Each has a folder DIR/databases/NAME that LocalCluster opens like a cluster's own. Its state has
 // only compute nodes; LoadState adds the cluster's storage nodes. DIR/databases.json is made from
-// these folders for the edge.
+// these folders for the edge, and for the routers of shards.
 #pragma once
 
 #include <string>
@@ -38,6 +38,8 @@ absl::Status CheckMayStart(const ClusterState& state);
 
 // An admin's login, which the operator puts there if the cluster has users but no TLS.
 std::string LoginPath(const std::string& database_dir);
+// With main, and without those that cannot be served.
+absl::StatusOr<std::vector<client::DatabaseEntry>> ListDatabases(const std::string& dir);
 std::string DatabaseListPath(const std::string& dir);
 absl::Status WriteDatabaseList(const std::string& dir);
 

@@ -8,8 +8,11 @@
 #include <filesystem>
 #include <utility>
 
+#include "cli/cluster/databases.h"
 #include "cli/cluster/security.h"
+#include "common/base/features.h"
 #include "common/base/text.h"
+#include "common/shard/shard_name.h"
 
 namespace sextant::cli {
 namespace {
@@ -20,6 +23,23 @@ const std::vector<std::string> kOwnVariables = {
     "SEXTANT_DIR",    "SEXTANT_ENDPOINTS",  "SEXTANT_OUTPUT",   "SEXTANT_CONFIG",
     "SEXTANT_MODE",   "SEXTANT_TIMEOUT_MS", "SEXTANT_LOGIN",    "SEXTANT_LOGIN_FILE",
     "SEXTANT_TLS_CA", "SEXTANT_TLS_KEY",    "SEXTANT_TLS_CERT", "SEXTANT_DATABASE"};
+
+std::vector<std::string> DatabaseFlags(const ClusterState& state) {
+  std::vector<std::string> flags;
+  if (state.database.has_value()) {
+    flags = {"--database", state.database->name, "--volume",
+             FormatVolumeId(state.database->volume)};
+  }
+  const bool may_have_shards =
+      state.features.has_value() && std::ranges::count(*state.features, feature::kShards) > 0 &&
+      !state.settings.is_binlog() && state.region.empty() &&
+      (!state.database.has_value() || shard::IsShardName(state.database->name));
+  if (may_have_shards) {
+    flags.insert(flags.end(),
+                 {"--databases", DatabaseListPath(state.database.has_value() ? "../.." : ".")});
+  }
+  return flags;
+}
 
 std::vector<std::string> NodeCommand(const Binaries& binaries, const std::string& dir,
                                      const ClusterState& state, const NodeState& node,
@@ -65,10 +85,7 @@ std::vector<std::string> NodeCommand(const Binaries& binaries, const std::string
   } else {
     flag("--role", node.is_reader ? "reader" : "writer");
   }
-  if (state.database.has_value()) {
-    flag("--database", state.database->name);
-    flag("--volume", FormatVolumeId(state.database->volume));
-  }
+  std::ranges::move(DatabaseFlags(state), std::back_inserter(command));
   for (const NodeState& other : state.nodes) {
     if (other.is_compute()) {
       if (state.settings.readers > 0 || state.settings.is_binlog()) {

@@ -279,8 +279,8 @@ absl::Status LocalCluster::EnsureOwnAddresses() {
   progress_(
       Text(dir_, " is a copy of another cluster's folder: its nodes get addresses of their own"));
   RETURN_IF_ERROR(SaveState(dir_, &state_));
-  return state_.database.has_value() ? WriteDatabaseList(ClusterFolder(dir_, state_))
-                                     : absl::OkStatus();
+  // Its routers must not reach the shards of the original.
+  return WriteDatabaseList(ClusterFolder(dir_, state_));
 }
 
 absl::Status LocalCluster::LaunchNode(NodeState* node, const std::string& log_level,

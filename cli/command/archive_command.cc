@@ -17,6 +17,7 @@
 #include "backup/store/s3_target.h"
 #include "cli/command/compute_nodes.h"
 #include "client/admin/status_client.h"
+#include "client/volume.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
@@ -142,6 +143,9 @@ absl::Status StartArchive(const GlobalOptions& options, const ArchiveFlags& flag
   std::random_device entropy;
   setting.request = std::uniform_int_distribution<uint64_t>(2)(entropy);
   ASSIGN_OR_RETURN(const WriterAnswer writer, AskArchivingWriter(options));
+  // The writer refuses this page if its volume is a shard.
+  const absl::Status whole = client::Volume({writer.address}).ReadPage(0).status();
+  if (absl::IsFailedPrecondition(whole)) return whole;
   if (flags.take_over) setting.take_over_in = VolumeEpoch(writer.status.epoch());
   RETURN_IF_ERROR(backup::WriteSetting(writer.address, VolumeId(writer.status.volume()),
                                        writer.status.page_bytes(), setting));

@@ -1,4 +1,5 @@
 // `sextant backup start|stop|run|list|prove|restore`: backups of a volume, and its archive.
+#include <filesystem>
 #include <iostream>
 #include <memory>
 #include <nlohmann/json.hpp>
@@ -8,6 +9,8 @@
 #include "backup/files/sqlite_file.h"
 #include "backup/full/backup.h"
 #include "backup/restore/replay.h"
+#include "backup/shards/merge.h"
+#include "backup/store/scratch_file.h"
 #include "backup/store/secure_mark.h"
 #include "backup/store/target.h"
 #include "cli/command/archive_command.h"
@@ -16,6 +19,7 @@
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
 #include "cli/command/restore_cluster.h"
+#include "cli/command/shard_access.h"
 #include "cli/sql/progress_meter.h"
 #include "common/base/ids.h"
 #include "common/base/status.h"
@@ -111,8 +115,28 @@ absl::Status CheckOwnTarget(const std::shared_ptr<backup::ObjectStore>& store, V
   return absl::OkStatus();
 }
 
+absl::StatusOr<Backup> BackUpShards(ShardedDatabase* database,
+                                    const std::shared_ptr<backup::ObjectStore>& store) {
+  const VolumeId volume(database->map().shards[0].volume);
+  RETURN_IF_ERROR(CheckOwnTarget(store, volume));
+  const std::string name = FormatVolumeId(volume);
+  const std::filesystem::path path = store->ScratchPath(name + ".merged.db");
+  RETURN_IF_ERROR(file::MakePrivateDirectory(path.parent_path()));
+  ASSIGN_OR_RETURN(const file::AtomicFile scratch, backup::CreateScratchFile(path));
+  ProgressMeter meter(0);
+  ASSIGN_OR_RETURN(const backup::CopiedDatabase merged,
+                   database->Export(scratch, meter.ForBytes()));
+  return backup::TakeBackupOf(backup::PagesOfMerged(scratch, merged), name, store,
+                              meter.ForBytes());
+}
+
 absl::Status RunBackup(const GlobalOptions& options, const BackupFlags& flags) {
   ASSIGN_OR_RETURN(const auto store, backup::OpenTarget(flags.archive.target));
+  ASSIGN_OR_RETURN(const std::unique_ptr<ShardedDatabase> sharded, OpenIfSharded(options));
+  if (sharded != nullptr) {
+    ASSIGN_OR_RETURN(Backup merged, BackUpShards(sharded.get(), store));
+    return Prove(options, std::move(merged));
+  }
   ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriterOfVolume(options));
   RETURN_IF_ERROR(CheckOwnTarget(store, VolumeId(writer.status.volume())));
   const std::string volume = FormatVolumeId(VolumeId(writer.status.volume()));

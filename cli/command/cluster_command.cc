@@ -17,9 +17,11 @@
 #include "cli/command/named_databases.h"
 #include "cli/command/region_relay.h"
 #include "cli/command/region_start.h"
+#include "cli/command/shard_access.h"
 #include "common/base/byte_size.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/shard/shard_name.h"
 
 namespace sextant::cli {
 namespace {
@@ -34,6 +36,7 @@ struct ClusterFlags {
   Names regions, latencies, zone_latencies;
   std::string zone_jitter;
   std::string preset;
+  std::optional<size_t> shards;
   std::string log_level;
   bool no_wait = false;
   int timeout_ms = 60000;
@@ -90,9 +93,25 @@ absl::StatusOr<std::optional<Latencies>> WantedZoneLatencies(const std::string& 
   return std::optional(std::move(wanted));
 }
 
+absl::Status CheckShardsFlag(const std::string& dir, const ClusterFlags& flags, bool has_regions) {
+  if (!flags.shards.has_value()) return absl::OkStatus();
+  const absl::StatusOr<ClusterState> state = LoadState(dir);
+  const char* conflict = nullptr;
+  if (has_regions || !flags.regions.empty() || (state.ok() && !state->region.empty())) {
+    conflict = "regions";
+  } else if (flags.settings.mode == "binlog" || (state.ok() && state->settings.is_binlog())) {
+    conflict = "--mode binlog";
+  } else if (flags.no_wait) {
+    conflict = "--no-wait";
+  }
+  if (conflict == nullptr) return absl::OkStatus();
+  return absl::InvalidArgumentError(Text("--shards does not work with ", conflict));
+}
+
 absl::Status Up(const GlobalOptions& options, const ClusterFlags& flags) {
   const absl::Time deadline = absl::Now() + absl::Milliseconds(flags.timeout_ms);
   ASSIGN_OR_RETURN(const bool has_regions, HasRegions(options.dir));
+  RETURN_IF_ERROR(CheckShardsFlag(options.dir, flags, has_regions));
   ASSIGN_OR_RETURN(const std::optional<Latencies> zones,
                    WantedZoneLatencies(options.dir, flags, has_regions));
   if (has_regions || !flags.regions.empty()) {
@@ -124,6 +143,7 @@ absl::Status Up(const GlobalOptions& options, const ClusterFlags& flags) {
   std::vector<NodeOutcome> ignored;
   RETURN_IF_ERROR(
       StartDatabases(cluster.dir(), flags.log_level, flags.no_wait, deadline, &ignored));
+  if (flags.shards.has_value()) RETURN_IF_ERROR(EnsureShards(cluster, *flags.shards, deadline));
   PrintUp(options, cluster, !flags.no_wait);
   return absl::OkStatus();
 }
@@ -264,6 +284,9 @@ void AddUp(CLI::App* noun, Cli* cli, ClusterFlags* flags) {
   verb->add_option("--protection-groups", flags->settings.protection_groups,
                    "Number of protection groups (new clusters only) [1].");
   AddPresetOption(verb, &flags->preset);
+  verb->add_option("--shards", flags->shards,
+                   "Number of shards of an empty database, each with a writer and readers [1].")
+      ->check(CLI::Range(size_t{1}, shard::kMaxShards));
   verb->add_option("--spares", flags->settings.spares,
                    "Number of spare storage nodes, one per zone, for `segment replace` (new "
                    "clusters only) [0].")

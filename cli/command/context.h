@@ -58,6 +58,7 @@ void AddPromoteCommand(CLI::App* app, Cli* cli);
 void AddRouteCommands(CLI::App* app, Cli* cli);
 void AddRegionCommands(CLI::App* app, Cli* cli);
 void AddUserCommands(CLI::App* app, Cli* cli);
+void AddShardCommands(CLI::App* app, Cli* cli);
 void AddSessionCommands(CLI::App* app, Cli* cli);
 void AddCertificateCommand(CLI::App* app, Cli* cli);
 void AddMiscCommands(CLI::App* app, Cli* cli);  // version, completion

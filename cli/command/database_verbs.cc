@@ -5,14 +5,15 @@
 #include <optional>
 
 #include "absl/time/clock.h"
-#include "cli/cluster/regions.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/database_command.h"
 #include "cli/command/database_views.h"
 #include "cli/command/named_databases.h"
+#include "cli/command/shard_access.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
+#include "common/shard/shard_name.h"
 #include "common/volume/new_volume.h"
 
 namespace sextant::cli {
@@ -25,16 +26,6 @@ struct DatabaseVerbFlags {
   bool is_confirmed = false, is_forced = false;
 };
 
-absl::StatusOr<LocalCluster> LockRunningCluster(const GlobalOptions& options) {
-  const GlobalOptions whole{.dir = WholeCluster(options.dir)};
-  ASSIGN_OR_RETURN(const std::vector<Region> regions, LoadRegions(whole.dir));
-  if (!regions.empty()) {
-    return absl::FailedPreconditionError("a cluster with regions has only the database main");
-  }
-  RETURN_IF_ERROR(LoadRunningCluster(whole).status());
-  return LocalCluster::Open(whole.dir, absl::Seconds(30), [](const std::string&) {});
-}
-
 void PrintDatabases(const GlobalOptions& options, const std::vector<DatabaseView>& databases) {
   if (options.json()) return PrintJson({{"databases", DatabasesJson(databases)}});
   std::cout << DrawDatabases(databases);
@@ -43,10 +34,10 @@ void PrintDatabases(const GlobalOptions& options, const std::vector<DatabaseView
 absl::Status CreateVerb(const GlobalOptions& options, const DatabaseVerbFlags& flags) {
   const absl::Time deadline = absl::Now() + absl::Milliseconds(flags.timeout_ms);
   RETURN_IF_ERROR(CheckDatabaseName(flags.name));
-  if (flags.name.starts_with("shard-")) {
-    return absl::InvalidArgumentError("names that begin with shard- are reserved");
+  if (shard::IsShardName(flags.name)) {
+    return absl::InvalidArgumentError("names that begin with shard- are those of shards");
   }
-  ASSIGN_OR_RETURN(const LocalCluster cluster, LockRunningCluster(options));
+  ASSIGN_OR_RETURN(const LocalCluster cluster, LockRunningCluster(options.dir));
   ClusterSettings settings = cluster.state().settings;
   settings.readers = flags.readers.value_or(settings.readers);
   settings.page_bytes = flags.page_bytes.value_or(settings.page_bytes);
@@ -76,6 +67,10 @@ absl::Status ListVerb(const GlobalOptions& options, const DatabaseVerbFlags& /*f
 
 // The compute nodes say which volume it is, so they still run.
 absl::Status DropAtEndpoints(GlobalOptions options, const DatabaseVerbFlags& flags) {
+  if (shard::IsShardName(flags.name)) {
+    return absl::FailedPreconditionError(
+        "a shard has a part of the rows of main, and cannot be dropped");
+  }
   options.database = flags.name;
   RETURN_IF_ERROR(SelectDatabase(&options));
   ASSIGN_OR_RETURN(const WriterAnswer node, AskWriter(options));
@@ -100,7 +95,12 @@ absl::Status DropVerb(const GlobalOptions& options, const DatabaseVerbFlags& fla
         Text("this deletes all data of ", flags.name, " except its backups: confirm with --yes"));
   }
   if (options.endpoints.empty()) {
-    ASSIGN_OR_RETURN(const LocalCluster cluster, LockRunningCluster(options));
+    ASSIGN_OR_RETURN(const LocalCluster cluster, LockRunningCluster(options.dir));
+    const absl::StatusOr<ClusterState> state = LoadState(DatabasePath(cluster.dir(), flags.name));
+    if (shard::IsShardName(flags.name) && state.ok()) {
+      ASSIGN_OR_RETURN(const auto database, OpenShards({.dir = cluster.dir()}));
+      RETURN_IF_ERROR(CheckIsNoShard(database.get(), state->volume()));
+    }
     RETURN_IF_ERROR(DropDatabase(cluster, flags.name, flags.is_forced));
   } else {
     RETURN_IF_ERROR(DropAtEndpoints(options, flags));

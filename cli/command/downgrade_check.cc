@@ -21,22 +21,19 @@
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
 #include "common/rpc/tls.h"
+#include "common/shard/shard_map.h"
 
 namespace sextant::cli {
 namespace {
 
 constexpr absl::Duration kFactTimeout = absl::Seconds(10);
 
-// Read from the volume: a mirror's status does not show it, nor that of a writer that just opened.
-absl::StatusOr<std::string> ArchiveTargetAt(const std::string& address) {
-  client::Volume volume({address},
-                        {.preference = client::Preference::kOnly, .patience = kFactTimeout});
-  ASSIGN_OR_RETURN(const client::VolumeFacts facts, volume.Facts());
-  const uint64_t number = backup::SettingPage(facts.page_bytes).value();
-  if (number >= facts.page_count) return std::string();
-  ASSIGN_OR_RETURN(const client::Page page, volume.ReadPage(number));
-  ASSIGN_OR_RETURN(const auto setting, backup::DecodeSetting(VolumeId(facts.volume), page.bytes));
-  return setting.has_value() ? setting->to : std::string();
+absl::StatusOr<int64_t> CountShards(client::Session& session) {
+  ASSIGN_OR_RETURN(const client::Value tables, session.QueryOne(shard::kHasMap));
+  if (tables == client::Value(int64_t{0})) return 1;
+  ASSIGN_OR_RETURN(const client::Reply stored, session.Execute(shard::kSelectMap));
+  ASSIGN_OR_RETURN(const shard::ShardMap map, shard::ParseMap(stored.rows()));
+  return std::ssize(map.shards);
 }
 
 absl::StatusOr<std::string> MysqlCallers(client::Session& session) {
@@ -59,11 +56,13 @@ void ObserveDatabase(std::vector<ComputeNodeAnswer> answers, admin::ClusterFacts
             .NewSession({.preference = client::Preference::kOnly, .patience = kFactTimeout});
     facts->settings = ReadDatabaseSettings(*session);
     facts->mysql_callers = MysqlCallers(*session);
+    facts->shards = CountShards(*session);
   } else {
     facts->users = absl::UnavailableError("no compute node has the database open");
     facts->archive = facts->users.status();
     facts->settings = facts->users.status();
     facts->mysql_callers = facts->users.status();
+    facts->shards = facts->users.status();
   }
   for (ComputeNodeAnswer& answer : answers)
     facts->compute_nodes.push_back(std::move(answer.status));
@@ -84,6 +83,7 @@ admin::ClusterFacts ObserveCluster(const ClusterState& state,
     facts.archive = stopped;
     facts.settings = stopped;
     facts.mysql_callers = stopped;
+    facts.shards = stopped;
     facts.compute_nodes.assign(state.ComputeAddresses().size(), stopped);
     facts.storage_nodes.assign(state.StorageAddresses().size(), stopped);
     return facts;
@@ -122,6 +122,18 @@ absl::StatusOr<std::vector<admin::FeatureLoss>> IgnoredSettings(const ClusterSta
 }
 
 }  // namespace
+
+// Read from the volume: a mirror's status does not show it, nor that of a writer that just opened.
+absl::StatusOr<std::string> ArchiveTargetAt(const std::string& address) {
+  client::Volume volume({address},
+                        {.preference = client::Preference::kOnly, .patience = kFactTimeout});
+  ASSIGN_OR_RETURN(const client::VolumeFacts facts, volume.Facts());
+  const uint64_t number = backup::SettingPage(facts.page_bytes).value();
+  if (number >= facts.page_count) return std::string();
+  ASSIGN_OR_RETURN(const client::Page page, volume.ReadPage(number));
+  ASSIGN_OR_RETURN(const auto setting, backup::DecodeSetting(VolumeId(facts.volume), page.bytes));
+  return setting.has_value() ? setting->to : std::string();
+}
 
 absl::StatusOr<int64_t> CountUsers(const std::string& address) {
   const auto session = client::Client({address}).NewSession(

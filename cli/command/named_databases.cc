@@ -10,7 +10,9 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "cli/cluster/programs.h"
+#include "cli/cluster/regions.h"
 #include "cli/command/cluster_start.h"
+#include "cli/command/context.h"
 #include "cli/command/edge_routes.h"
 #include "client/admin/status_client.h"
 #include "client/admin/volume_deletion.h"
@@ -19,6 +21,7 @@
 #include "common/base/text.h"
 #include "common/quorum/quorum.h"
 #include "common/run/poll.h"
+#include "common/shard/shard_name.h"
 
 namespace sextant::cli {
 namespace {
@@ -111,6 +114,17 @@ std::string WholeCluster(const std::string& dir) {
   return state.ok() ? ClusterFolder(dir, *state) : dir;
 }
 
+absl::StatusOr<LocalCluster> LockRunningCluster(const std::string& dir) {
+  const GlobalOptions whole{.dir = WholeCluster(dir)};
+  ASSIGN_OR_RETURN(const std::vector<Region> regions, LoadRegions(whole.dir));
+  if (!regions.empty()) {
+    return absl::FailedPreconditionError(
+        "a cluster with regions has only the database main, on one shard");
+  }
+  RETURN_IF_ERROR(LoadRunningCluster(whole).status());
+  return LocalCluster::Open(whole.dir, absl::Seconds(30), [](const std::string&) {});
+}
+
 absl::Status ForEachDatabase(const std::string& dir, std::vector<NodeOutcome>* outcomes,
                              const std::function<NodeOutcomes(const DatabaseFolder&)>& act) {
   ASSIGN_OR_RETURN(const std::vector<DatabaseFolder> databases, LoadDatabases(dir));
@@ -163,7 +177,8 @@ absl::Status CreateDatabase(const LocalCluster& cluster, const std::string& name
         MakeDatabaseFolder(cluster.dir(), cluster.state(), name, settings, std::move(founders)));
   }
   RETURN_IF_ERROR(StartDatabase(dir, name, "", /*no_wait=*/false, deadline).status());
-  return AwaitEdgeServing(cluster.state(), name, deadline);
+  return shard::IsShardName(name) ? absl::OkStatus()
+                                  : AwaitEdgeServing(cluster.state(), name, deadline);
 }
 
 absl::Status DeleteFromStorage(VolumeId volume, const std::vector<std::string>& names,

@@ -16,6 +16,9 @@ namespace sextant::cli {
 // `dir`, or the folder of its cluster if it is that of a named database.
 std::string WholeCluster(const std::string& dir);
 
+// That cluster, if it runs and may have named databases or shards.
+absl::StatusOr<LocalCluster> LockRunningCluster(const std::string& dir);
+
 using NodeOutcomes = absl::StatusOr<std::vector<NodeOutcome>>;
 // Appends the outcomes as DATABASE/NODE. An error does not keep the other databases from their
 // turn.

@@ -22,6 +22,7 @@
 #include "common/rpc/channel.h"
 #include "common/rpc/flag_checks.h"
 #include "common/rpc/status_wire.h"
+#include "common/shard/shard_name.h"
 
 namespace sextant::cli {
 namespace {
@@ -56,7 +57,7 @@ absl::StatusOr<std::vector<UpgradedCluster>> LockClusters(const std::string& dir
   for (const DatabaseFolder& database : databases) {
     // The others get the cluster's programs when they are started.
     if (!database.runs()) continue;
-    client::UseLoginOf(database.entry());
+    if (!shard::IsShardName(database.name)) client::UseLoginOf(database.entry());
     regions.push_back({.name = database.name, .dir = database.dir});
   }
   std::vector<UpgradedCluster> clusters;

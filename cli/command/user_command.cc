@@ -1,5 +1,6 @@
 // `sextant user ...`: who may log in, and as what.
 #include <algorithm>
+#include <filesystem>
 #include <iostream>
 #include <nlohmann/json.hpp>
 #include <utility>
@@ -19,6 +20,7 @@
 #include "common/base/text.h"
 #include "common/rpc/tls.h"
 #include "common/run/clock.h"
+#include "common/shard/shard_name.h"
 
 namespace sextant::cli {
 namespace {
@@ -210,6 +212,11 @@ void RemindOfEdge(const GlobalOptions& options) {
   if (state->database.has_value()) {
     std::cerr << "an edge and `cluster upgrade` need an admin's login for this database: write "
               << "USER:PASSWORD to " << LoginPath(options.dir) << "\n";
+  }
+  std::error_code absent;
+  if (std::filesystem::exists(DatabasePath(options.dir, shard::NameOfShard(1)), absent)) {
+    std::cerr << "the shards reach each other only with an admin's login: write USER:PASSWORD to "
+              << LoginPath(options.dir) << "\n";
   }
   if (!state->edge.has_value()) return;
   std::cerr << HowToLogEdgeIn(options.dir) << "\n";

@@ -14,6 +14,7 @@
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
 #include "cli/command/downgrade_check.h"
+#include "cli/command/shard_access.h"
 #include "cli/command/storage_export.h"
 #include "cli/sql/progress_meter.h"
 #include "client/volume.h"
@@ -64,6 +65,18 @@ Exported ExportByStorage(const GlobalOptions& options, const FileFlags& flags) {
   return ExportFromStorage(stored, flags.file, flags.existing(), meter.ForBytes());
 }
 
+Exported ExportShards(ShardedDatabase* database, const FileFlags& flags) {
+  if (!flags.as_of.is_now()) {
+    return absl::FailedPreconditionError(
+        "--as-of does not work with shards: each has LSNs of its own");
+  }
+  ASSIGN_OR_RETURN(file::AtomicFile file, file::AtomicFile::Create(flags.file, flags.existing()));
+  ProgressMeter meter(0);
+  ASSIGN_OR_RETURN(const backup::CopiedDatabase merged, database->Export(file, meter.ForBytes()));
+  RETURN_IF_ERROR(file.Commit());
+  return merged;
+}
+
 bool IsOutage(const absl::Status& status) {
   return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
 }
@@ -71,6 +84,8 @@ bool IsOutage(const absl::Status& status) {
 // A reader that is cut off from the writer may lack acknowledged commits, so it comes last.
 Exported ExportFromBestSource(const GlobalOptions& options, const FileFlags& flags) {
   if (flags.from_storage) return ExportByStorage(options, flags);
+  ASSIGN_OR_RETURN(const std::unique_ptr<ShardedDatabase> sharded, OpenIfSharded(options));
+  if (sharded != nullptr) return ExportShards(sharded.get(), flags);
   const absl::StatusOr<WriterAnswer> node = AskWriterOfVolume(options);
   if (!node.ok() && (!flags.as_of.is_now() || !IsOutage(node.status()))) return node.status();
   const std::optional<NodePhase> phase = node.ok() ? rpc::PhaseOf(node->status) : std::nullopt;

@@ -143,6 +143,16 @@ FeatureLoss LossOfDatabases(const ClusterFacts& facts) {
   return Undetermined("there are other databases", silence);
 }
 
+FeatureLoss LossOfShards(const ClusterFacts& facts) {
+  if (facts.is_binlog || facts.is_region) return {};
+  if (!facts.shards.ok()) return Undetermined("the database has shards", facts.shards.status());
+  if (*facts.shards <= 1) return {};
+  return {
+      LossKind::kCannotStart,
+      Text("the database has ", *facts.shards, " shards; the programs would show only a part of ",
+           "its rows. Restore a backup into a cluster with those programs")};
+}
+
 struct FeatureCheck {
   std::string_view feature;
   FeatureLoss (*loss)(const ClusterFacts&);
@@ -162,6 +172,7 @@ constexpr FeatureCheck kFeatureChecks[] = {
     {feature::kDatabaseSettings, LossOfSettings},
     {feature::kMysqlFunctions, LossOfMysqlFunctions},
     {feature::kDatabases, LossOfDatabases},
+    {feature::kShards, LossOfShards},
 };
 
 static_assert(std::ranges::equal(kFeatureChecks, feature::kAll, {}, &FeatureCheck::feature),

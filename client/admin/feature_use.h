@@ -27,6 +27,7 @@ struct ClusterFacts {
   absl::StatusOr<sql::DatabaseSettings> settings = absl::UnknownError("no node was queried");
   // The names of the views and triggers that call MySQL's functions, separated by commas.
   absl::StatusOr<std::string> mysql_callers = absl::UnknownError("no node was queried");
+  absl::StatusOr<int64_t> shards = absl::UnknownError("no node was queried");
   std::vector<absl::StatusOr<v1::ComputeStatus>> compute_nodes;
   std::vector<absl::StatusOr<v1::NodeStatus>> storage_nodes;
 };

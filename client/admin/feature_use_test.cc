@@ -20,6 +20,7 @@ ClusterFacts PlainCluster() {
           .archive = std::string(),
           .settings = sql::DatabaseSettings(),
           .mysql_callers = std::string(),
+          .shards = int64_t{1},
           .compute_nodes = {v1::ComputeStatus()},
           .storage_nodes = {v1::NodeStatus()}};
 }
@@ -46,6 +47,12 @@ TEST(FeatureUseTest, FindsOtherDatabasesInTheFolderOrOnStorageNodes) {
   EXPECT_EQ(Obstacles(facts), (Kinds{{"databases", Kind::kInUse}}));
   facts.databases = "shop";
   EXPECT_EQ(Obstacles(facts), (Kinds{{"databases", Kind::kCannotStart}}));
+}
+
+TEST(FeatureUseTest, SeveralShardsCannotBeGivenUp) {
+  ClusterFacts facts = PlainCluster();
+  facts.shards = 2;
+  EXPECT_EQ(Obstacles(facts), (Kinds{{"shards", Kind::kCannotStart}}));
 }
 
 TEST(FeatureUseTest, NamesEachFeatureInUse) {

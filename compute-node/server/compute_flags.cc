@@ -175,6 +175,9 @@ void AddDatabaseFlags(CLI::App* app, ComputeFlags* flags) {
   app->add_option("--volume", flags->volume_text,
                   "Id of the volume of that database, the same for all of its compute nodes.")
       ->type_name("ID");
+  app->add_option("--databases", flags->databases_file,
+                  "JSON file with the compute nodes of all shards. It is reloaded when it changes.")
+      ->type_name("FILE");
 }
 
 absl::Status CheckDatabaseFlags(ComputeFlags* flags) {

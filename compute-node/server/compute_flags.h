@@ -59,7 +59,8 @@ struct ComputeFlags {
   std::vector<std::string> other_region_texts;  // REGION=HOST:PORT
   std::string region;                           // of this node; may be empty where there is one
   std::string database = kMainDatabase;
-  std::string volume_text;  // of a named database
+  std::string databases_file;  // where the shards are; empty: there is only one
+  std::string volume_text;     // of a named database
   bool create_volume = false;
   uint32_t page_bytes = 4096;
   uint64_t segment_bytes = volume::kDefaultSegmentBytes;

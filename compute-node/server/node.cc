@@ -60,6 +60,7 @@ Node::Node(ComputeFlags flags)
       context_{flags_,          *this,      sql_service_, volume_service_, redo_service_,
                binlog_service_, latencies_, handover_,    activity_,       shards_},
       kind_(ParseRole(flags_.role).value_or(RoleKind::kWriter)) {
+  volume_service_.SetShardCheck([this] { return sql_service_.sessions().is_sharded(); });
   if (flags_.binlog.data_dir.empty()) sql_service_.sessions().SetRouters(&shards_.routers());
 }
 
@@ -151,6 +152,7 @@ absl::Duration Node::WatchActivity() {
   FillStatus(&status, activity_.NeedsGroups() ? rpc::kAllPgs : 0);
   activity_.Tick(status, absl::Now());
   ExplainWait(status);
+  shards_.EverySecond();
   return absl::Seconds(1);
 }
 

@@ -14,6 +14,7 @@
 
 #include "common/rpc/server.h"
 #include "common/run/periodic_task.h"
+#include "common/shard/shard_name.h"
 #include "compute-node/console/cluster_view.h"
 #include "compute-node/console/console_handler.h"
 #include "compute-node/server/activity.h"
@@ -107,7 +108,7 @@ class Node final : public NodeControl, private RoleHost {
                        [this](const auto& lost, VolumeEpoch seen) { return Reopen(lost, seen); }};
   std::unique_ptr<frontend::ConsoleHandler> console_;
   frontend::Listeners listeners_{&sql_service_.sessions(), &users_.authenticator(), flags_.http,
-                                 flags_.database};
+                                 shard::DatabaseOfClients(flags_.database)};
 
   mutable std::shared_mutex role_mutex_;  // shared: the role stays while it is used
   std::unique_ptr<Role> role_;            // changed by the thread of roles; null between two

@@ -5,11 +5,30 @@
 
 #include <memory>
 
+#include "client/database_login.h"
 #include "client/shards/cluster_shards.h"
+#include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/logging.h"
+#include "common/rpc/tls.h"
+#include "common/shard/shard_name.h"
 
 namespace sextant::server {
+namespace {
+
+// Also uses the logins in it, unless the node has a certificate.
+absl::StatusOr<std::vector<client::DatabaseEntry>> ReadShardList(const std::string& path) {
+  ASSIGN_OR_RETURN(std::vector<client::DatabaseEntry> list, client::ReadDatabaseList(path));
+  std::erase_if(list, [](const client::DatabaseEntry& entry) {
+    return shard::DatabaseOfClients(entry.name) != kMainDatabase;
+  });
+  for (const client::DatabaseEntry& entry : list) {
+    if (!rpc::IsTlsOn()) client::UseLoginOf(entry);
+  }
+  return list;
+}
+
+}  // namespace
 
 ShardRouting::ShardRouting(const ComputeFlags* flags, const ComputeNodeAddress* self)
     : flags_(*flags),
@@ -31,11 +50,28 @@ sql::ShardEngine::Options ShardRouting::EngineOptions() {
 
 absl::StatusOr<std::vector<std::string>> ShardRouting::FindNodes(uint64_t volume) const {
   if (volume == 0) {
+    // The login is also needed to reach this node's own writer.
+    if (!flags_.databases_file.empty()) has_shards_ = ReadShardList(flags_.databases_file).ok();
     std::vector<std::string> nodes = AddressesOf(flags_.OtherComputeNodes());
     nodes.push_back(self_.address);
     return nodes;
   }
-  return absl::NotFoundError(Text("this node knows no compute nodes of volume ", volume));
+  if (flags_.databases_file.empty()) {
+    return absl::FailedPreconditionError(
+        "the database has shards, but this node was started without --databases");
+  }
+  const auto list = ReadShardList(flags_.databases_file);
+  if (!list.ok()) return absl::UnavailableError(list.status().message());
+  has_shards_ = true;
+  std::vector<std::string> nodes = client::NodesOfVolume(*list, VolumeId(volume));
+  if (!nodes.empty()) return nodes;
+  return absl::UnavailableError(Text(flags_.databases_file,
+                                     " lists no compute nodes of the shard on volume ",
+                                     FormatVolumeId(VolumeId(volume))));
+}
+
+void ShardRouting::EverySecond() const {
+  if (has_shards_) ReadShardList(flags_.databases_file).IgnoreError();
 }
 
 }  // namespace sextant::server

@@ -4,6 +4,7 @@
 // Thread-safety: all methods from any thread.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -23,12 +24,15 @@ class ShardRouting {
 
   shard::RouterBackends& routers() { return routers_; }
   sql::ShardEngine::Options EngineOptions();
+  // Notices a new login for the other shards.
+  void EverySecond() const;
 
  private:
   absl::StatusOr<std::vector<std::string>> FindNodes(uint64_t volume) const;
 
   const ComputeFlags& flags_;
   const ComputeNodeAddress& self_;
+  mutable std::atomic<bool> has_shards_{false};
   client::ShardDirectory directory_;
   shard::RouterBackends routers_;
 };

@@ -27,6 +27,10 @@ class NodeSessions final : public sql::SessionRegistry {
   void CancelRouters(const absl::Status& why);
 
   absl::Status CheckServing() override { return executor_.Take().status(); }
+  bool is_sharded() {
+    const auto use = executor_.Take();
+    return use.ok() && (*use)->is_sharded();
+  }
   absl::Duration default_time_limit() override;
   bool is_read_only() override;
 

@@ -6,7 +6,9 @@
 // and a scan alone have a thread, because they read from segments piece by piece.
 #pragma once
 
+#include <functional>
 #include <string>
+#include <utility>
 
 #include "absl/time/time.h"
 #include "compute-node/service/volume_backend.h"
@@ -30,6 +32,8 @@ class VolumeService final : public v1::VolumeService::CallbackService {
   // Refuses new calls with `why`; ends tails and pipelines with it, the latter when what they took
   // is answered. Other calls end when the volume answers them.
   void Detach(VolumeBackend* backend, const absl::Status& why);
+  // Before the first call. `is_shard`: whether the volume is one of several shards.
+  void SetShardCheck(std::function<bool()> is_shard) { is_shard_ = std::move(is_shard); }
   // Ends the streams of users who are no longer let in.
   void EndRevoked();
   // Waits until all have ended; streams whose clients take no answers are cut after `patience`.
@@ -64,6 +68,7 @@ class VolumeService final : public v1::VolumeService::CallbackService {
 
   auth::Authenticator* const authenticator_;
   const std::string node_;
+  std::function<bool()> is_shard_;
   Attachment<VolumeBackend> backend_;
 };
 

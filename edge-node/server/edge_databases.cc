@@ -10,6 +10,7 @@
 #include "common/base/status.h"
 #include "common/rpc/logging.h"
 #include "common/rpc/tls.h"
+#include "common/shard/shard_name.h"
 #include "edge-node/server/edge_health.h"
 #include "edge-node/sessions/edge_sessions.h"
 #include "frontend/listeners.h"
@@ -104,7 +105,9 @@ absl::Status EdgeDatabases::Reload() {
   absl::StatusOr<std::vector<client::DatabaseEntry>> list =
       client::ReadDatabaseList(flags_.databases_file);
   if (list.ok()) listed_ = *std::move(list);
-  std::erase_if(listed_, [](const auto& entry) { return entry.name == kMainDatabase; });
+  std::erase_if(listed_, [](const auto& entry) {
+    return shard::DatabaseOfClients(entry.name) == kMainDatabase;
+  });
   for (const auto& [name, served] : std::map(served_)) {
     const auto entry = std::ranges::find(listed_, name, &client::DatabaseEntry::name);
     if (entry == listed_.end() || entry->volume != served->volume()) Retire(name);

@@ -60,3 +60,8 @@ set_tests_properties(one_address PROPERTIES TIMEOUT 600 LABELS integration)
 add_test(NAME databases
          COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/databases_test.py ${SEXTANT_TEST_PROGRAMS})
 set_tests_properties(databases PROPERTIES TIMEOUT 600 LABELS integration)
+
+# Splits, backups and restores of a sharded database.
+add_test(NAME shard_operations
+         COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/shard_operations_test.py ${SEXTANT_TEST_PROGRAMS})
+set_tests_properties(shard_operations PROPERTIES TIMEOUT 600 LABELS integration)

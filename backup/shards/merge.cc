@@ -1,0 +1,174 @@
+// See merge.h.
+#include "backup/shards/merge.h"
+
+#include <sqlite3.h>
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "absl/strings/str_join.h"
+#include "backup/files/sqlite_file.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/schema/sql_reader.h"
+#include "common/shard/guard.h"
+#include "common/shard/slot.h"
+#include "common/sqlite/newer_functions.h"
+
+namespace sextant::backup {
+namespace {
+
+// A file that nobody else uses, with triggers off: its rows have had their effects.
+class MergeFile {
+ public:
+  absl::Status Open(const std::string& path, int flags) {
+    sqlite3* opened = nullptr;
+    const int code = sqlite3_open_v2(path.c_str(), &opened, flags, "unix");
+    db_.reset(opened);
+    if (code != SQLITE_OK) return absl::UnavailableError(Text(path, ": ", sqlite3_errstr(code)));
+    sql::DefineNewerFunctions(opened);
+    guard_.Install(opened);
+    sqlite3_db_config(opened, SQLITE_DBCONFIG_ENABLE_TRIGGER, 0, nullptr);
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<std::vector<sql::Row>> Query(const std::string& text) {
+    sqlite3_stmt* statement = nullptr;
+    int code = sqlite3_prepare_v2(db_.get(), text.c_str(), -1, &statement, nullptr);
+    const std::unique_ptr<sqlite3_stmt, int (*)(sqlite3_stmt*)> owned(statement, sqlite3_finalize);
+    std::vector<sql::Row> rows;
+    if (code == SQLITE_OK) code = sqlite3_step(statement);
+    for (; code == SQLITE_ROW; code = sqlite3_step(statement)) {
+      sql::Row& row = rows.emplace_back();
+      for (int i = 0; i < sqlite3_column_count(statement); ++i) {
+        row.push_back(shard::ValueOf(sqlite3_column_value(statement, i)));
+      }
+    }
+    if (code == SQLITE_DONE) return rows;
+    return absl::InternalError(Text("cannot merge the shards: ", sqlite3_errmsg(db_.get())));
+  }
+  absl::Status Execute(const std::string& text) { return Query(text).status(); }
+
+  absl::StatusOr<shard::ShardMap> ReadMap() {
+    ASSIGN_OR_RETURN(const std::vector<sql::Row> rows, Query(shard::kSelectMap));
+    return shard::ParseMap(rows);
+  }
+
+ private:
+  shard::Guard guard_;
+  std::unique_ptr<sqlite3, int (*)(sqlite3*)> db_{nullptr, sqlite3_close};
+};
+
+std::string SqlName(const std::string& name) { return schema::Quoted(name, '"'); }
+
+std::string IsOwned(const std::string& key, const shard::ShardInfo& owner) {
+  return Text("sextant_shard_owns(", SqlName(key), ", '", shard::SlotsText(owner.slots), "')");
+}
+
+absl::StatusOr<CopiedDatabase> WriteShard(const PageSource& shard, const file::AtomicFile& file,
+                                          const Progress& progress) {
+  bool is_first = true;
+  return ScanPages(shard, progress, [&](std::string_view pages) {
+    if (!std::exchange(is_first, false)) return file.Append(pages);
+    // At a cut, a prepare that a shard shows is undecided, and counts as rolled back.
+    constexpr size_t kPrepareOffset = 72, kPrepareBytes = 20;
+    return file.Append(
+        std::string(pages).replace(kPrepareOffset, kPrepareBytes, kPrepareBytes, '\0'));
+  });
+}
+
+absl::Status AddRows(MergeFile* db, const shard::ShardMap& map, const shard::ShardInfo& owner) {
+  for (const auto& [table, key] : map.keys) {
+    ASSIGN_OR_RETURN(const std::vector<sql::Row> stored,
+                     db->Query(Text("SELECT name FROM pragma_table_xinfo(",
+                                    schema::Quoted(table, '\''), ", 'main') WHERE hidden = 0")));
+    std::vector<std::string> names;
+    names.reserve(stored.size());
+    for (const sql::Row& column : stored) names.push_back(SqlName(sql::ToText(column[0])));
+    const std::string columns = absl::StrJoin(names, ", ");
+    RETURN_IF_ERROR(
+        db->Execute(Text("INSERT OR ABORT INTO main.", SqlName(table), "(", columns, ") SELECT ",
+                         columns, " FROM shard.", SqlName(table), " WHERE ", IsOwned(key, owner))));
+  }
+  ASSIGN_OR_RETURN(const std::vector<sql::Row> sequences,
+                   db->Query("SELECT 1 FROM main.sqlite_schema WHERE name = 'sqlite_sequence'"));
+  if (sequences.empty()) return absl::OkStatus();
+  // No id is drawn again whose row was deleted.
+  RETURN_IF_ERROR(
+      db->Execute("INSERT INTO main.sqlite_sequence SELECT name, 0 FROM shard.sqlite_sequence "
+                  "WHERE name NOT IN (SELECT name FROM main.sqlite_sequence)"));
+  return db->Execute(
+      "UPDATE main.sqlite_sequence AS own SET seq = other.seq FROM shard.sqlite_sequence AS other "
+      "WHERE other.name = own.name AND other.seq > own.seq");
+}
+
+absl::Status AddShard(MergeFile* db, const shard::ShardMap& map, size_t number,
+                      const PageSource& source, const std::string& path, const Progress& progress) {
+  ASSIGN_OR_RETURN(const file::AtomicFile scratch,
+                   file::AtomicFile::Create(path, file::Existing::kReplace));
+  RETURN_IF_ERROR(WriteShard(source, scratch, progress).status());
+  RETURN_IF_ERROR(
+      db->Execute(Text("ATTACH ", schema::Quoted(scratch.partial().path(), '\''), " AS shard")));
+  RETURN_IF_ERROR(AddRows(db, map, map.shards[number]));
+  return db->Execute("DETACH shard");
+}
+
+}  // namespace
+
+absl::StatusOr<CopiedDatabase> MergeShards(const std::vector<PageSource>& shards,
+                                           const file::AtomicFile& file, const Progress& progress) {
+  ASSIGN_OR_RETURN(CopiedDatabase merged, WriteShard(shards.front(), file, progress));
+  const std::string& path = file.partial().path();
+  MergeFile db;
+  RETURN_IF_ERROR(db.Open(path, SQLITE_OPEN_READWRITE));
+  // The file counts only once it is committed. Its rows have passed their checks.
+  for (const char* setting : {"journal_mode = OFF", "synchronous = OFF", "foreign_keys = OFF",
+                              "ignore_check_constraints = ON"}) {
+    RETURN_IF_ERROR(db.Execute(Text("PRAGMA ", setting)));
+  }
+  ASSIGN_OR_RETURN(const shard::ShardMap map, db.ReadMap());
+  if (map.shards.size() != shards.size()) {
+    return absl::AbortedError("a shard was split just now: repeat the command");
+  }
+  for (const auto& [table, key] : map.keys) {
+    RETURN_IF_ERROR(db.Execute(
+        Text("DELETE FROM main.", SqlName(table), " WHERE NOT ", IsOwned(key, map.shards[0]))));
+  }
+  for (size_t number = 1; number < shards.size(); ++number) {
+    RETURN_IF_ERROR(AddShard(&db, map, number, shards[number], path + ".shard", progress));
+  }
+  RETURN_IF_ERROR(db.Execute("DROP TABLE IF EXISTS main.sextant_shard_commits"));
+  for (const std::string& text :
+       shard::StoreMapSql({.version = map.version + 1, .keys = map.keys})) {
+    RETURN_IF_ERROR(db.Execute(text));
+  }
+  ASSIGN_OR_RETURN(const std::vector<sql::Row> pages, db.Query("PRAGMA main.page_count"));
+  merged.pages = static_cast<uint64_t>(std::get<int64_t>(pages[0][0]));
+  return merged;
+}
+
+PageSource PagesOfMerged(const file::AtomicFile& file, const CopiedDatabase& merged) {
+  return [path = file.partial().path(), merged](const TakePage& take) -> absl::StatusOr<Lsn> {
+    ASSIGN_OR_RETURN(const SqliteFile pages, SqliteFile::Open(path, merged.page_bytes));
+    for (uint64_t page = 0; page < pages.pages(); ++page) {
+      ASSIGN_OR_RETURN(const std::string bytes,
+                       page == 0 ? pages.FirstPage() : pages.Read(page, 1));
+      if (!take(bytes)) break;
+    }
+    return merged.lsn;
+  };
+}
+
+absl::Status CheckIsWholeDatabase(const std::string& path) {
+  MergeFile db;
+  RETURN_IF_ERROR(db.Open(path, SQLITE_OPEN_READONLY));
+  // Most databases have no map, and a damaged one is copied as it is.
+  const size_t shards = db.ReadMap().value_or(shard::ShardMap()).shards.size();
+  if (shards == 1) return absl::OkStatus();
+  return absl::FailedPreconditionError(Text("this volume is only one of the database's ", shards,
+                                            " shards: a copy of one moment needs a running writer "
+                                            "of each, which --endpoints must all name"));
+}
+
+}  // namespace sextant::backup

@@ -1,0 +1,134 @@
+// See shard_access.h.
+#include "cli/command/shard_access.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "cli/cluster/programs.h"
+#include "cli/command/named_databases.h"
+#include "cli/shard/split.h"
+#include "client/admin/status_client.h"
+#include "common/base/features.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/shard/shard_name.h"
+
+namespace sextant::cli {
+namespace {
+
+using DatabaseList = std::vector<client::DatabaseEntry>;
+
+absl::StatusOr<DatabaseList> ListAtEndpoints(const std::vector<std::string>& endpoints) {
+  DatabaseList list;
+  const auto answers = admin::AskEach(endpoints, rpc::BriefComputeQuery(absl::Seconds(5)));
+  for (const admin::ComputeNodeAnswer& answer : answers) {
+    if (!answer.status.ok()) continue;
+    const std::string& name = answer.status->database();
+    list.push_back(
+        {name.empty() ? kMainDatabase : name, VolumeId(answer.status->volume()), {answer.address}});
+  }
+  if (list.empty()) return answers.front().status.status();
+  return list;
+}
+
+// Empty: the command is about a named database, which has no shards.
+absl::StatusOr<DatabaseList> ListShardVolumes(const GlobalOptions& options) {
+  DatabaseList list;
+  if (!options.endpoints.empty()) {
+    ASSIGN_OR_RETURN(list, ListAtEndpoints(options.endpoints));
+  } else {
+    ASSIGN_OR_RETURN(const ClusterState state, LoadRunningCluster(options));
+    if (state.database.has_value() && !shard::IsShardName(state.database->name)) return list;
+    ASSIGN_OR_RETURN(list, ListDatabases(ClusterFolder(options.dir, state)));
+  }
+  std::erase_if(list, [](const client::DatabaseEntry& entry) {
+    return shard::DatabaseOfClients(entry.name) != kMainDatabase;
+  });
+  return list;
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<ShardedDatabase>> OpenShards(const GlobalOptions& options) {
+  RETURN_IF_ERROR(CheckMode(options, "log"));
+  ASSIGN_OR_RETURN(const DatabaseList list, ListShardVolumes(options));
+  if (list.empty()) return absl::FailedPreconditionError("only the database main can have shards");
+  // A split adds to the folder's list.
+  const auto find = [options](uint64_t volume) -> absl::StatusOr<std::vector<std::string>> {
+    ASSIGN_OR_RETURN(const DatabaseList now, ListShardVolumes(options));
+    std::vector<std::string> nodes = client::NodesOfVolume(now, VolumeId(volume));
+    if (!nodes.empty()) return nodes;
+    return absl::FailedPreconditionError(
+        Text("no compute node is known for ",
+             volume == 0 ? "shard 0" : "volume " + FormatVolumeId(VolumeId(volume)),
+             ": --endpoints must name one of every shard"));
+  };
+  auto database = std::make_unique<ShardedDatabase>(find);
+  RETURN_IF_ERROR(database->LoadMap());
+  return database;
+}
+
+absl::StatusOr<std::unique_ptr<ShardedDatabase>> OpenIfSharded(const GlobalOptions& options) {
+  // The command itself reports a cluster that cannot be reached.
+  const DatabaseList list = ListShardVolumes(options).value_or(DatabaseList());
+  if (std::ranges::none_of(list, shard::IsShardName, &client::DatabaseEntry::name)) return nullptr;
+  ASSIGN_OR_RETURN(std::unique_ptr<ShardedDatabase> database, OpenShards(options));
+  if (database->map().shards.size() == 1) return nullptr;
+  return database;
+}
+
+// With all write locks, no shard is prepared, so no commit that names the volume is undecided.
+absl::Status CheckIsNoShard(ShardedDatabase* database, VolumeId volume) {
+  RETURN_IF_ERROR(database->LockAll());
+  database->Unlock();
+  if (std::ranges::count(database->map().shards, volume.value(), &shard::ShardInfo::volume) == 0) {
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(
+      "that volume is a shard of main, and has a part of its rows");
+}
+
+absl::StatusOr<ClusterState> AddShardVolume(const LocalCluster& cluster, ShardedDatabase* database,
+                                            size_t number, absl::Time deadline) {
+  ASSIGN_OR_RETURN(const FeatureSet features, RecordedFeatures(cluster.state()));
+  if (!features.contains(feature::kShards)) {
+    return absl::FailedPreconditionError(
+        "the cluster's programs have no shards: run `sextant cluster upgrade` first");
+  }
+  if (number >= shard::kMaxShards) {
+    return absl::FailedPreconditionError(
+        Text("a database has at most ", shard::kMaxShards, " shards"));
+  }
+  const std::string name = shard::NameOfShard(number);
+  const std::string dir = DatabasePath(cluster.dir(), name);
+  if (const absl::StatusOr<ClusterState> leftover = LoadState(dir); leftover.ok()) {
+    RETURN_IF_ERROR(CheckIsNoShard(database, leftover->volume()));
+    RETURN_IF_ERROR(DropDatabase(cluster, name, /*is_forced=*/false));
+  }
+  ClusterSettings settings = cluster.state().settings;
+  settings.protection_groups = 1;
+  RETURN_IF_ERROR(CreateDatabase(cluster, name, settings, deadline));
+  return LoadState(dir);
+}
+
+absl::Status EnsureShards(const LocalCluster& cluster, size_t count, absl::Time deadline) {
+  ASSIGN_OR_RETURN(const auto database, OpenShards({.dir = cluster.dir()}));
+  const size_t has = database->map().shards.size();
+  if (has == count) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const int64_t objects,
+                   database->IntegerOn(0, "SELECT count(*) FROM main.sqlite_schema"));
+  if (objects > 0) {
+    return absl::FailedPreconditionError(
+        Text("--shards needs an empty database, and this one has tables on ", has,
+             has == 1 ? " shard" : " shards", ": `sextant shard split` adds one"));
+  }
+  std::vector<uint64_t> volumes;
+  for (size_t number = 1; number < count; ++number) {
+    ASSIGN_OR_RETURN(const ClusterState added,
+                     AddShardVolume(cluster, database.get(), number, deadline));
+    volumes.push_back(added.volume().value());
+  }
+  return SpreadEmpty(database.get(), volumes);
+}
+
+}  // namespace sextant::cli

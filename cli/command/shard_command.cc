@@ -1,0 +1,219 @@
+// `sextant shard list`, `split` and `sweep`.
+#include <iostream>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <optional>
+
+#include "absl/strings/str_format.h"
+#include "absl/time/clock.h"
+#include "cli/command/compute_nodes.h"
+#include "cli/command/downgrade_check.h"
+#include "cli/command/named_databases.h"
+#include "cli/command/shard_access.h"
+#include "cli/shard/split.h"
+#include "cli/sql/progress_meter.h"
+#include "client/session.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/rpc/status_wire.h"
+#include "common/shard/shard_name.h"
+#include "common/shard/slot.h"
+#include "common/shard/split_plan.h"
+
+namespace sextant::cli {
+namespace {
+
+struct ShardFlags {
+  std::optional<uint32_t> source;
+  std::optional<std::string> key;
+};
+
+// What could not be observed is null.
+nlohmann::ordered_json ShardJson(ShardedDatabase* database, shard::ShardNumber number) {
+  const shard::ShardInfo& info = database->map().shards[number];
+  nlohmann::ordered_json json = {{"shard", number},
+                                 {"database", shard::NameOfShard(number)},
+                                 {"volume", FormatVolumeId(VolumeId(info.volume))},
+                                 {"slots", shard::SlotsText(info.slots)},
+                                 {"slot_count", shard::CountSlots(info.slots)},
+                                 {"swept", info.is_swept},
+                                 {"writer", nullptr},
+                                 {"commits", nullptr},
+                                 {"bytes", nullptr}};
+  const absl::StatusOr<std::vector<std::string>> nodes = database->NodesOf(number);
+  if (!nodes.ok()) return json;
+  const absl::StatusOr<WriterAnswer> writer = AskWriter({.endpoints = *nodes});
+  if (!writer.ok() || !rpc::IsOpen(writer->status)) return json;
+  json["writer"] = writer->status.node();
+  json["commits"] = writer->status.commits();
+  const absl::StatusOr<int64_t> bytes =
+      database->IntegerOn(number,
+                          "SELECT (page_count - freelist_count) * page_size "
+                          "FROM pragma_page_count, pragma_freelist_count, pragma_page_size");
+  if (bytes.ok()) json["bytes"] = *bytes;
+  return json;
+}
+
+void PrintShard(const nlohmann::ordered_json& shard) {
+  const bool has_writer = !shard["writer"].is_null();
+  std::cout << absl::StrFormat(
+      "%-5d  %-9s  %-9s  %9s  %10s  %5.1f %%  %s%s\n", shard["shard"].get<int>(),
+      shard["database"].get<std::string>(),
+      has_writer ? shard["writer"].get<std::string>() : "none",
+      shard["bytes"].is_null() ? "-" : DecimalSize(shard["bytes"].get<uint64_t>()),
+      has_writer ? Text(shard["commits"].get<uint64_t>()) : "-",
+      shard["slot_count"].get<double>() / 655.36, shard["slots"].get<std::string>(),
+      shard["swept"].get<bool>() ? "" : "  not swept: run `sextant shard sweep`");
+}
+
+absl::Status ListShards(const GlobalOptions& options, const ShardFlags& /*flags*/) {
+  ASSIGN_OR_RETURN(const auto database, OpenShards(options));
+  auto shards = nlohmann::ordered_json::array();
+  for (shard::ShardNumber number = 0; number < database->map().shards.size(); ++number) {
+    shards.push_back(ShardJson(database.get(), number));
+  }
+  if (options.json()) {
+    PrintJson({{"shards", std::move(shards)}, {"keys", database->map().keys}});
+    return absl::OkStatus();
+  }
+  std::cout << "shard  database   writer          size     commits    share  slots\n";
+  for (const nlohmann::ordered_json& shard : shards) PrintShard(shard);
+  for (const auto& [table, key] : database->map().keys) {
+    std::cout << table << " is sharded by " << key << "\n";
+  }
+  return absl::OkStatus();
+}
+
+// Everything that can refuse a split, before a volume is made for it.
+absl::StatusOr<Split> PlanSplit(const LocalCluster& cluster, ShardedDatabase* database,
+                                const ShardFlags& flags) {
+  const shard::ShardMap& map = database->map();
+  Split split{.source = flags.source.value_or(0)};
+  if (flags.key.has_value()) {
+    split.slot = shard::SlotOf(*flags.key);
+    if (!split.slot.has_value()) return absl::InvalidArgumentError("--key cannot be a shard key");
+    if (!flags.source.has_value()) split.source = map.OwnerOf(*split.slot);
+  } else if (!flags.source.has_value()) {
+    return absl::InvalidArgumentError("name the shard to split, or give --key");
+  }
+  RETURN_IF_ERROR(shard::SplitMap(map, split.source, 0, split.slot).status());
+  if (map.keys.empty()) {
+    return absl::FailedPreconditionError(
+        "no table has a shard key: name one with PRAGMA shard_key('TABLE.COLUMN')");
+  }
+  ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriter({.dir = cluster.dir()}));
+  ASSIGN_OR_RETURN(const std::string archive, ArchiveTargetAt(writer.address));
+  if (!archive.empty()) {
+    return absl::FailedPreconditionError(
+        "the continuous archive does not work with shards: run `sextant backup stop`, and take "
+        "backups with `sextant backup run`");
+  }
+  ASSIGN_OR_RETURN(split.schema_version, database->IntegerOn(0, "PRAGMA main.schema_version"));
+  const absl::Status checked =
+      client::Client({writer.address}).NewSession()->Execute("PRAGMA shard_check").status();
+  if (absl::IsInvalidArgument(checked)) return absl::FailedPreconditionError(checked.message());
+  RETURN_IF_ERROR(checked);
+  return split;
+}
+
+absl::StatusOr<absl::Duration> RunSplit(const LocalCluster& cluster, ShardedDatabase* database,
+                                        Split split) {
+  const size_t number = database->map().shards.size();
+  ASSIGN_OR_RETURN(const ClusterState added,
+                   AddShardVolume(cluster, database, number, absl::Now() + absl::Minutes(1)));
+  split.volume = added.volume().value();
+  split.nodes = added.ComputeAddresses();
+  std::optional<ProgressMeter> meter;
+  split.begin_step = [&meter](const std::string& step) {
+    meter.reset();
+    std::cerr << step << "\n";
+    return meter.emplace(0).ForBytes();
+  };
+  const absl::StatusOr<absl::Duration> pause = SplitShard(database, split);
+  if (pause.ok()) return pause;
+  // If the volume stays, the next split removes it.
+  if (CheckIsNoShard(database, added.volume()).ok()) {
+    DropDatabase(cluster, shard::NameOfShard(number), /*is_forced=*/false).IgnoreError();
+    return absl::Status(absl::IsDeadlineExceeded(pause.status()) ? absl::StatusCode::kUnavailable
+                                                                 : pause.status().code(),
+                        Text("the shard was not split: ", pause.status().message()));
+  }
+  return absl::DeadlineExceededError(
+      Text(pause.status().message(), ". `sextant shard list` shows whether the shard was split"));
+}
+
+absl::StatusOr<int64_t> RunSweep(ShardedDatabase* database) {
+  if (!database->map().is_swept()) std::cerr << "deleting the rows of other shards\n";
+  const absl::StatusOr<int64_t> rows = Sweep(database);
+  if (rows.ok()) return rows;
+  return absl::UnavailableError(Text("the split is in effect, but its sweep has stopped (",
+                                     rows.status().message(), "): run `sextant shard sweep`"));
+}
+
+absl::Status SplitVerb(const GlobalOptions& options, const ShardFlags& flags) {
+  ASSIGN_OR_RETURN(const LocalCluster cluster, LockRunningCluster(options.dir));
+  ASSIGN_OR_RETURN(const auto database, OpenShards({.dir = cluster.dir()}));
+  RETURN_IF_ERROR(RunSweep(database.get()).status());
+  ASSIGN_OR_RETURN(const Split split, PlanSplit(cluster, database.get(), flags));
+  ASSIGN_OR_RETURN(const absl::Duration pause, RunSplit(cluster, database.get(), split));
+  ASSIGN_OR_RETURN(const int64_t rows, RunSweep(database.get()));
+  const size_t added = database->map().shards.size() - 1;
+  const std::string slots = shard::SlotsText(database->map().shards[added].slots);
+  if (options.json()) {
+    PrintJson({{"source", split.source},
+               {"shard", added},
+               {"slots", slots},
+               {"pause_ms", absl::ToDoubleMilliseconds(pause)},
+               {"swept_rows", rows}});
+  } else {
+    std::cout << "shard " << added << " has taken slots " << slots << " from shard " << split.source
+              << "; writes paused for " << absl::ToInt64Milliseconds(pause) << " ms\n";
+  }
+  return absl::OkStatus();
+}
+
+// With the cluster's lock, so that no split begins meanwhile.
+absl::Status SweepVerb(const GlobalOptions& options, const ShardFlags& /*flags*/) {
+  ASSIGN_OR_RETURN(const LocalCluster cluster, LockRunningCluster(options.dir));
+  ASSIGN_OR_RETURN(const auto database, OpenShards({.dir = cluster.dir()}));
+  ASSIGN_OR_RETURN(const int64_t rows, RunSweep(database.get()));
+  if (options.json()) {
+    PrintJson({{"swept_rows", rows}});
+  } else {
+    std::cout << "all shards are swept; " << rows << " rows were deleted\n";
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+void AddShardCommands(CLI::App* app, Cli* cli) {
+  CLI::App* const noun = app->add_subcommand("shard", "Lists and splits the shards of main.");
+  noun->require_subcommand(1);
+  const auto flags = std::make_shared<ShardFlags>();
+  using Verb = absl::Status (*)(const GlobalOptions&, const ShardFlags&);
+  const auto add = [&](const char* name, const char* help, Reach reach, Verb run) {
+    CLI::App* const verb = noun->add_subcommand(name, help);
+    AddGlobalOptions(verb, &cli->options, reach, Scope::kCluster);
+    verb->callback([cli, flags, run] {
+      cli->run = [cli, flags, run] {
+        const absl::Status status = run(cli->options, *flags);
+        return status.ok() ? static_cast<int>(kExitOk) : Fail(status);
+      };
+    });
+    return verb;
+  };
+  add("list", "Lists the shards with their writers, sizes and slots, and the shard keys.",
+      Reach::kAnyCluster, ListShards);
+  CLI::App* const split =
+      add("split", "Moves half of a shard's slots to a new shard, while the database serves.",
+          Reach::kLocalOnly, SplitVerb);
+  split->add_option("shard", flags->source, "Number of the shard.");
+  split->add_option("--key", flags->key, "Moves only the slot of this key.")->type_name("VALUE");
+  AddAccessOptions(split, &cli->options);
+  AddAccessOptions(add("sweep", "Finishes an interrupted split: deletes the rows that have moved.",
+                       Reach::kLocalOnly, SweepVerb),
+                   &cli->options);
+}
+
+}  // namespace sextant::cli

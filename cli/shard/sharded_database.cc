@@ -1,0 +1,149 @@
+// See sharded_database.h.
+#include "cli/shard/sharded_database.h"
+
+#include <utility>
+
+#include "backup/shards/merge.h"
+#include "client/volume.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+
+namespace sextant::cli {
+namespace {
+
+absl::Status ShardFailure(const sql::Error& error) {
+  if (error.outcome == sql::Outcome::kUnknown) return absl::DeadlineExceededError(error.message);
+  const bool is_late = error.code == absl::StatusCode::kDeadlineExceeded;
+  return {is_late ? absl::StatusCode::kUnavailable : error.code, error.message};
+}
+
+absl::StatusOr<int64_t> OnlyInteger(const absl::StatusOr<sql::StatementResult>& result) {
+  RETURN_IF_ERROR(result.status());
+  const bool has_one = !result->rows.empty() && std::holds_alternative<int64_t>(result->rows[0][0]);
+  if (!has_one) return absl::InternalError("a shard has answered without the expected number");
+  return std::get<int64_t>(result->rows[0][0]);
+}
+
+}  // namespace
+
+std::vector<sql::Statement> StatementsOf(const std::vector<std::string>& texts) {
+  std::vector<sql::Statement> statements;
+  statements.reserve(texts.size());
+  for (const std::string& text : texts) statements.push_back({.sql = text});
+  return statements;
+}
+
+ShardedDatabase::ShardedDatabase(client::ShardDirectory::FindNodes find_nodes)
+    : find_nodes_(std::move(find_nodes)),
+      directory_(client::ShardDirectory::OverNetwork(find_nodes_)) {
+  shards_.BeginRequest(request_);
+}
+
+absl::StatusOr<std::vector<std::string>> ShardedDatabase::NodesOf(shard::ShardNumber shard) const {
+  return find_nodes_(map_.shards[shard].volume);
+}
+
+absl::StatusOr<sql::StatementResult> ShardedDatabase::Run(shard::Scope scope,
+                                                          shard::ShardNumber shard,
+                                                          std::vector<sql::Statement> statements) {
+  shard::Reply reply = std::move(shards_.Run(scope, {{shard, std::move(statements)}})[0]);
+  if (reply.error.has_value()) return ShardFailure(*reply.error);
+  return std::move(reply.results.back());
+}
+
+absl::StatusOr<sql::StatementResult> ShardedDatabase::RunOn(
+    shard::ShardNumber shard, std::vector<sql::Statement> statements) {
+  return Run(shard::Scope::kAlone, shard, std::move(statements));
+}
+
+absl::StatusOr<int64_t> ShardedDatabase::IntegerOn(shard::ShardNumber shard, std::string query) {
+  return OnlyInteger(RunOn(shard, {{.sql = std::move(query)}}));
+}
+
+absl::StatusOr<int64_t> ShardedDatabase::LockedInteger(std::string query) {
+  return OnlyInteger(Run(shard::Scope::kTransaction, 0, {{.sql = std::move(query)}}));
+}
+
+absl::StatusOr<shard::ShardMap> ShardedDatabase::ReadMap(shard::Scope scope) {
+  ASSIGN_OR_RETURN(const int64_t tables, OnlyInteger(Run(scope, 0, {{.sql = shard::kHasMap}})));
+  shard::ShardMap map;
+  if (tables > 0) {
+    ASSIGN_OR_RETURN(const sql::StatementResult stored,
+                     Run(scope, 0, {{.sql = shard::kSelectMap}}));
+    ASSIGN_OR_RETURN(map, shard::ParseMap(stored.rows));
+  }
+  // A restored database has the map of another volume.
+  if (map.shards.size() == 1) map.shards[0].volume = first_volume_;
+  return map;
+}
+
+absl::Status ShardedDatabase::LoadMap() {
+  ASSIGN_OR_RETURN(const std::vector<std::string> nodes, find_nodes_(0));
+  ASSIGN_OR_RETURN(const client::VolumeFacts facts, client::Volume(nodes).Facts());
+  first_volume_ = facts.volume;
+  ASSIGN_OR_RETURN(map_, ReadMap(shard::Scope::kAlone));
+  shards_.UseMap(map_);
+  return absl::OkStatus();
+}
+
+absl::Status ShardedDatabase::RunOnAll(size_t shards,
+                                       const std::vector<sql::Statement>& statements) {
+  std::vector<shard::Call> calls;
+  for (shard::ShardNumber shard = 0; shard < shards; ++shard) calls.push_back({shard, statements});
+  for (const shard::Reply& reply : shards_.Run(shard::Scope::kTransaction, std::move(calls))) {
+    if (!reply.error.has_value()) continue;
+    Unlock();
+    return ShardFailure(*reply.error);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ShardedDatabase::LockAll() {
+  RETURN_IF_ERROR(RunOnAll(map_.shards.size(), {{.sql = shard::kHasMap}}));
+  absl::StatusOr<shard::ShardMap> map = ReadMap(shard::Scope::kTransaction);
+  if (map.ok() && map->shards.size() != map_.shards.size()) {
+    map = absl::AbortedError("a shard was split just now: repeat the command");
+  }
+  if (!map.ok()) Unlock();
+  ASSIGN_OR_RETURN(map_, std::move(map));
+  return absl::OkStatus();
+}
+
+absl::Status ShardedDatabase::CommitMap(const shard::ShardMap& map) {
+  shards_.UseMap(map);
+  absl::Status status = RunOnAll(map.shards.size(), StatementsOf(shard::StoreMapSql(map)));
+  if (status.ok()) {
+    if (const std::optional<sql::Error> error = shards_.Commit()) status = ShardFailure(*error);
+  }
+  if (status.ok()) map_ = map;
+  shards_.UseMap(map_);
+  return status;
+}
+
+absl::StatusOr<backup::CopiedDatabase> ShardedDatabase::Export(const file::AtomicFile& file,
+                                                               const backup::Progress& progress) {
+  // A hold of each shard's own lasts as long as the export, also through a failover.
+  std::vector<std::unique_ptr<client::Volume>> volumes;
+  for (shard::ShardNumber shard = 0; shard < map_.shards.size(); ++shard) {
+    ASSIGN_OR_RETURN(const std::vector<std::string> nodes, NodesOf(shard));
+    volumes.push_back(std::make_unique<client::Volume>(nodes));
+  }
+  ASSIGN_OR_RETURN(const std::vector<Lsn> cut, shards_.TakeCut());
+  std::vector<std::unique_ptr<client::ReadPoint>> holds;
+  std::vector<backup::PageSource> sources;
+  for (size_t i = 0; i < volumes.size(); ++i) {
+    const client::Moment moment{.lsn = cut[i].value()};
+    ASSIGN_OR_RETURN(holds.emplace_back(), volumes[i]->Hold(moment));
+    sources.emplace_back(
+        [&volume = *volumes[i], moment](const backup::TakePage& take) -> absl::StatusOr<Lsn> {
+          ASSIGN_OR_RETURN(
+              const uint64_t lsn,
+              volume.Scan(moment, [&take](uint64_t, std::string_view page) { return take(page); }));
+          return Lsn(lsn);
+        });
+  }
+  shards_.EndCut();
+  return backup::MergeShards(sources, file, progress);
+}
+
+}  // namespace sextant::cli

@@ -1,0 +1,63 @@
+// ShardedDatabase is how commands reach the single shards of a database, past its routers.
+//
+// Thread-safety: one thread at a time.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "backup/files/database_scan.h"
+#include "client/shards/cluster_shards.h"
+#include "common/file/atomic_file.h"
+#include "common/shard/shard_map.h"
+
+namespace sextant::cli {
+
+class ShardedDatabase {
+ public:
+  explicit ShardedDatabase(client::ShardDirectory::FindNodes find_nodes);
+
+  // Reads the map from shard 0, and uses it from then on.
+  absl::Status LoadMap();
+  // Shard 0 has the id of its volume, also where the stored map has 0.
+  const shard::ShardMap& map() const { return map_; }
+  absl::StatusOr<std::vector<std::string>> NodesOf(shard::ShardNumber shard) const;
+
+  // In a transaction of their own on that shard. Returns the result of the last one.
+  absl::StatusOr<sql::StatementResult> RunOn(shard::ShardNumber shard,
+                                             std::vector<sql::Statement> statements);
+  absl::StatusOr<int64_t> IntegerOn(shard::ShardNumber shard, std::string query);
+
+  // Begins a transaction with the write locks of all shards, and reads the map again. No shard is
+  // prepared then. ABORTED: the map has other shards now.
+  absl::Status LockAll();
+  // Of a query within that transaction, on shard 0.
+  absl::StatusOr<int64_t> LockedInteger(std::string query);
+  // Ends it by storing `map` on all its shards. DEADLINE_EXCEEDED: the outcome is unknown.
+  absl::Status CommitMap(const shard::ShardMap& map);
+  void Unlock() { shards_.Rollback(); }
+
+  // All rows as of one cut, into the empty `file` (backup/shards/merge.h).
+  absl::StatusOr<backup::CopiedDatabase> Export(const file::AtomicFile& file,
+                                                const backup::Progress& progress);
+
+ private:
+  absl::StatusOr<sql::StatementResult> Run(shard::Scope scope, shard::ShardNumber shard,
+                                           std::vector<sql::Statement> statements);
+  absl::Status RunOnAll(size_t shards, const std::vector<sql::Statement>& statements);
+  absl::StatusOr<shard::ShardMap> ReadMap(shard::Scope scope);
+
+  const client::ShardDirectory::FindNodes find_nodes_;
+  client::ShardDirectory directory_;
+  client::ClusterShards shards_{&directory_};
+  const sql::Request request_{.timeout = absl::Seconds(60),
+                              .max_execution_time = absl::ZeroDuration()};
+  uint64_t first_volume_ = 0;
+  shard::ShardMap map_;
+};
+
+std::vector<sql::Statement> StatementsOf(const std::vector<std::string>& texts);
+
+}  // namespace sextant::cli

@@ -1,0 +1,134 @@
+// See split.h.
+#include "cli/shard/split.h"
+
+#include <utility>
+
+#include "absl/cleanup/cleanup.h"
+#include "absl/strings/str_join.h"
+#include "absl/time/clock.h"
+#include "backup/shards/volume_copy.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/schema/sql_reader.h"
+#include "common/shard/guard.h"
+#include "common/shard/slot.h"
+#include "common/shard/split_plan.h"
+
+namespace sextant::cli {
+namespace {
+
+// The pause begins when so few pages have changed in a round, or when the rounds stop shrinking.
+constexpr size_t kFewPages = 32;
+constexpr int kSweepRows = 1000;  // that one commit looks at
+
+absl::Status CatchUpClosely(backup::VolumeCopy* copy) {
+  for (size_t before = SIZE_MAX;;) {
+    ASSIGN_OR_RETURN(const size_t pages, copy->CatchUp());
+    if (pages <= kFewPages || pages >= before) return absl::OkStatus();
+    before = pages;
+  }
+}
+
+absl::Status Switch(ShardedDatabase* database, const Split& split, backup::VolumeCopy* copy) {
+  RETURN_IF_ERROR(database->LockAll());
+  const absl::Cleanup unlock = [database] { database->Unlock(); };
+  ASSIGN_OR_RETURN(const int64_t version, database->LockedInteger("PRAGMA main.schema_version"));
+  if (version != split.schema_version) {
+    return absl::AbortedError("the schema has changed during the copy: repeat the command");
+  }
+  ASSIGN_OR_RETURN(const shard::ShardMap map,
+                   shard::SplitMap(database->map(), split.source, split.volume, split.slot));
+  const absl::Status finished = copy->Finish();
+  if (absl::IsDeadlineExceeded(finished)) return absl::UnavailableError(finished.message());
+  RETURN_IF_ERROR(finished);
+  return database->CommitMap(map);
+}
+
+// Walks along the primary key, so that each commit is short whatever share of the rows it deletes.
+absl::StatusOr<int64_t> SweepTable(ShardedDatabase* database, shard::ShardNumber shard,
+                                   const std::string& table, const std::string& key) {
+  ASSIGN_OR_RETURN(
+      const sql::StatementResult primary,
+      database->RunOn(
+          shard,
+          {{"SELECT name FROM pragma_table_info(?, 'main') WHERE pk > 0 ORDER BY pk", {table}}}));
+  std::vector<std::string> names;
+  for (const sql::Row& row : primary.rows)
+    names.push_back(schema::Quoted(sql::ToText(row[0]), '"'));
+  const std::string columns = absl::StrJoin(names, ", ");
+  const std::string marks = absl::StrJoin(std::vector<std::string>(names.size(), "?"), ", ");
+  const std::string from = Text(" FROM main.", schema::Quoted(table, '"'), " WHERE ");
+  const shard::Slots& slots = database->map().shards[shard].slots;
+  int64_t deleted = 0;
+  for (sql::Row after;;) {
+    const std::string above = after.empty() ? "1" : Text("(", columns, ") > (", marks, ")");
+    ASSIGN_OR_RETURN(sql::StatementResult end,
+                     database->RunOn(shard, {{Text("SELECT ", columns, from, above, " ORDER BY ",
+                                                   columns, " LIMIT 1 OFFSET ", kSweepRows - 1),
+                                              after}}));
+    const bool is_last = end.rows.empty();
+    sql::Statement removal{
+        Text("DELETE", from, above, is_last ? "" : Text(" AND (", columns, ") <= (", marks, ")"),
+             " AND NOT sextant_shard_owns(", schema::Quoted(key, '"'), ", '",
+             shard::SlotsText(slots), "')"),
+        after};
+    if (!is_last) after = std::move(end.rows[0]);
+    if (!is_last) removal.parameters.insert(removal.parameters.end(), after.begin(), after.end());
+    shard::Orders{.mode = shard::Orders::kSweep}.AttachTo(&removal);
+    ASSIGN_OR_RETURN(const sql::StatementResult result, database->RunOn(shard, {removal}));
+    deleted += result.changes;
+    if (is_last) return deleted;
+  }
+}
+
+}  // namespace
+
+absl::Status SpreadEmpty(ShardedDatabase* database, const std::vector<uint64_t>& volumes) {
+  std::vector<uint64_t> all = {database->map().shards[0].volume};
+  all.insert(all.end(), volumes.begin(), volumes.end());
+  RETURN_IF_ERROR(database->LockAll());
+  const absl::Cleanup unlock = [database] { database->Unlock(); };
+  ASSIGN_OR_RETURN(const int64_t objects,
+                   database->LockedInteger("SELECT count(*) FROM main.sqlite_schema"));
+  if (objects == 0) return database->CommitMap(shard::EvenMap(all));
+  return absl::FailedPreconditionError(
+      "the database is not empty: name its shard keys, and run `sextant shard split`");
+}
+
+absl::StatusOr<absl::Duration> SplitShard(ShardedDatabase* database, const Split& split) {
+  ASSIGN_OR_RETURN(const std::vector<std::string> source, database->NodesOf(split.source));
+  backup::VolumeCopy copy(source, split.nodes);
+  const absl::Status copied = [&]() -> absl::Status {
+    RETURN_IF_ERROR(copy.Begin(split.begin_step("copying the pages")));
+    RETURN_IF_ERROR(copy.CatchUp().status());
+    RETURN_IF_ERROR(copy.Verify(split.begin_step("comparing checksums")));
+    split.begin_step("catching up");
+    return CatchUpClosely(&copy);
+  }();
+  // The outcome of an append to the copy does not matter.
+  if (absl::IsDeadlineExceeded(copied)) return absl::UnavailableError(copied.message());
+  RETURN_IF_ERROR(copied);
+  const absl::Time begin = absl::Now();
+  RETURN_IF_ERROR(Switch(database, split, &copy));
+  return absl::Now() - begin;
+}
+
+absl::StatusOr<int64_t> Sweep(ShardedDatabase* database) {
+  if (database->map().is_swept()) return 0;
+  int64_t deleted = 0;
+  for (shard::ShardNumber shard = 0; shard < database->map().shards.size(); ++shard) {
+    if (database->map().shards[shard].is_swept) continue;
+    for (const auto& [table, key] : database->map().keys) {
+      ASSIGN_OR_RETURN(const int64_t rows, SweepTable(database, shard, table, key));
+      deleted += rows;
+    }
+  }
+  RETURN_IF_ERROR(database->LockAll());
+  shard::ShardMap map = database->map();
+  ++map.version;
+  for (shard::ShardInfo& shard : map.shards) shard.is_swept = true;
+  RETURN_IF_ERROR(database->CommitMap(map));
+  return deleted;
+}
+
+}  // namespace sextant::cli

@@ -1,0 +1,39 @@
+// Spreads a database over more shards while it serves (docs/guides/shards.md).
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "cli/shard/sharded_database.h"
+
+namespace sextant::cli {
+
+// Gives an empty database one shard on its own volume, and one on each of these empty ones. After a
+// failure it can be repeated. FAILED_PRECONDITION: the database is not empty.
+absl::Status SpreadEmpty(ShardedDatabase* database, const std::vector<uint64_t>& volumes);
+
+struct Split {
+  shard::ShardNumber source = 0;
+  std::optional<shard::Slot> slot;  // that moves; unset: the upper half
+  // The empty volume of the new shard, and its compute nodes.
+  uint64_t volume = 0;
+  std::vector<std::string> nodes;
+  int64_t schema_version = 0;  // when the schema was found to allow shards
+  // Told of each step that begins, and returns who is told of its bytes.
+  std::function<backup::Progress(const std::string& step)> begin_step;
+};
+
+// Copies the source, and makes the copy a shard. Returns how long writes were paused. Nothing has
+// changed after an error, unless that is DEADLINE_EXCEEDED.
+absl::StatusOr<absl::Duration> SplitShard(ShardedDatabase* database, const Split& split);
+
+// Deletes the rows that shards still have of others, and returns their number. It can be repeated.
+absl::StatusOr<int64_t> Sweep(ShardedDatabase* database);
+
+}  // namespace sextant::cli

@@ -1,0 +1,141 @@
+#!/usr/bin/env python3
+"""Creates, splits, backs up and restores a sharded database, as an operator does.
+
+    shard_operations_test.py BIN      the folder of the programs
+"""
+
+import contextlib
+import sqlite3
+import threading
+import unittest
+from pathlib import Path
+from typing import Any, Iterator
+
+from cluster_testing import PROGRAMS, SMALL, ClusterTest, mariadb, run
+
+ACCOUNTS = 3000
+SCHEMA = """
+    CREATE TABLE account(id INTEGER PRIMARY KEY, balance INT NOT NULL, twice AS (2 * balance));
+    CREATE TABLE closed(id INT NOT NULL, at INT NOT NULL, PRIMARY KEY(id, at)) WITHOUT ROWID;
+    CREATE TABLE currency(name TEXT PRIMARY KEY);
+    PRAGMA shard_key('account.id');
+    PRAGMA shard_key('closed.id');
+    CREATE TRIGGER closing AFTER DELETE ON account BEGIN INSERT INTO closed VALUES (old.id, 0); END;
+    INSERT INTO currency VALUES ('EUR');
+    INSERT INTO closed VALUES (-1, 1), (-1, 2), (-2, 1), (-3, 1);
+    INSERT INTO account(id, balance) VALUES """ + ",".join(f"({i}, 100)" for i in range(ACCOUNTS))
+TOTALS = ("SELECT count(*), sum(balance), (SELECT count(*) FROM closed), (SELECT count(*) FROM currency) "
+          "FROM account")
+WHOLE = (ACCOUNTS, 100 * ACCOUNTS, 4, 1)
+
+
+class ShardOperationsTest(ClusterTest):
+    def sql(self, text: str, *flags: str, **variables: str) -> str:
+        return self.sextant("sql", "-c", text, *flags, **variables)
+
+    def expect_whole(self, *flags: str, **variables: str) -> None:
+        self.assertEqual(self.sql(TOTALS, *flags, **variables), "|".join(map(str, WHOLE)) + "\n")
+
+    def expect_whole_file(self, path: Path) -> None:
+        with contextlib.closing(sqlite3.connect(path)) as file:
+            self.assertEqual(file.execute("PRAGMA integrity_check").fetchall(), [("ok",)])
+            self.assertEqual(file.execute(TOTALS).fetchone(), WHOLE)
+
+    def refused(self, reason: str, *arguments: str) -> None:
+        done = self.attempt(*arguments)
+        self.assertNotEqual(done.returncode, 0, arguments)
+        self.assertIn(reason, done.stderr)
+
+    def shards(self) -> Any:
+        return self.json("shard", "list")["shards"]
+
+    @contextlib.contextmanager
+    def transfers(self) -> Iterator[None]:
+        """Moves money to account 0 meanwhile. No transfer may fail, and each must count."""
+        errors: list[str] = []
+        done = threading.Event()
+        before = int(self.sql("SELECT balance FROM account WHERE id = 0"))
+
+        def transfer() -> None:
+            while not errors or not done.is_set():
+                first = 1 + len(errors) * 10 % (ACCOUNTS - 11)
+                errors.append(self.attempt("sql", "-c", "".join(
+                    f"BEGIN IMMEDIATE; UPDATE account SET balance = balance - 1 WHERE id = {first + i};"
+                    "UPDATE account SET balance = balance + 1 WHERE id = 0; COMMIT;" for i in range(10))).stderr)
+
+        thread = threading.Thread(target=transfer)
+        thread.start()
+        try:
+            yield
+        finally:
+            done.set()
+            thread.join()
+        self.assertEqual(set(errors), {""})
+        self.assertEqual(int(self.sql("SELECT balance FROM account WHERE id = 0")), before + 10 * len(errors))
+
+    def test_a_database_is_split_and_exported_while_money_moves(self) -> None:
+        self.sextant("cluster", "up", "--readers", "0", *SMALL)
+        self.refused("no table has a shard key", "shard", "split", "0")
+        self.sql(SCHEMA)
+        self.refused("--shards needs an empty database", "cluster", "up", "--shards", "2")
+        self.refused("there is no shard 1", "shard", "split", "1")
+        with self.transfers():
+            self.assertEqual(self.json("shard", "split", "0")["swept_rows"], ACCOUNTS + 4)
+            self.sextant("shard", "split", "1")
+            self.sextant("shard", "split", "--key", "0")
+            for i in range(3):
+                self.sextant("volume", "export", str(self.root / f"{i}.db"))
+        self.expect_whole()
+        self.assertEqual([shard["slot_count"] for shard in self.shards()][3:], [1])
+        self.assertEqual(sum(shard["slot_count"] for shard in self.shards()), 1 << 16)
+        for i in range(3):
+            self.expect_whole_file(self.root / f"{i}.db")
+        self.refused("has only one slot", "shard", "split", "3")
+
+    def test_shards_restart_fail_over_and_are_restored_as_one(self) -> None:
+        edge = self.json("cluster", "up", "--shards", "3", "--readers", "1", "--edge", *SMALL)["edge"]
+        self.sql(SCHEMA)
+        self.expect_whole("--database", "shard-2")
+        self.assertEqual(mariadb(edge["mysql"], "SELECT count(*) FROM account").stdout, f"{ACCOUNTS}\n")
+        self.assertIn("ERROR 1049", mariadb(edge["mysql"], "SELECT 1", database="shard-1").stderr)
+        self.sextant("cluster", "kill", "writer", "--database", "shard-1")
+        self.until(lambda: [shard["writer"] for shard in self.shards()], ["writer", "reader-1", "writer"])
+        self.expect_whole()
+        self.sextant("cluster", "down")
+        self.sextant("cluster", "up", "--shards", "3")
+        self.sextant("cluster", "upgrade")
+        self.expect_whole()
+
+        backups, file = str(self.root / "backups"), str(self.root / "part.db")
+        self.refused("is a shard of main", "database", "drop", "shard-1", "--yes")
+        self.refused("those of shards", "database", "create", "shard-7")
+        self.refused("do not work with shards", "backup", "start", "--to", backups)
+        self.refused("only one of the database's 3 shards", "volume", "export", file, "--from-storage")
+        self.refused("only one of the database's 3 shards", "volume", "export", file,
+                     "--endpoints", self.json("database", "list")["databases"][0]["endpoints"][0])
+        self.sextant("backup", "run", "--to", backups)
+        self.sextant("cluster", "down")
+        self.folder = self.root / "restored"
+        done = run(str(PROGRAMS / "sextant"), "backup", "restore", "--from", backups, "--dir", str(self.folder))
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.expect_whole()
+        self.sextant("shard", "split", "0")
+        self.expect_whole()
+
+    def test_shards_reach_each_other_by_certificates_or_by_a_login(self) -> None:
+        self.sextant("cluster", "up", "--shards", "2", "--readers", "0", *SMALL)
+        self.sql(SCHEMA)
+        login = "ann:" + self.json("user", "add", "ann", "--role", "admin")["password"]
+        (self.folder / "login").write_text(login)
+        self.until(lambda: self.attempt("sql", "-c", TOTALS, SEXTANT_LOGIN=login).stderr, "")
+        self.sextant("shard", "split", "1", SEXTANT_LOGIN=login)
+        self.expect_whole(SEXTANT_LOGIN=login)
+        self.refused("login", "sql", "--database", "shard-2", "-c", TOTALS)
+        self.sextant("cluster", "down")
+        (self.folder / "login").unlink()
+        self.sextant("cluster", "up", "--secure")
+        self.expect_whole()
+
+
+if __name__ == "__main__":
+    unittest.main()
