@@ -9,6 +9,7 @@
 #include "absl/time/clock.h"
 #include "cli/cluster/programs.h"
 #include "cli/command/cluster_edge.h"
+#include "cli/command/named_databases.h"
 #include "cli/command/terminal.h"
 #include "client/admin/status_client.h"
 #include "common/base/status.h"
@@ -87,6 +88,8 @@ absl::Status CheckPrograms(LocalCluster* cluster) {
 absl::Status StartAll(LocalCluster* cluster, const std::string& log_level, bool no_wait,
                       absl::Time deadline) {
   RETURN_IF_ERROR(CheckPrograms(cluster));
+  // Only an edge or shards need it, and they report its absence.
+  WriteDatabaseList(cluster->dir()).IgnoreError();
   const absl::Duration timeout = deadline - absl::Now();
   const Names storage =
       NamesOf(cluster->state(), [](const NodeState& node) { return !node.is_compute(); });
@@ -94,6 +97,9 @@ absl::Status StartAll(LocalCluster* cluster, const std::string& log_level, bool 
       NamesOf(cluster->state(), [](const NodeState& node) { return node.is_compute(); });
   RETURN_IF_ERROR(cluster->Start(storage, log_level, timeout).status());
   RETURN_IF_ERROR(cluster->Start(compute, log_level, timeout).status());
+  // Shard 0 may need another one to finish a commit. A failure is reported once main serves.
+  std::vector<NodeOutcome> started;
+  StartDatabases(cluster->dir(), log_level, /*no_wait=*/true, deadline, &started).IgnoreError();
   if (!no_wait) RETURN_IF_ERROR(WaitForComputeNodes(cluster, compute, deadline));
   if (!cluster->state().edge.has_value()) return absl::OkStatus();
   RETURN_IF_ERROR(cluster->Start({kEdgeName}, log_level, timeout).status());

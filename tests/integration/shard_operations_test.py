@@ -31,7 +31,7 @@ WHOLE = (ACCOUNTS, 100 * ACCOUNTS, 4, 1)
 
 class ShardOperationsTest(ClusterTest):
     def sql(self, text: str, *flags: str, **variables: str) -> str:
-        return self.sextant("sql", "-c", text, *flags, **variables)
+        return self.sextant("sql", "-e", text, *flags, **variables)
 
     def expect_whole(self, *flags: str, **variables: str) -> None:
         self.assertEqual(self.sql(TOTALS, *flags, **variables), "|".join(map(str, WHOLE)) + "\n")
@@ -59,7 +59,7 @@ class ShardOperationsTest(ClusterTest):
         def transfer() -> None:
             while not errors or not done.is_set():
                 first = 1 + len(errors) * 10 % (ACCOUNTS - 11)
-                errors.append(self.attempt("sql", "-c", "".join(
+                errors.append(self.attempt("sql", "-e", "".join(
                     f"BEGIN IMMEDIATE; UPDATE account SET balance = balance - 1 WHERE id = {first + i};"
                     "UPDATE account SET balance = balance + 1 WHERE id = 0; COMMIT;" for i in range(10))).stderr)
 
@@ -127,10 +127,10 @@ class ShardOperationsTest(ClusterTest):
         self.sql(SCHEMA)
         login = "ann:" + self.json("user", "add", "ann", "--role", "admin")["password"]
         (self.folder / "login").write_text(login)
-        self.until(lambda: self.attempt("sql", "-c", TOTALS, SEXTANT_LOGIN=login).stderr, "")
+        self.until(lambda: self.attempt("sql", "-e", TOTALS, SEXTANT_LOGIN=login).stderr, "")
         self.sextant("shard", "split", "1", SEXTANT_LOGIN=login)
         self.expect_whole(SEXTANT_LOGIN=login)
-        self.refused("login", "sql", "--database", "shard-2", "-c", TOTALS)
+        self.refused("login", "sql", "--database", "shard-2", "-e", TOTALS)
         self.sextant("cluster", "down")
         (self.folder / "login").unlink()
         self.sextant("cluster", "up", "--secure")
