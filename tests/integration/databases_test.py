@@ -29,10 +29,13 @@ def call(address: str, path: str, body: Any = None, login: str = "") -> tuple[in
 
 
 def libsql(address: str, prefix: str, login: str = "") -> Any:
-    """The value that WHO gives, or the status of a refusal."""
+    """The value that WHO gives, its error, or the status of a refusal."""
     status, text = call(address, prefix + "/v2/pipeline", {"requests": [{"type": "execute", "stmt": {"sql": WHO}}]},
                         login)
-    return json.loads(text)["results"][0]["response"]["result"]["rows"][0][0]["value"] if status == 200 else status
+    if status != 200:
+        return status
+    result = json.loads(text)["results"][0]
+    return result.get("error") or result["response"]["result"]["rows"][0][0]["value"]
 
 
 def planetscale(address: str, login: str, query: str) -> str:
@@ -42,7 +45,7 @@ def planetscale(address: str, login: str, query: str) -> str:
 
 class DatabasesTest(ClusterTest):
     def sql(self, database: str, text: str, **variables: str) -> str:
-        return self.sextant("sql", "--database", database, "-c", text, **variables)
+        return self.sextant("sql", "--database", database, "-e", text, **variables)
 
     def mark(self, database: str) -> None:
         self.sql(database, f"CREATE TABLE who(name TEXT); INSERT INTO who VALUES ('{database}')")
@@ -74,11 +77,11 @@ class DatabasesTest(ClusterTest):
         self.mark("main")
         shop = self.create("shop", "--preset", "mysql")["writer"]
         self.expect_all_answer("main", "shop")
-        self.assertEqual(self.sextant("sql", "-c", WHO), "main\n")
+        self.assertEqual(self.sextant("sql", "-e", WHO), "main\n")
         both = ",".join([self.listed()["main"]["endpoints"][0], shop["listen"]])
         self.assertEqual(self.sql("shop", WHO, SEXTANT_ENDPOINTS=both), "shop\n")
-        self.refused("serves shop", "sql", "--endpoints", shop["listen"], "--database", "main", "-c", WHO)
-        self.refused("has no database blog", "sql", "--database", "blog", "-c", WHO)
+        self.refused("serves shop", "sql", "--endpoints", shop["listen"], "--database", "main", "-e", WHO)
+        self.refused("has no database blog", "sql", "--database", "blog", "-e", WHO)
         self.refused("already has a database shop", "database", "create", "shop")
         self.refused("not a valid database name", "database", "create", "../shop")
         self.assertEqual([self.json("database", "show", "--database", name)["settings"]["foreign_keys"]
@@ -157,7 +160,7 @@ class DatabasesTest(ClusterTest):
             shutil.rmtree(self.folder / name)
         self.sextant("cluster", "start", "az2", "az3-a")
         for name in ("main", "shop", "blog"):
-            self.sextant("volume", "repair", "--lost", "az2-a,az2-b,az3-a", "--database", name)
+            self.sextant("volume", "repair", "--lost", "az1-a,az2-a,az2-b,az3-a", "--database", name)
         self.expect_all_answer("main", "shop", "blog")
 
         self.refused("confirm with --yes", "database", "drop", "shop")
@@ -195,7 +198,7 @@ class DatabasesTest(ClusterTest):
         self.sextant("cluster", "up", "--dir", str(original))
         address = self.json("cluster", "up")["edge"]["mysql"]
         self.sql("shop", "UPDATE who SET name = 'copy'")
-        self.assertEqual(self.sextant("sql", "--dir", str(original), "--database", "shop", "-c", WHO), "shop\n")
+        self.assertEqual(self.sextant("sql", "--dir", str(original), "--database", "shop", "-e", WHO), "shop\n")
         login = (f"--ssl-ca={self.folder}/tls/ca.pem", "--ssl-verify-server-cert", "--user=ann", f"-p{password}")
         self.until(lambda: mariadb(address, WHO, *login, database="shop").stdout, "copy\n")
         self.assertIn("ERROR 1045", mariadb(address, "SELECT 1", *login).stderr)
@@ -220,7 +223,7 @@ class DatabasesTest(ClusterTest):
         self.refused("run `sextant cluster upgrade` first", "database", "create", "shop")
         self.sextant("cluster", "upgrade")
         before = self.create("shop")
-        self.assertEqual(run(old + "/sextant", "sql", "--dir", str(self.folder), "-c", WHO).stdout, "main\n")
+        self.assertEqual(run(old + "/sextant", "sql", "--dir", str(self.folder), "-e", WHO).stdout, "main\n")
         self.refused("drop these databases first: shop", "cluster", "upgrade", "--to", old, "--force")
         self.refused(before["volume"], "cluster", "upgrade", "--to", old, "--check",
                      "--endpoints", self.listed()["main"]["endpoints"][0])
