@@ -9,7 +9,9 @@
 #include "cli/command/compute_nodes.h"
 #include "cli/command/database_command.h"
 #include "cli/command/database_views.h"
+#include "cli/command/downgrade_check.h"
 #include "cli/command/named_databases.h"
+#include "client/admin/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
@@ -76,6 +78,9 @@ absl::Status ListVerb(const GlobalOptions& options, const DatabaseVerbFlags& /*f
 
 // The compute nodes say which volume it is, so they still run.
 absl::Status DropAtEndpoints(GlobalOptions options, const DatabaseVerbFlags& flags) {
+  // Storage nodes know no roles. A node whose volume is partly deleted runs no SQL.
+  absl::Status admitted = CountUsers(options.endpoints.front()).status();
+  if (admin::IsLoginRejected(admitted) || absl::IsResourceExhausted(admitted)) return admitted;
   options.database = flags.name;
   RETURN_IF_ERROR(SelectDatabase(&options));
   ASSIGN_OR_RETURN(const WriterAnswer node, AskWriter(options));

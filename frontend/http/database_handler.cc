@@ -6,6 +6,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
+#include "frontend/database_user.h"
 #include "frontend/hrana/errors.h"
 
 namespace sextant::frontend {
@@ -19,7 +20,6 @@ std::string TakeNameFromPath(std::string* path) {
   return name;
 }
 
-// A server without users takes any user name, so what is no name of a database stays in it.
 std::string TakeNameFromUser(std::string* authorization) {
   constexpr absl::string_view kScheme = "Basic ";
   std::string login;
@@ -28,11 +28,9 @@ std::string TakeNameFromUser(std::string* authorization) {
     return "";
   }
   const size_t end = std::min(login.find(':'), login.size());
-  const size_t at = login.find('+');
-  if (at >= end) return "";
-  std::string name = absl::AsciiStrToLower(login.substr(at + 1, end - at - 1));
-  if (!CheckDatabaseName(name).ok()) return "";
-  *authorization = Text(kScheme, absl::Base64Escape(login.erase(at, end - at)));
+  std::string user = login.substr(0, end);
+  std::string name = TakeDatabaseOfUser(&user);
+  if (!name.empty()) *authorization = Text(kScheme, absl::Base64Escape(user + login.substr(end)));
   return name;
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/base/text.h"
+#include "frontend/database_user.h"
 #include "frontend/dialect/variables.h"
 
 namespace sextant::mysql {
@@ -140,7 +141,13 @@ LoginDialog::Step LoginDialog::Admit(std::string_view database, uint16_t collati
                    .state = "42000",
                    .message = "connect with the character set utf8mb4: text is always UTF-8"});
   }
-  const absl::StatusOr<auth::Authenticator*> chosen = choose_(database);
+  const std::string in_user = frontend::TakeDatabaseOfUser(&user_);
+  if (!in_user.empty() && !database.empty() && Upper(database) != Upper(in_user)) {
+    return Refuse({.number = 1049,
+                   .state = "42000",
+                   .message = Text("Unknown database '", database, "': the user names ", in_user)});
+  }
+  const absl::StatusOr<auth::Authenticator*> chosen = choose_(in_user.empty() ? database : in_user);
   if (!chosen.ok()) {
     return Refuse({.number = 1049, .state = "42000", .message = Text(chosen.status().message())});
   }

@@ -104,6 +104,9 @@ class DatabasesTest(ClusterTest):
         self.until(lambda: (libsql(edge["http"], "/db/shop"), libsql(edge["http"], "/db/shop", login)), (401, "shop"))
         self.assertIn("ERROR 1045", mariadb(edge["mysql"], WHO, database="shop").stderr)
         self.assertEqual(libsql(edge["http"], ""), "main")
+        by_user = ("--user=ann+shop", "--password=" + login.split(":")[1])
+        self.assertEqual(mariadb(edge["mysql"], "USE shop; " + WHO, *by_user, database="").stdout, "shop\n")
+        self.assertIn("ERROR 1049", mariadb(edge["mysql"], WHO, *by_user).stderr)
 
         backups, restored = str(self.root / "backups"), self.root / "restored.db"
         self.sextant("backup", "run", "--to", backups, "--database", "shop", SEXTANT_LOGIN=login)

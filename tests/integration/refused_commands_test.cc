@@ -59,6 +59,7 @@ const std::vector<GuardedCommand>& GuardedCommands() {
       {"region rejoin", "eu --discard", kReader},
       {"database show", "", kReader},
       {"database set", "foreign_keys=on", kAdmin},
+      {"database drop", "shop --yes", kAdmin},
       {"session list", "", kReader},
       {"session kill", "1", kReader},
       {"sql", "-e 'INSERT INTO t VALUES(1)'", kWriter},
