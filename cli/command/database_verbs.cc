@@ -8,8 +8,10 @@
 #include "cli/command/compute_nodes.h"
 #include "cli/command/database_command.h"
 #include "cli/command/database_views.h"
+#include "cli/command/downgrade_check.h"
 #include "cli/command/named_databases.h"
 #include "cli/command/shard_access.h"
+#include "client/admin/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
@@ -71,6 +73,9 @@ absl::Status DropAtEndpoints(GlobalOptions options, const DatabaseVerbFlags& fla
     return absl::FailedPreconditionError(
         "a shard has a part of the rows of main, and cannot be dropped");
   }
+  // Storage nodes know no roles. A node whose volume is partly deleted runs no SQL.
+  absl::Status admitted = CountUsers(options.endpoints.front()).status();
+  if (admin::IsLoginRejected(admitted) || absl::IsResourceExhausted(admitted)) return admitted;
   options.database = flags.name;
   RETURN_IF_ERROR(SelectDatabase(&options));
   ASSIGN_OR_RETURN(const WriterAnswer node, AskWriter(options));
