@@ -60,6 +60,7 @@ const std::vector<GuardedCommand>& GuardedCommands() {
       {"database show", "", kReader},
       {"database set", "foreign_keys=on", kAdmin},
       {"database drop", "shop --yes", kAdmin},
+      {"shard list", "", kAdmin},
       {"session list", "", kReader},
       {"session kill", "1", kReader},
       {"sql", "-e 'INSERT INTO t VALUES(1)'", kWriter},
