@@ -25,3 +25,4 @@ sextant_test(sql_test WHOLE
 sextant_test(schema_change_test WHOLE SOURCES schema_change_test.cc DEPS sextant_sql_testing sextant_dialect)
 sextant_test(concurrent_test WHOLE SOURCES concurrent_test.cc row_locks_test.cc serial_order_test.cc
              DEPS sextant_sql_testing sextant_testing)
+sextant_test(routed_test WHOLE SOURCES routed_test.cc DEPS sextant_sql_testing sextant_shard_router)

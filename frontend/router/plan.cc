@@ -268,6 +268,13 @@ absl::StatusOr<Plan> MakePlan(const Schema& schema, LocalDb& plain, const Model&
                               const std::string& sql) {
   Uses uses;
   RETURN_IF_ERROR(plain.Prepare(sql, &uses).status());
+  // The first use of a virtual table declares it, which the authorizer takes for an UPDATE.
+  const auto declares = [](const Uses::Access& one) {
+    return one.action == SQLITE_UPDATE && one.table == "sqlite_master";
+  };
+  if (std::ranges::any_of(uses.accesses, declares)) {
+    RETURN_IF_ERROR(plain.Prepare(sql, &(uses = {})).status());
+  }
   return Planner(schema, plain, model, sql, std::move(uses)).Run();
 }
 

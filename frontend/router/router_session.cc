@@ -58,6 +58,10 @@ Router::~Router() = default;
 
 bool IsForRouter(const sql::Statement& statement) {
   std::string_view rest = statement.sql;
+  // Spares most scripts the lexer.
+  const auto is_same = [](char c, char lower) { return (c | 0x20) == lower; };
+  if (statement.is_script && std::ranges::search(rest, std::string_view("shard"), is_same).empty())
+    return false;
   do {
     sql::SkipToStatement(&rest);
     const sql::Token first = sql::Lexer(rest).Next();

@@ -24,7 +24,7 @@ class Router {
 };
 
 // Whether a statement needs a router even while the database has one shard: EXPLAIN SHARDS and
-// PRAGMA shard_key. Reads only its first tokens.
+// PRAGMA shard_key. Of a single statement it reads only the first tokens.
 bool IsForRouter(const sql::Statement& statement);
 
 class RouterSession {

@@ -90,7 +90,9 @@ StatementRun::Result StatementRun::Dispatch(const sql::Statement& statement) {
     const std::optional<std::string_view> explained = ExplainedStatement(statement.sql);
     if (explained.has_value()) return Explain(statement, *explained);
     // SQLite applies a PRAGMA when it compiles it.
-    if (Tokens(statement.sql).Find({"PRAGMA"}) <= 3) return Cannot("explain a PRAGMA", "run it");
+    const Tokens tokens(statement.sql);
+    if (tokens[1].Is("PRAGMA") || tokens[3].Is("PRAGMA"))
+      return Cannot("explain a PRAGMA", "run it");
     return transaction_.Ask(statement);
   }
   if (statement.is_only_described) return Describe(statement);

@@ -1,0 +1,170 @@
+// The router on the sessions of compute nodes: MySQL's statements, settings, users and roles, and
+// the guard's place in a connection.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "common/auth/user_table.h"
+#include "frontend/dialect/translate.h"
+#include "tests/support/sql/memory_volume.h"
+#include "tests/support/sql/sql_client.h"
+#include "tests/support/sql/test_shards.h"
+
+namespace sextant::shard {
+namespace {
+
+using ::testing::HasSubstr;
+
+class NodeShard final : public TestShard {
+ public:
+  using TestShard::Run;
+  Reply Run(const sql::Request& request) override {
+    sql::Answer answer = client_.Run(request);
+    in_transaction_ = answer.in_transaction;
+    return {std::move(answer.results), std::move(answer.error)};
+  }
+  bool in_transaction() const override { return in_transaction_; }
+
+ private:
+  sql::MemoryVolume volume_;
+  compute::WriteLock write_lock_;
+  sql::SqlExecutor executor_{&volume_, &write_lock_, {.threads = 1}};
+  sql::SqlClient client_{executor_};
+  bool in_transaction_ = false;
+};
+
+class RoutedTest : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    ASSERT_EQ(client_.Ask("ALTER DATABASE SET mysql_semantics = on, foreign_keys = on"), "");
+    ASSERT_EQ(
+        Mysql("CREATE TABLE customers(id INT AUTO_INCREMENT PRIMARY KEY, name VARCHAR(4) NOT NULL);"
+              "CREATE TABLE orders(id BIGINT AUTO_INCREMENT PRIMARY KEY, customer INT NOT NULL, "
+              "total DECIMAL(6, 2), "
+              "FOREIGN KEY (customer) REFERENCES customers(id))"),
+        "");
+    ASSERT_EQ(client_.Ask("PRAGMA shard_key('customers.id, orders.customer')"), "");
+  }
+
+  // The rows of the last statement, or the first error.
+  std::string Mysql(std::string_view text) {
+    while (mysql::SkipToStatement(&text)) {
+      const absl::StatusOr<mysql::Plan> plan = mysql::Translate(&text);
+      if (!plan.ok()) return std::string(plan.status().message());
+      last_ = client_.Execute({.statements = {{.sql = plan->sql.sql,
+                                               .mysql = sql::MysqlMode{.source = plan->source}}}});
+      if (last_.error.has_value()) break;
+    }
+    return TextOf(last_);
+  }
+  const sql::WriteReport& report() const { return *last_.results[0].report; }
+
+  TestDatabase<NodeShard> database_{3};
+  RoutedClient client_{database_.all()};
+  sql::Response last_;
+};
+
+TEST_F(RoutedTest, MysqlStatementsAreTranslatedWithTheSchema) {
+  EXPECT_TRUE(last_.settings.mysql_semantics);
+  EXPECT_EQ(Mysql("INSERT INTO customers VALUES (0, 'Ada'), (NULL, 'Bob'), (7, 'ada')"), "");
+  EXPECT_EQ(report().generated_id, 1);
+  EXPECT_THAT(Mysql("INSERT INTO customers VALUES (8, 'Eve'), (9, 'too long')"),
+              HasSubstr("mysql:1406"));
+  EXPECT_EQ(Mysql("INSERT INTO orders(customer, total) VALUES (1, 1.005), (7, 2), (7, 4)"), "");
+  EXPECT_THAT(Mysql("INSERT INTO orders(customer) VALUES (8)"), HasSubstr("FOREIGN KEY"));
+  EXPECT_EQ(Mysql("INSERT INTO orders SET customer = 2"), "");
+  const int64_t id = report().generated_id;
+  EXPECT_EQ(Mysql("SELECT id FROM orders WHERE customer = 2"), Text(id, ";"));
+  EXPECT_EQ(Mysql("SELECT c.id, total FROM customers c JOIN orders ON customer = c.id WHERE name = "
+                  "'ADA' ORDER BY 2 LIMIT 1"),
+            "1|1.01;");
+  EXPECT_EQ(last_.results[0].columns[1].table, "orders");
+  EXPECT_EQ(Mysql("UPDATE customers SET name = 'Bob'"), "");
+  EXPECT_EQ(std::pair(report().updated, report().unchanged), std::pair(int64_t{3}, int64_t{1}));
+  EXPECT_EQ(Mysql("INSERT INTO customers VALUES (7, 'x'), (2, 'y') ON DUPLICATE KEY UPDATE name = "
+                  "VALUES(name); SELECT name FROM customers ORDER BY id"),
+            "Bob;y;x;");
+  for (const char* sql : {"SELECT * FROM orders WHERE customer = 7",
+                          "UPDATE orders SET total = total + 1 WHERE customer = '7'",
+                          "INSERT INTO orders(customer) VALUES (7)"}) {
+    client_.shards().TakeCounts();
+    Mysql(sql);
+    EXPECT_EQ(client_.shards().TakeCounts().calls, 1) << sql;
+  }
+}
+
+TEST_F(RoutedTest, MysqlDefinitionsChangeAllShardsOrNone) {
+  ASSERT_EQ(Mysql("INSERT INTO customers(name) VALUES ('a'), ('b'), ('c'); INSERT INTO "
+                  "orders(customer) VALUES (1), (2), (3)"),
+            "");
+  EXPECT_EQ(Mysql("ALTER TABLE orders MODIFY total INT, ADD note TEXT FIRST, AUTO_INCREMENT = 1"),
+            "");
+  EXPECT_EQ(Mysql("INSERT INTO orders(customer) VALUES (1); INSERT INTO orders(customer) VALUES "
+                  "(2); SELECT count(DISTINCT id) FROM orders"),
+            "5;");
+  EXPECT_THAT(Mysql("ALTER TABLE customers ADD UNIQUE (name)"), HasSubstr("add the key to it"));
+  EXPECT_THAT(Mysql("RENAME TABLE orders TO o"), HasSubstr("rename a sharded table"));
+  EXPECT_EQ(Mysql("SELECT column_name FROM information_schema.columns WHERE table_name = 'orders' "
+                  "ORDER BY ordinal_position"),
+            "note;id;customer;total;");
+  EXPECT_EQ(Mysql("TRUNCATE orders; SELECT count(*) FROM orders"), "0;");
+  EXPECT_EQ(Mysql("CREATE TABLE codes(code VARCHAR(8) PRIMARY KEY)"), "");
+  ASSERT_EQ(client_.Script("PRAGMA shard_key('codes.code'); INSERT INTO codes VALUES('1.4'), "
+                           "('2.4'), ('3.4'), ('4.4')"),
+            "");
+  EXPECT_THAT(Mysql("ALTER TABLE codes MODIFY code BIGINT"), HasSubstr("that of another shard"));
+}
+
+TEST_F(RoutedTest, CopiesGetTheSameTimeAndTheSameRandomNumbers) {
+  ASSERT_EQ(
+      client_.Script("CREATE TABLE log(at DEFAULT (julianday('now')), token DEFAULT (random()));"
+                     "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 2000) "
+                     "INSERT INTO log(token) SELECT random() FROM n"),
+      "");
+  const std::string wanted = client_.Ask("SELECT printf('%!.20g', max(at)), max(token) FROM log");
+  for (TestShard* shard : database_.all())
+    EXPECT_EQ(TextOf(shard->Run("SELECT printf('%!.20g', max(at)), max(token) FROM log")), wanted);
+}
+
+TEST_F(RoutedTest, TheGuardWatchesTheRows) {
+  ASSERT_EQ(Mysql("INSERT INTO customers VALUES (7, 'a')"), "");
+  database_[1].Run(
+      "CREATE TRIGGER unknown AFTER UPDATE ON customers BEGIN INSERT INTO customers VALUES(0, "
+      "'b'); END");
+  EXPECT_THAT(Mysql("UPDATE customers SET name = 'x' WHERE id = 7"),
+              HasSubstr("does not own its key"));
+  EXPECT_EQ(Mysql("SELECT * FROM customers"), "7|a;");
+}
+
+TEST_F(RoutedTest, UsersAndRolesHoldOnEveryShard) {
+  const sql::Request add{
+      .statements = {{"BEGIN"},
+                     {auth::kMakeUserTable},
+                     {"INSERT INTO main._sextant_user VALUES('ada', 'admin', x'01', x'02')"},
+                     {"COMMIT"}},
+      .manages_users = true};
+  ASSERT_EQ(TextOf(client_.Execute(add)), "");
+  const sql::Request list{.statements = {{auth::kSelectUsers}}, .manages_users = true};
+  EXPECT_THAT(TextOf(client_.Execute(list)), HasSubstr("ada|admin"));
+  for (TestShard* shard : database_.all())
+    EXPECT_THAT(TextOf(shard->Run(list)), HasSubstr("ada|admin"));
+  EXPECT_EQ(client_.Execute(auth::kSelectUsers).error->code, absl::StatusCode::kPermissionDenied);
+  EXPECT_EQ(client_.Ask("CREATE TABLE more(a)"), "");
+
+  const auto as = [&](auth::Role role, const char* script) {
+    return client_.Execute({.statements = {{.sql = script, .is_script = true}}, .role = role});
+  };
+  EXPECT_EQ(
+      TextOf(as(auth::Role::kReader, "BEGIN; SELECT count(*) FROM customers, orders; COMMIT")),
+      "0;");
+  for (const char* sql : {"DELETE FROM orders", "INSERT INTO more VALUES(1)", "DROP TABLE more",
+                          "PRAGMA shard_key('more.a')", "VACUUM"}) {
+    EXPECT_EQ(as(auth::Role::kReader, sql).error.value_or(sql::Error()).code,
+              absl::StatusCode::kPermissionDenied)
+        << sql;
+  }
+  EXPECT_THAT(TextOf(as(auth::Role::kWriter, "ALTER DATABASE SET foreign_keys = off")),
+              HasSubstr("log in as an admin"));
+}
+
+}  // namespace
+}  // namespace sextant::shard
