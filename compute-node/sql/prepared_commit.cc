@@ -56,6 +56,18 @@ std::vector<PageNo> PagesOf(const RecordPointer& pointer, uint32_t page_bytes) {
   return pages;
 }
 
+// Page one of a database without tables, which can carry the pointer on a new volume.
+std::string EmptyDatabaseLike(std::string_view page_one) {
+  constexpr size_t kFixedHeaderBytes = 24, kTreeOffset = 100, kContentOffset = kTreeOffset + 5;
+  constexpr char kTableLeaf = 0x0d;
+  std::string page(page_one.substr(0, kFixedHeaderBytes));
+  page.resize(page_one.size());
+  SetDatabasePages(page.data(), 1);
+  page[kTreeOffset] = kTableLeaf;
+  page[kContentOffset] = static_cast<char>(page.size() >> 8);
+  return page;
+}
+
 std::string EncodeRecord(const PreparedCommit& commit) {
   std::string out;
   PutFixed32(&out, kRecordVersion);
@@ -120,13 +132,15 @@ absl::StatusOr<Lsn> AppendPrepare(compute::PageVolume& volume,
   const uint32_t page_bytes = volume.geometry().page_bytes;
   ASSIGN_OR_RETURN(const auto head, volume.OpenView(volume.head()));
   ASSIGN_OR_RETURN(const compute::PageRef page_one, volume.ReadPage(*head, kPageOne));
-  if (!IsSqliteDatabase(page_one->bytes)) {
+  const bool is_new = !IsSqliteDatabase(page_one->bytes);
+  if (is_new && (writes.empty() || writes[0].page != kPageOne)) {
     return absl::InvalidArgumentError("this shard has no database yet: store the shard map first");
   }
   uint64_t end = DatabasePages(page_one->bytes);
   commit->changes.clear();
   for (const compute::PageWrite& write : writes) {
     page::Diff diff = page::DiffPages(write.base->bytes, write.after);
+    if (is_new && write.page == kPageOne) diff = {true, write.after};
     commit->changes.push_back({write.page, Lsn(), diff.is_full_image, std::move(diff.payload)});
     end = std::max(end, write.page.value() + 1);
     if (write.page == kPageOne) end = std::max(end, DatabasePages(write.after));
@@ -141,7 +155,8 @@ absl::StatusOr<Lsn> AppendPrepare(compute::PageVolume& volume,
   for (size_t i = 0; i < stored.size(); ++i) {
     record.copy(stored[i].after.data(), page_bytes, i * page_bytes);
   }
-  stored.insert(stored.begin(), {kPageOne, page_one, page_one->bytes});
+  stored.insert(stored.begin(), {kPageOne, page_one,
+                                 is_new ? EmptyDatabaseLike(writes[0].after) : page_one->bytes});
   stored[0].after.replace(kPointerOffset, kPointerBytes, EncodePointer(pointer));
   return volume.Append(std::move(stored));
 }

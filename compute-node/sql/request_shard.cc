@@ -25,6 +25,16 @@ Error StepError(const absl::Status& status) {
   return ErrorFromStatus(status, is_passing);
 }
 
+// A step reads under the ticket or at a cut, and settings read nothing. Their router may hold
+// higher tickets, so they must not wait for a prepared commit.
+bool NeedsReadFloor(const Request& request) {
+  const auto is_setting = [](const Statement& statement) {
+    return statement.kind.verb == Verb::kPragma && statement.kind.may_change;
+  };
+  return std::ranges::none_of(request.statements, shard::IsStep) &&
+         !std::ranges::all_of(request.statements, is_setting);
+}
+
 // The new shard of a split has the table only if it has decided.
 int ReadDecisions(Connection& connection, shard::Decisions* decisions) {
   int64_t has_table = 0;
@@ -55,9 +65,8 @@ Task<bool> RequestRun::EnterShard() {
                                         ": correct the addresses in the file of --databases")),
         /*is_retriable=*/false));
   }
-  const bool is_step = shard::IsStep(request_.statements.front());
   if (session_.snapshot().has_value() || session_.holds_write_lock() ||
-      (is_step && engine->is_open())) {
+      (!NeedsReadFloor(request_) && engine->is_open())) {
     co_return true;
   }
   absl::StatusOr<Lsn> floor;

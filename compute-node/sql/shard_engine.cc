@@ -20,8 +20,7 @@ absl::Status ShardStopped() {
 ShardEngine::ShardEngine(compute::PageVolume* volume, compute::WriteLock* write_lock,
                          Options options)
     : volume_(*volume), engine_(volume), options_(std::move(options)) {
-  absl::StatusOr<compute::WriteLock::Guard> ticket =
-      write_lock->AcquireBlocking(absl::ZeroDuration());
+  absl::StatusOr<compute::WriteLock::Guard> ticket = write_lock->AcquireBlocking(absl::Minutes(1));
   SEXTANT_CHECK(ticket.ok()) << "the ticket is taken before the volume is open";
   ticket_ = *std::move(ticket);
 }

@@ -106,7 +106,8 @@ int VolumeFile::PrepareCommit() {
   if (absl::Status room = volume_.CheckRoom(redo.bytes, overlay_.UseOfRoom()); !room.ok()) {
     return Fail(SQLITE_FULL, std::move(room));
   }
-  if (diverted_ == nullptr) return SQLITE_OK;
+  // The rollback that follows syncs too, with the pages as they were.
+  if (diverted_ == nullptr || diverted_->has_value()) return SQLITE_OK;
   *diverted_ = WriteOverlay(overlay_).Take();  // SQLite's rollback still writes to the overlay
   return SQLITE_FULL;
 }

@@ -37,6 +37,7 @@ UNRESTRICTED_FOLDERS = ("tests", "bench", "examples")
 CORE_FOLDERS = ("common/base/", "common/log/", "common/quorum/", "common/volume/", "common/page/",
                 "common/protocol/", "storage-node/segment/", "common/recovery/", "compute-node/writer/",
                 "compute-node/redo/", "compute-node/failover/", "common/binlog/",
+                "common/shard/commit/",
                 "compute-node/binlog/replication/", "backup/archive/", "cli/fault/history/", "cli/fault/scenario/")
 # Headers outside those folders that hold only core types.
 CORE_HEADERS = {"storage-node/store/segment_store.h"}

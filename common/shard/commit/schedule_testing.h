@@ -155,8 +155,11 @@ class Shard {
   Lsn head_lsn() const { return Lsn(log_.size() - 1); }
   bool is_free() const { return !owner_.has_value() && !participant_.keeps_ticket(); }
 
+  // After a failover, the first page has to come from a storage node.
   void Open() {
-    Later([] { return true; }, [this] { participant_.Open(head().promise, head_lsn()); });
+    const Instant read = now_ + absl::Milliseconds(epoch_ == 0 ? 0 : 8);
+    Later([this, read] { return now_ >= read; },
+          [this] { participant_.Open(head().promise, head_lsn()); });
   }
 
   // An action of this writer. If it is replaced first, `reply` gets `lost`.
