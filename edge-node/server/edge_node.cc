@@ -36,6 +36,7 @@ EdgeNode::EdgeNode(EdgeFlags flags)
           [this] { UsersChanged(); }),
       sessions_(&regions_, &pool_, absl::Milliseconds(flags_.patience_ms), flags_.http_reads) {
   sessions_.SetAuthenticator(&logins_);
+  sessions_.SetRouters([this](const auto& client) { return shards_.OpenRouter(client); });
 }
 
 absl::Status EdgeNode::Start() {
@@ -111,6 +112,7 @@ void EdgeNode::WarnOfPlaintext() const {
 
 absl::Duration EdgeNode::EverySecond() {
   sessions_.EverySecond();
+  shards_.EverySecond();
   regions_.EndIdleLinks();
   server_->SetReady(logins_.CheckKnown().ok() && CheckRoutesKnown().ok());
   return absl::Seconds(1);
@@ -122,6 +124,7 @@ void EdgeNode::Stop() {
   // Sessions end before the servers that their answers go to.
   const absl::Status why = absl::UnavailableError("this edge is shutting down: connect again");
   sessions_.EndAll(why, kGrace);
+  shards_.Stop(why);
   databases_.Stop(why, kGrace);
   pool_.Stop();
   listeners_.Stop();

@@ -12,6 +12,7 @@
 #include "edge-node/routes/route_watch.h"
 #include "edge-node/server/edge_databases.h"
 #include "edge-node/server/edge_flags.h"
+#include "edge-node/server/edge_shards.h"
 #include "edge-node/sessions/edge_logins.h"
 #include "edge-node/sessions/edge_sessions.h"
 #include "frontend/listeners.h"
@@ -39,6 +40,7 @@ class EdgeNode {
   std::unique_ptr<RouteWatch> routes_;  // null: there is no etcd
   run::WorkerPool pool_;
   EdgeLogins logins_;
+  EdgeShards shards_{flags_.databases_file};
   EdgeSessions sessions_;
   EdgeDatabases databases_{&flags_, &pool_};
   frontend::Listeners listeners_{&sessions_, &logins_, flags_.http, kMainDatabase, &databases_};

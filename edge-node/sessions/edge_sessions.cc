@@ -289,6 +289,7 @@ absl::StatusOr<std::shared_ptr<sql::SessionBackend>> EdgeSessions::OpenBackend(
     std::lock_guard lock(mutex_);
     RETURN_IF_ERROR(why_stopped_);
   }
+  if (auto router = open_router_ ? open_router_(client) : nullptr) return router;
   return std::make_shared<EdgeBackend>(&shared_, client);
 }
 

@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -42,6 +43,10 @@ class EdgeSessions final : public sql::SessionRegistry {
   EdgeSessions(Regions* regions, run::WorkerPool* pool, absl::Duration timeout,
                ReadYourWrites http_reads = ReadYourWrites::kAddress);
 
+  // Gives a session a router in place of the regions, or null. Set it before the first session.
+  using OpenRouter = std::function<std::shared_ptr<sql::SessionBackend>(const sql::SessionClient&)>;
+  void SetRouters(OpenRouter open_router) { open_router_ = std::move(open_router); }
+
   absl::Status CheckServing() override;
 
   // Nothing more is run. What runs is cancelled after `patience`.
@@ -67,6 +72,7 @@ class EdgeSessions final : public sql::SessionRegistry {
                                                                    bool is_counted) override;
 
   Shared shared_;
+  OpenRouter open_router_;
   std::mutex mutex_;  // of what follows
   absl::Status why_stopped_;
 };

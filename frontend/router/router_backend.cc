@@ -165,4 +165,12 @@ void RouterBackends::CancelAll(const absl::Status& why) {
   for (Backend* const backend : open_) backend->Cancel(why);
 }
 
+void RouterBackends::Stop(const absl::Status& why) {
+  CancelAll(why);
+  std::unique_lock lock(mutex_);
+  run::WorkerPool* const pool = pool_.get();
+  lock.unlock();
+  if (pool != nullptr) pool->Stop();
+}
+
 }  // namespace sextant::shard

@@ -38,6 +38,8 @@ class RouterBackends {
   std::shared_ptr<RouterBackend> Open(const sql::SessionClient& client);
   // Cancels the backends that there are. They may wait for the very node that is changing its role.
   void CancelAll(const absl::Status& why);
+  // The same, and waits until their requests have ended. No backend may be opened afterwards.
+  void Stop(const absl::Status& why);
 
  private:
   class Backend;
