@@ -10,6 +10,7 @@
 #include "cli/fault/operations/everything.h"
 #include "cli/fault/run/run.h"
 #include "cli/fault/scenario/operations.h"
+#include "cli/fault/shards/shard_scenario.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
 
@@ -46,6 +47,7 @@ int List(const GlobalOptions& options) {
   for (const fault::Scenario& scenario : fault::Scenarios()) {
     add(scenario.name, scenario.shows, NeedsOf(scenario));
   }
+  add(fault::kShardsScenario, fault::kShardsShows, "");
   add(fault::kEverything, fault::kEverythingShows, "");
   if (options.json()) PrintJson(list);
   return kExitOk;
@@ -110,6 +112,10 @@ int RunFaults(const FaultFlags& flags) {
   if (!flags.upgrade_from.empty()) {
     return Fail(absl::InvalidArgumentError("--upgrade-from is only for the scenario everything"));
   }
+  if (flags.scenario == fault::kShardsScenario) {
+    std::cout << flags.scenario << ": " << fault::kShardsShows << "\nin " << directory << std::endl;
+    return Conclude(fault::RunShards(OptionsOf(flags, directory)));
+  }
   if (flags.scenario == "all") return PlayAll(flags, directory);
   const fault::Scenario* const scenario = fault::FindScenario(flags.scenario);
   if (scenario == nullptr) {
@@ -163,7 +169,7 @@ void AddRunVerb(CLI::App* noun, Cli* cli) {
   auto flags = std::make_shared<FaultFlags>();
   verb->add_option("SCENARIO", flags->scenario,
                    "A scenario that `sextant fault list` names, or `all` for every scenario except "
-                   "`everything`.")
+                   "`shards` and `everything`.")
       ->required();
   AddLoadOptions(verb, flags.get());
   verb->add_option("--rounds", flags->rounds, "Number of rounds, with consecutive seeds.")

@@ -26,11 +26,12 @@ sextant_library(sextant_fault_run RPC
                      sextant_fault_protocols sextant_fault_load sextant_fault_tools sextant_http_client
                      sextant_region_links sextant_json absl::str_format)
 
-# sextant_fault_operations: the scenario `everything`, played through the `sextant` command.
+# sextant_fault_operations: the scenarios `everything` and `shards`, played through the `sextant` command.
 sextant_library(sextant_fault_operations RPC
                 SOURCES operations/backups.cc operations/command_line.cc operations/copy_log.cc operations/deployment.cc
                         operations/everything.cc operations/node_operations.cc operations/player.cc
                         operations/status_checks.cc
+                ALONE shards/shard_load.cc shards/shard_scenario.cc
                 DEPS sextant_fault_run SQLite::SQLite3)
 
 sextant_test(fault_test RPC WHOLE
