@@ -82,6 +82,16 @@ absl::Status CheckNoChildren(const Database& database, const Object& parent,
   return absl::OkStatus();
 }
 
+absl::Status CheckParentsExist(const Database& database, const Table& table) {
+  if (!database.has_mysql_semantics || !database.checks_foreign_keys) return absl::OkStatus();
+  for (const ForeignKey& key : table.foreign_keys) {
+    if (!key.is_new || IsSameName(key.parent, table.name) || database.Find(key.parent) != nullptr)
+      continue;
+    return NumberedError(1824, Text("Failed to open the referenced table '", key.parent, "'"));
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 std::string ChangeSql(std::string_view definition) {
@@ -114,6 +124,9 @@ absl::StatusOr<Steps> Change::Next(const Database& database) {
 
 std::string Change::Explain(std::string message) const {
   if (!is_mysql_ && message.starts_with("mysql:")) message.erase(0, message.find(' ') + 1);
+  if (is_mysql_ && message.starts_with("NOT NULL constraint failed")) {
+    message = Text("mysql:1138 Invalid use of NULL value: ", message);
+  }
   return absl::StrReplaceAll(message, {{Text(kSparePrefix), ""}});
 }
 
@@ -154,7 +167,8 @@ absl::Status Change::Create(SqlReader& in, const Database& database, bool is_tem
   } else {
     ReadDefinitions(in, &table);
   }
-  RETURN_IF_ERROR(Finish(in));
+  const std::string_view query = in.Accept("AS") ? in.rest() : "";
+  if (query.empty()) RETURN_IF_ERROR(Finish(in));
   const bool exists = std::ranges::any_of(database.objects, [&](const Object& other) {
     return (other.type == "table" || other.type == "view") &&
            IsSameName(other.Path(), object.Path());
@@ -162,13 +176,16 @@ absl::Status Change::Create(SqlReader& in, const Database& database, bool is_tem
   if (exists) return is_optional ? absl::OkStatus() : AlreadyExists(object.name);
   table.name = object.name;
   ASSIGN_OR_RETURN(warning_, Declare(&table, database.has_mysql_semantics));
+  RETURN_IF_ERROR(CheckParentsExist(database, table));
   CreateTable(database, object, std::move(table), steps);
+  if (!query.empty()) steps->push_back(Text("INSERT INTO ", object.Path(), " ", query));
   return absl::OkStatus();
 }
 
 absl::Status Change::Apply(const Database& database, const Object& object, const Table& before,
                            Table after, Steps* steps) {
   ASSIGN_OR_RETURN(warning_, Declare(&after, database.has_mysql_semantics));
+  RETURN_IF_ERROR(CheckParentsExist(database, after));
   RETURN_IF_ERROR(CheckChildren(database, before, after));
   ChangeTable(database, object, before, std::move(after), steps);
   return absl::OkStatus();

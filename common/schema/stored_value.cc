@@ -36,9 +36,7 @@ struct Incoming {
   absl::Status Refuse(int number, std::string_view what, std::string_view more = "") const {
     return NumberedError(number, Text(what, " for column '", column, "'", more));
   }
-  absl::Status OutOfRange(std::string_view more = "") const {
-    return Refuse(1264, "Out of range value", more);
-  }
+  absl::Status OutOfRange() const { return Refuse(1264, "Out of range value"); }
   absl::Status Incorrect(int number, std::string_view kind) const {
     return Refuse(number, Text("Incorrect ", kind, " value: '", text().substr(0, 128), "'"));
   }
@@ -87,7 +85,11 @@ absl::StatusOr<int64_t> WholeNumber(const Incoming& in) {
   if (!digits.has_value()) return in.NoNumber("integer");
   int64_t whole = 0;
   if (absl::SimpleAtoi(*digits, &whole)) return whole;
-  return in.OutOfRange(in.type.is_unsigned ? ": integers end at 2^63 - 1 here" : "");
+  if (uint64_t large = 0;
+      in.type.is_unsigned && in.type.bytes == 8 && absl::SimpleAtoi(*digits, &large)) {
+    return in.Refuse(1235, "An integer above 2^63 - 1 is not supported", ": use text or bytes");
+  }
+  return in.OutOfRange();
 }
 
 Stored Integer(const Incoming& in) {
@@ -115,7 +117,10 @@ Stored Decimal(const Incoming& in) {
     return whole;
   }
   if (significant > kExactDigits) {
-    return in.OutOfRange(Text(": a DECIMAL keeps ", kExactDigits, " significant digits here"));
+    return in.Refuse(
+        1235,
+        Text("A DECIMAL with more than ", kExactDigits, " significant digits is not supported"),
+        ": round it, or use text");
   }
   const std::string text = Text(*scaled, "e-", scale);
   double real = 0;

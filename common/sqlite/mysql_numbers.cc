@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <charconv>
 #include <cmath>
+#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
@@ -90,6 +91,15 @@ Value ToInteger(Call& call) {
                    "an UNSIGNED value above 2^63 - 1 is not supported: use CAST(... AS SIGNED)");
 }
 
+Value CheckUnsigned(Call& call) {
+  if (call.real(0) >= 0) return call.value(0);
+  return call.Fail(1690, "BIGINT UNSIGNED value is out of range: CAST an operand AS SIGNED");
+}
+
+Value CheckDivisor(Call& call) {
+  return call.real(0) != 0 ? call.value(0) : call.Fail(1365, "Division by 0");
+}
+
 Value FormatNumber(Call& call) {
   std::string text =
       NumberText(call.value(0), static_cast<int>(std::clamp<int64_t>(call.integer(1), 0, 30)));
@@ -129,6 +139,8 @@ constexpr Definition kNumberFunctions[] = {
     {"mysql_round", 3, RoundNumber},
     {"mysql_truncate", 2, TruncateNumber},
     {"mysql_integer", 2, ToInteger},
+    {"mysql_unsigned", 1, CheckUnsigned},
+    {"mysql_divisor", 1, CheckDivisor},
     {"mysql_format", 2, FormatNumber},
     {"mysql_conv", 3, ConvertBase},
 };
@@ -150,6 +162,17 @@ struct Sum {
 
   Decimal total;
   int64_t count = 0;
+};
+
+// The value of a subquery.
+struct Single {
+  void Add(Call& call, int) {
+    if (value.has_value()) call.Fail(1242, "Subquery returns more than 1 row");
+    value = call.value(0);
+  }
+  Value Result(Call&) const { return value.value_or(Value()); }
+
+  std::optional<Value> value;
 };
 
 // Welford's method.
@@ -269,6 +292,7 @@ void DefineAggregates(sqlite3* db) {
   Aggregate<Variance<true, false>>::Define(db, "mysql_var_samp");
   Aggregate<Variance<false, true>>::Define(db, "mysql_stddev_pop");
   Aggregate<Variance<true, true>>::Define(db, "mysql_stddev_samp");
+  Aggregate<Single>::Define(db, "mysql_single");
   Aggregate<OrderedConcat>::Define(db, "mysql_group_concat", -1);
 }
 

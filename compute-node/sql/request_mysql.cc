@@ -28,9 +28,25 @@ Error TranslationError(const absl::Status& why) {
 
 }  // namespace
 
+// A frontend sends no source for a simple query, as it cannot tell a view from a table. Such a
+// query is the same in both dialects, but for backslashes.
+bool RequestRun::NeedsTranslation(const Statement& statement) const {
+  if (!statement.mysql.has_value()) return false;
+  // If this fails, so does the statement.
+  if (connection().settings().mysql_semantics) connection().RefreshFacts(Connection::AsOf::kNewest);
+  if (!statement.mysql->source.empty()) return true;
+  const SchemaFacts& facts = connection().facts();
+  const bool may_read_view = facts.schema_version.has_value()
+                                 ? facts.has_views && facts.settings.mysql_semantics
+                                 : connection().volume_file() != nullptr;
+  return may_read_view && statement.sql.starts_with("SELECT ") &&
+         statement.sql.find_first_of("\\(") == std::string::npos;
+}
+
 Task<bool> RequestRun::RunMysqlStatement(const Statement& statement) {
   mysql::DatabaseTranslator& translator = connection().translator();
-  const std::string& source = statement.mysql->source;
+  const std::string& source =
+      statement.mysql->source.empty() ? statement.sql : statement.mysql->source;
   const bool is_plain_read = statement.kind.verb == Verb::kSelect && !is_in_past_ &&
                              translator.IsUnchanged(source, statement.sql, StateOf(connection()));
   if (is_plain_read || session_.why_rolled_back().has_value()) {
@@ -50,9 +66,16 @@ Task<bool> RequestRun::RunMysqlStatement(const Statement& statement) {
   translated.kind = Classify(typed.sql);
   translated.parameters.resize(std::min(typed.parameters, translated.parameters.size()));
   translated.mysql->source = std::string();
-  results_.SetTranslation(typed.column_types, typed.warning);
+  results_.SetTranslation({.expression_types = typed.column_types,
+                           .table_aliases = typed.table_aliases,
+                           .is_of_one_table = typed.is_of_one_table,
+                           .warning = typed.warning});
   const bool has_run = co_await RunStatement(translated);
-  results_.SetTranslation({}, {});
+  results_.SetTranslation({});
+  if (error_.has_value() && error_->outcome != Outcome::kUnknown) {
+    error_->message =
+        translator.Explain(typed, {error_->message, connection().write_watch().TakeKeyValues()});
+  }
   co_return has_run;
 }
 

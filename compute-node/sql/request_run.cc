@@ -161,8 +161,8 @@ Task<bool> RequestRun::AwaitMinLsn(StatementKind kind) {
 Task<bool> RequestRun::RunAll() {
   for (const Statement& statement : request_.statements) {
     if (statement.mysql) connection().OverrideForeignKeys(statement.mysql->foreign_keys);
-    const bool has_source = statement.mysql.has_value() && !statement.mysql->source.empty();
-    Task<bool> running = has_source ? RunMysqlStatement(statement) : RunStatement(statement);
+    Task<bool> running =
+        NeedsTranslation(statement) ? RunMysqlStatement(statement) : RunStatement(statement);
     const bool ok = co_await running;
     connection().OverrideForeignKeys(std::nullopt);
     if (!ok) co_return false;

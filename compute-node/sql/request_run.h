@@ -68,6 +68,7 @@ class RequestRun {
   Task<bool> RunAll();
   Task<bool> RunAtomic();
   Task<bool> RunStatement(const Statement& statement);
+  bool NeedsTranslation(const Statement& statement) const;
   Task<bool> RunMysqlStatement(const Statement& statement);
   Task<bool> PrepareToTranslate(const Statement& statement);
   Task<bool> RunScript(const Statement& statement);

@@ -17,14 +17,16 @@ int ReadSchemaFacts(Connection& connection, SchemaFacts* facts) {
   if (const int rc = PinSnapshot(connection, &version); rc != SQLITE_OK) return rc;
   std::vector<Row> kinds;
   int rc = RunOwnQuery(connection,
-                       "SELECT DISTINCT rootpage = 0 FROM main.sqlite_schema "
-                       "WHERE name = ?1 OR (rootpage = 0 AND type = 'table')",
+                       "SELECT DISTINCT iif(rootpage = 0, type, NULL) FROM main.sqlite_schema "
+                       "WHERE name = ?1 OR (rootpage = 0 AND type <> 'trigger')",
                        {std::string(kSettingsTable)}, &kinds);
   SchemaFacts read{.schema_version = version};
   std::vector<Row> names;
   for (const Row& kind : kinds) {
-    if (kind[0] == Value(int64_t{1})) {
+    if (kind[0] == Value(std::string("table"))) {
       read.has_virtual_tables = true;
+    } else if (kind[0] == Value(std::string("view"))) {
+      read.has_views = true;
     } else if (rc == SQLITE_OK) {
       rc = RunOwnQuery(connection, kSelectSettingsOn, {}, &names);
     }

@@ -17,6 +17,7 @@ struct SchemaFacts {
   std::optional<uint32_t> schema_version;  // nullopt: they were not read
   DatabaseSettings settings;
   bool has_virtual_tables = false;
+  bool has_views = false;
 };
 
 // Outside a transaction. Leaves `facts` unchanged if it fails.

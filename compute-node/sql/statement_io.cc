@@ -85,19 +85,23 @@ Value ReadColumn(sqlite3_stmt* stmt, int column) {
   }
 }
 
-void NameOrigin(sqlite3_stmt* stmt, int index, Column* column) {
+void DescribeOrigin(sqlite3_stmt* stmt, int index, bool is_of_one_table, Column* column) {
   const char* const table = sqlite3_column_table_name(stmt, index);
   const char* const origin = sqlite3_column_origin_name(stmt, index);
   if (table == nullptr || origin == nullptr) return;
   column->table = table;
   if (column->name != origin) column->origin = origin;
-  if (column->declared_type != "INTEGER") return;
-  // An AUTO_INCREMENT column has this type in SQLite, whatever MySQL's was.
   const char* collation = nullptr;
-  int is_counter = 0;
+  int is_not_null = 0, is_key = 0, is_counter = 0;
   sqlite3_table_column_metadata(sqlite3_db_handle(stmt), sqlite3_column_database_name(stmt, index),
-                                table, origin, nullptr, &collation, nullptr, nullptr, &is_counter);
-  if (is_counter != 0) column->declared_type = schema::CounterType(collation);
+                                table, origin, nullptr, &collation, &is_not_null, &is_key,
+                                &is_counter);
+  std::string& type = column->declared_type;
+  // An AUTO_INCREMENT column has this type in SQLite, whatever MySQL's was.
+  if (is_counter != 0 && type == "INTEGER") type = schema::CounterType(collation);
+  if (type.empty()) return;
+  if (is_of_one_table && (is_not_null != 0 || is_counter != 0)) type += " NOT NULL";
+  if (is_key != 0) type += is_counter != 0 ? " PRIMARY KEY AUTOINCREMENT" : " PRIMARY KEY";
 }
 
 size_t SizeOf(const Value& value) {
@@ -178,11 +182,16 @@ void ResultBuilder::DescribeColumns(sqlite3_stmt* stmt) {
   result.columns.reserve(count);
   for (int i = 0; i < count; ++i) {
     const char* name = sqlite3_column_name(stmt, i);
-    const bool is_typed = std::ssize(expression_types_) == count && !expression_types_[i].empty();
-    const char* type = is_typed ? expression_types_[i].c_str() : sqlite3_column_decltype(stmt, i);
+    const std::span<const std::string> types = translation_.expression_types;
+    const bool is_typed = std::ssize(types) == count && !types[i].empty();
+    const char* type = is_typed ? types[i].c_str() : sqlite3_column_decltype(stmt, i);
     result.columns.push_back(
         {TypedColumnName(name != nullptr ? name : ""), type != nullptr ? type : ""});
-    if (names_tables_) NameOrigin(stmt, i, &result.columns.back());
+    if (!names_tables_) continue;
+    Column& column = result.columns.back();
+    DescribeOrigin(stmt, i, translation_.is_of_one_table, &column);
+    const std::span<const std::string> aliases = translation_.table_aliases;
+    if (std::ssize(aliases) == count && !aliases[i].empty()) column.table += '\0' + aliases[i];
   }
 }
 
@@ -200,7 +209,7 @@ void ResultBuilder::EndStatement(sqlite3_stmt* stmt, int64_t changes, int64_t la
   if (!is_described_) DescribeColumns(stmt);
   results_.back().changes = changes;
   results_.back().last_insert_rowid = last_insert_rowid;
-  results_.back().warning = warning.empty() ? translation_warning_ : warning;
+  results_.back().warning = warning.empty() ? translation_.warning : warning;
 }
 
 void ResultBuilder::Describe(const PreparedStatement& prepared) {

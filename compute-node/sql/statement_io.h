@@ -28,6 +28,13 @@ Row ReadRow(sqlite3_stmt* stmt);
 // Collects StatementResults, and cuts them where a response is full.
 class ResultBuilder {
  public:
+  // What the translation of a MySQL statement knows beyond SQLite (mysql::TypedSql).
+  struct Translation {
+    std::span<const std::string> expression_types, table_aliases;
+    bool is_of_one_table = true;
+    std::string_view warning;
+  };
+
   void BeginStatement();
   // Whether columns name their table from now on.
   void SetNamesTables(bool names_tables) { names_tables_ = names_tables; }
@@ -36,12 +43,8 @@ class ResultBuilder {
   // The statement is done; says what it changed.
   void EndStatement(sqlite3_stmt* stmt, int64_t changes, int64_t last_insert_rowid,
                     std::string_view warning = {});
-  // The types of expression columns and a warning, for the statements from now on. Both must live
-  // until they are replaced.
-  void SetTranslation(std::span<const std::string> types, std::string_view warning) {
-    expression_types_ = types;
-    translation_warning_ = warning;
-  }
+  // For the statements from now on. What it refers to must live until it is replaced.
+  void SetTranslation(const Translation& translation) { translation_ = translation; }
   void SetReport(const WriteReport& report) { results_.back().report = report; }
   // The statement is not run, but told of.
   void Describe(const PreparedStatement& prepared);
@@ -67,8 +70,7 @@ class ResultBuilder {
   std::vector<StatementResult> results_;
   bool is_described_ = false;
   bool names_tables_ = false;
-  std::span<const std::string> expression_types_;
-  std::string_view translation_warning_;
+  Translation translation_;
   size_t rows_ = 0;
   size_t bytes_ = 0;
 };

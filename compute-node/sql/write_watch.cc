@@ -3,6 +3,7 @@
 
 #include <cstring>
 #include <string_view>
+#include <utility>
 
 #include "common/sql/lexer.h"
 #include "common/sql/statement_kind.h"
@@ -22,7 +23,7 @@ std::string WithoutQuotes(const Token& name) {
 }
 
 // The table of an INSERT, REPLACE or UPDATE. Empty: it is another statement.
-std::string WrittenTable(std::string_view sql) {
+std::string TableWrittenBy(std::string_view sql) {
   const Verb verb = Classify(sql).verb;
   if (verb != Verb::kInsert && verb != Verb::kUpdate) return "";
   Lexer lexer(sql);
@@ -55,14 +56,18 @@ bool IsSameValue(sqlite3_value* a, sqlite3_value* b) {
 WriteWatch::WriteWatch(sqlite3* db) : db_(db) {
   sqlite3_create_function_v2(db, "mysql_given_id", 1, SQLITE_UTF8 | SQLITE_DIRECTONLY, this,
                              &GivenId, nullptr, nullptr, nullptr);
+  sqlite3_create_function_v2(db, "mysql_key", 2, SQLITE_UTF8 | SQLITE_DIRECTONLY, this, &KeyValue,
+                             nullptr, nullptr, nullptr);
   sqlite3_create_function_v2(db, "mysql_last_insert_id", 1, SQLITE_UTF8 | SQLITE_DIRECTONLY, this,
                              &LastInsertId, nullptr, nullptr, nullptr);
 }
 
 void WriteWatch::Begin(sqlite3_stmt* stmt, const MysqlMode& mode) {
   report_ = {};
+  keys_.clear();
+  written_rows_ = 0;
   keeps_zero_id_ = mode.keeps_zero_id;
-  table_ = sqlite3_stmt_readonly(stmt) != 0 ? "" : WrittenTable(sqlite3_sql(stmt));
+  table_ = sqlite3_stmt_readonly(stmt) != 0 ? "" : TableWrittenBy(sqlite3_sql(stmt));
   if (!table_.empty()) next_ = Install(db_, this);
 }
 
@@ -81,6 +86,7 @@ void WriteWatch::OnPreupdate(int op, const char* database, const char* table, in
     ++report_.replaced;
     return;
   }
+  ++written_rows_;
   report_.last_id = rowid_after;
   if (op == SQLITE_UPDATE) {
     ++report_.updated;
@@ -128,6 +134,31 @@ WriteReport WriteWatch::Report() const {
   report.last_id = 0;
   if (report.generated_id != 0 && !HasIdColumn()) report.generated_id = 0;
   return report;
+}
+
+// SQLite may compute the values of all rows first. The last ones are then not those that failed.
+std::map<std::string, std::string> WriteWatch::TakeKeyValues() {
+  std::map<std::string, std::string> values;
+  for (auto& [column, last] : std::exchange(keys_, {})) {
+    if (last.count == written_rows_ + 1) values[column] = std::move(last.text);
+  }
+  return values;
+}
+
+void WriteWatch::KeyValue(sqlite3_context* context, int /*count*/, sqlite3_value** values) {
+  constexpr size_t kMaxShownBytes = 192;
+  auto& self = *static_cast<WriteWatch*>(sqlite3_user_data(context));
+  sqlite3_result_value(context, values[0]);
+  const bool is_blob = sqlite3_value_type(values[0]) == SQLITE_BLOB;
+  const auto* const text = reinterpret_cast<const char*>(sqlite3_value_text(values[0]));
+  const auto* const column = reinterpret_cast<const char*>(sqlite3_value_text(values[1]));
+  // A client's own calls must not fill the memory.
+  const bool is_full = std::ssize(self.keys_) > sqlite3_limit(self.db_, SQLITE_LIMIT_COLUMN, -1);
+  if (column == nullptr || is_full || std::strlen(column) > kMaxShownBytes) return;
+  LastValue& last = self.keys_[column];
+  ++last.count;
+  const bool is_shown = !is_blob && text != nullptr && std::strlen(text) <= kMaxShownBytes;
+  last.text = is_shown ? text : "?";
 }
 
 void WriteWatch::GivenId(sqlite3_context* context, int /*count*/, sqlite3_value** values) {

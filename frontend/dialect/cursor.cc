@@ -137,6 +137,16 @@ std::string_view Cursor::SourceFrom(size_t offset) const {
   return offset < taken_end_ ? source_.substr(offset, taken_end_ - offset) : std::string_view();
 }
 
+std::string Cursor::SourceWithoutBlobs() const {
+  std::string text;
+  const char* next = source_.data();
+  for (const std::string_view blob : bound_blobs_) {
+    text.append(next, blob.data()).append(" CAST(? AS BINARY) ");
+    next = blob.data() + blob.size();
+  }
+  return text.append(next, unread().data());
+}
+
 std::string_view Cursor::Keep(std::string text) {
   const absl::StatusOr<std::string*> kept = memory_.Keep(std::move(text));
   Fail(kept.status());

@@ -60,6 +60,12 @@ class Cursor {
   size_t offset() { return Peek().begin; }
   // The source from that offset to the end of the last token that was taken.
   std::string_view SourceFrom(size_t offset) const;
+  // The BLOB from that offset on, which was taken last, is bound when the statement runs.
+  void NoteBoundBlob(size_t offset) { bound_blobs_.push_back(SourceFrom(offset)); }
+  // The source of the whole statement, once AtEnd().
+  std::string_view WholeSource() const { return source_.substr(0, lexer_.offset()); }
+  // The same, with parameters in place of those BLOBs.
+  std::string SourceWithoutBlobs() const;
   // The source behind the statement, once AtEnd().
   std::string_view unread() const { return source_.substr(lexer_.offset()); }
 
@@ -106,6 +112,7 @@ class Cursor {
   const Token end_{.kind = Token::kEnd};
   size_t parameters_ = 0;
   std::vector<Hidden> hidden_;
+  std::vector<std::string_view> bound_blobs_;
 };
 
 }  // namespace sextant::mysql

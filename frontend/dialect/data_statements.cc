@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "common/base/text.h"
@@ -22,6 +23,17 @@ void CollectTables(const std::vector<Source>& sources, std::vector<const Source*
   for (const Source& source : sources) {
     source.nested.empty() ? tables->push_back(&source) : CollectTables(source.nested, tables);
   }
+}
+
+// Otherwise an outer join or an aggregate could make NULL of a column that is NOT NULL.
+bool IsOfOneTable(const Select& select, const Typer& typer) {
+  const SelectCore& core = select.cores[0];
+  if (select.cores.size() > 1 || !select.with.tables.empty() || core.from.size() != 1) return false;
+  const TableInfo* const table = typer.Find(core.from[0]);
+  return table != nullptr && !table->is_view &&
+         std::ranges::none_of(core.columns, [](const ResultColumn& column) {
+           return column.value.select != nullptr || HasAggregate(column.value);
+         });
 }
 
 class WriteTranslator {
@@ -49,7 +61,11 @@ class WriteTranslator {
   // How conflicts are resolved, in SQLite's words.
   std::string Modifiers() {
     while (!in_.AcceptAny({"LOW_PRIORITY", "HIGH_PRIORITY", "DELAYED", "QUICK"}).empty()) continue;
-    if (in_.Accept("IGNORE")) return " OR IGNORE";
+    if (in_.Accept("IGNORE")) {
+      statement_.written.ignores_errors = true;
+      out_.IgnoreErrors();
+      return " OR IGNORE";
+    }
     const std::string_view words =
         in_.AcceptAny({"OR IGNORE", "OR REPLACE", "OR ABORT", "OR FAIL", "OR ROLLBACK"});
     return words.empty() ? "" : Text(" ", words);
@@ -160,6 +176,12 @@ class WriteTranslator {
             [&](size_t i) { out_.Remembered(table, *assigned[i]); });
     }
     out_.ForgetAssignments();
+    if (statement_.verb == Verb::kUpdate) NoteUpdated(table, assigned);
+  }
+
+  void NoteUpdated(const Source& table, const std::vector<const ColumnInfo*>& assigned) {
+    statement_.written.name = table.name;
+    statement_.written.sets_references = std::ranges::any_of(assigned, &ColumnInfo::is_reference);
   }
 
   void Update() {
@@ -206,6 +228,7 @@ class WriteTranslator {
     for (const Assignment& one : assignments) {
       if (one.target.column != nullptr) assigned.push_back(one.target.column);
     }
+    NoteUpdated(*table, assigned);
     for (const ColumnInfo* column : Stamped(assignments, *table)) {
       Stamp(*column, table->name, assigned,
             [&](size_t i) { out_.Write(Text("mysql_value", i + 1)); });
@@ -297,13 +320,16 @@ class WriteTranslator {
   void Insert() {
     statement_.verb = Verb::kInsert;
     const bool replaces = in_.Accept("REPLACE");
-    if (!replaces) in_.Expect("INSERT");
+    replaces ? out_.CheckNulls() : in_.Expect("INSERT");
     const std::string modifiers = Modifiers();
     in_.Accept("INTO");
     target_.name = in_.ExpectName();
     if (in_.Accept(".")) target_.database = std::exchange(target_.name, in_.ExpectName());
     if (in_.Accept("AS")) target_.alias = in_.ExpectName();
     table_ = typer_.Find(target_);
+    statement_.written.name = target_.name;
+    statement_.written.sets_references =
+        table_ == nullptr || std::ranges::any_of(table_->columns, &ColumnInfo::is_reference);
     out_.Write(replaces ? "REPLACE" : "INSERT", modifiers, " INTO ");
     out_.Print(std::vector{target_});
     std::vector<std::string_view> names;
@@ -322,9 +348,24 @@ class WriteTranslator {
     } else {
       InsertSelected(names);
     }
+    NoteOmitted();
     statement_.is_plain_insert = !replaces && modifiers.empty() && !in_.IsAny({"ON", "AS"});
     Upsert();
     Returning();
+  }
+
+  void NoteOmitted() {
+    if (table_ == nullptr || !out_.has_semantics()) return;
+    const std::set<const ColumnInfo*> given(columns_.begin(), columns_.end());
+    for (const ColumnInfo& column : table_->columns) {
+      if (!column.is_not_null || column.is_rowid || column.is_generated ||
+          !column.default_sql.empty() || given.contains(&column)) {
+        continue;
+      }
+      statement_.written.omitted.push_back(column.name);
+      if (!statement_.written.ignores_errors) continue;
+      in_.Refuse(Text("INSERT IGNORE without a value for ", column.name), "give it one");
+    }
   }
 
   // Writes the list of columns, and notes which column each of `count` values goes to.
@@ -407,14 +448,16 @@ class WriteTranslator {
   void InsertSelected(const std::vector<std::string_view>& names) {
     Select select = ParseSelect(in_);
     if (!in_.ok()) return;
-    const size_t count = typer_.Resolve(select).size();
+    const TypedColumns selected = typer_.Resolve(select);
+    const size_t count = selected.size();
     Columns(names, count);
     // SQLite would take the ON of an upsert for a join's.
     SelectCore& last = select.cores.back();
     if (in_.Is("ON") && !last.where.has_value())
       last.where = Expr{.kind = Expr::kBoolean, .text = "TRUE"};
-    const bool is_special = std::ranges::any_of(columns_, [](const ColumnInfo* column) {
-      return column != nullptr && (column->is_rowid || column->is_generated);
+    const bool is_special = std::ranges::any_of(columns_, [this](const ColumnInfo* column) {
+      return column != nullptr && (column->is_rowid || column->is_generated ||
+                                   (out_.has_semantics() && !out_.is_definition()));
     });
     out_.Write(" ");
     if (!is_special || (count != 0 && count != columns_.size())) return out_.Print(select);
@@ -422,7 +465,9 @@ class WriteTranslator {
     std::vector<Expr> values;
     for (size_t i = 0; i < columns_.size(); ++i) {
       inner.push_back(in_.Keep(Text("value", i)));
-      values.push_back({.kind = Expr::kColumn, .text = inner.back()});
+      values.push_back({.kind = Expr::kColumn,
+                        .text = inner.back(),
+                        .type = i < count ? selected[i].type : ValueType()});
     }
     out_.Write("WITH mysql_rows");
     out_.Names(inner);
@@ -496,12 +541,18 @@ DataStatement WriteQuery(Cursor& cursor, Select select, Schema* schema, SqlWrite
   SessionEffects effects;
   if (cursor.ok() && !out->is_definition()) effects = TakeSessionEffects(cursor, &select);
   if (!cursor.ok()) return {};
+  Typer typer(cursor, schema);
   DataStatement query{.verb = Verb::kSelect,
                       .has_where = select.cores[0].where.has_value(),
                       .has_limit = select.limits.limit.has_value(),
                       .locks = select.locks,
-                      .columns = Typer(cursor, schema).Resolve(select),
+                      .columns = typer.Resolve(select),
+                      .is_of_one_table = IsOfOneTable(select, typer),
                       .effects = std::move(effects)};
+  for (const TypedColumn& column : query.columns) {
+    if (schema == nullptr) break;
+    query.table_aliases.emplace_back(column.source != nullptr ? column.source->alias : "");
+  }
   out->Print(select);
   return query;
 }

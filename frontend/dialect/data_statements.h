@@ -13,13 +13,24 @@ namespace sextant::mysql {
 
 enum class Verb { kOther, kSelect, kInsert, kUpdate, kDelete };
 
+// What is needed to tell a failed constraint in MySQL's terms.
+struct WrittenTable {
+  std::string name;
+  std::vector<std::string> omitted;  // NOT NULL columns without a default that an INSERT leaves out
+  bool sets_references = true;       // it writes a column of a foreign key
+  bool ignores_errors = false;
+};
+
 // What a statement turned out to be.
 struct DataStatement {
   Verb verb = Verb::kOther;
   bool has_where = false, has_limit = false;
-  bool locks = false;            // SELECT ... FOR UPDATE
-  bool is_plain_insert = false;  // every row that it changes is a new one
-  TypedColumns columns;          // of its result, if they are known
+  bool locks = false;                      // SELECT ... FOR UPDATE
+  bool is_plain_insert = false;            // every row that it changes is a new one
+  TypedColumns columns;                    // of its result, if they are known
+  bool is_of_one_table = false;            // each row of its result is a row of a table
+  std::vector<std::string> table_aliases;  // for each column of its result
+  WrittenTable written;
   SessionEffects effects;
 };
 

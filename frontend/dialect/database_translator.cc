@@ -2,11 +2,14 @@
 #include "frontend/dialect/database_translator.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/schema/mysql_form.h"
 #include "common/schema/table.h"
+#include "frontend/dialect/parser.h"
 #include "frontend/dialect/printer.h"
 
 namespace sextant::mysql {
@@ -15,9 +18,32 @@ namespace {
 // Statements that differ in their literals soon fill this. All is dropped then.
 constexpr size_t kMaxCachedBytes = 256 << 10;
 constexpr size_t kEntryBytes = 256;
+constexpr int kMaxNestedViews = 16;
+
+UniqueKey KeyOf(const schema::Table& table, const schema::Index& index) {
+  UniqueKey key{.name = index.name};
+  for (const schema::KeyPart& part : index.parts) {
+    const schema::Column* const column = table.Find(part.column);
+    if (column == nullptr || part.prefix > 0) {
+      return {.name = index.name, .sqlite_name = Text("index '", index.stored_name, "'")};
+    }
+    key.sqlite_name += Text(key.columns.empty() ? "" : ", ", table.name, ".", column->name);
+    key.columns.push_back(column->name);
+  }
+  return key;
+}
 
 TableInfo InfoOf(const schema::Table& table) {
-  TableInfo info{.has_rowid = table.has_rowid};
+  TableInfo info{.name = table.name, .has_rowid = table.has_rowid};
+  std::set<std::string> unique, references;
+  for (const schema::Index& index : table.indexes) {
+    if (!index.is_unique) continue;
+    const UniqueKey& key = info.unique_keys.emplace_back(KeyOf(table, index));
+    unique.insert(key.columns.begin(), key.columns.end());
+  }
+  for (const schema::ForeignKey& key : table.foreign_keys) {
+    for (const std::string& column : key.columns) references.insert(Upper(column));
+  }
   const schema::Column* const rowid = table.RowidColumn();
   for (const schema::Column& column : table.columns) {
     info.columns.push_back({.name = column.name,
@@ -26,9 +52,17 @@ TableInfo InfoOf(const schema::Table& table) {
                             .on_update_sql = column.on_update_sql,
                             .ignores_case = EqualsIgnoringCase(column.collation, "NOCASE"),
                             .is_rowid = &column == rowid,
-                            .is_generated = !column.generated.sql.empty()});
+                            .is_generated = !column.generated.sql.empty(),
+                            .is_not_null = column.is_not_null,
+                            .is_unique = unique.contains(column.name),
+                            .is_reference = references.contains(Upper(column.name))});
   }
   return info;
+}
+
+std::string TextAt(sqlite3_stmt* stmt, int column) {
+  const auto* const text = reinterpret_cast<const char*>(sqlite3_column_text(stmt, column));
+  return text != nullptr ? text : "";
 }
 
 }  // namespace
@@ -92,8 +126,15 @@ bool DatabaseTranslator::IsUnchanged(const std::string& source, const std::strin
   const auto known = translations_.find(source);
   if (known == translations_.end()) return false;
   const TypedSql& typed = *known->second;
-  return typed.sql == sql && typed.warning.empty() &&
-         std::ranges::all_of(typed.column_types, &std::string::empty);
+  return typed.sql == sql && typed.warning.empty() && typed.is_of_one_table &&
+         std::ranges::all_of(typed.column_types, &std::string::empty) &&
+         std::ranges::all_of(typed.table_aliases, &std::string::empty);
+}
+
+std::string DatabaseTranslator::Explain(const TypedSql& typed, const WriteFailure& failure) {
+  const auto table = tables_.find(Upper(typed.written.name));
+  if (table == tables_.end() || !has_mysql_semantics()) return failure.message;
+  return ConstraintError(table->second, typed.written, failure);
 }
 
 // Names of no table are not kept, for a client can make up any number of them.
@@ -107,24 +148,50 @@ const TableInfo* DatabaseTranslator::Find(std::string_view name) {
 std::optional<TableInfo> DatabaseTranslator::Load(std::string_view name) {
   for (const std::string_view database : {"temp", "main"}) {
     if (database == "temp" && !state_.may_have_temporary_tables) continue;
-    const Statement query =
-        Prepare(Text("SELECT sql FROM ", database,
-                     ".sqlite_schema WHERE type IN ('table', 'view') AND name = ", QuoteText(name),
-                     " COLLATE NOCASE"));
+    const Statement query = Prepare(Text(
+        "SELECT type, name, sql FROM ", database,
+        ".sqlite_schema WHERE type <> 'trigger' AND sql NOTNULL AND tbl_name = ", QuoteText(name),
+        " COLLATE NOCASE"));
     if (query == nullptr) continue;
-    if (sqlite3_step(query.get()) != SQLITE_ROW) {
-      if (const int code = sqlite3_reset(query.get()); code != SQLITE_OK) sqlite_code_ = code;
-      continue;
+    schema::Database own;  // the table and its indexes
+    while (sqlite3_step(query.get()) == SQLITE_ROW) {
+      own.objects.push_back({TextAt(query.get(), 0), TextAt(query.get(), 1), std::string(name),
+                             TextAt(query.get(), 2)});
     }
-    const auto* const sql = reinterpret_cast<const char*>(sqlite3_column_text(query.get(), 0));
-    const absl::StatusOr<schema::Table> table = schema::ReadTable(sql != nullptr ? sql : "");
+    if (const int code = sqlite3_reset(query.get()); code != SQLITE_OK) sqlite_code_ = code;
+    const schema::Object* const object = own.Find(name);
+    if (object == nullptr) continue;
+    absl::StatusOr<schema::Table> table = own.Load(*object);
+    if (!table.ok()) table = schema::ReadTable(object->sql);
     if (table.ok()) return InfoOf(*table);
     std::optional<TableInfo> other = DescribeView(name);
-    if (other.has_value())
-      other->is_view = sql != nullptr && schema::SqlReader(sql).Is("CREATE VIEW");
+    if (other.has_value() && object->type == "view") TypeExpressions(*object, &*other);
     return other;
   }
   return std::nullopt;
+}
+
+// SQLite knows the types only of those columns of a view that are columns of a table.
+void DatabaseTranslator::TypeExpressions(const schema::Object& view, TableInfo* info) {
+  info->is_view = true;
+  if (nested_views_ == kMaxNestedViews) return;
+  const std::string body = schema::ShownBody(view);
+  Cursor cursor(body);
+  if (cursor.Is("(")) cursor.ExpectNames();
+  cursor.Expect("AS");
+  const Select select = ParseSelect(cursor);
+  if (!cursor.ok()) return;
+  ++nested_views_;
+  const TypedColumns columns = Typer(cursor, this).Resolve(select);
+  --nested_views_;
+  if (!cursor.ok() || columns.size() != info->columns.size()) return;
+  for (size_t i = 0; i < columns.size(); ++i) {
+    ColumnInfo& column = info->columns[i];
+    column.is_computed = columns[i].info == nullptr;
+    column.type = column.is_computed ? DeclaredType(columns[i].type, has_mysql_semantics())
+                                     : columns[i].info->type;
+    column.ignores_case = columns[i].type.collation == ValueType::kIgnoresCase;
+  }
 }
 
 // Also a virtual table.

@@ -15,6 +15,8 @@
 #include <unordered_map>
 
 #include "absl/status/statusor.h"
+#include "common/schema/database.h"
+#include "frontend/dialect/constraint_errors.h"
 #include "frontend/dialect/schema.h"
 #include "frontend/dialect/translate.h"
 
@@ -41,6 +43,9 @@ class DatabaseTranslator : private Schema {
   // does not read the database.
   bool IsUnchanged(const std::string& source, const std::string& sql, const State& state) const;
 
+  // The error of the last translation's statement, in MySQL's words where it has them.
+  std::string Explain(const TypedSql& typed, const WriteFailure& failure);
+
  private:
   struct Finalize {
     void operator()(sqlite3_stmt* stmt) const { sqlite3_finalize(stmt); }
@@ -54,6 +59,7 @@ class DatabaseTranslator : private Schema {
   bool CheckSchema();
   std::optional<TableInfo> Load(std::string_view name);
   std::optional<TableInfo> DescribeView(std::string_view name);
+  void TypeExpressions(const schema::Object& view, TableInfo* info);
   void Forget();
 
   sqlite3* const db_;
@@ -62,7 +68,8 @@ class DatabaseTranslator : private Schema {
   State state_;
   std::map<std::string, TableInfo> tables_;  // by name in upper case
   std::unordered_map<std::string, Translation> translations_;
-  size_t bytes_ = 0;  // of the translations
+  int nested_views_ = 0;  // whose types are being found
+  size_t bytes_ = 0;      // of the translations
 };
 
 }  // namespace sextant::mysql

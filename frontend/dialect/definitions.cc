@@ -151,7 +151,24 @@ class DefinitionWriter {
     if (!cursor_.Accept("AS") && !IsAtSelect(cursor_))
       return schema::ChangeSql(table + " " + Clauses());
     has_expressions_ = true;
-    return table + " AS " + SelectSql(cursor_, ParseSelect(cursor_), schema_);
+    const Select select = ParseSelect(cursor_);
+    const std::string query = " AS " + SelectSql(cursor_, select, schema_);
+    if (!cursor_.ok() || schema_ == nullptr || !schema_->has_mysql_semantics())
+      return table + query;
+    // SQLite would keep only the affinity of each type.
+    std::string columns;
+    for (const TypedColumn& column : Typer(cursor_, schema_).Resolve(select)) {
+      columns += Text(columns.empty() ? " (" : ", ", QuoteName(column.name), " ", TypeOf(column));
+    }
+    return columns.empty() ? table + query : schema::ChangeSql(Text(table, columns, ")", query));
+  }
+
+  static std::string TypeOf(const TypedColumn& column) {
+    if (column.info != nullptr) return column.info->type;
+    if (column.type.kind == ValueType::kText) return "LONGTEXT";
+    if (column.type.kind == ValueType::kBytes) return "LONGBLOB";
+    const std::string type = DeclaredType(column.type, /*has_mysql_semantics=*/true);
+    return type.substr(0, type.find(' '));
   }
 
   std::string CreateIndex() {
@@ -250,12 +267,11 @@ class DefinitionWriter {
 }  // namespace
 
 absl::StatusOr<Plan> TranslateDefinition(Cursor& cursor, Schema* schema) {
-  const size_t begin = cursor.offset();
   // TRUNCATE is part of the transaction even where definitions commit it.
   Plan plan{.effect = cursor.Is("TRUNCATE") ? Plan::kWrites : Plan::kDefines};
   DefinitionWriter writer(cursor, schema);
   plan.sql.sql = writer.Write();
-  if (writer.has_expressions()) plan.source = cursor.SourceFrom(begin);
+  if (writer.has_expressions() && cursor.AtEnd()) plan.source = cursor.WholeSource();
   return plan;
 }
 

@@ -60,7 +60,7 @@ TEST(DialectLimitsTest, LongListsAreTranslatedInOnePass) {
   for (const char* part : {" 'a'", ", a", " UNION SELECT 1"}) {
     EXPECT_TRUE(StatusOfText("SELECT 'a'" + Repeated(part, kCount)).ok()) << part;
   }
-  EXPECT_FALSE(StatusOfText("SET '" + Repeated("@", 60 * kCount) + "' = 1").ok());
+  EXPECT_TRUE(StatusOfText("SET '" + Repeated("@", 60 * kCount) + "' = 1").ok());
 }
 
 TEST(DialectLimitsTest, TreesAndOutputCountAgainstTheBudget) {

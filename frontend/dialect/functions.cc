@@ -18,6 +18,7 @@ constexpr auto kWithSemantics = Function::kWithSemantics;
 constexpr Function kMysqlFunctions[] = {
     // Aggregates and windows. The printer has more rules for GROUP_CONCAT, SUM and AVG.
     {"COUNT ROW_NUMBER RANK DENSE_RANK NTILE", 0, 1, 'i', ""},
+    {"COUNT", 2, kMany, 'i', ""},
     {"MIN MAX", 1, 1, '1', ""},
     {"LAG LEAD FIRST_VALUE LAST_VALUE NTH_VALUE", 1, 2, '1', ""},
     {"SUM AVG", 1, 1, '!', ""},
@@ -159,6 +160,7 @@ constexpr Function kMysqlFunctions[] = {
     {"JSON_MERGE_PATCH", 2, 2, 'j', "mysql_json(json_patch($1, $2))"},
     {"JSON_ARRAYAGG", 1, 1, 'j', "mysql_json(nullif(json_group_array(&1)^, '[]'))"},
     {"JSON_OBJECTAGG", 2, 2, 'j', "mysql_json(nullif(json_group_object(@1, &2)^, '{}'))"},
+    {"JSON_VALID", 1, 1, 'B', "iif($1 IS NULL, NULL, json_valid($1))"},
     {"JSON_TYPE", 1, 1, 't', "mysql_json_type(json_type($1))", kWithSemantics},
     {"JSON_LENGTH", 1, 1, 'i', "mysql_json_length(json($1))"},
     {"JSON_LENGTH", 2, 2, 'i', "mysql_json_length($1 -> $2)"},
@@ -169,6 +171,11 @@ constexpr Function kMysqlFunctions[] = {
     {"JSON_CONTAINS_PATH", 3, kMany, 'B', ""},
     {"MEMBER_OF", 2, 2, 'B', "mysql_json_contains(json($2), json_quote(&1))"},
 };
+
+// MySQL's and SQLite's
+constexpr std::string_view kAggregates =
+    "AVG COUNT GROUP_CONCAT JSON_ARRAYAGG JSON_GROUP_ARRAY JSON_GROUP_OBJECT JSON_OBJECTAGG STD "
+    "STDDEV STDDEV_POP STDDEV_SAMP STRING_AGG SUM TOTAL VARIANCE VAR_POP VAR_SAMP";
 
 constexpr std::string_view kMissingFunctions =
     "AES_DECRYPT AES_ENCRYPT BENCHMARK BIT_AND BIT_COUNT BIT_OR BIT_XOR CHARSET COERCIBILITY "
@@ -276,6 +283,17 @@ const Function* FindFunction(const Expr& call) {
 
 bool IsMissingFunction(std::string_view name) {
   return name.starts_with("ST_") || HasName(kMissingFunctions, name);
+}
+
+bool IsAggregate(const Expr& expr) {
+  if (expr.kind != Expr::kCall || (expr.clauses != nullptr && expr.clauses->over.has_value()))
+    return false;
+  return HasName(kAggregates, expr.text) ||
+         (HasName("MIN MAX", expr.text) && expr.args.size() == 1);
+}
+
+bool HasAggregate(const Expr& expr) {
+  return IsAggregate(expr) || std::ranges::any_of(expr.args, HasAggregate);
 }
 
 ValueType TypeOfCall(const Expr& call, bool has_mysql_semantics) {

@@ -39,6 +39,11 @@ const Function* FindFunction(const Expr& call);
 // Whether it is a function of MySQL that has no translation.
 bool IsMissingFunction(std::string_view name);
 
+// Whether it is a call that combines the rows of a group.
+bool IsAggregate(const Expr& expr);
+// Whether it has such a call outside its subqueries.
+bool HasAggregate(const Expr& expr);
+
 // The arguments must have their types.
 ValueType TypeOfCall(const Expr& call, bool has_mysql_semantics);
 ValueType TypeOfCast(const Expr& cast);

@@ -268,6 +268,7 @@ class ExpressionParser {
       case Token::kBlob:
       case Token::kHex:
         if (in_.Take().text.size() > kMaxBlobLiteralBytes) {
+          in_.NoteBoundBlob(token.begin);
           return Bound(Expr::kBlob, token.text, {.value = sql::Blob{std::string(token.text)}});
         }
         return {.kind = token.kind == Token::kHex ? Expr::kHex : Expr::kBlob, .text = token.text};

@@ -137,7 +137,7 @@ void ParseLocking(Cursor& in, Select* select) {
   select->locks = true;
   for (bool has_more = in.Accept("OF"); has_more; has_more = in.Accept(",")) in.ExpectTableName();
   const std::string_view option = in.AcceptAny({"NOWAIT", "SKIP LOCKED"});
-  if (!option.empty()) in.Refuse(option, "rows have no locks of their own; use plain FOR UPDATE");
+  if (!option.empty()) in.Refuse(option, "use plain FOR UPDATE, which waits for the rows");
 }
 
 // Everything after the first operand.

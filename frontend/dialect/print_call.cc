@@ -40,6 +40,8 @@ bool SqlWriter::CallByOwnRule(const Expr& call, Binding place) {
   const bool is_exact = has_semantics_ && !is_stock_ && call.type.is_exact();
   if (name == "CONCAT") {
     Enclosed(place > kPipes, [&] { Concat(args); });
+  } else if (name == "COUNT" && args.size() > 1) {
+    CountDistinct(call);
   } else if (name == "GROUP_CONCAT") {
     GroupConcat(call);
   } else if ((name == "SUM" || name == "AVG") && is_exact) {
@@ -152,6 +154,21 @@ void SqlWriter::Concat(std::span<const Expr> parts) {
   if (parts.size() == 1) Write("'' || ");
   List(
       parts, [this](const Expr& part) { AsText(part, kCollate); }, " || ");
+}
+
+// Of several values. A row with a NULL does not count.
+void SqlWriter::CountDistinct(const Expr& call) {
+  if (call.clauses == nullptr || !call.clauses->is_distinct) return PlainCall(call.text, call);
+  Write("count(DISTINCT ");
+  const auto quoted = [this](const Expr& value) {
+    const bool is_folded = has_semantics_ && value.type.collation == ValueType::kIgnoresCase;
+    Write("nullif(quote(", is_folded ? "lower" : "");
+    Enclosed(is_folded, [&] { AsKey(value); });
+    Write("), 'NULL')");
+  };
+  List(call.args, quoted, " || ',' || ");
+  Write(")");
+  CallSuffix(call);
 }
 
 void SqlWriter::GroupConcat(const Expr& call) {

@@ -73,8 +73,7 @@ void SqlWriter::Print(const Expr& expr, Binding place) {
     case Expr::kRow:
       return Enclosed(true, [&] { List(expr.args, [this](const Expr& value) { Print(value); }); });
     case Expr::kSubquery:
-      Write(expr.text);
-      return Enclosed(true, [&] { Print(*expr.select); });
+      return Subquery(expr);
     case Expr::kDefault:
     case Expr::kInterval:
       return cursor_.Fail(absl::InvalidArgumentError(
@@ -106,6 +105,8 @@ void SqlWriter::Slot(const Expr& expr) {
 }
 
 void SqlWriter::Column(const Expr& expr) {
+  if (expr.aliased != nullptr && has_semantics_) return Print(*expr.aliased, kAtom);
+  if (expr.aliased != nullptr) WarnOfSetting("an alias in HAVING with the name of a column");
   const auto assigned = remembered_.find({expr.source, expr.column});
   if (assigned != remembered_.end() && !has_semantics_) {
     WarnOfSetting("a column that is read after it was assigned");
@@ -120,6 +121,10 @@ void SqlWriter::Column(const Expr& expr) {
   if (!expr.table.empty()) {
     const bool is_new_row =
         upsert_alias_.has_value() && EqualsIgnoringCase(expr.table, *upsert_alias_);
+    if (upsert_alias_.has_value() && !is_new_row && expr.source == nullptr && !is_definition_) {
+      cursor_.Refuse(Text(expr.table, ".", expr.text, " in ON DUPLICATE KEY UPDATE"),
+                     "write VALUES(column) for the value that was to be inserted");
+    }
     Name(is_new_row ? "excluded" : expr.table);
     Write(".");
   }
@@ -171,7 +176,13 @@ void SqlWriter::Binary(const Expr& expr, Binding place) {
   }
   if (name == "XOR") return Template("((NOT $1) <> (NOT $2))", expr);
   if (name == "^") return Template("mysql_xor(#1, #2)", expr);
-  if (name == "DIV") return Template("mysql_div(#1, #2)", expr);
+  if (name == "DIV") {
+    Write("mysql_div(");
+    AsNumber(left);
+    Write(", ");
+    Divisor(right);
+    return Write(")");
+  }
   if (name == ":=")
     return cursor_.Refuse(":= within an expression", "use SET @name = value, or a window function");
   const bool is_order = name[0] == '>' || (name[0] == '<' && name != "<>");
@@ -190,28 +201,45 @@ bool SqlWriter::IsExactArithmetic(const Expr& expr) const {
                              [](const Expr& arg) { return arg.type.kind == ValueType::kDecimal; });
 }
 
+// One call for a whole chain, because SQLite's parser has a small stack.
+void SqlWriter::ExactArithmetic(const Expr& expr, bool is_rounded) {
+  std::vector<const Expr*> operands;
+  std::string operators;
+  const Expr* first = &expr;
+  for (; IsExactArithmetic(*first) && operands.size() < kMaxOperands; first = first->args.data()) {
+    operators.insert(0, first->text);
+    operands.insert(operands.begin(), &first->args[1]);
+  }
+  operands.insert(operands.begin(), first);
+  const bool has_scale = is_rounded && expr.type.is_exact();
+  Write(expr.type.is_unsigned ? "mysql_unsigned(" : "", "mysql_exact(",
+        has_scale ? Text(int{expr.type.scale}) : "NULL", ", '", operators, "'");
+  for (size_t i = 0; i < operands.size(); ++i) {
+    const Expr& operand = *operands[i];
+    const bool divides = i > 0 && (operators[i - 1] == '/' || operators[i - 1] == '%');
+    Write(", ");
+    if (divides && is_storing_) {
+      Divisor(operand);
+    } else {
+      IsArithmetic(operand) ? Arithmetic(operand, kLoosest, /*is_rounded=*/false)
+                            : AsNumber(operand);
+    }
+  }
+  Write(expr.type.is_unsigned ? "))" : ")");
+}
+
+// A division by zero gives NULL, but is an error in a value that is written.
+void SqlWriter::Divisor(const Expr& expr, Binding place) {
+  if (!is_storing_ || ignores_errors_) return AsNumber(expr, place);
+  Write("mysql_divisor(");
+  IsArithmetic(expr) ? Arithmetic(expr, kLoosest, /*is_rounded=*/false) : AsNumber(expr);
+  Write(")");
+}
+
 // `is_rounded`: false within further arithmetic, where MySQL keeps more digits of a quotient.
 void SqlWriter::Arithmetic(const Expr& expr, Binding place, bool is_rounded) {
   NeedSchema();
-  if (IsExactArithmetic(expr)) {
-    // One call for a whole chain, because SQLite's parser has a small stack.
-    std::vector<const Expr*> operands;
-    std::string operators;
-    const Expr* first = &expr;
-    for (; IsExactArithmetic(*first) && operands.size() < kMaxOperands;
-         first = first->args.data()) {
-      operators.insert(0, first->text);
-      operands.insert(operands.begin(), &first->args[1]);
-    }
-    operands.insert(operands.begin(), first);
-    const bool has_scale = is_rounded && expr.type.is_exact();
-    Write("mysql_exact(", has_scale ? Text(int{expr.type.scale}) : "NULL", ", '", operators, "', ");
-    List(operands, [this](const Expr* operand) {
-      IsArithmetic(*operand) ? Arithmetic(*operand, kLoosest, /*is_rounded=*/false)
-                             : AsNumber(*operand);
-    });
-    return Write(")");
-  }
+  if (IsExactArithmetic(expr)) return ExactArithmetic(expr, is_rounded);
   const Expr &left = expr.args[0], &right = expr.args[1];
   const bool has_fraction = std::ranges::any_of(expr.args, [](const Expr& arg) {
     return arg.type.kind == ValueType::kDouble ||
@@ -227,7 +255,8 @@ void SqlWriter::Arithmetic(const Expr& expr, Binding place, bool is_rounded) {
   Enclosed(place > own, [&] {
     AsNumber(left, own);
     Write(divides_reals ? " * 1.0 " : " ", expr.text, " ");
-    AsNumber(right, static_cast<Binding>(own + 1));
+    const auto tighter = static_cast<Binding>(own + 1);
+    expr.text == "/" ? Divisor(right, tighter) : AsNumber(right, tighter);
   });
 }
 
@@ -358,8 +387,16 @@ void SqlWriter::AsJson(const Expr& expr) {
   Enclosed(is_json, [&] { type.kind == ValueType::kDouble ? Print(expr) : AsText(expr); });
 }
 
-// A column brings its collation along, but SQLite forgets it in a function's result.
+// A column brings its collation along, but SQLite forgets it in a function's result. Each column
+// of dates has its own spelling.
 void SqlWriter::AsKey(const Expr& expr) {
+  const bool chooses =
+      expr.kind == Expr::kCase || (expr.kind == Expr::kCall && expr.args.size() > 1);
+  if (has_semantics_ && !is_stock_ && chooses && expr.type.kind == ValueType::kDateTime) {
+    Write("mysql_datetime(");
+    Print(expr);
+    return Write(", 6)");
+  }
   if (!has_semantics_ || expr.kind == Expr::kColumn || expr.kind == Expr::kCollate ||
       expr.type.kind != ValueType::kText || expr.type.collation != ValueType::kIgnoresCase) {
     return Print(expr);
@@ -377,11 +414,25 @@ void SqlWriter::Stored(const Expr& value, const ColumnInfo* column) {
     if (column->is_rowid) return Write("NULL");
     return column->default_sql.empty() ? Write("NULL") : Write("(", column->default_sql, ")");
   }
-  if (column == nullptr || value.kind == Expr::kNull) return Print(value);
-  const ValueType type = TypeNamed(column->type);
-  if (!has_semantics_ || is_definition_ || SurelyFits(value, column->type)) {
-    return type.is_number() ? AsNumber(value) : Print(value);
+  if (column == nullptr) return Print(value);
+  if (!has_semantics_ || is_definition_) {
+    return TypeNamed(column->type).is_number() ? AsNumber(value) : Print(value);
   }
+  const bool is_guarded = checks_nulls_ && column->is_not_null && !column->is_rowid &&
+                          value.kind != Expr::kText && value.kind != Expr::kNumber;
+  Write(is_guarded ? "ifnull(" : "", column->is_unique ? "mysql_key(" : "");
+  const bool was_storing = std::exchange(is_storing_, true);
+  Converted(value, *column);
+  is_storing_ = was_storing;
+  if (column->is_unique) Write(", ", QuoteText(column->name), ")");
+  if (!is_guarded) return;
+  Write(", mysql_fail(", QuoteText(Text("mysql:1048 Column '", column->name, "' cannot be null")),
+        "))");
+}
+
+void SqlWriter::Converted(const Expr& value, const ColumnInfo& column) {
+  if (value.kind == Expr::kNull || SurelyFits(value, column.type)) return Print(value);
+  const ValueType type = TypeNamed(column.type);
   Write("mysql_store(");
   if (IsLongNumber(value)) {  // SQLite would round it to a double before it is checked
     Write(value.kind == Expr::kUnary ? Text("'-", value.args[0].text, "'")
@@ -391,7 +442,7 @@ void SqlWriter::Stored(const Expr& value, const ColumnInfo* column) {
   } else {
     type.is_number() ? AsNumber(value) : Print(value);
   }
-  Write(", ", QuoteText(column->type), ", ", QuoteText(column->name), ")");
+  Write(", ", QuoteText(column.type), ", ", QuoteText(column.name), ")");
 }
 
 void SqlWriter::Remembered(const Source& table, const ColumnInfo& column) {

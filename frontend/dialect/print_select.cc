@@ -33,7 +33,31 @@ std::string_view MembersOf(const Expr& expr) {
              : "";
 }
 
+bool IsAggregated(const SelectCore& core) {
+  return std::ranges::any_of(core.columns, HasAggregate, &ResultColumn::value) ||
+         (core.having.has_value() && HasAggregate(*core.having));
+}
+
+// Of a query with one column.
+bool MayHaveManyRows(const Select& select) {
+  const SelectCore& core = select.cores[0];
+  if (core.columns.size() != 1 || core.columns[0].value.kind == Expr::kStar) return false;
+  if (select.limits.limit.has_value() && select.limits.limit->text == "1") return false;
+  return select.cores.size() > 1 || !core.group.empty() ||
+         (!core.from.empty() && !IsAggregated(core));
+}
+
 }  // namespace
+
+// SQLite would take the first row, where MySQL fails.
+void SqlWriter::Subquery(const Expr& expr) {
+  const bool is_value = expr.text.empty() && MayHaveManyRows(*expr.select);
+  if (is_value) NeedSchema();
+  const bool is_checked = is_value && has_semantics_ && !is_stock_;
+  Write(expr.text, is_checked ? "(WITH mysql_one(value) AS (" : "(");
+  Print(*expr.select);
+  Write(is_checked ? ") SELECT mysql_single(value) FROM mysql_one)" : ")");
+}
 
 void SqlWriter::Print(const Select& select) {
   if (!cursor_.ok()) return;
@@ -74,10 +98,19 @@ void SqlWriter::Core(const SelectCore& core) {
   Print(core.columns);
   if (!core.from.empty()) Write(" FROM ");
   Print(core.from);
-  Clause("WHERE", core.where);
-  if (!core.group.empty()) Write(" GROUP BY ");
-  List(core.group, [this](const Expr& key) { AsKey(key); });
-  Clause("HAVING", core.having);
+  if (core.having.has_value()) NeedSchema();
+  // SQLite has no HAVING without groups, but its WHERE knows the aliases.
+  if (core.having.has_value() && core.group.empty() && !IsAggregated(core)) {
+    Write(" WHERE ");
+    if (core.where.has_value()) Print(*core.where, kAnd);
+    Write(core.where.has_value() ? " AND " : "");
+    Print(*core.having, kNot);
+  } else {
+    Clause("WHERE", core.where);
+    if (!core.group.empty()) Write(" GROUP BY ");
+    List(core.group, [this](const Expr& key) { AsKey(key); });
+    Clause("HAVING", core.having);
+  }
   if (!core.windows.empty()) Write(" WINDOW ");
   List(core.windows, [this](const Window& window) {
     Name(window.name);
@@ -101,6 +134,7 @@ void SqlWriter::Print(const std::vector<ResultColumn>& columns) {
 
 void SqlWriter::Print(const With& with) {
   if (with.tables.empty()) return;
+  NeedSchema();
   Write(with.is_recursive ? "WITH RECURSIVE " : "WITH ");
   List(with.tables, [this](const CommonTable& table) {
     Name(table.name);
@@ -113,6 +147,8 @@ void SqlWriter::Print(const With& with) {
 
 void SqlWriter::Print(const std::vector<Source>& sources) {
   for (const Source& source : sources) {
+    // The description of the result depends on these.
+    if (!source.join.empty() || !source.alias.empty() || source.name.empty()) NeedSchema();
     Write(source.join.empty() || source.join == "," ? "" : " ", source.is_natural ? "NATURAL " : "",
           source.join, source.join.empty() ? "" : " ");
     PrintSource(source);

@@ -45,10 +45,9 @@ TEST_F(ResultsTest, Operators) {
   EXPECT_EQ(Select("0.1 + 0.2, 0.1 + 0.2 = 0.3, 0.1e0 + 0.2e0 = 0.3e0, 1.10 * 1.10, 100.3 - 100.2, "
                    "'3' * '4'"),
             "0.3|1|0|1.2100|0.1|12");
-  EXPECT_EQ(
-      Select(
-          "0x10 + 1, 0x10 = 16, 5 & 0x04, b'101', '1' = 1, '1x' < 2, 'a' = 'A', BINARY 'a' = 'A'"),
-      "17|1|4||1|1|1|0");
+  EXPECT_EQ(Select("0x10 + 1, 0x10 = 16, 5 & 0x04, b'101' + 0, '1' = 1, '1x' < 2, 'a' = 'A', "
+                   "BINARY 'a' = 'A'"),
+            "17|1|4|5|1|1|1|0");
   EXPECT_EQ(Select("'Ab' LIKE 'a_', 'Ab' LIKE BINARY 'a_', 'a*' LIKE BINARY 'a*', '5%' LIKE "
                    "'5\\%', 'a' LIKE 'a' ESCAPE '!'"),
             "1|0|1|1|1");

@@ -15,10 +15,22 @@ struct ColumnInfo {
   bool ignores_case = false;
   bool is_rowid = false;
   bool is_generated = false;
+  bool is_not_null = false;
+  bool is_unique = false;     // part of a unique key
+  bool is_reference = false;  // part of a foreign key
+  bool is_computed = false;   // an expression of a view
+};
+
+struct UniqueKey {
+  std::string name;
+  std::vector<std::string> columns;
+  std::string sqlite_name;  // as SQLite's errors have it
 };
 
 struct TableInfo {
+  std::string name;
   std::vector<ColumnInfo> columns;
+  std::vector<UniqueKey> unique_keys;
   bool has_rowid = true;
   bool is_view = false;
 };

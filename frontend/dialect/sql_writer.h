@@ -87,6 +87,12 @@ class SqlWriter {
   void ForgetAssignments() { remembered_.clear(); }
   void NeedSchema() { needs_schema_ = true; }
 
+  // INSERT IGNORE and UPDATE IGNORE
+  void IgnoreErrors() { ignores_errors_ = checks_nulls_ = true; }
+  // With IGNORE or REPLACE, SQLite takes a NULL for a NOT NULL column without an error.
+  void CheckNulls() { checks_nulls_ = true; }
+
+  bool has_semantics() const { return has_semantics_; }
   bool is_definition() const { return is_definition_; }
   // Whether a schema or mysql_semantics could change the SQL or the types of its results.
   bool needs_schema() const { return needs_schema_; }
@@ -109,12 +115,15 @@ class SqlWriter {
   // print_expression.cc
   void Literal(const Expr& expr);
   void Slot(const Expr& expr);
+  void Converted(const Expr& value, const ColumnInfo& column);
   void Column(const Expr& expr);
   void Unary(const Expr& expr, Binding place);
   void Binary(const Expr& expr, Binding place);
   void Case(const Expr& expr);
   void Cast(const Expr& expr);
   void Arithmetic(const Expr& expr, Binding place, bool is_rounded = true);
+  void ExactArithmetic(const Expr& expr, bool is_rounded);
+  void Divisor(const Expr& expr, Binding place = kLoosest);
   bool IsExactArithmetic(const Expr& expr) const;
   void DateSum(const Expr& date, const Expr& amount, bool subtracts);
   void AsNumber(const Expr& expr, Binding place = kLoosest);
@@ -139,12 +148,14 @@ class SqlWriter {
   void Template(std::string_view sql, const Expr& call);
   void Argument(char form, const Expr& call, const Expr& argument, Binding place);
   void Concat(std::span<const Expr> parts);
+  void CountDistinct(const Expr& call);
   void GroupConcat(const Expr& call);
   void ContainsPath(const Expr& call);
   void CheckJsonPath(const Expr& path);
   void CallSuffix(const Expr& call);
 
   // print_select.cc
+  void Subquery(const Expr& expr);
   void Core(const SelectCore& core);
   void PrintSource(const Source& source);
   void PrintWindow(const Window& window);
@@ -161,6 +172,8 @@ class SqlWriter {
   size_t next_slot_ = 0;
   bool numbers_slots_ = false;  // the text under way may be written again
   bool needs_schema_ = false;
+  bool is_storing_ = false;  // the value under way goes into a column
+  bool ignores_errors_ = false, checks_nulls_ = false;
   std::string warning_;
   std::optional<std::string_view> upsert_alias_;
   int queries_ = 0;  // that are being written

@@ -21,7 +21,7 @@ constexpr std::pair<std::string_view, std::string_view> kRefusedStatements[] = {
     {"FLUSH", "there is nothing to flush"},
     {"GRANT", "users are managed by `sextant user`"},
     {"HANDLER", "use SELECT"},
-    {"LOAD", "use `sextant sql` with .import"},
+    {"LOAD DATA", "use `sextant sql` with .import"},
     {"PREPARE", "use your driver's prepared statements"},
     {"REVOKE", "users are managed by `sextant user`"},
     {"XA", "transactions cannot span several databases"},
@@ -68,7 +68,7 @@ DataStatement WriteStatement(Cursor& cursor, bool explains, Schema* schema, SqlW
   return explains ? DataStatement{.verb = Verb::kSelect} : statement;
 }
 
-Plan DataPlan(Cursor& cursor, bool explains, std::string_view text) {
+Plan DataPlan(Cursor& cursor, bool explains) {
   const bool is_silent = cursor.Is("DO");
   const Plan::Kind kind = cursor.Is("SET") ? Plan::kSet : Plan::kSql;
   SqlWriter out(cursor, nullptr, /*is_definition=*/false);
@@ -84,20 +84,24 @@ Plan DataPlan(Cursor& cursor, bool explains, std::string_view text) {
             .has_where = statement.has_where,
             .has_limit = statement.has_limit,
             .is_plain_insert = statement.is_plain_insert};
-  if (out.needs_schema()) plan.source = text.substr(0, text.size() - cursor.unread().size());
+  if (out.needs_schema()) plan.source = cursor.SourceWithoutBlobs();
   return plan;
 }
 
-absl::StatusOr<Plan> Dispatch(Cursor& cursor, std::string_view text) {
+absl::StatusOr<Plan> Dispatch(Cursor& cursor) {
   if (IsAtDataStatement(cursor) || cursor.IsAny({"DO", "SET"}))
-    return DataPlan(cursor, /*explains=*/false, text);
-  if (TakeExplain(cursor)) return DataPlan(cursor, /*explains=*/true, text);
+    return DataPlan(cursor, /*explains=*/false);
+  if (TakeExplain(cursor)) return DataPlan(cursor, /*explains=*/true);
   if (IsAtDefinition(cursor)) return TranslateDefinition(cursor, nullptr);
   if (cursor.Accept("ROLLBACK WORK TO"))
     return SqlPlan("ROLLBACK TO " + CopyRest(cursor), Plan::kControls);
   if (cursor.IsAny({"PRAGMA", "RELEASE", "ROLLBACK TO", "ROLLBACK TRANSACTION TO"}))
     return SqlPlan(CopyRest(cursor), Plan::kControls);
-  if (cursor.Is("SAVEPOINT")) return SqlPlan(CopyRest(cursor), Plan::kReads);
+  if (cursor.Is("SAVEPOINT")) {
+    Plan plan = SqlPlan(CopyRest(cursor), Plan::kReads);
+    plan.is_savepoint = true;
+    return plan;
+  }
   if (const std::optional<SessionCommand> command = ParseSessionCommand(cursor)) {
     return Plan{.kind = Plan::kCommand, .command = *command};
   }
@@ -114,7 +118,7 @@ absl::StatusOr<Plan> Dispatch(Cursor& cursor, std::string_view text) {
 
 absl::StatusOr<Plan> Translate(std::string_view* text) {
   Cursor cursor(*text);
-  absl::StatusOr<Plan> plan = Dispatch(cursor, *text);
+  absl::StatusOr<Plan> plan = Dispatch(cursor);
   if (plan.ok()) cursor.ExpectEnd();
   RETURN_IF_ERROR(cursor.status());
   *text = cursor.unread();
@@ -143,9 +147,14 @@ absl::StatusOr<TypedSql> TranslateWithSchema(std::string_view source, Schema& sc
   }
   if (cursor.Is("SHOW")) return TypedSql{.sql = TranslateShow(cursor, &schema).sql.sql};
   SqlWriter out(cursor, &schema, /*is_definition=*/false);
-  const DataStatement statement = WriteStatement(cursor, TakeExplain(cursor), &schema, &out);
+  DataStatement statement = WriteStatement(cursor, TakeExplain(cursor), &schema, &out);
   RETURN_IF_ERROR(cursor.status());
-  TypedSql typed{.sql = out.TakeSql(), .parameters = out.used_slots(), .warning = out.warning()};
+  TypedSql typed{.sql = out.TakeSql(),
+                 .parameters = out.used_slots(),
+                 .table_aliases = std::move(statement.table_aliases),
+                 .is_of_one_table = statement.is_of_one_table,
+                 .written = std::move(statement.written),
+                 .warning = out.warning()};
   for (const TypedColumn& column : statement.columns) {
     typed.column_types.push_back(
         column.info != nullptr ? "" : DeclaredType(column.type, schema.has_mysql_semantics()));

@@ -33,6 +33,7 @@ struct Plan {
   bool locks = false;  // SELECT ... FOR UPDATE
   bool has_where = false, has_limit = false;
   bool is_plain_insert = false;  // every row that it changes is a new one
+  bool is_savepoint = false;
   std::string source;  // the statement's text, if the compute node is to translate it again
 
   size_t bytes() const {
@@ -55,6 +56,9 @@ struct TypedSql {
   size_t parameters = 0;  // how many of them it needs
   // For each result column, its type if it is an expression. Empty: they are not known.
   std::vector<std::string> column_types;
+  std::vector<std::string> table_aliases;  // likewise
+  bool is_of_one_table = false;            // so a NOT NULL column is never NULL in the result
+  WrittenTable written;
   std::string warning;
 };
 absl::StatusOr<TypedSql> TranslateWithSchema(std::string_view source, Schema& schema);

@@ -35,6 +35,7 @@ struct ValueType {
   Kind kind = kUnknown;
   uint8_t scale = 0;  // digits after the point, also of seconds
   Collation collation = kOfLiteral;
+  bool is_unsigned = false;
 
   bool is_exact() const { return kind >= kBoolean && kind <= kDecimal; }
   bool is_number() const { return kind >= kBoolean && kind <= kDouble; }
@@ -87,6 +88,7 @@ struct Expr {
   mutable ValueType type;
   mutable const ColumnInfo* column = nullptr;
   mutable const Source* source = nullptr;
+  mutable const Expr* aliased = nullptr;  // in HAVING: the result column that it means instead
 };
 
 struct Ordering {

@@ -52,7 +52,10 @@ ValueType TypeOfArithmetic(const Expr& expr) {
   if (!a.is_exact() || !b.is_exact()) return {};
   if (expr.text == "/") return {ValueType::kDecimal, Scale(a.scale + kDivisionScale)};
   return {std::max({a.kind, b.kind, ValueType::kInteger}),
-          expr.text == "*" ? Scale(a.scale + b.scale) : std::max(a.scale, b.scale)};
+          expr.text == "*" ? Scale(a.scale + b.scale) : std::max(a.scale, b.scale),
+          ValueType::kOfLiteral,
+          std::max(a.kind, b.kind) == ValueType::kInteger &&
+              (a.is_unsigned || (b.is_unsigned && expr.text != "%"))};
 }
 
 ValueType TypeOfBinary(const Expr& expr) {
@@ -99,6 +102,8 @@ ValueType TypeNamed(std::string_view declared) {
     type.scale = std::min<uint8_t>(type.scale, has_fraction ? 6 : kMaxScale);
   }
   if (type.kind == ValueType::kBytes) type.collation = ValueType::kExplicitlyBinary;
+  type.is_unsigned = type.kind == ValueType::kInteger &&
+                     (declared.ends_with("unsigned") || declared == "UNSIGNED");
   return type;
 }
 
@@ -181,16 +186,14 @@ void Typer::Declare(std::string_view name, const TableInfo& table, const Source*
         type.collation, column.ignores_case ? ValueType::kIgnoresCase : ValueType::kMindsCase);
     if (type.kind != ValueType::kText && type.kind != ValueType::kBytes)
       type.collation = ValueType::kOfLiteral;
-    visible.columns.push_back({column.name, type, &column});
+    visible.columns.push_back({column.name, type, column.is_computed ? nullptr : &column});
   }
   Add(&tables_, std::move(visible));
 }
 
 void Typer::Declare(const With& with) {
   for (const CommonTable& table : with.tables) {
-    // Within its own definition it hides a table of that name, and its types are not known yet.
-    if (with.is_recursive) Add(&common_tables_, {table.name});
-    TypedColumns columns = Resolve(*table.select);
+    TypedColumns columns = Resolve(*table.select, with.is_recursive ? &table : nullptr);
     Rename(table.columns, &columns);
     Add(&common_tables_, {table.name, std::move(columns)});
   }
@@ -238,6 +241,23 @@ void Typer::ResolveColumn(const Expr& expr) {
     if (expr.table.empty()) continue;
     expr.source = table->source;
     return;
+  }
+}
+
+// Where an alias has the name of a column, MySQL's HAVING means the alias and SQLite's the column.
+void Typer::ResolveAliases(const Expr& condition, const SelectCore& core) {
+  if (!cursor_.ok() || IsAggregate(condition)) return;
+  for (const Expr& arg : condition.args) ResolveAliases(arg, core);
+  if (condition.kind != Expr::kColumn || !condition.table.empty()) return;
+  Spend(core.columns.size() + core.group.size());
+  ResolveColumn(condition);
+  const bool is_grouped = std::ranges::any_of(core.group, [&](const Expr& key) {
+    return key.kind == Expr::kColumn && EqualsIgnoringCase(key.text, condition.text);
+  });
+  if (condition.source == nullptr || is_grouped) return;
+  for (const ResultColumn& column : core.columns) {
+    if (EqualsIgnoringCase(column.alias.value_or(""), condition.text))
+      condition.aliased = &column.value;
   }
 }
 
@@ -316,7 +336,7 @@ TypedColumns Typer::Resolve(const std::vector<ResultColumn>& columns) {
       Resolve(value);
       result.push_back(
           {column.alias.value_or(value.kind == Expr::kColumn ? value.text : column.source),
-           value.type, value.column});
+           value.type, value.column, value.source});
       continue;
     }
     Spend(tables_.size());
@@ -326,7 +346,7 @@ TypedColumns Typer::Resolve(const std::vector<ResultColumn>& columns) {
       const bool is_merged = value.table.empty() && table.source != nullptr &&
                              (table.source->is_natural || !table.source->using_columns.empty());
       is_known = !table.columns.empty() && !is_merged && result.size() < kMaxColumns;
-      result.insert(result.end(), table.columns.begin(), table.columns.end());
+      for (const TypedColumn& one : table.columns) result.emplace_back(one).source = table.source;
     }
   }
   return is_known ? result : TypedColumns();
@@ -342,6 +362,7 @@ TypedColumns Typer::Resolve(const SelectCore& core, const Limits* limits) {
   if (core.where.has_value()) Resolve(*core.where);
   for (const Window& window : core.windows) Resolve(window);
   for (const Expr& key : core.group) Resolve(key);
+  if (core.having.has_value()) ResolveAliases(*core.having, core);
   if (core.having.has_value() || (limits != nullptr && !limits->order.empty())) {
     Add(&tables_, {"", columns});  // these clauses see the aliases
   }
@@ -351,11 +372,16 @@ TypedColumns Typer::Resolve(const SelectCore& core, const Limits* limits) {
   return columns;
 }
 
-TypedColumns Typer::Resolve(const Select& select) {
+TypedColumns Typer::Resolve(const Select& select, const CommonTable* recursive) {
   const size_t outer = common_tables_.size();
   Declare(select.with);
   TypedColumns columns =
       Resolve(select.cores[0], select.cores.size() == 1 ? &select.limits : nullptr);
+  if (recursive != nullptr) {  // as in MySQL, the first part gives the types
+    Rename(recursive->columns, &columns);
+    for (TypedColumn& column : columns) column.info = nullptr;
+    Add(&common_tables_, {recursive->name, columns});
+  }
   for (size_t i = 1; i < select.cores.size() && cursor_.ok(); ++i) {
     const TypedColumns more = Resolve(select.cores[i], nullptr);
     Spend(columns.size());

@@ -27,6 +27,7 @@ struct TypedColumn {
   std::string_view name;
   ValueType type;
   const ColumnInfo* info = nullptr;
+  const Source* source = nullptr;
 };
 using TypedColumns = std::vector<TypedColumn>;
 
@@ -37,7 +38,8 @@ class Typer {
 
   void Resolve(const Expr& expr);
   void Resolve(const Limits& limits);
-  TypedColumns Resolve(const Select& select);
+  // `recursive`: the common table that it defines, and can read.
+  TypedColumns Resolve(const Select& select, const CommonTable* recursive = nullptr);
   TypedColumns Resolve(const std::vector<ResultColumn>& columns);
   // These make names visible to what is resolved later.
   void Declare(const With& with);
@@ -57,6 +59,7 @@ class Typer {
   TypedColumns Resolve(const SelectCore& core, const Limits* limits);
   void Resolve(const Window& window);
   void ResolveColumn(const Expr& expr);
+  void ResolveAliases(const Expr& condition, const SelectCore& core);
   ValueType TypeOf(const Expr& expr);
   void Add(std::vector<Visible>* to, Visible visible);
   // Bounds the work and memory of a statement whose sources have very many columns.

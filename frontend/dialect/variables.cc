@@ -244,7 +244,7 @@ absl::Status SetByOwnRule(const Named& named, const std::string& value, Session*
   if (name == "time_zone") {
     if (IsAmong(value, kNamesOfUtc)) return absl::OkStatus();
     return absl::UnimplementedError(
-        Text("time zone ", value, " is not supported: NOW() is in UTC"));
+        Text("the time_zone ", value, " is not supported: NOW() is in UTC"));
   }
   if (name.starts_with("character_set_")) {
     if (value.starts_with("UTF8") || value == "BINARY" || value == "NULL") return absl::OkStatus();

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "common/sql/types.h"
@@ -38,8 +39,8 @@ enum class FieldType : uint8_t {
 
 struct Field {
   static constexpr uint8_t kAnyDecimals = 31;
-  static constexpr uint16_t kBlobFlag = 16, kUnsignedFlag = 32, kBinaryFlag = 128, kEnumFlag = 256,
-                            kSetFlag = 2048;
+  static constexpr uint16_t kNotNullFlag = 1, kKeyFlag = 2, kCounterFlag = 512, kBlobFlag = 16,
+                            kUnsignedFlag = 32, kBinaryFlag = 128, kEnumFlag = 256, kSetFlag = 2048;
 
   FieldType type = FieldType::kVarString;
   uint32_t length = 0xff'ffff;  // of a value's text, in bytes
@@ -56,6 +57,13 @@ struct Field {
 
 // What is known of the rows that follow the first ones.
 enum class LaterRows { kFitDeclaration, kUnknown };
+
+// In the results of MySQL statements, a node adds NOT NULL, PRIMARY KEY and AUTOINCREMENT to the
+// type of a column. Where its table has an alias, that follows the table's name after a NUL.
+struct TableNames {
+  std::string_view original, visible;
+};
+TableNames TableOf(const sql::Column& column);
 
 Field DeclaredField(const std::string& declared_type);
 Field FieldOf(const sql::Column& column, size_t index, const std::vector<sql::Row>& first,

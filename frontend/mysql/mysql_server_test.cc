@@ -84,7 +84,7 @@ TEST_F(MysqlServerTest, ErrorsHaveMysqlsNumbers) {
       {"INSERT INTO t VALUES(1, 'y')", {1062, "23000"}},
       {"INSERT INTO t VALUES(2, NULL)", {1048, "23000"}},
       {"INSERT INTO t VALUES(2, 'no')", {3819, "HY000"}},
-      {"SELEC 1", {1235, "42000"}},
+      {"SELEC 1", {1064, "42000"}},
       {"SELECT FROM t", {1064, "42000"}},
       {"SELECT 1; SELECT 2", {1064, "42000"}},
       {"SELECT 'a", {1064, "42000"}},
@@ -93,7 +93,7 @@ TEST_F(MysqlServerTest, ErrorsHaveMysqlsNumbers) {
       {"SELECT b FROM t", {1054, "42S22"}},
       {"SELECT `b` FROM t", {1054, "42S22"}},
       {"CREATE TABLE t(a)", {1050, "42S01"}},
-      {"SELECT NOW() + INTERVAL 1 DAY", {1235, "42000"}},
+      {"CALL p()", {1235, "42000"}},
       {"USE u", {1049, "42000"}},
       {"SELECT @@u", {1193, "HY000"}}};
   for (const auto& [sql, expected] : kExpected) {
@@ -101,7 +101,7 @@ TEST_F(MysqlServerTest, ErrorsHaveMysqlsNumbers) {
     EXPECT_EQ(reply.error, expected.first) << sql << ": " << reply.message;
     EXPECT_EQ(reply.state, expected.second) << sql;
   }
-  EXPECT_THAT(Run("SELECT NOW() + INTERVAL 1 DAY"), HasSubstr("use datetime(time, '+1 day')"));
+  EXPECT_THAT(Run("CALL p()"), HasSubstr("keep the logic in your program"));
   EXPECT_EQ(client_->Command('\x63', "").error, 1047);
 }
 
@@ -143,7 +143,7 @@ TEST_F(MysqlServerTest, PreparedStatements) {
   EXPECT_EQ(client_->Execute(insert.statement, {std::nullopt, std::nullopt, "x"}, 252).changes, 1u);
   const Reply select = client_->Prepare("SELECT a, b, c, a + 0.5 FROM t ORDER BY a DESC");
   EXPECT_THAT(select.types, ElementsAre(FieldType::kLong, FieldType::kDouble, FieldType::kBlob,
-                                        FieldType::kVarString));
+                                        FieldType::kDouble));
   EXPECT_EQ(client_->Execute(select.statement, {}).text(), "7|2.5|\xff|7.5;NULL|NULL|x|NULL;");
   std::string part;
   mysql::AppendInteger(insert.statement, 4, &part);

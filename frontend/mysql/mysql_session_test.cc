@@ -79,6 +79,20 @@ TEST_F(MysqlSessionTest, UpsertsAndReplacementsCountTwice) {
 
 TEST_F(MysqlSessionTest, ColumnsNameTheirTable) {
   EXPECT_THAT(ann_->Query("SELECT k, n + 1 FROM t").tables, ::testing::ElementsAre("t", ""));
+  EXPECT_THAT(ann_->Query("SELECT b.k, a.* FROM t a, t b").tables,
+              ::testing::ElementsAre("b", "a", "a", "a"));
+}
+
+TEST_F(MysqlSessionTest, ADuplicateNamesItsKeyAndNoWrongValue) {
+  Must("ALTER DATABASE SET mysql_semantics = on");
+  Must("CREATE TABLE u (a INT, b VARCHAR(5), UNIQUE KEY both (a, b))");
+  Must("INSERT INTO u VALUES (1, 'x'), (2, 'y')");
+  const std::string insert = "INSERT INTO u VALUES (3, 'x'), (2, 'Y'), (4, 'z')";
+  EXPECT_EQ(ann_->Query(insert).message, "Duplicate entry '2-Y' for key 'u.both'");
+  EXPECT_EQ(ann_->Query("UPDATE u SET a = 1, b = 'x' WHERE a = 2").message,
+            "Duplicate entry '1-x' for key 'u.both'");
+  Must("CREATE TRIGGER first AFTER INSERT ON u FOR EACH ROW DELETE FROM t");
+  EXPECT_EQ(ann_->Query(insert).message, "Duplicate entry '?-?' for key 'u.both'");
 }
 
 TEST_F(MysqlSessionTest, UserVariables) {

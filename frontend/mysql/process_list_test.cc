@@ -86,11 +86,11 @@ TEST_F(ProcessListTest, AUserSeesAndKillsOnlyTheirOwnSessions) {
   ann_->Query("INSERT INTO t VALUES('private')");
   const std::string all = ada_->Query("SHOW FULL PROCESSLIST").text();
   EXPECT_THAT(all, HasSubstr(ann_id_ + "|ann|127.0.0.1:"));
-  EXPECT_THAT(all, HasSubstr("holds the write lock|INSERT INTO t VALUES(?);"));
+  EXPECT_THAT(all, HasSubstr("holds the write lock|INSERT INTO t VALUES (?);"));
   EXPECT_THAT(all, Not(HasSubstr("private")));
   const Client bob = Connect("bob"), also_ann = Connect("ann");
   EXPECT_EQ(bob->Query("SHOW PROCESSLIST").rows.size(), 1u);
-  EXPECT_THAT(also_ann->Query("SHOW PROCESSLIST").text(), HasSubstr("VALUES('private')"));
+  EXPECT_THAT(also_ann->Query("SHOW PROCESSLIST").text(), HasSubstr("VALUES ('private')"));
   EXPECT_EQ(bob->Query("KILL " + ann_id_).error, 1095);
   EXPECT_EQ(bob->Query("KILL QUERY " + ann_id_).error, 1095);
   EXPECT_EQ(ada_->Query("KILL 0").error, 1094);

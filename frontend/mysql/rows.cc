@@ -9,9 +9,10 @@ namespace sextant::mysql {
 void AppendColumn(const sql::Column& column, const Field& field, std::string* out) {
   constexpr uint16_t kUtf8 = 45, kBinary = 63;  // collations
   AppendText("def", out);
-  AppendText(column.table.empty() ? "" : kDatabase, out);
-  AppendText(column.table, out);  // SQLite does not tell its alias
-  AppendText(column.table, out);
+  const TableNames table = TableOf(column);
+  AppendText(table.original.empty() ? "" : kDatabase, out);
+  AppendText(table.visible, out);
+  AppendText(table.original, out);
   AppendText(column.name, out);
   AppendText(column.origin.empty() ? column.name : column.origin, out);
   AppendInteger(12, 1, out);  // bytes that follow

@@ -72,7 +72,7 @@ bool NeedsSettings(const Plan& plan) {
   const auto reads = [](const Hidden& hidden) {
     return hidden.fact == Fact::kVariable && DependsOnSettings(std::get<std::string>(hidden.value));
   };
-  return std::ranges::any_of(plan.sql.hidden, reads) ||
+  return plan.is_savepoint || std::ranges::any_of(plan.sql.hidden, reads) ||
          std::ranges::any_of(plan.effects.changes, DependsOnSettings, &VariableChange::name);
 }
 
@@ -155,6 +155,12 @@ std::optional<sql::Request> Statements::Start(const Run& run) {
       // Any PRAGMA makes the node read the newest settings.
       return Ask({}, sql::Statement{.sql = "PRAGMA foreign_keys", .mysql = sql::MysqlMode()});
     }
+  }
+  // SQLite would begin a transaction, which the client would never commit.
+  if (plan.is_savepoint && session_.settings.mysql_semantics && session_.is_autocommit &&
+      !is_in_transaction() && !run.is_only_described) {
+    EndRun();
+    return std::nullopt;
   }
   if (plan.kind == Plan::kCommand) return StartCommand(plan.command);
   if (plan.kind == Plan::kSet && plan.sql.sql.empty()) return StartEffects(plan);

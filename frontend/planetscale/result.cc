@@ -54,7 +54,8 @@ std::string_view NameOfType(Field field, const sql::Column& column, size_t index
   if (field.type == FieldType::kLongLong && std::ranges::all_of(rows, is_exact)) {
     const Field declared = mysql::DeclaredField(column.declared_type);
     if (declared.integer_bytes() > 0) field = declared;
-    if (mysql::EqualsIgnoringCase(column.declared_type, "INTEGER")) field.type = FieldType::kLong;
+    const std::string type = mysql::Upper(column.declared_type);
+    if (type.starts_with("INTEGER") && !declared.is_unsigned()) field.type = FieldType::kLong;
   }
   const TypeName& names = *std::ranges::find(kTypeNames, field.type, &TypeName::type);
   const bool is_other = field.integer_bytes() > 0 ? field.is_unsigned() : !field.is_text();
@@ -131,7 +132,7 @@ void Result::EndRows(uint16_t /*warnings*/) {
     hrana::AppendText(columns_[i].name, &text_);
     if (!columns_[i].table.empty()) {
       text_ += R"(,"table":)";
-      hrana::AppendText(columns_[i].table, &text_);
+      hrana::AppendText(mysql::TableOf(columns_[i]).visible, &text_);
     }
     text_ += Text(R"(,"type":")", type, R"(","charset":)", field.is_text() ? kUtf8 : kBinary, "},");
   }

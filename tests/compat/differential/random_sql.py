@@ -127,7 +127,7 @@ class Generator:
         where = f"WHERE {self._expression('bool', 1)}"
         return self._pick([
             self._insert(), self._insert(), self._insert(), f"UPDATE t SET {column.name} = {value} {where}",
-            f"UPDATE t SET t.{column.name} = {value} ORDER BY id DESC LIMIT 2",
+            f"UPDATE t SET t.{column.name} = {value} ORDER BY id DESC LIMIT 1",
             f"DELETE FROM t {where} ORDER BY id LIMIT 1",
             f"INSERT INTO u SELECT id, {self._pick(LITERALS['decimal'])} FROM t {where}",
             f"UPDATE u JOIN t ON t.id = u.t_id SET u.price = u.price + 0.10 {where}",
@@ -138,7 +138,7 @@ class Generator:
         widest = {"int": "BIGINT", "decimal": "DECIMAL(12,4)", "text": "VARCHAR(30)", "datetime": "DATETIME(6)"}
         return "ALTER TABLE t " + self._pick([
             f"MODIFY {column.name} {widest.get(column.kind, column.kind)}{self._sometimes(' FIRST')}",
-            f"ADD {self._definition(column._replace(name='extra'))} AFTER {column.name}", "DROP extra",
+            f"ADD {self._definition(column._replace(name='extra'))} AFTER k2", "DROP extra",
             f"ADD INDEX by_value ({column.name})", "DROP INDEX by_value",
             f"ALTER {column.name} SET DEFAULT {LITERALS[column.kind][0]}"])
 

@@ -89,12 +89,18 @@ test("savepoint", async () => {
     [{ email: "kept" }]);
 });
 
+// SQLite's dialect has no FOR UPDATE, so there a conflict is retried, as docs/guides/transactions.md says.
+const onHotRow = (work) => db.transaction(work).catch((error) => {
+  if ((error.cause ?? error).code !== "SQLITE_BUSY_SNAPSHOT") throw error;
+  return onHotRow(work);
+});
+
 test("pool", async () => {
   await together((own) => db.transaction(async (t) => {
     const [{ id, balance }] = await t.select().from(customers).where(eq(customers.email, own.email));
     await t.update(customers).set({ balance: (+balance + 0.1).toFixed(2) }).where(eq(customers.id, id));
   }));
-  await together(() => db.transaction(async (t) => {
+  await together(() => onHotRow(async (t) => {
     const read = t.select().from(customers).where(ann);
     const [{ visits }] = await (isMysql ? read.for("update") : read);
     await t.update(customers).set({ visits: visits + 1 }).where(ann);

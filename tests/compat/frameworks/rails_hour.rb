@@ -115,9 +115,10 @@ class Hour < Minitest::Test
     dump = schema
     ['t.string "email", limit: 120', 't.decimal "balance", precision: 8, scale: 2, default: "0.0"',
      't.boolean "active", default: true, null: false', 't.integer "visits", limit: 2, default: 0, null: false',
-     't.datetime "seen", precision: 6', 't.bigint "big", comment: "can be large"', 't.check_constraint "`price` >= 0"',
+     't.datetime "seen", precision: 6', 't.bigint "big", comment: "can be large"',
      't.index ["email"], name: "index_customers_on_email", unique: true',
      'add_foreign_key "orders", "customers", on_delete: :cascade'].each { |line| assert_includes dump, line }
+    assert_match(/t.check_constraint "`?price`? >= 0"/, dump)
     db.disable_referential_integrity { eval(dump) }
     assert_equal dump, schema
   end

@@ -21,12 +21,13 @@ class TranslatedDatabase {
  public:
   TranslatedDatabase() : db_(Open(), sqlite3_close), translator_(db_.get()) {
     sql::DefineNewerFunctions(db());
-    // The engine's own notes the id as well.
+    // The engine's own note the value as well.
     const auto same = [](sqlite3_context* context, int, sqlite3_value** values) {
       sqlite3_result_value(context, values[0]);
     };
     sqlite3_create_function(db(), "mysql_given_id", 1, SQLITE_UTF8, nullptr, same, nullptr,
                             nullptr);
+    sqlite3_create_function(db(), "mysql_key", 2, SQLITE_UTF8, nullptr, same, nullptr, nullptr);
   }
 
   sqlite3* db() const { return db_.get(); }
