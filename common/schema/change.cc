@@ -58,11 +58,23 @@ std::string Fallback(std::string_view definition) {
   return is_whole ? Text(head, DefinitionsSql(table)) : Text(head, " NEEDS A NEWER COMPUTE NODE");
 }
 
+// SQLite's view would follow the table, and MySQL's reads the next table of that name.
+absl::Status CheckNoViews(const Database& database, std::string_view table) {
+  for (const Object& object : database.objects) {
+    if (!database.has_mysql_semantics || object.type != "view" || !HasName(object.sql, table))
+      continue;
+    return Unsupported(Text("renaming ", table, " while the view ", object.name, " names it"),
+                       "drop the view, and create it afterwards");
+  }
+  return absl::OkStatus();
+}
+
 // Each pair sees the names that those before it have left, so SQLite checks them.
-absl::Status RenameTables(SqlReader& in, Steps* steps) {
+absl::Status RenameTables(SqlReader& in, const Database& database, Steps* steps) {
   do {
     const std::string from = ReadPath(in).name;
     in.Expect("TO");
+    RETURN_IF_ERROR(CheckNoViews(database, from));
     steps->push_back(Text("ALTER TABLE ", Quoted(from), " RENAME TO ", Quoted(ReadPath(in).name)));
   } while (in.Accept(","));
   return Finish(in);
@@ -139,7 +151,7 @@ absl::Status Change::Plan(SqlReader& in, const Database& database, Steps* steps)
   if (in.Accept("ALTER TABLE")) {
     return is_mysql_ ? Alter(in, database, steps) : AlterColumn(in, database, steps);
   }
-  if (in.Accept("RENAME TABLE")) return RenameTables(in, steps);
+  if (in.Accept("RENAME TABLE")) return RenameTables(in, database, steps);
   if (in.Accept("DROP INDEX")) return DropIndex(in, database, steps);
   if (in.Accept("DROP TABLE")) return Drop(in, database, "table", steps);
   if (in.Accept("DROP TEMPORARY TABLE")) return Drop(in, database, "temporary", steps);
@@ -211,6 +223,7 @@ absl::Status Change::Alter(SqlReader& in, const Database& database, Steps* steps
   RETURN_IF_ERROR(Apply(database, *object, *before, std::move(alteration.table), steps));
   const std::string& name = alteration.new_name;
   if (name.empty() || name == object->name) return absl::OkStatus();
+  RETURN_IF_ERROR(CheckNoViews(database, object->name));
   steps->push_back(Text(alter, " RENAME TO ", Quoted(name)));
   return database.Find(name) != nullptr ? AlreadyExists(name) : absl::OkStatus();
 }

@@ -231,7 +231,13 @@ absl::StatusOr<std::string> Declare(Table* table, bool has_mysql_semantics) {
   }
   if (has_mysql_semantics) IndexForeignKeys(table);
   DropSupersededIndexes(table);
-  for (Index& index : table->indexes) RETURN_IF_ERROR(PlaceIndex(&index));
+  for (Index& index : table->indexes) {
+    RETURN_IF_ERROR(PlaceIndex(&index));
+    // The prefix of a unique key is an expression, which has no collation of its own.
+    for (KeyPart& part : index.parts) {
+      if (index.is_unique && part.prefix > 0) part.collation = table->Find(part.column)->collation;
+    }
+  }
   table->NameConstraints();
   RETURN_IF_ERROR(CheckDistinct(table->indexes, 1061, "key"));
   if (has_mysql_semantics) {

@@ -55,6 +55,15 @@ struct Copy {
   }
 };
 
+// A column's value, as MySQL converts it to another type.
+std::string Converted(const Column& from, const ColumnType& to) {
+  const std::string name = Quoted(from.name);
+  if (from.type.family == Family::kDecimal && to.is_text())
+    return Text("mysql_text(", name, ", ", from.type.scale.value_or(0), ")");
+  const bool is_rounded = from.type.family == Family::kFloat && to.family == Family::kInteger;
+  return is_rounded ? Text("mysql_round(", name, ", 0, 1)") : name;
+}
+
 Copy PlanCopy(const Database& database, const Table& before, const Table& after) {
   Copy copy;
   // Full-text indexes refer to rows by their rowids.
@@ -70,6 +79,8 @@ Copy PlanCopy(const Database& database, const Table& before, const Table& after)
                         : needs_value ? ImplicitDefault(column.type)
                                       : "NULL";
     if (column.is_new && database.has_mysql_semantics) {
+      if (const Column* const old = before.Find(column.name); is_old && old != nullptr)
+        value = Converted(*old, column.type);
       value = Text("mysql_store(", value, ", ", Literal(column.type.Text()), ", ",
                    Literal(column.name), ")");
     }

@@ -249,7 +249,9 @@ std::optional<Moment> ParseMoment(std::string_view text) {
 }
 
 Stored DateTime(const Incoming& in, bool is_exact) {
-  std::optional<Moment> moment = ParseMoment(in.text());
+  std::string text = in.text();
+  if (is_exact && text.ends_with('Z')) text.pop_back();  // MySQL compares with it, and stores none
+  std::optional<Moment> moment = ParseMoment(text);
   const bool is_date = in.type.family == Family::kDate;
   if (!moment.has_value()) return in.Incorrect(1292, is_date ? "date" : "datetime");
   if (!is_exact) moment->Add(moment->Round(in.type.length.value_or(0)));

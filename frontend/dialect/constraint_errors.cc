@@ -47,6 +47,8 @@ std::string ConstraintError(const TableInfo& table, const WrittenTable& written,
                : Text("mysql:1048 Column '", column.name, "' cannot be null");
   }
   if (message != "FOREIGN KEY constraint failed") return message;
+  if (written.ignores_errors)
+    return "mysql:1235 IGNORE is not supported for a foreign key that fails";
   return Text(written.sets_references ? "mysql:1452 Cannot add or update a child row"
                                       : "mysql:1451 Cannot delete or update a parent row",
               ": a foreign key constraint fails");

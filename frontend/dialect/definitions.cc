@@ -7,6 +7,7 @@
 
 #include "common/base/text.h"
 #include "common/schema/change.h"
+#include "frontend/dialect/functions.h"
 #include "frontend/dialect/parser.h"
 #include "frontend/dialect/printer.h"
 
@@ -26,6 +27,19 @@ constexpr std::pair<std::string_view, std::string_view> kRefusedObjects[] = {
     {"SEQUENCE", "use AUTO_INCREMENT"},
     {"SPATIAL", "use SQLite's R*Tree"},
     {"USER", "users are managed by `sextant user`"},
+};
+
+class TriggerSchema : public Schema {
+ public:
+  TriggerSchema(Schema* all, std::string_view table) : all_(all), table_(table) {}
+  const TableInfo* Find(std::string_view name) override {
+    return all_->Find(name == kTableOfTrigger ? table_ : name);
+  }
+  bool has_mysql_semantics() const override { return all_->has_mysql_semantics(); }
+
+ private:
+  Schema* const all_;
+  const std::string_view table_;
 };
 
 class DefinitionWriter {
@@ -238,6 +252,7 @@ class DefinitionWriter {
     std::string body;
     while (!cursor_.AtEnd() && !cursor_.Accept("ON"))
       body += TokenSql(cursor_, cursor_.Take()) + " ";
+    TriggerSchema own(schema_, cursor_.Peek(cursor_.Is(".", 1) ? 2 : 0).text);
     body += "ON " + Path();
     if (cursor_.Accept("FOR EACH ROW")) body += " FOR EACH ROW";
     if (cursor_.IsAny({"FOLLOWS", "PRECEDES"}))
@@ -252,7 +267,7 @@ class DefinitionWriter {
         cursor_.Refuse(Text(word, " in a trigger"),
                        "use INSERT, UPDATE and DELETE, and SQLite's WHEN and RAISE()");
       }
-      body += StatementSql(cursor_, schema_) + "; ";
+      body += StatementSql(cursor_, schema_ != nullptr ? &own : nullptr) + "; ";
     } while (is_block && cursor_.AcceptSemicolon() && !cursor_.Is("END"));
     if (is_block) cursor_.Expect("END");
     body += "END";

@@ -21,6 +21,7 @@ constexpr Function kMysqlFunctions[] = {
     {"COUNT", 2, kMany, 'i', ""},
     {"MIN MAX", 1, 1, '1', ""},
     {"LAG LEAD FIRST_VALUE LAST_VALUE NTH_VALUE", 1, 2, '1', ""},
+    {"LAG LEAD", 3, 3, '!', ""},
     {"SUM AVG", 1, 1, '!', ""},
     {"GROUP_CONCAT", 1, kMany, 't', ""},
     {"ANY_VALUE", 1, 1, '1', "($1)"},
@@ -241,6 +242,7 @@ ValueType TypeByOwnRule(const Expr& call) {
   const std::string_view name = call.text;
   const std::vector<Expr>& args = call.args;
   if (name == "IF") return Merge(args[1].type, args[2].type);
+  if (name == "LAG" || name == "LEAD") return Merge(args[0].type, args[2].type);
   if (name == "SUM" || name == "AVG") {
     const ValueType type = NumericType(args[0]);
     if (!type.is_exact()) return type;
@@ -294,6 +296,18 @@ bool IsAggregate(const Expr& expr) {
 
 bool HasAggregate(const Expr& expr) {
   return IsAggregate(expr) || std::ranges::any_of(expr.args, HasAggregate);
+}
+
+bool IsNumeric(const Expr& expr) {
+  if (expr.type.kind != ValueType::kUnknown) return expr.type.is_number();
+  if (expr.kind == Expr::kBinary || expr.kind == Expr::kUnary)
+    return HasName("+ - * / %", expr.text);
+  if (expr.kind != Expr::kCall) return false;
+  if (HasName("ABS AVG CEIL CEILING FLOOR MOD ROUND SUM TRUNCATE", expr.text)) return true;
+  if (expr.text == "IF" && expr.args.size() == 3)
+    return std::any_of(expr.args.begin() + 1, expr.args.end(), IsNumeric);
+  return HasName("COALESCE GREATEST IFNULL LEAST MAX MIN", expr.text) &&
+         std::ranges::any_of(expr.args, IsNumeric);
 }
 
 ValueType TypeOfCall(const Expr& call, bool has_mysql_semantics) {

@@ -44,6 +44,12 @@ bool IsAggregate(const Expr& expr);
 // Whether it has such a call outside its subqueries.
 bool HasAggregate(const Expr& expr);
 
+// Whether it gives a number, even if a parameter within it leaves its type unknown.
+bool IsNumeric(const Expr& expr);
+
+// The name under which the Schema of a trigger's body has the table of NEW and OLD.
+inline constexpr std::string_view kTableOfTrigger{"\0", 1};
+
 // The arguments must have their types.
 ValueType TypeOfCall(const Expr& call, bool has_mysql_semantics);
 ValueType TypeOfCast(const Expr& cast);

@@ -45,9 +45,17 @@ bool SqlWriter::CallByOwnRule(const Expr& call, Binding place) {
   } else if (name == "GROUP_CONCAT") {
     GroupConcat(call);
   } else if ((name == "SUM" || name == "AVG") && is_exact) {
-    Template(Text("mysql_exact(", int{call.type.scale}, ", '', mysql_",
-                  name == "SUM" ? "sum" : "avg", "(#1)^)"),
-             call);
+    Write("mysql_exact(", Text(int{call.type.scale}), ", '', ");
+    ExactAggregate(call);
+    Write(")");
+  } else if ((name == "MIN" || name == "MAX") && has_semantics_ &&
+             call.type.kind == ValueType::kJson) {
+    cursor_.Refuse(Text(name, "() of JSON"), "CAST the value to a number or a text");
+  } else if (name == "NULLIF" && args[0].type.kind == ValueType::kText && IgnoresCase(args)) {
+    Template("nullif($1 COLLATE NOCASE, $2)", call);
+  } else if ((name == "GREATEST" || name == "LEAST") && call.type.kind == ValueType::kUnknown &&
+             IsNumeric(call)) {
+    Extreme(call);
   } else if ((name == "FLOOR" || name.starts_with("CEIL")) && call.type.is_exact() &&
              has_semantics_) {
     Template("CAST($0(#1) AS INTEGER)", call);
@@ -156,6 +164,24 @@ void SqlWriter::Concat(std::span<const Expr> parts) {
       parts, [this](const Expr& part) { AsText(part, kCollate); }, " || ");
 }
 
+void SqlWriter::ExactAggregate(const Expr& call) {
+  const bool is_distinct = call.clauses != nullptr && call.clauses->is_distinct;
+  Write(call.text == "SUM" ? "mysql_sum(" : "mysql_avg(", is_distinct ? "DISTINCT " : "");
+  Unrounded(call.args[0]);
+  Write(")");
+  CallSuffix(call);
+}
+
+// Of numbers, some of which may arrive as texts. SQLite finds any text greater than any number.
+void SqlWriter::Extreme(const Expr& call) {
+  Write(call.text == "LEAST" ? "min(" : "max(");
+  List(call.args, [this](const Expr& value) {
+    AsNumber(value, kSum);
+    Write(" + 0");
+  });
+  Write(")");
+}
+
 // Of several values. A row with a NULL does not count.
 void SqlWriter::CountDistinct(const Expr& call) {
   if (call.clauses == nullptr || !call.clauses->is_distinct) return PlainCall(call.text, call);
@@ -192,7 +218,9 @@ void SqlWriter::GroupConcat(const Expr& call) {
     for (const Ordering& key : clauses.order) {
       const Expr& value = key.value.kind == Expr::kNumber ? call.args[0] : key.value;
       const bool is_folded = value.type.collation == ValueType::kIgnoresCase;
-      Write(key.direction == "DESC" ? ", -1, " : ", 1, ", is_folded ? "lower" : "");
+      Write(key.direction == "DESC" ? ", -1, " : ", 1, ");
+      if (AsPosition(value)) continue;
+      Write(is_folded ? "lower" : "");
       Enclosed(is_folded, [&] { Print(value); });
     }
   }

@@ -18,6 +18,7 @@ bool IsIntegerLiteral(const Expr& expr) {
 // Whether it is a column that stores each value in one form, which the other side must take.
 bool HasOwnSpelling(const Expr& expr, const Expr& other) {
   if (expr.column == nullptr) return false;
+  if (expr.type.is_date() && IsIntegerLiteral(other)) return true;  // 20260131
   if (expr.type.is_date() || expr.type.kind == ValueType::kTime) return !other.type.is_number();
   return other.column == nullptr &&
          (expr.column->type == "uuid" || expr.column->type.starts_with("bit"));
@@ -47,14 +48,28 @@ void SqlWriter::Compared(const Expr& expr, const Expr& other, bool is_left) {
     Print(expr, kCollate);
     Write(after);
   };
+  if (expr.kind == Expr::kRow && other.kind == Expr::kRow &&
+      expr.args.size() == other.args.size()) {
+    for (size_t i = 0; i < expr.args.size(); ++i) {
+      Write(i == 0 ? "(" : ", ");
+      Compared(expr.args[i], other.args[i], is_left);
+    }
+    return Write(")");
+  }
   if (theirs.is_number() && expr.kind == Expr::kHex) return AsNumber(expr);
   // A column of the database converts a text by itself; a computed one does not.
-  if (theirs.is_number() && IsGiven(expr) && other.column == nullptr) return wrap("(", " + 0)");
+  if (IsGiven(expr) && other.column == nullptr && IsNumeric(other) &&
+      (has_semantics_ || theirs.is_number() || other.kind == Expr::kBinary)) {
+    return wrap("(", " + 0)");
+  }
   if (!has_semantics_) return Print(expr, kBits);
+  if (own.kind == ValueType::kUnknown && expr.kind == Expr::kCall && IsNumeric(expr))
+    return wrap("(", " + 0)");
   if (own.kind == ValueType::kJson && !is_stock_) return wrap("mysql_json_comparand(json(", "))");
+  if (theirs.is_number() && AsPosition(expr)) return;
   if (theirs.is_number() && own.kind == ValueType::kText) return wrap("(", " + 0)");
-  if (theirs.is_number() && (own.is_date() || own.kind == ValueType::kTime)) return AsNumber(expr);
   if (HasOwnSpelling(expr, other) && (is_left || !HasOwnSpelling(other, expr))) return Print(expr);
+  if (theirs.is_number() && (own.is_date() || own.kind == ValueType::kTime)) return AsNumber(expr);
   if (HasOwnSpelling(other, expr) && !is_stock_) {
     if (expr.column != nullptr && expr.column->type == other.column->type) return Print(expr);
     return wrap("mysql_comparand(", Text(", ", QuoteText(other.column->type), ")"));
@@ -68,6 +83,8 @@ void SqlWriter::Compared(const Expr& expr, const Expr& other, bool is_left) {
   }
   if (theirs.kind == ValueType::kText && own.kind == ValueType::kBytes)
     return wrap("CAST(", " AS TEXT) COLLATE BINARY");
+  if (theirs.kind == ValueType::kText && expr.kind == Expr::kParameter)
+    return wrap("CAST(", " AS TEXT)");
   const bool is_text =
       own.kind == ValueType::kText && (theirs.kind == ValueType::kText || IsGiven(other));
   if (is_left && is_text && !is_column && !faces_column &&
@@ -80,8 +97,9 @@ void SqlWriter::Compared(const Expr& expr, const Expr& other, bool is_left) {
 void SqlWriter::Comparison(const Expr& expr) {
   const Expr &left = expr.args[0], &right = expr.args[1];
   const bool is_equality = expr.text == "=" || expr.text == "<>";
-  // A read by an integer key is translated only once.
-  const bool is_by_key = expr.text == "=" && left.kind == Expr::kColumn && IsIntegerLiteral(right);
+  // A read by an integer key is translated only once. A longer number could be a date.
+  const bool is_by_key = expr.text == "=" && left.kind == Expr::kColumn &&
+                         IsIntegerLiteral(right) && right.text.size() < 8;
   const bool is_test =
       expr.text == "IS" && (right.kind == Expr::kNull || right.kind == Expr::kBoolean);
   if (is_by_key || is_test) {
@@ -104,9 +122,19 @@ void SqlWriter::Comparison(const Expr& expr) {
   Compared(right, left, /*is_left=*/false);
 }
 
+void SqlWriter::DateInQuery(const Expr& expr) {
+  Write("mysql_comparand(");
+  Print(expr.args[0]);
+  Write(", 'datetime(6)')", expr.is_negated ? " NOT" : "", " IN (WITH mysql_dates(value) AS (");
+  Print(*expr.select);
+  Write(") SELECT mysql_comparand(value, 'datetime(6)') FROM mysql_dates)");
+}
+
 void SqlWriter::In(const Expr& expr) {
   NeedSchema();
   const Expr& value = expr.args[0];
+  if (has_semantics_ && !is_stock_ && expr.select != nullptr && value.type.is_date())
+    return DateInQuery(expr);
   const std::span<const Expr> list = std::span(expr.args).subspan(1);
   const bool are_bytes = ComparesBytes(value, list);
   list.empty() || are_bytes ? Print(value, kBits) : Compared(value, list[0], /*is_left=*/true);
@@ -141,8 +169,10 @@ void SqlWriter::Like(const Expr& expr) {
     return Write(expr.is_negated ? ")" : "");
   }
   const bool is_like = expr.text == "LIKE";
-  const bool is_binary = is_like && std::max(text.type.collation, pattern.type.collation) ==
-                                        ValueType::kExplicitlyBinary;
+  const ValueType::Collation least_binary =
+      has_semantics_ && !is_stock_ ? ValueType::kMindsCase : ValueType::kExplicitlyBinary;
+  const bool is_binary =
+      is_like && std::max(text.type.collation, pattern.type.collation) >= least_binary;
   Write(is_binary ? "CAST(" : "");
   AsText(text, kBits);
   Write(is_binary ? " AS TEXT)" : "", expr.is_negated ? " NOT " : " ",

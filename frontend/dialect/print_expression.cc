@@ -218,21 +218,22 @@ void SqlWriter::ExactArithmetic(const Expr& expr, bool is_rounded) {
     const Expr& operand = *operands[i];
     const bool divides = i > 0 && (operators[i - 1] == '/' || operators[i - 1] == '%');
     Write(", ");
-    if (divides && is_storing_) {
-      Divisor(operand);
-    } else {
-      IsArithmetic(operand) ? Arithmetic(operand, kLoosest, /*is_rounded=*/false)
-                            : AsNumber(operand);
-    }
+    divides&& is_storing_ ? Divisor(operand) : Unrounded(operand);
   }
   Write(expr.type.is_unsigned ? "))" : ")");
+}
+
+void SqlWriter::Unrounded(const Expr& expr) {
+  if (IsArithmetic(expr)) return Arithmetic(expr, kLoosest, /*is_rounded=*/false);
+  const bool is_average = expr.kind == Expr::kCall && expr.text == "AVG" && expr.type.is_exact();
+  is_average ? ExactAggregate(expr) : AsNumber(expr);
 }
 
 // A division by zero gives NULL, but is an error in a value that is written.
 void SqlWriter::Divisor(const Expr& expr, Binding place) {
   if (!is_storing_ || ignores_errors_) return AsNumber(expr, place);
   Write("mysql_divisor(");
-  IsArithmetic(expr) ? Arithmetic(expr, kLoosest, /*is_rounded=*/false) : AsNumber(expr);
+  Unrounded(expr);
   Write(")");
 }
 
@@ -352,6 +353,10 @@ void SqlWriter::AsNumber(const Expr& expr, Binding place) {
     for (const char byte : expr.text) number = number << 8 | static_cast<uint8_t>(byte);
     return Write(Text(number));
   }
+  if (AsPosition(expr)) return;
+  if (has_semantics_ && expr.column != nullptr && expr.column->type.starts_with("set(")) {
+    cursor_.Refuse("a SET column as a number", "use FIND_IN_SET()");
+  }
   const bool is_temporal = expr.type.is_date() || expr.type.kind == ValueType::kTime;
   if (!has_semantics_ || (!is_temporal && expr.type.kind != ValueType::kJson))
     return Print(expr, place);
@@ -360,6 +365,20 @@ void SqlWriter::AsNumber(const Expr& expr, Binding place) {
   Write(!is_temporal
             ? " ->> '$')"
             : Text(", ':', ''), ' ', ''), '", expr.type.is_date() ? "-" : ":", "', '') + 0)"));
+}
+
+bool SqlWriter::AsPosition(const Expr& expr) {
+  constexpr std::string_view kBegin = "enum(";
+  if (!has_semantics_ || is_stock_ || expr.column == nullptr) return false;
+  const std::string_view type = expr.column->type;
+  if (!type.starts_with(kBegin)) return false;
+  if (std::cmp_greater_equal(std::ranges::count(type, ','), kMaxOperands)) {
+    cursor_.Refuse("the order of an ENUM with so many values", "use CAST(... AS CHAR)");
+  }
+  Write("nullif(mysql_field(");
+  Print(expr);
+  Write(", ", type.substr(kBegin.size()), ", 0)");
+  return true;
 }
 
 void SqlWriter::AsText(const Expr& expr, Binding place) {
@@ -439,6 +458,10 @@ void SqlWriter::Converted(const Expr& value, const ColumnInfo& column) {
                                      : Text("'", value.text, "'"));
   } else if (type.kind == ValueType::kText || type.kind == ValueType::kBytes) {
     AsText(value);
+  } else if (type.kind == ValueType::kInteger && value.type.kind == ValueType::kDouble) {
+    Write("mysql_round(");  // to the even neighbour
+    Print(value);
+    Write(", 0, 1)");
   } else {
     type.is_number() ? AsNumber(value) : Print(value);
   }

@@ -22,17 +22,6 @@ std::string_view DerivedName(const ResultColumn& column) {
   return name.find('\0') == std::string::npos && IsUtf8(name) ? name : std::string_view();
 }
 
-// An ENUM is sorted in the order of its definition. Empty: it is none, or has more members than a
-// function has arguments.
-std::string_view MembersOf(const Expr& expr) {
-  constexpr std::string_view kBegin = "enum(";
-  if (expr.column == nullptr || !expr.column->type.starts_with(kBegin)) return {};
-  const std::string_view type = expr.column->type;
-  return std::ranges::count(type, ',') < 120
-             ? type.substr(kBegin.size(), type.size() - kBegin.size() - 1)
-             : "";
-}
-
 bool IsAggregated(const SelectCore& core) {
   return std::ranges::any_of(core.columns, HasAggregate, &ResultColumn::value) ||
          (core.having.has_value() && HasAggregate(*core.having));
@@ -221,12 +210,7 @@ void SqlWriter::OrderBy(const std::vector<Ordering>& order, bool is_of_compound)
     const bool is_json = key.value.type.kind == ValueType::kJson && key.value.kind != Expr::kColumn;
     if (is_of_compound) {
       Print(key.value);
-    } else if (const std::string_view members = MembersOf(key.value);
-               has_semantics_ && !is_stock_ && !members.empty()) {
-      Write("mysql_field(");
-      Print(key.value);
-      Write(", ", members, ")");
-    } else {
+    } else if (!AsPosition(key.value)) {
       is_json ? AsNumber(key.value) : AsKey(key.value);
     }
     Write(key.direction.empty() ? "" : " ", key.direction, key.nulls.empty() ? "" : " ", key.nulls);

@@ -123,18 +123,23 @@ class SqlWriter {
   void Cast(const Expr& expr);
   void Arithmetic(const Expr& expr, Binding place, bool is_rounded = true);
   void ExactArithmetic(const Expr& expr, bool is_rounded);
+  // MySQL keeps more digits of a quotient that it goes on computing with.
+  void Unrounded(const Expr& expr);
   void Divisor(const Expr& expr, Binding place = kLoosest);
   bool IsExactArithmetic(const Expr& expr) const;
   void DateSum(const Expr& date, const Expr& amount, bool subtracts);
   void AsNumber(const Expr& expr, Binding place = kLoosest);
   void AsText(const Expr& expr, Binding place = kLoosest);
   void AsJson(const Expr& expr);
+  // An ENUM as the position of its value. False: it is none, and nothing was written.
+  bool AsPosition(const Expr& expr);
   // A value that is sorted or grouped by.
   void AsKey(const Expr& expr);
 
   // print_comparison.cc
   void Comparison(const Expr& expr);
   void In(const Expr& expr);
+  void DateInQuery(const Expr& expr);
   void Like(const Expr& expr);
   void Regexp(const Expr& text, const Expr& pattern, bool ignores_case);
   // One side of a comparison, converted as the other side demands.
@@ -148,6 +153,8 @@ class SqlWriter {
   void Template(std::string_view sql, const Expr& call);
   void Argument(char form, const Expr& call, const Expr& argument, Binding place);
   void Concat(std::span<const Expr> parts);
+  void ExactAggregate(const Expr& call);
+  void Extreme(const Expr& call);
   void CountDistinct(const Expr& call);
   void GroupConcat(const Expr& call);
   void ContainsPath(const Expr& call);

@@ -242,6 +242,15 @@ void Typer::ResolveColumn(const Expr& expr) {
     expr.source = table->source;
     return;
   }
+  const bool is_of_row =
+      EqualsIgnoringCase(expr.table, "NEW") || EqualsIgnoringCase(expr.table, "OLD");
+  const TableInfo* const row =
+      is_of_row && schema_ != nullptr ? schema_->Find(kTableOfTrigger) : nullptr;
+  if (row == nullptr) return;
+  Spend(row->columns.size());
+  for (const ColumnInfo& column : row->columns) {
+    if (EqualsIgnoringCase(column.name, expr.text)) expr.type = TypeNamed(column.type);
+  }
 }
 
 // Where an alias has the name of a column, MySQL's HAVING means the alias and SQLite's the column.
@@ -282,6 +291,10 @@ ValueType Typer::TypeOf(const Expr& expr) {
         return Merge(NumericType(expr.args[0]), {ValueType::kInteger});
       return {expr.text == "NOT" ? ValueType::kBoolean : ValueType::kInteger};
     case Expr::kBinary:
+      if (expr.text == "/" && (schema_ == nullptr || !schema_->has_mysql_semantics()) &&
+          expr.args[0].type.scale == 0 && expr.args[1].type.scale == 0) {
+        return {};  // SQLite's division of integers
+      }
       return TypeOfBinary(expr);
     case Expr::kCase:
       return TypeOfCase(expr);
