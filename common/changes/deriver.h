@@ -1,0 +1,40 @@
+// Deriver: the row and schema changes between two states of a SQLite database, from its b-trees.
+// docs/design/changes.md explains how. It does no I/O of its own, and is used by one thread at a
+// time.
+//
+// Errors: DATA_LOSS for a damaged page, UNIMPLEMENTED for a UTF-16 database, FAILED_PRECONDITION
+// for a volume that holds no SQLite database, and those of views and sinks. After an error the
+// deriver must be opened anew.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "common/changes/change.h"
+#include "common/changes/page_view.h"
+
+namespace sextant::changes {
+
+// The tables to tell, without regard to ASCII case. Empty: all.
+using TableFilter = std::set<std::string>;
+
+class Deriver {
+ public:
+  // Reads the schema. In a database without auto_vacuum it also reads every page of the tables.
+  static absl::StatusOr<std::unique_ptr<Deriver>> Open(PageView& now, TableFilter filter = {});
+  virtual ~Deriver() = default;
+
+  // By name.
+  virtual std::vector<Shape> tables() const = 0;
+  // Tells every table as created, and then every row as inserted.
+  virtual absl::Status Copy(PageView& now, ChangeSink& sink) = 0;
+  // Goes from the present state, `before`, to `after`. `changed` has every page that differs.
+  virtual absl::Status Step(PageView& before, PageView& after, const std::vector<PageNo>& changed,
+                            ChangeSink& sink) = 0;
+};
+
+}  // namespace sextant::changes
