@@ -6,6 +6,7 @@ function(sextant_bench name)
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bench-bin)
 endfunction()
 
+sextant_bench(sextant-bench-changes SOURCES changes_bench.cc DEPS sextant_changes)
 sextant_bench(sextant-bench-codec SOURCES codec_bench.cc DEPS sextant_base)
 sextant_bench(sextant-bench-page SOURCES page_bench.cc DEPS sextant_base)
 sextant_bench(sextant-bench-quorum SOURCES quorum_bench.cc DEPS sextant_base)

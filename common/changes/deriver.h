@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <set>
 #include <string>
@@ -22,10 +23,19 @@ namespace sextant::changes {
 // The tables to tell, without regard to ASCII case. Empty: all.
 using TableFilter = std::set<std::string>;
 
+// Is asked before each kAlter. False: the table is told as dropped and created instead. Null: true.
+using CanAlter = std::function<bool(const SchemaChange&)>;
+
+// For one state alone. CopyTable tells the table as created, and its rows.
+// NOT_FOUND: no such table is told.
+absl::StatusOr<std::vector<Shape>> ReadTables(PageView& view);
+absl::Status CopyTable(PageView& view, const std::string& name, ChangeSink& sink);
+
 class Deriver {
  public:
   // Reads the schema. In a database without auto_vacuum it also reads every page of the tables.
-  static absl::StatusOr<std::unique_ptr<Deriver>> Open(PageView& now, TableFilter filter = {});
+  static absl::StatusOr<std::unique_ptr<Deriver>> Open(PageView& now, TableFilter filter = {},
+                                                       CanAlter can_alter = {});
   virtual ~Deriver() = default;
 
   // By name.

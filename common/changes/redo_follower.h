@@ -20,11 +20,13 @@ struct PageRedo {
   PageNo page;
   bool is_full_image = false;
   std::string_view payload;
+  bool is_first = false;  // no record has changed the page before, which saves reading it
 };
 
 struct FollowerOptions {
   uint32_t page_bytes = 0;  // of the volume
   TableFilter tables = {};
+  CanAlter can_alter = {};
   size_t cache_bytes = size_t{32} << 20;
 };
 

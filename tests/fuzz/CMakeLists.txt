@@ -33,6 +33,7 @@ sextant_fuzz_target(redo_frames MUTATIONS 20000 SOURCES redo_frames_target.cc DE
 sextant_fuzz_target(store_codec MUTATIONS 20000 SOURCES store_codec_target.cc DEPS sextant_store_codec)
 sextant_fuzz_target(storage_wire MUTATIONS 20000 SOURCES storage_wire_target.cc DEPS sextant_wire)
 sextant_fuzz_target(binlog MUTATIONS 20000 SOURCES binlog_target.cc DEPS sextant_binlog_log)
+sextant_fuzz_target(changes MUTATIONS 2000 SOURCES changes_target.cc DEPS sextant_changes)
 sextant_fuzz_target(mysql MUTATIONS 20000 SOURCES mysql_target.cc DEPS sextant_protocols)
 sextant_fuzz_target(dialect MUTATIONS 20000 SOURCES dialect_target.cc DEPS sextant_dialect sextant_newer_functions)
 sextant_fuzz_target(planetscale MUTATIONS 20000 SOURCES planetscale_target.cc DEPS sextant_protocols)
