@@ -32,14 +32,23 @@ sextant_test(protocols_test WHOLE
                      planetscale/result_test.cc
              DEPS sextant_protocols sextant_sql_testing)
 
+# sextant_replication: MySQL's replication protocol, and the first copy for a replica.
+find_package(ZLIB REQUIRED)
+sextant_library(sextant_replication
+                SOURCES replication/binlog_dump.cc replication/commands.cc replication/events.cc
+                        replication/first_copy.cc replication/replica_table.cc replication/replica_value.cc
+                DEPS sextant_changes sextant_protocols ZLIB::ZLIB)
+sextant_test(replication_test WHOLE SOURCES replication/events_test.cc DEPS sextant_replication)
+
 # sextant_frontend: the servers that speak them.
 sextant_library(sextant_frontend
                 SOURCES connection.cc event_loop.cc http/http_connection.cc mysql/mysql_connection.cc # Asio is read in one unit
+                        mysql/mysql_connection_replication.cc
                         http/cursor_call.cc http/hrana_call.cc http/hrana_handler.cc http/websocket_refusal.cc listeners.cc
                         http/health_handler.cc
                         planetscale/dialogue.cc planetscale/planetscale_handler.cc
                 ALONE http/http_flags.cc listeners_tls.cc
-                DEPS sextant_protocols sextant_cannot_listen sextant_connect sextant_run Boost::headers OpenSSL::SSL OpenSSL::Crypto
+                DEPS sextant_protocols sextant_replication sextant_cannot_listen sextant_connect sextant_run Boost::headers OpenSSL::SSL OpenSSL::Crypto
                      Threads::Threads)
 sextant_test(frontend_test RPC WHOLE
              SOURCES http/http_server_test.cc large_requests_test.cc mysql/mysql_server_test.cc

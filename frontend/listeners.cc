@@ -7,7 +7,6 @@
 #include "common/base/text.h"
 #include "common/rpc/tls.h"
 #include "frontend/http/http_server.h"
-#include "frontend/mysql/mysql_server.h"
 
 namespace sextant::frontend {
 namespace {
@@ -28,7 +27,8 @@ bool HasTls(const ListenerTls& tls, std::string_view protocol) {
 }
 
 absl::Status Listeners::Start(const std::string& http_listen, const std::string& mysql_listen,
-                              HttpHandler* handler, const ListenerTls& tls, HealthChecks health) {
+                              HttpHandler* handler, const ListenerTls& tls, HealthChecks health,
+                              replication::Source* binlog) {
   ASSIGN_OR_RETURN(const std::shared_ptr<rpc::TlsContext> context, ContextForClients(tls));
   const auto tls_of = [&](const char* protocol) {
     return HasTls(tls, protocol) ? context : nullptr;
@@ -39,8 +39,10 @@ absl::Status Listeners::Start(const std::string& http_listen, const std::string&
         http_, StartHttpServer(http_listen, {health_.get(), tls_of(kHttpProtocol), http_limits_}));
   }
   if (!mysql_listen.empty()) {
-    ASSIGN_OR_RETURN(mysql_, StartMysqlServer(mysql_listen,
-                                              {sessions_, authenticator_, tls_of(kMysqlProtocol)}));
+    ASSIGN_OR_RETURN(mysql_, StartMysqlServer(mysql_listen, {.sessions = sessions_,
+                                                             .authenticator = authenticator_,
+                                                             .tls = tls_of(kMysqlProtocol),
+                                                             .binlog = binlog}));
   }
   return absl::OkStatus();
 }

@@ -12,6 +12,7 @@
 #include "frontend/http/hrana_handler.h"
 #include "frontend/http/http_flags.h"
 #include "frontend/listeners_tls.h"
+#include "frontend/mysql/mysql_server.h"
 #include "frontend/planetscale/planetscale_handler.h"
 #include "frontend/server.h"
 
@@ -34,9 +35,10 @@ class Listeners {
   // Serves libSQL's and PlanetScale's paths.
   HttpHandler* sql_handler() { return &planetscale_; }
   // Listens at each address that is not empty. `handler` gets all HTTP requests but the health
-  // checks: sql_handler(), or one that passes SQL on to it.
+  // checks: sql_handler(), or one that passes SQL on to it. `binlog`: see MysqlOptions.
   absl::Status Start(const std::string& http_listen, const std::string& mysql_listen,
-                     HttpHandler* handler, const ListenerTls& tls, HealthChecks health);
+                     HttpHandler* handler, const ListenerTls& tls, HealthChecks health,
+                     replication::Source* binlog = nullptr);
   // Drops all connections. Their sessions must have ended before.
   void Stop();
 

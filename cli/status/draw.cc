@@ -388,6 +388,17 @@ void DrawHold(const admin::HoldView& view, Canvas* out) {
   out->EndLine();
 }
 
+void DrawConsumers(const admin::ComputeNodeView& node, Canvas* out) {
+  for (const v1::ChangeConsumer& consumer : node.status.consumers()) {
+    out->Add(Text("consumer ", consumer.name(), "  ", consumer.address(), "  ", consumer.protocol(),
+                  " from ", node.name, "  LSN ", consumer.lsn(),
+                  absl::StrFormat("  lag %.1f ms", consumer.lag_ms())));
+    if (consumer.misfits() > 0)
+      out->Add(Text("  ", consumer.misfits(), " misfits"), Tone::kWarning);
+    out->EndLine();
+  }
+}
+
 void DrawWarnings(const admin::ClusterStatus& cluster, Canvas* out) {
   if (!cluster.exposure.empty()) out->Add("warning  " + cluster.exposure, Tone::kBad).EndLine();
   if (cluster.time_zones.empty()) return;
@@ -441,6 +452,8 @@ std::string DrawCluster(const admin::ClusterStatus& cluster, const DrawStyle& st
     DrawReader(reader, cluster.is_binlog, &out);
   DrawNextWriter(cluster, &out);
   DrawArchive(cluster.writer.status.archive(), &out);
+  DrawConsumers(cluster.writer, &out);
+  for (const admin::ComputeNodeView& reader : cluster.readers) DrawConsumers(reader, &out);
   for (const admin::HoldView& hold : cluster.holds) DrawHold(hold, &out);
   DrawWarnings(cluster, &out);
   return out.text();

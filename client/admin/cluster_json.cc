@@ -109,6 +109,20 @@ Json HoldJson(const HoldView& view) {
           {"held_bytes", hold.held_bytes()}};
 }
 
+void AddConsumersJson(const ComputeNodeView& node, Json* list) {
+  for (const v1::ChangeConsumer& consumer : node.status.consumers()) {
+    list->push_back({{"node", node.name},
+                     {"protocol", consumer.protocol()},
+                     {"name", consumer.name()},
+                     {"user", consumer.user()},
+                     {"address", consumer.address()},
+                     {"lsn", consumer.lsn()},
+                     {"lag_ms", consumer.lag_ms()},
+                     {"sent_bytes", consumer.sent_bytes()},
+                     {"misfits", consumer.misfits()}});
+  }
+}
+
 Json VolumeJson(const VolumeView& volume, const v1::ComputeStatus& writer) {
   return {{"id", FormatVolumeId(VolumeId(volume.id))},
           {"epoch", volume.epoch},
@@ -162,6 +176,9 @@ nlohmann::ordered_json ClusterJson(const ClusterStatus& cluster) {
   json["exposure"] = cluster.exposure;
   json["different_time_zones"] = cluster.time_zones;
   json["read_holds"] = JsonArray(cluster.holds, HoldJson);
+  Json& consumers = json["consumers"] = Json::array();
+  AddConsumersJson(cluster.writer, &consumers);
+  for (const ComputeNodeView& reader : cluster.readers) AddConsumersJson(reader, &consumers);
   return json;
 }
 

@@ -6,6 +6,7 @@
 #include "common/base/text.h"
 #include "compute-node/server/compute_metrics.h"
 #include "compute-node/server/role_parts.h"
+#include "compute-node/volume/reader_volume.h"
 
 namespace sextant::server {
 namespace {
@@ -24,8 +25,9 @@ void AttachedVolume::AttachLog(compute::WriterVolume* volume, VolumeServiceOptio
   context_.redo.Attach(redo_.get());
 }
 
-void AttachedVolume::AttachReadOnlyLog(compute::ServedVolume* volume) {
+void AttachedVolume::AttachReadOnlyLog(compute::ReaderVolume* volume) {
   log_ = std::make_unique<VolumeBackend>(volume, VolumeServiceOptions{});
+  log_->reader = volume;
   context_.volume.Attach(log_.get());
 }
 

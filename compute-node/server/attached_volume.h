@@ -40,7 +40,7 @@ class AttachedVolume {
   // VolumeService and RedoService.
   void AttachLog(compute::WriterVolume* volume, VolumeServiceOptions options = {});
   // VolumeService alone, for reads.
-  void AttachReadOnlyLog(compute::ServedVolume* volume);
+  void AttachReadOnlyLog(compute::ReaderVolume* volume);
   // SqlService, over a PageVolume or a SqlEngine. With `find_writer` it only reads. A volume may
   // open while its role is being stopped, so this does nothing once Detach has begun.
   template <typename Database>

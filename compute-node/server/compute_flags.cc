@@ -192,6 +192,12 @@ void AddComputeFlags(CLI::App* app, ComputeFlags* flags) {
       "--mysql-listen", flags->mysql_listen,
       "Serves SQL by MySQL's wire protocol too, at HOST:PORT; without the flag there is "
       "none.");
+  app->add_option("--binlog-misfits", flags->binlog_misfits,
+                  "What happens to a value that a MySQL replica cannot hold: it stops the stream, "
+                  "or is sent as NULL, and a row with such a key is left out. All nodes need the "
+                  "same choice.")
+      ->check(CLI::IsMember({"stop", "null"}))
+      ->capture_default_str();
   frontend::AddListenerTlsFlags(app, &flags->listener_tls);
   app->add_option("--sql-channel", flags->has_sql_channel,
                   "Accept SQL on dedicated connections, on the same port as gRPC. Clients use gRPC "

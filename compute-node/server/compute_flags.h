@@ -46,6 +46,7 @@ struct ComputeFlags {
   frontend::HttpFlags http;
   std::string http_listen;   // HOST:PORT; empty: no door for HTTP
   std::string mysql_listen;  // likewise, for MySQL's protocol
+  std::string binlog_misfits = "stop";
   frontend::ListenerTls listener_tls;
   bool has_sql_channel = true;
   bool needs_login = false;

@@ -18,6 +18,7 @@
 #include "common/rpc/metric_values.h"
 #include "common/rpc/status_wire.h"
 #include "common/rpc/tls.h"
+#include "compute-node/server/consumer_metrics.h"
 #include "compute-node/server/crash_restart.h"
 #include "compute-node/server/first_role.h"
 #include "compute-node/server/health.h"
@@ -40,6 +41,7 @@ class Node::Metrics : public prometheus::Collectable {
     if (node_.role_ == nullptr) return {};
     std::vector<prometheus::MetricFamily> families = node_.role_->Metrics();
     AddTransactionMetrics(node_.activity_.contention().totals(), &families);
+    AddConsumerMetrics(node_.volume_service_.consumers().List(), &families);
     return families;
   }
 
@@ -57,6 +59,8 @@ Node::Node(ComputeFlags flags)
       sql_service_(&users_, flags_.node),
       redo_service_(&users_.authenticator()),
       binlog_service_(&users_.authenticator()),
+      change_source_(&volume_service_, {.makes_misfits_null = flags_.binlog_misfits == "null",
+                                        .is_binlog_mode = IsBinlogRole(ParseRole(flags_.role))}),
       context_{flags_,          *this,      sql_service_, volume_service_, redo_service_,
                binlog_service_, latencies_, handover_,    activity_},
       kind_(ParseRole(flags_.role).value_or(RoleKind::kWriter)) {}
@@ -135,7 +139,7 @@ absl::Status Node::StartListeners() {
   console_ = std::make_unique<frontend::ConsoleHandler>(
       &look_, listeners_.sql_handler(), &users_.authenticator(), std::move(options));
   RETURN_IF_ERROR(listeners_.Start(flags_.http_listen, flags_.mysql_listen, console_.get(),
-                                   flags_.listener_tls, MakeHealthChecks()));
+                                   flags_.listener_tls, MakeHealthChecks(), &change_source_));
   const std::string bound = listeners_.http_address();
   const HostPort at = ParseHostPort(bound).value_or(HostPort());
   const bool is_everywhere = at.host == "0.0.0.0" || at.host == "::";
@@ -334,6 +338,9 @@ void Node::FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const {
     v1::StorageEndpoint* named = status->add_storage_endpoints();
     named->set_node(node.member.node);
     named->set_address(node.address);
+  }
+  for (v1::ChangeConsumer& consumer : volume_service_.consumers().List()) {
+    *status->add_consumers() = std::move(consumer);
   }
   std::shared_lock lock(role_mutex_);
   if (role_ == nullptr) {

@@ -14,6 +14,7 @@
 
 #include "common/rpc/server.h"
 #include "common/run/periodic_task.h"
+#include "compute-node/changes/change_source.h"
 #include "compute-node/console/cluster_view.h"
 #include "compute-node/console/console_handler.h"
 #include "compute-node/server/activity.h"
@@ -95,6 +96,7 @@ class Node final : public NodeControl, private RoleHost {
   SqlService sql_service_;
   RedoService redo_service_;
   BinlogService binlog_service_;
+  ChangeSource change_source_;
   RoleHandover handover_;
   const RoleContext context_;
   std::unique_ptr<SqlChannel> sql_channel_;  // null: gRPC alone

@@ -1,6 +1,7 @@
 // See tail_stream.h.
 #include "compute-node/service/tail_stream.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/base/status.h"
@@ -20,16 +21,48 @@ TailStream::TailStream(grpc::CallbackServerContext* context, VolumeUse use,
                        const v1::TailRequest& request)
     : PacedStream(context, std::move(use)),
       tail_(use_->writer, Lsn(request.after_lsn())),
-      with_times_(request.with_times()) {}
+      with_times_(request.with_times()),
+      sent_(request.after_lsn()) {}
 
 TailStream* TailStream::Start(grpc::CallbackServerContext* context, VolumeUse use,
-                              const v1::TailRequest& request, auth::Login login) {
+                              const v1::TailRequest& request, auth::Login login,
+                              Consumers* consumers) {
   auto* const stream = new TailStream(context, std::move(use), request);
+  if (!request.consumer().empty()) {
+    const std::string peer = context->peer();  // such as ipv4:10.0.0.1:4711
+    stream->consumer_.emplace(consumers, "grpc", request.consumer(), login.user,
+                              peer.substr(peer.find(':') + 1));
+    stream->consumer_->Update(stream->sent_, std::nullopt, 0);
+  }
   stream->Begin(std::move(login));
   return stream;
 }
 
+// Most stamps count from the commit before, so a consumer is first told the time of the commit at
+// which it begins. That response has neither records nor `sent_us`.
+absl::Status TailStream::SendStartTime() {
+  RETURN_IF_ERROR(use_->volume.CheckOpen());
+  v1::TailResponse response;
+  response.set_complete_us(use_->writer->history().CommitTimeOf(sent_).value_or(0));
+  return Send(response);
+}
+
+absl::Status TailStream::SendToConsumer(const v1::TailResponse& response) {
+  const auto first = std::ranges::find_if(response.records(), &v1::TailRecord::is_cpl);
+  if (first == response.records().end()) return Send(response);
+  const absl::Time since = absl::FromUnixMicros(
+      use_->writer->history().CommitTimeOf(Lsn(first->lsn())).value_or(response.sent_us()));
+  consumer_->Update(sent_, since, sent_bytes_);
+  RETURN_IF_ERROR(Send(response));
+  sent_ = tail_.position();
+  sent_bytes_ += response.ByteSizeLong();
+  const bool has_all = sent_.value() >= response.vdl();
+  consumer_->Update(sent_, has_all ? std::nullopt : std::optional(since), sent_bytes_);
+  return absl::OkStatus();
+}
+
 absl::Status TailStream::Run() {
+  if (consumer_ && with_times_) RETURN_IF_ERROR(SendStartTime());
   while (true) {
     ASSIGN_OR_RETURN(std::vector<log::RedoRecord> records, tail_.Next(kIdleWait));
     if (records.empty()) {
@@ -50,7 +83,7 @@ absl::Status TailStream::Run() {
     }
     response.set_vdl(use_->volume.vdl().value());
     response.set_sent_us(absl::ToUnixMicros(run::WallTime()));
-    RETURN_IF_ERROR(Send(response));
+    RETURN_IF_ERROR(consumer_ ? SendToConsumer(response) : Send(response));
   }
 }
 

@@ -3,6 +3,9 @@
 // One that is slow falls back to log read from segments.
 #pragma once
 
+#include <optional>
+
+#include "compute-node/service/consumers.h"
 #include "compute-node/service/paced_stream.h"
 #include "compute-node/volume/log_tail.h"
 #include "sextant/v1/volume.grpc.pb.h"
@@ -12,14 +15,19 @@ namespace sextant::server {
 class TailStream final : public PacedStream<v1::TailResponse> {
  public:
   static TailStream* Start(grpc::CallbackServerContext* context, VolumeUse use,
-                           const v1::TailRequest& request, auth::Login login);
+                           const v1::TailRequest& request, auth::Login login, Consumers* consumers);
 
  private:
   TailStream(grpc::CallbackServerContext* context, VolumeUse use, const v1::TailRequest& request);
   absl::Status Run() override;
+  absl::Status SendStartTime();
+  absl::Status SendToConsumer(const v1::TailResponse& response);
 
   compute::LogTail tail_;
   const bool with_times_;
+  std::optional<Consumers::Entry> consumer_;  // if the client names itself
+  Lsn sent_;
+  uint64_t sent_bytes_ = 0;
 };
 
 }  // namespace sextant::server

@@ -12,12 +12,16 @@
 #include "compute-node/volume/write_lock.h"
 #include "compute-node/volume/writer_volume.h"
 
+namespace sextant::compute {
+class ReaderVolume;
+}  // namespace sextant::compute
+
 namespace sextant::server {
 
 struct VolumeServiceOptions {
   absl::Duration commit_timeout = absl::Seconds(10);  // where a request names none
   int max_appends_per_stream = 4096;  // not yet answered; then the stream is read no further
-  int max_paced_streams = 64;         // tails and scans: each has a thread
+  int max_paced_streams = 64;         // tails, scans and binlogs: each has a thread
   bool is_mirror = false;             // the log is a copy of another region's
 };
 
@@ -34,6 +38,7 @@ struct VolumeBackend {
 
   compute::ServedVolume& volume;
   compute::WriterVolume* const writer = nullptr;  // null on a reader
+  compute::ReaderVolume* reader = nullptr;        // null on the writer
   std::optional<compute::MtrAppender> appender;   // not on a reader
   const VolumeServiceOptions options;
   OpenCalls calls;  // streams of every kind

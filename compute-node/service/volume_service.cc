@@ -201,12 +201,12 @@ grpc::ServerUnaryReactor* VolumeService::ReadPage(grpc::CallbackServerContext* c
 grpc::ServerWriteReactor<v1::TailResponse>* VolumeService::Tail(
     grpc::CallbackServerContext* context, const v1::TailRequest* request) {
   // Without TLS a mirror cannot show who it is, and is let in as readers are (AdmitNode).
-  const bool is_node = request->with_times() && !rpc::IsTlsOn();
+  const bool is_node = request->with_times() && request->consumer().empty() && !rpc::IsTlsOn();
   auth::Login login{.is_by_certificate = is_node};
   absl::StatusOr<VolumeUse> use =
       is_node ? OnlyOfWriter(TakeAsExpected(*context)) : TakeOfWriter(*context, &login);
   if (use.ok()) {
-    return TailStream::Start(context, *std::move(use), *request, std::move(login));
+    return TailStream::Start(context, *std::move(use), *request, std::move(login), &consumers_);
   }
   return new RefusedCall<grpc::ServerWriteReactor<v1::TailResponse>>(use.status());
 }

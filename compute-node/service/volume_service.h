@@ -9,6 +9,7 @@
 #include <string>
 
 #include "absl/time/time.h"
+#include "compute-node/service/consumers.h"
 #include "compute-node/service/volume_backend.h"
 #include "sextant/v1/volume.grpc.pb.h"
 
@@ -34,6 +35,11 @@ class VolumeService final : public v1::VolumeService::CallbackService {
   void EndRevoked();
   // Waits until all have ended; streams whose clients take no answers are cut after `patience`.
   void AwaitUnused(VolumeBackend* backend, absl::Duration patience);
+
+  // For streams of another protocol, which add themselves to the backend's calls.
+  absl::StatusOr<VolumeUse> TakeBackend() { return backend_.Take(); }
+  Consumers& consumers() { return consumers_; }
+  const Consumers& consumers() const { return consumers_; }
 
   grpc::ServerUnaryReactor* GetVolume(grpc::CallbackServerContext* context,
                                       const v1::GetVolumeRequest* request,
@@ -65,6 +71,7 @@ class VolumeService final : public v1::VolumeService::CallbackService {
   auth::Authenticator* const authenticator_;
   const std::string node_;
   Attachment<VolumeBackend> backend_;
+  Consumers consumers_;
 };
 
 }  // namespace sextant::server

@@ -24,7 +24,9 @@ void CommitWaits::Park(PageVolume::DurableCallback done, bool is_commit,
 
 void CommitWaits::WhenDurable(Lsn lsn, absl::Duration timeout, PageVolume::DurableCallback done) {
   if (lsn <= state_.published_vdl()) return done(absl::OkStatus());
-  Park(std::move(done), /*is_commit=*/true, [&](WaitToken token, Instant now) {
+  // A tail waits for what is not appended yet, which says nothing of the latency of commits.
+  const bool is_commit = lsn <= state_.published_head();
+  Park(std::move(done), is_commit, [&](WaitToken token, Instant now) {
     state_.writer().WaitDurable(lsn, token, now + timeout);
   });
 }

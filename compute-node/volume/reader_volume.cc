@@ -136,6 +136,7 @@ void ReaderVolume::Publish(const RedoReader::Step& step) {
     pending_bytes_ = machine_.pending_bytes();
     heard_at_ = now;
     is_following_ = true;
+    if (recent_) KeepRedo(step);
     published_.store(step.publish.value(), std::memory_order_release);
     cache_.Advance(step.publish, LowestPoint());
     commits_.ReleaseThrough(step.publish, &releases);
@@ -154,6 +155,20 @@ void ReaderVolume::Publish(const RedoReader::Step& step) {
     changed_.notify_all();
   }
   Release(std::move(releases));
+}
+
+void ReaderVolume::KeepRedo(const RedoReader::Step& step) {
+  if (step.is_jump) recent_->Reset(step.jumped_to);
+  for (const auto& mtr : step.apply) {
+    mtr->is_notice ? recent_->Reset(mtr->commit_lsn) : recent_->Push(*mtr, step.publish);
+  }
+}
+
+bool ReaderVolume::RecentRedo(Lsn after, uint64_t max_bytes,
+                              std::vector<std::shared_ptr<const AppendedMtr>>* out) {
+  std::lock_guard lock(mutex_);
+  if (!recent_) recent_.emplace(options_.recent_redo_bytes).Reset(vdl());
+  return recent_->Read(after, vdl(), max_bytes, out);
 }
 
 void ReaderVolume::Ended(const absl::Status& why) {

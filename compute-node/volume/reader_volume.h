@@ -38,6 +38,7 @@
 #include "compute-node/pages/volume_reads.h"
 #include "compute-node/redo/lag_window.h"
 #include "compute-node/redo/redo_reader.h"
+#include "compute-node/redo/redo_ring.h"
 #include "compute-node/volume/redo_source.h"
 #include "compute-node/volume/served_volume.h"
 #include "compute-node/volume/wait_table.h"
@@ -55,6 +56,7 @@ struct ReaderVolumeOptions {
   int page_cache_shards = 16;
   // Of pages that are not cached, so many changes are remembered.
   size_t remembered_changes = size_t{1} << 18;
+  uint64_t recent_redo_bytes = 16 << 20;  // for consumers of row changes
   size_t max_waits = 65536;
   absl::Duration tick = absl::Milliseconds(20);
   absl::Duration progress_interval = absl::Milliseconds(100);  // when it has changed
@@ -116,6 +118,9 @@ class ReaderVolume final : public ServedVolume, private ReadSource {
   // UNAVAILABLE also where ReadPage waits: a new writer is there and was not found yet.
   void ReadPageAsync(const ReadView& view, PageNo page, VolumeReads::Done done) override;
   HeldLog::Held HeldAbove(Lsn read_point) const override;
+  // See RedoRing::Read. Redo is kept from the first call on.
+  bool RecentRedo(Lsn after, uint64_t max_bytes,
+                  std::vector<std::shared_ptr<const AppendedMtr>>* out);
   // For this node as the writer (WriterVolumeOptions::history); after Shutdown.
   std::vector<protocol::DurableStep> History() const;
   PageCacheCounters cache_counters() const { return cache_.counters(); }
@@ -146,6 +151,7 @@ class ReaderVolume final : public ServedVolume, private ReadSource {
   void Took(protocol::FollowMessage message);
   void Apply(const RedoReader::Step& step);
   void Publish(const RedoReader::Step& step);
+  void KeepRedo(const RedoReader::Step& step);
   void Ended(const absl::Status& why);
   void Tick();
   void ReportProgress(Instant now);
@@ -197,6 +203,7 @@ class ReaderVolume final : public ServedVolume, private ReadSource {
   CommitQueue commits_;
   WaitTable waits_;
   OpenReadPoints points_;
+  std::optional<RedoRing> recent_;
   LagWindow lags_;
   absl::Duration last_lag_;
   HeldLog held_log_;

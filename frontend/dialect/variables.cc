@@ -8,6 +8,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
+#include "common/base/ids.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "frontend/dialect/tokens.h"
@@ -30,6 +31,10 @@ constexpr Variable kVariables[] = {
     {"auto_increment_increment", "1", Variable::kFixed},
     {"auto_increment_offset", "1", Variable::kFixed},
     {"autocommit", "ON", Variable::kSwitch},
+    {"binlog_checksum", "CRC32", Variable::kFixed},
+    {"binlog_format", "ROW", Variable::kFixed},
+    {"binlog_row_image", "FULL", Variable::kFixed},
+    {"binlog_row_metadata", "FULL", Variable::kFixed},
     {"character_set_client", "utf8mb4", Variable::kOwnRule},
     {"character_set_connection", "utf8mb4", Variable::kOwnRule},
     {"character_set_database", "utf8mb4", Variable::kOwnRule},
@@ -44,6 +49,7 @@ constexpr Variable kVariables[] = {
     {"explicit_defaults_for_timestamp", "ON", Variable::kFixed},
     {"foreign_key_checks", "OFF", Variable::kSwitch},
     {"group_concat_max_len", "4294967295"},
+    {"gtid_executed", "", Variable::kFixed},
     {"gtid_mode", "OFF", Variable::kFixed},
     {"have_ssl", "YES", Variable::kFixed},
     {"hostname", "sextant", Variable::kFixed},
@@ -77,6 +83,7 @@ constexpr Variable kVariables[] = {
     {"query_cache_type", "OFF"},
     {"read_only", "OFF", Variable::kFixed},
     {"server_id", "1", Variable::kFixed},
+    {"server_uuid", "", Variable::kFixed},
     {"socket", "", Variable::kFixed},
     {"sql_auto_is_null", "OFF", Variable::kFixed},
     {"sql_big_selects", "ON"},
@@ -164,6 +171,13 @@ std::string ShownValue(const Variable& variable, const Session& session) {
   if (name == "warning_count") return Text(session.warning_count);
   if (name.ends_with("read_only") && variable.use == Variable::kFixed) {
     return OnOrOff(session.is_on_reader);
+  }
+  if (const uint64_t volume = session.binlog_volume; volume != 0) {
+    if (name == "log_bin") return "ON";
+    if (name == "server_id") return Text(ServerId(volume));
+    if (name == "server_uuid") {
+      return FormatVolumeId(VolumeId(volume)).insert(12, "-").insert(8, "-") + "-0000-000000000000";
+    }
   }
   if (session.settings.mysql_semantics) {
     if (name == "sql_mode") return Text(variable.value, ",STRICT_TRANS_TABLES");
@@ -340,6 +354,7 @@ absl::StatusOr<sql::Value> VariableValue(std::string_view name, const Session& s
   ASSIGN_OR_RETURN(const Named named, FindVariable(name));
   const Session defaults{.default_max_execution_ms = session.default_max_execution_ms,
                          .is_on_reader = session.is_on_reader,
+                         .binlog_volume = session.binlog_volume,
                          .settings = session.settings};
   std::string value = ShownValue(*named.variable, named.is_global ? defaults : session);
   int64_t number = value == "ON" ? 1 : 0;

@@ -38,6 +38,7 @@ struct Session {
   std::optional<uint32_t> max_execution_ms;  // unset: the default
   uint32_t default_max_execution_ms = 0;
   bool is_on_reader = false;
+  uint64_t binlog_volume = 0;      // whose binlog this server has; 0: none
   sql::DatabaseSettings settings;  // as of the last response
   // User variables as "@name", and the other system variables that are set as "name". Lower case.
   std::map<std::string, sql::Value, std::less<>> variables;
@@ -47,6 +48,9 @@ struct Session {
   bool Contains(std::string_view name, std::string_view text) const;
   size_t variable_bytes() const;
 };
+
+// Equal on all nodes of a volume, and far from the small ids that replicas are given.
+inline uint32_t ServerId(uint64_t volume) { return (volume & 0x3fff'ffff) | 0x4000'0000; }
 
 // `name` is "@name", "@@name", "@@session.name" or "@@global.name". NOT_FOUND: there is no such
 // system variable.

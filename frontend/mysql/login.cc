@@ -112,6 +112,9 @@ LoginDialog::Step LoginDialog::Take(std::string_view bytes, uint8_t number) {
   if (packet.is_short()) {
     return Refuse({.number = 1043, .state = "08S01", .message = "the login's packet is too short"});
   }
+  const std::string_view attributes = packet.Rest();
+  is_mariadb_binlog_ = attributes.find("mysqlbinlog") != std::string_view::npos &&
+                       attributes.find("libmariadb") != std::string_view::npos;
   return Admit(database, collation, reply);
 }
 

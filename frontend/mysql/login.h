@@ -36,6 +36,7 @@ class LoginDialog {
   const std::string& user() const { return user_; }  // as the client calls itself
   bool takes_many() const;                           // statements in one text
   bool wants_found_rows() const;                     // as affected rows, and not the changed ones
+  bool is_mariadb_binlog() const { return is_mariadb_binlog_; }  // by its attributes
 
  private:
   Step Admit(std::string_view database, uint16_t collation, std::string_view reply);
@@ -51,6 +52,7 @@ class LoginDialog {
   std::string user_, method_;
   bool is_encrypted_ = false;  // from its first packet on
   bool has_switched_ = false;  // to method_: the next packet is the reply alone
+  bool is_mariadb_binlog_ = false;
   auth::Login login_;
 };
 

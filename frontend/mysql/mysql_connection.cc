@@ -192,6 +192,7 @@ void MysqlConnection::OnLogin() { GoOnLogin(login_->Take(packet_, number_)); }
 void MysqlConnection::ChangeUser() {
   is_logged_in_ = false;
   packet_memory_.Set(0);
+  replication_.reset();
   session_->SetEvents({});
   session_->Release();
   GoOnLogin(login_->ChangeUser(packet_, number_));
@@ -224,6 +225,8 @@ void MysqlConnection::OpenSession() {
                                       .address = peer(),
                                       .protocol = sql::Protocol::kMysql,
                                       .login = login_->login()}));
+  replication_.emplace(options_.binlog, &session_->client(), &statements(),
+                       login_->is_mariadb_binlog());
   is_logged_in_ = true;
   session_->SetEvents({.ended = [this, weak = weak_from_this()] {
     if (const auto self = weak.lock()) {
@@ -268,13 +271,17 @@ void MysqlConnection::OnCommand() {
   if (packet_.starts_with(mysql::kChangeUser)) return ChangeUser();
   is_busy_ = true;
   OffloadIfLarge(conversation_->WorkOf(packet_), [this, self = shared_from_this()] {
-    conversation_->Begin(packet_, number_ + 1, [this] {
-      const auto uptime = std::chrono::duration_cast<std::chrono::seconds>(loop_.uptime());
-      return Text("Uptime: ", uptime.count(), "  Connections: ", loop_.connections());
-    });
+    if (options_.binlog != nullptr) statements().SetBinlogVolume(options_.binlog->volume().value());
+    replication::Job job = replication_->Take(packet_);
+    if (job == nullptr) {
+      conversation_->Begin(packet_, number_ + 1, [this] {
+        const auto uptime = std::chrono::duration_cast<std::chrono::seconds>(loop_.uptime());
+        return Text("Uptime: ", uptime.count(), "  Connections: ", loop_.connections());
+      });
+    }
     std::string().swap(packet_);
     packet_memory_.Set(0);
-    RunNext();
+    job != nullptr ? RunReplication(std::move(job)) : RunNext();
   });
   WatchClient();
 }
@@ -293,10 +300,13 @@ void MysqlConnection::Send(sql::Response response, std::function<void(bool)> sen
 }
 
 void MysqlConnection::OnAllRun() {
+  EndCommand(conversation_->TakeOutput(), conversation_->is_over());
+}
+
+void MysqlConnection::EndCommand(std::string output, bool is_over) {
   if (is_gone_) return;  // the connection ends with its last callback
-  const bool is_over = conversation_->is_over();
   is_busy_ = false;
-  Write(conversation_->TakeOutput(), [this, self = shared_from_this(), is_over](bool is_written) {
+  Write(std::move(output), [this, self = shared_from_this(), is_over](bool is_written) {
     if (!is_written || is_over) {
       session_->Release();
       return Leave();

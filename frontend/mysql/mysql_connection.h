@@ -17,6 +17,7 @@
 #include "frontend/mysql/login.h"
 #include "frontend/mysql/mysql_server.h"
 #include "frontend/mysql/statement_runner.h"
+#include "frontend/replication/commands.h"
 
 namespace sextant::frontend {
 
@@ -49,11 +50,17 @@ class MysqlConnection final : public Connection, public StatementRunner {
   mysql::Statements& statements() override { return conversation_->statements(); }
   std::shared_ptr<StatementRunner> Self() override { return {shared_from_this(), this}; }
   void OnAllRun() override;
+  void EndCommand(std::string output, bool is_over);
   void AwaitCommand();
   void Write(std::string bytes, Written written);  // from any thread
   void WriteNow(std::string bytes, Written written);
   bool is_awaiting_answer() const override { return is_busy_; }
   void OnClientGone() override { GiveUp(); }
+
+  // --- mysql_connection_replication.cc
+  void RunReplication(replication::Job job);
+  replication::Peer MakePeer();
+  void Adjust(sql::Request* request) override;
 
   const MysqlOptions& options_;
   std::string received_;  // not yet taken
@@ -70,6 +77,7 @@ class MysqlConnection final : public Connection, public StatementRunner {
   bool is_idle_ = false;     // the next command is read, or waited for
   bool is_leaving_ = false;  // what comes is no command any more
   std::optional<mysql::Conversation> conversation_;
+  std::optional<replication::Commands> replication_;
   std::atomic<bool> is_busy_{false};
 };
 

@@ -11,6 +11,10 @@
 #include "common/sql/session_registry.h"
 #include "frontend/server.h"
 
+namespace sextant::replication {
+class Source;
+}  // namespace sextant::replication
+
 namespace sextant::frontend {
 
 struct MysqlLimits {
@@ -29,6 +33,7 @@ struct MysqlOptions {
   auth::Authenticator* authenticator = nullptr;    // null: everybody may come in
   std::shared_ptr<rpc::TlsContext> tls = nullptr;  // null: there is no TLS
   MysqlLimits limits = {};
+  replication::Source* binlog = nullptr;  // outlives the server; null at an edge
 };
 
 // `listen` and errors: see EventLoop::Start.

@@ -22,6 +22,7 @@ void StatementRunner::RunNext() {
       turns_ = 0;  // nothing calls until the next command
       return OnAllRun();
     }
+    Adjust(&*next);
     session_->Execute(*std::move(next), Self(), [self = Self()] {
       OffloadIfLarge(self->statements().command_bytes(), [self] { self->RunNext(); });
     });

@@ -26,6 +26,8 @@ class StatementRunner : public sql::ResponseSink {
   virtual std::shared_ptr<StatementRunner> Self() = 0;
   // Nothing is left to run, or the client is gone.
   virtual void OnAllRun() = 0;
+  // Sees each request before it runs.
+  virtual void Adjust(sql::Request* /*request*/) {}
 
   // Called at the start and whenever the session is ready for the next request, also from within
   // the call that gave it the last one.

@@ -60,6 +60,7 @@ class Statements {
 
   // The session on whose behalf SHOW PROCESSLIST and KILL run; it outlives the statements.
   void SetClientSession(const sql::ClientSession* client);
+  void SetBinlogVolume(uint64_t volume) { session_.binlog_volume = volume; }
 
   // Adds the one of a text, or all of them if the client `takes_many`.
   void AddText(std::string_view text, bool takes_many, bool is_only_described = false);

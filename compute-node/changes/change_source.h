@@ -1,0 +1,36 @@
+// ChangeSource: gives MySQL's replication protocol the volume that the node serves, in any role.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+
+#include "compute-node/service/volume_service.h"
+#include "frontend/replication/source.h"
+
+namespace sextant::server {
+
+class ChangeSource final : public replication::Source {
+ public:
+  struct Options {
+    bool makes_misfits_null = false;
+    bool is_binlog_mode = false;
+  };
+  // `service` outlives it.
+  ChangeSource(VolumeService* service, Options options) : service_(*service), options_(options) {}
+
+  VolumeId volume() override;
+  bool makes_misfits_null() const override { return options_.makes_misfits_null; }
+  absl::StatusOr<replication::Extent> GetExtent() override;
+  absl::StatusOr<std::unique_ptr<replication::Feed>> Open(
+      replication::FeedRequest request) override;
+
+ private:
+  absl::StatusOr<VolumeUse> TakeOpen();
+
+  VolumeService& service_;
+  const Options options_;
+  std::atomic<uint64_t> volume_{0};  // the last that was seen
+};
+
+}  // namespace sextant::server

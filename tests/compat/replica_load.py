@@ -1,0 +1,142 @@
+"""Random transactions and schema changes for the tests of replicas. Each transaction counts up the row of `ledger`."""
+
+import contextlib
+import random
+import threading
+from collections.abc import Callable
+from typing import Any
+
+import pymysql
+
+import binlog_client
+import support
+
+
+def _text(chance: random.Random, most: int) -> str:
+    size = chance.choice([0, 1, most, chance.randint(0, most)])
+    return "'" + "".join(chance.choices(["a", "A", "ä", "😀", " x", "''", "\\\\", "\\n"], k=size // 2)) + "'"
+
+
+def _blob(chance: random.Random, size: int) -> str:
+    return f"x'{chance.randbytes(size).hex()}'"
+
+
+def _among(*values: object) -> Callable[[random.Random], object]:
+    return lambda chance: chance.choice(values)
+
+
+def _whole(low: int, high: int) -> Callable[[random.Random], object]:
+    return lambda chance: chance.choice([low, high, 0, chance.randint(low, high)])
+
+
+# MySQL's types, and values for them.
+TYPES: dict[str, Callable[[random.Random], object]] = {
+    "tinyint": _whole(-128, 127), "smallint unsigned": _whole(0, 65535), "mediumint": _whole(-2**23, 2**23 - 1),
+    "int unsigned": _whole(0, 2**32 - 1), "bigint": _whole(1 - 2**63, 2**63 - 1),
+    "decimal(10,2)": _among(0, "-0.01", "99999999.99", "-12.5", 7),
+    "decimal(30,12)": _among("0.000000000001", "-1234567890.12345", 10**17, "-1.000000001"),
+    "double": _among(0.1, -1e300, 3, 1.2345678901234567e-10), "bit(10)": _whole(0, 1023), "year": _among(0, 1901, 2155),
+    "date": _among("'1000-01-01'", "'2024-02-29'", "'9999-12-31'"),
+    "datetime": _among("'1969-12-31 23:59:59'", "'2026-01-02 03:04:05'"),
+    "datetime(3)": _among("'2026-01-02 03:04:05.678'", "'9999-12-31 23:59:59.001'"),
+    "timestamp(6)": _among("'1970-01-01 00:00:01.000001'", "'2038-01-19 03:14:07.999999'"),
+    "time": _among("'-838:59:59'", "'00:00:00'", "'25:01:02'"),
+    "time(1)": _among("'-00:00:00.5'", "'-01:02:03.9'", "'100:00:00.1'"),
+    "time(5)": _among("'-12:00:00.00001'", "'12:00:00.99999'"),
+    "char(3)": lambda chance: _text(chance, 3), "char(100)": lambda chance: _text(chance, 100),
+    "varchar(10)": lambda chance: _text(chance, 10), "varchar(300)": lambda chance: _text(chance, 300),
+    "tinytext": lambda chance: _text(chance, 50), "mediumtext": lambda chance: _text(chance, 9000),
+    "binary(4)": lambda chance: _blob(chance, 4), "varbinary(300)": lambda chance: _blob(chance, chance.randint(0, 300)),
+    "blob": lambda chance: _blob(chance, chance.choice([0, 10, 9000])),
+    "enum('new','paid','it''s')": _among("'new'", "'paid'", "'it''s'"),
+    "set('a','b','c')": _among("''", "'a,c'", "'b'"),
+}
+TYPED = {f"c{i}": name for i, name in enumerate(TYPES)}
+
+# Made by MySQL's protocol.
+MYSQL_TABLES = [
+    f"CREATE TABLE typed (id int PRIMARY KEY, {', '.join(f'{c} {t} NULL' for c, t in TYPED.items())})",
+    "CREATE TABLE parent (id int AUTO_INCREMENT PRIMARY KEY, name varchar(20) UNIQUE, facts json)",
+    "CREATE TABLE child (parent int, n int, PRIMARY KEY (parent, n),"
+    " FOREIGN KEY (parent) REFERENCES parent (id) ON DELETE CASCADE)",
+]
+SQLITE_TABLES = """
+    CREATE TABLE ledger(id INTEGER PRIMARY KEY, n INT); INSERT INTO ledger VALUES(1, 0);
+    CREATE TABLE words(word TEXT PRIMARY KEY, weight REAL, anything) WITHOUT ROWID;
+    CREATE TABLE audit(what TEXT, twice AS (what || what));
+    CREATE TRIGGER audited AFTER DELETE ON parent BEGIN INSERT INTO audit VALUES(old.name); END;
+    CREATE VIEW heavy AS SELECT word FROM words WHERE weight > 1;
+    CREATE VIRTUAL TABLE search USING fts5(body); INSERT INTO search VALUES('left out');
+"""
+
+
+class Load(threading.Thread):
+    """Runs from `start` to `stop`. A statement may fail, as it does at a failover."""
+
+    def __init__(self, address: str, seed: int) -> None:
+        super().__init__()
+        self.commits = self.schema_changes = 0
+        self._address = address
+        self._chance = random.Random(seed)
+        self._is_over = threading.Event()
+
+    def stop(self) -> None:
+        self._is_over.set()
+        self.join()
+
+    def wait_for(self, commits: int) -> None:
+        wanted = self.commits + commits
+        support.wait_until(lambda: self.commits >= wanted, "commits of the load")
+
+    def run(self) -> None:
+        while not self._is_over.wait(0.01):
+            with contextlib.suppress(pymysql.MySQLError), contextlib.closing(
+                    binlog_client.connect(self._address)) as connection:
+                while not self._is_over.wait(0.002):
+                    self._step(connection)
+
+    def _step(self, connection: Any) -> None:
+        if self._chance.random() < 0.06:
+            binlog_client.rows(connection, self._schema_change())
+            self.schema_changes += 1
+            return
+        statements = [self._statement() for _ in range(self._chance.randint(1, 4))]
+        for sql in ["BEGIN", *statements, "UPDATE ledger SET n = n + 1", "COMMIT"]:
+            binlog_client.rows(connection, sql)
+        self.commits += 1
+
+    def _value(self, kind: str) -> str:
+        return "NULL" if self._chance.random() < 0.1 else str(TYPES[kind](self._chance))
+
+    def _statement(self) -> str:
+        chance = self._chance
+        key, column = chance.randint(1, 60), chance.choice(list(TYPED))
+        word = chance.choice(["a", "A", "a ", "ä", "", f"w{key}"])
+        return chance.choice([
+            *[f"REPLACE INTO typed VALUES ({key}, {', '.join(map(self._value, TYPED.values()))})"] * 3,
+            f"UPDATE typed SET {column} = {self._value(TYPED[column])} WHERE id % 7 = {key % 7}",
+            f"UPDATE IGNORE typed SET id = id + 1 WHERE id = {key}",
+            f"DELETE FROM typed WHERE id = {key}",
+            f"INSERT IGNORE INTO parent (name, facts) VALUES ('p{key}', '{{\"k\": {key}}}')",
+            f"INSERT IGNORE INTO child SELECT id, {key} FROM parent",
+            f"DELETE FROM parent WHERE name = 'p{key}' OR id % 11 = {key}",
+            f"REPLACE INTO words VALUES ('{word}', {key / 7}, {chance.choice([key, _blob(chance, 5), 'NULL'])})",
+            f"DELETE FROM words WHERE word = '{word}'",
+        ])
+
+    def _schema_change(self) -> str:
+        """Many fail, because the table or the column does not exist, or does."""
+        chance = self._chance
+        table, column, kind = f"t{chance.randint(1, 2)}", f"x{chance.randint(1, 3)}", chance.choice(list(TYPES))
+        default = "" if "text" in kind or "blob" in kind else f" DEFAULT {self._value(kind)}"
+        return chance.choice([
+            *[f"CREATE TABLE IF NOT EXISTS {table} (id int PRIMARY KEY, x1 int)"] * 2,
+            *[f"INSERT IGNORE INTO {table} (id) SELECT id FROM typed"] * 3,
+            *[f"ALTER TABLE {table} ADD COLUMN {column} {kind} NULL{default}"] * 4,
+            f"ALTER TABLE {table} DROP COLUMN {column}",
+            f"ALTER TABLE {table} RENAME COLUMN {column} TO x{chance.randint(1, 3)}",
+            f"ALTER TABLE {table} MODIFY id {chance.choice(['int', 'bigint', 'varchar(10)'])}",
+            f"RENAME TABLE {table} TO t{chance.randint(1, 2)}",
+            chance.choice([f"DROP TABLE {table}", f"TRUNCATE {table}"]),
+            "VACUUM",
+        ])

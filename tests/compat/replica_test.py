@@ -1,0 +1,154 @@
+#!/usr/bin/python3
+"""A real MariaDB and a change-capture library follow the binlog, under load and through failovers.
+
+REPLICA=mysql takes a MySQL 8.0 as the replica. SEED=N chooses another load.
+"""
+
+import contextlib
+import json
+import os
+import signal
+import subprocess
+import unittest
+
+from pymysql.constants import FIELD_TYPE
+
+import binlog_client
+import mysql_servers
+import outside
+import replica_load
+import support
+from binlog_client import rows
+
+NODES = ["writer", "reader-1", "reader-2"]
+NOT_REPLICATED = (b"heavy", b"search")
+
+
+def table_rows(connection, table, columns):
+    with connection.cursor() as cursor:
+        cursor.execute(f"SELECT {', '.join(columns)} FROM {table}")
+        doubles = [column[1] == FIELD_TYPE.DOUBLE for column in cursor.description]
+        return sorted(repr([float(value) if value and is_double else value for value, is_double in zip(row, doubles)])
+                      for row in cursor.fetchall())
+
+
+class ReplicaTest(unittest.TestCase):
+    maxDiff = 3000
+
+    def setUp(self):
+        self.sandbox = support.Sandbox(self.addCleanup)
+        start = mysql_servers.mysql if os.environ.get("REPLICA") == "mysql" else mysql_servers.mariadb
+        self.replica_address = start(self.sandbox)
+        self.replica = self.connect(self.replica_address)
+        self.cluster = self.sandbox.cluster("--edge", "--preset", "mysql")
+        self.edge = json.loads((self.cluster.folder / "cluster.json").read_text())["edge"]["mysql"]
+
+    def connect(self, address):
+        connection = binlog_client.connect(address)
+        self.addCleanup(connection.close)
+        return connection
+
+    def address(self, node):
+        return self.cluster.node(node)["mysql"]
+
+    def status(self):
+        with self.replica.cursor() as cursor:
+            cursor.execute("SHOW SLAVE STATUS")
+            status = {column[0]: value and value.decode() for column, value in zip(cursor.description, cursor.fetchone())}
+        self.assertNotIn("No", (status["Slave_IO_Running"], status["Slave_SQL_Running"]),
+                         status["Last_IO_Error"] + status["Last_SQL_Error"])
+        return status
+
+    def point_at(self, node, position=""):
+        host, port = self.address(node).split(":")
+        rows(self.replica, f"CHANGE MASTER TO MASTER_HOST = '{host}', MASTER_PORT = {port}, MASTER_USER = 'root',"
+                           f" MASTER_CONNECT_RETRY = 1, MASTER_HEARTBEAT_PERIOD = 0.2 {position}")
+
+    def move_to(self, node):
+        self.status()
+        rows(self.replica, "STOP SLAVE")
+        with self.replica.cursor() as cursor:
+            cursor.execute("SHOW SLAVE STATUS")
+            status = dict(zip((column[0] for column in cursor.description), cursor.fetchone()))
+        self.point_at(node, f", MASTER_LOG_FILE = '{status['Relay_Master_Log_File'].decode()}',"
+                            f" MASTER_LOG_POS = {int(status['Exec_Master_Log_Pos'])}")
+        rows(self.replica, "START SLAVE")
+
+    def seed(self, node):
+        def pipe(*command, script=b""):
+            result = subprocess.run(command, input=script, capture_output=True, timeout=support.DEADLINE_SECONDS,
+                                    check=False)
+            self.assertEqual((result.returncode, result.stderr.decode(errors="replace")), (0, ""))
+            return result.stdout
+
+        dump = pipe(*mysql_servers.client("mariadb-dump", self.address(node)), "--single-transaction", "--master-data",
+                    "--hex-blob")
+        self.point_at(node)
+        pipe(*mysql_servers.client("mariadb", self.replica_address), script=dump)
+        rows(self.replica, "START SLAVE")
+
+    def writer(self):
+        return json.loads(self.cluster.sextant("cluster", "status", "--output", "json").stdout)["writer"]["name"]
+
+    def fail_over(self, kills, load):
+        old = self.writer()
+        if kills:
+            os.kill(self.cluster.node(old)["pid"], signal.SIGKILL)
+        self.cluster.sextant("promote", NODES[(NODES.index(old) + 1) % len(NODES)])
+        load.wait_for(30)
+        if kills:
+            self.cluster.sextant("cluster", "up")
+        self.assertNotEqual(self.writer(), old)
+
+    def assert_equal_rows(self):
+        source = self.connect(self.edge)
+        tables = sorted(name for name, in rows(source, "SHOW TABLES") if not name.startswith(NOT_REPLICATED))
+        self.assertEqual(sorted(name for name, in rows(self.replica, "SHOW TABLES")), tables)
+        for table in map(bytes.decode, tables):
+            columns = [row[0].decode() for row in rows(self.replica, f"SHOW COLUMNS FROM {table}")]
+            own = [row[0].decode() for row in rows(source, f"SHOW COLUMNS FROM {table}")]
+            self.assertEqual(columns, ["_rowid_", "what"] if table == "audit" else own)
+            self.assertEqual(table_rows(self.replica, table, columns), table_rows(source, table, columns), table)
+
+    def test_a_replica_and_a_library_follow_through_five_failovers(self):
+        with contextlib.closing(binlog_client.connect(self.address("writer"))) as source:
+            for sql in replica_load.MYSQL_TABLES:
+                rows(source, sql)
+        self.cluster.sql(replica_load.SQLITE_TABLES)
+        capture = self.sandbox.server(*outside.node("replica_capture.js"), self.cluster.folder / "cluster.json",
+                                      binlog_client.newest(self.address("writer"))[0])
+        load = replica_load.Load(self.edge, int(os.environ.get("SEED", 1)))
+        load.start()
+        self.addCleanup(load.stop)
+        load.wait_for(100)
+        self.seed("reader-2")
+        for number in range(5):
+            load.wait_for(80)
+            self.fail_over(number % 2 == 1, load)
+            # The first time, the replica's node has stayed a reader.
+            if number > 0:
+                self.move_to(NODES[number * 2 % len(NODES)])
+        load.wait_for(80)
+        load.stop()
+        self.cluster.sql("CREATE TABLE done(id INTEGER PRIMARY KEY); INSERT INTO done VALUES(1)")
+
+        file, offset = binlog_client.newest(self.address(self.writer()))
+        support.wait_until(lambda: self.status() and rows(
+            self.replica, f"SELECT MASTER_POS_WAIT('{file}', {offset}, 1)")[0][0] not in (None, b"-1"), "the replica")
+        self.assertGreater(load.schema_changes, 5)
+        self.assert_equal_rows()
+        types = [row[1].decode() for row in rows(self.replica, "SHOW COLUMNS FROM typed")][1:]
+        self.assertEqual([kind.split("(")[0].split()[0] for kind in types],
+                         [kind.split("(")[0].split()[0] for kind in replica_load.TYPES])
+
+        self.assertEqual(capture.process.wait(support.DEADLINE_SECONDS), 0, capture.log.read_text()[-2000:])
+        commits = [json.loads(line) for line in capture.log.read_text().splitlines()]
+        last = int(self.cluster.sql("SELECT n FROM ledger"))
+        self.assertEqual([commit["steps"] for commit in commits], [[[n, n + 1]] for n in range(last)])
+        lsns = [commit["lsn"] for commit in commits]
+        self.assertEqual(lsns, sorted(set(lsns)))
+        self.assertGreater(commits[-1]["attempts"], 1)
+
+
+if __name__ == "__main__":
+    support.main()
