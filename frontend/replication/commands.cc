@@ -184,7 +184,12 @@ mysql::MysqlError Commands::ErrorOf(const absl::Status& error) const {
   if (absl::IsCancelled(error) || absl::IsUnauthenticated(error)) return mysql::ClosedError(error);
   const bool passes = absl::IsUnavailable(error) || absl::IsDeadlineExceeded(error) ||
                       absl::IsResourceExhausted(error);
-  if (passes) return mysql::ShutdownError(View(error.message()), /*was_in_transaction=*/false);
+  if (passes) {
+    return {.number = 1053,
+            .state = "08S01",
+            .message = Text(error.message()),
+            .ends_connection = true};
+  }
   const uint16_t number = is_dump_ ? 1236 : absl::IsUnimplemented(error) ? 1235 : 1105;
   mysql::MysqlError told = mysql::NumberedError(number, std::string(error.message()));
   told.ends_connection = is_dump_;

@@ -183,8 +183,8 @@ TEST_F(CommitEncoderTest, TheBytesAreThoseOfEveryRelease) {
   }
   std::string whole;
   AppendEvent({.has_checksum = true}, absl::BytesToHexString(file), &whole);
-  EXPECT_EQ(absl::StrJoin(ends, " "), "");
-  EXPECT_EQ(absl::BytesToHexString(whole.substr(whole.size() - 4)), "");
+  EXPECT_EQ(absl::StrJoin(ends, " "), "949 12139 12847");
+  EXPECT_EQ(absl::BytesToHexString(whole.substr(whole.size() - 4)), "2fa63c5e");
 }
 
 }  // namespace

@@ -118,7 +118,9 @@ Job FirstCopy::TakeSelect(mysql::Cursor& in) {
     } while (in.Accept(","));
   }
   const changes::Shape shape = in.Accept("FROM") ? Find(in.ExpectTableName()) : nullptr;
-  if (shape != nullptr && in.AtEnd()) {
+  // A tool that has learnt the columns in another way may lack `_rowid_` and generated ones.
+  if (shape != nullptr && in.AtEnd() &&
+      (!is_of_dump || names.empty() || names.size() == shape->columns.size())) {
     return [this, shape, names](Reply& reply) { return SendRows(*shape, names, reply); };
   }
   if (!is_of_dump) return nullptr;

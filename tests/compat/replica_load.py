@@ -70,6 +70,17 @@ SQLITE_TABLES = """
 """
 
 
+def growing_table(seed: int) -> list[str]:
+    """Statements that add a column of each type to a table with rows, and then rename and drop some."""
+    chance = random.Random(seed)
+    added = [f"{column} {kind} NULL" + ("" if "text" in kind or "blob" in kind else f" DEFAULT {TYPES[kind](chance)}")
+             for column, kind in TYPED.items()]
+    return ["CREATE TABLE small (id int PRIMARY KEY)", "INSERT INTO small VALUES (1), (2)",
+            "ALTER TABLE small " + ", ".join(f"ADD COLUMN {column}" for column in added),
+            "ALTER TABLE small RENAME COLUMN c1 TO renamed", "ALTER TABLE small DROP COLUMN c2",
+            "RENAME TABLE small TO grown", "UPDATE grown SET renamed = 5 WHERE id = 2"]
+
+
 class Load(threading.Thread):
     """Runs from `start` to `stop`. A statement may fail, as it does at a failover."""
 

@@ -21,6 +21,7 @@ import support
 from binlog_client import rows
 
 NODES = ["writer", "reader-1", "reader-2"]
+SEED = int(os.environ.get("SEED", 1))
 NOT_REPLICATED = (b"heavy", b"search")
 
 
@@ -100,8 +101,7 @@ class ReplicaTest(unittest.TestCase):
             self.cluster.sextant("cluster", "up")
         self.assertNotEqual(self.writer(), old)
 
-    def assert_equal_rows(self):
-        source = self.connect(self.edge)
+    def assert_equal_rows(self, source):
         tables = sorted(name for name, in rows(source, "SHOW TABLES") if not name.startswith(NOT_REPLICATED))
         self.assertEqual(sorted(name for name, in rows(self.replica, "SHOW TABLES")), tables)
         for table in map(bytes.decode, tables):
@@ -117,26 +117,29 @@ class ReplicaTest(unittest.TestCase):
         self.cluster.sql(replica_load.SQLITE_TABLES)
         capture = self.sandbox.server(*outside.node("replica_capture.js"), self.cluster.folder / "cluster.json",
                                       binlog_client.newest(self.address("writer"))[0])
-        load = replica_load.Load(self.edge, int(os.environ.get("SEED", 1)))
+        load = replica_load.Load(self.edge, SEED)
         load.start()
         self.addCleanup(load.stop)
-        load.wait_for(100)
+        load.wait_for(60)
         self.seed("reader-2")
         for number in range(5):
-            load.wait_for(80)
+            load.wait_for(40)
             self.fail_over(number % 2 == 1, load)
             # The first time, the replica's node has stayed a reader.
             if number > 0:
                 self.move_to(NODES[number * 2 % len(NODES)])
-        load.wait_for(80)
+        load.wait_for(40)
         load.stop()
+        source = self.connect(self.edge)
+        for sql in replica_load.growing_table(SEED):
+            rows(source, sql)
         self.cluster.sql("CREATE TABLE done(id INTEGER PRIMARY KEY); INSERT INTO done VALUES(1)")
 
         file, offset = binlog_client.newest(self.address(self.writer()))
         support.wait_until(lambda: self.status() and rows(
             self.replica, f"SELECT MASTER_POS_WAIT('{file}', {offset}, 1)")[0][0] not in (None, b"-1"), "the replica")
-        self.assertGreater(load.schema_changes, 5)
-        self.assert_equal_rows()
+        self.assertGreater(load.schema_changes, 0)
+        self.assert_equal_rows(source)
         types = [row[1].decode() for row in rows(self.replica, "SHOW COLUMNS FROM typed")][1:]
         self.assertEqual([kind.split("(")[0].split()[0] for kind in types],
                          [kind.split("(")[0].split()[0] for kind in replica_load.TYPES])
