@@ -10,7 +10,7 @@ namespace {
 
 constexpr uint32_t kPageBytes = 4096;
 constexpr int kRows = 100'000;
-constexpr int kCommits = 1000;
+constexpr int kCommits = 400;
 
 // Each commit runs `statement` for one random row of a table with an index. The follower starts
 // with its map made and its cache as the start leaves it.
@@ -43,7 +43,7 @@ void BM_DeriveCommits(benchmark::State& state, const char* key_type, const char*
   state.counters["rows"] = {static_cast<double>(sink.rows), benchmark::Counter::kAvgIterations};
 }
 // A fixed count, so that the history is made only once.
-constexpr int kIterations = 20 * kCommits;
+constexpr int kIterations = 50 * kCommits;
 constexpr char kUpdate[] = "UPDATE t SET k = k / 2";
 constexpr char kInsert[] = "INSERT INTO t SELECT NULL, random(), v FROM t";
 constexpr char kDelete[] = "DELETE FROM t";

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <bit>
 #include <cmath>
+#include <cstring>
 #include <utility>
 
 #include "common/base/status.h"
@@ -26,10 +27,12 @@ uint64_t BigEndian(std::string_view bytes, size_t at, size_t size) {
 }
 
 PageNumber PageNumberAt(std::string_view bytes, size_t at) {
-  return static_cast<PageNumber>(BigEndian(bytes, at, sizeof(PageNumber)));
+  PageNumber number = 0;
+  std::memcpy(&number, bytes.data() + at, sizeof number);
+  return __builtin_bswap32(number);
 }
 
-bool TakeVarint(std::string_view* in, uint64_t* value) {
+inline bool TakeVarint(std::string_view* in, uint64_t* value) {
   *value = 0;
   for (size_t i = 0; i < in->size(); ++i) {
     const auto byte = static_cast<uint8_t>((*in)[i]);
@@ -84,7 +87,7 @@ absl::StatusOr<Node> Node::Parse(PageNumber number, PageBytes bytes, uint32_t us
   return node;
 }
 
-std::string_view Node::BytesOfCell(uint32_t index) const {
+inline std::string_view Node::BytesOfCell(uint32_t index) const {
   const uint64_t offset = BigEndian(page_, pointers_ + 2 * index, 2);
   const bool is_inside = offset >= pointers_ + 2 * count_ && offset + 4 <= page_.size();
   return is_inside ? page_.substr(offset) : std::string_view();

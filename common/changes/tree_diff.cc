@@ -35,7 +35,8 @@ std::string EncodeKey(const TableShape& shape, const sql::Row& row, int64_t rowi
     if (const auto* const real = std::get_if<double>(&value)) {
       number = std::bit_cast<int64_t>(*real);
     }
-    absl::StrAppend(&key, value.index(), number, ":");
+    key += static_cast<char>(value.index());
+    key.append(reinterpret_cast<const char*>(&number), sizeof number);
     if (text != nullptr) key += *text;
   }
   return key;
@@ -52,11 +53,8 @@ absl::StatusOr<int> HeightOf(const Database& database, PageNumber root) {
   return DamagedPage(root, "its tree is too deep");
 }
 
-absl::StatusOr<PageNumber> ChildOf(const Database& database, PageNumber page, const Node& node,
-                                   uint32_t index) {
-  const PageNumber child = node.ChildAt(index);
-  if (child > 1 && child <= database.page_count()) return child;
-  return DamagedPage(page, "it points outside the file");
+bool CanBeChild(const Database& database, PageNumber page) {
+  return page > 1 && page <= database.page_count();
 }
 
 }  // namespace
@@ -228,7 +226,7 @@ void TreeDiff::Untouch(const std::vector<PageNumber>& touched) {
   for (const PageNumber page : touched) marks_.At(page) = 0;
 }
 
-void TreeDiff::SetMark(PageNumber page, Mark mark) {
+inline void TreeDiff::SetMark(PageNumber page, Mark mark) {
   uint8_t& marks = marks_.At(page);
   if ((marks & ~kTouched) == 0) marked_.push_back(page);
   marks |= mark;
@@ -239,7 +237,7 @@ void TreeDiff::ClearMarks() {
   marked_.clear();
 }
 
-void TreeDiff::Note(const Database& database, PageNumber page, PageNumber parent) {
+inline void TreeDiff::Note(const Database& database, PageNumber page, PageNumber parent) {
   if (!database.has_pointer_map() && page <= database.page_count()) parents_.At(page) = parent;
 }
 
@@ -264,7 +262,8 @@ absl::Status TreeDiff::FindShared(const Database& before, PageNumber old_root,
         ASSIGN_OR_RETURN(const Node node, side.database.ReadNode(page));
         if (node.is_leaf()) return DamagedPage(page, "it is a leaf above the lowest level");
         for (uint32_t i = 0; i <= node.cell_count(); ++i) {
-          ASSIGN_OR_RETURN(const PageNumber child, ChildOf(side.database, page, node, i));
+          const PageNumber child = node.ChildAt(i);
+          if (!CanBeChild(side.database, child)) return DamagedPage(page, "a child is invalid");
           if ((marks_.Get(child) & side.mark) != 0) return DamagedPage(child, "it is used twice");
           SetMark(child, side.mark);
           if (height > 1) side.pages.push_back(child);
@@ -281,7 +280,7 @@ uint32_t TreeDiff::PrefetchChildren(const Database& database, const Node& node,
   std::vector<PageNo> pages;
   for (uint32_t i = first; i < end; ++i) {
     const PageNumber child = node.ChildAt(i);
-    if (child - 1 < database.page_count() && !IsShared(child)) pages.emplace_back(child - 1);
+    if (CanBeChild(database, child) && !IsShared(child)) pages.emplace_back(child - 1);
   }
   if (pages.size() > 1) database.Prefetch(pages);
   return end;
@@ -297,7 +296,8 @@ absl::Status TreeDiff::Descend(const Database& database, PageNumber page, int de
   uint32_t prefetched = 0;
   for (uint32_t i = 0; i <= node.cell_count(); ++i) {
     if (!node.is_leaf()) {
-      ASSIGN_OR_RETURN(const PageNumber child, ChildOf(database, page, node, i));
+      const PageNumber child = node.ChildAt(i);
+      if (!CanBeChild(database, child)) return DamagedPage(page, "a child is invalid");
       if (is_new) Note(database, child, page);
       if (!IsShared(child)) {
         if (i >= prefetched) prefetched = PrefetchChildren(database, node, i);

@@ -23,13 +23,18 @@ class PageTable {
   }
   T& At(PageNumber page) {
     const size_t chunk = page / kChunk;
-    if (chunk >= chunks_.size()) chunks_.resize(chunk + 1);
-    if (!chunks_[chunk]) chunks_[chunk] = std::make_unique<std::array<T, kChunk>>();
+    if (chunk >= chunks_.size() || !chunks_[chunk]) Add(chunk);
     return (*chunks_[chunk])[page % kChunk];
   }
 
  private:
   static constexpr size_t kChunk = 4096;
+  // Out of line, so that At is inlined into the loops over a page's children.
+  [[gnu::noinline]] void Add(size_t chunk) {
+    if (chunk >= chunks_.size()) chunks_.resize(chunk + 1);
+    chunks_[chunk] = std::make_unique<std::array<T, kChunk>>();
+  }
+
   std::vector<std::unique_ptr<std::array<T, kChunk>>> chunks_;
 };
 
