@@ -61,6 +61,9 @@ const std::string& LoginInUse() { return Login(); }
 
 namespace {
 
+// For channels that may follow the log, whose messages hold whole commits.
+constexpr int kUnlimited = -1;
+
 std::shared_ptr<grpc::Channel> MakeWithLimit(const std::string& address,
                                              const ChannelOptions& options, int max_received_bytes,
                                              Metadata metadata = {}) {
@@ -99,11 +102,10 @@ std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address,
 
 std::shared_ptr<grpc::Channel> MakeWriterChannel(const std::string& address,
                                                  const ChannelOptions& options) {
-  return MakeWithLimit(address, options, kMaxMessageBytes, {{kRoleKey, kWriterRole}});
+  return MakeWithLimit(address, options, kUnlimited, {{kRoleKey, kWriterRole}});
 }
 
 std::shared_ptr<grpc::Channel> MakeLogChannel(const std::string& address) {
-  constexpr int kUnlimited = -1;
   return MakeWithLimit(address, {}, kUnlimited);
 }
 
