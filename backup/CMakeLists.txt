@@ -15,6 +15,8 @@ sextant_library(sextant_backup
                 DEPS sextant_client sextant_file sextant_moments sextant_newer_functions sextant_page_one sextant_run
                      absl::flat_hash_map absl::str_format CURL::libcurl sextant_json OpenSSL::Crypto
                      SQLite::SQLite3 ${ZSTD_LIBRARY})
+# sextant_archived_changes: row changes out of the archive.
+sextant_library(sextant_archived_changes SOURCES restore/archived_changes.cc DEPS sextant_backup sextant_change_stream)
 sextant_test(backup_test RPC WHOLE
              SOURCES full/backup_test.cc full/manifest_test.cc files/sqlite_file_test.cc
                      files/volume_files_test.cc store/s3_target_test.cc store/target_test.cc

@@ -30,8 +30,8 @@ sextant_binary(sextant RPC
           command/downgrade_check.cc command/region_reads.cc command/restore_cluster.cc command/rolling_restart.cc
           command/database_command.cc command/upgrade_command.cc command/usage_error.cc command/user_command.cc
           command/session_command.cc command/volume_command.cc command/volume_file_command.cc
-          command/volume_repair_command.cc
-  DEPS sextant_backup sextant_edge_routes sextant_binlog_log sextant_cli sextant_cluster_client sextant_cluster
+          command/volume_repair_command.cc command/changes_command.cc
+  DEPS sextant_archived_changes sextant_backup sextant_edge_routes sextant_binlog_log sextant_cli sextant_cluster_client sextant_cluster
        sextant_fault_operations sextant_recovery sextant_region_links sextant_rpc CURL::libcurl)
 
 
@@ -47,7 +47,10 @@ sextant_test(cli_command_test RPC
                      command/volume_repair_test.cc
                      command/region_access_test.cc
              DEPS sextant_cluster sextant_sql_service sextant_sql_testing TIMEOUT 300 LABELS integration)
+sextant_test(changes_command_test SOURCES command/changes_test.cc DEPS sextant_cluster TIMEOUT 300 LABELS integration)
 if(TARGET cli_command_test)
+  target_compile_definitions(changes_command_test PRIVATE SEXTANT_BINARY="${SEXTANT_TEST_PROGRAMS}/sextant")
+  add_dependencies(changes_command_test sextant_test_programs)
   target_compile_definitions(cli_command_test PRIVATE SEXTANT_BINARY="${SEXTANT_TEST_PROGRAMS}/sextant")
   target_compile_definitions(cli_command_test PRIVATE SEXTANT_RELEASES="${PROJECT_SOURCE_DIR}/../shared/releases")
   add_dependencies(cli_command_test sextant_test_programs)

@@ -3,6 +3,7 @@
 #include <iostream>
 
 #include "absl/synchronization/mutex.h"
+#include "cli/command/changes_command.h"
 #include "cli/command/config_file.h"
 #include "cli/command/context.h"
 #include "cli/command/database_command.h"
@@ -52,6 +53,7 @@ int Main(int argc, char** argv) {
   AddRegionCommands(&app, &cli);
   AddPingCommand(&app, &cli);
   AddSqlCommand(&app, &cli);
+  AddChangesCommand(&app, &cli);
   AddDatabaseCommands(&app, &cli);
   AddUserCommands(&app, &cli);
   AddSessionCommands(&app, &cli);

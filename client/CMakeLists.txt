@@ -21,6 +21,14 @@ sextant_public_library(client TARGET sextant_client HEADERS
   common/sql/outcome.h
   common/sql/value.h)
 
+# sextant_change_stream: row changes (change_stream.h). It is part of sextant::client where SQLite is found, and only
+# programs that use it have to link SQLite.
+if(TARGET sextant_changes)
+  sextant_library(sextant_change_stream RPC SOURCES change_stream.cc change_teller.cc DEPS sextant_changes sextant_client)
+  target_sources(sextant_public_client PRIVATE $<TARGET_OBJECTS:sextant_change_stream> $<TARGET_OBJECTS:sextant_changes>
+                 PUBLIC FILE_SET HEADERS FILES change_stream.h ${PROJECT_SOURCE_DIR}/common/changes/change.h)
+endif()
+
 sextant_test(client_rules_test WHOLE SOURCES errors_test.cc node_book_test.cc retry_test.cc
              DEPS sextant_client)
 sextant_test(client_session_test RPC WHOLE

@@ -102,8 +102,9 @@ class HeldPoint final : public ReadPoint {
 };
 
 absl::StatusOr<std::unique_ptr<ReadPoint>> HoldAt(const std::shared_ptr<VolumeCalls>& calls,
-                                                  Preference preference, const Moment& moment) {
-  auto held = std::make_unique<HeldPoint>(calls, preference, HoldRequestOf(moment));
+                                                  Preference preference,
+                                                  const v1::HoldRequest& request) {
+  auto held = std::make_unique<HeldPoint>(calls, preference, request);
   RETURN_IF_ERROR(held->Begin());
   return held;
 }
@@ -115,12 +116,20 @@ absl::StatusOr<std::unique_ptr<ReadPoint>> HoldMoment(const std::shared_ptr<Volu
   const Preference preference = calls->options().preference;
   const bool is_newest = !moment.lsn.has_value() && !moment.time.has_value();
   const uint64_t token = is_newest ? calls->token() : 0;
-  absl::StatusOr<std::unique_ptr<ReadPoint>> held = HoldAt(calls, preference, moment);
+  absl::StatusOr<std::unique_ptr<ReadPoint>> held =
+      HoldAt(calls, preference, HoldRequestOf(moment));
   const bool may_lag = preference == Preference::kAny || preference == Preference::kReader;
   // A reader may not have it yet; the writer has.
   const bool is_behind = held.ok() ? (*held)->lsn() < token : absl::IsOutOfRange(held.status());
-  if (may_lag && is_behind) return HoldAt(calls, Preference::kWriter, moment);
+  if (may_lag && is_behind) return HoldAt(calls, Preference::kWriter, HoldRequestOf(moment));
   return held;
+}
+
+absl::StatusOr<std::unique_ptr<ReadPoint>> HoldReadPoint(const std::shared_ptr<VolumeCalls>& calls,
+                                                         uint64_t read_point) {
+  v1::HoldRequest request;
+  request.set_read_point(read_point);
+  return HoldAt(calls, Preference::kWriter, request);
 }
 
 }  // namespace sextant::client

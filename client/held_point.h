@@ -11,5 +11,8 @@ namespace sextant::client {
 
 absl::StatusOr<std::unique_ptr<ReadPoint>> HoldMoment(const std::shared_ptr<VolumeCalls>& calls,
                                                       const Moment& moment);
+// Exactly this one, at the writer.
+absl::StatusOr<std::unique_ptr<ReadPoint>> HoldReadPoint(const std::shared_ptr<VolumeCalls>& calls,
+                                                         uint64_t read_point);
 
 }  // namespace sextant::client

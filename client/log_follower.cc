@@ -25,8 +25,8 @@ LogRecord RecordOf(v1::TailRecord* record) {
 
 class LogFollower final : public LogTail {
  public:
-  LogFollower(std::shared_ptr<VolumeCalls> calls, uint64_t after_lsn)
-      : calls_(std::move(calls)), after_lsn_(after_lsn) {}
+  LogFollower(std::shared_ptr<VolumeCalls> calls, uint64_t after_lsn, TailConsumer consumer)
+      : calls_(std::move(calls)), consumer_(std::move(consumer)), after_lsn_(after_lsn) {}
   ~LogFollower() override {
     Cancel();
     Drop();
@@ -61,6 +61,8 @@ class LogFollower final : public LogTail {
     const Instant begin = run::Now();
     v1::TailRequest request;
     request.set_after_lsn(after_lsn_);
+    request.set_consumer(consumer_.name);
+    request.set_with_times(!consumer_.name.empty());
     {
       std::lock_guard lock(mutex_);
       if (is_cancelled_) return {.status = absl::CancelledError("")};
@@ -85,6 +87,9 @@ class LogFollower final : public LogTail {
       next.lsn = after_lsn_ = record.lsn();
       ready_.push_back(std::exchange(next, {}));
     }
+    if (consumer_.name.empty()) return true;
+    consumer_.on_response(response);
+    ready_.emplace_back();
     return true;
   }
 
@@ -100,6 +105,7 @@ class LogFollower final : public LogTail {
   }
 
   const std::shared_ptr<VolumeCalls> calls_;
+  const TailConsumer consumer_;
   uint64_t after_lsn_;
   std::deque<MiniTransaction> ready_;
   std::unique_ptr<grpc::ClientReader<v1::TailResponse>> stream_;
@@ -112,8 +118,9 @@ class LogFollower final : public LogTail {
 
 }  // namespace
 
-std::unique_ptr<LogTail> FollowLog(std::shared_ptr<VolumeCalls> calls, uint64_t after_lsn) {
-  return std::make_unique<LogFollower>(std::move(calls), after_lsn);
+std::unique_ptr<LogTail> FollowLog(std::shared_ptr<VolumeCalls> calls, uint64_t after_lsn,
+                                   TailConsumer consumer) {
+  return std::make_unique<LogFollower>(std::move(calls), after_lsn, std::move(consumer));
 }
 
 }  // namespace sextant::client

@@ -101,6 +101,10 @@ class Replay::Changes {
     }
     return page::ApplyPayload(record.payload, record.header.is_full_image, &it->second);
   }
+  const std::string* Find(PageNo page) const {
+    const auto found = pages_.find(page.value());
+    return found != pages_.end() ? &found->second : nullptr;
+  }
   absl::Status Write() {
     for (const auto& [page, bytes] : pages_) RETURN_IF_ERROR(file_.Write(page, bytes));
     for (const auto& [page, lsn] : lsns_) written_[page] = lsn;
@@ -135,10 +139,19 @@ absl::StatusOr<bool> Replay::Apply(const LoggedCommit& commit, const RestorePoin
                                       snapshot_.lsn, ", and LSN ", header.lsn, " changes it"));
     }
     RETURN_IF_ERROR(changes->CheckLink(header, snapshot_.lsn));
-    RETURN_IF_ERROR(changes->Apply(record));
   }
+  unwritten_ = changes;
+  const bool is_wanted = !watch_ || watch_(commit);
+  unwritten_ = nullptr;
+  if (!is_wanted) return false;
+  for (const log::RecordView& record : commit.records) RETURN_IF_ERROR(changes->Apply(record));
   lsn_ = commit.lsn;
   return true;
+}
+
+absl::StatusOr<std::string> Replay::ReadPage(PageNo page) const {
+  const std::string* const changed = unwritten_ != nullptr ? unwritten_->Find(page) : nullptr;
+  return changed != nullptr ? *changed : file_.Read(page.value(), 1);
 }
 
 absl::Status Replay::Run(const std::vector<LogChunk>& log, const RestorePoint& moment,
@@ -181,9 +194,6 @@ absl::Status Replay::Follow(const std::function<std::vector<LogChunk>()>& list,
   }
 }
 
-namespace {
-
-// What leads there from the snapshot by now; empty: nothing does any more.
 std::vector<LogChunk> ListAgain(const SnapshotId& snapshot, const RestorePoint& moment,
                                 Archive* archive) {
   if (!archive->Refresh().ok()) return {};
@@ -194,6 +204,8 @@ std::vector<LogChunk> ListAgain(const SnapshotId& snapshot, const RestorePoint& 
   }
   return {};
 }
+
+namespace {
 
 absl::StatusOr<RestoredDatabase> Follow(const Route& route, const RestorePoint& moment,
                                         PageFile* file, const PageIndex& index,

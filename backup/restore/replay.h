@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -51,6 +52,12 @@ class Replay {
   absl::Status Follow(const std::function<std::vector<LogChunk>()>& list,
                       const RestorePoint& moment, const Pace& pace);
 
+  // `watch` sees each further commit after it is checked and before it is applied. False ends the
+  // chunk there. It may see a commit twice, if a chunk turns out to be damaged.
+  void Watch(std::function<bool(const LoggedCommit&)> watch) { watch_ = std::move(watch); }
+  // As of lsn(); also from within the watch.
+  absl::StatusOr<std::string> ReadPage(PageNo page) const;
+
   // The commit that the file shows.
   Lsn lsn() const { return lsn_; }
   // OUT_OF_RANGE: the archive cannot tell whether that is the commit as of the moment's time.
@@ -72,7 +79,13 @@ class Replay {
   TimeLimit limit_;
   std::optional<LogChunk> piece_;
   PageLsns page_lsns_;  // of the pages that the log has changed
+  std::function<bool(const LoggedCommit&)> watch_;
+  const Changes* unwritten_ = nullptr;  // while the watch runs
 };
+
+// What leads to the moment from the snapshot by now; empty: nothing does any more.
+std::vector<LogChunk> ListAgain(const SnapshotId& snapshot, const RestorePoint& moment,
+                                Archive* archive);
 
 struct RestoredDatabase {
   CopiedDatabase database;

@@ -30,8 +30,8 @@ sextant_library(sextant_fault_run RPC
 sextant_library(sextant_fault_operations RPC
                 SOURCES operations/backups.cc operations/command_line.cc operations/copy_log.cc operations/deployment.cc
                         operations/everything.cc operations/node_operations.cc operations/player.cc
-                        operations/status_checks.cc
-                DEPS sextant_fault_run SQLite::SQLite3)
+                        operations/status_checks.cc operations/change_consumer.cc
+                DEPS sextant_change_stream sextant_fault_run SQLite::SQLite3)
 
 sextant_test(fault_test RPC WHOLE
              SOURCES history/copies_test.cc history/history_test.cc load/record_test.cc load/store_client_test.cc

@@ -57,6 +57,7 @@ const std::vector<GuardedCommand>& GuardedCommands() {
       {"region promote", "eu", kReader},  // this cluster has no region to promote
       {"region promote", "eu --force", kReader},
       {"region rejoin", "eu --discard", kReader},
+      {"changes", "--copy", kAdmin},
       {"database show", "", kReader},
       {"database set", "foreign_keys=on", kAdmin},
       {"session list", "", kReader},

@@ -38,7 +38,8 @@ OperationsPlayer::OperationsPlayer(Deployment* deployment, const RunOptions& opt
       load_(LoadOn(*deployment, options, seed)),
       copies_(deployment),
       backups_(deployment, &copies_),
-      nodes_(deployment, &load_, &backups_, &copies_) {
+      nodes_(deployment, &load_, &backups_, &copies_),
+      consumer_(*deployment) {
   round_.seed = seed;
 }
 
@@ -67,6 +68,10 @@ Round OperationsPlayer::Play() {
   for (const std::vector<Anomaly>& found :
        {Judge(load_.record(), kBankTotal), copies_.Check(load_.record().lists)}) {
     round_.anomalies.insert(round_.anomalies.end(), found.begin(), found.end());
+  }
+  if (is_played) {
+    const absl::StatusOr<std::string> consumed = consumer_.Check(load_.record().lists);
+    if (note("changes", consumed.status())) options_.say(*consumed);
   }
   options_.say(Text(copies_.size(), " restores and exports were compared with the history"));
   Measure(load_.record().samples, &round_);
@@ -133,6 +138,7 @@ absl::Status OperationsPlayer::Perform(Operation operation, Prng* prng) {
     case Operation::kPromoteRegion:
       return nodes_.PromoteRegion();
     case Operation::kForceRegion:
+      consumer_.ExpectLostHistory();
       return nodes_.ForceRegion(prng);
     case Operation::kChangeUsers:
       return ChangeUsers();

@@ -5,6 +5,7 @@
 
 #include "absl/status/status.h"
 #include "cli/fault/operations/backups.h"
+#include "cli/fault/operations/change_consumer.h"
 #include "cli/fault/operations/copy_log.h"
 #include "cli/fault/operations/deployment.h"
 #include "cli/fault/operations/node_operations.h"
@@ -43,6 +44,7 @@ class OperationsPlayer {
   CopyLog copies_;
   Backups backups_;
   NodeOperations nodes_;
+  ChangeConsumer consumer_;
   Round round_;
 };
 

@@ -1,0 +1,218 @@
+// See changes_command.h. docs/guides/changes.md describes the lines.
+#include "cli/command/changes_command.h"
+
+#include <cerrno>
+#include <cmath>
+#include <cstdlib>
+#include <iostream>
+#include <nlohmann/json.hpp>
+
+#include "absl/strings/escaping.h"
+#include "absl/time/clock.h"
+#include "backup/restore/archived_changes.h"
+#include "cli/command/archive_command.h"
+#include "cli/command/compute_nodes.h"
+#include "client/change_stream.h"
+#include "client/moment_text.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/base/utf8.h"
+#include "common/json/json_text.h"
+
+namespace sextant::cli {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+struct ChangesFlags {
+  client::ChangeOptions stream{.name = "sextant changes"};
+  bool no_follow = false;
+  int64_t patience_ms = 30'000;
+  ArchiveFlags archive;
+};
+
+// What JSON cannot hold exactly becomes an object with one key.
+Json ValueJson(const sql::Value& value) {
+  if (const auto* const integer = std::get_if<int64_t>(&value)) return *integer;
+  if (const auto* const real = std::get_if<double>(&value)) {
+    if (std::isfinite(*real)) return *real;
+    return {{"real", *real > 0 ? "Infinity" : "-Infinity"}};
+  }
+  if (const auto* const text = std::get_if<std::string>(&value)) {
+    if (IsUtf8(*text)) return *text;
+    return {{"text", absl::Base64Escape(*text)}};
+  }
+  const auto* const blob = std::get_if<sql::Blob>(&value);
+  return blob != nullptr ? Json{{"blob", absl::Base64Escape(blob->bytes)}} : Json();
+}
+
+Json RowJson(const changes::TableShape& table, const sql::Row& row) {
+  Json json = Json::object();
+  for (size_t i = 0; i < row.size(); ++i) json[table.columns[i].name] = ValueJson(row[i]);
+  return json;
+}
+
+class LinePrinter final : public client::ChangeListener {
+ public:
+  // Where a consumer of the output goes on.
+  std::optional<uint64_t> position() const { return position_; }
+
+  absl::Status OnBegin(uint64_t lsn) override {
+    lsn_ = lsn;
+    return absl::OkStatus();
+  }
+
+  absl::Status OnSchema(changes::SchemaChange change) override {
+    using Kind = changes::SchemaChange::Kind;
+    constexpr const char* kKinds[] = {"create", "drop", "rename", "alter"};
+    Json line = {{"lsn", lsn_},
+                 {"op", "schema"},
+                 {"table", (change.after ? change.after : change.before)->name},
+                 {"change", kKinds[static_cast<int>(change.kind)]}};
+    if (change.kind == Kind::kRename) line["was"] = change.before->name;
+    if (change.kind == Kind::kRename || change.kind == Kind::kDrop) return Print(line);
+    const std::vector<changes::Column>& columns = change.after->columns;
+    for (size_t i = 0; i < columns.size(); ++i) {
+      Json column = {{"name", columns[i].name}, {"type", columns[i].type}};
+      if (change.kind == Kind::kAlter && change.origins[i]) {
+        column["was"] = change.before->columns[*change.origins[i]].name;
+      } else if (change.kind == Kind::kAlter) {
+        column["fill"] = ValueJson(columns[i].fill);
+      }
+      line["columns"].push_back(std::move(column));
+    }
+    for (const size_t i : change.after->key) line["key"].push_back(columns[i].name);
+    line["sql"] = change.after->sql;
+    return Print(line);
+  }
+
+  absl::Status OnRow(changes::RowChange change) override {
+    const changes::TableShape& table = *change.table;
+    Json line = {{"lsn", lsn_}};
+    line["op"] = change.before ? (change.after ? "update" : "delete") : "insert";
+    line["table"] = table.name;
+    const sql::Row& row = change.after ? *change.after : *change.before;
+    for (const size_t i : table.key) line["key"][table.columns[i].name] = ValueJson(row[i]);
+    if (change.before) line["before"] = RowJson(table, *change.before);
+    if (change.after) line["after"] = RowJson(table, *change.after);
+    return Print(line);
+  }
+
+  absl::Status OnCommit(uint64_t lsn, std::optional<absl::Time> time) override {
+    Json line = {{"lsn", lsn}, {"op", "commit"}, {"time", nullptr}};
+    if (time) line["time"] = absl::FormatTime("%Y-%m-%dT%H:%M:%E6SZ", *time, absl::UTCTimeZone());
+    position_ = lsn;
+    return Print(line);
+  }
+  absl::Status OnPosition(uint64_t lsn) override {
+    position_ = lsn;
+    return Print({{"lsn", lsn}, {"op", "position"}});
+  }
+  absl::Status OnPause() override { return Check(std::cout.flush()); }
+
+ private:
+  static absl::Status Check(const std::ostream& out) {
+    if (out.good()) return absl::OkStatus();
+    return errno == EPIPE ? absl::CancelledError("the output was closed")
+                          : absl::UnknownError(Text("cannot write the output: ", strerror(errno)));
+  }
+  static absl::Status Print(const Json& line) { return Check(std::cout << JsonText(line) + "\n"); }
+
+  uint64_t lsn_ = 0;
+  std::optional<uint64_t> position_;
+};
+
+absl::Status TellArchived(ArchiveFlags flags, uint64_t volume, client::ChangeTeller& teller) {
+  flags.volume = FormatVolumeId(VolumeId(volume));
+  ASSIGN_OR_RETURN(const auto archives, OpenArchives(flags));
+  if (archives.empty()) {
+    return absl::NotFoundError(Text("the cluster no longer keeps the position, and ", flags.target,
+                                    " has no archive of volume ", flags.volume));
+  }
+  const char* const folder = std::getenv("TMPDIR");
+  return backup::TellArchivedChanges(
+      archives.front().get(), folder != nullptr && *folder != 0 ? folder : "/var/tmp", teller);
+}
+
+absl::Status PrintChanges(const GlobalOptions& options, ChangesFlags flags, LinePrinter& printer) {
+  RETURN_IF_ERROR(CheckMode(options, "log"));
+  ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, ComputeEndpoints(options));
+  // The stream itself waits for a writer that is away.
+  const absl::Status writer = AskWriterOfVolume(options).status();
+  if (absl::IsUnimplemented(writer)) {
+    return absl::UnimplementedError(
+        "an edge does not serve row changes: give the addresses of compute nodes");
+  }
+  if (!absl::IsUnavailable(writer)) RETURN_IF_ERROR(writer);
+  flags.stream.patience = absl::Milliseconds(flags.patience_ms);
+  client::ChangeStream::TellPast tell_past;
+  if (!flags.archive.target.empty()) {
+    RETURN_IF_ERROR(backup::CheckTarget(flags.archive.target));
+    tell_past = std::bind_front(TellArchived, flags.archive);
+  }
+  if (flags.no_follow) {
+    client::Volume volume(endpoints, {.patience = flags.stream.patience});
+    ASSIGN_OR_RETURN(const client::VolumeFacts facts, volume.Facts());
+    flags.stream.to.lsn = std::max(facts.vdl, flags.stream.from.lsn.value_or(0));
+    if (!flags.stream.from.lsn && !flags.stream.from.time) flags.stream.from.lsn = facts.vdl;
+  }
+  return client::ChangeStream(endpoints, flags.stream).Run(printer, tell_past);
+}
+
+int Changes(const GlobalOptions& options, const ChangesFlags& flags) {
+  LinePrinter printer;
+  const absl::Status status = PrintChanges(options, flags, printer);
+  if (status.ok() || absl::IsCancelled(status)) return kExitOk;
+  if (absl::IsOutOfRange(status)) {
+    return Fail(status, flags.archive.target.empty()
+                            ? "continue from the archive with --archive, or start again with --copy"
+                            : "start again with --copy");
+  }
+  const bool can_continue = absl::IsUnavailable(status) && printer.position();
+  return Fail(status, can_continue ? Text("continue with --from ", *printer.position()) : "");
+}
+
+CLI::Option* AddMoment(CLI::App* verb, const std::string& name, client::Moment* moment,
+                       const std::string& help) {
+  const auto parse = [name, moment](const std::string& text) {
+    if (text == "0") return void(moment->lsn = 0);
+    const absl::StatusOr<client::Moment> parsed = client::ParseMoment(text, absl::Now());
+    if (!parsed.ok()) throw CLI::ValidationError(name, Text(parsed.status().message()));
+    *moment = *parsed;
+  };
+  return verb->add_option_function<std::string>(name, parse, help)->type_name("LSN|TIME");
+}
+
+}  // namespace
+
+void AddChangesCommand(CLI::App* app, Cli* cli) {
+  CLI::App* verb = app->add_subcommand(
+      "changes", "Prints row changes as JSON lines, commit by commit, and follows new ones.");
+  AddGlobalOptions(verb, &cli->options, Reach::kAnyCluster);
+  auto flags = std::make_shared<ChangesFlags>();
+  AddMoment(verb, "--from", &flags->stream.from,
+            "Begins after this commit: its LSN, a time (2026-11-22T13:45:00Z), or a time before "
+            "now (-30s). The default is the newest.");
+  CLI::Option* const to =
+      AddMoment(verb, "--to", &flags->stream.to, "Ends with the last commit at or before this.");
+  verb->add_flag("--no-follow", flags->no_follow, "Ends with the newest commit.")->excludes(to);
+  verb->add_flag("--copy", flags->stream.copy, "First prints all tables and rows as of --from.");
+  verb->add_option("--table", flags->stream.tables, "Prints only this table. May be repeated.")
+      ->type_name("NAME");
+  CLI::Option* const archive =
+      verb->add_option("--archive", flags->archive.target,
+                       "Folder or S3 address of the archive, for what the cluster no longer keeps.")
+          ->type_name("TARGET");
+  verb->add_option("--key-file", flags->archive.key_file, "Key of an encrypted archive.")
+      ->type_name("FILE")
+      ->needs(archive);
+  verb->add_option("--name", flags->stream.name, "Name of this consumer in the cluster's status.")
+      ->capture_default_str();
+  verb->add_option("--patience-ms", flags->patience_ms, "How long to wait for a writer.")
+      ->check(CLI::PositiveNumber)
+      ->capture_default_str();
+  verb->callback(
+      [cli, flags] { cli->run = [cli, flags] { return Changes(cli->options, *flags); }; });
+}
+
+}  // namespace sextant::cli

@@ -1,0 +1,192 @@
+// `sextant changes` on real clusters.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <csignal>
+#include <fstream>
+#include <sstream>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_split.h"
+#include "tests/support/await.h"
+#include "tests/support/region_command_testing.h"
+
+namespace sextant::cli {
+namespace {
+
+using sextant::testing::Await;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using Lines = std::vector<nlohmann::ordered_json>;
+
+Lines LinesOf(const std::string& text) {
+  Lines lines;
+  for (const auto line : absl::StrSplit(text, '\n', absl::SkipEmpty())) {
+    lines.push_back(nlohmann::ordered_json::parse(line, nullptr, /*allow_exceptions=*/false));
+  }
+  return lines;
+}
+
+// Without positions, LSNs and times.
+std::vector<std::string> Told(const std::string& text) {
+  std::vector<std::string> told;
+  for (nlohmann::ordered_json& line : LinesOf(text)) {
+    if (!line.is_object()) return {text};
+    if (line["op"] == "position") continue;
+    line.erase("lsn");
+    line.erase("time");
+    told.push_back(line.dump());
+  }
+  return told;
+}
+
+constexpr char kCommit[] = R"({"op":"commit"})";
+constexpr char kOneColumn[] = "CREATE TABLE t(id INTEGER PRIMARY KEY)";
+
+std::string InsertOf(int id) {
+  return Text(R"({"op":"insert","table":"t","key":{"id":)", id, R"(},"after":{"id":)", id, "}}");
+}
+
+class ChangesCommandTest : public RegionsTest {
+ protected:
+  // Without regions, the cluster lies in the folder of one.
+  void Start(const std::string& flags = "", const std::string& environment = "") {
+    ASSERT_TRUE(Succeeds(In("eu", "cluster up", "--segment-size 64MiB " + flags, environment)));
+  }
+  // Returns the commit's LSN.
+  std::string Commit(const std::string& sql, const std::string& region = "eu") {
+    EXPECT_TRUE(Succeeds(RunSql(region, sql)));
+    return nlohmann::json::parse(In(region, "volume show --output json").text)["vdl"].dump();
+  }
+  Ran Changes(const std::string& flags) { return In("eu", "changes", flags); }
+
+  // In the background, until the test ends.
+  void Follow(const std::string& flags) {
+    const Ran started = Changes(Text(flags, " >", followed(), " 2>&1 & echo $!"));
+    ASSERT_TRUE(absl::SimpleAtoi(started.text, &follower_)) << started.text;
+    ASSERT_TRUE(AwaitOutput("\n"));
+  }
+  void TearDown() override {
+    if (follower_ > 0) kill(follower_, SIGKILL);
+  }
+  std::string followed() const { return root_ + "/followed"; }
+  std::string Output() const {
+    std::ostringstream text;
+    text << std::ifstream(followed()).rdbuf();
+    return text.str();
+  }
+  bool AwaitOutput(const std::string& part) const {
+    return Await([&] { return Output().find(part) != std::string::npos; });
+  }
+
+  pid_t follower_ = 0;
+};
+
+TEST_F(ChangesCommandTest, PrintsRowsAndSchemaChangesExactly) {
+  ASSERT_NO_FATAL_FAILURE(Start());
+  const std::string made = Commit("CREATE TABLE t(id INTEGER PRIMARY KEY, v)");
+  const std::string filled = Commit(
+      "INSERT INTO t VALUES(1, x'00ff'), (2, CAST(x'ff' AS TEXT)), (3, -9e999), (4, 1.0), "
+      "(5, 'é' || char(27, 155))");
+  const std::string changed =
+      Commit("BEGIN; DELETE FROM t WHERE id < 4; UPDATE t SET v = NULL WHERE id = 4; COMMIT");
+  Commit("BEGIN; ALTER TABLE t RENAME TO u; ALTER TABLE u ADD w INT DEFAULT 3; COMMIT");
+  Commit("CREATE TABLE other(a)");
+
+  const Ran first = Changes(Text("--from ", made, " --to ", filled));
+  ASSERT_TRUE(Succeeds(first));
+  const Lines lines = LinesOf(first.text);
+  ASSERT_EQ(lines.size(), 7) << first.text;
+  EXPECT_EQ(lines[0].dump(), Text(R"({"lsn":)", made, R"(,"op":"position"})"));
+  std::vector<std::string> values;
+  for (size_t i = 1; i <= 5; ++i) values.push_back(lines[i]["after"]["v"].dump(-1, ' ', true));
+  EXPECT_THAT(values, ElementsAre(R"({"blob":"AP8="})", R"({"text":"/w=="})",
+                                  R"({"real":"-Infinity"})", "1.0", R"("\u00e9\u001b\u009b")"));
+  EXPECT_EQ(lines[6]["lsn"].dump(), filled);
+
+  // A commit has one time, wherever the stream begins.
+  const std::string time = lines[6]["time"];
+  const Lines from_zero = LinesOf(Changes("--from 0 --to " + time).text);
+  EXPECT_EQ(from_zero.back(), lines[6]);
+  const std::vector<std::string> rest = Told(Changes("--no-follow --table u --from " + time).text);
+  EXPECT_THAT(rest, ElementsAre(HasSubstr(R"("table":"u","change":"create")"), HasSubstr("insert"),
+                                HasSubstr("insert"), kCommit));
+  EXPECT_THAT(
+      Told(Changes("--no-follow --table t --table u --from " + changed).text),
+      ElementsAre(
+          R"({"op":"schema","table":"u","change":"rename","was":"t"})",
+          HasSubstr(R"({"name":"v","type":"","was":"v"},{"name":"w","type":"INT","fill":3})"),
+          kCommit));
+  EXPECT_THAT(Told(Changes(Text("--from ", filled, " --to ", changed)).text),
+              ::testing::Contains(R"({"op":"update","table":"t","key":{"id":4},)"
+                                  R"("before":{"id":4,"v":1.0},"after":{"id":4,"v":null}})"));
+  EXPECT_EQ(Told(Changes("--copy --no-follow").text).size(), 5);
+
+  EXPECT_THAT(Changes("--from 99999999").text, HasSubstr("is not a commit"));
+  EXPECT_THAT(Changes(Text("--from ", std::stoull(made) - 1)).text, HasSubstr("is not a commit"));
+  EXPECT_EQ(Changes(Text("--from ", changed, " --to ", made)).exit_code, kExitUsage);
+  EXPECT_EQ(Changes("--from yesterday").exit_code, kExitUsage);
+  EXPECT_EQ(Changes("--copy --no-follow >/dev/full").exit_code, kExitFailed);
+
+  // More redo than a message of gRPC may have elsewhere.
+  const std::string before = Commit("DROP TABLE u");
+  Commit("INSERT INTO other VALUES(randomblob(17000000))");
+  EXPECT_EQ(Changes(Text("--no-follow --from ", before, " | grep -c '\"op\":\"commit\"'")).text,
+            "1\n");
+}
+
+TEST_F(ChangesCommandTest, FollowsAFailoverAndGoesOnFromTheArchive) {
+  ASSERT_NO_FATAL_FAILURE(Start("--readers 1", "SEXTANT_RETAIN_S=0 SEXTANT_READER_HOLD_S=2 "));
+  const std::string made = Commit(kOneColumn);
+  const std::string archive = root_ + "/archive";
+  ASSERT_TRUE(Succeeds(In("eu", "backup start --to " + archive)));
+  const std::string start = Commit("INSERT INTO t VALUES(0)");
+  Commit("INSERT INTO t VALUES(1)");
+  Commit("INSERT INTO t VALUES(2)");
+  Ran old;
+  ASSERT_TRUE(Await([&] {
+    old = Changes(Text("--from ", start, " --to ", start));
+    return old.exit_code != kExitOk;
+  }));
+  EXPECT_THAT(old.text, HasSubstr("--archive"));
+  EXPECT_EQ(Changes("--from 1 --archive " + archive).exit_code, kExitFailed);
+
+  ASSERT_NO_FATAL_FAILURE(
+      Follow(Text("--patience-ms 60000 --from ", start, " --archive ", archive)));
+  Commit("INSERT INTO t VALUES(3)");
+  ASSERT_TRUE(AwaitOutput(R"("id":3)")) << Output();
+  EXPECT_THAT(In("eu", "cluster status").text, HasSubstr("sextant changes"));
+  ASSERT_TRUE(Succeeds(In("eu", "promote reader-1")));
+  const std::string last = Commit("INSERT INTO t VALUES(4)");
+  ASSERT_TRUE(AwaitOutput(last + R"(,"op":"commit")")) << Output();
+  EXPECT_THAT(Told(Output()), ElementsAre(InsertOf(1), kCommit, InsertOf(2), kCommit, InsertOf(3),
+                                          kCommit, InsertOf(4), kCommit));
+}
+
+TEST_F(ChangesCommandTest, RefusesAPositionThatAForcedPromotionHasLost) {
+  ASSERT_TRUE(Up("eu,us", ""));
+  const std::string kept = Commit(kOneColumn);
+  ASSERT_TRUE(Await([&] { return Region("us")["vdl"].dump() == kept; }));
+  ASSERT_TRUE(Succeeds(In("us", "cluster kill writer")));
+  const std::string lost = Commit("INSERT INTO t VALUES(1)");
+  ASSERT_TRUE(Succeeds(In("eu", "cluster kill all")));
+  ASSERT_TRUE(Succeeds(In("us", "cluster start writer")));
+  ASSERT_TRUE(Await([&] { return Run("region promote us --force").exit_code == kExitOk; }));
+  Commit("INSERT INTO t VALUES(2)", "us");
+
+  const Ran refused = In("us", "changes --from " + lost);
+  EXPECT_EQ(refused.exit_code, kExitFailed);
+  EXPECT_THAT(refused.text, HasSubstr("forced promotion"));
+  EXPECT_THAT(Told(In("us", "changes --no-follow --from " + kept).text),
+              ElementsAre(InsertOf(2), kCommit));
+}
+
+TEST_F(ChangesCommandTest, RefusesBinlogMode) {
+  ASSERT_TRUE(Succeeds(In("eu", "cluster up --mode binlog --replicas 0")));
+  const Ran refused = Changes("");
+  EXPECT_EQ(refused.exit_code, kExitFailed);
+  EXPECT_THAT(refused.text, HasSubstr("binlog"));
+}
+
+}  // namespace
+}  // namespace sextant::cli

@@ -1,0 +1,52 @@
+// ChangeConsumer: follows the row changes of a run of `everything` into tables of its own, and
+// checks them against the database and the clients' history.
+#pragma once
+
+#include <atomic>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "cli/fault/history/history.h"
+#include "cli/fault/operations/deployment.h"
+#include "client/change_stream.h"
+#include "common/run/thread.h"
+
+namespace sextant::fault {
+
+class ChangeConsumer final : private client::ChangeListener {
+ public:
+  // Begins with a copy, on a thread of its own.
+  explicit ChangeConsumer(const Deployment& deployment);
+  ~ChangeConsumer() override { Stop(); }
+
+  // Before a forced promotion: the stream may refuse to go on, and is then begun again.
+  void ExpectLostHistory() { may_lose_history_ = true; }
+  // After the load has stopped. Waits for the last commit, and returns a line for the report.
+  absl::StatusOr<std::string> Check(const std::vector<ListTransaction>& history);
+
+ private:
+  void Consume(const Words& endpoints);
+  void Stop();
+  absl::Status OnSchema(changes::SchemaChange change) override;
+  absl::Status OnRow(changes::RowChange change) override;
+  absl::Status OnCommit(uint64_t lsn, std::optional<absl::Time> time) override;
+  absl::Status OnPosition(uint64_t lsn) override;
+  absl::Status OnPause() override;
+
+  const Deployment& deployment_;
+  std::atomic<bool> may_lose_history_ = false;
+  std::atomic<bool> is_stopped_ = false;
+  std::atomic<bool> has_failed_ = false;
+  std::atomic<uint64_t> position_ = 0;  // 0: it needs a copy
+  // The thread's, until it has ended. Every table of the load has an integer as its key.
+  std::map<std::string, std::map<int64_t, sql::Row>> tables_;
+  std::vector<std::string> dropped_;         // by the commit under way
+  std::vector<changes::RowChange> pending_;  // likewise
+  std::map<int64_t, Lsn> appended_at_;       // the commit that told each value of a list
+  int64_t commits_ = 0, copies_ = 0;
+  absl::Status failure_;
+  run::Thread thread_;
+};
+
+}  // namespace sextant::fault
