@@ -1,9 +1,10 @@
 """Random transactions and schema changes for the tests of replicas. Each transaction counts up the row of `ledger`."""
 
 import contextlib
+import itertools
 import random
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Any
 
 import pymysql
@@ -89,6 +90,7 @@ class Load(threading.Thread):
         self.commits = self.schema_changes = 0
         self._address = address
         self._chance = random.Random(seed)
+        self._schema_changes = self._life_of_tables()
         self._is_over = threading.Event()
 
     def stop(self) -> None:
@@ -107,8 +109,8 @@ class Load(threading.Thread):
                     self._step(connection)
 
     def _step(self, connection: Any) -> None:
-        if self._chance.random() < 0.06:
-            binlog_client.rows(connection, self._schema_change())
+        if self._chance.random() < 0.12:
+            binlog_client.rows(connection, next(self._schema_changes))
             self.schema_changes += 1
             return
         statements = [self._statement() for _ in range(self._chance.randint(1, 4))]
@@ -135,19 +137,16 @@ class Load(threading.Thread):
             f"DELETE FROM words WHERE word = '{word}'",
         ])
 
-    def _schema_change(self) -> str:
-        """Many fail, because the table or the column does not exist, or does."""
+    def _life_of_tables(self) -> Iterator[str]:
+        """After a failover, the steps that remain for one table may fail."""
         chance = self._chance
-        table, column, kind = f"t{chance.randint(1, 2)}", f"x{chance.randint(1, 3)}", chance.choice(list(TYPES))
-        default = "" if "text" in kind or "blob" in kind else f" DEFAULT {self._value(kind)}"
-        return chance.choice([
-            *[f"CREATE TABLE IF NOT EXISTS {table} (id int PRIMARY KEY, x1 int)"] * 2,
-            *[f"INSERT IGNORE INTO {table} (id) SELECT id FROM typed"] * 3,
-            *[f"ALTER TABLE {table} ADD COLUMN {column} {kind} NULL{default}"] * 4,
-            f"ALTER TABLE {table} DROP COLUMN {column}",
-            f"ALTER TABLE {table} RENAME COLUMN {column} TO x{chance.randint(1, 3)}",
-            f"ALTER TABLE {table} MODIFY id {chance.choice(['int', 'bigint', 'varchar(10)'])}",
-            f"RENAME TABLE {table} TO t{chance.randint(1, 2)}",
-            chance.choice([f"DROP TABLE {table}", f"TRUNCATE {table}"]),
-            "VACUUM",
-        ])
+        for number in itertools.count():
+            table, kind = f"t{number}", chance.choice(list(TYPES))
+            yield f"CREATE TABLE {table} (id int PRIMARY KEY, a int)"
+            yield f"INSERT INTO {table} SELECT id, c0 FROM typed"
+            yield f"ALTER TABLE {table} ADD COLUMN b {kind} NULL"
+            yield f"UPDATE {table} SET b = {self._value(kind)} WHERE id % 2 = 0"
+            steps = ["RENAME COLUMN b TO c", "DROP COLUMN a", f"MODIFY id {chance.choice(['bigint', 'varchar(10)'])}"]
+            yield from (f"ALTER TABLE {table} {step}" for step in chance.sample(steps, 3))
+            yield chance.choice([f"RENAME TABLE {table} TO u{number}", f"DROP TABLE {table}", f"TRUNCATE {table}",
+                                 "VACUUM", "VACUUM"])

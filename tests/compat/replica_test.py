@@ -138,7 +138,7 @@ class ReplicaTest(unittest.TestCase):
         file, offset = binlog_client.newest(self.address(self.writer()))
         support.wait_until(lambda: self.status() and rows(
             self.replica, f"SELECT MASTER_POS_WAIT('{file}', {offset}, 1)")[0][0] not in (None, b"-1"), "the replica")
-        self.assertGreater(load.schema_changes, 0)
+        self.assertGreater(load.schema_changes, 10)
         self.assert_equal_rows(source)
         types = [row[1].decode() for row in rows(self.replica, "SHOW COLUMNS FROM typed")][1:]
         self.assertEqual([kind.split("(")[0].split()[0] for kind in types],
