@@ -142,8 +142,9 @@ class VolumeFeed final : public replication::Feed, private OpenCall {
   absl::Status MoveView(Lsn read_point) {
     if (view_ != nullptr && view_->read_point() == read_point) return absl::OkStatus();
     auto view = volume_.OpenView(read_point);
-    if (view.ok()) view_ = *std::move(view);
-    return ForConsumer(view.status());
+    if (!view.ok()) return ForConsumer(view.status());
+    view_ = *std::move(view);
+    return absl::OkStatus();
   }
 
   absl::Status ReadLog(Mtrs* mtrs) {

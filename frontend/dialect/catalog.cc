@@ -78,6 +78,7 @@ constexpr std::pair<std::string_view, std::string_view> kCatalog[] = {
     {"ROUTINES",
      "'' SPECIFIC_NAME, '' ROUTINE_SCHEMA, '' ROUTINE_NAME, '' ROUTINE_TYPE, '' ROUTINE_DEFINITION "
      "LIMIT 0"},
+    {"COLUMN_STATISTICS", "'' SCHEMA_NAME, '' TABLE_NAME, '' COLUMN_NAME, '' HISTOGRAM LIMIT 0"},
     {"EVENTS", "'' EVENT_SCHEMA, '' EVENT_NAME LIMIT 0"},
     {"PARTITIONS", "'' TABLE_SCHEMA, '' TABLE_NAME, '' PARTITION_NAME, '' TABLESPACE_NAME LIMIT 0"},
     {"FILES",

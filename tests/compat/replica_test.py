@@ -55,10 +55,12 @@ class ReplicaTest(unittest.TestCase):
     def status(self):
         with self.replica.cursor() as cursor:
             cursor.execute("SHOW SLAVE STATUS")
-            status = {column[0]: value and value.decode() for column, value in zip(cursor.description, cursor.fetchone())}
+            return {field[0]: value and value.decode() for field, value in zip(cursor.description, cursor.fetchone())}
+
+    def assert_running(self):
+        status = self.status()
         self.assertNotIn("No", (status["Slave_IO_Running"], status["Slave_SQL_Running"]),
                          status["Last_IO_Error"] + status["Last_SQL_Error"])
-        return status
 
     def point_at(self, node, position=""):
         host, port = self.address(node).split(":")
@@ -66,13 +68,11 @@ class ReplicaTest(unittest.TestCase):
                            f" MASTER_CONNECT_RETRY = 1, MASTER_HEARTBEAT_PERIOD = 0.2 {position}")
 
     def move_to(self, node):
-        self.status()
+        self.assert_running()
         rows(self.replica, "STOP SLAVE")
-        with self.replica.cursor() as cursor:
-            cursor.execute("SHOW SLAVE STATUS")
-            status = dict(zip((column[0] for column in cursor.description), cursor.fetchone()))
-        self.point_at(node, f", MASTER_LOG_FILE = '{status['Relay_Master_Log_File'].decode()}',"
-                            f" MASTER_LOG_POS = {int(status['Exec_Master_Log_Pos'])}")
+        status = self.status()
+        self.point_at(node, f", MASTER_LOG_FILE = '{status['Relay_Master_Log_File']}',"
+                            f" MASTER_LOG_POS = {status['Exec_Master_Log_Pos']}")
         rows(self.replica, "START SLAVE")
 
     def seed(self, node):
@@ -87,6 +87,10 @@ class ReplicaTest(unittest.TestCase):
         self.point_at(node)
         pipe(*mysql_servers.client("mariadb", self.replica_address), script=dump)
         rows(self.replica, "START SLAVE")
+
+    def has_applied(self, file, offset):
+        self.assert_running()
+        return rows(self.replica, f"SELECT MASTER_POS_WAIT('{file}', {offset}, 1)")[0][0] not in (None, b"-1")
 
     def writer(self):
         return json.loads(self.cluster.sextant("cluster", "status", "--output", "json").stdout)["writer"]["name"]
@@ -136,8 +140,7 @@ class ReplicaTest(unittest.TestCase):
         self.cluster.sql("CREATE TABLE done(id INTEGER PRIMARY KEY); INSERT INTO done VALUES(1)")
 
         file, offset = binlog_client.newest(self.address(self.writer()))
-        support.wait_until(lambda: self.status() and rows(
-            self.replica, f"SELECT MASTER_POS_WAIT('{file}', {offset}, 1)")[0][0] not in (None, b"-1"), "the replica")
+        support.wait_until(lambda: self.has_applied(file, offset), "the replica")
         self.assertGreater(load.schema_changes, 10)
         self.assert_equal_rows(source)
         types = [row[1].decode() for row in rows(self.replica, "SHOW COLUMNS FROM typed")][1:]

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Measures what a consumer of the binlog on a reader costs the writer, and how far it lags.
 
-    bench/replica/run.py [BUILD] [--rounds N] [--seconds S]     prints a table
+    bench/replica/cost.py [BUILD] [--rounds N] [--seconds S]     prints a table
 
 One cluster is loaded with and without the consumer by turns. A probe commits its clock 100 times a second. The lag is
 the time from sending that statement until the consumer has its row, so it includes the commit. It needs PyMySQL.
@@ -117,9 +117,11 @@ def main() -> None:
     with tempfile.TemporaryDirectory(prefix="sextant-bench-replica-", dir=options.build) as folder:
         children.run([sextant, "cluster", "up", "--readers", 1, "--dir", folder], LIMIT)
         try:
-            nodes = {node["name"]: node for node in json.loads(pathlib.Path(folder, "cluster.json").read_text())["nodes"]}
+            cluster = json.loads(pathlib.Path(folder, "cluster.json").read_text())
+            nodes = {node["name"]: node for node in cluster["nodes"]}
             children.run([sextant, "sql", "--dir", folder, "-e", "CREATE TABLE probe(sent TEXT)"], LIMIT)
-            print("| commits a second | writer's CPU per commit | reader's | lag p50 | lag p99 |\n|---|---|---|---|---|")
+            print("| commits a second | writer's CPU per commit | reader's | lag p50 | lag p99 |")
+            print("|---|---|---|---|---|")
             for rate in RATES:
                 pairs = []
                 for number in range(options.rounds + 1):
