@@ -47,7 +47,8 @@ sextant_test(cli_command_test RPC
                      command/volume_repair_test.cc
                      command/region_access_test.cc
              DEPS sextant_cluster sextant_sql_service sextant_sql_testing TIMEOUT 300 LABELS integration)
-sextant_test(changes_command_test SOURCES command/changes_test.cc DEPS sextant_cluster TIMEOUT 300 LABELS integration)
+sextant_test(changes_command_test SOURCES command/changes_test.cc
+             DEPS sextant::client SQLite::SQLite3 nlohmann_json::nlohmann_json TIMEOUT 300 LABELS integration)
 if(TARGET cli_command_test)
   target_compile_definitions(changes_command_test PRIVATE SEXTANT_BINARY="${SEXTANT_TEST_PROGRAMS}/sextant")
   add_dependencies(changes_command_test sextant_test_programs)

@@ -35,6 +35,12 @@ std::optional<absl::Time> TimeOf(const LogRecord& last, std::optional<absl::Time
   return *previous + absl::Microseconds(*stamp);
 }
 
+// A writer that was replaced answers FAILED_PRECONDITION, which here would mean a lost history.
+absl::Status FencedAsUnavailable(const absl::Status& status) {
+  const bool is_fenced = absl::IsFailedPrecondition(status) && InfoOf(status).is_retriable;
+  return is_fenced ? absl::UnavailableError(status.message()) : status;
+}
+
 }  // namespace
 
 // The feed from the running cluster. It holds a read point just behind the position, so that the
@@ -197,13 +203,14 @@ absl::Status ChangeStream::Run(ChangeListener& listener, const TellPast& tell_pa
       std::min(absl::Now(), options_.to.time.value_or(absl::InfiniteFuture()))) {
     return absl::InvalidArgumentError("the start lies in the future, or after the end");
   }
-  ASSIGN_OR_RETURN(const VolumeFacts facts, live_->Facts());
+  const absl::StatusOr<VolumeFacts> facts = live_->Facts();
+  RETURN_IF_ERROR(FencedAsUnavailable(facts.status()));
   ChangeTeller teller(options_, listener);
   while (true) {
-    absl::Status live = live_->Feed(facts.page_bytes, teller);
+    absl::Status live = FencedAsUnavailable(live_->Feed(facts->page_bytes, teller));
     if (!absl::IsOutOfRange(live) || !tell_past || teller.is_inside_commit()) return live;
     const std::optional<uint64_t> before = teller.position();
-    RETURN_IF_ERROR(tell_past(facts.volume, teller));
+    RETURN_IF_ERROR(tell_past(facts->volume, teller));
     if (teller.is_done()) return teller.Pause();
     if (teller.position() != before) continue;
     return absl::OutOfRangeError(Text("the archive cannot continue after LSN ", *before,

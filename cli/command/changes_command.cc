@@ -141,7 +141,7 @@ absl::Status PrintChanges(const GlobalOptions& options, ChangesFlags flags, Line
   const absl::Status writer = AskWriterOfVolume(options).status();
   if (absl::IsUnimplemented(writer)) {
     return absl::UnimplementedError(
-        "an edge does not serve row changes: give the addresses of compute nodes");
+        "the address is not that of a compute node, and an edge does not serve row changes");
   }
   if (!absl::IsUnavailable(writer)) RETURN_IF_ERROR(writer);
   flags.stream.patience = absl::Milliseconds(flags.patience_ms);

@@ -1,13 +1,16 @@
-// `sextant changes` on real clusters.
+// `sextant changes`, and the stream of the installed library, on real clusters.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <csignal>
 #include <fstream>
+#include <future>
 #include <sstream>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
+#include "client/change_stream.h"
 #include "tests/support/await.h"
 #include "tests/support/region_command_testing.h"
 
@@ -137,7 +140,7 @@ TEST_F(ChangesCommandTest, PrintsRowsAndSchemaChangesExactly) {
 
 TEST_F(ChangesCommandTest, FollowsAFailoverAndGoesOnFromTheArchive) {
   ASSERT_NO_FATAL_FAILURE(Start("--readers 1", "SEXTANT_RETAIN_S=0 SEXTANT_READER_HOLD_S=2 "));
-  const std::string made = Commit(kOneColumn);
+  Commit(kOneColumn);
   const std::string archive = root_ + "/archive";
   ASSERT_TRUE(Succeeds(In("eu", "backup start --to " + archive)));
   const std::string start = Commit("INSERT INTO t VALUES(0)");
@@ -179,6 +182,42 @@ TEST_F(ChangesCommandTest, RefusesAPositionThatAForcedPromotionHasLost) {
   EXPECT_THAT(refused.text, HasSubstr("forced promotion"));
   EXPECT_THAT(Told(In("us", "changes --no-follow --from " + kept).text),
               ElementsAre(InsertOf(2), kCommit));
+}
+
+TEST_F(ChangesCommandTest, TheLibraryFollowsUntilItIsCancelled) {
+  struct Listener final : client::ChangeListener {
+    absl::Status OnSchema(changes::SchemaChange) override { return absl::OkStatus(); }
+    absl::Status OnRow(changes::RowChange change) override {
+      ids.push_back(std::get<int64_t>(change.after->at(0)));
+      return answer;
+    }
+    absl::Status OnCommit(uint64_t, std::optional<absl::Time>) override {
+      ++commits;
+      return absl::OkStatus();
+    }
+    std::vector<int64_t> ids;
+    std::atomic<int> commits = 0;
+    absl::Status answer;
+  } listener;
+  ASSERT_NO_FATAL_FAILURE(Start("--edge"));
+  Commit(Text(kOneColumn, "; INSERT INTO t VALUES(1)"));
+  const auto status = nlohmann::json::parse(In("eu", "cluster status --output json").text);
+  const std::string writer = status.at("writer").at("address");
+
+  client::ChangeStream stream({writer}, {.copy = true});
+  auto ended = std::async(std::launch::async, [&] { return stream.Run(listener); });
+  EXPECT_TRUE(Await([&] { return listener.commits == 1; }));
+  Commit("INSERT INTO t VALUES(2)");
+  EXPECT_TRUE(Await([&] { return listener.commits == 2; }));
+  stream.Cancel();
+  EXPECT_TRUE(absl::IsCancelled(ended.get()));
+  EXPECT_THAT(listener.ids, ElementsAre(1, 2));
+
+  listener.answer = absl::AbortedError("the listener has had enough");
+  EXPECT_EQ(client::ChangeStream({writer}, {.copy = true}).Run(listener), listener.answer);
+  const auto state = nlohmann::json::parse(std::ifstream(dir() + "/eu/cluster.json"));
+  const std::string edge = state.at("edge").at("listen");
+  EXPECT_THAT(Sextant("changes --endpoints " + edge).text, HasSubstr("an edge does not serve"));
 }
 
 TEST_F(ChangesCommandTest, RefusesBinlogMode) {

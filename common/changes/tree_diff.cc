@@ -131,7 +131,8 @@ class TreeDiff::Pairing {
     if (conversion_.origins.empty()) return row;
     sql::Row converted;
     for (const std::optional<size_t>& origin : conversion_.origins) {
-      converted.push_back(origin ? std::move(row[*origin]) : now_->columns[converted.size()].fill);
+      const sql::Value& fill = now_->columns[converted.size()].fill;
+      converted.push_back(origin ? std::move(row[*origin]) : sql::Value(fill));
     }
     return converted;
   }
