@@ -411,7 +411,7 @@ class WriteTranslator {
     }
   }
 
-  void InsertRows(std::vector<std::string_view> names) {
+  void InsertRows(const std::vector<std::string_view>& names) {
     bool is_first = true;
     do {
       in_.Accept("ROW");

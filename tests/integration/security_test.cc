@@ -220,7 +220,7 @@ TEST_F(SecurityTest, AnOperatorEndsTheSessionThatHoldsTheWriteLock) {
 
   const std::string listed = Sextant("session list --output json").output;
   EXPECT_THAT(listed, HasSubstr("\"id\": " + id));
-  EXPECT_THAT(listed, HasSubstr("INSERT INTO t VALUES(?)"));
+  EXPECT_THAT(listed, HasSubstr("INSERT INTO t VALUES (?)"));
   EXPECT_THAT(Sextant("session list", as_other).output, ::testing::Not(HasSubstr(id)));
   EXPECT_EQ(Sextant("session kill " + id, as_other).exit_code, 1);
   const CommandResult blocked = Sextant("user renew oth");

@@ -291,8 +291,9 @@ void MysqlClient::ReadColumns(uint64_t count, Reply* reply) {
   for (uint64_t i = 0; i < count; ++i) {
     const std::string packet = Read();
     PacketReader reader(packet);
-    for (int k = 0; k < 3; ++k) reader.Text();
+    for (int k = 0; k < 2; ++k) reader.Text();
     reply->tables.emplace_back(reader.Text());
+    reader.Text();
     reply->names.emplace_back(reader.Text());
     reader.Text();
     reader.Bytes(1 + 2 + 4);
