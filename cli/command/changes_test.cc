@@ -172,11 +172,14 @@ TEST_F(ChangesCommandTest, RefusesAPositionThatAForcedPromotionHasLost) {
   ASSERT_TRUE(Await([&] { return Region("us")["vdl"].dump() == kept; }));
   ASSERT_TRUE(Succeeds(In("us", "cluster kill writer")));
   const std::string lost = Commit("INSERT INTO t VALUES(1)");
+  ASSERT_NO_FATAL_FAILURE(Follow("--patience-ms 120000 --from " + kept));
+  ASSERT_TRUE(AwaitOutput(lost + R"(,"op":"commit")")) << Output();
   ASSERT_TRUE(Succeeds(In("eu", "cluster kill all")));
   ASSERT_TRUE(Succeeds(In("us", "cluster start writer")));
   ASSERT_TRUE(Await([&] { return Run("region promote us --force").exit_code == kExitOk; }));
   Commit("INSERT INTO t VALUES(2)", "us");
 
+  EXPECT_TRUE(AwaitOutput("forced promotion")) << Output();
   const Ran refused = In("us", "changes --from " + lost);
   EXPECT_EQ(refused.exit_code, kExitFailed);
   EXPECT_THAT(refused.text, HasSubstr("forced promotion"));
