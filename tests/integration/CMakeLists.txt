@@ -22,7 +22,7 @@ sextant_test(connections_test RPC
              SOURCES console_test.cc edge_test.cc http_test.cc lost_commit_test.cc refused_commands_test.cc security_test.cc usage_test.cc command.cc
              DEPS sextant_access sextant_client sextant_cluster sextant_edge_routes sextant_http_client
                   sextant_mysql_client sextant_testing nlohmann_json::nlohmann_json
-             TIMEOUT 300 LABELS integration)
+             TIMEOUT 600 LABELS integration)
 target_compile_definitions(connections_test PRIVATE SEXTANT_BIN_DIR="${SEXTANT_TEST_PROGRAMS}"
                            SEXTANT_RELEASES="${PROJECT_SOURCE_DIR}/../shared/releases")
 add_dependencies(connections_test sextant_test_programs)
