@@ -66,6 +66,7 @@ Task<bool> RequestRun::RunMysqlStatement(const Statement& statement) {
   translated.kind = Classify(typed.sql);
   translated.parameters.resize(std::min(typed.parameters, translated.parameters.size()));
   translated.mysql->source = std::string();
+  translated.mysql->keeps_zero_id |= !connection().settings().mysql_semantics;
   results_.SetTranslation({.expression_types = typed.column_types,
                            .table_aliases = typed.table_aliases,
                            .is_of_one_table = typed.is_of_one_table,

@@ -456,8 +456,8 @@ class WriteTranslator {
     if (in_.Is("ON") && !last.where.has_value())
       last.where = Expr{.kind = Expr::kBoolean, .text = "TRUE"};
     const bool is_special = std::ranges::any_of(columns_, [this](const ColumnInfo* column) {
-      return column != nullptr && (column->is_rowid || column->is_generated ||
-                                   (out_.has_semantics() && !out_.is_definition()));
+      return column != nullptr &&
+             (column->is_rowid || column->is_generated || out_.has_semantics());
     });
     out_.Write(" ");
     if (!is_special || (count != 0 && count != columns_.size())) return out_.Print(select);

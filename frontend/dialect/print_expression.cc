@@ -434,9 +434,8 @@ void SqlWriter::Stored(const Expr& value, const ColumnInfo* column) {
     return column->default_sql.empty() ? Write("NULL") : Write("(", column->default_sql, ")");
   }
   if (column == nullptr) return Print(value);
-  if (!has_semantics_ || is_definition_) {
-    return TypeNamed(column->type).is_number() ? AsNumber(value) : Print(value);
-  }
+  if (!has_semantics_) return TypeNamed(column->type).is_number() ? AsNumber(value) : Print(value);
+  if (is_definition_) return Converted(value, *column);
   const bool is_guarded = checks_nulls_ && column->is_not_null && !column->is_rowid &&
                           value.kind != Expr::kText && value.kind != Expr::kNumber;
   Write(is_guarded ? "ifnull(" : "", column->is_unique ? "mysql_key(" : "");

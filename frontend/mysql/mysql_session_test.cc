@@ -51,6 +51,9 @@ class MysqlSessionTest : public FrontendTest {
 };
 
 TEST_F(MysqlSessionTest, OnlyGeneratedIdsAreTheLastInsertId) {
+  EXPECT_EQ(Write("INSERT INTO t(id) VALUES (0)"), "1 0 0;") << "stored without the setting";
+  Must("DELETE FROM t");
+  Must("ALTER DATABASE SET mysql_semantics = on");
   EXPECT_EQ(Write("INSERT INTO t(k) VALUES ('a'), ('b')"), "2 1 1;");
   EXPECT_EQ(Write("INSERT INTO t(id) VALUES (3), (4)"), "2 4 1;");
   EXPECT_EQ(Write("INSERT INTO t(id) VALUES (40), (NULL), (0)"), "3 41 41;");
@@ -207,7 +210,7 @@ TEST_F(MysqlSessionTest, ReadCommittedSeesCommitsUntilItWrites) {
 }
 
 TEST_F(MysqlSessionTest, AReplayKeepsTheModeAndChecksTheId) {
-  Must("ALTER DATABASE SET foreign_keys = on, concurrent_transactions = on");
+  Must("ALTER DATABASE SET foreign_keys = on, concurrent_transactions = on, mysql_semantics = on");
   Must("CREATE TABLE u (t_id INT REFERENCES t(id))");
   Must("BEGIN");
   Must("SET foreign_key_checks = 0");

@@ -35,5 +35,5 @@ await assert.rejects(failed, /UNIQUE constraint failed: kinds.id \(errno 1062\) 
 assert.equal(await count(), "297");
 const inserted = await db.execute("INSERT INTO kinds(id) VALUES (1000), (1001)");
 assert.equal(inserted.rowsAffected, 2);
-assert.equal(inserted.insertId, "1000");
+assert.equal(inserted.insertId, "1001"); // as in MySQL, the last of the given ids
 console.log("as typed");
