@@ -131,8 +131,8 @@ WriteReport WriteWatch::Report() const {
   WriteReport report = report_;
   if (report.last_id == 0 && report.generated_id == 0) return report;
   if (HasAutoincrement()) return report;
-  report.last_id = 0;
-  if (report.generated_id != 0 && !HasIdColumn()) report.generated_id = 0;
+  const bool has_inserted = written_rows_ > report.updated;
+  if (!has_inserted || !HasIdColumn()) report.last_id = report.generated_id = 0;
   return report;
 }
 

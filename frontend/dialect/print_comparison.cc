@@ -60,7 +60,7 @@ void SqlWriter::Compared(const Expr& expr, const Expr& other, bool is_left) {
   // A column of the database converts a text by itself; a computed one does not.
   if (IsGiven(expr) && other.column == nullptr && IsNumeric(other) &&
       (has_semantics_ || theirs.is_number() || other.kind == Expr::kBinary)) {
-    return wrap("(", " + 0)");
+    return wrap("CAST(", " AS NUMERIC)");  // SQLite compiles a long list of sums in quadratic time
   }
   if (!has_semantics_) return Print(expr, kBits);
   if (own.kind == ValueType::kUnknown && expr.kind == Expr::kCall && IsNumeric(expr))

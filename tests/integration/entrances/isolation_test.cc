@@ -76,10 +76,14 @@ TEST_P(EveryEntrance, OnlyListedVirtualTablesExist) {
                 IsRefused({"no such table", "INVALID_ARGUMENT", "SQLITE_ERROR", "1146"}));
   }
   const std::string unlisted =
-      "SELECT name FROM pragma_module_list WHERE name NOT LIKE 'pragma%' AND name NOT IN ("
+      "SELECT name FROM pragma_module_list WHERE name NOT LIKE 'pragma%' "
+      "AND name NOT LIKE 'information_schema.%' AND name NOT IN ("
       "'dbstat', 'fts3', 'fts3tokenize', 'fts4', 'fts4aux', 'fts5', 'fts5vocab', 'geopoly', "
       "'json_each', 'json_tree', 'rtree', 'rtree_i32')";
   EXPECT_EQ(reader->Run(unlisted).text(), "");
+  const std::string users =
+      "SELECT count(*) FROM `information_schema.COLUMNS` WHERE TABLE_NAME = '_sextant_user'";
+  EXPECT_EQ(reader->Run(users).text(), "0;");
   EXPECT_EQ(reader->Run("SELECT sum(value) FROM json_each('[1, 2]')").text(), "3;");
 }
 

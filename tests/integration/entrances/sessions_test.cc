@@ -92,7 +92,7 @@ TEST_P(WritingEntranceWithSessions, CommitAfterAByteOrderMarkDoesWhatItReports) 
   const auto connection = Connect(kWriter);
   ASSERT_TRUE(OpenTransaction(entrance_, *connection, first));
   if (entrance_.has_mysql_dialect()) {  // which refuses the mark, and leaves the transaction open
-    ASSERT_THAT(connection->Run(Text(kByteOrderMark, "COMMIT")), IsRefused({.mysql = "1235"}));
+    ASSERT_THAT(connection->Run(Text(kByteOrderMark, "COMMIT")), IsRefused({.mysql = "1064"}));
     EXPECT_EQ(Count(first), "0;");
   }
   ASSERT_THAT(connection->Run(MarkedCommit(entrance_)), Succeeds());
