@@ -69,8 +69,13 @@ class LogFollower final : public LogTail {
       context_ = std::make_unique<grpc::ClientContext>();
     }
     stream_ = node.stub->Tail(context_.get(), request);
-    // A consumer's first response comes before the node has looked at the position.
-    if (Read() && (consumer_.name.empty() || Read())) return {};
+    if (Read()) {
+      if (consumer_.name.empty()) return {};
+      // A consumer's first response comes before the node has looked at the position. It is no
+      // pause, for the next one's records are not told yet.
+      ready_.pop_back();
+      if (Read()) return {};
+    }
     VolumeCalls::Tried tried = TriedRead(Drop(), node);
     if (tried.status.ok()) tried.status = absl::UnavailableError("the node ended the tail");
     tried.has_progressed = run::Now() - begin > kLasting;

@@ -64,8 +64,8 @@ class ChangesCommandTest : public RegionsTest {
   Ran Changes(const std::string& flags) { return In("eu", "changes", flags); }
 
   // In the background, until the test ends.
-  void Follow(const std::string& flags) {
-    const Ran started = Changes(Text(flags, " >", followed(), " 2>&1 & echo $!"));
+  void Follow(const std::string& flags, const std::string& region = "eu") {
+    const Ran started = In(region, "changes", Text(flags, " >", followed(), " 2>&1 & echo $!"));
     ASSERT_TRUE(absl::SimpleAtoi(started.text, &follower_)) << started.text;
     ASSERT_TRUE(AwaitOutput("\n"));
   }
@@ -170,9 +170,9 @@ TEST_F(ChangesCommandTest, RefusesAPositionThatAForcedPromotionHasLost) {
   ASSERT_TRUE(Up("eu,us", ""));
   const std::string kept = Commit(kOneColumn);
   ASSERT_TRUE(Await([&] { return Region("us")["vdl"].dump() == kept; }));
+  ASSERT_NO_FATAL_FAILURE(Follow("--patience-ms 120000 --from " + kept, "us"));
   ASSERT_TRUE(Succeeds(In("us", "cluster kill writer")));
   const std::string lost = Commit("INSERT INTO t VALUES(1)");
-  ASSERT_NO_FATAL_FAILURE(Follow("--patience-ms 120000 --from " + kept));
   ASSERT_TRUE(AwaitOutput(lost + R"(,"op":"commit")")) << Output();
   ASSERT_TRUE(Succeeds(In("eu", "cluster kill all")));
   ASSERT_TRUE(Succeeds(In("us", "cluster start writer")));

@@ -67,7 +67,8 @@ TEST_F(SchemaChangeTest, ARebuildKeepsChildrenIndexesTriggersViewsAndTheCounter)
 TEST_F(SchemaChangeTest, AFailedChangeLeavesNothingAndKeepsTheTransaction) {
   MakeFamily();
   const std::string before = Schema();
-  EXPECT_EQ(Mysql("ALTER TABLE p CHANGE a b INT NOT NULL"), "NOT NULL constraint failed: p.b");
+  EXPECT_EQ(Mysql("ALTER TABLE p CHANGE a b INT NOT NULL"),
+            "mysql:1138 Invalid use of NULL value: NOT NULL constraint failed: p.b");
   EXPECT_EQ(Sqlite("BEGIN; INSERT INTO c VALUES (2)"), "");
   EXPECT_THAT(Mysql("ALTER TABLE p ADD x INT DEFAULT 1, ADD UNIQUE (x)"), HasSubstr("UNIQUE"));
   EXPECT_THAT(Mysql("ALTER TABLE p ADD FOREIGN KEY (id) REFERENCES nowhere(id)"),
@@ -205,7 +206,7 @@ TEST_F(SchemaChangeTest, WithMysqlSemanticsAChangeConvertsOrRefusesTheRows) {
   ASSERT_EQ(Mysql("CREATE TABLE t(s VARCHAR(9) UNIQUE, d VARCHAR(9), j JSON);"
                   "INSERT INTO t VALUES ('Ann', '1.005', '{}')"),
             "");
-  EXPECT_THAT(Mysql("INSERT INTO t(s) VALUES ('ann')"), HasSubstr("UNIQUE"));
+  EXPECT_THAT(Mysql("INSERT INTO t(s) VALUES ('ann')"), HasSubstr("Duplicate entry 'ann'"));
   EXPECT_THAT(Mysql("INSERT INTO t(j) VALUES ('{')"), StartsWith("mysql:3140"));
   EXPECT_THAT(Mysql("ALTER TABLE t MODIFY s CHAR(2)"), StartsWith("mysql:1406"));
   EXPECT_THAT(Mysql("ALTER TABLE t ADD n TINYINT DEFAULT 300"), StartsWith("mysql:1067"));
