@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "compute-node/sql/sql_error.h"
 #include "tests/support/sql/memory_volume.h"
 #include "tests/support/sql/query.h"
 
@@ -307,6 +308,16 @@ TEST_F(ConnectionTest, CancelledStatementsStop) {
   EXPECT_EQ(connection->TakeStopReason(), StopReason::kCancelled);
   cancel = false;
   EXPECT_EQ(Query(connection->db(), "SELECT 1"), "1\n");
+}
+
+TEST_F(ConnectionTest, AnEarlierStopDoesNotExplainALaterError) {
+  auto reader = Open();
+  reader->SetCancelled([] { return true; });
+  Query(reader->db(),
+        "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i FROM n) SELECT count(*) FROM n");
+  reader->SetCancelled(nullptr);
+  const int code = sqlite3_exec(reader->db(), "SELECT nothing_here", nullptr, nullptr, nullptr);
+  EXPECT_THAT(ErrorFromSqlite(*reader, code).message, HasSubstr("no such column"));
 }
 
 TEST_F(ConnectionTest, MemoryOfATransactionIsBounded) {

@@ -165,7 +165,10 @@ Error ErrorFromSqlite(Connection& connection, int sqlite_code) {
         "`sextant sql`, .restore FILE loads the tables of a database file and .backup FILE writes "
         "one";
   }
-  if (stop == StopReason::kCancelled) error.message = "cancelled: the client went away";
+  // The reason may be left from a query of the node's own, whose failure did not matter.
+  if (stop == StopReason::kCancelled && PrimaryCode(sqlite_code) == SQLITE_INTERRUPT) {
+    error.message = "cancelled: the client went away";
+  }
   error.is_retriable = PrimaryCode(sqlite_code) == SQLITE_BUSY;
   return error;
 }
