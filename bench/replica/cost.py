@@ -27,7 +27,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "suite")
 
 import children  # noqa: E402  (it is there)
 
-RATES = [2000, 0]  # a second; 0: as many as 16 clients get through
+RATES = [1000, 2000, 0]  # a second; 0: as many as 16 clients get through
 LIMIT = 120  # seconds for each program
 BINLOG_DUMP = 18
 PROBE = re.compile(rb"probe (\d{20})")
