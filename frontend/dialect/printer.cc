@@ -61,14 +61,6 @@ std::string StatementSql(Cursor& cursor, Schema* schema) {
   return out.TakeSql();
 }
 
-Rendered RenderSelect(Cursor& cursor, const Select& select) {
-  if (!cursor.ok()) return {};
-  Typer(cursor, nullptr).Resolve(select);
-  SqlWriter out(cursor, nullptr, /*is_definition=*/false);
-  out.Print(select);
-  return out.TakeRendered();
-}
-
 std::string TokenSql(Cursor& cursor, const Token& token) {
   if (token.kind == Token::kParameter || token.kind == Token::kVariable) {
     cursor.Refuse(Text(token.text, " in this statement"), "write the value itself");

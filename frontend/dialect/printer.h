@@ -27,7 +27,4 @@ std::string StatementSql(Cursor& cursor, Schema* schema = nullptr);
 std::string CopyRest(Cursor& cursor);
 std::string TokenSql(Cursor& cursor, const Token& token);
 
-// The plan's SQL for "SELECT a, b", with the parameters that the cursor has numbered.
-Rendered RenderSelect(Cursor& cursor, const Select& select);
-
 }  // namespace sextant::mysql
