@@ -9,6 +9,7 @@
 #include "common/schema/sql_reader.h"
 #include "common/schema/stored_value.h"
 #include "common/sqlite/builtin_functions.h"
+#include "common/sqlite/mysql_functions.h"
 
 namespace sextant::sql {
 namespace {
@@ -101,18 +102,6 @@ void DefineColumnFunctions(sqlite3* db) {
                              new ColumnTypes, CompareWithColumn, nullptr, nullptr, drop);
   sqlite3_create_function_v2(db, "mysql_fail", 1, kFlags, nullptr, FailWithMessage, nullptr,
                              nullptr, nullptr);
-}
-
-void SetFunctionResult(sqlite3_context* context, const Value& value) {
-  if (const auto* const whole = std::get_if<int64_t>(&value)) {
-    sqlite3_result_int64(context, *whole);
-  } else if (const auto* const real = std::get_if<double>(&value)) {
-    sqlite3_result_double(context, *real);
-  } else if (const auto* const text = std::get_if<std::string>(&value)) {
-    sqlite3_result_text64(context, text->data(), text->size(), SQLITE_TRANSIENT, SQLITE_UTF8);
-  } else if (const auto* const blob = std::get_if<Blob>(&value)) {
-    sqlite3_result_blob64(context, blob->bytes.data(), blob->bytes.size(), SQLITE_TRANSIENT);
-  }
 }
 
 }  // namespace sextant::sql

@@ -74,19 +74,22 @@ bool Call::HasRoomFor(double bytes) {
 }
 
 void Call::Return(const Value& result) {
-  if (has_failed_) return;
-  if (const auto* const whole = std::get_if<int64_t>(&result)) {
-    sqlite3_result_int64(context_, *whole);
-  } else if (const auto* const number = std::get_if<double>(&result)) {
-    sqlite3_result_double(context_, *number);
-  } else if (const auto* const text = std::get_if<std::string>(&result)) {
-    sqlite3_result_text64(context_, text->data(), text->size(), SQLITE_TRANSIENT, SQLITE_UTF8);
-  } else if (const auto* const blob = std::get_if<Blob>(&result)) {
-    sqlite3_result_blob64(context_, blob->bytes.data(), blob->bytes.size(), SQLITE_TRANSIENT);
-  }
+  if (!has_failed_) SetFunctionResult(context_, result);
 }
 
 }  // namespace mysql_functions
+
+void SetFunctionResult(sqlite3_context* context, const Value& value) {
+  if (const auto* const whole = std::get_if<int64_t>(&value)) {
+    sqlite3_result_int64(context, *whole);
+  } else if (const auto* const real = std::get_if<double>(&value)) {
+    sqlite3_result_double(context, *real);
+  } else if (const auto* const text = std::get_if<std::string>(&value)) {
+    sqlite3_result_text64(context, text->data(), text->size(), SQLITE_TRANSIENT, SQLITE_UTF8);
+  } else if (const auto* const blob = std::get_if<Blob>(&value)) {
+    sqlite3_result_blob64(context, blob->bytes.data(), blob->bytes.size(), SQLITE_TRANSIENT);
+  }
+}
 
 void DefineMysqlFunctions(sqlite3* db) {
   using namespace mysql_functions;
