@@ -25,8 +25,8 @@ LogRecord RecordOf(v1::TailRecord* record) {
 
 class LogFollower final : public LogTail {
  public:
-  LogFollower(std::shared_ptr<VolumeCalls> calls, uint64_t after_lsn)
-      : calls_(std::move(calls)), after_lsn_(after_lsn) {}
+  LogFollower(std::shared_ptr<VolumeCalls> calls, uint64_t after_lsn, TailConsumer consumer)
+      : calls_(std::move(calls)), consumer_(std::move(consumer)), after_lsn_(after_lsn) {}
   ~LogFollower() override {
     Cancel();
     Drop();
@@ -61,13 +61,21 @@ class LogFollower final : public LogTail {
     const Instant begin = run::Now();
     v1::TailRequest request;
     request.set_after_lsn(after_lsn_);
+    request.set_consumer(consumer_.name);
+    request.set_with_times(!consumer_.name.empty());
     {
       std::lock_guard lock(mutex_);
       if (is_cancelled_) return {.status = absl::CancelledError("")};
       context_ = std::make_unique<grpc::ClientContext>();
     }
     stream_ = node.stub->Tail(context_.get(), request);
-    if (Read()) return {};
+    if (Read()) {
+      if (consumer_.name.empty()) return {};
+      // A consumer's first response comes before the node has looked at the position. It is no
+      // pause, for the next one's records are not told yet.
+      ready_.pop_back();
+      if (Read()) return {};
+    }
     VolumeCalls::Tried tried = TriedRead(Drop(), node);
     if (tried.status.ok()) tried.status = absl::UnavailableError("the node ended the tail");
     tried.has_progressed = run::Now() - begin > kLasting;
@@ -85,6 +93,9 @@ class LogFollower final : public LogTail {
       next.lsn = after_lsn_ = record.lsn();
       ready_.push_back(std::exchange(next, {}));
     }
+    if (consumer_.name.empty()) return true;
+    consumer_.on_response(response);
+    ready_.emplace_back();
     return true;
   }
 
@@ -100,6 +111,7 @@ class LogFollower final : public LogTail {
   }
 
   const std::shared_ptr<VolumeCalls> calls_;
+  const TailConsumer consumer_;
   uint64_t after_lsn_;
   std::deque<MiniTransaction> ready_;
   std::unique_ptr<grpc::ClientReader<v1::TailResponse>> stream_;
@@ -112,8 +124,9 @@ class LogFollower final : public LogTail {
 
 }  // namespace
 
-std::unique_ptr<LogTail> FollowLog(std::shared_ptr<VolumeCalls> calls, uint64_t after_lsn) {
-  return std::make_unique<LogFollower>(std::move(calls), after_lsn);
+std::unique_ptr<LogTail> FollowLog(std::shared_ptr<VolumeCalls> calls, uint64_t after_lsn,
+                                   TailConsumer consumer) {
+  return std::make_unique<LogFollower>(std::move(calls), after_lsn, std::move(consumer));
 }
 
 }  // namespace sextant::client

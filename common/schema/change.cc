@@ -58,11 +58,23 @@ std::string Fallback(std::string_view definition) {
   return is_whole ? Text(head, DefinitionsSql(table)) : Text(head, " NEEDS A NEWER COMPUTE NODE");
 }
 
+// SQLite's view would follow the table, and MySQL's reads the next table of that name.
+absl::Status CheckNoViews(const Database& database, std::string_view table) {
+  for (const Object& object : database.objects) {
+    if (!database.has_mysql_semantics || object.type != "view" || !HasName(object.sql, table))
+      continue;
+    return Unsupported(Text("renaming ", table, " while the view ", object.name, " names it"),
+                       "drop the view, and create it afterwards");
+  }
+  return absl::OkStatus();
+}
+
 // Each pair sees the names that those before it have left, so SQLite checks them.
-absl::Status RenameTables(SqlReader& in, Steps* steps) {
+absl::Status RenameTables(SqlReader& in, const Database& database, Steps* steps) {
   do {
     const std::string from = ReadPath(in).name;
     in.Expect("TO");
+    RETURN_IF_ERROR(CheckNoViews(database, from));
     steps->push_back(Text("ALTER TABLE ", Quoted(from), " RENAME TO ", Quoted(ReadPath(in).name)));
   } while (in.Accept(","));
   return Finish(in);
@@ -78,6 +90,16 @@ absl::Status CheckNoChildren(const Database& database, const Object& parent,
         number, Text("Cannot ", verb, " table '", parent.name,
                      "' referenced by a foreign key constraint '", key.name, "' on table '", child,
                      "': drop that constraint first, or SET foreign_key_checks = 0"));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckParentsExist(const Database& database, const Table& table) {
+  if (!database.has_mysql_semantics || !database.checks_foreign_keys) return absl::OkStatus();
+  for (const ForeignKey& key : table.foreign_keys) {
+    if (!key.is_new || IsSameName(key.parent, table.name) || database.Find(key.parent) != nullptr)
+      continue;
+    return NumberedError(1824, Text("Failed to open the referenced table '", key.parent, "'"));
   }
   return absl::OkStatus();
 }
@@ -114,6 +136,9 @@ absl::StatusOr<Steps> Change::Next(const Database& database) {
 
 std::string Change::Explain(std::string message) const {
   if (!is_mysql_ && message.starts_with("mysql:")) message.erase(0, message.find(' ') + 1);
+  if (is_mysql_ && message.starts_with("NOT NULL constraint failed")) {
+    message = Text("mysql:1138 Invalid use of NULL value: ", message);
+  }
   return absl::StrReplaceAll(message, {{Text(kSparePrefix), ""}});
 }
 
@@ -126,7 +151,7 @@ absl::Status Change::Plan(SqlReader& in, const Database& database, Steps* steps)
   if (in.Accept("ALTER TABLE")) {
     return is_mysql_ ? Alter(in, database, steps) : AlterColumn(in, database, steps);
   }
-  if (in.Accept("RENAME TABLE")) return RenameTables(in, steps);
+  if (in.Accept("RENAME TABLE")) return RenameTables(in, database, steps);
   if (in.Accept("DROP INDEX")) return DropIndex(in, database, steps);
   if (in.Accept("DROP TABLE")) return Drop(in, database, "table", steps);
   if (in.Accept("DROP TEMPORARY TABLE")) return Drop(in, database, "temporary", steps);
@@ -154,7 +179,8 @@ absl::Status Change::Create(SqlReader& in, const Database& database, bool is_tem
   } else {
     ReadDefinitions(in, &table);
   }
-  RETURN_IF_ERROR(Finish(in));
+  const std::string_view query = in.Accept("AS") ? in.rest() : "";
+  if (query.empty()) RETURN_IF_ERROR(Finish(in));
   const bool exists = std::ranges::any_of(database.objects, [&](const Object& other) {
     return (other.type == "table" || other.type == "view") &&
            IsSameName(other.Path(), object.Path());
@@ -162,13 +188,16 @@ absl::Status Change::Create(SqlReader& in, const Database& database, bool is_tem
   if (exists) return is_optional ? absl::OkStatus() : AlreadyExists(object.name);
   table.name = object.name;
   ASSIGN_OR_RETURN(warning_, Declare(&table, database.has_mysql_semantics));
+  RETURN_IF_ERROR(CheckParentsExist(database, table));
   CreateTable(database, object, std::move(table), steps);
+  if (!query.empty()) steps->push_back(Text("INSERT INTO ", object.Path(), " ", query));
   return absl::OkStatus();
 }
 
 absl::Status Change::Apply(const Database& database, const Object& object, const Table& before,
                            Table after, Steps* steps) {
   ASSIGN_OR_RETURN(warning_, Declare(&after, database.has_mysql_semantics));
+  RETURN_IF_ERROR(CheckParentsExist(database, after));
   RETURN_IF_ERROR(CheckChildren(database, before, after));
   ChangeTable(database, object, before, std::move(after), steps);
   return absl::OkStatus();
@@ -194,6 +223,7 @@ absl::Status Change::Alter(SqlReader& in, const Database& database, Steps* steps
   RETURN_IF_ERROR(Apply(database, *object, *before, std::move(alteration.table), steps));
   const std::string& name = alteration.new_name;
   if (name.empty() || name == object->name) return absl::OkStatus();
+  RETURN_IF_ERROR(CheckNoViews(database, object->name));
   steps->push_back(Text(alter, " RENAME TO ", Quoted(name)));
   return database.Find(name) != nullptr ? AlreadyExists(name) : absl::OkStatus();
 }

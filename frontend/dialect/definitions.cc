@@ -7,6 +7,7 @@
 
 #include "common/base/text.h"
 #include "common/schema/change.h"
+#include "frontend/dialect/functions.h"
 #include "frontend/dialect/parser.h"
 #include "frontend/dialect/printer.h"
 
@@ -26,6 +27,19 @@ constexpr std::pair<std::string_view, std::string_view> kRefusedObjects[] = {
     {"SEQUENCE", "use AUTO_INCREMENT"},
     {"SPATIAL", "use SQLite's R*Tree"},
     {"USER", "users are managed by `sextant user`"},
+};
+
+class TriggerSchema : public Schema {
+ public:
+  TriggerSchema(Schema* all, std::string_view table) : all_(all), table_(table) {}
+  const TableInfo* Find(std::string_view name) override {
+    return all_->Find(name == kTableOfTrigger ? table_ : name);
+  }
+  bool has_mysql_semantics() const override { return all_->has_mysql_semantics(); }
+
+ private:
+  Schema* const all_;
+  const std::string_view table_;
 };
 
 class DefinitionWriter {
@@ -158,7 +172,24 @@ class DefinitionWriter {
     if (!cursor_.Accept("AS") && !IsAtSelect(cursor_))
       return schema::ChangeSql(table + " " + Clauses());
     has_expressions_ = true;
-    return table + " AS " + SelectSql(cursor_, ParseSelect(cursor_), schema_);
+    const Select select = ParseSelect(cursor_);
+    const std::string query = " AS " + SelectSql(cursor_, select, schema_);
+    if (!cursor_.ok() || schema_ == nullptr || !schema_->has_mysql_semantics())
+      return table + query;
+    // SQLite would keep only the affinity of each type.
+    std::string columns;
+    for (const TypedColumn& column : Typer(cursor_, schema_).Resolve(select)) {
+      columns += Text(columns.empty() ? " (" : ", ", QuoteName(column.name), " ", TypeOf(column));
+    }
+    return columns.empty() ? table + query : schema::ChangeSql(Text(table, columns, ")", query));
+  }
+
+  static std::string TypeOf(const TypedColumn& column) {
+    if (column.info != nullptr) return column.info->type;
+    if (column.type.kind == ValueType::kText) return "LONGTEXT";
+    if (column.type.kind == ValueType::kBytes) return "LONGBLOB";
+    const std::string type = DeclaredType(column.type, /*has_mysql_semantics=*/true);
+    return type.substr(0, type.find(' '));
   }
 
   std::string CreateIndex() {
@@ -228,6 +259,7 @@ class DefinitionWriter {
     std::string body;
     while (!cursor_.AtEnd() && !cursor_.Accept("ON"))
       body += TokenSql(cursor_, cursor_.Take()) + " ";
+    TriggerSchema own(schema_, cursor_.Peek(cursor_.Is(".", 1) ? 2 : 0).text);
     body += "ON " + Path();
     if (cursor_.Accept("FOR EACH ROW")) body += " FOR EACH ROW";
     if (cursor_.IsAny({"FOLLOWS", "PRECEDES"}))
@@ -242,7 +274,7 @@ class DefinitionWriter {
         cursor_.Refuse(Text(word, " in a trigger"),
                        "use INSERT, UPDATE and DELETE, and SQLite's WHEN and RAISE()");
       }
-      body += StatementSql(cursor_, schema_) + "; ";
+      body += StatementSql(cursor_, schema_ != nullptr ? &own : nullptr) + "; ";
     } while (is_block && cursor_.AcceptSemicolon() && !cursor_.Is("END"));
     if (is_block) cursor_.Expect("END");
     body += "END";
@@ -257,12 +289,11 @@ class DefinitionWriter {
 }  // namespace
 
 absl::StatusOr<Plan> TranslateDefinition(Cursor& cursor, Schema* schema) {
-  const size_t begin = cursor.offset();
   // TRUNCATE is part of the transaction even where definitions commit it.
   Plan plan{.effect = cursor.Is("TRUNCATE") ? Plan::kWrites : Plan::kDefines};
   DefinitionWriter writer(cursor, schema);
   plan.sql.sql = writer.Write();
-  if (writer.has_expressions()) plan.source = cursor.SourceFrom(begin);
+  if (writer.has_expressions() && cursor.AtEnd()) plan.source = cursor.WholeSource();
   return plan;
 }
 

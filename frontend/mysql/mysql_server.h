@@ -12,6 +12,10 @@
 #include "frontend/databases.h"
 #include "frontend/server.h"
 
+namespace sextant::replication {
+class Source;
+}  // namespace sextant::replication
+
 namespace sextant::frontend {
 
 struct MysqlLimits {
@@ -32,6 +36,7 @@ struct MysqlOptions {
   MysqlLimits limits = {};
   std::string database = kMainDatabase;    // that `sessions` belong to
   const OtherDatabases* others = nullptr;  // outlive the server; null: there are none
+  replication::Source* binlog = nullptr;   // outlives the server; null at an edge
 };
 
 // `listen` and errors: see EventLoop::Start.
