@@ -77,9 +77,15 @@ struct Request {
 
 struct Column {
   std::string name;
-  std::string declared_type;  // empty for an expression
-  std::string table;          // only with MysqlMode; empty for an expression
-  std::string origin;         // its name in that table, if that differs
+  std::string declared_type;     // empty for an expression
+  std::string table;             // only with MysqlMode; empty for an expression
+  std::string origin;            // its name in that table, if that differs
+  std::string table_alias = {};  // the statement's name for that table, if that differs
+  bool is_not_null = false;      // these three: only with MysqlMode; false: it is not known
+  bool is_primary_key = false;
+  bool is_auto_increment = false;
+
+  const std::string& visible_table() const { return table_alias.empty() ? table : table_alias; }
 };
 // What MySQL reports of a statement beyond the number of changes. Triggers do not count.
 struct WriteReport {

@@ -90,6 +90,10 @@ void ToProto(StatementResult result, v1::StatementResult* out) {
     info->set_declared_type(std::move(column.declared_type));
     if (!column.table.empty()) info->set_table(std::move(column.table));
     if (!column.origin.empty()) info->set_origin(std::move(column.origin));
+    if (!column.table_alias.empty()) info->set_table_alias(std::move(column.table_alias));
+    info->set_is_not_null(column.is_not_null);
+    info->set_is_primary_key(column.is_primary_key);
+    info->set_is_auto_increment(column.is_auto_increment);
   }
   out->mutable_rows()->Reserve(static_cast<int>(result.rows.size()));
   for (Row& row : result.rows) {
@@ -139,7 +143,8 @@ StatementResult FromProto(v1::StatementResult* in) {
   for (v1::ColumnInfo& column : *in->mutable_columns()) {
     result.columns.push_back({std::move(*column.mutable_name()),
                               std::move(*column.mutable_declared_type()), column.table(),
-                              column.origin()});
+                              column.origin(), column.table_alias(), column.is_not_null(),
+                              column.is_primary_key(), column.is_auto_increment()});
   }
   result.rows.reserve(in->rows_size());
   for (v1::Row& row : *in->mutable_rows()) {

@@ -4,6 +4,8 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <string>
+#include <utility>
 
 #include "compute-node/service/volume_service.h"
 #include "frontend/replication/source.h"
@@ -13,13 +15,16 @@ namespace sextant::server {
 class ChangeSource final : public replication::Source {
  public:
   struct Options {
+    std::string database;
     bool makes_misfits_null = false;
     bool is_binlog_mode = false;
   };
   // `service` outlives it.
-  ChangeSource(VolumeService* service, Options options) : service_(*service), options_(options) {}
+  ChangeSource(VolumeService* service, Options options)
+      : service_(*service), options_(std::move(options)) {}
 
   VolumeId volume() override;
+  const std::string& database() const override { return options_.database; }
   bool makes_misfits_null() const override { return options_.makes_misfits_null; }
   absl::StatusOr<replication::Extent> GetExtent() override;
   absl::StatusOr<std::unique_ptr<replication::Feed>> Open(

@@ -101,8 +101,9 @@ void DescribeOrigin(sqlite3_stmt* stmt, int index, bool is_of_one_table, Column*
   // An AUTO_INCREMENT column has this type in SQLite, whatever MySQL's was.
   if (is_counter != 0 && type == "INTEGER") type = schema::CounterType(collation);
   if (type.empty()) return;
-  if (is_of_one_table && (is_not_null != 0 || is_counter != 0)) type += " NOT NULL";
-  if (is_key != 0) type += is_counter != 0 ? " PRIMARY KEY AUTOINCREMENT" : " PRIMARY KEY";
+  column->is_not_null = is_of_one_table && (is_not_null != 0 || is_counter != 0);
+  column->is_primary_key = is_key != 0;
+  column->is_auto_increment = is_counter != 0;
 }
 
 size_t SizeOf(const Value& value) {
@@ -193,7 +194,7 @@ void ResultBuilder::DescribeColumns(sqlite3_stmt* stmt) {
     Column& column = result.columns.back();
     DescribeOrigin(stmt, i, translation_.is_of_one_table, &column);
     const std::span<const std::string> aliases = translation_.table_aliases;
-    if (std::ssize(aliases) == count && !aliases[i].empty()) column.table += '\0' + aliases[i];
+    if (std::ssize(aliases) == count) column.table_alias = aliases[i];
   }
 }
 

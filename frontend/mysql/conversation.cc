@@ -240,8 +240,7 @@ uint16_t Conversation::status() const {
 void Conversation::WriteColumns(const std::vector<sql::Column>& columns) {
   for (const sql::Column& column : columns) {
     std::string* const packet = out_.Begin();
-    AppendColumn(column, DeclaredField(column.declared_type), statements_.session().database,
-                 packet);
+    AppendColumn(column, DeclaredField(column), statements_.session().database, packet);
     if (use_ == Use::kListFields) packet->push_back('\xfb');  // no default
     out_.End();
   }

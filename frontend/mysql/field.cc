@@ -29,10 +29,6 @@ constexpr Field kAnyDouble{.type = FieldType::kDouble,
                            .flags = Field::kBinaryFlag};
 constexpr Field kAnyDecimal{.type = FieldType::kDecimal, .length = 67, .flags = Field::kBinaryFlag};
 constexpr int kMaxScale = 30;
-constexpr std::pair<std::string_view, uint16_t> kConstraintFlags[] = {
-    {" NOT NULL", Field::kNotNullFlag},
-    {" PRIMARY KEY", Field::kKeyFlag},
-    {" AUTOINCREMENT", Field::kCounterFlag}};
 
 bool IsExactInDouble(int64_t value) {
   constexpr int64_t kMost = int64_t{1} << 53;
@@ -229,12 +225,6 @@ size_t Field::integer_bytes() const {
   }
 }
 
-TableNames TableOf(const sql::Column& column) {
-  const std::string_view names = column.table;
-  const size_t end = names.find('\0');
-  return {names.substr(0, end), end == std::string_view::npos ? names : names.substr(end + 1)};
-}
-
 // Every result asks for each of its columns, and a schema has few types.
 Field DeclaredField(const std::string& declared_type) {
   constexpr size_t kMaxKnown = 256;
@@ -246,17 +236,22 @@ Field DeclaredField(const std::string& declared_type) {
   Field field = declared.value_or(FieldOfAffinity(type.name));
   field.is_declared = declared.has_value();
   if (type.is_unsigned && field.is_declared) field.flags |= Field::kUnsignedFlag;
-  for (const auto& [words, flag] : kConstraintFlags) {
-    if (declared_type.find(words) != std::string::npos) field.flags |= flag;
-  }
   if (known.size() == kMaxKnown) known.clear();
   if (declared_type.size() <= kMaxKnownBytes) known.emplace(declared_type, field);
   return field;
 }
 
+Field DeclaredField(const sql::Column& column) {
+  Field field = DeclaredField(column.declared_type);
+  if (column.is_not_null) field.flags |= Field::kNotNullFlag;
+  if (column.is_primary_key) field.flags |= Field::kKeyFlag;
+  if (column.is_auto_increment) field.flags |= Field::kCounterFlag;
+  return field;
+}
+
 Field FieldOf(const sql::Column& column, size_t index, const std::vector<sql::Row>& first,
               LaterRows later) {
-  Field field = DeclaredField(column.declared_type);
+  Field field = DeclaredField(column);
   const auto fits = [&](const sql::Row& row) { return Fits(row[index], field, true); };
   if (!field.is_declared || !std::ranges::all_of(first, fits)) {
     field = FieldOfValues(index, first, field);

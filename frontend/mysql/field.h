@@ -58,14 +58,8 @@ struct Field {
 // What is known of the rows that follow the first ones.
 enum class LaterRows { kFitDeclaration, kUnknown };
 
-// In the results of MySQL statements, a node adds NOT NULL, PRIMARY KEY and AUTOINCREMENT to the
-// type of a column. Where its table has an alias, that follows the table's name after a NUL.
-struct TableNames {
-  std::string_view original, visible;
-};
-TableNames TableOf(const sql::Column& column);
-
 Field DeclaredField(const std::string& declared_type);
+Field DeclaredField(const sql::Column& column);  // with the flags of its constraints
 Field FieldOf(const sql::Column& column, size_t index, const std::vector<sql::Row>& first,
               LaterRows later);
 // Whether a client would read the value correctly. NULL fits everywhere.

@@ -9,10 +9,9 @@ void AppendColumn(const sql::Column& column, const Field& field, std::string_vie
                   std::string* out) {
   constexpr uint16_t kUtf8 = 45, kBinary = 63;  // collations
   AppendText("def", out);
-  const TableNames table = TableOf(column);
-  AppendText(table.original.empty() ? "" : database, out);
-  AppendText(table.visible, out);
-  AppendText(table.original, out);
+  AppendText(column.table.empty() ? "" : database, out);
+  AppendText(column.visible_table(), out);
+  AppendText(column.table, out);
   AppendText(column.name, out);
   AppendText(column.origin.empty() ? column.name : column.origin, out);
   AppendInteger(12, 1, out);  // bytes that follow

@@ -132,7 +132,7 @@ void Result::EndRows(uint16_t /*warnings*/) {
     hrana::AppendText(columns_[i].name, &text_);
     if (!columns_[i].table.empty()) {
       text_ += R"(,"table":)";
-      hrana::AppendText(mysql::TableOf(columns_[i]).visible, &text_);
+      hrana::AppendText(columns_[i].visible_table(), &text_);
     }
     text_ += Text(R"(,"type":")", type, R"(","charset":)", field.is_text() ? kUtf8 : kBinary, "},");
   }

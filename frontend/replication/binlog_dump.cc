@@ -39,8 +39,9 @@ class Dump final : private changes::PageSource {
         reply_(reply),
         skip_(request.offset),
         misfits_{.become_null = source.makes_misfits_null()},
-        encoder_([this](EventType type, std::string_view body) { return Add(type, body); },
-                 &misfits_) {}
+        encoder_(
+            source.database(),
+            [this](EventType type, std::string_view body) { return Add(type, body); }, &misfits_) {}
 
   absl::Status Run();
 

@@ -105,7 +105,7 @@ void ColumnLists::AddString(const ReplicaColumn& column) {
 }
 
 // With all optional metadata, so that a library needs no schema.
-std::string TableMapBody(const ReplicaTable& table, uint32_t id) {
+std::string TableMapBody(std::string_view database, const ReplicaTable& table, uint32_t id) {
   ColumnLists lists;
   for (const ReplicaColumn& column : table.columns) lists.Add(column);
   std::string key;
@@ -113,7 +113,7 @@ std::string TableMapBody(const ReplicaTable& table, uint32_t id) {
   std::string body;
   AppendInteger(id, 6, &body);
   AppendInteger(1, 2, &body);  // lengths of BIT columns are exact
-  for (const std::string_view name : {std::string_view(mysql::kDatabase), View(table.name)}) {
+  for (const std::string_view name : {database, View(table.name)}) {
     AppendText(name, &body);
     body.push_back('\0');
   }
@@ -135,7 +135,7 @@ std::string TableMapBody(const ReplicaTable& table, uint32_t id) {
   return body;
 }
 
-std::string QueryBody(std::string_view sql) {
+std::string QueryBody(std::string_view database, std::string_view sql) {
   using namespace std::string_view_literals;
   // No foreign key checks, an empty sql_mode, utf8mb4, and UTC.
   constexpr std::string_view kSession =
@@ -143,7 +143,6 @@ std::string QueryBody(std::string_view sql) {
       "\1\0\0\0\0\0\0\0\0"
       "\4\x2d\0\x2e\0\x2e\0"
       "\5\6+00:00"sv;
-  const std::string_view database = mysql::kDatabase;
   std::string body(8, '\0');  // the thread and the duration
   AppendInteger(database.size(), 1, &body);
   AppendInteger(0, 2, &body);  // no error
@@ -239,7 +238,7 @@ absl::StatusOr<const CommitEncoder::Mapped*> CommitEncoder::Map(const changes::T
   if (const auto known = tables_.find(shape.name); known != tables_.end()) return &known->second;
   ASSIGN_OR_RETURN(ReplicaTable table, ReplicaTableOf(shape));
   const uint32_t id = Crc32(CreateSql(table)) >> 2 | 1u << 30;
-  std::string map = TableMapBody(table, id);
+  std::string map = TableMapBody(database_, table, id);
   return &(tables_[shape.name] = {std::move(table), id, std::move(map)});
 }
 
@@ -247,7 +246,7 @@ absl::Status CommitEncoder::BeginGroup(std::string_view sql) {
   std::string gtid(42, '\0');
   gtid[25] = 2;  // logical timestamps follow; zero means that nothing may run in parallel
   RETURN_IF_ERROR(emit_(EventType::kAnonymousGtid, gtid));
-  return emit_(EventType::kQuery, QueryBody(sql));
+  return emit_(EventType::kQuery, QueryBody(database_, sql));
 }
 
 absl::Status CommitEncoder::EmitRows() {

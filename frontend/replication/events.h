@@ -54,7 +54,8 @@ std::string FormatBody();
 class CommitEncoder final : public changes::ChangeSink {
  public:
   using Emit = std::function<absl::Status(EventType, std::string_view body)>;
-  CommitEncoder(Emit emit, Misfits* misfits) : emit_(std::move(emit)), misfits_(*misfits) {}
+  CommitEncoder(std::string database, Emit emit, Misfits* misfits)
+      : database_(std::move(database)), emit_(std::move(emit)), misfits_(*misfits) {}
 
   // The changes of a commit come between these two. A commit without any has no events.
   void Begin(Lsn lsn) { lsn_ = lsn; }
@@ -75,6 +76,7 @@ class CommitEncoder final : public changes::ChangeSink {
   absl::Status BeginGroup(std::string_view sql);
   absl::Status EmitRows();
 
+  const std::string database_;
   const Emit emit_;
   Misfits& misfits_;
   std::map<std::string, Mapped> tables_;

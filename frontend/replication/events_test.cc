@@ -130,7 +130,8 @@ class CommitEncoderTest : public ::testing::Test {
   std::vector<std::pair<EventType, std::string>> events_;
   absl::Status status_;
   Misfits misfits_;
-  CommitEncoder encoder_{[this](EventType type, std::string_view body) {
+  CommitEncoder encoder_{"main",
+                         [this](EventType type, std::string_view body) {
                            events_.emplace_back(type, body);
                            return absl::OkStatus();
                          },

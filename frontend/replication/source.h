@@ -65,6 +65,7 @@ class Source {
   virtual ~Source() = default;
   // Never blocks. {0}: it is not known yet, or there is none.
   virtual VolumeId volume() = 0;
+  virtual const std::string& database() const = 0;
   virtual bool makes_misfits_null() const = 0;
   virtual absl::StatusOr<Extent> GetExtent() = 0;
   virtual absl::StatusOr<std::unique_ptr<Feed>> Open(FeedRequest request) = 0;
