@@ -20,11 +20,13 @@
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
 #include "common/rpc/tls.h"
+#include "common/run/poll.h"
 
 namespace sextant::cli {
 namespace {
 
 constexpr absl::Duration kFactTimeout = absl::Seconds(10);
+constexpr absl::Duration kOpenTimeout = absl::Seconds(60);
 
 // Read from the volume: a mirror's status does not show it, nor that of a writer that just opened.
 absl::StatusOr<std::string> ArchiveTargetAt(const std::string& address) {
@@ -47,8 +49,26 @@ absl::StatusOr<std::string> MysqlCallers(client::Session& session) {
   return client::ToText(names);
 }
 
+// A node opens the volume after it starts, and a mirror also after its origin has a new writer.
+void AwaitOpenLeader(std::vector<ComputeNodeAnswer>* answers) {
+  const auto is_settled = [answers] {
+    const auto& status = (*answers)[admin::FindWriter(*answers)].status;
+    return !status.ok() || rpc::IsOpen(*status);
+  };
+  if (is_settled()) return;
+  std::cerr << "waiting for a compute node to open the database\n";
+  std::vector<std::string> addresses;
+  addresses.reserve(answers->size());
+  for (const ComputeNodeAnswer& answer : *answers) addresses.push_back(answer.address);
+  run::PollUntil(kOpenTimeout, absl::Milliseconds(200), [&] {
+    *answers = admin::AskEach(addresses);
+    return is_settled();
+  });
+}
+
 // Only the writer or mirror is asked for data: a reader may be behind.
 void ObserveDatabase(std::vector<ComputeNodeAnswer> answers, admin::ClusterFacts* facts) {
+  AwaitOpenLeader(&answers);
   const ComputeNodeAnswer& leader = answers[admin::FindWriter(answers)];
   if (leader.status.ok() && rpc::IsOpen(*leader.status)) {
     facts->users = CountUsers(leader.address);

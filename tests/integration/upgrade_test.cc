@@ -7,10 +7,12 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <future>
 #include <iterator>
 #include <utility>
 
 #include "cli/cluster/cluster_state.h"
+#include "client/admin/status_client.h"
 #include "common/base/text.h"
 #include "tests/integration/command.h"
 #include "tests/integration/ledger.h"
@@ -182,6 +184,23 @@ TEST_P(DowngradeTest, IsRefusedWhileUsersOrAnArchiveWouldBeIgnored) {
   EXPECT_THAT(forced.errors, ::testing::HasSubstr("warning: users"));
   ExpectAllRun(directory_, old_);
   ExpectRefused("user add bob --role reader", "would admit everybody");
+}
+
+TEST_P(DowngradeTest, TheCheckWaitsForANodeThatIsOpeningTheDatabase) {
+  ASSERT_TRUE(Succeeds(Sextant("cluster up --readers 0")));
+  ASSERT_TRUE(Succeeds(Sextant("cluster kill writer az1 az2")));
+  ASSERT_TRUE(Succeeds(Sextant("cluster start writer --no-wait")));
+  const std::string writer = cli::LoadState(directory_)->writer().listen;
+  ASSERT_TRUE(Await([&] { return admin::AskEach({writer})[0].status.ok(); }));
+
+  const std::string progress = folder_.path() + "/progress";
+  std::future<CommandResult> check = std::async(std::launch::async, [&] {
+    return RunCommand(Text("{ ", BinaryPath("sextant"), " cluster upgrade --check --to ", old_,
+                           " --dir ", directory_, " 2>", progress, "; }"));
+  });
+  EXPECT_TRUE(Await([&] { return ReadFile(progress).starts_with("waiting for"); }));
+  ASSERT_TRUE(Succeeds(Sextant("cluster start az1 az2")));
+  EXPECT_EQ(check.get().exit_code, 0) << ReadFile(progress);
 }
 
 TEST_P(DowngradeTest, IsRefusedForAStoppedOrSecureCluster) {
