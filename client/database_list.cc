@@ -3,6 +3,8 @@
 
 #include <nlohmann/json.hpp>
 #include <set>
+#include <algorithm>
+#include <utility>
 
 #include "common/base/database.h"
 #include "common/base/exception_text.h"
@@ -11,6 +13,7 @@
 #include "common/base/text.h"
 #include "common/file/file.h"
 #include "common/json/json_text.h"
+#include "common/shard/shard_name.h"
 
 namespace sextant::client {
 namespace {
@@ -78,6 +81,17 @@ absl::StatusOr<std::vector<DatabaseEntry>> ReadDatabaseList(const std::string& p
   if (databases.ok()) return databases;
   return absl::InvalidArgumentError(
       Text("cannot use the list of databases in ", path, ": ", databases.status().message()));
+}
+
+absl::StatusOr<std::vector<DatabaseEntry>> ReadShardList(const std::string& path) {
+  ASSIGN_OR_RETURN(std::vector<DatabaseEntry> list, ReadDatabaseList(path));
+  std::erase_if(list, [](const DatabaseEntry& entry) {
+    return shard::DatabaseOfClients(entry.name) != kMainDatabase;
+  });
+  std::ranges::sort(list, {}, [](const DatabaseEntry& entry) {
+    return std::pair(entry.name.size(), std::string_view(entry.name));
+  });
+  return list;
 }
 
 }  // namespace sextant::client

@@ -25,5 +25,7 @@ std::string DatabaseListText(const std::vector<DatabaseEntry>& databases);
 // INVALID_ARGUMENT: what is wrong with the text, or why the file cannot be read.
 absl::StatusOr<std::vector<DatabaseEntry>> ParseDatabaseList(const std::string& text);
 absl::StatusOr<std::vector<DatabaseEntry>> ReadDatabaseList(const std::string& path);
+// Only main and its shards, in the order of their numbers.
+absl::StatusOr<std::vector<DatabaseEntry>> ReadShardList(const std::string& path);
 
 }  // namespace sextant::client

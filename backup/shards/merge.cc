@@ -14,6 +14,7 @@
 #include "common/schema/sql_reader.h"
 #include "common/shard/guard.h"
 #include "common/shard/slot.h"
+#include "common/sqlite/function_values.h"
 #include "common/sqlite/newer_functions.h"
 
 namespace sextant::backup {
@@ -42,7 +43,7 @@ class MergeFile {
     for (; code == SQLITE_ROW; code = sqlite3_step(statement)) {
       sql::Row& row = rows.emplace_back();
       for (int i = 0; i < sqlite3_column_count(statement); ++i) {
-        row.push_back(shard::ValueOf(sqlite3_column_value(statement, i)));
+        row.push_back(sql::ValueOfArgument(sqlite3_column_value(statement, i)));
       }
     }
     if (code == SQLITE_DONE) return rows;

@@ -7,20 +7,11 @@
 
 #include "absl/strings/str_format.h"
 #include "cli/cluster/databases.h"
-#include "client/admin/status_client.h"
+#include "client/admin/database_state.h"
 #include "common/base/status.h"
-#include "common/rpc/status_wire.h"
 
 namespace sextant::cli {
 namespace {
-
-bool HasMemberOut(const v1::ComputeStatus& writer) {
-  return std::ranges::any_of(writer.pgs(), [](const v1::PgProgress& pg) {
-    return std::ranges::any_of(pg.members(), [](const v1::MemberProgress& member) {
-      return rpc::StateOf(member) != MemberState::kStreaming;
-    });
-  });
-}
 
 DatabaseView ViewOfDatabase(const ClusterState& state) {
   DatabaseView view{.name = state.database.has_value() ? state.database->name : kMainDatabase,
@@ -40,14 +31,14 @@ DatabaseView ViewOfDatabase(const ClusterState& state) {
   }
   if (running.empty()) return view;
   const std::vector<admin::ComputeNodeAnswer> answers = admin::AskEach(running);
-  const admin::ComputeNodeAnswer& best = answers[admin::FindWriter(answers)];
-  view.state = best.status.ok() ? "no-writer" : "unknown";
-  if (!best.status.ok()) return view;
-  if (best.status->volume() != 0) view.volume = VolumeId(best.status->volume());
-  if (IsFollowerRole(rpc::RoleOf(*best.status)) || !rpc::IsOpen(*best.status)) return view;
-  view.state = HasMemberOut(*best.status) ? "degraded" : "open";
-  view.writer = *std::ranges::find(state.nodes, best.address, &NodeState::listen);
-  view.vdl = best.status->vdl();
+  const admin::DatabaseState observed = admin::StateOfDatabase(answers);
+  view.state = observed.name;
+  for (const admin::ComputeNodeAnswer& answer : answers) {
+    if (answer.status.ok() && answer.status->volume() != 0) view.volume = VolumeId(answer.status->volume());
+  }
+  if (observed.writer == nullptr) return view;
+  view.writer = *std::ranges::find(state.nodes, observed.writer->address, &NodeState::listen);
+  view.vdl = observed.writer->status->vdl();
   return view;
 }
 

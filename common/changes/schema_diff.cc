@@ -12,6 +12,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/changes/table_shape.h"
+#include "common/shard/shard_name.h"
 
 namespace sextant::changes {
 namespace {
@@ -102,13 +103,19 @@ absl::StatusOr<std::vector<Tree>> ToldTables(const std::vector<sql::Row>& schema
     if (!name || !root || !sql || *root < 0 || *root > UINT32_MAX) {
       return DamagedPage(1, "a row of sqlite_schema is malformed");
     }
+    if (*name == shard::kDecisionsTable) {
+      return absl::UnimplementedError(
+          "row changes and MySQL replicas do not work with shards: each shard has a log of its "
+          "own. Use `sextant volume export` for a copy of all rows");
+    }
     if (*root == 0) AddShadowTables(*name, *sql, &left_out);
     if (*root != 0) stored[*name] = {sql, static_cast<PageNumber>(*root)};
   }
   std::vector<Tree> tables;
   for (const auto& [name, definition] : stored) {
     const std::string lower = absl::AsciiStrToLower(name);
-    if (lower.starts_with("sqlite_") || left_out.contains(lower)) continue;
+    const bool is_own = lower.starts_with("sqlite_") || lower.starts_with(shard::kOwnTablePrefix);
+    if (is_own || left_out.contains(lower)) continue;
     if (!wanted.empty() && !wanted.contains(lower)) continue;
     const Tree* const old = FindTable(known, name);
     const bool is_known = old != nullptr && old->shape->sql == *definition.first;

@@ -10,6 +10,7 @@
 #include "common/base/prng.h"
 #include "common/base/text.h"
 #include "common/shard/slot.h"
+#include "common/sqlite/function_values.h"
 
 namespace sextant::shard {
 namespace {
@@ -58,7 +59,7 @@ bool DecodeOrders(std::string_view in, Orders* orders) {
 // The second argument, parsed once for the statement. Null: the error is set.
 const Slots* SlotsArgument(sqlite3_context* context, sqlite3_value** values) {
   if (sqlite3_get_auxdata(context, 1) == nullptr) {
-    if (std::optional<Slots> slots = ParseSlots(sql::ToText(ValueOf(values[1])))) {
+    if (std::optional<Slots> slots = ParseSlots(sql::ToText(sql::ValueOfArgument(values[1])))) {
       sqlite3_set_auxdata(context, 1, new Slots(*std::move(slots)),
                           [](void* parsed) { delete static_cast<Slots*>(parsed); });
     }
@@ -70,7 +71,7 @@ const Slots* SlotsArgument(sqlite3_context* context, sqlite3_value** values) {
 
 void SqlOwns(sqlite3_context* context, int /*count*/, sqlite3_value** values) {
   const Slots* const slots = SlotsArgument(context, values);
-  const std::optional<Slot> slot = SlotOf(ValueOf(values[0]));
+  const std::optional<Slot> slot = SlotOf(sql::ValueOfArgument(values[0]));
   if (slots != nullptr && slot.has_value()) sqlite3_result_int(context, Has(*slots, *slot) ? 1 : 0);
 }
 
@@ -97,19 +98,6 @@ uint64_t HashOf(const sql::Value& value) {
 }
 
 }  // namespace
-
-sql::Value ValueOf(sqlite3_value* value) {
-  const int type = sqlite3_value_type(value);
-  if (type == SQLITE_NULL) return {};
-  if (type == SQLITE_INTEGER) return int64_t{sqlite3_value_int64(value)};
-  if (type == SQLITE_FLOAT) return sqlite3_value_double(value);
-  const void* const data =
-      type == SQLITE_TEXT ? sqlite3_value_text(value) : sqlite3_value_blob(value);
-  std::string bytes;
-  if (data != nullptr) bytes.assign(static_cast<const char*>(data), sqlite3_value_bytes(value));
-  if (type == SQLITE_TEXT) return bytes;
-  return sql::Blob{std::move(bytes)};
-}
 
 void Orders::AttachTo(sql::Statement* statement) const {
   std::string out;
@@ -193,7 +181,7 @@ void Guard::CheckKey(const Orders::ShardedTable& table, int operation, int64_t r
   if (!table.is_id) {
     const auto read = operation == SQLITE_DELETE ? sqlite3_preupdate_old : sqlite3_preupdate_new;
     sqlite3_value* value = nullptr;
-    key = read(db_, table.key, &value) == SQLITE_OK ? ValueOf(value) : sql::Value();
+    key = read(db_, table.key, &value) == SQLITE_OK ? sql::ValueOfArgument(value) : sql::Value();
   }
   const std::optional<Slot> slot = SlotOf(key);
   if (!slot.has_value()) {
@@ -213,7 +201,7 @@ void Guard::AddToChecksum(int operation, std::string_view table, int64_t rowid_b
     const auto read = is_new ? sqlite3_preupdate_new : sqlite3_preupdate_old;
     sqlite3_value* value = nullptr;
     for (int i = 0; i < sqlite3_preupdate_count(db_) && read(db_, i, &value) == SQLITE_OK; ++i) {
-      hash = Mixed(hash, HashOf(ValueOf(value)));
+      hash = Mixed(hash, HashOf(sql::ValueOfArgument(value)));
     }
   }
   checksum_ += Mixed(hash, operation);

@@ -90,7 +90,4 @@ class Guard {
   std::string violation_;  // empty: there is none
 };
 
-// A copy of the value.
-sql::Value ValueOf(sqlite3_value* value);
-
 }  // namespace sextant::shard

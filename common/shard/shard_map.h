@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "common/shard/shard_name.h"
 #include "common/sql/value.h"
 
 namespace sextant::shard {
@@ -49,8 +50,6 @@ struct ShardMap {
 // One shard for each volume, with equal shares of the slots.
 ShardMap EvenMap(const std::vector<uint64_t>& volumes);
 
-// Tables whose names begin so belong to the product. Clients cannot change them.
-inline constexpr std::string_view kOwnTablePrefix = "sextant_shard";
 inline constexpr char kHasMap[] =
     "SELECT count(*) FROM main.sqlite_schema WHERE name = 'sextant_shard_version'";
 // Its rows are the input of ParseMap.

@@ -8,12 +8,10 @@
 
 #include "absl/status/status.h"
 #include "common/shard/commit/step.h"
+#include "common/shard/shard_name.h"
 #include "common/sql/types.h"
 
 namespace sextant::shard {
-
-// A database that has this table is sharded. A home stores its decisions there.
-inline constexpr char kDecisionsTable[] = "sextant_shard_commits";
 
 // Marks a request, which has statements, as meant for the shard on `volume` alone.
 void Address(sql::Request* request, uint64_t volume);

@@ -9,7 +9,7 @@
 #include "common/schema/sql_reader.h"
 #include "common/schema/stored_value.h"
 #include "common/sqlite/builtin_functions.h"
-#include "common/sqlite/mysql_functions.h"
+#include "common/sqlite/function_values.h"
 
 namespace sextant::sql {
 namespace {
@@ -17,21 +17,6 @@ namespace {
 std::string_view BytesOfArgument(sqlite3_value* value) {
   const auto* const bytes = static_cast<const char*>(sqlite3_value_blob(value));
   return {bytes != nullptr ? bytes : "", static_cast<size_t>(sqlite3_value_bytes(value))};
-}
-
-Value ValueOfArgument(sqlite3_value* value) {
-  switch (sqlite3_value_type(value)) {
-    case SQLITE_INTEGER:
-      return int64_t{sqlite3_value_int64(value)};
-    case SQLITE_FLOAT:
-      return sqlite3_value_double(value);
-    case SQLITE_TEXT:
-      return std::string(BytesOfArgument(value));
-    case SQLITE_BLOB:
-      return Blob{std::string(BytesOfArgument(value))};
-    default:
-      return {};
-  }
 }
 
 // The state of one function on one connection. SQLite's own cache for constant arguments is a list,

@@ -6,6 +6,7 @@
 
 #include "common/base/text.h"
 #include "common/sql/memory_budget.h"
+#include "common/sqlite/function_values.h"
 #include "common/sqlite/mysql_call.h"
 
 namespace sextant::sql {
@@ -40,20 +41,7 @@ std::string_view Call::text(size_t i) const {
              : std::string_view(static_cast<const char*>(bytes), sqlite3_value_bytes(values_[i]));
 }
 
-Value Call::value(size_t i) const {
-  switch (type(i)) {
-    case SQLITE_INTEGER:
-      return integer(i);
-    case SQLITE_FLOAT:
-      return real(i);
-    case SQLITE_TEXT:
-      return std::string(text(i));
-    case SQLITE_BLOB:
-      return Blob{std::string(text(i))};
-    default:
-      return {};
-  }
-}
+Value Call::value(size_t i) const { return ValueOfArgument(values_[i]); }
 
 Value Call::Fail(int number, std::string_view message) {
   if (!has_failed_)
@@ -78,18 +66,6 @@ void Call::Return(const Value& result) {
 }
 
 }  // namespace mysql_functions
-
-void SetFunctionResult(sqlite3_context* context, const Value& value) {
-  if (const auto* const whole = std::get_if<int64_t>(&value)) {
-    sqlite3_result_int64(context, *whole);
-  } else if (const auto* const real = std::get_if<double>(&value)) {
-    sqlite3_result_double(context, *real);
-  } else if (const auto* const text = std::get_if<std::string>(&value)) {
-    sqlite3_result_text64(context, text->data(), text->size(), SQLITE_TRANSIENT, SQLITE_UTF8);
-  } else if (const auto* const blob = std::get_if<Blob>(&value)) {
-    sqlite3_result_blob64(context, blob->bytes.data(), blob->bytes.size(), SQLITE_TRANSIENT);
-  }
-}
 
 void DefineMysqlFunctions(sqlite3* db) {
   using namespace mysql_functions;

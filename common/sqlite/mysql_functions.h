@@ -4,12 +4,8 @@
 
 #include <sqlite3.h>
 
-#include "common/sql/value.h"
-
 namespace sextant::sql {
 
 void DefineMysqlFunctions(sqlite3* db);
-
-void SetFunctionResult(sqlite3_context* context, const Value& value);
 
 }  // namespace sextant::sql

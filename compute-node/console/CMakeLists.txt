@@ -1,5 +1,5 @@
 # The page that shows a cluster, compiled in.
-set(SEXTANT_CONSOLE_FILES console.html console.css main.js cluster.js lists.js plots.js text.js)
+set(SEXTANT_CONSOLE_FILES console.html console.css main.js cluster.js lists.js plots.js shards.js text.js)
 list(TRANSFORM SEXTANT_CONSOLE_FILES PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/page/)
 string(REPLACE ";" "," SEXTANT_CONSOLE_FILE_LIST "${SEXTANT_CONSOLE_FILES}")
 set(SEXTANT_CONSOLE_PAGE ${CMAKE_CURRENT_BINARY_DIR}/console_page_files.cc)
@@ -12,6 +12,6 @@ add_custom_command(
 # sextant_console: the page and its routes. sextant_cluster_view: the status that it shows.
 sextant_library(sextant_console SOURCES console_handler.cc ALONE ${SEXTANT_CONSOLE_PAGE} DEPS sextant_frontend)
 sextant_library(sextant_cluster_view RPC SOURCES cluster_view.cc
-                DEPS sextant_console sextant_cluster_client sextant_compute_service)
+                DEPS sextant_console sextant_cluster_client sextant_database_list sextant_compute_service)
 sextant_test(console_test RPC WHOLE SOURCES console_handler_test.cc
              DEPS sextant_console sextant_sql_service sextant_sql_testing sextant_http_client sextant_testing)

@@ -15,6 +15,9 @@
 #include "common/base/text.h"
 #include "common/json/json_text.h"
 #include "common/rpc/status_wire.h"
+#include "client/admin/database_state.h"
+#include "client/database_list.h"
+#include "common/shard/shard_name.h"
 
 namespace sextant::server {
 namespace {
@@ -84,6 +87,25 @@ ViewJson ActivityJson(const v1::ComputeStatus& status) {
           {"events", std::move(events)}};
 }
 
+// The commits are those of the writer's last whole second.
+ViewJson ShardsJson(const std::vector<ShardAnswers>& shards) {
+  ViewJson list = ViewJson::array();
+  for (const auto& [database, nodes] : shards) {
+    const admin::DatabaseState state = admin::StateOfDatabase(nodes);
+    ViewJson json = {{"database", database}, {"state", state.name}, {"writer", nullptr},
+                     {"http", nullptr}, {"commits", nullptr}};
+    if (state.writer != nullptr) {
+      const v1::ComputeStatus& writer = *state.writer->status;
+      json["writer"] = writer.node();
+      json["http"] = writer.http();
+      const auto& samples = writer.activity().samples();
+      if (!samples.empty()) json["commits"] = samples.rbegin()->commits();
+    }
+    list.push_back(std::move(json));
+  }
+  return list;
+}
+
 void AddTo(admin::RegionViews* regions, const std::vector<admin::ComputeNodeAnswer>& answers) {
   for (const admin::ComputeNodeAnswer& answer : answers) {
     if (answer.status.ok()) admin::AddToViews(answer.address, *answer.status, regions);
@@ -93,7 +115,7 @@ void AddTo(admin::RegionViews* regions, const std::vector<admin::ComputeNodeAnsw
 }  // namespace
 
 ClusterView::ClusterView(const ComputeFlags& flags, NodeControl* self)
-    : self_(*self), name_(flags.node), address_(OwnAddress(flags)), volume_(flags.volume.id) {
+    : self_(*self), name_(flags.node), address_(OwnAddress(flags)), volume_(flags.volume.id), databases_file_(shard::DatabaseOfClients(flags.database) == kMainDatabase ? flags.databases_file : "") {
   for (const StorageNodeAddress& node : flags.storage_nodes) {
     known_.storage.push_back(
         {{.name = node.member.node, .address = node.address}, node.member.zone, {}});
@@ -153,6 +175,7 @@ std::string ClusterView::Round(uint64_t since_ms, const std::string& authorizati
                              {.method = rpc::kComputeStatusMethod, .authorization = authorization},
                              &poller_);
   });
+  auto shards = std::async(std::launch::async, [&] { return AskShards(authorization); });
   const std::vector<admin::ComputeNodeAnswer> compute = AskComputeNodes(since_ms, authorization);
   const admin::ClusterStatus cluster = admin::MakeClusterStatus(known_, storage.get(), compute);
   ViewJson activity = ViewJson::array();
@@ -170,6 +193,7 @@ std::string ClusterView::Round(uint64_t since_ms, const std::string& authorizati
                {"regions", admin::RegionsJson(regions)},
                {"distances", admin::RoundTripsJson(admin::RoundTripsFrom(*compute[0].status))},
                {"cluster", admin::ClusterJson(cluster)},
+               {"shards", ShardsJson(shards.get())},
                {"activity", std::move(activity)}});
 }
 
@@ -184,6 +208,27 @@ std::vector<admin::ComputeNodeAnswer> ClusterView::AskComputeNodes(
   answers.push_back({address_, std::move(own)});
   std::ranges::move(admin::AskEach(other_addresses_, query, &poller_), std::back_inserter(answers));
   return answers;
+}
+
+std::vector<ShardAnswers> ClusterView::AskShards(const std::string& authorization) {
+  if (databases_file_.empty()) return {};
+  const std::vector<client::DatabaseEntry> list =
+      client::ReadShardList(databases_file_).value_or(std::vector<client::DatabaseEntry>());
+  if (list.size() < 2) return {};
+  rpc::ComputeQuery query{.method = rpc::kComputeStatusMethod, .authorization = authorization};
+  query.request.set_activity_since_ms(absl::ToUnixMillis(absl::Now() - absl::Seconds(3)));
+  std::vector<std::string> addresses;
+  for (const client::DatabaseEntry& entry : list) {
+    addresses.insert(addresses.end(), entry.nodes.begin(), entry.nodes.end());
+  }
+  const std::vector<admin::ComputeNodeAnswer> answers = admin::AskEach(addresses, query, &poller_);
+  std::vector<ShardAnswers> shards;
+  auto next = answers.begin();
+  for (const client::DatabaseEntry& entry : list) {
+    const auto first = std::exchange(next, next + std::ssize(entry.nodes));
+    shards.push_back({entry.name, {first, next}});
+  }
+  return shards;
 }
 
 void ClusterView::Promote(std::string node, std::string authorization,

@@ -19,6 +19,11 @@
 
 namespace sextant::server {
 
+struct ShardAnswers {
+  std::string database;
+  std::vector<admin::ComputeNodeAnswer> nodes;
+};
+
 class ClusterView final : public frontend::ConsoleNode {
  public:
   // `self` outlives it and is asked without a connection.
@@ -44,10 +49,13 @@ class ClusterView final : public frontend::ConsoleNode {
   // This node's answer is the first.
   std::vector<admin::ComputeNodeAnswer> AskComputeNodes(uint64_t since_ms,
                                                         const std::string& authorization);
+  // Empty: the database has one shard, or is a named one.
+  std::vector<ShardAnswers> AskShards(const std::string& authorization);
 
   NodeControl& self_;
   const std::string name_, address_;  // of this node
   const VolumeId volume_;             // of a named database
+  const std::string databases_file_;  // empty: the database cannot have shards
   admin::KnownNodes known_;           // as the flags name them
   std::vector<std::string> storage_addresses_;
   std::vector<std::string> other_addresses_;   // of the other compute nodes

@@ -11,17 +11,13 @@
 #include "common/base/text.h"
 #include "common/rpc/logging.h"
 #include "common/rpc/tls.h"
-#include "common/shard/shard_name.h"
 
 namespace sextant::server {
 namespace {
 
 // Also uses the logins in it, unless the node has a certificate.
-absl::StatusOr<std::vector<client::DatabaseEntry>> ReadShardList(const std::string& path) {
-  ASSIGN_OR_RETURN(std::vector<client::DatabaseEntry> list, client::ReadDatabaseList(path));
-  std::erase_if(list, [](const client::DatabaseEntry& entry) {
-    return shard::DatabaseOfClients(entry.name) != kMainDatabase;
-  });
+absl::StatusOr<std::vector<client::DatabaseEntry>> LoadShardList(const std::string& path) {
+  ASSIGN_OR_RETURN(std::vector<client::DatabaseEntry> list, client::ReadShardList(path));
   for (const client::DatabaseEntry& entry : list) {
     if (!rpc::IsTlsOn()) client::UseLoginOf(entry);
   }
@@ -51,7 +47,7 @@ sql::ShardEngine::Options ShardRouting::EngineOptions() {
 absl::StatusOr<std::vector<std::string>> ShardRouting::FindNodes(uint64_t volume) const {
   if (volume == 0) {
     // The login is also needed to reach this node's own writer.
-    if (!flags_.databases_file.empty()) has_shards_ = ReadShardList(flags_.databases_file).ok();
+    if (!flags_.databases_file.empty()) has_shards_ = LoadShardList(flags_.databases_file).ok();
     std::vector<std::string> nodes = AddressesOf(flags_.OtherComputeNodes());
     nodes.push_back(self_.address);
     return nodes;
@@ -60,7 +56,7 @@ absl::StatusOr<std::vector<std::string>> ShardRouting::FindNodes(uint64_t volume
     return absl::FailedPreconditionError(
         "the database has shards, but this node was started without --databases");
   }
-  const auto list = ReadShardList(flags_.databases_file);
+  const auto list = LoadShardList(flags_.databases_file);
   if (!list.ok()) return absl::UnavailableError(list.status().message());
   has_shards_ = true;
   std::vector<std::string> nodes = client::NodesOfVolume(*list, VolumeId(volume));
@@ -71,7 +67,7 @@ absl::StatusOr<std::vector<std::string>> ShardRouting::FindNodes(uint64_t volume
 }
 
 void ShardRouting::EverySecond() const {
-  if (has_shards_) ReadShardList(flags_.databases_file).IgnoreError();
+  if (has_shards_) LoadShardList(flags_.databases_file).IgnoreError();
 }
 
 }  // namespace sextant::server

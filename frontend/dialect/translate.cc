@@ -38,23 +38,34 @@ bool IsAtDefinition(Cursor& cursor) {
                        "REINDEX", "VACUUM"});
 }
 
-// MySQL's EXPLAIN shows the plan.
-bool TakeExplain(Cursor& cursor) {
-  if (cursor.Accept("EXPLAIN QUERY PLAN")) return true;
-  if (!cursor.IsAny({"EXPLAIN", "DESCRIBE", "DESC"})) return false;
+bool IsVerbAt(Cursor& cursor, size_t ahead) {
+  return IsReserved(cursor.Peek(ahead)) || cursor.Is("WITH", ahead) || cursor.Is("DELETE", ahead) ||
+         cursor.Is("REPLACE", ahead);
+}
+
+// Returns what stands for it in the translation; empty: there is none. MySQL's EXPLAIN shows the
+// plan, and `EXPLAIN shards` alone describes a table.
+std::string_view TakeExplain(Cursor& cursor) {
+  constexpr std::string_view kPlan = "EXPLAIN QUERY PLAN ";
+  if (cursor.Accept("EXPLAIN QUERY PLAN")) return kPlan;
+  if (cursor.Is("EXPLAIN SHARDS") && IsVerbAt(cursor, 2)) {
+    cursor.Accept("EXPLAIN SHARDS");
+    return "EXPLAIN SHARDS ";
+  }
+  if (!cursor.IsAny({"EXPLAIN", "DESCRIBE", "DESC"})) return {};
   if (cursor.Is("ANALYZE", 1) || cursor.Is("FORMAT =", 1)) {
     cursor.Refuse("this form of EXPLAIN", "use plain EXPLAIN");
   }
-  const bool is_of_statement = !cursor.Peek(1).IsName() || IsReserved(cursor.Peek(1)) ||
-                               cursor.Is("WITH", 1) || cursor.Is("DELETE", 1) ||
-                               cursor.Is("REPLACE", 1);
-  if (is_of_statement) cursor.Take();
-  return is_of_statement;
+  if (cursor.Peek(1).IsName() && !IsVerbAt(cursor, 1)) return {};
+  cursor.Take();
+  return kPlan;
 }
 
 // Also DO, SET, and what follows EXPLAIN.
-DataStatement WriteStatement(Cursor& cursor, bool explains, Schema* schema, SqlWriter* out) {
-  if (explains) out->Write("EXPLAIN QUERY PLAN ");
+DataStatement WriteStatement(Cursor& cursor, std::string_view explain, Schema* schema,
+                             SqlWriter* out) {
+  const bool explains = !explain.empty();
+  out->Write(explain);
   if (!explains && cursor.Is("SET")) {
     std::vector<ResultColumn> values;
     SessionEffects effects = ParseSet(cursor, &values);
@@ -68,11 +79,11 @@ DataStatement WriteStatement(Cursor& cursor, bool explains, Schema* schema, SqlW
   return explains ? DataStatement{.verb = Verb::kSelect} : statement;
 }
 
-Plan DataPlan(Cursor& cursor, bool explains) {
+Plan DataPlan(Cursor& cursor, std::string_view explain) {
   const bool is_silent = cursor.Is("DO");
   const Plan::Kind kind = cursor.Is("SET") ? Plan::kSet : Plan::kSql;
   SqlWriter out(cursor, nullptr, /*is_definition=*/false);
-  DataStatement statement = WriteStatement(cursor, explains, nullptr, &out);
+  DataStatement statement = WriteStatement(cursor, explain, nullptr, &out);
   const bool reads = statement.verb == Verb::kSelect && !statement.locks;
   Plan plan{.kind = kind,
             .effect = reads ? Plan::kReads : Plan::kWrites,
@@ -102,8 +113,9 @@ std::string_view TakeDatabase(std::string_view* source) {
 
 absl::StatusOr<Plan> Dispatch(Cursor& cursor) {
   if (IsAtDataStatement(cursor) || cursor.IsAny({"DO", "SET"}))
-    return DataPlan(cursor, /*explains=*/false);
-  if (TakeExplain(cursor)) return DataPlan(cursor, /*explains=*/true);
+    return DataPlan(cursor, /*explain=*/{});
+  if (const std::string_view explain = TakeExplain(cursor); !explain.empty())
+    return DataPlan(cursor, explain);
   if (IsAtDefinition(cursor)) return TranslateDefinition(cursor, nullptr);
   if (cursor.Accept("ROLLBACK WORK TO"))
     return SqlPlan("ROLLBACK TO " + CopyRest(cursor), Plan::kControls);

@@ -12,7 +12,7 @@ void MysqlConnection::RunReplication(replication::Job job) {
   OffloadIfLarge(SIZE_MAX, [this, self = shared_from_this(), job = std::move(job)] {
     const uint16_t status = (replication_->is_in_transaction() ? 1 : 0) |
                             (statements().session().is_autocommit ? 2 : 0);
-    replication::Reply reply(MakePeer(), number_ + 1, status);
+    replication::Reply reply(MakePeer(), database_.name, number_ + 1, status);
     bool is_over = false;
     if (const absl::Status done = job(reply); !done.ok()) {
       const mysql::MysqlError error = replication_->ErrorOf(done);

@@ -137,8 +137,9 @@ absl::Status FirstCopy::SendTables(bool has_types, Reply& reply) const {
     rows.push_back({shape->name});
     if (has_types) rows.back().emplace_back("BASE TABLE");
   }
-  if (has_types) return reply.Rows({"Tables_in_main", "Table_type"}, rows);
-  return reply.Rows({"Tables_in_main"}, rows);
+  std::vector<std::string> columns = {"Tables_in_" + reply.database()};
+  if (has_types) columns.emplace_back("Table_type");
+  return reply.Rows(columns, rows);
 }
 
 absl::Status FirstCopy::SendRows(const changes::TableShape& shape,
@@ -156,7 +157,8 @@ absl::Status FirstCopy::SendRows(const changes::TableShape& shape,
   out.End();
   for (const size_t i : columns) {
     const ReplicaColumn& column = table.columns[i];
-    mysql::AppendColumn({.name = column.name, .table = table.name}, column.field, out.Begin());
+    mysql::AppendColumn({.name = column.name, .table = table.name}, column.field, reply.database(),
+                        out.Begin());
     out.End();
   }
   reply.End();

@@ -25,10 +25,11 @@ struct Peer {
 class Reply {
  public:
   // `number`: of the first packet. `status`: MySQL's flags of the session.
-  Reply(Peer peer, uint8_t number, uint16_t status)
-      : peer_(std::move(peer)), out_(number), status_(status) {}
+  Reply(Peer peer, std::string database, uint8_t number, uint16_t status)
+      : peer_(std::move(peer)), database_(std::move(database)), out_(number), status_(status) {}
 
   const Peer& peer() const { return peer_; }
+  const std::string& database() const { return database_; }
   mysql::PacketWriter& out() { return out_; }
   uint64_t sent_bytes() const { return sent_bytes_; }
   bool is_full() const { return out_.size() >= kFullBytes; }
@@ -59,7 +60,7 @@ class Reply {
     columns.reserve(names.size());
     for (const std::string& name : names) columns.push_back({.name = name});
     mysql::RowWriter writer(/*is_binary=*/false);
-    writer.WriteColumns(columns, rows, mysql::LaterRows::kFitDeclaration, &out_);
+    writer.WriteColumns(columns, rows, mysql::LaterRows::kFitDeclaration, database_, &out_);
     End();
     for (const sql::Row& row : rows) RETURN_IF_ERROR(writer.WriteRow(row, &out_));
     End();
@@ -70,6 +71,7 @@ class Reply {
   static constexpr size_t kFullBytes = 64 << 10;
 
   const Peer peer_;
+  const std::string database_;
   mysql::PacketWriter out_;
   const uint16_t status_;
   uint64_t sent_bytes_ = 0;

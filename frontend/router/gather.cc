@@ -14,6 +14,7 @@
 #include "common/schema/sql_reader.h"
 #include "common/shard/slot.h"
 #include "common/sqlite/column_functions.h"
+#include "common/sqlite/function_values.h"
 #include "frontend/router/failure.h"
 
 namespace sextant::shard {
@@ -99,12 +100,12 @@ void AddCondition(const Term& term, sql::Row values, ScanQuery* query) {
 }
 
 sql::Row ValuesOfTerm(const Term& term, sqlite3_value* argument) {
-  if (!term.is_list) return {ValueOf(argument)};
+  if (!term.is_list) return {sql::ValueOfArgument(argument)};
   sql::Row values;
   sqlite3_value* value = nullptr;
   for (int rc = sqlite3_vtab_in_first(argument, &value); rc == SQLITE_OK && value != nullptr;
        rc = sqlite3_vtab_in_next(argument, &value)) {
-    values.push_back(ValueOf(value));
+    values.push_back(sql::ValueOfArgument(value));
   }
   return values;
 }

@@ -9,6 +9,7 @@
 #include "common/shard/guard.h"
 #include "common/sql/statement_text.h"
 #include "common/sqlite/column_functions.h"
+#include "common/sqlite/function_values.h"
 #include "common/sqlite/newer_functions.h"
 #include "common/sqlite/optimizer_faults.h"
 #include "frontend/router/failure.h"
@@ -156,7 +157,7 @@ absl::StatusOr<bool> LocalDb::Step(sqlite3_stmt* stmt, sql::Row* row) {
   if (rc != SQLITE_ROW) return LastError();
   if (row != nullptr) row->resize(sqlite3_column_count(stmt));
   for (int i = 0; row != nullptr && i < std::ssize(*row); ++i) {
-    (*row)[i] = ValueOf(sqlite3_column_value(stmt, i));
+    (*row)[i] = sql::ValueOfArgument(sqlite3_column_value(stmt, i));
   }
   return true;
 }

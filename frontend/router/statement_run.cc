@@ -74,9 +74,14 @@ StatementRun::Result StatementRun::RunTranslated(sql::Statement statement) {
   statement.kind = sql::Classify(statement.sql);
   statement.parameters.resize(std::min(typed->parameters, statement.parameters.size()));
   ASSIGN_OR_RETURN(sql::StatementResult result, Dispatch(statement));
-  for (size_t i = 0;
-       typed->column_types.size() == result.columns.size() && i < result.columns.size(); ++i) {
-    if (!typed->column_types[i].empty()) result.columns[i].declared_type = typed->column_types[i];
+  const size_t count = result.columns.size();
+  for (size_t i = 0; i < count; ++i) {
+    sql::Column& column = result.columns[i];
+    if (typed->column_types.size() == count && !typed->column_types[i].empty()) {
+      column.declared_type = typed->column_types[i];
+    }
+    if (typed->table_aliases.size() == count) column.table_alias = typed->table_aliases[i];
+    column.is_not_null &= typed->is_of_one_table;
   }
   if (result.warning.empty()) result.warning = typed->warning;
   return result;

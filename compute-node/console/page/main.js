@@ -2,6 +2,7 @@
 import { judge, showComputeNodes, showRegions, showZones } from "./cluster.js";
 import { Events, showContention, showStatements, watchScrolling } from "./lists.js";
 import { History, makePlots } from "./plots.js";
+import { judgeShards, showShards } from "./shards.js";
 import { clock, element, setMark, setText } from "./text.js";
 
 const kInterval = 1000;
@@ -93,7 +94,7 @@ function toolsFor(node) {
 }
 
 function show(status) {
-  const { node, now_ms: now, cluster, activity } = status;
+  const { node, now_ms: now, cluster, activity, shards = [] } = status;
   for (const { node: name, http, samples } of activity) {
     history.add(name, samples);
     if (http && name !== node) homes.set(name, `${location.protocol}//${http}/console`);
@@ -105,12 +106,13 @@ function show(status) {
   const second = Math.floor(now / 1000) - 1;  // the last that every node has told of
   document.querySelector("main").hidden = false;
   document.querySelector("main").classList.remove("stale");
-  showState(judge(cluster));
+  showState(judgeShards(judge(cluster), shards));
   setText($("source"), `from ${node}, ${clock(now)}`);
   plots.draw(history, second);
   showZones($("zones"), cluster);
   const readsOf = (name) => history.latest(name, second)?.reads ?? null;
   showComputeNodes($("compute").tBodies[0], cluster, readsOf, toolsFor);
+  showShards($("shards"), shards);
   showRegions($("regions"), status);
   showStatements($("slow"), activity);
   showContention($("contention"), activity);

@@ -15,6 +15,7 @@
 #include "common/base/text.h"
 #include "common/shard/guard.h"
 #include "common/shard/shards.h"
+#include "common/sqlite/function_values.h"
 #include "common/sqlite/newer_functions.h"
 #include "common/sqlite/optimizer_faults.h"
 #include "frontend/router/router_session.h"
@@ -68,7 +69,8 @@ class SqliteShard final : public TestShard {
     const sql::RepeatableRun::Scope scope(guard_.is_active() ? guard_.run() : nullptr);
     while (!statement.is_only_described && sqlite3_step(stmt) == SQLITE_ROW) {
       sql::Row& row = result.rows.emplace_back();
-      for (int i = 0; i < count; ++i) row.push_back(ValueOf(sqlite3_column_value(stmt, i)));
+      for (int i = 0; i < count; ++i)
+        row.push_back(sql::ValueOfArgument(sqlite3_column_value(stmt, i)));
     }
     guard_.End();
     for (int i = 0; i < count; ++i) {
