@@ -14,6 +14,7 @@
 #include "cli/command/compute_nodes.h"
 #include "client/change_stream.h"
 #include "client/moment_text.h"
+#include "client/volume.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/base/utf8.h"

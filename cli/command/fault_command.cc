@@ -10,7 +10,6 @@
 #include "cli/fault/operations/everything.h"
 #include "cli/fault/run/run.h"
 #include "cli/fault/scenario/operations.h"
-#include "cli/fault/shards/shard_scenario.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
 
@@ -47,7 +46,7 @@ int List(const GlobalOptions& options) {
   for (const fault::Scenario& scenario : fault::Scenarios()) {
     add(scenario.name, scenario.shows, NeedsOf(scenario));
   }
-  add(fault::kShardsScenario, fault::kShardsShows, "");
+  add(fault::kShards, fault::kShardsShows, "");
   add(fault::kEverything, fault::kEverythingShows, "");
   if (options.json()) PrintJson(list);
   return kExitOk;
@@ -84,10 +83,9 @@ int PlayScenario(const fault::Scenario& scenario, const FaultFlags& flags,
   return Conclude(fault::RunScenario(scenario, OptionsOf(flags, directory)));
 }
 
-int PlayEverything(const FaultFlags& flags, const std::string& directory) {
-  std::cout << fault::kEverything << ": " << fault::kEverythingShows << "\nin " << directory
-            << std::endl;
-  return Conclude(fault::RunEverything(OptionsOf(flags, directory)));
+int PlayOperations(const FaultFlags& flags, const char* shows, const std::string& directory) {
+  std::cout << flags.scenario << ": " << shows << "\nin " << directory << std::endl;
+  return Conclude(fault::RunOperations(flags.scenario, OptionsOf(flags, directory)));
 }
 
 // Those that this machine cannot play are left out, with a word.
@@ -108,14 +106,13 @@ int RunFaults(const FaultFlags& flags) {
   const std::string directory = flags.directory.empty()
                                     ? Text("./sextant-fault/", flags.scenario, "-", flags.seed)
                                     : flags.directory;
-  if (flags.scenario == fault::kEverything) return PlayEverything(flags, directory);
+  if (flags.scenario == fault::kEverything)
+    return PlayOperations(flags, fault::kEverythingShows, directory);
   if (!flags.upgrade_from.empty()) {
     return Fail(absl::InvalidArgumentError("--upgrade-from is only for the scenario everything"));
   }
-  if (flags.scenario == fault::kShardsScenario) {
-    std::cout << flags.scenario << ": " << fault::kShardsShows << "\nin " << directory << std::endl;
-    return Conclude(fault::RunShards(OptionsOf(flags, directory)));
-  }
+  if (flags.scenario == fault::kShards)
+    return PlayOperations(flags, fault::kShardsShows, directory);
   if (flags.scenario == "all") return PlayAll(flags, directory);
   const fault::Scenario* const scenario = fault::FindScenario(flags.scenario);
   if (scenario == nullptr) {

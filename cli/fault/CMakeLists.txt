@@ -31,7 +31,6 @@ sextant_library(sextant_fault_operations RPC
                 SOURCES operations/backups.cc operations/command_line.cc operations/copy_log.cc operations/deployment.cc
                         operations/everything.cc operations/node_operations.cc operations/player.cc
                         operations/status_checks.cc operations/change_consumer.cc
-                ALONE shards/shard_load.cc shards/shard_scenario.cc
                 DEPS sextant_change_stream sextant_fault_run SQLite::SQLite3)
 
 sextant_test(fault_test RPC WHOLE

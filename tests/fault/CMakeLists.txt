@@ -14,10 +14,6 @@ sextant_test(fault_scenarios_test RPC
 sextant_test(random_sessions_test RPC SOURCES random_session.cc random_sessions_test.cc
              DEPS sextant_fault_testing TIMEOUT 300 LABELS integration)
 
-add_test(NAME fault_shards
-         COMMAND sh -c "rm -rf fault-shards && ${SEXTANT_TEST_PROGRAMS}/sextant fault run shards --dir fault-shards")
-set_tests_properties(fault_shards PROPERTIES TIMEOUT 600 LABELS integration)
-
 # Restores by time and by LSN around failovers, compared with what clients saw.
 add_test(NAME archive_moments
          COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/archive_moments.py

@@ -13,17 +13,33 @@
 namespace sextant::testing {
 namespace {
 
-TEST(EverythingTest, AllFeaturesWorkTogether) {
+void ExpectExplained(const char* scenario, uint64_t seed, const fault::OperationsPlan& plan) {
   TemporaryFolder folder;
-  const fault::RunOptions options = ShortRun(folder.path() + "/run");
-  const CommandResult run = RunCommand(Text(BinaryPath("sextant"), " fault run everything --seed ",
-                                            options.seed, " --dir ", options.directory));
+  const std::string directory = folder.path() + "/run";
+  const CommandResult run = RunCommand(
+      Text(BinaryPath("sextant"), " fault run ", scenario, " --seed ", seed, " --dir ", directory));
   if (run.exit_code != 0) folder.Keep();
   ASSERT_EQ(run.exit_code, 0) << run.output << run.errors;
-  const auto result = nlohmann::json::parse(std::ifstream(options.directory + "/result.json"));
+  const auto result = nlohmann::json::parse(std::ifstream(directory + "/result.json"));
   EXPECT_EQ(result["verdict"], "explained");
-  EXPECT_EQ(result["faults"], fault::DrawOperations(options.seed).actions.size());
+  EXPECT_EQ(result["faults"], plan.actions.size());
   EXPECT_GT(result["commits"], 0);
+}
+
+TEST(EverythingTest, AllFeaturesWorkTogether) {
+  const uint64_t seed = ShortRun("").seed;
+  ExpectExplained(fault::kEverything, seed, fault::DrawOperations(seed));
+}
+
+TEST(EverythingTest, AllFeaturesWorkWithShards) {
+  const uint64_t seed = 16 * ShortRun("").seed;  // 16 has TLS
+  ASSERT_TRUE(fault::DrawOperations(seed).has_shards());
+  ExpectExplained(fault::kEverything, seed, fault::DrawOperations(seed));
+}
+
+TEST(ShardFaultsTest, MoneyMovesThroughKillsAndASplit) {
+  const uint64_t seed = ShortRun("").seed;
+  ExpectExplained(fault::kShards, seed, fault::DrawShardFaults(seed));
 }
 
 TEST(EverythingTest, FlagsThatItWouldIgnoreAreRefused) {

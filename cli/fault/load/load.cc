@@ -64,8 +64,9 @@ void Append(std::vector<T>* to, const std::vector<T>& from) {
 }  // namespace
 
 absl::Status Load::Prepare(const std::vector<std::string>& endpoints, absl::Duration timeout,
-                           OpenStream open) {
-  return Insist(endpoints, MakeTables(), timeout, /*must_write=*/false, std::move(open)).status();
+                           OpenStream open, bool has_shards) {
+  return Insist(endpoints, MakeTables(has_shards), timeout, /*must_write=*/false, std::move(open))
+      .status();
 }
 
 Load::Load(LoadOptions options)

@@ -43,8 +43,9 @@ struct LoadOptions {
   // wrote and saw, no more.
   bool reads_near = false;
   bool has_exact_lsns = true;  // of reads; otherwise they are upper bounds (binlog mode)
-  int clients = 4;             // that write; as many again as there are readers only read
-  absl::Duration rest;         // of a client between two requests
+  bool has_shards = false;
+  int clients = 4;      // that write; as many again as there are readers only read
+  absl::Duration rest;  // of a client between two requests
   uint64_t seed = 1;
   int64_t first_key = 0;                      // of this round, beyond those of all before
   int64_t first_value = 1;                    // likewise
@@ -66,7 +67,7 @@ class Load {
   // Makes the tables and the bank, if they are not there, at the one that takes writes. Tries again
   // until `timeout`.
   static absl::Status Prepare(const std::vector<std::string>& endpoints, absl::Duration timeout,
-                              OpenStream open = OpenAsClients);
+                              OpenStream open = OpenAsClients, bool has_shards = false);
 
   explicit Load(LoadOptions options);
   ~Load();

@@ -210,7 +210,8 @@ void LoadClient::RunTransfer() {
   const auto to = static_cast<int64_t>(prng_.Below(kAccounts));
   const auto amount = static_cast<int64_t>(prng_.Between(1, 5));
   const Nanos invoked = MonotonicNow();
-  const SqlAnswer answer = Transact(&caller_, Transfer(from, to, amount, &prng_), true);
+  const SqlAnswer answer =
+      Transact(&caller_, Transfer(from, to, amount, load_->options_.has_shards, &prng_), true);
   Note(answer, invoked, /*is_commit=*/from != to);
 }
 

@@ -18,6 +18,13 @@ constexpr char kReplace[] =
     "REPLACE INTO lists SELECT ?1, ifnull((SELECT v FROM lists WHERE k = ?1), '') || ?2 || ','";
 
 constexpr char kMove[] = "UPDATE bank SET balance = balance + ?2 WHERE id = ?1";
+// Both add all cheques to an account. Shards refuse an UPDATE that reads other keys.
+constexpr char kCash[] =
+    "UPDATE bank SET balance = balance + (SELECT ifnull(sum(balance), 0) FROM bank WHERE id >= ?2) "
+    "WHERE id = ?1";
+constexpr char kCashAcrossShards[] =
+    "INSERT INTO bank SELECT ?1, ifnull(sum(balance), 0) FROM bank WHERE id >= ?2 ON CONFLICT(id) "
+    "DO UPDATE SET balance = balance + excluded.balance";
 
 v1::SqlStatement Sql(const std::string& sql, const std::vector<int64_t>& parameters = {}) {
   return SqlCaller::Statement(sql, parameters);
@@ -34,7 +41,7 @@ std::string SelectRegisters(const std::string& where) {
 
 }  // namespace
 
-Statements MakeTables() {
+Statements MakeTables(bool has_shards) {
   Statements statements;
   for (const char* sql :
        {"CREATE TABLE IF NOT EXISTS lists(k INTEGER PRIMARY KEY, v TEXT)",
@@ -42,6 +49,9 @@ Statements MakeTables() {
         "CREATE TABLE IF NOT EXISTS payloads(k INTEGER PRIMARY KEY, v TEXT)",
         "CREATE TABLE IF NOT EXISTS bank(id INTEGER PRIMARY KEY, balance INTEGER)"}) {
     statements.push_back(Sql(sql));
+  }
+  if (has_shards) {
+    statements.push_back(Sql("PRAGMA shard_key('lists.k, registers.k, payloads.k, bank.id')"));
   }
   for (int64_t account = 0; account < kAccounts; ++account) {
     statements.push_back(
@@ -112,15 +122,13 @@ Statements WriteCheque(int64_t from, int64_t amount, Prng* prng) {
   return {Sql(insert, {amount}), Sql(kMove, {from, -amount})};
 }
 
-Statements Transfer(int64_t from, int64_t to, int64_t amount, Prng* prng) {
+Statements Transfer(int64_t from, int64_t to, int64_t amount, bool has_shards, Prng* prng) {
   switch (prng->Below(4)) {
     case 0:
     case 1:
       return {Sql(kMove, {from, -amount}), Sql(kMove, {to, amount})};
     case 2:
-      return {Sql("UPDATE bank SET balance = balance + (SELECT ifnull(sum(balance), 0) FROM bank "
-                  "WHERE id >= ?2) WHERE id = ?1",
-                  {to, kAccounts}),
+      return {Sql(has_shards ? kCashAcrossShards : kCash, {to, kAccounts}),
               Sql("DELETE FROM bank WHERE id >= ?1", {kAccounts})};
     default:
       break;

@@ -18,7 +18,7 @@ namespace sextant::fault {
 using Statements = std::vector<v1::SqlStatement>;
 
 // Makes the tables and the bank, if they are not there.
-Statements MakeTables();
+Statements MakeTables(bool has_shards = false);
 // The lists from `first` up to `end`, the registers, and the bank's total.
 Statements ReadAllOf(int64_t first, int64_t end);
 
@@ -49,7 +49,7 @@ v1::SqlStatement TryToWrite();
 // Moves money into a further row of the bank, with a generated id. A row that takes another's id
 // destroys that one's money. Some transfers cash all cheques.
 Statements WriteCheque(int64_t from, int64_t amount, Prng* prng);
-Statements Transfer(int64_t from, int64_t to, int64_t amount, Prng* prng);
+Statements Transfer(int64_t from, int64_t to, int64_t amount, bool has_shards, Prng* prng);
 Statements ReadTotal();
 
 }  // namespace sextant::fault

@@ -129,8 +129,10 @@ absl::Status Backups::BackUp(const std::string& region) {
   const std::string file = copies_->NewFile();
   ASSIGN_OR_RETURN(const nlohmann::json exported,
                    sextant.Json({"volume", "export", file, "--dir", region}));
-  return copies_->Add(file, {.name = "an export from " + region,
-                             .as_of_lsn = Lsn(exported.value("lsn", uint64_t{0}))});
+  DatabaseCopy copy{.name = "an export from " + region,
+                    .as_of_lsn = Lsn(exported.value("lsn", uint64_t{0}))};
+  if (region == deployment_->primary()) copy.complete_at = before;
+  return copies_->Add(file, std::move(copy));
 }
 
 absl::Status Backups::MarkPoint() {

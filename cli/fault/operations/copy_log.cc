@@ -84,6 +84,7 @@ std::string CopyLog::NewFile() { return Text("copies/", ++files_, ".db"); }
 
 absl::Status CopyLog::Add(const std::string& file, DatabaseCopy copy) {
   copy.name = Text(file, ", ", copy.name, ",");
+  if (deployment_->plan().has_shards()) copy.as_of_lsn.reset();  // each shard has its own
   ASSIGN_OR_RETURN(copy.lists, ListsOfFile(deployment_->Path(file)));
   ASSIGN_OR_RETURN(copy.original, ListsOfPrimary(*deployment_));
   copies_.push_back(std::move(copy));

@@ -1,11 +1,13 @@
 // See deployment.h.
 #include "cli/fault/operations/deployment.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "cli/cluster/databases.h"
 #include "cli/cluster/local_cluster.h"
 #include "cli/cluster/security.h"
 #include "client/access.h"
@@ -42,6 +44,18 @@ Words Deployment::regions() const {
   return plan_.has_regions ? Words{"world/eu", "world/us"} : Words{"cluster"};
 }
 
+Words Deployment::VolumesOf(const std::string& region) const { return Joined({region}, shards_); }
+
+absl::Status Deployment::LoadShards() {
+  ASSIGN_OR_RETURN(const std::vector<cli::DatabaseFolder> folders,
+                   cli::LoadDatabases(Path(primary_)));
+  shards_.clear();
+  for (const cli::DatabaseFolder& folder : folders) {
+    states_.emplace(shards_.emplace_back(cli::DatabasePath(primary_, folder.name)), folder.state);
+  }
+  return absl::OkStatus();
+}
+
 std::string Deployment::secondary() const {
   return primary_ == regions().front() ? regions().back() : regions().front();
 }
@@ -50,11 +64,13 @@ absl::Status Deployment::Create(const std::string& programs) {
   Words up = {"cluster", "up",       "--dir", root(),           "--readers",
               "1",       "--spares", "1",     "--segment-size", Text(plan_.segment_bytes)};
   if (plan_.has_regions) up = Joined(up, {"--regions", "eu,us"});
+  if (plan_.has_shards()) up = Joined(up, {"--shards", Text(plan_.shards)});
   if (plan_.protection == Protection::kTls) up.emplace_back("--secure");
   RETURN_IF_ERROR(sextant_.Output(up, {"SEXTANT_BIN_DIR=" + programs}).status());
   for (const std::string& region : regions()) {
     ASSIGN_OR_RETURN(states_[region], cli::LoadState(Path(region)));
   }
+  RETURN_IF_ERROR(LoadShards());
   client::Access access;
   if (plan_.protection == Protection::kTls) {
     access.tls_ca = cli::AuthorityPath(Path(primary_));
@@ -71,7 +87,12 @@ absl::Status Deployment::Create(const std::string& programs) {
 
 void Deployment::KillAll() {
   sextant_.End();
-  for (const std::string& region : Joined(regions(), {kStaging})) {
+  Words folders = Joined(regions(), {kStaging});
+  for (const cli::DatabaseFolder& shard :
+       cli::LoadDatabases(Path(root())).value_or(std::vector<cli::DatabaseFolder>())) {
+    folders.push_back(cli::DatabasePath(root(), shard.name));
+  }
+  for (const std::string& region : folders) {
     const absl::StatusOr<cli::ClusterState> state = cli::LoadState(Path(region));
     if (state.ok()) (void)cli::KillNodes(*state, cli::ResolveTargets(*state, {"all"}).value());
   }
@@ -79,7 +100,7 @@ void Deployment::KillAll() {
 
 std::vector<cli::ClusterState> Deployment::states() const {
   std::vector<cli::ClusterState> all;
-  for (const auto& [region, state] : states_) all.push_back(state);
+  for (const std::string& region : regions()) all.push_back(state(region));
   return all;
 }
 
@@ -125,8 +146,15 @@ absl::Status Deployment::Wipe(const std::string& region, const Words& nodes) {
   return absl::OkStatus();
 }
 
+bool Deployment::IsDown(const std::string& region, const std::string& node) const {
+  const cli::ClusterState& of = state(region);
+  const auto named = std::ranges::find(of.nodes, node, &cli::NodeState::name);
+  const bool is_shared = named != of.nodes.end() && !of.Owns(*named);
+  return down_.contains({is_shared ? primary_ : region, node});
+}
+
 absl::Status Deployment::CheckProcesses() const {
-  for (const std::string& region : regions()) {
+  for (const std::string& region : Joined(regions(), shards_)) {
     ASSIGN_OR_RETURN(const cli::ClusterState state, cli::LoadState(Path(region)));
     for (const cli::NodeState& node : state.nodes) {
       if (IsDown(region, node.name)) continue;
@@ -139,7 +167,8 @@ absl::Status Deployment::CheckProcesses() const {
 }
 
 absl::StatusOr<v1::ComputeStatus> Deployment::Leader(const std::string& region) {
-  const RoleKind role = region == primary_ ? RoleKind::kWriter : RoleKind::kMirror;
+  const RoleKind role =
+      region == primary_ || !plan_.has_regions ? RoleKind::kWriter : RoleKind::kMirror;
   absl::StatusOr<v1::ComputeStatus> leader;
   std::string seen;
   for (auto& answer : admin::AskComputeNodes(state(region).ComputeAddresses())) {

@@ -2,7 +2,8 @@
 // makes them.
 //
 // A region is named by its folder, relative to the run's: "world/eu", or "cluster" if there is only
-// one. Methods of one thread at a time, except KillAll.
+// one. A shard's folder serves as a region for its compute nodes. Methods of one thread at a time,
+// except KillAll.
 #pragma once
 
 #include <functional>
@@ -42,6 +43,10 @@ class Deployment {
   // The folder that holds all regions.
   std::string root() const { return plan_.has_regions ? "world" : "cluster"; }
   Words regions() const;
+  // The region itself, and the folders of its further shards.
+  Words VolumesOf(const std::string& region) const;
+  // After a split.
+  absl::Status LoadShards();
   // The region that the operator has made the primary, and the other one.
   const std::string& primary() const { return primary_; }
   std::string secondary() const;
@@ -61,9 +66,7 @@ class Deployment {
   absl::Status Start(const std::string& region, const Words& nodes);
   // Deletes the data of nodes that are down.
   absl::Status Wipe(const std::string& region, const Words& nodes);
-  bool IsDown(const std::string& region, const std::string& node) const {
-    return down_.contains({region, node});
-  }
+  bool IsDown(const std::string& region, const std::string& node) const;
   // An error names a node that has ended though it was not killed, with the end of its log.
   absl::Status CheckProcesses() const;
 
@@ -79,6 +82,7 @@ class Deployment {
   const absl::Duration timeout_;
   CommandLine sextant_;
   std::string primary_;
+  Words shards_;  // but for shard 0
   std::map<std::string, cli::ClusterState> states_;
   std::set<std::pair<std::string, std::string>> down_;  // region and node
 };

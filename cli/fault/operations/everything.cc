@@ -37,23 +37,26 @@ class CurrentDeployment {
   std::unique_ptr<Deployment> deployment_;
 };
 
-absl::StatusOr<Round> PlaySeed(const RunOptions& options, uint64_t seed, const std::string& folder,
+absl::StatusOr<Round> PlaySeed(const std::string& scenario, const RunOptions& options,
+                               uint64_t seed, const std::string& folder,
                                CurrentDeployment* current) {
   ASSIGN_OR_RETURN(const cli::Binaries binaries, cli::FindBinaries());
   const std::string programs = fs::absolute(binaries.folder).string();
   RETURN_IF_ERROR(MakeEmptyFolder(folder + "/copies"));
-  const OperationsPlan plan = DrawOperations(seed);
+  const OperationsPlan plan =
+      scenario == kShards ? DrawShardFaults(seed)
+                          : DrawOperations(seed, /*may_have_shards=*/options.upgrades_from.empty());
   options.say(Text("seed ", seed, ": ", DescribeDeployment(plan), "; ", plan.actions.size(),
                    " operations"));
   Deployment& deployment = current->Make(folder, programs, plan, options.patience);
   RETURN_IF_ERROR(deployment.Create(
       options.upgrades_from.empty() ? programs : fs::absolute(options.upgrades_from).string()));
-  RETURN_IF_ERROR(
-      Load::Prepare(deployment.state(deployment.primary()).ComputeAddresses(), options.patience));
+  RETURN_IF_ERROR(Load::Prepare(deployment.state(deployment.primary()).ComputeAddresses(),
+                                options.patience, OpenAsClients, plan.has_shards()));
   OperationsPlayer player(&deployment, options, seed, programs);
   Round round = player.Play();
-  RETURN_IF_ERROR(WriteRound(options.directory, kEverything, round, player.record()));
-  if (const absl::Status drawn = DrawPlot(options.directory, kEverything, round); !drawn.ok()) {
+  RETURN_IF_ERROR(WriteRound(options.directory, scenario, round, player.record()));
+  if (const absl::Status drawn = DrawPlot(options.directory, scenario, round); !drawn.ok()) {
     options.say(std::string(View(drawn.message())));
   }
   return round;
@@ -61,10 +64,10 @@ absl::StatusOr<Round> PlaySeed(const RunOptions& options, uint64_t seed, const s
 
 }  // namespace
 
-absl::StatusOr<RunResult> RunEverything(const RunOptions& options) {
+absl::StatusOr<RunResult> RunOperations(const std::string& scenario, const RunOptions& options) {
   if (options.has_doors || options.has_engine || !options.storage_flags.empty()) {
-    return absl::InvalidArgumentError(
-        "the scenario everything takes none of --doors, --engine and --storage-failpoint");
+    return absl::InvalidArgumentError(Text(
+        "the scenario ", scenario, " takes none of --doors, --engine and --storage-failpoint"));
   }
   RETURN_IF_ERROR(MakeEmptyFolder(options.directory));
   CurrentDeployment current;
@@ -73,12 +76,12 @@ absl::StatusOr<RunResult> RunEverything(const RunOptions& options) {
     options.say(Text("ended by SIG", sigabbrev_np(signal), ": killed the servers in ",
                      options.directory, "; this round is not checked"));
   });
-  RunResult result{.facts = {kEverything, options.seed, options.rounds, options.clients, ""}};
+  RunResult result{.facts = {scenario, options.seed, options.rounds, options.clients, ""}};
   for (int number = 1; number <= options.rounds && result.is_explained(); ++number) {
     const uint64_t seed = options.seed + static_cast<uint64_t>(number) - 1;
     const std::string folder =
         fs::absolute(Text(options.directory, "/seed-", seed)).lexically_normal().string();
-    absl::StatusOr<Round> round = PlaySeed(options, seed, folder, &current);
+    absl::StatusOr<Round> round = PlaySeed(scenario, options, seed, folder, &current);
     current.KillAll();
     if (round.ok()) {
       round->number = number;

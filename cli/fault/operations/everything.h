@@ -1,4 +1,4 @@
-// The scenario `everything`: operator actions and faults across all features
+// The scenarios `everything` and `shards`: operator actions and faults across all features
 // (docs/guides/fault-tests.md).
 #pragma once
 
@@ -9,6 +9,6 @@ namespace sextant::fault {
 
 // Each round has a deployment of its own, in a folder of the run's. It sets the login and the
 // certificates of this process. An error: the run could not begin.
-absl::StatusOr<RunResult> RunEverything(const RunOptions& options);
+absl::StatusOr<RunResult> RunOperations(const std::string& scenario, const RunOptions& options);
 
 }  // namespace sextant::fault

@@ -57,6 +57,15 @@ absl::Status NodeOperations::KillLeader(const std::string& region) {
   return deployment_.Start(region, {leader.node()});
 }
 
+absl::Status NodeOperations::KillReader(const std::string& region) {
+  ASSIGN_OR_RETURN(const v1::ComputeStatus leader, deployment_.AwaitLeader(region));
+  Words readers = ComputeNodes(region);
+  std::erase(readers, leader.node());
+  RETURN_IF_ERROR(deployment_.Kill(region, readers));
+  RETURN_IF_ERROR(AwaitCommits());
+  return deployment_.Start(region, readers);
+}
+
 absl::Status NodeOperations::RestartAll(Prng* prng) {
   CommandLine& sextant = deployment_.sextant();
   RETURN_IF_ERROR(backups_.MarkPoint());
@@ -81,9 +90,16 @@ absl::Status NodeOperations::KillZone(const std::string& region, Prng* prng) {
 // those members as lost.
 absl::Status NodeOperations::StartZone() {
   RETURN_IF_ERROR(deployment_.Start(zone_region_, zone_nodes_));
-  for (const std::string& node : zone_nodes_)
-    RETURN_IF_ERROR(ReplaceLostSegments(zone_region_, node));
+  for (const std::string& volume : deployment_.VolumesOf(zone_region_)) {
+    for (const std::string& node : zone_nodes_) RETURN_IF_ERROR(ReplaceLostSegments(volume, node));
+  }
   return absl::OkStatus();
+}
+
+absl::Status NodeOperations::ReplaceInPlace(const std::string& region, uint32_t pg,
+                                            const std::string& node) {
+  return deployment_.sextant().Run({"segment", "replace", "--wait", "--pg", Text(pg), "--from",
+                                    node, "--to", node, "--dir", region});
 }
 
 absl::Status NodeOperations::ReplaceLostSegments(const std::string& region,
@@ -98,9 +114,7 @@ absl::Status NodeOperations::ReplaceLostSegments(const std::string& region,
         return absl::UnavailableError(
             Text(region, ": pg ", pg.pg(), " on ", node, " is ", member->state()));
       }
-      RETURN_IF_ERROR(
-          deployment_.sextant().Run({"segment", "replace", "--wait", "--pg", Text(pg.pg()),
-                                     "--from", node, "--to", node, "--dir", region}));
+      RETURN_IF_ERROR(ReplaceInPlace(region, pg.pg(), node));
     }
     return absl::OkStatus();
   });
@@ -113,11 +127,12 @@ absl::Status NodeOperations::LoseDisk(const std::string& region, Prng* prng) {
   RETURN_IF_ERROR(deployment_.Wipe(region, {node}));
   RETURN_IF_ERROR(AwaitCommits());
   RETURN_IF_ERROR(deployment_.Start(region, {node}));
-  for (const v1::PgProgress& pg : leader.pgs()) {
-    if (std::ranges::count(pg.members(), node, &v1::MemberProgress::node) == 0) continue;
-    RETURN_IF_ERROR(
-        deployment_.sextant().Run({"segment", "replace", "--wait", "--pg", Text(pg.pg()), "--from",
-                                   node, "--to", node, "--dir", region}));
+  for (const std::string& volume : deployment_.VolumesOf(region)) {
+    ASSIGN_OR_RETURN(const v1::ComputeStatus its_leader, deployment_.AwaitLeader(volume));
+    for (const v1::PgProgress& pg : its_leader.pgs()) {
+      if (std::ranges::count(pg.members(), node, &v1::MemberProgress::node) == 0) continue;
+      RETURN_IF_ERROR(ReplaceInPlace(volume, pg.pg(), node));
+    }
   }
   return absl::OkStatus();
 }
@@ -142,7 +157,9 @@ absl::Status NodeOperations::Repair(Prng* prng) {
   const std::string region = deployment_.primary();
   ASSIGN_OR_RETURN(const v1::ComputeStatus leader, deployment_.AwaitLeader(region));
   std::map<std::string, Words> members = MembersByZone(leader);
-  const Words zones = PickSome(Zones(), 2, prng);
+  // Only az1 has a spare, so elsewhere all shards have the same members.
+  const Words zones =
+      PickSome(deployment_.plan().has_shards() ? Words{"az2", "az3"} : Zones(), 2, prng);
   Words lost = members[zones[0]];
   lost.push_back(PickOf(members[zones[1]], prng));
   const Nanos before = MonotonicNow();
@@ -152,11 +169,16 @@ absl::Status NodeOperations::Repair(Prng* prng) {
     RETURN_IF_ERROR(deployment_.Kill(region, ComputeNodes(region)));
     RETURN_IF_ERROR(deployment_.Start(region, ComputeNodes(region)));
   }
-  const std::string file = copies_.NewFile();
-  RETURN_IF_ERROR(deployment_.sextant().Run({"volume", "export", file, "--dir", region}));
+  // An export of shards needs their writers.
+  const std::string file = deployment_.plan().has_shards() ? "" : copies_.NewFile();
+  if (!file.empty())
+    RETURN_IF_ERROR(deployment_.sextant().Run({"volume", "export", file, "--dir", region}));
   RETURN_IF_ERROR(deployment_.Start(region, lost));
-  RETURN_IF_ERROR(deployment_.sextant().Run(
-      {"volume", "repair", "--lost", absl::StrJoin(lost, ","), "--dir", region}));
+  for (const std::string& volume : deployment_.VolumesOf(region)) {
+    RETURN_IF_ERROR(deployment_.sextant().Run(
+        {"volume", "repair", "--lost", absl::StrJoin(lost, ","), "--dir", volume}));
+  }
+  if (file.empty()) return absl::OkStatus();
   return copies_.Add(file, {.name = "an export from three copies", .complete_at = before});
 }
 

@@ -23,6 +23,7 @@ class NodeOperations {
   absl::Status AwaitCommits();
 
   absl::Status KillLeader(const std::string& region);
+  absl::Status KillReader(const std::string& region);
   absl::Status RestartAll(Prng* prng);
   absl::Status KillZone(const std::string& region, Prng* prng);
   absl::Status StartZone();
@@ -36,6 +37,7 @@ class NodeOperations {
  private:
   // Waits until the node is up to date, and replaces in place what is reported as lost.
   absl::Status ReplaceLostSegments(const std::string& region, const std::string& node);
+  absl::Status ReplaceInPlace(const std::string& region, uint32_t pg, const std::string& node);
   Words AllNodes(const std::string& region) const;
   Words ComputeNodes(const std::string& region) const;
 

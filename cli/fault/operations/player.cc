@@ -25,6 +25,13 @@ LoadOptions LoadOn(const Deployment& deployment, const RunOptions& options, uint
   load.clients = options.clients;
   load.rest = std::max(options.rest, kLeastRest);
   load.seed = seed;
+  if (deployment.plan().has_shards()) {
+    // Every node is a router, and reads at the writers. Faults are to hit commits under way.
+    load.readers.clear();
+    load.writers_move = false;
+    load.has_shards = true;
+    load.rest = options.rest;
+  }
   return load;
 }
 
@@ -38,8 +45,8 @@ OperationsPlayer::OperationsPlayer(Deployment* deployment, const RunOptions& opt
       load_(LoadOn(*deployment, options, seed)),
       copies_(deployment),
       backups_(deployment, &copies_),
-      nodes_(deployment, &load_, &backups_, &copies_),
-      consumer_(*deployment) {
+      nodes_(deployment, &load_, &backups_, &copies_) {
+  if (!deployment->plan().has_shards()) consumer_.emplace(*deployment);
   round_.seed = seed;
 }
 
@@ -63,14 +70,15 @@ Round OperationsPlayer::Play() {
     load_.Stop();
   }
   round_.ended = MonotonicNow();
-  if (is_played) note("at-rest", CheckAtRest());
+  if (is_played)
+    note("at-rest", deployment_.plan().has_shards() ? CheckShardsAtRest() : CheckAtRest());
   note("no-last-read", load_.ReadAll(is_played ? options_.patience : absl::Seconds(2)).status());
   for (const std::vector<Anomaly>& found :
        {Judge(load_.record(), kBankTotal), copies_.Check(load_.record().lists)}) {
     round_.anomalies.insert(round_.anomalies.end(), found.begin(), found.end());
   }
-  if (is_played) {
-    const absl::StatusOr<std::string> consumed = consumer_.Check(load_.record().lists);
+  if (is_played && consumer_.has_value()) {
+    const absl::StatusOr<std::string> consumed = consumer_->Check(load_.record().lists);
     if (note("changes", consumed.status())) options_.say(*consumed);
   }
   options_.say(Text(copies_.size(), " restores and exports were compared with the history"));
@@ -101,6 +109,8 @@ absl::Status OperationsPlayer::PlayActions(LiveLine* live) {
 
 absl::Status OperationsPlayer::Perform(Operation operation, Prng* prng) {
   const std::string region = prng->OneIn(2) ? deployment_.primary() : deployment_.secondary();
+  const Words volumes = deployment_.VolumesOf(region);
+  const std::string& volume = volumes.size() > 1 ? volumes[prng->Below(volumes.size())] : region;
   switch (operation) {
     case Operation::kStartArchive:
       return backups_.StartArchive();
@@ -120,7 +130,11 @@ absl::Status OperationsPlayer::Perform(Operation operation, Prng* prng) {
     case Operation::kCopyFolder:
       return nodes_.CopyFolder();
     case Operation::kKillLeader:
-      return nodes_.KillLeader(region);
+      return nodes_.KillLeader(volume);
+    case Operation::kKillReader:
+      return nodes_.KillReader(volume);
+    case Operation::kSplit:
+      return Split(prng);
     case Operation::kRestartAll:
       return nodes_.RestartAll(prng);
     case Operation::kKillZone:
@@ -130,7 +144,7 @@ absl::Status OperationsPlayer::Perform(Operation operation, Prng* prng) {
     case Operation::kLoseDisk:
       return nodes_.LoseDisk(region, prng);
     case Operation::kReplaceSegment:
-      return nodes_.ReplaceSegment(region, prng);
+      return nodes_.ReplaceSegment(volume, prng);
     case Operation::kRepair:
       return nodes_.Repair(prng);
     case Operation::kUpgrade:
@@ -138,7 +152,7 @@ absl::Status OperationsPlayer::Perform(Operation operation, Prng* prng) {
     case Operation::kPromoteRegion:
       return nodes_.PromoteRegion();
     case Operation::kForceRegion:
-      consumer_.ExpectLostHistory();
+      consumer_->ExpectLostHistory();
       return nodes_.ForceRegion(prng);
     case Operation::kChangeUsers:
       return ChangeUsers();
@@ -173,6 +187,28 @@ absl::Status OperationsPlayer::CheckAtRest() {
   }
   ASSIGN_OR_RETURN(const Words differences, CompareMembers(clusters, pages));
   return differences.empty() ? deployment_.CheckProcesses() : absl::DataLossError(differences[0]);
+}
+
+absl::Status OperationsPlayer::CheckShardsAtRest() {
+  RETURN_IF_ERROR(backups_.BackUp(deployment_.primary()));
+  RETURN_IF_ERROR(AwaitTrueHealth(&deployment_, /*is_idle=*/true));
+  ASSIGN_OR_RETURN(const std::string said, Sql("PRAGMA integrity_check; PRAGMA shard_check"));
+  if (said != "ok\nok\n") return absl::DataLossError(said);
+  for (const std::string& shard : deployment_.VolumesOf(deployment_.primary())) {
+    ASSIGN_OR_RETURN(const v1::ComputeStatus leader, deployment_.AwaitLeader(shard));
+    constexpr uint64_t kMostPages = 4096;  // of a shard of this load
+    const LedCluster led{deployment_.state(shard), deployment_.EndpointOf(shard, leader.node())};
+    ASSIGN_OR_RETURN(const Words differences, CompareMembers({led}, kMostPages));
+    if (!differences.empty()) return absl::DataLossError(Text(shard, ": ", differences[0]));
+  }
+  return deployment_.CheckProcesses();
+}
+
+absl::Status OperationsPlayer::Split(Prng* prng) {
+  const size_t shards = deployment_.VolumesOf(deployment_.primary()).size();
+  RETURN_IF_ERROR(deployment_.sextant().Run(
+      {"shard", "split", Text(prng->Below(shards)), "--dir", deployment_.primary()}));
+  return deployment_.LoadShards();
 }
 
 absl::Status OperationsPlayer::Upgrade() {

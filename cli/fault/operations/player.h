@@ -1,6 +1,7 @@
-// OperationsPlayer: plays one plan of `everything` on its deployment, under load, and checks it.
+// OperationsPlayer: plays one plan of operations on its deployment, under load, and checks it.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -30,8 +31,10 @@ class OperationsPlayer {
   // What must hold after every operation.
   absl::Status CheckHealth();
   absl::Status CheckAtRest();
+  absl::Status CheckShardsAtRest();
 
   absl::Status Upgrade();
+  absl::Status Split(Prng* prng);
   absl::Status ChangeUsers();
   absl::Status Grow();
   // What `sextant sql` prints on the primary.
@@ -44,7 +47,7 @@ class OperationsPlayer {
   CopyLog copies_;
   Backups backups_;
   NodeOperations nodes_;
-  ChangeConsumer consumer_;
+  std::optional<ChangeConsumer> consumer_;  // shards have none
   Round round_;
 };
 

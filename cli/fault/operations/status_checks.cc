@@ -42,7 +42,8 @@ absl::Status CheckSegments(const Deployment& deployment, const std::string& regi
   }
   std::vector<absl::StatusOr<v1::NodeStatus>> nodes;
   RETURN_IF_ERROR(deployment.Await([&]() -> absl::Status {
-    nodes = admin::AskStorageNodes(addresses, deployment.timeout() / 4);
+    nodes = admin::AskStorageNodesOf(deployment.state(region).volume(), addresses,
+                                     deployment.timeout() / 4);
     for (const auto& node : nodes) RETURN_IF_ERROR(node.status());
     return absl::OkStatus();
   }));
@@ -64,21 +65,29 @@ absl::Status CheckSegments(const Deployment& deployment, const std::string& regi
   return absl::OkStatus();
 }
 
+absl::Status AwaitHealthOf(Deployment* deployment, const std::string& region, uint64_t vdl,
+                           bool is_idle) {
+  v1::ComputeStatus leader;
+  RETURN_IF_ERROR(deployment->Await([&]() -> absl::Status {
+    ASSIGN_OR_RETURN(leader, deployment->Leader(region));
+    if (leader.vdl() < vdl || !leader.mirror().trouble().empty()) {
+      return absl::UnavailableError(
+          Text(region, " has VDL ", leader.vdl(), " of ", vdl, " ", leader.mirror().trouble()));
+    }
+    return CheckMembers(*deployment, region, leader, is_idle);
+  }));
+  return CheckSegments(*deployment, region, leader);
+}
+
 }  // namespace
 
 absl::Status AwaitTrueHealth(Deployment* deployment, bool is_idle) {
   ASSIGN_OR_RETURN(const v1::ComputeStatus writer, deployment->AwaitLeader(deployment->primary()));
   for (const std::string& region : deployment->regions()) {
-    v1::ComputeStatus leader;
-    RETURN_IF_ERROR(deployment->Await([&]() -> absl::Status {
-      ASSIGN_OR_RETURN(leader, deployment->Leader(region));
-      if (leader.vdl() < writer.vdl() || !leader.mirror().trouble().empty()) {
-        return absl::UnavailableError(Text(region, " has VDL ", leader.vdl(), " of ", writer.vdl(),
-                                           " ", leader.mirror().trouble()));
-      }
-      return CheckMembers(*deployment, region, leader, is_idle);
-    }));
-    RETURN_IF_ERROR(CheckSegments(*deployment, region, leader));
+    for (const std::string& volume : deployment->VolumesOf(region)) {
+      RETURN_IF_ERROR(
+          AwaitHealthOf(deployment, volume, volume == region ? writer.vdl() : 0, is_idle));
+    }
   }
   return absl::OkStatus();
 }

@@ -18,6 +18,7 @@ enum Fact : unsigned {
   kIsArchived = 1U << 2,
   kIsUnmounted = 1U << 3,
   kIsZoneDown = 1U << 4,
+  kHasShards = 1U << 5,
 };
 
 struct OperationRule {
@@ -30,7 +31,7 @@ struct OperationRule {
 };
 
 constexpr auto kOperationRules = std::to_array<OperationRule>({
-    {Operation::kStartArchive, "start the archive", 0, kIsArchived, kIsArchived, 2},
+    {Operation::kStartArchive, "start the archive", 0, kIsArchived | kHasShards, kIsArchived, 2},
     {Operation::kStopArchive, "stop the archive", kIsArchived, kIsUnmounted, kIsArchived},
     {Operation::kUnmountTarget, "unmount the target", kIsArchived, kIsUnmounted, kIsUnmounted},
     {Operation::kMountTarget, "mount the target", kIsUnmounted, 0, kIsUnmounted},
@@ -51,27 +52,53 @@ constexpr auto kOperationRules = std::to_array<OperationRule>({
     {Operation::kChangeUsers, "change users", kIsProtected},
     {Operation::kGrow, "grow"},
     {Operation::kVacuum, "vacuum"},
+    {Operation::kKillReader, "kill a reader", kHasShards},
+    {Operation::kSplit, "split a shard", kHasShards, kIsZoneDown},
 });
 
-std::vector<const OperationRule*> ShuffledRules(Prng* prng) {
-  std::vector<const OperationRule*> rules;
+using Rules = std::vector<const OperationRule*>;
+
+const OperationRule* RuleOf(Operation operation) {
+  return &*std::ranges::find(kOperationRules, operation, &OperationRule::operation);
+}
+
+void Shuffle(Rules* rules, Prng* prng) {
+  for (size_t i = rules->size(); i > 1; --i) std::swap((*rules)[i - 1], (*rules)[prng->Below(i)]);
+}
+
+Rules ShuffledRules(bool has_shards, Prng* prng) {
+  Rules rules;
   for (const OperationRule& rule : kOperationRules) {
+    if ((rule.needs & kHasShards) != 0 && !has_shards) continue;
     // Most operations are to meet an archive.
     const bool comes_first = rule.operation == Operation::kStartArchive;
     rules.insert(rules.end(), static_cast<size_t>(rule.times - (comes_first ? 1 : 0)), &rule);
   }
-  for (size_t i = rules.size(); i > 1; --i) std::swap(rules[i - 1], rules[prng->Below(i)]);
+  Shuffle(&rules, prng);
   rules.insert(rules.begin(), &kOperationRules.front());
   return rules;
 }
 
-}  // namespace
-
-std::string_view NameOf(Operation operation) {
-  return std::ranges::find(kOperationRules, operation, &OperationRule::operation)->name;
+// Takes the first rule that is possible, until none is.
+void AddActions(Rules left, Prng* prng, OperationsPlan* plan) {
+  unsigned facts = (plan->has_regions ? kHasRegions : 0U) | (plan->has_shards() ? kHasShards : 0U) |
+                   (plan->protection != Protection::kNone ? kIsProtected : 0U);
+  const auto is_possible = [&facts](const OperationRule* rule) {
+    return (facts & rule->needs) == rule->needs && (facts & rule->excludes) == 0;
+  };
+  for (auto next = std::ranges::find_if(left, is_possible); next != left.end();
+       next = std::ranges::find_if(left, is_possible)) {
+    plan->actions.push_back({(*next)->operation, prng->Next()});
+    facts ^= (*next)->toggles;
+    left.erase(next);
+  }
 }
 
-OperationsPlan DrawOperations(uint64_t seed) {
+}  // namespace
+
+std::string_view NameOf(Operation operation) { return RuleOf(operation)->name; }
+
+OperationsPlan DrawOperations(uint64_t seed, bool may_have_shards) {
   // The archive's setting lies at 1 GiB, so these give volumes of 3, 5 and 17 protection groups.
   constexpr std::array<uint64_t, 3> kSegmentBytes = {512 << 20, 256 << 20, 64 << 20};
   constexpr std::array kProtections = {Protection::kNone, Protection::kTls, Protection::kUsers};
@@ -82,19 +109,24 @@ OperationsPlan DrawOperations(uint64_t seed) {
   plan.protection = kProtections[seed % kProtections.size()];
   plan.encrypts_archive = prng.OneIn(2);
   plan.segment_bytes = kSegmentBytes[prng.Below(kSegmentBytes.size())];
-
-  unsigned facts = (plan.has_regions ? kHasRegions : 0U) |
-                   (plan.protection != Protection::kNone ? kIsProtected : 0U);
-  const auto is_possible = [&facts](const OperationRule* rule) {
-    return (facts & rule->needs) == rule->needs && (facts & rule->excludes) == 0;
-  };
-  std::vector<const OperationRule*> left = ShuffledRules(&prng);
-  for (auto next = left.begin(); next != left.end();
-       next = std::ranges::find_if(left, is_possible)) {
-    plan.actions.push_back({(*next)->operation, prng.Next()});
-    facts ^= (*next)->toggles;
-    left.erase(next);
+  if (may_have_shards && seed % 8 == 0) {
+    plan.shards = 2 + static_cast<int>(prng.Below(2));
+    plan.encrypts_archive = false;
   }
+  AddActions(ShuffledRules(plan.has_shards(), &prng), &prng, &plan);
+  return plan;
+}
+
+OperationsPlan DrawShardFaults(uint64_t seed) {
+  Prng prng(seed);
+  OperationsPlan plan{.shards = 3, .segment_bytes = 64 << 20};
+  Rules rules(3, RuleOf(Operation::kKillLeader));
+  for (const Operation operation :
+       {Operation::kKillReader, Operation::kKillZone, Operation::kStartZone, Operation::kSplit}) {
+    rules.push_back(RuleOf(operation));
+  }
+  Shuffle(&rules, &prng);
+  AddActions(std::move(rules), &prng, &plan);
   return plan;
 }
 
@@ -102,9 +134,11 @@ std::string DescribeDeployment(const OperationsPlan& plan) {
   const char* const protection = plan.protection == Protection::kTls     ? ", TLS"
                                  : plan.protection == Protection::kUsers ? ", users"
                                                                          : "";
-  return Text(plan.has_regions ? "two regions" : "one cluster", protection,
-              plan.encrypts_archive ? ", encrypted archive" : "", ", segments of ",
-              plan.segment_bytes >> 20, " MiB");
+  const std::string shape = plan.has_regions    ? "two regions"
+                            : plan.has_shards() ? Text(plan.shards, " shards")
+                                                : "one cluster";
+  return Text(shape, protection, plan.encrypts_archive ? ", encrypted archive" : "",
+              ", segments of ", plan.segment_bytes >> 20, " MiB");
 }
 
 }  // namespace sextant::fault

@@ -1,5 +1,5 @@
-// The plan of the scenario `everything`: a deployment, and operator actions and faults in a random
-// order. Core.
+// The plans of the scenarios `everything` and `shards`: a deployment, and operator actions and
+// faults in a random order. Core.
 //
 // A feature joins the scenario with an Operation, a row in the table of operations.cc that says
 // when it is possible, and a case in cli/fault/operations/player.cc that performs it.
@@ -15,6 +15,9 @@ namespace sextant::fault {
 inline constexpr char kEverything[] = "everything";
 inline constexpr char kEverythingShows[] =
     "Backups, regions, repairs, upgrades, users and faults, in a random order.";
+inline constexpr char kShards[] = "shards";
+inline constexpr char kShardsShows[] =
+    "Commits across shards stay whole through killed writers, routers, a zone and a split.";
 
 enum class Operation {
   kStartArchive,
@@ -38,6 +41,8 @@ enum class Operation {
   kChangeUsers,
   kGrow,
   kVacuum,
+  kKillReader,  // which is a router
+  kSplit,
 };
 std::string_view NameOf(Operation operation);
 
@@ -50,15 +55,20 @@ struct OperationsPlan {
   };
 
   bool has_regions = false;
+  int shards = 1;  // at first
   Protection protection = Protection::kNone;
   bool encrypts_archive = false;
   uint64_t segment_bytes = 0;
   std::vector<Action> actions;
+
+  bool has_shards() const { return shards > 1; }
 };
 
 // Every operation that the deployment allows occurs at least once. At the end no zone is down, and
-// the archive is on and its target mounted.
-OperationsPlan DrawOperations(uint64_t seed);
+// the archive, which shards do not have, is on and its target mounted.
+OperationsPlan DrawOperations(uint64_t seed, bool may_have_shards = true);
+// Only faults, and a split.
+OperationsPlan DrawShardFaults(uint64_t seed);
 
 // "two regions, TLS, segments of 256 MiB"
 std::string DescribeDeployment(const OperationsPlan& plan);

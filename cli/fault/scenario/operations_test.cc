@@ -5,7 +5,7 @@
 
 #include <algorithm>
 #include <set>
-#include <utility>
+#include <tuple>
 
 namespace sextant::fault {
 namespace {
@@ -25,13 +25,15 @@ TEST(OperationsTest, EveryPlanHasWhatItsDeploymentAllows) {
   for (uint64_t seed = 1; seed <= 500; ++seed) {
     const OperationsPlan plan = DrawOperations(seed);
     const std::vector<Operation> operations = OperationsOf(seed);
-    for (int i = 0; i <= static_cast<int>(Operation::kVacuum); ++i) {
+    for (int i = 0; i <= static_cast<int>(Operation::kSplit); ++i) {
       const auto operation = static_cast<Operation>(i);
       bool is_allowed = true;
       if (operation == Operation::kPromoteRegion || operation == Operation::kForceRegion) {
         is_allowed = plan.has_regions;
       }
-      if (operation == Operation::kCopyFolder) is_allowed = !plan.has_regions;
+      if (operation <= Operation::kRestore) is_allowed = !plan.has_shards();  // of the archive
+      if (operation == Operation::kCopyFolder) is_allowed = !plan.has_regions && !plan.has_shards();
+      if (operation >= Operation::kKillReader) is_allowed = plan.has_shards();
       if (operation == Operation::kChangeUsers) is_allowed = plan.protection != Protection::kNone;
       EXPECT_EQ(std::ranges::count(operations, operation) > 0, is_allowed)
           << "seed " << seed << ": " << NameOf(operation);
@@ -45,19 +47,26 @@ TEST(OperationsTest, WhatIsBegunIsEnded) {
     const auto last = [&](Operation operation) {
       return operations.rend() - std::find(operations.rbegin(), operations.rend(), operation);
     };
+    EXPECT_GT(last(Operation::kStartZone), last(Operation::kKillZone)) << seed;
+    if (DrawOperations(seed).has_shards()) continue;
     EXPECT_GT(last(Operation::kStartArchive), last(Operation::kStopArchive)) << seed;
     EXPECT_GT(last(Operation::kMountTarget), last(Operation::kUnmountTarget)) << seed;
-    EXPECT_GT(last(Operation::kStartZone), last(Operation::kKillZone)) << seed;
   }
 }
 
-TEST(OperationsTest, TwelveSeedsHaveEveryKindOfDeployment) {
-  std::set<std::pair<bool, Protection>> kinds;
-  for (uint64_t seed = 1; seed <= 12; ++seed) {
+TEST(OperationsTest, TwentyFourSeedsHaveEveryKindOfDeployment) {
+  std::set<std::tuple<bool, bool, Protection>> kinds;
+  for (uint64_t seed = 1; seed <= 24; ++seed) {
     const OperationsPlan plan = DrawOperations(seed);
-    kinds.emplace(plan.has_regions, plan.protection);
+    kinds.emplace(plan.has_regions, plan.has_shards(), plan.protection);
   }
-  EXPECT_EQ(kinds.size(), 6U);
+  EXPECT_EQ(kinds.size(), 9U);
+}
+
+TEST(OperationsTest, ShardsSufferEveryFault) {
+  for (uint64_t seed = 1; seed <= 100; ++seed) {
+    EXPECT_EQ(DrawShardFaults(seed).actions.size(), 7U) << seed;
+  }
 }
 
 }  // namespace
