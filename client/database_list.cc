@@ -1,9 +1,9 @@
 // See database_list.h.
 #include "client/database_list.h"
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <set>
-#include <algorithm>
 #include <utility>
 
 #include "common/base/database.h"
@@ -92,6 +92,16 @@ absl::StatusOr<std::vector<DatabaseEntry>> ReadShardList(const std::string& path
     return std::pair(entry.name.size(), std::string_view(entry.name));
   });
   return list;
+}
+
+absl::StatusOr<std::vector<std::string>> ReadNodesOfShard(const std::string& path,
+                                                          VolumeId volume) {
+  const absl::StatusOr<std::vector<DatabaseEntry>> list = ReadShardList(path);
+  if (!list.ok()) return absl::UnavailableError(list.status().message());
+  std::vector<std::string> nodes = NodesOfVolume(*list, volume);
+  if (!nodes.empty()) return nodes;
+  return absl::UnavailableError(
+      Text(path, " lists no compute nodes of the shard on volume ", FormatVolumeId(volume)));
 }
 
 }  // namespace sextant::client

@@ -27,5 +27,7 @@ absl::StatusOr<std::vector<DatabaseEntry>> ParseDatabaseList(const std::string& 
 absl::StatusOr<std::vector<DatabaseEntry>> ReadDatabaseList(const std::string& path);
 // Only main and its shards, in the order of their numbers.
 absl::StatusOr<std::vector<DatabaseEntry>> ReadShardList(const std::string& path);
+// UNAVAILABLE: the file cannot be read, or does not have that volume.
+absl::StatusOr<std::vector<std::string>> ReadNodesOfShard(const std::string& path, VolumeId volume);
 
 }  // namespace sextant::client

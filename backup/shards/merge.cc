@@ -14,8 +14,8 @@
 #include "common/schema/sql_reader.h"
 #include "common/shard/guard.h"
 #include "common/shard/slot.h"
-#include "common/sqlite/function_values.h"
 #include "common/sqlite/newer_functions.h"
+#include "common/sqlite/value_conversion.h"
 
 namespace sextant::backup {
 namespace {

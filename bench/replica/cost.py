@@ -3,13 +3,14 @@
 
     bench/replica/cost.py [BUILD] [--rounds N] [--seconds S]     prints a table
 
-One cluster is loaded with and without the consumer by turns. A probe commits its clock 100 times a second. The lag is
-the time from sending that statement until the consumer has its row, so it includes the commit. It needs PyMySQL.
+One cluster is loaded with and without the consumer by turns. A probe commits a row 100 times a second. The lag is the
+time from the answer to that commit until the consumer has the row. It needs PyMySQL.
 """
 
 import argparse
 import contextlib
 import json
+import math
 import pathlib
 import re
 import socket
@@ -33,10 +34,16 @@ BINLOG_DUMP = 18
 PROBE = re.compile(rb"probe (\d{20})")
 
 
+class Commit(NamedTuple):
+    sent: float
+    answered: float
+
+
 class Run(NamedTuple):
     commits_per_second: float
     writer_us: float  # CPU time for a commit
     reader_us: float
+    commits_ms: list[float]  # of the probe
     lags_ms: list[float]
 
 
@@ -50,7 +57,7 @@ def cpu_us(node: dict[str, Any]) -> float:
     return time.clock_gettime_ns(~node["pid"] << 3 | 2) / 1000
 
 
-def consume(connection: Any, lags_ms: list[float]) -> None:
+def consume(connection: Any, received_at: dict[int, float]) -> None:
     """Searches the stream for the probe's rows without parsing it, to leave the CPU to the cluster."""
     cursor = connection.cursor()
     cursor.execute("SET @master_binlog_checksum = 'CRC32'")
@@ -59,25 +66,31 @@ def consume(connection: Any, lags_ms: list[float]) -> None:
     rest = b""
     while received := connection._rfile.read1(1 << 20):
         rest += received
-        lags_ms += [(time.monotonic_ns() - int(sent)) / 1e6 for sent in PROBE.findall(rest)]
+        received_at.update((int(number), time.monotonic()) for number in PROBE.findall(rest))
         rest = rest[-25:]
 
 
-def probe(connection: Any, is_over: threading.Event) -> None:
+def probe(connection: Any, is_over: threading.Event, commits: dict[int, Commit]) -> None:
     while not is_over.wait(0.01):
-        connection.cursor().execute(f"INSERT INTO probe VALUES ('probe {time.monotonic_ns():020}')")
+        number, sent = time.monotonic_ns(), time.monotonic()
+        connection.cursor().execute(f"INSERT INTO probe VALUES ('probe {number:020}')")
+        commits[number] = Commit(sent, time.monotonic())
 
 
 def measure(sextant: list[object], nodes: dict[str, Any], rate: int, seconds: float, has_consumer: bool) -> Run:
-    lags_ms: list[float] = []
+    commits: dict[int, Commit] = {}
+    received_at: dict[int, float] = {}
     is_over = threading.Event()
     with contextlib.closing(connect(nodes["writer"])) as writer, contextlib.closing(
             connect(nodes["reader-1"])) as reader:
-        threads = [threading.Thread(target=probe, args=(writer, is_over))]
+        threads = [threading.Thread(target=probe, args=(writer, is_over, commits))]
         if has_consumer:
-            threads.append(threading.Thread(target=consume, args=(reader, lags_ms)))
+            threads.append(threading.Thread(target=consume, args=(reader, received_at)))
         for thread in threads:
             thread.start()
+        if has_consumer and not children.wait_until(lambda: bool(received_at), LIMIT, 0.01):
+            raise children.Failed("the consumer gets no rows")
+        began = time.monotonic()  # the stream has scanned its tables
         before = [cpu_us(nodes[name]) for name in ("writer", "reader-1")]
         try:
             out = json.loads(children.run([*sextant, "--rate", rate, "--seconds", seconds, "--warmup", 0, "--rows",
@@ -90,7 +103,11 @@ def measure(sextant: list[object], nodes: dict[str, Any], rate: int, seconds: fl
             is_over.wait(1)  # the last rows arrive
             reader._sock.shutdown(socket.SHUT_RDWR)
             threads[-1].join()
-    return Run(out["commits"] / seconds, used[0] / out["commits"], used[1] / out["commits"], lags_ms)
+    measured = {number: commit for number, commit in commits.items() if commit.sent > began}
+    return Run(out["commits"] / seconds, used[0] / out["commits"], used[1] / out["commits"],
+               [1000 * (commit.answered - commit.sent) for commit in measured.values()],
+               [1000 * (received_at.get(number, math.inf) - commit.answered)
+                for number, commit in measured.items() if has_consumer])
 
 
 def line(pairs: list[tuple[Run, Run]]) -> str:
@@ -100,10 +117,12 @@ def line(pairs: list[tuple[Run, Run]]) -> str:
         ratio = statistics.median(run / without for without, run in values)
         return " to ".join(form.format(statistics.median(side)) for side in zip(*values)) + f" ({ratio - 1:+.1%})"
 
-    lags = sorted(lag for _, run in pairs for lag in run.lags_ms)
+    def percentiles(field: str) -> str:
+        values = sorted(value for _, run in pairs for value in getattr(run, field))
+        return f"{values[len(values) // 2]:.1f} and {values[len(values) * 99 // 100]:.1f} ms"
+
     return (f"| {compared('commits_per_second', '{:,.0f}')} | {compared('writer_us', '{:.1f} µs')} |"
-            f" {compared('reader_us', '{:.1f} µs')} | {lags[len(lags) // 2]:.1f} ms |"
-            f" {lags[len(lags) * 99 // 100]:.1f} ms |")
+            f" {compared('reader_us', '{:.1f} µs')} | {percentiles('commits_ms')} | {percentiles('lags_ms')} |")
 
 
 def main() -> None:
@@ -120,7 +139,7 @@ def main() -> None:
             cluster = json.loads(pathlib.Path(folder, "cluster.json").read_text())
             nodes = {node["name"]: node for node in cluster["nodes"]}
             children.run([sextant, "sql", "--dir", folder, "-e", "CREATE TABLE probe(sent TEXT)"], LIMIT)
-            print("| commits a second | writer's CPU per commit | reader's | lag p50 | lag p99 |")
+            print("| commits a second | writer's CPU per commit | reader's | commit, p50 and p99 | lag |")
             print("|---|---|---|---|---|")
             for rate in RATES:
                 pairs = []

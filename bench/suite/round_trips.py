@@ -57,22 +57,23 @@ class RoundTrips:
 
     def measure(self, target: str, address: Sequence[str], timeout: float) -> None:
         host, port, database = address
-        with self.relay(f"{host}:{port}") as relay_port:
+        with relay(self.tools, f"{host}:{port}") as relay_port:
             for name, distribution in DISTRIBUTIONS.items():
                 output = bench(("127.0.0.1", relay_port, database), timeout, "run", f"--threads={CLIENTS}",
                                f"--time={SECONDS}", f"--rand-type={distribution}", "--percentile=50")
                 self.take(f"round-trips/{name}/{target}/clients:{CLIENTS}",
                           {**sysbench.figures_of(output), "failed_percent": failed_percent(output)})
 
-    @contextlib.contextmanager
-    def relay(self, target: str) -> Iterator[str]:
-        """The port of a relay to `target`."""
-        with subprocess.Popen([str(self.tools.binary("sextant-bench-relay")), target, ROUND_TRIP], text=True,
-                              stdin=subprocess.PIPE, stdout=subprocess.PIPE) as child:
-            port = child.stdout.readline().strip() if child.stdout is not None else ""
-            if not port:
-                raise children.Failed("the relay did not start")
-            yield port
+
+@contextlib.contextmanager
+def relay(tools: children.Tools, target: str) -> Iterator[str]:
+    """The port of a relay to `target`."""
+    with subprocess.Popen([str(tools.binary("sextant-bench-relay")), target, ROUND_TRIP], text=True,
+                          stdin=subprocess.PIPE, stdout=subprocess.PIPE) as child:
+        port = child.stdout.readline().strip() if child.stdout is not None else ""
+        if not port:
+            raise children.Failed("the relay did not start")
+        yield port
 
 
 def bench(address: Sequence[str], timeout: float, step: str, *options: str) -> str:

@@ -10,6 +10,7 @@
 #include "cli/command/downgrade_check.h"
 #include "cli/command/named_databases.h"
 #include "cli/command/shard_access.h"
+#include "cli/command/user_command.h"
 #include "cli/shard/split.h"
 #include "cli/sql/progress_meter.h"
 #include "client/session.h"
@@ -108,6 +109,7 @@ absl::StatusOr<Split> PlanSplit(const LocalCluster& cluster, ShardedDatabase* da
         "the continuous archive does not work with shards: run `sextant backup stop`, and take "
         "backups with `sextant backup run`");
   }
+  RETURN_IF_ERROR(EnsureShardLogin({.dir = cluster.dir()}));
   ASSIGN_OR_RETURN(split.schema_version, database->IntegerOn(0, "PRAGMA main.schema_version"));
   const absl::Status checked =
       client::Client({writer.address}).NewSession()->Execute("PRAGMA shard_check").status();

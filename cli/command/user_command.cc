@@ -1,8 +1,11 @@
 // `sextant user ...`: who may log in, and as what.
+#include "cli/command/user_command.h"
+
 #include <algorithm>
 #include <filesystem>
 #include <iostream>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <utility>
 
 #include "cli/cluster/databases.h"
@@ -18,6 +21,7 @@
 #include "common/auth/user_table.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/file/atomic_file.h"
 #include "common/rpc/tls.h"
 #include "common/run/clock.h"
 #include "common/shard/shard_name.h"
@@ -29,6 +33,8 @@ using Json = nlohmann::ordered_json;
 using client::Session;
 using client::Value;
 
+// The admin as whom the shards of a cluster without TLS reach each other.
+constexpr char kShardUser[] = "sextant-shards";
 constexpr int kCommitAttempts = 10;
 constexpr absl::Duration kKillUserTimeout = absl::Seconds(10);
 
@@ -89,6 +95,10 @@ absl::Status CheckChange(UserTable& table, const std::string& name, const std::s
     is_admin_left |= other != name && role == "admin";
   }
   if (!is_there) return NoSuchUser(name);
+  if (name == kShardUser && !(next.empty() && users.size() == 1)) {
+    return absl::FailedPreconditionError(
+        Text("the shards reach each other as ", name, ": it can only be removed as the last user"));
+  }
   if (is_admin_left || HasCertificate() || (next.empty() && users.size() == 1)) {
     return absl::OkStatus();
   }
@@ -191,6 +201,38 @@ absl::Status Add(UserTable& table, const std::string& name, const std::string& r
       .status();
 }
 
+// The file is written first, so that no node is without a login once there are users.
+absl::Status AddShardUser(UserTable& table, const std::string& dir) {
+  ASSIGN_OR_RETURN(const auto users, table.List());
+  const std::string prefix = Text(kShardUser, ":");
+  const std::string login = file::Read(LoginPath(dir)).value_or("");
+  const bool is_stored =
+      std::ranges::count(users, std::pair<std::string, std::string>(kShardUser, "admin")) > 0;
+  if (users.empty() || (!login.empty() && (is_stored || !login.starts_with(prefix)))) {
+    return absl::OkStatus();
+  }
+  const std::string secret = auth::NewSecret();
+  RETURN_IF_ERROR(file::WriteAtomically(LoginPath(dir), prefix + secret + "\n", file::kPrivate));
+  std::cerr << "the shards reach each other as the admin " << kShardUser << ", whose login is in "
+            << LoginPath(dir) << "\n";
+  std::vector<Value> row = HashesOf(secret);
+  row.insert(row.begin(), std::string(kShardUser));
+  return table.Ask("REPLACE INTO main._sextant_user VALUES(?1, 'admin', ?2, ?3)", std::move(row))
+      .status();
+}
+
+// The cluster's folder, if the command is about a local database with shards and without TLS.
+std::optional<std::string> FolderOfOpenShards(const GlobalOptions& options) {
+  const absl::StatusOr<ClusterState> state = LoadState(options.dir);
+  if (!options.endpoints.empty() || !state.ok() || state->is_secure) return std::nullopt;
+  if (state->database.has_value() && !shard::IsShardName(state->database->name))
+    return std::nullopt;
+  const std::string dir = ClusterFolder(options.dir, *state);
+  std::error_code absent;
+  const bool has_shards = std::filesystem::exists(DatabasePath(dir, shard::NameOfShard(1)), absent);
+  return has_shards ? std::optional(dir) : std::nullopt;
+}
+
 // A node of release 2d756be would store the user and go on admitting everybody. It has no TLS, and
 // does not report `takes_edges`.
 absl::Status CheckNodesHaveUsers(const GlobalOptions& options) {
@@ -209,14 +251,9 @@ void RemindOfEdge(const GlobalOptions& options) {
   if (!options.endpoints.empty() || !rpc::LoginInUse().empty()) return;
   const absl::StatusOr<ClusterState> state = LoadState(options.dir);
   if (!state.ok() || state->is_secure) return;
-  if (state->database.has_value()) {
+  if (state->database.has_value() && !shard::IsShardName(state->database->name)) {
     std::cerr << "an edge and `cluster upgrade` need an admin's login for this database: write "
               << "USER:PASSWORD to " << LoginPath(options.dir) << "\n";
-  }
-  std::error_code absent;
-  if (std::filesystem::exists(DatabasePath(options.dir, shard::NameOfShard(1)), absent)) {
-    std::cerr << "the shards reach each other only with an admin's login: write USER:PASSWORD to "
-              << LoginPath(options.dir) << "\n";
   }
   if (!state->edge.has_value()) return;
   std::cerr << HowToLogEdgeIn(options.dir) << "\n";
@@ -225,8 +262,11 @@ void RemindOfEdge(const GlobalOptions& options) {
 int RunAdd(const GlobalOptions& options, const UserFlags& flags) {
   if (const absl::Status able = CheckNodesHaveUsers(options); !able.ok()) return Fail(able);
   const std::string secret = auth::NewSecret();
-  const absl::Status status = InTransaction(
-      options, [&](UserTable& table) { return Add(table, flags.name, flags.role, secret); });
+  const std::optional<std::string> shards = FolderOfOpenShards(options);
+  const absl::Status status = InTransaction(options, [&](UserTable& table) {
+    RETURN_IF_ERROR(Add(table, flags.name, flags.role, secret));
+    return shards.has_value() ? AddShardUser(table, *shards) : absl::OkStatus();
+  });
   if (status.ok()) RemindOfEdge(options);
   return Done(options, status, flags.name, Text("is ", WithArticle(flags.role)), secret);
 }
@@ -355,6 +395,12 @@ CLI::App* AddVerb(CLI::App* noun, Cli* cli, const char* name, const char* help, 
 }
 
 }  // namespace
+
+absl::Status EnsureShardLogin(const GlobalOptions& options) {
+  ASSIGN_OR_RETURN(const ClusterState state, LoadState(options.dir));
+  if (state.is_secure) return absl::OkStatus();
+  return InTransaction(options, [&](UserTable& table) { return AddShardUser(table, options.dir); });
+}
 
 void AddUserCommands(CLI::App* app, Cli* cli) {
   CLI::App* const noun = app->add_subcommand("user", "Manages users and their roles.");

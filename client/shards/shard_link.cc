@@ -62,7 +62,8 @@ void AddResults(std::vector<sql::StatementResult> part, std::vector<sql::Stateme
 // Gives each request its own time to find a writer.
 class ShardLink::TimedFinder final : public NodeFinder {
  public:
-  explicit TimedFinder(std::shared_ptr<NodeFinder> finder) : finder_(std::move(finder)) {}
+  TimedFinder(std::shared_ptr<NodeFinder> finder, std::function<void()> before_connect)
+      : finder_(std::move(finder)), before_connect_(std::move(before_connect)) {}
 
   void SetDeadline(Instant deadline) { deadline_ = deadline; }
 
@@ -70,6 +71,7 @@ class ShardLink::TimedFinder final : public NodeFinder {
   absl::StatusOr<std::string> Find(Preference preference, Instant deadline,
                                    const std::function<bool()>& is_cancelled) override {
     if (run::Now() >= deadline_) return absl::UnavailableError("its writer cannot be reached");
+    if (before_connect_ != nullptr) before_connect_();
     return finder_->Find(preference, std::min(deadline, deadline_), is_cancelled);
   }
   void Suspect(const std::string& address) override { finder_->Suspect(address); }
@@ -79,12 +81,14 @@ class ShardLink::TimedFinder final : public NodeFinder {
 
  private:
   const std::shared_ptr<NodeFinder> finder_;
+  const std::function<void()> before_connect_;
   Instant deadline_;
 };
 
-ShardLink::ShardLink(uint64_t volume, std::shared_ptr<NodeFinder> finder)
+ShardLink::ShardLink(uint64_t volume, std::shared_ptr<NodeFinder> finder,
+                     std::function<void()> before_connect)
     : volume_(volume),
-      finder_(std::make_shared<TimedFinder>(std::move(finder))),
+      finder_(std::make_shared<TimedFinder>(std::move(finder), std::move(before_connect))),
       calls_(std::make_unique<SqlCalls>(finder_, SessionOptions(), run::Random64())) {}
 
 ShardLink::~ShardLink() = default;
@@ -140,7 +144,7 @@ absl::StatusOr<std::unique_ptr<ShardLink>> ShardDirectory::Take(uint64_t volume)
     lock.lock();
     if (known.finder == nullptr) known.finder = std::move(finder);
   }
-  return std::make_unique<ShardLink>(volume, known.finder);
+  return std::make_unique<ShardLink>(volume, known.finder, before_connect_);
 }
 
 void ShardDirectory::GiveBack(std::unique_ptr<ShardLink> link) {

@@ -25,7 +25,9 @@ class SqlCalls;
 // Not thread-safe, but for Cancel.
 class ShardLink {
  public:
-  ShardLink(uint64_t volume, std::shared_ptr<NodeFinder> finder);
+  // `before_connect` may be empty.
+  ShardLink(uint64_t volume, std::shared_ptr<NodeFinder> finder,
+            std::function<void()> before_connect);
   ~ShardLink();  // ends the session, which rolls its transaction back
 
   // Sends at once if it is connected. It looks for a writer for `patience`.
@@ -59,8 +61,10 @@ class ShardDirectory {
 
   static MakeFinder OverNetwork(FindNodes find_nodes);
 
-  // `make_finder` is called until it has succeeded once for a volume.
-  explicit ShardDirectory(MakeFinder make_finder) : make_finder_(std::move(make_finder)) {}
+  // `make_finder` is called until it has succeeded once for a volume. `before_connect` precedes
+  // every new connection.
+  explicit ShardDirectory(MakeFinder make_finder, std::function<void()> before_connect = {})
+      : make_finder_(std::move(make_finder)), before_connect_(std::move(before_connect)) {}
 
   absl::StatusOr<std::unique_ptr<ShardLink>> Take(uint64_t volume);
   // The link has no transaction and no settings.
@@ -76,6 +80,7 @@ class ShardDirectory {
   };
 
   const MakeFinder make_finder_;
+  const std::function<void()> before_connect_;
   std::mutex mutex_;
   std::map<uint64_t, Known> volumes_;
 };

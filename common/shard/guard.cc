@@ -10,7 +10,7 @@
 #include "common/base/prng.h"
 #include "common/base/text.h"
 #include "common/shard/slot.h"
-#include "common/sqlite/function_values.h"
+#include "common/sqlite/value_conversion.h"
 
 namespace sextant::shard {
 namespace {

@@ -4,12 +4,12 @@ sextant_library(sextant_statement_chance SOURCES statement_chance.cc DEPS sextan
 sextant_library(sextant_optimizer_faults SOURCES optimizer_faults.cc DEPS sextant_sql_text SQLite::SQLite3)
 # sextant_page_one: the header of a SQLite database, for whoever copies one.
 sextant_library(sextant_page_one SOURCES page_one.cc DEPS sextant_base)
-# sextant_function_values: the arguments and results of SQL functions.
-sextant_library(sextant_function_values SOURCES function_values.cc DEPS sextant_sql_text SQLite::SQLite3)
+# sextant_value_conversion: the arguments and results of SQL functions.
+sextant_library(sextant_value_conversion SOURCES value_conversion.cc DEPS sextant_sql_text SQLite::SQLite3)
 # sextant_mysql_functions: those that the translation of MySQL's SQL calls.
 sextant_library(sextant_mysql_functions
                 SOURCES decimal.cc mysql_dates.cc mysql_functions.cc mysql_json.cc mysql_moment.cc mysql_numbers.cc mysql_texts.cc
-                DEPS sextant_base sextant_function_values sextant_json sextant_sql_memory sextant_sql_text SQLite::SQLite3 OpenSSL::Crypto absl::str_format absl::time)
+                DEPS sextant_base sextant_value_conversion sextant_json sextant_sql_memory sextant_sql_text SQLite::SQLite3 OpenSSL::Crypto absl::str_format absl::time)
 # sextant_newer_functions: those of later releases of SQLite, for every connection to a user's database.
 sextant_library(sextant_newer_functions
                 SOURCES builtin_functions.cc column_functions.cc date_functions.cc newer_functions.cc regexp.cc sqlite_internals.cc time_format.cc

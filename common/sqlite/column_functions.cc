@@ -9,7 +9,7 @@
 #include "common/schema/sql_reader.h"
 #include "common/schema/stored_value.h"
 #include "common/sqlite/builtin_functions.h"
-#include "common/sqlite/function_values.h"
+#include "common/sqlite/value_conversion.h"
 
 namespace sextant::sql {
 namespace {

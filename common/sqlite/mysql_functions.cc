@@ -6,8 +6,8 @@
 
 #include "common/base/text.h"
 #include "common/sql/memory_budget.h"
-#include "common/sqlite/function_values.h"
 #include "common/sqlite/mysql_call.h"
+#include "common/sqlite/value_conversion.h"
 
 namespace sextant::sql {
 namespace mysql_functions {

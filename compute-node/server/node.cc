@@ -157,7 +157,6 @@ absl::Duration Node::WatchActivity() {
   FillStatus(&status, activity_.NeedsGroups() ? rpc::kAllPgs : 0);
   activity_.Tick(status, absl::Now());
   ExplainWait(status);
-  shards_.EverySecond();
   return absl::Seconds(1);
 }
 

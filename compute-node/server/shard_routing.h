@@ -4,7 +4,6 @@
 // Thread-safety: all methods from any thread.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -24,15 +23,13 @@ class ShardRouting {
 
   shard::RouterBackends& routers() { return routers_; }
   sql::ShardEngine::Options EngineOptions();
-  // Notices a new login for the other shards.
-  void EverySecond() const;
 
  private:
   absl::StatusOr<std::vector<std::string>> FindNodes(uint64_t volume) const;
+  void UseLogins() const;
 
   const ComputeFlags& flags_;
   const ComputeNodeAddress& self_;
-  mutable std::atomic<bool> has_shards_{false};
   client::ShardDirectory directory_;
   shard::RouterBackends routers_;
 };

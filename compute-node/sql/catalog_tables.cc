@@ -10,7 +10,7 @@
 #include "common/base/text.h"
 #include "common/schema/catalog.h"
 #include "common/schema/mysql_form.h"
-#include "common/sqlite/function_values.h"
+#include "common/sqlite/value_conversion.h"
 #include "compute-node/sql/connection.h"
 
 namespace sextant::sql {

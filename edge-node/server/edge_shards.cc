@@ -6,15 +6,15 @@
 
 #include "client/database_list.h"
 #include "client/shards/cluster_shards.h"
-#include "common/base/text.h"
 #include "common/shard/shard_name.h"
 
 namespace sextant::edge {
 
 EdgeShards::EdgeShards(std::string databases_file)
     : databases_file_(std::move(databases_file)),
-      directory_(client::ShardDirectory::OverNetwork(
-          [this](uint64_t volume) { return FindNodes(volume); })),
+      directory_(client::ShardDirectory::OverNetwork([this](uint64_t volume) {
+        return client::ReadNodesOfShard(databases_file_, VolumeId(volume));
+      })),
       routers_([this](const sql::SessionClient& client) {
         return std::make_unique<client::ClusterShards>(&directory_, client.identity());
       }) {}
@@ -29,16 +29,6 @@ void EdgeShards::EverySecond() {
   const auto list = client::ReadDatabaseList(databases_file_);
   if (!list.ok()) return;
   has_shards_ = std::ranges::any_of(*list, shard::IsShardName, &client::DatabaseEntry::name);
-}
-
-absl::StatusOr<std::vector<std::string>> EdgeShards::FindNodes(uint64_t volume) const {
-  const auto list = client::ReadDatabaseList(databases_file_);
-  if (!list.ok()) return absl::UnavailableError(list.status().message());
-  std::vector<std::string> nodes = client::NodesOfVolume(*list, VolumeId(volume));
-  if (!nodes.empty()) return nodes;
-  return absl::UnavailableError(Text(databases_file_,
-                                     " lists no compute nodes of the shard on volume ",
-                                     FormatVolumeId(VolumeId(volume))));
 }
 
 }  // namespace sextant::edge

@@ -7,9 +7,7 @@
 #include <atomic>
 #include <memory>
 #include <string>
-#include <vector>
 
-#include "absl/status/statusor.h"
 #include "client/shards/shard_link.h"
 #include "frontend/router/router_backend.h"
 
@@ -27,8 +25,6 @@ class EdgeShards {
   void Stop(const absl::Status& why) { routers_.Stop(why); }
 
  private:
-  absl::StatusOr<std::vector<std::string>> FindNodes(uint64_t volume) const;
-
   const std::string databases_file_;
   std::atomic<bool> has_shards_{false};
   client::ShardDirectory directory_;

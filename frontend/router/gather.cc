@@ -14,7 +14,7 @@
 #include "common/schema/sql_reader.h"
 #include "common/shard/slot.h"
 #include "common/sqlite/column_functions.h"
-#include "common/sqlite/function_values.h"
+#include "common/sqlite/value_conversion.h"
 #include "frontend/router/failure.h"
 
 namespace sextant::shard {

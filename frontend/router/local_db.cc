@@ -9,9 +9,9 @@
 #include "common/shard/guard.h"
 #include "common/sql/statement_text.h"
 #include "common/sqlite/column_functions.h"
-#include "common/sqlite/function_values.h"
 #include "common/sqlite/newer_functions.h"
 #include "common/sqlite/optimizer_faults.h"
+#include "common/sqlite/value_conversion.h"
 #include "frontend/router/failure.h"
 
 namespace sextant::shard {

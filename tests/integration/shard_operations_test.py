@@ -126,8 +126,9 @@ class ShardOperationsTest(ClusterTest):
         self.sextant("cluster", "up", "--shards", "2", "--readers", "0", *SMALL)
         self.sql(SCHEMA)
         login = "ann:" + self.json("user", "add", "ann", "--role", "admin")["password"]
-        (self.folder / "login").write_text(login)
-        self.until(lambda: self.attempt("sql", "-e", TOTALS, SEXTANT_LOGIN=login).stderr, "")
+        self.expect_whole(SEXTANT_LOGIN=login)
+        refusal = self.attempt("user", "remove", "sextant-shards", SEXTANT_LOGIN=login).stderr
+        self.assertIn("the shards reach each other as", refusal)
         self.sextant("shard", "split", "1", SEXTANT_LOGIN=login)
         self.expect_whole(SEXTANT_LOGIN=login)
         self.refused("login", "sql", "--database", "shard-2", "-e", TOTALS)
@@ -135,6 +136,13 @@ class ShardOperationsTest(ClusterTest):
         (self.folder / "login").unlink()
         self.sextant("cluster", "up", "--secure")
         self.expect_whole()
+
+    def test_a_database_with_users_is_split(self) -> None:
+        self.sextant("cluster", "up", "--readers", "0", *SMALL)
+        self.sql(SCHEMA)
+        login = "ann:" + self.json("user", "add", "ann", "--role", "admin")["password"]
+        self.sextant("shard", "split", "0", SEXTANT_LOGIN=login)
+        self.expect_whole(SEXTANT_LOGIN=login)
 
 
 if __name__ == "__main__":

@@ -15,9 +15,9 @@
 #include "common/base/text.h"
 #include "common/shard/guard.h"
 #include "common/shard/shards.h"
-#include "common/sqlite/function_values.h"
 #include "common/sqlite/newer_functions.h"
 #include "common/sqlite/optimizer_faults.h"
+#include "common/sqlite/value_conversion.h"
 #include "frontend/router/router_session.h"
 
 namespace sextant::shard {

@@ -1,5 +1,5 @@
-// See function_values.h.
-#include "common/sqlite/function_values.h"
+// See value_conversion.h.
+#include "common/sqlite/value_conversion.h"
 
 #include <string>
 #include <utility>
