@@ -145,6 +145,10 @@ absl::Status Up(const GlobalOptions& options, const ClusterFlags& flags) {
       StartDatabases(cluster.dir(), flags.log_level, flags.no_wait, deadline, &ignored));
   if (flags.shards.has_value()) RETURN_IF_ERROR(EnsureShards(cluster, *flags.shards, deadline));
   PrintUp(options, cluster, !flags.no_wait);
+  if (flags.shards.value_or(1) > 1 && !options.json()) {
+    std::cout << "the database has " << *flags.shards
+              << " shards: `sextant shard list` shows them\n";
+  }
   return absl::OkStatus();
 }
 

@@ -34,35 +34,47 @@ LoginsByAddress& OtherLogins() {
   return *logins;
 }
 
+bool HasOwnLogin(const std::string& address) {
+  LoginsByAddress& others = OtherLogins();
+  std::lock_guard lock(others.mutex);
+  return others.logins.contains(WithoutNode(address));
+}
+
 using Metadata = std::multimap<std::string, std::string>;
 
 // Adds to the metadata of every call. Call credentials would do the same, but gRPC takes those with
 // TLS alone.
 class MetadataInterceptor final : public grpc::experimental::Interceptor {
  public:
-  explicit MetadataInterceptor(const Metadata& metadata) : metadata_(metadata) {}
+  MetadataInterceptor(const Metadata& metadata, std::string login)
+      : metadata_(metadata), login_(std::move(login)) {}
   void Intercept(grpc::experimental::InterceptorBatchMethods* methods) override {
     using grpc::experimental::InterceptionHookPoints;
     if (methods->QueryInterceptionHookPoint(InterceptionHookPoints::PRE_SEND_INITIAL_METADATA)) {
       methods->GetSendInitialMetadata()->insert(metadata_.begin(), metadata_.end());
+      if (!login_.empty()) methods->GetSendInitialMetadata()->emplace("authorization", login_);
     }
     methods->Proceed();
   }
 
  private:
   const Metadata& metadata_;
+  const std::string login_;
 };
 
 class MetadataInterceptors final : public grpc::experimental::ClientInterceptorFactoryInterface {
  public:
-  explicit MetadataInterceptors(Metadata metadata) : metadata_(std::move(metadata)) {}
+  // `login_at`: the address whose login is looked up for each call; empty: none is.
+  MetadataInterceptors(Metadata metadata, std::string login_at)
+      : metadata_(std::move(metadata)), login_at_(std::move(login_at)) {}
   grpc::experimental::Interceptor* CreateClientInterceptor(
       grpc::experimental::ClientRpcInfo*) override {
-    return new MetadataInterceptor(metadata_);
+    return new MetadataInterceptor(metadata_, login_at_.empty() ? "" : LoginFor(login_at_));
   }
 
  private:
   const Metadata metadata_;
+  const std::string login_at_;
 };
 
 }  // namespace
@@ -107,14 +119,15 @@ std::shared_ptr<grpc::Channel> MakeWithLimit(const std::string& address,
   args.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, options.own_connection ? 1 : 0);
   args.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);
   args.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);  // http_proxy in the environment is not for peers
-  if (std::string login = LoginFor(address); !login.empty()) {
-    metadata.emplace("authorization", std::move(login));
-  }
+  const bool has_own_login = HasOwnLogin(address);  // which may change
+  if (!has_own_login && !LoginInUse().empty()) metadata.emplace("authorization", LoginInUse());
   if (NamesNode(address)) metadata.emplace(kNodeKey, NodeIn(address));
   const std::string target = WithoutNode(address);
-  if (metadata.empty()) return grpc::CreateCustomChannel(target, ChannelCredentials(), args);
+  if (metadata.empty() && !has_own_login)
+    return grpc::CreateCustomChannel(target, ChannelCredentials(), args);
   std::vector<std::unique_ptr<grpc::experimental::ClientInterceptorFactoryInterface>> adders;
-  adders.push_back(std::make_unique<MetadataInterceptors>(std::move(metadata)));
+  adders.push_back(
+      std::make_unique<MetadataInterceptors>(std::move(metadata), has_own_login ? address : ""));
   return grpc::experimental::CreateCustomChannelWithInterceptors(target, ChannelCredentials(), args,
                                                                  std::move(adders));
 }

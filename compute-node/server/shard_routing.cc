@@ -32,6 +32,7 @@ sql::ShardEngine::Options ShardRouting::EngineOptions() {
 }
 
 absl::StatusOr<std::vector<std::string>> ShardRouting::FindNodes(uint64_t volume) const {
+  UseLogins();  // before the first channel to these nodes is made
   if (volume == 0) {
     std::vector<std::string> nodes = AddressesOf(flags_.OtherComputeNodes());
     nodes.push_back(self_.address);

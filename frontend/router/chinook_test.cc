@@ -1,10 +1,13 @@
 // Chinook is loaded through the router into four shards, and answers as one SQLite does.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <array>
 #include <cstdio>
 #include <regex>
 
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "common/sql/statement_text.h"
 #include "tests/support/sql/test_shards.h"
 
@@ -45,6 +48,17 @@ std::string Rounded(std::vector<sql::StatementResult> results,
   return TextOf(results, error);
 }
 
+// SQLite leaves the order within group_concat open.
+void SortLastColumn(std::vector<sql::StatementResult>* results) {
+  for (sql::StatementResult& result : *results) {
+    for (sql::Row& row : result.rows) {
+      std::vector<std::string> items = absl::StrSplit(sql::ToText(row.back()), ',');
+      std::ranges::sort(items);
+      row.back() = absl::StrJoin(items, ",");
+    }
+  }
+}
+
 // `edit` changes the definition of a table.
 void ExpectChinook(const std::string& keys,
                    const std::function<std::string(const std::string&)>& edit) {
@@ -67,10 +81,14 @@ void ExpectChinook(const std::string& keys,
   const std::vector<std::string> queries = StatementsOf(ChinookFile("queries.sql"));
   ASSERT_EQ(queries.size(), 20u);
   for (const std::string& query : queries) {
-    const Reply wanted = one.Run(query);
+    Reply wanted = one.Run(query);
     ASSERT_FALSE(wanted.error.has_value());
     client.shards().TakeCounts();
-    const sql::Response got = client.Execute(query);
+    sql::Response got = client.Execute(query);
+    if (query.find("group_concat(DISTINCT") != std::string::npos) {
+      SortLastColumn(&wanted.results);
+      SortLastColumn(&got.results);
+    }
     EXPECT_EQ(Rounded(got.results, got.error), Rounded(wanted.results, {})) << query;
     EXPECT_LT(client.shards().TakeCounts().calls, 500) << query;
   }

@@ -89,9 +89,12 @@ void LocalDb::DefineFunctions() {
   define("changes", 0, [](sqlite3_context* context, int, sqlite3_value**) {
     sqlite3_result_int64(context, SessionOf(context).changes);
   });
-  define("mysql_given_id", 1, [](sqlite3_context* context, int, sqlite3_value** values) {
+  // On a shard, these two also note their argument.
+  const Function identity = [](sqlite3_context* context, int, sqlite3_value** values) {
     sqlite3_result_value(context, values[0]);
-  });
+  };
+  define("mysql_given_id", 1, identity);
+  define("mysql_key", 2, identity);
   define("mysql_last_insert_id", 1, [](sqlite3_context* context, int, sqlite3_value** values) {
     const int64_t id = sqlite3_value_int64(values[0]);
     SessionOf(context).mysql_last_insert_id = id;

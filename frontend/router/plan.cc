@@ -121,26 +121,31 @@ class Planner {
       return Cannot("change a copied table by what it reads of sharded ones",
                     "read those values first, and pass them as parameters");
     }
-    return PlanChange();
+    return PlanChange(verb == sql::Verb::kDelete ? std::optional(target) : std::nullopt);
   }
 
-  absl::Status PlanChange() {
+  // `from`: the place of that word in a DELETE.
+  absl::Status PlanChange(std::optional<size_t> from) {
     plan_.kind = Plan::kChange;
     const absl::StatusOr<KeysByCursor> keys = model_.KeysOf(sql_);
     if (!keys.ok()) {
       return Cannot("tell which keys this statement touches", View(keys.status().message()));
     }
     plan_.keys = AllOf(keys);
-    ASSIGN_OR_RETURN(const int last_own, model_.LastOwnCursor(*plan_.table));
-    const auto reads_others = [&](const auto& one) {
-      return one.first > last_own && !one.second.empty();
-    };
     const size_t end = tokens_.Find({"RETURNING"});
     const size_t where = std::min(tokens_.Find({"WHERE"}), end);
+    ASSIGN_OR_RETURN(bool reads_others, ReadsOtherKeys(*keys));
+    if (reads_others && from.has_value()) {
+      // A DELETE in two passes finds its rows by a cursor like a subquery's. An UPDATE does not.
+      const std::string key = plan_.table->Quoted(plan_.table->key);
+      const auto same = model_.KeysOf(Text(tokens_.Cut(0, *from - 1).sql, " UPDATE ",
+                                           tokens_.Cut(*from + 1, where).sql, " SET ", key, " = ",
+                                           key, " ", tokens_.Cut(where, tokens_.size()).sql));
+      reads_others = !same.ok() || ReadsOtherKeys(*same).value_or(true);
+    }
     if (plan_.sets_key) {
       plan_.if_spread = CannotChangeKey(*plan_.table);
-    } else if (std::ranges::any_of(*keys, reads_others) ||
-               tokens_.Find({"LIMIT"}) < tokens_.size()) {
+    } else if (reads_others || tokens_.Find({"LIMIT"}) < tokens_.size()) {
       plan_.if_spread = Cannot("make a row depend on rows of other keys",
                                "give the statement one shard key, or read first and then write");
     } else if (uses_.has_chance() && tokens_.HasSubquery(0, tokens_.size())) {
@@ -151,6 +156,13 @@ class Planner {
     plan_.where = where < end ? tokens_.Cut(where + 1, end) : Piece{"1"};
     plan_.after_where = tokens_.Cut(end, tokens_.size());
     return absl::OkStatus();
+  }
+
+  // By any cursor but those on the table that is changed.
+  absl::StatusOr<bool> ReadsOtherKeys(const KeysByCursor& keys) const {
+    ASSIGN_OR_RETURN(const int last_own, model_.LastOwnCursor(*plan_.table));
+    return std::ranges::any_of(
+        keys, [last_own](const auto& one) { return one.first > last_own && !one.second.empty(); });
   }
 
   absl::Status PlanInsert(size_t into, size_t name) {

@@ -74,9 +74,11 @@ constexpr const char* kRefusedWrites[] = {
     "INSERT INTO b(i) VALUES(1)",
     "INSERT INTO b VALUES(1, 2, 3) RETURNING (SELECT x FROM a WHERE k = 1)",
     "INSERT INTO a VALUES(1, 1, 1) ON CONFLICT DO UPDATE SET k = 2",
-    "INSERT INTO a VALUES(1, 2, 1) ON CONFLICT DO UPDATE SET x = (SELECT x FROM b WHERE k = "
-    "excluded.x)",
+    "INSERT INTO a VALUES(1,2,1) ON CONFLICT DO UPDATE SET x=(SELECT x FROM b WHERE k=excluded.x)",
     "INSERT INTO c VALUES(1, 2) ON CONFLICT DO UPDATE SET x = (SELECT x FROM a WHERE k = 1)",
+    "DELETE FROM a WHERE (SELECT count(*) FROM a) > 5 RETURNING *",
+    "DELETE FROM a WHERE k = (SELECT max(k) FROM a) RETURNING *",
+    "DELETE FROM a WHERE x > 1 RETURNING (SELECT count(*) FROM b)",
     "UPDATE a SET k = k + 1 WHERE k = 1",
     "UPDATE a SET k = NULL WHERE k = 1",
     "UPDATE a SET rowid = 2 WHERE k = 1",
@@ -115,9 +117,11 @@ constexpr const char* kOfOneKey[] = {
     "DELETE FROM b WHERE k = 1 AND i < (SELECT max(i) FROM b WHERE k = 1)"};
 
 constexpr const char* kOfEachShard[] = {
-    "DELETE FROM a", "DELETE FROM b WHERE k IN (1, 2) OR x = 3",
+    "DELETE FROM a",
+    "DELETE FROM b WHERE k IN (1, 2) OR x = 3",
     "UPDATE g SET x = random() WHERE y > 2",
     "UPDATE a SET x = (SELECT sum(x) FROM b WHERE b.k = a.k) + (SELECT max(x) FROM c)",
+    "DELETE FROM a WHERE x > 1 RETURNING *",
     "DELETE FROM a WHERE NOT EXISTS(SELECT 1 FROM b WHERE b.k = a.k) RETURNING *"};
 
 class ProverTest : public ::testing::Test {
