@@ -18,7 +18,6 @@
 #include "common/base/utf8.h"
 #include "common/rpc/pieces.h"
 #include "common/sql/statement_kind.h"
-#include "common/sql/statement_text.h"
 
 namespace sextant::cli {
 namespace {
@@ -49,13 +48,6 @@ absl::Status CheckSendable(const v1::SqlStatement& statement) {
 
 bool RunsAtWriter(const v1::SqlStatement& statement) {
   return sql::Classify(statement.sql()).needs_writer || sql::AsksOwnWrites(statement.sql());
-}
-
-// Its result is an ordinary table.
-bool IsExplainShards(std::string_view text) {
-  sql::SkipToStatement(&text);
-  sql::Lexer lexer(text);
-  return lexer.Take("EXPLAIN") && lexer.Take("SHARDS");
 }
 
 }  // namespace
@@ -246,8 +238,9 @@ void StatementRunner::BeginResult(const v1::SqlStatement& statement,
     }
     return;
   }
-  if (print.explains && print.mode != "json" && kind.verb == sql::Verb::kExplain &&
-      !IsExplainShards(statement.text)) {
+  // EXPLAIN SHARDS has fewer columns, and is an ordinary table.
+  const bool is_plan = kind.verb == sql::Verb::kExplain && result.columns_size() >= 4;
+  if (print.explains && print.mode != "json" && is_plan) {
     printer_ = MakePlanPrinter(print, static_cast<size_t>(result.columns_size()), out_);
   } else if (auto printer = MakeRowPrinter(print, out_); printer.ok()) {
     printer_ = *std::move(printer);

@@ -96,10 +96,23 @@ ShardLink::~ShardLink() = default;
 void ShardLink::Start(sql::Request request, absl::Duration patience) {
   finder_->SetDeadline(run::Now() + patience);
   shard::Address(&request, volume_);
+  if (std::exchange(was_idle_, false)) first_request_ = request;
   calls_->Start(sql::ToProto(std::move(request)));
 }
 
 shard::Reply ShardLink::Receive() {
+  std::optional<sql::Request> request = std::exchange(first_request_, std::nullopt);
+  shard::Reply reply = ReceiveOnce();
+  const bool is_login_stale = request.has_value() && reply.error.has_value() &&
+                              reply.error->code == absl::StatusCode::kUnauthenticated &&
+                              reply.error->outcome == Outcome::kNotCommitted;
+  if (!is_login_stale) return reply;
+  is_broken_ = false;
+  calls_->Start(sql::ToProto(*std::move(request)));
+  return ReceiveOnce();
+}
+
+shard::Reply ShardLink::ReceiveOnce() {
   shard::Reply reply;
   v1::SqlResponse message;
   for (bool is_last = false; !is_last;) {
@@ -149,6 +162,7 @@ absl::StatusOr<std::unique_ptr<ShardLink>> ShardDirectory::Take(uint64_t volume)
 
 void ShardDirectory::GiveBack(std::unique_ptr<ShardLink> link) {
   if (link->is_broken() || link->in_transaction()) return;
+  link->NoteIdle();
   const std::lock_guard lock(mutex_);
   std::vector<std::unique_ptr<ShardLink>>& idle = volumes_[link->volume()].idle;
   if (idle.size() < kMaxIdleLinks) idle.push_back(std::move(link));

@@ -36,6 +36,8 @@ class ShardLink {
   // one of its own node: it names no writer, and is neither UNAVAILABLE nor a fence.
   shard::Reply Receive();
   void Cancel();
+  // Its session may end unnoticed before the next request, because the database gets users.
+  void NoteIdle() { was_idle_ = true; }
 
   uint64_t volume() const { return volume_; }
   // Also if the transaction is lost, until it is ended.
@@ -46,10 +48,13 @@ class ShardLink {
  private:
   class TimedFinder;
 
+  shard::Reply ReceiveOnce();
+
   const uint64_t volume_;
   const std::shared_ptr<TimedFinder> finder_;
   const std::unique_ptr<SqlCalls> calls_;
-  bool is_broken_ = false;
+  bool is_broken_ = false, was_idle_ = false;
+  std::optional<sql::Request> first_request_;  // after that
 };
 
 // Thread-safe.

@@ -15,6 +15,12 @@ bool IsIntegerLiteral(const Expr& expr) {
   return expr.kind == Expr::kNumber && expr.type.kind == ValueType::kInteger;
 }
 
+bool IsQuotedInteger(const Expr& expr) {
+  constexpr size_t kExactDigits = 18;
+  return expr.kind == Expr::kText && !expr.text.empty() && expr.text.size() <= kExactDigits &&
+         expr.text.find_first_not_of("0123456789") == std::string::npos;
+}
+
 // Whether it is a column that stores each value in one form, which the other side must take.
 bool HasOwnSpelling(const Expr& expr, const Expr& other) {
   if (expr.column == nullptr) return false;
@@ -67,6 +73,8 @@ void SqlWriter::Compared(const Expr& expr, const Expr& other, bool is_left) {
     return wrap("(", " + 0)");
   if (own.kind == ValueType::kJson && !is_stock_) return wrap("mysql_json_comparand(json(", "))");
   if (theirs.is_number() && AsPosition(expr)) return;
+  // A router knows the shard of a literal, and not that of a sum.
+  if (theirs.is_number() && IsQuotedInteger(expr)) return Write(expr.text);
   if (theirs.is_number() && own.kind == ValueType::kText) return wrap("(", " + 0)");
   if (HasOwnSpelling(expr, other) && (is_left || !HasOwnSpelling(other, expr))) return Print(expr);
   if (theirs.is_number() && (own.is_date() || own.kind == ValueType::kTime)) return AsNumber(expr);

@@ -121,11 +121,10 @@ class Planner {
       return Cannot("change a copied table by what it reads of sharded ones",
                     "read those values first, and pass them as parameters");
     }
-    return PlanChange(verb == sql::Verb::kDelete ? std::optional(target) : std::nullopt);
+    return PlanChange();
   }
 
-  // `from`: the place of that word in a DELETE.
-  absl::Status PlanChange(std::optional<size_t> from) {
+  absl::Status PlanChange() {
     plan_.kind = Plan::kChange;
     const absl::StatusOr<KeysByCursor> keys = model_.KeysOf(sql_);
     if (!keys.ok()) {
@@ -134,15 +133,7 @@ class Planner {
     plan_.keys = AllOf(keys);
     const size_t end = tokens_.Find({"RETURNING"});
     const size_t where = std::min(tokens_.Find({"WHERE"}), end);
-    ASSIGN_OR_RETURN(bool reads_others, ReadsOtherKeys(*keys));
-    if (reads_others && from.has_value()) {
-      // A DELETE in two passes finds its rows by a cursor like a subquery's. An UPDATE does not.
-      const std::string key = plan_.table->Quoted(plan_.table->key);
-      const auto same = model_.KeysOf(Text(tokens_.Cut(0, *from - 1).sql, " UPDATE ",
-                                           tokens_.Cut(*from + 1, where).sql, " SET ", key, " = ",
-                                           key, " ", tokens_.Cut(where, tokens_.size()).sql));
-      reads_others = !same.ok() || ReadsOtherKeys(*same).value_or(true);
-    }
+    ASSIGN_OR_RETURN(const bool reads_others, ReadsOtherKeys(*keys));
     if (plan_.sets_key) {
       plan_.if_spread = CannotChangeKey(*plan_.table);
     } else if (reads_others || tokens_.Find({"LIMIT"}) < tokens_.size()) {
@@ -161,8 +152,13 @@ class Planner {
   // By any cursor but those on the table that is changed.
   absl::StatusOr<bool> ReadsOtherKeys(const KeysByCursor& keys) const {
     ASSIGN_OR_RETURN(const int last_own, model_.LastOwnCursor(*plan_.table));
-    return std::ranges::any_of(
-        keys, [last_own](const auto& one) { return one.first > last_own && !one.second.empty(); });
+    std::set<int> others;
+    for (const auto& [cursor, sought] : keys) {
+      if (cursor > last_own && !sought.empty()) others.insert(cursor);
+    }
+    if (others.size() != 1) return !others.empty();
+    ASSIGN_OR_RETURN(const std::vector<Program> programs, model_.db->List(sql_));
+    return CursorOfFirstPass(programs[0], last_own) != *others.begin();
   }
 
   absl::Status PlanInsert(size_t into, size_t name) {

@@ -378,6 +378,21 @@ absl::StatusOr<KeysByCursor> Prove(const Program& program, const std::set<int>& 
   return Analysis(program, roots, row_keys).Run();
 }
 
+std::optional<int> CursorOfFirstPass(const Program& program, int last_own) {
+  const auto second_pass = std::ranges::adjacent_find(program, [&](const auto& a, const auto& b) {
+    return a.opcode == "RowData" && b.opcode == "NotFound" && b.p1 <= last_own && b.p3 == a.p2;
+  });
+  if (second_pass == program.end()) return std::nullopt;
+  const auto adds = [&](const Instruction& in) {
+    return in.opcode == "IdxInsert" && in.p1 == second_pass->p1;
+  };
+  const auto add = std::ranges::find_if(program, adds);
+  const bool is_understood = std::ranges::count_if(program, adds) == 1 &&
+                             add - program.begin() >= 2 && add[-1].opcode == "MakeRecord" &&
+                             add[-2].opcode == "Column";
+  return is_understood ? std::optional(add[-2].p1) : std::nullopt;
+}
+
 bool OpensAny(const Program& program, const std::set<int>& roots) {
   return std::ranges::any_of(program, [&](const Instruction& in) {
     const Opcode::Use use = FindOpcode(in.opcode).value_or(Opcode()).use;

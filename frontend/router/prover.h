@@ -4,6 +4,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -38,6 +39,10 @@ using KeysByCursor = std::map<int, Keys>;
 // that are the keys of OLD and NEW. UNIMPLEMENTED: the program is not understood.
 absl::StatusOr<KeysByCursor> Prove(const Program& program, const std::set<int>& roots,
                                    const std::set<int>& row_keys = {});
+
+// An UPDATE or DELETE in two passes first lists the primary keys of its rows. Returns the cursor
+// that finds them. `last_own`: the last of the cursors that change them.
+std::optional<int> CursorOfFirstPass(const Program& program, int last_own);
 
 // This needs no proof.
 bool OpensAny(const Program& program, const std::set<int>& roots);

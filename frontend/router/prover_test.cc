@@ -122,6 +122,7 @@ constexpr const char* kOfEachShard[] = {
     "UPDATE g SET x = random() WHERE y > 2",
     "UPDATE a SET x = (SELECT sum(x) FROM b WHERE b.k = a.k) + (SELECT max(x) FROM c)",
     "DELETE FROM a WHERE x > 1 RETURNING *",
+    "UPDATE b SET x = 2 WHERE x > 1 RETURNING *",
     "DELETE FROM a WHERE NOT EXISTS(SELECT 1 FROM b WHERE b.k = a.k) RETURNING *"};
 
 class ProverTest : public ::testing::Test {
