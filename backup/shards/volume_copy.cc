@@ -117,9 +117,10 @@ absl::Status VolumeCopy::Verify(const Progress& progress) {
   return absl::OkStatus();
 }
 
-absl::Status VolumeCopy::Finish() {
+absl::Status VolumeCopy::Finish(const std::function<void()>& is_database) {
   RETURN_IF_ERROR(CatchUp().status());
   RETURN_IF_ERROR(target_.Append({{.page = sql::kPageOne.value(), .image = page_one_}}).status());
+  is_database();
   return Compare({{sql::kPageOne.value(), 1}});
 }
 

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -36,8 +37,9 @@ class VolumeCopy {
   absl::StatusOr<size_t> CatchUp();
   // Compares the checksums of all pages, as of the last of those calls. DATA_LOSS: they differ.
   absl::Status Verify(const Progress& progress);
-  // Completes the copy. The caller keeps the source from changing.
-  absl::Status Finish();
+  // Completes the copy. The caller keeps the source from changing. `is_database` is called when
+  // the copy has become one, and before it is read again.
+  absl::Status Finish(const std::function<void()>& is_database);
 
  private:
   struct Run {

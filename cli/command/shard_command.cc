@@ -16,6 +16,7 @@
 #include "client/session.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/rpc/channel.h"
 #include "common/rpc/status_wire.h"
 #include "common/shard/shard_name.h"
 #include "common/shard/slot.h"
@@ -130,6 +131,9 @@ absl::StatusOr<absl::Duration> RunSplit(const LocalCluster& cluster, ShardedData
     meter.reset();
     std::cerr << step << "\n";
     return meter.emplace(0).ForBytes();
+  };
+  split.await_users = [writer = added.writer().listen] {
+    if (!rpc::LoginInUse().empty()) AwaitImportedUsers(writer);
   };
   const absl::StatusOr<absl::Duration> pause = SplitShard(database, split);
   if (pause.ok()) return pause;

@@ -38,7 +38,7 @@ absl::Status Switch(ShardedDatabase* database, const Split& split, backup::Volum
   }
   ASSIGN_OR_RETURN(const shard::ShardMap map,
                    shard::SplitMap(database->map(), split.source, split.volume, split.slot));
-  const absl::Status finished = copy->Finish();
+  const absl::Status finished = copy->Finish(split.await_users);
   if (absl::IsDeadlineExceeded(finished)) return absl::UnavailableError(finished.message());
   RETURN_IF_ERROR(finished);
   return database->CommitMap(map);

@@ -27,6 +27,8 @@ struct Split {
   int64_t schema_version = 0;  // when the schema was found to allow shards
   // Told of each step that begins, and returns who is told of its bytes.
   std::function<backup::Progress(const std::string& step)> begin_step;
+  // Waits until the new shard's writer knows the copied users. That ends its sessions from before.
+  std::function<void()> await_users;
 };
 
 // Copies the source, and makes the copy a shard. Returns how long writes were paused. Nothing has
