@@ -86,6 +86,7 @@ class RouterSession::Impl {
     request_ = &request;
     response_ = {.id = request.id, .is_last = true};
     shards_.BeginRequest(request);
+    transaction_.SetBeginsAtFirstShard(request.manages_users);
     if (request.has_lost_transaction && !transaction_.is_open()) {
       why_rolled_back_ = "was lost with the node or connection that it was on";
     }

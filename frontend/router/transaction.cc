@@ -182,6 +182,7 @@ absl::Status Transaction::EndStatement(absl::Status outcome) {
 ShardNumber Transaction::AnyShard() {
   if (!joined_.empty()) return joined_.begin()->first;
   if (!read_.empty()) return *read_.begin();
+  if (begins_at_first_shard_) return 0;
   return shared_.NextTurn() % catalog_->map().shards.size();
 }
 

@@ -53,6 +53,8 @@ class Transaction {
   Catalog* catalog() const { return catalog_.get(); }
   // One that is in use already, if there is one.
   ShardNumber AnyShard();
+  // For work that will need all shards: it then takes their locks in order.
+  void SetBeginsAtFirstShard(bool begins) { begins_at_first_shard_ = begins; }
   // From now on the statement may write. With `has_steps`, its calls take effect together.
   void BeginWrite(bool has_steps);
   absl::StatusOr<Answers> Run(std::vector<Call> calls);
@@ -94,6 +96,7 @@ class Transaction {
 
   std::optional<sql::Begin> begin_;
   bool is_begun_by_mark_ = false;
+  bool begins_at_first_shard_ = false;
   bool is_writing_ = false;  // calls have Scope::kTransaction
   bool has_changed_catalog_ = false;
   std::shared_ptr<Catalog> committed_catalog_;  // from before that
