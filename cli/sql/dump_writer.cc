@@ -58,6 +58,7 @@ absl::Status DumpWriter::ReadSchema(const std::vector<std::string>& patterns) {
   for (Entry& entry : schema_) {
     if (entry.type == "table") tables[absl::AsciiStrToLower(entry.name)] = &entry;
   }
+  has_shards_ = tables.contains(shard::kDecisionsTable);
   const auto take_table = [&](const v1::Row& row) {
     const std::string schema = PlainText(row.values(0)), name = PlainText(row.values(1));
     if (schema != "main") {
@@ -134,6 +135,10 @@ absl::Status DumpWriter::WriteTable(const Entry& table) {
 
 absl::Status DumpWriter::WriteOrdinaryTable(const Entry& table) {
   const bool is_sqlites = absl::StartsWith(table.name, "sqlite_");
+  if (is_sqlites && has_shards_) {
+    options_.warn(Text("Note: ", table.name, " is left out. Each shard has its own"));
+    return absl::OkStatus();
+  }
   if (table.name == "sqlite_sequence") {
     // Without them, what used it is gone or is no part of the dump.
     if (!has_sequences_) return absl::OkStatus();
@@ -151,17 +156,23 @@ absl::Status DumpWriter::WriteOrdinaryTable(const Entry& table) {
   }
   std::vector<std::string> columns, key_types;
   std::set<std::string> taken;
+  std::string key;
   RETURN_IF_ERROR(query_("SELECT name, upper(type), pk, hidden FROM pragma_table_xinfo(?1, 'main')",
                          {table.name}, [&](const v1::Row& row) {
                            const std::string name = PlainText(row.values(0));
                            taken.insert(absl::AsciiStrToLower(name));
-                           if (row.values(2).integer() > 0)
+                           if (row.values(2).integer() > 0) {
                              key_types.push_back(PlainText(row.values(1)));
+                             key = QuotedName(name);
+                           }
                            const bool is_generated = row.values(3).integer() != 0;
                            if (!is_generated) columns.push_back(QuotedName(name));
                          }));
   const std::string list = absl::StrJoin(columns, ","), into = QuotedName(table.name);
   const bool is_rowid_a_column = key_types.size() == 1 && key_types[0] == "INTEGER";
+  // Shards have no common rowids, and take given ids only in rising order.
+  if (has_shards_)
+    return WriteRows(list, is_rowid_a_column ? Text(into, " ORDER BY ", key) : into, into);
   if (options_.keeps_rowids && table.has_rowid && !is_rowid_a_column && !is_sqlites) {
     for (const char* rowid : {"rowid", "_rowid_", "oid"}) {
       if (taken.contains(rowid)) continue;

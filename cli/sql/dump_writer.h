@@ -65,6 +65,7 @@ class DumpWriter {
   const Options options_;
   std::vector<Entry> schema_;
   bool has_sequences_ = false;  // of AUTOINCREMENT, in the tables written so far
+  bool has_shards_ = false;
   bool is_schema_writable_ = false;
   std::vector<std::string> rebuilds_;  // virtual tables
 };

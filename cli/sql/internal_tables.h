@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "common/auth/user_table.h"
 #include "common/base/text.h"
+#include "common/shard/shard_name.h"
 #include "common/sql/database_settings.h"
 
 namespace sextant::cli {
@@ -22,6 +23,10 @@ inline std::optional<std::string> NoteOnInternalTable(const std::string& table) 
   if (table == sql::kSettingsTable) {
     return Text("Note: ", table,
                 " is left out. It holds the settings; see `sextant database show`");
+  }
+  if (table.starts_with(shard::kOwnTablePrefix)) {
+    return Text("Note: ", table,
+                " is left out. It holds shards and their keys; see `sextant shard list`");
   }
   return std::nullopt;
 }

@@ -10,6 +10,7 @@
 #include "common/base/text.h"
 #include "common/schema/catalog.h"
 #include "common/schema/mysql_form.h"
+#include "common/shard/shard_name.h"
 #include "common/sqlite/value_conversion.h"
 #include "compute-node/sql/connection.h"
 
@@ -129,7 +130,9 @@ int FilterCatalog(sqlite3_vtab_cursor* base, int, const char*, int count, sqlite
     const bool is_table = object.type == "table" || object.type == "view";
     const bool is_wanted = only.has_value() ? &object == named : !object.is_temporary;
     first_id += int64_t{1} << 32;
-    if (rc != SQLITE_OK || !is_table || !is_wanted || auth::IsReservedName(object.name)) continue;
+    const bool is_own =
+        auth::IsReservedName(object.name) || object.name.starts_with(shard::kOwnTablePrefix);
+    if (rc != SQLITE_OK || !is_table || !is_wanted || is_own) continue;
     schema::Table table;
     rc = Describe(source.connection->db(), *cursor.database, object, &table);
     source.table->add_rows(*cursor.database, object, table, &cursor.rows);

@@ -127,6 +127,10 @@ class Planner {
   absl::Status PlanChange() {
     plan_.kind = Plan::kChange;
     const absl::StatusOr<KeysByCursor> keys = model_.KeysOf(sql_);
+    // MySQL's joins in such statements are translated to rowids, which the model does not have.
+    if (View(keys.status().message()).ends_with("._rowid_")) {
+      return Cannot("join tables in an UPDATE or DELETE", "use a subquery on the same shard key");
+    }
     if (!keys.ok()) {
       return Cannot("tell which keys this statement touches", View(keys.status().message()));
     }

@@ -5,6 +5,8 @@
 """
 
 import contextlib
+import http.client
+import json
 import sqlite3
 import threading
 import unittest
@@ -136,6 +138,31 @@ class ShardOperationsTest(ClusterTest):
         (self.folder / "login").unlink()
         self.sextant("cluster", "up", "--secure")
         self.expect_whole()
+
+    def test_dumps_load_and_row_changes_are_refused(self) -> None:
+        self.sextant("cluster", "up", "--shards", "2", "--readers", "0", *SMALL)
+        self.sql("CREATE TABLE o(id INTEGER PRIMARY KEY AUTOINCREMENT, t INT NOT NULL); PRAGMA shard_key('o.t');"
+                 "CREATE TABLE s(name TEXT PRIMARY KEY); PRAGMA shard_key('s.name');"
+                 "INSERT INTO o(t) VALUES (1), (2), (3), (7), (1); INSERT INTO s VALUES ('a')")
+        query = "SELECT * FROM o, s ORDER BY id"
+        rows, dump, data = self.sql(query), self.sql(".dump"), self.sql(".dump --data-only o")
+        self.sextant("database", "create", "copy")
+        self.sql(dump, "--database", "copy")
+        self.assertEqual(self.sql(query, "--database", "copy"), rows)
+        self.sql(f".backup {self.root / 'copy.db'}")
+        self.assertEqual(run("sqlite3", str(self.root / "copy.db"), query).stdout, rows)
+        self.sql("DROP TABLE o; CREATE TABLE o(id INTEGER PRIMARY KEY AUTOINCREMENT, t INT NOT NULL);"
+                 "PRAGMA shard_key('o.t');" + data)
+        self.assertEqual(self.sql(query), rows)
+        writer = self.json("database", "list")["databases"][0]["writer"]
+        self.assertEqual(mariadb(writer["mysql"], "SHOW TABLES").stdout, "o\ns\n")
+        self.assertIn("one key", mariadb(writer["mysql"], "EXPLAIN SHARDS SELECT * FROM s WHERE name = 'a'").stdout)
+        with contextlib.closing(http.client.HTTPConnection(writer["http"])) as console:
+            console.request("GET", "/console/status")
+            shards = json.load(console.getresponse())["shards"]
+        self.assertEqual([(shard["database"], shard["writer"]) for shard in shards],
+                         [("main", "writer"), ("shard-1", "writer")])
+        self.refused("do not work with shards", "changes", "--copy", "--no-follow")
 
     def test_a_database_with_users_is_split(self) -> None:
         self.sextant("cluster", "up", "--readers", "0", *SMALL)
