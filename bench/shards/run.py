@@ -44,8 +44,8 @@ CASES = [
     Case("a write of one key", "write", 1),
     Case("a transaction on one key", "one-key", 1),
     Case("a transaction on two keys", "two-keys", 1),
-    Case("transactions on one key, 1 ms away", "one-key", 16, True),
-    Case("transactions on two keys, 1 ms away", "two-keys", 16, True),
+    Case("transactions on one key, 1 ms away", "one-key", round_trips.CLIENTS, True),
+    Case("transactions on two keys, 1 ms away", "two-keys", round_trips.CLIENTS, True),
 ]
 
 

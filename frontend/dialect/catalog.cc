@@ -91,7 +91,8 @@ constexpr std::pair<std::string_view, std::string_view> kCatalog[] = {
 // SQLite's own catalog has these, so they also work with a compute node of an earlier release.
 constexpr std::string_view kTableNames =
     " FROM main.sqlite_schema WHERE type IN ('table', 'view') AND name NOT LIKE 'sqlite~_%' ESCAPE "
-    "'~' AND name NOT LIKE '~_sextant~_%' ESCAPE '~' ORDER BY name";
+    "'~' AND name NOT LIKE '~_sextant~_%' ESCAPE '~' AND name NOT GLOB 'sextant_shard*' ORDER BY "
+    "name";
 constexpr std::string_view kNoRoutine = "'' Db, '' Name, '' Type LIMIT 0";
 
 struct ShowRule {
