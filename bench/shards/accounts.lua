@@ -1,4 +1,4 @@
--- sysbench: prepared statements on a table of accounts. run.py makes the table.
+-- sysbench: prepared statements on a table of accounts. compare.py makes the table.
 sysbench.cmdline.options = {
   kind = {"read, write, one-key or two-keys", "read"},
   rows = {"Number of accounts", 10000},

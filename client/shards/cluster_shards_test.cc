@@ -66,7 +66,7 @@ class ClusterShardsTest : public ::testing::Test {
   }
 
   // Moves 10 from shard 0 to shard 2, and loses the steps of these kinds.
-  std::optional<sql::Error> TransferWithout(std::set<Step::Kind> lost) {
+  std::optional<sql::Error> TransferWithout(const std::set<Step::Kind>& lost) {
     shards_.SetFilter([lost](const Step& step) { return !lost.contains(step.kind); });
     EXPECT_EQ(Add(router_, 0, -10) + Add(router_, 2, 10), "");
     return router_->Commit();

@@ -80,13 +80,17 @@ absl::StatusOr<ShardMap> ParseMap(const std::vector<sql::Row>& rows) {
 }
 
 std::vector<std::string> StoreMapSql(const ShardMap& map) {
+  constexpr char kMakeShards[] =
+      "CREATE TABLE IF NOT EXISTS main.sextant_shards(first_slot INTEGER PRIMARY KEY, last_slot "
+      "INTEGER NOT NULL, shard INTEGER NOT NULL, volume INTEGER NOT NULL, is_swept INTEGER NOT "
+      "NULL)";
+  constexpr char kMakeKeys[] =
+      "CREATE TABLE IF NOT EXISTS main.sextant_shard_keys(table_name TEXT PRIMARY KEY, column_name "
+      "TEXT NOT NULL) WITHOUT ROWID";
   std::vector<std::string> sql = {
       "CREATE TABLE IF NOT EXISTS main.sextant_shard_version(version INTEGER NOT NULL)",
-      "CREATE TABLE IF NOT EXISTS main.sextant_shards(first_slot INTEGER PRIMARY KEY, "
-      "last_slot INTEGER NOT NULL, shard INTEGER NOT NULL, volume INTEGER NOT NULL, "
-      "is_swept INTEGER NOT NULL)",
-      "CREATE TABLE IF NOT EXISTS main.sextant_shard_keys(table_name TEXT PRIMARY KEY, "
-      "column_name TEXT NOT NULL) WITHOUT ROWID",
+      kMakeShards,
+      kMakeKeys,
       Text("REPLACE INTO main.sextant_shard_version(rowid, version) VALUES(1, ", map.version, ")"),
       "DELETE FROM main.sextant_shards",
       "DELETE FROM main.sextant_shard_keys"};

@@ -22,7 +22,8 @@ class NodeBackend final : public sql::SessionBackend {
       : use_(std::move(use)), session_(std::move(session)), routers_(routers), client_(client) {
     if (routers_ == nullptr) return;
     is_routed_ = use_->is_sharded();
-    session_->SetRoute([this](sql::Request request, auto sink, auto finished) {
+    session_->SetRoute([this](sql::Request request, std::shared_ptr<sql::ResponseSink> sink,
+                              std::function<void()> finished) {
       is_routed_ = true;
       Router()->Execute(std::move(request), std::move(sink), std::move(finished));
     });

@@ -104,7 +104,7 @@ absl::Duration EdgeDatabases::EverySecond() {
 absl::Status EdgeDatabases::Reload() {
   absl::StatusOr<std::vector<client::DatabaseEntry>> list =
       client::ReadDatabaseList(flags_.databases_file);
-  if (list.ok()) listed_ = *std::move(list);
+  if (list.ok()) listed_ = *list;
   std::erase_if(listed_, [](const auto& entry) {
     return shard::DatabaseOfClients(entry.name) == kMainDatabase;
   });

@@ -212,7 +212,8 @@ std::string Placeholders(size_t count) {
 }
 
 size_t BytesOf(const sql::Row& row) {
-  size_t bytes = sizeof(row) + row.size() * sizeof(sql::Value);
+  constexpr size_t kRowBytes = 3 * sizeof(void*);
+  size_t bytes = kRowBytes + row.size() * sizeof(sql::Value);
   for (const sql::Value& value : row) {
     if (const auto* text = std::get_if<std::string>(&value)) bytes += text->size();
     if (const auto* blob = std::get_if<sql::Blob>(&value)) bytes += blob->bytes.size();

@@ -16,8 +16,8 @@ constexpr char kModelStatistics[] = "1000000000000 2 1 1 1 1 noskipscan";
 
 std::string KeyFirst(const Table& table, UniqueKey key) {
   if (!key.Has(table.key)) key.parts.push_back({table.key, table.columns[table.key].collation});
-  std::ranges::stable_partition(key.parts,
-                                [&](const auto& part) { return part.column == table.key; });
+  std::stable_partition(key.parts.begin(), key.parts.end(),
+                        [&](const auto& part) { return part.column == table.key; });
   std::string list;
   for (const UniqueKey::Part& part : key.parts)
     list += Text(list.empty() ? "" : ", ", table.Quoted(part));

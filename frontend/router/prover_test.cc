@@ -52,10 +52,10 @@ constexpr const char* kReadsOfManyKeys[] = {
     "SELECT * FROM a WHERE k IN (SELECT x FROM b WHERE k = 1 GROUP BY x ORDER BY count(*) LIMIT 2)",
     "SELECT * FROM a WHERE k IN (SELECT k FROM b WHERE k = 1 UNION SELECT 2 ORDER BY 1 LIMIT 5)",
     "SELECT * FROM a WHERE k IN (SELECT value FROM json_each('[1, 2]'))",
-    "WITH RECURSIVE n(k) AS (SELECT 1 UNION ALL SELECT k + 1 FROM n LIMIT 5) SELECT * FROM n JOIN "
-    "a USING(k)",
-    "WITH m AS MATERIALIZED (SELECT x FROM b WHERE k = 1) SELECT * FROM m p, m q, a WHERE a.k = "
-    "q.x",
+    ("WITH RECURSIVE n(k) AS (SELECT 1 UNION ALL SELECT k + 1 FROM n LIMIT 5) SELECT * FROM n JOIN "
+     "a USING(k)"),
+    ("WITH m AS MATERIALIZED (SELECT x FROM b WHERE k = 1) SELECT * FROM m p, m q, a WHERE a.k = "
+     "q.x"),
     "SELECT * FROM t WHERE k LIKE '1'",
     "SELECT * FROM t WHERE k GLOB '1*'",
     "SELECT * FROM t WHERE k = CAST('1' AS INT)",
@@ -104,11 +104,11 @@ constexpr const char* kOfOneKey[] = {
     "SELECT * FROM a LEFT JOIN b USING(k) JOIN c ON c.k = b.x WHERE a.k = :key",
     "SELECT * FROM a WHERE k = '1' AND x IN (SELECT x FROM b WHERE k = 1)",
     "SELECT (SELECT sum(x) FROM b WHERE b.k = a.k) FROM a WHERE k = 1",
-    "SELECT DISTINCT x | 1, x || 'y', ~x, x IS TRUE, x % 2 FROM b, json_each(x) WHERE k = 1 LIMIT "
-    "2 OFFSET 1",
+    ("SELECT DISTINCT x | 1, x || 'y', ~x, x IS TRUE, x % 2 FROM b, json_each(x) WHERE k = 1 LIMIT "
+     "2 OFFSET 1"),
     "SELECT x FROM b WHERE k = 1 INTERSECT SELECT x FROM a WHERE k = 1 ORDER BY 1",
-    "SELECT ntile(2) OVER w, sum(x) OVER w FROM b WHERE k = 1 WINDOW w AS (ORDER BY x RANGE 1 "
-    "PRECEDING EXCLUDE TIES)",
+    ("SELECT ntile(2) OVER w, sum(x) OVER w FROM b WHERE k = 1 WINDOW w AS (ORDER BY x RANGE 1 "
+     "PRECEDING EXCLUDE TIES)"),
     "SELECT json_group_array(x), group_concat(DISTINCT x) FILTER (WHERE i > 1) FROM b WHERE k = 1",
     "WITH m AS MATERIALIZED (SELECT k FROM b WHERE k = 1) SELECT * FROM m JOIN a USING(k)",
     "UPDATE a SET x = x + 1 WHERE k = ? RETURNING x",

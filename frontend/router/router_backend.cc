@@ -5,7 +5,8 @@
 #include <atomic>
 #include <deque>
 #include <utility>
-#include <variant>
+
+#include "frontend/router/local_db.h"
 
 namespace sextant::shard {
 namespace {
@@ -13,15 +14,6 @@ namespace {
 // Most of them wait for a shard. The pool starts more when all are busy for long.
 constexpr int kRouterThreads = 64;
 constexpr size_t kRowsOfResponse = 1000, kBytesOfResponse = 1 << 20;
-
-size_t BytesOfRow(const sql::Row& row) {
-  size_t bytes = row.size() * sizeof(int64_t);
-  for (const sql::Value& value : row) {
-    if (const auto* const text = std::get_if<std::string>(&value)) bytes += text->size();
-    if (const auto* const blob = std::get_if<sql::Blob>(&value)) bytes += blob->bytes.size();
-  }
-  return bytes;
-}
 
 // Cuts a response as a compute node does.
 std::deque<sql::Response> InParts(sql::Response whole, size_t max_rows) {
@@ -32,7 +24,7 @@ std::deque<sql::Response> InParts(sql::Response whole, size_t max_rows) {
   for (sql::StatementResult& result : whole.results) {
     std::vector<sql::Row> all = std::exchange(result.rows, {});
     for (sql::Row& row : all) {
-      bytes += BytesOfRow(row);
+      bytes += BytesOf(row);
       result.rows.push_back(std::move(row));
       if (++rows < max_rows && bytes < kBytesOfResponse) continue;
       results.push_back({.columns = std::exchange(result.columns, {}),

@@ -27,6 +27,12 @@ bool IsMark(Verb verb) {
   return verb == Verb::kSavepoint || verb == Verb::kRelease || verb == Verb::kRollbackTo;
 }
 
+bool MentionsShards(std::string_view sql) {
+  constexpr std::string_view kWord = "shard";
+  const auto is_same = [](char c, char lower) { return (c | 0x20) == lower; };
+  return std::search(sql.begin(), sql.end(), kWord.begin(), kWord.end(), is_same) != sql.end();
+}
+
 // The savepoint that a statement of transaction control names, if any.
 absl::StatusOr<std::string> ParseControl(const sql::Statement& statement) {
   const Tokens tokens(statement.sql);
@@ -59,9 +65,7 @@ Router::~Router() = default;
 bool IsForRouter(const sql::Statement& statement) {
   std::string_view rest = statement.sql;
   // Spares most scripts the lexer.
-  const auto is_same = [](char c, char lower) { return (c | 0x20) == lower; };
-  if (statement.is_script && std::ranges::search(rest, std::string_view("shard"), is_same).empty())
-    return false;
+  if (statement.is_script && !MentionsShards(rest)) return false;
   do {
     sql::SkipToStatement(&rest);
     const sql::Token first = sql::Lexer(rest).Next();

@@ -130,7 +130,7 @@ class World {
     const auto answers = std::make_shared<std::vector<Answer>>(steps.size());
     const auto missing = std::make_shared<size_t>(steps.size());
     for (size_t i = 0; i < steps.size(); ++i) {
-      const Step step = steps[i];
+      const Step& step = steps[i];
       Watch(id, step);
       const bool is_new = step.kind == Step::kLock && clients_[id].begun.insert(step.shard).second;
       const Shard::Reply reply = To(id, [=, this](const Answer& answer) {

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Compares a database of four shards with one that has none.
 
-    bench/shards/run.py [BUILD] [--rounds N] [--seconds S]     prints a table
+    bench/shards/compare.py [BUILD] [--rounds N] [--seconds S]     prints a table
 
 sysbench loads the two clusters by turns, through MySQL's protocol at the writer of shard 0. Three of four keys lie on
 other shards, and so do the two keys of three of four transactions.
