@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <unordered_map>
+#include <unordered_set>
 #include <utility>
 
 #include "common/base/status.h"
@@ -10,6 +11,8 @@
 
 namespace sextant::changes {
 namespace {
+
+bool NeedsBase(const PageRedo& redo) { return !redo.is_full_image && !redo.is_first; }
 
 // Keeps the pages that were used lately, in two generations.
 class RecentPages {
@@ -109,7 +112,6 @@ class NextView final : public PageView {
   }
 
  private:
-  static bool NeedsBase(const PageRedo& redo) { return !redo.is_full_image && !redo.is_first; }
   std::vector<PageRedo>::const_iterator Find(PageNo page) const {
     const auto found = std::partition_point(redo_.begin(), redo_.end(),
                                             [page](const PageRedo& r) { return r.page < page; });
@@ -135,6 +137,21 @@ class CachingFollower final : public RedoFollower {
   Lsn position() const override { return present_.position; }
   std::vector<Shape> tables() const override { return deriver_->tables(); }
   absl::Status Copy(ChangeSink& sink) override { return deriver_->Copy(present_, sink); }
+
+  void Expect(const std::vector<PageRedo>& redo) override {
+    std::unordered_set<uint64_t> seen;
+    std::vector<PageNo> missing;
+    for (auto record = redo.begin(); record != redo.end() && missing.size() < capacity_ / 8;
+         ++record) {
+      if (present_.cache.Has(record->page) || !seen.insert(record->page.value()).second) continue;
+      if (NeedsBase(*record)) missing.push_back(record->page);
+    }
+    if (missing.size() < 2) return;
+    present_.Prefetch(missing);
+    for (const PageNo page : missing) {
+      if (!present_.Read(page).ok()) return;  // Apply reports it, if it needs the page
+    }
+  }
 
   absl::Status Apply(Lsn commit, const std::vector<PageRedo>& redo, ChangeSink& sink) override {
     std::vector<PageNo> changed;

@@ -42,6 +42,8 @@ class RedoFollower {
   virtual std::vector<Shape> tables() const = 0;
   // Tells every table and row as of position().
   virtual absl::Status Copy(ChangeSink& sink) = 0;
+  // Fetches at once the pages that this redo of the next commits needs. It is only a hint.
+  virtual void Expect(const std::vector<PageRedo>& redo) = 0;
   // Tells the next commit, whose LSN becomes position(). Many commits tell nothing.
   virtual absl::Status Apply(Lsn commit, const std::vector<PageRedo>& redo, ChangeSink& sink) = 0;
 };

@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <iterator>
 #include <map>
 #include <set>
 
@@ -222,6 +223,27 @@ std::string RandomStatement(Prng& prng) {
 }
 
 // SEXTANT_SEED continues with other seeds.
+TEST(RedoFollowerTest, PagesThatAreFetchedAheadFollowTheCommitsBetween) {
+  Followed followed;
+  followed.Tell("PRAGMA auto_vacuum = FULL; CREATE TABLE t(a INTEGER PRIMARY KEY, b)");
+  followed.Tell(Numbers(500) + "INSERT INTO t SELECT i, printf('%.50c', 'x') FROM n");
+  followed.Reopen();  // with an empty cache
+  std::vector<FileHistory::Commit> commits;
+  for (const int divisor : {100, 50, 7}) {
+    commits.push_back(
+        followed.history.Run(Text("UPDATE t SET b = ", divisor, " WHERE a % ", divisor, " = 0")));
+  }
+  std::vector<PageRedo> all;
+  for (const FileHistory::Commit& commit : commits) {
+    std::ranges::copy(commit.redo(), std::back_inserter(all));
+  }
+  followed.follower->Expect(all);
+  for (const FileHistory::Commit& commit : commits) {
+    EXPECT_OK(followed.follower->Apply(commit.lsn, commit.redo(), followed.replica));
+  }
+  EXPECT_EQ(followed.replica.content, SelectAll(followed.history.db()));
+}
+
 TEST(RedoFollowerTest, RandomTransactionsEqualSelect) {
   const char* const given = std::getenv("SEXTANT_SEED");
   const uint64_t first = given != nullptr ? std::stoull(given) * 6 : 0;

@@ -31,6 +31,15 @@ absl::Status NeedsNewCopy(std::string_view why) {
   return absl::OutOfRangeError(Text(why, ": make a new first copy"));
 }
 
+void AppendRedo(const protocol::RedoMtr& mtr, std::vector<changes::PageRedo>* redo) {
+  for (const page::PageChange& change : mtr.changes) {
+    redo->push_back({.page = change.page,
+                     .is_full_image = change.is_full_image,
+                     .payload = change.payload,
+                     .is_first = change.base_lsn == Lsn()});
+  }
+}
+
 class Dump final : private changes::PageSource {
  public:
   Dump(Source& source, const DumpRequest& request, Reply& reply)
@@ -48,6 +57,7 @@ class Dump final : private changes::PageSource {
  private:
   absl::Status FindFile();
   absl::StatusOr<Lsn> Seek();
+  void ExpectCommits();
   absl::Status Tell(const Commit& commit);
   absl::Status WhenIdle();
   absl::Status Rotate(Lsn next);
@@ -103,6 +113,7 @@ absl::Status Dump::Run() {
     if (was_busy) time_ = commits_.front().time;
     is_idle_ = !was_busy;
     Report();
+    ExpectCommits();
     for (const Commit& commit : commits_) RETURN_IF_ERROR(Tell(commit));
     RETURN_IF_ERROR(was_busy ? Flush() : WhenIdle());
     ASSIGN_OR_RETURN(commits_, feed_->Next(was_busy ? absl::ZeroDuration() : kPoll));
@@ -154,6 +165,15 @@ absl::StatusOr<Lsn> Dump::Seek() {
                            "the commits after lsn ", first.prev_lsn));
 }
 
+// One round trip to storage for each page would make the stream fall behind.
+void Dump::ExpectCommits() {
+  std::vector<changes::PageRedo> redo;
+  for (const Commit& commit : commits_) {
+    if (commit.redo->commit_lsn > told_) AppendRedo(*commit.redo, &redo);
+  }
+  follower_->Expect(redo);
+}
+
 absl::Status Dump::Tell(const Commit& commit) {
   const protocol::RedoMtr& mtr = *commit.redo;
   if (mtr.commit_lsn <= told_) return absl::OkStatus();  // the feed began earlier
@@ -172,13 +192,7 @@ absl::Status Dump::Tell(const Commit& commit) {
     RETURN_IF_ERROR(Rotate(told_));
   }
   std::vector<changes::PageRedo> redo;
-  redo.reserve(mtr.changes.size());
-  for (const page::PageChange& change : mtr.changes) {
-    redo.push_back({.page = change.page,
-                    .is_full_image = change.is_full_image,
-                    .payload = change.payload,
-                    .is_first = change.base_lsn == Lsn()});
-  }
+  AppendRedo(mtr, &redo);
   encoder_.Begin(mtr.commit_lsn);
   RETURN_IF_ERROR(follower_->Apply(mtr.commit_lsn, redo, encoder_));
   RETURN_IF_ERROR(encoder_.End());
