@@ -46,7 +46,13 @@ class World {
     slowness_ = random_.Between(1, 6);
     for (ClientId id = 0; id < kClients; ++id) {
       const int turn = static_cast<int>(random_.Below(random_.OneIn(2) ? 200 : 600));
-      actions_.push_back({[=, this] { return turn_ >= turn; }, [=, this] { Begin(id); }});
+      // Some begin as soon as another has ended, and must see what that one did or saw.
+      const ClientId after =
+          id > 0 && random_.OneIn(2) ? static_cast<ClientId>(random_.Below(id)) : id;
+      const auto is_due = [=, this] {
+        return after == id ? turn_ >= turn : clients_[after].is_over;
+      };
+      actions_.push_back({is_due, [=, this] { Begin(id); }});
     }
   }
 
@@ -58,7 +64,7 @@ class World {
       Shard& shard = shards_[random_.Below(shards_.size())];
       shard.Tick();
       if (shard.is_behind() && random_.OneIn(slowness_)) shard.MakeDurable();
-      if (faults_ > 0 && random_.OneIn(60)) Fault(shard);
+      if (faults_ > 0 && random_.OneIn(shard.promise().has_value() ? 15 : 150)) Fault(shard);
       if (random_.OneIn(8)) Resolve(random_.Below(shards_.size()));
       if (actions_.empty()) continue;
       const auto action = actions_.begin() + static_cast<ptrdiff_t>(random_.Below(actions_.size()));

@@ -111,13 +111,13 @@ class Shard {
             reply);
     };
     if (!participant_.BlocksReads(vdl_)) return read(participant_.read_floor());
-    const std::optional<Promise> blocking = promise();
-    Later(
-        [this, blocking] {
-          return blocking ? promise() == std::nullopt || promise()->id != blocking->id
-                          : participant_.is_open();
-        },
-        [this, read] { read(participant_.read_floor()); }, reply);
+    // A new writer may find a prepare, and the read then waits for its outcome too.
+    if (!participant_.is_open()) {
+      return Later([this] { return participant_.is_open(); }, [this, reply] { Read(reply); },
+                   reply);
+    }
+    Later([this, id = promise()->id] { return !promise().has_value() || promise()->id != id; },
+          [this, read] { read(participant_.read_floor()); }, reply);
   }
 
   // `is_new`: the client does not think that it has a transaction here.
