@@ -34,7 +34,8 @@ DatabaseView ViewOfDatabase(const ClusterState& state) {
   const admin::DatabaseState observed = admin::StateOfDatabase(answers);
   view.state = observed.name;
   for (const admin::ComputeNodeAnswer& answer : answers) {
-    if (answer.status.ok() && answer.status->volume() != 0) view.volume = VolumeId(answer.status->volume());
+    if (answer.status.ok() && answer.status->volume() != 0)
+      view.volume = VolumeId(answer.status->volume());
   }
   if (observed.writer == nullptr) return view;
   view.writer = *std::ranges::find(state.nodes, observed.writer->address, &NodeState::listen);

@@ -9,14 +9,14 @@
 
 #include "absl/time/clock.h"
 #include "client/admin/compute_client.h"
+#include "client/admin/database_state.h"
 #include "client/admin/discovery.h"
 #include "client/admin/region_json.h"
+#include "client/database_list.h"
 #include "common/base/node_address.h"
 #include "common/base/text.h"
 #include "common/json/json_text.h"
 #include "common/rpc/status_wire.h"
-#include "client/admin/database_state.h"
-#include "client/database_list.h"
 #include "common/shard/shard_name.h"
 
 namespace sextant::server {
@@ -92,8 +92,11 @@ ViewJson ShardsJson(const std::vector<ShardAnswers>& shards) {
   ViewJson list = ViewJson::array();
   for (const auto& [database, nodes] : shards) {
     const admin::DatabaseState state = admin::StateOfDatabase(nodes);
-    ViewJson json = {{"database", database}, {"state", state.name}, {"writer", nullptr},
-                     {"http", nullptr}, {"commits", nullptr}};
+    ViewJson json = {{"database", database},
+                     {"state", state.name},
+                     {"writer", nullptr},
+                     {"http", nullptr},
+                     {"commits", nullptr}};
     if (state.writer != nullptr) {
       const v1::ComputeStatus& writer = *state.writer->status;
       json["writer"] = writer.node();
@@ -115,7 +118,12 @@ void AddTo(admin::RegionViews* regions, const std::vector<admin::ComputeNodeAnsw
 }  // namespace
 
 ClusterView::ClusterView(const ComputeFlags& flags, NodeControl* self)
-    : self_(*self), name_(flags.node), address_(OwnAddress(flags)), volume_(flags.volume.id), databases_file_(shard::DatabaseOfClients(flags.database) == kMainDatabase ? flags.databases_file : "") {
+    : self_(*self),
+      name_(flags.node),
+      address_(OwnAddress(flags)),
+      volume_(flags.volume.id),
+      databases_file_(
+          shard::DatabaseOfClients(flags.database) == kMainDatabase ? flags.databases_file : "") {
   for (const StorageNodeAddress& node : flags.storage_nodes) {
     known_.storage.push_back(
         {{.name = node.member.node, .address = node.address}, node.member.zone, {}});

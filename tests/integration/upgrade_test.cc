@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <csignal>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -188,9 +189,11 @@ TEST_P(DowngradeTest, IsRefusedWhileUsersOrAnArchiveWouldBeIgnored) {
 
 TEST_P(DowngradeTest, TheCheckWaitsForANodeThatIsOpeningTheDatabase) {
   ASSERT_TRUE(Succeeds(Sextant("cluster up --readers 0")));
-  ASSERT_TRUE(Succeeds(Sextant("cluster kill writer az1 az2")));
+  ASSERT_TRUE(Succeeds(Sextant("cluster kill writer")));
+  ASSERT_TRUE(Succeeds(Sextant("cluster pause az1 az2")));
   ASSERT_TRUE(Succeeds(Sextant("cluster start writer --no-wait")));
-  const std::string writer = cli::LoadState(directory_)->writer().listen;
+  const cli::ClusterState state = *cli::LoadState(directory_);
+  const std::string writer = state.writer().listen;
   ASSERT_TRUE(Await([&] { return admin::AskEach({writer})[0].status.ok(); }));
 
   const std::string progress = folder_.path() + "/progress";
@@ -199,7 +202,8 @@ TEST_P(DowngradeTest, TheCheckWaitsForANodeThatIsOpeningTheDatabase) {
                            " --dir ", directory_, " 2>", progress, "; }"));
   });
   EXPECT_TRUE(Await([&] { return ReadFile(progress).starts_with("waiting for"); }));
-  ASSERT_TRUE(Succeeds(Sextant("cluster start az1 az2")));
+  // The check has the folder's lock, which `cluster resume` would need.
+  for (const cli::NodeState& node : state.nodes) kill(node.process.pid, SIGCONT);
   EXPECT_EQ(check.get().exit_code, 0) << ReadFile(progress);
 }
 
