@@ -52,14 +52,7 @@ absl::Status VolumeCopy::Begin(const Progress& progress) {
   followed_lsn_ = point_->lsn();
   tail_ = source_.Tail(followed_lsn_);
   follower_ = run::Thread("copy-tail", [this] { Follow(); });
-  const uint64_t pages = sql::DatabasePages(page_one_);
-  for (uint64_t done = 0; done < pages;) {
-    const std::set<uint64_t> stride = Stride(done);
-    RETURN_IF_ERROR(Copy(RunsOf(stride)));
-    done += stride.size();
-    if (progress) progress(done * page_one_.size(), pages * page_one_.size());
-  }
-  return absl::OkStatus();
+  return ForAllPages(&VolumeCopy::Copy, progress);
 }
 
 void VolumeCopy::Follow() {
@@ -107,10 +100,14 @@ absl::StatusOr<size_t> VolumeCopy::CatchUp() {
 }
 
 absl::Status VolumeCopy::Verify(const Progress& progress) {
+  return ForAllPages(&VolumeCopy::Compare, progress);
+}
+
+absl::Status VolumeCopy::ForAllPages(Work work, const Progress& progress) {
   const uint64_t pages = sql::DatabasePages(page_one_);
   for (uint64_t done = 0; done < pages;) {
     const std::set<uint64_t> stride = Stride(done);
-    RETURN_IF_ERROR(Compare(RunsOf(stride)));
+    RETURN_IF_ERROR((this->*work)(RunsOf(stride)));
     done += stride.size();
     if (progress) progress(done * page_one_.size(), pages * page_one_.size());
   }

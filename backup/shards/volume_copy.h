@@ -54,6 +54,8 @@ class VolumeCopy {
   std::set<uint64_t> Stride(uint64_t first) const;
   absl::Status Copy(const std::vector<Run>& runs);
   absl::Status Compare(const std::vector<Run>& runs);
+  using Work = absl::Status (VolumeCopy::*)(const std::vector<Run>&);
+  absl::Status ForAllPages(Work work, const Progress& progress);
 
   client::Volume source_, target_;
   std::unique_ptr<client::ReadPoint> point_;  // of the source, that the target has reached
