@@ -118,6 +118,8 @@ class PageVolume {
   // Whoever waits for an LSN appended after the question came in has that proof already: its
   // acknowledgements are it.
   virtual void WhenCurrent(absl::Duration timeout, DurableCallback done) = 0;
+  // Sends the commits that wait for later ones to share their batch (writer/commit_group.h).
+  virtual void EndCommitGroup() {}
 };
 
 }  // namespace sextant::compute

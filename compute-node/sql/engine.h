@@ -30,6 +30,7 @@ class SqlEngine {
   // As PageVolume's.
   virtual void WhenDurable(Lsn lsn, absl::Duration timeout, DurableCallback done) = 0;
   virtual void WhenCurrent(absl::Duration timeout, DurableCallback done) = 0;
+  virtual void EndCommitGroup() {}
   // Where a commit must be to be durable: "on 4 of 6 segments".
   virtual std::string_view durable_where() const = 0;
 };
@@ -51,6 +52,7 @@ class VolumeEngine final : public SqlEngine {
   void WhenCurrent(absl::Duration timeout, DurableCallback done) override {
     volume_->WhenCurrent(timeout, std::move(done));
   }
+  void EndCommitGroup() override { volume_->EndCommitGroup(); }
   std::string_view durable_where() const override { return "on 4 of 6 segments"; }
 
  private:

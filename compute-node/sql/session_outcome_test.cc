@@ -192,6 +192,16 @@ TEST_F(OutcomeTest, AnAtomicRequestIsAllOrNothingWhateverEndsIt) {
   EXPECT_EQ(Rows(), "1,2;");
 }
 
+TEST_F(OutcomeTest, CommitsDoNotWaitForATransactionThatWaitsForItsClient) {
+  SqlClient client(*executor_);
+  const int before = volume_.ended_groups();
+  client.Run("INSERT INTO t VALUES(1)");
+  client.Script("BEGIN; INSERT INTO t VALUES(2); COMMIT");
+  EXPECT_EQ(volume_.ended_groups(), before);
+  client.Run("BEGIN");
+  EXPECT_EQ(volume_.ended_groups(), before + 1);
+}
+
 TEST_F(OutcomeTest, AScriptWithANulByteEnds) {
   EXPECT_THAT(SqlClient(*executor_).Script(std::string("SELECT 1;\0SELECT 2", 18)).message(),
               HasSubstr("NUL"));

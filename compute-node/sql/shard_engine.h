@@ -86,6 +86,7 @@ class ShardEngine final : public SqlEngine {
   void WhenCurrent(absl::Duration timeout, DurableCallback done) override {
     engine_.WhenCurrent(timeout, std::move(done));
   }
+  void EndCommitGroup() override { engine_.EndCommitGroup(); }
   std::string_view durable_where() const override { return engine_.durable_where(); }
 
  private:

@@ -132,6 +132,15 @@ void WriterAppends::JoinGroup(uint64_t bytes, size_t waiting) {
   ArmGroupTimer(now);
 }
 
+void WriterAppends::EndCommitGroup() {
+  if (state_.published_head() == state_.published_vdl()) return;
+  WriterState::Lock lock = state_.lock();
+  if (!group_.is_open() || state_.is_shut_down()) return;
+  group_.Close();
+  state_.writer().HoldBatches(false);
+  state_.FinishStep(std::move(lock));
+}
+
 // One timer serves all groups that open before it is due, because most of them close by themselves.
 void WriterAppends::ArmGroupTimer(Instant now) {
   if (!group_.is_open() || std::exchange(has_group_timer_, true)) return;

@@ -39,6 +39,7 @@ class WriterAppends {
   // See WriterVolume's Append, AppendGathered and AppendCopy.
   absl::StatusOr<Lsn> Append(std::vector<PageWrite> writes, bool is_gathered);
   absl::Status AppendCopy(Lsn first_lsn, std::vector<page::PageChange>* changes);
+  void EndCommitGroup();
 
  private:
   struct Prepared;

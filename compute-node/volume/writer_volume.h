@@ -149,6 +149,7 @@ class WriterVolume final : public ServedVolume {
   void WhenCurrent(absl::Duration timeout, DurableCallback done) override {
     waits_.WhenCurrent(timeout, std::move(done));
   }
+  void EndCommitGroup() override { appends_.EndCommitGroup(); }
 
   // --- reading the log (log_tail.h)
   // Redo above `after` that is still in memory, durable mini-transactions only; see RedoRing::Read.

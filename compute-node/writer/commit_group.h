@@ -34,6 +34,9 @@ class CommitGroup {
     if (now >= deadline_) is_open_ = false;
   }
 
+  // The holder of the write lock cannot commit before the group has.
+  void Close() { is_open_ = false; }
+
   // While it is open, its commits are not sent.
   bool is_open() const { return is_open_; }
   Instant deadline() const { return deadline_; }

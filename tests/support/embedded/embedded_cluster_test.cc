@@ -368,5 +368,16 @@ TEST_F(EmbeddedClusterTest, ACommitIsSentThoughTheTransactionsThatItWaitsForNeve
   }
 }
 
+TEST_F(EmbeddedClusterTest, EndingACommitGroupSendsItsCommits) {
+  Start({.geometry = SmallGeometry(), .adjust_writer = [](compute::WriterVolumeOptions* options) {
+           options->waiting_writers = [] { return size_t{9}; };
+           options->commit_delay = absl::Hours(1);
+         }});
+  const absl::StatusOr<Lsn> lsn = Append({PageNo(1)}, "one");
+  ASSERT_TRUE(lsn.ok()) << lsn.status();
+  volume().EndCommitGroup();
+  EXPECT_EQ(Durable(*lsn).get(), absl::OkStatus());
+}
+
 }  // namespace
 }  // namespace sextant::embedded

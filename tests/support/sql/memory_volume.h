@@ -6,6 +6,7 @@
 // would encode it. Thread-safe.
 #pragma once
 
+#include <atomic>
 #include <condition_variable>
 #include <cstdint>
 #include <map>
@@ -49,8 +50,10 @@ class MemoryVolume : public compute::PageVolume {
   absl::StatusOr<Lsn> Append(std::vector<compute::PageWrite> writes) override;
   void WhenDurable(Lsn lsn, absl::Duration timeout, DurableCallback done) override;
   void WhenCurrent(absl::Duration timeout, DurableCallback done) override;
+  void EndCommitGroup() override { ++ended_groups_; }
 
   // --- for tests
+  int ended_groups() const { return ended_groups_; }
   // Off: VDL stays where it is until AdvanceVdl. On: it jumps to head and follows.
   void SetAutomatic(bool is_automatic);
   void AdvanceVdl(Lsn lsn);
@@ -107,6 +110,7 @@ class MemoryVolume : public compute::PageVolume {
   std::vector<Wait> waits_;
   bool are_proofs_held_ = false;
   int proofs_ = 0;
+  std::atomic<int> ended_groups_ = 0;
   std::vector<DurableCallback> held_proofs_;
   absl::Status check_error_, append_error_, read_error_;
   bool do_reads_hang_ = false;
