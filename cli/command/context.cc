@@ -92,6 +92,19 @@ void AddGlobalOptions(CLI::App* verb, GlobalOptions* options, Reach reach, Scope
   AddAccessOptions(verb, options);
 }
 
+CLI::App* AddClusterVerb(CLI::App* noun, Cli* cli, const char* name, const char* help, Reach reach,
+                         std::function<absl::Status()> run) {
+  CLI::App* const verb = noun->add_subcommand(name, help);
+  AddGlobalOptions(verb, &cli->options, reach, Scope::kCluster);
+  verb->callback([cli, run = std::move(run)] {
+    cli->run = [run] {
+      const absl::Status status = run();
+      return status.ok() ? static_cast<int>(kExitOk) : Fail(status);
+    };
+  });
+  return verb;
+}
+
 void AddOutputOption(CLI::App* verb, GlobalOptions* options) {
   verb->add_option("--output", options->output, "Output format.")
       ->envname("SEXTANT_OUTPUT")

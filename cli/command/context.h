@@ -70,6 +70,9 @@ enum class Reach { kLocalOnly, kAnyCluster };
 enum class Scope { kDatabase, kCluster };
 void AddGlobalOptions(CLI::App* verb, GlobalOptions* options, Reach reach,
                       Scope scope = Scope::kDatabase);
+// Adds a verb that is about the whole cluster. If it is chosen, it does `run` and prints its error.
+CLI::App* AddClusterVerb(CLI::App* noun, Cli* cli, const char* name, const char* help, Reach reach,
+                         std::function<absl::Status()> run);
 void AddOutputOption(CLI::App* verb, GlobalOptions* options);
 // How to come in there: --login-file, --tls-ca, --tls-cert; --endpoints brings them along.
 void AddAccessOptions(CLI::App* verb, GlobalOptions* options);

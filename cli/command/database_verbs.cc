@@ -124,15 +124,8 @@ void AddDatabaseVerbs(CLI::App* noun, Cli* cli) {
   const auto flags = std::make_shared<DatabaseVerbFlags>();
   using Verb = absl::Status (*)(const GlobalOptions&, const DatabaseVerbFlags&);
   const auto add = [&](const char* name, const char* help, Reach reach, Verb run) {
-    CLI::App* const verb = noun->add_subcommand(name, help);
-    AddGlobalOptions(verb, &cli->options, reach, Scope::kCluster);
-    verb->callback([cli, flags, run] {
-      cli->run = [cli, flags, run] {
-        const absl::Status status = run(cli->options, *flags);
-        return status.ok() ? static_cast<int>(kExitOk) : Fail(status);
-      };
-    });
-    return verb;
+    return AddClusterVerb(noun, cli, name, help, reach,
+                          [cli, flags, run] { return run(cli->options, *flags); });
   };
   CLI::App* const create =
       add("create", "Creates a database with its own writer on the cluster's storage nodes.",

@@ -199,15 +199,8 @@ void AddShardCommands(CLI::App* app, Cli* cli) {
   const auto flags = std::make_shared<ShardFlags>();
   using Verb = absl::Status (*)(const GlobalOptions&, const ShardFlags&);
   const auto add = [&](const char* name, const char* help, Reach reach, Verb run) {
-    CLI::App* const verb = noun->add_subcommand(name, help);
-    AddGlobalOptions(verb, &cli->options, reach, Scope::kCluster);
-    verb->callback([cli, flags, run] {
-      cli->run = [cli, flags, run] {
-        const absl::Status status = run(cli->options, *flags);
-        return status.ok() ? static_cast<int>(kExitOk) : Fail(status);
-      };
-    });
-    return verb;
+    return AddClusterVerb(noun, cli, name, help, reach,
+                          [cli, flags, run] { return run(cli->options, *flags); });
   };
   add("list", "Lists the shards with their writers, sizes and slots, and the shard keys.",
       Reach::kAnyCluster, ListShards);
