@@ -49,6 +49,8 @@ class SqlCalls {
   // After Start: the answer, if it comes whole and well within `patience` and nothing else has to
   // be waited for. False: Receive goes on.
   bool ReceiveNow(absl::Duration patience, v1::SqlResponse* response);
+  // As it was last given to Start.
+  const v1::SqlRequest& request() const { return request_; }
   // Ends the request under way with CANCELLED; from any thread.
   void Cancel();
   // The request that was sent last, and its node; from any thread. No address: none was sent.

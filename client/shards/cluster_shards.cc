@@ -64,7 +64,10 @@ std::vector<shard::Reply> ClusterShards::RunAlone(std::vector<Call> calls) {
   for (Call& call : calls) {
     if (IsInTransaction(call.shard)) aside.insert(sessions_.extract(call.shard));
     const bool is_atomic = call.statements.size() > 1;
-    exchanges.push_back({call.shard, std::move(call.statements), 0, is_atomic});
+    exchanges.push_back({.shard = call.shard,
+                         .statements = std::move(call.statements),
+                         .is_atomic = is_atomic,
+                         .version = call.version});
   }
   std::vector<shard::Reply> replies = Send(std::move(exchanges));
   for (shard::Reply& reply : replies) reply.is_transaction_lost = false;

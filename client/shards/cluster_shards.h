@@ -28,6 +28,9 @@ class ClusterShards final : public shard::Shards {
   void BeginRequest(const sql::Request& request) override;
   void UseMap(const shard::ShardMap& map) override;
   std::vector<shard::Reply> Run(shard::Scope scope, std::vector<shard::Call> calls) override;
+  bool SendAhead(shard::Call call) override;
+  bool AwaitAhead(absl::Duration patience) override;
+  shard::Reply ReceiveAhead() override;
   void EndCut() override;
   void BeginConcurrent() override { is_concurrent_ = true; }
   std::optional<sql::Error> Commit() override;
@@ -52,6 +55,7 @@ class ClusterShards final : public shard::Shards {
     size_t own_statements = 0;  // at the front; the reply leaves them out
     bool is_atomic = false;
     bool is_optional = false;  // it is not worth a wait for a writer
+    int64_t version = 0;       // as in shard::Call
   };
 
   std::vector<shard::Reply> RunAlone(std::vector<shard::Call> calls);
@@ -68,8 +72,10 @@ class ClusterShards final : public shard::Shards {
   std::vector<shard::Reply> Send(std::vector<Exchange> exchanges);
   // The session on the shard, with the settings.
   absl::StatusOr<ShardLink*> Connect(shard::ShardNumber shard);
-  void Start(ShardLink& link, Exchange exchange);
+  void Start(ShardLink& link, Exchange* exchange);  // takes its statements
   shard::Reply Receive(ShardLink& link);
+  // The reply without the exchange's own statements, and with its shard named in an error.
+  shard::Reply Complete(ShardLink& link, shard::ShardNumber shard, size_t own_statements);
   void Release(Session session);
   bool IsInTransaction(shard::ShardNumber shard) const;
 
@@ -78,6 +84,7 @@ class ClusterShards final : public shard::Shards {
   std::vector<uint64_t> volumes_ = {0};
   std::vector<sql::Statement> settings_;
   std::map<shard::ShardNumber, Session> sessions_;
+  shard::ShardNumber ahead_ = 0;  // where SendAhead has sent its call
 
   std::vector<Lsn> cut_;  // empty: none is open
   std::set<shard::ShardNumber> read_at_cut_;

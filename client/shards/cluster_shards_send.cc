@@ -1,5 +1,6 @@
 // The part of ClusterShards that keeps its sessions on the shards, and moves requests over them.
 #include <algorithm>
+#include <atomic>
 #include <utility>
 
 #include "client/shards/cluster_shards.h"
@@ -13,11 +14,17 @@ namespace {
 // To find a shard's writer, if the request has no timeout. It covers a failover.
 constexpr absl::Duration kDefaultPatience = absl::Seconds(10);
 
+// A random number for each costs as much as a quick read.
+uint64_t NewClientKey() {
+  static std::atomic<uint64_t> last = run::Random64() | 1;
+  return last += 2;
+}
+
 }  // namespace
 
 ClusterShards::ClusterShards(ShardDirectory* directory, sql::ClientIdentity client)
     : directory_(*directory) {
-  client.key = run::Random64() | 1;
+  client.key = NewClientKey();
   template_.on_behalf_of = std::move(client);
   template_.max_row_bytes = SIZE_MAX;
 }
@@ -77,20 +84,22 @@ absl::StatusOr<ShardLink*> ClusterShards::Connect(shard::ShardNumber shard) {
   }
   if (session.has_settings || settings_.empty()) return session.link.get();
   session.has_settings = true;
-  Start(*session.link, {shard, settings_});
+  Exchange exchange{shard, settings_};
+  Start(*session.link, &exchange);
   const shard::Reply reply = Receive(*session.link);
   if (!reply.error.has_value()) return session.link.get();
   session = {};
   return absl::Status(reply.error->code, reply.error->message);
 }
 
-void ClusterShards::Start(ShardLink& link, Exchange exchange) {
+void ClusterShards::Start(ShardLink& link, Exchange* exchange) {
   sql::Request request = template_;
-  request.statements = std::move(exchange.statements);
-  request.is_atomic = exchange.is_atomic;
+  request.statements = std::move(exchange->statements);
+  request.is_atomic = exchange->is_atomic;
   const absl::Duration patience =
       request.timeout > absl::ZeroDuration() ? request.timeout : kDefaultPatience;
-  link.Start(std::move(request), exchange.is_optional ? absl::ZeroDuration() : patience);
+  link.Start(std::move(request), exchange->is_optional ? absl::ZeroDuration() : patience,
+             exchange->version);
   const std::lock_guard lock(mutex_);
   busy_.insert(&link);
   if (!why_interrupted_.ok() && !is_ending_) link.Cancel();
@@ -113,17 +122,33 @@ shard::Reply ClusterShards::Receive(ShardLink& link) {
   return reply;
 }
 
+shard::Reply ClusterShards::Complete(ShardLink& link, shard::ShardNumber shard,
+                                     size_t own_statements) {
+  shard::Reply reply = Receive(link);
+  if (reply.error.has_value()) {
+    sql::Error& error = *reply.error;
+    // The statement that failed may have begun a result.
+    reply.results.resize(std::min(reply.results.size(), error.statement_index));
+    error.statement_index -= std::min(error.statement_index, own_statements);
+    if (link.is_broken() && error.code != absl::StatusCode::kCancelled) {
+      error.message = Text("shard ", shard, ": ", error.message);
+    }
+  }
+  const auto dropped = static_cast<ptrdiff_t>(std::min(own_statements, reply.results.size()));
+  reply.results.erase(reply.results.begin(), reply.results.begin() + dropped);
+  return reply;
+}
+
 std::vector<shard::Reply> ClusterShards::Send(std::vector<Exchange> exchanges) {
   std::vector<shard::Reply> replies(exchanges.size());
   std::vector<ShardLink*> links(exchanges.size());
   for (size_t i = 0; i < exchanges.size(); ++i) {
-    const Exchange& exchange = exchanges[i];
+    Exchange& exchange = exchanges[i];
     if (exchange.statements.empty()) continue;
     const absl::StatusOr<ShardLink*> link = Connect(exchange.shard);
     if (link.ok()) {
       links[i] = *link;
-      Start(**link, {exchange.shard, std::move(exchanges[i].statements), 0, exchange.is_atomic,
-                     exchange.is_optional});
+      Start(**link, &exchange);
       continue;
     }
     replies[i] = {.error = sql::ErrorFromStatus(link.status(), /*is_retriable=*/false),
@@ -132,21 +157,31 @@ std::vector<shard::Reply> ClusterShards::Send(std::vector<Exchange> exchanges) {
   }
   for (size_t i = 0; i < exchanges.size(); ++i) {
     if (links[i] == nullptr) continue;
-    shard::Reply& reply = replies[i] = Receive(*links[i]);
-    const size_t own = exchanges[i].own_statements;
-    if (reply.error.has_value()) {
-      sql::Error& error = *reply.error;
-      // The statement that failed may have begun a result.
-      reply.results.resize(std::min(reply.results.size(), error.statement_index));
-      error.statement_index -= std::min(error.statement_index, own);
-      if (links[i]->is_broken() && error.code != absl::StatusCode::kCancelled) {
-        error.message = Text("shard ", exchanges[i].shard, ": ", error.message);
-      }
-    }
-    const auto dropped = static_cast<ptrdiff_t>(std::min(own, reply.results.size()));
-    reply.results.erase(reply.results.begin(), reply.results.begin() + dropped);
+    replies[i] = Complete(*links[i], exchanges[i].shard, exchanges[i].own_statements);
   }
   return replies;
+}
+
+bool ClusterShards::SendAhead(shard::Call call) {
+  if (call.shard >= volumes_.size()) return false;
+  Session& session = sessions_[call.shard];
+  if (session.link == nullptr) session.link = directory_.TakeIdle(volumes_[call.shard]);
+  const bool is_ready = session.link != nullptr && !session.link->is_broken() &&
+                        session.link->volume() == volumes_[call.shard] &&
+                        (session.has_settings || settings_.empty());
+  if (!is_ready) return false;
+  ahead_ = call.shard;
+  Exchange exchange{.statements = std::move(call.statements), .version = call.version};
+  Start(*session.link, &exchange);
+  return true;
+}
+
+bool ClusterShards::AwaitAhead(absl::Duration patience) {
+  return sessions_[ahead_].link->Await(patience);
+}
+
+shard::Reply ClusterShards::ReceiveAhead() {
+  return Complete(*sessions_[ahead_].link, ahead_, /*own_statements=*/0);
 }
 
 }  // namespace sextant::client

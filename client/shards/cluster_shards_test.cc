@@ -9,6 +9,8 @@
 
 #include "common/base/prng.h"
 #include "common/base/text.h"
+#include "common/shard/guard.h"
+#include "common/shard/slot.h"
 #include "tests/support/sql/local_shards.h"
 #include "tests/support/sql/sql_client.h"
 
@@ -96,6 +98,55 @@ TEST_F(ClusterShardsTest, CommitsDefinitionsAndManyPagesOnAllShards) {
   EXPECT_EQ(Commit(router_), "");
   EXPECT_EQ(OnEach("SELECT count(*) FROM big"), "500 500 500 ");
   EXPECT_EQ(OnEach("PRAGMA integrity_check"), "ok ok ok ");
+}
+
+TEST_F(ClusterShardsTest, AShardChecksTheVersionOfASingleStatement) {
+  const int64_t version = shards_.map().version;
+  for (const char* sql : {kBalance, "UPDATE account SET balance = 0", "SELECT newer FROM account",
+                          "DELETE FROM newer"}) {
+    ASSERT_TRUE(router_->SendAhead({1, {{sql}}, version + 1}));
+    const shard::Reply reply = router_->ReceiveAhead();
+    EXPECT_EQ(reply.error.value().sqlite_code, shard::kStaleCode) << sql;
+    EXPECT_TRUE(reply.results.empty());
+  }
+  ASSERT_TRUE(router_->SendAhead({1, {{kBalance}}, version}));
+  EXPECT_EQ(router_->ReceiveAhead().results.at(0).rows, std::vector<sql::Row>{{int64_t{100}}});
+}
+
+TEST_F(ClusterShardsTest, ASingleWriteSeesTheVersionOfTheCommitThatItHasWaitedFor) {
+  const Router other = NewRouter();
+  EXPECT_EQ(Ask(other, Scope::kTransaction, 1, "UPDATE sextant_shard_version SET version = 9"), "");
+  ASSERT_TRUE(router_->SendAhead({1, {{"UPDATE account SET balance = 0"}}, shards_.map().version}));
+  while (shards_.writer(1)->lock.waiting() == 0) std::this_thread::yield();
+  EXPECT_EQ(Commit(other), "");
+  EXPECT_EQ(router_->ReceiveAhead().error.value().sqlite_code, shard::kStaleCode);
+  EXPECT_EQ(OnEach(kBalance), "100 100 100 ");
+}
+
+TEST_F(ClusterShardsTest, TheGuardUndoesASingleWriteOfAForeignRow) {
+  const shard::Slot own = shard::SlotOf(int64_t{1}).value();
+  const auto clear = [&](const char* rows) {
+    sql::Statement update{Text("UPDATE account SET balance = 1 WHERE ", rows, " RETURNING id")};
+    shard::Orders{
+        .mode = shard::Orders::kOwnRows, .slots = {{own, own}}, .tables = {{"account", 0, true}}}
+        .AttachTo(&update);
+    return router_->Run(Scope::kAlone, {{1, {update}, shards_.map().version}})[0];
+  };
+  const shard::Reply refused = clear("id > 0");
+  EXPECT_EQ(refused.error.value().sqlite_code, shard::kGuardCode);
+  EXPECT_TRUE(refused.results.empty());
+  EXPECT_EQ(OnEach(kBalance), "100 100 100 ");
+  EXPECT_FALSE(clear("id = 1").error.has_value());
+  EXPECT_EQ(OnEach(kBalance), "100 1 100 ");
+}
+
+TEST_F(ClusterShardsTest, APrepareAndADecisionDoNotWaitForOtherCommits) {
+  EXPECT_EQ(Add(router_, 0, -10) + Add(router_, 2, 10), "");
+  const int prepared = shards_.volume(0).ended_groups();
+  const int home = shards_.volume(2).ended_groups();
+  EXPECT_EQ(Commit(router_), "");
+  EXPECT_GT(shards_.volume(0).ended_groups(), prepared);
+  EXPECT_GT(shards_.volume(2).ended_groups(), home);
 }
 
 TEST_F(ClusterShardsTest, ADeferredViolationOnAnyShardUndoesAll) {

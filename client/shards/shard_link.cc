@@ -93,22 +93,29 @@ ShardLink::ShardLink(uint64_t volume, std::shared_ptr<NodeFinder> finder,
 
 ShardLink::~ShardLink() = default;
 
-void ShardLink::Start(sql::Request request, absl::Duration patience) {
+void ShardLink::Start(sql::Request request, absl::Duration patience, int64_t version) {
   finder_->SetDeadline(run::Now() + patience);
-  shard::Address(&request, volume_);
-  if (std::exchange(was_idle_, false)) first_request_ = request;
+  shard::Address(&request, {volume_, version});
   calls_->Start(sql::ToProto(std::move(request)));
 }
 
+bool ShardLink::Await(absl::Duration patience) {
+  v1::SqlResponse message;
+  if (!calls_->ReceiveNow(patience, &message)) return false;
+  early_reply_ = {.results = sql::FromProto(&message).results};
+  return true;
+}
+
 shard::Reply ShardLink::Receive() {
-  std::optional<sql::Request> request = std::exchange(first_request_, std::nullopt);
+  const bool was_idle = std::exchange(was_idle_, false);
+  if (early_reply_.has_value()) return *std::exchange(early_reply_, std::nullopt);
   shard::Reply reply = ReceiveOnce();
-  const bool is_login_stale = request.has_value() && reply.error.has_value() &&
+  const bool is_login_stale = was_idle && reply.error.has_value() &&
                               reply.error->code == absl::StatusCode::kUnauthenticated &&
                               reply.error->outcome == Outcome::kNotCommitted;
   if (!is_login_stale) return reply;
   is_broken_ = false;
-  calls_->Start(sql::ToProto(*std::move(request)));
+  calls_->Start(calls_->request());
   return ReceiveOnce();
 }
 
@@ -143,14 +150,19 @@ ShardDirectory::MakeFinder ShardDirectory::OverNetwork(FindNodes find_nodes) {
   };
 }
 
+std::unique_ptr<ShardLink> ShardDirectory::TakeIdle(uint64_t volume) {
+  const std::lock_guard lock(mutex_);
+  std::vector<std::unique_ptr<ShardLink>>& idle = volumes_[volume].idle;
+  if (idle.empty()) return nullptr;
+  std::unique_ptr<ShardLink> link = std::move(idle.back());
+  idle.pop_back();
+  return link;
+}
+
 absl::StatusOr<std::unique_ptr<ShardLink>> ShardDirectory::Take(uint64_t volume) {
+  if (std::unique_ptr<ShardLink> link = TakeIdle(volume)) return link;
   std::unique_lock lock(mutex_);
   Known& known = volumes_[volume];
-  if (!known.idle.empty()) {
-    std::unique_ptr<ShardLink> link = std::move(known.idle.back());
-    known.idle.pop_back();
-    return link;
-  }
   if (known.finder == nullptr) {
     lock.unlock();
     ASSIGN_OR_RETURN(std::shared_ptr<NodeFinder> finder, make_finder_(volume));

@@ -31,7 +31,11 @@ class ShardLink {
   ~ShardLink();  // ends the session, which rolls its transaction back
 
   // Sends at once if it is connected. It looks for a writer for `patience`.
-  void Start(sql::Request request, absl::Duration patience);
+  // `version`: as in shard::Call.
+  void Start(sql::Request request, absl::Duration patience, int64_t version = 0);
+  // Whether a read has been answered whole and without an error within `patience`. Receive then
+  // does not block.
+  bool Await(absl::Duration patience);
   // The whole answer. Its error describes the shard, so a router's client must not act on it as on
   // one of its own node: it names no writer, and is neither UNAVAILABLE nor a fence.
   shard::Reply Receive();
@@ -54,7 +58,7 @@ class ShardLink {
   const std::shared_ptr<TimedFinder> finder_;
   const std::unique_ptr<SqlCalls> calls_;
   bool is_broken_ = false, was_idle_ = false;
-  std::optional<sql::Request> first_request_;  // after that
+  std::optional<shard::Reply> early_reply_;  // from Await
 };
 
 // Thread-safe.
@@ -72,6 +76,8 @@ class ShardDirectory {
       : make_finder_(std::move(make_finder)), before_connect_(std::move(before_connect)) {}
 
   absl::StatusOr<std::unique_ptr<ShardLink>> Take(uint64_t volume);
+  // Never blocks. Null: none is idle.
+  std::unique_ptr<ShardLink> TakeIdle(uint64_t volume);
   // The link has no transaction and no settings.
   void GiveBack(std::unique_ptr<ShardLink> link);
 

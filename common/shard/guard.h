@@ -5,6 +5,7 @@
 //   sextant_shard_expect(version, wanted)  fails with kStaleCode if they differ
 //   sextant_shard_verdict()                of the last statement with orders: fails with
 //                                          kGuardCode, or gives a checksum of its copied rows
+//   sextant_shard_same(old, new)           new; fails with kKeyChangeCode if its slot differs
 //   sextant_shard_owns(key, slots)         NULL if the value cannot be a key
 //   sextant_shard_next_id(floor, slots)    as NextIdIn
 #pragma once
@@ -24,9 +25,14 @@
 
 namespace sextant::shard {
 
-// SQLite itself uses neither.
+// SQLite itself uses none of them.
 inline constexpr int kStaleCode = SQLITE_CONSTRAINT_FUNCTION;
 inline constexpr int kGuardCode = SQLITE_CONSTRAINT | (100 << 8);
+inline constexpr int kKeyChangeCode = SQLITE_CONSTRAINT | (101 << 8);
+
+inline constexpr char kExpectVersion[] =
+    "SELECT sextant_shard_expect(version, ?) FROM main.sextant_shard_version";
+inline constexpr char kSelectVerdict[] = "SELECT sextant_shard_verdict()";
 
 // The named parameter that carries the orders. No statement can have one of this name.
 inline constexpr std::string_view kOrdersParameter = "sextant shard";
@@ -70,6 +76,8 @@ class Guard {
   void Begin(const sql::Statement& statement, bool may_sweep = false);
   void End();
   bool is_active() const { return run_.has_value(); }
+  // Whether the verdict would fail.
+  bool objects() const { return !violation_.empty(); }
 
   // While it is active, each step needs a scope of this run, and a preupdate hook that calls OnRow.
   sql::RepeatableRun* run() { return &*run_; }

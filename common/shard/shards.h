@@ -2,10 +2,12 @@
 // them, and the end of a transaction. Real writers implement it, and so do SQLite files in tests.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/time/time.h"
 #include "common/shard/shard_map.h"
 #include "common/sql/types.h"
 
@@ -24,6 +26,9 @@ enum class Scope {
 struct Call {
   ShardNumber shard = 0;
   std::vector<sql::Statement> statements;  // run in order, up to the first that fails
+  // If not 0, the call has Scope::kAlone and one statement. The shard then does the work of
+  // kExpectVersion with this version, and of kSelectVerdict, by itself (guard.h).
+  int64_t version = 0;
 };
 
 struct Reply {
@@ -46,6 +51,11 @@ class Shards {
 
   // The calls name different shards, in rising order, and may run at once. One reply for each.
   virtual std::vector<Reply> Run(Scope scope, std::vector<Call> calls) = 0;
+  // A call of Scope::kAlone in steps, of which only the last may block. False: it was not sent.
+  virtual bool SendAhead(Call call) = 0;
+  // Whether that call has succeeded within `patience`. It does not wait for a write.
+  virtual bool AwaitAhead(absl::Duration patience) = 0;
+  virtual Reply ReceiveAhead() = 0;
   virtual void EndCut() = 0;
   // The transaction that follows takes no ticket while it uses one shard.
   virtual void BeginConcurrent() {}

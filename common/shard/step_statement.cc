@@ -6,8 +6,8 @@
 namespace sextant::shard {
 namespace {
 
-// No parameter of SQLite can have this name.
-constexpr std::string_view kAddressName = "sextant volume";
+// No parameter of SQLite can have these names.
+constexpr std::string_view kAddressName = "sextant volume", kVersionName = "sextant version";
 // Without a value, so that the client library sees a statement that changes nothing.
 constexpr std::string_view kStepSql = "PRAGMA shard_step";
 constexpr size_t kStepFields = 7, kAnswerFields = 4;
@@ -26,25 +26,39 @@ std::vector<int64_t> IntegersOf(const std::vector<sql::Value>& values) {
   return integers;
 }
 
+const int64_t* LastParameter(const sql::Statement& statement, std::string_view name) {
+  const auto& named = statement.named_parameters;
+  if (named.empty() || named.back().first != name) return nullptr;
+  return std::get_if<int64_t>(&named.back().second);
+}
+
+// 0: it has none of that name.
+int64_t TakeLastParameter(sql::Statement* statement, std::string_view name) {
+  const int64_t* const found = LastParameter(*statement, name);
+  if (found == nullptr) return 0;
+  const int64_t value = *found;
+  statement->named_parameters.pop_back();
+  return value;
+}
+
 }  // namespace
 
-void Address(sql::Request* request, uint64_t volume) {
-  request->statements.front().named_parameters.emplace_back(kAddressName, Signed(volume));
+void Address(sql::Request* request, Destination destination) {
+  auto& named = request->statements.front().named_parameters;
+  if (destination.version != 0) named.emplace_back(kVersionName, destination.version);
+  named.emplace_back(kAddressName, Signed(destination.volume));
 }
 
 bool IsAddressed(const sql::Request& request) {
-  if (request.statements.empty()) return false;
-  const auto& named = request.statements.front().named_parameters;
-  return !named.empty() && named.back().first == kAddressName &&
-         std::holds_alternative<int64_t>(named.back().second);
+  return !request.statements.empty() &&
+         LastParameter(request.statements.front(), kAddressName) != nullptr;
 }
 
-std::optional<uint64_t> TakeAddress(sql::Request* request) {
+std::optional<Destination> TakeAddress(sql::Request* request) {
   if (!IsAddressed(*request)) return std::nullopt;
-  auto& named = request->statements.front().named_parameters;
-  const auto volume = static_cast<uint64_t>(std::get<int64_t>(named.back().second));
-  named.pop_back();
-  return volume;
+  sql::Statement* const first = &request->statements.front();
+  const auto volume = static_cast<uint64_t>(TakeLastParameter(first, kAddressName));
+  return Destination{volume, TakeLastParameter(first, kVersionName)};
 }
 
 sql::Statement ToStatement(const StepCall& call) {

@@ -13,11 +13,16 @@
 
 namespace sextant::shard {
 
-// Marks a request, which has statements, as meant for the shard on `volume` alone.
-void Address(sql::Request* request, uint64_t volume);
+struct Destination {
+  uint64_t volume = 0;
+  int64_t version = 0;  // as in Call
+};
+
+// Marks a request, which has statements, as meant for one shard alone.
+void Address(sql::Request* request, Destination destination);
 bool IsAddressed(const sql::Request& request);
-// Removes the mark, and returns its volume.
-std::optional<uint64_t> TakeAddress(sql::Request* request);
+// Removes the mark.
+std::optional<Destination> TakeAddress(sql::Request* request);
 
 struct StepCall {
   Step step;

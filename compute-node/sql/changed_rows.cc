@@ -15,8 +15,8 @@ void ChangedRows::Install(sqlite3* db) {
     static_cast<ChangedRows*>(self)->Note(operation, database, table, rowid);
   };
   const auto is_vetoed = [](void* self) {
-    const std::function<bool()>& veto = static_cast<ChangedRows*>(self)->veto_;
-    return veto && veto() ? 1 : 0;
+    const auto& vetoes = static_cast<ChangedRows*>(self)->vetoes_;
+    return std::ranges::any_of(vetoes, [](const auto& veto) { return veto(); }) ? 1 : 0;
   };
   sqlite3_update_hook(db, note, this);
   sqlite3_commit_hook(db, is_vetoed, this);

@@ -36,7 +36,8 @@ class ChangedRows {
   bool has_inserted() const { return !inserted_.empty(); }
 
   // Where `veto` returns true, a commit becomes a rollback with SQLITE_CONSTRAINT_COMMITHOOK.
-  void SetCommitVeto(std::function<bool()> veto) { veto_ = std::move(veto); }
+  void AddCommitVeto(std::function<bool()> veto) { vetoes_.push_back(std::move(veto)); }
+  void ClearCommitVetoes() { vetoes_.clear(); }
 
  private:
   void Note(int operation, const char* database, const char* table, int64_t rowid);
@@ -44,7 +45,7 @@ class ChangedRows {
   Detail detail_ = Detail::kNothing;
   std::vector<RowKey> keys_;
   std::map<std::string, int64_t> inserted_;
-  std::function<bool()> veto_;
+  std::vector<std::function<bool()>> vetoes_;
 
   // Of the table of the last row. SQLite's pointer to its name is stable within a statement.
   const char* last_table_ = nullptr;

@@ -16,6 +16,9 @@ namespace {
 constexpr char kNotReplayed[] = "(a transaction that could not be replayed)";
 
 std::string WhyConflict(const RecordedStatement* changed) {
+  if (changed != nullptr && changed->statement.sql == shard::kExpectVersion) {
+    return "the schema or the shards have changed";
+  }
   if (changed != nullptr) {
     return Text("another transaction changed the result of: ", RedactSql(changed->statement.sql));
   }

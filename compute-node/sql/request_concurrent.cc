@@ -197,6 +197,10 @@ void RequestRun::BeginAttempt(Attempt& attempt) {
   }
   attempt.is_outside = !connection().in_transaction();
   if (attempt.is_outside && attempt.is_write && attempt.may_yield) YieldToRowLocks(attempt);
+  if (attempt.is_write && ExpectedVersion() != 0) {
+    connection().changed_rows().AddCommitVeto(
+        [&guard = connection().shard_guard()] { return guard.objects(); });
+  }
   OpenTransaction& open = transaction();
   if (!is_recorded() || attempt.source == nullptr) return;
   const Control control = attempt.prepared.control();
@@ -217,7 +221,7 @@ void RequestRun::EndAttempt(Attempt& attempt, bool stepped, int rc) {
   if (attempt.with_ids.get() != nullptr) connection().row_ids().End();
   OpenTransaction& open = transaction();
   if (attempt.is_write) {
-    connection().changed_rows().SetCommitVeto(nullptr);
+    connection().changed_rows().ClearCommitVetoes();
     if (rc != SQLITE_CONSTRAINT_COMMITHOOK) session_.PublishInserts();
   }
   Record(attempt, /*is_stopped=*/!stepped || !IsRepeatable(rc), rc);

@@ -227,7 +227,8 @@ Task<bool> RequestRun::Execute(PreparedStatement& statement, Shown shown, const 
   if (is_stopped) co_return FailCancelled();
   backoff_.Reset();
   connection().file().TakeError().IgnoreError();  // of an earlier statement
-  if (IsWrite(stmt) && RefusesWriting()) co_return false;
+  if (IsWrite(stmt) && (RefusesWriting() || RefusesDecisionsTable(sqlite3_sql(stmt))))
+    co_return false;
   // Statements that are each too small to be stopped add up in a transaction or a temporary table.
   const bool adds_up =
       IsWrite(stmt) && (connection().in_transaction() || connection().is_tainted());
@@ -249,7 +250,7 @@ Task<bool> RequestRun::Execute(PreparedStatement& statement, Shown shown, const 
 Task<RequestRun::Next> RequestRun::RunOnce(Attempt& attempt, Shown shown, Instant asked) {
   if (attempt.is_write) {
     const bool may_write = co_await PrepareToChange(attempt);
-    if (!may_write) co_return Next::kFail;
+    if (!may_write || !CheckVersionForWrite()) co_return Next::kFail;
   }
   sqlite3_stmt* const stmt = attempt.running().get();
   const Control control = attempt.prepared.control();
@@ -281,6 +282,7 @@ Task<RequestRun::Next> RequestRun::RunOnce(Attempt& attempt, Shown shown, Instan
   connection().NoteRun(stmt);
   const bool is_too_large = connection().TakeIsOverWorkLimit();
   EndAttempt(attempt, stepped, is_too_large ? SQLITE_INTERRUPT : rc);
+  if (attempt.is_write && stepped && RefusesByGuard()) co_return Next::kFail;
   if (is_too_large || rc == SQLITE_CONSTRAINT_COMMITHOOK) {
     Task<Next> again = is_too_large ? RunAgainUnderLock() : RunAgainWithRowLocks(attempt);
     const Next next = co_await again;

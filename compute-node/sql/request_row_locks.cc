@@ -154,7 +154,7 @@ void RequestRun::YieldToRowLocks(Attempt& attempt) {
     return;
   attempt.writes_before = connection().writes();
   ChangedRows& changed = connection().changed_rows();
-  changed.SetCommitVeto([&coordinator = session_.executor().coordinator(), &changed, id] {
+  changed.AddCommitVeto([&coordinator = session_.executor().coordinator(), &changed, id] {
     const auto machines = coordinator.access();
     return std::ranges::any_of(changed.keys(),
                                [&](RowKey key) { return machines->locks.IsHeldByOthers(id, key); });

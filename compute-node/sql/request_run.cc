@@ -67,6 +67,9 @@ Task<void> RequestRun::Run() {
   }
   CheckOneShotEnd();
   session_.ReleaseWriteLockIfDone();
+  // The next commit waits for the earlier ones, so they must not wait for it.
+  if (session_.holds_write_lock() || keeps_shard_locked_)
+    session_.executor().engine().EndCommitGroup();
   if (!connection().in_transaction()) connection().ReadNewest();
   // For the response. A failure leaves the settings that were known.
   const bool only_asks = request_.statements.empty();
@@ -120,7 +123,8 @@ Task<bool> RequestRun::RunStatements() {
   }
   connection().SetSeesUsers(false);
   if (is_in_past_ && connection().in_transaction()) session_.SetInPast();
-  co_return ok;
+  CheckVersionAfterwards();
+  co_return ok && !error_.has_value();
 }
 
 bool RequestRun::GoBack() {

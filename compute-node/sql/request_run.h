@@ -145,12 +145,19 @@ class RequestRun {
   // --- request_shard.cc
   // Before the statements of a router's request.
   Task<bool> EnterShard();
+  // Of a request that is one statement, and leaves its checks to the shard; else 0.
+  int64_t ExpectedVersion() const;
+  bool CheckVersionForWrite();  // under the write lock
+  void CheckVersionAfterwards();
+  // Whether the guard has objected to such a statement; error_ says why.
+  bool RefusesByGuard();
   // What `start` calls back with. It is given the time that is left.
   Task<absl::StatusOr<Lsn>> AwaitShard(
       std::function<void(absl::Duration, std::function<void(absl::StatusOr<Lsn>)>)> start);
   // Whether the database has become sharded under a client without a router; error_ says so.
   bool RefusesUnrouted();
   void WithholdUnroutedRead();
+  bool RefusesDecisionsTable(std::string_view sql);
   Task<bool> RunStep(const Statement& statement);
   Task<bool> DoStep(const shard::StepCall& call, shard::Answer* answer);
   bool KeepTicket();
@@ -229,7 +236,9 @@ class RequestRun {
   bool shows_data_ = false;  // the reply waits for what it shows or did
   bool is_atomic_write_ = false;
   bool has_written_ = false;
-  bool is_unshown_ = false;  // what the request read or did could not be shown
+  bool has_checked_version_ = false;
+  bool keeps_shard_locked_ = false;  // it prepares or decides a commit across shards
+  bool is_unshown_ = false;          // what the request read or did could not be shown
   // Of timeout_; only waiting counts, be it for a thread, the ticket or a quorum, not running.
   absl::Duration wait_left_;
   Backoff backoff_{absl::Milliseconds(1), absl::Milliseconds(50)};

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "common/base/text.h"
+#include "common/schema/sql_reader.h"
 #include "compute-node/sql/executor.h"
 #include "compute-node/sql/own_query.h"
 #include "compute-node/sql/request_run.h"
@@ -57,7 +58,7 @@ int ReadDecisions(Connection& connection, shard::Decisions* decisions) {
 Task<bool> RequestRun::EnterShard() {
   ShardEngine* const engine = options_.shard;
   if (engine == nullptr) co_return Fail(NotTheWriter());
-  if (const uint64_t wanted = *session_.addressed_to();
+  if (const uint64_t wanted = session_.addressed_to()->volume;
       wanted != 0 && wanted != engine->volume_id()) {
     co_return Fail(ErrorFromStatus(
         absl::InvalidArgumentError(Text("this node has volume ", engine->volume_id(),
@@ -85,6 +86,38 @@ Task<bool> RequestRun::EnterShard() {
   co_return true;
 }
 
+int64_t RequestRun::ExpectedVersion() const {
+  return session_.addressed_to().has_value() ? session_.addressed_to()->version : 0;
+}
+
+bool RequestRun::CheckVersionForWrite() {
+  if (ExpectedVersion() == 0) return true;
+  has_checked_version_ = true;
+  const int rc = RunOwnQuery(connection(), shard::kExpectVersion, {ExpectedVersion()});
+  return rc == SQLITE_OK || FailWithSqlite(rc);
+}
+
+// Versions only rise, and a read starts no lower than any that a router knows (EnterShard). So if
+// the version is right after the statement, it was right in the statement's snapshot.
+void RequestRun::CheckVersionAfterwards() {
+  if (ExpectedVersion() == 0 || has_checked_version_ || !ShowsData()) return;
+  SessionFile& file = connection().file();
+  const Lsn position = file.position();
+  const int rc = RunOwnQuery(connection(), shard::kExpectVersion, {ExpectedVersion()});
+  file.SetPosition(position);
+  if (rc == SQLITE_OK) return;
+  statement_index_ = 0;
+  results_.Clear();
+  FailWithSqlite(rc);
+}
+
+// The veto has rolled the statement back.
+bool RequestRun::RefusesByGuard() {
+  if (ExpectedVersion() == 0 || !connection().shard_guard().objects()) return false;
+  results_.Clear();
+  return !FailWithSqlite(RunOwnQuery(connection(), shard::kSelectVerdict));
+}
+
 Task<absl::StatusOr<Lsn>> RequestRun::AwaitShard(
     std::function<void(absl::Duration, std::function<void(absl::StatusOr<Lsn>)>)> start) {
   const Instant begin = run::Now();
@@ -109,6 +142,17 @@ bool RequestRun::RefusesUnrouted() {
                                         : "the database was split into shards: retry the "
                                           "transaction",
                 .is_retriable = !has_settings});
+}
+
+// A table of this name makes a database sharded.
+bool RequestRun::RefusesDecisionsTable(std::string_view sql) {
+  if (!session_.can_be_routed() || session_.addressed_to().has_value()) return false;
+  const Verb verb = Classify(sql).verb;
+  if (verb != Verb::kCreate && verb != Verb::kAlter) return false;
+  if (!schema::HasName(sql, shard::kDecisionsTable)) return false;
+  const std::string why =
+      Text("the name ", shard::kDecisionsTable, " belongs to Sextant: choose another name");
+  return !Fail(ErrorFromStatus(absl::PermissionDeniedError(why), /*is_retriable=*/false));
 }
 
 // A snapshot from before a split has all the rows, and a later one may not.
@@ -146,6 +190,7 @@ Task<bool> RequestRun::RunStep(const Statement& statement) {
       error_ = Error{.code = shard::kStepRefused, .statement_index = statement_index_};
     if (!has_ticket) co_return false;
   }
+  keeps_shard_locked_ |= needs_ticket;
   shard::Answer answer;
   Task<bool> running = DoStep(*call, &answer);
   const bool ok = co_await running;

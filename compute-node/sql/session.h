@@ -22,6 +22,7 @@
 #include <utility>
 
 #include "common/base/instant.h"
+#include "common/shard/step_statement.h"
 #include "common/sql/types.h"
 #include "compute-node/sql/connection.h"
 #include "compute-node/sql/open_transaction.h"
@@ -79,8 +80,8 @@ class Session : public std::enable_shared_from_this<Session> {
   void TakeWriteLock(compute::WriteLock::Guard guard);
   compute::WriteLock::Guard HandOverWriteLock();
   bool can_be_routed() const { return route_ != nullptr; }
-  // The volume that a router has sent the request to; nullopt: it is a client's.
-  const std::optional<uint64_t>& addressed_to() const { return addressed_to_; }
+  // The shard that a router has sent the request to; nullopt: it is a client's.
+  const std::optional<shard::Destination>& addressed_to() const { return addressed_to_; }
   // Lets the write ticket go unless a write transaction is open: right after its commit is
   // appended, before it is durable, so that commits follow each other closely.
   void ReleaseWriteLockIfDone();
@@ -152,7 +153,7 @@ class Session : public std::enable_shared_from_this<Session> {
   Lsn position_;
   compute::WriteLock::Guard write_guard_;
   Route route_;
-  std::optional<uint64_t> addressed_to_;
+  std::optional<shard::Destination> addressed_to_;
   bool keeps_write_lock_ = false;
   bool has_named_locks_ = false;
   OpenTransaction transaction_;

@@ -21,10 +21,6 @@
 namespace sextant::edge {
 namespace {
 
-// How long a listener's thread waits for an answer, which keeps its other clients waiting, and what
-// it sends by itself.
-constexpr absl::Duration kQuick = absl::Microseconds(500);
-constexpr size_t kSmall = 16 << 10;
 constexpr absl::Duration kKillTimeout = absl::Seconds(2);
 
 // Answers a session's question where to go, by the regions.
@@ -127,7 +123,8 @@ class EdgeBackend final : public sql::SessionBackend,
     }
     // The closure must be copyable, and moves what it can when it runs.
     const auto message = std::make_shared<v1::SqlRequest>(sql::ToProto(std::move(request)));
-    if (message->ByteSizeLong() <= kSmall && shared_.luck.IsLikely()) {
+    if (message->ByteSizeLong() <= run::QuickWait::kMaxRequestBytes &&
+        shared_.quick_wait.IsWorthwhile()) {
       Start(std::move(*message));
       if (AnswerNow(call)) return;
       return shared_.pool.Post([self, call] { self->GoOn(call); });
@@ -199,13 +196,11 @@ class EdgeBackend final : public sql::SessionBackend,
     if (is_cancelled_ || is_cut_) calls_->Cancel();  // what came before Start is forgotten
   }
 
-  // On the listener's thread: a near region's answer to a quick read is here before another thread
-  // would be awake.
+  // On the listener's thread.
   bool AnswerNow(const std::shared_ptr<Call>& call) {
     v1::SqlResponse message;
-    const Instant begin = run::Now();
-    const bool is_here = calls_->ReceiveNow(kQuick, &message);
-    if (is_here || run::Now() - begin >= kQuick) shared_.luck.Note(is_here);
+    const bool is_here = shared_.quick_wait.Wait(
+        [&](absl::Duration patience) { return calls_->ReceiveNow(patience, &message); });
     if (is_here) Answer(Relayed(&message), call);
     return is_here;
   }

@@ -6,7 +6,6 @@
 // next request goes is decided anew. No thread waits for a client.
 #pragma once
 
-#include <algorithm>
 #include <atomic>
 #include <functional>
 #include <memory>
@@ -15,27 +14,13 @@
 
 #include "absl/time/time.h"
 #include "common/run/expiring_map.h"
+#include "common/run/quick_wait.h"
 #include "common/run/worker_pool.h"
 #include "common/sql/session_registry.h"
 #include "edge-node/regions/regions.h"
 #include "edge-node/sessions/read_your_writes.h"
 
 namespace sextant::edge {
-
-// Whether it is worth while to wait for an answer at once. Each time in a row that none came in
-// time twice as many are left out: a far region is hardly ever waited for.
-class Luck {
- public:
-  bool IsLikely() { return left_out_ == 0 || --left_out_ < 0; }
-  void Note(bool was_lucky) {
-    misses_ = was_lucky ? 0 : std::min(misses_ + 1, kMostMisses);
-    left_out_ = was_lucky ? 0 : 1 << misses_;
-  }
-
- private:
-  static constexpr int kMostMisses = 3;
-  std::atomic<int> misses_{0}, left_out_{0};
-};
 
 class EdgeSessions final : public sql::SessionRegistry {
  public:
@@ -62,7 +47,7 @@ class EdgeSessions final : public sql::SessionRegistry {
     const ReadYourWrites http_reads;
     // The LSN tokens of clients.
     run::ExpiringMap<uint64_t> tokens{absl::Minutes(10)};
-    Luck luck = {};
+    run::QuickWait quick_wait = {};
     std::atomic<int> busy{0};           // requests under way
     std::atomic<uint64_t> last_key{0};  // of a backend; starts at random
   };

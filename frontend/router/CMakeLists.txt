@@ -1,5 +1,5 @@
 # sextant_prover: which shard keys a statement can touch, from its bytecode and its tokens.
-sextant_core_library(sextant_prover SOURCES opcodes.cc prover.cc tokens.cc DEPS sextant_base sextant_sql_text absl::inlined_vector)
+sextant_core_library(sextant_prover SOURCES literals.cc opcodes.cc prover.cc tokens.cc DEPS sextant_base sextant_sql_text absl::inlined_vector)
 # sextant_router_plans: the schema of a sharded database, its rules, and the routes of statements.
 sextant_library(sextant_router_plans
                 SOURCES aggregate.cc failure.cc local_db.cc model.cc plan.cc rules.cc schema.cc

@@ -12,9 +12,7 @@
 namespace sextant::shard {
 namespace {
 
-// Statements that differ in their literals soon fill this. All plans are dropped then.
-constexpr size_t kMaxPlanBytes = 16 << 20;
-constexpr size_t kPlanBytes = 1024;  // without its texts
+constexpr size_t kEntryBytes = 1024;  // of a plan or a translation, without its texts
 
 constexpr char kSelectObjects[] =
     "SELECT type, name, tbl_name, sql, coalesce(rootpage, 0) FROM main.sqlite_schema "
@@ -82,36 +80,30 @@ absl::StatusOr<std::shared_ptr<Catalog>> Catalog::Load(const Ask& ask) {
 }
 
 absl::StatusOr<std::shared_ptr<const Plan>> Catalog::PlanFor(const std::string& sql) {
-  {
-    const std::lock_guard lock(mutex_);
-    if (const auto known = plans_.find(sql); known != plans_.end()) return known->second;
-  }
+  if (auto known = FindPlan(sql)) return known;
   ASSIGN_OR_RETURN(const auto plain, plain_.Take());
   ASSIGN_OR_RETURN(const auto model, models_.Take());
   ASSIGN_OR_RETURN(Plan made, MakePlan(schema_, *plain, *model, sql));
   auto plan = std::make_shared<const Plan>(std::move(made));
-  const size_t bytes =
-      kPlanBytes + 2 * sql.size() + plan->parameter_names.size() * sizeof(std::string);
-  if (bytes > kMaxPlanBytes / 16) return plan;
-  const std::lock_guard lock(mutex_);
-  if ((plan_bytes_ += bytes) > kMaxPlanBytes) {
-    plans_.clear();
-    plan_bytes_ = bytes;
-  }
-  plans_.emplace(sql, plan);
+  plans_.Keep(sql, plan,
+              kEntryBytes + 2 * sql.size() + plan->parameter_names.size() * sizeof(std::string));
   return plan;
 }
 
 absl::StatusOr<mysql::DatabaseTranslator::Translation> Catalog::Translate(
     const std::string& source) {
+  if (auto known = FindTranslation(source)) return known;
   ASSIGN_OR_RETURN(const auto translating, translators_.Take());
   mysql::DatabaseTranslator& translator = translating->translator;
   auto translation =
       translator.Translate(source, {.has_mysql_semantics = schema_.settings.mysql_semantics,
                                     .may_have_temporary_tables = false});
   if (!translation.ok()) return WithMysqlNumber(translation.status());
-  if (*translation != nullptr) return translation;
-  return SqliteFailure(translator.sqlite_code(), sqlite3_errstr(translator.sqlite_code()));
+  if (*translation == nullptr)
+    return SqliteFailure(translator.sqlite_code(), sqlite3_errstr(translator.sqlite_code()));
+  translations_.Keep(source, *translation,
+                     kEntryBytes + source.size() + (*translation)->sql.size());
+  return translation;
 }
 
 absl::Status Catalog::CheckRules() {

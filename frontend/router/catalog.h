@@ -8,7 +8,6 @@
 #include <memory>
 #include <mutex>
 #include <string>
-#include <unordered_map>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -18,6 +17,7 @@
 #include "frontend/router/plan.h"
 #include "frontend/router/pool.h"
 #include "frontend/router/schema.h"
+#include "frontend/router/text_cache.h"
 
 namespace sextant::shard {
 
@@ -34,6 +34,11 @@ class Catalog {
   // As MakePlan. The plan is valid as long as the catalog.
   absl::StatusOr<std::shared_ptr<const Plan>> PlanFor(const std::string& sql);
   absl::StatusOr<mysql::DatabaseTranslator::Translation> Translate(const std::string& source);
+  // The same if that is known already, or else null.
+  std::shared_ptr<const Plan> FindPlan(const std::string& sql) const { return plans_.Find(sql); }
+  mysql::DatabaseTranslator::Translation FindTranslation(const std::string& source) const {
+    return translations_.Find(source);
+  }
   absl::StatusOr<Pool<Gatherer>::Lease> TakeGatherer() { return gatherers_.Take(); }
   absl::StatusOr<Pool<Model>::Lease> TakeModel() { return models_.Take(); }
   absl::Status CheckRules();
@@ -51,10 +56,8 @@ class Catalog {
   Pool<Model> models_;
   Pool<Gatherer> gatherers_;
   Pool<Translating> translators_;
-
-  std::mutex mutex_;  // of what follows
-  std::unordered_map<std::string, std::shared_ptr<const Plan>> plans_;
-  size_t plan_bytes_ = 0;
+  TextCache<Plan> plans_;
+  TextCache<mysql::TypedSql> translations_;
 };
 
 // What the sessions of one database share.

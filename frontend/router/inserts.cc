@@ -141,8 +141,7 @@ StatementRun::Result StatementRun::Insert(const sql::Statement& statement, const
   std::vector<Call> calls;
   for (auto& [shard, share] : shares)
     calls.push_back({shard, InsertsOf(statement, parts, values, std::move(share))});
-  Orders orders = NewOrders(Orders::kOwnRows);
-  orders.tables = plan.table->reach;
+  Orders orders = OrdersFor(*plan.table);
   if (!plan.asks_session) orders.last_insert_rowid = kNoRowid;
   ASSIGN_OR_RETURN(Answers answers, Write(std::move(calls), std::move(orders), plan.sets_key));
   sql::StatementResult sum = Sum(&answers);
@@ -204,8 +203,7 @@ StatementRun::Result StatementRun::InsertWithNewId(const sql::Statement& stateme
   row[parts.id] = SlotsText(schema().map.shards[shard].slots);
   const std::string rows = Text(" (", absl::StrJoin(parts.columns, ", "), ") VALUES (",
                                 absl::StrJoin(expressions, ", "), ") ");
-  Orders orders = NewOrders(Orders::kOwnRows);
-  orders.tables = plan.table->reach;
+  Orders orders = OrdersFor(*plan.table);
   ASSIGN_OR_RETURN(Answers answers,
                    Write({{shard, {InsertOf(statement, parts, values, rows, std::move(row))}}},
                          std::move(orders), plan.sets_key));

@@ -24,11 +24,6 @@ Keys AllOf(const absl::StatusOr<KeysByCursor>& by_cursor) {
   return all;
 }
 
-absl::Status CannotChangeKey(const Table& table) {
-  return Cannot(Text("change the shard key ", table.name, ".", table.columns[table.key].name),
-                "delete the row and insert it again");
-}
-
 class Planner {
  public:
   Planner(const Schema& schema, LocalDb& plain, const Model& model, const std::string& sql,
@@ -138,7 +133,8 @@ class Planner {
     const size_t end = tokens_.Find({"RETURNING"});
     const size_t where = std::min(tokens_.Find({"WHERE"}), end);
     ASSIGN_OR_RETURN(const bool reads_others, ReadsOtherKeys(*keys));
-    if (plan_.sets_key) {
+    const std::optional<Piece> head = plan_.sets_key ? KeepingKey(where) : tokens_.Cut(0, where);
+    if (!head.has_value()) {
       plan_.if_spread = CannotChangeKey(*plan_.table);
     } else if (reads_others || tokens_.Find({"LIMIT"}) < tokens_.size()) {
       plan_.if_spread = Cannot("make a row depend on rows of other keys",
@@ -147,10 +143,37 @@ class Planner {
       plan_.if_spread = Cannot("draw random values beside a subquery for several keys",
                                "pass the values as parameters");
     }
-    plan_.before_where = tokens_.Cut(0, where);
+    plan_.before_where = head.value_or(Piece());
     plan_.where = where < end ? tokens_.Cut(where + 1, end) : Piece{"1"};
     plan_.after_where = tokens_.Cut(end, tokens_.size());
     return absl::OkStatus();
+  }
+
+  // An UPDATE up to `end` that fails at a row whose key it would change. Object mappers assign all
+  // columns, changed or not. nullopt: it is plainly meant to change keys, or it is not understood.
+  std::optional<Piece> KeepingKey(size_t end) const {
+    const Table& table = *plan_.table;
+    const size_t set = tokens_.Find({"SET"});
+    if (tokens_.Find({"FROM"}, set) < end) return std::nullopt;
+    Piece head = tokens_.Cut(0, set + 1);
+    for (size_t at = set + 1; at < end;) {
+      const size_t next = std::min(tokens_.Find({","}, at), end);
+      const int column = tokens_[at].CanBeName() ? table.Find(tokens_[at].FoldedName()) : -1;
+      if (column < 0) return std::nullopt;
+      const std::string name = table.Quoted(column);
+      const Piece value = tokens_.Cut(at + 2, next);
+      head += Text(at == set + 1 ? " " : ", ", name, " = ");
+      if (column == table.key) {
+        const bool is_derived =
+            next > at + 3 && schema::HasName(value.sql, table.columns[column].name);
+        if (is_derived || tokens_[at + 2].Is("NULL")) return std::nullopt;
+        ((head += Text("sextant_shard_same(", name, ", ")) += value) += ")";
+      } else {
+        head += value;
+      }
+      at = next + 1;
+    }
+    return head;
   }
 
   // By any cursor but those on the table that is changed.
@@ -256,6 +279,11 @@ class Planner {
 
 }  // namespace
 
+absl::Status CannotChangeKey(const Table& table) {
+  return Cannot(Text("change the shard key ", table.name, ".", table.columns[table.key].name),
+                "delete the row and insert it again");
+}
+
 std::string RowsSql(const std::vector<std::string>& columns, size_t count) {
   std::string sql = Text(" (", absl::StrJoin(columns, ", "), ") VALUES ");
   const std::string row = Text("(", Placeholders(columns.size()), ")");
@@ -274,6 +302,13 @@ std::optional<std::set<Slot>> Plan::SlotsFor(const sql::Row& values) const {
   const bool are_known = !keys.is_any && std::ranges::all_of(keys.constants, add) &&
                          std::ranges::all_of(keys.parameters, add_parameter);
   return are_known ? std::optional(std::move(slots)) : std::nullopt;
+}
+
+std::optional<Slot> Plan::OnlySlotFor(const sql::Row& values) const {
+  if (kind != kChange && (kind != kRead || asks_session)) return std::nullopt;
+  const std::optional<std::set<Slot>> slots = SlotsFor(values);
+  if (!slots.has_value() || slots->size() != 1) return std::nullopt;
+  return *slots->begin();
 }
 
 absl::StatusOr<Plan> MakePlan(const Schema& schema, LocalDb& plain, const Model& model,

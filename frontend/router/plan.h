@@ -46,17 +46,21 @@ struct Plan {
   bool sets_key = false;
   bool has_limit = false, has_collate = false;
   std::optional<Aggregate> aggregate;
-  Piece before_where, where, after_where;  // of kChange
+  Piece before_where, where, after_where;  // of kChange, for several keys
   InsertParts insert;
 
   // The slots of its keys; nullopt: they may be any.
   std::optional<std::set<Slot>> SlotsFor(const sql::Row& values) const;
+  // Of a statement that goes unchanged to the shard of one key.
+  std::optional<Slot> OnlySlotFor(const sql::Row& values) const;
 };
 
 // UNIMPLEMENTED: refused. Any other error: the router cannot compile it.
 // `plain`: as OpenPlain makes it.
 absl::StatusOr<Plan> MakePlan(const Schema& schema, LocalDb& plain, const Model& model,
                               const std::string& sql);
+
+absl::Status CannotChangeKey(const Table& table);
 
 // " (a, b) VALUES (?, ?), (?, ?) "
 std::string RowsSql(const std::vector<std::string>& columns, size_t count);

@@ -43,10 +43,19 @@ std::deque<sql::Response> InParts(sql::Response whole, size_t max_rows) {
   return parts;
 }
 
+bool IsSmall(const sql::Request& request) {
+  if (request.statements.size() != 1) return false;
+  const sql::Statement& statement = request.statements[0];
+  size_t bytes = statement.sql.size() + BytesOf(statement.parameters);
+  for (const auto& [name, value] : statement.named_parameters) bytes += BytesOf({value});
+  return bytes <= run::QuickWait::kMaxRequestBytes;
+}
+
 struct Delivery {
-  std::deque<sql::Response> parts;
+  sql::Request request;
   std::shared_ptr<sql::ResponseSink> sink;
   std::function<void()> finished;
+  std::deque<sql::Response> parts;
 };
 
 void Deliver(run::WorkerPool* pool, const std::shared_ptr<Delivery>& delivery) {
@@ -62,33 +71,33 @@ void Deliver(run::WorkerPool* pool, const std::shared_ptr<Delivery>& delivery) {
 
 class RouterBackends::Backend final : public RouterBackend {
  public:
-  Backend(RouterBackends* owner, std::unique_ptr<Shards> shards)
-      : owner_(*owner), state_(std::make_shared<State>(owner->router_.get(), std::move(shards))) {}
+  Backend(RouterBackends* owner, std::unique_ptr<Shards> shards, bool may_wait)
+      : owner_(*owner),
+        may_wait_(may_wait),
+        state_(std::make_shared<State>(owner->router_.get(), std::move(shards))) {}
 
-  // A rollback may block.
+  // A rollback may block, and so may the end of a session with settings.
   ~Backend() override {
     const std::lock_guard lock(owner_.mutex_);
     owner_.open_.erase(this);
-    owner_.pool_->Post([state = std::move(state_)] {});
+    if (state_->in_transaction || state_->has_settings)
+      owner_.pool_->Post([state = std::move(state_)] {});
   }
 
   void Execute(sql::Request request, std::shared_ptr<sql::ResponseSink> sink,
                std::function<void()> finished) override {
-    run::WorkerPool* const pool = owner_.pool_.get();
-    pool->Post([pool, state = state_, request = std::make_shared<sql::Request>(std::move(request)),
-                delivery = std::make_shared<Delivery>(
-                    Delivery{.sink = std::move(sink), .finished = std::move(finished)})] {
-      sql::Response response = state->session.Execute(*request);
-      state->in_transaction = response.in_transaction;
-      if (delivery->sink->is_one_shot()) {
-        if (response.in_transaction) RefuseOpenBatch(state->session, &response);
-        delivery->parts.push_back(std::move(response));
-      } else {
-        const size_t wanted = request->max_rows_per_response;
-        delivery->parts = InParts(std::move(response), wanted > 0 ? wanted : kRowsOfResponse);
-      }
-      Deliver(pool, delivery);
-    });
+    const auto delivery = std::make_shared<Delivery>(
+        Delivery{std::move(request), std::move(sink), std::move(finished)});
+    // While others are under way, the listener's thread has better things to do than to wait.
+    const bool is_alone = owner_.busy_++ == 0;
+    RouterSession& session = state_->session;
+    const auto await = [&](absl::Duration patience) { return session.AwaitAhead(patience); };
+    if (IsSmall(delivery->request) && session.SendAhead(delivery->request) && may_wait_ &&
+        is_alone && owner_.quick_wait_.IsWorthwhile() && owner_.quick_wait_.Wait(await)) {
+      return Answer(&owner_, std::shared_ptr(state_), delivery);
+    }
+    owner_.pool_->Post(
+        [owner = &owner_, state = state_, delivery] { Answer(owner, state, delivery); });
   }
 
   void Cancel(const absl::Status& why) override {
@@ -109,8 +118,25 @@ class RouterBackends::Backend final : public RouterBackend {
 
     const std::unique_ptr<Shards> shards;
     RouterSession session;
-    std::atomic<bool> in_transaction{false};
+    std::atomic<bool> in_transaction{false}, has_settings{false};
   };
+
+  // The backend may be gone when this returns.
+  static void Answer(RouterBackends* owner, const std::shared_ptr<State>& state,
+                     const std::shared_ptr<Delivery>& delivery) {
+    sql::Response response = state->session.Execute(delivery->request);
+    --owner->busy_;
+    state->in_transaction = response.in_transaction;
+    state->has_settings = response.has_state;
+    if (delivery->sink->is_one_shot()) {
+      if (response.in_transaction) RefuseOpenBatch(state->session, &response);
+      delivery->parts.push_back(std::move(response));
+    } else {
+      const size_t wanted = delivery->request.max_rows_per_response;
+      delivery->parts = InParts(std::move(response), wanted > 0 ? wanted : kRowsOfResponse);
+    }
+    Deliver(owner->pool_.get(), delivery);
+  }
 
   static void RefuseOpenBatch(RouterSession& session, sql::Response* response) {
     session.Execute({.statements = {{.sql = "ROLLBACK"}}});
@@ -129,6 +155,7 @@ class RouterBackends::Backend final : public RouterBackend {
   }
 
   RouterBackends& owner_;
+  const bool may_wait_;  // on the thread that brings a request
   std::shared_ptr<State> state_;
   std::mutex mutex_;
   bool is_cancelled_ = false;
@@ -147,7 +174,9 @@ std::shared_ptr<RouterBackend> RouterBackends::Open(const sql::SessionClient& cl
     router_ = std::make_unique<Router>();
     pool_ = std::make_unique<run::WorkerPool>("router", kRouterThreads);
   }
-  auto backend = std::make_shared<Backend>(this, std::move(shards));
+  // The threads of the channel also serve this node's own shard, so they could wait for themselves.
+  const bool may_wait = client.protocol != sql::Protocol::kChannel;
+  auto backend = std::make_shared<Backend>(this, std::move(shards), may_wait);
   open_.insert(backend.get());
   return backend;
 }

@@ -1,15 +1,18 @@
 // RouterBackends puts routers behind the sessions of a compute node or an edge. A router blocks,
-// so its requests run on threads of their own, which start with the first session.
+// so its requests run on threads of their own, which start with the first session. A statement of
+// one key is sent by the thread that brings it, which also takes the answer to a quick read.
 //
 // Thread-safety: all methods from any thread.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <mutex>
 #include <set>
 
 #include "absl/status/status.h"
+#include "common/run/quick_wait.h"
 #include "common/run/worker_pool.h"
 #include "common/shard/shards.h"
 #include "common/sql/client_session.h"
@@ -45,7 +48,9 @@ class RouterBackends {
   class Backend;
 
   const MakeShards make_shards_;
-  std::mutex mutex_;  // of what follows
+  run::QuickWait quick_wait_;
+  std::atomic<int> busy_ = 0;  // requests under way
+  std::mutex mutex_;           // of what follows
   std::set<Backend*> open_;
   std::unique_ptr<Router> router_;
   std::unique_ptr<run::WorkerPool> pool_;

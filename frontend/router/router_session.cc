@@ -53,6 +53,21 @@ absl::StatusOr<std::string> ParseControl(const sql::Statement& statement) {
                                          : Text("near \"", wrong.text, "\": syntax error"));
 }
 
+sql::Statement Classified(sql::Statement statement) {
+  sql::TrimSql(&statement.sql);
+  statement.kind = sql::Classify(statement.sql);
+  if (statement.kind.verb == Verb::kSelect)
+    statement.is_for_update |= sql::TakeForUpdate(&statement.sql);
+  return statement;
+}
+
+bool IsOneStatement(const sql::Request& request) {
+  return request.statements.size() == 1 && !request.statements[0].is_script &&
+         !request.statements[0].is_only_described && !request.manages_users &&
+         !request.has_lost_transaction && !request.as_of_lsn.has_value() &&
+         !request.as_of_time.has_value();
+}
+
 }  // namespace
 
 struct Router::State {
@@ -110,6 +125,19 @@ class RouterSession::Impl {
     return std::move(response_);
   }
 
+  bool SendAhead(const sql::Request& request) {
+    if (!IsOneStatement(request) || why_rolled_back_.has_value() ||
+        !session_.why_interrupted().ok() || !transaction_.BeginAhead()) {
+      return false;
+    }
+    shards_.BeginRequest(request);
+    ahead_.emplace(request, &transaction_, &shards_, &session_);
+    if (!ahead_->SendAhead(Classified(request.statements[0]))) ahead_.reset();
+    return ahead_.has_value();
+  }
+
+  bool AwaitAhead(absl::Duration patience) { return shards_.AwaitAhead(patience); }
+
   void Interrupt(const absl::Status& why) {
     const std::lock_guard lock(mutex_);
     why_interrupted_ = why;
@@ -154,7 +182,7 @@ class RouterSession::Impl {
 
   absl::Status RunStatements() {
     for (const sql::Statement& statement : request_->statements) {
-      RETURN_IF_ERROR(statement.is_script ? RunScript(statement) : RunOne(statement));
+      RETURN_IF_ERROR(statement.is_script ? RunScript(statement) : RunOne(Classified(statement)));
       ++response_.statements_done;
     }
     return absl::OkStatus();
@@ -167,39 +195,42 @@ class RouterSession::Impl {
     }
     std::string_view rest = script.sql;
     for (sql::SkipToStatement(&rest); !rest.empty(); sql::SkipToStatement(&rest)) {
-      RETURN_IF_ERROR(RunOne({.sql = std::string(sql::TakeStatement(&rest))}));
+      RETURN_IF_ERROR(RunOne(Classified({.sql = std::string(sql::TakeStatement(&rest))})));
     }
     return absl::OkStatus();
   }
 
-  absl::Status RunOne(sql::Statement statement) {
-    sql::TrimSql(&statement.sql);
-    statement.kind = sql::Classify(statement.sql);
+  absl::Status RunOne(const sql::Statement& statement) {
     const Verb verb = statement.kind.verb;
-    if (verb == Verb::kSelect) statement.is_for_update |= sql::TakeForUpdate(&statement.sql);
-    if (verb != Verb::kRollback) RETURN_IF_ERROR(session_.why_interrupted());
-    const bool is_control = !statement.is_only_described && (IsOutermost(verb) || IsMark(verb));
-    sql::StatementResult result;
-    absl::Status status;
-    if (is_control) {
-      status = Control(statement);
-    } else {
-      status = AsStatement([&]() -> absl::Status {
-        ASSIGN_OR_RETURN(
-            result, StatementRun(*request_, &transaction_, &shards_, &session_).Run(statement));
-        return absl::OkStatus();
-      });
-    }
+    std::optional<Result> answered;
+    if (ahead_.has_value()) answered = ahead_->ReceiveAhead();
+    ahead_.reset();
+    if (!answered.has_value() && verb != Verb::kRollback)
+      RETURN_IF_ERROR(session_.why_interrupted());
+    Result result = answered.has_value() ? *std::move(answered) : ResultOf(statement);
     if (statement.kind.changes_rows() && !statement.is_only_described) {
-      session_.values.changes = status.ok() ? result.changes : 0;
-      if (status.ok() && verb == Verb::kInsert)
-        session_.values.last_insert_rowid = result.last_insert_rowid;
+      session_.values.changes = result.ok() ? result->changes : 0;
+      if (result.ok() && verb == Verb::kInsert)
+        session_.values.last_insert_rowid = result->last_insert_rowid;
     }
-    RETURN_IF_ERROR(status);
-    result.last_insert_rowid = session_.values.last_insert_rowid;
-    if (statement.mysql.has_value() && !result.report.has_value()) result.report.emplace();
-    response_.results.push_back(std::move(result));
+    RETURN_IF_ERROR(result.status());
+    result->last_insert_rowid = session_.values.last_insert_rowid;
+    if (statement.mysql.has_value() && !result->report.has_value()) result->report.emplace();
+    response_.results.push_back(*std::move(result));
     return absl::OkStatus();
+  }
+
+  Result ResultOf(const sql::Statement& statement) {
+    const Verb verb = statement.kind.verb;
+    sql::StatementResult result;
+    const auto run = [&]() -> absl::Status {
+      ASSIGN_OR_RETURN(result,
+                       StatementRun(*request_, &transaction_, &shards_, &session_).Run(statement));
+      return absl::OkStatus();
+    };
+    const bool is_control = !statement.is_only_described && (IsOutermost(verb) || IsMark(verb));
+    RETURN_IF_ERROR(is_control ? Control(statement) : AsStatement(run));
+    return result;
   }
 
   template <typename Work>
@@ -288,6 +319,7 @@ class RouterSession::Impl {
   std::optional<std::string> why_rolled_back_;
   const sql::Request* request_ = nullptr;
   sql::Response response_;
+  std::optional<StatementRun> ahead_;  // it was sent, and Execute takes its answer
 
   std::mutex mutex_;  // of what follows
   absl::Status why_interrupted_;
@@ -301,6 +333,10 @@ RouterSession::~RouterSession() = default;
 sql::Response RouterSession::Execute(const sql::Request& request) {
   return impl_->Execute(request);
 }
+
+bool RouterSession::SendAhead(const sql::Request& request) { return impl_->SendAhead(request); }
+
+bool RouterSession::AwaitAhead(absl::Duration patience) { return impl_->AwaitAhead(patience); }
 
 void RouterSession::Interrupt(const absl::Status& why) { impl_->Interrupt(why); }
 

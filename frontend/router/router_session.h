@@ -35,6 +35,11 @@ class RouterSession {
 
   // Blocks. The one response has is_last, and all the rows.
   sql::Response Execute(const sql::Request& request);
+  // Without blocking, sends a request to its shard if it is one statement of one key with a known
+  // plan, outside a transaction. If it has done so, Execute must follow with the same object.
+  bool SendAhead(const sql::Request& request);
+  // Whether that request has been answered within `patience`, so that Execute will not block.
+  bool AwaitAhead(absl::Duration patience);
   // From any thread: stops the router's own work with the error `why`, until called with OK.
   void Interrupt(const absl::Status& why);
 

@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "common/shard/slot.h"
+#include "frontend/router/literals.h"
 #include "tests/support/sql/test_shards.h"
 
 namespace sextant::shard {
@@ -81,6 +82,65 @@ TEST_F(RouterSessionTest, AStatementOfOneKeyIsOneCall) {
   }
   EXPECT_EQ(Ask("EXPLAIN SHARDS SELECT * FROM orders WHERE customer = ?", {int64_t{7}}),
             "one key|1|NULL;");
+}
+
+TEST(LiteralsTest, OnlyOperandsBecomeParameters) {
+  const Parameterized made =
+      Parameterize("UPDATE t SET a = a - 1, b = 'it''s' WHERE k >= 1e3 AND f(2) ORDER BY +3")
+          .value();
+  EXPECT_EQ(made.sql, "UPDATE t SET a = a - ? , b = ?  WHERE k >= ?  AND f(2) ORDER BY +3");
+  EXPECT_EQ(sql::Row(made.values.begin(), made.values.end() - 1), (sql::Row{int64_t{1}, "it's"}));
+  EXPECT_EQ(SlotOf(made.values.back()), std::nullopt);
+  EXPECT_FALSE(Parameterize("SELECT 1 FROM t WHERE a = 1 AND b = ?").has_value());
+}
+
+TEST_F(RouterSessionTest, AKnownStatementOfOneKeyIsSentAheadWhateverItsLiterals) {
+  AddCustomers(20);
+  client_.shards().TakeCounts();
+  for (int id = 1; id <= 20; ++id) {
+    EXPECT_EQ(Ask(Text("UPDATE customers SET name = 'n", id, "' WHERE id = ", id)), "");
+    EXPECT_EQ(Ask(Text("SELECT name FROM customers WHERE id = '", id, "'")), Text("n", id, ";"));
+  }
+  const TestShards::Counts counts = client_.shards().TakeCounts();
+  EXPECT_EQ(counts.calls, 40);
+  EXPECT_EQ(counts.ahead, 38);
+  EXPECT_THAT(Ask("UPDATE customers SET name = 'bad' WHERE id = 3"), HasSubstr("CHECK"));
+  EXPECT_EQ(client_.Script("UPDATE customers SET name = 'x' WHERE id = 3"), "");
+  EXPECT_EQ(Ask("UPDATE customers SET name = 'x' WHERE id = 99"), "");
+  EXPECT_EQ(Ask("SELECT changes()"), "0;");
+  EXPECT_EQ(Ask("SELECT name FROM customers WHERE id = 7.0"), "n7;");
+  const sql::Request as_reader{.statements = {{"UPDATE customers SET name = 'x' WHERE id = 4"}},
+                               .role = auth::Role::kReader};
+  EXPECT_EQ(client_.Execute(as_reader).error.value().code, absl::StatusCode::kPermissionDenied);
+}
+
+TEST_F(RouterSessionTest, AWriteThatIsSentAheadWithAnOutdatedCatalogRunsOnce) {
+  AddCustomers(7);
+  const char* const append = "UPDATE customers SET name = name || '+' WHERE id = 7 RETURNING *";
+  EXPECT_EQ(Ask(append), "7|c0+|NULL;");
+  ASSERT_EQ(RoutedClient(database_.all()).Ask("ALTER TABLE customers ADD more DEFAULT 1"), "");
+  client_.shards().TakeCounts();
+  EXPECT_EQ(Ask(append), "7|c0++|NULL|1;");
+  EXPECT_EQ(client_.shards().TakeCounts().ahead, 1);
+}
+
+TEST_F(RouterSessionTest, AnUpdateMayAssignTheShardKeyThatARowHas) {
+  AddCustomers(8);
+  ASSERT_EQ(
+      Ask("INSERT INTO orders(id, customer, total) SELECT id, id, 0 FROM customers ORDER BY id"),
+      "");
+  const char* const save = "UPDATE orders SET total = max(?, 0), customer = ? WHERE id = 7";
+  EXPECT_EQ(Ask(save, {int64_t{5}, int64_t{7}}), "");
+  EXPECT_EQ(Ask("BEGIN"), "");
+  EXPECT_EQ(Ask("UPDATE orders SET customer = customer, total = total + 1"), "");
+  for (int64_t other = 1; other < 7; ++other)
+    EXPECT_THAT(Ask(save, {int64_t{9}, other}), HasSubstr("change the shard key orders.customer"));
+  for (const char* sql : {"UPDATE orders SET total = 9, customer = min(id, 7)",
+                          "UPDATE orders SET (total, customer) = (9, 7)",
+                          "UPDATE customers SET id = id, rowid = 99 WHERE name = 'c1'"}) {
+    EXPECT_THAT(Ask(sql), StartsWith(kRefusal)) << sql;
+  }
+  EXPECT_EQ(client_.Script("COMMIT; SELECT sum(total), sum(customer) FROM orders"), "13|36;");
 }
 
 TEST_F(RouterSessionTest, ShardsComputeAggregatesAndStopAtALimit) {

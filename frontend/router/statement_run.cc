@@ -11,6 +11,7 @@
 #include "common/run/clock.h"
 #include "common/schema/change.h"
 #include "frontend/router/failure.h"
+#include "frontend/router/literals.h"
 
 namespace sextant::shard {
 namespace {
@@ -34,6 +35,37 @@ std::string RouteName(const Plan& plan, const std::optional<std::set<Slot>>& slo
   return plan.kind == Plan::kChange   ? "each shard"
          : plan.aggregate.has_value() ? "aggregate"
                                       : "gather";
+}
+
+// Its plan stands for the statement's own only if it has one key.
+std::optional<Parameterized> Generalized(const sql::Statement& statement) {
+  const Verb verb = statement.kind.verb;
+  const bool is_routed_whole =
+      verb == Verb::kSelect || verb == Verb::kUpdate || verb == Verb::kDelete;
+  if (!is_routed_whole || !statement.parameters.empty() || !statement.named_parameters.empty())
+    return std::nullopt;
+  return Parameterize(statement.sql);
+}
+
+// The plan must be of the very text that the shards run, so they do not translate it again.
+void UseTranslation(const mysql::TypedSql& typed, sql::Statement* statement) {
+  statement->mysql->source = std::string();
+  statement->sql = typed.sql;
+  statement->kind = sql::Classify(statement->sql);
+  statement->parameters.resize(std::min(typed.parameters, statement->parameters.size()));
+}
+
+void AddTypes(const mysql::TypedSql& typed, sql::StatementResult* result) {
+  const size_t count = result->columns.size();
+  for (size_t i = 0; i < count; ++i) {
+    sql::Column& column = result->columns[i];
+    if (typed.column_types.size() == count && !typed.column_types[i].empty()) {
+      column.declared_type = typed.column_types[i];
+    }
+    if (typed.table_aliases.size() == count) column.table_alias = typed.table_aliases[i];
+    column.is_not_null &= typed.is_of_one_table;
+  }
+  if (result->warning.empty()) result->warning = typed.warning;
 }
 
 }  // namespace
@@ -66,24 +98,43 @@ StatementRun::Result StatementRun::Run(sql::Statement statement) {
   return result;
 }
 
-// The plan must be of the very text that the shards run, so they do not translate it again.
 StatementRun::Result StatementRun::RunTranslated(sql::Statement statement) {
-  ASSIGN_OR_RETURN(const auto typed,
-                   transaction_.catalog()->Translate(std::exchange(statement.mysql->source, {})));
-  statement.sql = typed->sql;
-  statement.kind = sql::Classify(statement.sql);
-  statement.parameters.resize(std::min(typed->parameters, statement.parameters.size()));
+  ASSIGN_OR_RETURN(const auto typed, transaction_.catalog()->Translate(statement.mysql->source));
+  UseTranslation(*typed, &statement);
   ASSIGN_OR_RETURN(sql::StatementResult result, Dispatch(statement));
-  const size_t count = result.columns.size();
-  for (size_t i = 0; i < count; ++i) {
-    sql::Column& column = result.columns[i];
-    if (typed->column_types.size() == count && !typed->column_types[i].empty()) {
-      column.declared_type = typed->column_types[i];
-    }
-    if (typed->table_aliases.size() == count) column.table_alias = typed->table_aliases[i];
-    column.is_not_null &= typed->is_of_one_table;
+  AddTypes(*typed, &result);
+  return result;
+}
+
+bool StatementRun::SendAhead(sql::Statement statement) {
+  Catalog& catalog = *transaction_.catalog();
+  if (statement.mysql.has_value() && !statement.mysql->source.empty()) {
+    translation_ = catalog.FindTranslation(statement.mysql->source);
+    if (translation_ == nullptr) return false;
+    UseTranslation(*translation_, &statement);
   }
-  if (result.warning.empty()) result.warning = typed->warning;
+  std::optional<Parameterized> general = Generalized(statement);
+  const auto plan = catalog.FindPlan(general.has_value() ? general->sql : statement.sql);
+  if (plan == nullptr || IsDefinition(statement)) return false;
+  const bool is_read = plan->kind == Plan::kRead;
+  const absl::StatusOr<sql::Row> values =
+      general.has_value() ? std::move(general->values) : ValuesOf(statement, *plan);
+  const std::optional<Slot> slot = values.ok() ? plan->OnlySlotFor(*values) : std::nullopt;
+  if (!slot.has_value() || (!is_read && !CheckMayWrite().ok())) return false;
+  Call call{schema().map.OwnerOf(*slot)};
+  if (!is_read) {
+    Orders orders = OrdersFor(*plan->table);
+    orders.slots = schema().map.shards[call.shard].slots;
+    orders.AttachTo(&statement);
+  }
+  call.statements.push_back(std::move(statement));
+  return transaction_.SendAhead(std::move(call));
+}
+
+std::optional<StatementRun::Result> StatementRun::ReceiveAhead() {
+  std::optional<Result> result = transaction_.ReceiveAhead();
+  if (result.has_value() && result->ok() && translation_ != nullptr)
+    AddTypes(*translation_, &**result);
   return result;
 }
 
@@ -130,18 +181,27 @@ absl::StatusOr<std::shared_ptr<const Plan>> StatementRun::PlanOf(const sql::Stat
 }
 
 StatementRun::Result StatementRun::RunPlanned(const sql::Statement& statement) {
-  const bool writes = statement.kind.changes_rows();
-  if (writes) RETURN_IF_ERROR(CheckMayWrite());
+  if (statement.kind.changes_rows()) RETURN_IF_ERROR(CheckMayWrite());
+  if (const std::optional<Parameterized> general = Generalized(statement)) {
+    const auto plan = transaction_.catalog()->PlanFor(general->sql);
+    if (plan.ok() && (*plan)->OnlySlotFor(general->values).has_value())
+      return Follow(statement, **plan, general->values);
+  }
   ASSIGN_OR_RETURN(const std::shared_ptr<const Plan> plan, PlanOf(statement));
   ASSIGN_OR_RETURN(const sql::Row values, ValuesOf(statement, *plan));
-  if (!writes) {
+  return Follow(statement, *plan, values);
+}
+
+StatementRun::Result StatementRun::Follow(const sql::Statement& statement, const Plan& plan,
+                                          const sql::Row& values) {
+  if (!statement.kind.changes_rows()) {
     const bool locks = statement.is_for_update && transaction_.is_open() && CheckMayWrite().ok();
     if (locks) transaction_.BeginWrite(/*has_steps=*/false);
-    return Read(statement, *plan, values, /*names_columns=*/true);
+    return Read(statement, plan, values, /*names_columns=*/true);
   }
-  if (plan->kind == Plan::kCopied) return WriteCopies({statement}, plan->table);
-  return plan->kind == Plan::kChange ? Change(statement, *plan, values)
-                                     : Insert(statement, *plan, values);
+  if (plan.kind == Plan::kCopied) return WriteCopies({statement}, plan.table);
+  return plan.kind == Plan::kChange ? Change(statement, plan, values)
+                                    : Insert(statement, plan, values);
 }
 
 StatementRun::Result StatementRun::Explain(const sql::Statement& statement,
@@ -180,6 +240,8 @@ StatementRun::Result StatementRun::Explain(const sql::Statement& statement,
     } else if (are_known && route != "by row" && route != "any shard") {
       row[1] = absl::StrJoin(ShardsOf(slots), ",");
     }
+    if (route == "each shard" && made.sets_key)
+      row[2] = "refused if a row's shard key would change";
   }
   return result;
 }

@@ -43,17 +43,22 @@ class StatementRun {
  public:
   using Result = absl::StatusOr<sql::StatementResult>;
 
-  // All outlive it. The transaction has begun a statement.
+  // All outlive it. The transaction has begun a statement, or BeginAhead has succeeded.
   StatementRun(const sql::Request& request, Transaction* transaction, Shards* shards,
                SessionState* session);
 
   Result Run(sql::Statement statement);
+
+  // In place of Run, for a statement of one key whose plan is known: as in Transaction.
+  bool SendAhead(sql::Statement statement);
+  std::optional<Result> ReceiveAhead();
 
  private:
   // --- statement_run.cc
   Result RunTranslated(sql::Statement statement);
   Result Dispatch(const sql::Statement& statement);
   Result RunPlanned(const sql::Statement& statement);
+  Result Follow(const sql::Statement& statement, const Plan& plan, const sql::Row& values);
   absl::StatusOr<std::shared_ptr<const Plan>> PlanOf(const sql::Statement& statement);
   Result Describe(const sql::Statement& statement);
   Result Explain(const sql::Statement& statement, std::string_view explained);
@@ -75,6 +80,7 @@ class StatementRun {
   // --- writes.cc
   absl::Status CheckMayWrite() const;
   Orders NewOrders(Orders::Mode mode) const;
+  Orders OrdersFor(const Table& sharded) const;
   Result Change(const sql::Statement& statement, const Plan& plan, const sql::Row& values);
   // `table`: that is written, if it is one.
   Result WriteCopies(const std::vector<sql::Statement>& statements, const Table* table);
@@ -118,6 +124,7 @@ class StatementRun {
   SessionState& session_;
   const Instant began_;
   sql::MemoryReservation memory_;
+  mysql::DatabaseTranslator::Translation translation_;  // of the statement that was sent ahead
 };
 
 }  // namespace sextant::shard

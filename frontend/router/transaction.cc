@@ -7,13 +7,11 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/shard/guard.h"
 #include "frontend/router/failure.h"
 
 namespace sextant::shard {
 namespace {
-
-constexpr char kExpectVersion[] =
-    "SELECT sextant_shard_expect(version, ?) FROM main.sextant_shard_version";
 
 sql::Statement MarkSql(std::string_view verb, size_t index) {
   return {Text(verb, " sextant_", index)};
@@ -239,11 +237,40 @@ absl::StatusOr<Answers> Transaction::Run(std::vector<Call> calls) {
               /*has_prologue=*/true);
 }
 
+bool Transaction::runs_alone() const {
+  return !is_open() && !is_writing_ && !uses_shards() && catalog_->map().version != 0;
+}
+
 absl::StatusOr<Answers> Transaction::RunOnce(Call call) {
+  const bool shard_checks = runs_alone() && call.statements.size() == 1;
+  if (shard_checks) call.version = catalog_->map().version;
+  is_confirmed_ |= shard_checks;
   std::vector<Call> calls;
   calls.push_back(std::move(call));
   if (is_open() || is_writing_ || uses_shards()) return Run(std::move(calls));
-  return Send(Scope::kAlone, std::move(calls), /*has_prologue=*/true);
+  return Send(Scope::kAlone, std::move(calls), /*has_prologue=*/!shard_checks);
+}
+
+bool Transaction::BeginAhead() {
+  if (is_open() || outdated_at_.has_value()) return false;
+  std::shared_ptr<Catalog> newest = shared_.newest();
+  if (newest == nullptr || newest->map().shards.size() == 1) return false;
+  Use(std::move(newest));
+  return runs_alone();
+}
+
+bool Transaction::SendAhead(Call call) {
+  call.version = catalog_->map().version;
+  ahead_at_ = call.shard;
+  return shards_.SendAhead(std::move(call));
+}
+
+std::optional<absl::StatusOr<sql::StatementResult>> Transaction::ReceiveAhead() {
+  Reply reply = shards_.ReceiveAhead();
+  if (!reply.error.has_value()) return std::move(reply.results[0]);
+  if (reply.error->sqlite_code != kStaleCode) return ToStatus(*reply.error);
+  outdated_at_ = ahead_at_;
+  return std::nullopt;
 }
 
 absl::StatusOr<sql::StatementResult> Transaction::Ask(sql::Statement statement,

@@ -60,6 +60,8 @@ class Transaction {
   absl::StatusOr<Answers> Run(std::vector<Call> calls);
   // The statement's only call. Outside a transaction it needs neither a cut nor a commit.
   absl::StatusOr<Answers> RunOnce(Call call);
+  // Whether that is so. If the call has one statement, its shard then also gives the verdict.
+  bool runs_alone() const;
   // For what does not depend on the catalog. It takes no shard into the transaction.
   absl::StatusOr<sql::StatementResult> Ask(sql::Statement statement,
                                            std::optional<ShardNumber> shard = {});
@@ -67,6 +69,13 @@ class Transaction {
   absl::Status Confirm();
   // After the statement has changed the schema or the map on all shards.
   absl::Status ReloadCatalog();
+
+  // --- In place of BeginStatement, RunOnce and EndStatement: as in Shards.
+  // False: the statement would not run alone, or the catalog must be read first.
+  bool BeginAhead();
+  bool SendAhead(Call call);
+  // nullopt: the catalog was outdated, and nothing was done.
+  std::optional<absl::StatusOr<sql::StatementResult>> ReceiveAhead();
 
  private:
   struct Mark {
@@ -92,6 +101,7 @@ class Transaction {
   SharedCatalog& shared_;
   Shards& shards_;
   std::shared_ptr<Catalog> catalog_;
+  ShardNumber ahead_at_ = 0;
   std::optional<ShardNumber> outdated_at_;  // that shard has a newer version
 
   std::optional<sql::Begin> begin_;

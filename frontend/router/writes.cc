@@ -42,9 +42,20 @@ Orders StatementRun::NewOrders(Orders::Mode mode) const {
   return orders;
 }
 
+Orders StatementRun::OrdersFor(const Table& sharded) const {
+  Orders orders = NewOrders(Orders::kOwnRows);
+  orders.tables = sharded.reach;
+  return orders;
+}
+
 absl::StatusOr<Answers> StatementRun::Write(std::vector<Call> calls, Orders orders,
                                             bool may_be_refused) {
   const bool has_steps = may_be_refused || calls.size() > 1 || calls[0].statements.size() > 1;
+  if (calls.size() == 1 && calls[0].statements.size() == 1 && transaction_.runs_alone()) {
+    orders.slots = schema().map.shards[calls[0].shard].slots;
+    orders.AttachTo(calls[0].statements.data());
+    return transaction_.RunOnce(std::move(calls[0]));
+  }
   const Orders first = orders;
   for (Call& call : calls) {
     if (orders.mode == Orders::kCopiedRows) orders = first;
@@ -52,7 +63,7 @@ absl::StatusOr<Answers> StatementRun::Write(std::vector<Call> calls, Orders orde
     std::vector<sql::Statement> guarded;
     for (sql::Statement& statement : call.statements) {
       orders.AttachTo(&guarded.emplace_back(std::move(statement)));
-      guarded.push_back({"SELECT sextant_shard_verdict()"});
+      guarded.push_back({kSelectVerdict});
       orders.NextSeed();  // only the copies of one statement draw the same numbers
     }
     call.statements = std::move(guarded);
@@ -103,16 +114,17 @@ StatementRun::Result StatementRun::Change(const sql::Statement& statement, const
   for (const ShardNumber shard : shards) {
     const std::string own_rows = is_spread ? schema().OwnRows(*plan.table, shard) : "";
     sql::Statement& sent = calls.emplace_back(Call{shard}).statements.emplace_back(statement);
-    if (own_rows.empty()) continue;
+    if (!is_spread || (own_rows.empty() && !plan.sets_key)) continue;
     Piece text = plan.before_where;
-    (((text += Text(" WHERE ", own_rows, " AND (")) += plan.where) += ") ") += plan.after_where;
+    text += Text(" WHERE ", own_rows, own_rows.empty() ? "(" : " AND (");
+    ((text += plan.where) += ") ") += plan.after_where;
     sent = text.With(values);
     sent.mysql = statement.mysql;
   }
-  Orders orders = NewOrders(Orders::kOwnRows);
-  orders.tables = plan.table->reach;
-  ASSIGN_OR_RETURN(Answers answers, Write(std::move(calls), std::move(orders), plan.sets_key));
-  return Sum(&answers);
+  absl::StatusOr<Answers> answers = Write(std::move(calls), OrdersFor(*plan.table), plan.sets_key);
+  if (answers.ok()) return Sum(&*answers);
+  const bool changes_key = ToError(answers.status()).sqlite_code == kKeyChangeCode;
+  return changes_key ? CannotChangeKey(*plan.table) : answers.status();
 }
 
 StatementRun::Result StatementRun::WriteCopies(const std::vector<sql::Statement>& statements,

@@ -127,6 +127,8 @@ class ShardOperationsTest(ClusterTest):
     def test_shards_reach_each_other_by_certificates_or_by_a_login(self) -> None:
         self.sextant("cluster", "up", "--shards", "2", "--readers", "0", *SMALL)
         self.sql(SCHEMA)
+        self.refused("belongs to Sextant", "sql", "-e", "CREATE TABLE Sextant_Shard_Commits(a)")
+        self.refused("belongs to Sextant", "sql", "-e", "ALTER TABLE account RENAME TO sextant_shard_commits")
         login = "ann:" + self.json("user", "add", "ann", "--role", "admin")["password"]
         self.expect_whole(SEXTANT_LOGIN=login)
         refusal = self.attempt("user", "remove", "sextant-shards", SEXTANT_LOGIN=login).stderr

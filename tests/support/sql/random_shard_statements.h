@@ -315,7 +315,7 @@ class RandomStatements {
         Expand(Pick({"DELETE FROM $t WHERE ", "UPDATE $t SET u = $e WHERE ",
                      "UPDATE $t SET u = $e WHERE ", "UPDATE $t SET u = $e, s = $v WHERE ",
                      "UPDATE $t SET u = z.x FROM a z WHERE z.k = $t.k AND ",
-                     "UPDATE $t SET k = $k WHERE "}),
+                     "UPDATE $t SET k = $k WHERE ", "UPDATE $t SET u = $e, k = k WHERE "}),
                at);
     const bool has_from = text.find(" FROM a z") != std::string::npos;
     text += Tie(table, {}, 1);

@@ -131,7 +131,7 @@ class TestShards final : public Shards {
 
   // What has been asked for and answered.
   struct Counts {
-    int64_t calls = 0, rows = 0, commits = 0;
+    int64_t calls = 0, rows = 0, commits = 0, ahead = 0;
     std::set<ShardNumber> shards;
   };
   Counts TakeCounts() { return std::exchange(counts_, {}); }
@@ -154,6 +154,13 @@ class TestShards final : public Shards {
     }
     return replies;
   }
+  bool SendAhead(Call call) override {
+    ++counts_.ahead;
+    ahead_ = Run(Scope::kAlone, {std::move(call)})[0];
+    return true;
+  }
+  bool AwaitAhead(absl::Duration) override { return !ahead_.error.has_value(); }
+  Reply ReceiveAhead() override { return std::move(ahead_); }
   void EndCut() override { has_cut_ = false; }
 
   std::optional<sql::Error> Commit() override {
@@ -176,7 +183,18 @@ class TestShards final : public Shards {
   }
 
  private:
+  Reply RunChecked(Call& call) {
+    SEXTANT_CHECK(call.statements.size() == 1);
+    Call checked{call.shard, {{kExpectVersion, {call.version}}, std::move(call.statements[0])}};
+    if (HasOrders(checked.statements[1])) checked.statements.push_back({kSelectVerdict});
+    Reply reply = RunCall(Scope::kAlone, checked);
+    if (reply.error.has_value()) return {.error = std::move(reply.error)};
+    return {{std::move(reply.results[1])}};
+  }
+
   Reply RunCall(Scope scope, Call& call) {
+    SEXTANT_CHECK(call.version == 0 || scope == Scope::kAlone);
+    if (call.version != 0) return RunChecked(call);
     TestShard& shard = *shards_[call.shard];
     ++counts_.calls;
     counts_.shards.insert(call.shard);
@@ -206,6 +224,7 @@ class TestShards final : public Shards {
   std::set<ShardNumber> joined_;
   bool has_cut_ = false;
   Counts counts_;
+  Reply ahead_;
 };
 
 // "1|a;2|b;", or "error: " and its message.
@@ -232,6 +251,7 @@ class RoutedClient {
   explicit RoutedClient(std::vector<TestShard*> shards) : shards_(std::move(shards)) {}
 
   sql::Response Execute(const sql::Request& request) {
+    session_.SendAhead(request);
     sql::Response response = session_.Execute(request);
     SEXTANT_CHECK(response.in_transaction || shards_.is_idle());
     return response;

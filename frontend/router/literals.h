@@ -1,0 +1,22 @@
+// Many clients write values into the text of a statement. Such statements share the plan of a text
+// that has parameters in their place. Core.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "common/sql/value.h"
+
+namespace sextant::shard {
+
+struct Parameterized {
+  std::string sql;
+  sql::Row values;  // good only for finding slots: a number that is no plain integer has none
+};
+
+// Replaces the numbers and strings that are operands of a comparison, an assignment or a sum.
+// nullopt: there are none, or the statement has parameters of its own.
+std::optional<Parameterized> Parameterize(std::string_view sql);
+
+}  // namespace sextant::shard
