@@ -1,6 +1,6 @@
--- sysbench: prepared statements on a table of accounts. compare.py makes the table.
+-- sysbench: statements on a table of accounts. compare.py makes the table.
 sysbench.cmdline.options = {
-  kind = {"read, write, one-key or two-keys", "read"},
+  kind = {"read, text-read, write, one-key or two-keys", "read"},
   rows = {"Number of accounts", 10000},
 }
 
@@ -31,6 +31,10 @@ end
 function event()
   local kind = sysbench.opt.kind
   if kind == "read" or kind == "write" then return run(kind, draw()) end
+  if kind == "text-read" then
+    connection:query("SELECT balance FROM account WHERE id = " .. draw())
+    return  -- a value would end the run
+  end
   local first = draw()
   connection:query("BEGIN")
   for _, id in ipairs({first, kind == "one-key" and first or draw()}) do

@@ -3,17 +3,18 @@
 
     bench/shards/compare.py [BUILD] [--rounds N] [--seconds S]     prints a table
 
-sysbench loads the two clusters by turns, through MySQL's protocol at the writer of shard 0. Three of four keys lie on
-other shards, and so do the two keys of three of four transactions.
+sysbench loads the two clusters by turns, through MySQL's protocol at the writer of shard 0 or at the edge. Three of
+four keys lie on other shards, and so do the two keys of three of four transactions.
 """
 
 import argparse
 import contextlib
+import json
 import pathlib
 import statistics
 import sys
 import tempfile
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -35,50 +36,71 @@ TABLE = f"""
 class Case(NamedTuple):
     name: str
     kind: str  # of accounts.lua
-    clients: int
-    is_remote: bool = False  # behind a relay that adds a round trip of 1 ms
+    clients: int = 1
+    round_trip: str | None = None  # that a relay adds
+    node: str = "writer"
 
 
 CASES = [
-    Case("a read of one key", "read", 1),
-    Case("a write of one key", "write", 1),
-    Case("a transaction on one key", "one-key", 1),
-    Case("a transaction on two keys", "two-keys", 1),
-    Case("transactions on one key, 1 ms away", "one-key", round_trips.CLIENTS, True),
-    Case("transactions on two keys, 1 ms away", "two-keys", round_trips.CLIENTS, True),
+    Case("a read of one key", "read"),
+    Case("the same with the key in its text", "text-read"),
+    Case("a write of one key", "write"),
+    Case("a read of one key at the edge", "read", node="edge"),
+    Case("a write of one key at the edge", "write", node="edge"),
+    Case("a transaction on one key", "one-key"),
+    Case("a transaction on two keys", "two-keys"),
+    Case("transactions on one key, 1 ms away", "one-key", round_trips.CLIENTS, "1ms"),
+    Case("transactions on one key, 5 ms away", "one-key", round_trips.CLIENTS, "5ms"),
+    Case("transactions on two keys, 1 ms away", "two-keys", round_trips.CLIENTS, "1ms"),
 ]
 
 
+class Figures(NamedTuple):
+    per_second: float
+    busy: float  # the share of all cores
+
+
 @contextlib.contextmanager
-def cluster(tools: children.Tools, shards: int) -> Iterator[list[str]]:
-    """Host and port of the first writer."""
+def cluster(tools: children.Tools, shards: int) -> Iterator[dict[str, str]]:
+    """The addresses of the first writer and of the edge."""
     folder = tools.work / str(shards)
     try:
-        tools.cluster_up(folder, "--readers", "0", "--shards", str(shards))
+        tools.cluster_up(folder, "--readers", "0", "--edge", "--shards", str(shards))
         tools.sextant(folder, "sql", "-e", TABLE)
-        yield tools.mysql_address(folder)
+        edge = json.loads((folder / "cluster.json").read_text())["edge"]
+        yield {"writer": tools.nodes(folder)["writer"]["mysql"], "edge": edge["mysql"]}
     finally:
         tools.cluster_gone(folder)
 
 
-def per_second(tools: children.Tools, address: Sequence[str], case: Case, seconds: int) -> float:
+def idle_and_all_ticks() -> tuple[int, int]:
+    ticks = [int(word) for word in pathlib.Path("/proc/stat").read_text().split()[1:9]]
+    return ticks[3] + ticks[4], sum(ticks)
+
+
+def measure(tools: children.Tools, addresses: Mapping[str, str], case: Case, seconds: int) -> Figures:
+    address = addresses[case.node]
     with contextlib.ExitStack() as stack:
-        if case.is_remote:
-            address = ["127.0.0.1", stack.enter_context(round_trips.relay(tools, ":".join(address)))]
-        output = sysbench.call([*address, "main"], str(HERE / "accounts.lua"),
+        if case.round_trip is not None:
+            address = "127.0.0.1:" + stack.enter_context(round_trips.relay(tools, address, case.round_trip))
+        idle_before, all_before = idle_and_all_ticks()
+        output = sysbench.call([*address.rsplit(":", 1), "main"], str(HERE / "accounts.lua"),
                                [f"--kind={case.kind}", f"--rows={ROWS}", f"--threads={case.clients}",
                                 f"--time={seconds}", "--percentile=50", "run"], LIMIT)
-    return sysbench.figures_of(output)["per_second"]
+        idle_after, all_after = idle_and_all_ticks()
+    return Figures(sysbench.figures_of(output)["per_second"], 1 - (idle_after - idle_before) / (all_after - all_before))
 
 
-def line(case: Case, pairs: list[tuple[float, float]]) -> str:
+def line(case: Case, pairs: list[tuple[Figures, Figures]]) -> str:
     """Medians, and the median of each round's difference or ratio. One client's figures are mean latencies."""
-    plain, sharded = (statistics.median(side) for side in zip(*pairs))
+    sides = [Figures(*map(statistics.median, zip(*side))) for side in zip(*pairs)]
     if case.clients == 1:
-        more = statistics.median(1e6 / four - 1e6 / one for one, four in pairs)
-        return f"| {case.name} | {1e6 / plain:,.0f} µs | {1e6 / sharded:,.0f} µs | {more:+,.0f} µs |"
-    ratio = statistics.median(four / one for one, four in pairs)
-    return f"| {case.name}, {case.clients} clients | {plain:,.0f}/s | {sharded:,.0f}/s | {ratio:.2f} times |"
+        more = statistics.median(1e6 / four.per_second - 1e6 / one.per_second for one, four in pairs)
+        cells = [case.name, *(f"{1e6 / side.per_second:,.0f} µs" for side in sides), f"{more:+,.0f} µs"]
+    else:
+        ratio = statistics.median(four.per_second / one.per_second for one, four in pairs)
+        cells = [case.name, *(f"{side.per_second:,.0f}/s, {side.busy:.0%} busy" for side in sides), f"{ratio:.1f} times"]
+    return f"| {' | '.join(cells)} |"
 
 
 def main() -> None:
@@ -93,7 +115,7 @@ def main() -> None:
         with cluster(tools, 1) as one, cluster(tools, 4) as four:
             print("| load | one shard | four shards | difference |\n|---|---|---|---|")
             for case in CASES:
-                pairs = [(per_second(tools, one, case, options.seconds), per_second(tools, four, case, options.seconds))
+                pairs = [(measure(tools, one, case, options.seconds), measure(tools, four, case, options.seconds))
                          for _ in range(options.rounds)]
                 print(line(case, pairs), flush=True)
 

@@ -66,9 +66,9 @@ class RoundTrips:
 
 
 @contextlib.contextmanager
-def relay(tools: children.Tools, target: str) -> Iterator[str]:
+def relay(tools: children.Tools, target: str, round_trip: str = ROUND_TRIP) -> Iterator[str]:
     """The port of a relay to `target`."""
-    with subprocess.Popen([str(tools.binary("sextant-bench-relay")), target, ROUND_TRIP], text=True,
+    with subprocess.Popen([str(tools.binary("sextant-bench-relay")), target, round_trip], text=True,
                           stdin=subprocess.PIPE, stdout=subprocess.PIPE) as child:
         port = child.stdout.readline().strip() if child.stdout is not None else ""
         if not port:
