@@ -1,12 +1,15 @@
 // See sharded_database.h.
 #include "cli/shard/sharded_database.h"
 
+#include <algorithm>
+#include <map>
 #include <utility>
 
 #include "backup/shards/merge.h"
 #include "client/volume.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/schema/sql_reader.h"
 
 namespace sextant::cli {
 namespace {
@@ -109,9 +112,43 @@ absl::Status ShardedDatabase::LockAll() {
   return absl::OkStatus();
 }
 
+absl::StatusOr<std::vector<sql::Statement>> ShardedDatabase::RaisingIds() {
+  std::vector<sql::Statement> raising;
+  ASSIGN_OR_RETURN(
+      const int64_t has_counters,
+      LockedInteger("SELECT count(*) FROM main.sqlite_schema WHERE name = 'sqlite_sequence'"));
+  if (has_counters == 0) return raising;
+  constexpr shard::Scope kLocked = shard::Scope::kTransaction;
+  std::map<std::string, int64_t> highest;
+  for (shard::ShardNumber shard = 0; shard < map_.shards.size(); ++shard) {
+    ASSIGN_OR_RETURN(const sql::StatementResult counters,
+                     Run(kLocked, shard, {{"SELECT name, seq FROM main.sqlite_sequence"}}));
+    for (const sql::Row& counter : counters.rows) {
+      const std::string table = sql::ToText(counter[0]);
+      if (!map_.keys.contains(schema::Lower(table))) continue;
+      const std::string query =
+          Text("SELECT CAST(max(?, coalesce(max(_rowid_), 0)) AS INT) FROM main.",
+               schema::Quoted(table));
+      ASSIGN_OR_RETURN(const int64_t id, OnlyInteger(Run(kLocked, shard, {{query, {counter[1]}}})));
+      highest[table] = std::max(highest[table], id);
+    }
+  }
+  for (const auto& [table, id] : highest) {
+    raising.push_back({"DELETE FROM main.sqlite_sequence WHERE name = ?", {table}});
+    raising.push_back({"INSERT INTO main.sqlite_sequence VALUES(?, ?)", {table, id}});
+  }
+  return raising;
+}
+
 absl::Status ShardedDatabase::CommitMap(const shard::ShardMap& map) {
+  std::vector<sql::Statement> statements = StatementsOf(shard::StoreMapSql(map));
+  // The share from which a shard draws ids depends on the number of shards.
+  if (map.shards.size() != map_.shards.size()) {
+    ASSIGN_OR_RETURN(const std::vector<sql::Statement> raising, RaisingIds());
+    statements.insert(statements.end(), raising.begin(), raising.end());
+  }
   shards_.UseMap(map);
-  absl::Status status = RunOnAll(map.shards.size(), StatementsOf(shard::StoreMapSql(map)));
+  absl::Status status = RunOnAll(map.shards.size(), statements);
   if (status.ok()) {
     if (const std::optional<sql::Error> error = shards_.Commit()) status = ShardFailure(*error);
   }

@@ -47,6 +47,8 @@ class ShardedDatabase {
   absl::StatusOr<sql::StatementResult> Run(shard::Scope scope, shard::ShardNumber shard,
                                            std::vector<sql::Statement> statements);
   absl::Status RunOnAll(size_t shards, const std::vector<sql::Statement>& statements);
+  // The statements that raise every AUTOINCREMENT counter to the highest id of all shards.
+  absl::StatusOr<std::vector<sql::Statement>> RaisingIds();
   absl::StatusOr<shard::ShardMap> ReadMap(shard::Scope scope);
 
   const client::ShardDirectory::FindNodes find_nodes_;

@@ -33,9 +33,11 @@ class ClusterShards final : public shard::Shards {
   shard::Reply ReceiveAhead() override;
   void EndCut() override;
   void BeginConcurrent() override { is_concurrent_ = true; }
+  void EndConcurrent() override { is_concurrent_ = false; }
   std::optional<sql::Error> Commit() override;
   void Rollback() override;
   void UseSettings(std::vector<sql::Statement> settings) override;
+  shard::Reply RunLockCall(sql::Statement call) override;
   // A commit is still awaited. A statement that is stopped takes its transaction along.
   void Interrupt(const absl::Status& why) override;
 
@@ -84,6 +86,7 @@ class ClusterShards final : public shard::Shards {
   std::vector<uint64_t> volumes_ = {0};
   std::vector<sql::Statement> settings_;
   std::map<shard::ShardNumber, Session> sessions_;
+  std::unique_ptr<ShardLink> lock_link_;
   shard::ShardNumber ahead_ = 0;  // where SendAhead has sent its call
 
   std::vector<Lsn> cut_;  // empty: none is open

@@ -162,6 +162,19 @@ std::vector<shard::Reply> ClusterShards::Send(std::vector<Exchange> exchanges) {
   return replies;
 }
 
+shard::Reply ClusterShards::RunLockCall(sql::Statement call) {
+  if (lock_link_ == nullptr) {
+    absl::StatusOr<std::unique_ptr<ShardLink>> link = directory_.Take(volumes_[0]);
+    if (!link.ok()) return {.error = sql::ErrorFromStatus(link.status(), /*is_retriable=*/false)};
+    lock_link_ = *std::move(link);
+  }
+  Exchange exchange{.statements = {std::move(call)}};
+  Start(*lock_link_, &exchange);
+  shard::Reply reply = Complete(*lock_link_, 0, /*own_statements=*/0);
+  if (!reply.has_state) directory_.GiveBack(std::move(lock_link_));
+  return reply;
+}
+
 bool ClusterShards::SendAhead(shard::Call call) {
   if (call.shard >= volumes_.size()) return false;
   Session& session = sessions_[call.shard];

@@ -11,6 +11,7 @@
 #include "common/base/text.h"
 #include "common/shard/guard.h"
 #include "common/shard/slot.h"
+#include "common/sql/lock_call.h"
 #include "tests/support/sql/local_shards.h"
 #include "tests/support/sql/sql_client.h"
 
@@ -147,6 +148,22 @@ TEST_F(ClusterShardsTest, APrepareAndADecisionDoNotWaitForOtherCommits) {
   EXPECT_EQ(Commit(router_), "");
   EXPECT_GT(shards_.volume(0).ended_groups(), prepared);
   EXPECT_GT(shards_.volume(2).ended_groups(), home);
+}
+
+TEST_F(ClusterShardsTest, NamedLocksLastAsLongAsTheirRouterAndTheWriterOfShardZero) {
+  const auto take = [](const Router& router) {
+    const shard::Reply reply = router->RunLockCall(sql::LockCall{.name = "x"}.ToStatement());
+    return Text(reply.error.has_value() ? "error" : sql::CellText(reply.results[0].rows[0][0]),
+                reply.has_state ? " held" : "");
+  };
+  const Router other = NewRouter();
+  EXPECT_EQ(take(router_), "1 held");
+  router_->UseSettings({{"PRAGMA foreign_keys = ON"}});
+  EXPECT_EQ(Add(router_, 0, 1) + Commit(router_), "");
+  EXPECT_EQ(take(other), "0");
+  shards_.FailOver(0);
+  EXPECT_EQ(take(router_), "error");
+  EXPECT_EQ(take(other), "1 held");
 }
 
 TEST_F(ClusterShardsTest, ADeferredViolationOnAnyShardUndoesAll) {

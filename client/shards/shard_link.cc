@@ -132,6 +132,7 @@ shard::Reply ShardLink::ReceiveOnce() {
     AddResults(std::move(response.results), &reply.results);
     reply.error = std::move(response.error);
     reply.is_transaction_lost = !response.in_transaction || response.is_rolled_back;
+    reply.has_state = response.has_state;
     is_last = response.is_last;
   }
   reply.is_transaction_lost &= reply.error.has_value();

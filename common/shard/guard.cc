@@ -89,12 +89,20 @@ void SqlExpect(sqlite3_context* context, int /*count*/, sqlite3_value** values) 
   sqlite3_result_error_code(context, kStaleCode);
 }
 
-void SqlSame(sqlite3_context* context, int /*count*/, sqlite3_value** values) {
+void SqlSameKey(sqlite3_context* context, int /*count*/, sqlite3_value** values) {
   if (SlotOf(sql::ValueOfArgument(values[0])) == SlotOf(sql::ValueOfArgument(values[1]))) {
     return sqlite3_result_value(context, values[1]);
   }
   sqlite3_result_error(context, "a shard key cannot change", -1);
   sqlite3_result_error_code(context, kKeyChangeCode);
+}
+
+void SqlSameId(sqlite3_context* context, int /*count*/, sqlite3_value** values) {
+  if (sql::ValueOfArgument(values[0]) == AsNumber(sql::ValueOfArgument(values[1]))) {
+    return sqlite3_result_value(context, values[0]);
+  }
+  sqlite3_result_error(context, "an id cannot change", -1);
+  sqlite3_result_error_code(context, kIdChangeCode);
 }
 
 uint64_t Mixed(uint64_t hash, uint64_t more) { return Prng(Prng(hash).Next() ^ more).Next(); }
@@ -136,7 +144,8 @@ void Guard::Install(sqlite3* db) {
   };
   define("sextant_shard_expect", 2, SqlExpect);
   define("sextant_shard_verdict", 0, Verdict);
-  define("sextant_shard_same", 2, SqlSame);
+  define("sextant_shard_same_key", 2, SqlSameKey);
+  define("sextant_shard_same_id", 2, SqlSameId);
   define("sextant_shard_owns", 2, SqlOwns);
   define("sextant_shard_next_id", 2, SqlNextId);
 }

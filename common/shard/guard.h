@@ -5,7 +5,8 @@
 //   sextant_shard_expect(version, wanted)  fails with kStaleCode if they differ
 //   sextant_shard_verdict()                of the last statement with orders: fails with
 //                                          kGuardCode, or gives a checksum of its copied rows
-//   sextant_shard_same(old, new)           new; fails with kKeyChangeCode if its slot differs
+//   sextant_shard_same_key(old, new)       new; fails with kKeyChangeCode if its slot differs
+//   sextant_shard_same_id(old, new)        old; fails with kIdChangeCode if they differ
 //   sextant_shard_owns(key, slots)         NULL if the value cannot be a key
 //   sextant_shard_next_id(floor, slots)    as NextIdIn
 #pragma once
@@ -29,6 +30,7 @@ namespace sextant::shard {
 inline constexpr int kStaleCode = SQLITE_CONSTRAINT_FUNCTION;
 inline constexpr int kGuardCode = SQLITE_CONSTRAINT | (100 << 8);
 inline constexpr int kKeyChangeCode = SQLITE_CONSTRAINT | (101 << 8);
+inline constexpr int kIdChangeCode = SQLITE_CONSTRAINT | (102 << 8);
 
 inline constexpr char kExpectVersion[] =
     "SELECT sextant_shard_expect(version, ?) FROM main.sextant_shard_version";

@@ -37,13 +37,15 @@ ShardNumber ShardMap::OwnerOf(Slot slot) const {
 
 bool ShardMap::is_swept() const { return std::ranges::all_of(shards, &ShardInfo::is_swept); }
 
+SlotRange EvenShare(size_t index, size_t count) {
+  return {static_cast<Slot>(index * kSlotCount / count),
+          static_cast<Slot>((index + 1) * kSlotCount / count - 1)};
+}
+
 ShardMap EvenMap(const std::vector<uint64_t>& volumes) {
   ShardMap map{.version = 1, .shards = {}};
-  const int64_t count = std::ssize(volumes);
-  for (int64_t i = 0; i < count; ++i) {
-    const SlotRange share{static_cast<Slot>(i * kSlotCount / count),
-                          static_cast<Slot>((i + 1) * kSlotCount / count - 1)};
-    map.shards.push_back({.volume = volumes[i], .slots = {share}});
+  for (size_t i = 0; i < volumes.size(); ++i) {
+    map.shards.push_back({.volume = volumes[i], .slots = {EvenShare(i, volumes.size())}});
   }
   return map;
 }

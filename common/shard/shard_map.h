@@ -27,6 +27,8 @@ struct SlotRange {
 };
 using Slots = std::vector<SlotRange>;
 bool Has(const Slots& slots, Slot slot);
+// One of `count` equal shares of all slots.
+SlotRange EvenShare(size_t index, size_t count);
 
 struct ShardInfo {
   uint64_t volume = 0;  // 0: that of the node which is asked

@@ -36,6 +36,7 @@ struct Reply {
   std::optional<sql::Error> error;
   // With an error in Scope::kTransaction: it cannot go on, and the router calls Rollback.
   bool is_transaction_lost = false;
+  bool has_state = false;  // as in sql::Response
 };
 
 // The methods block, and one thread calls them at a time. The destructor rolls back.
@@ -59,6 +60,8 @@ class Shards {
   virtual void EndCut() = 0;
   // The transaction that follows takes no ticket while it uses one shard.
   virtual void BeginConcurrent() {}
+  // It takes its ticket with the next call.
+  virtual void EndConcurrent() {}
   // On all shards that have joined, or on none. In any case the transaction and the cut are over.
   virtual std::optional<sql::Error> Commit() = 0;
   virtual void Rollback() = 0;
@@ -66,6 +69,9 @@ class Shards {
   // Replaces the session's settings, such as PRAGMA foreign_keys = ON. Each shard runs them before
   // its next call, and before it joins a transaction. Never called inside one.
   virtual void UseSettings(std::vector<sql::Statement> settings) = 0;
+
+  // On a session of shard 0 that is used for nothing else, and lasts while it holds named locks.
+  virtual Reply RunLockCall(sql::Statement call) = 0;
 
   // From any thread: stops calls with the error `why`, until it is called with OK.
   virtual void Interrupt(const absl::Status& why) {}

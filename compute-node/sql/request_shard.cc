@@ -134,7 +134,7 @@ bool RequestRun::RefusesUnrouted() {
       !session_.executor().is_sharded()) {
     return false;
   }
-  const bool has_settings = connection().is_tainted();
+  const bool has_settings = connection().is_tainted() || session_.has_named_locks();
   return !Fail({.code = absl::StatusCode::kAborted,
                 .sqlite_code = SQLITE_BUSY_SNAPSHOT,
                 .message = has_settings ? "the database was split into shards: connect again, and "

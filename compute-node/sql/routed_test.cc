@@ -70,7 +70,7 @@ TEST_F(RoutedTest, MysqlStatementsAreTranslatedWithTheSchema) {
   EXPECT_THAT(Mysql("INSERT INTO customers VALUES (8, 'Eve'), (9, 'too long')"),
               HasSubstr("mysql:1406"));
   EXPECT_EQ(Mysql("INSERT INTO orders(customer, total) VALUES (1, 1.005), (7, 2), (7, 4)"), "");
-  EXPECT_THAT(Mysql("INSERT INTO orders(customer) VALUES (8)"), HasSubstr("FOREIGN KEY"));
+  EXPECT_THAT(Mysql("INSERT INTO orders(customer) VALUES (8)"), HasSubstr("mysql:1452 Cannot add"));
   EXPECT_EQ(Mysql("INSERT INTO orders SET customer = 2"), "");
   const int64_t id = report().generated_id;
   EXPECT_EQ(Mysql("SELECT id FROM orders WHERE customer = 2"), Text(id, ";"));
@@ -90,6 +90,18 @@ TEST_F(RoutedTest, MysqlStatementsAreTranslatedWithTheSchema) {
     Mysql(sql);
     EXPECT_EQ(client_.shards().TakeCounts().calls, 1) << sql;
   }
+}
+
+TEST_F(RoutedTest, MysqlDeletesWithAJoinOrAnOrder) {
+  ASSERT_EQ(Mysql("INSERT INTO customers VALUES (1, 'a'), (2, 'b'), (7, 'a'); "
+                  "INSERT INTO orders(customer) VALUES (1), (2), (7), (2)"),
+            "");
+  EXPECT_EQ(Mysql("DELETE orders FROM orders JOIN customers c ON customer = c.id WHERE name = 'A'; "
+                  "SELECT customer FROM orders"),
+            "2;2;");
+  EXPECT_EQ(Mysql("DELETE FROM orders ORDER BY id; SELECT count(*) FROM orders"), "0;");
+  EXPECT_THAT(Mysql("UPDATE orders JOIN customers c ON customer = c.id SET total = 1"),
+              HasSubstr("cannot join tables in an UPDATE"));
 }
 
 TEST_F(RoutedTest, MysqlDefinitionsChangeAllShardsOrNone) {

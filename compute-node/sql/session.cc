@@ -267,9 +267,13 @@ void Session::Execute(Request request, std::shared_ptr<ResponseSink> sink,
 }
 
 // What the session has on its connection cannot follow it to a router.
-bool Session::NeedsRouter() const {
-  return route_ != nullptr && !addressed_to_.has_value() && executor_->is_sharded() &&
-         !in_transaction() && !why_rolled_back_.has_value() && !connection_->is_tainted();
+bool Session::NeedsRouter(const Request& request) const {
+  if (route_ == nullptr || addressed_to_.has_value() || !executor_->is_sharded()) return false;
+  const bool begins_anew = !request.statements.empty() && !request.is_atomic &&
+                           !request.statements[0].is_only_described &&
+                           request.statements[0].kind.verb == Verb::kBegin;
+  return !in_transaction() && (!why_rolled_back_.has_value() || begins_anew) &&
+         !connection_->is_tainted() && !has_named_locks_;
 }
 
 bool Session::BeginHere(const Request& request) {
@@ -329,7 +333,8 @@ void Session::Start(Request request, std::shared_ptr<ResponseSink> sink,
       }
       self->Attach(*std::move(connection));
     }
-    if (self->NeedsRouter()) {
+    if (self->NeedsRouter(request)) {
+      self->ForgetRolledBack();
       self->LeaveHere();
       self->EndRequest([] {});
       self->route_(std::move(request), std::move(sink), std::move(finished));

@@ -130,7 +130,7 @@ class Session : public std::enable_shared_from_this<Session> {
     Instant limit;  // of its time
   };
 
-  bool NeedsRouter() const;
+  bool NeedsRouter(const Request& request) const;
   // Whether the request may be tried on this thread; then the session is busy with it, and has a
   // connection.
   bool BeginHere(const Request& request);

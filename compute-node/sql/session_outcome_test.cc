@@ -3,6 +3,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <atomic>
+#include <future>
+#include <thread>
+
 #include "tests/support/sql/session_fixture.h"
 
 namespace sextant::sql {
@@ -200,6 +204,25 @@ TEST_F(OutcomeTest, CommitsDoNotWaitForATransactionThatWaitsForItsClient) {
   EXPECT_EQ(volume_.ended_groups(), before);
   client.Run("BEGIN");
   EXPECT_EQ(volume_.ended_groups(), before + 1);
+}
+
+TEST_F(OutcomeTest, ABeginThatHasWaitedThroughTheFirstSplitIsRepeatedAtARouter) {
+  SqlClient splitter(*executor_);
+  SqlClient client(*executor_);
+  std::atomic<int> routed = 0;
+  client.session().SetRoute([&](const Request& request, const std::shared_ptr<ResponseSink>& sink,
+                                const std::function<void()>& finished) {
+    ++routed;
+    sink->Send({.id = request.id, .is_last = true}, [finished](bool) { finished(); });
+  });
+  ASSERT_TRUE(splitter.Run("BEGIN").ok());
+  auto waiting = std::async(std::launch::async, [&] { return client.Run("BEGIN"); });
+  while (write_lock_.waiting() == 0) std::this_thread::yield();
+  executor_->NoteSharded();
+  ASSERT_TRUE(splitter.Run("COMMIT").ok());
+  EXPECT_THAT(waiting.get().message(), HasSubstr("split into shards"));
+  ASSERT_TRUE(client.Run("BEGIN").ok());
+  EXPECT_EQ(routed, 1);
 }
 
 TEST_F(OutcomeTest, AScriptWithANulByteEnds) {

@@ -54,6 +54,11 @@ absl::Status ReadSchema(const Catalog::Ask& ask, Schema* schema) {
   }
 }
 
+mysql::DatabaseTranslator::State TranslatorState(const Schema& schema) {
+  return {.has_mysql_semantics = schema.settings.mysql_semantics,
+          .may_have_temporary_tables = false};
+}
+
 // With the number that the frontend gives to its own errors of this kind.
 absl::Status WithMysqlNumber(const absl::Status& why) {
   if (View(why.message()).starts_with("mysql:") || absl::IsResourceExhausted(why)) return why;
@@ -95,15 +100,22 @@ absl::StatusOr<mysql::DatabaseTranslator::Translation> Catalog::Translate(
   if (auto known = FindTranslation(source)) return known;
   ASSIGN_OR_RETURN(const auto translating, translators_.Take());
   mysql::DatabaseTranslator& translator = translating->translator;
-  auto translation =
-      translator.Translate(source, {.has_mysql_semantics = schema_.settings.mysql_semantics,
-                                    .may_have_temporary_tables = false});
+  auto translation = translator.Translate(source, TranslatorState(schema_));
   if (!translation.ok()) return WithMysqlNumber(translation.status());
   if (*translation == nullptr)
     return SqliteFailure(translator.sqlite_code(), sqlite3_errstr(translator.sqlite_code()));
   translations_.Keep(source, *translation,
                      kEntryBytes + source.size() + (*translation)->sql.size());
   return translation;
+}
+
+// A translator knows the table only after it has translated the statement.
+std::string Catalog::ExplainFailure(const std::string& source, const std::string& message) {
+  const auto translating = translators_.Take();
+  if (!translating.ok()) return message;
+  mysql::DatabaseTranslator& translator = (*translating)->translator;
+  const auto typed = translator.Translate(source, TranslatorState(schema_));
+  return typed.ok() && *typed != nullptr ? translator.Explain(**typed, {message}) : message;
 }
 
 absl::Status Catalog::CheckRules() {

@@ -34,7 +34,9 @@ class Catalog {
   // As MakePlan. The plan is valid as long as the catalog.
   absl::StatusOr<std::shared_ptr<const Plan>> PlanFor(const std::string& sql);
   absl::StatusOr<mysql::DatabaseTranslator::Translation> Translate(const std::string& source);
-  // The same if that is known already, or else null.
+  // The message of that statement's failure, in MySQL's words where it has them.
+  std::string ExplainFailure(const std::string& source, const std::string& message);
+  // As PlanFor and Translate if that is known already, or else null.
   std::shared_ptr<const Plan> FindPlan(const std::string& sql) const { return plans_.Find(sql); }
   mysql::DatabaseTranslator::Translation FindTranslation(const std::string& source) const {
     return translations_.Find(source);

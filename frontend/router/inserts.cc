@@ -1,8 +1,8 @@
 // The part of StatementRun that computes the rows of an INSERT, numbers them, and hands them to
 // their shards.
 //
-// A shard draws the next id above its own highest whose slot it owns, so no two shards draw the
-// same. Several rows get consecutive ids above the highest of all shards, as clients expect.
+// A shard draws the next id above its own highest whose slot is in a share that no other shard has.
+// Several rows get consecutive ids above the highest of all shards, as clients expect.
 #include <algorithm>
 #include <map>
 #include <utility>
@@ -12,13 +12,15 @@
 #include "common/base/text.h"
 #include "common/schema/sql_reader.h"
 #include "common/shard/slot.h"
+#include "common/shard/split_plan.h"
 #include "frontend/router/failure.h"
 #include "frontend/router/statement_run.h"
 
 namespace sextant::shard {
 namespace {
 
-constexpr size_t kMaxValuesInStatement = 30'000;
+// A shard with fewer slots would leave large gaps between the keys that it draws.
+constexpr size_t kFewSlots = 256;
 // As the last rowid before a statement, it shows whether the shard has inserted a row.
 constexpr int64_t kNoRowid = INT64_MIN;
 
@@ -143,7 +145,7 @@ StatementRun::Result StatementRun::Insert(const sql::Statement& statement, const
     calls.push_back({shard, InsertsOf(statement, parts, values, std::move(share))});
   Orders orders = OrdersFor(*plan.table);
   if (!plan.asks_session) orders.last_insert_rowid = kNoRowid;
-  ASSIGN_OR_RETURN(Answers answers, Write(std::move(calls), std::move(orders), plan.sets_key));
+  ASSIGN_OR_RETURN(Answers answers, WriteRows(std::move(calls), std::move(orders), plan));
   sql::StatementResult sum = Sum(&answers);
   RestoreOrder(dealing, answers.size(), &sum.rows);
   FindFirstAndLast(dealing, answers, &sum);
@@ -164,12 +166,7 @@ absl::StatusOr<std::vector<sql::Row>> StatementRun::RowsToInsert(const sql::Stat
     ASSIGN_OR_RETURN(const auto gatherer, transaction_.catalog()->TakeGatherer());
     ASSIGN_OR_RETURN(source, Gather(*gatherer, query, nullptr));
   } else {
-    ASSIGN_OR_RETURN(const std::shared_ptr<const Plan> reading,
-                     transaction_.catalog()->PlanFor(query.sql));
-    if (reading->reads_tables) transaction_.BeginWrite(/*has_steps=*/false);
-    query.mysql = statement.mysql;
-    ASSIGN_OR_RETURN(source, Read(query, *reading, query.parameters, /*names_columns=*/false));
-    if (source.report.has_value()) session_.values.mysql_last_insert_id = source.report->named_id;
+    ASSIGN_OR_RETURN(source.rows, ReadForWrite(std::move(query), statement));
   }
   const bool draws_for_zero = parts.id >= 0 && plan.table->is_autoincrement &&
                               statement.mysql.has_value() && !statement.mysql->keeps_zero_id;
@@ -192,21 +189,31 @@ absl::StatusOr<ShardNumber> StatementRun::OwnerOfRow(const Plan& plan, const sql
       "give an integer, a text or a blob");
 }
 
+ShardNumber StatementRun::ShardForNewKey() {
+  const std::vector<ShardInfo>& shards = schema().map.shards;
+  ShardNumber shard = transaction_.AnyShard();
+  while (CountSlots(shards[shard].slots) < kFewSlots) shard = (shard + 1) % shards.size();
+  return shard;
+}
+
 StatementRun::Result StatementRun::InsertWithNewId(const sql::Statement& statement,
                                                    const Plan& plan, const sql::Row& values,
                                                    sql::Row row) {
   const InsertParts& parts = plan.insert;
-  ASSIGN_OR_RETURN(const ShardNumber shard,
-                   parts.id == parts.key ? transaction_.AnyShard() : OwnerOfRow(plan, row));
+  const bool is_key = parts.id == parts.key;
+  ASSIGN_OR_RETURN(const ShardNumber shard, is_key ? ShardForNewKey() : OwnerOfRow(plan, row));
+  const std::vector<ShardInfo>& shards = schema().map.shards;
   std::vector<std::string> expressions(row.size(), "?");
   expressions[parts.id] = Text("sextant_shard_next_id(", HighestIdSql(*plan.table), ", ?)");
-  row[parts.id] = SlotsText(schema().map.shards[shard].slots);
+  row[parts.id] = SlotsText(is_key ? shards[shard].slots : Slots{EvenShare(shard, shards.size())});
   const std::string rows = Text(" (", absl::StrJoin(parts.columns, ", "), ") VALUES (",
                                 absl::StrJoin(expressions, ", "), ") ");
-  Orders orders = OrdersFor(*plan.table);
+  // Without the shard's write lock, two transactions would draw the same id, and one would fail.
+  if (transaction_.is_open()) transaction_.BeginWrite(/*has_steps=*/false);
+  shards_.EndConcurrent();
   ASSIGN_OR_RETURN(Answers answers,
-                   Write({{shard, {InsertOf(statement, parts, values, rows, std::move(row))}}},
-                         std::move(orders), plan.sets_key));
+                   WriteRows({{shard, {InsertOf(statement, parts, values, rows, std::move(row))}}},
+                             OrdersFor(*plan.table), plan));
   return Sum(&answers);
 }
 
@@ -220,7 +227,8 @@ absl::StatusOr<std::set<int64_t>> StatementRun::NumberRows(const Plan& plan,
   std::set<int64_t> drawn;
   if (id < 0 || std::ranges::none_of(*rows, needs_all)) return drawn;
   transaction_.BeginWrite(/*has_steps=*/true);
-  ASSIGN_OR_RETURN(int64_t highest, HighestId(table));
+  ASSIGN_OR_RETURN(const int64_t stored, HighestId(table));
+  int64_t highest = stored;
   for (sql::Row& row : *rows) {
     if (row[id] == sql::Value()) {
       if (highest == INT64_MAX)
@@ -231,14 +239,40 @@ absl::StatusOr<std::set<int64_t>> StatementRun::NumberRows(const Plan& plan,
     const sql::Value number = AsNumber(row[id]);
     const auto* const integer = std::get_if<int64_t>(&number);
     if (integer == nullptr) return SqliteFailure(SQLITE_MISMATCH, "datatype mismatch");
-    if (*integer <= highest && table.has_id_beside_key()) {
-      return Cannot(Text("tell whether the id ", *integer, " of ", table.name, " is free"),
-                    Text("leave the id out, or give rising ids above ", highest));
-    }
     highest = std::max(highest, *integer);
   }
+  if (table.has_id_beside_key()) RETURN_IF_ERROR(CheckGivenIds(plan, *rows, stored));
   if (table.is_autoincrement) RETURN_IF_ERROR(RaiseIds(table, highest));
   return drawn;
+}
+
+// Rows of one key meet on their shard, where SQLite deals with their conflict.
+absl::Status StatementRun::CheckGivenIds(const Plan& plan, const std::vector<sql::Row>& rows,
+                                         int64_t highest) {
+  const Table& table = *plan.table;
+  std::map<int64_t, std::optional<Slot>> slots;
+  const auto note = [&](const sql::Value& value, const sql::Value& key) {
+    const int64_t id = std::get<int64_t>(AsNumber(value));
+    if (slots.emplace(id, SlotOf(key)).first->second == SlotOf(key)) return absl::OkStatus();
+    return Cannot(Text("give the id ", id, " of ", table.name, " to rows of two shard keys"),
+                  "leave the id out");
+  };
+  for (const sql::Row& row : rows) RETURN_IF_ERROR(note(row[plan.insert.id], row[plan.insert.key]));
+  std::string ids;
+  for (const auto& [id, slot] : slots) {
+    if (id <= highest) ids += Text(ids.empty() ? "" : ",", id);
+  }
+  if (ids.empty()) return absl::OkStatus();
+  const std::string id = table.Quoted(table.id);
+  const std::string query =
+      Text("SELECT ", id, ", ", table.Quoted(table.key), " FROM ", table.Path(), " WHERE ", id,
+           " IN (SELECT value FROM json_each(?))");
+  ASSIGN_OR_RETURN(const Answers answers,
+                   transaction_.Run(OnAllShards({{query, {Text("[", ids, "]")}}})));
+  for (const auto& results : answers) {
+    for (const sql::Row& row : results[0].rows) RETURN_IF_ERROR(note(row[0], row[1]));
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<int64_t> StatementRun::HighestId(const Table& table) {

@@ -11,6 +11,7 @@
 #include "common/schema/sql_reader.h"
 #include "common/shard/slot.h"
 #include "common/sql/statement_kind.h"
+#include "frontend/router/assignments.h"
 #include "frontend/router/failure.h"
 #include "frontend/router/rules.h"
 
@@ -66,9 +67,7 @@ class Planner {
       }
       if (action != SQLITE_UPDATE) continue;
       plan_.sets_key |= index == table->key;
-      if (index == table->id && table->has_id_beside_key()) {
-        return Cannot(Text("change an id of ", table->name), "leave it out of SET");
-      }
+      plan_.sets_id |= index == table->id && table->has_id_beside_key();
     }
     return absl::OkStatus();
   }
@@ -121,59 +120,73 @@ class Planner {
 
   absl::Status PlanChange() {
     plan_.kind = Plan::kChange;
+    const size_t limits = tokens_.Find({"ORDER", "LIMIT"});
+    const size_t end = std::min(tokens_.Find({"RETURNING"}), limits);
+    const size_t where = std::min(tokens_.Find({"WHERE"}), end);
+    const std::optional<Piece> head = CutKeepingKeys(0, where);
+    if (!head.has_value() && plan_.sets_id) return CannotChangeId(*plan_.table);
+    RETURN_IF_ERROR(FindKeysOfChange());
+    if (!head.has_value()) {
+      plan_.if_spread = CannotChangeKey(*plan_.table);
+      return absl::OkStatus();
+    }
+    plan_.before_where = *head;
+    plan_.where = where < end ? tokens_.Cut(where + 1, end) : Piece{"1"};
+    plan_.after_where = tokens_.Cut(end, tokens_.size());
+    if (!plan_.if_spread.ok()) PlanSelection(where, end, limits);
+    return absl::OkStatus();
+  }
+
+  std::optional<Piece> CutKeepingKeys(size_t from, size_t to) const {
+    if (!plan_.sets_key && !plan_.sets_id) return tokens_.Cut(from, to);
+    return KeepingKeys(tokens_, from, to, *plan_.table);
+  }
+
+  absl::Status FindKeysOfChange() {
     const absl::StatusOr<KeysByCursor> keys = model_.KeysOf(sql_);
+    plan_.keys = AllOf(keys);
     // MySQL's joins in such statements are translated to rowids, which the model does not have.
-    if (View(keys.status().message()).ends_with("._rowid_")) {
-      return Cannot("join tables in an UPDATE or DELETE", "use a subquery on the same shard key");
+    if (View(keys.status().message()).ends_with("_rowid_")) {
+      plan_.if_spread = Cannot("join tables in an UPDATE", "use a subquery in WHERE");
+      return absl::OkStatus();
     }
     if (!keys.ok()) {
       return Cannot("tell which keys this statement touches", View(keys.status().message()));
     }
-    plan_.keys = AllOf(keys);
-    const size_t end = tokens_.Find({"RETURNING"});
-    const size_t where = std::min(tokens_.Find({"WHERE"}), end);
     ASSIGN_OR_RETURN(const bool reads_others, ReadsOtherKeys(*keys));
-    const std::optional<Piece> head = plan_.sets_key ? KeepingKey(where) : tokens_.Cut(0, where);
-    if (!head.has_value()) {
-      plan_.if_spread = CannotChangeKey(*plan_.table);
-    } else if (reads_others || tokens_.Find({"LIMIT"}) < tokens_.size()) {
+    // MySQL's ORDER BY without a limit is translated with LIMIT -1.
+    const size_t limit = tokens_.Find({"LIMIT"});
+    const bool is_endless =
+        limit == tokens_.size() || tokens_.Cut(limit + 1, tokens_.size()).sql == "-1";
+    if (reads_others || !is_endless) {
       plan_.if_spread = Cannot("make a row depend on rows of other keys",
                                "give the statement one shard key, or read first and then write");
     } else if (uses_.has_chance() && tokens_.HasSubquery(0, tokens_.size())) {
       plan_.if_spread = Cannot("draw random values beside a subquery for several keys",
                                "pass the values as parameters");
     }
-    plan_.before_where = head.value_or(Piece());
-    plan_.where = where < end ? tokens_.Cut(where + 1, end) : Piece{"1"};
-    plan_.after_where = tokens_.Cut(end, tokens_.size());
     return absl::OkStatus();
   }
 
-  // An UPDATE up to `end` that fails at a row whose key it would change. Object mappers assign all
-  // columns, changed or not. nullopt: it is plainly meant to change keys, or it is not understood.
-  std::optional<Piece> KeepingKey(size_t end) const {
-    const Table& table = *plan_.table;
-    const size_t set = tokens_.Find({"SET"});
-    if (tokens_.Find({"FROM"}, set) < end) return std::nullopt;
-    Piece head = tokens_.Cut(0, set + 1);
-    for (size_t at = set + 1; at < end;) {
-      const size_t next = std::min(tokens_.Find({","}, at), end);
-      const int column = tokens_[at].CanBeName() ? table.Find(tokens_[at].FoldedName()) : -1;
-      if (column < 0) return std::nullopt;
-      const std::string name = table.Quoted(column);
-      const Piece value = tokens_.Cut(at + 2, next);
-      head += Text(at == set + 1 ? " " : ", ", name, " = ");
-      if (column == table.key) {
-        const bool is_derived =
-            next > at + 3 && schema::HasName(value.sql, table.columns[column].name);
-        if (is_derived || tokens_[at + 2].Is("NULL")) return std::nullopt;
-        ((head += Text("sextant_shard_same(", name, ", ")) += value) += ")";
-      } else {
-        head += value;
-      }
-      at = next + 1;
+  // It is possible if only the choice of rows depends on other rows.
+  void PlanSelection(size_t where, size_t end, size_t limits) {
+    const size_t verb = tokens_.Find({"UPDATE", "DELETE"});
+    const size_t set = std::min(tokens_.Find({"SET"}), where);
+    if (tokens_.HasSubquery(verb, where) || tokens_.HasSubquery(end, limits) ||
+        tokens_.Find({"FROM"}, set) < where) {
+      return;
     }
-    return head;
+    const Table& table = *plan_.table;
+    const size_t target = verb + (tokens_[verb].Is("DELETE")   ? 2
+                                  : tokens_[verb + 1].Is("OR") ? 3
+                                                               : 1);
+    Piece query = tokens_.Cut(0, verb);
+    query += Text(" SELECT ", table.Quoted(table.key));
+    for (const UniqueKey::Part& part : table.primary_key.parts)
+      query += ", " + table.Quoted(part.column);
+    ((query += " FROM ") += tokens_.Cut(target, set)) += " ";
+    ((query += tokens_.Cut(where, end)) += " ") += tokens_.Cut(limits, tokens_.size());
+    plan_.selection = {std::move(query), tokens_.Cut(end, limits)};
   }
 
   // By any cursor but those on the table that is changed.
@@ -209,15 +222,17 @@ class Planner {
            !(tokens_[tail + 1].Is("CONFLICT") && tokens_[tail + 2].IsAnyOf({"(", "DO"}))) {
       tail = tokens_.Find({"ON", "RETURNING"}, tail + 1);
     }
-    parts.tail = tokens_.Cut(tail, tokens_.size());
     parts.is_source_constant = !tokens_.HasSubquery(source, tail);
     if (!tokens_[source].Is("DEFAULT")) CutSource(verb, source, tail);
     if (plan_.table == nullptr) {
       return Cannot("fill a view from sharded tables", "insert into its tables");
     }
     RETURN_IF_ERROR(NameColumns(columns));
-    return plan_.sets_key || tokens_.HasSubquery(tail, tokens_.size()) ? CheckTail()
-                                                                       : absl::OkStatus();
+    const std::optional<Piece> kept = CutKeepingKeys(tail, tokens_.size());
+    if (!kept.has_value() && plan_.sets_id) return CannotChangeId(*plan_.table);
+    parts.tail = kept.value_or(tokens_.Cut(tail, tokens_.size()));
+    if (kept.has_value() && !tokens_.HasSubquery(tail, tokens_.size())) return absl::OkStatus();
+    return CheckTail(tokens_.Cut(tail, tokens_.size()));
   }
 
   // With the WITH clause that precedes the verb.
@@ -254,9 +269,9 @@ class Planner {
   }
 
   // The upsert and RETURNING must keep to the key of their row.
-  absl::Status CheckTail() const {
+  absl::Status CheckTail(const Piece& tail) const {
     const InsertParts& parts = plan_.insert;
-    const std::string probe = parts.head.sql + RowsSql(parts.columns, 1) + parts.tail.sql;
+    const std::string probe = parts.head.sql + RowsSql(parts.columns, 1) + tail.sql;
     const Keys keys = AllOf(model_.KeysOf(probe));
     const std::set<int> own = {static_cast<int>(parts.head.parameters.size()) + parts.key + 1};
     const bool is_local = plan_.table->is_sharded()
@@ -281,7 +296,12 @@ class Planner {
 
 absl::Status CannotChangeKey(const Table& table) {
   return Cannot(Text("change the shard key ", table.name, ".", table.columns[table.key].name),
-                "delete the row and insert it again");
+                table.has_id_beside_key() ? "insert a new row, and delete this one"
+                                          : "delete the row and insert it again");
+}
+
+absl::Status CannotChangeId(const Table& table) {
+  return Cannot(Text("change an id of ", table.name), "leave it out of SET");
 }
 
 std::string RowsSql(const std::vector<std::string>& columns, size_t count) {
@@ -305,7 +325,7 @@ std::optional<std::set<Slot>> Plan::SlotsFor(const sql::Row& values) const {
 }
 
 std::optional<Slot> Plan::OnlySlotFor(const sql::Row& values) const {
-  if (kind != kChange && (kind != kRead || asks_session)) return std::nullopt;
+  if (kind == kChange ? sets_id : kind != kRead || asks_session) return std::nullopt;
   const std::optional<std::set<Slot>> slots = SlotsFor(values);
   if (!slots.has_value() || slots->size() != 1) return std::nullopt;
   return *slots->begin();

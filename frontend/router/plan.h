@@ -26,6 +26,12 @@ struct InsertParts {
   bool is_source_constant = false;   // it reads no table
 };
 
+// The rows of an UPDATE or DELETE, where only the router can find them.
+struct Selection {
+  Piece query;  // gives the shard key of each, and then its primary key
+  Piece returning;
+};
+
 struct Plan {
   enum Kind {
     kRead,
@@ -42,11 +48,12 @@ struct Plan {
   absl::Status if_spread;
 
   bool reads_tables = false;
-  bool asks_session = false;  // it calls last_insert_rowid() or changes()
-  bool sets_key = false;
+  bool asks_session = false;               // it calls last_insert_rowid() or changes()
+  bool sets_key = false, sets_id = false;  // the second: an id beside the key
   bool has_limit = false, has_collate = false;
   std::optional<Aggregate> aggregate;
-  Piece before_where, where, after_where;  // of kChange, for several keys
+  Piece before_where, where, after_where;  // of kChange
+  std::optional<Selection> selection;      // of kChange, in place of `if_spread`
   InsertParts insert;
 
   // The slots of its keys; nullopt: they may be any.
@@ -61,6 +68,7 @@ absl::StatusOr<Plan> MakePlan(const Schema& schema, LocalDb& plain, const Model&
                               const std::string& sql);
 
 absl::Status CannotChangeKey(const Table& table);
+absl::Status CannotChangeId(const Table& table);
 
 // " (a, b) VALUES (?, ?), (?, ?) "
 std::string RowsSql(const std::vector<std::string>& columns, size_t count);

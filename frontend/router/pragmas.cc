@@ -66,8 +66,7 @@ StatementRun::Result StatementRun::RunPragma(const sql::Statement& statement) {
   if (IsOneOf(name, {"integrity_check", "quick_check", "foreign_key_check"}))
     return CheckAllShards(statement);
   if (IsOneOf(name, {"optimize", "incremental_vacuum"})) return Maintain(statement);
-  if (name == "named_lock")
-    return Cannot("have named locks", "lock a row with SELECT ... FOR UPDATE");
+  if (name == "named_lock") return RunLockCall(statement);
   if (DiffersByShard("pragma_" + name))
     return Cannot(Text("use PRAGMA ", name), "each shard has its own");
   if (!statement.kind.may_change || IsFixedSetting(name)) {
@@ -76,6 +75,13 @@ StatementRun::Result StatementRun::RunPragma(const sql::Statement& statement) {
   }
   return IsOneOf(name, {"user_version", "application_id"}) ? Define(statement)
                                                            : Configure(statement, *pragma);
+}
+
+StatementRun::Result StatementRun::RunLockCall(const sql::Statement& statement) {
+  Reply reply = shards_.RunLockCall(statement);
+  session_.has_named_locks = reply.has_state;
+  if (reply.error.has_value()) return ToStatus(*reply.error);
+  return std::move(reply.results[0]);
 }
 
 StatementRun::Result StatementRun::RunOwnPragma(const Pragma& pragma) {

@@ -73,11 +73,9 @@ constexpr const char* kReadsOfManyKeys[] = {
 constexpr const char* kRefusedWrites[] = {
     "INSERT INTO b(i) VALUES(1)",
     "INSERT INTO b VALUES(1, 2, 3) RETURNING (SELECT x FROM a WHERE k = 1)",
-    "INSERT INTO a VALUES(1, 1, 1) ON CONFLICT DO UPDATE SET k = 2",
+    "INSERT INTO a VALUES(1, 1, 1) ON CONFLICT DO UPDATE SET k = k + 1",
     "INSERT INTO a VALUES(1,2,1) ON CONFLICT DO UPDATE SET x=(SELECT x FROM b WHERE k=excluded.x)",
     "INSERT INTO c VALUES(1, 2) ON CONFLICT DO UPDATE SET x = (SELECT x FROM a WHERE k = 1)",
-    "DELETE FROM a WHERE (SELECT count(*) FROM a) > 5 RETURNING *",
-    "DELETE FROM a WHERE k = (SELECT max(k) FROM a) RETURNING *",
     "DELETE FROM a WHERE x > 1 RETURNING (SELECT count(*) FROM b)",
     "UPDATE a SET k = k + 1 WHERE k = 1",
     "UPDATE a SET k = NULL WHERE k = 1",
@@ -90,10 +88,14 @@ constexpr const char* kRefusedWrites[] = {
     "UPDATE a SET x = 1 RETURNING (SELECT count(*) FROM a)",
     "UPDATE OR FAIL a SET x = 1",
     "UPDATE c SET x = (SELECT x FROM a WHERE k = 1)",
+    "DELETE FROM c WHERE k IN (SELECT 1 FROM t NATURAL JOIN a)"};
+
+constexpr const char* kOfSelectedRows[] = {
+    "DELETE FROM a WHERE (SELECT count(*) FROM a) > 5 RETURNING *",
+    "DELETE FROM a WHERE k = (SELECT max(k) FROM a) RETURNING *",
     "DELETE FROM a WHERE k = (SELECT k FROM a ORDER BY x LIMIT 1)",
     "DELETE FROM a WHERE k IN (SELECT k FROM b ORDER BY x LIMIT 1)",
-    "DELETE FROM b WHERE (k, i) IN (SELECT k, i FROM b LIMIT 1)",
-    "DELETE FROM c WHERE k IN (SELECT 1 FROM t NATURAL JOIN a)"};
+    "DELETE FROM b WHERE (k, i) IN (SELECT k, i FROM b LIMIT 1)"};
 
 constexpr const char* kOfOneKey[] = {
     "SELECT * FROM a WHERE k = ?",
@@ -146,6 +148,10 @@ TEST_F(ProverTest, IsNotFooledByReadsThatLookAsIfTheyHadOneKey) {
 
 TEST_F(ProverTest, RefusesWritesThatLeaveTheirKey) {
   for (const char* sql : kRefusedWrites) EXPECT_EQ(RouteOf(sql), "refused") << sql;
+}
+
+TEST_F(ProverTest, LeavesItToTheRouterToFindRowsThatDependOnOtherKeys) {
+  for (const char* sql : kOfSelectedRows) EXPECT_EQ(RouteOf(sql), "selected rows") << sql;
 }
 
 TEST_F(ProverTest, ProvesWhatKeepsToItsKey) {

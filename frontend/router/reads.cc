@@ -44,6 +44,18 @@ StatementRun::Result StatementRun::Read(const sql::Statement& statement, const P
   return *std::move(result);
 }
 
+absl::StatusOr<std::vector<sql::Row>> StatementRun::ReadForWrite(sql::Statement query,
+                                                                 const sql::Statement& write) {
+  ASSIGN_OR_RETURN(const std::shared_ptr<const Plan> plan,
+                   transaction_.catalog()->PlanFor(query.sql));
+  if (plan->reads_tables) transaction_.BeginWrite(/*has_steps=*/false);
+  query.mysql = write.mysql;
+  ASSIGN_OR_RETURN(sql::StatementResult result,
+                   Read(query, *plan, query.parameters, /*names_columns=*/false));
+  if (result.report.has_value()) session_.values.mysql_last_insert_id = result.report->named_id;
+  return std::move(result.rows);
+}
+
 absl::StatusOr<std::optional<sql::StatementResult>> StatementRun::ReadAggregate(
     const Aggregate& aggregate, const sql::Row& values, const std::vector<ShardNumber>& shards) {
   const Orders orders = NewOrders(Orders::kUnwatched);  // for one "now"

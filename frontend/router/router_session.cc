@@ -9,6 +9,7 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/sql/lock_call.h"
 #include "frontend/router/failure.h"
 #include "frontend/router/statement_run.h"
 
@@ -119,14 +120,14 @@ class RouterSession::Impl {
     }
     response_.is_rolled_back = why_rolled_back_.has_value();
     response_.in_transaction = transaction_.is_open() || response_.is_rolled_back;
-    response_.has_state = !session_.settings.empty();
+    response_.has_state = !session_.settings.empty() || session_.has_named_locks;
     if (transaction_.catalog() != nullptr)
       response_.settings = transaction_.catalog()->schema().settings;
     return std::move(response_);
   }
 
   bool SendAhead(const sql::Request& request) {
-    if (!IsOneStatement(request) || why_rolled_back_.has_value() ||
+    if (!IsOneStatement(request) || session_.has_named_locks || why_rolled_back_.has_value() ||
         !session_.why_interrupted().ok() || !transaction_.BeginAhead()) {
       return false;
     }
@@ -205,8 +206,10 @@ class RouterSession::Impl {
     std::optional<Result> answered;
     if (ahead_.has_value()) answered = ahead_->ReceiveAhead();
     ahead_.reset();
-    if (!answered.has_value() && verb != Verb::kRollback)
+    if (!answered.has_value() && verb != Verb::kRollback) {
       RETURN_IF_ERROR(session_.why_interrupted());
+      RETURN_IF_ERROR(CheckNamedLocks());
+    }
     Result result = answered.has_value() ? *std::move(answered) : ResultOf(statement);
     if (statement.kind.changes_rows() && !statement.is_only_described) {
       session_.values.changes = result.ok() ? result->changes : 0;
@@ -218,6 +221,17 @@ class RouterSession::Impl {
     if (statement.mysql.has_value() && !result->report.has_value()) result->report.emplace();
     response_.results.push_back(*std::move(result));
     return absl::OkStatus();
+  }
+
+  // The client must not go on as if it held them.
+  absl::Status CheckNamedLocks() {
+    if (!session_.has_named_locks) return absl::OkStatus();
+    const sql::LockCall probe{.function = sql::LockCall::kIsFree};
+    session_.has_named_locks = shards_.RunLockCall(probe.ToStatement()).has_state;
+    if (session_.has_named_locks) return absl::OkStatus();
+    return absl::AbortedError(
+        "the session's named locks were lost with the writer of shard 0: nothing was run; take "
+        "them again");
   }
 
   Result ResultOf(const sql::Statement& statement) {

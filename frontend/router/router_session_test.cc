@@ -196,11 +196,55 @@ TEST_F(RouterSessionTest, DrawnIdsAreUniqueAndThoseOfOneStatementConsecutive) {
   }
 }
 
-TEST_F(RouterSessionTest, AnIdBesideTheKeyCanBeGivenOnlyAboveAllOthers) {
-  EXPECT_EQ(Ask("INSERT INTO orders VALUES(10, 1, 0), (20, 2, 0)"), "");
-  EXPECT_THAT(Ask("INSERT INTO orders VALUES(20, 7, 0)"),
-              StartsWith(Text(kRefusal, "tell whether the id 20")));
-  EXPECT_THAT(Ask("UPDATE orders SET id = 20 WHERE customer = 1"), StartsWith(kRefusal));
+TEST_F(RouterSessionTest, AnIdBesideTheKeyBelongsToOneKeyAndNeverChanges) {
+  EXPECT_EQ(Ask("INSERT INTO orders VALUES(20, 2, 0), (10, 1, 0)"), "");
+  EXPECT_EQ(Ask("INSERT INTO orders VALUES(15, 7, 0)"), "");
+  for (int other = 3; other < 12; ++other) {
+    EXPECT_THAT(Ask(Text("REPLACE INTO orders VALUES(20, ", other, ", 0)")),
+                StartsWith(Text(kRefusal, "give the id 20")));
+  }
+  EXPECT_THAT(Ask("INSERT INTO orders VALUES(30, 1, 0), ('30', 7, 0)"), HasSubstr("the id 30"));
+  EXPECT_THAT(Ask("INSERT INTO orders VALUES(20, 2, 0)"), HasSubstr("UNIQUE"));
+  EXPECT_EQ(Ask("UPDATE orders SET id = '10', total = 1 WHERE customer = 1"), "");
+  const std::string upsert = "INSERT INTO orders VALUES(20, 2, 5) ON CONFLICT DO UPDATE SET ";
+  EXPECT_EQ(Ask(upsert + "id = id, customer = excluded.customer, total = excluded.total"), "");
+  EXPECT_THAT(Ask(upsert + "customer = 3"), HasSubstr("change the shard key"));
+  for (const std::string& sql : {upsert + "id = 21", upsert + "rowid = 21",
+                                 std::string("UPDATE orders SET id = 20 WHERE customer = 1")}) {
+    EXPECT_THAT(Ask(sql), StartsWith(Text(kRefusal, "change an id"))) << sql;
+  }
+  EXPECT_EQ(Ask("SELECT * FROM orders ORDER BY id"), "10|1|1;15|7|0;20|2|5;");
+}
+
+TEST_F(RouterSessionTest, TheRouterSelectsRowsThatDependOnOtherKeysUpToALimit) {
+  AddCustomers(30'001);
+  EXPECT_THAT(Ask("DELETE FROM customers WHERE id <= (SELECT max(id) FROM customers)"),
+              StartsWith(Text(kRefusal, "change more than 30000 rows")));
+  EXPECT_EQ(client_.Script("DELETE FROM customers ORDER BY id DESC LIMIT 29998; SELECT changes()"),
+            "29998;");
+  EXPECT_EQ(Ask("WITH top AS (SELECT max(id) FROM customers) UPDATE OR IGNORE customers AS c SET "
+                "name = ?1 WHERE c.id IN top RETURNING id, ?1",
+                {"x"}),
+            "3|x;");
+  EXPECT_EQ(Ask("SELECT id, name FROM customers ORDER BY id"), "1|c1;2|c2;3|x;");
+}
+
+TEST_F(RouterSessionTest, AShardOfOneSlotDrawsIdsWithSmallGaps) {
+  ShardMap map = EvenMap(std::vector<uint64_t>(4));
+  const Slot slot = SlotOf(int64_t{7}).value();
+  map.shards[0].slots = {{0, static_cast<Slot>(slot - 1)}};
+  map.shards[1].slots = {{slot, slot}};
+  map.shards[2].slots = {{static_cast<Slot>(slot + 1), 49151}};
+  map.keys = {{"customers", "id"}, {"orders", "customer"}};
+  map.version = 100;
+  database_.Store(map);
+  for (int i = 0; i < 20; ++i) {
+    ASSERT_EQ(
+        client_.Script(
+            "INSERT INTO customers(name) VALUES('x'); INSERT INTO orders(customer) VALUES(7)"),
+        "");
+  }
+  EXPECT_EQ(Ask("SELECT (SELECT max(id) FROM customers) < 200, max(id) < 200 FROM orders"), "1|1;");
 }
 
 TEST_F(RouterSessionTest, AFailedStatementIsUndoneOnAllShardsAndItsTransactionGoesOn) {

@@ -171,7 +171,9 @@ absl::Status CheckRules(const Schema& schema, LocalDb& plain) {
     const Table* const table = schema.Find(name);
     if (table == nullptr || !table->is_sharded()) {
       return Cannot(Text("do without the shard key ", name, ".", column),
-                    "keep the table and the column under these names");
+                    schema.map.shards.size() > 1
+                        ? "keep the table and the column under these names"
+                        : Text("restore that column, or run PRAGMA drop_shard_key('", name, "')"));
     }
     RETURN_IF_ERROR(CheckShardedTable(*table));
   }

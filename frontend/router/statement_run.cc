@@ -31,7 +31,7 @@ std::string RouteName(const Plan& plan, const std::optional<std::set<Slot>>& slo
   if (plan.kind == Plan::kInsert) return plan.table->is_sharded() ? "by row" : "every copy";
   if (plan.kind == Plan::kRead && plan.asks_session) return "gather";
   if (slots.has_value() && slots->size() <= 1) return slots->empty() ? "any shard" : "one key";
-  if (!plan.if_spread.ok()) return "refused";
+  if (!plan.if_spread.ok()) return plan.selection.has_value() ? "selected rows" : "refused";
   return plan.kind == Plan::kChange   ? "each shard"
          : plan.aggregate.has_value() ? "aggregate"
                                       : "gather";
@@ -45,14 +45,6 @@ std::optional<Parameterized> Generalized(const sql::Statement& statement) {
   if (!is_routed_whole || !statement.parameters.empty() || !statement.named_parameters.empty())
     return std::nullopt;
   return Parameterize(statement.sql);
-}
-
-// The plan must be of the very text that the shards run, so they do not translate it again.
-void UseTranslation(const mysql::TypedSql& typed, sql::Statement* statement) {
-  statement->mysql->source = std::string();
-  statement->sql = typed.sql;
-  statement->kind = sql::Classify(statement->sql);
-  statement->parameters.resize(std::min(typed.parameters, statement->parameters.size()));
 }
 
 void AddTypes(const mysql::TypedSql& typed, sql::StatementResult* result) {
@@ -99,11 +91,28 @@ StatementRun::Result StatementRun::Run(sql::Statement statement) {
 }
 
 StatementRun::Result StatementRun::RunTranslated(sql::Statement statement) {
-  ASSIGN_OR_RETURN(const auto typed, transaction_.catalog()->Translate(statement.mysql->source));
-  UseTranslation(*typed, &statement);
-  ASSIGN_OR_RETURN(sql::StatementResult result, Dispatch(statement));
-  AddTypes(*typed, &result);
-  return result;
+  ASSIGN_OR_RETURN(translation_, transaction_.catalog()->Translate(statement.mysql->source));
+  UseTranslation(&statement);
+  return InMysqlTerms(Dispatch(statement));
+}
+
+// The plan must be of the very text that the shards run, so they do not translate it again.
+void StatementRun::UseTranslation(sql::Statement* statement) {
+  source_ = std::exchange(statement->mysql->source, {});
+  statement->sql = translation_->sql;
+  statement->kind = sql::Classify(statement->sql);
+  statement->parameters.resize(std::min(translation_->parameters, statement->parameters.size()));
+}
+
+StatementRun::Result StatementRun::InMysqlTerms(Result result) const {
+  if (result.ok()) {
+    AddTypes(*translation_, &*result);
+    return result;
+  }
+  sql::Error error = ToError(result.status());
+  if (error.sqlite_code == 0 || error.outcome == sql::Outcome::kUnknown) return result;
+  error.message = transaction_.catalog()->ExplainFailure(source_, error.message);
+  return ToStatus(error);
 }
 
 bool StatementRun::SendAhead(sql::Statement statement) {
@@ -111,7 +120,7 @@ bool StatementRun::SendAhead(sql::Statement statement) {
   if (statement.mysql.has_value() && !statement.mysql->source.empty()) {
     translation_ = catalog.FindTranslation(statement.mysql->source);
     if (translation_ == nullptr) return false;
-    UseTranslation(*translation_, &statement);
+    UseTranslation(&statement);
   }
   std::optional<Parameterized> general = Generalized(statement);
   const auto plan = catalog.FindPlan(general.has_value() ? general->sql : statement.sql);
@@ -133,9 +142,8 @@ bool StatementRun::SendAhead(sql::Statement statement) {
 
 std::optional<StatementRun::Result> StatementRun::ReceiveAhead() {
   std::optional<Result> result = transaction_.ReceiveAhead();
-  if (result.has_value() && result->ok() && translation_ != nullptr)
-    AddTypes(*translation_, &**result);
-  return result;
+  if (!result.has_value() || translation_ == nullptr) return result;
+  return InMysqlTerms(*std::move(result));
 }
 
 StatementRun::Result StatementRun::Dispatch(const sql::Statement& statement) {
@@ -240,8 +248,9 @@ StatementRun::Result StatementRun::Explain(const sql::Statement& statement,
     } else if (are_known && route != "by row" && route != "any shard") {
       row[1] = absl::StrJoin(ShardsOf(slots), ",");
     }
-    if (route == "each shard" && made.sets_key)
-      row[2] = "refused if a row's shard key would change";
+    const bool is_checked = made.sets_id || (made.sets_key && route != "one key");
+    if (is_checked && route != "refused")
+      row[2] = "refused if a row's shard key or id would change";
   }
   return result;
 }

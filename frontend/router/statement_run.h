@@ -18,11 +18,14 @@
 
 namespace sextant::shard {
 
+inline constexpr size_t kMaxValuesInStatement = 30'000;
+
 // What outlives a statement.
 struct SessionState {
   SessionValues values;
   std::map<std::string, sql::Statement> settings;  // by the name of the PRAGMA
   std::optional<absl::Duration> time_limit;
+  bool has_named_locks = false;
   std::function<absl::Status()> why_interrupted;
 };
 
@@ -56,6 +59,8 @@ class StatementRun {
  private:
   // --- statement_run.cc
   Result RunTranslated(sql::Statement statement);
+  void UseTranslation(sql::Statement* statement);
+  Result InMysqlTerms(Result result) const;
   Result Dispatch(const sql::Statement& statement);
   Result RunPlanned(const sql::Statement& statement);
   Result Follow(const sql::Statement& statement, const Plan& plan, const sql::Row& values);
@@ -71,6 +76,9 @@ class StatementRun {
   // Without `names_columns`, only its rows count.
   Result Read(const sql::Statement& statement, const Plan& plan, const sql::Row& values,
               bool names_columns);
+  // A part of `write`, within its transaction.
+  absl::StatusOr<std::vector<sql::Row>> ReadForWrite(sql::Statement query,
+                                                     const sql::Statement& write);
   // nullopt: the shards have too many groups.
   absl::StatusOr<std::optional<sql::StatementResult>> ReadAggregate(
       const Aggregate& aggregate, const sql::Row& values, const std::vector<ShardNumber>& shards);
@@ -81,13 +89,18 @@ class StatementRun {
   absl::Status CheckMayWrite() const;
   Orders NewOrders(Orders::Mode mode) const;
   Orders OrdersFor(const Table& sharded) const;
-  Result Change(const sql::Statement& statement, const Plan& plan, const sql::Row& values);
+  // Of a sharded table.
+  absl::StatusOr<Answers> WriteRows(std::vector<Call> calls, Orders orders, const Plan& plan);
   // `table`: that is written, if it is one.
   Result WriteCopies(const std::vector<sql::Statement>& statements, const Table* table);
   // Runs guarded statements. With `may_be_refused`, the guard's objection spares the transaction.
   absl::StatusOr<Answers> Write(std::vector<Call> calls, Orders orders,
                                 bool may_be_refused = false);
   static sql::StatementResult Sum(Answers* answers);
+
+  // --- changes.cc
+  Result Change(const sql::Statement& statement, const Plan& plan, const sql::Row& values);
+  Result ChangeSelected(const sql::Statement& statement, const Plan& plan, const sql::Row& values);
 
   // --- inserts.cc
   Result Insert(const sql::Statement& statement, const Plan& plan, const sql::Row& values);
@@ -97,6 +110,9 @@ class StatementRun {
                          sql::Row row);
   // Returns the ids that were drawn.
   absl::StatusOr<std::set<int64_t>> NumberRows(const Plan& plan, std::vector<sql::Row>* rows);
+  // Fails if an id of `rows` is that of a row with another key. `highest`: of the stored ids.
+  absl::Status CheckGivenIds(const Plan& plan, const std::vector<sql::Row>& rows, int64_t highest);
+  ShardNumber ShardForNewKey();
   absl::StatusOr<int64_t> HighestId(const Table& table);
   absl::Status RaiseIds(const Table& table, int64_t highest);
   absl::StatusOr<ShardNumber> OwnerOfRow(const Plan& plan, const sql::Row& row);
@@ -113,6 +129,7 @@ class StatementRun {
 
   // --- pragmas.cc
   Result RunPragma(const sql::Statement& statement);
+  Result RunLockCall(const sql::Statement& statement);
   Result RunOwnPragma(const Pragma& pragma);
   Result Configure(const sql::Statement& statement, const Pragma& pragma);
   Result CheckAllShards(const sql::Statement& statement);
@@ -124,7 +141,9 @@ class StatementRun {
   SessionState& session_;
   const Instant began_;
   sql::MemoryReservation memory_;
-  mysql::DatabaseTranslator::Translation translation_;  // of the statement that was sent ahead
+  // Of a statement that was translated.
+  std::string source_;
+  mysql::DatabaseTranslator::Translation translation_;
 };
 
 }  // namespace sextant::shard

@@ -1,4 +1,4 @@
-// The part of StatementRun that runs an UPDATE or DELETE, or any write of copied tables.
+// The part of StatementRun that sends writes with their orders, and writes copied tables.
 #include <algorithm>
 #include <iterator>
 #include <utility>
@@ -46,6 +46,15 @@ Orders StatementRun::OrdersFor(const Table& sharded) const {
   Orders orders = NewOrders(Orders::kOwnRows);
   orders.tables = sharded.reach;
   return orders;
+}
+
+absl::StatusOr<Answers> StatementRun::WriteRows(std::vector<Call> calls, Orders orders,
+                                                const Plan& plan) {
+  absl::StatusOr<Answers> answers = Write(std::move(calls), std::move(orders), plan.sets_key);
+  const int code = answers.ok() ? SQLITE_OK : ToError(answers.status()).sqlite_code;
+  if (code == kKeyChangeCode) return CannotChangeKey(*plan.table);
+  if (code == kIdChangeCode) return CannotChangeId(*plan.table);
+  return answers;
 }
 
 absl::StatusOr<Answers> StatementRun::Write(std::vector<Call> calls, Orders orders,
@@ -101,30 +110,6 @@ sql::StatementResult StatementRun::Sum(Answers* answers) {
     }
   }
   return sum;
-}
-
-StatementRun::Result StatementRun::Change(const sql::Statement& statement, const Plan& plan,
-                                          const sql::Row& values) {
-  const std::optional<std::set<Slot>> slots = plan.SlotsFor(values);
-  const bool is_spread = !slots.has_value() || slots->size() > 1;
-  if (is_spread) RETURN_IF_ERROR(plan.if_spread);
-  std::vector<ShardNumber> shards = ShardsOf(slots);
-  if (shards.empty()) shards = {transaction_.AnyShard()};
-  std::vector<Call> calls;
-  for (const ShardNumber shard : shards) {
-    const std::string own_rows = is_spread ? schema().OwnRows(*plan.table, shard) : "";
-    sql::Statement& sent = calls.emplace_back(Call{shard}).statements.emplace_back(statement);
-    if (!is_spread || (own_rows.empty() && !plan.sets_key)) continue;
-    Piece text = plan.before_where;
-    text += Text(" WHERE ", own_rows, own_rows.empty() ? "(" : " AND (");
-    ((text += plan.where) += ") ") += plan.after_where;
-    sent = text.With(values);
-    sent.mysql = statement.mysql;
-  }
-  absl::StatusOr<Answers> answers = Write(std::move(calls), OrdersFor(*plan.table), plan.sets_key);
-  if (answers.ok()) return Sum(&*answers);
-  const bool changes_key = ToError(answers.status()).sqlite_code == kKeyChangeCode;
-  return changes_key ? CannotChangeKey(*plan.table) : answers.status();
 }
 
 StatementRun::Result StatementRun::WriteCopies(const std::vector<sql::Statement>& statements,

@@ -2,9 +2,10 @@
 """The first hour with each framework: the programs in frameworks/, each on a new cluster with its preset.
 
 Three of them run at the writer. With FRAMEWORKS=all, all do, and then again through an edge, where the writer is killed
-at their step "failover".
+at their step "failover". Active Record also runs on three shards.
 """
 
+import json
 import os
 import shlex
 import shutil
@@ -99,6 +100,17 @@ class ThroughAnEdgeTest(AtTheWriterTest):
                             edge["http"], "--region", f"here={nodes}", address=edge["mysql"])
         kill = [support.BIN / "sextant", "cluster", "kill", "writer", "--dir", cluster.folder]
         return edge, shlex.join(map(str, kill))
+
+
+@unittest.skipIf(mysql_servers.AGAINST_MYSQL, "MySQL has no shards")
+class OnShardsTest(unittest.TestCase):
+    def test_rails_through_an_edge(self):
+        sandbox = support.Sandbox(self.addCleanup)
+        cluster = sandbox.cluster("--shards", 3, "--readers", 1, "--preset", "mysql", "--edge")
+        edge = json.loads((cluster.folder / "cluster.json").read_text())["edge"]
+        kill = [support.BIN / "sextant", "cluster", "kill", "writer", "--dir", cluster.folder]
+        support.run(outside.debian("ruby"), support.HERE / "frameworks" / "rails_shards.rb",
+                    env={"DATABASE_URL": f"mysql://root@{edge['mysql']}/main", "FAILOVER": shlex.join(map(str, kill))})
 
 
 if __name__ == "__main__":

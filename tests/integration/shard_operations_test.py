@@ -79,6 +79,8 @@ class ShardOperationsTest(ClusterTest):
         self.sextant("cluster", "up", "--readers", "0", *SMALL)
         self.refused("no table has a shard key", "shard", "split", "0")
         self.sql(SCHEMA)
+        self.refused("belongs to Sextant", "sql", "-e", "CREATE TABLE Sextant_Shard_Commits(a)")
+        self.refused("belongs to Sextant", "sql", "-e", "ALTER TABLE account RENAME TO sextant_shard_commits")
         self.refused("--shards needs an empty database", "cluster", "up", "--shards", "2")
         self.refused("there is no shard 1", "shard", "split", "1")
         with self.transfers():
@@ -127,8 +129,6 @@ class ShardOperationsTest(ClusterTest):
     def test_shards_reach_each_other_by_certificates_or_by_a_login(self) -> None:
         self.sextant("cluster", "up", "--shards", "2", "--readers", "0", *SMALL)
         self.sql(SCHEMA)
-        self.refused("belongs to Sextant", "sql", "-e", "CREATE TABLE Sextant_Shard_Commits(a)")
-        self.refused("belongs to Sextant", "sql", "-e", "ALTER TABLE account RENAME TO sextant_shard_commits")
         login = "ann:" + self.json("user", "add", "ann", "--role", "admin")["password"]
         self.expect_whole(SEXTANT_LOGIN=login)
         refusal = self.attempt("user", "remove", "sextant-shards", SEXTANT_LOGIN=login).stderr
@@ -165,6 +165,14 @@ class ShardOperationsTest(ClusterTest):
         self.assertEqual([(shard["database"], shard["writer"]) for shard in shards],
                          [("main", "writer"), ("shard-1", "writer")])
         self.refused("do not work with shards", "changes", "--copy", "--no-follow")
+
+    def test_ids_stay_unique_and_small_after_splits(self) -> None:
+        self.sextant("cluster", "up", "--shards", "2", "--readers", "0", *SMALL)
+        self.sql("CREATE TABLE o(id INTEGER PRIMARY KEY AUTOINCREMENT, t INT NOT NULL); PRAGMA shard_key('o.t');"
+                 + "INSERT INTO o(t) VALUES (0);" * 60)
+        self.sextant("shard", "split", "--key", "7")
+        self.sql("INSERT INTO o(t) VALUES (7);" * 30 + "".join(f"INSERT INTO o(t) VALUES ({t});" for t in range(30)))
+        self.assertEqual(self.sql("SELECT count(DISTINCT id), max(id) < 500 FROM o"), "120|1\n")
 
     def test_a_database_with_users_is_split(self) -> None:
         self.sextant("cluster", "up", "--readers", "0", *SMALL)

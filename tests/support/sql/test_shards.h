@@ -181,6 +181,9 @@ class TestShards final : public Shards {
       for (const sql::Statement& setting : settings) shard->Run(setting.sql);
     }
   }
+  Reply RunLockCall(sql::Statement call) override {
+    return shards_[0]->Run({.statements = {std::move(call)}});
+  }
 
  private:
   Reply RunChecked(Call& call) {
