@@ -69,8 +69,12 @@ DataStatement WriteStatement(Cursor& cursor, std::string_view explain, Schema* s
   if (!explains && cursor.Is("SET")) {
     std::vector<ResultColumn> values;
     SessionEffects effects = ParseSet(cursor, &values);
-    if (!values.empty())
-      WriteQuery(cursor, {.cores = {{.columns = std::move(values)}}}, schema, out);
+    if (values.empty()) return {.verb = Verb::kSelect, .effects = std::move(effects)};
+    const SessionEffects inner =
+        WriteQuery(cursor, {.cores = {{.columns = std::move(values)}}}, schema, out).effects;
+    if (!inner.locks.empty() || !inner.changes.empty()) {
+      cursor.Refuse("a lock function or := in a value of SET", "use SELECT ... INTO");
+    }
     return {.verb = Verb::kSelect, .effects = std::move(effects)};
   }
   if (cursor.Accept("DO"))

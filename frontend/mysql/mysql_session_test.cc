@@ -270,6 +270,8 @@ TEST_F(MysqlSessionTest, NamedLocks) {
   EXPECT_EQ(ann_->ReadReply(/*is_binary=*/false).text(), "1;");
   EXPECT_EQ(ErrorOf("SELECT GET_LOCK(NULL, 0)"), 3057);
   EXPECT_EQ(ErrorOf("SELECT IF(1, GET_LOCK('a', 0), 0)"), 1235);
+  EXPECT_EQ(ErrorOf("SET @taken = GET_LOCK('a', 0)"), 1235);
+  EXPECT_EQ(ErrorOf("SET @a = @b := 1"), 1235);
   Close();
   Open();
   EXPECT_EQ(ErrorOf("SELECT 1"), 1053) << "the holder learns that a failover ended its lock";
