@@ -168,9 +168,10 @@ shard::Reply ClusterShards::RunLockCall(sql::Statement call) {
     if (!link.ok()) return {.error = sql::ErrorFromStatus(link.status(), /*is_retriable=*/false)};
     lock_link_ = *std::move(link);
   }
-  Exchange exchange{.statements = {std::move(call)}};
-  Start(*lock_link_, &exchange);
-  shard::Reply reply = Complete(*lock_link_, 0, /*own_statements=*/0);
+  sql::Request request = template_;
+  request.statements = {std::move(call)};
+  lock_link_->Start(std::move(request), kDefaultPatience);
+  shard::Reply reply = lock_link_->Receive();
   if (!reply.has_state) directory_.GiveBack(std::move(lock_link_));
   return reply;
 }

@@ -71,6 +71,7 @@ class Shards {
   virtual void UseSettings(std::vector<sql::Statement> settings) = 0;
 
   // On a session of shard 0 that is used for nothing else, and lasts while it holds named locks.
+  // Interrupt does not stop it.
   virtual Reply RunLockCall(sql::Statement call) = 0;
 
   // From any thread: stops calls with the error `why`, until it is called with OK.

@@ -137,6 +137,16 @@ TEST_F(RoutedTest, CopiesGetTheSameTimeAndTheSameRandomNumbers) {
     EXPECT_EQ(TextOf(shard->Run("SELECT printf('%!.20g', max(at)), max(token) FROM log")), wanted);
 }
 
+TEST_F(RoutedTest, ACopiedTableIsEmptiedWhateverEachShardHasCompiled) {
+  ASSERT_EQ(client_.Script("CREATE TABLE few(a); INSERT INTO few VALUES(1), (2)"), "");
+  database_[1].Run("BEGIN");
+  database_[1].Run("DELETE FROM few");
+  database_[1].Run("CREATE TABLE other(a)");
+  database_[1].Run("ROLLBACK");
+  EXPECT_EQ(client_.Ask("DELETE FROM few"), "");
+  EXPECT_EQ(client_.Ask("SELECT changes(), count(*) FROM few"), "2|0;");
+}
+
 TEST_F(RoutedTest, TheGuardWatchesTheRows) {
   ASSERT_EQ(Mysql("INSERT INTO customers VALUES (7, 'a')"), "");
   database_[1].Run(

@@ -70,8 +70,8 @@ StatementRun::Result StatementRun::ChangeSelected(const sql::Statement& statemen
   }
   std::map<ShardNumber, sql::Row> keys;
   for (sql::Row& row : rows) {
-    sql::Row& share = keys[schema().map.OwnerOf(SlotOf(row[0]).value_or(0))];
-    std::move(row.begin() + 1, row.end(), std::back_inserter(share));
+    sql::Row& share = keys[schema().map.OwnerOf(SlotOf(row.back()).value_or(0))];
+    std::move(row.begin(), row.end() - 1, std::back_inserter(share));
   }
   if (keys.empty()) keys[transaction_.AnyShard()];  // for the columns of RETURNING
   std::vector<Call> calls;

@@ -63,7 +63,8 @@ class Planner {
       int index = table->Find(column);
       if (index < 0 && column == "rowid") index = table->id;
       if (index < 0 && !column.empty()) {
-        return Cannot(Text("use the rowid of ", table->name), "use its primary key");
+        return Cannot(Text("use the rowid of ", table->name),
+                      "use its primary key, or a subquery in place of a join");
       }
       if (action != SQLITE_UPDATE) continue;
       plan_.sets_key |= index == table->key;
@@ -181,9 +182,10 @@ class Planner {
                                   : tokens_[verb + 1].Is("OR") ? 3
                                                                : 1);
     Piece query = tokens_.Cut(0, verb);
-    query += Text(" SELECT ", table.Quoted(table.key));
+    query += " SELECT ";
     for (const UniqueKey::Part& part : table.primary_key.parts)
-      query += ", " + table.Quoted(part.column);
+      query += table.Quoted(part.column) + ", ";
+    query += table.Quoted(table.key);
     ((query += " FROM ") += tokens_.Cut(target, set)) += " ";
     ((query += tokens_.Cut(where, end)) += " ") += tokens_.Cut(limits, tokens_.size());
     plan_.selection = {std::move(query), tokens_.Cut(end, limits)};

@@ -28,7 +28,7 @@ struct InsertParts {
 
 // The rows of an UPDATE or DELETE, where only the router can find them.
 struct Selection {
-  Piece query;  // gives the shard key of each, and then its primary key
+  Piece query;  // gives the primary key of each, as ORDER BY 1 expects, and then its shard key
   Piece returning;
 };
 

@@ -5,7 +5,9 @@
 #include "absl/strings/numbers.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/run/clock.h"
 #include "common/schema/sql_reader.h"
+#include "common/sql/lock_call.h"
 #include "frontend/router/failure.h"
 #include "frontend/router/statement_run.h"
 
@@ -77,11 +79,24 @@ StatementRun::Result StatementRun::RunPragma(const sql::Statement& statement) {
                                                            : Configure(statement, *pragma);
 }
 
+// It waits in turns, because stopping a call on the shard would release the session's other locks.
 StatementRun::Result StatementRun::RunLockCall(const sql::Statement& statement) {
-  Reply reply = shards_.RunLockCall(statement);
-  session_.has_named_locks = reply.has_state;
-  if (reply.error.has_value()) return ToStatus(*reply.error);
-  return std::move(reply.results[0]);
+  constexpr int64_t kTurnMs = 250;
+  std::optional<sql::LockCall> call = sql::LockCall::From(statement);
+  if (!call.has_value()) return sql::StatementResult();  // as for any unknown PRAGMA
+  const int64_t timeout_ms = call->timeout_ms < 0 ? INT64_MAX : call->timeout_ms;
+  for (;;) {
+    const int64_t left_ms = timeout_ms - absl::ToInt64Milliseconds(run::Now() - began_);
+    call->timeout_ms = std::clamp<int64_t>(left_ms, 0, kTurnMs);
+    Reply reply = shards_.RunLockCall(call->ToStatement());
+    // The next statement reports locks that are lost.
+    if (reply.error.has_value()) return ToStatus(*reply.error);
+    session_.has_named_locks = reply.has_state;
+    const bool is_taken_by_other = call->function == sql::LockCall::kGet &&
+                                   reply.results[0].rows[0][0] == sql::Value(int64_t{0});
+    if (!is_taken_by_other || left_ms <= kTurnMs) return std::move(reply.results[0]);
+    RETURN_IF_ERROR(session_.why_interrupted());
+  }
 }
 
 StatementRun::Result StatementRun::RunOwnPragma(const Pragma& pragma) {

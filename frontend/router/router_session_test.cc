@@ -229,6 +229,12 @@ TEST_F(RouterSessionTest, TheRouterSelectsRowsThatDependOnOtherKeysUpToALimit) {
   EXPECT_EQ(Ask("SELECT id, name FROM customers ORDER BY id"), "1|c1;2|c2;3|x;");
 }
 
+TEST_F(RouterSessionTest, OrderByOneIsThePrimaryKeyOfADelete) {
+  EXPECT_EQ(client_.Script("INSERT INTO orders VALUES(1, 9, 0), (2, 1, 0);"
+                           "DELETE FROM orders ORDER BY 1 LIMIT 1; SELECT id FROM orders"),
+            "2;");
+}
+
 TEST_F(RouterSessionTest, AShardOfOneSlotDrawsIdsWithSmallGaps) {
   ShardMap map = EvenMap(std::vector<uint64_t>(4));
   const Slot slot = SlotOf(int64_t{7}).value();

@@ -92,7 +92,7 @@ class StatementRun {
   // Of a sharded table.
   absl::StatusOr<Answers> WriteRows(std::vector<Call> calls, Orders orders, const Plan& plan);
   // `table`: that is written, if it is one.
-  Result WriteCopies(const std::vector<sql::Statement>& statements, const Table* table);
+  Result WriteCopies(std::vector<sql::Statement> statements, const Table* table);
   // Runs guarded statements. With `may_be_refused`, the guard's objection spares the transaction.
   absl::StatusOr<Answers> Write(std::vector<Call> calls, Orders orders,
                                 bool may_be_refused = false);

@@ -26,6 +26,16 @@ sql::Row TakeVerdicts(std::vector<sql::StatementResult>* results) {
   return verdicts;
 }
 
+// Without a WHERE, SQLite may empty a table and report no rows to the guard. Whether it does
+// depends on when that shard has compiled the statement.
+void ShowDeletedRows(sql::Statement* statement) {
+  if (statement->kind.verb != sql::Verb::kDelete) return;
+  const Tokens tokens(statement->sql);
+  if (tokens.Find({"WHERE", "RETURNING", "ORDER", "LIMIT"}) < tokens.size()) return;
+  const std::string_view last = tokens[tokens.size() - 1].text;
+  statement->sql.insert(last.data() + last.size() - statement->sql.data(), " WHERE 1");
+}
+
 }  // namespace
 
 absl::Status StatementRun::CheckMayWrite() const {
@@ -112,8 +122,9 @@ sql::StatementResult StatementRun::Sum(Answers* answers) {
   return sum;
 }
 
-StatementRun::Result StatementRun::WriteCopies(const std::vector<sql::Statement>& statements,
+StatementRun::Result StatementRun::WriteCopies(std::vector<sql::Statement> statements,
                                                const Table* table) {
+  for (sql::Statement& statement : statements) ShowDeletedRows(&statement);
   Orders orders = NewOrders(Orders::kCopiedRows);
   if (table != nullptr) {
     orders.tables = table->reach;

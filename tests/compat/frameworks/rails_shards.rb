@@ -60,8 +60,17 @@ class Shards < Minitest::Test
     assert_raises(ActiveRecord::NotNullViolation) { Order.create!(number: 1) }
   end
 
-  def test_5_a_named_lock_is_lost_with_its_writer
+  def test_5_a_named_lock_outlasts_a_killed_wait_but_not_its_writer
+    other = ActiveRecord::Base.connection_pool.checkout
+    assert_equal 1, other.select_value("SELECT GET_LOCK('taken', 0)")
     assert_equal 1, db.select_value("SELECT GET_LOCK('job', 0)")
+    own = db
+    id = own.select_value("SELECT CONNECTION_ID()")
+    waiter = Thread.new { assert_raises(ActiveRecord::QueryCanceled) { own.execute("SELECT GET_LOCK('taken', -1)") } }
+    other.execute("KILL QUERY #{id}") until waiter.join(0.1)
+    assert_equal 0, other.select_value("SELECT IS_FREE_LOCK('job')")
+    other.select_value("SELECT RELEASE_LOCK('taken')")
+    ActiveRecord::Base.connection_pool.checkin(other)
     system(ENV.fetch("FAILOVER"), exception: true)
     assert_match "named locks were lost", assert_raises(ActiveRecord::StatementInvalid) { Order.count }.message
     assert_equal 40, Order.count
