@@ -93,13 +93,15 @@ def measure(tools: children.Tools, addresses: Mapping[str, str], case: Case, sec
 
 def line(case: Case, pairs: list[tuple[Figures, Figures]]) -> str:
     """Medians, and the median of each round's difference or ratio. One client's figures are mean latencies."""
-    sides = [Figures(*map(statistics.median, zip(*side))) for side in zip(*pairs)]
+    sides = [Figures(statistics.median(run.per_second for run in side), statistics.median(run.busy for run in side))
+             for side in zip(*pairs)]
     if case.clients == 1:
         more = statistics.median(1e6 / four.per_second - 1e6 / one.per_second for one, four in pairs)
         cells = [case.name, *(f"{1e6 / side.per_second:,.0f} µs" for side in sides), f"{more:+,.0f} µs"]
     else:
         ratio = statistics.median(four.per_second / one.per_second for one, four in pairs)
-        cells = [case.name, *(f"{side.per_second:,.0f}/s, {side.busy:.0%} busy" for side in sides), f"{ratio:.1f} times"]
+        rates = [f"{side.per_second:,.0f}/s, {side.busy:.0%} busy" for side in sides]
+        cells = [case.name, *rates, f"{ratio:.1f} times"]
     return f"| {' | '.join(cells)} |"
 
 
