@@ -199,7 +199,6 @@ class LoadGenerator {
 
   void Answered(Lane* lane, size_t client, const std::string& error) {
     --under_way_;
-    ++answered_;
     if (!error.empty()) {
       ++result_.errors;
       if (result_.first_error.empty()) result_.first_error = error;
@@ -208,6 +207,7 @@ class LoadGenerator {
       const auto took = Clock::now() - lane->clients[client].start;
       result_.latency_ns.Record(static_cast<uint64_t>(took.count()));
     }
+    ++answered_;
     Want(lane, client);
   }
 

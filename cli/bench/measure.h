@@ -9,6 +9,7 @@
 #include "cli/bench/bench.h"
 #include "cli/bench/load_generator.h"
 #include "client/admin/status_client.h"
+#include "common/run/poll.h"
 
 namespace sextant::cli {
 
@@ -44,7 +45,11 @@ absl::Status Measure(Generator* generator, const BenchProgress& progress, BenchR
     if (options.on_measuring) options.on_measuring(true);
     const auto start = Clock::now();
     generator->SetMeasuring(true);
+    const uint64_t answered = generator->answered();
     WatchFor(*generator, options.seconds, "measuring", progress);
+    // A measurement that is shorter than one request lasts until that is answered.
+    run::PollUntil(absl::Seconds(10), absl::Milliseconds(1),
+                   [&] { return generator->answered() > answered || generator->is_broken(); });
     generator->SetMeasuring(false);
     report->seconds = std::chrono::duration<double>(Clock::now() - start).count();
     if (options.on_measuring) options.on_measuring(false);

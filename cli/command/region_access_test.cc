@@ -88,7 +88,8 @@ TEST_F(RegionAccessTest, ReadsStayInTheRegion) {
   EXPECT_EQ(Sql("us", "CREATE TABLE t(x); INSERT INTO t VALUES(1); SELECT sum(x) FROM t"), "1\n")
       << "a session reads its own writes";
   EXPECT_THAT(Sql("us", "BEGIN; SELECT 1; COMMIT"), HasSubstr("reads in the primary region"));
-  EXPECT_TRUE(Succeeds(In("us", "bench sql --workload read --rows 10 --seconds 0.1 --warmup 0")));
+  EXPECT_TRUE(
+      Succeeds(In("us", "bench sql --workload read --rows 10 --seconds 0.000001 --warmup 0")));
 
   In("eu", "cluster pause all");
   EXPECT_EQ(Sql("us", "BEGIN READ ONLY; SELECT sum(x) FROM t; COMMIT"), "1\n");
