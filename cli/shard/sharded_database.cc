@@ -2,6 +2,7 @@
 #include "cli/shard/sharded_database.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <utility>
 
@@ -10,6 +11,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/schema/sql_reader.h"
+#include "common/shard/id_counter.h"
 
 namespace sextant::cli {
 namespace {
@@ -134,8 +136,7 @@ absl::StatusOr<std::vector<sql::Statement>> ShardedDatabase::RaisingIds() {
     }
   }
   for (const auto& [table, id] : highest) {
-    raising.push_back({"DELETE FROM main.sqlite_sequence WHERE name = ?", {table}});
-    raising.push_back({"INSERT INTO main.sqlite_sequence VALUES(?, ?)", {table, id}});
+    std::ranges::move(shard::SettingIdCounter(table, id), std::back_inserter(raising));
   }
   return raising;
 }

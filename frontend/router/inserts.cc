@@ -11,6 +11,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/schema/sql_reader.h"
+#include "common/shard/id_counter.h"
 #include "common/shard/slot.h"
 #include "common/shard/split_plan.h"
 #include "frontend/router/failure.h"
@@ -286,10 +287,7 @@ absl::StatusOr<int64_t> StatementRun::HighestId(const Table& table) {
 }
 
 absl::Status StatementRun::RaiseIds(const Table& table, int64_t highest) {
-  return transaction_
-      .Run(OnAllShards({{"DELETE FROM main.sqlite_sequence WHERE name = ?", {table.name}},
-                        {"INSERT INTO main.sqlite_sequence VALUES(?, ?)", {table.name, highest}}}))
-      .status();
+  return transaction_.Run(OnAllShards(SettingIdCounter(table.name, highest))).status();
 }
 
 }  // namespace sextant::shard

@@ -26,13 +26,6 @@ sql::Value NumberOf(std::string_view text) {
   return integer;
 }
 
-sql::Value StringOf(const sql::Token& token) {
-  const std::string_view quoted = token.Unquoted().text;
-  std::string text;
-  for (size_t at = 0; at < quoted.size(); at += quoted[at] == '\'' ? 2 : 1) text += quoted[at];
-  return text;
-}
-
 }  // namespace
 
 std::optional<Parameterized> Parameterize(std::string_view sql) {
@@ -46,7 +39,7 @@ std::optional<Parameterized> Parameterize(std::string_view sql) {
     const bool is_number = token.kind == sql::Token::kNumber;
     if ((is_number || token.kind == sql::Token::kString) && IsOperandAfter(second_last, last)) {
       made.sql.append(copied, token.text.data()).append("? ");
-      made.values.push_back(is_number ? NumberOf(token.text) : StringOf(token));
+      made.values.push_back(is_number ? NumberOf(token.text) : token.FoldedName());
       copied = token.text.data() + token.text.size();
     }
     second_last = std::exchange(last, token);

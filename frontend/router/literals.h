@@ -12,7 +12,8 @@ namespace sextant::shard {
 
 struct Parameterized {
   std::string sql;
-  sql::Row values;  // good only for finding slots: a number that is no plain integer has none
+  // Good only for finding slots: texts are in lower case, and a real or hexadecimal has none.
+  sql::Row values;
 };
 
 // Replaces the numbers and strings that are operands of a comparison, an assignment or a sum.
