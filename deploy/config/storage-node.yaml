@@ -26,5 +26,6 @@ peer:
 # collect-log: 8MiB           # collects a segment's log when that gives back so much
 # upkeep-rate: 64MiB          # a second, in the background
 # max-wal: 256MiB             # bounds the write-ahead log, and with it the time to open
+# journal-size: 256MiB        # holds the newest log; 0 writes every commit to RocksDB
 # log-level: info             # trace, debug, info, warn, error, off
 log-format: json

@@ -84,6 +84,9 @@ void AddFlags(CLI::App* app, Flags* flags) {
                    rpc::UpToMemory());
   rpc::AddByteSize(app, "--max-wal", &flags->store.max_wal_bytes,
                    "Maximum size of the write-ahead log, which determines the time to start.");
+  rpc::AddByteSize(app, "--journal-size", &flags->store.max_journal_bytes,
+                   "Maximum size of the journal, which holds the newest log. With 0, every commit "
+                   "is written to RocksDB.");
   rpc::AddByteSize(app, "--max-pending", &flags->node.max_pending_bytes,
                    "Limit on data that waits for the disk; beyond it, batches are refused.",
                    rpc::UpToMemory());
@@ -173,6 +176,7 @@ absl::Status Serve(Flags flags, PeerNodes peers, char** argv) {
           flags.common.server, {service->service()}, registry,
           {std::make_shared<NodeMetrics>(node.get()),
            std::make_shared<DiskMetrics>(flags.store.directory),
+           std::make_shared<JournalMetrics>(flags.store.journal_counters),
            std::make_shared<GossipMetrics>(gossip.get()),
            rpc::LiveGauge("sextant_storage_redo_channels", "Redo channels that are open",
                           [&] { return service->open_redo_channels(); })}));

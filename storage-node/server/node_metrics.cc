@@ -98,6 +98,17 @@ std::vector<MetricFamily> DiskMetrics::Collect() const {
                 space.available)};
 }
 
+std::vector<MetricFamily> JournalMetrics::Collect() const {
+  return {
+      Gauge("sextant_storage_journal_bytes", "Size of the journal's files", counters_->file_bytes),
+      Total("sextant_storage_journal_frames_total", "Commits written to the journal",
+            counters_->frames),
+      Total("sextant_storage_journal_bypasses_total",
+            "Commits with log that were written to RocksDB instead", counters_->bypasses),
+      Total("sextant_storage_journal_moved_bytes_total", "Log moved from the journal to RocksDB",
+            counters_->moved_bytes)};
+}
+
 std::vector<MetricFamily> GossipMetrics::Collect() const {
   const GossipCounters c = gossip_->counters();
   return {

@@ -13,6 +13,7 @@
 #include "absl/time/time.h"
 #include "storage-node/server/gossip_runner.h"
 #include "storage-node/server/storage_node.h"
+#include "storage-node/store/journal/journal_options.h"
 
 namespace sextant::storage {
 
@@ -34,6 +35,16 @@ class DiskMetrics : public prometheus::Collectable {
 
  private:
   const std::string directory_;
+};
+
+class JournalMetrics : public prometheus::Collectable {
+ public:
+  explicit JournalMetrics(std::shared_ptr<const JournalCounters> counters)
+      : counters_(std::move(counters)) {}
+  std::vector<prometheus::MetricFamily> Collect() const override;
+
+ private:
+  const std::shared_ptr<const JournalCounters> counters_;
 };
 
 // What the node fetched from its peers. The runner outlives it.

@@ -12,6 +12,7 @@
 #include <map>
 #include <random>
 #include <sstream>
+#include <utility>
 
 #include "absl/strings/numbers.h"
 #include "common/base/file_system_entry.h"
@@ -25,6 +26,8 @@ namespace {
 
 constexpr char kMarker[] = "/SEXTANT";
 constexpr char kKind[] = "sextant-storage-node";
+// In place of kDirectoryFormat. Segment states have used the numbers between the two.
+constexpr uint32_t kFormatWithJournal = 7;
 
 absl::Status SystemError(std::string_view what, const std::string& path) {
   return absl::UnavailableError(Text(what, " ", path, ": ", std::strerror(errno)));
@@ -104,9 +107,11 @@ absl::StatusOr<DataDirectory> DataDirectory::Open(const std::string& path,
   if (fields["kind"] != kKind) {
     return Refused(path, Text("belongs to '", fields["kind"], "', not to a storage node"));
   }
-  if (fields["format"] != std::to_string(kDirectoryFormat)) {
-    return Refused(path, Text("has format ", fields["format"], ", this binary knows format ",
-                              kDirectoryFormat, "; use the binary that wrote it"));
+  const bool has_journal = fields["format"] == std::to_string(kFormatWithJournal);
+  if (!has_journal && fields["format"] != std::to_string(kDirectoryFormat)) {
+    return Refused(path, Text("has format ", fields["format"], ", this binary knows formats ",
+                              kDirectoryFormat, " and ", kFormatWithJournal,
+                              "; use the binary that wrote it"));
   }
   if (fields["node"] != owner.node || fields["zone"] != owner.zone) {
     return Refused(path, Text("belongs to node ", fields["node"], " in zone ", fields["zone"],
@@ -114,7 +119,9 @@ absl::StatusOr<DataDirectory> DataDirectory::Open(const std::string& path,
   }
   ASSIGN_OR_RETURN(const DirectoryId id, ParseId(fields["directory"], path));
   file::RestrictToOwner(path);  // older releases left it open
-  return DataDirectory(path, owner, id, /*is_new=*/fields["state"] != "ready");
+  DataDirectory directory(path, owner, id, /*is_new=*/fields["state"] != "ready");
+  directory.has_journal_ = has_journal;
+  return directory;
 }
 
 absl::Status DataDirectory::MendMarker(const std::string& path, const std::string& text) {
@@ -125,8 +132,8 @@ absl::Status DataDirectory::MendMarker(const std::string& path, const std::strin
 
 std::string DataDirectory::MarkerText(bool is_ready) const {
   std::ostringstream out;
-  out << "kind: " << kKind << "\nformat: " << kDirectoryFormat << "\nnode: " << owner_.node
-      << "\nzone: " << owner_.zone << "\ndirectory: " << id_
+  out << "kind: " << kKind << "\nformat: " << (has_journal_ ? kFormatWithJournal : kDirectoryFormat)
+      << "\nnode: " << owner_.node << "\nzone: " << owner_.zone << "\ndirectory: " << id_
       << "\nstate: " << (is_ready ? "ready" : "creating") << "\n";
   return out.str();
 }
@@ -136,6 +143,11 @@ absl::Status DataDirectory::MarkReady() {
   RETURN_IF_ERROR(WriteMarker(path_, ReadyMarker()));
   is_new_ = false;
   return absl::OkStatus();
+}
+
+absl::Status DataDirectory::SetHasJournal(bool has_journal) {
+  if (std::exchange(has_journal_, has_journal) == has_journal || is_new_) return absl::OkStatus();
+  return WriteMarker(path_, ReadyMarker());
 }
 
 absl::StatusOr<uint64_t> FreeDiskBytes(const std::string& path) {

@@ -36,10 +36,15 @@ class DataDirectory {
   DirectoryId id() const { return id_; }
   absl::Status MarkReady();
 
+  // Gives the directory the format that releases without a journal refuse, or the one that they
+  // open. Durable, unless the directory is new: then MarkReady() writes it.
+  absl::Status SetHasJournal(bool has_journal);
+
   // What the marker of a directory says whose store is made.
   std::string ReadyMarker() const { return MarkerText(/*is_ready=*/true); }
 
   std::string store_path() const { return path_ + "/rocksdb"; }
+  std::string journal_path() const { return path_ + "/journal"; }
   const std::string& path() const { return path_; }
 
  private:
@@ -51,6 +56,7 @@ class DataDirectory {
   DirectoryOwner owner_;
   DirectoryId id_;
   bool is_new_;
+  bool has_journal_ = false;
 };
 
 // Bytes that an ordinary process may still write on the file system of `path`.

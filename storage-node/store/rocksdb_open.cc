@@ -16,6 +16,8 @@
 #include "common/log/batch.h"
 #include "storage-node/store/data_directory.h"
 #include "storage-node/store/disk_room.h"
+#include "storage-node/store/journal/journal_directory.h"
+#include "storage-node/store/journal/journaled_store.h"
 #include "storage-node/store/rocksdb_cursor.h"
 #include "storage-node/store/rocksdb_families.h"
 #include "storage-node/store/rocksdb_manifest.h"
@@ -187,13 +189,29 @@ void RaiseByLogs(const RocksDatabase& database, Witness* witness) {
 }  // namespace
 
 absl::StatusOr<Reconciled> ReconcileWith(const RocksDatabase& database,
-                                         absl::StatusOr<Witness> witness) {
+                                         absl::StatusOr<Witness> witness,
+                                         std::span<const JournalMark> journal) {
   const DatabaseContents contents = ReadContents(database);
   if (witness.ok() && contents.IsDamaged()) RaiseByLogs(database, &*witness);
-  return Reconcile(contents, witness);
+  return Reconcile(contents, witness, journal);
 }
 
 namespace {
+
+// A small journal has small files.
+JournalOptions JournalOptionsOf(const RocksDbStoreOptions& store) {
+  constexpr uint64_t kMinFileBytes = 64 << 10;
+  JournalOptions journal{.counters = store.journal_counters};
+  const uint64_t quarter = store.max_journal_bytes / 4 / kJournalBlockBytes * kJournalBlockBytes;
+  journal.file_bytes = std::clamp(quarter, kMinFileBytes, journal.file_bytes);
+  journal.max_files =
+      store.max_journal_bytes == 0
+          ? 0
+          : std::max<size_t>(store.max_journal_bytes / journal.file_bytes, JournalRing::kMinFiles);
+  // A file that is reused at once is then not read back.
+  journal.cache_bytes = std::max(store.log_memtable_bytes, 2 * journal.file_bytes);
+  return journal;
+}
 
 // Everything that opening one directory needs.
 class Opening {
@@ -316,8 +334,12 @@ absl::StatusOr<std::unique_ptr<SegmentStore>> Opening::Open() {
     RETURN_IF_ERROR(mark_->Set(RepairMark::Kind::kVerify));
     RETURN_IF_ERROR(OpenDatabase());
   }
-  ASSIGN_OR_RETURN(Reconciled reconciled, ReconcileWith(database_, found_));
-  if (mark_->Read() == RepairMark::Kind::kBeginAnew) {
+  // RocksDB's lock now keeps other processes away from the journal, too.
+  auto journal_files = std::make_unique<JournalDirectory>(directory_.journal_path());
+  ASSIGN_OR_RETURN(JournalContents journal, ReadJournal(journal_files.get()));
+  ASSIGN_OR_RETURN(Reconciled reconciled, ReconcileWith(database_, found_, journal.Marks()));
+  const bool begins_anew = mark_->Read() == RepairMark::Kind::kBeginAnew;
+  if (begins_anew) {
     BeginSegmentsAnew(&reconciled.contents);
     reconciled.is_database_behind = true;
   }
@@ -325,13 +347,22 @@ absl::StatusOr<std::unique_ptr<SegmentStore>> Opening::Open() {
     spdlog::error("store: {}: {}", options_.directory, loss);
   }
   RETURN_IF_ERROR(BringInLine(database_, reconciled));
+  const bool has_journal = options_.max_journal_bytes > 0 || !journal.files.empty();
+  RETURN_IF_ERROR(directory_.SetHasJournal(has_journal));
   RETURN_IF_ERROR(Witnessed(std::move(reconciled.contents)));
+  if (begins_anew) {
+    journal = {};
+    RETURN_IF_ERROR(journal_files->RemoveAll());
+  }
   file::RestrictToOwner(directory_.store_path());  // the directory above may be root's mount point
   if (directory_.is_new()) RETURN_IF_ERROR(directory_.MarkReady());
   RETURN_IF_ERROR(mark_->Clear());
-  return std::make_unique<RocksDbStore>(options_, first_error_, mark_, std::move(database_),
-                                        std::move(witness_), std::move(room_), directory_.id(),
-                                        std::move(lost_));
+  auto store = std::make_unique<RocksDbStore>(options_, first_error_, mark_, std::move(database_),
+                                              std::move(witness_), std::move(room_), directory_,
+                                              std::move(lost_));
+  if (!has_journal) return std::unique_ptr<SegmentStore>(std::move(store));
+  return OpenJournaledStore(JournalOptionsOf(options_), std::move(journal_files), journal,
+                            std::move(store));
 }
 
 }  // namespace
@@ -344,7 +375,11 @@ absl::StatusOr<std::unique_ptr<SegmentStore>> OpenRocksDbStore(const RocksDbStor
   }
   ASSIGN_OR_RETURN(DataDirectory directory,
                    DataDirectory::Open(options.directory, {options.node, options.zone}));
-  return Opening(options, std::move(directory)).Open();
+  auto store = Opening(options, std::move(directory)).Open();
+  // No space for the marker: the caller waits as it does if RocksDB finds none.
+  if (absl::IsResourceExhausted(store.status()))
+    return absl::AbortedError(store.status().message());
+  return store;
 }
 
 }  // namespace sextant::storage

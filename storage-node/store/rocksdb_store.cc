@@ -6,8 +6,8 @@
 #include "common/base/coding.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/failpoint/failpoint.h"
 #include "common/log/batch.h"
+#include "storage-node/store/commit_failpoints.h"
 #include "storage-node/store/confirmations.h"
 #include "storage-node/store/data_directory.h"
 #include "storage-node/store/rocksdb_cursor.h"
@@ -16,10 +16,6 @@
 
 namespace sextant::storage {
 namespace {
-
-Failpoint store_sync("store-sync");            // before anything of a commit is on disk
-Failpoint store_synced("store-synced");        // all of it is, and nobody was told yet
-Failpoint ack_before_sync("ack-before-sync");  // a planted bug: tests/fault must see it
 
 // What recovery writes back other members hold already, and it is not much. Refused everywhere, it
 // would keep a volume closed whose disks are full.
@@ -37,7 +33,7 @@ bool HasOldRecordsOnly(const StoreWrite& write) {
 RocksDbStore::RocksDbStore(RocksDbStoreOptions options, std::shared_ptr<FirstError> first_error,
                            std::shared_ptr<RepairMark> repair_mark, RocksDatabase database,
                            std::unique_ptr<WitnessFiles> witness, std::unique_ptr<DiskRoom> room,
-                           DirectoryId directory, std::vector<LostPage> lost)
+                           DataDirectory directory, std::vector<LostPage> lost)
     : options_(std::move(options)),
       first_error_(std::move(first_error)),
       repair_mark_(std::move(repair_mark)),
@@ -45,7 +41,7 @@ RocksDbStore::RocksDbStore(RocksDbStoreOptions options, std::shared_ptr<FirstErr
       db_(database_.db.get()),
       witness_(std::move(witness)),
       room_(std::move(room)),
-      directory_(directory),
+      directory_(std::move(directory)),
       lost_(std::move(lost)),
       may_have_dropped_pages_(MayHaveRangeTombstones(db_, family(kPages))),
       log_tables_(db_, family(kLog)) {
@@ -61,11 +57,12 @@ RocksDbStore::RocksDbStore(RocksDbStoreOptions options, std::shared_ptr<FirstErr
   first_error_->Watch(options_.on_error);
 }
 
-absl::Status RocksDbStore::CheckRoom(const StoreWrite& write, uint64_t bytes) {
+absl::Status RocksDbStore::CheckRoom(const StoreWrite& write, Origin origin, uint64_t bytes) {
   if (!write.TakesRoom()) {
     room_->MakeRoomForPromise();
     return absl::OkStatus();
   }
+  if (origin == Origin::kJournal) return room_->CheckUpkeep(bytes);
   const absl::Status status = room_->CheckBatch(bytes);
   return status.ok() || !HasOldRecordsOnly(write) ? status : room_->CheckUpkeep(bytes);
 }
@@ -82,13 +79,22 @@ absl::Status RocksDbStore::Read(const rocksdb::Status& status, std::string_view 
 
 absl::Status RocksDbStore::Commit(const StoreWrite& write) {
   const std::vector<SegmentState> confirmations = ConfirmationsOf(write.states);
-  if (confirmations.empty()) return Write(write);
+  if (confirmations.empty()) return Write(write, Origin::kSegments);
   StoreWrite whole = write;
   whole.remains.insert(whole.remains.end(), confirmations.begin(), confirmations.end());
-  return Write(whole);
+  return Write(whole, Origin::kSegments);
 }
 
-absl::Status RocksDbStore::Write(const StoreWrite& write) {
+void RocksDbStore::NoteMarks(const std::vector<LogHighWater>& marks) {
+  (void)witness_->Commit({.high_water = marks});  // only a change of states can fail
+}
+
+absl::Status RocksDbStore::JournalRemoved() {
+  RETURN_IF_ERROR(directory_.SetHasJournal(false));
+  return witness_->SaveMarker(directory_.ReadyMarker());
+}
+
+absl::Status RocksDbStore::Write(const StoreWrite& write, Origin origin) {
   RETURN_IF_ERROR(first_error_->Get());
   rocksdb::WriteBatch batch;
   if (!write.dropped_segments.empty()) may_have_dropped_pages_ = true;
@@ -111,14 +117,16 @@ absl::Status RocksDbStore::Write(const StoreWrite& write) {
     batch.Put(family(kMeta), SegmentKey(state.segment), EncodeState(state));
   }
   if (ChangesStates(write)) database_.PutVersion(witness_->version() + 1, &batch);
-  RETURN_IF_ERROR(CheckRoom(write, batch.GetDataSize()));
-  if (absl::Status hit = store_sync.Hit(); !hit.ok()) return first_error_->Set(std::move(hit));
+  RETURN_IF_ERROR(CheckRoom(write, origin, batch.GetDataSize()));
+  if (absl::Status hit = failpoint::store_sync.Hit(); !hit.ok())
+    return first_error_->Set(std::move(hit));
   rocksdb::WriteOptions how = sync_;
-  if (!ChangesStates(write) && ack_before_sync.IsOn()) how.sync = false;
+  if (!ChangesStates(write) && failpoint::ack_before_sync.IsOn()) how.sync = false;
   RETURN_IF_ERROR(Written(db_->Write(how, &batch), "commit"));
   const absl::Status witnessed = witness_->Commit(write);
   if (!witnessed.ok()) return first_error_->Set(witnessed);
-  if (absl::Status hit = store_synced.Hit(); !hit.ok()) return first_error_->Set(std::move(hit));
+  if (absl::Status hit = failpoint::store_synced.Hit(); !hit.ok())
+    return first_error_->Set(std::move(hit));
   DropTables(write);
   appended_bytes_ += write.TakesRoom() ? batch.GetDataSize() : 0;
   if (appended_bytes_ >= options_.log_memtable_bytes) {  // about one more table

@@ -2,8 +2,8 @@
 //
 // Column families: log (batches), high_water, meta (segment states), pages (versions, written
 // without the write-ahead log: while the redo log is kept they can be made again). One Commit is
-// one WriteBatch and one sync. Keys, values and options: docs/design/formats.md, "Storage node
-// directory".
+// one WriteBatch and one sync, unless the journal in front of it takes it (journal/journal.h).
+// Keys, values and options: docs/design/formats.md, "Storage node directory".
 #pragma once
 
 #include <cstdint>
@@ -12,6 +12,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "storage-node/store/journal/journal_options.h"
 #include "storage-node/store/segment_store.h"
 
 namespace rocksdb {
@@ -31,6 +32,8 @@ struct RocksDbStoreOptions {
   // Commit is refused (RESOURCE_EXHAUSTED) when less than this would be left: room for the work
   // that must not fail, flushing memtables and compaction.
   uint64_t disk_reserve_bytes = 64ull << 20;
+  uint64_t max_journal_bytes = 256ull << 20;  // 0: every commit goes to RocksDB
+  std::shared_ptr<JournalCounters> journal_counters = std::make_shared<JournalCounters>();
 
   rocksdb::Env* env = nullptr;           // null: the default one. Tests inject faults here.
   std::function<uint64_t()> free_bytes;  // empty: ask the file system

@@ -15,7 +15,9 @@
 #include <vector>
 
 #include "rocksdb/db.h"
+#include "storage-node/store/data_directory.h"
 #include "storage-node/store/disk_room.h"
+#include "storage-node/store/journal/backing_store.h"
 #include "storage-node/store/log_tables.h"
 #include "storage-node/store/repair_mark.h"
 #include "storage-node/store/rocksdb_cursor.h"
@@ -71,16 +73,17 @@ struct RocksDatabase {
 DatabaseContents ReadContents(const RocksDatabase& database);
 // Reconcile (witness.h), with all that the database can still tell.
 absl::StatusOr<Reconciled> ReconcileWith(const RocksDatabase& database,
-                                         absl::StatusOr<Witness> witness);
+                                         absl::StatusOr<Witness> witness,
+                                         std::span<const JournalMark> journal = {});
 
-class RocksDbStore : public SegmentStore {
+class RocksDbStore : public BackingStore {
  public:
   RocksDbStore(RocksDbStoreOptions options, std::shared_ptr<FirstError> first_error,
                std::shared_ptr<RepairMark> repair_mark, RocksDatabase database,
                std::unique_ptr<WitnessFiles> witness, std::unique_ptr<DiskRoom> room,
-               DirectoryId directory, std::vector<LostPage> lost);
+               DataDirectory directory, std::vector<LostPage> lost);
 
-  DirectoryId directory() const override { return directory_; }
+  DirectoryId directory() const override { return directory_.id(); }
   std::vector<LostPage> TakeLostPages() override { return std::exchange(lost_, {}); }
   bool IsMendedByOpening() const override { return repair_mark_->is_noted(); }
   absl::Status Commit(const StoreWrite& write) override;
@@ -112,9 +115,17 @@ class RocksDbStore : public SegmentStore {
   absl::Status DropOlderVersions(SegmentId segment, std::span<const PageVersion> kept) override;
   absl::Status DropPageVersion(SegmentId segment, PageNo page, Lsn lsn) override;
 
+  absl::Status Adopt(const StoreWrite& write) override { return Write(write, Origin::kJournal); }
+  void NoteMarks(const std::vector<LogHighWater>& marks) override;
+  absl::Status JournalRemoved() override;
+  absl::Status error() const override { return first_error_->Get(); }
+  absl::Status Fail(absl::Status error) override { return first_error_->Set(std::move(error)); }
+
  private:
-  absl::Status CheckRoom(const StoreWrite& write, uint64_t bytes);
-  absl::Status Write(const StoreWrite& write);
+  enum class Origin { kSegments, kJournal };  // of a write
+
+  absl::Status CheckRoom(const StoreWrite& write, Origin origin, uint64_t bytes);
+  absl::Status Write(const StoreWrite& write, Origin origin);
   // Gives back the room of what a write that is durable dropped.
   void DropTables(const StoreWrite& write);
   std::unique_ptr<Cursor> OpenPages(SegmentId segment, const rocksdb::ReadOptions& how);
@@ -134,7 +145,7 @@ class RocksDbStore : public SegmentStore {
   rocksdb::DB* const db_;
   const std::unique_ptr<WitnessFiles> witness_;
   const std::unique_ptr<DiskRoom> room_;
-  const DirectoryId directory_;
+  DataDirectory directory_;
   std::vector<LostPage> lost_;
   std::atomic<bool> may_have_dropped_pages_;  // under a range tombstone
   rocksdb::WriteOptions sync_;

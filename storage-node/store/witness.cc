@@ -83,6 +83,15 @@ Marks MarksThatCount(const Marks& marks, const States& states, const States& kep
   return result;
 }
 
+Marks RaisedByJournal(Marks marks, std::span<const JournalMark> journal, const States& states) {
+  for (const auto& [incarnation, mark] : journal) {
+    if (IncarnationIn(states, mark.segment) != incarnation) continue;
+    LogHighWater& known = marks.try_emplace(mark.segment, mark).first->second;
+    known = HigherMark(known, mark);
+  }
+  return marks;
+}
+
 // The end of a log that the database lost without a word, as a torn end is.
 void FindLostEnds(const Marks& database, const Marks& witness, std::vector<std::string>* losses) {
   for (const auto& [segment, mark] : witness) {
@@ -127,6 +136,10 @@ bool PreferWitness(const DatabaseContents& database, const Witness& witness, Rec
 
 }  // namespace
 
+LogHighWater HigherMark(const LogHighWater& a, const LogHighWater& b) {
+  return {a.segment, std::max(a.last_position, b.last_position), std::max(a.scl, b.scl)};
+}
+
 bool ChangesStates(const StoreWrite& write) {
   return !write.states.empty() || !write.dropped_segments.empty();
 }
@@ -136,7 +149,8 @@ void Witness::Apply(const StoreWrite& write) {
     states.erase(segment);
     marks.erase(segment);
   }
-  for (const LogHighWater& mark : write.high_water) marks[mark.segment] = mark;
+  // The journal may have told of a higher one while this write was under way.
+  for (const LogHighWater& mark : write.high_water) RaiseMark(mark);
   for (const SegmentState& state : write.remains) states[state.segment] = state;
   for (const SegmentState& state : write.states) states[state.segment] = state;
   if (ChangesStates(write)) ++version;
@@ -144,8 +158,7 @@ void Witness::Apply(const StoreWrite& write) {
 
 void Witness::RaiseMark(const LogHighWater& mark) {
   LogHighWater& high = marks.try_emplace(mark.segment, mark).first->second;
-  high.last_position = std::max(high.last_position, mark.last_position);
-  high.scl = std::max(high.scl, mark.scl);
+  high = HigherMark(high, mark);
 }
 
 std::string EncodeStates(const Witness& witness) {
@@ -216,7 +229,8 @@ absl::StatusOr<Witness> DecodeWitness(std::string_view bytes) {
 }
 
 absl::StatusOr<Reconciled> Reconcile(const DatabaseContents& database,
-                                     const absl::StatusOr<Witness>& witness) {
+                                     const absl::StatusOr<Witness>& witness,
+                                     std::span<const JournalMark> journal) {
   Reconciled result;
   Witness& contents = result.contents;
   const Marks no_marks;
@@ -243,7 +257,8 @@ absl::StatusOr<Reconciled> Reconcile(const DatabaseContents& database,
           "the high-water marks in the database are damaged; using those of the witness files: ",
           database.marks.status().ToString()));
     } else if (database.states.ok()) {
-      FindLostEnds(database_marks, contents.marks, &result.losses);
+      FindLostEnds(RaisedByJournal(database_marks, journal, contents.states), contents.marks,
+                   &result.losses);
     }
     if (database.states.ok()) {
       for (const auto& [segment, mark] :
@@ -257,6 +272,7 @@ absl::StatusOr<Reconciled> Reconcile(const DatabaseContents& database,
       }
     }
   }
+  contents.marks = RaisedByJournal(std::move(contents.marks), journal, contents.states);
   result.is_database_behind = IsBehind(database, result);
   return result;
 }

@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -42,6 +43,17 @@ struct Witness {
   void Apply(const StoreWrite& write);
   void RaiseMark(const LogHighWater& mark);
 };
+
+// A mark as the journal keeps it. It counts only while its segment has that incarnation.
+struct JournalMark {
+  IncarnationId incarnation;
+  LogHighWater mark;
+
+  bool operator==(const JournalMark&) const = default;
+};
+
+// Says all that two marks of one segment say.
+LogHighWater HigherMark(const LogHighWater& a, const LogHighWater& b);
 
 // Whether a write changes or drops a state.
 bool ChangesStates(const StoreWrite& write);
@@ -78,8 +90,9 @@ struct Reconciled {
 // Where marks or states of the database are damaged, `witness` must know how far the logs reach
 // that can still be read: its own marks may be 100 ms old. DATA_LOSS if neither of its files can be
 // read. Then no log is trusted to be whole: the marks become kUnknownScl. DATA_LOSS: neither side
-// can say which segments there are.
+// can say which segments there are. What the marks of `journal` cover, the database need not hold.
 absl::StatusOr<Reconciled> Reconcile(const DatabaseContents& database,
-                                     const absl::StatusOr<Witness>& witness);
+                                     const absl::StatusOr<Witness>& witness,
+                                     std::span<const JournalMark> journal = {});
 
 }  // namespace sextant::storage

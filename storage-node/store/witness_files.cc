@@ -90,6 +90,15 @@ absl::Status WitnessFiles::SaveManifest(uint64_t number, uint64_t bytes) {
   return WriteCopies();
 }
 
+absl::Status WitnessFiles::SaveMarker(std::string marker) {
+  {
+    Lock lock(mutex_);
+    surroundings_.marker = std::move(marker);
+    ++news_;
+  }
+  return WriteCopies();
+}
+
 absl::Status WitnessFiles::Start(Witness contents) {
   RETURN_IF_ERROR(Save(std::move(contents)));
   writer_ = run::Thread("witness", [this] { Run(); });

@@ -7,7 +7,7 @@
 // background, by turns, at most every 100 ms while there is news, until both have them; an append
 // never waits for that. Such a write skips the states if they are large and the file has them.
 //
-// Thread-safety: Commit by one thread at a time, the queries by any.
+// Thread-safety: a Commit that changes states by one thread at a time, everything else by any.
 #pragma once
 
 #include <array>
@@ -50,6 +50,9 @@ class WitnessFiles {
   void SetSurroundings(Surroundings surroundings);
   // Puts the manifest's end into both files, synced.
   absl::Status SaveManifest(uint64_t number, uint64_t bytes);
+
+  // The same for the text of the directory's marker.
+  absl::Status SaveMarker(std::string marker);
 
   // Puts `contents` into both files, synced.
   absl::Status Save(Witness contents);

@@ -28,8 +28,8 @@ using fault::Harm;
 
 constexpr absl::Duration kPatience = absl::Seconds(120);
 // What a file's name begins or ends with.
-constexpr std::array kKinds = {".sst",    ".log",      "MANIFEST",  "CURRENT",
-                               "OPTIONS", "witness.0", "witness.1", "SEXTANT"};
+constexpr std::array kKinds = {".sst",      ".log",      "MANIFEST", "CURRENT", "OPTIONS",
+                               "witness.0", "witness.1", "SEXTANT",  ".journal"};
 constexpr char kDigest[] =
     "SELECT count(*) || ' ' || sum(length(b)) || ' ' || sum(instr(hex(b), 'A') * (a % 97)) FROM t";
 
@@ -43,7 +43,8 @@ class FileDamageTest : public ::testing::Test {
         {.directory = folder_.path() + "/cluster",
          .segment_bytes = 8 << 20,
          .storage_flags = {"--collect-log", "256KiB", "--log-memtable", "256KiB", "--page-memtable",
-                           "256KiB", "--scrub-rate", "256MiB", "--scrub-interval-s", "1"},
+                           "256KiB", "--scrub-rate", "256MiB", "--scrub-interval-s", "1",
+                           "--journal-size", "256KiB"},
          .compute_flags = {"--retain-s", "0", "--reader-hold-s", "0"}});
     ASSERT_OK(cluster);
     cluster_ = *std::move(cluster);

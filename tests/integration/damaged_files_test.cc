@@ -41,6 +41,7 @@ class DamagedFilesTest : public ::testing::Test {
     setenv("SEXTANT_SCRUB_RATE", "256MiB", 1);
     setenv("SEXTANT_LOG_MEMTABLE", "512KiB", 1);
     setenv("SEXTANT_PAGE_MEMTABLE", "512KiB", 1);
+    setenv("SEXTANT_JOURNAL_SIZE", "256KiB", 1);  // commits of 40 kB go to RocksDB
     setenv("SEXTANT_RETAIN_S", "0", 1);
     setenv("SEXTANT_READER_HOLD_S", "0", 1);
     cluster_ = MakeProcessCluster(
@@ -63,7 +64,7 @@ class DamagedFilesTest : public ::testing::Test {
     cluster_.reset();
     for (const char* name : {"SEXTANT_COLLECT_LOG", "SEXTANT_SCRUB_INTERVAL_S",
                              "SEXTANT_SCRUB_RATE", "SEXTANT_LOG_MEMTABLE", "SEXTANT_PAGE_MEMTABLE",
-                             "SEXTANT_RETAIN_S", "SEXTANT_READER_HOLD_S"}) {
+                             "SEXTANT_JOURNAL_SIZE", "SEXTANT_RETAIN_S", "SEXTANT_READER_HOLD_S"}) {
       unsetenv(name);
     }
     if (HasFailure()) folder_.Keep();
@@ -108,7 +109,7 @@ class DamagedFilesTest : public ::testing::Test {
       ASSERT_OK(cluster_->Up());
       SqlClient client(cluster_->sql_endpoint());
       ASSERT_OK(client.Execute("CREATE TABLE IF NOT EXISTS filler(b)").status());
-      ASSERT_OK(client.Execute("INSERT INTO filler VALUES(randomblob(20000))").status());
+      ASSERT_OK(client.Execute("INSERT INTO filler VALUES(randomblob(40000))").status());
       ASSERT_OK(cluster_->KillAll());
     }
   }

@@ -103,6 +103,27 @@ TEST_P(UpgradeTest, FromAReleaseAndBackUnderLoad) {
   EXPECT_OK(ledger.Verify(cli::LoadState(directory_)->writer().listen));
 }
 
+// A release that ignored the journal would serve a volume without its newest commits.
+TEST_P(UpgradeTest, AReleaseOpensAStorageDirectoryOnlyAfterACleanStop) {
+  ASSERT_TRUE(Succeeds(OldSextant("cluster up --segment-size 64MiB")));
+  ASSERT_TRUE(Succeeds(OldSextant("cluster down")));
+  ASSERT_TRUE(Succeeds(Sextant("cluster up")));
+  ASSERT_TRUE(Succeeds(Sextant("sql -e 'CREATE TABLE t(a); INSERT INTO t VALUES (42)'")));
+  ASSERT_TRUE(Succeeds(Sextant("cluster kill all")));
+
+  const CommandResult refused =
+      RunCommand(Text("timeout 60 ", old_, "/sextant-storage-node --node-name az1-a --zone az1 ",
+                      "--listen 127.0.0.1:0 --data-dir ", directory_, "/az1-a"));
+  EXPECT_EQ(refused.exit_code, 1);
+  EXPECT_THAT(refused.errors + refused.output, ::testing::HasSubstr("has format 7"));
+
+  ASSERT_TRUE(Succeeds(Sextant("cluster up")));
+  ASSERT_TRUE(Succeeds(Sextant("cluster down")));
+  ASSERT_TRUE(Succeeds(OldSextant("cluster up")));
+  ExpectAllRun(directory_, old_);
+  EXPECT_THAT(OldSextant("sql -e 'SELECT a FROM t'").output, ::testing::HasSubstr("42"));
+}
+
 INSTANTIATE_TEST_SUITE_P(Releases, UpgradeTest, ::testing::ValuesIn(Releases()), NameOfRelease);
 
 using RegionUpgradeTest = UpgradeTest;

@@ -156,7 +156,17 @@ absl::Status MemoryStore::CheckAlive() const {
   return absl::OkStatus();
 }
 
+absl::Status MemoryStore::error() const {
+  std::lock_guard<std::mutex> lock(disk_->mutex_);
+  return failed_;
+}
+
 absl::Status MemoryStore::Fail(absl::Status error) {
+  std::lock_guard<std::mutex> lock(disk_->mutex_);
+  return failed_.ok() ? FailLocked(std::move(error)) : failed_;
+}
+
+absl::Status MemoryStore::FailLocked(absl::Status error) {
   SEXTANT_CHECK(!error.ok());
   failed_ = error;
   return error;
@@ -174,10 +184,11 @@ absl::Status MemoryStore::Commit(const StoreWrite& write) {
   RETURN_IF_ERROR(failed_);
   if (disk_->is_full_ && write.TakesRoom())
     return absl::ResourceExhaustedError("memory store: no room");
-  if (!disk_->write_error_.ok()) return Fail(std::exchange(disk_->write_error_, absl::OkStatus()));
+  if (!disk_->write_error_.ok())
+    return FailLocked(std::exchange(disk_->write_error_, absl::OkStatus()));
   if (!disk_->sync_error_.ok()) {
     disk_->unsynced_.push_back(write);
-    return Fail(std::exchange(disk_->sync_error_, absl::OkStatus()));
+    return FailLocked(std::exchange(disk_->sync_error_, absl::OkStatus()));
   }
   disk_->Apply(write);
   return absl::OkStatus();
@@ -272,7 +283,8 @@ absl::Status MemoryStore::FlushPages() {
   Lock lock(disk_->mutex_);
   RETURN_IF_ERROR(CheckAlive());
   RETURN_IF_ERROR(failed_);
-  if (!disk_->flush_error_.ok()) return Fail(std::exchange(disk_->flush_error_, absl::OkStatus()));
+  if (!disk_->flush_error_.ok())
+    return FailLocked(std::exchange(disk_->flush_error_, absl::OkStatus()));
   disk_->FlushPages();
   return absl::OkStatus();
 }

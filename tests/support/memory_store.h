@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "storage-node/store/segment_store.h"
+#include "storage-node/store/journal/backing_store.h"
 
 namespace sextant::storage {
 
@@ -87,7 +87,7 @@ class MemoryDisk {
   std::function<void(const StoreWrite&)> hook_;
 };
 
-class MemoryStore : public SegmentStore {
+class MemoryStore : public BackingStore {
  public:
   // Takes the disk over: a store that was open on it answers errors from now on.
   explicit MemoryStore(std::shared_ptr<MemoryDisk> disk = std::make_shared<MemoryDisk>());
@@ -118,9 +118,15 @@ class MemoryStore : public SegmentStore {
   absl::Status DropPageVersions(SegmentId segment, PageNo page, Lsn below) override;
   absl::Status DropPageVersion(SegmentId segment, PageNo page, Lsn lsn) override;
 
+  absl::Status Adopt(const StoreWrite& write) override { return Commit(write); }
+  void NoteMarks(const std::vector<LogHighWater>& marks) override {}
+  absl::Status JournalRemoved() override { return absl::OkStatus(); }
+  absl::Status error() const override;
+  absl::Status Fail(absl::Status error) override;
+
  private:
   absl::Status CheckAlive() const;  // with disk_->mutex_ held
-  absl::Status Fail(absl::Status error);
+  absl::Status FailLocked(absl::Status error);
   // The stored bytes; NOT_FOUND if that position holds nothing.
   absl::StatusOr<std::shared_ptr<const std::string>> FindBatch(SegmentId segment,
                                                                LogPosition position) const;

@@ -30,6 +30,7 @@ class RocksDbStoreTest : public ::testing::Test {
     options_.directory = parent_ + "/node";
     options_.node = "az1-a";
     options_.zone = "az1";
+    options_.max_journal_bytes = 0;  // the faults are those of RocksDB's files
   }
   ~RocksDbStoreTest() override { store_.reset(); }
 

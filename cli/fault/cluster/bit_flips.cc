@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "common/base/text.h"
+#include "common/file/file.h"
 
 namespace sextant::fault {
 namespace {
@@ -18,13 +19,22 @@ constexpr int kMostFiles = 3;
 bool HoldsData(const fs::path& path) {
   const std::string name = path.filename().string();
   const std::string suffix = path.extension().string();
-  return suffix == ".sst" || suffix == ".log" || name.starts_with("MANIFEST") ||
-         name == "witness.0";
+  return suffix == ".sst" || suffix == ".log" || suffix == ".journal" ||
+         name.starts_with("MANIFEST") || name == "witness.0";
+}
+
+// A file of the journal is mostly zeros, which mean nothing.
+uint64_t DrawOffset(const fs::path& path, Prng* prng) {
+  const uint64_t drawn = prng->Below(fs::file_size(path));
+  if (path.extension() != ".journal") return drawn;
+  const std::string bytes = file::Read(path.string()).value_or("");
+  const size_t end = bytes.find_last_not_of('\0');
+  return end == std::string::npos ? drawn : bytes.find_first_not_of('\0', drawn % (end + 1));
 }
 
 absl::Status FlipIn(const fs::path& path, Prng* prng) {
   std::fstream file(path, std::ios::in | std::ios::out | std::ios::binary);
-  const auto at = static_cast<std::streamoff>(prng->Below(fs::file_size(path)));
+  const auto at = static_cast<std::streamoff>(DrawOffset(path, prng));
   file.seekg(at);
   const int byte = file.get();
   file.seekp(at);

@@ -93,7 +93,7 @@ Plan DamagedTables(const Topology& topology, absl::Duration span, Prng* prng) {
 // So that there are tables and pages in them soon, and all of it is looked at again soon.
 const Names kSmallTables = {"--collect-log",      "256KiB", "--log-memtable", "256KiB",
                             "--page-memtable",    "256KiB", "--scrub-rate",   "256MiB",
-                            "--scrub-interval-s", "1"};
+                            "--scrub-interval-s", "1",      "--journal-size", "256KiB"};
 
 // So that what was left behind is let go of at once, and what is flipped is no garbage by then.
 const Names kKeepNoHistory = {"--retain-s", "0", "--reader-hold-s", "0"};

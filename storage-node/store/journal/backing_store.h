@@ -1,0 +1,28 @@
+// BackingStore: a store that has a journal in front of it (journal.h). Core header.
+#pragma once
+
+#include <vector>
+
+#include "absl/status/status.h"
+#include "storage-node/store/segment_store.h"
+
+namespace sextant::storage {
+
+class BackingStore : public SegmentStore {
+ public:
+  // Commit for batches and marks that leave the journal; never called during a Commit. It may use
+  // the disk's reserve, because the batches were accepted before.
+  virtual absl::Status Adopt(const StoreWrite& write) = 0;
+  // The journal holds these marks. The store may remember them, without a sync, so that it notices
+  // if the journal loses its end. May be called during Adopt.
+  virtual void NoteMarks(const std::vector<LogHighWater>& marks) = 0;
+  // The journal's files are gone, and the store holds everything.
+  virtual absl::Status JournalRemoved() = 0;
+
+  // The first failed write or sync, of the store or of the journal.
+  virtual absl::Status error() const = 0;
+  // A write of the journal has failed. Returns error().
+  virtual absl::Status Fail(absl::Status error) = 0;
+};
+
+}  // namespace sextant::storage

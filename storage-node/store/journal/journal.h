@@ -1,0 +1,122 @@
+// Journal: makes a commit durable with one write, and keeps its batches until they are collected.
+//
+// A commit that has only batches and marks becomes one frame in a ring of files. Every other
+// commit goes to the backing store, and so does one for which the ring has no space. The log of a
+// segment is what the two hold together. docs/design/protocol.md, "Journal", has the rules.
+//
+// Thread-safety: Commit by one thread at a time; Maintain and Close by one thread at a time; the
+// reads by any thread.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "common/run/thread.h"
+#include "storage-node/store/journal/backing_store.h"
+#include "storage-node/store/journal/journal_files.h"
+#include "storage-node/store/journal/journal_frame.h"
+#include "storage-node/store/journal/journal_index.h"
+#include "storage-node/store/journal/journal_marks.h"
+#include "storage-node/store/journal/journal_options.h"
+#include "storage-node/store/journal/journal_ring.h"
+
+namespace sextant::storage {
+
+// What the files hold at the start.
+struct JournalContents {
+  struct File {
+    JournalFileName name;
+    std::shared_ptr<JournalFile> file;
+    ScannedFile scanned;
+  };
+  std::vector<File> files;
+
+  std::vector<JournalMark> Marks() const;
+};
+
+absl::StatusOr<JournalContents> ReadJournal(JournalFiles* files);
+
+class Journal {
+ public:
+  using Visit = std::function<void(LogPosition, std::shared_ptr<const std::string>)>;
+
+  // `files` and `backing` outlive the journal. Call Replay next.
+  Journal(JournalOptions options, JournalFiles* files, BackingStore* backing);
+  absl::Status Replay(const JournalContents& contents);
+
+  // As those of SegmentStore, for the journal and the backing store together.
+  absl::Status Commit(const StoreWrite& write);
+  absl::StatusOr<std::optional<LogHighWater>> LoadHighWater(SegmentId segment);
+  absl::Status ScanLog(SegmentId segment, LogPosition from, const Visit& visit);
+  absl::StatusOr<std::string> ReadBatch(SegmentId segment, LogPosition position);
+  absl::StatusOr<std::string> ReadRecord(SegmentId segment, LogPosition position, uint32_t offset,
+                                         uint32_t size);
+
+  // Whether the last Commit may have left work for Maintain.
+  bool needs_maintenance() const { return needs_maintenance_; }
+  // Creates, reuses and removes files until the ring is as it should be. After an error, commits
+  // may take longer until a later call succeeds.
+  absl::Status Maintain();
+  // Moves everything to the backing store, and removes the files. After the last Commit.
+  absl::Status Close();
+
+ private:
+  struct OpenFile {
+    JournalFileName name;
+    std::shared_ptr<JournalFile> file;
+  };
+  // A live batch, and the file that it lies in.
+  struct Located {
+    JournalIndex::Entry entry;
+    std::shared_ptr<JournalFile> file;
+  };
+
+  // journal.cc
+  std::optional<JournalFrame> Describe(const StoreWrite& write) const;
+  // False: the write is not for the journal, and nothing was written.
+  absl::StatusOr<bool> Append(const StoreWrite& write);
+  absl::Status CommitToBacking(const StoreWrite& write);
+  absl::Status Fail(const absl::Status& error);
+  std::optional<Located> Locate(SegmentId segment, LogPosition position) const;
+  bool IsLive(const JournalIndex::Entry& entry) const;
+  static absl::StatusOr<JournalIndex::Bytes> BytesOf(const Located& batch);
+
+  // journal_maintenance.cc
+  JournalFileName TakeName();
+  OpenFile FileOf(JournalTurn turn) const;
+  // Puts `next` in the place of the file of `turn`; either may be missing.
+  void Exchange(std::optional<JournalTurn> turn, std::optional<OpenFile> next);
+  absl::Status Create();
+  absl::Status Reuse(JournalTurn turn);
+  absl::Status Remove(JournalTurn turn);
+  // Afterwards the backing store holds everything that matters of a full file.
+  absl::Status Empty(JournalTurn turn);
+  // A null element of `bytes` is a damaged batch.
+  absl::Status Move(const std::vector<JournalIndex::Entry>& entries,
+                    const std::vector<JournalIndex::Bytes>& bytes);
+
+  const JournalOptions options_;
+  JournalFiles& files_;
+  BackingStore& backing_;
+  JournalCounters& counters_;
+  std::string frame_bytes_;  // of the thread that commits
+  std::atomic<bool> needs_maintenance_ = false;
+
+  run::TurnLock backing_writer_;  // held while the backing store is written; taken before mutex_
+  mutable std::mutex mutex_;      // guards the rest
+  JournalIndex index_;
+  JournalMarks marks_;
+  JournalRing ring_;
+  std::map<JournalTurn, OpenFile> open_;
+};
+
+}  // namespace sextant::storage

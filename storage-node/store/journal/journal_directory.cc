@@ -1,0 +1,179 @@
+// See journal_directory.h.
+#include "storage-node/store/journal/journal_directory.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <charconv>
+#include <cstdio>
+#include <cstring>
+#include <filesystem>
+#include <optional>
+
+#include "absl/strings/str_format.h"
+#include "common/base/check.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/file/file.h"
+#include "storage-node/store/commit_failpoints.h"
+#include "storage-node/store/journal/journal_frame.h"
+
+namespace sextant::storage {
+namespace {
+
+constexpr char kDraft[] = "/new";
+// A commit that finds the disk busy with zeros waits for at most this much.
+constexpr uint64_t kZerosAtOnce = 256 << 10;
+
+// Memory as direct I/O needs it.
+class AlignedBuffer {
+ public:
+  // `bytes`: a multiple of the block size. Zeros, unless an earlier caller has written there.
+  char* Get(size_t bytes) {
+    if (blocks_.size() * sizeof(Block) < bytes) blocks_.resize(bytes / sizeof(Block));
+    return reinterpret_cast<char*>(blocks_.data());
+  }
+
+ private:
+  struct alignas(kJournalBlockBytes) Block {
+    std::array<char, kJournalBlockBytes> bytes;
+  };
+  std::vector<Block> blocks_;
+};
+
+// Some file systems refuse direct I/O when a file is opened, and others at the first transfer.
+std::optional<file::File> OpenDirect(const std::string& path, int flags) {
+  absl::StatusOr<file::File> file = file::File::Open(path, O_RDWR | O_DIRECT | flags);
+  AlignedBuffer block;
+  if (!file.ok() || ::pread(file->fd(), block.Get(kJournalBlockBytes), kJournalBlockBytes, 0) < 0) {
+    return std::nullopt;
+  }
+  return *std::move(file);
+}
+
+absl::Status FillWithZeros(const std::string& path, uint64_t bytes) {
+  ASSIGN_OR_RETURN(const file::File buffered, file::File::Open(path, O_RDWR | O_CREAT | O_TRUNC));
+  AlignedBuffer zeros;
+  const auto write = [&](const file::File& file, uint64_t at, uint64_t size) {
+    return file.WriteAt(at, {zeros.Get(size), size});
+  };
+  RETURN_IF_ERROR(write(buffered, 0, kJournalBlockBytes));  // for OpenDirect to read
+  const std::optional<file::File> direct = OpenDirect(path, 0);
+  for (uint64_t at = kJournalBlockBytes; at < bytes; at += kZerosAtOnce) {
+    RETURN_IF_ERROR(write(direct ? *direct : buffered, at, std::min(kZerosAtOnce, bytes - at)));
+  }
+  return buffered.Sync();
+}
+
+class DiskFile final : public JournalFile {
+ public:
+  DiskFile(file::File buffered, uint64_t size)
+      : buffered_(std::move(buffered)),
+        direct_(OpenDirect(buffered_.path(), O_DSYNC)),
+        size_(size) {}
+
+  uint64_t size() const override { return size_; }
+
+  absl::Status Write(uint64_t offset, std::string_view blocks) override {
+    SEXTANT_CHECK(offset + blocks.size() <= size_) << "a write would extend " << buffered_.path();
+    if (failpoint::ack_before_sync.IsOn()) return buffered_.WriteAt(offset, blocks);
+    if (!direct_.has_value()) {
+      RETURN_IF_ERROR(buffered_.WriteAt(offset, blocks));
+      return buffered_.Sync();
+    }
+    thread_local AlignedBuffer buffer;
+    char* const aligned = buffer.Get(blocks.size());
+    std::memcpy(aligned, blocks.data(), blocks.size());
+    return direct_->WriteAt(offset, {aligned, blocks.size()});
+  }
+
+  absl::StatusOr<std::string> Read(uint64_t offset, size_t bytes) override {
+    return buffered_.ReadAt(offset, bytes);
+  }
+
+ private:
+  const file::File buffered_;
+  const std::optional<file::File> direct_;
+  const uint64_t size_;
+};
+
+std::string FileNameOf(const JournalFileName& name) {
+  return absl::StrFormat("%016x-%016x.journal", name.turn.value(), name.salt);
+}
+
+std::optional<JournalFileName> ParseFileName(const std::string& text) {
+  constexpr size_t kDigits = 16;
+  if (text.size() <= 2 * kDigits) return std::nullopt;
+  uint64_t turn = 0, salt = 0;
+  std::from_chars(text.data(), text.data() + kDigits, turn, 16);
+  std::from_chars(text.data() + kDigits + 1, text.data() + 2 * kDigits + 1, salt, 16);
+  const JournalFileName name{JournalTurn(turn), salt};
+  return FileNameOf(name) == text ? std::optional(name) : std::nullopt;
+}
+
+}  // namespace
+
+std::string JournalDirectory::PathOf(const JournalFileName& name) const {
+  return Text(path_, "/", FileNameOf(name));
+}
+
+absl::StatusOr<std::vector<JournalFileName>> JournalDirectory::List() {
+  std::vector<JournalFileName> names;
+  std::error_code error;
+  for (std::filesystem::directory_iterator it(path_, error), end; !error && it != end;
+       it.increment(error)) {
+    if (const auto name = ParseFileName(it->path().filename().string())) names.push_back(*name);
+  }
+  if (error == std::errc::no_such_file_or_directory && names.empty()) return names;
+  if (error) return file::Error("list", path_, error.value());
+  // A killed process may not have synced the directory, or its last change of a name.
+  RETURN_IF_ERROR(file::SyncParent(path_));
+  RETURN_IF_ERROR(file::SyncDirectory(path_));
+  std::ranges::sort(names);
+  return names;
+}
+
+absl::StatusOr<std::shared_ptr<JournalFile>> JournalDirectory::Open(const JournalFileName& name) {
+  ASSIGN_OR_RETURN(file::File buffered, file::File::Open(PathOf(name), O_RDWR));
+  ASSIGN_OR_RETURN(const uint64_t size, buffered.Size());
+  RETURN_IF_ERROR(buffered.Sync());
+  // After a failed sync, the page cache can hold what the disk does not. Direct writes would have
+  // to remove the pages of a previous turn one by one.
+  ::posix_fadvise(buffered.fd(), 0, 0, POSIX_FADV_DONTNEED);
+  return std::shared_ptr<JournalFile>(std::make_shared<DiskFile>(std::move(buffered), size));
+}
+
+absl::StatusOr<std::shared_ptr<JournalFile>> JournalDirectory::Create(const JournalFileName& name,
+                                                                      uint64_t bytes) {
+  RETURN_IF_ERROR(file::MakePrivateDirectory(path_));
+  const std::string draft = path_ + kDraft;
+  absl::Status status = FillWithZeros(draft, bytes);
+  if (status.ok()) status = RenameTo(draft, name);
+  if (status.ok()) return Open(name);
+  ::unlink(draft.c_str());
+  return status;
+}
+
+absl::Status JournalDirectory::RenameTo(const std::string& from, const JournalFileName& to) const {
+  if (std::rename(from.c_str(), PathOf(to).c_str()) != 0) return file::Error("rename", from, errno);
+  return file::SyncDirectory(path_);
+}
+
+absl::StatusOr<std::shared_ptr<JournalFile>> JournalDirectory::Rename(const JournalFileName& from,
+                                                                      const JournalFileName& to) {
+  RETURN_IF_ERROR(RenameTo(PathOf(from), to));
+  return Open(to);
+}
+
+absl::Status JournalDirectory::Remove(const JournalFileName& name) {
+  const std::string path = PathOf(name);
+  if (::unlink(path.c_str()) != 0) return file::Error("remove", path, errno);
+  return file::SyncDirectory(path_);
+}
+
+absl::Status JournalDirectory::RemoveAll() { return file::RemoveDirectory(path_); }
+
+}  // namespace sextant::storage

@@ -1,0 +1,36 @@
+// JournalDirectory: the journal's files in a directory, which exists only while it has files.
+//
+// A frame is one direct write that also syncs. Where the file system has no direct I/O, it is a
+// write and an fdatasync. Reads go through the page cache.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "storage-node/store/journal/journal_files.h"
+
+namespace sextant::storage {
+
+class JournalDirectory final : public JournalFiles {
+ public:
+  explicit JournalDirectory(std::string path) : path_(std::move(path)) {}
+
+  absl::StatusOr<std::vector<JournalFileName>> List() override;
+  absl::StatusOr<std::shared_ptr<JournalFile>> Open(const JournalFileName& name) override;
+  absl::StatusOr<std::shared_ptr<JournalFile>> Create(const JournalFileName& name,
+                                                      uint64_t bytes) override;
+  absl::StatusOr<std::shared_ptr<JournalFile>> Rename(const JournalFileName& from,
+                                                      const JournalFileName& to) override;
+  absl::Status Remove(const JournalFileName& name) override;
+  absl::Status RemoveAll() override;
+
+ private:
+  std::string PathOf(const JournalFileName& name) const;
+  absl::Status RenameTo(const std::string& from, const JournalFileName& to) const;
+
+  const std::string path_;
+};
+
+}  // namespace sextant::storage

@@ -1,0 +1,60 @@
+// JournalFiles: the files of the journal, as far as the journal uses them. Core header.
+//
+// Implemented on a directory (journal_directory.h), and in memory for tests and the simulator.
+//
+// Thread-safety: JournalFiles and JournalFile::Write by one thread at a time each; Read by any.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "common/base/ids.h"
+
+namespace sextant::storage {
+
+// One use of a file, from its first block to its last. Turns are numbered in the order of writing.
+using JournalTurn = StrongInt<struct JournalTurnTag>;
+
+struct JournalFileName {
+  JournalTurn turn;
+  uint64_t salt = 0;  // random, and another one for each turn
+
+  auto operator<=>(const JournalFileName&) const = default;
+};
+
+class JournalFile {
+ public:
+  virtual ~JournalFile() = default;
+
+  virtual uint64_t size() const = 0;
+  // Overwrites whole blocks, and returns once they survive a power loss.
+  virtual absl::Status Write(uint64_t offset, std::string_view blocks) = 0;
+  // Fewer than `bytes` only where the file ends.
+  virtual absl::StatusOr<std::string> Read(uint64_t offset, size_t bytes) = 0;
+};
+
+// Every change survives a power loss once its method has returned.
+class JournalFiles {
+ public:
+  virtual ~JournalFiles() = default;
+
+  // In the order of their turns.
+  virtual absl::StatusOr<std::vector<JournalFileName>> List() = 0;
+  // Whatever is read from the file survives a power loss, also if a killed process wrote it.
+  virtual absl::StatusOr<std::shared_ptr<JournalFile>> Open(const JournalFileName& name) = 0;
+  // A file whose blocks are all written, with zeros. RESOURCE_EXHAUSTED: the disk is full.
+  virtual absl::StatusOr<std::shared_ptr<JournalFile>> Create(const JournalFileName& name,
+                                                              uint64_t bytes) = 0;
+  // Returns the file under its new name. One that is open stays readable, also after Remove.
+  virtual absl::StatusOr<std::shared_ptr<JournalFile>> Rename(const JournalFileName& from,
+                                                              const JournalFileName& to) = 0;
+  virtual absl::Status Remove(const JournalFileName& name) = 0;
+  virtual absl::Status RemoveAll() = 0;
+};
+
+}  // namespace sextant::storage

@@ -1,0 +1,149 @@
+// See journal_frame.h.
+#include "storage-node/store/journal/journal_frame.h"
+
+#include <cstring>
+#include <utility>
+
+#include "common/base/check.h"
+#include "common/base/coding.h"
+#include "common/base/crc32c.h"
+
+namespace sextant::storage {
+namespace {
+
+// The header: crc (4), salt (8), size of the table (4).
+constexpr size_t kSaltAt = 4;
+constexpr size_t kTableSizeAt = 12;
+constexpr size_t kFrameHeaderBytes = 16;
+
+size_t Padded(size_t bytes) {
+  return (bytes + kJournalBlockBytes - 1) / kJournalBlockBytes * kJournalBlockBytes;
+}
+
+uint32_t TableCrc(std::string_view frame, uint32_t table_bytes) {
+  return Crc32c(frame.substr(kSaltAt, kFrameHeaderBytes - kSaltAt + table_bytes));
+}
+
+void PutPlace(SegmentId segment, IncarnationId incarnation, LogPosition position,
+              std::string* out) {
+  PutFixed64(out, segment.volume.value());
+  PutFixed32(out, segment.pg.value());
+  PutFixed64(out, incarnation.value());
+  PutVarint(out, position.value());
+}
+
+bool GetPlace(std::string_view* in, SegmentId* segment, IncarnationId* incarnation,
+              LogPosition* position) {
+  uint64_t volume = 0, id = 0, number = 0;
+  uint32_t pg = 0;
+  if (!GetFixed64(in, &volume) || !GetFixed32(in, &pg) || !GetFixed64(in, &id) ||
+      !GetVarint(in, &number)) {
+    return false;
+  }
+  *segment = {VolumeId(volume), PgId(pg)};
+  *incarnation = IncarnationId(id);
+  *position = LogPosition(number);
+  return true;
+}
+
+bool GetTable(std::string_view table, JournalFrame* frame) {
+  uint64_t count = 0;
+  if (!GetVarint(&table, &count)) return false;
+  for (; count > 0; --count) {
+    auto& [incarnation, mark] = frame->marks.emplace_back();
+    uint64_t scl = 0;
+    if (!GetPlace(&table, &mark.segment, &incarnation, &mark.last_position) ||
+        !GetVarint(&table, &scl)) {
+      return false;
+    }
+    mark.scl = Lsn(scl);
+  }
+  if (!GetVarint(&table, &count)) return false;
+  for (; count > 0; --count) {
+    FrameBatch& batch = frame->batches.emplace_back();
+    if (!GetPlace(&table, &batch.segment, &batch.incarnation, &batch.position) ||
+        !GetFixed32(&table, &batch.size) || !GetFixed32(&table, &batch.crc)) {
+      return false;
+    }
+  }
+  return table.empty();
+}
+
+}  // namespace
+
+void EncodeFrame(std::span<const LogAppend> log, JournalFrame* frame, std::string* bytes) {
+  SEXTANT_CHECK(log.size() == frame->batches.size());
+  bytes->assign(kFrameHeaderBytes, '\0');
+  PutVarint(bytes, frame->marks.size());
+  for (const auto& [incarnation, mark] : frame->marks) {
+    PutPlace(mark.segment, incarnation, mark.last_position, bytes);
+    PutVarint(bytes, mark.scl.value());
+  }
+  PutVarint(bytes, log.size());
+  for (size_t i = 0; i < log.size(); ++i) {
+    FrameBatch& batch = frame->batches[i];
+    batch.size = static_cast<uint32_t>(log[i].batch->size());
+    batch.crc = Crc32c(*log[i].batch);
+    PutPlace(batch.segment, batch.incarnation, batch.position, bytes);
+    PutFixed32(bytes, batch.size);
+    PutFixed32(bytes, batch.crc);
+  }
+  const auto table_bytes = static_cast<uint32_t>(bytes->size() - kFrameHeaderBytes);
+  std::memcpy(bytes->data() + kTableSizeAt, &table_bytes, sizeof table_bytes);
+  for (size_t i = 0; i < log.size(); ++i) {
+    frame->batches[i].offset = static_cast<uint32_t>(bytes->size());
+    bytes->append(*log[i].batch);
+  }
+  frame->size = static_cast<uint32_t>(bytes->size());
+  bytes->resize(Padded(bytes->size()));
+}
+
+void SealFrame(uint64_t salt, std::string* bytes) {
+  uint32_t table_bytes = 0;
+  std::memcpy(&table_bytes, bytes->data() + kTableSizeAt, sizeof table_bytes);
+  std::memcpy(bytes->data() + kSaltAt, &salt, sizeof salt);
+  const uint32_t crc = TableCrc(*bytes, table_bytes);
+  std::memcpy(bytes->data(), &crc, sizeof crc);
+}
+
+std::optional<JournalFrame> DecodeFrame(std::string_view bytes, uint64_t salt) {
+  std::string_view rest = bytes, table;
+  uint32_t crc = 0, table_bytes = 0;
+  uint64_t own_salt = 0;
+  if (!GetFixed32(&rest, &crc) || !GetFixed64(&rest, &own_salt)) return std::nullopt;
+  if (own_salt != salt) return std::nullopt;
+  if (!GetFixed32(&rest, &table_bytes) || !GetBytes(&rest, table_bytes, &table)) {
+    return std::nullopt;
+  }
+  if (crc != TableCrc(bytes, table_bytes)) return std::nullopt;
+  JournalFrame frame;
+  if (!GetTable(table, &frame)) return std::nullopt;
+  for (FrameBatch& batch : frame.batches) {
+    batch.offset = static_cast<uint32_t>(bytes.size() - rest.size());
+    std::string_view content;
+    if (!GetBytes(&rest, batch.size, &content)) return std::nullopt;
+    if (Crc32c(content) != batch.crc) return std::nullopt;
+  }
+  frame.size = static_cast<uint32_t>(bytes.size() - rest.size());
+  return frame;
+}
+
+ScannedFile ScanFrames(std::string_view file, uint64_t salt) {
+  ScannedFile scanned;
+  uint32_t skipped = 0;
+  for (size_t at = 0; at < file.size();) {
+    std::optional<JournalFrame> frame = DecodeFrame(file.substr(at), salt);
+    if (!frame.has_value()) {
+      ++skipped;
+      at += kJournalBlockBytes;
+      continue;
+    }
+    const size_t next = at + Padded(frame->size);
+    scanned.damaged_blocks += std::exchange(skipped, 0);
+    scanned.frames.push_back({static_cast<uint32_t>(at), *std::move(frame)});
+    at = next;
+  }
+  return scanned;
+}
+
+}  // namespace sextant::storage

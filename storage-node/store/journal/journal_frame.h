@@ -1,0 +1,63 @@
+// The frames of the journal, as bytes. Core.
+//
+// A frame holds one commit: its batches, and high-water marks. It begins at a block boundary and
+// is padded to the next one. docs/design/formats.md, "Journal".
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "storage-node/store/segment_store.h"
+#include "storage-node/store/witness.h"
+
+namespace sextant::storage {
+
+inline constexpr uint32_t kJournalBlockBytes = 4096;
+
+struct FrameBatch {
+  SegmentId segment;
+  IncarnationId incarnation;
+  LogPosition position;
+  uint32_t offset = 0;  // within the frame
+  uint32_t size = 0;
+  uint32_t crc = 0;
+
+  bool operator==(const FrameBatch&) const = default;
+};
+
+// What a frame says, without the bytes of its batches.
+struct JournalFrame {
+  std::vector<JournalMark> marks;
+  std::vector<FrameBatch> batches;
+  uint32_t size = 0;  // without the padding
+
+  bool operator==(const JournalFrame&) const = default;
+};
+
+// Replaces `bytes` by the padded frame. `frame` names the batches of `log` in the same order, and
+// gets their offsets, sizes and checksums. The bytes are valid only after SealFrame.
+void EncodeFrame(std::span<const LogAppend> log, JournalFrame* frame, std::string* bytes);
+// Makes an encoded frame valid in the file that has this salt.
+void SealFrame(uint64_t salt, std::string* bytes);
+
+// The frame at the start of `bytes`; nullopt unless all of it is intact and has this salt.
+std::optional<JournalFrame> DecodeFrame(std::string_view bytes, uint64_t salt);
+
+struct ScannedFile {
+  struct Found {
+    uint32_t offset = 0;
+    JournalFrame frame;
+  };
+  std::vector<Found> frames;
+  // Blocks before the last intact frame that belong to no intact frame. A crash cannot leave any.
+  uint32_t damaged_blocks = 0;
+};
+
+// Every intact frame of a file, also those behind damage.
+ScannedFile ScanFrames(std::string_view file, uint64_t salt);
+
+}  // namespace sextant::storage

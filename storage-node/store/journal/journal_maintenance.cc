@@ -1,0 +1,161 @@
+// Journal: creating, emptying, reusing and removing its files. See journal.h.
+#include <spdlog/spdlog.h>
+
+#include <utility>
+
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/run/clock.h"
+#include "storage-node/store/journal/journal.h"
+
+namespace sextant::storage {
+namespace {
+
+// A promise waits for at most one such write of the backing store.
+constexpr uint64_t kMoveBytes = 1 << 20;
+
+}  // namespace
+
+absl::Status Journal::Maintain() {
+  while (true) {
+    RETURN_IF_ERROR(backing_.error());
+    const uint64_t free_bytes = backing_.RoomLeft();
+    std::unique_lock lock(mutex_);
+    const auto evicted = index_.Evict(options_.cache_bytes, ring_.first_writable());
+    const JournalRing::Step step = ring_.Next(index_, free_bytes);
+    lock.unlock();
+    switch (step.kind) {
+      case JournalRing::Step::Kind::kNone:
+        return absl::OkStatus();
+      case JournalRing::Step::Kind::kAwaitSpace:
+        return absl::ResourceExhaustedError("the disk has no space for another file");
+      case JournalRing::Step::Kind::kCreate:
+        RETURN_IF_ERROR(Create());
+        break;
+      case JournalRing::Step::Kind::kReuse:
+        RETURN_IF_ERROR(Reuse(step.turn));
+        break;
+      case JournalRing::Step::Kind::kRemove:
+        RETURN_IF_ERROR(Remove(step.turn));
+        break;
+    }
+  }
+}
+
+absl::Status Journal::Close() {
+  RETURN_IF_ERROR(backing_.error());
+  std::vector<JournalTurn> turns;
+  {
+    std::lock_guard lock(mutex_);
+    ring_.Seal();
+    for (const auto& [turn, file] : open_) turns.push_back(turn);
+  }
+  // One by one, so that each file's space serves the next move.
+  for (const JournalTurn turn : turns) RETURN_IF_ERROR(Remove(turn));
+  RETURN_IF_ERROR(files_.RemoveAll());
+  return backing_.JournalRemoved();
+}
+
+JournalFileName Journal::TakeName() {
+  const uint64_t salt = run::Random64() | 1;  // never that of a block of zeros
+  std::lock_guard lock(mutex_);
+  return {ring_.TakeTurn(), salt};
+}
+
+Journal::OpenFile Journal::FileOf(JournalTurn turn) const {
+  std::lock_guard lock(mutex_);
+  return open_.at(turn);
+}
+
+void Journal::Exchange(std::optional<JournalTurn> turn, std::optional<OpenFile> next) {
+  std::lock_guard lock(mutex_);
+  if (turn.has_value()) {
+    counters_.file_bytes -= open_.at(*turn).file->size();
+    index_.EndTurn(*turn);
+    ring_.Forget(*turn);
+    open_.erase(*turn);
+  }
+  if (next.has_value()) {
+    const JournalTurn begun = next->name.turn;
+    counters_.file_bytes += next->file->size();
+    ring_.AddWritable(begun);
+    open_[begun] = *std::move(next);
+  }
+}
+
+absl::Status Journal::Create() {
+  const JournalFileName name = TakeName();
+  absl::StatusOr<std::shared_ptr<JournalFile>> file = files_.Create(name, options_.file_bytes);
+  if (absl::IsResourceExhausted(file.status())) return file.status();
+  if (!file.ok()) return Fail(file.status());
+  Exchange(std::nullopt, OpenFile{name, *std::move(file)});
+  return absl::OkStatus();
+}
+
+// With the new name, the frames of the old turn stop counting.
+absl::Status Journal::Reuse(JournalTurn turn) {
+  const OpenFile old = FileOf(turn);
+  const JournalFileName name = TakeName();
+  RETURN_IF_ERROR(Empty(turn));
+  absl::StatusOr<std::shared_ptr<JournalFile>> file = files_.Rename(old.name, name);
+  if (!file.ok()) return Fail(file.status());
+  Exchange(turn, OpenFile{name, *std::move(file)});
+  return absl::OkStatus();
+}
+
+absl::Status Journal::Remove(JournalTurn turn) {
+  const OpenFile old = FileOf(turn);  // closed last, outside the lock: that frees its blocks
+  RETURN_IF_ERROR(Empty(turn));
+  if (absl::Status status = files_.Remove(old.name); !status.ok()) return Fail(status);
+  Exchange(turn, std::nullopt);
+  return absl::OkStatus();
+}
+
+// The marks are stored even if no batch is left: they say where the logs continue.
+absl::Status Journal::Empty(JournalTurn turn) {
+  const std::shared_ptr<JournalFile> file = FileOf(turn).file;
+  for (bool is_first = true;; is_first = false) {
+    std::unique_lock lock(mutex_);
+    const std::vector<JournalIndex::Entry> entries = index_.FirstOf(turn, kMoveBytes);
+    lock.unlock();
+    if (entries.empty() && !is_first) return absl::OkStatus();
+    std::vector<JournalIndex::Bytes> batches;
+    for (const JournalIndex::Entry& entry : entries) {
+      absl::StatusOr<JournalIndex::Bytes> bytes = BytesOf({entry, file});
+      if (absl::IsDataLoss(bytes.status())) {
+        spdlog::error("store: {}; volume {} pg {} is repaired from its peers",
+                      View(bytes.status().message()), FormatVolumeId(entry.segment.volume),
+                      entry.segment.pg.value());
+        bytes = JournalIndex::Bytes();
+      }
+      RETURN_IF_ERROR(bytes.status());
+      batches.push_back(*std::move(bytes));
+    }
+    RETURN_IF_ERROR(Move(entries, batches));
+  }
+}
+
+absl::Status Journal::Move(const std::vector<JournalIndex::Entry>& entries,
+                           const std::vector<JournalIndex::Bytes>& bytes) {
+  std::lock_guard writing(backing_writer_);  // nothing is dropped meanwhile
+  std::unique_lock lock(mutex_);
+  StoreWrite write{.high_water = marks_.AllUnstored()};
+  std::vector<const JournalIndex::Entry*> live;
+  uint64_t moved = 0;
+  for (size_t i = 0; i < entries.size(); ++i) {
+    const bool is_live = index_.Holds(entries[i]);  // it may have been dropped while it was read
+    if (is_live) live.push_back(&entries[i]);
+    if (!is_live || bytes[i] == nullptr) continue;
+    write.log.push_back({entries[i].segment, entries[i].position, bytes[i]});
+    moved += bytes[i]->size();
+  }
+  lock.unlock();
+  if (!write.empty()) RETURN_IF_ERROR(backing_.Adopt(write));
+  counters_.moved_bytes += moved;
+  lock.lock();
+  for (const JournalIndex::Entry* entry : live) index_.Remove(*entry);
+  marks_.Stored(write);
+  return absl::OkStatus();
+}
+
+}  // namespace sextant::storage

@@ -1,0 +1,78 @@
+// See journal_ring.h.
+#include "storage-node/store/journal/journal_ring.h"
+
+#include <algorithm>
+
+#include "common/base/check.h"
+
+namespace sextant::storage {
+
+void JournalRing::AddFull(JournalTurn turn, uint64_t bytes) {
+  full_[turn] = bytes;
+  last_turn_ = std::max(last_turn_, turn);
+}
+
+void JournalRing::AddWritable(JournalTurn turn) {
+  SEXTANT_CHECK(turn == last_turn_) << "turn " << turn << " is not the newest";
+  writable_.push_back(turn);
+}
+
+void JournalRing::Forget(JournalTurn turn) {
+  const bool was_full = full_.erase(turn) == 1;
+  SEXTANT_CHECK(was_full) << "turn " << turn << " is still written";
+}
+
+void JournalRing::SealFirst() {
+  full_[writable_.front()] = file_bytes_;
+  writable_.pop_front();
+  offset_ = 0;
+}
+
+void JournalRing::Seal() {
+  while (!writable_.empty()) SealFirst();
+}
+
+std::optional<JournalRing::Slot> JournalRing::Reserve(uint64_t bytes) {
+  SEXTANT_CHECK(bytes <= file_bytes_ && bytes % kJournalBlockBytes == 0) << bytes;
+  if (!writable_.empty() && offset_ + bytes > file_bytes_) SealFirst();
+  if (writable_.empty()) return std::nullopt;
+  const Slot slot{writable_.front(), static_cast<uint32_t>(offset_)};
+  offset_ += bytes;
+  return slot;
+}
+
+// A node that writes next to nothing keeps one file.
+bool JournalRing::IsShort() const {
+  const uint64_t left = writable_.size() * file_bytes_ - offset_;
+  return max_files_ > 0 && left <= std::min<uint64_t>(files(), 2) * file_bytes_ * 3 / 4;
+}
+
+// Beyond its minimum, the journal takes only space that nothing else will miss.
+bool JournalRing::MayGrow(uint64_t free_bytes) const {
+  if (files() >= max_files_) return false;
+  return free_bytes >= (files() < kMinFiles ? 2 : 4 * max_files_) * file_bytes_;
+}
+
+JournalRing::Step JournalRing::Next(const JournalIndex& index, uint64_t free_bytes) const {
+  using enum Step::Kind;
+  std::optional<JournalTurn> emptiest;
+  for (const auto& [turn, bytes] : full_) {
+    if (bytes != file_bytes_) return {kRemove, turn};
+    if (!emptiest || index.LiveBytes(turn) < index.LiveBytes(*emptiest)) emptiest = turn;
+  }
+  if (emptiest.has_value()) {
+    if (files() > max_files_) return {kRemove, *emptiest};
+    // Moving so little costs less than writing the zeros of a new file.
+    const bool is_cheap = index.LiveBytes(*emptiest) < file_bytes_ / 4;
+    const bool is_disk_short = free_bytes < max_files_ * file_bytes_;
+    if (is_cheap && is_disk_short && files() > kMinFiles) return {kRemove, *emptiest};
+    if (is_cheap && IsShort()) return {kReuse, *emptiest};
+  }
+  if (!IsShort()) return {};
+  if (MayGrow(free_bytes)) return {kCreate};
+  // The newest batches are still in memory, and the older ones are the first to be collected.
+  if (!full_.empty()) return {kReuse, full_.rbegin()->first};
+  return {kAwaitSpace};
+}
+
+}  // namespace sextant::storage

@@ -1,0 +1,68 @@
+// JournalRing: where the next frame goes, and how the journal gets more empty space. Core.
+//
+// A file is *writable* until a frame does not fit in it, and *full* from then on. Files that are
+// found at the start are full, because no turn continues after a crash.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+
+#include "storage-node/store/journal/journal_files.h"
+#include "storage-node/store/journal/journal_index.h"
+
+namespace sextant::storage {
+
+class JournalRing {
+ public:
+  // One that is written, one that is next, and one that is being emptied.
+  static constexpr size_t kMinFiles = 3;
+
+  struct Slot {
+    JournalTurn turn;
+    uint32_t offset = 0;
+  };
+  struct Step {
+    enum class Kind { kNone, kCreate, kReuse, kRemove, kAwaitSpace };
+    Kind kind = Kind::kNone;
+    JournalTurn turn;  // of the file to reuse or to remove
+  };
+
+  // `max_files` 0: nothing is written, and all files are removed.
+  JournalRing(uint64_t file_bytes, size_t max_files)
+      : file_bytes_(file_bytes), max_files_(max_files) {}
+
+  void AddFull(JournalTurn turn, uint64_t bytes);
+  void AddWritable(JournalTurn turn);
+  void Forget(JournalTurn turn);
+  // All files become full.
+  void Seal();
+  JournalTurn TakeTurn() { return last_turn_ = last_turn_.Next(); }
+
+  // Takes so many bytes; nullopt: no writable file has them.
+  std::optional<Slot> Reserve(uint64_t bytes);
+  // All earlier turns are full.
+  JournalTurn first_writable() const {
+    return writable_.empty() ? last_turn_.Next() : writable_.front();
+  }
+  // More writable space will be needed soon.
+  bool IsShort() const;
+  // `free_bytes`: what the store may still use of its disk.
+  Step Next(const JournalIndex& index, uint64_t free_bytes) const;
+
+ private:
+  size_t files() const { return writable_.size() + full_.size(); }
+  bool MayGrow(uint64_t free_bytes) const;
+  void SealFirst();
+
+  const uint64_t file_bytes_;
+  const size_t max_files_;
+  std::deque<JournalTurn> writable_;
+  uint64_t offset_ = 0;                   // in the first writable file
+  std::map<JournalTurn, uint64_t> full_;  // with their sizes
+  JournalTurn last_turn_;
+};
+
+}  // namespace sextant::storage

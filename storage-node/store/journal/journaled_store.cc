@@ -1,0 +1,143 @@
+// See journaled_store.h.
+#include "storage-node/store/journal/journaled_store.h"
+
+#include <spdlog/spdlog.h>
+
+#include <utility>
+
+#include "common/base/status.h"
+#include "common/run/periodic_task.h"
+
+namespace sextant::storage {
+namespace {
+
+constexpr absl::Duration kMaintenanceRetry = absl::Seconds(1);
+
+class JournaledStore final : public SegmentStore {
+ public:
+  JournaledStore(JournalOptions options, std::unique_ptr<JournalFiles> files,
+                 std::unique_ptr<BackingStore> backing)
+      : files_(std::move(files)),
+        backing_(std::move(backing)),
+        journal_(std::move(options), files_.get(), backing_.get()) {}
+
+  ~JournaledStore() override {
+    maintenance_.Stop();
+    if (!is_started_ || !backing_->error().ok()) return;
+    const absl::Status closed = journal_.Close();
+    if (closed.ok()) return;
+    spdlog::warn(
+        "store: the journal was not emptied; nothing is lost, but releases before 0.4.0 cannot "
+        "open "
+        "the directory: {}",
+        closed.ToString());
+  }
+
+  absl::Status Start(const JournalContents& contents) {
+    RETURN_IF_ERROR(journal_.Replay(contents));
+    is_started_ = true;
+    maintenance_.Start("journal", [this] { return Maintain(); });
+    return absl::OkStatus();
+  }
+
+  // --- the log
+  absl::Status Commit(const StoreWrite& write) override {
+    absl::Status status = journal_.Commit(write);
+    if (journal_.needs_maintenance()) maintenance_.WakeNow();
+    return status;
+  }
+  absl::StatusOr<std::optional<LogHighWater>> LoadHighWater(SegmentId segment) override {
+    return journal_.LoadHighWater(segment);
+  }
+  absl::Status ScanLog(SegmentId segment, LogPosition from, const Journal::Visit& visit) override {
+    return journal_.ScanLog(segment, from, visit);
+  }
+  absl::StatusOr<std::string> ReadBatch(SegmentId segment, LogPosition position) override {
+    return journal_.ReadBatch(segment, position);
+  }
+  absl::StatusOr<std::string> ReadRecord(SegmentId segment, LogPosition position, uint32_t offset,
+                                         uint32_t size) override {
+    return journal_.ReadRecord(segment, position, offset, size);
+  }
+
+  // --- everything else is the backing store's
+  DirectoryId directory() const override { return backing_->directory(); }
+  std::vector<LostPage> TakeLostPages() override { return backing_->TakeLostPages(); }
+  bool IsMendedByOpening() const override { return backing_->IsMendedByOpening(); }
+  uint64_t RoomLeft() const override { return backing_->RoomLeft(); }
+  absl::StatusOr<std::vector<SegmentState>> LoadStates() override { return backing_->LoadStates(); }
+  FoundPage ReadPage(SegmentId segment, PageNo page, Lsn at_or_below) override {
+    return backing_->ReadPage(segment, page, at_or_below);
+  }
+  std::vector<FoundPage> ReadPages(SegmentId segment, std::span<const PageNo> pages,
+                                   Lsn at_or_below) override {
+    return backing_->ReadPages(segment, pages, at_or_below);
+  }
+  absl::Status WritePage(SegmentId segment, PageNo page, const page::PageImage& image) override {
+    return backing_->WritePage(segment, page, image);
+  }
+  absl::Status FlushPages() override { return backing_->FlushPages(); }
+  bool MayHaveUnflushedPages() override { return backing_->MayHaveUnflushedPages(); }
+  FoundPage ReadFlushedPage(SegmentId segment, PageNo page, Lsn lsn) override {
+    return backing_->ReadFlushedPage(segment, page, lsn);
+  }
+  absl::StatusOr<std::vector<PageNo>> ListPages(SegmentId segment, PageNo from,
+                                                size_t limit) override {
+    return backing_->ListPages(segment, from, limit);
+  }
+  absl::StatusOr<std::optional<PageNo>> ScanPages(
+      SegmentId segment, PageNo from, size_t limit,
+      const std::function<void(PageNo, Lsn, const absl::StatusOr<page::PageImage>&)>& visit)
+      override {
+    return backing_->ScanPages(segment, from, limit, visit);
+  }
+  absl::Status DropPageVersions(SegmentId segment, PageNo page, Lsn below) override {
+    return backing_->DropPageVersions(segment, page, below);
+  }
+  absl::Status DropOlderVersions(SegmentId segment, std::span<const PageVersion> kept) override {
+    return backing_->DropOlderVersions(segment, kept);
+  }
+  absl::Status DropPageVersion(SegmentId segment, PageNo page, Lsn lsn) override {
+    return backing_->DropPageVersion(segment, page, lsn);
+  }
+
+ private:
+  absl::Duration Maintain() {
+    const absl::Status status = journal_.Maintain();
+    const bool was_stalled = std::exchange(is_stalled_, !status.ok());
+    if (status.ok() || !backing_->error().ok()) return absl::InfiniteDuration();
+    if (!was_stalled) {
+      spdlog::warn("store: the journal cannot get empty space, so commits may take longer: {}",
+                   status.ToString());
+    }
+    maintenance_.Sleep(kMaintenanceRetry);  // which commits do not shorten
+    return absl::ZeroDuration();
+  }
+
+  const std::unique_ptr<JournalFiles> files_;
+  const std::unique_ptr<BackingStore> backing_;
+  Journal journal_;
+  bool is_started_ = false;
+  bool is_stalled_ = false;  // of the maintenance thread
+  run::PeriodicTask maintenance_;
+};
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<SegmentStore>> OpenJournaledStore(
+    JournalOptions options, std::unique_ptr<JournalFiles> files, const JournalContents& contents,
+    std::unique_ptr<BackingStore> backing) {
+  for (const auto& [name, file, scanned] : contents.files) {
+    if (scanned.damaged_blocks == 0) continue;
+    spdlog::error(
+        "store: {} blocks of turn {} of the journal are damaged; incomplete segments are repaired "
+        "from their peers",
+        scanned.damaged_blocks, name.turn.value());
+  }
+  auto store =
+      std::make_unique<JournaledStore>(std::move(options), std::move(files), std::move(backing));
+  RETURN_IF_ERROR(store->Start(contents));
+  return std::unique_ptr<SegmentStore>(std::move(store));
+}
+
+}  // namespace sextant::storage

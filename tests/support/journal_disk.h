@@ -1,0 +1,54 @@
+// JournalDisk: the files of a journal in memory, which a crash can catch in the middle of a change.
+//
+// For the journal's tests and the simulator. Thread-safety: none.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "absl/status/status.h"
+#include "common/base/prng.h"
+#include "storage-node/store/journal/journal_files.h"
+#include "storage-node/store/journal/journal_frame.h"
+
+namespace sextant::storage {
+
+class JournalDisk {
+ public:
+  enum class Operation { kWrite, kRead, kCreate, kRename, kRemove };
+  // What one process sees of the disk. Each may be empty.
+  struct Hooks {
+    // Before each operation. An error: it does not begin.
+    std::function<absl::Status()> before;
+    // In the middle of each operation; it may wait. An error: Crash() decides what became of it.
+    std::function<absl::Status(Operation)> during;
+  };
+
+  std::unique_ptr<JournalFiles> Files(Hooks hooks);
+  // An unfinished change of a name happens or does not. Each sector of an unfinished write is new,
+  // old or garbage. Returns whether that left a frame incomplete.
+  bool Crash(Prng* prng);
+
+  // Told of each frame, with its bytes, once all of it is on the disk.
+  std::function<void(const JournalFrame&, std::string_view)> on_frame;
+  // Tests damage these.
+  std::map<JournalFileName, std::shared_ptr<std::string>> files;
+
+ private:
+  class OpenFile;
+  class OpenFiles;
+  // Performs a change; with a Prng, as a crash would. Returns whether it left a frame incomplete.
+  using Change = std::function<bool(Prng*)>;
+
+  absl::Status Perform(const Hooks& hooks, Operation operation, Change change);
+  bool Write(uint64_t salt, uint64_t offset, const std::string& blocks, std::string* file,
+             Prng* crash) const;
+
+  std::map<uint64_t, Change> unfinished_;
+  uint64_t changes_ = 0;
+};
+
+}  // namespace sextant::storage
