@@ -8,7 +8,7 @@ sextant_library(sextant_simulation RPC
                         check/page_checker.cc check/reader_checker.cc check/recovery_checker.cc check/segment_checker.cc
                         clients/clients.cc clients/reader_clients.cc compute/compute_host.cc compute/compute_plan.cc compute/compute_regions.cc compute/node_link.cc
                         compute/observed_volume.cc
-                        compute/reader_failover.cc compute/reader_host.cc compute/redo_link.cc disk/damage.cc disk/sim_disk.cc disk/store.cc edge/edge_door.cc edge/edge_site.cc
+                        compute/reader_failover.cc compute/reader_host.cc compute/redo_link.cc disk/damage.cc disk/journal_damage.cc disk/sim_disk.cc disk/store.cc edge/edge_door.cc edge/edge_site.cc
                         engine/event_loop.cc engine/life.cc engine/report.cc faults/injector.cc faults/injuries.cc faults/operator.cc
                         faults/plan.cc
                         fencing/fencing_checker.cc fencing/fencing_edge.cc fencing/fencing_run.cc fencing/region_node.cc
@@ -18,7 +18,7 @@ sextant_library(sextant_simulation RPC
                         repair/export_check.cc repair/triple_loss.cc
                         sql/sql_clients.cc sql/sql_door.cc sql/sql_line.cc sql/sql_transport.cc
                         storage/storage_host.cc
-                DEPS sextant_client sextant_failover sextant_fault_load sextant_reader_volume sextant_region_book sextant_region_mirror sextant_sql_service sextant_storage_node sextant_store_codec sextant_writer_volume Boost::context
+                DEPS sextant_client sextant_failover sextant_fault_load sextant_journal sextant_journal_disk sextant_reader_volume sextant_region_book sextant_region_mirror sextant_sql_service sextant_storage_node sextant_store_codec sextant_writer_volume Boost::context
                      absl::btree absl::flat_hash_map)
 
 find_package(Git QUIET)

@@ -65,11 +65,13 @@ int ExecMutant(const std::string& mutant, char** argv) {
 }
 
 // Situations that a long run need not meet.
-std::set<Rare> NotWanted(const RegionChoice& regions, bool repairs) {
+std::set<Rare> NotWanted(const RunOptions& run) {
+  const RegionChoice& regions = run.regions;
   // That an evening could not be judged in full is told, not wanted.
   std::set<Rare> rares = {Rare::kTooFewForDrill};
   if (!regions.changes_members) rares.insert(Rare::kMirrorChangedMembers);
-  if (!repairs) {
+  if (run.has_no_journal) rares.insert({Rare::kJournalFileReused, Rare::kBatchMoved});
+  if (!run.repairs) {
     rares.insert({Rare::kExportedFromThree, Rare::kRepairInterrupted, Rare::kLostNodeReturned,
                   Rare::kVolumeRepaired});
   }
@@ -91,6 +93,7 @@ int Run(Flags* flags) {
   run.replay = "build/bin/sextant-simulator" + (mutant.empty() ? "" : " --mutant " + mutant);
   if (run.repairs) run.replay += " --repair";
   if (run.has_many_groups) run.replay += " --many-groups";
+  if (run.has_no_journal) run.replay += " --no-journal";
   if (run.sql_variant != 0) run.replay += " --sql-variant " + std::to_string(run.sql_variant);
   if (run.regions.is_on) run.replay += " --regions";
   if (run.regions.is_daily) run.replay += " --every-day";
@@ -108,9 +111,8 @@ int Run(Flags* flags) {
   const RunResult result = RunSeeds(run);
   const double seconds =
       std::chrono::duration<double>(std::chrono::steady_clock::now() - start).count();
-  const std::string never = result.report.seeds >= kSeedsThatMeetAll
-                                ? NeverMet(result.report, NotWanted(run.regions, run.repairs))
-                                : "";
+  const std::string never =
+      result.report.seeds >= kSeedsThatMeetAll ? NeverMet(result.report, NotWanted(run)) : "";
   if (!never.empty()) std::printf("situations that were never met: %s\n", never.c_str());
   std::printf("%s: %s%s\n  %.1f seeds a second, %llu violations\n",
               result.failures == 0 && never.empty() ? "ok" : "FAILED",
@@ -155,6 +157,8 @@ int Main(int argc, char** argv) {
       ->needs("--regions");
   app.add_flag("--many-groups", flags.run.has_many_groups,
                "Follows the rules for large volumes, with up to 300 protection groups");
+  app.add_flag("--no-journal", flags.run.has_no_journal,
+               "Runs all storage nodes without a journal, as a third of the seeds do");
   app.add_option("--sql-variant", flags.run.sql_variant,
                  "Draws other SQL transactions under the same plan of faults");
   app.add_flag("--repair", flags.run.repairs,
@@ -162,7 +166,7 @@ int Main(int argc, char** argv) {
       ->excludes("--regions");
   app.add_flag("--forced-promotions", flags.run.regions.is_forced,
                "Runs three regions that are lost, cut off and promoted by force")
-      ->excludes("--regions", "--repair");
+      ->excludes("--regions", "--repair", "--no-journal");
   app.add_flag("--verbose", flags.run.is_verbose,
                "Tells the story of each seed, with simulated times");
   try {

@@ -9,16 +9,29 @@ namespace sextant::simulation {
 
 using storage::LogPosition;
 
-std::optional<LogPosition> SimDisk::DrawPosition(SegmentId segment) {
-  const auto& log = image_[segment].log;
-  if (log.empty()) return std::nullopt;
+std::vector<LogPosition> SimDisk::Positions(SegmentId segment) {
+  std::set<LogPosition> positions = PositionsInJournal(segment);
+  for (const auto& [position, batch] : image_[segment].log) positions.insert(position);
+  return {positions.begin(), positions.end()};
+}
+
+LogPosition SimDisk::DrawFrom(const std::vector<LogPosition>& positions) {
   // Recent batches matter most: half of the draws are among the last eight.
   const size_t back =
-      sim_.rng.Below(sim_.rng.OneIn(2) ? log.size() : std::min<size_t>(8, log.size()));
-  return std::prev(log.end(), static_cast<ptrdiff_t>(back) + 1)->first;
+      sim_.rng.Below(sim_.rng.OneIn(2) ? positions.size() : std::min<size_t>(8, positions.size()));
+  return positions[positions.size() - 1 - back];
+}
+
+std::optional<LogPosition> SimDisk::DrawPosition(SegmentId segment) {
+  std::vector<LogPosition> positions = Positions(segment);
+  const std::set<LogPosition> journaled = PositionsInJournal(segment);
+  std::erase_if(positions, [&](LogPosition position) { return journaled.contains(position); });
+  if (positions.empty()) return std::nullopt;
+  return DrawFrom(positions);
 }
 
 void SimDisk::Injure(SegmentId segment, LogPosition position) {
+  injured_.emplace(segment, position);
   observer_.LogInjured(node_, segment, position);
 }
 
@@ -37,16 +50,15 @@ bool SimDisk::FlipBit(SegmentId segment) {
 }
 
 bool SimDisk::LoseSuffix(SegmentId segment) {
-  const auto position = DrawPosition(segment);
-  if (position.has_value()) LoseFrom(segment, *position);
-  return position.has_value();
+  const std::vector<LogPosition> positions = Positions(segment);
+  if (!positions.empty()) LoseFrom(segment, DrawFrom(positions));
+  return !positions.empty();
 }
 
 bool SimDisk::LoseEnd(SegmentId segment, size_t batches) {
-  const auto& log = image_[segment].log;
-  if (log.empty() || batches == 0) return false;
-  const auto back = static_cast<ptrdiff_t>(std::min(batches, log.size()));
-  LoseFrom(segment, std::prev(log.end(), back)->first);
+  const std::vector<LogPosition> positions = Positions(segment);
+  if (positions.empty() || batches == 0) return false;
+  LoseFrom(segment, positions[positions.size() - std::min(batches, positions.size())]);
   return true;
 }
 
@@ -54,11 +66,12 @@ void SimDisk::LoseFrom(SegmentId segment, LogPosition position) {
   auto& log = image_[segment].log;
   sim_.Count(Fault::kLogSuffixLost);
   sim_.Tell("node ", node_, " pg ", segment.pg, ": log lost from position ", position, " on");
-  for (auto it = log.find(position); it != log.end();) {
+  for (auto it = log.lower_bound(position); it != log.end();) {
     const LogPosition lost = it->first;
     it = log.erase(it);
     Injure(segment, lost);
   }
+  DamageFramesFrom(segment, position);
 }
 
 bool SimDisk::LoseMiddle(SegmentId segment) {
@@ -183,6 +196,8 @@ void SimDisk::LoseAll() {
   sim_.Count(Fault::kDiskLost);
   sim_.Tell("node ", node_, ": disk lost");
   image_.clear();
+  journal_.files.clear();
+  injured_.clear();
   remains_.clear();
   directory_ = directory_.Next();
   unflushed_.clear();

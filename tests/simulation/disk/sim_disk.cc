@@ -14,22 +14,40 @@ using storage::StoreWrite;
 
 // --- writing
 
-void SimDisk::Begin(StoreWrite write) {
+void SimDisk::Begin(StoreWrite write, bool is_moved) {
   SEXTANT_CHECK(!is_under_way_);
   is_under_way_ = true;
   unsynced_ = std::move(write);
+  is_unsynced_moved_ = is_moved;
+}
+
+bool SimDisk::IsFull() {
+  if (full_until_ <= sim_.loop.now() && sim_.Happens(plan.fill_one_in)) {
+    full_until_ = sim_.loop.now() + sim_.Between(absl::ZeroDuration(), 2 * plan.full_for);
+    sim_.Count(Fault::kDiskFull);
+    sim_.Tell("node ", node_, ": disk full");
+  }
+  return full_until_ > sim_.loop.now();
+}
+
+absl::Status SimDisk::EndInJournal(storage::JournalDisk::Operation operation) {
+  using enum storage::JournalDisk::Operation;
+  if (operation == kRead) return absl::OkStatus();
+  if (IsFull() && operation == kCreate)
+    return absl::ResourceExhaustedError("simulated disk: no room");
+  if (sim_.Happens(plan.fail_write_one_in) || sim_.Happens(plan.fail_sync_one_in)) {
+    sim_.Count(Fault::kSyncFailed);
+    return absl::UnavailableError("simulated disk: EIO");
+  }
+  if (operation == kRename) sim_.Count(Rare::kJournalFileReused);
+  return absl::OkStatus();
 }
 
 absl::Status SimDisk::End() {
   SEXTANT_CHECK(is_under_way_);
   is_under_way_ = false;
   if (!failed_.ok()) return failed_;
-  if (full_until_ <= sim_.loop.now() && sim_.Happens(plan.fill_one_in)) {
-    full_until_ = sim_.loop.now() + sim_.Between(absl::ZeroDuration(), 2 * plan.full_for);
-    sim_.Count(Fault::kDiskFull);
-    sim_.Tell("node ", node_, ": disk full");
-  }
-  if (full_until_ > sim_.loop.now() && unsynced_->TakesRoom()) {
+  if (IsFull() && unsynced_->TakesRoom()) {
     unsynced_.reset();
     return absl::ResourceExhaustedError("simulated disk: no room");
   }
@@ -55,22 +73,27 @@ absl::Status SimDisk::Commit(const StoreWrite& write) {
 }
 
 absl::Status SimDisk::Fail(absl::Status error) {
+  if (!failed_.ok()) return failed_;
   failed_ = error;
   sim_.Tell("node ", node_, ": ", error.message());
   return error;
 }
 
+void SimDisk::RaiseMark(const storage::LogHighWater& mark) {
+  std::optional<storage::LogHighWater>& known = image_[mark.segment].high_water;
+  known = storage::HigherMark(known.value_or(mark), mark);
+}
+
 void SimDisk::MakeDurable(const StoreWrite& write) {
   for (const SegmentId segment : write.dropped_segments) {
     image_.erase(segment);
+    std::erase_if(injured_, [&](const auto& place) { return place.first == segment; });
     std::erase_if(unflushed_, [&](const PageUndo& undo) { return undo.segment == segment; });
   }
   for (const storage::LogAppend& append : write.log) {
     image_[append.segment].log[append.position] = append.batch;
   }
-  for (const storage::LogHighWater& mark : write.high_water) {
-    image_[mark.segment].high_water = mark;
-  }
+  for (const storage::LogHighWater& mark : write.high_water) RaiseMark(mark);
   for (const storage::SegmentState& state : write.remains) remains_[state.segment] = state;
   for (const storage::SegmentState& state : write.states) {
     remains_.erase(state.segment);
@@ -80,7 +103,11 @@ void SimDisk::MakeDurable(const StoreWrite& write) {
     auto& log = image_[drop.segment].log;
     log.erase(log.begin(), log.lower_bound(drop.before));
   }
-  observer_.Durable(node_, write);
+  if (!is_unsynced_moved_) return observer_.Durable(node_, write);
+  for (const storage::LogAppend& append : write.log) {
+    sim_.Count(Rare::kBatchMoved);
+    if (injured_.erase({append.segment, append.position}) > 0) observer_.LogAppeared(node_, append);
+  }
 }
 
 // --- page versions
@@ -163,6 +190,7 @@ absl::StatusOr<std::optional<PageNo>> SimDisk::ScanPages(
 // --- the machine's life
 
 void SimDisk::ProcessDied() {
+  if (journal_.Crash(&sim_.rng)) sim_.Count(Fault::kFrameTorn);
   // What was done last is lost first.
   for (size_t keep = sim_.rng.Below(unflushed_.size() + 1); unflushed_.size() > keep;) {
     PageUndo undo = std::move(unflushed_.back());

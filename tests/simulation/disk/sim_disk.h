@@ -4,8 +4,12 @@
 // kept when only the process dies), and the durable image, which is what checkers look at. A write
 // is begun and ended apart, so that a node may die in between. After the first failed write or sync
 // the store answers nothing but that error until the next Boot().
+//
+// The disk also holds the files of the product's journal. A batch is durable once its frame is, and
+// enters the image only if the journal moves it there.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -19,6 +23,7 @@
 #include "storage-node/store/segment_store.h"
 #include "tests/simulation/engine/observer.h"
 #include "tests/simulation/engine/sim.h"
+#include "tests/support/journal_disk.h"
 
 namespace sextant::simulation {
 
@@ -56,7 +61,9 @@ class SimDisk final : public storage::SegmentStore {
   using Image = std::map<SegmentId, Files>;
 
   SimDisk(Sim* sim, Observer* observer, NodeNo node)
-      : sim_(*sim), observer_(*observer), node_(node) {}
+      : sim_(*sim), observer_(*observer), node_(node) {
+    journal_.on_frame = std::bind_front(&SimDisk::FrameIsDurable, this);
+  }
 
   DiskPlan plan;
 
@@ -65,8 +72,17 @@ class SimDisk final : public storage::SegmentStore {
   absl::Duration ReadTime() { return sim_.Between(plan.read_low, plan.read_high); }
 
   // --- writing in two steps: bytes first, their sync later. One at a time.
-  void Begin(storage::StoreWrite write);
+  // `is_moved`: from the journal, so its batches are durable already.
+  void Begin(storage::StoreWrite write, bool is_moved = false);
   absl::Status End();
+
+  // --- the journal
+  storage::JournalDisk& journal() { return journal_; }
+  bool has_journal() const { return !journal_.files.empty(); }
+  // Draws the faults of an operation on the journal's files that is about to end.
+  absl::Status EndInJournal(storage::JournalDisk::Operation operation);
+  const absl::Status& error() const { return failed_; }
+  absl::Status Fail(absl::Status error);
 
   // --- the machine's life
   // The process died: what was written stays, but page versions live in its memory until they are
@@ -83,6 +99,8 @@ class SimDisk final : public storage::SegmentStore {
   bool LoseMiddle(SegmentId segment);
   bool Misdirect(SegmentId segment);
   bool DamagePage(SegmentId segment);
+  // Of the journal. The node must restart, or its memory would hide the damage.
+  bool DamageFrame();
   // Several pages that lay side by side; the next opening finds that they are gone.
   bool LoseTable(SegmentId segment);
   void LoseAll();
@@ -134,13 +152,29 @@ class SimDisk final : public storage::SegmentStore {
     PageKey key;
     std::optional<StoredPage> before;
   };
+  struct StoredFrame {
+    std::string* file = nullptr;
+    uint32_t offset = 0;
+    storage::JournalFrame frame;
+    bool has_successor = false;  // an intact frame follows it directly
+  };
+  void FrameIsDurable(const storage::JournalFrame& frame, std::string_view bytes);
+  bool IsLive(SegmentId segment, IncarnationId incarnation, storage::LogPosition position) const;
+  std::vector<StoredFrame> Frames() const;  // the intact ones, oldest first
+  std::set<storage::LogPosition> PositionsInJournal(SegmentId segment) const;
+  // In the image and in the journal, ascending.
+  std::vector<storage::LogPosition> Positions(SegmentId segment);
+  void DamageFramesFrom(SegmentId segment, storage::LogPosition position);
+  void Damage(const StoredFrame& stored);
+  void RaiseMark(const storage::LogHighWater& mark);
+  bool IsFull();
   void Remember(SegmentId segment, const PageKey& key);
   // Some page versions that were written since the last flush never get to the platter.
   void LosePageWrites();
   void MakeDurable(const storage::StoreWrite& write);
-  absl::Status Fail(absl::Status error);
   absl::StatusOr<const std::string*> Find(SegmentId segment, storage::LogPosition position) const;
-  // A stored position of the segment, drawn; nullopt where it has none.
+  storage::LogPosition DrawFrom(const std::vector<storage::LogPosition>& positions);
+  // A position of the segment that only the image has, drawn; nullopt if the draw finds none.
   std::optional<storage::LogPosition> DrawPosition(SegmentId segment);
   void Injure(SegmentId segment, storage::LogPosition position);
   void LoseFrom(SegmentId segment, storage::LogPosition position);
@@ -152,6 +186,9 @@ class SimDisk final : public storage::SegmentStore {
   std::map<SegmentId, storage::SegmentState> remains_;  // of dropped segments
   DirectoryId directory_{1};                            // another one after each loss
   std::optional<storage::StoreWrite> unsynced_;
+  bool is_unsynced_moved_ = false;
+  storage::JournalDisk journal_;
+  std::set<std::pair<SegmentId, storage::LogPosition>> injured_;  // a move may bring them back
   std::vector<PageUndo> unflushed_;  // what was done to page versions, in order
   std::vector<storage::LostPage> lost_;
   std::set<std::pair<SegmentId, PageNo>> never_written_;  // and not read since

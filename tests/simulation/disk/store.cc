@@ -50,6 +50,36 @@ absl::Status Store::Commit(const storage::StoreWrite& write) {
   return absl::OkStatus();
 }
 
+absl::Status Store::Adopt(const storage::StoreWrite& write) {
+  RETURN_IF_ERROR(CheckLife());
+  disk_.Begin(write, /*is_moved=*/true);
+  run::Pause(disk_.WriteTime());
+  RETURN_IF_ERROR(CheckLife());
+  return disk_.End();
+}
+
+absl::Status Store::error() const {
+  RETURN_IF_ERROR(CheckLife());
+  return disk_.error();
+}
+
+absl::Status Store::Fail(absl::Status error) {
+  RETURN_IF_ERROR(CheckLife());
+  return disk_.Fail(std::move(error));
+}
+
+std::unique_ptr<storage::JournalFiles> Store::JournalFiles() {
+  const auto during = [this](storage::JournalDisk::Operation operation) {
+    if (operation == storage::JournalDisk::Operation::kRead) {
+      return has_started_ ? Read() : absl::OkStatus();
+    }
+    run::Pause(disk_.WriteTime());
+    RETURN_IF_ERROR(CheckLife());
+    return disk_.EndInJournal(operation);
+  };
+  return disk_.journal().Files({.before = CheckLife, .during = during});
+}
+
 absl::Status Store::FlushPages() {
   RETURN_IF_ERROR(CheckLife());
   run::Pause(disk_.WriteTime());

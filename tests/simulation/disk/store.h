@@ -12,11 +12,12 @@
 #include <optional>
 #include <utility>
 
+#include "storage-node/store/journal/backing_store.h"
 #include "tests/simulation/disk/sim_disk.h"
 
 namespace sextant::simulation {
 
-class Store final : public storage::SegmentStore {
+class Store final : public storage::BackingStore {
  public:
   explicit Store(Sim* sim, SimDisk* disk) : sim_(*sim), disk_(*disk) {}
 
@@ -46,6 +47,17 @@ class Store final : public storage::SegmentStore {
   absl::Status DropPageVersions(SegmentId segment, PageNo page, Lsn below) override;
   absl::Status DropPageVersion(SegmentId segment, PageNo page, Lsn lsn) override;
 
+  absl::Status Adopt(const storage::StoreWrite& write) override;
+  // The weakest witness: it learns marks only when a frame is damaged (journal_damage.cc).
+  void NoteMarks(const std::vector<storage::LogHighWater>& marks) override {}
+  absl::Status JournalRemoved() override { return absl::OkStatus(); }
+  absl::Status error() const override;
+  absl::Status Fail(absl::Status error) override;
+  // The journal's files on the same disk.
+  std::unique_ptr<storage::JournalFiles> JournalFiles();
+  // Reads of those take time from now on.
+  void EndStart() { has_started_ = true; }
+
   // `failures` gives the number of rounds of collection that have failed on this store.
   void WatchCollection(std::function<uint64_t()> failures) {
     collect_failures_ = std::move(failures);
@@ -62,6 +74,7 @@ class Store final : public storage::SegmentStore {
 
   Sim& sim_;
   SimDisk& disk_;
+  bool has_started_ = false;
   bool has_flushed_ = false;    // page versions, since the log was last collected
   bool has_collected_ = false;  // and the versions that this replaced are there yet
   std::function<uint64_t()> collect_failures_;

@@ -22,6 +22,7 @@ constexpr std::array<std::string_view, kFaults> kFaultNames = {
     "disks lost",         "readers killed",
     "readers paused",     "readers promoted",
     "mirrors killed",     "mirrors paused",
+    "frames torn",        "frames damaged",
 };
 
 constexpr std::array<std::string_view, kRares> kRareNames = {
@@ -67,6 +68,8 @@ constexpr std::array<std::string_view, kRares> kRareNames = {
     "a lost page write was found by read-back, and the log was kept",
     "damage of the log found while running",
     "a damaged page version was replaced",
+    "a file of the journal was reused",
+    "a batch was moved out of the journal",
     "a reader jumped",
     "a reader went over to a new writer",
     "a reader left a writer that had been succeeded",

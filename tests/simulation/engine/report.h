@@ -41,6 +41,8 @@ enum class Fault {
   kReaderPromoted,
   kMirrorKilled,
   kMirrorPaused,
+  kFrameTorn,
+  kFrameDamaged,
   kCount
 };
 
@@ -88,6 +90,8 @@ enum class Rare {
   kLostPageWriteFound,
   kDamageFoundAtWork,
   kPageRepaired,
+  kJournalFileReused,
+  kBatchMoved,
   kReaderJumped,
   kReaderChangedWriter,
   kReaderLeftOldWriter,

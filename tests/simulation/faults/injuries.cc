@@ -64,6 +64,10 @@ void Injector::InjureDisk() {
   std::advance(segment, static_cast<ptrdiff_t>(sim_.rng.Below(disk.image().size())));
   const uint64_t kind = sim_.rng.Below(6);
   if (!MayInjure(node, /*for_good=*/false)) return;
+  if (disk.has_journal() && sim_.rng.OneIn(3)) {
+    if (disk.DamageFrame()) KillOne(static_cast<size_t>(node));
+    return;
+  }
   switch (kind) {
     case 0:
       disk.DamagePage(segment->first);
@@ -73,6 +77,7 @@ void Injector::InjureDisk() {
       break;
     case 2:
       disk.LoseSuffix(segment->first);
+      if (disk.has_journal()) return KillOne(static_cast<size_t>(node));  // as for DamageFrame
       break;
     case 3:
       disk.LoseMiddle(segment->first);

@@ -144,6 +144,15 @@ void DrawLostPageWrites(Prng own, DiskPlan* disk) {
   if (own.OneIn(4)) disk->lose_page_write_one_in = Spread(&own, 2, 4);
 }
 
+// Files of a few frames, so that the ring turns many times in a run.
+void DrawJournal(Prng own, StoragePlan* storage) {
+  if (own.OneIn(3)) return;
+  storage::JournalOptions& journal = storage->journal.emplace();
+  journal.file_bytes = own.Between(2, 8) * storage::kJournalBlockBytes;
+  journal.max_files = own.Between(3, 6);
+  journal.cache_bytes = own.OneIn(2) ? 0 : Spread(&own, 1000, 6);
+}
+
 void DrawPromotions(Prng own, FaultRates* faults) {
   if (own.OneIn(4)) faults->promotion = SpreadMs(&own, 60, 4);
 }
@@ -316,6 +325,7 @@ Plan DrawPlan(Prng* rng, const RegionChoice& regions, bool has_many_groups) {
   DrawLals(Apart(*rng, 4), &plan);
   DrawLibrary(Apart(*rng, 6), &plan.sql);
   DrawMtrLimits(Apart(*rng, 10), &plan.compute.mtr_limits);
+  DrawJournal(Apart(*rng, 40), &plan.storage);
   DrawLeases(Apart(*rng, 7), &plan.storage.read_lease);
   DrawSelfHelp(Apart(*rng, 8), &plan.compute);
   if (regions.is_on) DrawRegion(Apart(*rng, 9), regions.is_daily, &plan);

@@ -27,17 +27,19 @@ std::vector<volume::Member> AllNodes() {
   return nodes;
 }
 
-Plan WithSqlVariant(Plan plan, uint64_t variant) {
-  plan.sql.variant = variant;
+Plan WithChoices(Plan plan, uint64_t sql_variant, bool has_no_journal) {
+  plan.sql.variant = sql_variant;
+  if (has_no_journal) plan.storage.journal.reset();
   return plan;
 }
 
 }  // namespace
 
 Day::Day(uint64_t seed, bool is_verbose, const RegionChoice& regions, bool has_many_groups,
-         uint64_t sql_variant)
+         uint64_t sql_variant, bool has_no_journal)
     : sim_(seed),
-      plan_(WithSqlVariant(DrawPlan(&sim_.rng, regions, has_many_groups), sql_variant)),
+      plan_(
+          WithChoices(DrawPlan(&sim_.rng, regions, has_many_groups), sql_variant, has_no_journal)),
       history_(&sim_),
       endpoints_(&sim_),
       checks_(&sim_, &history_, &endpoints_),

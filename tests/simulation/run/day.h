@@ -25,7 +25,7 @@ namespace sextant::simulation {
 class Day {
  public:
   Day(uint64_t seed, bool is_verbose, const RegionChoice& regions, bool has_many_groups,
-      uint64_t sql_variant);
+      uint64_t sql_variant, bool has_no_journal);
 
   // Whole; the report says what came of it. `repairs`: three members are lost before the evening.
   Report Run(bool repairs);

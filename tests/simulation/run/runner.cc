@@ -36,7 +36,8 @@ std::string Note(const RunOptions& options, uint64_t seed, std::string_view what
 
 Report Play(const RunOptions& options, uint64_t seed, bool is_verbose) {
   if (options.regions.is_forced) return FencingRun(seed, is_verbose).Run();
-  return Day(seed, is_verbose, options.regions, options.has_many_groups, options.sql_variant)
+  return Day(seed, is_verbose, options.regions, options.has_many_groups, options.sql_variant,
+             options.has_no_journal)
       .Run(options.repairs);
 }
 

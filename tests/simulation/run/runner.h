@@ -16,6 +16,7 @@ struct RunOptions {
   bool is_twice = false;  // each seed twice, with equal traces
   RegionChoice regions;
   bool has_many_groups = false;
+  bool has_no_journal = false;
   uint64_t sql_variant = 0;
   bool repairs = false;
   bool keeps_going = false;  // past the first seed that breaks a rule

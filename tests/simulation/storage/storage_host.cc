@@ -6,6 +6,7 @@
 
 #include "common/base/check.h"
 #include "storage-node/segment/epoch_fence.h"
+#include "storage-node/store/journal/journaled_store.h"
 #include "tests/simulation/network/await_call.h"
 
 namespace sextant::simulation {
@@ -74,19 +75,28 @@ void StorageHost::Start() {
   life_->Run([this] { Open(); });
 }
 
-// Nothing of it waits: the node is up when this returns.
-void StorageHost::Open() {
+std::unique_ptr<storage::SegmentStore> StorageHost::OpenStore() {
   auto store = std::make_unique<Store>(&sim_, &disk_);
   running_->store = store.get();
-  auto node =
-      storage::StorageNode::Open({.node = member_.node,
-                                  .zone = member_.zone,
-                                  .store_page_after_records = kStorePageAfterRecords,
-                                  .upkeep = world_.plan->upkeep,
-                                  .read_lease = world_.plan->read_lease},
-                                 std::move(store), [this](const absl::Status&) { EndItself(); });
+  const std::optional<storage::JournalOptions>& journal = world_.plan->journal;
+  if (!journal.has_value()) return store;
+  std::unique_ptr<storage::JournalFiles> files = store->JournalFiles();
+  const storage::JournalContents contents = storage::ReadJournal(files.get()).value();
+  return storage::OpenJournaledStore(*journal, std::move(files), contents, std::move(store))
+      .value();
+}
+
+// Nothing of it waits: the node is up when this returns.
+void StorageHost::Open() {
+  auto node = storage::StorageNode::Open({.node = member_.node,
+                                          .zone = member_.zone,
+                                          .store_page_after_records = kStorePageAfterRecords,
+                                          .upkeep = world_.plan->upkeep,
+                                          .read_lease = world_.plan->read_lease},
+                                         OpenStore(), [this](const absl::Status&) { EndItself(); });
   SEXTANT_CHECK(node.ok()) << node.status().ToString();
   running_->node = *std::move(node);
+  running_->store->EndStart();
   running_->store->WatchCollection(
       [node = running_->node.get()] { return node->counters().collect_failures; });
   const std::vector<protocol::SegmentStatus> segments = Statuses();

@@ -6,11 +6,13 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "storage-node/server/gossip_runner.h"
 #include "storage-node/server/storage_node.h"
+#include "storage-node/store/journal/journal_options.h"
 #include "tests/simulation/disk/sim_disk.h"
 #include "tests/simulation/disk/store.h"
 #include "tests/simulation/engine/errands.h"
@@ -27,6 +29,7 @@ struct StoragePlan {
   uint64_t max_log_read_bytes = 4096;  // of a peer: more would take longer than anybody waits
   storage::UpkeepOptions upkeep;
   absl::Duration read_lease;
+  std::optional<storage::JournalOptions> journal;
 };
 
 class StorageHost;
@@ -96,6 +99,7 @@ class StorageHost final : public StreamServer {
 
   void Do(std::function<void()> errand) { running_->errands.Run(life_.get(), std::move(errand)); }
   void Open();
+  std::unique_ptr<storage::SegmentStore> OpenStore();
   storage::PeerNodes Peers(const StorageHosts* nodes);
   // A failed write: the process ends itself, and something starts it again in a while.
   void EndItself();

@@ -1,0 +1,99 @@
+// What the journal's files hold, and damage at rest to them. See sim_disk.h.
+#include <algorithm>
+#include <utility>
+
+#include "tests/simulation/disk/sim_disk.h"
+
+namespace sextant::simulation {
+
+using storage::LogPosition;
+
+void SimDisk::FrameIsDurable(const storage::JournalFrame& frame, std::string_view bytes) {
+  storage::StoreWrite write;
+  for (const storage::FrameBatch& batch : frame.batches) {
+    write.log.push_back(
+        {batch.segment, batch.position,
+         std::make_shared<const std::string>(bytes.substr(batch.offset, batch.size))});
+  }
+  observer_.Durable(node_, write);
+}
+
+bool SimDisk::IsLive(SegmentId segment, IncarnationId incarnation, LogPosition position) const {
+  const auto files = image_.find(segment);
+  if (files == image_.end()) return false;
+  const std::optional<storage::SegmentState>& state = files->second.state;
+  return state && state->incarnation == incarnation && position >= state->first_position;
+}
+
+std::vector<SimDisk::StoredFrame> SimDisk::Frames() const {
+  std::vector<StoredFrame> frames;
+  for (const auto& [name, bytes] : journal_.files) {
+    uint32_t end = UINT32_MAX;  // of the previous frame
+    for (auto& [offset, frame] : storage::ScanFrames(*bytes, name.salt).frames) {
+      if (offset >= end && offset - end < storage::kJournalBlockBytes) {
+        frames.back().has_successor = true;
+      }
+      end = offset + frame.size;
+      frames.push_back({bytes.get(), offset, std::move(frame)});
+    }
+  }
+  return frames;
+}
+
+std::set<LogPosition> SimDisk::PositionsInJournal(SegmentId segment) const {
+  std::set<LogPosition> positions;
+  for (const StoredFrame& stored : Frames()) {
+    for (const storage::FrameBatch& batch : stored.frame.batches) {
+      if (batch.segment == segment && IsLive(segment, batch.incarnation, batch.position)) {
+        positions.insert(batch.position);
+      }
+    }
+  }
+  return positions;
+}
+
+bool SimDisk::DamageFrame() {
+  const std::vector<StoredFrame> frames = Frames();
+  if (frames.empty()) return false;
+  const size_t among = sim_.rng.OneIn(2) ? frames.size() : std::min<size_t>(4, frames.size());
+  Damage(frames[frames.size() - 1 - sim_.rng.Below(among)]);
+  return true;
+}
+
+void SimDisk::DamageFramesFrom(SegmentId segment, LogPosition position) {
+  const auto is_hit = [&](const storage::FrameBatch& batch) {
+    return batch.segment == segment && batch.position >= position &&
+           IsLive(segment, batch.incarnation, batch.position);
+  };
+  for (const StoredFrame& stored : Frames()) {
+    if (std::ranges::any_of(stored.frame.batches, is_hit)) Damage(stored);
+  }
+}
+
+void SimDisk::Damage(const StoredFrame& stored) {
+  char* const first = stored.file->data() + stored.offset;
+  if (sim_.rng.OneIn(2)) {
+    const size_t bit = sim_.rng.Below(uint64_t{stored.frame.size} * 8);
+    first[bit / 8] = static_cast<char>(first[bit / 8] ^ (1 << bit % 8));
+  } else {
+    std::fill_n(first, stored.frame.size, '\0');
+  }
+  sim_.Count(Fault::kFrameDamaged);
+  // The witness knows the frame's marks by now, unless the next frame repeats them: then the
+  // journal has to notice the loss alone.
+  for (const auto& [incarnation, mark] : stored.frame.marks) {
+    const bool is_own =
+        std::ranges::count(stored.frame.batches, mark.segment, &storage::FrameBatch::segment) > 0;
+    if (is_own && stored.has_successor) continue;
+    if (IsLive(mark.segment, incarnation, LogPosition(UINT64_MAX))) RaiseMark(mark);
+  }
+  for (const storage::FrameBatch& batch : stored.frame.batches) {
+    if (!IsLive(batch.segment, batch.incarnation, batch.position)) continue;
+    if (Batch(batch.segment, batch.position) != nullptr) continue;  // it was moved
+    sim_.Tell("node ", node_, " pg ", batch.segment.pg, ": the journal lost position ",
+              batch.position);
+    Injure(batch.segment, batch.position);
+  }
+}
+
+}  // namespace sextant::simulation
