@@ -11,10 +11,12 @@
 #include <string>
 #include <vector>
 
+#include "cli/cluster/cluster_state.h"
 #include "common/base/text.h"
 #include "tests/integration/command.h"
 #include "tests/support/await.h"
 #include "tests/support/releases.h"
+#include "tests/support/status_matchers.h"
 #include "tests/support/temporary_folder.h"
 
 namespace sextant::testing {
@@ -80,8 +82,8 @@ class StoredDataTest : public ::testing::TestWithParam<StoredData> {
     for (const std::string& query : queries_) answers += Ask(dir, query, "--mode csv");
     EXPECT_EQ(answers, Contents("log.expected"));
   }
-  void ExpectWrites(const std::string& dir) const {
-    EXPECT_EQ(Ask(dir, "CREATE TABLE later(a); INSERT INTO later VALUES(7)"), "");
+  void ExpectWrites(const std::string& dir, const char* flags = "") const {
+    EXPECT_EQ(Ask(dir, "CREATE TABLE later(a); INSERT INTO later VALUES(7)", flags), "");
   }
   // The node has both what was stored and what ExpectWrites wrote.
   void ExpectFollows(const std::string& dir, const char* flags, const std::string& expected) const {
@@ -130,6 +132,48 @@ class StoredDataTest : public ::testing::TestWithParam<StoredData> {
     ExpectFollows("world/us", "--node writer", "world.expected");
     Must("world", "cluster down --grace-ms 0");
   }
+  void CheckShards() const {
+    Must("shards", "cluster up");
+    for (const char* shard : {"", "--database shard-1", "--database shard-2"}) {
+      EXPECT_EQ(Ask("shards", queries_[0], shard), Contents("shards.expected")) << shard;
+    }
+    EXPECT_EQ(Ask("shards", "PRAGMA shard_check"), "ok\n");
+    ExpectWrites("shards");
+    EXPECT_EQ(Ask("shards", "SELECT a FROM later", "--database shard-2"), "7\n");
+    EXPECT_EQ(Ask("shards", queries_[0], "--database shop"), Contents("shop.expected"));
+    ExpectWrites("shards", "--database shop");
+    Must("shards", "cluster kill all");
+  }
+  // The backup has one shard and keeps the shard keys, so it can be split again.
+  void CheckShardsRestore() const {
+    const std::string dir = "shards-restored";
+    Must(dir, "backup restore --from " + Path("shards-backup"));
+    EXPECT_EQ(Ask(dir, queries_[0]), Contents("shards.expected"));
+    EXPECT_EQ(Ask(dir, "PRAGMA integrity_check"), "ok\n");
+    Must(dir, "shard split 0");
+    EXPECT_EQ(Ask(dir, queries_[0]), Contents("shards.expected"));
+    ExpectWrites(dir);
+    Must(dir, "cluster kill all");
+  }
+  void CheckMysql() const {
+    Must("mysql", "cluster up");
+    const absl::StatusOr<cli::ClusterState> state = cli::LoadState(Path("mysql"));
+    ASSERT_OK(state);
+    const std::string& address = state->writer().mysql;
+    const size_t colon = address.rfind(':');
+    const auto ask = [&](const std::string& input) {
+      const CommandResult result =
+          RunCommand(Text("mariadb --no-defaults --default-character-set=utf8mb4 -N -h ",
+                          address.substr(0, colon), " -P ", address.substr(colon + 1), input));
+      return result.exit_code == 0 ? result.output : result.errors;
+    };
+    EXPECT_EQ(ask(" <" + Path("mysql.sql")), Contents("mysql.expected"));
+    // The stored definition still draws ids, rounds to the column's scale and ignores case.
+    EXPECT_EQ(ask(" -e \"INSERT INTO item(name, price) VALUES('Later', 7.005);"
+                  " SELECT id, price FROM item WHERE name = 'LATER'\""),
+              "4\t7.01\n");
+    Must("mysql", "cluster kill all");
+  }
 
   TemporaryFolder folder_;
   std::vector<std::string> queries_;
@@ -154,6 +198,12 @@ TEST_P(StoredDataTest, OpensWhole) {
       CheckUsers();
     } else if (name == "world") {
       CheckRegions();
+    } else if (name == "shards") {
+      CheckShards();
+    } else if (name == "shards-backup") {
+      CheckShardsRestore();
+    } else if (name == "mysql") {
+      CheckMysql();
     } else {
       ADD_FAILURE() << "this test has no check for the stored data " << name;
     }
