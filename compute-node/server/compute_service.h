@@ -68,8 +68,8 @@ class ComputeService final : public v1::ComputeService::CallbackService {
   NodeControl& node_;
   auth::Authenticator* const authenticator_;
   const std::string name_;
-  run::WorkerPool promotions_{"promotion", 1};
-  std::mutex promoting_;  // one after the other
+  std::mutex promoting_;                        // one after the other
+  run::WorkerPool promotions_{"promotion", 1};  // last: its threads use all of the above
 };
 
 }  // namespace sextant::server

@@ -197,6 +197,9 @@ absl::Status Node::Stop() {
     if (sql_channel_ != nullptr) sql_channel_->EndAll();
     server_->Stop();
     server_ = nullptr;
+  } else {
+    // Start has failed. Health checks use members that are destroyed before the listeners.
+    listeners_.Stop();
   }
   std::lock_guard lock(mutex_);
   return error_;

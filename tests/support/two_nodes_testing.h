@@ -36,9 +36,13 @@ class FakeNode : public v1::ComputeService::Service {
   ~FakeNode() override { Kill(); }
 
   const std::string& address() const { return address_; }
+  // Kill this node before any of them is destroyed.
   void Know(std::vector<FakeNode*> others) { others_ = std::move(others); }
   // The address that the nodes name for this one from now on.
-  void Advertise(std::string address) { advertised_ = std::move(address); }
+  void Advertise(std::string address) {
+    std::lock_guard lock(mutex_);
+    advertised_ = std::move(address);
+  }
 
   // Ends the role that it has, as a promotion does, and takes another: "writer", "reader", or ""
   // for none.
@@ -71,12 +75,18 @@ class FakeNode : public v1::ComputeService::Service {
         {&sql_, static_cast<v1::ComputeService::Service*>(this)}, nullptr);
     ASSERT_OK(server.status());
     server_ = *std::move(server);
-    advertised_ = address_ = server_->address();
+    address_ = server_->address();
+    Advertise(address_);
   }
 
   grpc::Status GetStatus(grpc::ServerContext*, const v1::ComputeStatusRequest*,
                          v1::ComputeStatus* status) override {
     ++questions_;
+    for (const FakeNode* other : others_) {
+      v1::ComputeNodeAddress* named = status->add_compute_nodes();
+      named->set_node(other->name_);
+      named->set_address(other->advertised());
+    }
     std::lock_guard lock(mutex_);
     status->set_node(name_);
     status->set_role(role_);
@@ -86,11 +96,6 @@ class FakeNode : public v1::ComputeService::Service {
     status->set_takes_sql_channel_by_tls(has_channel_ && rpc::IsTlsOn());
     status->set_takes_edges(true);
     status->set_vdl(volume_.vdl().value());
-    for (const FakeNode* other : others_) {
-      v1::ComputeNodeAddress* named = status->add_compute_nodes();
-      named->set_node(other->name_);
-      named->set_address(other->advertised_);
-    }
     return grpc::Status::OK;
   }
   // How often it was asked for its status.
@@ -101,6 +106,10 @@ class FakeNode : public v1::ComputeService::Service {
   }
 
  private:
+  std::string advertised() const {
+    std::lock_guard lock(mutex_);
+    return advertised_;
+  }
   void EndRole() {
     if (executor_ == nullptr) return;
     const absl::Status why = absl::UnavailableError("this node changes its role");
@@ -113,7 +122,7 @@ class FakeNode : public v1::ComputeService::Service {
   }
   std::optional<sql::NodeAddress> FindWriter() const {
     for (const FakeNode* other : others_) {
-      if (other->is_writer()) return sql::NodeAddress{other->name_, other->advertised_};
+      if (other->is_writer()) return sql::NodeAddress{other->name_, other->advertised()};
     }
     return std::nullopt;
   }
@@ -126,10 +135,10 @@ class FakeNode : public v1::ComputeService::Service {
   std::unique_ptr<sql::SqlExecutor> executor_;
   server::SqlChannel channel_{&sql_};
   std::unique_ptr<rpc::Server> server_;
-  std::string address_, advertised_;
+  std::string address_;
   std::vector<FakeNode*> others_;
   mutable std::mutex mutex_;
-  std::string role_;
+  std::string role_, advertised_;
   uint64_t epoch_ = 0;
   std::atomic<int> questions_{0};
 };
@@ -160,6 +169,10 @@ class SessionTest : public ::testing::TestWithParam<Way> {
     b_.Know({&a_, &b_});
     a_.Become("writer", 1);
     b_.Become("reader", 1);
+  }
+  ~SessionTest() override {
+    a_.Kill();
+    b_.Kill();
   }
   std::string One(Session& session, const std::string& sql) {
     const absl::StatusOr<Value> value = session.QueryOne(sql);

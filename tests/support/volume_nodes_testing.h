@@ -33,7 +33,12 @@ class LogNode : public v1::ComputeService::Service {
   ~LogNode() override { server_->Stop(/*grace_ms=*/0); }
 
   const std::string& address() const { return server_->address(); }
-  void Know(const LogNode* other) { other_ = other; }
+  // Copies what it needs, because the other node may be destroyed while this one still answers.
+  void Know(const LogNode& other) {
+    std::lock_guard lock(mutex_);
+    other_.set_node(other.name_);
+    other_.set_address(other.address());
+  }
 
   void Serve(std::unique_ptr<server::VolumeBackend> backend, const std::string& role) {
     backend_ = std::move(backend);
@@ -57,13 +62,9 @@ class LogNode : public v1::ComputeService::Service {
                          v1::ComputeStatus* status) override {
     status->set_node(name_);
     status->set_phase("open");
-    {
-      std::lock_guard lock(mutex_);
-      status->set_role(role_);
-    }
-    v1::ComputeNodeAddress* const other = status->add_compute_nodes();
-    other->set_node(other_->name_);
-    other->set_address(other_->address());
+    std::lock_guard lock(mutex_);
+    status->set_role(role_);
+    *status->add_compute_nodes() = other_;
     return grpc::Status::OK;
   }
 
@@ -77,8 +78,8 @@ class LogNode : public v1::ComputeService::Service {
   server::VolumeService service_{nullptr, name_};
   std::unique_ptr<server::VolumeBackend> backend_;
   std::unique_ptr<rpc::Server> server_;
-  const LogNode* other_ = nullptr;
-  std::mutex mutex_;
+  std::mutex mutex_;  // of what follows
+  v1::ComputeNodeAddress other_;
   std::string role_;
 };
 
@@ -94,8 +95,8 @@ class VolumeTest : public ::testing::Test {
       writer->writer.growth.max_volume_bytes = kMostPages * 4096;
     };
     cluster_ = *embedded::EmbeddedCluster::Create(std::move(options));
-    a_.Know(&b_);
-    b_.Know(&a_);
+    a_.Know(b_);
+    b_.Know(a_);
     EXPECT_OK(cluster_->StartNodes());
     Lead(&a_);
   }
