@@ -13,8 +13,8 @@
 
 #include "common/base/node_address.h"
 #include "common/rpc/expectation.h"
-#include "common/rpc/log_channel.h"
 #include "common/rpc/tls.h"
+#include "common/rpc/unlimited_channel.h"
 
 namespace sextant::rpc {
 namespace {
@@ -97,7 +97,6 @@ std::string LoginFor(const std::string& address) {
 
 namespace {
 
-// For channels that may follow the log, whose messages hold whole commits.
 constexpr int kUnlimited = -1;
 
 std::shared_ptr<grpc::Channel> MakeWithLimit(const std::string& address,
@@ -144,8 +143,13 @@ std::shared_ptr<grpc::Channel> MakeWriterChannel(const std::string& address,
   return MakeWithLimit(address, options, kUnlimited, {{kRoleKey, kWriterRole}});
 }
 
-std::shared_ptr<grpc::Channel> MakeLogChannel(const std::string& address) {
-  return MakeWithLimit(address, {}, kUnlimited);
+std::shared_ptr<grpc::Channel> MakeUnlimitedChannel(const std::string& address,
+                                                    const ChannelOptions& options) {
+  return MakeWithLimit(address, options, kUnlimited);
+}
+
+std::shared_ptr<grpc::Channel> DialUnlimited(const std::string& address) {
+  return MakeUnlimitedChannel(address, {});
 }
 
 }  // namespace sextant::rpc

@@ -14,6 +14,7 @@
 #include "common/rpc/expectation.h"
 #include "common/rpc/status.h"
 #include "common/rpc/status_wire.h"
+#include "common/rpc/unlimited_channel.h"
 #include "sextant/v1/compute.grpc.pb.h"
 
 namespace sextant::rpc {
@@ -69,7 +70,8 @@ std::shared_ptr<grpc::Channel> ChannelToNode(const std::string& address, const D
 absl::Status CallNode(const std::string& address, absl::Duration timeout, const UnaryCall& call) {
   const absl::Time deadline = absl::Now() + timeout;
   for (Redials redials;;) {
-    ASSIGN_OR_RETURN(const NodeConnection connection, ConnectToNode(address, deadline));
+    ASSIGN_OR_RETURN(const NodeConnection connection,
+                     ConnectToNode(address, deadline, DialUnlimited));
     grpc::ClientContext context;
     context.set_deadline(absl::ToChronoTime(deadline));
     absl::Status status = FromGrpc(call(connection.channel, &context), address);

@@ -11,6 +11,7 @@
 #include "absl/time/clock.h"
 #include "common/rpc/expectation.h"
 #include "common/rpc/status.h"
+#include "common/rpc/unlimited_channel.h"
 #include "common/run/clock.h"
 
 namespace sextant::rpc {
@@ -58,7 +59,7 @@ void StatusPoller::Shutdown() {
 std::shared_ptr<grpc::Channel> StatusPoller::ChannelTo(const std::string& address) {
   std::lock_guard lock(mutex_);
   std::shared_ptr<grpc::Channel>& channel = channels_[address];
-  if (channel == nullptr) channel = MakeChannel(WithoutNode(address), options_);
+  if (channel == nullptr) channel = MakeUnlimitedChannel(WithoutNode(address), options_);
   return channel;
 }
 

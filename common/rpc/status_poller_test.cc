@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "common/base/text.h"
+#include "common/rpc/node_connection.h"
 #include "common/rpc/status_wire.h"
 #include "common/run/poll.h"
 #include "sextant/v1/compute.grpc.pb.h"
@@ -20,7 +21,8 @@ namespace {
 // Answers with the caller's authorization as its detail. A silent node waits for the cancellation.
 class PolledNode final : public v1::ComputeService::Service {
  public:
-  explicit PolledNode(bool is_silent) : is_silent_(is_silent) {
+  explicit PolledNode(bool is_silent, size_t name_bytes = 0)
+      : is_silent_(is_silent), name_bytes_(name_bytes) {
     int port = 0;
     server_ = grpc::ServerBuilder()
                   .AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(), &port)
@@ -35,6 +37,7 @@ class PolledNode final : public v1::ComputeService::Service {
                          v1::ComputeStatus* status) override {
     run::PollUntil(absl::InfiniteDuration(), absl::Milliseconds(1),
                    [&] { return !is_silent_ || context->IsCancelled(); });
+    status->set_node(std::string(name_bytes_, 'n'));
     const auto header = context->client_metadata().find("authorization");
     if (header != context->client_metadata().end()) {
       status->set_detail(header->second.data(), header->second.size());
@@ -44,6 +47,7 @@ class PolledNode final : public v1::ComputeService::Service {
 
  private:
   const bool is_silent_;
+  const size_t name_bytes_;
   std::unique_ptr<grpc::Server> server_;
   std::string address_;
 };
@@ -65,6 +69,21 @@ TEST_F(StatusPollerTest, ReturnsAnswersWithTheirTimesInTheOrderOfTheAddresses) {
   EXPECT_EQ(answers[1].peer, "ipv4:" + answering_.address());
   EXPECT_GT(answers[1].round_trip, absl::ZeroDuration());
   EXPECT_TRUE(poller_.PollAll({}, query_).empty());
+}
+
+TEST_F(StatusPollerTest, AnAnswerMayBeLargerThanARequest) {
+  constexpr size_t kBytes = kMaxMessageBytes + 1;
+  const PolledNode large(false, kBytes);
+  const auto answers = poller_.PollAll({large.address()}, query_);
+  ASSERT_TRUE(answers[0].status.ok()) << answers[0].status.status();
+  EXPECT_EQ(answers[0].status->node().size(), kBytes);
+
+  v1::ComputeStatus status;
+  const auto call = [&](const auto& channel, grpc::ClientContext* context) {
+    return v1::ComputeService::Stub(channel).GetStatus(context, {}, &status);
+  };
+  EXPECT_EQ(CallNode(large.address(), absl::Hours(1), call), absl::OkStatus());
+  EXPECT_EQ(status.node().size(), kBytes);
 }
 
 TEST_F(StatusPollerTest, ASilentNodeTimesOut) {

@@ -14,12 +14,12 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/rpc/log_channel.h"
 #include "common/rpc/node_connection.h"
 #include "common/rpc/redo_wire.h"
 #include "common/rpc/region_wire.h"
 #include "common/rpc/status.h"
 #include "common/rpc/status_wire.h"
+#include "common/rpc/unlimited_channel.h"
 #include "sextant/v1/redo.grpc.pb.h"
 #include "sextant/v1/volume.grpc.pb.h"
 
@@ -116,7 +116,7 @@ class GrpcOriginLog final : public OriginLog {
  public:
   explicit GrpcOriginLog(const std::string& address)
       : address_(address),
-        channel_(rpc::ChannelToNode(address, rpc::MakeLogChannel)),
+        channel_(rpc::ChannelToNode(address, rpc::DialUnlimited)),
         volume_(v1::VolumeService::NewStub(channel_)) {}
 
   absl::StatusOr<protocol::VolumeClaim> Claim() override;
