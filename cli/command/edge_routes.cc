@@ -67,19 +67,22 @@ absl::StatusOr<Json> StatusOfEdge(const std::string& edge) {
     return absl::UnavailableError(Text("no edge answers at ", edge, ": ", curl_easy_strerror(code),
                                        ". Use the edge's --metrics-listen address"));
   }
-  const Json status = TryParseJson<Json>(body);
-  if (status.is_object() && status.contains("routes") && status.contains("regions")) return status;
+  // The edge sorts its keys, and the ordered parser takes quadratic time for many routes.
+  const nlohmann::json status = TryParseJson(body);
+  if (status.is_object() && status.contains("routes") && status.contains("regions")) {
+    return Json(status);
+  }
   return absl::InvalidArgumentError(
       Text("the server at ", edge, " is not an edge: use an edge's --metrics-listen address"));
 }
 
 absl::StatusOr<std::string> RoutesOfEdge(const GlobalOptions& options, const std::string& edge) {
   ASSIGN_OR_RETURN(const Json status, StatusOfEdge(edge));
-  Json routes = Json::object();
+  Json::object_t routes;
   std::string lines;
   for (const auto& [user, route] : status["routes"].items()) {
-    routes[user] = route;
-    Json& regions = routes[user]["regions"] = InOrder(route["regions"], status["regions"]);
+    Json& shown = routes.emplace_back(user, route).second;  // operator[] would search all others
+    Json& regions = shown["regions"] = InOrder(route["regions"], status["regions"]);
     std::vector<std::string> described;
     for (const Json& region : regions) described.push_back(Describe(region));
     lines += absl::StrFormat("route   %-19s %s", user, absl::StrJoin(described, ", "));

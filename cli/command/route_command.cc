@@ -84,7 +84,9 @@ int ListRoutes(const GlobalOptions& options, const RouteFlags& flags) {
     if (!is_route && !key.starts_with(edge::kRegions)) continue;
     const std::string name = key.substr((is_route ? edge::kRoutes : edge::kRegions).size());
     const Json parsed = TryParseJson<Json>(value);
-    json[is_route ? "routes" : "regions"][name] = parsed.is_discarded() ? Json(value) : parsed;
+    // The names are unique, and operator[] would search all earlier ones.
+    json[is_route ? "routes" : "regions"].get_ref<Json::object_t&>().emplace_back(
+        name, parsed.is_discarded() ? Json(value) : parsed);
     lines += Text(is_route ? "route   " : "region  ", name,
                   std::string(name.size() < 20 ? 20 - name.size() : 1, ' '));
     if (is_route) {

@@ -22,6 +22,8 @@ namespace {
 using KeyValues = etcdserverpb::KV::Stub;
 
 constexpr absl::Duration kTimeout = absl::Seconds(3);
+constexpr int64_t kKeysPerPage = 1000;
+constexpr int kReadAttempts = 5;
 constexpr char kTokenKey[] = "token";
 
 std::shared_ptr<grpc::ChannelCredentials> TlsCredentials(const EtcdOptions& options) {
@@ -54,6 +56,8 @@ std::shared_ptr<grpc::Channel> Connect(const EtcdOptions& options, const std::st
   arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 1'000);
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
+  // etcd limits a page by its keys, not its bytes, and a watch gets whole revisions.
+  arguments.SetMaxReceiveMessageSize(-1);
   return grpc::CreateCustomChannel(
       EtcdTarget(member),
       UsesTls(options, member) ? TlsCredentials(options) : grpc::InsecureChannelCredentials(),
@@ -144,18 +148,38 @@ std::string EtcdClient::token() {
 }
 
 absl::StatusOr<EtcdClient::Snapshot> EtcdClient::Read(std::string_view prefix) {
+  for (int attempt = 1;; ++attempt) {
+    absl::StatusOr<Snapshot> snapshot = ReadPages(prefix);
+    if (!absl::IsOutOfRange(snapshot.status())) return snapshot;
+    if (attempt == kReadAttempts) {
+      return absl::UnavailableError(Text(
+          "etcd compacts its history faster than the routes can be read; retry, or let it keep "
+          "more revisions: ",
+          snapshot.status().message()));
+    }
+  }
+}
+
+absl::StatusOr<EtcdClient::Snapshot> EtcdClient::ReadPages(std::string_view prefix) {
   etcdserverpb::RangeRequest request;
   request.set_key(prefix.data(), prefix.size());
   request.set_range_end(EndOf(prefix));
-  etcdserverpb::RangeResponse response;
-  RETURN_IF_ERROR(Ask([&](const Channel& channel, grpc::ClientContext* context) {
-    return KeyValues(channel).Range(context, request, &response);
-  }));
-  Snapshot snapshot{.revision = response.header().revision()};
-  for (const etcdserverpb::KeyValue& entry : response.kvs()) {
-    snapshot.entries.emplace_back(entry.key(), entry.value());
+  request.set_limit(kKeysPerPage);
+  Snapshot snapshot;
+  while (true) {
+    etcdserverpb::RangeResponse response;
+    RETURN_IF_ERROR(Ask([&](const Channel& channel, grpc::ClientContext* context) {
+      return KeyValues(channel).Range(context, request, &response);
+    }));
+    if (snapshot.revision == 0) snapshot.revision = response.header().revision();
+    for (const etcdserverpb::KeyValue& entry : response.kvs()) {
+      snapshot.entries.emplace_back(entry.key(), entry.value());
+    }
+    if (!response.more()) return snapshot;
+    if (response.kvs().empty()) return absl::UnavailableError("etcd sent an empty page of keys");
+    request.set_key(snapshot.entries.back().first + '\0');  // the next possible key
+    request.set_revision(snapshot.revision);
   }
-  return snapshot;
 }
 
 absl::Status EtcdClient::Put(const std::string& key, const std::string& value) {
@@ -169,13 +193,22 @@ absl::Status EtcdClient::Put(const std::string& key, const std::string& value) {
 }
 
 absl::StatusOr<bool> EtcdClient::Remove(const std::string& key) {
+  // A deletion that is repeated after a lost answer finds nothing, so the key is looked up first.
+  etcdserverpb::RangeRequest lookup;
+  lookup.set_key(key);
+  etcdserverpb::RangeResponse before;
+  absl::Status looked_up = Ask([&](const Channel& channel, grpc::ClientContext* context) {
+    return KeyValues(channel).Range(context, lookup, &before);
+  });
+  // A user of etcd may have the permission to write without that to read.
+  if (!looked_up.ok() && !absl::IsPermissionDenied(looked_up)) return looked_up;
   etcdserverpb::DeleteRangeRequest request;
   request.set_key(key);
   etcdserverpb::DeleteRangeResponse response;
   RETURN_IF_ERROR(Ask([&](const Channel& channel, grpc::ClientContext* context) {
     return KeyValues(channel).DeleteRange(context, request, &response);
   }));
-  return response.deleted() > 0;
+  return response.deleted() > 0 || !before.kvs().empty();
 }
 
 absl::Status EtcdClient::Compact(int64_t revision) {

@@ -40,10 +40,10 @@ class EtcdClient {
     std::vector<std::pair<std::string, std::string>> entries;  // keys and values
     int64_t revision = 0;
   };
-  // All keys that begin so. UNAVAILABLE: no answer.
+  // All keys that begin so, as of one revision. UNAVAILABLE: no answer.
   absl::StatusOr<Snapshot> Read(std::string_view prefix);
   absl::Status Put(const std::string& key, const std::string& value);
-  // False: there was none. A member that fails after it has removed the key makes it seem so.
+  // False: there was none.
   absl::StatusOr<bool> Remove(const std::string& key);
   // Keeps no changes from before `revision`, for anybody.
   absl::Status Compact(int64_t revision);
@@ -65,7 +65,9 @@ class EtcdClient {
   using Channel = std::shared_ptr<grpc::Channel>;
   using Call = std::function<grpc::Status(const Channel&, grpc::ClientContext*)>;
 
-  // Tries each member in turn.
+  // OUT_OF_RANGE: the revision of the first page was compacted before the last one was read.
+  absl::StatusOr<Snapshot> ReadPages(std::string_view prefix);
+  // Tries each member in turn, so `call` may take effect more than once.
   absl::Status Ask(const Call& call);
   // Logs in first where that is needed, and again if the token has expired.
   absl::Status AskMember(size_t member, const Call& call);
