@@ -84,6 +84,7 @@ void SetAccess(CURL* handle, const S3Access& access, const S3Credentials& creden
 
 bool IsTransient(const S3Answer& answer) {
   if (answer.code == 400) return XmlText(answer.body, "Code") == "RequestTimeout";
+  if (answer.code == 409) return XmlText(answer.body, "Code") == "ConditionalRequestConflict";
   if (answer.code == 501 || answer.code == 507) return false;  // not implemented; full
   return answer.code >= 500 || answer.code == 408 || answer.code == 429;
 }

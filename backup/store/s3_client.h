@@ -46,6 +46,7 @@ class S3Client {
   ~S3Client();
 
   // The answer to the last attempt, which may be a refusal. UNAVAILABLE: there was none.
+  // An earlier attempt may have taken effect, so a request's condition may fail on its own result.
   absl::StatusOr<S3Answer> Send(const S3Request& request);
 
  private:

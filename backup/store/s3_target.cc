@@ -12,9 +12,11 @@
 #include <vector>
 
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/run/clock.h"
 
 namespace sextant::backup {
 namespace {
@@ -113,18 +115,27 @@ class S3Target final : public ObjectStore {
     }
     return names;
   }
-  // S3 has no folders, so an empty object NAME/ stands for one. The listing serves services that
+  // S3 has no folders, so whoever stores the object NAME/owner first has made one. Its random
+  // content tells a repeated request that it has met itself. The listing serves services that
   // ignore the condition, or that answer it with 501.
   absl::Status CreateFolder(const std::string& name) override {
     absl::Status exists = absl::AlreadyExistsError(PathOf(name) + " exists already");
     ASSIGN_OR_RETURN(const std::vector<StoredObject> objects, List(name + "/"));
     if (!objects.empty()) return exists;
-    const S3Request request{
-        .method = "PUT", .key = place_.prefix + name + "/", .condition = "If-None-Match: *"};
+    const std::string marker = name + "/owner";
+    const std::string token = absl::StrFormat("%016x%016x\n", run::Random64(), run::Random64());
+    const S3Request request{.method = "PUT",
+                            .key = place_.prefix + marker,
+                            .body = token,
+                            .condition = "If-None-Match: *"};
     ASSIGN_OR_RETURN(const S3Answer answer, client_.Send(request));
-    if (answer.code == 409 || answer.code == 412) return exists;
-    if (answer.code == 501) return Put(name + "/", "");
-    return answer.code == 200 ? absl::OkStatus() : ErrorOf(answer, PathOf(name));
+    if (answer.code == 200) return absl::OkStatus();
+    if (answer.code == 501) return Put(marker, token);
+    if (answer.code != 409 && answer.code != 412) return ErrorOf(answer, PathOf(name));
+    const absl::StatusOr<std::string> owner = Get(marker);
+    if (absl::IsNotFound(owner.status())) return ErrorOf(answer, PathOf(name));
+    RETURN_IF_ERROR(owner.status());
+    return *owner == token ? absl::OkStatus() : exists;
   }
 
   std::string PathOf(const std::string& name) const override {

@@ -55,6 +55,38 @@ TEST(S3TargetTest, OnlyOneCallerCreatesAFolder) {
   EXPECT_THAT(store->CreateFolder("new"), StatusIs(absl::StatusCode::kAlreadyExists));
 }
 
+TEST(S3TargetTest, ARepeatedRequestKnowsItsOwnFolderFromAnothers) {
+  S3Server server;
+  const auto store = server.Open("s3://bucket");
+  server.SetListingsStale();
+  const S3Server::Fault listing{S3Server::kNoFault};
+  const S3Server::Fault conflict{409, "<Code>ConditionalRequestConflict</Code>"};
+  const S3Server::Fault faults[] = {
+      {.status = 500, .is_performed = true}, {.status = 0, .is_performed = true}, conflict};
+  for (const S3Server::Fault& fault : faults) {
+    const std::string name = Text("after-", fault.status);
+    server.SetFaults({listing, fault});
+    EXPECT_OK(store->CreateFolder(name)) << name;
+    server.SetFaults({listing, fault});
+    EXPECT_THAT(store->CreateFolder(name), StatusIs(absl::StatusCode::kAlreadyExists)) << name;
+  }
+  std::deque<S3Server::Fault> conflicts(S3Server::kAttempts, conflict);
+  conflicts.push_front(listing);
+  server.SetFaults(conflicts);
+  EXPECT_THAT(store->CreateFolder("nobodys"), StatusIs(absl::StatusCode::kUnavailable));
+}
+
+TEST(S3TargetTest, APutAndADeletionSurviveALostAnswer) {
+  S3Server server;
+  const auto target = server.Open("s3://bucket");
+  server.SetFaults({{.status = 500, .is_performed = true}});
+  ASSERT_OK(target->Put("a", "bytes"));
+  EXPECT_EQ(target->Get("a").value_or(""), "bytes");
+  server.SetFaults({{.status = 500, .is_performed = true}});
+  ASSERT_OK(target->Delete("a"));
+  EXPECT_THAT(target->Get("a"), StatusIs(absl::StatusCode::kNotFound));
+}
+
 TEST(S3TargetTest, SaysWhyItCannot) {
   S3Server server;
   EXPECT_THAT(server.Open("s3://bucket", "wrong")->Put("a", "b"),

@@ -10,6 +10,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
@@ -76,7 +77,9 @@ class S3Server {
   struct Fault {
     int status = 0;  // 0: the connection breaks within the body
     std::string body = {};
+    bool is_performed = false;  // the request takes effect all the same
   };
+  static constexpr int kNoFault = -1;  // as a status: the request is served
 
   S3Server() {
     const auto checked =
@@ -88,7 +91,11 @@ class S3Server {
                     SignatureOf(request) &&
                 request.get_header_value("x-amz-content-sha256") == HexOf(DigestOf(request.body));
             ++requests_;
-            if (!faults_.empty()) return Fail(response);
+            if (const std::optional<Fault> fault = NextFault()) {
+              httplib::Response lost;
+              if (fault->is_performed) (this->*serve)(request, lost);
+              return Fail(*fault, response);
+            }
             if (!is_signed) return Refuse(403, "SignatureDoesNotMatch", response);
             if (full_ && request.method == "PUT") return Refuse(507, "QuotaExceeded", response);
             (this->*serve)(request, response);
@@ -146,9 +153,13 @@ class S3Server {
     response.status = status;
     response.set_content(Text("<Error><Code>", code, "</Code></Error>"), "application/xml");
   }
-  void Fail(httplib::Response& response) {
+  std::optional<Fault> NextFault() {
+    if (faults_.empty()) return std::nullopt;
     const Fault fault = faults_.front();
     faults_.pop_front();
+    return fault.status == kNoFault ? std::nullopt : std::optional(fault);
+  }
+  static void Fail(const Fault& fault, httplib::Response& response) {
     if (fault.status == 0) {
       return response.set_content_provider(
           1, "text/plain", [](size_t, size_t, httplib::DataSink&) { return false; });
