@@ -11,6 +11,7 @@
 # A core library may link only other core libraries and the few Abseil targets listed here; anything
 # else stops the configure step with a message that names the offending arrow.
 
+include(SextantSystem)
 include(SextantUnits)
 
 add_library(sextant_options INTERFACE)

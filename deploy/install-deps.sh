@@ -6,6 +6,7 @@
 #   deploy/install-deps.sh --peers     what `make bench-full` compares with on top of everything; no service is started
 #   deploy/install-deps.sh --compat    what `make test-compat` runs on top of everything; no service is started
 #   deploy/install-deps.sh --frameworks  the same for `make test-frameworks`
+#   deploy/install-deps.sh --ci        the same as --compat, and the programs without which some tests skip
 #   deploy/install-deps.sh --fuzz      what `make fuzz` needs on top of everything (libFuzzer)
 #   deploy/install-deps.sh --list      prints the package names, installs nothing
 #
@@ -34,13 +35,16 @@ libraries=(
   prometheus-cpp-dev libcurl4-openssl-dev libcivetweb-dev libcpp-httplib-dev libjemalloc-dev "$boost" libsystemd-dev
   libmariadb-dev libxxhash-dev
 )
-testing=(libgtest-dev libgmock-dev libboost-context-dev libbenchmark-dev sqlite3 python3 python3-yaml clang-format clang-tidy shellcheck flake8 mypy gnuplot-nox e2fsprogs zstd
+testing=(libgtest-dev libgmock-dev libboost-context-dev libbenchmark-dev sqlite3 python3 python3-yaml clang-format clang-tidy shellcheck flake8 mypy gnuplot-nox e2fsprogs zstd curl
   etcd-server # edge-node/routes
   python3-pymysql mariadb-client-core sysbench) # what examples/ need; Go and npm are left out, for their size
 fuzzing=(libclang-rt-19-dev)
 # The outside programs that tests/compat starts.
-compat=(haproxy etcd-client curl iproute2
+compat=(haproxy etcd-client iproute2
   mariadb-server-core mariadb-client python3-django python3-mysqldb python3-alembic ruby-activerecord ruby-mysql2)
+# The console's browser test, the example in Go, and promtool for the alerts.
+optional=(chromium golang-go golang-github-go-sql-driver-mysql-dev prometheus)
+command -v npm >/dev/null || optional+=(npm) # Debian's conflicts with a Node.js from elsewhere
 frameworks=(php-cli php-mysql php-laravel-framework php-doctrine-dbal default-jdk-headless libmariadb-java)
 # The databases that bench/peers starts by itself, in folders of its own.
 peers=("$postgresql" libpq-dev mariadb-server-core mariadb-client-core etcd-server etcd-client gnuplot-nox)
@@ -58,8 +62,9 @@ case "${1:-}" in
   --peers) packages+=("${peers[@]}") ;;
   --compat) packages+=("${compat[@]}") ;;
   --frameworks) packages+=("${compat[@]}" "${frameworks[@]}") ;;
+  --ci) packages+=("${compat[@]}" "${optional[@]}") ;;
   --list) printf '%s\n' "${packages[@]}"; exit 0 ;;
-  *) echo "usage: $0 [--runtime | --fuzz | --peers | --compat | --frameworks | --list]" >&2; exit 2 ;;
+  *) echo "usage: $0 [--runtime | --fuzz | --peers | --compat | --frameworks | --ci | --list]" >&2; exit 2 ;;
 esac
 
 fail() { echo "install-deps: $*" >&2; exit 1; }
@@ -68,7 +73,7 @@ command -v dpkg-query >/dev/null || fail "this is no Debian system. Sextant buil
   "elsewhere install the equivalents of: ${packages[*]}"
 
 # dpkg-query lists what it knows; what is not in its answer as installed is missing.
-installed=$(dpkg-query -W -f='${db:Status-Abbrev} ${Package}\n' "${packages[@]}" 2>/dev/null | sed -n 's/^ii *//p') || true
+installed=$(dpkg-query -W -f='${db:Status-Status} ${Package}\n' "${packages[@]}" 2>/dev/null | sed -n 's/^installed //p') || true
 missing=()
 for package in "${packages[@]}"; do
   grep -qxF "$package" <<<"$installed" || missing+=("$package")
@@ -100,7 +105,7 @@ fi
 apt install -y --no-install-recommends "${missing[@]}" >/dev/null 2> >(grep -v '^debconf:' >&2) ||
   fail "apt-get could not install: ${missing[*]}"
 # Tests start these servers themselves: none is to run from the next start of the machine on.
-for package in etcd-server haproxy; do
+for package in etcd-server haproxy prometheus; do
   if [[ " ${missing[*]} " == *" $package "* ]] && command -v systemctl >/dev/null; then
     "${root[@]}" systemctl --quiet disable "${package%-server}" 2>/dev/null || true
   fi

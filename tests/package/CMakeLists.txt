@@ -4,7 +4,16 @@ if(NOT SEXTANT_SANITIZER)
   set_tests_properties(install PROPERTIES TIMEOUT 1500 LABELS package)
 endif()
 
-# It only has to compile and link. The test "install" also compiles it with the installed and the released headers.
+add_test(NAME build_after_upgrade
+         COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/build_test.py ${CMAKE_CXX_COMPILER})
+add_test(NAME released_interfaces
+         COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/released_interfaces_test.py ${SEXTANT_TEST_PROGRAMS})
+set_tests_properties(build_after_upgrade released_interfaces PROPERTIES TIMEOUT 600 LABELS package)
+
+# They only have to compile and link. The test "install" also compiles them with the installed and the released headers.
 add_executable(released_client released_client.cc)
 target_link_libraries(released_client PRIVATE sextant_client)
-set_target_properties(released_client PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test-bin)
+add_executable(released_client_a761f1c released_client_a761f1c.cc)
+target_link_libraries(released_client_a761f1c PRIVATE sextant_change_stream)
+set_target_properties(released_client released_client_a761f1c
+                      PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test-bin)

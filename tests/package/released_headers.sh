@@ -6,14 +6,18 @@ set -euo pipefail
 checkout="$1" installed="$2"
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
-compiles_with() { c++ -std=c++20 -fsyntax-only -I"$1/sextant" "$checkout/tests/package/released_client.cc"; }
+compile() { c++ -std=c++20 -fsyntax-only -I"$1/sextant" "${@:2}"; }
 
-compiles_with "$installed"
+# released_client.cc names the first installed headers, and released_client_COMMIT.cc what a later release has added.
+programs="$checkout/tests/package/released_client"
+compile "$installed" "$programs"*.cc
 for archive in "$checkout"/../shared/releases/*/headers.tar.zst; do
-  [[ -e "$archive" ]] || { echo "released_headers: no release beside the checkout, comparison skipped"; break; }
+  [[ -e "$archive" ]] || { echo "released_headers: skipped, there is no release beside the checkout"; break; }
   rm -rf "$folder/sextant"
   tar -C "$folder" -xf "$archive"
-  compiles_with "$folder" # the program uses nothing that the release did not have
+  program="${programs}_$(basename "$(dirname "$archive")").cc"
+  [[ -e "$program" ]] || program="$programs.cc"
+  compile "$folder" "$program" # it uses nothing that the release did not have
   for header in $(cd "$folder" && find sextant -type f); do
     [[ -e "$installed/$header" ]] || { echo "$header of $archive is no longer installed" >&2 && exit 1; }
   done

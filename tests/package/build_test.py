@@ -1,0 +1,138 @@
+#!/usr/bin/env python3
+"""The build after changes of the system: upgraded headers, an unrelated package, and a held package.
+
+`build_test.py COMPILER` builds a tiny project with the modules in cmake/. Its system headers, its compiler cache and
+dpkg's database are folders of the test.
+"""
+
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+COMPILER = sys.argv.pop(1) if __name__ == "__main__" else "c++"
+PROJECT = """cmake_minimum_required(VERSION 3.25)
+project(tiny CXX)
+list(APPEND CMAKE_MODULE_PATH {modules})
+add_library(spdlog::spdlog INTERFACE IMPORTED)
+add_library(sextant_proto_headers INTERFACE)
+include(SextantTargets)
+include(SextantHeaders)
+sextant_precompile(tiny HEADERS precompiled.h)
+add_subdirectory(app)
+"""
+SOURCES = {
+    "app/CMakeLists.txt": "add_executable(app main.cc)\nadd_library(plain plain.cc)\n"
+                          "target_link_libraries(app PRIVATE sextant_options plain)\nsextant_reads_headers(app tiny)\n",
+    "app/main.cc": "#include <precompiled.h>\nint Plain();\nint main() { return 10 * kPrecompiled + Plain(); }\n",
+    "app/plain.cc": "#include <plain.h>\nint Plain() { return kPlain; }\n",
+    "tests/simulation/mutants/mutants.json": "",
+}
+
+
+def write(path: Path, text: str) -> None:
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_text(text, encoding="utf-8")
+
+
+class FolderTest(unittest.TestCase):
+    def setUp(self) -> None:
+        self.folder = Path(tempfile.mkdtemp())
+        self.addCleanup(shutil.rmtree, self.folder)
+
+    def attempt(self, *command: object, **variables: str) -> subprocess.CompletedProcess[str]:
+        return subprocess.run([str(word) for word in command], env={**os.environ, **variables}, text=True,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
+
+
+class SystemHeadersTest(FolderTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.source, self.system = self.folder / "source", self.folder / "system"
+        self.output = self.source / "build"
+        self.packaged_at = 1_000_000_000
+        for name, text in {"CMakeLists.txt": PROJECT.format(modules=ROOT / "cmake"), **SOURCES}.items():
+            write(self.source / name, text)
+            os.utime(self.source / name, (self.packaged_at, self.packaged_at))  # ccache passes over new files
+        # No source includes inner.h itself, so it is read only when the header is precompiled.
+        write(self.system / "precompiled.h", "#pragma once\n#include <inner.h>\n")
+        self.install("inner.h", "kPrecompiled", 1)
+        self.install("plain.h", "kPlain", 1)
+        self.assertEqual(self.build(), 11)
+
+    def install(self, header: str, name: str, value: int) -> None:
+        """As dpkg does: the file has the time at which it was packaged."""
+        self.packaged_at += 60
+        write(self.system / header, f"#pragma once\nconstexpr int {name} = {value};\n")
+        os.utime(self.system / header, (self.packaged_at, self.packaged_at))
+
+    def must(self, *command: object) -> None:
+        done = self.attempt(*command, CCACHE_DIR=str(self.folder / "cache"))
+        self.assertEqual(done.returncode, 0, done.stdout)
+
+    def build(self) -> int:
+        """The program's exit code, whose two digits come from the two headers."""
+        if not self.output.exists():
+            self.must("cmake", "-G", "Ninja", "-S", self.source, "-B", self.output, f"-DCMAKE_CXX_COMPILER={COMPILER}",
+                      f"-DCMAKE_CXX_FLAGS=-isystem {self.system}")
+        self.must("ninja", "-C", self.output, "app")
+        return self.attempt(self.output / "app" / "app").returncode
+
+    def built_files(self) -> dict[Path, int]:
+        return {path: path.stat().st_mtime_ns for path in self.output.rglob("*")
+                if path.suffix in (".o", ".a", ".pch", ".gch") or path == self.output / "app" / "app"}
+
+    def test_upgraded_headers_are_compiled_again(self) -> None:
+        self.install("inner.h", "kPrecompiled", 2)
+        self.assertEqual(self.build(), 21)
+        self.install("plain.h", "kPlain", 3)
+        self.assertEqual(self.build(), 23)
+
+    def test_the_cache_keeps_no_object_of_a_stale_precompiled_header(self) -> None:
+        self.install("inner.h", "kPrecompiled", 2)
+        (self.output / "app/CMakeFiles/app.dir/main.cc.o").unlink()
+        self.assertEqual(self.build(), 21)
+        shutil.rmtree(self.output)
+        self.assertEqual(self.build(), 21)
+
+    def test_a_header_with_only_a_new_time_does_not_stop_the_build(self) -> None:
+        self.install("inner.h", "kPrecompiled", 1)
+        write(self.source / "app/main.cc", SOURCES["app/main.cc"].replace("10 *", "20 *"))
+        self.assertEqual(self.build(), 21)
+
+    def test_an_unrelated_package_rebuilds_nothing(self) -> None:
+        before = self.built_files()
+        self.install("other/other.h", "kOther", 1)
+        self.assertEqual(self.build(), 11)
+        self.assertEqual(self.built_files(), before)
+
+
+class InstallDepsTest(FolderTest):
+    SCRIPT = ROOT / "deploy/install-deps.sh"
+
+    def run_with_cmake(self, status: str) -> str:
+        """The script's output if all other packages are installed. Its apt-get refuses everything."""
+        packages = set(self.attempt(self.SCRIPT, "--list").stdout.split())
+        write(self.folder / "dpkg/status", "".join(
+            f"Package: {name}\nStatus: {status if name == 'cmake' else 'install ok installed'}\nVersion: 1\n"
+            "Architecture: all\nMaintainer: none\nDescription: none\n\n" for name in packages))
+        for program in ("apt-get", "sudo"):
+            write(self.folder / "bin" / program, "#!/bin/sh\nexit 1\n")
+            (self.folder / "bin" / program).chmod(0o755)
+        return self.attempt(self.SCRIPT, DPKG_ADMINDIR=str(self.folder / "dpkg"),
+                            PATH=f"{self.folder / 'bin'}:{os.environ['PATH']}").stdout
+
+    def test_a_held_package_is_installed(self) -> None:
+        self.assertIn("packages are installed", self.run_with_cmake("hold ok installed"))
+
+    def test_a_removed_or_unconfigured_package_is_missing(self) -> None:
+        for status in ("deinstall ok config-files", "hold ok config-files", "install ok unpacked"):
+            self.assertIn("installing 1 packages: cmake", self.run_with_cmake(status), status)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)

@@ -1,0 +1,94 @@
+#!/usr/bin/env python3
+"""The commands, flags and gRPC messages of every release are still there. `released_interfaces_test.py BIN`."""
+
+import functools
+import re
+import subprocess
+import sys
+import unittest
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+ROOT = Path(__file__).resolve().parents[2]
+RELEASES = sorted(path.parent for path in ROOT.parent.glob("shared/releases/*/flags.txt"))
+PROGRAMS = Path(sys.argv.pop(1)) if __name__ == "__main__" else ROOT / "build/bin"
+
+Node = dict[str, list[Any]]
+# What a program that uses a field, a value of an enum or a method relies on.
+KEPT = {
+    "field": ("number", "label", "type", "type_name", "proto3_optional"),
+    "value": ("number",),
+    "method": ("input_type", "output_type", "client_streaming", "server_streaming"),
+}
+SCOPES = ("message_type", "nested_type", "enum_type", "service")
+
+
+@functools.cache
+def help_of(command: tuple[str, ...]) -> str:
+    return subprocess.run([PROGRAMS / command[0], *command[1:], "--help"], text=True, capture_output=True,
+                          check=False).stdout
+
+
+def is_offered(line: str) -> bool:
+    """`line` is a command, or a command and one of its flags."""
+    *command, last = line.split()
+    if not command:
+        return bool(help_of((last,)))
+    # A flag's line may begin with its other names.
+    return re.search(rf"^  (-\S*,)?{re.escape(last)}(?![\w-])", help_of(tuple(command)), re.MULTILINE) is not None
+
+
+def parse(lines: Iterator[str]) -> Node:
+    """A message in protoc's text format, up to its closing brace."""
+    node: Node = {}
+    for line in map(str.strip, lines):
+        if line == "}":
+            break
+        name, _, value = line.partition(": ")
+        node.setdefault(name.removesuffix(" {"), []).append(value.strip('"') if value else parse(lines))
+    return node
+
+
+def declarations(node: Node, scope: str) -> Iterator[str]:
+    for kind in SCOPES:
+        for inner in node.get(kind, []):
+            name = f"{scope}.{inner['name'][0]}"
+            yield name
+            yield from declarations(inner, name)
+    for kind, properties in KEPT.items():
+        for member in node.get(kind, []):
+            yield " ".join([f"{scope}.{member['name'][0]}",
+                            *(f"{name}={member[name][0]}" for name in properties if name in member)])
+
+
+def contract(folder: Path) -> set[str]:
+    """One line for each declaration of the .proto files in `folder`."""
+    files = [f"sextant/v1/{path.name}" for path in folder.glob("*.proto")]
+    compiled = subprocess.check_output(["protoc", f"-Isextant/v1={folder}", "-o/dev/stdout", *files])
+    text = subprocess.check_output(["protoc", "--decode=google.protobuf.FileDescriptorSet",
+                                    "google/protobuf/descriptor.proto"], input=compiled).decode()
+    return {line for file in parse(iter(text.splitlines()))["file"] for line in declarations(file, file["package"][0])}
+
+
+@unittest.skipUnless(RELEASES, "there is no release beside the checkout")
+class ReleasedInterfacesTest(unittest.TestCase):
+    maxDiff = None
+
+    def test_commands_and_flags(self) -> None:
+        for release in RELEASES:
+            lines = (release / "flags.txt").read_text().splitlines()
+            self.assertTrue(lines, release)
+            self.assertEqual([line for line in lines if not is_offered(line)], [], release)
+        for line in ("sextant backup star", "sextant backup start --t", "sextant sql --to"):
+            self.assertFalse(is_offered(line), line)
+
+    def test_messages(self) -> None:
+        present = contract(ROOT / "proto/sextant/v1")
+        self.assertIn("sextant.v1.KillSessionRequest.id number=1 label=LABEL_OPTIONAL type=TYPE_UINT32", present)
+        for release in RELEASES:
+            self.assertEqual(sorted(contract(release / "proto") - present), [], release)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
