@@ -225,6 +225,6 @@ if __name__ == "__main__":
     if len(sys.argv) > 1 and os.path.isdir(sys.argv[1]):
         bin_folder = os.path.abspath(sys.argv.pop(1))
     if shutil.which("etcd") is None:
-        print("skipped: etcd-server is not installed")
+        print("regions: skipped, etcd-server is not installed")
         sys.exit(0)
     unittest.main()

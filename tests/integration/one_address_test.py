@@ -7,7 +7,6 @@
 import http.client
 import json
 import os
-import shutil
 import socket
 import ssl
 import subprocess
@@ -68,8 +67,7 @@ class LocalEdgeTest(ClusterTest):
         commands = [line for line in again.splitlines() if line.startswith("  ")]
         self.assertEqual([command.split()[0] for command in commands], ["mariadb", "curl"])
         for command in commands:
-            if shutil.which(command.split()[0]):  # curl is not among the packages for tests
-                self.assertEqual(run("sh", "-c", command).returncode, 0, command)
+            self.assertEqual(run("sh", "-c", command).returncode, 0, command)
 
         self.sextant("cluster", "kill", "az1", "az2-a")
         self.until(lambda: "only 3 segments take redo" in health(nodes["reader-1"]["http"], "/health/writer")[1], True)

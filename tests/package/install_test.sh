@@ -20,7 +20,11 @@ done
 export CCACHE_BASEDIR="$folder" CCACHE_NOHASHDIR=1 # the same objects serve the next run, in another folder
 PATH="/usr/lib/ccache:$PATH"
 fetched=()
-git -C "$checkout" rev-parse HEAD >/dev/null 2>&1 && fetched=("file://$checkout") # sources may come without their history
+if git -C "$checkout" rev-parse HEAD >/dev/null 2>&1; then
+  fetched=("file://$checkout")
+else
+  echo "FetchContent: skipped, the sources have come without their history"
+fi
 "$checkout/tests/package/use_client.sh" "$checkout" "$folder/prefix" "${fetched[@]}"
 "$checkout/tests/package/released_headers.sh" "$checkout" "$folder/prefix/include"
 
