@@ -66,7 +66,7 @@ lint: setup ## Checks the repository's rules and the format
 	@python3 tests/lint/check.py
 	@deploy/format.sh --check
 
-lint-new: build ## Runs clang-tidy, shellcheck, flake8 and mypy on files that release 2d756be did not have
+lint-new: build ## Runs clang-tidy, shellcheck, flake8 and mypy on files that release 0.1.0 did not have
 	@python3 tests/lint/new_code.py $(BUILD)
 
 docs: ## Generates the reference of commands and flags from --help

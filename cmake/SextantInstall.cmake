@@ -8,7 +8,8 @@ install(TARGETS sextant_public_client EXPORT sextant COMPONENT dev
         ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR}
         FILE_SET HEADERS DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/sextant)
 install(EXPORT sextant NAMESPACE sextant:: FILE sextant-targets.cmake DESTINATION ${cmake_folder} COMPONENT dev)
-write_basic_package_version_file(${PROJECT_BINARY_DIR}/sextant-config-version.cmake COMPATIBILITY SameMinorVersion)
+# A program that was written against a release builds with every later one.
+write_basic_package_version_file(${PROJECT_BINARY_DIR}/sextant-config-version.cmake COMPATIBILITY AnyNewerVersion)
 install(FILES cmake/sextant-config.cmake cmake/sextant-re2.cmake ${PROJECT_BINARY_DIR}/sextant-config-version.cmake
         DESTINATION ${cmake_folder} COMPONENT dev)
 

@@ -21,7 +21,7 @@ project() { # name, the lines that bring sextant::client; what follows goes to c
 project cmake 'find_package(Sextant 0.1 REQUIRED)' -DCMAKE_PREFIX_PATH="$prefix"
 cmake --build cmake/build >/dev/null
 mv cmake/build/app by-cmake
-project lower-case 'find_package(sextant REQUIRED)' -DCMAKE_PREFIX_PATH="$prefix"
+project lower-case 'find_package(sextant 0.3 REQUIRED)' -DCMAKE_PREFIX_PATH="$prefix"
 
 # A checkout inside another project asks for nothing that servers and tests need. Only configured: by-fetch is compiled.
 without=()
