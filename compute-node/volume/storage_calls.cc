@@ -108,12 +108,18 @@ void StorageCalls::Call(const Opening::SendBatch& send) {
 
 // --- for Writer
 
+// An answer can outlast a replacement, and must not count for the next member in the slot.
+bool StorageCalls::IsOfFormerMember(MemberAddress member, const std::string& node) const {
+  const std::string& present = state_.writer().NodeAt(member);
+  return !present.empty() && present != node;
+}
+
 void StorageCalls::Call(const WriterOutput::RaiseEpoch& raise) {
   StoragePeer* const peer = PeerNamed(raise.node);
   if (peer == nullptr) return;
-  const auto done = [this, member = raise.member](const SegmentReply& reply) {
+  const auto done = [this, member = raise.member, node = raise.node](const SegmentReply& reply) {
     WriterState::Lock lock = state_.lock();
-    if (state_.is_shut_down()) return;
+    if (state_.is_shut_down() || IsOfFormerMember(member, node)) return;
     state_.writer().EpochRaised(member, reply);
     state_.FinishStep(std::move(lock));
   };
@@ -126,7 +132,7 @@ void StorageCalls::Call(const WriterOutput::CreateSegment& create) {
   const auto done = [this, index = *node, name = create.node,
                      member = create.member](const SegmentReply& reply) {
     WriterState::Lock lock = state_.lock();
-    if (state_.is_shut_down()) return;
+    if (state_.is_shut_down() || IsOfFormerMember(member, name)) return;
     state_.writer().SegmentCreated(member, reply);
     // A node without a stream is asked when its stream comes up.
     if (!streams_.IsUp(index)) state_.writer().MemberDown(member);

@@ -32,6 +32,7 @@ class StorageCalls {
 
   // Null: the flags name no such node.
   StoragePeer* PeerNamed(const std::string& name) const;
+  bool IsOfFormerMember(MemberAddress member, const std::string& node) const;  // with the mutex
   // Calls `input(opening, now)` in a step, unless the opening is over.
   template <typename Input>
   void AnswerOpening(const Input& input);

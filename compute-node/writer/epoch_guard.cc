@@ -20,6 +20,9 @@ EpochGuard::EpochGuard(VolumeEpoch epoch, quorum::QuorumSets sets, uint64_t max_
 
 void EpochGuard::SetSets(quorum::QuorumSets sets) {
   sets_ = std::move(sets);
+  for (quorum::Slot slot = 0; slot < quorum::kMaxSlots; ++slot) {
+    if (!sets_.AllSlots().Contains(slot)) leases_[slot] = Instant();
+  }
   CountLeases();
   if (IsUnderWay()) Ask();
 }

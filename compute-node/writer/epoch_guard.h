@@ -50,7 +50,8 @@ class EpochGuard {
   // ones before they run out.
   bool HoldsLease(Instant now);
 
-  // The members that count have changed: a round under way starts over.
+  // The members that count have changed: a round under way starts over. The lease of a slot that
+  // no longer counts is forgotten, because the next member in that slot has not granted it.
   void SetSets(quorum::QuorumSets sets);
 
   // Released with OK when proven, with DEADLINE_EXCEEDED when `deadline` comes first.

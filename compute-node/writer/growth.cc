@@ -92,6 +92,11 @@ void Growth::Missing(MemberAddress member) {
 
 void Growth::Found(MemberAddress member) { missing_.erase(member); }
 
+void Growth::Left(MemberAddress member) {
+  told_.erase(member);
+  pinned_.erase(member);
+}
+
 void Growth::Stop() {
   is_stopped_ = true;
   duties_ = {};

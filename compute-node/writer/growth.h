@@ -114,6 +114,8 @@ class Growth {
   void Missing(MemberAddress member);
   // It has its segment after all.
   void Found(MemberAddress member);
+  // The member has left the group. The next one in its slot has answered nothing.
+  void Left(MemberAddress member);
 
   // True: the segment of a member of the volume that was missing is there now.
   bool SegmentCreated(MemberAddress member, const absl::StatusOr<protocol::SegmentStatus>& reply,

@@ -46,6 +46,8 @@ class HeldByAll {
     last_here_ = last_here;
     if (is_waited_for) lsn_ = std::max(lsn_, lowest);
   }
+  // Another member has come to this slot, or none.
+  void Reset(quorum::Slot slot) { last_here_[slot].reset(); }
   Lsn lsn() const { return lsn_; }
 
  private:

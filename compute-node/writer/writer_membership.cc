@@ -188,10 +188,12 @@ void Writer::CountByNewSets(PgId pg) {
     if (slots.Contains(slot) == is_counted) continue;
     sessions_.Reset(member);
     acks_[pg.value()].Join(slot);
+    held_by_all_[pg.value()].Reset(slot);
     if (is_counted) {
       AddOrphan(pg, duties.counted[slot]);
       duties.counted.erase(slot);
       duties.pinned.erase(slot);
+      growth_.Left(member);
       shipper_.Abandon(member);
     } else {
       duties.counted[slot] = changer.ToTell(slot).members[slot].node;

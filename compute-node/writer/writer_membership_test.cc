@@ -106,6 +106,63 @@ TEST_F(MembershipStory, AReplacementFromBeginToEnd) {
   EXPECT_EQ(writer().vdl(), next);
 }
 
+// Slot 5 passes from az3-b to az2-c, through two replacements.
+class ReusedSlotStory : public MembershipStory {
+ protected:
+  void ReuseSlot5() {
+    ASSERT_OK(Replace("az3-b", kSpare));
+    Answer({0, 1, 2, 3});
+    CandidateUp(6, 40);
+    Answer({0, 1, 2, 3});
+    ASSERT_OK(Replace("az2-b", {.node = "az2-c", .zone = "az2"}));
+    ASSERT_EQ(Newest().SlotOf("az2-c"), 5);
+    Answer({0, 1, 2, 4});
+    CandidateUp(5, 40);
+    Answer({0, 1, 2, 4});
+    ASSERT_TRUE(Group().is_in_effect && Group().changes.empty());
+  }
+};
+
+// A new writer could claim slots 2, 4, 5 and 6, none of which would make it wait.
+TEST_F(ReusedSlotStory, TheNewMemberInheritsNoLease) {
+  const Instant now = Instant::FromNanos(2'000'000);
+  writer().WhenCurrent(WaitToken(1), Instant::Max());
+  rig_.Take();
+  const uint64_t round = writer().counters().proof_rounds;
+  for (const int slot : {0, 1, 5}) {
+    writer().EpochAnswered(At(0, slot), {.segment = {kTestVolume, PgId(0)},
+                                         .incarnation = Ready(At(0, slot), 0).incarnation,
+                                         .round = round,
+                                         .epoch = kTestEpoch,
+                                         .lease = absl::Milliseconds(400)});
+  }
+  ASSERT_TRUE(writer().HoldsLease(now));
+  ASSERT_NO_FATAL_FAILURE(ReuseSlot5());
+  EXPECT_FALSE(writer().HoldsLease(now));
+}
+
+// Otherwise three members would know of a group that takes commits, and a recovery could miss it.
+TEST_F(ReusedSlotStory, TheNewMemberWasToldOfNoGrowth) {
+  writer().CheckAppend(1, {PageNo(20)}).IgnoreError();
+  const auto knowing_growth = [this](MemberAddress member, uint64_t scl) {
+    protocol::SegmentStatus status = Ready(member, scl);
+    status.descriptor.geometry = OpenVolume().descriptor.geometry.Grown(3);
+    if (member.pg == PgId(0)) status.membership = Newest();
+    return status;
+  };
+  for (int slot = 0; slot < 6; ++slot) {
+    writer().SegmentCreated(At(2, slot), knowing_growth(At(2, slot), 0));
+    writer().EpochRaised(At(2, slot), knowing_growth(At(2, slot), 0));
+  }
+  writer().EpochRaised(At(0, 5), knowing_growth(At(0, 5), 40));
+  ASSERT_NO_FATAL_FAILURE(ReuseSlot5());
+  for (const int slot : {0, 1, 2})
+    writer().EpochRaised(At(0, slot), knowing_growth(At(0, slot), 40));
+  EXPECT_EQ(writer().geometry().pg_count, 2u);
+  writer().EpochRaised(At(0, 5), knowing_growth(At(0, 5), 40));
+  EXPECT_EQ(writer().geometry().pg_count, 3u);
+}
+
 TEST_F(MembershipStory, PgclStaysWhenTheNewSetHoldsLess) {
   const Lsn commit = rig_.Append({1});
   rig_.AckBy(0, {0, 1, 2, 5}, commit.value());
