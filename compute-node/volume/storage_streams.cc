@@ -166,12 +166,15 @@ bool StorageStreams::IsCurrent(Connection connection) const {
 }
 
 void StorageStreams::RequestSegments(Connection connection) {
-  peer(connection.node).GetStatus(kStorageCallTimeout, [this, connection](const auto& reply) {
-    OnSegments(connection, reply);
+  WriterState::Lock lock = state_.lock();
+  const uint64_t asked_at = state_.writer().sightings();
+  lock.unlock();
+  peer(connection.node).GetStatus(kStorageCallTimeout, [=, this](const auto& reply) {
+    OnSegments(connection, asked_at, reply);
   });
 }
 
-void StorageStreams::OnSegments(Connection connection,
+void StorageStreams::OnSegments(Connection connection, uint64_t asked_at,
                                 const absl::StatusOr<protocol::NodeStatus>& reply) {
   WriterState::Lock lock = state_.lock();
   if (!IsCurrent(connection)) return;
@@ -184,11 +187,12 @@ void StorageStreams::OnSegments(Connection connection,
   }
   Node& node = *nodes_[connection.node.value()];
   node.copy_id = reply->copy_id;
-  NoteSegments(node.name, *reply);
+  NoteSegments(node.name, asked_at, *reply);
   state_.FinishStep(std::move(lock));
 }
 
-void StorageStreams::NoteSegments(const std::string& node, const protocol::NodeStatus& status) {
+void StorageStreams::NoteSegments(const std::string& node, uint64_t asked_at,
+                                  const protocol::NodeStatus& status) {
   Writer& writer = state_.writer();
   const VolumeId volume = state_.recovered().descriptor.volume;
   std::vector<bool> is_there(writer.memberships().size());  // by PG
@@ -202,7 +206,8 @@ void StorageStreams::NoteSegments(const std::string& node, const protocol::NodeS
   for (const protocol::SegmentStatus& segment : status.segments) writer.SegmentSeen(node, segment);
   for (uint32_t pg = 0; pg < is_there.size(); ++pg) {
     const auto slot = writer.MembershipOf(PgId(pg)).SlotOf(node);
-    if (is_there[pg] || !slot || writer.SegmentMissing({PgId(pg), *slot}, is_well)) continue;
+    if (is_there[pg] || !slot) continue;
+    if (writer.SegmentMissing({PgId(pg), *slot}, is_well, asked_at)) continue;
     spdlog::error("storage node lacks its segment: its data directory was lost or exchanged{}",
                   rpc::Fields("storage_node", node, "volume", FormatVolumeId(volume), "pg", pg));
   }

@@ -92,10 +92,11 @@ class StorageStreams {
   void OnDown(NodeIndex index, const absl::Status& why);
   void OnAck(NodeIndex index, const protocol::AppendAck& ack);
   void OnProbeAnswer(NodeIndex index, const protocol::EpochAnswer& answer);
-  void OnSegments(Connection connection, const absl::StatusOr<protocol::NodeStatus>& reply);
+  void OnSegments(Connection connection, uint64_t asked_at,
+                  const absl::StatusOr<protocol::NodeStatus>& reply);
   // With the mutex.
   bool IsCurrent(Connection connection) const;
-  void NoteSegments(const std::string& node, const protocol::NodeStatus& status);
+  void NoteSegments(const std::string& node, uint64_t asked_at, const protocol::NodeStatus& status);
 
   WriterState& state_;
   run::TimerQueue& timers_;

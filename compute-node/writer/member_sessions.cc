@@ -41,9 +41,12 @@ MemberSessions::Verdict MemberSessions::Judge(MemberAddress member,
     session.state = MemberState::kDamaged;
     return Verdict::kUnusable;
   }
-  session.is_lost = false;
+  session.is_lost = session.is_doubted = false;
   if (status.epoch > claim_.epoch) return Verdict::kFenced;
-  if (!session.incarnation.has_value()) session.incarnation = status.incarnation;
+  if (!session.incarnation.has_value()) {
+    session.incarnation = status.incarnation;
+    session.sighting = ++sightings_;
+  }
   if (*session.incarnation != status.incarnation) {
     session.state = MemberState::kDamaged;
     return Verdict::kUnusable;
@@ -79,7 +82,7 @@ MemberSessions::Verdict MemberSessions::EpochRaised(
 }
 
 void MemberSessions::Down(MemberAddress member) {
-  At(member).is_lost = false;
+  At(member).is_lost = At(member).is_doubted = false;
   At(member).state = MemberState::kDown;
   At(member).retry_at = Instant::Max();
 }
@@ -87,6 +90,11 @@ void MemberSessions::Down(MemberAddress member) {
 void MemberSessions::NeedsClaim(MemberAddress member) {
   At(member).state = MemberState::kRaisingEpoch;
   At(member).retry_at = Instant::Max();
+}
+
+void MemberSessions::Doubt(MemberAddress member) {
+  NeedsClaim(member);
+  At(member).is_doubted = true;
 }
 
 void MemberSessions::NeedsClaimLater(MemberAddress member, Instant now) {

@@ -68,6 +68,9 @@ class MemberSessions {
   // Its node answers and does not have the segment. This holds until Down, or until it answers.
   void Lost(MemberAddress member) { At(member).is_lost = true; }
   bool IsLost(MemberAddress member) const { return At(member).is_lost; }
+  // Its node did not list the segment, perhaps before that was made. The answer to a claim decides.
+  void Doubt(MemberAddress member);
+  bool IsDoubted(MemberAddress member) const { return At(member).is_doubted; }
   // An OK acknowledgement.
   void Accepted(MemberAddress member);
 
@@ -90,6 +93,11 @@ class MemberSessions {
   }
   // Its segment has answered at least once.
   bool WasSeen(MemberAddress member) const { return At(member).incarnation.has_value(); }
+  // Counts the segments that have answered for the first time.
+  uint64_t sightings() const { return sightings_; }
+  bool WasFirstSeenAfter(MemberAddress member, uint64_t sightings) const {
+    return At(member).sighting > sightings;
+  }
   // Acknowledgements of the member mean something.
   bool IsUp(MemberAddress member) const;
 
@@ -99,7 +107,9 @@ class MemberSessions {
     std::optional<IncarnationId> incarnation;  // first seen
     Instant retry_at = Instant::Max();
     std::optional<uint64_t> room;
+    uint64_t sighting = 0;  // its number; 0: it was not seen
     bool is_lost = false;
+    bool is_doubted = false;
   };
   Session& At(MemberAddress member) { return groups_[member.pg.value()][member.slot]; }
   const Session& At(MemberAddress member) const { return groups_[member.pg.value()][member.slot]; }
@@ -107,6 +117,7 @@ class MemberSessions {
 
   Claim claim_;
   absl::Duration retry_interval_;
+  uint64_t sightings_ = 0;
   size_t short_of_room_ = 0;                  // sessions whose room is known
   std::vector<MembershipEpoch> memberships_;  // by PG: what a member must have answered for too
   std::vector<std::vector<Session>> groups_;  // by PG, by slot

@@ -235,7 +235,10 @@ class Writer {
   // may be lost, a person must look, and it is asked for now and then; the change of a candidate is
   // undone. On a node that shows nothing only candidates are made: its directory may be a wrong
   // one.
-  bool SegmentMissing(MemberAddress member, bool is_well = true);
+  // `asked_at`: sightings() when the node was asked. A segment that has first answered since may
+  // be newer than the node's answer. It is asked itself then, and the result is true.
+  bool SegmentMissing(MemberAddress member, bool is_well = true, uint64_t asked_at = UINT64_MAX);
+  uint64_t sightings() const { return sessions_.sightings(); }
 
   // --- members that change (membership_changer.h has the errors)
   // `to`: what the candidate's node says of itself. UNAVAILABLE too while it has to drop a segment

@@ -26,7 +26,13 @@ void Writer::SegmentCreated(MemberAddress member,
 // A group that this writer added, and a member that has never answered since. Of a group that was
 // there before it may have promised an epoch to somebody, though it holds no record: it counts as
 // lost.
-bool Writer::SegmentMissing(MemberAddress member, bool is_well) {
+bool Writer::SegmentMissing(MemberAddress member, bool is_well, uint64_t asked_at) {
+  if (sessions_.WasFirstSeenAfter(member, asked_at)) {
+    if (is_fenced_) return true;
+    sessions_.Doubt(member);
+    RaiseEpochOf(member);
+    return true;
+  }
   const volume::Membership& newest = changers_[member.pg.value()].newest();
   if (IsCandidate(member)) {
     const bool is_lost = sessions_.WasSeen(member);

@@ -27,6 +27,7 @@ void Writer::EpochRaised(MemberAddress member,
   if (!NodeAt(member).empty()) {
     Obey(member, sessions_.EpochRaised(member, reply, now_), reply.ok() ? &*reply : nullptr);
     if (reply.ok()) Told(member, *reply);
+    if (absl::IsNotFound(reply.status()) && sessions_.IsDoubted(member)) SegmentMissing(member);
   }
   PursueGrowth();
 }
