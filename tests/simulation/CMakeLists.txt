@@ -13,7 +13,7 @@ sextant_library(sextant_simulation RPC
                         faults/plan.cc
                         fencing/fencing_checker.cc fencing/fencing_edge.cc fencing/fencing_run.cc fencing/region_node.cc
                         network/network.cc network/streams.cc regions/mirror_host.cc regions/origin_link.cc regions/second_region.cc
-                        regions/mirror_members.cc
+                        regions/late_mirror.cc regions/mirror_members.cc
                         run/day.cc run/edge.cc run/evening.cc run/last_look.cc run/promotion.cc run/runner.cc
                         repair/export_check.cc repair/triple_loss.cc
                         sql/sql_clients.cc sql/sql_door.cc sql/sql_line.cc sql/sql_transport.cc
@@ -63,16 +63,6 @@ foreach(mutant IN LISTS mutants)
                    $<TARGET_FILE:sextant-simulator> ${mutant} 3000)
   set_tests_properties(mutant_${mutant} PROPERTIES TIMEOUT 900 LABELS simulation FIXTURES_REQUIRED mutants)
 endforeach()
-
-# R4 needs a situation that is too rare in simulated runs, so a unit test must catch it.
-add_executable(growth_test-R4 EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/compute-node/writer/growth_test.cc ${R4_SOURCES})
-target_link_libraries(growth_test-R4 PRIVATE sextant_options sextant_writer GTest::gmock GTest::gtest GTest::gtest_main)
-target_compile_options(growth_test-R4 PRIVATE -O0)
-set_target_properties(growth_test-R4 PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test-bin)
-add_dependencies(sextant-simulator-mutants growth_test-R4)
-add_test(NAME mutant_R4 COMMAND growth_test-R4)
-set_tests_properties(mutant_R4 PROPERTIES LABELS simulation FIXTURES_REQUIRED mutants
-                     PASS_REGULAR_EXPRESSION "FAILED +. Growth.AMirrorMakesNothingOnANodeThatShowsNothing")
 
 # Fresh seeds each time, printed; and fixed ones twice, with equal traces.
 add_test(NAME simulation_fresh COMMAND sextant-simulator --fresh 200)

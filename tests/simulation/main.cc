@@ -70,6 +70,7 @@ std::set<Rare> NotWanted(const RunOptions& run) {
   // That an evening could not be judged in full is told, not wanted.
   std::set<Rare> rares = {Rare::kTooFewForDrill};
   if (!regions.changes_members) rares.insert(Rare::kMirrorChangedMembers);
+  if (regions.changes_members) rares.insert(Rare::kMirrorMissedGrowth);
   if (run.has_no_journal) rares.insert({Rare::kJournalFileReused, Rare::kBatchMoved});
   if (!run.repairs) {
     rares.insert({Rare::kExportedFromThree, Rare::kRepairInterrupted, Rare::kLostNodeReturned,
@@ -77,7 +78,8 @@ std::set<Rare> NotWanted(const RunOptions& run) {
   }
   if (!regions.copies_pages) rares.insert(Rare::kRegionCopiedPages);
   if (!regions.is_on) {
-    rares.insert({Rare::kTwoMirrorsOpen, Rare::kRegionPromoted, Rare::kEdgePassedRegionOver});
+    rares.insert({Rare::kTwoMirrorsOpen, Rare::kMirrorMissedGrowth, Rare::kRegionPromoted,
+                  Rare::kEdgePassedRegionOver});
   }
   for (size_t i = 0; i < kRares; ++i) {
     const auto rare = static_cast<Rare>(i);

@@ -25,6 +25,7 @@ Clients::Clients(Sim* sim, const ClientPlan& plan, const volume::Geometry& geome
       turns_(plan.clients) {}
 
 void Clients::Start() {
+  started_at_ = sim_.loop.now();
   for (int client = 0; client < plan_.clients; ++client) Think(client);
 }
 
@@ -93,12 +94,17 @@ std::string Clients::Change(const std::string& before) {
 
 // --- commits
 
+uint32_t Clients::UsableGroups() const {
+  if (plan_.group_interval == absl::ZeroDuration()) return plan_.more_groups;
+  const int64_t passed = (sim_.loop.now() - started_at_) / plan_.group_interval;
+  return static_cast<uint32_t>(std::min<int64_t>(passed, plan_.more_groups));
+}
+
 void Clients::Commit(int client, ComputeHost* host) {
   std::set<PageNo> pages;
   const bool is_beyond = plan_.more_groups > 0 && sim_.rng.OneIn(plan_.beyond_one_in);
-  const uint64_t room = is_beyond
-                            ? geometry_.Grown(geometry_.pg_count + plan_.more_groups).PageCount()
-                            : host->writer()->geometry().PageCount();
+  const uint64_t room = is_beyond ? geometry_.Grown(geometry_.pg_count + UsableGroups()).PageCount()
+                                  : host->writer()->geometry().PageCount();
   for (uint64_t n = sim_.rng.Between(1, plan_.max_pages_per_mtr); n > 0; --n) {
     pages.insert(DrawPage(room));
   }

@@ -25,6 +25,7 @@ struct ClientPlan {
   // The volume grows by so many groups, when changes go to pages beyond its end.
   uint32_t more_groups = 0;
   uint64_t beyond_one_in = 8;
+  absl::Duration group_interval = {};  // one more of them is used after each; zero: all at once
   uint64_t full_image_one_in = 8;
   absl::Duration timeout_high = absl::Milliseconds(300);
   absl::Duration view_high = absl::Milliseconds(100);
@@ -66,12 +67,14 @@ class Clients {
   // The page after a change to it: a few bytes, or all of it.
   std::string Change(const std::string& before);
   PageNo DrawPage(uint64_t end);
+  uint32_t UsableGroups() const;  // of `more_groups`
 
   Sim& sim_;
   const ClientPlan plan_;
   const volume::Geometry geometry_;
   const History& history_;
   const std::vector<ComputeHost*> computes_;
+  Instant started_at_;
   bool is_writing_ = true;
   bool is_reading_ = true;
   std::vector<uint64_t> turns_;  // by client: which of its operations is under way

@@ -101,6 +101,7 @@ constexpr std::array<std::string_view, kRares> kRareNames = {
     "a repair restored the write quorum",
     "a region copied pages, since the log did not reach down to what it had",
     "a region had two mirrors at once",
+    "a mirror missed that another one added a group",
     "a mirror began or released a change of members",
     "another region was promoted",
     "an edge passed over a region that had not reached what a client had seen",

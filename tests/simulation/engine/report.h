@@ -123,6 +123,7 @@ enum class Rare {
   kVolumeRepaired,
   kRegionCopiedPages,
   kTwoMirrorsOpen,
+  kMirrorMissedGrowth,
   kMirrorChangedMembers,
   kRegionPromoted,
   kEdgePassedRegionOver,

@@ -39,6 +39,7 @@ void Injector::Start() {
   Repeat(plan_.region.change, &Injector::ChangeMembersOfMirror);
   Repeat(rates.mirror_kill, &Injector::KillMirror);
   Repeat(rates.mirror_pause, &Injector::PauseMirror);
+  Repeat(rates.late_mirror, &Injector::MakeMirrorLate);
   Repeat(absl::Milliseconds(20), &Injector::KeepOneMirror);
 }
 

@@ -1,6 +1,7 @@
 // Injector: strikes as the plan says, at random moments, until the evening.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -58,6 +59,10 @@ class Injector {
   void KillMirror();
   void PauseMirror();
   void KeepOneMirror();
+  void MakeMirrorLate();  // regions/late_mirror.cc
+  struct LateMirror;
+  void AwaitMissedGrowth(const std::shared_ptr<LateMirror>& late);
+  void EndLateness(const LateMirror& late);
   // --- links
   void CutSomething();
   void Cut(const std::vector<ProcessId>& some, const std::vector<ProcessId>& others);
@@ -95,6 +100,7 @@ class Injector {
   const Plan& plan_;
   const World world_;
   bool is_over_ = false;
+  bool has_late_mirror_ = false;
 };
 
 }  // namespace sextant::simulation

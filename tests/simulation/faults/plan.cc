@@ -232,6 +232,23 @@ void DrawRegionChanges(Prng own, RegionPlan* region) {
   region->change = Mean(&own, 7, 10, 4);
 }
 
+// On some days the volume grows throughout, under one writer, and a mirror misses that. A new
+// writer would make both mirrors reopen, and a reset stream would tell the late one of the growth.
+void DrawLateMirrors(Prng own, Plan* plan) {
+  if (!own.OneIn(8) || plan->region.changes_members()) return;
+  FaultRates& faults = plan->faults;
+  faults.late_mirror = absl::Milliseconds(10);
+  faults.writer_kill = faults.writer_pause = faults.rival = faults.promotion = faults.ends =
+      faults.mirror_kill = faults.mirror_pause = faults.node_kill = faults.partition =
+          faults.reset = faults.injury = faults.disk_loss = absl::ZeroDuration();
+  plan->stream.reset_one_in = 0;
+  plan->max_lost = std::max(plan->max_lost, 2);
+  if (!plan->is_beyond_budget) plan->max_injured = 2;
+  plan->clients.more_groups = 6;
+  plan->clients.group_interval = plan->day / plan->clients.more_groups;
+  plan->compute.writer.growth.max_volume_bytes = UINT32_MAX;
+}
+
 // On some days the larger mini-transactions reach readers without their bytes, or not at all.
 void DrawMtrLimits(Prng own, compute::MtrLimits* limits) {
   if (!own.OneIn(6)) return;
@@ -331,6 +348,7 @@ Plan DrawPlan(Prng* rng, const RegionChoice& regions, bool has_many_groups) {
   if (regions.is_on) DrawRegion(Apart(*rng, 9), regions.is_daily, &plan);
   if (plan.region.is_on && regions.changes_members)
     DrawRegionChanges(Apart(*rng, 21), &plan.region);
+  if (plan.region.is_on) DrawLateMirrors(Apart(*rng, 23), &plan);
   if (plan.region.is_on && !regions.copies_pages) {
     plan.storage.upkeep.collect.min_bytes = UINT64_MAX / 2;
   }

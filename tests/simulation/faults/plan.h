@@ -23,6 +23,7 @@ struct FaultRates {
   absl::Duration node_kill, node_pause, writer_kill, writer_pause, rival, partition, reset;
   absl::Duration reader_kill, reader_pause, promotion;
   absl::Duration mirror_kill, mirror_pause;
+  absl::Duration late_mirror;            // one misses a growth, and then a disk is lost
   absl::Duration injury;                 // damage at rest
   absl::Duration disk_loss;              // total
   absl::Duration change;                 // wishes about members
