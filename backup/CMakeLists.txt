@@ -7,7 +7,7 @@ find_library(ZSTD_LIBRARY zstd REQUIRED)  # libzstd-dev
 sextant_library(sextant_backup
                 SOURCES full/backup.cc full/manifest.cc
                         files/database_scan.cc files/sqlite_check.cc files/sqlite_file.cc files/volume_export.cc
-                        files/volume_import.cc files/write_setting.cc
+                        files/foreign_pages.cc files/volume_import.cc files/write_setting.cc
                         restore/inventory.cc restore/page_file.cc restore/replay.cc restore/rival_log.cc
                         store/archive.cc store/folder_target.cc store/patient_target.cc store/pinned_target.cc
                         store/s3_access.cc store/s3_client.cc store/s3_target.cc store/scratch_file.cc
@@ -20,5 +20,5 @@ sextant_library(sextant_backup
 sextant_library(sextant_archived_changes SOURCES restore/archived_changes.cc DEPS sextant_backup sextant_change_stream)
 sextant_test(backup_test RPC WHOLE
              SOURCES full/backup_test.cc full/manifest_test.cc files/sqlite_file_test.cc
-                     files/volume_files_test.cc store/s3_target_test.cc store/target_test.cc
+                     files/foreign_pages_test.cc files/volume_files_test.cc store/s3_target_test.cc store/target_test.cc
              DEPS sextant_backup sextant_compute_service sextant_embedded sextant_http_client sextant_testing)

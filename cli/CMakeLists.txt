@@ -9,7 +9,7 @@ find_path(EDIT_INCLUDE_DIR histedit.h REQUIRED)
 sextant_library(sextant_cli RPC
   SOURCES bench/latency_chart.cc bench/log_bench.cc bench/report.cc bench/sql_bench.cc bench/workload.cc
           compare/commit_ledger.cc compare/lag_sampler.cc compare/measure_path.cc compare/report.cc
-          compare/traffic_meter.cc status/draw.cc status/local_nodes.cc
+          bench/scratch_pages.cc compare/traffic_meter.cc status/draw.cc status/local_nodes.cc
           sql/cell_lines.cc sql/completion.cc sql/csv_reader.cc sql/database_file.cc sql/dot_commands.cc sql/dump.cc
           sql/dump_writer.cc sql/error_place.cc sql/import.cc sql/import_source.cc sql/instead_of.cc sql/line_reader.cc
           sql/local_database.cc sql/output_commands.cc sql/output_file.cc sql/pager.cc sql/parameters.cc sql/plan_printer.cc
@@ -17,7 +17,7 @@ sextant_library(sextant_cli RPC
           sql/shell.cc sql/statement_runner.cc sql/statement_splitter.cc sql/system_command.cc sql/table_printer.cc
           sql/text_decoder.cc sql/value_text.cc sql/virtual_table_loader.cc
   DEPS sextant_client sextant_cluster sextant_cluster_client sextant_proto sextant_json absl::str_format
-       SQLite::SQLite3 ${EDIT_LIBRARY})
+       sextant_backup SQLite::SQLite3 ${EDIT_LIBRARY})
 
 sextant_binary(sextant RPC
   SOURCES command/archive_list.cc
@@ -51,7 +51,11 @@ sextant_test(cli_command_test RPC
              DEPS sextant_cluster sextant_sql_service sextant_sql_testing TIMEOUT 300 LABELS integration)
 sextant_test(changes_command_test SOURCES command/changes_test.cc
              DEPS sextant::client SQLite::SQLite3 nlohmann_json::nlohmann_json TIMEOUT 300 LABELS integration)
+sextant_test(other_engine_test RPC SOURCES command/other_engine_test.cc
+             DEPS sextant_client sextant_cluster TIMEOUT 300 LABELS integration)
 if(TARGET cli_command_test)
+  target_compile_definitions(other_engine_test PRIVATE SEXTANT_BINARY="${SEXTANT_TEST_PROGRAMS}/sextant")
+  add_dependencies(other_engine_test sextant_test_programs)
   target_compile_definitions(changes_command_test PRIVATE SEXTANT_BINARY="${SEXTANT_TEST_PROGRAMS}/sextant")
   add_dependencies(changes_command_test sextant_test_programs)
   target_compile_definitions(cli_command_test PRIVATE SEXTANT_BINARY="${SEXTANT_TEST_PROGRAMS}/sextant")

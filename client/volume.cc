@@ -144,6 +144,10 @@ absl::Status Volume::ReadPages(uint64_t first, uint64_t count, uint64_t read_poi
   return ReadPageRange(calls_.get(), first, count, read_point, take);
 }
 
+absl::Status Volume::ScanWritten(uint64_t first, const ReadPoint& at, const TakeWritten& take) {
+  return ScanWrittenPages(calls_.get(), first, at.lsn(), take);
+}
+
 std::unique_ptr<LogTail> Volume::Tail(uint64_t after_lsn) { return FollowLog(calls_, after_lsn); }
 
 }  // namespace sextant::client

@@ -57,7 +57,7 @@ class LogTail {
  public:
   virtual ~LogTail() = default;
   // The next mini-transaction that is durable; waits for it. OUT_OF_RANGE: the log that far back is
-  // no longer held.
+  // no longer held, or the tail begins beyond its end.
   virtual absl::StatusOr<MiniTransaction> Next() = 0;
   // Ends the tail, and a call under way, with CANCELLED; from any thread.
   virtual void Cancel() = 0;
@@ -86,7 +86,7 @@ class Volume {
   // The newest version, with everything that was appended through this object.
   absl::StatusOr<Page> ReadPage(uint64_t page);
   absl::StatusOr<Page> ReadPage(uint64_t page, const ReadPoint& at);
-  // As of any read point, such as a commit LSN, as long as it happens to be kept: some seconds.
+  // As of a commit's LSN, as long as it happens to be kept. A page's own LSN need not be one.
   absl::StatusOr<Page> ReadPage(uint64_t page, uint64_t read_point);
   // Finds the read point of a moment and holds it. OUT_OF_RANGE: too old, and what the oldest is;
   // or in the future. UNIMPLEMENTED: the node is of a release that cannot hold read points.
@@ -99,6 +99,11 @@ class Volume {
   // repeated. Ends where `take` returns false, too. UNIMPLEMENTED: the node is of a release that
   // sends whole volumes only.
   absl::Status ReadPages(uint64_t first, uint64_t count, uint64_t read_point, const TakePage& take);
+  // The pages from `first` on that had been written at a read point, in order, until `take` returns
+  // false. Pages that were never written cost nothing. UNIMPLEMENTED: the node is of a release that
+  // cannot list pages.
+  using TakeWritten = std::function<bool(uint64_t number, const Page& page)>;
+  absl::Status ScanWritten(uint64_t first, const ReadPoint& at, const TakeWritten& take);
   // What was appended after `lsn`, then live.
   std::unique_ptr<LogTail> Tail(uint64_t after_lsn);
 

@@ -123,4 +123,32 @@ absl::Status ReadPageRange(VolumeCalls* calls, uint64_t first, uint64_t count, u
   });
 }
 
+absl::Status ScanWrittenPages(VolumeCalls* calls, uint64_t first, uint64_t read_point,
+                              const Volume::TakeWritten& take) {
+  v1::ScanWrittenRequest request;
+  request.set_read_point(read_point);
+  request.set_first_page(first);
+  return calls->Read([&](const VolumeNode& node) -> VolumeCalls::Tried {
+    const uint64_t begin = request.first_page();
+    grpc::ClientContext context;
+    const auto stream = node.stub->ScanWritten(&context, request);
+    v1::ScanWrittenResponse response;
+    bool is_over = false;
+    while (!is_over && stream->Read(&response)) {
+      for (v1::ScanWrittenResponse::Page& page : *response.mutable_pages()) {
+        request.set_first_page(page.page() + 1);
+        is_over =
+            !take(page.page(), {std::move(*page.mutable_image()), page.page_lsn(), read_point});
+        if (is_over) break;
+      }
+    }
+    if (is_over) context.TryCancel();
+    const grpc::Status end = stream->Finish();
+    if (is_over) return {.status = absl::OkStatus()};
+    VolumeCalls::Tried tried = TriedRead(end, node);
+    tried.has_progressed = request.first_page() > begin;
+    return tried;
+  });
+}
+
 }  // namespace sextant::client

@@ -14,4 +14,8 @@ absl::StatusOr<uint64_t> ScanPages(VolumeCalls* calls, const Moment& moment,
 absl::Status ReadPageRange(VolumeCalls* calls, uint64_t first, uint64_t count, uint64_t read_point,
                            const Volume::TakePage& take);
 
+// See Volume::ScanWritten. After a failover it continues behind the last page that was taken.
+absl::Status ScanWrittenPages(VolumeCalls* calls, uint64_t first, uint64_t read_point,
+                              const Volume::TakeWritten& take);
+
 }  // namespace sextant::client

@@ -78,6 +78,20 @@ TEST_F(VolumeTest, AHoldGoesOnAtTheNextWriter) {
   EXPECT_LT(before, at);
 }
 
+// The condition of errors.md under which a second attempt is safe.
+TEST_F(VolumeTest, OnlyAConditionOnAChangedPageStopsASecondAttempt) {
+  const uint64_t leader = Put(1, "leader");
+  const std::vector<PageEdit> checks = {{.page = 1, .base_lsn = leader},
+                                        {.page = 2, .ranges = {{.bytes = "x=1"}}}};
+  ASSERT_OK(volume_.Append(checks));
+  const uint64_t version = Put(2, "x=2");
+  const std::vector<PageEdit> changes = {
+      {.page = 2, .ranges = {{.bytes = "x=3"}}, .base_lsn = version}};
+  ASSERT_OK(volume_.Append(changes));
+  EXPECT_THAT(volume_.Append(changes), StatusIs(absl::StatusCode::kAborted));
+  EXPECT_OK(volume_.Append(checks));
+}
+
 TEST_F(VolumeTest, ANodeThatCannotHoldSaysSo) {
   v1::VolumeService::Service older;  // which knows none of the calls
   const auto server = rpc::Server::Start({.metrics_listen = ""}, {&older}, nullptr);

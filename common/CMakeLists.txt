@@ -3,7 +3,7 @@ sextant_core_library(sextant_base
                      SOURCES base/byte_size.cc base/check.cc base/crc32c.cc base/histogram.cc base/host_port.cc
                              base/node_address.cc base/printable.cc
                              log/batch.cc log/record.cc
-                             page/delta.cc page/time_stamp.cc protocol/mtr_codec.cc quorum/quorum.cc volume/geometry.cc
+                             page/delta.cc page/scratch.cc page/time_stamp.cc protocol/mtr_codec.cc quorum/quorum.cc volume/geometry.cc
                              volume/membership.cc volume/new_volume.cc volume/region_claim.cc volume/truncations.cc
                      DEPS absl::status absl::statusor absl::strings absl::time)
 

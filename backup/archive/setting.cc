@@ -7,6 +7,7 @@
 #include "common/base/coding.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/page/scratch.h"
 
 namespace sextant::backup {
 namespace {
@@ -106,6 +107,11 @@ size_t Lineage::CountNewCopies(const std::vector<uint64_t>& members) const {
 }
 
 PageNo SettingPage(uint32_t page_bytes) { return PageNo(kLockByte / page_bytes); }
+
+bool IsFreeForSetting(std::string_view page) {
+  return page.starts_with(kMagic) || page.find_first_not_of('\0') == std::string_view::npos ||
+         page::IsScratchPage(page);
+}
 
 absl::StatusOr<std::string> EncodeSetting(VolumeId volume,
                                           const std::optional<ArchiveSetting>& setting,

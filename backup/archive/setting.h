@@ -51,6 +51,9 @@ struct Lineage {
 // The page of a volume with pages of that size.
 PageNo SettingPage(uint32_t page_bytes);
 
+// Whether a setting may be written over `page`: it holds one, or nobody's data.
+bool IsFreeForSetting(std::string_view page);
+
 // The page's new content; nullopt: the volume is not archived. INVALID_ARGUMENT: too long.
 absl::StatusOr<std::string> EncodeSetting(VolumeId volume,
                                           const std::optional<ArchiveSetting>& setting,

@@ -2,7 +2,7 @@
 #include "backup/files/database_scan.h"
 
 #include "backup/archive/setting.h"
-#include "client/volume.h"
+#include "backup/files/foreign_pages.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/sqlite/page_one.h"
@@ -78,11 +78,22 @@ absl::StatusOr<CopiedDatabase> ScanDatabase(const std::string& address, const Re
 PageSource PagesOfNode(const std::string& address, const RestorePoint& moment) {
   return [address, moment](const TakePage& take) -> absl::StatusOr<Lsn> {
     client::Volume volume({address}, kThatNode);
-    ASSIGN_OR_RETURN(const uint64_t read_point,
-                     volume.Scan(ToClient(moment),
-                                 [&take](uint64_t, std::string_view page) { return take(page); }));
-    return Lsn(read_point);
+    return ScanOnlyDatabase(&volume, ToClient(moment), take);
   };
+}
+
+absl::StatusOr<Lsn> ScanOnlyDatabase(client::Volume* volume, client::Moment moment,
+                                     const TakePage& take) {
+  const absl::StatusOr<std::unique_ptr<client::ReadPoint>> point = volume->Hold(moment);
+  if (!absl::IsUnimplemented(point.status())) {
+    RETURN_IF_ERROR(point.status());
+    RETURN_IF_ERROR(CheckOnlyDatabase(volume, **point));
+    if ((*point)->lsn() > 0) moment = {.lsn = (*point)->lsn()};
+  }
+  ASSIGN_OR_RETURN(
+      const uint64_t read_point,
+      volume->Scan(moment, [&take](uint64_t, std::string_view page) { return take(page); }));
+  return Lsn(read_point);
 }
 
 absl::StatusOr<CopiedDatabase> ScanPages(const PageSource& source, const Progress& progress,

@@ -9,6 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "backup/archive/restore_point.h"
+#include "client/volume.h"
 #include "common/log/lsn.h"
 
 namespace sextant::backup {
@@ -29,7 +30,8 @@ using TakePages = std::function<absl::Status(std::string_view pages)>;
 
 // `address`: of a compute node. A volume without a database has no pages. OUT_OF_RANGE: the moment
 // is too long ago, or yet to come; INVALID_ARGUMENT: the volume is another engine's; UNIMPLEMENTED:
-// the node is of a release that cannot do it.
+// the node is of a release that cannot do it; FAILED_PRECONDITION: another engine has pages beside
+// the database (foreign_pages.h).
 absl::StatusOr<CopiedDatabase> ScanDatabase(const std::string& address, const RestorePoint& moment,
                                             const Progress& progress, const TakePages& take);
 
@@ -39,6 +41,9 @@ using TakePage = std::function<bool(std::string_view page)>;
 using PageSource = std::function<absl::StatusOr<Lsn>(const TakePage& take)>;
 // The pages that the compute node at `address` has as of `moment`.
 PageSource PagesOfNode(const std::string& address, const RestorePoint& moment);
+// The same through a client of the caller's.
+absl::StatusOr<Lsn> ScanOnlyDatabase(client::Volume* volume, client::Moment moment,
+                                     const TakePage& take);
 // As ScanDatabase, from any source.
 absl::StatusOr<CopiedDatabase> ScanPages(const PageSource& source, const Progress& progress,
                                          const TakePages& take);

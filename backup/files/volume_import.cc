@@ -7,8 +7,10 @@
 #include <vector>
 
 #include "backup/archive/setting.h"
+#include "backup/files/foreign_pages.h"
 #include "client/volume.h"
 #include "common/base/status.h"
+#include "common/base/text.h"
 #include "common/run/thread.h"
 #include "common/sqlite/page_one.h"
 
@@ -38,6 +40,7 @@ class Import {
     ASSIGN_OR_RETURN(const client::Page first, volume_.ReadPage(sql::kPageOne.value()));
     if (first.bytes.find_first_not_of('\0') != std::string::npos) return HoldsData();
     first_lsn_ = first.lsn;
+    RETURN_IF_ERROR(CheckOverwritesNothing({Lsn(first.lsn), first.bytes}));
     std::vector<run::Thread> loaders;
     for (int i = 0; i < kLoaders; ++i) loaders.emplace_back("import", [this] { Load(); });
     for (run::Thread& loader : loaders) loader.join();
@@ -47,6 +50,21 @@ class Import {
   }
 
  private:
+  absl::Status CheckOverwritesNothing(const page::PageImage& page_one) {
+    ForeignPageFinder finder(page_one);
+    RETURN_IF_ERROR(
+        VisitWritten(&volume_, 1, file_.pages(), [&](uint64_t number, const client::Page& page) {
+          const bool is_loaded = file_.Read(number, 1).value_or("") == page.bytes;
+          return is_loaded || finder.Take(PageNo(number), {Lsn(page.lsn), page.bytes});
+        }));
+    const std::optional<PageNo> page = finder.found();
+    if (!page) return absl::OkStatus();
+    return absl::FailedPreconditionError(
+        Text("page ", *page,
+             " holds data of another engine, which the import would overwrite: create a new "
+             "cluster with `sextant cluster up --dir NEW`, and import there"));
+  }
+
   // Of a mini-transaction: nobody has begun a database meanwhile.
   client::PageEdit StillEmpty() const {
     return {.page = sql::kPageOne.value(), .base_lsn = first_lsn_};

@@ -5,6 +5,7 @@
 
 #include "client/volume.h"
 #include "common/base/status.h"
+#include "common/base/text.h"
 
 namespace sextant::backup {
 namespace {
@@ -31,6 +32,12 @@ absl::Status WriteSetting(const std::string& address, VolumeId volume, uint32_t 
   client::Volume log({address}, {.append_timeout = absl::Minutes(1)});  // it may have to grow
   for (int attempt = 1;; ++attempt) {
     ASSIGN_OR_RETURN(const client::Page before, ReadSettingPage(&log, page_bytes));
+    if (!IsFreeForSetting(before.bytes)) {
+      return absl::FailedPreconditionError(
+          Text("page ", SettingPage(page_bytes),
+               " is reserved for the archive's setting, but it holds another engine's data: move "
+               "that data, and overwrite the page with zeros"));
+    }
     Lineage lineage = DecodeLineage(volume, before.bytes);
     lineage.place = 0;  // the operator vouches for whatever is at the path now
     ASSIGN_OR_RETURN(std::string image, EncodeSetting(volume, setting, page_bytes, lineage));

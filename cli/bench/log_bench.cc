@@ -5,6 +5,7 @@
 
 #include "absl/time/clock.h"
 #include "cli/bench/measure.h"
+#include "cli/bench/scratch_pages.h"
 #include "common/base/prng.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -65,6 +66,7 @@ absl::StatusOr<PageSpan> ChoosePages(Stub* stub, const BenchOptions& options) {
     return absl::InvalidArgumentError(Text("--value-bytes ", options.value_bytes,
                                            " is more than a page of ", volume.page_bytes()));
   }
+  RETURN_IF_ERROR(CheckPagesAreScratch(options.endpoint, first, count));
   return PageSpan{first, count, volume.page_bytes()};
 }
 
@@ -96,9 +98,14 @@ absl::StatusOr<BenchReport> RunLogBench(const BenchOptions& options,
     request->set_timeout_ms(options.timeout_ms);
     v1::PageEdit* edit = request->add_edits();
     edit->set_page(span.first + prng.Below(span.count));
-    v1::PageRange* range = edit->mutable_ranges()->add_ranges();
-    range->set_offset(static_cast<uint32_t>(prng.Below(span.page_bytes - options.value_bytes + 1)));
-    range->set_bytes(value);
+    const auto at = static_cast<uint32_t>(prng.Below(span.page_bytes - options.value_bytes + 1));
+    client::PageEdit drawn{.ranges = {{.offset = at, .bytes = value}}};
+    MarkShortEdit(&drawn);
+    for (auto& [offset, bytes] : drawn.ranges) {
+      v1::PageRange* range = edit->mutable_ranges()->add_ranges();
+      range->set_offset(offset);
+      range->set_bytes(std::move(bytes));
+    }
   };
   hooks.read = [](const v1::AppendMtrAnswers& message, const LogLoad::Hooks::Answered& answered) {
     for (const v1::AppendMtrResponse& response : message.answers()) {

@@ -13,6 +13,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/time/clock.h"
+#include "backup/files/foreign_pages.h"
 #include "backup/files/write_setting.h"
 #include "backup/store/s3_target.h"
 #include "cli/command/compute_nodes.h"
@@ -144,8 +145,13 @@ absl::Status StartArchive(const GlobalOptions& options, const ArchiveFlags& flag
   setting.request = std::uniform_int_distribution<uint64_t>(2)(entropy);
   ASSIGN_OR_RETURN(const WriterAnswer writer, AskArchivingWriter(options));
   // The writer refuses this page if its volume is a shard.
-  const absl::Status whole = client::Volume({writer.address}).ReadPage(0).status();
+  client::Volume volume({writer.address});
+  const absl::Status whole = volume.ReadPage(0).status();
   if (absl::IsFailedPrecondition(whole)) return whole;
+  // The writer checks this too, but only after the setting is stored.
+  if (const auto now = volume.Hold(); now.ok()) {
+    RETURN_IF_ERROR(backup::CheckOnlyDatabase(&volume, **now));
+  }
   if (flags.take_over) setting.take_over_in = VolumeEpoch(writer.status.epoch());
   RETURN_IF_ERROR(backup::WriteSetting(writer.address, VolumeId(writer.status.volume()),
                                        writer.status.page_bytes(), setting));

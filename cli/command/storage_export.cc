@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/time/clock.h"
+#include "backup/files/foreign_pages.h"
 #include "backup/files/volume_export.h"
 #include "cli/command/compute_nodes.h"
 #include "client/admin/status_client.h"
@@ -55,6 +56,13 @@ class GrpcStorageReader final : public compute::StorageReader {
     return rpc::FromProto(response, request);
   }
 
+  absl::StatusOr<protocol::CopyPagesReply> CopyPages(
+      const std::string& node, const protocol::CopyPagesRequest& request) override {
+    v1::CopyPagesResponse response;
+    RETURN_IF_ERROR(Call<v1::CopyPagesRequest>(node, &Stub::CopyPages, request, &response));
+    return rpc::FromProto(response);
+  }
+
   // Why no node has answered, such as a missing certificate; OK if one has.
   absl::Status CheckReached() const { return address_of_.empty() ? last_error_ : absl::OkStatus(); }
 
@@ -81,10 +89,18 @@ class GrpcStorageReader final : public compute::StorageReader {
   absl::Status last_error_;
 };
 
+absl::Status CheckOnlyDatabase(compute::StoredVolume* volume) {
+  ASSIGN_OR_RETURN(std::vector<page::PageImage> first, volume->ReadPages(PageNo(0), 1));
+  first[0].bytes.resize(volume->geometry().page_bytes);
+  return backup::CheckOnlyDatabase(first[0], volume->geometry().PageCount(),
+                                   [volume](PageNo from) { return volume->ReadWritten(from); });
+}
+
 absl::StatusOr<Lsn> ScanStorage(GrpcStorageReader* storage, const backup::TakePage& take) {
   absl::StatusOr<compute::StoredVolume> volume = compute::StoredVolume::Open(storage);
   RETURN_IF_ERROR(storage->CheckReached());
   RETURN_IF_ERROR(volume.status());
+  RETURN_IF_ERROR(CheckOnlyDatabase(&*volume));
   bool wants_more = true;
   for (PageNo next(0); wants_more && next.value() < volume->geometry().PageCount();) {
     ASSIGN_OR_RETURN(std::vector<page::PageImage> pages,

@@ -172,13 +172,9 @@ absl::StatusOr<backup::CopiedDatabase> ShardedDatabase::Export(const file::Atomi
   for (size_t i = 0; i < volumes.size(); ++i) {
     const client::Moment moment{.lsn = cut[i].value()};
     ASSIGN_OR_RETURN(holds.emplace_back(), volumes[i]->Hold(moment));
-    sources.emplace_back(
-        [&volume = *volumes[i], moment](const backup::TakePage& take) -> absl::StatusOr<Lsn> {
-          ASSIGN_OR_RETURN(
-              const uint64_t lsn,
-              volume.Scan(moment, [&take](uint64_t, std::string_view page) { return take(page); }));
-          return Lsn(lsn);
-        });
+    sources.emplace_back([volume = volumes[i].get(), moment](const backup::TakePage& take) {
+      return backup::ScanOnlyDatabase(volume, moment, take);
+    });
   }
   shards_.EndCut();
   return backup::MergeShards(sources, file, progress);

@@ -91,6 +91,10 @@ class ThreeCopiesTest : public ::testing::Test, public StorageReader {
   }
 
   NodeAnswers GetStatuses() override { return nodes_; }
+  absl::StatusOr<protocol::CopyPagesReply> CopyPages(const std::string&,
+                                                     const protocol::CopyPagesRequest&) override {
+    return absl::UnavailableError("these nodes list no pages");
+  }
   absl::StatusOr<protocol::ReadLogReply> ReadLog(const std::string& node,
                                                  const protocol::ReadLogRequest& request) override {
     protocol::ReadLogReply reply{.scl = nodes_[node].segments[0].scl};

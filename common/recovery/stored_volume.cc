@@ -153,6 +153,28 @@ absl::StatusOr<std::vector<page::PageImage>> StoredVolume::ReadPages(PageNo firs
   return CannotRead(pg, error);
 }
 
+absl::StatusOr<WrittenPages> StoredVolume::ReadWritten(PageNo from) {
+  const PgId pg = geometry().PgOf(from);
+  WrittenPagesRequest request{.segment = {survey_.descriptor.volume, pg},
+                              .read_point = vdl_,
+                              .pg_lsn = tails_[pg.value()],
+                              .from = from,
+                              .group_end = PageNo((pg.value() + 1) * geometry().pages_per_pg)};
+  absl::Status error;
+  for (const Copy& copy : copies_[pg.value()]) {
+    if (copy.reach < request.pg_lsn) continue;
+    request.epoch = copy.epoch;
+    absl::StatusOr<WrittenPages> written =
+        ReadWrittenPages({[&](const auto& list) { return storage_->CopyPages(copy.node, list); },
+                          [&](const auto& read) { return storage_->ReadLog(copy.node, read); },
+                          [&](const auto& read) { return storage_->ReadPages(copy.node, read); }},
+                         request);
+    if (written.ok()) return written;
+    error = written.status();
+  }
+  return CannotRead(pg, error);
+}
+
 absl::Status StoredVolume::Confirm() const {
   ASSIGN_OR_RETURN(const Survey now, SurveyVolume(storage_->GetStatuses()));
   for (const volume::Truncation& truncation : now.truncations) {

@@ -13,6 +13,7 @@
 #include "absl/status/statusor.h"
 #include "common/recovery/survey.h"
 #include "common/recovery/tail_analysis.h"
+#include "common/recovery/written_pages.h"
 
 namespace sextant::compute {
 
@@ -25,6 +26,8 @@ class StorageReader {
       const std::string& node, const protocol::ReadLogRequest& request) = 0;
   virtual absl::StatusOr<protocol::ReadPagesReply> ReadPages(
       const std::string& node, const protocol::ReadPagesRequest& request) = 0;
+  virtual absl::StatusOr<protocol::CopyPagesReply> CopyPages(
+      const std::string& node, const protocol::CopyPagesRequest& request) = 0;
 };
 
 class StoredVolume {
@@ -37,6 +40,8 @@ class StoredVolume {
 
   // Up to `count` pages from `first` on, as of vdl(); fewer at the end of a protection group.
   absl::StatusOr<std::vector<page::PageImage>> ReadPages(PageNo first, uint64_t count);
+  // The next written pages from `from` on, as of vdl(). The volume contains `from`.
+  absl::StatusOr<WrittenPages> ReadWritten(PageNo from);
   // Call after the last read. ABORTED: a recovery has annulled part of the state meanwhile, so the
   // pages may not belong together.
   absl::Status Confirm() const;

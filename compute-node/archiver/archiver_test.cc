@@ -35,6 +35,42 @@ TEST_F(ArchiverTest, BringsBackWhatADeleteTook) {
               ::testing::HasSubstr("does not cover that point in time"));
 }
 
+class ArchiveBesideEngineTest : public ArchiverTest {
+ protected:
+  Lsn PutEnginePage(const std::string& bytes) {
+    const auto guard = cluster_->write_lock().AcquireBlocking(embedded::kLong);
+    const PageNo page(65536);
+    const auto base = volume().ReadPage(**volume().OpenView(volume().head()), page);
+    std::string after = bytes;
+    after.resize(4096);
+    return *volume().Append({{page, *base, after}});
+  }
+  bool Complains() {
+    const ArchiverStatus status = archiver_->status();
+    return (status.trouble + status.progress.trouble).find("page 65536") != std::string::npos;
+  }
+};
+
+TEST_F(ArchiveBesideEngineTest, TakesNoSnapshotThatLacksAPage) {
+  PutEnginePage("engine data");
+  ASSERT_EQ(Sql("INSERT INTO t VALUES (1, 1, zeroblob(9000))"), "");
+  StartArchiver();
+  ASSERT_TRUE(testing::Await([&] { return Complains(); }));
+  EXPECT_FALSE(IsArchived(last_));
+}
+
+TEST_F(ArchiveBesideEngineTest, StopsBeforeALaterPageUntilItIsGone) {
+  StartArchiver();
+  ASSERT_TRUE(testing::Await([&] { return HasVerified(1); }));
+  const Lsn written = PutEnginePage("engine data");
+  ASSERT_EQ(Sql("INSERT INTO t VALUES (1, 1, zeroblob(9000))"), "");
+  ASSERT_TRUE(testing::Await([&] { return Complains(); }));
+  EXPECT_FALSE(IsArchived(written));
+  PutEnginePage("");
+  ASSERT_TRUE(testing::Await([&] { return IsArchived(last_); }));
+  EXPECT_EQ(Ask({}, "SELECT n FROM t"), "1;");
+}
+
 TEST_F(ArchiverTest, EndsAndBeginsAnewAsTheSettingSays) {
   StartArchiver();
   ASSERT_TRUE(testing::Await([&] { return HasVerified(1); }));

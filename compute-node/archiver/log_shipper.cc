@@ -8,6 +8,7 @@
 #include "common/page/time_stamp.h"
 #include "common/run/clock.h"
 #include "common/run/outcome.h"
+#include "compute-node/archiver/foreign_page_check.h"
 
 namespace sextant::backup {
 namespace {
@@ -72,6 +73,7 @@ absl::Status LogShipper::Take() {
 
 absl::Status LogShipper::TakeRecords() {
   ASSIGN_OR_RETURN(std::vector<log::RedoRecord> records, tail_->Next(absl::ZeroDuration()));
+  RETURN_IF_ERROR(CheckLogHasOnlyDatabase(&volume_, records));
   auto commit = records.begin();
   for (auto it = records.begin(); it != records.end(); ++it) {
     while (commit < it || !commit->header.is_cpl) ++commit;

@@ -7,6 +7,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/sqlite/page_one.h"
+#include "compute-node/archiver/foreign_page_check.h"
 #include "compute-node/archiver/snapshot.h"
 
 namespace sextant::backup {
@@ -59,6 +60,7 @@ absl::StatusOr<uint64_t> CountDatabasePages(compute::WriterVolume* volume,
 absl::Status TakeSnapshot(compute::WriterVolume* volume, Archive* archive, const SnapshotId& id,
                           const ArchivedPoint& point, uint64_t pages, const Pace& pace) {
   point.view->SetPatience(kPageTimeout);
+  RETURN_IF_ERROR(CheckVolumeHasOnlyDatabase(volume, *point.view));
   PageIndex index{.page_bytes = volume->geometry().page_bytes, .pages = pages};
   index.pages_in_chunk = kPageChunkBytes / index.page_bytes;
   const std::optional<PageIndex> before = IndexBefore(*archive, id);

@@ -96,6 +96,10 @@ class VolumeFeed final : public replication::Feed, private OpenCall {
       DropTails();
     } else {
       RETURN_IF_ERROR(ForConsumer(use_->writer != nullptr ? ReadLog(&mtrs) : AskWriter(&mtrs)));
+      // Start could not check a position that is older than the node's history.
+      if (!mtrs.empty() && mtrs.front()->first_lsn <= position_) {
+        return compute::NotACommit(position_);
+      }
     }
     if (!mtrs.empty()) position_ = mtrs.back()->commit_lsn;
     return WithTimes(std::move(mtrs));
@@ -148,7 +152,11 @@ class VolumeFeed final : public replication::Feed, private OpenCall {
   }
 
   absl::Status ReadLog(Mtrs* mtrs) {
-    if (!tail_.has_value()) tail_.emplace(use_->writer, position_);
+    if (!tail_.has_value()) {
+      compute::LogTail tail(use_->writer, position_);
+      RETURN_IF_ERROR(tail.BeginAtCommit());
+      tail_.emplace(std::move(tail));
+    }
     ASSIGN_OR_RETURN(std::vector<log::RedoRecord> records, tail_->Next(absl::ZeroDuration()));
     MtrCollector collector(position_, mtrs);
     for (auto& [header, payload] : records) {

@@ -156,6 +156,18 @@ class GrpcStoragePeer final : public StoragePeer {
     claims_.Call(request, timeout, std::move(done));
   }
 
+  void CopyPages(const protocol::CopyPagesRequest& request, absl::Duration timeout,
+                 const Done<protocol::CopyPagesReply>& done) override {
+    v1::CopyPagesRequest wire;
+    rpc::ToProto(request, &wire);
+    Call<v1::CopyPagesRequest, v1::CopyPagesResponse, protocol::CopyPagesReply>(
+        std::move(wire), timeout, done,
+        [this](auto* context, auto* request, auto* response, auto finish) {
+          ToNode()->reads->async()->CopyPages(context, request, response, std::move(finish));
+        },
+        [](const v1::CopyPagesResponse& response) { return rpc::FromProto(response); });
+  }
+
   void ReadLog(const protocol::ReadLogRequest& request, absl::Duration timeout,
                Done<protocol::ReadLogReply> done) override {
     v1::ReadLogRequest wire;

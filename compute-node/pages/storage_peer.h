@@ -65,6 +65,11 @@ class StoragePeer {
                        Done<protocol::ReadLogReply> done) = 0;
   virtual void ReadPages(const protocol::ReadPagesRequest& request, absl::Duration timeout,
                          Done<protocol::ReadPagesReply> done) = 0;
+  // A transport that serves only an engine's own reads need not list pages.
+  virtual void CopyPages(const protocol::CopyPagesRequest& /*request*/, absl::Duration /*timeout*/,
+                         const Done<protocol::CopyPagesReply>& done) {
+    done(absl::UnimplementedError("this transport does not list pages"));
+  }
 
   // Ends the stream and every call under way; no callback comes after it returns.
   virtual void Shutdown() = 0;

@@ -10,7 +10,7 @@ sextant_library(sextant_volume_wire RPC SOURCES volume_wire.cc DEPS sextant_writ
 # sextant_log_services: the volume, redo and binlog services.
 sextant_library(sextant_log_services RPC
                 SOURCES append_mtr_stream.cc binlog_service.cc hold_stream.cc redo_service.cc
-                        scan_stream.cc tail_stream.cc volume_service.cc
+                        client_read_points.cc scan_stream.cc tail_stream.cc volume_service.cc written_stream.cc
                 DEPS sextant_sql_service sextant_volume_wire sextant_binlog_node sextant_writer_volume
                      sextant_reader_volume sextant_rpc sextant_wire)
 sextant_test(services_test RPC WHOLE

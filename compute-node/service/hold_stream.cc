@@ -16,7 +16,7 @@ HoldStream* HoldStream::Start(grpc::CallbackServerContext* context, VolumeUse us
   if (const absl::Status open = volume.CheckOpen(); !open.ok()) {
     stream->Hold(open);
   } else if (request.has_read_point()) {
-    stream->Hold(Lsn(request.read_point()));
+    stream->HoldNamed(Lsn(request.read_point()));
   } else if (request.has_as_of_lsn()) {
     stream->Hold(volume.AsOfLsn(Lsn(request.as_of_lsn())));
   } else {
@@ -33,19 +33,28 @@ HoldStream* HoldStream::Start(grpc::CallbackServerContext* context, VolumeUse us
   return stream.get();
 }
 
+HoldStream::~HoldStream() {
+  if (log_reader_.joinable()) log_reader_.join();
+}
+
 void HoldStream::Hold(const absl::StatusOr<Lsn>& read_point) {
   if (!read_point.ok()) return End(read_point.status());
-  compute::ServedVolume& volume = use_->volume;
-  // What is not durable is shown to nobody outside this process.
-  if (*read_point > volume.vdl()) {
-    return End(absl::OutOfRangeError("the read point is not durable yet"));
-  }
-  absl::StatusOr<std::unique_ptr<compute::ReadView>> view = volume.OpenView(*read_point);
+  Keep(use_->read_points.Open(*read_point));
+}
+
+void HoldStream::HoldNamed(Lsn read_point) {
+  if (!use_->read_points.NeedsLog(read_point)) return Hold(read_point);
+  log_reader_ = run::Thread(
+      "hold-check", [this, read_point] { Keep(use_->read_points.OpenWithLog(read_point)); });
+}
+
+void HoldStream::Keep(absl::StatusOr<std::unique_ptr<compute::ReadView>> view) {
   if (!view.ok()) return End(view.status());
   std::lock_guard lock(mutex_);
   if (is_finished_) return;
   view_ = *std::move(view);
-  response_.set_read_point(read_point->value());
+  use_->read_points.AddHold(view_->read_point());
+  response_.set_read_point(view_->read_point().value());
   is_writing_ = true;
   StartWrite(&response_);
 }
@@ -69,6 +78,7 @@ void HoldStream::End(const absl::Status& why) {
     is_finished_ = true;
     view = std::move(view_);
   }
+  if (view != nullptr) use_->read_points.RemoveHold(view->read_point());
   view = nullptr;  // it goes before its volume may
   Finish(rpc::ToGrpc(why));
 }

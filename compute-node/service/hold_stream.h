@@ -12,6 +12,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "common/run/thread.h"
 #include "compute-node/service/volume_backend.h"
 #include "sextant/v1/volume.grpc.pb.h"
 
@@ -22,6 +23,8 @@ class HoldStream final : public grpc::ServerWriteReactor<v1::HoldResponse>, priv
   // Owns itself until gRPC and the volume have let go of it.
   static HoldStream* Start(grpc::CallbackServerContext* context, VolumeUse use,
                            const v1::HoldRequest& request, auth::Login login);
+
+  ~HoldStream() override;
 
   void OnWriteDone(bool ok) override;
   void OnCancel() override { End(absl::CancelledError("the client is gone")); }
@@ -35,10 +38,14 @@ class HoldStream final : public grpc::ServerWriteReactor<v1::HoldResponse>, priv
   void Cancel() override { context_.TryCancel(); }
   // Holds the read point and tells the client; or ends with the error.
   void Hold(const absl::StatusOr<Lsn>& read_point);
+  // The same for one that the client has named, which may be older than the node's history.
+  void HoldNamed(Lsn read_point);
+  void Keep(absl::StatusOr<std::unique_ptr<compute::ReadView>> view);
 
   grpc::CallbackServerContext& context_;
   const VolumeUse use_;
   std::shared_ptr<HoldStream> self_;  // until OnDone; a proof under way holds it too
+  run::Thread log_reader_;            // only while HoldNamed reads the log
 
   std::mutex mutex_;  // of what follows
   std::unique_ptr<compute::ReadView> view_;

@@ -31,9 +31,6 @@ ScanStream* ScanStream::Start(grpc::CallbackServerContext* context, VolumeUse us
 
 absl::StatusOr<Lsn> ScanStream::ChooseReadPoint() {
   compute::ServedVolume& volume = use_->volume;
-  if (request_.read_point() > volume.vdl().value()) {
-    return absl::OutOfRangeError("the read point is not durable yet");
-  }
   if (request_.read_point() > 0) return Lsn(request_.read_point());
   if (request_.as_of_lsn() > 0) return volume.AsOfLsn(Lsn(request_.as_of_lsn()));
   // A writer that was succeeded knows neither the newest commit nor the one of a recent time.
@@ -65,7 +62,8 @@ absl::Status ScanStream::Run() {
   compute::ServedVolume& volume = use_->volume;
   RETURN_IF_ERROR(volume.CheckOpen());
   ASSIGN_OR_RETURN(const Lsn read_point, ChooseReadPoint());
-  ASSIGN_OR_RETURN(const std::unique_ptr<compute::ReadView> view, volume.OpenView(read_point));
+  ASSIGN_OR_RETURN(const std::unique_ptr<compute::ReadView> view,
+                   use_->read_points.OpenWithLog(read_point));
   view->SetPatience(kTimeout);
   const volume::Geometry geometry = volume.geometry();
   const uint64_t begin = std::min(request_.first_page(), geometry.PageCount());

@@ -5,8 +5,10 @@
 #include <utility>
 
 #include "common/base/status.h"
+#include "common/base/text.h"
 #include "common/page/time_stamp.h"
 #include "common/run/clock.h"
+#include "common/run/outcome.h"
 #include "compute-node/service/volume_wire.h"
 
 namespace sextant::server {
@@ -61,8 +63,31 @@ absl::Status TailStream::SendToConsumer(const v1::TailResponse& response) {
   return absl::OkStatus();
 }
 
+// A tail that waited for a position beyond the end would skip the commits up to it.
+absl::Status TailStream::CheckReached() {
+  compute::ServedVolume& volume = use_->volume;
+  RETURN_IF_ERROR(volume.CheckOpen());
+  if (sent_ <= volume.vdl()) return absl::OkStatus();
+  // A mirror may be behind. And a mirror that tails takes OUT_OF_RANGE as the order to copy pages.
+  if (use_->options.is_mirror || (with_times_ && !consumer_)) {
+    return absl::UnavailableError(
+        Text("this node has not reached lsn ", sent_, ", it is at lsn ", volume.vdl(), ": retry"));
+  }
+  // A writer that was succeeded does not know where the log ends.
+  const run::Outcome<absl::Status> current;
+  volume.WhenCurrent(use_->options.commit_timeout,
+                     [current](const absl::Status& status) { current.Set(status); });
+  RETURN_IF_ERROR(current.Take());
+  return absl::OutOfRangeError(
+      Text("lsn ", sent_,
+           " is beyond the end of this log, so it belongs to another volume or to the time before "
+           "a restore: read the pages again"));
+}
+
 absl::Status TailStream::Run() {
   if (consumer_ && with_times_) RETURN_IF_ERROR(SendStartTime());
+  RETURN_IF_ERROR(CheckReached());
+  RETURN_IF_ERROR(tail_.BeginAtCommit());
   while (true) {
     ASSIGN_OR_RETURN(std::vector<log::RedoRecord> records, tail_.Next(kIdleWait));
     if (records.empty()) {

@@ -20,6 +20,7 @@ class TailStream final : public PacedStream<v1::TailResponse> {
  private:
   TailStream(grpc::CallbackServerContext* context, VolumeUse use, const v1::TailRequest& request);
   absl::Status Run() override;
+  absl::Status CheckReached();
   absl::Status SendStartTime();
   absl::Status SendToConsumer(const v1::TailResponse& response);
 

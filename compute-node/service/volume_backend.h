@@ -7,6 +7,7 @@
 
 #include "absl/time/time.h"
 #include "compute-node/service/attachment.h"
+#include "compute-node/service/client_read_points.h"
 #include "compute-node/service/open_calls.h"
 #include "compute-node/volume/mtr_appender.h"
 #include "compute-node/volume/write_lock.h"
@@ -41,6 +42,7 @@ struct VolumeBackend {
   compute::ReaderVolume* reader = nullptr;        // null on the writer
   std::optional<compute::MtrAppender> appender;   // not on a reader
   const VolumeServiceOptions options;
+  ClientReadPoints read_points{&volume, writer};
   OpenCalls calls;  // streams of every kind
   std::atomic<int> paced_streams{0};
 };

@@ -1,5 +1,5 @@
-// See volume_service.h. The streams are in append_mtr_stream.cc, tail_stream.cc, scan_stream.cc
-// and hold_stream.cc.
+// See volume_service.h. The streams are in append_mtr_stream.cc, tail_stream.cc, scan_stream.cc,
+// written_stream.cc and hold_stream.cc.
 #include "compute-node/service/volume_service.h"
 
 #include <memory>
@@ -16,6 +16,7 @@
 #include "compute-node/service/scan_stream.h"
 #include "compute-node/service/tail_stream.h"
 #include "compute-node/service/volume_wire.h"
+#include "compute-node/service/written_stream.h"
 
 namespace sextant::server {
 namespace {
@@ -178,12 +179,9 @@ grpc::ServerUnaryReactor* VolumeService::ReadPage(grpc::CallbackServerContext* c
                          "do not work with shards: this volume has only a part of the rows"));
   }
   absl::StatusOr<std::unique_ptr<compute::ReadView>> opened =
-      volume.OpenView(is_latest ? volume.vdl() : Lsn(request->read_point()));
+      is_latest ? volume.OpenView(volume.vdl())
+                : (*use)->read_points.Open(Lsn(request->read_point()));
   if (!opened.ok()) return FinishNow(context, opened.status());
-  // What is not durable is shown to nobody outside this process.
-  if ((*opened)->read_point() > volume.vdl()) {
-    return FinishNow(context, absl::OutOfRangeError("the read point is not durable yet"));
-  }
   std::shared_ptr<compute::ReadView> view = *std::move(opened);
   const absl::Duration left = absl::FromChrono(context->deadline()) - absl::Now();
   if (left < absl::Hours(24)) view->SetPatience(left);  // else its client has set none
@@ -224,6 +222,14 @@ grpc::ServerWriteReactor<v1::ScanResponse>* VolumeService::Scan(
   absl::StatusOr<VolumeUse> use = Take(*context, &login);
   if (use.ok()) return ScanStream::Start(context, *std::move(use), *request, std::move(login));
   return new RefusedCall<grpc::ServerWriteReactor<v1::ScanResponse>>(use.status());
+}
+
+grpc::ServerWriteReactor<v1::ScanWrittenResponse>* VolumeService::ScanWritten(
+    grpc::CallbackServerContext* context, const v1::ScanWrittenRequest* request) {
+  auth::Login login;
+  absl::StatusOr<VolumeUse> use = Take(*context, &login);
+  if (use.ok()) return WrittenStream::Start(context, *std::move(use), *request, std::move(login));
+  return new RefusedCall<grpc::ServerWriteReactor<v1::ScanWrittenResponse>>(use.status());
 }
 
 grpc::ServerWriteReactor<v1::HoldResponse>* VolumeService::Hold(

@@ -60,6 +60,8 @@ class VolumeService final : public v1::VolumeService::CallbackService {
                                                    const v1::TailRequest* request) override;
   grpc::ServerWriteReactor<v1::ScanResponse>* Scan(grpc::CallbackServerContext* context,
                                                    const v1::ScanRequest* request) override;
+  grpc::ServerWriteReactor<v1::ScanWrittenResponse>* ScanWritten(
+      grpc::CallbackServerContext* context, const v1::ScanWrittenRequest* request) override;
   grpc::ServerWriteReactor<v1::HoldResponse>* Hold(grpc::CallbackServerContext* context,
                                                    const v1::HoldRequest* request) override;
 

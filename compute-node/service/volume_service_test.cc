@@ -148,6 +148,106 @@ TEST_F(VolumeServiceTest, AppendsAndReadsAtReadPoints) {
   EXPECT_EQ(image.substr(10, 3), "old");
 }
 
+// Two mini-transactions of two pages each, and a third commit.
+class PositionsTest : public VolumeServiceTest {
+ protected:
+  void SetUp() override {
+    VolumeServiceTest::SetUp();
+    for (const char* value : {"old", "new"}) {
+      v1::AppendMtrRequest both = Edit(1, 1, 0, value);
+      *both.add_edits() = Edit(1, 100, 0, value).edits(0);
+      ASSERT_TRUE(Append(both, &commit_).ok());
+      if (view_ == nullptr) view_ = *cluster_->writer().OpenView(Lsn(commit_));
+    }
+    ASSERT_TRUE(Append(Edit(1, 2, 0, "last"), &end_).ok());
+  }
+  void TearDown() override {
+    view_ = nullptr;
+    VolumeServiceTest::TearDown();
+  }
+
+  void Serve(std::unique_ptr<VolumeBackend> backend) {
+    service_->Detach(backend_.get(), absl::UnavailableError("another role comes"));
+    service_->AwaitUnused(backend_.get(), kLong);
+    backend_ = std::move(backend);
+    service_->Attach(backend_.get());
+  }
+
+  // OK if the stream sends a response.
+  template <typename Response, typename Method, typename Request>
+  grpc::StatusCode Outcome(Method method, const Request& request) {
+    grpc::ClientContext context;
+    const auto stream = (stub_.get()->*method)(&context, request);
+    Response response;
+    if (!stream->Read(&response)) return stream->Finish().error_code();
+    context.TryCancel();
+    stream->Finish();
+    return grpc::StatusCode::OK;
+  }
+  // Of every call that takes a read point.
+  std::vector<grpc::StatusCode> ReadsAt(uint64_t lsn) {
+    using Stub = v1::VolumeService::Stub;
+    v1::ScanRequest scan;
+    v1::ScanWrittenRequest written;
+    v1::HoldRequest hold;
+    scan.set_read_point(lsn);
+    written.set_read_point(lsn);
+    hold.set_read_point(lsn);
+    std::string image;
+    return {Read(1, lsn, &image).error_code(), Outcome<v1::ScanResponse>(&Stub::Scan, scan),
+            Outcome<v1::ScanWrittenResponse>(&Stub::ScanWritten, written),
+            Outcome<v1::HoldResponse>(&Stub::Hold, hold)};
+  }
+  void ExpectReadsOnlyAtCommits() {
+    EXPECT_THAT(ReadsAt(commit_), ::testing::Each(grpc::StatusCode::OK));
+    EXPECT_THAT(ReadsAt(commit_ - 1), ::testing::Each(grpc::StatusCode::OUT_OF_RANGE));
+    EXPECT_THAT(ReadsAt(end_ + 1), ::testing::Each(grpc::StatusCode::OUT_OF_RANGE));
+  }
+  grpc::StatusCode TailFrom(uint64_t after, bool with_times = false) {
+    v1::TailRequest request;
+    request.set_after_lsn(after);
+    request.set_with_times(with_times);
+    return Outcome<v1::TailResponse>(&v1::VolumeService::Stub::Tail, request);
+  }
+
+  uint64_t commit_ = 0;  // of the second mini-transaction
+  uint64_t end_ = 0;
+  std::unique_ptr<compute::ReadView> view_;
+};
+
+TEST_F(PositionsTest, TheWriterReadsOnlyAtCommits) { ExpectReadsOnlyAtCommits(); }
+
+TEST_F(PositionsTest, AReaderReadsOnlyAtCommits) {
+  ASSERT_EQ(cluster_->StartReader("reader-1", kLong), absl::OkStatus());
+  Serve(std::make_unique<VolumeBackend>(&cluster_->reader("reader-1"), VolumeServiceOptions{}));
+  ExpectReadsOnlyAtCommits();
+}
+
+TEST_F(PositionsTest, ATailBeyondTheEndIsRefused) {
+  EXPECT_EQ(TailFrom(end_ + 1), grpc::StatusCode::OUT_OF_RANGE);
+  EXPECT_EQ(TailFrom(end_ + 1, /*with_times=*/true), grpc::StatusCode::UNAVAILABLE)
+      << "a mirror would copy older pages";
+}
+
+TEST_F(PositionsTest, AMirrorMayBeBehindATail) {
+  Serve(std::make_unique<VolumeBackend>(&cluster_->writer(), &cluster_->write_lock(),
+                                        VolumeServiceOptions{.is_mirror = true}));
+  EXPECT_EQ(TailFrom(end_ + 1), grpc::StatusCode::UNAVAILABLE);
+  ExpectReadsOnlyAtCommits();
+}
+
+TEST_F(VolumeServiceTest, ATailFromSegmentsBeginsWithAWholeMiniTransaction) {
+  Stop();
+  Start(/*ring_bytes=*/1);
+  const auto kept = cluster_->writer().OpenView(Lsn());
+  uint64_t commit = 0;
+  v1::AppendMtrRequest both = Edit(1, 1, 0, "both");
+  *both.add_edits() = Edit(1, 100, 0, "both").edits(0);
+  ASSERT_TRUE(Append(both, &commit).ok());
+  ASSERT_TRUE(Append(Edit(2, 2, 0, "two")).ok());
+  EXPECT_EQ(Tail(commit - 1, 1).at(0).lsn(), commit - 1);
+}
+
 TEST_F(VolumeServiceTest, RefusesWhatIsWrongAndAppendsNothing) {
   const auto head = cluster_->writer().head();
   EXPECT_EQ(Append({}).error_code(), grpc::StatusCode::INVALID_ARGUMENT);

@@ -50,6 +50,24 @@ absl::StatusOr<std::vector<log::RedoRecord>> LogTail::Next(absl::Duration wait) 
   return records;
 }
 
+absl::Status LogTail::BeginAtCommit() {
+  RETURN_IF_ERROR(volume_.CheckOpen());
+  RETURN_IF_ERROR(CheckStart());
+  if (position_ == Lsn()) return absl::OkStatus();
+  if (const absl::StatusOr<Lsn> commit = volume_.AsOfLsn(position_); commit.ok()) {
+    position_ = *commit;
+    return absl::OkStatus();
+  }
+  // The record at the position tells, unless the log is collected exactly through it.
+  const auto records = LogTail(&volume_, Lsn(position_.value() - 1)).Next(absl::ZeroDuration());
+  if (!records.ok())
+    return absl::IsOutOfRange(records.status()) ? absl::OkStatus() : records.status();
+  const bool is_inside = std::ranges::any_of(*records, [this](const log::RedoRecord& record) {
+    return record.header.lsn == position_ && !record.header.is_cpl;
+  });
+  return is_inside ? NotACommit(position_) : absl::OkStatus();
+}
+
 // A consumer that has seen a lost commit must not get this region's log on top of it.
 absl::Status LogTail::CheckStart() {
   ASSIGN_OR_RETURN(const protocol::VolumeClaim claim, volume_.Claim());

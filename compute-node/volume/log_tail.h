@@ -22,6 +22,11 @@ class LogTail {
   // What lies above `after`. The volume outlives the tail.
   LogTail(WriterVolume* volume, Lsn after) : volume_(*volume), position_(after) {}
 
+  // Before the first Next, for a position that a client has named. One inside a mini-transaction
+  // moves back to the commit before it. OUT_OF_RANGE: as Next; or it lies inside a
+  // mini-transaction that is older than the writer's history of commits.
+  absl::Status BeginAtCommit();
+
   // The next records, ending at a CPL; empty when there are none yet after `wait`. Blocks.
   // OUT_OF_RANGE: the log that far back is no longer held, or a forced promotion has lost the
   // commit at `after`. DATA_LOSS: there is a gap in it.

@@ -117,6 +117,7 @@ class ReaderVolume final : public ServedVolume, private ReadSource {
   VolumeEpoch epoch() const override;  // of the writer that is followed
   // UNAVAILABLE also where ReadPage waits: a new writer is there and was not found yet.
   void ReadPageAsync(const ReadView& view, PageNo page, VolumeReads::Done done) override;
+  absl::StatusOr<WrittenPages> ReadWritten(const ReadView& view, PageNo from) override;
   HeldLog::Held HeldAbove(Lsn read_point) const override;
   // See RedoRing::Read. Redo is kept from the first call on.
   bool RecentRedo(Lsn after, uint64_t max_bytes,

@@ -6,6 +6,7 @@
 #include "common/base/text.h"
 #include "common/rpc/clock.h"
 #include "compute-node/volume/reader_volume.h"
+#include "compute-node/volume/written_reads.h"
 
 namespace sextant::compute {
 namespace {
@@ -33,6 +34,12 @@ absl::StatusOr<std::unique_ptr<ReadView>> ReaderVolume::OpenView(Lsn read_point)
                                       vdl()));
   }
   return points_.OpenView(read_point);
+}
+
+absl::StatusOr<WrittenPages> ReaderVolume::ReadWritten(const ReadView& view, PageNo from) {
+  RETURN_IF_ERROR(CheckView(view));
+  const auto peer_of = [this](NodeIndex node) -> StoragePeer& { return *peers_[node.value()]; };
+  return FetchWrittenPages(this, peer_of, geometry(), view.read_point(), from);
 }
 
 HeldLog::Held ReaderVolume::HeldAbove(Lsn read_point) const {

@@ -4,11 +4,20 @@
 
 #include "absl/status/status.h"
 #include "common/base/ids.h"
+#include "common/base/text.h"
+#include "common/recovery/written_pages.h"
 #include "compute-node/pages/page_volume.h"
 #include "compute-node/pages/volume_reads.h"
 #include "compute-node/writer/held_log.h"
 
 namespace sextant::compute {
+
+// The error for a position that a client has named.
+inline absl::Status NotACommit(Lsn lsn) {
+  return absl::OutOfRangeError(
+      Text("lsn ", lsn,
+           " is not the LSN of a commit: use the LSN of an append, or the read point of a read"));
+}
 
 class ServedVolume : public PageVolume {
  public:
@@ -19,6 +28,9 @@ class ServedVolume : public PageVolume {
   // As ReadPage, without blocking: `done` runs inside the call on a hit, else on a transport's
   // thread.
   virtual void ReadPageAsync(const ReadView& view, PageNo page, VolumeReads::Done done) = 0;
+  // The next pages from `from` on that had been written at the view, which is durable. Blocks, and
+  // bypasses the cache. OUT_OF_RANGE: as ReadPage. UNAVAILABLE: no segment has answered.
+  virtual absl::StatusOr<WrittenPages> ReadWritten(const ReadView& view, PageNo from) = 0;
   // What a view at `read_point` keeps from being collected.
   virtual HeldLog::Held HeldAbove(Lsn read_point) const = 0;
 };

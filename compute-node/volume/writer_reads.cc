@@ -8,6 +8,7 @@
 #include "common/base/text.h"
 #include "common/rpc/clock.h"
 #include "common/run/outcome.h"
+#include "compute-node/volume/written_reads.h"
 
 namespace sextant::compute {
 namespace {
@@ -80,6 +81,13 @@ absl::StatusOr<protocol::ReadLogReply> WriterReads::ReadLog(PgId pg, Lsn after, 
     if (reply.ok() || absl::IsFailedPrecondition(reply.status())) break;
   }
   return reply;
+}
+
+absl::StatusOr<WrittenPages> WriterReads::ReadWritten(const ReadView& view, PageNo from) {
+  RETURN_IF_ERROR(state_.CheckOpen());
+  RETURN_IF_ERROR(points_.CheckKept(view.read_point()));
+  const auto peer_of = [this](NodeIndex node) -> StoragePeer& { return streams_.peer(node); };
+  return FetchWrittenPages(this, peer_of, growth_.geometry(), view.read_point(), from);
 }
 
 absl::StatusOr<ReadGrant> WriterReads::BeginRead(PgId pg, Lsn at) {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "common/recovery/written_pages.h"
 #include "compute-node/pages/open_read_points.h"
 #include "compute-node/pages/volume_reads.h"
 #include "compute-node/volume/storage_streams.h"
@@ -29,6 +30,7 @@ class WriterReads final : private ReadSource {
   void Prefetch(const ReadView& view, const std::vector<PageNo>& pages);
   absl::StatusOr<protocol::ReadLogReply> ReadLog(PgId pg, Lsn after, Lsn through,
                                                  uint64_t max_bytes);
+  absl::StatusOr<WrittenPages> ReadWritten(const ReadView& view, PageNo from);
   // Fails the reads under way, and later ones.
   void Shutdown() { reads_.Shutdown(); }
 

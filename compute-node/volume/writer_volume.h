@@ -127,6 +127,9 @@ class WriterVolume final : public ServedVolume {
   uint64_t PrefetchWindow() const override {
     return PrefetchWindowFor(options_.page_cache_bytes, geometry());
   }
+  absl::StatusOr<WrittenPages> ReadWritten(const ReadView& view, PageNo from) override {
+    return reads_.ReadWritten(view, from);
+  }
   // Whether the newest version of every page is cached.
   bool HasHeads(const std::vector<PageNo>& pages) const;
   // The newest version of the page; null if it is not cached.

@@ -12,6 +12,7 @@
 #include "client/volume.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/page/scratch.h"
 
 namespace sextant::fault {
 namespace {
@@ -245,7 +246,7 @@ absl::Status OperationsPlayer::Grow() {
   client::Volume volume(deployment_.state(deployment_.primary()).ComputeAddresses(),
                         {.patience = options_.patience, .append_timeout = options_.patience});
   ASSIGN_OR_RETURN(const client::VolumeFacts facts, volume.Facts());
-  return volume.Append({{.page = facts.page_count, .ranges = {{.bytes = "beyond the database"}}}})
+  return volume.Append({{.page = facts.page_count, .ranges = {{.bytes = page::ScratchMark()}}}})
       .status();
 }
 

@@ -35,6 +35,10 @@ class SimulatedStorageReader final : public compute::StorageReader {
       const std::string& node, const protocol::ReadPagesRequest& request) override {
     return Call(nodes_.at(node), &StorageHost::ReadPages, request);
   }
+  absl::StatusOr<protocol::CopyPagesReply> CopyPages(
+      const std::string& node, const protocol::CopyPagesRequest& request) override {
+    return Call(nodes_.at(node), &StorageHost::CopyPages, request);
+  }
 
  private:
   template <typename Request, typename Reply>
@@ -51,6 +55,18 @@ class SimulatedStorageReader final : public compute::StorageReader {
   const absl::Duration timeout_;
   std::map<std::string, StorageHost*> nodes_;
 };
+
+// The LSN of every page as the listing of written pages has it. Empty: a read failed.
+std::vector<Lsn> ListedLsns(compute::StoredVolume* volume) {
+  std::vector<Lsn> lsns(volume->geometry().PageCount());
+  for (PageNo next(0); next.value() < lsns.size();) {
+    const absl::StatusOr<compute::WrittenPages> written = volume->ReadWritten(next);
+    if (!written.ok()) return {};
+    for (const auto& [page, image] : written->pages) lsns[page.value()] = image.lsn;
+    next = written->next;
+  }
+  return lsns;
+}
 
 }  // namespace
 
@@ -72,9 +88,13 @@ void CheckExport(CheckSuite* checks, Network* network, ProcessId caller, const S
     if (!more.ok()) return;
     pages.insert(pages.end(), more->begin(), more->end());
   }
-  if (!volume->Confirm().ok()) return;
+  const std::vector<Lsn> listed = ListedLsns(&*volume);
+  if (listed.empty() || !volume->Confirm().ok()) return;
   for (size_t page = 0; page < pages.size(); ++page) {
     checks->PageRead(0, VolumeEpoch(UINT64_MAX), PageNo(page), volume->vdl(), pages[page]);
+    if (listed[page] == pages[page].lsn) continue;
+    return facts.sim.Violate("I1", "an export lists page ", page, " at LSN ", listed[page],
+                             ", and reads it at LSN ", pages[page].lsn);
   }
   facts.sim.Count(Rare::kExportedFromThree);
 }

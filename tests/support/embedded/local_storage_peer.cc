@@ -153,6 +153,12 @@ void LocalStoragePeer::RaiseEpoch(const protocol::RaiseEpochRequest& request, ab
       });
 }
 
+void LocalStoragePeer::CopyPages(const protocol::CopyPagesRequest& request, absl::Duration,
+                                 const compute::Done<protocol::CopyPagesReply>& done) {
+  Ask<protocol::CopyPagesReply>(
+      done, [request](auto& node, const auto& done) { done(node.CopyPages(request)); });
+}
+
 void LocalStoragePeer::ReadLog(const protocol::ReadLogRequest& request, absl::Duration,
                                compute::Done<protocol::ReadLogReply> done) {
   Ask<protocol::ReadLogReply>(

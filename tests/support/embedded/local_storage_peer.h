@@ -54,6 +54,8 @@ class LocalStoragePeer final : public compute::StoragePeer {
                compute::Done<protocol::ReadLogReply> done) override;
   void ReadPages(const protocol::ReadPagesRequest& request, absl::Duration timeout,
                  compute::Done<protocol::ReadPagesReply> done) override;
+  void CopyPages(const protocol::CopyPagesRequest& request, absl::Duration timeout,
+                 const compute::Done<protocol::CopyPagesReply>& done) override;
   void Shutdown() override;
 
   // The node was started, stopped, cut off or joined again: the stream follows.

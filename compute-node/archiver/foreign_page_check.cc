@@ -1,0 +1,37 @@
+// See foreign_page_check.h.
+#include "compute-node/archiver/foreign_page_check.h"
+
+#include <memory>
+#include <set>
+
+#include "backup/files/foreign_pages.h"
+#include "common/base/status.h"
+#include "common/sqlite/page_one.h"
+
+namespace sextant::backup {
+
+absl::Status CheckVolumeHasOnlyDatabase(compute::WriterVolume* volume,
+                                        const compute::ReadView& view) {
+  ASSIGN_OR_RETURN(const compute::PageRef page_one, volume->ReadPage(view, sql::kPageOne));
+  return CheckOnlyDatabase(*page_one, volume->geometry().PageCount(),
+                           [&](PageNo from) { return volume->ReadWritten(view, from); });
+}
+
+absl::Status CheckLogHasOnlyDatabase(compute::WriterVolume* volume,
+                                     const std::vector<log::RedoRecord>& records) {
+  ASSIGN_OR_RETURN(const std::unique_ptr<compute::ReadView> view, volume->OpenView(volume->vdl()));
+  ASSIGN_OR_RETURN(const compute::PageRef page_one, volume->ReadPage(*view, sql::kPageOne));
+  RETURN_IF_ERROR(sql::CheckPageOne(page_one->bytes, volume->geometry().page_bytes));
+  const ForeignPageFinder finder(*page_one);
+  std::set<PageNo> behind;
+  for (const log::RedoRecord& record : records) {
+    if (record.header.page >= finder.begin()) behind.insert(record.header.page);
+  }
+  for (const PageNo number : behind) {
+    ASSIGN_OR_RETURN(const compute::PageRef page, volume->ReadPage(*view, number));
+    if (!finder.LooksOwn(number, page->bytes)) return CheckVolumeHasOnlyDatabase(volume, *view);
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace sextant::backup

@@ -1,0 +1,29 @@
+// WrittenStream: the written pages of the volume at a read point, to one client. Internal to
+// server/.
+#pragma once
+
+#include "compute-node/service/paced_stream.h"
+#include "sextant/v1/volume.grpc.pb.h"
+
+namespace sextant::server {
+
+class WrittenStream final : public PacedStream<v1::ScanWrittenResponse> {
+ public:
+  static WrittenStream* Start(grpc::CallbackServerContext* context, VolumeUse use,
+                              const v1::ScanWrittenRequest& request, auth::Login login);
+
+ private:
+  WrittenStream(grpc::CallbackServerContext* context, VolumeUse use,
+                const v1::ScanWrittenRequest& request)
+      : PacedStream(context, std::move(use)),
+        read_point_(request.read_point()),
+        first_(request.first_page()) {}
+
+  absl::Status Run() override;
+  absl::Status SendAll(compute::WrittenPages written);
+
+  const Lsn read_point_;
+  const PageNo first_;
+};
+
+}  // namespace sextant::server
