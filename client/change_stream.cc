@@ -18,6 +18,7 @@
 #include "common/base/text.h"
 #include "common/page/time_stamp.h"
 #include "common/run/clock.h"
+#include "common/volume/region_claim.h"
 
 namespace sextant::client {
 namespace {
@@ -151,9 +152,12 @@ class ChangeStream::Live final : public changes::PageSource {
       if (commit.records.empty()) {
         RETURN_IF_ERROR(teller.Pause(complete));
       } else {
-        // A new writer leaves a gap. Without one, another history has used the same LSNs.
+        // A promotion leaves a gap. Without one, another history has used the same LSNs. Within a
+        // block epochs prove nothing: a node of release 0.3.0 may name a later one than the
+        // writer's.
         const LogRecord& first = commit.records.front();
-        if (epoch != 0 && epoch != first.epoch && first.lsn == *teller.position() + 1) {
+        if (epoch != 0 && first.lsn == *teller.position() + 1 &&
+            !volume::IsSameBlock(VolumeEpoch(epoch), VolumeEpoch(first.epoch))) {
           return absl::FailedPreconditionError(
               "a forced promotion has lost changes that were told: start again with a copy");
         }

@@ -11,6 +11,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
 #include "client/change_stream.h"
+#include "client/volume.h"
 #include "tests/support/await.h"
 #include "tests/support/region_command_testing.h"
 
@@ -185,6 +186,36 @@ TEST_F(ChangesCommandTest, RefusesAPositionThatAForcedPromotionHasLost) {
   EXPECT_THAT(refused.text, HasSubstr("forced promotion"));
   EXPECT_THAT(Told(In("us", "changes --no-follow --from " + kept).text),
               ElementsAre(InsertOf(2), kCommit));
+}
+
+// The mirror gets the second commit only after the next writer has opened the volume.
+TEST_F(ChangesCommandTest, ARegionThatLaggedBehindAFailoverHasTheSameHistory) {
+  ASSERT_TRUE(Up("eu,us", "--readers 0"));
+  const std::string made = Commit(kOneColumn);
+  const std::string first = Commit("INSERT INTO t VALUES(1)");
+  ASSERT_TRUE(Await([&] { return Region("us")["vdl"].dump() == first; }));
+  ASSERT_TRUE(Succeeds(In("us", "cluster kill writer")));
+  Commit("INSERT INTO t VALUES(2)");
+  ASSERT_TRUE(Succeeds(In("eu", "cluster kill writer")));
+  ASSERT_TRUE(Succeeds(In("eu", "cluster start writer")));
+  const std::string last = Commit("INSERT INTO t VALUES(3)");
+  const auto epochs = [&](const std::string& region) {
+    const auto status = nlohmann::json::parse(In(region, "cluster status --output json").text);
+    client::Volume volume({status.at("writer").at("address").get<std::string>()});
+    const auto tail = volume.Tail(std::stoull(made));
+    std::vector<uint64_t> all;
+    all.reserve(3);
+    for (int i = 0; i < 3; ++i) all.push_back(tail->Next().value().records.back().epoch);
+    return all;
+  };
+  const std::vector<uint64_t> written_in = epochs("eu");
+  ASSERT_TRUE(Succeeds(In("us", "cluster start writer")));
+  ASSERT_TRUE(Await([&] { return Region("us")["vdl"].dump() == last; }));
+  ASSERT_TRUE(Succeeds(Run("region promote us")));
+
+  EXPECT_THAT(Told(In("us", "changes --no-follow --from " + made).text),
+              ElementsAre(InsertOf(1), kCommit, InsertOf(2), kCommit, InsertOf(3), kCommit));
+  EXPECT_EQ(epochs("us"), written_in);
 }
 
 TEST_F(ChangesCommandTest, TheLibraryFollowsUntilItIsCancelled) {

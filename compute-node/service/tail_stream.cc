@@ -17,6 +17,16 @@ namespace {
 // How often a tail that has nothing to send looks whether it is still wanted.
 constexpr absl::Duration kIdleWait = absl::Milliseconds(500);
 
+// A mirror stores a record with its own epoch, which is too high if the primary region has had a
+// failover since. Consumers compare the epochs that different regions tell them.
+VolumeEpoch EpochOfWriter(const log::RecordHeader& record,
+                          const std::vector<volume::Truncation>& truncations) {
+  const auto opening =
+      std::find_if(truncations.rbegin(), truncations.rend(),
+                   [&](const volume::Truncation& cut) { return cut.upper < record.lsn; });
+  return opening != truncations.rend() ? opening->epoch : record.epoch;
+}
+
 }  // namespace
 
 TailStream::TailStream(grpc::CallbackServerContext* context, VolumeUse use,
@@ -88,6 +98,7 @@ absl::Status TailStream::Run() {
   if (consumer_ && with_times_) RETURN_IF_ERROR(SendStartTime());
   RETURN_IF_ERROR(CheckReached());
   RETURN_IF_ERROR(tail_.BeginAtCommit());
+  ASSIGN_OR_RETURN(const protocol::VolumeClaim claim, use_->writer->Claim());
   while (true) {
     ASSIGN_OR_RETURN(std::vector<log::RedoRecord> records, tail_.Next(kIdleWait));
     if (records.empty()) {
@@ -97,6 +108,7 @@ absl::Status TailStream::Run() {
     v1::TailResponse response;
     const uint32_t page_bytes = use_->volume.geometry().page_bytes;
     for (log::RedoRecord& record : records) {
+      record.header.epoch = EpochOfWriter(record.header, claim.truncations);
       if (record.header.is_cpl && !with_times_) {
         page::RemoveTimeStamp(page_bytes, &record.payload, &record.header.is_full_image);
       }
