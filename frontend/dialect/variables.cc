@@ -22,6 +22,7 @@ struct Variable {
     kFixed,    // it may only be set to its value
     kSwitch,
     kNumber,
+    kSeconds,  // as in MySQL, from one second to a year
     kOwnRule,
   };
   std::string_view name, value;  // ON and OFF are read as 1 and 0
@@ -73,8 +74,8 @@ constexpr Variable kVariables[] = {
     {"max_join_size", "18446744073709551615"},
     {"max_statement_time", "0", Variable::kOwnRule},  // the same in seconds, as MariaDB has it
     {"net_buffer_length", "16384"},
-    {"net_read_timeout", "30"},
-    {"net_write_timeout", "60"},
+    {"net_read_timeout", "30", Variable::kSeconds},
+    {"net_write_timeout", "60", Variable::kSeconds},
     {"note_verbosity", ""},
     {"performance_schema", "OFF", Variable::kFixed},
     {"port", "0", Variable::kFixed},
@@ -87,7 +88,7 @@ constexpr Variable kVariables[] = {
     {"socket", "", Variable::kFixed},
     {"sql_auto_is_null", "OFF", Variable::kFixed},
     {"sql_big_selects", "ON"},
-    {"sql_log_bin", "ON"},
+    {"sql_log_bin", "ON", Variable::kOwnRule},
     {"sql_mode", "PIPES_AS_CONCAT", Variable::kOwnRule},  // "||" joins texts, as SQLite has it
     {"sql_notes", "ON"},
     {"sql_quote_show_create", "ON"},
@@ -107,7 +108,7 @@ constexpr Variable kVariables[] = {
     {"version_comment", "Sextant", Variable::kFixed},
     {"version_compile_machine", "", Variable::kFixed},
     {"version_compile_os", "Linux", Variable::kFixed},
-    {"wait_timeout", "28800"},
+    {"wait_timeout", "28800", Variable::kSeconds},
     {"warning_count", "0", Variable::kFixed},
 };
 
@@ -255,6 +256,12 @@ absl::Status SetByOwnRule(const Named& named, const std::string& value, Session*
   const std::string_view name = named.variable->name;
   if (name.starts_with("max_")) return SetTimeLimit(name, value, session);
   if (name == "sql_mode") return SetSqlMode(value, session, warnings);
+  if (name == "sql_log_bin") {  // dumps switch it off, and must load
+    if (!AsSwitch(value).value_or(false)) {
+      warnings->emplace_back("sql_log_bin has no effect: replicas get the changes of all sessions");
+    }
+    return absl::OkStatus();
+  }
   if (name == "time_zone") {
     if (IsAmong(value, kNamesOfUtc)) return absl::OkStatus();
     return absl::UnimplementedError(
@@ -298,6 +305,12 @@ absl::Status SetSystemVariable(const Named& named, const std::string& value, Ses
         return WrongValue(name, "a number from 0", value);
       }
       session->variables[named.key] = static_cast<int64_t>(std::min(number, 9e18));
+      break;
+    case Variable::kSeconds:
+      if (!absl::SimpleAtod(value, &number) || std::isnan(number)) {
+        return WrongValue(name, "a number of seconds", value);
+      }
+      session->variables[named.key] = static_cast<int64_t>(std::clamp(number, 1.0, 31'536'000.0));
       break;
     case Variable::kOwnRule:
       return SetByOwnRule(named, value, session, warnings);

@@ -116,7 +116,7 @@ void MysqlConnection::OnRead(Error error, size_t bytes) {
     return;
   }
   if (is_logged_in_ && !is_leaving_ && packet_memory_.bytes() == 0 && received_.size() == bytes) {
-    SetTimeout(options_.limits.read);  // it has begun
+    SetTimeout(read_timeout_);  // it has begun
   }
   ReadMore();
 }
@@ -177,7 +177,7 @@ void MysqlConnection::WriteNow(std::string bytes, Written written) {
     if (sent == bytes.size()) return written(true);
   }
   sending_ = std::move(bytes);
-  SetTimeout(options_.limits.write);
+  SetTimeout(write_timeout_);
   auto done = [this, self = shared_from_this(), written = std::move(written)](Error error, size_t) {
     ClearTimeout();
     std::string().swap(sending_);
@@ -238,6 +238,7 @@ void MysqlConnection::OpenSession() {
   replication_.emplace(options_.binlog, &session_->client(), &statements(),
                        login_->is_mariadb_binlog());
   is_logged_in_ = true;
+  TakeTimeouts();
   session_->SetEvents({.ended = [this, weak = weak_from_this()] {
     if (const auto self = weak.lock()) {
       net::post(get_executor(), [this, self] { CheckClosed(); });
@@ -267,12 +268,22 @@ void MysqlConnection::AwaitCommand() {
   if (!why_closed_.ok()) return LeaveClosed();
   is_idle_ = true;
   if (received_.empty()) {
-    SetTimeout(options_.limits.idle);
+    SetTimeout(idle_timeout_);
     return ReadMore();
   }
   // A client that sends ahead: its next command is no part of this one's call.
-  SetTimeout(options_.limits.read);
+  SetTimeout(read_timeout_);
   net::post(get_executor(), [this, self = shared_from_this()] { ReadMore(); });
+}
+
+void MysqlConnection::TakeTimeouts() {
+  const auto take = [this](std::string_view variable, std::chrono::milliseconds otherwise) {
+    const std::optional<int64_t> seconds = statements().session().Number(variable);
+    return seconds.has_value() ? std::chrono::seconds(*seconds) : otherwise;
+  };
+  read_timeout_ = take("net_read_timeout", options_.limits.read);
+  write_timeout_ = take("net_write_timeout", options_.limits.write);
+  idle_timeout_ = take("wait_timeout", options_.limits.idle);
 }
 
 void MysqlConnection::OnCommand() {
@@ -302,6 +313,7 @@ void MysqlConnection::Send(sql::Response response, std::function<void(bool)> sen
   const bool is_due =
       !response.is_last || (has_more && conversation_->output_bytes() > kMaxUnsentBytes);
   if (!goes_on || !is_due) return sent(goes_on);
+  TakeTimeouts();
   Write(conversation_->TakeOutput(),
         [this, self = shared_from_this(), sent = std::move(sent)](bool is_written) {
           if (!is_written) is_gone_ = true;
@@ -315,6 +327,7 @@ void MysqlConnection::OnAllRun() {
 
 void MysqlConnection::EndCommand(std::string output, bool is_over) {
   if (is_gone_) return;  // the connection ends with its last callback
+  TakeTimeouts();
   is_busy_ = false;
   Write(std::move(output), [this, self = shared_from_this(), is_over](bool is_written) {
     if (!is_written || is_over) {

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -53,6 +54,7 @@ class MysqlConnection final : public Connection, public StatementRunner {
   void OnAllRun() override;
   void EndCommand(std::string output, bool is_over);
   void AwaitCommand();
+  void TakeTimeouts();
   void Write(std::string bytes, Written written);  // from any thread
   void WriteNow(std::string bytes, Written written);
   bool is_awaiting_answer() const override { return is_busy_; }
@@ -81,6 +83,10 @@ class MysqlConnection final : public Connection, public StatementRunner {
   std::optional<mysql::Conversation> conversation_;
   std::optional<replication::Commands> replication_;
   std::atomic<bool> is_busy_{false};
+  // The session's, which a command changes on its own thread.
+  using Timeout = std::atomic<std::chrono::milliseconds>;
+  Timeout read_timeout_{options_.limits.read}, write_timeout_{options_.limits.write};
+  Timeout idle_timeout_{options_.limits.idle};
 };
 
 }  // namespace sextant::frontend

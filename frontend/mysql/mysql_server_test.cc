@@ -5,6 +5,7 @@
 #include "common/base/prng.h"
 #include "common/base/text.h"
 #include "frontend/mysql/mysql_server.h"
+#include "tests/support/await.h"
 #include "tests/support/frontend_testing.h"
 #include "tests/support/mysql_client.h"
 #include "tests/support/repeated.h"
@@ -283,6 +284,25 @@ TEST_F(MysqlServerTest, SlowSilentAndTooManyClientsAreLetGo) {
   EXPECT_TRUE(client_->IsClosed());
   Listen({.limits = {.max_connections = 1}});
   EXPECT_THAT(NewClient()->LogIn().text(), HasSubstr("1040 Too many connections"));
+}
+
+TEST_F(MysqlServerTest, ASessionSetsItsOwnTimeouts) {
+  const std::chrono::hours never(24);
+  Listen({.limits = {.idle = never, .read = never, .write = never}});
+  const auto idle = Connect(), reading = Connect(), writing = Connect();
+  EXPECT_EQ(Run("SET net_write_timeout = 86400"), "");
+  EXPECT_EQ(Run("SELECT @@net_write_timeout, @@global.net_write_timeout"), "86400|60;");
+  EXPECT_EQ(idle->Query("SET wait_timeout = 1").text(), "");
+  EXPECT_EQ(reading->Query("SET net_read_timeout = 1").text(), "");
+  reading->WriteRaw(std::string("\x09\0\0\0\x03SEL", 8));
+  EXPECT_EQ(writing->Query("SET net_write_timeout = 1").text(), "");
+  writing->Write(
+      "\x03"
+      "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 5000) "
+      "SELECT REPEAT('x', 100000) FROM n",
+      0);
+  EXPECT_TRUE(testing::Await([this] { return sessions_.List({}).size() == 1; }));
+  EXPECT_EQ(Run("SELECT 1"), "1;");
 }
 
 TEST_F(MysqlServerTest, OwnParametersStandBetweenTheClients) {
