@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "common/base/status.h"
+#include "common/base/text.h"
 #include "common/run/clock.h"
 #include "common/sql/session_registry.h"
 
@@ -106,6 +107,9 @@ absl::Status ClientSession::BeginRequest(Request* request) {
   request->role = std::min(request->role, client_.login.role);
   std::optional<ClientIdentity> proxied = std::exchange(request->on_behalf_of, std::nullopt);
   const uint64_t key = proxied ? proxied->key : 0;
+  was_managing_users_ = has_managed_users_;
+  results_sent_ = 0;
+  withheld_.reset();
   {
     std::lock_guard lock(mutex_);
     is_busy_ = true;
@@ -133,12 +137,59 @@ absl::Status ClientSession::BeginRequest(Request* request) {
   }
   // Suspend either finds this request under its user, or is seen here.
   absl::Status allowed = user() == suspended_user_ ? absl::OkStatus() : registry_.CheckUser(user());
+  // An edge learns of a removal later than this node does.
+  if (allowed.ok() && proxied_ && !was_managing_users_ && registry_.WasRemoved(user()) &&
+      registry_.AreUsersCurrent()) {
+    allowed = CheckLogin();
+  }
   if (!allowed.ok()) Close(allowed);
   return allowed;
 }
 
+absl::Status ClientSession::CheckLogin() const {
+  if (!proxied_ || !registry_.WasRemoved(user())) return registry_.CheckLogin(client_.login);
+  return absl::UnauthenticatedError(Text("the user ", user(), " was removed"));
+}
+
+// The rows may be of a commit that follows the revocation of their user.
 void ClientSession::Forward(Response response, const std::shared_ptr<ResponseSink>& sink,
                             std::function<void(bool)> sent) {
+  const bool has_rows = std::ranges::any_of(response.results, [](const StatementResult& result) {
+    return !result.columns.empty() || !result.rows.empty();
+  });
+  if (!has_rows || user().empty() || was_managing_users_ || withheld_.has_value()) {
+    return Deliver(std::move(response), sink, std::move(sent));
+  }
+  if (registry_.AreUsersCurrent()) {
+    WithholdOnError(CheckLogin(), response);
+    return Deliver(std::move(response), sink, std::move(sent));
+  }
+  auto shared = std::make_shared<Response>(std::move(response));
+  registry_.WhenUsersAreCurrent(
+      [this, shared, sink, sent = std::move(sent)](const absl::Status& current) mutable {
+        WithholdOnError(current.ok() ? CheckLogin() : current, *shared);
+        Deliver(std::move(*shared), sink, std::move(sent));
+      });
+}
+
+// The statements have run, and may have committed.
+void ClientSession::WithholdOnError(const absl::Status& why, const Response& response) {
+  if (why.ok()) return;
+  withheld_ = ErrorFromStatus(why, /*is_retriable=*/false);
+  withheld_->outcome = Outcome::kUnknown;
+  withheld_->statement_index = results_sent_ - (response.results[0].is_continuation ? 1 : 0);
+  Close(absl::IsUnauthenticated(why) ? why : absl::CancelledError(why.message()));
+}
+
+void ClientSession::Deliver(Response response, const std::shared_ptr<ResponseSink>& sink,
+                            std::function<void(bool)> sent) {
+  if (withheld_.has_value()) {
+    if (!response.is_last) return sent(true);
+    response.results.clear();
+    response.error = withheld_;
+    response.statements_done = std::min(response.statements_done, withheld_->statement_index);
+  }
+  results_sent_ += std::ranges::count(response.results, false, &StatementResult::is_continuation);
   response.session_id = client_.id;
   if (!response.is_last) return sink->Send(std::move(response), std::move(sent));
   const bool in_transaction = response.in_transaction && !response.is_rolled_back;
@@ -157,10 +208,11 @@ void ClientSession::Forward(Response response, const std::shared_ptr<ResponseSin
   }
   // A change of the users is in force when its client gets the answer.
   auto shared = std::make_shared<Response>(std::move(response));
-  registry_.WhenUsersAreCurrent([this, shared, sink, sent = std::move(sent)]() mutable {
-    ResumeUser();
-    sink->Send(std::move(*shared), std::move(sent));
-  });
+  registry_.WhenUsersAreCurrent(
+      [this, shared, sink, sent = std::move(sent)](const absl::Status& /*current*/) mutable {
+        ResumeUser();
+        sink->Send(std::move(*shared), std::move(sent));
+      });
 }
 
 void ClientSession::EndRequest() {

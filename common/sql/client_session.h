@@ -109,6 +109,10 @@ class ClientSession : public std::enable_shared_from_this<ClientSession> {
   absl::Status BeginRequest(Request* request);
   void Forward(Response response, const std::shared_ptr<ResponseSink>& sink,
                std::function<void(bool)> sent);
+  void WithholdOnError(const absl::Status& why, const Response& response);
+  absl::Status CheckLogin() const;
+  void Deliver(Response response, const std::shared_ptr<ResponseSink>& sink,
+               std::function<void(bool)> sent);
   void EndRequest();
   void CloseLocked(const absl::Status& why);
   void AfterEnd();
@@ -119,8 +123,11 @@ class ClientSession : public std::enable_shared_from_this<ClientSession> {
   const SessionClient client_;
 
   // Used by the running request alone.
-  bool has_managed_users_ = false;  // in the current transaction
-  std::string suspended_user_;      // until that transaction ends; empty: none
+  bool has_managed_users_ = false;   // in the current transaction
+  bool was_managing_users_ = false;  // when the request began; such a transaction may finish
+  size_t results_sent_ = 0;
+  std::optional<Error> withheld_;  // takes the place of all further results
+  std::string suspended_user_;     // until that transaction ends; empty: none
 
   mutable std::mutex mutex_;  // of what follows
   std::shared_ptr<SessionBackend> backend_;

@@ -93,10 +93,13 @@ absl::StatusOr<size_t> SessionRegistry::Kill(const KillTarget& target, const aut
       Text("session ", target.id, " belongs to another user: only an admin may kill it"));
 }
 
-void SessionRegistry::CloseIfRevoked(ClientSession& session) const {
+absl::Status SessionRegistry::CheckLogin(const auth::Login& login) const {
   const auth::Authenticator* const authenticator = authenticator_;
-  if (authenticator == nullptr) return;
-  const absl::Status let_in = authenticator->Check(session.client().login);
+  return authenticator != nullptr ? authenticator->Check(login) : absl::OkStatus();
+}
+
+void SessionRegistry::CloseIfRevoked(ClientSession& session) const {
+  const absl::Status let_in = CheckLogin(session.client().login);
   if (!let_in.ok()) session.Close(let_in);
 }
 

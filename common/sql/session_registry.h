@@ -67,8 +67,14 @@ class SessionRegistry {
   // UNAVAILABLE: no SQL is served now. RESOURCE_EXHAUSTED: too many sessions, if `is_counted`.
   virtual absl::StatusOr<std::shared_ptr<SessionBackend>> OpenBackend(const SessionClient& client,
                                                                       bool is_counted) = 0;
-  // Calls `done` when the changes of users that are committed by now are in force.
-  virtual void WhenUsersAreCurrent(const std::function<void()>& done) { done(); }
+  // Whether the changes of users that are committed by now are in force.
+  virtual bool AreUsersCurrent() { return true; }
+  // Calls `done` when they are, or with the reason why they cannot be read.
+  virtual void WhenUsersAreCurrent(const std::function<void(absl::Status)>& done) {
+    done(absl::OkStatus());
+  }
+  // For the client of an edge, of whom only the name is known here.
+  virtual bool WasRemoved(const std::string& /*user*/) const { return false; }
 
   // Closes the user's sessions, except `changer`. CheckUser fails until Resume, so that the user
   // cannot take the write lock again before the change is made.
@@ -77,6 +83,7 @@ class SessionRegistry {
   absl::Status CheckUser(const std::string& user) const;
   // The end of an error message. Empty: no session holds the write lock.
   std::string DescribeLockHolder() const;
+  absl::Status CheckLogin(const auth::Login& login) const;
   void CloseIfRevoked(ClientSession& session) const;
   void Remove(uint32_t id);
   // Sessions are called, and released, without the lock.

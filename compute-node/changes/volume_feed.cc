@@ -80,6 +80,7 @@ class VolumeFeed final : public replication::Feed, private OpenCall {
           Text("this node serves ", use_->options.max_paced_streams,
                " consumers, copies and scans already: connect to another one"));
     }
+    RETURN_IF_ERROR(CheckUser());
     position_ = volume_.AsOfLsn(request_.after).value_or(request_.after);
     return Hold(position_).ok() ? absl::OkStatus() : Hold(position_ = request_.after);
   }
@@ -101,7 +102,9 @@ class VolumeFeed final : public replication::Feed, private OpenCall {
         return compute::NotACommit(position_);
       }
     }
-    if (!mtrs.empty()) position_ = mtrs.back()->commit_lsn;
+    if (mtrs.empty()) return std::vector<replication::Commit>();
+    RETURN_IF_ERROR(CheckUser());
+    position_ = mtrs.back()->commit_lsn;
     return WithTimes(std::move(mtrs));
   }
 
@@ -141,6 +144,12 @@ class VolumeFeed final : public replication::Feed, private OpenCall {
   absl::Status CheckWanted() {
     std::lock_guard lock(mutex_);
     return why_ending_;
+  }
+
+  // What was read by now may follow the commit that has revoked the user.
+  absl::Status CheckUser() {
+    if (!request_.client.login.user.empty()) RETURN_IF_ERROR(use_->await_users());
+    return CheckWanted();
   }
 
   absl::Status MoveView(Lsn read_point) {

@@ -66,6 +66,7 @@ Node::Node(ComputeFlags flags)
                binlog_service_, latencies_, handover_,    activity_,       shards_},
       kind_(ParseRole(flags_.role).value_or(RoleKind::kWriter)) {
   volume_service_.SetShardCheck([this] { return sql_service_.sessions().is_sharded(); });
+  volume_service_.SetUsersWait([this] { return users_.AwaitCurrent(); });
   if (flags_.binlog.data_dir.empty()) sql_service_.sessions().SetRouters(&shards_.routers());
 }
 
@@ -253,6 +254,7 @@ void Node::SetReady(bool is_ready) {
 void Node::UsersChanged() {
   sql_service_.EndRevoked();
   volume_service_.EndRevoked();
+  redo_service_.EndRevoked();
   if (const std::string exposure = Exposure(); !exposure.empty()) {
     spdlog::warn("{}{}", exposure, rpc::Fields("listen", server_->address()));
   }

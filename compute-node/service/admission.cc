@@ -41,8 +41,15 @@ absl::StatusOr<auth::Login> Admit(auth::Authenticator* authenticator,
 
 absl::Status AdmitNode(auth::Authenticator* authenticator, const grpc::ServerContextBase& context,
                        auth::Permission permission) {
-  if (!rpc::IsTlsOn() || rpc::HasCertificate(context)) return absl::OkStatus();
-  return Admit(authenticator, context, permission).status();
+  return AdmitNodeStream(authenticator, context, permission).status();
+}
+
+absl::StatusOr<auth::Login> AdmitNodeStream(auth::Authenticator* authenticator,
+                                            const grpc::ServerContextBase& context,
+                                            auth::Permission permission) {
+  if (!rpc::IsTlsOn() || rpc::HasCertificate(context))
+    return auth::Login{.is_by_certificate = true};
+  return Admit(authenticator, context, permission);
 }
 
 absl::Status Expectation::CheckNode(const std::string& name) const {

@@ -36,6 +36,11 @@ absl::StatusOr<auth::Login> Admit(auth::Authenticator* authenticator,
 absl::Status AdmitNode(auth::Authenticator* authenticator, const grpc::ServerContextBase& context,
                        auth::Permission permission);
 
+// The same, for a stream that must end when its user is revoked.
+absl::StatusOr<auth::Login> AdmitNodeStream(auth::Authenticator* authenticator,
+                                            const grpc::ServerContextBase& context,
+                                            auth::Permission permission);
+
 // Whom a caller expects to reach (common/rpc/expectation.h).
 struct Expectation {
   std::string node;  // a label (common/base/node_address.h); empty: any

@@ -110,8 +110,7 @@ grpc::Status BinlogService::Follow(grpc::ServerContext* context, FollowStream* s
     }
     context->TryCancel();  // whoever cannot acknowledge follows no more
   });
-  const absl::Status over =
-      Serve(*source, stream, *std::move(reader), [context] { return context->IsCancelled(); });
+  const absl::Status over = Serve(*source, stream, *std::move(reader), *context);
   context->TryCancel();
   acks.join();
   source->Leave(replica);
@@ -120,12 +119,12 @@ grpc::Status BinlogService::Follow(grpc::ServerContext* context, FollowStream* s
 }
 
 absl::Status BinlogService::Serve(binlog::SourceEngine& source, FollowStream* stream,
-                                  binlog::BinlogReader reader,
-                                  const std::function<bool()>& is_over) {
-  while (!is_over()) {
+                                  binlog::BinlogReader reader, const grpc::ServerContext& context) {
+  while (!context.IsCancelled()) {
     const TxnSeq synced = source.AwaitSynced(TxnSeq(reader.next().value() - 1), kHeartbeat);
     if (source.is_stopping()) return absl::UnavailableError("this node is no longer the source");
     ASSIGN_OR_RETURN(const binlog::BinlogReader::Piece piece, reader.Next(synced, kPieceBytes));
+    RETURN_IF_ERROR(AdmitNode(authenticator_, context, auth::Permission::kUseLog));  // not revoked
     if (!Send(stream, piece.bytes, synced)) break;
   }
   return ClientGone();

@@ -61,7 +61,7 @@ class BinlogService final : public v1::BinlogService::Service {
  private:
   using FollowStream = grpc::ServerReaderWriter<v1::BinlogFollowResponse, v1::BinlogFollowRequest>;
   absl::Status Serve(binlog::SourceEngine& source, FollowStream* stream,
-                     binlog::BinlogReader reader, const std::function<bool()>& is_over);
+                     binlog::BinlogReader reader, const grpc::ServerContext& context);
   absl::Status SendSnapshot(BinlogNode& node, grpc::ServerWriter<v1::SnapshotChunk>* stream);
 
   using NodeUse = Attachment<BinlogNode>::Use;

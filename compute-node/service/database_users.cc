@@ -31,6 +31,20 @@ absl::StatusOr<std::vector<sql::Row>> QueryUsers(sql::SqlExecutor& executor, con
   return absl::Status(error.code, error.message);
 }
 
+// SQLite changes no row without writing one of these. It counts pages from one.
+std::vector<PageNo> PagesOfUsers(sql::SqlExecutor& executor) {
+  const auto rows =
+      QueryUsers(executor, "SELECT pageno FROM dbstat('main') WHERE name = '_sextant_user'");
+  std::vector<PageNo> pages;
+  if (!rows.ok()) return pages;
+  for (const sql::Row& row : *rows) {
+    const auto* const number = std::get_if<int64_t>(row.data());
+    if (number == nullptr) return {};
+    pages.emplace_back(*number - 1);
+  }
+  return pages;
+}
+
 }  // namespace
 
 DatabaseUsers::DatabaseUsers(bool needs_login, std::function<void()> changed)
@@ -63,6 +77,53 @@ void DatabaseUsers::Detach(const absl::Status& why) {
   known_ = nullptr;
 }
 
+std::optional<Lsn> DatabaseUsers::Shown() {
+  const auto executor = executor_.Take();
+  return executor.ok() ? std::optional((*executor)->engine().vdl()) : std::nullopt;
+}
+
+bool DatabaseUsers::AreCurrent() {
+  const auto executor = executor_.Take();
+  if (!executor.ok()) return true;
+  const Lsn now = (*executor)->engine().vdl();
+  std::unique_lock lock(mutex_);
+  if (!seen_.has_value() || *seen_ >= now) return seen_.has_value();
+  const Lsn since = *seen_;
+  const std::vector<PageNo> pages = pages_;
+  lock.unlock();
+  return !pages.empty() && (*executor)->engine().AreUnchanged(pages, since, now);
+}
+
+void DatabaseUsers::WhenCurrent(std::function<void(absl::Status)> done) {
+  cache_.Refresh([this, shown = Shown(), done = std::move(done)] {
+    std::unique_lock lock(mutex_);
+    const bool is_read = seen_ >= shown;
+    lock.unlock();
+    done(is_read || !Shown().has_value()
+             ? absl::OkStatus()
+             : absl::UnavailableError("this node cannot read its users now: connect again"));
+  });
+}
+
+absl::Status DatabaseUsers::AwaitCurrent() {
+  if (AreCurrent()) return absl::OkStatus();
+  const run::Outcome<absl::Status> outcome;
+  WhenCurrent([outcome](absl::Status status) { outcome.Set(std::move(status)); });
+  return outcome.Take();
+}
+
+bool DatabaseUsers::WasRemoved(const std::string& user) const {
+  std::lock_guard lock(mutex_);
+  const auto found = is_removed_.find(user);
+  return found != is_removed_.end() && found->second;
+}
+
+void DatabaseUsers::NoteNames(const sql::Users& users) {
+  std::lock_guard lock(mutex_);
+  for (auto& [name, is_removed] : is_removed_) is_removed = true;
+  for (const auth::User& user : users) is_removed_[user.name] = false;
+}
+
 void DatabaseUsers::ReadIfChanged() {
   const auto executor = executor_.Take();
   if (!executor.ok()) return;
@@ -77,14 +138,19 @@ void DatabaseUsers::ReadIfChanged() {
     spdlog::debug("the users cannot be read now{}", rpc::Fields("error", users.status()));
     return;
   }
+  std::vector<PageNo> pages = users->empty() ? std::vector<PageNo>() : PagesOfUsers(**executor);
   const bool has_changed = cache_.Set(*users);
+  if (has_changed) NoteNames(*users);
   {
     std::lock_guard lock(mutex_);
-    seen_ = now;
     is_known_ = true;
     if (known_) std::exchange(known_, nullptr)();
   }
   if (has_changed) changed_();
+  // Only now have the sessions and streams of revoked users ended.
+  std::lock_guard lock(mutex_);
+  seen_ = now;
+  pages_ = std::move(pages);
 }
 
 }  // namespace sextant::server

@@ -1,16 +1,19 @@
 // DatabaseUsers: the users of the database that this node serves, as the database has them now.
 //
 // A thread of its own reads their table whenever something was committed, a few times a second.
+// Data leaves the node only when the users are current, so a revoked user gets no later commit.
 // What it knows outlasts a change of roles, for the database stays the same.
 //
 // Thread-safety: all methods from any thread.
 #pragma once
 
 #include <functional>
+#include <map>
 #include <mutex>
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "common/sql/user_cache.h"
 #include "compute-node/service/attachment.h"
@@ -36,11 +39,20 @@ class DatabaseUsers {
   void Detach(const absl::Status& why);
   void AwaitUnused() { executor_.AwaitUnused(); }
 
-  // Calls `done` when what is committed by now counts, or cannot be read.
-  void WhenCurrent(std::function<void()> done) { cache_.Refresh(std::move(done)); }
+  // Whether each change of the users that this node can show is in force. Never blocks.
+  bool AreCurrent();
+  // Calls `done` when that holds for what is committed by now. UNAVAILABLE: they cannot be read.
+  void WhenCurrent(std::function<void(absl::Status)> done);
+  // The same, and blocks.
+  absl::Status AwaitCurrent();
+  // Whether this node has known the user, and does so no longer.
+  bool WasRemoved(const std::string& user) const;
 
  private:
   void ReadIfChanged();
+  void NoteNames(const sql::Users& users);
+  // nullopt: no executor is attached, so nothing is shown.
+  std::optional<Lsn> Shown();
 
   const std::function<void()> changed_;
   Attachment<sql::SqlExecutor> executor_;
@@ -48,6 +60,8 @@ class DatabaseUsers {
   mutable std::mutex mutex_;     // of what follows
   std::function<void()> known_;  // of the executor attached last, until it was called
   std::optional<Lsn> seen_;      // how far the database was when it was read; unset: read it anyway
+  std::vector<PageNo> pages_;    // of their table then; empty: not known
+  std::map<std::string, bool> is_removed_;  // of all names so far
   bool is_known_ = false;
   sql::UserCache cache_;  // last: its thread uses all of the above
 };

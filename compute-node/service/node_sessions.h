@@ -37,8 +37,12 @@ class NodeSessions final : public sql::SessionRegistry {
  private:
   absl::StatusOr<std::shared_ptr<sql::SessionBackend>> OpenBackend(const sql::SessionClient& client,
                                                                    bool is_counted) override;
-  void WhenUsersAreCurrent(const std::function<void()>& done) override {
-    users_ != nullptr ? users_->WhenCurrent(done) : done();
+  bool AreUsersCurrent() override { return users_ == nullptr || users_->AreCurrent(); }
+  void WhenUsersAreCurrent(const std::function<void(absl::Status)>& done) override {
+    users_ != nullptr ? users_->WhenCurrent(done) : done(absl::OkStatus());
+  }
+  bool WasRemoved(const std::string& user) const override {
+    return users_ != nullptr && users_->WasRemoved(user);
   }
 
   Attachment<sql::SqlExecutor>& executor_;

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "common/base/status.h"
 #include "common/rpc/status.h"
 #include "common/run/thread.h"
 #include "compute-node/service/volume_backend.h"
@@ -49,6 +50,7 @@ class PacedStream : public grpc::ServerWriteReactor<Response>, private OpenCall 
       this->Finish(rpc::ToGrpc(absl::ResourceExhaustedError("too many tails and scans")));
       return;
     }
+    has_user_ = !login.user.empty();
     use_->calls.Add(this, std::move(login));
     thread_ = run::Thread("paced-stream", [this] { this->Finish(rpc::ToGrpc(Run())); });
   }
@@ -64,6 +66,7 @@ class PacedStream : public grpc::ServerWriteReactor<Response>, private OpenCall 
   }
   // Likewise, when the message has been taken.
   absl::Status Send(const Response& response) {
+    if (has_user_) RETURN_IF_ERROR(use_->await_users());
     if (absl::Status wanted = CheckWanted(); !wanted.ok()) return wanted;
     std::unique_lock lock(mutex_);
     is_writing_ = true;
@@ -82,6 +85,7 @@ class PacedStream : public grpc::ServerWriteReactor<Response>, private OpenCall 
   void Cancel() override { context_.TryCancel(); }
 
   grpc::CallbackServerContext& context_;
+  bool has_user_ = false;
   std::mutex mutex_;  // of what follows
   run::Condition written_;
   bool is_writing_ = false;

@@ -21,12 +21,12 @@ using Reactor = grpc::ServerBidiReactor<v1::FollowRequest, v1::FollowResponse>;
 // longer.
 class FollowStream final : public Reactor, public compute::RedoFollower {
  public:
-  static FollowStream* Start(grpc::CallbackServerContext* context, RedoUse use) {
+  static FollowStream* Start(grpc::CallbackServerContext* context, RedoUse use, auth::Login login) {
     std::shared_ptr<FollowStream> stream(new FollowStream(context, std::move(use)));
     stream->self_ = stream;
     stream->StartSendInitialMetadata();
     stream->StartRead(&stream->request_);
-    (*stream->use_)->calls.Add(&stream->call_);
+    (*stream->use_)->calls.Add(&stream->call_, std::move(login));
     return stream.get();
   }
 
@@ -134,6 +134,16 @@ RedoService::RedoService(auth::Authenticator* authenticator)
       backend_(absl::FailedPreconditionError(
           "this node is not the writer: its ComputeService names the writer")) {}
 
+void RedoService::Attach(RedoBackend* backend) {
+  backend->calls.SetAuthenticator(authenticator_);
+  backend_.Attach(backend);
+}
+
+void RedoService::EndRevoked() {
+  const absl::StatusOr<RedoUse> use = backend_.Take();
+  if (use.ok()) (*use)->calls.EndRevoked();
+}
+
 void RedoService::Detach(RedoBackend* backend, const absl::Status& why) {
   backend_.Detach(why);
   backend->calls.EndAll(why);
@@ -146,10 +156,11 @@ void RedoService::AwaitUnused(RedoBackend* backend, absl::Duration patience) {
 }
 
 Reactor* RedoService::Follow(grpc::CallbackServerContext* context) {
-  const absl::Status admitted = AdmitNode(authenticator_, *context, auth::Permission::kUseLog);
-  if (!admitted.ok()) return new RefusedCall<Reactor>(admitted);
+  absl::StatusOr<auth::Login> login =
+      AdmitNodeStream(authenticator_, *context, auth::Permission::kUseLog);
+  if (!login.ok()) return new RefusedCall<Reactor>(login.status());
   absl::StatusOr<RedoUse> use = backend_.Take();
-  if (use.ok()) return FollowStream::Start(context, *std::move(use));
+  if (use.ok()) return FollowStream::Start(context, *std::move(use), *std::move(login));
   return new RefusedCall<Reactor>(use.status());
 }
 

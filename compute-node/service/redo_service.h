@@ -26,7 +26,8 @@ class RedoService final : public v1::RedoService::CallbackService {
   explicit RedoService(auth::Authenticator* authenticator = nullptr);
 
   // As VolumeService's.
-  void Attach(RedoBackend* backend) { backend_.Attach(backend); }
+  void Attach(RedoBackend* backend);
+  void EndRevoked();
   void Refuse(const absl::Status& why) { backend_.Detach(why); }
   void Detach(RedoBackend* backend, const absl::Status& why);
   void AwaitUnused(RedoBackend* backend, absl::Duration patience);

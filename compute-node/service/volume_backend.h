@@ -3,6 +3,7 @@
 #pragma once
 
 #include <atomic>
+#include <functional>
 #include <optional>
 
 #include "absl/time/time.h"
@@ -43,6 +44,8 @@ struct VolumeBackend {
   std::optional<compute::MtrAppender> appender;   // not on a reader
   const VolumeServiceOptions options;
   ClientReadPoints read_points{&volume, writer};
+  // Returns when the streams of all users who are revoked by now have been told to end. Blocks.
+  std::function<absl::Status()> await_users = absl::OkStatus;
   OpenCalls calls;  // streams of every kind
   std::atomic<int> paced_streams{0};
 };

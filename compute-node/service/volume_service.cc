@@ -61,6 +61,7 @@ VolumeService::VolumeService(auth::Authenticator* authenticator, std::string nod
 
 void VolumeService::Attach(VolumeBackend* backend) {
   backend->calls.SetAuthenticator(authenticator_);
+  backend->await_users = await_users_;
   backend_.Attach(backend);
 }
 

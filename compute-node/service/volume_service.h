@@ -35,6 +35,9 @@ class VolumeService final : public v1::VolumeService::CallbackService {
   void Detach(VolumeBackend* backend, const absl::Status& why);
   // Before the first call. `is_shard`: whether the volume is one of several shards.
   void SetShardCheck(std::function<bool()> is_shard) { is_shard_ = std::move(is_shard); }
+  bool is_shard() const { return is_shard_ != nullptr && is_shard_(); }
+  // Before Attach. As VolumeBackend::await_users.
+  void SetUsersWait(std::function<absl::Status()> wait) { await_users_ = std::move(wait); }
   // Ends the streams of users who are no longer let in.
   void EndRevoked();
   // Waits until all have ended; streams whose clients take no answers are cut after `patience`.
@@ -77,6 +80,7 @@ class VolumeService final : public v1::VolumeService::CallbackService {
   auth::Authenticator* const authenticator_;
   const std::string node_;
   std::function<bool()> is_shard_;
+  std::function<absl::Status()> await_users_ = absl::OkStatus;
   Attachment<VolumeBackend> backend_;
   Consumers consumers_;
 };

@@ -6,8 +6,10 @@
 // Thread-safety: all methods from any thread.
 #pragma once
 
+#include <algorithm>
 #include <memory>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -31,6 +33,11 @@ class SqlEngine {
   virtual void WhenDurable(Lsn lsn, absl::Duration timeout, DurableCallback done) = 0;
   virtual void WhenCurrent(absl::Duration timeout, DurableCallback done) = 0;
   virtual void EndCommitGroup() {}
+  // Whether none of the pages has changed above `since`, through `now`. It never blocks, and says
+  // false if it cannot tell at once.
+  virtual bool AreUnchanged(const std::vector<PageNo>& /*pages*/, Lsn /*since*/, Lsn /*now*/) {
+    return false;
+  }
   // Where a commit must be to be durable: "on 4 of 6 segments".
   virtual std::string_view durable_where() const = 0;
 };
@@ -53,6 +60,15 @@ class VolumeEngine final : public SqlEngine {
     volume_->WhenCurrent(timeout, std::move(done));
   }
   void EndCommitGroup() override { volume_->EndCommitGroup(); }
+  bool AreUnchanged(const std::vector<PageNo>& pages, Lsn since, Lsn now) override {
+    const auto view = volume_->OpenView(now);
+    if (!view.ok()) return false;
+    (*view)->SetPatience(absl::ZeroDuration());
+    return std::ranges::all_of(pages, [&](PageNo page) {
+      const absl::StatusOr<compute::PageRef> image = volume_->ReadPage(**view, page);
+      return image.ok() && (*image)->lsn <= since;
+    });
+  }
   std::string_view durable_where() const override { return "on 4 of 6 segments"; }
 
  private:

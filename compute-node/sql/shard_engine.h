@@ -87,6 +87,9 @@ class ShardEngine final : public SqlEngine {
     engine_.WhenCurrent(timeout, std::move(done));
   }
   void EndCommitGroup() override { engine_.EndCommitGroup(); }
+  bool AreUnchanged(const std::vector<PageNo>& pages, Lsn since, Lsn now) override {
+    return engine_.AreUnchanged(pages, since, now);
+  }
   std::string_view durable_where() const override { return engine_.durable_where(); }
 
  private:

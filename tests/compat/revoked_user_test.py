@@ -1,0 +1,105 @@
+#!/usr/bin/python3
+"""A removed user gets nothing that is committed after the removal, from any node."""
+
+import contextlib
+import json
+import os
+import signal
+import unittest
+from collections.abc import Iterator
+from typing import Any
+
+import pymysql
+
+import binlog_client
+import support
+from binlog_client import rows
+
+# Nodes also read their users periodically, which can hide the fault in one round.
+ROUNDS = 3
+
+
+class RevokedUserTest(unittest.TestCase):
+    def start(self, *options: object) -> None:
+        self.sandbox = support.Sandbox(self.addCleanup)
+        self.cluster = self.sandbox.cluster("--secure", *options)
+        self.primary = self.cluster
+        self.names = (f"user{number}" for number in range(100))
+
+    def add_user(self, role: str = "reader") -> dict[str, Any]:
+        """Returns the options of a connection."""
+        name = next(self.names)
+        login = self.primary.sextant("user", "add", name, "--role", role).stdout.strip()
+        return {"user": name, "password": login.split(":")[1], "ssl_ca": str(next(self.cluster.folder.rglob("ca.pem")))}
+
+    def connect(self, address: str, login: dict[str, Any]) -> Any:
+        """Waits until the node knows the user."""
+        connections = []
+
+        def is_let_in() -> bool:
+            with contextlib.suppress(pymysql.OperationalError):
+                connections.append(binlog_client.connect(address, **login))
+            return bool(connections)
+
+        support.wait_until(is_let_in, "a login")
+        self.addCleanup(connections[0].close)
+        return connections[0]
+
+    def follow(self, address: str, login: dict[str, Any]) -> Iterator[binlog_client.Event]:
+        self.connect(address, login)
+        stream = binlog_client.events(address, binlog_client.newest(address, **login), follows=True, **login)
+        next(event for event in stream if event.kind == binlog_client.HEARTBEAT)
+        return stream
+
+    def remove_and_write(self, login: dict[str, Any], paused: dict[str, Any] | None = None) -> bytes:
+        """Returns the new row's text. The node `paused` gets both commits at once."""
+        secret = f"after-{login['user']}"
+        if paused:
+            os.kill(paused["pid"], signal.SIGSTOP)
+        try:
+            self.primary.sextant("user", "remove", login["user"])
+            self.primary.sql(f"REPLACE INTO t VALUES(1, '{secret}')")
+        finally:
+            if paused:
+                os.kill(paused["pid"], signal.SIGCONT)
+        return secret.encode()
+
+    def assert_stream_ends_without(self, secret: bytes, stream: Iterator[binlog_client.Event]) -> None:
+        with self.assertRaises(pymysql.OperationalError):
+            for event in stream:
+                self.assertNotIn(secret, event.body)
+
+    def assert_session_ends_without(self, secret: bytes, connection: Any) -> None:
+        with self.assertRaises(pymysql.OperationalError):
+            while True:
+                self.assertNotEqual(rows(connection, "SELECT v FROM t"), [(secret,)])
+
+    def test_at_the_writer_a_reader_and_an_edge(self) -> None:
+        self.start("--readers", 1, "--edge")
+        self.cluster.sql("CREATE TABLE t(id INTEGER PRIMARY KEY, v TEXT); INSERT INTO t VALUES(1, '')")
+        writer, reader = self.cluster.node("writer"), self.cluster.node("reader-1")
+        edge = json.loads((self.cluster.folder / "cluster.json").read_text())["edge"]
+        for node, paused in [(writer, None), (reader, reader)] * ROUNDS:
+            with self.subTest(stream=node["name"]):
+                login = self.add_user()
+                stream = self.follow(node["mysql"], login)
+                self.assert_stream_ends_without(self.remove_and_write(login, paused), stream)
+        for node, paused in [(writer, None), (reader, reader), (edge, edge)] * ROUNDS:
+            with self.subTest(session=node.get("name", "edge")):
+                login = self.add_user()
+                connection = self.connect(node["mysql"], login)
+                self.assert_session_ends_without(self.remove_and_write(login, paused), connection)
+
+    def test_in_another_region(self) -> None:
+        self.start("--regions", "eu,us", "--readers", 0)
+        self.primary = support.Cluster(self.cluster.folder / "eu")
+        self.primary.sql("CREATE TABLE t(id INTEGER PRIMARY KEY, v TEXT)")
+        mirror = support.Cluster(self.cluster.folder / "us").node("writer")
+        for _ in range(ROUNDS):
+            login = self.add_user()
+            stream = self.follow(mirror["mysql"], login)
+            self.assert_stream_ends_without(self.remove_and_write(login, mirror), stream)
+
+
+if __name__ == "__main__":
+    support.main()
