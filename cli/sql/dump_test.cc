@@ -195,6 +195,14 @@ TEST_F(LocalDumpTest, AUsersTableWithAReservedNameIsDumpedAndInternalOnesAreName
   EXPECT_THAT(warnings_, HasSubstr("_sextant_position is left out"));
 }
 
+TEST_F(LocalDumpTest, AUsersTableThatIsOnlyNamedLikeAnInternalOneIsDumped) {
+  Make({"CREATE TABLE f_docsize(a)", "INSERT INTO f_docsize VALUES(1)",
+        "CREATE VIRTUAL TABLE f USING fts5(x, columnsize=0)", "CREATE TABLE sextant_shards(a)",
+        "INSERT INTO sextant_shards VALUES(2)"});
+  Copy();
+  EXPECT_EQ(Ask("SELECT a FROM f_docsize UNION ALL SELECT a FROM sextant_shards"), "1;2;");
+}
+
 TEST_F(LocalDumpTest, ATemporaryTableIsNamedAndDoesNotReplaceTheRealOne) {
   Make({"CREATE TABLE t(a)", "INSERT INTO t VALUES('main')", "CREATE TEMP TABLE t(a, b)",
         "INSERT INTO t VALUES('temp', 1)"});

@@ -1,6 +1,7 @@
 // See dump_writer.h.
 #include "cli/sql/dump_writer.h"
 
+#include <algorithm>
 #include <optional>
 #include <set>
 #include <string_view>
@@ -14,7 +15,8 @@
 #include "common/auth/user_table.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/sql/lexer.h"
+#include "common/shard/own_tables.h"
+#include "common/sql/virtual_table.h"
 
 namespace sextant::cli {
 namespace {
@@ -27,18 +29,7 @@ bool IsVirtual(const std::string& sql) {
   return absl::StartsWithIgnoreCase(sql, "create virtual table");
 }
 
-// The option content= of an FTS table: the table that has its text, or empty if none has.
-std::optional<std::string_view> ContentOption(const std::string& create) {
-  sql::Lexer lexer(create);
-  for (sql::Token token = lexer.Next(); token.kind != sql::Token::kEnd; token = lexer.Next()) {
-    if (!token.Is("CONTENT") || !lexer.Take("=")) continue;
-    const sql::Token value = lexer.Next();
-    return value.IsAnyOf({",", ")"}) ? std::string_view() : value.Unquoted().text;
-  }
-  return std::nullopt;
-}
-
-bool IsContentless(const std::string& create) { return ContentOption(create) == ""; }
+bool IsContentless(const std::string& create) { return sql::ModuleOption(create, "CONTENT") == ""; }
 
 }  // namespace
 
@@ -58,7 +49,8 @@ absl::Status DumpWriter::ReadSchema(const std::vector<std::string>& patterns) {
   for (Entry& entry : schema_) {
     if (entry.type == "table") tables[absl::AsciiStrToLower(entry.name)] = &entry;
   }
-  has_shards_ = tables.contains(shard::kDecisionsTable);
+  has_shards_ = std::ranges::any_of(
+      schema_, [](const Entry& entry) { return entry.sql == shard::kDecisionsDefinition; });
   const auto take_table = [&](const v1::Row& row) {
     const std::string schema = PlainText(row.values(0)), name = PlainText(row.values(1));
     if (schema != "main") {
@@ -71,8 +63,7 @@ absl::Status DumpWriter::ReadSchema(const std::vector<std::string>& patterns) {
     const size_t cut = key.rfind('_');
     const auto owner = tables.find(key.substr(0, cut));
     if (PlainText(row.values(2)) != "shadow" || owner == tables.end()) return;
-    // SQLite goes by the name alone. With this option, a table of that name is the user's own.
-    if (key.ends_with("_content") && ContentOption(owner->second->sql).has_value()) return;
+    if (!sql::ShadowSuffixes(owner->second->sql).contains(key.substr(cut + 1))) return;
     table->second->owner = owner->second;
     owner->second->shadows[key.substr(cut + 1)] = table->second;
   };
@@ -87,7 +78,7 @@ absl::Status DumpWriter::WriteDatabase(const std::vector<std::string>& patterns)
   std::vector<const Entry*> others;
   for (const Entry& entry : schema_) {
     if (!entry.is_wanted) continue;
-    if (const std::optional<std::string> note = NoteOnInternalTable(entry.table)) {
+    if (const std::optional<std::string> note = NoteOnInternalTable(entry.table, entry.sql)) {
       options_.warn(*note);
       continue;
     }

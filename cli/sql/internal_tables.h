@@ -7,13 +7,15 @@
 #include "absl/strings/match.h"
 #include "common/auth/user_table.h"
 #include "common/base/text.h"
-#include "common/shard/shard_name.h"
+#include "common/shard/own_tables.h"
 #include "common/sql/database_settings.h"
 
 namespace sextant::cli {
 
-// The line for the error stream; nullopt if `table` is a user's table.
-inline std::optional<std::string> NoteOnInternalTable(const std::string& table) {
+// The line for the error stream; nullopt if `table` is a user's table. `sql` defines the
+// object that would be listed.
+inline std::optional<std::string> NoteOnInternalTable(const std::string& table,
+                                                      const std::string& sql) {
   if (absl::EqualsIgnoreCase(table, auth::kUserTable)) {
     return Text("Note: ", table, " is left out. It holds the users; see `sextant user list`");
   }
@@ -24,7 +26,7 @@ inline std::optional<std::string> NoteOnInternalTable(const std::string& table) 
     return Text("Note: ", table,
                 " is left out. It holds the settings; see `sextant database show`");
   }
-  if (table.starts_with(shard::kOwnTablePrefix)) {
+  if (shard::IsOwnDefinition(sql)) {
     return Text("Note: ", table,
                 " is left out. It holds shards and their keys; see `sextant shard list`");
   }

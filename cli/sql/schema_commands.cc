@@ -21,8 +21,9 @@ namespace {
 constexpr char kNotSqlites[] = " AND name NOT LIKE 'sqlite\\_%' ESCAPE '\\'";
 
 // Whether a row of sqlite_schema is left out because it belongs to an internal table. Says so.
-bool LeaveOut(Shell* shell, const v1::SqlValue& tbl_name, const v1::SqlValue& type) {
-  const std::optional<std::string> note = NoteOnInternalTable(PlainText(tbl_name));
+bool LeaveOut(Shell* shell, const v1::SqlValue& tbl_name, const v1::SqlValue& type,
+              const v1::SqlValue& sql) {
+  const std::optional<std::string> note = NoteOnInternalTable(PlainText(tbl_name), PlainText(sql));
   if (note && PlainText(type) == "table") shell->Warn(*note);
   return note.has_value();
 }
@@ -57,7 +58,7 @@ absl::Status ListNames(Shell* shell, const std::string& query, const std::string
   std::vector<std::string> names;
   RETURN_IF_ERROR(
       shell->runner().Query(Text(sql, " ORDER BY 1"), {pattern}, nullptr, [&](const v1::Row& row) {
-        if (LeaveOut(shell, row.values(1), row.values(2))) return;
+        if (LeaveOut(shell, row.values(1), row.values(2), row.values(3))) return;
         names.push_back(PlainText(row.values(0)));
       }));
   PrintInColumns(names, &shell->out());
@@ -129,7 +130,7 @@ absl::Status PrintSchema(Shell* shell, const SchemaOptions& options) {
   ASSIGN_OR_RETURN(const std::string sql, OfAllDatabases(shell, query));
   std::vector<SchemaEntry> entries;
   RETURN_IF_ERROR(shell->runner().Query(sql, {options.pattern}, nullptr, [&](const v1::Row& row) {
-    if (LeaveOut(shell, row.values(4), row.values(1))) return;
+    if (LeaveOut(shell, row.values(4), row.values(1), row.values(3))) return;
     entries.push_back({PlainText(row.values(0)), PlainText(row.values(1)), PlainText(row.values(2)),
                        PlainText(row.values(3))});
   }));
@@ -141,7 +142,7 @@ absl::Status PrintSchema(Shell* shell, const SchemaOptions& options) {
 
 absl::Status ShowTables(Shell* shell, const Words& words) {
   return ListNames(shell,
-                   Text("SELECT $PREFIX || name, tbl_name, type FROM $DB.sqlite_schema "
+                   Text("SELECT $PREFIX || name, tbl_name, type, sql FROM $DB.sqlite_schema "
                         "WHERE type IN ('table','view') AND name LIKE ?1",
                         kNotSqlites),
                    words.size() > 1 ? words[1] : "%");
@@ -149,7 +150,7 @@ absl::Status ShowTables(Shell* shell, const Words& words) {
 
 absl::Status ShowIndexes(Shell* shell, const Words& words) {
   return ListNames(shell,
-                   "SELECT $PREFIX || name, tbl_name, type FROM $DB.sqlite_schema "
+                   "SELECT $PREFIX || name, tbl_name, type, sql FROM $DB.sqlite_schema "
                    "WHERE type = 'index' AND tbl_name LIKE ?1",
                    words.size() > 1 ? words[1] : "%");
 }

@@ -11,6 +11,9 @@
 namespace sextant::auth {
 
 inline constexpr char kUserTable[] = "_sextant_user";
+// Listings leave these out. Any other table with a reserved name is a user's, of an earlier
+// release.
+inline constexpr std::string_view kInternalTables[] = {kUserTable, "_sextant_position"};
 
 // SQL cannot create an object whose name is this stem, or begins with it and an underscore. The
 // stem counts because a virtual table of that name would have shadow tables such as _sextant_data.

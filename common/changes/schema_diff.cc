@@ -12,27 +12,13 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/changes/table_shape.h"
-#include "common/shard/shard_name.h"
+#include "common/shard/own_tables.h"
+#include "common/sql/virtual_table.h"
 
 namespace sextant::changes {
 namespace {
 
 using Origins = std::vector<std::optional<size_t>>;
-
-// The tables in which SQLite's modules keep a virtual table, in lower case.
-void AddShadowTables(const std::string& name, const std::string& sql, std::set<std::string>* out) {
-  static const std::map<std::string, std::vector<const char*>> kSuffixes = {
-      {"fts3", {"content", "segdir", "segments", "stat"}},
-      {"fts4", {"content", "docsize", "segdir", "segments", "stat"}},
-      {"fts5", {"config", "content", "data", "docsize", "idx"}},
-      {"geopoly", {"node", "parent", "rowid"}},
-      {"rtree", {"node", "parent", "rowid"}}};
-  const std::string text = absl::AsciiStrToLower(sql);
-  for (const auto& [module, suffixes] : kSuffixes) {
-    if (text.find(module, text.find("using")) == std::string::npos) continue;
-    for (const char* suffix : suffixes) out->insert(Text(absl::AsciiStrToLower(name), "_", suffix));
-  }
-}
 
 const Tree* FindTable(const std::vector<Tree>& tables, const std::string& name) {
   const auto found = std::partition_point(tables.begin(), tables.end(),
@@ -103,18 +89,23 @@ absl::StatusOr<std::vector<Tree>> ToldTables(const std::vector<sql::Row>& schema
     if (!name || !root || !sql || *root < 0 || *root > UINT32_MAX) {
       return DamagedPage(1, "a row of sqlite_schema is malformed");
     }
-    if (*name == shard::kDecisionsTable) {
+    if (*sql == shard::kDecisionsDefinition) {
       return absl::UnimplementedError(
           "row changes and MySQL replicas do not work with shards: each shard has a log of its "
           "own. Use `sextant volume export` for a copy of all rows");
     }
-    if (*root == 0) AddShadowTables(*name, *sql, &left_out);
-    if (*root != 0) stored[*name] = {sql, static_cast<PageNumber>(*root)};
+    if (*root != 0) {
+      stored[*name] = {sql, static_cast<PageNumber>(*root)};
+      continue;
+    }
+    for (const std::string& suffix : sql::ShadowSuffixes(*sql)) {
+      left_out.insert(Text(absl::AsciiStrToLower(*name), "_", suffix));
+    }
   }
   std::vector<Tree> tables;
   for (const auto& [name, definition] : stored) {
     const std::string lower = absl::AsciiStrToLower(name);
-    const bool is_own = lower.starts_with("sqlite_") || lower.starts_with(shard::kOwnTablePrefix);
+    const bool is_own = lower.starts_with("sqlite_") || shard::IsOwnDefinition(*definition.first);
     if (is_own || left_out.contains(lower)) continue;
     if (!wanted.empty() && !wanted.contains(lower)) continue;
     const Tree* const old = FindTable(known, name);

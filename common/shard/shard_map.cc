@@ -6,6 +6,7 @@
 #include "common/base/check.h"
 #include "common/base/text.h"
 #include "common/schema/sql_reader.h"
+#include "common/shard/own_tables.h"
 
 namespace sextant::shard {
 namespace {
@@ -82,25 +83,17 @@ absl::StatusOr<ShardMap> ParseMap(const std::vector<sql::Row>& rows) {
 }
 
 std::vector<std::string> StoreMapSql(const ShardMap& map) {
-  constexpr char kMakeShards[] =
-      "CREATE TABLE IF NOT EXISTS main.sextant_shards(first_slot INTEGER PRIMARY KEY, last_slot "
-      "INTEGER NOT NULL, shard INTEGER NOT NULL, volume INTEGER NOT NULL, is_swept INTEGER NOT "
-      "NULL)";
-  constexpr char kMakeKeys[] =
-      "CREATE TABLE IF NOT EXISTS main.sextant_shard_keys(table_name TEXT PRIMARY KEY, column_name "
-      "TEXT NOT NULL) WITHOUT ROWID";
+  const auto make = [](std::string_view definition) {
+    return Text("CREATE TABLE IF NOT EXISTS main.", NameAndColumns(definition));
+  };
   std::vector<std::string> sql = {
-      "CREATE TABLE IF NOT EXISTS main.sextant_shard_version(version INTEGER NOT NULL)",
-      kMakeShards,
-      kMakeKeys,
+      make(kVersionDefinition),
+      make(kShardsDefinition),
+      make(kKeysDefinition),
       Text("REPLACE INTO main.sextant_shard_version(rowid, version) VALUES(1, ", map.version, ")"),
       "DELETE FROM main.sextant_shards",
       "DELETE FROM main.sextant_shard_keys"};
-  if (map.shards.size() > 1) {
-    sql.emplace_back(
-        "CREATE TABLE IF NOT EXISTS main.sextant_shard_commits(shard INTEGER PRIMARY KEY, "
-        "commit_id INTEGER NOT NULL)");
-  }
+  if (map.shards.size() > 1) sql.push_back(make(kDecisionsDefinition));
   for (size_t number = 0; number < map.shards.size(); ++number) {
     const ShardInfo& shard = map.shards[number];
     for (const SlotRange range : shard.slots) {

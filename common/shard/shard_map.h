@@ -53,7 +53,8 @@ struct ShardMap {
 ShardMap EvenMap(const std::vector<uint64_t>& volumes);
 
 inline constexpr char kHasMap[] =
-    "SELECT count(*) FROM main.sqlite_schema WHERE name = 'sextant_shard_version'";
+    "SELECT count(*) FROM main.sqlite_schema WHERE "
+    "sql = 'CREATE TABLE sextant_shard_version(version INTEGER NOT NULL)'";
 // Its rows are the input of ParseMap.
 inline constexpr char kSelectMap[] =
     "SELECT 0, version, 0, 0, 0, 0 FROM main.sextant_shard_version UNION ALL "

@@ -1,5 +1,4 @@
-// The names of the tables that shards keep for themselves, and those under which their volumes are
-// run and listed. Shard 0 is `main`. Core.
+// The names under which the volumes of shards are run and listed. Shard 0 is `main`. Core.
 #pragma once
 
 #include <cstddef>
@@ -10,11 +9,6 @@
 #include "common/base/text.h"
 
 namespace sextant::shard {
-
-// Tables whose names begin so belong to the product. Clients cannot change them.
-inline constexpr std::string_view kOwnTablePrefix = "sextant_shard";
-// A database that has this table is sharded. A home stores its decisions there.
-inline constexpr char kDecisionsTable[] = "sextant_shard_commits";
 
 inline constexpr size_t kMaxShards = 64;
 inline constexpr std::string_view kNamePrefix = "shard-";

@@ -1,5 +1,6 @@
 # sextant_sql_text: SQL values, and what clients and servers read from the text of a statement.
 sextant_core_library(sextant_sql_text SOURCES database_settings.cc lexer.cc redact.cc sqlite_message.cc statement_kind.cc statement_text.cc value.cc
+                             virtual_table.cc
                      DEPS sextant_base sextant_roles)
 # sextant_sql_memory: the budget behind --sql-memory.
 sextant_library(sextant_sql_memory SOURCES memory_budget.cc DEPS sextant_base)

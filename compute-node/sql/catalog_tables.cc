@@ -1,6 +1,7 @@
 // See catalog_tables.h.
 #include "compute-node/sql/catalog_tables.h"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <vector>
@@ -10,7 +11,7 @@
 #include "common/base/text.h"
 #include "common/schema/catalog.h"
 #include "common/schema/mysql_form.h"
-#include "common/shard/shard_name.h"
+#include "common/shard/own_tables.h"
 #include "common/sqlite/value_conversion.h"
 #include "compute-node/sql/connection.h"
 
@@ -130,8 +131,8 @@ int FilterCatalog(sqlite3_vtab_cursor* base, int, const char*, int count, sqlite
     const bool is_table = object.type == "table" || object.type == "view";
     const bool is_wanted = only.has_value() ? &object == named : !object.is_temporary;
     first_id += int64_t{1} << 32;
-    const bool is_own =
-        auth::IsReservedName(object.name) || object.name.starts_with(shard::kOwnTablePrefix);
+    const bool is_own = std::ranges::count(auth::kInternalTables, object.name) > 0 ||
+                        shard::IsOwnDefinition(object.sql);
     if (rc != SQLITE_OK || !is_table || !is_wanted || is_own) continue;
     schema::Table table;
     rc = Describe(source.connection->db(), *cursor.database, object, &table);

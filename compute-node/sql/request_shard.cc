@@ -7,10 +7,12 @@
 
 #include "common/base/text.h"
 #include "common/schema/sql_reader.h"
+#include "common/shard/own_tables.h"
 #include "compute-node/sql/executor.h"
 #include "compute-node/sql/own_query.h"
 #include "compute-node/sql/request_run.h"
 #include "compute-node/sql/shard_engine.h"
+#include "compute-node/sql/table_references.h"
 
 namespace sextant::sql {
 namespace {
@@ -39,8 +41,8 @@ bool NeedsReadFloor(const Request& request) {
 // The new shard of a split has the table only if it has decided.
 int ReadDecisions(Connection& connection, shard::Decisions* decisions) {
   int64_t has_table = 0;
-  int rc = QueryOwnInteger(connection, "SELECT 1 FROM main.sqlite_schema WHERE name = ?1",
-                           {std::string(shard::kDecisionsTable)}, &has_table);
+  int rc = QueryOwnInteger(connection, "SELECT 1 FROM main.sqlite_schema WHERE sql = ?1",
+                           {std::string(shard::kDecisionsDefinition)}, &has_table);
   if (rc != SQLITE_OK || has_table == 0) return rc;
   std::vector<Row> rows;
   rc = RunOwnQuery(connection, Text("SELECT shard, commit_id FROM main.", shard::kDecisionsTable),
@@ -144,11 +146,11 @@ bool RequestRun::RefusesUnrouted() {
                 .is_retriable = !has_settings});
 }
 
-// A table of this name makes a database sharded.
+// This table makes a database sharded. A user's table of its name can be renamed.
 bool RequestRun::RefusesDecisionsTable(std::string_view sql) {
   if (!session_.can_be_routed() || session_.addressed_to().has_value()) return false;
   const Verb verb = Classify(sql).verb;
-  if (verb != Verb::kCreate && verb != Verb::kAlter) return false;
+  if (verb != Verb::kCreate && RenameTarget(sql) != shard::kDecisionsTable) return false;
   if (!schema::HasName(sql, shard::kDecisionsTable)) return false;
   const std::string why =
       Text("the name ", shard::kDecisionsTable, " belongs to Sextant: choose another name");

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "common/base/text.h"
-#include "common/shard/step_statement.h"
+#include "common/shard/own_tables.h"
 #include "compute-node/sql/connection.h"
 #include "compute-node/sql/own_query.h"
 
@@ -17,10 +17,11 @@ int ReadSchemaFacts(Connection& connection, SchemaFacts* facts) {
   uint32_t version = 0;
   if (const int rc = PinSnapshot(connection, &version); rc != SQLITE_OK) return rc;
   std::vector<Row> kinds;
-  int rc = RunOwnQuery(connection,
-                       "SELECT DISTINCT iif(rootpage = 0, type, name) FROM main.sqlite_schema "
-                       "WHERE name IN (?1, ?2) OR (rootpage = 0 AND type <> 'trigger')",
-                       {std::string(kSettingsTable), std::string(shard::kDecisionsTable)}, &kinds);
+  int rc =
+      RunOwnQuery(connection,
+                  "SELECT DISTINCT iif(rootpage = 0, type, name) FROM main.sqlite_schema "
+                  "WHERE name = ?1 OR sql = ?2 OR (rootpage = 0 AND type <> 'trigger')",
+                  {std::string(kSettingsTable), std::string(shard::kDecisionsDefinition)}, &kinds);
   SchemaFacts read{.schema_version = version};
   std::vector<Row> names;
   for (const Row& kind : kinds) {

@@ -5,7 +5,9 @@
 #include <utility>
 
 #include "absl/strings/str_replace.h"
+#include "common/auth/user_table.h"
 #include "common/base/text.h"
+#include "common/shard/own_tables.h"
 #include "frontend/dialect/parser.h"
 #include "frontend/dialect/printer.h"
 
@@ -89,10 +91,18 @@ constexpr std::pair<std::string_view, std::string_view> kCatalog[] = {
 };
 
 // SQLite's own catalog has these, so they also work with a compute node of an earlier release.
-constexpr std::string_view kTableNames =
-    " FROM main.sqlite_schema WHERE type IN ('table', 'view') AND name NOT LIKE 'sqlite~_%' ESCAPE "
-    "'~' AND name NOT LIKE '~_sextant~_%' ESCAPE '~' AND name NOT GLOB 'sextant_shard*' ORDER BY "
-    "name";
+std::string FromTableNames() {
+  std::string sql =
+      " FROM main.sqlite_schema WHERE type IN ('table', 'view') AND name NOT LIKE 'sqlite~_%' "
+      "ESCAPE '~'";
+  for (const std::string_view name : auth::kInternalTables) {
+    sql += Text(" AND name <> ", QuoteText(name));
+  }
+  for (const std::string_view definition : shard::kOwnDefinitions) {
+    sql += Text(" AND sql <> ", QuoteText(definition));
+  }
+  return sql + " ORDER BY name";
+}
 constexpr std::string_view kNoRoutine = "'' Db, '' Name, '' Type LIMIT 0";
 
 struct ShowRule {
@@ -193,7 +203,7 @@ std::string Expand(std::string_view text, std::string_view database) {
     sql.replace(at + 1, size, CatalogSql(sql.substr(at + 2, size - 1), database));
   }
   return absl::StrReplaceAll(
-      sql, {{" $", " `information_schema."}, {"$", "`"}, {"#", Text(kTableNames)}});
+      sql, {{" $", " `information_schema."}, {"$", "`"}, {"#", FromTableNames()}});
 }
 
 const ShowRule* FindShowRule(std::string_view words) {

@@ -1,11 +1,13 @@
 // See catalog.h.
 #include "frontend/router/catalog.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/auth/user_table.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/shard/own_tables.h"
 #include "frontend/router/failure.h"
 #include "frontend/router/rules.h"
 
@@ -41,7 +43,8 @@ absl::Status ReadSchema(const Catalog::Ask& ask, Schema* schema) {
                           {asks_map ? kSelectMap : "SELECT 1 LIMIT 0"},
                           {asks_settings ? sql::kSelectSettingsOn : "SELECT 1 LIMIT 0"}}));
     schema->objects = ObjectsOf(results[0].rows);
-    const bool has_map = schema->FindObject("sextant_shard_version") != nullptr;
+    const bool has_map =
+        std::ranges::count(schema->objects, kVersionDefinition, &SchemaObject::sql) > 0;
     const bool has_settings = schema->FindObject(sql::kSettingsTable) != nullptr;
     if (has_map == asks_map && has_settings == asks_settings) {
       for (const sql::Row& row : results[2].rows)

@@ -10,8 +10,10 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/schema/sql_reader.h"
+#include "common/shard/own_tables.h"
 #include "common/shard/slot.h"
 #include "frontend/router/failure.h"
+#include "frontend/router/rules.h"
 #include "frontend/router/statement_run.h"
 
 namespace sextant::shard {
@@ -48,7 +50,7 @@ absl::Status AddKeys(const Schema& schema, const std::string& list, ShardMap* ma
     const size_t dot = std::min(key.rfind('.'), key.size());
     const Table* const table = schema.Find(key.substr(0, dot));
     const int column = table != nullptr && dot < key.size() ? table->Find(key.substr(dot + 1)) : -1;
-    if (column < 0 || IsOwnTable(schema::Lower(table->name))) {
+    if (column < 0 || IsOwnName(schema::Lower(table->name))) {
       return absl::InvalidArgumentError(
           Text("there is no column ", key, ": name one as in PRAGMA shard_key('orders.customer')"));
     }
@@ -89,9 +91,9 @@ absl::Status StatementRun::CheckDefinition(const sql::Statement& statement, cons
         (at == 1 && tokens[0].Is("CREATE") && tokens[1].IsAnyOf({"TEMP", "TEMPORARY"})) ||
         (at < body && name == "temp" && tokens[at + 1].Is("."));
     if (is_temporary) return Cannot("have temporary objects", "use an ordinary table, or WITH");
-    if (IsOwnTable(name)) {
+    if (IsOwnName(name)) {
       return absl::PermissionDeniedError(
-          Text("names that begin with ", kOwnTablePrefix, " belong to Sextant"));
+          Text("the tables of shards belong to Sextant: do not use the name ", name));
     }
   }
   const auto is_renamed = [&](const auto& one) {
@@ -162,6 +164,7 @@ StatementRun::Result StatementRun::ChangeCatalog(std::vector<sql::Statement> sta
 
 absl::Status StatementRun::SetKeys(const Pragma& pragma) {
   RETURN_IF_ERROR(CheckMayWrite());
+  RETURN_IF_ERROR(CheckOwnNames(schema()));
   const ShardMap before = schema().map;
   const bool has_one_shard = before.shards.size() == 1;
   ShardMap map = before;

@@ -9,6 +9,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/schema/sql_reader.h"
+#include "common/shard/own_tables.h"
 #include "common/shard/slot.h"
 #include "common/sql/statement_kind.h"
 #include "frontend/router/assignments.h"
@@ -54,7 +55,7 @@ class Planner {
       const Table* const table = schema_.Find(name);
       const bool is_sharded = table != nullptr && table->is_sharded();
       if (DiffersByShard(name)) return Cannot(Text("use ", name), "each shard has its own");
-      if (action != SQLITE_READ && IsOwnTable(name)) {
+      if (action != SQLITE_READ && IsOwnName(name)) {
         return absl::PermissionDeniedError(Text("only Sextant itself writes the table ", name));
       }
       plan_.reads_tables |= action == SQLITE_READ;
@@ -381,7 +382,5 @@ absl::StatusOr<sql::Row> ValuesOf(const sql::Statement& statement, const Plan& p
   }
   return values;
 }
-
-bool IsOwnTable(std::string_view lower_name) { return lower_name.starts_with(kOwnTablePrefix); }
 
 }  // namespace sextant::shard

@@ -76,7 +76,4 @@ std::string RowsSql(const std::vector<std::string>& columns, size_t count);
 // The values of a statement's parameters, by number.
 absl::StatusOr<sql::Row> ValuesOf(const sql::Statement& statement, const Plan& plan);
 
-// Whether only the product may write the table.
-bool IsOwnTable(std::string_view lower_name);
-
 }  // namespace sextant::shard

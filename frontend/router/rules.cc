@@ -8,6 +8,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/schema/sql_reader.h"
+#include "common/shard/own_tables.h"
 #include "frontend/router/failure.h"
 #include "frontend/router/model.h"
 #include "frontend/router/tokens.h"
@@ -166,7 +167,17 @@ bool HasFailClause(std::string_view sql) {
   return false;
 }
 
+absl::Status CheckOwnNames(const Schema& schema) {
+  for (const SchemaObject& object : schema.objects) {
+    if (!IsOwnName(schema::Lower(object.name)) || IsOwnDefinition(object.sql)) continue;
+    return Cannot(Text("have your ", object.type, " ", object.name),
+                  "give it another name, because Sextant needs this one");
+  }
+  return absl::OkStatus();
+}
+
 absl::Status CheckRules(const Schema& schema, LocalDb& plain) {
+  RETURN_IF_ERROR(CheckOwnNames(schema));
   for (const auto& [name, column] : schema.map.keys) {
     const Table* const table = schema.Find(name);
     if (table == nullptr || !table->is_sharded()) {
