@@ -32,7 +32,7 @@ sextant_binary(sextant RPC
           command/session_command.cc command/volume_command.cc command/volume_file_command.cc
           command/volume_repair_command.cc command/changes_command.cc
           command/database_verbs.cc command/database_views.cc command/named_databases.cc
-          command/shard_access.cc command/shard_command.cc shard/sharded_database.cc shard/split.cc
+          command/shard_access.cc command/shard_command.cc shard/key_watch.cc shard/sharded_database.cc shard/split.cc
   DEPS sextant_archived_changes sextant_cluster_shards absl::cleanup sextant_backup sextant_edge_routes sextant_binlog_log sextant_cli sextant_cluster_client sextant_cluster
        sextant_fault_operations sextant_recovery sextant_region_links sextant_rpc CURL::libcurl)
 

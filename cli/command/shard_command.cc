@@ -86,6 +86,15 @@ absl::Status ListShards(const GlobalOptions& options, const ShardFlags& /*flags*
   return absl::OkStatus();
 }
 
+absl::Status CheckIsNotArchived(const std::string& dir) {
+  ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriter({.dir = dir}));
+  ASSIGN_OR_RETURN(const std::string archive, ArchiveTargetAt(writer.address));
+  if (archive.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "the continuous archive does not work with shards: run `sextant backup stop`, and take "
+      "backups with `sextant backup run`");
+}
+
 // Everything that can refuse a split, before a volume is made for it.
 absl::StatusOr<Split> PlanSplit(const LocalCluster& cluster, ShardedDatabase* database,
                                 const ShardFlags& flags) {
@@ -103,15 +112,12 @@ absl::StatusOr<Split> PlanSplit(const LocalCluster& cluster, ShardedDatabase* da
     return absl::FailedPreconditionError(
         "no table has a shard key: name one with PRAGMA shard_key('TABLE.COLUMN')");
   }
-  ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriter({.dir = cluster.dir()}));
-  ASSIGN_OR_RETURN(const std::string archive, ArchiveTargetAt(writer.address));
-  if (!archive.empty()) {
-    return absl::FailedPreconditionError(
-        "the continuous archive does not work with shards: run `sextant backup stop`, and take "
-        "backups with `sextant backup run`");
-  }
-  RETURN_IF_ERROR(EnsureShardLogin({.dir = cluster.dir()}));
+  split.check_again = [dir = cluster.dir()] { return CheckIsNotArchived(dir); };
+  RETURN_IF_ERROR(split.check_again());
+  // The first user changes the schema, so none can come unnoticed after the login is ensured.
   ASSIGN_OR_RETURN(split.schema_version, database->IntegerOn(0, "PRAGMA main.schema_version"));
+  RETURN_IF_ERROR(EnsureShardLogin({.dir = cluster.dir()}));
+  ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriter({.dir = cluster.dir()}));
   const absl::Status checked =
       client::Client({writer.address}).NewSession()->Execute("PRAGMA shard_check").status();
   if (absl::IsInvalidArgument(checked)) return absl::FailedPreconditionError(checked.message());

@@ -7,6 +7,8 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "backup/shards/volume_copy.h"
+#include "cli/shard/key_watch.h"
+#include "client/volume.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/schema/sql_reader.h"
@@ -20,6 +22,8 @@ namespace {
 // The pause begins when so few pages have changed in a round, or when the rounds stop shrinking.
 constexpr size_t kFewPages = 32;
 constexpr int kSweepRows = 1000;  // that one commit looks at
+// After these times, the tables are read instead of their changes.
+constexpr absl::Duration kWatchCatchUpTime = absl::Minutes(1), kWatchFinishTime = absl::Seconds(3);
 
 absl::Status CatchUpClosely(backup::VolumeCopy* copy) {
   for (size_t before = SIZE_MAX;;) {
@@ -29,13 +33,69 @@ absl::Status CatchUpClosely(backup::VolumeCopy* copy) {
   }
 }
 
-absl::Status Switch(ShardedDatabase* database, const Split& split, backup::VolumeCopy* copy) {
+// Makes sure that every stored key has a slot. With several shards, the routers do.
+class KeyCheck {
+ public:
+  KeyCheck(ShardedDatabase* database, const std::vector<std::string>& nodes)
+      : database_(*database), nodes_(nodes), volume_(nodes) {}
+
+  absl::Status Begin() {
+    if (database_.map().shards.size() > 1) return absl::OkStatus();
+    ASSIGN_OR_RETURN(const client::VolumeFacts facts, volume_.Facts());
+    watch_.emplace(nodes_, database_.map().keys, facts.vdl);
+    return ReadKeys([this](std::string query) { return database_.IntegerOn(0, std::move(query)); });
+  }
+  // Before the pause, so that little is left to wait for.
+  absl::Status CatchUp() { return AreKeysGood(kWatchCatchUpTime).status(); }
+  // While all shards are locked.
+  absl::Status Finish() {
+    ASSIGN_OR_RETURN(const bool are_good, AreKeysGood(kWatchFinishTime));
+    if (are_good) return absl::OkStatus();
+    return ReadKeys(
+        [this](std::string query) { return database_.LockedInteger(std::move(query)); });
+  }
+
+ private:
+  absl::StatusOr<bool> AreKeysGood(absl::Duration timeout) {
+    if (!watch_.has_value()) return true;
+    ASSIGN_OR_RETURN(const client::VolumeFacts facts, volume_.Facts());
+    return watch_->AwaitGoodKeys(facts.vdl, timeout);
+  }
+
+  absl::Status ReadKeys(const std::function<absl::StatusOr<int64_t>(std::string)>& ask) const {
+    for (const auto& [table, key] : database_.map().keys) {
+      ASSIGN_OR_RETURN(const int64_t has_bad_key,
+                       ask(Text("SELECT EXISTS (SELECT 1 FROM main.", schema::Quoted(table),
+                                " WHERE sextant_shard_owns(", schema::Quoted(key), ", '",
+                                shard::SlotsText(shard::Slots(1)), "') IS NULL)")));
+      if (has_bad_key == 0) continue;
+      return absl::FailedPreconditionError(Text("a row of ", table,
+                                                " has got NULL or a fraction as its shard key ",
+                                                key, ": correct the row, and repeat the command"));
+    }
+    return absl::OkStatus();
+  }
+
+  ShardedDatabase& database_;
+  const std::vector<std::string> nodes_;
+  client::Volume volume_;
+  std::optional<KeyWatch> watch_;
+};
+
+absl::Status Switch(ShardedDatabase* database, const Split& split, backup::VolumeCopy* copy,
+                    KeyCheck* keys) {
+  const auto checked_keys = database->map().keys;
   RETURN_IF_ERROR(database->LockAll());
   const absl::Cleanup unlock = [database] { database->Unlock(); };
   ASSIGN_OR_RETURN(const int64_t version, database->LockedInteger("PRAGMA main.schema_version"));
   if (version != split.schema_version) {
     return absl::AbortedError("the schema has changed during the copy: repeat the command");
   }
+  if (database->map().keys != checked_keys) {
+    return absl::AbortedError("the shard keys have changed during the copy: repeat the command");
+  }
+  RETURN_IF_ERROR(split.check_again());
+  RETURN_IF_ERROR(keys->Finish());
   ASSIGN_OR_RETURN(const shard::ShardMap map,
                    shard::SplitMap(database->map(), split.source, split.volume, split.slot));
   const absl::Status finished = copy->Finish(split.await_users);
@@ -98,18 +158,21 @@ absl::Status SpreadEmpty(ShardedDatabase* database, const std::vector<uint64_t>&
 absl::StatusOr<absl::Duration> SplitShard(ShardedDatabase* database, const Split& split) {
   ASSIGN_OR_RETURN(const std::vector<std::string> source, database->NodesOf(split.source));
   backup::VolumeCopy copy(source, split.nodes);
+  KeyCheck keys(database, source);
   const absl::Status copied = [&]() -> absl::Status {
+    RETURN_IF_ERROR(keys.Begin());
     RETURN_IF_ERROR(copy.Begin(split.begin_step("copying the pages")));
     RETURN_IF_ERROR(copy.CatchUp().status());
     RETURN_IF_ERROR(copy.Verify(split.begin_step("comparing checksums")));
     split.begin_step("catching up");
+    RETURN_IF_ERROR(keys.CatchUp());
     return CatchUpClosely(&copy);
   }();
   // The outcome of an append to the copy does not matter.
   if (absl::IsDeadlineExceeded(copied)) return absl::UnavailableError(copied.message());
   RETURN_IF_ERROR(copied);
   const absl::Time begin = absl::Now();
-  RETURN_IF_ERROR(Switch(database, split, &copy));
+  RETURN_IF_ERROR(Switch(database, split, &copy, &keys));
   return absl::Now() - begin;
 }
 

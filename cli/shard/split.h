@@ -25,6 +25,8 @@ struct Split {
   uint64_t volume = 0;
   std::vector<std::string> nodes;
   int64_t schema_version = 0;  // when the schema was found to allow shards
+  // Checks again, while writes are paused, what has allowed the split outside the database.
+  std::function<absl::Status()> check_again;
   // Told of each step that begins, and returns who is told of its bytes.
   std::function<backup::Progress(const std::string& step)> begin_step;
   // Waits until the new shard's writer knows the copied users. That ends its sessions from before.

@@ -5,15 +5,18 @@
 """
 
 import contextlib
+import fcntl
 import http.client
 import json
+import os
 import sqlite3
+import subprocess
 import threading
 import unittest
 from pathlib import Path
-from typing import Any, Iterator
+from typing import Any, Iterator, TextIO
 
-from cluster_testing import PROGRAMS, SMALL, ClusterTest, mariadb, run
+from cluster_testing import ENVIRONMENT, PROGRAMS, SMALL, ClusterTest, mariadb, run
 
 ACCOUNTS = 3000
 SCHEMA = """
@@ -173,6 +176,69 @@ class ShardOperationsTest(ClusterTest):
         self.sextant("shard", "split", "--key", "7")
         self.sql("INSERT INTO o(t) VALUES (7);" * 30 + "".join(f"INSERT INTO o(t) VALUES ({t});" for t in range(30)))
         self.assertEqual(self.sql("SELECT count(DISTINCT id), max(id) < 500 FROM o"), "120|1\n")
+
+    @contextlib.contextmanager
+    def failing_split(self, reason: str) -> Iterator[TextIO]:
+        """Gives the split's messages. Their pipe is full, so it stands behind its first checks until they are read."""
+        source, sink = os.pipe()
+        os.write(sink, b"\n" * fcntl.fcntl(sink, fcntl.F_GETPIPE_SZ))
+        with subprocess.Popen([PROGRAMS / "sextant", "shard", "split", "0", "--dir", self.folder], env=ENVIRONMENT,
+                              stdout=subprocess.DEVNULL, stderr=sink) as split, open(source) as messages:
+            os.close(sink)
+            self.until((self.folder / "databases" / "shard-1").exists, True)
+            yield messages
+            self.assertIn(reason, messages.read().strip())
+            self.assertNotEqual(split.wait(), 0)
+        self.assertEqual(len(self.shards()), 1)
+
+    def test_what_allows_a_split_is_checked_again_at_its_commit(self) -> None:
+        self.sextant("cluster", "up", "--readers", "0", *SMALL)
+        self.sql("CREATE TABLE o(id INTEGER PRIMARY KEY AUTOINCREMENT, t INT); PRAGMA shard_key('o.t');"
+                 "INSERT INTO o(t) VALUES (1), (2), (3)")
+        with self.failing_split("NULL or a fraction"):
+            self.sql("INSERT INTO o(t) VALUES (NULL)")
+        self.sql("DELETE FROM o WHERE t IS NULL")
+
+        # This commit comes after the copy, while the split waits for the write lock.
+        with self.failing_split("NULL or a fraction") as messages, subprocess.Popen(
+                [PROGRAMS / "sextant", "sql", "--dir", self.folder], env=ENVIRONMENT, text=True,
+                stdin=subprocess.PIPE, stdout=subprocess.PIPE) as shell:
+            assert shell.stdin is not None and shell.stdout is not None
+            print("BEGIN IMMEDIATE; UPDATE o SET t = 1.5 WHERE t = 1; SELECT 'open';", file=shell.stdin, flush=True)
+            self.assertEqual(shell.stdout.readline(), "open\n")
+            self.assertIn("catching up\n", messages)
+            shell.communicate("COMMIT;")
+        self.sql("UPDATE o SET t = 1 WHERE t = 1.5")
+
+        with self.failing_split("the shard keys have changed"):
+            self.sql("PRAGMA drop_shard_key('o')")
+        self.sql("PRAGMA shard_key('o.t')")
+        with self.failing_split("archive does not work with shards"):
+            self.sextant("backup", "start", "--to", str(self.root / "archive"))
+        self.sextant("backup", "stop")
+        self.sextant("shard", "split", "0")
+        self.assertEqual(self.sql("SELECT count(*), sum(t) FROM o; PRAGMA shard_check"), "3|6\nok\n")
+
+    def test_users_tables_with_the_names_of_shards_stay_theirs(self) -> None:
+        names = ["_sextant_log", "sextant_shard_commits", "sextant_shard_keys", "sextant_shard_notes"]
+        with contextlib.closing(sqlite3.connect(self.root / "old.db", isolation_level=None)) as file:
+            for name in names:
+                file.executescript(f"CREATE TABLE {name}(a, b); INSERT INTO {name} VALUES (1, 2)")
+        self.sextant("cluster", "up", "--readers", "0", *SMALL)
+        self.sextant("volume", "import", str(self.root / "old.db"))
+        self.sql("INSERT INTO sextant_shard_commits VALUES (3, 4); CREATE TABLE o(id INTEGER PRIMARY KEY)")
+        writer = self.json("database", "list")["databases"][0]["writer"]["mysql"]
+        for query in ("SHOW TABLES", "SELECT table_name FROM information_schema.tables ORDER BY 1"):
+            self.assertEqual(mariadb(writer, query).stdout.split(), sorted([*names, "o"]))
+        told = [json.loads(line) for line in self.sextant("changes", "--copy", "--no-follow").splitlines()]
+        self.assertEqual({line["table"] for line in told if line["op"] == "insert"}, set(names))
+        self.refused("give it another name", "sql", "-e", "PRAGMA shard_key('o.id')")
+        self.sql("ALTER TABLE sextant_shard_commits RENAME TO commits; ALTER TABLE sextant_shard_keys RENAME TO k;"
+                 "DROP TABLE _sextant_log; PRAGMA shard_key('o.id')")
+        self.sextant("shard", "split", "0")
+        self.assertEqual(self.sql("UPDATE sextant_shard_notes SET a = 5; SELECT * FROM sextant_shard_notes, k"),
+                         "5|2|1|2\n")
+        self.assertEqual(mariadb(writer, "SHOW TABLES").stdout.split(), ["commits", "k", "o", "sextant_shard_notes"])
 
     def test_a_database_with_users_is_split(self) -> None:
         self.sextant("cluster", "up", "--readers", "0", *SMALL)
