@@ -17,6 +17,8 @@ namespace sextant::changes {
 // As SQLite counts, from one. Zero is no page.
 using PageNumber = uint32_t;
 
+inline constexpr int kMaxDepth = 20;  // of a b-tree; SQLite's own limit
+
 absl::Status DamagedPage(PageNumber page, std::string_view what);
 
 // A row in its page. It is valid while its node is.

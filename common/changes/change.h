@@ -24,6 +24,14 @@ struct Column {
   sql::Value fill;
 };
 
+// A column of the b-tree that is sorted by a table's primary key.
+struct SortColumn {
+  enum class Collation : uint8_t { kBinary, kNoCase, kRightTrim };
+  size_t column = 0;
+  Collation collation = Collation::kBinary;
+  bool is_descending = false;
+};
+
 // A table as its rows are told. VIRTUAL columns are left out.
 struct TableShape {
   std::string name;
@@ -38,6 +46,9 @@ struct TableShape {
   std::vector<size_t> fields;
   std::optional<size_t> rowid_column;
   bool is_without_rowid = false;
+  // Both are empty if the key is the rowid. A table WITHOUT ROWID is its own index.
+  std::string key_index = {};
+  std::vector<SortColumn> key_order = {};
 };
 using Shape = std::shared_ptr<const TableShape>;
 
@@ -59,12 +70,22 @@ struct SchemaChange {
   std::vector<std::optional<size_t>> origins = {};
 };
 
+// The primary keys of the tables, after a commit.
+class KeyIndex {
+ public:
+  virtual ~KeyIndex() = default;
+  // Whether a row's key begins with these values, which are in the table's key_order. The texts of
+  // a whole key must be the same bytes, and those of a part equal by their collations.
+  virtual absl::StatusOr<bool> Has(const TableShape& table, const sql::Row& key) = 0;
+};
+
 // Both rows have the columns of `table`, which is the shape after the commit's schema changes.
 // Their keys are equal. Text is as stored, and need not be UTF-8.
 struct RowChange {
   Shape table;
   std::optional<sql::Row> before;  // empty: an insert
   std::optional<sql::Row> after;   // empty: a delete
+  KeyIndex* keys = nullptr;        // valid until the sink returns
 };
 
 // Is told the schema changes of a commit, and then its rows, table by table in the order of their

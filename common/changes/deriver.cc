@@ -7,10 +7,34 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/changes/key_search.h"
 #include "common/changes/schema_diff.h"
 
 namespace sextant::changes {
 namespace {
+
+// Gives the rows that it passes on the keys of the new state.
+class SinkWithKeys final : public ChangeSink, private KeyIndex {
+ public:
+  SinkWithKeys(const Database& database, const std::vector<Tree>& tables, ChangeSink& sink)
+      : database_(database), tables_(tables), sink_(sink) {}
+
+  absl::Status OnSchema(SchemaChange change) override { return sink_.OnSchema(std::move(change)); }
+  absl::Status OnRow(RowChange change) override {
+    change.keys = this;
+    return sink_.OnRow(std::move(change));
+  }
+
+ private:
+  absl::StatusOr<bool> Has(const TableShape& table, const sql::Row& key) override {
+    const Tree* const tree = FindTable(tables_, table.name);
+    return tree != nullptr ? HasKey(database_, *tree, key) : absl::StatusOr<bool>(false);
+  }
+
+  const Database& database_;
+  const std::vector<Tree>& tables_;
+  ChangeSink& sink_;
+};
 
 class TreeDeriver final : public Deriver {
  public:
@@ -32,7 +56,8 @@ class TreeDeriver final : public Deriver {
 
   absl::Status Copy(PageView& now, ChangeSink& sink) override {
     ASSIGN_OR_RETURN(const Database database, Database::Open(now));
-    return TellAll(database, {}, database, sink);
+    SinkWithKeys keyed(database, tables_, sink);
+    return TellAll(database, {}, database, keyed);
   }
 
   absl::Status Step(PageView& before_view, PageView& after_view, const std::vector<PageNo>& changed,
@@ -40,13 +65,14 @@ class TreeDeriver final : public Deriver {
     ASSIGN_OR_RETURN(const Database before, Database::Open(before_view));
     ASSIGN_OR_RETURN(const Database after, Database::Open(after_view));
     ASSIGN_OR_RETURN(const std::vector<PageNumber> touched, diff_.Touch(before, changed));
+    SinkWithKeys keyed(after, tables_, sink);
     if (diff_.is_schema_touched() || before.schema_root() != after.schema_root() ||
         before.has_pointer_map() != after.has_pointer_map() || after.page_count() == 0) {
       const std::vector<Tree> old = tables_;
       RETURN_IF_ERROR(ReadSchema(after));
-      RETURN_IF_ERROR(TellAll(before, old, after, sink));
+      RETURN_IF_ERROR(TellAll(before, old, after, keyed));
     } else {
-      RETURN_IF_ERROR(TellTouched(before, touched, after, sink));
+      RETURN_IF_ERROR(TellTouched(before, touched, after, keyed));
     }
     diff_.Untouch(touched);
     const bool has_lost_map = before.has_pointer_map() && !after.has_pointer_map();

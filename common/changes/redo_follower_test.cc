@@ -313,6 +313,51 @@ TEST(RedoFollowerTest, LeavesOutUsersAndTheTablesOfSqliteAndItsModules) {
       ElementsAre("create f_node"));
 }
 
+TEST(RedoFollowerTest, TellsUsersTablesThatAreOnlyNamedLikeInternalOnes) {
+  const std::pair<const char*, const char*> neighbours[] = {
+      {"v_content", "fts5(x, content='v_content')"},
+      {"v_content", "fts4(x, content=\"v_content\")"},
+      {"v_docsize", "fts5(x, columnsize=0)"},
+      {"v_docsize", "fts4(x, matchinfo=fts3)"},
+      {"v_node", "fts5(rtree)"},
+      {"v_stat", "fts3tokenize(simple)"},
+      {"sextant_shard_notes", "fts5(x)"},
+      {"sextant_shard_commits", "fts5(x)"}};
+  for (const auto& [table, module] : neighbours) {
+    Followed f;
+    EXPECT_THAT(f.Tell(Text("CREATE TABLE ", table, "(x)")), ElementsAre(Text("create ", table)));
+    EXPECT_THAT(f.Tell(Text("CREATE VIRTUAL TABLE v USING ", module)), IsEmpty()) << module;
+  }
+}
+
+TEST(RedoFollowerTest, KeysAreFoundAsSqliteFindsThem) {
+  struct Asker final : ChangeSink {
+    absl::Status OnSchema(SchemaChange /*change*/) override { return absl::OkStatus(); }
+    absl::Status OnRow(RowChange change) override {
+      const sql::Row& row = *change.after;
+      const auto has = [&](const sql::Row& key) { return *change.keys->Has(*change.table, key); };
+      wrong +=
+          has({row[0]}) && has({row[0], row[1]}) && !has({row[0], 0.25}) && !has({0.25}) ? 0 : 1;
+      ++rows;
+      return absl::OkStatus();
+    }
+    int rows = 0, wrong = 0;
+  };
+  for (const char* key : {"a, b))", "a DESC, b COLLATE RTRIM))", "a COLLATE NOCASE, b DESC))",
+                          "a COLLATE NOCASE DESC, b)) WITHOUT ROWID"}) {
+    FileHistory history(512);
+    history.Run(Text(
+        "CREATE TABLE t(a, b, PRIMARY KEY(", key, ";", Numbers(60),
+        ", v(x) AS (SELECT i FROM n UNION ALL SELECT i + 0.5 FROM n UNION ALL SELECT CAST(i AS "
+        "BLOB) FROM n UNION ALL SELECT char(64 + i) || printf('%.*c', 9 * i, iif(i % 2, ' ', 'x')) "
+        "FROM n) INSERT INTO t SELECT p.x, q.x FROM v p, v q WHERE length(q.x) % 30 = 1"));
+    Asker asker;
+    ASSERT_OK((*RedoFollower::Open(&history, history.lsn(), {.page_bytes = 512}))->Copy(asker));
+    EXPECT_GT(asker.rows, 4000) << key;
+    EXPECT_EQ(asker.wrong, 0) << key;
+  }
+}
+
 TEST(RedoFollowerTest, ATableThatIsRenamedIntoTheFilterIsCreated) {
   Followed f({.tables = {"T"}});
   EXPECT_THAT(f.Tell("CREATE TABLE u(id INTEGER PRIMARY KEY); INSERT INTO u VALUES(1)"), IsEmpty());

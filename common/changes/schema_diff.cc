@@ -20,10 +20,15 @@ namespace {
 
 using Origins = std::vector<std::optional<size_t>>;
 
-const Tree* FindTable(const std::vector<Tree>& tables, const std::string& name) {
-  const auto found = std::partition_point(tables.begin(), tables.end(),
-                                          [&](const Tree& t) { return t.shape->name < name; });
-  return found != tables.end() && found->shape->name == name ? &*found : nullptr;
+// By the name of a table or an index.
+std::map<std::string, PageNumber> RootsOf(const std::vector<sql::Row>& schema) {
+  std::map<std::string, PageNumber> roots;
+  for (const sql::Row& row : schema) {
+    const auto* const name = std::get_if<std::string>(&row[1]);
+    const auto* const root = std::get_if<int64_t>(&row[3]);
+    if (name && root && *root > 0) roots[*name] = static_cast<PageNumber>(*root);
+  }
+  return roots;
 }
 
 // For each column of `b`, its place in `a`. Empty: no ALTER TABLE leads there.
@@ -68,6 +73,12 @@ std::string_view BodyOf(const TableShape& shape) {
 
 }  // namespace
 
+const Tree* FindTable(const std::vector<Tree>& tables, const std::string& name) {
+  const auto found = std::partition_point(tables.begin(), tables.end(),
+                                          [&](const Tree& t) { return t.shape->name < name; });
+  return found != tables.end() && found->shape->name == name ? &*found : nullptr;
+}
+
 Tree SchemaTree() {
   TableShape shape{.name = "sqlite_schema", .columns = std::vector<Column>(5)};
   shape.fields = {0, 1, 2, 3, 4};
@@ -102,6 +113,7 @@ absl::StatusOr<std::vector<Tree>> ToldTables(const std::vector<sql::Row>& schema
       left_out.insert(Text(absl::AsciiStrToLower(*name), "_", suffix));
     }
   }
+  std::map<std::string, PageNumber> roots = RootsOf(schema);
   std::vector<Tree> tables;
   for (const auto& [name, definition] : stored) {
     const std::string lower = absl::AsciiStrToLower(name);
@@ -111,7 +123,8 @@ absl::StatusOr<std::vector<Tree>> ToldTables(const std::vector<sql::Row>& schema
     const Tree* const old = FindTable(known, name);
     const bool is_known = old != nullptr && old->shape->sql == *definition.first;
     ASSIGN_OR_RETURN(Shape shape, is_known ? old->shape : ShapeOf(name, *definition.first));
-    tables.push_back({std::move(shape), definition.second});
+    const PageNumber key_root = roots[shape->key_index];
+    tables.push_back({std::move(shape), definition.second, key_root});
   }
   return tables;
 }
@@ -125,7 +138,7 @@ SchemaDiff CompareSchemas(const std::vector<Tree>& old, const std::vector<Tree>&
   }
   SchemaDiff diff;
   std::set<const Tree*> kept;
-  for (const auto& [shape, root] : now) {
+  for (const auto& [shape, root, key_root] : now) {
     const Tree* was = FindTable(old, shape->name);
     if (was == nullptr && gone.contains(root)) was = gone.extract(root).mapped();
     Origins origins = was != nullptr ? OriginsOf(*was->shape, *shape) : Origins();

@@ -9,6 +9,9 @@
 
 namespace sextant::changes {
 
+// `tables` are by name. Null: there is none.
+const Tree* FindTable(const std::vector<Tree>& tables, const std::string& name);
+
 // sqlite_schema itself.
 Tree SchemaTree();
 

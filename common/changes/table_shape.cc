@@ -111,6 +111,24 @@ void AddRowidAsKey(TableShape* shape) {
   shape->has_added_key = true;
 }
 
+absl::Status ReadKeyOrder(Scratch& scratch, const std::map<int64_t, size_t>& by_id,
+                          TableShape* shape) {
+  using Collation = SortColumn::Collation;
+  ASSIGN_OR_RETURN(const Rows fields,
+                   scratch.Run(Text("PRAGMA main.index_xinfo(", Literal(shape->key_index), ")")));
+  for (const sql::Row& info : fields) {
+    const auto column = by_id.find(std::get<int64_t>(info[1]));
+    if (std::get<int64_t>(info[5]) == 0 || column == by_id.end()) break;
+    const std::string collation = absl::AsciiStrToUpper(TextOf(info[4]));
+    shape->key_order.push_back({.column = column->second,
+                                .collation = collation == "NOCASE"  ? Collation::kNoCase
+                                             : collation == "RTRIM" ? Collation::kRightTrim
+                                                                    : Collation::kBinary,
+                                .is_descending = std::get<int64_t>(info[3]) != 0});
+  }
+  return absl::OkStatus();
+}
+
 absl::Status ReadShape(TableShape* shape) {
   constexpr int64_t kVirtualColumn = 2;
   const std::string name = Literal(shape->name);
@@ -151,14 +169,19 @@ absl::Status ReadShape(TableShape* shape) {
   if (shape->is_without_rowid) {
     ASSIGN_OR_RETURN(const Rows fields, ask("index_xinfo"));
     for (const sql::Row& info : fields) shape->fields.push_back(by_id[number(info[1])]);
-    return absl::OkStatus();
+    shape->key_index = shape->name;
+    return ReadKeyOrder(scratch, by_id, shape);
   }
   for (const auto& [id, column] : by_id) shape->fields.push_back(column);
   ASSIGN_OR_RETURN(const Rows indexes, ask("index_list"));
   const auto is_key = [](const sql::Row& index) { return TextOf(index[3]) == "pk"; };
+  if (const auto index = std::ranges::find_if(indexes, is_key); index != indexes.end()) {
+    shape->key_index = TextOf((*index)[1]);
+    return ReadKeyOrder(scratch, by_id, shape);
+  }
   if (shape->key.empty()) {
     AddRowidAsKey(shape);
-  } else if (std::none_of(indexes.begin(), indexes.end(), is_key)) {
+  } else {
     shape->rowid_column = shape->key[0];
   }
   return absl::OkStatus();

@@ -13,7 +13,6 @@
 namespace sextant::changes {
 namespace {
 
-constexpr int kMaxDepth = 20;  // SQLite's own limit
 constexpr uint32_t kChildrenAhead = 64;
 
 // Unlike ==, it tells 0.0 from -0.0.

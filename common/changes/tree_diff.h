@@ -42,6 +42,7 @@ class PageTable {
 struct Tree {
   Shape shape;
   PageNumber root = 0;
+  PageNumber key_root = 0;  // of the shape's key_index
 };
 
 // How the rows of a table's old shape are compared with those of its new one.

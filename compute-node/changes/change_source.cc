@@ -36,7 +36,8 @@ absl::StatusOr<replication::Extent> ChangeSource::GetExtent() {
                                            ? use->writer->status(/*max_pgs=*/0).progress.pgmrpl
                                            : use->reader->status().floor,
                              .newest = use->volume.vdl(),
-                             .may_lag = use->writer == nullptr || use->options.is_mirror};
+                             .may_lag = use->writer == nullptr || use->options.is_mirror,
+                             .has_32_bit_files = options_.has_32_bit_files};
 }
 
 absl::StatusOr<std::unique_ptr<replication::Feed>> ChangeSource::Open(

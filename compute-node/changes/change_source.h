@@ -17,6 +17,7 @@ class ChangeSource final : public replication::Source {
   struct Options {
     std::string database;
     bool makes_misfits_null = false;
+    bool has_32_bit_files = false;
     bool is_binlog_mode = false;
   };
   // `service` outlives it.
@@ -24,6 +25,7 @@ class ChangeSource final : public replication::Source {
       : service_(*service), options_(std::move(options)) {}
 
   VolumeId volume() override;
+  bool has_binlog() const override { return !options_.is_binlog_mode && !service_.is_shard(); }
   const std::string& database() const override { return options_.database; }
   bool makes_misfits_null() const override { return options_.makes_misfits_null; }
   absl::StatusOr<replication::Extent> GetExtent() override;

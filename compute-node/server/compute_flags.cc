@@ -234,6 +234,11 @@ void AddComputeFlags(CLI::App* app, ComputeFlags* flags) {
                   "same choice.")
       ->check(CLI::IsMember({"stop", "null"}))
       ->capture_default_str();
+  app->add_option("--binlog-file-numbers", flags->binlog_file_numbers,
+                  "Bits of the signed number that ends the name of a file for MySQL replicas. With "
+                  "32, the rest of the name changes every 2^31 LSNs.")
+      ->check(CLI::IsMember({32, 64}))
+      ->capture_default_str();
   frontend::AddListenerTlsFlags(app, &flags->listener_tls);
   AddDatabaseFlags(app, flags);
   app->add_option("--sql-channel", flags->has_sql_channel,

@@ -48,6 +48,7 @@ struct ComputeFlags {
   std::string http_listen;   // HOST:PORT; empty: no door for HTTP
   std::string mysql_listen;  // likewise, for MySQL's protocol
   std::string binlog_misfits = "stop";
+  int binlog_file_numbers = 64;
   frontend::ListenerTls listener_tls;
   bool has_sql_channel = true;
   bool needs_login = false;

@@ -61,6 +61,7 @@ Node::Node(ComputeFlags flags)
       binlog_service_(&users_.authenticator()),
       change_source_(&volume_service_, {.database = flags_.database,
                                         .makes_misfits_null = flags_.binlog_misfits == "null",
+                                        .has_32_bit_files = flags_.binlog_file_numbers == 32,
                                         .is_binlog_mode = IsBinlogRole(ParseRole(flags_.role))}),
       context_{flags_,          *this,      sql_service_, volume_service_, redo_service_,
                binlog_service_, latencies_, handover_,    activity_,       shards_},

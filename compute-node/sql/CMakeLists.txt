@@ -13,7 +13,7 @@ sextant_library(sextant_sql
                         request_write_lock.cc transaction_record.cc
                         prepared_commit.cc request_shard.cc shard_engine.cc
                 DEPS sextant_shard_steps sextant_dialect sextant_optimizer_faults sextant_shard_guard sextant_statement_chance sextant_transactions sextant_sql_memory sextant_sql_text sextant_newer_functions sextant_roles sextant_page_one sextant_page_volume sextant_base sextant_run sextant_write_lock absl::btree absl::statusor
-                     SQLite::SQLite3 Threads::Threads)
+                     sextant_replication SQLite::SQLite3 Threads::Threads)
 target_include_directories(sextant_sql SYSTEM PRIVATE ${XXHASH_INCLUDE_DIR})
 target_compile_definitions(sextant_sql PUBLIC SQLITE_ENABLE_PREUPDATE_HOOK)
 sextant_test(sql_test WHOLE

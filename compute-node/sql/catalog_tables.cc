@@ -14,6 +14,7 @@
 #include "common/shard/own_tables.h"
 #include "common/sqlite/value_conversion.h"
 #include "compute-node/sql/connection.h"
+#include "frontend/replication/consumer_catalog.h"
 
 namespace sextant::sql {
 namespace {
@@ -64,6 +65,7 @@ schema::Database SettingsOf(Connection& connection) {
 struct CatalogSource : sqlite3_vtab {
   Connection* connection = nullptr;
   const schema::CatalogTable* table = nullptr;
+  bool is_for_consumers = false;  // of the binlog
 };
 
 // A join asks again and again, so the cursor keeps what it has read.
@@ -136,6 +138,11 @@ int FilterCatalog(sqlite3_vtab_cursor* base, int, const char*, int count, sqlite
     if (rc != SQLITE_OK || !is_table || !is_wanted || is_own) continue;
     schema::Table table;
     rc = Describe(source.connection->db(), *cursor.database, object, &table);
+    if (source.is_for_consumers) {
+      absl::StatusOr<schema::Table> told = replication::AsInEvents(object, std::move(table));
+      if (!told.ok()) return SQLITE_NOMEM;
+      table = *std::move(told);
+    }
     source.table->add_rows(*cursor.database, object, table, &cursor.rows);
     for (int64_t id = first_id; cursor.ids.size() < cursor.rows.size();) cursor.ids.push_back(id++);
   }
@@ -212,10 +219,17 @@ void DefineCatalogTables(Connection& connection) {
   };
   sqlite3_create_function_v2(connection.db(), "mysql_default_collation", 0, SQLITE_UTF8,
                              &connection, collation, nullptr, nullptr, nullptr);
-  for (const schema::CatalogTable& table : schema::CatalogTables()) {
-    sqlite3_create_module_v2(connection.db(), Text("information_schema.", table.name).c_str(),
-                             &kCatalogModule, new CatalogSource{{}, &connection, &table},
+  const auto define = [&](const std::string& name, const CatalogSource& prototype) {
+    sqlite3_create_module_v2(connection.db(), name.c_str(), &kCatalogModule,
+                             new CatalogSource(prototype),
                              [](void* source) { delete static_cast<CatalogSource*>(source); });
+  };
+  for (const schema::CatalogTable& table : schema::CatalogTables()) {
+    const std::string name = Text("information_schema.", table.name);
+    define(name, {{}, &connection, &table});
+    if (const std::optional<std::string> other = replication::ConsumerCatalogName(name)) {
+      define(*other, {{}, &connection, &table, /*is_for_consumers=*/true});
+    }
   }
 }
 

@@ -5,6 +5,7 @@
 #include "common/run/outcome.h"
 #include "frontend/mysql/mysql_connection.h"
 #include "frontend/offload.h"
+#include "frontend/replication/consumer_catalog.h"
 
 namespace sextant::frontend {
 
@@ -46,6 +47,8 @@ replication::Peer MysqlConnection::MakePeer() {
 void MysqlConnection::Adjust(sql::Request* request) {
   const std::optional<Lsn> pinned = replication_->pinned();
   if (pinned.has_value() && !statements().is_in_transaction()) request->as_of_lsn = pinned;
+  if (!replication_->is_consumer()) return;
+  for (sql::Statement& statement : request->statements) replication::UseConsumerCatalog(&statement);
 }
 
 }  // namespace sextant::frontend

@@ -87,6 +87,7 @@ class Dump final : private changes::PageSource {
   std::unique_ptr<changes::RedoFollower> follower_;
   std::vector<Commit> commits_;        // that are to be told
   Lsn file_, told_;                    // the file has the commits in (file_, told_]
+  std::string name_;                   // of the file, in the form that the client knows
   uint64_t offset_ = 0;                // its size
   uint64_t skip_;                      // the client has the events up to this offset
   absl::Time time_ = run::WallTime();  // of the commit under way, or the last one
@@ -102,7 +103,7 @@ absl::Status Dump::Run() {
   Send({.type = EventType::kRotate,
         .is_artificial = true,
         .has_checksum = request_.expects_checksum},
-       RotateBody(FileName(extent_.volume, file_), skip_));
+       RotateBody(name_, skip_));
   RETURN_IF_ERROR(BeginFile());
   RETURN_IF_ERROR(Flush());
   ASSIGN_OR_RETURN(follower_,
@@ -130,9 +131,10 @@ absl::Status Dump::FindFile() {
   if (!file.has_value()) {
     return NeedsNewCopy(Text("the file ", Printable(request_.file.substr(0, 80)),
                              " is not of this volume, whose newest is ",
-                             FileName(extent_.volume, extent_.newest)));
+                             FileName(extent_, extent_.newest)));
   }
   file_ = told_ = *file;
+  name_ = request_.file.empty() ? FileName(extent_, file_) : request_.file;
   while (file_ > extent_.newest) {
     if (!MayCatchUp()) return Ahead();
     RETURN_IF_ERROR(reply_.peer().check());
@@ -142,7 +144,7 @@ absl::Status Dump::FindFile() {
   if (file_ >= extent_.oldest) return absl::OkStatus();
   return NeedsNewCopy(
       Text(request_.file.empty() ? "no position is given, and the first commit" : request_.file,
-           " is no longer kept; the oldest file is ", FileName(extent_.volume, extent_.oldest),
+           " is no longer kept; the oldest file is ", FileName(extent_, extent_.oldest),
            ", and the writer's --retain-s says how long files are kept"));
 }
 
@@ -219,8 +221,9 @@ absl::Status Dump::Ahead() const {
 }
 
 absl::Status Dump::Rotate(Lsn next) {
-  RETURN_IF_ERROR(
-      Add(EventType::kRotate, RotateBody(FileName(extent_.volume, next), kFirstOffset)));
+  std::string name = FileName(extent_, next);
+  RETURN_IF_ERROR(Add(EventType::kRotate, RotateBody(name, kFirstOffset)));
+  name_ = std::move(name);
   file_ = told_ = next;
   skip_ = kFirstOffset;
   RETURN_IF_ERROR(BeginFile());
@@ -282,7 +285,7 @@ absl::Status Dump::KeepAlive() {
     return reply_.peer().check();
   }
   Send({.type = EventType::kHeartbeat, .end = static_cast<uint32_t>(std::max(offset_, skip_))},
-       FileName(extent_.volume, file_));
+       name_);
   return Flush();
 }
 

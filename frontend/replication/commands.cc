@@ -8,6 +8,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "frontend/replication/binlog_dump.h"
+#include "frontend/replication/consumer_catalog.h"
 #include "frontend/replication/events.h"
 
 namespace sextant::replication {
@@ -61,9 +62,10 @@ Job Commands::Take(std::string_view command) {
     reported_host_ = packet.Bytes(packet.Integer(1));
     return AnswerDone;
   }
-  if (kind == kResetCommand) has_read_lock_ = is_in_transaction_ = false;
+  if (kind == kResetCommand) has_asked_ = has_read_lock_ = is_in_transaction_ = false;
   Job job;
   const std::string_view text = packet.Rest();
+  if (kind == kQueryCommand && !has_asked_) has_asked_ = NamesBinlogVariable(text);
   if (kind == kQueryCommand && (copy_ != nullptr || is_mariadb_binlog_ || MayBeFlushOrShow(text))) {
     mysql::Cursor in(text);
     job = TakeQuery(in);
@@ -162,15 +164,16 @@ absl::Status Commands::Pin(Reply& reply) {
 absl::Status Commands::ShowPosition(Reply& reply) {
   ASSIGN_OR_RETURN(const Extent extent, GetExtent());
   if (copy_ != nullptr) RETURN_IF_ERROR(copy_->ShowReplicaTables());
-  const std::string file = FileName(extent.volume, pinned().value_or(extent.newest));
+  has_asked_ = true;
+  const std::string file = FileName(extent, pinned().value_or(extent.newest));
   return reply.Rows({"File", "Position", "Binlog_Do_DB", "Binlog_Ignore_DB", "Executed_Gtid_Set"},
                     {{file, int64_t{kFirstOffset}, "", "", ""}});
 }
 
 absl::Status Commands::ShowFiles(Reply& reply) {
   ASSIGN_OR_RETURN(const Extent extent, GetExtent());
-  std::vector<sql::Row> rows = {{FileName(extent.volume, extent.oldest), int64_t{kFirstOffset}},
-                                {FileName(extent.volume, extent.newest), int64_t{kFirstOffset}}};
+  std::vector<sql::Row> rows = {{FileName(extent, extent.oldest), int64_t{kFirstOffset}},
+                                {FileName(extent, extent.newest), int64_t{kFirstOffset}}};
   if (extent.oldest >= extent.newest) rows.erase(rows.begin());
   return reply.Rows({"Log_name", "File_size"}, rows);
 }

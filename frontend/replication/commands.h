@@ -32,6 +32,8 @@ class Commands {
   mysql::MysqlError ErrorOf(const absl::Status& error) const;
   // The commit as of which the session's SQL reads, during a first copy.
   std::optional<Lsn> pinned() const;
+  // Whether the client has asked about the binlog, and so gets the catalog of its events.
+  bool is_consumer() const { return has_asked_ && source_ != nullptr && source_->has_binlog(); }
   bool is_in_transaction() const { return is_in_transaction_ || statements_.is_in_transaction(); }
 
  private:
@@ -49,6 +51,7 @@ class Commands {
   const bool is_mariadb_binlog_;
   std::string reported_host_;
   bool is_dump_ = false;  // the last command
+  bool has_asked_ = false;
   // The copy lasts while the client has the read lock, or a transaction that began under it.
   std::unique_ptr<FirstCopy> copy_;
   bool has_read_lock_ = false, is_in_transaction_ = false;

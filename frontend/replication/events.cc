@@ -11,6 +11,7 @@
 #include "common/base/text.h"
 #include "frontend/dialect/variables.h"
 #include "frontend/mysql/wire.h"
+#include "frontend/replication/replica_key.h"
 
 namespace sextant::replication {
 namespace {
@@ -20,6 +21,7 @@ using mysql::AppendLength;
 using mysql::AppendText;
 
 constexpr size_t kEventHeaderBytes = 19;
+constexpr int kFileNumberBits = 31;
 // A Rows event ends with the row that takes it beyond this size.
 constexpr size_t kRowsBytes = 8000;
 constexpr uint8_t kFoldingCollation = 45, kExactCollation = 46, kBinaryCollation = 63;
@@ -166,14 +168,24 @@ void AppendEvent(const EventHeader& header, std::string_view body, std::string* 
   if (header.has_checksum) AppendInteger(Crc32(std::string_view(*out).substr(begin)), 4, out);
 }
 
-std::string FileName(VolumeId volume, Lsn after) {
-  return absl::StrFormat("sextant-%s.%012d", FormatVolumeId(volume), after.value());
+std::string FileName(const Extent& extent, Lsn after) {
+  const uint64_t high = extent.has_32_bit_files ? after.value() >> kFileNumberBits : 0;
+  return absl::StrFormat("sextant-%s%s.%012d", FormatVolumeId(extent.volume),
+                         high > 0 ? absl::StrFormat("_%010d", high) : "",
+                         after.value() - (high << kFileNumberBits));
 }
 
 std::optional<Lsn> ParseFileName(VolumeId volume, std::string_view name) {
-  uint64_t lsn = 0;
-  const bool is_number = absl::SimpleAtoi(Text(name.substr(name.rfind('.') + 1)), &lsn);
-  return is_number && name == FileName(volume, Lsn(lsn)) ? std::optional(Lsn(lsn)) : std::nullopt;
+  const auto number_after = [name](char mark) {
+    const size_t begin = name.find(mark) + 1;
+    uint64_t number = 0;
+    const std::string digits(name.substr(begin, name.find('.', begin) - begin));
+    return absl::SimpleAtoi(digits, &number) ? number : 0;
+  };
+  const uint64_t high = number_after('_');
+  const Lsn lsn((high << kFileNumberBits) + number_after('.'));
+  const bool is_same = name == FileName({.volume = volume, .has_32_bit_files = high > 0}, lsn);
+  return is_same ? std::optional(lsn) : std::nullopt;
 }
 
 std::string RotateBody(std::string_view file, uint64_t offset) {
@@ -219,6 +231,7 @@ absl::Status CommitEncoder::OnRow(changes::RowChange change) {
     ASSIGN_OR_RETURN(const bool has_key,
                      AppendRow(table_->table, lsn_, &**image, &misfits_, &rows_));
     if (!has_key) break;  // both images have the same one
+    if (!change.before) RETURN_IF_ERROR(CheckKeyIsDistinct(table_->table, lsn_, change));
   }
   return absl::OkStatus();
 }

@@ -15,6 +15,7 @@
 #include "common/base/ids.h"
 #include "common/changes/change.h"
 #include "frontend/replication/replica_value.h"
+#include "frontend/replication/source.h"
 
 namespace sextant::replication {
 
@@ -44,9 +45,10 @@ struct EventHeader {
 };
 void AppendEvent(const EventHeader& header, std::string_view body, std::string* out);
 
-// The file with the commits after an LSN: sextant-VOLUME.LSN.
-std::string FileName(VolumeId volume, Lsn after);
-// nullopt: it is no file of this volume.
+// The file with the commits after an LSN: sextant-VOLUME.LSN. With 32-bit files, an LSN of more
+// than 31 bits is split: sextant-VOLUME_HIGH.LOW.
+std::string FileName(const Extent& extent, Lsn after);
+// Takes both forms. nullopt: it is no file of this volume.
 std::optional<Lsn> ParseFileName(VolumeId volume, std::string_view name);
 std::string RotateBody(std::string_view file, uint64_t offset);
 std::string FormatBody();

@@ -164,6 +164,63 @@ TEST_F(CommitEncoderTest, AMisfitIsAnErrorOrBecomesNull) {
   EXPECT_THAT(Text(status_.message()), HasSubstr("at lsn 4, the row (b) has a value in t.n"));
 }
 
+TEST_F(CommitEncoderTest, KeysThatAReplicaCannotTellApartEndTheStream) {
+  struct Case {
+    const char *columns, *first, *second;
+    bool is_same;
+  };
+  const Case cases[] = {
+      {"(k TEXT PRIMARY KEY)", "'a'", "x'61'", true},
+      {"(k TEXT PRIMARY KEY)", "x'61'", "'a'", true},
+      {"(k TEXT PRIMARY KEY)", "'a'", "x'62'", false},
+      {"(k TEXT PRIMARY KEY COLLATE NOCASE)", "'A'", "x'61'", false},
+      {"(k PRIMARY KEY)", "1", "'1'", true},
+      {"(k PRIMARY KEY) WITHOUT ROWID", "'1.5'", "1.5", true},
+      {"(k PRIMARY KEY)", "1", "x'31'", true},
+      {"(k PRIMARY KEY)", "1.0", "'01'", false},
+      {"(a, b INT, c, PRIMARY KEY(c, b, a))", "1, 2, 'c'", "'1', 2, x'63'", true},
+      {"(a, b INT, PRIMARY KEY(a, b))", "1, 2", "'1', 3", false},
+      {"(\n  `k` datetime PRIMARY KEY)", "'2026-01-02'", "'2026-01-02 00:00:00'", true},
+      {"(\n  `k` time(3) PRIMARY KEY)", "'01:02:03.50'", "'01:02:03.5'", true},
+      {"(\n  `k` time(3) PRIMARY KEY)", "'01:02:03.05'", "'01:02:03.5'", false},
+      {"(\n  `k` decimal(4,2) PRIMARY KEY)", "0.3", "0.1 + 0.2", true}};
+  for (const auto& [columns, first, second, is_same] : cases) {
+    testing::FileHistory history(4096);
+    history.Run(Text("CREATE TABLE t ", columns, "; INSERT INTO t VALUES(", first, ")"));
+    const auto follower =
+        changes::RedoFollower::Open(&history, history.lsn(), {.page_bytes = 4096});
+    CommitEncoder encoder(
+        "main", [](EventType, std::string_view) { return absl::OkStatus(); }, &misfits_);
+    ASSERT_TRUE((*follower)->Copy(encoder).ok()) << columns << " " << first;
+    const auto commit = history.Run(Text("INSERT INTO t VALUES(", second, ")"));
+    const absl::Status told = (*follower)->Apply(commit.lsn, commit.redo(), encoder);
+    EXPECT_EQ(!told.ok(), is_same) << columns << " " << second << ": " << told;
+    if (is_same) EXPECT_THAT(Text(told.message()), HasSubstr("cannot hold"));
+  }
+}
+
+TEST_F(CommitEncoderTest, AKeyMayChangeItsStorageClass) {
+  Events("CREATE TABLE t(k PRIMARY KEY); INSERT INTO t VALUES('a')");
+  EXPECT_EQ(Events("UPDATE t SET k = x'61'").size(), 7);
+  EXPECT_TRUE(status_.ok()) << status_;
+}
+
+TEST(FileNameTest, BothFormsNameTheSameFile) {
+  const Extent wide{.volume = VolumeId(0xab)},
+      narrow{.volume = wide.volume, .has_32_bit_files = true};
+  const Lsn last(INT32_MAX);
+  EXPECT_EQ(FileName(narrow, last), "sextant-00000000000000ab.002147483647");
+  EXPECT_EQ(FileName(wide, last.Next()), "sextant-00000000000000ab.002147483648");
+  EXPECT_EQ(FileName(narrow, last.Next()), "sextant-00000000000000ab_0000000001.000000000000");
+  for (const Lsn lsn : {Lsn(), last, last.Next(), Lsn(INT64_MAX)}) {
+    EXPECT_EQ(ParseFileName(wide.volume, FileName(wide, lsn)), lsn);
+    EXPECT_EQ(ParseFileName(wide.volume, FileName(narrow, lsn)), lsn);
+  }
+  for (const char* end : {"", "_0000000000.000000000001", "_0000000001.002147483648", "_1.1"}) {
+    EXPECT_EQ(ParseFileName(wide.volume, Text("sextant-00000000000000ab", end)), std::nullopt);
+  }
+}
+
 // Consumers keep positions across upgrades, so these sizes and bytes must never change.
 TEST_F(CommitEncoderTest, TheBytesAreThoseOfEveryRelease) {
   std::string file;

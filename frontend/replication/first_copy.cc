@@ -8,6 +8,7 @@
 #include "common/base/text.h"
 #include "common/changes/deriver.h"
 #include "common/schema/table.h"
+#include "frontend/replication/replica_key.h"
 #include "frontend/replication/replica_value.h"
 
 namespace sextant::replication {
@@ -26,6 +27,7 @@ class ResultSink final : public changes::ChangeSink {
     image_.clear();
     ASSIGN_OR_RETURN(const bool has_key, AppendRow(table_, lsn_, &row, &misfits_, &image_));
     if (!has_key) return absl::OkStatus();
+    RETURN_IF_ERROR(CheckKeyIsDistinct(table_, lsn_, change));
     std::string* const packet = reply_.out().Begin();
     for (const size_t i : columns_) {
       if (std::holds_alternative<std::monostate>(row[i])) {

@@ -5,6 +5,7 @@
 #include <bit>
 #include <cmath>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/civil_time.h"
 #include "common/base/printable.h"
@@ -59,6 +60,14 @@ bool AppendDecimal(std::string_view text, const schema::ColumnType& type, std::s
   }
   (*out)[begin] ^= '\x80';
   return true;
+}
+
+// A replica drops the noise of binary arithmetic, which may be all that tells two keys apart.
+bool IsDecimal(double value, const ReplicaColumn& column) {
+  double kept = 0;
+  return std::isfinite(value) &&
+         (!column.is_key ||
+          (absl::SimpleAtod(mysql::ValueText(value, column.field), &kept) && kept == value));
 }
 
 bool AppendMoment(const std::string& text, const schema::ColumnType& type, std::string* out) {
@@ -135,13 +144,10 @@ bool AppendString(std::string_view text, const ReplicaColumn& column, std::strin
 }
 
 absl::Status MisfitError(const ReplicaTable& table, Lsn lsn, const sql::Row& row, size_t column) {
-  constexpr size_t kShownBytes = 40;
-  std::string key;
-  for (const size_t index : table.key) key += (key.empty() ? "" : ", ") + sql::ToText(row[index]);
   return absl::InvalidArgumentError(
-      Text("at lsn ", lsn, ", the row (", Printable(key.substr(0, kShownBytes)),
-           ") has a value in ", table.name, ".", table.columns[column].name, " that a MySQL ",
-           table.columns[column].type.Declared(), table.columns[column].is_key ? " key" : "",
+      Text("at lsn ", lsn, ", the row (", ShownKey(table, row), ") has a value in ", table.name,
+           ".", table.columns[column].name, " that a MySQL ", table.columns[column].type.Declared(),
+           table.columns[column].is_key ? " key" : "",
            " cannot hold: correct it and make a new first copy, or start all compute nodes with "
            "--binlog-misfits null"));
 }
@@ -151,6 +157,13 @@ absl::Status MisfitError(const ReplicaTable& table, Lsn lsn, const sql::Row& row
 std::optional<size_t> CountCharacters(std::string_view text) {
   if (!IsUtf8(text)) return std::nullopt;
   return std::ranges::count_if(text, [](unsigned char byte) { return (byte & 0xc0) != 0x80; });
+}
+
+std::string ShownKey(const ReplicaTable& table, const sql::Row& row) {
+  constexpr size_t kShownBytes = 40;
+  std::string key;
+  for (const size_t index : table.key) key += (key.empty() ? "" : ", ") + sql::ToText(row[index]);
+  return Printable(key.substr(0, kShownBytes));
 }
 
 size_t PackedBytes(const ReplicaColumn& column) {
@@ -174,7 +187,7 @@ bool AppendValue(const sql::Value& value, const ReplicaColumn& column, std::stri
       AppendInteger(std::bit_cast<uint64_t>(*real), 8, out);
       return true;
     case schema::Family::kDecimal:
-      return (whole != nullptr || (real != nullptr && std::isfinite(*real))) &&
+      return (whole != nullptr || (real != nullptr && IsDecimal(*real, column))) &&
              AppendDecimal(mysql::ValueText(value, column.field), column.type, out);
     case schema::Family::kDate:
     case schema::Family::kDateTime:

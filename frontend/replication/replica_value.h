@@ -18,6 +18,8 @@ namespace sextant::replication {
 
 // nullopt: it is not UTF-8.
 std::optional<size_t> CountCharacters(std::string_view text);
+// For a message.
+std::string ShownKey(const ReplicaTable& table, const sql::Row& row);
 // The size of a value of an ENUM or SET, and of the length before a string.
 size_t PackedBytes(const ReplicaColumn& column);
 // `value` is not NULL. False: it is a misfit, and nothing is appended.

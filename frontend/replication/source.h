@@ -28,8 +28,9 @@ struct Commit {
 struct Extent {
   VolumeId volume;
   uint32_t page_bytes = 0;
-  Lsn oldest, newest;    // read points
-  bool may_lag = false;  // another node may have newer commits
+  Lsn oldest, newest;             // read points
+  bool may_lag = false;           // another node may have newer commits
+  bool has_32_bit_files = false;  // --binlog-file-numbers
 };
 
 // For the status and the metrics.
@@ -65,6 +66,8 @@ class Source {
   virtual ~Source() = default;
   // Never blocks. {0}: it is not known yet, or there is none.
   virtual VolumeId volume() = 0;
+  // Never blocks. False: with shards, and in binlog mode.
+  virtual bool has_binlog() const = 0;
   virtual const std::string& database() const = 0;
   virtual bool makes_misfits_null() const = 0;
   virtual absl::StatusOr<Extent> GetExtent() = 0;

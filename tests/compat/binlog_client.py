@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 
 import pymysql
 
-ROTATE, FORMAT, XID, HEARTBEAT = 4, 15, 16, 27
+ROTATE, FORMAT, XID, TABLE_MAP, HEARTBEAT = 4, 15, 16, 19, 27
 BINLOG_DUMP, STOPS_AT_END = 18, 1
 
 Position = tuple[str, int]

@@ -140,6 +140,41 @@ class BinlogTest(BinlogCase):
         self.write("ALTER TABLE t ADD b BLOB; INSERT INTO t VALUES(1, 1, zeroblob(30000000)); DELETE FROM t")
         support.wait_until(lambda: any(consumer["lag_ms"] > 0 for consumer in self.consumers()), "a lag")
 
+    def test_the_catalog_of_a_consumer_has_the_columns_of_the_events(self):
+        client = self.connect()
+        self.addCleanup(self.cluster.sql, "DROP TABLE pay; DROP TABLE v")
+        rows(client, "CREATE TABLE pay(cents FLOAT, note JSON)")
+        rows(client, "CREATE TABLE v(id INT PRIMARY KEY, a INT, twice INT AS (a * 2) VIRTUAL, b INT, KEY (twice))")
+        self.write("INSERT INTO pay VALUES(1.5, '1'); INSERT INTO v(id, a, b) VALUES(1, 2, 3)")
+        told = {"pay": [(b"_rowid_", b"bigint"), (b"cents", b"double"), (b"note", b"longtext")],
+                "v": [(b"id", b"int"), (b"a", b"int"), (b"b", b"int")]}
+        maps = [event.body for event in changes(self.address(), self.start) if event.kind == binlog_client.TABLE_MAP]
+        for body, columns in zip(maps, told.values(), strict=True):
+            names = b"".join(bytes([len(name)]) + name for name, _ in columns)
+            self.assertIn(bytes([len(names)]) + names, body)
+        for question in ("SHOW MASTER STATUS", "select @@GLOBAL.binlog_checksum as checksum",
+                         'SHOW GLOBAL VARIABLES LIKE "binlog_format"', "SET binlog_row_image = 'FULL'"):
+            consumer = self.connect("reader-1")
+            rows(consumer, question)
+            for table, columns in told.items():
+                self.assertEqual(rows(consumer, "SELECT column_name, data_type FROM information_schema.columns WHERE "
+                                                f"table_name = '{table}' ORDER BY ordinal_position"), columns, question)
+                self.assertEqual([row[:2] for row in rows(consumer, f"SHOW FULL COLUMNS FROM main.{table}")], columns)
+                self.assertEqual([(row[2], row[4]) for row in rows(consumer, f"SHOW INDEX FROM {table}")],
+                                 [(b"PRIMARY", columns[0][0])])
+        text = "`information_schema.COLUMNS`"
+        self.assertEqual(rows(consumer, f"SELECT '{text}'"), [(text.encode(),)])
+        rows(client, "SELECT 'binlog_format'")
+        self.assertEqual([row[0] for row in rows(client, "SHOW COLUMNS FROM v")], [b"id", b"a", b"twice", b"b"])
+
+    def test_keys_that_a_replica_cannot_tell_apart_end_the_stream_and_the_copy(self):
+        self.addCleanup(self.cluster.sql, "DROP TABLE twins")
+        self.write("CREATE TABLE twins(k TEXT PRIMARY KEY); INSERT INTO twins VALUES('a'), (x'61')")
+        text = r"two rows of twins have the key \(a\)"
+        self.assert_refused(text, self.address(), self.start)
+        dump = support.run(*mysql_servers.client("mariadb-dump", self.address()), "--master-data", check=False)
+        self.assertRegex(dump.stderr, text)
+
     def test_an_edge_refuses(self):
         edge = json.loads((self.cluster.folder / "cluster.json").read_text())["edge"]["mysql"]
         self.assert_refused("an edge serves no binlog", edge, self.start)
@@ -164,6 +199,24 @@ class OtherClustersTest(BinlogCase):
         support.wait_until(lambda: rows(connection, "SHOW BINARY LOGS")[0][0].decode() > start[0], "the collection")
         self.assert_refused(f"no longer kept; the oldest file is {newest(self.address())[0]}", self.address(), start)
         self.assert_refused("no position is given", self.address(), ("", 4))
+
+    def test_file_numbers_of_32_bits_and_the_positions_from_before(self):
+        self.start("--readers", 0, env={"SEXTANT_LAL": "3000000000"})
+        self.cluster.sql("CREATE TABLE t(a)")
+        start = newest(self.address())
+        self.cluster.sql("INSERT INTO t VALUES(1); INSERT INTO t VALUES(2)")
+        saved = next(event for event in changes(self.address(), start) if event.kind == binlog_client.XID).position
+        self.assertRegex(saved[0], r"^sextant-[0-9a-f]{16}\.003000000\d{3}$")
+        self.cluster.stop()
+        self.cluster.env["SEXTANT_BINLOG_FILE_NUMBERS"] = "32"
+        self.cluster.sextant("cluster", "up")
+        self.cluster.sql("INSERT INTO t VALUES(3); INSERT INTO t VALUES(4)")
+        commits = [event for event in changes(self.address(), saved) if event.kind == binlog_client.XID]
+        self.assertEqual((len(commits), commits[0].position[0]), (3, saved[0]))
+        for file, _ in (commits[1].position, newest(self.address())):
+            self.assertLess(int(file.split(".")[1]), 1 << 31)
+            self.assertGreater(file, saved[0])
+        self.assertEqual(changes(self.address(), commits[1].position)[-1].position, commits[2].position)
 
     def test_tls_users_and_misfits_as_null(self):
         self.start("--secure", "--readers", 1, env={"SEXTANT_BINLOG_MISFITS": "null"})

@@ -41,12 +41,12 @@ def mariadb(sandbox: support.Sandbox) -> str:
     return _serve(sandbox, outside.debian("mariadbd"), *options)
 
 
-def mysql(sandbox: support.Sandbox) -> str:
-    program = outside.conda_forge("mysql-server", "8.0.33", "mysqld")
+def mysql(sandbox: support.Sandbox, version: str = "8.0.33") -> str:
+    program = outside.conda_forge("mysql-server", version, "mysqld")
     options = ["--no-defaults", f"--datadir={sandbox.folder / 'mysql'}", f"--user={getpass.getuser()}"]
     support.run(program, *options, "--initialize-insecure")
     return _serve(sandbox, program, *options, "--mysqlx=OFF", "--collation-server=utf8mb4_0900_ai_ci",
-                  "--default-authentication-plugin=mysql_native_password")
+                  *(["--default-authentication-plugin=mysql_native_password"] if version < "8.4" else []))
 
 
 def sextant(sandbox: support.Sandbox) -> str:
