@@ -11,7 +11,7 @@ export ASAN_OPTIONS ?= detect_container_overflow=0
 export TSAN_OPTIONS ?= ignore_noninstrumented_modules=1
 
 .DEFAULT_GOAL := help
-.PHONY: help setup build demo test test-compat test-frameworks lint-new bench bench-full bench-memory bench-micro fuzz lint format docs image compose-test package package-test clean
+.PHONY: help setup build demo test test-compat test-frameworks lint-new bench bench-core bench-full bench-memory bench-micro fuzz lint format docs image compose-test package package-test clean
 
 help: ## Shows this list
 	@sed -nE 's/^([a-z-]+):.*## (.*)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 22
@@ -40,13 +40,20 @@ test-frameworks: ## Runs the first hour with all nine frameworks, also through a
 	@FRAMEWORKS=all SEXTANT_BIN_DIR=$(BUILD)/bin tests/compat/frameworks_test.py
 
 BENCH_TARGETS := sextant sextant-storage-node sextant-compute-node sextant-bench-floor sextant-bench-cluster sextant-bench-sql
-BENCH_OPTIONS = --build $(BUILD) $(if $(ROUNDS),--rounds $(ROUNDS)) $(if $(ONLY),--only $(ONLY))
+BENCH_OPTIONS = --build $(BUILD) $(if $(ROUNDS),--rounds $(ROUNDS)) $(if $(ONLY),--only $(ONLY)) \
+                $(if $(PROGRAMS),--programs $(PROGRAMS))
 
 bench: ## Measures speed: one short round (3 minutes); PRESET=release, ONLY=append,sql
 	@$(MAKE) --no-print-directory build TARGETS="$(BENCH_TARGETS)"
 	@bench/suite/run.py --short $(BENCH_OPTIONS)
 
-bench-full: ## The same beside PostgreSQL, MariaDB and etcd (installs them; 40 minutes); writes bench/results. ROUNDS=3
+bench-core: ## Only the commit path and uncached reads, beside PostgreSQL (9 minutes); writes bench/results. PROGRAMS=folder
+	@deploy/install-deps.sh --peers
+	@cmake --preset $(PRESET) >/dev/null
+	@$(MAKE) --no-print-directory build TARGETS="$(BENCH_TARGETS) sextant-bench-load"
+	@bench/suite/run.py --core $(BENCH_OPTIONS)
+
+bench-full: ## Everything, beside PostgreSQL, MariaDB and etcd (installs them; 40 minutes); writes bench/results. ROUNDS=3
 	@deploy/install-deps.sh --peers
 	@cmake --preset $(PRESET) >/dev/null
 	@$(MAKE) --no-print-directory build TARGETS="$(BENCH_TARGETS) sextant-bench-load sextant-bench-relay"

@@ -85,4 +85,33 @@ absl::Status MeasureLoad(const BenchCluster& cluster, cli::BenchOptions options,
   return absl::OkStatus();
 }
 
+void SetReadCosts(const Metrics& before, const Metrics& after, double operations,
+                  benchmark::State* state) {
+  const auto delta = [&](const char* name) {
+    const auto was = before.find(name), is = after.find(name);
+    return was == before.end() || is == after.end() ? 0 : is->second - was->second;
+  };
+  const double misses = delta("sextant_page_cache_misses_total");
+  const double fetches = delta("sextant_page_fetches_total");
+  state->counters["misses"] = misses / operations;
+  state->counters["fetches"] = fetches / operations;
+  state->counters["hedges"] = delta("sextant_page_fetch_hedges_total") / operations;
+  // A hedge goes out beside the first request: it adds no round trip.
+  const double requests =
+      delta("sextant_page_fetch_requests_total") - delta("sextant_page_fetch_hedges_total");
+  state->counters["round_trips"] = fetches > 0 ? requests / fetches : 0;
+}
+
+absl::Status MeasureLoadAndMisses(const BenchCluster& cluster, const cli::BenchOptions& options,
+                                  RunBench run, benchmark::State* state) {
+  absl::StatusOr<Metrics> before, after;
+  RETURN_IF_ERROR(MeasureLoad(cluster, options, run, state, [&](bool begins) {
+    (begins ? before : after) = cluster.WriterMetrics();
+  }));
+  RETURN_IF_ERROR(before.status());
+  RETURN_IF_ERROR(after.status());
+  SetReadCosts(*before, *after, state->counters["per_second"] * options.seconds, state);
+  return absl::OkStatus();
+}
+
 }  // namespace sextant::bench

@@ -27,6 +27,15 @@ absl::Status MeasureLoad(const BenchCluster& cluster, cli::BenchOptions options,
                          benchmark::State* state,
                          const std::function<void(bool begins)>& on_measuring = {});
 
+// The same, and the counters of SetReadCosts.
+absl::Status MeasureLoadAndMisses(const BenchCluster& cluster, const cli::BenchOptions& options,
+                                  RunBench run, benchmark::State* state);
+
+using Metrics = std::map<std::string, double>;
+// Per operation, and how many requests a page took that was not cached.
+void SetReadCosts(const Metrics& before, const Metrics& after, double operations,
+                  benchmark::State* state);
+
 // p50_us, p99_us, p999_us, mean_us.
 void SetLatency(const Histogram& latency_ns, benchmark::State* state);
 

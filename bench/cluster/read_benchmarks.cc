@@ -21,40 +21,13 @@ constexpr uint64_t kManyRows = 200000;
 const ClusterPlan kSmallCache = {.compute_flags = {"--page-cache", "1MiB"}};
 constexpr uint64_t kFewPages = 16, kManyPages = 4000;
 
-using Metrics = std::map<std::string, double>;
-
-// Per operation, and how many requests a page took that was not cached.
-void SetReadCosts(const Metrics& before, const Metrics& after, double operations,
-                  benchmark::State* state) {
-  const auto delta = [&](const char* name) {
-    const auto was = before.find(name), is = after.find(name);
-    return was == before.end() || is == after.end() ? 0 : is->second - was->second;
-  };
-  const double misses = delta("sextant_page_cache_misses_total");
-  const double fetches = delta("sextant_page_fetches_total");
-  state->counters["misses"] = misses / operations;
-  state->counters["fetches"] = fetches / operations;
-  state->counters["hedges"] = delta("sextant_page_fetch_hedges_total") / operations;
-  // A hedge goes out beside the first request: it adds no round trip.
-  const double requests =
-      delta("sextant_page_fetch_requests_total") - delta("sextant_page_fetch_hedges_total");
-  state->counters["round_trips"] = fetches > 0 ? requests / fetches : 0;
-}
-
 absl::Status SelectRows(const SuiteOptions& suite, const ClusterPlan& plan, uint64_t rows,
                         benchmark::State* state) {
   ASSIGN_OR_RETURN(BenchCluster* const cluster, BenchCluster::Get(suite.dir, plan));
   cli::BenchOptions options = LoadOptions(suite, *cluster, static_cast<int>(state->range(0)));
   options.workload = cli::Workload::kRead;
   options.rows = rows;
-  absl::StatusOr<Metrics> before, after;
-  RETURN_IF_ERROR(MeasureLoad(*cluster, options, cli::RunSqlBench, state, [&](bool begins) {
-    (begins ? before : after) = cluster->WriterMetrics();
-  }));
-  RETURN_IF_ERROR(before.status());
-  RETURN_IF_ERROR(after.status());
-  SetReadCosts(*before, *after, state->counters["per_second"] * suite.seconds, state);
-  return absl::OkStatus();
+  return MeasureLoadAndMisses(*cluster, options, cli::RunSqlBench, state);
 }
 
 absl::StatusOr<int64_t> AskNumber(client::Session* session, const std::string& sql) {

@@ -19,7 +19,7 @@ absl::Status Append(const SuiteOptions& suite, const BenchCluster& cluster,
                     benchmark::State* state) {
   cli::BenchOptions options = LoadOptions(suite, cluster, static_cast<int>(state->range(0)));
   options.value_bytes = kRecordBytes;
-  return MeasureLoad(cluster, options, cli::RunLogBench, state);
+  return MeasureLoadAndMisses(cluster, options, cli::RunLogBench, state);
 }
 
 absl::Status Sql(const SuiteOptions& suite, const BenchCluster& cluster, cli::Workload workload,

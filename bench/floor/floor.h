@@ -29,5 +29,7 @@ struct FloorLoad {
 // Closed loop against six replicas on these ports.
 FloorResult LoadTcp(const std::vector<int>& ports, const FloorLoad& load);
 FloorResult LoadGrpc(const std::vector<int>& ports, const FloorLoad& load);
+// As LoadTcp, with a process between the driver and the replicas, as Sextant has its writer.
+FloorResult LoadTcpThroughWriter(const std::vector<int>& ports, const FloorLoad& load);
 
 }  // namespace sextant::bench

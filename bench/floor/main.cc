@@ -35,9 +35,10 @@ void Measure(benchmark::State& state, const char* kind, Load load, const Options
   state.counters["per_second"] = static_cast<double>(result.records) / result.seconds;
 }
 
-void Register(const char* kind, Load load, const Options& options) {
+// `kind`: of the replicas.
+void Register(const char* name, const char* kind, Load load, const Options& options) {
   benchmark::RegisterBenchmark(
-      (std::string("floor/") + kind).c_str(),
+      (std::string("floor/") + name).c_str(),
       [=](benchmark::State& state) { Measure(state, kind, load, options); })
       ->ArgName("depth")
       ->Arg(1)
@@ -65,8 +66,9 @@ int Main(int argc, char** argv) {
       ->check(rpc::kAboveZero)
       ->capture_default_str();
   CLI11_PARSE(app, argc, argv);
-  Register("tcp", LoadTcp, options);
-  Register("grpc", LoadGrpc, options);
+  Register("tcp", "tcp", LoadTcp, options);
+  Register("tcp-two-hops", "tcp", LoadTcpThroughWriter, options);
+  Register("grpc", "grpc", LoadGrpc, options);
   if (!InitializeBenchmark(argv[0], app.remaining())) return 2;
   benchmark::RunSpecifiedBenchmarks();
   return 0;

@@ -3,10 +3,13 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <csignal>
 #include <cstring>
 
 #include "bench/floor/floor.h"
@@ -40,6 +43,29 @@ int Connect(int port) {
   return fd;
 }
 
+struct Listener {
+  int fd;
+  int port;
+};
+
+Listener Listen() {
+  const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  sockaddr_in address = Loopback(0);
+  socklen_t length = sizeof address;
+  SEXTANT_CHECK(::bind(fd, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0 &&
+                ::listen(fd, 4) == 0 &&
+                ::getsockname(fd, reinterpret_cast<sockaddr*>(&address), &length) == 0)
+      << std::strerror(errno);
+  return {fd, ntohs(address.sin_port)};
+}
+
+int Accept(const Listener& listener) {
+  const int fd = ::accept(listener.fd, nullptr, nullptr);
+  SEXTANT_CHECK(fd >= 0) << "accept: " << std::strerror(errno);
+  SetNoDelay(fd);
+  return fd;
+}
+
 // Everything that has arrived is written and synced together, then acknowledged with one count.
 void ServeConnection(int fd, SyncedFile* file) {
   std::vector<char> buffer(kBufferBytes);
@@ -52,6 +78,7 @@ void ServeConnection(int fd, SyncedFile* file) {
   }
 }
 
+// Sends to six replicas, or to one writer whose acknowledgement stands for a quorum.
 class TcpDriver {
  public:
   explicit TcpDriver(const std::vector<int>& ports) : zeros_(kBufferBytes, 'x') {
@@ -84,6 +111,24 @@ class TcpDriver {
     }
   }
 
+  // As a writer: sends the records of a client on, and tells it how many have their quorum.
+  void Forward(int client) {
+    std::vector<char> buffer(kBufferBytes);
+    for (uint64_t received = 0;;) {
+      pollfd requests{.fd = client, .events = POLLIN};
+      if (AwaitAcks(&requests) > 0) {
+        const uint64_t durable = window_.completed();
+        if (::send(client, &durable, sizeof durable, MSG_NOSIGNAL) != sizeof durable) return;
+      }
+      if (requests.revents == 0) continue;
+      const ssize_t got = ::read(client, buffer.data(), buffer.size());
+      if (got <= 0) return;
+      const uint64_t forwarded = received / kRecordBytes;
+      received += static_cast<uint64_t>(got);
+      Send(received / kRecordBytes - forwarded);
+    }
+  }
+
  private:
   struct Link {
     int fd;
@@ -111,13 +156,17 @@ class TcpDriver {
     }
   }
 
-  uint64_t AwaitAcks() {
-    std::array<pollfd, kReplicas> polled{};
+  // Returns too when `other` is ready.
+  uint64_t AwaitAcks(pollfd* other = nullptr) {
+    std::array<pollfd, kReplicas + 1> polled{};
     for (size_t i = 0; i < links_.size(); ++i) {
       polled[i].fd = links_[i].fd;
       polled[i].events = static_cast<short>(POLLIN | (links_[i].unsent_bytes > 0 ? POLLOUT : 0));
     }
-    SEXTANT_CHECK(::poll(polled.data(), polled.size(), 10'000) > 0) << "no replica answers";
+    size_t count = links_.size();
+    if (other != nullptr) polled[count++] = *other;
+    SEXTANT_CHECK(::poll(polled.data(), count, 10'000) > 0) << "no replica answers";
+    if (other != nullptr) *other = polled[links_.size()];
     uint64_t completed = 0;
     for (size_t i = 0; i < links_.size(); ++i) {
       if ((polled[i].revents & POLLOUT) != 0) Flush(&links_[i]);
@@ -140,7 +189,11 @@ class TcpDriver {
       link.ack_bytes = 0;
       has_ack = true;
     }
-    return has_ack ? window_.Acknowledged(replica, durable) : 0;
+    if (!has_ack) return 0;
+    if (links_.size() == 1) {
+      for (int other = 1; other < kQuorum; ++other) window_.Acknowledged(other, durable);
+    }
+    return window_.Acknowledged(replica, durable);
   }
 
   const std::vector<char> zeros_;
@@ -152,18 +205,10 @@ class TcpDriver {
 
 void ServeTcpReplica(const std::string& path, int ready_fd) {
   SyncedFile file(path);
-  const int listener = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  sockaddr_in address = Loopback(0);
-  socklen_t length = sizeof address;
-  SEXTANT_CHECK(::bind(listener, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0 &&
-                ::listen(listener, 4) == 0 &&
-                ::getsockname(listener, reinterpret_cast<sockaddr*>(&address), &length) == 0)
-      << std::strerror(errno);
-  ::dprintf(ready_fd, "%d\n", ntohs(address.sin_port));
+  const Listener listener = Listen();
+  ::dprintf(ready_fd, "%d\n", listener.port);
   while (true) {
-    const int fd = ::accept(listener, nullptr, nullptr);
-    SEXTANT_CHECK(fd >= 0) << "accept: " << std::strerror(errno);
-    SetNoDelay(fd);
+    const int fd = Accept(listener);
     ServeConnection(fd, &file);
     ::close(fd);
   }
@@ -171,6 +216,21 @@ void ServeTcpReplica(const std::string& path, int ready_fd) {
 
 FloorResult LoadTcp(const std::vector<int>& ports, const FloorLoad& load) {
   return TcpDriver(ports).Run(load);
+}
+
+FloorResult LoadTcpThroughWriter(const std::vector<int>& ports, const FloorLoad& load) {
+  const Listener listener = Listen();
+  const pid_t writer = ::fork();
+  SEXTANT_CHECK(writer >= 0) << "fork: " << std::strerror(errno);
+  if (writer == 0) {
+    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+    TcpDriver(ports).Forward(Accept(listener));
+    ::_exit(0);
+  }
+  ::close(listener.fd);
+  FloorResult result = LoadTcp({listener.port}, load);
+  ::waitpid(writer, nullptr, 0);
+  return result;
 }
 
 }  // namespace sextant::bench

@@ -73,13 +73,16 @@ def storage_nodes(nodes: Mapping[str, Any]) -> list[Any]:
 class Tools:
     """The binaries of one build, and a folder on the disk that is measured."""
 
-    def __init__(self, build: str | os.PathLike[str], work: str | os.PathLike[str]) -> None:
+    def __init__(self, build: str | os.PathLike[str], work: str | os.PathLike[str],
+                 programs: pathlib.Path | None = None) -> None:
+        """`programs`: a folder whose programs take the place of the build's."""
+        self.programs = programs
         self.build = pathlib.Path(build).resolve()
         self.work = pathlib.Path(work).resolve()
 
     def binary(self, name: str) -> pathlib.Path:
-        for folder in ("bin", "bench-bin"):
-            path = self.build / folder / name
+        for folder in [*([self.programs] if self.programs else []), self.build / "bin", self.build / "bench-bin"]:
+            path = folder / name
             if path.exists():
                 return path
         raise Failed(f"there is no {name} in {self.build.name}: build it")

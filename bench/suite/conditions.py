@@ -43,10 +43,11 @@ ZONES = [
     Condition("zones", [("upsert", 1), ("upsert", 64)], zones=Zones("1ms", "1ms", "200us")),
     Condition("slow-zone", [("upsert", 1), ("upsert", 64)], zones=Zones("1ms", "10ms", "200us")),
 ]
+LARGE = Condition("large", [("upsert", 64), ("read", 16)], rows=82_000, value_bytes=900, time_factor=4,
+                  sextant={**COLLECTING, **SMALL_CACHES}, postgres=f"{CHECKPOINTING} shared_buffers=16MB")
 SIZES = [
     Condition("steady", [("upsert", 64)], value_bytes=900, time_factor=6, sextant=COLLECTING, postgres=CHECKPOINTING),
-    Condition("large", [("upsert", 64), ("read", 16)], rows=82_000, value_bytes=900, time_factor=4,
-              sextant={**COLLECTING, **SMALL_CACHES}, postgres=f"{CHECKPOINTING} shared_buffers=16MB"),
+    LARGE,
 ]
 
 

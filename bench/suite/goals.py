@@ -46,12 +46,15 @@ GOALS = [
          ratio("append/clients:1", "p50_us", "floor/tcp/depth:1")),
     Goal("1", "append p50, 1 in flight, to the gRPC floor's", "x", None, True,
          ratio("append/clients:1", "p50_us", "floor/grpc/depth:1")),
+    Goal("1", "append p99, 1 in flight, to raw TCP's", "x", None, True,
+         ratio("append/clients:1", "p99_us", "floor/tcp/depth:1")),
     Goal("2", "appends/s, 256 in flight, to raw TCP's", "x", 0.4, False,
          ratio("append/clients:256", "per_second", "floor/tcp/depth:256")),
     Goal("2", "appends/s, 256 in flight, to the gRPC floor's", "x", None, False,
          ratio("append/clients:256", "per_second", "floor/grpc/depth:256")),
     Goal("3", "upsert p50, 1 client, to PostgreSQL's (`ANY 3`)", "x", 0.8, True, to_postgres("load", 1, "p50_us")),
-    Goal("3", "the same with zones 1 ms apart", "x", None, True, to_postgres("zones/upsert", 1, "p50_us")),
+    Goal("3", "the same at p99", "x", None, True, to_postgres("load", 1, "p99_us")),
+    Goal("3", "p50 with zones 1 ms apart", "x", None, True, to_postgres("zones/upsert", 1, "p50_us")),
     Goal("3", "the same with one zone 10 ms away", "x", None, True, to_postgres("slow-zone/upsert", 1, "p50_us")),
     Goal("4", "upserts/s, 16 clients, to PostgreSQL's", "x", 1.5, False, to_postgres("load", 16)),
     Goal("4", "upserts/s, 64 clients, to PostgreSQL's", "x", 2.5, False, to_postgres("load", 64)),
@@ -83,6 +86,7 @@ GOALS = [
     Goal("", "p99 with one member slow (worst load)", "x", 1.5, True, worst_of_members("one-slow", "p99_us")),
     Goal("", "reader's lag p99 at full load", "ms", 20, True, median("lag/rate:0", "lag_p99_ms")),
     Goal("", "point read p50, 1 client, to PostgreSQL's", "x", 1.5, True, to_postgres("read", 1, "p50_us")),
+    Goal("", "the same at p99", "x", None, True, to_postgres("read", 1, "p99_us")),
     Goal("", "a million rows of CSV, to PostgreSQL's COPY", "x", 1.0, True,
          ratio("bulk/sextant/rows:1000000", "seconds", "bulk/postgres/rows:1000000")),
     Goal("", "round trips a page miss", "", 1.0, True, median("read/row/missing/clients:1", "round_trips")),
@@ -92,6 +96,67 @@ GOALS = [
     Goal("", "recovery after 1 GiB, to that after 16 MiB", "x", None, True,
          ratio("recovery/MiB:1024", "recovery_ms", "recovery/MiB:16")),
 ]
+
+
+# The commit path and the reads that miss. `counter` of the figure `name` is held against that of `to_name`. A `must`
+# of None: shown, not judged.
+Core = namedtuple("Core", "work beside counter name to_name must aim to_counter", defaults=(None, None, None))
+
+
+def append_rows(beside, floor, musts=(None, None), aims=(None, None), disk=""):
+    return [Core("one append, p50", beside, "p50_us", f"{disk}append/clients:1", f"{disk}floor/{floor}/depth:1",
+                 musts[0], aims[0]),
+            Core("appends/s, 256 in flight", beside, "per_second", f"{disk}append/clients:256",
+                 f"{disk}floor/{floor}/depth:256", musts[1], aims[1])]
+
+
+def postgres_row(work, name, clients, must, aim, counter="per_second"):
+    return Core(work, "PostgreSQL", counter, f"{name}/sextant/clients:{clients}", f"{name}/postgres/clients:{clients}",
+                must, aim)
+
+
+CORE = [
+    *append_rows("the floor", "tcp", musts=(1.8, 0.25), aims=(1.4, 0.4)),
+    postgres_row("upsert, 1 client, p50", "load", 1, 0.85, 0.7, "p50_us"),
+    postgres_row("upserts/s, 16 clients", "load", 16, 1.3, 1.7),
+    postgres_row("upserts/s, 64 clients", "load", 64, 1.7, 2.5),
+    postgres_row("upserts/s on a table of five times the caches", "large/upsert", 64, 1.0, 1.4),
+    postgres_row("point reads/s on that table", "large/read", 16, 0.7, 1.2),
+    Core("scan of an uncached table", "sqlite3 on a file", "seconds", "scan/pages/MiB:2048", "scan/pages/MiB:2048", 5, 4,
+         "sqlite3_s"),
+    *append_rows("the floor with two hops", "tcp-two-hops"),
+    *append_rows("the floor, both on ext4 with a journal", "tcp", disk="ext4-journal/"),
+]
+
+
+def core_outcome(row, value):
+    if value is None:
+        return "not measured"
+    if row.must is None:
+        return ""
+    shown = float(f"{value:.3g}")
+    reaches = (lambda limit: shown >= limit) if row.counter == "per_second" else (lambda limit: shown <= limit)
+    return "aim met" if reaches(row.aim) else "must met" if reaches(row.must) else "**missed**"
+
+
+def core_table(figures):
+    def times(value):
+        return "" if value is None else f"{number(value)}x"
+
+    def latency(name):
+        p50, p99 = figures.median(name, "p50_us"), figures.median(name, "p99_us")
+        return "" if p50 is None else f"{number(p50)} / {number(p99)}"
+
+    lines = ["| work | beside | must | aim | measured | | p99 | Sextant p50 / p99 µs | beside it p50 / p99 µs | page misses |",
+             "|---" * 10 + "|"]
+    for row in CORE:
+        value = figures.ratio(row.name, row.counter, row.to_name, row.to_counter)
+        misses = figures.median(row.name, "misses")
+        cells = [row.work, row.beside, times(row.must), times(row.aim), times(value), core_outcome(row, value),
+                 times(figures.ratio(row.name, "p99_us", row.to_name)), latency(row.name), latency(row.to_name),
+                 "" if misses is None else number(misses)]
+        lines.append(f"| {' | '.join(cells)} |")
+    return "\n".join(lines)
 
 
 def judge(figures, goals=None):

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""bench/results/README.md from full.json and memory.json: what was reached, goal by goal, and the figures behind it.
+"""bench/results/README.md from full.json, core.json and memory.json: what was reached, goal by goal, and the figures behind it.
 
     bench/suite/report.py [FOLDER]    writes the page and the plots anew (bench/results)
 """
@@ -47,7 +47,8 @@ COSTS = [("redo B", "redo_B"), ("sends a copy", "sends_per_copy"), ("TCP segment
 
 def details(figures):
     return [
-        section(figures, "Appends and the floors", ["floor/", "append/"], LATENCY, ("", "in flight")),
+        section(figures, "Appends and the floors", ["floor/", "append/", "ext4-journal/"],
+                [*LATENCY, ("page misses", "misses")], ("", "in flight")),
         section(figures, "Single-row upserts, one load for all", ["load/"],
                 [*LATENCY, ("replicas behind ms", "behind_ms")], ("", "clients")),
         section(figures, "Single-row reads, one load for all", ["read/sextant", "read/postgres", "read/mariadb"], LATENCY,
@@ -92,13 +93,20 @@ def machine_lines(run):
     ]
 
 
-def page(run, plots, memory=None):
+def core_section(run):
+    return ["## The commit path and uncached reads", "", machine_lines(run)[0], "",
+            goals.core_table(Figures(run["rounds"], run["figures"])), "",
+            *(f"- {note}" for note in run["notes"]), *([""] if run["notes"] else [])]
+
+
+def page(run, plots, memory=None, core=None):
+    """`core`: a run of `make bench-core`, which is shown where it is the newer one."""
     figures = Figures(run["rounds"], run["figures"])
     parts = [
         "# Speed, measured", "",
         "Made by `make bench-full`; do not edit. [bench/README.md](../README.md) says what each figure is. Ratios are medians of the",
         "rounds' ratios, each between measurements of the same round; figures are medians of the rounds.", "",
-        *machine_lines(run), "", "## Goals", "", goals.table(goals.judge(figures)), "",
+        *machine_lines(run), "", *core_section(core if core and core["when"] >= run["when"] else run), "## Goals", "", goals.table(goals.judge(figures)), "",
         *(f"![{plot.removesuffix('.svg')}]({plot})" for plot in plots), "",
         *([memory_table(memory), ""] if memory else []), *details(figures),
     ]
@@ -124,14 +132,13 @@ def load(path):
     return json.loads(path.read_text()) if path.exists() else None
 
 
-def write(folder, drawn=None):
+def write(folder):
     """Of what there is in `folder`; nothing without full.json."""
     run = load(folder / "full.json")
     if run is None:
         return
-    if drawn is None:
-        drawn = plots.draw(Figures(run["rounds"], run["figures"]), folder)
-    (folder / "README.md").write_text(page(run, drawn, load(folder / "memory.json")))
+    drawn = plots.draw(Figures(run["rounds"], run["figures"]), folder)
+    (folder / "README.md").write_text(page(run, drawn, load(folder / "memory.json"), load(folder / "core.json")))
 
 
 if __name__ == "__main__":

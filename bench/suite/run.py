@@ -2,6 +2,7 @@
 """Measures Sextant beside the floors of this machine and its peers, and says which goals are met.
 
     make bench         one short round, without peers: the table on the terminal, figures in build/bench-out
+    make bench-core    only the commit path and uncached reads, beside PostgreSQL; writes bench/results
     make bench-full    rounds of everything, by turns; writes bench/results
 
 Every step has a time limit; what was started is ended by its process id, also on SIGINT and SIGTERM. When the
@@ -10,6 +11,7 @@ minutes are over, what is left is left out, and the result says so. docs: bench/
 
 import argparse
 import json
+import os
 import pathlib
 import shutil
 import sys
@@ -19,31 +21,39 @@ import time
 import children
 import goals
 import machine
-import plots
 import report
 import steps
 from figures import Figures
 
 FULL_ROUNDS = 3
-FULL_MINUTES = 38
+FULL_MINUTES = 40
 SHORT_MINUTES = 4
 
 
 def parse(arguments):
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--short", action="store_true", help="the round of `make bench`")
+    kind = parser.add_mutually_exclusive_group()
+    kind.add_argument("--short", action="store_true", help="the round of `make bench`")
+    kind.add_argument("--core", action="store_true", help="the rounds of `make bench-core`")
+    parser.add_argument("--programs", help="measures the servers in this folder, under the build's load generators")
     parser.add_argument("--rounds", type=int, help=f"rounds (1 with --short, else {FULL_ROUNDS})")
     parser.add_argument("--only", help="these steps alone, comma-separated: floor, append, sql, ...")
     parser.add_argument("--minutes", type=float, help=f"leaves out what would last longer ({FULL_MINUTES})")
     parser.add_argument("--seconds", type=float, help="of each measurement, for trying things out")
     parser.add_argument("--build", default="build", help="the build that is measured")
     parser.add_argument("--work", help="a folder on the disk that is measured (one in the build's)")
-    parser.add_argument("--results", help="writes here (bench/results; with --short BUILD/bench-out)")
+    parser.add_argument("--results", help="writes here (bench/results; with --short or --programs BUILD/bench-out)")
     options = parser.parse_args(arguments)
     build = pathlib.Path(options.build)
     options.rounds = options.rounds or (1 if options.short else FULL_ROUNDS)
     options.minutes = options.minutes or (SHORT_MINUTES if options.short else FULL_MINUTES)
-    options.results = pathlib.Path(options.results or (build / "bench-out" if options.short else "bench/results"))
+    options.kind = "short" if options.short else "core" if options.core else "full"
+    is_published = not options.short and not options.programs
+    options.results = pathlib.Path(options.results or ("bench/results" if is_published else build / "bench-out"))
+    if options.programs:
+        options.programs = pathlib.Path(options.programs).resolve()
+        if not (options.programs / "sextant-compute-node").exists():
+            parser.error(f"--programs: there is no sextant-compute-node in {options.programs}")
     options.times = steps.SHORT if options.short else steps.FULL
     if options.seconds:
         options.times = options.times._replace(seconds=options.seconds, warmup=min(options.seconds, 1),
@@ -74,13 +84,13 @@ class Suite:
     def take(self, name, counters):
         self.figures.add(self.round_number, name, counters)
         shown = [f"{counter} {goals.number(counters[counter])}" for counter in
-                 ("p50_us", "p99_us", "per_second", "lag_p99_ms", "recovery_ms", "us_per_page", "seconds", "sqlite3_s",
+                 ("p50_us", "p99_us", "per_second", "misses", "lag_p99_ms", "recovery_ms", "us_per_page", "seconds", "sqlite3_s",
                   "cpu_s_per_GB", "cpu_percent", "replaced_s", "log_kept_MiB") if counter in counters]
         self.say(f"        {name}: {', '.join(shown)}")
 
     def wanted(self):
         round_ = steps.Round(self.tools, self.options.times, self.take, self.note)
-        all_steps = steps.steps_of(round_, self.options.short)
+        all_steps = steps.core_steps_of(round_) if self.options.core else steps.steps_of(round_, self.options.short)
         if not self.options.only:
             return all_steps
         names = self.options.only.split(",")
@@ -108,9 +118,9 @@ class Suite:
     def result(self):
         times = self.options.times
         return {
-            "commit": machine.commit(),
+            "commit": machine.commit() + (" with other servers" if self.options.programs else ""),
             "when": time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime()),
-            "command": "make bench" if self.options.short else "make bench-full",
+            "command": "make bench" if self.options.short else f"make bench-{self.options.kind}",
             "rounds": self.options.rounds,
             "minutes": round(self.minutes(), 1),
             "machine": machine.machine(self.tools.work),
@@ -126,12 +136,13 @@ class Suite:
 def write(result, options):
     options.results.mkdir(parents=True, exist_ok=True)
     figures = Figures(options.rounds, result["figures"])
-    name = "short.json" if options.short else "full.json"
+    name = f"{options.kind}.json"
     (options.results / name).write_text(json.dumps(result, indent=1, sort_keys=True) + "\n")
-    drawn = [] if options.short else plots.draw(figures, options.results)
     if not options.short:
-        report.write(options.results, drawn)
-    print(goals.table(goals.judge(figures)))
+        report.write(options.results)
+        print(goals.core_table(figures), end="\n\n")
+    if not options.core:
+        print(goals.table(goals.judge(figures)))
     for note in result["notes"]:
         print(f"- {note}")
     print(f"\nfigures: {options.results / name}", file=sys.stderr)
@@ -144,7 +155,9 @@ def main(arguments):
     parent.mkdir(parents=True, exist_ok=True)
     work = pathlib.Path(tempfile.mkdtemp(prefix="run-", dir=parent))
     work.chmod(0o755)  # the peers' servers are another user where this one is root
-    suite = Suite(options, children.Tools(options.build, work))
+    if options.programs:
+        os.environ["SEXTANT_BIN_DIR"] = str(options.programs)
+    suite = Suite(options, children.Tools(options.build, work, options.programs))
     suite.load_before = round(machine.load_average(), 1)
     if suite.load_before > 1:
         suite.note(f"the machine was busy before: load average {suite.load_before}")

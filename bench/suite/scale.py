@@ -20,6 +20,8 @@ INSERT = ("WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE 
           "INSERT INTO t(value) SELECT CAST(randomblob(500) || printf('%500d', i) AS BLOB) FROM n")
 INSERT_MIB = 8
 SCAN = "SELECT sum(length(value)) FROM t"
+VOLUME_OPTIONS = ("--readers", "0", "--segment-size", "10GiB")
+VOLUME_ENV = {"SEXTANT_RETAIN_S": "0", "SEXTANT_PAGE_CACHE": "32MiB"}
 LOG_BYTES = "sextant_storage_segment_log_bytes"
 PAGES_STORED = "sextant_storage_pages_stored_total"
 
@@ -75,38 +77,49 @@ class Scale:
         self.take(f"groups/count:{GROUPS}", {"created_s": created, "replaced_s": replaced,
                                              "sends_per_copy": report["server"]["network_writes_per_commit_and_copy"]})
 
-    def volume(self, mib: int) -> None:
-        """The log is kept until the database is loaded, so that collecting it can be measured alone."""
+    @property
+    def local(self) -> pathlib.Path:
+        return self.tools.work / "local.db"
+
+    def load(self, mib: int, env: dict[str, str]) -> None:
+        """The same table in a local file and in a new cluster."""
         inserts = mib // INSERT_MIB
-        local = self.tools.work / "local.db"
-        with closing(sqlite3.connect(local, isolation_level=None)) as database:
+        with closing(sqlite3.connect(self.local, isolation_level=None)) as database:
             for statement in ["PRAGMA synchronous = OFF", CREATE, *[INSERT] * inserts, SCAN]:
                 database.execute(statement).fetchall()
-
-        def scan(name: str) -> None:
-            local_seconds = min(timed(lambda: children.run(["sqlite3", local, SCAN], 300)) for _ in range(2))
-            self.take(f"scan/{name}/MiB:{mib}", {"seconds": timed(lambda: self.sql(SCAN)), "sqlite3_s": local_seconds})
-
-        options = ("--readers", "0", "--segment-size", "10GiB")
-        env = {"SEXTANT_RETAIN_S": "0", "SEXTANT_PAGE_CACHE": "32MiB"}
-        self.tools.cluster_up(self.folder, *options, env={**env, "SEXTANT_UPKEEP": "0"})
+        self.tools.cluster_up(self.folder, *VOLUME_OPTIONS, env=env)
         self.sql(CREATE)
         for _ in range(inserts):
             self.sql(INSERT)
-        scan("log")
+
+    def scan(self, name: str, mib: int) -> None:
+        local_seconds = min(timed(lambda: children.run(["sqlite3", self.local, SCAN], 300)) for _ in range(2))
+        self.take(f"scan/{name}/MiB:{mib}", {"seconds": timed(lambda: self.sql(SCAN)), "sqlite3_s": local_seconds})
+
+    def volume(self, mib: int) -> None:
+        """The log is kept until the database is loaded, so that collecting it can be measured alone."""
+        self.load(mib, {**VOLUME_ENV, "SEXTANT_UPKEEP": "0"})
+        self.scan("log", mib)
         self.restart(f"restart/log/MiB:{mib}", {"SEXTANT_UPKEEP": "0"})
-        self.tools.sextant(self.folder, "cluster", "kill", "all")
-        self.tools.cluster_up(self.folder, *options, env=env)
-        self.collect(mib, lambda: scan("collecting"))
-        scan("pages")
+        self.collect(mib, lambda: self.scan("collecting", mib))
+        self.scan("pages", mib)
         self.restart(f"restart/pages/MiB:{mib}", {})
-        local.unlink()
+        self.local.unlink()
+
+    def stored_pages(self, mib: int) -> None:
+        """Only the last scan of `volume`."""
+        self.load(mib, {**VOLUME_ENV, "SEXTANT_UPKEEP": "0"})
+        self.collect(mib, lambda: None)
+        self.scan("pages", mib)
+        self.local.unlink()
 
     def collect(self, mib: int, meanwhile: Callable[[], None]) -> None:
         """One node serves most of a scan, so the median of the nodes is the cost of collection."""
         def log_bytes() -> float:
             return max(self.tools.storage_metrics(self.folder, LOG_BYTES))
 
+        self.tools.sextant(self.folder, "cluster", "kill", "all")
+        self.tools.cluster_up(self.folder, *VOLUME_OPTIONS, env=VOLUME_ENV)
         pids = [node["pid"] for node in children.storage_nodes(self.tools.nodes(self.folder))]
         before, log = [cpu_seconds(pid) for pid in pids], log_bytes()
         began = time.monotonic()

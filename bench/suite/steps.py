@@ -6,6 +6,7 @@ from collections import namedtuple
 
 import children
 import conditions
+import journaled_disk
 import round_trips
 import scale
 import sysbench
@@ -21,6 +22,9 @@ SHORT = Times(seconds=1, warmup=0.5, lag=3, short=True)
 CLIENTS = (1, 16, 64, 256)
 SQL_WORKS = {"upsert": CLIENTS, "read": CLIENTS[:3], "mix": CLIENTS[:3]}
 WORKS = {"sextant": SQL_WORKS, "postgres": SQL_WORKS, "mariadb": SQL_WORKS, "etcd": {"upsert": CLIENTS}}
+CORE_WORKS = {"upsert": CLIENTS[:3]}
+CORE_FLOORS = "^floor/tcp(-two-hops)?/depth:(1|256)/"
+CORE_APPENDS = "^append/clients:(1|256)/"
 BULK_ROWS = 1_000_000
 BULK_TABLE = "create table bulk (id integer primary key, name varchar(40), city varchar(40), amount double precision)"
 VOLUME_MIB = 2048
@@ -44,11 +48,18 @@ class Round:
         for failure in failures_of(document):
             self.note(f"failed: {failure}")
 
-    def floor(self, timeout):
-        wanted = "floor/grpc" if self.times.short else "floor/"
-        self.google("sextant-bench-floor",
-                    ["--dir", self.tools.work, "--seconds", str(self.times.seconds), f"--benchmark_filter={wanted}"],
-                    timeout)
+    def floor(self, wanted):
+        return lambda timeout: self.google(
+            "sextant-bench-floor",
+            ["--dir", self.tools.work, "--seconds", str(self.times.seconds), f"--benchmark_filter={wanted}"], timeout)
+
+    def ext4_journal(self, timeout):
+        """The floor and the appends once more, on a file system of their own."""
+        with journaled_disk.mounted(self.tools.work) as folder:
+            tools = children.Tools(self.tools.build, folder, self.tools.programs)
+            there = Round(tools, self.times, lambda name, counters: self.take(f"ext4-journal/{name}", counters), self.note)
+            there.floor("^floor/tcp/depth:(1|256)/")(timeout)
+            there.cluster(CORE_APPENDS)(timeout)
 
     def cluster(self, pattern):
         def run(timeout):
@@ -64,10 +75,11 @@ class Round:
         self.google("sextant-bench-sql", ["--benchmark_filter=PointSelect|Update|Insert",
                                           "--benchmark_min_time=0.5"], timeout)
 
-    def load(self, target, at, timeout, after=None):
+    def load(self, target, at, timeout, after=None, works=None):
         """The same closed loops for every system. What fails with so many clients is noted, and the next number tried."""
         deadline = time.monotonic() + timeout
-        for work, clients in [(work, clients) for work in WORKS[target] for clients in WORKS[target][work]]:
+        works = works or WORKS[target]
+        for work, clients in [(work, clients) for work in works for clients in works[work]]:
             what = f"{target}, {work}, {clients} clients"
             try:
                 out = children.run([self.tools.binary("sextant-bench-load"), target, at, "--work", work, "--clients",
@@ -114,6 +126,16 @@ class Round:
             self.sysbench("sextant", (*self.tools.mysql_address(folder), "main"), timeout)
         finally:
             self.tools.cluster_gone(folder)
+
+    def upserts(self, timeout):
+        """Of Sextant and PostgreSQL."""
+        folder = self.tools.work / "load"
+        try:
+            self.load("sextant", self.tools.cluster_up(folder), timeout, works=CORE_WORKS)
+        finally:
+            self.tools.cluster_gone(folder)
+        with self.tools.peer("postgres") as at:
+            self.load("postgres", at, timeout, works=CORE_WORKS)
 
     def compare(self, chosen):
         comparison = conditions.Comparison(self.tools, self.take, self.times.seconds, self.times.warmup)
@@ -162,11 +184,23 @@ def behind_ms(at):
     return {"behind_ms": (time.monotonic() - began) * 1000}
 
 
+def core_steps_of(round_):
+    """What goals.CORE needs, and the floors that explain it."""
+    return [
+        Step("floor", 18, False, round_.floor(CORE_FLOORS)),
+        Step("append", 11, False, round_.cluster(CORE_APPENDS)),
+        Step("upserts", 38, False, round_.upserts),
+        Step("large", 85, True, round_.compare([conditions.LARGE])),
+        Step("scan", 150, True, round_.scale(lambda measured: measured.stored_pages(VOLUME_MIB))),
+        Step("ext4-journal", 40, True, round_.ext4_journal),
+    ]
+
+
 def steps_of(round_, short):
     """Floors, the system and its peers by turns."""
     if short:
         return [
-            Step("floor", 14, False, round_.floor),
+            Step("floor", 14, False, round_.floor("floor/grpc")),
             Step("append", 12, False, round_.cluster("^append/")),
             Step("sql", 25, False, round_.cluster("^sql/.*/clients:(1|64)/")),
             Step("members", 30, False, round_.cluster("^members/(whole|zone-dead)/")),
@@ -176,7 +210,7 @@ def steps_of(round_, short):
             Step("micro", 8, False, round_.micro),
         ]
     return [
-        Step("floor", 35, False, round_.floor),
+        Step("floor", 52, False, round_.floor("floor/")),
         Step("append", 22, False, round_.cluster("^append/")),
         Step("sextant", 70, False, round_.sextant),
         Step("postgres", 60, False, round_.peer("postgres")),
@@ -184,6 +218,7 @@ def steps_of(round_, short):
         Step("lag", 42, False, round_.cluster("^lag/")),
         Step("idle", 15, False, round_.scale(scale.Scale.idle)),
         Step("groups", 15, False, round_.scale(scale.Scale.groups)),
+        Step("ext4-journal", 40, True, round_.ext4_journal),
         Step("zones", 50, True, round_.compare(conditions.ZONES)),
         Step("sizes", 140, True, round_.compare(conditions.SIZES)),
         Step("mariadb", 140, True, round_.peer("mariadb")),

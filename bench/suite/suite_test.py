@@ -91,6 +91,18 @@ class GoalsTest(unittest.TestCase):
         self.assertEqual(len(text.splitlines()), 2 + len(goals.GOALS))
         self.assertNotIn("missed", text)
 
+    def test_must_and_aim_are_judged_in_the_direction_of_the_counter(self):
+        latency, rate = goals.CORE[:2]
+        self.assertEqual([goals.core_outcome(latency, v) for v in (1.4, 1.8, 1.81, None)],
+                         ["aim met", "must met", "**missed**", "not measured"])
+        self.assertEqual([goals.core_outcome(rate, v) for v in (0.4, 0.25, 0.249)], ["aim met", "must met", "**missed**"])
+
+    def test_p99_and_misses_stand_beside_p50(self):
+        made = run_of({"append/clients:1": {"p50_us": [150] * 3, "p99_us": [600] * 3, "misses": [0.25] * 3},
+                       "floor/tcp/depth:1": {"p50_us": [100] * 3, "p99_us": [200] * 3}})
+        self.assertIn("| the floor | 1.8x | 1.4x | 1.5x | must met | 3x | 150 / 600 | 100 / 200 | 0.25 |",
+                      goals.core_table(made))
+
     def test_numbers(self):
         self.assertEqual([goals.number(v) for v in (None, 0, 0.0123, 1.2345, 99.4, 12345.6)],
                          ["-", "0", "0.0123", "1.23", "99.4", "12,346"])

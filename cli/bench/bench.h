@@ -55,7 +55,7 @@ using BenchProgress = std::function<void(const std::string&)>;
 
 // Appends mini-transactions of one edit of value_bytes at a random place of a random page, through
 // VolumeService.AppendStream. Works on the volume's last pages, and refuses (FAILED_PRECONDITION)
-// where a database reaches into them.
+// where a database reaches into them. A warm-up begins by loading them into the writer's cache.
 absl::StatusOr<BenchReport> RunLogBench(const BenchOptions& options, const BenchProgress& progress);
 
 // Runs options.workload through one SqlService session a client, each transaction one request.

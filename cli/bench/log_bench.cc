@@ -70,6 +70,25 @@ absl::StatusOr<PageSpan> ChoosePages(Stub* stub, const BenchOptions& options) {
   return PageSpan{first, count, volume.page_bytes()};
 }
 
+// Loads the pages into the writer's cache. An edit without bytes reads its page and appends
+// nothing.
+absl::Status WarmPages(Stub* stub, const std::string& endpoint, const PageSpan& span) {
+  constexpr uint64_t kPagesPerCall = 128;
+  constexpr uint64_t kMostBytes = 256 << 20;  // more would not stay in a cache of the usual size
+  const uint64_t count = std::min(span.count, kMostBytes / span.page_bytes);
+  for (uint64_t done = 0; done < count;) {
+    v1::AppendMtrRequest request;
+    for (const uint64_t end = std::min(done + kPagesPerCall, count); done < end; ++done) {
+      request.add_edits()->set_page(span.first + done);
+    }
+    grpc::ClientContext context;
+    SetDeadline(&context);
+    v1::AppendMtrResponse response;
+    RETURN_IF_ERROR(rpc::FromGrpc(stub->Append(&context, request, &response), endpoint));
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<BenchReport> RunLogBench(const BenchOptions& options,
@@ -82,6 +101,7 @@ absl::StatusOr<BenchReport> RunLogBench(const BenchOptions& options,
   Stub stub(rpc::ChannelToNode(options.endpoint));
   ASSIGN_OR_RETURN(const PageSpan span, ChoosePages(&stub, options));
   Prng prng(options.seed);
+  if (options.warmup_seconds > 0) RETURN_IF_ERROR(WarmPages(&stub, options.endpoint, span));
   std::string value(options.value_bytes, '\0');
   LogLoad::Hooks hooks;
   hooks.prepare = [&stub](grpc::ClientContext* context, grpc::CompletionQueue* queue) {
