@@ -24,6 +24,31 @@ std::vector<compute::PageEdit> EditsOf(const v1::AppendMtrRequest& request) {
   return edits;
 }
 
+page::EditBatch BatchOf(const v1::AppendMtrBatch& message) {
+  page::EditBatch batch;
+  for (const v1::AppendMtrRequest& request : message.mtrs()) {
+    batch.AddMtr(request.id(), request.timeout_ms());
+    for (const v1::PageEdit& in : request.edits()) {
+      const auto base_lsn = in.has_base_lsn() ? std::optional(Lsn(in.base_lsn())) : std::nullopt;
+      batch.AddEdit(PageNo(in.page()), base_lsn, in.has_image());
+      if (in.has_image()) batch.AddRange(0, in.image());
+      for (const v1::PageRange& range : in.ranges().ranges()) {
+        batch.AddRange(range.offset(), range.bytes());
+      }
+    }
+  }
+  return batch;
+}
+
+void ToProto(const page::AppendAnswer& answer, v1::AppendMtrResponse* out) {
+  out->set_id(answer.id);
+  if (answer.status.ok()) return out->set_commit_lsn(answer.commit_lsn.value());
+  out->set_code(static_cast<uint32_t>(answer.status.code()));
+  out->set_message(std::string(answer.status.message()));
+  out->set_outcome(answer.is_unknown ? v1::AppendMtrResponse::UNKNOWN
+                                     : v1::AppendMtrResponse::NOT_APPENDED);
+}
+
 absl::Duration TimeoutOf(const v1::AppendMtrRequest& request, absl::Duration otherwise) {
   return request.timeout_ms() == 0 ? otherwise : absl::Milliseconds(request.timeout_ms());
 }

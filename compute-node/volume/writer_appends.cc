@@ -84,6 +84,12 @@ absl::StatusOr<WriterAppends::Prepared> WriterAppends::Prepare(
   return mtr;
 }
 
+bool WriterAppends::IsNewest(PageNo page, Lsn lsn) const {
+  const WriterState::Lock lock = state_.lock();
+  const auto newest = written_.find(page);
+  return newest == written_.end() || newest->second == lsn;
+}
+
 absl::Status WriterAppends::CheckFirstPart(const Prepared& mtr) const {
   for (const PageWrite& write : mtr.writes) {
     const auto newest = written_.find(write.page);

@@ -36,9 +36,10 @@ class WriterAppends {
         history_(*history),
         group_(state->options().commit_delay) {}
 
-  // See WriterVolume's Append, AppendGathered and AppendCopy.
+  // See WriterVolume's Append, AppendGathered, AppendCopy and IsNewest.
   absl::StatusOr<Lsn> Append(std::vector<PageWrite> writes, bool is_gathered);
   absl::Status AppendCopy(Lsn first_lsn, std::vector<page::PageChange>* changes);
+  bool IsNewest(PageNo page, Lsn lsn) const;
   void EndCommitGroup();
 
  private:

@@ -336,11 +336,6 @@ HeldLog::Held WriterVolume::HeldAbove(Lsn read_point) const {
   return holds_.HeldAbove(read_point);
 }
 
-bool WriterVolume::HasHeads(const std::vector<PageNo>& pages) const {
-  return std::all_of(pages.begin(), pages.end(),
-                     [this](PageNo page) { return cache_.Head(page) != nullptr; });
-}
-
 absl::Status WriterVolume::CheckAppend(uint64_t bytes, const std::vector<PageNo>& pages) const {
   RETURN_IF_ERROR(CheckWrites());
   const WriterState::Lock lock = state_.lock();

@@ -130,8 +130,10 @@ class WriterVolume final : public ServedVolume {
   absl::StatusOr<WrittenPages> ReadWritten(const ReadView& view, PageNo from) override {
     return reads_.ReadWritten(view, from);
   }
-  // Whether the newest version of every page is cached.
-  bool HasHeads(const std::vector<PageNo>& pages) const;
+  // Whether the newest version of the page is cached.
+  bool HasHead(PageNo page) const { return cache_.Head(page) != nullptr; }
+  // Whether `lsn`, which a read at head() has returned for the page, is still its newest version.
+  bool IsNewest(PageNo page, Lsn lsn) const { return appends_.IsNewest(page, lsn); }
   // The newest version of the page; null if it is not cached.
   PageRef CachedHead(PageNo page) { return cache_.Get(page, head()); }
 
