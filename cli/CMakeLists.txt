@@ -7,7 +7,7 @@ find_package(CURL REQUIRED)
 find_library(EDIT_LIBRARY edit REQUIRED)  # libedit-dev
 find_path(EDIT_INCLUDE_DIR histedit.h REQUIRED)
 sextant_library(sextant_cli RPC
-  SOURCES bench/latency_chart.cc bench/log_bench.cc bench/report.cc bench/sql_bench.cc bench/workload.cc
+  SOURCES bench/append_load.cc bench/latency_chart.cc bench/log_bench.cc bench/report.cc bench/sql_bench.cc bench/workload.cc
           compare/commit_ledger.cc compare/lag_sampler.cc compare/measure_path.cc compare/report.cc
           bench/scratch_pages.cc compare/traffic_meter.cc status/draw.cc status/local_nodes.cc
           sql/cell_lines.cc sql/completion.cc sql/csv_reader.cc sql/database_file.cc sql/dot_commands.cc sql/dump.cc

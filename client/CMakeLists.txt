@@ -3,10 +3,11 @@
 # sextant_client: SQL and the log service from C++ (session.h, volume.h); nothing of the servers.
 sextant_library(sextant_client RPC
                 ALONE moment_text.cc
-                SOURCES access.cc append_pipe.cc channel_stream.cc convert.cc directory.cc errors.cc held_point.cc log_follower.cc network.cc
+                SOURCES access.cc append_channels.cc append_link.cc append_pipe.cc channel_socket.cc channel_stream.cc
+                        convert.cc directory.cc errors.cc held_point.cc log_follower.cc network.cc
                         node_book.cc node_report.cc open_session.cc retry.cc session.cc session_admin.cc sql_calls.cc sql_stream.cc volume.cc volume_calls.cc volume_scan.cc
                 DEPS sextant_access sextant_base sextant_channel sextant_connect sextant_node_status sextant_proto sextant_run
-                     sextant_sql_wire)
+                     sextant_append_frames sextant_sql_wire)
 
 # sextant::client, for programs elsewhere. A header that they may include is a line here, and is installed.
 sextant_public_library(client TARGET sextant_client HEADERS

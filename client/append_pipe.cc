@@ -1,16 +1,18 @@
 // See append_pipe.h.
 #include "client/append_pipe.h"
 
+#include <algorithm>
 #include <utility>
 
-#include "common/rpc/nothing_done.h"
-#include "common/rpc/status.h"
+#include "common/channel/append_frames.h"
 
 namespace sextant::client {
 namespace {
 
 // Of requests in one message, about.
 constexpr size_t kMessageBytes = 256 << 10;
+// The buffer of an idle socket takes so much without waiting.
+constexpr size_t kMostDirectBytes = 16 << 10;
 
 }  // namespace
 
@@ -23,12 +25,14 @@ AppendPipe::~AppendPipe() {
   if (thread_.joinable()) thread_.join();
 }
 
-void AppendPipe::Append(v1::AppendMtrRequest request, Volume::Appended done) {
-  std::lock_guard lock(mutex_);
-  request.set_id(++last_id_);
-  entries_.push_back({std::move(request), std::move(done)});
+void AppendPipe::Append(std::string mtr, Volume::Appended done) {
+  const bool is_small = mtr.size() <= kMostDirectBytes;
+  Lock lock(mutex_);
+  entries_.push_back({std::move(mtr), std::move(done)});
+  if (answering_ == std::this_thread::get_id()) return;  // Answer sends them together
   if (!thread_.joinable()) thread_ = run::Thread("sextant-append", [this] { Run(); });
-  changed_.notify_all();
+  if (entries_.size() == 1 && is_small && MaySend() && has_channel()) SendNext(&lock);
+  WakeSenderIfNeeded();
 }
 
 bool AppendPipe::IsClosing() {
@@ -51,49 +55,77 @@ void AppendPipe::Run() {
 }
 
 VolumeCalls::Tried AppendPipe::RunStream(const VolumeNode& node) {
-  grpc::ClientContext context;
-  const auto stream = node.stub->AppendStream(&context);
+  const absl::StatusOr<std::unique_ptr<AppendLink>> opened = AppendLink::Open(node);
+  if (!opened.ok()) return {.status = opened.status()};
+  AppendLink* const link = opened->get();
+  calls_->NoteTransport(link->transport());
   {
     std::lock_guard lock(mutex_);
     is_ending_ = false;
+    link_ = link;
+    node_ = &node;
   }
   bool has_answers = false;
-  run::Thread reader("sextant-acks", [&] { has_answers = ReadAnswers(stream.get()); });
-  v1::AppendMtrBatch batch;
-  while (TakeBatch(node, &batch) && stream->Write(batch)) {
-  }
-  stream->WritesDone();
+  run::Thread reader("sextant-acks", [&] { has_answers = ReadAnswers(link); });
+  SendUntilEnd();
+  link->FinishSending();
   reader.join();
-  const VolumeCalls::Tried end = TriedAppend(stream->Finish(), node, context);
+  const VolumeCalls::Tried end = link->Finish();
   const absl::Status why =
       end.status.ok() ? absl::UnavailableError("the node ended the stream") : end.status;
   if (!end.is_nothing_done) Fail(UnknownOutcome(why), /*is_sent_only=*/true);
   calls_->Suspect(node);
   std::lock_guard lock(mutex_);
-  sent_ = 0;
+  sent_ = sent_bytes_ = 0;
   if (entries_.empty()) return {};
   return {.status = why, .has_progressed = has_answers};
 }
 
-bool AppendPipe::TakeBatch(const VolumeNode& node, v1::AppendMtrBatch* batch) {
-  batch->Clear();
-  std::unique_lock lock(mutex_);
-  changed_.wait(lock, [this] { return is_ending_ || is_closing_ || sent_ < entries_.size(); });
-  if (is_ending_ || calls_->IsOutdated(node)) return false;
-  for (size_t bytes = 0; sent_ < entries_.size() && bytes < kMessageBytes; ++sent_) {
-    const v1::AppendMtrRequest& request = entries_[sent_].request;
-    bytes += request.ByteSizeLong();
-    *batch->add_mtrs() = request;
+void AppendPipe::SendUntilEnd() {
+  Lock lock(mutex_);
+  while (is_sending_ || !(is_ending_ || (is_closing_ && sent_ == entries_.size()))) {
+    if (MaySend()) {
+      SendNext(&lock);
+    } else {
+      changed_.wait(lock);
+    }
   }
-  return batch->mtrs_size() > 0;
+  link_ = nullptr;
+  node_ = nullptr;
 }
 
-bool AppendPipe::ReadAnswers(Stream* stream) {
+bool AppendPipe::MaySend() const {
+  return link_ != nullptr && !is_sending_ && !is_ending_ &&
+         sent_ < std::min(entries_.size(), channel::kMaxUnansweredAppends) &&
+         sent_bytes_ < channel::kMaxUnansweredAppendBytes;
+}
+
+void AppendPipe::WakeSenderIfNeeded() {
+  if (link_ == nullptr || is_ending_ || is_closing_ || MaySend()) changed_.notify_all();
+}
+
+void AppendPipe::SendNext(Lock* lock) {
+  if (calls_->IsOutdated(*node_)) {
+    is_ending_ = true;
+    return;
+  }
+  message_.clear();
+  const size_t end = std::min(entries_.size(), channel::kMaxUnansweredAppends);
+  while (sent_ < end && message_.size() < kMessageBytes) message_ += entries_[sent_++].mtr;
+  sent_bytes_ += message_.size();
+  AppendLink* const link = link_;
+  is_sending_ = true;
+  lock->unlock();
+  const bool is_sent = link->Send(message_);
+  lock->lock();
+  is_sending_ = false;
+  if (!is_sent) is_ending_ = true;
+}
+
+bool AppendPipe::ReadAnswers(AppendLink* link) {
   bool has_answers = false;
-  v1::AppendMtrAnswers message;
-  while (stream->Read(&message)) {
-    for (const v1::AppendMtrResponse& response : message.answers()) Answer(response);
-    has_answers = true;
+  for (std::vector<page::AppendAnswer> answers; link->Receive(&answers); has_answers = true) {
+    Answer(answers);
   }
   std::lock_guard lock(mutex_);
   is_ending_ = true;
@@ -101,28 +133,39 @@ bool AppendPipe::ReadAnswers(Stream* stream) {
   return has_answers;
 }
 
-void AppendPipe::Answer(const v1::AppendMtrResponse& response) {
-  const auto code = static_cast<absl::StatusCode>(response.code());
-  Volume::Appended done;
-  {
-    std::lock_guard lock(mutex_);
-    if (sent_ == 0) return;  // to nothing that was asked
-    done = std::move(entries_.front().done);
+void AppendPipe::Answer(const std::vector<page::AppendAnswer>& answers) {
+  Lock lock(mutex_);
+  Lsn newest;
+  for (const page::AppendAnswer& answer : answers) {
+    if (sent_ == 0) break;  // to nothing that was asked
+    answered_.push_back(std::move(entries_.front().done));
+    sent_bytes_ -= entries_.front().mtr.size();
     entries_.pop_front();
     --sent_;
+    newest = std::max(newest, answer.commit_lsn);
     // The node writes no more: the others follow to the one that does.
-    if (code == absl::StatusCode::kFailedPrecondition || code == absl::StatusCode::kUnavailable) {
+    if (absl::IsFailedPrecondition(answer.status) || absl::IsUnavailable(answer.status)) {
       is_ending_ = true;
-      changed_.notify_all();
     }
   }
-  if (response.code() == 0) {
-    calls_->Observe(response.commit_lsn());
-    return done(response.commit_lsn());
+  answering_ = std::this_thread::get_id();
+  lock.unlock();
+  calls_->Observe(newest.value());
+  for (size_t i = 0; i < answered_.size(); ++i) {
+    const page::AppendAnswer& answer = answers[i];
+    if (answer.status.ok()) {
+      answered_[i](answer.commit_lsn.value());
+    } else {
+      answered_[i](answer.is_unknown ? UnknownOutcome(answer.status)
+                                     : NothingAppended(answer.status));
+    }
   }
-  const absl::Status why(code, response.message());
-  const bool is_unknown = response.outcome() == v1::AppendMtrResponse::UNKNOWN;
-  done(is_unknown ? UnknownOutcome(why) : NothingAppended(why));
+  answered_.clear();
+  lock.lock();
+  answering_ = {};
+  // A node always reads a channel, so this cannot wait for answers that only this thread takes.
+  if (MaySend() && has_channel()) SendNext(&lock);
+  WakeSenderIfNeeded();
 }
 
 void AppendPipe::Fail(const absl::Status& why, bool is_sent_only) {
@@ -134,7 +177,7 @@ void AppendPipe::Fail(const absl::Status& why, bool is_sent_only) {
       failed.push_back(std::move(entries_.front()));
       entries_.pop_front();
     }
-    sent_ = 0;
+    sent_ = sent_bytes_ = 0;
   }
   for (const Entry& entry : failed) entry.done(why);
 }

@@ -5,15 +5,14 @@
 #include <utility>
 
 #include "absl/time/clock.h"
+#include "client/append_link.h"
 #include "client/append_pipe.h"
 #include "client/held_point.h"
 #include "client/log_follower.h"
 #include "client/volume_calls.h"
 #include "client/volume_scan.h"
 #include "common/base/status.h"
-#include "common/base/text.h"
 #include "common/page/delta.h"
-#include "common/rpc/channel.h"
 
 namespace sextant::client {
 namespace {
@@ -47,34 +46,6 @@ absl::StatusOr<Page> ReadAt(VolumeCalls* calls, uint64_t number,
   return Page{std::move(*response.mutable_image()), response.page_lsn(), response.read_point()};
 }
 
-v1::AppendMtrRequest AppendRequestOf(std::vector<PageEdit> edits, absl::Duration timeout) {
-  v1::AppendMtrRequest request;
-  request.set_timeout_ms(static_cast<uint32_t>(absl::ToInt64Milliseconds(timeout)));
-  for (PageEdit& edit : edits) {
-    v1::PageEdit* const out = request.add_edits();
-    out->set_page(edit.page);
-    if (edit.base_lsn.has_value()) out->set_base_lsn(*edit.base_lsn);
-    if (edit.image.has_value()) {
-      out->set_image(*std::move(edit.image));
-      continue;
-    }
-    for (PageEdit::Range& range : edit.ranges) {
-      v1::PageRange* const bytes = out->mutable_ranges()->add_ranges();
-      bytes->set_offset(range.offset);
-      bytes->set_bytes(std::move(range.bytes));
-    }
-  }
-  return request;
-}
-
-// gRPC would not say that nothing was sent.
-absl::Status CheckSize(const v1::AppendMtrRequest& request) {
-  constexpr size_t kMost = rpc::kMaxMessageBytes - (1 << 20);
-  if (request.ByteSizeLong() <= kMost) return absl::OkStatus();
-  return absl::InvalidArgumentError(Text("the mini-transaction has ", request.ByteSizeLong(),
-                                         " bytes, and the limit is ", kMost));
-}
-
 }  // namespace
 
 absl::Status ApplyTo(std::string* page, const LogRecord& record) {
@@ -102,24 +73,22 @@ absl::StatusOr<VolumeFacts> Volume::Facts() {
 
 absl::StatusOr<uint64_t> Volume::Append(std::vector<PageEdit> edits) {
   const absl::Duration timeout = calls_->options().append_timeout;
-  const v1::AppendMtrRequest request = AppendRequestOf(std::move(edits), timeout);
-  RETURN_IF_ERROR(CheckSize(request));
-  v1::AppendMtrResponse response;
+  ASSIGN_OR_RETURN(const std::string mtr, EncodeMtr(edits, timeout));
+  uint64_t lsn = 0;
   RETURN_IF_ERROR(calls_->Repeat(Preference::kWriter, [&](const VolumeNode& node) {
-    grpc::ClientContext context;
-    context.set_deadline(absl::ToChronoTime(absl::Now() + timeout + kAnswerPatience));
-    return TriedAppend(node.stub->Append(&context, request, &response), node, context);
+    return AppendOnce(calls_.get(), node, mtr, timeout + kAnswerPatience, &lsn);
   }));
-  calls_->Observe(response.commit_lsn());
-  return response.commit_lsn();
+  calls_->Observe(lsn);
+  return lsn;
 }
 
 void Volume::AppendAsync(std::vector<PageEdit> edits, Appended done) {
-  v1::AppendMtrRequest request =
-      AppendRequestOf(std::move(edits), calls_->options().append_timeout);
-  if (const absl::Status fits = CheckSize(request); !fits.ok()) return done(fits);
-  pipe_->Append(std::move(request), std::move(done));
+  absl::StatusOr<std::string> mtr = EncodeMtr(edits, calls_->options().append_timeout);
+  if (!mtr.ok()) return done(mtr.status());
+  pipe_->Append(*std::move(mtr), std::move(done));
 }
+
+AppendTransport Volume::append_transport() const { return calls_->transport(); }
 
 absl::StatusOr<Page> Volume::ReadPage(uint64_t page) {
   return ReadAt(calls_.get(), page, std::nullopt);

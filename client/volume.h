@@ -81,6 +81,8 @@ class Volume {
   // retriable are the caller's to repeat.
   using Appended = std::function<void(absl::StatusOr<uint64_t> lsn)>;
   void AppendAsync(std::vector<PageEdit> edits, Appended done);
+  // What carried the latest append.
+  AppendTransport append_transport() const;
 
   // --- reading. OUT_OF_RANGE: beyond the volume's end, or as of what is kept no longer.
   // The newest version, with everything that was appended through this object.

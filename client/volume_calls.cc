@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/time/clock.h"
+#include "client/append_channels.h"
 #include "client/connect.h"
 #include "common/base/node_address.h"
 #include "common/base/status.h"
@@ -59,8 +60,8 @@ absl::StatusOr<VolumeNode> VolumeCalls::NodeAt(const std::string& address, bool 
   ASSIGN_OR_RETURN(const rpc::NodeConnection connection,
                    rpc::ConnectToNode(address, deadline, dial));
   if (needs_writer && connection.only_reads) return rpc::NotTheWriterError(address);
-  const VolumeNode node{address, connection.channel,
-                        v1::VolumeService::NewStub(connection.channel)};
+  const VolumeNode node{address, connection.channel, v1::VolumeService::NewStub(connection.channel),
+                        needs_writer, std::make_shared<AppendChannels>()};
   std::lock_guard lock(mutex_);
   return nodes_[{address, needs_writer}] = node;
 }

@@ -24,11 +24,15 @@
 
 namespace sextant::client {
 
+class AppendChannels;
+
 // A node that was connected a moment ago.
 struct VolumeNode {
   std::string address;
   std::shared_ptr<grpc::Channel> channel;
   std::shared_ptr<v1::VolumeService::Stub> stub;
+  bool needs_writer = false;  // of its calls
+  std::shared_ptr<AppendChannels> append_channels;
 };
 
 class VolumeCalls {
@@ -67,6 +71,9 @@ class VolumeCalls {
   uint64_t token() const { return token_; }
   void Observe(uint64_t lsn);
 
+  AppendTransport transport() const { return transport_; }
+  void NoteTransport(AppendTransport transport) { transport_ = transport; }
+
  private:
   absl::StatusOr<VolumeNode> NodeAt(const std::string& address, bool needs_writer,
                                     absl::Time deadline);
@@ -74,6 +81,7 @@ class VolumeCalls {
   const VolumeOptions options_;
   Directory directory_;
   std::atomic<uint64_t> token_{0};
+  std::atomic<AppendTransport> transport_{AppendTransport::kNone};
   std::atomic<int64_t> last_call_ns_{0};
   std::mutex mutex_;  // of what follows
   // By address, and by whether the calls need the writer.

@@ -165,7 +165,17 @@ TEST_F(VolumeTest, ATailGoesOnAtTheNextWriter) {
   EXPECT_THAT(waiting.get(), StatusIs(absl::StatusCode::kCancelled));
 }
 
-TEST_F(VolumeTest, AnAppendIsAllOrNothing) {
+class AppendTest : public VolumeTest, public ::testing::WithParamInterface<AppendTransport> {
+ protected:
+  AppendTest() : VolumeTest(/*has_channel=*/GetParam() == AppendTransport::kChannel) {}
+  void TearDown() override { EXPECT_EQ(volume_.append_transport(), GetParam()); }
+};
+
+INSTANTIATE_TEST_SUITE_P(Transports, AppendTest,
+                         ::testing::Values(AppendTransport::kChannel, AppendTransport::kGrpc),
+                         [](const auto& info) { return info.index == 0 ? "Channel" : "Grpc"; });
+
+TEST_P(AppendTest, AnAppendIsAllOrNothing) {
   const uint64_t base = Put(1, "one");
   const uint64_t now = Put(1, "two");
   const auto both = [](uint64_t lsn) {
@@ -190,7 +200,7 @@ TEST_F(VolumeTest, AnAppendIsAllOrNothing) {
               StatusIs(absl::StatusCode::kOutOfRange));
 }
 
-TEST_F(VolumeTest, AppendsAndReadsFollowTheWriter) {
+TEST_P(AppendTest, AppendsAndReadsFollowTheWriter) {
   Put(1, "one");
   Lead(&b_);
   Put(1, "two");
@@ -198,7 +208,7 @@ TEST_F(VolumeTest, AppendsAndReadsFollowTheWriter) {
   EXPECT_EQ(Start(volume_.ReadPage(1), 3), "two");
 }
 
-TEST_F(VolumeTest, WhatMayYetBecomeDurableIsUnknown) {
+TEST_P(AppendTest, WhatMayYetBecomeDurableIsUnknown) {
   Volume hasty({a_.address()}, {.append_timeout = absl::Milliseconds(50)});
   Put(1, "the page is cached from here on");
   for (const char* node : {"az1-a", "az2-a", "az3-a"}) cluster_->SetConnected(node, false);
@@ -236,7 +246,7 @@ class Results {
   std::vector<absl::StatusOr<uint64_t>> all_;
 };
 
-TEST_F(VolumeTest, ManyAppendsAreUnderWayInOrder) {
+TEST_P(AppendTest, ManyAppendsAreUnderWayInOrder) {
   Results results;
   for (int i = 0; i < 1000; ++i) {
     const uint64_t page = i == 500 ? 999 : 1;  // which there is not
@@ -257,8 +267,44 @@ TEST_F(VolumeTest, ManyAppendsAreUnderWayInOrder) {
   EXPECT_EQ(Start(volume_.ReadPage(1), 4), "1999");
 }
 
+// Nothing is answered while the lock is held, so more gathers than a window of either kind.
+TEST_P(AppendTest, AnyNumberMayWaitAndAVolumeAnswersThemBeforeItEnds) {
+  Put(1, "first");
+  for (const size_t size : {size_t{8}, size_t{4096}}) {
+    Results results;
+    {
+      Volume volume({a_.address()});
+      volume.AppendAsync({{.page = 1}}, results.Take());
+      ASSERT_OK(results.All()[0].status());  // its stream is open
+      const auto guard = cluster_->write_lock().AcquireBlocking(embedded::kLong);
+      for (int i = 0; i < 5000; ++i) {
+        std::string bytes = Text(10'000 + i);
+        bytes.resize(size);
+        volume.AppendAsync({{.page = 1, .ranges = {{.offset = 0, .bytes = bytes}}},
+                            {.page = 2, .ranges = {{.offset = 0, .bytes = bytes}}}},
+                           results.Take());
+      }
+    }
+    for (const absl::StatusOr<uint64_t>& lsn : results.All()) ASSERT_OK(lsn.status());
+    EXPECT_EQ(Start(volume_.ReadPage(2), 5), "14999");
+  }
+}
+
+TEST_P(AppendTest, ACallbackMayAppend) {
+  std::promise<void> last;
+  int count = 0;
+  Volume::Appended next = [&](const absl::StatusOr<uint64_t>& lsn) {
+    EXPECT_OK(lsn.status());
+    if (++count > 100) return last.set_value();
+    volume_.AppendAsync({{.page = 1, .ranges = {{.offset = 0, .bytes = Text(count)}}}}, next);
+  };
+  next(0);
+  last.get_future().wait();
+  EXPECT_EQ(Start(volume_.ReadPage(1), 3), "100");
+}
+
 // Each append is told truly: what is acknowledged is there once, what is refused is not there.
-TEST_F(VolumeTest, AppendsUnderWayFollowTheWriterAndNoneIsDoneTwice) {
+TEST_P(AppendTest, AppendsUnderWayFollowTheWriterAndNoneIsDoneTwice) {
   Results results;
   constexpr uint64_t kCount = 3000;
   for (uint64_t i = 0; i < kCount; ++i) {

@@ -45,6 +45,9 @@ struct PageEdit {
   std::optional<uint64_t> base_lsn = {};
 };
 
+// Appends take a TCP channel of their own where the node offers one and the network passes it.
+enum class AppendTransport { kNone, kChannel, kGrpc };
+
 // One page's part of a mini-transaction in the log.
 struct LogRecord {
   uint64_t lsn = 0;

@@ -87,6 +87,10 @@ say "SQL with six of six"
 sql "CREATE TABLE t (id INTEGER PRIMARY KEY, v TEXT); INSERT INTO t VALUES (1, 'six')"
 expect "rows" 1 "$(sql 'SELECT count(*) FROM t' | last)"
 
+say "appends to the log take the append channel"
+bench_log() { compose exec -T reader-1 sextant bench log --endpoints writer:7200 --clients 4 --seconds 1 --warmup 0.2; }
+expect "transport" channel "$(bench_log | awk '$1 == "transport" {print $2}')"
+
 say "zone az1 stops under load, and comes back"
 under_load stop az1 start 2
 expect "rows" 2 "$(sql 'SELECT count(*) FROM t' | last)"

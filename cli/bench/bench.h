@@ -39,6 +39,7 @@ struct BenchOptions {
 struct BenchReport {
   std::string name;
   std::string unit = "commits";  // what is counted, or "reads"
+  std::string transport;         // log: "channel", "grpc" or "mixed"
   BenchOptions options;
   double seconds = 0;  // measured
   uint64_t commits = 0;
@@ -54,7 +55,7 @@ struct BenchReport {
 using BenchProgress = std::function<void(const std::string&)>;
 
 // Appends mini-transactions of one edit of value_bytes at a random place of a random page, through
-// VolumeService.AppendStream. Works on the volume's last pages, and refuses (FAILED_PRECONDITION)
+// Volume::AppendAsync. Works on the volume's last pages, and refuses (FAILED_PRECONDITION)
 // where a database reaches into them. A warm-up begins by loading them into the writer's cache.
 absl::StatusOr<BenchReport> RunLogBench(const BenchOptions& options, const BenchProgress& progress);
 

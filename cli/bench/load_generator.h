@@ -1,5 +1,4 @@
 // LoadGenerator: keeps N clients busy over bidirectional streams, each with one request under way.
-// Where the protocol lets them, the requests that wait on a stream share a message.
 //
 // One thread and one completion queue drive them all: on a machine that the servers share, a client
 // that switches threads would measure itself. A client's time runs from when it wants to send until
@@ -45,9 +44,8 @@ class LoadGenerator {
   using Stream = grpc::ClientAsyncReaderWriter<Request, Response>;
   struct Hooks {
     std::function<std::unique_ptr<Stream>(grpc::ClientContext*, grpc::CompletionQueue*)> prepare;
-    // Adds the request of an id to a message; where that holds one only, writes it over the last.
+    // Writes the request of an id over the last one.
     std::function<void(uint64_t id, Request*)> add;
-    size_t max_requests = 1;  // of a message
     // Says of every request that the message completes how it went; an empty error: well.
     // `is_unknown`: despite the error it may have taken effect.
     using Answered = std::function<void(uint64_t id, const std::string& error, bool is_unknown)>;
@@ -180,11 +178,8 @@ class LoadGenerator {
   void WriteNext(Lane* lane) {
     if (lane->is_writing || lane->waiting.empty()) return;
     lane->is_writing = true;
-    if (hooks_.max_requests > 1) lane->request.Clear();
-    for (size_t i = 0; i < hooks_.max_requests && !lane->waiting.empty(); ++i) {
-      hooks_.add(lane->waiting.front() + 1, &lane->request);
-      lane->waiting.pop_front();
-    }
+    hooks_.add(lane->waiting.front() + 1, &lane->request);
+    lane->waiting.pop_front();
     lane->stream->Write(lane->request, &lane->on_write);
   }
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "absl/time/clock.h"
+#include "cli/bench/append_load.h"
 #include "cli/bench/measure.h"
 #include "cli/bench/scratch_pages.h"
 #include "common/base/prng.h"
@@ -15,11 +16,7 @@
 namespace sextant::cli {
 namespace {
 
-using LogLoad = LoadGenerator<v1::AppendMtrBatch, v1::AppendMtrAnswers>;
 using Stub = v1::VolumeService::Stub;
-
-// Of edits in one message, about.
-constexpr size_t kMessageBytes = 256 << 10;
 
 void SetDeadline(grpc::ClientContext* context) {
   context->set_deadline(absl::ToChronoTime(absl::Now() + absl::Seconds(10)));
@@ -102,43 +99,22 @@ absl::StatusOr<BenchReport> RunLogBench(const BenchOptions& options,
   ASSIGN_OR_RETURN(const PageSpan span, ChoosePages(&stub, options));
   Prng prng(options.seed);
   if (options.warmup_seconds > 0) RETURN_IF_ERROR(WarmPages(&stub, options.endpoint, span));
-  std::string value(options.value_bytes, '\0');
-  LogLoad::Hooks hooks;
-  hooks.prepare = [&stub](grpc::ClientContext* context, grpc::CompletionQueue* queue) {
-    return stub.PrepareAsyncAppendStream(context, queue);
-  };
-  hooks.max_requests = 1 + kMessageBytes / (options.value_bytes + 1);
-  hooks.add = [&](uint64_t id, v1::AppendMtrBatch* batch) {
-    for (size_t i = 0; i + 8 <= value.size(); i += 8) {
+  AppendLoad load(report.options, [&] {
+    std::vector<client::PageEdit> edits(1);
+    edits[0].page = span.first + prng.Below(span.count);
+    client::PageEdit::Range& range = edits[0].ranges.emplace_back();
+    range.offset = static_cast<uint32_t>(prng.Below(span.page_bytes - options.value_bytes + 1));
+    range.bytes.resize(options.value_bytes);
+    for (size_t i = 0; i < range.bytes.size(); i += 8) {
       const uint64_t random = prng.Next();
-      std::copy_n(reinterpret_cast<const char*>(&random), 8, value.begin() + static_cast<long>(i));
+      std::copy_n(reinterpret_cast<const char*>(&random),
+                  std::min<size_t>(8, range.bytes.size() - i), range.bytes.data() + i);
     }
-    v1::AppendMtrRequest* request = batch->add_mtrs();
-    request->set_id(id);
-    request->set_timeout_ms(options.timeout_ms);
-    v1::PageEdit* edit = request->add_edits();
-    edit->set_page(span.first + prng.Below(span.count));
-    const auto at = static_cast<uint32_t>(prng.Below(span.page_bytes - options.value_bytes + 1));
-    client::PageEdit drawn{.ranges = {{.offset = at, .bytes = value}}};
-    MarkShortEdit(&drawn);
-    for (auto& [offset, bytes] : drawn.ranges) {
-      v1::PageRange* range = edit->mutable_ranges()->add_ranges();
-      range->set_offset(offset);
-      range->set_bytes(std::move(bytes));
-    }
-  };
-  hooks.read = [](const v1::AppendMtrAnswers& message, const LogLoad::Hooks::Answered& answered) {
-    for (const v1::AppendMtrResponse& response : message.answers()) {
-      if (response.code() == 0) {
-        answered(response.id(), "", /*is_unknown=*/false);
-        continue;
-      }
-      answered(response.id(), Text(response.message(), " (code ", response.code(), ")"),
-               response.outcome() == v1::AppendMtrResponse::UNKNOWN);
-    }
-  };
-  LogLoad generator(std::move(hooks), options.clients, report.options.streams, options.rate);
-  RETURN_IF_ERROR(Measure(&generator, progress, &report));
+    MarkShortEdit(&edits[0]);
+    return edits;
+  });
+  RETURN_IF_ERROR(Measure(&load, progress, &report));
+  report.transport = load.transport();
   return report;
 }
 

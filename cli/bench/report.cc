@@ -77,6 +77,7 @@ std::string ReportToJson(const BenchReport& report) {
                         {"p999", Microseconds(report, 0.999)},
                         {"max", static_cast<double>(report.latency_ns.max()) / 1e3}};
   if (report.name == "sql") json["workload"] = NameOf(options.workload);
+  if (!report.transport.empty()) json["transport"] = report.transport;
   json["server"] = nullptr;
   if (report.has_counters) {
     const CommitCosts costs = CostsOf(report);
@@ -112,6 +113,7 @@ std::string ReportToText(const BenchReport& report) {
         "batches\n",
         costs.redo_bytes, costs.records, costs.sends_per_copy, costs.batches);
   }
+  if (!report.transport.empty()) text += Text("transport     ", report.transport, "\n");
   if (report.unknown > 0) {
     text += Text("unknown       ", report.unknown, " of the errors may have been committed\n");
   }

@@ -18,7 +18,19 @@ constexpr size_t kMostSpare = 1 << 20;
 // The buffer of the reader that rested last, for the next one of this thread.
 thread_local std::string spare;
 
+bool IsOfAppends(FrameKind kind) {
+  return kind == FrameKind::kAppendRequests || kind == FrameKind::kAppendAnswers;
+}
+
+absl::Status CheckSize(FrameKind kind, size_t payload_bytes) {
+  const size_t most = kind == FrameKind::kHello ? kMaxHelloBytes : kMaxPayloadBytes;
+  if (payload_bytes <= most) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      Text("announced a frame of ", payload_bytes, " bytes, but ", most, " is the limit"));
+}
+
 absl::Status CheckHeader(FrameKind kind, size_t payload_bytes, bool has_begun) {
+  if (has_begun && IsOfAppends(kind)) return CheckSize(kind, payload_bytes);
   // Whoever is refused hears why in the place of a hello.
   if (!has_begun && kind != FrameKind::kHello && kind != FrameKind::kSqlEnd) {
     return absl::InvalidArgumentError(absl::StrFormat(
@@ -29,10 +41,7 @@ absl::Status CheckHeader(FrameKind kind, size_t payload_bytes, bool has_begun) {
     return absl::InvalidArgumentError(
         absl::StrFormat("sent a frame of kind 0x%02x", static_cast<uint8_t>(kind)));
   }
-  const size_t most = kind == FrameKind::kHello ? kMaxHelloBytes : kMaxPayloadBytes;
-  if (payload_bytes <= most) return absl::OkStatus();
-  return absl::InvalidArgumentError(
-      Text("announced a frame of ", payload_bytes, " bytes, but ", most, " is the limit"));
+  return CheckSize(kind, payload_bytes);
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// Frames of the redo and SQL channels: how the bytes of a connection become messages. Core.
+// Frames of the channels: how the bytes of a connection become messages. Core.
 // docs/design/formats.md, "Channels", has the tables.
 #pragma once
 
@@ -29,7 +29,12 @@ enum class FrameKind : uint8_t {
   // protocol that may come to the same port begins with this byte: HTTP/2 does with 'P', TLS with
   // 0x16.
   kHello = 0xd7,
+  kAppendRequests = 0xe0,  // append_frames.h
+  kAppendAnswers = 0xe1,
 };
+
+// Goes ahead of all else on an append channel, so that the port can give it to another thread.
+inline constexpr char kAppendChannelPrefix = '\xd9';
 
 std::array<char, kFrameHeaderBytes> FrameHeader(FrameKind kind, size_t payload_bytes);
 

@@ -79,7 +79,8 @@ std::optional<bool> IsFrames(int fd) {
   char first = 0;
   const ssize_t got = ::recv(fd, &first, 1, MSG_PEEK | MSG_DONTWAIT);
   if (got < 0 && (errno == EAGAIN || errno == EINTR)) return std::nullopt;
-  return got == 1 && first == static_cast<char>(FrameKind::kHello);
+  return got == 1 &&
+         (first == static_cast<char>(FrameKind::kHello) || first == kAppendChannelPrefix);
 }
 
 }  // namespace

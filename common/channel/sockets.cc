@@ -58,6 +58,12 @@ absl::StatusOr<int> ConnectTo(const std::string& peer) {
   return absl::UnavailableError(Text("cannot connect to ", peer, ": ", std::strerror(error)));
 }
 
+bool TakePrefix(int fd, char prefix) {
+  char first = 0;
+  return ::recv(fd, &first, 1, MSG_PEEK | MSG_DONTWAIT) == 1 && first == prefix &&
+         ::recv(fd, &first, 1, MSG_DONTWAIT) == 1;
+}
+
 std::string NumericAddress(std::string_view host, std::string_view port) {
   constexpr std::string_view kMappedIpv4 = "::ffff:";
   if (host.starts_with(kMappedIpv4) && host.find('.') != std::string_view::npos) {

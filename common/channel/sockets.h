@@ -16,6 +16,9 @@ void PrepareSocket(int fd);
 // grpc::ClientContext::peer() says, "ipv4:127.0.0.1:7001". No name is looked up.
 absl::StatusOr<int> ConnectTo(const std::string& peer);
 
+// Reads the next byte if it has come and is `prefix`.
+bool TakePrefix(int fd, char prefix);
+
 // "127.0.0.1:40123" or "[::1]:40123". An IPv4 client of a port that takes both families has its
 // IPv4 address.
 std::string NumericAddress(std::string_view host, std::string_view port);

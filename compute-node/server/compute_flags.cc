@@ -242,8 +242,8 @@ void AddComputeFlags(CLI::App* app, ComputeFlags* flags) {
   frontend::AddListenerTlsFlags(app, &flags->listener_tls);
   AddDatabaseFlags(app, flags);
   app->add_option("--sql-channel", flags->has_sql_channel,
-                  "Accept SQL on dedicated connections, on the same port as gRPC. Clients use gRPC "
-                  "where this is off.")
+                  "Accept SQL and appends on dedicated connections, on the same port as gRPC. "
+                  "Clients use gRPC where this is off.")
       ->capture_default_str();
   app->add_flag("--require-login", flags->needs_login,
                 "Requires a login, even while there are no users. Implied by --tls-cert.");

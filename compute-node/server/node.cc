@@ -14,10 +14,12 @@
 #include "common/base/host_port.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/channel/sockets.h"
 #include "common/rpc/logging.h"
 #include "common/rpc/metric_values.h"
 #include "common/rpc/status_wire.h"
 #include "common/rpc/tls.h"
+#include "compute-node/pages/redo_link.h"
 #include "compute-node/server/consumer_metrics.h"
 #include "compute-node/server/crash_restart.h"
 #include "compute-node/server/first_role.h"
@@ -79,7 +81,12 @@ absl::Status Node::Start() {
   rpc::ServerOptions options = flags_.common.server;
   if (flags_.has_sql_channel) {
     sql_channel_ = std::make_unique<SqlChannel>(&sql_service_);
-    options.take_frames = [this](int fd) { sql_channel_->Take(fd); };
+    append_channel_ =
+        std::make_unique<AppendChannel>(&volume_service_, compute::RedoLink::SharedLoop());
+    options.take_frames = [this](int fd) {
+      if (channel::TakePrefix(fd, channel::kAppendChannelPrefix)) return append_channel_->Take(fd);
+      sql_channel_->Take(fd);
+    };
   }
   ASSIGN_OR_RETURN(
       server_,
@@ -89,7 +96,10 @@ absl::Status Node::Start() {
           registry_,
           {std::make_shared<Metrics>(this),
            rpc::LiveGauge("sextant_sql_channels", "SQL channels that are open",
-                          [this] { return OpenChannels(); })}));
+                          [this] { return OpenChannels(); }),
+           rpc::LiveGauge("sextant_append_channels", "Append channels that are open", [this] {
+             return append_channel_ != nullptr ? append_channel_->open_connections() : 0;
+           })}));
   spdlog::info("compute node listens{}",
                rpc::Fields("listen", server_->address(), "metrics", server_->metrics_address(),
                            "mysql", mysql, "http", http));
@@ -197,6 +207,7 @@ absl::Status Node::Stop() {
     StopRole(absl::UnavailableError("this node is shutting down: connect to another one"));
     listeners_.Stop();
     if (sql_channel_ != nullptr) sql_channel_->EndAll();
+    if (append_channel_ != nullptr) append_channel_->EndAll();
     server_->Stop();
     server_ = nullptr;
   } else {

@@ -23,6 +23,7 @@
 #include "compute-node/server/region_distances.h"
 #include "compute-node/server/role.h"
 #include "compute-node/server/volume_repair.h"
+#include "compute-node/service/append_channel.h"
 #include "compute-node/service/sql_channel.h"
 #include "frontend/listeners.h"
 
@@ -102,7 +103,8 @@ class Node final : public NodeControl, private RoleHost {
   ChangeSource change_source_;
   RoleHandover handover_;
   const RoleContext context_;
-  std::unique_ptr<SqlChannel> sql_channel_;  // null: gRPC alone
+  std::unique_ptr<SqlChannel> sql_channel_;        // null: gRPC alone
+  std::unique_ptr<AppendChannel> append_channel_;  // likewise
   std::unique_ptr<rpc::Server> server_;
   RegionDistances distances_{flags_.other_regions};
   ClusterView look_{flags_, this};

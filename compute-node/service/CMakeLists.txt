@@ -9,12 +9,12 @@ sextant_library(sextant_volume_wire RPC SOURCES volume_wire.cc DEPS sextant_writ
 
 # sextant_log_services: the volume, redo and binlog services.
 sextant_library(sextant_log_services RPC
-                SOURCES append_mtr_stream.cc append_pipeline.cc binlog_service.cc hold_stream.cc redo_service.cc
+                SOURCES append_channel.cc append_mtr_stream.cc append_pipeline.cc binlog_service.cc hold_stream.cc redo_service.cc
                         client_read_points.cc scan_stream.cc tail_stream.cc volume_service.cc written_stream.cc
                 DEPS sextant_sql_service sextant_volume_wire sextant_binlog_node sextant_writer_volume
-                     sextant_reader_volume sextant_rpc sextant_wire)
-sextant_test(appends_test RPC WHOLE SOURCES mtr_appender_test.cc
-             DEPS sextant_log_services sextant_embedded sextant_testing)
+                     sextant_append_frames sextant_reader_volume sextant_rpc sextant_wire)
+sextant_test(appends_test RPC WHOLE SOURCES append_channel_test.cc mtr_appender_test.cc
+             DEPS sextant_client sextant_log_services sextant_embedded sextant_testing)
 sextant_test(services_test RPC WHOLE
              SOURCES database_users_test.cc redo_service_test.cc sql_channel_test.cc sql_service_test.cc
                      volume_service_test.cc

@@ -17,6 +17,7 @@
 #include "common/rpc/frame_message.h"
 #include "common/rpc/logging.h"
 #include "common/sql/memory_budget.h"
+#include "compute-node/service/channel_end.h"
 #include "compute-node/service/session_call.h"
 
 namespace sextant::server {
@@ -27,19 +28,6 @@ constexpr unsigned kMostLoops = 8;
 constexpr size_t kMaxInlineFrameBytes = 16 << 10;
 // Of frames that wait for that worker: the largest request, and one frame behind it.
 constexpr size_t kMaxBacklogBytes = rpc::kMaxPiecedBytes + channel::kMaxPayloadBytes;
-
-// Tells the client why, where there is a reason, and ends the connection.
-void EndWith(const absl::Status& why, channel::Connection* connection,
-             const std::string& other_node = "") {
-  v1::SqlEnd end;
-  end.set_other_node(other_node);
-  end.set_code(static_cast<uint32_t>(why.code()));
-  end.set_message(std::string(View(why.message())));
-  connection->Send(channel::FrameKind::kSqlEnd, rpc::Payload(end),
-                   [connection = connection->shared_from_this(), why](bool) {
-                     connection->End(why.ok() ? absl::CancelledError("the client left") : why);
-                   });
-}
 
 // A client's connection once it has said hello. It holds itself from the hello until Finish, and so
 // does the connection until it has ended.

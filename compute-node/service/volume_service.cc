@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/base/status.h"
+#include "common/channel/append_frames.h"
 #include "common/rpc/nothing_done.h"
 #include "common/rpc/status.h"
 #include "common/rpc/tls.h"
@@ -75,8 +76,7 @@ void VolumeService::Detach(VolumeBackend* backend, const absl::Status& why) {
   backend->calls.EndAll(why);
 }
 
-absl::StatusOr<VolumeUse> VolumeService::TakeAsExpected(const grpc::ServerContextBase& context) {
-  const Expectation expected = ExpectationOf(context);
+absl::StatusOr<VolumeUse> VolumeService::TakeAsExpected(const Expectation& expected) {
   RETURN_IF_ERROR(expected.CheckNode(node_));
   ASSIGN_OR_RETURN(VolumeUse use, backend_.Take());
   RETURN_IF_ERROR(expected.CheckRole(use->writer != nullptr && !use->options.is_mirror));
@@ -86,7 +86,14 @@ absl::StatusOr<VolumeUse> VolumeService::TakeAsExpected(const grpc::ServerContex
 absl::StatusOr<VolumeUse> VolumeService::Take(const grpc::ServerContextBase& context,
                                               auth::Login* login) {
   ASSIGN_OR_RETURN(*login, Admit(authenticator_, context, auth::Permission::kUseLog));
-  return TakeAsExpected(context);
+  return TakeAsExpected(ExpectationOf(context));
+}
+
+absl::StatusOr<VolumeUse> VolumeService::AdmitAppends(const Proof& proof,
+                                                      const Expectation& expected,
+                                                      auth::Login* login) {
+  ASSIGN_OR_RETURN(*login, Admit(authenticator_, proof, auth::Permission::kUseLog));
+  return OnlyOfWriter(TakeAsExpected(expected));
 }
 
 absl::StatusOr<VolumeUse> VolumeService::TakeOfWriter(const grpc::ServerContextBase& context,
@@ -156,6 +163,10 @@ grpc::ServerBidiReactor<v1::AppendMtrBatch, v1::AppendMtrAnswers>* VolumeService
     grpc::CallbackServerContext* context) {
   auth::Login login;
   absl::StatusOr<VolumeUse> use = TakeOfWriter(*context, &login);
+  if (use.ok() && has_append_channel_) {
+    context->AddInitialMetadata(channel::kAppendChannelKey,
+                                channel::AppendChannelValue(rpc::IsTlsOn()));
+  }
   if (use.ok()) return AppendMtrStream::Start(context, *std::move(use), std::move(login));
   rpc::SayNothingWasDone(context);
   return new RefusedCall<grpc::ServerBidiReactor<v1::AppendMtrBatch, v1::AppendMtrAnswers>>(
@@ -209,8 +220,8 @@ grpc::ServerWriteReactor<v1::TailResponse>* VolumeService::Tail(
   // Without TLS a mirror cannot show who it is, and is let in as readers are (AdmitNode).
   const bool is_node = request->with_times() && request->consumer().empty() && !rpc::IsTlsOn();
   auth::Login login{.is_by_certificate = is_node};
-  absl::StatusOr<VolumeUse> use =
-      is_node ? OnlyOfWriter(TakeAsExpected(*context)) : TakeOfWriter(*context, &login);
+  absl::StatusOr<VolumeUse> use = is_node ? OnlyOfWriter(TakeAsExpected(ExpectationOf(*context)))
+                                          : TakeOfWriter(*context, &login);
   if (use.ok()) {
     return TailStream::Start(context, *std::move(use), *request, std::move(login), &consumers_);
   }

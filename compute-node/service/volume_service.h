@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "absl/time/time.h"
+#include "compute-node/service/admission.h"
 #include "compute-node/service/consumers.h"
 #include "compute-node/service/volume_backend.h"
 #include "sextant/v1/volume.grpc.pb.h"
@@ -45,6 +46,12 @@ class VolumeService final : public v1::VolumeService::CallbackService {
 
   // For streams of another protocol, which add themselves to the backend's calls.
   absl::StatusOr<VolumeUse> TakeBackend() { return backend_.Take(); }
+  // For AppendChannel: lets in whom AppendStream would. `login`: who that is.
+  absl::StatusOr<VolumeUse> AdmitAppends(const Proof& proof, const Expectation& expected,
+                                         auth::Login* login);
+  // Before the first call. AppendStream then tells its clients of that channel.
+  void AnnounceAppendChannel() { has_append_channel_ = true; }
+  const std::string& node() const { return node_; }
   Consumers& consumers() { return consumers_; }
   const Consumers& consumers() const { return consumers_; }
 
@@ -70,7 +77,7 @@ class VolumeService final : public v1::VolumeService::CallbackService {
 
  private:
   // Unless the call expects another node or role.
-  absl::StatusOr<VolumeUse> TakeAsExpected(const grpc::ServerContextBase& context);
+  absl::StatusOr<VolumeUse> TakeAsExpected(const Expectation& expected);
   // For whoever may use the log. `login`: who that is.
   absl::StatusOr<VolumeUse> Take(const grpc::ServerContextBase& context, auth::Login* login);
   // For what a reader does not do: it names the writer.
@@ -81,6 +88,7 @@ class VolumeService final : public v1::VolumeService::CallbackService {
   const std::string node_;
   std::function<bool()> is_shard_;
   std::function<absl::Status()> await_users_ = absl::OkStatus;
+  bool has_append_channel_ = false;
   Attachment<VolumeBackend> backend_;
   Consumers consumers_;
 };

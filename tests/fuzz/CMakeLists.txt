@@ -26,6 +26,7 @@ function(sextant_fuzz_target name)
   add_dependencies(fuzz fuzz_${name})
 endfunction()
 
+sextant_fuzz_target(append_frames MUTATIONS 20000 SOURCES append_frames_target.cc DEPS sextant_append_frames)
 sextant_fuzz_target(record MUTATIONS 20000 SOURCES record_target.cc DEPS sextant_base)
 sextant_fuzz_target(batch MUTATIONS 20000 SOURCES batch_target.cc DEPS sextant_base)
 sextant_fuzz_target(page_delta MUTATIONS 20000 SOURCES page_delta_target.cc DEPS sextant_base)

@@ -7,11 +7,14 @@
 #include <atomic>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "client/volume.h"
+#include "common/channel/sockets.h"
 #include "common/rpc/server.h"
+#include "compute-node/service/append_channel.h"
 #include "compute-node/service/volume_service.h"
 #include "sextant/v1/compute.grpc.pb.h"
 #include "tests/support/embedded/embedded_cluster.h"
@@ -23,10 +26,17 @@ namespace sextant::client {
 // A server of VolumeService that says who it is.
 class LogNode : public v1::ComputeService::Service {
  public:
-  explicit LogNode(std::string name) : name_(std::move(name)) {
-    auto server =
-        rpc::Server::Start({.metrics_listen = ""},
-                           {&service_, static_cast<v1::ComputeService::Service*>(this)}, nullptr);
+  LogNode(std::string name, bool has_channel) : name_(std::move(name)) {
+    rpc::ServerOptions options{.metrics_listen = ""};
+    if (has_channel) {
+      channel_.emplace(&service_, std::make_shared<channel::Loop>());
+      options.take_frames = [this](int fd) {
+        EXPECT_TRUE(channel::TakePrefix(fd, channel::kAppendChannelPrefix));
+        channel_->Take(fd);
+      };
+    }
+    auto server = rpc::Server::Start(
+        options, {&service_, static_cast<v1::ComputeService::Service*>(this)}, nullptr);
     EXPECT_OK(server.status());
     server_ = *std::move(server);
   }
@@ -58,6 +68,8 @@ class LogNode : public v1::ComputeService::Service {
     backend_ = nullptr;
   }
 
+  server::AppendChannel& channel() { return channel_.value(); }
+
   grpc::Status GetStatus(grpc::ServerContext*, const v1::ComputeStatusRequest*,
                          v1::ComputeStatus* status) override {
     status->set_node(name_);
@@ -77,6 +89,7 @@ class LogNode : public v1::ComputeService::Service {
   const std::string name_;
   server::VolumeService service_{nullptr, name_};
   std::unique_ptr<server::VolumeBackend> backend_;
+  std::optional<server::AppendChannel> channel_;
   std::unique_ptr<rpc::Server> server_;
   std::mutex mutex_;  // of what follows
   v1::ComputeNodeAddress other_;
@@ -87,7 +100,7 @@ class VolumeTest : public ::testing::Test {
  protected:
   static constexpr uint64_t kMostPages = 192;  // at first there are 64
 
-  VolumeTest() {
+  explicit VolumeTest(bool has_channel = true) : a_("a", has_channel), b_("b", has_channel) {
     embedded::EmbeddedOptions options;
     options.geometry = {.page_bytes = 4096, .pages_per_pg = 64, .pg_count = 1};
     options.adjust_writer = [](compute::WriterVolumeOptions* writer) {
@@ -129,7 +142,7 @@ class VolumeTest : public ::testing::Test {
   }
 
   std::unique_ptr<embedded::EmbeddedCluster> cluster_;
-  LogNode a_{"a"}, b_{"b"};
+  LogNode a_, b_;
   LogNode* leader_ = nullptr;
   Volume volume_{{a_.address()}};
   int count_ = 0;  // of writes that only move the log on

@@ -1,0 +1,226 @@
+// See channel_socket.h.
+#include "client/channel_socket.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/socket.h>
+#include <sys/time.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <utility>
+
+#include "absl/time/clock.h"
+#include "common/base/node_address.h"
+#include "common/base/text.h"
+#include "common/channel/sockets.h"
+#include "common/rpc/channel.h"
+#include "common/rpc/expectation.h"
+#include "common/rpc/frame_message.h"
+#include "common/rpc/tls_context.h"
+#include "sextant/v1/sql.pb.h"
+
+namespace sextant::client {
+namespace {
+
+using channel::Frame;
+using channel::FrameKind;
+
+// A node that says nothing for kAskAfter is asked for a life sign, and is taken for lost after
+// kLostAfter. Both count the time that this process runs: one that was stopped blames nobody.
+constexpr timeval kTick = {.tv_sec = 1, .tv_usec = 0};
+constexpr int kAskAfter = 2, kLostAfter = 5;  // in ticks
+
+// A connected socket, which waits a tick at a time; -1: there is none by `deadline`.
+int ConnectSocket(const std::string& channel, absl::Time deadline) {
+  const absl::StatusOr<int> fd = channel::ConnectTo(channel);
+  if (!fd.ok()) return -1;
+  pollfd connecting = {.fd = *fd, .events = POLLOUT, .revents = 0};
+  const int64_t left_ms = absl::ToInt64Milliseconds(deadline - absl::Now());
+  int error = 0;
+  socklen_t size = sizeof error;
+  if (::poll(&connecting, 1, static_cast<int>(std::clamp<int64_t>(left_ms, 0, 60'000))) == 1 &&
+      ::getsockopt(*fd, SOL_SOCKET, SO_ERROR, &error, &size) == 0 && error == 0) {
+    ::fcntl(*fd, F_SETFL, ::fcntl(*fd, F_GETFL) & ~O_NONBLOCK);
+    ::setsockopt(*fd, SOL_SOCKET, SO_RCVTIMEO, &kTick, sizeof kTick);
+    ::setsockopt(*fd, SOL_SOCKET, SO_SNDTIMEO, &kTick, sizeof kTick);
+    return *fd;
+  }
+  ::close(*fd);
+  return -1;
+}
+
+std::unique_ptr<channel::TlsEnd> TlsTo(const std::string& address) {
+  const std::shared_ptr<rpc::TlsContext> tls = rpc::TlsContextInUse();
+  return tls != nullptr ? tls->Connect(WithoutNode(address)) : nullptr;
+}
+
+}  // namespace
+
+ChannelSocket::ChannelSocket(std::string address, int fd)
+    : address_(std::move(address)), wire_(fd, TlsTo(address_)) {}
+
+absl::StatusOr<std::unique_ptr<ChannelSocket>> ChannelSocket::Open(const Target& target,
+                                                                   absl::Time deadline) {
+  for (Redials redials;;) {
+    const int fd = ConnectSocket(target.peer, deadline);
+    if (fd < 0) return nullptr;
+    std::unique_ptr<ChannelSocket> socket(new ChannelSocket(target.address, fd));
+    if (socket->Begin(target, deadline)) {
+      if (NamesNode(target.address) && !socket->is_checked()) return nullptr;
+      return socket;
+    }
+    if (!socket->is_ended_by_node()) return nullptr;
+    const std::string& other = socket->other_node_;
+    if (other.empty()) return socket->end();
+    if (!redials.Missed(other) || absl::Now() >= deadline) {
+      return rpc::OtherNodeError(target.address, other);
+    }
+  }
+}
+
+bool ChannelSocket::Begin(const Target& target, absl::Time deadline) {
+  if (target.prefix && ::send(wire_.fd(), &*target.prefix, 1, MSG_NOSIGNAL) != 1) return false;
+  const channel::FrameReader::Room room = incoming_.MakeRoom();
+  deadline = std::min(deadline, absl::Now() + absl::Seconds(kLostAfter));
+  while (!wire_.is_open()) {
+    const ssize_t got = wire_.Receive(room.begin, room.size, 0);
+    if (got != -EAGAIN && got != -EINTR) return Break("the TLS handshake with the node failed");
+    if (absl::Now() > deadline) return Break("the node does not answer");
+  }
+  v1::SqlHello hello;
+  hello.set_authorization(rpc::LoginFor(address_));
+  hello.set_node(NodeIn(address_));
+  hello.set_needs_writer(target.needs_writer);
+  Write(FrameKind::kHello, hello);  // if that fails, the node may have said why
+  const std::optional<Frame> answer = Next(FrameKind::kHello);
+  is_checked_ = answer.has_value() && rpc::Parse(*answer, &hello) && hello.is_checked();
+  return answer.has_value();
+}
+
+bool ChannelSocket::Write(FrameKind kind, const google::protobuf::MessageLite& message) {
+  message.SerializeToString(&outgoing_);
+  return Write(kind, outgoing_);
+}
+
+bool ChannelSocket::Write(FrameKind kind, std::string_view payload) {
+  const auto header_bytes = channel::FrameHeader(kind, payload.size());
+  std::string_view header(header_bytes.data(), header_bytes.size());
+  std::lock_guard turn(write_turn_);
+  int silence = 0;
+  for (bool has_unsent = false; !header.empty() || !payload.empty() || has_unsent;) {
+    const ssize_t sent = SendSome(header, payload, &has_unsent);
+    if (sent >= 0) {
+      const size_t of_header = std::min(static_cast<size_t>(sent), header.size());
+      header.remove_prefix(of_header);
+      payload.remove_prefix(static_cast<size_t>(sent) - of_header);
+      silence = 0;
+    } else if (sent == -EAGAIN && ++silence == kLostAfter) {
+      is_stalled_ = true;
+      wire_.Cut();
+      return false;
+    } else if (sent != -EAGAIN && sent != -EINTR) {
+      ::shutdown(wire_.fd(), SHUT_WR);
+      return false;  // Next hears why
+    }
+  }
+  return true;
+}
+
+ssize_t ChannelSocket::SendSome(std::string_view first, std::string_view second, bool* has_unsent) {
+  const iovec parts[] = {{const_cast<char*>(first.data()), first.size()},
+                         {const_cast<char*>(second.data()), second.size()}};
+  std::unique_lock lock(tls_mutex_, std::defer_lock);
+  if (is_tls_shared_) lock.lock();
+  const ssize_t sent = wire_.Send(parts, 2, is_tls_shared_ ? MSG_DONTWAIT : 0);
+  *has_unsent = wire_.has_unsent();
+  if (!is_tls_shared_ || sent != -EAGAIN) return sent;
+  lock.unlock();
+  return Poll(POLLOUT, absl::DurationFromTimeval(kTick)) ? -EINTR : -EAGAIN;
+}
+
+ssize_t ChannelSocket::ReceiveSome(const channel::FrameReader::Room& room) {
+  if (!is_tls_shared_) return wire_.Receive(room.begin, room.size, 0);
+  if (!Poll(POLLIN, absl::DurationFromTimeval(kTick))) return -EAGAIN;
+  std::lock_guard lock(tls_mutex_);
+  const ssize_t got = wire_.Receive(room.begin, room.size, MSG_DONTWAIT);
+  return got == -EAGAIN ? -EINTR : got;  // a part of a record has come
+}
+
+// True, too, when a signal interrupts it, so that signals do not count as silence.
+bool ChannelSocket::Poll(short events, absl::Duration patience) {
+  pollfd watched = {.fd = wire_.fd(), .events = events, .revents = 0};
+  const timespec wait = absl::ToTimespec(patience);
+  return ::ppoll(&watched, 1, &wait, nullptr) != 0;
+}
+
+bool ChannelSocket::IsStillOpen() {
+  const channel::FrameReader::Room room = incoming_.MakeRoom();
+  const ssize_t got = wire_.Receive(room.begin, room.size, MSG_DONTWAIT);
+  if (got > 0) incoming_.Took(static_cast<size_t>(got));
+  return got != 0 && got != -EPROTO && got != -ECONNRESET && got != -ETIMEDOUT;
+}
+
+bool ChannelSocket::AwaitInput(absl::Duration patience) {
+  if (has_input()) return true;
+  pollfd answer = {.fd = wire_.fd(), .events = POLLIN, .revents = 0};
+  const timespec wait = absl::ToTimespec(patience);
+  return ::ppoll(&answer, 1, &wait, nullptr) == 1;
+}
+
+std::optional<Frame> ChannelSocket::Next(FrameKind wanted, absl::Time deadline) {
+  int silence = 0;
+  while (end_.ok()) {
+    const absl::StatusOr<std::optional<Frame>> next = incoming_.Next();
+    if (!next.ok()) {
+      Break(Text("the node ", View(next.status().message())));
+      break;
+    }
+    const std::optional<Frame>& frame = *next;
+    if (frame.has_value()) {
+      if (frame->kind == wanted) return frame;
+      if (frame->kind == FrameKind::kSqlEnd) {
+        TakeEnd(*frame);
+      } else if (frame->kind != FrameKind::kLifeSign) {
+        Break("the node sent an unexpected response");
+      }
+    } else if (deadline != absl::InfiniteFuture() && absl::Now() >= deadline) {
+      Break("the node has not answered in time", absl::StatusCode::kDeadlineExceeded);
+    } else {
+      Read(&silence);
+    }
+  }
+  return std::nullopt;
+}
+
+void ChannelSocket::Read(int* silence) {
+  const ssize_t got = ReceiveSome(incoming_.MakeRoom());
+  if (got > 0) {
+    incoming_.Took(static_cast<size_t>(got));
+    *silence = 0;
+  } else if (got != -EAGAIN && got != -EINTR) {
+    Break(is_stalled_ ? "the node does not answer" : "the server ended the session");
+  } else if (got == -EAGAIN && ++*silence == kAskAfter) {
+    Write(FrameKind::kLifeSign, std::string_view());
+  } else if (*silence >= kLostAfter) {
+    Break("the node does not answer");
+  }
+}
+
+void ChannelSocket::TakeEnd(const Frame& frame) {
+  v1::SqlEnd end;
+  const bool is_known = rpc::Parse(frame, &end) && end.code() != 0;
+  if (!is_known) return (void)Break("the server ended the session");
+  is_ended_by_node_ = true;
+  other_node_ = end.other_node();
+  Break(end.message(), static_cast<absl::StatusCode>(end.code()));
+}
+
+bool ChannelSocket::Break(std::string_view why, absl::StatusCode code) {
+  if (end_.ok()) end_ = absl::Status(code, Text(address_, ": ", why));
+  wire_.Cut();
+  return false;
+}
+
+}  // namespace sextant::client
