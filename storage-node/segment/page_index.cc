@@ -29,6 +29,14 @@ void PageIndex::Add(PageNo page, Lsn lsn, bool is_full_image) {
   entries.insert(place, entry);
 }
 
+void PageIndex::Prefetch(const std::vector<PageNo>& pages) const {
+  for (const PageNo page : pages) pages_.prefetch(page);
+  for (const PageNo page : pages) {
+    const auto found = pages_.find(page);
+    if (found != pages_.end()) __builtin_prefetch(&found->second.back(), /*for writing*/ 1);
+  }
+}
+
 void PageIndex::Remove(const std::vector<Lsn>& lsns) {
   if (lsns.empty()) return;
   auto is_removed = [&lsns](Entry entry) {

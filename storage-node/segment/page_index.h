@@ -23,6 +23,9 @@ class PageIndex {
 
   // Each (page, lsn) is added once, in any order.
   void Add(PageNo page, Lsn lsn, bool is_full_image);
+  // Loads what Add needs for these pages into the processor's cache. The misses of all pages then
+  // overlap, where each Add would wait for its own.
+  void Prefetch(const std::vector<PageNo>& pages) const;
   // Forgets the records of these LSNs, given ascending.
   void Remove(const std::vector<Lsn>& lsns);
   // Forgets the records at or below `lsn`. Costs no more than the pages that have one.

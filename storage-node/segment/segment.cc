@@ -16,6 +16,13 @@ uint64_t StoredBytes(const log::BatchView& view) {
   return view.entries.empty() ? 0 : view.entries.front().offset + view.header.body_bytes;
 }
 
+std::vector<PageNo> PagesOf(const PendingBatch& batch) {
+  std::vector<PageNo> pages;
+  pages.reserve(batch.records.size());
+  for (const BatchRecord& record : batch.records) pages.push_back(record.header.page);
+  return pages;
+}
+
 }  // namespace
 
 Segment::Segment(SegmentState state)
@@ -363,6 +370,7 @@ void Segment::ApplyBatch(const PendingBatch& batch) {
   extent_.Store(batch.position, batch.records.empty() ? Lsn() : batch.records.back().header.lsn,
                 batch.stored_bytes);
   Learn(batch.header);
+  if (batch.records.size() > 1) pages_.Prefetch(PagesOf(batch));
   for (const BatchRecord& record : batch.records) {
     const log::RecordHeader& header = record.header;
     // Asked again: an earlier write may have brought it, or a truncation annulled it, since.
