@@ -154,6 +154,7 @@ void Guard::Begin(const sql::Statement& statement, bool may_sweep) {
   if (!HasOrders(statement)) return;
   checksum_ = 0;
   violation_.clear();
+  old_values_.Forget();
   if (!DecodeOrders(sql::ToText(statement.named_parameters.back().second), &orders_)) {
     violation_ = "this shard does not understand its router: upgrade all compute nodes";
     return;
@@ -197,9 +198,13 @@ void Guard::OnRow(int operation, const char* table, int64_t rowid_before, int64_
 void Guard::CheckKey(const Orders::ShardedTable& table, int operation, int64_t rowid) {
   sql::Value key = rowid;
   if (!table.is_id) {
-    const auto read = operation == SQLITE_DELETE ? sqlite3_preupdate_old : sqlite3_preupdate_new;
     sqlite3_value* value = nullptr;
-    key = read(db_, table.key, &value) == SQLITE_OK ? sql::ValueOfArgument(value) : sql::Value();
+    if (operation == SQLITE_DELETE) {
+      value = old_values_.Read(db_, {"main", table.name.c_str(), rowid}, table.key);
+    } else {
+      sqlite3_preupdate_new(db_, table.key, &value);
+    }
+    key = value != nullptr ? sql::ValueOfArgument(value) : sql::Value();
   }
   const std::optional<Slot> slot = SlotOf(key);
   if (!slot.has_value()) {
@@ -210,7 +215,8 @@ void Guard::CheckKey(const Orders::ShardedTable& table, int operation, int64_t r
   }
 }
 
-// A sum, because the order of the changes may differ between shards.
+// A sum, because the order of the changes may differ between shards. Copies lack the same fields,
+// so the hook's own old values serve, and shards of all releases agree on them.
 void Guard::AddToChecksum(int operation, std::string_view table, int64_t rowid_before,
                           int64_t rowid_after) {
   uint64_t hash = Mixed(Mixed(Crc32c(table), rowid_before), rowid_after);

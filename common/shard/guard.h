@@ -22,6 +22,7 @@
 
 #include "common/shard/shard_map.h"
 #include "common/sql/types.h"
+#include "common/sqlite/old_values.h"
 #include "common/sqlite/statement_chance.h"
 
 namespace sextant::shard {
@@ -93,6 +94,7 @@ class Guard {
 
   sqlite3* db_ = nullptr;
   Orders orders_;
+  sql::OldValues old_values_;
   sql::StatementInputs inputs_;
   std::optional<sql::RepeatableRun> run_;
   std::optional<int> foreign_keys_;  // during a sweep: the setting before it

@@ -6,6 +6,9 @@ sextant_library(sextant_optimizer_faults SOURCES optimizer_faults.cc DEPS sextan
 sextant_library(sextant_page_one SOURCES page_one.cc DEPS sextant_base)
 # sextant_value_conversion: the arguments and results of SQL functions.
 sextant_library(sextant_value_conversion SOURCES value_conversion.cc DEPS sextant_sql_text SQLite::SQLite3)
+# sextant_old_values: the row that a preupdate hook is called for.
+sextant_library(sextant_old_values SOURCES old_values.cc DEPS sextant_schema SQLite::SQLite3)
+target_compile_definitions(sextant_old_values PUBLIC SQLITE_ENABLE_PREUPDATE_HOOK)
 # sextant_mysql_functions: those that the translation of MySQL's SQL calls.
 sextant_library(sextant_mysql_functions
                 SOURCES decimal.cc mysql_dates.cc mysql_functions.cc mysql_json.cc mysql_moment.cc mysql_numbers.cc mysql_texts.cc

@@ -65,6 +65,7 @@ WriteWatch::WriteWatch(sqlite3* db) : db_(db) {
 void WriteWatch::Begin(sqlite3_stmt* stmt, const MysqlMode& mode) {
   report_ = {};
   keys_.clear();
+  old_values_.Forget();
   written_rows_ = 0;
   keeps_zero_id_ = mode.keeps_zero_id;
   table_ = sqlite3_stmt_readonly(stmt) != 0 ? "" : TableWrittenBy(sqlite3_sql(stmt));
@@ -90,18 +91,19 @@ void WriteWatch::OnPreupdate(int op, const char* database, const char* table, in
   report_.last_id = rowid_after;
   if (op == SQLITE_UPDATE) {
     ++report_.updated;
-    if (rowid_before == rowid_after && !IsRowChanged()) ++report_.unchanged;
+    if (rowid_before == rowid_after && !IsRowChanged({database, table, rowid_before}))
+      ++report_.unchanged;
   } else if (given_.erase(rowid_after) == 0 && report_.generated_id == 0) {
     report_.generated_id = rowid_after;
   }
 }
 
-bool WriteWatch::IsRowChanged() const {
+bool WriteWatch::IsRowChanged(const OldValues::HookedRow& row) {
   for (int i = 0; i < sqlite3_preupdate_count(db_); ++i) {
-    sqlite3_value* before = nullptr;
+    sqlite3_value* const before = old_values_.Read(db_, row, i);
     sqlite3_value* after = nullptr;
     // Virtual columns come last, and have no old value.
-    if (sqlite3_preupdate_old(db_, i, &before) != SQLITE_OK) break;
+    if (before == nullptr) break;
     if (sqlite3_preupdate_new(db_, i, &after) != SQLITE_OK) break;
     if (!IsSameValue(before, after)) return true;
   }

@@ -20,6 +20,7 @@
 
 #include "absl/container/btree_set.h"
 #include "common/sql/types.h"
+#include "common/sqlite/old_values.h"
 #include "compute-node/sql/row_observer.h"
 
 namespace sextant::sql {
@@ -42,7 +43,7 @@ class WriteWatch final : private RowObserver {
  private:
   void OnPreupdate(int op, const char* database, const char* table, int64_t rowid_before,
                    int64_t rowid_after) override;
-  bool IsRowChanged() const;
+  bool IsRowChanged(const OldValues::HookedRow& row);
   bool HasAutoincrement() const;
   bool HasIdColumn() const;
   static void GivenId(sqlite3_context* context, int count, sqlite3_value** values);
@@ -55,6 +56,7 @@ class WriteWatch final : private RowObserver {
   std::string table_;               // that is inserted into or updated; empty: no hook is installed
   absl::btree_set<int64_t> given_;  // ids whose rows have not been inserted yet
   WriteReport report_;
+  OldValues old_values_;
   struct LastValue {
     int64_t count = 0;  // of all values for the column
     std::string text;
