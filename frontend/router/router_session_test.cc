@@ -68,6 +68,43 @@ TEST_F(RouterSessionTest, ADamagedMapIsAnError) {
               HasSubstr("does not give each slot to one shard"));
 }
 
+TEST_F(RouterSessionTest, ARowThatIsOlderThanItsShardKeyCanBeChanged) {
+  for (const char* options : {"", " WITHOUT ROWID"}) {
+    SqliteShard shard;
+    shard.Run(Text("CREATE TABLE t(id INT PRIMARY KEY, n)", options));
+    shard.Run("INSERT INTO t VALUES(1, 1), (2, 2), (3, 3)");
+    shard.Run("ALTER TABLE t ADD tenant INT NOT NULL DEFAULT 7");
+    const auto objects = [&](const char* sql, Slot owned) {
+      sql::Statement statement{sql};
+      Orders{.mode = Orders::kOwnRows,
+             .slots = ParseSlots(Text(owned, "-", owned)).value_or(Slots()),
+             .tables = {{.name = "t", .key = 2}}}
+          .AttachTo(&statement);
+      EXPECT_FALSE(shard.Run(sql::Request{.statements = {statement}}).error.has_value());
+      return shard.Run(kSelectVerdict).error.has_value();
+    };
+    const Slot of_seven = SlotOf(int64_t{7}).value_or(0);
+    EXPECT_FALSE(objects("UPDATE t SET n = 0 WHERE id = 1", of_seven));
+    EXPECT_FALSE(objects("DELETE FROM t WHERE id = 2", of_seven));
+    EXPECT_TRUE(objects("DELETE FROM t WHERE id = 3", of_seven + 1));
+  }
+}
+
+TEST_F(RouterSessionTest, AFullTextWriteIsNotChargedToTheNextStatement) {
+  AddCustomers(7);
+  ASSERT_EQ(Ask("INSERT INTO orders(customer, total) VALUES(7, 1), (7, 2)"), "");
+  ASSERT_EQ(Ask("ALTER TABLE orders ADD note CHECK(total > 0)"), "");
+  for (const char* module : {"fts4", "fts5"}) {
+    ASSERT_EQ(Ask(Text("CREATE VIRTUAL TABLE ", module, " USING ", module, "(body)")), "");
+    // A constraint gives the UPDATE a savepoint of its own.
+    const std::string round = Text("INSERT INTO ", module, " VALUES('paid');",
+                                   "UPDATE orders SET total = total + 1 WHERE customer = 7;");
+    EXPECT_EQ(client_.Script(Text("BEGIN;", round, round, "COMMIT")), "");
+    EXPECT_EQ(Ask(Text("SELECT count(*) FROM ", module, " WHERE body MATCH 'paid'")), "2;");
+  }
+  EXPECT_EQ(Ask("SELECT sum(total) FROM orders"), "11;");
+}
+
 TEST_F(RouterSessionTest, AStatementOfOneKeyIsOneCall) {
   for (const auto& [sql, answer] :
        {std::pair("INSERT INTO customers VALUES(7, 'Ada', NULL)", ""),

@@ -195,8 +195,7 @@ absl::Status CheckRules(const Schema& schema, LocalDb& plain) {
       return Cannot(Text("have FAIL in the ", object.type, " ", object.name), "use ABORT");
     }
     if (object.type == "trigger") RETURN_IF_ERROR(CheckTrigger(schema, plain, *model, object));
-    if (object.type == "table" && object.root_page == 0)
-      RETURN_IF_ERROR(CheckContent(schema, object));
+    if (object.is_virtual_table()) RETURN_IF_ERROR(CheckContent(schema, object));
   }
   return absl::OkStatus();
 }

@@ -18,10 +18,6 @@ namespace {
 
 using schema::Lower;
 
-bool IsVirtual(const SchemaObject& object) {
-  return object.type == "table" && object.root_page == 0;
-}
-
 int64_t IntegerAt(const sql::Row& row, size_t column) { return std::get<int64_t>(row[column]); }
 
 std::string AffinityOf(std::string_view declared, bool is_strict) {
@@ -208,9 +204,9 @@ absl::StatusOr<std::unique_ptr<LocalDb>> OpenPlain(const Schema& schema, const D
   // Virtual tables may need others, and make their shadow tables themselves.
   const auto turn_of = [&](const SchemaObject& object) {
     if (object.type != "table") return object.type == "trigger" ? 4 : 3;
-    if (IsVirtual(object)) return 1;
+    if (object.is_virtual_table()) return 1;
     const auto may_own = [&](const SchemaObject& owner) {
-      return IsVirtual(owner) && object.name.starts_with(owner.name + "_");
+      return owner.is_virtual_table() && object.name.starts_with(owner.name + "_");
     };
     return std::ranges::any_of(schema.objects, may_own) ? 2 : 0;
   };

@@ -72,6 +72,8 @@ struct Table {
 struct SchemaObject {
   std::string type, name, table, sql;
   int64_t root_page = 0;
+
+  bool is_virtual_table() const { return type == "table" && root_page == 0; }
 };
 
 struct ForeignKey {

@@ -23,7 +23,7 @@ void Transaction::ForgetShards() {
   joined_.clear();
   read_.clear();
   committed_catalog_.reset();
-  is_writing_ = has_changed_catalog_ = is_broken_ = false;
+  is_writing_ = may_have_deferred_writes_ = has_changed_catalog_ = is_broken_ = false;
 }
 
 absl::Status Transaction::Commit() {

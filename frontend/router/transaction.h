@@ -57,6 +57,9 @@ class Transaction {
   void SetBeginsAtFirstShard(bool begins) { begins_at_first_shard_ = begins; }
   // From now on the statement may write. With `has_steps`, its calls take effect together.
   void BeginWrite(bool has_steps);
+  // A virtual table may have been written, and may write its own tables later in the transaction.
+  void NoteDeferredWrites() { may_have_deferred_writes_ = is_open(); }
+  bool may_have_deferred_writes() const { return may_have_deferred_writes_; }
   absl::StatusOr<Answers> Run(std::vector<Call> calls);
   // The statement's only call. Outside a transaction it needs neither a cut nor a commit.
   absl::StatusOr<Answers> RunOnce(Call call);
@@ -108,6 +111,7 @@ class Transaction {
   bool is_begun_by_mark_ = false;
   bool begins_at_first_shard_ = false;
   bool is_writing_ = false;  // calls have Scope::kTransaction
+  bool may_have_deferred_writes_ = false;
   bool has_changed_catalog_ = false;
   std::shared_ptr<Catalog> committed_catalog_;  // from before that
   std::vector<Mark> marks_;

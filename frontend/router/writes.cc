@@ -69,7 +69,10 @@ absl::StatusOr<Answers> StatementRun::WriteRows(std::vector<Call> calls, Orders 
 
 absl::StatusOr<Answers> StatementRun::Write(std::vector<Call> calls, Orders orders,
                                             bool may_be_refused) {
-  const bool has_steps = may_be_refused || calls.size() > 1 || calls[0].statements.size() > 1;
+  // A full-text index keeps new terms in memory until the next savepoint. Without one here, that
+  // could be this statement's own, and the guard would charge it with the index's rows.
+  const bool has_steps = may_be_refused || calls.size() > 1 || calls[0].statements.size() > 1 ||
+                         transaction_.may_have_deferred_writes();
   if (calls.size() == 1 && calls[0].statements.size() == 1 && transaction_.runs_alone()) {
     orders.slots = schema().map.shards[calls[0].shard].slots;
     orders.AttachTo(calls[0].statements.data());
@@ -133,6 +136,8 @@ StatementRun::Result StatementRun::WriteCopies(std::vector<sql::Statement> state
       if (other.is_sharded()) orders.tables.push_back(other.ForOrders());
     }
   }
+  if (std::ranges::any_of(schema().objects, &SchemaObject::is_virtual_table))
+    transaction_.NoteDeferredWrites();
   const bool may_meet_foreign_rows = !orders.tables.empty() && !schema().map.is_swept();
   absl::StatusOr<Answers> answers = Write(OnAllShards(statements), std::move(orders));
   if (!answers.ok()) {
