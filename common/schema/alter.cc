@@ -167,8 +167,7 @@ class Clauses {
     const bool is_index = !in_.AcceptAny({"INDEX", "KEY"}).empty();
     if (!is_index && !in_.Accept("COLUMN") && !in_.Peek(1).Is("TO")) {
       in_.AcceptAny({"TO", "AS"});
-      out_.new_name = in_.Name();
-      if (in_.Accept(".")) out_.new_name = in_.Name();
+      out_.new_name = in_.TableName();
       return;
     }
     const std::string from = in_.Name();

@@ -112,11 +112,11 @@ std::string ChangeSql(std::string_view definition) {
   return Text(fallback.substr(0, verb), Note(definition), fallback.substr(verb));
 }
 
-std::optional<Change> Change::Take(std::string_view* sql) {
+std::optional<Change> Change::Take(std::string_view* sql, bool is_of_mysql_client) {
   SqlReader in(*sql);
   const sql::Token verb = in.Take();
   if (!verb.IsAnyOf({"CREATE", "ALTER", "DROP", "DELETE"})) return std::nullopt;
-  if (std::optional<std::string> note = in.TakeNote()) {
+  if (std::optional<std::string> note = is_of_mysql_client ? in.TakeNote() : std::nullopt) {
     sql::TakeStatement(sql);
     return Change(*std::move(note), /*is_mysql=*/true);
   }
@@ -124,6 +124,11 @@ std::optional<Change> Change::Take(std::string_view* sql) {
   ReadPath(in);
   if (!in.Is("ALTER")) return std::nullopt;
   return Change(std::string(sql::TakeStatement(sql)), /*is_mysql=*/false);
+}
+
+std::string Change::AlteredTable() const {
+  SqlReader in(text_);
+  return in.Accept("ALTER TABLE") ? ReadPath(in).name : "";
 }
 
 absl::StatusOr<Steps> Change::Next(const Database& database) {

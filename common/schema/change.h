@@ -22,8 +22,12 @@ std::string ChangeSql(std::string_view definition);
 
 class Change {
  public:
-  // Takes the first statement off `sql` if it is such a change.
-  static std::optional<Change> Take(std::string_view* sql);
+  // Takes the first statement off `sql` if it is such a change. A frontend writes all SQL of a
+  // MySQL client. In that of any other client, a note is the user's comment.
+  static std::optional<Change> Take(std::string_view* sql, bool is_of_mysql_client = true);
+
+  // The table of an ALTER TABLE; empty for any other change.
+  std::string AlteredTable() const;
 
   absl::StatusOr<Steps> Next(const Database& database);
   bool is_done() const { return is_done_; }

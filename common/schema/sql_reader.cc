@@ -101,6 +101,13 @@ std::string SqlReader::Name() {
   return "";
 }
 
+std::string SqlReader::TableName() {
+  std::string name = Name();
+  if (!Accept(".")) return name;
+  if (!IsSameName(name, "main")) Fail(NumberedError(1049, Text("Unknown database '", name, "'")));
+  return Name();
+}
+
 std::vector<std::string> SqlReader::Names() {
   std::vector<std::string> names;
   Expect("(");

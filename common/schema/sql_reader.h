@@ -47,6 +47,8 @@ class SqlReader {
   void Expect(std::string_view words);
   // A word, a quoted name or a string.
   std::string Name();
+  // name or main.name. Any other database is an error.
+  std::string TableName();
   std::vector<std::string> Names();  // (a, b)
   int64_t Number();
   // The text between a parenthesis and the one that closes it.

@@ -55,10 +55,8 @@ std::string EnumCheck(const Column& column) {
   if (column.type.family != Family::kEnum || column.type.values.empty()) return "";
   std::vector<std::string> values;
   for (const std::string& value : column.type.values) values.push_back(Quoted(value, '\''));
-  const absl::Status error =
-      NumberedError(1265, Text("Data truncated for column '", column.name, "'"));
-  return Text(" CONSTRAINT ", Quoted(View(error.message())), " CHECK (", Quoted(column.name),
-              " IN (", absl::StrJoin(values, ", "), "))");
+  return Text(" CONSTRAINT ", Quoted(Text(kEnumCheck, column.name, "'")), " CHECK (",
+              Quoted(column.name), " IN (", absl::StrJoin(values, ", "), "))");
 }
 
 // A generated name is stored without that of its table, so that it follows when that is renamed.

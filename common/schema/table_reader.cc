@@ -41,8 +41,7 @@ std::optional<std::string> ReadNow(SqlReader& in) {
 
 void ReadReferences(SqlReader& in, ForeignKey key, Table* table) {
   key.is_new = true;
-  key.parent = in.Name();
-  if (in.Accept(".")) key.parent = in.Name();
+  key.parent = in.TableName();
   if (in.Is("(")) key.parent_columns = in.Names();
   for (;;) {
     const std::string_view event = in.AcceptAny({"ON DELETE", "ON UPDATE", "ON INSERT", "MATCH"});
@@ -62,7 +61,8 @@ void ReadCheck(SqlReader& in, std::string name, Table* table) {
   in.Accept("ENFORCED");
   if (in.Is("NOT ENFORCED")) in.Fail(Unsupported("NOT ENFORCED", "leave the check out"));
   // That of an ENUM is written anew from the type.
-  if (!name.starts_with("mysql:")) table->checks.push_back({std::move(name), std::move(condition)});
+  if (!name.starts_with(kEnumCheck))
+    table->checks.push_back({std::move(name), std::move(condition)});
 }
 
 // Text is always UTF-8, so of another character set's collation only the letter case counts.
@@ -99,6 +99,18 @@ bool ReadMysqlAttribute(SqlReader& in, Column* column) {
     return in.Accept("VISIBLE");
   }
   return true;
+}
+
+// A user's comment may begin as a note does. It is one only if all of it reads as one.
+void ApplyNote(std::string_view note, Column* column) {
+  SqlReader in(note);
+  Column noted = *column;
+  noted.type = ReadColumnType(in, /*is_stored=*/false);
+  if (in.Accept("COLLATE")) ReadCollation(in, &noted);
+  while (ReadMysqlAttribute(in, &noted)) {
+  }
+  const bool is_type = noted.type.family != Family::kOther || column->type.family == Family::kOther;
+  if (in.status().ok() && in.AtEnd() && is_type) *column = std::move(noted);
 }
 
 bool ReadAttribute(SqlReader& in, Column* column, Table* table) {
@@ -234,13 +246,7 @@ Column ReadColumn(SqlReader& in, Table* table, bool is_stored) {
     if (!is_stored) in.Fail(table->CheckSize());
   }
   column.source = in.Since(begin);
-  if (note.has_value()) {
-    SqlReader noted(*note);
-    column.type = ReadColumnType(noted, /*is_stored=*/false);
-    if (noted.Accept("COLLATE")) ReadCollation(noted, &column);
-    while (ReadMysqlAttribute(noted, &column)) {
-    }
-  }
+  if (note.has_value()) ApplyNote(*note, &column);
   return column;
 }
 
@@ -375,8 +381,8 @@ absl::StatusOr<Index> ReadIndex(std::string_view sql) {
   Index index{.is_unique = in.Accept("UNIQUE")};
   in.Expect("INDEX");
   index.name = index.stored_name = in.Name();
-  if (const std::optional<std::string> note = in.TakeNote()) {
-    SqlReader noted(*note);
+  if (const std::string note = in.TakeNote().value_or(""); note.starts_with('`')) {
+    SqlReader noted(note);
     index.name = noted.Name();
     ReadKeyOptions(noted, &index);
   }

@@ -1,11 +1,14 @@
 // See node_sessions.h.
 #include "compute-node/service/node_sessions.h"
 
+#include <algorithm>
 #include <mutex>
 #include <optional>
 #include <utility>
 
 #include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/shard/guard.h"
 #include "common/shard/step_statement.h"
 #include "frontend/router/router_backend.h"
 
@@ -33,7 +36,15 @@ class NodeBackend final : public sql::SessionBackend {
   void Execute(sql::Request request, std::shared_ptr<sql::ResponseSink> sink,
                std::function<void()> finished) override {
     if (shard::IsAddressed(request)) {
-      if (client_.login.role != auth::Role::kAdmin) return Refuse(request, sink, finished);
+      if (client_.login.role != auth::Role::kAdmin) {
+        return Refuse(request, sink, finished,
+                      absl::PermissionDeniedError("only an admin may address a single shard: give "
+                                                  "the router an admin's login"));
+      }
+    } else if (std::ranges::any_of(request.statements, NamesOrders)) {
+      return Refuse(request, sink, finished,
+                    absl::InvalidArgumentError(
+                        Text("the statement has no parameter ", shard::kOrdersParameter)));
     } else if (NeedsRouter(request)) {
       return Router()->Execute(std::move(request), std::move(sink), std::move(finished));
     }
@@ -69,10 +80,15 @@ class NodeBackend final : public sql::SessionBackend {
     return router_;
   }
 
+  // Only a router gives orders, and it addresses its requests.
+  static bool NamesOrders(const sql::Statement& statement) {
+    return std::ranges::any_of(statement.named_parameters, [](const auto& parameter) {
+      return parameter.first == shard::kOrdersParameter;
+    });
+  }
+
   static void Refuse(const sql::Request& request, const std::shared_ptr<sql::ResponseSink>& sink,
-                     const std::function<void()>& finished) {
-    const absl::Status why = absl::PermissionDeniedError(
-        "only an admin may address a single shard: give the router an admin's login");
+                     const std::function<void()>& finished, const absl::Status& why) {
     sink->Send({.id = request.id,
                 .error = sql::ErrorFromStatus(why, /*is_retriable=*/false),
                 .is_last = true},

@@ -72,6 +72,13 @@ TEST_F(SqlServiceTest, UnavailableUntilTheVolumeIsOpen) {
   EXPECT_EQ(Batch(MakeRequest("SELECT 1")).results(0).rows(0).values(0).integer(), 1);
 }
 
+TEST_F(SqlServiceTest, AClientsParameterGivesAShardNoOrders) {
+  Open();
+  v1::SqlRequest request = MakeRequest("SELECT 1");
+  request.mutable_statements(0)->add_named_parameters()->set_name("sextant shard");
+  EXPECT_EQ(Batch(request).error().message(), "the statement has no parameter sextant shard");
+}
+
 TEST_F(SqlServiceTest, ValuesThereAndBack) {
   Open();
   v1::SqlRequest request = MakeRequest("SELECT ?, ?, ?, ?, ?, CAST(x'ff' AS TEXT)");

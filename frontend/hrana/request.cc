@@ -85,6 +85,9 @@ absl::StatusOr<std::pair<std::string, sql::Value>> ParseNamedValue(const JsonVal
   if (!name.has_value() || value == nullptr) {
     return InvalidRequest("each of \"named_args\" must have a \"name\" and a \"value\"");
   }
+  // No parameter has such a name, so routers use them to talk to shards.
+  if (name->starts_with("sextant "))
+    return InvalidRequest("the name of a parameter cannot contain a blank");
   ASSIGN_OR_RETURN(sql::Value parsed, ParseValue(*value));
   return std::pair(std::string(*name), std::move(parsed));
 }

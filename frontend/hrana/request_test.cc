@@ -18,6 +18,12 @@ std::string Refusal(const std::string& request) {
   return body.ok() ? "parsed" : std::string(body.status().message());
 }
 
+TEST(HranaRequestTest, AParameterCannotAddressAShard) {
+  EXPECT_EQ(Refusal(R"({"type":"execute","stmt":{"sql":"DELETE FROM t","named_args":[
+      {"name":"sextant volume","value":{"type":"integer","value":"0"}}]}})"),
+            "the name of a parameter cannot contain a blank");
+}
+
 TEST(HranaRequestTest, APipeline) {
   const absl::StatusOr<Body> body = ParsePipeline(R"({"baton":"b","unknown":1,"requests":[
     {"type":"store_sql","sql_id":7,"sql":"SELECT ?, :b"},

@@ -3,11 +3,13 @@
 
 #include <sqlite3.h>
 
+#include <algorithm>
 #include <charconv>
 #include <string_view>
 #include <utility>
 
 #include "common/base/text.h"
+#include "common/schema/table.h"
 #include "common/sql/sqlite_message.h"
 
 namespace sextant::mysql {
@@ -125,7 +127,9 @@ MysqlError NumberedError(uint16_t number, std::string message) {
 std::optional<MysqlError> MarkedError(std::string_view message) {
   constexpr std::string_view kCheck = "CHECK constraint failed: ", kMark = "mysql:";
   constexpr size_t kDigits = 4;
-  if (message.starts_with(kCheck)) message.remove_prefix(kCheck.size());
+  // Only the check of an ENUM has such a name.
+  if (message.starts_with(kCheck) && message.substr(kCheck.size()).starts_with(schema::kEnumCheck))
+    message.remove_prefix(kCheck.size());
   if (!message.starts_with(kMark)) return std::nullopt;
   message.remove_prefix(kMark.size());
   if (message.find_first_not_of("0123456789") != kDigits || message[kDigits] != ' ') {
@@ -134,7 +138,8 @@ std::optional<MysqlError> MarkedError(std::string_view message) {
   uint16_t number = 0;
   std::from_chars(message.data(), message.data() + kDigits, number);
   // These tell a client what became of its transaction or connection.
-  if (number < 1000 || number == kConflict || number == 1053 || number == 1045) return std::nullopt;
+  constexpr uint16_t kOfOutcome[] = {kConflict, 1040, 1045, 1053, 1180, 1205, 1290, 1927};
+  if (number < 1000 || std::ranges::count(kOfOutcome, number) > 0) return std::nullopt;
   return NumberedError(number, std::string(message.substr(kDigits + 1)));
 }
 
@@ -145,7 +150,8 @@ MysqlError ErrorOf(const sql::Error& error) {
   }
   const uint16_t number = NumberOf(error);
   MysqlError ours = NumberedError(number, error.message);
-  if (number != 1180) ours = MarkedError(error.message).value_or(ours);
+  const bool is_users_text = error.sqlite_code == SQLITE_CONSTRAINT_TRIGGER;  // of RAISE()
+  if (number != 1180 && !is_users_text) ours = MarkedError(error.message).value_or(ours);
   if (number == 1290 && error.writer.has_value()) {
     ours.message += " (that is its gRPC address: use its MySQL address, or an edge)";
   }

@@ -20,10 +20,11 @@ namespace sextant::shard {
 namespace {
 
 // That of a MySQL client is in a note behind the first word.
-std::string DefinitionIn(const std::string& sql) {
-  schema::SqlReader in(sql);
+std::string DefinitionIn(const sql::Statement& statement) {
+  if (!statement.mysql.has_value()) return statement.sql;
+  schema::SqlReader in(statement.sql);
   in.Take();
-  return in.TakeNote().value_or(sql);
+  return in.TakeNote().value_or(statement.sql);
 }
 
 bool Names(const Tokens& tokens, const Table& table) {
@@ -63,7 +64,7 @@ absl::Status AddKeys(const Schema& schema, const std::string& list, ShardMap* ma
 
 StatementRun::Result StatementRun::Define(const sql::Statement& statement) {
   RETURN_IF_ERROR(CheckMayWrite());
-  const std::string definition = DefinitionIn(statement.sql);
+  const std::string definition = DefinitionIn(statement);
   const Tokens tokens(definition);
   RETURN_IF_ERROR(CheckDefinition(statement, tokens));
   std::vector<sql::Statement> statements = {statement};
