@@ -9,6 +9,7 @@ sextant_library(sextant_dialect
                         dialect/printer.cc dialect/tokens.cc dialect/translate.cc dialect/types.cc
                         dialect/catalog.cc dialect/constraint_errors.cc dialect/definitions.cc
                         dialect/session_commands.cc dialect/session_effects.cc dialect/variables.cc
+                        dialect/conversion.cc dialect/retranslation.cc
                 DEPS sextant_schema sextant_sql_text sextant_sql_memory SQLite::SQLite3 absl::strings absl::statusor)
 sextant_test(dialect_test WHOLE SOURCES dialect/dialect_test.cc dialect/dialect_limits_test.cc dialect/results_test.cc
              DEPS sextant_dialect sextant_newer_functions)

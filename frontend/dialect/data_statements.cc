@@ -546,7 +546,6 @@ DataStatement WriteQuery(Cursor& cursor, Select select, Schema* schema, SqlWrite
   DataStatement query{.verb = Verb::kSelect,
                       .has_where = select.cores[0].where.has_value(),
                       .has_limit = select.limits.limit.has_value(),
-                      .locks = select.locks,
                       .columns = typer.Resolve(select),
                       .is_of_one_table = IsOfOneTable(select, typer),
                       .effects = std::move(effects)};

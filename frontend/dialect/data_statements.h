@@ -25,7 +25,6 @@ struct WrittenTable {
 struct DataStatement {
   Verb verb = Verb::kOther;
   bool has_where = false, has_limit = false;
-  bool locks = false;                      // SELECT ... FOR UPDATE
   bool is_plain_insert = false;            // every row that it changes is a new one
   TypedColumns columns;                    // of its result, if they are known
   bool is_of_one_table = false;            // each row of its result is a row of a table

@@ -240,16 +240,18 @@ class DefinitionWriter {
       body = schema::NamesSql({columns.begin(), columns.end()}) + " ";
     }
     cursor_.Expect("AS");
-    body += "AS " + SelectSql(cursor_, ParseSelect(cursor_), schema_);
+    body += "AS " + ViewSql(cursor_, ParseSelect(cursor_), schema_);
     if (cursor_.Is("WITH"))
       cursor_.Refuse("WITH CHECK OPTION", "views cannot be written, so leave it out");
     const std::string view = Text("VIEW ", name, NoteIfOther(begin, body), " ", body);
     return is_new ? head + view : schema::ChangeSql("CREATE OR REPLACE " + view);
   }
 
+  // With mysql_semantics, the same source may translate otherwise later (retranslation.h).
   std::string NoteIfOther(size_t begin, std::string_view sql) {
     const std::string_view source = cursor_.SourceFrom(begin);
-    return source == sql ? "" : schema::Note(source);
+    const bool has_semantics = schema_ != nullptr && schema_->has_mysql_semantics();
+    return source == sql && !has_semantics ? "" : schema::Note(source);
   }
 
   std::string Trigger(const std::string& head) {

@@ -86,6 +86,11 @@ TEST(DialectTest, AReadByKeyIsTranslatedOnce) {
   EXPECT_EQ(PlanFor("SELECT c / 2 FROM t; SELECT 1")->source, "SELECT c / 2 FROM t;");
 }
 
+TEST(DialectTest, AQueryThatReadsOtherwiseInMysqlBringsItsSource) {
+  for (const char* sql : {"SELECT c FROM t LIMIT ?, ?", "SELECT c FROM t WHERE (a = 1 OR b) AND c"})
+    EXPECT_EQ(PlanFor(sql)->source, sql);
+}
+
 TEST(DialectTest, WhatIsMissingIsRefusedByName) {
   const std::pair<const char*, const char*> kCases[] = {
       {"SELECT 1 FROM t FOR UPDATE SKIP LOCKED", "SKIP LOCKED"},

@@ -172,7 +172,11 @@ class ExpressionParser {
       }
       *left = In(std::move(*left), is_all);
     } else {
-      *left = Binary(infix->name, std::move(*left), Parse(infix->binding + 1));
+      Expr right = Parse(infix->binding + 1);
+      // SQLite's IS TRUE holds for any number but 0.
+      if (infix->token == "<=>" && right.kind == Expr::kBoolean)
+        right = {.kind = Expr::kNumber, .text = right.text == "TRUE" ? "1" : "0"};
+      *left = Binary(infix->name, std::move(*left), std::move(right));
     }
     return true;
   }
@@ -317,6 +321,15 @@ class ExpressionParser {
     return Bound(Expr::kText, text, {.value = std::string(text)});
   }
 
+  // DATE '2026-01-31'. A TIME keeps its fraction, which a CAST to that type drops.
+  Expr TemporalLiteral() {
+    std::string_view type = UpperName();
+    Expr text = TextLiteral();
+    if (const size_t point = text.text.find('.'); type == "TIME" && point != std::string::npos)
+      type = in_.Keep(Text("TIME(", std::min<size_t>(text.text.size() - point - 1, 6), ")"));
+    return Node(Expr::kCast, type, ListOf(std::move(text)));
+  }
+
   // The database before a table's name is dropped.
   Expr Column() {
     Expr column{.kind = Expr::kColumn, .text = in_.ExpectName()};
@@ -352,8 +365,7 @@ class ExpressionParser {
       return Call();
     if (in_.Accept("DEFAULT")) return {.kind = Expr::kDefault};
     if (in_.Peek(1).kind == Token::kText && in_.IsAny({"DATE", "TIME", "TIMESTAMP"})) {
-      const std::string_view type = UpperName();
-      return Node(Expr::kCast, type, ListOf(TextLiteral()));
+      return TemporalLiteral();
     }
     if (in_.Peek(1).kind == Token::kHex && in_.Accept("_BINARY")) {
       Expr bytes = Primary();
@@ -485,7 +497,7 @@ class ExpressionParser {
         type += ')';
       }
       if (!in_.AcceptAny({"CHARACTER SET", "CHARSET"}).empty() && Charset() == "BINARY")
-        type = "BINARY";
+        type.replace(0, type.find('('), "BINARY");
     }
     in_.Expect(")");
     return Node(Expr::kCast, in_.Keep(std::move(type)), ListOf(std::move(value)));

@@ -96,7 +96,6 @@ SelectCore ParseCore(Cursor& in, Select* select) {
   SelectCore core;
   if (in.Accept("(")) {
     core.nested = std::make_shared<Select>(ParseSelect(in));
-    select->locks |= core.nested->locks;
     in.Expect(")");
     return core;
   }

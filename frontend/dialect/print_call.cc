@@ -1,5 +1,6 @@
 // See sql_writer.h: calls of functions.
 #include <algorithm>
+#include <charconv>
 
 #include "common/base/text.h"
 #include "frontend/dialect/printer.h"
@@ -8,6 +9,21 @@
 #include "frontend/dialect/variables.h"
 
 namespace sextant::mysql {
+namespace {
+
+bool AreTexts(const Expr& a, const Expr& b) {
+  return a.type.kind == ValueType::kText &&
+         (b.type.kind == ValueType::kText || b.kind == Expr::kParameter);
+}
+
+// A number in the ORDER BY of GROUP_CONCAT() is the position of an argument.
+const Expr& OrderedBy(const Expr& key, const Expr& call) {
+  size_t position = 0;
+  if (key.kind == Expr::kNumber) std::from_chars(key.text.begin(), key.text.end(), position);
+  return position >= 1 && position <= call.args.size() ? call.args[position - 1] : key;
+}
+
+}  // namespace
 
 void SqlWriter::Call(const Expr& call, Binding place) {
   NeedSchema();
@@ -53,8 +69,10 @@ bool SqlWriter::CallByOwnRule(const Expr& call, Binding place) {
   } else if ((name == "MIN" || name == "MAX") && has_semantics_ &&
              call.type.kind == ValueType::kJson) {
     cursor_.Refuse(Text(name, "() of JSON"), "CAST the value to a number or a text");
-  } else if (name == "NULLIF" && args[0].type.kind == ValueType::kText && IgnoresCase(args)) {
+  } else if (name == "NULLIF" && AreTexts(args[0], args[1]) && IgnoresCase(args)) {
     Template("nullif($1 COLLATE NOCASE, $2)", call);
+  } else if (name == "NULLIF" && has_semantics_ && !AreComparedAsGiven(args[0], args[1])) {
+    NullIf(call);
   } else if ((name == "GREATEST" || name == "LEAST") && call.type.kind == ValueType::kUnknown &&
              IsNumeric(call)) {
     Extreme(call);
@@ -218,7 +236,7 @@ void SqlWriter::GroupConcat(const Expr& call) {
   if (!is_sqlites) {
     Write(!clauses.is_distinct ? ", 0" : IgnoresCase(call.args) ? ", 2" : ", 1");
     for (const Ordering& key : clauses.order) {
-      const Expr& value = key.value.kind == Expr::kNumber ? call.args[0] : key.value;
+      const Expr& value = OrderedBy(key.value, call);
       const bool is_folded = value.type.collation == ValueType::kIgnoresCase;
       Write(key.direction == "DESC" ? ", -1, " : ", 1, ");
       if (AsPosition(value)) continue;

@@ -1,5 +1,4 @@
-// See sql_writer.h: comparisons. MySQL converts operands of different types, and SQLite mostly does
-// not. A column stays bare where it can, so that its indexes serve.
+// See sql_writer.h: comparisons. conversion.h decides how their operands are converted.
 #include <algorithm>
 
 #include "common/base/text.h"
@@ -9,25 +8,15 @@
 namespace sextant::mysql {
 namespace {
 
-bool IsGiven(const Expr& expr) { return expr.kind == Expr::kText || expr.kind == Expr::kParameter; }
-
-bool IsIntegerLiteral(const Expr& expr) {
-  return expr.kind == Expr::kNumber && expr.type.kind == ValueType::kInteger;
+// Such a query needs no source (translate.h). A longer number could be a date.
+bool IsReadByKey(const Expr& comparison) {
+  const Expr& key = comparison.args[1];
+  return comparison.text == "=" && comparison.args[0].kind == Expr::kColumn &&
+         key.kind == Expr::kNumber && key.type.kind == ValueType::kInteger && key.text.size() < 8;
 }
 
-bool IsQuotedInteger(const Expr& expr) {
-  constexpr size_t kExactDigits = 18;
-  return expr.kind == Expr::kText && !expr.text.empty() && expr.text.size() <= kExactDigits &&
-         expr.text.find_first_not_of("0123456789") == std::string::npos;
-}
-
-// Whether it is a column that stores each value in one form, which the other side must take.
-bool HasOwnSpelling(const Expr& expr, const Expr& other) {
-  if (expr.column == nullptr) return false;
-  if (expr.type.is_date() && IsIntegerLiteral(other)) return true;  // 20260131
-  if (expr.type.is_date() || expr.type.kind == ValueType::kTime) return !other.type.is_number();
-  return other.column == nullptr &&
-         (expr.column->type == "uuid" || expr.column->type.starts_with("bit"));
+bool AreRows(const Expr& a, const Expr& b) {
+  return a.kind == Expr::kRow && b.kind == Expr::kRow && a.args.size() == b.args.size();
 }
 
 // A BLOB column holds texts as well as bytes, which SQLite never finds equal.
@@ -46,119 +35,203 @@ bool SqlWriter::IgnoresCase(std::span<const Expr> operands) const {
          });
 }
 
-void SqlWriter::Compared(const Expr& expr, const Expr& other, bool is_left) {
-  const ValueType own = expr.type, theirs = other.type;
-  const bool is_column = expr.kind == Expr::kColumn, faces_column = other.kind == Expr::kColumn;
+std::vector<Conversion> SqlWriter::ConversionsOf(const Expr& expr, const Expr& other,
+                                                 Side side) const {
+  if (!AreRows(expr, other)) return {ConversionOf(expr, other, side, {has_semantics_, is_stock_})};
+  std::vector<Conversion> all;
+  for (size_t i = 0; i < expr.args.size(); ++i) {
+    const std::vector<Conversion> more = ConversionsOf(expr.args[i], other.args[i], side);
+    all.insert(all.end(), more.begin(), more.end());
+  }
+  return all;
+}
+
+void SqlWriter::Compared(const Expr& expr, const Expr& other, Side side) {
+  if (AreRows(expr, other)) {
+    for (size_t i = 0; i < expr.args.size(); ++i) {
+      Write(i == 0 ? "(" : ", ");
+      Compared(expr.args[i], other.args[i], side);
+    }
+    return Write(")");
+  }
+  const Conversion conversion = ConversionOf(expr, other, side, {has_semantics_, is_stock_});
+  Convert(expr, conversion);
+  if (!conversion.collation.empty()) Write(" COLLATE ", conversion.collation);
+}
+
+void SqlWriter::Convert(const Expr& expr, const Conversion& conversion) {
   const auto wrap = [&](std::string_view before, std::string_view after) {
     Write(before);
     Print(expr, kCollate);
     Write(after);
   };
-  if (expr.kind == Expr::kRow && other.kind == Expr::kRow &&
-      expr.args.size() == other.args.size()) {
-    for (size_t i = 0; i < expr.args.size(); ++i) {
-      Write(i == 0 ? "(" : ", ");
-      Compared(expr.args[i], other.args[i], is_left);
+  switch (conversion.kind) {
+    case Conversion::kNone:
+      return Print(expr, conversion.collation.empty() ? kBits : kCollate);
+    case Conversion::kCastToNumber:
+      return wrap("CAST(", " AS NUMERIC)");
+    case Conversion::kLeadingNumber:
+      return wrap("(", " + 0)");
+    case Conversion::kNumericValue:
+      return AsNumber(expr, kBits);
+    case Conversion::kUnquoted:
+      return Write(expr.text);
+    case Conversion::kFullYear:
+      return Write(Text(FullYearOf(expr).value_or(0)));
+    case Conversion::kJsonValue:
+      return wrap("mysql_json_comparand(json(", "))");
+    case Conversion::kSpelling:
+      return wrap("mysql_comparand(", Text(", ", QuoteText(conversion.type), ")"));
+    case Conversion::kDateOfText:
+      wrap("mysql_comparand(ifnull(mysql_datetime(", ", 6), iif(");
+      return wrap("", Text(" IS NULL, NULL, '0000-00-00')), ", QuoteText(conversion.type), ")"));
+    case Conversion::kTimeOfToday:
+      return wrap("mysql_comparand(mysql_add_time(CURRENT_DATE, ",
+                  Text(", 1), ", QuoteText(conversion.type), ")"));
+    case Conversion::kSeconds:
+      return wrap("mysql_extract('TIME_TO_SEC', ", ")");
+    case Conversion::kCastToText:
+      return wrap("CAST(", " AS TEXT)");
+    case Conversion::kCastToBytes:
+      return wrap("CAST(", " AS BLOB)");
+  }
+}
+
+void SqlWriter::Compare(const Expr& left, std::string_view by, const Expr& right) {
+  Compared(left, right, Side::kLeft);
+  Write(" ", by, " ");
+  Compared(right, left, Side::kRight);
+}
+
+// A NULL fits any group.
+std::vector<SqlWriter::Group> SqlWriter::GroupsOf(const Expr& value, const Group& others) const {
+  std::vector<std::vector<Conversion>> conversions;
+  std::vector<Group> groups;
+  Group nulls;
+  for (const Expr* const other : others) {
+    if (other->kind == Expr::kNull) {
+      nulls.push_back(other);
+      continue;
     }
-    return Write(")");
+    std::vector<Conversion> needed = ConversionsOf(value, *other, Side::kLeftOfList);
+    const size_t at = std::ranges::find(conversions, needed) - conversions.begin();
+    if (at == groups.size()) {
+      conversions.push_back(std::move(needed));
+      groups.emplace_back();
+    }
+    groups[at].push_back(other);
   }
-  if (theirs.is_number() && expr.kind == Expr::kHex) return AsNumber(expr);
-  // A column of the database converts a text by itself; a computed one does not.
-  if (IsGiven(expr) && other.column == nullptr && IsNumeric(other) &&
-      (has_semantics_ || theirs.is_number() || other.kind == Expr::kBinary)) {
-    return wrap("CAST(", " AS NUMERIC)");  // SQLite compiles a long list of sums in quadratic time
-  }
-  if (!has_semantics_) return Print(expr, kBits);
-  if (own.kind == ValueType::kUnknown && expr.kind == Expr::kCall && IsNumeric(expr))
-    return wrap("(", " + 0)");
-  if (own.kind == ValueType::kJson && !is_stock_) return wrap("mysql_json_comparand(json(", "))");
-  if (theirs.is_number() && AsPosition(expr)) return;
-  // A router knows the shard of a literal, and not that of a sum.
-  if (theirs.is_number() && IsQuotedInteger(expr)) return Write(expr.text);
-  if (theirs.is_number() && own.kind == ValueType::kText) return wrap("(", " + 0)");
-  if (HasOwnSpelling(expr, other) && (is_left || !HasOwnSpelling(other, expr))) return Print(expr);
-  if (theirs.is_number() && (own.is_date() || own.kind == ValueType::kTime)) return AsNumber(expr);
-  if (HasOwnSpelling(other, expr) && !is_stock_) {
-    if (expr.column != nullptr && expr.column->type == other.column->type) return Print(expr);
-    return wrap("mysql_comparand(", Text(", ", QuoteText(other.column->type), ")"));
-  }
-  if ((own.is_date() || theirs.is_date()) && !own.is_number() && !is_stock_) {
-    return wrap("mysql_comparand(", ", 'datetime(6)')");
-  }
-  if ((own.kind == ValueType::kTime || theirs.kind == ValueType::kTime) && !own.is_number() &&
-      !is_stock_) {
-    return wrap("mysql_extract('TIME_TO_SEC', ", ")");
-  }
-  if (theirs.kind == ValueType::kText && own.kind == ValueType::kBytes)
-    return wrap("CAST(", " AS TEXT) COLLATE BINARY");
-  if (theirs.kind == ValueType::kText && expr.kind == Expr::kParameter)
-    return wrap("CAST(", " AS TEXT)");
-  const bool is_text =
-      own.kind == ValueType::kText && (theirs.kind == ValueType::kText || IsGiven(other));
-  if (is_left && is_text && !is_column && !faces_column &&
-      std::max(own.collation, theirs.collation) <= ValueType::kIgnoresCase) {
-    return wrap("", " COLLATE NOCASE");
-  }
-  Print(expr, kBits);
+  if (groups.empty()) groups.emplace_back();
+  groups[0].insert(groups[0].end(), nulls.begin(), nulls.end());
+  return groups;
 }
 
 void SqlWriter::Comparison(const Expr& expr) {
   const Expr &left = expr.args[0], &right = expr.args[1];
-  const bool is_equality = expr.text == "=" || expr.text == "<>";
-  // A read by an integer key is translated only once. A longer number could be a date.
-  const bool is_by_key = expr.text == "=" && left.kind == Expr::kColumn &&
-                         IsIntegerLiteral(right) && right.text.size() < 8;
-  const bool is_test =
-      expr.text == "IS" && (right.kind == Expr::kNull || right.kind == Expr::kBoolean);
-  if (is_by_key || is_test) {
+  const std::string by = Text(expr.text, expr.is_negated ? " NOT" : "");
+  if (expr.text == "IS" && (right.kind == Expr::kNull || right.kind == Expr::kBoolean)) {
     Print(left, kBits);
-    Write(" ", expr.text, expr.is_negated ? " NOT " : " ");
+    Write(" ", by, " ");
     return Print(right);
   }
-  NeedSchema();
-  if (is_equality && ComparesBytes(left, {&right, 1})) {
+  if (!IsReadByKey(expr)) NeedSchema();
+  if ((expr.text == "=" || expr.text == "<>") && ComparesBytes(left, {&right, 1})) {
     return In({.kind = Expr::kIn, .is_negated = expr.text == "<>", .args = expr.args});
   }
-  Compared(left, right, /*is_left=*/true);
-  if (expr.kind == Expr::kBetween) {
-    Write(expr.is_negated ? " NOT BETWEEN " : " BETWEEN ");
-    Compared(right, left, /*is_left=*/false);
-    Write(" AND ");
-    return Compared(expr.args[2], left, /*is_left=*/false);
-  }
-  Write(" ", expr.text, expr.is_negated ? " NOT " : " ");
-  Compared(right, left, /*is_left=*/false);
+  Compare(left, by, right);
 }
 
-void SqlWriter::DateInQuery(const Expr& expr) {
-  Write("mysql_comparand(");
-  Print(expr.args[0]);
-  Write(", 'datetime(6)')", expr.is_negated ? " NOT" : "", " IN (WITH mysql_dates(value) AS (");
+void SqlWriter::Between(const Expr& expr) {
+  NeedSchema();
+  const Expr &value = expr.args[0], &low = expr.args[1], &high = expr.args[2];
+  const std::vector<Group> groups = GroupsOf(value, {&low, &high});
+  // One bound that is a number or a date makes that of two strings.
+  const Expr* anchor = groups[0][0];
+  const bool has_anchor = value.type.is_string() && low.type.is_string() != high.type.is_string();
+  if (has_anchor && groups.size() > 1) anchor = low.type.is_string() ? &high : &low;
+  const bool is_anchored = has_anchor && (anchor->type.is_number() || anchor->type.is_date());
+  if (groups.size() > 1 && !is_anchored) {
+    Write(expr.is_negated ? "(NOT (" : "((");
+    Compare(value, ">=", low);
+    Write(" AND ");
+    Compare(value, "<=", high);
+    return Write("))");
+  }
+  Compared(value, *anchor, Side::kLeftOfList);
+  for (const Expr* const bound : {&low, &high}) {
+    Write(bound == &high ? " AND " : expr.is_negated ? " NOT BETWEEN " : " BETWEEN ");
+    const bool follows_anchor = is_anchored && bound != anchor;
+    follows_anchor ? Compared(*bound, *anchor, Side::kLeftOfList)
+                   : Compared(*bound, value, Side::kRight);
+  }
+}
+
+void SqlWriter::InQuery(const Expr& expr) {
+  const Expr &value = expr.args[0], &result = expr.select->result;
+  const auto is_none = [](const Conversion& one) { return one.kind == Conversion::kNone; };
+  const bool is_typed = has_semantics_ && result.kind != Expr::kNull;
+  const bool is_converted =
+      is_typed && !std::ranges::all_of(ConversionsOf(result, value, Side::kRight), is_none);
+  is_typed ? Compared(value, result, Side::kLeftOfList) : Print(value, kBits);
+  Write(expr.is_negated ? " NOT IN (" : " IN (");
+  if (!is_converted) {
+    Print(*expr.select);
+    return Write(")");
+  }
+  const auto fields_of = [](const Expr& one) {
+    return one.kind == Expr::kRow ? std::span(one.args) : std::span(&one, 1);
+  };
+  const std::span<const Expr> columns = fields_of(result);
+  Write("WITH mysql_values(");
+  List(columns, [this](const Expr& column) { Name(column.text); });
+  Write(") AS (");
   Print(*expr.select);
-  Write(") SELECT mysql_comparand(value, 'datetime(6)') FROM mysql_dates)");
+  Write(") SELECT ");
+  const Expr* field = fields_of(value).data();
+  List(columns, [&](const Expr& column) { Compared(column, *field++, Side::kRight); });
+  Write(" FROM mysql_values)");
 }
 
 void SqlWriter::In(const Expr& expr) {
   NeedSchema();
+  if (expr.select != nullptr) return InQuery(expr);
   const Expr& value = expr.args[0];
-  if (has_semantics_ && !is_stock_ && expr.select != nullptr && value.type.is_date())
-    return DateInQuery(expr);
   const std::span<const Expr> list = std::span(expr.args).subspan(1);
-  const bool are_bytes = ComparesBytes(value, list);
-  list.empty() || are_bytes ? Print(value, kBits) : Compared(value, list[0], /*is_left=*/true);
-  Write(expr.is_negated ? " NOT IN (" : " IN (");
-  if (expr.select != nullptr) Print(*expr.select);
-  // SQLite wants a query for a list of rows.
-  if (!list.empty() && value.kind == Expr::kRow) Write("VALUES ");
-  List(list, [&](const Expr& one) {
-    if (!are_bytes) return Compared(one, value, /*is_left=*/false);
-    Write("CAST(");
-    Print(one);
-    Write(" AS BLOB), CAST(");
-    Print(one);
-    Write(" AS TEXT)");
-  });
-  Write(")");
+  const std::string_view in = expr.is_negated ? " NOT IN (" : " IN (";
+  if (list.empty() || ComparesBytes(value, list)) {
+    Print(value, kBits);
+    Write(in);
+    List(list, [this](const Expr& one) {
+      Convert(one, {Conversion::kCastToBytes});
+      Write(", ");
+      Convert(one, {Conversion::kCastToText});
+    });
+    return Write(")");
+  }
+  Group all;
+  for (const Expr& one : list) all.push_back(&one);
+  const std::vector<Group> groups = GroupsOf(value, all);
+  const auto in_group = [&](const Group& group) {
+    Compared(value, *group[0], Side::kLeftOfList);
+    Write(in, value.kind == Expr::kRow ? "VALUES " : "");  // SQLite wants a query for rows
+    List(group, [&](const Expr* one) { Compared(*one, value, Side::kRight); });
+    Write(")");
+  };
+  Enclosed(groups.size() > 1, [&] { List(groups, in_group, expr.is_negated ? " AND " : " OR "); });
+}
+
+bool SqlWriter::AreComparedAsGiven(const Expr& a, const Expr& b) const {
+  const ConversionOptions options{has_semantics_, is_stock_};
+  return ConversionOf(a, b, Side::kLeftOfList, options) == Conversion() &&
+         ConversionOf(b, a, Side::kLeftOfList, options) == Conversion();
+}
+
+void SqlWriter::NullIf(const Expr& call) {
+  Write("CASE WHEN ");
+  Compare(call.args[0], "=", call.args[1]);
+  Write(" THEN NULL ELSE ");
+  Print(call.args[0]);
+  Write(" END");
 }
 
 void SqlWriter::Regexp(const Expr& text, const Expr& pattern, bool ignores_case) {

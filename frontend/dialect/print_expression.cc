@@ -52,7 +52,7 @@ void SqlWriter::Print(const Expr& expr, Binding place) {
     case Expr::kBinary:
       return Binary(expr, place);
     case Expr::kBetween:
-      return Enclosed(place > kEquality, [&] { Comparison(expr); });
+      return Enclosed(place > kEquality, [&] { Between(expr); });
     case Expr::kIn:
       return Enclosed(place > kEquality, [&] { In(expr); });
     case Expr::kCase:
@@ -277,11 +277,21 @@ void SqlWriter::Case(const Expr& expr) {
   const auto result = [&](const Expr& value) {
     expr.type.kind == ValueType::kText ? AsText(value) : Print(value);
   };
-  Write(has_operand ? "CASE " : "CASE");
-  if (has_operand) Compared(expr.args[0], expr.args[1], /*is_left=*/true);
+  const Expr& operand = expr.args[0];
+  Group choices;
+  for (size_t i = 1; has_operand && i + 1 < expr.args.size(); i += 2)
+    choices.push_back(&expr.args[i]);
+  const std::vector<Group> groups = GroupsOf(operand, choices);
+  const bool is_named_once = has_operand && groups.size() == 1;
+  Write(is_named_once ? "CASE " : "CASE");
+  if (is_named_once) Compared(operand, *groups[0][0], Side::kLeftOfList);
   for (size_t i = has_operand ? 1 : 0; i + 1 < expr.args.size(); i += 2) {
     Write(" WHEN ");
-    has_operand ? Compared(expr.args[i], expr.args[0], /*is_left=*/false) : Print(expr.args[i]);
+    if (is_named_once) {
+      Compared(expr.args[i], operand, Side::kRight);
+    } else {
+      has_operand ? Compare(operand, "=", expr.args[i]) : Print(expr.args[i]);
+    }
     Write(" THEN ");
     result(expr.args[i + 1]);
   }

@@ -54,6 +54,7 @@ void SqlWriter::Print(const Select& select) {
     cursor_.Refuse("INTO within this statement", "use SET @name = (SELECT ...)");
   if (select.counts_rows)
     cursor_.Refuse("SQL_CALC_FOUND_ROWS", "count the rows by a second SELECT");
+  locks_ |= select.locks;
   ++queries_;
   Print(select.with);
   bool has_union = false;
@@ -85,6 +86,7 @@ void SqlWriter::Core(const SelectCore& core) {
   }
   Write(core.is_distinct ? "SELECT DISTINCT " : "SELECT ");
   Print(core.columns);
+  reads_tables_ |= !core.from.empty();
   if (!core.from.empty()) Write(" FROM ");
   Print(core.from);
   if (core.having.has_value()) NeedSchema();

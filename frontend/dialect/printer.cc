@@ -23,6 +23,13 @@ std::string InQuotes(std::string_view text, char quote) {
   return quoted;
 }
 
+SqlWriter DefinitionOf(Cursor& cursor, const Select& select, Schema* schema) {
+  SqlWriter out(cursor, schema, /*is_definition=*/true);
+  if (cursor.ok()) Typer(cursor, schema).Resolve(select);
+  out.Print(select);
+  return out;
+}
+
 }  // namespace
 
 std::string QuoteName(std::string_view name) { return InQuotes(name, '`'); }
@@ -48,10 +55,14 @@ std::string ExpressionSql(Cursor& cursor, const Expr& expr, Schema* schema,
 }
 
 std::string SelectSql(Cursor& cursor, const Select& select, Schema* schema) {
-  if (!cursor.ok()) return "";
-  Typer(cursor, schema).Resolve(select);
-  SqlWriter out(cursor, schema, /*is_definition=*/true);
-  out.Print(select);
+  return DefinitionOf(cursor, select, schema).TakeSql();
+}
+
+// A query of the view would not know that it locks.
+std::string ViewSql(Cursor& cursor, const Select& select, Schema* schema) {
+  SqlWriter out = DefinitionOf(cursor, select, schema);
+  if (out.locks())
+    cursor.Refuse("FOR UPDATE in a view", "write it in the query that reads the view");
   return out.TakeSql();
 }
 

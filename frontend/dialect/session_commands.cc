@@ -22,7 +22,9 @@ SessionCommand ParseBegin(Cursor& in) {
       begin.begin = kBeginReadOnly;
     } else if (in.Accept("READ WRITE")) {
       begin.is_read_write = true;
-    } else if (in.AcceptAny({"WITH CONSISTENT SNAPSHOT", ","}).empty()) {
+    } else if (in.Accept("WITH CONSISTENT SNAPSHOT")) {
+      begin.takes_snapshot = true;
+    } else if (!in.Accept(",")) {
       in.ExpectEnd();
     }
   }

@@ -29,11 +29,12 @@ struct SessionCommand {
     kShowErrors,
   };
   Kind kind = kUse;
-  std::string_view begin;      // of kBegin and kLockTables: the engine's statement, a constant
-  bool is_read_write = false;  // of kBegin: whatever SET TRANSACTION has said
-  bool chains = false;         // AND CHAIN
-  bool only_counts = false;    // SHOW COUNT(*) WARNINGS
-  std::optional<uint64_t> id;  // of the session to kill; unset: the caller's
+  std::string_view begin;       // of kBegin and kLockTables: the engine's statement, a constant
+  bool is_read_write = false;   // of kBegin: whatever SET TRANSACTION has said
+  bool takes_snapshot = false;  // of kBegin: WITH CONSISTENT SNAPSHOT
+  bool chains = false;          // AND CHAIN
+  bool only_counts = false;     // SHOW COUNT(*) WARNINGS
+  std::optional<uint64_t> id;   // of the session to kill; unset: the caller's
 };
 
 // nullopt: it is another statement, and the cursor has not moved.

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "common/sql/memory_budget.h"
+#include "frontend/dialect/conversion.h"
 #include "frontend/dialect/cursor.h"
 #include "frontend/dialect/functions.h"
 #include "frontend/dialect/schema.h"
@@ -96,6 +97,9 @@ class SqlWriter {
   bool is_definition() const { return is_definition_; }
   // Whether a schema or mysql_semantics could change the SQL or the types of its results.
   bool needs_schema() const { return needs_schema_; }
+  // Whether any query in the statement has FOR UPDATE or FOR SHARE, and whether any has FROM.
+  bool locks() const { return locks_; }
+  bool reads_tables() const { return reads_tables_; }
   const std::string& warning() const { return warning_; }
   size_t used_slots() const { return next_slot_; }
   std::string TakeSql() { return std::move(sql_); }
@@ -138,12 +142,23 @@ class SqlWriter {
 
   // print_comparison.cc
   void Comparison(const Expr& expr);
+  void Compare(const Expr& left, std::string_view by, const Expr& right);
+  void Between(const Expr& expr);
   void In(const Expr& expr);
-  void DateInQuery(const Expr& expr);
+  void InQuery(const Expr& expr);
+  void NullIf(const Expr& call);
+  // Whether a function of SQLite, which knows no affinities, compares them as MySQL does.
+  bool AreComparedAsGiven(const Expr& a, const Expr& b) const;
   void Like(const Expr& expr);
   void Regexp(const Expr& text, const Expr& pattern, bool ignores_case);
   // One side of a comparison, converted as the other side demands.
-  void Compared(const Expr& expr, const Expr& other, bool is_left);
+  void Compared(const Expr& expr, const Expr& other, Side side);
+  void Convert(const Expr& expr, const Conversion& conversion);
+  // One for each field of a row.
+  std::vector<Conversion> ConversionsOf(const Expr& expr, const Expr& other, Side side) const;
+  // Sorts what `value` is compared with by the conversion that it needs for each.
+  using Group = std::vector<const Expr*>;
+  std::vector<Group> GroupsOf(const Expr& value, const Group& others) const;
   bool IgnoresCase(std::span<const Expr> operands) const;
 
   // print_call.cc
@@ -179,6 +194,7 @@ class SqlWriter {
   size_t next_slot_ = 0;
   bool numbers_slots_ = false;  // the text under way may be written again
   bool needs_schema_ = false;
+  bool locks_ = false, reads_tables_ = false;
   bool is_storing_ = false;  // the value under way goes into a column
   bool ignores_errors_ = false, checks_nulls_ = false;
   std::string warning_;

@@ -4,8 +4,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/sql/lexer.h"
 #include "frontend/dialect/catalog.h"
 #include "frontend/dialect/definitions.h"
 #include "frontend/dialect/parser.h"
@@ -88,18 +90,21 @@ Plan DataPlan(Cursor& cursor, std::string_view explain) {
   const Plan::Kind kind = cursor.Is("SET") ? Plan::kSet : Plan::kSql;
   SqlWriter out(cursor, nullptr, /*is_definition=*/false);
   DataStatement statement = WriteStatement(cursor, explain, nullptr, &out);
-  const bool reads = statement.verb == Verb::kSelect && !statement.locks;
+  const bool locks = statement.verb == Verb::kSelect && explain.empty() && out.locks();
+  const bool reads = statement.verb == Verb::kSelect && !locks;
   Plan plan{.kind = kind,
             .effect = reads ? Plan::kReads : Plan::kWrites,
             .sql = out.TakeRendered(),
             .effects = std::move(statement.effects),
             .is_silent = is_silent,
             .verb = statement.verb,
-            .locks = statement.locks,
+            .locks = locks,
+            .reads_tables = out.reads_tables(),
             .has_where = statement.has_where,
             .has_limit = statement.has_limit,
             .is_plain_insert = statement.is_plain_insert};
-  if (out.needs_schema()) plan.source = cursor.SourceWithoutBlobs();
+  if (out.needs_schema() || (!plan.sql.sql.empty() && !IsOwnSource(plan.sql.sql)))
+    plan.source = cursor.SourceWithoutBlobs();
   return plan;
 }
 
@@ -166,6 +171,32 @@ bool SkipToStatement(std::string_view* text) {
     if (!token.ok() || token->kind != Token::kEnd) return true;
     text->remove_prefix(lexer.offset());
   }
+}
+
+bool IsOwnSource(std::string_view sql) {
+  if (!sql.starts_with("SELECT ") || sql.find_first_of("\\(") != std::string::npos) return false;
+  for (size_t at = 0; (at = sql.find('?', at)) != std::string::npos;) {
+    if (++at < sql.size() && absl::ascii_isdigit(sql[at])) return false;  // MySQL has no ?1
+  }
+  return true;
+}
+
+// The query has one table, because a join or a subquery would have brought its source.
+bool ComparesIntegerWithOtherType(std::string_view sql, TypeOfColumnIn type_of) {
+  if (sql.find('=') == std::string::npos) return false;
+  std::string table;
+  std::vector<std::string> columns;
+  sql::Lexer lexer(sql);
+  sql::Token last;
+  for (sql::Token token = lexer.Next(); token.kind != sql::Token::kEnd; token = lexer.Next()) {
+    if (token.Is("=") && last.CanBeName()) columns.push_back(last.FoldedName());
+    if (last.Is("FROM")) table = (lexer.Take(".") ? lexer.Next() : token).FoldedName();
+    last = token;
+  }
+  return std::ranges::any_of(columns, [&](const std::string& column) {
+    const std::string_view type = type_of(table, column);
+    return !TypeNamed(type).is_number() || EqualsIgnoringCase(type.substr(0, 4), "YEAR");
+  });
 }
 
 absl::StatusOr<TypedSql> TranslateWithSchema(std::string_view source, Schema& schema) {

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "frontend/dialect/data_statements.h"
 #include "frontend/dialect/schema.h"
@@ -30,7 +31,8 @@ struct Plan {
   SessionCommand command;  // of kCommand
   bool is_silent = false;  // nobody wants its rows
   Verb verb = Verb::kOther;
-  bool locks = false;  // SELECT ... FOR UPDATE
+  bool locks = false;         // a query, or one within it, has FOR UPDATE
+  bool reads_tables = false;  // of kSet: it belongs to the transaction, as a SELECT does
   bool has_where = false, has_limit = false;
   bool is_plain_insert = false;  // every row that it changes is a new one
   bool is_savepoint = false;
@@ -50,6 +52,15 @@ absl::StatusOr<Plan> Translate(std::string_view* text, std::string_view database
 
 // Takes blanks, comments and semicolons off the text. False: nothing else is left.
 bool SkipToStatement(std::string_view* text);
+
+// Whether SQLite's SQL is a query that reads the same in MySQL's dialect. Only such a query goes
+// without its source, which spares a read by key the second translation.
+bool IsOwnSource(std::string_view sql);
+// Whether that query must be translated all the same, because it compares an integer with a column
+// that holds something else. `type_of` gives the declared type of a column.
+using TypeOfColumnIn =
+    absl::FunctionRef<std::string_view(const std::string& table, const std::string& column)>;
+bool ComparesIntegerWithOtherType(std::string_view sql, TypeOfColumnIn type_of);
 
 // A Plan's source, as a compute node translates it. It takes the Plan's parameters.
 struct TypedSql {

@@ -39,6 +39,7 @@ struct ValueType {
 
   bool is_exact() const { return kind >= kBoolean && kind <= kDecimal; }
   bool is_number() const { return kind >= kBoolean && kind <= kDouble; }
+  bool is_string() const { return kind == kText || kind == kBytes; }
   bool is_date() const { return kind == kDate || kind == kDateTime; }
 };
 
@@ -171,6 +172,9 @@ struct Select {
   bool locks = false;                  // FOR UPDATE, FOR SHARE or LOCK IN SHARE MODE
   bool counts_rows = false;            // SQL_CALC_FOUND_ROWS
   std::vector<std::string_view> into;  // INTO @a, @b
+
+  // Set by the Typer behind IN: a column, or a row of them, with the types of its result.
+  mutable Expr result;
 };
 
 }  // namespace sextant::mysql

@@ -81,6 +81,37 @@ ValueType TypeOfCase(const Expr& expr) {
   return type;
 }
 
+ValueType TypeOfColumn(const ColumnInfo& column) {
+  ValueType type = TypeNamed(column.type);
+  if (type.kind == ValueType::kText)
+    type.collation = column.ignores_case ? ValueType::kIgnoresCase : ValueType::kMindsCase;
+  return type;
+}
+
+// As SQLite stores them, whatever their values.
+bool AreNeverEqual(ValueType a, ValueType b) {
+  if (a.kind <= ValueType::kNull || b.kind <= ValueType::kNull) return false;
+  const auto is_temporal = [](ValueType one) { return one.kind >= ValueType::kDate; };
+  if (is_temporal(a) && is_temporal(b)) return a.kind != b.kind || a.scale != b.scale;
+  return (a.kind == ValueType::kBytes) != (b.kind == ValueType::kBytes);
+}
+
+// Stands for the result of the query in `value` IN (query). `columns` is empty if it is not known.
+Expr ResultOfQuery(Cursor& cursor, const Expr& value, const TypedColumns& columns) {
+  const bool is_row = value.kind == Expr::kRow;
+  const size_t count = is_row ? value.args.size() : 1;
+  if (!columns.empty() && columns.size() != count) return {};
+  Expr row{.kind = Expr::kRow};
+  for (size_t i = 0; i < count; ++i) {
+    const TypedColumn column = columns.empty() ? TypedColumn() : columns[i];
+    row.args.push_back({.kind = Expr::kColumn,
+                        .text = cursor.Keep(Text("value", i)),
+                        .type = column.type,
+                        .column = column.info});
+  }
+  return is_row ? row : row.args[0];
+}
+
 void Rename(const std::vector<std::string_view>& names, TypedColumns* columns) {
   for (size_t i = 0; i < std::min(names.size(), columns->size()); ++i)
     (*columns)[i].name = names[i];
@@ -181,12 +212,8 @@ void Typer::Declare(std::string_view name, const TableInfo& table, const Source*
   Visible visible{.name = name, .source = source};
   visible.columns.reserve(table.columns.size());
   for (const ColumnInfo& column : table.columns) {
-    ValueType type = TypeNamed(column.type);
-    type.collation = std::max(
-        type.collation, column.ignores_case ? ValueType::kIgnoresCase : ValueType::kMindsCase);
-    if (type.kind != ValueType::kText && type.kind != ValueType::kBytes)
-      type.collation = ValueType::kOfLiteral;
-    visible.columns.push_back({column.name, type, column.is_computed ? nullptr : &column});
+    visible.columns.push_back(
+        {column.name, TypeOfColumn(column), column.is_computed ? nullptr : &column});
   }
   Add(&tables_, std::move(visible));
 }
@@ -199,7 +226,26 @@ void Typer::Declare(const With& with) {
   }
 }
 
+// USING and NATURAL leave no place for a conversion.
+void Typer::CheckCommonColumns(const Source& source, size_t first) {
+  const bool has_common = source.is_natural || !source.using_columns.empty();
+  if (!has_common || schema_ == nullptr || !schema_->has_mysql_semantics() || !cursor_.ok()) return;
+  for (const TypedColumn& right : tables_.back().columns) {
+    const auto is_it = [&](std::string_view name) { return EqualsIgnoringCase(name, right.name); };
+    Spend(source.using_columns.size());
+    if (!source.is_natural && std::ranges::none_of(source.using_columns, is_it)) continue;
+    for (size_t i = first; i + 1 < tables_.size() && cursor_.ok(); ++i) {
+      const TypedColumns& columns = tables_[i].columns;
+      Spend(columns.size());
+      const auto left = std::ranges::find_if(columns, is_it, &TypedColumn::name);
+      if (left == columns.end() || !AreNeverEqual(left->type, right.type)) continue;
+      cursor_.Refuse(Text("USING or NATURAL with two types of the column ", right.name), "use ON");
+    }
+  }
+}
+
 void Typer::Declare(const std::vector<Source>& sources) {
+  const size_t first = tables_.size();
   for (const Source& source : sources) {
     if (!cursor_.ok()) return;
     Declare(source.nested);
@@ -222,6 +268,7 @@ void Typer::Declare(const std::vector<Source>& sources) {
     } else if (source.nested.empty()) {
       Add(&tables_, {source.visible_name(), {}, &source});
     }
+    if (source.nested.empty()) CheckCommonColumns(source, first);
     if (source.on.has_value()) Resolve(*source.on);
   }
 }
@@ -249,7 +296,7 @@ void Typer::ResolveColumn(const Expr& expr) {
   if (row == nullptr) return;
   Spend(row->columns.size());
   for (const ColumnInfo& column : row->columns) {
-    if (EqualsIgnoringCase(column.name, expr.text)) expr.type = TypeNamed(column.type);
+    if (EqualsIgnoringCase(column.name, expr.text)) expr.type = TypeOfColumn(column);
   }
 }
 
@@ -318,6 +365,7 @@ void Typer::Resolve(const Expr& expr) {
   expr.type = TypeOf(expr);
   if (expr.select != nullptr) {
     const TypedColumns columns = Resolve(*expr.select);
+    if (expr.kind == Expr::kIn) expr.select->result = ResultOfQuery(cursor_, expr.args[0], columns);
     if (expr.text == "EXISTS") expr.type = {ValueType::kBoolean};
     if (expr.kind == Expr::kSubquery && expr.text.empty() && columns.size() == 1)
       expr.type = columns[0].type;

@@ -59,6 +59,8 @@ class Typer {
   TypedColumns Resolve(const SelectCore& core, const Limits* limits);
   void Resolve(const Window& window);
   void ResolveColumn(const Expr& expr);
+  // `source` was declared last, and the tables from `first` on stand to its left.
+  void CheckCommonColumns(const Source& source, size_t first);
   void ResolveAliases(const Expr& condition, const SelectCore& core);
   ValueType TypeOf(const Expr& expr);
   void Add(std::vector<Visible>* to, Visible visible);

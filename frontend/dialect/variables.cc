@@ -120,6 +120,9 @@ constexpr std::string_view kNamesOfUtc[] = {"+00:00", "+0:00",   "-00:00", "UTC"
 constexpr std::string_view kRefusedModes[] = {
     "ANSI",   "ANSI_QUOTES", "NO_BACKSLASH_ESCAPES", "HIGH_NOT_PRECEDENCE",
     "ORACLE", "MSSQL",       "EMPTY_STRING_IS_NULL", "PAD_CHAR_TO_FULL_LENGTH"};
+// They would change the values that are stored.
+constexpr std::string_view kModesOfValues[] = {"SIMULTANEOUS_ASSIGNMENT",
+                                               "TIME_TRUNCATE_FRACTIONAL"};
 
 template <size_t kSize>
 bool IsAmong(std::string_view word, const std::string_view (&words)[kSize]) {
@@ -236,6 +239,8 @@ absl::Status SetSqlMode(const std::string& value, Session* session,
                " is not supported: strings use single or double quotes, names use backticks, and "
                "backslash is the escape character"));
     }
+    if (IsAmong(mode, kModesOfValues))
+      return absl::UnimplementedError(Text("sql_mode ", mode, " is not supported: leave it out"));
     if (mode.empty() || Text(",", modes, ",").find(Text(",", mode, ",")) != std::string::npos) {
       continue;
     }

@@ -150,7 +150,8 @@ std::optional<sql::Request> Statements::Start(const Run& run) {
                                    plan.command.kind == SessionCommand::kShowErrors;
     if (!shows_diagnostics) diagnostics_.clear();
     if (lost_.has_value() && AnswerLost(plan)) return std::nullopt;
-    if (!run.is_only_described && !in_transaction_ && NeedsSettings(plan)) {
+    const bool lacks_settings = NeedsSettings(plan) || (!knows_settings_ && BeginsBySettings(plan));
+    if (!run.is_only_described && !in_transaction_ && lacks_settings) {
       now_.stage = Progress::kSettings;
       // Any PRAGMA makes the node read the newest settings.
       return Ask({}, sql::Statement{.sql = "PRAGMA foreign_keys", .mysql = sql::MysqlMode()});
@@ -186,7 +187,7 @@ std::optional<sql::Request> Statements::StartSql(const Run& run) {
     return std::nullopt;
   }
   statement.parameters = *std::move(parameters);
-  if (plan.kind == Plan::kSet) return Ask({}, std::move(statement));
+  if (plan.kind == Plan::kSet && !plan.reads_tables) return Ask({}, std::move(statement));
   return AskInTransaction(plan, std::move(statement));
 }
 
@@ -242,7 +243,10 @@ bool Statements::Take(const sql::Response& response) {
   has_state_ = response.has_state;
   position_ = std::max(position_, response.position);
   // An edge that reaches no node answers by itself, and knows no settings.
-  if (!response.error.has_value()) session_.settings = response.settings;
+  if (!response.error.has_value()) {
+    session_.settings = response.settings;
+    knows_settings_ |= now_.stage == Progress::kSettings || now_.stage == Progress::kStatement;
+  }
   const bool is_done = response.is_last && !response.error.has_value();
   for (const sql::StatementResult& result : response.results) {
     if (!result.is_continuation) ++now_.results;
@@ -272,7 +276,7 @@ void Statements::TakeError(const sql::Response& response, bool was_in_transactio
   const std::string why = error.message;
   if (error.number == 1053) error = ShutdownError(error.message, was_in_transaction);
   // Under LOCK TABLES a write has its own COMMIT behind it.
-  const bool is_behind = plan.kind == Plan::kSql && index > now_.shown_at;
+  const bool is_behind = plan.kind != Plan::kCommand && index > now_.shown_at;
   if (has_committed && now_.commit_at > now_.shown_at) {
     error = {.number = 1180,
              .message = why + " (the statement is committed)",
@@ -282,6 +286,11 @@ void Statements::TakeError(const sql::Response& response, bool was_in_transactio
   }
   const bool has_lost =
       in_transaction_ && (response.is_rolled_back || error.number == kConflict || is_behind);
+  // The COMMIT before a transaction that was to begin later has failed.
+  if (plan.kind == Plan::kCommand) transaction_.is_pending = false;
+  // What follows was meant to be in the transaction.
+  if (now_.stage == Progress::kSettings && plan.command.kind == SessionCommand::kBegin)
+    lost_ = Lost{error.message};
   // LOCK TABLES has failed.
   const bool has_no_locks = plan.command.kind == SessionCommand::kLockTables;
   if (has_no_locks) transaction_.locks_tables = false;

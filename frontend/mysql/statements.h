@@ -115,6 +115,7 @@ class Statements {
     // It began because autocommit is off; until it writes, losing it loses nothing.
     bool is_implicit = false, has_written = false;
     bool is_pending = false;    // under READ COMMITTED, it begins with its first write
+    bool sees_commits = false;  // so does each that is chained to it
     bool locks_tables = false;  // each COMMIT begins it again, until UNLOCK TABLES
   };
   struct Diagnostic {
@@ -144,7 +145,10 @@ class Statements {
   std::optional<MysqlError> Forbids(const Plan& plan) const;
   sql::Request AskInTransaction(const Plan& plan, sql::Statement statement);
   bool IsNextReadOnly() const;
+  bool AsksForReadCommitted() const;
   bool IsNextReadCommitted() const;
+  // Whether the statement may begin a transaction whose kind depends on the database's settings.
+  bool BeginsBySettings(const Plan& plan) const;
   void ForgetNext();
   bool AnswerLost(const Plan& plan);
 
@@ -172,6 +176,7 @@ class Statements {
   std::optional<Lost> lost_;     // and the client has not ended it yet
   bool must_roll_back_ = false;  // first of all, for the session stays
   bool is_on_old_node_ = false;  // its release ignores sql::MysqlMode
+  bool knows_settings_ = false;  // a response to one of its statements has brought them
   Lsn position_;
 
   // Of the command under way:

@@ -10,6 +10,8 @@ namespace {
 
 constexpr std::string_view kNextIsolation = "next.transaction_isolation";
 constexpr std::string_view kNextReadOnly = "next.transaction_read_only";
+// A transaction gets its snapshot when it first reads.
+constexpr std::string_view kTakeSnapshot = "SELECT 1 FROM main.sqlite_schema LIMIT 1";
 
 }  // namespace
 
@@ -48,11 +50,14 @@ std::optional<sql::Request> Statements::Begin(const SessionCommand& command) {
   const bool has_snapshot =
       transaction_.begin == kBeginReadOnly ||
       (transaction_.begin == "BEGIN" && session_.settings.concurrent_transactions);
-  transaction_.is_pending =
-      !in_transaction_ && !locks_tables && has_snapshot && IsNextReadCommitted();
+  transaction_.sees_commits = !locks_tables && has_snapshot && IsNextReadCommitted();
+  transaction_.is_pending = transaction_.sees_commits;
   ForgetNext();
-  if (in_transaction_) return Ask({"COMMIT", transaction_.begin});
-  if (!transaction_.is_pending) return Ask({transaction_.begin});
+  std::vector<std::string_view> steps;
+  if (in_transaction_) steps.emplace_back("COMMIT");
+  if (!transaction_.is_pending) steps.push_back(transaction_.begin);
+  if (!transaction_.is_pending && command.takes_snapshot) steps.push_back(kTakeSnapshot);
+  if (!steps.empty()) return Ask(std::move(steps));
   EndRun();
   return std::nullopt;
 }
@@ -67,7 +72,9 @@ std::optional<sql::Request> Statements::EndTransaction(std::string_view end, boo
     EndRun();
     return std::nullopt;
   }
-  if (!chains && !transaction_.locks_tables) return Ask({end});
+  transaction_.is_pending = chains && transaction_.sees_commits;
+  if (transaction_.is_pending) transaction_.has_written = false;
+  if (transaction_.is_pending || (!chains && !transaction_.locks_tables)) return Ask({end});
   if (transaction_.begin.empty()) transaction_.begin = "BEGIN";  // a SAVEPOINT began it
   transaction_.has_written = false;
   return Ask({end, transaction_.begin});
@@ -108,7 +115,9 @@ sql::Request Statements::AskInTransaction(const Plan& plan, sql::Statement state
     if (now_.begins) {
       // Whoever only reads must not keep the others from writing.
       const std::string_view begin = plan.effect == Plan::kWrites ? "BEGIN" : "BEGIN DEFERRED";
-      transaction_ = {.begin = IsNextReadOnly() ? kBeginReadOnly : begin, .is_implicit = true};
+      transaction_ = {.begin = IsNextReadOnly() ? kBeginReadOnly : begin,
+                      .is_implicit = true,
+                      .sees_commits = IsNextReadCommitted()};
     }
     if (has_data && (now_.begins || session_.is_autocommit)) ForgetNext();
   }
@@ -129,11 +138,22 @@ bool Statements::IsNextReadOnly() const {
   return (next.has_value() ? next : session_.Number("transaction_read_only")) == 1;
 }
 
+bool Statements::AsksForReadCommitted() const {
+  const bool has_next = session_.variables.contains(kNextIsolation);
+  return session_.Contains(has_next ? kNextIsolation : "transaction_isolation", "COMMITTED");
+}
+
 // Without the setting, every transaction is serializable.
 bool Statements::IsNextReadCommitted() const {
-  const bool has_next = session_.variables.contains(kNextIsolation);
-  return session_.settings.mysql_semantics &&
-         session_.Contains(has_next ? kNextIsolation : "transaction_isolation", "COMMITTED");
+  return session_.settings.mysql_semantics && AsksForReadCommitted();
+}
+
+bool Statements::BeginsBySettings(const Plan& plan) const {
+  const bool begins =
+      plan.kind == Plan::kCommand
+          ? plan.command.kind == SessionCommand::kBegin || plan.command.chains
+          : !session_.is_autocommit && (plan.kind == Plan::kSql || plan.reads_tables);
+  return begins && AsksForReadCommitted();
 }
 
 void Statements::ForgetNext() {
@@ -148,7 +168,7 @@ bool Statements::AnswerLost(const Plan& plan) {
   MysqlError error{.number = kConflict, .state = "40001", .message = lost_->why};
   const bool begins = kind == SessionCommand::kBegin;
   const bool unlocks = kind == SessionCommand::kUnlockTables && transaction_.locks_tables;
-  if (plan.kind == Plan::kSql || kind == SessionCommand::kLockTables) {
+  if (plan.kind == Plan::kSql || plan.reads_tables || kind == SessionCommand::kLockTables) {
     error.message += "; run ROLLBACK, then retry the transaction";
     Fail(error);
     return true;

@@ -23,7 +23,8 @@ bool IsDefinition(const sql::Statement& statement) {
   const Verb verb = statement.kind.verb;
   std::string_view text = statement.sql;
   return verb == Verb::kCreate || verb == Verb::kAlter || verb == Verb::kDrop ||
-         (verb == Verb::kDelete && schema::Change::Take(&text).has_value());
+         (verb == Verb::kDelete &&
+          schema::Change::Take(&text, statement.mysql.has_value()).has_value());
 }
 
 std::string RouteName(const Plan& plan, const std::optional<std::set<Slot>>& slots) {
@@ -45,6 +46,21 @@ std::optional<Parameterized> Generalized(const sql::Statement& statement) {
   if (!is_routed_whole || !statement.parameters.empty() || !statement.named_parameters.empty())
     return std::nullopt;
   return Parameterize(statement.sql);
+}
+
+// A simple query comes without its source, though the types of its columns may matter.
+void AddSourceIfNeeded(const Schema& schema, sql::Statement* statement) {
+  if (!statement->mysql.has_value() || !statement->mysql->source.empty() ||
+      !schema.settings.mysql_semantics || !mysql::IsOwnSource(statement->sql)) {
+    return;
+  }
+  const auto affinity_of = [&](const std::string& name, const std::string& column) {
+    const Table* const table = schema.Find(name);
+    const int at = table != nullptr ? table->Find(column) : -1;
+    return at >= 0 ? std::string_view(table->columns[at].affinity) : std::string_view();
+  };
+  if (mysql::ComparesIntegerWithOtherType(statement->sql, affinity_of))
+    statement->mysql->source = statement->sql;
 }
 
 void AddTypes(const mysql::TypedSql& typed, sql::StatementResult* result) {
@@ -80,6 +96,7 @@ StatementRun::StatementRun(const sql::Request& request, Transaction* transaction
 StatementRun::Result StatementRun::Run(sql::Statement statement) {
   session_.values.has_mysql_semantics = schema().settings.mysql_semantics;
   session_.values.mysql_last_insert_id.reset();
+  AddSourceIfNeeded(schema(), &statement);
   const bool is_mysql = statement.mysql.has_value();
   const bool has_source = is_mysql && !statement.mysql->source.empty();
   Result result = has_source ? RunTranslated(std::move(statement)) : Dispatch(statement);
@@ -117,6 +134,7 @@ StatementRun::Result StatementRun::InMysqlTerms(Result result) const {
 
 bool StatementRun::SendAhead(sql::Statement statement) {
   Catalog& catalog = *transaction_.catalog();
+  AddSourceIfNeeded(schema(), &statement);
   if (statement.mysql.has_value() && !statement.mysql->source.empty()) {
     translation_ = catalog.FindTranslation(statement.mysql->source);
     if (translation_ == nullptr) return false;

@@ -46,6 +46,9 @@ class DifferentialTest(unittest.TestCase):
         refusals = self.comparison.refusals
         self.assertLess(len(refusals), (last - first + 1) * compare.STATEMENTS_PER_SEED / 50, "\n".join(refusals))
 
+    def test_every_pair_of_types_under_every_comparison(self):
+        self.assert_none(self.comparison.of_comparisons())
+
     def test_the_page_lists_the_differences(self):
         section = re.search(r"^## Differences without an error\n(.*?)^#", PAGE.read_text(), re.MULTILINE | re.DOTALL)
         self.assertEqual(re.findall(r"^- (.*)", section[1], re.MULTILINE),

@@ -3,7 +3,7 @@
 import contextlib
 from collections.abc import Iterator
 
-from differential import cases, random_sql
+from differential import cases, comparisons, random_sql
 from differential.answers import Answer, Session
 
 STATEMENTS_PER_SEED = 60
@@ -11,6 +11,15 @@ STATEMENTS_PER_SEED = 60
 
 def _mismatch(sql: str, answer: Answer, expected: object) -> str:
     return f"{sql}\n  got      {answer}\n  expected {expected}"
+
+
+def _first_difference(query: comparisons.Query, rows: list[list[str]], expected: list[list[str]]) -> str:
+    for row, right in zip(rows, expected):
+        for condition, result, right_result in zip(query.conditions, row[-1], right[-1]):
+            if result != right_result:
+                where = f"{condition} {query.sql.rpartition(') FROM')[2]}, for the ids {', '.join(row[:-1])}"
+                return _mismatch(where, Answer(result), right_result)
+    return _mismatch(query.sql, Answer(str(rows)), expected)
 
 
 class Comparison:
@@ -64,6 +73,22 @@ class Comparison:
                     yield _mismatch(sql, answer, expected)
                     if not is_query:
                         return
+
+    def of_comparisons(self) -> Iterator[str]:
+        with self._sessions() as (tested, mariadb):
+            # With indexes or cached subqueries, the real servers round and fold where their operators do not.
+            mariadb.rows("SET optimizer_switch = 'subquery_cache=off,materialization=off'")
+            for session in (tested, mariadb):
+                for sql in comparisons.tables(has_indexes=session is tested and not self._is_mysql):
+                    session.rows(sql)
+            for query in comparisons.queries():
+                if query.is_refused and not self._is_mysql:
+                    if not (answer := tested.ask(query.sql)).is_refusal():
+                        yield _mismatch(query.sql, answer, "a refusal")
+                    continue
+                rows, expected = (sorted(session.rows(query.sql)) for session in (tested, mariadb))
+                if rows != expected:
+                    yield _first_difference(query, rows, expected)
 
     @staticmethod
     def _contents(session: Session, after: str) -> Answer:

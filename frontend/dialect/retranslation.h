@@ -1,0 +1,35 @@
+// Retranslation: renews the views and triggers of MySQL's clients when a table changes.
+//
+// Their stored SQL rounds, checks and compares by the types that the columns had when it was
+// translated. Its source is in a note (common/schema/sql_reader.h). A note counts only if it
+// translates to the stored SQL, so a user's comment and a note from before a renaming do not.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "common/schema/database.h"
+#include "common/schema/steps.h"
+
+namespace sextant::mysql {
+
+class Retranslation {
+ public:
+  // SQLite's SQL for a definition, by the schema as it is now. nullopt: there is none.
+  using Translate = std::function<std::optional<std::string>(const std::string& source)>;
+
+  // Before `table` changes.
+  Retranslation(const schema::Database& before, std::string_view table, const Translate& translate);
+
+  bool is_empty() const { return dependents_.empty(); }
+  // After the change: the statements that replace what now translates otherwise.
+  schema::Steps StepsFor(schema::Database after, const Translate& translate) const;
+
+ private:
+  std::vector<schema::Object> dependents_;
+};
+
+}  // namespace sextant::mysql
