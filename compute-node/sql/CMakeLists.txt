@@ -7,7 +7,7 @@ sextant_library(sextant_sql
                         request_stopped.cc time_limit_pragma.cc
                         catalog_tables.cc request_schema.cc
                         session.cc executor.cc empty_commit.cc free_pages.cc statement_watch.cc
-                        named_locks.cc request_locks.cc request_mysql.cc write_watch.cc
+                        named_locks.cc request_locks.cc request_mysql.cc translation.cc write_watch.cc
                         changed_rows.cc contention_watch.cc coordinator.cc own_query.cc replay.cc request_catch_up.cc
                         request_concurrent.cc request_row_locks.cc request_settings.cc row_ids.cc schema_facts.cc
                         request_write_lock.cc transaction_record.cc

@@ -3,6 +3,7 @@
 
 #include "compute-node/sql/own_query.h"
 #include "compute-node/sql/statement_io.h"
+#include "compute-node/sql/translation.h"
 
 namespace sextant::sql {
 namespace {
@@ -61,6 +62,12 @@ ReplayResult Replay(Connection& connection, TransactionRecord& record,
   }
   for (RecordedStatement& recorded : record.statements()) {
     if (IsUnaffected(connection, recorded, schema_version)) continue;
+    if (recorded.schema_version != schema_version) {
+      bool is_current = false;
+      const int rc = IsTranslationCurrent(connection, recorded.statement, &is_current);
+      if (rc != SQLITE_OK) return {.sqlite_code = rc};
+      if (!is_current) return {.changed = &recorded};
+    }
     bool is_same = false;
     const std::optional<MysqlMode>& mysql = recorded.statement.mysql;
     const std::optional<bool> outer =

@@ -75,8 +75,9 @@ Task<bool> RequestRun::RunStatement(const Statement& statement) {
     const bool may_run = co_await PrepareRecorded(statement);
     if (!may_run) co_return false;
   }
-  if (auto change = schema::Change::Take(&text); change.has_value() && IsBlankSql(text)) {
-    const bool has_run = co_await RunChange(&*change, statement.is_only_described);
+  std::optional<schema::Change> change = schema::Change::Take(&text, statement.mysql.has_value());
+  if (change.has_value() && IsBlankSql(text)) {
+    const bool has_run = co_await RunChange(&*change, statement);
     co_return has_run;
   }
   PreparedStatement prepared;
@@ -251,6 +252,7 @@ Task<RequestRun::Next> RequestRun::RunOnce(Attempt& attempt, Shown shown, Instan
   if (attempt.is_write) {
     const bool may_write = co_await PrepareToChange(attempt);
     if (!may_write || !CheckVersionForWrite()) co_return Next::kFail;
+    if (attempt.source != nullptr && !CheckTranslation(*attempt.source)) co_return Next::kFail;
   }
   sqlite3_stmt* const stmt = attempt.running().get();
   const Control control = attempt.prepared.control();

@@ -172,8 +172,7 @@ Task<bool> RequestRun::AwaitMinLsn(StatementKind kind) {
 Task<bool> RequestRun::RunAll() {
   for (const Statement& statement : request_.statements) {
     if (statement.mysql) connection().OverrideForeignKeys(statement.mysql->foreign_keys);
-    Task<bool> running =
-        NeedsTranslation(statement) ? RunMysqlStatement(statement) : RunStatement(statement);
+    Task<bool> running = statement.mysql ? RunMysqlStatement(statement) : RunStatement(statement);
     const bool ok = co_await running;
     connection().OverrideForeignKeys(std::nullopt);
     if (!ok) co_return false;

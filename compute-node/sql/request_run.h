@@ -71,13 +71,18 @@ class RequestRun {
   Task<bool> RunStatement(const Statement& statement);
   bool NeedsTranslation(const Statement& statement) const;
   Task<bool> RunMysqlStatement(const Statement& statement);
+  Task<bool> TranslateAndRun(const Statement& statement);
   Task<bool> PrepareToTranslate(const Statement& statement);
+  Task<bool> RunTranslated(const Statement& statement);
+  // Fails with a conflict if the schema has moved, and the source now translates otherwise.
+  bool CheckTranslation(const Statement& statement);
   Task<bool> RunScript(const Statement& statement);
   Task<bool> RunBegin(Begin begin, Shown shown);
   Task<bool> RunTimeLimitPragma(TimeLimitPragma pragma, bool is_only_described);
   Task<bool> RunLockCall(LockCall call);
   Task<bool> TakeNamedLock(const LockCall& call);
-  Task<bool> RunChange(schema::Change* change, bool is_only_described);
+  Task<bool> RunChange(schema::Change* change, const Statement& statement);
+  Task<bool> ApplyChange(schema::Change* change, const Statement& statement);
   Task<bool> RunSteps(schema::Change* change);
   Task<void> UndoChange(bool is_nested);
   Task<bool> RunControl(const char* sql, Shown shown);
@@ -237,8 +242,9 @@ class RequestRun {
   bool is_atomic_write_ = false;
   bool has_written_ = false;
   bool has_checked_version_ = false;
-  bool keeps_shard_locked_ = false;  // it prepares or decides a commit across shards
-  bool is_unshown_ = false;          // what the request read or did could not be shown
+  std::optional<uint32_t> translated_at_;  // the schema's version, while such a statement runs
+  bool keeps_shard_locked_ = false;        // it prepares or decides a commit across shards
+  bool is_unshown_ = false;                // what the request read or did could not be shown
   // Of timeout_; only waiting counts, be it for a thread, the ticket or a quorum, not running.
   absl::Duration wait_left_;
   Backoff backoff_{absl::Milliseconds(1), absl::Milliseconds(50)};

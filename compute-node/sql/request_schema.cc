@@ -7,13 +7,14 @@
 #include "common/base/text.h"
 #include "compute-node/sql/catalog_tables.h"
 #include "compute-node/sql/request_run.h"
+#include "compute-node/sql/translation.h"
 
 namespace sextant::sql {
 
-Task<bool> RequestRun::RunChange(schema::Change* change, bool is_only_described) {
+Task<bool> RequestRun::RunChange(schema::Change* change, const Statement& statement) {
   if (session_.why_rolled_back().has_value()) co_return RefuseRolledBack();
   results_.BeginStatement();
-  if (is_only_described) {
+  if (statement.is_only_described) {
     PreparedStatement stand_in;  // it too writes, and has no columns
     const int rc = connection().statements().Prepare("BEGIN IMMEDIATE", &stand_in);
     if (rc != SQLITE_OK) co_return FailToPrepare(rc);
@@ -31,8 +32,7 @@ Task<bool> RequestRun::RunChange(schema::Change* change, bool is_only_described)
   const bool has_begun =
       co_await RunControl(is_nested ? "SAVEPOINT `#change`" : "BEGIN IMMEDIATE", Shown::kNo);
   if (!has_begun) co_return false;
-  bool ok = true;
-  while (ok && !change->is_done()) ok = co_await RunSteps(change);
+  bool ok = co_await ApplyChange(change, statement);
   if (ok) ok = co_await RunControl(is_nested ? "RELEASE `#change`" : "COMMIT", Shown::kNo);
   if (!ok) co_await UndoChange(is_nested);
   connection().SetWrites(writes);
@@ -41,10 +41,23 @@ Task<bool> RequestRun::RunChange(schema::Change* change, bool is_only_described)
   co_return ok;
 }
 
-Task<bool> RequestRun::RunSteps(schema::Change* change) {
+Task<bool> RequestRun::ApplyChange(schema::Change* change, const Statement& statement) {
   // With the write lock, the schema is the newest and stays so.
-  const bool may_write = co_await PrepareToWrite();
-  if (!may_write) co_return false;
+  bool ok = co_await PrepareToWrite();
+  if (!ok || !CheckTranslation(statement)) co_return false;
+  StoredTranslations stored(&connection());
+  int rc = stored.ReadBefore(change->AlteredTable());
+  while (ok && rc == SQLITE_OK && !change->is_done()) ok = co_await RunSteps(change);
+  schema::Steps steps;
+  if (ok && rc == SQLITE_OK) rc = stored.PlanAfter(&steps);
+  if (rc != SQLITE_OK) co_return FailWithSqlite(rc);
+  for (size_t i = 0; ok && i < steps.size(); ++i) {
+    ok = co_await RunControl(steps[i].c_str(), Shown::kNo);
+  }
+  co_return ok;
+}
+
+Task<bool> RequestRun::RunSteps(schema::Change* change) {
   schema::Database database;
   if (const int rc = ReadDatabase(connection(), &database); rc != SQLITE_OK) {
     co_return FailWithSqlite(rc);

@@ -63,6 +63,22 @@ class RoutedTest : public ::testing::Test {
   sql::Response last_;
 };
 
+TEST_F(RoutedTest, ACommentIsNotExecuted) {
+  ASSERT_EQ(Mysql("INSERT INTO customers VALUES (1, 'Ada'), (2, 'Bob')"), "");
+  EXPECT_EQ(client_.Ask("DELETE /*mysql DROP TABLE orders*/ FROM customers WHERE id = 1"), "");
+  EXPECT_EQ(client_.Ask("SELECT id, (SELECT count(*) FROM orders) FROM customers"), "2|0;");
+  EXPECT_THAT(client_.Ask("ALTER /*mysql harmless*/ TABLE orders RENAME TO others"),
+              HasSubstr("rename a sharded table"));
+}
+
+TEST_F(RoutedTest, AKeyOfBytesIsComparedWithANumberOnAllShards) {
+  ASSERT_EQ(Mysql("CREATE TABLE tags(k VARBINARY(9) PRIMARY KEY, n INT)"), "");
+  ASSERT_EQ(client_.Ask("PRAGMA shard_key('tags.k')"), "");
+  ASSERT_EQ(Mysql("INSERT INTO tags VALUES ('7', 1), ('07', 1), ('007', 1), ('7x', 1), ('8', 2)"),
+            "");
+  EXPECT_EQ(Mysql("SELECT n FROM tags WHERE k = 7"), "1;1;1;1;");
+}
+
 TEST_F(RoutedTest, MysqlStatementsAreTranslatedWithTheSchema) {
   EXPECT_TRUE(last_.settings.mysql_semantics);
   EXPECT_EQ(Mysql("INSERT INTO customers VALUES (0, 'Ada'), (NULL, 'Bob'), (7, 'ada')"), "");

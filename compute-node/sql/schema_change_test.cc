@@ -81,6 +81,54 @@ TEST_F(SchemaChangeTest, AFailedChangeLeavesNothingAndKeepsTheTransaction) {
   EXPECT_EQ(Schema(), before);
 }
 
+TEST_F(SchemaChangeTest, ACommentIsNotExecuted) {
+  ASSERT_EQ(Sqlite("CREATE TABLE a(x); CREATE TABLE b(x); INSERT INTO a VALUES (1), (2), (3)"), "");
+  EXPECT_EQ(client_.Run("DELETE /*mysql DROP TABLE b*/ FROM a WHERE x = 1").message(), "");
+  EXPECT_EQ(Sqlite("ALTER /*mysql DROP TABLE b*/ TABLE a ADD y"), "");
+  EXPECT_EQ(Mysql("DELETE /*mysql DROP TABLE b*/ FROM a WHERE x = 2"), "");
+  EXPECT_EQ(Mysql("CREATE /*mysql DROP TABLE b*/ VIEW v AS SELECT '*/ DROP TABLE b' AS c"), "");
+  EXPECT_EQ(Sqlite("SELECT x, y, (SELECT count(*) FROM b), c FROM a, v"),
+            "3|NULL|0|*/ DROP TABLE b;");
+}
+
+TEST_F(SchemaChangeTest, ACommentInAStoredDefinitionIsNoNote) {
+  ASSERT_EQ(Sqlite("ALTER DATABASE SET mysql_semantics = on;"
+                   "CREATE TABLE t(a /*mysql has this too*/ TINYINT, b INT);"
+                   "CREATE INDEX i /*mysql needs it*/ ON t(b);"
+                   "CREATE VIEW v /*mysql AS SELECT b / 2 FROM t*/ AS SELECT b FROM t"),
+            "");
+  EXPECT_THAT(Mysql("INSERT INTO t(a) VALUES (1000)"), StartsWith("mysql:1264"));
+  EXPECT_EQ(Mysql("ALTER TABLE t DROP INDEX i, MODIFY b DECIMAL(5,2)"), "");
+  EXPECT_EQ(Sqlite("INSERT INTO t(b) VALUES (4); SELECT * FROM v"), "4;");
+}
+
+TEST_F(SchemaChangeTest, ViewsAndTriggersFollowTheTypesOfTheirColumns) {
+  ASSERT_EQ(Sqlite("ALTER DATABASE SET mysql_semantics = on"), "");
+  ASSERT_EQ(Mysql("CREATE TABLE sums(v DECIMAL(10,2), k INT); CREATE TABLE t(a INT);"
+                  "CREATE TABLE fired(name TEXT); INSERT INTO sums VALUES (1.25, 5);"
+                  "CREATE VIEW next AS SELECT v + 1 AS v FROM sums;"
+                  "CREATE VIEW third AS SELECT v + 1 AS v FROM next;"
+                  "CREATE VIEW found AS SELECT k FROM sums WHERE k = 5;"
+                  "CREATE TRIGGER adds AFTER INSERT ON t FOR EACH ROW BEGIN "
+                  "UPDATE sums SET v = v + NEW.a; INSERT INTO fired VALUES ('adds'); END;"
+                  "CREATE TRIGGER other AFTER INSERT ON t FOR EACH ROW "
+                  "INSERT INTO fired VALUES ('other');"
+                  "ALTER TABLE sums MODIFY v DECIMAL(12,4), MODIFY k VARBINARY(5);"
+                  "UPDATE sums SET v = v + 0.0049; INSERT INTO t VALUES (1)"),
+            "");
+  EXPECT_EQ(Sqlite("SELECT sums.v, next.v, third.v FROM sums, next, third"),
+            "2.2549|3.2549|4.2549;");
+  EXPECT_EQ(Sqlite("SELECT count(*) FROM found"), "1;");
+  EXPECT_EQ(Sqlite("SELECT name FROM fired"), "other;adds;") << "the newest first, as before";
+}
+
+TEST_F(SchemaChangeTest, AnotherDatabaseIsNotTakenForThisOne) {
+  MakeFamily();
+  EXPECT_THAT(Mysql("ALTER TABLE c RENAME TO archive.c"), StartsWith("mysql:1049"));
+  EXPECT_THAT(Mysql("CREATE TABLE d(a INT REFERENCES archive.p(id))"), StartsWith("mysql:1049"));
+  EXPECT_EQ(Mysql("ALTER TABLE c RENAME TO main.d; SELECT * FROM d"), "1;");
+}
+
 TEST_F(SchemaChangeTest, AParentIsNotTakenFromItsChildren) {
   MakeFamily();
   EXPECT_THAT(Mysql("DROP TABLE p"), StartsWith("mysql:3730"));

@@ -125,6 +125,7 @@ ResultDigest RecordedRun::Finish(sqlite3_stmt* stmt, int rc) {
   const bool are_pages_all = facts.schema_version == version && !facts.has_virtual_tables &&
                              connection_.pragmas() == pragmas_before_ &&
                              pages_.size() < VolumeFile::kMaxListedReads;
+  recorded_.schema_version = version;
   recorded_.reads.reset();
   if (lists_pages_ && are_pages_all && rc == SQLITE_OK) {
     recorded_.reads = ReadSet{version, std::exchange(pages_, {})};
@@ -140,8 +141,11 @@ bool TransactionRecord::HasRoomFor(const Statement& statement) const {
 
 void TransactionRecord::Add(RecordedStatement recorded, uint64_t ticks) {
   const size_t pages = recorded.reads.has_value() ? recorded.reads->pages.size() : 0;
-  const size_t bytes = sizeof(recorded) + SizeOf(recorded.statement) + recorded.rewritten.size() +
-                       recorded.ids.by_row.size() * sizeof(int64_t) + pages * sizeof(PageVersion);
+  const std::optional<MysqlMode>& mysql = recorded.statement.mysql;
+  const size_t source = mysql.has_value() ? mysql->source.size() : 0;
+  const size_t bytes = sizeof(recorded) + SizeOf(recorded.statement) + source +
+                       recorded.rewritten.size() + recorded.ids.by_row.size() * sizeof(int64_t) +
+                       pages * sizeof(PageVersion);
   if (!memory_.Grow(bytes).ok()) return Abandon();
   statements_.push_back(std::move(recorded));
   ticks_ += ticks;

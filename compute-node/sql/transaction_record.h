@@ -28,8 +28,9 @@ struct ReadSet {
 };
 
 struct RecordedStatement {
-  Statement statement;    // as the client sent it
-  std::string rewritten;  // the text that ran, if it is another
+  Statement statement;          // as the client sent it, or as it was translated
+  uint32_t schema_version = 0;  // of its last run
+  std::string rewritten;        // the text that ran, if it is another
   ReservedIds ids;
   StatementInputs inputs;
   bool is_prepared = true;         // false: that failed, and the digest is of the error

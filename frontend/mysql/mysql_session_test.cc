@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "common/base/text.h"
 #include "tests/support/frontend_testing.h"
@@ -129,9 +130,10 @@ TEST_F(MysqlSessionTest, ASettingHasItsEffectOrIsRefused) {
   Must("SET sql_select_limit = DEFAULT");
   EXPECT_EQ(Ann("SELECT SQL_CALC_FOUND_ROWS n FROM t LIMIT 1, 1"), "2;");
   EXPECT_EQ(Ann("SELECT FOUND_ROWS()"), "3;");
-  for (const char* sql : {"SET auto_increment_increment = 10", "SET GLOBAL wait_timeout = 1",
-                          "SET sql_mode = CONCAT('AN', 'SI')", "SET NAMES latin1",
-                          "SET time_zone = 'Europe/Brussels'"}) {
+  for (const char* sql :
+       {"SET auto_increment_increment = 10", "SET GLOBAL wait_timeout = 1",
+        "SET sql_mode = CONCAT('AN', 'SI')", "SET NAMES latin1",
+        "SET time_zone = 'Europe/Brussels'", "SET sql_mode = 'TIME_TRUNCATE_FRACTIONAL'"}) {
     EXPECT_EQ(ErrorOf(sql), 1235) << sql;
   }
   Must(
@@ -207,6 +209,118 @@ TEST_F(MysqlSessionTest, ReadCommittedSeesCommitsUntilItWrites) {
     Must("ROLLBACK");
     EXPECT_EQ(Bob("SELECT n FROM t"), "1;");
   }
+}
+
+TEST_F(MysqlSessionTest, ReadCommittedHoldsHoweverTheTransactionBegins) {
+  Must("ALTER DATABASE SET mysql_semantics = on, concurrent_transactions = on");
+  const std::string write = "UPDATE t SET n = 1 WHERE id = 0";
+  const std::vector<std::string> beginnings[] = {{"BEGIN"},
+                                                 {"SET autocommit = 0"},
+                                                 {"COMMIT AND CHAIN"},
+                                                 {"BEGIN", write, "BEGIN"},
+                                                 {"BEGIN", write, "COMMIT AND CHAIN"},
+                                                 {"BEGIN", write, "ROLLBACK AND CHAIN"}};
+  for (const std::vector<std::string>& statements : beginnings) {
+    SCOPED_TRACE(::testing::PrintToString(statements));
+    EXPECT_EQ(Bob("DELETE FROM t"), "");
+    ann_ = Connect();  // it has had no response from SQL yet
+    Must("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED");
+    for (const std::string& sql : statements) Must(sql);
+    EXPECT_EQ(Ann("SELECT count(*) FROM t"), "0;");
+    EXPECT_EQ(Bob("INSERT INTO t(n) VALUES (1)"), "");
+    EXPECT_EQ(Ann("SELECT count(*) FROM t"), "1;");
+    Must("DELETE FROM t");
+    Must("ROLLBACK");
+    EXPECT_EQ(Bob("SELECT count(*) FROM t"), "1;") << "it was a transaction";
+  }
+}
+
+TEST_F(MysqlSessionTest, ALockingReadBelongsToTheTransactionWhereverItStands) {
+  Must("ALTER DATABASE SET mysql_semantics = on, concurrent_transactions = on");
+  Must("INSERT INTO t(id, n) VALUES (1, 0)");
+  Must("SET autocommit = 0, transaction_isolation = 'READ-COMMITTED'");
+  const std::string read = "(SELECT n FROM t WHERE id = 1 FOR UPDATE)";
+  for (const std::string& sql :
+       {"SET @n = " + read, "SELECT " + read + " INTO @n", "SELECT n INTO @n FROM " + read + " q",
+        "WITH q AS " + read + " SELECT n INTO @n FROM q", "SELECT 0 + " + read + " INTO @n"}) {
+    Must(sql);
+    EXPECT_EQ(Bob("UPDATE t SET n = n + 1"), "");
+    const int written = ErrorOf("UPDATE t SET n = @n + 1");
+    EXPECT_EQ(written != 0 ? written : ErrorOf("COMMIT"), 1213) << sql;
+    Must("ROLLBACK");
+  }
+  EXPECT_EQ(ErrorOf("CREATE VIEW v AS SELECT * FROM t FOR UPDATE"), 1235);
+}
+
+TEST_F(MysqlSessionTest, ASetThatReadsATableBeginsTheTransaction) {
+  Must("SET autocommit = 0, @a = 1 + 1");
+  EXPECT_EQ(Bob("INSERT INTO t(n) VALUES (1)"), "");
+  Must("SET @a = (SELECT count(*) FROM t)");
+  EXPECT_EQ(Bob("INSERT INTO t(n) VALUES (1)"), "");
+  EXPECT_EQ(Ann("SELECT @a, count(*) FROM t"), "1|1;");
+}
+
+TEST_F(MysqlSessionTest, AConsistentSnapshotIsTakenAtOnce) {
+  Must("ALTER DATABASE SET concurrent_transactions = on");
+  for (const char* mode : {"", ", READ ONLY"}) {
+    Must("DELETE FROM t");
+    Must(Text("START TRANSACTION WITH CONSISTENT SNAPSHOT", mode));
+    EXPECT_EQ(Bob("INSERT INTO t(n) VALUES (1)"), "");
+    EXPECT_EQ(Ann("SELECT count(*) FROM t"), "0;");
+    Must("COMMIT");
+  }
+}
+
+TEST_F(MysqlSessionTest, NoTransactionWritesByTheTypesFromBeforeAnAlteration) {
+  Must("ALTER DATABASE SET mysql_semantics = on");
+  const std::string read = "SELECT count(*) FROM t", write = "INSERT INTO u VALUES ('abc')";
+  struct Case {
+    std::vector<std::string> before, after;
+  };
+  // Each in its own way moves to the new schema: at COMMIT, or when it needs the write lock.
+  const Case cases[] = {{{"BEGIN CONCURRENT", write}, {"COMMIT"}},
+                        {{"BEGIN CONCURRENT", read}, {write, "COMMIT"}},
+                        {{"BEGIN CONCURRENT", read}, {"INSERT INTO u SELECT 'abc'"}},
+                        {{"BEGIN DEFERRED", read}, {write}}};
+  for (const auto& [before, after] : cases) {
+    SCOPED_TRACE(Text(before[0], "; ", before[1], "; ", after[0]));
+    Must("CREATE TABLE u (v VARCHAR(9))");
+    for (const std::string& sql : before) Must(sql);
+    EXPECT_EQ(Bob("ALTER TABLE u MODIFY v INT"), "");
+    for (const std::string& sql : after) EXPECT_EQ(ErrorOf(sql), &sql == &after.back() ? 1213 : 0);
+    Must("ROLLBACK");
+    EXPECT_EQ(Ann("SELECT v FROM u"), "");
+    Must("DROP TABLE u");
+  }
+  Must("BEGIN CONCURRENT");
+  Must("INSERT INTO t(k) VALUES ('a')");
+  EXPECT_EQ(Bob("CREATE TABLE other (a INT)"), "");
+  Must("COMMIT");
+}
+
+TEST_F(MysqlSessionTest, ARowThatIsOlderThanAColumnHasItsDefault) {
+  Must("ALTER DATABASE SET mysql_semantics = on");
+  for (const char* table :
+       {"(id INT PRIMARY KEY, n INT)", "(id INT PRIMARY KEY, n INT) WITHOUT ROWID",
+        "(id INT PRIMARY KEY, twice INT AS (n * 2), n INT, rowid INT)"}) {
+    SCOPED_TRACE(table);
+    Must(Text("CREATE TABLE u ", table));
+    Must("INSERT INTO u(id, n) VALUES (1, 1), (2, 2), (3, 3), (4, 4)");
+    Must("ALTER TABLE u ADD state INT DEFAULT 5, ADD note TEXT, ADD tag VARCHAR(5) DEFAULT 7");
+    EXPECT_EQ(Write("UPDATE u SET state = NULL WHERE id = 1"), "1 0 0;");
+    EXPECT_EQ(Write("UPDATE u SET state = NULL WHERE id = 1"), "0 0 0;");
+    EXPECT_EQ(Write("INSERT INTO u(id) VALUES (2) ON DUPLICATE KEY UPDATE n = 2"), "0 0 0;");
+    EXPECT_EQ(Write("UPDATE u SET state = 5"), "1 0 0;");
+    Must("DROP TABLE u");
+  }
+}
+
+TEST_F(MysqlSessionTest, AUsersTextDoesNotChooseTheNumberOfAnError) {
+  Must("CREATE TABLE u (a INT, CONSTRAINT `mysql:1062 a` CHECK (a > 0))");
+  EXPECT_EQ(ErrorOf("INSERT INTO u VALUES (0)"), 3819);
+  Must("CREATE TRIGGER g BEFORE INSERT ON t BEGIN SELECT RAISE(ABORT, 'mysql:1062 a'); END");
+  EXPECT_EQ(ErrorOf("INSERT INTO t(n) VALUES (1)"), 1644);
+  EXPECT_EQ(ErrorOf("SELECT mysql_fail('mysql:1180 a')"), 1105);
 }
 
 TEST_F(MysqlSessionTest, AReplayKeepsTheModeAndChecksTheId) {

@@ -76,20 +76,24 @@ TEST_F(EngineTest, AReplicaIsEqualAlsoAfterRestarts) {
 TEST_F(EngineTest, AReplicaRepeatsTheRebuildOfATable) {
   StartSource();
   sql::SqlClient client(*executor_);
-  const std::string statements[] = {
-      "PRAGMA foreign_keys = ON",
-      schema::ChangeSql("CREATE TABLE t(id SERIAL, a INT, KEY k (a)) AUTO_INCREMENT = 5"),
-      "CREATE TABLE c(t_id REFERENCES t ON DELETE CASCADE)",
-      "INSERT INTO t(a) VALUES (1), (2)",
-      "INSERT INTO c VALUES (5)",
-      schema::ChangeSql("ALTER TABLE t CHANGE a b TEXT NOT NULL FIRST"),
-      "CREATE VIEW v AS SELECT * FROM t",
-      "BEGIN",
-      "DELETE FROM t WHERE id = 6",
-      "ALTER TABLE t ALTER COLUMN b TO b REAL",
-      "INSERT INTO t(b) VALUES (3)",
-      "COMMIT"};
-  for (const std::string& sql : statements) ASSERT_EQ(client.Run(sql).message(), "") << sql;
+  const auto of_mysql = [](std::string_view definition) {
+    return sql::Statement{.sql = schema::ChangeSql(definition), .mysql = sql::MysqlMode()};
+  };
+  const sql::Statement statements[] = {
+      {"PRAGMA foreign_keys = ON"},
+      of_mysql("CREATE TABLE t(id SERIAL, a INT, KEY k (a)) AUTO_INCREMENT = 5"),
+      {"CREATE TABLE c(t_id REFERENCES t ON DELETE CASCADE)"},
+      {"INSERT INTO t(a) VALUES (1), (2)"},
+      {"INSERT INTO c VALUES (5)"},
+      of_mysql("ALTER TABLE t CHANGE a b TEXT NOT NULL FIRST"),
+      {"CREATE VIEW v AS SELECT * FROM t"},
+      {"BEGIN"},
+      {"DELETE FROM t WHERE id = 6"},
+      {"ALTER TABLE t ALTER COLUMN b TO b REAL"},
+      {"INSERT INTO t(b) VALUES (3)"},
+      {"COMMIT"}};
+  for (const sql::Statement& one : statements)
+    ASSERT_EQ(client.Run(sql::Request{.statements = {one}}).message(), "") << one.sql;
   EXPECT_EQ(client.Run("SELECT id, t_id FROM v, c").rows(), "5|5;7|5;");
   Replicate();
   EXPECT_EQ(DigestOf(SourceFolder()), DigestOf(ReplicaFolder()));
