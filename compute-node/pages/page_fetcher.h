@@ -56,6 +56,7 @@ class PageFetcher {
   // FAILED_PRECONDITION: fenced.
   void Fetch(PageFetch fetch, Done<protocol::ReadPagesReply> done);
 
+  run::TimerQueue& timers() const { return *timers_; }
   PageFetcherCounters counters() const;
   absl::Duration MeanLatency(NodeIndex node) const;
 

@@ -82,6 +82,10 @@ class PageVolume {
   // no complete segment has answered within the view's patience; UNAVAILABLE: nor can one be
   // reached. DATA_LOSS: damaged everywhere it was looked for.
   virtual absl::StatusOr<PageRef> ReadPage(const ReadView& view, PageNo page) = 0;
+  // As ReadPage, without blocking: `done` runs inside the call on a hit, else on a transport's
+  // thread, where it must not wait for a page. The view need not outlive the call.
+  using PageCallback = std::function<void(absl::StatusOr<PageRef>)>;
+  virtual void ReadPageAsync(const ReadView& view, PageNo page, PageCallback done) = 0;
   // Starts fetching pages that will be wanted soon; never blocks, may do nothing.
   virtual void Prefetch(const ReadView& view, const std::vector<PageNo>& pages) = 0;
   // How many pages a scan should prefetch at a time.

@@ -24,6 +24,11 @@ bool IsFinal(const absl::Status& error) {
 
 absl::Status ShutDownError() { return absl::UnavailableError("this node is shutting down"); }
 
+absl::Status LateError(PgId pg, PageNo page) {
+  return absl::DeadlineExceededError(Text(
+      "page ", page, " did not arrive in time from the storage nodes of protection group ", pg));
+}
+
 }  // namespace
 
 struct VolumeReads::Fetch {
@@ -66,6 +71,10 @@ void VolumeReads::Read(PgId pg, PageNo page, Lsn at, Instant deadline, Done done
     auto& waiters = flights_[page];
     const bool is_first = waiters.empty();
     waiters.push_back({at, deadline, is_first, std::move(done)});
+    if (waiters.front().deadline > deadline + kLastWords) {
+      fetcher_.timers().After(deadline - rpc::SteadyNow(),
+                              [this, pg, page] { ExpireWaiters(pg, page); });
+    }
     if (!is_first) return;
   }
   StartFetch(pg, {page}, at, deadline);
@@ -80,8 +89,22 @@ absl::StatusOr<PageRef> VolumeReads::ReadBlocking(PgId pg, PageNo page, Lsn at, 
   Read(pg, page, at, deadline,
        [read](absl::StatusOr<PageRef> result) { read.Set(std::move(result)); });
   if (auto result = read.TakeUntil(deadline + kLastWords)) return *std::move(result);
-  return absl::DeadlineExceededError(Text(
-      "page ", page, " did not arrive in time from the storage nodes of protection group ", pg));
+  return LateError(pg, page);
+}
+
+void VolumeReads::ExpireWaiters(PgId pg, PageNo page) {
+  std::vector<Done> late;
+  {
+    std::lock_guard lock(mutex_);
+    const auto flight = flights_.find(page);
+    if (flight == flights_.end()) return;
+    const Instant now = rpc::SteadyNow();
+    for (Waiter& waiter : flight->second) {
+      if (waiter.is_first || !waiter.done || waiter.deadline > now) continue;
+      late.push_back(std::exchange(waiter.done, nullptr));
+    }
+  }
+  for (const Done& done : late) done(LateError(pg, page));
 }
 
 void VolumeReads::Prefetch(const volume::Geometry& geometry, const ReadView& view,

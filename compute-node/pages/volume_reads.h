@@ -63,9 +63,8 @@ class VolumeReads {
   VolumeReads(PageCache* cache, PageFetcher* fetcher, ReadSource* source);
 
   // `page` (of `pg`) as of `at`. Calls back inside the call on a hit, else on a transport's thread.
-  // It is fetched until `deadline`; an error may come later where another's fetch is waited for.
+  // It is fetched until `deadline`; an error comes at most half a second later.
   void Read(PgId pg, PageNo page, Lsn at, Instant deadline, Done done);
-  // Never later.
   absl::StatusOr<PageRef> ReadBlocking(PgId pg, PageNo page, Lsn at, Instant deadline);
   // Fetches those of `pages` that the volume has and the cache lacks, in few requests.
   void Prefetch(const volume::Geometry& geometry, const ReadView& view,
@@ -86,6 +85,8 @@ class VolumeReads {
   void PrefetchGroup(PgId pg, const std::vector<PageNo>& pages, Lsn at, Instant deadline);
   void StartFetch(PgId pg, std::vector<PageNo> pages, Lsn at, Instant deadline);
   void FetchDone(const Fetch& fetch, absl::StatusOr<protocol::ReadPagesReply> reply);
+  // Fails those who joined the fetch of `page` and have no time left.
+  void ExpireWaiters(PgId pg, PageNo page);
   void PageDone(const Fetch& fetch, PageNo page, const absl::StatusOr<PageRef>& result);
 
   PageCache& cache_;

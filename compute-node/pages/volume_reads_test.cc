@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "common/rpc/clock.h"
+#include "common/run/outcome.h"
 #include "compute-node/pages/fake_peer_testing.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -64,6 +65,16 @@ TEST_F(VolumeReadsTest, WhoMayNotWaitSoLongDoesNotWaitForAnothersFetch) {
   const auto page = reads_.ReadBlocking(kPg, kPage, Lsn(100), In(absl::Milliseconds(1)));
   EXPECT_EQ(page.status().code(), absl::StatusCode::kDeadlineExceeded);
   EXPECT_THAT(std::string(page.status().message()), ::testing::HasSubstr("page 7"));
+}
+
+TEST_F(VolumeReadsTest, AnAsynchronousReadThatJoinsAFetchKeepsItsOwnDeadline) {
+  peer_.StaySilent();
+  reads_.Read(kPg, kPage, Lsn(100), In(absl::Hours(1)), [](const absl::StatusOr<PageRef>&) {});
+  const run::Outcome<absl::StatusCode> late;
+  reads_.Read(kPg, kPage, Lsn(100), In(absl::Milliseconds(1)),
+              [late](const absl::StatusOr<PageRef>& page) { late.Set(page.status().code()); });
+  EXPECT_EQ(late.Take(), absl::StatusCode::kDeadlineExceeded);
+  EXPECT_EQ(peer_.reads(), 1);
 }
 
 }  // namespace

@@ -4,7 +4,7 @@ sextant_library(sextant_sql
                         volume_vfs.cc crash_book.cc sql_budget.cc temp_file.cc parameter_map.cc program_check.cc schema_guard.cc table_references.cc
                         statement_cache.cc connection.cc statement_io.cc
                         sql_error.cc request_execute.cc request_rolled_back.cc request_run.cc
-                        request_stopped.cc time_limit_pragma.cc
+                        request_page_misses.cc request_stopped.cc time_limit_pragma.cc
                         catalog_tables.cc request_schema.cc
                         session.cc executor.cc empty_commit.cc free_pages.cc statement_watch.cc
                         named_locks.cc request_locks.cc request_mysql.cc translation.cc write_watch.cc
@@ -22,6 +22,7 @@ sextant_test(sql_test WHOLE
                      parameter_map_test.cc schema_guard_test.cc sql_budget_test.cc statement_reuse_test.cc statement_watch_test.cc time_travel_test.cc
                      volume_digest_test.cc volume_vfs_contract_test.cc
              DEPS sextant_sql_testing sextant_testing)
+sextant_test(page_misses_test WHOLE SOURCES page_misses_test.cc DEPS sextant_sql_testing sextant_testing)
 sextant_test(schema_change_test WHOLE SOURCES schema_change_test.cc DEPS sextant_sql_testing sextant_dialect)
 sextant_test(concurrent_test WHOLE SOURCES concurrent_test.cc row_locks_test.cc serial_order_test.cc
              DEPS sextant_sql_testing sextant_testing)

@@ -25,6 +25,8 @@ namespace {
 
 // A concurrent transaction with more changed pages takes the write lock.
 constexpr int kManyChangedBytes = 8 << 20;
+// A tick takes about as long as this many reads of cached pages.
+constexpr int kWorkPerTick = 64;
 
 bool Is(const char* text, std::string_view name) {
   return text != nullptr && sqlite3_stricmp(text, name.data()) == 0;
@@ -356,6 +358,7 @@ int Connection::Progress(void* self) {
     return 1;
   }
   ++connection->ticks_;
+  if (connection->volume_file_ != nullptr) connection->volume_file_->CountWork(kWorkPerTick);
   if (connection->last_tick_.has_value() &&
       (connection->ticks_ > *connection->last_tick_ || connection->HasManyChangedPages())) {
     connection->is_over_work_limit_ = true;

@@ -136,7 +136,7 @@ std::unique_ptr<Connection> SqlExecutor::TakeQuick(const std::string& sql) {
   std::lock_guard lock(mutex_);
   if (idle_.empty()) return nullptr;
   std::unique_ptr<Connection>& last = idle_.back().connection;
-  if (!last->file().can_do_without_waiting() || !last->statements().IsQuick(sql)) return nullptr;
+  if (last->volume_file() == nullptr || !last->statements().IsQuick(sql)) return nullptr;
   std::unique_ptr<Connection> connection = std::move(last);
   idle_.pop_back();
   return connection;

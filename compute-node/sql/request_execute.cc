@@ -257,7 +257,7 @@ Task<RequestRun::Next> RequestRun::RunOnce(Attempt& attempt, Shown shown, Instan
   sqlite3_stmt* const stmt = attempt.running().get();
   const Control control = attempt.prepared.control();
   const bool was_in_transaction = connection().in_transaction();
-  connection().file().SetPatience(session_.runs_here() ? absl::ZeroDuration() : wait_left_);
+  connection().file().SetPatience(wait_left_);
   absl::Status refused = connection().file().BeginStatement(stmt);
   if (!refused.ok()) {
     session_.ReleaseWriteLockIfDone();
@@ -317,6 +317,7 @@ Task<RequestRun::Next> RequestRun::RunOnce(Attempt& attempt, Shown shown, Instan
 }
 
 void RequestRun::NoteTime(Attempt& attempt, int rc, bool is_done, Instant asked, Instant begin) {
+  if (HasMissed()) return;  // it runs again
   const Instant end = run::Now();
   PreparedStatement& statement = attempt.prepared;
   if (is_done && end - begin >= kQuick) {

@@ -50,16 +50,14 @@ Task<void> RequestRun::Run() {
   if (!connection().in_transaction()) connection().ReadNewest();
   session_.SetKeepsWriteLock(request_.keeps_write_lock);
   const bool had_snapshot = session_.snapshot().has_value();
-  co_await RunStatements();
-  session_.SetKeepsWriteLock(false);
   if (session_.runs_here()) {
-    session_.LeaveHere();
-    if (error_.has_value()) {
-      co_await GoTo{&pool()};
-      BeginAnew();
-      co_await RunStatements();
-    }
+    co_await RunQuickRead();
+  } else if (IsRestartableWrite()) {
+    co_await RunRestartableWrite();
+  } else {
+    co_await RunStatements();
   }
+  session_.SetKeepsWriteLock(false);
   const bool is_too_old = error_.has_value() && error_->code == absl::StatusCode::kOutOfRange;
   if (is_too_old && connection().file().is_snapshot_ended()) {
     session_.RollBack();
@@ -75,17 +73,10 @@ Task<void> RequestRun::Run() {
   const bool only_asks = request_.statements.empty();
   connection().RefreshFacts(only_asks ? Connection::AsOf::kNewest : Connection::AsOf::kLastRead);
   connection().file().TakeError().IgnoreError();
+  SetOnMiss(VolumeFile::OnMiss::kWait);
   if (connection().facts().is_sharded) session_.executor().NoteSharded();
   if (!had_snapshot) WithholdUnroutedRead();
   co_await Finish();
-}
-
-// It was one read, of which nothing was sent.
-void RequestRun::BeginAnew() {
-  error_.reset();
-  results_.Clear();
-  statement_index_ = 0;
-  shows_data_ = false;
 }
 
 bool RequestRun::RefusesLate() {

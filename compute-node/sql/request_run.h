@@ -64,8 +64,6 @@ class RequestRun {
 
   // Every Task<bool> says whether to go on; false: error_ is set, or the client is gone.
   Task<bool> RunStatements();
-  // After it was tried on the thread that brought it, and could not be done there.
-  void BeginAnew();
   Task<bool> RunAll();
   Task<bool> RunAtomic();
   Task<bool> RunStatement(const Statement& statement);
@@ -108,6 +106,17 @@ class RequestRun {
   Task<bool> SendChunk();
   Task<bool> Send(Response response);
   Task<void> Finish();
+
+  // --- request_page_misses.cc
+  Task<void> RunQuickRead();
+  bool IsRestartableWrite() const;
+  Task<void> RunRestartableWrite();
+  // kRunAgain: the page has come. kDone: it has not, and a run that waits for pages should follow.
+  Task<Next> AwaitMissedPage(run::WorkerPool* resume_on);
+  void SetOnMiss(VolumeFile::OnMiss on_miss);
+  bool HasMissed() const;
+  // Forgets a run of which nothing was sent or committed.
+  void BeginAnew();
 
   // --- request_settings.cc
   bool RefreshSettings(StatementKind kind);

@@ -97,7 +97,7 @@ class Session : public std::enable_shared_from_this<Session> {
   void EndTransaction();
   bool is_read_only() const { return is_read_only_; }
   void SetReadOnly(bool is_read_only) { is_read_only_ = is_read_only; }
-  // On the thread that brought the request: nothing may wait or take long.
+  // On the thread that brought the request or its page: nothing may wait or take long.
   bool runs_here() const { return runs_here_; }
   void LeaveHere() { runs_here_ = false; }
   // Where the open transaction stands, once it has read or written.

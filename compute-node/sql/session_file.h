@@ -44,8 +44,6 @@ class SessionFile {
   virtual void ReadNewest() {}
   // How long what follows may wait for a page that is not here.
   virtual void SetPatience(absl::Duration) {}
-  // Whether zero keeps reads from waiting at all.
-  virtual bool can_do_without_waiting() const { return false; }
   // Why the last call failed, once; OK when nothing failed since.
   virtual absl::Status TakeError() = 0;
 

@@ -22,6 +22,9 @@ namespace {
 // VDL may move, and old versions be collected, between choosing a read point and opening it.
 constexpr int kOpenViewAttempts = 5;
 
+// Repeating more work than this would hold the write lock for longer than a fetch does.
+constexpr int kMaxWastedWork = 256;
+
 int ReadErrorCode(const absl::Status& status) {
   if (absl::IsInvalidArgument(status)) return SQLITE_NOTADB;
   return absl::IsDataLoss(status) ? SQLITE_IOERR_DATA : SQLITE_IOERR_READ;
@@ -47,6 +50,23 @@ int VolumeFile::Fail(int sqlite_code, absl::Status why) {
 void VolumeFile::SetPatience(absl::Duration patience) {
   patience_ = patience;
   if (view_ != nullptr) view_->SetPatience(patience);
+}
+
+void VolumeFile::SetOnMiss(OnMiss on_miss) {
+  on_miss_ = on_miss;
+  work_left_ = kMaxWastedWork;
+  missed_ = std::nullopt;
+}
+
+void VolumeFile::FetchMissed(absl::Duration timeout, std::function<void(absl::Status)> done) {
+  SEXTANT_CHECK(missed_.has_value());
+  const auto view = volume_.OpenView(ChooseReadPoint());
+  if (!view.ok()) return done(view.status());
+  (*view)->SetPatience(timeout);
+  volume_.ReadPageAsync(**view, *missed_,
+                        [done = std::move(done)](const absl::StatusOr<compute::PageRef>& page) {
+                          done(page.status());
+                        });
 }
 
 absl::StatusOr<Lsn> VolumeFile::ReadAsOf(std::optional<Lsn> lsn, std::optional<absl::Time> time) {
@@ -112,11 +132,26 @@ absl::StatusOr<const compute::ReadView*> VolumeFile::View() {
 absl::StatusOr<compute::PageRef> VolumeFile::ReadVersion(PageNo page) {
   ASSIGN_OR_RETURN(const compute::ReadView* view, View());
   FetchAhead(*view, page);
-  absl::StatusOr<compute::PageRef> ref = volume_.ReadPage(*view, page);
+  absl::StatusOr<compute::PageRef> ref = ReadAtView(page);
   if (listed_reads_ != nullptr && ref.ok() && page != kPageOne &&
       listed_reads_->size() < kMaxListedReads) {
     listed_reads_->push_back({page, (*ref)->lsn});
   }
+  return ref;
+}
+
+absl::StatusOr<compute::PageRef> VolumeFile::ReadAtView(PageNo page) {
+  CountWork(1);
+  const bool may_fail_under_lock = holds_write_lock_ && (work_left_ > 0 || missed_.has_value());
+  const bool fails =
+      on_miss_ == OnMiss::kFailUnderLock ? may_fail_under_lock : on_miss_ == OnMiss::kFail;
+  if (!fails) return volume_.ReadPage(*view_, page);
+  // For this read alone, because prefetches take their deadline from the view.
+  const absl::Duration patience = view_->patience();
+  view_->SetPatience(absl::ZeroDuration());
+  absl::StatusOr<compute::PageRef> ref = volume_.ReadPage(*view_, page);
+  view_->SetPatience(patience);
+  if (absl::IsDeadlineExceeded(ref.status()) && !missed_.has_value()) missed_ = page;
   return ref;
 }
 
@@ -160,7 +195,10 @@ absl::Status VolumeFile::LoadPageOne() {
   if (page_one_ != nullptr && page_one_lsn_ == read_point_) return absl::OkStatus();
   ASSIGN_OR_RETURN(compute::PageRef page_one, ReadVersion(kPageOne));
   RETURN_IF_ERROR(CheckPageOne(page_one->bytes, page_bytes_));
+  const uint32_t schema_before = schema_version();
   page_one_ = std::move(page_one);
+  // SQLite will load the schema, and would do without the statistics if their read failed.
+  if (schema_version() != schema_before) work_left_ = 0;
   page_one_lsn_ = read_point_;
   return absl::OkStatus();
 }

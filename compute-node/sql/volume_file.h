@@ -17,6 +17,7 @@
 // reason for TakeError(), since SQLite can only carry a number.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <functional>
@@ -65,9 +66,24 @@ class VolumeFile final : public SessionFile {
   absl::StatusOr<Lsn> ReadAsOf(std::optional<Lsn> lsn, std::optional<absl::Time> time) override;
   void ReadNewest() override { as_of_ = std::nullopt; }
   void SetPatience(absl::Duration patience) override;
-  bool can_do_without_waiting() const override { return true; }
   // Why the last call failed, once; OK when nothing failed since.
   absl::Status TakeError() override;
+
+  // --- for requests that wait for a page outside SQLite, and then run again
+  // What a read does when its page is not in memory.
+  enum class OnMiss {
+    kWait,
+    kFail,
+    kFailUnderLock,  // while the write lock is held, and little work would be lost
+  };
+  // Also forgets the last miss.
+  void SetOnMiss(OnMiss on_miss);
+  // The first page whose read has failed that way. While there is one, commits fail too.
+  std::optional<PageNo> missed() const { return missed_; }
+  // Counts work that a failure would waste, in units of about one page read.
+  void CountWork(int units) { work_left_ = std::max(work_left_ - units, 0); }
+  // Brings the missed page into memory, and calls `done` as PageVolume::ReadPageAsync does.
+  void FetchMissed(absl::Duration timeout, std::function<void(absl::Status)> done);
 
   // --- for concurrent transactions
   // While set, a transaction may write without the ticket, and on any read point.
@@ -120,6 +136,8 @@ class VolumeFile final : public SessionFile {
   // The view at S; opened when a commit has just moved S.
   absl::StatusOr<const compute::ReadView*> View();
   absl::StatusOr<compute::PageRef> ReadVersion(PageNo page);
+  // From the open view, and as `on_miss_` says.
+  absl::StatusOr<compute::PageRef> ReadAtView(PageNo page);
   void FetchAhead(const compute::ReadView& view, PageNo page);
   absl::Status LoadPageOne();
   int ReadLocked(char* to, int bytes, int64_t offset);
@@ -141,6 +159,9 @@ class VolumeFile final : public SessionFile {
   int lock_level_ = 0;
   std::unique_ptr<compute::ReadView> view_;
   std::optional<absl::Duration> patience_;
+  OnMiss on_miss_ = OnMiss::kWait;
+  int work_left_ = 0;  // until kFailUnderLock waits
+  std::optional<PageNo> missed_;
   std::atomic<uint64_t> held_{kNothing};  // the view's read point
   Lsn read_point_;                        // S, while locked
   compute::PageRef page_one_;             // as of page_one_lsn_

@@ -72,6 +72,7 @@ int VolumeFile::Write(const char* from, int bytes, int64_t offset) {
     return Fail(SQLITE_IOERR_WRITE,
                 absl::InternalError(Text("unexpected write of ", bytes, " bytes at ", offset)));
   }
+  CountWork(1);
   overlay_.Put(PageNo(static_cast<uint64_t>(offset) / page_bytes_), std::string_view(from, bytes));
   return SQLITE_OK;
 }
@@ -84,6 +85,10 @@ int VolumeFile::Truncate(int64_t bytes) {
 
 int VolumeFile::PrepareCommit() {
   if (!overlay_.is_open() || overlay_.is_empty()) return SQLITE_OK;
+  // SQLite ignores the failure of a few reads, so the statement may have gone on without a page.
+  if (missed_.has_value()) {
+    return Fail(SQLITE_IOERR_READ, absl::DeadlineExceededError("a page was not in memory"));
+  }
   if (writes_privately_) {
     if (const int rc = CheckMayCommit(); rc != SQLITE_OK) return rc;
   }
@@ -95,7 +100,8 @@ int VolumeFile::PrepareCommit() {
   }
   const absl::StatusOr<const compute::ReadView*> view = View();
   if (!view.ok()) return Fail(SQLITE_IOERR_READ, view.status());
-  if (absl::Status status = overlay_.ResolveBases(volume_, **view); !status.ok()) {
+  const auto read = [this](PageNo page) { return ReadAtView(page); };
+  if (absl::Status status = overlay_.ResolveBases(volume_, **view, read); !status.ok()) {
     return Fail(SQLITE_IOERR_READ, std::move(status));
   }
   const WriteOverlay::Redo redo = overlay_.Estimate();

@@ -51,8 +51,9 @@ const std::string* WriteOverlay::Find(PageNo page) const {
   return it == pages_.end() ? nullptr : &it->second.after;
 }
 
-absl::Status WriteOverlay::ResolveBases(compute::PageVolume& volume,
-                                        const compute::ReadView& head) {
+absl::Status WriteOverlay::ResolveBases(
+    compute::PageVolume& volume, const compute::ReadView& head,
+    const std::function<absl::StatusOr<compute::PageRef>(PageNo)>& read) {
   std::vector<PageNo> missing;
   for (const auto& [page, entry] : pages_) {
     if (entry.base == nullptr) missing.push_back(page);
@@ -64,7 +65,7 @@ absl::Status WriteOverlay::ResolveBases(compute::PageVolume& volume,
       asked = std::min(missing.size(), i + kPagesAhead);
       volume.Prefetch(head, {from, missing.begin() + static_cast<ptrdiff_t>(asked)});
     }
-    ASSIGN_OR_RETURN(pages_[missing[i]].base, volume.ReadPage(head, missing[i]));
+    ASSIGN_OR_RETURN(pages_[missing[i]].base, read(missing[i]));
   }
   return absl::OkStatus();
 }

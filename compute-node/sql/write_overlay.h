@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -34,8 +35,10 @@ class WriteOverlay {
   // The whole page as last written, or null.
   const std::string* Find(PageNo page) const;
 
-  // Reads the head versions that the pages were made on; misses are fetched side by side.
-  absl::Status ResolveBases(compute::PageVolume& volume, const compute::ReadView& head);
+  // Reads the head versions that the pages were made on, each with `read`; misses are fetched side
+  // by side.
+  absl::Status ResolveBases(compute::PageVolume& volume, const compute::ReadView& head,
+                            const std::function<absl::StatusOr<compute::PageRef>(PageNo)>& read);
 
   // What an append would carry, once bases are resolved.
   struct Redo {

@@ -25,9 +25,6 @@ class ServedVolume : public PageVolume {
   virtual absl::Status CheckOpen() const = 0;
   virtual VolumeId volume() const = 0;    // {0} while unknown
   virtual VolumeEpoch epoch() const = 0;  // {0} until open
-  // As ReadPage, without blocking: `done` runs inside the call on a hit, else on a transport's
-  // thread.
-  virtual void ReadPageAsync(const ReadView& view, PageNo page, VolumeReads::Done done) = 0;
   // The next pages from `from` on that had been written at the view, which is durable. Blocks, and
   // bypasses the cache. OUT_OF_RANGE: as ReadPage. UNAVAILABLE: no segment has answered.
   virtual absl::StatusOr<WrittenPages> ReadWritten(const ReadView& view, PageNo from) = 0;

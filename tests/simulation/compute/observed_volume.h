@@ -29,6 +29,10 @@ class ObservedVolume final : public compute::PageVolume {
     return volume_.CheckView(view);
   }
   absl::StatusOr<compute::PageRef> ReadPage(const compute::ReadView& view, PageNo page) override;
+  // Its caller reads the page again, which is observed.
+  void ReadPageAsync(const compute::ReadView& view, PageNo page, PageCallback done) override {
+    volume_.ReadPageAsync(view, page, std::move(done));
+  }
   void Prefetch(const compute::ReadView& view, const std::vector<PageNo>& pages) override {
     volume_.Prefetch(view, pages);
   }

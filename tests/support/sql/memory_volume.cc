@@ -28,7 +28,13 @@ MemoryVolume::MemoryVolume(Options options)
           page::PageImage{Lsn(0), std::string(options.page_bytes, '\0')})),
       is_automatic_(options.is_automatic) {}
 
-MemoryVolume::~MemoryVolume() { SEXTANT_CHECK(views_.empty()) << views_.size() << " views open"; }
+MemoryVolume::~MemoryVolume() {
+  std::unique_lock lock(mutex_);
+  std::vector<std::thread> readers = std::move(async_readers_);
+  lock.unlock();
+  for (std::thread& reader : readers) reader.join();
+  SEXTANT_CHECK(views_.empty()) << views_.size() << " views open";
+}
 
 volume::Geometry MemoryVolume::geometry() const {
   return {.page_bytes = options_.page_bytes, .pages_per_pg = options_.pages, .pg_count = 1};
@@ -86,13 +92,18 @@ absl::StatusOr<compute::PageRef> MemoryVolume::ReadPage(const compute::ReadView&
                                                         PageNo page) {
   RETURN_IF_ERROR(CheckView(view));
   std::unique_lock lock(mutex_);
-  const bool is_here = reads_go_on_.wait_for(lock, absl::ToChronoNanoseconds(view.patience()),
-                                             [&] { return !do_reads_hang_; });
+  const bool is_fetch = evicted_.contains(page);
+  const bool may_wait = view.patience() > absl::ZeroDuration();
+  if (is_fetch && may_wait) ++counters_.fetches;
+  const bool is_here = reads_go_on_.wait_for(lock, absl::ToChronoNanoseconds(view.patience()), [&] {
+    return !do_reads_hang_ && (!is_fetch || (may_wait && !are_fetches_held_));
+  });
   if (!is_here) {
     return absl::DeadlineExceededError(
         Text("waited ", absl::FormatDuration(view.patience()), " for page ", page));
   }
   RETURN_IF_ERROR(read_error_);
+  evicted_.erase(page);
   if (page.value() >= options_.pages) {
     return absl::OutOfRangeError(Text("page ", page, " lies beyond the volume's end"));
   }
@@ -101,6 +112,18 @@ absl::StatusOr<compute::PageRef> MemoryVolume::ReadPage(const compute::ReadView&
   auto version = versions->second.upper_bound(view.read_point());
   if (version == versions->second.begin()) return zeros_;
   return std::prev(version)->second;
+}
+
+void MemoryVolume::ReadPageAsync(const compute::ReadView& view, PageNo page, PageCallback done) {
+  std::unique_ptr<compute::ReadView> own = *OpenView(view.read_point());
+  own->SetPatience(view.patience());
+  std::lock_guard lock(mutex_);
+  ++counters_.async_reads;
+  async_readers_.emplace_back([this, page, own = std::move(own), done = std::move(done)]() mutable {
+    absl::StatusOr<compute::PageRef> read = ReadPage(*own, page);
+    own = nullptr;
+    done(std::move(read));
+  });
 }
 
 void MemoryVolume::Prefetch(const compute::ReadView&, const std::vector<PageNo>&) {}
@@ -274,6 +297,23 @@ void MemoryVolume::FailReads(absl::Status status) {
 void MemoryVolume::HangReads(bool do_hang) {
   std::lock_guard lock(mutex_);
   do_reads_hang_ = do_hang;
+  reads_go_on_.notify_all();
+}
+
+void MemoryVolume::Evict() {
+  std::lock_guard lock(mutex_);
+  for (const auto& [page, versions] : pages_) evicted_.insert(page);
+  evicted_.erase(PageNo(0));
+}
+
+void MemoryVolume::Evict(PageNo page) {
+  std::lock_guard lock(mutex_);
+  evicted_.insert(page);
+}
+
+void MemoryVolume::HoldFetches(bool are_held) {
+  std::lock_guard lock(mutex_);
+  are_fetches_held_ = are_held;
   reads_go_on_.notify_all();
 }
 

@@ -13,6 +13,7 @@
 #include <memory>
 #include <mutex>
 #include <set>
+#include <thread>
 #include <vector>
 
 #include "common/page/delta.h"
@@ -44,6 +45,7 @@ class MemoryVolume : public compute::PageVolume {
   absl::StatusOr<Lsn> AsOfTime(absl::Time time) const override;
   absl::Status CheckView(const compute::ReadView& view) const override;
   absl::StatusOr<compute::PageRef> ReadPage(const compute::ReadView& view, PageNo page) override;
+  void ReadPageAsync(const compute::ReadView& view, PageNo page, PageCallback done) override;
   void Prefetch(const compute::ReadView& view, const std::vector<PageNo>& pages) override;
   absl::Status CheckAppend(uint64_t bytes, const std::vector<PageNo>& pages) const override;
   absl::Status CheckRoom(uint64_t bytes, compute::RoomUse use) const override;
@@ -75,6 +77,11 @@ class MemoryVolume : public compute::PageVolume {
   void FailReads(absl::Status status);
   // While they do, whoever reads a page waits for as long as its view lets it.
   void HangReads(bool do_hang);
+  // Every page but the first is not in memory, until a read that may wait has fetched it.
+  void Evict();
+  void Evict(PageNo page);
+  // While they are held, such fetches wait. The reads of other pages go on.
+  void HoldFetches(bool are_held);
   // Nothing is kept for views below `lsn` any more, as after too long a time.
   void EndViewsBelow(Lsn lsn);
   // Forgets everything above VDL, as a crash and a recovery would.
@@ -82,6 +89,7 @@ class MemoryVolume : public compute::PageVolume {
 
   struct Counters {
     uint64_t appends = 0, records = 0, redo_bytes = 0;
+    uint64_t fetches = 0, async_reads = 0;  // begun
   };
   Counters counters() const;
 
@@ -114,6 +122,9 @@ class MemoryVolume : public compute::PageVolume {
   std::vector<DurableCallback> held_proofs_;
   absl::Status check_error_, append_error_, read_error_;
   bool do_reads_hang_ = false;
+  bool are_fetches_held_ = false;
+  std::set<PageNo> evicted_;
+  std::vector<std::thread> async_readers_;
   std::condition_variable reads_go_on_;
   compute::RoomUse room_for_ = compute::RoomUse::kGrows;
   Counters counters_;
