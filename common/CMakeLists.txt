@@ -41,5 +41,5 @@ sextant_test(common_test WHOLE
              DEPS sextant_base sextant_json sextant_testing)
 sextant_test(channel_test WHOLE
              SOURCES channel/connection_test.cc channel/frames_test.cc channel/shared_port_test.cc run/thread_test.cc
-                     run/periodic_task_test.cc run/timer_queue_test.cc run/worker_pool_test.cc
+                     run/periodic_task_test.cc run/timer_queue_test.cc run/worker_pool_test.cc channel/calls_test.cc
              DEPS sextant_channel sextant_run sextant_testing)

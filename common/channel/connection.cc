@@ -15,15 +15,16 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/clock.h"
+#include "common/run/idle.h"
 
 namespace sextant::channel {
 
 Connection::Connection(int epoll, int fd, std::unique_ptr<TlsEnd> tls, ConnectionOptions options,
                        Events events)
-    : epoll_(epoll),
-      options_(std::move(options)),
+    : options_(std::move(options)),
       hello_by_(run::Now() + options_.hello_within),
       events_(std::move(events)),
+      epoll_(epoll),
       wire_(fd, std::move(tls)) {}
 
 Connection::~Connection() = default;
@@ -39,17 +40,35 @@ void Connection::SendAll(FrameKind kind,
   Queue(kind, payloads, &none);
 }
 
+void Connection::SendSoon(FrameKind kind, std::shared_ptr<const std::string> payload) {
+  const bool gathers = run::WhenIdle([self = shared_from_this()] { self->WriteGathered(); });
+  Sent none;
+  Queue(kind, {&payload, 1}, &none, gathers);
+}
+
+void Connection::WriteGathered() {
+  std::lock_guard lock(mutex_);
+  if (is_gathering_ && !is_ending_) WriteLocked();
+}
+
+void Connection::MoveTo(Loop* loop, Events events) {
+  next_loop_ = loop;
+  next_events_ = std::move(events);
+}
+
 // Whether it has left; if it may do so later, `sent` is taken.
 bool Connection::Queue(FrameKind kind, std::span<const std::shared_ptr<const std::string>> payloads,
-                       Sent* sent) {
+                       Sent* sent, bool gathers) {
   std::lock_guard lock(mutex_);
   if (is_ending_) return false;
-  const bool is_first = queue_.empty();
+  const bool is_first = queue_.empty() || is_gathering_;
   for (const auto& payload : payloads) {
     queue_.push_back({FrameHeader(kind, payload->size()), payload});
     queued_bytes_ += queue_.back().size();
   }
-  if (is_first) {
+  if (is_first && gathers) {
+    is_gathering_ = true;
+  } else if (is_first) {
     WriteLocked();
   } else {
     WatchLocked();
@@ -86,6 +105,7 @@ bool Connection::has_certificate() {
 // A broken socket is told to whoever reads it.
 void Connection::WriteLocked() {
   constexpr size_t kMostFrames = IOV_MAX / 2;
+  is_gathering_ = false;
   while (!has_sent_all()) {
     iovec parts[2 * kMostFrames];
     size_t count = 0, offered = 0, skip = sent_of_first_;
@@ -114,7 +134,8 @@ void Connection::WriteLocked() {
 
 void Connection::WatchLocked() {
   // During a handshake it is the other end that is waited for.
-  const bool is_sending = wire_.has_unsent() || (!queue_.empty() && wire_.is_open());
+  const bool is_sending =
+      wire_.has_unsent() || (!queue_.empty() && !is_gathering_ && wire_.is_open());
   uint32_t wanted = is_sending ? uint32_t{EPOLLOUT} : 0u;
   if (queued_bytes_ <= options_.reads_below_bytes) wanted |= EPOLLIN;
   if (std::exchange(watched_for_, wanted) == wanted) return;
@@ -165,6 +186,9 @@ absl::Status Connection::Read() {
     }
     if (!*frame) break;
     RETURN_IF_ERROR(events_.on_frame(this, **frame));
+    if (next_loop_ != nullptr && incoming_.is_within_frame()) {
+      return absl::InvalidArgumentError(Text(options_.peer, " did not wait for an answer"));
+    }
   }
   incoming_.Rest();
   return absl::OkStatus();

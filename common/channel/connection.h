@@ -22,6 +22,8 @@
 
 namespace sextant::channel {
 
+class Loop;
+
 struct ConnectionOptions {
   std::string peer;  // for messages: "storage node az1-a (127.0.0.1:7001)"
   // The connection ends (RESOURCE_EXHAUSTED) when more than this waits to be sent.
@@ -48,6 +50,11 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void Send(FrameKind kind, std::shared_ptr<const std::string> payload, Sent sent = nullptr);
   // The same for several frames, with one write if the socket takes them.
   void SendAll(FrameKind kind, std::span<const std::shared_ptr<const std::string>> payloads);
+  // On a loop's thread, the frames of one round share a write (run::WhenIdle). Elsewhere as Send.
+  void SendSoon(FrameKind kind, std::shared_ptr<const std::string> payload);
+  // Only in on_frame, while the other end waits for an answer. From then on `loop` reads the
+  // connection, and `events` take the place of the present ones. `loop` outlives the present loop.
+  void MoveTo(Loop* loop, Events events);
   // Says nothing more and hears nothing more; on_end follows. The first reason counts.
   void End(absl::Status why);
   // Whether the other end has shown a certificate, which then is good. Known from its hello on.
@@ -71,7 +78,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void Finish();
 
   bool Queue(FrameKind kind, std::span<const std::shared_ptr<const std::string>> payloads,
-             Sent* sent);
+             Sent* sent, bool gathers = false);
+  void WriteGathered();
   absl::Status Read();
   ssize_t Receive(const FrameReader::Room& room);
   void WriteLocked();
@@ -79,15 +87,18 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void EndLocked(absl::Status why);
   bool has_sent_all() const { return queue_.empty() && !wire_.has_unsent(); }
 
-  const int epoll_;
   const ConnectionOptions options_;
   const Instant hello_by_;
   Events events_;  // of the loop's thread, like the reader
   FrameReader incoming_;
+  Loop* next_loop_ = nullptr;  // of MoveTo
+  Events next_events_;
 
   std::mutex mutex_;  // of all below; of the wire while it sends, and always with TLS
+  int epoll_;
   Wire wire_;
   std::deque<Outgoing> queue_;
+  bool is_gathering_ = false;  // queue_ waits for WriteGathered, and not for the socket
   size_t sent_of_first_ = 0;
   uint64_t queued_bytes_ = 0;
   Sent when_sent_;  // all of queue_

@@ -25,6 +25,10 @@ enum class FrameKind : uint8_t {
   kSqlResponse = 4,
   kLifeSign = 5,  // empty, and answered with the same
   kSqlEnd = 6,
+  // These begin with the id of a call (calls.h).
+  kPageRequest = 7,  // v1::ReadPagesRequest
+  kPageReply = 8,    // v1::ReadPagesResponse
+  kCallError = 9,    // in place of any reply
   // v1::RedoHello or v1::SqlHello, the first frame each way and no other (but for a kSqlEnd). No
   // protocol that may come to the same port begins with this byte: HTTP/2 does with 'P', TLS with
   // 0x16.

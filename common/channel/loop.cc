@@ -27,13 +27,13 @@ void Watch(int epoll, int fd, void* tag) {
 
 }  // namespace
 
-Loop::Loop(int most_silent)
+Loop::Loop(const char* name, int most_silent)
     : most_silent_(most_silent),
       epoll_(::epoll_create1(EPOLL_CLOEXEC)),
       stop_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
   SEXTANT_CHECK(epoll_ >= 0 && stop_ >= 0) << "no descriptors left: " << std::strerror(errno);
   Watch(epoll_, stop_, nullptr);
-  thread_ = run::Thread("channel-loop", [this] { Run(); });
+  thread_ = run::Thread(name, [this] { Run(); });
 }
 
 Loop::~Loop() {
@@ -80,7 +80,11 @@ void Loop::Run() {
       const bool was_silent = connection->is_silent();
       const bool is_over = !connection->Handle(events[i].events);
       if (was_silent && (is_over || !connection->is_silent())) --silent_;
-      if (is_over) Remove(connection);
+      if (is_over) {
+        Remove(connection);
+      } else if (connection->next_loop_ != nullptr) {
+        HandOver(connection);
+      }
     }
     idle.Run();
     if (run::Now() < next_look) continue;
@@ -99,11 +103,26 @@ void Loop::EndSilent() {
   for (const auto& [connection, owned] : connections_) connection->EndIfSilent(run::Now());
 }
 
+std::shared_ptr<Connection> Loop::Release(Connection* connection) {
+  std::lock_guard lock(mutex_);
+  return std::move(connections_.extract(connection).mapped());
+}
+
+void Loop::HandOver(Connection* connection) {
+  const std::shared_ptr<Connection> owned = Release(connection);
+  Loop& next = *std::exchange(connection->next_loop_, nullptr);
+  connection->events_ = std::exchange(connection->next_events_, {});
+  std::scoped_lock lock(next.mutex_, connection->mutex_);
+  next.connections_.emplace(connection, owned);
+  ::epoll_ctl(epoll_, EPOLL_CTL_DEL, connection->wire_.fd(), nullptr);
+  connection->epoll_ = next.epoll_;
+  connection->watched_for_ = EPOLLIN;
+  Watch(next.epoll_, connection->wire_.fd(), connection);
+  connection->WatchLocked();
+}
+
 void Loop::Remove(Connection* connection) {
-  std::unique_lock lock(mutex_);
-  const std::shared_ptr<Connection> owned = std::move(connections_.at(connection));
-  connections_.erase(connection);
-  lock.unlock();
+  const std::shared_ptr<Connection> owned = Release(connection);
   ::epoll_ctl(epoll_, EPOLL_CTL_DEL, connection->wire_.fd(), nullptr);
   connection->Finish();
 }

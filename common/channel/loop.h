@@ -17,8 +17,12 @@ namespace sextant::channel {
 
 class Loop {
  public:
+  static constexpr int kMostSilent = 4096;
+
   // `most_silent`: connections of which no hello has come; one more ends at once.
-  explicit Loop(int most_silent = 4096);
+  explicit Loop(int most_silent = kMostSilent) : Loop("channel-loop", most_silent) {}
+  // `name` names the thread, and must outlive the loop.
+  Loop(const char* name, int most_silent);
   ~Loop();  // ends all connections; not on the loop's own thread
   Loop(const Loop&) = delete;
 
@@ -33,6 +37,8 @@ class Loop {
   void Run();
   void EndSilent();
   void Remove(Connection* connection);
+  void HandOver(Connection* connection);  // see Connection::MoveTo
+  std::shared_ptr<Connection> Release(Connection* connection);
 
   const int most_silent_, epoll_, stop_;
   std::atomic<int> silent_{0};

@@ -5,13 +5,23 @@
 
 #include <memory>
 #include <string>
+#include <utility>
 
+#include "common/channel/calls.h"
 #include "common/channel/frames.h"
 
 namespace sextant::rpc {
 
 inline std::shared_ptr<const std::string> Payload(const google::protobuf::MessageLite& message) {
   return std::make_shared<const std::string>(message.SerializeAsString());
+}
+
+// With the id of a call ahead of it.
+inline std::shared_ptr<const std::string> Payload(channel::CallId id,
+                                                  const google::protobuf::MessageLite& message) {
+  std::string payload = channel::CallPayload(id);
+  message.AppendToString(&payload);
+  return std::make_shared<const std::string>(std::move(payload));
 }
 
 // False: the payload is no such message.

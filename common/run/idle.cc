@@ -18,11 +18,13 @@ bool WhenIdle(std::function<void()> work) {
   return idle_work != nullptr;
 }
 
-IdleWork::IdleWork() { idle_work = this; }
-IdleWork::~IdleWork() { idle_work = nullptr; }
+IdleWork::IdleWork() : outer_(std::exchange(idle_work, this)) {}
+IdleWork::~IdleWork() { idle_work = outer_; }
 
 void IdleWork::Run() {
-  for (const auto& work : std::exchange(work_, {})) work();
+  while (!work_.empty()) {  // work may bring more
+    for (const auto& work : std::exchange(work_, {})) work();
+  }
 }
 
 }  // namespace sextant::run

@@ -12,7 +12,8 @@ namespace sextant::run {
 // this thread has none.
 bool WhenIdle(std::function<void()> work);
 
-// Made by a thread that has such moments, which calls Run() at each.
+// Made by a thread that has such moments, which calls Run() at each. One that is made later on the
+// same thread takes the work while it exists.
 class IdleWork {
  public:
   IdleWork();
@@ -22,6 +23,7 @@ class IdleWork {
 
  private:
   friend bool WhenIdle(std::function<void()> work);
+  IdleWork* const outer_;
   std::vector<std::function<void()>> work_;
 };
 

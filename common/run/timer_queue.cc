@@ -19,9 +19,13 @@ TimerQueue::Id TimerQueue::After(absl::Duration delay, std::function<void()> fn)
   std::lock_guard lock(mutex_);
   const Id id = next_++;
   if (is_stopping_) return id;
-  const auto added = timers_.emplace(std::pair(due, id), std::move(fn)).first;
+  timers_.emplace(std::pair(due, id), std::move(fn));
   due_.emplace(id, due);
-  if (added == timers_.begin()) wake_.notify_one();
+  // Most timers are cancelled. The thread still wakes for them, and then finds the newer ones.
+  if (due < sleeps_until_) {
+    sleeps_until_ = due;
+    wake_.notify_one();
+  }
   return id;
 }
 
@@ -54,11 +58,13 @@ void TimerQueue::Run() {
   std::unique_lock lock(mutex_);
   while (!is_stopping_) {
     if (timers_.empty()) {
+      sleeps_until_ = Instant::Max();
       wake_.wait(lock);
       continue;
     }
     const auto first = timers_.begin();
     if (const Instant due = first->first.first; due > Now()) {
+      sleeps_until_ = due;
       wake_.wait_until(lock, due);
       continue;
     }

@@ -40,6 +40,7 @@ class TimerQueue {
   std::map<std::pair<Instant, Id>, std::function<void()>> timers_;
   std::map<Id, Instant> due_;  // of exactly those in timers_
   Id next_ = 1;
+  Instant sleeps_until_ = Instant::Max();  // the thread looks again by then
   bool is_stopping_ = false;
   Thread thread_;
 };

@@ -4,11 +4,10 @@
 #include <grpcpp/grpcpp.h>
 
 #include <atomic>
-#include <condition_variable>
+#include <functional>
 #include <mutex>
 #include <optional>
 #include <random>
-#include <set>
 #include <utility>
 #include <vector>
 
@@ -17,11 +16,12 @@
 #include "common/base/text.h"
 #include "common/rpc/channel.h"
 #include "common/rpc/logging.h"
-#include "common/rpc/status.h"
 #include "common/rpc/storage_wire.h"
 #include "common/rpc/tls.h"
 #include "compute-node/pages/append_stream.h"
 #include "compute-node/pages/call_batcher.h"
+#include "compute-node/pages/page_link.h"
+#include "compute-node/pages/peer_calls.h"
 #include "sextant/v1/storage.grpc.pb.h"
 #include "spdlog/spdlog.h"
 
@@ -54,13 +54,17 @@ struct SegmentCalls<protocol::RaiseEpochRequest> {
   static void StartList(Stub& stub, auto... call) { stub.async()->RaiseEpochs(std::move(call)...); }
 };
 
-// What calls under way hold on to. `calls_` counts everything that may still call back.
 class GrpcStoragePeer final : public StoragePeer {
  public:
   GrpcStoragePeer(GrpcPeerOptions options, run::TimerQueue* timers)
       : options_(std::move(options)),
         name_(Text("storage node ", options_.node, " (", options_.address, ")")),
         timers_(timers),
+        calls_(name_),
+        pages_({name_, options_.node, options_.address},
+               {std::bind_front(&GrpcStoragePeer::FindChannel, this),
+                std::bind_front(&GrpcStoragePeer::ReadPagesByGrpc, this)},
+               &calls_, timers),
         creations_(MakeBatcher<protocol::CreateSegmentRequest>()),
         claims_(MakeBatcher<protocol::RaiseEpochRequest>()),
         channels_(std::make_shared<const Channels>(options_.address)),
@@ -115,7 +119,7 @@ class GrpcStoragePeer final : public StoragePeer {
     wire.set_takes_repeats(true);
     wire.set_volume(options_.volume.value());
     if (pg.has_value()) wire.set_pg(pg->value());
-    Call<v1::GetStatusRequest, v1::NodeStatus, protocol::NodeStatus>(
+    calls_.Call<v1::GetStatusRequest, v1::NodeStatus, protocol::NodeStatus>(
         std::move(wire), timeout, std::move(done),
         [this, route](grpc::ClientContext* context, auto* request, auto* response, auto finish) {
           ToNode()->control->async()->GetStatus(
@@ -139,7 +143,7 @@ class GrpcStoragePeer final : public StoragePeer {
                    Done<protocol::DropSegmentReply> done) override {
     v1::DropSegmentRequest wire;
     rpc::ToProto(request, &wire);
-    Call<v1::DropSegmentRequest, v1::DropSegmentResponse, protocol::DropSegmentReply>(
+    calls_.Call<v1::DropSegmentRequest, v1::DropSegmentResponse, protocol::DropSegmentReply>(
         std::move(wire), timeout, std::move(done),
         [this](auto* context, auto* request, auto* response, auto finish) {
           ToNode()->control->async()->DropSegment(context, request, response, std::move(finish));
@@ -172,7 +176,7 @@ class GrpcStoragePeer final : public StoragePeer {
                Done<protocol::ReadLogReply> done) override {
     v1::ReadLogRequest wire;
     rpc::ToProto(request, &wire);
-    Call<v1::ReadLogRequest, v1::ReadLogResponse, protocol::ReadLogReply>(
+    calls_.Call<v1::ReadLogRequest, v1::ReadLogResponse, protocol::ReadLogReply>(
         std::move(wire), timeout, std::move(done),
         [this](auto* context, auto* request, auto* response, auto finish) {
           ToNode()->reads->async()->ReadLog(context, request, response, std::move(finish));
@@ -184,9 +188,25 @@ class GrpcStoragePeer final : public StoragePeer {
 
   void ReadPages(const protocol::ReadPagesRequest& request, absl::Duration timeout,
                  Done<protocol::ReadPagesReply> done) override {
+    pages_.Read(request, timeout, std::move(done));
+  }
+
+  void FindChannel(Done<std::string> done) {
+    const auto route = std::make_shared<Route>();
+    const auto answered =
+        [route, done = std::move(done)](const absl::StatusOr<protocol::NodeStatus>& status) {
+          if (!status.ok()) return done(status.status());
+          if (route->takes_redo_channel) return done(route->address);
+          done(absl::UnimplementedError("the node takes no channels"));
+        };
+    AskStatus(PgId(0), kConnectTimeout, answered, route.get());
+  }
+
+  void ReadPagesByGrpc(const protocol::ReadPagesRequest& request, absl::Duration timeout,
+                       Done<protocol::ReadPagesReply> done) {
     v1::ReadPagesRequest wire;
     rpc::ToProto(request, &wire);
-    Call<v1::ReadPagesRequest, v1::ReadPagesResponse, protocol::ReadPagesReply>(
+    calls_.Call<v1::ReadPagesRequest, v1::ReadPagesResponse, protocol::ReadPagesReply>(
         std::move(wire), timeout, std::move(done),
         [this](auto* context, auto* request, auto* response, auto finish) {
           ToNode()->reads->async()->ReadPages(context, request, response, std::move(finish));
@@ -197,6 +217,8 @@ class GrpcStoragePeer final : public StoragePeer {
   }
 
   void Shutdown() override {
+    calls_.Close();
+    pages_.Close();
     std::shared_ptr<AppendStream> stream;
     std::shared_ptr<RedoLink> link;
     run::TimerQueue::Id timer = 0;
@@ -206,13 +228,11 @@ class GrpcStoragePeer final : public StoragePeer {
       stream = stream_;
       link = link_;
       timer = std::exchange(reconnect_timer_, 0);
-      for (grpc::ClientContext* context : contexts_) context->TryCancel();
     }
     if (stream) stream->Cancel();
     if (link) link->End(absl::CancelledError("closed by this side"));
-    if (timer != 0 && timers_->Cancel(timer)) EndCall();
-    std::unique_lock lock(mutex_);
-    idle_.wait(lock, [this] { return calls_ == 0; });
+    if (timer != 0 && timers_->Cancel(timer)) calls_.End();
+    calls_.AwaitAll();
   }
 
  private:
@@ -237,10 +257,10 @@ class GrpcStoragePeer final : public StoragePeer {
   template <typename Request>
   CallBatcher<Request> MakeBatcher() {
     return {[this](const Request& request, absl::Duration timeout, auto done) {
-              SendOne(request, timeout, std::move(done));
+              this->SendOne(request, timeout, std::move(done));
             },
             [this](const std::vector<Request>& requests, absl::Duration timeout, auto done) {
-              SendList(requests, timeout, std::move(done));
+              this->SendList(requests, timeout, std::move(done));
             }};
   }
 
@@ -248,7 +268,7 @@ class GrpcStoragePeer final : public StoragePeer {
   void SendOne(const Request& request, absl::Duration timeout, Done<protocol::SegmentStatus> done) {
     typename SegmentCalls<Request>::One wire;
     rpc::ToProto(request, &wire);
-    Call<decltype(wire), v1::SegmentStatus, protocol::SegmentStatus>(
+    calls_.Call<decltype(wire), v1::SegmentStatus, protocol::SegmentStatus>(
         std::move(wire), timeout, std::move(done),
         [this](auto... call) {
           SegmentCalls<Request>::StartOne(*ToNode()->control, std::move(call)...);
@@ -261,7 +281,7 @@ class GrpcStoragePeer final : public StoragePeer {
                 Done<protocol::SegmentReplies> done) {
     typename SegmentCalls<Request>::List wire;
     rpc::ToProto(requests, &wire);
-    Call<decltype(wire), v1::SegmentReplies, protocol::SegmentReplies>(
+    calls_.Call<decltype(wire), v1::SegmentReplies, protocol::SegmentReplies>(
         std::move(wire), timeout, std::move(done),
         [this](auto... call) {
           SegmentCalls<Request>::StartList(*ToNode()->control, std::move(call)...);
@@ -269,57 +289,6 @@ class GrpcStoragePeer final : public StoragePeer {
         [count = requests.size()](const v1::SegmentReplies& response) {
           return rpc::FromProto(response, count);
         });
-  }
-
-  // One unary call. `start` hands it to gRPC, `convert` makes the reply of the response.
-  template <typename Request, typename Response, typename Reply, typename Start, typename Convert>
-  void Call(Request request, absl::Duration timeout, Done<Reply> done, Start start,
-            Convert convert) {
-    struct State {
-      grpc::ClientContext context;
-      Request request;
-      Response response;
-      Done<Reply> done;
-    };
-    auto state = std::make_shared<State>();
-    state->request = std::move(request);
-    state->done = std::move(done);
-    state->context.set_deadline(std::chrono::system_clock::now() +
-                                absl::ToChronoMicroseconds(timeout));
-    if (!BeginCall(&state->context)) {
-      return state->done(absl::UnavailableError(Text(name_, ": this side is shutting down")));
-    }
-    State* const call = state.get();
-    start(&call->context, &call->request, &call->response,
-          [this, state = std::move(state),
-           convert = std::move(convert)](const grpc::Status& status) mutable {
-            {
-              std::lock_guard lock(mutex_);
-              contexts_.erase(&state->context);
-            }
-            const Done<Reply> done = std::move(state->done);
-            if (status.ok()) {
-              done(convert(state->response));
-            } else {
-              done(rpc::FromGrpc(status, name_));
-            }
-            // The context refers to the channel: gone before Shutdown() may return, see
-            // AppendStream.
-            state = nullptr;
-            EndCall();
-          });
-  }
-
-  bool BeginCall(grpc::ClientContext* context = nullptr) {
-    std::lock_guard lock(mutex_);
-    if (is_shut_down_) return false;
-    ++calls_;
-    if (context) contexts_.insert(context);
-    return true;
-  }
-  void EndCall() {
-    std::lock_guard lock(mutex_);
-    if (--calls_ == 0) idle_.notify_all();
   }
 
   // A stream to a node that is away would be "up" until gRPC finds out: ask for its status first.
@@ -342,7 +311,7 @@ class GrpcStoragePeer final : public StoragePeer {
   }
 
   void OpenLink() {
-    if (!BeginCall()) return;
+    if (!calls_.Begin()) return;
     const auto opened = [this](const absl::Status& status) {
       if (status.ok()) {
         StreamUp(Link());
@@ -351,7 +320,7 @@ class GrpcStoragePeer final : public StoragePeer {
       } else {
         NoLink(status);
       }
-      EndCall();
+      calls_.End();
     };
     std::unique_lock lock(mutex_);
     auto link = RedoLink::Open(
@@ -382,7 +351,7 @@ class GrpcStoragePeer final : public StoragePeer {
   }
 
   void StreamUp(std::shared_ptr<RedoLink> link) {
-    if (!BeginCall()) return;
+    if (!calls_.Begin()) return;
     {
       std::lock_guard lock(mutex_);
       backoff_.Reset();
@@ -426,12 +395,12 @@ class GrpcStoragePeer final : public StoragePeer {
     }
     if (is_wanted) events_.on_down(why);
     Reconnect();
-    EndCall();
+    calls_.End();
   }
 
   void Reconnect(bool was_silent = false) {
-    if (!BeginCall()) return;
-    std::lock_guard lock(mutex_);
+    if (!calls_.Begin()) return;
+    std::unique_lock lock(mutex_);
     const absl::Duration delay = backoff_.Next() * (50 + static_cast<int>(prng_.Below(100))) / 100;
     reconnect_timer_ = timers_->After(delay, [this, was_silent] {
       {
@@ -440,11 +409,11 @@ class GrpcStoragePeer final : public StoragePeer {
       }
       if (was_silent) RenewChannels();
       Connect();
-      EndCall();
+      calls_.End();
     });
-    if (is_shut_down_ && timers_->Cancel(std::exchange(reconnect_timer_, 0))) {
-      if (--calls_ == 0) idle_.notify_all();
-    }
+    if (!is_shut_down_ || !timers_->Cancel(std::exchange(reconnect_timer_, 0))) return;
+    lock.unlock();  // the peer may be destroyed as soon as the call has ended
+    calls_.End();
   }
 
   // The wait was ours: what the channels put off by themselves would only keep a node that is back
@@ -458,6 +427,8 @@ class GrpcStoragePeer final : public StoragePeer {
   const GrpcPeerOptions options_;
   const std::string name_;
   run::TimerQueue* const timers_;
+  PeerCalls calls_;
+  PageLink pages_;
   const std::shared_ptr<channel::Loop> loop_ = RedoLink::SharedLoop();
   Route route_;                        // as the last Connect() found it
   std::atomic<uint32_t> pg_count_{0};  // likewise
@@ -465,7 +436,6 @@ class GrpcStoragePeer final : public StoragePeer {
   CallBatcher<protocol::RaiseEpochRequest> claims_;
 
   std::mutex mutex_;
-  std::condition_variable idle_;
   std::shared_ptr<const Channels> channels_;
   StreamEvents events_;  // set once, before the first connection
   std::shared_ptr<AppendStream> stream_;
@@ -476,8 +446,6 @@ class GrpcStoragePeer final : public StoragePeer {
   Prng prng_;
   Backoff backoff_;
   run::TimerQueue::Id reconnect_timer_ = 0;
-  std::set<grpc::ClientContext*> contexts_;
-  int calls_ = 0;
   bool is_shut_down_ = false;
 };
 

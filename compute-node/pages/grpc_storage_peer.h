@@ -2,7 +2,8 @@
 //
 // Two connections: one for the append stream and control, one for reads, so that a large read does
 // not delay a small batch. The stream is opened once the node has answered a status request, and
-// reopened with jittered back-off when it is lost.
+// reopened with jittered back-off when it is lost. Where the node takes channels, batches and page
+// reads go by those (redo_link.h, page_link.h).
 #pragma once
 
 #include <memory>

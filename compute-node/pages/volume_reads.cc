@@ -6,6 +6,7 @@
 
 #include "common/base/text.h"
 #include "common/rpc/clock.h"
+#include "common/run/idle.h"
 #include "common/run/outcome.h"
 
 namespace sextant::compute {
@@ -86,8 +87,12 @@ absl::StatusOr<PageRef> VolumeReads::ReadBlocking(PgId pg, PageNo page, Lsn at, 
     return absl::DeadlineExceededError(Text("page ", page, " is not in memory"));
   }
   const run::Outcome<absl::StatusOr<PageRef>> read;
-  Read(pg, page, at, deadline,
-       [read](absl::StatusOr<PageRef> result) { read.Set(std::move(result)); });
+  {
+    run::IdleWork before_waiting;  // a loop's thread would otherwise send the request afterwards
+    Read(pg, page, at, deadline,
+         [read](absl::StatusOr<PageRef> result) { read.Set(std::move(result)); });
+    before_waiting.Run();
+  }
   if (auto result = read.TakeUntil(deadline + kLastWords)) return *std::move(result);
   return LateError(pg, page);
 }

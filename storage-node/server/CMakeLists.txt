@@ -7,13 +7,15 @@ sextant_library(sextant_storage_node
                      spdlog::spdlog)
 sextant_library(sextant_storage_service RPC
                 SOURCES storage_service.cc append_stream.cc redo_channel.cc gossip_peers.cc
-                        node_metrics.cc
+                        node_metrics.cc page_channel.cc
                 DEPS sextant_storage_node sextant_channel sextant_rpc sextant_proto prometheus-cpp::core)
 sextant_binary(sextant-storage-node SOURCES main.cc
                DEPS sextant_storage_service sextant_store_rocksdb sextant_allocator)
 
 sextant_test(storage_node_test WHOLE SOURCES collect_task_test.cc gossip_runner_test.cc storage_node_test.cc
              DEPS sextant_storage_node sextant_store_memory sextant_testing)
+sextant_test(page_channel_test RPC WHOLE SOURCES page_channel_test.cc
+             DEPS sextant_storage_service sextant_store_memory sextant_testing)
 # Not under ThreadSanitizer: it cannot see how Debian's gRPC hands a call from thread to thread, and takes
 # every hand-over for a race. The node itself is covered by storage_node_test.
 if(NOT SEXTANT_SANITIZER STREQUAL "thread")

@@ -70,8 +70,8 @@ void AddFlags(CLI::App* app, Flags* flags) {
       "A storage node of another region, REGION-NAME=HOST:PORT, once for each node. It is "
       "asked for what no node of this region has.");
   app->add_option("--redo-channel", flags->has_redo_channel,
-                  "Accept redo on dedicated connections, on the same port as gRPC. Writers use "
-                  "gRPC where this is off.")
+                  "Accept redo and page reads on dedicated connections, on the same port as gRPC. "
+                  "Compute nodes use gRPC where this is off.")
       ->capture_default_str();
   rpc::AddByteSize(app, "--disk-reserve", &flags->store.disk_reserve_bytes,
                    "Disk space that writes must leave free.");
@@ -178,6 +178,8 @@ absl::Status Serve(Flags flags, PeerNodes peers, char** argv) {
            std::make_shared<DiskMetrics>(flags.store.directory),
            std::make_shared<JournalMetrics>(flags.store.journal_counters),
            std::make_shared<GossipMetrics>(gossip.get()),
+           rpc::LiveGauge("sextant_storage_page_channels", "Page channels that are open",
+                          [&] { return service->open_page_channels(); }),
            rpc::LiveGauge("sextant_storage_redo_channels", "Redo channels that are open",
                           [&] { return service->open_redo_channels(); })}));
   server->SetReady(true);

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "common/base/text.h"
+#include "common/channel/page_hello.h"
 #include "common/channel/sockets.h"
 #include "common/rpc/frame_message.h"
 #include "common/rpc/logging.h"
@@ -65,7 +66,8 @@ void RedoChannel::Take(int fd) {
   const std::string address = channel::RemoteAddress(fd);
   const auto stream = std::make_shared<RedoStream>(node_);
   loop_->Add(fd, {.peer = Text("the writer at ", address), .reads_below_bytes = kMaxUnreadAckBytes},
-             {[stream](channel::Connection* connection, const channel::Frame& frame) {
+             {[this, stream](channel::Connection* connection, const channel::Frame& frame) {
+                if (channel::IsPageHello(frame)) return pages_->Take(connection);
                 return stream->Take(connection, frame);
               },
               [address](const absl::Status& why) {

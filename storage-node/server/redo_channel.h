@@ -10,6 +10,7 @@
 
 #include "common/channel/loop.h"
 #include "common/rpc/tls_context.h"
+#include "storage-node/server/page_channel.h"
 #include "storage-node/server/storage_node.h"
 
 namespace sextant::storage {
@@ -17,8 +18,12 @@ namespace sextant::storage {
 class RedoChannel {
  public:
   // By TLS, if that is on; then for writers with a certificate alone.
-  explicit RedoChannel(StorageNode* node)
-      : node_(node), tls_(rpc::TlsContextInUse()), loop_(std::make_unique<channel::Loop>()) {}
+  // `pages` takes the connections that ask for it, and is ended after this one.
+  RedoChannel(StorageNode* node, PageChannel* pages)
+      : node_(node),
+        pages_(pages),
+        tls_(rpc::TlsContextInUse()),
+        loop_(std::make_unique<channel::Loop>()) {}
 
   // Owns the socket.
   void Take(int fd);
@@ -28,6 +33,7 @@ class RedoChannel {
 
  private:
   StorageNode* const node_;
+  PageChannel* const pages_;
   const std::shared_ptr<rpc::TlsContext> tls_;  // null: plain
   std::mutex mutex_;
   std::unique_ptr<channel::Loop> loop_;  // guarded by mutex_; null: it is over

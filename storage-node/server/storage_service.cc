@@ -15,6 +15,7 @@
 #include "common/run/worker_pool.h"
 #include "sextant/v1/storage.grpc.pb.h"
 #include "storage-node/server/append_stream.h"
+#include "storage-node/server/page_channel.h"
 #include "storage-node/server/redo_channel.h"
 
 namespace sextant::storage {
@@ -34,7 +35,9 @@ class StorageServiceImpl : public StorageService, public Base {
  public:
   StorageServiceImpl(StorageNode* node, StorageServiceOptions options)
       : node_(node), workers_("page-reads", options.worker_threads, options.max_queued_calls) {
-    if (options.takes_redo_channel) redo_ = std::make_unique<RedoChannel>(node);
+    if (!options.takes_redo_channel) return;
+    pages_ = std::make_unique<PageChannel>(node, options.worker_threads, options.max_queued_calls);
+    redo_ = std::make_unique<RedoChannel>(node, pages_.get());
   }
 
   grpc::Service* service() override { return this; }
@@ -42,9 +45,13 @@ class StorageServiceImpl : public StorageService, public Base {
   size_t open_redo_channels() const override {
     return redo_ != nullptr ? redo_->open_connections() : 0;
   }
+  size_t open_page_channels() const override {
+    return pages_ != nullptr ? pages_->open_connections() : 0;
+  }
   void EndStreams() override {
     streams_.EndAll();
     if (redo_ != nullptr) redo_->EndAll();
+    if (pages_ != nullptr) pages_->EndAll();
   }
 
   grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer>* Append(
@@ -180,7 +187,8 @@ class StorageServiceImpl : public StorageService, public Base {
 
   StorageNode* const node_;
   AppendStreams streams_;
-  std::unique_ptr<RedoChannel> redo_;  // null: gRPC alone
+  std::unique_ptr<PageChannel> pages_;  // null: gRPC alone
+  std::unique_ptr<RedoChannel> redo_;   // likewise
   // gRPC has few callback threads, and a read that blocked one would delay every arriving batch.
   run::WorkerPool workers_;
 };

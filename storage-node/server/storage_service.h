@@ -30,9 +30,10 @@ class StorageService {
                                               StorageServiceOptions options = {});
 
   virtual grpc::Service* service() = 0;
-  // A socket that begins as a redo channel; see redo_channel.h.
+  // A socket that begins as a redo or page channel; see redo_channel.h.
   virtual void TakeRedo(int fd) = 0;
   virtual size_t open_redo_channels() const = 0;
+  virtual size_t open_page_channels() const = 0;
   // Ends the append streams, which would otherwise last as long as their peers, and refuses new
   // ones. Call before stopping the server.
   virtual void EndStreams() = 0;

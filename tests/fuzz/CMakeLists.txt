@@ -30,6 +30,7 @@ sextant_fuzz_target(append_frames MUTATIONS 20000 SOURCES append_frames_target.c
 sextant_fuzz_target(record MUTATIONS 20000 SOURCES record_target.cc DEPS sextant_base)
 sextant_fuzz_target(batch MUTATIONS 20000 SOURCES batch_target.cc DEPS sextant_base)
 sextant_fuzz_target(page_delta MUTATIONS 20000 SOURCES page_delta_target.cc DEPS sextant_base)
+sextant_fuzz_target(call_frames MUTATIONS 20000 SOURCES call_frames_target.cc DEPS sextant_frames)
 sextant_fuzz_target(redo_frames MUTATIONS 20000 SOURCES redo_frames_target.cc DEPS sextant_frames)
 sextant_fuzz_target(store_codec MUTATIONS 20000 SOURCES store_codec_target.cc DEPS sextant_store_codec)
 sextant_fuzz_target(storage_wire MUTATIONS 20000 SOURCES storage_wire_target.cc DEPS sextant_wire)

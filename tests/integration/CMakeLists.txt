@@ -64,6 +64,11 @@ add_test(NAME one_address
          COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/one_address_test.py ${SEXTANT_TEST_PROGRAMS})
 set_tests_properties(one_address PROPERTIES TIMEOUT 600 LABELS integration)
 
+# A table larger than the page cache, by page channels and by gRPC.
+add_test(NAME page_channels
+         COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/page_channels_test.py ${SEXTANT_TEST_PROGRAMS})
+set_tests_properties(page_channels PROPERTIES TIMEOUT 600 LABELS integration)
+
 # Several databases on the same storage nodes.
 add_test(NAME databases
          COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/databases_test.py ${SEXTANT_TEST_PROGRAMS})

@@ -1,0 +1,127 @@
+#!/usr/bin/env python3
+"""Reads and changes a table that is larger than the page cache, by page channels and without them.
+
+    page_channels_test.py BIN      the folder of the programs
+"""
+
+import json
+import re
+import unittest
+import urllib.request
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from typing import Any
+
+from cluster_testing import PATIENCE_S, PROGRAMS, SMALL, ClusterTest, run
+
+RELEASES = Path(__file__).resolve().parents[3] / "shared" / "releases"
+ROWS = 6000
+CACHE = {"SEXTANT_PAGE_CACHE": "1MiB"}
+FILL = (f"CREATE TABLE t(id INTEGER PRIMARY KEY, n, filler); WITH RECURSIVE c(i) AS (VALUES(1) UNION ALL "
+        f"SELECT i + 1 FROM c WHERE i < {ROWS}) INSERT INTO t SELECT i, 0, printf('%900d', i) FROM c")
+SCAN = "SELECT count(*) AS good, sum(n) AS changes FROM t WHERE CAST(trim(filler) AS INT) = id"
+
+
+def metric(node: Any, name: str) -> float:
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    with opener.open(f"http://{node['metrics']}/metrics", timeout=PATIENCE_S) as page:
+        found = re.findall(rf"^{name}(?:{{.*}})? (\S+)$", page.read().decode(), re.MULTILINE)
+    return sum(map(float, found))
+
+
+class PageChannelTest(ClusterTest):
+    def start(self, *flags: str, **variables: str) -> None:
+        self.sextant("cluster", "up", *SMALL, *flags, **CACHE, **variables)
+        self.updates = 0
+        self.sextant("sql", "-e", FILL)
+
+    def nodes(self) -> dict[str, Any]:
+        state = json.loads((self.folder / "cluster.json").read_text())
+        return {node["name"]: node for node in state["nodes"]}
+
+    def channels(self) -> float:
+        storage = [node for name, node in self.nodes().items() if name.startswith("az")]
+        return sum(metric(node, "sextant_storage_page_channels") for node in storage)
+
+    def scan(self, *flags: str) -> list[int]:
+        return [int(number) for number in re.findall(r"\d+", self.sextant("sql", *flags, "-e", SCAN))[:2]]
+
+    def work(self) -> None:
+        """Clients change scattered rows at the same time. Each change must count once."""
+        def update(first: int) -> None:
+            rows = range(first, ROWS, ROWS // 20)
+            self.sextant("sql", "-e", "".join(f"UPDATE t SET n = n + 1 WHERE id = {row};" for row in rows))
+
+        with ThreadPoolExecutor(4) as clients:
+            list(clients.map(update, [1, 2, 100, 200]))
+        self.updates += 80
+        self.assertEqual(self.scan(), [ROWS, self.updates])
+
+    def use_channels(self) -> None:
+        self.until(lambda: self.scan() == [ROWS, self.updates] and self.channels() > 0, True)
+        self.work()
+
+    def test_channels_outlive_restarts_and_pauses_of_storage_nodes(self) -> None:
+        self.start("--readers", "0")
+        self.use_channels()
+        for zone in ("az1", "az2", "az3"):
+            self.sextant("cluster", "pause", zone)
+            self.work()
+            self.sextant("cluster", "resume", zone)
+        self.sextant("cluster", "kill", "az1", "az2", "az3")
+        self.sextant("cluster", "start", "az1", "az2", "az3")
+        self.use_channels()
+
+    def test_a_reader_has_channels(self) -> None:
+        self.start("--readers", "1", SEXTANT_NO_FAILOVER="true")
+        self.work()
+        reader = ("--node", "reader-1")
+        self.until(lambda: self.scan(*reader), [ROWS, self.updates])
+        self.sextant("cluster", "kill", "writer")
+        self.until(lambda: self.scan(*reader) == [ROWS, self.updates] and self.channels() > 0, True)
+
+    def test_a_mirror_has_channels(self) -> None:
+        self.sextant("cluster", "up", "--regions", "eu,us", "--readers", "0", *SMALL, **CACHE)
+        world = self.folder
+        try:
+            self.folder = world / "eu"
+            self.sextant("sql", "-e", FILL)
+            self.folder = world / "us"
+            self.until(lambda: self.attempt("sql", "-e", SCAN).returncode, 0)
+            self.until(lambda: self.scan() == [ROWS, 0] and self.channels() > 0, True)
+        finally:
+            self.folder = world
+
+    def test_channels_use_tls(self) -> None:
+        self.start("--readers", "0", "--secure")
+        self.use_channels()
+
+    def test_grpc_serves_where_channels_are_off(self) -> None:
+        self.start("--readers", "0", SEXTANT_REDO_CHANNEL="false")
+        self.work()
+        self.assertEqual(self.channels(), 0)
+
+    def test_grpc_serves_the_storage_nodes_of_each_release(self) -> None:
+        archives = sorted(RELEASES.glob("*/bin.tar.zst"))
+        if not archives:
+            self.skipTest(f"no releases at {RELEASES}")
+        for archive in archives:
+            with self.subTest(archive.parent.name):
+                old = self.root / archive.parent.name
+                old.mkdir()
+                self.assertEqual(run("tar", "-C", str(old), "-xf", str(archive)).returncode, 0)
+                (old / "bin/sextant-compute-node").unlink()
+                (old / "bin/sextant-compute-node").symlink_to(PROGRAMS / "sextant-compute-node")
+                self.folder = old / "data"
+                try:
+                    self.start("--readers", "0", SEXTANT_BIN_DIR=str(old / "bin"))
+                    self.work()
+                    self.assertGreater(metric(self.nodes()["writer"], "sextant_page_fetches_total"), 0)
+                    for log in self.folder.glob("**/*.log"):
+                        self.assertNotRegex(log.read_text(errors="replace"), "no page channel|channel ended")
+                finally:
+                    self.attempt("cluster", "down", "--grace-ms", "1")
+
+
+if __name__ == "__main__":
+    unittest.main()
