@@ -38,6 +38,23 @@ TEST(ReadAhead, GapsDoNotEndAScan) {
   EXPECT_GT(fetched, 300u);
 }
 
+TEST(ReadAhead, InteriorPagesDoNotEndAScanButAnotherScanDoes) {
+  ReadAhead ahead(512);
+  PageNo next(105);
+  for (uint64_t page = 100; page < 10'000; ++page) {
+    if (page % 400 == 0) {
+      EXPECT_EQ(ahead.Read(PageNo(page - 90), PageNo(100'000)).count, 0u);
+    }
+    const ReadAhead::Range range = ahead.Read(PageNo(page), PageNo(100'000));
+    if (range.count == 0) continue;
+    ASSERT_EQ(range.first, next) << "no page is asked for twice";
+    next = range.first + range.count;
+  }
+  uint64_t fetched = 0;
+  for (uint64_t page = 50; page < 60; ++page) fetched += ahead.Read(PageNo(page), next).count;
+  EXPECT_GT(fetched, 0u);
+}
+
 TEST(ReadAhead, PointReadsFetchNothing) {
   ReadAhead ahead;
   std::mt19937_64 random(5);

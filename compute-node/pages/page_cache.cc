@@ -28,7 +28,8 @@ PageCache::PageCache(uint64_t max_bytes, int shards, size_t remembered_changes) 
 PageCache::~PageCache() = default;
 
 PageCacheShard& PageCache::ShardOf(PageNo page) const {
-  return *shards_[absl::Hash<PageNo>()(page) % shards_.size()];
+  // A shard's own table tells keys apart by the low bits of the same hash.
+  return *shards_[(absl::Hash<PageNo>()(page) >> 32) % shards_.size()];
 }
 
 PageRef PageCache::Get(PageNo page, Lsn at) { return ShardOf(page).Get(page, at); }

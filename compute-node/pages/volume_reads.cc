@@ -173,15 +173,18 @@ void VolumeReads::FetchDone(const Fetch& fetch, absl::StatusOr<protocol::ReadPag
   source_.EndRead(fetch.grant);
   source_.Fetched(rpc::SteadyNow() - fetch.since);
   if (absl::IsFailedPrecondition(reply.status())) source_.Fenced();
-  for (size_t i = 0; i < fetch.pages.size(); ++i) {
-    if (!reply.ok()) {
-      PageDone(fetch, fetch.pages[i], reply.status());
-      continue;
-    }
-    auto image = std::make_shared<const page::PageImage>(std::move(reply->pages[i]));
-    PageDone(fetch, fetch.pages[i],
-             cache_.InsertRead(fetch.pages[i], std::move(image), fetch.grant.read_point));
+  if (!reply.ok()) {
+    for (PageNo page : fetch.pages) PageDone(fetch, page, reply.status());
+    return;
   }
+  // All pages first: a scan that woke at the first one would catch up and sleep again.
+  std::vector<absl::StatusOr<PageRef>> cached;
+  cached.reserve(fetch.pages.size());
+  for (size_t i = 0; i < fetch.pages.size(); ++i) {
+    auto image = std::make_shared<const page::PageImage>(std::move(reply->pages[i]));
+    cached.push_back(cache_.InsertRead(fetch.pages[i], std::move(image), fetch.grant.read_point));
+  }
+  for (size_t i = 0; i < fetch.pages.size(); ++i) PageDone(fetch, fetch.pages[i], cached[i]);
 }
 
 void VolumeReads::PageDone(const Fetch& fetch, PageNo page, const absl::StatusOr<PageRef>& result) {

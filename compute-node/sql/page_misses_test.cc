@@ -172,5 +172,13 @@ TEST_F(PageMissTest, AQuickReadWaitsWithoutAWorker) {
   }));
 }
 
+TEST_F(PageMissTest, AReadBecomesQuickThoughEachRunWaitsForAPage) {
+  EXPECT_TRUE(testing::Await([this] {
+    EvictBig();
+    EXPECT_EQ(Release(StartAndMiss(MakeRequest({kSelect}))).rows(), "0;");
+    return volume_.counters().async_reads > 0;
+  }));
+}
+
 }  // namespace
 }  // namespace sextant::sql

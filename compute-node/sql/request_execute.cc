@@ -267,6 +267,7 @@ Task<RequestRun::Next> RequestRun::RunOnce(Attempt& attempt, Shown shown, Instan
   if (attempt.is_write && control == Control::kNone) has_written_ = true;
   const int64_t changes_before = sqlite3_total_changes64(db());
   BeginAttempt(attempt);
+  TakeReadTime();
   const Instant begin = run::Now();
   if (control == Control::kNone) session_.SetRunning(stmt, TimeLimit());
   const bool is_mysql = attempt.source != nullptr && attempt.source->mysql.has_value();
@@ -320,7 +321,8 @@ void RequestRun::NoteTime(Attempt& attempt, int rc, bool is_done, Instant asked,
   if (HasMissed()) return;  // it runs again
   const Instant end = run::Now();
   PreparedStatement& statement = attempt.prepared;
-  if (is_done && end - begin >= kQuick) {
+  // A quick read waits for a few pages without a thread, so that time does not count.
+  if (is_done && end - begin - TakeReadTime() >= kQuick) {
     statement.NoteSlow();
   } else {
     statement.SetQuick(is_done);

@@ -35,6 +35,11 @@ bool RequestRun::HasMissed() const {
   return file != nullptr && file->missed().has_value();
 }
 
+absl::Duration RequestRun::TakeReadTime() {
+  VolumeFile* const file = connection().volume_file();
+  return file != nullptr ? file->TakeReadTime() : absl::ZeroDuration();
+}
+
 void RequestRun::BeginAnew() {
   error_.reset();
   results_.Clear();

@@ -115,6 +115,7 @@ class RequestRun {
   Task<Next> AwaitMissedPage(run::WorkerPool* resume_on);
   void SetOnMiss(VolumeFile::OnMiss on_miss);
   bool HasMissed() const;
+  absl::Duration TakeReadTime();
   // Forgets a run of which nothing was sent or committed.
   void BeginAnew();
 

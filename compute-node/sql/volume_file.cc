@@ -24,6 +24,8 @@ constexpr int kOpenViewAttempts = 5;
 
 // Repeating more work than this would hold the write lock for longer than a fetch does.
 constexpr int kMaxWastedWork = 256;
+// About the pages of a lookup by an index.
+constexpr int kTimedReads = 8;
 
 int ReadErrorCode(const absl::Status& status) {
   if (absl::IsInvalidArgument(status)) return SQLITE_NOTADB;
@@ -56,6 +58,11 @@ void VolumeFile::SetOnMiss(OnMiss on_miss) {
   on_miss_ = on_miss;
   work_left_ = kMaxWastedWork;
   missed_ = std::nullopt;
+}
+
+absl::Duration VolumeFile::TakeReadTime() {
+  reads_to_time_ = kTimedReads;
+  return std::exchange(read_time_, absl::ZeroDuration());
 }
 
 void VolumeFile::FetchMissed(absl::Duration timeout, std::function<void(absl::Status)> done) {
@@ -140,12 +147,21 @@ absl::StatusOr<compute::PageRef> VolumeFile::ReadVersion(PageNo page) {
   return ref;
 }
 
+absl::StatusOr<compute::PageRef> VolumeFile::AwaitPage(PageNo page) {
+  if (reads_to_time_ == 0) return volume_.ReadPage(*view_, page);
+  --reads_to_time_;
+  const Instant begin = run::Now();
+  absl::StatusOr<compute::PageRef> ref = volume_.ReadPage(*view_, page);
+  read_time_ += run::Now() - begin;
+  return ref;
+}
+
 absl::StatusOr<compute::PageRef> VolumeFile::ReadAtView(PageNo page) {
   CountWork(1);
   const bool may_fail_under_lock = holds_write_lock_ && (work_left_ > 0 || missed_.has_value());
   const bool fails =
       on_miss_ == OnMiss::kFailUnderLock ? may_fail_under_lock : on_miss_ == OnMiss::kFail;
-  if (!fails) return volume_.ReadPage(*view_, page);
+  if (!fails) return AwaitPage(page);
   // For this read alone, because prefetches take their deadline from the view.
   const absl::Duration patience = view_->patience();
   view_->SetPatience(absl::ZeroDuration());

@@ -82,6 +82,8 @@ class VolumeFile final : public SessionFile {
   std::optional<PageNo> missed() const { return missed_; }
   // Counts work that a failure would waste, in units of about one page read.
   void CountWork(int units) { work_left_ = std::max(work_left_ - units, 0); }
+  // The time of the first few reads since the last call, of those that may wait.
+  absl::Duration TakeReadTime();
   // Brings the missed page into memory, and calls `done` as PageVolume::ReadPageAsync does.
   void FetchMissed(absl::Duration timeout, std::function<void(absl::Status)> done);
 
@@ -138,6 +140,7 @@ class VolumeFile final : public SessionFile {
   absl::StatusOr<compute::PageRef> ReadVersion(PageNo page);
   // From the open view, and as `on_miss_` says.
   absl::StatusOr<compute::PageRef> ReadAtView(PageNo page);
+  absl::StatusOr<compute::PageRef> AwaitPage(PageNo page);
   void FetchAhead(const compute::ReadView& view, PageNo page);
   absl::Status LoadPageOne();
   int ReadLocked(char* to, int bytes, int64_t offset);
@@ -162,6 +165,8 @@ class VolumeFile final : public SessionFile {
   OnMiss on_miss_ = OnMiss::kWait;
   int work_left_ = 0;  // until kFailUnderLock waits
   std::optional<PageNo> missed_;
+  int reads_to_time_ = 0;
+  absl::Duration read_time_;
   std::atomic<uint64_t> held_{kNothing};  // the view's read point
   Lsn read_point_;                        // S, while locked
   compute::PageRef page_one_;             // as of page_one_lsn_

@@ -15,6 +15,7 @@ namespace {
 
 constexpr Lsn kMaxLsn{UINT64_MAX};
 constexpr PageNo kMaxPage{UINT64_MAX};
+constexpr size_t kReadAheadBytesPerPage = 512;
 
 // Whether one walk over all tables costs less than a lookup of each page, which can skip tables.
 bool IsDenseRun(std::span<const PageNo> pages) {
@@ -95,7 +96,10 @@ std::vector<FoundPage> RocksDbStore::ReadPages(SegmentId segment, std::span<cons
   if (!IsDenseRun(pages)) return SegmentStore::ReadPages(segment, pages, at_or_below);
   std::vector<FoundPage> found;
   found.reserve(pages.size());
-  const std::unique_ptr<Cursor> it = OpenPages(segment, walk_);
+  rocksdb::ReadOptions walk = walk_;
+  // Each version is a block, and would be a system call. What is read past the run is wasted.
+  walk.readahead_size = pages.size() * kReadAheadBytesPerPage;
+  const std::unique_ptr<Cursor> it = OpenPages(segment, walk);
   for (const PageNo page : pages) {
     it->Advance(PageKey(segment, page, at_or_below));
     // The damage that a walk meets may be that of another page.
