@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 
 #include <fstream>
+#include <iterator>
 
 #include "absl/time/clock.h"
 #include "cli/cluster/cluster_state.h"
@@ -168,6 +169,16 @@ TEST_F(SecurityTest, RedoAndSqlTravelOnChannelsByTls) {
   const auto plain = client::OpenChannel(AddressOf("writer"), "ipv4:" + AddressOf("writer"),
                                          absl::Now() + absl::Minutes(1));
   EXPECT_FALSE(plain.ok() && plain->has_value());
+}
+
+TEST_F(SecurityTest, NodesStopCleanly) {
+  ASSERT_EQ(Sextant("cluster down").exit_code, 0);
+  const auto state = cli::LoadState(dir_);
+  for (const cli::NodeState& node : state->nodes) {
+    std::ifstream log(cli::LogPath(dir_, node.name));
+    EXPECT_THAT(std::string(std::istreambuf_iterator<char>(log), {}), HasSubstr("is stopping"))
+        << node.name;
+  }
 }
 
 TEST_F(SecurityTest, ARevokedUserIsOutAtOnce) {
