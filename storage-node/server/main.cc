@@ -86,7 +86,8 @@ void AddFlags(CLI::App* app, Flags* flags) {
                    "Maximum size of the write-ahead log, which determines the time to start.");
   rpc::AddByteSize(app, "--journal-size", &flags->store.max_journal_bytes,
                    "Maximum size of the journal, which holds the newest log. With 0, every commit "
-                   "is written to RocksDB.");
+                   "is written to RocksDB.",
+                   {.most = 4ull << 30});
   rpc::AddByteSize(app, "--max-pending", &flags->node.max_pending_bytes,
                    "Limit on data that waits for the disk; beyond it, batches are refused.",
                    rpc::UpToMemory());

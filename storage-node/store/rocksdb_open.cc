@@ -198,12 +198,15 @@ absl::StatusOr<Reconciled> ReconcileWith(const RocksDatabase& database,
 
 namespace {
 
-// A small journal has small files.
+// A small journal has small files. A large one has large files, because each takes two descriptors.
 JournalOptions JournalOptionsOf(const RocksDbStoreOptions& store) {
   constexpr uint64_t kMinFileBytes = 64 << 10;
   JournalOptions journal{.counters = store.journal_counters};
-  const uint64_t quarter = store.max_journal_bytes / 4 / kJournalBlockBytes * kJournalBlockBytes;
-  journal.file_bytes = std::clamp(quarter, kMinFileBytes, journal.file_bytes);
+  const auto share = [&](uint64_t files) {
+    return store.max_journal_bytes / files / kJournalBlockBytes * kJournalBlockBytes;
+  };
+  journal.file_bytes =
+      std::max(std::clamp(share(4), kMinFileBytes, journal.file_bytes), share(journal.max_files));
   journal.max_files =
       store.max_journal_bytes == 0
           ? 0

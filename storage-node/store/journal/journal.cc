@@ -126,9 +126,15 @@ absl::StatusOr<bool> Journal::Append(const StoreWrite& write) {
   return true;
 }
 
+// A move that has just released the lock cannot take it again before a commit that waits.
+std::unique_lock<run::TurnLock> Journal::LockBacking() {
+  std::lock_guard next(next_writer_);
+  return std::unique_lock(backing_writer_);
+}
+
 // The marks go along, so that no state says that a log begins behind its mark.
 absl::Status Journal::CommitToBacking(const StoreWrite& write) {
-  std::lock_guard writing(backing_writer_);
+  const auto writing = LockBacking();
   StoreWrite whole = write;
   {
     std::lock_guard lock(mutex_);

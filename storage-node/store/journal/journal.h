@@ -63,6 +63,10 @@ class Journal {
 
   // Whether the last Commit may have left work for Maintain.
   bool needs_maintenance() const { return needs_maintenance_; }
+  // The ring has files that it would give up if the disk became short of space.
+  bool has_grown() const {
+    return counters_.file_bytes > JournalRing::kMinFiles * options_.file_bytes;
+  }
   // Creates, reuses and removes files until the ring is as it should be. After an error, commits
   // may take longer until a later call succeeds.
   absl::Status Maintain();
@@ -84,6 +88,7 @@ class Journal {
   std::optional<JournalFrame> Describe(const StoreWrite& write) const;
   // False: the write is not for the journal, and nothing was written.
   absl::StatusOr<bool> Append(const StoreWrite& write);
+  std::unique_lock<run::TurnLock> LockBacking();
   absl::Status CommitToBacking(const StoreWrite& write);
   absl::Status Fail(const absl::Status& error);
   std::optional<Located> Locate(SegmentId segment, LogPosition position) const;
@@ -111,6 +116,7 @@ class Journal {
   std::string frame_bytes_;  // of the thread that commits
   std::atomic<bool> needs_maintenance_ = false;
 
+  run::TurnLock next_writer_;     // held while waiting for backing_writer_
   run::TurnLock backing_writer_;  // held while the backing store is written; taken before mutex_
   mutable std::mutex mutex_;      // guards the rest
   JournalIndex index_;

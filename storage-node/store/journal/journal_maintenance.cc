@@ -123,9 +123,10 @@ absl::Status Journal::Empty(JournalTurn turn) {
     for (const JournalIndex::Entry& entry : entries) {
       absl::StatusOr<JournalIndex::Bytes> bytes = BytesOf({entry, file});
       if (absl::IsDataLoss(bytes.status())) {
-        spdlog::error("store: {}; volume {} pg {} is repaired from its peers",
-                      View(bytes.status().message()), FormatVolumeId(entry.segment.volume),
-                      entry.segment.pg.value());
+        spdlog::error(
+            "store: {}; volume {} pg {} fetches it from a peer once a read or scrub misses it",
+            View(bytes.status().message()), FormatVolumeId(entry.segment.volume),
+            entry.segment.pg.value());
         bytes = JournalIndex::Bytes();
       }
       RETURN_IF_ERROR(bytes.status());
@@ -137,7 +138,7 @@ absl::Status Journal::Empty(JournalTurn turn) {
 
 absl::Status Journal::Move(const std::vector<JournalIndex::Entry>& entries,
                            const std::vector<JournalIndex::Bytes>& bytes) {
-  std::lock_guard writing(backing_writer_);  // nothing is dropped meanwhile
+  const auto writing = LockBacking();  // nothing is dropped meanwhile
   std::unique_lock lock(mutex_);
   StoreWrite write{.high_water = marks_.AllUnstored()};
   std::vector<const JournalIndex::Entry*> live;

@@ -12,6 +12,7 @@ namespace sextant::storage {
 namespace {
 
 constexpr absl::Duration kMaintenanceRetry = absl::Seconds(1);
+constexpr absl::Duration kFreeSpaceCheck = absl::Seconds(5);
 
 class JournaledStore final : public SegmentStore {
  public:
@@ -105,7 +106,8 @@ class JournaledStore final : public SegmentStore {
   absl::Duration Maintain() {
     const absl::Status status = journal_.Maintain();
     const bool was_stalled = std::exchange(is_stalled_, !status.ok());
-    if (status.ok() || !backing_->error().ok()) return absl::InfiniteDuration();
+    if (!backing_->error().ok()) return absl::InfiniteDuration();
+    if (status.ok()) return journal_.has_grown() ? kFreeSpaceCheck : absl::InfiniteDuration();
     if (!was_stalled) {
       spdlog::warn("store: the journal cannot get empty space, so commits may take longer: {}",
                    status.ToString());
