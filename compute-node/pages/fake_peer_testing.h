@@ -70,13 +70,15 @@ class FakePeer final : public StoragePeer {
                   Done<protocol::SegmentStatus>) override {}
   void ReadLog(const protocol::ReadLogRequest&, absl::Duration,
                Done<protocol::ReadLogReply>) override {}
-  void Shutdown() override {
+  void Shutdown() override { FailHeld(absl::UnavailableError("shut down")); }
+  // Answers the reads that came while it was silent.
+  void FailHeld(const absl::Status& error) {
     std::vector<Done<protocol::ReadPagesReply>> held;
     {
       std::lock_guard lock(mutex_);
       held.swap(held_);
     }
-    for (auto& done : held) done(absl::UnavailableError("shut down"));
+    for (auto& done : held) done(error);
   }
 
  private:

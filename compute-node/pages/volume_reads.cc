@@ -199,7 +199,9 @@ void VolumeReads::PageDone(const Fetch& fetch, PageNo page, const absl::StatusOr
   for (Waiter& waiter : waiters) {
     if (!waiter.done) continue;
     const bool has_time = waiter.deadline > fetch.deadline && !IsFinal(result.status());
-    if (waiter.is_first || (!result.ok() && !has_time)) {
+    // The damage that a fetch of several pages has met may be that of another page.
+    const bool may_be_whole = fetch.pages.size() > 1 && absl::IsDataLoss(result.status());
+    if (waiter.is_first || (!result.ok() && !has_time && !may_be_whole)) {
       waiter.done(result);
     } else {
       // Another read point than the fetch's: usually cached now, else a fetch of its own. So is

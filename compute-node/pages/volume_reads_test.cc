@@ -59,6 +59,21 @@ TEST_F(VolumeReadsTest, WhoMayWaitLongerGoesOnWhenAnotherGivesUp) {
   EXPECT_EQ((*second)->lsn, Lsn(50));
 }
 
+TEST_F(VolumeReadsTest, DamageToAnotherPageOfAPrefetchDoesNotFailARead) {
+  peer_.StaySilent();
+  struct View : ReadView {
+    Lsn read_point() const override { return Lsn(100); }
+  } view;
+  view.SetPatience(absl::Minutes(10));
+  reads_.Prefetch({.page_bytes = 512}, view, {kPage, kPage.Next()});
+  const run::Outcome<absl::Status> read;
+  reads_.Read(kPg, kPage, Lsn(100), In(absl::Minutes(10)),
+              [read](const absl::StatusOr<PageRef>& page) { read.Set(page.status()); });
+  peer_.Answer(PageAt(50));
+  peer_.FailHeld(absl::DataLossError("page 8 is damaged"));
+  EXPECT_EQ(read.Take(), absl::OkStatus());
+}
+
 TEST_F(VolumeReadsTest, WhoMayNotWaitSoLongDoesNotWaitForAnothersFetch) {
   peer_.StaySilent();
   reads_.Read(kPg, kPage, Lsn(100), In(absl::Minutes(10)), [](const absl::StatusOr<PageRef>&) {});

@@ -7,6 +7,12 @@
 #include "absl/container/inlined_vector.h"
 
 namespace sextant::server {
+namespace {
+
+// The pages of more would evict each other before their turn.
+constexpr size_t kPrefetchedMessages = 4;
+
+}  // namespace
 
 void AppendPipeline::End(const absl::Status& why) {
   std::lock_guard lock(mutex_);
@@ -27,8 +33,10 @@ void AppendPipeline::Take(page::EditBatch batch, size_t bytes) {
   waiting_bytes_ += bytes;
   unappended_ += shared->mtrs().size();
   const bool must_wait = std::exchange(is_busy_, true);
+  const bool is_due_soon = waiting_.size() <= kPrefetchedMessages;
   lock.unlock();
-  if (must_wait) return use_->appender->Prefetch(*shared);
+  if (must_wait && is_due_soon) use_->appender->Prefetch(*shared);
+  if (must_wait) return;
   messages_.Run([this] { AppendNextMessage(); });
 }
 

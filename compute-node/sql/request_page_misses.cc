@@ -107,7 +107,7 @@ Task<RequestRun::Next> RequestRun::AwaitMissedPage(run::WorkerPool* resume_on) {
   CountWait(start);
   if (status.ok()) co_return Next::kRunAgain;
   // A blocking read outlasts some early failures, such as a reader's change of writer.
-  const bool is_early = run::Now() - start < wait_left_;
+  const bool is_early = wait_left_ > absl::ZeroDuration();
   if (is_early && !session_.is_cancelled()) co_return Next::kDone;
   BeginAnew();
   if (session_.is_cancelled()) {
