@@ -164,7 +164,7 @@ class GrpcStoragePeer final : public StoragePeer {
                  const Done<protocol::CopyPagesReply>& done) override {
     v1::CopyPagesRequest wire;
     rpc::ToProto(request, &wire);
-    Call<v1::CopyPagesRequest, v1::CopyPagesResponse, protocol::CopyPagesReply>(
+    calls_.Call<v1::CopyPagesRequest, v1::CopyPagesResponse, protocol::CopyPagesReply>(
         std::move(wire), timeout, done,
         [this](auto* context, auto* request, auto* response, auto finish) {
           ToNode()->reads->async()->CopyPages(context, request, response, std::move(finish));
