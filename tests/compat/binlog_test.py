@@ -227,7 +227,13 @@ class OtherClustersTest(BinlogCase):
         with self.assertRaises(pymysql.OperationalError):
             changes(self.address(), ("", 4), password="wrong", **tls)
         position = newest(self.address(), password=password, **tls)
-        support.wait_until(lambda: newest(self.address("reader-1"), password=password, **tls) == position, "the reader")
+
+        def has_arrived():
+            with contextlib.suppress(pymysql.OperationalError):  # until the reader knows the user
+                return newest(self.address("reader-1"), password=password, **tls) == position
+            return False
+
+        support.wait_until(has_arrived, "the reader")
         stream, seen = self.follow("reader-1", ("", 4), password=password, **tls), b""
         while (event := next(stream)).kind != binlog_client.XID:
             seen += event.body

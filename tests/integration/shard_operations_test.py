@@ -234,7 +234,8 @@ class ShardOperationsTest(ClusterTest):
         self.assertEqual({line["table"] for line in told if line["op"] == "insert"}, set(names))
         self.refused("give it another name", "sql", "-e", "PRAGMA shard_key('o.id')")
         self.sql("ALTER TABLE sextant_shard_commits RENAME TO commits; ALTER TABLE sextant_shard_keys RENAME TO k;"
-                 "DROP TABLE _sextant_log; PRAGMA shard_key('o.id')")
+                 "DROP TABLE _sextant_log")
+        self.sql("PRAGMA shard_key('o.id')")
         self.sextant("shard", "split", "0")
         self.assertEqual(self.sql("UPDATE sextant_shard_notes SET a = 5; SELECT * FROM sextant_shard_notes, k"),
                          "5|2|1|2\n")
