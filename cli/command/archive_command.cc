@@ -145,9 +145,8 @@ absl::Status StartArchive(const GlobalOptions& options, const ArchiveFlags& flag
   setting.request = std::uniform_int_distribution<uint64_t>(2)(entropy);
   ASSIGN_OR_RETURN(const WriterAnswer writer, AskArchivingWriter(options));
   // The writer refuses this page if its volume is a shard.
-  client::Volume volume({writer.address});
-  const absl::Status whole = volume.ReadPage(0).status();
-  if (absl::IsFailedPrecondition(whole)) return whole;
+  client::Volume volume({writer.address}, {.preference = client::Preference::kOnly});
+  RETURN_IF_ERROR(volume.ReadPage(0).status());
   // The writer checks this too, but only after the setting is stored.
   if (const auto now = volume.Hold(); now.ok()) {
     RETURN_IF_ERROR(backup::CheckOnlyDatabase(&volume, **now));

@@ -121,6 +121,9 @@ absl::Status Commit(Session& session, const std::string& user, const Change& cha
     if (status.ok()) status = change(table);
     if (status.ok()) status = table.Ask("COMMIT").status();
     if (session.in_transaction()) session.Execute("ROLLBACK").IgnoreError();
+    // With shards, the node's own one may apply the commit after the answer. This read waits for
+    // that, so the change is in force when the command ends. The change may have ended the session.
+    if (status.ok()) table.Ask(auth::kHasUserTable).IgnoreError();
     const bool may_repeat = client::InfoOf(status).is_retriable &&
                             !client::IsOutcomeUnknown(status) && !absl::IsDeadlineExceeded(status);
     if (!may_repeat || attempt == kCommitAttempts) return ByOutcome(status);
