@@ -153,16 +153,6 @@ FeatureLoss LossOfShards(const ClusterFacts& facts) {
            "its rows. Restore a backup into a cluster with those programs")};
 }
 
-// A node empties its journal when it stops. Older programs refuse the directory of one that did
-// not.
-FeatureLoss LossOfJournal(const ClusterFacts& facts) {
-  const auto answers = [](const absl::StatusOr<v1::NodeStatus>& node) { return node.ok(); };
-  if (facts.is_binlog || std::ranges::all_of(facts.storage_nodes, answers)) return {};
-  return {LossKind::kWarning,
-          "the programs refuse the directory of a storage node that was killed; start and stop "
-          "such a node with the newer programs first"};
-}
-
 struct FeatureCheck {
   std::string_view feature;
   FeatureLoss (*loss)(const ClusterFacts&);
@@ -183,7 +173,6 @@ constexpr FeatureCheck kFeatureChecks[] = {
     {feature::kMysqlFunctions, LossOfMysqlFunctions},
     {feature::kDatabases, LossOfDatabases},
     {feature::kShards, LossOfShards},
-    {feature::kJournal, LossOfJournal},
 };
 
 static_assert(std::ranges::equal(kFeatureChecks, feature::kAll, {}, &FeatureCheck::feature),
