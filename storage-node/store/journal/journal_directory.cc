@@ -20,13 +20,14 @@
 #include "common/file/file.h"
 #include "storage-node/store/commit_failpoints.h"
 #include "storage-node/store/journal/journal_frame.h"
+#include "storage-node/store/journal/pacing.h"
 
 namespace sextant::storage {
 namespace {
 
 constexpr char kDraft[] = "/new";
 // A commit that finds the disk busy with zeros waits for at most this much.
-constexpr uint64_t kZerosAtOnce = 256 << 10;
+constexpr uint64_t kZerosAtOnce = 128 << 10;
 
 // Memory as direct I/O needs it.
 class AlignedBuffer {
@@ -63,7 +64,9 @@ absl::Status FillWithZeros(const std::string& path, uint64_t bytes) {
   RETURN_IF_ERROR(write(buffered, 0, kJournalBlockBytes));  // for OpenDirect to read
   const std::optional<file::File> direct = OpenDirect(path, 0);
   for (uint64_t at = kJournalBlockBytes; at < bytes; at += kZerosAtOnce) {
+    const Instant start = run::Now();
     RETURN_IF_ERROR(write(direct ? *direct : buffered, at, std::min(kZerosAtOnce, bytes - at)));
+    PauseAfterWrite(start);
   }
   return buffered.Sync();
 }

@@ -7,12 +7,13 @@
 #include "common/base/text.h"
 #include "common/run/clock.h"
 #include "storage-node/store/journal/journal.h"
+#include "storage-node/store/journal/pacing.h"
 
 namespace sextant::storage {
 namespace {
 
 // A promise waits for at most one such write of the backing store.
-constexpr uint64_t kMoveBytes = 1 << 20;
+constexpr uint64_t kMoveBytes = 256 << 10;
 
 }  // namespace
 
@@ -114,11 +115,15 @@ absl::Status Journal::Remove(JournalTurn turn) {
 // The marks are stored even if no batch is left: they say where the logs continue.
 absl::Status Journal::Empty(JournalTurn turn) {
   const std::shared_ptr<JournalFile> file = FileOf(turn).file;
+  Instant start;  // of the last move
   for (bool is_first = true;; is_first = false) {
     std::unique_lock lock(mutex_);
     const std::vector<JournalIndex::Entry> entries = index_.FirstOf(turn, kMoveBytes);
+    const bool has_space = open_.contains(ring_.first_writable());  // or nobody gains by a pause
     lock.unlock();
     if (entries.empty() && !is_first) return absl::OkStatus();
+    if (has_space && !is_first) PauseAfterWrite(start);
+    start = run::Now();
     std::vector<JournalIndex::Bytes> batches;
     for (const JournalIndex::Entry& entry : entries) {
       absl::StatusOr<JournalIndex::Bytes> bytes = BytesOf({entry, file});
