@@ -15,8 +15,9 @@ namespace {
 
 using page::EditBatch;
 
-// After so many pages the write lock goes to the next waiter: about a millisecond of work.
-constexpr size_t kPagesPerHold = 512;
+// After so many pages the write lock goes to the next waiter, and the redo leaves. The storage
+// nodes then write one part of a long message while the writer works on the next.
+constexpr size_t kPagesPerHold = 128;
 
 std::vector<PageNo> PagesOf(std::span<const EditBatch::Edit> edits) {
   std::vector<PageNo> pages;
