@@ -285,7 +285,7 @@ TEST_F(MysqlSessionTest, NoTransactionWritesByTheTypesFromBeforeAnAlteration) {
   for (const auto& [before, after] : cases) {
     SCOPED_TRACE(Text(before[0], "; ", before[1], "; ", after[0]));
     Must("CREATE TABLE u (v VARCHAR(9))");
-    for (const std::string& sql : before) Must(sql);
+    for (const std::string& sql : before) EXPECT_EQ(ErrorOf(sql), 0) << sql;
     EXPECT_EQ(Bob("ALTER TABLE u MODIFY v INT"), "");
     for (const std::string& sql : after) EXPECT_EQ(ErrorOf(sql), &sql == &after.back() ? 1213 : 0);
     Must("ROLLBACK");
