@@ -27,16 +27,14 @@ uint64_t SeedThatTakesTheWriter() {
   }
 }
 
-// What is wrong with a power loss of nodes with these failpoints.
-std::vector<fault::Anomaly> Anomalies(const std::vector<std::string>& failpoints,
+// What is wrong with a power loss of nodes with these flags.
+std::vector<fault::Anomaly> Anomalies(const std::vector<std::string>& flags,
                                       const std::string& folder) {
   fault::RunOptions options = ShortRun(folder);
   options.seed = SeedThatTakesTheWriter();
   options.commits_before = 300;  // so that there is something to lose on a slow machine, too
   options.patience = absl::Seconds(40);  // a cluster that lost its data may wait for it for ever
-  for (const std::string& failpoint : failpoints) {
-    options.storage_flags.insert(options.storage_flags.end(), {"--failpoint", failpoint});
-  }
+  options.storage_flags.insert(options.storage_flags.end(), flags.begin(), flags.end());
   const auto result = fault::RunScenario(*fault::FindScenario("power-loss"), options);
   EXPECT_OK(result);
   if (!result.ok()) return {};
@@ -52,11 +50,11 @@ bool Has(const std::vector<fault::Anomaly>& anomalies, const std::string& kind) 
 
 // Whether one of several power losses shows it. Nodes sync for other reasons too, and one that has
 // just done so loses nothing: then there is nothing to see, and the power fails again.
-bool IsSeen(const std::vector<std::string>& failpoints,
+bool IsSeen(const std::vector<std::string>& flags,
             const std::function<bool(const std::vector<fault::Anomaly>&)>& shows_it) {
   TemporaryFolder folder;
   for (int run = 1; run <= 5; ++run) {
-    if (shows_it(Anomalies(failpoints, Text(folder.path(), "/run", run)))) return true;
+    if (shows_it(Anomalies(flags, Text(folder.path(), "/run", run)))) return true;
   }
   return false;
 }
@@ -64,7 +62,7 @@ bool IsSeen(const std::vector<std::string>& failpoints,
 // The nodes themselves see it: their marks say that more was there.
 TEST(PlantedBugTest, AckBeforeSyncIsSeenInAPowerLoss) {
   SKIP_UNLESS_PLAYABLE(*fault::FindScenario("power-loss"));
-  EXPECT_TRUE(IsSeen({"ack-before-sync=on"}, [](const auto& anomalies) {
+  EXPECT_TRUE(IsSeen({"--failpoint", "ack-before-sync=on"}, [](const auto& anomalies) {
     return !anomalies.empty();
   })) << "acknowledged commits were lost, and nobody saw it";
 }
@@ -72,7 +70,10 @@ TEST(PlantedBugTest, AckBeforeSyncIsSeenInAPowerLoss) {
 // Nobody in the cluster can see it: all of it is an earlier volume, and whole. The judge must.
 TEST(PlantedBugTest, AVolumeThatQuietlyWentBackIsSeenInWhatClientsRead) {
   SKIP_UNLESS_PLAYABLE(*fault::FindScenario("power-loss"));
-  EXPECT_TRUE(IsSeen({"ack-before-sync=on@40", "forget-marks=on"}, [](const auto& anomalies) {
+  // Without a journal, because what one of two logs keeps reveals what the other has lost.
+  const std::vector<std::string> flags = {"--failpoint",     "ack-before-sync=on@40", "--failpoint",
+                                          "forget-marks=on", "--journal-size",        "0"};
+  EXPECT_TRUE(IsSeen(flags, [](const auto& anomalies) {
     EXPECT_FALSE(Has(anomalies, "process-ended"))
         << "somebody noticed: the bug is not planted well";
     return Has(anomalies, "incompatible-order") || Has(anomalies, "not-linearizable");
