@@ -71,6 +71,7 @@ absl::StatusOr<VolumeFacts> Volume::Facts() {
                      .vdl = response.vdl()};
 }
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): a released signature
 absl::StatusOr<uint64_t> Volume::Append(std::vector<PageEdit> edits) {
   const absl::Duration timeout = calls_->options().append_timeout;
   ASSIGN_OR_RETURN(const std::string mtr, EncodeMtr(edits, timeout));
@@ -82,6 +83,7 @@ absl::StatusOr<uint64_t> Volume::Append(std::vector<PageEdit> edits) {
   return lsn;
 }
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): a released signature
 void Volume::AppendAsync(std::vector<PageEdit> edits, Appended done) {
   absl::StatusOr<std::string> mtr = EncodeMtr(edits, calls_->options().append_timeout);
   if (!mtr.ok()) return done(mtr.status());
