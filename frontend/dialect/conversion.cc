@@ -87,10 +87,15 @@ bool IsFromJson(const Expr& expr) {
   return expr.text.starts_with("JSON") || (!expr.args.empty() && IsFromJson(expr.args[0]));
 }
 
-// The collation that MySQL compares two strings by.
+bool IsFromColumn(const Expr& expr) {
+  return expr.kind == Expr::kColumn || std::ranges::any_of(expr.args, IsFromColumn);
+}
+
+// The collation that MySQL compares two strings by. That of a column prevails over a literal's.
 std::string_view CommonCollation(const Expr& left, const Expr& right) {
   if (right.kind == Expr::kCollate) return SqliteCollation(right.text);
   const auto minds_case = [](const Expr& expr, const Expr& other) {
+    if ((expr.kind == Expr::kBlob || expr.kind == Expr::kHex) && IsFromColumn(other)) return false;
     const bool yields = other.kind == Expr::kColumn && IsFromJson(expr);
     return expr.type.collation >= (yields ? ValueType::kExplicitlyBinary : ValueType::kMindsCase);
   };
@@ -183,7 +188,9 @@ Conversion ConversionOf(const Expr& operand, const Expr& other, Side side,
 std::optional<int> FullYearOf(const Expr& literal) {
   const bool is_string = literal.kind == Expr::kText || literal.kind == Expr::kBlob;
   double number = -1;
-  if (is_string || literal.kind == Expr::kNumber) number = std::round(LeadingNumber(literal.text));
+  if (is_string && literal.text.find_first_of("0123456789") == std::string::npos) return {};
+  if (is_string || literal.kind == Expr::kNumber) number = LeadingNumber(literal.text);
+  number = literal.type.kind == ValueType::kDouble ? std::trunc(number) : std::round(number);
   if (literal.kind == Expr::kBoolean) number = literal.text == "TRUE" ? 1 : 0;
   if (literal.kind == Expr::kHex && literal.text.size() == 1)
     number = static_cast<unsigned char>(literal.text[0]);

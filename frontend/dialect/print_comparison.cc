@@ -223,7 +223,8 @@ void SqlWriter::In(const Expr& expr) {
 bool SqlWriter::AreComparedAsGiven(const Expr& a, const Expr& b) const {
   const ConversionOptions options{has_semantics_, is_stock_};
   return ConversionOf(a, b, Side::kLeftOfList, options) == Conversion() &&
-         ConversionOf(b, a, Side::kLeftOfList, options) == Conversion();
+         ConversionOf(b, a, Side::kLeftOfList, options) == Conversion() &&
+         ConversionOf(b, a, Side::kRight, options) == Conversion();
 }
 
 void SqlWriter::NullIf(const Expr& call) {
