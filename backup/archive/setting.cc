@@ -109,8 +109,7 @@ size_t Lineage::CountNewCopies(const std::vector<uint64_t>& members) const {
 PageNo SettingPage(uint32_t page_bytes) { return PageNo(kLockByte / page_bytes); }
 
 bool IsFreeForSetting(std::string_view page) {
-  return page.starts_with(kMagic) || page.find_first_not_of('\0') == std::string_view::npos ||
-         page::IsScratchPage(page);
+  return page.starts_with(kMagic) || page::IsBlankOrScratch(page);
 }
 
 absl::StatusOr<std::string> EncodeSetting(VolumeId volume,

@@ -67,7 +67,7 @@ bool BeginsPreparedCommit(std::string_view page) {
 // Zeros, a scratch page, or the archive's setting in its place.
 bool HoldsNobodysData(PageNo number, std::string_view page) {
   if (number == SettingPage(static_cast<uint32_t>(page.size()))) return IsFreeForSetting(page);
-  return page.find_first_not_of('\0') == std::string_view::npos || page::IsScratchPage(page);
+  return page::IsBlankOrScratch(page);
 }
 
 absl::Status VerdictOf(const ForeignPageFinder& finder) {

@@ -17,8 +17,7 @@ absl::Status CheckPagesAreScratch(const std::string& endpoint, uint64_t first, u
   std::optional<uint64_t> used;
   RETURN_IF_ERROR(backup::VisitWritten(
       &volume, first, first + count, [&used](uint64_t number, const client::Page& page) {
-        const bool is_blank = page.bytes.find_first_not_of('\0') == std::string::npos;
-        if (!is_blank && !page::IsScratchPage(page.bytes)) used = number;
+        if (!page::IsBlankOrScratch(page.bytes)) used = number;
         return !used;
       }));
   if (!used) return absl::OkStatus();

@@ -27,6 +27,11 @@ inline void PutVarint(std::string* out, uint64_t v) {
   buffer[n++] = static_cast<char>(v);
   out->append(buffer, n);
 }
+// The length as a varint, then the bytes.
+inline void PutSized(std::string* out, std::string_view bytes) {
+  PutVarint(out, bytes.size());
+  out->append(bytes);
+}
 
 // The readers take from the front of *in and return false, leaving *in unspecified, when it is
 // short or malformed (a varint of more than 64 bits, or of more bytes than its value needs: a value
@@ -63,6 +68,10 @@ inline void PutVarint(std::string* out, uint64_t v) {
   *bytes = in->substr(0, n);
   in->remove_prefix(n);
   return true;
+}
+[[nodiscard]] inline bool GetSized(std::string_view* in, std::string_view* bytes) {
+  uint64_t size = 0;
+  return GetVarint(in, &size) && GetBytes(in, size, bytes);
 }
 
 }  // namespace sextant

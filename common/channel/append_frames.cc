@@ -11,16 +11,6 @@ constexpr uint64_t kIsImage = 1, kHasBaseLsn = 2;
 constexpr size_t kMaxErrorBytes = 2048;
 static_assert(kMaxUnansweredAppends * (kMaxErrorBytes + 8) <= kMaxPayloadBytes);
 
-void PutSized(std::string* out, std::string_view bytes) {
-  PutVarint(out, bytes.size());
-  out->append(bytes);
-}
-
-bool GetSized(std::string_view* in, std::string_view* bytes) {
-  uint64_t size = 0;
-  return GetVarint(in, &size) && GetBytes(in, size, bytes);
-}
-
 bool GetVarint32(std::string_view* in, uint32_t* value) {
   uint64_t wide = 0;
   if (!GetVarint(in, &wide) || wide > UINT32_MAX) return false;

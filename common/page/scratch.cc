@@ -38,4 +38,8 @@ bool IsScratchPage(std::string_view page) {
   }
 }
 
+bool IsBlankOrScratch(std::string_view page) {
+  return page.find_first_not_of('\0') == std::string_view::npos || IsScratchPage(page);
+}
+
 }  // namespace sextant::page

@@ -17,5 +17,7 @@ inline constexpr size_t kScratchMarkBytes = 16;
 std::string ScratchMark();
 
 bool IsScratchPage(std::string_view page);
+// All zeros, or a scratch page.
+bool IsBlankOrScratch(std::string_view page);
 
 }  // namespace sextant::page

@@ -17,16 +17,6 @@ namespace {
 
 constexpr uint64_t kOrdersVersion = 1;
 
-void PutSized(std::string* out, std::string_view bytes) {
-  PutVarint(out, bytes.size());
-  out->append(bytes);
-}
-
-bool GetSized(std::string_view* in, std::string_view* bytes) {
-  uint64_t size = 0;
-  return GetVarint(in, &size) && GetBytes(in, size, bytes);
-}
-
 bool DecodeOrders(std::string_view in, Orders* orders) {
   std::array<uint64_t, 4> numbers{};
   for (uint64_t& number : numbers) {
