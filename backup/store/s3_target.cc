@@ -16,6 +16,7 @@
 #include "absl/strings/str_replace.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/file/scratch.h"
 #include "common/run/clock.h"
 
 namespace sextant::backup {
@@ -44,13 +45,6 @@ std::string Decoded(const std::string& text) {
   std::string out(plain, static_cast<size_t>(size));
   curl_free(plain);
   return out;
-}
-
-// As for SQL's temporary files, /var/tmp comes first: /tmp is often small, or read-only.
-std::string TemporaryFolder() {
-  const char* const named = std::getenv("TMPDIR");
-  if (named != nullptr && *named != '\0') return named;
-  return access("/var/tmp", W_OK) != 0 && access("/tmp", W_OK) == 0 ? "/tmp" : "/var/tmp";
 }
 
 absl::Status ErrorOf(const S3Answer& answer, const std::string& path) {
@@ -142,7 +136,7 @@ class S3Target final : public ObjectStore {
     return Text(kScheme, place_.bucket, "/", place_.prefix, name);
   }
   std::string ScratchPath(const std::string& name) const override {
-    return Text(TemporaryFolder(), "/", absl::StrReplaceAll(name, {{"/", "-"}}));
+    return Text(file::ScratchFolder(), "/", absl::StrReplaceAll(name, {{"/", "-"}}));
   }
 
  private:

@@ -15,11 +15,11 @@ namespace sextant::cli {
 absl::Status CheckPagesAreScratch(const std::string& endpoint, uint64_t first, uint64_t count) {
   client::Volume volume({endpoint}, {.preference = client::Preference::kOnly});
   std::optional<uint64_t> used;
-  RETURN_IF_ERROR(backup::VisitWritten(
-      &volume, first, first + count, [&used](uint64_t number, const client::Page& page) {
-        if (!page::IsBlankOrScratch(page.bytes)) used = number;
-        return !used;
-      }));
+  RETURN_IF_ERROR(backup::VisitWritten(&volume, first, first + count,
+                                       [&used](uint64_t number, const client::Page& page) {
+                                         if (!page::IsBlankOrScratch(page.bytes)) used = number;
+                                         return !used;
+                                       }));
   if (!used) return absl::OkStatus();
   return absl::FailedPreconditionError(
       Text("the benchmark would overwrite pages ", first, " to ", first + count - 1, ", and page ",

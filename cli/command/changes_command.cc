@@ -18,6 +18,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/base/utf8.h"
+#include "common/file/scratch.h"
 #include "common/json/json_text.h"
 
 namespace sextant::cli {
@@ -130,9 +131,7 @@ absl::Status TellArchived(ArchiveFlags flags, uint64_t volume, client::ChangeTel
     return absl::NotFoundError(Text("the cluster no longer keeps the position, and ", flags.target,
                                     " has no archive of volume ", flags.volume));
   }
-  const char* const folder = std::getenv("TMPDIR");
-  return backup::TellArchivedChanges(
-      archives.front().get(), folder != nullptr && *folder != 0 ? folder : "/var/tmp", teller);
+  return backup::TellArchivedChanges(archives.front().get(), file::ScratchFolder(), teller);
 }
 
 absl::Status PrintChanges(const GlobalOptions& options, ChangesFlags flags, LinePrinter& printer) {

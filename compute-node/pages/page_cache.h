@@ -15,6 +15,9 @@
 // page did not change in (VDL, S], and a segment may be asked at min(S, VDL), VDL taken after the
 // miss.
 //
+// An evicted head may go to a local file (pages/page_file.h), where it stays until the page
+// changes.
+//
 // Does not fetch anything (pages/page_fetcher.h) and knows nothing of commits
 // (volume/writer_volume.h). Thread-safety: all methods from any thread; locks are per shard of
 // pages and never held over I/O.
@@ -22,7 +25,9 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -33,27 +38,48 @@
 namespace sextant::compute {
 
 class PageCacheShard;
+class PageFile;
 
-struct PageCacheCounters {  // since start, but for the last two
+struct PageFileOptions {
+  uint64_t bytes = 0;  // 0: there is no page file
+  std::string folder;
+  size_t batch_pages = 32;  // so many evicted pages wait in memory until they are written
+};
+
+struct PageFileCounters {  // since start, but for the last
+  uint64_t hits = 0;
+  uint64_t writes = 0;
+  uint64_t errors = 0;
+  uint64_t bytes = 0;
+};
+
+struct PageCacheCounters {  // since start, but for bytes and versions
   uint64_t hits = 0;
   uint64_t misses = 0;
   uint64_t evictions = 0;
   uint64_t bytes = 0;
   uint64_t versions = 0;
+  PageFileCounters file;
 };
 
 class PageCache {
  public:
   // `max_bytes`: what versions may take, bookkeeping included. Exceeded only by versions above VDL.
   // `remembered_changes`: 0 at a writer; at a reader how many changes of pages are remembered.
-  PageCache(uint64_t max_bytes, int shards = 16, size_t remembered_changes = 0);
+  // If the page file cannot be created, that is logged and there is none.
+  PageCache(uint64_t max_bytes, int shards = 16, size_t remembered_changes = 0,
+            const PageFileOptions& file = {});
   ~PageCache();
   PageCache(const PageCache&) = delete;
   PageCache& operator=(const PageCache&) = delete;
 
   // The version of `page` as of `at`; null where the cache does not know it. Counts a hit or a
-  // miss.
+  // miss. It never waits for the disk.
   PageRef Get(PageNo page, Lsn at);
+  // The same after a miss, from the page file's disk: see PageFile::Load.
+  bool Load(PageNo page, Lsn at, std::function<void(PageRef)> done);
+  // Finishes the loads under way, and refuses later ones.
+  void StopLoads();
   // The head, or null where the cache does not know it. Not counted.
   PageRef Head(PageNo page) const;
 
@@ -88,7 +114,10 @@ class PageCache {
 
  private:
   PageCacheShard& ShardOf(PageNo page) const;
+  // Takes what the page file has for `at` into memory. Null for null.
+  PageRef Restore(PageNo page, PageRef image, Lsn at);
 
+  std::unique_ptr<PageFile> file_;  // may be null
   std::vector<std::unique_ptr<PageCacheShard>> shards_;
   std::atomic<uint64_t> vdl_{0};
   std::atomic<uint64_t> horizon_{0};

@@ -81,7 +81,8 @@ TEST(PageCacheAtReader, AfterAJumpNothingIsKnownToBeTheNewest) {
 // version: the cache may not know, but what it knows is right.
 class ReaderModel {
  public:
-  explicit ReaderModel(uint64_t seed) : prng_(seed), cache_(40 * 700, 2, 64) {}
+  ReaderModel(uint64_t seed, uint64_t cached_pages, const PageFileOptions& file)
+      : prng_(seed), cache_(cached_pages * 700, 2, 64, file) {}
 
   void Step() {
     switch (prng_.Between(0, 9)) {
@@ -100,7 +101,7 @@ class ReaderModel {
         return Check();
     }
   }
-  uint64_t hits() const { return cache_.counters().hits; }
+  PageCacheCounters counters() const { return cache_.counters(); }
 
  private:
   static constexpr uint64_t kPages = 30;
@@ -180,14 +181,22 @@ class ReaderModel {
   Lsn last_, published_;
 };
 
+PageCacheCounters RunModel(uint64_t seed, uint64_t cached_pages, const PageFileOptions& file) {
+  ReaderModel model(seed, cached_pages, file);
+  for (int i = 0; i < 20'000 && !::testing::Test::HasFatalFailure(); ++i) model.Step();
+  EXPECT_FALSE(::testing::Test::HasFatalFailure()) << "seed " << seed;
+  return model.counters();
+}
+
 TEST(PageCacheAtReader, WhatItKnowsIsRight) {
+  for (uint64_t seed = 1; seed <= 20; ++seed) EXPECT_GT(RunModel(seed, 40, {}).hits, 1000u);
+}
+
+TEST(PageCacheAtReader, WhatItsPageFileKnowsIsRight) {
   for (uint64_t seed = 1; seed <= 20; ++seed) {
-    ReaderModel model(seed);
-    for (int i = 0; i < 20'000; ++i) {
-      model.Step();
-      if (::testing::Test::HasFatalFailure()) FAIL() << "seed " << seed << ", step " << i;
-    }
-    EXPECT_GT(model.hits(), 1000u);
+    const PageFileCounters file = RunModel(seed, 4, FileOf(2 * seed)).file;
+    EXPECT_GT(file.hits, 10u);
+    EXPECT_EQ(file.errors, 0u);
   }
 }
 

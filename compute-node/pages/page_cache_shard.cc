@@ -5,6 +5,7 @@
 
 #include "common/base/check.h"
 #include "common/base/text.h"
+#include "compute-node/pages/page_file.h"
 
 namespace sextant::compute {
 namespace {
@@ -53,6 +54,7 @@ PageRef PageCacheShard::Head(PageNo page) const {
 
 void PageCacheShard::Publish(PageNo page, PageRef image, Lsn vdl, Lsn horizon) {
   std::lock_guard lock(mutex_);
+  ForgetInFile(page);
   if (auto entry = pages_.find(page); entry != pages_.end()) {
     const auto newest = entry->second.back();
     SEXTANT_CHECK(newest->image->lsn < image->lsn)
@@ -79,6 +81,7 @@ bool PageCacheShard::IsNewest(PageNo page, Lsn read_point) const {
 PageRef PageCacheShard::NoteChange(PageNo page, Lsn lsn) {
   std::lock_guard lock(mutex_);
   changes_->Note(page, lsn);
+  ForgetInFile(page);
   const auto entry = pages_.find(page);
   if (entry == pages_.end() || !entry->second.back()->is_head) return nullptr;
   return entry->second.back()->image;
@@ -86,6 +89,7 @@ PageRef PageCacheShard::NoteChange(PageNo page, Lsn lsn) {
 
 void PageCacheShard::EndHead(PageNo page, Lsn lsn) {
   std::lock_guard lock(mutex_);
+  ForgetInFile(page);
   const auto entry = pages_.find(page);
   if (entry == pages_.end() || !entry->second.back()->is_head) return;
   entry->second.back()->is_head = false;
@@ -190,9 +194,14 @@ void PageCacheShard::Evict(Lsn vdl) {
       clock_.splice(clock_.end(), clock_, version);
       continue;
     }
+    if (version->is_head && file_ != nullptr) file_->Put(version->page, version->image);
     Erase(version);
     ++evictions_;
   }
+}
+
+void PageCacheShard::ForgetInFile(PageNo page) {
+  if (file_ != nullptr) file_->Forget(page);
 }
 
 void PageCacheShard::AddTo(PageCacheCounters* counters) const {

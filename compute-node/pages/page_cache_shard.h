@@ -20,7 +20,9 @@ namespace sextant::compute {
 
 class PageCacheShard {
  public:
-  PageCacheShard(uint64_t max_bytes, size_t remembered_changes) : max_bytes_(max_bytes) {
+  // `file` may be null. Otherwise it gets the evicted heads, and hears of every change.
+  PageCacheShard(uint64_t max_bytes, size_t remembered_changes, PageFile* file)
+      : max_bytes_(max_bytes), file_(file) {
     if (remembered_changes > 0) changes_.emplace(remembered_changes);
   }
 
@@ -57,11 +59,14 @@ class PageCacheShard {
   void Erase(List::iterator version);
   void DropUnreachable(PageNo page, Lsn vdl, Lsn horizon);
   void Evict(Lsn vdl);
+  // Called with the lock, so that no older head of the page is evicted into the file afterwards.
+  void ForgetInFile(PageNo page);
   // Whether what was read at `read_point` is known to be the page's newest version, unless a newer
   // one is cached.
   bool IsNewest(PageNo page, Lsn read_point) const;
 
   const uint64_t max_bytes_;
+  PageFile* const file_;
   mutable std::mutex mutex_;
   absl::flat_hash_map<PageNo, Versions> pages_;
   List superseded_;

@@ -125,9 +125,9 @@ struct SlowRead {
   uint64_t lsn;
 };
 
-void RunRandomly(uint64_t seed) {
+void RunRandomly(uint64_t seed, const PageFileOptions& file, uint64_t* file_hits) {
   Prng prng(seed);
-  PageCache cache(prng.Between(2, 40) * 1024, static_cast<int>(prng.Between(1, 3)));
+  PageCache cache(prng.Between(2, 40) * 1024, static_cast<int>(prng.Between(1, 3)), 0, file);
   Model model;
   uint64_t head = 0, vdl = 0;
   std::vector<SlowRead> under_way;
@@ -150,6 +150,7 @@ void RunRandomly(uint64_t seed) {
         const PageRef got = cache.Get(page, Lsn(at));
         if (got) {
           ASSERT_EQ(got->lsn.value(), model.At(page, at)) << "seed " << seed << " step " << step;
+          ASSERT_EQ(got->bytes, Version(got->lsn.value())->bytes);
         } else {
           const uint64_t read_point = std::min(at, vdl);
           const uint64_t lsn = model.At(page, read_point);
@@ -175,10 +176,15 @@ void RunRandomly(uint64_t seed) {
         }
     }
   }
+  *file_hits += cache.counters().file.hits;
 }
 
 TEST(PageCache, AgreesWithAModelThatKeepsEverything) {
-  for (uint64_t seed = 1; seed <= 60; ++seed) RunRandomly(seed);
+  uint64_t file_hits = 0;
+  for (uint64_t seed = 1; seed <= 60; ++seed) RunRandomly(seed, {}, &file_hits);
+  EXPECT_EQ(file_hits, 0u);
+  for (uint64_t seed = 1; seed <= 60; ++seed) RunRandomly(seed, FileOf(seed), &file_hits);
+  EXPECT_GT(file_hits, 100u);
 }
 
 }  // namespace

@@ -63,6 +63,14 @@ VolumeReads::VolumeReads(PageCache* cache, PageFetcher* fetcher, ReadSource* sou
 
 void VolumeReads::Read(PgId pg, PageNo page, Lsn at, Instant deadline, Done done) {
   if (PageRef hit = cache_.Get(page, at)) return done(std::move(hit));
+  const auto loaded = [this, pg, page, at, deadline, done](PageRef image) {
+    if (image != nullptr) return done(std::move(image));
+    JoinFetch(pg, page, at, deadline, done);
+  };
+  if (!cache_.Load(page, at, loaded)) JoinFetch(pg, page, at, deadline, std::move(done));
+}
+
+void VolumeReads::JoinFetch(PgId pg, PageNo page, Lsn at, Instant deadline, Done done) {
   {
     std::unique_lock lock(mutex_);
     if (is_shut_down_) {
@@ -218,6 +226,7 @@ void VolumeReads::Shutdown() {
     is_shut_down_ = true;
     flights.swap(flights_);
   }
+  cache_.StopLoads();
   for (auto& [page, waiters] : flights) {
     for (Waiter& waiter : waiters) {
       if (waiter.done) waiter.done(ShutDownError());

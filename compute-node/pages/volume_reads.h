@@ -62,7 +62,8 @@ class VolumeReads {
   // All outlive this object.
   VolumeReads(PageCache* cache, PageFetcher* fetcher, ReadSource* source);
 
-  // `page` (of `pg`) as of `at`. Calls back inside the call on a hit, else on a transport's thread.
+  // `page` (of `pg`) as of `at`. Calls back inside the call on a hit, else on a transport's thread
+  // or the page file's.
   // It is fetched until `deadline`; an error comes at most half a second later.
   void Read(PgId pg, PageNo page, Lsn at, Instant deadline, Done done);
   absl::StatusOr<PageRef> ReadBlocking(PgId pg, PageNo page, Lsn at, Instant deadline);
@@ -82,6 +83,8 @@ class VolumeReads {
   };
   struct Fetch;
 
+  // From the segments, or from the fetch of `page` that is under way.
+  void JoinFetch(PgId pg, PageNo page, Lsn at, Instant deadline, Done done);
   void PrefetchGroup(PgId pg, const std::vector<PageNo>& pages, Lsn at, Instant deadline);
   void StartFetch(PgId pg, std::vector<PageNo> pages, Lsn at, Instant deadline);
   void FetchDone(const Fetch& fetch, absl::StatusOr<protocol::ReadPagesReply> reply);

@@ -8,6 +8,7 @@
 #include "common/base/node_address.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/file/scratch.h"
 #include "common/protocol/node_state.h"
 #include "common/recovery/founding.h"
 #include "common/rpc/flag_checks.h"
@@ -180,6 +181,16 @@ void AddDatabaseFlags(CLI::App* app, ComputeFlags* flags) {
       ->type_name("FILE");
 }
 
+absl::Status CheckPageFile(compute::PageFileOptions* options) {
+  if (options->bytes == 0) return absl::OkStatus();
+  if (options->folder.empty()) options->folder = file::ScratchFolder();
+  const absl::Status opened = file::OpenScratch(options->folder).status();
+  if (opened.ok()) return opened;
+  return absl::InvalidArgumentError(
+      Text("--page-file needs a writable folder: ", View(opened.message()),
+           "; name one with --page-file-dir"));
+}
+
 absl::Status CheckDatabaseFlags(ComputeFlags* flags) {
   RETURN_IF_ERROR(CheckDatabaseName(flags->database));
   if (flags->database == kMainDatabase) {
@@ -280,6 +291,11 @@ void AddComputeFlags(CLI::App* app, ComputeFlags* flags) {
       ->capture_default_str();
   rpc::AddByteSize(app, "--page-cache", &flags->volume.page_cache_bytes,
                    "Memory for the page cache.", rpc::UpToMemory());
+  rpc::AddByteSize(app, "--page-file", &flags->volume.page_file.bytes,
+                   "Local disk space for pages that the page cache evicts. 0: none.");
+  app->add_option("--page-file-dir", flags->volume.page_file.folder,
+                  "Folder of the page file. By default TMPDIR, or /var/tmp.")
+      ->type_name("DIR");
   app->add_option("--commit-timeout-ms", flags->commit_timeout_ms,
                   "Time limit of a commit if the client gives none.")
       ->capture_default_str()
@@ -353,6 +369,7 @@ absl::Status CheckComputeFlags(ComputeFlags* flags) {
     flags->other_regions.push_back(std::move(node));
   }
   RETURN_IF_ERROR(NumberTheRegion(flags));
+  RETURN_IF_ERROR(CheckPageFile(&flags->volume.page_file));
   for (const std::string& text : flags->storage_node_texts) {
     ASSIGN_OR_RETURN(StorageNodeAddress node, ParseStorageNode(text));
     flags->volume.nodes.push_back(node.member);

@@ -38,6 +38,7 @@ absl::Status ReaderRole::Start() {
   }
   options.fetch = context_.flags.volume.fetch;
   options.page_cache_bytes = context_.flags.volume.page_cache_bytes;
+  options.page_file = context_.flags.volume.page_file;
   ComputeLatencies& latencies = context_.latencies;
   options.on_fetched = [&latencies](absl::Duration took) { latencies.ObservePageRead(took); };
   options.on_visible = [&latencies, this](absl::Duration lag, uint64_t commits) {

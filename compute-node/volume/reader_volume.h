@@ -54,6 +54,7 @@ struct ReaderVolumeOptions {
   PageFetcher::Options fetch;
   uint64_t page_cache_bytes = 256ull << 20;
   int page_cache_shards = 16;
+  PageFileOptions page_file;
   // Of pages that are not cached, so many changes are remembered.
   size_t remembered_changes = size_t{1} << 18;
   uint64_t recent_redo_bytes = 16 << 20;  // for consumers of row changes

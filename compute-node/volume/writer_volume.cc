@@ -74,7 +74,7 @@ WriterVolume::WriterVolume(WriterVolumeOptions options, const volume::Membership
     : options_(std::move(options)),
       started_at_(rpc::SteadyNow()),
       cache_(options_.page_cache_bytes, options_.page_cache_shards,
-             options_.recovery.adoption ? kRememberedChanges : 0),
+             options_.recovery.adoption ? kRememberedChanges : 0, options_.page_file),
       fetcher_(PeersOf(peers), &timers_, options_.fetch, run::Random64()),
       state_(&options_, membership,
              [this](WriterState::Lock lock) {

@@ -10,6 +10,7 @@
 #include "absl/time/time.h"
 #include "common/protocol/redo_messages.h"
 #include "common/recovery/opening.h"
+#include "compute-node/pages/page_cache.h"
 #include "compute-node/pages/page_fetcher.h"
 #include "compute-node/redo/followers.h"
 #include "compute-node/volume/mtr_encoder.h"
@@ -29,6 +30,7 @@ struct WriterVolumeOptions {
   PageFetcher::Options fetch;
   uint64_t page_cache_bytes = 256ull << 20;
   int page_cache_shards = 16;
+  PageFileOptions page_file;
   // Of recent redo in memory, for readers and those who tail the log.
   uint64_t redo_ring_bytes = 64ull << 20;
   MtrLimits mtr_limits;

@@ -37,6 +37,7 @@ compute-node:
 # no-failover: false
 
 # page-cache: 256MiB
+# page-file: 0                # local disk space for pages that the cache evicts
 # commit-timeout-ms: 10000    # where the client names no time
 # log-level: info
 log-format: json
