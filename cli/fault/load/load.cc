@@ -26,12 +26,14 @@ absl::StatusOr<SqlAnswer> Insist(const std::vector<std::string>& endpoints,
                                  bool must_write = false, OpenStream open = OpenAsClients) {
   const Instant deadline = run::Now() + timeout;
   SqlCaller caller(endpoints, std::min(timeout, absl::Seconds(10)), must_write, std::move(open));
-  std::string error = "no session";
+  std::string error;
   for (size_t i = 0;; ++i) {
     if (caller.Connect(i)) {
       SqlAnswer answer = caller.Execute(statements, true);
       if (answer.ok()) return answer;
       error = answer.error;
+    } else {
+      error = caller.why_unconnected();
     }
     if (run::Now() >= deadline) return absl::DeadlineExceededError(error);
     run::Pause(absl::Milliseconds(20));

@@ -60,17 +60,24 @@ bool SqlCaller::Connect(size_t first) {
   std::vector<std::string> order = endpoints_;
   std::rotate(order.begin(), order.begin() + static_cast<long>(first % order.size()), order.end());
   const Instant deadline = run::Now() + timeout_;
+  why_unconnected_ = "no session";
   for (size_t i = 0; i < order.size(); ++i) {
     // Each endpoint gets an equal part of the time that is left.
     const absl::Duration share = (deadline - run::Now()) / static_cast<int64_t>(order.size() - i);
     auto session = open_(order[i], share);
-    if (!session.ok()) continue;
+    if (!session.ok()) {
+      why_unconnected_ += Text("; ", order[i], ": ", View(session.status().message()));
+      continue;
+    }
     {
       std::lock_guard<std::mutex> lock(mutex_);
       session_ = *std::move(session);
     }
     // A node that ceases to be the writer ends its sessions, so once is enough.
-    if (!must_write_ || Execute({TryToWrite()}, false).ok()) return true;
+    if (!must_write_) return true;
+    const SqlAnswer tried = Execute({TryToWrite()}, false);
+    if (tried.ok()) return true;
+    why_unconnected_ += Text("; ", order[i], ": ", tried.error);
     Disconnect();
   }
   return false;

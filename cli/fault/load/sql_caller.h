@@ -66,6 +66,9 @@ class SqlCaller {
   // Ends a call that is under way.
   void Interrupt();
 
+  // What each endpoint said when Connect last failed.
+  const std::string& why_unconnected() const { return why_unconnected_; }
+
  private:
   SqlAnswer Broken(const absl::Status& status);
 
@@ -73,6 +76,7 @@ class SqlCaller {
   const absl::Duration timeout_;
   const bool must_write_;
   const OpenStream open_;
+  std::string why_unconnected_;
   std::mutex mutex_;  // of session_'s life; held by its user only while it changes
   std::unique_ptr<client::SqlStream> session_;
 };
