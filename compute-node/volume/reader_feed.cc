@@ -19,6 +19,8 @@ constexpr uint64_t kMessageBytes = 256 * 1024;
 constexpr uint64_t kEncodedBytes = 4 << 20;
 // The commit times that a reader gets when it jumps, for time travel.
 constexpr size_t kHistoryCommits = 65536;
+// So many commits in one message show a load under which a commit takes milliseconds anyway.
+constexpr size_t kBusyCommits = 8;
 // The longest pause between two rounds.
 constexpr absl::Duration kFeedIdle = absl::Milliseconds(250);
 
@@ -92,7 +94,7 @@ void ReaderFeed::StopFollowing(FollowerId id) {
 void ReaderFeed::Start() {
   task_.Start("redo-feed", [this] {
     // What is appended during this pause shares the next message.
-    if (RunRound()) task_.Sleep(state_.options().feed_interval);
+    if (const absl::Duration pause = RunRound(); pause > absl::ZeroDuration()) task_.Sleep(pause);
     return std::min(kFeedIdle, state_.options().followers.heartbeat);
   });
 }
@@ -130,22 +132,26 @@ RedoFeedState ReaderFeed::FeedState() const {
 
 // --- on the feed's thread, or after it has stopped, so that a stream has one caller at a time
 
-bool ReaderFeed::RunRound() {
+absl::Duration ReaderFeed::RunRound() {
   if (state_.phase() == VolumePhase::kFenced) EndAllStreams(state_.CheckOpen());
   WriterState::Lock lock = state_.lock();
   const auto replaced = std::exchange(replaced_, {});
   std::vector<Outgoing> all = PlanMessages();
   lock.unlock();
   for (const auto& follower : replaced) follower->End(StreamReplacedError());
-  if (all.empty()) return false;
+  if (all.empty()) return absl::ZeroDuration();
   for (Outgoing& out : all) Encode(&out);
   lock.lock();
   for (Outgoing& out : all) RecordMessage(&out);
   lock.unlock();
+  // A longer pause must not limit the bytes that a reader gets in a second.
+  const bool is_busy = std::ranges::all_of(all, [](const Outgoing& out) {
+    return out.mtrs.size() >= kBusyCommits && out.message.mtrs.size() < kMessageBytes / 8;
+  });
   for (Outgoing& out : all) {
     if (!out.is_gone) out.follower->Send(std::move(out.message));
   }
-  return true;
+  return is_busy ? state_.options().busy_feed_interval : state_.options().feed_interval;
 }
 
 void ReaderFeed::EndAllStreams(const absl::Status& why) {

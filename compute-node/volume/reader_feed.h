@@ -68,8 +68,8 @@ class ReaderFeed {
  private:
   struct Outgoing;
 
-  // True: it sent something.
-  bool RunRound();
+  // Returns the pause before the next round; zero if it sent nothing.
+  absl::Duration RunRound();
   void EndAllStreams(const absl::Status& why);
   void Encode(Outgoing* out);
   // With the mutex.

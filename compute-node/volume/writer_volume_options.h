@@ -39,6 +39,8 @@ struct WriterVolumeOptions {
   Followers::Options followers;
   // A reader is sent something at most this often.
   absl::Duration feed_interval = absl::Milliseconds(1);
+  // The same after a small message with many commits, when messages cost more than their bytes.
+  absl::Duration busy_feed_interval = absl::Milliseconds(4);
   // For time travel: everything is kept as it was so long ago.
   absl::Duration retain;
   // A read that needs the volume as it was longer ago is ended, here and on readers, unless that is

@@ -18,6 +18,7 @@ compute::WriterVolumeOptions VolumeOptions(const ComputePlan& plan,
   options.redo_ring_bytes = plan.redo_ring_bytes;
   options.mtr_limits = plan.mtr_limits;
   options.followers = plan.followers;
+  options.busy_feed_interval = options.feed_interval;  // the network already delays messages
   options.tick = plan.tick;
   options.opening_retry = plan.opening_retry;
   options.read_point_grace = plan.read_point_grace;
