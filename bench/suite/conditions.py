@@ -5,7 +5,7 @@ import json
 import pathlib
 import subprocess
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 import children
 
@@ -31,7 +31,7 @@ class Condition:
     time_factor: int = 1  # of the suite's time for warming up and measuring
     zones: Zones | None = None
     sextant: Mapping[str, str] = field(default_factory=dict)  # the nodes' environment
-    postgres: str = ""  # settings
+    postgres: str | None = ""  # settings; None: Sextant alone
 
 
 # Log is collected, and WAL is checkpointed, while the load runs.
@@ -45,8 +45,11 @@ ZONES = [
 ]
 LARGE = Condition("large", [("upsert", 64), ("read", 16)], rows=82_000, value_bytes=900, time_factor=4,
                   sextant={**COLLECTING, **SMALL_CACHES}, postgres=f"{CHECKPOINTING} shared_buffers=16MB")
+# PostgreSQL reads a missing page from a local file too.
+LARGE_WITH_FILE = replace(LARGE, name="page-file", sextant={**LARGE.sextant, "SEXTANT_PAGE_FILE": "256MiB"}, postgres=None)
 SIZES = [
     Condition("steady", [("upsert", 64)], value_bytes=900, time_factor=6, sextant=COLLECTING, postgres=CHECKPOINTING),
+    LARGE_WITH_FILE,
     LARGE,
 ]
 
@@ -61,6 +64,8 @@ class Comparison:
     def run(self, conditions: Sequence[Condition], timeout: float) -> None:
         for condition in conditions:
             self.sextant(condition, timeout)
+            if condition.postgres is None:
+                continue
             with self.postgres(condition) as at:
                 self.load("postgres", at, condition, timeout, dict)
 
@@ -97,7 +102,7 @@ class Comparison:
     def postgres(self, condition: Condition) -> Iterator[str]:
         """One standby is in the primary's zone, and two are in each other zone."""
         peer = self.tools.peer("postgres")
-        peer.env["SETTINGS"] = condition.postgres
+        peer.env["SETTINGS"] = condition.postgres or ""
         with contextlib.ExitStack() as stack:
             if zones := condition.zones:
                 second, third = peer.port + 10, peer.port + 11

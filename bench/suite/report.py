@@ -64,7 +64,7 @@ def details(figures):
                 [*LATENCY, ("lag p50 ms", "lag_p50_ms"), ("lag p99 ms", "lag_p99_ms")], ("", "clients")),
         section(figures, "What a commit costs: transactions of SQL, and appends", ["append/", "sql/"],
                 [*LATENCY, *COSTS], ("", "clients")),
-        section(figures, "Real conditions, one load for both", ["zones/", "slow-zone/", "steady/", "large/"],
+        section(figures, "Real conditions, one load for both", ["zones/", "slow-zone/", "steady/", "large/", "page-file/"],
                 [*LATENCY, ("log written MiB", "log_written_MiB"), ("log kept MiB", "log_kept_MiB")], ("", "clients")),
         section(figures, "A large database", ["scan/", "collect/", "restart/"],
                 [("seconds", "seconds"), ("sqlite3 seconds", "sqlite3_s"), ("CPU seconds a GB", "cpu_s_per_GB")], ("", "MiB")),

@@ -81,13 +81,13 @@ class Scale:
     def local(self) -> pathlib.Path:
         return self.tools.work / "local.db"
 
-    def load(self, mib: int, env: dict[str, str]) -> None:
+    def load(self, mib: int) -> None:
         """The same table in a local file and in a new cluster."""
         inserts = mib // INSERT_MIB
         with closing(sqlite3.connect(self.local, isolation_level=None)) as database:
             for statement in ["PRAGMA synchronous = OFF", CREATE, *[INSERT] * inserts, SCAN]:
                 database.execute(statement).fetchall()
-        self.tools.cluster_up(self.folder, *VOLUME_OPTIONS, env=env)
+        self.tools.cluster_up(self.folder, *VOLUME_OPTIONS, env={**VOLUME_ENV, "SEXTANT_UPKEEP": "0"})
         self.sql(CREATE)
         for _ in range(inserts):
             self.sql(INSERT)
@@ -98,7 +98,7 @@ class Scale:
 
     def volume(self, mib: int) -> None:
         """The log is kept until the database is loaded, so that collecting it can be measured alone."""
-        self.load(mib, {**VOLUME_ENV, "SEXTANT_UPKEEP": "0"})
+        self.load(mib)
         self.scan("log", mib)
         self.restart(f"restart/log/MiB:{mib}", {"SEXTANT_UPKEEP": "0"})
         self.collect(mib, lambda: self.scan("collecting", mib))
@@ -108,7 +108,7 @@ class Scale:
 
     def stored_pages(self, mib: int) -> None:
         """Only the last scan of `volume`."""
-        self.load(mib, {**VOLUME_ENV, "SEXTANT_UPKEEP": "0"})
+        self.load(mib)
         self.collect(mib, lambda: None)
         self.scan("pages", mib)
         self.local.unlink()

@@ -190,7 +190,7 @@ def core_steps_of(round_):
         Step("floor", 18, False, round_.floor(CORE_FLOORS)),
         Step("append", 11, False, round_.cluster(CORE_APPENDS)),
         Step("upserts", 38, False, round_.upserts),
-        Step("large", 85, True, round_.compare([conditions.LARGE])),
+        Step("large", 125, True, round_.compare([conditions.LARGE_WITH_FILE, conditions.LARGE])),
         Step("scan", 150, True, round_.scale(lambda measured: measured.stored_pages(VOLUME_MIB))),
         Step("ext4-journal", 40, True, round_.ext4_journal),
     ]
@@ -220,7 +220,7 @@ def steps_of(round_, short):
         Step("groups", 15, False, round_.scale(scale.Scale.groups)),
         Step("ext4-journal", 40, True, round_.ext4_journal),
         Step("zones", 50, True, round_.compare(conditions.ZONES)),
-        Step("sizes", 140, True, round_.compare(conditions.SIZES)),
+        Step("sizes", 180, True, round_.compare(conditions.SIZES)),
         Step("mariadb", 140, True, round_.peer("mariadb")),
         Step("round-trips", 90, True, round_trips.RoundTrips(round_.tools, round_.take).run),
         Step("etcd", 30, True, round_.peer("etcd")),
