@@ -1,14 +1,16 @@
 #!/usr/bin/env python3
-"""Reads and changes a table that is larger than the page cache, by page channels and without them.
+"""Reads and changes a table that is larger than the page cache: by page channels, without them, and with a page file.
 
     page_channels_test.py BIN      the folder of the programs
 """
 
 import json
 import re
+import sqlite3
 import unittest
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
 from pathlib import Path
 from typing import Any
 
@@ -17,6 +19,7 @@ from cluster_testing import PATIENCE_S, PROGRAMS, SMALL, ClusterTest, run
 RELEASES = Path(__file__).resolve().parents[3] / "shared" / "releases"
 ROWS = 6000
 CACHE = {"SEXTANT_PAGE_CACHE": "1MiB"}
+PAGE_FILE = {"SEXTANT_PAGE_FILE": "16MiB"}
 FILL = (f"CREATE TABLE t(id INTEGER PRIMARY KEY, n, filler); WITH RECURSIVE c(i) AS (VALUES(1) UNION ALL "
         f"SELECT i + 1 FROM c WHERE i < {ROWS}) INSERT INTO t SELECT i, 0, printf('%900d', i) FROM c")
 SCAN = "SELECT count(*) AS good, sum(n) AS changes FROM t WHERE CAST(trim(filler) AS INT) = id"
@@ -95,6 +98,46 @@ class PageChannelTest(ClusterTest):
     def test_channels_use_tls(self) -> None:
         self.start("--readers", "0", "--secure")
         self.use_channels()
+
+    def use_page_file(self, name: str) -> None:
+        """The node shows every change, although its file had the pages before."""
+        for _ in range(2):
+            self.until(lambda: self.scan("--node", name), [ROWS, self.updates])
+            self.until(lambda: self.scan("--node", name) and metric(self.nodes()[name], "sextant_page_file_hits_total") > 0, True)
+            self.work()
+        self.until(lambda: self.scan("--node", name), [ROWS, self.updates])
+        self.assertEqual(metric(self.nodes()[name], "sextant_page_file_errors_total"), 0)
+
+    def test_page_files_stay_current_through_a_failover_and_serve_a_backup(self) -> None:
+        self.start("--readers", "1", "--secure", **PAGE_FILE)
+        self.use_page_file("writer")
+        self.use_page_file("reader-1")
+        self.sextant("cluster", "kill", "writer")
+        self.sextant("sql", "--patience-ms", "100000", "-e", "CREATE TABLE IF NOT EXISTS after(x)")
+        self.use_page_file("reader-1")
+        copy = self.root / "copy.db"
+        self.sextant("volume", "export", str(copy))
+        with closing(sqlite3.connect(copy)) as database:
+            self.assertEqual(database.execute(SCAN).fetchall(), [(ROWS, self.updates)])
+
+    def test_the_page_file_of_a_mirror_stays_current(self) -> None:
+        self.sextant("cluster", "up", "--regions", "eu,us", "--readers", "0", *SMALL, **CACHE, **PAGE_FILE)
+        world = self.folder
+        try:
+            for changes, sql in enumerate([FILL, "UPDATE t SET n = 1 WHERE id = 7", "UPDATE t SET n = 1 WHERE id = 3000"]):
+                self.folder = world / "eu"
+                self.sextant("sql", "-e", sql)
+                self.folder = world / "us"
+                self.until(lambda: self.attempt("sql", "-e", SCAN).returncode, 0)
+                self.until(self.scan, [ROWS, changes])
+            self.until(lambda: self.scan() and metric(self.nodes()["writer"], "sextant_page_file_hits_total") > 0, True)
+        finally:
+            self.folder = world
+
+    def test_a_page_file_needs_a_folder(self) -> None:
+        refused = run(str(PROGRAMS / "sextant-compute-node"), "--page-file", "1MiB", "--page-file-dir", str(self.root / "none"))
+        self.assertEqual(refused.returncode, 2)
+        self.assertIn("--page-file needs a writable folder", refused.stderr)
 
     def test_grpc_serves_where_channels_are_off(self) -> None:
         self.start("--readers", "0", SEXTANT_REDO_CHANNEL="false")
