@@ -100,6 +100,9 @@ struct CollectOptions {
   uint64_t max_records = 1 << 20;
   // One step of a round works on pages of this size together.
   uint64_t step_bytes = 1 << 20;
+  // A round that would write more bytes of pages than it frees of log waits for more log, up to
+  // this multiple of min_bytes. More records then share each page that it writes.
+  uint64_t max_postponement = 4;
 };
 
 // What a round of collection makes (collect_round.h): a version as of `through` of each page that

@@ -7,6 +7,15 @@
 #include "storage-node/segment/segment.h"
 
 namespace sextant::storage {
+namespace {
+
+uint64_t BytesWorthARound(const CollectOptions& options, uint64_t bytes_of_pages) {
+  // Also keeps the product below from overflowing.
+  if (bytes_of_pages <= options.min_bytes) return options.min_bytes;
+  return std::min(bytes_of_pages, options.min_bytes * options.max_postponement);
+}
+
+}  // namespace
 
 Lsn Segment::read_floor() const {
   return std::max({told_.pgmrpl, log_.start(), state_.read_floor});
@@ -18,8 +27,12 @@ std::optional<CollectPlan> Segment::PlanCollect(const CollectOptions& options) c
   // takes in all that lies below, however much that is.
   const Lsn least = log_.LastAtOrBelow(state_.read_floor);
   const Lsn through = std::max(log_.LastAtOrBelow(limit, options.max_records), least);
+  // A round that max_records cuts short would not grow by waiting.
+  const bool can_grow = through == log_.LastAtOrBelow(limit);
+  const uint64_t bytes_of_pages = pages_.page_count() * state_.descriptor.geometry.page_bytes;
+  const uint64_t wanted = can_grow ? BytesWorthARound(options, bytes_of_pages) : options.min_bytes;
   if (through > limit || through == log_.start() || log_start_due_.has_value() ||
-      MayLackWhatItHeld() || !extent_.HoldsBelow(through, options.min_bytes)) {
+      MayLackWhatItHeld() || !extent_.HoldsBelow(through, wanted)) {
     return std::nullopt;
   }
   return CollectPlan{.through = through, .pages = pages_.PagesThrough(through)};

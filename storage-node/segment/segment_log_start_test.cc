@@ -120,11 +120,33 @@ TEST(SegmentLogStart, IsHeldBackByReadersMembersDurabilityAndGaps) {
 TEST(SegmentLogStart, ARoundMustBeWorthItAndIsBounded) {
   Rig rig = WithSixBatches();
   const uint64_t bytes = rig.disk.log.begin()->second->size();
-  EXPECT_TRUE(rig.segment().PlanCollect({.min_bytes = 4 * bytes}).has_value());
-  EXPECT_FALSE(rig.segment().PlanCollect({.min_bytes = 4 * bytes + 1}).has_value());
+  EXPECT_TRUE(rig.segment().PlanCollect({.min_bytes = 4 * bytes, .max_postponement = 1}));
+  EXPECT_FALSE(rig.segment().PlanCollect({.min_bytes = 4 * bytes + 1, .max_postponement = 1}));
   const auto plan = rig.segment().PlanCollect({.min_bytes = 0, .max_records = 3});
   EXPECT_EQ(plan->through, Lsn(3));
   EXPECT_THAT(plan->pages, ElementsAre(kPage, kOther));
+}
+
+TEST(SegmentLogStart, ARoundThatWritesMoreThanItFreesWaitsForMoreLog) {
+  Rig rig = WithSixBatches();  // four may go, of two pages
+  const uint64_t bytes = rig.disk.log.begin()->second->size();
+  ASSERT_LT(5 * bytes, 2 * kPageBytes);
+  EXPECT_FALSE(rig.segment().PlanCollect({.min_bytes = bytes + 1}));
+  EXPECT_TRUE(rig.segment().PlanCollect({.min_bytes = bytes})) << "four times the minimum";
+  EXPECT_TRUE(rig.segment().PlanCollect({.min_bytes = bytes + 1, .max_records = 3})) << "full";
+}
+
+TEST(SegmentLogStart, ARoundThatFreesMoreThanItWritesDoesNotWait) {
+  Rig rig;
+  uint64_t stored = 0;
+  for (uint64_t lsn = 1; stored < kPageBytes; ++lsn) {
+    EXPECT_FALSE(rig.segment().PlanCollect({.min_bytes = kPageBytes / 2})) << lsn;
+    rig.Send(Batch({Redo(lsn, lsn - 1, {.prev_page = lsn - 1})},
+                   {.vdl = lsn, .pg_lsn_at_vdl = lsn, .pgmrpl = lsn, .held_by_all = lsn}));
+    rig.Settle();
+    stored += rig.disk.log.rbegin()->second->size();
+  }
+  EXPECT_TRUE(rig.segment().PlanCollect({.min_bytes = kPageBytes / 2}));
 }
 
 TEST(SegmentLogStart, ARoundTakesInAllThatNoVersionCanBeMadeOf) {

@@ -31,6 +31,7 @@ CollectOptions ForRoom(CollectOptions options, uint64_t room, uint32_t page_byte
   if (room >= kShortOfRoom) return options;
   options.max_records = std::min(options.max_records, kBytesOfShortRound / page_bytes);
   options.min_bytes = std::min(options.min_bytes, kBytesOfShortRound / 16);
+  options.max_postponement = 1;
   return options;
 }
 
