@@ -1,4 +1,5 @@
 // `sextant certificate make`: certificates for nodes and operators of a cluster that is not local.
+#include <filesystem>
 #include <iostream>
 
 #include "cli/command/context.h"
@@ -16,11 +17,22 @@ struct CertificateFlags {
 };
 
 absl::Status Make(const CertificateFlags& flags) {
+  std::error_code error;
+  const bool had_authority = std::filesystem::exists(flags.folder + "/ca-key.pem", error);
   RETURN_IF_ERROR(auth::MakeAuthority(flags.folder));
+  if (!had_authority) {
+    std::cerr << "created a new certificate authority in " << flags.folder
+              << "; nodes that use another ca.pem refuse its certificates\n";
+  }
   for (const std::string& name : flags.names) {
-    RETURN_IF_ERROR(
-        auth::MakeCertificate(flags.folder, name, flags.hosts, absl::Hours(24) * flags.days));
-    std::cout << flags.folder << "/" << name << ".pem\n";
+    const std::string path = Text(flags.folder, "/", name, ".pem");
+    std::vector<std::string> hosts = flags.hosts;
+    if (hosts.empty()) {
+      hosts = auth::HostsOfCertificate(path);
+      std::erase(hosts, name);
+    }
+    RETURN_IF_ERROR(auth::MakeCertificate(flags.folder, name, hosts, absl::Hours(24) * flags.days));
+    std::cout << path << "\n";
   }
   return absl::OkStatus();
 }
@@ -45,7 +57,8 @@ void AddCertificateCommand(CLI::App* app, Cli* cli) {
       ->type_name("FOLDER")
       ->capture_default_str();
   verb->add_option("--host", flags.hosts,
-                   "Additional host names and addresses for every certificate.")
+                   "Additional host names and addresses for every certificate. [those of the "
+                   "certificate that it replaces]")
       ->type_name("HOST[,...]")
       ->delimiter(',')
       ->allow_extra_args(false);  // what follows is a name

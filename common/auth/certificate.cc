@@ -1,6 +1,7 @@
 // OpenSSL's X.509. See certificate.h.
 #include "common/auth/certificate.h"
 
+#include <arpa/inet.h>
 #include <openssl/bio.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
@@ -11,6 +12,7 @@
 #include <array>
 #include <filesystem>
 #include <memory>
+#include <optional>
 
 #include "absl/strings/ascii.h"
 #include "absl/time/clock.h"
@@ -110,6 +112,24 @@ bool IsHostName(const std::string& host) {
   });
 }
 
+bool IsFor(X509* certificate, const std::string& host) {
+  return IsAddress(host) ? X509_check_ip_asc(certificate, host.c_str(), 0) == 1
+                         : X509_check_host(certificate, host.data(), host.size(), 0, nullptr) == 1;
+}
+
+// Nothing for other kinds of names, such as a mail address.
+std::optional<std::string> HostOf(const GENERAL_NAME* name) {
+  int kind = 0;
+  const auto* const value = static_cast<const ASN1_STRING*>(GENERAL_NAME_get0_value(name, &kind));
+  if (kind != GEN_DNS && kind != GEN_IPADD) return std::nullopt;
+  const unsigned char* const bytes = ASN1_STRING_get0_data(value);
+  const auto size = static_cast<size_t>(ASN1_STRING_length(value));
+  if (kind == GEN_DNS) return std::string(bytes, bytes + size);
+  if (size != sizeof(in_addr) && size != sizeof(in6_addr)) return std::nullopt;
+  std::array<char, INET6_ADDRSTRLEN> text{};
+  return inet_ntop(size == sizeof(in_addr) ? AF_INET : AF_INET6, bytes, text.data(), text.size());
+}
+
 }  // namespace
 
 absl::Status MakeAuthority(const std::string& dir) {
@@ -167,11 +187,28 @@ bool IsCertificateGood(const std::string& dir, const std::string& name,
   if (there == nullptr) return false;
   time_t then = absl::ToTimeT(absl::Now() + life);
   if (X509_cmp_time(X509_get0_notAfter(there.get()), &then) < 0) return false;
-  return std::all_of(hosts.begin(), hosts.end(), [&](const std::string& host) {
-    return IsAddress(host)
-               ? X509_check_ip_asc(there.get(), host.c_str(), 0) == 1
-               : X509_check_host(there.get(), host.data(), host.size(), 0, nullptr) == 1;
-  });
+  return std::ranges::all_of(hosts,
+                             [&](const std::string& host) { return IsFor(there.get(), host); });
+}
+
+std::vector<std::string> HostsOfCertificate(const std::string& path) {
+  const Certificate certificate = ReadCertificateFile(path);
+  if (certificate == nullptr) return {};
+  const std::unique_ptr<GENERAL_NAMES, decltype(&GENERAL_NAMES_free)> names(
+      static_cast<GENERAL_NAMES*>(
+          X509_get_ext_d2i(certificate.get(), NID_subject_alt_name, nullptr, nullptr)),
+      &GENERAL_NAMES_free);
+  std::vector<std::string> hosts;
+  for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i) {
+    std::optional<std::string> host = HostOf(sk_GENERAL_NAME_value(names.get(), i));
+    if (host.has_value()) hosts.push_back(*std::move(host));
+  }
+  return hosts;
+}
+
+bool IsCertificateFor(const std::string& path, const std::string& host) {
+  const Certificate certificate = ReadCertificateFile(path);
+  return certificate != nullptr && IsFor(certificate.get(), host);
 }
 
 }  // namespace sextant::auth

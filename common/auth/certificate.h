@@ -27,6 +27,11 @@ absl::Status MakeCertificate(const std::string& dir, const std::string& name,
                              const std::vector<std::string>& hosts,
                              absl::Duration life = kCertificateLife);
 
+// The names and addresses of the certificate in the file `path`; none if it cannot be read.
+std::vector<std::string> HostsOfCertificate(const std::string& path);
+// Whether a client that connects to `host` would accept the name of the certificate in `path`.
+bool IsCertificateFor(const std::string& path, const std::string& host);
+
 // Whether DIR/NAME.pem is there, is for all of `hosts` and lasts for so long yet.
 bool IsCertificateGood(const std::string& dir, const std::string& name,
                        const std::vector<std::string>& hosts, absl::Duration life);

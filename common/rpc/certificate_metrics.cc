@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 
+#include "common/rpc/checked_tls.h"
 #include "common/rpc/metric_values.h"
 #include "common/rpc/tls.h"
 
@@ -37,7 +38,10 @@ std::vector<prometheus::MetricFamily> CertificateMetrics::Collect() const {
   if (!own || !authority) return {};  // being replaced
   return {Gauge("sextant_certificate_expiry_timestamp_seconds",
                 "Expiry time of this node's certificate or its authority's, whichever is earlier",
-                static_cast<uint64_t>(std::min(*own, *authority)))};
+                static_cast<uint64_t>(std::min(*own, *authority))),
+          Gauge("sextant_certificate_is_refused",
+                "1 while this node's TLS files fail its checks, so that it uses the previous ones",
+                AreTlsFilesRefused() ? 1 : 0)};
 }
 
 }  // namespace sextant::rpc

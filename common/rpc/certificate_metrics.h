@@ -8,7 +8,7 @@
 
 namespace sextant::rpc {
 
-// By the files as they are now; nothing where there is no TLS. Thread-safe.
+// By the files in use; nothing where there is no TLS. Thread-safe.
 class CertificateMetrics : public prometheus::Collectable {
  public:
   std::vector<prometheus::MetricFamily> Collect() const override;

@@ -14,8 +14,10 @@
 
 #include "common/base/byte_size.h"
 #include "common/base/features.h"
+#include "common/base/host_port.h"
 #include "common/base/text.h"
 #include "common/failpoint/failpoint.h"
+#include "common/rpc/checked_tls.h"
 #include "common/rpc/config_file.h"
 
 namespace sextant::rpc {
@@ -57,7 +59,7 @@ class YamlConfig : public CLI::Config {
   const CLI::App* app_;
 };
 
-void AddTlsFlags(CLI::App* app, TlsFiles* files) {
+void AddTlsFlags(CLI::App* app, TlsFiles* files, const std::string* listen) {
   app->add_option("--tls-cert", files->cert,
                   "PEM file of this node's certificate: with it, all connections use TLS. It is "
                   "reloaded when it changes.")
@@ -68,12 +70,12 @@ void AddTlsFlags(CLI::App* app, TlsFiles* files) {
                   "PEM file of the cluster's own authority. Any holder of a certificate that it "
                   "signed can act as a node or control the cluster.")
       ->type_name("FILE");
-  app->final_callback([files] {
+  app->final_callback([files, listen] {
     if (files->key.empty()) files->key = files->cert;
     const bool is_whole = files->cert.empty() == files->ca.empty();
     const absl::Status status =
         is_whole
-            ? UseTls(*files)
+            ? UseCheckedTls(*files, HostOf(*listen))
             : absl::InvalidArgumentError("a server needs both this flag and --tls-ca, or neither");
     if (!status.ok()) throw CLI::ValidationError("--tls-cert", std::string(status.message()));
   });
@@ -106,7 +108,7 @@ void AddCommonFlags(CLI::App* app, CommonFlags* flags) {
   app->add_option("--log-format", flags->log.format, "Format of log lines.")
       ->check(CLI::IsMember({"text", "json"}))
       ->capture_default_str();
-  AddTlsFlags(app, &flags->tls);
+  AddTlsFlags(app, &flags->tls, &flags->server.listen);
 }
 
 ByteRange UpToMemory(uint64_t least) {

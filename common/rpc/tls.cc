@@ -11,12 +11,11 @@
 #include <openssl/pem.h>
 #include <openssl/x509.h>
 
-#include <csignal>
-
 #include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/outside_tls.h"
+#include "common/rpc/stop_signals_blocked.h"
 #include "common/rpc/tls_context.h"
 
 namespace sextant::rpc {
@@ -49,24 +48,6 @@ absl::StatusOr<Certificate> ReadCertificate(const std::string& path) {
   if (found != nullptr) return found;
   return absl::InvalidArgumentError(Text(path, " holds no certificate in PEM"));
 }
-
-// gRPC starts threads to watch the files, often before a program has blocked the signals that it
-// waits for. One of those threads would then get the signal, and end the process at once.
-class StopSignalsBlocked {
- public:
-  StopSignalsBlocked() {
-    sigset_t signals;
-    sigemptyset(&signals);
-    for (const int signal : {SIGINT, SIGTERM, SIGHUP}) sigaddset(&signals, signal);
-    pthread_sigmask(SIG_BLOCK, &signals, &before_);
-  }
-  ~StopSignalsBlocked() { pthread_sigmask(SIG_SETMASK, &before_, nullptr); }
-  StopSignalsBlocked(const StopSignalsBlocked&) = delete;
-  StopSignalsBlocked& operator=(const StopSignalsBlocked&) = delete;
-
- private:
-  sigset_t before_;
-};
 
 using Provider = grpc::experimental::FileWatcherCertificateProvider;
 

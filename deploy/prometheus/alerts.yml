@@ -151,3 +151,13 @@ groups:
           description: >-
             Make it again with `sextant certificate make`, and put the file where the old one is. Nodes take it up by
             themselves. Without it they refuse each other.
+
+      - alert: SextantCertificateRefused
+        expr: sextant_certificate_is_refused == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} refuses its changed TLS files, and uses the previous ones."
+          description: >-
+            The node's log gives the cause. Correct the files before the node restarts, because it then uses them as
+            they are.

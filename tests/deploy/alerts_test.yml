@@ -82,6 +82,8 @@ tests:
       - {series: 'sextant_archive_restorable{instance="well"}', values: "1x98 0x2 1x20"}
       - {series: 'sextant_certificate_expiry_timestamp_seconds{instance="old"}', values: "2500000x120"}
       - {series: 'sextant_certificate_expiry_timestamp_seconds{instance="well"}', values: "70000000x120"}
+      - {series: 'sextant_certificate_is_refused{instance="foreign"}', values: "0x60 1x60"}
+      - {series: 'sextant_certificate_is_refused{instance="well"}', values: "0x99 1x1 0x20"}
     promql_expr_test:
       - expr: count by (alertname, instance, job) (ALERTS{alertstate="firing"})
         eval_time: 100m
@@ -94,6 +96,7 @@ tests:
           - {labels: '{alertname="SextantArchiveBehind", instance="behind"}', value: 1}
           - {labels: '{alertname="SextantArchiveUnusable", instance="unmounted"}', value: 1}
           - {labels: '{alertname="SextantCertificateEnds", instance="old"}', value: 1}
+          - {labels: '{alertname="SextantCertificateRefused", instance="foreign"}', value: 1}
 
   # Following regions: one stands still, one is slow, and one reopens its copy for a moment.
   - interval: 1m

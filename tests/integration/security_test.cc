@@ -6,6 +6,7 @@
 #include <openssl/ssl.h>
 #include <sys/stat.h>
 
+#include <filesystem>
 #include <fstream>
 #include <iterator>
 
@@ -16,7 +17,9 @@
 #include "client/channel_stream.h"
 #include "client/session.h"
 #include "common/auth/certificate.h"
+#include "common/base/host_port.h"
 #include "common/base/text.h"
+#include "common/file/file.h"
 #include "common/rpc/channel.h"
 #include "sextant/v1/compute.grpc.pb.h"
 #include "sextant/v1/storage.grpc.pb.h"
@@ -262,6 +265,36 @@ TEST_F(SecurityTest, NodesTakeNewCertificatesAndEachOthersPlaces) {
   const CommandResult written = Sql("INSERT INTO t VALUES(2); SELECT count(*) FROM t");
   EXPECT_EQ(written.exit_code, 0) << written.errors;
   EXPECT_THAT(written.output, HasSubstr("2"));
+}
+
+TEST_F(SecurityTest, AFailoverWorksAfterBadRenewalsAndARepeatedCommand) {
+  EXPECT_EQ(Sql("CREATE TABLE t(a); INSERT INTO t VALUES(1)").exit_code, 0);
+  const std::string tls = dir_ + "/tls", elsewhere = folder_.path() + "/elsewhere";
+  const auto await_log = [&](const std::string& node, const std::string& line) {
+    EXPECT_TRUE(Await([&] {
+      return file::Read(cli::LogPath(dir_, node)).value_or("").find(line) != std::string::npos;
+    })) << node
+        << ": " << line;
+  };
+  // Each of the three renewals concerns two storage nodes, and a writer needs four.
+  const CommandResult made =
+      Sextant(Text("certificate make az1-a az1-b --folder ", elsewhere, " --host ",
+                   HostOf(AddressOf("az1-a")), ",", HostOf(AddressOf("az1-b"))));
+  EXPECT_THAT(made.errors, HasSubstr("created a new certificate authority"));
+  for (const std::string node : {"az1-a", "az1-b"}) {
+    std::filesystem::rename(Text(elsewhere, "/", node, ".pem"), cli::CertificatePath(dir_, node));
+  }
+  EXPECT_EQ(Sextant("certificate make az2-a az2-b --host 10.0.0.1 --folder " + tls).exit_code, 0);
+  EXPECT_EQ(Sextant("certificate make az3-a az3-b --folder " + tls).errors, "");
+  for (const char* node : {"az1-a", "az1-b"}) await_log(node, "does not accept the certificate");
+  for (const char* node : {"az2-a", "az2-b"}) await_log(node, "is not valid for");
+  for (const char* node : {"az3-a", "az3-b"}) await_log(node, "changed TLS files are now in use");
+
+  EXPECT_EQ(Sextant("cluster kill writer").exit_code, 0);
+  EXPECT_TRUE(Await([&] { return Sql("INSERT INTO t VALUES(2)").exit_code == 0; }));
+  EXPECT_TRUE(Await([&] {
+    return Sextant("cluster status").output.find("6 of 6 segments") != std::string::npos;
+  }));
 }
 
 }  // namespace
