@@ -1,6 +1,7 @@
 // Founding: which answers lead to waiting, creating, recovering and refusing.
 #include "common/recovery/founding.h"
 
+#include "common/recovery/opening.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
@@ -66,6 +67,17 @@ TEST_F(FoundingTest, WaitsForAllSixBeforeItCreates) {
   const auto verdict = DecideFounding(membership_, answers_, Fresh());
   EXPECT_EQ(verdict.kind, Kind::kWait);
   EXPECT_THAT(verdict.why, HasSubstr("az3-b"));
+}
+
+TEST_F(FoundingTest, AnOpeningThatWaitsSaysWhyANodeDoesNotAnswer) {
+  AnswerAllEmpty();
+  Opening opening({.membership = membership_});
+  opening.Start(Instant());
+  opening.NodeAnswered("az2-a", absl::UnavailableError("the handshake failed"), Instant());
+  EXPECT_THAT(opening.Describe(), HasSubstr("(az2-a: the handshake failed)"));
+  opening.NodeAnswered("az2-a", answers_["az2-a"], Instant());
+  EXPECT_EQ(opening.Describe(),
+            "no volume found so far; waiting for az1-a, az1-b, az2-b, az3-a, az3-b");
 }
 
 TEST_F(FoundingTest, CreatesEverySegmentWhenAllAreEmpty) {

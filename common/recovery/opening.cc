@@ -37,8 +37,10 @@ void Opening::NodeAnswered(const std::string& node,
   }
   if (reply.ok()) {
     answers_[node] = *reply;
+    failures_.erase(node);
   } else {
     answers_.erase(node);
+    failures_[node] = reply.status();
   }
   if (phase_ == Phase::kWaiting) Decide(now);
 }
@@ -177,10 +179,19 @@ void Opening::Fail(absl::Status error) {
 
 std::vector<Opening::Duty> Opening::TakeDuties() { return std::exchange(duties_, {}); }
 
+std::string Opening::DescribeFailure() const {
+  for (const volume::Member& member : options_.membership.members) {
+    const auto failure = failures_.find(member.node);
+    if (failure == failures_.end()) continue;
+    return Text(" (", member.node, ": ", View(failure->second.message()), ")");
+  }
+  return "";
+}
+
 std::string Opening::Describe() const {
   switch (phase_) {
     case Phase::kWaiting:
-      return why_.empty() ? "asking the storage nodes what they hold" : why_;
+      return why_.empty() ? "asking the storage nodes what they hold" : why_ + DescribeFailure();
     case Phase::kCreating:
       return Text("creating volume ", FormatVolumeId(volume_), ": ", creating_, " segments to go");
     case Phase::kRecovering:

@@ -6,6 +6,7 @@
 // whom.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -93,6 +94,8 @@ class Opening {
   void FollowRecovery();
   void Fail(absl::Status error);
   std::vector<std::string> Nodes() const;
+  // Why the first of the members that fail does so, to follow a list of them.
+  std::string DescribeFailure() const;
 
   const OpeningOptions options_;
   Phase phase_ = Phase::kWaiting;
@@ -100,8 +103,9 @@ class Opening {
   std::string why_;
   absl::Status error_;
   NodeAnswers answers_;
-  std::set<std::string> asked_;  // under way
-  int creating_ = 0;             // segments asked for and not yet answered
+  std::map<std::string, absl::Status> failures_;  // of the nodes whose last answer was an error
+  std::set<std::string> asked_;                   // under way
+  int creating_ = 0;                              // segments asked for and not yet answered
   bool creation_failed_ = false;
   bool has_many_groups_ = false;
   Instant next_ask_;

@@ -156,6 +156,13 @@ void GossipRunner::Helped(const protocol::SegmentStatus& status, Machines* machi
 }
 
 bool GossipRunner::ServeLacking(const protocol::SegmentStatus& status) {
+  if (remote_.empty() && PeersOf(status).empty() && !std::exchange(has_warned_of_no_peers_, true)) {
+    spdlog::warn(
+        "a segment lacks log records, but no other member is a peer of this node: list the "
+        "storage nodes with --peer, and restart it{}",
+        rpc::Fields("node", name_, "volume", FormatVolumeId(status.segment.volume), "pg",
+                    status.segment.pg));
+  }
   Machines& machines =
       machines_
           .try_emplace(status.segment, Machines{Gossip(options_.gossip, PrngOf(status.segment)),

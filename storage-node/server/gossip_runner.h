@@ -121,6 +121,7 @@ class GossipRunner {
   std::map<SegmentId, Machines> machines_;   // of segments that lacked something
   std::map<SegmentId, PageRepair> repairs_;  // of segments that met damaged pages
   RateBudget budget_;
+  bool has_warned_of_no_peers_ = false;
   std::atomic<uint64_t> requests_{0}, failures_{0}, records_{0};
   std::atomic<uint64_t> pages_{0}, rebuilds_{0}, repaired_pages_{0};
 

@@ -3,7 +3,10 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <spdlog/sinks/ringbuffer_sink.h>
+#include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 
@@ -124,6 +127,20 @@ class GossipRunnerTest : public ::testing::Test {
   std::atomic<int> calls_{0};
   std::array<Node, 3> nodes_;
 };
+
+TEST_F(GossipRunnerTest, ANodeWithoutPeersSaysWhyItCannotCatchUp) {
+  static const auto log = std::make_shared<spdlog::sinks::ringbuffer_sink_mt>(100);
+  spdlog::default_logger()->sinks().push_back(log);  // nothing logs yet
+  nodes_[2].gossip.reset();
+  nodes_[2].gossip = std::make_unique<GossipRunner>(nodes_[2].node.get(), PeerNodes(), Options());
+  WriteSome(5);
+  Heartbeat(2, Lsn(5));
+  EXPECT_TRUE(Await([] {
+    return std::ranges::any_of(log->last_formatted(), [](const std::string& line) {
+      return line.find("list the storage nodes with --peer") != std::string::npos;
+    });
+  }));
+}
 
 TEST_F(GossipRunnerTest, AMemberThatWasAwayFetchesWhatItMissed) {
   WriteSome(50);
