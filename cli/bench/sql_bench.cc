@@ -32,6 +32,19 @@ absl::Status Execute(const BenchOptions& options, const std::vector<std::string>
       .status();
 }
 
+// The table of an interrupted run is replaced, but not a user's table of that name.
+absl::Status CheckTableIsUnused(const BenchOptions& options) {
+  const auto session = client::Client({options.endpoint}).NewSession();
+  ASSIGN_OR_RETURN(
+      const client::Reply reply,
+      session->Execute(
+          "SELECT 1 FROM sqlite_schema WHERE lower(name) = 'sextant_bench' AND "
+          "sql NOT GLOB 'CREATE TABLE sextant_bench(id INTEGER PRIMARY KEY, *value *)'"));
+  if (reply.results.at(0).rows.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "the database has a table sextant_bench that no benchmark made: rename or drop it");
+}
+
 }  // namespace
 
 absl::StatusOr<BenchReport> RunSqlBench(const BenchOptions& options,
@@ -41,6 +54,7 @@ absl::StatusOr<BenchReport> RunSqlBench(const BenchOptions& options,
   if (options.workload == Workload::kRead) report.unit = "reads";
   report.options = options;
   report.options.streams = options.clients;
+  RETURN_IF_ERROR(CheckTableIsUnused(options));
   progress(Text("making sextant_bench with ", options.rows, " rows"));
   RETURN_IF_ERROR(Execute(options, SetUpStatements(options)));
   v1::SqlService::Stub stub(rpc::ChannelToNode(options.endpoint));
