@@ -70,7 +70,8 @@ void AddBench(CLI::App* noun, Cli* cli, const char* name, const char* help, RunB
   if (std::string(name) == "log") {
     verb->add_option("--streams", flags->streams, "Number of streams that the clients share [1].")
         ->check(CLI::Range(0, 100000));
-    verb->add_option("--pages", flags->pages, "Number of pages to edit, at the end of the volume.")
+    verb->add_option("--pages", flags->pages,
+                     "Largest number of pages to edit, below the last quarter of the volume.")
         ->check(rpc::kAboveZero)
         ->capture_default_str();
   } else {

@@ -192,7 +192,7 @@ void AddVolumeRepairVerb(CLI::App* noun, Cli* cli) {
       ->check(rpc::kAboveZero);
   verb->footer(
       "Declare a node lost only if it is off or empty, not if it is merely unreachable. See "
-      "docs/guides/monitor.md, \"Three storage nodes are lost\".");
+      "docs/guides/repair.md.");
   verb->callback(
       [cli, flags] { cli->run = [cli, flags] { return RunRepair(cli->options, *flags); }; });
 }
