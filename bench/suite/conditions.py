@@ -46,7 +46,8 @@ ZONES = [
 LARGE = Condition("large", [("upsert", 64), ("read", 16)], rows=82_000, value_bytes=900, time_factor=4,
                   sextant={**COLLECTING, **SMALL_CACHES}, postgres=f"{CHECKPOINTING} shared_buffers=16MB")
 # PostgreSQL reads a missing page from a local file too.
-LARGE_WITH_FILE = replace(LARGE, name="page-file", sextant={**LARGE.sextant, "SEXTANT_PAGE_FILE": "256MiB"}, postgres=None)
+LARGE_WITH_FILE = replace(LARGE, name="page-file", postgres=None,
+                          sextant={**LARGE.sextant, "SEXTANT_PAGE_FILE": "256MiB"})
 SIZES = [
     Condition("steady", [("upsert", 64)], value_bytes=900, time_factor=6, sextant=COLLECTING, postgres=CHECKPOINTING),
     LARGE_WITH_FILE,

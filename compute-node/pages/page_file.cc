@@ -43,7 +43,8 @@ void PageFile::Put(PageNo page, PageRef image) {
     return;
   }
   if (options_.bytes < page_bytes_ || queue_.size() * page_bytes_ >= kMaxQueuedBytes) return;
-  entries_.emplace(page, Entry{.lsn = image->lsn, .unwritten = std::move(image)});
+  const Lsn lsn = image->lsn;
+  entries_.emplace(page, Entry{.lsn = lsn, .unwritten = std::move(image)});
   queue_.push_back(page);
   if (queue_.size() < options_.batch_pages || std::exchange(is_writing_, true)) return;
   pool_.Post([this] { WriteQueued(); });

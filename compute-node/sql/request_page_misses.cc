@@ -17,11 +17,11 @@ namespace {
 // Enough for an interior page and a leaf, of a table and of one index.
 constexpr int kMaxRestarts = 4;
 
-bool ChangesRows(const Statement& statement) { return statement.kind.changes_rows(); }
+bool IsWriteOfRows(const Statement& statement) { return statement.kind.changes_rows(); }
 
 // Whether a rollback undoes all that the statement does.
 bool IsUndone(const Statement& statement) {
-  return !statement.is_script && (ChangesRows(statement) || statement.kind.verb == Verb::kSelect);
+  return !statement.is_script && (IsWriteOfRows(statement) || statement.kind.verb == Verb::kSelect);
 }
 
 }  // namespace
@@ -70,7 +70,7 @@ Task<void> RequestRun::RunQuickRead() {
 bool RequestRun::IsRestartableWrite() const {
   const std::vector<Statement>& statements = request_.statements;
   return (statements.size() == 1 || request_.is_atomic) &&
-         std::ranges::any_of(statements, ChangesRows) &&
+         std::ranges::any_of(statements, IsWriteOfRows) &&
          std::ranges::all_of(statements, IsUndone) && connection().volume_file() != nullptr &&
          !connection().in_transaction() && !connection().has_other_schemas() &&
          !session_.why_rolled_back().has_value() && !session_.addressed_to().has_value() &&

@@ -103,7 +103,8 @@ class PageChannelTest(ClusterTest):
         """The node shows every change, although its file had the pages before."""
         for _ in range(2):
             self.until(lambda: self.scan("--node", name), [ROWS, self.updates])
-            self.until(lambda: self.scan("--node", name) and metric(self.nodes()[name], "sextant_page_file_hits_total") > 0, True)
+            self.until(lambda: self.scan("--node", name)
+                       and metric(self.nodes()[name], "sextant_page_file_hits_total") > 0, True)
             self.work()
         self.until(lambda: self.scan("--node", name), [ROWS, self.updates])
         self.assertEqual(metric(self.nodes()[name], "sextant_page_file_errors_total"), 0)
@@ -124,7 +125,8 @@ class PageChannelTest(ClusterTest):
         self.sextant("cluster", "up", "--regions", "eu,us", "--readers", "0", *SMALL, **CACHE, **PAGE_FILE)
         world = self.folder
         try:
-            for changes, sql in enumerate([FILL, "UPDATE t SET n = 1 WHERE id = 7", "UPDATE t SET n = 1 WHERE id = 3000"]):
+            writes = [FILL, "UPDATE t SET n = 1 WHERE id = 7", "UPDATE t SET n = 1 WHERE id = 3000"]
+            for changes, sql in enumerate(writes):
                 self.folder = world / "eu"
                 self.sextant("sql", "-e", sql)
                 self.folder = world / "us"
@@ -135,7 +137,8 @@ class PageChannelTest(ClusterTest):
             self.folder = world
 
     def test_a_page_file_needs_a_folder(self) -> None:
-        refused = run(str(PROGRAMS / "sextant-compute-node"), "--page-file", "1MiB", "--page-file-dir", str(self.root / "none"))
+        refused = run(str(PROGRAMS / "sextant-compute-node"), "--page-file", "1MiB",
+                      "--page-file-dir", str(self.root / "none"))
         self.assertEqual(refused.returncode, 2)
         self.assertIn("--page-file needs a writable folder", refused.stderr)
 
