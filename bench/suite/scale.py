@@ -23,6 +23,8 @@ SCAN = "SELECT sum(length(value)) FROM t"
 VOLUME_OPTIONS = ("--readers", "0", "--segment-size", "10GiB")
 VOLUME_ENV = {"SEXTANT_RETAIN_S": "0", "SEXTANT_PAGE_CACHE": "32MiB"}
 LOG_BYTES = "sextant_storage_segment_log_bytes"
+# The last round may wait for four times --collect-log.
+UNCOLLECTED_BYTES = 40 * MIB
 PAGES_STORED = "sextant_storage_pages_stored_total"
 
 
@@ -127,7 +129,7 @@ class Scale:
         if not children.wait_until(lambda: min(self.tools.storage_metrics(self.folder, PAGES_STORED)) > 0, 120):
             raise children.Failed("the collection did not begin in two minutes")
         meanwhile()
-        if not children.wait_until(lambda: log_bytes() < 16 * MIB, 600, interval=1):
+        if not children.wait_until(lambda: log_bytes() < UNCOLLECTED_BYTES, 600, interval=1):
             raise children.Failed("the log was not collected in ten minutes")
         seconds = time.monotonic() - began
         time.sleep(3)  # for compactions
