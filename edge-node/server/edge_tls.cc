@@ -21,13 +21,13 @@ absl::Status SetUpTls(rpc::TlsFiles files, bool has_login, frontend::ListenerTls
         "--tls-ca: the edge needs a certificate of this authority (--tls-cert), or an admin's "
         "login (--login-file)");
   }
-  if (const absl::Status used = rpc::UseTls(files); !used.ok()) {
-    return absl::InvalidArgumentError(Text("--tls-cert: ", used.message()));
-  }
-  if (files.cert.empty() || !has_login ||
-      rpc::VerifyCertificate(files, rpc::Dates::kIgnored).ok()) {
-    return rpc::UseCheckedTls(files, /*host=*/"");
-  }
+  const bool is_only_for_clients =
+      !files.cert.empty() && has_login && !rpc::VerifyCertificate(files, rpc::Dates::kIgnored).ok();
+  // Either call refuses files that cannot be used.
+  const absl::Status used =
+      is_only_for_clients ? rpc::UseTls(files) : rpc::UseCheckedTls(files, /*host=*/"");
+  if (!used.ok()) return absl::InvalidArgumentError(Text("--tls-cert: ", used.message()));
+  if (!is_only_for_clients) return absl::OkStatus();
   if (listeners->cert.empty()) {
     listeners->cert = files.cert;
     listeners->key = files.key;
