@@ -35,11 +35,7 @@ absl::Status Execute(const BenchOptions& options, const std::vector<std::string>
 // The table of an interrupted run is replaced, but not a user's table of that name.
 absl::Status CheckTableIsUnused(const BenchOptions& options) {
   const auto session = client::Client({options.endpoint}).NewSession();
-  ASSIGN_OR_RETURN(
-      const client::Reply reply,
-      session->Execute(
-          "SELECT 1 FROM sqlite_schema WHERE lower(name) = 'sextant_bench' AND "
-          "sql NOT GLOB 'CREATE TABLE sextant_bench(id INTEGER PRIMARY KEY, *value *)'"));
+  ASSIGN_OR_RETURN(const client::Reply reply, session->Execute(ForeignTableQuery()));
   if (reply.results.at(0).rows.empty()) return absl::OkStatus();
   return absl::FailedPreconditionError(
       "the database has a table sextant_bench that no benchmark made: rename or drop it");

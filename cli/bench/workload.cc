@@ -23,6 +23,11 @@ constexpr std::array<std::pair<Workload, std::string_view>, 6> kNames = {{
 constexpr char kUpsert[] =
     "INSERT INTO sextant_bench(id, value) VALUES(?1, ?2) "
     "ON CONFLICT(id) DO UPDATE SET value = excluded.value";
+constexpr char kTable[] = "CREATE TABLE sextant_bench(id INTEGER PRIMARY KEY, value BLOB)";
+constexpr char kIndexedTable[] =
+    "CREATE TABLE sextant_bench(id INTEGER PRIMARY KEY, k INTEGER NOT NULL, value BLOB)";
+// What sextant-bench-load leaves behind.
+constexpr char kLoadTable[] = "CREATE TABLE sextant_bench(id INTEGER PRIMARY KEY, value TEXT)";
 constexpr char kSelect[] = "SELECT value FROM sextant_bench WHERE id = ?1";
 constexpr char kInsert[] = "INSERT INTO sextant_bench(value) VALUES(?1)";
 constexpr char kIndexedUpdate[] = "UPDATE sextant_bench SET k = ?2 WHERE id = ?1";
@@ -87,6 +92,11 @@ std::vector<std::string> FillStatements(const std::string& table, const std::str
   return statements;
 }
 
+std::string ForeignTableQuery() {
+  return Text("SELECT 1 FROM sqlite_schema WHERE lower(name) = 'sextant_bench' AND sql NOT IN ('",
+              kTable, "', '", kIndexedTable, "', '", kLoadTable, "')");
+}
+
 std::vector<std::string> SetUpStatements(const BenchOptions& options) {
   const std::string value = Text("randomblob(", options.value_bytes, ")");
   std::vector<std::string> statements = {"DROP TABLE IF EXISTS sextant_bench"};
@@ -96,12 +106,11 @@ std::vector<std::string> SetUpStatements(const BenchOptions& options) {
     }
   };
   if (HasIndex(options.workload)) {
-    statements.push_back(
-        "CREATE TABLE sextant_bench(id INTEGER PRIMARY KEY, k INTEGER NOT NULL, value BLOB)");
+    statements.emplace_back(kIndexedTable);
     fill(Text("i, abs(random()) % ", options.rows, ", ", value));
     statements.push_back("CREATE INDEX sextant_bench_k ON sextant_bench(k)");
   } else {
-    statements.push_back("CREATE TABLE sextant_bench(id INTEGER PRIMARY KEY, value BLOB)");
+    statements.emplace_back(kTable);
     fill(Text("i, ", value));
   }
   return statements;

@@ -196,6 +196,9 @@ TEST_F(ClusterCommandTest, BenchmarksReportWhatTheyMeasured) {
   EXPECT_NE(Run("bench sql", "--seconds 0.1 2>&1").text.find("rename or drop"), std::string::npos);
   EXPECT_NE(Run("sql", "-e 'SELECT x FROM sextant_bench'").text.find("42"), std::string::npos);
   Run("sql", "-e 'DROP TABLE sextant_bench'");
+  Run("sql", "-e 'CREATE TABLE sextant_bench(id INTEGER PRIMARY KEY, name TEXT, value REAL)'");
+  EXPECT_NE(Run("bench sql", "--seconds 0.1 2>&1").text.find("rename or drop"), std::string::npos);
+  Run("sql", "-e 'DROP TABLE sextant_bench'");
   Run("sql", "-e 'CREATE TABLE sextant_bench(id INTEGER PRIMARY KEY, value BLOB)'");
   EXPECT_EQ(Run("bench sql", "--seconds 0.1 --warmup 0").exit_code, 0) << "of an interrupted run";
 }
