@@ -153,6 +153,13 @@ FeatureLoss LossOfShards(const ClusterFacts& facts) {
            "its rows. Restore a backup into a cluster with those programs")};
 }
 
+FeatureLoss LossOfFleet(const ClusterFacts& facts) {
+  if (!facts.has_agents) return {};
+  return {LossKind::kCannotStart,
+          "agents run the nodes, and the programs cannot read a fleet file. Go back to static "
+          "lists with `sextant cluster adopt --undo`"};
+}
+
 struct FeatureCheck {
   std::string_view feature;
   FeatureLoss (*loss)(const ClusterFacts&);
@@ -173,6 +180,7 @@ constexpr FeatureCheck kFeatureChecks[] = {
     {feature::kMysqlFunctions, LossOfMysqlFunctions},
     {feature::kDatabases, LossOfDatabases},
     {feature::kShards, LossOfShards},
+    {feature::kFleet, LossOfFleet},
 };
 
 static_assert(std::ranges::equal(kFeatureChecks, feature::kAll, {}, &FeatureCheck::feature),

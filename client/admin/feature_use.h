@@ -18,6 +18,7 @@ struct ClusterFacts {
   bool is_secure = false;
   bool is_region = false;
   bool is_binlog = false;
+  bool has_agents = false;
   // The folder of a local cluster lists the databases other than `main`; separated by commas.
   bool has_database_list = false;
   std::string databases;

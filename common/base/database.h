@@ -18,6 +18,8 @@
 namespace sextant {
 
 inline constexpr char kMainDatabase[] = "main";
+// The catalog of a cluster with agents. No user's database can have this name.
+inline constexpr char kCatalogDatabase[] = "_catalog";
 inline constexpr uint64_t kNamedVolumeMark = 0x5e87a9db;  // the upper half of the id
 
 inline VolumeId NamedVolume(uint32_t random) { return VolumeId(kNamedVolumeMark << 32 | random); }

@@ -23,6 +23,7 @@ inline constexpr char kDatabaseSettings[] = "database-settings";
 inline constexpr char kMysqlFunctions[] = "mysql-functions";
 inline constexpr char kDatabases[] = "databases";
 inline constexpr char kShards[] = "shards";
+inline constexpr char kFleet[] = "fleet";
 
 // Release bc3070b has these, and no --features flag. The list is closed.
 inline constexpr std::string_view kOfBc3070b[] = {kUsers,   kTls,      kArchive,
@@ -32,7 +33,7 @@ inline constexpr std::string_view kAll[] = {
     kUsers,        kTls,         kArchive,          kRegions,
     kFailover,     kFrontends,   kArchiveTimelines, kCommitTimes,
     kRegionClaims, kMirrorTerms, kDatabaseSettings, kMysqlFunctions,
-    kDatabases,    kShards,
+    kDatabases,    kShards,      kFleet,
 };
 
 // The output of --features is one line: this word, then the names, separated by spaces.
