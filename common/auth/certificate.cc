@@ -40,10 +40,14 @@ std::string PathOf(const std::string& dir, const std::string& name) {
   return Text(dir, "/", name, ".pem");
 }
 
-absl::Status WriteFile(const std::string& path, mode_t mode, BIO* content) {
+std::string ContentOf(BIO* memory) {
   char* bytes = nullptr;
-  const long size = BIO_get_mem_data(content, &bytes);
-  return file::WriteAtomically(path, {bytes, static_cast<size_t>(size)}, mode);
+  const long size = BIO_get_mem_data(memory, &bytes);
+  return {bytes, static_cast<size_t>(size)};
+}
+
+absl::Status WriteFile(const std::string& path, mode_t mode, BIO* content) {
+  return file::WriteAtomically(path, ContentOf(content), mode);
 }
 
 Certificate ReadCertificateFile(const std::string& path) {
@@ -52,15 +56,15 @@ Certificate ReadCertificateFile(const std::string& path) {
   return {PEM_read_bio_X509(file.get(), nullptr, nullptr, nullptr), &X509_free};
 }
 
-absl::StatusOr<Authority> ReadAuthority(const std::string& dir) {
-  Authority authority{ReadCertificateFile(PathOf(dir, "ca")), {nullptr, &EVP_PKEY_free}};
-  const Memory file(BIO_new_file(PathOf(dir, "ca-key").c_str(), "r"), &BIO_free);
-  if (file != nullptr) {
-    authority.key.reset(PEM_read_bio_PrivateKey(file.get(), nullptr, nullptr, nullptr));
-  }
-  if (authority.certificate != nullptr && authority.key != nullptr) return authority;
-  return absl::NotFoundError(
-      Text("no certificate authority found in ", dir, ": expected ca.pem and ca-key.pem"));
+std::optional<Authority> ParseAuthority(const std::string& text) {
+  const auto open = [&text] {
+    return Memory(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())), &BIO_free);
+  };
+  Authority authority{
+      {PEM_read_bio_X509(open().get(), nullptr, nullptr, nullptr), &X509_free},
+      {PEM_read_bio_PrivateKey(open().get(), nullptr, nullptr, nullptr), &EVP_PKEY_free}};
+  if (authority.certificate == nullptr || authority.key == nullptr) return std::nullopt;
+  return authority;
 }
 
 void AddExtension(X509* certificate, X509* issuer, int kind, const std::string& value) {
@@ -133,7 +137,7 @@ std::optional<std::string> HostOf(const GENERAL_NAME* name) {
 }  // namespace
 
 absl::Status MakeAuthority(const std::string& dir) {
-  if (ReadAuthority(dir).ok()) return absl::OkStatus();
+  if (ExportAuthority(dir).ok()) return absl::OkStatus();
   std::error_code error;
   std::filesystem::create_directories(dir, error);
   if (error) return absl::UnavailableError(Text("cannot make ", dir, ": ", error.message()));
@@ -151,8 +155,26 @@ absl::Status MakeAuthority(const std::string& dir) {
   return WriteFile(PathOf(dir, "ca"), file::kPublic, open.get());
 }
 
+absl::StatusOr<std::string> ExportAuthority(const std::string& dir) {
+  std::string text = Text(file::Read(PathOf(dir, "ca")).value_or(""), "\n",
+                          file::Read(PathOf(dir, "ca-key")).value_or(""));
+  if (ParseAuthority(text).has_value()) return text;
+  return absl::NotFoundError(
+      Text("no certificate authority found in ", dir, ": expected ca.pem and ca-key.pem"));
+}
+
 absl::Status MakeCertificate(const std::string& dir, const std::string& name,
                              const std::vector<std::string>& hosts, absl::Duration life) {
+  const absl::StatusOr<std::string> authority = ExportAuthority(dir);
+  const absl::StatusOr<std::string> both =
+      IssueCertificate(authority.value_or(""), name, hosts, life);
+  if (absl::IsNotFound(both.status())) return authority.status();
+  return both.ok() ? file::WriteAtomically(PathOf(dir, name), *both) : both.status();
+}
+
+absl::StatusOr<std::string> IssueCertificate(const std::string& authority, const std::string& name,
+                                             const std::vector<std::string>& hosts,
+                                             absl::Duration life) {
   if (!IsHostName(name) || name.size() > 64 || name.front() == '.' || name == "ca" ||
       name == "ca-key") {
     return absl::InvalidArgumentError(Text(
@@ -165,8 +187,9 @@ absl::Status MakeCertificate(const std::string& dir, const std::string& name,
     }
     known_as += Text(IsAddress(host) ? ",IP:" : ",DNS:", host);
   }
-  ASSIGN_OR_RETURN(const Authority authority, ReadAuthority(dir));
-  X509* const issuer = authority.certificate.get();
+  const std::optional<Authority> signer = ParseAuthority(authority);
+  if (!signer.has_value()) return absl::NotFoundError("the authority lacks its certificate or key");
+  X509* const issuer = signer->certificate.get();
   const Key key = NewKey();
   const Certificate made = NewCertificate(name, key.get(), issuer, life);
   AddExtension(made.get(), issuer, NID_basic_constraints, "critical,CA:FALSE");
@@ -174,11 +197,20 @@ absl::Status MakeCertificate(const std::string& dir, const std::string& name,
   AddExtension(made.get(), issuer, NID_ext_key_usage, "serverAuth,clientAuth");
   AddExtension(made.get(), issuer, NID_authority_key_identifier, "keyid");
   AddExtension(made.get(), issuer, NID_subject_alt_name, known_as);
-  SEXTANT_CHECK(X509_sign(made.get(), authority.key.get(), EVP_sha256()) > 0);
+  SEXTANT_CHECK(X509_sign(made.get(), signer->key.get(), EVP_sha256()) > 0);
   const Memory both(BIO_new(BIO_s_mem()), &BIO_free);
   PEM_write_bio_X509(both.get(), made.get());
   PEM_write_bio_PKCS8PrivateKey(both.get(), key.get(), nullptr, nullptr, 0, nullptr, nullptr);
-  return WriteFile(PathOf(dir, name), file::kPrivate, both.get());
+  return ContentOf(both.get());
+}
+
+std::optional<absl::Time> ExpiryOfCertificate(const std::string& path) {
+  const Certificate certificate = ReadCertificateFile(path);
+  tm end{};
+  if (certificate == nullptr || ASN1_TIME_to_tm(X509_get0_notAfter(certificate.get()), &end) != 1) {
+    return std::nullopt;
+  }
+  return absl::FromTM(end, absl::UTCTimeZone());
 }
 
 bool IsCertificateGood(const std::string& dir, const std::string& name,

@@ -7,10 +7,12 @@
 // Files appear whole or not at all, and keys can be read by their owner alone.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/time/time.h"
 
 namespace sextant::auth {
@@ -27,6 +29,15 @@ absl::Status MakeCertificate(const std::string& dir, const std::string& name,
                              const std::vector<std::string>& hosts,
                              absl::Duration life = kCertificateLife);
 
+// The authority in DIR as one text in PEM: its certificate and its key. NOT_FOUND: there is none.
+absl::StatusOr<std::string> ExportAuthority(const std::string& dir);
+// As MakeCertificate, but from such a text, and it returns what the file would hold.
+absl::StatusOr<std::string> IssueCertificate(const std::string& authority, const std::string& name,
+                                             const std::vector<std::string>& hosts,
+                                             absl::Duration life);
+
+// When the certificate in the file `path` expires; nothing if it cannot be read.
+std::optional<absl::Time> ExpiryOfCertificate(const std::string& path);
 // The names and addresses of the certificate in the file `path`; none if it cannot be read.
 std::vector<std::string> HostsOfCertificate(const std::string& path);
 // Whether a client that connects to `host` would accept the name of the certificate in `path`.

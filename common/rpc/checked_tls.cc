@@ -8,13 +8,15 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include <atomic>
+#include <algorithm>
 #include <cerrno>
 #include <memory>
+#include <mutex>
 #include <utility>
 #include <vector>
 
 #include "common/auth/certificate.h"
+#include "common/auth/member_name.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/file/file.h"
@@ -29,7 +31,14 @@ namespace {
 
 constexpr absl::Duration kReloadInterval = absl::Seconds(1);
 
-std::atomic<bool> are_files_refused{false};
+struct Refusal {
+  std::mutex mutex;
+  absl::Status status;
+};
+Refusal& LastRefusal() {
+  static auto* const refusal = new Refusal;  // the reloader's thread may outlive main()
+  return *refusal;
+}
 
 std::string PathOf(int descriptor) { return Text("/proc/self/fd/", descriptor); }
 
@@ -72,17 +81,16 @@ class Reloader {
   absl::Duration Step() {
     const absl::StatusOr<bool> has_changed = files_.Reload();
     if (has_changed.value_or(false)) spdlog::info("changed TLS files are now in use");
-    if (!has_changed.ok() && has_changed.status() != outcome_) {
+    if (!has_changed.ok() && has_changed.status() != TlsFilesRefusal()) {
       spdlog::error("changed TLS files are refused; the previous ones stay in use{}",
                     Fields("error", has_changed.status()));
     }
-    outcome_ = has_changed.status();
-    are_files_refused = !outcome_.ok();
+    const std::lock_guard lock(LastRefusal().mutex);
+    LastRefusal().status = has_changed.status();
     return kReloadInterval;
   }
 
   CheckedTlsFiles files_;
-  absl::Status outcome_;
   run::PeriodicTask task_;  // last: it uses the others
 };
 
@@ -127,6 +135,7 @@ TlsFiles CheckedTlsFiles::copies() const {
 // A node that listens on 0.0.0.0 cannot know which of its names the peers use.
 std::vector<std::string> CheckedTlsFiles::NeededHosts() const {
   const std::string in_use = copies().cert;
+  if (auth::IsCertificateFor(in_use, auth::kMemberName)) return {auth::kMemberName};
   if (!host_.empty() && auth::IsCertificateFor(in_use, host_)) return {host_};
   return auth::HostsOfCertificate(in_use);
 }
@@ -171,6 +180,16 @@ absl::Status UseCheckedTls(const TlsFiles& files, const std::string& host) {
   return absl::OkStatus();
 }
 
-bool AreTlsFilesRefused() { return are_files_refused; }
+std::optional<absl::Time> ExpiryOfTlsInUse() {
+  const std::optional<absl::Time> own = auth::ExpiryOfCertificate(TlsInUse().cert);
+  const std::optional<absl::Time> authority = auth::ExpiryOfCertificate(TlsInUse().ca);
+  if (!own.has_value() || !authority.has_value()) return std::nullopt;
+  return std::min(*own, *authority);
+}
+
+absl::Status TlsFilesRefusal() {
+  const std::lock_guard lock(LastRefusal().mutex);
+  return LastRefusal().status;
+}
 
 }  // namespace sextant::rpc

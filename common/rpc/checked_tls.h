@@ -8,11 +8,13 @@
 #pragma once
 
 #include <array>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "common/rpc/tls.h"
 
 namespace sextant::rpc {
@@ -50,8 +52,12 @@ class CheckedTlsFiles {
 // UseTls for a server, whose changed files are checked every second. A refusal is logged.
 absl::Status UseCheckedTls(const TlsFiles& files, const std::string& host);
 
-// Whether the files of UseCheckedTls hold something that is not used.
-bool AreTlsFilesRefused();
+// Why the files of UseCheckedTls hold something that is not used; OK if they do not.
+absl::Status TlsFilesRefusal();
+
+// When this process's certificate or its authority expires, whichever is earlier. Nothing without
+// TLS, or while a file is being replaced.
+std::optional<absl::Time> ExpiryOfTlsInUse();
 
 // Whether the authority of `files` signed their certificate, and with kChecked whether both are
 // valid today.

@@ -5,6 +5,7 @@
 #include <grpcpp/security/credentials.h>
 #include <grpcpp/security/server_credentials.h>
 #include <grpcpp/security/tls_certificate_provider.h>
+#include <grpcpp/security/tls_certificate_verifier.h>
 #include <grpcpp/security/tls_credentials_options.h>
 #include <grpcpp/server_context.h>
 #include <openssl/bio.h>
@@ -55,9 +56,25 @@ std::shared_ptr<Provider> Watch(const TlsFiles& files) {
   return std::make_shared<Provider>(files.key, files.cert, files.ca, kLookEverySeconds);
 }
 
+// gRPC has verified the authority's signature before it asks this.
+class AnyHost final : public grpc::experimental::ExternalCertificateVerifier {
+ public:
+  using Check = grpc::experimental::TlsCustomVerificationCheckRequest;
+  bool Verify(Check*, std::function<void(grpc::Status)>, grpc::Status* outcome) override {
+    *outcome = grpc::Status::OK;
+    return true;
+  }
+  void Cancel(Check*) override {}
+};
+
 std::shared_ptr<grpc::ChannelCredentials> CredentialsOf(const TlsFiles& files,
-                                                        std::shared_ptr<Provider> provider) {
+                                                        std::shared_ptr<Provider> provider,
+                                                        bool checks_hosts = true) {
   grpc::experimental::TlsChannelCredentialsOptions options;
+  if (!checks_hosts) {
+    options.set_certificate_verifier(AnyHost::Create<AnyHost>());
+    options.set_check_call_host(false);
+  }
   options.set_certificate_provider(std::move(provider));
   options.watch_root_certs();
   if (!files.cert.empty()) options.watch_identity_key_cert_pairs();
@@ -105,7 +122,7 @@ absl::Status UseTls(const TlsFiles& files) {
   tls.files = files;
   const StopSignalsBlocked blocked;
   tls.provider = Watch(files);
-  tls.channel = CredentialsOf(files, tls.provider);
+  tls.channel = CredentialsOf(files, tls.provider, tls.context->checks_hosts());
   return absl::OkStatus();
 }
 

@@ -6,6 +6,7 @@
 #include <openssl/x509_vfy.h>
 #include <openssl/x509v3.h>
 
+#include "common/auth/member_name.h"
 #include "common/base/check.h"
 #include "common/base/host_port.h"
 #include "common/base/status.h"
@@ -60,7 +61,16 @@ absl::StatusOr<std::shared_ptr<SSL_CTX>> Read(const TlsFiles& files) {
                                          reason != nullptr ? reason : "a file cannot be read"));
 }
 
+bool IsOfMember(SSL_CTX* context) {
+  X509* const own = SSL_CTX_get0_certificate(context);
+  return own != nullptr &&
+         X509_check_host(own, auth::kMemberName, 0, X509_CHECK_FLAG_NO_WILDCARDS, nullptr) == 1;
+}
+
 }  // namespace
+
+TlsContext::TlsContext(std::unique_ptr<Contexts> contexts)
+    : contexts_(std::move(contexts)), checks_hosts_(!IsOfMember(contexts_->Newest().get())) {}
 
 absl::StatusOr<std::shared_ptr<TlsContext>> TlsContext::Make(const TlsFiles& files) {
   ASSIGN_OR_RETURN(
@@ -73,6 +83,7 @@ std::unique_ptr<channel::TlsEnd> TlsContext::Connect(const std::string& address)
   auto ssl = NewSsl(contexts_->Newest().get());
   SSL_set_connect_state(ssl.get());
   SSL_set_verify(ssl.get(), SSL_VERIFY_PEER, nullptr);
+  if (!checks_hosts_) return std::make_unique<channel::TlsEnd>(ssl.release());
   const std::string host = CertifiedHost(address);
   X509_VERIFY_PARAM* const demands = SSL_get0_param(ssl.get());
   X509_VERIFY_PARAM_set_hostflags(demands, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);

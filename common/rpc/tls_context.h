@@ -23,7 +23,9 @@ class TlsContext {
   // INVALID_ARGUMENT: OpenSSL does not take the files.
   static absl::StatusOr<std::shared_ptr<TlsContext>> Make(const TlsFiles& files);
 
-  // For a connection to "host:port", whose certificate must be for that host.
+  // False if the process's own certificate is that of a member (common/auth/member_name.h).
+  bool checks_hosts() const { return checks_hosts_; }
+  // For a connection to "host:port". If hosts are checked, its certificate must be for that host.
   std::unique_ptr<channel::TlsEnd> Connect(const std::string& address);
   // For one that a server takes. `needs_certificate`: whoever has none is refused.
   std::unique_ptr<channel::TlsEnd> Accept(bool needs_certificate);
@@ -33,9 +35,10 @@ class TlsContext {
  private:
   using Contexts = run::ReadAnew<std::shared_ptr<SSL_CTX>>;
 
-  explicit TlsContext(std::unique_ptr<Contexts> contexts) : contexts_(std::move(contexts)) {}
+  explicit TlsContext(std::unique_ptr<Contexts> contexts);
 
   const std::unique_ptr<Contexts> contexts_;
+  const bool checks_hosts_;
 };
 
 }  // namespace sextant::rpc
