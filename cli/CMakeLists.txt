@@ -1,5 +1,6 @@
 add_subdirectory(cluster)
 add_subdirectory(fault)
+add_subdirectory(fleet)
 
 find_package(CURL REQUIRED)
 
@@ -9,7 +10,7 @@ find_path(EDIT_INCLUDE_DIR histedit.h REQUIRED)
 sextant_library(sextant_cli RPC
   SOURCES bench/append_load.cc bench/latency_chart.cc bench/log_bench.cc bench/report.cc bench/sql_bench.cc bench/workload.cc
           compare/commit_ledger.cc compare/lag_sampler.cc compare/measure_path.cc compare/report.cc
-          bench/scratch_pages.cc compare/traffic_meter.cc status/draw.cc status/local_nodes.cc
+          bench/scratch_pages.cc compare/traffic_meter.cc status/draw.cc status/local_nodes.cc status/machines.cc
           sql/cell_lines.cc sql/completion.cc sql/csv_reader.cc sql/database_file.cc sql/dot_commands.cc sql/dump.cc
           sql/dump_writer.cc sql/error_place.cc sql/import.cc sql/import_source.cc sql/instead_of.cc sql/line_reader.cc
           sql/local_database.cc sql/output_commands.cc sql/output_file.cc sql/pager.cc sql/parameters.cc sql/plan_printer.cc
@@ -17,7 +18,7 @@ sextant_library(sextant_cli RPC
           sql/shell.cc sql/statement_runner.cc sql/statement_splitter.cc sql/system_command.cc sql/table_printer.cc
           sql/text_decoder.cc sql/value_text.cc sql/virtual_table_loader.cc
   DEPS sextant_client sextant_cluster sextant_cluster_client sextant_proto sextant_json absl::str_format
-       sextant_backup SQLite::SQLite3 ${EDIT_LIBRARY})
+       sextant_backup sextant_fleet_core SQLite::SQLite3 ${EDIT_LIBRARY})
 
 sextant_binary(sextant RPC
   SOURCES command/archive_list.cc
@@ -33,7 +34,9 @@ sextant_binary(sextant RPC
           command/volume_repair_command.cc command/changes_command.cc
           command/database_verbs.cc command/database_views.cc command/named_databases.cc
           command/shard_access.cc command/shard_command.cc shard/key_watch.cc shard/sharded_database.cc shard/split.cc
-  DEPS sextant_archived_changes sextant_cluster_shards absl::cleanup sextant_backup sextant_edge_routes sextant_binlog_log sextant_cli sextant_cluster_client sextant_cluster
+          command/locked_cluster.cc command/locked_remote.cc command/node_command.cc command/node_removal.cc command/period.cc
+          command/remote.cc command/remote_adoption.cc command/remote_regions.cc command/remote_restart.cc command/set_up_command.cc
+  DEPS sextant_agent sextant_archived_changes sextant_cluster_shards absl::cleanup sextant_backup sextant_edge_routes sextant_binlog_log sextant_cli sextant_cluster_client sextant_cluster
        sextant_fault_operations sextant_recovery sextant_region_links sextant_rpc CURL::libcurl)
 
 

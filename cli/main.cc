@@ -1,14 +1,18 @@
 // `sextant`: the command. Parses noun and verb, runs it, turns the outcome into an exit code.
 #include <csignal>
 #include <iostream>
+#include <string_view>
 
 #include "absl/synchronization/mutex.h"
 #include "cli/command/changes_command.h"
 #include "cli/command/config_file.h"
 #include "cli/command/context.h"
 #include "cli/command/database_command.h"
+#include "cli/command/remote.h"
 #include "cli/command/terminal.h"
 #include "cli/command/usage_error.h"
+#include "cli/fleet/agent/start_command.h"
+#include "common/base/status.h"
 #include "common/rpc/flags.h"
 #include "common/rpc/logging.h"
 #include "common/sqlite/version.h"
@@ -21,7 +25,19 @@ constexpr char kFooter[] =
     "--config.\n"
     "Exit codes: 0 done, 1 failed, 2 wrong usage, 3 unreachable or unavailable, 4 outcome unknown.";
 
+// Each verb's flags tell whether it needs a cluster, and whether it talks to compute nodes.
+absl::Status FindCluster(const CLI::App& app, Cli* cli) {
+  const CLI::App* verb = &app;
+  while (!verb->get_subcommands().empty()) verb = verb->get_subcommands().front();
+  if (!cli->finds_cluster || verb->get_option_no_throw("--dir") == nullptr) return absl::OkStatus();
+  RETURN_IF_ERROR(FindRemoteCluster(&cli->options));
+  if (cli->options.remote == nullptr) return SelectDatabase(&cli->options);
+  const bool has_endpoints = verb->get_option_no_throw("--endpoints") != nullptr;
+  return has_endpoints ? SelectRemoteDatabase(&cli->options) : absl::OkStatus();
+}
+
 int Main(int argc, char** argv) {
+  if (argc > 1 && std::string_view(argv[1]) == "start") return fleet::RunStartCommand(argc, argv);
   std::signal(SIGPIPE, SIG_IGN);  // a reader that has gone shows as a failed write
   rpc::SilenceGrpc();
   // As in the servers. The checker would slow down the clients of `sextant bench`.
@@ -41,7 +57,10 @@ int Main(int argc, char** argv) {
   app.add_option("--config", config, "YAML file with defaults (keys are flag names).")
       ->type_name("FILE");
   Cli cli;
+  fleet::DescribeStartCommand(&app);
   AddClusterCommands(&app, &cli);
+  AddNodeCommands(&app, &cli);
+  AddTokenCommand(&app, &cli);
   AddVolumeCommands(&app, &cli);
   AddSegmentCommands(&app, &cli);
   AddBackupCommands(&app, &cli);
@@ -70,8 +89,11 @@ int Main(int argc, char** argv) {
               << "\nhint: --help after any command shows its usage\n";
     return kExitUsage;
   }
+  if (app.got_subcommand("start")) {
+    return Fail(absl::InvalidArgumentError("`start` comes before all flags, --config too"));
+  }
   if (const absl::Status access = UseAccess(cli.options); !access.ok()) return Fail(access);
-  if (const absl::Status found = SelectDatabase(&cli.options); !found.ok()) return Fail(found);
+  if (const absl::Status found = FindCluster(app, &cli); !found.ok()) return Fail(found);
   // The shell prints query results byte for byte, as sqlite3 does.
   if (!app.got_subcommand("sql")) EscapeStandardStreams();
   return cli.run();

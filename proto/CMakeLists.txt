@@ -34,3 +34,20 @@ target_link_libraries(sextant_proto_headers INTERFACE gRPC::grpc++ protobuf::lib
 add_library(sextant_proto STATIC ${PROTO_SOURCES})
 target_link_libraries(sextant_proto PUBLIC sextant_proto_headers)
 sextant_reads_headers(sextant_proto rpc)
+
+# sextant_fleet_proto: apart from the others, for only the `sextant` command uses it.
+if(NOT SEXTANT_CLIENT_ONLY)
+  set(proto ${CMAKE_CURRENT_SOURCE_DIR}/sextant/v1/fleet.proto)
+  set(base ${PROTO_OUT}/sextant/v1/fleet)
+  add_custom_command(
+    OUTPUT ${base}.pb.cc ${base}.pb.h ${base}.grpc.pb.cc ${base}.grpc.pb.h
+    COMMAND ${PROTOC} -I ${CMAKE_CURRENT_SOURCE_DIR} --cpp_out=${PROTO_OUT} --grpc_out=${PROTO_OUT}
+            --plugin=protoc-gen-grpc=${GRPC_CPP_PLUGIN} ${proto}
+    DEPENDS ${proto}
+    COMMENT "protoc fleet.proto")
+  file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/fleet.cc CONTENT
+       "#include \"sextant/v1/fleet.pb.cc\"\n#include \"sextant/v1/fleet.grpc.pb.cc\"\n" @ONLY)
+  add_library(sextant_fleet_proto STATIC ${CMAKE_CURRENT_BINARY_DIR}/fleet.cc ${base}.pb.h ${base}.grpc.pb.h)
+  target_link_libraries(sextant_fleet_proto PUBLIC sextant_proto_headers)
+  sextant_reads_headers(sextant_fleet_proto rpc)
+endif()

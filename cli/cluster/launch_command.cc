@@ -17,13 +17,6 @@
 namespace sextant::cli {
 namespace {
 
-// The CLI's own settings are no business of the servers, which may read variables of the same
-// prefix.
-const std::vector<std::string> kOwnVariables = {
-    "SEXTANT_DIR",    "SEXTANT_ENDPOINTS",  "SEXTANT_OUTPUT",   "SEXTANT_CONFIG",
-    "SEXTANT_MODE",   "SEXTANT_TIMEOUT_MS", "SEXTANT_LOGIN",    "SEXTANT_LOGIN_FILE",
-    "SEXTANT_TLS_CA", "SEXTANT_TLS_KEY",    "SEXTANT_TLS_CERT", "SEXTANT_DATABASE"};
-
 std::vector<std::string> DatabaseFlags(const ClusterState& state) {
   std::vector<std::string> flags;
   if (state.database.has_value()) {
@@ -141,6 +134,14 @@ std::vector<std::string> WithLogin(std::vector<std::string> environment) {
 
 }  // namespace
 
+const std::vector<std::string>& CommandVariables() {
+  static const std::vector<std::string> kVariables = {
+      "SEXTANT_DIR",    "SEXTANT_ENDPOINTS",  "SEXTANT_OUTPUT",   "SEXTANT_CONFIG",
+      "SEXTANT_MODE",   "SEXTANT_TIMEOUT_MS", "SEXTANT_LOGIN",    "SEXTANT_LOGIN_FILE",
+      "SEXTANT_TLS_CA", "SEXTANT_TLS_KEY",    "SEXTANT_TLS_CERT", "SEXTANT_DATABASE"};
+  return kVariables;
+}
+
 absl::StatusOr<Binaries> FindBinaries(std::string folder) {
   if (!folder.empty()) {
     // That of the cluster.
@@ -170,7 +171,7 @@ LaunchOptions NodeLaunch(const Binaries& binaries, const std::string& dir,
                          const std::string& log_level, const LaunchChanges& changes) {
   LaunchOptions launch{.command = NodeCommand(binaries, dir, state, node, log_level, changes),
                        .log_file = LogPath(dir, node.name),
-                       .drop_environment = kOwnVariables,
+                       .drop_environment = CommandVariables(),
                        .add_environment = changes.environment,
                        .directory = dir};
   if (HasOwnListeners(state)) {

@@ -25,6 +25,9 @@ struct Binaries {
 // NOT_FOUND names the folder looked at.
 absl::StatusOr<Binaries> FindBinaries(std::string folder = "");
 
+// The variables of the `sextant` command, which its servers do not get.
+const std::vector<std::string>& CommandVariables();
+
 // What is different for one process, or one run.
 struct LaunchChanges {
   // Where `from` reaches `to`, if not at the address that `to` listens at (cli/cluster).

@@ -54,6 +54,9 @@ absl::StatusOr<std::string> PrepareFolder(const std::string& dir) {
   fs::create_directories(path, error);
   if (error) return CannotUse("create", dir, error);
   if (fs::exists(path / "cluster.json", error)) return path.string();
+  if (const absl::Status other = LoadState(dir).status(); absl::IsFailedPrecondition(other)) {
+    return other;
+  }
   for (const fs::directory_entry& entry : fs::directory_iterator(path, error)) {
     const std::string name = entry.path().filename().string();
     if (name == kLockFileName || IsFileSystemEntry(name)) continue;

@@ -116,6 +116,12 @@ FeatureSet MissingFeatures(const FeatureSet& had, const FeatureSet& has) {
   return missing;
 }
 
+std::string VersionOf(const std::string& program) {
+  std::string name, version;
+  std::istringstream(OutputOf(program, "--version").value_or("")) >> name >> version;
+  return name.starts_with("sextant") ? version : "";
+}
+
 absl::StatusOr<std::set<std::string>> VariablesOf(const std::string& program) {
   ASSIGN_OR_RETURN(const std::string help, OutputOf(program, "--help"));
   std::set<std::string> variables;

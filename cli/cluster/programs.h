@@ -27,6 +27,9 @@ absl::StatusOr<FeatureSet> FeaturesOf(const ClusterState& state);
 // The names in `had` that are not in `has`.
 FeatureSet MissingFeatures(const FeatureSet& had, const FeatureSet& has);
 
+// What `program --version` says, such as "0.4.0"; empty if it does not run.
+std::string VersionOf(const std::string& program);
+
 // The environment variables that `program` reads: one for each of its flags.
 absl::StatusOr<std::set<std::string>> VariablesOf(const std::string& program);
 

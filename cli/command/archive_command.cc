@@ -17,6 +17,7 @@
 #include "backup/files/write_setting.h"
 #include "backup/store/s3_target.h"
 #include "cli/command/compute_nodes.h"
+#include "cli/command/period.h"
 #include "client/admin/status_client.h"
 #include "client/volume.h"
 #include "common/base/status.h"
@@ -31,33 +32,11 @@ using backup::Archive;
 using backup::ArchiveSetting;
 using Json = nlohmann::ordered_json;
 
-constexpr absl::Duration kShortestKeep = absl::Minutes(1);
-constexpr absl::Duration kLongestKeep = absl::Hours(24 * 3660);
 // For the writer to notice the setting, and to reach the target.
 constexpr absl::Duration kWriterTimeout = absl::Seconds(20);
 // Trouble can pass, for example when deleting makes room.
 constexpr absl::Duration kTroubleTimeout = absl::Seconds(3);
 constexpr absl::Duration kPollInterval = absl::Milliseconds(100);
-
-// "7d", "36h", "1h30m", "2 weeks" is refused with an example.
-absl::StatusOr<absl::Duration> ParseKeep(const std::string& text) {
-  std::string plain;
-  for (const char c : text) {
-    if (c != ' ') plain += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  }
-  double days = 0;
-  absl::Duration keep;
-  const bool is_days =
-      plain.ends_with('d') && absl::SimpleAtod(plain.substr(0, plain.size() - 1), &days);
-  if (is_days) {
-    keep = days * absl::Hours(24);
-  } else if (!absl::ParseDuration(plain, &keep)) {
-    return absl::InvalidArgumentError(
-        Text("--keep ", text, " is not a duration such as 7d, 36h or 90m"));
-  }
-  if (keep >= kShortestKeep && keep <= kLongestKeep) return keep;
-  return absl::InvalidArgumentError(Text("--keep ", text, " is not between 1m and 3660d"));
-}
 
 // The nodes run in other folders than this command.
 std::string WholePath(const std::string& path) {
@@ -140,7 +119,7 @@ absl::Status StartArchive(const GlobalOptions& options, const ArchiveFlags& flag
   ArchiveSetting setting;
   setting.to = backup::IsS3(flags.target) ? flags.target : WholePath(flags.target);
   if (!flags.key_file.empty()) setting.key_file = WholePath(flags.key_file);
-  ASSIGN_OR_RETURN(setting.keep, ParseKeep(flags.keep));
+  ASSIGN_OR_RETURN(setting.keep, ParsePeriod("--keep", flags.keep));
   std::random_device entropy;
   setting.request = std::uniform_int_distribution<uint64_t>(2)(entropy);
   ASSIGN_OR_RETURN(const WriterAnswer writer, AskArchivingWriter(options));

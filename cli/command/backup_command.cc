@@ -37,7 +37,8 @@ struct BackupFlags {
   std::string name;
   std::optional<backup::RestorePoint> as_of;
   std::string file;
-  std::string new_cluster;
+  std::string new_cluster;  // or with `into`, the folder of a running one
+  std::string into;
   std::optional<bool> is_secure;  // of the new cluster; unset: as the original
   bool overwrite = false;
   int timeout_ms = 60'000;
@@ -282,17 +283,27 @@ NewCluster NewClusterOf(const Source& source, const BackupFlags& flags) {
           .timeout = absl::Milliseconds(flags.timeout_ms)};
 }
 
+absl::StatusOr<backup::CopiedDatabase> RestoreSource(const Source& source, GlobalOptions options,
+                                                     const BackupFlags& flags) {
+  if (!flags.file.empty()) return RestoreFile(source, flags);
+  if (flags.into.empty()) return RestoreCluster(NewClusterOf(source, flags), source.write);
+  // Without --into this flag names a new folder, so it has no variable.
+  const char* const usual = std::getenv("SEXTANT_DIR");
+  if (usual != nullptr && *usual != '\0') options.dir = usual;
+  if (!flags.new_cluster.empty()) options.dir = flags.new_cluster;
+  return RestoreInto(options, flags.into, absl::Milliseconds(flags.timeout_ms), source.write);
+}
+
 absl::Status Restore(const GlobalOptions& options, const BackupFlags& flags) {
-  if (flags.file.empty() && flags.new_cluster.empty()) {
+  if (flags.file.empty() && flags.new_cluster.empty() && flags.into.empty()) {
     return absl::InvalidArgumentError(
-        "specify a destination: --to FILE.db, or --dir DIR for a new cluster");
+        "specify a destination: --to FILE.db, --into DATABASE, or --dir DIR for a new cluster");
   }
   ASSIGN_OR_RETURN(const Source source, ChooseSource(flags));
-  const bool is_file = !flags.file.empty();
-  ASSIGN_OR_RETURN(const backup::CopiedDatabase database,
-                   is_file ? RestoreFile(source, flags)
-                           : RestoreCluster(NewClusterOf(source, flags), source.write));
-  const std::string& to = is_file ? flags.file : flags.new_cluster;
+  ASSIGN_OR_RETURN(const backup::CopiedDatabase database, RestoreSource(source, options, flags));
+  const auto [kind, to] = !flags.file.empty()  ? std::pair("", flags.file)
+                          : flags.into.empty() ? std::pair("the new cluster in ", flags.new_cluster)
+                                               : std::pair("the database ", flags.into);
   if (options.json()) {
     PrintJson(
         Json({{"restored",
@@ -300,7 +311,7 @@ absl::Status Restore(const GlobalOptions& options, const BackupFlags& flags) {
               {"to", to}}));
   } else {
     std::cout << "restored " << source.name << ", the database as of LSN " << database.lsn
-              << ", to " << (is_file ? "" : "the new cluster in ") << to << "\n";
+              << ", to " << kind << to << "\n";
   }
   return absl::OkStatus();
 }
@@ -380,7 +391,7 @@ void AddBackupCommands(CLI::App* app, Cli* cli) {
   add_name(prove, "Backup to verify [the newest].");
   add_output(prove);
   CLI::App* restore =
-      add("restore", "Restores an archive or a backup to a SQLite file or a new cluster.", "--from",
+      add("restore", "Restores an archive or a backup to a SQLite file, a database or a new cluster.", "--from",
           Restore);
   add_name(restore, "A backup, as `list` names it [the archive; else the newest verified backup].");
   AddAsOf(restore, "Restores the database as of a point in time.",
@@ -397,13 +408,20 @@ void AddBackupCommands(CLI::App* app, Cli* cli) {
   restore->add_flag("--overwrite", flags->overwrite, "Replaces the file if there is one.")
       ->needs(file);
   CLI::Option* dir = restore->add_option(
-      "--dir", flags->new_cluster, "Folder of the new cluster, which is created and started.");
+      "--dir", flags->new_cluster,
+      "Folder of a new local cluster, which is created and started. With --into, that of the "
+      "running cluster.");
   dir->type_name("DIR")->excludes(file);
+  CLI::Option* into = restore->add_option(
+      "--into", flags->into, "Database of the running cluster, which is new or empty.");
+  into->type_name("DATABASE")->excludes(file);
+  restore->preparse_callback([cli](size_t /*arguments*/) { cli->finds_cluster = false; });
   restore
       ->add_flag_function(
           "--secure", [flags](int64_t count) { flags->is_secure = count > 0; },
           "Makes the new cluster secure; --secure=false does not [as the original].")
-      ->needs(dir);
+      ->needs(dir)
+      ->excludes(into);
   restore->add_option("--timeout-ms", flags->timeout_ms, "Time limit for the cluster to serve.")
       ->capture_default_str();
 }

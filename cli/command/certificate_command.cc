@@ -1,11 +1,16 @@
-// `sextant certificate make`: certificates for nodes and operators of a cluster that is not local.
+// `sextant certificate make` and `token create`: what is signed by a folder's authority.
 #include <filesystem>
 #include <iostream>
 
+#include "absl/time/clock.h"
 #include "cli/command/context.h"
+#include "cli/command/period.h"
+#include "cli/fleet/client/token.h"
 #include "common/auth/certificate.h"
+#include "common/auth/member_name.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/file/atomic_file.h"
 
 namespace sextant::cli {
 namespace {
@@ -16,14 +21,33 @@ struct CertificateFlags {
   int days = static_cast<int>(auth::kCertificateLife / absl::Hours(24));
 };
 
-absl::Status Make(const CertificateFlags& flags) {
+absl::Status EnsureAuthority(const std::string& folder) {
   std::error_code error;
-  const bool had_authority = std::filesystem::exists(flags.folder + "/ca-key.pem", error);
-  RETURN_IF_ERROR(auth::MakeAuthority(flags.folder));
+  const bool had_authority = std::filesystem::exists(folder + "/ca-key.pem", error);
+  RETURN_IF_ERROR(auth::MakeAuthority(folder));
   if (!had_authority) {
-    std::cerr << "created a new certificate authority in " << flags.folder
+    std::cerr << "created a new certificate authority in " << folder
               << "; nodes that use another ca.pem refuse its certificates\n";
   }
+  return absl::OkStatus();
+}
+
+absl::Status CreateToken(const std::string& folder, const std::string& expires) {
+  ASSIGN_OR_RETURN(const absl::Duration life, ParsePeriod("--expires", expires));
+  RETURN_IF_ERROR(EnsureAuthority(folder));
+  if (!auth::IsCertificateGood(folder, "operator", {auth::kMemberName}, absl::Hours(24 * 365))) {
+    RETURN_IF_ERROR(auth::MakeCertificate(folder, "operator", {auth::kMemberName}));
+  }
+  ASSIGN_OR_RETURN(const std::string token, fleet::MakeToken(folder, life));
+  RETURN_IF_ERROR(file::WriteAtomically(folder + "/token", token));
+  std::cerr << "until " << absl::FormatTime("%Y-%m-%d %H:%M UTC", absl::Now() + life, absl::UTCTimeZone())
+            << ", this token admits machines, and gives its holder full access:\n";
+  std::cout << folder << "/token\n";
+  return absl::OkStatus();
+}
+
+absl::Status Make(const CertificateFlags& flags) {
+  RETURN_IF_ERROR(EnsureAuthority(flags.folder));
   for (const std::string& name : flags.names) {
     const std::string path = Text(flags.folder, "/", name, ".pem");
     std::vector<std::string> hosts = flags.hosts;
@@ -38,6 +62,28 @@ absl::Status Make(const CertificateFlags& flags) {
 }
 
 }  // namespace
+
+void AddTokenCommand(CLI::App* app, Cli* cli) {
+  static std::string folder = "./tls", expires = "1d";  // live as long as the callback
+  CLI::App* const noun = app->add_subcommand("token", "Makes tokens with which machines join.");
+  noun->require_subcommand(1);
+  CLI::App* const verb = noun->add_subcommand(
+      "create",
+      "Writes FOLDER/token for `sextant start --token-file`. It also creates the certificate "
+      "authority in FOLDER if there is none, and creates or renews FOLDER/operator.pem.");
+  verb->add_option("--folder", folder, "Folder of the certificate authority.")
+      ->type_name("FOLDER")
+      ->capture_default_str();
+  verb->add_option("--expires", expires, "How long the token is valid: 90m, 36h, 7d.")
+      ->type_name("TIME")
+      ->capture_default_str();
+  verb->callback([cli] {
+    cli->run = [] {
+      const absl::Status status = CreateToken(folder, expires);
+      return status.ok() ? static_cast<int>(kExitOk) : Fail(status);
+    };
+  });
+}
 
 void AddCertificateCommand(CLI::App* app, Cli* cli) {
   static CertificateFlags flags;  // lives as long as the callback that reads it

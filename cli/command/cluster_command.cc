@@ -143,7 +143,9 @@ absl::Status Up(const GlobalOptions& options, const ClusterFlags& flags) {
   std::vector<NodeOutcome> ignored;
   RETURN_IF_ERROR(
       StartDatabases(cluster.dir(), flags.log_level, flags.no_wait, deadline, &ignored));
-  if (flags.shards.has_value()) RETURN_IF_ERROR(EnsureShards(cluster, *flags.shards, deadline));
+  if (flags.shards.has_value()) {
+    RETURN_IF_ERROR(EnsureShards(AsLockedCluster(cluster).get(), *flags.shards, deadline));
+  }
   PrintUp(options, cluster, !flags.no_wait);
   if (flags.shards.value_or(1) > 1 && !options.json()) {
     std::cout << "the database has " << *flags.shards
@@ -382,9 +384,10 @@ void AddSignalVerb(CLI::App* noun, Cli* cli, ClusterFlags* flags, const char* na
 
 void AddClusterCommands(CLI::App* app, Cli* cli) {
   CLI::App* noun =
-      app->add_subcommand("cluster", "Runs local clusters, and shows the status of any cluster.");
+      app->add_subcommand("cluster", "Sets up, shows and upgrades a cluster, and runs local ones.");
   noun->require_subcommand(1);
   static ClusterFlags flags;  // lives as long as the callbacks that read it
+  AddSetUpVerbs(noun, cli);
   AddUp(noun, cli, &flags);
   AddDownAndStart(noun, cli, &flags);
   AddSignalVerb(noun, cli, &flags, "kill", "Kills nodes (SIGKILL), like a crash.", KillNodes);

@@ -14,9 +14,11 @@
 #include "cli/command/compute_nodes.h"
 #include "cli/command/database_views.h"
 #include "cli/command/region_list.h"
+#include "cli/command/remote.h"
 #include "cli/command/terminal.h"
 #include "cli/status/draw.h"
 #include "cli/status/local_nodes.h"
+#include "cli/status/machines.h"
 #include "client/admin/status_client.h"
 #include "common/base/printable.h"
 #include "common/base/status.h"
@@ -80,6 +82,34 @@ admin::ClusterStatus StatusOfStopped(const ClusterState& state) {
       std::vector<admin::StorageAnswer>(state.StorageAddresses().size(), stopped), compute);
 }
 
+// The nodes are asked even if no agent answers, for they outlive their agents.
+absl::StatusOr<admin::ClusterStatus> AskRemoteCluster(GlobalOptions options) {
+  options.remote->Refresh().IgnoreError();
+  RETURN_IF_ERROR(SelectRemoteDatabase(&options));
+  const fleet::FleetState& state = options.remote->state();
+  const fleet::DatabaseRecord& database = *fleet::FindDatabase(
+      state.catalog(), options.database.empty() ? kMainDatabase : options.database);
+  admin::KnownNodes known;
+  const std::vector<fleet::PlacedServer> storage =
+      fleet::StorageNodesOf(state.catalog(), state.machines());
+  for (const fleet::PlacedServer& node : storage) {
+    known.storage.push_back(
+        {{.name = node.server->name(), .address = node.server->listen()}, node.machine->zone(), {}});
+  }
+  const std::vector<fleet::PlacedServer> compute = fleet::ComputeNodesOf(database, state.machines());
+  for (const fleet::PlacedServer& node : compute) {
+    known.compute.push_back({.name = node.server->name(), .address = node.server->listen()});
+  }
+  constexpr absl::Duration kTimeout = absl::Seconds(3);
+  auto segments = std::async(std::launch::async, [&] {
+    return admin::AskStorageNodesOf(VolumeId(database.volume()), fleet::AddressesOf(storage),
+                                    kTimeout);
+  });
+  const std::vector<ComputeNodeAnswer> answers = admin::AskEach(
+      fleet::AddressesOf(compute), {.method = rpc::kComputeStatusMethod, .timeout = kTimeout});
+  return admin::MakeClusterStatus(std::move(known), segments.get(), answers);
+}
+
 bool IsStopped(const admin::ClusterStatus& cluster) {
   const auto is_stopped = [](const auto& node) {
     return IsProcessIn(node, ProcessState::kStopped);
@@ -96,6 +126,7 @@ std::string Render(const GlobalOptions& options, const admin::ClusterStatus& clu
     nlohmann::ordered_json json = admin::ClusterJson(cluster);
     if (edge.has_value()) json["edge"] = EdgeJson(*edge);
     if (!others.empty()) json["databases"] = DatabasesJson(others);
+    if (options.remote != nullptr) json["machines"] = MachinesJson(options.remote->state());
     return PrintableLines(JsonText(json, watch ? kOneLine : 2)) + "\n";
   }
   if (IsStopped(cluster) && (!edge.has_value() || edge->process == ProcessState::kStopped)) {
@@ -105,7 +136,8 @@ std::string Render(const GlobalOptions& options, const admin::ClusterStatus& clu
   }
   const DrawStyle style = StyleOfStdout();
   return DrawCluster(cluster, style) + (edge.has_value() ? DrawEdge(*edge, style) : "") +
-         (others.empty() ? "" : "\n" + DrawDatabases(others));
+         (others.empty() ? "" : "\n" + DrawDatabases(others)) +
+         (options.remote == nullptr ? "" : "\n" + DrawMachines(options.remote->state()));
 }
 
 // Only the folder of a local cluster tells of an edge.
@@ -140,8 +172,8 @@ absl::Status AppendStatus(const GlobalOptions& options, bool watch, std::string*
   }
   ASSIGN_OR_RETURN(const admin::ClusterStatus cluster, GatherStatus(options));
   std::vector<DatabaseView> others;
-  if (options.endpoints.empty()) {
-    ASSIGN_OR_RETURN(others, ObserveNamedDatabases(options.dir));
+  if (options.endpoints.empty() || (options.remote != nullptr && options.database.empty())) {
+    ASSIGN_OR_RETURN(others, ObserveNamedDatabases(options));
   }
   *text += Render(options, cluster, LocalEdge(options), others, watch);
   return cluster.refusal;
@@ -183,6 +215,7 @@ int RunStatus(const GlobalOptions& options, const StatusFlags& flags) {
 }  // namespace
 
 absl::StatusOr<admin::ClusterStatus> GatherStatus(const GlobalOptions& options) {
+  if (options.remote != nullptr) return AskRemoteCluster(options);
   if (!options.endpoints.empty()) {
     ASSIGN_OR_RETURN(const std::vector<ComputeNodeAnswer> compute, AskAllComputeNodes(options));
     RETURN_IF_ERROR(compute[admin::FindWriter(compute)].status.status());

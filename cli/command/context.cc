@@ -72,7 +72,7 @@ ExitCode ExitCodeOf(const absl::Status& status) {
 void PrintJson(const nlohmann::ordered_json& json) { std::cout << JsonText(json, 2) << "\n"; }
 
 void AddGlobalOptions(CLI::App* verb, GlobalOptions* options, Reach reach, Scope scope) {
-  verb->add_option("--dir", options->dir, "Folder of the local cluster.")
+  verb->add_option("--dir", options->dir, "Folder of the cluster, or of its addresses.")
       ->envname("SEXTANT_DIR")
       ->type_name("DIR")
       ->capture_default_str();

@@ -3,6 +3,7 @@
 
 #include <CLI/CLI.hpp>
 #include <functional>
+#include <memory>
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <string>
@@ -11,6 +12,10 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "cli/cluster/cluster_state.h"
+
+namespace sextant::fleet {
+class RemoteCluster;
+}
 
 namespace sextant::cli {
 
@@ -31,6 +36,8 @@ struct GlobalOptions {
   std::string output = "table";        // table, json
   // --- of `endpoints`
   std::string login_file, tls_ca, tls_cert;
+  // Set if `dir` names a cluster of agents. `endpoints` are then those of `database`.
+  std::shared_ptr<fleet::RemoteCluster> remote;
   bool json() const { return output == "json"; }
 };
 
@@ -40,10 +47,14 @@ using Run = std::function<int()>;
 struct Cli {
   GlobalOptions options;
   Run run;
+  bool finds_cluster = true;  // false: the verb does that itself
 };
 void AddClusterCommands(CLI::App* app, Cli* cli);
 void AddSqlCommand(CLI::App* app, Cli* cli);
 void AddUpgradeVerb(CLI::App* noun, Cli* cli);  // of `cluster`
+void AddSetUpVerbs(CLI::App* noun, Cli* cli);   // likewise: init, connect, adopt, recover
+void AddNodeCommands(CLI::App* app, Cli* cli);
+void AddTokenCommand(CLI::App* app, Cli* cli);
 void AddBackupCommands(CLI::App* app, Cli* cli);
 void AddBenchCommands(CLI::App* app, Cli* cli);
 void AddVolumeCommands(CLI::App* app, Cli* cli);

@@ -1,4 +1,4 @@
-// `sextant database create`, `list` and `drop`.
+// `sextant database create`, `list`, `scale` and `drop`.
 #include <iostream>
 #include <memory>
 #include <nlohmann/json.hpp>
@@ -9,14 +9,16 @@
 #include "cli/command/database_command.h"
 #include "cli/command/database_views.h"
 #include "cli/command/downgrade_check.h"
+#include "cli/command/locked_cluster.h"
 #include "cli/command/named_databases.h"
+#include "cli/command/remote.h"
 #include "cli/command/shard_access.h"
 #include "client/admin/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
+#include "common/rpc/tls.h"
 #include "common/shard/shard_name.h"
-#include "common/volume/new_volume.h"
 
 namespace sextant::cli {
 namespace {
@@ -33,38 +35,53 @@ void PrintDatabases(const GlobalOptions& options, const std::vector<DatabaseView
   std::cout << DrawDatabases(databases);
 }
 
+absl::StatusOr<std::vector<DatabaseView>> ObserveWholeCluster(GlobalOptions options) {
+  options.dir = WholeCluster(options.dir);
+  return ObserveDatabases(options);
+}
+
+absl::Status PrintDatabase(const GlobalOptions& options, const std::string& name) {
+  ASSIGN_OR_RETURN(std::vector<DatabaseView> databases, ObserveWholeCluster(options));
+  std::erase_if(databases, [&name](const DatabaseView& each) { return each.name != name; });
+  PrintDatabases(options, databases);
+  return absl::OkStatus();
+}
+
 absl::Status CreateVerb(const GlobalOptions& options, const DatabaseVerbFlags& flags) {
   const absl::Time deadline = absl::Now() + absl::Milliseconds(flags.timeout_ms);
   RETURN_IF_ERROR(CheckDatabaseName(flags.name));
   if (shard::IsShardName(flags.name)) {
     return absl::InvalidArgumentError("names that begin with shard- are those of shards");
   }
-  ASSIGN_OR_RETURN(const LocalCluster cluster, LockRunningCluster(options.dir));
-  ClusterSettings settings = cluster.state().settings;
-  settings.readers = flags.readers.value_or(settings.readers);
-  settings.page_bytes = flags.page_bytes.value_or(settings.page_bytes);
-  settings.protection_groups = 1;
-  RETURN_IF_ERROR(volume::ValidateNewVolume(settings.page_bytes, settings.segment_bytes, 1));
-  RETURN_IF_ERROR(CreateDatabase(cluster, flags.name, settings, deadline));
-  const std::string dir = DatabasePath(cluster.dir(), flags.name);
-  if (!flags.preset.empty()) RETURN_IF_ERROR(ApplyPreset({.dir = dir}, flags.preset));
-  ASSIGN_OR_RETURN(const ClusterState state, LoadState(dir));
-  PrintDatabases(options, ObserveDatabases({state}));
+  ASSIGN_OR_RETURN(const auto cluster, LockCluster(options, "database create"));
+  RETURN_IF_ERROR(cluster->Create(
+      {.name = flags.name, .readers = flags.readers, .page_bytes = flags.page_bytes}, deadline));
+  ASSIGN_OR_RETURN(const GlobalOptions created, cluster->OptionsOf(flags.name));
+  if (!flags.preset.empty()) RETURN_IF_ERROR(ApplyPreset(created, flags.preset));
+  RETURN_IF_ERROR(PrintDatabase(options, flags.name));
   std::cerr << flags.name << " has no users yet"
-            << (state.is_secure ? "" : ", so everybody may use it") << ": `sextant user add NAME "
+            << (rpc::IsTlsOn() ? "" : ", so everybody may use it") << ": `sextant user add NAME "
             << "--role admin --database " << flags.name << "` creates one\n";
   return absl::OkStatus();
 }
 
 absl::Status ListVerb(const GlobalOptions& options, const DatabaseVerbFlags& /*flags*/) {
-  const std::string dir = WholeCluster(options.dir);
-  ASSIGN_OR_RETURN(ClusterState cluster, LoadState(dir));
-  RETURN_IF_ERROR(SpeakTo(dir, cluster));
-  ASSIGN_OR_RETURN(std::vector<DatabaseFolder> named, LoadDatabases(dir));
-  std::vector<ClusterState> states = {std::move(cluster)};
-  for (DatabaseFolder& database : named) states.push_back(std::move(database.state));
-  PrintDatabases(options, ObserveDatabases(states));
+  if (options.remote != nullptr) RETURN_IF_ERROR(options.remote->Refresh());
+  ASSIGN_OR_RETURN(const std::vector<DatabaseView> databases, ObserveWholeCluster(options));
+  PrintDatabases(options, databases);
+  if (options.remote != nullptr) WarnOfUnknownVolumes(*options.remote);
   return absl::OkStatus();
+}
+
+absl::Status ScaleVerb(const GlobalOptions& options, const DatabaseVerbFlags& flags) {
+  const absl::Time deadline = absl::Now() + absl::Milliseconds(flags.timeout_ms);
+  RETURN_IF_ERROR(CheckDatabaseName(flags.name));
+  ASSIGN_OR_RETURN(fleet::RemoteCluster* const cluster, NeedAgents(options));
+  const uint32_t readers = flags.readers.value_or(0);
+  RETURN_IF_ERROR(cluster->Update(
+      [&](fleet::Catalog* catalog) { return fleet::SetReaders(flags.name, readers, catalog); }));
+  RETURN_IF_ERROR(AwaitDatabase(cluster, flags.name, deadline));
+  return PrintDatabase(options, flags.name);
 }
 
 // The compute nodes say which volume it is, so they still run.
@@ -99,14 +116,15 @@ absl::Status DropVerb(const GlobalOptions& options, const DatabaseVerbFlags& fla
     return absl::InvalidArgumentError(
         Text("this deletes all data of ", flags.name, " except its backups: confirm with --yes"));
   }
-  if (options.endpoints.empty()) {
-    ASSIGN_OR_RETURN(const LocalCluster cluster, LockRunningCluster(options.dir));
-    const absl::StatusOr<ClusterState> state = LoadState(DatabasePath(cluster.dir(), flags.name));
-    if (shard::IsShardName(flags.name) && state.ok()) {
-      ASSIGN_OR_RETURN(const auto database, OpenShards({.dir = cluster.dir()}));
-      RETURN_IF_ERROR(CheckIsNoShard(database.get(), state->volume()));
+  if (options.endpoints.empty() || options.remote != nullptr) {
+    ASSIGN_OR_RETURN(const auto cluster, LockCluster(options, "database drop"));
+    const std::optional<VolumeId> volume = cluster->VolumeOf(flags.name);
+    if (shard::IsShardName(flags.name) && volume.has_value()) {
+      ASSIGN_OR_RETURN(const GlobalOptions main, cluster->OptionsOf(kMainDatabase));
+      ASSIGN_OR_RETURN(const auto database, OpenShards(main));
+      RETURN_IF_ERROR(CheckIsNoShard(database.get(), *volume));
     }
-    RETURN_IF_ERROR(DropDatabase(cluster, flags.name, flags.is_forced));
+    RETURN_IF_ERROR(cluster->Drop(flags.name, flags.is_forced));
   } else {
     RETURN_IF_ERROR(DropAtEndpoints(options, flags));
   }
@@ -141,6 +159,16 @@ void AddDatabaseVerbs(CLI::App* noun, Cli* cli) {
 
   add("list", "Lists the databases with their state and their writer's addresses.",
       Reach::kLocalOnly, ListVerb);
+
+  CLI::App* const scale = add("scale", "Changes the number of a database's readers.",
+                              Reach::kLocalOnly, ScaleVerb);
+  scale->add_option("name", flags->name, "Name of the database, or of a shard.")->required();
+  scale->add_option("--readers", flags->readers, "Number of readers.")
+      ->required()
+      ->check(CLI::Range(0, 15));
+  scale->add_option("--timeout-ms", flags->timeout_ms, "Time limit for its nodes to serve.")
+      ->capture_default_str()
+      ->check(rpc::kAboveZero);
 
   CLI::App* const drop = add("drop", "Deletes a database from the storage nodes. Backups stay.",
                              Reach::kAnyCluster, DropVerb);

@@ -7,30 +7,78 @@
 
 #include "absl/strings/str_format.h"
 #include "cli/cluster/databases.h"
+#include "cli/fleet/client/remote_cluster.h"
 #include "client/admin/database_state.h"
 #include "common/base/status.h"
 
 namespace sextant::cli {
 namespace {
 
-DatabaseView ViewOfDatabase(const ClusterState& state) {
-  DatabaseView view{.name = state.database.has_value() ? state.database->name : kMainDatabase,
-                    .state = "stopped",
-                    .volume = state.volume(),
-                    .endpoints = state.ComputeAddresses()};
+// A database before any node is asked.
+struct ListedDatabase {
+  DatabaseView view;
+  std::vector<NodeState> running;  // the compute nodes to ask; without any, the view is complete
+};
+
+ListedDatabase ListLocal(const ClusterState& state) {
+  ListedDatabase listed{{.name = state.database.has_value() ? state.database->name : kMainDatabase,
+                         .state = "stopped",
+                         .volume = state.volume(),
+                         .endpoints = state.ComputeAddresses()}};
   if (state.database.has_value() && state.database->is_dropping) {
-    view.state = "dropping";
-    return view;
+    listed.view.state = "dropping";
+    return listed;
   }
   // Whoever answers at the address of a stopped node is not of this folder.
-  std::vector<std::string> running;
   for (const NodeState& node : state.nodes) {
     if (node.is_compute() && StateOf(node.process) != ProcessState::kStopped) {
-      running.push_back(node.listen);
+      listed.running.push_back(node);
     }
   }
-  if (running.empty()) return view;
-  const std::vector<admin::ComputeNodeAnswer> answers = admin::AskEach(running);
+  return listed;
+}
+
+ListedDatabase ListRemote(const fleet::DatabaseRecord& database, const fleet::Reports& reports) {
+  const std::vector<fleet::PlacedServer> nodes = fleet::ComputeNodesOf(database, reports);
+  ListedDatabase listed{{.name = database.name(),
+                         .state = database.state() == fleet::DatabaseRecord::DROPPING ? "dropping"
+                                  : !fleet::HasVolume(database)                       ? "creating"
+                                  : database.is_hidden()                              ? "restoring"
+                                                                                      : "no-writer",
+                         .volume = VolumeId(database.volume()),
+                         .endpoints = fleet::AddressesOf(nodes)}};
+  if (database.is_hidden()) return listed;
+  for (const fleet::PlacedServer& node : nodes) {
+    listed.running.push_back({.name = node.server->name(),
+                              .listen = node.server->listen(),
+                              .http = node.server->http(),
+                              .mysql = node.server->mysql()});
+  }
+  return listed;
+}
+
+absl::StatusOr<std::vector<ListedDatabase>> ListNamed(const GlobalOptions& options) {
+  std::vector<ListedDatabase> list;
+  if (options.remote != nullptr) {
+    for (const fleet::DatabaseRecord& database : options.remote->catalog().databases()) {
+      if (database.name() == kMainDatabase || !CheckDatabaseName(database.name()).ok()) continue;
+      list.push_back(ListRemote(database, options.remote->machines()));
+    }
+    return list;
+  }
+  ASSIGN_OR_RETURN(const std::vector<DatabaseFolder> databases, LoadDatabases(options.dir));
+  list.reserve(databases.size());
+  for (const DatabaseFolder& database : databases) list.push_back(ListLocal(database.state));
+  return list;
+}
+
+DatabaseView ViewOfDatabase(const ListedDatabase& listed) {
+  DatabaseView view = listed.view;
+  if (listed.running.empty()) return view;
+  std::vector<std::string> addresses;
+  addresses.reserve(listed.running.size());
+  for (const NodeState& node : listed.running) addresses.push_back(node.listen);
+  const std::vector<admin::ComputeNodeAnswer> answers = admin::AskEach(addresses);
   const admin::DatabaseState observed = admin::StateOfDatabase(answers);
   view.state = observed.name;
   for (const admin::ComputeNodeAnswer& answer : answers) {
@@ -38,31 +86,40 @@ DatabaseView ViewOfDatabase(const ClusterState& state) {
       view.volume = VolumeId(answer.status->volume());
   }
   if (observed.writer == nullptr) return view;
-  view.writer = *std::ranges::find(state.nodes, observed.writer->address, &NodeState::listen);
+  view.writer = *std::ranges::find(listed.running, observed.writer->address, &NodeState::listen);
   view.vdl = observed.writer->status->vdl();
   return view;
 }
 
-}  // namespace
-
-std::vector<DatabaseView> ObserveDatabases(const std::vector<ClusterState>& states) {
+std::vector<DatabaseView> ViewsOf(const std::vector<ListedDatabase>& list) {
   std::vector<std::future<DatabaseView>> asked;
-  asked.reserve(states.size());
-  for (const ClusterState& state : states) {
-    asked.push_back(std::async(std::launch::async, ViewOfDatabase, std::cref(state)));
+  asked.reserve(list.size());
+  for (const ListedDatabase& listed : list) {
+    asked.push_back(std::async(std::launch::async, ViewOfDatabase, std::cref(listed)));
   }
   std::vector<DatabaseView> views;
-  views.reserve(states.size());
+  views.reserve(list.size());
   for (std::future<DatabaseView>& view : asked) views.push_back(view.get());
   return views;
 }
 
-absl::StatusOr<std::vector<DatabaseView>> ObserveNamedDatabases(const std::string& dir) {
-  ASSIGN_OR_RETURN(std::vector<DatabaseFolder> databases, LoadDatabases(dir));
-  std::vector<ClusterState> states;
-  states.reserve(databases.size());
-  for (DatabaseFolder& database : databases) states.push_back(std::move(database.state));
-  return ObserveDatabases(states);
+}  // namespace
+
+absl::StatusOr<std::vector<DatabaseView>> ObserveDatabases(const GlobalOptions& options) {
+  ASSIGN_OR_RETURN(std::vector<ListedDatabase> list, ListNamed(options));
+  if (options.remote == nullptr) {
+    ASSIGN_OR_RETURN(const ClusterState cluster, LoadState(options.dir));
+    RETURN_IF_ERROR(SpeakTo(options.dir, cluster));
+    list.insert(list.begin(), ListLocal(cluster));
+  } else if (const auto* main = fleet::FindDatabase(options.remote->catalog(), kMainDatabase)) {
+    list.insert(list.begin(), ListRemote(*main, options.remote->machines()));
+  }
+  return ViewsOf(list);
+}
+
+absl::StatusOr<std::vector<DatabaseView>> ObserveNamedDatabases(const GlobalOptions& options) {
+  ASSIGN_OR_RETURN(const std::vector<ListedDatabase> list, ListNamed(options));
+  return ViewsOf(list);
 }
 
 nlohmann::ordered_json DatabasesJson(const std::vector<DatabaseView>& databases) {

@@ -141,6 +141,29 @@ absl::StatusOr<std::vector<admin::FeatureLoss>> IgnoredSettings(const ClusterSta
   return losses;
 }
 
+absl::StatusOr<std::vector<admin::FeatureLoss>> LossesAt(const std::vector<std::string>& endpoints, const FeatureSet& has, bool has_agents) {
+  ASSIGN_OR_RETURN(std::vector<ComputeNodeAnswer> answers,
+                   AskAllComputeNodes({.endpoints = endpoints}));
+  const absl::StatusOr<v1::ComputeStatus>& leader = answers[admin::FindWriter(answers)].status;
+  RETURN_IF_ERROR(leader.status());
+  admin::ClusterFacts facts{.is_secure = rpc::IsTlsOn(),
+                            .is_region = !leader->region().empty(),
+                            .is_binlog = IsBinlogRole(rpc::RoleOf(*leader)),
+ .has_agents = has_agents};
+  std::vector<std::string> storage;
+  for (const v1::StorageEndpoint& node : leader->storage_endpoints()) {
+    storage.push_back(node.address());
+  }
+  if (storage.empty()) {
+    facts.storage_nodes.emplace_back(absl::UnavailableError("the node reports no storage nodes"));
+  } else {
+    facts.storage_nodes = admin::AskStorageNodes(storage, kFactTimeout);
+  }
+  ObserveDatabase(std::move(answers), &facts);
+  return admin::FindLosses(
+      MissingFeatures({std::begin(feature::kAll), std::end(feature::kAll)}, has), facts);
+}
+
 }  // namespace
 
 // Read from the volume: a mirror's status does not show it, nor that of a writer that just opened.
@@ -190,25 +213,12 @@ absl::StatusOr<std::vector<admin::FeatureLoss>> LossesOf(const std::string& dir,
 absl::StatusOr<std::vector<admin::FeatureLoss>> LossesOf(const std::vector<std::string>& endpoints,
                                                          const Binaries& target) {
   ASSIGN_OR_RETURN(const FeatureSet has, FeaturesOf(target));
-  ASSIGN_OR_RETURN(std::vector<ComputeNodeAnswer> answers,
-                   AskAllComputeNodes({.endpoints = endpoints}));
-  const absl::StatusOr<v1::ComputeStatus>& leader = answers[admin::FindWriter(answers)].status;
-  RETURN_IF_ERROR(leader.status());
-  admin::ClusterFacts facts{.is_secure = rpc::IsTlsOn(),
-                            .is_region = !leader->region().empty(),
-                            .is_binlog = IsBinlogRole(rpc::RoleOf(*leader))};
-  std::vector<std::string> storage;
-  for (const v1::StorageEndpoint& node : leader->storage_endpoints()) {
-    storage.push_back(node.address());
-  }
-  if (storage.empty()) {
-    facts.storage_nodes.emplace_back(absl::UnavailableError("the node reports no storage nodes"));
-  } else {
-    facts.storage_nodes = admin::AskStorageNodes(storage, kFactTimeout);
-  }
-  ObserveDatabase(std::move(answers), &facts);
-  return admin::FindLosses(
-      MissingFeatures({std::begin(feature::kAll), std::end(feature::kAll)}, has), facts);
+  return LossesAt(endpoints, has, /*has_agents=*/false);
+}
+
+absl::StatusOr<std::vector<admin::FeatureLoss>> LossesUnderAgents(
+    const std::vector<std::string>& endpoints, const FeatureSet& has) {
+  return LossesAt(endpoints, has, /*has_agents=*/true);
 }
 
 absl::Status RefuseLosses(const std::vector<admin::FeatureLoss>& losses, const Binaries& target,

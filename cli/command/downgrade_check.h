@@ -7,6 +7,7 @@
 #include "absl/status/statusor.h"
 #include "cli/cluster/cluster_state.h"
 #include "cli/cluster/launch_command.h"
+#include "cli/cluster/programs.h"
 #include "client/admin/feature_use.h"
 
 namespace sextant::cli {
@@ -20,6 +21,10 @@ absl::StatusOr<std::vector<admin::FeatureLoss>> LossesOf(const std::string& dir,
 // They are assumed to have the features of this release.
 absl::StatusOr<std::vector<admin::FeatureLoss>> LossesOf(const std::vector<std::string>& endpoints,
                                                          const Binaries& target);
+
+// The same for programs that have the features `has`, and agents that run them.
+absl::StatusOr<std::vector<admin::FeatureLoss>> LossesUnderAgents(
+    const std::vector<std::string>& endpoints, const FeatureSet& has);
 
 // Prints the losses that do not prevent the change as warnings, after `prefix`. FAILED_PRECONDITION
 // lists the others.

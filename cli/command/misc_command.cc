@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_join.h"
 #include "cli/command/context.h"
+#include "cli/fleet/client/remote_cluster.h"
 #include "common/rpc/flags.h"
 #include "common/sqlite/version.h"
 
@@ -27,7 +28,8 @@ _sextant() {
 )sh";
 constexpr char kScriptMiddle[] = R"sh(  esac
   case "$path" in
-    "sextant cluster kill"* | "sextant cluster start"* | "sextant cluster pause"* | "sextant cluster resume"*)
+    "sextant cluster kill"* | "sextant cluster start"* | "sextant cluster pause"* | "sextant cluster resume"* | \
+    "sextant node restart"* | "sextant node remove"*)
       words+=" $(nodes)" ;;
     "sextant promote") words+=" $(nodes --compute)" ;;
     "sextant fault run") words+=" all $(sextant fault list | cut -d' ' -f1)" ;;
@@ -85,8 +87,21 @@ struct NodeKinds {
   bool compute = false, storage = false;  // only these; neither: whatever can be a target
 };
 
+int PrintRemoteNodes(const fleet::RemoteCluster& cluster, const NodeKinds& only) {
+  for (const fleet::MachineReport& machine : cluster.machines()) {
+    if (!only.compute && !only.storage) std::cout << machine.name() << "\n";
+    for (const fleet::ServerReport& server : machine.servers()) {
+      if (only.compute && server.kind() != fleet::ServerReport::COMPUTE) continue;
+      if (only.storage && server.kind() != fleet::ServerReport::STORAGE) continue;
+      std::cout << server.name() << "\n";
+    }
+  }
+  return kExitOk;
+}
+
 // What a verb may be given as a target in the cluster of --dir.
 int PrintNodes(const GlobalOptions& options, const NodeKinds& only) {
+  if (options.remote != nullptr) return PrintRemoteNodes(*options.remote, only);
   const absl::StatusOr<ClusterState> state = LoadState(options.dir);
   if (!state.ok()) return Fail(state.status());
   const bool are_targets = !only.compute && !only.storage;

@@ -89,25 +89,34 @@ absl::StatusOr<std::vector<std::string>> ChooseFounders(const ClusterState& clus
 // An edge that does not run serves the database once it is started.
 absl::Status AwaitEdgeServing(const ClusterState& cluster, const std::string& name,
                               absl::Time deadline) {
-  std::string seen = "it does not list it";
+  std::string seen = "it does not answer";
   for (run::Poll poll(deadline, absl::Milliseconds(50)); poll.Next();) {
     if (!cluster.edge || StateOf(cluster.edge->process) != ProcessState::kRunning) {
       return absl::OkStatus();
     }
-    const absl::StatusOr<nlohmann::ordered_json> status = StatusOfEdge(cluster.edge->metrics);
-    if (!status.ok()) continue;
-    if (!status->contains("databases")) {
-      seen = "it was started without --databases; restart it";
+    const absl::StatusOr<std::string> why = WhyEdgeLacks(cluster.edge->metrics, name);
+    if (absl::IsFailedPrecondition(why.status())) {
+      seen = std::string(why.status().message());
       break;
     }
-    seen = status->at("databases").value(name, seen);
-    if (seen == "ok") return absl::OkStatus();
+    seen = why.value_or(seen);
+    if (seen.empty()) return absl::OkStatus();
   }
   return absl::UnavailableError(
       Text("the database ", name, " was created, but the edge does not serve it: ", seen));
 }
 
 }  // namespace
+
+absl::StatusOr<std::string> WhyEdgeLacks(const std::string& metrics, const std::string& database) {
+  const absl::StatusOr<nlohmann::ordered_json> status = StatusOfEdge(metrics);
+  if (!status.ok()) return absl::UnavailableError(status.status().message());
+  if (!status->contains("databases")) {
+    return absl::FailedPreconditionError("it was started without --databases; restart it");
+  }
+  const std::string state = status->at("databases").value(database, "it does not list it");
+  return state == "ok" ? "" : state;
+}
 
 std::string WholeCluster(const std::string& dir) {
   const absl::StatusOr<ClusterState> state = LoadState(dir);

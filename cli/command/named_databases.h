@@ -34,6 +34,10 @@ absl::Status StartDatabases(const std::string& dir, const std::string& log_level
 absl::Status CreateDatabase(const LocalCluster& cluster, const std::string& name,
                             const ClusterSettings& settings, absl::Time deadline);
 
+// Why the edge with this metrics address does not serve the database; empty: it does.
+// FAILED_PRECONDITION: it never will. UNAVAILABLE: it does not answer.
+absl::StatusOr<std::string> WhyEdgeLacks(const std::string& metrics, const std::string& database);
+
 // UNAVAILABLE: a storage node does not answer, and the call must be repeated, unless `is_forced`.
 absl::Status DropDatabase(const LocalCluster& cluster, const std::string& name, bool is_forced);
 // The part of that which the storage nodes do.

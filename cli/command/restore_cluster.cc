@@ -12,13 +12,19 @@
 #include "cli/cluster/local_cluster.h"
 #include "cli/cluster/security.h"
 #include "cli/command/cluster_start.h"
-#include "cli/command/context.h"
+#include "cli/command/compute_nodes.h"
 #include "cli/command/downgrade_check.h"
+#include "cli/command/locked_cluster.h"
+#include "cli/command/remote.h"
 #include "cli/sql/progress_meter.h"
+#include "client/session.h"
 #include "common/auth/user_table.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/file/scratch.h"
 #include "common/rpc/channel.h"
+#include "common/run/clock.h"
+#include "common/shard/shard_name.h"
 
 namespace sextant::cli {
 namespace {
@@ -66,6 +72,29 @@ bool ChooseRestoredSecurity(const NewCluster& wanted, const std::string& path) {
   return has_users;
 }
 
+absl::Status ImportRestored(const file::AtomicFile& scratch, const backup::CopiedDatabase& database,
+                            const std::string& writer) {
+  if (database.pages == 0) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const backup::SqliteFile file,
+                   backup::SqliteFile::Open(scratch.partial().path(), database.page_bytes));
+  ProgressMeter meter(0);
+  RETURN_IF_ERROR(backup::ImportVolume(writer, file, meter.ForBytes()).status());
+  AwaitImportedUsers(writer);
+  return absl::OkStatus();
+}
+
+// Only to refuse before a long restore. The import checks it again.
+absl::Status CheckIsEmpty(const LockedCluster& cluster, const std::string& name) {
+  ASSIGN_OR_RETURN(const GlobalOptions options, cluster.OptionsOf(name));
+  ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, ComputeEndpoints(options));
+  ASSIGN_OR_RETURN(const client::Value objects,
+                   client::Client(endpoints).NewSession()->QueryOne(
+                       "SELECT count(*) FROM main.sqlite_schema"));
+  if (objects == client::Value(int64_t{0})) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      Text("the database ", name, " exists and has tables or users: choose a new name for --into"));
+}
+
 }  // namespace
 
 absl::StatusOr<backup::CopiedDatabase> RestoreCluster(const NewCluster& wanted,
@@ -88,13 +117,36 @@ absl::StatusOr<backup::CopiedDatabase> RestoreCluster(const NewCluster& wanted,
     std::cerr << "the new cluster is secure, and has its own certificate authority: clients need "
               << AuthorityPath(cluster.dir()) << "\n";
   }
-  if (database.pages == 0) return database;
-  ASSIGN_OR_RETURN(const backup::SqliteFile file,
-                   backup::SqliteFile::Open(scratch.partial().path(), database.page_bytes));
-  ProgressMeter meter(0);
-  RETURN_IF_ERROR(
-      backup::ImportVolume(cluster.state().writer().listen, file, meter.ForBytes()).status());
-  AwaitImportedUsers(cluster.state().writer().listen);
+  RETURN_IF_ERROR(ImportRestored(scratch, database, cluster.state().writer().listen));
+  return database;
+}
+
+absl::StatusOr<backup::CopiedDatabase> RestoreInto(GlobalOptions options, const std::string& name,
+                                                   absl::Duration timeout,
+                                                   const WriteDatabase& write) {
+  RETURN_IF_ERROR(CheckDatabaseName(name));
+  if (shard::IsShardName(name)) {
+    return absl::InvalidArgumentError("names that begin with shard- are those of shards");
+  }
+  RETURN_IF_ERROR(FindRemoteCluster(&options));
+  ASSIGN_OR_RETURN(const auto cluster, LockCluster(options, "backup restore"));
+  RETURN_IF_ERROR(cluster->DropIfHidden(name));
+  const bool is_new = !cluster->VolumeOf(name).has_value();
+  if (!is_new) RETURN_IF_ERROR(CheckIsEmpty(*cluster, name));
+  ASSIGN_OR_RETURN(file::AtomicFile scratch,
+                   file::AtomicFile::Create(
+                       Text(file::ScratchFolder(), "/sextant-restore-", run::Random64(), ".db"),
+                       file::Existing::kKeep));
+  ASSIGN_OR_RETURN(const backup::CopiedDatabase database, write(&scratch));
+  if (is_new) {
+    RETURN_IF_ERROR(
+        cluster->Create({.name = name, .page_bytes = database.page_bytes, .is_hidden = true},
+                        absl::Now() + timeout));
+  }
+  ASSIGN_OR_RETURN(const GlobalOptions target, cluster->OptionsOf(name));
+  ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriterOfVolume(target));
+  RETURN_IF_ERROR(ImportRestored(scratch, database, writer.address));
+  if (is_new) RETURN_IF_ERROR(cluster->Reveal(name, absl::Now() + timeout));
   return database;
 }
 

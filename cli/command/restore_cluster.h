@@ -1,4 +1,5 @@
-// `sextant backup restore --dir`: makes a new cluster from a restored database.
+// `sextant backup restore --dir` and `--into`: makes a new cluster, or a database of a running one,
+// from a restored database.
 #pragma once
 
 #include <functional>
@@ -8,6 +9,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "backup/files/database_scan.h"
+#include "cli/command/context.h"
 #include "common/file/atomic_file.h"
 
 namespace sextant::cli {
@@ -26,5 +28,11 @@ using WriteDatabase = std::function<absl::StatusOr<backup::CopiedDatabase>(file:
 // not empty.
 absl::StatusOr<backup::CopiedDatabase> RestoreCluster(const NewCluster& wanted,
                                                       const WriteDatabase& write);
+
+// Creates the database `name` of the cluster that `options` name, unless it exists and is empty, and
+// imports likewise. FAILED_PRECONDITION: it holds something.
+absl::StatusOr<backup::CopiedDatabase> RestoreInto(GlobalOptions options, const std::string& name,
+                                                   absl::Duration timeout,
+                                                   const WriteDatabase& write);
 
 }  // namespace sextant::cli

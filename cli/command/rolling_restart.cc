@@ -40,7 +40,7 @@ absl::Status RollingRestart::Run() {
   for (const NodeState& node : nodes) {
     if (!node.is_compute() && cluster_.state().Owns(node)) RETURN_IF_ERROR(Restart(node));
   }
-  ASSIGN_OR_RETURN(const WriterAnswer leader, AwaitLeader(cluster_.state()));
+  ASSIGN_OR_RETURN(const WriterAnswer leader, AwaitLeader(cluster_.state().ComputeAddresses(), timeout_));
   for (const NodeState& node : nodes) {
     if (node.is_compute() && node.listen != leader.address) RETURN_IF_ERROR(Restart(node));
   }
@@ -72,10 +72,10 @@ absl::Status RollingRestart::Restart(const NodeState& node, bool is_mirror) {
                               ", the nodes after it run the old programs: ", status.message())};
 }
 
-absl::StatusOr<WriterAnswer> RollingRestart::AwaitLeader(const ClusterState& state) const {
+absl::StatusOr<WriterAnswer> AwaitLeader(const std::vector<std::string>& addresses, absl::Duration timeout) {
   std::string seen = "no node is the leader";
-  for (run::Poll poll(Deadline(), kRestartPoll); poll.Next();) {
-    std::vector<ComputeNodeAnswer> answers = admin::AskEach(state.ComputeAddresses());
+  for (run::Poll poll(timeout, kRestartPoll); poll.Next();) {
+    std::vector<ComputeNodeAnswer> answers = admin::AskEach(addresses);
     ComputeNodeAnswer& answer = answers[admin::FindWriter(answers)];
     if (answer.status.ok()) {
       const v1::ComputeStatus& status = *answer.status;
@@ -91,16 +91,16 @@ absl::Status RollingRestart::AwaitNamedDatabases() const {
   ASSIGN_OR_RETURN(const std::vector<DatabaseFolder> databases, LoadDatabases(cluster_.dir()));
   for (const DatabaseFolder& database : databases) {
     if (!database.runs()) continue;
-    const absl::Status status = AwaitHealthy(database.state).status();
+    const absl::Status status = cli::AwaitHealthy(database.state.ComputeAddresses(), timeout_).status();
     if (!status.ok()) return {status.code(), Text(database.name, ": ", status.message())};
   }
   return absl::OkStatus();
 }
 
-absl::StatusOr<WriterAnswer> RollingRestart::AwaitHealthy(const ClusterState& state) const {
+absl::StatusOr<WriterAnswer> AwaitHealthy(const std::vector<std::string>& addresses, absl::Duration timeout) {
   std::string missing;
-  for (run::Poll poll(Deadline(), kRestartPoll); poll.Next();) {
-    ASSIGN_OR_RETURN(WriterAnswer leader, AwaitLeader(state));
+  for (run::Poll poll(timeout, kRestartPoll); poll.Next();) {
+    ASSIGN_OR_RETURN(WriterAnswer leader, AwaitLeader(addresses, timeout));
     missing = admin::WhatMembersLack(leader.status, /*is_idle=*/false);
     if (missing.empty()) return leader;
   }
@@ -109,8 +109,7 @@ absl::StatusOr<WriterAnswer> RollingRestart::AwaitHealthy(const ClusterState& st
 
 // In a following region, a promoted reader finds that its segments hold another region's log, and
 // becomes the mirror.
-absl::Status RollingRestart::PromoteReader(RoleKind role) const {
-  const std::vector<std::string> addresses = cluster_.state().ComputeAddresses();
+absl::Status PromoteReader(const std::vector<std::string>& addresses, RoleKind role, absl::Duration timeout) {
   const auto answers = admin::AskComputeNodes(addresses);
   for (const absl::StatusOr<v1::ComputeStatus>& answer : answers) {
     // A reader has already replaced the stopped mirror.
@@ -125,7 +124,7 @@ absl::Status RollingRestart::PromoteReader(RoleKind role) const {
   }
   RETURN_IF_ERROR(
       admin::Promote(addresses[*next], /*is_forced=*/false, admin::kControlTimeout).status());
-  return admin::WaitUntilLeads(addresses[*next], NameOf(role), Deadline());
+  return admin::WaitUntilLeads(addresses[*next], NameOf(role), absl::Now() + timeout);
 }
 
 }  // namespace sextant::cli

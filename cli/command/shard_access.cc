@@ -4,11 +4,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "cli/cluster/programs.h"
-#include "cli/command/named_databases.h"
+#include "cli/cluster/databases.h"
+#include "cli/fleet/client/remote_cluster.h"
+#include "cli/fleet/core/locations.h"
 #include "cli/shard/split.h"
 #include "client/admin/status_client.h"
-#include "common/base/features.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/shard/shard_name.h"
@@ -34,7 +34,12 @@ absl::StatusOr<DatabaseList> ListAtEndpoints(const std::vector<std::string>& end
 // Empty: the command is about a named database, which has no shards.
 absl::StatusOr<DatabaseList> ListShardVolumes(const GlobalOptions& options) {
   DatabaseList list;
-  if (!options.endpoints.empty()) {
+  if (options.remote != nullptr) {
+    if (!options.database.empty() && shard::DatabaseOfClients(options.database) != kMainDatabase) {
+      return list;
+    }
+    list = fleet::DatabaseListOf(options.remote->state(), /*logins=*/"");
+  } else if (!options.endpoints.empty()) {
     ASSIGN_OR_RETURN(list, ListAtEndpoints(options.endpoints));
   } else {
     ASSIGN_OR_RETURN(const ClusterState state, LoadRunningCluster(options));
@@ -88,31 +93,25 @@ absl::Status CheckIsNoShard(ShardedDatabase* database, VolumeId volume) {
       "that volume is a shard of main, and has a part of its rows");
 }
 
-absl::StatusOr<ClusterState> AddShardVolume(const LocalCluster& cluster, ShardedDatabase* database,
-                                            size_t number, absl::Time deadline) {
-  ASSIGN_OR_RETURN(const FeatureSet features, RecordedFeatures(cluster.state()));
-  if (!features.contains(feature::kShards)) {
-    return absl::FailedPreconditionError(
-        "the cluster's programs have no shards: run `sextant cluster upgrade` first");
-  }
+absl::StatusOr<VolumeId> AddShardVolume(LockedCluster* cluster, ShardedDatabase* database,
+                                        size_t number, absl::Time deadline) {
   if (number >= shard::kMaxShards) {
     return absl::FailedPreconditionError(
         Text("a database has at most ", shard::kMaxShards, " shards"));
   }
   const std::string name = shard::NameOfShard(number);
-  const std::string dir = DatabasePath(cluster.dir(), name);
-  if (const absl::StatusOr<ClusterState> leftover = LoadState(dir); leftover.ok()) {
-    RETURN_IF_ERROR(CheckIsNoShard(database, leftover->volume()));
-    RETURN_IF_ERROR(DropDatabase(cluster, name, /*is_forced=*/false));
+  if (const std::optional<VolumeId> leftover = cluster->VolumeOf(name)) {
+    RETURN_IF_ERROR(CheckIsNoShard(database, *leftover));
+    RETURN_IF_ERROR(cluster->Drop(name, /*is_forced=*/false));
   }
-  ClusterSettings settings = cluster.state().settings;
-  settings.protection_groups = 1;
-  RETURN_IF_ERROR(CreateDatabase(cluster, name, settings, deadline));
-  return LoadState(dir);
+  RETURN_IF_ERROR(cluster->Create({.name = name}, deadline));
+  if (const std::optional<VolumeId> added = cluster->VolumeOf(name)) return *added;
+  return absl::AbortedError(Text(name, " was dropped meanwhile"));
 }
 
-absl::Status EnsureShards(const LocalCluster& cluster, size_t count, absl::Time deadline) {
-  ASSIGN_OR_RETURN(const auto database, OpenShards({.dir = cluster.dir()}));
+absl::Status EnsureShards(LockedCluster* cluster, size_t count, absl::Time deadline) {
+  ASSIGN_OR_RETURN(const GlobalOptions main, cluster->OptionsOf(kMainDatabase));
+  ASSIGN_OR_RETURN(const auto database, OpenShards(main));
   const size_t has = database->map().shards.size();
   if (has == count) return absl::OkStatus();
   ASSIGN_OR_RETURN(const int64_t objects,
@@ -124,9 +123,9 @@ absl::Status EnsureShards(const LocalCluster& cluster, size_t count, absl::Time 
   }
   std::vector<uint64_t> volumes;
   for (size_t number = 1; number < count; ++number) {
-    ASSIGN_OR_RETURN(const ClusterState added,
+    ASSIGN_OR_RETURN(const VolumeId added,
                      AddShardVolume(cluster, database.get(), number, deadline));
-    volumes.push_back(added.volume().value());
+    volumes.push_back(added.value());
   }
   return SpreadEmpty(database.get(), volumes);
 }

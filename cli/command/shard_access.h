@@ -6,8 +6,8 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "cli/cluster/local_cluster.h"
 #include "cli/command/context.h"
+#include "cli/command/locked_cluster.h"
 #include "cli/shard/sharded_database.h"
 
 namespace sextant::cli {
@@ -18,13 +18,13 @@ absl::StatusOr<std::unique_ptr<ShardedDatabase>> OpenShards(const GlobalOptions&
 // or --endpoints have compute nodes for shards.
 absl::StatusOr<std::unique_ptr<ShardedDatabase>> OpenIfSharded(const GlobalOptions& options);
 
-// Starts the compute nodes of a new shard on an empty volume. The caller holds the cluster's lock.
-absl::StatusOr<ClusterState> AddShardVolume(const LocalCluster& cluster, ShardedDatabase* database,
-                                            size_t number, absl::Time deadline);
+// Starts the compute nodes of a new shard on an empty volume.
+absl::StatusOr<VolumeId> AddShardVolume(LockedCluster* cluster, ShardedDatabase* database,
+                                        size_t number, absl::Time deadline);
 // FAILED_PRECONDITION: the map has that shard. Otherwise it is left from a split that failed.
 absl::Status CheckIsNoShard(ShardedDatabase* database, VolumeId volume);
 
 // For `cluster up --shards`. FAILED_PRECONDITION: it has another number of shards, or data.
-absl::Status EnsureShards(const LocalCluster& cluster, size_t count, absl::Time deadline);
+absl::Status EnsureShards(LockedCluster* cluster, size_t count, absl::Time deadline);
 
 }  // namespace sextant::cli

@@ -8,9 +8,7 @@
 #include "absl/time/clock.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/downgrade_check.h"
-#include "cli/command/named_databases.h"
 #include "cli/command/shard_access.h"
-#include "cli/command/user_command.h"
 #include "cli/shard/split.h"
 #include "cli/sql/progress_meter.h"
 #include "client/session.h"
@@ -86,8 +84,8 @@ absl::Status ListShards(const GlobalOptions& options, const ShardFlags& /*flags*
   return absl::OkStatus();
 }
 
-absl::Status CheckIsNotArchived(const std::string& dir) {
-  ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriter({.dir = dir}));
+absl::Status CheckIsNotArchived(const GlobalOptions& main) {
+  ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriter(main));
   ASSIGN_OR_RETURN(const std::string archive, ArchiveTargetAt(writer.address));
   if (archive.empty()) return absl::OkStatus();
   return absl::FailedPreconditionError(
@@ -96,7 +94,7 @@ absl::Status CheckIsNotArchived(const std::string& dir) {
 }
 
 // Everything that can refuse a split, before a volume is made for it.
-absl::StatusOr<Split> PlanSplit(const LocalCluster& cluster, ShardedDatabase* database,
+absl::StatusOr<Split> PlanSplit(LockedCluster* cluster, ShardedDatabase* database,
                                 const ShardFlags& flags) {
   const shard::ShardMap& map = database->map();
   Split split{.source = flags.source.value_or(0)};
@@ -112,12 +110,18 @@ absl::StatusOr<Split> PlanSplit(const LocalCluster& cluster, ShardedDatabase* da
     return absl::FailedPreconditionError(
         "no table has a shard key: name one with PRAGMA shard_key('TABLE.COLUMN')");
   }
-  split.check_again = [dir = cluster.dir()] { return CheckIsNotArchived(dir); };
+  ASSIGN_OR_RETURN(const GlobalOptions main, cluster->OptionsOf(kMainDatabase));
+  // A command that has taken the lock looks at the map under the same write locks before it drops
+  // the new volume. So either it sees this split, or this split sees that the lock is gone.
+  split.check_again = [cluster, main]() -> absl::Status {
+    RETURN_IF_ERROR(cluster->CheckLock());
+    return CheckIsNotArchived(main);
+  };
   RETURN_IF_ERROR(split.check_again());
   // The first user changes the schema, so none can come unnoticed after the login is ensured.
   ASSIGN_OR_RETURN(split.schema_version, database->IntegerOn(0, "PRAGMA main.schema_version"));
-  RETURN_IF_ERROR(EnsureShardLogin({.dir = cluster.dir()}));
-  ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriter({.dir = cluster.dir()}));
+  RETURN_IF_ERROR(cluster->EnsureShardLogin());
+  ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriter(main));
   const absl::Status checked =
       client::Client({writer.address}).NewSession()->Execute("PRAGMA shard_check").status();
   if (absl::IsInvalidArgument(checked)) return absl::FailedPreconditionError(checked.message());
@@ -125,27 +129,28 @@ absl::StatusOr<Split> PlanSplit(const LocalCluster& cluster, ShardedDatabase* da
   return split;
 }
 
-absl::StatusOr<absl::Duration> RunSplit(const LocalCluster& cluster, ShardedDatabase* database,
+absl::StatusOr<absl::Duration> RunSplit(LockedCluster* cluster, ShardedDatabase* database,
                                         Split split) {
   const size_t number = database->map().shards.size();
-  ASSIGN_OR_RETURN(const ClusterState added,
+  ASSIGN_OR_RETURN(const VolumeId added,
                    AddShardVolume(cluster, database, number, absl::Now() + absl::Minutes(1)));
-  split.volume = added.volume().value();
-  split.nodes = added.ComputeAddresses();
+  ASSIGN_OR_RETURN(const GlobalOptions nodes, cluster->OptionsOf(shard::NameOfShard(number)));
+  ASSIGN_OR_RETURN(split.nodes, ComputeEndpoints(nodes));
+  split.volume = added.value();
   std::optional<ProgressMeter> meter;
   split.begin_step = [&meter](const std::string& step) {
     meter.reset();
     std::cerr << step << "\n";
     return meter.emplace(0).ForBytes();
   };
-  split.await_users = [writer = added.writer().listen] {
+  split.await_users = [writer = split.nodes.front()] {
     if (!rpc::LoginInUse().empty()) AwaitImportedUsers(writer);
   };
   const absl::StatusOr<absl::Duration> pause = SplitShard(database, split);
   if (pause.ok()) return pause;
   // If the volume stays, the next split removes it.
-  if (CheckIsNoShard(database, added.volume()).ok()) {
-    DropDatabase(cluster, shard::NameOfShard(number), /*is_forced=*/false).IgnoreError();
+  if (CheckIsNoShard(database, added).ok()) {
+    cluster->Drop(shard::NameOfShard(number), /*is_forced=*/false).IgnoreError();
     return absl::Status(absl::IsDeadlineExceeded(pause.status()) ? absl::StatusCode::kUnavailable
                                                                  : pause.status().code(),
                         Text("the shard was not split: ", pause.status().message()));
@@ -163,11 +168,12 @@ absl::StatusOr<int64_t> RunSweep(ShardedDatabase* database) {
 }
 
 absl::Status SplitVerb(const GlobalOptions& options, const ShardFlags& flags) {
-  ASSIGN_OR_RETURN(const LocalCluster cluster, LockRunningCluster(options.dir));
-  ASSIGN_OR_RETURN(const auto database, OpenShards({.dir = cluster.dir()}));
+  ASSIGN_OR_RETURN(const auto cluster, LockCluster(options, "shard split"));
+  ASSIGN_OR_RETURN(const GlobalOptions main, cluster->OptionsOf(kMainDatabase));
+  ASSIGN_OR_RETURN(const auto database, OpenShards(main));
   RETURN_IF_ERROR(RunSweep(database.get()).status());
-  ASSIGN_OR_RETURN(const Split split, PlanSplit(cluster, database.get(), flags));
-  ASSIGN_OR_RETURN(const absl::Duration pause, RunSplit(cluster, database.get(), split));
+  ASSIGN_OR_RETURN(const Split split, PlanSplit(cluster.get(), database.get(), flags));
+  ASSIGN_OR_RETURN(const absl::Duration pause, RunSplit(cluster.get(), database.get(), split));
   ASSIGN_OR_RETURN(const int64_t rows, RunSweep(database.get()));
   const size_t added = database->map().shards.size() - 1;
   const std::string slots = shard::SlotsText(database->map().shards[added].slots);
@@ -186,8 +192,9 @@ absl::Status SplitVerb(const GlobalOptions& options, const ShardFlags& flags) {
 
 // With the cluster's lock, so that no split begins meanwhile.
 absl::Status SweepVerb(const GlobalOptions& options, const ShardFlags& /*flags*/) {
-  ASSIGN_OR_RETURN(const LocalCluster cluster, LockRunningCluster(options.dir));
-  ASSIGN_OR_RETURN(const auto database, OpenShards({.dir = cluster.dir()}));
+  ASSIGN_OR_RETURN(const auto cluster, LockCluster(options, "shard sweep"));
+  ASSIGN_OR_RETURN(const GlobalOptions main, cluster->OptionsOf(kMainDatabase));
+  ASSIGN_OR_RETURN(const auto database, OpenShards(main));
   ASSIGN_OR_RETURN(const int64_t rows, RunSweep(database.get()));
   if (options.json()) {
     PrintJson({{"swept_rows", rows}});

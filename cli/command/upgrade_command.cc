@@ -15,7 +15,11 @@
 #include "cli/command/context.h"
 #include "cli/command/downgrade_check.h"
 #include "cli/command/named_databases.h"
+#include "cli/command/remote.h"
+#include "cli/command/remote_restart.h"
 #include "cli/command/rolling_restart.h"
+#include "cli/fleet/client/agent_calls.h"
+#include "cli/fleet/client/held_lock.h"
 #include "client/database_login.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -29,6 +33,7 @@ namespace {
 
 struct UpgradeFlags {
   std::string to;
+  std::string restart_with;
   bool is_back = false;
   bool is_forced = false;
   bool only_checks = false;
@@ -188,8 +193,71 @@ absl::Status CheckEndpoints(const std::vector<std::string>& endpoints, const Upg
   return absl::OkStatus();
 }
 
+// Each agent checks its own copy of the programs. Returns their version.
+absl::StatusOr<std::string> CheckMachines(const GlobalOptions& options, const UpgradeFlags& flags,
+                                          v1::UseProgramsRequest request) {
+  request.set_only_checks(true);
+  std::optional<v1::Programs> first;
+  for (const fleet::MachineReport& machine : options.remote->machines()) {
+    const absl::StatusOr<v1::Programs> programs = fleet::UsePrograms(machine.address(), request);
+    if (!programs.ok()) {
+      return absl::Status(programs.status().code(),
+                          Text(machine.name(), ": ", programs.status().message()));
+    }
+    if (!first.has_value()) first = *programs;
+    if (programs->version() == first->version()) continue;
+    return absl::FailedPreconditionError(
+        Text(machine.name(), " has version ", programs->version(), " in ", programs->folder(),
+             ", and ", options.remote->machines()[0].name(), " has ", first->version(),
+             ": install the same release on all machines first"));
+  }
+  if (!first.has_value()) return absl::UnavailableError("no machine is known");
+  ASSIGN_OR_RETURN(
+      const std::vector<admin::FeatureLoss> losses,
+      LossesUnderAgents(options.endpoints, {first->features().begin(), first->features().end()}));
+  RETURN_IF_ERROR(RefuseLosses(losses, {.folder = first->folder()}, flags.is_forced));
+  return first->version();
+}
+
+absl::Status UpgradeMachines(const GlobalOptions& options, const UpgradeFlags& flags,
+                             std::string* hint) {
+  fleet::RemoteCluster& cluster = *options.remote;
+  ASSIGN_OR_RETURN(const auto lock, fleet::HeldLock::Take(cluster, "cluster upgrade"));
+  RemoteRestart restart(&cluster, absl::Milliseconds(flags.timeout_ms),
+                        absl::Milliseconds(flags.grace_ms));
+  RETURN_IF_ERROR(restart.AwaitAllHealthy());
+  if (!flags.restart_with.empty()) {
+    *hint = "run it again to restart all machines again";
+    RETURN_IF_ERROR(restart.RestartMachines(flags.restart_with));
+    std::cout << "every machine was restarted: `sextant node list` shows their versions\n";
+    return absl::OkStatus();
+  }
+  v1::UseProgramsRequest request;
+  request.set_folder(AbsoluteFolder(flags.to));
+  request.set_is_back(flags.is_back);
+  ASSIGN_OR_RETURN(const std::string version, CheckMachines(options, flags, request));
+  if (flags.only_checks) {
+    std::cout << "the cluster can change to version " << version << "\n";
+    return absl::OkStatus();
+  }
+  *hint = flags.is_back ? "run it with --to and the folder of the programs to continue"
+                        : "run it again to continue";
+  for (const fleet::MachineReport& machine : cluster.machines()) {
+    RETURN_IF_ERROR(fleet::UsePrograms(machine.address(), request).status());
+  }
+  RETURN_IF_ERROR(restart.RestartServers());
+  RETURN_IF_ERROR(restart.RestartAgents());
+  std::cout << "every node runs version " << version << "\n";
+  return absl::OkStatus();
+}
+
 int RunUpgrade(const GlobalOptions& options, const UpgradeFlags& flags) {
   std::string hint;
+  if (options.remote != nullptr || !flags.restart_with.empty()) {
+    absl::Status status = NeedAgents(options).status();
+    if (status.ok()) status = UpgradeMachines(options, flags, &hint);
+    return status.ok() ? static_cast<int>(kExitOk) : Fail(status, hint);
+  }
   const absl::Status status = options.endpoints.empty()
                                   ? UpgradeFolder(WholeCluster(options.dir), flags, &hint)
                                   : CheckEndpoints(options.endpoints, flags);
@@ -206,7 +274,7 @@ void AddUpgradeVerb(CLI::App* noun, Cli* cli) {
       "with regions, those of all regions.");
   AddGlobalOptions(verb, &cli->options, Reach::kLocalOnly, Scope::kCluster);
   CLI::Option* to = verb->add_option("--to", flags->to,
-                                     "Folder of the new programs [the folder of this command].");
+                                     "Folder of the new programs, on every machine [that of the packages; for a local cluster, of this command].");
   to->type_name("DIR");
   CLI::Option* back =
       verb->add_flag("--back", flags->is_back, "Returns to the programs before the last upgrade.");
@@ -215,6 +283,13 @@ void AddUpgradeVerb(CLI::App* noun, Cli* cli) {
                  "Changes to older programs even if they lack a feature that is or may be in use.");
   CLI::Option* check = verb->add_flag(
       "--check", flags->only_checks, "Only checks whether the change is allowed; changes nothing.");
+  verb->add_option("--restart-with", flags->restart_with,
+                   "Shell command that replaces the container of one machine, whose name stands "
+                   "for {}. The programs are not checked first.")
+      ->type_name("COMMAND")
+      ->excludes(to)
+      ->excludes(back)
+      ->excludes(check);
   verb->add_option("--endpoints", cli->options.endpoints,
                    "Compute nodes to check instead of the cluster in --dir.")
       ->type_name("HOST:PORT[,...]")

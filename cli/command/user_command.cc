@@ -12,6 +12,7 @@
 #include "cli/command/cluster_edge.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
+#include "cli/command/remote.h"
 #include "cli/command/route_options.h"
 #include "client/directory.h"
 #include "client/session.h"
@@ -251,6 +252,10 @@ absl::Status CheckNodesHaveUsers(const GlobalOptions& options) {
 
 // The edge of a secure cluster has a certificate instead.
 void RemindOfEdge(const GlobalOptions& options) {
+  if (options.remote != nullptr && !rpc::IsTlsOn() && rpc::LoginInUse().empty()) {
+    std::cerr << HowToLogAgentsIn(options.database.empty() ? kMainDatabase : options.database)
+              << "\n";
+  }
   if (!options.endpoints.empty() || !rpc::LoginInUse().empty()) return;
   const absl::StatusOr<ClusterState> state = LoadState(options.dir);
   if (!state.ok() || state->is_secure) return;

@@ -1,0 +1,73 @@
+// LockedCluster for a local cluster.
+#include "cli/command/locked_cluster.h"
+
+#include <utility>
+
+#include "cli/cluster/programs.h"
+#include "cli/command/named_databases.h"
+#include "cli/command/user_command.h"
+#include "common/base/features.h"
+#include "common/base/status.h"
+#include "common/shard/shard_name.h"
+#include "common/volume/new_volume.h"
+
+namespace sextant::cli {
+namespace {
+
+class LockedLocalCluster final : public LockedCluster {
+ public:
+  explicit LockedLocalCluster(const LocalCluster& cluster) : cluster_(cluster) {}
+  explicit LockedLocalCluster(std::unique_ptr<LocalCluster> cluster)
+      : owned_(std::move(cluster)), cluster_(*owned_) {}
+
+  std::optional<VolumeId> VolumeOf(const std::string& name) const override {
+    const absl::StatusOr<ClusterState> state = LoadState(FolderOf(name));
+    return state.ok() ? std::optional(state->volume()) : std::nullopt;
+  }
+  absl::StatusOr<GlobalOptions> OptionsOf(const std::string& name) const override {
+    return GlobalOptions{.dir = FolderOf(name)};
+  }
+
+  absl::Status Create(const WantedDatabase& wanted, absl::Time deadline) override {
+    if (shard::IsShardName(wanted.name)) {
+      ASSIGN_OR_RETURN(const FeatureSet features, RecordedFeatures(cluster_.state()));
+      if (!features.contains(feature::kShards)) {
+        return absl::FailedPreconditionError(
+            "the cluster's programs have no shards: run `sextant cluster upgrade` first");
+      }
+    }
+    ClusterSettings settings = cluster_.state().settings;
+    settings.readers = wanted.readers.value_or(settings.readers);
+    settings.page_bytes = wanted.page_bytes.value_or(settings.page_bytes);
+    settings.protection_groups = 1;
+    RETURN_IF_ERROR(volume::ValidateNewVolume(settings.page_bytes, settings.segment_bytes, 1));
+    return CreateDatabase(cluster_, wanted.name, settings, deadline);
+  }
+  absl::Status Drop(const std::string& name, bool is_forced) override {
+    return DropDatabase(cluster_, name, is_forced);
+  }
+  absl::Status EnsureShardLogin() override { return cli::EnsureShardLogin({.dir = cluster_.dir()}); }
+
+ private:
+  std::string FolderOf(const std::string& name) const {
+    return name == kMainDatabase ? cluster_.dir() : DatabasePath(cluster_.dir(), name);
+  }
+
+  const std::unique_ptr<LocalCluster> owned_;
+  const LocalCluster& cluster_;
+};
+
+}  // namespace
+
+std::unique_ptr<LockedCluster> AsLockedCluster(const LocalCluster& cluster) {
+  return std::make_unique<LockedLocalCluster>(cluster);
+}
+
+absl::StatusOr<std::unique_ptr<LockedCluster>> LockCluster(const GlobalOptions& options,
+                                                           const std::string& command) {
+  if (options.remote != nullptr) return LockRemoteCluster(options, command);
+  ASSIGN_OR_RETURN(LocalCluster cluster, LockRunningCluster(options.dir));
+  return std::make_unique<LockedLocalCluster>(std::make_unique<LocalCluster>(std::move(cluster)));
+}
+
+}  // namespace sextant::cli

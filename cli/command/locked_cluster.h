@@ -1,0 +1,56 @@
+// LockedCluster: a running cluster, local or of agents, while a command creates or drops databases.
+// No other command does that meanwhile.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "cli/cluster/local_cluster.h"
+#include "cli/command/context.h"
+
+namespace sextant::cli {
+
+// What is not set is as for main.
+struct WantedDatabase {
+  std::string name;
+  std::optional<uint32_t> readers, page_bytes;
+  bool is_hidden = false;  // edges do not serve it until Reveal; a local cluster hides none
+};
+
+class LockedCluster {
+ public:
+  virtual ~LockedCluster() = default;
+
+  // Nothing if there is no such database.
+  virtual std::optional<VolumeId> VolumeOf(const std::string& name) const = 0;
+  // With which commands reach that database.
+  virtual absl::StatusOr<GlobalOptions> OptionsOf(const std::string& name) const = 0;
+
+  // Returns when its nodes and the edges serve it. After a failure it can be repeated.
+  // ALREADY_EXISTS: the cluster has that database. FAILED_PRECONDITION: it can have only main.
+  virtual absl::Status Create(const WantedDatabase& wanted, absl::Time deadline) = 0;
+  virtual absl::Status Reveal(const std::string& /*name*/, absl::Time /*deadline*/) { return {}; }
+  // UNAVAILABLE: a storage node does not answer, and the call must be repeated, unless `is_forced`.
+  virtual absl::Status Drop(const std::string& name, bool is_forced) = 0;
+  // Such a database is left from a command that has ended.
+  virtual absl::Status DropIfHidden(const std::string& /*name*/) { return {}; }
+
+  // With users and without TLS, shards need a login with which they reach each other.
+  virtual absl::Status EnsureShardLogin() = 0;
+  // ABORTED: another command has taken the lock, because this one was silent.
+  virtual absl::Status CheckLock() { return {}; }
+};
+
+// `command`: its noun and verb, for others that want the lock.
+absl::StatusOr<std::unique_ptr<LockedCluster>> LockCluster(const GlobalOptions& options,
+                                                           const std::string& command);
+// `cluster` outlives the result.
+std::unique_ptr<LockedCluster> AsLockedCluster(const LocalCluster& cluster);
+absl::StatusOr<std::unique_ptr<LockedCluster>> LockRemoteCluster(const GlobalOptions& options,
+                                                                 const std::string& command);
+
+}  // namespace sextant::cli

@@ -1,0 +1,33 @@
+// How commands find a cluster of agents, and wait for it.
+#pragma once
+
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "cli/command/context.h"
+#include "cli/fleet/client/founding.h"
+#include "cli/fleet/client/remote_cluster.h"
+
+namespace sextant::cli {
+
+// Sets options->remote if --dir names such a cluster and there are no --endpoints. The process then
+// uses its TLS files. If no agent answers, the addresses that were saved last are used.
+absl::Status FindRemoteCluster(GlobalOptions* options);
+// Sets options->endpoints to the compute nodes of --database.
+absl::Status SelectRemoteDatabase(GlobalOptions* options);
+// FAILED_PRECONDITION: the command works only with agents. UNAVAILABLE: none answers.
+absl::StatusOr<fleet::RemoteCluster*> NeedAgents(const GlobalOptions& options);
+
+// Tells on standard error what a command has been waiting for since a moment.
+fleet::Progress ReportWaits();
+// Until the database has a writer, and as many compute nodes as it wants, which all serve.
+absl::Status AwaitDatabase(fleet::RemoteCluster* cluster, const std::string& name,
+                           absl::Time deadline);
+
+// Volumes on the storage nodes that the catalog lacks. Nothing deletes them.
+void WarnOfUnknownVolumes(const fleet::RemoteCluster& cluster);
+// What a cluster without TLS needs once the database has users.
+std::string HowToLogAgentsIn(const std::string& database);
+
+}  // namespace sextant::cli

@@ -1,0 +1,71 @@
+// See remote_regions.h.
+#include "cli/command/remote_regions.h"
+
+#include <memory>
+#include <utility>
+
+#include "cli/fleet/core/records.h"
+#include "common/base/database.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/volume/region_claim.h"
+
+namespace sextant::cli {
+namespace {
+
+absl::StatusOr<std::unique_ptr<fleet::RemoteCluster>> ReachRegion(const v1::RegionRecord& region) {
+  v1::KnownCluster known;
+  *known.mutable_join() = region.join();
+  auto cluster = std::make_unique<fleet::RemoteCluster>(std::move(known), "");
+  RETURN_IF_ERROR(cluster->Refresh());
+  return cluster;
+}
+
+absl::Status AddRegion(const v1::RegionRecord& added, fleet::Catalog* catalog) {
+  if (catalog->region().empty() || catalog->region() == added.name()) {
+    return absl::FailedPreconditionError(
+        "the cluster of --follow needs a region name of its own: run its `sextant cluster init` "
+        "again with --region");
+  }
+  for (const fleet::DatabaseRecord& database : catalog->databases()) {
+    if (database.name() == kMainDatabase || !CheckDatabaseName(database.name()).ok()) continue;
+    return absl::FailedPreconditionError(
+        Text("a cluster with regions has only the database main, on one shard, and ",
+             catalog->region(), " has ", database.name()));
+  }
+  fleet::PutNamed(added, catalog->mutable_other_regions());
+  if (catalog->other_regions_size() < static_cast<int>(volume::kMaxRegions)) return absl::OkStatus();
+  return absl::FailedPreconditionError(Text("a database has at most ", volume::kMaxRegions, " regions"));
+}
+
+}  // namespace
+
+absl::Status NameRegion(const std::string& name, fleet::Catalog* catalog) {
+  if (!catalog->region().empty() && catalog->region() != name) {
+    return absl::FailedPreconditionError(
+        Text("this cluster is the region ", catalog->region(), ", and cannot be renamed"));
+  }
+  catalog->set_region(name);
+  return absl::OkStatus();
+}
+
+absl::StatusOr<FollowedRegions> AnnounceRegion(const v1::RegionRecord& own,
+                                               const std::vector<std::string>& follow) {
+  v1::RegionRecord first;
+  first.mutable_join()->Assign(follow.begin(), follow.end());
+  ASSIGN_OR_RETURN(const auto asked, ReachRegion(first));
+  RETURN_IF_ERROR(asked->EndpointsOf(kMainDatabase).status());
+  const auto add = [&own](fleet::Catalog* catalog) { return AddRegion(own, catalog); };
+  RETURN_IF_ERROR(asked->Update(add));
+  first.set_name(asked->catalog().region());
+  FollowedRegions followed{{first}, *fleet::FindDatabase(asked->catalog(), kMainDatabase)};
+  for (const v1::RegionRecord& region : asked->catalog().other_regions()) {
+    if (region.name() == own.name()) continue;
+    ASSIGN_OR_RETURN(const auto other, ReachRegion(region));
+    RETURN_IF_ERROR(other->Update(add));
+    followed.regions.push_back(region);
+  }
+  return followed;
+}
+
+}  // namespace sextant::cli

@@ -1,0 +1,369 @@
+// `sextant cluster init`, `connect`, `adopt` and `recover`: the verbs that find agents by --join.
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <iostream>
+#include <memory>
+#include <nlohmann/json.hpp>
+
+#include "absl/time/clock.h"
+#include "cli/command/database_command.h"
+#include "cli/command/remote.h"
+#include "cli/command/remote_adoption.h"
+#include "cli/command/remote_regions.h"
+#include "cli/command/remote_restart.h"
+#include "cli/fleet/agent/agent_flags.h"
+#include "cli/fleet/client/agent_calls.h"
+#include "cli/fleet/client/held_lock.h"
+#include "cli/fleet/core/creation.h"
+#include "cli/fleet/core/records.h"
+#include "cli/status/machines.h"
+#include "common/auth/certificate.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/rpc/flag_checks.h"
+#include "common/rpc/flags.h"
+#include "common/rpc/tls.h"
+#include "common/run/clock.h"
+#include "common/volume/new_volume.h"
+
+namespace sextant::cli {
+namespace {
+
+using fleet::RemoteCluster;
+
+struct SetUpFlags {
+  std::vector<std::string> join, follow, volumes;
+  std::string folder;
+  bool is_insecure = false, is_new = false, undoes = false;
+  fleet::NewDatabase main{.name = kMainDatabase};
+  std::string preset, region;
+  int timeout_ms = 120'000;
+};
+
+// One run of a verb.
+class SetUp {
+ public:
+  SetUp(GlobalOptions options, SetUpFlags flags)
+      : options_(std::move(options)),
+        flags_(std::move(flags)),
+        deadline_(absl::Now() + absl::Milliseconds(flags_.timeout_ms)) {}
+
+  absl::Status Connect() {
+    RETURN_IF_ERROR(Reach());
+    RETURN_IF_ERROR(cluster().OpenStore().status());
+    RETURN_IF_ERROR(cluster().Save());
+    return PrintSetUp("connected");
+  }
+
+  absl::Status Init() {
+    RETURN_IF_ERROR(CheckInitFlags());
+    RETURN_IF_ERROR(Reach());
+    RETURN_IF_ERROR(CheckSavedCluster());
+    const bool had_main = fleet::FindDatabase(cluster().catalog(), kMainDatabase) != nullptr;
+    if (!had_main) RETURN_IF_ERROR(Await([this] { return CheckNothingToAdopt(cluster()); }));
+    RETURN_IF_ERROR(Found(/*renews=*/false));
+    RETURN_IF_ERROR(Await([this] { return AddMain(); }));
+    RETURN_IF_ERROR(AwaitDatabase(&cluster(), kMainDatabase, deadline_));
+    RETURN_IF_ERROR(SelectRemoteDatabase(&options_));
+    if (!flags_.preset.empty()) RETURN_IF_ERROR(ApplyPreset(options_, flags_.preset));
+    RETURN_IF_ERROR(AwaitMachines());
+    return PrintSetUp(had_main ? "was set up already" : "is set up");
+  }
+
+  absl::Status Adopt() {
+    RETURN_IF_ERROR(Reach());
+    if (flags_.undoes) {
+      RETURN_IF_ERROR(cluster().OpenStore().status());
+      std::cout << StaticListsOf(cluster().state());
+      return absl::OkStatus();
+    }
+    RETURN_IF_ERROR(CheckSavedCluster());
+    std::vector<fleet::DatabaseRecord> records;
+    RETURN_IF_ERROR(Await([&]() -> absl::Status {
+      ASSIGN_OR_RETURN(records, FindUnrecordedVolumes(cluster(), flags_.volumes));
+      return absl::OkStatus();
+    }));
+    if (fleet::FindDatabase(cluster().catalog(), kMainDatabase) == nullptr &&
+        std::ranges::count(records, kMainDatabase, &fleet::DatabaseRecord::name) == 0) {
+      return absl::NotFoundError("the storage nodes hold no database: run `sextant cluster init`");
+    }
+    RETURN_IF_ERROR(Found(/*renews=*/false));
+    ASSIGN_OR_RETURN(const auto lock, fleet::HeldLock::Take(cluster(), "cluster adopt"));
+    const auto record = [&records](fleet::Catalog* catalog) -> absl::Status {
+      for (const fleet::DatabaseRecord& database : records) {
+        RETURN_IF_ERROR(fleet::AddDatabase(database, catalog));
+      }
+      return absl::OkStatus();
+    };
+    RETURN_IF_ERROR(cluster().Update(record, lock->id()));
+    RETURN_IF_ERROR(AwaitMachines());
+    RemoteRestart restart(&cluster(), absl::Milliseconds(flags_.timeout_ms), absl::Seconds(10));
+    RETURN_IF_ERROR(restart.AwaitAllHealthy());
+    RETURN_IF_ERROR(restart.RestartServers(&fleet::ServerReport::needs_restart));
+    return PrintSetUp("is adopted");
+  }
+
+  absl::Status Recover() {
+    RETURN_IF_ERROR(Reach());
+    const fleet::CatalogStamp stamp = cluster().catalog().stamp();
+    if (stamp.cluster() == 0) {
+      return absl::FailedPreconditionError(
+          "no agent has a copy of a catalog: `sextant cluster adopt` records what the storage "
+          "nodes hold");
+    }
+    if (stamp.version() > 0) {
+      std::cerr << "checking that the catalog is down\n";
+      if (cluster().Update([](fleet::Catalog*) { return absl::OkStatus(); }).ok()) {
+        return absl::FailedPreconditionError("the catalog works, so there is nothing to recover");
+      }
+    }
+    RETURN_IF_ERROR(Found(/*renews=*/true));
+    WarnOfUnknownVolumes(cluster());
+    return PrintSetUp("has a new catalog");
+  }
+
+ private:
+  RemoteCluster& cluster() const { return *options_.remote; }
+  absl::Status Await(const std::function<absl::Status()>& check) {
+    return cluster().Await(deadline_, check, ReportWaits());
+  }
+
+  // The flags come first, then what an earlier command has saved, and then ./tls.
+  absl::StatusOr<v1::KnownCluster> WayToAgents() const {
+    const auto absolute = [](const std::string& path) {
+      return std::filesystem::absolute(path).lexically_normal().string();
+    };
+    v1::KnownCluster known;
+    for (const std::string& text : flags_.join) {
+      ASSIGN_OR_RETURN(*known.add_join(), fleet::AgentAddress(text));
+    }
+    if (flags_.join.empty()) {
+      if (!saved_.has_value()) return absl::InvalidArgumentError("name some agents with --join");
+      *known.mutable_join() = saved_->join();
+      for (const fleet::MachineReport& machine : saved_->state().machines()) {
+        known.add_join(machine.address());
+      }
+    }
+    if (flags_.is_insecure) return known;
+    if (options_.tls_ca.empty() != options_.tls_cert.empty()) {
+      return absl::InvalidArgumentError("give both --tls-ca and --tls-cert, or --folder");
+    }
+    if (!options_.tls_ca.empty()) {
+      known.set_tls_ca(absolute(options_.tls_ca));
+      known.set_tls_cert(absolute(options_.tls_cert));
+    } else if (flags_.folder.empty() && saved_.has_value()) {
+      known.set_tls_ca(saved_->tls_ca());
+      known.set_tls_cert(saved_->tls_cert());
+    } else {
+      const std::string folder = flags_.folder.empty() ? "./tls" : flags_.folder;
+      known.set_tls_ca(absolute(folder + "/ca.pem"));
+      known.set_tls_cert(absolute(folder + "/operator.pem"));
+      if (access(known.tls_cert().c_str(), R_OK) != 0) {
+        return absl::InvalidArgumentError(
+            Text("cannot read ", folder, "/operator.pem: give --folder as for `sextant token create`"));
+      }
+    }
+    return known;
+  }
+
+  absl::Status Reach() {
+    if (access(StatePath(options_.dir).c_str(), F_OK) == 0) {
+      return absl::InvalidArgumentError(
+          Text(options_.dir, " holds a local cluster: name another folder with --dir"));
+    }
+    if (auto saved = fleet::ReadKnownCluster(options_.dir); saved.ok()) saved_ = *std::move(saved);
+    ASSIGN_OR_RETURN(v1::KnownCluster known, WayToAgents());
+    RETURN_IF_ERROR(
+        rpc::UseTls({.cert = known.tls_cert(), .key = known.tls_cert(), .ca = known.tls_ca()}));
+    const bool is_of_agent = saved_.has_value() && !saved_->state().sender().empty();
+    options_.remote = std::make_shared<RemoteCluster>(std::move(known), is_of_agent ? "" : options_.dir);
+    return Await([this] { return cluster().Refresh(RemoteCluster::Wait::kAll); });
+  }
+
+  // Agents whose disks are all empty look like new ones. Only this folder remembers otherwise.
+  absl::Status CheckSavedCluster() const {
+    const uint64_t before = saved_.has_value() ? saved_->state().stamp().cluster() : 0;
+    const fleet::CatalogStamp& now = cluster().catalog().stamp();
+    if (before == 0 || before == now.cluster() || flags_.is_new) return absl::OkStatus();
+    return absl::FailedPreconditionError(
+        now.version() > 0
+            ? Text(options_.dir, " names another cluster than that of these agents: give another "
+                                 "--dir, or change to theirs with `sextant cluster connect`")
+            : Text(options_.dir, " names a cluster that these agents do not know. Check that their "
+                                 "disks are mounted. To begin again with a new cluster, give --new"));
+  }
+
+  absl::Status CheckInitFlags() const {
+    const fleet::NewDatabase& main = flags_.main;
+    if (!flags_.region.empty()) RETURN_IF_ERROR(fleet::CheckLabel("--region", flags_.region));
+    return volume::ValidateNewVolume(main.page_bytes, main.segment_bytes, main.protection_groups);
+  }
+
+  // With the authority's key in the catalog, machines renew their certificates.
+  absl::Status Found(bool renews) {
+    RETURN_IF_ERROR(fleet::FoundCatalog(&cluster(), renews, deadline_, ReportWaits()));
+    RETURN_IF_ERROR(cluster().Save());
+    if (!rpc::IsTlsOn() || !options_.tls_ca.empty()) return absl::OkStatus();
+    const absl::StatusOr<std::string> authority = auth::ExportAuthority(
+        std::filesystem::path(cluster().known().tls_ca()).parent_path().string());
+    if (!authority.ok()) return absl::OkStatus();  // a machine that needs it says so
+    return Await([&]() -> absl::Status {
+      ASSIGN_OR_RETURN(const auto store, cluster().OpenStore());
+      return store->WriteAuthority(*authority);
+    });
+  }
+
+  absl::Status AddMain() {
+    fleet::NewDatabase wanted = flags_.main;
+    wanted.volume = VolumeId(run::Random64() | 1);
+    if (IsNamedVolume(wanted.volume)) return absl::UnavailableError("drawing another volume id");
+    FollowedRegions followed;
+    if (!flags_.follow.empty()) {
+      ASSIGN_OR_RETURN(followed, Follow());
+      wanted.volume = VolumeId(followed.main.volume());
+      wanted.page_bytes = followed.main.page_bytes();
+      wanted.segment_bytes = followed.main.segment_bytes();
+    }
+    return cluster().Update([&](fleet::Catalog* catalog) -> absl::Status {
+      if (!flags_.region.empty()) RETURN_IF_ERROR(NameRegion(flags_.region, catalog));
+      for (const v1::RegionRecord& region : followed.regions) {
+        fleet::PutNamed(region, catalog->mutable_other_regions());
+      }
+      if (fleet::FindDatabase(*catalog, kMainDatabase) != nullptr) return absl::OkStatus();
+      ASSIGN_OR_RETURN(fleet::DatabaseRecord main,
+                       fleet::PlaceDatabase(wanted, *catalog, cluster().machines()));
+      // The mirror of a following region creates its copy itself.
+      if (!flags_.follow.empty()) main.set_state(fleet::DatabaseRecord::OPENING);
+      return fleet::AddDatabase(std::move(main), catalog);
+    });
+  }
+
+  absl::StatusOr<FollowedRegions> Follow() const {
+    const fleet::Catalog& catalog = cluster().catalog();
+    if (fleet::FindDatabase(catalog, kMainDatabase) != nullptr && catalog.other_regions().empty()) {
+      return absl::FailedPreconditionError(
+          "this cluster has a database of its own, so it cannot follow another region");
+    }
+    v1::RegionRecord own;
+    own.set_name(flags_.region);
+    *own.mutable_join() = cluster().known().join();
+    std::vector<std::string> follow;
+    for (const std::string& text : flags_.follow) {
+      ASSIGN_OR_RETURN(follow.emplace_back(), fleet::AgentAddress(text));
+    }
+    return AnnounceRegion(own, follow);
+  }
+
+  // Until each machine has this catalog and a certificate of its own, and its edge serves.
+  absl::Status AwaitMachines() {
+    const fleet::CatalogStamp stamp = cluster().catalog().stamp();
+    return Await([&]() -> absl::Status {
+      for (const fleet::MachineReport& machine : cluster().machines()) {
+        if (!fleet::IsLive(machine)) continue;
+        std::string why = machine.troubles().empty() ? "" : ": " + machine.troubles(0);
+        if (machine.is_renewal_due() || fleet::IsNewer(stamp, machine.stamp())) {
+          return absl::UnavailableError(Text("waiting for the agent of ", machine.name(), why));
+        }
+        for (const fleet::ServerReport& server : machine.servers()) {
+          if (server.state() == fleet::ServerReport::SERVING) continue;
+          return absl::UnavailableError(Text(server.name(), " does not serve yet",
+                                             server.trouble().empty() ? "" : ": ", server.trouble()));
+        }
+      }
+      return absl::OkStatus();
+    });
+  }
+
+  absl::Status PrintSetUp(const char* outcome) const {
+    RETURN_IF_ERROR(cluster().Save());
+    if (options_.json()) {
+      PrintJson({{"machines", MachinesJson(cluster().state())}});
+      return absl::OkStatus();
+    }
+    std::cout << DrawMachines(cluster().state()) << "the cluster " << outcome
+              << "; commands find it by --dir " << options_.dir << "\n";
+    for (const fleet::PlacedServer& edge : fleet::EdgesOf(cluster().catalog(), cluster().machines())) {
+      std::cout << "clients in zone " << edge.machine->zone() << ": MySQL at "
+                << edge.server->mysql() << ", HTTP at " << edge.server->http() << "\n";
+    }
+    return absl::OkStatus();
+  }
+
+  GlobalOptions options_;
+  const SetUpFlags flags_;
+  const absl::Time deadline_;
+  std::optional<v1::KnownCluster> saved_;
+};
+
+CLI::App* AddSetUpVerb(CLI::App* noun, Cli* cli, const std::shared_ptr<SetUpFlags>& flags,
+                       const char* name, const char* help, absl::Status (SetUp::*run)()) {
+  CLI::App* const verb = AddClusterVerb(noun, cli, name, help, Reach::kLocalOnly, [cli, flags, run] {
+    return (SetUp(cli->options, *flags).*run)();
+  });
+  verb->preparse_callback([cli](size_t /*arguments*/) { cli->finds_cluster = false; });
+  verb->add_option("--join", flags->join, "Agents of the cluster [those that --dir names].")
+      ->type_name("HOST[:PORT][,...]")
+      ->delimiter(',');
+  CLI::Option* const folder =
+      verb->add_option("--folder", flags->folder, "Folder of `sextant token create` [./tls].")
+          ->type_name("FOLDER");
+  verb->add_flag("--insecure", flags->is_insecure, "The agents run without TLS.")->excludes(folder);
+  AddAccessOptions(verb, &cli->options);
+  verb->add_option("--timeout-ms", flags->timeout_ms, "Time limit.")
+      ->capture_default_str()
+      ->check(rpc::kAboveZero);
+  return verb;
+}
+
+void AddInitOptions(CLI::App* verb, SetUpFlags* flags) {
+  verb->add_option("--readers", flags->main.readers, "Number of readers of main.")
+      ->capture_default_str()
+      ->check(CLI::Range(0U, fleet::kMaxReaders));
+  verb->add_option("--page-size", flags->main.page_bytes, "Size of a page in bytes.")
+      ->capture_default_str();
+  rpc::AddByteSize(verb, "--segment-size", &flags->main.segment_bytes,
+                   "Size of each protection group.");
+  verb->add_option("--protection-groups", flags->main.protection_groups,
+                   "Number of protection groups to begin with.")
+      ->capture_default_str();
+  CLI::Option* const preset = AddPresetOption(verb, &flags->preset);
+  CLI::Option* const region =
+      verb->add_option("--region", flags->region, "Name of this cluster as one of several regions.")
+          ->type_name("NAME");
+  verb->add_option("--follow", flags->follow,
+                   "Agents of another region. This one then keeps a copy of its database.")
+      ->type_name("HOST[:PORT][,...]")
+      ->delimiter(',')
+      ->needs(region)
+      ->excludes(preset);
+}
+
+}  // namespace
+
+void AddSetUpVerbs(CLI::App* noun, Cli* cli) {
+  const auto flags = std::make_shared<SetUpFlags>();
+  CLI::App* const init = AddSetUpVerb(
+      noun, cli, flags, "init",
+      "Makes a cluster of running agents, with the database main. Repeating it changes nothing.",
+      &SetUp::Init);
+  AddInitOptions(init, flags.get());
+  AddSetUpVerb(noun, cli, flags, "connect", "Saves in --dir how commands reach a running cluster.",
+               &SetUp::Connect);
+  CLI::App* const adopt = AddSetUpVerb(
+      noun, cli, flags, "adopt",
+      "Records existing databases in the catalog, and restarts their nodes without static lists.",
+      &SetUp::Adopt);
+  adopt->add_option("--volume", flags->volumes, "Name for a volume that no compute node serves.")
+      ->type_name("NAME=ID");
+  adopt->add_flag("--undo", flags->undoes,
+                  "Only prints the static lists with which the nodes run without agents.");
+  for (CLI::App* verb : {init, adopt}) {
+    verb->add_flag("--new", flags->is_new, "Forgets the cluster that --dir names.");
+  }
+  AddSetUpVerb(noun, cli, flags, "recover",
+               "Replaces a lost catalog by the newest copy that an agent has.", &SetUp::Recover);
+}
+
+}  // namespace sextant::cli

@@ -1,0 +1,17 @@
+# sextant_fleet_core: the rules of a cluster of agents. They do no I/O, and their values are Protobuf's messages.
+sextant_library(sextant_fleet_core RPC
+                SOURCES core/adoption.cc core/catalog.cc core/creation.cc core/gossip.cc core/locations.cc core/plan.cc
+                        core/reports.cc core/scheduler.cc
+                DEPS sextant_database_list sextant_fleet_file sextant_fleet_proto sextant_recovery)
+# sextant_fleet_client: how commands and agents reach agents and the catalog.
+sextant_library(sextant_fleet_client RPC
+                SOURCES client/agent_calls.cc client/catalog_store.cc client/founding.cc client/held_lock.cc
+                        client/message_file.cc client/remote_cluster.cc client/token.cc client/volume_creation.cc
+                DEPS sextant_client sextant_cluster_client sextant_fleet_core)
+# sextant_agent: `sextant start`.
+sextant_library(sextant_agent RPC
+                SOURCES agent/adopted.cc agent/agent.cc agent/agent_flags.cc agent/agent_metrics.cc agent/agent_service.cc
+                        agent/controller.cc agent/credentials.cc agent/exchanger.cc agent/machine_folder.cc
+                        agent/own_address.cc agent/server_plan.cc agent/server_watch.cc agent/service_unit.cc
+                        agent/start_command.cc agent/supervisor.cc
+                DEPS sextant_cli sextant_cluster sextant_fleet_client)

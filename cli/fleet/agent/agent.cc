@@ -1,0 +1,306 @@
+// See agent.h.
+#include "cli/fleet/agent/agent.h"
+
+#include <prometheus/registry.h>
+#include <spdlog/spdlog.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <csignal>
+#include <filesystem>
+#include <utility>
+
+#include "cli/cluster/databases.h"
+#include "cli/cluster/programs.h"
+#include "cli/fleet/agent/agent_metrics.h"
+#include "cli/fleet/agent/credentials.h"
+#include "cli/fleet/agent/own_address.h"
+#include "cli/fleet/agent/server_watch.h"
+#include "cli/fleet/client/agent_calls.h"
+#include "cli/fleet/client/message_file.h"
+#include "cli/fleet/core/locations.h"
+#include "cli/fleet/core/records.h"
+#include "common/base/database.h"
+#include "common/base/features.h"
+#include "common/base/printable.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/rpc/checked_tls.h"
+#include "common/rpc/logging.h"
+
+namespace sextant::fleet {
+namespace {
+
+// The fullest of the disks that hold data.
+void NoteDisk(const MachineSetup& setup, MachineReport* machine) {
+  std::vector<std::string> folders;
+  for (int i = 0; i < setup.flags.storage_nodes.value_or(0); ++i) {
+    folders.push_back(cli::DataPath(setup.dir, StorageNodeName(machine->name(), i)));
+  }
+  for (const AdoptedServer& adopted : setup.adopted) {
+    if (!adopted.data_dir.empty()) folders.push_back(adopted.data_dir);
+  }
+  if (folders.empty()) folders.push_back(setup.dir);
+  for (const std::string& folder : folders) {
+    std::error_code error;
+    const std::filesystem::space_info disk = std::filesystem::space(folder, error);
+    if (error || (machine->disk_bytes() > 0 && disk.available >= machine->disk_free_bytes())) continue;
+    machine->set_disk_bytes(disk.capacity);
+    machine->set_disk_free_bytes(disk.available);
+  }
+}
+
+std::vector<std::string> HostsOfMachine(const MachineSetup& setup, const std::string& host) {
+  std::vector<std::string> hosts = {host, "localhost", "127.0.0.1"};
+  if (CheckLabel("", HostName()).ok()) hosts.push_back(HostName());
+  hosts.insert(hosts.end(), setup.flags.tls_hosts.begin(), setup.flags.tls_hosts.end());
+  for (const AdoptedServer& adopted : setup.adopted) {
+    hosts.insert(hosts.end(), adopted.hosts.begin(), adopted.hosts.end());
+  }
+  // Clients know a machine by the same names as other agents do.
+  for (const std::string& address : setup.flags.join) {
+    const std::vector<std::string> found = LookUp(HostOf(address));
+    if (std::ranges::count(found, host) > 0) hosts.push_back(HostOf(address));
+  }
+  std::ranges::sort(hosts);
+  hosts.erase(std::ranges::unique(hosts).begin(), hosts.end());
+  return hosts;
+}
+
+}  // namespace
+
+Agent::Agent(MachineSetup setup, MachineFolder* folder, v1::KnownCluster known, std::string host)
+    : setup_(std::move(setup)),
+      folder_(*folder),
+      supervisor_(setup_.dir),
+      exchanger_(std::move(known), setup_.dir,
+                 {.changed =
+                      [this] {
+                        supervision_.WakeNow();
+                        controller_.WakeNow();
+                      },
+                  .end = [this](const absl::Status& why) { End(why); }}),
+      controller_(&exchanger_, [this] { supervision_.WakeNow(); }),
+      host_(std::move(host)) {}
+
+Agent::~Agent() {
+  if (server_ != nullptr) server_->Stop(/*grace_ms=*/200);
+  renewals_.Stop();
+  supervision_.Stop();
+  controller_.Stop();
+  exchanger_.Stop();
+}
+
+std::string Agent::host() const {
+  const std::lock_guard lock(mutex_);
+  return host_;
+}
+
+bool Agent::HasLogin() const {
+  return access(Text(LoginsPath(setup_.dir), "/", kMainDatabase).c_str(), R_OK) == 0;
+}
+
+absl::Status Agent::Start() {
+  for (const AdoptedServer& adopted : setup_.adopted) {
+    RETURN_IF_ERROR(UpdateFile(SettingsPath(setup_.dir, adopted), adopted.settings));
+  }
+  std::vector<std::string> ignored;
+  exchanger_.Publish(ReportOn(Plan(exchanger_.State(), &ignored)));
+  const HostPort& bound = setup_.flags.bound;
+  const rpc::ServerOptions options{.listen = setup_.flags.listen,
+                                   .metrics_listen = JoinHostPort(bound.host, bound.port + 1),
+                                   .ready_file = cli::ReadyPath(setup_.dir, "agent")};
+  ASSIGN_OR_RETURN(server_,
+                   rpc::Server::Start(options, {&service_}, nullptr, {AgentMetrics(&exchanger_)}));
+  server_->SetReady(true);
+  spdlog::info("agent listens{}", rpc::Fields("listen", server_->address(), "advertise", host(),
+                                              "zone", setup_.flags.zone, "dir", setup_.dir));
+  exchanger_.Start();
+  supervision_.Start("supervision", [this] { return Supervise(); });
+  renewals_.Start("renewal", [this] { return Renew(); });
+  controller_.Start();
+  return absl::OkStatus();
+}
+
+absl::Status Agent::Stop() {
+  renewals_.RequestStop();
+  supervision_.Stop();
+  if (!wants_restart_) supervisor_.StopAll();
+  const std::lock_guard lock(mutex_);
+  return error_;
+}
+
+void Agent::End(const absl::Status& why) {
+  {
+    const std::lock_guard lock(mutex_);
+    error_.Update(why);
+  }
+  kill(getpid(), SIGTERM);  // the main thread waits for that
+}
+
+ServerPlan Agent::Plan(const FleetState& state, std::vector<std::string>* troubles) {
+  const auto note = [troubles](const absl::Status& status) {
+    if (!status.ok()) troubles->emplace_back(status.message());
+  };
+  const v1::MachineState machine = folder_.state();
+  const absl::StatusOr<cli::Binaries> found = cli::FindBinaries(machine.programs());
+  note(found.status());
+  const MachineReport* const own = FindNamed(state.machines(), machine.name());
+  // Servers keep running while a package is being replaced.
+  const MachineNow now{.catalog = state.catalog(),
+                       .host = host(),
+                       .programs = found.value_or(cli::Binaries()),
+                       .owns_name = own != nullptr && own->id() == machine.id() && own->start() > 0,
+                       .has_catalog_volume = IsPlan(state.stamp()) &&
+                                             controller_.created_volume() == state.stamp().volume(),
+                       .has_edge_login = HasLogin(),
+                       .stopping = supervisor_.RunningKeys()};
+  ServerPlan plan;
+  note(folder_.Change([&](v1::MachineState* next) { plan = PlanServers(setup_, now, next); }));
+  note(plan.trouble);
+  return plan;
+}
+
+MachineReport Agent::ReportOn(const ServerPlan& plan) {
+  const v1::MachineState state = folder_.state();
+  MachineReport machine;
+  machine.set_name(state.name());
+  machine.set_zone(state.zone());
+  machine.set_id(state.id());
+  machine.set_address(JoinHostPort(host(), setup_.flags.bound.port));
+  machine.set_host_id(setup_.flags.host_id);
+  machine.set_version(rpc::VersionLine("").substr(1));
+  machine.set_takes_compute_nodes(!setup_.flags.has_no_compute);
+  machine.set_memory_bytes(rpc::UpToMemory().most);
+  machine.set_is_renewal_due(is_renewal_due_);
+  machine.set_has_login(HasLogin());
+  NoteDisk(setup_, &machine);
+  if (const std::optional<absl::Time> expiry = rpc::ExpiryOfTlsInUse()) {
+    machine.set_certificate_expiry(absl::ToUnixSeconds(*expiry));
+  }
+  for (const ServerSpec& spec : plan.servers) *machine.add_servers() = supervisor_.Describe(spec);
+  return machine;
+}
+
+absl::Status Agent::WriteLocations(FleetState state, const MachineReport& own) const {
+  PutNamed(own, state.mutable_machines());
+  RETURN_IF_ERROR(UpdateFile(FleetFilePath(setup_.dir),
+                             FleetFileText(FleetFileOf(state, exchanger_.OtherRegions()))));
+  return UpdateFile(cli::DatabaseListPath(setup_.dir),
+                    client::DatabaseListText(DatabaseListOf(state, LoginsPath(setup_.dir))));
+}
+
+absl::Duration Agent::Supervise() {
+  const FleetState state = exchanger_.State();
+  std::vector<std::string> troubles = exchanger_.Troubles();
+  const ServerPlan plan = Plan(state, &troubles);
+  const absl::Status written = WriteLocations(state, ReportOn(plan));
+  supervisor_.Reconcile(plan.servers);
+  MachineReport own = ReportOn(plan);
+  ObserveServers(&poller_, &own);
+  std::unique_lock lock(mutex_);
+  for (const absl::Status& status : {written, unrenewed_, controller_.trouble()}) {
+    if (!status.ok()) troubles.emplace_back(status.message());
+  }
+  lock.unlock();
+  if (const absl::Status refusal = rpc::TlsFilesRefusal(); !refusal.ok()) {
+    troubles.push_back(Text("its changed TLS files are refused: ", refusal.message()));
+  }
+  for (const std::string& trouble : troubles) own.add_troubles(Printable(trouble));
+  const bool all_serve = std::ranges::all_of(own.servers(), [](const ServerReport& server) {
+    return server.state() == ServerReport::SERVING || server.kind() == ServerReport::EDGE;
+  });
+  exchanger_.Publish(std::move(own));
+  if (!supervisor_.is_changing()) return absl::Seconds(1);
+  return absl::Milliseconds(all_serve ? 200 : 40);
+}
+
+absl::Duration Agent::Renew() {
+  // The address of a machine may change while it runs, and a lookup may block.
+  if (const std::optional<std::string> found = FindOwnHost(setup_.flags)) {
+    const std::lock_guard lock(mutex_);
+    host_ = *found;
+  }
+  const absl::Status outcome = RenewIfDue();
+  if (is_renewal_due_.exchange(!outcome.ok()) == outcome.ok()) supervision_.WakeNow();
+  const std::lock_guard lock(mutex_);
+  unrenewed_ = absl::OkStatus();
+  if (outcome.ok()) return absl::Seconds(5);
+  if (!absl::IsNotFound(outcome)) {
+    unrenewed_ = {outcome.code(), Text("cannot renew its certificate: ", outcome.message())};
+  }
+  return absl::Milliseconds(absl::IsNotFound(outcome) ? 200 : 500);
+}
+
+// NOT_FOUND: the cluster is still being set up.
+absl::Status Agent::RenewIfDue() {
+  if (setup_.flags.is_insecure || !setup_.flags.tls_cert.empty()) return absl::OkStatus();
+  const v1::MachineState machine = folder_.state();
+  const WantedCertificate wanted{setup_.dir, machine.name(), HostsOfMachine(setup_, host())};
+  if (!IsRenewalDue(wanted)) return absl::OkStatus();
+  const FleetState state = exchanger_.State();
+  const MachineRecord* const record = FindMachine(state.catalog(), machine.name());
+  if (state.stamp().version() == 0 || record == nullptr || record->id() != machine.id()) {
+    return absl::NotFoundError("the machine has not joined");
+  }
+  const std::vector<std::string> endpoints = AddressesOf(
+      ComputeNodesOf(*FindDatabase(state.catalog(), kCatalogDatabase), state.machines()));
+  if (endpoints.empty()) return absl::UnavailableError("the catalog has no compute node");
+  CatalogStore store(state.stamp(), endpoints,
+                     {.connect_patience = absl::Seconds(2), .patience = absl::Seconds(2)});
+  ASSIGN_OR_RETURN(const std::string authority, store.ReadAuthority());
+  if (authority.empty()) {
+    return absl::FailedPreconditionError(
+        "the catalog lacks the authority's key: run `sextant cluster init` with its folder");
+  }
+  RETURN_IF_ERROR(RenewCertificate(wanted, authority));
+  spdlog::info("the machine has a new certificate");
+  return absl::OkStatus();
+}
+
+absl::StatusOr<v1::Programs> Agent::UsePrograms(const v1::UseProgramsRequest& request) {
+  const v1::MachineState state = folder_.state();
+  if (request.is_back() && state.programs_before().empty()) {
+    return absl::FailedPreconditionError(
+        "no upgrade to another folder is known: name the programs with --to");
+  }
+  const std::string folder = request.is_back() ? state.programs_before() : request.folder();
+  ASSIGN_OR_RETURN(const cli::Binaries next, cli::FindBinaries(folder));
+  for (const std::string& program : {next.edge_node(), next.folder + "/sextant"}) {
+    if (access(program.c_str(), X_OK) != 0) return absl::NotFoundError("there is no " + program);
+  }
+  ASSIGN_OR_RETURN(const cli::FeatureSet features, cli::FeaturesOf(next));
+  v1::Programs programs;
+  programs.set_folder(next.folder);
+  programs.set_version(cli::VersionOf(next.compute_node));
+  for (const std::string& name : features) programs.add_features(name);
+  if (request.only_checks()) return programs;
+  if (!features.contains(feature::kFleet)) {
+    return absl::FailedPreconditionError(
+        Text("the programs in ", next.folder, " cannot run under an agent"));
+  }
+  const std::string present = cli::FindBinaries(state.programs()).value_or(next).folder;
+  RETURN_IF_ERROR(folder_.Change([&](v1::MachineState* changed) {
+    if (present != next.folder) changed->set_programs_before(present);
+    changed->set_programs(folder);
+  }));
+  supervision_.WakeNow();
+  return programs;
+}
+
+absl::Status Agent::Restart(const v1::RestartRequest& request) {
+  if (request.server().empty()) {
+    if (setup_.flags.shares_dir) {
+      return absl::FailedPreconditionError(
+          "an agent with --share-dir restarts only with its container: use --restart-with");
+    }
+    wants_restart_ = true;
+    End(absl::OkStatus());
+    return absl::OkStatus();
+  }
+  RETURN_IF_ERROR(supervisor_.Restart(request));
+  supervision_.WakeNow();
+  return absl::OkStatus();
+}
+
+}  // namespace sextant::fleet

@@ -1,0 +1,69 @@
+// Agent: the process that `sextant start` runs on each machine. It joins the parts: the exchange
+// with other agents, the machine's servers, its certificate, and the controller.
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "cli/fleet/agent/agent_service.h"
+#include "cli/fleet/agent/controller.h"
+#include "cli/fleet/agent/exchanger.h"
+#include "cli/fleet/agent/machine_folder.h"
+#include "cli/fleet/agent/server_plan.h"
+#include "cli/fleet/agent/supervisor.h"
+#include "common/rpc/server.h"
+#include "common/run/periodic_task.h"
+
+namespace sextant::fleet {
+
+class Agent final : private AgentControl {
+ public:
+  // The process uses setup.tls already. `known`: what the folder has of the cluster.
+  Agent(MachineSetup setup, MachineFolder* folder, v1::KnownCluster known, std::string host);
+  ~Agent() override;
+
+  // UNAVAILABLE: it cannot listen. No server has been started then.
+  absl::Status Start();
+  // After a stop signal. Stops the servers too, unless the agent is to restart. Returns why it has
+  // ended by itself, if it has.
+  absl::Status Stop();
+  bool wants_restart() const { return wants_restart_; }
+
+ private:
+  // --- AgentControl
+  absl::StatusOr<v1::Programs> UsePrograms(const v1::UseProgramsRequest& request) override;
+  absl::Status Restart(const v1::RestartRequest& request) override;
+
+  absl::Duration Supervise();
+  ServerPlan Plan(const FleetState& state, std::vector<std::string>* troubles);
+  absl::Status WriteLocations(FleetState state, const MachineReport& own) const;
+  MachineReport ReportOn(const ServerPlan& plan);
+  absl::Duration Renew();
+  absl::Status RenewIfDue();
+  void End(const absl::Status& why);
+  std::string host() const;
+  bool HasLogin() const;
+
+  const MachineSetup setup_;
+  MachineFolder& folder_;
+  Supervisor supervisor_;
+  Exchanger exchanger_;
+  Controller controller_;
+  AgentService service_{&exchanger_, this};
+  std::unique_ptr<rpc::Server> server_;
+  rpc::StatusPoller poller_;
+  std::atomic<bool> wants_restart_ = false;
+  std::atomic<bool> is_renewal_due_ = true;
+
+  mutable std::mutex mutex_;  // of what follows
+  std::string host_;
+  absl::Status unrenewed_;
+  absl::Status error_;
+  run::PeriodicTask supervision_, renewals_;  // last: they use the others
+};
+
+}  // namespace sextant::fleet

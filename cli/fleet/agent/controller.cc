@@ -1,0 +1,167 @@
+// See controller.h.
+#include "cli/fleet/agent/controller.h"
+
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "cli/fleet/client/volume_creation.h"
+#include "cli/fleet/core/plan.h"
+#include "cli/fleet/core/scheduler.h"
+#include "client/admin/compute_client.h"
+#include "client/admin/volume_deletion.h"
+#include "common/base/database.h"
+#include "common/base/node_address.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/rpc/logging.h"
+
+namespace sextant::fleet {
+namespace {
+
+constexpr absl::Duration kControlInterval = absl::Seconds(1);
+constexpr absl::Duration kControlPatience = absl::Seconds(2);
+
+absl::Status PromoteFirstWriter(const ServerReport& node) {
+  return admin::Promote(AtNode(node.name(), node.listen()), /*is_forced=*/false, kControlPatience)
+      .status();
+}
+
+absl::Status About(const std::string& what, const absl::Status& status) {
+  return status.ok() ? status : absl::Status(status.code(), Text(what, ": ", status.message()));
+}
+
+void LogAssignments(const Catalog& before, const Catalog& after) {
+  for (const MachineRecord& machine : after.machines()) {
+    const MachineRecord* const known = FindMachine(before, machine.name());
+    if (known != nullptr && known->id() == machine.id()) continue;
+    spdlog::info("a machine has joined{}",
+                 rpc::Fields("machine", machine.name(), "zone", machine.zone()));
+  }
+  for (const DatabaseRecord& database : after.databases()) {
+    const DatabaseRecord* const known = FindDatabase(before, database.name());
+    for (const Assignment& node : database.compute_nodes()) {
+      if (known != nullptr &&
+          std::ranges::count(known->compute_nodes(), node.node(), &Assignment::node) > 0) {
+        continue;
+      }
+      spdlog::info("a compute node is assigned{}",
+                   rpc::Fields("node", node.node(), "machine", node.machine()));
+    }
+  }
+}
+
+}  // namespace
+
+Controller::Controller(Exchanger* exchanger, std::function<void()> on_created)
+    : exchanger_(*exchanger), on_created_(std::move(on_created)) {}
+
+void Controller::Start() {
+  task_.Start("controller", [this] { return Step(); });
+}
+
+absl::Status Controller::trouble() const {
+  const std::lock_guard lock(mutex_);
+  return trouble_;
+}
+
+absl::Duration Controller::Step() {
+  const FleetState state = exchanger_.State();
+  const DatabaseRecord* const own = FindDatabase(state.catalog(), kCatalogDatabase);
+  if (own == nullptr) return kControlInterval;
+  const std::vector<PlacedServer> nodes = ComputeNodesOf(*own, state.machines());
+  const auto writer = std::ranges::find_if(nodes, [&state](const PlacedServer& node) {
+    return node.machine->name() == state.sender() && node.is_open();
+  });
+  absl::Status outcome;
+  if (writer != nodes.end()) {
+    outcome = Control(state, *writer->server);
+  } else {
+    store_ = nullptr;
+    if (IsPlan(state.stamp())) outcome = CarryOutPlan(state);
+  }
+  const std::lock_guard lock(mutex_);
+  if (!outcome.ok() && outcome != trouble_) {
+    spdlog::warn("the controller will try again{}", rpc::Fields("error", outcome));
+  }
+  trouble_ = outcome;
+  return kControlInterval;
+}
+
+absl::Status Controller::CarryOutPlan(const FleetState& state) {
+  const DatabaseRecord& own = *FindDatabase(state.catalog(), kCatalogDatabase);
+  if (std::ranges::count(own.compute_nodes(), state.sender(), &Assignment::machine) == 0 ||
+      NextAcceptor(state.catalog(), state.machines()) != nullptr) {
+    return absl::OkStatus();
+  }
+  if (created_volume_ != own.volume()) {
+    RETURN_IF_ERROR(About("cannot create the catalog", CreateVolume(own, state)));
+    created_volume_ = own.volume();
+    on_created_();
+  }
+  const std::optional<PlacedServer> first = FirstWriter(own, state.machines());
+  if (!first.has_value() || first->machine->name() != state.sender()) return absl::OkStatus();
+  return PromoteFirstWriter(*first->server);
+}
+
+absl::Status Controller::Control(FleetState state, const ServerReport& writer) {
+  if (store_ == nullptr || store_pid_ != writer.pid()) {
+    store_pid_ = writer.pid();
+    store_ = std::make_unique<CatalogStore>(
+        state.stamp(), std::vector{writer.listen()},
+        client::SessionOptions{.preference = client::Preference::kOnly,
+                               .connect_patience = kControlPatience,
+                               .patience = kControlPatience});
+  }
+  if (IsPlan(state.stamp())) RETURN_IF_ERROR(store_->Initialize(state.catalog()));
+  const Catalog before = state.catalog();
+  const auto schedule = [&state](Catalog* catalog) {
+    Schedule(state.machines(), catalog);
+    return absl::OkStatus();
+  };
+  RETURN_IF_ERROR(Commit(schedule, &state));
+  LogAssignments(before, state.catalog());
+  const Duties duties = DutiesOf(state.catalog(), state.machines());
+  absl::Status first;
+  for (const ServerReport& node : duties.promote) first.Update(PromoteFirstWriter(node));
+  for (const DatabaseRecord& database : duties.create) {
+    const auto finish = [&](Catalog* catalog) {
+      FinishCreation(database, catalog);
+      return schedule(catalog);
+    };
+    const absl::Status created = CreateVolume(database, state);
+    first.Update(About("cannot create " + database.name(),
+                       created.ok() ? Commit(finish, &state) : created));
+  }
+  for (const VolumeId volume : duties.erase) first.Update(Erase(volume, &state));
+  return first;
+}
+
+absl::Status Controller::Commit(const CatalogChange& change, FleetState* state) {
+  ASSIGN_OR_RETURN(*state->mutable_catalog(), store_->Update(change));
+  exchanger_.Learn(state->catalog());
+  return absl::OkStatus();
+}
+
+// The record stays until every storage node has answered, so that no segment is forgotten.
+absl::Status Controller::Erase(VolumeId volume, FleetState* state) {
+  std::vector<PlacedServer> nodes = StorageNodesOf(state->catalog(), state->machines());
+  std::erase_if(nodes, [](const PlacedServer& node) { return !node.is_serving(); });
+  for (const absl::Status& outcome : admin::DeleteVolume(volume, AddressesOf(nodes))) {
+    RETURN_IF_ERROR(About("cannot delete volume " + FormatVolumeId(volume), outcome));
+  }
+  int recorded = 0;
+  for (const MachineRecord& machine : state->catalog().machines()) {
+    recorded += machine.storage_nodes_size();
+  }
+  if (std::ssize(nodes) < recorded) return absl::OkStatus();
+  const auto finish = [volume](Catalog* catalog) {
+    FinishDrop(volume, catalog);
+    return absl::OkStatus();
+  };
+  return Commit(finish, state);
+}
+
+}  // namespace sextant::fleet

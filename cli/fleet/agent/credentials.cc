@@ -1,0 +1,111 @@
+// See credentials.h.
+#include "cli/fleet/agent/credentials.h"
+
+#include <filesystem>
+
+#include "cli/fleet/client/remote_cluster.h"
+#include "cli/fleet/client/token.h"
+#include "common/auth/certificate.h"
+#include "common/auth/member_name.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/file/atomic_file.h"
+#include "common/rpc/checked_tls.h"
+#include "common/rpc/outside_tls.h"
+
+namespace sextant::fleet {
+namespace {
+
+constexpr absl::Duration kMachineCertificateLife = absl::Hours(24 * 365);
+constexpr absl::Duration kRenewAfter = absl::Hours(24 * 30);
+constexpr char kMachineFile[] = "machine";
+
+rpc::TlsFiles FilesIn(const std::string& dir) {
+  const std::string both = Text(dir, "/tls/", kMachineFile, ".pem");
+  return {.cert = both, .key = both, .ca = dir + "/tls/ca.pem"};
+}
+
+absl::Status CheckCredentials(const rpc::TlsFiles& files) {
+  RETURN_IF_ERROR(rpc::CheckTlsFiles(files));
+  return rpc::VerifyCertificate(files, rpc::Dates::kChecked);
+}
+
+absl::Status ReplaceCertificate(const std::string& path, const std::string& text,
+                                const std::string& authority_path) {
+  ASSIGN_OR_RETURN(file::AtomicFile next, file::AtomicFile::Create(path, file::Existing::kReplace));
+  RETURN_IF_ERROR(next.Append(text));
+  const std::string& partial = next.partial().path();
+  RETURN_IF_ERROR(CheckCredentials({.cert = partial, .key = partial, .ca = authority_path}));
+  return next.Commit();
+}
+
+bool HasJoined(const std::string& dir) {
+  return ReadKnownCluster(dir).value_or(v1::KnownCluster()).state().stamp().cluster() != 0;
+}
+
+absl::Status StoreToken(const std::string& text, const std::string& dir) {
+  const rpc::TlsFiles files = FilesIn(dir);
+  ASSIGN_OR_RETURN(const TokenParts token, SplitToken(text));
+  if (HasJoined(dir) && file::Read(files.ca).value_or(token.authority) != token.authority) {
+    return absl::InvalidArgumentError(
+        Text("it is from another authority than ", files.ca,
+             ", which this machine's cluster uses. To change the authority, delete that file"));
+  }
+  ASSIGN_OR_RETURN(file::AtomicFile authority,
+                   file::AtomicFile::Create(files.ca, file::Existing::kReplace, file::kPublic));
+  RETURN_IF_ERROR(authority.Append(token.authority));
+  const absl::Status stored =
+      ReplaceCertificate(files.cert, token.certificate, authority.partial().path());
+  if (!absl::IsInvalidArgument(stored)) return stored.ok() ? authority.Commit() : stored;
+  const std::string_view why = View(stored.message());
+  return absl::InvalidArgumentError(
+      Text("it is not valid (", why.substr(why.rfind(": ") + 2),
+           "): check this machine's clock, or make a new one with `sextant token create`"));
+}
+
+}  // namespace
+
+absl::StatusOr<rpc::TlsFiles> PrepareCredentials(const AgentFlags& flags, const std::string& dir) {
+  if (flags.is_insecure) return rpc::TlsFiles();
+  if (!flags.tls_cert.empty()) {
+    const rpc::TlsFiles own{.cert = flags.tls_cert, .key = flags.tls_cert, .ca = flags.tls_ca};
+    RETURN_IF_ERROR(CheckCredentials(own));
+    return own;
+  }
+  const rpc::TlsFiles files = FilesIn(dir);
+  const absl::Status present = CheckCredentials(files);
+  if (present.ok() && !auth::IsCertificateFor(files.cert, kTokenName)) return files;
+  if (!flags.token_file.empty()) {
+    const auto text = file::Read(flags.token_file == "-" ? "/dev/stdin" : flags.token_file);
+    const absl::Status stored = text.ok() ? StoreToken(*text, dir) : text.status();
+    // An agent that restarts itself has read its standard input already.
+    if (stored.ok() || (present.ok() && text.value_or("").empty())) return files;
+    return absl::InvalidArgumentError(
+        Text("cannot use the token in ", flags.token_file == "-" ? "the input" : flags.token_file,
+             ": ", stored.message()));
+  }
+  if (present.ok()) return files;
+  std::error_code error;
+  return absl::InvalidArgumentError(
+      std::filesystem::exists(files.cert, error)
+          ? Text(present.message(), ". Give --token-file with a new token")
+          : Text(dir, " holds no certificate. If its disk is mounted and this machine is new, give "
+                      "--token-file with a token from `sextant token create`"));
+}
+
+bool IsRenewalDue(const WantedCertificate& wanted) {
+  return auth::IsCertificateFor(FilesIn(wanted.dir).cert, kTokenName) ||
+         !auth::IsCertificateGood(wanted.dir + "/tls", kMachineFile, wanted.hosts,
+                                  kMachineCertificateLife - kRenewAfter);
+}
+
+absl::Status RenewCertificate(const WantedCertificate& wanted, const std::string& authority) {
+  std::vector<std::string> hosts = wanted.hosts;
+  hosts.emplace_back(auth::kMemberName);
+  ASSIGN_OR_RETURN(const std::string text, auth::IssueCertificate(authority, wanted.machine, hosts,
+                                                                  kMachineCertificateLife));
+  const rpc::TlsFiles files = FilesIn(wanted.dir);
+  return ReplaceCertificate(files.cert, text, files.ca);
+}
+
+}  // namespace sextant::fleet

@@ -1,0 +1,80 @@
+// See service_unit.h.
+#include "cli/fleet/agent/service_unit.h"
+
+#include <pwd.h>
+#include <unistd.h>
+#include <CLI/CLI.hpp>
+
+#include <cerrno>
+#include <filesystem>
+#include <nlohmann/json.hpp>
+
+#include "cli/fleet/agent/credentials.h"
+#include "cli/fleet/agent/machine_folder.h"
+#include "cli/sql/system_command.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/file/atomic_file.h"
+#include "common/json/json_text.h"
+
+namespace sextant::fleet {
+namespace {
+
+constexpr char kServiceConfig[] = "/etc/sextant/agent.yaml";
+
+// A value in JSON is one in YAML too, whatever characters it has.
+std::string ConfigOf(const CLI::App& app) {
+  std::string text =
+      "# Settings of the service `sextant`. Keys are the flags of `sextant start --help`.\n";
+  for (const CLI::Option* option : app.get_options()) {
+    if (option->count() == 0 || !option->get_configurable()) continue;
+    const std::string& key = option->get_lnames().front();
+    if (key == "token-file") continue;
+    const CLI::results_t values = option->reduced_results();
+    text += Text(key, ": ",
+                 JsonText(values.size() == 1 ? nlohmann::json(values[0]) : nlohmann::json(values)),
+                 "\n");
+  }
+  return text;
+}
+
+absl::Status GiveToService(const std::string& dir, const passwd& user) {
+  for (const char* inner :
+       {"", "/logins", "/logs", "/run", "/tls", "/tls/ca.pem", "/tls/machine.pem"}) {
+    const std::string path = dir + inner;
+    if (lchown(path.c_str(), user.pw_uid, user.pw_gid) != 0 && errno != ENOENT) {
+      return file::Error("change the owner of", path, errno);
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status InstallService(const CLI::App& app, const AgentFlags& flags) {
+  std::error_code error;
+  if (!std::filesystem::exists("/run/systemd/system", error)) {
+    return absl::FailedPreconditionError(
+        "systemd does not run on this machine: give --background instead of --service");
+  }
+  const passwd* const user = getpwnam("sextant");
+  if (user == nullptr) {
+    return absl::FailedPreconditionError("--service needs the package sextant-server");
+  }
+  if (geteuid() != 0) return absl::PermissionDeniedError("--service needs root: run it with sudo");
+  if (flags.shares_dir) return absl::InvalidArgumentError("--service works without --share-dir");
+  RETURN_IF_ERROR(MakeMachineFolder(flags.dir));
+  RETURN_IF_ERROR(PrepareCredentials(flags, flags.dir).status());
+  RETURN_IF_ERROR(GiveToService(flags.dir, *user));
+  RETURN_IF_ERROR(file::WriteAtomically(kServiceConfig, ConfigOf(app), file::kPublic));
+  std::filesystem::permissions(kServiceConfig, std::filesystem::perms{file::kPublic}, error);
+  ASSIGN_OR_RETURN(const auto systemctl,
+                   cli::SystemCommand::Start("systemctl enable --quiet sextant.service && "
+                                             "systemctl restart sextant.service",
+                                             cli::SystemCommand::Pipe::kNone));
+  if (systemctl->Wait() == 0) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "the service did not start: `journalctl --unit sextant` shows why");
+}
+
+}  // namespace sextant::fleet

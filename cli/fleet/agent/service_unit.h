@@ -1,0 +1,13 @@
+// `sextant start --service`: hands the agent to systemd.
+#pragma once
+
+#include "absl/status/status.h"
+#include "cli/fleet/agent/agent_flags.h"
+
+namespace sextant::fleet {
+
+// Stores the token, writes the flags that `app` has parsed to the service's configuration file, and
+// starts the service, or restarts it. FAILED_PRECONDITION: there is no systemd or no such unit.
+absl::Status InstallService(const CLI::App& app, const AgentFlags& flags);
+
+}  // namespace sextant::fleet

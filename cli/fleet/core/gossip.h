@@ -1,0 +1,64 @@
+// Gossip is a state machine: what one agent or command knows of its cluster, which is the newest
+// catalog and the newest report of each machine. Pure.
+//
+// Reports need no catalog, so machines find each other while the catalog is down.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "cli/fleet/core/catalog.h"
+#include "common/base/instant.h"
+#include "common/base/prng.h"
+
+namespace sextant::fleet {
+
+class Gossip {
+ public:
+  // `saved`: an earlier State(). None of its machines counts as live until it is heard again.
+  Gossip(const FleetState& saved, Instant now);
+
+  // Makes this the gossip of that machine, and replaces its report. The counters and the stamp are
+  // filled in here. Returns whether anything has changed that other agents act on.
+  bool Publish(MachineReport own, Instant now);
+
+  // Returns whether anything has changed that an agent acts on. FAILED_PRECONDITION: the sender
+  // belongs to another cluster, and nothing is taken.
+  absl::StatusOr<bool> Merge(const FleetState& heard, Instant now);
+  // Takes the plan unless a catalog of its generation or of another cluster is known.
+  void Offer(const Catalog& plan);
+
+  // A newer report with this machine's name, from another folder. The agent asks that one's
+  // address, and either ends or calls TakeName.
+  const std::optional<MachineReport>& rival() const { return rival_; }
+  void TakeName();
+
+  const Catalog& catalog() const { return catalog_; }
+  FleetState State(Instant now) const;
+  // The same for somebody who has `known`: without a catalog that is no news.
+  FleetState StateFor(const CatalogStamp& known, Instant now) const;
+  // Up to `count` other machines, at random.
+  std::vector<MachineReport> ChoosePeers(size_t count, Prng* prng) const;
+
+ private:
+  struct Entry {
+    MachineReport report;
+    Instant heard_at;
+  };
+
+  bool MergeCatalog(const Catalog& heard);
+  bool MergeReport(const MachineReport& heard, Instant now);
+  void MergeOwnReport(const MachineReport& heard);
+  void SetCatalog(const Catalog& catalog);
+  bool Belongs(const MachineReport& machine) const;
+
+  Catalog catalog_;
+  std::map<std::string, Entry> machines_;  // by name
+  std::string own_name_;                   // empty: this is a command
+  std::optional<MachineReport> rival_;
+};
+
+}  // namespace sextant::fleet

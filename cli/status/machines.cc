@@ -1,0 +1,182 @@
+// See machines.h.
+#include "cli/status/machines.h"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/time/time.h"
+#include "cli/fleet/core/reports.h"
+#include "cli/sql/progress_meter.h"
+#include "common/base/database.h"
+#include "common/base/printable.h"
+#include "common/base/text.h"
+
+namespace sextant::cli {
+namespace {
+
+using fleet::MachineReport;
+using fleet::ServerReport;
+using TextRow = std::vector<std::string>;
+
+std::string AlignedRows(const std::vector<TextRow>& rows) {
+  std::vector<size_t> widths(rows.front().size());
+  for (const TextRow& row : rows) {
+    for (size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
+  }
+  std::string text;
+  for (const TextRow& row : rows) {
+    for (size_t i = 0; i < row.size(); ++i) {
+      const std::string cell = row[i].empty() ? "-" : row[i];
+      text += Printable(cell);
+      text += i + 1 < row.size() ? std::string(widths[i] + 2 - cell.size(), ' ') : "\n";
+    }
+  }
+  return text;
+}
+
+std::string MachineStateName(const fleet::Catalog& catalog, const MachineReport& machine) {
+  if (!fleet::IsLive(machine)) {
+    return fleet::IsDead(machine) ? "dead" : machine.was_heard() ? "silent" : "unknown";
+  }
+  const fleet::MachineRecord* const record = fleet::FindMachine(catalog, machine.name());
+  const bool is_recorded =
+      catalog.stamp().version() > 0 && record != nullptr && record->id() == machine.id();
+  return is_recorded ? "up" : "joining";
+}
+
+std::string ServerStateName(const MachineReport& machine, const ServerReport& server) {
+  if (!fleet::IsLive(machine)) return "unknown";
+  return server.state() == ServerReport::SERVING   ? "serving"
+         : server.state() == ServerReport::RUNNING ? "waiting"
+                                                   : "stopped";
+}
+
+std::string KindName(const ServerReport& server) {
+  return absl::AsciiStrToLower(ServerReport::Kind_Name(server.kind()));
+}
+
+std::string ExpiryText(const MachineReport& machine, const char* format) {
+  if (!machine.has_certificate_expiry()) return "";
+  return absl::FormatTime(format, absl::FromUnixSeconds(machine.certificate_expiry()),
+                          absl::UTCTimeZone());
+}
+
+std::string MachineTable(const fleet::FleetState& state) {
+  std::vector<TextRow> rows = {
+      {"machine", "zone", "state", "version", "disk free", "certificate until", "address"}};
+  for (const MachineReport& machine : state.machines()) {
+    rows.push_back(
+        {machine.name(), machine.zone(), MachineStateName(state.catalog(), machine),
+         machine.version(),
+         Text(DecimalSize(machine.disk_free_bytes()), " of ", DecimalSize(machine.disk_bytes())),
+         ExpiryText(machine, "%Y-%m-%d"), machine.address()});
+  }
+  return AlignedRows(rows);
+}
+
+std::string ServerTable(const fleet::FleetState& state) {
+  std::vector<TextRow> rows = {{"node", "machine", "role", "database", "state", "version", "address"}};
+  for (const MachineReport& machine : state.machines()) {
+    for (const ServerReport& server : machine.servers()) {
+      const bool has_role = fleet::IsLive(machine) && !server.role().empty();
+      rows.push_back({server.name(), machine.name(), has_role ? server.role() : KindName(server),
+                      server.database(), ServerStateName(machine, server), server.version(),
+                      server.kind() == ServerReport::EDGE ? server.mysql() : server.listen()});
+    }
+  }
+  return AlignedRows(rows);
+}
+
+void AddWarningsOf(const MachineReport& machine, std::vector<std::string>* warnings) {
+  if (!fleet::IsLive(machine)) {
+    warnings->push_back(Text(machine.name(), " does not answer; its figures are from before"));
+    return;
+  }
+  for (const std::string& trouble : machine.troubles()) {
+    warnings->push_back(Text(machine.name(), ": ", trouble));
+  }
+  for (const ServerReport& server : machine.servers()) {
+    if (!server.trouble().empty()) warnings->push_back(Text(server.name(), ": ", server.trouble()));
+    if (server.crashes() > 0) {
+      warnings->push_back(Text(server.name(), " has crashed ", server.crashes(),
+                               server.crashes() == 1 ? " time" : " times", ": see its log on ",
+                               machine.name()));
+    }
+  }
+  if (std::ranges::any_of(machine.servers(), &ServerReport::needs_restart)) {
+    warnings->push_back(Text(machine.name(), " has new programs or flags, which its nodes get at "
+                                             "their next start: run `sextant cluster upgrade`"));
+  }
+}
+
+std::string MachineWarnings(const fleet::FleetState& state) {
+  std::vector<std::string> warnings;
+  for (const MachineReport& machine : state.machines()) AddWarningsOf(machine, &warnings);
+  const fleet::DatabaseRecord* const own = fleet::FindDatabase(state.catalog(), kCatalogDatabase);
+  if (state.stamp().version() == 0 || own == nullptr) {
+    warnings.emplace_back("the cluster has no catalog yet: run `sextant cluster init`");
+  } else if (std::ranges::none_of(fleet::ComputeNodesOf(*own, state.machines()),
+                                  &fleet::PlacedServer::is_open)) {
+    warnings.emplace_back(
+        "no writer of the catalog is seen, so machines cannot join and compute nodes are not "
+        "replaced. Databases do not depend on it");
+  }
+  std::string text;
+  for (const std::string& warning : warnings) text += Text("warning: ", Printable(warning), "\n");
+  return text;
+}
+
+nlohmann::ordered_json ServerJson(const MachineReport& machine, const ServerReport& server) {
+  nlohmann::ordered_json json = {{"name", server.name()},
+                                 {"kind", KindName(server)},
+                                 {"state", ServerStateName(machine, server)},
+                                 {"pid", server.pid()},
+                                 {"version", server.version()},
+                                 {"needs_restart", server.needs_restart()},
+                                 {"crashes", server.crashes()},
+                                 {"trouble", server.trouble()},
+                                 {"listen", server.listen()},
+                                 {"metrics", server.metrics()},
+                                 {"http", server.http()},
+                                 {"mysql", server.mysql()}};
+  if (server.kind() != ServerReport::COMPUTE) return json;
+  json["database"] = server.database();
+  json["role"] = fleet::IsLive(machine) ? server.role() : "";
+  return json;
+}
+
+}  // namespace
+
+std::string DrawMachines(const fleet::FleetState& state) {
+  return MachineTable(state) + MachineWarnings(state);
+}
+
+std::string DrawMachinesAndServers(const fleet::FleetState& state) {
+  return Text(MachineTable(state), "\n", ServerTable(state), MachineWarnings(state));
+}
+
+nlohmann::ordered_json MachinesJson(const fleet::FleetState& state) {
+  using Json = nlohmann::ordered_json;
+  Json machines = Json::array();
+  for (const MachineReport& machine : state.machines()) {
+    Json nodes = Json::array();
+    for (const ServerReport& server : machine.servers()) nodes.push_back(ServerJson(machine, server));
+    const std::string expiry = ExpiryText(machine, "%Y-%m-%dT%H:%M:%SZ");
+    machines.push_back(
+        {{"name", machine.name()},
+         {"zone", machine.zone()},
+         {"state", MachineStateName(state.catalog(), machine)},
+         {"version", machine.version()},
+         {"address", machine.address()},
+         {"disk_bytes", machine.disk_bytes()},
+         {"disk_free_bytes", machine.disk_free_bytes()},
+         {"certificate_expiry", expiry.empty() ? Json() : Json(expiry)},
+         {"troubles", std::vector<std::string>(machine.troubles().begin(), machine.troubles().end())},
+         {"nodes", std::move(nodes)}});
+  }
+  return machines;
+}
+
+}  // namespace sextant::cli
