@@ -202,7 +202,8 @@ Duties DutiesOf(const Catalog& catalog, const Reports& reports) {
   for (const DatabaseRecord& database : catalog.databases()) {
     if (database.state() == DatabaseRecord::CREATING) duties.create.push_back(database);
     if (database.state() == DatabaseRecord::DROPPING) duties.erase.emplace_back(database.volume());
-    if (database.state() != DatabaseRecord::OPENING) continue;
+    // A late promotion that reached a mirror would promote its region. Failover opens those.
+    if (database.state() != DatabaseRecord::OPENING || !catalog.other_regions().empty()) continue;
     if (const auto first = FirstWriter(database, reports)) duties.promote.push_back(*first->server);
   }
   return duties;
