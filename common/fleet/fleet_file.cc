@@ -70,9 +70,13 @@ absl::StatusOr<FleetFile> FleetFromJson(const Json& json) {
   for (const Json& entry : json.at("databases")) {
     ASSIGN_OR_RETURN(file.databases.emplace_back(), DatabaseFromJson(entry));
   }
+  std::set<std::string> regions = {file.region};
   for (const Json& entry : json.value("other_regions", Json::array())) {
     RegionLocation& region = file.other_regions.emplace_back();
     region.name = entry.at("name").get<std::string>();
+    if (!regions.insert(region.name).second) {
+      return absl::InvalidArgumentError(Text("region ", region.name, " is listed twice"));
+    }
     ASSIGN_OR_RETURN(region.storage_nodes, NodesFromJson(entry.at("storage_nodes")));
     ASSIGN_OR_RETURN(region.compute_nodes, NodesFromJson(entry.at("compute_nodes")));
   }
