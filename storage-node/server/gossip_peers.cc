@@ -67,9 +67,17 @@ class GrpcPeer final : public PeerNode {
 
 }  // namespace
 
-absl::StatusOr<PeerNodes> GrpcPeers(const std::vector<std::string>& specs,
-                                    const std::string& flag) {
+PeerNodes GrpcPeers(const PeerAddresses& addresses) {
   PeerNodes peers;
+  for (const auto& [name, address] : addresses) {
+    peers[name] = std::make_shared<GrpcPeer>(name, address);
+  }
+  return peers;
+}
+
+absl::StatusOr<PeerAddresses> ParsePeers(const std::vector<std::string>& specs,
+                                         const std::string& flag) {
+  PeerAddresses peers;
   for (const std::string& spec : specs) {
     const size_t equals = spec.find('=');
     if (equals == std::string::npos || equals == 0 || !IsGrpcTarget(spec.substr(equals + 1))) {
@@ -77,7 +85,7 @@ absl::StatusOr<PeerNodes> GrpcPeers(const std::vector<std::string>& specs,
           Text(flag, " ", spec, ": write NAME=HOST:PORT, for example az1-b=10.0.0.2:7100"));
     }
     const std::string name = spec.substr(0, equals);
-    if (!peers.emplace(name, std::make_shared<GrpcPeer>(name, spec.substr(equals + 1))).second) {
+    if (!peers.emplace(name, spec.substr(equals + 1)).second) {
       return absl::InvalidArgumentError(Text(flag, " names ", name, " twice"));
     }
   }

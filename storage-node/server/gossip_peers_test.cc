@@ -35,25 +35,24 @@ TEST(GrpcPeersTest, ReadsThePeersLog) {
   const auto service = StorageService::Make(node->get());
   auto server = rpc::Server::Start({}, {service->service()}, nullptr);
   ASSERT_OK(server);
-  const auto peers = GrpcPeers({"az1-a=" + (*server)->address()});
-  ASSERT_OK(peers);
+  const PeerNodes peers = GrpcPeers({{"az1-a", (*server)->address()}});
   protocol::ReadLogRequest request{
       .segment = kSegment, .epoch = VolumeEpoch(1), .after = Lsn(2), .through = Lsn(4)};
-  const auto reply = peers->at("az1-a")->ReadLog(request);
+  const auto reply = peers.at("az1-a")->ReadLog(request);
   ASSERT_OK(reply);
   EXPECT_EQ(reply->scl, Lsn(5));
   ASSERT_THAT(reply->records, ::testing::SizeIs(2));
   EXPECT_EQ(reply->records[0].header.lsn, Lsn(3));
   request.epoch = VolumeEpoch(2);
-  EXPECT_THAT(peers->at("az1-a")->ReadLog(request), StatusIs(absl::StatusCode::kUnavailable));
+  EXPECT_THAT(peers.at("az1-a")->ReadLog(request), StatusIs(absl::StatusCode::kUnavailable));
 }
 
 TEST(GrpcPeersTest, RefuseWhatIsNoAddress) {
-  EXPECT_OK(GrpcPeers({"a=h:1", "b=[::1]:2"}));
+  EXPECT_OK(ParsePeers({"a=h:1", "b=[::1]:2"}));
   for (const std::string bad : {"a", "a=", "=h:1", "a=h", "a=:1", "a=h:"}) {
-    EXPECT_THAT(GrpcPeers({bad}), StatusIs(absl::StatusCode::kInvalidArgument)) << bad;
+    EXPECT_THAT(ParsePeers({bad}), StatusIs(absl::StatusCode::kInvalidArgument)) << bad;
   }
-  EXPECT_THAT(GrpcPeers({"a=h:1", "a=h:2"}), StatusIs(absl::StatusCode::kInvalidArgument));
+  EXPECT_THAT(ParsePeers({"a=h:1", "a=h:2"}), StatusIs(absl::StatusCode::kInvalidArgument));
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include <numeric>
 #include <utility>
 
+#include "common/base/database.h"
 #include "common/base/text.h"
 #include "common/rpc/clock.h"
 #include "common/rpc/logging.h"
@@ -27,13 +28,7 @@ GossipRunner::GossipRunner(StorageNode* node, PeerNodes peers, GossipRunnerOptio
       options_(options),
       name_(node->Status().node),
       budget_(options.bytes_per_second) {
-  for (auto& [name, peer] : peers) {
-    if (name != name_) peers_[name].node = std::move(peer);
-  }
-  for (const auto& [name, peer] : options_.remote_peers) {
-    remote_.push_back(Text("remote ", name));
-    peers_[remote_.back()].node = peer;
-  }
+  UsePeers(peers, options_.remote_peers);
   stream_ = node_->OpenStream([this](std::vector<protocol::AppendAck> acks) {
     std::lock_guard<std::mutex> lock(mutex_);
     ack_ = std::move(acks.back());
@@ -62,6 +57,24 @@ GossipCounters GossipRunner::counters() const {
           .repaired_pages = repaired_pages_};
 }
 
+void GossipRunner::SetPeers(PeerNodes peers, PeerNodes remote_peers) {
+  std::lock_guard<std::mutex> lock(mutex_);
+  next_peers_.emplace(std::move(peers), std::move(remote_peers));
+}
+
+void GossipRunner::UsePeers(const PeerNodes& peers, const PeerNodes& remote_peers) {
+  peers_.clear();
+  remote_.clear();
+  for (const auto& [name, peer] : peers) {
+    if (name != name_) peers_[name].node = peer;
+  }
+  for (const auto& [name, peer] : remote_peers) {
+    remote_.push_back(Text("remote ", name));
+    peers_[remote_.back()].node = peer;
+  }
+  for (auto& [segment, machines] : machines_) machines.asks_remote = false;
+}
+
 // In every round of the committer while there is a gap: cheap when woken already.
 void GossipRunner::Wake() {
   if (is_woken_.exchange(true)) return;
@@ -80,6 +93,9 @@ void GossipRunner::Run() {
         changed_.wait(lock, [this] { return is_stopping_ || is_woken_; });
       }
       if (is_stopping_) return;
+      if (const auto next = std::exchange(next_peers_, std::nullopt)) {
+        UsePeers(next->first, next->second);
+      }
     }
     is_woken_ = false;  // before looking: what comes later wakes again
     pass = LookAtAll();
@@ -150,6 +166,7 @@ std::string GossipRunner::NameOf(const protocol::SegmentStatus& status, const Ma
 void GossipRunner::Helped(const protocol::SegmentStatus& status, Machines* machines,
                           bool has_helped) const {
   machines->in_vain = has_helped ? 0 : machines->in_vain + 1;
+  if (IsNamedVolume(status.segment.volume)) return;  // other regions hold only main
   if (remote_.empty() || machines->in_vain < PeersOf(status, *machines).size()) return;
   machines->asks_remote = !machines->asks_remote;
   machines->in_vain = 0;
@@ -159,7 +176,7 @@ bool GossipRunner::ServeLacking(const protocol::SegmentStatus& status) {
   if (remote_.empty() && PeersOf(status).empty() && !std::exchange(has_warned_of_no_peers_, true)) {
     spdlog::warn(
         "a segment lacks log records, but no other member is a peer of this node: list the "
-        "storage nodes with --peer, and restart it{}",
+        "storage nodes with --peer{}",
         rpc::Fields("node", name_, "volume", FormatVolumeId(status.segment.volume), "pg",
                     status.segment.pg));
   }

@@ -6,7 +6,7 @@
 // fetched. Sleeps until a batch or a heartbeat shows a gap, or damage is met, then looks every
 // `interval` until all is held; within a byte budget.
 //
-// Thread-safety: counters() from any thread. Must be destroyed before the node; that waits for the
+// Thread-safety: all methods from any thread. Must be destroyed before the node; that waits for the
 // request that is under way, so a PeerNode must give up in reasonable time.
 #pragma once
 
@@ -17,6 +17,7 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -61,6 +62,8 @@ class GossipRunner {
   ~GossipRunner();
 
   GossipCounters counters() const;
+  // Replaces all peers, from the next request on.
+  void SetPeers(PeerNodes peers, PeerNodes remote_peers);
 
  private:
   struct Peer {
@@ -82,6 +85,7 @@ class GossipRunner {
 
   void Run();
   void Wake();
+  void UsePeers(const PeerNodes& peers, const PeerNodes& remote_peers);
   Pass LookAtAll();
   Prng PrngOf(SegmentId segment) const;
   std::vector<quorum::Slot> PeersOf(const protocol::SegmentStatus& status) const;
@@ -128,8 +132,9 @@ class GossipRunner {
   std::atomic<bool> is_woken_{true};  // look once at the start
   std::mutex mutex_;
   run::Condition changed_;
-  bool is_stopping_ = false;                // guarded by mutex_
-  std::optional<protocol::AppendAck> ack_;  // guarded by mutex_
+  bool is_stopping_ = false;                                   // guarded by mutex_
+  std::optional<protocol::AppendAck> ack_;                     // guarded by mutex_
+  std::optional<std::pair<PeerNodes, PeerNodes>> next_peers_;  // likewise; local, remote
   std::unique_ptr<StorageNode::AppendStream> stream_;
   run::Thread thread_;  // last: uses all of the above
 };

@@ -23,6 +23,7 @@
 #include "storage-node/server/gossip_peers.h"
 #include "storage-node/server/gossip_runner.h"
 #include "storage-node/server/node_metrics.h"
+#include "storage-node/server/peer_lists.h"
 #include "storage-node/server/storage_node.h"
 #include "storage-node/server/storage_service.h"
 #include "storage-node/store/rocksdb_store.h"
@@ -34,7 +35,7 @@ struct Flags {
   rpc::CommonFlags common;
   RocksDbStoreOptions store;
   StorageNodeOptions node;
-  std::vector<std::string> peers, remote_peers;
+  PeerFlags peers;
   GossipRunnerOptions repair;
   int64_t scrub_interval_s = 3600;
   bool has_redo_channel = true;
@@ -62,13 +63,17 @@ void AddFlags(CLI::App* app, Flags* flags) {
                   "Folder of log and pages. It is created if missing, and refused if it belongs to "
                   "another node.")
       ->required();
-  app->add_option("--peer", flags->peers,
+  app->add_option("--peer", flags->peers.peers,
                   "A storage node to fetch missing log records from, NAME=HOST:PORT, "
                   "once for each node. Its own name is ignored.");
   app->add_option(
-      "--remote-peer", flags->remote_peers,
+      "--remote-peer", flags->peers.remote_peers,
       "A storage node of another region, REGION-NAME=HOST:PORT, once for each node. It is "
       "asked for what no node of this region has.");
+  app->add_option("--fleet-file", flags->peers.fleet_file,
+                  "File in which an agent lists the storage nodes, in place of --peer and "
+                  "--remote-peer. It is reloaded when it changes.")
+      ->type_name("FILE");
   app->add_option("--redo-channel", flags->has_redo_channel,
                   "Accept redo and page reads on dedicated connections, on the same port as gRPC. "
                   "Compute nodes use gRPC where this is off.")
@@ -150,7 +155,7 @@ absl::StatusOr<std::unique_ptr<SegmentStore>> OpenStore(const RocksDbStoreOption
   }
 }
 
-absl::Status Serve(Flags flags, PeerNodes peers, char** argv) {
+absl::Status Serve(Flags flags, const PeerLists& peers, char** argv) {
   flags.store.node = flags.node.node;
   flags.store.zone = flags.node.zone;
   flags.node.upkeep.restart_to_mend_after = absl::Seconds(4);
@@ -165,7 +170,10 @@ absl::Status Serve(Flags flags, PeerNodes peers, char** argv) {
   ASSIGN_OR_RETURN(const std::unique_ptr<StorageNode> node,
                    StorageNode::Open(flags.node, std::move(store),
                                      [argv](const absl::Status& error) { Die(error, argv); }));
-  const auto gossip = std::make_unique<GossipRunner>(node.get(), std::move(peers), flags.repair);
+  flags.repair.remote_peers = GrpcPeers(peers.remote);
+  const auto gossip =
+      std::make_unique<GossipRunner>(node.get(), GrpcPeers(peers.local), flags.repair);
+  const std::unique_ptr<fleet::FileWatch> watch = WatchPeerLists(flags.peers, peers, gossip.get());
   const std::unique_ptr<StorageService> service =
       StorageService::Make(node.get(), {.takes_redo_channel = flags.has_redo_channel});
   if (flags.has_redo_channel) {
@@ -208,16 +216,14 @@ int Main(int argc, char** argv) {
   flags.common.log.node = flags.node.node;
   absl::Status usage = rpc::SetUpLogging(flags.common.log);
   rpc::PrepareServerProcess();
-  absl::StatusOr<PeerNodes> peers = GrpcPeers(flags.peers);
+  flags.peers.config_file = app.get_config_ptr()->as<std::string>();
+  const absl::StatusOr<PeerLists> peers = ReadPeerLists(flags.peers);
   usage.Update(peers.status());
-  absl::StatusOr<PeerNodes> remote_peers = GrpcPeers(flags.remote_peers, "--remote-peer");
-  usage.Update(remote_peers.status());
   if (!usage.ok()) {
     std::cerr << "sextant-storage-node: " << usage.message() << "\n";
     return rpc::kExitUsage;
   }
-  flags.repair.remote_peers = *std::move(remote_peers);
-  const absl::Status status = Serve(std::move(flags), *std::move(peers), argv);
+  const absl::Status status = Serve(std::move(flags), *peers, argv);
   if (status.ok()) return 0;
   spdlog::error("the storage node cannot run{}", rpc::Fields("error", status));
   return rpc::kExitFailure;
