@@ -5,9 +5,9 @@
 #include <iterator>
 #include <utility>
 
-#include "client/directory.h"
 #include "client/errors.h"
 #include "client/node_finder.h"
+#include "client/shards/listed_directory.h"
 #include "client/sql_calls.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -147,7 +147,8 @@ ShardDirectory::MakeFinder ShardDirectory::OverNetwork(FindNodes find_nodes) {
   return [find = std::move(find_nodes)](
              uint64_t volume) -> absl::StatusOr<std::shared_ptr<NodeFinder>> {
     ASSIGN_OR_RETURN(std::vector<std::string> nodes, find(volume));
-    return std::make_shared<Directory>(std::move(nodes), run::Random64());
+    return std::make_shared<ListedDirectory>(std::move(nodes),
+                                             [find, volume] { return find(volume); });
   };
 }
 
