@@ -21,8 +21,8 @@ constexpr absl::Duration kConnectTimeout = absl::Seconds(2);
 }  // namespace
 
 void Regions::SetRegion(const std::string& name, const std::vector<std::string>& addresses) {
-  if (const auto known = Find(name); known != nullptr && known->addresses() == addresses) return;
-  RemoveRegion(name);
+  const std::shared_ptr<Region> old = Find(name);  // its thread ends without the lock
+  if (old != nullptr && old->addresses() == addresses) return;
   {
     std::lock_guard lock(mutex_);
     router_.AddRegion(name);
@@ -31,11 +31,13 @@ void Regions::SetRegion(const std::string& name, const std::vector<std::string>&
       addresses,
       Region::Events{.heard = [this, name](const auto& measurement) { Heard(name, measurement); },
                      .lost = [this](const std::string& address) { links_.CutReads(address); }});
+  // Queries use the old list until the nodes of the new one are known.
+  if (old != nullptr) region->AwaitFirst(run::Now() + kFirstAnswer);
   {
     std::lock_guard lock(mutex_);
     regions_[name] = region;
   }
-  region->AwaitFirst(run::Now() + kFirstAnswer);
+  if (old == nullptr) region->AwaitFirst(run::Now() + kFirstAnswer);
 }
 
 void Regions::RemoveRegion(const std::string& name) {
@@ -84,6 +86,9 @@ bool Regions::IsOutdated(const std::string& address) {
 
 absl::Status Regions::Explain(const absl::Status& why) {
   if (!absl::IsUnavailable(why)) return why;
+  if (All().empty()) {
+    return absl::UnavailableError(Text(why.message(), " (no compute node is listed yet)"));
+  }
   std::vector<std::string> silent;
   for (const auto& [name, region] : use()) {
     const auto answers = [&name = name](const Router& router) { return router.Answers(name); };

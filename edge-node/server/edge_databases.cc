@@ -18,8 +18,6 @@
 namespace sextant::edge {
 namespace {
 
-constexpr char kOnlyRegion[] = "local";
-
 absl::Status HasNoRoutes() { return absl::OkStatus(); }
 
 std::string BaseUrlOf(std::string url, const std::string& database) {

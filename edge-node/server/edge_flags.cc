@@ -54,9 +54,14 @@ void AddEdgeFlags(CLI::App* app, EdgeFlags* flags) {
   app->add_option("--region", flags->region_texts,
                   "A region and its compute nodes, NAME=HOST:PORT,HOST:PORT; may be repeated. List "
                   "the nearest first.");
-  app->add_option("--databases", flags->databases_file,
-                  "JSON file with the compute nodes of the databases other than main. It is "
-                  "reloaded when it changes.")
+  app->add_option(
+         "--databases", flags->databases_file,
+         "JSON file with the compute nodes of the databases. Its entry for main is used "
+         "if there is no --region, --fleet-file or --etcd. It is reloaded when it changes.")
+      ->type_name("FILE");
+  app->add_option("--fleet-file", flags->fleet_file,
+                  "File in which an agent lists the regions and main's compute nodes, in place of "
+                  "--region. It is reloaded when it changes.")
       ->type_name("FILE");
   AddEtcdFlags(app, &flags->etcd,
                "Members of the etcd that holds the user routes and additional regions that "
@@ -109,9 +114,14 @@ absl::Status CheckEdgeFlags(EdgeFlags* flags) {
     flags->regions.push_back(std::move(region));
   }
   RETURN_IF_ERROR(CheckEtcdOptions(flags->etcd));
-  if (flags->regions.empty() && flags->etcd.members.empty()) {
+  if (!flags->fleet_file.empty() && !flags->regions.empty()) {
+    return absl::InvalidArgumentError("--fleet-file names the regions: leave --region out");
+  }
+  const bool has_file = !flags->fleet_file.empty() || !flags->databases_file.empty();
+  if (flags->regions.empty() && flags->etcd.members.empty() && !has_file) {
     return absl::InvalidArgumentError(
-        "no region: specify --region NAME=HOST:PORT,HOST:PORT, or an --etcd that lists regions");
+        "no region: specify --region NAME=HOST:PORT,HOST:PORT, or an --etcd that lists regions, or "
+        "--databases");
   }
   if (flags->http_listen.empty() && flags->mysql_listen.empty()) {
     return absl::InvalidArgumentError("no listener: specify --http-listen, --mysql-listen or both");

@@ -16,6 +16,9 @@
 
 namespace sextant::edge {
 
+// The name of a region that has none of its own.
+inline constexpr char kOnlyRegion[] = "local";
+
 struct NamedRegion {
   std::string name;
   std::vector<std::string> addresses;  // of its compute nodes
@@ -30,6 +33,7 @@ struct EdgeFlags {
   frontend::ListenerTls listener_tls;
   std::string login_file;
   std::string databases_file;  // empty: the edge serves only main
+  std::string fleet_file;      // in place of --region; empty: none
   bool needs_login = false;
   std::vector<std::string> region_texts;
   std::vector<NamedRegion> regions;  // CheckEdgeFlags makes them

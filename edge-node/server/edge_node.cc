@@ -41,17 +41,9 @@ EdgeNode::EdgeNode(EdgeFlags flags)
 
 absl::Status EdgeNode::Start() {
   sql::HeapBudget().SetLimit(static_cast<int64_t>(flags_.sql_memory_bytes));
-  Route everywhere;
-  for (const NamedRegion& region : flags_.regions) {
-    regions_.SetRegion(region.name, region.addresses);
-    everywhere.regions.push_back(region.name);
-  }
-  if (flags_.etcd.members.empty()) {
-    regions_.WithRouter([&](Router& router) { router.SetRoute(kEverybody, everywhere); });
-  } else {
-    routes_ = std::make_unique<RouteWatch>(
-        flags_.etcd, std::set<std::string>(everywhere.regions.begin(), everywhere.regions.end()),
-        &regions_);
+  ASSIGN_OR_RETURN(std::set<std::string> listed, listed_regions_.Start());
+  if (!flags_.etcd.members.empty()) {
+    routes_ = std::make_unique<RouteWatch>(flags_.etcd, std::move(listed), &regions_);
   }
   RETURN_IF_ERROR(databases_.Start());
   const frontend::HealthChecks health =
@@ -120,6 +112,7 @@ absl::Duration EdgeNode::EverySecond() {
 
 void EdgeNode::Stop() {
   seconds_.Stop();
+  listed_regions_.Stop();
   logins_.Stop();
   // Sessions end before the servers that their answers go to.
   const absl::Status why = absl::UnavailableError("this edge is shutting down: connect again");

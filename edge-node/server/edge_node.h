@@ -12,6 +12,7 @@
 #include "edge-node/routes/route_watch.h"
 #include "edge-node/server/edge_databases.h"
 #include "edge-node/server/edge_flags.h"
+#include "edge-node/server/edge_regions.h"
 #include "edge-node/server/edge_shards.h"
 #include "edge-node/sessions/edge_logins.h"
 #include "edge-node/sessions/edge_sessions.h"
@@ -37,6 +38,7 @@ class EdgeNode {
 
   const EdgeFlags flags_;
   Regions regions_;
+  EdgeRegions listed_regions_{&flags_, &regions_};
   std::unique_ptr<RouteWatch> routes_;  // null: there is no etcd
   run::WorkerPool pool_;
   EdgeLogins logins_;
