@@ -11,6 +11,40 @@
 #include "common/rpc/status_wire.h"
 
 namespace sextant::cli {
+namespace {
+
+constexpr int kRoundsForLateNodes = 5;  // of a second or two each
+
+absl::Status NoSuchComputeNode(const std::string& name, const std::string& known) {
+  return absl::InvalidArgumentError(
+      Text("no compute node called '", name, "': there are", known.empty() ? " none" : known));
+}
+
+// A node that is late may only be busy, so it is asked again. The name is wrong only if nodes have
+// answered, and none of them lists it.
+absl::StatusOr<std::string> AskForAddress(const GlobalOptions& options, const std::string& name) {
+  for (int round = 1;; ++round) {
+    ASSIGN_OR_RETURN(const std::vector<ComputeNodeAnswer> answers, AskAllComputeNodes(options));
+    std::string known;
+    absl::Status failure;
+    bool is_late = false, is_listed = false;
+    for (const ComputeNodeAnswer& answer : answers) {
+      failure.Update(answer.status.status());
+      is_late |= admin::IsLate(answer.status.status());
+      if (!answer.status.ok()) continue;
+      if (answer.status->node() == name) return AtNode(name, answer.address);
+      known += " " + answer.status->node();
+      const auto& listed = answer.status->compute_nodes();
+      is_listed |= std::ranges::count(listed, name, &v1::ComputeNodeAddress::node) > 0;
+    }
+    if (failure.ok() || (!known.empty() && !is_listed)) return NoSuchComputeNode(name, known);
+    if (is_late && round < kRoundsForLateNodes) continue;
+    return absl::UnavailableError(
+        Text("compute node '", name, "' cannot be reached: ", failure.message()));
+  }
+}
+
+}  // namespace
 
 absl::StatusOr<std::vector<ComputeNodeAnswer>> AskAllComputeNodes(const GlobalOptions& options) {
   ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, ComputeEndpoints(options));
@@ -37,24 +71,15 @@ absl::StatusOr<WriterAnswer> AskWriterOfVolume(const GlobalOptions& options) {
 }
 
 absl::StatusOr<std::string> AddressOfNode(const GlobalOptions& options, const std::string& name) {
+  if (!options.endpoints.empty()) return AskForAddress(options, name);
   std::string known;
-  if (options.endpoints.empty()) {
-    ASSIGN_OR_RETURN(const ClusterState state, LoadRunningCluster(options));
-    for (const NodeState& node : state.nodes) {
-      if (!node.is_compute()) continue;
-      if (node.name == name) return AtNode(name, node.listen);
-      known += " " + node.name;
-    }
-  } else {
-    ASSIGN_OR_RETURN(const std::vector<ComputeNodeAnswer> answers, AskAllComputeNodes(options));
-    for (const ComputeNodeAnswer& answer : answers) {
-      if (!answer.status.ok()) continue;
-      if (answer.status->node() == name) return AtNode(name, answer.address);
-      known += " " + answer.status->node();
-    }
+  ASSIGN_OR_RETURN(const ClusterState state, LoadRunningCluster(options));
+  for (const NodeState& node : state.nodes) {
+    if (!node.is_compute()) continue;
+    if (node.name == name) return AtNode(name, node.listen);
+    known += " " + node.name;
   }
-  return absl::InvalidArgumentError(
-      Text("no compute node called '", name, "': there are", known.empty() ? " none" : known));
+  return NoSuchComputeNode(name, known);
 }
 
 }  // namespace sextant::cli

@@ -125,6 +125,11 @@ void PrintRepairReport(const GlobalOptions& options, const RepairReport& report)
     if (!text.empty()) std::cout << label << text << "\n";
   };
   print("no answer   ", absl::StrJoin(report.silent(), ", "));
+  if (report.state() == RepairReport::NO_WRITE_QUORUM && !report.silent().empty()) {
+    print("            ",
+          "Spares and replaced nodes count too, because an earlier repair may have put newer data "
+          "there. Remove nodes that are gone for good from the compute nodes' lists.");
+  }
   print("no segment  ", absl::StrJoin(report.empty(), ", "));
   print("to finish   ", report.obstacle());
   print("Start these nodes with their data if you can. If they are lost for good, run:\n  ",
