@@ -9,6 +9,7 @@
 #include "common/base/text.h"
 #include "common/quorum/quorum.h"
 #include "common/recovery/adoption.h"
+#include "common/volume/missing_volume.h"
 #include "common/volume/new_volume.h"
 
 namespace sextant::compute {
@@ -160,6 +161,42 @@ FoundingVerdict DecideFounding(const volume::Membership& membership, const NodeA
   return {.kind = Kind::kCreate,
           .volume = fresh->volume,
           .requests = MissingSegments(membership, answers, *fresh)};
+}
+
+FoundingVerdict DecidePinned(const PinnedVolume& pinned, const NodeAnswers& answers,
+                             const std::optional<volume::Descriptor>& fresh) {
+  if (fresh && fresh->volume != pinned.id) {
+    return Refuse(Text("this region is configured for volume ", FormatVolumeId(pinned.id),
+                       ", but the other region has volume ", FormatVolumeId(fresh->volume)));
+  }
+  bool is_held = false, was_opened = false;
+  std::set<VolumeId> others;
+  for (const auto& [node, status] : answers) {
+    for (const protocol::SegmentStatus& segment : status.segments) {
+      const bool is_own = segment.segment.volume == pinned.id;
+      if (!is_own) others.insert(segment.segment.volume);
+      is_held |= is_own;
+      was_opened |= is_own && segment.epoch > VolumeEpoch(0);
+    }
+  }
+  if (was_opened || (is_held && !fresh)) return {.kind = Kind::kRecover, .volume = pinned.id};
+  std::vector<std::string> silent = pinned.nodes;
+  std::erase_if(silent, [&answers](const std::string& node) { return answers.contains(node); });
+  const std::string waiting = silent.empty() ? "" : Text("; waiting for ", Join(silent));
+  if (answers.empty()) return {.why = Text("no storage node has answered", waiting)};
+  if (!others.empty() || (!fresh && !pinned.has_other_regions)) {
+    return {.why = volume::DescribeMissing(pinned.id, others) + waiting};
+  }
+  if (!silent.empty()) {
+    return {.why = Text("volume ", FormatVolumeId(pinned.id),
+                        " can be created only when all storage nodes answer", waiting)};
+  }
+  if (fresh && pinned.founders.members.empty()) {
+    return Refuse(Text("volume ", FormatVolumeId(pinned.id),
+                       " cannot be created: the fleet file must list its six founders, two in each "
+                       "of three zones"));
+  }
+  return DecideFounding(pinned.founders, answers, fresh);
 }
 
 }  // namespace sextant::compute

@@ -52,4 +52,17 @@ absl::StatusOr<volume::Membership> MembershipOf(std::vector<volume::Member> node
 FoundingVerdict DecideFounding(const volume::Membership& membership, const NodeAnswers& answers,
                                const std::optional<volume::Descriptor>& fresh);
 
+// A volume whose id is known beforehand. It may lie on any nodes.
+struct PinnedVolume {
+  VolumeId id;
+  std::vector<std::string> nodes;  // all that are asked
+  volume::Membership founders;     // without members: they are not all known
+  bool has_other_regions = false;  // from which it can be copied
+};
+
+// As DecideFounding, but it waits while the nodes hold no volume or another one. It creates the
+// volume only if all nodes have answered, because any of them may hold it.
+FoundingVerdict DecidePinned(const PinnedVolume& pinned, const NodeAnswers& answers,
+                             const std::optional<volume::Descriptor>& fresh);
+
 }  // namespace sextant::compute

@@ -69,6 +69,44 @@ TEST_F(FoundingTest, WaitsForAllSixBeforeItCreates) {
   EXPECT_THAT(verdict.why, HasSubstr("az3-b"));
 }
 
+TEST_F(FoundingTest, APinnedVolumeIsWaitedForAndFoundOnAnyNode) {
+  const PinnedVolume pinned{.id = VolumeId(77), .nodes = {"az1-a", "az1-c"}};
+  const auto decide = [&] { return DecidePinned(pinned, answers_, std::nullopt); };
+  AnswerEmpty("az1-a");
+  EXPECT_THAT(decide().why, HasSubstr("do not hold volume 000000000000004d: "));
+  Hold("az1-a", 0, 5, /*volume=*/78);
+  EXPECT_THAT(decide().why, HasSubstr("but volume 000000000000004e"));
+  Hold("az1-c", 0, 0);
+  EXPECT_EQ(decide().kind, Kind::kRecover);
+  EXPECT_EQ(decide().volume, VolumeId(77));
+}
+
+TEST_F(FoundingTest, APinnedVolumeIsCreatedOnlyWhenNoNodeCanHoldOne) {
+  PinnedVolume pinned{.id = VolumeId(77), .nodes = {"az1-c"}, .founders = membership_};
+  AnswerAllEmpty();
+  EXPECT_THAT(DecidePinned(pinned, answers_, Fresh()).why, HasSubstr("waiting for az1-c"));
+  Hold("az1-c", 0, 5, /*volume=*/78);
+  EXPECT_EQ(DecidePinned(pinned, answers_, Fresh()).kind, Kind::kWait);
+  AnswerEmpty("az1-c");
+  EXPECT_EQ(DecidePinned(pinned, answers_, Fresh()).requests.size(), 12u);
+  EXPECT_EQ(DecidePinned(pinned, answers_, Fresh(78)).kind, Kind::kRefuse);
+  pinned.founders = {};
+  EXPECT_EQ(DecidePinned(pinned, answers_, Fresh()).kind, Kind::kRefuse);
+}
+
+TEST_F(FoundingTest, APinnedOpeningAsksNewNodesAndIgnoresOneAtAnothersAddress) {
+  Hold("az1-a", 0, 5);
+  Opening opening({.pinned = VolumeId(77)});
+  opening.Start(Instant());
+  opening.SetNodes({"az1-a", "az1-b"});
+  opening.Tick(Instant() + absl::Seconds(1));
+  EXPECT_EQ(opening.TakeDuties().size(), 2u);
+  opening.NodeAnswered("az1-b", answers_["az1-a"], Instant());
+  EXPECT_THAT(opening.Describe(), HasSubstr("(az1-b: the node at its address is az1-a)"));
+  opening.NodeAnswered("az1-a", answers_["az1-a"], Instant());
+  EXPECT_EQ(opening.phase(), Opening::Phase::kRecovering);
+}
+
 TEST_F(FoundingTest, AnOpeningThatWaitsSaysWhyANodeDoesNotAnswer) {
   AnswerAllEmpty();
   Opening opening({.membership = membership_});

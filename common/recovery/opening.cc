@@ -9,10 +9,18 @@
 namespace sextant::compute {
 
 Opening::Opening(OpeningOptions options) : options_(std::move(options)) {
-  SEXTANT_CHECK(options_.membership.members.size() == quorum::kMembers);
+  SEXTANT_CHECK(is_pinned() || options_.membership.members.size() == quorum::kMembers);
 }
 
 void Opening::Start(Instant now) { AskAll(now); }
+
+void Opening::SetNodes(const std::vector<std::string>& nodes) {
+  options_.spares = nodes;
+  for (const volume::Member& founder : options_.membership.members) {
+    std::erase(options_.spares, founder.node);
+  }
+  if (recovery_) recovery_->SetNodes(Nodes());
+}
 
 void Opening::AskAll(Instant now) {
   next_ask_ = now + options_.retry_interval;
@@ -29,6 +37,16 @@ std::vector<std::string> Opening::Nodes() const {
 
 void Opening::NodeAnswered(const std::string& node,
                            const absl::StatusOr<protocol::NodeStatus>& reply, Instant now) {
+  // While addresses change, another node may answer at one of them.
+  if (is_pinned() && reply.ok() && reply->node != node) {
+    return TakeAnswer(
+        node, absl::UnavailableError(Text("the node at its address is ", reply->node)), now);
+  }
+  TakeAnswer(node, reply, now);
+}
+
+void Opening::TakeAnswer(const std::string& node, const absl::StatusOr<protocol::NodeStatus>& reply,
+                         Instant now) {
   asked_.erase(node);
   if (reply.ok()) NoteGroups(reply->segments.size());
   if (recovery_) {
@@ -49,8 +67,17 @@ void Opening::NoteGroups(size_t count) {
   has_many_groups_ |= count > options_.recovery.max_eager_groups;
 }
 
+FoundingVerdict Opening::Verdict() const {
+  if (!is_pinned()) return DecideFounding(options_.membership, answers_, options_.fresh);
+  return DecidePinned({.id = options_.pinned,
+                       .nodes = Nodes(),
+                       .founders = options_.membership,
+                       .has_other_regions = options_.recovery.region.has_value()},
+                      answers_, options_.fresh);
+}
+
 void Opening::Decide(Instant now) {
-  FoundingVerdict verdict = DecideFounding(options_.membership, answers_, options_.fresh);
+  FoundingVerdict verdict = Verdict();
   why_ = std::move(verdict.why);
   switch (verdict.kind) {
     case FoundingVerdict::Kind::kWait:
@@ -59,7 +86,7 @@ void Opening::Decide(Instant now) {
       return Fail(std::move(verdict.error));
     case FoundingVerdict::Kind::kRecover:
       // A few answers more, so that a node with another volume's directory is noticed now.
-      if (answers_.size() < quorum::kWriteQuorum && !asked_.empty()) return;
+      if (!is_pinned() && answers_.size() < quorum::kWriteQuorum && !asked_.empty()) return;
       volume_ = verdict.volume;
       if (const auto& adoption = options_.recovery.adoption;
           adoption && adoption->claim && adoption->claim->descriptor.volume != volume_) {
@@ -185,7 +212,8 @@ std::string Opening::DescribeFailure() const {
     if (failure == failures_.end()) continue;
     return Text(" (", member.node, ": ", View(failure->second.message()), ")");
   }
-  return "";
+  if (!is_pinned() || failures_.empty()) return "";
+  return Text(" (", failures_.begin()->first, ": ", failures_.begin()->second.message(), ")");
 }
 
 std::string Opening::Describe() const {

@@ -25,7 +25,8 @@ struct OpeningOptions {
   volume::Membership membership;            // MembershipOf(the nodes to found a volume on)
   std::vector<std::string> spares;          // other nodes, which may have come to hold segments
   std::optional<volume::Descriptor> fresh;  // to found, if there is no volume yet
-  WriterId writer;                          // random, of this process
+  VolumeId pinned;  // if set, no other volume is opened, and `membership` may have no members
+  WriterId writer;  // random, of this process
   absl::Duration retry_interval = absl::Milliseconds(500);
   Recovery::Options recovery;
 };
@@ -63,6 +64,8 @@ class Opening {
   explicit Opening(OpeningOptions options);
 
   void Start(Instant now);
+  // The nodes to ask from now on, besides those of the options' membership.
+  void SetNodes(const std::vector<std::string>& nodes);
   void NodeAnswered(const std::string& node, const absl::StatusOr<protocol::NodeStatus>& reply,
                     Instant now);
   void SegmentCreated(const std::string& node, const absl::StatusOr<protocol::SegmentStatus>& reply,
@@ -88,7 +91,11 @@ class Opening {
 
  private:
   void AskAll(Instant now);
+  void TakeAnswer(const std::string& node, const absl::StatusOr<protocol::NodeStatus>& reply,
+                  Instant now);
   void NoteGroups(size_t count);
+  bool is_pinned() const { return options_.pinned != VolumeId(); }
+  FoundingVerdict Verdict() const;
   void Decide(Instant now);
   void StartRecovery(Instant now);
   void FollowRecovery();
@@ -97,7 +104,7 @@ class Opening {
   // Why the first of the members that fail does so, to follow a list of them.
   std::string DescribeFailure() const;
 
-  const OpeningOptions options_;
+  OpeningOptions options_;
   Phase phase_ = Phase::kWaiting;
   VolumeId volume_;
   std::string why_;

@@ -136,6 +136,7 @@ class Recovery {
   Recovery(VolumeId volume, WriterId writer, std::vector<std::string> nodes, Options options);
 
   void Start(Instant now);
+  void SetNodes(std::vector<std::string> nodes) { nodes_ = std::move(nodes); }
   void NodeAnswered(const std::string& node, const absl::StatusOr<protocol::NodeStatus>& reply,
                     Instant now);
   void EpochRaised(MemberAddress member, const absl::StatusOr<protocol::SegmentStatus>& reply,

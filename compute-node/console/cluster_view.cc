@@ -24,13 +24,6 @@ namespace {
 
 using ViewJson = nlohmann::ordered_json;
 
-std::string OwnAddress(const ComputeFlags& flags) {
-  for (const ComputeNodeAddress& node : flags.compute_nodes) {
-    if (node.node == flags.node) return node.address;
-  }
-  return flags.common.server.listen;
-}
-
 ViewJson SampleJson(const v1::ActivitySample& sample) {
   const auto known = [](bool is_known, double value) {
     return is_known ? ViewJson(value) : ViewJson();
@@ -117,24 +110,27 @@ void AddTo(admin::RegionViews* regions, const std::vector<admin::ComputeNodeAnsw
 
 }  // namespace
 
-ClusterView::ClusterView(const ComputeFlags& flags, NodeControl* self)
+ClusterView::ClusterView(const ComputeFlags& flags, const NodeDirectory* nodes, NodeControl* self)
     : self_(*self),
+      nodes_(*nodes),
       name_(flags.node),
-      address_(OwnAddress(flags)),
+      listen_(flags.common.server.listen),
       volume_(flags.volume.id),
       databases_file_(
-          shard::DatabaseOfClients(flags.database) == kMainDatabase ? flags.databases_file : "") {
-  for (const StorageNodeAddress& node : flags.storage_nodes) {
-    known_.storage.push_back(
+          shard::DatabaseOfClients(flags.database) == kMainDatabase ? flags.databases_file : "") {}
+
+admin::KnownNodes ClusterView::KnownNodes() const {
+  const NodeDirectory::Snapshot nodes = nodes_.Get();
+  admin::KnownNodes known;
+  for (const StorageNodeAddress& node : nodes->storage_nodes) {
+    known.storage.push_back(
         {{.name = node.member.node, .address = node.address}, node.member.zone, {}});
-    storage_addresses_.push_back(node.address);
   }
-  known_.compute.push_back({.name = name_, .address = address_});
-  for (const ComputeNodeAddress& node : flags.OtherComputeNodes()) {
-    known_.compute.push_back({.name = node.node, .address = node.address});
-    other_addresses_.push_back(node.address);
+  known.compute.push_back({.name = name_, .address = nodes_.Self(listen_).address});
+  for (const ComputeNodeAddress& node : nodes->ComputeNodesExcept(name_)) {
+    known.compute.push_back({.name = node.node, .address = node.address});
   }
-  region_addresses_ = AddressesOf(flags.other_regions);
+  return known;
 }
 
 void ClusterView::Stop() {
@@ -175,23 +171,28 @@ void ClusterView::Rounds() {
 }
 
 std::string ClusterView::Round(uint64_t since_ms, const std::string& authorization) {
-  auto storage = std::async(std::launch::async, [this] {
-    return admin::AskStorageNodesOf(volume_, storage_addresses_, rpc::kStatusTimeout, &poller_);
+  const admin::KnownNodes known = KnownNodes();
+  const std::vector<std::string> region_addresses = AddressesOf(nodes_.Get()->other_regions);
+  auto storage = std::async(std::launch::async, [&] {
+    std::vector<std::string> addresses;
+    for (const admin::StorageNodeView& node : known.storage) addresses.push_back(node.address);
+    return admin::AskStorageNodesOf(volume_, addresses, rpc::kStatusTimeout, &poller_);
   });
   auto elsewhere = std::async(std::launch::async, [&] {
-    return admin::AskLeaders(region_addresses_,
+    return admin::AskLeaders(region_addresses,
                              {.method = rpc::kComputeStatusMethod, .authorization = authorization},
                              &poller_);
   });
   auto shards = std::async(std::launch::async, [&] { return AskShards(authorization); });
-  const std::vector<admin::ComputeNodeAnswer> compute = AskComputeNodes(since_ms, authorization);
-  const admin::ClusterStatus cluster = admin::MakeClusterStatus(known_, storage.get(), compute);
+  const std::vector<admin::ComputeNodeAnswer> compute =
+      AskComputeNodes(known.compute, since_ms, authorization);
+  const admin::ClusterStatus cluster = admin::MakeClusterStatus(known, storage.get(), compute);
   ViewJson activity = ViewJson::array();
   for (const admin::ComputeNodeAnswer& answer : compute) {
     if (answer.status.ok()) activity.push_back(ActivityJson(*answer.status));
   }
   admin::RegionViews regions;
-  if (!region_addresses_.empty()) {
+  if (!region_addresses.empty()) {
     AddTo(&regions, compute);
     AddTo(&regions, elsewhere.get());
   }
@@ -206,15 +207,18 @@ std::string ClusterView::Round(uint64_t since_ms, const std::string& authorizati
 }
 
 std::vector<admin::ComputeNodeAnswer> ClusterView::AskComputeNodes(
-    uint64_t since_ms, const std::string& authorization) {
+    const std::vector<admin::NodeView>& nodes, uint64_t since_ms,
+    const std::string& authorization) {
   rpc::ComputeQuery query{.method = rpc::kComputeStatusMethod, .authorization = authorization};
   query.request.set_activity_since_ms(since_ms);
   v1::ComputeStatus own;
   self_.FillStatus(&own, rpc::kAllPgs);
   self_.FillActivity(since_ms, own.mutable_activity());
   std::vector<admin::ComputeNodeAnswer> answers;
-  answers.push_back({address_, std::move(own)});
-  std::ranges::move(admin::AskEach(other_addresses_, query, &poller_), std::back_inserter(answers));
+  answers.push_back({nodes[0].address, std::move(own)});
+  std::vector<std::string> others;
+  for (size_t i = 1; i < nodes.size(); ++i) others.push_back(nodes[i].address);
+  std::ranges::move(admin::AskEach(others, query, &poller_), std::back_inserter(answers));
   return answers;
 }
 
@@ -241,8 +245,9 @@ std::vector<ShardAnswers> ClusterView::AskShards(const std::string& authorizatio
 
 void ClusterView::Promote(std::string node, std::string authorization,
                           std::function<void(absl::StatusOr<std::string>)> done) {
-  const auto named = std::ranges::find(known_.compute, node, &admin::NodeView::name);
-  if (named == known_.compute.end()) {
+  const admin::KnownNodes known = KnownNodes();
+  const auto named = std::ranges::find(known.compute, node, &admin::NodeView::name);
+  if (named == known.compute.end()) {
     return done(absl::NotFoundError(Text("this node knows of no compute node ", node)));
   }
   pool_.Post([address = AtNode(node, named->address), authorization = std::move(authorization),

@@ -16,6 +16,7 @@
 #include "compute-node/console/console_node.h"
 #include "compute-node/server/compute_flags.h"
 #include "compute-node/server/compute_service.h"
+#include "compute-node/server/node_directory.h"
 
 namespace sextant::server {
 
@@ -26,8 +27,8 @@ struct ShardAnswers {
 
 class ClusterView final : public frontend::ConsoleNode {
  public:
-  // `self` outlives it and is asked without a connection.
-  ClusterView(const ComputeFlags& flags, NodeControl* self);
+  // `nodes` and `self` outlive it. `self` is asked without a connection.
+  ClusterView(const ComputeFlags& flags, const NodeDirectory* nodes, NodeControl* self);
 
   // No callback comes after it returns.
   void Stop();
@@ -44,22 +45,22 @@ class ClusterView final : public frontend::ConsoleNode {
     std::string authorization;
     std::function<void(std::string)> done;
   };
+  // This node is the first compute node.
+  admin::KnownNodes KnownNodes() const;
   void Rounds();
   std::string Round(uint64_t since_ms, const std::string& authorization);
   // This node's answer is the first.
-  std::vector<admin::ComputeNodeAnswer> AskComputeNodes(uint64_t since_ms,
+  std::vector<admin::ComputeNodeAnswer> AskComputeNodes(const std::vector<admin::NodeView>& nodes,
+                                                        uint64_t since_ms,
                                                         const std::string& authorization);
   // Empty: the database has one shard, or is a named one.
   std::vector<ShardAnswers> AskShards(const std::string& authorization);
 
   NodeControl& self_;
-  const std::string name_, address_;  // of this node
+  const NodeDirectory& nodes_;
+  const std::string name_, listen_;   // of this node
   const VolumeId volume_;             // of a named database
   const std::string databases_file_;  // empty: the database cannot have shards
-  admin::KnownNodes known_;           // as the flags name them
-  std::vector<std::string> storage_addresses_;
-  std::vector<std::string> other_addresses_;   // of the other compute nodes
-  std::vector<std::string> region_addresses_;  // of compute nodes in other regions
   rpc::StatusPoller poller_;
 
   std::mutex mutex_;  // of what follows

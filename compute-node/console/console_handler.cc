@@ -85,7 +85,8 @@ std::string AnyPortOf(const std::string& host, bool has_tls) {
 }
 
 std::string AnyPortOfAll(const ConsoleOptions& options) {
-  const std::set<std::string> hosts(options.hosts.begin(), options.hosts.end());
+  const std::vector<std::string> listed = options.hosts();
+  const std::set<std::string> hosts(listed.begin(), listed.end());
   std::string all;
   for (const std::string& host : hosts) all += AnyPortOf(host, options.has_tls);
   return all;
@@ -104,11 +105,7 @@ uint64_t SinceOf(std::string_view query) {
 
 ConsoleHandler::ConsoleHandler(ConsoleNode* node, HttpHandler* others,
                                auth::Authenticator* authenticator, ConsoleOptions options)
-    : node_(*node),
-      others_(*others),
-      authenticator_(authenticator),
-      options_(std::move(options)),
-      others_hosts_(AnyPortOfAll(options_)) {}
+    : node_(*node), others_(*others), authenticator_(authenticator), options_(std::move(options)) {}
 
 void ConsoleHandler::Handle(HttpRequest request, std::shared_ptr<HttpAnswer> answer) {
   const std::string_view path = request.path;
@@ -144,8 +141,8 @@ bool ConsoleHandler::IsOwnHost(const std::string& host) const {
       host.starts_with("[") || name.find_first_not_of("0123456789.") == std::string::npos;
   if (is_address || name.find('.') == std::string::npos || name.ends_with(".localhost"))
     return true;
-  return std::any_of(options_.hosts.begin(), options_.hosts.end(),
-                     [&name](const std::string& known) { return WithoutPort(known) == name; });
+  return std::ranges::any_of(
+      options_.hosts(), [&name](const std::string& known) { return WithoutPort(known) == name; });
 }
 
 // The page looks whether other nodes are there when its own is gone, and at what port they take
@@ -160,7 +157,7 @@ void ConsoleHandler::SendFile(const std::string& name, const std::string& host,
       "Content-Security-Policy",
       Text("default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; "
            "connect-src 'self'",
-           AnyPortOf(WithoutPort(host), options_.has_tls), others_hosts_,
+           AnyPortOf(WithoutPort(host), options_.has_tls), AnyPortOfAll(options_),
            "; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"));
   answer.Send(200, std::string(file.text), std::move(headers));
 }

@@ -7,6 +7,7 @@
 // name that somebody else could have pointed at this host is refused as well.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -18,8 +19,9 @@
 namespace sextant::frontend {
 
 struct ConsoleOptions {
-  std::string node;                // this one's name, for people
-  std::vector<std::string> hosts;  // names and addresses of the cluster's hosts
+  std::string node;  // this one's name, for people
+  // The names and addresses of the cluster's hosts now. Called on any thread.
+  std::function<std::vector<std::string>()> hosts;
   bool has_tls = false;
 };
 
@@ -46,7 +48,6 @@ class ConsoleHandler final : public HttpHandler {
   HttpHandler& others_;
   auth::Authenticator* const authenticator_;
   const ConsoleOptions options_;
-  const std::string others_hosts_;  // of the nodes, for the page's Content-Security-Policy
 };
 
 }  // namespace sextant::frontend

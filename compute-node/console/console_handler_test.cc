@@ -84,7 +84,9 @@ class ConsoleHandlerTest : public ::testing::Test {
   FakeNode node_;
   NothingElse others_;
   ConsoleHandler handler_{
-      &node_, &others_, &users_, {.node = "writer", .hosts = {"db.example.com"}}};
+      &node_, &others_, &users_, {.node = "writer", .hosts = [] {
+                                    return std::vector<std::string>{"db.example.com"};
+                                  }}};
   std::unique_ptr<Server> server_;
   std::unique_ptr<httplib::Client> client_;
 };

@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "common/base/text.h"
 #include "common/quorum/quorum.h"
+#include "common/volume/missing_volume.h"
 
 namespace sextant::compute {
 namespace {
@@ -34,12 +35,15 @@ constexpr int kMostDoublings = 5;
 
 struct Failover::Picture {
   std::set<VolumeId> volumes;
+  std::set<VolumeId> ignored;  // other than the pinned one
+  bool is_pinned = false, has_answers = false;
   VolumeEpoch epoch;
   uint32_t pg_count = 0;
   volume::Membership membership;
   quorum::SlotSet answered;
   std::vector<std::pair<absl::Duration, quorum::Slot>> silences;  // the longest first
-  std::vector<std::string> mute;  // answered, and do not say when they heard from a writer
+  std::vector<std::string> mute;      // answered, and do not say when they heard from a writer
+  std::vector<std::string> unlisted;  // members that this node has no address of
 
   bool HasWriteQuorum() const { return membership.Sets().IsWriteQuorum(answered); }
   // How long a read quorum has heard from no writer; nullopt: too few say.
@@ -57,7 +61,11 @@ struct Failover::Picture {
 std::string Failover::Picture::Obstacle() const {
   if (volumes.empty()) return "no storage node that answers holds a volume";
   if (volumes.size() > 1) return "the storage nodes hold segments of different volumes";
-  if (epoch == VolumeEpoch()) return "the volume is still being created";
+  if (epoch == VolumeEpoch() && !is_pinned) return "the volume is still being created";
+  if (!HasWriteQuorum() && !unlisted.empty()) {
+    return Text("this node has no address of ", std::string(absl::StrJoin(unlisted, ", ")),
+                ", where protection group 0 has segments: add them to its list of storage nodes");
+  }
   if (!HasWriteQuorum()) {
     const quorum::QuorumSets sets = membership.Sets();
     return Text(sets.CountInShortestSet(answered),
@@ -73,6 +81,18 @@ std::string Failover::Picture::Obstacle() const {
 
 Failover::Failover(Options options) : options_(std::move(options)) {
   for (const std::string& node : options_.storage_nodes) storage_[node];
+}
+
+bool Failover::SetNodes(const std::vector<std::string>& storage_nodes, size_t compute_nodes,
+                        bool may_copy) {
+  if (phase_ != Phase::kWaits) return false;
+  std::map<std::string, Word> storage;
+  for (const std::string& node : storage_nodes) storage[node] = std::move(storage_[node]);
+  storage_ = std::move(storage);
+  options_.storage_nodes = storage_nodes;
+  options_.compute_nodes = compute_nodes;
+  options_.may_copy = may_copy;
+  return true;
 }
 
 Failover::Duties Failover::TakeDuties() { return std::exchange(duties_, {}); }
@@ -111,11 +131,16 @@ void Failover::StorageAnswered(const std::string& node,
 }
 
 Failover::Picture Failover::Look() const {
-  Picture picture;
+  Picture picture{.is_pinned = options_.pinned != VolumeId()};
+  const auto is_ignored = [&](const protocol::SegmentStatus& segment) {
+    return picture.is_pinned && segment.segment.volume != options_.pinned;
+  };
   for (const auto& [node, word] : storage_) {
+    picture.has_answers |= word.is_there;
     for (const protocol::SegmentStatus& segment : word.segments) {
       if (!word.is_there) continue;
-      picture.volumes.insert(segment.segment.volume);
+      (is_ignored(segment) ? picture.ignored : picture.volumes).insert(segment.segment.volume);
+      if (is_ignored(segment)) continue;
       picture.epoch = std::max(picture.epoch, segment.epoch);
       picture.pg_count = std::max(picture.pg_count, segment.descriptor.geometry.pg_count);
       if (segment.membership.epoch >= picture.membership.epoch) {
@@ -124,11 +149,17 @@ Failover::Picture Failover::Look() const {
     }
   }
   if (picture.volumes.size() != 1) return picture;
+  for (quorum::Slot slot = 0; slot < picture.membership.members.size(); ++slot) {
+    const std::string& node = picture.membership.members[slot].node;
+    if (picture.membership.IsActive(slot) && !storage_.contains(node)) {
+      picture.unlisted.push_back(node);
+    }
+  }
   for (const auto& [node, word] : storage_) {
     for (const protocol::SegmentStatus& segment : word.segments) {
       const bool is_member = picture.membership.IsActive(segment.slot) &&
                              picture.membership.members[segment.slot].node == node;
-      if (!word.is_there || !is_member) continue;
+      if (!word.is_there || !is_member || is_ignored(segment)) continue;
       picture.answered.Insert(segment.slot);
       if (segment.writer_silence.has_value()) {
         picture.silences.emplace_back(*segment.writer_silence, segment.slot);
@@ -141,13 +172,32 @@ Failover::Picture Failover::Look() const {
   return picture;
 }
 
+absl::StatusOr<absl::Duration> Failover::SilenceIn(const Picture& picture, Instant now) {
+  if (!picture.volumes.empty()) empty_since_.reset();
+  if (picture.is_pinned && picture.volumes.empty()) {
+    if (!picture.has_answers) return absl::UnavailableError("no storage node answers");
+    if (!options_.may_copy || !picture.ignored.empty()) {
+      return absl::NotFoundError(volume::DescribeMissing(options_.pinned, picture.ignored));
+    }
+    if (!empty_since_) empty_since_ = now;
+    return now - *empty_since_;
+  }
+  const std::string obstacle = picture.Obstacle();
+  if (!obstacle.empty()) return absl::UnavailableError(obstacle);
+  return *picture.Silence();
+}
+
 // `is_over`: nobody else is waited for.
 void Failover::Weigh(Instant now, bool is_over) {
   const Picture picture = Look();
-  const std::string obstacle = picture.Obstacle();
-  const absl::Duration silence = obstacle.empty() ? *picture.Silence() : absl::ZeroDuration();
+  // A node that has not answered yet may hold the volume.
+  if (picture.volumes.empty() && !is_over) return;
+  const absl::StatusOr<absl::Duration> known = SilenceIn(picture, now);
+  const std::string obstacle(known.status().message());
+  const absl::Duration silence = known.value_or(absl::ZeroDuration());
   if (silence >= options_.after && was_silent_) {
     obstacle_.clear();
+    lacks_volume_ = false;
     silence_ = silence;
     silent_at_ = now;
     compute_nodes_.clear();
@@ -158,6 +208,7 @@ void Failover::Weigh(Instant now, bool is_over) {
   }
   if (!is_over) return;
   obstacle_ = obstacle;
+  lacks_volume_ = absl::IsNotFound(known.status());
   turn_began_.reset();
   was_silent_ = silence >= options_.after / 2;
   if (obstacle.empty() && !was_silent_) saw_opening_ = false;
@@ -183,7 +234,9 @@ void Failover::Decide(Instant now) {
   bool is_opened = false;
   const uint32_t pg_count = Look().pg_count;
   for (const ComputeNodeWord& other : compute_nodes_) {
-    if (other.standing == Standing::kLeads) {
+    // A mirror without a volume may wait for the other region for any time.
+    const bool awaits_copy = other.standing == Standing::kOpens && empty_since_.has_value();
+    if (other.standing == Standing::kLeads || awaits_copy) {
       return WaitFor(options_.after / 2, now);
     }
     saw_opening_ |= other.standing == Standing::kOpens;

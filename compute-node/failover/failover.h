@@ -55,6 +55,10 @@ class Failover {
     size_t compute_nodes = 0;                // others that are asked
     // Times that it claimed the place in a row and could not open: each doubles the waiting.
     int failed_claims = 0;
+    // If set, other volumes are ignored. Its creator is no compute node, so it may be opened first.
+    VolumeId pinned = {};
+    // The pinned volume can be copied from another region, so the place is claimed without it too.
+    bool may_copy = false;
   };
   explicit Failover(Options options);
 
@@ -64,6 +68,9 @@ class Failover {
     bool claims = false;                     // this node opens the volume; the last duty
   };
   Duties TakeDuties();
+
+  // Replaces these options. False: not now, because questions are under way.
+  bool SetNodes(const std::vector<std::string>& storage_nodes, size_t compute_nodes, bool may_copy);
 
   // `vdl`: that this reader shows.
   void Tick(Instant now, Lsn vdl);
@@ -75,6 +82,8 @@ class Failover {
   Instant sleeps_until() const { return phase_ == Phase::kWaits ? next_at_ : Instant(); }
   // Why this node could not lead, for people; empty: it could.
   const std::string& obstacle() const { return obstacle_; }
+  // The obstacle is that storage nodes answer, and none holds the pinned volume.
+  bool lacks_volume() const { return lacks_volume_; }
 
  private:
   enum class Phase { kWaits, kAsksStorage, kAsksComputeNodes, kClaims };
@@ -86,13 +95,15 @@ class Failover {
   struct Picture;  // of the guard group, by what was answered
 
   Picture Look() const;
+  // How long no writer was heard, or why that is not known.
+  absl::StatusOr<absl::Duration> SilenceIn(const Picture& picture, Instant now);
   void Weigh(Instant now, bool is_over);
   void Decide(Instant now);
   bool MayBeOpening(const ComputeNodeWord& other, uint32_t pg_count) const;
   bool GoesBefore(const ComputeNodeWord& other) const;
   void WaitFor(absl::Duration silence, Instant now);
 
-  const Options options_;
+  Options options_;
   Phase phase_ = Phase::kWaits;
   std::map<std::string, Word> storage_;
   std::vector<ComputeNodeWord> compute_nodes_;  // that have answered
@@ -102,6 +113,8 @@ class Failover {
   Instant silent_at_;         // when it told so
   bool was_silent_ = false;   // the time before
   bool saw_opening_ = false;  // a node was about to lead, and no writer was heard since
+  bool lacks_volume_ = false;
+  std::optional<Instant> empty_since_;  // of storage nodes that the volume is to be copied to
   // Since when this node would claim the place if nobody went before it.
   std::optional<Instant> turn_began_;
   std::string obstacle_ = "it has not heard of the storage nodes yet";

@@ -376,6 +376,28 @@ TEST_F(FailoverTest, ReadersThatNeverSawAWriterWaitForALateNodeOfALargeVolume) {
   EXPECT_THAT(world.claims, ElementsAre("reader-1"));
 }
 
+TEST_F(FailoverTest, OnlyAReaderThatIsPinnedToANewVolumeOpensIt) {
+  for (auto& [name, node] : world.storage) node.epoch = 0;
+  world.At("writer").is_up = false;
+  world.AddReader("reader-3", {.pinned = VolumeId(8), .may_copy = true});
+  world.AddReader("reader-4", {.pinned = VolumeId(7)});
+  world.Begin();
+  world.RunFor(10'000);
+  EXPECT_THAT(world.claims, ElementsAre("reader-4"));
+  EXPECT_TRUE(world.At("reader-3").machine->lacks_volume());
+}
+
+TEST_F(FailoverTest, AReaderWithAnOldListNamesTheMembersThatItLacks) {
+  Watch();
+  Failover& machine = *world.At("reader-1").machine;
+  while (!machine.SetNodes({"az1-a", "az2-a", "az3-a"}, 2, false)) world.RunFor(kStep);
+  world.RunFor(5'000);
+  EXPECT_THAT(machine.obstacle(), HasSubstr("no address of az1-b, az2-b, az3-b"));
+  while (!machine.SetNodes({std::begin(kNodes), std::end(kNodes)}, 2, false)) world.RunFor(kStep);
+  world.RunFor(5'000);
+  EXPECT_EQ(machine.obstacle(), "");
+}
+
 TEST_F(FailoverTest, AFrozenWriterOfALargeVolumeIsReplacedAsSoonAsADeadOne) {
   world.pg_count = 4096;
   Watch();

@@ -58,10 +58,9 @@ class GrpcStoragePeer final : public StoragePeer {
  public:
   GrpcStoragePeer(GrpcPeerOptions options, run::TimerQueue* timers)
       : options_(std::move(options)),
-        name_(Text("storage node ", options_.node, " (", options_.address, ")")),
         timers_(timers),
-        calls_(name_),
-        pages_({name_, options_.node, options_.address},
+        calls_(NameAt(options_.address)),
+        pages_({options_.node, options_.address},
                {std::bind_front(&GrpcStoragePeer::FindChannel, this),
                 std::bind_front(&GrpcStoragePeer::ReadPagesByGrpc, this)},
                &calls_, timers),
@@ -106,11 +105,13 @@ class GrpcStoragePeer final : public StoragePeer {
 
   // `route`, if any, is told how batches get to the node.
   struct Route {
+    std::string host;     // that was called
     std::string address;  // that answered
     bool takes_redo_channel = false;
   };
-  static Route RouteOf(const grpc::ClientContext& context, const v1::NodeStatus& status) {
-    return {context.peer(),
+  static Route RouteOf(const std::string& host, const grpc::ClientContext& context,
+                       const v1::NodeStatus& status) {
+    return {host, context.peer(),
             rpc::IsTlsOn() ? status.takes_redo_channel_by_tls() : status.takes_redo_channel()};
   }
   void AskStatus(std::optional<PgId> pg, absl::Duration timeout, Done<protocol::NodeStatus> done,
@@ -122,12 +123,14 @@ class GrpcStoragePeer final : public StoragePeer {
     calls_.Call<v1::GetStatusRequest, v1::NodeStatus, protocol::NodeStatus>(
         std::move(wire), timeout, std::move(done),
         [this, route](grpc::ClientContext* context, auto* request, auto* response, auto finish) {
-          ToNode()->control->async()->GetStatus(
-              context, request, response,
-              [=, finish = std::move(finish)](const grpc::Status& status) mutable {
-                if (route != nullptr) *route = RouteOf(*context, *response);
-                finish(status);
-              });
+          const std::shared_ptr<const Channels> node = ToNode();
+          node->control->async()->GetStatus(context, request, response,
+                                            [=, host = node->address, finish = std::move(finish)](
+                                                const grpc::Status& status) mutable {
+                                              if (route != nullptr)
+                                                *route = RouteOf(host, *context, *response);
+                                              finish(status);
+                                            });
         },
         [volume = options_.volume](const v1::NodeStatus& response) {
           return rpc::FromProto(response, volume);
@@ -238,15 +241,27 @@ class GrpcStoragePeer final : public StoragePeer {
  private:
   struct Channels {
     explicit Channels(const std::string& address)
-        : channel(rpc::MakeChannel(address)),
+        : address(address),
+          channel(rpc::MakeChannel(address)),
           control(v1::StorageService::NewStub(channel)),
           reads(v1::StorageService::NewStub(rpc::MakeChannel(address))) {}
+    const std::string address;
     const std::shared_ptr<grpc::Channel> channel;
     const std::unique_ptr<Stub> control, reads;
   };
+  std::string NameAt(const std::string& address) const {
+    return Text("storage node ", options_.node, " (", address, ")");
+  }
   std::shared_ptr<const Channels> ToNode() {
-    std::lock_guard lock(mutex_);
-    return channels_;
+    std::unique_lock lock(mutex_);
+    const std::string address = options_.locate != nullptr ? options_.locate() : "";
+    if (address.empty() || address == channels_->address) return channels_;
+    const auto moved = std::make_shared<const Channels>(address);
+    const auto old = std::exchange(channels_, moved);  // destroyed without the mutex
+    calls_.Rename(NameAt(address));
+    lock.unlock();
+    pages_.MoveTo(address);
+    return moved;
   }
 
   std::shared_ptr<AppendStream> Stream() {
@@ -296,9 +311,9 @@ class GrpcStoragePeer final : public StoragePeer {
     const auto answered = [this](const absl::StatusOr<protocol::NodeStatus>& status) {
       if (!status.ok()) return Reconnect(/*was_silent=*/true);
       if (status->node != options_.node) {
-        spdlog::error("the storage node at this address does not have the configured name{}",
-                      rpc::Fields("address", options_.address, "expected", options_.node, "name",
-                                  status->node));
+        spdlog::error(
+            "the storage node at this address does not have the configured name{}",
+            rpc::Fields("address", route_.host, "expected", options_.node, "name", status->node));
         return Reconnect();
       }
       for (const protocol::SegmentStatus& segment : status->segments) {
@@ -325,7 +340,7 @@ class GrpcStoragePeer final : public StoragePeer {
     std::unique_lock lock(mutex_);
     auto link = RedoLink::Open(
         loop_.get(),
-        {name_, options_.node, options_.address, route_.address, options_.max_queued_bytes},
+        {calls_.peer(), options_.node, route_.host, route_.address, options_.max_queued_bytes},
         opened);
     if (link.ok()) {
       link_ = *std::move(link);
@@ -356,7 +371,7 @@ class GrpcStoragePeer final : public StoragePeer {
       std::lock_guard lock(mutex_);
       backoff_.Reset();
       stream_ = AppendStream::Start(
-          channels_->channel, std::move(link), {name_, options_.max_queued_bytes},
+          channels_->channel, std::move(link), {calls_.peer(), options_.max_queued_bytes},
           {[this](const protocol::AppendAck& ack) { events_.on_ack(ack); },
            [this](const protocol::EpochAnswer& answer) {
              if (events_.on_answer) events_.on_answer(answer);
@@ -419,13 +434,12 @@ class GrpcStoragePeer final : public StoragePeer {
   // The wait was ours: what the channels put off by themselves would only keep a node that is back
   // waiting. A name that was gone they would look up again after two minutes, at worst.
   void RenewChannels() {
-    auto renewed = std::make_shared<const Channels>(options_.address);
+    auto renewed = std::make_shared<const Channels>(ToNode()->address);
     std::lock_guard lock(mutex_);
-    channels_.swap(renewed);
+    if (channels_->address == renewed->address) channels_.swap(renewed);
   }
 
   const GrpcPeerOptions options_;
-  const std::string name_;
   run::TimerQueue* const timers_;
   PeerCalls calls_;
   PageLink pages_;

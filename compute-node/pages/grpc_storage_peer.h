@@ -6,6 +6,7 @@
 // reads go by those (redo_link.h, page_link.h).
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -22,6 +23,9 @@ struct GrpcPeerOptions {
   uint64_t max_queued_bytes = 64ull << 20;
   absl::Duration reconnect_min = absl::Milliseconds(50);
   absl::Duration reconnect_max = absl::Seconds(1);
+  // The node's present address, which new calls and connections use. Null, or an empty result: the
+  // last one stays. Called on any thread.
+  std::function<std::string()> locate = nullptr;
 };
 
 // `timers` outlives the peer and is not shut down before it. Shutdown() must not be called from a

@@ -83,12 +83,11 @@ class PageFetcher::Run : public std::enable_shared_from_this<Run> {
     if (is_hedge) owner_.hedges_.fetch_add(1, std::memory_order_relaxed);
     const Instant sent = rpc::SteadyNow();
     ArmHedge(node, sent);
-    owner_.peers_[node.value()]->ReadPages(
-        fetch_.request, std::min(timeout, fetch_.deadline - sent),
-        [self = shared_from_this(), node, sent,
-         is_hedge](absl::StatusOr<protocol::ReadPagesReply> reply) {
-          self->Answered(node, sent, is_hedge, std::move(reply));
-        });
+    owner_.peer(node).ReadPages(fetch_.request, std::min(timeout, fetch_.deadline - sent),
+                                [self = shared_from_this(), node, sent,
+                                 is_hedge](absl::StatusOr<protocol::ReadPagesReply> reply) {
+                                  self->Answered(node, sent, is_hedge, std::move(reply));
+                                });
     return true;
   }
 
@@ -120,7 +119,7 @@ class PageFetcher::Run : public std::enable_shared_from_this<Run> {
                 absl::StatusOr<protocol::ReadPagesReply> reply) {
     const Instant now = rpc::SteadyNow();
     if (reply.ok()) {
-      absl::Status checked = CheckReply(fetch_, *reply, owner_.peers_[node.value()]->node());
+      absl::Status checked = CheckReply(fetch_, *reply, owner_.peer(node).node());
       if (!checked.ok()) reply = std::move(checked);
     }
     {
@@ -228,12 +227,24 @@ class PageFetcher::Run : public std::enable_shared_from_this<Run> {
 
 PageFetcher::PageFetcher(std::vector<StoragePeer*> peers, run::TimerQueue* timers, Options options,
                          uint64_t seed)
-    : peers_(std::move(peers)),
-      timers_(timers),
+    : timers_(timers),
       options_(options),
+      peers_(std::move(peers)),
       choice_(peers_.size(), options.choice),
       bulk_choice_(peers_.size(), ForBulk(options.choice)),
       prng_(seed) {}
+
+void PageFetcher::AddPeer(StoragePeer* peer) {
+  std::lock_guard lock(mutex_);
+  peers_.push_back(peer);
+  choice_.AddNode();
+  bulk_choice_.AddNode();
+}
+
+StoragePeer& PageFetcher::peer(NodeIndex node) const {
+  std::lock_guard lock(mutex_);
+  return *peers_[node.value()];
+}
 
 void PageFetcher::Fetch(PageFetch fetch, Done<protocol::ReadPagesReply> done) {
   fetches_.fetch_add(1, std::memory_order_relaxed);

@@ -51,6 +51,10 @@ class PageFetcher {
   PageFetcher(std::vector<StoragePeer*> peers, run::TimerQueue* timers, Options options,
               uint64_t seed);
 
+  // It gets the next NodeIndex.
+  void AddPeer(StoragePeer* peer);
+  StoragePeer& peer(NodeIndex node) const;
+
   // Calls `done` once. At the deadline: DEADLINE_EXCEEDED, members were still at it; UNAVAILABLE,
   // no complete one could be reached. DATA_LOSS, OUT_OF_RANGE: every member that answered said so.
   // FAILED_PRECONDITION: fenced.
@@ -66,10 +70,10 @@ class PageFetcher {
   std::vector<NodeIndex> Rank(const SegmentChoice& choice, std::vector<NodeIndex> complete);
   absl::Duration HedgeDelay(const SegmentChoice& choice, NodeIndex node) const;
 
-  const std::vector<StoragePeer*> peers_;
   run::TimerQueue* const timers_;
   const Options options_;
-  mutable std::mutex mutex_;  // of the three below
+  mutable std::mutex mutex_;  // of the four below
+  std::vector<StoragePeer*> peers_;
   // A fetch of many pages takes far longer than one of a few, so each kind has its own measures.
   SegmentChoice choice_, bulk_choice_;
   Prng prng_;

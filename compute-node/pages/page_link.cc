@@ -59,7 +59,7 @@ void PageLink::Read(const protocol::ReadPagesRequest& request, absl::Duration ti
   if (pending_.size() >= options_.max_reads) {
     lock.unlock();
     return done(absl::ResourceExhaustedError(
-        Text(options_.peer, ": ", options_.max_reads, " reads are waiting, try elsewhere")));
+        Text(calls_.peer(), ": ", options_.max_reads, " reads are waiting, try elsewhere")));
   }
   const channel::CallId id = last_id_ = last_id_.Next();
   pending_.emplace(id, Pending{request, now + timeout, std::move(done)});
@@ -70,6 +70,11 @@ void PageLink::Read(const protocol::ReadPagesRequest& request, absl::Duration ti
   v1::ReadPagesRequest wire;
   rpc::ToProto(request, &wire);
   connection->SendSoon(channel::FrameKind::kPageRequest, rpc::Payload(id, wire));
+}
+
+void PageLink::MoveTo(std::string host) {
+  std::lock_guard lock(mutex_);
+  host_ = std::move(host);
 }
 
 void PageLink::Connect(const absl::StatusOr<std::string>& address) {
@@ -90,8 +95,8 @@ void PageLink::Connect(const absl::StatusOr<std::string>& address) {
   };
   const std::shared_ptr<rpc::TlsContext> tls = rpc::TlsContextInUse();
   connection_ =
-      loop_->Add(*socket, {.peer = options_.peer, .max_queued_bytes = kMaxQueuedRequestBytes},
-                 {take, ended}, tls != nullptr ? tls->Connect(options_.host) : nullptr);
+      loop_->Add(*socket, {.peer = calls_.peer(), .max_queued_bytes = kMaxQueuedRequestBytes},
+                 {take, ended}, tls != nullptr ? tls->Connect(host_) : nullptr);
   connection_->Send(channel::FrameKind::kHello,
                     std::make_shared<const std::string>(channel::kPageHello));
 }
@@ -101,7 +106,7 @@ absl::Status PageLink::TakeHello(std::string_view payload) {
   if (!node) return absl::UnimplementedError("the node has no page channels");
   if (*node != options_.node) {
     return absl::FailedPreconditionError(
-        Text(options_.peer, " has another name on its page channel: ", *node));
+        Text(calls_.peer(), " has another name on its page channel: ", *node));
   }
   std::lock_guard lock(mutex_);
   state_ = State::kOpen;
@@ -118,7 +123,7 @@ absl::Status PageLink::TakeAnswer(const channel::Frame& frame) {
   }
   const bool is_reply = frame.kind == channel::FrameKind::kPageReply;
   if (!call || !(is_reply ? rpc::Parse(call->body, &response) : error.has_value())) {
-    return absl::DataLossError(Text(options_.peer, " sent a malformed answer to a page read"));
+    return absl::DataLossError(Text(calls_.peer(), " sent a malformed answer to a page read"));
   }
   std::unique_lock lock(mutex_);
   const auto answered = pending_.extract(call->id);
@@ -127,7 +132,7 @@ absl::Status PageLink::TakeAnswer(const channel::Frame& frame) {
   if (answered.empty()) return absl::OkStatus();  // it has timed out
   const Pending& read = answered.mapped();
   if (error.has_value()) {
-    read.done(absl::Status(error->code(), Text(options_.peer, ": ", View(error->message()))));
+    read.done(absl::Status(error->code(), Text(calls_.peer(), ": ", View(error->message()))));
   } else {
     read.done(rpc::FromProto(std::move(response), read.request));
   }
@@ -183,11 +188,11 @@ void PageLink::Expire(Instant due) {
     ArmTimerLocked(next);
     // TCP would take a minute to notice that the node has moved to another address.
     if (!late.empty() && now >= silent_since_ + options_.max_silence) {
-      connection_->End(absl::DeadlineExceededError(Text(options_.peer, " does not answer")));
+      connection_->End(absl::DeadlineExceededError(Text(calls_.peer(), " does not answer")));
     }
   }
   for (const auto& done : late) {
-    done(absl::DeadlineExceededError(Text(options_.peer, ": no answer in time")));
+    done(absl::DeadlineExceededError(Text(calls_.peer(), ": no answer in time")));
   }
 }
 

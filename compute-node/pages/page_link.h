@@ -25,7 +25,6 @@ namespace sextant::compute {
 class PageLink {
  public:
   struct Options {
-    std::string peer;         // for messages: "storage node az1-a (127.0.0.1:7001)"
     std::string node;         // that must answer: "az1-a"
     std::string host;         // "10.0.0.1:7001", by which its certificate is checked
     size_t max_reads = 4096;  // unanswered; more get RESOURCE_EXHAUSTED
@@ -49,6 +48,8 @@ class PageLink {
   // As StoragePeer::ReadPages.
   void Read(const protocol::ReadPagesRequest& request, absl::Duration timeout,
             Done<protocol::ReadPagesReply> done);
+  // Replaces Options::host for later connections.
+  void MoveTo(std::string host);
   // Call it after PeerCalls::Close, and wait with PeerCalls::AwaitAll.
   void Close();
 
@@ -75,6 +76,7 @@ class PageLink {
   const std::shared_ptr<channel::Loop> loop_;
 
   std::mutex mutex_;  // of what follows
+  std::string host_ = options_.host;
   State state_ = State::kDown;
   Instant next_attempt_;
   bool has_warned_ = false;  // since the last connection

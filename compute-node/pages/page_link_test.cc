@@ -39,7 +39,7 @@ class PageLinkTest : public ::testing::Test {
   ~PageLinkTest() override { Shutdown(); }
 
   void Make(PageLink::Options options = {}) {
-    options.peer = options.node = "az1-a";
+    options.node = "az1-a";
     options.reconnect_pause = absl::ZeroDuration();
     const auto find = [this](const Done<std::string>& done) {
       done(Text("ipv4:127.0.0.1:", port_->port()));

@@ -24,6 +24,15 @@ class PeerCalls {
   // `peer` names the node in errors.
   explicit PeerCalls(std::string peer) : peer_(std::move(peer)) {}
 
+  std::string peer() const {
+    std::lock_guard lock(mutex_);
+    return peer_;
+  }
+  void Rename(std::string peer) {
+    std::lock_guard lock(mutex_);
+    peer_ = std::move(peer);
+  }
+
   // Counts something that will call End. False after Close.
   bool Begin(grpc::ClientContext* context = nullptr) {
     std::lock_guard lock(mutex_);
@@ -63,7 +72,7 @@ class PeerCalls {
     state->context.set_deadline(std::chrono::system_clock::now() +
                                 absl::ToChronoMicroseconds(timeout));
     if (!Begin(&state->context)) {
-      return state->done(absl::UnavailableError(Text(peer_, ": this side is shutting down")));
+      return state->done(absl::UnavailableError(Text(peer(), ": this side is shutting down")));
     }
     State* const call = state.get();
     start(&call->context, &call->request, &call->response,
@@ -77,7 +86,7 @@ class PeerCalls {
             if (status.ok()) {
               done(convert(state->response));
             } else {
-              done(rpc::FromGrpc(status, peer_));
+              done(rpc::FromGrpc(status, peer()));
             }
             // The context refers to the channel: gone before AwaitAll() may return, see
             // AppendStream.
@@ -87,8 +96,8 @@ class PeerCalls {
   }
 
  private:
-  const std::string peer_;
-  std::mutex mutex_;
+  mutable std::mutex mutex_;
+  std::string peer_;
   std::condition_variable idle_;
   std::set<grpc::ClientContext*> contexts_;
   int open_ = 0;

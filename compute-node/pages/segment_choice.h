@@ -34,6 +34,8 @@ class SegmentChoice {
   };
 
   SegmentChoice(size_t nodes, Options options);
+  // It gets the next index.
+  void AddNode() { nodes_.emplace_back(); }
 
   // `complete`, in the order in which to ask. Nodes without a measure come first, failed ones last.
   std::vector<NodeIndex> Rank(std::vector<NodeIndex> complete, Instant now, Prng* prng) const;

@@ -12,7 +12,7 @@
 #include "common/log/lsn.h"
 #include "common/protocol/redo_messages.h"
 #include "common/volume/region_claim.h"
-#include "compute-node/server/compute_flags.h"
+#include "compute-node/server/cluster_nodes.h"
 #include "sextant/v1/compute.pb.h"
 #include "sextant/v1/volume.pb.h"
 

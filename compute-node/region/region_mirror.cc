@@ -87,7 +87,8 @@ absl::Duration RegionMirror::WatchForPromotion() {
     if (view_.trouble.empty()) followed = view_.origin;
   }
   if (followed) {
-    const auto newest = NewestOf(options_.others, ways_.ask(), followed->epoch, followed->vdl);
+    const std::vector<ComputeNodeAddress> others = options_.others();
+    const auto newest = NewestOf(others, ways_.ask(others), followed->epoch, followed->vdl);
     if (newest && !volume::IsSameBlock(newest->epoch, followed->epoch)) log->Cancel();
   }
   return options_.watch_interval;
@@ -97,9 +98,10 @@ absl::StatusOr<Origin> RegionMirror::FindOrigin() {
   const std::shared_ptr<RegionCopy> copy = Copy();
   const VolumeEpoch epoch = copy != nullptr ? copy->volume().epoch() : VolumeEpoch();
   const Lsn vdl = copy != nullptr ? copy->volume().vdl() : Lsn();
-  const std::vector<absl::StatusOr<v1::ComputeStatus>> answers = ways_.ask();
+  const std::vector<ComputeNodeAddress> others = options_.others();
+  const std::vector<absl::StatusOr<v1::ComputeStatus>> answers = ways_.ask(others);
   LearnClaims(answers, &heard_);
-  std::optional<Origin> origin = NewestOf(options_.others, answers, epoch, vdl);
+  std::optional<Origin> origin = NewestOf(others, answers, epoch, vdl);
   if (origin) return *std::move(origin);
   const absl::Status none = absl::UnavailableError(
       "no reachable region is ahead of this one: reads continue on the local data");
@@ -304,7 +306,8 @@ absl::Status RegionMirror::CheckPromotion(bool is_forced) const {
   }
   if (is_forced) return absl::OkStatus();
   const VolumeEpoch epoch = copy->volume().epoch();
-  return CheckHandedOver(options_.others, ways_.ask(), copy->volume().vdl(), epoch);
+  const std::vector<ComputeNodeAddress> others = options_.others();
+  return CheckHandedOver(others, ways_.ask(others), copy->volume().vdl(), epoch);
 }
 
 }  // namespace sextant::server

@@ -27,8 +27,9 @@
 namespace sextant::server {
 
 struct MirrorOptions {
-  std::vector<ComputeNodeAddress> others;  // compute nodes elsewhere, `node` being the region
-  std::string region = {};                 // the name of this one
+  // The compute nodes elsewhere now, `node` being the region.
+  std::function<std::vector<ComputeNodeAddress>()> others;
+  std::string region = {};                         // the name of this one
   absl::Duration pause = absl::Milliseconds(500);  // after a failure
   absl::Duration long_pause = absl::Seconds(5);    // after one that people must mend
   absl::Duration growth_timeout = absl::Seconds(30);
@@ -44,8 +45,10 @@ class RegionMirror {
  public:
   // What it has of its process. Called on a thread of its own, and may block.
   struct Ways {
-    // What `others` say, in their order.
-    std::function<std::vector<absl::StatusOr<v1::ComputeStatus>>()> ask;
+    // What these nodes say, in their order.
+    std::function<std::vector<absl::StatusOr<v1::ComputeStatus>>(
+        const std::vector<ComputeNodeAddress>&)>
+        ask;
     std::function<std::shared_ptr<OriginLog>(const std::string& address)> connect;
     std::function<absl::StatusOr<std::shared_ptr<RegionCopy>>(compute::Adoption)> open;
     // This region wrote last, and no other one writes: it is to go on.

@@ -15,7 +15,7 @@
 namespace sextant::server {
 
 BinlogReplicaRole::BinlogReplicaRole(const RoleContext& context)
-    : context_(context), peers_(context.flags.compute_nodes, context.flags.node) {}
+    : context_(context), peers_(context.flags.first_nodes.compute_nodes, context.flags.node) {}
 
 absl::Status BinlogReplicaRole::Start() {
   RETURN_IF_ERROR(OpenCopy());

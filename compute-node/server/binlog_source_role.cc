@@ -14,7 +14,7 @@
 namespace sextant::server {
 
 BinlogSourceRole::BinlogSourceRole(const RoleContext& context)
-    : context_(context), peers_(context.flags.compute_nodes, context.flags.node) {}
+    : context_(context), peers_(context.flags.first_nodes.compute_nodes, context.flags.node) {}
 
 absl::Status BinlogSourceRole::Start() {
   const BinlogFlags& flags = context_.flags.binlog;

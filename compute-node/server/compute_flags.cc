@@ -2,45 +2,18 @@
 #include "compute-node/server/compute_flags.h"
 
 #include <CLI/CLI.hpp>
-#include <set>
+#include <utility>
 
-#include "common/base/host_port.h"
-#include "common/base/node_address.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/file/scratch.h"
 #include "common/protocol/node_state.h"
-#include "common/recovery/founding.h"
 #include "common/rpc/flag_checks.h"
 #include "common/run/clock.h"
 #include "common/sql/memory_budget.h"
 
 namespace sextant::server {
 namespace {
-
-absl::StatusOr<StorageNodeAddress> ParseStorageNode(const std::string& text) {
-  const size_t at = text.find('@');
-  const size_t equals = text.find('=', at == std::string::npos ? 0 : at);
-  const bool is_whole = at != std::string::npos && at > 0 && equals != std::string::npos &&
-                        equals > at + 1 && IsGrpcTarget(text.substr(equals + 1));
-  if (!is_whole) {
-    return absl::InvalidArgumentError(Text("--storage-node ", text,
-                                           " is not NAME@ZONE=HOST:PORT, for example "
-                                           "az1-a@az1=127.0.0.1:7001"));
-  }
-  return StorageNodeAddress{{text.substr(0, at), text.substr(at + 1, equals - at - 1)},
-                            text.substr(equals + 1)};
-}
-
-absl::StatusOr<ComputeNodeAddress> ParseNamed(const char* flag, const char* example,
-                                              const std::string& text) {
-  const size_t equals = text.find('=');
-  const bool is_whole =
-      equals != std::string::npos && equals > 0 && IsGrpcTarget(text.substr(equals + 1));
-  if (is_whole) return ComputeNodeAddress{text.substr(0, equals), text.substr(equals + 1)};
-  return absl::InvalidArgumentError(Text(flag, " ", text, " is not ", example,
-                                         "=HOST:PORT, for example reader-1=127.0.0.1:7011"));
-}
 
 void AddWriterFlags(CLI::App* app, ComputeFlags* flags) {
   compute::WriterOptions& writer = flags->volume.writer;
@@ -136,17 +109,10 @@ void AddFailoverFlags(CLI::App* app, FailoverFlags* flags) {
                 "Never takes the writer's place unless told to (`sextant promote`).");
 }
 
-// Whether `node` is reached through a balancer, like another compute node.
-bool SharesAddress(const ComputeFlags& flags, const ComputeNodeAddress& node) {
-  return std::ranges::any_of(flags.compute_nodes, [&node](const ComputeNodeAddress& other) {
-    return other.address == node.address && other.node != node.node;
-  });
-}
-
 // The traditional path has no storage nodes.
 absl::Status CheckBinlogFlags(const ComputeFlags& flags) {
-  for (const ComputeNodeAddress& node : flags.compute_nodes) {
-    if (!SharesAddress(flags, node)) continue;
+  for (const ComputeNodeAddress& node : flags.first_nodes.compute_nodes) {
+    if (!flags.first_nodes.SharesAddress(node)) continue;
     return absl::InvalidArgumentError(
         Text("--compute-node gives the address ", node.address,
              " to several nodes: in binlog mode each node needs an address of its own"));
@@ -163,19 +129,25 @@ absl::Status CheckBinlogFlags(const ComputeFlags& flags) {
     return absl::InvalidArgumentError(
         Text("--role ", flags.role, " keeps its data in a folder: give --data-dir"));
   }
-  if (flags.storage_node_texts.empty() && flags.spare_node_texts.empty()) return absl::OkStatus();
+  if (flags.lists.storage_nodes.empty() && flags.lists.spare_nodes.empty()) return absl::OkStatus();
   return absl::InvalidArgumentError(
       Text("--role ", flags.role, " uses no storage nodes: leave --storage-node out"));
 }
 
 void AddDatabaseFlags(CLI::App* app, ComputeFlags* flags) {
   app->add_option("--database", flags->database,
-                  "Name of the database that this node serves. Any but main needs --volume.")
+                  "Name of the database that this node serves. Any but main needs --volume or "
+                  "--fleet-file.")
       ->type_name("NAME")
       ->capture_default_str();
   app->add_option("--volume", flags->volume_text,
-                  "Id of the volume of that database, the same for all of its compute nodes.")
+                  "Id of the volume of that database, the same for all of its compute nodes. For "
+                  "main it is optional, and makes the node wait for this volume and open no other.")
       ->type_name("ID");
+  app->add_option("--fleet-file", flags->fleet_file,
+                  "File in which an agent lists the nodes, regions and volumes, in place of the "
+                  "flags that name them. It is reloaded when it changes.")
+      ->type_name("FILE");
   app->add_option("--databases", flags->databases_file,
                   "JSON file with the compute nodes of all shards. It is reloaded when it changes.")
       ->type_name("FILE");
@@ -191,17 +163,31 @@ absl::Status CheckPageFile(compute::PageFileOptions* options) {
            "; name one with --page-file-dir"));
 }
 
+absl::Status PinMainVolume(ComputeFlags* flags) {
+  if (flags->volume_text.empty()) return absl::OkStatus();
+  if (IsBinlogRole(ParseRole(flags->role))) {
+    return absl::InvalidArgumentError("--volume does not work in binlog mode, which has no volume");
+  }
+  flags->volume.id = ParseVolumeId(flags->volume_text).value_or(VolumeId());
+  flags->volume.is_pinned = true;
+  if (IsNamedVolume(flags->volume.id)) {
+    return absl::InvalidArgumentError(
+        Text("--volume ", flags->volume_text, " needs a --database other than main"));
+  }
+  if (flags->volume.id != VolumeId()) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      Text("--volume ", flags->volume_text,
+           " is not a volume id: give the 16 hexadecimal digits from `sextant cluster status`"));
+}
+
 absl::Status CheckDatabaseFlags(ComputeFlags* flags) {
   RETURN_IF_ERROR(CheckDatabaseName(flags->database));
-  if (flags->database == kMainDatabase) {
-    if (flags->volume_text.empty()) return absl::OkStatus();
-    return absl::InvalidArgumentError("--volume needs a --database other than main");
-  }
+  if (flags->database == kMainDatabase) return PinMainVolume(flags);
   if (IsBinlogRole(ParseRole(flags->role))) {
     return absl::InvalidArgumentError(
         "--database does not work in binlog mode, which has only main");
   }
-  if (!flags->region.empty() || !flags->other_region_texts.empty()) {
+  if (!flags->region.empty() || !flags->lists.other_regions.empty()) {
     return absl::InvalidArgumentError(
         "--database does not work with regions, which have only main");
   }
@@ -213,16 +199,55 @@ absl::Status CheckDatabaseFlags(ComputeFlags* flags) {
            FormatVolumeId(NamedVolume(static_cast<uint32_t>(run::Random64())))));
 }
 
-absl::Status NumberTheRegion(ComputeFlags* flags) {
-  std::set<std::string> others;
-  for (const ComputeNodeAddress& node : flags->other_regions) others.insert(node.node);
-  if (others.size() >= volume::kMaxRegions) {
-    return absl::InvalidArgumentError(Text(
-        "--other-region names too many regions: a database has at most ", volume::kMaxRegions));
+absl::Status UseStaticLists(ComputeFlags* flags) {
+  RETURN_IF_ERROR(CheckDatabaseFlags(flags));
+  if (IsBinlogRole(ParseRole(flags->role))) {
+    flags->first_nodes.region = flags->region;
+    ASSIGN_OR_RETURN(flags->first_nodes.compute_nodes,
+                     ParseComputeNodes(flags->lists.compute_nodes));
+    return absl::OkStatus();
   }
-  if (!others.empty()) {
-    flags->volume.recovery.region = volume::NumberOfRegion(flags->region, std::move(others));
+  ASSIGN_OR_RETURN(flags->first_nodes, NodesOfLists(flags->lists, flags->region));
+  return absl::OkStatus();
+}
+
+absl::Status RefuseStaticFlags(const ComputeFlags& flags) {
+  const std::pair<const char*, bool> given[] = {
+      {"--storage-node", !flags.lists.storage_nodes.empty()},
+      {"--spare-node", !flags.lists.spare_nodes.empty()},
+      {"--compute-node", !flags.lists.compute_nodes.empty()},
+      {"--other-region", !flags.lists.other_regions.empty()},
+      {"--region", !flags.region.empty()},
+      {"--volume", !flags.volume_text.empty()},
+      {"--create-volume", flags.create_volume}};
+  for (const auto& [flag, is_given] : given) {
+    if (!is_given) continue;
+    return absl::InvalidArgumentError(
+        Text("--fleet-file names the nodes, the regions and the volume: leave ", flag, " out"));
   }
+  if (!IsBinlogRole(ParseRole(flags.role))) return absl::OkStatus();
+  return absl::InvalidArgumentError("--fleet-file does not work in binlog mode");
+}
+
+absl::Status UseFleetFile(ComputeFlags* flags) {
+  RETURN_IF_ERROR(RefuseStaticFlags(*flags));
+  if (flags->database != kCatalogDatabase) RETURN_IF_ERROR(CheckDatabaseName(flags->database));
+  ASSIGN_OR_RETURN(const fleet::FleetFile file, fleet::ReadFleetFile(flags->fleet_file));
+  const fleet::DatabaseLocation* const entry = file.FindDatabase(flags->database);
+  if (entry == nullptr) {
+    return absl::InvalidArgumentError(Text("the fleet file ", flags->fleet_file,
+                                           " does not list the database ", flags->database));
+  }
+  if (IsNamedVolume(entry->volume) == (flags->database == kMainDatabase)) {
+    return absl::InvalidArgumentError(Text("the fleet file gives ", flags->database, " the volume ",
+                                           FormatVolumeId(entry->volume),
+                                           ", but the ids of all databases except main begin with ",
+                                           FormatVolumeId(NamedVolume(0)).substr(0, 8)));
+  }
+  flags->fleet_entry = *entry;
+  flags->volume.id = entry->volume;
+  flags->volume.is_pinned = true;
+  ASSIGN_OR_RETURN(flags->first_nodes, NodesOfFleet(file, *entry));
   return absl::OkStatus();
 }
 
@@ -265,19 +290,19 @@ void AddComputeFlags(CLI::App* app, ComputeFlags* flags) {
       ->check(CLI::IsMember({"writer", "reader", "binlog-source", "binlog-replica"}));
   app->add_option("--region", flags->region,
                   "Name of this node's region, where there are several.");
-  app->add_option("--other-region", flags->other_region_texts,
+  app->add_option("--other-region", flags->lists.other_regions,
                   "A compute node of another region, REGION=HOST:PORT; any number. One region "
                   "writes; the others keep its log on storage nodes of their own, and read that.");
   app->add_flag("--take-over", flags->takes_over,
                 "Start as the writer even if another compute node is the writer. Without this flag "
                 "this node becomes a reader then.");
-  app->add_option("--storage-node", flags->storage_node_texts,
+  app->add_option("--storage-node", flags->lists.storage_nodes,
                   "A storage node, NAME@ZONE=HOST:PORT. Give six, two in each of three "
                   "zones. Not used in binlog mode.");
-  app->add_option("--spare-node", flags->spare_node_texts,
+  app->add_option("--spare-node", flags->lists.spare_nodes,
                   "A spare storage node, which may replace one of the six, "
                   "NAME@ZONE=HOST:PORT; any number.");
-  app->add_option("--compute-node", flags->compute_node_texts,
+  app->add_option("--compute-node", flags->lists.compute_nodes,
                   "A compute node of the cluster, NAME=HOST:PORT; any number, and this one may be "
                   "among them. Clients learn of them, and readers look for the writer there.");
   app->add_flag(
@@ -338,49 +363,10 @@ void AddComputeFlags(CLI::App* app, ComputeFlags* flags) {
   AddBinlogFlags(app, &flags->binlog);
 }
 
-std::vector<std::string> AddressesOf(const std::vector<ComputeNodeAddress>& nodes) {
-  std::vector<std::string> addresses;
-  for (const ComputeNodeAddress& node : nodes) addresses.push_back(node.address);
-  return addresses;
-}
-
-std::vector<ComputeNodeAddress> ComputeFlags::OtherComputeNodes() const {
-  std::vector<ComputeNodeAddress> others = compute_nodes;
-  std::erase_if(others, [this](const ComputeNodeAddress& other) { return other.node == node; });
-  for (ComputeNodeAddress& other : others) {
-    if (SharesAddress(*this, other)) other.address = AtNode(other.node, other.address);
-  }
-  return others;
-}
-
 absl::Status CheckComputeFlags(ComputeFlags* flags) {
-  RETURN_IF_ERROR(CheckDatabaseFlags(flags));
-  for (const std::string& text : flags->compute_node_texts) {
-    ASSIGN_OR_RETURN(ComputeNodeAddress node, ParseNamed("--compute-node", "NAME", text));
-    flags->compute_nodes.push_back(std::move(node));
-  }
+  RETURN_IF_ERROR(flags->has_fleet() ? UseFleetFile(flags) : UseStaticLists(flags));
   if (IsBinlogRole(ParseRole(flags->role))) return CheckBinlogFlags(*flags);
-  for (const std::string& text : flags->other_region_texts) {
-    ASSIGN_OR_RETURN(ComputeNodeAddress node, ParseNamed("--other-region", "REGION", text));
-    if (node.node == flags->region) {
-      return absl::InvalidArgumentError(
-          Text("--other-region ", text, " names this node's own region: leave it out"));
-    }
-    flags->other_regions.push_back(std::move(node));
-  }
-  RETURN_IF_ERROR(NumberTheRegion(flags));
   RETURN_IF_ERROR(CheckPageFile(&flags->volume.page_file));
-  for (const std::string& text : flags->storage_node_texts) {
-    ASSIGN_OR_RETURN(StorageNodeAddress node, ParseStorageNode(text));
-    flags->volume.nodes.push_back(node.member);
-    flags->storage_nodes.push_back(std::move(node));
-  }
-  RETURN_IF_ERROR(compute::MembershipOf(flags->volume.nodes).status());
-  for (const std::string& text : flags->spare_node_texts) {
-    ASSIGN_OR_RETURN(StorageNodeAddress node, ParseStorageNode(text));
-    flags->volume.nodes.push_back(node.member);
-    flags->storage_nodes.push_back(std::move(node));
-  }
   RETURN_IF_ERROR(
       volume::ValidateGeometry(flags->page_bytes, flags->segment_bytes, flags->protection_groups));
   if (flags->create_volume) {

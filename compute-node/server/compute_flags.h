@@ -11,22 +11,12 @@
 #include "common/rpc/flags.h"
 #include "common/volume/descriptor.h"
 #include "common/volume/geometry.h"
+#include "compute-node/server/cluster_nodes.h"
 #include "compute-node/volume/writer_volume.h"
 #include "frontend/http/http_flags.h"
 #include "frontend/listeners_tls.h"
 
 namespace sextant::server {
-
-struct StorageNodeAddress {
-  volume::Member member;
-  std::string address;
-};
-
-struct ComputeNodeAddress {
-  std::string node;
-  std::string address;  // HOST:PORT
-};
-std::vector<std::string> AddressesOf(const std::vector<ComputeNodeAddress>& nodes);
 
 // Of the traditional path.
 struct BinlogFlags {
@@ -55,14 +45,13 @@ struct ComputeFlags {
   std::string node = "writer";
   std::string role = "writer";
   bool takes_over = false;
-  std::vector<std::string> storage_node_texts;  // NAME@ZONE=HOST:PORT
-  std::vector<std::string> spare_node_texts;    // likewise
-  std::vector<std::string> compute_node_texts;  // NAME=HOST:PORT
-  std::vector<std::string> other_region_texts;  // REGION=HOST:PORT
-  std::string region;                           // of this node; may be empty where there is one
+  StaticLists lists;
+  std::string fleet_file;   // in place of the lists; empty: none
+  std::string config_file;  // from which the lists are reloaded; empty: none
+  std::string region;       // of this node; may be empty where there is one
   std::string database = kMainDatabase;
   std::string databases_file;  // where the shards are; empty: there is only one
-  std::string volume_text;     // of a named database
+  std::string volume_text;     // of a named database, or to pin that of main
   bool create_volume = false;
   uint32_t page_bytes = 4096;
   uint64_t segment_bytes = volume::kDefaultSegmentBytes;
@@ -89,12 +78,10 @@ struct ComputeFlags {
   FailoverFlags failover;
 
   // By CheckComputeFlags:
-  std::vector<StorageNodeAddress> storage_nodes;  // of both
-  std::vector<ComputeNodeAddress> compute_nodes;  // this one too, if it was named
-  std::vector<ComputeNodeAddress> other_regions;  // compute nodes there, `node` being the region
+  ClusterNodes first_nodes;             // the NodeDirectory has the present ones
+  fleet::DatabaseLocation fleet_entry;  // of the database, at the start
 
-  // Without this one.
-  std::vector<ComputeNodeAddress> OtherComputeNodes() const;
+  bool has_fleet() const { return !fleet_file.empty(); }
 };
 
 void AddComputeFlags(CLI::App* app, ComputeFlags* flags);

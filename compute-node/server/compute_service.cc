@@ -4,6 +4,7 @@
 #include "common/base/status.h"
 #include "common/rpc/status.h"
 #include "common/rpc/status_wire.h"
+#include "compute-node/server/announcement.h"
 #include "compute-node/service/admission.h"
 
 namespace sextant::server {
@@ -56,9 +57,34 @@ absl::Status ComputeService::AdmitCommand(grpc::CallbackServerContext* context) 
   return Admit(authenticator_, *context, auth::Permission::kControlCluster).status();
 }
 
+// The users are rows of the volume that cannot be opened. The node then admits the callers that the
+// storage nodes would obey: with TLS, only those with a certificate.
+absl::Status ComputeService::AdmitOpening(grpc::CallbackServerContext* context) {
+  RETURN_IF_ERROR(CheckAddressee(context, name_));
+  absl::Status admitted =
+      Admit(authenticator_, *context, auth::Permission::kControlCluster).status();
+  if (!absl::IsUnavailable(admitted)) return admitted;
+  if (AdmitNode(authenticator_, *context, auth::Permission::kControlCluster).ok()) {
+    return absl::OkStatus();
+  }
+  return absl::UnauthenticatedError(kCannotCheckLogins);
+}
+
+void ComputeService::TakeAnnouncement(grpc::CallbackServerContext* context) {
+  const auto found = context->client_metadata().find(kAnnouncementKey);
+  if (found == context->client_metadata().end()) return;
+  if (!AdmitNode(authenticator_, *context, auth::Permission::kControlCluster).ok()) return;
+  v1::ComputeStatus announcement;
+  const grpc::string_ref bytes = found->second;
+  if (!announcement.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return;
+  if (node_.TakeAnnouncement(announcement))
+    context->AddTrailingMetadata(kRepeatAnnouncementKey, "1");
+}
+
 grpc::ServerUnaryReactor* ComputeService::GetStatus(grpc::CallbackServerContext* context,
                                                     const v1::ComputeStatusRequest* request,
                                                     v1::ComputeStatus* response) {
+  TakeAnnouncement(context);
   node_.FillStatus(response, request->has_max_pgs() ? request->max_pgs() : rpc::kAllPgs);
   const absl::Status admitted = AdmitNode(authenticator_, *context, auth::Permission::kSeeStatus);
   if (!admitted.ok()) *response = ForStrangers(*response, admitted);
@@ -92,7 +118,7 @@ grpc::ServerUnaryReactor* ComputeService::UndoReplace(grpc::CallbackServerContex
 grpc::ServerUnaryReactor* ComputeService::Promote(grpc::CallbackServerContext* context,
                                                   const v1::PromoteRequest* request,
                                                   v1::PromoteResponse* response) {
-  const absl::Status admitted = AdmitCommand(context);
+  const absl::Status admitted = node_.has_agent() ? AdmitOpening(context) : AdmitCommand(context);
   if (!admitted.ok()) return FinishNow(context, admitted);
   grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
   // Request and response live until the reactor is finished.
@@ -106,17 +132,8 @@ grpc::ServerUnaryReactor* ComputeService::Promote(grpc::CallbackServerContext* c
 grpc::ServerUnaryReactor* ComputeService::RepairVolume(grpc::CallbackServerContext* context,
                                                        const v1::RepairVolumeRequest* request,
                                                        v1::RepairVolumeResponse* response) {
-  const absl::Status is_meant = CheckAddressee(context, name_);
-  if (!is_meant.ok()) return FinishNow(context, is_meant);
-  absl::Status admitted =
-      Admit(authenticator_, *context, auth::Permission::kControlCluster).status();
-  // The users are rows of the volume that cannot be opened. The node then admits the callers that
-  // the storage nodes would obey: with TLS, only those with a certificate.
-  if (absl::IsUnavailable(admitted) &&
-      !AdmitNode(authenticator_, *context, auth::Permission::kControlCluster).ok()) {
-    admitted = absl::UnauthenticatedError(kCannotCheckLogins);
-  }
-  if (!admitted.ok() && !absl::IsUnavailable(admitted)) return FinishNow(context, admitted);
+  const absl::Status admitted = AdmitOpening(context);
+  if (!admitted.ok()) return FinishNow(context, admitted);
   grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
   promotions_.Post([this, request, response, reactor] {
     std::lock_guard lock(promoting_);

@@ -27,11 +27,16 @@ class NodeControl {
   // May ask other nodes, and put what it promises them on disk.
   virtual absl::Status Promote(const v1::PromoteRequest& request,
                                v1::PromoteResponse* response) = 0;
+  // Whether an agent runs this node. It promotes the first writer, before any node knows the users.
+  virtual bool has_agent() const { return false; }
   // See HandOver in compute.proto. By default there are no regions.
   virtual absl::Status HandOver();
   // See RepairVolume in compute.proto. By default UNIMPLEMENTED.
   virtual absl::Status RepairVolume(const v1::RepairVolumeRequest& request,
                                     v1::RepairVolumeResponse* response);
+  // Another compute node says where it is (announcement.h). True: this node lists it only for that
+  // reason, so the announcement must be repeated. By default it is ignored.
+  virtual bool TakeAnnouncement(const v1::ComputeStatus&) { return false; }
 };
 
 class ComputeService final : public v1::ComputeService::CallbackService {
@@ -64,6 +69,9 @@ class ComputeService final : public v1::ComputeService::CallbackService {
 
  private:
   absl::Status AdmitCommand(grpc::CallbackServerContext* context);
+  // The same for a command that must work while the volume, and so its users, cannot be read.
+  absl::Status AdmitOpening(grpc::CallbackServerContext* context);
+  void TakeAnnouncement(grpc::CallbackServerContext* context);
 
   NodeControl& node_;
   auth::Authenticator* const authenticator_;

@@ -1,8 +1,11 @@
 // See failover_watch.h.
 #include "compute-node/server/failover_watch.h"
 
+#include <spdlog/spdlog.h>
+
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "common/quorum/quorum.h"
 #include "common/rpc/clock.h"
@@ -13,13 +16,6 @@ namespace sextant::server {
 namespace {
 
 constexpr absl::Duration kWatchTick = absl::Milliseconds(20);
-
-compute::Failover::Options MachineOptions(const FailoverWatchOptions& options) {
-  compute::Failover::Options machine = options.machine;
-  for (const auto& node : options.storage_nodes) machine.storage_nodes.push_back(node.node);
-  machine.compute_nodes = options.compute_nodes.size();
-  return machine;
-}
 
 // By its own word it has its storage nodes: only then does it keep others from leading.
 bool HasWriteQuorum(const v1::ComputeStatus& writer) {
@@ -54,42 +50,57 @@ compute::ComputeNodeWord WordOf(const v1::ComputeStatus& status) {
 }
 
 FailoverWatch::FailoverWatch(FailoverWatchOptions options)
-    : options_(std::move(options)), machine_(MachineOptions(options_)) {}
+    : options_(std::move(options)), machine_(options_.machine) {}
 
 void FailoverWatch::Start() { Tick(); }
 
 void FailoverWatch::Tick() {
   const Lsn vdl = options_.vdl();
   Instant next;
-  Do([vdl, &next](compute::Failover* machine) {
+  Do([this, vdl, &next](compute::Failover* machine) {
+    FollowDirectory();
     machine->Tick(rpc::SteadyNow(), vdl);
     next = machine->sleeps_until();
   });
   timers_.After(std::max(kWatchTick, next - rpc::SteadyNow()), [this] { Tick(); });
 }
 
+void FailoverWatch::FollowDirectory() {
+  NodeDirectory::Snapshot nodes = options_.nodes->Get();
+  if (nodes == nodes_) return;
+  std::vector<std::string> names;
+  for (const StorageNodeAddress& node : nodes->storage_nodes) names.push_back(node.member.node);
+  const size_t others = nodes->ComputeNodesExcept(options_.machine.node).size();
+  if (machine_.SetNodes(names, others, nodes->has_other_regions())) nodes_ = std::move(nodes);
+}
+
 void FailoverWatch::Do(const std::function<void(compute::Failover*)>& step) {
   compute::Failover::Duties duties;
+  NodeDirectory::Snapshot nodes;
   {
     std::lock_guard lock(mutex_);
     if (is_shut_down_) return;
     step(&machine_);
     duties = machine_.TakeDuties();
     has_claimed_ |= duties.claims;
+    nodes = nodes_;
+    if (machine_.lacks_volume() && !std::exchange(has_logged_missing_volume_, true)) {
+      spdlog::warn("{}", machine_.obstacle());
+    }
   }
-  for (const std::string& node : duties.storage_nodes) AskStorageNode(node);
-  if (duties.asks_compute_nodes) AskComputeNodes();
+  for (const std::string& node : duties.storage_nodes)
+    AskStorageNode(*nodes->FindStorageNode(node));
+  if (duties.asks_compute_nodes) AskComputeNodes(*nodes);
   if (duties.claims) options_.claim();
 }
 
-void FailoverWatch::AskStorageNode(const std::string& node) {
+void FailoverWatch::AskStorageNode(const StorageNodeAddress& listed) {
   using Reply = absl::StatusOr<protocol::NodeStatus>;
   rpc::StorageQuery query{.method = rpc::kStorageStatusMethod, .timeout = poll_timeout()};
   query.request.set_pg(0);
   query.request.set_volume(options_.volume.value());
-  const auto named =
-      std::ranges::find(options_.storage_nodes, node, &FailoverWatchOptions::Node::node);
-  poller_.Start(named->address, query, [this, node](const rpc::Answer<v1::NodeStatus>& answer) {
+  const std::string& node = listed.member.node;
+  poller_.Start(listed.address, query, [this, node](const rpc::Answer<v1::NodeStatus>& answer) {
     const Reply reply = answer.status.ok() ? rpc::FromProto(*answer.status, options_.volume)
                                            : Reply(answer.status.status());
     Do([&](compute::Failover* machine) {
@@ -98,12 +109,16 @@ void FailoverWatch::AskStorageNode(const std::string& node) {
   });
 }
 
-void FailoverWatch::AskComputeNodes() {
+void FailoverWatch::AskComputeNodes(const ClusterNodes& nodes) {
   const rpc::ComputeQuery query = rpc::BriefComputeQuery(poll_timeout());
-  for (const auto& node : options_.compute_nodes) {
+  for (const ComputeNodeAddress& node : nodes.ComputeNodesExcept(options_.machine.node)) {
     poller_.Start(node.address, query, [this](const rpc::Answer<v1::ComputeStatus>& answer) {
       compute::ComputeNodeWord word;
-      if (answer.status.ok()) word = WordOf(*answer.status);
+      // An address may have passed to a node of another database.
+      const VolumeId volume(answer.status.ok() ? answer.status->volume() : 0);
+      const bool is_foreign =
+          volume != VolumeId() && options_.volume != VolumeId() && volume != options_.volume;
+      if (answer.status.ok() && !is_foreign) word = WordOf(*answer.status);
       if (absl::IsDeadlineExceeded(answer.status.status())) {
         word.standing = compute::ComputeNodeWord::Standing::kLate;
       }

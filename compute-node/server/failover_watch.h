@@ -5,25 +5,21 @@
 #include <functional>
 #include <mutex>
 #include <string>
-#include <vector>
 
 #include "absl/time/time.h"
 #include "common/rpc/status_poller.h"
 #include "common/run/timer_queue.h"
 #include "compute-node/failover/failover.h"
+#include "compute-node/server/node_directory.h"
 #include "sextant/v1/compute.pb.h"
 
 namespace sextant::server {
 
 struct FailoverWatchOptions {
-  struct Node {
-    std::string node, address;
-  };
-  compute::Failover::Options machine;  // but for the nodes
-  VolumeId volume;                     // of a named database
-  std::vector<Node> storage_nodes;
-  std::vector<Node> compute_nodes;  // the others
-  std::function<Lsn()> vdl;         // that this reader shows
+  compute::Failover::Options machine;    // but for the nodes
+  VolumeId volume;                       // of a named database
+  const NodeDirectory* nodes = nullptr;  // outlives the watch
+  std::function<Lsn()> vdl;              // that this reader shows
   // Once: this node is to open the volume. On any thread; must return at once.
   std::function<void()> claim;
 };
@@ -44,8 +40,10 @@ class FailoverWatch {
   void Tick();
   // Carries out what the machine wants after `step`.
   void Do(const std::function<void(compute::Failover*)>& step);
-  void AskStorageNode(const std::string& node);
-  void AskComputeNodes();
+  // With the mutex.
+  void FollowDirectory();
+  void AskStorageNode(const StorageNodeAddress& node);
+  void AskComputeNodes(const ClusterNodes& nodes);
   absl::Duration poll_timeout() const { return options_.machine.after / 4; }
 
   const FailoverWatchOptions options_;
@@ -53,6 +51,8 @@ class FailoverWatch {
 
   mutable std::mutex mutex_;  // of what follows
   compute::Failover machine_;
+  NodeDirectory::Snapshot nodes_;  // as the machine knows them
+  bool has_logged_missing_volume_ = false;
   bool has_claimed_ = false;
   bool is_shut_down_ = false;
   run::TimerQueue timers_;  // last: its thread uses all of the above

@@ -21,7 +21,8 @@ constexpr int kRoundsForSlowNodes = 5;  // of a second each
 
 // A writer that is slow to answer is asked again, because it may be busy with commits.
 bool HasWriterElsewhere(const ComputeFlags& flags, const ComputeNodeAddress& self) {
-  const std::vector<std::string> others = AddressesOf(flags.OtherComputeNodes());
+  const std::vector<std::string> others =
+      AddressesOf(flags.first_nodes.ComputeNodesExcept(flags.node));
   if (others.empty()) return false;
   client::NodeBook book(others);
   bool is_slow = false;
@@ -46,12 +47,13 @@ RoleKind RoleAmongRegions(const ComputeFlags& flags) {
   bool is_slow = true;
   for (int round = 0; round < kRoundsForSlowNodes && is_slow; ++round) {
     is_slow = false;
-    for (const auto& node : admin::AskRoles(AddressesOf(flags.OtherComputeNodes()))) {
+    for (const auto& node :
+         admin::AskRoles(AddressesOf(flags.first_nodes.ComputeNodesExcept(flags.node)))) {
       if (node.ok() && rpc::HasOpenVolume(*node)) return RoleKind::kReader;
       is_slow |= admin::IsLate(node.status());
     }
   }
-  for (const auto& node : admin::AskLeaderRoles(AddressesOf(flags.other_regions))) {
+  for (const auto& node : admin::AskLeaderRoles(AddressesOf(flags.first_nodes.other_regions))) {
     if (node.ok() && node->replaced_by() != 0 && !flags.volume.create) return RoleKind::kMirror;
     if (node.ok() && rpc::HasOpenVolume(*node)) {
       return RoleKind::kMirror;  // it finds out whose log is the newest
@@ -65,7 +67,7 @@ RoleKind RoleAmongRegions(const ComputeFlags& flags) {
 RoleKind ChooseFirstRole(RoleKind wanted, const ComputeFlags& flags,
                          const ComputeNodeAddress& self) {
   if (wanted != RoleKind::kWriter || flags.takes_over) return wanted;
-  if (!flags.other_regions.empty()) return RoleAmongRegions(flags);
+  if (flags.first_nodes.has_other_regions()) return RoleAmongRegions(flags);
   return HasWriterElsewhere(flags, self) ? RoleKind::kReader : RoleKind::kWriter;
 }
 

@@ -39,6 +39,7 @@ int Main(int argc, char** argv) {
   AddComputeFlags(&app, &flags);
   app.set_version_flag("--version", sql::WithSqliteVersion(rpc::VersionLine(app.get_name())));
   if (const auto exit_code = rpc::ParseFlags(&app, argc, argv)) return *exit_code;
+  flags.config_file = app.get_config_ptr()->as<std::string>();
   flags.common.log.process = "compute-node";
   flags.common.log.node = flags.node;
   absl::Status usage = CheckComputeFlags(&flags);

@@ -33,10 +33,11 @@ absl::Status AskAgainUnlessOpen(const RegionCopy& copy, absl::Status status) {
 MirrorRole::MirrorRole(const RoleContext& context)
     : context_(context),
       mirror_(
-          {.others = context.flags.other_regions, .region = context.flags.region},
+          {.others = [this] { return context_.nodes.Get()->other_regions; },
+           .region = context.nodes.Get()->region},
           {.ask =
-               [this] {
-                 return admin::AskLeaderRoles(AddressesOf(context_.flags.other_regions), &poller_);
+               [this](const std::vector<ComputeNodeAddress>& others) {
+                 return admin::AskLeaderRoles(AddressesOf(others), &poller_);
                },
            .connect =
                [this](const std::string& address) {
@@ -55,7 +56,7 @@ MirrorRole::MirrorRole(const RoleContext& context)
            .step_down = [this](const absl::Status& why) { return StepDown(why); }}) {}
 
 bool MirrorRole::HasOtherMirror() const {
-  const auto nodes = admin::AskRoles(AddressesOf(context_.flags.OtherComputeNodes()));
+  const auto nodes = admin::AskRoles(AddressesOf(context_.nodes.OtherComputeNodes()));
   return std::ranges::any_of(nodes, [](const absl::StatusOr<v1::ComputeStatus>& node) {
     if (!node.ok() || rpc::RoleOf(*node) != RoleKind::kMirror) return false;
     const std::optional<NodePhase> phase = rpc::PhaseOf(*node);

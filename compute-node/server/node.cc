@@ -24,6 +24,7 @@
 #include "compute-node/server/crash_restart.h"
 #include "compute-node/server/first_role.h"
 #include "compute-node/server/health.h"
+#include "compute-node/server/node_reload.h"
 #include "compute-node/server/transaction_metrics.h"
 
 namespace sextant::server {
@@ -65,8 +66,8 @@ Node::Node(ComputeFlags flags)
                                         .makes_misfits_null = flags_.binlog_misfits == "null",
                                         .has_32_bit_files = flags_.binlog_file_numbers == 32,
                                         .is_binlog_mode = IsBinlogRole(ParseRole(flags_.role))}),
-      context_{flags_,          *this,      sql_service_, volume_service_, redo_service_,
-               binlog_service_, latencies_, handover_,    activity_,       shards_},
+      context_{flags_,          nodes_,     *this,     sql_service_, volume_service_, redo_service_,
+               binlog_service_, latencies_, handover_, activity_,    shards_},
       kind_(ParseRole(flags_.role).value_or(RoleKind::kWriter)) {
   volume_service_.SetShardCheck([this] { return sql_service_.sessions().is_sharded(); });
   volume_service_.SetUsersWait([this] { return users_.AwaitCurrent(); });
@@ -104,13 +105,13 @@ absl::Status Node::Start() {
                rpc::Fields("listen", server_->address(), "metrics", server_->metrics_address(),
                            "mysql", mysql, "http", http));
   KeepForRestart(server_->address(), server_->metrics_address(), http, mysql);
-  self_ = {flags_.node, server_->address()};
-  for (const ComputeNodeAddress& node : flags_.compute_nodes) {
-    if (node.node == flags_.node) self_ = node;
-  }
-  kind_ = ChooseFirstRole(kind_, flags_, self_);
+  bound_ = server_->address();
+  kind_ = ChooseFirstRole(kind_, flags_, self());
   RETURN_IF_ERROR(StartRole(kind_));
   thread_ = run::Thread("roles", [this] { RunChanges(); });
+  reload_ = WatchNodes(flags_, &nodes_, [this] { RegionsChanged(); });
+  if (reload_ != nullptr) reload_->Start();
+  announcer_.Start();
   seconds_.Start(
       "every-second", [this] { return WatchActivity(); }, WatchActivity());
   return absl::OkStatus();
@@ -147,21 +148,32 @@ absl::Status Node::StartListeners() {
   frontend::ConsoleOptions options{
       .node = flags_.node,
       .has_tls = frontend::HasTls(flags_.listener_tls, frontend::kHttpProtocol)};
-  std::string own = flags_.common.server.listen;
-  for (const ComputeNodeAddress& node : flags_.compute_nodes) {
-    options.hosts.push_back(HostOf(node.address));
-    if (node.node == flags_.node) own = node.address;
-  }
+  options.hosts = [this] {
+    std::vector<std::string> hosts = AddressesOf(nodes_.Get()->compute_nodes);
+    for (std::string& host : hosts) host = HostOf(host);
+    return hosts;
+  };
   console_ = std::make_unique<frontend::ConsoleHandler>(
       &look_, listeners_.sql_handler(), &users_.authenticator(), std::move(options));
   RETURN_IF_ERROR(listeners_.Start(flags_.http_listen, flags_.mysql_listen, console_.get(),
                                    flags_.listener_tls, MakeHealthChecks(), &change_source_));
   const std::string bound = listeners_.http_address();
-  const HostPort at = ParseHostPort(bound).value_or(HostPort());
-  const bool is_everywhere = at.host == "0.0.0.0" || at.host == "::";
   std::lock_guard lock(mutex_);
-  http_address_ = is_everywhere ? WithPort(own, at.port) : bound;
+  http_address_ = bound;
   return absl::OkStatus();
+}
+
+std::string Node::HttpAddress() const {
+  std::lock_guard lock(mutex_);
+  const HostPort at = ParseHostPort(http_address_).value_or(HostPort());
+  if (at.host != "0.0.0.0" && at.host != "::") return http_address_;
+  return WithPort(nodes_.Self(flags_.common.server.listen).address, at.port);
+}
+
+// The epochs that a writer or mirror may claim depend on the names of all regions.
+void Node::RegionsChanged() {
+  if (const std::lock_guard lock(mutex_); kind_ == RoleKind::kReader) return;
+  RestartRole(absl::UnavailableError("a region was added or removed: connect again"));
 }
 
 absl::Duration Node::WatchActivity() {
@@ -180,7 +192,7 @@ void Node::ExplainWait(const v1::ComputeStatus& status) {
   }
   const bool is_opening =
       rpc::PhaseOf(status) == NodePhase::kWaiting || rpc::PhaseOf(status) == NodePhase::kRecovering;
-  if (!is_opening || status.detail().empty() || flags_.storage_nodes.empty()) return;
+  if (!is_opening || status.detail().empty() || IsBinlogRole(rpc::RoleOf(status))) return;
   const std::string& obstacle = status.reader().failover().obstacle();
   std::string why =
       Text("the volume is not open yet: ", status.detail(), obstacle.empty() ? "" : "; ", obstacle);
@@ -201,6 +213,8 @@ absl::Status Node::Stop() {
     changed_.notify_all();
   }
   if (thread_.joinable()) thread_.join();
+  reload_ = nullptr;
+  announcer_.Stop();
   seconds_.Stop();
   look_.Stop();
   if (server_ != nullptr) {
@@ -317,6 +331,7 @@ void Node::RestartRole(const absl::Status& why) {
   if (change_.has_value() || is_stopping_) return;
   spdlog::info("role restarts{}", rpc::Fields("why", std::string(why.message())));
   change_ = Change{kind_, why};
+  repairs_without_.clear();
   changed_.notify_all();
 }
 
@@ -342,21 +357,22 @@ void Node::FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const {
   status->set_takes_sql_channel(sql_channel_ != nullptr && !rpc::IsTlsOn());
   status->set_takes_sql_channel_by_tls(sql_channel_ != nullptr && rpc::IsTlsOn());
   status->set_takes_edges(true);
-  status->set_region(flags_.region);
+  const NodeDirectory::Snapshot nodes = nodes_.Get();
+  status->set_region(nodes->region);
   if (flags_.database != kMainDatabase) status->set_database(flags_.database);
   distances_.Fill(status);
   status->set_utc_offset(absl::FormatTime("%z", absl::Now(), absl::LocalTimeZone()));
   {
     std::lock_guard lock(mutex_);
     status->set_role(NameOf(kind_));
-    status->set_http(http_address_);
   }
-  for (const ComputeNodeAddress& node : flags_.compute_nodes) {
+  status->set_http(HttpAddress());
+  for (const ComputeNodeAddress& node : nodes->compute_nodes) {
     v1::ComputeNodeAddress* named = status->add_compute_nodes();
     named->set_node(node.node);
     named->set_address(node.address);
   }
-  for (const StorageNodeAddress& node : flags_.storage_nodes) {
+  for (const StorageNodeAddress& node : nodes->storage_nodes) {
     v1::StorageEndpoint* named = status->add_storage_endpoints();
     named->set_node(node.member.node);
     named->set_address(node.address);

@@ -12,6 +12,7 @@
 #include <shared_mutex>
 #include <string>
 
+#include "common/fleet/file_watch.h"
 #include "common/rpc/server.h"
 #include "common/run/periodic_task.h"
 #include "common/shard/shard_name.h"
@@ -19,6 +20,7 @@
 #include "compute-node/console/cluster_view.h"
 #include "compute-node/console/console_handler.h"
 #include "compute-node/server/activity.h"
+#include "compute-node/server/announcer.h"
 #include "compute-node/server/compute_service.h"
 #include "compute-node/server/region_distances.h"
 #include "compute-node/server/role.h"
@@ -46,10 +48,14 @@ class Node final : public NodeControl, private RoleHost {
                       std::function<void(absl::Status)> done) override;
   absl::Status UndoReplace(const v1::UndoReplaceRequest& request) override;
   absl::Status Promote(const v1::PromoteRequest& request, v1::PromoteResponse* response) override;
+  bool has_agent() const override { return flags_.has_fleet(); }
   absl::Status HandOver() override;
   absl::Status RepairVolume(const v1::RepairVolumeRequest& request,
                             v1::RepairVolumeResponse* response) override {
     return repair_.Step(request, response);
+  }
+  bool TakeAnnouncement(const v1::ComputeStatus& announcement) override {
+    return announcer_.Take(announcement);
   }
 
  private:
@@ -62,7 +68,7 @@ class Node final : public NodeControl, private RoleHost {
 
   // --- RoleHost
   void SetReady(bool is_ready) override;
-  const ComputeNodeAddress& self() const override { return self_; }
+  ComputeNodeAddress self() const override { return nodes_.Self(bound_); }
   void ChangeRole(RoleKind next, const absl::Status& why) override;
   void RestartRole(const absl::Status& why) override;
   void Fail(const absl::Status& error) override;
@@ -77,6 +83,9 @@ class Node final : public NodeControl, private RoleHost {
   void RunChanges();  // the thread of roles
   // See VolumeRepair::Reopen.
   bool Reopen(const compute::NodeNames& lost, VolumeEpoch seen);
+  void RegionsChanged();
+  // As others reach it; empty: nowhere.
+  std::string HttpAddress() const;
   // Tells SQL clients why the volume is not open.
   void ExplainWait(const v1::ComputeStatus& status);
   // `otherwise` while the node is between two roles.
@@ -92,8 +101,9 @@ class Node final : public NodeControl, private RoleHost {
   const std::shared_ptr<prometheus::Registry> registry_;
   ComputeLatencies latencies_;
   Activity activity_;
-  ComputeNodeAddress self_;  // constant once the server listens
-  ShardRouting shards_{&flags_, &self_};
+  NodeDirectory nodes_{flags_.node, flags_.first_nodes};
+  std::string bound_;  // the server's address; constant once it listens
+  ShardRouting shards_{&flags_, &nodes_, &bound_};
   DatabaseUsers users_;
   ComputeService compute_service_;
   VolumeService volume_service_;
@@ -106,9 +116,9 @@ class Node final : public NodeControl, private RoleHost {
   std::unique_ptr<SqlChannel> sql_channel_;        // null: gRPC alone
   std::unique_ptr<AppendChannel> append_channel_;  // likewise
   std::unique_ptr<rpc::Server> server_;
-  RegionDistances distances_{flags_.other_regions};
-  ClusterView look_{flags_, this};
-  VolumeRepair repair_{flags_, this,
+  RegionDistances distances_{&nodes_};
+  ClusterView look_{flags_, &nodes_, this};
+  VolumeRepair repair_{flags_, &nodes_, this,
                        [this](const auto& lost, VolumeEpoch seen) { return Reopen(lost, seen); }};
   std::unique_ptr<frontend::ConsoleHandler> console_;
   frontend::Listeners listeners_{&sql_service_.sessions(), &users_.authenticator(), flags_.http,
@@ -126,9 +136,11 @@ class Node final : public NodeControl, private RoleHost {
   VolumeEpoch above_epoch_;             // that the last promotion was asked to exceed
   bool is_stopping_ = false;
   bool is_ready_ = false;     // as the role says; users must be known, too
-  std::string http_address_;  // as others reach it; empty: nowhere
+  std::string http_address_;  // as it is bound; empty: nowhere
   absl::Status error_;
   run::Thread thread_;
+  std::unique_ptr<fleet::FileWatch> reload_;  // null: the nodes are fixed
+  Announcer announcer_{&flags_, &nodes_, this};
   run::PeriodicTask seconds_;  // last: its thread uses all of the above
 };
 

@@ -22,9 +22,14 @@ absl::Status NotTheWriter() {
 std::unique_ptr<compute::RedoSource> MakeSource(
     const RoleContext& context, std::function<void(const v1::ComputeStatus*)> on_searched) {
   compute::GrpcRedoSourceOptions options{.on_searched = std::move(on_searched)};
-  for (const ComputeNodeAddress& node : context.flags.OtherComputeNodes()) {
-    options.nodes.push_back({.node = node.node, .address = node.address});
-  }
+  options.nodes = [&directory = context.nodes] {
+    std::vector<compute::ComputeNodeName> nodes;
+    for (const ComputeNodeAddress& node : directory.OtherComputeNodes()) {
+      nodes.push_back({.node = node.node, .address = node.address});
+    }
+    return nodes;
+  };
+  options.volume = context.flags.volume.id;
   return compute::MakeGrpcRedoSource(std::move(options));
 }
 
@@ -33,9 +38,6 @@ std::unique_ptr<compute::RedoSource> MakeSource(
 absl::Status ReaderRole::Start() {
   compute::ReaderVolumeOptions options;
   options.node = context_.flags.node;
-  for (const StorageNodeAddress& node : context_.flags.storage_nodes) {
-    options.storage_nodes.push_back(node.member.node);
-  }
   options.fetch = context_.flags.volume.fetch;
   options.page_cache_bytes = context_.flags.volume.page_cache_bytes;
   options.page_file = context_.flags.volume.page_file;
@@ -47,8 +49,9 @@ absl::Status ReaderRole::Start() {
   };
   options.name_sessions = [this] { return attached_.NameReadHolds(); };
   context_.redo.Refuse(NotTheWriter());
+  auto peers = MakePeers(context_, &timers_, &options);
   volume_ = std::make_unique<compute::ReaderVolume>(
-      std::move(options), MakePeers(context_.flags, &timers_),
+      std::move(options), std::move(peers),
       MakeSource(context_, [this](const v1::ComputeStatus* mirror) { NoteReplaced(mirror); }));
   attached_.AttachReadOnlyLog(volume_.get());
   volume_->Start([this] {
@@ -67,17 +70,13 @@ void ReaderRole::WatchTheWriter() {
   if (flags.priority) options.machine.priority = *flags.priority;
   if (flags.after_ms) options.machine.after = absl::Milliseconds(*flags.after_ms);
   options.machine.failed_claims = context_.handover.failed_claims;
-  for (const StorageNodeAddress& node : context_.flags.storage_nodes) {
-    options.storage_nodes.push_back({node.member.node, node.address});
-  }
-  for (const ComputeNodeAddress& node : context_.flags.OtherComputeNodes()) {
-    options.compute_nodes.push_back({node.node, node.address});
-  }
+  if (context_.flags.volume.is_pinned) options.machine.pinned = options.volume;
+  options.nodes = &context_.nodes;
   options.vdl = [this] { return volume_->vdl(); };
   options.claim = [this] {
     // Another region may have begun to write: a mirror finds out first.
     context_.host.ChangeRole(
-        context_.flags.other_regions.empty() ? RoleKind::kWriter : RoleKind::kMirror,
+        context_.nodes.Get()->has_other_regions() ? RoleKind::kMirror : RoleKind::kWriter,
         absl::UnavailableError("the writer is gone, and this node takes its place: connect again"));
   };
   failover_ = std::make_unique<FailoverWatch>(std::move(options));
@@ -123,6 +122,15 @@ std::vector<prometheus::MetricFamily> ReaderRole::Metrics() const {
   std::vector<prometheus::MetricFamily> families = ReaderMetrics(*volume_);
   families.push_back(attached_.SessionsMetric());
   return families;
+}
+
+absl::StatusOr<PromotionAnswer> ReaderRole::Promotion(bool) {
+  was_promoted_ = true;
+  // New segments of a following region look like those of a new primary. A mirror asks the other
+  // regions before it decides which they are.
+  const bool must_ask = context_.flags.volume.is_pinned && !volume_->CheckOpen().ok() &&
+                        context_.nodes.Get()->has_other_regions();
+  return PromotionAnswer{must_ask ? RoleKind::kMirror : RoleKind::kWriter};
 }
 
 std::optional<ComputeNodeAddress> ReaderRole::Writer() const {

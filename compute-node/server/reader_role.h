@@ -23,10 +23,7 @@ class ReaderRole final : public Role {
   void Stop(const absl::Status& why) override;
   void FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const override;
   std::vector<prometheus::MetricFamily> Metrics() const override;
-  absl::StatusOr<PromotionAnswer> Promotion(bool) override {
-    was_promoted_ = true;
-    return PromotionAnswer{RoleKind::kWriter};
-  }
+  absl::StatusOr<PromotionAnswer> Promotion(bool) override;
   std::optional<ComputeNodeAddress> Writer() const override;
 
  private:

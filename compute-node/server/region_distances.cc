@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <iterator>
+#include <utility>
 
 #include "client/admin/status_client.h"
 
@@ -28,31 +29,35 @@ absl::Duration DistanceOf(const std::deque<absl::Duration>& ways) {
 
 }  // namespace
 
-RegionDistances::RegionDistances(const std::vector<ComputeNodeAddress>& nodes)
-    : nodes_(nodes), ways_(nodes.size()) {
-  if (!nodes_.empty()) task_.Start("region-rtt", [this] { return Measure(); });
+RegionDistances::RegionDistances(const NodeDirectory* nodes) : nodes_(*nodes) {
+  task_.Start("region-rtt", [this] { return Measure(); });
 }
 
 // The health check is constant in size. A status grows with the volume, and so would its time.
 absl::Duration RegionDistances::Measure() {
-  const auto answers =
-      poller_.PollAll(AddressesOf(nodes_), admin::HealthQuery{admin::kHealthMethod});
+  const auto answers = poller_.PollAll(AddressesOf(nodes_.Get()->other_regions),
+                                       admin::HealthQuery{admin::kHealthMethod});
   std::lock_guard lock(mutex_);
-  for (size_t i = 0; i < answers.size(); ++i) {
-    ways_[i].push_back(answers[i].status.ok() ? answers[i].round_trip : absl::InfiniteDuration());
-    if (ways_[i].size() > kKept) ways_[i].pop_front();
+  auto before = std::exchange(ways_, {});
+  for (const auto& answer : answers) {
+    std::deque<absl::Duration>& ways = ways_[answer.address] = before[answer.address];
+    ways.push_back(answer.status.ok() ? answer.round_trip : absl::InfiniteDuration());
+    if (ways.size() > kKept) ways.pop_front();
   }
   rounds_ = std::min(rounds_ + 1, kFirstRounds);
   return rounds_ < kFirstRounds ? absl::ZeroDuration() : kBetweenRounds;
 }
 
 void RegionDistances::Fill(v1::ComputeStatus* status) const {
+  const NodeDirectory::Snapshot nodes = nodes_.Get();
   std::lock_guard lock(mutex_);
-  for (size_t i = 0; i < nodes_.size(); ++i) {
+  for (const ComputeNodeAddress& node : nodes->other_regions) {
     v1::RegionNode* const other = status->add_other_regions();
-    other->set_region(nodes_[i].node);
-    other->set_address(nodes_[i].address);
-    const absl::Duration distance = DistanceOf(ways_[i]);
+    other->set_region(node.node);
+    other->set_address(node.address);
+    const auto ways = ways_.find(node.address);
+    if (ways == ways_.end()) continue;
+    const absl::Duration distance = DistanceOf(ways->second);
     if (distance < absl::InfiniteDuration()) {
       other->set_distance_ms(absl::ToDoubleMilliseconds(distance));
     }

@@ -5,21 +5,22 @@
 #pragma once
 
 #include <deque>
+#include <map>
 #include <mutex>
-#include <vector>
+#include <string>
 
 #include "absl/time/time.h"
 #include "common/rpc/status_poller.h"
 #include "common/run/periodic_task.h"
-#include "compute-node/server/compute_flags.h"
+#include "compute-node/server/node_directory.h"
 #include "sextant/v1/compute.pb.h"
 
 namespace sextant::server {
 
 class RegionDistances {
  public:
-  // Measures once a second from now on, where there are other regions.
-  explicit RegionDistances(const std::vector<ComputeNodeAddress>& nodes);
+  // Measures once a second from now on, where there are other regions. `nodes` outlives it.
+  explicit RegionDistances(const NodeDirectory* nodes);
 
   // The status's other regions.
   void Fill(v1::ComputeStatus* status) const;
@@ -28,12 +29,12 @@ class RegionDistances {
   // Returns the delay before the next round.
   absl::Duration Measure();
 
-  const std::vector<ComputeNodeAddress> nodes_;
+  const NodeDirectory& nodes_;
   rpc::StatusPoller poller_;
   int rounds_ = 0;            // used by task_ alone
   mutable std::mutex mutex_;  // of what follows
-  std::vector<std::deque<absl::Duration>>
-      ways_;                // of each node: the last few, there and back; infinite: no answer
+  std::map<std::string, std::deque<absl::Duration>>
+      ways_;                // by address: the last few, there and back; infinite: no answer
   run::PeriodicTask task_;  // last: uses all of the above
 };
 

@@ -20,6 +20,7 @@
 #include "compute-node/server/activity.h"
 #include "compute-node/server/compute_flags.h"
 #include "compute-node/server/compute_metrics.h"
+#include "compute-node/server/node_directory.h"
 #include "compute-node/server/shard_routing.h"
 #include "compute-node/service/binlog_service.h"
 #include "compute-node/service/redo_service.h"
@@ -36,7 +37,7 @@ class RoleHost {
   // Whether the node serves: what the health service says.
   virtual void SetReady(bool is_ready) = 0;
   // This node, with the address that others reach it at.
-  virtual const ComputeNodeAddress& self() const = 0;
+  virtual ComputeNodeAddress self() const = 0;
   // Ends this role and starts another one, soon. `why`: UNAVAILABLE, for logs and for the clients
   // whose sessions end with it. Ignored if the node is that already, or will be.
   virtual void ChangeRole(RoleKind next, const absl::Status& why) = 0;
@@ -68,6 +69,7 @@ struct PromotionAnswer {
 // What of the process a role works with; outlives it.
 struct RoleContext {
   const ComputeFlags& flags;
+  const NodeDirectory& nodes;
   RoleHost& host;
   SqlService& sql;
   VolumeService& volume;

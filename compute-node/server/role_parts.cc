@@ -1,23 +1,87 @@
 // See role_parts.h.
 #include "compute-node/server/role_parts.h"
 
+#include <optional>
+#include <set>
+#include <string>
 #include <utility>
 
 #include "compute-node/pages/grpc_storage_peer.h"
 #include "compute-node/sql/sql_budget.h"
 
 namespace sextant::server {
+namespace {
 
-std::vector<std::unique_ptr<compute::StoragePeer>> MakePeers(const ComputeFlags& flags,
-                                                             run::TimerQueue* timers) {
-  std::vector<std::unique_ptr<compute::StoragePeer>> peers;
-  for (const StorageNodeAddress& node : flags.storage_nodes) {
+// Makes a peer for each storage node that the directory has or gets.
+class DirectorySource final : public compute::NodeSource {
+ public:
+  DirectorySource(const RoleContext& context, run::TimerQueue* timers)
+      : flags_(context.flags), directory_(context.nodes), timers_(timers) {}
+
+  std::optional<Change> TakeChange() override {
+    NodeDirectory::Snapshot nodes = directory_.Get();
+    if (nodes == taken_) return std::nullopt;
+    taken_ = std::move(nodes);
+    Change change;
+    for (const StorageNodeAddress& node : taken_->storage_nodes) {
+      change.listed.push_back(node.member.node);
+      if (!made_.insert(node.member.node).second) continue;
+      change.added.push_back({node.member, MakePeer(node)});
+    }
+    return change;
+  }
+  // As of the last change that was taken.
+  const ClusterNodes& nodes() const { return *taken_; }
+
+ private:
+  std::unique_ptr<compute::StoragePeer> MakePeer(const StorageNodeAddress& node) const {
     compute::GrpcPeerOptions options;
     options.node = node.member.node;
     options.address = node.address;
-    options.volume = flags.volume.id;
-    options.max_queued_bytes = flags.max_peer_queue_bytes;
-    peers.push_back(compute::MakeGrpcStoragePeer(std::move(options), timers));
+    options.volume = flags_.volume.id;
+    options.max_queued_bytes = flags_.max_peer_queue_bytes;
+    options.locate = [&directory = directory_, name = node.member.node] {
+      const NodeDirectory::Snapshot nodes = directory.Get();
+      const StorageNodeAddress* const listed = nodes->FindStorageNode(name);
+      return listed != nullptr ? listed->address : std::string();
+    };
+    return compute::MakeGrpcStoragePeer(std::move(options), timers_);
+  }
+
+  const ComputeFlags& flags_;
+  const NodeDirectory& directory_;
+  run::TimerQueue* const timers_;
+  NodeDirectory::Snapshot taken_;
+  std::set<std::string> made_;
+};
+
+std::vector<compute::NodeSource::NewNode> FirstNodesOf(compute::NodeSource* source) {
+  return source->TakeChange().value_or(compute::NodeSource::Change()).added;
+}
+
+}  // namespace
+
+std::vector<std::unique_ptr<compute::StoragePeer>> MakePeers(
+    const RoleContext& context, run::TimerQueue* timers, compute::WriterVolumeOptions* options) {
+  const auto source = std::make_shared<DirectorySource>(context, timers);
+  std::vector<std::unique_ptr<compute::StoragePeer>> peers;
+  for (compute::NodeSource::NewNode& node : FirstNodesOf(source.get())) {
+    options->nodes.push_back(node.member);
+    peers.push_back(std::move(node.peer));
+  }
+  options->has_founders = source->nodes().has_founders;
+  options->recovery.region = source->nodes().NumberOfRegion();
+  options->node_source = source;
+  return peers;
+}
+
+std::vector<std::unique_ptr<compute::StoragePeer>> MakePeers(
+    const RoleContext& context, run::TimerQueue* timers, compute::ReaderVolumeOptions* options) {
+  options->node_source = std::make_shared<DirectorySource>(context, timers);
+  std::vector<std::unique_ptr<compute::StoragePeer>> peers;
+  for (compute::NodeSource::NewNode& node : FirstNodesOf(options->node_source.get())) {
+    options->storage_nodes.push_back(node.member.node);
+    peers.push_back(std::move(node.peer));
   }
   return peers;
 }

@@ -1,4 +1,4 @@
-// What several roles make from the flags: peers, and the options of the SQL executor.
+// What several roles make from the flags and the directory: peers, and options.
 #pragma once
 
 #include <memory>
@@ -8,13 +8,21 @@
 #include "compute-node/pages/storage_peer.h"
 #include "compute-node/server/activity.h"
 #include "compute-node/server/compute_flags.h"
+#include "compute-node/server/role.h"
 #include "compute-node/sql/executor.h"
+#include "compute-node/volume/reader_volume.h"
 
 namespace sextant::server {
 
-// The peers of flags.storage_nodes, in their order.
-std::vector<std::unique_ptr<compute::StoragePeer>> MakePeers(const ComputeFlags& flags,
-                                                             run::TimerQueue* timers);
+// Both put the present storage nodes into `options`, with a source of later ones, and return their
+// peers. The first also sets the region.
+std::vector<std::unique_ptr<compute::StoragePeer>> MakePeers(const RoleContext& context,
+                                                             run::TimerQueue* timers,
+                                                             compute::WriterVolumeOptions* options);
+std::vector<std::unique_ptr<compute::StoragePeer>> MakePeers(const RoleContext& context,
+                                                             run::TimerQueue* timers,
+                                                             compute::ReaderVolumeOptions* options);
+
 // `activity`: hears of what is run, and outlives the executor.
 sql::SqlOptions MakeSqlOptions(const ComputeFlags& flags, Activity* activity);
 

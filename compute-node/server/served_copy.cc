@@ -17,7 +17,8 @@ absl::StatusOr<std::unique_ptr<ServedCopy>> ServedCopy::Make(const RoleContext& 
   options.on_fetched = [&latencies](absl::Duration took) { latencies.ObservePageRead(took); };
   options.on_grown = [&latencies](absl::Duration took) { latencies.ObserveGrowth(took); };
   options.name_sessions = [served = copy.get()] { return served->attached_.NameReadHolds(); };
-  RETURN_IF_ERROR(copy->Open(std::move(options), MakePeers(context.flags, &copy->timers_)));
+  auto peers = MakePeers(context, &copy->timers_, &options);
+  RETURN_IF_ERROR(copy->Open(std::move(options), std::move(peers)));
   return copy;
 }
 

@@ -12,9 +12,11 @@
 
 namespace sextant::server {
 
-ShardRouting::ShardRouting(const ComputeFlags* flags, const ComputeNodeAddress* self)
+ShardRouting::ShardRouting(const ComputeFlags* flags, const NodeDirectory* nodes,
+                           const std::string* bound)
     : flags_(*flags),
-      self_(*self),
+      nodes_(*nodes),
+      bound_(*bound),
       directory_(client::ShardDirectory::OverNetwork(
                      [this](uint64_t volume) { return FindNodes(volume); }),
                  [this] { UseLogins(); }),
@@ -34,8 +36,8 @@ sql::ShardEngine::Options ShardRouting::EngineOptions() {
 absl::StatusOr<std::vector<std::string>> ShardRouting::FindNodes(uint64_t volume) const {
   UseLogins();  // before the first channel to these nodes is made
   if (volume == 0) {
-    std::vector<std::string> nodes = AddressesOf(flags_.OtherComputeNodes());
-    nodes.push_back(self_.address);
+    std::vector<std::string> nodes = AddressesOf(nodes_.OtherComputeNodes());
+    nodes.push_back(nodes_.Self(bound_).address);
     return nodes;
   }
   if (flags_.databases_file.empty()) {

@@ -11,6 +11,7 @@
 #include "absl/status/statusor.h"
 #include "client/shards/shard_link.h"
 #include "compute-node/server/compute_flags.h"
+#include "compute-node/server/node_directory.h"
 #include "compute-node/sql/shard_engine.h"
 #include "frontend/router/router_backend.h"
 
@@ -18,8 +19,8 @@ namespace sextant::server {
 
 class ShardRouting {
  public:
-  // Both outlive it. `self` is set before the node serves SQL.
-  ShardRouting(const ComputeFlags* flags, const ComputeNodeAddress* self);
+  // All outlive it. `bound`, the address of this node's server, is set before it serves SQL.
+  ShardRouting(const ComputeFlags* flags, const NodeDirectory* nodes, const std::string* bound);
 
   shard::RouterBackends& routers() { return routers_; }
   sql::ShardEngine::Options EngineOptions();
@@ -29,7 +30,8 @@ class ShardRouting {
   void UseLogins() const;
 
   const ComputeFlags& flags_;
-  const ComputeNodeAddress& self_;
+  const NodeDirectory& nodes_;
+  const std::string& bound_;
   client::ShardDirectory directory_;
   shard::RouterBackends routers_;
 };

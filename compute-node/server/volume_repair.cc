@@ -76,13 +76,18 @@ absl::Status CheckDeclared(const NodeNames& needed, const NodeNames& lost) {
 
 }  // namespace
 
-VolumeRepair::VolumeRepair(const ComputeFlags& flags, NodeControl* node, Reopen reopen)
-    : flags_(flags), node_(*node), reopen_(std::move(reopen)) {}
+VolumeRepair::VolumeRepair(const ComputeFlags& flags, const NodeDirectory* nodes, NodeControl* node,
+                           Reopen reopen)
+    : flags_(flags), nodes_(*nodes), node_(*node), reopen_(std::move(reopen)) {}
 
-absl::Status VolumeRepair::CheckNames(const NodeNames& lost) const {
-  NodeNames known;
-  for (const StorageNodeAddress& node : flags_.storage_nodes) known.insert(node.member.node);
-  if (known.empty()) return absl::FailedPreconditionError("this node has no volume");
+// A member may be lost that this node no longer has in its list.
+absl::Status VolumeRepair::CheckNames(const NodeNames& lost, const Findings& found) {
+  NodeNames known = found.silent;
+  for (const auto& [node, status] : found.answers) known.insert(node);
+  for (const compute::GroupCopies& group : found.survey.groups) {
+    for (const volume::Member& member : group.membership.members) known.insert(member.node);
+  }
+  known.erase("");
   for (const std::string& node : lost) {
     if (known.contains(node)) continue;
     return absl::InvalidArgumentError(
@@ -92,17 +97,22 @@ absl::Status VolumeRepair::CheckNames(const NodeNames& lost) const {
 }
 
 absl::StatusOr<VolumeRepair::Findings> VolumeRepair::Inspect() {
+  const std::vector<StorageNodeAddress> nodes = nodes_.Get()->storage_nodes;
+  if (nodes.empty()) return absl::FailedPreconditionError("this node has no volume");
   Findings found;
   node_.FillStatus(&found.own, rpc::kAllPgs);
   std::vector<std::string> addresses;
-  for (const StorageNodeAddress& node : flags_.storage_nodes) addresses.push_back(node.address);
+  for (const StorageNodeAddress& node : nodes) addresses.push_back(node.address);
   // By new connections: one that waits to reconnect would hide a node that has returned.
   const auto replies = admin::AskStorageNodesOf(flags_.volume.id, addresses, kSurveyTimeout);
   for (size_t i = 0; i < replies.size(); ++i) {
-    const std::string& name = flags_.storage_nodes[i].member.node;
+    const std::string& name = nodes[i].member.node;
     absl::StatusOr<protocol::NodeStatus> status =
         replies[i].ok() ? rpc::FromProto(*replies[i]) : replies[i].status();
     if (status.ok() && status->node == name) {
+      std::erase_if(status->segments, [this](const protocol::SegmentStatus& segment) {
+        return flags_.volume.is_pinned && segment.segment.volume != flags_.volume.id;
+      });
       found.answers[name] = *std::move(status);
     } else {
       found.silent.insert(name);
@@ -116,8 +126,8 @@ absl::StatusOr<VolumeRepair::Findings> VolumeRepair::Inspect() {
 
 absl::Status VolumeRepair::Step(const v1::RepairVolumeRequest& request, RepairResponse* response) {
   const NodeNames lost(request.lost().begin(), request.lost().end());
-  RETURN_IF_ERROR(CheckNames(lost));
   ASSIGN_OR_RETURN(const Findings found, Inspect());
+  RETURN_IF_ERROR(CheckNames(lost, found));
   const compute::Survey& survey = found.survey;
   const absl::Status repairable = compute::CheckRepairable(survey, found.answers);
   if (survey.is_mirror) return repairable;

@@ -13,6 +13,7 @@
 #include "common/recovery/survey.h"
 #include "compute-node/server/compute_flags.h"
 #include "compute-node/server/compute_service.h"
+#include "compute-node/server/node_directory.h"
 
 namespace sextant::server {
 
@@ -22,8 +23,9 @@ class VolumeRepair {
   // is under way (false). `seen`: the epoch in the node's status before the survey; 0 while it
   // recovers.
   using Reopen = std::function<bool(const compute::NodeNames& lost, VolumeEpoch seen)>;
-  // `flags` and `node` outlive it.
-  VolumeRepair(const ComputeFlags& flags, NodeControl* node, Reopen reopen);
+  // `flags`, `nodes` and `node` outlive it.
+  VolumeRepair(const ComputeFlags& flags, const NodeDirectory* nodes, NodeControl* node,
+               Reopen reopen);
 
   // See RepairVolume in compute.proto.
   absl::Status Step(const v1::RepairVolumeRequest& request, v1::RepairVolumeResponse* response);
@@ -36,12 +38,13 @@ class VolumeRepair {
     compute::Survey survey;
   };
 
-  absl::Status CheckNames(const compute::NodeNames& lost) const;
+  static absl::Status CheckNames(const compute::NodeNames& lost, const Findings& found);
   absl::StatusOr<Findings> Inspect();
   absl::Status Replace(const Findings& found, const compute::NodeNames& lost,
                        v1::RepairVolumeResponse* response);
 
   const ComputeFlags& flags_;
+  const NodeDirectory& nodes_;
   NodeControl& node_;
   const Reopen reopen_;
 };

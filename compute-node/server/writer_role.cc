@@ -75,13 +75,14 @@ absl::Status WriterRole::Start() {
   const bool takes_region = std::exchange(context_.handover.takes_region, false);
   options.recovery.takes_region = takes_region;
   options.recovery.lost = std::exchange(context_.handover.lost, {});
-  if (!context_.flags.OtherComputeNodes().empty() && !context_.flags.failover.is_off) {
+  if (!context_.nodes.OtherComputeNodes().empty() && !context_.flags.failover.is_off) {
     options.recovery.max_attempts_if_large = kClaimsOfLargeVolume;
   }
   options.waiting_writers = [this] { return attached_.write_lock().waiting_or_expected(); };
   if (takes_region) options.recovery.above = context_.handover.above_epoch;
-  ASSIGN_OR_RETURN(volume_, compute::WriterVolume::Make(std::move(options),
-                                                        MakePeers(context_.flags, &timers_)));
+  auto peers = MakePeers(context_, &timers_, &options);
+  has_other_regions_ = options.recovery.region.has_value();
+  ASSIGN_OR_RETURN(volume_, compute::WriterVolume::Make(std::move(options), std::move(peers)));
   shard_ = std::make_unique<sql::ShardEngine>(volume_.get(), &attached_.write_lock(),
                                               context_.shards.EngineOptions());
   attached_.AttachLog(volume_.get(),
@@ -89,14 +90,29 @@ absl::Status WriterRole::Start() {
   volume_->Start([this](VolumePhase phase) { PhaseChanged(phase); });
   eraser_ = std::make_unique<sql::FreePageEraser>(volume_.get(), &attached_.write_lock());
   archiver_ = std::make_unique<backup::Archiver>(volume_.get(), &attached_.write_lock());
-  if (!context_.flags.other_regions.empty()) WatchOtherRegions(takes_region);
+  if (has_other_regions_) WatchOtherRegions(takes_region);
   return absl::OkStatus();
 }
 
+// A fleet file may list other compute nodes later.
+bool WriterRole::CanFindSuccessor() const {
+  return context_.flags.has_fleet() || !context_.nodes.OtherComputeNodes().empty();
+}
+
+void WriterRole::AdviseToPinVolume() const {
+  const bool has_created_it = volume_->epoch() == VolumeEpoch().Next();
+  if (!context_.flags.create_volume || has_created_it) return;
+  spdlog::warn(
+      "the volume exists, so remove --create-volume and give --volume {}; otherwise this node "
+      "creates an empty database if all storage nodes ever start with empty data directories",
+      FormatVolumeId(volume_->volume()));
+}
+
 void WriterRole::WatchOtherRegions(bool takes_region) {
-  RegionWatch::Options options{.region = context_.flags.region, .takes_region = takes_region};
+  RegionWatch::Options options{.region = context_.nodes.Get()->region,
+                               .takes_region = takes_region};
   options.ask = [this] {
-    return admin::AskLeaderRoles(AddressesOf(context_.flags.other_regions), &region_poller_);
+    return admin::AskLeaderRoles(AddressesOf(context_.nodes.Get()->other_regions), &region_poller_);
   };
   options.replaced = [this](const volume::RegionClaim& newer) {
     context_.host.ChangeRole(
@@ -111,6 +127,7 @@ void WriterRole::WatchOtherRegions(bool takes_region) {
 void WriterRole::PhaseChanged(VolumePhase phase) {
   if (phase == VolumePhase::kOpen) {
     was_open_ = true;
+    AdviseToPinVolume();
     shard_->Open(volume_->volume().value());
     attached_.AttachSql(shard_.get());
   }
@@ -119,7 +136,7 @@ void WriterRole::PhaseChanged(VolumePhase phase) {
     spdlog::error("this node is no longer the writer{}",
                   rpc::Fields("error", volume_->CheckOpen()));
     // It may be of use all the same, if it is told where to look for its successor.
-    if (!context_.flags.OtherComputeNodes().empty()) {
+    if (CanFindSuccessor()) {
       context_.host.ChangeRole(
           RoleKind::kReader,
           absl::UnavailableError(
@@ -128,15 +145,14 @@ void WriterRole::PhaseChanged(VolumePhase phase) {
   }
   if (phase != VolumePhase::kFailed) return;
   const absl::Status error = volume_->CheckOpen();
-  if (!context_.flags.other_regions.empty() &&
-      compute::DutyOf(error) != compute::RegionDuty::kNone) {
+  if (has_other_regions_ && compute::DutyOf(error) != compute::RegionDuty::kNone) {
     return context_.host.ChangeRole(
         RoleKind::kMirror,
         absl::UnavailableError(compute::DutyOf(error) == compute::RegionDuty::kReplaced
                                    ? error.message()
                                    : "this region follows another one"));
   }
-  if (compute::LostToRival(error) && !context_.flags.OtherComputeNodes().empty()) {
+  if (compute::LostToRival(error) && CanFindSuccessor()) {
     return context_.host.ChangeRole(
         RoleKind::kReader,
         absl::UnavailableError(
@@ -178,7 +194,7 @@ void WriterRole::LeaveClaim() {
 }
 
 absl::Status WriterRole::HandOver() {
-  if (context_.flags.other_regions.empty()) {
+  if (!has_other_regions_) {
     return absl::FailedPreconditionError(
         "this node knows of no other region that could write: start it with --other-region");
   }

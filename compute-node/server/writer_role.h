@@ -35,6 +35,8 @@ class WriterRole final : public Role {
 
  private:
   void PhaseChanged(compute::VolumePhase phase);
+  bool CanFindSuccessor() const;
+  void AdviseToPinVolume() const;
   void WatchOtherRegions(bool takes_region);
   void Drain();
   void StopVolume();
@@ -42,6 +44,7 @@ class WriterRole final : public Role {
   void LeaveClaim();
 
   const RoleContext context_;
+  bool has_other_regions_ = false;  // constant after Start; a change restarts the role
   std::atomic<bool> was_open_{false}, hands_over_{false};
   run::TimerQueue timers_;
   std::unique_ptr<compute::WriterVolume> volume_;

@@ -73,7 +73,11 @@ class Reader {
   Reader(std::string name, std::string address)
       : Reader(std::move(name),
                compute::MakeGrpcRedoSource(
-                   {.nodes = {{"writer", std::move(address)}}, .ask_timeout = kLong})) {}
+                   {.nodes =
+                        [address = std::move(address)] {
+                          return std::vector<compute::ComputeNodeName>{{"writer", address}};
+                        },
+                    .ask_timeout = kLong})) {}
   Reader(std::string name, std::unique_ptr<compute::RedoSource> source)
       : machine_(std::move(name), {}), source_(std::move(source)) {}
   ~Reader() {

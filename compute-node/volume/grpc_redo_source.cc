@@ -21,9 +21,7 @@ namespace {
 
 class GrpcRedoSource final : public RedoSource {
  public:
-  explicit GrpcRedoSource(GrpcRedoSourceOptions options) : options_(std::move(options)) {
-    for (const ComputeNodeName& node : options_.nodes) addresses_.push_back(node.address);
-  }
+  explicit GrpcRedoSource(GrpcRedoSourceOptions options) : options_(std::move(options)) {}
   ~GrpcRedoSource() override { Shutdown(); }
 
   void Open(protocol::FollowHello hello, Events events) override;
@@ -35,8 +33,8 @@ class GrpcRedoSource final : public RedoSource {
   class Stream;
   using Answers = std::vector<rpc::Answer<v1::ComputeStatus>>;  // by node
 
-  void FollowWriterAmong(const Answers& answers, const protocol::FollowHello& hello,
-                         const Events& events);
+  void FollowWriterAmong(const std::vector<ComputeNodeName>& asked, const Answers& answers,
+                         const protocol::FollowHello& hello, const Events& events);
 
   // Counts calls under way; Shutdown waits for them.
   bool Begin() {
@@ -52,7 +50,6 @@ class GrpcRedoSource final : public RedoSource {
 
   const GrpcRedoSourceOptions options_;
   rpc::StatusPoller poller_;
-  std::vector<std::string> addresses_;  // by node
   std::mutex mutex_;
   std::condition_variable idle_;
   int under_way_ = 0;
@@ -164,39 +161,46 @@ class GrpcRedoSource::Stream final
 
 void GrpcRedoSource::Open(protocol::FollowHello hello, Events events) {
   if (!Begin()) return;
-  poller_.StartAll(addresses_, rpc::BriefComputeQuery(options_.ask_timeout),
-                   [this, hello = std::move(hello), events = std::move(events)](
-                       const Answers& answers) { FollowWriterAmong(answers, hello, events); });
+  const std::vector<ComputeNodeName> nodes = options_.nodes();
+  std::vector<std::string> addresses;
+  for (const ComputeNodeName& node : nodes) addresses.push_back(node.address);
+  poller_.StartAll(
+      addresses, rpc::BriefComputeQuery(options_.ask_timeout),
+      [this, nodes, hello = std::move(hello), events = std::move(events)](const Answers& answers) {
+        FollowWriterAmong(nodes, answers, hello, events);
+      });
 }
 
-void GrpcRedoSource::FollowWriterAmong(const Answers& answers, const protocol::FollowHello& hello,
+void GrpcRedoSource::FollowWriterAmong(const std::vector<ComputeNodeName>& asked,
+                                       const Answers& answers, const protocol::FollowHello& hello,
                                        const Events& events) {
   std::vector<ComputeNodeAnswer> nodes;
   const v1::ComputeStatus* replaced_mirror = nullptr;
   for (size_t i = 0; i < answers.size(); ++i) {
     const v1::ComputeStatus& status =
         answers[i].status.ok() ? *answers[i].status : v1::ComputeStatus::default_instance();
-    nodes.push_back({.node = options_.nodes[i].node,
+    nodes.push_back({.node = asked[i].node,
                      .is_open_writer = rpc::HasOpenVolume(status),
                      .volume = VolumeId(status.volume()),
                      .epoch = VolumeEpoch(status.epoch())});
     const bool is_replaced = rpc::RoleOf(status) == RoleKind::kMirror && status.replaced_by() != 0;
     if (is_replaced && replaced_mirror == nullptr) replaced_mirror = &status;
   }
-  const auto chosen = ChooseWriter(nodes, hello.volume, hello.epoch);
+  const VolumeId volume = options_.volume != VolumeId() ? options_.volume : hello.volume;
+  const auto chosen = ChooseWriter(nodes, volume, hello.epoch);
   if (options_.on_searched) options_.on_searched(chosen ? nullptr : replaced_mirror);
   std::shared_ptr<Stream> stream;
   if (chosen) {
     std::lock_guard lock(mutex_);
-    if (!is_shut_down_) stream = stream_ = Stream::Make(this, options_.nodes[*chosen].node, events);
+    if (!is_shut_down_) stream = stream_ = Stream::Make(this, asked[*chosen].node, events);
   }
   if (stream == nullptr) {
     events.on_end(absl::UnavailableError("waiting for a writer to open the volume"));
     return End();
   }
-  events.on_found(options_.nodes[*chosen]);
+  events.on_found(asked[*chosen]);
   // On the connection that has just answered: behind a balancer a new one may reach another node.
-  stream->Start(poller_.ChannelTo(addresses_[*chosen]), hello);
+  stream->Start(poller_.ChannelTo(asked[*chosen].address), hello);
 }
 
 void GrpcRedoSource::Report(const protocol::FollowProgress& progress) {

@@ -12,7 +12,9 @@
 namespace sextant::compute {
 
 struct GrpcRedoSourceOptions {
-  std::vector<ComputeNodeName> nodes;  // all but this one
+  // All compute nodes but this one. Called before each search for the writer.
+  std::function<std::vector<ComputeNodeName>()> nodes;
+  VolumeId volume = {};  // if set, writers of other volumes are ignored
   // A node that does not answer in so long is no writer for now.
   absl::Duration ask_timeout = absl::Seconds(1);
   // After each search for the writer: the status of a mirror which says that another region has

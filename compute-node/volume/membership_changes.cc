@@ -2,6 +2,7 @@
 #include "compute-node/volume/membership_changes.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "common/base/status.h"
@@ -33,10 +34,13 @@ void MembershipChanges::ReplaceSegment(PgId pg, const std::string& from, const s
                                        bool hold, std::function<void(absl::Status)> done) {
   if (absl::Status open = state_.CheckOpen(); !open.ok()) return done(std::move(open));
   const std::optional<NodeIndex> node = streams_.NodeNamed(to);
-  if (!node) {
-    return done(absl::NotFoundError(
-        Text("no storage node ", to,
-             ": the compute node knows only those given with --storage-node and --spare-node")));
+  WriterState::Lock lock = state_.lock();
+  const bool is_listed = node && streams_.IsListed(*node);
+  lock.unlock();
+  if (!is_listed) {
+    return done(absl::NotFoundError(Text("no storage node ", to,
+                                         ": the compute node knows only those given with "
+                                         "--storage-node and --spare-node, or in its fleet file")));
   }
   const auto answered = [this, pg, from, to, hold, done = std::move(done)](
                             const absl::StatusOr<protocol::NodeStatus>& reply) {
@@ -107,9 +111,12 @@ MembershipChanges::Plan MembershipChanges::PlanReplacements() {
     return {.is_busy = true};
   }
   std::vector<StandIns::Node> nodes;
-  for (const volume::Member& member : state_.options().nodes) {
-    nodes.push_back({member, streams_.IsUp(NodeIndex(static_cast<uint32_t>(nodes.size())))});
+  for (NodeIndex node(0); node.value() < streams_.size(); node = node.Next()) {
+    nodes.push_back({.member = streams_.MemberAt(node),
+                     .is_up = streams_.IsUp(node),
+                     .is_listed = streams_.IsListed(node)});
   }
+  std::set<std::string> unknown;  // members without an address, which count as down
   Plan plan;
   const Writer& writer = state_.writer();
   std::vector<quorum::SlotSet> healthy;  // by PG
@@ -118,6 +125,10 @@ MembershipChanges::Plan MembershipChanges::PlanReplacements() {
     quorum::SlotSet& slots = healthy.emplace_back();
     for (const quorum::Slot slot : group.ActiveSlots()) {
       if (IsReachable(writer.Member({pg, slot}).state)) slots.Insert(slot);
+      const volume::Member& member = group.members[slot];
+      if (!streams_.NodeNamed(member.node) && unknown.insert(member.node).second) {
+        nodes.push_back({member});
+      }
       if (!writer.IsLost({pg, slot})) continue;
       if (const auto node = streams_.NodeOf({pg, slot})) nodes[node->value()].lost.insert(pg);
     }

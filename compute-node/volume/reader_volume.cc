@@ -181,7 +181,20 @@ void ReaderVolume::Ended(const absl::Status& why) {
   connect_at_ = rpc::SteadyNow() + options_.reconnect_interval;
 }
 
+void ReaderVolume::FollowNodeSource() {
+  std::optional<NodeSource::Change> change = options_.node_source->TakeChange();
+  if (!change) return;
+  std::lock_guard lock(mutex_);
+  if (is_shut_down_) return;
+  for (NodeSource::NewNode& node : change->added) {
+    fetcher_.AddPeer(node.peer.get());
+    peers_.push_back(std::move(node.peer));
+    storage_nodes_.push_back(node.member.node);
+  }
+}
+
 void ReaderVolume::Tick() {
+  if (options_.node_source != nullptr) FollowNodeSource();
   std::vector<WaitRelease> releases;
   ReadsWarning warning;
   bool connects = false, gives_up = false;

@@ -29,6 +29,7 @@
 #include "common/base/histogram.h"
 #include "common/run/thread.h"
 #include "common/run/timer_queue.h"
+#include "compute-node/pages/node_source.h"
 #include "compute-node/pages/open_read_points.h"
 #include "compute-node/pages/page_cache.h"
 #include "compute-node/pages/page_fetcher.h"
@@ -50,6 +51,7 @@ struct ReaderVolumeOptions {
   std::string node;  // this reader's name
   // Names of all storage nodes that may hold segments, in the order of the peers.
   std::vector<std::string> storage_nodes;
+  std::shared_ptr<NodeSource> node_source;  // of later ones; may be null
   RedoReader::Options machine;
   PageFetcher::Options fetch;
   uint64_t page_cache_bytes = 256ull << 20;
@@ -156,6 +158,7 @@ class ReaderVolume final : public ServedVolume, private ReadSource {
   void KeepRedo(const RedoReader::Step& step);
   void Ended(const absl::Status& why);
   void Tick();
+  void FollowNodeSource();
   void ReportProgress(Instant now);
   void MoveReadPointGrace(Instant now);
   Lsn LowestPoint() const;
@@ -177,7 +180,7 @@ class ReaderVolume final : public ServedVolume, private ReadSource {
 
   const ReaderVolumeOptions options_;
   run::TimerQueue timers_;
-  std::vector<std::unique_ptr<StoragePeer>> peers_;  // by NodeIndex
+  std::vector<std::unique_ptr<StoragePeer>> peers_;  // by NodeIndex; grows under mutex_
   PageCache cache_;
   PageFetcher fetcher_;
   VolumeReads reads_;
@@ -190,8 +193,9 @@ class ReaderVolume final : public ServedVolume, private ReadSource {
   mutable std::mutex stream_mutex_;
   RedoReader machine_;
 
-  mutable std::mutex mutex_;  // of all that follows
-  run::Condition changed_;    // epoch_, is_shut_down_
+  mutable std::mutex mutex_;                                         // of all that follows
+  run::Condition changed_;                                           // epoch_, is_shut_down_
+  std::vector<std::string> storage_nodes_ = options_.storage_nodes;  // by NodeIndex
   // As of the VDL that is published.
   protocol::VolumeShape shape_;
   VolumeEpoch epoch_;

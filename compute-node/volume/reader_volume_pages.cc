@@ -38,7 +38,7 @@ absl::StatusOr<std::unique_ptr<ReadView>> ReaderVolume::OpenView(Lsn read_point)
 
 absl::StatusOr<WrittenPages> ReaderVolume::ReadWritten(const ReadView& view, PageNo from) {
   RETURN_IF_ERROR(CheckView(view));
-  const auto peer_of = [this](NodeIndex node) -> StoragePeer& { return *peers_[node.value()]; };
+  const auto peer_of = [this](NodeIndex node) -> StoragePeer& { return fetcher_.peer(node); };
   return FetchWrittenPages(this, peer_of, geometry(), view.read_point(), from);
 }
 
@@ -130,9 +130,9 @@ std::vector<NodeIndex> ReaderVolume::CompleteNodes(const ReadGrant& grant) {
   std::lock_guard lock(mutex_);
   const volume::Membership& membership = shape_.memberships[grant.segment.pg.value()];
   for (const quorum::Slot slot : membership.ActiveSlots()) {
-    const auto known = std::ranges::find(options_.storage_nodes, membership.members[slot].node);
-    if (known == options_.storage_nodes.end()) continue;
-    nodes.push_back(NodeIndex(static_cast<uint32_t>(known - options_.storage_nodes.begin())));
+    const auto known = std::ranges::find(storage_nodes_, membership.members[slot].node);
+    if (known == storage_nodes_.end()) continue;
+    nodes.push_back(NodeIndex(static_cast<uint32_t>(known - storage_nodes_.begin())));
   }
   return nodes;
 }

@@ -17,14 +17,28 @@ constexpr absl::Duration kStatusRetryPause = absl::Milliseconds(500);
 StorageStreams::StorageStreams(WriterState* state, run::TimerQueue* timers,
                                std::vector<std::unique_ptr<StoragePeer>> peers)
     : state_(*state), timers_(*timers) {
-  for (size_t i = 0; i < peers.size(); ++i) {
-    nodes_.push_back(std::make_unique<Node>(state_.options().nodes[i].node, std::move(peers[i])));
-  }
+  for (size_t i = 0; i < peers.size(); ++i) Add(state_.options().nodes[i], std::move(peers[i]));
+}
+
+void StorageStreams::Add(const volume::Member& member, std::unique_ptr<StoragePeer> peer) {
+  std::lock_guard lock(list_mutex_);
+  indexes_[member.node] = NodeIndex(static_cast<uint32_t>(nodes_.size()));
+  nodes_.push_back(std::make_unique<Node>(member, std::move(peer)));
+}
+
+void StorageStreams::SetListed(const std::vector<std::string>& names) {
+  for (const auto& node : nodes_) node->is_listed = false;
+  for (const std::string& name : names) nodes_[indexes_.at(name).value()]->is_listed = true;
+}
+
+StorageStreams::Node& StorageStreams::NodeAt(NodeIndex index) const {
+  std::lock_guard lock(list_mutex_);
+  return *nodes_[index.value()];
 }
 
 void StorageStreams::Connect() {
-  for (uint32_t i = 0; i < nodes_.size(); ++i) {
-    const NodeIndex node(i);
+  for (; unconnected_.value() < nodes_.size(); unconnected_ = unconnected_.Next()) {
+    const NodeIndex node = unconnected_;
     peer(node).OpenStream(
         {[this, node] { OnUp(node); },
          [this, node](const protocol::AppendAck& ack) { OnAck(node, ack); },
@@ -38,10 +52,9 @@ void StorageStreams::Shutdown() {
 }
 
 std::optional<NodeIndex> StorageStreams::NodeNamed(const std::string& name) const {
-  for (uint32_t i = 0; i < nodes_.size(); ++i) {
-    if (nodes_[i]->name == name) return NodeIndex(i);
-  }
-  return std::nullopt;
+  std::lock_guard lock(list_mutex_);
+  const auto found = indexes_.find(name);
+  return found == indexes_.end() ? std::nullopt : std::optional(found->second);
 }
 
 uint64_t StorageStreams::NetworkWrites() const {
@@ -51,8 +64,8 @@ uint64_t StorageStreams::NetworkWrites() const {
 }
 
 std::optional<NodeIndex> StorageStreams::NodeOf(MemberAddress member) const {
-  const std::string& node = state_.writer().NodeAt(member);
-  return node.empty() ? std::nullopt : NodeNamed(node);
+  const auto found = indexes_.find(state_.writer().NodeAt(member));
+  return found == indexes_.end() ? std::nullopt : std::optional(found->second);
 }
 
 std::vector<StorageStreams::Connection> StorageStreams::Connections() const {
@@ -69,7 +82,7 @@ std::vector<uint64_t> StorageStreams::MemberCopyIds() const {
   if (!state_.has_writer()) return ids;
   const volume::Membership& members = state_.writer().MembershipOf(PgId(0));
   for (const auto& node : nodes_) {
-    if (node->copy_id && members.SlotOf(node->name)) ids.push_back(*node->copy_id);
+    if (node->copy_id && members.SlotOf(node->member.node)) ids.push_back(*node->copy_id);
   }
   return ids;
 }
@@ -77,7 +90,8 @@ std::vector<uint64_t> StorageStreams::MemberCopyIds() const {
 std::vector<StorageStreams::AckTimes> StorageStreams::AllAckTimes() const {
   const WriterState::Lock lock = state_.lock();
   std::vector<AckTimes> all = {{"", quorum_timer_.micros().Buckets()}};
-  for (const auto& node : nodes_) all.push_back({node->name, node->timer.micros().Buckets()});
+  for (const auto& node : nodes_)
+    all.push_back({node->member.node, node->timer.micros().Buckets()});
   return all;
 }
 
@@ -91,35 +105,36 @@ void StorageStreams::Enqueue(WriterOutput::Send send, Sends* sends) {
     quorum_timer_.Sent(PgId(0), last, now);
   }
   to.outbox.Enqueue(std::move(send.batch));
-  sends->outboxes |= 1u << node->value();
+  const std::pair outbox(*node, &to.outbox);
+  const auto place = std::ranges::lower_bound(sends->outboxes, outbox);
+  if (place == sends->outboxes.end() || *place != outbox) sends->outboxes.insert(place, outbox);
 }
 
 void StorageStreams::Enqueue(const WriterOutput::Probe& probe, Sends* sends) const {
-  if (const auto node = NodeOf(probe.member)) sends->probes.push_back({*node, probe.probe});
+  const std::optional<NodeIndex> node = NodeOf(probe.member);
+  if (node) sends->probes.push_back({nodes_[node->value()]->peer.get(), probe.probe});
 }
 
 void StorageStreams::Send(const Sends& sends) {
-  for (uint32_t node = 0; node < nodes_.size(); ++node) {
-    if (sends.outboxes >> node & 1) nodes_[node]->outbox.Flush();
-  }
-  for (const auto& [node, probe] : sends.probes) peer(node).SendProbe(probe);
+  for (const auto& [node, outbox] : sends.outboxes) outbox->Flush();
+  for (const auto& [to, probe] : sends.probes) to->SendProbe(probe);
 }
 
 void StorageStreams::OnUp(NodeIndex index) {
-  Node& node = *nodes_[index.value()];
+  Node& node = NodeAt(index);
   WriterState::Lock lock = state_.lock();
   node.is_up = true;
   const Connection connection{index, ++node.connection};
   const bool is_open = state_.has_writer();
   lock.unlock();
-  spdlog::info("storage node is connected{}", rpc::Fields("storage_node", node.name));
+  spdlog::info("storage node is connected{}", rpc::Fields("storage_node", node.member.node));
   if (is_open) RequestSegments(connection);
 }
 
 void StorageStreams::OnDown(NodeIndex index, const absl::Status& why) {
-  Node& node = *nodes_[index.value()];
+  Node& node = NodeAt(index);
   spdlog::warn("storage node is disconnected, reconnecting{}",
-               rpc::Fields("storage_node", node.name, "error", why));
+               rpc::Fields("storage_node", node.member.node, "error", why));
   WriterState::Lock lock = state_.lock();
   node.is_up = false;
   node.timer.Forget();
@@ -127,16 +142,16 @@ void StorageStreams::OnDown(NodeIndex index, const absl::Status& why) {
   if (!state_.has_writer()) return;
   Writer& writer = state_.writer();
   for (PgId pg(0); pg.value() < writer.memberships().size(); pg = pg.Next()) {
-    if (const auto slot = writer.SlotOf(node.name, pg)) writer.MemberDown({pg, *slot});
+    if (const auto slot = writer.SlotOf(node.member.node, pg)) writer.MemberDown({pg, *slot});
   }
-  writer.NodeKnowsTerms(node.name, true);  // until it answers again
+  writer.NodeKnowsTerms(node.member.node, true);  // until it answers again
   state_.FinishStep(std::move(lock));
 }
 
 void StorageStreams::OnAck(NodeIndex index, const protocol::AppendAck& ack) {
-  const std::string& node = nodes_[index.value()]->name;
   const PgId pg = ack.segment.pg;
   WriterState::Lock lock = state_.lock();
+  const std::string& node = nodes_[index.value()]->member.node;
   if (state_.is_shut_down() || ack.segment.volume != state_.opening().volume()) return;
   if (state_.has_writer()) {
     const auto slot = state_.writer().SlotOf(node, pg);
@@ -155,7 +170,7 @@ void StorageStreams::OnProbeAnswer(NodeIndex index, const protocol::EpochAnswer&
   const PgId pg = answer.segment.pg;
   WriterState::Lock lock = state_.lock();
   if (state_.is_shut_down() || !state_.has_writer()) return;
-  const auto slot = state_.writer().SlotOf(nodes_[index.value()]->name, pg);
+  const auto slot = state_.writer().SlotOf(nodes_[index.value()]->member.node, pg);
   if (!slot) return;
   state_.writer().EpochAnswered({pg, *slot}, answer);
   state_.FinishStep(std::move(lock));
@@ -187,7 +202,7 @@ void StorageStreams::OnSegments(Connection connection, uint64_t asked_at,
   }
   Node& node = *nodes_[connection.node.value()];
   node.copy_id = reply->copy_id;
-  NoteSegments(node.name, asked_at, *reply);
+  NoteSegments(node.member.node, asked_at, *reply);
   state_.FinishStep(std::move(lock));
 }
 

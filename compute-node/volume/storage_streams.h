@@ -1,17 +1,20 @@
 // StorageStreams: the writer's append streams to all storage nodes, spares included. It sends
 // batches and probes, and turns what happens on a stream into steps of the state machines.
 //
-// Thread-safety: the volume's mutex guards the state of each connection. The list of nodes is
-// constant. An outbox has its own mutex, which is taken after the volume's.
+// Thread-safety: the volume's mutex guards the state of each connection. The list of nodes only
+// grows, under that mutex and one of its own, so either is enough to read it. An outbox has its own
+// mutex too. Both are taken after the volume's.
 #pragma once
 
 #include <cstdint>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/container/inlined_vector.h"
 #include "absl/time/time.h"
 #include "common/run/timer_queue.h"
@@ -27,12 +30,10 @@ inline constexpr absl::Duration kStorageCallTimeout = absl::Seconds(3);
 
 class StorageStreams {
  public:
-  static constexpr size_t kMaxNodes = 32;  // the bits of Sends::outboxes
-
   // What one step has to send.
   struct Sends {
-    uint32_t outboxes = 0;  // a bit for each NodeIndex
-    absl::InlinedVector<std::pair<NodeIndex, protocol::EpochProbe>, 8> probes;
+    absl::InlinedVector<std::pair<NodeIndex, Outbox*>, 8> outboxes;  // ascending
+    absl::InlinedVector<std::pair<StoragePeer*, protocol::EpochProbe>, 8> probes;
   };
   // One stream to a node, from its start to its loss.
   struct Connection {
@@ -52,10 +53,10 @@ class StorageStreams {
 
   // --- With or without the mutex.
   std::optional<NodeIndex> NodeNamed(const std::string& name) const;
-  uint64_t NetworkWrites() const;  // of batches, to all nodes together
-  StoragePeer& peer(NodeIndex node) const { return *nodes_[node.value()]->peer; }
+  StoragePeer& peer(NodeIndex node) const { return *NodeAt(node).peer; }
 
   // --- Without the mutex.
+  // Opens the streams of the nodes that have none yet. One thread at a time.
   void Connect();
   // No event and no answer to a call arrives after it returns.
   void Shutdown();
@@ -67,6 +68,13 @@ class StorageStreams {
   std::vector<AckTimes> AllAckTimes() const;
 
   // --- With the mutex.
+  // It gets the next NodeIndex.
+  void Add(const volume::Member& member, std::unique_ptr<StoragePeer> peer);
+  // Other nodes keep their streams, because they may be members, but get no new segments.
+  void SetListed(const std::vector<std::string>& names);
+  size_t size() const { return nodes_.size(); }
+  const volume::Member& MemberAt(NodeIndex node) const { return nodes_[node.value()]->member; }
+  bool IsListed(NodeIndex node) const { return nodes_[node.value()]->is_listed; }
   // The mutex gives batches their order. A member that has just ceased to count gets nothing.
   void Enqueue(WriterOutput::Send send, Sends* sends);
   void Enqueue(const WriterOutput::Probe& probe, Sends* sends) const;
@@ -74,20 +82,23 @@ class StorageStreams {
   std::optional<NodeIndex> NodeOf(MemberAddress member) const;
   bool IsUp(NodeIndex node) const { return nodes_[node.value()]->is_up; }
   std::vector<Connection> Connections() const;
+  uint64_t NetworkWrites() const;  // of batches, to all nodes together
 
  private:
   struct Node {
-    Node(std::string name, std::unique_ptr<StoragePeer> peer)
-        : name(std::move(name)), peer(std::move(peer)), outbox(this->peer.get()) {}
-    const std::string name;
+    Node(volume::Member member, std::unique_ptr<StoragePeer> peer)
+        : member(std::move(member)), peer(std::move(peer)), outbox(this->peer.get()) {}
+    const volume::Member member;
     const std::unique_ptr<StoragePeer> peer;
     Outbox outbox;
+    bool is_listed = true;
     bool is_up = false;
     uint64_t connection = 0;  // counts ups and downs, so that late answers are recognized
     std::optional<uint64_t> copy_id;
     AckTimer timer;
   };
 
+  Node& NodeAt(NodeIndex index) const;  // with or without the mutex
   void OnUp(NodeIndex index);
   void OnDown(NodeIndex index, const absl::Status& why);
   void OnAck(NodeIndex index, const protocol::AppendAck& ack);
@@ -100,8 +111,11 @@ class StorageStreams {
 
   WriterState& state_;
   run::TimerQueue& timers_;
-  std::vector<std::unique_ptr<Node>> nodes_;  // by NodeIndex
-  AckTimer quorum_timer_;                     // follows VDL, so all batches count as group 0
+  mutable std::mutex list_mutex_;
+  std::vector<std::unique_ptr<Node>> nodes_;             // by NodeIndex
+  absl::flat_hash_map<std::string, NodeIndex> indexes_;  // of nodes_, by name
+  NodeIndex unconnected_;  // the first node without a stream; of Connect
+  AckTimer quorum_timer_;  // follows VDL, so all batches count as group 0
 };
 
 }  // namespace sextant::compute

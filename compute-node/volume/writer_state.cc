@@ -20,9 +20,10 @@ OpeningOptions MakeOpeningOptions(const WriterVolumeOptions& options,
                                   const volume::Membership& membership) {
   OpeningOptions opening;
   opening.membership = membership;
-  for (size_t i = quorum::kMembers; i < options.nodes.size(); ++i) {
+  for (size_t i = membership.members.size(); i < options.nodes.size(); ++i) {
     opening.spares.push_back(options.nodes[i].node);
   }
+  if (options.is_pinned) opening.pinned = options.id;
   do {
     opening.writer = RandomId<WriterId>();
   } while (volume::IsMirror(opening.writer) || volume::ReplacementOf(opening.writer));

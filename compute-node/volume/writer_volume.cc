@@ -57,13 +57,15 @@ absl::StatusOr<std::unique_ptr<WriterVolume>> WriterVolume::Make(
     WriterVolumeOptions options, std::vector<std::unique_ptr<StoragePeer>> peers) {
   SEXTANT_CHECK(options.nodes.size() == peers.size());
   const size_t six = std::min<size_t>(options.nodes.size(), quorum::kMembers);
-  ASSIGN_OR_RETURN(const volume::Membership membership,
-                   MembershipOf({options.nodes.begin(), options.nodes.begin() + six}));
+  volume::Membership membership;
+  if (options.has_founders) {
+    ASSIGN_OR_RETURN(membership,
+                     MembershipOf({options.nodes.begin(), options.nodes.begin() + six}));
+  }
   std::set<std::string> names;
   for (const volume::Member& node : options.nodes) names.insert(node.node);
-  if (names.size() != options.nodes.size() || names.size() > StorageStreams::kMaxNodes) {
-    return absl::InvalidArgumentError(Text("storage nodes and spares must number at most ",
-                                           StorageStreams::kMaxNodes, " and have distinct names"));
+  if (names.size() != options.nodes.size()) {
+    return absl::InvalidArgumentError("storage nodes and spares must have distinct names");
   }
   return std::unique_ptr<WriterVolume>(
       new WriterVolume(std::move(options), membership, std::move(peers)));
@@ -145,7 +147,24 @@ void WriterVolume::Shutdown() {
 
 // --- steps
 
+void WriterVolume::FollowNodeSource() {
+  std::optional<NodeSource::Change> change = options_.node_source->TakeChange();
+  if (!change) return;
+  {
+    const WriterState::Lock lock = state_.lock();
+    if (state_.is_shut_down()) return;
+    for (NodeSource::NewNode& node : change->added) {
+      fetcher_.AddPeer(node.peer.get());
+      streams_.Add(node.member, std::move(node.peer));
+    }
+    streams_.SetListed(change->listed);
+    state_.opening().SetNodes(change->listed);
+  }
+  streams_.Connect();
+}
+
 void WriterVolume::Tick() {
+  if (options_.node_source != nullptr) FollowNodeSource();
   Effects effects;
   ReadsWarning warning;
   std::function<void()> tell_must_reopen;
@@ -254,7 +273,10 @@ void WriterVolume::SettleOpening(Effects* effects) {
   }
 }
 
+// A pinned volume treats an unknown member as one that is down: a dead node may be removed from the
+// list before its segments are replaced.
 absl::Status WriterVolume::CheckMembersAreKnown() const {
+  if (options_.is_pinned) return absl::OkStatus();
   for (const volume::Membership& membership : state_.recovered().memberships) {
     for (const quorum::Slot slot : membership.ActiveSlots()) {
       const std::string& node = membership.members[slot].node;

@@ -187,6 +187,7 @@ class WriterVolume final : public ServedVolume {
                std::vector<std::unique_ptr<StoragePeer>> peers);
 
   void Tick();
+  void FollowNodeSource();
   void FinishStep(WriterState::Lock lock, Effects* effects);
   void CarryOut(Effects* effects);
   // With the mutex.

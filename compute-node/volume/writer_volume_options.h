@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -10,6 +11,7 @@
 #include "absl/time/time.h"
 #include "common/protocol/redo_messages.h"
 #include "common/recovery/opening.h"
+#include "compute-node/pages/node_source.h"
 #include "compute-node/pages/page_cache.h"
 #include "compute-node/pages/page_fetcher.h"
 #include "compute-node/redo/followers.h"
@@ -21,10 +23,16 @@ namespace sextant::compute {
 struct WriterVolumeOptions {
   // In the order of the peers: the six that a volume is founded on, then the spares.
   std::vector<volume::Member> nodes;
+  // False, only with `is_pinned`: the founders are not known, so all nodes are like spares.
+  bool has_founders = true;
+  // Of later changes to `nodes`. Null: there are none.
+  std::shared_ptr<NodeSource> node_source;
   // What to make if the nodes hold no volume; nullopt: then refuse.
   std::optional<volume::Geometry> create;
   // The volume of a named database; none: that of `main`, whose id is drawn when it is made.
   VolumeId id;
+  // Only the volume `id` is opened, also for `main`. It is waited for, on whichever nodes it lies.
+  bool is_pinned = false;
   WriterOptions writer;
   Recovery::Options recovery;
   PageFetcher::Options fetch;

@@ -101,6 +101,7 @@ std::string StandIns::SpareFor(const volume::Member& from, const volume::Members
   size_t least = 0;
   for (const Node& node : nodes) {
     const volume::Member& spare = node.member;
+    if (!node.is_listed) continue;
     if (!node.is_up || spare.zone != from.zone || IsMember(group, spare.node)) continue;
     const auto load = static_cast<size_t>(std::count_if(
         groups.begin(), groups.end(),

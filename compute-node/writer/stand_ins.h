@@ -33,6 +33,7 @@ class StandIns {
     volume::Member member;
     bool is_up = false;
     std::set<PgId> lost = {};  // groups in which it is a member without a segment
+    bool is_listed = true;     // otherwise it is no spare
   };
   struct Step {
     PgId pg;

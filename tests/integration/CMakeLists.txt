@@ -78,3 +78,10 @@ set_tests_properties(databases PROPERTIES TIMEOUT 600 LABELS integration)
 add_test(NAME shard_operations
          COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/shard_operations_test.py ${SEXTANT_TEST_PROGRAMS})
 set_tests_properties(shard_operations PROPERTIES TIMEOUT 600 LABELS integration)
+
+# Servers that are started one by one, and follow a fleet file or their configuration.
+foreach(name fleet_file static_lists)
+  add_test(NAME ${name}
+           COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py ${SEXTANT_TEST_PROGRAMS})
+  set_tests_properties(${name} PROPERTIES TIMEOUT 600 LABELS integration)
+endforeach()

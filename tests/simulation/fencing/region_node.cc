@@ -201,11 +201,13 @@ void RegionNode::OpenMirror(volume::NewestClaims heard) {
                                 .opening_timeout = 10 * patience,
                                 .append_timeout = 10 * patience,
                                 .watch_interval = kWatchInterval};
+  std::vector<server::ComputeNodeAddress> others;
   for (size_t i = 0; i < others_.size(); ++i) {
-    options.others.push_back({kRegionNames[others_[i]->region()], Text(i)});
+    others.push_back({kRegionNames[others_[i]->region()], Text(i)});
   }
+  options.others = [others] { return others; };
   server::RegionMirror::Ways ways;
-  ways.ask = [this] { return Ask(); };
+  ways.ask = [this](const auto&) { return Ask(); };
   ways.connect = [this, patience](const std::string& address) {
     return std::make_shared<OriginLink>(world_.links.network, process_,
                                         others_.at(std::stoul(address))->endpoint(), patience,

@@ -103,9 +103,9 @@ void MirrorHost::Start(std::optional<protocol::VolumeClaim> left) {
                                   .opening_timeout = 10 * world_.patience,
                                   .append_timeout = 10 * world_.patience,
                                   .watch_interval = absl::ZeroDuration()};
-    for (size_t i = 0; i < origins_.size(); ++i) {
-      options.others.push_back({"other", Text(i)});
-    }
+    std::vector<server::ComputeNodeAddress> others;
+    for (size_t i = 0; i < origins_.size(); ++i) others.push_back({"other", Text(i)});
+    options.others = [others] { return others; };
     running_->mirror = std::make_unique<server::RegionMirror>(std::move(options), Ways());
     running_->mirror->Start(left);
   });
@@ -154,7 +154,7 @@ std::string MirrorHost::Describe() const {
 
 server::RegionMirror::Ways MirrorHost::Ways() {
   return {
-      .ask = [this] { return Ask(); },
+      .ask = [this](const auto&) { return Ask(); },
       .connect =
           [this](const std::string& address) {
             return std::make_shared<OriginLink>(world_.links.network, process_,
