@@ -299,8 +299,9 @@ absl::StatusOr<ClusterState> LoadState(const std::string& dir) {
     }
     if (std::filesystem::exists(dir + "/agents.json", ignored)) {
       return absl::FailedPreconditionError(
-          Text(dir, " names a cluster of agents, and this command is for a local cluster: see "
-                    "`sextant node --help`, or name another folder with --dir"));
+          Text(dir,
+               " names a cluster of agents, and this command is for a local cluster: see "
+               "`sextant node --help`, or name another folder with --dir"));
     }
     for (const auto& entry : std::filesystem::directory_iterator(dir, ignored)) {
       const auto inner = StateFromJson(file::Read(StatePath(entry.path().string())).value_or(""));

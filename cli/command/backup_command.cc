@@ -390,9 +390,9 @@ void AddBackupCommands(CLI::App* app, Cli* cli) {
                         "--from", ProveOne);
   add_name(prove, "Backup to verify [the newest].");
   add_output(prove);
-  CLI::App* restore =
-      add("restore", "Restores an archive or a backup to a SQLite file, a database or a new cluster.", "--from",
-          Restore);
+  CLI::App* restore = add(
+      "restore", "Restores an archive or a backup to a SQLite file, a database or a new cluster.",
+      "--from", Restore);
   add_name(restore, "A backup, as `list` names it [the archive; else the newest verified backup].");
   AddAsOf(restore, "Restores the database as of a point in time.",
           [flags](const backup::RestorePoint& moment) { flags->as_of = moment; });

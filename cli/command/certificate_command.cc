@@ -40,7 +40,8 @@ absl::Status CreateToken(const std::string& folder, const std::string& expires) 
   }
   ASSIGN_OR_RETURN(const std::string token, fleet::MakeToken(folder, life));
   RETURN_IF_ERROR(file::WriteAtomically(folder + "/token", token));
-  std::cerr << "until " << absl::FormatTime("%Y-%m-%d %H:%M UTC", absl::Now() + life, absl::UTCTimeZone())
+  std::cerr << "until "
+            << absl::FormatTime("%Y-%m-%d %H:%M UTC", absl::Now() + life, absl::UTCTimeZone())
             << ", this token admits machines, and gives its holder full access:\n";
   std::cout << folder << "/token\n";
   return absl::OkStatus();

@@ -93,10 +93,12 @@ absl::StatusOr<admin::ClusterStatus> AskRemoteCluster(GlobalOptions options) {
   const std::vector<fleet::PlacedServer> storage =
       fleet::StorageNodesOf(state.catalog(), state.machines());
   for (const fleet::PlacedServer& node : storage) {
-    known.storage.push_back(
-        {{.name = node.server->name(), .address = node.server->listen()}, node.machine->zone(), {}});
+    known.storage.push_back({{.name = node.server->name(), .address = node.server->listen()},
+                             node.machine->zone(),
+                             {}});
   }
-  const std::vector<fleet::PlacedServer> compute = fleet::ComputeNodesOf(database, state.machines());
+  const std::vector<fleet::PlacedServer> compute =
+      fleet::ComputeNodesOf(database, state.machines());
   for (const fleet::PlacedServer& node : compute) {
     known.compute.push_back({.name = node.server->name(), .address = node.server->listen()});
   }

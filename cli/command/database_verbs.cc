@@ -160,8 +160,8 @@ void AddDatabaseVerbs(CLI::App* noun, Cli* cli) {
   add("list", "Lists the databases with their state and their writer's addresses.",
       Reach::kLocalOnly, ListVerb);
 
-  CLI::App* const scale = add("scale", "Changes the number of a database's readers.",
-                              Reach::kLocalOnly, ScaleVerb);
+  CLI::App* const scale =
+      add("scale", "Changes the number of a database's readers.", Reach::kLocalOnly, ScaleVerb);
   scale->add_option("name", flags->name, "Name of the database, or of a shard.")->required();
   scale->add_option("--readers", flags->readers, "Number of readers.")
       ->required()

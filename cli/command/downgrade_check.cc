@@ -141,7 +141,8 @@ absl::StatusOr<std::vector<admin::FeatureLoss>> IgnoredSettings(const ClusterSta
   return losses;
 }
 
-absl::StatusOr<std::vector<admin::FeatureLoss>> LossesAt(const std::vector<std::string>& endpoints, const FeatureSet& has, bool has_agents) {
+absl::StatusOr<std::vector<admin::FeatureLoss>> LossesAt(const std::vector<std::string>& endpoints,
+                                                         const FeatureSet& has, bool has_agents) {
   ASSIGN_OR_RETURN(std::vector<ComputeNodeAnswer> answers,
                    AskAllComputeNodes({.endpoints = endpoints}));
   const absl::StatusOr<v1::ComputeStatus>& leader = answers[admin::FindWriter(answers)].status;
@@ -149,7 +150,7 @@ absl::StatusOr<std::vector<admin::FeatureLoss>> LossesAt(const std::vector<std::
   admin::ClusterFacts facts{.is_secure = rpc::IsTlsOn(),
                             .is_region = !leader->region().empty(),
                             .is_binlog = IsBinlogRole(rpc::RoleOf(*leader)),
- .has_agents = has_agents};
+                            .has_agents = has_agents};
   std::vector<std::string> storage;
   for (const v1::StorageEndpoint& node : leader->storage_endpoints()) {
     storage.push_back(node.address());

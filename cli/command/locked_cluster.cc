@@ -46,7 +46,9 @@ class LockedLocalCluster final : public LockedCluster {
   absl::Status Drop(const std::string& name, bool is_forced) override {
     return DropDatabase(cluster_, name, is_forced);
   }
-  absl::Status EnsureShardLogin() override { return cli::EnsureShardLogin({.dir = cluster_.dir()}); }
+  absl::Status EnsureShardLogin() override {
+    return cli::EnsureShardLogin({.dir = cluster_.dir()});
+  }
 
  private:
   std::string FolderOf(const std::string& name) const {

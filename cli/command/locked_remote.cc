@@ -92,7 +92,8 @@ class LockedRemoteCluster final : public LockedCluster {
   }
 
   absl::Status EnsureShardLogin() override {
-    if (rpc::IsTlsOn() || std::ranges::all_of(cluster_.machines(), &fleet::MachineReport::has_login)) {
+    if (rpc::IsTlsOn() ||
+        std::ranges::all_of(cluster_.machines(), &fleet::MachineReport::has_login)) {
       return absl::OkStatus();
     }
     ASSIGN_OR_RETURN(const Addresses main, cluster_.EndpointsOf(kMainDatabase));
@@ -126,20 +127,22 @@ class LockedRemoteCluster final : public LockedCluster {
     const bool is_unfinished = known != nullptr && (known->state() == DatabaseRecord::CREATING ||
                                                     known->state() == DatabaseRecord::OPENING);
     if (is_unfinished) return absl::OkStatus();
-    ASSIGN_OR_RETURN(DatabaseRecord database,
-                     fleet::PlaceDatabase({.name = wanted.name,
-                                           .volume = volume,
-                                           .readers = wanted.readers.value_or(main->readers()),
-                                           .page_bytes = wanted.page_bytes.value_or(main->page_bytes()),
-                                           .segment_bytes = main->segment_bytes(),
-                                           .is_hidden = wanted.is_hidden},
-                                          *catalog, cluster_.machines()));
+    ASSIGN_OR_RETURN(
+        DatabaseRecord database,
+        fleet::PlaceDatabase({.name = wanted.name,
+                              .volume = volume,
+                              .readers = wanted.readers.value_or(main->readers()),
+                              .page_bytes = wanted.page_bytes.value_or(main->page_bytes()),
+                              .segment_bytes = main->segment_bytes(),
+                              .is_hidden = wanted.is_hidden},
+                             *catalog, cluster_.machines()));
     return fleet::AddDatabase(std::move(database), catalog);
   }
 
   absl::Status AwaitEdges(const std::string& name, absl::Time deadline) {
     const auto check = [&]() -> absl::Status {
-      for (const fleet::PlacedServer& edge : fleet::EdgesOf(cluster_.catalog(), cluster_.machines())) {
+      for (const fleet::PlacedServer& edge :
+           fleet::EdgesOf(cluster_.catalog(), cluster_.machines())) {
         if (!edge.is_serving()) continue;
         // The metrics port may be closed to this machine.
         const std::string why = WhyEdgeLacks(edge.server->metrics(), name).value_or("");

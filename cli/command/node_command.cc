@@ -41,7 +41,8 @@ absl::Status RestartNode(const GlobalOptions& options, const NodeVerbFlags& flag
   std::vector<std::pair<std::string, fleet::ServerReport>> found;
   for (const fleet::MachineReport& machine : cluster->machines()) {
     for (const fleet::ServerReport& server : machine.servers()) {
-      if (server.name() == flags.name || Text(server.database(), "/", server.name()) == flags.name) {
+      if (server.name() == flags.name ||
+          Text(server.database(), "/", server.name()) == flags.name) {
         found.emplace_back(machine.name(), server);
       }
     }

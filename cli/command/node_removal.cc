@@ -37,8 +37,9 @@ std::vector<fleet::PlacedServer> SuccessorsOf(const fleet::RemoteCluster& cluste
 
 // Begins the next replacement of the group, unless one is under way. Returns its members on the
 // machine.
-absl::StatusOr<int> MoveGroup(const fleet::RemoteCluster& cluster, const fleet::MachineRecord& machine,
-                              const std::string& writer, const v1::PgProgress& pg) {
+absl::StatusOr<int> MoveGroup(const fleet::RemoteCluster& cluster,
+                              const fleet::MachineRecord& machine, const std::string& writer,
+                              const v1::PgProgress& pg) {
   std::vector<std::string> leaving;
   for (const std::string& node : machine.storage_nodes()) {
     if (HasMember(pg, node)) leaving.push_back(node);
@@ -59,7 +60,8 @@ absl::StatusOr<int> MoveGroup(const fleet::RemoteCluster& cluster, const fleet::
   return std::ssize(leaving);
 }
 
-absl::Status MoveSegments(const fleet::RemoteCluster& cluster, const fleet::MachineRecord& machine) {
+absl::Status MoveSegments(const fleet::RemoteCluster& cluster,
+                          const fleet::MachineRecord& machine) {
   int left = 0;
   for (const fleet::DatabaseRecord& database : cluster.catalog().databases()) {
     if (database.state() == fleet::DatabaseRecord::DROPPING) continue;

@@ -10,8 +10,8 @@
 namespace sextant::cli {
 
 // Replaces each segment on the machine by one on another machine of its zone, moves its writers,
-// and then removes its record. It can be repeated. FAILED_PRECONDITION: the zone has no node to take
-// a segment.
+// and then removes its record. It can be repeated. FAILED_PRECONDITION: the zone has no node to
+// take a segment.
 absl::Status RemoveMachine(fleet::RemoteCluster* cluster, const std::string& machine,
                            absl::Time deadline);
 

@@ -47,16 +47,18 @@ absl::Status WhatDatabaseLacks(const fleet::RemoteCluster& cluster, const std::s
     }
     return absl::UnavailableError(Text("the volume of ", name, " is being created", why));
   }
-  const std::vector<fleet::PlacedServer> nodes = fleet::ComputeNodesOf(*database, cluster.machines());
+  const std::vector<fleet::PlacedServer> nodes =
+      fleet::ComputeNodesOf(*database, cluster.machines());
   for (const fleet::PlacedServer& node : nodes) {
     if (node.is_serving()) continue;
     const std::string& trouble = node.server->trouble();
     return absl::UnavailableError(Text(node.server->name(), " on ", node.machine->name(),
-                                       " does not serve yet", trouble.empty() ? "" : ": ", trouble));
+                                       " does not serve yet", trouble.empty() ? "" : ": ",
+                                       trouble));
   }
   if (nodes.size() != database->readers() + 1) {
-    return absl::UnavailableError(Text(name, " has ", nodes.size(), " compute nodes instead of ",
-                                       database->readers() + 1));
+    return absl::UnavailableError(
+        Text(name, " has ", nodes.size(), " compute nodes instead of ", database->readers() + 1));
   }
   if (std::ranges::any_of(nodes, &fleet::PlacedServer::is_open)) return absl::OkStatus();
   return absl::UnavailableError(Text(name, " has no writer yet"));
@@ -72,8 +74,9 @@ absl::Status FindRemoteCluster(GlobalOptions* options) {
   if (absl::IsInvalidArgument(known.status())) return known.status();
   if (!known.ok()) return absl::OkStatus();  // the verb reports a folder that it cannot use
   const std::string& cert = options->tls_cert.empty() ? known->tls_cert() : options->tls_cert;
-  RETURN_IF_ERROR(rpc::UseTls(
-      {.cert = cert, .key = cert, .ca = options->tls_ca.empty() ? known->tls_ca() : options->tls_ca}));
+  RETURN_IF_ERROR(rpc::UseTls({.cert = cert,
+                               .key = cert,
+                               .ca = options->tls_ca.empty() ? known->tls_ca() : options->tls_ca}));
   const fleet::CatalogStamp saved = known->state().stamp();
   // An agent keeps the file in its folder itself.
   const bool is_of_agent = !known->state().sender().empty();
@@ -89,9 +92,9 @@ absl::Status FindRemoteCluster(GlobalOptions* options) {
 }
 
 absl::Status SelectRemoteDatabase(GlobalOptions* options) {
-  ASSIGN_OR_RETURN(options->endpoints, options->remote->EndpointsOf(options->database.empty()
-                                                                        ? kMainDatabase
-                                                                        : options->database));
+  ASSIGN_OR_RETURN(
+      options->endpoints,
+      options->remote->EndpointsOf(options->database.empty() ? kMainDatabase : options->database));
   return absl::OkStatus();
 }
 
@@ -106,8 +109,8 @@ absl::StatusOr<fleet::RemoteCluster*> NeedAgents(const GlobalOptions& options) {
 }
 
 fleet::Progress ReportWaits() {
-  return [begin = absl::Now(), told = std::make_shared<std::set<std::string>>()](
-             const std::string& line) {
+  return [begin = absl::Now(),
+          told = std::make_shared<std::set<std::string>>()](const std::string& line) {
     if (absl::Now() - begin > absl::Seconds(2) && told->size() < 20 && told->insert(line).second) {
       std::cerr << line << "\n";
     }
@@ -134,7 +137,8 @@ void WarnOfUnknownVolumes(const fleet::RemoteCluster& cluster) {
   }
   for (const uint64_t volume : unknown) {
     const std::string id = FormatVolumeId(VolumeId(volume));
-    std::cerr << "warning: the storage nodes hold the volume " << id << ", which the catalog lacks. "
+    std::cerr << "warning: the storage nodes hold the volume " << id
+              << ", which the catalog lacks. "
               << "`sextant cluster adopt --volume NAME=" << id << "` makes it a database\n";
   }
 }

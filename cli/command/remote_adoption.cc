@@ -63,7 +63,8 @@ absl::Status CheckMayBeAdopted(const v1::ComputeStatus& status, const std::strin
       return node.server->name() == other.node() && node.server->database() == database;
     };
     // A node that is listed and gone does no harm.
-    if (std::ranges::any_of(adopted, is_it) || !admin::AskRoles({other.address()})[0].ok()) continue;
+    if (std::ranges::any_of(adopted, is_it) || !admin::AskRoles({other.address()})[0].ok())
+      continue;
     return absl::FailedPreconditionError(
         Text("the compute node ", other.node(), " of ", database, " runs at ", other.address(),
              " without an agent: stop it, or start one on its host with --adopt"));
@@ -100,8 +101,9 @@ absl::StatusOr<VolumeNames> NamesOfVolumes(const fleet::RemoteCluster& cluster,
 absl::StatusOr<std::vector<fleet::DatabaseRecord>> FindUnrecordedVolumes(
     const fleet::RemoteCluster& cluster, const std::vector<std::string>& volumes) {
   ASSIGN_OR_RETURN(const VolumeNames names, NamesOfVolumes(cluster, volumes));
-  ASSIGN_OR_RETURN(const std::vector<protocol::SegmentStatus> segments,
-                   AllSegments(fleet::AddressesOf(ReportedServers(cluster, ServerReport::STORAGE))));
+  ASSIGN_OR_RETURN(
+      const std::vector<protocol::SegmentStatus> segments,
+      AllSegments(fleet::AddressesOf(ReportedServers(cluster, ServerReport::STORAGE))));
   return fleet::RecordsOfVolumes(segments, names, cluster.catalog(), cluster.machines());
 }
 
@@ -117,14 +119,16 @@ absl::Status CheckNothingToAdopt(const fleet::RemoteCluster& cluster) {
     }
     if (answers[i]->segments().empty()) continue;
     return absl::FailedPreconditionError(
-        Text(nodes[i].server->name(), " already holds a database: keep it with `sextant cluster "
-                                      "adopt`, or start the machines with empty folders"));
+        Text(nodes[i].server->name(),
+             " already holds a database: keep it with `sextant cluster "
+             "adopt`, or start the machines with empty folders"));
   }
   return absl::OkStatus();
 }
 
 std::string StaticListsOf(const fleet::FleetState& state) {
-  const std::vector<PlacedServer> storage = fleet::StorageNodesOf(state.catalog(), state.machines());
+  const std::vector<PlacedServer> storage =
+      fleet::StorageNodesOf(state.catalog(), state.machines());
   std::string text = "# every storage node\npeer:\n";
   for (const PlacedServer& node : storage) {
     text += Text("  - ", node.server->name(), "=", node.server->listen(), "\n");

@@ -34,8 +34,10 @@ absl::Status AddRegion(const v1::RegionRecord& added, fleet::Catalog* catalog) {
              catalog->region(), " has ", database.name()));
   }
   fleet::PutNamed(added, catalog->mutable_other_regions());
-  if (catalog->other_regions_size() < static_cast<int>(volume::kMaxRegions)) return absl::OkStatus();
-  return absl::FailedPreconditionError(Text("a database has at most ", volume::kMaxRegions, " regions"));
+  if (catalog->other_regions_size() < static_cast<int>(volume::kMaxRegions))
+    return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      Text("a database has at most ", volume::kMaxRegions, " regions"));
 }
 
 }  // namespace

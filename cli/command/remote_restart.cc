@@ -25,7 +25,8 @@ absl::Status Prefixed(const std::string& prefix, const absl::Status& status) {
 
 // Its name becomes part of a shell's command, and a report may hold anything.
 bool IsPlainName(const std::string& name) {
-  return std::ranges::all_of(name, [](unsigned char c) { return std::isalnum(c) != 0 || c == '-'; });
+  return std::ranges::all_of(name,
+                             [](unsigned char c) { return std::isalnum(c) != 0 || c == '-'; });
 }
 
 }  // namespace
@@ -98,12 +99,14 @@ absl::Status RemoteRestart::RestartServer(const std::string& machine,
   return cluster_.Await(absl::Now() + grace_ + timeout_, serves_again, ReportWaits());
 }
 
-absl::Status RemoteRestart::RestartComputeNodes(const std::string& database, const Filter& is_meant) {
+absl::Status RemoteRestart::RestartComputeNodes(const std::string& database,
+                                                const Filter& is_meant) {
   ASSIGN_OR_RETURN(const std::vector<std::string> addresses, cluster_.EndpointsOf(database));
   ASSIGN_OR_RETURN(const WriterAnswer leader, AwaitLeader(addresses, timeout_));
-  std::vector<Server> nodes = Copies(
-      fleet::ComputeNodesOf(*fleet::FindDatabase(cluster_.catalog(), database), cluster_.machines()),
-      is_meant);
+  std::vector<Server> nodes =
+      Copies(fleet::ComputeNodesOf(*fleet::FindDatabase(cluster_.catalog(), database),
+                                   cluster_.machines()),
+             is_meant);
   const auto is_reader = [&leader](const Server& node) {
     return node.report.listen() != leader.address;
   };
@@ -128,7 +131,8 @@ absl::Status RemoteRestart::RestartServers(const Filter& is_meant) {
   for (const std::string& database : Databases()) {
     RETURN_IF_ERROR(Prefixed(database, RestartComputeNodes(database, is_meant)));
   }
-  for (const Server& edge : Copies(fleet::EdgesOf(cluster_.catalog(), cluster_.machines()), is_meant)) {
+  for (const Server& edge :
+       Copies(fleet::EdgesOf(cluster_.catalog(), cluster_.machines()), is_meant)) {
     RETURN_IF_ERROR(RestartServer(edge.machine, edge.report));
   }
   return absl::OkStatus();

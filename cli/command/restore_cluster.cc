@@ -87,9 +87,8 @@ absl::Status ImportRestored(const file::AtomicFile& scratch, const backup::Copie
 absl::Status CheckIsEmpty(const LockedCluster& cluster, const std::string& name) {
   ASSIGN_OR_RETURN(const GlobalOptions options, cluster.OptionsOf(name));
   ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, ComputeEndpoints(options));
-  ASSIGN_OR_RETURN(const client::Value objects,
-                   client::Client(endpoints).NewSession()->QueryOne(
-                       "SELECT count(*) FROM main.sqlite_schema"));
+  ASSIGN_OR_RETURN(const client::Value objects, client::Client(endpoints).NewSession()->QueryOne(
+                                                    "SELECT count(*) FROM main.sqlite_schema"));
   if (objects == client::Value(int64_t{0})) return absl::OkStatus();
   return absl::FailedPreconditionError(
       Text("the database ", name, " exists and has tables or users: choose a new name for --into"));

@@ -29,8 +29,8 @@ using WriteDatabase = std::function<absl::StatusOr<backup::CopiedDatabase>(file:
 absl::StatusOr<backup::CopiedDatabase> RestoreCluster(const NewCluster& wanted,
                                                       const WriteDatabase& write);
 
-// Creates the database `name` of the cluster that `options` name, unless it exists and is empty, and
-// imports likewise. FAILED_PRECONDITION: it holds something.
+// Creates the database `name` of the cluster that `options` name, unless it exists and is empty,
+// and imports likewise. FAILED_PRECONDITION: it holds something.
 absl::StatusOr<backup::CopiedDatabase> RestoreInto(GlobalOptions options, const std::string& name,
                                                    absl::Duration timeout,
                                                    const WriteDatabase& write);

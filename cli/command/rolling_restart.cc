@@ -40,7 +40,8 @@ absl::Status RollingRestart::Run() {
   for (const NodeState& node : nodes) {
     if (!node.is_compute() && cluster_.state().Owns(node)) RETURN_IF_ERROR(Restart(node));
   }
-  ASSIGN_OR_RETURN(const WriterAnswer leader, AwaitLeader(cluster_.state().ComputeAddresses(), timeout_));
+  ASSIGN_OR_RETURN(const WriterAnswer leader,
+                   AwaitLeader(cluster_.state().ComputeAddresses(), timeout_));
   for (const NodeState& node : nodes) {
     if (node.is_compute() && node.listen != leader.address) RETURN_IF_ERROR(Restart(node));
   }
@@ -72,7 +73,8 @@ absl::Status RollingRestart::Restart(const NodeState& node, bool is_mirror) {
                               ", the nodes after it run the old programs: ", status.message())};
 }
 
-absl::StatusOr<WriterAnswer> AwaitLeader(const std::vector<std::string>& addresses, absl::Duration timeout) {
+absl::StatusOr<WriterAnswer> AwaitLeader(const std::vector<std::string>& addresses,
+                                         absl::Duration timeout) {
   std::string seen = "no node is the leader";
   for (run::Poll poll(timeout, kRestartPoll); poll.Next();) {
     std::vector<ComputeNodeAnswer> answers = admin::AskEach(addresses);
@@ -91,13 +93,15 @@ absl::Status RollingRestart::AwaitNamedDatabases() const {
   ASSIGN_OR_RETURN(const std::vector<DatabaseFolder> databases, LoadDatabases(cluster_.dir()));
   for (const DatabaseFolder& database : databases) {
     if (!database.runs()) continue;
-    const absl::Status status = cli::AwaitHealthy(database.state.ComputeAddresses(), timeout_).status();
+    const absl::Status status =
+        cli::AwaitHealthy(database.state.ComputeAddresses(), timeout_).status();
     if (!status.ok()) return {status.code(), Text(database.name, ": ", status.message())};
   }
   return absl::OkStatus();
 }
 
-absl::StatusOr<WriterAnswer> AwaitHealthy(const std::vector<std::string>& addresses, absl::Duration timeout) {
+absl::StatusOr<WriterAnswer> AwaitHealthy(const std::vector<std::string>& addresses,
+                                          absl::Duration timeout) {
   std::string missing;
   for (run::Poll poll(timeout, kRestartPoll); poll.Next();) {
     ASSIGN_OR_RETURN(WriterAnswer leader, AwaitLeader(addresses, timeout));
@@ -109,7 +113,8 @@ absl::StatusOr<WriterAnswer> AwaitHealthy(const std::vector<std::string>& addres
 
 // In a following region, a promoted reader finds that its segments hold another region's log, and
 // becomes the mirror.
-absl::Status PromoteReader(const std::vector<std::string>& addresses, RoleKind role, absl::Duration timeout) {
+absl::Status PromoteReader(const std::vector<std::string>& addresses, RoleKind role,
+                           absl::Duration timeout) {
   const auto answers = admin::AskComputeNodes(addresses);
   for (const absl::StatusOr<v1::ComputeStatus>& answer : answers) {
     // A reader has already replaced the stopped mirror.

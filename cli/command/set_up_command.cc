@@ -161,8 +161,8 @@ class SetUp {
       known.set_tls_ca(absolute(folder + "/ca.pem"));
       known.set_tls_cert(absolute(folder + "/operator.pem"));
       if (access(known.tls_cert().c_str(), R_OK) != 0) {
-        return absl::InvalidArgumentError(
-            Text("cannot read ", folder, "/operator.pem: give --folder as for `sextant token create`"));
+        return absl::InvalidArgumentError(Text(
+            "cannot read ", folder, "/operator.pem: give --folder as for `sextant token create`"));
       }
     }
     return known;
@@ -178,7 +178,8 @@ class SetUp {
     RETURN_IF_ERROR(
         rpc::UseTls({.cert = known.tls_cert(), .key = known.tls_cert(), .ca = known.tls_ca()}));
     const bool is_of_agent = saved_.has_value() && !saved_->state().sender().empty();
-    options_.remote = std::make_shared<RemoteCluster>(std::move(known), is_of_agent ? "" : options_.dir);
+    options_.remote =
+        std::make_shared<RemoteCluster>(std::move(known), is_of_agent ? "" : options_.dir);
     return Await([this] { return cluster().Refresh(RemoteCluster::Wait::kAll); });
   }
 
@@ -189,10 +190,12 @@ class SetUp {
     if (before == 0 || before == now.cluster() || flags_.is_new) return absl::OkStatus();
     return absl::FailedPreconditionError(
         now.version() > 0
-            ? Text(options_.dir, " names another cluster than that of these agents: give another "
-                                 "--dir, or change to theirs with `sextant cluster connect`")
-            : Text(options_.dir, " names a cluster that these agents do not know. Check that their "
-                                 "disks are mounted. To begin again with a new cluster, give --new"));
+            ? Text(options_.dir,
+                   " names another cluster than that of these agents: give another "
+                   "--dir, or change to theirs with `sextant cluster connect`")
+            : Text(options_.dir,
+                   " names a cluster that these agents do not know. Check that their "
+                   "disks are mounted. To begin again with a new cluster, give --new"));
   }
 
   absl::Status CheckInitFlags() const {
@@ -269,7 +272,8 @@ class SetUp {
         for (const fleet::ServerReport& server : machine.servers()) {
           if (server.state() == fleet::ServerReport::SERVING) continue;
           return absl::UnavailableError(Text(server.name(), " does not serve yet",
-                                             server.trouble().empty() ? "" : ": ", server.trouble()));
+                                             server.trouble().empty() ? "" : ": ",
+                                             server.trouble()));
         }
       }
       return absl::OkStatus();
@@ -284,7 +288,8 @@ class SetUp {
     }
     std::cout << DrawMachines(cluster().state()) << "the cluster " << outcome
               << "; commands find it by --dir " << options_.dir << "\n";
-    for (const fleet::PlacedServer& edge : fleet::EdgesOf(cluster().catalog(), cluster().machines())) {
+    for (const fleet::PlacedServer& edge :
+         fleet::EdgesOf(cluster().catalog(), cluster().machines())) {
       std::cout << "clients in zone " << edge.machine->zone() << ": MySQL at "
                 << edge.server->mysql() << ", HTTP at " << edge.server->http() << "\n";
     }
@@ -299,9 +304,9 @@ class SetUp {
 
 CLI::App* AddSetUpVerb(CLI::App* noun, Cli* cli, const std::shared_ptr<SetUpFlags>& flags,
                        const char* name, const char* help, absl::Status (SetUp::*run)()) {
-  CLI::App* const verb = AddClusterVerb(noun, cli, name, help, Reach::kLocalOnly, [cli, flags, run] {
-    return (SetUp(cli->options, *flags).*run)();
-  });
+  CLI::App* const verb =
+      AddClusterVerb(noun, cli, name, help, Reach::kLocalOnly,
+                     [cli, flags, run] { return (SetUp(cli->options, *flags).*run)(); });
   verb->preparse_callback([cli](size_t /*arguments*/) { cli->finds_cluster = false; });
   verb->add_option("--join", flags->join, "Agents of the cluster [those that --dir names].")
       ->type_name("HOST[:PORT][,...]")

@@ -274,7 +274,8 @@ void AddUpgradeVerb(CLI::App* noun, Cli* cli) {
       "with regions, those of all regions.");
   AddGlobalOptions(verb, &cli->options, Reach::kLocalOnly, Scope::kCluster);
   CLI::Option* to = verb->add_option("--to", flags->to,
-                                     "Folder of the new programs, on every machine [that of the packages; for a local cluster, of this command].");
+                                     "Folder of the new programs, on every machine [that of the "
+                                     "packages; for a local cluster, of this command].");
   to->type_name("DIR");
   CLI::Option* back =
       verb->add_flag("--back", flags->is_back, "Returns to the programs before the last upgrade.");

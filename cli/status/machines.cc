@@ -77,7 +77,8 @@ std::string MachineTable(const fleet::FleetState& state) {
 }
 
 std::string ServerTable(const fleet::FleetState& state) {
-  std::vector<TextRow> rows = {{"node", "machine", "role", "database", "state", "version", "address"}};
+  std::vector<TextRow> rows = {
+      {"node", "machine", "role", "database", "state", "version", "address"}};
   for (const MachineReport& machine : state.machines()) {
     for (const ServerReport& server : machine.servers()) {
       const bool has_role = fleet::IsLive(machine) && !server.role().empty();
@@ -106,8 +107,9 @@ void AddWarningsOf(const MachineReport& machine, std::vector<std::string>* warni
     }
   }
   if (std::ranges::any_of(machine.servers(), &ServerReport::needs_restart)) {
-    warnings->push_back(Text(machine.name(), " has new programs or flags, which its nodes get at "
-                                             "their next start: run `sextant cluster upgrade`"));
+    warnings->push_back(Text(machine.name(),
+                             " has new programs or flags, which its nodes get at "
+                             "their next start: run `sextant cluster upgrade`"));
   }
 }
 
@@ -162,19 +164,20 @@ nlohmann::ordered_json MachinesJson(const fleet::FleetState& state) {
   Json machines = Json::array();
   for (const MachineReport& machine : state.machines()) {
     Json nodes = Json::array();
-    for (const ServerReport& server : machine.servers()) nodes.push_back(ServerJson(machine, server));
+    for (const ServerReport& server : machine.servers())
+      nodes.push_back(ServerJson(machine, server));
     const std::string expiry = ExpiryText(machine, "%Y-%m-%dT%H:%M:%SZ");
-    machines.push_back(
-        {{"name", machine.name()},
-         {"zone", machine.zone()},
-         {"state", MachineStateName(state.catalog(), machine)},
-         {"version", machine.version()},
-         {"address", machine.address()},
-         {"disk_bytes", machine.disk_bytes()},
-         {"disk_free_bytes", machine.disk_free_bytes()},
-         {"certificate_expiry", expiry.empty() ? Json() : Json(expiry)},
-         {"troubles", std::vector<std::string>(machine.troubles().begin(), machine.troubles().end())},
-         {"nodes", std::move(nodes)}});
+    machines.push_back({{"name", machine.name()},
+                        {"zone", machine.zone()},
+                        {"state", MachineStateName(state.catalog(), machine)},
+                        {"version", machine.version()},
+                        {"address", machine.address()},
+                        {"disk_bytes", machine.disk_bytes()},
+                        {"disk_free_bytes", machine.disk_free_bytes()},
+                        {"certificate_expiry", expiry.empty() ? Json() : Json(expiry)},
+                        {"troubles", std::vector<std::string>(machine.troubles().begin(),
+                                                              machine.troubles().end())},
+                        {"nodes", std::move(nodes)}});
   }
   return machines;
 }

@@ -30,10 +30,21 @@ inline constexpr std::string_view kOfBc3070b[] = {kUsers,   kTls,      kArchive,
                                                   kRegions, kFailover, kFrontends};
 
 inline constexpr std::string_view kAll[] = {
-    kUsers,        kTls,         kArchive,          kRegions,
-    kFailover,     kFrontends,   kArchiveTimelines, kCommitTimes,
-    kRegionClaims, kMirrorTerms, kDatabaseSettings, kMysqlFunctions,
-    kDatabases,    kShards,      kFleet,
+    kUsers,
+    kTls,
+    kArchive,
+    kRegions,
+    kFailover,
+    kFrontends,
+    kArchiveTimelines,
+    kCommitTimes,
+    kRegionClaims,
+    kMirrorTerms,
+    kDatabaseSettings,
+    kMysqlFunctions,
+    kDatabases,
+    kShards,
+    kFleet,
 };
 
 // The output of --features is one line: this word, then the names, separated by spaces.

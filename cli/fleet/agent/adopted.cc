@@ -23,9 +23,9 @@ using ConfigValues = std::map<std::string, std::vector<std::string>>;
 
 // JSON is YAML too.
 std::string SettingsText(ConfigValues values) {
-  for (const char* key : {"peer", "storage-node", "spare-node", "compute-node", "create-volume",
-                          "role", "take-over", "volume", "databases", "region", "tls-cert",
-                          "tls-key", "tls-ca"}) {
+  for (const char* key :
+       {"peer", "storage-node", "spare-node", "compute-node", "create-volume", "role", "take-over",
+        "volume", "databases", "region", "tls-cert", "tls-key", "tls-ca"}) {
     values.erase(key);
   }
   nlohmann::json json = nlohmann::json::object();
@@ -91,11 +91,13 @@ absl::StatusOr<std::vector<AdoptedServer>> ReadAdoptedServers(const AgentFlags& 
     const std::filesystem::path& path = entry.path();
     if (path.extension() == ".yaml" || path.extension() == ".yml") paths.insert(path.string());
   }
-  if (error) return absl::InvalidArgumentError(file::Error("read", flags.adopt, error.value()).message());
+  if (error)
+    return absl::InvalidArgumentError(file::Error("read", flags.adopt, error.value()).message());
   for (const std::string& path : paths) {
     absl::StatusOr<std::optional<AdoptedServer>> server = ReadAdopted(path, flags);
     if (!server.ok()) {
-      return absl::InvalidArgumentError(Text("cannot adopt ", path, ": ", server.status().message()));
+      return absl::InvalidArgumentError(
+          Text("cannot adopt ", path, ": ", server.status().message()));
     }
     if (server->has_value()) servers.push_back(**std::move(server));
   }

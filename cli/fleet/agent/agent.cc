@@ -44,7 +44,8 @@ void NoteDisk(const MachineSetup& setup, MachineReport* machine) {
   for (const std::string& folder : folders) {
     std::error_code error;
     const std::filesystem::space_info disk = std::filesystem::space(folder, error);
-    if (error || (machine->disk_bytes() > 0 && disk.available >= machine->disk_free_bytes())) continue;
+    if (error || (machine->disk_bytes() > 0 && disk.available >= machine->disk_free_bytes()))
+      continue;
     machine->set_disk_bytes(disk.capacity);
     machine->set_disk_free_bytes(disk.available);
   }

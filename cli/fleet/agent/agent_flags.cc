@@ -164,7 +164,8 @@ absl::Status CheckAgentFlags(AgentFlags* flags) {
   if (flags->shares_dir && (!flags->name.empty() || flags->runs_in_background)) {
     return absl::InvalidArgumentError("--share-dir works without --name and --background");
   }
-  if (ParseHostPort(flags->advertise).has_value() && std::ranges::count(flags->advertise, ':') == 1) {
+  if (ParseHostPort(flags->advertise).has_value() &&
+      std::ranges::count(flags->advertise, ':') == 1) {
     return absl::InvalidArgumentError("--advertise takes a host without a port");
   }
   if (flags->host_id.empty()) flags->host_id = HostName();

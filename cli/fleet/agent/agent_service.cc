@@ -31,7 +31,8 @@ absl::Status CheckCatalog(const Catalog& catalog) {
 
 grpc::Status AgentService::Exchange(grpc::ServerContext* /*context*/, const FleetState* heard,
                                     FleetState* answer) {
-  const absl::Status checked = heard->has_catalog() ? CheckCatalog(heard->catalog()) : absl::OkStatus();
+  const absl::Status checked =
+      heard->has_catalog() ? CheckCatalog(heard->catalog()) : absl::OkStatus();
   return ReplyWith(checked.ok() ? exchanger_.Answer(*heard) : checked, answer);
 }
 

@@ -132,8 +132,8 @@ absl::Status Controller::Control(FleetState state, const ServerReport& writer) {
       return schedule(catalog);
     };
     const absl::Status created = CreateVolume(database, state);
-    first.Update(About("cannot create " + database.name(),
-                       created.ok() ? Commit(finish, &state) : created));
+    first.Update(
+        About("cannot create " + database.name(), created.ok() ? Commit(finish, &state) : created));
   }
   for (const VolumeId volume : duties.erase) first.Update(Erase(volume, &state));
   return first;

@@ -1,5 +1,5 @@
-// Controller: the driver of the scheduler. Every agent has one, and it acts only while the catalog's
-// writer runs on its machine. It commits each decision before it carries it out.
+// Controller: the driver of the scheduler. Every agent has one, and it acts only while the
+// catalog's writer runs on its machine. It commits each decision before it carries it out.
 //
 // Before there is a catalog, it takes its machine's part in carrying out the plan.
 #pragma once

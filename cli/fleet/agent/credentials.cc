@@ -80,17 +80,18 @@ absl::StatusOr<rpc::TlsFiles> PrepareCredentials(const AgentFlags& flags, const 
     const absl::Status stored = text.ok() ? StoreToken(*text, dir) : text.status();
     // An agent that restarts itself has read its standard input already.
     if (stored.ok() || (present.ok() && text.value_or("").empty())) return files;
-    return absl::InvalidArgumentError(
-        Text("cannot use the token in ", flags.token_file == "-" ? "the input" : flags.token_file,
-             ": ", stored.message()));
+    return absl::InvalidArgumentError(Text("cannot use the token in ",
+                                           flags.token_file == "-" ? "the input" : flags.token_file,
+                                           ": ", stored.message()));
   }
   if (present.ok()) return files;
   std::error_code error;
   return absl::InvalidArgumentError(
       std::filesystem::exists(files.cert, error)
           ? Text(present.message(), ". Give --token-file with a new token")
-          : Text(dir, " holds no certificate. If its disk is mounted and this machine is new, give "
-                      "--token-file with a token from `sextant token create`"));
+          : Text(dir,
+                 " holds no certificate. If its disk is mounted and this machine is new, give "
+                 "--token-file with a token from `sextant token create`"));
 }
 
 bool IsRenewalDue(const WantedCertificate& wanted) {

@@ -181,7 +181,8 @@ void Exchanger::NoteOutcome(const std::string& address, const absl::Status& outc
   if (!outcome.ok()) poller_.Forget(address);
   const std::lock_guard lock(mutex_);
   if (outcome.ok()) {
-    if (failures_.erase(address) > 0) spdlog::info("an agent answers{}", rpc::Fields("at", address));
+    if (failures_.erase(address) > 0)
+      spdlog::info("an agent answers{}", rpc::Fields("at", address));
   } else if (failures_.insert_or_assign(address, Printable(View(outcome.message()))).second) {
     spdlog::warn("no exchange with an agent{}", rpc::Fields("at", address, "error", outcome));
   }
@@ -198,13 +199,12 @@ absl::Duration Exchanger::ExchangeRound() {
   const absl::Status refusal = CheckMayJoin(state.catalog(), own_);
   lock.unlock();
   for (auto& [address, message] : messages) {
-    poller_.Start(address, ExchangeOf(std::move(message)),
-                  [this](const rpc::Answer<FleetState>& answer) {
-                    NoteOutcome(answer.address,
-                                answer.status.ok()
-                                    ? Merge(*answer.status)
-                                    : AgentError(answer.address, answer.status.status()));
-                  });
+    poller_.Start(
+        address, ExchangeOf(std::move(message)), [this](const rpc::Answer<FleetState>& answer) {
+          NoteOutcome(answer.address, answer.status.ok()
+                                          ? Merge(*answer.status)
+                                          : AgentError(answer.address, answer.status.status()));
+        });
   }
   AskRegions(state.catalog());
   if (!refusal.ok()) listener_.end(refusal);

@@ -1,5 +1,5 @@
-// Exchanger: the driver of an agent's Gossip. Every second, and at once after a change, it exchanges
-// state with three other agents and with one of each other region.
+// Exchanger: the driver of an agent's Gossip. Every second, and at once after a change, it
+// exchanges state with three other agents and with one of each other region.
 //
 // Thread-safety: all methods from any thread.
 #pragma once

@@ -142,9 +142,9 @@ class ServerPlanner {
     const std::string key = Text(name, ".", FormatVolumeId(VolumeId(database.volume())));
     const std::optional<int> slot = SlotOf(key, database.name() == kMainDatabase);
     if (!slot.has_value()) {
-      plan_.trouble = absl::ResourceExhaustedError(
-          Text("no ports are left for ", name, ": a machine runs up to ", kComputeSlots,
-               " compute nodes"));
+      plan_.trouble = absl::ResourceExhaustedError(Text("no ports are left for ", name,
+                                                        ": a machine runs up to ", kComputeSlots,
+                                                        " compute nodes"));
       return;
     }
     ServerReport server = NewServer(ServerReport::COMPUTE, name, ComputePort(*slot));
@@ -173,7 +173,8 @@ class ServerPlanner {
     }
     for (int turn = is_main ? 0 : 1; turn < kComputeSlots; ++turn) {
       const int slot =
-          turn == 0 ? 0 : (static_cast<int>(state_.last_slot()) + turn - 1) % (kComputeSlots - 1) + 1;
+          turn == 0 ? 0
+                    : (static_cast<int>(state_.last_slot()) + turn - 1) % (kComputeSlots - 1) + 1;
       if (taken.contains(slot) || IsUsedByAdopted(slot)) continue;
       v1::MachineState::Ports& ports = *state_.add_ports();
       ports.set_server(key);

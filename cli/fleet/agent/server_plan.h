@@ -26,8 +26,8 @@ struct MachineNow {
   const Catalog& catalog;
   std::string host;  // at which others reach the machine
   cli::Binaries programs;
-  bool owns_name = false;             // no other machine has it, as far as is known
-  bool has_catalog_volume = false;    // of a plan: all its segments exist
+  bool owns_name = false;           // no other machine has it, as far as is known
+  bool has_catalog_volume = false;  // of a plan: all its segments exist
   bool has_edge_login = false;
   std::vector<std::string> stopping;  // the keys of servers that still have their ports
 };

@@ -22,8 +22,9 @@ class Questions {
   template <typename Request, typename Response, typename Use>
   void Ask(const std::string& address, const rpc::StatusQuery<Request, Response>& query, Use use) {
     const run::Outcome<absl::StatusOr<Response>> outcome;
-    poller_.Start(address, query,
-                  [outcome](rpc::Answer<Response> answer) { outcome.Set(std::move(answer.status)); });
+    poller_.Start(address, query, [outcome](rpc::Answer<Response> answer) {
+      outcome.Set(std::move(answer.status));
+    });
     waits_.emplace_back([this, address, outcome, use] {
       const absl::StatusOr<Response> answer = outcome.Take();
       if (answer.ok()) return use(*answer);
@@ -65,8 +66,9 @@ void ObserveServers(rpc::StatusPoller* poller, MachineReport* machine) {
   for (ServerReport& server : *machine->mutable_servers()) {
     if (server.state() == ServerReport::STOPPED) continue;
     if (server.kind() == ServerReport::STORAGE) {
-      questions.Ask(server.listen(), storage,
-                    [&server](const v1::NodeStatus& status) { NoteStorageStatus(status, &server); });
+      questions.Ask(server.listen(), storage, [&server](const v1::NodeStatus& status) {
+        NoteStorageStatus(status, &server);
+      });
       continue;
     }
     questions.Ask(server.listen(), admin::HealthQuery{admin::kHealthMethod},
@@ -75,8 +77,9 @@ void ObserveServers(rpc::StatusPoller* poller, MachineReport* machine) {
                   });
     if (server.kind() != ServerReport::COMPUTE) continue;
     // Without a certificate the agent has no login, and gets the public part.
-    questions.Ask(server.listen(), rpc::BriefComputeQuery(),
-                  [&server](const v1::ComputeStatus& status) { NoteComputeStatus(status, &server); });
+    questions.Ask(
+        server.listen(), rpc::BriefComputeQuery(),
+        [&server](const v1::ComputeStatus& status) { NoteComputeStatus(status, &server); });
   }
   questions.Finish();
 }

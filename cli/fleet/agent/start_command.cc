@@ -77,8 +77,9 @@ absl::Status CheckStorageFolders(const MachineSetup& setup, const std::string& m
   std::error_code error;
   if (!std::filesystem::exists(next + "/SEXTANT", error)) return absl::OkStatus();
   return absl::InvalidArgumentError(
-      Text(next, " holds a storage node that would not be started: raise --storage-nodes, or "
-                 "replace its segments and delete the folder"));
+      Text(next,
+           " holds a storage node that would not be started: raise --storage-nodes, or "
+           "replace its segments and delete the folder"));
 }
 
 // CANCELLED: a stop signal has come.
@@ -86,9 +87,10 @@ absl::StatusOr<std::string> AwaitOwnHost(const AgentFlags& flags) {
   for (bool is_first = true;; is_first = false) {
     if (std::optional<std::string> host = FindOwnHost(flags)) return *std::move(host);
     if (is_first) {
-      spdlog::warn("waiting for a name of --join to be known and to have a route; --advertise "
-                   "avoids that{}",
-                   rpc::Fields("join", absl::StrJoin(flags.join, ",")));
+      spdlog::warn(
+          "waiting for a name of --join to be known and to have a route; --advertise "
+          "avoids that{}",
+          rpc::Fields("join", absl::StrJoin(flags.join, ",")));
     }
     if (rpc::AwaitStopSignal(absl::Seconds(1)).has_value()) return absl::CancelledError();
   }

@@ -47,7 +47,8 @@ uint64_t SizeOfLog(const std::string& path) {
 std::string LastLine(const std::string& path, uint64_t begin) {
   constexpr uint64_t kTailBytes = 1000;
   std::ifstream log(path);
-  log.seekg(static_cast<std::streamoff>(std::max(begin + kTailBytes, SizeOfLog(path)) - kTailBytes));
+  log.seekg(
+      static_cast<std::streamoff>(std::max(begin + kTailBytes, SizeOfLog(path)) - kTailBytes));
   std::string last;
   for (std::string line; std::getline(log, line);) {
     if (!line.empty()) last = line;

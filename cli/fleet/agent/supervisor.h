@@ -64,8 +64,8 @@ class Supervisor {
   std::string VersionOf(cli::ProcessId process);
 
   const std::string dir_;
-  mutable std::mutex mutex_;  // of what follows
-  std::map<std::string, Process> processes_;  // by key
+  mutable std::mutex mutex_;                                          // of what follows
+  std::map<std::string, Process> processes_;                          // by key
   std::map<std::tuple<dev_t, ino_t, time_t>, std::string> versions_;  // by program
 };
 

@@ -38,7 +38,8 @@ CatalogStore::CatalogStore(CatalogStamp stamp, const std::vector<std::string>& e
 absl::StatusOr<client::Reply> CatalogStore::Run(std::string sql,
                                                 std::vector<client::Value> parameters) {
   absl::StatusOr<client::Reply> reply = session_->Execute(std::move(sql), std::move(parameters));
-  if (!reply.ok()) return client::WithInfo(CatalogError(reply.status()), client::InfoOf(reply.status()));
+  if (!reply.ok())
+    return client::WithInfo(CatalogError(reply.status()), client::InfoOf(reply.status()));
   return reply;
 }
 

@@ -39,9 +39,10 @@ absl::StatusOr<Catalog> OfferToAll(Catalog plan, const Reports& reports) {
   for (int next = 0; next < plan.acceptors_size();) {
     const std::string name = plan.acceptors(next++);
     const MachineReport* const machine = FindNamed(reports, name);
-    ASSIGN_OR_RETURN(Catalog kept, OfferPlan(machine != nullptr ? machine->address()
-                                                                : FindMachine(plan, name)->address(),
-                                             plan));
+    ASSIGN_OR_RETURN(
+        Catalog kept,
+        OfferPlan(machine != nullptr ? machine->address() : FindMachine(plan, name)->address(),
+                  plan));
     if (IsSameCatalog(kept.stamp(), plan.stamp()) && IsPlan(kept.stamp())) continue;
     if (!IsPlan(kept.stamp())) return kept;
     // This acceptor took the other plan, so all before it in that plan did too.
@@ -74,7 +75,8 @@ absl::Status FoundCatalog(RemoteCluster* cluster, bool renews, absl::Time deadli
     RETURN_IF_ERROR(cluster->Refresh(RemoteCluster::Wait::kAll));
     Catalog plan = cluster->catalog();
     if (plan.stamp().version() > 0 && !renews) return absl::OkStatus();
-    const bool is_stuck = IsPlan(plan.stamp()) && LostAcceptor(plan, cluster->machines()) != nullptr;
+    const bool is_stuck =
+        IsPlan(plan.stamp()) && LostAcceptor(plan, cluster->machines()) != nullptr;
     if (!IsPlan(plan.stamp()) || (is_stuck && renews)) {
       ASSIGN_OR_RETURN(plan, DrawPlan(plan, cluster->machines(), &prng));
     }

@@ -34,8 +34,9 @@ absl::StatusOr<std::unique_ptr<HeldLock>> HeldLock::Take(const RemoteCluster& cl
     if (is_taken) return std::unique_ptr<HeldLock>(new HeldLock(std::move(store), own.id));
     ASSIGN_OR_RETURN(seen, store->ReadLock());
   }
-  return absl::AbortedError(Text("another command (", seen.holder,
-                                 ") is changing the cluster: wait until it finishes, then try again"));
+  return absl::AbortedError(
+      Text("another command (", seen.holder,
+           ") is changing the cluster: wait until it finishes, then try again"));
 }
 
 HeldLock::HeldLock(std::unique_ptr<CatalogStore> store, int64_t id)

@@ -56,8 +56,8 @@ absl::Status RemoteCluster::Ask(const std::vector<std::string>& addresses, Wait 
   // A command passes no reports on: it has observed none of them.
   FleetState own;
   *own.mutable_stamp() = gossip_.catalog().stamp();
-  absl::Status outcome = absl::UnavailableError(
-      Text("no address is known for ", absl::StrJoin(known_.join(), ", ")));
+  absl::Status outcome =
+      absl::UnavailableError(Text("no address is known for ", absl::StrJoin(known_.join(), ", ")));
   absl::Status refusal;
   poller_.PollEach(addresses, ExchangeOf(own), [&](const rpc::Answer<FleetState>& answer) {
     const absl::Status merged = answer.status.ok()

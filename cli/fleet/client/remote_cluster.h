@@ -26,7 +26,8 @@ absl::StatusOr<v1::KnownCluster> ReadKnownCluster(const std::string& dir);
 
 class RemoteCluster {
  public:
-  // The process must use the TLS files that `known` names. `dir`: where Save writes; empty: nowhere.
+  // The process must use the TLS files that `known` names. `dir`: where Save writes; empty:
+  // nowhere.
   RemoteCluster(v1::KnownCluster known, std::string dir);
 
   const v1::KnownCluster& known() const { return known_; }

@@ -52,10 +52,11 @@ absl::Status CreateVolume(const DatabaseRecord& database, const FleetState& stat
     CreateQuery query{.method = "/sextant.v1.StorageService/CreateSegments",
                       .timeout = kCreateTimeout};
     rpc::ToProto(by_node[node.server->name()], &query.request);
-    poller.Start(node.server->listen(), query,
-                 [outcome = outcomes.emplace_back()](const rpc::Answer<v1::SegmentReplies>& answer) {
-                   outcome.Set(OutcomeOf(answer.status));
-                 });
+    poller.Start(
+        node.server->listen(), query,
+        [outcome = outcomes.emplace_back()](const rpc::Answer<v1::SegmentReplies>& answer) {
+          outcome.Set(OutcomeOf(answer.status));
+        });
   }
   absl::Status first;
   for (const run::Outcome<absl::Status>& outcome : outcomes) first.Update(outcome.Take());

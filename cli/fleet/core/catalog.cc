@@ -31,9 +31,9 @@ absl::Status CheckStorageNames(const Catalog& catalog, const MachineRecord& join
     if (other.name() == joining.name()) continue;
     for (const std::string& node : joining.storage_nodes()) {
       if (std::ranges::count(other.storage_nodes(), node) == 0) continue;
-      return absl::FailedPreconditionError(
-          Text("the machine ", other.name(), " already has a storage node ", node,
-               ": choose another --name"));
+      return absl::FailedPreconditionError(Text("the machine ", other.name(),
+                                                " already has a storage node ", node,
+                                                ": choose another --name"));
     }
   }
   return absl::OkStatus();
@@ -105,15 +105,16 @@ absl::Status CheckMayJoin(const Catalog& catalog, const MachineReport& machine) 
   const std::set<std::string> zones = ZonesOf(catalog);
   const bool has_nodes = !joining.storage_nodes().empty() || machine.takes_compute_nodes();
   if (has_nodes && zones.size() >= quorum::kZones && !zones.contains(machine.zone())) {
-    return absl::FailedPreconditionError(
-        Text("a cluster has three zones, and ", machine.zone(),
-             " would be a fourth: give --zone as one of ", absl::StrJoin(zones, ", ")));
+    return absl::FailedPreconditionError(Text("a cluster has three zones, and ", machine.zone(),
+                                              " would be a fourth: give --zone as one of ",
+                                              absl::StrJoin(zones, ", ")));
   }
   return CheckStorageNames(catalog, joining);
 }
 
 void Admit(const MachineReport& machine, Catalog* catalog) {
-  if (CheckMayJoin(*catalog, machine).ok()) PutNamed(RecordOf(machine), catalog->mutable_machines());
+  if (CheckMayJoin(*catalog, machine).ok())
+    PutNamed(RecordOf(machine), catalog->mutable_machines());
 }
 
 absl::Status RemoveMachine(std::string_view name, Catalog* catalog) {

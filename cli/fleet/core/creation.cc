@@ -101,9 +101,9 @@ absl::StatusOr<std::vector<compute::NodeCreateRequest>> SegmentsToCreate(
   // was created are sure never to have held a commit of this volume.
   for (const v1::Founder& founder : database.founders()) {
     if (answers.at(founder.node()).directory == DirectoryId(founder.directory())) continue;
-    return absl::FailedPreconditionError(
-        Text("the data directory of ", founder.node(), " was replaced while ", database.name(),
-             " was being created"));
+    return absl::FailedPreconditionError(Text("the data directory of ", founder.node(),
+                                              " was replaced while ", database.name(),
+                                              " was being created"));
   }
   return std::move(verdict.requests);
 }

@@ -58,9 +58,10 @@ absl::StatusOr<bool> Gossip::Merge(const FleetState& heard, Instant now) {
   if (AreOfTwoClusters(heard.stamp(), catalog_.stamp())) {
     // A plan may still turn out to be defeated, so its holder gets an answer.
     if (IsPlan(heard.stamp()) || IsPlan(catalog_.stamp())) return false;
-    return absl::FailedPreconditionError(Text(
-        "the clusters differ: one side belongs to ", FormatVolumeId(VolumeId(heard.stamp().cluster())),
-        ", the other to ", FormatVolumeId(VolumeId(catalog_.stamp().cluster()))));
+    return absl::FailedPreconditionError(
+        Text("the clusters differ: one side belongs to ",
+             FormatVolumeId(VolumeId(heard.stamp().cluster())), ", the other to ",
+             FormatVolumeId(VolumeId(catalog_.stamp().cluster()))));
   }
   for (const MachineReport& report : heard.machines()) {
     if (!Belongs(report)) continue;
@@ -117,7 +118,8 @@ bool Gossip::MergeReport(const MachineReport& heard, Instant now) {
   Entry& entry = known->second;
   if (!IsLater(heard, entry.report)) {
     const bool tells_when = heard.was_heard() && !entry.report.was_heard();
-    if (tells_when && !IsLater(entry.report, heard) && heard.id() == entry.report.id()) entry = fresh;
+    if (tells_when && !IsLater(entry.report, heard) && heard.id() == entry.report.id())
+      entry = fresh;
     return false;
   }
   const bool has_changed = !AreEqual(Essence(heard), Essence(entry.report));

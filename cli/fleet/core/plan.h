@@ -15,8 +15,9 @@
 namespace sextant::fleet {
 
 // The first plan of a cluster if `previous` is empty. Otherwise the next generation, which keeps
-// all that `previous` records, drops its volume and has a new one. Every live machine is an acceptor.
-// UNAVAILABLE: the machines do not suffice yet. FAILED_PRECONDITION: one cannot join the others.
+// all that `previous` records, drops its volume and has a new one. Every live machine is an
+// acceptor. UNAVAILABLE: the machines do not suffice yet. FAILED_PRECONDITION: one cannot join the
+// others.
 absl::StatusOr<Catalog> DrawPlan(const Catalog& previous, const Reports& reports, Prng* prng);
 
 // The first acceptor that does not report the plan; null if all do.

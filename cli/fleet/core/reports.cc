@@ -30,7 +30,8 @@ std::vector<PlacedServer> StorageNodesOf(const Catalog& catalog, const Reports& 
     if (machine == nullptr) continue;
     for (const ServerReport& server : machine->servers()) {
       const bool is_recorded = std::ranges::count(record.storage_nodes(), server.name()) > 0;
-      if (server.kind() == ServerReport::STORAGE && is_recorded) nodes.push_back({machine, &server});
+      if (server.kind() == ServerReport::STORAGE && is_recorded)
+        nodes.push_back({machine, &server});
     }
   }
   return nodes;

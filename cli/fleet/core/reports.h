@@ -28,9 +28,7 @@ struct PlacedServer {
   const ServerReport* server;
 
   // Whether that is observed now.
-  bool is_serving() const {
-    return IsLive(*machine) && server->state() == ServerReport::SERVING;
-  }
+  bool is_serving() const { return IsLive(*machine) && server->state() == ServerReport::SERVING; }
   bool is_open() const { return is_serving() && server->is_open(); }
 };
 
