@@ -93,7 +93,7 @@ class LockedRemoteCluster final : public LockedCluster {
 
   absl::Status EnsureShardLogin() override {
     if (rpc::IsTlsOn() ||
-        std::ranges::all_of(cluster_.machines(), &fleet::MachineReport::has_login)) {
+        std::ranges::all_of(cluster_.Members(), &fleet::MachineReport::has_login)) {
       return absl::OkStatus();
     }
     ASSIGN_OR_RETURN(const Addresses main, cluster_.EndpointsOf(kMainDatabase));

@@ -52,7 +52,7 @@ std::vector<std::string> RemoteRestart::Databases() const {
 
 absl::Status RemoteRestart::AwaitAllHealthy() {
   const auto all_live = [this]() -> absl::Status {
-    for (const fleet::MachineReport& machine : cluster_.machines()) {
+    for (const fleet::MachineReport& machine : cluster_.Members()) {
       if (fleet::IsLive(machine)) continue;
       return absl::UnavailableError(
           Text(machine.name(), " does not answer: start it, or run `sextant node remove`"));
@@ -154,7 +154,7 @@ absl::Status RemoteRestart::AwaitNextStart(const fleet::MachineReport& before) {
 }
 
 absl::Status RemoteRestart::RestartAgents() {
-  for (const fleet::MachineReport& machine : fleet::Reports(cluster_.machines())) {
+  for (const fleet::MachineReport& machine : cluster_.Members()) {
     std::cerr << "restarting the agent of " << machine.name() << "\n";
     // The agent may end before its answer has left.
     const absl::Status asked = fleet::Restart(machine.address(), {});
@@ -182,7 +182,7 @@ absl::Status RemoteRestart::MoveWritersFrom(const std::string& machine) {
 }
 
 absl::Status RemoteRestart::RestartMachines(const std::string& command) {
-  for (const fleet::MachineReport& machine : fleet::Reports(cluster_.machines())) {
+  for (const fleet::MachineReport& machine : cluster_.Members()) {
     if (!IsPlainName(machine.name())) {
       return absl::FailedPreconditionError(Text("'", machine.name(), "' is not a machine's name"));
     }

@@ -219,6 +219,10 @@ class SetUp {
   }
 
   absl::Status AddMain() {
+    // Machines may have come since the first check.
+    if (fleet::FindDatabase(cluster().catalog(), kMainDatabase) == nullptr) {
+      RETURN_IF_ERROR(CheckNothingToAdopt(cluster()));
+    }
     fleet::NewDatabase wanted = flags_.main;
     wanted.volume = VolumeId(run::Random64() | 1);
     if (IsNamedVolume(wanted.volume)) return absl::UnavailableError("drawing another volume id");
@@ -263,7 +267,7 @@ class SetUp {
   absl::Status AwaitMachines() {
     const fleet::CatalogStamp stamp = cluster().catalog().stamp();
     return Await([&]() -> absl::Status {
-      for (const fleet::MachineReport& machine : cluster().machines()) {
+      for (const fleet::MachineReport& machine : cluster().Members()) {
         if (!fleet::IsLive(machine)) continue;
         std::string why = machine.troubles().empty() ? "" : ": " + machine.troubles(0);
         if (machine.is_renewal_due() || fleet::IsNewer(stamp, machine.stamp())) {

@@ -198,7 +198,7 @@ absl::StatusOr<std::string> CheckMachines(const GlobalOptions& options, const Up
                                           v1::UseProgramsRequest request) {
   request.set_only_checks(true);
   std::optional<v1::Programs> first;
-  for (const fleet::MachineReport& machine : options.remote->machines()) {
+  for (const fleet::MachineReport& machine : options.remote->Members()) {
     const absl::StatusOr<v1::Programs> programs = fleet::UsePrograms(machine.address(), request);
     if (!programs.ok()) {
       return absl::Status(programs.status().code(),
@@ -208,7 +208,7 @@ absl::StatusOr<std::string> CheckMachines(const GlobalOptions& options, const Up
     if (programs->version() == first->version()) continue;
     return absl::FailedPreconditionError(
         Text(machine.name(), " has version ", programs->version(), " in ", programs->folder(),
-             ", and ", options.remote->machines()[0].name(), " has ", first->version(),
+             ", and ", options.remote->Members()[0].name(), " has ", first->version(),
              ": install the same release on all machines first"));
   }
   if (!first.has_value()) return absl::UnavailableError("no machine is known");
@@ -242,7 +242,7 @@ absl::Status UpgradeMachines(const GlobalOptions& options, const UpgradeFlags& f
   }
   *hint = flags.is_back ? "run it with --to and the folder of the programs to continue"
                         : "run it again to continue";
-  for (const fleet::MachineReport& machine : cluster.machines()) {
+  for (const fleet::MachineReport& machine : cluster.Members()) {
     RETURN_IF_ERROR(fleet::UsePrograms(machine.address(), request).status());
   }
   RETURN_IF_ERROR(restart.RestartServers());

@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/str_format.h"
 #include "absl/time/time.h"
 #include "cli/fleet/core/reports.h"
-#include "cli/sql/progress_meter.h"
 #include "common/base/database.h"
 #include "common/base/printable.h"
 #include "common/base/text.h"
@@ -70,7 +70,8 @@ std::string MachineTable(const fleet::FleetState& state) {
     rows.push_back(
         {machine.name(), machine.zone(), MachineStateName(state.catalog(), machine),
          machine.version(),
-         Text(DecimalSize(machine.disk_free_bytes()), " of ", DecimalSize(machine.disk_bytes())),
+         absl::StrFormat("%.1f of %.1f GB", static_cast<double>(machine.disk_free_bytes()) / 1e9,
+                         static_cast<double>(machine.disk_bytes()) / 1e9),
          ExpiryText(machine, "%Y-%m-%d"), machine.address()});
   }
   return AlignedRows(rows);

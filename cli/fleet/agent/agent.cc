@@ -110,7 +110,8 @@ absl::Status Agent::Start() {
   const HostPort& bound = setup_.flags.bound;
   const rpc::ServerOptions options{.listen = setup_.flags.listen,
                                    .metrics_listen = JoinHostPort(bound.host, bound.port + 1),
-                                   .ready_file = cli::ReadyPath(setup_.dir, "agent")};
+                                   .ready_file = cli::ReadyPath(setup_.dir, "agent"),
+                                   .status = [this] { return ScrapeTargets(exchanger_.State()); }};
   ASSIGN_OR_RETURN(server_,
                    rpc::Server::Start(options, {&service_}, nullptr, {AgentMetrics(&exchanger_)}));
   server_->SetReady(true);
@@ -256,6 +257,8 @@ absl::Status Agent::RenewIfDue() {
   }
   RETURN_IF_ERROR(RenewCertificate(wanted, authority));
   spdlog::info("the machine has a new certificate");
+  // A server checks the file within a second, and shows it to clients within another.
+  renewals_.Sleep(absl::Milliseconds(2100));
   return absl::OkStatus();
 }
 

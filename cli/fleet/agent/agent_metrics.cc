@@ -1,10 +1,14 @@
 // See agent_metrics.h.
 #include "cli/fleet/agent/agent_metrics.h"
 
+#include <nlohmann/json.hpp>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "cli/fleet/core/records.h"
 #include "cli/fleet/core/reports.h"
+#include "common/base/host_port.h"
+#include "common/json/json_text.h"
 #include "common/rpc/metric_values.h"
 
 namespace sextant::fleet {
@@ -47,6 +51,32 @@ class AgentCollectable final : public prometheus::Collectable {
 
 std::shared_ptr<prometheus::Collectable> AgentMetrics(const Exchanger* exchanger) {
   return std::make_shared<AgentCollectable>(exchanger);
+}
+
+std::string ScrapeTargets(const FleetState& state) {
+  nlohmann::json groups = nlohmann::json::array();
+  for (const MachineReport& machine : state.machines()) {
+    if (state.stamp().version() > 0 && FindMachine(state.catalog(), machine.name()) == nullptr)
+      continue;
+    const auto add = [&](const std::string& kind, const std::string& name,
+                         const std::string& database, const std::string& address) {
+      if (address.empty()) return;
+      groups.push_back({{"targets", nlohmann::json::array({address})},
+                        {"labels",
+                         {{"__meta_sextant_kind", kind},
+                          {"__meta_sextant_name", name},
+                          {"__meta_sextant_database", database},
+                          {"__meta_sextant_machine", machine.name()},
+                          {"__meta_sextant_zone", machine.zone()}}}});
+    };
+    const HostPort agent = ParseHostPort(machine.address()).value_or(HostPort());
+    add("agent", machine.name(), "", WithPort(machine.address(), agent.port + 1));
+    for (const ServerReport& server : machine.servers()) {
+      add(absl::AsciiStrToLower(ServerReport::Kind_Name(server.kind())), server.name(),
+          server.database(), server.metrics());
+    }
+  }
+  return JsonText(groups);
 }
 
 }  // namespace sextant::fleet

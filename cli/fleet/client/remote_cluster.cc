@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "cli/fleet/client/agent_calls.h"
 #include "cli/fleet/client/message_file.h"
+#include "cli/fleet/core/records.h"
 #include "common/base/database.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -34,9 +35,12 @@ absl::StatusOr<v1::KnownCluster> ReadKnownCluster(const std::string& dir) {
 }
 
 RemoteCluster::RemoteCluster(v1::KnownCluster known, std::string dir)
-    : known_(std::move(known)), dir_(std::move(dir)), gossip_(known_.state(), run::Now()) {
+    : known_(std::move(known)),
+      dir_(std::move(dir)),
+      gossip_(known_.state(), run::Now()),
+      has_saved_reports_(!machines().empty()) {
   known_.set_format(kMessageFileFormat);
-  *known_.mutable_state() = gossip_.State(run::Now());
+  NoteState();
 }
 
 std::vector<std::string> RemoteCluster::AgentAddresses(bool with_join) const {
@@ -52,6 +56,35 @@ std::vector<std::string> RemoteCluster::AgentAddresses(bool with_join) const {
   return {addresses.begin(), addresses.end()};
 }
 
+absl::Status RemoteCluster::Take(const FleetState& heard) {
+  // Saved reports only lead to the agents. One may be newer than what this agent has heard, and
+  // would then hide that the machine lives.
+  if (heard.stamp().cluster() == gossip_.catalog().stamp().cluster() &&
+      std::exchange(has_saved_reports_, false)) {
+    FleetState without;
+    *without.mutable_catalog() = gossip_.catalog();
+    gossip_ = Gossip(without, run::Now());
+  }
+  return gossip_.Merge(heard, run::Now()).status();
+}
+
+void RemoteCluster::NoteState() {
+  *known_.mutable_state() = gossip_.State(run::Now());
+  if (catalog().stamp().version() == 0) return;
+  // A machine that was refused is no part of the cluster.
+  EraseIf(known_.mutable_state()->mutable_machines(), [this](const MachineReport& machine) {
+    return !IsLive(machine) && FindMachine(catalog(), machine.name()) == nullptr;
+  });
+}
+
+Reports RemoteCluster::Members() const {
+  Reports members = machines();
+  EraseIf(&members, [this](const MachineReport& machine) {
+    return FindMachine(catalog(), machine.name()) == nullptr;
+  });
+  return members;
+}
+
 absl::Status RemoteCluster::Ask(const std::vector<std::string>& addresses, Wait wait) {
   // A command passes no reports on: it has observed none of them.
   FleetState own;
@@ -61,7 +94,7 @@ absl::Status RemoteCluster::Ask(const std::vector<std::string>& addresses, Wait 
   absl::Status refusal;
   poller_.PollEach(addresses, ExchangeOf(own), [&](const rpc::Answer<FleetState>& answer) {
     const absl::Status merged = answer.status.ok()
-                                    ? gossip_.Merge(*answer.status, run::Now()).status()
+                                    ? Take(*answer.status)
                                     : AgentError(answer.address, answer.status.status());
     if (!answer.status.ok()) poller_.Forget(answer.address);
     if (absl::IsFailedPrecondition(merged)) refusal = merged;
@@ -81,7 +114,7 @@ absl::Status RemoteCluster::Refresh(Wait wait) {
   absl::Status status = absl::UnavailableError("");
   if (wait == Wait::kFirst) status = Ask(AgentAddresses(/*with_join=*/false), wait);
   if (!status.ok()) status = Ask(AgentAddresses(/*with_join=*/true), wait);
-  *known_.mutable_state() = gossip_.State(run::Now());
+  NoteState();
   if (!absl::IsUnavailable(status)) return status;
   return absl::UnavailableError(Text("no agent answers: ", status.message()));
 }
@@ -93,7 +126,7 @@ void RemoteCluster::Follow(const Catalog& catalog) {
   *told.mutable_catalog() = catalog;
   gossip_ = Gossip(FleetState(), run::Now());
   gossip_.Merge(told, run::Now()).IgnoreError();
-  *known_.mutable_state() = gossip_.State(run::Now());
+  NoteState();
 }
 
 absl::Status RemoteCluster::Save() const {

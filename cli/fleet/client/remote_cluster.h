@@ -34,6 +34,8 @@ class RemoteCluster {
   const FleetState& state() const { return known_.state(); }
   const Catalog& catalog() const { return state().catalog(); }
   const Reports& machines() const { return state().machines(); }
+  // Of those, the ones that the catalog records.
+  Reports Members() const;
 
   // Exchanges what is known with the agents: until one has answered, or with kAll until each has
   // answered or failed. An error: none answers, and no machine counts as live.
@@ -59,10 +61,13 @@ class RemoteCluster {
  private:
   std::vector<std::string> AgentAddresses(bool with_join) const;
   absl::Status Ask(const std::vector<std::string>& addresses, Wait wait);
+  absl::Status Take(const FleetState& heard);
+  void NoteState();
 
   v1::KnownCluster known_;
   const std::string dir_;
   Gossip gossip_;
+  bool has_saved_reports_;
   rpc::StatusPoller poller_;
 };
 

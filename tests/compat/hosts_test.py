@@ -1,0 +1,247 @@
+#!/usr/bin/env python3
+"""The installation guide on separate hosts with TLS, under a checked load and with faults."""
+
+import datetime
+import json
+import os
+import shutil
+import subprocess
+import tempfile
+import threading
+import time
+import unittest
+from pathlib import Path
+from typing import Any, Callable
+
+import hosts
+import outside
+import support
+
+PATIENCE_S = 180
+ZONES = {"m1": "a", "m2": "b", "m3": "c", "m4": "a"}
+PROGRAMS = ("sextant", "sextant-storage-node", "sextant-compute-node", "sextant-edge-node")
+ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith("SEXTANT_")}
+
+
+class Ledger(threading.Thread):
+    """Inserts numbered rows with MariaDB's client, which verifies the edge's certificate, at each edge in turn."""
+
+    def __init__(self, authority: Path, login: str, database: str) -> None:
+        super().__init__(daemon=True)
+        user, password = login.strip().split(":")
+        self.client = [str(outside.debian("mariadb")), "--no-defaults", "--connect-timeout=2", f"--ssl-ca={authority}",
+                       "--ssl-verify-server-cert", f"--user={user}", f"--password={password}", database]
+        self.acknowledged: list[int] = []
+        self.sent = 0
+        self.is_stopping = threading.Event()
+
+    def run(self) -> None:
+        while not self.is_stopping.wait(0.1):
+            self.sent += 1
+            try:
+                done = subprocess.run([*self.client, f"--host=m{self.sent % 3 + 1}", "-e",
+                                       f"INSERT INTO ledger VALUES({self.sent})"], env=ENVIRONMENT,
+                                      capture_output=True, check=False, timeout=15)
+            except subprocess.TimeoutExpired:
+                continue
+            if done.returncode == 0:
+                self.acknowledged.append(self.sent)
+
+    def stop(self) -> None:
+        self.is_stopping.set()
+        self.join()
+
+
+@unittest.skipUnless(hosts.INSIDE in os.environ, "no network namespace can be made")
+class HostsTest(unittest.TestCase):
+    def setUp(self) -> None:
+        self.root = Path(tempfile.mkdtemp(prefix="sextant-hosts-"))
+        self.addCleanup(shutil.rmtree, self.root)
+        self.network = hosts.Network(self.root)
+        self.addCleanup(self.network.close)
+        # A node with an empty disk gets new segments after ten minutes otherwise.
+        (self.root / "compute.yaml").write_text("replace-after-s: 45\n")
+        self.ledgers: dict[str, Ledger] = {}
+        self.began = time.monotonic()
+
+    def say(self, text: str) -> None:
+        print(f"{time.monotonic() - self.began:5.1f} s: {text}", flush=True)
+
+    def spawn(self, *arguments: str) -> "subprocess.Popen[str]":
+        return subprocess.Popen([str(support.BIN.resolve() / "sextant"), *arguments], cwd=self.root, env=ENVIRONMENT,
+                                text=True, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+
+    def finish(self, command: "subprocess.Popen[str]") -> str:
+        output, errors = command.communicate(timeout=3 * PATIENCE_S)
+        self.assertEqual(command.returncode, 0, f"{command.args!r}: {output}{errors}")
+        return output
+
+    def sextant(self, *arguments: str) -> str:
+        return self.finish(self.spawn(*arguments))
+
+    def observe(self, *arguments: str) -> str:
+        return self.spawn(*arguments).communicate(timeout=PATIENCE_S)[0]
+
+    def sql(self, text: str, database: str = "main") -> str:
+        return self.sextant("sql", "--mode", "list", "--database", database, "-e", text)
+
+    def until(self, observe: Callable[[], Any], wanted: Any) -> None:
+        deadline = time.monotonic() + PATIENCE_S
+        while (seen := observe()) != wanted and time.monotonic() < deadline:
+            time.sleep(0.5)
+        self.assertEqual(seen, wanted, self.observe("node", "list") if seen != wanted else "")
+
+    def start(self, name: str, subnet: int = 1, has_token: bool = True) -> None:
+        if name not in self.network.holders:
+            self.network.boot(name, f"10.0.{subnet}.{name[1:]}")
+        started = subprocess.run(
+            self.network.on(name, str(support.BIN.resolve() / "sextant"), "start", "--background", "--join", "m1,m2,m3",
+                            "--zone", ZONES[name], "--dir", str(self.root / name), "--compute-config",
+                            str(self.root / "compute.yaml"), *(["--token-file", "-"] if has_token else [])),
+            input=(self.root / "tls" / "token").read_text(), env=ENVIRONMENT, text=True, capture_output=True,
+            check=False, timeout=PATIENCE_S)
+        self.assertEqual(started.returncode, 0, started.stderr)
+
+    def nodes(self, database: str = "") -> list[Any]:
+        machines = json.loads(self.observe("node", "list", "--output", "json") or "{}").get("machines", [])
+        return [node | {"machine": machine["name"], "zone": machine["zone"]} for machine in machines
+                for node in machine["nodes"] if database in ("", node.get("database")) and node["state"] == "serving"]
+
+    def machine_of_writer(self, database: str) -> str:
+        self.until(lambda: [node["role"] for node in self.nodes(database)].count("writer"), 1)
+        return str(next(node["machine"] for node in self.nodes(database) if node["role"] == "writer"))
+
+    def await_commits(self) -> None:
+        for ledger in self.ledgers.values():
+            sent = ledger.sent
+            self.until(lambda: sum(row > sent for row in ledger.acknowledged) >= 3, True)
+
+    def await_whole(self) -> None:
+        for database in ("main", "shop", "_catalog"):
+            self.until(lambda: "6 of 6 segments" in self.observe("cluster", "status", "--database", database), True)
+        self.await_commits()
+
+    def begin_ledger(self, database: str) -> None:
+        self.sql("CREATE TABLE ledger(id INTEGER PRIMARY KEY)", database)
+        login = self.sextant("user", "add", "app", "--role", "writer", "--database", database)
+        ledger = self.ledgers[database] = Ledger(self.root / "tls" / "ca.pem", login, database)
+        ledger.start()
+        self.addCleanup(ledger.stop)
+        self.await_commits()
+
+    def rows(self, database: str) -> set[int]:
+        return set(map(int, self.sql("SELECT id FROM ledger", database).split()))
+
+    def set_up_with_an_interrupted_init(self) -> None:
+        self.sextant("token", "create")
+        for name in ("m1", "m2", "m3"):
+            self.network.boot(name, f"10.0.1.{name[1:]}")
+        for name in ("m1", "m2", "m3"):
+            self.start(name)
+        init = ("cluster", "init", "--join", "m1,m2,m3", "--segment-size", "64MiB")
+        interrupted = self.spawn(*init)
+        while '"catalog"' not in self.saved_by("m1") and interrupted.poll() is None:
+            time.sleep(0.001)
+        interrupted.kill()
+        interrupted.communicate()
+        self.assertNotEqual(interrupted.returncode, 0)
+        self.sextant(*init)
+        self.begin_ledger("main")
+
+    def saved_by(self, name: str) -> str:
+        path = self.root / name / "agents.json"
+        return path.read_text() if path.exists() else ""
+
+    def grow(self) -> None:
+        before = {node["name"]: node["pid"] for node in self.nodes()}
+        self.start("m4")
+        self.until(lambda: {"m4-a", "m4-b", "m4-edge"} <= {node["name"] for node in self.nodes()}, True)
+        self.sextant("database", "create", "shop", "--readers", "1")
+        self.sextant("backup", "start", "--to", "archive", "--database", "shop")
+        self.begin_ledger("shop")
+        self.assertLessEqual(before.items(), {node["name"]: node["pid"] for node in self.nodes()}.items())
+
+    def kill_the_controller(self) -> None:
+        name = self.machine_of_writer("_catalog")
+        agent = json.loads((self.root / name / "run" / "agent.json").read_text())["pid"]
+        subprocess.run(self.network.on(name, "sh", "-c", f"kill -9 {agent}"), check=True)
+        self.await_commits()
+        # Its catalog node still runs, so the next controller needs another writer.
+        self.sextant("database", "scale", "shop", "--readers", "2")
+        self.start(name, has_token=False)
+
+    def lose_a_machine(self) -> None:
+        name = self.machine_of_writer("main")
+        self.network.power_off(name)
+        lost_at = time.monotonic()
+        self.await_commits()
+        self.until(lambda: [len([node for node in self.nodes(database) if node["machine"] != name])
+                            for database in ("main", "shop")], [3, 3])
+        self.say(f"the compute nodes of {name} serve elsewhere after {time.monotonic() - lost_at:.0f} s")
+        shutil.rmtree(self.root / name)
+        self.start(name)
+        self.await_whole()
+        self.until(lambda: sorted(node["zone"] for node in self.nodes("main")), ["a", "b", "c"])
+
+    def change_all_addresses(self) -> None:
+        for name in ZONES:
+            self.network.power_off(name)
+        for name in ZONES:
+            self.network.boot(name, f"10.0.2.{name[1:]}")
+        for name in ZONES:
+            self.start(name, has_token=False)
+        self.await_whole()
+
+    def restore_to_a_time(self) -> None:
+        ledger = self.ledgers["shop"]
+        before = set(ledger.acknowledged)
+        moment = datetime.datetime.now(datetime.timezone.utc).isoformat()
+        last_sent = ledger.sent
+        self.await_commits()
+        self.sextant("backup", "stop", "--database", "shop")
+        self.sextant("backup", "restore", "--from", "archive", "--as-of", moment, "--into", "earlier")
+        restored = self.rows("earlier")
+        self.assertLessEqual(before, restored)
+        self.assertLessEqual(max(restored), last_sent)
+        self.sextant("database", "drop", "earlier", "--yes")
+
+    def upgrade(self) -> None:
+        newer = self.root / "newer"
+        newer.mkdir()
+        for program in PROGRAMS:
+            shutil.copy(support.BIN / program, newer)
+        count = len(self.nodes())
+        self.sextant("cluster", "upgrade", "--to", str(newer))
+        running = [os.readlink(path) for path in Path("/proc").glob("[0-9]*/exe") if path.exists()]
+        servers = [program for program in running if Path(program).name in PROGRAMS[1:]]
+        self.assertEqual([Path(program).parent for program in servers], [newer] * count)
+        self.assertEqual(running.count(str(newer / "sextant")), len(ZONES))
+        self.await_commits()
+
+    def test_no_acknowledged_commit_is_lost(self) -> None:
+        self.set_up_with_an_interrupted_init()
+        self.say("three hosts are set up")
+        self.grow()
+        self.say("a fourth has joined")
+        load = self.spawn("fault", "load", "--clients", "2", "--duration", "40")
+        self.addCleanup(load.kill)
+        for step in (self.kill_the_controller, self.lose_a_machine):
+            step()
+            self.say(step.__name__)
+        self.finish(load)
+        self.sql("DROP TABLE lists; DROP TABLE registers; DROP TABLE payloads; DROP TABLE bank")
+        self.sql("PRAGMA shard_key('ledger.id')")
+        self.sextant("shard", "split", "0")
+        for step in (self.change_all_addresses, self.restore_to_a_time, self.upgrade):
+            step()
+            self.say(step.__name__)
+        for database, ledger in self.ledgers.items():
+            ledger.stop()
+            self.assertLessEqual(set(ledger.acknowledged), self.rows(database))
+            self.say(f"{database} has all {len(ledger.acknowledged)} acknowledged rows of {ledger.sent} sent")
+        self.assertEqual(len(json.loads(self.sextant("shard", "list", "--output", "json"))["shards"]), 2)
+
+
+if __name__ == "__main__":
+    hosts.enter_namespaces()
+    unittest.main()

@@ -1,0 +1,245 @@
+#!/usr/bin/env python3
+"""Clusters of agents on one machine. `agents_test.py PROGRAMS [CLASS...]`; tests/compat/hosts_test.py has real hosts."""
+
+import json
+import os
+import shutil
+import signal
+import subprocess
+import unittest
+
+from agents_testing import THREE, AgentsTest
+from cluster_testing import ENVIRONMENT, PATIENCE_S, PROGRAMS, mariadb
+
+COUNT = "SELECT count(*) FROM t"
+
+
+class Machines(AgentsTest):
+    def test_crashed_servers_restart_and_outlive_their_agent(self) -> None:
+        self.set_up_cluster()
+        self.sql("CREATE TABLE t(x); INSERT INTO t VALUES(1)")
+        self.assertIn("was set up already", self.sextant("cluster", "init"))
+        self.assertEqual(self.serving("main"), ["m1", "m2", "m3"])
+        crashed = self.nodes()["m2-a"]["pid"]
+        os.kill(crashed, signal.SIGKILL)
+        self.until(lambda: [self.nodes()["m2-a"][key] for key in ("state", "crashes")], ["serving", 1])
+        self.assertIn("m2-a has crashed 1 time", self.sextant("node", "list"))
+
+        servers = {name: self.server_pids(name) for name in THREE}
+        for name in THREE:
+            self.kill_agent(name)
+        self.sql("INSERT INTO t VALUES(2)")
+        self.assertIn("no agent answers", self.refusal("node", "list"))
+        self.assertNotRegex(self.sextant("cluster", "status"), r"m1 +a +up")
+        self.start_three()
+        self.until(lambda: self.serving("main"), ["m1", "m2", "m3"])
+        self.assertEqual({name: self.server_pids(name) for name in THREE}, servers)
+
+        self.sextant("node", "restart", "m1-edge")
+        self.assertEqual(self.sql(COUNT, "--dir", "m3"), "2")
+        self.agents["m1"].terminate()
+        self.assertEqual(self.agents["m1"].wait(PATIENCE_S), 0)
+        self.assertEqual(self.server_pids("m1"), [])
+
+    def test_a_machine_that_does_not_fit_is_refused_and_harms_nobody(self) -> None:
+        self.set_up_cluster()
+        self.start("m4", "d")
+        self.start("m5", "a", "--name", "m1")
+        for name, reason in (("m4", "d would be a fourth"), ("m5", "is already called m1")):
+            self.assertEqual(self.agents[name].wait(PATIENCE_S), 2)
+            self.assertIn(reason, self.log(name))
+            self.assertEqual(self.server_pids(name), [])
+        self.assertEqual(self.machines()["m1"]["address"], f"{self.host('m1')}:7000")
+        self.assertIn("an agent already runs", self.refusal(*self.start_command("m1", "a")))
+        self.assertIn("start another machine there first", self.refusal("node", "remove", "m1"))
+        self.assertIn("cluster of agents", self.refusal("cluster", "up"))
+        # A machine that never joined is no part of the cluster, and holds up nothing.
+        self.sextant("cluster", "upgrade", "--check")
+        self.until(lambda: list(self.machines()), ["m1", "m2", "m3"])
+
+    def test_a_machine_is_replaced_without_a_restart(self) -> None:
+        self.set_up_cluster()
+        self.sql("CREATE TABLE t(x); INSERT INTO t VALUES(1)")
+        others = {name: node["pid"] for name, node in self.nodes().items() if node["machine"] != "m1"}
+        self.start("m4", "a")
+        self.until(lambda: self.nodes().get("m4-b", {}).get("state"), "serving")
+        self.until(lambda: self.machines()["m4"]["state"], "up")
+        self.sextant("node", "remove", "m1")
+        self.assertEqual(self.agents["m1"].wait(PATIENCE_S), 2)
+        self.assertIn("was removed", self.log("m1"))
+        self.until(lambda: self.serving("main"), ["m2", "m3", "m4"])
+        self.until_in("6 of 6 segments", lambda: self.sextant("cluster", "status"))
+        self.assertEqual({name: self.nodes()[name]["pid"] for name in others}, others)
+        # Without m2, the new copies are needed for every quorum.
+        self.power_off("m2", "m3", "m4")
+        self.start("m3", "c")
+        self.start("m4", "a")
+        self.until(lambda: self.serving("main"), ["m3", "m4"])
+        self.assertEqual(self.sql("INSERT INTO t VALUES(2); " + COUNT), "2")
+
+
+class Databases(AgentsTest):
+    def test_databases_are_created_scaled_restored_and_dropped(self) -> None:
+        self.set_up_cluster("--readers", "1")
+        self.sextant("database", "create", "shop", "--readers", "0")
+        self.assertIn("already has a database", self.refusal("database", "create", "shop"))
+        login = self.sextant("user", "add", "app", "--role", "writer", "--database", "shop").strip()
+        self.sql("CREATE TABLE t(x); INSERT INTO t VALUES(1)", "--database", "shop")
+        as_app = ("--user", "app", "--password=" + login.split(":")[1], "--ssl-ca", str(self.root / "tls/ca.pem"),
+                  "--ssl-verify-server-cert")
+        self.until(lambda: mariadb(f"{self.host('m2')}:3306", COUNT, *as_app, database="shop").stdout, "1\n")
+
+        self.sextant("database", "scale", "shop", "--readers", "2")
+        self.assertEqual(self.serving("shop"), ["m1", "m2", "m3"])
+        writer = next(node for node in self.nodes("shop").values() if node["role"] == "writer")
+        self.sextant("database", "scale", "shop", "--readers", "0")
+        self.until(lambda: [node["pid"] for node in self.nodes("shop").values()], [writer["pid"]])
+
+        self.sextant("backup", "run", "--to", "backups", "--database", "shop")
+        self.assertIn("has tables or users", self.refusal("backup", "restore", "--from", "backups", "--into", "shop"))
+        for name in ("copy", "main"):
+            self.sextant("backup", "restore", "--from", "backups", "--into", name)
+            self.assertEqual(self.sql(COUNT, "--database", name), "1")
+
+        self.sextant("database", "drop", "shop", "--yes")
+        listed = self.attempt("database", "list", "--output", "json")
+        self.assertEqual([each["name"] for each in json.loads(listed.stdout)["databases"]], ["main", "copy"])
+        self.assertEqual(listed.stderr, "")  # it would name a volume that the storage nodes still hold
+        self.sextant("database", "create", "shop", "--readers", "0")
+        self.assertEqual(self.sql("SELECT count(*) FROM sqlite_schema", "--database", "shop"), "0")
+
+        self.power_off("m3")
+        self.assertIn("m3-a, m3-b", self.refusal("database", "drop", "copy", "--yes"))
+        self.start("m3", "c")
+        self.until(lambda: "copy" in self.sextant("database", "list"), False)
+
+    def test_a_command_takes_the_lock_only_from_one_that_has_ended(self) -> None:
+        self.set_up_cluster("--readers", "0")
+        upgrade = ["cluster", "upgrade", "--restart-with", "touch began; while test -e began; do sleep 0.1; done"]
+        with subprocess.Popen([str(PROGRAMS / "sextant"), *upgrade], cwd=self.root, env=ENVIRONMENT) as holder:
+            try:
+                self.until((self.root / "began").exists, True)
+                self.assertIn("`sextant cluster upgrade`", self.refusal("database", "create", "shop"))
+            finally:
+                holder.kill()
+                (self.root / "began").unlink(missing_ok=True)
+        self.sextant("database", "create", "shop")
+
+    def test_without_tls_a_split_waits_for_logins(self) -> None:
+        self.access = ["--insecure"]
+        self.start_three()
+        self.sextant("cluster", "init", "--join", self.join, "--insecure", "--readers", "0", "--segment-size", "64MiB")
+        self.sql("CREATE TABLE t(x INTEGER PRIMARY KEY); PRAGMA shard_key('t.x'); INSERT INTO t VALUES(1), (2), (3)")
+        login = self.sextant("user", "add", "root", "--role", "admin").strip()
+        self.assertIn("logins/main", self.attempt("shard", "split", "0", SEXTANT_LOGIN=login).stderr)
+        for name in THREE:
+            (self.root / name / "logins" / "main").write_text(login + "\n")
+        self.until(lambda: self.attempt("shard", "split", "0", SEXTANT_LOGIN=login).stderr.count("sextant:"), 0)
+        self.assertEqual(self.sql(COUNT, SEXTANT_LOGIN=login), "3")
+
+
+class LostState(AgentsTest):
+    def test_empty_disks_do_not_become_a_new_database(self) -> None:
+        self.set_up_cluster()
+        self.sql("CREATE TABLE t(x); INSERT INTO t VALUES(1)")
+        self.power_off(*THREE)
+        for name in THREE:
+            (self.root / name).rename(self.root / f"{name}.unmounted")
+        self.assertIn("If its disk is mounted", self.refusal(*self.start_command("m1", "a")))
+        self.start_three()
+        self.assertIn("disks are mounted", self.refusal("cluster", "init", "--join", self.join))
+        self.refusal("sql", "--patience-ms", "1000", "-e", "CREATE TABLE IF NOT EXISTS t(x)")
+        self.power_off(*THREE)
+        for name in THREE:
+            shutil.rmtree(self.root / name)
+            (self.root / f"{name}.unmounted").rename(self.root / name)
+        self.start_three()
+        self.until(lambda: self.serving("main"), ["m1", "m2", "m3"])
+        self.assertEqual(self.sql(COUNT), "1")
+
+    def test_databases_do_without_the_catalog_until_it_is_recovered(self) -> None:
+        self.set_up_cluster()
+        self.sextant("database", "create", "shop", "--readers", "0")
+        self.sql("CREATE TABLE t(x); INSERT INTO t VALUES(1)")
+        self.assertIn("nothing to recover", self.refusal("cluster", "recover"))
+        self.sql("DROP TABLE catalog", "--database", "_catalog")
+        self.assertIn("catalog is not available", self.refusal("database", "scale", "main", "--readers", "1"))
+        self.power_off(*THREE)
+        self.start_three()
+        self.until(lambda: self.serving("main"), ["m1", "m2", "m3"])
+        writer = next(node for node in self.nodes("main").values() if node["role"] == "writer")
+        os.kill(writer["pid"], signal.SIGKILL)
+        self.until(lambda: self.attempt("sql", "-e", "INSERT OR REPLACE INTO t(rowid) VALUES(2)").returncode, 0)
+        self.sextant("cluster", "recover")
+        self.sextant("database", "scale", "shop", "--readers", "1")
+        self.assertEqual(self.sql(COUNT), "2")
+
+
+class Certificates(AgentsTest):
+    def test_a_token_is_read_as_people_save_it_or_refused_with_the_cause(self) -> None:
+        self.sextant("token", "create")
+        token = (self.root / "tls" / "token").read_text()
+        bad = {"UTF-16": token.encode("utf-16"), "not the whole file": token[:900].encode(), "whole file": b"",
+               "it is not valid": self.foreign_token(token).encode()}
+        for cause, content in bad.items():
+            (self.root / "token").write_bytes(content)
+            self.assertIn(cause, self.refusal(*self.start_command("m1", "a", "--token-file", "token")))
+        (self.root / "token").write_text("\ufeff" + token.replace("\n", "\r\n  "))
+        self.access = ["--token-file", "token"]
+        self.start_three()
+        self.sextant("cluster", "init", "--join", self.join, "--readers", "0")
+        self.assertNotIn(token.split("\n")[1] + token.split("\n")[2],
+                         (self.root / "m1/tls/machine.pem").read_text().replace("\n", ""))
+
+        self.sextant("token", "create", "--folder", "other")
+        self.access = ["--token-file", "other/token"]
+        self.start("m4", "a")
+        self.until_in("same authority", lambda: self.log("m4"))
+        self.assertEqual(list(self.machines()), ["m1", "m2", "m3"])
+
+    def foreign_token(self, token: str) -> str:
+        """With the certificate of another authority."""
+        self.sextant("token", "create", "--folder", "foreign")
+        return token[:token.rindex("-----BEGIN")] + (self.root / "foreign" / "ca.pem").read_text()
+
+    def test_an_own_authority_works_and_a_bad_renewal_is_shown(self) -> None:
+        self.sextant("certificate", "make", "operator")
+        self.access = ["--tls-ca", "tls/ca.pem"]
+        for name, zone in THREE.items():
+            self.sextant("certificate", "make", name, "--host", self.host(name))
+            self.start(name, zone, "--tls-cert", f"tls/{name}.pem")
+        self.assertIn("give --advertise", self.refusal(*self.start_command("m4", "a", *self.access, "--tls-cert",
+                                                                           "tls/m1.pem")))
+        self.sextant("cluster", "init", "--join", self.join, "--tls-ca", "tls/ca.pem", "--tls-cert", "tls/operator.pem")
+        expiry = self.machines()["m1"]["certificate_expiry"]
+        self.sextant("certificate", "make", "m1", "--folder", "other", "--host", self.host("m1"))
+        shutil.copy(self.root / "other" / "m1.pem", self.root / "tls")
+        self.until_in("m1: its changed TLS files are refused", lambda: self.sextant("node", "list"))
+        self.sextant("promote", next(name for name, node in self.nodes("main").items() if node["role"] == "reader"))
+        self.sql("CREATE TABLE t(x)")
+        self.sextant("certificate", "make", "m1", "--days", "3000")
+        self.until(lambda: self.machines()["m1"]["certificate_expiry"] > expiry, True)
+        self.until(lambda: self.machines()["m1"]["troubles"], [])
+
+
+class Regions(AgentsTest):
+    def test_a_second_region_follows_and_is_promoted(self) -> None:
+        self.set_up_cluster("--readers", "1", "--region", "eu")
+        self.sql("CREATE TABLE t(x); INSERT INTO t VALUES(1)")
+        there = self.hosts("m4", "m5", "m6")
+        for name, zone in zip(("m4", "m5", "m6"), "abc"):
+            self.start(name, zone, "--join", there)
+        self.sextant("cluster", "init", "--dir", "us", "--join", there, "--readers", "1", "--region", "us",
+                     "--follow", self.join)
+        self.sql("INSERT INTO t VALUES(2)")
+        self.until(lambda: self.sql(COUNT, "--dir", "us", "--reads-from", "reader"), "2")
+        self.assertIn("only the database main", self.refusal("database", "create", "shop"))
+        self.sextant("region", "promote", "us")
+        self.sql("INSERT INTO t VALUES(3)", "--dir", "us")
+        self.until(lambda: self.sql(COUNT, "--reads-from", "reader"), "3")
+        self.sextant("cluster", "upgrade")
+        self.assertEqual(self.sql("INSERT INTO t VALUES(4); " + COUNT, "--dir", "us"), "4")
+
+
+if __name__ == "__main__":
+    unittest.main()
