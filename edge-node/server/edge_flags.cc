@@ -104,15 +104,21 @@ void AddEdgeFlags(CLI::App* app, EdgeFlags* flags) {
       ->default_str("");
 }
 
-absl::Status CheckEdgeFlags(EdgeFlags* flags) {
+absl::StatusOr<std::vector<NamedRegion>> ParseRegions(const std::vector<std::string>& texts) {
+  std::vector<NamedRegion> regions;
   std::set<std::string> names;
-  for (const std::string& text : flags->region_texts) {
+  for (const std::string& text : texts) {
     ASSIGN_OR_RETURN(NamedRegion region, ParseRegion(text));
     if (!names.insert(region.name).second) {
       return absl::InvalidArgumentError(Text("--region ", region.name, " is given twice"));
     }
-    flags->regions.push_back(std::move(region));
+    regions.push_back(std::move(region));
   }
+  return regions;
+}
+
+absl::Status CheckEdgeFlags(EdgeFlags* flags) {
+  ASSIGN_OR_RETURN(flags->regions, ParseRegions(flags->region_texts));
   RETURN_IF_ERROR(CheckEtcdOptions(flags->etcd));
   if (!flags->fleet_file.empty() && !flags->regions.empty()) {
     return absl::InvalidArgumentError("--fleet-file names the regions: leave --region out");

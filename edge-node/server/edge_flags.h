@@ -34,6 +34,7 @@ struct EdgeFlags {
   std::string login_file;
   std::string databases_file;  // empty: the edge serves only main
   std::string fleet_file;      // in place of --region; empty: none
+  std::string config_file;     // from which --region is reloaded; empty: none
   bool needs_login = false;
   std::vector<std::string> region_texts;
   std::vector<NamedRegion> regions;  // CheckEdgeFlags makes them
@@ -43,6 +44,9 @@ struct EdgeFlags {
   uint64_t sql_memory_bytes =
       std::min<uint64_t>(sql::kDefaultHeapBytes, rpc::UpToMemory().most / 2);
 };
+
+// The values of --region. INVALID_ARGUMENT: one is malformed, or a name is repeated.
+absl::StatusOr<std::vector<NamedRegion>> ParseRegions(const std::vector<std::string>& texts);
 
 void AddEdgeFlags(CLI::App* app, EdgeFlags* flags);
 // INVALID_ARGUMENT: what no single flag's check has seen. Sets up TLS and the login, too.

@@ -10,6 +10,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/file/file.h"
+#include "common/fleet/config_lists.h"
 #include "common/fleet/fleet_file.h"
 #include "common/shard/shard_name.h"
 
@@ -49,31 +50,45 @@ absl::StatusOr<std::vector<NamedRegion>> RegionsInDatabaseList(const std::string
   return regions;
 }
 
+absl::StatusOr<std::vector<NamedRegion>> RegionsInConfig(const fleet::ConfigLists& config,
+                                                         const std::string& text) {
+  ASSIGN_OR_RETURN(fleet::ConfigLists::Lists lists, config.Parse(text));
+  if (lists["region"].empty()) return absl::InvalidArgumentError("it has no region");
+  return ParseRegions(lists["region"]);
+}
+
 }  // namespace
 
 absl::StatusOr<std::set<std::string>> EdgeRegions::Start() {
-  if (flags_.fleet_file.empty() && (!flags_.regions.empty() || !flags_.etcd.members.empty())) {
+  const bool has_fleet = !flags_.fleet_file.empty();
+  if (!flags_.regions.empty()) {
     Apply(flags_.regions);
-    return names_;
-  }
-  const std::string& path = flags_.fleet_file.empty() ? flags_.databases_file : flags_.fleet_file;
-  const absl::StatusOr<std::string> text = file::Read(path);
-  if (const absl::Status status = text.ok() ? Reload(*text) : text.status(); !status.ok()) {
-    return absl::InvalidArgumentError(Text("cannot use ", path, ": ", status.message()));
+    const fleet::ConfigLists config(flags_.config_file, {{"region", flags_.region_texts}});
+    if (config.can_change()) Watch(flags_.config_file, std::bind_front(RegionsInConfig, config));
+  } else if (has_fleet || flags_.etcd.members.empty()) {
+    const std::string& path = has_fleet ? flags_.fleet_file : flags_.databases_file;
+    const Parse parse = has_fleet ? RegionsInFleetFile : RegionsInDatabaseList;
+    const absl::StatusOr<std::string> text = file::Read(path);
+    const absl::StatusOr<std::vector<NamedRegion>> listed =
+        text.ok() ? parse(*text) : text.status();
+    if (!listed.ok()) {
+      return absl::InvalidArgumentError(Text("cannot use ", path, ": ", listed.status().message()));
+    }
+    Apply(*listed);
+    Watch(path, parse);
   }
   std::set<std::string> first = names_;
-  watch_ = std::make_unique<fleet::FileWatch>(
-      path, [this](const std::string& changed) { return Reload(changed); });
-  watch_->Start();
+  if (watch_ != nullptr) watch_->Start();
   return first;
 }
 
-absl::Status EdgeRegions::Reload(const std::string& text) {
-  ASSIGN_OR_RETURN(const std::vector<NamedRegion> listed, flags_.fleet_file.empty()
-                                                              ? RegionsInDatabaseList(text)
-                                                              : RegionsInFleetFile(text));
-  Apply(listed);
-  return absl::OkStatus();
+void EdgeRegions::Watch(const std::string& path, Parse parse) {
+  watch_ = std::make_unique<fleet::FileWatch>(
+      path, [this, parse = std::move(parse)](const std::string& text) -> absl::Status {
+        ASSIGN_OR_RETURN(const std::vector<NamedRegion> listed, parse(text));
+        Apply(listed);
+        return absl::OkStatus();
+      });
 }
 
 void EdgeRegions::Apply(const std::vector<NamedRegion>& listed) {

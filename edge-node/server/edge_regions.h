@@ -1,9 +1,11 @@
 // EdgeRegions: tells Regions where the compute nodes of `main` are. They come from --region, or
-// else from the fleet file or the file of --databases, which are reloaded when they change.
+// else from the fleet file or the file of --databases, which are reloaded when they change. So is
+// --region in the file of --config.
 //
 // Thread-safety: Start and Stop from one thread.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <set>
 #include <string>
@@ -27,7 +29,9 @@ class EdgeRegions {
   void Stop() { watch_ = nullptr; }
 
  private:
-  absl::Status Reload(const std::string& text);
+  using Parse = std::function<absl::StatusOr<std::vector<NamedRegion>>(const std::string& text)>;
+
+  void Watch(const std::string& path, Parse parse);
   void Apply(const std::vector<NamedRegion>& listed);
 
   const EdgeFlags& flags_;

@@ -33,6 +33,7 @@ int Main(int argc, char** argv) {
   EdgeFlags flags;
   AddEdgeFlags(&app, &flags);
   if (const auto exit_code = rpc::ParseFlags(&app, argc, argv)) return *exit_code;
+  flags.config_file = app.get_config_ptr()->as<std::string>();
   flags.common.log.process = "edge-node";
   flags.common.log.node = flags.node;
   absl::Status usage = CheckEdgeFlags(&flags);
