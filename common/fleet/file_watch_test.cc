@@ -19,7 +19,7 @@ class ChangingFileTest : public ::testing::Test {
  protected:
   void Write(const std::string& text) const { std::ofstream(path_) << text; }
 
-  const TemporaryFolder folder_;
+  const testing::TemporaryFolder folder_;
   const std::string path_ = folder_.path() + "/nodes";
 };
 

@@ -144,7 +144,9 @@ FoundingVerdict DecideFounding(const volume::Membership& membership, const NodeA
             .requests = std::move(requests)};
   }
   if (!silent.empty()) {
-    return {.why = Text("no volume found so far; waiting for ", Join(silent))};
+    return {.why = Text("no volume found so far",
+                        fresh ? ", and creating one needs all six nodes" : "", "; waiting for ",
+                        Join(silent))};
   }
   if (!fresh) {
     FoundingVerdict refusal = Refuse(

@@ -66,7 +66,7 @@ TEST_F(FoundingTest, WaitsForAllSixBeforeItCreates) {
   answers_.erase("az3-b");
   const auto verdict = DecideFounding(membership_, answers_, Fresh());
   EXPECT_EQ(verdict.kind, Kind::kWait);
-  EXPECT_THAT(verdict.why, HasSubstr("az3-b"));
+  EXPECT_THAT(verdict.why, HasSubstr("needs all six nodes; waiting for az3-b"));
 }
 
 TEST_F(FoundingTest, APinnedVolumeIsWaitedForAndFoundOnAnyNode) {

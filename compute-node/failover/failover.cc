@@ -42,8 +42,8 @@ struct Failover::Picture {
   volume::Membership membership;
   quorum::SlotSet answered;
   std::vector<std::pair<absl::Duration, quorum::Slot>> silences;  // the longest first
-  std::vector<std::string> mute;      // answered, and do not say when they heard from a writer
-  std::vector<std::string> unlisted;  // members that this node has no address of
+  std::vector<std::string> mute;   // answered, and do not say when they heard from a writer
+  std::set<std::string> unlisted;  // members that this node has no address of
 
   bool HasWriteQuorum() const { return membership.Sets().IsWriteQuorum(answered); }
   // How long a read quorum has heard from no writer; nullopt: too few say.
@@ -152,7 +152,7 @@ Failover::Picture Failover::Look() const {
   for (quorum::Slot slot = 0; slot < picture.membership.members.size(); ++slot) {
     const std::string& node = picture.membership.members[slot].node;
     if (picture.membership.IsActive(slot) && !storage_.contains(node)) {
-      picture.unlisted.push_back(node);
+      picture.unlisted.insert(node);
     }
   }
   for (const auto& [node, word] : storage_) {

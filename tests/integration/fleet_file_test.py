@@ -209,6 +209,25 @@ class ChangeTest(FleetTest):
         list_main("two")
         self.until(lambda: mariadb(edge, COUNT).stdout, "201\n")
 
+    def test_a_router_follows_the_nodes_of_a_shard(self) -> None:
+        sextant = (str(PROGRAMS / "sextant"), "cluster")
+        folder = ("--dir", str(self.root / "cluster"))
+        self.addCleanup(run, *sextant, "down", "--grace-ms", "1", *folder)
+        up = run(*sextant, "up", "--shards", "2", "--readers", "0", "--segment-size", "64MiB", *folder)
+        self.assertEqual(up.returncode, 0, up.stderr)
+        right = (self.root / "cluster" / "databases.json").read_text()
+        main, shard = (entry["nodes"][0] for entry in json.loads(right)["databases"])
+        self.address["main"] = main
+        self.sql("main", "CREATE TABLE t(x INTEGER PRIMARY KEY); PRAGMA shard_key('t.x')")
+        self.start_storage("az1-a")
+        wrong = right.replace(shard, self.address["az1-a"])
+        self.start("edge", "edge", "--databases", self.write("databases.json", wrong), "--mysql-listen", "127.0.0.1:0")
+        edge = self.logged_address("edge", "mysql")
+        self.until(lambda: mariadb(edge, "SELECT 1").stdout, "1\n")
+        self.assertIn(self.address["az1-a"], mariadb(edge, COUNT).stderr)
+        self.write("databases.json", right)
+        self.until(lambda: mariadb(edge, COUNT).stdout, "0\n")
+
 
 class RegionTest(FleetTest):
     def setUp(self) -> None:
@@ -218,8 +237,8 @@ class RegionTest(FleetTest):
         super().setUp()
 
     def publish(self) -> str:
-        eu = self.fleet(self.storage, self.compute) | {"region": "eu"}
-        us = self.fleet(self.us_storage, {"main": self.us_compute}) | {"region": "us"}
+        eu: dict[str, Any] = self.fleet(self.storage, self.compute) | {"region": "eu"}
+        us: dict[str, Any] = self.fleet(self.us_storage, {"main": self.us_compute}) | {"region": "us"}
         for own, other in ((eu, us), (us, eu)) if self.has_regions else ():
             own["other_regions"] = [{"name": other["region"], "storage_nodes": other["storage_nodes"],
                                      "compute_nodes": other["databases"][0]["compute_nodes"]}]

@@ -9,6 +9,7 @@ import signal
 import socket
 import unittest
 
+from cluster_testing import mariadb
 from servers_testing import COUNT, FILL, SIX, ServersTest, zone_of
 
 
@@ -56,6 +57,10 @@ class StaticListsTest(ServersTest):
         self.configure("writer")
 
     def test_readers_that_only_their_own_lists_name_are_found(self) -> None:
+        def configure_edge(*names: str) -> str:
+            return self.write("edge.yaml", f"region: local={','.join(self.address[name] for name in names)}\n")
+
+        self.start("edge", "edge", "--config", configure_edge("writer"), "--mysql-listen", "127.0.0.1:0")
         self.start_compute("reader-2")
         self.start_compute("reader-3")
         self.until_in("reader-3", lambda: self.status("reader-2"))
@@ -65,6 +70,8 @@ class StaticListsTest(ServersTest):
         self.kill("writer")
         self.sql("reader-1", "INSERT INTO t VALUES(0)")
         self.until(lambda: [self.read_at(name, COUNT) for name in ("reader-1", "reader-3")], ["201"] * 2)
+        configure_edge("reader-2")
+        self.until(lambda: mariadb(self.logged_address("edge", "mysql"), COUNT).stdout, "201\n")
 
     def test_a_new_storage_node_needs_no_restart_and_an_old_list_is_named(self) -> None:
         self.add_spares("az1-c", "az2-c", "az3-c")
