@@ -364,9 +364,10 @@ void AddComputeFlags(CLI::App* app, ComputeFlags* flags) {
 }
 
 absl::Status CheckComputeFlags(ComputeFlags* flags) {
+  const bool is_binlog = IsBinlogRole(ParseRole(flags->role));
+  if (!is_binlog) RETURN_IF_ERROR(CheckPageFile(&flags->volume.page_file));
   RETURN_IF_ERROR(flags->has_fleet() ? UseFleetFile(flags) : UseStaticLists(flags));
-  if (IsBinlogRole(ParseRole(flags->role))) return CheckBinlogFlags(*flags);
-  RETURN_IF_ERROR(CheckPageFile(&flags->volume.page_file));
+  if (is_binlog) return CheckBinlogFlags(*flags);
   RETURN_IF_ERROR(
       volume::ValidateGeometry(flags->page_bytes, flags->segment_bytes, flags->protection_groups));
   if (flags->create_volume) {
