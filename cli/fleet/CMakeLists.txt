@@ -1,7 +1,8 @@
 # sextant_fleet_core: the rules of a cluster of agents. They do no I/O, and their values are Protobuf's messages.
 sextant_library(sextant_fleet_core RPC
-                SOURCES core/adoption.cc core/catalog.cc core/creation.cc core/gossip.cc core/locations.cc core/plan.cc
-                        core/reports.cc core/scheduler.cc
+                SOURCES core/catalog.cc core/locations.cc core/reports.cc
+                # ALONE: mutants replace them
+                ALONE core/adoption.cc core/creation.cc core/gossip.cc core/plan.cc core/scheduler.cc
                 DEPS sextant_database_list sextant_fleet_file sextant_fleet_proto sextant_recovery)
 # sextant_fleet_client: how commands and agents reach agents and the catalog.
 sextant_library(sextant_fleet_client RPC

@@ -92,10 +92,7 @@ absl::Duration Controller::Step() {
 
 absl::Status Controller::CarryOutPlan(const FleetState& state) {
   const DatabaseRecord& own = *FindDatabase(state.catalog(), kCatalogDatabase);
-  if (std::ranges::count(own.compute_nodes(), state.sender(), &Assignment::machine) == 0 ||
-      NextAcceptor(state.catalog(), state.machines()) != nullptr) {
-    return absl::OkStatus();
-  }
+  if (!MayCreateCatalog(state)) return absl::OkStatus();
   if (created_volume_ != own.volume()) {
     RETURN_IF_ERROR(About("cannot create the catalog", CreateVolume(own, state)));
     created_volume_ = own.volume();

@@ -257,17 +257,11 @@ void Exchanger::AskRegions(const Catalog& catalog) {
   }
 }
 
-// Of two machines that both answer, the one that the catalog records keeps the name.
 void Exchanger::SettleName(const MachineReport& rival) {
   const auto answer = poller_.PollAll({rival.address()}, ExchangeOf(FleetState()))[0].status;
   if (rounds_.is_stopping()) return;
-  const MachineReport* const there =
-      answer.ok() ? FindNamed(answer->machines(), answer->sender()) : nullptr;
   std::unique_lock lock(mutex_);
-  const MachineRecord* const record = FindMachine(gossip_.catalog(), own_.name());
-  const bool is_recorded = record != nullptr && record->id() == own_.id();
-  if (is_recorded || there == nullptr || there->id() != rival.id()) {
-    gossip_.TakeName();
+  if (gossip_.SettleName(rival, answer.value_or(FleetState()))) {
     lock.unlock();
     return NoteChange();
   }

@@ -12,6 +12,7 @@
 #include "cli/fleet/agent/ports.h"
 #include "cli/fleet/client/agent_calls.h"
 #include "cli/fleet/core/records.h"
+#include "cli/fleet/core/scheduler.h"
 #include "common/base/database.h"
 #include "common/base/text.h"
 #include "common/shard/shard_name.h"
@@ -34,7 +35,7 @@ class ServerPlanner {
     for (int i = 0; i < flags_.storage_nodes.value_or(0); ++i) AddStorageNode(i);
     for (const AdoptedServer& adopted : setup_.adopted) AddAdopted(adopted);
     for (const DatabaseRecord& database : now_.catalog.databases()) {
-      if (!MayRun(database)) continue;
+      if (!now_.owns_name || !MayRun(database, now_.has_catalog_volume)) continue;
       for (const Assignment& node : database.compute_nodes()) {
         if (node.machine() == state_.name()) AddComputeNode(database, node.node());
       }
@@ -48,11 +49,6 @@ class ServerPlanner {
   }
 
  private:
-  bool MayRun(const DatabaseRecord& database) const {
-    const bool is_created_catalog = database.name() == kCatalogDatabase && now_.has_catalog_volume;
-    return now_.owns_name && (HasVolume(database) || is_created_catalog);
-  }
-
   std::string Bound(int port) const {
     return JoinHostPort(flags_.bound.host, flags_.bound.port + port);
   }

@@ -1,13 +1,11 @@
 // See founding.h.
 #include "cli/fleet/client/founding.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "cli/fleet/client/agent_calls.h"
 #include "cli/fleet/core/plan.h"
 #include "cli/fleet/core/records.h"
-#include "common/base/database.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/clock.h"
@@ -15,41 +13,17 @@
 namespace sextant::fleet {
 namespace {
 
-// Null if each of them lives, with the folder and the data directories that the plan names.
-const std::string* LostAcceptor(const Catalog& plan, const Reports& reports) {
-  for (const std::string& name : plan.acceptors()) {
-    const MachineReport* const machine = FindNamed(reports, name);
-    if (machine == nullptr || !IsLive(*machine) || machine->id() != FindMachine(plan, name)->id()) {
-      return &name;
-    }
-  }
-  for (const PlacedServer& node : StorageNodesOf(plan, reports)) {
-    for (const v1::Founder& founder : FindDatabase(plan, kCatalogDatabase)->founders()) {
-      if (founder.node() == node.server->name() && node.is_serving() &&
-          founder.directory() != node.server->directory()) {
-        return &node.machine->name();
-      }
-    }
-  }
-  return nullptr;
-}
-
 // Returns the plan that all have accepted, or a catalog that one of them has stored already.
 absl::StatusOr<Catalog> OfferToAll(Catalog plan, const Reports& reports) {
-  for (int next = 0; next < plan.acceptors_size();) {
-    const std::string name = plan.acceptors(next++);
-    const MachineReport* const machine = FindNamed(reports, name);
-    ASSIGN_OR_RETURN(
-        Catalog kept,
-        OfferPlan(machine != nullptr ? machine->address() : FindMachine(plan, name)->address(),
-                  plan));
-    if (IsSameCatalog(kept.stamp(), plan.stamp()) && IsPlan(kept.stamp())) continue;
-    if (!IsPlan(kept.stamp())) return kept;
-    // This acceptor took the other plan, so all before it in that plan did too.
-    plan = std::move(kept);
-    next = static_cast<int>(std::ranges::find(plan.acceptors(), name) - plan.acceptors().begin());
+  OfferRound round(std::move(plan));
+  while (const std::string* const name = round.next()) {
+    const MachineReport* const machine = FindNamed(reports, *name);
+    const std::string& address =
+        machine != nullptr ? machine->address() : FindMachine(round.catalog(), *name)->address();
+    ASSIGN_OR_RETURN(Catalog kept, OfferPlan(address, round.catalog()));
+    RETURN_IF_ERROR(round.Answered(std::move(kept)));
   }
-  return plan;
+  return round.catalog();
 }
 
 absl::Status WhatPlanLacks(const RemoteCluster& cluster) {
@@ -73,13 +47,11 @@ absl::Status FoundCatalog(RemoteCluster* cluster, bool renews, absl::Time deadli
   Prng prng(run::Random64());
   const auto offer = [&]() -> absl::Status {
     RETURN_IF_ERROR(cluster->Refresh(RemoteCluster::Wait::kAll));
-    Catalog plan = cluster->catalog();
-    if (plan.stamp().version() > 0 && !renews) return absl::OkStatus();
+    const Catalog& known = cluster->catalog();
     const bool is_stuck =
-        IsPlan(plan.stamp()) && LostAcceptor(plan, cluster->machines()) != nullptr;
-    if (!IsPlan(plan.stamp()) || (is_stuck && renews)) {
-      ASSIGN_OR_RETURN(plan, DrawPlan(plan, cluster->machines(), &prng));
-    }
+        IsPlan(known.stamp()) && LostAcceptor(known, cluster->machines()) != nullptr;
+    ASSIGN_OR_RETURN(Catalog plan, PlanToOffer(known, cluster->machines(), renews, &prng));
+    if (!IsPlan(plan.stamp())) return absl::OkStatus();
     const absl::StatusOr<Catalog> accepted = OfferToAll(std::move(plan), cluster->machines());
     if (!accepted.ok()) return is_stuck && !renews ? WhatPlanLacks(*cluster) : accepted.status();
     cluster->Follow(*accepted);

@@ -74,9 +74,18 @@ absl::StatusOr<std::vector<DatabaseRecord>> RecordsOfVolumes(
     const protocol::SegmentStatus*& newest = volumes[segment.segment.volume][segment.segment.pg];
     if (newest == nullptr || newest->membership.epoch < segment.membership.epoch) newest = &segment;
   }
+  std::set<VolumeId> recorded;
+  for (const DatabaseRecord& database : catalog.databases()) recorded.emplace(database.volume());
+  for (const auto& [id, name] : names) {
+    // A compute node that has not found its volume reports none.
+    if (id == VolumeId() || recorded.contains(id) || volumes.contains(id)) continue;
+    return absl::FailedPreconditionError(Text("no storage node of an agent holds the volume ",
+                                              FormatVolumeId(id), " of ", name,
+                                              ": start agents on its hosts with --adopt"));
+  }
   std::vector<DatabaseRecord> records;
   for (const auto& [id, groups] : volumes) {
-    if (std::ranges::count(catalog.databases(), id.value(), &DatabaseRecord::volume) > 0) continue;
+    if (recorded.contains(id)) continue;
     if (IsNamedVolume(id) && !names.contains(id)) {
       return absl::FailedPreconditionError(
           Text("no adopted compute node serves the volume ", FormatVolumeId(id),

@@ -56,15 +56,15 @@ bool IsSameCatalog(const CatalogStamp& a, const CatalogStamp& b) {
 }
 
 const MachineRecord* FindMachine(const Catalog& catalog, std::string_view name) {
-  return FindNamed(catalog.machines(), name);
+  return FindInOrder(catalog.machines(), name);
 }
 
 const DatabaseRecord* FindDatabase(const Catalog& catalog, std::string_view name) {
-  return FindNamed(catalog.databases(), name);
+  return FindInOrder(catalog.databases(), name);
 }
 
 DatabaseRecord* FindDatabase(Catalog* catalog, std::string_view name) {
-  return FindNamed(*catalog->mutable_databases(), name);
+  return FindInOrder(*catalog->mutable_databases(), name);
 }
 
 DatabaseRecord* FindVolume(Catalog* catalog, VolumeId volume) {
@@ -113,8 +113,11 @@ absl::Status CheckMayJoin(const Catalog& catalog, const MachineReport& machine) 
 }
 
 void Admit(const MachineReport& machine, Catalog* catalog) {
+  MachineRecord record = RecordOf(machine);
+  const MachineRecord* const known = FindMachine(*catalog, machine.name());
+  if (known != nullptr && AreEqual(*known, record)) return;
   if (CheckMayJoin(*catalog, machine).ok())
-    PutNamed(RecordOf(machine), catalog->mutable_machines());
+    PutNamed(std::move(record), catalog->mutable_machines());
 }
 
 absl::Status RemoveMachine(std::string_view name, Catalog* catalog) {
@@ -122,6 +125,15 @@ absl::Status RemoveMachine(std::string_view name, Catalog* catalog) {
   if (machine == nullptr) {
     return absl::NotFoundError(
         Text("the cluster has no machine ", name, ": `sextant node list` shows those that it has"));
+  }
+  for (const DatabaseRecord& database : catalog->databases()) {
+    if (database.state() != DatabaseRecord::CREATING) continue;
+    for (const v1::Founder& founder : database.founders()) {
+      if (std::ranges::count(machine->storage_nodes(), founder.node()) == 0) continue;
+      return absl::FailedPreconditionError(Text("the database ", database.name(),
+                                                " is being created on ", name,
+                                                ": start that machine, or drop the database"));
+    }
   }
   catalog->add_removed_machines(machine->id());
   EraseIf(catalog->mutable_machines(), [name](const auto& each) { return each.name() == name; });

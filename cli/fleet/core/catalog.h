@@ -48,7 +48,7 @@ bool HasVolume(const DatabaseRecord& database);
 absl::Status CheckMayJoin(const Catalog& catalog, const MachineReport& machine);
 // Adds the machine or updates its record, if it may join.
 void Admit(const MachineReport& machine, Catalog* catalog);
-// NOT_FOUND: there is none of that name.
+// NOT_FOUND: there is none of that name. FAILED_PRECONDITION: a volume is being created on it.
 absl::Status RemoveMachine(std::string_view name, Catalog* catalog);
 
 // Does nothing if the catalog has that volume. ALREADY_EXISTS: it has another one by that name.

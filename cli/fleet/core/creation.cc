@@ -68,9 +68,8 @@ absl::StatusOr<DatabaseRecord> PlaceDatabase(const NewDatabase& wanted, const Ca
         Text("a cluster needs machines with storage nodes in three zones, and has them in ",
              zones.empty() ? "none" : absl::StrJoin(zones, " and ")));
   }
-  for (const std::string& zone : zones) {
-    RETURN_IF_ERROR(ChooseInZone(zone, StorageNodesOf(catalog, reports), &database));
-  }
+  const std::vector<PlacedServer> nodes = StorageNodesOf(catalog, reports);
+  for (const std::string& zone : zones) RETURN_IF_ERROR(ChooseInZone(zone, nodes, &database));
   return database;
 }
 

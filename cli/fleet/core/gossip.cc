@@ -2,6 +2,7 @@
 #include "cli/fleet/core/gossip.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "cli/fleet/core/plan.h"
@@ -11,20 +12,18 @@
 namespace sextant::fleet {
 namespace {
 
-// Without what changes all the time.
-MachineReport Essence(MachineReport report) {
-  report.clear_sequence();
-  report.clear_disk_free_bytes();
-  report.clear_silence_ms();
-  report.clear_was_heard();
-  return report;
-}
+// For so long a machine that the catalog does not record is remembered after its last sign of life.
+constexpr absl::Duration kForgetAfter = absl::Minutes(5);
 
-bool IsLater(const MachineReport& report, const MachineReport& than) {
-  if (report.start() != than.start()) return report.start() > than.start();
-  // A folder that has heard of nobody displaces no other.
-  if (report.id() != than.id()) return report.start() > 0 && report.id() > than.id();
-  return report.sequence() > than.sequence();
+// Returns whether anything differs besides what changes all the time.
+bool Overwrite(const MachineReport& next, MachineReport* report) {
+  report->set_sequence(next.sequence());
+  report->set_disk_free_bytes(next.disk_free_bytes());
+  report->set_silence_ms(next.silence_ms());
+  report->set_was_heard(next.was_heard());
+  if (AreEqual(next, *report)) return false;
+  *report = next;
+  return true;
 }
 
 bool AreOfTwoClusters(const CatalogStamp& a, const CatalogStamp& b) {
@@ -48,9 +47,8 @@ bool Gossip::Publish(MachineReport own, Instant now) {
   own.set_sequence(entry.report.sequence() + 1);
   *own.mutable_stamp() = catalog_.stamp();
   own.set_was_heard(true);
-  const bool has_changed = !AreEqual(Essence(own), Essence(entry.report));
-  entry = {std::move(own), now};
-  return has_changed;
+  entry.heard_at = now;
+  return Overwrite(own, &entry.report);
 }
 
 absl::StatusOr<bool> Gossip::Merge(const FleetState& heard, Instant now) {
@@ -65,12 +63,11 @@ absl::StatusOr<bool> Gossip::Merge(const FleetState& heard, Instant now) {
   }
   for (const MachineReport& report : heard.machines()) {
     if (!Belongs(report)) continue;
-    if (report.name() == own_name_) {
-      MergeOwnReport(report);
-    } else {
-      has_changed |= MergeReport(report, now);
-    }
+    has_changed |= report.name() == own_name_ ? MergeOwnReport(report) : MergeReport(report, now);
   }
+  has_changed |= std::erase_if(machines_, [&](const auto& each) {
+                   return IsForgotten(each.first, now - each.second.heard_at);
+                 }) > 0;
   const bool is_from_other_agent = !heard.sender().empty() && heard.sender() != own_name_;
   if (!own_name_.empty() && is_from_other_agent && !rival_.has_value() &&
       machines_.at(own_name_).report.start() == 0) {
@@ -96,6 +93,7 @@ void Gossip::Offer(const Catalog& plan) {
 }
 
 void Gossip::SetCatalog(const Catalog& catalog) {
+  const bool is_joining = catalog_.stamp().cluster() != catalog.stamp().cluster();
   catalog_ = catalog;
   std::erase_if(machines_, [this](const auto& each) {
     return each.first != own_name_ && !Belongs(each.second.report);
@@ -104,6 +102,30 @@ void Gossip::SetCatalog(const Catalog& catalog) {
   MachineReport& own = machines_[own_name_].report;
   *own.mutable_stamp() = catalog_.stamp();
   own.set_sequence(own.sequence() + 1);
+  // It may have taken its name on the word of an agent that knew nothing either.
+  if (is_joining && !IsRecorded(own)) own.set_start(0);
+}
+
+bool Gossip::IsRecorded(const MachineReport& machine) const {
+  const MachineRecord* const record = FindMachine(catalog_, machine.name());
+  return record != nullptr && record->id() == machine.id();
+}
+
+bool Gossip::IsForgotten(const std::string& name, absl::Duration silence) const {
+  return silence >= kForgetAfter && name != own_name_ && catalog_.stamp().version() > 0 &&
+         FindMachine(catalog_, name) == nullptr;
+}
+
+bool Gossip::IsLater(const MachineReport& report, const MachineReport& than) const {
+  if (report.id() == than.id()) {
+    return std::pair(report.start(), report.sequence()) > std::pair(than.start(), than.sequence());
+  }
+  // A folder displaces another one only after it has heard from the cluster.
+  const auto order = [this](const MachineReport& of) {
+    const bool has_joined = catalog_.stamp().version() > 0 && of.stamp().cluster() != 0;
+    return std::tuple(of.start() > 0, has_joined, of.start(), of.id());
+  };
+  return report.start() > 0 && order(report) > order(than);
 }
 
 bool Gossip::Belongs(const MachineReport& machine) const {
@@ -112,28 +134,48 @@ bool Gossip::Belongs(const MachineReport& machine) const {
 }
 
 bool Gossip::MergeReport(const MachineReport& heard, Instant now) {
-  const Entry fresh{heard, now + -absl::Milliseconds(heard.silence_ms())};
-  const auto [known, is_new] = machines_.try_emplace(heard.name(), fresh);
-  if (is_new) return true;
+  const absl::Duration silence = absl::Milliseconds(heard.silence_ms());
+  if (IsForgotten(heard.name(), silence)) return false;
+  const Instant heard_at = now + -silence;
+  const auto [known, is_new] = machines_.try_emplace(heard.name());
   Entry& entry = known->second;
-  if (!IsLater(heard, entry.report)) {
-    const bool tells_when = heard.was_heard() && !entry.report.was_heard();
-    if (tells_when && !IsLater(entry.report, heard) && heard.id() == entry.report.id())
-      entry = fresh;
-    return false;
+  const bool is_same = heard.id() == entry.report.id() && !IsLater(entry.report, heard);
+  const bool tells_when = heard.was_heard() && !entry.report.was_heard();
+  if (is_new || IsLater(heard, entry.report) || (is_same && tells_when)) {
+    entry.heard_at = heard_at;
+    return Overwrite(heard, &entry.report);
   }
-  const bool has_changed = !AreEqual(Essence(heard), Essence(entry.report));
-  entry = fresh;
-  return has_changed;
+  // A message's time on the way is not counted as silence, so the earlier time is the truer one.
+  if (is_same && heard.was_heard() == entry.report.was_heard()) {
+    entry.heard_at = std::min(entry.heard_at, heard_at);
+  }
+  return false;
 }
 
-void Gossip::MergeOwnReport(const MachineReport& heard) {
-  MachineReport& own = machines_[own_name_].report;
+bool Gossip::MergeOwnReport(const MachineReport& heard) {
+  MachineReport& own = machines_.at(own_name_).report;
   if (heard.id() != own.id()) {
-    if (IsLater(heard, own) || own.start() == 0) rival_ = heard;
-  } else if (IsLater(heard, own)) {
-    own.set_start(heard.start() + 1);  // the last start was not saved
+    const bool is_rival = own.start() == 0 || IsLater(heard, own);
+    if (is_rival && !(rival_.has_value() && IsLater(*rival_, heard))) rival_ = heard;
+    return false;
   }
+  if (own.start() == 0 || !IsLater(heard, own)) return false;
+  own.set_start(heard.start() + 1);  // the last start was not saved
+  return true;
+}
+
+bool Gossip::SettleName(const MachineReport& rival, const FleetState& answer) {
+  const MachineReport* const there = FindNamed(answer.machines(), answer.sender());
+  if (there != nullptr && there->id() == rival.id()) {
+    // Both decide by the newer catalog, so that only one of them gives way.
+    if (answer.has_catalog()) MergeCatalog(answer.catalog());
+    const auto claim = [this](const MachineReport& of) {
+      return std::tuple(IsRecorded(of), of.start(), of.id());
+    };
+    if (claim(*there) > claim(machines_.at(own_name_).report)) return false;
+  }
+  TakeName();
+  return true;
 }
 
 void Gossip::TakeName() {

@@ -1,7 +1,8 @@
 // Gossip is a state machine: what one agent or command knows of its cluster, which is the newest
 // catalog and the newest report of each machine. Pure.
 //
-// Reports need no catalog, so machines find each other while the catalog is down.
+// Reports need no catalog, so machines find each other while the catalog is down. A machine that
+// the catalog does not record is forgotten after five minutes of silence.
 #pragma once
 
 #include <map>
@@ -32,9 +33,11 @@ class Gossip {
   void Offer(const Catalog& plan);
 
   // A newer report with this machine's name, from another folder. The agent asks that one's
-  // address, and either ends or calls TakeName.
+  // address, and calls SettleName.
   const std::optional<MachineReport>& rival() const { return rival_; }
-  void TakeName();
+  // `answer`: from the rival's address; empty if there was none. Of two machines that both answer,
+  // the one that the catalog records keeps the name. Returns false if this one must end.
+  bool SettleName(const MachineReport& rival, const FleetState& answer);
 
   const Catalog& catalog() const { return catalog_; }
   FleetState State(Instant now) const;
@@ -51,9 +54,14 @@ class Gossip {
 
   bool MergeCatalog(const Catalog& heard);
   bool MergeReport(const MachineReport& heard, Instant now);
-  void MergeOwnReport(const MachineReport& heard);
+  bool MergeOwnReport(const MachineReport& heard);
+  void TakeName();
   void SetCatalog(const Catalog& catalog);
   bool Belongs(const MachineReport& machine) const;
+  bool IsRecorded(const MachineReport& machine) const;
+  bool IsForgotten(const std::string& name, absl::Duration silence) const;
+  // Of two reports with one name.
+  bool IsLater(const MachineReport& report, const MachineReport& than) const;
 
   Catalog catalog_;
   std::map<std::string, Entry> machines_;  // by name

@@ -22,7 +22,13 @@ absl::StatusOr<Catalog> DrawPlan(const Catalog& previous, const Reports& reports
   stamp.set_volume(NamedVolume(static_cast<uint32_t>(prng->Next())).value());
   stamp.set_version(0);
   plan.clear_acceptors();
-  if (const DatabaseRecord* const lost = FindDatabase(previous, kCatalogDatabase)) {
+  // `previous` may be stale, and such a volume in use by now. Its record would let the controller
+  // create it again on empty disks. Without a record it is reported, and can be adopted.
+  EraseIf(plan.mutable_databases(), [](const DatabaseRecord& database) {
+    return database.state() == DatabaseRecord::CREATING;
+  });
+  const DatabaseRecord* const lost = FindDatabase(previous, kCatalogDatabase);
+  if (lost != nullptr) {
     DatabaseRecord remains = *lost;
     remains.set_name(Text(kCatalogDatabase, "-", previous.stamp().generation()));
     remains.set_state(DatabaseRecord::DROPPING);
@@ -44,9 +50,7 @@ absl::StatusOr<Catalog> DrawPlan(const Catalog& previous, const Reports& reports
                                                       .volume = VolumeId(stamp.volume()),
                                                       .readers = quorum::kZones - 1},
                                                      plan, reports));
-  if (const DatabaseRecord* const lost = FindDatabase(previous, kCatalogDatabase)) {
-    own.set_last_number(lost->last_number());
-  }
+  if (lost != nullptr) own.set_last_number(lost->last_number());
   AssignComputeNodes(reports, plan, &own);
   if (own.compute_nodes().empty()) {
     return absl::UnavailableError("no machine takes compute nodes: start one without --no-compute");
@@ -55,15 +59,69 @@ absl::StatusOr<Catalog> DrawPlan(const Catalog& previous, const Reports& reports
   return plan;
 }
 
+absl::StatusOr<Catalog> PlanToOffer(const Catalog& known, const Reports& reports, bool renews,
+                                    Prng* prng) {
+  const bool is_kept = IsPlan(known.stamp()) ? !renews || LostAcceptor(known, reports) == nullptr
+                                             : !renews && known.stamp().version() > 0;
+  if (is_kept) return known;
+  return DrawPlan(known, reports, prng);
+}
+
+const std::string* OfferRound::next() const {
+  return accepted_ < catalog_.acceptors_size() ? &catalog_.acceptors(accepted_) : nullptr;
+}
+
+absl::Status OfferRound::Answered(Catalog kept) {
+  const std::string acceptor = *next();
+  if (kept.stamp().cluster() != catalog_.stamp().cluster() && catalog_.stamp().generation() > 1) {
+    return absl::FailedPreconditionError(
+        Text(acceptor, " belongs to another cluster: stop it, or start it with an empty folder"));
+  }
+  // If this acceptor has taken another plan, all before it in that plan have too.
+  catalog_ = std::move(kept);
+  const auto& acceptors = catalog_.acceptors();
+  accepted_ = static_cast<int>(std::ranges::upper_bound(acceptors, acceptor) - acceptors.begin());
+  return absl::OkStatus();
+}
+
 const std::string* NextAcceptor(const Catalog& plan, const Reports& reports) {
   for (const std::string& name : plan.acceptors()) {
-    const MachineReport* const machine = FindNamed(reports, name);
+    const MachineReport* const machine = FindInOrder(reports, name);
     if (machine == nullptr || machine->id() != FindMachine(plan, name)->id() ||
         !IsSameCatalog(machine->stamp(), plan.stamp())) {
       return &name;
     }
   }
   return nullptr;
+}
+
+const std::string* LostAcceptor(const Catalog& plan, const Reports& reports) {
+  for (const std::string& name : plan.acceptors()) {
+    const MachineReport* const machine = FindInOrder(reports, name);
+    if (machine == nullptr || !IsLive(*machine) || machine->id() != FindMachine(plan, name)->id()) {
+      return &name;
+    }
+    const CatalogStamp& taken = machine->stamp();
+    if (taken.generation() >= plan.stamp().generation() && !IsSameCatalog(taken, plan.stamp())) {
+      return &name;
+    }
+  }
+  for (const PlacedServer& node : StorageNodesOf(plan, reports)) {
+    for (const v1::Founder& founder : FindDatabase(plan, kCatalogDatabase)->founders()) {
+      if (founder.node() == node.server->name() && node.is_serving() &&
+          founder.directory() != node.server->directory()) {
+        return &node.machine->name();
+      }
+    }
+  }
+  return nullptr;
+}
+
+bool MayCreateCatalog(const FleetState& state) {
+  if (!IsPlan(state.stamp())) return false;
+  const DatabaseRecord& own = *FindDatabase(state.catalog(), kCatalogDatabase);
+  return std::ranges::count(own.compute_nodes(), state.sender(), &Assignment::machine) > 0 &&
+         NextAcceptor(state.catalog(), state.machines()) == nullptr;
 }
 
 bool IsPlanDefeated(const Catalog& plan, const Catalog& stored) {

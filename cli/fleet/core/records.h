@@ -17,6 +17,14 @@ auto* FindNamed(List& list, std::string_view name) {
   return found == list.end() ? nullptr : &*found;
 }
 
+// The same by a binary search, for a list that is in order.
+template <typename List>
+auto* FindInOrder(List& list, std::string_view name) {
+  const auto found = std::partition_point(list.begin(), list.end(),
+                                          [name](const auto& each) { return each.name() < name; });
+  return found == list.end() || found->name() != name ? nullptr : &*found;
+}
+
 // Replaces the element of the same name, or inserts one.
 template <typename Record>
 void PutNamed(Record record, google::protobuf::RepeatedPtrField<Record>* list) {

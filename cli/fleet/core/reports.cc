@@ -18,7 +18,7 @@ bool IsDead(const MachineReport& machine) {
 const MachineReport* ReportOf(const Catalog& catalog, const Reports& reports,
                               const std::string& machine) {
   const MachineRecord* const record = FindMachine(catalog, machine);
-  const MachineReport* const report = FindNamed(reports, machine);
+  const MachineReport* const report = FindInOrder(reports, machine);
   const bool fits = record != nullptr && report != nullptr && record->zone() == report->zone();
   return fits ? report : nullptr;
 }
@@ -51,7 +51,7 @@ std::vector<PlacedServer> EdgesOf(const Catalog& catalog, const Reports& reports
 std::vector<PlacedServer> ComputeNodesOf(const DatabaseRecord& database, const Reports& reports) {
   std::vector<PlacedServer> nodes;
   for (const Assignment& assignment : database.compute_nodes()) {
-    const MachineReport* const machine = FindNamed(reports, assignment.machine());
+    const MachineReport* const machine = FindInOrder(reports, assignment.machine());
     if (machine == nullptr) continue;
     for (const ServerReport& server : machine->servers()) {
       if (server.kind() == ServerReport::COMPUTE && server.volume() == database.volume() &&

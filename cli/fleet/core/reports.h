@@ -9,6 +9,7 @@
 
 namespace sextant::fleet {
 
+// In the order of their names.
 using Reports = google::protobuf::RepeatedPtrField<MachineReport>;
 
 // Agents exchange reports every second. These times only decide where work goes.

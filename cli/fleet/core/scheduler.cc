@@ -2,9 +2,11 @@
 #include "cli/fleet/core/scheduler.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <string>
 #include <tuple>
+#include <utility>
 
 #include "cli/fleet/core/records.h"
 #include "common/base/database.h"
@@ -14,47 +16,69 @@
 namespace sextant::fleet {
 namespace {
 
-// How one database's compute nodes are spread, and where more could run.
-class Spread {
+// The machines of a catalog, as one step of the scheduler sees them.
+class Machines {
  public:
-  Spread(const Reports& reports, const Catalog& catalog, DatabaseRecord* database)
-      : reports_(reports), catalog_(catalog), database_(*database) {
+  struct Machine {
+    std::string zone;
+    double gibibytes = 1;  // of memory
+    bool is_lost = false;  // its compute nodes are to run elsewhere
+    int nodes = 0;         // of all databases
+  };
+  using Entry = std::pair<const std::string, Machine>;
+
+  Machines(const Catalog& catalog, const Reports& reports) {
+    std::set<std::string> live_zones;
     for (const MachineRecord& record : catalog.machines()) {
-      const MachineReport* const machine = ReportOf(catalog, reports, record.name());
-      if (machine != nullptr && IsLive(*machine) && machine->takes_compute_nodes()) {
-        candidates_.push_back(machine);
+      const MachineReport* const report = ReportOf(catalog, reports, record.name());
+      Entry& entry = *by_name_.emplace(record.name(), Machine{record.zone()}).first;
+      entry.second.is_lost = report == nullptr || IsDead(*report) || !report->takes_compute_nodes();
+      if (report == nullptr || !IsLive(*report)) continue;
+      live_zones.insert(record.zone());
+      if (entry.second.is_lost) continue;
+      entry.second.gibibytes = std::max<uint64_t>(report->memory_bytes() >> 30, 1);
+      candidates_[record.zone()].push_back(&entry);
+    }
+    // An agent that hears of one zone alone is more likely cut off than the others are dead.
+    can_replace_ = !candidates_.empty() && live_zones.size() > 1;
+    for (const DatabaseRecord& database : catalog.databases()) {
+      for (const Assignment& node : database.compute_nodes()) {
+        if (Machine* const machine = Find(node.machine())) ++machine->nodes;
       }
     }
   }
 
-  void DropLostNodes() {
-    // An agent that hears of one zone alone is more likely cut off than the others are dead.
-    std::set<std::string> live_zones;
-    for (const MachineReport& machine : reports_) {
-      if (IsLive(machine)) live_zones.insert(machine.zone());
-    }
-    const bool can_replace = !candidates_.empty() && live_zones.size() > 1;
-    EraseIf(database_.mutable_compute_nodes(), [&](const Assignment& node) {
-      if (FindMachine(catalog_, node.machine()) == nullptr) return true;
-      const MachineReport* const machine = ReportOf(catalog_, reports_, node.machine());
-      return can_replace &&
-             (machine == nullptr || IsDead(*machine) || !machine->takes_compute_nodes());
+  // Null if it has been removed.
+  Machine* Find(const std::string& name) {
+    const auto found = by_name_.find(name);
+    return found == by_name_.end() ? nullptr : &found->second;
+  }
+  // Those that can take a compute node, by zone.
+  const std::map<std::string, std::vector<Entry*>>& candidates() const { return candidates_; }
+  bool can_replace() const { return can_replace_; }
+
+ private:
+  std::map<std::string, Machine> by_name_;
+  std::map<std::string, std::vector<Entry*>> candidates_;
+  bool can_replace_ = false;
+};
+
+// Spreads the compute nodes of one database.
+class Spread {
+ public:
+  Spread(const Reports& reports, Machines* machines, DatabaseRecord* database)
+      : reports_(reports), machines_(*machines), database_(*database) {}
+
+  void Step() {
+    EraseIf(database_.mutable_compute_nodes(), [this](const Assignment& node) {
+      const Machines::Machine* const machine = machines_.Find(node.machine());
+      return machine == nullptr || (machine->is_lost && machines_.can_replace());
     });
-  }
-
-  void AddMissingNodes() {
-    while (!candidates_.empty() && Surplus() < 0) AddNode();
-  }
-
-  // One node at a time, and the new one serves before the old one stops.
-  void EvenOut() {
     if (Surplus() > 0) return DropSurplusNode();
-    if (Surplus() < 0 || candidates_.empty() || !AllServe()) return;
-    int most = 0;
-    for (const Assignment& node : database_.compute_nodes()) {
-      most = std::max(most, CountInZone(ZoneOf(node)));
-    }
-    if (most - CountInZone(BestCandidate().zone()) >= 2) AddNode();
+    if (machines_.candidates().empty()) return;
+    while (Surplus() < 0) AddNode();
+    // One node at a time, and the new one serves before the old one stops.
+    if (IsUneven() && AllServe()) AddNode();
   }
 
  private:
@@ -62,34 +86,47 @@ class Spread {
     return database_.compute_nodes_size() - static_cast<int>(database_.readers()) - 1;
   }
   const std::string& ZoneOf(const Assignment& node) const {
-    return FindMachine(catalog_, node.machine())->zone();
+    return machines_.Find(node.machine())->zone;
   }
   int CountInZone(const std::string& zone) const {
     return static_cast<int>(std::ranges::count_if(
         database_.compute_nodes(), [&](const Assignment& node) { return ZoneOf(node) == zone; }));
   }
-  static int CountOnMachine(const DatabaseRecord& database, const std::string& machine) {
+  int CountOnMachine(const std::string& machine) const {
     return static_cast<int>(
-        std::ranges::count(database.compute_nodes(), machine, &Assignment::machine));
+        std::ranges::count(database_.compute_nodes(), machine, &Assignment::machine));
   }
-  // Compute nodes of all databases for each GiB of memory.
-  double LoadOf(const MachineReport& machine) const {
-    int nodes = 1 + CountOnMachine(database_, machine.name());
-    for (const DatabaseRecord& other : catalog_.databases()) {
-      if (other.volume() != database_.volume()) nodes += CountOnMachine(other, machine.name());
+  // In a zone that can take another node.
+  int FewestInZone() const {
+    int fewest = database_.compute_nodes_size();
+    for (const auto& each : machines_.candidates()) {
+      fewest = std::min(fewest, CountInZone(each.first));
     }
-    return nodes / static_cast<double>(std::max<uint64_t>(machine.memory_bytes() >> 30, 1));
+    return fewest;
+  }
+  bool IsUneven() const {
+    const int fewest = FewestInZone();
+    return std::ranges::any_of(database_.compute_nodes(), [&](const Assignment& node) {
+      return CountInZone(ZoneOf(node)) >= fewest + 2;
+    });
   }
 
-  const MachineReport& BestCandidate() const {
-    return **std::ranges::min_element(candidates_, {}, [this](const MachineReport* machine) {
-      return std::tuple(CountInZone(machine->zone()), CountOnMachine(database_, machine->name()),
-                        LoadOf(*machine));
+  Machines::Entry& BestCandidate() const {
+    std::vector<Machines::Entry*> candidates;
+    const int fewest = FewestInZone();
+    for (const auto& [zone, in_zone] : machines_.candidates()) {
+      if (CountInZone(zone) > fewest) continue;
+      candidates.insert(candidates.end(), in_zone.begin(), in_zone.end());
+    }
+    return **std::ranges::min_element(candidates, {}, [this](const Machines::Entry* each) {
+      const Machines::Machine& machine = each->second;
+      return std::pair(CountOnMachine(each->first), (machine.nodes + 1) / machine.gibibytes);
     });
   }
 
   void AddNode() {
-    const std::string& machine = BestCandidate().name();
+    Machines::Entry& best = BestCandidate();
+    ++best.second.nodes;
     std::string name;
     do {  // an adopted node may have such a name
       database_.set_last_number(database_.last_number() + 1);
@@ -97,7 +134,7 @@ class Spread {
     } while (std::ranges::count(database_.compute_nodes(), name, &Assignment::node) > 0);
     Assignment& node = *database_.add_compute_nodes();
     node.set_node(name);
-    node.set_machine(machine);
+    node.set_machine(best.first);
   }
 
   std::optional<PlacedServer> ServerOf(const Assignment& node) const {
@@ -125,41 +162,37 @@ class Spread {
     auto& nodes = *database_.mutable_compute_nodes();
     const auto rank = [this](const Assignment& node) {
       return std::tuple(!Leads(node), CountInZone(ZoneOf(node)), !Serves(node),
-                        CountOnMachine(database_, node.machine()));
+                        CountOnMachine(node.machine()));
     };
     // Of equals the youngest, which has the fewest sessions and the coldest cache.
     const auto worst = std::ranges::max_element(nodes.rbegin(), nodes.rend(), {}, rank);
     const auto serving = std::ranges::count_if(
         nodes, [&](const Assignment& node) { return &node != &*worst && Serves(node); });
     if (Serves(*worst) && serving <= database_.readers()) return;
+    --machines_.Find(worst->machine())->nodes;
     nodes.erase(std::next(worst).base());
   }
 
   const Reports& reports_;
-  const Catalog& catalog_;
+  Machines& machines_;
   DatabaseRecord& database_;
-  std::vector<const MachineReport*> candidates_;
 };
 
 // No compute node has run, so nothing is lost with a founder's disk. The commit of this change
 // proves that the database is still in that state.
-void FollowNewDirectories(const std::vector<PlacedServer>& storage, DatabaseRecord* database) {
+void FollowNewDirectories(const std::map<std::string, uint64_t>& directories,
+                          DatabaseRecord* database) {
   for (v1::Founder& founder : *database->mutable_founders()) {
-    for (const PlacedServer& node : storage) {
-      if (node.server->name() == founder.node() && node.is_serving()) {
-        founder.set_directory(node.server->directory());
-      }
-    }
+    const auto found = directories.find(founder.node());
+    if (found != directories.end()) founder.set_directory(found->second);
   }
 }
 
 }  // namespace
 
 void AssignComputeNodes(const Reports& reports, const Catalog& catalog, DatabaseRecord* database) {
-  Spread spread(reports, catalog, database);
-  spread.DropLostNodes();
-  spread.AddMissingNodes();
-  spread.EvenOut();
+  Machines machines(catalog, reports);
+  Spread(reports, &machines, database).Step();
 }
 
 void Schedule(const Reports& reports, Catalog* catalog) {
@@ -167,16 +200,23 @@ void Schedule(const Reports& reports, Catalog* catalog) {
     const bool has_joined = machine.stamp().cluster() == catalog->stamp().cluster();
     if (has_joined && IsLive(machine) && machine.start() > 0) Admit(machine, catalog);
   }
+  Machines machines(*catalog, reports);
+  std::map<std::string, uint64_t> directories;
+  for (const PlacedServer& node : StorageNodesOf(*catalog, reports)) {
+    if (node.is_serving()) directories[node.server->name()] = node.server->directory();
+  }
   for (DatabaseRecord& database : *catalog->mutable_databases()) {
-    if (database.state() == DatabaseRecord::CREATING) {
-      FollowNewDirectories(StorageNodesOf(*catalog, reports), &database);
-    }
+    if (database.state() == DatabaseRecord::CREATING) FollowNewDirectories(directories, &database);
     if (!HasVolume(database)) continue;
     if (std::ranges::any_of(ComputeNodesOf(database, reports), &PlacedServer::is_open)) {
       database.set_state(DatabaseRecord::READY);
     }
-    AssignComputeNodes(reports, *catalog, &database);
+    Spread(reports, &machines, &database).Step();
   }
+}
+
+bool MayRun(const DatabaseRecord& database, bool has_catalog_volume) {
+  return HasVolume(database) || (database.name() == kCatalogDatabase && has_catalog_volume);
 }
 
 std::optional<PlacedServer> FirstWriter(const DatabaseRecord& database, const Reports& reports) {

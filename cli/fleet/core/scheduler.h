@@ -20,6 +20,10 @@ void Schedule(const Reports& reports, Catalog* catalog);
 // Only the part of that which gives one database of the catalog its compute nodes.
 void AssignComputeNodes(const Reports& reports, const Catalog& catalog, DatabaseRecord* database);
 
+// Whether agents start the compute nodes that are assigned to them. `has_catalog_volume`: the agent
+// has a plan, and has seen all segments of its volume.
+bool MayRun(const DatabaseRecord& database, bool has_catalog_volume);
+
 // What a committed catalog asks of the storage and compute nodes. Each duty may be repeated, also
 // late and by a controller that has been replaced.
 struct Duties {
