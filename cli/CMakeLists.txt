@@ -42,7 +42,7 @@ sextant_binary(sextant RPC
 
 sextant_test(cli_test RPC WHOLE
              SOURCES bench/latency_chart_test.cc bench/workload_test.cc sql/dot_commands_test.cc sql/dump_test.cc sql/import_test.cc sql/row_printer_test.cc sql/shell_test.cc
-                     sql/statement_splitter_test.cc status/draw_test.cc status/follower_status_test.cc
+                     sql/statement_splitter_test.cc status/draw_test.cc status/follower_status_test.cc status/machines_test.cc
              DEPS sextant_cli sextant_sql_service sextant_sql_testing)
 sextant_test(cli_command_test RPC
              SOURCES command/archive_history_test.cc

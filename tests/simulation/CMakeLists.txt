@@ -80,3 +80,5 @@ set_tests_properties(simulation_copied_regions simulation_fresh simulation_regio
                      PROPERTIES TIMEOUT 600 LABELS simulation COST 30) # begun early, or the run would end with them alone
 add_test(NAME simulation_forced_promotions COMMAND sextant-simulator --forced-promotions --seeds 1-15 --twice)
 set_tests_properties(simulation_forced_promotions PROPERTIES TIMEOUT 600 LABELS simulation COST 30)
+
+add_subdirectory(fleet)

@@ -1,0 +1,91 @@
+// Gossip: which reports count as live, who keeps a name, and who is refused.
+#include "cli/fleet/core/gossip.h"
+
+#include "cli/fleet/core/fleet_testing.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "tests/support/status_matchers.h"
+
+namespace sextant::fleet::testing {
+namespace {
+
+Instant Second(int seconds) { return Instant() + absl::Seconds(seconds); }
+
+// An agent that has started from `saved`, with the folder `id`.
+Gossip AgentOf(int number, const FleetState& saved, uint64_t id = 0) {
+  MachineReport own = Machine(number);
+  if (id != 0) own.set_id(id);
+  Gossip agent(saved, Second(0));
+  agent.Publish(own, Second(0));
+  return agent;
+}
+
+void Exchange(Gossip* caller, Gossip* callee) {
+  ASSERT_OK(callee->Merge(caller->State(Second(0)), Second(0)));
+  ASSERT_OK(caller->Merge(callee->State(Second(0)), Second(0)));
+}
+
+MachineReport KnownTo(const Gossip& agent, const std::string& name, int second = 0) {
+  return *FindNamed(agent.State(Second(second)).machines(), name);
+}
+
+TEST(GossipTest, AMachineIsLiveOnlyAfterItWasHeard) {
+  const FleetState saved = Cluster(3).State();
+  Gossip m1 = AgentOf(1, saved), m2 = AgentOf(2, saved);
+  EXPECT_FALSE(IsLive(KnownTo(m1, "m2")));
+  Exchange(&m1, &m2);
+  EXPECT_TRUE(IsLive(KnownTo(m1, "m2")));
+  EXPECT_FALSE(IsLive(KnownTo(m1, "m3"))) << "both have only read of it";
+  ASSERT_OK(m1.Merge(m2.State(Second(0)), Second(29)));
+  EXPECT_TRUE(IsDead(KnownTo(m1, "m2", 30))) << "the same report again is no sign of life";
+}
+
+TEST(GossipTest, AnEmptyFolderTakesTheNameIfNobodyAnswers) {
+  Gossip m1 = AgentOf(1, Cluster(3).State()), wiped = AgentOf(2, FleetState(), /*id=*/20);
+  Exchange(&wiped, &m1);
+  EXPECT_EQ(KnownTo(m1, "m2").id(), 2u);
+  ASSERT_TRUE(wiped.rival().has_value());
+  EXPECT_TRUE(wiped.SettleName(MachineReport(*wiped.rival()), FleetState()));
+  Exchange(&wiped, &m1);
+  EXPECT_EQ(KnownTo(m1, "m2").id(), 20u);
+}
+
+TEST(GossipTest, ASecondMachineDoesNotGetTheNameThroughANewAgent) {
+  const FleetState saved = Cluster(3).State();
+  Gossip m1(saved, Second(0)), second = AgentOf(2, FleetState(), /*id=*/20);
+  Gossip m4 = AgentOf(4, FleetState());
+  Exchange(&second, &m4);
+  ASSERT_EQ(KnownTo(second, "m2").start(), KnownTo(m1, "m2").start());
+  Exchange(&second, &m1);
+  Exchange(&second, &m1);
+  EXPECT_EQ(KnownTo(m1, "m2").id(), 2u);
+  ASSERT_TRUE(second.rival().has_value());
+  EXPECT_FALSE(second.SettleName(*second.rival(), AgentOf(2, saved).State(Second(0))));
+}
+
+TEST(GossipTest, OfTwoNewMachinesWithOneNameOneStays) {
+  Gossip a = AgentOf(1, FleetState()), b = AgentOf(1, FleetState(), /*id=*/10);
+  Exchange(&a, &b);
+  EXPECT_FALSE(a.SettleName(KnownTo(b, "m1"), b.State(Second(0))));
+  EXPECT_TRUE(b.SettleName(KnownTo(a, "m1"), a.State(Second(0))));
+}
+
+TEST(GossipTest, AnotherClusterIsRefused) {
+  Cluster other(4);
+  other.catalog = FirstVersionOf(PlanOf(other.reports, /*seed=*/2));
+  Gossip m1 = AgentOf(1, Cluster(3).State());
+  EXPECT_TRUE(absl::IsFailedPrecondition(m1.Merge(other.State(), Second(0)).status()));
+  EXPECT_EQ(m1.State(Second(0)).machines_size(), 3);
+}
+
+TEST(GossipTest, ASilentMachineIsForgottenUnlessItIsRecorded) {
+  Gossip m1 = AgentOf(1, Cluster(3).State()), m4 = AgentOf(4, FleetState());
+  Exchange(&m4, &m1);
+  const FleetState of_peer = m1.State(Second(300));
+  ASSERT_EQ(of_peer.machines_size(), 4);
+  ASSERT_OK(m1.Merge(of_peer, Second(300)));
+  EXPECT_EQ(m1.State(Second(300)).machines_size(), 3);
+}
+
+}  // namespace
+}  // namespace sextant::fleet::testing

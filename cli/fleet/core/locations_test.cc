@@ -1,0 +1,39 @@
+// The fleet file and the list of databases that an agent writes.
+#include "cli/fleet/core/locations.h"
+
+#include "cli/fleet/core/fleet_testing.h"
+#include "cli/fleet/core/scheduler.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+
+namespace sextant::fleet::testing {
+namespace {
+
+TEST(LocationsTest, TheFleetFileHasRecordedNodesAtTheirReportedAddresses) {
+  Cluster cluster(3);
+  cluster.Add("new", DatabaseRecord::CREATING);
+  cluster.StartComputeNodes();
+  PutNamed(Machine(4), &cluster.reports);
+  cluster.machine("m1").mutable_servers(0)->set_listen("moved:2");
+  cluster.machine("m2").set_was_heard(false);
+  const FleetFile file = FleetFileOf(cluster.State(), {});
+  ASSERT_EQ(file.storage_nodes.size(), 6u) << "with the silent m2, and without m4";
+  EXPECT_EQ(file.storage_nodes[0], (NodeLocation{"m1-a", "az1", "moved:2"}));
+  ASSERT_EQ(file.databases.size(), 1u);
+  EXPECT_EQ(file.databases[0].compute_nodes.size(), 3u);
+  EXPECT_TRUE(ParseFleetFile(FleetFileText(file)).value() == file);
+}
+
+TEST(LocationsTest, ClientsAreNotSentToTheCatalogOrToARestore) {
+  Cluster cluster(3);
+  cluster.Add("shop", DatabaseRecord::READY);
+  cluster.Add("copy", DatabaseRecord::READY).set_is_hidden(true);
+  Schedule(cluster.reports, &cluster.catalog);
+  cluster.StartComputeNodes();
+  const std::vector<client::DatabaseEntry> list = DatabaseListOf(cluster.State(), "logins");
+  ASSERT_EQ(list.size(), 1u);
+  EXPECT_EQ(list[0].name, "shop");
+}
+
+}  // namespace
+}  // namespace sextant::fleet::testing

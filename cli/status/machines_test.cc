@@ -1,0 +1,27 @@
+// The table of machines shows as healthy only what is observed.
+#include "cli/status/machines.h"
+
+#include "cli/fleet/core/fleet_testing.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+
+namespace sextant::cli {
+namespace {
+
+TEST(MachinesTest, TheServersOfASilentMachineAreUnknown) {
+  using ::testing::ContainsRegex;
+  fleet::testing::Cluster cluster(4);
+  cluster.machine("m2").set_silence_ms(10'000);
+  cluster.machine("m3").set_silence_ms(30'000);
+  cluster.machine("m4").set_was_heard(false);
+  fleet::PutNamed(fleet::testing::Machine(5), &cluster.reports);
+  const std::string text = DrawMachinesAndServers(cluster.State());
+  for (const char* line : {"m1 +az1 +up", "m2 +az2 +silent", "m3 +az3 +dead", "m4 +az1 +unknown",
+                           "m5 +az2 +joining", "m1-a +m1 +storage +- +serving",
+                           "m2-a +m2 +storage +- +unknown", "no writer of the catalog is seen"}) {
+    EXPECT_THAT(text, ContainsRegex(line));
+  }
+}
+
+}  // namespace
+}  // namespace sextant::cli

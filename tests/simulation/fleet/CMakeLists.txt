@@ -1,0 +1,30 @@
+# Clusters of agents under random faults. The models are compiled once, also for the mutants.
+if(NOT SEXTANT_BUILD_TESTS)
+  return()
+endif()
+sextant_units(units fleet_models agent.cc checker.cc commands.cc controller.cc faults.cc final_phase.cc fleet_test.cc
+              servers.cc world.cc ../engine/event_loop.cc)
+add_library(fleet_models OBJECT ${units})
+target_compile_options(fleet_models PRIVATE -O1)
+target_link_libraries(fleet_models PUBLIC sextant_options sextant_fleet_core GTest::gmock GTest::gtest)
+sextant_reads_headers(fleet_models rpc_test)
+
+function(fleet_simulator target)
+  add_executable(${target} ${ARGN})
+  target_link_libraries(${target} PRIVATE fleet_models sextant_fleet_core sextant_allocator GTest::gtest_main)
+  set_target_properties(${target} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test-bin)
+endfunction()
+fleet_simulator(fleet_simulation)
+add_test(NAME fleet_simulation COMMAND fleet_simulation)
+set_tests_properties(fleet_simulation PROPERTIES TIMEOUT 600 LABELS simulation COST 30)
+
+sextant_mutants(mutants ${CMAKE_CURRENT_SOURCE_DIR}/mutants.json ${PROJECT_SOURCE_DIR}/cli/fleet/core)
+foreach(mutant IN LISTS mutants)
+  fleet_simulator(fleet_mutant_${mutant} ${${mutant}_SOURCES})
+  sextant_reads_headers(fleet_mutant_${mutant} rpc)
+  # The first two letters of its name are the rule that it must break.
+  string(SUBSTRING ${mutant} 0 2 rule)
+  add_test(NAME fleet_mutant_${mutant}
+           COMMAND sh -c "\"$<TARGET_FILE:fleet_mutant_${mutant}>\" --gtest_filter='*Invariants*' 2>&1 | grep 'violation with seed.* ${rule}:'")
+  set_tests_properties(fleet_mutant_${mutant} PROPERTIES TIMEOUT 600 LABELS simulation)
+endforeach()
