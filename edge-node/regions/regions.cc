@@ -154,6 +154,8 @@ absl::StatusOr<Regions::Stream> Regions::TryRegion(const Decision& decision, con
     if (absl::IsUnauthenticated(why) || absl::IsPermissionDenied(why)) return why;
     if (absl::IsResourceExhausted(why) && !decision.has_choice) return why;
     Suspect(node->address);
+    // Without time every attempt fails, and nodes that answer their polls would be picked for ever.
+    if (run::Now() >= deadline) return nullptr;
   }
   WithRouter([&](Router& router) { router.Refused(decision.region); });
   return nullptr;
