@@ -64,7 +64,7 @@ absl::Status MoveSegments(const fleet::RemoteCluster& cluster,
                           const fleet::MachineRecord& machine) {
   int left = 0;
   for (const fleet::DatabaseRecord& database : cluster.catalog().databases()) {
-    if (database.state() == fleet::DatabaseRecord::DROPPING) continue;
+    if (!fleet::HasVolume(database)) continue;
     ASSIGN_OR_RETURN(const std::vector<std::string> nodes, cluster.EndpointsOf(database.name()));
     ASSIGN_OR_RETURN(const WriterAnswer writer, AwaitLeader(nodes, kLeaderPatience));
     for (const v1::PgProgress& pg : writer.status.pgs()) {

@@ -101,7 +101,7 @@ absl::Status RemoteRestart::RestartServer(const std::string& machine,
 
 absl::Status RemoteRestart::RestartComputeNodes(const std::string& database,
                                                 const Filter& is_meant) {
-  ASSIGN_OR_RETURN(const std::vector<std::string> addresses, cluster_.EndpointsOf(database));
+  ASSIGN_OR_RETURN(std::vector<std::string> addresses, cluster_.EndpointsOf(database));
   ASSIGN_OR_RETURN(const WriterAnswer leader, AwaitLeader(addresses, timeout_));
   std::vector<Server> nodes =
       Copies(fleet::ComputeNodesOf(*fleet::FindDatabase(cluster_.catalog(), database),
@@ -117,6 +117,7 @@ absl::Status RemoteRestart::RestartComputeNodes(const std::string& database,
       RETURN_IF_ERROR(PromoteReader(addresses, RoleKind::kWriter, timeout_));
     }
     RETURN_IF_ERROR(RestartServer(node.machine, node.report));
+    ASSIGN_OR_RETURN(addresses, cluster_.EndpointsOf(database));  // it may have other ports now
     RETURN_IF_ERROR(AwaitHealthy(addresses, timeout_).status());
   }
   return absl::OkStatus();

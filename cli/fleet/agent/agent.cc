@@ -156,7 +156,7 @@ ServerPlan Agent::Plan(const FleetState& state, std::vector<std::string>* troubl
                        .has_catalog_volume = IsPlan(state.stamp()) &&
                                              controller_.created_volume() == state.stamp().volume(),
                        .has_edge_login = HasLogin(),
-                       .stopping = supervisor_.RunningKeys()};
+                       .running = supervisor_.RunningKeys()};
   ServerPlan plan;
   note(folder_.Change([&](v1::MachineState* next) { plan = PlanServers(setup_, now, next); }));
   note(plan.trouble);

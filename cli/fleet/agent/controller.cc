@@ -121,8 +121,9 @@ absl::Status Controller::Control(FleetState state, const ServerReport& writer) {
   RETURN_IF_ERROR(Commit(schedule, &state));
   LogAssignments(before, state.catalog());
   const Duties duties = DutiesOf(state.catalog(), state.machines());
+  // If a promotion fails, the failover finds a writer.
+  for (const ServerReport& node : duties.promote) PromoteFirstWriter(node).IgnoreError();
   absl::Status first;
-  for (const ServerReport& node : duties.promote) first.Update(PromoteFirstWriter(node));
   for (const DatabaseRecord& database : duties.create) {
     const auto finish = [&](Catalog* catalog) {
       FinishCreation(database, catalog);

@@ -43,7 +43,7 @@ class ServerPlanner {
     if (!flags_.has_no_edge && flags_.adopt.empty()) AddEdge();
     EraseIf(state_.mutable_ports(), [this](const v1::MachineState::Ports& ports) {
       return std::ranges::count(plan_.servers, ports.server(), &ServerSpec::key) == 0 &&
-             std::ranges::count(now_.stopping, ports.server()) == 0;
+             std::ranges::count(now_.running, ports.server()) == 0;
     });
     return std::move(plan_);
   }
@@ -159,13 +159,19 @@ class ServerPlanner {
     Add(key, std::move(server), std::move(flags));
   }
 
-  // Slot 0 is kept for main, so that its ports are known. The others are used in turn: a client
+  // Slot 0 is kept for main, so that its ports are known, and a node of main takes it at its
+  // next start. The others are used in turn: a client
   // with an old address should find nobody there, not another database.
   std::optional<int> SlotOf(const std::string& key, bool is_main) {
     std::set<int> taken;
     for (const v1::MachineState::Ports& ports : state_.ports()) {
-      if (ports.server() == key) return static_cast<int>(ports.slot());
       taken.insert(static_cast<int>(ports.slot()));
+    }
+    for (v1::MachineState::Ports& ports : *state_.mutable_ports()) {
+      if (ports.server() != key) continue;
+      const bool may_move = is_main && std::ranges::count(now_.running, key) == 0;
+      if (may_move && !taken.contains(0) && !IsUsedByAdopted(0)) ports.set_slot(0);
+      return static_cast<int>(ports.slot());
     }
     for (int turn = is_main ? 0 : 1; turn < kComputeSlots; ++turn) {
       const int slot =

@@ -29,7 +29,7 @@ struct MachineNow {
   bool owns_name = false;           // no other machine has it, as far as is known
   bool has_catalog_volume = false;  // of a plan: all its segments exist
   bool has_edge_login = false;
-  std::vector<std::string> stopping;  // the keys of servers that still have their ports
+  std::vector<std::string> running;  // the keys of servers that have a process
 };
 
 struct ServerSpec {

@@ -93,6 +93,7 @@ void Supervisor::Reconcile(const std::vector<ServerSpec>& wanted) {
   for (auto& [key, process] : processes_) {
     if (process.id.pid != 0 && cli::WaitForExit(process.id, absl::ZeroDuration())) {
       NoteExit(&process, now);
+      continue;  // the next plan may give it other ports
     }
     if (process.wanted.has_value()) RotateLog(process.wanted->launch.log_file);
     if (process.id.pid == 0) {
@@ -183,8 +184,9 @@ ServerReport Supervisor::Describe(const ServerSpec& spec) {
 std::vector<std::string> Supervisor::RunningKeys() const {
   const std::lock_guard lock(mutex_);
   std::vector<std::string> keys;
-  keys.reserve(processes_.size());
-  for (const auto& [key, process] : processes_) keys.push_back(key);
+  for (const auto& [key, process] : processes_) {
+    if (process.id.pid != 0) keys.push_back(key);
+  }
   return keys;
 }
 
@@ -194,7 +196,7 @@ bool Supervisor::is_changing() const {
   return std::ranges::any_of(processes_, [now](const auto& each) {
     const Process& process = each.second;
     return process.kill_at.has_value() ||
-           (process.id.pid == 0 ? process.next_start - now < absl::Seconds(1)
+           (process.id.pid == 0 ? process.next_start < now + absl::Seconds(1)
                                 : now - process.started_at < kStartingFor);
   });
 }

@@ -34,7 +34,6 @@ class Supervisor {
   void Reconcile(const std::vector<ServerSpec>& wanted);
   // `spec.server`, with what is known of its process.
   ServerReport Describe(const ServerSpec& spec);
-  // Of all that run or are wanted.
   std::vector<std::string> RunningKeys() const;
   // Whether a process has just started, or is about to start or end.
   bool is_changing() const;

@@ -45,9 +45,12 @@ absl::Status WhatPlanLacks(const RemoteCluster& cluster) {
 absl::Status FoundCatalog(RemoteCluster* cluster, bool renews, absl::Time deadline,
                           const Progress& progress) {
   Prng prng(run::Random64());
+  const uint64_t generation = cluster->catalog().stamp().generation();
   const auto offer = [&]() -> absl::Status {
     RETURN_IF_ERROR(cluster->Refresh(RemoteCluster::Wait::kAll));
     const Catalog& known = cluster->catalog();
+    // The answer to an offer may have been lost, and the plan been stored since.
+    if (known.stamp().generation() > generation && !IsPlan(known.stamp())) return absl::OkStatus();
     const bool is_stuck =
         IsPlan(known.stamp()) && LostAcceptor(known, cluster->machines()) != nullptr;
     ASSIGN_OR_RETURN(Catalog plan, PlanToOffer(known, cluster->machines(), renews, &prng));

@@ -34,6 +34,8 @@ absl::Status CreateVolume(const DatabaseRecord& database, const FleetState& stat
   std::erase_if(founders, [&database](const PlacedServer& node) {
     return std::ranges::count(database.founders(), node.server->name(), &v1::Founder::node) == 0;
   });
+  // Waiting for a silent one would hold up the controller's other work.
+  std::erase_if(founders, [](const PlacedServer& node) { return !node.is_serving(); });
   const VolumeId volume(database.volume());
   rpc::StatusPoller poller;
   const auto listings =
