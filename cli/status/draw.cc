@@ -161,6 +161,23 @@ std::vector<Zone> Zones(const admin::ClusterStatus& cluster) {
   return zones;
 }
 
+std::vector<std::string> NodesWithFullDisks(const admin::ClusterStatus& cluster) {
+  const auto is_full = [](const admin::SegmentView& segment) {
+    return ParseMemberState(segment.state) == MemberState::kNoSpace;
+  };
+  std::vector<std::string> names;
+  for (const admin::StorageNodeView& node : cluster.nodes) {
+    if (!IsDown(node) && std::ranges::any_of(node.segments, is_full)) names.push_back(node.name);
+  }
+  return names;
+}
+
+// Whether a write quorum would be missing even if no disk were full.
+bool LacksCopies(const admin::ClusterStatus& cluster) {
+  const auto full = static_cast<int>(NodesWithFullDisks(cluster).size());
+  return cluster.streaming_members && *cluster.streaming_members + full < quorum::kWriteQuorum;
+}
+
 // Only if a zone is down, or the write quorum has no member to spare.
 void DrawHeadline(const admin::ClusterStatus& cluster, const std::vector<Zone>& zones,
                   Canvas* out) {
@@ -174,8 +191,10 @@ void DrawHeadline(const admin::ClusterStatus& cluster, const std::vector<Zone>& 
                                : "commits";
   if (members == quorum::kWriteQuorum) {
     alerts.push_back(Text("one more loss stops ", work));
-  } else if (members && *members < quorum::kWriteQuorum) {
+  } else if (LacksCopies(cluster)) {
     alerts.push_back(Text("too few copies for ", work));
+  } else if (members && *members < quorum::kWriteQuorum) {
+    alerts.push_back("disks are full, so the database cannot grow");
   }
   if (!alerts.empty()) out->Add("alert    " + absl::StrJoin(alerts, "; "), Tone::kBad).EndLine();
 }
@@ -291,7 +310,11 @@ void DrawQuorum(const admin::ClusterStatus& cluster, Canvas* out) {
                                                       : Tone::kBad;
   out->Add("quorum   ").Add(Text(members, " of ", quorum::kMembers, " segments streaming"), tone);
   out->Add(Text(" (a commit needs ", quorum::kWriteQuorum, ")")).EndLine();
-  if (members < quorum::kWriteQuorum && rpc::RoleOf(cluster.writer.status) == RoleKind::kWriter) {
+  if (const std::vector<std::string> full = NodesWithFullDisks(cluster); !full.empty()) {
+    out->AddNote(Text("the disks of ", std::string(absl::StrJoin(full, ", ")),
+                      " are full: enlarge them, free space there, or delete rows"));
+  }
+  if (LacksCopies(cluster) && rpc::RoleOf(cluster.writer.status) == RoleKind::kWriter) {
     out->AddNote("if storage nodes are lost for good, run `sextant volume repair`");
   }
   for (const admin::ChangeView& change : cluster.changes) {

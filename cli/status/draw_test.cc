@@ -102,6 +102,24 @@ TEST(DrawTest, TheHeadlineNamesADeadZoneAndTheMargin) {
   EXPECT_EQ(headline(3), "alert    zone az3 is down; too few copies for commits\n");
 }
 
+TEST(DrawTest, FullDisksNeedSpaceAndNoRepair) {
+  const auto draw = [](int reachable, int full) {
+    v1::ComputeStatus status = OpenWriter(1, reachable);
+    status.set_role("writer");
+    for (int slot = 0; slot < full; ++slot) {
+      status.mutable_pgs(0)->mutable_members(slot)->set_state("no-space");
+    }
+    return DrawCluster(admin::MakeClusterStatus({}, {}, {{"a:1", status}}), {.width = 200});
+  };
+  const std::string full = draw(6, 3);
+  EXPECT_TRUE(full.starts_with("alert    disks are full, so the database cannot grow\n")) << full;
+  EXPECT_NE(full.find("the disks of az1-a, az1-b, az2-a are full: enlarge them"),
+            std::string::npos);
+  EXPECT_EQ(full.find("volume repair"), std::string::npos);
+  EXPECT_NE(draw(6, 1).find("the disks of az1-a are full"), std::string::npos);
+  EXPECT_NE(draw(3, 1).find("volume repair"), std::string::npos);
+}
+
 TEST(DrawTest, NoQuorumIsShownWithoutMembers) {
   const std::string text =
       DrawCluster(admin::MakeClusterStatus({}, {}, {{"a:1", OpenWriter(0, 0)}}), {});
