@@ -27,6 +27,9 @@ constexpr absl::Duration kRestPerSearch = absl::Milliseconds(10);
 constexpr uint64_t kShortOfRoom = 64ull << 20;
 constexpr uint64_t kBytesOfShortRound = 16ull << 20;
 
+// The most that the read floor of an idle segment moves in one period.
+constexpr uint64_t kIdleRecords = 256;
+
 CollectOptions ForRoom(CollectOptions options, uint64_t room, uint32_t page_bytes) {
   if (room >= kShortOfRoom) return options;
   options.max_records = std::min(options.max_records, kBytesOfShortRound / page_bytes);
@@ -37,9 +40,10 @@ CollectOptions ForRoom(CollectOptions options, uint64_t room, uint32_t page_byte
 
 }  // namespace
 
-CollectTask::CollectTask(CollectOptions options, SegmentStore* store, SegmentReader* reader,
-                         NodeCounters* counters, Outside outside)
+CollectTask::CollectTask(CollectOptions options, absl::Duration idle_after, SegmentStore* store,
+                         SegmentReader* reader, NodeCounters* counters, Outside outside)
     : options_(options),
+      idle_after_(idle_after),
       store_(store),
       reader_(reader),
       counters_(counters),
@@ -58,6 +62,13 @@ UpkeepTask::Step CollectTask::Work(Instant now) {
   return {.bytes = *bytes};
 }
 
+// The log for which a round waits might not come, and erased pages would keep their space.
+bool CollectTask::IsIdle(SegmentId segment, Lsn floor, Instant now) {
+  Pace& pace = paces_.try_emplace(segment, Pace{now, floor}).first->second;
+  if (now - pace.since >= idle_after_) pace = {now, floor, floor <= pace.floor + kIdleRecords};
+  return pace.is_idle && floor <= pace.floor + kIdleRecords;
+}
+
 void CollectTask::Begin(Instant now) {
   if (now < rests_until_) return;
   std::vector<SegmentSlot*> slots = outside_.slots();
@@ -70,7 +81,9 @@ void CollectTask::Begin(Instant now) {
     std::optional<CollectPlan> plan;
     {
       std::lock_guard<std::mutex> lock(slot->mutex);
-      plan = slot->segment.PlanCollect(ForRoom(options_, room, slot->page_bytes));
+      CollectOptions options = ForRoom(options_, room, slot->page_bytes);
+      if (IsIdle(slot->id, slot->segment.read_floor(), now)) options.max_postponement = 1;
+      plan = slot->segment.PlanCollect(options);
     }
     if (!plan.has_value()) continue;
     last_ = slot->id;

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -27,12 +28,20 @@ class CollectTask : public UpkeepTask {
     std::function<void(absl::Status)> on_write_error;  // the node ends
   };
   // Pointers outlive the task.
-  CollectTask(CollectOptions options, SegmentStore* store, SegmentReader* reader,
-              NodeCounters* counters, Outside outside);
+  CollectTask(CollectOptions options, absl::Duration idle_after, SegmentStore* store,
+              SegmentReader* reader, NodeCounters* counters, Outside outside);
 
   Step Work(Instant now) override;
 
  private:
+  // How a segment's read floor has moved.
+  struct Pace {
+    Instant since;
+    Lsn floor;  // at that time
+    bool is_idle = false;
+  };
+
+  bool IsIdle(SegmentId segment, Lsn floor, Instant now);
   // Takes up a segment that has enough to collect, in turn.
   void Begin(Instant now);
   // Carries out the round's step; gives the bytes that took.
@@ -42,6 +51,7 @@ class CollectTask : public UpkeepTask {
   void Finished();
 
   const CollectOptions options_;
+  const absl::Duration idle_after_;
   SegmentStore* const store_;
   SegmentReader* const reader_;
   NodeCounters* const counters_;
@@ -51,6 +61,7 @@ class CollectTask : public UpkeepTask {
   std::optional<CollectRound> round_;
   SegmentId last_;  // looked at last
   Instant rests_until_;
+  std::map<SegmentId, Pace> paces_;
 };
 
 }  // namespace sextant::storage

@@ -122,6 +122,17 @@ TEST_F(CollectTaskTest, CollectsInTheBackgroundAndServesTheSameBytes) {
   }
 }
 
+TEST_F(CollectTaskTest, AnIdleSegmentDoesNotWaitForMoreLog) {
+  options_.upkeep.collect.max_postponement = 1 << 20;
+  options_.upkeep.idle_after = absl::Milliseconds(10);
+  StartWithSegment();
+  for (uint64_t page = 0; page < kGeometry.pages_per_pg; ++page) chain_.Write(PageNo(page), 0, "x");
+  Write(0);
+  ASSERT_LT(Status().log_bytes, kGeometry.pages_per_pg * kGeometry.page_bytes);
+  Tell(chain_.last_lsn());
+  EXPECT_TRUE(AwaitLogStart(chain_.last_lsn()));
+}
+
 TEST_F(CollectTaskTest, LogAndVersionsLevelOff) {
   StartWithSegment();
   size_t most_versions = 0;

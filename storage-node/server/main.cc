@@ -97,6 +97,7 @@ void AddFlags(CLI::App* app, Flags* flags) {
 }
 
 void AddUpkeepFlags(CLI::App* app, UpkeepOptions* upkeep) {
+  upkeep->idle_after = absl::Seconds(3);
   app->add_option("--upkeep", upkeep->is_enabled,
                   "Build page versions in the background and delete the log that they replace.")
       ->capture_default_str();

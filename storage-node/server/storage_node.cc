@@ -144,8 +144,9 @@ void StorageNodeImpl::StartUpkeep() {
                                const LogStart& to) { return MoveLogStart(slot, to); },
       .on_write_error = [this](absl::Status error) { committer_.ReportFatal(std::move(error)); }};
   std::vector<std::unique_ptr<UpkeepTask>> tasks;
-  tasks.push_back(std::make_unique<CollectTask>(options_.upkeep.collect, store_.get(), &reader_,
-                                                &counters_, std::move(outside)));
+  tasks.push_back(std::make_unique<CollectTask>(options_.upkeep.collect, options_.upkeep.idle_after,
+                                                store_.get(), &reader_, &counters_,
+                                                std::move(outside)));
   tasks.push_back(std::make_unique<ScrubTask>(options_.upkeep, store_.get(), &book_, &counters_,
                                               [this] { return segments_.All(); }));
   if (options_.upkeep.restart_to_mend_after < absl::InfiniteDuration()) {

@@ -37,6 +37,8 @@ struct UpkeepOptions {
   // Looks for something to do so often.
   absl::Duration interval = absl::Seconds(1);
   CollectOptions collect;
+  // A segment that has been nearly idle for so long no longer postpones its collection.
+  absl::Duration idle_after = absl::InfiniteDuration();
   ScrubOptions scrub;
   // About so long after damage was met that only the next start can mend, the fatal handler is
   // called with DATA_LOSS. Infinite: that start is left to others.

@@ -120,6 +120,7 @@ absl::Status RocksDbStore::WritePage(SegmentId segment, PageNo page, const page:
   rocksdb::WriteBatch batch;
   batch.Put(family(kPages), rocksdb::SliceParts(&key_part, 1),
             rocksdb::SliceParts(value_parts.data(), static_cast<int>(value_parts.size())));
+  compactor_.NoteWritten(segment, page, image.bytes);
   return Written(db_->Write(no_wal_, &batch), "store page version");
 }
 
@@ -232,7 +233,9 @@ absl::Status RocksDbStore::DropOlderVersions(SegmentId segment, std::span<const 
     if (!absl::IsDataLoss(read)) return read;
   }
   if (batch.Count() == 0) return absl::OkStatus();
-  return Written(db_->Write(no_wal_, &batch), "drop page versions");
+  RETURN_IF_ERROR(Written(db_->Write(no_wal_, &batch), "drop page versions"));
+  compactor_.NoteDropped(segment, kept);
+  return absl::OkStatus();
 }
 
 }  // namespace sextant::storage

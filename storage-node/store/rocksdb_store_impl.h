@@ -19,6 +19,7 @@
 #include "storage-node/store/disk_room.h"
 #include "storage-node/store/journal/backing_store.h"
 #include "storage-node/store/log_tables.h"
+#include "storage-node/store/page_compactor.h"
 #include "storage-node/store/repair_mark.h"
 #include "storage-node/store/rocksdb_cursor.h"
 #include "storage-node/store/rocksdb_errors.h"
@@ -150,9 +151,10 @@ class RocksDbStore : public BackingStore {
   std::atomic<bool> may_have_dropped_pages_;  // under a range tombstone
   rocksdb::WriteOptions sync_;
   rocksdb::WriteOptions no_wal_;
-  rocksdb::ReadOptions walk_;              // of many pages
-  uint64_t appended_bytes_ = 0;            // since the tables of the log were looked at
-  LogTables log_tables_;                   // of the dropper's thread
+  rocksdb::ReadOptions walk_;    // of many pages
+  uint64_t appended_bytes_ = 0;  // since the tables of the log were looked at
+  LogTables log_tables_;         // of the dropper's thread
+  PageCompactor compactor_{db_, family(kPages)};
   std::unique_ptr<TableDropper> dropper_;  // last: it uses the others
 };
 
