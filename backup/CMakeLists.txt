@@ -4,6 +4,8 @@ add_subdirectory(archive)
 find_package(CURL REQUIRED)     # libcurl4-openssl-dev
 find_package(OpenSSL REQUIRED)  # libssl-dev
 find_library(ZSTD_LIBRARY zstd REQUIRED)  # libzstd-dev
+# sextant_foreign_page_finder: also for a VACUUM, which must not overwrite such pages.
+sextant_library(sextant_foreign_page_finder SOURCES files/foreign_page_finder.cc DEPS sextant_moments sextant_page_one)
 sextant_library(sextant_backup
                 SOURCES full/backup.cc full/manifest.cc
                         files/database_scan.cc files/sqlite_check.cc files/sqlite_file.cc files/volume_export.cc
@@ -13,7 +15,7 @@ sextant_library(sextant_backup
                         store/s3_access.cc store/s3_client.cc store/s3_target.cc store/scratch_file.cc
                         store/sealer.cc store/target.cc
                 ALONE shards/merge.cc shards/volume_copy.cc
-                DEPS sextant_shard_guard sextant_client sextant_file sextant_moments sextant_newer_functions sextant_page_one sextant_run
+                DEPS sextant_foreign_page_finder sextant_shard_guard sextant_client sextant_file sextant_moments sextant_newer_functions sextant_page_one sextant_run
                      absl::flat_hash_map absl::str_format CURL::libcurl sextant_json OpenSSL::Crypto
                      SQLite::SQLite3 ${ZSTD_LIBRARY})
 # sextant_archived_changes: row changes out of the archive.
