@@ -54,6 +54,7 @@ absl::Duration Region::PollRound() {
     if (report.is_slow && misses < kMisses) return false;  // it may be busy
     std::lock_guard lock(mutex_);
     book_.Heard(std::move(report), answer.round_trip);
+    http_addresses_[answer.address] = answer.status.ok() ? answer.status->http() : "";
     return false;
   };
   std::unique_lock lock(mutex_);
@@ -102,6 +103,18 @@ std::vector<Region::NodeView> Region::Nodes() const {
     }
   }
   return views;
+}
+
+std::vector<std::string> Region::HttpAddresses() const {
+  std::lock_guard lock(mutex_);
+  std::vector<std::string> found;
+  for (const std::string& polled : book_.addresses()) {
+    const auto http = http_addresses_.find(polled);
+    if (http == http_addresses_.end() || http->second.empty()) continue;
+    const bool is_writer = book_.reports().at(polled).role == RoleKind::kWriter;
+    found.insert(is_writer ? found.begin() : found.end(), http->second);
+  }
+  return found;
 }
 
 }  // namespace sextant::edge

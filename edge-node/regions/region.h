@@ -54,6 +54,8 @@ class Region {
     std::string said;
   };
   std::vector<NodeView> Nodes() const;
+  // The --http-listen of each node that has answered its last poll, the writer's first.
+  std::vector<std::string> HttpAddresses() const;
 
  private:
   // Returns the delay before the next round.
@@ -69,6 +71,7 @@ class Region {
 
   mutable std::mutex mutex_;  // of what follows
   RegionBook book_;
+  std::map<std::string, std::string> http_addresses_;  // by the address that is polled
   Prng prng_;
   run::Condition round_ended_;
   int rounds_ = 0;

@@ -181,6 +181,18 @@ bool Regions::CatchesUp(client::SqlStream& stream, uint64_t token) const {
   return stream.Send(request) && stream.Receive(&response) && !response.has_error();
 }
 
+std::vector<std::string> Regions::HttpAddresses() {
+  const std::shared_ptr<Region> primary = Find(WithRouter([](const Router& router) {
+    return router.Choose({.is_for_edge = true}, run::Now()).region;
+  }));
+  std::vector<std::string> all;
+  for (const std::shared_ptr<Region>& region : All()) {
+    const std::vector<std::string> found = region->HttpAddresses();
+    all.insert(region == primary ? all.begin() : all.end(), found.begin(), found.end());
+  }
+  return all;
+}
+
 std::map<std::string, Regions::Use> Regions::use() {
   std::map<std::string, std::shared_ptr<Region>> regions;
   {

@@ -49,6 +49,8 @@ class Regions {
   void Suspect(const std::string& address);
   // Whether a promotion has left the node's region behind.
   bool IsOutdated(const std::string& address);
+  // Where compute nodes serve HTTP, those of the region that writes first.
+  std::vector<std::string> HttpAddresses();
   void EndIdleLinks() { links_.EndIdle(run::Now()); }
 
   // The router, for who changes or shows its routes.

@@ -68,6 +68,8 @@ void AddEdgeFlags(CLI::App* app, EdgeFlags* flags) {
                "`sextant route` writes. Without it every user reads from all regions.");
   app->add_option("--http-listen", flags->http_listen,
                   "Serves SQL over HTTP, for libSQL's and PlanetScale's clients, at HOST:PORT.");
+  app->add_flag("--no-console", flags->has_no_console,
+                "Does not serve the console at --http-listen.");
   frontend::AddHttpFlags(app, &flags->http);
   AddReadYourWrites(app, &flags->http_reads);
   app->add_option("--mysql-listen", flags->mysql_listen,

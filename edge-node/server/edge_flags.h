@@ -35,6 +35,7 @@ struct EdgeFlags {
   std::string databases_file;  // empty: the edge serves only main
   std::string fleet_file;      // in place of --region; empty: none
   bool needs_login = false;
+  bool has_no_console = false;
   std::vector<std::string> region_texts;
   std::vector<NamedRegion> regions;  // CheckEdgeFlags makes them
   EtcdOptions etcd;                  // no members: every user reads from all regions

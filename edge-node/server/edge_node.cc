@@ -48,8 +48,9 @@ absl::Status EdgeNode::Start() {
   RETURN_IF_ERROR(databases_.Start());
   const frontend::HealthChecks health =
       MakeHealthChecks(&regions_, &logins_, [this] { return CheckRoutesKnown(); });
-  RETURN_IF_ERROR(listeners_.Start(flags_.http_listen, flags_.mysql_listen,
-                                   listeners_.sql_handler(), flags_.listener_tls, health));
+  frontend::HttpHandler* const http = flags_.has_no_console ? listeners_.sql_handler() : &console_;
+  RETURN_IF_ERROR(
+      listeners_.Start(flags_.http_listen, flags_.mysql_listen, http, flags_.listener_tls, health));
   WarnOfPlaintext();
   rpc::ServerOptions options = flags_.common.server;
   options.lets_users_in = true;  // there is nothing but the health service
@@ -120,6 +121,7 @@ void EdgeNode::Stop() {
   shards_.Stop(why);
   databases_.Stop(why, kGrace);
   pool_.Stop();
+  console_.Stop();
   listeners_.Stop();
   if (server_ != nullptr) server_->Stop();
   server_ = nullptr;

@@ -8,6 +8,7 @@
 #include "common/rpc/server.h"
 #include "common/run/periodic_task.h"
 #include "common/run/worker_pool.h"
+#include "edge-node/console/console_proxy.h"
 #include "edge-node/regions/regions.h"
 #include "edge-node/routes/route_watch.h"
 #include "edge-node/server/edge_databases.h"
@@ -46,6 +47,7 @@ class EdgeNode {
   EdgeSessions sessions_;
   EdgeDatabases databases_{&flags_, &pool_};
   frontend::Listeners listeners_{&sessions_, &logins_, flags_.http, kMainDatabase, &databases_};
+  ConsoleProxy console_{flags_.node, &regions_, &logins_, listeners_.sql_handler()};
   std::unique_ptr<rpc::Server> server_;
   run::PeriodicTask seconds_;  // last: its thread uses all of the above
 };
