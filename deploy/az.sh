@@ -20,7 +20,10 @@ for container in "${containers[@]}"; do
   case "$verb" in
     stop | start | kill | pause | unpause) docker "$verb" "$container" >/dev/null & ;;
     cut) docker network disconnect "$network" "$container" ;;
-    heal) docker network connect --alias "$service" "$network" "$container" ;;
+    heal)
+      alias=$(docker inspect -f '{{index .Config.Labels "sextant.alias"}}' "$container")
+      docker network connect --alias "$service" --alias "${alias:-$service}" "$network" "$container"
+      ;;
     *) usage ;;
   esac
   echo "az: $verb $service"

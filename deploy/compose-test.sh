@@ -1,181 +1,246 @@
 #!/usr/bin/env bash
-# Brings deploy/docker-compose.yml up as a project of its own, uses it, stops a zone, cuts another off, promotes
-# a reader, keeps a mariadb shell at the edge through a failover, and takes everything down again. Needs the image
-# sextant:local (make image). Non-zero on any surprise.
+# Brings deploy/docker-compose.yml up as a project of its own, and uses it as the manual says: zones fail under load, a
+# mariadb shell outlives the writer, the archive is restored, and a zone grows. Then it empties the volumes, adopts those
+# of release 0.3.0, and runs binlog mode. Needs the image sextant:local (make image). Non-zero on any surprise.
 set -euo pipefail
 cd "$(dirname "$0")"
 
 export COMPOSE_PROJECT_NAME="sextanttest$$" SEXTANT_PORT=0 SEXTANT_METRICS_PORT=0 \
   SEXTANT_READER_1_PORT=0 SEXTANT_READER_2_PORT=0 SEXTANT_SOURCE_PORT=0 SEXTANT_MYSQL_PORT=0 SEXTANT_HTTP_PORT=0
-export SEXTANT_NO_FAILOVER=true # who leads is told by hand
+image=${SEXTANT_IMAGE:-sextant:local} release=a761f1c
 if docker compose version >/dev/null 2>&1; then compose=(docker compose); else compose=(docker-compose); fi
 compose() { "${compose[@]}" -f docker-compose.yml "$@"; }
 
-load_log=$(mktemp) authority=$(mktemp)
+scratch=$(mktemp -d)
+log=$scratch/log authority=$scratch/ca.pem
+take_down() { compose --profile binlog down -v --remove-orphans --timeout 0 >/dev/null 2>&1; }
 clean_up() {
   local code=$?
   trap - EXIT
   if ((code != 0)); then
     compose ps || true
     compose logs --tail 20 || true
+    sextant node list || true
   fi
-  compose --profile binlog down -v --timeout 5 >/dev/null 2>&1 || true
-  rm -f "$load_log" "$authority"
+  take_down || true
+  docker image rm "$COMPOSE_PROJECT_NAME" >/dev/null 2>&1 || true
+  rm -rf "$scratch"
   ((code == 0)) && echo "compose-test: passed" || echo "compose-test: FAILED" >&2
   exit "$code"
 }
 trap clean_up EXIT
 trap 'exit 130' INT TERM
 
-say() { echo "--- $*"; }
-sql() { compose exec -T writer sextant sql --endpoints writer:7200 --mode csv "${@:2}" -e "$1"; }
+say() { echo "--- $* ($SECONDS s)"; }
+fail() { echo "compose-test: $*" >&2; exit 1; }
+quietly() { "$@" >"$log" 2>&1 || { cat "$log"; return 1; }; }
 expect() { # what, wanted, got
-  [[ "$2" == "$3" ]] || { echo "compose-test: $1: wanted '$2', got '$3'" >&2; exit 1; }
+  [[ "$2" == "$3" ]] || fail "$1: wanted '$2', got '$3'"
   echo "$1: $3"
 }
-count_healthy() {
-  compose ps -q | xargs -r docker inspect -f '{{.State.Health.Status}}' | grep -cx healthy || true
-}
-wait_healthy() { # how many
-  local deadline=$((SECONDS + 180))
-  until (($(count_healthy) == $1)); do
-    ((SECONDS < deadline)) || { echo "compose-test: not $1 healthy containers after 180 s" >&2; exit 1; }
-    sleep 1
+await() { # what, command
+  local deadline=$((SECONDS + 120))
+  until "${@:2}" >"$log" 2>&1; do
+    ((SECONDS < deadline)) || { cat "$log"; fail "no $1 after 120 s"; }
+    sleep 0.3
   done
 }
-await_six() { # segments that take redo
-  local deadline=$((SECONDS + 60))
-  until compose exec -T writer sextant cluster status --endpoints writer:7200 2>/dev/null | grep -q "6 of 6 segments"; do
-    ((SECONDS < deadline)) || { echo "compose-test: not all six segments stream after 60 s" >&2; exit 1; }
-    sleep 0.5
-  done
+last() { tail -n 1 | tr -d '\r"'; }
+# The engine's own command starts much faster than Compose.
+container() { # service
+  docker ps -aq --filter "label=com.docker.compose.project=$COMPOSE_PROJECT_NAME" --filter "label=com.docker.compose.service=$1"
 }
-# Clients work on the cluster while a zone is taken away and given back; what they were told is judged.
+port() { docker port "$(container "$1")" "$2"; }
+inside() { docker exec "$(container "$1")" "${@:2}"; }
+sextant() { inside edge sextant "$@"; }
+sql() { sextant sql --mode csv "${@:2}" -e "$1"; }
+prints() { [[ "$("${@:2}" | last)" == "$1" ]]; }
+rows='SELECT group_concat(id) FROM (SELECT id FROM t ORDER BY id)'
+up() { quietly compose up -d --no-build --remove-orphans "$@"; }
+has_six() { sextant cluster status | grep "6 of 6 segments"; }
+nodes_of_main() { sextant node list | awk -v role="$1" '$3 == role && $4 == "main" && $5 == "serving" {print $1, $2}'; }
+has_all_nodes() { has_six && (($(nodes_of_main writer | wc -l) == 1 && $(nodes_of_main reader | wc -l) == 2)); }
+has_machines() { (($(sextant node list | awk '$3 == "up"' | wc -l) == $1)); }
+
+# Clients work on the cluster while a zone is taken away and given back. What they were told is checked.
 under_load() { # verb that takes, AZ, verb that gives back, row that is written meanwhile
-  compose exec -T writer sextant fault load --endpoints writer:7200 --duration 30 >"$load_log" 2>&1 &
+  sextant fault load --duration 25 >"$scratch/load" 2>&1 &
   local load=$!
-  until grep -q 'commits/s' "$load_log"; do
-    kill -0 "$load" 2>/dev/null || { cat "$load_log"; exit 1; }
-    sleep 0.2
-  done
+  await "load" grep 'commits/s' "$scratch/load"
   ./az.sh "$1" "$2"
-  sql "INSERT INTO t VALUES ($4, 'without $2')"
-  kill -0 "$load" 2>/dev/null || { cat "$load_log"; echo "compose-test: the load ended before $2 was away" >&2; exit 1; }
+  await "commit without $2" sql "INSERT OR IGNORE INTO t VALUES ($4, 'without $2')"
+  kill -0 "$load" 2>/dev/null || { cat "$scratch/load"; fail "the load ended before $2 was away"; }
   ./az.sh "$3" "$2"
-  wait "$load" || { cat "$load_log"; exit 1; }
-  tail -n 3 "$load_log"
-  await_six
+  wait "$load" || { cat "$scratch/load"; exit 1; }
+  tail -n 3 "$scratch/load"
+  await "whole cluster" has_all_nodes
 }
-last() { tail -n 1 | tr -d '\r'; }
+mariadb_shell() {
+  local address
+  address=$(port edge 3306)
+  MYSQL_PWD=${login#app:} mariadb --no-defaults --host 127.0.0.1 --port "${address##*:}" --user app \
+    --ssl-ca "$authority" --ssl-verify-server-cert --skip-column-names "$@" main
+}
 # Gives statements to the mariadb shell until the last one prints what is wanted. An error ends no session.
 in_shell() { # statements, wanted
   local deadline=$((SECONDS + 60)) line got=""
   until [[ "$got" == "$2" ]]; do
-    ((SECONDS < deadline)) || { echo "compose-test: $1: wanted '$2', got '$got'" >&2; exit 1; }
+    ((SECONDS < deadline)) || fail "$1: wanted '$2', got '$got'"
     printf '%s;\nsystem echo done\n' "$1" >&"${MARIADB[1]}"
     got=""
     while read -r -t 60 line <&"${MARIADB[0]}" && [[ "$line" != "done" ]]; do got=$line; done
   done
   echo "mariadb: $got"
 }
+https() { # path, password, body; prints the answer's body, and then its status
+  python3 - "$(port edge 8080)" "$authority" "$@" <<'PYTHON'
+import http.client, ssl, sys
+address, authority, path, token, *body = sys.argv[1:]
+edge = http.client.HTTPSConnection(address, timeout=60, context=ssl.create_default_context(cafile=authority))
+edge.request("POST" if body else "GET", path, body[0] if body else None, {"Authorization": "Bearer " + token})
+answer = edge.getresponse()
+print(answer.read().decode(), answer.status, sep="\n")
+PYTHON
+}
+field() { sed '$d' | python3 -c "import json, sys; print(json.load(sys.stdin)$1)"; }
+by_http() { # a query for one value; at the writer, which has what the shell wrote
+  local request='{"type":"execute","stmt":{"sql":"%s"}}'
+  # shellcheck disable=SC2059
+  https /v2/pipeline "${login#app:}" "$(printf "{\"requests\":[$request,$request,$request]}" "BEGIN IMMEDIATE" "$1" COMMIT)" |
+    field '["results"][1]["response"]["result"]["rows"][0][0]["value"]'
+}
+writer_in_console() { https /console/status "${login#app:}" | field '["cluster"]["writer"]["name"]'; }
+by_grpc() { # address, query; as a program on this host
+  docker run --rm --network host -v "$authority:/ca.pem:ro" -e SEXTANT_LOGIN="$login" "$image" \
+    sextant sql --endpoints "$1" --tls-ca /ca.pem --mode csv -e "$2"
+}
 
 say "up (${compose[*]})"
-compose up -d --no-build 2>&1 | tail -n 1
-wait_healthy 10
-
-say "SQL with six of six"
+up
+inside edge cat /tls/ca.pem >"$authority"
+chmod a+r "$authority"
+await "whole cluster" has_all_nodes
 sql "CREATE TABLE t (id INTEGER PRIMARY KEY, v TEXT); INSERT INTO t VALUES (1, 'six')"
-expect "rows" 1 "$(sql 'SELECT count(*) FROM t' | last)"
+expect "rows" 1 "$(sql "$rows" | last)"
 
 say "appends to the log take the append channel"
-bench_log() { compose exec -T reader-1 sextant bench log --endpoints writer:7200 --clients 4 --seconds 1 --warmup 0.2; }
-expect "transport" channel "$(bench_log | awk '$1 == "transport" {print $2}')"
+expect "transport" channel "$(sextant bench log --clients 4 --seconds 1 --warmup 0.2 | awk '$1 == "transport" {print $2}')"
 
 say "zone az1 stops under load, and comes back"
 under_load stop az1 start 2
-expect "rows" 2 "$(sql 'SELECT count(*) FROM t' | last)"
+expect "rows" 1,2 "$(sql "$rows" | last)"
 
 say "zone az2 is cut off from the region under load, and comes back"
 under_load cut az2 heal 3
-expect "rows" 3 "$(sql 'SELECT count(*) FROM t' | last)"
+expect "rows" 1,2,3 "$(sql "$rows" | last)"
 
 say "zone az3 is killed, after the first two came back"
 ./az.sh kill az3
-sql "INSERT INTO t VALUES (4, 'az1 and az2 hold it')"
+await "commit without az3" sql "INSERT OR IGNORE INTO t VALUES (4, 'az1 and az2 hold it')"
 ./az.sh start az3
+await "whole cluster" has_all_nodes
 
-say "the writer is killed, a reader promoted, and the writer comes back to read"
-compose kill writer >/dev/null 2>&1
-compose exec -T reader-2 sextant promote reader-1 --endpoints reader-2:7200
-compose start writer >/dev/null 2>&1
-wait_healthy 10
-lsn=$(sql "INSERT INTO t VALUES (5, 'by reader-1')" --show-lsn 2>&1 | sed -n 's/^-- lsn \([0-9]*\).*/\1/p')
-expect "who writes" 1 "$(compose exec -T writer sextant cluster status --endpoints writer:7200 | grep -c '^reader-1 open')"
-expect "rows on what was the writer" 5 "$(sql 'SELECT count(*) FROM t' --node writer --min-lsn "$lsn" | last)"
+say "a reader is promoted, and the writer reads"
+read -r old _ < <(nodes_of_main writer)
+read -r new _ < <(nodes_of_main reader)
+sextant promote "$new"
+await "whole cluster" has_all_nodes
+lsn=$(sql "INSERT INTO t VALUES (5, 'by $new')" --show-lsn 2>&1 | sed -n 's/^-- lsn \([0-9]*\).*/\1/p')
+expect "who writes" 1 "$(sextant cluster status | grep -c "^$new  *open")"
+await "rows on what was the writer" prints 1,2,3,4,5 sql "$rows" --node "$old" --min-lsn "$lsn"
 
-say "everything stops and starts: volumes keep it"
-compose stop --timeout 15 >/dev/null 2>&1
-SEXTANT_NO_FAILOVER=false compose up -d --no-build >/dev/null 2>&1
-wait_healthy 10
-expect "rows" "1,2,3,4,5" "$(sql 'SELECT group_concat(id) FROM (SELECT id FROM t ORDER BY id)' | last | tr -d '"')"
+say "everything stops and starts in new containers: volumes keep it"
+quietly compose down
+up
+expect "rows" 1,2,3,4,5 "$(sql "$rows" | last)"
 
-say "one session of the mariadb shell, with TLS and a login, outlives zone az2 and the writer"
-compose exec -T edge cat /tls/ca.pem >"$authority"
-login=$(compose exec -T writer sextant user add app --role writer --endpoints writer:7200 2>/dev/null | last)
-mysql_address=$(compose port edge 3306) http_address=$(compose port edge 8080)
-mariadb_shell() {
-  MYSQL_PWD=${login#app:} mariadb --no-defaults --host 127.0.0.1 --port "${mysql_address##*:}" --user app \
-    --ssl-ca "$authority" --ssl-verify-server-cert --skip-column-names "$@" main
-}
-by_http() { # a query for one value; at the writer, which has what the shell wrote
-  python3 - "$http_address" "$authority" "${login#app:}" "$1" <<'PYTHON'
-import http.client, json, ssl, sys
-address, authority, token, query = sys.argv[1:]
-requests = [{"type": "execute", "stmt": {"sql": sql}} for sql in ("BEGIN IMMEDIATE", query, "COMMIT")]
-edge = http.client.HTTPSConnection(address, timeout=60, context=ssl.create_default_context(cafile=authority))
-edge.request("POST", "/v2/pipeline", json.dumps({"requests": requests}), {"Authorization": "Bearer " + token})
-print(json.load(edge.getresponse())["results"][1]["response"]["result"]["rows"][0][0]["value"])
-PYTHON
-}
-deadline=$((SECONDS + 60))
-until mariadb_shell -e "SELECT 1" >"$load_log" 2>&1; do # the edge reads the users every second
-  ((SECONDS < deadline)) || { cat "$load_log"; exit 1; }
-  sleep 0.2
+say "the console and gRPC answer at the published ports, after a login"
+login=$(sextant user add app --role writer 2>/dev/null | last)
+await "login at the edge" mariadb_shell -e "SELECT 1" # the edge reads the users every second
+await "whole cluster" has_all_nodes
+read -r writer zone < <(nodes_of_main writer)
+expect "page" 1 "$(https /console "" | grep -c /console/main.js)"
+expect "status with a wrong password" 401 "$(https /console/status wrong | last)"
+await "writer in the console" prints "$writer" writer_in_console
+for published in 7200 7210 7220; do
+  expect "rows by $published" 1,2,3,4,5 "$(by_grpc "$(port grpc "$published")" "$rows" | last)"
 done
+
+say "one session of the mariadb shell, with TLS and a login, outlives the writer and its zone"
 coproc MARIADB { mariadb_shell --skip-reconnect --force --unbuffered; }
 in_shell "INSERT IGNORE INTO t VALUES (6, 'by the edge'); SELECT count(*) FROM t" 6
-leader=$(compose exec -T writer sextant cluster status --endpoints writer:7200 | awk '$2 == "open" {print $1}')
-./az.sh kill az2
-compose kill "$leader" >/dev/null 2>&1
-in_shell "INSERT IGNORE INTO t VALUES (7, 'without az2 and $leader'); SELECT count(*) FROM t" 7
+./az.sh kill "$zone"
+in_shell "INSERT IGNORE INTO t VALUES (7, 'without $zone'); SELECT count(*) FROM t" 7
 expect "rows by HTTP" 7 "$(by_http "SELECT count(*) FROM t")"
 echo quit >&"${MARIADB[1]}"
+successor=$(sextant cluster status | awk '$2 == "open" {print $1}')
+await "new writer in the console" prints "$successor" writer_in_console
+./az.sh start "$zone"
 
-say "the traditional path: a source is killed, a replica takes over, the source returns as a replica"
-compose down -v --timeout 5 >/dev/null 2>&1
-binlog() { compose --profile binlog "$@"; }
-on() { binlog exec -T "$1" sextant sql --endpoints "$1:7200" --node "$1" --mode csv -e "$2"; }
-binlog up -d --no-build source replica-1 replica-2 2>&1 | tail -n 1
-wait_healthy 3
+say "the archive restores the state of an earlier commit, and the newest"
+restored() { # the options of the restore
+  sextant backup restore --from /archive --to /tmp/restored.db "$@" >&2 &&
+    docker cp "$(container edge):/tmp/restored.db" "$scratch" && inside edge rm /tmp/restored.db &&
+    python3 -c 'import sqlite3, sys; print(sqlite3.connect(sys.argv[1]).execute(sys.argv[2]).fetchone()[0])' \
+      "$scratch/restored.db" "$rows"
+}
+await "restore of the newest state" prints 1,2,3,4,5,6,7 restored
+expect "rows at LSN $lsn" 1,2,3,4,5 "$(restored --as-of "$lsn" 2>/dev/null)"
+
+say "zone az1 grows to three machines, one of which takes a new reader"
+up --scale az1=3
+await "six machines" has_machines 6
+sextant database scale main --readers 3
+has_reader_on_new_machine() { nodes_of_main reader | grep ' az1-[23]$'; }
+await "reader on a new machine" has_reader_on_new_machine
+expect "storage nodes" 10 "$(sextant node list | awk '$3 == "storage" && $5 == "serving"' | wc -l)"
+expect "rows by gRPC" 1,2,3,4,5,6,7 "$(by_grpc "$(port grpc 7200)" "$rows" | last)"
+
+say "empty volumes do not become a new database"
+quietly compose down --timeout 0
+docker volume rm "$COMPOSE_PROJECT_NAME"_{edge,az{1,2,3}{,-a,-b}} >/dev/null
+! up >/dev/null || fail "the cluster is up with empty volumes"
+docker logs "$(container init)" 2>&1 | grep "disks are mounted" || fail "init does not say why it refuses"
+! sql "SELECT 1" 2>/dev/null || fail "there is a database"
+take_down
+
+say "the volumes of release 0.3.0 open, with their users and certificates"
+# Its own programs where they are at hand. Otherwise the present ones run its static lists.
+printf 'FROM %s\n' "$image" >"$scratch/Dockerfile"
+if [[ -e ../../shared/releases/$release/bin.tar.zst ]]; then
+  mkdir "$scratch/release"
+  tar -xf "../../shared/releases/$release/bin.tar.zst" -C "$scratch/release" --transform 's|.*/||'
+  echo "COPY release/sextant* /usr/local/bin/" >>"$scratch/Dockerfile"
+fi
+quietly docker build -t "$COMPOSE_PROJECT_NAME" "$scratch"
+SEXTANT_IMAGE=$COMPOSE_PROJECT_NAME quietly "${compose[@]}" -f ../tests/deploy/docker-compose-0.3.0.yml up -d --no-build
+released() { inside writer sextant "$@" --endpoints writer:7200; }
+await "released cluster" released sql -e "CREATE TABLE IF NOT EXISTS t (id INTEGER PRIMARY KEY, v TEXT)"
+released sql -e "INSERT INTO t VALUES (1, 'released')"
+login=$(released user add app --role writer 2>/dev/null | last)
+inside writer cat /tls/ca.pem >"$authority"
+up
+expect "rows" 1,2 "$(mariadb_shell -e "INSERT INTO t VALUES (2, 'adopted'); $rows")"
+expect "rows by the name reader-1" 1,2 "$(inside edge env SEXTANT_LOGIN="$login" \
+  sextant sql --endpoints reader-1:7200 --tls-ca /tls/ca.pem --mode csv -e "$rows" | last)"
+await "whole cluster" has_all_nodes
+await "restore of the adopted database" prints 1,2 restored
+take_down
+
+say "binlog mode: a source is killed, a replica takes over, the source returns as a replica"
+on() { inside "$1" sextant sql --endpoints "$1:7200" --node "$1" --mode csv -e "$2"; }
+quietly compose --profile binlog up -d --no-build source replica-1 replica-2
+for node in source replica-1 replica-2; do await "$node" inside "$node" sextant ping 127.0.0.1:7200; done
 on source "CREATE TABLE t (id INTEGER PRIMARY KEY); INSERT INTO t VALUES (1)"
-binlog kill source >/dev/null 2>&1
+quietly docker kill "$(container source)"
 # The one that holds less refuses.
 new=replica-1
-binlog exec -T replica-1 sextant promote replica-1 --endpoints replica-1:7200 || {
+inside replica-1 sextant promote replica-1 --endpoints replica-1:7200 || {
   new=replica-2
-  binlog exec -T replica-2 sextant promote replica-2 --endpoints replica-2:7200
+  inside replica-2 sextant promote replica-2 --endpoints replica-2:7200
 }
-deadline=$((SECONDS + 60))
-until on "$new" "SELECT 1" >/dev/null 2>&1; do
-  ((SECONDS < deadline)) || { echo "compose-test: $new does not serve" >&2; exit 1; }
-  sleep 0.5
-done
+await "answer of $new" on "$new" "SELECT 1"
 on "$new" "INSERT INTO t VALUES (2)"
-binlog start source >/dev/null 2>&1
-wait_healthy 3
-deadline=$((SECONDS + 60))
-until [[ "$(on source 'SELECT group_concat(id) FROM t' 2>/dev/null | last | tr -d '"')" == "1,2" ]]; do
-  ((SECONDS < deadline)) || { echo "compose-test: the old source does not follow" >&2; exit 1; }
-  sleep 0.5
-done
-echo "the old source follows $new"
+quietly docker start "$(container source)"
+await "replication to the old source" prints 1,2 on source "$rows"
+say "the old source follows $new"

@@ -1,72 +1,55 @@
-# Six storage nodes in three availability zones, a writer, two readers and an edge, on one region network. Works with
-# Compose v2 and with docker-compose 1.29.
+# A cluster of three zones with an edge, the console and a continuous archive. Each zone is a service whose containers
+# run an agent. Works with Compose v2 and with docker-compose 1.29. docs/guides/docker.md is the manual.
 #
-#   docker compose -f deploy/docker-compose.yml build      compiles the one image of all services
-#   docker compose -f deploy/docker-compose.yml up -d
-#   docker compose -f deploy/docker-compose.yml exec writer sextant sql --endpoints writer:7200
-#   docker compose -f deploy/docker-compose.yml exec writer sextant promote reader-1 --endpoints writer:7200
-#   deploy/az.sh stop az2      start, kill, pause, unpause, cut, heal: a zone as one, found by its label
+#   export COMPOSE_FILE=deploy/docker-compose.yml
+#   docker compose build                     compiles the one image of all services
+#   docker compose up -d --remove-orphans    returns when the database serves
+#   docker compose exec edge sextant sql
+#   docker compose exec edge sextant node list
+#   docker compose up -d --scale az1=3       adds two machines to a zone
+#   deploy/az.sh stop az2                    also start, kill, pause, unpause, cut and heal
 #
-# Everything speaks TLS. The service `certificates` makes an authority and a certificate for each node when there is none,
-# in the volume `tls`. In a container `sextant` uses its node's, which may do everything. Programs log in as users:
+# Everything uses TLS. In a container, `sextant` has the machine's certificate, which may do everything. Programs log in
+# as users:
 #
-#   docker compose -f deploy/docker-compose.yml exec writer sextant user add app --role writer --endpoints writer:7200
-#   docker compose -f deploy/docker-compose.yml cp writer:/tls/ca.pem .         what they know the servers by
+#   docker compose exec edge sextant user add app --role writer
+#   docker compose cp edge:/tls/ca.pem .
 #   mariadb --host 127.0.0.1 --port 7306 --ssl-ca ca.pem --ssl-verify-server-cert --user app --password main
 #
-# Only the ports of the edge and the compute nodes are published, and to this host alone.
-x-storage-node: &storage-node
+# Ports are published to this host alone.
+x-service: &service
   image: ${SEXTANT_IMAGE:-sextant:local}
+  networks: [region]
+  restart: unless-stopped
+  stop_grace_period: 40s # an agent gives its edge, compute nodes and storage nodes ten seconds each
+  depends_on: {certificates: {condition: service_completed_successfully}}
+
+x-healthcheck: &healthcheck
+  test: [CMD, sextant, ping, "127.0.0.1:7000", --tls-ca=/tls/ca.pem, --tls-cert=/tls/operator.pem]
+  interval: 5s
+  timeout: 5s
+  retries: 6
+  start_period: 10s
+
+# The containers of a zone share its volume, in which each locks a numbered folder. The storage nodes of the first one
+# have volumes of their own. The aliases are the host names that gRPC clients know from release 0.3.0.
+x-zone: &zone
+  <<: *service
   command:
-    - sextant-storage-node
-    - --listen=0.0.0.0:7100
-    - --metrics-listen=0.0.0.0:7101
-    - --data-dir=/data
-    # All six in each: a node passes over its own name.
-    - --peer=az1-a=az1-a:7100
-    - --peer=az1-b=az1-b:7100
-    - --peer=az2-a=az2-a:7100
-    - --peer=az2-b=az2-b:7100
-    - --peer=az3-a=az3-a:7100
-    - --peer=az3-b=az3-b:7100
-  networks: [region]
-  restart: unless-stopped
-  stop_grace_period: 15s
-  depends_on: &certified {certificates: {condition: service_completed_successfully}}
-  healthcheck: &healthcheck
-    test: [CMD, sextant, ping, "127.0.0.1:7100"]
-    interval: 5s
-    timeout: 5s
-    retries: 6
-    start_period: 10s
+    - sextant
+    - start
+    - --join=az1,az2,az3
+    - --share-dir
+    - --no-edge
+    - --token-file=/tls/token
+    - --tls-host=grpc,writer,reader-1,reader-2
+  healthcheck: *healthcheck
 
-# They own nothing durable. Each knows all: a promoted reader writes, and the old writer reads.
-x-compute-node: &compute-node
-  image: ${SEXTANT_IMAGE:-sextant:local}
-  networks: [region]
-  restart: unless-stopped
-  stop_grace_period: 15s
-  depends_on:
-    <<: *certified
-    az1-a: &begun {condition: service_started}
-    az1-b: *begun
-    az2-a: *begun
-    az2-b: *begun
-    az3-a: *begun
-    az3-b: *begun
-  healthcheck:
-    test: [CMD, sextant, ping, "127.0.0.1:7200"]
-    interval: 5s
-    timeout: 5s
-    retries: 6
-    start_period: 10s
-
-# The traditional path, for comparison: each a full copy of its own.
-#   docker compose -f deploy/docker-compose.yml --profile binlog up -d source replica-1 replica-2
+# Binlog mode, for comparison: each node has a full copy.
+#   docker compose --profile binlog up -d source replica-1 replica-2
 x-binlog-node: &binlog-node
-  <<: *compute-node
+  <<: *service
   profiles: [binlog]
-  depends_on: *certified
   command:
     - sextant-compute-node
     - --listen=0.0.0.0:7200
@@ -76,110 +59,98 @@ x-binlog-node: &binlog-node
     - --compute-node=source=source:7200
     - --compute-node=replica-1=replica-1:7200
     - --compute-node=replica-2=replica-2:7200
+  healthcheck:
+    <<: *healthcheck
+    test: [CMD, sextant, ping, "127.0.0.1:7200"]
 
 services:
+  # Every `up` makes a new token, so a machine can be added at any time. The authority is created once.
   certificates:
     image: ${SEXTANT_IMAGE:-sextant:local}
     network_mode: none
     command:
       - sh
-      - -c
-      - >-
-        test -e /tls/replica-2.pem || sextant certificate make az1-a az1-b az2-a az2-b az3-a az3-b
-        writer reader-1 reader-2 source replica-1 replica-2 --folder /tls --host localhost,127.0.0.1
-        && { test -e /tls/edge.pem || sextant certificate make edge --folder /tls --host localhost,127.0.0.1; }
+      - -ec
+      - |
+        sextant token create --folder /tls
+        test -e /tls/replica-2.pem ||
+          sextant certificate make source replica-1 replica-2 --folder /tls --host localhost,127.0.0.1
     volumes: ["tls:/tls"]
 
-  az1-a:
-    <<: *storage-node
-    labels: {sextant.az: az1}
-    environment: {SEXTANT_NODE_NAME: az1-a, SEXTANT_ZONE: az1, SEXTANT_TLS_CA: /tls/ca.pem, SEXTANT_TLS_CERT: /tls/az1-a.pem}
-    volumes: ["az1-a:/data", "tls:/tls:ro"]
-  az1-b:
-    <<: *storage-node
-    labels: {sextant.az: az1}
-    environment: {SEXTANT_NODE_NAME: az1-b, SEXTANT_ZONE: az1, SEXTANT_TLS_CA: /tls/ca.pem, SEXTANT_TLS_CERT: /tls/az1-b.pem}
-    volumes: ["az1-b:/data", "tls:/tls:ro"]
-  az2-a:
-    <<: *storage-node
-    labels: {sextant.az: az2}
-    environment: {SEXTANT_NODE_NAME: az2-a, SEXTANT_ZONE: az2, SEXTANT_TLS_CA: /tls/ca.pem, SEXTANT_TLS_CERT: /tls/az2-a.pem}
-    volumes: ["az2-a:/data", "tls:/tls:ro"]
-  az2-b:
-    <<: *storage-node
-    labels: {sextant.az: az2}
-    environment: {SEXTANT_NODE_NAME: az2-b, SEXTANT_ZONE: az2, SEXTANT_TLS_CA: /tls/ca.pem, SEXTANT_TLS_CERT: /tls/az2-b.pem}
-    volumes: ["az2-b:/data", "tls:/tls:ro"]
-  az3-a:
-    <<: *storage-node
-    labels: {sextant.az: az3}
-    environment: {SEXTANT_NODE_NAME: az3-a, SEXTANT_ZONE: az3, SEXTANT_TLS_CA: /tls/ca.pem, SEXTANT_TLS_CERT: /tls/az3-a.pem}
-    volumes: ["az3-a:/data", "tls:/tls:ro"]
-  az3-b:
-    <<: *storage-node
-    labels: {sextant.az: az3}
-    environment: {SEXTANT_NODE_NAME: az3-b, SEXTANT_ZONE: az3, SEXTANT_TLS_CA: /tls/ca.pem, SEXTANT_TLS_CERT: /tls/az3-b.pem}
-    volumes: ["az3-b:/data", "tls:/tls:ro"]
-
-  # It needs four of the six to open, and waits for them by itself.
-  writer:
-    <<: *compute-node
+  az1:
+    <<: *zone
     build:
       context: ..
       dockerfile: deploy/docker/Dockerfile
       network: host
-    command: &compute-command
-      - sextant-compute-node
-      - --listen=0.0.0.0:7200
-      - --metrics-listen=0.0.0.0:7201
-      - --storage-node=az1-a@az1=az1-a:7100
-      - --storage-node=az1-b@az1=az1-b:7100
-      - --storage-node=az2-a@az2=az2-a:7100
-      - --storage-node=az2-b@az2=az2-b:7100
-      - --storage-node=az3-a@az3=az3-a:7100
-      - --storage-node=az3-b@az3=az3-b:7100
-      - --compute-node=writer=writer:7200
-      - --compute-node=reader-1=reader-1:7200
-      - --compute-node=reader-2=reader-2:7200
-      - --create-volume
-    environment: {SEXTANT_NODE_NAME: writer, SEXTANT_ROLE: writer, SEXTANT_NO_FAILOVER: "${SEXTANT_NO_FAILOVER:-false}", SEXTANT_TLS_CA: /tls/ca.pem, SEXTANT_TLS_CERT: /tls/writer.pem}
-    volumes: ["tls:/tls:ro"]
-    ports:
-      - "127.0.0.1:${SEXTANT_PORT:-7200}:7200"
-      - "127.0.0.1:${SEXTANT_METRICS_PORT:-7201}:7201"
-  reader-1:
-    <<: *compute-node
-    command: *compute-command
-    environment: {SEXTANT_NODE_NAME: reader-1, SEXTANT_ROLE: reader, SEXTANT_NO_FAILOVER: "${SEXTANT_NO_FAILOVER:-false}", SEXTANT_TLS_CA: /tls/ca.pem, SEXTANT_TLS_CERT: /tls/reader-1.pem}
-    volumes: ["tls:/tls:ro"]
-    ports: ["127.0.0.1:${SEXTANT_READER_1_PORT:-7210}:7200"]
-  reader-2:
-    <<: *compute-node
-    command: *compute-command
-    environment: {SEXTANT_NODE_NAME: reader-2, SEXTANT_ROLE: reader, SEXTANT_NO_FAILOVER: "${SEXTANT_NO_FAILOVER:-false}", SEXTANT_TLS_CA: /tls/ca.pem, SEXTANT_TLS_CERT: /tls/reader-2.pem}
-    volumes: ["tls:/tls:ro"]
-    ports: ["127.0.0.1:${SEXTANT_READER_2_PORT:-7220}:7200"]
+    labels: {sextant.az: az1, sextant.alias: writer}
+    networks: {region: {aliases: [writer]}}
+    environment: {SEXTANT_ZONE: az1, SEXTANT_DIR: /zones/az1, SEXTANT_NO_FAILOVER: "${SEXTANT_NO_FAILOVER:-false}"}
+    volumes: ["az1:/zones/az1", "az1-a:/zones/az1/1/az1-a", "az1-b:/zones/az1/1/az1-b", "archive:/archive", "tls:/tls:ro"]
+  az2:
+    <<: *zone
+    labels: {sextant.az: az2, sextant.alias: reader-1}
+    networks: {region: {aliases: [reader-1]}}
+    environment: {SEXTANT_ZONE: az2, SEXTANT_DIR: /zones/az2, SEXTANT_NO_FAILOVER: "${SEXTANT_NO_FAILOVER:-false}"}
+    volumes: ["az2:/zones/az2", "az2-a:/zones/az2/1/az2-a", "az2-b:/zones/az2/1/az2-b", "archive:/archive", "tls:/tls:ro"]
+  az3:
+    <<: *zone
+    labels: {sextant.az: az3, sextant.alias: reader-2}
+    networks: {region: {aliases: [reader-2]}}
+    environment: {SEXTANT_ZONE: az3, SEXTANT_DIR: /zones/az3, SEXTANT_NO_FAILOVER: "${SEXTANT_NO_FAILOVER:-false}"}
+    volumes: ["az3:/zones/az3", "az3-a:/zones/az3/1/az3-a", "az3-b:/zones/az3/1/az3-b", "archive:/archive", "tls:/tls:ro"]
 
-  # The one address of applications, whichever node writes. A published port belongs to one container, so the edge is in
-  # no zone. Real zones need an edge each, behind a balancer (docs/guides/balancer.md).
+  # The one address of applications and of the console. A published port belongs to one container, so this edge is in
+  # none of the three zones. Real zones need an edge each, behind a balancer (docs/guides/balancer.md).
   edge:
-    <<: *compute-node
-    depends_on: {<<: *certified, writer: *begun, reader-1: *begun, reader-2: *begun}
+    <<: *service
     command:
-      - sextant-edge-node
-      - --listen=127.0.0.1:7300
-      - --metrics-listen=0.0.0.0:7301
-      - --mysql-listen=0.0.0.0:3306
-      - --http-listen=0.0.0.0:8080
-      - --region=local=writer:7200,reader-1:7200,reader-2:7200
-    environment: {SEXTANT_NODE_NAME: edge, SEXTANT_FRONTEND_PLAINTEXT: "${SEXTANT_FRONTEND_PLAINTEXT:-}", SEXTANT_TLS_CA: /tls/ca.pem, SEXTANT_TLS_CERT: /tls/edge.pem}
-    volumes: ["tls:/tls:ro"]
+      - sextant
+      - start
+      - --join=az1,az2,az3
+      - --name=edge
+      - --zone=edge
+      - --storage-nodes=0
+      - --no-compute
+      - --token-file=/tls/token
+      - --tls-host=edge
+    environment: {SEXTANT_DIR: /data, SEXTANT_FRONTEND_PLAINTEXT: "${SEXTANT_FRONTEND_PLAINTEXT:-}"}
+    volumes: ["edge:/data", "archive:/archive", "tls:/tls:ro"]
     ports:
       - "127.0.0.1:${SEXTANT_MYSQL_PORT:-7306}:3306"
       - "127.0.0.1:${SEXTANT_HTTP_PORT:-7380}:8080"
-    healthcheck:
-      <<: *healthcheck
-      test: [CMD, sextant, ping, "127.0.0.1:7300"]
+    healthcheck: *healthcheck
+
+  # Creates the database, or adopts the one that the storage nodes hold. Its volume remembers the cluster, so it refuses
+  # to create another one if the zones' volumes are empty. It starts the archive only once, and never changes its target.
+  init:
+    <<: *service
+    restart: "no"
+    depends_on: {az1: &healthy {condition: service_healthy}, az2: *healthy, az3: *healthy, edge: *healthy}
+    command:
+      - sh
+      - -ec
+      - |
+        set_up() { sextant cluster "$$1" --join az1,az2,az3,edge --folder /tls; }
+        if test -e /data/is-set-up; then set_up init; exit; fi
+        set_up init || set_up adopt
+        sextant cluster status >/tmp/status
+        grep '^archive' /tmp/status || sextant backup start --to /archive
+        touch /data/is-set-up
+    environment: {SEXTANT_DIR: /data}
+    volumes: ["init:/data", "archive:/archive", "tls:/tls:ro"]
+
+  # Gives gRPC clients a fixed port for each zone's compute node of main. It waits for `init`, and `up` therefore does too.
+  grpc:
+    <<: *service
+    depends_on: {init: {condition: service_completed_successfully}}
+    command: [haproxy, -f, /etc/sextant/compose-haproxy.cfg]
+    init: true # as process 1, HAProxy would ignore SIGTERM
+    ports:
+      - "127.0.0.1:${SEXTANT_PORT:-7200}:7200"
+      - "127.0.0.1:${SEXTANT_METRICS_PORT:-7201}:7201"
+      - "127.0.0.1:${SEXTANT_READER_1_PORT:-7210}:7210"
+      - "127.0.0.1:${SEXTANT_READER_2_PORT:-7220}:7220"
 
   source:
     <<: *binlog-node
@@ -198,4 +169,6 @@ services:
 networks:
   region: {}
 
-volumes: {tls: {}, source: {}, replica-1: {}, replica-2: {}, az1-a: {}, az1-b: {}, az2-a: {}, az2-b: {}, az3-a: {}, az3-b: {}}
+volumes:
+  {tls: {}, init: {}, archive: {}, edge: {}, source: {}, replica-1: {}, replica-2: {},
+   az1: {}, az1-a: {}, az1-b: {}, az2: {}, az2-a: {}, az2-b: {}, az3: {}, az3-a: {}, az3-b: {}}

@@ -7,11 +7,16 @@
 ARG DEBIAN=bookworm
 FROM debian:${DEBIAN}-slim AS runtime
 COPY deploy/install-deps.sh /tmp/install-deps.sh
-RUN /tmp/install-deps.sh --runtime && rm -rf /var/lib/apt/lists/* /tmp/install-deps.sh \
+# HAProxy and the folders under /zones are for docker-compose.yml.
+RUN /tmp/install-deps.sh --runtime && apt-get install -y -qq --no-install-recommends haproxy \
+ && rm -rf /var/lib/apt/lists/* /tmp/install-deps.sh \
  && useradd --system --uid 10001 --no-create-home sextant \
- && install -d -o sextant /data /tls
+ && for zone in az1 az2 az3; do mkdir -p /zones/$zone/1/$zone-a /zones/$zone/1/$zone-b; done \
+ && mkdir /data /tls /archive /var/lib/sextant \
+ && chown -R sextant /data /tls /archive /var/lib/sextant /zones
+COPY deploy/docker/compose-haproxy.cfg /etc/sextant/
 USER sextant
-# Made while /data belongs to the user, so that a new named volume mounted here does too; likewise /tls.
+# Made while /data belongs to the user, so that a new named volume mounted here does too; likewise the others.
 VOLUME /data
 WORKDIR /data
 CMD ["sextant", "--help"]
