@@ -1,32 +1,24 @@
 # A secure cluster on Kubernetes (docs/guides/kubernetes.md):
 #
-#   sextant certificate make az{1,2,3}-{0,1}.storage {writer-0,reader-0,reader-1}.compute.sextant \
-#     --host localhost,127.0.0.1,sextant,sextant.sextant --folder deploy/kubernetes/tls
-#   sextant certificate make edge --host localhost,127.0.0.1,edge.sextant --folder deploy/kubernetes/tls
+#   sextant token create --folder deploy/kubernetes/tls
 #   kubectl apply -k deploy/kubernetes
+#   kubectl -n sextant exec admin-0 -- sextant cluster init --join sextant --folder /tls
+#
+# A cluster that runs the manifests of release 0.3.0 stays with deploy/kubernetes-static.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: sextant
 resources:
   - namespace.yaml
-  - storage.yaml
-  - compute.yaml
-  - edge.yaml
+  - services.yaml
+  - zones.yaml
+  - admin.yaml
 images:
   - {name: sextant, newName: sextant, newTag: local} # where your registry has deploy/docker's image
 generatorOptions:
-  disableNameSuffixHash: true # a renewed certificate is taken up without a restart
+  disableNameSuffixHash: true # a new token reaches the pods without a restart
 secretGenerator:
-  - name: sextant-tls
-    files: # all but the authority's key
-      - tls/ca.pem
-      - tls/az1-0.storage.pem
-      - tls/az1-1.storage.pem
-      - tls/az2-0.storage.pem
-      - tls/az2-1.storage.pem
-      - tls/az3-0.storage.pem
-      - tls/az3-1.storage.pem
-      - tls/writer-0.compute.sextant.pem
-      - tls/reader-0.compute.sextant.pem
-      - tls/reader-1.compute.sextant.pem
-      - tls/edge.pem
+  - name: sextant-token
+    files: [tls/token]
+  - name: sextant-admin
+    files: [tls/ca.pem, tls/ca-key.pem, tls/operator.pem]

@@ -53,7 +53,53 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Compute node {{ $labels.instance }} has been away for 15 minutes.
-          description: Start it again. Until then there is a node less that can take the writer's place.
+          description: >-
+            `sextant node list` says why. Without agents, start it again. Until then there is a node less that can take the
+            writer's place.
+
+      - alert: SextantAgentDown
+        expr: up{job=~".*-agent"} == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: The agent of {{ $labels.instance }} has been away for 10 minutes, so nothing restarts its servers.
+          description: >-
+            Start the machine or its service. If it is lost, start another one in its zone and run
+            `sextant node remove {{ $labels.instance }}`.
+
+      - alert: SextantMachinesSilent
+        expr: max by (job) (sextant_agent_silent_machines) > count by (job) (up{job=~".*-agent"}) - sum by (job) (up{job=~".*-agent"})
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: Agents of {{ $labels.job }} run, but do not all hear of each other.
+          description: >-
+            Run `sextant node list` on several machines. Check the network between them, and their certificates.
+
+      - alert: SextantServerDown
+        expr: sextant_agent_servers_down > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: A server on {{ $labels.instance }} has not served for 15 minutes.
+          description: "`sextant node list` names the server and the cause. Its log is in logs/ in the agent's folder."
+
+      - alert: SextantServerCrashes
+        expr: increase(sextant_agent_server_crashes[1h]) > 2
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: Servers on {{ $labels.instance }} keep crashing.
+          description: >-
+            `sextant node list` names them. Read their logs in logs/ in the agent's folder, and check the machine's memory.
+
+      - alert: SextantAgentTrouble
+        expr: sextant_agent_troubles > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: The agent of {{ $labels.instance }} cannot do all of its work.
+          description: "`sextant node list` gives the cause, such as a certificate that cannot be renewed or a full disk."
 
       - alert: SextantReaderCutOff
         expr: sextant_replica_is_following == 0
@@ -61,7 +107,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Reader {{ $labels.instance }} does not hear the writer, and shows old data.
-          description: Check the network from it to the other compute nodes, and that its --compute-node names them all.
+          description: Check the network from it to the other compute nodes, and without agents that its --compute-node names them all.
 
       - alert: SextantReaderLags
         expr: sextant_replica_lag_recent_seconds{quantile="0.99"} > 5
@@ -149,8 +195,8 @@ groups:
         annotations:
           summary: The certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}.
           description: >-
-            Make it again with `sextant certificate make`, and put the file where the old one is. Nodes take it up by
-            themselves. Without it they refuse each other.
+            Agents renew the certificates that they issued, and `sextant node list` says what hinders them. Renew any other
+            one yourself, and put the file where the old one is. Without it nodes refuse each other.
 
       - alert: SextantCertificateRefused
         expr: sextant_certificate_is_refused == 1

@@ -1,26 +1,26 @@
-# What Prometheus reads of the Compose file's cluster. `instance` is a node's name, and storage nodes have their zone.
-# Rules and dashboard tell storage nodes from compute nodes by the end of the job's name. For several clusters
-# take a pair of jobs each, such as orders-storage and orders-compute.
+# Finds all agents and servers of a cluster by asking one agent. `instance` is a node's name.
+#
+# Rules and dashboard tell the kinds of nodes apart by the end of the job's name: sextant-agent, sextant-storage,
+# sextant-edge and sextant-compute. The compute nodes of another database than main are in sextant.NAME-compute.
+# For a second cluster, repeat the job with another word for "sextant" in the two `replacement` lines.
 global:
   scrape_interval: 15s
 
 rule_files: [alerts.yml]
 
 scrape_configs:
-  - job_name: sextant-storage
-    static_configs:
-      - {targets: ["az1-a:7101", "az1-b:7101"], labels: {zone: az1}}
-      - {targets: ["az2-a:7101", "az2-b:7101"], labels: {zone: az2}}
-      - {targets: ["az3-a:7101", "az3-b:7101"], labels: {zone: az3}}
-    relabel_configs: &name_of_node
-      - {source_labels: [__address__], regex: "([^:]+):.*", target_label: instance}
-
-  - job_name: sextant-compute
-    static_configs:
-      - targets: ["writer:7201", "reader-1:7201", "reader-2:7201"]
-    relabel_configs: *name_of_node
-
-  - job_name: sextant-edge
-    static_configs:
-      - targets: ["edge:7301"]
-    relabel_configs: *name_of_node
+  - job_name: sextant
+    http_sd_configs:
+      # This is the Compose file's. On Kubernetes the host is sextant.sextant, and elsewhere any machine.
+      # Prometheus keeps the last list while that agent is down.
+      - {url: "http://edge:7001/status", refresh_interval: 15s}
+    relabel_configs:
+      - {source_labels: [__meta_sextant_name], target_label: instance}
+      - {source_labels: [__meta_sextant_machine], target_label: machine}
+      # The metrics of a compute node have a label `zone` of their own.
+      - {source_labels: [__meta_sextant_kind, __meta_sextant_zone], regex: "(?:agent|storage);(.*)", target_label: zone}
+      - {source_labels: [__meta_sextant_database], regex: "(.+)", target_label: job, replacement: sextant.$1-compute}
+      - source_labels: [__meta_sextant_kind, __meta_sextant_database]
+        regex: "(.+);(?:main)?"
+        target_label: job
+        replacement: sextant-$1

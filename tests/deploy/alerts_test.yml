@@ -98,6 +98,30 @@ tests:
           - {labels: '{alertname="SextantCertificateEnds", instance="old"}', value: 1}
           - {labels: '{alertname="SextantCertificateRefused", instance="foreign"}', value: 1}
 
+  # Agents. In the job "split" all run, and one hears of no other.
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="a-agent", instance="dead"}', values: "1x30 0x30"}
+      - {series: 'up{job="a-agent", instance="well"}', values: "1x54 0x2 1x4"}
+      - {series: 'sextant_agent_silent_machines{job="a-agent", instance="well"}', values: "0x30 1x30"}
+      - {series: 'up{job="split-agent", instance="well"}', values: "1x60"}
+      - {series: 'sextant_agent_silent_machines{job="split-agent", instance="well"}', values: "0x30 2x30"}
+      - {series: 'sextant_agent_servers_down{instance="stuck"}', values: "0x30 1x30"}
+      - {series: 'sextant_agent_servers_down{instance="well"}', values: "0x55 1x5"}
+      - {series: 'sextant_agent_server_crashes{instance="crashing"}', values: "0x30 1+1x30"}
+      - {series: 'sextant_agent_server_crashes{instance="well"}', values: "0x30 1x30"}
+      - {series: 'sextant_agent_troubles{instance="troubled"}', values: "0x30 1x30"}
+      - {series: 'sextant_agent_troubles{instance="well"}', values: "0x55 1x5"}
+    promql_expr_test:
+      - expr: count by (alertname, instance, job) (ALERTS{alertstate="firing"})
+        eval_time: 60m
+        exp_samples:
+          - {labels: '{alertname="SextantAgentDown", job="a-agent", instance="dead"}', value: 1}
+          - {labels: '{alertname="SextantMachinesSilent", job="split-agent"}', value: 1}
+          - {labels: '{alertname="SextantServerDown", instance="stuck"}', value: 1}
+          - {labels: '{alertname="SextantServerCrashes", instance="crashing"}', value: 1}
+          - {labels: '{alertname="SextantAgentTrouble", instance="troubled"}', value: 1}
+
   # Following regions: one stands still, one is slow, and one reopens its copy for a moment.
   - interval: 1m
     input_series:

@@ -1,282 +1,140 @@
 #!/usr/bin/env python3
-"""Checks deploy/kubernetes without a cluster: what its objects say of each other, the programs and the Compose file.
+"""Checks deploy/kubernetes without Kubernetes: what its objects say of each other, and the pods' commands as processes.
 
-    kubernetes_test.py BIN      the folder of the servers
-
-With SEXTANT_KUBERNETES_SCHEMA=FILE, an OpenAPI document of Kubernetes (api/openapi-spec/swagger.json in its sources),
-each object is validated against that, too; fields that it does not know are errors.
+    kubernetes_test.py BIN      the folder of the programs
 """
 
-import copy
 import json
 import os
 import re
-import subprocess
+import ssl
 import sys
 import unittest
-from typing import Any, Iterator
+import urllib.request
 
 import yaml
 
-ROOT = os.path.abspath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../.."))
-FOLDER = os.path.join(ROOT, "deploy/kubernetes")
-SCHEMA = os.environ.get("SEXTANT_KUBERNETES_SCHEMA", "")
-PROGRAMS = ("sextant-storage-node", "sextant-compute-node", "sextant-edge-node")
+from agents import Agents, eventually
+from manifests import (ROOT, SCHEMA, Manifests, Object, container, expand, flags, is_restricted, known_flags, labels,
+                       pod_spec, read, selects)
+
+MANIFESTS = Manifests("deploy/kubernetes")
+SETS = MANIFESTS.of_kind("StatefulSet")
+ZONES = [owner for owner in SETS if "zone" in labels(owner)]
+SERVICES = {found["metadata"]["name"]: found["spec"] for found in MANIFESTS.of_kind("Service")}
 bin_folder = os.path.join(ROOT, "build/bin")
 
-Object = dict[str, Any]
+
+def command_of(zone: Object) -> list[str]:
+    variables = MANIFESTS.environment(zone, zone["metadata"]["name"] + "-0")
+    return [expand(word, variables) for word in container(zone)["command"]]
 
 
-def read(path: str) -> str:
-    with open(os.path.join(ROOT, path), encoding="utf-8") as file:
-        return file.read()
-
-
-KUSTOMIZATION: Object = yaml.safe_load(read("deploy/kubernetes/kustomization.yaml"))
-OBJECTS: list[Object] = [found for name in KUSTOMIZATION["resources"]
-                         for found in yaml.safe_load_all(read("deploy/kubernetes/" + name))]
-
-
-def of_kind(kind: str) -> list[Object]:
-    return [found for found in OBJECTS if found["kind"] == kind]
-
-
-SETS = of_kind("StatefulSet")
-EDGE, = of_kind("Deployment")
-OWNERS = [*SETS, EDGE]
-
-
-def pod_spec(owner: Object) -> Object:
-    spec: Object = owner["spec"]["template"]["spec"]
-    return spec
-
-
-def container(owner: Object) -> Object:
-    node: Object = pod_spec(owner)["containers"][0]
-    return node
-
-
-def labels(owner: Object) -> dict[str, str]:
-    found: dict[str, str] = owner["spec"]["template"]["metadata"]["labels"]
-    return found
-
-
-def selects(selector: dict[str, str], owner: Object) -> bool:
-    return selector.items() <= labels(owner).items()
-
-
-def pods(owner: Object) -> list[str]:
-    return [f"{owner['metadata']['name']}-{i}" for i in range(owner["spec"]["replicas"])]
-
-
-def environment(owner: Object, pod: str) -> dict[str, str]:
-    """As the kubelet makes it, with $(NAME) replaced."""
-    made: dict[str, str] = {}
-    for entry in container(owner)["env"]:
-        if "valueFrom" in entry:
-            made[entry["name"]] = {"metadata.name": pod, "metadata.namespace": KUSTOMIZATION["namespace"]}[
-                entry["valueFrom"]["fieldRef"]["fieldPath"]]
-        else:
-            made[entry["name"]] = expand(entry["value"], made)
-    return made
-
-
-def expand(text: str, variables: dict[str, str]) -> str:
-    return re.sub(r"\$\((\w+)\)", lambda found: variables[found[1]], text)
-
-
-def flags(command: list[str]) -> list[tuple[str, str]]:
-    """[("--listen", "0.0.0.0:7100"), ...]"""
-    return [(word.partition("=")[0], word.partition("=")[2]) for word in command[1:]]
-
-
-def known_flags(program: str) -> set[str]:
-    """Flags and variables that its --help names."""
-    shown = subprocess.run([os.path.join(bin_folder, program), "--help"], text=True, capture_output=True, check=True)
-    return set(re.findall(r"--[a-z-]+|SEXTANT_[A-Z_]+", shown.stdout))
-
-
-def compose_nodes(program: str) -> list[Object]:
-    services = yaml.safe_load(read("deploy/docker-compose.yml"))["services"].values()
-    return [found for found in services if found["command"][0] == program and "profiles" not in found]
-
-
-def strict(schema: Any) -> Any:
-    """OpenAPI's definitions as JSON Schema that refuses what it does not name."""
-    if isinstance(schema, list):
-        return [strict(each) for each in schema]
-    if not isinstance(schema, dict):
-        return schema
-    made = {key: strict(value) for key, value in schema.items()}
-    if isinstance(schema.get("properties"), dict) and "type" in schema:
-        made.setdefault("additionalProperties", False)
-    if schema.get("format") == "int-or-string":
-        made["type"] = ["integer", "string"]
-    return made
-
-
-class KubernetesTest(unittest.TestCase):
+class ObjectsTest(unittest.TestCase):
     def test_every_file_is_listed(self) -> None:
-        there = {name for name in os.listdir(FOLDER) if name.endswith(".yaml")} - {"kustomization.yaml"}
-        self.assertEqual(there, set(KUSTOMIZATION["resources"]))
+        self.assertEqual(MANIFESTS.files, {"kustomization.yaml", *MANIFESTS.kustomization["resources"]})
 
     def test_selectors_match_the_pods_that_are_meant(self) -> None:
-        for owner in OWNERS:
-            selector = owner["spec"]["selector"]["matchLabels"]
-            self.assertEqual([found["metadata"]["name"] for found in OWNERS if selects(selector, found)],
-                             [owner["metadata"]["name"]])
-        for found in of_kind("Service") + of_kind("PodDisruptionBudget"):
-            selector = found["spec"]["selector"]
-            selector = selector.get("matchLabels", selector)
-            chosen = {labels(owner)["component"] for owner in OWNERS if selects(selector, owner)}
-            self.assertEqual(chosen, {found["metadata"]["labels"]["component"]}, found["metadata"]["name"])
+        for owner in SETS:
+            self.assertEqual([found for found in SETS if selects(owner["spec"]["selector"]["matchLabels"], found)],
+                             [owner])
+        for service in SERVICES.values():
+            self.assertEqual([owner for owner in SETS if selects(service["selector"], owner)], ZONES)
 
     def test_a_write_quorum_is_kept(self) -> None:
-        storage = [owner for owner in SETS if labels(owner)["component"] == "storage"]
-        self.assertEqual([owner["spec"]["replicas"] for owner in storage], [2, 2, 2])
-        budgets = [found["spec"] for found in of_kind("PodDisruptionBudget")
-                   if any(selects(found["spec"]["selector"]["matchLabels"], owner) for owner in storage)]
-        # One budget for all zones: each for itself would let one go at once, and three of six cannot commit.
-        self.assertEqual([spec["maxUnavailable"] for spec in budgets], [1])
-        for owner in SETS:
-            self.assertEqual(owner["spec"]["updateStrategy"], {"type": "OnDelete"})
+        budget, = (found["spec"] for found in MANIFESTS.of_kind("PodDisruptionBudget"))
+        self.assertEqual([owner for owner in SETS if selects(budget["selector"]["matchLabels"], owner)], ZONES)
+        self.assertEqual(budget["maxUnavailable"], 1)
+        # A pod whose edge is not ready may still hold segments that commits need.
+        self.assertNotIn("unhealthyPodEvictionPolicy", budget)
+        for zone in ZONES:
+            self.assertEqual(zone["spec"]["updateStrategy"], {"type": "OnDelete"})
+            self.assertNotIn("replicas", zone["spec"], "`kubectl apply` would remove the pods that were added")
 
     def test_zones_differ_in_their_names_alone(self) -> None:
-        def without_name(owner: Object) -> str:
-            spec = copy.deepcopy(owner)
-            container(spec)["command"] = []
-            return json.dumps(spec).replace(owner["metadata"]["name"], "ZONE")
-        zones = [owner for owner in SETS if "zone" in labels(owner)]
-        self.assertEqual(len(zones), 3)
-        self.assertEqual(len({without_name(owner) for owner in zones}), 1)
-        self.assertEqual(len({str(container(owner)["command"]) for owner in zones}), 1)
+        self.assertEqual(len(ZONES), 3)
+        self.assertEqual(len({json.dumps(zone).replace(zone["metadata"]["name"], "ZONE") for zone in ZONES}), 1)
 
-    def test_ports_and_volumes_that_are_named_exist(self) -> None:
-        services = {found["metadata"]["name"]: found["spec"] for found in of_kind("Service")}
+    def test_agents_find_each_other_before_they_are_ready(self) -> None:
+        given = dict(flags(command_of(ZONES[0])))
+        service = SERVICES[given["--join"]]
+        self.assertEqual((service["clusterIP"], service["publishNotReadyAddresses"]), ("None", True))
+        self.assertEqual(ZONES[0]["spec"]["podManagementPolicy"], "Parallel")
+        self.assertEqual((given["--name"], given["--zone"], given["--host-id"]), ("az1-0", "az1", "host-of-az1-0"))
+
+    def test_clients_keep_their_edge_and_can_verify_it(self) -> None:
+        self.assertEqual(SERVICES["edge"]["sessionAffinity"], "ClientIP")
+        certified = dict(flags(command_of(ZONES[0])))["--tls-host"].split(",")
+        ports = {port["name"]: port["containerPort"] for port in container(ZONES[0])["ports"]}
+        for name, service in SERVICES.items():
+            self.assertIn(name + ".sextant", certified)
+            self.assertLessEqual({(port["name"], port["port"]) for port in service["ports"]}, ports.items())
+
+    def test_only_the_admin_has_the_authority_and_no_pod_creates_a_cluster(self) -> None:
+        files = {secret["name"]: secret["files"] for secret in MANIFESTS.kustomization["secretGenerator"]}
         for owner in SETS:
-            node = container(owner)
-            ports = {port["name"]: port["containerPort"] for port in node["ports"]}
-            given = dict(flags(node["command"]))
-            self.assertEqual({given["--listen"], given["--metrics-listen"]},
-                             {f"0.0.0.0:{port}" for port in ports.values()})
-            for probe in ("startupProbe", "readinessProbe", "livenessProbe"):
-                if "httpGet" in node.get(probe, {}):
-                    self.assertEqual(node[probe]["httpGet"], {"path": "/metrics", "port": "metrics"})
-            ping = ["sextant", "ping", f"127.0.0.1:{ports['grpc']}"]
-            self.assertEqual(node["readinessProbe"]["exec"]["command"], ping)
-            self.assertIn("metrics", ports)
-            self.assertEqual(services[owner["spec"]["serviceName"]]["clusterIP"], "None")
-            for spec in services.values():
-                if selects(spec["selector"], owner):
-                    for port in spec["ports"]:
-                        self.assertEqual(port["port"], ports[port["name"]])
-            volumes = {found["name"] for found in pod_spec(owner)["volumes"]}
-            volumes |= {found["metadata"]["name"] for found in owner["spec"].get("volumeClaimTemplates", [])}
-            self.assertEqual({mount["name"] for mount in node["volumeMounts"]}, volumes)
+            volumes = pod_spec(owner)["volumes"]
+            self.assertEqual([path for volume in volumes if "secret" in volume
+                              for path in files[volume["secret"]["secretName"]]],
+                             ["tls/token"] if owner in ZONES else ["tls/ca.pem", "tls/ca-key.pem", "tls/operator.pem"])
+            claims = [claim["metadata"] for claim in owner["spec"]["volumeClaimTemplates"]]
+            self.assertEqual({mount["name"] for mount in container(owner)["volumeMounts"]},
+                             {volume["name"] for volume in volumes + claims})
+            self.assertNotRegex(json.dumps(pod_spec(owner)), r"\binit\b|initContainers")
 
-    def test_nodes_know_each_other_by_names_that_the_pods_have(self) -> None:
-        known: dict[str, str] = {}
+    def test_the_programs_know_every_variable(self) -> None:
+        known = known_flags(os.path.join(bin_folder, "sextant"), "start")
+        known |= known_flags(os.path.join(bin_folder, "sextant-compute-node"))
         for owner in SETS:
-            port = container(owner)["ports"][0]["containerPort"]
-            for pod in pods(owner):
-                known[pod] = f"{pod}.{owner['spec']['serviceName']}:{port}"
+            self.assertLessEqual(set(re.findall(r"SEXTANT_\w+", json.dumps(owner))), known)
+
+    def test_pods_are_restricted_and_have_the_image_of_the_compose_file(self) -> None:
+        image = yaml.safe_load(read("deploy/docker-compose.yml"))["services"]["az1"]["image"]
         for owner in SETS:
-            variables = environment(owner, pods(owner)[0])
-            for flag, value in flags(container(owner)["command"]):
-                if flag not in ("--peer", "--storage-node", "--compute-node"):
-                    continue
-                name, address = expand(value, variables).split("=")
-                pod, _, zone = name.partition("@")
-                self.assertEqual(address.replace("." + KUSTOMIZATION["namespace"], ""), known[pod])
-                self.assertIn(zone, ("", pod.rpartition("-")[0]))
-            storage = {pod for found in SETS if "zone" in labels(found) for pod in pods(found)}
-            named = {re.split("[@=]", value)[0] for flag, value in flags(container(owner)["command"])
-                     if flag in ("--peer", "--storage-node")}
-            self.assertEqual(named, storage)
-
-    def test_the_edges_know_every_compute_node(self) -> None:
-        def values(owner: Object, wanted: str) -> list[str]:
-            variables = environment(owner, "pod")
-            return [expand(value, variables).partition("=")[2]
-                    for flag, value in flags(container(owner)["command"]) if flag == wanted]
-        writer = next(owner for owner in SETS if owner["metadata"]["name"] == "writer")
-        self.assertEqual(values(EDGE, "--region"), [",".join(values(writer, "--compute-node"))])
-
-    def test_the_address_of_the_edges_outlives_a_zone(self) -> None:
-        node = container(EDGE)
-        ports = {port["name"]: port["containerPort"] for port in node["ports"]}
-        given = dict(flags(node["command"]))
-        for name, port in ports.items():
-            self.assertEqual(given[f"--{name}-listen"], f"0.0.0.0:{port}")
-        service, = (found["spec"] for found in of_kind("Service") if selects(found["spec"]["selector"], EDGE))
-        self.assertEqual({port["name"]: port["port"] for port in service["ports"]},
-                         {name: ports[name] for name in ("mysql", "http")})
-        self.assertEqual(service["sessionAffinity"], "ClientIP")
-        self.assertGreaterEqual(EDGE["spec"]["replicas"], 3)
-        self.assertIn("topology.kubernetes.io/zone",
-                      [spread["topologyKey"] for spread in pod_spec(EDGE)["topologySpreadConstraints"]])
-        self.assertEqual(node["readinessProbe"]["httpGet"],
-                         {"path": "/health/reader", "port": "http", "scheme": "HTTPS"})
-
-    def test_each_pod_has_its_certificate(self) -> None:
-        secret, = KUSTOMIZATION["secretGenerator"]
-        files = {"/" + path for path in secret["files"]}
-        self.assertFalse([path for path in files if "ca-key" in path])
-        needed = set()
-        for owner in OWNERS:
-            tls = next(found for found in pod_spec(owner)["volumes"] if found["name"] == "tls")
-            self.assertEqual(tls["secret"]["secretName"], secret["name"])
-            for pod in pods(owner):
-                variables = environment(owner, pod)
-                needed |= {variables["SEXTANT_TLS_CA"], variables["SEXTANT_TLS_CERT"]}
-        self.assertEqual(files, needed)
-
-    def test_the_programs_know_every_flag(self) -> None:
-        known = {program: known_flags(program) for program in PROGRAMS}
-        for owner in OWNERS:
-            node = container(owner)
-            used = {flag for flag, _ in flags(node["command"])}
-            used |= {entry["name"] for entry in node["env"] if entry["name"].startswith("SEXTANT_")}
-            used -= {"SEXTANT_ENDPOINTS"}  # of the command line tool
-            self.assertLessEqual(used, known[node["command"][0]], owner["metadata"]["name"])
-
-    def test_the_compose_file_says_the_same(self) -> None:
-        """The image, and every flag and variable but for names of nodes; there may be more here."""
-        def settings(command: list[str], names: set[str]) -> set[str]:
-            by_name = {"--peer", "--storage-node", "--compute-node", "--region"}
-            return {f"{flag}={'' if flag in by_name else value}" for flag, value in flags(command)} | names
-        optional = {"SEXTANT_NO_FAILOVER", "SEXTANT_FRONTEND_PLAINTEXT"}
-        for owner in OWNERS:
-            node = container(owner)
-            ours = settings(node["command"], {entry["name"] for entry in node["env"]})
-            for other in compose_nodes(node["command"][0]):
-                theirs = settings(other["command"], set(other["environment"]) - optional)
-                self.assertLessEqual(theirs, ours, owner["metadata"]["name"])
-                self.assertEqual(other["image"], "${SEXTANT_IMAGE:-" + node["image"] + "}")
-
-    def test_pods_keep_to_the_restricted_standard(self) -> None:
-        """Which the namespace enforces: the user is a number, for the kubelet cannot look up a name."""
-        user = int(re.findall(r"--uid (\d+)", read("deploy/docker/Dockerfile"))[0])
-        for owner in OWNERS:
-            of_pod, of_node = pod_spec(owner)["securityContext"], container(owner)["securityContext"]
-            self.assertEqual((of_pod["runAsUser"], of_pod["runAsNonRoot"]), (user, True))
-            self.assertEqual(of_node, {"allowPrivilegeEscalation": False, "readOnlyRootFilesystem": True,
-                                       "capabilities": {"drop": ["ALL"]}})
+            self.assertTrue(is_restricted(owner), owner["metadata"]["name"])
+            self.assertEqual(image, "${SEXTANT_IMAGE:-" + container(owner)["image"] + "}")
 
     @unittest.skipUnless(SCHEMA, "SEXTANT_KUBERNETES_SCHEMA names no OpenAPI document")
     def test_the_api_knows_every_field(self) -> None:
-        import jsonschema  # type: ignore  # pylint: disable=import-outside-toplevel
-        with open(SCHEMA, encoding="utf-8") as file:
-            definitions = strict(json.load(file)["definitions"])
-        kinds = {(kind["group"], kind["version"], kind["kind"]): name for name, schema in definitions.items()
-                 for kind in schema.get("x-kubernetes-group-version-kind", [])}
+        self.assertEqual([*MANIFESTS.schema_faults(), *Manifests("deploy/kubernetes-static").schema_faults()], [])
 
-        def faults(found: Object) -> Iterator[str]:
-            group, _, version = found["apiVersion"].rpartition("/")
-            schema = {"$ref": "#/definitions/" + kinds[group, version, found["kind"]], "definitions": definitions}
-            for error in jsonschema.Draft4Validator(schema).iter_errors(found):
-                yield f"{found['kind']} {found['metadata']['name']}: {list(error.path)}: {error.message}"
-        self.assertEqual([fault for found in OBJECTS for fault in faults(found)], [])
+
+class PodsTest(unittest.TestCase):
+    def test_the_commands_make_a_cluster_that_passes_the_probes(self) -> None:
+        agents = Agents(bin_folder)
+        self.addCleanup(agents.end)
+        agents.run("token", "create")
+        join = "--join=" + ",".join(agents.hosts)
+
+        def local(word: str, host: str) -> str:
+            """Each pod has an address and mounts of its own."""
+            word = word.replace("127.0.0.1", host).replace("/data/", f"{agents.folder}/{host}/")
+            return join if word.startswith("--join=") else word.replace("/token/", "tls/")
+        for zone, host in zip(ZONES, agents.hosts):
+            agents.launch([agents.sextant, *(local(word, host) for word in command_of(zone)[1:]), "--listen=" + host],
+                          {name: local(value, host) for name, value in MANIFESTS.environment(zone, "pod").items()})
+        node = container(ZONES[0])
+        ports = {port["name"]: port["containerPort"] for port in node["ports"]}
+
+        def is_alive(host: str) -> bool:
+            try:
+                return bool(agents.run(*(local(word, host) for word in node["livenessProbe"]["exec"]["command"][1:])))
+            except AssertionError:
+                return False
+        eventually(lambda: all(map(is_alive, agents.hosts)))  # also before `init`, which may come much later
+        agents.run("cluster", "init", join, "--folder", "tls")
+        probe = node["readinessProbe"]["httpGet"]
+        self.assertEqual(probe["path"], "/health/reader")
+        tls = ssl.create_default_context(cafile=os.path.join(agents.folder, "tls/ca.pem"))
+        for machine in json.loads(agents.run("node", "list", "--output", "json"))["machines"]:
+            host = machine["address"].partition(":")[0]
+            self.assertTrue(is_alive(host))
+            url = f"{probe['scheme']}://{host}:{ports[probe['port']]}{probe['path']}"
+            eventually(lambda: urllib.request.urlopen(url, context=tls).read())
+            edge, = (each for each in machine["nodes"] if each["kind"] == "edge")
+            main, = (each for each in machine["nodes"] if each.get("database") == "main")
+            self.assertEqual([machine["address"], edge["mysql"], edge["http"], main["listen"]],
+                             [f"{host}:{ports[name]}" for name in ("agent", "mysql", "http", "grpc")])
 
 
 if __name__ == "__main__":

@@ -17,9 +17,12 @@ import tempfile
 import time
 import unittest
 import urllib.request
+from collections import Counter
 from typing import Any
 
 import yaml
+
+from agents import Agents, eventually
 
 ROOT = os.path.abspath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../.."))
 PROMETHEUS = os.path.join(ROOT, "deploy/prometheus")
@@ -58,6 +61,16 @@ def labels_in(expression: str, text: str) -> set[str]:
             | set(re.findall(r"{{\s*(?:\$labels\.)?(\w+)\s*}}", text)))
 
 
+def samples_at(addresses: list[str]) -> dict[str, list[tuple[set[str], float]]]:
+    """The samples of those servers by name: their labels and values."""
+    found: dict[str, list[tuple[set[str], float]]] = {}
+    for address in addresses:
+        with urllib.request.urlopen(f"http://{address}/metrics", timeout=PATIENCE_S) as answer:
+            for name, labels, value in re.findall(r"^(\w+)(?:{(.*)})? (\S+)", answer.read().decode(), re.MULTILINE):
+                found.setdefault(name, []).append((set(re.findall(r"(\w+)=\"", labels)), float(value)))
+    return found
+
+
 class Cluster:
     """A secure one with a continuous archive, so that no metric is missing."""
 
@@ -81,13 +94,7 @@ class Cluster:
             raise RuntimeError(f"sextant {' '.join(arguments)}: {done.stdout}")
 
     def metrics(self) -> dict[str, list[tuple[set[str], float]]]:
-        """The samples of all nodes by name: their labels and values."""
-        found: dict[str, list[tuple[set[str], float]]] = {}
-        for node in self.nodes:
-            with urllib.request.urlopen(f"http://{node['metrics']}/metrics", timeout=PATIENCE_S) as answer:
-                for name, labels, value in re.findall(r"^(\w+)(?:{(.*)})? (\S+)", answer.read().decode(), re.MULTILINE):
-                    found.setdefault(name, []).append((set(re.findall(r"(\w+)=\"", labels)), float(value)))
-        return found
+        return samples_at([node["metrics"] for node in self.nodes])
 
     def end(self) -> None:
         if os.path.exists(os.path.join(self.folder, "data/cluster.json")):
@@ -111,19 +118,30 @@ def mirror_metrics() -> dict[str, list[tuple[set[str], float]]]:
         world.end()
 
 
+def agent_metrics() -> dict[str, list[tuple[set[str], float]]]:
+    agents = Agents(bin_folder)
+    try:
+        host = agents.hosts[0]
+        agents.launch([agents.sextant, "start", f"--join={host}", f"--listen={host}", "--zone=a", "--name=m1",
+                       "--dir=m1", "--insecure", "--storage-nodes=0", "--no-edge"])
+        return eventually(lambda: samples_at([f"{host}:7001"]))
+    finally:
+        agents.end()
+
+
 class MetricsTest(unittest.TestCase):
     def test_every_metric_and_label_that_is_named_exists(self) -> None:
-        of_mirror = mirror_metrics()
+        of_others = mirror_metrics() | agent_metrics()
         cluster = Cluster()
         self.addCleanup(cluster.end)
         cluster.start()
         needed = set().union(*(metrics_in(expression) for _, expression, _ in uses()))
         self.assertGreater(len(needed), 20)
         deadline = time.monotonic() + PATIENCE_S
-        there = cluster.metrics() | of_mirror
+        there = cluster.metrics() | of_others
         while needed - set(there) and time.monotonic() < deadline:
             cluster.run("sql", "-e", "INSERT INTO t VALUES ('x')")  # readers tell their lag behind new commits alone
-            there = cluster.metrics() | of_mirror
+            there = cluster.metrics() | of_others
         self.assertEqual(needed - set(there), set())
         for where, expression, text in uses():
             known = TARGET_LABELS.union(*(labels for name in metrics_in(expression) for labels, _ in there[name]))
@@ -179,11 +197,33 @@ class PromtoolTest(unittest.TestCase):
 
     def test_scrape_configurations(self) -> None:
         self.promtool("check", "config", os.path.join(PROMETHEUS, "prometheus.yml"))
-        config = load("deploy/prometheus/kubernetes.yml")
+        config = load("deploy/prometheus/kubernetes-static.yml")
         del config["rule_files"]
         for job in config["scrape_configs"]:
             del job["kubernetes_sd_configs"]  # Debian builds without them
         self.check("config", config)
+
+    def test_prometheus_finds_every_agent_and_server(self) -> None:
+        agents = Agents(bin_folder)
+        self.addCleanup(agents.end)
+        agents.start()
+        host = agents.hosts[0]
+        config = load("deploy/prometheus/prometheus.yml") | {"global": {"scrape_interval": "1s"}, "rule_files": []}
+        with open(os.path.join(agents.folder, "prometheus.yml"), "w", encoding="utf-8") as file:
+            file.write(yaml.safe_dump(config).replace("//edge:", f"//{host}:"))
+        agents.launch(["prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=samples",
+                       f"--web.listen-address={host}:9090"])
+
+        def scraped() -> list[dict[str, str]]:
+            with urllib.request.urlopen(f"http://{host}:9090/api/v1/targets", timeout=PATIENCE_S) as answer:
+                targets = json.load(answer)["data"]["activeTargets"]
+            return [each["labels"] for each in targets] if all(each["health"] == "up" for each in targets) else []
+        found = eventually(scraped)
+        self.assertEqual(Counter(labels["job"] for labels in found),
+                         {"sextant-agent": 3, "sextant-storage": 6, "sextant-edge": 3, "sextant-compute": 3,
+                          "sextant._catalog-compute": 3})
+        self.assertIn({"job": "sextant-storage", "instance": "m2-b", "machine": "m2", "zone": "z2"}, found)
+        self.assertEqual({labels["job"] for labels in found if "zone" in labels}, {"sextant-agent", "sextant-storage"})
 
     def test_panels(self) -> None:
         rules = [{"record": f"panel:p{i}", "expr": expression.replace("$__rate_interval", "1m")}

@@ -1,4 +1,4 @@
-# The same for deploy/kubernetes: pods are found by their labels, in the namespace sextant. Prometheus runs in the
+# For deploy/kubernetes-static, which has no agents: pods are found by their labels, in the namespace sextant. Prometheus runs in the
 # cluster, and its service account may list pods there.
 global:
   scrape_interval: 15s

@@ -1,0 +1,39 @@
+# All pods under one name, also before they are ready. Agents join by it, and gRPC clients begin at sextant.sextant:7200.
+apiVersion: v1
+kind: Service
+metadata:
+  name: sextant
+  labels: {app: sextant, component: agent}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: {app: sextant, component: agent}
+  ports:
+    - {name: agent, port: 7000}
+    - {name: metrics, port: 7001}
+    - {name: grpc, port: 7200}
+---
+# Where applications connect, from any namespace: edge.sextant:3306, and https://edge.sextant:8080 with the console.
+apiVersion: v1
+kind: Service
+metadata:
+  name: edge
+  labels: {app: sextant, component: agent}
+spec:
+  selector: {app: sextant, component: agent}
+  # An HTTP transaction lives at one edge, and that edge knows what the client has written.
+  sessionAffinity: ClientIP
+  ports:
+    - {name: mysql, port: 3306}
+    - {name: http, port: 8080}
+---
+# A pod holds up to two of a group's six segments, and a commit needs four. So the zones share one budget.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: sextant
+  labels: {app: sextant, component: agent}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app: sextant, component: agent}
