@@ -5,6 +5,8 @@ node-name:                    # such as writer or reader-1
 role: writer                  # or reader
 listen: 0.0.0.0:7200          # gRPC: SQL, the log service, status
 metrics-listen: 0.0.0.0:7201  # http://HOST:PORT/metrics
+# http-listen: 0.0.0.0:7202   # the console, and libSQL's and PlanetScale's clients; off by default
+# mysql-listen: 0.0.0.0:7203  # MySQL's clients; off by default
 
 # Without these and without users, whoever reaches the port may do everything (docs/guides/security.md).
 # tls-cert: /etc/sextant/writer.pem   # certificate and key
@@ -19,6 +21,9 @@ storage-node:
 #  - az2-b@az2=az2-b:7100
 #  - az3-a@az3=az3-a:7100
 #  - az3-b@az3=az3-b:7100
+
+# Other storage nodes, which can replace one of the six, in the same form.
+# spare-node: [az1-c@az1=az1-c:7100]
 
 # All compute nodes, where there are readers: NAME=HOST:PORT.
 compute-node:

@@ -10,13 +10,13 @@ expect() { # what, wanted, got
   [[ "$2" == "$3" ]] || fail "$1: wanted '$2', got '$3'"
   echo "$1: $3"
 }
-running() { systemctl list-units 'sextant-*' --state=active --no-legend | wc -l; }
+running() { systemctl list-units 'sextant*' --state=active --no-legend | wc -l; }
 trap 'journalctl --no-pager -n 40 >&2' ERR
 until systemctl is-system-running --wait >/dev/null 2>&1 || [[ "$(systemctl is-system-running 2>/dev/null)" == degraded ]]; do sleep 0.1; done
 
 say "nothing runs before it is told what it is"
-units=(/usr/lib/systemd/system/sextant-*.service)
-expect "units" 6 "${#units[@]}"
+units=(/usr/lib/systemd/system/sextant*.service)
+expect "units" 7 "${#units[@]}"
 expect "complaints about them" "" "$(systemd-analyze verify "${units[@]}" 2>&1 | grep sextant || true)"
 expect "services" 0 "$(running)"
 ! systemctl start sextant-storage-node 2>/dev/null || fail "a storage node without a name runs"
@@ -33,7 +33,7 @@ for name in az1-a az1-b az2-a az2-b az3-a az3-b; do
     -e "s/0\.0\.0\.0/$address/" <<<"$sample" >"$file.yaml"
   systemctl enable --now --quiet "$unit"
 done
-sed -i -e 's/^node-name:/& writer/' -e '/@az/s/^#//' -e 's/^# \(create-volume: true\)/\1/' compute-node.yaml
+sed -i -e 's/^node-name:/& writer/' -e '/ - .*@az/s/^#//' -e 's/^# \(create-volume: true\)/\1/' compute-node.yaml
 systemctl enable --now --quiet sextant-compute-node
 systemctl show -p StatusText --value sextant-compute-node
 sql "CREATE TABLE account (id INTEGER PRIMARY KEY, cents INTEGER); INSERT INTO account VALUES (7, 500)"
