@@ -5,13 +5,12 @@ import random
 import subprocess
 import tempfile
 import time
-from typing import Callable, Optional, TypeVar
+from typing import Any, Callable, Optional
 
 PATIENCE_S = 120
-Found = TypeVar("Found")
 
 
-def eventually(look: Callable[[], Optional[Found]]) -> Found:
+def eventually(look: Callable[[], Any]) -> Any:
     """The first true result. A refused connection counts as none."""
     deadline = time.monotonic() + PATIENCE_S
     while True:

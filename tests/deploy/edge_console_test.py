@@ -108,7 +108,7 @@ class WithUsersTest(ConsoleCase):
     def test_only_users_see_the_cluster(self) -> None:
         self.cluster(self.login("viewer", "reader"))
         self.assertEqual(self.ask("/console").status, 200)
-        for headers in ({}, {"Authorization": "Bearer wrong"}):
+        for headers in (None, {"Authorization": "Bearer wrong"}):
             self.assertEqual(self.ask("/console/status", headers).status, 401)
             passed, direct = (self.ask("/console/access", headers, port=port).json() for port in (8080, 7202))
             self.assertEqual(passed | {"node": ""}, direct | {"node": ""})
