@@ -25,10 +25,10 @@ x-service: &service
   depends_on: {certificates: {condition: service_completed_successfully}}
 
 x-healthcheck: &healthcheck
-  test: [CMD, sextant, ping, "127.0.0.1:7000", --tls-ca=/tls/ca.pem, --tls-cert=/tls/operator.pem]
+  test: [CMD, sextant, ping, "127.0.0.1:7000", --timeout-ms=8000, --tls-ca=/tls/ca.pem, --tls-cert=/tls/operator.pem]
   interval: 5s
-  timeout: 5s
-  retries: 6
+  timeout: 10s
+  retries: 12
   start_period: 10s
 
 # The containers of a zone share its volume, in which each locks a numbered folder. The storage nodes of the first one

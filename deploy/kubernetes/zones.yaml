@@ -88,7 +88,8 @@ spec:
           # The agent restarts its servers itself. The kubelet's own gRPC probe knows no TLS.
           livenessProbe:
             exec:
-              command: [sextant, ping, "127.0.0.1:7000", --tls-ca=/data/agent/tls/ca.pem, --tls-cert=/data/agent/tls/machine.pem]
+              command: [sextant, ping, "127.0.0.1:7000", --timeout-ms=8000,
+                        --tls-ca=/data/agent/tls/ca.pem, --tls-cert=/data/agent/tls/machine.pem]
             timeoutSeconds: 10
             failureThreshold: 6
           # The edge serves until the Service has stopped sending it new connections.
@@ -202,7 +203,8 @@ spec:
           # The agent restarts its servers itself. The kubelet's own gRPC probe knows no TLS.
           livenessProbe:
             exec:
-              command: [sextant, ping, "127.0.0.1:7000", --tls-ca=/data/agent/tls/ca.pem, --tls-cert=/data/agent/tls/machine.pem]
+              command: [sextant, ping, "127.0.0.1:7000", --timeout-ms=8000,
+                        --tls-ca=/data/agent/tls/ca.pem, --tls-cert=/data/agent/tls/machine.pem]
             timeoutSeconds: 10
             failureThreshold: 6
           # The edge serves until the Service has stopped sending it new connections.
@@ -316,7 +318,8 @@ spec:
           # The agent restarts its servers itself. The kubelet's own gRPC probe knows no TLS.
           livenessProbe:
             exec:
-              command: [sextant, ping, "127.0.0.1:7000", --tls-ca=/data/agent/tls/ca.pem, --tls-cert=/data/agent/tls/machine.pem]
+              command: [sextant, ping, "127.0.0.1:7000", --timeout-ms=8000,
+                        --tls-ca=/data/agent/tls/ca.pem, --tls-cert=/data/agent/tls/machine.pem]
             timeoutSeconds: 10
             failureThreshold: 6
           # The edge serves until the Service has stopped sending it new connections.
