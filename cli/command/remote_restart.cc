@@ -52,7 +52,7 @@ std::vector<std::string> RemoteRestart::Databases() const {
 
 absl::Status RemoteRestart::AwaitAllHealthy() {
   const auto all_live = [this]() -> absl::Status {
-    for (const fleet::MachineReport& machine : cluster_.machines()) {
+    for (const fleet::MachineReport& machine : cluster_.Members()) {
       if (fleet::IsLive(machine)) continue;
       return absl::UnavailableError(
           Text(machine.name(), " does not answer: start it, or run `sextant node remove`"));
@@ -101,7 +101,7 @@ absl::Status RemoteRestart::RestartServer(const std::string& machine,
 
 absl::Status RemoteRestart::RestartComputeNodes(const std::string& database,
                                                 const Filter& is_meant) {
-  ASSIGN_OR_RETURN(const std::vector<std::string> addresses, cluster_.EndpointsOf(database));
+  ASSIGN_OR_RETURN(std::vector<std::string> addresses, cluster_.EndpointsOf(database));
   ASSIGN_OR_RETURN(const WriterAnswer leader, AwaitLeader(addresses, timeout_));
   std::vector<Server> nodes =
       Copies(fleet::ComputeNodesOf(*fleet::FindDatabase(cluster_.catalog(), database),
@@ -117,6 +117,7 @@ absl::Status RemoteRestart::RestartComputeNodes(const std::string& database,
       RETURN_IF_ERROR(PromoteReader(addresses, RoleKind::kWriter, timeout_));
     }
     RETURN_IF_ERROR(RestartServer(node.machine, node.report));
+    ASSIGN_OR_RETURN(addresses, cluster_.EndpointsOf(database));  // it may have other ports now
     RETURN_IF_ERROR(AwaitHealthy(addresses, timeout_).status());
   }
   return absl::OkStatus();
@@ -154,7 +155,7 @@ absl::Status RemoteRestart::AwaitNextStart(const fleet::MachineReport& before) {
 }
 
 absl::Status RemoteRestart::RestartAgents() {
-  for (const fleet::MachineReport& machine : fleet::Reports(cluster_.machines())) {
+  for (const fleet::MachineReport& machine : cluster_.Members()) {
     std::cerr << "restarting the agent of " << machine.name() << "\n";
     // The agent may end before its answer has left.
     const absl::Status asked = fleet::Restart(machine.address(), {});
@@ -182,7 +183,7 @@ absl::Status RemoteRestart::MoveWritersFrom(const std::string& machine) {
 }
 
 absl::Status RemoteRestart::RestartMachines(const std::string& command) {
-  for (const fleet::MachineReport& machine : fleet::Reports(cluster_.machines())) {
+  for (const fleet::MachineReport& machine : cluster_.Members()) {
     if (!IsPlainName(machine.name())) {
       return absl::FailedPreconditionError(Text("'", machine.name(), "' is not a machine's name"));
     }

@@ -92,10 +92,7 @@ absl::Duration Controller::Step() {
 
 absl::Status Controller::CarryOutPlan(const FleetState& state) {
   const DatabaseRecord& own = *FindDatabase(state.catalog(), kCatalogDatabase);
-  if (std::ranges::count(own.compute_nodes(), state.sender(), &Assignment::machine) == 0 ||
-      NextAcceptor(state.catalog(), state.machines()) != nullptr) {
-    return absl::OkStatus();
-  }
+  if (!MayCreateCatalog(state)) return absl::OkStatus();
   if (created_volume_ != own.volume()) {
     RETURN_IF_ERROR(About("cannot create the catalog", CreateVolume(own, state)));
     created_volume_ = own.volume();
@@ -124,8 +121,9 @@ absl::Status Controller::Control(FleetState state, const ServerReport& writer) {
   RETURN_IF_ERROR(Commit(schedule, &state));
   LogAssignments(before, state.catalog());
   const Duties duties = DutiesOf(state.catalog(), state.machines());
+  // If a promotion fails, the failover finds a writer.
+  for (const ServerReport& node : duties.promote) PromoteFirstWriter(node).IgnoreError();
   absl::Status first;
-  for (const ServerReport& node : duties.promote) first.Update(PromoteFirstWriter(node));
   for (const DatabaseRecord& database : duties.create) {
     const auto finish = [&](Catalog* catalog) {
       FinishCreation(database, catalog);

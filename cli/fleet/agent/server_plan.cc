@@ -12,6 +12,7 @@
 #include "cli/fleet/agent/ports.h"
 #include "cli/fleet/client/agent_calls.h"
 #include "cli/fleet/core/records.h"
+#include "cli/fleet/core/scheduler.h"
 #include "common/base/database.h"
 #include "common/base/text.h"
 #include "common/shard/shard_name.h"
@@ -34,7 +35,7 @@ class ServerPlanner {
     for (int i = 0; i < flags_.storage_nodes.value_or(0); ++i) AddStorageNode(i);
     for (const AdoptedServer& adopted : setup_.adopted) AddAdopted(adopted);
     for (const DatabaseRecord& database : now_.catalog.databases()) {
-      if (!MayRun(database)) continue;
+      if (!now_.owns_name || !MayRun(database, now_.has_catalog_volume)) continue;
       for (const Assignment& node : database.compute_nodes()) {
         if (node.machine() == state_.name()) AddComputeNode(database, node.node());
       }
@@ -42,17 +43,12 @@ class ServerPlanner {
     if (!flags_.has_no_edge && flags_.adopt.empty()) AddEdge();
     EraseIf(state_.mutable_ports(), [this](const v1::MachineState::Ports& ports) {
       return std::ranges::count(plan_.servers, ports.server(), &ServerSpec::key) == 0 &&
-             std::ranges::count(now_.stopping, ports.server()) == 0;
+             std::ranges::count(now_.running, ports.server()) == 0;
     });
     return std::move(plan_);
   }
 
  private:
-  bool MayRun(const DatabaseRecord& database) const {
-    const bool is_created_catalog = database.name() == kCatalogDatabase && now_.has_catalog_volume;
-    return now_.owns_name && (HasVolume(database) || is_created_catalog);
-  }
-
   std::string Bound(int port) const {
     return JoinHostPort(flags_.bound.host, flags_.bound.port + port);
   }
@@ -163,13 +159,19 @@ class ServerPlanner {
     Add(key, std::move(server), std::move(flags));
   }
 
-  // Slot 0 is kept for main, so that its ports are known. The others are used in turn: a client
+  // Slot 0 is kept for main, so that its ports are known, and a node of main takes it at its
+  // next start. The others are used in turn: a client
   // with an old address should find nobody there, not another database.
   std::optional<int> SlotOf(const std::string& key, bool is_main) {
     std::set<int> taken;
     for (const v1::MachineState::Ports& ports : state_.ports()) {
-      if (ports.server() == key) return static_cast<int>(ports.slot());
       taken.insert(static_cast<int>(ports.slot()));
+    }
+    for (v1::MachineState::Ports& ports : *state_.mutable_ports()) {
+      if (ports.server() != key) continue;
+      const bool may_move = is_main && std::ranges::count(now_.running, key) == 0;
+      if (may_move && !taken.contains(0) && !IsUsedByAdopted(0)) ports.set_slot(0);
+      return static_cast<int>(ports.slot());
     }
     for (int turn = is_main ? 0 : 1; turn < kComputeSlots; ++turn) {
       const int slot =
