@@ -36,6 +36,7 @@ struct EdgeFlags {
   std::string fleet_file;      // in place of --region; empty: none
   std::string config_file;     // from which --region is reloaded; empty: none
   bool needs_login = false;
+  bool has_no_console = false;
   std::vector<std::string> region_texts;
   std::vector<NamedRegion> regions;  // CheckEdgeFlags makes them
   EtcdOptions etcd;                  // no members: every user reads from all regions
