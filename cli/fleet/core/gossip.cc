@@ -129,6 +129,9 @@ bool Gossip::IsLater(const MachineReport& report, const MachineReport& than) con
 }
 
 bool Gossip::Belongs(const MachineReport& machine) const {
+  // A machine that must end for its zone does not displace the one that has the name.
+  const MachineRecord* const record = FindMachine(catalog_, machine.name());
+  if (record != nullptr && record->zone() != machine.zone()) return false;
   return !machine.name().empty() && !AreOfTwoClusters(machine.stamp(), catalog_.stamp()) &&
          !IsRemoved(catalog_, machine);
 }

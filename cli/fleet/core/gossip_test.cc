@@ -70,6 +70,15 @@ TEST(GossipTest, OfTwoNewMachinesWithOneNameOneStays) {
   EXPECT_TRUE(b.SettleName(KnownTo(a, "m1"), a.State(Second(0))));
 }
 
+TEST(GossipTest, AMachineOfAnotherZoneDoesNotGetTheName) {
+  Cluster cluster(3);
+  Gossip m1 = AgentOf(1, cluster.State());
+  cluster.machine("m2").set_id(20);
+  cluster.machine("m2").set_zone("az3");
+  ASSERT_OK(m1.Merge(cluster.State(), Second(0)));
+  EXPECT_EQ(KnownTo(m1, "m2").id(), 2u);
+}
+
 TEST(GossipTest, AnotherClusterIsRefused) {
   Cluster other(4);
   other.catalog = FirstVersionOf(PlanOf(other.reports, /*seed=*/2));

@@ -34,6 +34,7 @@ class FaultPhase {
       world_.Meet(fault.name, host.name);
       (this->*fault.cause)(&host);
     }
+    world_.has_faults = false;
     world_.loss = world_.lateness = 0;
     for (Host& host : world_.hosts) host.side = 0;
   }
@@ -60,7 +61,9 @@ class FaultPhase {
   }
 
   void StartWithin(Host* host, int seconds) {
-    world_.After(world_.UpTo(seconds), [world = &world_, host] { StartAgent(world, host); });
+    world_.After(world_.UpTo(seconds), [world = &world_, host] {
+      if (world->has_faults) StartAgent(world, host);
+    });
   }
   void Reboot(Host* host, int seconds) {
     CutPower(&world_, host);
@@ -123,8 +126,18 @@ class FaultPhase {
   }
   void GoBack(Host* host) { RestoreFolder(host, OlderVersion(*host)); }
   void LoseCatalogAndGoBack(Host* any) {
-    const uint64_t version = OlderVersion(*any);
-    for (Host& host : world_.hosts) RestoreFolder(&host, version);
+    uint64_t version = OlderVersion(*any);
+    // A copy from the middle of a creation is the most dangerous one.
+    for (const FleetState& backup : any->backups) {
+      const auto& databases = backup.catalog().databases();
+      if (std::ranges::count(databases, DatabaseRecord::CREATING, &DatabaseRecord::state) > 0) {
+        version = backup.stamp().version();
+      }
+    }
+    for (Host& host : world_.hosts) {
+      RestoreFolder(&host, version);
+      if (host.saved.stamp().version() > version) WipeFolder(&host);
+    }
     WipeAllDirectories(any);
     world_.After(absl::Seconds(6), [commands = &commands_] { commands->Recover(0); });
   }

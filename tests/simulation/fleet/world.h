@@ -108,6 +108,7 @@ class World {
   std::deque<Host> hosts;
   std::map<VolumeId, Volume> volumes;
   std::map<VolumeId, Catalog> catalogs;  // as they are committed
+  bool has_faults = true;
   Instant catalog_down_until;
   uint64_t loss = 0;      // one message in so many; 0: none
   uint64_t lateness = 0;  // likewise
