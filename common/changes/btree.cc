@@ -99,6 +99,10 @@ PageNumber Node::ChildAt(uint32_t index) const {
   return in.empty() ? 0 : PageNumberAt(in, 0);
 }
 
+size_t Node::OffsetOfChild(uint32_t index) const {
+  return index == count_ ? pointers_ - 4 : BigEndian(page_, pointers_ + 2 * index, 2);
+}
+
 std::optional<Cell> Node::CellAt(uint32_t index) const {
   std::string_view in = index < count_ ? BytesOfCell(index) : std::string_view();
   if (in.empty()) return std::nullopt;

@@ -1,5 +1,5 @@
 // Reads the b-trees and records of a SQLite database: https://www.sqlite.org/fileformat2.html.
-// Every offset and page number is checked. Internal to common/changes.
+// Every offset and page number is checked. For common/changes, and for VACUUM.
 #pragma once
 
 #include <cstdint>
@@ -41,6 +41,8 @@ class Node {
   uint32_t cell_count() const { return count_; }
   // `index` goes up to cell_count(). Zero: damaged.
   PageNumber ChildAt(uint32_t index) const;
+  // Where in the page that child's number lies.
+  size_t OffsetOfChild(uint32_t index) const;
   // Empty: damaged.
   std::optional<Cell> CellAt(uint32_t index) const;
 

@@ -87,7 +87,9 @@ absl::Status WriterRole::Start() {
   attached_.AttachLog(volume_.get(),
                       {.commit_timeout = absl::Milliseconds(context_.flags.commit_timeout_ms)});
   volume_->Start([this](VolumePhase phase) { PhaseChanged(phase); });
-  eraser_ = std::make_unique<sql::FreePageEraser>(volume_.get(), &attached_.write_lock());
+  eraser_ = std::make_unique<sql::FreePageEraser>(
+      volume_.get(), &attached_.write_lock(),
+      [this](Lsn after) { return volume_->PagesChangedAfter(after); });
   archiver_ = std::make_unique<backup::Archiver>(volume_.get(), &attached_.write_lock());
   if (!context_.flags.other_regions.empty()) WatchOtherRegions(takes_region);
   return absl::OkStatus();

@@ -27,6 +27,8 @@ namespace {
 constexpr int kManyChangedBytes = 8 << 20;
 // A tick takes about as long as this many reads of cached pages.
 constexpr int kWorkPerTick = 64;
+// Off for the volume only: it is never larger than so many pages.
+constexpr char kNeverSpill[] = "PRAGMA main.cache_spill=2147483647;";
 
 bool Is(const char* text, std::string_view name) {
   return text != nullptr && sqlite3_stricmp(text, name.data()) == 0;
@@ -166,10 +168,8 @@ absl::Status Connection::Configure(VolumeFile* file, const ConnectionOptions& op
                                    uint32_t page_bytes) {
   const std::string settings =
       Text("PRAGMA page_size=", page_bytes, "; PRAGMA journal_mode=MEMORY;",
-           "PRAGMA synchronous=OFF; PRAGMA secure_delete=OFF;",
-           // Off for the volume only: it is never larger than so many pages.
-           "PRAGMA main.cache_spill=2147483647;", "PRAGMA temp_store=FILE; PRAGMA cache_size=-",
-           options.cache_kib, ";",
+           "PRAGMA synchronous=OFF; PRAGMA secure_delete=OFF;", kNeverSpill,
+           "PRAGMA temp_store=FILE; PRAGMA cache_size=-", options.cache_kib, ";",
            // Any size above zero turns xFetch on; the VFS has no window to map.
            "PRAGMA mmap_size=1;");
   RETURN_IF_ERROR(SetUpStatus(sqlite3_exec(db_, settings.c_str(), nullptr, nullptr, nullptr)));
@@ -265,6 +265,19 @@ void Connection::ReadNewest() {
   file_->ReadNewest();
 }
 
+// The copy inherits the volume's cache_spill. Nothing is written to the volume meanwhile.
+int Connection::BeginVacuumInto() {
+  is_vacuuming_into_ = true;
+  volume_file_->UnlockPragmas();
+  return sqlite3_exec(db_, "PRAGMA main.cache_spill=1", nullptr, nullptr, nullptr);
+}
+
+void Connection::EndVacuumInto() {
+  is_tainted_ |= sqlite3_exec(db_, kNeverSpill, nullptr, nullptr, nullptr) != SQLITE_OK;
+  volume_file_->LockPragmas();
+  is_vacuuming_into_ = false;
+}
+
 // Others may go on changing the schema while SQLite prepares the statement again, in its first step
 // (kSchemaTries). It has read and given nothing then.
 int Connection::Step(sqlite3_stmt* stmt) {
@@ -321,6 +334,7 @@ void Connection::NotePragma(const char* name, const char* value) {
 int Connection::Authorize(void* self, int action, const char* a, const char* b,
                           const char* database, const char* trigger) {
   auto* connection = static_cast<Connection*>(self);
+  if (connection->is_vacuuming_into_) return SQLITE_OK;
   if (IsTainting(action, a, b, database)) {
     connection->is_tainted_ = true;
     connection->has_other_schemas_ |= action != SQLITE_PRAGMA;

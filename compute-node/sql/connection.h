@@ -115,6 +115,11 @@ class Connection {
   absl::StatusOr<Lsn> ReadAsOf(std::optional<Lsn> lsn, std::optional<absl::Time> time);
   void ReadNewest();
 
+  // Between these two, the node itself runs VACUUM INTO (large_vacuum.h): it may open a file and
+  // read every table, and the copy does not stay in memory. Returns a SQLite code.
+  int BeginVacuumInto();
+  void EndVacuumInto();
+
   // sqlite3_step within the limits on memory.
   int Step(sqlite3_stmt* stmt);
   // Steps take their random numbers and their time from `run`; null: they are new each time.
@@ -175,6 +180,7 @@ class Connection {
   std::optional<bool> own_foreign_keys_;  // while they are overridden
   bool is_tainted_ = false;
   bool is_in_past_ = false;
+  bool is_vacuuming_into_ = false;
 };
 
 }  // namespace sextant::sql

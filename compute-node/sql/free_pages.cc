@@ -2,136 +2,254 @@
 #include "compute-node/sql/free_pages.h"
 
 #include <algorithm>
+#include <iterator>
+#include <set>
 #include <string>
 #include <utility>
 
 #include "common/base/status.h"
-#include "common/base/text.h"
+#include "common/run/clock.h"
 #include "common/sqlite/page_one.h"
 
 namespace sextant::sql {
 namespace {
 
-// Of one mini-transaction: others wait for the ticket meanwhile.
-constexpr size_t kPagesAtOnce = 128;
+// The redo of one step. It is small enough for the journal of a storage node.
+constexpr size_t kErasedBytesPerStep = 192 << 10;
+constexpr size_t kTrunksPerStep = 64;
+constexpr uint64_t kPagesPerSweepStep = 1024;
+// A sample tells whether pages are erased already, for example by an earlier writer. It includes
+// the last leaf of a trunk, which SQLite has freed last.
+constexpr size_t kProbeStride = 32;
 
-constexpr absl::Duration kPause = absl::Milliseconds(10);
+constexpr uint64_t kWorthErasingBytes = 4 << 20;
+constexpr absl::Duration kSettleTime = absl::Seconds(5);
+// The pauses limit the redo to 16 MiB/s, and to 4 MiB/s while others commit.
+constexpr absl::Duration kErasePause = absl::Milliseconds(12);
+constexpr absl::Duration kErasePauseUnderLoad = absl::Milliseconds(48);
 constexpr absl::Duration kLookInterval = absl::Seconds(1);
-constexpr absl::Duration kRest = absl::Seconds(10);
+constexpr absl::Duration kFindTimeout = absl::Seconds(10);
 
-bool IsBlank(std::string_view page) {
-  return page.find_first_not_of('\0') == std::string_view::npos;
-}
-
-// A page of the list names the next one, and pages that hold nothing at all.
-struct Trunk {
-  uint64_t next = 0;
-  std::vector<PageNo> leaves;
-};
-
-absl::StatusOr<Trunk> ReadTrunk(std::string_view page, uint64_t database_pages) {
-  Trunk trunk{.next = ReadBigEndian32(page.data())};
-  const uint64_t count = ReadBigEndian32(page.data() + 4);
-  bool is_sound = trunk.next <= database_pages && count <= page.size() / 4 - 2;
-  for (uint64_t i = 0; is_sound && i < count; ++i) {
-    const uint64_t number = ReadBigEndian32(page.data() + 8 + 4 * i);
-    is_sound = number > 1 && number <= database_pages;
-    if (is_sound) trunk.leaves.push_back(PageNo(number - 1));
+size_t PagesPerStep(const compute::PageVolume& volume, size_t page_bytes) {
+  size_t pages = kErasedBytesPerStep / page_bytes;
+  // --max-mtr may be smaller. It also counts the headers of records.
+  while (pages > 1 && absl::IsInvalidArgument(volume.CheckAppend(2 * pages * page_bytes, {}))) {
+    pages /= 2;
   }
-  if (is_sound) return trunk;
-  return absl::DataLossError("the database's list of free pages is damaged");
+  return pages;
 }
 
 }  // namespace
 
-absl::Status FreePages::Look() {
-  ASSIGN_OR_RETURN(const auto head, volume_.OpenView(volume_.head()));
-  ASSIGN_OR_RETURN(const compute::PageRef page_one, volume_.ReadPage(*head, kPageOne));
-  return LookAt(*page_one);
+struct FreePages::Head {
+  std::unique_ptr<compute::ReadView> view;
+  compute::PageRef page_one;
+  DatabaseState state;
+
+  PageNo end() const { return PageNo(DatabasePages(state.page_one)); }
+  size_t page_bytes() const { return state.page_one.size(); }
+};
+
+FreePages::FreePages(compute::PageVolume* volume, ChangedPages changed_pages)
+    : volume_(*volume), changed_pages_(std::move(changed_pages)) {}
+
+absl::StatusOr<FreePages::Head> FreePages::CatchUp(absl::Duration patience) {
+  Head head;
+  ASSIGN_OR_RETURN(head.view, volume_.OpenView(volume_.head()));
+  head.view->SetPatience(patience);
+  head.state.read = [this, view = head.view.get()](PageNo page) {
+    return volume_.ReadPage(*view, page);
+  };
+  ASSIGN_OR_RETURN(head.page_one, head.state.read(kPageOne));
+  head.state.page_one = head.page_one->bytes;
+  RETURN_IF_ERROR(CheckPageOne(head.state.page_one, volume_.geometry().page_bytes));
+  // An import writes page one last.
+  if (!IsSqliteDatabase(head.state.page_one)) return absl::NotFoundError("there is no database");
+
+  const Lsn before = std::exchange(position_, head.view->read_point());
+  if (before == position_ || (cursor_.is_at_start() && batch_.empty())) return head;
+  if (const std::optional<std::vector<PageNo>> pages = changed_pages_(before)) {
+    const std::set<PageNo> changed(pages->begin(), pages->end());
+    cursor_.Follow(head.state, changed);
+    std::erase_if(batch_, [&](const auto& write) { return changed.contains(write.page); });
+  } else {
+    cursor_.Restart();
+    batch_.clear();
+  }
+  if (!sweep_ && cursor_.is_at_start()) {
+    queue_.clear();
+    batch_.clear();
+  }
+  return head;
 }
 
-absl::Status FreePages::LookAt(const page::PageImage& page_one) {
-  RETURN_IF_ERROR(CheckPageOne(page_one.bytes, volume_.geometry().page_bytes));
-  const uint64_t pages = DatabasePages(page_one.bytes);
-  const uint64_t free = CountFreePages(page_one.bytes);
-  if (pages < database_pages_) {
-    cut_end_ = std::max(cut_end_, database_pages_);
-    cut_at_ = page_one.lsn;
+absl::StatusOr<FreePages::Found> FreePages::Find(const Policy& policy) {
+  batch_.clear();
+  ASSIGN_OR_RETURN(const Head head, CatchUp(kFindTimeout));
+  if (queue_.empty()) {
+    ASSIGN_OR_RETURN(bool is_busy, AdvanceSweep(head, policy));
+    if (!is_busy) {
+      ASSIGN_OR_RETURN(is_busy, AdvancePass(head, policy));
+    }
+    if (!is_busy) return Found::kNothing;
   }
-  if (pages != database_pages_ || free < free_pages_) erased_.clear();  // some may be in use again
-  database_pages_ = pages;
-  free_pages_ = free;
-  first_free_ = FirstFreePage(page_one.bytes);
+  const auto count =
+      static_cast<ptrdiff_t>(std::min(queue_.size(), PagesPerStep(volume_, head.page_bytes())));
+  ASSIGN_OR_RETURN(batch_, ReadErasable(head, {queue_.begin(), queue_.begin() + count}));
+  if (!batch_.empty()) return Found::kPages;
+  queue_.erase(queue_.begin(), queue_.begin() + count);
+  return Found::kNothingYet;
+}
+
+absl::Status FreePages::Erase() {
+  ASSIGN_OR_RETURN(const Head head, CatchUp(absl::ZeroDuration()));
+  std::vector<compute::PageWrite> writes = std::exchange(batch_, {});
+  std::erase_if(writes,
+                [&](const auto& write) { return !IsErasable(head, write.page, *write.base); });
+  if (writes.empty()) return absl::OkStatus();
+  const PageNo last = writes.back().page;
+  const uint64_t bytes = writes.size() * head.page_bytes();
+  RETURN_IF_ERROR(volume_.CheckRoom(bytes, compute::RoomUse::kFrees));
+  RETURN_IF_ERROR(volume_.CheckAppend(bytes, {}));
+  RETURN_IF_ERROR(volume_.Append(std::move(writes)).status());
+  queue_.erase(queue_.begin(), std::ranges::find(queue_, last) + 1);
   return absl::OkStatus();
 }
 
-absl::StatusOr<std::vector<PageNo>> FreePages::Find(const compute::ReadView& head) {
-  std::vector<PageNo> found;
-  const auto add = [&](PageNo page) {
-    if (found.size() < kPagesAtOnce && !erased_.contains(page)) found.push_back(page);
-  };
-  uint64_t next = first_free_;
-  for (uint64_t trunks = 0; next > 0 && trunks < free_pages_; ++trunks) {
-    ASSIGN_OR_RETURN(const compute::PageRef page, volume_.ReadPage(head, PageNo(next - 1)));
-    ASSIGN_OR_RETURN(const Trunk trunk, ReadTrunk(page->bytes, database_pages_));
-    for (const PageNo leaf : trunk.leaves) add(leaf);
-    if (found.size() == kPagesAtOnce) return found;
-    next = trunk.next;
+absl::StatusOr<bool> FreePages::AdvanceSweep(const Head& head, const Policy& policy) {
+  if (sweep_ && sweep_->is_at_notes) sweep_.reset();
+  if (!sweep_) {
+    if (without_note_ == head.page_one->lsn) return false;
+    ASSIGN_OR_RETURN(
+        const std::optional<TruncationNote> note,
+        FindTruncationNote(head.end(), PageNo(volume_.geometry().PageCount()), head.state.read));
+    if (!note) without_note_ = head.page_one->lsn;
+    if (!note || note->lsn > policy.settled) return false;
+    sweep_ = Sweep{.note = *note, .next = note->cut.begin};
   }
-  for (uint64_t page = database_pages_; page < cut_end_; ++page) add(PageNo(page));
-  return found;
-}
-
-bool FreePages::IsFree(PageNo page, const page::PageImage& image) const {
-  // SQLite never uses the page of this byte: what lies there is not the database's.
-  constexpr uint64_t kLockByte = 1 << 30;
-  if (page.value() == kLockByte / image.bytes.size()) return false;
-  return page.value() < database_pages_ || image.lsn <= cut_at_;
-}
-
-absl::StatusOr<bool> FreePages::Erase() {
-  RETURN_IF_ERROR(Look());
-  ASSIGN_OR_RETURN(const auto head, volume_.OpenView(volume_.head()));
-  const std::string blank(volume_.geometry().page_bytes, '\0');
-  std::vector<compute::PageWrite> writes;
+  Sweep& sweep = *sweep_;
+  const PageNo first = std::max(sweep.next, head.end());
+  const PageNo end = std::min(first + kPagesPerSweepStep, sweep.note.cut.end);
+  if (first >= end) {
+    sweep.is_at_notes = true;
+    std::ranges::copy(PlacesOfNote(sweep.note.cut), std::back_inserter(queue_));
+    return true;
+  }
   std::vector<PageNo> pages;
-  do {
-    ASSIGN_OR_RETURN(pages, Find(*head));
-    volume_.Prefetch(*head, pages);
-    for (const PageNo page : pages) {
-      ASSIGN_OR_RETURN(compute::PageRef base, volume_.ReadPage(*head, page));
-      erased_.insert(page);
-      if (IsFree(page, *base) && !IsBlank(base->bytes)) {
-        writes.push_back({page, std::move(base), blank});
-      }
-    }
-  } while (writes.empty() && !pages.empty());
-  if (writes.empty()) return false;
-  const uint64_t bytes = writes.size() * blank.size();
-  absl::Status status = volume_.CheckAppend(bytes, {});
-  if (status.ok()) status = volume_.CheckRoom(bytes, compute::RoomUse::kFrees);
-  if (status.ok()) status = volume_.Append(std::move(writes)).status();
-  if (status.ok()) return true;
-  erased_.clear();
-  return status;
+  for (PageNo page = first; page < end; page = page.Next()) pages.push_back(page);
+  RETURN_IF_ERROR(Probe(head, pages));
+  sweep.next = end;
+  return true;
 }
 
-FreePageEraser::FreePageEraser(compute::PageVolume* volume, compute::WriteLock* write_lock)
-    : volume_(*volume), write_lock_(*write_lock), pages_(volume) {
+bool FreePages::BeginPassIfDue(const Head& head, const Policy& policy) {
+  const uint64_t free = CountFreePages(head.state.page_one);
+  erased_pages_ = std::min(erased_pages_, free);
+  if ((free - erased_pages_) * head.page_bytes() < policy.min_bytes) {
+    pass_due_.reset();
+    return false;
+  }
+  pass_due_ = pass_due_.value_or(position_);
+  if (*pass_due_ > policy.settled) return false;
+  pass_due_.reset();
+  erased_pages_ = free;
+  return true;
+}
+
+absl::StatusOr<bool> FreePages::AdvancePass(const Head& head, const Policy& policy) {
+  if (!pass_) {
+    if (!BeginPassIfDue(head, policy)) return false;
+    pass_ = Pass{.settled = std::min(policy.settled, position_)};
+  }
+  Pass& pass = *pass_;
+  if (cursor_.is_at_start()) pass.unsettled_pages = 0;
+  for (size_t trunks = 0; trunks < kTrunksPerStep; ++trunks) {
+    ASSIGN_OR_RETURN(const std::optional<TrunkCursor::Found> trunk, cursor_.Next(head.state));
+    if (!trunk) {
+      erased_pages_ -= std::min(erased_pages_, pass.unsettled_pages);
+      erased_through_ = std::max(erased_through_, pass.settled);
+      cursor_.Restart();
+      pass_.reset();
+      break;
+    }
+    if (trunk->lsn > pass.settled) {
+      pass.unsettled_pages += trunk->leaves.size();
+    } else if (trunk->lsn > erased_through_) {
+      const absl::Status probed = Probe(head, trunk->leaves);
+      if (probed.ok()) break;
+      cursor_.Restart();
+      return probed;
+    }
+  }
+  return true;
+}
+
+absl::Status FreePages::Probe(const Head& head, const std::vector<PageNo>& pages) {
+  std::vector<PageNo> sample;
+  for (size_t i = 0; i < pages.size(); ++i) {
+    if (i % kProbeStride == 0 || i + 1 == pages.size()) sample.push_back(pages[i]);
+  }
+  ASSIGN_OR_RETURN(const std::vector<compute::PageWrite> erasable, ReadErasable(head, sample));
+  if (erasable.empty()) return absl::OkStatus();
+  const std::set<PageNo> ordered(pages.begin(), pages.end());
+  queue_.assign(ordered.begin(), ordered.end());
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::vector<compute::PageWrite>> FreePages::ReadErasable(
+    const Head& head, const std::vector<PageNo>& pages) {
+  std::vector<compute::PageWrite> writes;
+  if (pages.size() > 1) volume_.Prefetch(*head.view, pages);
+  for (const PageNo page : pages) {
+    absl::StatusOr<compute::PageRef> base = head.state.read(page);
+    if (absl::IsDataLoss(base.status())) continue;  // it must not hold up the other pages
+    RETURN_IF_ERROR(base.status());
+    if (!IsErasable(head, page, **base)) continue;
+    writes.push_back({page, *std::move(base), std::string(head.page_bytes(), '\0')});
+  }
+  return writes;
+}
+
+bool FreePages::IsErasable(const Head& head, PageNo page, const page::PageImage& image) const {
+  const bool is_blank = image.bytes.find_first_not_of('\0') == std::string::npos;
+  if (is_blank || page == LockBytePage(head.page_bytes())) return false;
+  if (!sweep_) return true;
+  if (page < head.end()) return false;
+  if (DecodeTruncationNote(page, image.bytes) == sweep_->note.cut) return sweep_->is_at_notes;
+  return image.lsn <= sweep_->note.lsn;
+}
+
+FreePageEraser::FreePageEraser(compute::PageVolume* volume, compute::WriteLock* write_lock,
+                               ChangedPages changed_pages)
+    : volume_(*volume), write_lock_(*write_lock), pages_(volume, std::move(changed_pages)) {
   task_.Start(
       "free-pages", [this] { return Step(); }, kLookInterval);
 }
 
+FreePages::Policy FreePageEraser::ChoosePolicy() {
+  if (const Instant now = run::Now(); now >= next_sample_) {
+    settled_ = std::exchange(settling_, volume_.head());
+    next_sample_ = now + kSettleTime;
+  }
+  const bool are_disks_full =
+      absl::IsResourceExhausted(volume_.CheckRoom(0, compute::RoomUse::kGrows));
+  if (are_disks_full) return {.settled = volume_.head(), .min_bytes = 1};
+  return {.settled = settled_, .min_bytes = kWorthErasingBytes};
+}
+
+// Errors pass: the volume is not open, holds no database, or has no space for the redo yet.
 absl::Duration FreePageEraser::Step() {
-  if (!pages_.Look().ok()) return kLookInterval;  // the volume is not open, or holds no database
-  if (volume_.CheckRoom(0, compute::RoomUse::kGrows).ok()) return kLookInterval;
+  if (volume_.vdl() < erased_at_) return kErasePauseUnderLoad;
+  const absl::StatusOr<FreePages::Found> found = pages_.Find(ChoosePolicy());
+  if (!found.ok() || *found == FreePages::Found::kNothing) return kLookInterval;
+  if (*found == FreePages::Found::kNothingYet) return kErasePause;
   const absl::StatusOr<compute::WriteLock::Guard> guard =
       write_lock_.AcquireBlocking(kLookInterval);
   if (!guard.ok()) return kLookInterval;
-  const absl::StatusOr<bool> has_erased = pages_.Erase();
-  if (!has_erased.ok())
-    return kLookInterval;  // for want of room, mostly: what was erased makes some
-  return *has_erased ? kPause : kRest;
+  const bool is_under_load = volume_.head() != erased_at_;
+  if (!pages_.Erase().ok()) return kLookInterval;
+  erased_at_ = volume_.head();
+  return is_under_load ? kErasePauseUnderLoad : kErasePause;
 }
 
 }  // namespace sextant::sql

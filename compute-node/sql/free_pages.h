@@ -1,62 +1,108 @@
-// FreePages: gives the room of pages back that a database does not use any more.
+// Gives back the disk space of the pages that a database no longer uses.
 //
-// SQLite leaves on a freed page what lay there, and segments keep it. While their disks are short
-// of room such pages are overwritten with zeros, of which a segment's tables keep a few bytes a
-// page. Only then: it costs as much redo as writing them did. SQLite never looks at what a free
-// page holds (https://www.sqlite.org/fileformat2.html, section 1.5), nor at pages that VACUUM cut
-// off. What else lies behind the end of a database is somebody else's.
+// SQLite leaves the old content on a page that it frees or cuts off, and segments keep it. The
+// writer overwrites such pages with zeros, which take a few bytes in a segment's tables. It finds
+// and reads them without the write lock, and holds the lock only to append a few at a time.
 //
 // Thread-safety: FreePages by one thread at a time. The eraser has a thread of its own.
 #pragma once
 
-#include <set>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "common/base/ids.h"
 #include "common/run/periodic_task.h"
 #include "compute-node/pages/page_volume.h"
+#include "compute-node/sql/free_list.h"
+#include "compute-node/sql/truncation_note.h"
 #include "compute-node/volume/write_lock.h"
 
 namespace sextant::sql {
 
+// The pages that were written above an LSN, durable or not. Empty: they are no longer known.
+using ChangedPages = std::function<std::optional<std::vector<PageNo>>(Lsn after)>;
+
 class FreePages {
  public:
-  // `volume` outlives it.
-  explicit FreePages(compute::PageVolume* volume) : volume_(*volume) {}
+  struct Policy {
+    Lsn settled;         // what was freed later is left alone, because it may be reused soon
+    uint64_t min_bytes;  // so much must have been freed for a walk of the free list
+  };
+  enum class Found { kNothing, kNothingYet, kPages };
 
-  // Learns how long the database is. Pages that it loses between two looks are free.
-  absl::Status Look();
-  // Overwrites some that still hold something, in one mini-transaction; the caller holds the write
-  // ticket. False: there are none.
-  absl::StatusOr<bool> Erase();
+  // `volume` outlives it.
+  FreePages(compute::PageVolume* volume, ChangedPages changed_pages);
+
+  // Does a limited part of the search, without the write lock.
+  absl::StatusOr<Found> Find(const Policy& policy);
+  // Erases the pages that were just found, as far as they are still free. The caller holds the
+  // write lock. It waits for no page.
+  absl::Status Erase();
 
  private:
-  absl::Status LookAt(const page::PageImage& page_one);
-  absl::StatusOr<std::vector<PageNo>> Find(const compute::ReadView& head);
-  bool IsFree(PageNo page, const page::PageImage& image) const;
+  struct Head;
+  // The erasure of a range behind the database.
+  struct Sweep {
+    TruncationNote note;
+    PageNo next;
+    bool is_at_notes = false;  // which go last
+  };
+  // A walk of the free list.
+  struct Pass {
+    Lsn settled;
+    uint64_t unsettled_pages = 0;
+  };
+
+  // Moves all that is known to the newest state.
+  absl::StatusOr<Head> CatchUp(absl::Duration patience);
+  // Each fills `queue_`, or not yet. False: there is nothing to do.
+  absl::StatusOr<bool> AdvanceSweep(const Head& head, const Policy& policy);
+  absl::StatusOr<bool> AdvancePass(const Head& head, const Policy& policy);
+  bool BeginPassIfDue(const Head& head, const Policy& policy);
+  // Queues the pages if a sample of them is not erased yet.
+  absl::Status Probe(const Head& head, const std::vector<PageNo>& pages);
+  absl::StatusOr<std::vector<compute::PageWrite>> ReadErasable(const Head& head,
+                                                               const std::vector<PageNo>& pages);
+  bool IsErasable(const Head& head, PageNo page, const page::PageImage& image) const;
 
   compute::PageVolume& volume_;
-  uint64_t database_pages_ = 0, free_pages_ = 0, first_free_ = 0;  // when it looked last
-  // Free, and known to hold nothing.
-  std::set<PageNo> erased_;
-  // Cut off the database, [database_pages_, cut_end_): what was written there later is not ours.
-  uint64_t cut_end_ = 0;
-  Lsn cut_at_;
+  const ChangedPages changed_pages_;
+
+  Lsn position_;              // at which the cursor and the batch are valid
+  std::deque<PageNo> queue_;  // of the sweep if there is one, else of the cursor's trunk
+  std::vector<compute::PageWrite> batch_;  // from the front of the queue
+
+  std::optional<Sweep> sweep_;
+  std::optional<Lsn> without_note_;  // a version of page one that has no note behind it
+
+  TrunkCursor cursor_;
+  std::optional<Pass> pass_;
+  std::optional<Lsn> pass_due_;  // the next pass begins when this LSN is settled
+  uint64_t erased_pages_ = 0;    // at most so many free pages need no further pass
+  Lsn erased_through_;           // the leaves of trunks that are not newer are erased
 };
 
 class FreePageEraser {
  public:
   // Both outlive it.
-  FreePageEraser(compute::PageVolume* volume, compute::WriteLock* write_lock);
+  FreePageEraser(compute::PageVolume* volume, compute::WriteLock* write_lock,
+                 ChangedPages changed_pages);
 
  private:
-  // Until when there is nothing to do.
+  // Returns the pause before the next step.
   absl::Duration Step();
+  FreePages::Policy ChoosePolicy();
 
   compute::PageVolume& volume_;
   compute::WriteLock& write_lock_;
   FreePages pages_;
+  Lsn settled_, settling_;  // the head at the last two samples
+  Instant next_sample_ = Instant::Min();
+  Lsn erased_at_;           // the head after the last erasure
   run::PeriodicTask task_;  // last: it uses the others
 };
 

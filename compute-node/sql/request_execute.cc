@@ -4,6 +4,7 @@
 
 #include "common/base/text.h"
 #include "compute-node/sql/executor.h"
+#include "compute-node/sql/large_vacuum.h"
 #include "compute-node/sql/request_run.h"
 #include "compute-node/sql/sql_error.h"
 
@@ -253,6 +254,9 @@ Task<RequestRun::Next> RequestRun::RunOnce(Attempt& attempt, Shown shown, Instan
     const bool may_write = co_await PrepareToChange(attempt);
     if (!may_write || !CheckVersionForWrite()) co_return Next::kFail;
     if (attempt.source != nullptr && !CheckTranslation(*attempt.source)) co_return Next::kFail;
+    if (IsLargeVacuum(connection(), sqlite3_sql(attempt.prepared.get()))) {
+      co_return RunLargeVacuum(attempt, shown, asked) ? Next::kDone : Next::kFail;
+    }
   }
   sqlite3_stmt* const stmt = attempt.running().get();
   const Control control = attempt.prepared.control();

@@ -119,6 +119,9 @@ class RequestRun {
   // Forgets a run of which nothing was sent or committed.
   void BeginAnew();
 
+  // --- request_vacuum.cc
+  bool RunLargeVacuum(Attempt& attempt, Shown shown, Instant asked);
+
   // --- request_settings.cc
   bool RefreshSettings(StatementKind kind);
   Task<bool> RunAlterDatabase(std::string_view assignments);

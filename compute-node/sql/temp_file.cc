@@ -21,14 +21,20 @@ sqlite3_vfs* UnixVfs() {
 struct TempFile {
   sqlite3_file base;
   sqlite3_int64 counted;  // its length, as far as TempBudget() knows
+  TempFile* shared;       // not null: this is only a handle of that SharedTempFile
 };
 
-TempFile& Counted(sqlite3_file* handle) { return *reinterpret_cast<TempFile*>(handle); }
+TempFile& HandleOf(sqlite3_file* handle) { return *reinterpret_cast<TempFile*>(handle); }
+TempFile& Counted(sqlite3_file* handle) {
+  TempFile& file = HandleOf(handle);
+  return file.shared != nullptr ? *file.shared : file;
+}
 sqlite3_file* Real(sqlite3_file* handle) {
   return reinterpret_cast<sqlite3_file*>(&Counted(handle) + 1);
 }
 
 int CloseTemp(sqlite3_file* handle) {
+  if (HandleOf(handle).shared != nullptr) return SQLITE_OK;
   TempBudget().Add(-Counted(handle).counted);
   return Real(handle)->pMethods->xClose(Real(handle));
 }
@@ -93,10 +99,34 @@ bool IsTempFile(const char* name, int flags) {
 int TempFileHandleBytes() { return static_cast<int>(sizeof(TempFile)) + UnixVfs()->szOsFile; }
 
 int OpenTempFile(sqlite3_file* handle, const char* name, int flags, int* out_flags) {
+  HandleOf(handle).shared = nullptr;
   const int rc = UnixVfs()->xOpen(UnixVfs(), name, Real(handle), flags, out_flags);
   handle->pMethods = rc == SQLITE_OK ? &kTempMethods : nullptr;
   Counted(handle).counted = 0;
   return rc;
+}
+
+int OpenNamelessFile(sqlite3_file* handle, int kind) {
+  constexpr int kFlags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_EXCLUSIVE |
+                         SQLITE_OPEN_DELETEONCLOSE;
+  return OpenTempFile(handle, nullptr, kFlags | kind, nullptr);
+}
+
+SharedTempFile::SharedTempFile() : storage_(TempFileHandleBytes() / sizeof(uint64_t) + 1) {}
+
+SharedTempFile::~SharedTempFile() {
+  if (file()->pMethods != nullptr) CloseTemp(file());
+}
+
+int SharedTempFile::Create() { return OpenNamelessFile(file(), SQLITE_OPEN_TEMP_DB); }
+
+void SharedTempFile::Open(sqlite3_file* handle) {
+  HandleOf(handle) = {.base = {&kTempMethods}, .counted = 0, .shared = &HandleOf(file())};
+}
+
+int SharedTempFile::Read(uint64_t offset, std::string* bytes) {
+  return kTempMethods.xRead(file(), bytes->data(), static_cast<int>(bytes->size()),
+                            static_cast<sqlite3_int64>(offset));
 }
 
 const char* PlainFileVfs() {

@@ -7,6 +7,10 @@
 
 #include <sqlite3.h>
 
+#include <cstdint>
+#include <string>
+#include <vector>
+
 namespace sextant::sql {
 
 // Instead of a plain SQLITE_FULL, which the database itself gives too.
@@ -18,6 +22,30 @@ bool IsTempFile(const char* name, int flags);
 // For a VFS's szOsFile and xOpen.
 int TempFileHandleBytes();
 int OpenTempFile(sqlite3_file* handle, const char* name, int flags, int* out_flags);
+
+// The same without a name, whatever SQLite has asked for. `kind` is one of SQLITE_OPEN_TEMP_*.
+int OpenNamelessFile(sqlite3_file* handle, int kind);
+
+// A temporary file that outlives the connections that open it. Results are SQLite codes.
+class SharedTempFile {
+ public:
+  SharedTempFile();
+  ~SharedTempFile();
+  SharedTempFile(const SharedTempFile&) = delete;
+  SharedTempFile& operator=(const SharedTempFile&) = delete;
+
+  // Once, before the other methods.
+  int Create();
+  // For xOpen.
+  void Open(sqlite3_file* handle);
+  // Fills all of `bytes`.
+  int Read(uint64_t offset, std::string* bytes);
+
+ private:
+  sqlite3_file* file() { return reinterpret_cast<sqlite3_file*>(storage_.data()); }
+
+  std::vector<uint64_t> storage_;
+};
 
 // The name of a VFS that is "unix" but for its temporary files.
 const char* PlainFileVfs();

@@ -53,6 +53,8 @@ class VolumeFile final : public SessionFile {
   void SetHoldsWriteLock(bool holds) override { holds_write_lock_ = holds; }
   // From now on PRAGMAs that would change how the volume is used have no effect, or are refused.
   void LockPragmas() { are_pragmas_locked_ = true; }
+  void UnlockPragmas() { are_pragmas_locked_ = false; }
+  VolumeVfs& vfs() const { return *vfs_; }
   bool answers_pragmas() const override { return true; }
   // The newest LSN that this connection read at or committed: its LSN token, and what a reply waits
   // for. It never reads below it again, until it is set for another user of the connection.

@@ -7,6 +7,7 @@
 #include <cstring>
 #include <mutex>
 #include <new>
+#include <string_view>
 
 #include "common/base/check.h"
 #include "common/base/text.h"
@@ -71,11 +72,24 @@ sqlite3_vfs* Unix() {
   return unix_vfs;
 }
 
+// The copy, or its journal.
+int OpenVacuumCopy(SharedTempFile* copy, sqlite3_file* handle, int flags, int* out_flags) {
+  if (copy == nullptr) return SQLITE_CANTOPEN;
+  if (out_flags != nullptr) *out_flags = flags;
+  if ((flags & SQLITE_OPEN_MAIN_DB) == 0) return OpenNamelessFile(handle, SQLITE_OPEN_TEMP_JOURNAL);
+  copy->Open(handle);
+  return SQLITE_OK;
+}
+
 int Open(sqlite3_vfs* vfs, const char* name, sqlite3_file* handle, int flags, int* out_flags) {
   if (IsTempFile(name, flags)) return OpenTempFile(handle, name, flags, out_flags);
   handle->pMethods = nullptr;
+  auto* const owner = static_cast<VolumeVfs*>(vfs->pAppData);
+  if (std::string_view(name).starts_with(VolumeVfs::kVacuumCopyName)) {
+    return OpenVacuumCopy(owner->vacuum_copy(), handle, flags, out_flags);
+  }
   if ((flags & SQLITE_OPEN_MAIN_DB) == 0) return SQLITE_CANTOPEN;
-  auto* file = new (std::nothrow) VolumeFile(static_cast<VolumeVfs*>(vfs->pAppData));
+  auto* file = new (std::nothrow) VolumeFile(owner);
   if (file == nullptr) return SQLITE_NOMEM;
   reinterpret_cast<FileHandle*>(handle)->file = file;
   handle->pMethods = &kMethods;

@@ -17,6 +17,7 @@ struct sqlite3_vfs;
 
 namespace sextant::sql {
 
+class SharedTempFile;
 class VolumeFile;
 
 class VolumeVfs {
@@ -41,11 +42,17 @@ class VolumeVfs {
   // page's base is read too, and would cost a commit a round trip.
   void PrefetchBeyond(const compute::ReadView& view, uint64_t size_pages);
 
+  // While a file is set, this name opens it and not the volume. For the holder of the write lock.
+  static constexpr char kVacuumCopyName[] = "vacuum-copy";
+  void SetVacuumCopy(SharedTempFile* file) { vacuum_copy_ = file; }
+  SharedTempFile* vacuum_copy() const { return vacuum_copy_; }
+
  private:
   compute::PageVolume* volume_;
   std::string name_;
   std::unique_ptr<sqlite3_vfs> vfs_;
   std::atomic<VolumeFile*> writer_{nullptr};
+  std::atomic<SharedTempFile*> vacuum_copy_{nullptr};
   std::atomic<uint64_t> prefetched_pages_{0};
 };
 

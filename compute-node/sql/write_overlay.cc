@@ -8,6 +8,7 @@
 #include "common/base/status.h"
 #include "common/page/delta.h"
 #include "common/sqlite/page_one.h"
+#include "compute-node/sql/truncation_note.h"
 
 namespace sextant::sql {
 namespace {
@@ -43,6 +44,7 @@ void WriteOverlay::Drop() {
   is_open_ = false;
   size_pages_ = 0;
   pages_.clear();
+  truncation_note_.clear();
 }
 
 const std::string* WriteOverlay::Find(PageNo page) const {
@@ -67,6 +69,11 @@ absl::Status WriteOverlay::ResolveBases(
     }
     ASSIGN_OR_RETURN(pages_[missing[i]].base, read(missing[i]));
   }
+  const auto page_one = pages_.find(kPageOne);
+  if (page_one == pages_.end()) return absl::OkStatus();
+  const CutPages cut{PageNo(DatabasePages(page_one->second.after)),
+                     PageNo(DatabasePages(page_one->second.base->bytes))};
+  ASSIGN_OR_RETURN(truncation_note_, WriteTruncationNote(cut, read));
   return absl::OkStatus();
 }
 
@@ -77,6 +84,10 @@ WriteOverlay::Redo WriteOverlay::Estimate() const {
     redo.bytes += page::DiffPages(entry.base->bytes, entry.after).payload.size();
     redo.bytes += kRecordOverheadBytes;
     redo.pages.push_back(page);
+  }
+  for (const compute::PageWrite& write : truncation_note_) {
+    redo.bytes += page::DiffPages(write.base->bytes, write.after).payload.size();
+    redo.bytes += kRecordOverheadBytes;
   }
   return redo;
 }
@@ -101,6 +112,9 @@ std::vector<compute::PageWrite> WriteOverlay::Take() {
     if (page == kPageOne) ZeroChangeCounter(entry.after.data());
     if (entry.after == entry.base->bytes) continue;
     writes.push_back({page, std::move(entry.base), std::move(entry.after)});
+  }
+  for (compute::PageWrite& write : truncation_note_) {
+    if (!pages_.contains(write.page)) writes.push_back(std::move(write));
   }
   Drop();
   return writes;

@@ -36,7 +36,7 @@ class WriteOverlay {
   const std::string* Find(PageNo page) const;
 
   // Reads the head versions that the pages were made on, each with `read`; misses are fetched side
-  // by side.
+  // by side. If the database has shrunk, this also prepares its truncation note.
   absl::Status ResolveBases(compute::PageVolume& volume, const compute::ReadView& head,
                             const std::function<absl::StatusOr<compute::PageRef>(PageNo)>& read);
 
@@ -61,6 +61,7 @@ class WriteOverlay {
   bool is_open_ = false;
   uint64_t size_pages_ = 0;
   absl::btree_map<PageNo, Entry> pages_;
+  std::vector<compute::PageWrite> truncation_note_;  // behind the end, so SQLite never sees it
 };
 
 }  // namespace sextant::sql

@@ -355,6 +355,19 @@ bool WriterVolume::RecentRedo(Lsn after, uint64_t max_bytes,
   return ring_.Read(after, vdl(), max_bytes, out);
 }
 
+std::optional<std::vector<PageNo>> WriterVolume::PagesChangedAfter(Lsn after) const {
+  std::vector<std::shared_ptr<const AppendedMtr>> mtrs;
+  {
+    const WriterState::Lock lock = state_.lock();
+    if (!ring_.Read(after, head(), UINT64_MAX, &mtrs)) return std::nullopt;
+  }
+  std::vector<PageNo> pages;
+  for (const auto& mtr : mtrs) {
+    for (const page::PageChange& change : mtr->changes) pages.push_back(change.page);
+  }
+  return pages;
+}
+
 absl::StatusOr<protocol::VolumeClaim> WriterVolume::Claim() {
   RETURN_IF_ERROR(CheckOpen());
   const WriterState::Lock lock = state_.lock();

@@ -160,6 +160,8 @@ class WriterVolume final : public ServedVolume {
   // Redo above `after` that is still in memory, durable mini-transactions only; see RedoRing::Read.
   bool RecentRedo(Lsn after, uint64_t max_bytes,
                   std::vector<std::shared_ptr<const AppendedMtr>>* out) const;
+  // The pages written above `after`, durable or not. Empty: that redo is no longer in memory.
+  std::optional<std::vector<PageNo>> PagesChangedAfter(Lsn after) const;
   // One group's log, read from a complete member, others tried in turn. Blocks.
   absl::StatusOr<protocol::ReadLogReply> ReadLog(PgId pg, Lsn after, Lsn through,
                                                  uint64_t max_bytes) {

@@ -27,6 +27,13 @@ target_compile_definitions(connections_test PRIVATE SEXTANT_BIN_DIR="${SEXTANT_T
                            SEXTANT_RELEASES="${PROJECT_SOURCE_DIR}/../shared/releases")
 add_dependencies(connections_test sextant_test_programs)
 
+# Erasure and a large VACUUM in real processes.
+sextant_test(disk_space_test SOURCES disk_space_test.cc command.cc DEPS sextant_testing nlohmann_json::nlohmann_json
+             TIMEOUT 300 LABELS integration)
+target_compile_definitions(disk_space_test PRIVATE SEXTANT_BIN_DIR="${SEXTANT_TEST_PROGRAMS}"
+                           SEXTANT_RELEASES="${PROJECT_SOURCE_DIR}/../shared/releases")
+add_dependencies(disk_space_test sextant_test_programs)
+
 # Appends of the client library, by its channel and by gRPC.
 sextant_test(append_processes_test SOURCES append_processes_test.cc command.cc
              DEPS sextant_client sextant_cluster sextant_testing nlohmann_json::nlohmann_json

@@ -142,6 +142,15 @@ absl::Status MemoryVolume::CheckAppend(uint64_t, const std::vector<PageNo>& page
   return absl::OkStatus();
 }
 
+std::vector<PageNo> MemoryVolume::PagesChangedAfter(Lsn after) const {
+  std::lock_guard lock(mutex_);
+  std::vector<PageNo> changed;
+  for (const auto& [page, versions] : pages_) {
+    if (!versions.empty() && versions.rbegin()->first > after) changed.push_back(page);
+  }
+  return changed;
+}
+
 void MemoryVolume::CountRedo(const compute::PageWrite& write, Lsn lsn) {
   const page::Diff diff = page::DiffPages(write.base->bytes, write.after);
   const Lsn previous(lsn.value() - 1);

@@ -64,6 +64,8 @@ class MemoryVolume : public compute::PageVolume {
   // How many wait for durability.
   size_t waits() const;
   size_t open_views() const;
+  // The pages whose newest version lies above `after`.
+  std::vector<PageNo> PagesChangedAfter(Lsn after) const;
   // Whoever asks for proof of being the writer waits, until it is answered with `status`.
   void HoldProofs();
   void AnswerProofs(const absl::Status& status);

@@ -1,0 +1,43 @@
+// Replaces a volume's database with a compacted copy of any size, in small mini-transactions.
+//
+// The copy belongs on the pages that the database is using, so it is written twice:
+//
+//   1. The database grows by free pages, which receive the copy with its links renumbered.
+//   2. One mini-transaction writes page one and the roots of all b-trees. The renumbered copy is
+//      now the database, and the old pages are free.
+//   3. Those pages receive the copy as it is.
+//   4. One mini-transaction writes page one and the roots again, and cuts off the rest.
+//
+// All other writes go to leaves of the free list, which nobody reads. So every commit is a valid
+// database with the same rows, and a crash needs no repair. Roots keep their numbers in step 2, so
+// that the records of sqlite_schema stay as they are. The database has no pointer map between steps
+// 2 and 4, and therefore no auto_vacuum.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "compute-node/pages/page_volume.h"
+
+namespace sextant::sql {
+
+// A database with the rows of the volume's, the same page size, and a higher schema cookie.
+struct DatabaseCopy {
+  std::function<absl::StatusOr<std::string>(PageNo)> read;
+  std::vector<PageNo> roots;  // of its tables and indexes
+};
+
+struct ReplaceOptions {
+  absl::Duration timeout;  // of each wait for a page, for growth or for a commit
+  // Called before each mini-transaction. An error ends the work.
+  std::function<absl::Status()> check_stopped;
+};
+
+// The caller holds the write lock. Blocks, and returns the last commit when it is durable.
+absl::StatusOr<Lsn> ReplaceDatabase(compute::PageVolume& volume, const DatabaseCopy& copy,
+                                    const ReplaceOptions& options);
+
+}  // namespace sextant::sql
