@@ -2,11 +2,11 @@
 sextant_library(sextant_fleet_core RPC
                 SOURCES core/catalog.cc core/locations.cc core/reports.cc
                 # ALONE: mutants replace them
-                ALONE core/adoption.cc core/creation.cc core/gossip.cc core/plan.cc core/scheduler.cc
+                ALONE core/adoption.cc core/creation.cc core/gossip.cc core/plan.cc core/scheduler.cc core/writer_watch.cc
                 DEPS sextant_database_list sextant_fleet_file sextant_fleet_proto sextant_recovery)
 sextant_test(fleet_core_test RPC WHOLE
              SOURCES core/adoption_test.cc core/creation_test.cc core/gossip_test.cc core/large_fleet_test.cc
-                     core/locations_test.cc core/plan_test.cc core/scheduler_test.cc
+                     core/locations_test.cc core/plan_test.cc core/scheduler_test.cc core/writer_watch_test.cc
              DEPS sextant_fleet_core)
 # sextant_fleet_client: how commands and agents reach agents and the catalog.
 sextant_library(sextant_fleet_client RPC

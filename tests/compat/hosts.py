@@ -51,7 +51,8 @@ class Network:
         self.write_names()
         holder = self.holders[name] = subprocess.Popen(
             ["unshare", "--net", "--uts", "--pid", "--fork", "--mount-proc", "sh", "-c",
-             f"hostname {name}; echo; while :; do sleep 3600; done"], stdout=subprocess.PIPE, text=True)
+             f"hostname {name}; echo; while :; do sleep 3600; done"], stdout=subprocess.PIPE,
+            stderr=subprocess.DEVNULL, text=True)
         assert holder.stdout is not None and holder.stdout.readline()
         holder.stdout.close()
         self.first_process[name] = self.child_of(holder.pid)

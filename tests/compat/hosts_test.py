@@ -165,9 +165,9 @@ class HostsTest(unittest.TestCase):
         name = self.machine_of_writer("_catalog")
         agent = json.loads((self.root / name / "run" / "agent.json").read_text())["pid"]
         subprocess.run(self.network.on(name, "sh", "-c", f"kill -9 {agent}"), check=True)
+        # The catalog's writer still runs there, so no failover brings the next controller.
+        self.sextant("database", "scale", "shop", "--readers", "2", "--timeout-ms", "180000")
         self.await_commits()
-        # Its catalog node still runs, so the next controller needs another writer.
-        self.sextant("database", "scale", "shop", "--readers", "2")
         self.start(name, has_token=False)
 
     def lose_a_machine(self) -> None:
@@ -224,6 +224,7 @@ class HostsTest(unittest.TestCase):
         self.grow()
         self.say("a fourth has joined")
         load = self.spawn("fault", "load", "--clients", "2", "--duration", "40")
+        self.addCleanup(load.communicate)
         self.addCleanup(load.kill)
         for step in (self.kill_the_controller, self.lose_a_machine):
             step()

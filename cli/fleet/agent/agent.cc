@@ -20,6 +20,7 @@
 #include "cli/fleet/client/message_file.h"
 #include "cli/fleet/core/locations.h"
 #include "cli/fleet/core/records.h"
+#include "client/database_login.h"
 #include "common/base/database.h"
 #include "common/base/features.h"
 #include "common/base/printable.h"
@@ -188,8 +189,9 @@ absl::Status Agent::WriteLocations(FleetState state, const MachineReport& own) c
   PutNamed(own, state.mutable_machines());
   RETURN_IF_ERROR(UpdateFile(FleetFilePath(setup_.dir),
                              FleetFileText(FleetFileOf(state, exchanger_.OtherRegions()))));
-  return UpdateFile(cli::DatabaseListPath(setup_.dir),
-                    client::DatabaseListText(DatabaseListOf(state, LoginsPath(setup_.dir))));
+  const std::vector<client::DatabaseEntry> list = DatabaseListOf(state, LoginsPath(setup_.dir));
+  if (setup_.flags.is_insecure) std::ranges::for_each(list, client::UseLoginOf);
+  return UpdateFile(cli::DatabaseListPath(setup_.dir), client::DatabaseListText(list));
 }
 
 absl::Duration Agent::Supervise() {

@@ -17,6 +17,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/logging.h"
+#include "common/run/clock.h"
 
 namespace sextant::fleet {
 namespace {
@@ -24,7 +25,7 @@ namespace {
 constexpr absl::Duration kControlInterval = absl::Seconds(1);
 constexpr absl::Duration kControlPatience = absl::Seconds(2);
 
-absl::Status PromoteFirstWriter(const ServerReport& node) {
+absl::Status PromoteNode(const ServerReport& node) {
   return admin::Promote(AtNode(node.name(), node.listen()), /*is_forced=*/false, kControlPatience)
       .status();
 }
@@ -75,6 +76,7 @@ absl::Duration Controller::Step() {
   const auto writer = std::ranges::find_if(nodes, [&state](const PlacedServer& node) {
     return node.machine->name() == state.sender() && node.is_open();
   });
+  ReplaceUnwatchedWriters(state, /*controls=*/writer != nodes.end());
   absl::Status outcome;
   if (writer != nodes.end()) {
     outcome = Control(state, *writer->server);
@@ -90,6 +92,17 @@ absl::Duration Controller::Step() {
   return kControlInterval;
 }
 
+// For the catalog there is no controller then, so the reader's own agent does it.
+void Controller::ReplaceUnwatchedWriters(const FleetState& state, bool controls) {
+  for (const PlacedServer& reader : writers_.Step(state.catalog(), state.machines(), run::Now())) {
+    const bool is_of_catalog = reader.server->database() == kCatalogDatabase;
+    if (is_of_catalog ? reader.machine->name() != state.sender() : !controls) continue;
+    const absl::Status promoted = PromoteNode(*reader.server);
+    spdlog::warn("a writer runs without an agent, so a reader is promoted{}",
+                 rpc::Fields("reader", reader.server->name(), "outcome", promoted));
+  }
+}
+
 absl::Status Controller::CarryOutPlan(const FleetState& state) {
   const DatabaseRecord& own = *FindDatabase(state.catalog(), kCatalogDatabase);
   if (!MayCreateCatalog(state)) return absl::OkStatus();
@@ -100,7 +113,7 @@ absl::Status Controller::CarryOutPlan(const FleetState& state) {
   }
   const std::optional<PlacedServer> first = FirstWriter(own, state.machines());
   if (!first.has_value() || first->machine->name() != state.sender()) return absl::OkStatus();
-  return PromoteFirstWriter(*first->server);
+  return PromoteNode(*first->server);
 }
 
 absl::Status Controller::Control(FleetState state, const ServerReport& writer) {
@@ -122,7 +135,7 @@ absl::Status Controller::Control(FleetState state, const ServerReport& writer) {
   LogAssignments(before, state.catalog());
   const Duties duties = DutiesOf(state.catalog(), state.machines());
   // If a promotion fails, the failover finds a writer.
-  for (const ServerReport& node : duties.promote) PromoteFirstWriter(node).IgnoreError();
+  for (const ServerReport& node : duties.promote) PromoteNode(node).IgnoreError();
   absl::Status first;
   for (const DatabaseRecord& database : duties.create) {
     const auto finish = [&](Catalog* catalog) {

@@ -14,7 +14,7 @@
 #include "absl/status/status.h"
 #include "cli/fleet/agent/exchanger.h"
 #include "cli/fleet/client/catalog_store.h"
-#include "cli/fleet/core/reports.h"
+#include "cli/fleet/core/writer_watch.h"
 #include "common/run/periodic_task.h"
 
 namespace sextant::fleet {
@@ -35,6 +35,7 @@ class Controller {
 
  private:
   absl::Duration Step();
+  void ReplaceUnwatchedWriters(const FleetState& state, bool controls);
   absl::Status CarryOutPlan(const FleetState& state);
   absl::Status Control(FleetState state, const ServerReport& writer);
   absl::Status Commit(const CatalogChange& change, FleetState* state);
@@ -45,6 +46,7 @@ class Controller {
   std::atomic<uint64_t> created_volume_ = 0;
   std::unique_ptr<CatalogStore> store_;  // of the task; null: the writer is elsewhere
   uint32_t store_pid_ = 0;
+  WriterWatch writers_;
   mutable std::mutex mutex_;  // of trouble_
   absl::Status trouble_;
   run::PeriodicTask task_;  // last: it uses the others

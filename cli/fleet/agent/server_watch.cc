@@ -52,6 +52,8 @@ void NoteStorageStatus(const v1::NodeStatus& status, ServerReport* server) {
 void NoteComputeStatus(const v1::ComputeStatus& status, ServerReport* server) {
   server->set_role(status.role());
   server->set_is_open(rpc::HasOpenVolume(status));
+  server->set_could_lead(rpc::PhaseOf(status) == NodePhase::kFollowing &&
+                         status.reader().failover().may_lead());
   if (server->is_static()) server->set_volume(status.volume());
   if (server->state() == ServerReport::SERVING) return;
   server->set_trouble(Printable(status.detail().empty() ? status.phase() : status.detail()));
@@ -76,7 +78,7 @@ void ObserveServers(rpc::StatusPoller* poller, MachineReport* machine) {
                     if (health.value() == kServing) server.set_state(ServerReport::SERVING);
                   });
     if (server.kind() != ServerReport::COMPUTE) continue;
-    // Without a certificate the agent has no login, and gets the public part.
+    // Without a certificate or a login, the agent gets only the public part.
     questions.Ask(
         server.listen(), rpc::BriefComputeQuery(),
         [&server](const v1::ComputeStatus& status) { NoteComputeStatus(status, &server); });
