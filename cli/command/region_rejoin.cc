@@ -250,7 +250,18 @@ absl::Status Rejoin::Run() {
       Text("region ", flags_.region, " was replaced again meanwhile: repeat the command"));
 }
 
-absl::Status RejoinByHand(const std::string& region) {
+absl::Status RejoinByHand(const std::string& region, bool has_agents) {
+  if (has_agents) {
+    return absl::FailedPreconditionError(Text(
+        "`region rejoin` cannot empty the disks of other machines. In region ", region,
+        ":\n  1. save its database: sextant volume export FILE.db --from-storage --dir ITS_DIR\n"
+        "  2. stop all agents, and empty their folders\n"
+        "  3. start them again with a token\n"
+        "  4. sextant cluster init --dir ITS_DIR --new --region ",
+        region,
+        " --follow AGENTS_OF_THE_PRIMARY\n"
+        "This command exits with 0 once the region follows"));
+  }
   return absl::FailedPreconditionError(
       Text("`region rejoin` cannot empty the storage nodes of a cluster that is named by "
            "--endpoints. In region ",
@@ -295,7 +306,8 @@ absl::Status RejoinAndTell(const GlobalOptions& options, const RejoinFlags& flag
     if (view.mirrors() && view.outdated_by == 0 && !FollowsPrimary(view, primary)) {
       return absl::UnavailableError(Text("region ", flags.region, " has not caught up yet"));
     }
-    if (!FollowsPrimary(view, primary)) return RejoinByHand(flags.region);
+    if (!FollowsPrimary(view, primary))
+      return RejoinByHand(flags.region, options.remote != nullptr);
   }
   if (options.json()) {
     PrintJson({{"region", flags.region},

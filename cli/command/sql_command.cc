@@ -14,6 +14,7 @@
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
 #include "cli/command/region_reads.h"
+#include "cli/fleet/client/remote_cluster.h"
 #include "cli/sql/shell.h"
 #include "cli/status/draw.h"
 #include "client/session.h"
@@ -61,7 +62,12 @@ absl::Status PrintClusterStatus(const GlobalOptions& options, std::ostream& out)
 
 // Empty: reads are not confined to a region.
 std::string RegionToReadIn(const GlobalOptions& options, const SqlFlags& flags) {
-  if (!options.endpoints.empty() || !flags.node.empty() || flags.reads_from == "writer") return "";
+  if (!flags.node.empty() || flags.reads_from == "writer") return "";
+  if (options.remote != nullptr) {
+    const fleet::Catalog& catalog = options.remote->catalog();
+    return catalog.other_regions().empty() ? "" : catalog.region();
+  }
+  if (!options.endpoints.empty()) return "";
   const absl::StatusOr<ClusterState> state = LoadState(options.dir);
   return state.ok() ? state->region : "";  // connecting reports the error
 }

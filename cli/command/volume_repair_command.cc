@@ -75,10 +75,12 @@ std::string RepairCommandFor(const GlobalOptions& options, const RepairReport& r
   std::set<std::string> nodes(report.silent().begin(), report.silent().end());
   nodes.insert(report.empty().begin(), report.empty().end());
   if (nodes.empty() || report.state() == RepairReport::NO_READ_QUORUM) return "";
+  const bool has_database = options.remote != nullptr && !options.database.empty();
   return Text("sextant volume repair --lost ", absl::StrJoin(nodes, ","),
-              options.endpoints.empty()
+              options.endpoints.empty() || options.remote != nullptr
                   ? Text(" --dir ", options.dir)
-                  : Text(" --endpoints ", absl::StrJoin(options.endpoints, ",")));
+                  : Text(" --endpoints ", absl::StrJoin(options.endpoints, ",")),
+              has_database ? " --database " + options.database : "");
 }
 
 struct RepairStateText {

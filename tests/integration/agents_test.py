@@ -191,6 +191,15 @@ class Certificates(AgentsTest):
         self.assertNotIn(token.split("\n")[1] + token.split("\n")[2],
                          (self.root / "m1/tls/machine.pem").read_text().replace("\n", ""))
 
+        # As after five weeks: it has all names, and less than eleven months left.
+        expiry = self.machines()["m2"]["certificate_expiry"]
+        shutil.copy(self.root / "m2/tls/machine.pem", self.root / "tls/m2.pem")
+        self.sextant("certificate", "make", "m2", "--days", "330")
+        aged = (self.root / "tls/m2.pem").read_text()
+        (self.root / "tls/m2.pem").replace(self.root / "m2/tls/machine.pem")
+        self.until(lambda: (self.root / "m2/tls/machine.pem").read_text() != aged, True)
+        self.until(lambda: self.machines()["m2"]["certificate_expiry"] > expiry, True)
+
         self.sextant("token", "create", "--folder", "other")
         self.access = ["--token-file", "other/token"]
         self.start("m4", "a")
@@ -223,7 +232,7 @@ class Certificates(AgentsTest):
 
 
 class Regions(AgentsTest):
-    def test_a_second_region_follows_and_is_promoted(self) -> None:
+    def test_a_second_region_follows_is_promoted_and_rejoins(self) -> None:
         self.set_up_cluster("--readers", "1", "--region", "eu")
         self.sql("CREATE TABLE t(x); INSERT INTO t VALUES(1)")
         there = self.hosts("m4", "m5", "m6")
@@ -232,13 +241,24 @@ class Regions(AgentsTest):
         self.sextant("cluster", "init", "--dir", "us", "--join", there, "--readers", "1", "--region", "us",
                      "--follow", self.join)
         self.sql("INSERT INTO t VALUES(2)")
-        self.until(lambda: self.sql(COUNT, "--dir", "us", "--reads-from", "reader"), "2")
+        self.until(lambda: self.sql(COUNT, "--dir", "us"), "2")
         self.assertIn("only the database main", self.refusal("database", "create", "shop"))
         self.sextant("region", "promote", "us")
         self.sql("INSERT INTO t VALUES(3)", "--dir", "us")
-        self.until(lambda: self.sql(COUNT, "--reads-from", "reader"), "3")
+        self.until(lambda: self.sql(COUNT), "3")
         self.sextant("cluster", "upgrade")
-        self.assertEqual(self.sql("INSERT INTO t VALUES(4); " + COUNT, "--dir", "us"), "4")
+
+        self.power_off("m4", "m5", "m6")
+        self.assertEqual(self.sql(COUNT), "3")
+        self.sextant("region", "promote", "eu", "--force")
+        self.sql("INSERT INTO t VALUES(4)")
+        self.assertIn("--new --region us", self.refusal("region", "rejoin", "us", "--discard"))
+        for name, zone in zip(("m4", "m5", "m6"), "abc"):
+            shutil.rmtree(self.root / name)
+            self.start(name, zone, "--join", there)
+        self.sextant("cluster", "init", "--dir", "us", "--new", "--region", "us", "--follow", self.join)
+        self.until(lambda: self.attempt("region", "rejoin", "us").returncode, 0)
+        self.assertEqual(self.sql(COUNT, "--dir", "us"), "4")
 
 
 if __name__ == "__main__":
