@@ -312,7 +312,8 @@ absl::StatusOr<ClusterState> LoadState(const std::string& dir) {
     }
     return absl::NotFoundError(Text("no cluster in ", dir,
                                     ": start one with `sextant cluster up --dir ", dir,
-                                    "`, or name another folder with --dir"));
+                                    "`, or name another folder with --dir. `sextant cluster "
+                                    "connect` finds one on other machines"));
   }
   absl::StatusOr<ClusterState> state = StateFromJson(*text);
   if (!state.ok()) {

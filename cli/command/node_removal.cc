@@ -2,10 +2,10 @@
 #include "cli/command/node_removal.h"
 
 #include <algorithm>
-#include <iostream>
 #include <vector>
 
 #include "absl/time/clock.h"
+#include "cli/command/remote.h"
 #include "cli/command/remote_restart.h"
 #include "cli/command/rolling_restart.h"
 #include "cli/fleet/client/held_lock.h"
@@ -88,8 +88,7 @@ absl::Status RemoveMachine(fleet::RemoteCluster* cluster, const std::string& mac
   RETURN_IF_ERROR(remove(&without));
   const fleet::MachineRecord record = *fleet::FindMachine(cluster->catalog(), machine);
   RETURN_IF_ERROR(cluster->Await(
-      deadline, [&] { return MoveSegments(*cluster, record); },
-      [](const std::string& line) { std::cerr << line << "\n"; }));
+      deadline, [&] { return MoveSegments(*cluster, record); }, ReportWaits()));
   RETURN_IF_ERROR(
       RemoteRestart(cluster, absl::Minutes(1), absl::ZeroDuration()).MoveWritersFrom(machine));
   // After an unknown outcome the change may find its own effect.

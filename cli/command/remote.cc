@@ -109,11 +109,12 @@ absl::StatusOr<fleet::RemoteCluster*> NeedAgents(const GlobalOptions& options) {
 }
 
 fleet::Progress ReportWaits() {
-  return [begin = absl::Now(),
-          told = std::make_shared<std::set<std::string>>()](const std::string& line) {
-    if (absl::Now() - begin > absl::Seconds(2) && told->size() < 20 && told->insert(line).second) {
-      std::cerr << line << "\n";
-    }
+  return [next = absl::Now() + absl::Seconds(2),
+          last = std::string()](const std::string& line) mutable {
+    if (absl::Now() < next || line == last) return;
+    std::cerr << line << "\n";
+    last = line;
+    next = absl::Now() + absl::Seconds(2);
   };
 }
 

@@ -19,7 +19,7 @@ absl::Status SelectRemoteDatabase(GlobalOptions* options);
 // FAILED_PRECONDITION: the command works only with agents. UNAVAILABLE: none answers.
 absl::StatusOr<fleet::RemoteCluster*> NeedAgents(const GlobalOptions& options);
 
-// Tells on standard error what a command has been waiting for since a moment.
+// Tells on standard error what a command is waiting for, at most every two seconds.
 fleet::Progress ReportWaits();
 // Until the database has a writer, and as many compute nodes as it wants, which all serve.
 absl::Status AwaitDatabase(fleet::RemoteCluster* cluster, const std::string& name,

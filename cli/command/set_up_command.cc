@@ -137,7 +137,10 @@ class SetUp {
     };
     v1::KnownCluster known;
     for (const std::string& text : flags_.join) {
-      ASSIGN_OR_RETURN(*known.add_join(), fleet::AgentAddress(text));
+      ASSIGN_OR_RETURN(const std::string address, fleet::AgentAddress(text));
+      known.add_join(address);
+      if (!fleet::LookUp(HostOf(address)).empty()) continue;
+      std::cerr << "warning: the name " << HostOf(address) << " of --join has no address\n";
     }
     if (flags_.join.empty()) {
       if (!saved_.has_value()) return absl::InvalidArgumentError("name some agents with --join");

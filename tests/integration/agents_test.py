@@ -49,6 +49,10 @@ class Machines(AgentsTest):
             self.assertEqual(self.agents[name].wait(PATIENCE_S), 2)
             self.assertIn(reason, self.log(name))
             self.assertEqual(self.server_pids(name), [])
+        in_background = ("--background", *self.access)
+        self.assertIn("d would be a fourth", self.refusal(*self.start_command("m6", "d", *in_background)))
+        self.assertIn("already called m1", self.refusal(*self.start_command("m6", "a", "--name", "m1", *in_background)))
+        self.assertFalse((self.root / "m6" / "machine.json").exists())
         self.assertEqual(self.machines()["m1"]["address"], f"{self.host('m1')}:7000")
         self.assertIn("an agent already runs", self.refusal(*self.start_command("m1", "a")))
         self.assertIn("start another machine there first", self.refusal("node", "remove", "m1"))
@@ -127,7 +131,11 @@ class Databases(AgentsTest):
 
     def test_without_tls_a_split_waits_for_logins(self) -> None:
         self.access = ["--insecure"]
-        self.start_three()
+        self.start("m1", "a")
+        self.start("m2", "b")
+        early = ("cluster", "init", "--join", self.join, "--insecure", "--timeout-ms", "3000")
+        self.until_in("three zones, and has them in a and b", lambda: self.refusal(*early))
+        self.start("m3", "c")
         self.sextant("cluster", "init", "--join", self.join, "--insecure", "--readers", "0", "--segment-size", "64MiB")
         self.sql("CREATE TABLE t(x INTEGER PRIMARY KEY); PRAGMA shard_key('t.x'); INSERT INTO t VALUES(1), (2), (3)")
         login = self.sextant("user", "add", "root", "--role", "admin").strip()

@@ -11,12 +11,14 @@
 #include "cli/fleet/core/plan.h"
 #include "cli/fleet/core/scheduler.h"
 #include "client/admin/compute_client.h"
+#include "client/admin/status_client.h"
 #include "client/admin/volume_deletion.h"
 #include "common/base/database.h"
 #include "common/base/node_address.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/logging.h"
+#include "common/rpc/status_wire.h"
 #include "common/run/clock.h"
 
 namespace sextant::fleet {
@@ -28,6 +30,16 @@ constexpr absl::Duration kControlPatience = absl::Seconds(2);
 absl::Status PromoteNode(const ServerReport& node) {
   return admin::Promote(AtNode(node.name(), node.listen()), /*is_forced=*/false, kControlPatience)
       .status();
+}
+
+// A report may be a second old. If a failover has found a writer since, a promotion would fence it.
+absl::Status PromoteFirstWriter(const ServerReport& node, const FleetState& state) {
+  const std::vector<PlacedServer> nodes =
+      ComputeNodesOf(*FindDatabase(state.catalog(), node.database()), state.machines());
+  for (const auto& answer : admin::AskRoles(AddressesOf(nodes))) {
+    if (!answer.ok() || rpc::RoleOf(*answer) != RoleKind::kReader) return absl::OkStatus();
+  }
+  return PromoteNode(node);
 }
 
 absl::Status About(const std::string& what, const absl::Status& status) {
@@ -113,7 +125,7 @@ absl::Status Controller::CarryOutPlan(const FleetState& state) {
   }
   const std::optional<PlacedServer> first = FirstWriter(own, state.machines());
   if (!first.has_value() || first->machine->name() != state.sender()) return absl::OkStatus();
-  return PromoteNode(*first->server);
+  return PromoteFirstWriter(*first->server, state);
 }
 
 absl::Status Controller::Control(FleetState state, const ServerReport& writer) {
@@ -135,7 +147,7 @@ absl::Status Controller::Control(FleetState state, const ServerReport& writer) {
   LogAssignments(before, state.catalog());
   const Duties duties = DutiesOf(state.catalog(), state.machines());
   // If a promotion fails, the failover finds a writer.
-  for (const ServerReport& node : duties.promote) PromoteNode(node).IgnoreError();
+  for (const ServerReport& node : duties.promote) PromoteFirstWriter(node, state).IgnoreError();
   absl::Status first;
   for (const DatabaseRecord& database : duties.create) {
     const auto finish = [&](Catalog* catalog) {

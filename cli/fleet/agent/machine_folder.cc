@@ -47,6 +47,16 @@ absl::Status MakeMachineFolder(const std::string& dir) {
   return absl::OkStatus();
 }
 
+bool IsNewMachineFolder(const std::string& dir) {
+  std::error_code error;
+  return !std::filesystem::exists(MachineStatePath(dir), error);
+}
+
+std::string FirstNameOf(const AgentFlags& flags) {
+  const std::string host = HostName();
+  return flags.name.empty() ? host.substr(0, host.find('.')) : flags.name;
+}
+
 MachineFolder::MachineFolder(std::string path, cli::FolderLock lock, v1::MachineState state)
     : path_(std::move(path)),
       lock_(std::move(lock)),
@@ -54,11 +64,7 @@ MachineFolder::MachineFolder(std::string path, cli::FolderLock lock, v1::Machine
       saved_(state_.SerializeAsString()) {}
 
 absl::StatusOr<std::unique_ptr<MachineFolder>> MachineFolder::Open(const AgentFlags& flags) {
-  if (!flags.shares_dir) {
-    const std::string host = HostName();
-    return OpenAt(flags.dir, flags.name.empty() ? host.substr(0, host.find('.')) : flags.name,
-                  flags);
-  }
+  if (!flags.shares_dir) return OpenAt(flags.dir, FirstNameOf(flags), flags);
   for (int number = 1;; ++number) {
     auto folder = OpenAt(Text(flags.dir, "/", number),
                          number == 1 ? flags.zone : Text(flags.zone, "-", number), flags);

@@ -24,6 +24,11 @@ namespace sextant::fleet {
 // Creates the folder and its subfolders. INVALID_ARGUMENT: it belongs to something else.
 absl::Status MakeMachineFolder(const std::string& dir);
 
+// Whether no agent has run in it.
+bool IsNewMachineFolder(const std::string& dir);
+// --name, or else the first part of the host name.
+std::string FirstNameOf(const AgentFlags& flags);
+
 class MachineFolder {
  public:
   // ABORTED: another agent uses it. INVALID_ARGUMENT: it was made for another name or zone.

@@ -55,7 +55,7 @@ void NoteComputeStatus(const v1::ComputeStatus& status, ServerReport* server) {
   server->set_could_lead(rpc::PhaseOf(status) == NodePhase::kFollowing &&
                          status.reader().failover().may_lead());
   if (server->is_static()) server->set_volume(status.volume());
-  if (server->state() == ServerReport::SERVING) return;
+  if (server->state() == ServerReport::SERVING || rpc::IsOpen(status)) return;
   server->set_trouble(Printable(status.detail().empty() ? status.phase() : status.detail()));
 }
 

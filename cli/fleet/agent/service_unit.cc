@@ -12,6 +12,7 @@
 #include "cli/fleet/agent/credentials.h"
 #include "cli/fleet/agent/machine_folder.h"
 #include "cli/sql/system_command.h"
+#include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/file/atomic_file.h"
@@ -21,6 +22,7 @@ namespace sextant::fleet {
 namespace {
 
 constexpr char kServiceConfig[] = "/etc/sextant/agent.yaml";
+constexpr char kServiceUser[] = "sextant";
 
 // A value in JSON is one in YAML too, whatever characters it has.
 std::string ConfigOf(const CLI::App& app) {
@@ -51,22 +53,28 @@ absl::Status GiveToService(const std::string& dir, const passwd& user) {
 
 }  // namespace
 
-absl::Status InstallService(const CLI::App& app, const AgentFlags& flags) {
+absl::Status CheckMayInstallService(const AgentFlags& flags) {
   std::error_code error;
   if (!std::filesystem::exists("/run/systemd/system", error)) {
     return absl::FailedPreconditionError(
         "systemd does not run on this machine: give --background instead of --service");
   }
-  const passwd* const user = getpwnam("sextant");
-  if (user == nullptr) {
+  if (getpwnam(kServiceUser) == nullptr) {
     return absl::FailedPreconditionError("--service needs the package sextant-server");
   }
   if (geteuid() != 0) return absl::PermissionDeniedError("--service needs root: run it with sudo");
   if (flags.shares_dir) return absl::InvalidArgumentError("--service works without --share-dir");
+  return absl::OkStatus();
+}
+
+absl::Status InstallService(const CLI::App& app, const AgentFlags& flags) {
+  const passwd* const user = getpwnam(kServiceUser);
+  SEXTANT_CHECK(user != nullptr);
   RETURN_IF_ERROR(MakeMachineFolder(flags.dir));
   RETURN_IF_ERROR(PrepareCredentials(flags, flags.dir).status());
   RETURN_IF_ERROR(GiveToService(flags.dir, *user));
   RETURN_IF_ERROR(file::WriteAtomically(kServiceConfig, ConfigOf(app), file::kPublic));
+  std::error_code error;  // the umask may have closed it to the service
   std::filesystem::permissions(kServiceConfig, std::filesystem::perms{file::kPublic}, error);
   ASSIGN_OR_RETURN(const auto systemctl,
                    cli::SystemCommand::Start("systemctl enable --quiet sextant.service && "

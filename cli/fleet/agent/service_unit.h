@@ -6,8 +6,11 @@
 
 namespace sextant::fleet {
 
+// FAILED_PRECONDITION: there is no systemd or no package. PERMISSION_DENIED: it takes root.
+absl::Status CheckMayInstallService(const AgentFlags& flags);
+
 // Stores the token, writes the flags that `app` has parsed to the service's configuration file, and
-// starts the service, or restarts it. FAILED_PRECONDITION: there is no systemd or no such unit.
+// starts the service, or restarts it. FAILED_PRECONDITION: it does not start.
 absl::Status InstallService(const CLI::App& app, const AgentFlags& flags);
 
 }  // namespace sextant::fleet

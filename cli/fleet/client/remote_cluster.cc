@@ -142,7 +142,7 @@ absl::Status RemoteCluster::Await(absl::Time deadline, const std::function<absl:
     absl::Status now = Refresh();
     if (now.ok()) now = check();
     if (!absl::IsUnavailable(now)) return now;
-    if (progress != nullptr && now != last) progress(std::string(now.message()));
+    if (progress != nullptr) progress(std::string(now.message()));
     last = std::move(now);
   }
   return last;

@@ -45,7 +45,7 @@ class RemoteCluster {
   void Follow(const Catalog& catalog);
   absl::Status Save() const;
 
-  // Refreshes until `check` returns anything but UNAVAILABLE, and tells `progress` each new reason.
+  // Refreshes until `check` returns anything but UNAVAILABLE, and tells `progress` each reason.
   // Returns the last result of `check`.
   absl::Status Await(absl::Time deadline, const std::function<absl::Status()>& check,
                      const std::function<void(const std::string&)>& progress = nullptr);
