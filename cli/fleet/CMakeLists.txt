@@ -18,5 +18,5 @@ sextant_library(sextant_agent RPC
                 SOURCES agent/adopted.cc agent/agent.cc agent/agent_flags.cc agent/agent_metrics.cc agent/agent_service.cc
                         agent/controller.cc agent/credentials.cc agent/exchanger.cc agent/machine_folder.cc
                         agent/own_address.cc agent/server_plan.cc agent/server_watch.cc agent/service_unit.cc
-                        agent/start_command.cc agent/supervisor.cc
+                        agent/start_checks.cc agent/start_command.cc agent/supervisor.cc
                 DEPS sextant_cli sextant_cluster sextant_fleet_client)

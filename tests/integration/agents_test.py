@@ -52,7 +52,13 @@ class Machines(AgentsTest):
         in_background = ("--background", *self.access)
         self.assertIn("d would be a fourth", self.refusal(*self.start_command("m6", "d", *in_background)))
         self.assertIn("already called m1", self.refusal(*self.start_command("m6", "a", "--name", "m1", *in_background)))
+        (self.root / "bad.yaml").write_text("page-cach: 1GiB\n")
+        self.assertIn('unknown key "page-cach"',
+                      self.refusal(*self.start_command("m6", "a", "--compute-config", "bad.yaml", *in_background)))
         self.assertFalse((self.root / "m6" / "machine.json").exists())
+        self.start("m7", "b", "--storage-nodes", "0", "--mysql-listen", f"{self.host('m1')}:3306")
+        self.until_in(f"{self.host('m1')}:3306", lambda: self.nodes().get("m7-edge", {}).get("trouble", ""))
+        self.until(lambda: self.attempt("node", "remove", "m7").returncode, 0)
         self.assertEqual(self.machines()["m1"]["address"], f"{self.host('m1')}:7000")
         self.assertIn("an agent already runs", self.refusal(*self.start_command("m1", "a")))
         self.assertIn("start another machine there first", self.refusal("node", "remove", "m1"))

@@ -84,6 +84,9 @@ void ObserveServers(rpc::StatusPoller* poller, MachineReport* machine) {
         [&server](const v1::ComputeStatus& status) { NoteComputeStatus(status, &server); });
   }
   questions.Finish();
+  for (ServerReport& server : *machine->mutable_servers()) {
+    if (server.state() == ServerReport::SERVING) server.clear_trouble();
+  }
 }
 
 }  // namespace sextant::fleet

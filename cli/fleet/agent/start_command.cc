@@ -18,10 +18,9 @@
 #include "cli/fleet/agent/credentials.h"
 #include "cli/fleet/agent/own_address.h"
 #include "cli/fleet/agent/service_unit.h"
-#include "cli/fleet/client/agent_calls.h"
+#include "cli/fleet/agent/start_checks.h"
 #include "cli/fleet/client/message_file.h"
 #include "cli/fleet/client/remote_cluster.h"
-#include "cli/fleet/core/records.h"
 #include "common/auth/certificate.h"
 #include "common/base/printable.h"
 #include "common/base/status.h"
@@ -43,31 +42,6 @@ std::vector<std::string> VariablesOfAgent(const CLI::App& app) {
   return names;
 }
 
-// An agent finds this out too, but only after the command that has started it has returned.
-absl::Status CheckNewMachineFits(const AgentFlags& flags) {
-  if (!IsNewMachineFolder(flags.dir)) return absl::OkStatus();
-  RETURN_IF_ERROR(MakeMachineFolder(flags.dir));
-  ASSIGN_OR_RETURN(const rpc::TlsFiles tls, PrepareCredentials(flags, flags.dir));
-  rpc::SilenceGrpc();
-  RETURN_IF_ERROR(rpc::UseTls(tls));
-  v1::KnownCluster known;
-  known.mutable_join()->Assign(flags.join.begin(), flags.join.end());
-  RemoteCluster cluster(std::move(known), "");
-  if (!cluster.Refresh().ok()) return absl::OkStatus();  // it may be the first
-  MachineReport own;
-  own.set_name(FirstNameOf(flags));
-  own.set_zone(flags.zone);
-  own.set_takes_compute_nodes(!flags.has_no_compute || flags.storage_nodes > 0);
-  RETURN_IF_ERROR(CheckMayJoin(cluster.catalog(), own));
-  const MachineReport* const namesake = FindNamed(cluster.machines(), own.name());
-  if (namesake == nullptr) return absl::OkStatus();
-  const auto answer = rpc::StatusPoller().PollAll({namesake->address()}, ExchangeOf({}))[0].status;
-  if (!answer.ok() || answer->sender() != own.name()) return absl::OkStatus();
-  return absl::FailedPreconditionError(Text("the machine at ", namesake->address(),
-                                            " is already called ", own.name(),
-                                            ": give another --name"));
-}
-
 absl::Status RunInBackground(std::vector<std::string> command, const AgentFlags& flags) {
   {
     ASSIGN_OR_RETURN(const auto folder, MachineFolder::Open(flags));
@@ -82,7 +56,8 @@ absl::Status RunInBackground(std::vector<std::string> command, const AgentFlags&
   ASSIGN_OR_RETURN(agent.process, cli::Launch({.command = std::move(command), .log_file = log}));
   RETURN_IF_ERROR(
       cli::AwaitReady(flags.dir, agent, absl::Now() + absl::Minutes(1), error ? 0 : log_begin));
-  std::cout << "the agent runs with pid " << agent.process.pid << "; its log is " << log << "\n";
+  std::cout << "the agent runs; its log is " << log << ", and `kill " << agent.process.pid
+            << "` stops it and its nodes\n";
   return absl::OkStatus();
 }
 
@@ -189,8 +164,10 @@ absl::Status Start(const CLI::App& app, AgentFlags flags, int argc, char** argv)
   RETURN_IF_ERROR(CheckAgentFlags(&flags));
   ASSIGN_OR_RETURN(std::vector<AdoptedServer> adopted, ReadAdoptedServers(flags));
   if (flags.installs_service) RETURN_IF_ERROR(CheckMayInstallService(flags));
-  if (flags.installs_service || flags.runs_in_background)
+  if (flags.installs_service || flags.runs_in_background) {
+    RETURN_IF_ERROR(CheckServerConfigs(flags));
     RETURN_IF_ERROR(CheckNewMachineFits(flags));
+  }
   if (flags.installs_service) {
     RETURN_IF_ERROR(InstallService(app, flags));
     std::cout << "the service sextant runs; `journalctl --unit sextant` shows its log\n";

@@ -166,10 +166,10 @@ ServerReport Supervisor::Describe(const ServerSpec& spec) {
   if (found == processes_.end()) return server;
   Process& process = found->second;
   server.set_crashes(process.crashes);
-  if (process.id.pid == 0) {
+  if (process.id.pid == 0 || run::Now() < process.started_at + kStableAfter) {
     server.set_trouble(process.last_words);
-    return server;
   }
+  if (process.id.pid == 0) return server;
   server.set_state(ServerReport::RUNNING);
   server.set_pid(static_cast<uint32_t>(process.id.pid));
   server.set_version(VersionOf(process.id));

@@ -80,12 +80,21 @@ ExchangeQuery ExchangeOf(FleetState own) {
   return {"/sextant.v1.AgentService/Exchange", std::move(own), kExchangeTimeout};
 }
 
+absl::Status Reworded(const absl::Status& error, const std::string& message) {
+  absl::Status reworded(error.code(), message);
+  error.ForEachPayload([&reworded](absl::string_view key, const absl::Cord& value) {
+    reworded.SetPayload(key, value);
+  });
+  return reworded;
+}
+
 absl::Status AgentError(const std::string& address, const absl::Status& error) {
   if (absl::IsDeadlineExceeded(error)) {
     return absl::UnavailableError(Text("the agent at ", address, " does not answer in time"));
   }
   if (!rpc::MayBeTlsMismatch(error)) return error;
-  return absl::UnavailableError(
+  return Reworded(
+      error,
       Text(error.message(),
            ". Both sides need certificates of the same authority that have not expired, or both "
            "need --insecure"));

@@ -29,6 +29,9 @@ ExchangeQuery ExchangeOf(FleetState own);
 // An error names the address, and says what to check if the two sides may disagree about TLS.
 absl::Status AgentError(const std::string& address, const absl::Status& error);
 
+// `error` with another message, and with what else it carries.
+absl::Status Reworded(const absl::Status& error, const std::string& message);
+
 absl::StatusOr<Catalog> OfferPlan(const std::string& address, const Catalog& plan);
 absl::StatusOr<v1::Programs> UsePrograms(const std::string& address,
                                          const v1::UseProgramsRequest& request);

@@ -14,6 +14,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/file/file.h"
+#include "common/rpc/status.h"
 #include "common/run/clock.h"
 #include "common/run/poll.h"
 
@@ -98,7 +99,8 @@ absl::Status RemoteCluster::Ask(const std::vector<std::string>& addresses, Wait 
                                     : AgentError(answer.address, answer.status.status());
     if (!answer.status.ok()) poller_.Forget(answer.address);
     if (absl::IsFailedPrecondition(merged)) refusal = merged;
-    if (!outcome.ok()) outcome = merged;
+    // Of all failures, one of TLS tells most.
+    if (!outcome.ok() && (merged.ok() || !rpc::MayBeTlsMismatch(outcome))) outcome = merged;
     // An agent that has just started knows little.
     return merged.ok() && wait == Wait::kFirst && answer.status->stamp().cluster() != 0 &&
            std::ranges::all_of(answer.status->machines(), &MachineReport::was_heard);
@@ -116,7 +118,7 @@ absl::Status RemoteCluster::Refresh(Wait wait) {
   if (!status.ok()) status = Ask(AgentAddresses(/*with_join=*/true), wait);
   NoteState();
   if (!absl::IsUnavailable(status)) return status;
-  return absl::UnavailableError(Text("no agent answers: ", status.message()));
+  return Reworded(status, Text("no agent answers: ", status.message()));
 }
 
 void RemoteCluster::Follow(const Catalog& catalog) {

@@ -1,0 +1,83 @@
+// See start_checks.h.
+#include "cli/fleet/agent/start_checks.h"
+
+#include <iostream>
+#include <set>
+#include <utility>
+
+#include "absl/strings/str_join.h"
+#include "cli/cluster/programs.h"
+#include "cli/fleet/agent/credentials.h"
+#include "cli/fleet/agent/machine_folder.h"
+#include "cli/fleet/agent/own_address.h"
+#include "cli/fleet/client/agent_calls.h"
+#include "cli/fleet/client/remote_cluster.h"
+#include "cli/fleet/core/records.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/file/file.h"
+#include "common/rpc/config_file.h"
+#include "common/rpc/status.h"
+
+namespace sextant::fleet {
+namespace {
+
+// A server would refuse its file at every start, but only in its own log.
+absl::Status CheckConfigKeys(const std::string& path, const std::string& program) {
+  if (path.empty()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(std::string text, file::Read(path));
+  const absl::StatusOr<std::vector<rpc::ConfigEntry>> entries = rpc::ParseConfig(std::move(text));
+  if (!entries.ok())
+    return absl::InvalidArgumentError(Text(path, ": ", entries.status().message()));
+  ASSIGN_OR_RETURN(const std::set<std::string> known, cli::VariablesOf(program));
+  for (const rpc::ConfigEntry& entry : *entries) {
+    if (known.contains(rpc::EnvironmentName(entry.key))) continue;
+    return absl::InvalidArgumentError(Text(path, ": unknown key \"", entry.key, "\" (line ",
+                                           entry.line, "); ", program, " --help lists the keys"));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status CheckServerConfigs(const AgentFlags& flags) {
+  ASSIGN_OR_RETURN(const cli::Binaries programs, cli::FindBinaries());
+  RETURN_IF_ERROR(CheckConfigKeys(flags.storage_config, programs.storage_node));
+  RETURN_IF_ERROR(CheckConfigKeys(flags.compute_config, programs.compute_node));
+  return CheckConfigKeys(flags.edge_config, programs.edge_node());
+}
+
+absl::Status CheckNewMachineFits(const AgentFlags& flags) {
+  if (!IsNewMachineFolder(flags.dir)) return absl::OkStatus();
+  if (!FindOwnHost(flags).has_value()) {
+    return absl::InvalidArgumentError(Text("no address or no route is known for --join ",
+                                           absl::StrJoin(flags.join, ","),
+                                           ": check the names, or give --advertise"));
+  }
+  RETURN_IF_ERROR(MakeMachineFolder(flags.dir));
+  ASSIGN_OR_RETURN(const rpc::TlsFiles tls, PrepareCredentials(flags, flags.dir));
+  rpc::SilenceGrpc();
+  RETURN_IF_ERROR(rpc::UseTls(tls));
+  v1::KnownCluster known;
+  known.mutable_join()->Assign(flags.join.begin(), flags.join.end());
+  RemoteCluster cluster(std::move(known), "");
+  if (const absl::Status reached = cluster.Refresh(); !reached.ok()) {
+    // It may be the first machine.
+    if (rpc::MayBeTlsMismatch(reached)) std::cerr << "warning: " << reached.message() << "\n";
+    return absl::OkStatus();
+  }
+  MachineReport own;
+  own.set_name(FirstNameOf(flags));
+  own.set_zone(flags.zone);
+  own.set_takes_compute_nodes(!flags.has_no_compute || flags.storage_nodes > 0);
+  RETURN_IF_ERROR(CheckMayJoin(cluster.catalog(), own));
+  const MachineReport* const namesake = FindNamed(cluster.machines(), own.name());
+  if (namesake == nullptr) return absl::OkStatus();
+  const auto answer = rpc::StatusPoller().PollAll({namesake->address()}, ExchangeOf({}))[0].status;
+  if (!answer.ok() || answer->sender() != own.name()) return absl::OkStatus();
+  return absl::FailedPreconditionError(Text("the machine at ", namesake->address(),
+                                            " is already called ", own.name(),
+                                            ": give another --name"));
+}
+
+}  // namespace sextant::fleet
