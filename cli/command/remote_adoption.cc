@@ -142,7 +142,7 @@ std::string StaticListsOf(const fleet::FleetState& state) {
     }
     // Two nodes of each zone, founders first. The others are found as spares.
     std::vector<PlacedServer> nodes = storage;
-    std::ranges::stable_partition(nodes, [&database](const PlacedServer& node) {
+    std::stable_partition(nodes.begin(), nodes.end(), [&database](const PlacedServer& node) {
       return std::ranges::count(database.founders(), node.server->name(), &v1::Founder::node) > 0;
     });
     std::map<std::string, int> in_zone;

@@ -110,7 +110,7 @@ absl::Status RemoteRestart::RestartComputeNodes(const std::string& database,
   const auto is_reader = [&leader](const Server& node) {
     return node.report.listen() != leader.address;
   };
-  std::ranges::stable_partition(nodes, is_reader);
+  std::stable_partition(nodes.begin(), nodes.end(), is_reader);
   for (const Server& node : nodes) {
     // A new mirror does not fence the old one, so its readers take over when it has stopped.
     if (!is_reader(node) && rpc::RoleOf(leader.status) == RoleKind::kWriter) {

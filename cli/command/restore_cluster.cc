@@ -24,6 +24,7 @@
 #include "common/file/scratch.h"
 #include "common/rpc/channel.h"
 #include "common/run/clock.h"
+#include "common/run/poll.h"
 #include "common/shard/shard_name.h"
 
 namespace sextant::cli {
@@ -73,13 +74,19 @@ bool ChooseRestoredSecurity(const NewCluster& wanted, const std::string& path) {
 }
 
 absl::Status ImportRestored(const file::AtomicFile& scratch, const backup::CopiedDatabase& database,
-                            const std::string& writer) {
+                            const std::string& writer, const std::vector<std::string>& nodes) {
   if (database.pages == 0) return absl::OkStatus();
   ASSIGN_OR_RETURN(const backup::SqliteFile file,
                    backup::SqliteFile::Open(scratch.partial().path(), database.page_bytes));
   ProgressMeter meter(0);
   RETURN_IF_ERROR(backup::ImportVolume(writer, file, meter.ForBytes()).status());
-  AwaitImportedUsers(writer);
+  // Readers see the users a moment later. A node that refuses the question enforces them.
+  const auto users_at = [](const std::string& node) { return CountUsers(node).value_or(-1); };
+  const int64_t users = users_at(writer);
+  for (const std::string& node : nodes) {
+    if (users == 0 || node == writer) continue;
+    run::PollUntil(absl::Seconds(10), absl::Milliseconds(20), [&] { return users_at(node) != 0; });
+  }
   return absl::OkStatus();
 }
 
@@ -116,7 +123,8 @@ absl::StatusOr<backup::CopiedDatabase> RestoreCluster(const NewCluster& wanted,
     std::cerr << "the new cluster is secure, and has its own certificate authority: clients need "
               << AuthorityPath(cluster.dir()) << "\n";
   }
-  RETURN_IF_ERROR(ImportRestored(scratch, database, cluster.state().writer().listen));
+  RETURN_IF_ERROR(ImportRestored(scratch, database, cluster.state().writer().listen,
+                                 cluster.state().ComputeAddresses()));
   return database;
 }
 
@@ -144,7 +152,8 @@ absl::StatusOr<backup::CopiedDatabase> RestoreInto(GlobalOptions options, const 
   }
   ASSIGN_OR_RETURN(const GlobalOptions target, cluster->OptionsOf(name));
   ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriterOfVolume(target));
-  RETURN_IF_ERROR(ImportRestored(scratch, database, writer.address));
+  ASSIGN_OR_RETURN(const std::vector<std::string> nodes, ComputeEndpoints(target));
+  RETURN_IF_ERROR(ImportRestored(scratch, database, writer.address, nodes));
   if (is_new) RETURN_IF_ERROR(cluster->Reveal(name, absl::Now() + timeout));
   return database;
 }

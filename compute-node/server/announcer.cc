@@ -1,6 +1,7 @@
 // See announcer.h.
 #include "compute-node/server/announcer.h"
 
+#include <grpcpp/channel.h>
 #include <grpcpp/client_context.h>
 
 #include <algorithm>

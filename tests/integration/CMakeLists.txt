@@ -93,13 +93,13 @@ foreach(name fleet_file static_lists)
   set_tests_properties(${name} PROPERTIES TIMEOUT 600 LABELS integration)
 endforeach()
 
-# Clusters of agents on loopback addresses.
+# Clusters of agents on loopback addresses. Each has about twenty processes, so fewer tests run beside it.
 foreach(name Machines Databases LostState Certificates Regions)
   add_test(NAME agents.${name}
            COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/agents_test.py ${SEXTANT_TEST_PROGRAMS} ${name})
-  set_tests_properties(agents.${name} PROPERTIES TIMEOUT 900 LABELS integration)
+  set_tests_properties(agents.${name} PROPERTIES PROCESSORS 3 TIMEOUT 900 LABELS integration)
 endforeach()
 add_test(NAME adoption
          COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/adoption_test.py ${SEXTANT_TEST_PROGRAMS}
                  ${PROJECT_SOURCE_DIR}/../shared/releases -v)
-set_tests_properties(adoption PROPERTIES TIMEOUT 900 LABELS integration)
+set_tests_properties(adoption PROPERTIES PROCESSORS 3 TIMEOUT 900 LABELS integration)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Clusters of agents on one machine. `agents_test.py PROGRAMS [CLASS...]`; tests/compat/hosts_test.py has real hosts."""
+"""Clusters of agents on one machine. `agents_test.py PROGRAMS [CLASS...]`. tests/compat/hosts_test.py has hosts."""
 
 import json
 import os

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <csignal>
 #include <filesystem>
+#include <set>
 #include <utility>
 
 #include "cli/cluster/databases.h"
@@ -64,9 +65,8 @@ std::vector<std::string> HostsOfMachine(const MachineSetup& setup, const std::st
     const std::vector<std::string> found = LookUp(HostOf(address));
     if (std::ranges::count(found, host) > 0) hosts.push_back(HostOf(address));
   }
-  std::ranges::sort(hosts);
-  hosts.erase(std::ranges::unique(hosts).begin(), hosts.end());
-  return hosts;
+  const std::set<std::string> unique(hosts.begin(), hosts.end());
+  return {unique.begin(), unique.end()};
 }
 
 }  // namespace

@@ -238,7 +238,7 @@ void Exchanger::AskRegions(const Catalog& catalog) {
     }
   }
   for (const auto& [name, address] : asked) {
-    const auto take = [this, name](const rpc::Answer<FleetState>& answer) {
+    const auto take = [this, name = name](const rpc::Answer<FleetState>& answer) {
       NoteOutcome(answer.address, answer.status.status());
       if (!answer.status.ok() || answer.status->catalog().region() != name) return;
       std::unique_lock lock(mutex_);
