@@ -149,11 +149,10 @@ Failover::Picture Failover::Look() const {
     }
   }
   if (picture.volumes.size() != 1) return picture;
-  for (quorum::Slot slot = 0; slot < picture.membership.members.size(); ++slot) {
+  for (const quorum::Slot slot : picture.membership.ActiveSlots()) {
+    if (slot >= picture.membership.members.size()) continue;
     const std::string& node = picture.membership.members[slot].node;
-    if (picture.membership.IsActive(slot) && !storage_.contains(node)) {
-      picture.unlisted.insert(node);
-    }
+    if (!storage_.contains(node)) picture.unlisted.insert(node);
   }
   for (const auto& [node, word] : storage_) {
     for (const protocol::SegmentStatus& segment : word.segments) {

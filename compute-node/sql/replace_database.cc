@@ -83,7 +83,8 @@ class PageAppender {
   absl::Status Flush(RoomUse use) { return Commit(std::exchange(pending_, {}), use); }
 
   // Appends the pages and `writes` as one mini-transaction.
-  absl::Status Commit(PageImages images, RoomUse use, std::vector<compute::PageWrite> writes = {}) {
+  absl::Status Commit(PageImages&& images, RoomUse use,
+                      std::vector<compute::PageWrite> writes = {}) {
     if (images.empty()) return absl::OkStatus();
     std::vector<PageNo> pages;
     for (const auto& [page, bytes] : images) pages.push_back(page);
