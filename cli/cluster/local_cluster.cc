@@ -19,6 +19,7 @@
 #include "cli/cluster/zone_latencies.h"
 #include "common/base/byte_size.h"
 #include "common/base/check.h"
+#include "common/base/features.h"
 #include "common/base/file_system_entry.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -141,6 +142,13 @@ absl::StatusOr<ClusterState> CreateState(const std::string& dir,
     return absl::UnavailableError(Text("cannot create folders in ", dir, ": ", error.message()));
   RETURN_IF_ERROR(SaveState(dir, &state));
   return state;
+}
+
+// A local cluster never uses a fleet file, and release a761f1c refuses a folder that names a
+// feature which its programs lack.
+Names OfLocalCluster(Names features) {
+  std::erase(features, feature::kFleet);
+  return features;
 }
 
 // Whether the ready file was written by this very process.
@@ -396,11 +404,12 @@ absl::Status LocalCluster::UsePrograms(const std::string& folder, Names features
   const std::string now = state_.is_stopped() ? state_.programs : RunningPrograms();
   if (!now.empty() && now != next.folder) state_.programs_before = now;
   state_.programs = folder;
-  state_.features = std::move(features);
+  state_.features = OfLocalCluster(std::move(features));
   return SaveState(dir_, &state_);
 }
 
 absl::Status LocalCluster::RecordFeatures(Names features) {
+  features = OfLocalCluster(std::move(features));
   if (state_.features == features) return absl::OkStatus();
   RETURN_IF_ERROR(EnsureOwnAddresses());  // saving the state forgets that the folder is a copy
   state_.features = std::move(features);
