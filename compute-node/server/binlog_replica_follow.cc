@@ -96,6 +96,12 @@ absl::Status BinlogReplicaRole::Follow(const BinlogPeer& source) {
     hello.mutable_hello()->set_tenure(now->data->state().tenure);
     std::lock_guard lock(mutex_);
     if (is_stopping_) return absl::CancelledError("stopping");
+    // The source takes the hello as an acknowledgement. It may name a transaction that was synced
+    // only after a vote, and that the candidate was therefore not told of.
+    v1::BinlogWelcome expected;
+    expected.set_node(source.address.node);
+    expected.set_tenure(source.status.tenure());
+    RETURN_IF_ERROR(CheckMayFollow(*now, expected));
     call_ = &context;
   }
   const std::unique_ptr<Stream> stream = source.stub->Follow(&context);
