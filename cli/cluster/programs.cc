@@ -69,10 +69,9 @@ absl::StatusOr<FeatureSet> FeaturesOfProgram(const std::string& program) {
   return has_regions ? FeaturesOfBc3070b() : FeatureSet();
 }
 
-// The kernel runs this path even if the file has been replaced or deleted since.
-std::string ProgramOf(const NodeState& node) { return Text("/proc/", node.process.pid, "/exe"); }
-
 }  // namespace
+
+std::string ProgramOf(ProcessId process) { return Text("/proc/", process.pid, "/exe"); }
 
 absl::StatusOr<FeatureSet> FeaturesOf(const Binaries& binaries) {
   ASSIGN_OR_RETURN(FeatureSet features, FeaturesOfProgram(binaries.compute_node));
@@ -99,11 +98,11 @@ absl::StatusOr<FeatureSet> FeaturesOf(const ClusterState& state) {
   for (const NodeState& node : state.nodes) {
     struct stat file {};
     if (StateOf(node.process) == ProcessState::kStopped ||
-        ::stat(ProgramOf(node).c_str(), &file) != 0 ||
+        ::stat(ProgramOf(node.process).c_str(), &file) != 0 ||
         !asked.emplace(file.st_dev, file.st_ino).second) {
       continue;
     }
-    ASSIGN_OR_RETURN(FeatureSet of_node, FeaturesOfProgram(ProgramOf(node)));
+    ASSIGN_OR_RETURN(FeatureSet of_node, FeaturesOfProgram(ProgramOf(node.process)));
     features.merge(of_node);
   }
   return features;
@@ -157,7 +156,7 @@ absl::StatusOr<Environment> SettingsOf(const NodeState& node) {
            (name == kMysqlVariable && value == node.mysql);
   });
   if (settings.empty()) return settings;
-  ASSIGN_OR_RETURN(std::set<std::string> known, VariablesOf(ProgramOf(node)));
+  ASSIGN_OR_RETURN(std::set<std::string> known, VariablesOf(ProgramOf(node.process)));
   if (node.is_edge()) known.insert(kLoginVariable);  // which has no flag
   std::erase_if(settings, [&known](const auto& setting) { return !known.contains(setting.first); });
   return settings;

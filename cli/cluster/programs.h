@@ -14,6 +14,10 @@ namespace sextant::cli {
 using FeatureSet = std::set<std::string>;                // names of common/base/features.h
 using Environment = std::map<std::string, std::string>;  // values by variable name
 
+// The program of a running process. The kernel runs this path even if the file has been replaced or
+// deleted since.
+std::string ProgramOf(ProcessId process);
+
 // The features that both programs support. FAILED_PRECONDITION: one of them does not run, or is not
 // a Sextant server.
 absl::StatusOr<FeatureSet> FeaturesOf(const Binaries& binaries);

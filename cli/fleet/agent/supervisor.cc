@@ -36,8 +36,6 @@ std::vector<std::string> CommandOf(pid_t pid) {
   return words;
 }
 
-std::string ProgramOf(cli::ProcessId process) { return Text("/proc/", process.pid, "/exe"); }
-
 uint64_t SizeOfLog(const std::string& path) {
   std::error_code missing;
   const uint64_t size = fs::file_size(path, missing);
@@ -153,9 +151,9 @@ void Supervisor::AskToStop(Process* process, Instant kill_at) {
 
 std::string Supervisor::VersionOf(cli::ProcessId process) {
   struct stat program {};
-  if (stat(ProgramOf(process).c_str(), &program) != 0) return "";
+  if (stat(cli::ProgramOf(process).c_str(), &program) != 0) return "";
   std::string& version = versions_[{program.st_dev, program.st_ino, program.st_mtime}];
-  if (version.empty()) version = cli::VersionOf(ProgramOf(process));
+  if (version.empty()) version = cli::VersionOf(cli::ProgramOf(process));
   return version;
 }
 
@@ -175,9 +173,9 @@ ServerReport Supervisor::Describe(const ServerSpec& spec) {
   server.set_version(VersionOf(process.id));
   std::error_code gone;
   const std::vector<std::string> command = CommandOf(process.id.pid);
-  server.set_needs_restart(!command.empty() &&
-                           (command != spec.launch.command ||
-                            !fs::equivalent(ProgramOf(process.id), spec.launch.command[0], gone)));
+  server.set_needs_restart(!command.empty() && (command != spec.launch.command ||
+                                                !fs::equivalent(cli::ProgramOf(process.id),
+                                                                spec.launch.command[0], gone)));
   return server;
 }
 
