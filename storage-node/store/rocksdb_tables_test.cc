@@ -16,7 +16,7 @@ namespace sextant::storage {
 namespace {
 
 constexpr uint64_t kTableBytes = 96 << 10;
-constexpr uint64_t kFirstPage = 300, kPages = 60, kBatches = 60;
+constexpr uint64_t kFirstPage = 300, kPageCount = 60, kBatches = 60;
 
 class RocksDbTablesTest : public RocksDbStoreTest {
  protected:
@@ -29,7 +29,7 @@ class RocksDbTablesTest : public RocksDbStoreTest {
       log_[i] = Noise(&prng, 5000);
       ASSERT_TRUE(Append(i, log_[i]).ok());
     }
-    for (uint64_t page = kFirstPage; page < kFirstPage + kPages; ++page) {
+    for (uint64_t page = kFirstPage; page < kFirstPage + kPageCount; ++page) {
       pages_[page] = Noise(&prng, 8192);
       ASSERT_TRUE(store_->WritePage(segment_, PageNo(page), {Lsn(page), pages_[page]}).ok());
     }
@@ -128,7 +128,7 @@ TEST_F(RocksDbTablesTest, NothingIsLostWithTheOtherFiles) {
         ASSERT_TRUE(opened.ok()) << opened;
         EXPECT_EQ(store_->directory(), id);
         EXPECT_EQ(Epoch(), 7u);
-        EXPECT_EQ(CountWhole(), kPages + kBatches);
+        EXPECT_EQ(CountWhole(), kPageCount + kBatches);
         EXPECT_FALSE(BeganAnew());
       }
     }
@@ -140,7 +140,7 @@ TEST_F(RocksDbTablesTest, NothingIsLostWithTheOtherFiles) {
 TEST_F(RocksDbTablesTest, AManifestDoesNotForgetTablesInSilence) {
   GoOnWithACopy();
   ASSERT_TRUE(Open().ok());
-  for (uint64_t page = kFirstPage; page < kFirstPage + kPages; ++page) {
+  for (uint64_t page = kFirstPage; page < kFirstPage + kPageCount; ++page) {
     pages_[page][0] ^= 1;
     ASSERT_TRUE(store_->WritePage(segment_, PageNo(page), {Lsn(500), pages_[page]}).ok());
     if (page % 30 == 0) {
@@ -163,7 +163,7 @@ TEST_F(RocksDbTablesTest, AManifestDoesNotForgetTablesInSilence) {
     if (BeganAnew()) {
       EXPECT_GT(HighWater(), kBatches);  // a position that nothing lies at
     } else {
-      EXPECT_EQ(CountWhole(), kPages + kBatches);
+      EXPECT_EQ(CountWhole(), kPageCount + kBatches);
     }
   };
   for (const fault::Harm harm : fault::kHarms) {
@@ -194,7 +194,7 @@ TEST_F(RocksDbTablesTest, WhatATableHeldIsDamagedNotAbsent) {
         ASSERT_TRUE(opened.ok()) << opened;
         EXPECT_EQ(Epoch(), 7u);
         // No more is lost than what a table or two hold.
-        EXPECT_GT(CountWhole(), kPages + kBatches - 3 * kTableBytes / 5000);
+        EXPECT_GT(CountWhole(), kPageCount + kBatches - 3 * kTableBytes / 5000);
       }
     }
   }
