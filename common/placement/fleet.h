@@ -1,0 +1,138 @@
+// Fleet: the storage nodes and volumes of a cluster, as placement sees them. Core.
+//
+// All of it may be stale or wrong. Placement only asks writers for changes of members, and those
+// are safe whoever asks (docs/design/placement.md).
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/time/time.h"
+#include "common/base/ids.h"
+#include "common/quorum/quorum.h"
+
+namespace sextant::placement {
+
+struct Policy {
+  // How long a node must be silent to be replaced. Zero: none is.
+  absl::Duration replace_after = absl::Minutes(10);
+  // Segments that one node may be copying at once.
+  uint32_t copies_per_node = 2;
+  // Whether groups move to even out the nodes, and to separate copies on one host.
+  bool balances = true;
+  // On average over all nodes.
+  uint32_t copysets_per_node = 8;
+};
+
+// A move to a node that has been silent for so long is given up.
+inline constexpr absl::Duration kCandidatePatience = absl::Seconds(30);
+
+// An index into Fleet::nodes.
+using NodeId = StrongInt<struct NodeIdTag, uint32_t>;
+
+struct Node {
+  std::string name;
+  int zone = 0;  // below quorum::kZones
+  std::string machine, host;
+  // Its part of its disk, of the free space there, and the size of its segments.
+  uint64_t capacity = 1, free = 0, stored = 0;
+  bool is_up = false;
+  bool is_draining = false;  // a node that has been removed is, too
+  // Placement keeps these two. The caller stores the first, and gives what it knows of the second.
+  bool is_leaving = false;
+  absl::Duration silence;
+
+  bool takes_segments() const { return is_up && !is_draining && !is_leaving; }
+  // The free space that placement leaves alone, and what there is beyond that.
+  int64_t reserve() const;
+  int64_t spare() const { return static_cast<int64_t>(free) - reserve(); }
+};
+
+// 2 for nodes of one machine, 1 for those of one host, and otherwise 0.
+int Closeness(const Node& a, const Node& b);
+
+// Six nodes, two in each zone.
+class Copyset {
+ public:
+  using Nodes = std::array<NodeId, quorum::kMembers>;
+
+  Copyset() = default;
+  // `nodes`: the two of zone 0, then those of zone 1 and zone 2.
+  explicit Copyset(const Nodes& nodes);
+
+  const Nodes& nodes() const { return nodes_; }
+  std::array<NodeId, 2> InZone(int zone) const { return {nodes_[2 * zone], nodes_[2 * zone + 1]}; }
+  bool Contains(NodeId node) const { return Find(node) < nodes_.size(); }
+  // The other one of its zone.
+  NodeId PartnerOf(NodeId node) const { return nodes_.at(Find(node) ^ 1); }
+  // `to` must be in the zone of `from`.
+  Copyset Exchanged(NodeId from, NodeId to) const;
+
+  bool operator==(const Copyset&) const = default;
+  bool operator<(const Copyset& other) const { return nodes_ < other.nodes_; }
+
+ private:
+  size_t Find(NodeId node) const;
+
+  Nodes nodes_{};  // each pair ascending
+};
+
+// One member is being replaced. A node that has lost its segment may replace itself.
+struct Change {
+  NodeId from, to;
+  bool is_held = false;  // by an operator
+  uint64_t copied = 0;   // bytes
+};
+
+// A protection group as its writer reports it.
+struct Members {
+  MembershipEpoch epoch;
+  bool is_in_effect = true;
+  Copyset nodes;                // without the candidates of `changes`
+  std::vector<NodeId> missing;  // of those: silent, damaged, or without their segment
+  std::vector<NodeId> lagging;  // of those: they answer, and are not complete
+  std::vector<Change> changes;
+
+  int copies() const { return quorum::kMembers - static_cast<int>(missing.size()); }
+  bool IsMissing(NodeId node) const;
+  bool IsCandidate(NodeId node) const;
+  // As they will be when the changes are finished.
+  Copyset Afterwards() const;
+};
+
+struct Group {
+  uint64_t bytes = 0;              // of one copy
+  std::optional<Members> members;  // absent: its writer has not answered
+  std::optional<Copyset> target;   // where it is to lie; absent: it is new
+
+  bool IsOn(NodeId node) const { return members.has_value() && members->nodes.Contains(node); }
+};
+
+struct Volume {
+  VolumeId id;
+  std::vector<Group> groups;  // by PG; may be empty while its writer has not answered
+
+  bool is_observed() const { return !groups.empty() && groups.front().members.has_value(); }
+};
+
+struct Fleet {
+  std::vector<Node> nodes;
+  std::vector<Volume> volumes;
+
+  const Node& node(NodeId id) const { return nodes[id.value()]; }
+  Node& node(NodeId id) { return nodes[id.value()]; }
+  std::vector<NodeId> NodesIn(int zone) const;
+  std::optional<NodeId> Find(const std::string& name) const;
+  // Nothing unless there are two in each zone.
+  std::optional<Copyset> CopysetOf(const std::vector<NodeId>& six) const;
+
+  // Whether most of the zone is silent, apart from nodes that have been given up.
+  bool IsZoneOut(int zone) const;
+  // Whether it is observed that no group counts on the node.
+  bool IsDrained(NodeId node) const;
+};
+
+}  // namespace sextant::placement

@@ -1,0 +1,34 @@
+// Placement is a state machine: it decides which copyset each protection group is to lie on. Core.
+//
+// A controller reads a Fleet from the catalog and from what writers and storage nodes report, calls
+// Plan, commits the targets and the nodes' `is_leaving`, and only then asks for NextMoves
+// (moves.h). The machine itself keeps only since when nodes are silent, so any controller can
+// continue another one's work. docs/design/placement.md has the rules.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "common/base/instant.h"
+#include "common/placement/fleet.h"
+
+namespace sextant::placement {
+
+class Placement {
+ public:
+  // Changes the targets of groups, and `is_leaving` and `silence` of nodes.
+  void Plan(const Policy& policy, Instant now, Fleet* fleet);
+
+ private:
+  void NoteSilences(Instant now, Fleet* fleet);
+
+  std::map<std::string, Instant> silent_since_;  // by node
+};
+
+// The bytes on `nodes` for which no other node has room, if they were drained too. Any group counts
+// with at least 1 MiB.
+int64_t BytesWithoutRoom(Fleet fleet, const Policy& policy, const std::vector<NodeId>& nodes);
+
+}  // namespace sextant::placement
