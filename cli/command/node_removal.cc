@@ -31,7 +31,7 @@ std::vector<fleet::PlacedServer> SuccessorsOf(const fleet::RemoteCluster& cluste
     return node.machine->zone() != machine.zone() || node.machine->name() == machine.name() ||
            !node.is_serving();
   });
-  std::ranges::stable_sort(nodes, {}, [](const auto& node) { return node.server->volumes(); });
+  std::ranges::stable_sort(nodes, {}, [](const auto& node) { return node.server->volumes_size(); });
   return nodes;
 }
 

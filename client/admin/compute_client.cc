@@ -39,6 +39,7 @@ absl::Status ReplaceSegment(const std::vector<std::string>& endpoints,
   request.set_from(replacement.from);
   request.set_to(replacement.to);
   request.set_hold(replacement.hold);
+  if (replacement.expected) request.set_expected_membership(replacement.expected->value());
   return AtOneOf(endpoints, timeout, [&request](auto* stub, auto* context) {
     v1::ReplaceSegmentResponse response;
     return stub->ReplaceSegment(context, request, &response);
@@ -46,10 +47,12 @@ absl::Status ReplaceSegment(const std::vector<std::string>& endpoints,
 }
 
 absl::Status UndoReplace(const std::vector<std::string>& endpoints, uint32_t pg,
-                         const std::string& from, absl::Duration timeout) {
+                         const std::string& from, absl::Duration timeout,
+                         std::optional<MembershipEpoch> expected) {
   v1::UndoReplaceRequest request;
   request.set_pg(pg);
   request.set_from(from);
+  if (expected) request.set_expected_membership(expected->value());
   return AtOneOf(endpoints, timeout, [&request](auto* stub, auto* context) {
     v1::UndoReplaceResponse response;
     return stub->UndoReplace(context, request, &response);

@@ -9,6 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "common/base/ids.h"
 #include "sextant/v1/compute.pb.h"
 
 namespace sextant::admin {
@@ -21,6 +22,7 @@ struct SegmentReplacement {
   std::string from;
   std::string to;
   bool hold = false;
+  std::optional<MembershipEpoch> expected;  // the request is ABORTED if the group has another
 };
 
 // Of the first endpoint that answers. Errors as WriterVolume::ReplaceSegment and UndoReplacement
@@ -28,7 +30,8 @@ struct SegmentReplacement {
 absl::Status ReplaceSegment(const std::vector<std::string>& endpoints,
                             const SegmentReplacement& replacement, absl::Duration timeout);
 absl::Status UndoReplace(const std::vector<std::string>& endpoints, uint32_t pg,
-                         const std::string& from, absl::Duration timeout);
+                         const std::string& from, absl::Duration timeout,
+                         std::optional<MembershipEpoch> expected = std::nullopt);
 
 // One step of a repair at `endpoint`; see RepairVolume in compute.proto.
 absl::StatusOr<v1::RepairVolumeResponse> RepairVolume(const std::string& endpoint,

@@ -51,7 +51,8 @@ absl::StatusOr<DatabaseLocation> DatabaseFromJson(const Json& json) {
   DatabaseLocation database{
       .name = json.at("name").get<std::string>(),
       .volume = ParseVolumeId(json.at("volume").get<std::string>()).value_or(VolumeId()),
-      .founders = json.value("founders", std::vector<std::string>())};
+      .founders = json.value("founders", std::vector<std::string>()),
+      .holders = json.value("holders", std::vector<std::string>())};
   if (database.volume == VolumeId()) {
     return absl::InvalidArgumentError(
         Text("the volume of ", database.name, " is not 16 hexadecimal digits"));
@@ -98,6 +99,7 @@ std::string FleetFileText(const FleetFile& file) {
     json["databases"].push_back({{"name", database.name},
                                  {"volume", FormatVolumeId(database.volume)},
                                  {"founders", database.founders},
+                                 {"holders", database.holders},
                                  {"compute_nodes", NodesToJson(database.compute_nodes)}});
   }
   if (!file.region.empty()) json["region"] = file.region;

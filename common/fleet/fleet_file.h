@@ -27,6 +27,9 @@ struct DatabaseLocation {
   // The storage nodes that the volume was made on. They may have been replaced since.
   std::vector<std::string> founders;
   std::vector<NodeLocation> compute_nodes;
+  // The storage nodes that were last seen to have a segment of it, or are to get one. Empty: it is
+  // not known, and any may.
+  std::vector<std::string> holders;
   bool operator==(const DatabaseLocation&) const = default;
 };
 

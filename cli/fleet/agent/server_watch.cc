@@ -45,8 +45,7 @@ void NoteStorageStatus(const v1::NodeStatus& status, ServerReport* server) {
   if (status.node() != server->name()) return;
   server->set_state(ServerReport::SERVING);
   server->set_directory(status.directory());
-  server->set_volumes(
-      static_cast<uint32_t>(status.named_volumes_size() + (status.segments().empty() ? 0 : 1)));
+  *server->mutable_volumes() = status.named_volumes();
 }
 
 void NoteComputeStatus(const v1::ComputeStatus& status, ServerReport* server) {

@@ -35,7 +35,7 @@ absl::Status ChooseInZone(const std::string& zone, std::vector<PlacedServer> nod
   for (int i = 0; i < kFoundersPerZone; ++i) {
     const auto best = std::ranges::min_element(nodes, {}, [&hosts](const PlacedServer& node) {
       return std::tuple(IsNearlyFull(*node.machine), hosts.contains(node.machine->host_id()),
-                        node.server->volumes());
+                        node.server->volumes_size());
     });
     v1::Founder& founder = *database->add_founders();
     founder.set_node(best->server->name());

@@ -41,7 +41,7 @@ MachineReport ReportOn(const Host& host) {
   for (const StorageNode& node : host.storage) {
     ServerReport* const server = add(ServerReport::STORAGE, node.name, true);
     server->set_directory(node.directory.value());
-    server->set_volumes(static_cast<uint32_t>(node.copies.size()));
+    for (const auto& each : node.copies) server->add_volumes(each.first.value());
   }
   for (const auto& [key, node] : host.compute) {
     ServerReport* const server = add(ServerReport::COMPUTE, key.second, node.is_serving);
