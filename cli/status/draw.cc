@@ -17,6 +17,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
 #include "cli/status/local_nodes.h"
+#include "cli/status/table.h"
 #include "common/base/byte_size.h"
 #include "common/base/ids.h"
 #include "common/base/printable.h"
@@ -72,10 +73,6 @@ Tone ToneOfSegment(const std::string& name) {
 Tone ToneOfPhase(std::optional<NodePhase> phase) {
   if (phase == NodePhase::kOpen || phase == NodePhase::kFollowing) return Tone::kGood;
   return phase == NodePhase::kFailed || phase == NodePhase::kFenced ? Tone::kBad : Tone::kWarning;
-}
-
-std::string Count(uint64_t n, const char* one, const char* many) {
-  return Text(n, " ", n == 1 ? one : many);
 }
 
 // The one segment of a node.
@@ -259,7 +256,7 @@ void DrawVolume(const admin::ClusterStatus& cluster, Canvas* out) {
   out->Add(volume.is_from_writer ? Text("  VCL ", writer.vcl(), "  head ", writer.head())
                                  : " or above (no writer answers)");
   out->EndLine();
-  out->AddNote(Text(Count(volume.protection_groups, "protection group", "protection groups"),
+  out->AddNote(Text(Counted(volume.protection_groups, "protection group", "protection groups"),
                     " of ", FormatByteSize(volume.segment_bytes), ", pages of ",
                     FormatByteSize(volume.page_bytes)));
 }

@@ -9,6 +9,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/time/time.h"
 #include "cli/fleet/core/reports.h"
+#include "cli/status/table.h"
 #include "common/base/database.h"
 #include "common/base/printable.h"
 #include "common/base/text.h"
@@ -18,23 +19,6 @@ namespace {
 
 using fleet::MachineReport;
 using fleet::ServerReport;
-using TextRow = std::vector<std::string>;
-
-std::string AlignedRows(const std::vector<TextRow>& rows) {
-  std::vector<size_t> widths(rows.front().size());
-  for (const TextRow& row : rows) {
-    for (size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
-  }
-  std::string text;
-  for (const TextRow& row : rows) {
-    for (size_t i = 0; i < row.size(); ++i) {
-      const std::string cell = row[i].empty() ? "-" : row[i];
-      text += Printable(cell);
-      text += i + 1 < row.size() ? std::string(widths[i] + 2 - cell.size(), ' ') : "\n";
-    }
-  }
-  return text;
-}
 
 std::string MachineStateName(const fleet::Catalog& catalog, const MachineReport& machine) {
   if (!fleet::IsLive(machine)) {
