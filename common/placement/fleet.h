@@ -41,7 +41,7 @@ struct Node {
   uint64_t capacity = 1, free = 0, stored = 0;
   bool is_up = false;
   bool is_draining = false;  // a node that has been removed is, too
-  // Placement keeps these two. The caller stores the first, and gives what it knows of the second.
+  // Placement keeps these two. The caller stores the first.
   bool is_leaving = false;
   absl::Duration silence;
 

@@ -43,16 +43,16 @@ void VacateAll(const Fleet& fleet, Layout* layout) {
 }  // namespace
 
 // A zone's outage is not counted, or those of its nodes that return last would be replaced at once.
+// For the same reason a new controller counts from its own start.
 void Placement::NoteSilences(Instant now, Fleet* fleet) {
   std::array<bool, quorum::kZones> is_out{};
   for (int zone = 0; zone < quorum::kZones; ++zone) is_out[zone] = fleet->IsZoneOut(zone);
   const std::map<std::string, Instant> before = std::exchange(silent_since_, {});
   for (Node& node : fleet->nodes) {
-    Instant since = now;
-    if (!node.is_up && !is_out[node.zone]) {
-      since = before.contains(node.name) ? before.at(node.name) : now + -node.silence;
-    }
-    if (!node.is_up) silent_since_[node.name] = since;
+    node.silence = absl::ZeroDuration();
+    if (node.is_up || is_out[node.zone]) continue;
+    const Instant since = before.contains(node.name) ? before.at(node.name) : now;
+    silent_since_[node.name] = since;
     node.silence = now - since;
   }
 }
