@@ -7,7 +7,6 @@
 
 #include <algorithm>
 #include <csignal>
-#include <filesystem>
 #include <set>
 #include <utility>
 
@@ -32,26 +31,6 @@
 
 namespace sextant::fleet {
 namespace {
-
-// The fullest of the disks that hold data.
-void NoteDisk(const MachineSetup& setup, MachineReport* machine) {
-  std::vector<std::string> folders;
-  for (int i = 0; i < setup.flags.storage_nodes.value_or(0); ++i) {
-    folders.push_back(cli::DataPath(setup.dir, StorageNodeName(machine->name(), i)));
-  }
-  for (const AdoptedServer& adopted : setup.adopted) {
-    if (!adopted.data_dir.empty()) folders.push_back(adopted.data_dir);
-  }
-  if (folders.empty()) folders.push_back(setup.dir);
-  for (const std::string& folder : folders) {
-    std::error_code error;
-    const std::filesystem::space_info disk = std::filesystem::space(folder, error);
-    if (error || (machine->disk_bytes() > 0 && disk.available >= machine->disk_free_bytes()))
-      continue;
-    machine->set_disk_bytes(disk.capacity);
-    machine->set_disk_free_bytes(disk.available);
-  }
-}
 
 std::vector<std::string> HostsOfMachine(const MachineSetup& setup, const std::string& host) {
   std::vector<std::string> hosts = {host, "localhost", "127.0.0.1"};
@@ -90,6 +69,7 @@ Agent::~Agent() {
   renewals_.Stop();
   supervision_.Stop();
   controller_.Stop();
+  placer_.Stop();
   exchanger_.Stop();
 }
 
@@ -122,6 +102,7 @@ absl::Status Agent::Start() {
   supervision_.Start("supervision", [this] { return Supervise(); });
   renewals_.Start("renewal", [this] { return Renew(); });
   controller_.Start();
+  placer_.Start();
   return absl::OkStatus();
 }
 
@@ -177,11 +158,11 @@ MachineReport Agent::ReportOn(const ServerPlan& plan) {
   machine.set_memory_bytes(rpc::UpToMemory().most);
   machine.set_is_renewal_due(is_renewal_due_);
   machine.set_has_login(HasLogin());
-  NoteDisk(setup_, &machine);
   if (const std::optional<absl::Time> expiry = rpc::ExpiryOfTlsInUse()) {
     machine.set_certificate_expiry(absl::ToUnixSeconds(*expiry));
   }
   for (const ServerSpec& spec : plan.servers) *machine.add_servers() = supervisor_.Describe(spec);
+  ObserveDisks(setup_, &machine);
   return machine;
 }
 
@@ -202,6 +183,7 @@ absl::Duration Agent::Supervise() {
   supervisor_.Reconcile(plan.servers);
   MachineReport own = ReportOn(plan);
   ObserveServers(&poller_, &own);
+  if (auto placement = placer_.report()) *own.mutable_placement() = *std::move(placement);
   std::unique_lock lock(mutex_);
   for (const absl::Status& status : {written, unrenewed_, controller_.trouble()}) {
     if (!status.ok()) troubles.emplace_back(status.message());

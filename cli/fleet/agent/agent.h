@@ -13,6 +13,7 @@
 #include "cli/fleet/agent/controller.h"
 #include "cli/fleet/agent/exchanger.h"
 #include "cli/fleet/agent/machine_folder.h"
+#include "cli/fleet/agent/placer.h"
 #include "cli/fleet/agent/server_plan.h"
 #include "cli/fleet/agent/supervisor.h"
 #include "common/rpc/server.h"
@@ -53,6 +54,7 @@ class Agent final : private AgentControl {
   Supervisor supervisor_;
   Exchanger exchanger_;
   Controller controller_;
+  Placer placer_{&exchanger_};
   AgentService service_{&exchanger_, this};
   std::unique_ptr<rpc::Server> server_;
   rpc::StatusPoller poller_;

@@ -10,11 +10,9 @@
 #include "cli/fleet/client/volume_creation.h"
 #include "cli/fleet/core/plan.h"
 #include "cli/fleet/core/scheduler.h"
-#include "client/admin/compute_client.h"
 #include "client/admin/status_client.h"
 #include "client/admin/volume_deletion.h"
 #include "common/base/database.h"
-#include "common/base/node_address.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/logging.h"
@@ -25,17 +23,15 @@ namespace sextant::fleet {
 namespace {
 
 constexpr absl::Duration kControlInterval = absl::Seconds(1);
-constexpr absl::Duration kControlPatience = absl::Seconds(2);
-
-absl::Status PromoteNode(const ServerReport& node) {
-  return admin::Promote(AtNode(node.name(), node.listen()), /*is_forced=*/false, kControlPatience)
-      .status();
-}
 
 // A report may be a second old. If a failover has found a writer since, a promotion would fence it.
-absl::Status PromoteFirstWriter(const ServerReport& node, const FleetState& state) {
-  const std::vector<PlacedServer> nodes =
+// A writer on a machine that is drained is meant to be fenced.
+absl::Status PromoteUnlessLed(const ServerReport& node, const FleetState& state) {
+  std::vector<PlacedServer> nodes =
       ComputeNodesOf(*FindDatabase(state.catalog(), node.database()), state.machines());
+  std::erase_if(nodes, [&state](const PlacedServer& each) {
+    return IsDraining(state.catalog(), each.machine->name());
+  });
   for (const auto& answer : admin::AskRoles(AddressesOf(nodes))) {
     if (!answer.ok() || rpc::RoleOf(*answer) != RoleKind::kReader) return absl::OkStatus();
   }
@@ -69,7 +65,7 @@ void LogAssignments(const Catalog& before, const Catalog& after) {
 }  // namespace
 
 Controller::Controller(Exchanger* exchanger, std::function<void()> on_created)
-    : exchanger_(*exchanger), on_created_(std::move(on_created)) {}
+    : exchanger_(*exchanger), on_created_(std::move(on_created)), catalog_(exchanger) {}
 
 void Controller::Start() {
   task_.Start("controller", [this] { return Step(); });
@@ -82,19 +78,14 @@ absl::Status Controller::trouble() const {
 
 absl::Duration Controller::Step() {
   const FleetState state = exchanger_.State();
-  const DatabaseRecord* const own = FindDatabase(state.catalog(), kCatalogDatabase);
-  if (own == nullptr) return kControlInterval;
-  const std::vector<PlacedServer> nodes = ComputeNodesOf(*own, state.machines());
-  const auto writer = std::ranges::find_if(nodes, [&state](const PlacedServer& node) {
-    return node.machine->name() == state.sender() && node.is_open();
-  });
-  ReplaceUnwatchedWriters(state, /*controls=*/writer != nodes.end());
+  if (FindDatabase(state.catalog(), kCatalogDatabase) == nullptr) return kControlInterval;
+  const bool controls = catalog_.Find(state);
+  ReplaceUnwatchedWriters(state, controls);
   absl::Status outcome;
-  if (writer != nodes.end()) {
-    outcome = Control(state, *writer->server);
-  } else {
-    store_ = nullptr;
-    if (IsPlan(state.stamp())) outcome = CarryOutPlan(state);
+  if (controls) {
+    outcome = Control(state);
+  } else if (IsPlan(state.stamp())) {
+    outcome = CarryOutPlan(state);
   }
   const std::lock_guard lock(mutex_);
   if (!outcome.ok() && outcome != trouble_) {
@@ -125,47 +116,36 @@ absl::Status Controller::CarryOutPlan(const FleetState& state) {
   }
   const std::optional<PlacedServer> first = FirstWriter(own, state.machines());
   if (!first.has_value() || first->machine->name() != state.sender()) return absl::OkStatus();
-  return PromoteFirstWriter(*first->server, state);
+  return PromoteUnlessLed(*first->server, state);
 }
 
-absl::Status Controller::Control(FleetState state, const ServerReport& writer) {
-  if (store_ == nullptr || store_pid_ != writer.pid()) {
-    store_pid_ = writer.pid();
-    store_ = std::make_unique<CatalogStore>(
-        state.stamp(), std::vector{writer.listen()},
-        client::SessionOptions{.preference = client::Preference::kOnly,
-                               .connect_patience = kControlPatience,
-                               .patience = kControlPatience});
-  }
-  if (IsPlan(state.stamp())) RETURN_IF_ERROR(store_->Initialize(state.catalog()));
+absl::Status Controller::Control(FleetState state) {
+  if (IsPlan(state.stamp())) RETURN_IF_ERROR(catalog_.store().Initialize(state.catalog()));
   const Catalog before = state.catalog();
   const auto schedule = [&state](Catalog* catalog) {
     Schedule(state.machines(), catalog);
     return absl::OkStatus();
   };
-  RETURN_IF_ERROR(Commit(schedule, &state));
+  RETURN_IF_ERROR(catalog_.Commit(schedule, &state));
   LogAssignments(before, state.catalog());
   const Duties duties = DutiesOf(state.catalog(), state.machines());
   // If a promotion fails, the failover finds a writer.
-  for (const ServerReport& node : duties.promote) PromoteFirstWriter(node, state).IgnoreError();
+  for (const ServerReport& node : duties.promote) PromoteUnlessLed(node, state).IgnoreError();
   absl::Status first;
+  for (const ServerReport& node : duties.relieve) {
+    first.Update(About("cannot promote " + node.name(), PromoteUnlessLed(node, state)));
+  }
   for (const DatabaseRecord& database : duties.create) {
     const auto finish = [&](Catalog* catalog) {
       FinishCreation(database, catalog);
       return schedule(catalog);
     };
     const absl::Status created = CreateVolume(database, state);
-    first.Update(
-        About("cannot create " + database.name(), created.ok() ? Commit(finish, &state) : created));
+    first.Update(About("cannot create " + database.name(),
+                       created.ok() ? catalog_.Commit(finish, &state) : created));
   }
   for (const VolumeId volume : duties.erase) first.Update(Erase(volume, &state));
   return first;
-}
-
-absl::Status Controller::Commit(const CatalogChange& change, FleetState* state) {
-  ASSIGN_OR_RETURN(*state->mutable_catalog(), store_->Update(change));
-  exchanger_.Learn(state->catalog());
-  return absl::OkStatus();
 }
 
 // The record stays until every storage node has answered, so that no segment is forgotten.
@@ -184,7 +164,7 @@ absl::Status Controller::Erase(VolumeId volume, FleetState* state) {
     FinishDrop(volume, catalog);
     return absl::OkStatus();
   };
-  return Commit(finish, state);
+  return catalog_.Commit(finish, state);
 }
 
 }  // namespace sextant::fleet

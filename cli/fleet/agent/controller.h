@@ -7,13 +7,12 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
-#include <memory>
 #include <mutex>
 #include <string>
 
 #include "absl/status/status.h"
 #include "cli/fleet/agent/exchanger.h"
-#include "cli/fleet/client/catalog_store.h"
+#include "cli/fleet/agent/own_catalog.h"
 #include "cli/fleet/core/writer_watch.h"
 #include "common/run/periodic_task.h"
 
@@ -37,15 +36,13 @@ class Controller {
   absl::Duration Step();
   void ReplaceUnwatchedWriters(const FleetState& state, bool controls);
   absl::Status CarryOutPlan(const FleetState& state);
-  absl::Status Control(FleetState state, const ServerReport& writer);
-  absl::Status Commit(const CatalogChange& change, FleetState* state);
+  absl::Status Control(FleetState state);
   absl::Status Erase(VolumeId volume, FleetState* state);
 
   Exchanger& exchanger_;
   const std::function<void()> on_created_;
   std::atomic<uint64_t> created_volume_ = 0;
-  std::unique_ptr<CatalogStore> store_;  // of the task; null: the writer is elsewhere
-  uint32_t store_pid_ = 0;
+  OwnCatalog catalog_;  // of the task
   WriterWatch writers_;
   mutable std::mutex mutex_;  // of trouble_
   absl::Status trouble_;

@@ -1,10 +1,15 @@
 // See server_watch.h.
 #include "cli/fleet/agent/server_watch.h"
 
+#include <sys/stat.h>
+
+#include <filesystem>
 #include <functional>
 #include <utility>
 #include <vector>
 
+#include "cli/cluster/cluster_state.h"
+#include "cli/fleet/client/survey.h"
 #include "client/admin/status_client.h"
 #include "common/base/printable.h"
 #include "common/rpc/status_wire.h"
@@ -45,7 +50,6 @@ void NoteStorageStatus(const v1::NodeStatus& status, ServerReport* server) {
   if (status.node() != server->name()) return;
   server->set_state(ServerReport::SERVING);
   server->set_directory(status.directory());
-  *server->mutable_volumes() = status.named_volumes();
 }
 
 void NoteComputeStatus(const v1::ComputeStatus& status, ServerReport* server) {
@@ -58,7 +62,40 @@ void NoteComputeStatus(const v1::ComputeStatus& status, ServerReport* server) {
   server->set_trouble(Printable(status.detail().empty() ? status.phase() : status.detail()));
 }
 
+std::string DataFolderOf(const MachineSetup& setup, const std::string& node) {
+  for (const AdoptedServer& adopted : setup.adopted) {
+    if (adopted.server.name() == node && !adopted.data_dir.empty()) return adopted.data_dir;
+  }
+  return cli::DataPath(setup.dir, node);
+}
+
+// Returns false if the folder does not exist yet.
+template <typename Report>
+bool NoteSpace(const std::string& folder, Report* report) {
+  std::error_code error;
+  const std::filesystem::space_info disk = std::filesystem::space(folder, error);
+  if (error) return false;
+  report->set_disk_bytes(disk.capacity);
+  report->set_disk_free_bytes(disk.available);
+  return true;
+}
+
 }  // namespace
+
+void ObserveDisks(const MachineSetup& setup, MachineReport* machine) {
+  for (ServerReport& server : *machine->mutable_servers()) {
+    if (server.kind() != ServerReport::STORAGE) continue;
+    const std::string folder = DataFolderOf(setup, server.name());
+    struct stat status {};
+    if (stat(folder.c_str(), &status) != 0 || !NoteSpace(folder, &server)) continue;
+    server.set_disk(status.st_dev);
+    if (machine->disk_bytes() > 0 && server.disk_free_bytes() >= machine->disk_free_bytes())
+      continue;
+    machine->set_disk_bytes(server.disk_bytes());
+    machine->set_disk_free_bytes(server.disk_free_bytes());
+  }
+  if (machine->disk_bytes() == 0) NoteSpace(setup.dir, machine);
+}
 
 void ObserveServers(rpc::StatusPoller* poller, MachineReport* machine) {
   rpc::StorageQuery storage{.method = rpc::kStorageStatusMethod};
@@ -67,6 +104,9 @@ void ObserveServers(rpc::StatusPoller* poller, MachineReport* machine) {
   for (ServerReport& server : *machine->mutable_servers()) {
     if (server.state() == ServerReport::STOPPED) continue;
     if (server.kind() == ServerReport::STORAGE) {
+      questions.Ask(server.listen(), UsageQuery{kUsageMethod}, [&server](const v1::Usage& usage) {
+        for (const v1::Usage::Volume& volume : usage.volumes()) server.add_volumes(volume.id());
+      });
       questions.Ask(server.listen(), storage, [&server](const v1::NodeStatus& status) {
         NoteStorageStatus(status, &server);
       });

@@ -120,6 +120,10 @@ void Admit(const MachineReport& machine, Catalog* catalog) {
     PutNamed(std::move(record), catalog->mutable_machines());
 }
 
+bool IsDraining(const Catalog& catalog, std::string_view machine) {
+  return std::ranges::count(catalog.draining_machines(), machine) > 0;
+}
+
 absl::Status RemoveMachine(std::string_view name, Catalog* catalog) {
   const MachineRecord* const machine = FindMachine(*catalog, name);
   if (machine == nullptr) {
@@ -136,6 +140,10 @@ absl::Status RemoveMachine(std::string_view name, Catalog* catalog) {
     }
   }
   catalog->add_removed_machines(machine->id());
+  EraseIf(catalog->mutable_draining_machines(), [name](const auto& each) { return each == name; });
+  EraseIf(catalog->mutable_draining_nodes(), [machine](const std::string& node) {
+    return std::ranges::count(machine->storage_nodes(), node) > 0;
+  });
   EraseIf(catalog->mutable_machines(), [name](const auto& each) { return each.name() == name; });
   return absl::OkStatus();
 }
@@ -181,6 +189,7 @@ absl::Status BeginDrop(VolumeId volume, Catalog* catalog) {
   }
   database->set_state(DatabaseRecord::DROPPING);
   database->clear_compute_nodes();
+  database->clear_copysets();
   return absl::OkStatus();
 }
 

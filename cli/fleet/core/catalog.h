@@ -48,6 +48,8 @@ bool HasVolume(const DatabaseRecord& database);
 absl::Status CheckMayJoin(const Catalog& catalog, const MachineReport& machine);
 // Adds the machine or updates its record, if it may join.
 void Admit(const MachineReport& machine, Catalog* catalog);
+// Whether the machine is to give up its segments and compute nodes.
+bool IsDraining(const Catalog& catalog, std::string_view machine);
 // NOT_FOUND: there is none of that name. FAILED_PRECONDITION: a volume is being created on it.
 absl::Status RemoveMachine(std::string_view name, Catalog* catalog);
 

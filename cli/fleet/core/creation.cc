@@ -2,47 +2,48 @@
 #include "cli/fleet/core/creation.h"
 
 #include <algorithm>
+#include <optional>
 #include <set>
-#include <tuple>
 #include <utility>
 
 #include "absl/strings/str_join.h"
+#include "cli/fleet/core/fleet_view.h"
+#include "cli/fleet/core/records.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/placement/choice.h"
 #include "common/quorum/quorum.h"
 #include "common/volume/new_volume.h"
 
 namespace sextant::fleet {
 namespace {
 
-constexpr int kFoundersPerZone = quorum::kMembers / quorum::kZones;
-
-bool IsNearlyFull(const MachineReport& machine) {
-  return machine.disk_free_bytes() < machine.disk_bytes() / 100 * 15;
+absl::Status TooFewNodes(const FleetView& view) {
+  for (int zone = 0; zone < quorum::kZones; ++zone) {
+    const auto takers = std::ranges::count_if(
+        view.fleet.nodes,
+        [zone](const placement::Node& node) { return node.zone == zone && node.takes_segments(); });
+    if (takers >= 2) continue;
+    return absl::UnavailableError(Text(
+        "a new volume needs two storage nodes in each zone, and in ", view.zones[zone],
+        takers == 0 ? " none serves" : " only one serves", ": `sextant node list` shows them"));
+  }
+  return absl::InternalError("no copyset was found for the new volume");
 }
 
-absl::Status ChooseInZone(const std::string& zone, std::vector<PlacedServer> nodes,
-                          DatabaseRecord* database) {
-  std::erase_if(nodes, [&zone](const PlacedServer& node) {
-    return node.machine->zone() != zone || !node.is_serving();
-  });
-  if (nodes.size() < kFoundersPerZone) {
-    return absl::UnavailableError(Text("a new volume needs two storage nodes in each zone, and in ",
-                                       zone, nodes.empty() ? " none serves" : " only one serves",
-                                       ": `sextant node list` shows them"));
-  }
-  std::set<std::string> hosts;
-  for (int i = 0; i < kFoundersPerZone; ++i) {
-    const auto best = std::ranges::min_element(nodes, {}, [&hosts](const PlacedServer& node) {
-      return std::tuple(IsNearlyFull(*node.machine), hosts.contains(node.machine->host_id()),
-                        node.server->volumes_size());
-    });
+absl::Status ChooseFounders(const Catalog& catalog, const Reports& reports,
+                            DatabaseRecord* database) {
+  const FleetView view = ViewOf(catalog, reports);
+  const std::optional<placement::Copyset> chosen =
+      placement::ChooseForNewVolume(view.fleet, PolicyOf(catalog), VolumeId(database->volume()));
+  if (!chosen.has_value()) return TooFewNodes(view);
+  for (const placement::NodeId id : chosen->nodes()) {
+    const placement::Node& node = view.fleet.node(id);
     v1::Founder& founder = *database->add_founders();
-    founder.set_node(best->server->name());
-    founder.set_zone(zone);
-    founder.set_directory(best->server->directory());
-    hosts.insert(best->machine->host_id());
-    nodes.erase(best);
+    founder.set_node(node.name);
+    founder.set_zone(view.zones[node.zone]);
+    founder.set_directory(
+        FindNamed(FindInOrder(reports, node.machine)->servers(), node.name)->directory());
   }
   return absl::OkStatus();
 }
@@ -68,8 +69,7 @@ absl::StatusOr<DatabaseRecord> PlaceDatabase(const NewDatabase& wanted, const Ca
         Text("a cluster needs machines with storage nodes in three zones, and has them in ",
              zones.empty() ? "none" : absl::StrJoin(zones, " and ")));
   }
-  const std::vector<PlacedServer> nodes = StorageNodesOf(catalog, reports);
-  for (const std::string& zone : zones) RETURN_IF_ERROR(ChooseInZone(zone, nodes, &database));
+  RETURN_IF_ERROR(ChooseFounders(catalog, reports, &database));
   return database;
 }
 

@@ -23,7 +23,7 @@ struct NewDatabase {
   bool is_hidden = false;
 };
 
-// Its record, with two founders in each zone: on different hosts if possible, and with few volumes.
+// Its record, with the founders that placement chooses (common/placement/choice.h).
 // UNAVAILABLE: a zone has no two storage nodes that serve.
 absl::StatusOr<DatabaseRecord> PlaceDatabase(const NewDatabase& wanted, const Catalog& catalog,
                                              const Reports& reports);

@@ -23,20 +23,22 @@ class CreationTest : public ::testing::Test, protected Cluster {
 TEST_F(CreationTest, FoundersLieOnTwoHostsOfAZoneIfItHasTwo) {
   std::vector<std::string> nodes;
   for (const v1::Founder& founder : shop_.founders()) nodes.push_back(founder.node());
-  EXPECT_THAT(nodes, ::testing::ElementsAre("m1-a", "m4-a", "m2-a", "m2-b", "m3-a", "m3-b"));
+  EXPECT_THAT(nodes,
+              ::testing::ElementsAre(::testing::StartsWith("m1-"), ::testing::StartsWith("m4-"),
+                                     "m2-a", "m2-b", "m3-a", "m3-b"));
   machine("m3").set_silence_ms(10'000);
   EXPECT_TRUE(absl::IsUnavailable(PlaceDatabase({}, catalog, reports).status()));
 }
 
 TEST_F(CreationTest, AnInterruptedCreationIsContinuedWhenAllAnswer) {
-  answers_["m1-a"].segments = {SegmentOf(shop_, /*epoch=*/0)};
+  answers_["m3-a"].segments = {SegmentOf(shop_, /*epoch=*/0)};
   EXPECT_EQ(SegmentsToCreate(shop_, answers_).value().size(), 5u);
   answers_.erase("m2-a");
   EXPECT_TRUE(absl::IsUnavailable(SegmentsToCreate(shop_, answers_).status()));
 }
 
 TEST_F(CreationTest, AnOpenedVolumeGetsNoSegment) {
-  answers_["m1-a"].segments = {SegmentOf(shop_, /*epoch=*/1)};
+  answers_["m3-a"].segments = {SegmentOf(shop_, /*epoch=*/1)};
   EXPECT_TRUE(SegmentsToCreate(shop_, answers_).value().empty());
 }
 

@@ -21,6 +21,11 @@ bool Overwrite(const MachineReport& next, MachineReport* report) {
   report->set_disk_free_bytes(next.disk_free_bytes());
   report->set_silence_ms(next.silence_ms());
   report->set_was_heard(next.was_heard());
+  if (next.has_placement() && report->has_placement())
+    *report->mutable_placement() = next.placement();
+  for (int i = 0; i < std::min(next.servers_size(), report->servers_size()); ++i) {
+    report->mutable_servers(i)->set_disk_free_bytes(next.servers(i).disk_free_bytes());
+  }
   if (AreEqual(next, *report)) return false;
   *report = next;
   return true;

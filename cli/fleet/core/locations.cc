@@ -48,6 +48,7 @@ FleetFile FleetFileOf(const FleetState& state, const std::vector<FleetState>& ot
       location.founders.push_back(founder.node());
     }
     location.compute_nodes = LocationsOf(ComputeNodesOf(database, state.machines()));
+    location.holders = HoldersOf(database, catalog, state.machines());
   }
   for (const v1::RegionRecord& region : catalog.other_regions()) {
     file.other_regions.push_back(LocationOfRegion(region.name(), other_regions));

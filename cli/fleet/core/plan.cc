@@ -33,6 +33,7 @@ absl::StatusOr<Catalog> DrawPlan(const Catalog& previous, const Reports& reports
     remains.set_name(Text(kCatalogDatabase, "-", previous.stamp().generation()));
     remains.set_state(DatabaseRecord::DROPPING);
     remains.clear_compute_nodes();
+    remains.clear_copysets();
     PutNamed(std::move(remains), plan.mutable_databases());
   }
   for (const MachineReport& machine : reports) {

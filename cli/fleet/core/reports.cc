@@ -2,6 +2,8 @@
 #include "cli/fleet/core/reports.h"
 
 #include <algorithm>
+#include <set>
+#include <utility>
 
 #include "cli/fleet/core/records.h"
 
@@ -50,17 +52,62 @@ std::vector<PlacedServer> EdgesOf(const Catalog& catalog, const Reports& reports
 
 std::vector<PlacedServer> ComputeNodesOf(const DatabaseRecord& database, const Reports& reports) {
   std::vector<PlacedServer> nodes;
-  for (const Assignment& assignment : database.compute_nodes()) {
-    const MachineReport* const machine = FindInOrder(reports, assignment.machine());
-    if (machine == nullptr) continue;
-    for (const ServerReport& server : machine->servers()) {
-      if (server.kind() == ServerReport::COMPUTE && server.volume() == database.volume() &&
-          server.name() == assignment.node()) {
-        nodes.push_back({machine, &server});
-      }
-    }
+  for (const Assignment& node : database.compute_nodes()) {
+    if (const auto server = ServerOf(database, node, reports)) nodes.push_back(*server);
   }
   return nodes;
+}
+
+std::optional<PlacedServer> ServerOf(const DatabaseRecord& database, const Assignment& node,
+                                     const Reports& reports) {
+  const MachineReport* const machine = FindInOrder(reports, node.machine());
+  if (machine == nullptr) return std::nullopt;
+  for (const ServerReport& server : machine->servers()) {
+    if (server.kind() == ServerReport::COMPUTE && server.volume() == database.volume() &&
+        server.name() == node.node()) {
+      return PlacedServer{machine, &server};
+    }
+  }
+  return std::nullopt;
+}
+
+std::vector<std::string> HoldersOf(const DatabaseRecord& database, const Catalog& catalog,
+                                   const Reports& reports) {
+  std::set<std::string> names;
+  for (const MachineReport& machine : reports) {
+    for (const ServerReport& server : machine.servers()) {
+      if (std::ranges::binary_search(server.volumes(), database.volume()))
+        names.insert(server.name());
+    }
+  }
+  for (const uint32_t index : std::set(database.copysets().begin(), database.copysets().end())) {
+    if (std::cmp_greater_equal(index, catalog.copysets_size())) continue;
+    for (const auto& member : catalog.copysets(static_cast<int>(index)).members()) {
+      names.insert(member.node());
+    }
+  }
+  if (database.copysets().empty()) {
+    for (const v1::Founder& founder : database.founders()) names.insert(founder.node());
+  }
+  return {names.begin(), names.end()};
+}
+
+const v1::PlacementReport* PlacementOf(const FleetState& state) {
+  return PlacementOf(state.machines());
+}
+
+// For a moment after a failover of the catalog, two machines have one.
+const v1::PlacementReport* PlacementOf(const Reports& reports) {
+  const MachineReport* newest = nullptr;
+  for (const MachineReport& machine : reports) {
+    if (!machine.has_placement() || !IsLive(machine)) continue;
+    if (newest == nullptr || IsNewer(machine.placement().stamp(), newest->placement().stamp()) ||
+        (!IsNewer(newest->placement().stamp(), machine.placement().stamp()) &&
+         machine.silence_ms() < newest->silence_ms())) {
+      newest = &machine;
+    }
+  }
+  return newest == nullptr ? nullptr : &newest->placement();
 }
 
 std::vector<std::string> AddressesOf(const std::vector<PlacedServer>& servers) {

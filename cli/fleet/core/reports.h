@@ -1,6 +1,7 @@
 // What the machines' reports say, read together with a catalog. Pure.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -37,6 +38,17 @@ struct PlacedServer {
 std::vector<PlacedServer> StorageNodesOf(const Catalog& catalog, const Reports& reports);
 std::vector<PlacedServer> EdgesOf(const Catalog& catalog, const Reports& reports);
 std::vector<PlacedServer> ComputeNodesOf(const DatabaseRecord& database, const Reports& reports);
+// Nothing if its machine does not report it.
+std::optional<PlacedServer> ServerOf(const DatabaseRecord& database, const Assignment& node,
+                                     const Reports& reports);
+
+// The storage nodes that have a segment of the database or are to get one, in order.
+std::vector<std::string> HoldersOf(const DatabaseRecord& database, const Catalog& catalog,
+                                   const Reports& reports);
+
+// What the controller has last seen. Null if no live machine reports that.
+const v1::PlacementReport* PlacementOf(const FleetState& state);
+const v1::PlacementReport* PlacementOf(const Reports& reports);
 
 std::vector<std::string> AddressesOf(const std::vector<PlacedServer>& servers);
 

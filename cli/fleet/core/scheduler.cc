@@ -2,6 +2,7 @@
 #include "cli/fleet/core/scheduler.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <set>
 #include <string>
@@ -23,7 +24,8 @@ class Machines {
     std::string zone;
     double gibibytes = 1;  // of memory
     bool is_lost = false;  // its compute nodes are to run elsewhere
-    int nodes = 0;         // of all databases
+    bool is_draining = false;
+    int nodes = 0;  // of all databases
   };
   using Entry = std::pair<const std::string, Machine>;
 
@@ -33,14 +35,16 @@ class Machines {
       const MachineReport* const report = ReportOf(catalog, reports, record.name());
       Entry& entry = *by_name_.emplace(record.name(), Machine{record.zone()}).first;
       entry.second.is_lost = report == nullptr || IsDead(*report) || !report->takes_compute_nodes();
+      entry.second.is_draining = IsDraining(catalog, record.name());
       if (report == nullptr || !IsLive(*report)) continue;
       live_zones.insert(record.zone());
-      if (entry.second.is_lost) continue;
+      if (entry.second.is_lost || entry.second.is_draining) continue;
       entry.second.gibibytes = std::max<uint64_t>(report->memory_bytes() >> 30, 1);
       candidates_[record.zone()].push_back(&entry);
     }
     // An agent that hears of one zone alone is more likely cut off than the others are dead.
     can_replace_ = !candidates_.empty() && live_zones.size() > 1;
+    has_regions_ = !catalog.other_regions().empty();
     for (const DatabaseRecord& database : catalog.databases()) {
       for (const Assignment& node : database.compute_nodes()) {
         if (Machine* const machine = Find(node.machine())) ++machine->nodes;
@@ -56,11 +60,12 @@ class Machines {
   // Those that can take a compute node, by zone.
   const std::map<std::string, std::vector<Entry*>>& candidates() const { return candidates_; }
   bool can_replace() const { return can_replace_; }
+  bool has_regions() const { return has_regions_; }
 
  private:
   std::map<std::string, Machine> by_name_;
   std::map<std::string, std::vector<Entry*>> candidates_;
-  bool can_replace_ = false;
+  bool can_replace_ = false, has_regions_ = false;
 };
 
 // Spreads the compute nodes of one database.
@@ -74,6 +79,27 @@ class Spread {
       const Machines::Machine* const machine = machines_.Find(node.machine());
       return machine == nullptr || (machine->is_lost && machines_.can_replace());
     });
+    SetDrainingNodesAside();
+    EvenOut();
+    // With regions nobody is promoted (see DutiesOf), so a failover replaces the leader.
+    const bool are_replaced = !draining_.empty() && Surplus() >= 0 && AllServe();
+    for (const Assignment& node : draining_) {
+      if (are_replaced && (!Leads(node) || machines_.has_regions())) continue;
+      *database_.add_compute_nodes() = node;
+    }
+  }
+
+ private:
+  // They do not count towards the nodes that the database wants.
+  void SetDrainingNodesAside() {
+    const auto is_draining = [this](const Assignment& node) {
+      return machines_.Find(node.machine())->is_draining;
+    };
+    std::ranges::copy_if(database_.compute_nodes(), std::back_inserter(draining_), is_draining);
+    EraseIf(database_.mutable_compute_nodes(), is_draining);
+  }
+
+  void EvenOut() {
     if (Surplus() > 0) return DropSurplusNode();
     if (machines_.candidates().empty()) return;
     while (Surplus() < 0) AddNode();
@@ -81,7 +107,6 @@ class Spread {
     if (IsUneven() && AllServe()) AddNode();
   }
 
- private:
   int Surplus() const {
     return database_.compute_nodes_size() - static_cast<int>(database_.readers()) - 1;
   }
@@ -131,24 +156,19 @@ class Spread {
     do {  // an adopted node may have such a name
       database_.set_last_number(database_.last_number() + 1);
       name = Text(database_.name(), "-", database_.last_number());
-    } while (std::ranges::count(database_.compute_nodes(), name, &Assignment::node) > 0);
+    } while (std::ranges::count(database_.compute_nodes(), name, &Assignment::node) > 0 ||
+             std::ranges::count(draining_, name, &Assignment::node) > 0);
     Assignment& node = *database_.add_compute_nodes();
     node.set_node(name);
     node.set_machine(best.first);
   }
 
-  std::optional<PlacedServer> ServerOf(const Assignment& node) const {
-    for (const PlacedServer& each : ComputeNodesOf(database_, reports_)) {
-      if (each.server->name() == node.node()) return each;
-    }
-    return std::nullopt;
-  }
   bool Serves(const Assignment& node) const {
-    const std::optional<PlacedServer> server = ServerOf(node);
+    const std::optional<PlacedServer> server = ServerOf(database_, node, reports_);
     return server.has_value() && server->is_serving();
   }
   bool Leads(const Assignment& node) const {
-    const std::optional<PlacedServer> server = ServerOf(node);
+    const std::optional<PlacedServer> server = ServerOf(database_, node, reports_);
     return server.has_value() && IsLive(*server->machine) &&
            IsVolumeOwnerRole(ParseRole(server->server->role()));
   }
@@ -176,7 +196,27 @@ class Spread {
   const Reports& reports_;
   Machines& machines_;
   DatabaseRecord& database_;
+  std::vector<Assignment> draining_;
 };
+
+// The reader to promote, if the writer is on a machine that is drained. Equal reports give the same
+// one, and none once it has been promoted.
+std::optional<PlacedServer> Relief(const DatabaseRecord& database, const Catalog& catalog,
+                                   const Reports& reports) {
+  std::vector<PlacedServer> readers;
+  bool is_due = false;
+  for (const PlacedServer& node : ComputeNodesOf(database, reports)) {
+    if (IsDraining(catalog, node.machine->name())) {
+      is_due |= node.is_open();
+    } else if (node.is_serving() && ParseRole(node.server->role()) == RoleKind::kReader) {
+      readers.push_back(node);
+    }
+  }
+  if (!is_due || readers.size() <= database.readers()) return std::nullopt;
+  std::erase_if(readers, [](const PlacedServer& node) { return !node.server->could_lead(); });
+  if (readers.empty()) return std::nullopt;
+  return readers[database.volume() % readers.size()];
+}
 
 // No compute node has run, so nothing is lost with a founder's disk. The commit of this change
 // proves that the database is still in that state.
@@ -243,7 +283,11 @@ Duties DutiesOf(const Catalog& catalog, const Reports& reports) {
     if (database.state() == DatabaseRecord::CREATING) duties.create.push_back(database);
     if (database.state() == DatabaseRecord::DROPPING) duties.erase.emplace_back(database.volume());
     // A late promotion that reached a mirror would promote its region. Failover opens those.
-    if (database.state() != DatabaseRecord::OPENING || !catalog.other_regions().empty()) continue;
+    if (!catalog.other_regions().empty()) continue;
+    if (const auto relief = Relief(database, catalog, reports)) {
+      duties.relieve.push_back(*relief->server);
+    }
+    if (database.state() != DatabaseRecord::OPENING) continue;
     if (const auto first = FirstWriter(database, reports)) duties.promote.push_back(*first->server);
   }
   return duties;

@@ -30,6 +30,7 @@ struct Duties {
   std::vector<DatabaseRecord> create;  // volumes; then FinishCreation
   std::vector<VolumeId> erase;         // then FinishDrop
   std::vector<ServerReport> promote;   // first writers
+  std::vector<ServerReport> relieve;   // readers, in place of writers on machines that are drained
 };
 Duties DutiesOf(const Catalog& catalog, const Reports& reports);
 

@@ -1,0 +1,29 @@
+// Drains: what an operator may ask for, and when a machine or a storage node is empty. Pure.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "cli/fleet/core/fleet_view.h"
+
+namespace sextant::fleet {
+
+// Names of machines and of single storage nodes. NOT_FOUND below: one is neither.
+using DrainNames = std::vector<std::string>;
+
+// The storage nodes that they stand for.
+absl::StatusOr<std::vector<std::string>> StorageNodesNamed(const Catalog& catalog,
+                                                           const DrainNames& names);
+
+// FAILED_PRECONDITION: the other machines cannot take what these have. `catalog` is unchanged then.
+absl::Status BeginDrain(const DrainNames& names, const Reports& reports,
+                        const Observations& observations, Catalog* catalog);
+absl::Status UndoDrain(const DrainNames& names, Catalog* catalog);
+
+// OK if it is observed that they have no segment that counts and no compute node, and the catalog
+// gives them none. UNAVAILABLE: what is left. ABORTED: the drain has been undone.
+absl::Status CheckDrained(const DrainNames& names, const Catalog& catalog, const Reports& reports,
+                          const Observations& observations);
+
+}  // namespace sextant::fleet
