@@ -17,9 +17,9 @@ sextant_library(sextant_cli RPC
           sql/local_database.cc sql/output_commands.cc sql/output_file.cc sql/pager.cc sql/parameters.cc sql/plan_printer.cc
           sql/progress_meter.cc sql/prompt.cc sql/row_batch.cc sql/row_printer.cc sql/schema_commands.cc sql/schema_text.cc
           sql/shell.cc sql/statement_runner.cc sql/statement_splitter.cc sql/system_command.cc sql/table_printer.cc
-          sql/text_decoder.cc sql/value_text.cc sql/virtual_table_loader.cc
+          sql/text_decoder.cc sql/value_text.cc sql/virtual_table_loader.cc status/simulated_fleet.cc
   DEPS sextant_client sextant_cluster sextant_cluster_client sextant_proto sextant_json absl::str_format
-       sextant_backup sextant_fleet_core SQLite::SQLite3 ${EDIT_LIBRARY})
+       sextant_backup sextant_fleet_core sextant_placement_model SQLite::SQLite3 ${EDIT_LIBRARY})
 
 sextant_binary(sextant RPC
   SOURCES command/archive_list.cc
@@ -35,7 +35,8 @@ sextant_binary(sextant RPC
           command/volume_repair_command.cc command/changes_command.cc
           command/database_verbs.cc command/database_views.cc command/named_databases.cc
           command/shard_access.cc command/shard_command.cc shard/key_watch.cc shard/sharded_database.cc shard/split.cc
-          command/locked_cluster.cc command/locked_remote.cc command/node_command.cc command/node_removal.cc command/period.cc
+          command/locked_cluster.cc command/locked_remote.cc command/node_command.cc command/node_drain.cc command/period.cc
+          command/fleet_command.cc
           command/remote.cc command/remote_adoption.cc command/remote_regions.cc command/remote_restart.cc command/set_up_command.cc
   DEPS sextant_agent sextant_archived_changes sextant_cluster_shards absl::cleanup sextant_backup sextant_edge_routes sextant_binlog_log sextant_cli sextant_cluster_client sextant_cluster
        sextant_fault_operations sextant_recovery sextant_region_links sextant_rpc CURL::libcurl)

@@ -60,6 +60,7 @@ int Main(int argc, char** argv) {
   fleet::DescribeStartCommand(&app);
   AddClusterCommands(&app, &cli);
   AddNodeCommands(&app, &cli);
+  AddFleetCommands(&app, &cli);
   AddTokenCommand(&app, &cli);
   AddVolumeCommands(&app, &cli);
   AddSegmentCommands(&app, &cli);

@@ -54,6 +54,7 @@ void AddSqlCommand(CLI::App* app, Cli* cli);
 void AddUpgradeVerb(CLI::App* noun, Cli* cli);  // of `cluster`
 void AddSetUpVerbs(CLI::App* noun, Cli* cli);   // likewise: init, connect, adopt, recover
 void AddNodeCommands(CLI::App* app, Cli* cli);
+void AddFleetCommands(CLI::App* app, Cli* cli);
 void AddTokenCommand(CLI::App* app, Cli* cli);
 void AddBackupCommands(CLI::App* app, Cli* cli);
 void AddBenchCommands(CLI::App* app, Cli* cli);

@@ -1,13 +1,16 @@
-// `sextant node list`, `restart` and `remove`.
+// `sextant node list`, `explain`, `restart`, `drain` and `remove`.
 #include <iostream>
 #include <memory>
 #include <nlohmann/json.hpp>
 
+#include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
-#include "cli/command/node_removal.h"
+#include "cli/command/node_drain.h"
 #include "cli/command/remote.h"
 #include "cli/command/remote_restart.h"
+#include "cli/fleet/core/records.h"
 #include "cli/status/machines.h"
+#include "cli/status/placement.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
@@ -17,8 +20,15 @@ namespace {
 
 struct NodeVerbFlags {
   std::string name;
+  std::vector<std::string> names;
   int timeout_ms = 60'000;
-  std::optional<int> removal_timeout_ms;
+  std::optional<int> drain_timeout_ms;
+  bool waits = false, is_undo = false;
+
+  absl::Time drain_deadline() const {
+    return drain_timeout_ms.has_value() ? absl::Now() + absl::Milliseconds(*drain_timeout_ms)
+                                        : absl::InfiniteFuture();
+  }
 };
 
 void PrintNodeOutcome(const GlobalOptions& options, const char* did, const std::string& name) {
@@ -59,12 +69,51 @@ absl::Status RestartNode(const GlobalOptions& options, const NodeVerbFlags& flag
   return absl::OkStatus();
 }
 
+absl::Status ExplainNode(const GlobalOptions& options, const NodeVerbFlags& flags) {
+  ASSIGN_OR_RETURN(fleet::RemoteCluster* const cluster, NeedAgents(options));
+  ASSIGN_OR_RETURN(const auto names, fleet::StorageNodesNamed(cluster->catalog(), {flags.name}));
+  ASSIGN_OR_RETURN(const v1::PlacementReport report, AwaitPlacement(cluster));
+  nlohmann::ordered_json nodes = nlohmann::ordered_json::array();
+  std::vector<std::string> texts;
+  for (const std::string& name : names) {
+    const v1::PlacementReport::Node* const node = fleet::FindNamed(report.nodes(), name);
+    if (node == nullptr) {
+      return absl::UnavailableError(Text("the controller has not seen ", name, " yet: try again"));
+    }
+    nodes.push_back(PlacementNodeJson(*node));
+    texts.push_back(DrawPlacementNode(report, *node));
+  }
+  if (options.json()) {
+    PrintJson({{"nodes", std::move(nodes)}});
+  } else {
+    std::cout << (texts.empty() ? flags.name + " has no storage nodes\n"
+                                : absl::StrJoin(texts, "\n"));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status DrainNodes(const GlobalOptions& options, const NodeVerbFlags& flags) {
+  ASSIGN_OR_RETURN(fleet::RemoteCluster* const cluster, NeedAgents(options));
+  if (flags.is_undo) {
+    RETURN_IF_ERROR(cluster->Update(
+        [&flags](fleet::Catalog* catalog) { return fleet::UndoDrain(flags.names, catalog); }));
+  } else {
+    RETURN_IF_ERROR(StartDrain(cluster, flags.names));
+  }
+  if (flags.waits) RETURN_IF_ERROR(AwaitDrain(cluster, flags.names, flags.drain_deadline()));
+  const char* const state = flags.is_undo ? "keeping" : flags.waits ? "drained" : "draining";
+  if (options.json()) {
+    PrintJson({{state, flags.names}});
+  } else {
+    std::cout << state << " " << absl::StrJoin(flags.names, ", ")
+              << (flags.is_undo || flags.waits ? "" : "; --wait shows the progress") << "\n";
+  }
+  return absl::OkStatus();
+}
+
 absl::Status RemoveNode(const GlobalOptions& options, const NodeVerbFlags& flags) {
   ASSIGN_OR_RETURN(fleet::RemoteCluster* const cluster, NeedAgents(options));
-  const absl::Time deadline = flags.removal_timeout_ms.has_value()
-                                  ? absl::Now() + absl::Milliseconds(*flags.removal_timeout_ms)
-                                  : absl::InfiniteFuture();
-  RETURN_IF_ERROR(RemoveMachine(cluster, flags.name, deadline));
+  RETURN_IF_ERROR(RemoveMachine(cluster, flags.name, flags.drain_deadline()));
   PrintNodeOutcome(options, "removed", flags.name);
   return absl::OkStatus();
 }
@@ -73,7 +122,7 @@ absl::Status RemoveNode(const GlobalOptions& options, const NodeVerbFlags& flags
 
 void AddNodeCommands(CLI::App* app, Cli* cli) {
   CLI::App* const noun =
-      app->add_subcommand("node", "Lists, restarts and removes the machines' nodes.");
+      app->add_subcommand("node", "Lists, restarts, drains and removes machines and their nodes.");
   noun->require_subcommand(1);
   const auto flags = std::make_shared<NodeVerbFlags>();
   using Verb = absl::Status (*)(const GlobalOptions&, const NodeVerbFlags&);
@@ -83,19 +132,29 @@ void AddNodeCommands(CLI::App* app, Cli* cli) {
   };
   add("list", "Lists the machines and their nodes, with versions, disks and certificates.",
       ListNodes);
+  add("explain", "Says why the segments of a machine or a storage node move, wait or stay.",
+      ExplainNode)
+      ->add_option("name", flags->name, "Name of the machine or the storage node.")
+      ->required();
   CLI::App* const restart =
       add("restart", "Restarts one node. For a writer, that is a failover.", RestartNode);
   restart->add_option("node", flags->name, "Name of the node.")->required();
   restart->add_option("--timeout-ms", flags->timeout_ms, "Time limit for it to serve again.")
       ->capture_default_str()
       ->check(rpc::kAboveZero);
+  CLI::App* const drain =
+      add("drain", "Moves the segments and compute nodes of machines to others.", DrainNodes);
+  drain->add_option("names", flags->names, "Machines or single storage nodes.")->required();
+  CLI::Option* const wait =
+      drain->add_flag("--wait", flags->waits, "Shows the progress until they are empty.");
+  drain->add_flag("--undo", flags->is_undo, "Ends the drain. They take segments again.")
+      ->excludes(wait);
+  drain->add_option("--timeout-ms", flags->drain_timeout_ms, "Time limit of --wait [none].")
+      ->check(rpc::kAboveZero);
   CLI::App* const remove =
-      add("remove",
-          "Moves the segments and compute nodes of a machine to others, and removes it. The "
-          "machine may be dead.",
-          RemoveNode);
+      add("remove", "Drains a machine, and removes it. The machine may be dead.", RemoveNode);
   remove->add_option("machine", flags->name, "Name of the machine.")->required();
-  remove->add_option("--timeout-ms", flags->removal_timeout_ms, "Time limit [none].")
+  remove->add_option("--timeout-ms", flags->drain_timeout_ms, "Time limit [none].")
       ->check(rpc::kAboveZero);
 }
 

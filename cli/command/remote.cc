@@ -124,6 +124,16 @@ absl::Status AwaitDatabase(fleet::RemoteCluster* cluster, const std::string& nam
       deadline, [&] { return WhatDatabaseLacks(*cluster, name); }, ReportWaits());
 }
 
+absl::StatusOr<v1::PlacementReport> AwaitPlacement(fleet::RemoteCluster* cluster) {
+  RETURN_IF_ERROR(cluster->Await(absl::Now() + absl::Seconds(5), [cluster] {
+    if (fleet::PlacementOf(cluster->state()) != nullptr) return absl::OkStatus();
+    return absl::UnavailableError(
+        "no controller is heard, so the placement is not known: `sextant node list` shows whether "
+        "the catalog has a writer");
+  }));
+  return *fleet::PlacementOf(cluster->state());
+}
+
 void WarnOfUnknownVolumes(const fleet::RemoteCluster& cluster) {
   std::vector<fleet::PlacedServer> nodes =
       fleet::StorageNodesOf(cluster.catalog(), cluster.machines());

@@ -24,6 +24,8 @@ fleet::Progress ReportWaits();
 // Until the database has a writer, and as many compute nodes as it wants, which all serve.
 absl::Status AwaitDatabase(fleet::RemoteCluster* cluster, const std::string& name,
                            absl::Time deadline);
+// What the controller has last seen. UNAVAILABLE: none is heard within a few seconds.
+absl::StatusOr<v1::PlacementReport> AwaitPlacement(fleet::RemoteCluster* cluster);
 
 // Volumes on the storage nodes that the catalog lacks. Nothing deletes them.
 void WarnOfUnknownVolumes(const fleet::RemoteCluster& cluster);

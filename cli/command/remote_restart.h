@@ -30,8 +30,6 @@ class RemoteRestart {
 
   // At once, whatever its role and the state of the others. Waits until it serves again.
   absl::Status RestartServer(const std::string& machine, const fleet::ServerReport& server);
-  // Promotes a reader elsewhere for each writer on the machine, where there is one.
-  absl::Status MoveWritersFrom(const std::string& machine);
 
  private:
   struct Server {
@@ -43,6 +41,8 @@ class RemoteRestart {
                                     const Filter& is_meant);
   std::vector<std::string> Databases() const;
   absl::Status RestartComputeNodes(const std::string& database, const Filter& is_meant);
+  // Promotes a reader elsewhere for each writer on the machine, where there is one.
+  absl::Status MoveWritersFrom(const std::string& machine);
   absl::Status AwaitNextStart(const fleet::MachineReport& before);
 
   fleet::RemoteCluster& cluster_;

@@ -1,0 +1,136 @@
+// `sextant fleet status`, `set` and `simulate`.
+#include <iostream>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <optional>
+
+#include "absl/time/clock.h"
+#include "cli/command/remote.h"
+#include "cli/fleet/core/fleet_view.h"
+#include "cli/status/placement.h"
+#include "cli/status/simulated_fleet.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/placement/simulation.h"
+#include "common/rpc/flags.h"
+
+namespace sextant::cli {
+namespace {
+
+struct FleetSettingFlags {
+  std::optional<uint32_t> replace_after_s, copies_per_node;
+  std::string balance;
+};
+
+absl::Status ShowFleet(const GlobalOptions& options) {
+  ASSIGN_OR_RETURN(fleet::RemoteCluster* const cluster, NeedAgents(options));
+  ASSIGN_OR_RETURN(const v1::PlacementReport report, AwaitPlacement(cluster));
+  if (options.json()) {
+    PrintJson(PlacementJson(report));
+  } else {
+    std::cout << DrawPlacement(report);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status SetFleet(const GlobalOptions& options, const FleetSettingFlags& flags) {
+  ASSIGN_OR_RETURN(fleet::RemoteCluster* const cluster, NeedAgents(options));
+  RETURN_IF_ERROR(cluster->Update([&flags](fleet::Catalog* catalog) {
+    const auto settings = [catalog] { return catalog->mutable_placement(); };
+    if (flags.replace_after_s) settings()->set_replace_after_s(*flags.replace_after_s);
+    if (flags.copies_per_node) settings()->set_copies_per_node(*flags.copies_per_node);
+    if (!flags.balance.empty()) settings()->set_balances(flags.balance == "on");
+    return absl::OkStatus();
+  }));
+  const placement::Policy policy = fleet::PolicyOf(cluster->catalog());
+  const int64_t seconds = absl::ToInt64Seconds(policy.replace_after);
+  if (options.json()) {
+    PrintJson({{"replace_after_s", seconds},
+               {"copies_per_node", policy.copies_per_node},
+               {"balance", policy.balances}});
+  } else {
+    std::cout << "replace-after-s  " << seconds << "\ncopies-per-node  " << policy.copies_per_node
+              << "\nbalance          " << (policy.balances ? "on" : "off") << "\n";
+  }
+  return absl::OkStatus();
+}
+
+absl::Status SimulateFleet(const GlobalOptions& options, const placement::Scenario& scenario) {
+  const fleet::Progress progress = ReportWaits();
+  ASSIGN_OR_RETURN(
+      const placement::Outcome outcome, placement::Simulate(scenario, [&](int day) {
+        progress(day < 0 ? "filling the volumes" : Text("day ", day, " of ", scenario.days));
+      }));
+  if (options.json()) {
+    PrintJson(SimulatedFleetJson(scenario, outcome));
+  } else {
+    std::cout << DrawSimulatedFleet(scenario, outcome);
+  }
+  return absl::OkStatus();
+}
+
+void AddFleetSetVerb(CLI::App* noun, Cli* cli) {
+  const auto flags = std::make_shared<FleetSettingFlags>();
+  CLI::App* const set = AddClusterVerb(
+      noun, cli, "set", "Changes when and how fast segments move, and shows the settings.",
+      Reach::kLocalOnly, [cli, flags] { return SetFleet(cli->options, *flags); });
+  set->add_option("--replace-after-s", flags->replace_after_s,
+                  "Time for which a storage node is silent before it is replaced; 0: never [600].")
+      ->check(CLI::Range(0, 30 * 24 * 3600));
+  set->add_option("--copies-per-node", flags->copies_per_node,
+                  "Number of segments that one storage node copies at once [2].")
+      ->check(CLI::Range(1, 64));
+  set->add_option("--balance", flags->balance,
+                  "Whether segments move to even out the nodes and to separate hosts [on].")
+      ->transform(CLI::IsMember({"on", "off"}, CLI::ignore_case));
+}
+
+void AddFleetSimulateVerb(CLI::App* noun, Cli* cli) {
+  const auto scenario = std::make_shared<placement::Scenario>();
+  CLI::App* const verb = noun->add_subcommand(
+      "simulate", "Runs the controller's placement on modelled nodes. It needs no cluster.");
+  const auto add = [verb](const char* flag, auto& value, const char* help, auto least, auto most) {
+    verb->add_option(flag, value, help)->capture_default_str()->check(CLI::Range(least, most));
+  };
+  add("--nodes", scenario->nodes, "Number of storage nodes, two on each machine.", 6, 1'200);
+  add("--volumes", scenario->volumes, "Number of volumes, of very different sizes.", 1, 10'000);
+  add("--days", scenario->days, "Modelled time, in which the volumes double.", 1, 3'650);
+  add("--fill-percent", scenario->fill_percent, "Use of the disks at the end.", 1, 80);
+  add("--disk-failures", scenario->disk_failures, "Failures of one disk in a year.", 0.0, 2.0);
+  add("--reboots", scenario->reboots, "Outages of one machine in a year, of 5 minutes on average.",
+      0.0, 50.0);
+  add("--zone-outages", scenario->zone_outages, "Outages of a zone in a year, of 2 hours each.",
+      0.0, 50.0);
+  add("--copysets-per-node", scenario->policy.copysets_per_node,
+      "Limit of the copysets of a node, on average. A cluster has 8.", 1, 64);
+  rpc::AddByteSize(verb, "--disk-size", &scenario->disk_bytes, "Size of each node's disk.",
+                   {.least = 1 << 30, .most = 1ULL << 47});
+  rpc::AddByteSize(verb, "--segment-size", &scenario->segment_bytes, "Size of a segment.",
+                   {.least = 1 << 20, .most = 1ULL << 40});
+  rpc::AddByteSize(verb, "--repair-rate", &scenario->repair_rate,
+                   "Bytes that a node copies in a second.", {.least = 1 << 20, .most = 1ULL << 34});
+  verb->add_option("--seed", scenario->seed, "Equal seeds give equal results.")
+      ->capture_default_str();
+  AddOutputOption(verb, &cli->options);
+  verb->callback([cli, scenario] {
+    cli->run = [cli, scenario] {
+      const absl::Status status = SimulateFleet(cli->options, *scenario);
+      return status.ok() ? static_cast<int>(kExitOk) : Fail(status);
+    };
+  });
+}
+
+}  // namespace
+
+void AddFleetCommands(CLI::App* app, Cli* cli) {
+  CLI::App* const noun =
+      app->add_subcommand("fleet", "Shows, sets and simulates the placement of segments.");
+  noun->require_subcommand(1);
+  AddClusterVerb(noun, cli, "status",
+                 "Shows the use of zones and storage nodes, groups at risk, and moves.",
+                 Reach::kLocalOnly, [cli] { return ShowFleet(cli->options); });
+  AddFleetSetVerb(noun, cli);
+  AddFleetSimulateVerb(noun, cli);
+}
+
+}  // namespace sextant::cli

@@ -1,0 +1,23 @@
+// Drains and removes machines of a cluster of agents. The controller moves the segments and the
+// compute nodes, so an interrupted command changes nothing and can be repeated.
+#pragma once
+
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "cli/fleet/client/remote_cluster.h"
+#include "cli/fleet/core/drain.h"
+
+namespace sextant::cli {
+
+// FAILED_PRECONDITION: the other machines lack room.
+absl::Status StartDrain(fleet::RemoteCluster* cluster, const fleet::DrainNames& names);
+// Tells the progress on standard error.
+absl::Status AwaitDrain(fleet::RemoteCluster* cluster, const fleet::DrainNames& names,
+                        absl::Time deadline);
+// Both of those, and then takes the machine out of the catalog. It may be dead.
+absl::Status RemoveMachine(fleet::RemoteCluster* cluster, const std::string& machine,
+                           absl::Time deadline);
+
+}  // namespace sextant::cli
