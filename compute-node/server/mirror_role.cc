@@ -80,14 +80,16 @@ void MirrorRole::ReplaceSegment(const v1::ReplaceSegmentRequest& request,
       PgId(request.pg()), request.from(), request.to(), request.hold(),
       [copy = view.copy.get(), done = std::move(done)](absl::Status status) {
         done(AskAgainUnlessOpen(*copy, std::move(status)));
-      });
+      },
+      ExpectedMembership(request));
 }
 
 absl::Status MirrorRole::UndoReplace(const v1::UndoReplaceRequest& request) {
   const RegionMirror::View view = mirror_.view();
   if (view.copy == nullptr) return NoCopy(view);
-  return AskAgainUnlessOpen(*view.copy, view.copy->volume().members().UndoReplacement(
-                                            PgId(request.pg()), request.from()));
+  return AskAgainUnlessOpen(
+      *view.copy, view.copy->volume().members().UndoReplacement(PgId(request.pg()), request.from(),
+                                                                ExpectedMembership(request)));
 }
 
 absl::Status MirrorRole::Start() {

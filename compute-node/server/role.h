@@ -117,6 +117,13 @@ class Role {
   virtual absl::Status UndoReplace(const v1::UndoReplaceRequest& request);
 };
 
+// Of a ReplaceSegmentRequest or an UndoReplaceRequest.
+template <typename Request>
+std::optional<MembershipEpoch> ExpectedMembership(const Request& request) {
+  if (!request.has_expected_membership()) return std::nullopt;
+  return MembershipEpoch(request.expected_membership());
+}
+
 // INVALID_ARGUMENT: the flags do not allow it.
 absl::StatusOr<std::unique_ptr<Role>> MakeRole(RoleKind kind, const RoleContext& context);
 

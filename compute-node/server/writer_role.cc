@@ -240,11 +240,12 @@ std::optional<ComputeNodeAddress> WriterRole::Writer() const {
 void WriterRole::ReplaceSegment(const v1::ReplaceSegmentRequest& request,
                                 std::function<void(absl::Status)> done) {
   volume_->members().ReplaceSegment(PgId(request.pg()), request.from(), request.to(),
-                                    request.hold(), std::move(done));
+                                    request.hold(), std::move(done), ExpectedMembership(request));
 }
 
 absl::Status WriterRole::UndoReplace(const v1::UndoReplaceRequest& request) {
-  return volume_->members().UndoReplacement(PgId(request.pg()), request.from());
+  return volume_->members().UndoReplacement(PgId(request.pg()), request.from(),
+                                            ExpectedMembership(request));
 }
 
 }  // namespace sextant::server

@@ -23,6 +23,7 @@ void AddPg(uint32_t pg, const compute::WriterProgress& writer, const volume::Mem
     row->set_lag_records(writer.Lag(member.scl, progress.last_lsn));
   }
   shown->set_membership(volume::FormatMembershipEpoch(membership.epoch));
+  shown->set_membership_epoch(membership.epoch.value());
   shown->set_is_in_effect(progress.is_in_effect);
   for (const compute::ChangeProgress& change : progress.changes) {
     v1::ChangeProgress* row = shown->add_changes();

@@ -31,7 +31,8 @@ MembershipChanges::MembershipChanges(WriterState* state, StorageStreams* streams
       stand_ins_(state->options().replace_after, state->options().replace_lost_after) {}
 
 void MembershipChanges::ReplaceSegment(PgId pg, const std::string& from, const std::string& to,
-                                       bool hold, std::function<void(absl::Status)> done) {
+                                       bool hold, std::function<void(absl::Status)> done,
+                                       std::optional<MembershipEpoch> expected) {
   if (absl::Status open = state_.CheckOpen(); !open.ok()) return done(std::move(open));
   const std::optional<NodeIndex> node = streams_.NodeNamed(to);
   WriterState::Lock lock = state_.lock();
@@ -42,23 +43,24 @@ void MembershipChanges::ReplaceSegment(PgId pg, const std::string& from, const s
                                          ": the compute node knows only those given with "
                                          "--storage-node and --spare-node, or in its fleet file")));
   }
-  const auto answered = [this, pg, from, to, hold, done = std::move(done)](
+  const auto answered = [this, pg, from, to, hold, expected, done = std::move(done)](
                             const absl::StatusOr<protocol::NodeStatus>& reply) {
     if (!reply.ok()) return done(reply.status());
     if (reply->node != to) {
       return done(absl::InvalidArgumentError(Text("storage node ", to, " identifies itself as ",
                                                   reply->node, ": correct its --node")));
     }
-    done(BeginReplacement(pg, from, *reply, hold));
+    done(BeginReplacement(pg, from, *reply, hold, expected));
   };
   streams_.peer(*node).GetGroupStatus(pg, kStorageCallTimeout, answered);
 }
 
 absl::Status MembershipChanges::BeginReplacement(PgId pg, const std::string& from,
-                                                 const protocol::NodeStatus& to, bool hold) {
+                                                 const protocol::NodeStatus& to, bool hold,
+                                                 std::optional<MembershipEpoch> expected) {
   WriterState::Lock lock = state_.lock();
   if (state_.is_shut_down()) return ShuttingDownError();
-  absl::Status status = state_.writer().ReplaceMember(pg, from, to, hold);
+  absl::Status status = state_.writer().ReplaceMember(pg, from, to, hold, expected);
   state_.FinishStep(std::move(lock));
   if (status.ok()) {
     spdlog::info("segment is being replaced{}", rpc::Fields("pg", pg, "from", from, "to", to.node));
@@ -66,11 +68,12 @@ absl::Status MembershipChanges::BeginReplacement(PgId pg, const std::string& fro
   return status;
 }
 
-absl::Status MembershipChanges::UndoReplacement(PgId pg, const std::string& from) {
+absl::Status MembershipChanges::UndoReplacement(PgId pg, const std::string& from,
+                                                std::optional<MembershipEpoch> expected) {
   RETURN_IF_ERROR(state_.CheckOpen());
   WriterState::Lock lock = state_.lock();
   if (state_.is_shut_down()) return ShuttingDownError();
-  absl::Status status = state_.writer().UndoReplacement(pg, from);
+  absl::Status status = state_.writer().UndoReplacement(pg, from, expected);
   state_.FinishStep(std::move(lock));
   return status;
 }

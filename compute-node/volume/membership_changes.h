@@ -6,6 +6,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -26,11 +27,14 @@ class MembershipChanges {
 
   // Replaces the segment of `pg` on node `from` by one on node `to`. `done` runs on any thread. OK:
   // the change is under way, and the volume's status shows its progress. NOT_FOUND: there is no
-  // such group, member or storage node. UNAVAILABLE: try again.
+  // such group, member or storage node. UNAVAILABLE: try again. ABORTED: the group's membership is
+  // not the `expected` one.
   void ReplaceSegment(PgId pg, const std::string& from, const std::string& to, bool hold,
-                      std::function<void(absl::Status)> done);
+                      std::function<void(absl::Status)> done,
+                      std::optional<MembershipEpoch> expected = std::nullopt);
   // OK: the change will be undone.
-  absl::Status UndoReplacement(PgId pg, const std::string& from);
+  absl::Status UndoReplacement(PgId pg, const std::string& from,
+                               std::optional<MembershipEpoch> expected = std::nullopt);
 
   // Since when storage nodes have been missing. A mirror carries this over to its next opening.
   StandIns::Absences absences() const;
@@ -43,7 +47,7 @@ class MembershipChanges {
   };
 
   absl::Status BeginReplacement(PgId pg, const std::string& from, const protocol::NodeStatus& to,
-                                bool hold);
+                                bool hold, std::optional<MembershipEpoch> expected);
   void CheckNodes();
   Plan PlanReplacements();
   void CarryOut(const StandIns::Step& step);

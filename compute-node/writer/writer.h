@@ -243,10 +243,12 @@ class Writer {
   // --- members that change (membership_changer.h has the errors)
   // `to`: what the candidate's node says of itself. UNAVAILABLE too while it has to drop a segment
   // that counts no more, or too few of those that would be left are known to have a segment;
-  // FAILED_PRECONDITION too while it holds the very segment to be replaced.
+  // FAILED_PRECONDITION too while it holds the very segment to be replaced. ABORTED: `expected` is
+  // not the epoch of the group's newest membership.
   absl::Status ReplaceMember(PgId pg, const std::string& from, const protocol::NodeStatus& to,
-                             bool hold);
-  absl::Status UndoReplacement(PgId pg, const std::string& from);
+                             bool hold, std::optional<MembershipEpoch> expected = std::nullopt);
+  absl::Status UndoReplacement(PgId pg, const std::string& from,
+                               std::optional<MembershipEpoch> expected = std::nullopt);
   void SegmentDropped(const std::string& node, SegmentId segment, const absl::Status& outcome);
   // The newest membership, in effect or not.
   const volume::Membership& MembershipOf(PgId pg) const { return changers_[pg.value()].newest(); }
@@ -342,6 +344,7 @@ class Writer {
   bool IsCandidate(MemberAddress member) const;
   MemberState ShownState(MemberAddress member) const;  // writer_room.cc
   // writer_membership.cc
+  absl::Status CheckRequest(PgId pg, std::optional<MembershipEpoch> expected) const;
   absl::Status CheckWhoIsLeft(PgId pg, quorum::Slot from, volume::Member to) const;
   bool IsKnownToExist(MemberAddress member) const;
   void Told(MemberAddress member, const protocol::SegmentStatus& status);

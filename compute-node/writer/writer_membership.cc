@@ -78,8 +78,7 @@ void Writer::Told(MemberAddress member, const protocol::SegmentStatus& status) {
 
 // --- wishes
 
-absl::Status Writer::ReplaceMember(PgId pg, const std::string& from, const protocol::NodeStatus& to,
-                                   bool hold) {
+absl::Status Writer::CheckRequest(PgId pg, std::optional<MembershipEpoch> expected) const {
   if (is_fenced_) {
     return absl::FailedPreconditionError("fenced: this node is no longer the writer");
   }
@@ -87,6 +86,17 @@ absl::Status Writer::ReplaceMember(PgId pg, const std::string& from, const proto
     return absl::NotFoundError(
         Text("the volume has ", changers_.size(), " protection groups, so there is no group ", pg));
   }
+  const MembershipEpoch newest = MembershipOf(pg).epoch;
+  if (expected.value_or(newest) == newest) return absl::OkStatus();
+  return absl::AbortedError(Text("pg ", pg, " has membership ",
+                                 volume::FormatMembershipEpoch(newest), ", not ",
+                                 volume::FormatMembershipEpoch(expected.value_or(newest)),
+                                 ", so nothing was changed: read the status again"));
+}
+
+absl::Status Writer::ReplaceMember(PgId pg, const std::string& from, const protocol::NodeStatus& to,
+                                   bool hold, std::optional<MembershipEpoch> expected) {
+  RETURN_IF_ERROR(CheckRequest(pg, expected));
   MembershipChanger& changer = changers_[pg.value()];
   const std::optional<quorum::Slot> replaced = changer.newest().SlotOf(from);
   const bool is_by_itself =
@@ -151,14 +161,9 @@ bool Writer::IsKnownToExist(MemberAddress member) const {
   return sessions_.WasSeen(member) && acks_[member.pg.value()].IsCounted(member.slot);
 }
 
-absl::Status Writer::UndoReplacement(PgId pg, const std::string& from) {
-  if (is_fenced_) {
-    return absl::FailedPreconditionError("fenced: this node is no longer the writer");
-  }
-  if (pg.value() >= changers_.size()) {
-    return absl::NotFoundError(
-        Text("the volume has ", changers_.size(), " protection groups, so there is no group ", pg));
-  }
+absl::Status Writer::UndoReplacement(PgId pg, const std::string& from,
+                                     std::optional<MembershipEpoch> expected) {
+  RETURN_IF_ERROR(CheckRequest(pg, expected));
   RETURN_IF_ERROR(MembershipChanger(changers_[pg.value()]).Undo(from));
   RETURN_IF_ERROR(RequireTerm(pg, /*candidate=*/nullptr));
   RETURN_IF_ERROR(changers_[pg.value()].Undo(from));

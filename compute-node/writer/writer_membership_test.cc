@@ -106,6 +106,24 @@ TEST_F(MembershipStory, AReplacementFromBeginToEnd) {
   EXPECT_EQ(writer().vdl(), next);
 }
 
+TEST_F(MembershipStory, ARequestForAnotherMembershipChangesNothing) {
+  const auto aborted = StatusIs(absl::StatusCode::kAborted, HasSubstr("nothing was changed"));
+  const auto replace = [this](MembershipEpoch expected) {
+    return writer().ReplaceMember(PgId(0), "az3-b", kSpare, /*hold=*/false, expected);
+  };
+  const MembershipEpoch at_rest = Newest().epoch;
+  EXPECT_THAT(replace(at_rest.Next()), aborted);
+  ASSERT_OK(replace(at_rest));
+  Answer({0, 1, 2, 3});
+  EXPECT_THAT(writer().UndoReplacement(PgId(0), "az3-b", at_rest), aborted);
+  EXPECT_EQ(Newest().changes.size(), 1u);
+  ASSERT_OK(writer().UndoReplacement(PgId(0), "az3-b", Newest().epoch));
+  Answer({0, 1, 2, 3});
+  writer().SegmentDropped("az3-c", {kTestVolume, PgId(0)}, absl::OkStatus());
+  EXPECT_THAT(replace(at_rest), aborted) << "the first request again, with the same members";
+  EXPECT_TRUE(Newest().changes.empty());
+}
+
 // Slot 5 passes from az3-b to az2-c, through two replacements.
 class ReusedSlotStory : public MembershipStory {
  protected:
