@@ -116,6 +116,22 @@ absl::StatusOr<std::string> WaitUntilOpenAs(const std::string& address,
       Text("the promotion is still in progress (", seen, "): `sextant cluster status` shows it"));
 }
 
+absl::Status StepDown(const std::string& endpoint, VolumeEpoch epoch, absl::Duration timeout) {
+  v1::StepDownRequest request;
+  request.set_epoch(epoch.value());
+  absl::Status asked = AtOneOf({endpoint}, timeout, [&request](auto* stub, auto* context) {
+    v1::StepDownResponse response;
+    return stub->StepDown(context, request, &response);
+  });
+  if (!asked.ok()) return asked;
+  rpc::StatusPoller poller;
+  for (run::Poll poll(timeout, kPromotePoll); poll.Next();) {
+    const auto status = AskRoles({endpoint}, rpc::kStatusTimeout, &poller).front();
+    if (!status.ok() || rpc::RoleOf(*status) != RoleKind::kWriter) return absl::OkStatus();
+  }
+  return absl::DeadlineExceededError(Text(endpoint, " is still finishing its commits"));
+}
+
 absl::Status HandOver(const std::string& endpoint, absl::Duration timeout) {
   return AtOneOf({endpoint}, timeout, [](auto* stub, auto* context) {
     v1::HandOverResponse response;

@@ -59,6 +59,10 @@ absl::StatusOr<std::string> WaitUntilOpenAs(const std::string& address,
                                             const std::set<std::string>& roles,
                                             absl::Time deadline);
 
+// The writer of that epoch finishes its commits and becomes a reader. Returns when it is one.
+// DEADLINE_EXCEEDED: it is not yet.
+absl::Status StepDown(const std::string& endpoint, VolumeEpoch epoch, absl::Duration timeout);
+
 // The region of the writer at `endpoint` ceases to write. Returns when that is under way.
 absl::Status HandOver(const std::string& endpoint, absl::Duration timeout);
 

@@ -48,6 +48,10 @@ absl::Status NodeControl::HandOver() {
   return absl::UnimplementedError("this node knows of no regions");
 }
 
+absl::Status NodeControl::StepDown(VolumeEpoch /*epoch*/) {
+  return absl::UnimplementedError("this node cannot become a reader");
+}
+
 absl::Status NodeControl::RepairVolume(const v1::RepairVolumeRequest&, v1::RepairVolumeResponse*) {
   return absl::UnimplementedError("this node cannot repair a volume");
 }
@@ -147,6 +151,14 @@ grpc::ServerUnaryReactor* ComputeService::HandOver(grpc::CallbackServerContext* 
                                                    v1::HandOverResponse*) {
   const absl::Status admitted = AdmitCommand(context);
   return FinishNow(context, admitted.ok() ? node_.HandOver() : admitted);
+}
+
+grpc::ServerUnaryReactor* ComputeService::StepDown(grpc::CallbackServerContext* context,
+                                                   const v1::StepDownRequest* request,
+                                                   v1::StepDownResponse*) {
+  const absl::Status admitted = AdmitCommand(context);
+  return FinishNow(context,
+                   admitted.ok() ? node_.StepDown(VolumeEpoch(request->epoch())) : admitted);
 }
 
 }  // namespace sextant::server

@@ -8,6 +8,7 @@
 
 #include "absl/status/status.h"
 #include "common/auth/authenticator.h"
+#include "common/base/ids.h"
 #include "common/run/worker_pool.h"
 #include "sextant/v1/compute.grpc.pb.h"
 
@@ -31,6 +32,8 @@ class NodeControl {
   virtual bool has_agent() const { return false; }
   // See HandOver in compute.proto. By default there are no regions.
   virtual absl::Status HandOver();
+  // See StepDown in compute.proto. By default UNIMPLEMENTED.
+  virtual absl::Status StepDown(VolumeEpoch epoch);
   // See RepairVolume in compute.proto. By default UNIMPLEMENTED.
   virtual absl::Status RepairVolume(const v1::RepairVolumeRequest& request,
                                     v1::RepairVolumeResponse* response);
@@ -63,6 +66,9 @@ class ComputeService final : public v1::ComputeService::CallbackService {
   grpc::ServerUnaryReactor* HandOver(grpc::CallbackServerContext* context,
                                      const v1::HandOverRequest* request,
                                      v1::HandOverResponse* response) override;
+  grpc::ServerUnaryReactor* StepDown(grpc::CallbackServerContext* context,
+                                     const v1::StepDownRequest* request,
+                                     v1::StepDownResponse* response) override;
   grpc::ServerUnaryReactor* RepairVolume(grpc::CallbackServerContext* context,
                                          const v1::RepairVolumeRequest* request,
                                          v1::RepairVolumeResponse* response) override;

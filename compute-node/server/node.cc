@@ -416,6 +416,11 @@ absl::Status Node::HandOver() {
   return WithRole<absl::Status>([](Role& role) { return role.HandOver(); }, BetweenRoles());
 }
 
+absl::Status Node::StepDown(VolumeEpoch epoch) {
+  return WithRole<absl::Status>([epoch](Role& role) { return role.StepDown(epoch); },
+                                BetweenRoles());
+}
+
 absl::Status Node::Promote(const v1::PromoteRequest& request, v1::PromoteResponse* response) {
   absl::StatusOr<PromotionAnswer> answer = BetweenRoles();
   {

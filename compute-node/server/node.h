@@ -50,6 +50,7 @@ class Node final : public NodeControl, private RoleHost {
   absl::Status Promote(const v1::PromoteRequest& request, v1::PromoteResponse* response) override;
   bool has_agent() const override { return flags_.has_fleet(); }
   absl::Status HandOver() override;
+  absl::Status StepDown(VolumeEpoch epoch) override;
   absl::Status RepairVolume(const v1::RepairVolumeRequest& request,
                             v1::RepairVolumeResponse* response) override {
     return repair_.Step(request, response);

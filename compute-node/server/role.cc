@@ -26,6 +26,10 @@ void Role::ReplaceSegment(const v1::ReplaceSegmentRequest&,
 
 absl::Status Role::UndoReplace(const v1::UndoReplaceRequest&) { return OnlyTheWriter(kind()); }
 
+absl::Status Role::StepDown(VolumeEpoch /*epoch*/) {
+  return absl::AbortedError(Text("this node is a ", NameOf(kind()), ", not the writer"));
+}
+
 absl::Status Role::HandOver() {
   return absl::FailedPreconditionError(
       Text("this node is a ", NameOf(kind()), ", and only the writer hands over: ask it"));

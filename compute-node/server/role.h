@@ -107,6 +107,8 @@ class Role {
   // `sextant region promote`, for the region that writes: it ceases to, and keeps the log of the
   // one that follows it. By default FAILED_PRECONDITION: this node does not write.
   virtual absl::Status HandOver();
+  // The writer of that epoch becomes a reader. By default ABORTED: this node does not write.
+  virtual absl::Status StepDown(VolumeEpoch epoch);
 
   // Who the writer is, as far as this role knows: itself or the one it follows.
   virtual std::optional<ComputeNodeAddress> Writer() const { return std::nullopt; }

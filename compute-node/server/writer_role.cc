@@ -208,6 +208,19 @@ absl::Status WriterRole::HandOver() {
   return absl::OkStatus();
 }
 
+absl::Status WriterRole::StepDown(VolumeEpoch epoch) {
+  if (volume_->phase() != VolumePhase::kOpen || volume_->epoch() != epoch) {
+    return absl::AbortedError(Text("this node is not the open writer of epoch ", epoch));
+  }
+  if (!CanFindSuccessor()) {
+    return absl::FailedPreconditionError("this node knows of no other that could write");
+  }
+  context_.host.ChangeRole(
+      RoleKind::kReader,
+      absl::UnavailableError("another node is about to write: retry in a moment"));
+  return absl::OkStatus();
+}
+
 void WriterRole::FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const {
   FillWriterStatus(volume_->status(max_pgs), status);
   if (max_pgs == rpc::kAllPgs) AddAckTimes(*volume_, status);

@@ -10,9 +10,11 @@
 #include "cli/fleet/client/volume_creation.h"
 #include "cli/fleet/core/plan.h"
 #include "cli/fleet/core/scheduler.h"
+#include "client/admin/compute_client.h"
 #include "client/admin/status_client.h"
 #include "client/admin/volume_deletion.h"
 #include "common/base/database.h"
+#include "common/base/node_address.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/logging.h"
@@ -23,19 +25,35 @@ namespace sextant::fleet {
 namespace {
 
 constexpr absl::Duration kControlInterval = absl::Seconds(1);
+// Longer than a writer waits for its last commits.
+constexpr absl::Duration kStepDownPatience = absl::Seconds(8);
+
+std::vector<PlacedServer> PeersOf(const ServerReport& node, const FleetState& state) {
+  return ComputeNodesOf(*FindDatabase(state.catalog(), node.database()), state.machines());
+}
 
 // A report may be a second old. If a failover has found a writer since, a promotion would fence it.
-// A writer on a machine that is drained is meant to be fenced.
-absl::Status PromoteUnlessLed(const ServerReport& node, const FleetState& state) {
-  std::vector<PlacedServer> nodes =
-      ComputeNodesOf(*FindDatabase(state.catalog(), node.database()), state.machines());
-  std::erase_if(nodes, [&state](const PlacedServer& each) {
-    return IsDraining(state.catalog(), each.machine->name());
-  });
-  for (const auto& answer : admin::AskRoles(AddressesOf(nodes))) {
+absl::Status PromoteFirstWriter(const ServerReport& node, const FleetState& state) {
+  for (const auto& answer : admin::AskRoles(AddressesOf(PeersOf(node, state)))) {
     if (!answer.ok() || rpc::RoleOf(*answer) != RoleKind::kReader) return absl::OkStatus();
   }
   return PromoteNode(node);
+}
+
+// The writer steps down first, so that the promotion fails no commit. If the promotion does not
+// arrive, the failover finds a writer.
+absl::Status RelieveWriter(const ServerReport& reader, const FleetState& state) {
+  for (const PlacedServer& node : PeersOf(reader, state)) {
+    if (!node.is_open() || !IsDraining(state.catalog(), node.machine->name())) continue;
+    const std::string writer = AtNode(node.server->name(), node.server->listen());
+    ASSIGN_OR_RETURN(const v1::ComputeStatus status, admin::AskRoles({writer}).front());
+    if (!rpc::IsOpenAs(status, RoleKind::kWriter)) continue;
+    RETURN_IF_ERROR(admin::StepDown(writer, VolumeEpoch(status.epoch()), kStepDownPatience));
+    spdlog::info("a reader takes the place of a writer on a drained machine{}",
+                 rpc::Fields("writer", node.server->name(), "reader", reader.name()));
+    return PromoteNode(reader);
+  }
+  return absl::OkStatus();
 }
 
 absl::Status About(const std::string& what, const absl::Status& status) {
@@ -116,7 +134,7 @@ absl::Status Controller::CarryOutPlan(const FleetState& state) {
   }
   const std::optional<PlacedServer> first = FirstWriter(own, state.machines());
   if (!first.has_value() || first->machine->name() != state.sender()) return absl::OkStatus();
-  return PromoteUnlessLed(*first->server, state);
+  return PromoteFirstWriter(*first->server, state);
 }
 
 absl::Status Controller::Control(FleetState state) {
@@ -130,10 +148,10 @@ absl::Status Controller::Control(FleetState state) {
   LogAssignments(before, state.catalog());
   const Duties duties = DutiesOf(state.catalog(), state.machines());
   // If a promotion fails, the failover finds a writer.
-  for (const ServerReport& node : duties.promote) PromoteUnlessLed(node, state).IgnoreError();
+  for (const ServerReport& node : duties.promote) PromoteFirstWriter(node, state).IgnoreError();
   absl::Status first;
   for (const ServerReport& node : duties.relieve) {
-    first.Update(About("cannot promote " + node.name(), PromoteUnlessLed(node, state)));
+    first.Update(About("cannot promote " + node.name(), RelieveWriter(node, state)));
   }
   for (const DatabaseRecord& database : duties.create) {
     const auto finish = [&](Catalog* catalog) {
