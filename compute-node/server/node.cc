@@ -417,7 +417,7 @@ absl::Status Node::HandOver() {
 }
 
 absl::Status Node::StepDown(VolumeEpoch epoch) {
-  return WithRole<absl::Status>([epoch](Role& role) { return role.StepDown(epoch); },
+  return WithRole<absl::Status>([epoch](Role& role) { return role.BecomeReader(epoch); },
                                 BetweenRoles());
 }
 

@@ -26,7 +26,7 @@ void Role::ReplaceSegment(const v1::ReplaceSegmentRequest&,
 
 absl::Status Role::UndoReplace(const v1::UndoReplaceRequest&) { return OnlyTheWriter(kind()); }
 
-absl::Status Role::StepDown(VolumeEpoch /*epoch*/) {
+absl::Status Role::BecomeReader(VolumeEpoch /*epoch*/) {
   return absl::AbortedError(Text("this node is a ", NameOf(kind()), ", not the writer"));
 }
 

@@ -108,7 +108,7 @@ class Role {
   // one that follows it. By default FAILED_PRECONDITION: this node does not write.
   virtual absl::Status HandOver();
   // The writer of that epoch becomes a reader. By default ABORTED: this node does not write.
-  virtual absl::Status StepDown(VolumeEpoch epoch);
+  virtual absl::Status BecomeReader(VolumeEpoch epoch);
 
   // Who the writer is, as far as this role knows: itself or the one it follows.
   virtual std::optional<ComputeNodeAddress> Writer() const { return std::nullopt; }

@@ -208,7 +208,7 @@ absl::Status WriterRole::HandOver() {
   return absl::OkStatus();
 }
 
-absl::Status WriterRole::StepDown(VolumeEpoch epoch) {
+absl::Status WriterRole::BecomeReader(VolumeEpoch epoch) {
   if (volume_->phase() != VolumePhase::kOpen || volume_->epoch() != epoch) {
     return absl::AbortedError(Text("this node is not the open writer of epoch ", epoch));
   }

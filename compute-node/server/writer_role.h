@@ -32,7 +32,7 @@ class WriterRole final : public Role {
                       std::function<void(absl::Status)> done) override;
   absl::Status UndoReplace(const v1::UndoReplaceRequest& request) override;
   absl::Status HandOver() override;
-  absl::Status StepDown(VolumeEpoch epoch) override;
+  absl::Status BecomeReader(VolumeEpoch epoch) override;
 
  private:
   void PhaseChanged(compute::VolumePhase phase);
