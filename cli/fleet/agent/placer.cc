@@ -29,6 +29,7 @@ constexpr uint64_t kNearlyCopied = 64 << 20;
 constexpr int64_t kGroupsPerSecond = 2'000;
 // Longer than a writer waits for the new node.
 constexpr absl::Duration kRequestTimeout = absl::Seconds(4);
+constexpr size_t kMostTroubles = 8;
 
 void LogLeavingNodes(const Catalog& before, const Catalog& after) {
   for (const std::string& node : after.leaving_nodes()) {
@@ -110,8 +111,8 @@ absl::StatusOr<absl::Duration> Placer::Place(FleetState state) {
   RETURN_IF_ERROR(catalog_.Commit(plan, &state));
   LogLeavingNodes(before, state.catalog());
   const placement::Policy policy = PolicyOf(state.catalog());
-  const placement::Moves moves = placement::NextMoves(view.fleet, policy);
-  const std::vector<std::string> troubles = Request(view, moves);
+  placement::Moves moves = placement::NextMoves(view.fleet, policy);
+  const std::vector<std::string> troubles = Request(view, &moves);
   v1::PlacementReport report = ReportOnPlacement(std::move(view), policy, moves);
   *report.mutable_stamp() = state.stamp();
   if (const std::optional<absl::Duration> left = term_->pace.TimeLeft(moves, run::Now())) {
@@ -119,16 +120,15 @@ absl::StatusOr<absl::Duration> Placer::Place(FleetState state) {
   }
   for (const std::string& trouble : troubles) report.add_troubles(Printable(trouble));
   SetReport(std::move(report));
-  const bool is_busy = !moves.begin.empty() || !moves.undo.empty() ||
-                       std::ranges::any_of(moves.under_way, [](const placement::Move& move) {
-                         return move.bytes - move.copied < kNearlyCopied &&
-                                move.cause != placement::Cause::kOperator;
-                       });
+  const bool is_busy =
+      !moves.undo.empty() || std::ranges::any_of(moves.under_way, [](const placement::Move& move) {
+        return move.bytes - move.copied < kNearlyCopied &&
+               move.cause != placement::Cause::kOperator;
+      });
   return is_busy ? kBusyInterval : kPlacerInterval;
 }
 
-// After one request has timed out, the next for the same nodes would probably too.
-std::vector<std::string> Placer::Request(const FleetView& view, const placement::Moves& moves) {
+std::vector<std::string> Placer::Request(const FleetView& view, placement::Moves* moves) {
   std::vector<std::string> troubles;
   for (const std::string& database : term_->survey.refusals()) {
     troubles.push_back(Text("the segments of ", database,
@@ -136,23 +136,28 @@ std::vector<std::string> Placer::Request(const FleetView& view, const placement:
                             "USER:PASSWORD to logins/",
                             shard::DatabaseOfClients(database), " in the folder of each agent"));
   }
-  term_->changing.clear();
-  std::set<std::pair<VolumeId, placement::NodeId>> failed;
-  for (const auto* list : {&moves.undo, &moves.begin, &moves.under_way}) {
-    for (const placement::Move& move : *list) {
-      const VolumeId volume = move.segment.volume;
-      term_->changing.insert(volume.value());
-      if (list == &moves.under_way || failed.contains({volume, move.to})) continue;
-      const absl::Status outcome =
-          RequestMove(view, move, /*is_undo=*/list == &moves.undo,
-                      term_->survey.observations().leaders.at(volume.value()).address);
-      if (outcome.ok() || absl::IsAborted(outcome)) continue;
-      if (absl::IsDeadlineExceeded(outcome)) failed.insert({volume, move.to});
-      if (troubles.size() >= 8) continue;
+  // After one request has timed out, the next for the same nodes would probably too.
+  std::set<std::pair<VolumeId, placement::NodeId>> late;
+  const auto request = [&](const placement::Move& move, bool is_undo) {
+    const VolumeId volume = move.segment.volume;
+    term_->changing.insert(volume.value());
+    if (late.contains({volume, move.to})) return false;
+    const absl::Status outcome = RequestMove(
+        view, move, is_undo, term_->survey.observations().leaders.at(volume.value()).address);
+    if (absl::IsDeadlineExceeded(outcome)) late.insert({volume, move.to});
+    if (!outcome.ok() && !absl::IsAborted(outcome) && troubles.size() < kMostTroubles) {
       troubles.push_back(Text("group ", move.segment.pg, " of ", view.NameOf(volume),
                               " cannot move to ", view.NameOf(move.to),
                               " yet: ", outcome.message()));
     }
+    return outcome.ok();
+  };
+  term_->changing.clear();
+  for (const placement::Move& move : moves->under_way)
+    term_->changing.insert(move.segment.volume.value());
+  for (const placement::Move& move : moves->undo) request(move, /*is_undo=*/true);
+  for (const placement::Move& move : std::exchange(moves->begin, {})) {
+    (request(move, /*is_undo=*/false) ? moves->under_way : moves->begin).push_back(move);
   }
   return troubles;
 }

@@ -45,8 +45,8 @@ class Placer {
   absl::Duration Step();
   void Observe(const FleetState& state);
   absl::StatusOr<absl::Duration> Place(FleetState state);
-  // Returns what went wrong, for people.
-  std::vector<std::string> Request(const FleetView& view, const placement::Moves& moves);
+  // The moves that have begun are under way afterwards. Returns what went wrong, for people.
+  std::vector<std::string> Request(const FleetView& view, placement::Moves* moves);
   void SetReport(std::optional<v1::PlacementReport> report);
 
   Exchanger& exchanger_;
