@@ -13,9 +13,13 @@ INSIDE = "HOSTS_TEST_HAS_NAMESPACE"
 UNSHARE = ["unshare", "--map-root-user", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
 
 
+def is_inside() -> bool:
+    return INSIDE in os.environ
+
+
 def enter_namespaces() -> None:
     """Runs this script again where it reaches nothing but its own hosts, if the kernel allows that."""
-    if INSIDE not in os.environ and subprocess.run([*UNSHARE, "true"], check=False).returncode == 0:
+    if not is_inside() and subprocess.run([*UNSHARE, "true"], check=False).returncode == 0:
         os.execvpe(UNSHARE[0], [*UNSHARE, sys.executable, *sys.argv], os.environ | {INSIDE: "1"})
 
 

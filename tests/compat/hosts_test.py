@@ -6,21 +6,18 @@ import json
 import os
 import shutil
 import subprocess
-import tempfile
 import threading
 import time
 import unittest
 from pathlib import Path
-from typing import Any, Callable
 
 import hosts
 import outside
 import support
+from agents_on_hosts import ENVIRONMENT, AgentsOnHosts
 
-PATIENCE_S = 180
-ZONES = {"m1": "a", "m2": "b", "m3": "c", "m4": "a"}
+MACHINES = ("m1", "m2", "m3", "m4")
 PROGRAMS = ("sextant", "sextant-storage-node", "sextant-compute-node", "sextant-edge-node")
-ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith("SEXTANT_")}
 
 
 class Ledger(threading.Thread):
@@ -52,64 +49,12 @@ class Ledger(threading.Thread):
         self.join()
 
 
-@unittest.skipUnless(hosts.INSIDE in os.environ, "no network namespace can be made")
-class HostsTest(unittest.TestCase):
+class HostsTest(AgentsOnHosts):
     def setUp(self) -> None:
-        self.root = Path(tempfile.mkdtemp(prefix="sextant-hosts-"))
-        self.addCleanup(shutil.rmtree, self.root)
-        self.network = hosts.Network(self.root)
-        self.addCleanup(self.network.close)
+        super().setUp()
         # A node with an empty disk gets new segments after ten minutes otherwise.
         (self.root / "compute.yaml").write_text("replace-after-s: 45\n")
         self.ledgers: dict[str, Ledger] = {}
-        self.began = time.monotonic()
-
-    def say(self, text: str) -> None:
-        print(f"{time.monotonic() - self.began:5.1f} s: {text}", flush=True)
-
-    def spawn(self, *arguments: str) -> "subprocess.Popen[str]":
-        return subprocess.Popen([str(support.BIN.resolve() / "sextant"), *arguments], cwd=self.root, env=ENVIRONMENT,
-                                text=True, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
-
-    def finish(self, command: "subprocess.Popen[str]") -> str:
-        output, errors = command.communicate(timeout=3 * PATIENCE_S)
-        self.assertEqual(command.returncode, 0, f"{command.args!r}: {output}{errors}")
-        return output
-
-    def sextant(self, *arguments: str) -> str:
-        return self.finish(self.spawn(*arguments))
-
-    def observe(self, *arguments: str) -> str:
-        return self.spawn(*arguments).communicate(timeout=PATIENCE_S)[0]
-
-    def sql(self, text: str, database: str = "main") -> str:
-        return self.sextant("sql", "--mode", "list", "--database", database, "-e", text)
-
-    def until(self, observe: Callable[[], Any], wanted: Any) -> None:
-        deadline = time.monotonic() + PATIENCE_S
-        while (seen := observe()) != wanted and time.monotonic() < deadline:
-            time.sleep(0.5)
-        self.assertEqual(seen, wanted, self.observe("node", "list") if seen != wanted else "")
-
-    def start(self, name: str, subnet: int = 1, has_token: bool = True) -> None:
-        if name not in self.network.holders:
-            self.network.boot(name, f"10.0.{subnet}.{name[1:]}")
-        started = subprocess.run(
-            self.network.on(name, str(support.BIN.resolve() / "sextant"), "start", "--background", "--join", "m1,m2,m3",
-                            "--zone", ZONES[name], "--dir", str(self.root / name), "--compute-config",
-                            str(self.root / "compute.yaml"), *(["--token-file", "-"] if has_token else [])),
-            input=(self.root / "tls" / "token").read_text(), env=ENVIRONMENT, text=True, capture_output=True,
-            check=False, timeout=PATIENCE_S)
-        self.assertEqual(started.returncode, 0, started.stderr)
-
-    def nodes(self, database: str = "") -> list[Any]:
-        machines = json.loads(self.observe("node", "list", "--output", "json") or "{}").get("machines", [])
-        return [node | {"machine": machine["name"], "zone": machine["zone"]} for machine in machines
-                for node in machine["nodes"] if database in ("", node.get("database")) and node["state"] == "serving"]
-
-    def machine_of_writer(self, database: str) -> str:
-        self.until(lambda: [node["role"] for node in self.nodes(database)].count("writer"), 1)
-        return str(next(node["machine"] for node in self.nodes(database) if node["role"] == "writer"))
 
     def await_commits(self) -> None:
         for ledger in self.ledgers.values():
@@ -184,11 +129,11 @@ class HostsTest(unittest.TestCase):
         self.until(lambda: sorted(node["zone"] for node in self.nodes("main")), ["a", "b", "c"])
 
     def change_all_addresses(self) -> None:
-        for name in ZONES:
+        for name in MACHINES:
             self.network.power_off(name)
-        for name in ZONES:
+        for name in MACHINES:
             self.network.boot(name, f"10.0.2.{name[1:]}")
-        for name in ZONES:
+        for name in MACHINES:
             self.start(name, has_token=False)
         self.await_whole()
 
@@ -215,7 +160,7 @@ class HostsTest(unittest.TestCase):
         running = [os.readlink(path) for path in Path("/proc").glob("[0-9]*/exe") if path.exists()]
         servers = [program for program in running if Path(program).name in PROGRAMS[1:]]
         self.assertEqual([Path(program).parent for program in servers], [newer] * count)
-        self.assertEqual(running.count(str(newer / "sextant")), len(ZONES))
+        self.assertEqual(running.count(str(newer / "sextant")), len(MACHINES))
         self.await_commits()
 
     def test_no_acknowledged_commit_is_lost(self) -> None:

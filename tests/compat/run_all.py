@@ -10,6 +10,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 HERE = pathlib.Path(__file__).resolve().parent
 FILES_AT_A_TIME = 3
+# It runs some fifty servers, which would starve the other tests.
+ALONE = "fleet_test.py"
 
 
 def passes(file: pathlib.Path) -> bool:
@@ -23,8 +25,11 @@ def main() -> int:
     if len(sys.argv) > 1:
         os.environ["SEXTANT_BIN_DIR"] = sys.argv[1]
     files = sorted(HERE.glob("*_test.py"))
+    shared = [file for file in files if file.name != ALONE]
     with ThreadPoolExecutor(FILES_AT_A_TIME) as pool:
-        failed = [file.name for file, passed in zip(files, pool.map(passes, files)) if not passed]
+        failed = [file.name for file, passed in zip(shared, pool.map(passes, shared)) if not passed]
+    if not passes(HERE / ALONE):
+        failed.append(ALONE)
     print(f"compat: {len(files)} files, {len(failed)} failed", *failed)
     return 1 if failed else 0
 

@@ -1,0 +1,63 @@
+#!/usr/bin/python3
+"""Measures the latency of commits before and while three hosts are added, and the first three are drained and removed.
+
+    SEXTANT_BIN_DIR=build/bin bench/fleet/drain.py [--mebibytes N] [--repair-rate SIZE] [--seconds N]
+"""
+
+import argparse
+import pathlib
+import statistics
+import sys
+import time
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tests" / "compat"))
+
+import hosts  # noqa: E402  (it is there)
+from fleet_testing import Fleet, Inserts  # noqa: E402
+
+
+def report(name: str, load: list[Inserts], begin: float, end: float) -> float:
+    """Returns the p99."""
+    times = [1000 * took for client in load for began, took in client.times if begin <= began < end]
+    percentiles = statistics.quantiles(times, n=100)
+    print(f"{name}: {end - begin:.0f} s, {len(times)} commits, p50 {percentiles[49]:.1f} ms, "
+          f"p99 {percentiles[98]:.1f} ms, longest {max(times):.0f} ms")
+    return percentiles[98]
+
+
+def measure(fleet: Fleet, options: argparse.Namespace) -> None:
+    (fleet.root / "storage.yaml").write_text(f"repair-rate: {options.repair_rate}\n")
+    (fleet.root / "compute.yaml").write_text("retain-s: 1\nreader-hold-s: 2\n")
+    fleet.set_up_cluster("--segment-size", "16MiB")
+    fleet.fill(options.mebibytes)
+    load = fleet.begin_inserts(clients=4, pause=0.02)
+    time.sleep(15)  # the storage nodes turn the log into pages
+    begin = time.monotonic()
+    time.sleep(options.seconds)
+    middle = time.monotonic()
+    fleet.exchange_all_machines()
+    end = time.monotonic()
+    print(f"all {fleet.check_inserts(load)} commits succeeded and are there")
+    before = report("before", load, begin, middle)
+    print(f"p99 is {report('during', load, middle, end) / before:.2f} times what it was")
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--mebibytes", type=int, default=128, help="size of the database")
+    parser.add_argument("--repair-rate", default="64MiB", help="of each storage node")
+    parser.add_argument("--seconds", type=float, default=30, help="of the measurement before")
+    options = parser.parse_args()
+    hosts.enter_namespaces()
+    if not hosts.is_inside():
+        sys.exit("drain.py: no network namespace can be made here")
+    fleet = Fleet()
+    try:
+        fleet.setUp()
+        measure(fleet, options)
+    finally:
+        fleet.doCleanups()
+
+
+if __name__ == "__main__":
+    main()
