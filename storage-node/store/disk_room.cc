@@ -140,7 +140,9 @@ void DiskRoom::Look() {
                                    for_compactions);
   if (is_cramped_ && free >= for_flushes + kBallastBytes) EndCramped();
   if (is_cramped_) return;
-  if (free < for_upkeep + options_.disk_reserve_bytes) ReleaseWriteAheadLogs(memtables);
+  if (must_release_logs_.exchange(false) || free < for_upkeep + options_.disk_reserve_bytes) {
+    ReleaseWriteAheadLogs(memtables);
+  }
 }
 
 // What the next compaction of page versions writes at most, before anything goes: what was flushed

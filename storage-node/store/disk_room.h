@@ -52,6 +52,8 @@ class DiskRoom {
   absl::Status CheckUpkeep(uint64_t bytes) { return Check(bytes, kept_from_upkeep_); }
   // Gives the ballast away if a promise may need it.
   void MakeRoomForPromise();
+  // Has the write-ahead logs released within a second, as when room is short.
+  void ReleaseLogsSoon() { must_release_logs_ = true; }
   // That batches may still take.
   uint64_t left() const;
 
@@ -77,6 +79,7 @@ class DiskRoom {
   std::atomic<uint64_t> in_memory_{0};  // taken in since the last look, and yet to be flushed
   mutable std::atomic<uint64_t> last_free_{0};
 
+  std::atomic<bool> must_release_logs_{false};
   std::mutex ballast_mutex_;
   std::atomic<bool> has_ballast_{false};
   run::PeriodicTask task_;

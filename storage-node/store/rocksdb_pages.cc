@@ -133,6 +133,15 @@ absl::Status RocksDbStore::FlushPages() {
   return status.ok() ? status : first_error_->Set(std::move(status));
 }
 
+uint64_t RocksDbStore::EstimatePageBytes(SegmentId segment) const {
+  const std::string begin = SegmentKey(segment), end = SegmentEndKey(segment);
+  const rocksdb::Range range(begin, end);
+  rocksdb::SizeApproximationOptions how;
+  how.include_memtables = true;
+  uint64_t bytes = 0;
+  return db_->GetApproximateSizes(how, family(kPages), &range, 1, &bytes).ok() ? bytes : 0;
+}
+
 bool RocksDbStore::MayHaveUnflushedPages() { return HasMemtableEntries(db_, family(kPages)); }
 
 absl::StatusOr<std::optional<page::PageImage>> RocksDbStore::ReadFlushedPage(SegmentId segment,

@@ -54,6 +54,13 @@ RocksDbStore::RocksDbStore(RocksDbStoreOptions options, std::shared_ptr<FirstErr
   walk_.total_order_seek = true;  // from page to page, across prefixes
   walk_.fill_cache = false;
   room_->Watch(db_, database_.families);
+  reclaimer_ = std::make_unique<SpaceReclaimer>(
+      SpaceReclaimer::Store{.db = db_,
+                            .log = family(kLog),
+                            .pages = family(kPages),
+                            .room = room_.get(),
+                            .states = [this] { return witness_->States(); },
+                            .log_rewritten = [this] { dropper_->Tidy(); }});
   first_error_->Watch(options_.on_error);
 }
 
@@ -137,6 +144,8 @@ absl::Status RocksDbStore::Write(const StoreWrite& write, Origin origin) {
 }
 
 void RocksDbStore::DropTables(const StoreWrite& write) {
+  if (!write.dropped_segments.empty()) reclaimer_->SegmentDropped();
+  if (!write.log_drops.empty()) reclaimer_->LogCollected();
   for (const SegmentId segment : write.dropped_segments) {
     for (const Family which : {kLog, kPages}) {
       dropper_->Drop(family(which), SegmentKey(segment), SegmentEndKey(segment), segment);

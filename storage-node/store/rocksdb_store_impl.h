@@ -25,6 +25,7 @@
 #include "storage-node/store/rocksdb_errors.h"
 #include "storage-node/store/rocksdb_options.h"
 #include "storage-node/store/rocksdb_store.h"
+#include "storage-node/store/space_reclaimer.h"
 #include "storage-node/store/table_dropper.h"
 #include "storage-node/store/witness.h"
 #include "storage-node/store/witness_files.h"
@@ -89,6 +90,7 @@ class RocksDbStore : public BackingStore {
   bool IsMendedByOpening() const override { return repair_mark_->is_noted(); }
   absl::Status Commit(const StoreWrite& write) override;
   uint64_t RoomLeft() const override { return room_->left(); }
+  uint64_t EstimatePageBytes(SegmentId segment) const override;
   absl::StatusOr<std::vector<SegmentState>> LoadStates() override;
   absl::StatusOr<std::optional<LogHighWater>> LoadHighWater(SegmentId segment) override;
   absl::Status ScanLog(
@@ -155,7 +157,9 @@ class RocksDbStore : public BackingStore {
   uint64_t appended_bytes_ = 0;  // since the tables of the log were looked at
   LogTables log_tables_;         // of the dropper's thread
   PageCompactor compactor_{db_, family(kPages)};
-  std::unique_ptr<TableDropper> dropper_;  // last: it uses the others
+  // These come last, because their threads use what is above them.
+  std::unique_ptr<TableDropper> dropper_;
+  std::unique_ptr<SpaceReclaimer> reclaimer_;
 };
 
 }  // namespace sextant::storage

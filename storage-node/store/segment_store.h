@@ -153,6 +153,9 @@ class SegmentStore {
   // So many bytes of batches may still come before they are refused for want of room.
   virtual uint64_t RoomLeft() const { return UINT64_MAX; }
 
+  // About the space that the segment's page versions take, flushed or not. 0: not known.
+  virtual uint64_t EstimatePageBytes(SegmentId /*segment*/) const { return 0; }
+
   // All segments of the directory, and what remains of dropped ones.
   virtual absl::StatusOr<std::vector<SegmentState>> LoadStates() = 0;
   // The high-water mark of one segment; nullopt before its first append. It says what must be

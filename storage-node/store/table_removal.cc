@@ -13,20 +13,31 @@
 namespace sextant::storage {
 namespace {
 
-// Set while this thread removes a table, and called once the compaction has begun. CompactFiles
-// works on the thread of its caller, so every other compaction keeps all keys.
-thread_local const std::function<void()>* removal_began = nullptr;
+struct Removal {
+  SkipKeys skip;
+  std::function<void()> began;  // called once the compaction has begun
+};
 
-// Skips from the first key to beyond the last, which leaves no tombstones.
-class SkipAllKeys final : public rocksdb::CompactionFilter {
+// Set while this thread removes keys. CompactFiles works on the thread of its caller, so every
+// other compaction keeps all keys.
+thread_local const Removal* current_removal = nullptr;
+
+// Skipping leaves no tombstones.
+class SkipFilter final : public rocksdb::CompactionFilter {
  public:
-  const char* Name() const override { return "sextant.SkipAllKeys"; }
+  explicit SkipFilter(SkipKeys skip) : skip_(std::move(skip)) {}
+  const char* Name() const override { return "sextant.SkipKeys"; }
   Decision FilterV2(int /*level*/, const rocksdb::Slice& key, ValueType /*type*/,
                     const rocksdb::Slice& /*value*/, std::string* /*new_value*/,
                     std::string* skip_until) const override {
-    skip_until->assign(key.size() + 1, '\xff');
+    std::optional<std::string> next = skip_(key);
+    if (!next.has_value()) return Decision::kKeep;
+    *skip_until = *std::move(next);
     return Decision::kRemoveAndSkipUntil;
   }
+
+ private:
+  const SkipKeys skip_;
 };
 
 class TableRemovalFilters final : public rocksdb::CompactionFilterFactory {
@@ -34,20 +45,32 @@ class TableRemovalFilters final : public rocksdb::CompactionFilterFactory {
   const char* Name() const override { return "sextant.TableRemoval"; }
   std::unique_ptr<rocksdb::CompactionFilter> CreateCompactionFilter(
       const rocksdb::CompactionFilter::Context& /*context*/) override {
-    if (removal_began == nullptr) return nullptr;
-    (*removal_began)();
-    return std::make_unique<SkipAllKeys>();
+    if (current_removal == nullptr) return nullptr;
+    current_removal->began();
+    return std::make_unique<SkipFilter>(current_removal->skip);
   }
 };
 
-rocksdb::Status CompactToNothing(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family,
-                                 const std::string& table, const std::function<void()>& began) {
-  std::vector<std::string> written;
-  removal_began = &began;
+rocksdb::Status CompactTable(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family,
+                             const std::string& table, const Removal& removal,
+                             std::vector<std::string>* written) {
+  rocksdb::CompactionOptions how;
+  how.compression = rocksdb::kDisableCompressionOption;  // which means the family's
+  current_removal = &removal;
   // Into a deeper level, RocksDB would add the tables that overlap this one.
   rocksdb::Status status =
-      db->CompactFiles({}, family, {table}, /*output_level=*/0, /*output_path_id=*/-1, &written);
-  removal_began = nullptr;
+      db->CompactFiles(how, family, {table}, /*output_level=*/0, /*output_path_id=*/-1, written);
+  current_removal = nullptr;
+  return status;
+}
+
+rocksdb::Status CompactToNothing(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family,
+                                 const std::string& table, const std::function<void()>& began) {
+  const auto beyond_all = [](const rocksdb::Slice& key) {
+    return std::string(key.size() + 1, '\xff');
+  };
+  std::vector<std::string> written;
+  rocksdb::Status status = CompactTable(db, family, table, {beyond_all, began}, &written);
   if (!status.ok() || written.empty()) return status;
   return rocksdb::Status::Aborted("a snapshot keeps the table's tombstones");
 }
@@ -71,6 +94,11 @@ rocksdb::Status RemoveOldestTable(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* 
   status = CompactToNothing(db, family, table, limit);
   limit();
   return status;
+}
+
+rocksdb::Status RewriteTable(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family,
+                             const std::string& table, const SkipKeys& skip) {
+  return CompactTable(db, family, table, {skip, [] {}}, /*written=*/nullptr);
 }
 
 void AllowEmptying(rocksdb::ColumnFamilyOptions* family) {

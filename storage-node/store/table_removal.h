@@ -1,9 +1,11 @@
-// Removes whole tables of level 0 without rewriting them. Internal to store/.
+// Removes tables of level 0 without rewriting them, or removes keys from one. Internal to store/.
 //
 // RocksDB's DeleteFilesInRange leaves that level alone, and DB::DeleteFile is gone since 9.11. So
-// both ways here are compactions that write nothing.
+// a table is removed by a compaction that writes nothing.
 #pragma once
 
+#include <functional>
+#include <optional>
 #include <string>
 
 #include "rocksdb/db.h"
@@ -17,6 +19,13 @@ void AllowTableRemoval(rocksdb::ColumnFamilyOptions* family);
 // CompactionTooLarge: not now, for instance because another compaction has taken the table.
 rocksdb::Status RemoveOldestTable(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family,
                                   const std::string& table);
+
+// For a key that is not needed, the next one that may be. Nothing for a key that is needed.
+using SkipKeys = std::function<std::optional<std::string>(const rocksdb::Slice& key)>;
+// Replaces any table of level 0 of such a family by one without the skipped keys. A range tombstone
+// must cover them. Errors as above.
+rocksdb::Status RewriteTable(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family,
+                             const std::string& table, const SkipKeys& skip);
 
 // For the options of a family of RemoveAllTables. It stops automatic compactions.
 void AllowEmptying(rocksdb::ColumnFamilyOptions* family);

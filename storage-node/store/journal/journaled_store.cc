@@ -66,6 +66,9 @@ class JournaledStore final : public SegmentStore {
   std::vector<LostPage> TakeLostPages() override { return backing_->TakeLostPages(); }
   bool IsMendedByOpening() const override { return backing_->IsMendedByOpening(); }
   uint64_t RoomLeft() const override { return backing_->RoomLeft(); }
+  uint64_t EstimatePageBytes(SegmentId segment) const override {
+    return backing_->EstimatePageBytes(segment);
+  }
   absl::StatusOr<std::vector<SegmentState>> LoadStates() override { return backing_->LoadStates(); }
   FoundPage ReadPage(SegmentId segment, PageNo page, Lsn at_or_below) override {
     return backing_->ReadPage(segment, page, at_or_below);
