@@ -114,7 +114,7 @@ struct CollectPlan {
 
 // Which pages a peer that copies this segment may be given next.
 struct PageCopyPlan {
-  Lsn read_point;             // the VDL that this segment was told
+  Lsn read_point;             // the VDL that this segment was told, or its read floor
   Lsn pg_lsn;                 // the group's last LSN at or below it
   std::vector<PageNo> pages;  // that have changed, as the log kept here shows; ascending
   bool is_last = true;        // the log shows no more
@@ -185,9 +185,10 @@ class Segment {
   // What makes the version of `page` as of `through`, for somebody who holds it as of `base`.
   PageReadPlan PlanVersion(PageNo page, Lsn through, Lsn base) const;
   // At most `limit` pages of the log's. UNAVAILABLE: not complete through the VDL it was told.
-  // Errors for the epoch as above.
-  absl::StatusOr<PageCopyPlan> PlanPageCopy(const protocol::CopyPagesRequest& request,
-                                            size_t limit) const;
+  // Errors for the epoch as above. `keeps_history`: while members change, the pages are as of
+  // read_floor(), so that the new member can serve every read and log that the old one could.
+  absl::StatusOr<PageCopyPlan> PlanPageCopy(const protocol::CopyPagesRequest& request, size_t limit,
+                                            bool keeps_history = false) const;
   // For scrubbing: where the records lie that this segment counts on, from the next one above
   // `after`, LSN order, about `max_bytes` of them. scl is not given.
   LogReadPlan PlanScrub(Lsn after, uint64_t max_bytes) const;
@@ -203,6 +204,7 @@ class Segment {
   Lsn log_start() const { return log_.start(); }
   // No page is read below it.
   Lsn read_floor() const;
+  uint64_t log_bytes() const { return extent_.bytes(); }
 
  private:
   // What batch headers told of the volume; rises only.

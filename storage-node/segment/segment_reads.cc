@@ -119,13 +119,17 @@ absl::StatusOr<LogReadPlan> Segment::PlanLogRead(const protocol::ReadLogRequest&
 }
 
 absl::StatusOr<PageCopyPlan> Segment::PlanPageCopy(const protocol::CopyPagesRequest& request,
-                                                   size_t limit) const {
+                                                   size_t limit, bool keeps_history) const {
   RETURN_IF_ERROR(CheckReadEpoch(request.epoch));
   if (log_.scl() < told_.pg_lsn_at_vdl || told_.vdl < read_floor()) {
     return absl::UnavailableError(Text(Name(), ": not complete through VDL ", told_.vdl,
                                        ", scl is ", log_.scl(), ": copy from another member"));
   }
   PageCopyPlan plan{.read_point = told_.vdl, .pg_lsn = told_.pg_lsn_at_vdl};
+  if (keeps_history && !view_.membership().changes.empty()) {
+    plan.read_point = read_floor();
+    plan.pg_lsn = log_.LastAtOrBelow(plan.read_point);
+  }
   plan.pages = pages_.PagesFrom(request.from, request.changed_after, plan.pg_lsn, limit);
   plan.is_last = plan.pages.size() < limit;
   plan.has_stored = request.changed_after < state_.log_start;

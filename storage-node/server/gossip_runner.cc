@@ -3,7 +3,9 @@
 
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <numeric>
+#include <set>
 #include <utility>
 
 #include "common/base/database.h"
@@ -16,6 +18,13 @@ namespace {
 
 // After a fatal error a node acknowledges nothing.
 constexpr absl::Duration kAckPatience = absl::Seconds(30);
+// A request for a candidate takes about 4 ms of the budget.
+constexpr uint64_t kMoveRequestsPerSecond = 256;
+constexpr uint64_t kMinMoveRequestBytes = 32 << 10, kMaxMoveRequestBytes = 256 << 10;
+// Reading a page back costs less than fetching and storing it.
+constexpr uint64_t kReadBacksPerFetch = 4;
+// Of a larger region, a segment asks so many nodes before it turns to its own peers again.
+constexpr size_t kRemotePeersAtOnce = 16;
 
 bool IsUnreachable(const absl::Status& status) {
   return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
@@ -24,10 +33,7 @@ bool IsUnreachable(const absl::Status& status) {
 }  // namespace
 
 GossipRunner::GossipRunner(StorageNode* node, PeerNodes peers, GossipRunnerOptions options)
-    : node_(node),
-      options_(options),
-      name_(node->Status().node),
-      budget_(options.bytes_per_second) {
+    : node_(node), options_(options), name_(node->name()), budget_(options.bytes_per_second) {
   UsePeers(peers, options_.remote_peers);
   stream_ = node_->OpenStream([this](std::vector<protocol::AppendAck> acks) {
     std::lock_guard<std::mutex> lock(mutex_);
@@ -88,7 +94,7 @@ void GossipRunner::Run() {
     {
       std::unique_lock<std::mutex> lock(mutex_);
       if (pass.is_lacking && !pass.is_progress) {
-        changed_.wait_for(lock, options_.interval, [this] { return is_stopping_; });
+        changed_.wait_for(lock, PauseAfter(pass), [this] { return is_stopping_; });
       } else if (!pass.is_lacking) {
         changed_.wait(lock, [this] { return is_stopping_ || is_woken_; });
       }
@@ -102,27 +108,77 @@ void GossipRunner::Run() {
   }
 }
 
+absl::Duration GossipRunner::PauseAfter(const Pass& pass) const {
+  if (!options_.expects_moves || !pass.is_throttled) return options_.interval;
+  return std::clamp(budget_.ready_at() - rpc::SteadyNow(), absl::ZeroDuration(), options_.interval);
+}
+
 GossipRunner::Pass GossipRunner::LookAtAll() {
   for (const auto& [segment, damaged] : node_->TakeDamagedPages()) {
     repairs_.try_emplace(segment, options_.page_repair, PrngOf(segment))
         .first->second.Found(damaged, rpc::SteadyNow());
   }
+  std::set<SegmentId> served;
+  for (const auto& [segment, machines] : machines_) served.insert(segment);
+  for (const auto& [segment, repair] : repairs_) served.insert(segment);
   Pass pass;
-  for (const protocol::SegmentStatus& status : node_->Status().segments) {
-    const bool is_lacking = Gossip::IsLacking(status);
-    const auto repair = repairs_.find(status.segment);
-    if (!is_lacking) Forget(status.segment);
-    const bool has_damage = repair != repairs_.end() && !repair->second.empty();
-    if (!is_lacking && !has_damage) continue;
-    pass.is_lacking = true;
-    if (rpc::SteadyNow() < budget_.ready_at()) continue;
-    if (is_lacking && ServeLacking(status)) pass.is_progress = true;
-    if (has_damage) {
-      if (ServeRepair(status, &repair->second)) pass.is_progress = true;
-      node_->SetDamagedPages(status.segment, repair->second.size());
+  std::vector<protocol::SegmentStatus> candidates;
+  for (protocol::SegmentStatus& status : node_->StatusOfGaps(served)) {
+    served.erase(status.segment);
+    if (IsMove(status) && Gossip::IsLacking(status)) {
+      candidates.push_back(std::move(status));
+    } else {
+      LookAt(status, &pass);
     }
   }
+  if (!options_.expects_moves) return pass;
+  for (const SegmentId dropped : served) {
+    machines_.erase(dropped);
+    repairs_.erase(dropped);
+  }
+  LookAtCandidates(std::move(candidates), &pass);
   return pass;
+}
+
+void GossipRunner::LookAt(const protocol::SegmentStatus& status, Pass* pass) {
+  const bool is_lacking = Gossip::IsLacking(status);
+  const auto repair = repairs_.find(status.segment);
+  if (!is_lacking) Forget(status.segment);
+  const bool has_damage = repair != repairs_.end() && !repair->second.empty();
+  if (!is_lacking && !has_damage) return;
+  pass->is_lacking = true;
+  if (rpc::SteadyNow() < budget_.ready_at()) {
+    pass->is_throttled = true;
+    return;
+  }
+  if (is_lacking && ServeLacking(status)) pass->is_progress = true;
+  if (has_damage) {
+    if (ServeRepair(status, &repair->second)) pass->is_progress = true;
+    node_->SetDamagedPages(status.segment, repair->second.size());
+  }
+}
+
+// One of them gets something, and only in a pass in which no member did or had to wait.
+void GossipRunner::LookAtCandidates(std::vector<protocol::SegmentStatus> candidates, Pass* pass) {
+  pass->is_lacking |= !candidates.empty();
+  std::ranges::rotate(candidates, std::ranges::find_if(candidates, [this](const auto& status) {
+                        return last_candidate_ < status.segment;
+                      }));
+  for (const protocol::SegmentStatus& status : candidates) {
+    if (pass->is_progress || pass->is_throttled) return;
+    LookAt(status, pass);
+    if (pass->is_progress) last_candidate_ = status.segment;
+  }
+}
+
+bool GossipRunner::IsMove(const protocol::SegmentStatus& status) const {
+  return options_.expects_moves && !status.membership.base.Contains(status.slot);
+}
+
+uint64_t GossipRunner::RequestBytes(const protocol::SegmentStatus& status, uint64_t most) const {
+  if (!IsMove(status)) return most;
+  return std::clamp(options_.bytes_per_second / kMoveRequestsPerSecond, kMinMoveRequestBytes,
+                    kMaxMoveRequestBytes);
 }
 
 void GossipRunner::Forget(SegmentId segment) {
@@ -151,23 +207,28 @@ std::vector<quorum::Slot> GossipRunner::PeersOf(const protocol::SegmentStatus& s
 std::vector<quorum::Slot> GossipRunner::PeersOf(const protocol::SegmentStatus& status,
                                                 const Machines& machines) const {
   if (!machines.asks_remote) return PeersOf(status);
-  std::vector<quorum::Slot> places(remote_.size());
+  std::vector<quorum::Slot> places(std::min(remote_.size(), kRemotePeersAtOnce));
   std::iota(places.begin(), places.end(), quorum::Slot{0});
   return places;
 }
 
 std::string GossipRunner::NameOf(const protocol::SegmentStatus& status, const Machines& machines,
                                  quorum::Slot peer) const {
-  return machines.asks_remote ? remote_[peer] : status.membership.members[peer].node;
+  if (!machines.asks_remote) return status.membership.members[peer].node;
+  return remote_[(machines.first_remote + peer) % remote_.size()];
 }
 
 // Who is near is asked first. Other regions have their turn when nobody here can help, for as long
-// as they can.
+// as they can. A volume lies on few of their nodes, so a search begins where the last one ended.
 void GossipRunner::Helped(const protocol::SegmentStatus& status, Machines* machines,
-                          bool has_helped) const {
+                          bool has_helped) {
+  if (has_helped && machines->asks_remote) helpful_remote_ = machines->first_remote;
   machines->in_vain = has_helped ? 0 : machines->in_vain + 1;
   if (IsNamedVolume(status.segment.volume)) return;  // other regions hold only main
   if (remote_.empty() || machines->in_vain < PeersOf(status, *machines).size()) return;
+  if (machines->asks_remote && remote_.size() > kRemotePeersAtOnce) {
+    machines->first_remote = (machines->first_remote + kRemotePeersAtOnce) % remote_.size();
+  }
   machines->asks_remote = !machines->asks_remote;
   machines->in_vain = 0;
 }
@@ -180,13 +241,23 @@ bool GossipRunner::ServeLacking(const protocol::SegmentStatus& status) {
         rpc::Fields("node", name_, "volume", FormatVolumeId(status.segment.volume), "pg",
                     status.segment.pg));
   }
+  GossipOptions gossip = options_.gossip;
+  if (IsMove(status)) gossip.grace = absl::ZeroDuration();  // no writer has what it lacks
   Machines& machines =
       machines_
-          .try_emplace(status.segment, Machines{Gossip(options_.gossip, PrngOf(status.segment)),
-                                                Rebuild(options_.rebuild, PrngOf(status.segment))})
+          .try_emplace(status.segment,
+                       Machines{.gossip = Gossip(gossip, PrngOf(status.segment)),
+                                .rebuild = Rebuild(options_.rebuild, PrngOf(status.segment)),
+                                .first_remote = helpful_remote_})
           .first->second;
-  if (machines.rebuild.is_running()) return ServeRebuild(status, &machines);
-  return ServeGossip(status, &machines);
+  // The machines themselves pause once they have asked all peers in vain.
+  const Instant end = rpc::SteadyNow() + options_.interval;
+  for (size_t tries = options_.expects_moves ? kRemotePeersAtOnce : 1; tries > 0; --tries) {
+    const bool is_rebuilt = machines.rebuild.is_running();
+    if (is_rebuilt ? ServeRebuild(status, &machines) : ServeGossip(status, &machines)) return true;
+    if (rpc::SteadyNow() >= end) break;
+  }
+  return false;
 }
 
 // --- log records
@@ -194,9 +265,10 @@ bool GossipRunner::ServeLacking(const protocol::SegmentStatus& status) {
 bool GossipRunner::ServeGossip(const protocol::SegmentStatus& status, Machines* machines) {
   // Above the VDL that was told here, the other region's log may not be durable yet.
   if (!Gossip::IsBelowVdl(status)) machines->asks_remote = false;
-  const std::optional<Gossip::Ask> ask =
+  std::optional<Gossip::Ask> ask =
       machines->gossip.Next(status, PeersOf(status, *machines), rpc::SteadyNow());
   if (!ask.has_value()) return false;
+  ask->request.max_bytes = RequestBytes(status, ask->request.max_bytes);
   const std::string peer = NameOf(status, *machines, ask->peer);
   const auto reply = Call(peer, &PeerNode::ReadLog, ask->request);
   const Lsn scl = reply.ok() ? Take(status, peer, *ask, *reply) : status.scl;
@@ -230,7 +302,8 @@ Lsn GossipRunner::Take(const protocol::SegmentStatus& status, const std::string&
     scl = ack->scl;
   }
   if (scl > status.scl) {
-    spdlog::info(
+    spdlog::log(
+        IsMove(status) ? spdlog::level::debug : spdlog::level::info,
         "log records fetched from a peer{}",
         rpc::Fields("volume", FormatVolumeId(status.segment.volume), "pg", status.segment.pg,
                     "peer", peer, "after", status.scl, "scl", scl, "wanted", status.pg_lsn_at_vdl));
@@ -245,7 +318,7 @@ bool GossipRunner::ServeRebuild(const protocol::SegmentStatus& status, Machines*
   const Rebuild::Duty duty = rebuild->Next(status, PeersOf(status, *machines), rpc::SteadyNow());
   if (const auto* ask = std::get_if<Rebuild::Ask>(&duty)) return CopyPages(status, *ask, machines);
   if (const auto* what = std::get_if<Rebuild::ReadBack>(&duty)) {
-    return ReadBack(status.segment, *what, rebuild);
+    return ReadBack(status, *what, rebuild);
   }
   if (const auto* finish = std::get_if<Rebuild::Finish>(&duty)) {
     return FinishRebuild(status.segment, *finish, rebuild);
@@ -258,7 +331,9 @@ bool GossipRunner::CopyPages(const protocol::SegmentStatus& status, const Rebuil
                              Machines* machines) {
   Rebuild* const rebuild = &machines->rebuild;
   const std::string peer = NameOf(status, *machines, ask.peer);
-  auto reply = Call(peer, &PeerNode::CopyPages, ask.request);
+  protocol::CopyPagesRequest request = ask.request;
+  request.max_bytes = RequestBytes(status, request.max_bytes);
+  auto reply = Call(peer, &PeerNode::CopyPages, request);
   // Pages may be newer than all that this region has. The read floor says so before they are
   // stored, or a promotion would annul their LSNs and leave them.
   if (reply.ok() && volume::IsMirror(status.writer) &&
@@ -284,13 +359,17 @@ bool GossipRunner::CopyPages(const protocol::SegmentStatus& status, const Rebuil
   return true;
 }
 
-bool GossipRunner::ReadBack(SegmentId segment, const Rebuild::ReadBack& what, Rebuild* rebuild) {
-  const absl::Status status = node_->ReadBack(segment, what);
-  rebuild->WasReadBack(status, rpc::SteadyNow());
-  if (status.ok()) return true;
+bool GossipRunner::ReadBack(const protocol::SegmentStatus& status, const Rebuild::ReadBack& what,
+                            Rebuild* rebuild) {
+  const SegmentId segment = status.segment;
+  const absl::Status found = node_->ReadBack(segment, what);
+  rebuild->WasReadBack(found, rpc::SteadyNow());
+  const uint64_t bytes = what.pages.size() * status.descriptor.geometry.page_bytes;
+  if (IsMove(status)) budget_.Spend(bytes / kReadBacksPerFetch, rpc::SteadyNow());
+  if (found.ok()) return true;
   spdlog::warn("pages copied from peers are incomplete; copying them again{}",
                rpc::Fields("node", name_, "volume", FormatVolumeId(segment.volume), "pg",
-                           segment.pg, "error", status));
+                           segment.pg, "error", found));
   return false;
 }
 

@@ -45,6 +45,10 @@ struct GossipRunnerOptions {
   absl::Duration peer_rest = absl::Seconds(1);
   // Storage nodes of other regions, which hold segments of the same volume.
   PeerNodes remote_peers;
+  // Members change routinely. Candidates then give way to members, take turns, and copy in small
+  // requests at an even pace. They begin without a grace, and a peer that cannot help costs no
+  // time.
+  bool expects_moves = false;
 };
 
 struct GossipCounters {   // since start
@@ -77,16 +81,23 @@ class GossipRunner {
     Rebuild rebuild;
     bool asks_remote = false;  // peers of other regions, and none of its own
     size_t in_vain = 0;        // of those, asked in a row
+    size_t first_remote = 0;   // where in remote_ those begin that are asked
   };
   struct Pass {
-    bool is_lacking = false;   // some segment is
-    bool is_progress = false;  // some segment got something: look again at once
+    bool is_lacking = false;    // some segment is
+    bool is_progress = false;   // some segment got something: look again at once
+    bool is_throttled = false;  // some segment waits for the budget
   };
 
   void Run();
   void Wake();
   void UsePeers(const PeerNodes& peers, const PeerNodes& remote_peers);
+  absl::Duration PauseAfter(const Pass& pass) const;
   Pass LookAtAll();
+  void LookAt(const protocol::SegmentStatus& status, Pass* pass);
+  void LookAtCandidates(std::vector<protocol::SegmentStatus> candidates, Pass* pass);
+  bool IsMove(const protocol::SegmentStatus& status) const;
+  uint64_t RequestBytes(const protocol::SegmentStatus& status, uint64_t most) const;
   Prng PrngOf(SegmentId segment) const;
   std::vector<quorum::Slot> PeersOf(const protocol::SegmentStatus& status) const;
   // Of those whose turn it is.
@@ -94,14 +105,15 @@ class GossipRunner {
                                     const Machines& machines) const;
   std::string NameOf(const protocol::SegmentStatus& status, const Machines& machines,
                      quorum::Slot peer) const;
-  void Helped(const protocol::SegmentStatus& status, Machines* machines, bool has_helped) const;
+  void Helped(const protocol::SegmentStatus& status, Machines* machines, bool has_helped);
   // These give true if the segment got something.
   bool ServeLacking(const protocol::SegmentStatus& status);
   bool ServeGossip(const protocol::SegmentStatus& status, Machines* machines);
   bool ServeRebuild(const protocol::SegmentStatus& status, Machines* machines);
   bool CopyPages(const protocol::SegmentStatus& status, const Rebuild::Ask& ask,
                  Machines* machines);
-  bool ReadBack(SegmentId segment, const Rebuild::ReadBack& what, Rebuild* rebuild);
+  bool ReadBack(const protocol::SegmentStatus& status, const Rebuild::ReadBack& what,
+                Rebuild* rebuild);
   bool FinishRebuild(SegmentId segment, const Rebuild::Finish& finish, Rebuild* rebuild);
   bool ServeRepair(const protocol::SegmentStatus& status, PageRepair* repair);
   // The segment is whole, or gone.
@@ -124,6 +136,8 @@ class GossipRunner {
   std::vector<std::string> remote_;          // of peers_, those of other regions
   std::map<SegmentId, Machines> machines_;   // of segments that lacked something
   std::map<SegmentId, PageRepair> repairs_;  // of segments that met damaged pages
+  size_t helpful_remote_ = 0;  // Machines::first_remote of the last answer from another region
+  SegmentId last_candidate_;   // that was served
   RateBudget budget_;
   bool has_warned_of_no_peers_ = false;
   std::atomic<uint64_t> requests_{0}, failures_{0}, records_{0};

@@ -40,6 +40,7 @@ class GossipRunnerTest : public ::testing::Test {
       StorageNodeOptions options;
       options.node = Members().members[i].node;
       options.zone = Members().members[i].zone;
+      options.copies_keep_history = true;
       options.upkeep.interval = absl::Milliseconds(1);
       options.upkeep.collect.min_bytes = 1;
       options.upkeep.scrub.interval = absl::Milliseconds(1);
@@ -384,6 +385,98 @@ TEST_F(RepairTest, ADamagedPageIsMadeAnewByAPeerWhereTheLogIsGone) {
            nodes_[1].gossip->counters().repaired_pages > 0;
   }));
   for (size_t i : {0, 1, 2}) ExpectPages(i);
+}
+
+// --- moves
+
+// Node 0 has the log of several volumes, which node 2 lacks.
+class GossipMovesTest : public GossipRunnerTest {
+ protected:
+  class Recorder : public Link {
+   public:
+    using Link::Link;
+    absl::StatusOr<protocol::ReadLogReply> ReadLog(const protocol::ReadLogRequest& r) override {
+      auto reply = Link::ReadLog(r);
+      if (reply.ok()) answered.emplace_back(r.segment.volume.value(), r.max_bytes);
+      return reply;
+    }
+    std::vector<std::pair<uint64_t, uint64_t>> answered;  // volume and size of each request
+  };
+
+  GossipMovesTest() {
+    nodes_[2].gossip.reset();
+    options_.expects_moves = true;
+    options_.gossip.grace = absl::ZeroDuration();
+    options_.bytes_per_second = 8 << 20;
+  }
+  // With about 100 KiB of log.
+  void AddVolume(uint64_t id, bool is_candidate) {
+    volume::Membership members = Members();
+    if (is_candidate) {
+      members.members[2].node = "az2-old";
+      members = *volume::BeginChange(members, 2, Members().members[2]);
+    }
+    RecordChain chain(VolumeId(id), kGeometry);
+    for (int i = 0; i < 200; ++i) chain.Write(PageNo(i % 16), 0, std::string(480, 'x'));
+    for (const size_t i : {0, 2}) {
+      protocol::CreateSegmentRequest request = CreateRequest(VolumeId(id), kGeometry, kPg);
+      request.membership = members;
+      request.slot = members.SlotOf(Members().members[i].node).value_or(0);
+      ASSERT_OK(nodes_[i].node->CreateSegment(request));
+      ASSERT_OK(Raise(nodes_[i].node.get(), {VolumeId(id), kPg}, 1));
+      nodes_[i].stream->Append(chain.Batch(kPg, Lsn(i == 0 ? 0 : 200), Lsn(200), Lsn(200)).bytes);
+      ASSERT_TRUE(nodes_[i].acks.Await(
+          [id](const auto& ack) { return ack.segment.volume == VolumeId(id); }));
+    }
+  }
+  void FillGaps(const PeerNodes& peers) {
+    const GossipRunner gossip(nodes_[2].node.get(), peers, options_);
+    EXPECT_TRUE(Await([&] { return nodes_[2].node->StatusOfGaps({}).empty(); }));
+  }
+
+  GossipRunnerOptions options_ = Options();
+  const std::shared_ptr<Recorder> source_ = std::make_shared<Recorder>(&nodes_[0], &calls_);
+};
+
+TEST_F(GossipMovesTest, MembersGoFirstAndCandidatesTakeTurnsInSmallRequests) {
+  AddVolume(1, /*is_candidate=*/true);
+  AddVolume(2, /*is_candidate=*/true);
+  AddVolume(3, /*is_candidate=*/false);
+  FillGaps({{"az1-a", source_}});
+  ASSERT_GE(source_->answered.size(), 7u);
+  EXPECT_EQ(source_->answered[0], std::pair(uint64_t{3}, protocol::ReadLogRequest().max_bytes));
+  for (uint64_t i = 1; i < 7; ++i)
+    EXPECT_EQ(source_->answered[i], std::pair(2 - i % 2, uint64_t{32} << 10));
+}
+
+TEST_F(GossipMovesTest, TheMemberAmongHundredsOfRemoteNodesIsFound) {
+  AddVolume(1, /*is_candidate=*/false);
+  for (int i = 100; i < 400; ++i)
+    options_.remote_peers[Text("far-", i)] = std::make_shared<Link>(&nodes_[1], &calls_);
+  options_.remote_peers["far-390"] = source_;
+  FillGaps({});
+  EXPECT_EQ(source_->answered.size(), 1u);
+}
+
+TEST_F(RepairTest, WhileMembersChangePagesAreCopiedAsOfTheOldestReadPoint) {
+  WriteSome(60);
+  StorageNode& source = *nodes_[0].node;
+  nodes_[0].stream->Append(
+      chain_.Batch(kPg, Lsn(0), Lsn(60), /*vdl=*/Lsn(60), /*pgmrpl=*/Lsn(20)).bytes);
+  ASSERT_TRUE(AwaitScl(0, Lsn(60)));
+  const protocol::CopyPagesRequest request{.segment = kSegment, .epoch = VolumeEpoch(1)};
+  EXPECT_EQ(source.CopyPages(request).value_or(protocol::CopyPagesReply()).read_point, Lsn(60));
+  source.RaiseEpoch({.segment = kSegment,
+                     .epoch = VolumeEpoch(1),
+                     .writer = WriterId(1),
+                     .membership = *volume::BeginChange(Members(), 5, {"az3-c", "az3"})},
+                    [](const auto&) {});
+  const auto copy = source.CopyPages(request);
+  ASSERT_OK(copy);
+  EXPECT_EQ(copy->pg_lsn, Lsn(20));
+  ASSERT_EQ(copy->pages.size(), 16u);
+  for (const auto& [page, image] : copy->pages)
+    EXPECT_EQ(image.bytes, chain_.PageAt(page, Lsn(20)));
 }
 
 }  // namespace

@@ -159,6 +159,8 @@ absl::StatusOr<std::unique_ptr<SegmentStore>> OpenStore(const RocksDbStoreOption
 absl::Status Serve(Flags flags, const PeerLists& peers, char** argv) {
   flags.store.node = flags.node.node;
   flags.store.zone = flags.node.zone;
+  flags.node.copies_keep_history = true;
+  flags.repair.expects_moves = true;
   flags.node.upkeep.restart_to_mend_after = absl::Seconds(4);
   flags.node.upkeep.scrub.interval = absl::Seconds(flags.scrub_interval_s);
   auto registry = std::make_shared<prometheus::Registry>();

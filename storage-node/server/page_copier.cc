@@ -23,7 +23,7 @@ absl::StatusOr<CopyPortion> PageCopier::NextPages(SegmentSlot* slot,
   absl::StatusOr<PageCopyPlan> plan;
   {
     std::lock_guard<std::mutex> lock(slot->mutex);
-    plan = slot->segment.PlanPageCopy(request, kPagesAtOnce);
+    plan = slot->segment.PlanPageCopy(request, kPagesAtOnce, keeps_history_);
   }
   RETURN_IF_ERROR(plan.status());
   if (reply->read_point == Lsn()) {

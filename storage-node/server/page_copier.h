@@ -17,8 +17,9 @@ namespace sextant::storage {
 
 class PageCopier {
  public:
-  // Pointers outlive the copier.
-  PageCopier(SegmentStore* store, SegmentReader* reader) : store_(store), reader_(reader) {}
+  // Pointers outlive the copier. `keeps_history`: see Segment::PlanPageCopy.
+  PageCopier(SegmentStore* store, SegmentReader* reader, bool keeps_history)
+      : store_(store), reader_(reader), keeps_history_(keeps_history) {}
 
   // Errors of Segment::PlanPageCopy. DATA_LOSS: the first page to be given is damaged here.
   absl::StatusOr<protocol::CopyPagesReply> CopyPages(SegmentSlot* slot,
@@ -31,6 +32,7 @@ class PageCopier {
 
   SegmentStore* const store_;
   SegmentReader* const reader_;
+  const bool keeps_history_;
 };
 
 }  // namespace sextant::storage

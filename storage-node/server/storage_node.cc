@@ -39,7 +39,7 @@ class StorageNodeImpl : public StorageNode {
         book_(store_.get(), &counters_, [this] { committer_.CallGapHook(); }),
         reader_(store_.get(), &counters_, &book_, options_.store_page_after_records,
                 [this](absl::Status error) { committer_.ReportFatal(std::move(error)); }),
-        copier_(store_.get(), &reader_) {}
+        copier_(store_.get(), &reader_, options_.copies_keep_history) {}
 
   absl::Status Load();
 
@@ -79,7 +79,12 @@ class StorageNodeImpl : public StorageNode {
   }
   absl::Status ReplacePage(SegmentId segment, const PageRepair::Replace& replace) override;
   void SetGapHook(std::function<void()> hook) override { committer_.SetGapHook(std::move(hook)); }
+  const std::string& name() const override { return options_.node; }
   protocol::NodeStatus StatusOf(std::optional<PgId> pg) const override;
+  std::vector<protocol::SegmentStatus> StatusOfGaps(
+      const std::set<SegmentId>& others) const override;
+  std::vector<VolumeId> Volumes() const override;
+  std::vector<SegmentUsage> Usage() const override;
   StorageNodeCounters counters() const override { return counters_.Read(); }
 
  private:
@@ -329,6 +334,35 @@ protocol::NodeStatus StorageNodeImpl::StatusOf(std::optional<PgId> pg) const {
     if (!rebuild && (slot->damaged_pages > 0 || is_table_damaged)) rebuild.emplace();
   }
   return status;
+}
+
+std::vector<protocol::SegmentStatus> StorageNodeImpl::StatusOfGaps(
+    const std::set<SegmentId>& others) const {
+  std::vector<protocol::SegmentStatus> statuses;
+  for (SegmentSlot* slot : segments_.All()) {
+    std::lock_guard<std::mutex> lock(slot->mutex);
+    if (slot->segment.HasGap() || others.contains(slot->id))
+      statuses.push_back(slot->segment.Status());
+  }
+  return statuses;
+}
+
+std::vector<VolumeId> StorageNodeImpl::Volumes() const {
+  std::vector<VolumeId> volumes;
+  for (const SegmentSlot* slot : segments_.All()) {
+    if (volumes.empty() || volumes.back() != slot->id.volume) volumes.push_back(slot->id.volume);
+  }
+  return volumes;
+}
+
+std::vector<SegmentUsage> StorageNodeImpl::Usage() const {
+  std::vector<SegmentUsage> usage;
+  for (SegmentSlot* slot : segments_.All()) {
+    const uint64_t page_bytes = store_->EstimatePageBytes(slot->id);
+    std::lock_guard<std::mutex> lock(slot->mutex);
+    usage.push_back({slot->id, page_bytes + slot->segment.log_bytes()});
+  }
+  return usage;
 }
 
 }  // namespace

@@ -13,6 +13,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -60,6 +61,14 @@ struct StorageNodeOptions {
   // Told how long each sync took, on the committer thread; may be empty.
   std::function<void(absl::Duration)> observe_commit;
   uint64_t copy_id = 0;  // see NodeStatus
+  // A new member gets the oldest pages that may still be read, and the log from there on. Otherwise
+  // it gets the newest, and long reads end once all members have been replaced.
+  bool copies_keep_history = false;
+};
+
+struct SegmentUsage {
+  SegmentId segment;
+  uint64_t bytes = 0;  // its log as it was received, and an estimate of its page versions
 };
 
 struct StorageNodeCounters {  // since start; read without stopping anything
@@ -148,9 +157,17 @@ class StorageNode {
   // called any more. Empty: none.
   virtual void SetGapHook(std::function<void()> hook) = 0;
 
+  virtual const std::string& name() const = 0;
   protocol::NodeStatus Status() const { return StatusOf(std::nullopt); }
   // Lists only the segments of `pg`, if it is given.
   virtual protocol::NodeStatus StatusOf(std::optional<PgId> pg) const = 0;
+  // Of the segments that have a gap, and of `others`, in the order of their ids.
+  virtual std::vector<protocol::SegmentStatus> StatusOfGaps(
+      const std::set<SegmentId>& others) const = 0;
+  // That have a segment here, ascending.
+  virtual std::vector<VolumeId> Volumes() const = 0;
+  // In the order of the segments' ids. It may read the disk, and waits for no commit.
+  virtual std::vector<SegmentUsage> Usage() const = 0;
   virtual StorageNodeCounters counters() const = 0;
 };
 

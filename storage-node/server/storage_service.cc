@@ -24,12 +24,25 @@ namespace {
 using grpc::CallbackServerContext;
 using grpc::ServerUnaryReactor;
 using Api = v1::StorageService;
-using Base = Api::WithRawCallbackMethod_Append<
-    Api::WithCallbackMethod_GetStatus<Api::WithCallbackMethod_CreateSegment<
-        Api::WithCallbackMethod_RaiseEpoch<Api::WithCallbackMethod_ReadLog<
-            Api::WithCallbackMethod_ReadPages<Api::WithCallbackMethod_CopyPages<
-                Api::WithCallbackMethod_DropSegment<Api::WithCallbackMethod_CreateSegments<
-                    Api::WithCallbackMethod_RaiseEpochs<Api::Service>>>>>>>>>>;
+using Base = Api::WithRawCallbackMethod_Append<Api::WithCallbackMethod_GetStatus<
+    Api::WithCallbackMethod_CreateSegment<Api::WithCallbackMethod_RaiseEpoch<
+        Api::WithCallbackMethod_ReadLog<Api::WithCallbackMethod_ReadPages<
+            Api::WithCallbackMethod_CopyPages<Api::WithCallbackMethod_DropSegment<
+                Api::WithCallbackMethod_CreateSegments<Api::WithCallbackMethod_RaiseEpochs<
+                    Api::WithCallbackMethod_GetUsage<Api::Service>>>>>>>>>>>;
+
+void AddSegments(const std::vector<SegmentUsage>& usage, v1::Usage* out) {
+  v1::Usage::Volume* volume = nullptr;
+  for (const auto& [id, bytes] : usage) {
+    if (volume == nullptr || volume->id() != id.volume.value()) {
+      volume = out->add_volumes();
+      volume->set_id(id.volume.value());
+    }
+    v1::Usage::Segment* const segment = volume->add_segments();
+    segment->set_pg(id.pg.value());
+    segment->set_bytes(bytes);
+  }
+}
 
 class StorageServiceImpl : public StorageService, public Base {
  public:
@@ -76,6 +89,21 @@ class StorageServiceImpl : public StorageService, public Base {
     // Two fields, for programs that know no channel with TLS would connect without it.
     response->set_takes_redo_channel(redo_ != nullptr && !rpc::IsTlsOn());
     response->set_takes_redo_channel_by_tls(redo_ != nullptr && rpc::IsTlsOn());
+    reactor->Finish(grpc::Status::OK);
+    return reactor;
+  }
+
+  ServerUnaryReactor* GetUsage(CallbackServerContext* context, const v1::UsageRequest* request,
+                               v1::Usage* response) override {
+    response->set_node(node_->name());
+    if (request->lists_segments()) {
+      return OnWorker(context, [=, this] {
+        AddSegments(node_->Usage(), response);
+        return absl::OkStatus();
+      });
+    }
+    for (const VolumeId volume : node_->Volumes()) response->add_volumes()->set_id(volume.value());
+    ServerUnaryReactor* reactor = context->DefaultReactor();
     reactor->Finish(grpc::Status::OK);
     return reactor;
   }

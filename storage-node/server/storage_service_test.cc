@@ -119,6 +119,27 @@ TEST_F(StorageServiceTest, AppendsAndReadsBack) {
   EXPECT_EQ(records->records, chain_.records());
 }
 
+TEST_F(StorageServiceTest, UsageNamesTheVolumesAndOnRequestTheSegments) {
+  const volume::Geometry two_groups = kGeometry.Grown(2);
+  for (const uint32_t pg : {1, 0})
+    ASSERT_OK(node_->CreateSegment(CreateRequest(VolumeId(3), two_groups, PgId(pg))));
+  Acks acks;
+  const auto stream = node_->OpenStream(acks.Sink());
+  chain_.Write(PageNo(3), 0, "bytes");
+  const log::EncodedBatch batch = chain_.Batch(kPg, Lsn(0));
+  stream->Append(batch.bytes);
+  ASSERT_TRUE(acks.AwaitScl(kPg, chain_.last_lsn()));
+  v1::UsageRequest request;
+  v1::Usage usage;
+  ASSERT_OK(Invoke(&v1::StorageService::Stub::GetUsage, request, &usage));
+  EXPECT_EQ(usage.ShortDebugString(), "node: \"az1-a\" volumes { id: 3 } volumes { id: 7 }");
+  request.set_lists_segments(true);
+  ASSERT_OK(Invoke(&v1::StorageService::Stub::GetUsage, request, &usage));
+  EXPECT_EQ(usage.ShortDebugString(), Text("node: \"az1-a\" volumes { id: 3 segments { } segments "
+                                           "{ pg: 1 } } volumes { id: 7 segments { bytes: ",
+                                           batch.bytes->size(), " } }"));
+}
+
 // A writer's end of a redo channel: sends batches one by one.
 class Appends {
  public:
