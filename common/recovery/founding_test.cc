@@ -107,6 +107,25 @@ TEST_F(FoundingTest, APinnedOpeningAsksNewNodesAndIgnoresOneAtAnothersAddress) {
   EXPECT_EQ(opening.phase(), Opening::Phase::kRecovering);
 }
 
+TEST_F(FoundingTest, AnOpeningAsksHoldersThenMembersAndAfterASecondAll) {
+  Opening opening({.spares = {"az1-a", "az1-b", "az1-c", "az1-d"},
+                   .pinned = VolumeId(77),
+                   .holders = {"az1-a", "az1-c"}});
+  const auto asked = [&opening] {
+    std::set<std::string> nodes;
+    for (const Opening::Duty& duty : opening.TakeDuties())
+      nodes.insert(std::get<Opening::AskNode>(duty).node);
+    return nodes;
+  };
+  opening.Start(Instant());
+  EXPECT_THAT(asked(), ::testing::ElementsAre("az1-a", "az1-c"));
+  Hold("az1-a", 0, 5);
+  opening.NodeAnswered("az1-a", answers_["az1-a"], Instant());
+  EXPECT_THAT(asked(), ::testing::ElementsAre("az1-a", "az1-b", "az1-c"));
+  opening.Tick(Instant() + absl::Seconds(1));
+  EXPECT_TRUE(asked().contains("az1-d"));
+}
+
 TEST_F(FoundingTest, AnOpeningThatWaitsSaysWhyANodeDoesNotAnswer) {
   AnswerAllEmpty();
   Opening opening({.membership = membership_});

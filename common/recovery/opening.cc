@@ -1,6 +1,7 @@
 // See opening.h.
 #include "common/recovery/opening.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/base/check.h"
@@ -8,13 +9,24 @@
 
 namespace sextant::compute {
 
+namespace {
+
+constexpr absl::Duration kTimeOfHolders = absl::Seconds(1);
+
+}  // namespace
+
 Opening::Opening(OpeningOptions options) : options_(std::move(options)) {
   SEXTANT_CHECK(is_pinned() || options_.membership.members.size() == quorum::kMembers);
+  options_.recovery.follows_moves = is_pinned();
 }
 
-void Opening::Start(Instant now) { AskAll(now); }
+void Opening::Start(Instant now) {
+  asks_all_at_ = now + kTimeOfHolders;
+  AskAll(now);
+}
 
-void Opening::SetNodes(const std::vector<std::string>& nodes) {
+void Opening::SetNodes(const std::vector<std::string>& nodes, std::set<std::string> holders) {
+  options_.holders = std::move(holders);
   options_.spares = nodes;
   for (const volume::Member& founder : options_.membership.members) {
     std::erase(options_.spares, founder.node);
@@ -25,7 +37,26 @@ void Opening::SetNodes(const std::vector<std::string>& nodes) {
 void Opening::AskAll(Instant now) {
   next_ask_ = now + options_.retry_interval;
   for (const std::string& node : Nodes()) {
-    if (asked_.insert(node).second) duties_.push_back(AskNode{node});
+    if (MayAsk(node, now) && asked_.insert(node).second) duties_.push_back(AskNode{node});
+  }
+}
+
+// A repair waits for every node.
+bool Opening::AsksAll(Instant now) const {
+  return options_.holders.empty() || now >= asks_all_at_ || !options_.recovery.lost.empty();
+}
+
+bool Opening::MayAsk(const std::string& node, Instant now) const {
+  return AsksAll(now) || options_.holders.contains(node) || named_.contains(node);
+}
+
+void Opening::AskNamedMembers(const protocol::NodeStatus& status) {
+  for (const protocol::SegmentStatus& segment : status.segments) {
+    for (const volume::Member& member : segment.membership.members) {
+      if (!named_.insert(member.node).second || options_.holders.contains(member.node)) continue;
+      if (std::ranges::count(Nodes(), member.node) == 0) continue;
+      if (asked_.insert(member.node).second) duties_.push_back(AskNode{member.node});
+    }
   }
 }
 
@@ -49,9 +80,10 @@ void Opening::TakeAnswer(const std::string& node, const absl::StatusOr<protocol:
                          Instant now) {
   asked_.erase(node);
   if (reply.ok()) NoteGroups(reply->segments.size());
+  if (reply.ok() && !AsksAll(now)) AskNamedMembers(*reply);
   if (recovery_) {
     recovery_->NodeAnswered(node, reply, now);
-    return FollowRecovery();
+    return FollowRecovery(now);
   }
   if (reply.ok()) {
     answers_[node] = *reply;
@@ -140,7 +172,7 @@ void Opening::StartRecovery(Instant now) {
       recovery_->NodeAnswered(node, std::move(status), now);
     }
   }
-  FollowRecovery();
+  FollowRecovery(now);
 }
 
 void Opening::EpochRaised(MemberAddress member,
@@ -148,40 +180,41 @@ void Opening::EpochRaised(MemberAddress member,
                           std::optional<uint64_t> round) {
   if (!recovery_) return;
   recovery_->EpochRaised(member, reply, now, round);
-  FollowRecovery();
+  FollowRecovery(now);
 }
 
 void Opening::LogRead(MemberAddress member, const absl::StatusOr<protocol::ReadLogReply>& reply,
                       Instant now) {
   if (!recovery_) return;
   recovery_->LogRead(member, reply, now);
-  FollowRecovery();
+  FollowRecovery(now);
 }
 
 void Opening::BatchAcked(MemberAddress member, const protocol::AppendAck& ack, Instant now) {
   if (!recovery_) return;
   recovery_->BatchAcked(member, ack, now);
-  FollowRecovery();
+  FollowRecovery(now);
 }
 
 void Opening::CopyCreated(const Recovery::CreateSegment& duty, const absl::Status& outcome,
                           Instant now) {
   recovery_->SegmentCreated(duty, outcome, now);
-  FollowRecovery();
+  FollowRecovery(now);
 }
 
 void Opening::Tick(Instant now) {
   if (recovery_) {
     recovery_->Tick(now);
-    FollowRecovery();
+    FollowRecovery(now);
   } else if (phase_ == Phase::kWaiting && now >= next_ask_) {
     AskAll(now);
   }
 }
 
-void Opening::FollowRecovery() {
+void Opening::FollowRecovery(Instant now) {
   for (Recovery::Duty& duty : recovery_->TakeDuties()) {
     if (auto* ask = std::get_if<Recovery::AskNode>(&duty)) {
+      if (!MayAsk(ask->node, now)) continue;
       if (has_many_groups_ && !asked_.insert(ask->node).second) continue;
       duties_.push_back(AskNode{std::move(ask->node)});
     } else if (auto* raise = std::get_if<Recovery::RaiseEpoch>(&duty)) {

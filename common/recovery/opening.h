@@ -29,6 +29,9 @@ struct OpeningOptions {
   WriterId writer;  // random, of this process
   absl::Duration retry_interval = absl::Milliseconds(500);
   Recovery::Options recovery;
+  // The nodes that are said to have segments. For a second, only they and the members that answers
+  // name are asked. Empty: all are asked at once.
+  std::set<std::string> holders = {};
 };
 
 class Opening {
@@ -65,7 +68,7 @@ class Opening {
 
   void Start(Instant now);
   // The nodes to ask from now on, besides those of the options' membership.
-  void SetNodes(const std::vector<std::string>& nodes);
+  void SetNodes(const std::vector<std::string>& nodes, std::set<std::string> holders = {});
   void NodeAnswered(const std::string& node, const absl::StatusOr<protocol::NodeStatus>& reply,
                     Instant now);
   void SegmentCreated(const std::string& node, const absl::StatusOr<protocol::SegmentStatus>& reply,
@@ -93,12 +96,15 @@ class Opening {
   void AskAll(Instant now);
   void TakeAnswer(const std::string& node, const absl::StatusOr<protocol::NodeStatus>& reply,
                   Instant now);
+  bool AsksAll(Instant now) const;
+  bool MayAsk(const std::string& node, Instant now) const;
+  void AskNamedMembers(const protocol::NodeStatus& status);
   void NoteGroups(size_t count);
   bool is_pinned() const { return options_.pinned != VolumeId(); }
   FoundingVerdict Verdict() const;
   void Decide(Instant now);
   void StartRecovery(Instant now);
-  void FollowRecovery();
+  void FollowRecovery(Instant now);
   void Fail(absl::Status error);
   std::vector<std::string> Nodes() const;
   // Why the first of the members that fail does so, to follow a list of them.
@@ -115,7 +121,8 @@ class Opening {
   int creating_ = 0;                              // segments asked for and not yet answered
   bool creation_failed_ = false;
   bool has_many_groups_ = false;
-  Instant next_ask_;
+  std::set<std::string> named_;  // by answers, as members
+  Instant next_ask_, asks_all_at_;
   std::unique_ptr<Recovery> recovery_;
   std::vector<Duty> duties_;
 };

@@ -184,6 +184,7 @@ void Recovery::EpochRaised(MemberAddress member,
   } else if (!reply.ok() || reply->slot != member.slot) {  // its node may have a new segment
     if (absl::IsNotFound(reply.status())) SegmentLacks(member);
     MemberFailed(member, now);
+    if (!absl::IsResourceExhausted(reply.status()) && MayHaveMoved(member.pg)) AskAnew();
   } else if (IsOurs(member, *reply, now)) {
     failures_.erase(member);
     NoteLease(member, *reply, now);

@@ -103,6 +103,9 @@ class Recovery {
     absl::Duration lease_of_lost = absl::Seconds(1);
     std::optional<volume::RegionNumber> region = std::nullopt;  // empty: there are no others
     VolumeEpoch above = {};  // of a promotion: the highest epoch that was seen elsewhere
+    // A group that is left without a read quorum is looked for again, because another writer may
+    // have moved all of it.
+    bool follows_moves = false;
   };
   enum class Phase { kDiscover, kFence, kReadTail, kWriteBack, kTruncate, kOpen, kFailed };
 
@@ -221,6 +224,7 @@ class Recovery {
   // The members whose last `failures` requests did not all fail.
   quorum::SlotSet NotFailing(PgId pg, int failures) const;
   void MemberFailed(MemberAddress member, Instant now);
+  bool MayHaveMoved(PgId pg) const;
   void NoteNode(const std::string& node, const absl::StatusOr<protocol::NodeStatus>& reply);
   NodeNames AwaitedNodes() const;
   bool IsLeftWithSurvivors(PgId pg) const;

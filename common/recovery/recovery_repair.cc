@@ -47,6 +47,12 @@ void Recovery::MemberFailed(MemberAddress member, Instant now) {
   AskAnew();
 }
 
+bool Recovery::MayHaveMoved(PgId pg) const {
+  const quorum::SlotSet base = found_.memberships[pg.value()].base;
+  return options_.follows_moves && !IsRepair() &&
+         NotFailing(pg, kFailuresOfAbsent).Intersect(base).size() < quorum::kReadQuorum;
+}
+
 // --- repair
 
 void Recovery::NoteNode(const std::string& node,

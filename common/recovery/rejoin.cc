@@ -2,6 +2,7 @@
 #include "common/recovery/rejoin.h"
 
 #include <algorithm>
+#include <map>
 
 #include "common/quorum/quorum.h"
 #include "common/recovery/adoption.h"
@@ -30,16 +31,39 @@ Lsn SharedThrough(const protocol::SegmentStatus& segment, const protocol::Volume
   return shared;
 }
 
+// The fewest copies that the nodes show of a group. A replaced segment may not be dropped yet.
+size_t FewestCopies(const std::vector<protocol::NodeStatus>& nodes) {
+  std::map<PgId, const volume::Membership*> newest;
+  uint32_t pg_count = 1;
+  for (const protocol::NodeStatus& node : nodes) {
+    for (const protocol::SegmentStatus& segment : node.segments) {
+      const volume::Membership*& known = newest[segment.segment.pg];
+      if (known == nullptr || segment.membership.epoch > known->epoch) known = &segment.membership;
+      if (segment.segment.pg != PgId(0)) continue;
+      pg_count = std::max(pg_count, segment.descriptor.geometry.pg_count);
+    }
+  }
+  std::vector<size_t> copies(pg_count);
+  for (const protocol::NodeStatus& node : nodes) {
+    for (const protocol::SegmentStatus& segment : node.segments) {
+      const volume::Membership& members = *newest[segment.segment.pg];
+      const bool is_replaced =
+          segment.membership.epoch < members.epoch && !members.SlotOf(node.node);
+      if (segment.segment.pg.value() < pg_count && !is_replaced)
+        ++copies[segment.segment.pg.value()];
+    }
+  }
+  return std::ranges::min(copies);
+}
+
 }  // namespace
 
 RejoinPlan PlanRejoin(const std::vector<protocol::NodeStatus>& nodes, size_t silent,
                       const protocol::VolumeClaim& primary) {
   RejoinPlan plan;
   bool keeps_log = true, is_ahead = false;
-  size_t copies = silent;  // of group 0, at most
   for (const protocol::NodeStatus& node : nodes) {
     for (const protocol::SegmentStatus& segment : node.segments) {
-      copies += segment.segment.pg == PgId(0) ? 1 : 0;
       is_ahead |= segment.scl > SharedThrough(segment, primary);
       plan.must_empty |= segment.segment.volume != primary.descriptor.volume;
       if (segment.epoch <= plan.epoch) continue;
@@ -49,7 +73,8 @@ RejoinPlan PlanRejoin(const std::vector<protocol::NodeStatus>& nodes, size_t sil
   }
   // A commit is on a write quorum, so it can hide only if that many nodes are silent.
   const bool may_hide = silent >= quorum::kWriteQuorum;
-  const bool lacks_quorum = plan.epoch != VolumeEpoch() && copies < quorum::kWriteQuorum;
+  const bool lacks_quorum =
+      plan.epoch != VolumeEpoch() && FewestCopies(nodes) + silent < quorum::kWriteQuorum;
   // Its mirror would tell the primary region of a newer claim, and so replace that one.
   const bool is_newer =
       plan.epoch > primary.epoch && !volume::IsSameBlock(plan.epoch, primary.epoch);

@@ -47,10 +47,22 @@ std::optional<Slot> SlotFor(const std::string& node, const protocol::SegmentStat
   return std::nullopt;
 }
 
+// The nodes of a zone that are no members of a group take turns by the group's number.
+std::optional<std::string> SpareOf(PgId pg, const Membership& membership, const std::string& zone,
+                                   const NodeAnswers& nodes) {
+  std::vector<std::string> spares;
+  for (const auto& [node, status] : nodes) {
+    if (status.zone == zone && !membership.SlotOf(node)) spares.push_back(node);
+  }
+  if (spares.empty()) return std::nullopt;
+  return spares[pg.value() % spares.size()];
+}
+
 std::vector<Swap> SwapsOf(SegmentId group, const Membership& old, SlotSet set, Slot lost,
                           const NodeAnswers& nodes) {
   SlotSet kept = set;
   kept.Erase(lost);
+  const std::optional<std::string> spare = SpareOf(group.pg, old, old.members[lost].zone, nodes);
   std::vector<Swap> swaps;
   for (const auto& [node, status] : nodes) {
     if (status.zone != old.members[lost].zone) continue;
@@ -63,7 +75,9 @@ std::vector<Swap> SwapsOf(SegmentId group, const Membership& old, SlotSet set, S
     members.members[*slot] = {node, status.zone};
     SlotSet next = kept;
     next.Insert(*slot);
-    swaps.push_back({Reduced(std::move(members), next), slot, status.directory, held != nullptr});
+    const bool goes_first = node == spare && held == nullptr;
+    swaps.insert(goes_first ? swaps.begin() : swaps.end(),
+                 {Reduced(std::move(members), next), slot, status.directory, held != nullptr});
   }
   return swaps;
 }
@@ -73,10 +87,7 @@ std::optional<std::string> SuccessorOf(const GroupCopies& group, Slot lost,
                                        const NodeAnswers& nodes) {
   const volume::Member& member = group.membership.members[lost];
   if (nodes.contains(member.node)) return member.node;
-  for (const auto& [node, status] : nodes) {
-    if (status.zone == member.zone && !group.membership.SlotOf(node)) return node;
-  }
-  return std::nullopt;
+  return SpareOf(group.id.pg, group.membership, member.zone, nodes);
 }
 
 // The absent members that no candidate is about to replace.
@@ -109,10 +120,10 @@ std::optional<Replacement> NextOf(const GroupCopies& group, const NodeAnswers& n
 }
 
 absl::Status NoPlace(PgId pg, const NodeNames& absent) {
-  return absl::FailedPreconditionError(
-      Text("there is no place for a new copy of protection group ", pg, ": start ",
-           JoinNames(absent, " or "),
-           " with an empty data directory, or add a spare in the same zone (--spare-node)"));
+  return absl::FailedPreconditionError(Text("there is no place for a new copy of protection group ",
+                                            pg, ": start ", JoinNames(absent, " or "),
+                                            " with an empty data directory, or add a storage node "
+                                            "in the same zone (a machine, or --spare-node)"));
 }
 
 }  // namespace
@@ -193,6 +204,22 @@ NodeNames NodesToDeclare(const Survey& survey, const NodeNames& silent) {
     }
   }
   return nodes;
+}
+
+NodeNames NodesGoneFromFleet(const Survey& survey, const NodeAnswers& nodes,
+                             const NodeNames& silent) {
+  NodeNames gone = silent;
+  for (const GroupCopies& group : survey.groups) {
+    for (const volume::Member& member : group.membership.members) {
+      if (member.node.empty() || nodes.contains(member.node)) continue;
+      if (silent.contains(member.node)) {
+        gone.erase(member.node);
+      } else {
+        gone.insert(member.node);
+      }
+    }
+  }
+  return gone;
 }
 
 std::vector<Replacement> NextReplacements(const Survey& survey, const NodeAnswers& nodes,

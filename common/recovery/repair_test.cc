@@ -2,8 +2,10 @@
 // Whole repairs are played by the simulator (--repair).
 #include "common/recovery/provisional.h"
 #include "common/recovery/recovery_testing.h"
+#include "common/recovery/rejoin.h"
 #include "common/recovery/repair_plan.h"
 #include "common/recovery/stored_volume.h"
+#include "common/volume/mirror_claim.h"
 #include "gmock/gmock.h"
 
 namespace sextant::compute::testing {
@@ -66,6 +68,18 @@ TEST_F(LostDisksStory, ARecoveryThatCannotOpenCountsTheShortestSetAndNamesTheRep
   EXPECT_THAT(recovery_.Describe(), HasSubstr("sextant volume repair --lost az1-a,az2-a,az3-a`"));
 }
 
+TEST_F(RecoveryStory, AGroupThatHasLeftItsMembersIsLookedForAgain) {
+  recovery_ = Recovery(kVolume, kMe, kNodes, {.follows_moves = true});
+  Start();
+  RunTo(Phase::kFence);
+  for (ScriptedMember& member : members_) member.has_segment = false;
+  for (int i = 0; i < 3; ++i) {
+    RunTo(Phase::kOpen);
+    Tick(absl::Seconds(1));
+  }
+  EXPECT_EQ(recovery_.phase(), Phase::kDiscover);
+}
+
 // Storage nodes with one protection group, whose logs are dense one-record transactions.
 class ThreeCopiesTest : public ::testing::Test, public StorageReader {
  protected:
@@ -108,6 +122,7 @@ class ThreeCopiesTest : public ::testing::Test, public StorageReader {
   }
   absl::StatusOr<protocol::ReadPagesReply> ReadPages(const std::string& node,
                                                      const protocol::ReadPagesRequest&) override {
+    if (nodes_[node].segments.empty()) return absl::NotFoundError("no such segment");
     return protocol::ReadPagesReply{{{.bytes = node}}};
   }
 
@@ -161,6 +176,71 @@ TEST_F(ThreeCopiesTest, TheOpenWriterReplacesOnlyWhatWasDeclared) {
   EXPECT_THAT(NodesToDeclare(survey, {"az3-a", "az3-b", "az2-c"}), ElementsAre("az3-a", "az3-b"));
   EXPECT_THAT(NextReplacements(survey, nodes_, {"az3-b"}, 1),
               ElementsAre(Replacement{PgId(0), "az3-b", "az3-c"}));
+}
+
+TEST_F(ThreeCopiesTest, TheGroupsOfARepairSpreadOverTheZone) {
+  AddSurvivors();
+  for (const char* node : {"az3-c", "az3-d", "az3-e"}) AddEmpty(node);
+  Survey survey = *SurveyVolume(nodes_);
+  const GroupCopies first = survey.groups[0];
+  survey.groups.clear();
+  std::vector<std::string> newcomers;
+  for (uint32_t pg = 0; pg < 3; ++pg) {
+    GroupCopies& group = survey.groups.emplace_back(first);
+    group.id.pg = PgId(pg);
+    const Swap swap = PlanSwap(group.id, group.membership, group.present, nodes_).value_or(Swap());
+    newcomers.push_back(swap.members.members.at(swap.newcomer.value_or(0)).node);
+    group.present.Insert(1);
+  }
+  EXPECT_THAT(newcomers, ElementsAre("az3-c", "az3-d", "az3-e"));
+  std::vector<std::string> successors;
+  for (const Replacement& step : NextReplacements(survey, nodes_, {"az3-b"}, 3))
+    successors.push_back(step.to);
+  EXPECT_EQ(successors, newcomers);
+}
+
+TEST_F(ThreeCopiesTest, InAFleetOnlyListedMembersMustBeDeclared) {
+  AddSurvivors();
+  AddEmpty("az1-b");
+  EXPECT_THAT(NodesGoneFromFleet(*SurveyVolume(nodes_), nodes_, {"az3-a", "az2-c"}),
+              ElementsAre("az2-c", "az3-b"));
+}
+
+TEST_F(ThreeCopiesTest, ARejoinCountsTheMembersOfEveryGroup) {
+  const auto must_empty = [this] {
+    std::vector<protocol::NodeStatus> all;
+    for (auto [name, node] : nodes_) {
+      for (protocol::SegmentStatus& segment : node.segments) {
+        segment.writer = volume::MirrorOf(kMe);
+        segment.descriptor.geometry.pg_count = 2;
+      }
+      all.push_back(std::move(node));
+    }
+    return PlanRejoin(all, 0, {.descriptor = {.volume = kVolume}, .epoch = VolumeEpoch(4)})
+        .must_empty;
+  };
+  for (int slot = 0; slot < 6; ++slot) Add(kNodes[slot], slot);
+  for (volume::Member& member : membership_.members) member.node += "2";
+  for (const int slot : {0, 1, 2}) Add(membership_.members[slot].node, slot).segment.pg = PgId(1);
+  EXPECT_TRUE(must_empty());
+  Add("az2-b2", 3).segment.pg = PgId(1);
+  EXPECT_FALSE(must_empty());
+  nodes_["az1-a2"].segments[0].membership =
+      *volume::FinishChange(Replacing(membership_, 3, "az2-c"), 3);
+  EXPECT_TRUE(must_empty()) << "the fourth was replaced";
+}
+
+TEST_F(ThreeCopiesTest, AReadFollowsAGroupThatMoves) {
+  AddSurvivors();
+  absl::StatusOr<StoredVolume> volume = StoredVolume::Open(this);
+  ASSERT_TRUE(volume.ok()) << volume.status();
+  nodes_.clear();
+  for (volume::Member& member : membership_.members) member.node += "2";
+  Add("az1-a2", 0);
+  EXPECT_EQ(volume->ReadPages(PageNo(0), 1).value_or(std::vector<page::PageImage>(1))[0].bytes,
+            "az1-a2");
+  nodes_.clear();
+  EXPECT_TRUE(absl::IsUnavailable(volume->ReadPages(PageNo(0), 1).status()));
 }
 
 TEST_F(ThreeCopiesTest, AReadFindsACommitThatOneCopyHolds) {

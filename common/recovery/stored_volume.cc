@@ -54,13 +54,44 @@ absl::Status CannotRead(PgId pg, const absl::Status& why) {
 
 StoredVolume::StoredVolume(StorageReader* storage, Survey survey)
     : storage_(storage), survey_(std::move(survey)) {
-  for (const GroupCopies& group : survey_.groups) {
-    std::vector<Copy>& copies = copies_.emplace_back();
-    for (const auto& [slot, segment] : group.segments) {
-      copies.push_back({group.membership.members[slot].node, segment.epoch,
-                        ValidThrough(segment, survey_.truncations)});
+  for (const GroupCopies& group : survey_.groups) copies_.push_back(CopiesOf(group));
+}
+
+std::vector<StoredVolume::Copy> StoredVolume::CopiesOf(const GroupCopies& group) const {
+  std::vector<Copy> copies;
+  for (const auto& [slot, segment] : group.segments) {
+    copies.push_back({group.membership.members[slot].node, segment.epoch,
+                      ValidThrough(segment, survey_.truncations)});
+  }
+  std::ranges::stable_sort(copies, std::greater<>(), &Copy::reach);
+  return copies;
+}
+
+bool StoredVolume::FindNewCopies(PgId pg) {
+  const absl::StatusOr<Survey> now = SurveyVolume(storage_->GetStatuses());
+  if (!now.ok() || pg.value() >= now->groups.size()) return false;
+  std::vector<Copy>& copies = copies_[pg.value()];
+  const std::vector<Copy> known = std::exchange(copies, CopiesOf(now->groups[pg.value()]));
+  return std::ranges::any_of(copies, [&known](const Copy& copy) {
+    return std::ranges::count(known, copy.node, &Copy::node) == 0;
+  });
+}
+
+// A running writer may move the group while earlier ones are being read.
+template <typename Result, typename Read>
+absl::StatusOr<Result> StoredVolume::ReadAnyCopy(PgId pg, const Read& read) {
+  while (true) {
+    absl::Status error;
+    bool has_moved = false;
+    std::vector<Copy>& copies = copies_[pg.value()];
+    for (Copy& copy : copies) {
+      if (copy.reach < tails_[pg.value()]) continue;
+      absl::StatusOr<Result> result = read(&copy);
+      if (result.ok()) return result;
+      error = result.status();
+      has_moved |= absl::IsNotFound(error);
     }
-    std::ranges::stable_sort(copies, std::greater<>(), &Copy::reach);
+    if (!has_moved || !FindNewCopies(pg)) return CannotRead(pg, error);
   }
 }
 
@@ -138,19 +169,14 @@ absl::StatusOr<std::vector<page::PageImage>> StoredVolume::ReadPages(PageNo firs
        page = page.Next()) {
     request.pages.push_back(page);
   }
-  absl::Status error;
-  std::vector<Copy>& copies = copies_[pg.value()];
-  for (Copy& copy : copies) {
-    if (copy.reach < *request.pg_lsn) continue;
-    request.epoch = copy.epoch;
-    absl::StatusOr<protocol::ReadPagesReply> reply = storage_->ReadPages(copy.node, request);
-    if (reply.ok()) {
-      std::swap(copy, copies.front());  // the next read begins with the copy that answered
-      return std::move(reply->pages);
-    }
-    error = reply.status();
-  }
-  return CannotRead(pg, error);
+  using Pages = std::vector<page::PageImage>;
+  return ReadAnyCopy<Pages>(pg, [&](Copy* copy) -> absl::StatusOr<Pages> {
+    request.epoch = copy->epoch;
+    ASSIGN_OR_RETURN(protocol::ReadPagesReply reply, storage_->ReadPages(copy->node, request));
+    std::swap(*copy,
+              copies_[pg.value()].front());  // the next read begins with the copy that answered
+    return std::move(reply.pages);
+  });
 }
 
 absl::StatusOr<WrittenPages> StoredVolume::ReadWritten(PageNo from) {
@@ -160,19 +186,14 @@ absl::StatusOr<WrittenPages> StoredVolume::ReadWritten(PageNo from) {
                               .pg_lsn = tails_[pg.value()],
                               .from = from,
                               .group_end = PageNo((pg.value() + 1) * geometry().pages_per_pg)};
-  absl::Status error;
-  for (const Copy& copy : copies_[pg.value()]) {
-    if (copy.reach < request.pg_lsn) continue;
-    request.epoch = copy.epoch;
-    absl::StatusOr<WrittenPages> written =
-        ReadWrittenPages({[&](const auto& list) { return storage_->CopyPages(copy.node, list); },
-                          [&](const auto& read) { return storage_->ReadLog(copy.node, read); },
-                          [&](const auto& read) { return storage_->ReadPages(copy.node, read); }},
-                         request);
-    if (written.ok()) return written;
-    error = written.status();
-  }
-  return CannotRead(pg, error);
+  return ReadAnyCopy<WrittenPages>(pg, [&](const Copy* copy) {
+    request.epoch = copy->epoch;
+    return ReadWrittenPages(
+        {[&](const auto& list) { return storage_->CopyPages(copy->node, list); },
+         [&](const auto& read) { return storage_->ReadLog(copy->node, read); },
+         [&](const auto& read) { return storage_->ReadPages(copy->node, read); }},
+        request);
+  });
 }
 
 absl::Status StoredVolume::Confirm() const {

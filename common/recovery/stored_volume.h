@@ -54,6 +54,12 @@ class StoredVolume {
   };
 
   StoredVolume(StorageReader* storage, Survey survey);
+  std::vector<Copy> CopiesOf(const GroupCopies& group) const;
+  // Calls `read` with each complete copy of the group until one answers.
+  template <typename Result, typename Read>
+  absl::StatusOr<Result> ReadAnyCopy(PgId pg, const Read& read);
+  // Asks the nodes again. True: the group has a member that was not known.
+  bool FindNewCopies(PgId pg);
   absl::StatusOr<PgTail> ReadTail(PgId pg, Lsn known_vdl) const;
   absl::StatusOr<PgTail> ReadTailFrom(const Copy& copy, PgId pg, Lsn known_vdl) const;
 
