@@ -30,6 +30,9 @@ constexpr int kTimesToOpen = 5;
 // It gets that time once more for each 1,024 groups, which it must discover before it can claim.
 constexpr uint32_t kGroupsPerOpening = 1024;
 constexpr int kMostDoublings = 5;
+// After so many misses all storage nodes are asked, and from then on once in so many rounds.
+constexpr uint64_t kMissesBeforeSearch = 2;
+constexpr uint64_t kRoundsPerSearch = 4;
 
 }  // namespace
 
@@ -84,7 +87,7 @@ Failover::Failover(Options options) : options_(std::move(options)) {
 }
 
 bool Failover::SetNodes(const std::vector<std::string>& storage_nodes, size_t compute_nodes,
-                        bool may_copy) {
+                        bool may_copy, std::set<std::string> holders) {
   if (phase_ != Phase::kWaits) return false;
   std::map<std::string, Word> storage;
   for (const std::string& node : storage_nodes) storage[node] = std::move(storage_[node]);
@@ -92,6 +95,7 @@ bool Failover::SetNodes(const std::vector<std::string>& storage_nodes, size_t co
   options_.storage_nodes = storage_nodes;
   options_.compute_nodes = compute_nodes;
   options_.may_copy = may_copy;
+  options_.holders = std::move(holders);
   return true;
 }
 
@@ -107,8 +111,21 @@ void Failover::Tick(Instant now, Lsn vdl) {
   asked_at_ = now;
   for (auto& [node, word] : storage_) {
     word.is_there = false;
-    if (!std::exchange(word.is_asked, true)) duties_.storage_nodes.push_back(node);
+    if (IsToAsk(node) && !std::exchange(word.is_asked, true)) duties_.storage_nodes.push_back(node);
   }
+}
+
+bool Failover::IsToAsk(const std::string& node) const {
+  if (options_.holders.empty() || members_.contains(node)) return true;
+  if (misses_ % kRoundsPerSearch == kMissesBeforeSearch) return true;
+  return misses_ > 0 && options_.holders.contains(node);
+}
+
+void Failover::NoteMembers(const Picture& picture) {
+  misses_ = picture.HasWriteQuorum() ? 0 : misses_ + 1;
+  if (picture.volumes.size() != 1) return;
+  members_.clear();
+  for (const volume::Member& member : picture.membership.members) members_.insert(member.node);
 }
 
 void Failover::StorageAnswered(const std::string& node,
@@ -194,7 +211,9 @@ void Failover::Weigh(Instant now, bool is_over) {
   const absl::StatusOr<absl::Duration> known = SilenceIn(picture, now);
   const std::string obstacle(known.status().message());
   const absl::Duration silence = known.value_or(absl::ZeroDuration());
-  if (silence >= options_.after && was_silent_) {
+  const bool is_silent = silence >= options_.after && was_silent_;
+  if (is_silent || is_over) NoteMembers(picture);
+  if (is_silent) {
     obstacle_.clear();
     lacks_volume_ = false;
     silence_ = silence;
@@ -206,6 +225,10 @@ void Failover::Weigh(Instant now, bool is_over) {
     return;
   }
   if (!is_over) return;
+  // The group may have moved, so nothing is concluded before all nodes were asked.
+  if (!options_.holders.empty() && misses_ > 0 && misses_ <= kMissesBeforeSearch) {
+    return WaitFor(absl::ZeroDuration(), now);
+  }
   obstacle_ = obstacle;
   lacks_volume_ = absl::IsNotFound(known.status());
   turn_began_.reset();

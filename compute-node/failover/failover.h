@@ -16,6 +16,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -59,6 +60,9 @@ class Failover {
     VolumeId pinned = {};
     // The pinned volume can be copied from another region, so the place is claimed without it too.
     bool may_copy = false;
+    // Of the storage nodes, those that are said to have segments. If there are any, only the
+    // members of the guard group are asked while they answer; then the holders, and then all.
+    std::set<std::string> holders = {};
   };
   explicit Failover(Options options);
 
@@ -70,7 +74,8 @@ class Failover {
   Duties TakeDuties();
 
   // Replaces these options. False: not now, because questions are under way.
-  bool SetNodes(const std::vector<std::string>& storage_nodes, size_t compute_nodes, bool may_copy);
+  bool SetNodes(const std::vector<std::string>& storage_nodes, size_t compute_nodes, bool may_copy,
+                std::set<std::string> holders = {});
 
   // `vdl`: that this reader shows.
   void Tick(Instant now, Lsn vdl);
@@ -94,7 +99,9 @@ class Failover {
   };
   struct Picture;  // of the guard group, by what was answered
 
+  bool IsToAsk(const std::string& node) const;
   Picture Look() const;
+  void NoteMembers(const Picture& picture);
   // How long no writer was heard, or why that is not known.
   absl::StatusOr<absl::Duration> SilenceIn(const Picture& picture, Instant now);
   void Weigh(Instant now, bool is_over);
@@ -106,6 +113,9 @@ class Failover {
   Options options_;
   Phase phase_ = Phase::kWaits;
   std::map<std::string, Word> storage_;
+  std::set<std::string> members_;  // of the guard group, as last heard
+  // Rounds in a row that found no write quorum. At first no members are known, as after one.
+  uint64_t misses_ = 1;
   std::vector<ComputeNodeWord> compute_nodes_;  // that have answered
   Lsn vdl_;
   Instant next_at_, asked_at_;

@@ -407,5 +407,41 @@ TEST_F(FailoverTest, AFrozenWriterOfALargeVolumeIsReplacedAsSoonAsADeadOne) {
   EXPECT_THAT(world.claims, ElementsAre("reader-1"));
 }
 
+// Twenty nodes, of which six in a row hold group 0.
+TEST(FailoverInAFleet, AsksTheMembersThenTheHoldersAndThenAll) {
+  const auto name = [](int number) { return Text("n", number); };
+  Failover::Options options{.pinned = VolumeId(7)};
+  for (int i = 0; i < 20; ++i) options.storage_nodes.push_back(name(i));
+  for (int i = 0; i < 8; ++i) options.holders.insert(name(i));
+  Failover machine(options);
+  Instant now;
+  const auto nodes_asked = [&](int first_member) {
+    now = std::max(now, machine.sleeps_until());
+    machine.Tick(now, Lsn());
+    protocol::SegmentStatus segment{.segment = {VolumeId(7), PgId(0)},
+                                    .writer_silence = absl::ZeroDuration()};
+    for (int slot = 0; slot < 6; ++slot)
+      segment.membership.members.push_back({name(first_member + slot), "az"});
+    const std::vector<std::string> asked = machine.TakeDuties().storage_nodes;
+    for (const std::string& node : asked) {
+      protocol::NodeStatus status{.node = node};
+      if (const auto slot = segment.membership.SlotOf(node)) {
+        segment.slot = *slot;
+        status.segments = {segment};
+      }
+      machine.StorageAnswered(node, status, now);
+    }
+    return asked.size();
+  };
+  EXPECT_EQ(nodes_asked(0), 8u);
+  EXPECT_EQ(nodes_asked(0), 6u);
+  for (const size_t count : {6, 8, 20, 6}) {
+    EXPECT_EQ(nodes_asked(10), count);
+    EXPECT_EQ(machine.obstacle(), "");
+  }
+  for (const size_t count : {6, 14, 20, 14, 14, 14, 20}) EXPECT_EQ(nodes_asked(30), count);
+  EXPECT_TRUE(machine.lacks_volume());
+}
+
 }  // namespace
 }  // namespace sextant::compute
