@@ -24,6 +24,11 @@ constexpr size_t kMembersOfACopy = 3;
 
 }  // namespace
 
+SettingKeeper::SettingKeeper(compute::WriterVolume* volume, compute::WriteLock* write_lock)
+    : volume_(*volume), write_lock_(*write_lock) {
+  volume_.members().NoteRecordedCopies({});
+}
+
 absl::StatusOr<compute::PageRef> SettingKeeper::PageAt(Lsn read_point) const {
   const volume::Geometry geometry = volume_.geometry();
   const PageNo page = SettingPage(geometry.page_bytes);
@@ -45,9 +50,13 @@ absl::StatusOr<std::optional<ArchiveSetting>> SettingKeeper::Read() const {
 absl::StatusOr<std::optional<ArchiveSetting>> SettingKeeper::Poll() {
   ASSIGN_OR_RETURN(const compute::PageRef page, PageAt(volume_.vdl()));
   if (!is_loaded_) RETURN_IF_ERROR(Load(*page));
-  lineage_.AcceptCopies(volume_.MemberCopyIds());
-  ASSIGN_OR_RETURN(const std::string updated, Updated(*page));
-  if (updated != page->bytes) RETURN_IF_ERROR(Store());
+  std::vector<uint64_t> members = volume_.MemberCopyIds();
+  lineage_.AcceptCopies(members);
+  const absl::StatusOr<std::string> updated = Updated(*page);
+  if (updated.ok() && *updated != page->bytes) RETURN_IF_ERROR(Store());
+  // A page that holds something else can record nothing, and holds up no move.
+  volume_.members().NoteRecordedCopies(std::move(members));
+  RETURN_IF_ERROR(updated.status());
   return setting_;
 }
 

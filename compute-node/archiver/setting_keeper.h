@@ -1,6 +1,9 @@
 // SettingKeeper: the writer's side of the page that holds the archive setting.
 //
 // It reads the setting, suspends it in a copy of the cluster, and commits the lineage.
+//
+// The next writer takes three unknown copies among the directories of group 0 for a copy of the
+// cluster. Moves must neither bring these together nor hide them, so each waits for the lineage.
 #pragma once
 
 #include <optional>
@@ -20,8 +23,7 @@ namespace sextant::backup {
 class SettingKeeper {
  public:
   // Volume and write lock outlive it.
-  SettingKeeper(compute::WriterVolume* volume, compute::WriteLock* write_lock)
-      : volume_(*volume), write_lock_(*write_lock) {}
+  SettingKeeper(compute::WriterVolume* volume, compute::WriteLock* write_lock);
 
   absl::StatusOr<std::optional<ArchiveSetting>> Read() const;
   // As Read, and brings the page up to date. CANCELLED: too few storage nodes have answered yet to

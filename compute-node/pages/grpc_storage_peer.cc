@@ -66,7 +66,7 @@ class GrpcStoragePeer final : public StoragePeer {
                &calls_, timers),
         creations_(MakeBatcher<protocol::CreateSegmentRequest>()),
         claims_(MakeBatcher<protocol::RaiseEpochRequest>()),
-        channels_(std::make_shared<const Channels>(options_.address)),
+        address_(options_.address),
         prng_(std::random_device()()),
         backoff_(options_.reconnect_min, options_.reconnect_max) {}
 
@@ -80,6 +80,20 @@ class GrpcStoragePeer final : public StoragePeer {
       events_ = std::move(events);
     }
     Connect();
+  }
+
+  void SetNeeded(bool is_needed) override {
+    std::unique_lock lock(mutex_);
+    is_needed_ = is_needed;
+    const bool resumes = is_needed && std::exchange(is_resting_, false);
+    const std::shared_ptr<AppendStream> stream = stream_;
+    lock.unlock();
+    if (resumes) Connect();
+    if (is_needed) return;
+    if (stream) stream->Cancel();
+    pages_.Disconnect();
+    // A call under way would be the last to refer to its channel, on one of gRPC's threads.
+    if (calls_.IsIdle()) TakeChannels();
   }
 
   void SendBatch(const log::EncodedBatch& batch) override {
@@ -254,14 +268,22 @@ class GrpcStoragePeer final : public StoragePeer {
   }
   std::shared_ptr<const Channels> ToNode() {
     std::unique_lock lock(mutex_);
-    const std::string address = options_.locate != nullptr ? options_.locate() : "";
-    if (address.empty() || address == channels_->address) return channels_;
+    std::string address = options_.locate != nullptr ? options_.locate() : "";
+    if (address.empty()) address = address_;
+    if (channels_ != nullptr && address == address_) return channels_;
+    address_ = address;
     const auto moved = std::make_shared<const Channels>(address);
     const auto old = std::exchange(channels_, moved);  // destroyed without the mutex
     calls_.Rename(NameAt(address));
     lock.unlock();
     pages_.MoveTo(address);
     return moved;
+  }
+
+  // The caller destroys them, without the mutex. The next call makes new ones.
+  std::shared_ptr<const Channels> TakeChannels() {
+    std::lock_guard lock(mutex_);
+    return std::exchange(channels_, nullptr);
   }
 
   std::shared_ptr<AppendStream> Stream() {
@@ -370,6 +392,7 @@ class GrpcStoragePeer final : public StoragePeer {
     {
       std::lock_guard lock(mutex_);
       backoff_.Reset();
+      if (channels_ == nullptr) channels_ = std::make_shared<const Channels>(address_);
       stream_ = AppendStream::Start(
           channels_->channel, std::move(link), {calls_.peer(), options_.max_queued_bytes},
           {[this](const protocol::AppendAck& ack) { events_.on_ack(ack); },
@@ -416,6 +439,12 @@ class GrpcStoragePeer final : public StoragePeer {
   void Reconnect(bool was_silent = false) {
     if (!calls_.Begin()) return;
     std::unique_lock lock(mutex_);
+    if (!is_needed_) {
+      is_resting_ = true;
+      backoff_.Reset();
+      lock.unlock();
+      return calls_.End();
+    }
     const absl::Duration delay = backoff_.Next() * (50 + static_cast<int>(prng_.Below(100))) / 100;
     reconnect_timer_ = timers_->After(delay, [this, was_silent] {
       {
@@ -436,7 +465,7 @@ class GrpcStoragePeer final : public StoragePeer {
   void RenewChannels() {
     auto renewed = std::make_shared<const Channels>(ToNode()->address);
     std::lock_guard lock(mutex_);
-    if (channels_->address == renewed->address) channels_.swap(renewed);
+    if (address_ == renewed->address) channels_.swap(renewed);
   }
 
   const GrpcPeerOptions options_;
@@ -450,8 +479,11 @@ class GrpcStoragePeer final : public StoragePeer {
   CallBatcher<protocol::RaiseEpochRequest> claims_;
 
   std::mutex mutex_;
-  std::shared_ptr<const Channels> channels_;
-  StreamEvents events_;  // set once, before the first connection
+  std::string address_;
+  std::shared_ptr<const Channels> channels_;  // to address_; null until a call needs them
+  bool is_needed_ = true;
+  bool is_resting_ = false;  // no stream is being opened, because none was needed
+  StreamEvents events_;      // set once, before the first connection
   std::shared_ptr<AppendStream> stream_;
   std::shared_ptr<RedoLink> link_;  // the newest
   // on_up has returned, so on_down may come; and the end of a stream that waits for that.

@@ -179,6 +179,22 @@ TEST_F(GrpcStoragePeerTest, SendsBatchesInOrderAndReturnsAcks) {
   EXPECT_EQ(service_.batches(), sent);
 }
 
+TEST_F(GrpcStoragePeerTest, APeerThatIsNotNeededHasNoStreamAndStillTakesCalls) {
+  StoragePeer& peer = Peer();
+  peer.OpenStream(recorder_.Events());
+  for (int round = 1; round <= 3; ++round) {
+    ASSERT_TRUE(recorder_.WaitFor([&] { return recorder_.ups_ == round; }));
+    peer.SetNeeded(false);
+    ASSERT_TRUE(recorder_.WaitFor([&] { return recorder_.downs_ == round; }));
+    peer.SetNeeded(false);
+    std::promise<absl::StatusOr<protocol::NodeStatus>> status;
+    peer.GetStatus(absl::Seconds(60), Into(&status));
+    EXPECT_TRUE(status.get_future().get().ok());
+    EXPECT_EQ(recorder_.ups_, round);
+    peer.SetNeeded(true);
+  }
+}
+
 TEST_F(GrpcStoragePeerTest, SendsProbesAmongBatchesAndReturnsAnswers) {
   StoragePeer& peer = Peer();
   peer.SendProbe({.round = 1});  // no stream yet: dropped

@@ -5,6 +5,7 @@
 
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -12,6 +13,9 @@
 #include "compute-node/pages/storage_peer.h"
 
 namespace sextant::compute {
+
+// How often a volume closes the connections that it no longer needs.
+inline constexpr absl::Duration kConnectionCheckInterval = absl::Seconds(1);
 
 class NodeSource {
  public:
@@ -22,6 +26,8 @@ class NodeSource {
   struct Change {
     std::vector<NewNode> added;       // each name once in the life of the source
     std::vector<std::string> listed;  // the names of all nodes now
+    // Of those, the ones that are said to have segments of the volume. Empty: any may.
+    std::set<std::string> holders = {};
   };
 
   virtual ~NodeSource() = default;

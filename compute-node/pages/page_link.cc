@@ -196,9 +196,14 @@ void PageLink::Expire(Instant due) {
   }
 }
 
-void PageLink::Close() {
+void PageLink::Disconnect() {
   std::lock_guard lock(mutex_);
   if (connection_ != nullptr) connection_->End(absl::CancelledError("closed by this side"));
+}
+
+void PageLink::Close() {
+  Disconnect();
+  std::lock_guard lock(mutex_);
   if (timer_ != 0 && timers_.Cancel(std::exchange(timer_, 0))) calls_.End();
 }
 

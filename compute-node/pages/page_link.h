@@ -50,6 +50,8 @@ class PageLink {
             Done<protocol::ReadPagesReply> done);
   // Replaces Options::host for later connections.
   void MoveTo(std::string host);
+  // Ends the connection. A later read connects again.
+  void Disconnect();
   // Call it after PeerCalls::Close, and wait with PeerCalls::AwaitAll.
   void Close();
 

@@ -98,9 +98,11 @@ class PageVolume {
   // page that the volume may not grow to hold.
   virtual absl::Status CheckAppend(uint64_t bytes, const std::vector<PageNo>& pages) const = 0;
 
-  // Whether the segments' disks have room for it. RESOURCE_EXHAUSTED: too few have; the message
-  // names those that are full. It lasts until room is made, and what frees pages is taken longest.
-  virtual absl::Status CheckRoom(uint64_t /*bytes*/, RoomUse /*use*/) const {
+  // Whether the disks that hold `pages` have room for it; no pages stand for all groups.
+  // RESOURCE_EXHAUSTED: too few have; the message names those that are full. It lasts until room is
+  // made, and what frees pages is taken longest.
+  virtual absl::Status CheckRoom(uint64_t /*bytes*/, RoomUse /*use*/,
+                                 const std::vector<PageNo>& /*pages*/) const {
     return absl::OkStatus();
   }
 

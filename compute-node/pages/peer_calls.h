@@ -51,6 +51,10 @@ class PeerCalls {
     is_closed_ = true;
     for (grpc::ClientContext* context : contexts_) context->TryCancel();
   }
+  bool IsIdle() const {
+    std::lock_guard lock(mutex_);
+    return open_ == 0;
+  }
   void AwaitAll() {
     std::unique_lock lock(mutex_);
     idle_.wait(lock, [this] { return open_ == 0; });

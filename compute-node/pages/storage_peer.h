@@ -39,6 +39,9 @@ class StoragePeer {
     std::function<void(const protocol::EpochAnswer&)> on_answer = nullptr;
   };
   virtual void OpenStream(StreamEvents events) = 0;
+  // False: ends the stream and closes the connections, until it is called with true. A call still
+  // connects, so the owner repeats it now and then. A transport without connections ignores it.
+  virtual void SetNeeded(bool /*is_needed*/) {}
   // In order; not copied. Dropped, silently, while the stream is down: on_up is the time to resend.
   virtual void SendBatch(const log::EncodedBatch& batch) = 0;
   // The same for several, with one network write where the transport allows that.

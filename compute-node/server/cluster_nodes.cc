@@ -135,7 +135,7 @@ absl::StatusOr<ClusterNodes> NodesOfLists(const StaticLists& lists, const std::s
 
 absl::StatusOr<ClusterNodes> NodesOfFleet(const fleet::FleetFile& file,
                                           const fleet::DatabaseLocation& database) {
-  ClusterNodes nodes;
+  ClusterNodes nodes{.holders = {database.holders.begin(), database.holders.end()}};
   std::vector<StorageNodeAddress> spares;
   for (const fleet::NodeLocation& node : file.storage_nodes) {
     const bool is_founder = std::ranges::count(database.founders, node.name) > 0;

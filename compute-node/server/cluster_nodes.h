@@ -28,6 +28,7 @@ std::vector<std::string> AddressesOf(const std::vector<ComputeNodeAddress>& node
 
 struct ClusterNodes {
   std::vector<StorageNodeAddress> storage_nodes;
+  std::set<std::string> holders;                  // see fleet::DatabaseLocation
   bool has_founders = false;                      // a volume may be created on the first six
   std::vector<ComputeNodeAddress> compute_nodes;  // this one too, if it is listed
   std::string region;                             // of this node; may be empty where there is one

@@ -49,10 +49,11 @@ void AddWriterFlags(CLI::App* app, ComputeFlags* flags) {
                   "How long segments keep their log for an absent member; one that returns "
                   "later may be rebuilt from pages.")
       ->check(rpc::kAboveZero);
-  app->add_option("--replace-after-s", flags->replace_after_s,
-                  "Time after which a spare (--spare-node) replaces an unreachable storage node, "
-                  "and after which a node that came back empty gets new segments. 0: only on "
-                  "`sextant segment replace`.")
+  app->add_option(
+         "--replace-after-s", flags->replace_after_s,
+         "Time after which a spare (--spare-node) replaces an unreachable storage node, "
+         "and after which a node that came back empty gets new segments. 0: only on "
+         "`sextant segment replace`. With --fleet-file, the controller chooses the spares.")
       ->capture_default_str()
       ->check(rpc::kNotNegative);
   app->add_option("--reader-hold-s", flags->reader_hold_s,
@@ -245,6 +246,7 @@ absl::Status UseFleetFile(ComputeFlags* flags) {
                                            FormatVolumeId(NamedVolume(0)).substr(0, 8)));
   }
   flags->fleet_entry = *entry;
+  flags->volume.picks_spares = false;
   flags->volume.id = entry->volume;
   flags->volume.is_pinned = true;
   ASSIGN_OR_RETURN(flags->first_nodes, NodesOfFleet(file, *entry));

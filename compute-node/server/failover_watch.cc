@@ -71,7 +71,20 @@ void FailoverWatch::FollowDirectory() {
   std::vector<std::string> names;
   for (const StorageNodeAddress& node : nodes->storage_nodes) names.push_back(node.member.node);
   const size_t others = nodes->ComputeNodesExcept(options_.machine.node).size();
-  if (machine_.SetNodes(names, others, nodes->has_other_regions())) nodes_ = std::move(nodes);
+  if (machine_.SetNodes(names, others, nodes->has_other_regions(), nodes->holders)) {
+    nodes_ = std::move(nodes);
+  }
+}
+
+void FailoverWatch::KeepConnections(const std::vector<std::string>& asked) {
+  std::set<std::string> addresses;
+  for (const std::string& node : asked) addresses.insert(nodes_->FindStorageNode(node)->address);
+  if (machine_.obstacle().empty()) {
+    for (const std::string& address : std::exchange(connected_, {})) {
+      if (!addresses.contains(address)) poller_.Forget(address);
+    }
+  }
+  connected_.merge(addresses);
 }
 
 void FailoverWatch::Do(const std::function<void(compute::Failover*)>& step) {
@@ -84,6 +97,7 @@ void FailoverWatch::Do(const std::function<void(compute::Failover*)>& step) {
     duties = machine_.TakeDuties();
     has_claimed_ |= duties.claims;
     nodes = nodes_;
+    if (!duties.storage_nodes.empty()) KeepConnections(duties.storage_nodes);
     if (machine_.lacks_volume() && !std::exchange(has_logged_missing_volume_, true)) {
       spdlog::warn("{}", machine_.obstacle());
     }

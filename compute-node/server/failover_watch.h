@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <mutex>
+#include <set>
 #include <string>
 
 #include "absl/time/time.h"
@@ -42,6 +43,8 @@ class FailoverWatch {
   void Do(const std::function<void(compute::Failover*)>& step);
   // With the mutex.
   void FollowDirectory();
+  // Closes the connections to storage nodes that are not `asked`, unless it is looking for them.
+  void KeepConnections(const std::vector<std::string>& asked);
   void AskStorageNode(const StorageNodeAddress& node);
   void AskComputeNodes(const ClusterNodes& nodes);
   absl::Duration poll_timeout() const { return options_.machine.after / 4; }
@@ -51,7 +54,8 @@ class FailoverWatch {
 
   mutable std::mutex mutex_;  // of what follows
   compute::Failover machine_;
-  NodeDirectory::Snapshot nodes_;  // as the machine knows them
+  NodeDirectory::Snapshot nodes_;    // as the machine knows them
+  std::set<std::string> connected_;  // addresses of storage nodes
   bool has_logged_missing_volume_ = false;
   bool has_claimed_ = false;
   bool is_shut_down_ = false;

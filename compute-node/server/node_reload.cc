@@ -67,8 +67,8 @@ std::unique_ptr<fleet::FileWatch> WatchNodes(const ComputeFlags& flags, NodeDire
     const NodeDirectory::Snapshot before = directory->Get();
     if (!directory->SetListed(nodes)) return absl::OkStatus();
     spdlog::info("the list of nodes has changed{}",
-                 rpc::Fields("storage_nodes", nodes.storage_nodes.size(), "compute_nodes",
-                             nodes.compute_nodes.size()));
+                 rpc::Fields("storage_nodes", nodes.storage_nodes.size(), "holders",
+                             nodes.holders.size(), "compute_nodes", nodes.compute_nodes.size()));
     const bool is_renamed = nodes.has_other_regions() && nodes.region != before->region;
     if (is_renamed || nodes.other_region_names != before->other_region_names) regions_changed();
     return absl::OkStatus();

@@ -22,7 +22,7 @@ class DirectorySource final : public compute::NodeSource {
     NodeDirectory::Snapshot nodes = directory_.Get();
     if (nodes == taken_) return std::nullopt;
     taken_ = std::move(nodes);
-    Change change;
+    Change change{.holders = taken_->holders};
     for (const StorageNodeAddress& node : taken_->storage_nodes) {
       change.listed.push_back(node.member.node);
       if (!made_.insert(node.member.node).second) continue;
@@ -69,6 +69,7 @@ std::vector<std::unique_ptr<compute::StoragePeer>> MakePeers(
     options->nodes.push_back(node.member);
     peers.push_back(std::move(node.peer));
   }
+  options->holders = source->nodes().holders;
   options->has_founders = source->nodes().has_founders;
   options->recovery.region = source->nodes().NumberOfRegion();
   options->node_source = source;

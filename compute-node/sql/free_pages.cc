@@ -107,12 +107,13 @@ absl::Status FreePages::Erase() {
   std::erase_if(writes,
                 [&](const auto& write) { return !IsErasable(head, write.page, *write.base); });
   if (writes.empty()) return absl::OkStatus();
-  const PageNo last = writes.back().page;
+  std::vector<PageNo> pages;
+  for (const compute::PageWrite& write : writes) pages.push_back(write.page);
   const uint64_t bytes = writes.size() * head.page_bytes();
-  RETURN_IF_ERROR(volume_.CheckRoom(bytes, compute::RoomUse::kFrees));
+  RETURN_IF_ERROR(volume_.CheckRoom(bytes, compute::RoomUse::kFrees, pages));
   RETURN_IF_ERROR(volume_.CheckAppend(bytes, {}));
   RETURN_IF_ERROR(volume_.Append(std::move(writes)).status());
-  queue_.erase(queue_.begin(), std::ranges::find(queue_, last) + 1);
+  queue_.erase(queue_.begin(), std::ranges::find(queue_, pages.back()) + 1);
   return absl::OkStatus();
 }
 
@@ -232,7 +233,7 @@ FreePages::Policy FreePageEraser::ChoosePolicy() {
     next_sample_ = now + kSettleTime;
   }
   const bool are_disks_full =
-      absl::IsResourceExhausted(volume_.CheckRoom(0, compute::RoomUse::kGrows));
+      absl::IsResourceExhausted(volume_.CheckRoom(0, compute::RoomUse::kGrows, {}));
   if (are_disks_full) return {.settled = volume_.head(), .min_bytes = 1};
   return {.settled = settled_, .min_bytes = kWorthErasingBytes};
 }

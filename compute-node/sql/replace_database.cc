@@ -96,7 +96,9 @@ class PageAppender {
     }
     std::ranges::sort(writes, {}, &compute::PageWrite::page);
     RETURN_IF_ERROR(AwaitAdmission(RedoOf(writes.size()), pages));
-    RETURN_IF_ERROR(volume_.CheckRoom(RedoOf(writes.size()), use));
+    std::vector<PageNo> written;
+    for (const compute::PageWrite& write : writes) written.push_back(write.page);
+    RETURN_IF_ERROR(volume_.CheckRoom(RedoOf(writes.size()), use, written));
     RETURN_IF_ERROR(volume_.Append(std::move(writes)).status());
     volume_.EndCommitGroup();  // those who wait for the write lock will not join it
     return AwaitDurable(head->read_point());
@@ -385,7 +387,7 @@ absl::StatusOr<Lsn> ReplaceDatabase(compute::PageVolume& volume, const DatabaseC
                                            " tables and indexes exceeds --max-mtr: raise it"));
   }
   const uint64_t bytes = DatabasePages(new_page_one) * new_page_one.size();
-  if (const absl::Status room = volume.CheckRoom(bytes, RoomUse::kGrows); !room.ok()) {
+  if (const absl::Status room = volume.CheckRoom(bytes, RoomUse::kGrows, {}); !room.ok()) {
     return absl::Status(room.code(),
                         Text("the storage nodes need space for at least two more copies of ",
                              FormatByteSize(bytes), "; ", View(room.message())));

@@ -109,7 +109,8 @@ int VolumeFile::PrepareCommit() {
     const int code = AppendErrorCode(status);
     return Fail(code, std::move(status));
   }
-  if (absl::Status room = volume_.CheckRoom(redo.bytes, overlay_.UseOfRoom()); !room.ok()) {
+  if (absl::Status room = volume_.CheckRoom(redo.bytes, overlay_.UseOfRoom(), redo.pages);
+      !room.ok()) {
     return Fail(SQLITE_FULL, std::move(room));
   }
   // The rollback that follows syncs too, with the pages as they were.

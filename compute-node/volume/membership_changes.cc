@@ -28,7 +28,8 @@ MembershipChanges::MembershipChanges(WriterState* state, StorageStreams* streams
     : state_(*state),
       streams_(*streams),
       timers_(*timers),
-      stand_ins_(state->options().replace_after, state->options().replace_lost_after) {}
+      stand_ins_(state->options().replace_after, state->options().replace_lost_after,
+                 state->options().picks_spares) {}
 
 void MembershipChanges::ReplaceSegment(PgId pg, const std::string& from, const std::string& to,
                                        bool hold, std::function<void(absl::Status)> done,
@@ -43,6 +44,7 @@ void MembershipChanges::ReplaceSegment(PgId pg, const std::string& from, const s
                                          ": the compute node knows only those given with "
                                          "--storage-node and --spare-node, or in its fleet file")));
   }
+  streams_.Expect(*node);
   const auto answered = [this, pg, from, to, hold, expected, done = std::move(done)](
                             const absl::StatusOr<protocol::NodeStatus>& reply) {
     if (!reply.ok()) return done(reply.status());
@@ -60,6 +62,7 @@ absl::Status MembershipChanges::BeginReplacement(PgId pg, const std::string& fro
                                                  std::optional<MembershipEpoch> expected) {
   WriterState::Lock lock = state_.lock();
   if (state_.is_shut_down()) return ShuttingDownError();
+  if (pg == PgId(0)) RETURN_IF_ERROR(CheckCopiesAreRecorded());
   absl::Status status = state_.writer().ReplaceMember(pg, from, to, hold, expected);
   state_.FinishStep(std::move(lock));
   if (status.ok()) {
@@ -76,6 +79,22 @@ absl::Status MembershipChanges::UndoReplacement(PgId pg, const std::string& from
   absl::Status status = state_.writer().UndoReplacement(pg, from, expected);
   state_.FinishStep(std::move(lock));
   return status;
+}
+
+void MembershipChanges::NoteRecordedCopies(std::vector<uint64_t> ids) {
+  const WriterState::Lock lock = state_.lock();
+  recorded_copies_ = std::move(ids);
+}
+
+absl::Status MembershipChanges::CheckCopiesAreRecorded() const {
+  if (!recorded_copies_) return absl::OkStatus();
+  for (const uint64_t id : streams_.MemberCopyIds()) {
+    if (id == 0 || std::ranges::count(*recorded_copies_, id) > 0) continue;
+    return absl::UnavailableError(
+        "a member of pg 0 runs on a copied data directory, which the writer has not recorded for "
+        "the archive yet: ask again");
+  }
+  return absl::OkStatus();
 }
 
 // --- automatic replacement
@@ -135,7 +154,7 @@ MembershipChanges::Plan MembershipChanges::PlanReplacements() {
       if (!writer.IsLost({pg, slot})) continue;
       if (const auto node = streams_.NodeOf({pg, slot})) nodes[node->value()].lost.insert(pg);
     }
-    plan.is_busy |= !group.changes.empty();
+    plan.is_busy |= stand_ins_.CountChanges(group) > 0;
   }
   plan.steps = stand_ins_.Look(now, nodes, writer.memberships(), healthy);
   plan.is_busy |= std::exchange(last_steps_, plan.steps) != plan.steps;

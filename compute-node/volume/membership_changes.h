@@ -36,6 +36,11 @@ class MembershipChanges {
   absl::Status UndoReplacement(PgId pg, const std::string& from,
                                std::optional<MembershipEpoch> expected = std::nullopt);
 
+  // The archive tells a copied cluster by the directories of group 0 (archiver/setting_keeper.h).
+  // From the first call on, that group changes only while all its WriterVolume::MemberCopyIds are
+  // 0 or among `ids`.
+  void NoteRecordedCopies(std::vector<uint64_t> ids);
+
   // Since when storage nodes have been missing. A mirror carries this over to its next opening.
   StandIns::Absences absences() const;
   void ResumeAbsences(const StandIns::Absences& absences);
@@ -48,6 +53,7 @@ class MembershipChanges {
 
   absl::Status BeginReplacement(PgId pg, const std::string& from, const protocol::NodeStatus& to,
                                 bool hold, std::optional<MembershipEpoch> expected);
+  absl::Status CheckCopiesAreRecorded() const;  // with the mutex
   void CheckNodes();
   Plan PlanReplacements();
   void CarryOut(const StandIns::Step& step);
@@ -55,6 +61,7 @@ class MembershipChanges {
   WriterState& state_;
   StorageStreams& streams_;
   run::TimerQueue& timers_;
+  std::optional<std::vector<uint64_t>> recorded_copies_;
   StandIns stand_ins_;
   std::vector<StandIns::Step> last_steps_;  // of the previous check
 };

@@ -21,6 +21,8 @@ constexpr uint64_t kEncodedBytes = 4 << 20;
 constexpr size_t kHistoryCommits = 65536;
 // So many commits in one message show a load under which a commit takes milliseconds anyway.
 constexpr size_t kBusyCommits = 8;
+// Readers of a large volume learn of new members at most so often.
+constexpr absl::Duration kLargeShapeInterval = absl::Milliseconds(250);
 // The longest pause between two rounds.
 constexpr absl::Duration kFeedIdle = absl::Milliseconds(250);
 
@@ -127,7 +129,19 @@ RedoFeedState ReaderFeed::FeedState() const {
           .begin = ring_.begin(),
           .vdl = writer.vdl(),
           .head = writer.head(),
-          .shape = writer.shape_version()};
+          .shape = shape_version_};
+}
+
+// A shape lists all groups, so in a large volume one serves for several changes of members. New
+// groups cannot wait, because their redo follows.
+void ReaderFeed::AdvanceShape(Instant now) {
+  const Writer& writer = state_.writer();
+  const uint32_t groups = writer.geometry().pg_count;
+  const bool may_wait = groups > volume::kMaxSmallVolumeGroups && groups == shape_groups_;
+  if (writer.shape_version() == shape_version_ || (may_wait && now < next_shape_at_)) return;
+  shape_version_ = writer.shape_version();
+  shape_groups_ = groups;
+  next_shape_at_ = now + kLargeShapeInterval;
 }
 
 // --- on the feed's thread, or after it has stopped, so that a stream has one caller at a time
@@ -168,6 +182,7 @@ std::vector<ReaderFeed::Outgoing> ReaderFeed::PlanMessages() {
   std::vector<Outgoing> all;
   if (state_.is_shut_down() || streams_.empty()) return all;
   const Instant now = rpc::SteadyNow();
+  AdvanceShape(now);
   const RedoFeedState feed = FeedState();
   for (const FollowerId id : followers_.Idle()) {
     const auto plan = followers_.Next(id, feed, now);

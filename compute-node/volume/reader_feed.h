@@ -74,6 +74,7 @@ class ReaderFeed {
   void Encode(Outgoing* out);
   // With the mutex.
   RedoFeedState FeedState() const;
+  void AdvanceShape(Instant now);
   std::vector<Outgoing> PlanMessages();
   void AddHeaders(Outgoing* out) const;
   void RecordMessage(Outgoing* out);
@@ -87,6 +88,10 @@ class ReaderFeed {
   std::map<FollowerId, std::shared_ptr<RedoFollower>> streams_;
   std::vector<std::shared_ptr<RedoFollower>> replaced_;  // the feed's thread ends them
   uint64_t next_id_ = 1;
+  // Of the last shape that was news to readers.
+  uint64_t shape_version_ = 0;
+  uint32_t shape_groups_ = 0;
+  Instant next_shape_at_;
   Lsn woken_at_;  // VDL
   MtrEncoder encoder_;
   run::PeriodicTask task_;

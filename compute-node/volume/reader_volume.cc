@@ -27,6 +27,7 @@ ReaderVolume::ReaderVolume(ReaderVolumeOptions options,
       points_(&mutex_, options_.fetch.deadline, options_.read_point_grace),
       held_alarm_(options_.large_held_bytes) {
   SEXTANT_CHECK(options_.storage_nodes.size() == peers_.size());
+  for (uint32_t i = 0; i < peers_.size(); ++i) indexes_[options_.storage_nodes[i]] = NodeIndex(i);
 }
 
 ReaderVolume::~ReaderVolume() { Shutdown(); }
@@ -129,7 +130,10 @@ void ReaderVolume::Publish(const RedoReader::Step& step) {
   const int64_t now_us = absl::ToUnixMicros(run::WallTime());
   {
     std::lock_guard lock(mutex_);
-    if (step.has_new_shape) shape_ = machine_.shape();
+    if (step.has_new_shape) {
+      shape_ = machine_.shape();
+      is_member_.clear();
+    }
     tails_ = machine_.tails();
     RaiseFloor(machine_.floor());
     epoch_ = machine_.epoch();
@@ -188,13 +192,36 @@ void ReaderVolume::FollowNodeSource() {
   if (is_shut_down_) return;
   for (NodeSource::NewNode& node : change->added) {
     fetcher_.AddPeer(node.peer.get());
+    indexes_[node.member.node] = NodeIndex(static_cast<uint32_t>(peers_.size()));
     peers_.push_back(std::move(node.peer));
-    storage_nodes_.push_back(node.member.node);
   }
 }
 
+// A reader has no streams. Its reads connect, and only to members.
+void ReaderVolume::CloseUnneededPeers() {
+  const Instant now = rpc::SteadyNow();
+  if (now < next_connection_check_) return;
+  next_connection_check_ = now + kConnectionCheckInterval;
+  std::unique_lock lock(mutex_);
+  if (is_member_.size() != peers_.size()) {
+    is_member_.assign(peers_.size(), false);
+    for (const volume::Membership& group : shape_.memberships) {
+      for (const volume::Member& member : group.members) {
+        const auto known = indexes_.find(member.node);
+        if (known != indexes_.end()) is_member_[known->second.value()] = true;
+      }
+    }
+  }
+  const std::vector<bool> is_member = is_member_;
+  lock.unlock();
+  for (size_t i = 0; i < is_member.size(); ++i) peers_[i]->SetNeeded(is_member[i]);
+}
+
 void ReaderVolume::Tick() {
-  if (options_.node_source != nullptr) FollowNodeSource();
+  if (options_.node_source != nullptr) {
+    FollowNodeSource();
+    CloseUnneededPeers();
+  }
   std::vector<WaitRelease> releases;
   ReadsWarning warning;
   bool connects = false, gives_up = false;

@@ -18,6 +18,7 @@
 
 #include <atomic>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -159,6 +160,7 @@ class ReaderVolume final : public ServedVolume, private ReadSource {
   void Ended(const absl::Status& why);
   void Tick();
   void FollowNodeSource();
+  void CloseUnneededPeers();
   void ReportProgress(Instant now);
   void MoveReadPointGrace(Instant now);
   Lsn LowestPoint() const;
@@ -186,6 +188,7 @@ class ReaderVolume final : public ServedVolume, private ReadSource {
   VolumeReads reads_;
   const std::unique_ptr<RedoSource> source_;
   std::function<void()> on_open_;
+  Instant next_connection_check_;  // of Tick
   std::atomic<uint64_t> published_{0};
   std::atomic<bool> is_open_{false};
 
@@ -193,9 +196,10 @@ class ReaderVolume final : public ServedVolume, private ReadSource {
   mutable std::mutex stream_mutex_;
   RedoReader machine_;
 
-  mutable std::mutex mutex_;                                         // of all that follows
-  run::Condition changed_;                                           // epoch_, is_shut_down_
-  std::vector<std::string> storage_nodes_ = options_.storage_nodes;  // by NodeIndex
+  mutable std::mutex mutex_;                  // of all that follows
+  run::Condition changed_;                    // epoch_, is_shut_down_
+  std::map<std::string, NodeIndex> indexes_;  // of peers_, by name
+  std::vector<bool> is_member_;               // by NodeIndex, as of shape_; empty: to be found out
   // As of the VDL that is published.
   protocol::VolumeShape shape_;
   VolumeEpoch epoch_;

@@ -130,9 +130,8 @@ std::vector<NodeIndex> ReaderVolume::CompleteNodes(const ReadGrant& grant) {
   std::lock_guard lock(mutex_);
   const volume::Membership& membership = shape_.memberships[grant.segment.pg.value()];
   for (const quorum::Slot slot : membership.ActiveSlots()) {
-    const auto known = std::ranges::find(storage_nodes_, membership.members[slot].node);
-    if (known == storage_nodes_.end()) continue;
-    nodes.push_back(NodeIndex(static_cast<uint32_t>(known - storage_nodes_.begin())));
+    const auto known = indexes_.find(membership.members[slot].node);
+    if (known != indexes_.end()) nodes.push_back(known->second);
   }
   return nodes;
 }

@@ -77,9 +77,10 @@ void StorageCalls::Call(const Opening::RaiseEpoch& raise) {
     AnswerOpening(
         [&](Opening& opening, Instant now) { opening.EpochRaised(member, reply, now, round); });
   };
-  StoragePeer* const peer = PeerNamed(raise.node);
-  if (peer == nullptr) return done(UnknownNode(raise.node));
-  peer->RaiseEpoch(raise.duty.request, kStorageCallTimeout, done);
+  const std::optional<NodeIndex> node = streams_.NodeNamed(raise.node);
+  if (!node) return done(UnknownNode(raise.node));
+  streams_.Expect(*node);
+  streams_.peer(*node).RaiseEpoch(raise.duty.request, kStorageCallTimeout, done);
 }
 
 void StorageCalls::Call(const Opening::ReadLog& read) {
@@ -145,8 +146,15 @@ void StorageCalls::Call(const WriterOutput::CreateSegment& create) {
 }
 
 void StorageCalls::Call(const WriterOutput::DropSegment& drop) {
-  StoragePeer* const peer = PeerNamed(drop.node);
-  if (peer == nullptr) return;
+  const std::optional<NodeIndex> index = streams_.NodeNamed(drop.node);
+  {
+    // A node that has left the cluster is given up. If it is listed again, its segments are found.
+    const WriterState::Lock lock = state_.lock();
+    if (!index || (!streams_.IsListed(*index) && !streams_.IsUp(*index))) {
+      return state_.writer().SegmentDropped(
+          drop.node, drop.request.segment, absl::FailedPreconditionError("the node is not listed"));
+    }
+  }
   const auto done = [this, node = drop.node, segment = drop.request.segment](
                         const absl::StatusOr<protocol::DropSegmentReply>& reply) {
     if (reply.ok()) {
@@ -156,7 +164,7 @@ void StorageCalls::Call(const WriterOutput::DropSegment& drop) {
     const WriterState::Lock lock = state_.lock();
     if (!state_.is_shut_down()) state_.writer().SegmentDropped(node, segment, reply.status());
   };
-  peer->DropSegment(drop.request, kDiskCallTimeout, done);
+  streams_.peer(*index).DropSegment(drop.request, kDiskCallTimeout, done);
 }
 
 }  // namespace sextant::compute

@@ -11,6 +11,12 @@ namespace sextant::compute {
 namespace {
 
 constexpr absl::Duration kStatusRetryPause = absl::Milliseconds(500);
+// A node keeps its stream so long after it was last needed, which is time to drop its segments.
+constexpr absl::Duration kStreamLinger = absl::Seconds(5);
+
+bool IsAmongHolders(const std::string& node, const std::set<std::string>& holders) {
+  return holders.empty() || holders.contains(node);
+}
 
 }  // namespace
 
@@ -18,6 +24,8 @@ StorageStreams::StorageStreams(WriterState* state, run::TimerQueue* timers,
                                std::vector<std::unique_ptr<StoragePeer>> peers)
     : state_(*state), timers_(*timers) {
   for (size_t i = 0; i < peers.size(); ++i) Add(state_.options().nodes[i], std::move(peers[i]));
+  const std::set<std::string>& holders = state_.options().holders;
+  for (const auto& node : nodes_) node->is_holder = IsAmongHolders(node->member.node, holders);
 }
 
 void StorageStreams::Add(const volume::Member& member, std::unique_ptr<StoragePeer> peer) {
@@ -26,8 +34,12 @@ void StorageStreams::Add(const volume::Member& member, std::unique_ptr<StoragePe
   nodes_.push_back(std::make_unique<Node>(member, std::move(peer)));
 }
 
-void StorageStreams::SetListed(const std::vector<std::string>& names) {
-  for (const auto& node : nodes_) node->is_listed = false;
+void StorageStreams::SetListed(const std::vector<std::string>& names,
+                               const std::set<std::string>& holders) {
+  for (const auto& node : nodes_) {
+    node->is_listed = false;
+    node->is_holder = IsAmongHolders(node->member.node, holders);
+  }
   for (const std::string& name : names) nodes_[indexes_.at(name).value()]->is_listed = true;
 }
 
@@ -36,15 +48,47 @@ StorageStreams::Node& StorageStreams::NodeAt(NodeIndex index) const {
   return *nodes_[index.value()];
 }
 
+// Before the volume is open, only recovery knows the members, and it expects each of them.
+bool StorageStreams::IsNeeded(Node* node, Instant now) const {
+  if (state_.has_writer() && state_.writer().CountsOn(node->member.node)) node->expected_at = now;
+  if (node->is_listed && node->is_holder) return true;
+  if (!node->expected_at.has_value()) return false;
+  return !state_.has_writer() || now - *node->expected_at < kStreamLinger;
+}
+
 void StorageStreams::Connect() {
-  for (; unconnected_.value() < nodes_.size(); unconnected_ = unconnected_.Next()) {
-    const NodeIndex node = unconnected_;
-    peer(node).OpenStream(
-        {[this, node] { OnUp(node); },
-         [this, node](const protocol::AppendAck& ack) { OnAck(node, ack); },
-         [this, node](const absl::Status& why) { OnDown(node, why); },
-         [this, node](const protocol::EpochAnswer& answer) { OnProbeAnswer(node, answer); }});
+  WriterState::Lock lock = state_.lock();
+  if (state_.is_shut_down()) return;
+  const Instant now = rpc::SteadyNow();
+  std::vector<NodeIndex> opened;
+  std::vector<std::pair<StoragePeer*, bool>> needs;
+  for (NodeIndex index(0); index.value() < nodes_.size(); index = index.Next()) {
+    Node& node = *nodes_[index.value()];
+    node.is_needed = IsNeeded(&node, now);
+    if (node.is_needed && !std::exchange(node.was_opened, true)) opened.push_back(index);
+    // An opening may have to ask every node again.
+    if (node.is_needed || state_.has_writer()) needs.emplace_back(node.peer.get(), node.is_needed);
   }
+  lock.unlock();
+  for (const auto& [to, is_needed] : needs) to->SetNeeded(is_needed);
+  for (const NodeIndex node : opened) Open(node);
+}
+
+void StorageStreams::Expect(NodeIndex index) {
+  WriterState::Lock lock = state_.lock();
+  Node& node = *nodes_[index.value()];
+  node.expected_at = rpc::SteadyNow();
+  if (std::exchange(node.is_needed, true)) return;
+  lock.unlock();
+  timers_.After(absl::ZeroDuration(), [this] { Connect(); });
+}
+
+void StorageStreams::Open(NodeIndex node) {
+  peer(node).OpenStream(
+      {[this, node] { OnUp(node); },
+       [this, node](const protocol::AppendAck& ack) { OnAck(node, ack); },
+       [this, node](const absl::Status& why) { OnDown(node, why); },
+       [this, node](const protocol::EpochAnswer& answer) { OnProbeAnswer(node, answer); }});
 }
 
 void StorageStreams::Shutdown() {
@@ -78,7 +122,6 @@ std::vector<StorageStreams::Connection> StorageStreams::Connections() const {
 
 std::vector<uint64_t> StorageStreams::MemberCopyIds() const {
   std::vector<uint64_t> ids;
-  const WriterState::Lock lock = state_.lock();
   if (!state_.has_writer()) return ids;
   const volume::Membership& members = state_.writer().MembershipOf(PgId(0));
   for (const auto& node : nodes_) {
@@ -90,8 +133,9 @@ std::vector<uint64_t> StorageStreams::MemberCopyIds() const {
 std::vector<StorageStreams::AckTimes> StorageStreams::AllAckTimes() const {
   const WriterState::Lock lock = state_.lock();
   std::vector<AckTimes> all = {{"", quorum_timer_.micros().Buckets()}};
-  for (const auto& node : nodes_)
-    all.push_back({node->member.node, node->timer.micros().Buckets()});
+  for (const auto& node : nodes_) {
+    if (node->is_needed) all.push_back({node->member.node, node->timer.micros().Buckets()});
+  }
   return all;
 }
 
@@ -133,9 +177,17 @@ void StorageStreams::OnUp(NodeIndex index) {
 
 void StorageStreams::OnDown(NodeIndex index, const absl::Status& why) {
   Node& node = NodeAt(index);
-  spdlog::warn("storage node is disconnected, reconnecting{}",
-               rpc::Fields("storage_node", node.member.node, "error", why));
   WriterState::Lock lock = state_.lock();
+  const bool is_needed = node.is_needed;
+  lock.unlock();
+  if (is_needed) {
+    spdlog::warn("storage node is disconnected, reconnecting{}",
+                 rpc::Fields("storage_node", node.member.node, "error", why));
+  } else {
+    spdlog::info("storage node is no longer needed{}",
+                 rpc::Fields("storage_node", node.member.node));
+  }
+  lock.lock();
   node.is_up = false;
   node.timer.Forget();
   ++node.connection;

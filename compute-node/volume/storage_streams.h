@@ -1,5 +1,9 @@
-// StorageStreams: the writer's append streams to all storage nodes, spares included. It sends
-// batches and probes, and turns what happens on a stream into steps of the state machines.
+// StorageStreams: the writer's append streams to storage nodes. It sends batches and probes, and
+// turns what happens on a stream into steps of the state machines.
+//
+// It keeps streams to the members of all groups, to the holders, whose stray segments the writer
+// thereby finds, and to nodes that were asked for lately. Without holders, every listed node is
+// one.
 //
 // Thread-safety: the volume's mutex guards the state of each connection. The list of nodes only
 // grows, under that mutex and one of its own, so either is enough to read it. An outbox has its own
@@ -10,6 +14,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -56,22 +61,23 @@ class StorageStreams {
   StoragePeer& peer(NodeIndex node) const { return *NodeAt(node).peer; }
 
   // --- Without the mutex.
-  // Opens the streams of the nodes that have none yet. One thread at a time.
+  // Opens the streams that are needed, and closes the others. One thread at a time.
   void Connect();
+  // The node is about to be a member, so it gets a stream.
+  void Expect(NodeIndex index);
   // No event and no answer to a call arrives after it returns.
   void Shutdown();
   void Send(const Sends& sends);
   // The writer uses a stream once it knows the state of the segments at its end.
   void RequestSegments(Connection connection);
   // See WriterVolume.
-  std::vector<uint64_t> MemberCopyIds() const;
   std::vector<AckTimes> AllAckTimes() const;
 
   // --- With the mutex.
   // It gets the next NodeIndex.
   void Add(const volume::Member& member, std::unique_ptr<StoragePeer> peer);
-  // Other nodes keep their streams, because they may be members, but get no new segments.
-  void SetListed(const std::vector<std::string>& names);
+  // Other nodes keep their streams while they are members, but get no new segments.
+  void SetListed(const std::vector<std::string>& names, const std::set<std::string>& holders);
   size_t size() const { return nodes_.size(); }
   const volume::Member& MemberAt(NodeIndex node) const { return nodes_[node.value()]->member; }
   bool IsListed(NodeIndex node) const { return nodes_[node.value()]->is_listed; }
@@ -80,6 +86,7 @@ class StorageStreams {
   void Enqueue(const WriterOutput::Probe& probe, Sends* sends) const;
   // Empty: no member counts at this address.
   std::optional<NodeIndex> NodeOf(MemberAddress member) const;
+  std::vector<uint64_t> MemberCopyIds() const;  // see WriterVolume
   bool IsUp(NodeIndex node) const { return nodes_[node.value()]->is_up; }
   std::vector<Connection> Connections() const;
   uint64_t NetworkWrites() const;  // of batches, to all nodes together
@@ -92,6 +99,10 @@ class StorageStreams {
     const std::unique_ptr<StoragePeer> peer;
     Outbox outbox;
     bool is_listed = true;
+    bool is_holder = true;
+    bool is_needed = false;  // as Connect has last found it
+    bool was_opened = false;
+    std::optional<Instant> expected_at;  // or last seen to be a member
     bool is_up = false;
     uint64_t connection = 0;  // counts ups and downs, so that late answers are recognized
     std::optional<uint64_t> copy_id;
@@ -99,6 +110,7 @@ class StorageStreams {
   };
 
   Node& NodeAt(NodeIndex index) const;  // with or without the mutex
+  void Open(NodeIndex node);
   void OnUp(NodeIndex index);
   void OnDown(NodeIndex index, const absl::Status& why);
   void OnAck(NodeIndex index, const protocol::AppendAck& ack);
@@ -106,6 +118,7 @@ class StorageStreams {
   void OnSegments(Connection connection, uint64_t asked_at,
                   const absl::StatusOr<protocol::NodeStatus>& reply);
   // With the mutex.
+  bool IsNeeded(Node* node, Instant now) const;
   bool IsCurrent(Connection connection) const;
   void NoteSegments(const std::string& node, uint64_t asked_at, const protocol::NodeStatus& status);
 
@@ -114,7 +127,6 @@ class StorageStreams {
   mutable std::mutex list_mutex_;
   std::vector<std::unique_ptr<Node>> nodes_;             // by NodeIndex
   absl::flat_hash_map<std::string, NodeIndex> indexes_;  // of nodes_, by name
-  NodeIndex unconnected_;  // the first node without a stream; of Connect
   AckTimer quorum_timer_;  // follows VDL, so all batches count as group 0
 };
 

@@ -23,6 +23,7 @@ OpeningOptions MakeOpeningOptions(const WriterVolumeOptions& options,
   for (size_t i = membership.members.size(); i < options.nodes.size(); ++i) {
     opening.spares.push_back(options.nodes[i].node);
   }
+  opening.holders = options.holders;
   if (options.is_pinned) opening.pinned = options.id;
   do {
     opening.writer = RandomId<WriterId>();

@@ -28,6 +28,8 @@ constexpr size_t kRememberedChanges = size_t{1} << 18;
 constexpr absl::Duration kIdleAfter = absl::Seconds(1);
 constexpr int kIdleTickFactor = 10;
 
+// A status lists so many groups in one hold of the mutex.
+constexpr uint32_t kGroupsPerLock = 128;
 // How often the log says what an opening waits for.
 constexpr absl::Duration kReportInterval = absl::Seconds(5);
 
@@ -147,24 +149,27 @@ void WriterVolume::Shutdown() {
 
 // --- steps
 
-void WriterVolume::FollowNodeSource() {
-  std::optional<NodeSource::Change> change = options_.node_source->TakeChange();
-  if (!change) return;
-  {
+void WriterVolume::FollowNodes() {
+  std::optional<NodeSource::Change> change;
+  if (options_.node_source != nullptr) change = options_.node_source->TakeChange();
+  const Instant now = rpc::SteadyNow();
+  if (!change && now < next_connection_check_) return;
+  next_connection_check_ = now + kConnectionCheckInterval;
+  if (change) {
     const WriterState::Lock lock = state_.lock();
     if (state_.is_shut_down()) return;
     for (NodeSource::NewNode& node : change->added) {
       fetcher_.AddPeer(node.peer.get());
       streams_.Add(node.member, std::move(node.peer));
     }
-    streams_.SetListed(change->listed);
-    state_.opening().SetNodes(change->listed);
+    streams_.SetListed(change->listed, change->holders);
+    state_.opening().SetNodes(change->listed, change->holders);
   }
   streams_.Connect();
 }
 
 void WriterVolume::Tick() {
-  if (options_.node_source != nullptr) FollowNodeSource();
+  if (options_.node_source != nullptr || !options_.holders.empty()) FollowNodes();
   Effects effects;
   ReadsWarning warning;
   std::function<void()> tell_must_reopen;
@@ -312,7 +317,7 @@ void WriterVolume::Open() {
 // --- queries
 
 VolumeStatus WriterVolume::status(uint32_t max_pgs) const {
-  const WriterState::Lock lock = state_.lock();
+  WriterState::Lock lock = state_.lock();
   VolumeStatus status{.phase = phase(), .error = state_.error()};
   status.volume = state_.opening().volume();
   status.detail =
@@ -325,8 +330,7 @@ VolumeStatus WriterVolume::status(uint32_t max_pgs) const {
   const Writer& writer = state_.writer();
   status.opening_time = state_.opened_at() - started_at_;
   status.geometry = writer.geometry();
-  status.progress = writer.Progress(max_pgs);
-  for (const PgProgress& pg : status.progress.pgs) status.memberships.push_back(pg.membership);
+  status.progress = writer.Progress(std::min(max_pgs, kGroupsPerLock));
   if (status.phase == VolumePhase::kOpen && !status.progress.growth.empty()) {
     status.detail = status.progress.growth;
   }
@@ -335,7 +339,30 @@ VolumeStatus WriterVolume::status(uint32_t max_pgs) const {
   status.readers = readers_.Status();
   status.oldest = {history_.times().oldest(), history_.times().oldest_time_us()};
   status.held = holds_.HeldAbove(writer.pgmrpl());
+  lock.unlock();
+  AddGroups(std::min(max_pgs, status.geometry.pg_count), &status);
   return status;
+}
+
+void WriterVolume::AddGroups(uint32_t count, VolumeStatus* status) const {
+  std::vector<PgProgress>& groups = status->progress.pgs;
+  groups.reserve(count);
+  while (true) {
+    for (size_t pg = status->memberships.size(); pg < groups.size(); ++pg) {
+      status->memberships.push_back(groups[pg].membership);
+    }
+    const auto first = static_cast<uint32_t>(groups.size());
+    if (first == count) return;
+    const WriterState::Lock lock = state_.lock();
+    for (uint32_t pg = first; pg < std::min(count, first + kGroupsPerLock); ++pg) {
+      groups.push_back(state_.writer().GroupProgress(PgId(pg)));
+    }
+  }
+}
+
+std::vector<uint64_t> WriterVolume::MemberCopyIds() const {
+  const WriterState::Lock lock = state_.lock();
+  return streams_.MemberCopyIds();
 }
 
 VolumeEpoch WriterVolume::epoch() const {
@@ -365,10 +392,11 @@ absl::Status WriterVolume::CheckAppend(uint64_t bytes, const std::vector<PageNo>
   return state_.writer().CheckAppend(bytes, pages);
 }
 
-absl::Status WriterVolume::CheckRoom(uint64_t bytes, RoomUse use) const {
+absl::Status WriterVolume::CheckRoom(uint64_t bytes, RoomUse use,
+                                     const std::vector<PageNo>& pages) const {
   RETURN_IF_ERROR(CheckOpen());
   const WriterState::Lock lock = state_.lock();
-  return state_.writer().CheckRoom(bytes, use);
+  return state_.writer().CheckRoom(bytes, use, pages);
 }
 
 bool WriterVolume::RecentRedo(Lsn after, uint64_t max_bytes,

@@ -99,7 +99,7 @@ class WriterVolume final : public ServedVolume {
   VolumeId volume() const override;
   HeldLog::Held HeldAbove(Lsn read_point) const override;
   // NodeStatus::copy_id of each member of group 0 that has answered since the volume opened.
-  std::vector<uint64_t> MemberCopyIds() const { return streams_.MemberCopyIds(); }
+  std::vector<uint64_t> MemberCopyIds() const;
   PageCacheCounters cache_counters() const { return cache_.counters(); }
   PageFetcherCounters fetch_counters() const { return fetcher_.counters(); }
 
@@ -139,7 +139,8 @@ class WriterVolume final : public ServedVolume {
 
   // --- committing
   absl::Status CheckAppend(uint64_t bytes, const std::vector<PageNo>& pages) const override;
-  absl::Status CheckRoom(uint64_t bytes, RoomUse use) const override;
+  absl::Status CheckRoom(uint64_t bytes, RoomUse use,
+                         const std::vector<PageNo>& pages) const override;
   absl::StatusOr<Lsn> Append(std::vector<PageWrite> writes) override {
     return appends_.Append(std::move(writes), /*is_gathered=*/false);
   }
@@ -189,7 +190,9 @@ class WriterVolume final : public ServedVolume {
                std::vector<std::unique_ptr<StoragePeer>> peers);
 
   void Tick();
-  void FollowNodeSource();
+  void FollowNodes();
+  // Lists the groups a few at a time, so that no commit waits for all of them.
+  void AddGroups(uint32_t count, VolumeStatus* status) const;
   void FinishStep(WriterState::Lock lock, Effects* effects);
   void CarryOut(Effects* effects);
   // With the mutex.
@@ -207,6 +210,8 @@ class WriterVolume final : public ServedVolume {
   run::TimerQueue timers_;
   PageCache cache_;
   PageFetcher fetcher_;
+
+  Instant next_connection_check_;  // of Tick
 
   WriterState state_;  // its mutex guards what follows
   Instant next_opening_report_;

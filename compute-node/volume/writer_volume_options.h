@@ -5,6 +5,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,7 +26,10 @@ struct WriterVolumeOptions {
   std::vector<volume::Member> nodes;
   // False, only with `is_pinned`: the founders are not known, so all nodes are like spares.
   bool has_founders = true;
-  // Of later changes to `nodes`. Null: there are none.
+  // The nodes that are said to have segments of the volume. They are asked first, and others are
+  // connected only as members. Empty: any node may have some.
+  std::set<std::string> holders;
+  // Of later changes to `nodes` and `holders`. Null: there are none.
   std::shared_ptr<NodeSource> node_source;
   // What to make if the nodes hold no volume; nullopt: then refuse.
   std::optional<volume::Geometry> create;
@@ -60,6 +64,8 @@ struct WriterVolumeOptions {
   // Where that is not zero, a node that answers without its segment replaces itself after so long.
   // Zero: only when somebody asks for it.
   absl::Duration replace_lost_after;
+  // False: a controller replaces the nodes that stay away.
+  bool picks_spares = true;
   // The log warns when reads hold so much redo.
   uint64_t large_held_bytes = 256ull << 20;
   // The commits that this node knew of as a reader (ReaderVolume::History).

@@ -38,6 +38,13 @@ bool StandIns::IsMissing(const Node& node, PgId pg) const {
   return !node.is_up || (lost_after_ > absl::ZeroDuration() && node.lost.contains(pg));
 }
 
+size_t StandIns::CountChanges(const volume::Membership& group) const {
+  return static_cast<size_t>(
+      std::ranges::count_if(group.changes, [&](const volume::MemberChange& change) {
+        return picks_spares_ || group.members[change.from] == group.members[change.to];
+      }));
+}
+
 std::vector<StandIns::Step> StandIns::Look(Instant now, const std::vector<Node>& nodes,
                                            const std::vector<volume::Membership>& groups,
                                            const std::vector<quorum::SlotSet>& well) {
@@ -51,7 +58,7 @@ std::vector<StandIns::Step> StandIns::Look(Instant now, const std::vector<Node>&
   if (after_ == absl::ZeroDuration()) return {};
   std::vector<Step> steps = Undo(now, nodes, groups);
   size_t changes = 0;
-  for (const volume::Membership& group : groups) changes += group.changes.size();
+  for (const volume::Membership& group : groups) changes += CountChanges(group);
   for (uint32_t i = 0; i < groups.size() && changes < kMaxChanges; ++i) {
     const volume::Membership& group = groups[i];
     if (!group.changes.empty() || !group.Sets().IsWriteQuorum(well[i])) continue;
@@ -71,8 +78,10 @@ std::optional<StandIns::Step> StandIns::Due(Instant now, PgId pg, const std::vec
   const volume::Membership& group = groups[pg.value()];
   for (const quorum::Slot slot : group.ActiveSlots()) {
     const volume::Member& from = group.members[slot];
+    if (!absent_since_.contains(from.node)) continue;
     const Node* node = NodeNamed(nodes, from.node);
     if (node == nullptr || !IsMissing(*node, pg)) continue;
+    if (!node->is_up && !picks_spares_) continue;
     if (!IsAbsentFor(from.node, node->is_up ? lost_after_ : after_, now)) continue;
     std::string to = node->is_up ? from.node : SpareFor(from, group, nodes, groups);
     if (!to.empty()) return Step{pg, from.node, std::move(to)};

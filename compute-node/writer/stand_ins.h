@@ -26,8 +26,10 @@ class StandIns {
   // `after`: how long a node must have been away. Zero: nobody is ever replaced.
   // `lost_after`: how long it must have been away or without its segment to replace itself. Zero:
   // it never does.
-  explicit StandIns(absl::Duration after, absl::Duration lost_after = absl::ZeroDuration())
-      : after_(after), lost_after_(lost_after) {}
+  // `picks_spares`: false where a controller moves the members. Nodes then only replace themselves.
+  explicit StandIns(absl::Duration after, absl::Duration lost_after = absl::ZeroDuration(),
+                    bool picks_spares = true)
+      : after_(after), lost_after_(lost_after), picks_spares_(picks_spares) {}
 
   struct Node {
     volume::Member member;
@@ -46,6 +48,9 @@ class StandIns {
   std::vector<Step> Look(Instant now, const std::vector<Node>& nodes,
                          const std::vector<volume::Membership>& groups,
                          const std::vector<quorum::SlotSet>& well);
+
+  // The changes of a group that count towards the limit. A controller limits its own.
+  size_t CountChanges(const volume::Membership& group) const;
 
   // By node: since when it has been away or without a segment. A mirror keeps these times when it
   // reopens its volume.
@@ -69,6 +74,7 @@ class StandIns {
                          const std::vector<volume::Membership>& groups);
 
   const absl::Duration after_, lost_after_;
+  const bool picks_spares_;
   Absences absent_since_;
   struct Begun {
     std::string from;

@@ -143,5 +143,21 @@ TEST_F(StandInsTest, ASpareGoesOnWhenTheNodeComesBackEmpty) {
   EXPECT_THAT(LookAt(61), IsEmpty());
 }
 
+TEST_F(StandInsTest, BesideAControllerNodesOnlyReplaceThemselves) {
+  StandIns in_fleet(absl::Seconds(60), absl::Seconds(60), /*picks_spares=*/false);
+  const auto look = [&](int64_t second) {
+    return in_fleet.Look(Instant() + absl::Seconds(second), nodes_, groups_, Well());
+  };
+  const volume::Membership at_rest = groups_[0];
+  Begin(4, "az3-c");
+  groups_ = {groups_[0], groups_[0], at_rest};  // two moves of the controller
+  Set("az1-a", false);
+  look(0);
+  EXPECT_THAT(look(60), IsEmpty());
+  Set("az1-a", true);
+  nodes_[0].lost = {PgId(2)};
+  EXPECT_THAT(look(61), ElementsAre(Step{PgId(2), "az1-a", "az1-a"}));
+}
+
 }  // namespace
 }  // namespace sextant::compute

@@ -174,7 +174,7 @@ class Writer {
   // See PageVolume::CheckAppend. A page beyond the end makes the volume grow.
   absl::Status CheckAppend(uint64_t bytes, const std::vector<PageNo>& pages);
   // See PageVolume::CheckRoom.
-  absl::Status CheckRoom(uint64_t bytes, RoomUse use) const;
+  absl::Status CheckRoom(uint64_t bytes, RoomUse use, const std::vector<PageNo>& pages = {}) const;
   // Whether the volume holds the page, as CheckAppend says it, and nothing else.
   absl::Status CheckPage(PageNo page) const { return growth_.Check(page, geometry()); }
   bool grows() const { return growth_.phase() != Growth::Phase::kIdle; }
@@ -256,6 +256,8 @@ class Writer {
   std::optional<quorum::Slot> SlotOf(const std::string& node, PgId pg) const;
   // Empty: nobody counts there.
   const std::string& NodeAt(MemberAddress member) const;
+  // Whether the node counts in some group, as a member or as a candidate.
+  bool CountsOn(const std::string& node) const { return counted_slots_.contains(node); }
   // The member's node answers and does not have the segment.
   bool IsLost(MemberAddress member) const { return sessions_.IsLost(member); }
 
@@ -301,6 +303,7 @@ class Writer {
   MemberProgress Member(MemberAddress member) const;
   // Lists the first `max_pgs` groups.
   WriterProgress Progress(uint32_t max_pgs = UINT32_MAX) const;
+  PgProgress GroupProgress(PgId pg) const;
   const WriterCounters& counters() const;
 
  private:
@@ -401,6 +404,7 @@ class Writer {
   std::vector<HeldByAll> held_by_all_;               // by PG
   std::vector<MembershipChanger> changers_;          // by PG
   std::vector<MembershipDuties> membership_duties_;  // by PG
+  std::map<std::string, size_t> counted_slots_;      // by node, over all groups; none is 0
   HeardDirectories directories_;                     // as last heard
   DurabilityTracker durability_;
   CommitQueue commits_;

@@ -189,20 +189,24 @@ WriterProgress Writer::Progress(uint32_t max_pgs) const {
                           .is_fenced = is_fenced_,
                           .growth = growth_.Describe(),
                           .missing_members = growth_.missing_members()};
-  for (size_t i = 0; i < acks_.size() && i < max_pgs; ++i) {
-    const PgId pg(static_cast<uint32_t>(i));
-    PgProgress& group = progress.pgs.emplace_back();
-    group.last_lsn = buffer_.last_lsn(pg);
-    group.pgcl = acks_[i].pgcl();
-    group.membership = changers_[i].newest();
-    group.is_in_effect = changers_[i].IsInEffect();
-    for (size_t slot = 0; slot < group.membership.members.size(); ++slot) {
-      const MemberAddress member{pg, static_cast<quorum::Slot>(slot)};
-      group.members.push_back({ShownState(member), Member(member).scl});
-    }
-    group.changes = Changes(pg);
+  for (uint32_t pg = 0; pg < acks_.size() && pg < max_pgs; ++pg) {
+    progress.pgs.push_back(GroupProgress(PgId(pg)));
   }
   return progress;
+}
+
+PgProgress Writer::GroupProgress(PgId pg) const {
+  PgProgress group{.last_lsn = buffer_.last_lsn(pg),
+                   .pgcl = acks_[pg.value()].pgcl(),
+                   .membership = MembershipOf(pg),
+                   .is_in_effect = changers_[pg.value()].IsInEffect(),
+                   .changes = Changes(pg)};
+  group.members.reserve(group.membership.members.size());
+  for (size_t slot = 0; slot < group.membership.members.size(); ++slot) {
+    const MemberAddress member{pg, static_cast<quorum::Slot>(slot)};
+    group.members.push_back({ShownState(member), Member(member).scl});
+  }
+  return group;
 }
 
 const WriterCounters& Writer::counters() const { return counters_; }

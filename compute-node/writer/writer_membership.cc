@@ -196,12 +196,14 @@ void Writer::CountByNewSets(PgId pg) {
     held_by_all_[pg.value()].Reset(slot);
     if (is_counted) {
       AddOrphan(pg, duties.counted[slot]);
+      if (--counted_slots_[duties.counted[slot]] == 0) counted_slots_.erase(duties.counted[slot]);
       duties.counted.erase(slot);
       duties.pinned.erase(slot);
       growth_.Left(member);
       shipper_.Abandon(member);
     } else {
       duties.counted[slot] = changer.ToTell(slot).members[slot].node;
+      ++counted_slots_[duties.counted[slot]];
       shipper_.Join(member);
     }
   }

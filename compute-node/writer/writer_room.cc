@@ -1,6 +1,8 @@
 // The part of Writer (writer.h) that knows whose disks are full, and what may still be appended.
 #include <algorithm>
+#include <map>
 #include <set>
+#include <string_view>
 
 #include "absl/strings/str_join.h"
 #include "common/base/text.h"
@@ -27,26 +29,51 @@ uint64_t RoomNeeded(uint64_t bytes, RoomUse use) {
   return taken;
 }
 
+// How many of the pages lie in each group. Without pages, every group counts once.
+std::map<PgId, uint64_t> PagesByGroup(const std::vector<PageNo>& pages,
+                                      const volume::Geometry& geometry) {
+  std::map<PgId, uint64_t> counts;
+  for (const PageNo page : pages) {
+    if (geometry.Contains(page)) ++counts[geometry.PgOf(page)];
+  }
+  for (uint32_t pg = 0; pages.empty() && pg < geometry.pg_count; ++pg) counts[PgId(pg)] = 1;
+  return counts;
+}
+
 }  // namespace
 
-absl::Status Writer::CheckRoom(uint64_t bytes, RoomUse use) const {
-  const uint64_t needed = RoomNeeded(bytes + buffer_.unacked_bytes(), use);
+// A node needs room for its share of the pages. Only the last group that is written grows, so a
+// database can grow on other nodes while those of its first page are nearly full.
+absl::Status Writer::CheckRoom(uint64_t bytes, RoomUse use,
+                               const std::vector<PageNo>& pages) const {
+  if (!sessions_.IsRoomShort()) return absl::OkStatus();
+  const std::map<PgId, uint64_t> groups = PagesByGroup(pages, geometry());
+  const uint64_t total = pages.empty() ? groups.size() : pages.size();
+  std::map<std::string_view, uint64_t> shares;  // of `total`, by node
+  for (const auto& [pg, count] : groups) {
+    for (const quorum::Slot slot : MembershipOf(pg).ActiveSlots())
+      shares[NodeAt({pg, slot})] += count;
+  }
   std::set<std::string> full;
-  bool is_refused = false;
-  for (size_t i = 0; sessions_.IsRoomShort() && i < acks_.size(); ++i) {
+  for (const auto& group : groups) {
+    const PgId pg = group.first;
+    const bool is_inner = !pages.empty() && pg != groups.rbegin()->first;
+    const RoomUse use_here = use == RoomUse::kGrows && is_inner ? RoomUse::kReuses : use;
     quorum::SlotSet able;
-    for (const quorum::Slot slot : changers_[i].newest().ActiveSlots()) {
-      const MemberAddress member{PgId(static_cast<uint32_t>(i)), slot};
+    std::vector<std::string> unable;
+    for (const quorum::Slot slot : MembershipOf(pg).ActiveSlots()) {
+      const MemberAddress member{pg, slot};
       if (!sessions_.IsUp(member)) continue;
-      if (sessions_.room(member) >= needed) {
+      const uint64_t share = bytes / total * std::min(shares[NodeAt(member)], total);
+      if (sessions_.room(member) >= RoomNeeded(share + buffer_.unacked_bytes(), use_here)) {
         able.Insert(slot);
       } else {
-        full.insert(NodeAt(member));
+        unable.push_back(NodeAt(member));
       }
     }
-    is_refused |= !full.empty() && !changers_[i].newest().Sets().IsWriteQuorum(able);
+    if (!MembershipOf(pg).Sets().IsWriteQuorum(able)) full.insert(unable.begin(), unable.end());
   }
-  if (!is_refused) return absl::OkStatus();
+  if (full.empty()) return absl::OkStatus();
   return absl::ResourceExhaustedError(
       Text("no space on the disks of ", std::string(absl::StrJoin(full, ", ")),
            use == RoomUse::kFrees ? ": free some there, or delete less at a time"

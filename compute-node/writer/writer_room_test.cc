@@ -62,6 +62,36 @@ TEST(WriterRoom, WhatFreesPagesIsTakenLongest) {
   EXPECT_FALSE(takes(0, RoomUse::kFrees));
 }
 
+// Group 1 lies on other nodes than group 0.
+TEST(WriterRoom, OnlyTheGroupsThatAreWrittenCount) {
+  RecoveredVolume volume = testing::OpenVolume();
+  for (volume::Member& member : volume.memberships[1].members) member.node += "2";
+  WriterRig rig({}, volume);
+  rig.AllUp();
+  const auto takes = [&](RoomUse use, const std::vector<PageNo>& pages, uint64_t bytes = 1000) {
+    return rig.writer.CheckRoom(bytes, use, pages).ok();
+  };
+  const auto leave_in_group_0 = [&](uint64_t room) {
+    for (int slot = 0; slot < 6; ++slot) {
+      rig.writer.Acked(At(0, slot), {.segment = {testing::kTestVolume, PgId(0)},
+                                     .incarnation = Ready(At(0, slot), 0).incarnation,
+                                     .epoch = testing::kTestEpoch,
+                                     .scl = Lsn(40),
+                                     .room = room});
+    }
+  };
+  leave_in_group_0(0);
+  EXPECT_TRUE(takes(RoomUse::kGrows, {PageNo(15)}));
+  EXPECT_FALSE(takes(RoomUse::kFrees, {PageNo(0), PageNo(15)}));
+  EXPECT_FALSE(takes(RoomUse::kFrees, {})) << "all groups";
+
+  leave_in_group_0(50 * kMiB);
+  EXPECT_FALSE(takes(RoomUse::kGrows, {PageNo(0), PageNo(5)}));
+  EXPECT_TRUE(takes(RoomUse::kGrows, {PageNo(0), PageNo(15)})) << "it grows elsewhere";
+  EXPECT_FALSE(takes(RoomUse::kFrees, {PageNo(0), PageNo(1)}, 40 * kMiB));
+  EXPECT_TRUE(takes(RoomUse::kFrees, {PageNo(0), PageNo(15)}, 40 * kMiB)) << "half of it";
+}
+
 TEST(WriterRoom, AnIdleMemberIsAskedUntilItHasRoom) {
   WriterRig rig;
   rig.AllUp();

@@ -25,6 +25,7 @@ class FleetTest(ServersTest):
         self.storage: list[str] = []
         self.compute: dict[str, list[str]] = {"main": []}
         self.volumes = dict(VOLUMES)
+        self.holders: list[str] = []
         self.file = self.publish()
 
     def locations(self, names: list[str]) -> list[dict[str, str]]:
@@ -33,7 +34,7 @@ class FleetTest(ServersTest):
 
     def fleet(self, storage: list[str], compute: dict[str, list[str]]) -> dict[str, Any]:
         return {"format": 1, "storage_nodes": self.locations(storage),
-                "databases": [{"name": name, "volume": self.volumes[name], "founders": SIX,
+                "databases": [{"name": name, "volume": self.volumes[name], "founders": SIX, "holders": self.holders,
                                "compute_nodes": self.locations(nodes)} for name, nodes in compute.items()]}
 
     def publish(self) -> str:
@@ -124,6 +125,31 @@ class OpeningTest(FleetTest):
         self.add_storage("az1-e")
         self.replace("one", successors[0], "az1-e")
         self.until_in("6 of 6 segments", lambda: self.status("one"))
+
+    def test_compute_nodes_connect_to_members_and_holders_only(self) -> None:
+        def has_logged(event: str, name: str, node: str = "one") -> bool:
+            return bool(re.search(rf"storage node is {event}.* storage_node={name}", self.log(node)))
+
+        successors = [name[:-1] + {"a": "c", "b": "d"}[name[-1]] for name in SIX]
+        self.holders = SIX[:1]
+        self.add_storage("az1-e", *successors)
+        self.start_cluster()
+        self.assertFalse(has_logged("connected", successors[0]))
+        self.kill(SIX[1])
+        for old, new in sorted(zip(SIX, successors), key=lambda pair: pair[0] != SIX[1]):
+            self.replace("one", old, new)
+        self.assertEqual(self.read_at("two", COUNT), "200")
+        self.until(lambda: has_logged("no longer needed", SIX[2]), True)
+        self.assertFalse(has_logged("no longer needed", SIX[0]) or has_logged("connected", "az1-e"))
+
+        # The holders are stale, and the reader still finds the volume.
+        self.kill("one")
+        self.assertEqual(self.sql("two", "INSERT INTO t VALUES(0);" + COUNT), "201")
+        self.start_storage(SIX[1], "--fleet-file", self.file)
+        self.assertIn("segment loaded", self.log(SIX[1]))
+        self.holders = [SIX[1]]
+        self.publish()
+        self.until_in("segment dropped", lambda: self.log(SIX[1]))
 
     def test_flags_that_name_nodes_are_refused(self) -> None:
         compute = (str(PROGRAMS / "sextant-compute-node"), "--fleet-file", self.file)

@@ -39,8 +39,9 @@ class ObservedVolume final : public compute::PageVolume {
   absl::Status CheckAppend(uint64_t bytes, const std::vector<PageNo>& pages) const override {
     return volume_.CheckAppend(bytes, pages);
   }
-  absl::Status CheckRoom(uint64_t bytes, compute::RoomUse use) const override {
-    return volume_.CheckRoom(bytes, use);
+  absl::Status CheckRoom(uint64_t bytes, compute::RoomUse use,
+                         const std::vector<PageNo>& pages) const override {
+    return volume_.CheckRoom(bytes, use, pages);
   }
   absl::StatusOr<Lsn> Append(std::vector<compute::PageWrite> writes) override;
   void WhenDurable(Lsn lsn, absl::Duration timeout, DurableCallback done) override;

@@ -32,6 +32,7 @@ class ReplaceSegmentTest : public ::testing::Test {
     EmbeddedOptions options{.directory = directory,
                             .geometry = {.page_bytes = 4096, .pages_per_pg = 256, .pg_count = 1},
                             .spares = 3};
+    options.adjust_storage = adjust_storage_;
     options.adjust_writer = [](compute::WriterVolumeOptions* writer) {
       writer->writer.retry_interval = absl::Milliseconds(100);
       // Little is resent: the candidate gets the most from its peers.
@@ -99,6 +100,7 @@ class ReplaceSegmentTest : public ::testing::Test {
     return result;
   }
 
+  std::function<void(storage::StorageNodeOptions*)> adjust_storage_;
   std::unique_ptr<EmbeddedCluster> cluster_;
 };
 
@@ -200,6 +202,50 @@ TEST_F(ReplaceSegmentTest, WhatAnUnfinishedGrowthLeftIsNotTakenForTheGroup) {
   for (const std::string& node : away) cluster_->SetConnected(node, true);
   ASSERT_TRUE(Await(is_open));
   EXPECT_EQ(TextOf(300), "acknowledged");
+}
+
+TEST_F(ReplaceSegmentTest, AnOpenReadOutlivesAllMembers) {
+  adjust_storage_ = [](storage::StorageNodeOptions* node) {
+    node->copies_keep_history = true;
+    node->upkeep.interval = absl::Milliseconds(10);
+    node->upkeep.collect.min_bytes = 1;
+  };
+  Start();
+  ASSERT_OK(Commit(1, "then"));
+  const Lsn then = volume().vdl();
+  const auto view = volume().OpenView(then);
+  ASSERT_OK(Commit(1, "now"));
+  for (const volume::Member& member : EmbeddedCluster::Members()) {
+    ASSERT_TRUE(
+        Await([&] { return cluster_->node(member.node).Status().segments[0].log_start == then; }));
+  }
+  for (const std::string zone : {"az1", "az2", "az3"}) {
+    for (const auto& [from, to] : {std::pair("-a", "-c"), std::pair("-b", "-a")}) {
+      ASSERT_OK(Replace(zone + from, zone + to));
+      ASSERT_TRUE(AwaitRest());
+      EXPECT_LE(cluster_->node(zone + to).Status().segments[0].read_floor, then);
+    }
+  }
+  const auto log = volume().ReadLog(kPg, then, volume().vdl(), 1 << 20);
+  ASSERT_OK(log);
+  EXPECT_EQ(log->records.size(), 1u);
+}
+
+TEST_F(ReplaceSegmentTest, Group0WaitsUntilItsCopiedDirectoriesAreRecorded) {
+  adjust_storage_ = [](storage::StorageNodeOptions* node) {
+    node->copy_id = node->node == "az1-c" ? 77 : 0;
+  };
+  Start();
+  volume().members().NoteRecordedCopies({});
+  ASSERT_OK(Replace("az1-a", "az1-c"));
+  ASSERT_TRUE(AwaitRest());
+  std::promise<absl::Status> next;
+  volume().members().ReplaceSegment(kPg, "az2-a", "az2-c", false,
+                                    [&](const absl::Status& s) { next.set_value(s); });
+  EXPECT_THAT(next.get_future().get(),
+              StatusIs(absl::StatusCode::kUnavailable, HasSubstr("not recorded")));
+  volume().members().NoteRecordedCopies({77});
+  EXPECT_OK(Replace("az2-a", "az2-c"));
 }
 
 TEST_F(ReplaceSegmentTest, UndoneAndTheOldOneServesOn) {

@@ -128,7 +128,8 @@ void MemoryVolume::ReadPageAsync(const compute::ReadView& view, PageNo page, Pag
 
 void MemoryVolume::Prefetch(const compute::ReadView&, const std::vector<PageNo>&) {}
 
-absl::Status MemoryVolume::CheckRoom(uint64_t /*bytes*/, compute::RoomUse use) const {
+absl::Status MemoryVolume::CheckRoom(uint64_t /*bytes*/, compute::RoomUse use,
+                                     const std::vector<PageNo>& /*pages*/) const {
   std::lock_guard<std::mutex> lock(mutex_);
   return use <= room_for_ ? absl::OkStatus() : absl::ResourceExhaustedError("no space on az1-a");
 }

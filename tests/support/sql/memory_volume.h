@@ -48,7 +48,8 @@ class MemoryVolume : public compute::PageVolume {
   void ReadPageAsync(const compute::ReadView& view, PageNo page, PageCallback done) override;
   void Prefetch(const compute::ReadView& view, const std::vector<PageNo>& pages) override;
   absl::Status CheckAppend(uint64_t bytes, const std::vector<PageNo>& pages) const override;
-  absl::Status CheckRoom(uint64_t bytes, compute::RoomUse use) const override;
+  absl::Status CheckRoom(uint64_t bytes, compute::RoomUse use,
+                         const std::vector<PageNo>& pages) const override;
   absl::StatusOr<Lsn> Append(std::vector<compute::PageWrite> writes) override;
   void WhenDurable(Lsn lsn, absl::Duration timeout, DurableCallback done) override;
   void WhenCurrent(absl::Duration timeout, DurableCallback done) override;
