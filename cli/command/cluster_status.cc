@@ -19,6 +19,8 @@
 #include "cli/status/draw.h"
 #include "cli/status/local_nodes.h"
 #include "cli/status/machines.h"
+#include "cli/status/placement.h"
+#include "client/admin/cluster_poll.h"
 #include "client/admin/status_client.h"
 #include "common/base/printable.h"
 #include "common/base/status.h"
@@ -89,10 +91,8 @@ absl::StatusOr<admin::ClusterStatus> AskRemoteCluster(GlobalOptions options) {
   const fleet::FleetState& state = options.remote->state();
   const fleet::DatabaseRecord& database = *fleet::FindDatabase(
       state.catalog(), options.database.empty() ? kMainDatabase : options.database);
-  admin::KnownNodes known;
-  const std::vector<fleet::PlacedServer> storage =
-      fleet::StorageNodesOf(state.catalog(), state.machines());
-  for (const fleet::PlacedServer& node : storage) {
+  admin::KnownNodes known{.has_agents = true};
+  for (const fleet::PlacedServer& node : fleet::StorageNodesOf(state.catalog(), state.machines())) {
     known.storage.push_back({{.name = node.server->name(), .address = node.server->listen()},
                              node.machine->zone(),
                              {}});
@@ -103,13 +103,24 @@ absl::StatusOr<admin::ClusterStatus> AskRemoteCluster(GlobalOptions options) {
     known.compute.push_back({.name = node.server->name(), .address = node.server->listen()});
   }
   constexpr absl::Duration kTimeout = absl::Seconds(3);
-  auto segments = std::async(std::launch::async, [&] {
-    return admin::AskStorageNodesOf(VolumeId(database.volume()), fleet::AddressesOf(storage),
-                                    kTimeout);
-  });
-  const std::vector<ComputeNodeAnswer> answers = admin::AskEach(
-      fleet::AddressesOf(compute), {.method = rpc::kComputeStatusMethod, .timeout = kTimeout});
-  return admin::MakeClusterStatus(std::move(known), segments.get(), answers);
+  const auto ask_storage = [&](const std::vector<std::string>& addresses) {
+    return admin::AskStorageNodesOf(VolumeId(database.volume()), addresses, kTimeout);
+  };
+  const auto ask_compute = [&] {
+    return admin::AskEach(fleet::AddressesOf(compute),
+                          {.method = rpc::kComputeStatusMethod, .timeout = kTimeout});
+  };
+  return admin::PollCluster(std::move(known),
+                            fleet::HoldersOf(database, state.catalog(), state.machines()),
+                            {ask_storage, ask_compute});
+}
+
+std::string DrawFleetAndMachines(const fleet::FleetState& state) {
+  const v1::PlacementReport* const report = fleet::PlacementOf(state);
+  return Text("\n",
+              report != nullptr ? DrawPlacementSummary(*report)
+                                : "fleet    unknown: no controller is heard\n",
+              "\n", DrawMachines(state));
 }
 
 bool IsStopped(const admin::ClusterStatus& cluster) {
@@ -128,7 +139,11 @@ std::string Render(const GlobalOptions& options, const admin::ClusterStatus& clu
     nlohmann::ordered_json json = admin::ClusterJson(cluster);
     if (edge.has_value()) json["edge"] = EdgeJson(*edge);
     if (!others.empty()) json["databases"] = DatabasesJson(others);
-    if (options.remote != nullptr) json["machines"] = MachinesJson(options.remote->state());
+    if (options.remote != nullptr) {
+      const v1::PlacementReport* const report = fleet::PlacementOf(options.remote->state());
+      json["fleet"] = report != nullptr ? PlacementJson(*report) : nlohmann::ordered_json();
+      json["machines"] = MachinesJson(options.remote->state());
+    }
     return PrintableLines(JsonText(json, watch ? kOneLine : 2)) + "\n";
   }
   if (IsStopped(cluster) && (!edge.has_value() || edge->process == ProcessState::kStopped)) {
@@ -139,7 +154,7 @@ std::string Render(const GlobalOptions& options, const admin::ClusterStatus& clu
   const DrawStyle style = StyleOfStdout();
   return DrawCluster(cluster, style) + (edge.has_value() ? DrawEdge(*edge, style) : "") +
          (others.empty() ? "" : "\n" + DrawDatabases(others)) +
-         (options.remote == nullptr ? "" : "\n" + DrawMachines(options.remote->state()));
+         (options.remote == nullptr ? "" : DrawFleetAndMachines(options.remote->state()));
 }
 
 // Only the folder of a local cluster tells of an edge.

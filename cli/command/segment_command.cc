@@ -8,10 +8,14 @@
 #include "cli/command/cluster_status.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
+#include "cli/fleet/client/remote_cluster.h"
+#include "cli/fleet/core/targets.h"
+#include "cli/status/groups.h"
 #include "client/admin/change_outcome.h"
 #include "client/admin/cluster_status.h"
 #include "client/admin/compute_client.h"
 #include "client/admin/status_client.h"
+#include "common/base/database.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
@@ -73,19 +77,8 @@ int ShowStatus(const GlobalOptions& options) {
     return kExitOk;
   }
   const absl::StatusOr<admin::ClusterStatus> cluster = GatherStatus(options);
-  for (const v1::PgProgress& pg : status->pgs()) {
-    std::cout << "pg " << pg.pg() << "  membership " << pg.membership()
-              << (pg.is_in_effect() ? "" : " (not in effect yet)") << " ";
-    for (const v1::MemberProgress& member : pg.members()) {
-      std::cout << " " << member.node()
-                << (rpc::StateOf(member) == MemberState::kLost ? " (lost)" : "");
-    }
-    std::cout << "\n";
-    if (!cluster.ok()) continue;
-    for (const admin::ChangeView& change : cluster->changes) {
-      if (change.pg == pg.pg()) std::cout << "      " << admin::DescribeChange(change) << "\n";
-    }
-  }
+  const auto draw = options.remote != nullptr ? DrawGroupsByCopyset : DrawGroups;
+  std::cout << draw(*status, cluster.ok() ? cluster->changes : std::vector<admin::ChangeView>());
   return kExitOk;
 }
 
@@ -150,6 +143,28 @@ absl::Status WaitUntilOver(const GlobalOptions& options, const admin::SegmentRep
       "the change is not finished yet and continues: see `segment status`");
 }
 
+// Makes an accepted change the group's target, or the controller would move the segment back.
+// `before`: the group as it was before the request.
+void RecordInCatalog(const GlobalOptions& options, const admin::SegmentReplacement& wish,
+                     bool is_undo, const v1::PgProgress* before) {
+  std::string from = wish.from, to = wish.to;
+  if (is_undo) {
+    if (before == nullptr) return;
+    const auto change = std::ranges::find(before->changes(), wish.from, &v1::ChangeProgress::from);
+    if (change == before->changes().end()) return;
+    from = change->to();
+    to = wish.from;
+  }
+  if (from == to) return;
+  const std::string database = options.database.empty() ? kMainDatabase : options.database;
+  const absl::Status recorded = options.remote->Update([&](fleet::Catalog* catalog) {
+    return fleet::RecordMove(database, wish.pg, from, to, catalog);
+  });
+  if (recorded.ok()) return;
+  std::cerr << "warning: the catalog has not recorded the change, so the controller may revert it: "
+            << View(recorded.message()) << "\n";
+}
+
 // Asks for the change; the slot that the member had then. UNAVAILABLE means to ask again: an
 // earlier step, a segment that is being dropped, or a mirror that first reopens its volume.
 absl::StatusOr<std::optional<uint32_t>> Request(const GlobalOptions& options,
@@ -168,6 +183,7 @@ absl::StatusOr<std::optional<uint32_t>> Request(const GlobalOptions& options,
     }
     if (status.ok()) {
       const v1::PgProgress* pg = GroupOf(writer->status, wish.pg);
+      if (options.remote != nullptr) RecordInCatalog(options, wish, is_undo, pg);
       return pg == nullptr ? std::nullopt : admin::SlotToReplace(*pg, wish.from);
     }
     const bool is_mirror = writer.ok() && rpc::RoleOf(writer->status) == RoleKind::kMirror;

@@ -1,4 +1,4 @@
-// Drawing: lines of text with a colour each, framed per zone, zones joined side by side.
+// Drawing: the volume, the compute nodes and the edge. draw_storage.cc has the storage nodes.
 #include "cli/status/draw.h"
 
 #include <sys/ioctl.h>
@@ -8,237 +8,28 @@
 #include <cctype>
 #include <cmath>
 #include <cstdlib>
-#include <map>
 #include <optional>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_format.h"
-#include "absl/strings/str_join.h"
 #include "absl/time/time.h"
+#include "cli/status/canvas.h"
+#include "cli/status/draw_storage.h"
 #include "cli/status/local_nodes.h"
 #include "cli/status/table.h"
 #include "common/base/byte_size.h"
 #include "common/base/ids.h"
 #include "common/base/printable.h"
 #include "common/base/text.h"
-#include "common/quorum/quorum.h"
 #include "common/rpc/status_wire.h"
 
 namespace sextant::cli {
 namespace {
 
-enum class Tone { kPlain, kGood, kWarning, kBad, kFaint, kBold };
-
-struct Span {
-  std::string text;
-  Tone tone = Tone::kPlain;
-};
-
-// The output so far. All text passes through here and is escaped, whoever wrote it.
-class Canvas {
- public:
-  explicit Canvas(bool color) : color_(color) {}
-
-  Canvas& Add(const std::string& text, Tone tone = Tone::kPlain) {
-    const char* code = tone == Tone::kGood      ? "32"
-                       : tone == Tone::kWarning ? "33"
-                       : tone == Tone::kBad     ? "31"
-                       : tone == Tone::kFaint   ? "2"
-                                                : "1";
-    const bool is_plain = !color_ || tone == Tone::kPlain;
-    text_ += is_plain ? Printable(text) : Text("\x1b[", code, "m", Printable(text), "\x1b[0m");
-    return *this;
-  }
-  void EndLine() { text_ += "\n"; }
-  // A line that continues the one above it; nothing if `text` is empty.
-  void AddNote(const std::string& text) {
-    if (!text.empty()) Add("         " + text).EndLine();
-  }
-  const std::string& text() const { return text_; }
-
- private:
-  const bool color_;
-  std::string text_;
-};
-
-Tone ToneOfSegment(const std::string& name) {
-  const std::optional<MemberState> state = ParseMemberState(name);
-  if (state == MemberState::kStreaming) return Tone::kGood;
-  const bool is_passing =
-      !state || state == MemberState::kBehind || state == MemberState::kRaisingEpoch;
-  return is_passing ? Tone::kWarning : Tone::kBad;
-}
-
 Tone ToneOfPhase(std::optional<NodePhase> phase) {
   if (phase == NodePhase::kOpen || phase == NodePhase::kFollowing) return Tone::kGood;
   return phase == NodePhase::kFailed || phase == NodePhase::kFenced ? Tone::kBad : Tone::kWarning;
-}
-
-// The one segment of a node.
-std::vector<Span> SegmentLines(const admin::SegmentView& segment) {
-  std::string numbers = segment.scl ? Text("  SCL ", *segment.scl) : "  SCL ?";
-  if (segment.lag) numbers += Text("  lag ", *segment.lag);
-  return {{"  " + segment.state, ToneOfSegment(segment.state)}, {numbers}};
-}
-
-// Many segments of a node: how many in which state, the shortest and the one most behind.
-std::vector<Span> SummaryLines(const std::vector<admin::SegmentView>& segments) {
-  std::map<std::string, int> by_state;
-  const admin::SegmentView* lowest = nullptr;
-  const admin::SegmentView* worst = nullptr;
-  for (const admin::SegmentView& segment : segments) {
-    ++by_state[segment.state];
-    if (segment.scl && (lowest == nullptr || *segment.scl < *lowest->scl)) lowest = &segment;
-    if (segment.lag && (worst == nullptr || *segment.lag > *worst->lag)) worst = &segment;
-  }
-  std::vector<Span> lines;
-  for (const auto& [state, count] : by_state) {
-    lines.push_back(
-        {Text("  ", count, "/", segments.size(), " PGs ", state), ToneOfSegment(state)});
-  }
-  lines.push_back({lowest == nullptr ? "  SCL ?" : Text("  SCL min ", *lowest->scl)});
-  if (worst != nullptr) {
-    std::string lag = Text("  lag max ", *worst->lag);
-    if (*worst->lag > 0) lag += Text(" (pg ", worst->pg, ")");
-    lines.push_back({lag});
-  }
-  return lines;
-}
-
-std::vector<Span> NodeLines(const admin::StorageNodeView& node) {
-  std::vector<Span> lines;
-  const bool runs = IsProcessIn(node, ProcessState::kRunning);
-  const bool is_paused = IsProcessIn(node, ProcessState::kPaused);
-  if (node.process.empty()) {
-    lines.push_back({node.name, Tone::kBold});
-  } else {
-    lines.push_back({Text(node.name, "  ", node.process), runs        ? Tone::kGood
-                                                          : is_paused ? Tone::kWarning
-                                                                      : Tone::kBad});
-  }
-  if (!node.answers && (runs || is_paused)) {
-    lines.push_back({runs ? "  " + node.error : "  does not answer", Tone::kWarning});
-  }
-  const std::vector<Span> segments =
-      node.segments.empty()
-          ? std::vector<Span>{{node.answers ? "  no segment" : "  segments unknown", Tone::kFaint}}
-      : node.segments.size() == 1 ? SegmentLines(node.segments[0])
-                                  : SummaryLines(node.segments);
-  lines.insert(lines.end(), segments.begin(), segments.end());
-  return lines;
-}
-
-// A node that was not polled is judged by the writer's view of its segments.
-bool IsDown(const admin::StorageNodeView& node) {
-  if (node.answers || !node.error.empty()) return !node.answers;
-  return std::ranges::all_of(node.segments, [](const admin::SegmentView& segment) {
-    return ParseMemberState(segment.state) == MemberState::kDown;
-  });
-}
-
-struct Zone {
-  std::string name;
-  bool is_down = true;
-  std::vector<Span> lines = {};
-
-  Span Title() const {
-    return {is_down ? name + " DOWN" : name, is_down ? Tone::kBad : Tone::kBold};
-  }
-};
-
-std::vector<Zone> Zones(const admin::ClusterStatus& cluster) {
-  std::vector<Zone> zones;
-  for (const admin::StorageNodeView& node : cluster.nodes) {
-    if (zones.empty() || zones.back().name != node.zone) zones.push_back({node.zone});
-    zones.back().is_down &= IsDown(node);
-    const std::vector<Span> lines = NodeLines(node);
-    zones.back().lines.insert(zones.back().lines.end(), lines.begin(), lines.end());
-  }
-  return zones;
-}
-
-std::vector<std::string> NodesWithFullDisks(const admin::ClusterStatus& cluster) {
-  const auto is_full = [](const admin::SegmentView& segment) {
-    return ParseMemberState(segment.state) == MemberState::kNoSpace;
-  };
-  std::vector<std::string> names;
-  for (const admin::StorageNodeView& node : cluster.nodes) {
-    if (!IsDown(node) && std::ranges::any_of(node.segments, is_full)) names.push_back(node.name);
-  }
-  return names;
-}
-
-// Whether a write quorum would be missing even if no disk were full.
-bool LacksCopies(const admin::ClusterStatus& cluster) {
-  const auto full = static_cast<int>(NodesWithFullDisks(cluster).size());
-  return cluster.streaming_members && *cluster.streaming_members + full < quorum::kWriteQuorum;
-}
-
-// Only if a zone is down, or the write quorum has no member to spare.
-void DrawHeadline(const admin::ClusterStatus& cluster, const std::vector<Zone>& zones,
-                  Canvas* out) {
-  std::vector<std::string> alerts;
-  for (const Zone& zone : zones) {
-    if (zone.is_down) alerts.push_back(Text("zone ", zone.name, " is down"));
-  }
-  const std::optional<int> members = cluster.streaming_members;
-  const std::string work = rpc::RoleOf(cluster.writer.status) == RoleKind::kMirror
-                               ? "replication to this region"
-                               : "commits";
-  if (members == quorum::kWriteQuorum) {
-    alerts.push_back(Text("one more loss stops ", work));
-  } else if (LacksCopies(cluster)) {
-    alerts.push_back(Text("too few copies for ", work));
-  } else if (members && *members < quorum::kWriteQuorum) {
-    alerts.push_back("disks are full, so the database cannot grow");
-  }
-  if (!alerts.empty()) out->Add("alert    " + absl::StrJoin(alerts, "; "), Tone::kBad).EndLine();
-}
-
-std::string Repeat(const std::string& piece, size_t count) {
-  std::string text;
-  for (size_t i = 0; i < count; ++i) text += piece;
-  return text;
-}
-
-size_t WidthOf(const Span& span) { return Printable(span.text).size(); }
-
-// One row of a zone's box, which has `inner` by `height` characters inside its frame.
-void DrawBoxRow(const Zone& zone, size_t row, size_t inner, size_t height, bool utf8, Canvas* out) {
-  const std::string bar = utf8 ? "─" : "-", side = utf8 ? "│" : "|";
-  if (row == 0) {
-    const Span title = zone.Title();
-    out->Add(utf8 ? "┌ " : "+ ").Add(title.text, title.tone);
-    out->Add(" " + Repeat(bar, inner - WidthOf(title)) + (utf8 ? "┐" : "+"));
-  } else if (row <= height) {
-    const Span line = row <= zone.lines.size() ? zone.lines[row - 1] : Span{};
-    out->Add(side + " ").Add(line.text, line.tone);
-    out->Add(std::string(inner - WidthOf(line) + 1, ' ') + side);
-  } else {
-    out->Add((utf8 ? "└" : "+") + Repeat(bar, inner + 2) + (utf8 ? "┘" : "+"));
-  }
-}
-
-void DrawZones(const std::vector<Zone>& zones, const DrawStyle& style, Canvas* out) {
-  size_t inner = 22, tallest = 0;
-  for (const Zone& zone : zones) {
-    tallest = std::max(tallest, zone.lines.size());
-    inner = std::max(inner, WidthOf(zone.Title()));
-    for (const Span& line : zone.lines) inner = std::max(inner, WidthOf(line));
-  }
-  const bool fits = (inner + 5) * zones.size() <= static_cast<size_t>(style.width) + 1;
-  const size_t abreast = fits ? zones.size() : 1;
-  for (size_t first = 0; first < zones.size(); first += abreast) {
-    const size_t height = fits ? tallest : zones[first].lines.size();
-    for (size_t row = 0; row < height + 2; ++row) {
-      for (size_t i = first; i < first + abreast; ++i) {
-        if (i > first) out->Add(" ");
-        DrawBoxRow(zones[i], row, inner, height, style.utf8, out);
-      }
-      out->EndLine();
-    }
-  }
 }
 
 void DrawVolume(const admin::ClusterStatus& cluster, Canvas* out) {
@@ -297,26 +88,6 @@ void DrawWriter(const admin::ClusterStatus& cluster, Canvas* out) {
   const std::string& trouble = status.mirror().trouble();
   if (trouble.empty() || trouble == status.detail()) return;
   out->Add("region   ").Add("does not follow", Tone::kBad).Add(": " + trouble).EndLine();
-}
-
-void DrawQuorum(const admin::ClusterStatus& cluster, Canvas* out) {
-  if (!cluster.streaming_members) return;
-  const int members = *cluster.streaming_members;
-  const Tone tone = members > quorum::kWriteQuorum    ? Tone::kGood
-                    : members == quorum::kWriteQuorum ? Tone::kWarning
-                                                      : Tone::kBad;
-  out->Add("quorum   ").Add(Text(members, " of ", quorum::kMembers, " segments streaming"), tone);
-  out->Add(Text(" (a commit needs ", quorum::kWriteQuorum, ")")).EndLine();
-  if (const std::vector<std::string> full = NodesWithFullDisks(cluster); !full.empty()) {
-    out->AddNote(Text("the disks of ", std::string(absl::StrJoin(full, ", ")),
-                      " are full: enlarge them, free space there, or delete rows"));
-  }
-  if (LacksCopies(cluster) && rpc::RoleOf(cluster.writer.status) == RoleKind::kWriter) {
-    out->AddNote("if storage nodes are lost for good, run `sextant volume repair`");
-  }
-  for (const admin::ChangeView& change : cluster.changes) {
-    out->Add(Text("change   pg ", change.pg, "  ", admin::DescribeChange(change))).EndLine();
-  }
 }
 
 void DrawReader(const admin::ComputeNodeView& node, bool is_binlog, Canvas* out) {
@@ -462,10 +233,9 @@ DrawStyle StyleOfStdout() {
 
 std::string DrawCluster(const admin::ClusterStatus& cluster, const DrawStyle& style) {
   Canvas out(style.color);
-  const std::vector<Zone> zones = Zones(cluster);
-  DrawHeadline(cluster, zones, &out);
+  DrawHeadline(cluster, &out);
   DrawVolume(cluster, &out);
-  DrawZones(zones, style, &out);
+  DrawZones(cluster, style, &out);
   DrawWriter(cluster, &out);
   DrawQuorum(cluster, &out);
   for (const admin::ComputeNodeView& reader : cluster.readers)

@@ -8,6 +8,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_format.h"
 #include "absl/time/time.h"
+#include "cli/fleet/core/records.h"
 #include "cli/fleet/core/reports.h"
 #include "cli/status/table.h"
 #include "common/base/database.h"
@@ -20,14 +21,27 @@ namespace {
 using fleet::MachineReport;
 using fleet::ServerReport;
 
-std::string MachineStateName(const fleet::Catalog& catalog, const MachineReport& machine) {
+// Only the controller observes that.
+bool IsMachineDrained(const fleet::FleetState& state, const fleet::MachineRecord& machine) {
+  const v1::PlacementReport* const report = fleet::PlacementOf(state);
+  return report != nullptr &&
+         std::ranges::all_of(machine.storage_nodes(), [report](const std::string& name) {
+           const v1::PlacementReport::Node* const node = fleet::FindNamed(report->nodes(), name);
+           return node != nullptr && node->state() == v1::PlacementReport::Node::DRAINED;
+         });
+}
+
+std::string MachineStateName(const fleet::FleetState& state, const MachineReport& machine) {
   if (!fleet::IsLive(machine)) {
     return fleet::IsDead(machine) ? "dead" : machine.was_heard() ? "silent" : "unknown";
   }
+  const fleet::Catalog& catalog = state.catalog();
   const fleet::MachineRecord* const record = fleet::FindMachine(catalog, machine.name());
   const bool is_recorded =
       catalog.stamp().version() > 0 && record != nullptr && record->id() == machine.id();
-  return is_recorded ? "up" : "joining";
+  if (!is_recorded) return "joining";
+  if (std::ranges::count(catalog.draining_machines(), machine.name()) == 0) return "up";
+  return IsMachineDrained(state, *record) ? "drained" : "draining";
 }
 
 std::string ServerStateName(const MachineReport& machine, const ServerReport& server) {
@@ -52,8 +66,7 @@ std::string MachineTable(const fleet::FleetState& state) {
       {"machine", "zone", "state", "version", "disk free", "certificate until", "address"}};
   for (const MachineReport& machine : state.machines()) {
     rows.push_back(
-        {machine.name(), machine.zone(), MachineStateName(state.catalog(), machine),
-         machine.version(),
+        {machine.name(), machine.zone(), MachineStateName(state, machine), machine.version(),
          absl::StrFormat("%.1f of %.1f GB", static_cast<double>(machine.disk_free_bytes()) / 1e9,
                          static_cast<double>(machine.disk_bytes()) / 1e9),
          ExpiryText(machine, "%Y-%m-%d"), machine.address()});
@@ -154,7 +167,7 @@ nlohmann::ordered_json MachinesJson(const fleet::FleetState& state) {
     const std::string expiry = ExpiryText(machine, "%Y-%m-%dT%H:%M:%SZ");
     machines.push_back({{"name", machine.name()},
                         {"zone", machine.zone()},
-                        {"state", MachineStateName(state.catalog(), machine)},
+                        {"state", MachineStateName(state, machine)},
                         {"version", machine.version()},
                         {"address", machine.address()},
                         {"disk_bytes", machine.disk_bytes()},

@@ -23,5 +23,24 @@ TEST(MachinesTest, TheServersOfASilentMachineAreUnknown) {
   }
 }
 
+TEST(MachinesTest, OnlyALiveControllerSaysThatAMachineIsDrained) {
+  using Node = v1::PlacementReport::Node;
+  fleet::testing::Cluster cluster(4);
+  cluster.catalog.add_draining_machines("m4");
+  const auto state_of_m4 = [&cluster] {
+    const std::string text = DrawMachines(cluster.State());
+    return text.substr(text.find("m4 "));
+  };
+  v1::PlacementReport& report = *cluster.machine("m1").mutable_placement();
+  for (const char* name : {"m4-a", "m4-b"}) report.add_nodes()->set_name(name);
+  report.mutable_nodes(0)->set_state(Node::DRAINED);
+  report.mutable_nodes(1)->set_state(Node::DRAINING);
+  EXPECT_THAT(state_of_m4(), ::testing::ContainsRegex("^m4 +az1 +draining"));
+  report.mutable_nodes(1)->set_state(Node::DRAINED);
+  EXPECT_THAT(state_of_m4(), ::testing::ContainsRegex("^m4 +az1 +drained"));
+  cluster.machine("m1").set_silence_ms(10'000);
+  EXPECT_THAT(state_of_m4(), ::testing::ContainsRegex("^m4 +az1 +draining"));
+}
+
 }  // namespace
 }  // namespace sextant::cli

@@ -98,6 +98,12 @@ Json ChangeJson(const ChangeView& change) {
   return json;
 }
 
+Json CopysetJson(const CopysetView& copyset) {
+  return {{"nodes", copyset.nodes},
+          {"pgs", copyset.pgs},
+          {"streaming_members", copyset.streaming_members}};
+}
+
 Json HoldJson(const HoldView& view) {
   const v1::ReadHold& hold = view.hold;
   return {{"node", view.node},
@@ -167,11 +173,14 @@ nlohmann::ordered_json ClusterJson(const ClusterStatus& cluster) {
   json["writer"] = WriterJson(cluster.writer);
   json["streaming_members"] =
       cluster.streaming_members ? Json(*cluster.streaming_members) : Json(nullptr);
+  json["degraded_groups"] = JsonIf(cluster.streaming_members.has_value(), cluster.degraded_groups);
   json["archive"] = ArchiveJson(writer.archive());
   json["readers"] = JsonArray(cluster.readers, ReaderJson);
   const ComputeNodeView* const next = NextWriter(cluster);
   json["next_writer"] = next != nullptr ? Json(next->name) : Json(nullptr);
   json["nodes"] = JsonArray(cluster.nodes, StorageNodeJson);
+  json["other_nodes"] = JsonIf(cluster.has_agents, cluster.other_nodes);
+  json["copysets"] = JsonArray(cluster.copysets, CopysetJson);
   json["changes"] = JsonArray(cluster.changes, ChangeJson);
   json["exposure"] = cluster.exposure;
   json["different_time_zones"] = cluster.time_zones;

@@ -74,8 +74,9 @@ void FillLagsAmongSegments(ClusterStatus* cluster) {
   }
 }
 
-// Returns whether the member streams.
-bool AddMember(const v1::PgProgress& pg, const v1::MemberProgress& member, ClusterStatus* cluster) {
+// Returns the member's state, which is kDown if its node does not answer.
+std::optional<MemberState> AddMember(const v1::PgProgress& pg, const v1::MemberProgress& member,
+                                     ClusterStatus* cluster) {
   StorageNodeView* node = FindOrAddNode(member.node(), cluster);
   if (node->zone.empty()) node->zone = member.zone();
   SegmentView* segment = FindOrAddSegment(pg.pg(), node);
@@ -93,7 +94,10 @@ bool AddMember(const v1::PgProgress& pg, const v1::MemberProgress& member, Clust
   if (state == MemberState::kLost || (state == MemberState::kDown && *segment->scl == 0)) {
     segment->scl = segment->lag = std::nullopt;
   }
-  return state == MemberState::kStreaming && !has_gone;
+  const bool has_fault =
+      !node->error.empty() || segment->status.is_damaged() || state == MemberState::kNoSpace;
+  if (cluster->has_agents && IsArriving(pg, member) && !has_fault) segment->state = kArrivingState;
+  return node->error.empty() ? state : MemberState::kDown;
 }
 
 void AddChange(uint32_t pg, const v1::ChangeProgress& progress, ClusterStatus* cluster) {
@@ -106,6 +110,31 @@ void AddChange(uint32_t pg, const v1::ChangeProgress& progress, ClusterStatus* c
   }
 }
 
+// Returns the group as a copyset of its own.
+CopysetView AddGroup(const v1::PgProgress& pg, ClusterStatus* cluster) {
+  std::set<std::string> nodes;
+  std::multiset<std::string> streaming, reachable;
+  bool is_degraded = false;
+  for (const v1::MemberProgress& member : pg.members()) {
+    const std::optional<MemberState> state = AddMember(pg, member, cluster);
+    const bool streams = state == MemberState::kStreaming;
+    if (streams) streaming.insert(member.node());
+    if (streams || state == MemberState::kNoSpace) reachable.insert(member.node());
+    if (IsArriving(pg, member)) continue;
+    nodes.insert(member.node());
+    is_degraded |= !streams;
+  }
+  for (const v1::ChangeProgress& change : pg.changes()) AddChange(pg.pg(), change, cluster);
+  const auto lower = [](std::optional<int>* fewest, int count) {
+    *fewest = std::min(fewest->value_or(quorum::kMembers), count);
+  };
+  const int members = CountTowardsQuorum(pg, streaming);
+  lower(&cluster->streaming_members, members);
+  lower(&cluster->reachable_members, CountTowardsQuorum(pg, reachable));
+  if (is_degraded) ++cluster->degraded_groups;
+  return {{nodes.begin(), nodes.end()}, {pg.pg()}, members};
+}
+
 void AddVolumeOfWriter(ClusterStatus* cluster) {
   const v1::ComputeStatus& status = cluster->writer.status;
   if (cluster->has_binlog_source() || (!rpc::IsOpen(status) && status.pgs().empty())) return;
@@ -116,15 +145,31 @@ void AddVolumeOfWriter(ClusterStatus* cluster) {
                      .segment_bytes = status.segment_bytes(),
                      .protection_groups = static_cast<uint32_t>(status.pgs_size()),
                      .is_from_writer = true};
+  std::map<std::vector<std::string>, CopysetView> copysets;
   for (const v1::PgProgress& pg : status.pgs()) {
-    std::multiset<std::string> streaming;
-    for (const v1::MemberProgress& member : pg.members()) {
-      if (AddMember(pg, member, cluster)) streaming.insert(member.node());
-    }
-    cluster->streaming_members = std::min(cluster->streaming_members.value_or(quorum::kMembers),
-                                          CountTowardsQuorum(pg, streaming));
-    for (const v1::ChangeProgress& change : pg.changes()) AddChange(pg.pg(), change, cluster);
+    const CopysetView group = AddGroup(pg, cluster);
+    const auto [known, is_new] = copysets.try_emplace(group.nodes, group);
+    if (is_new) continue;
+    CopysetView& copyset = known->second;
+    copyset.pgs.push_back(pg.pg());
+    copyset.streaming_members = std::min(copyset.streaming_members, group.streaming_members);
   }
+  for (auto& [nodes, copyset] : copysets) cluster->copysets.push_back(std::move(copyset));
+  std::ranges::sort(cluster->copysets, {}, [](const CopysetView& copyset) {
+    return std::pair(copyset.streaming_members, copyset.pgs.front());
+  });
+}
+
+// `members` is empty without a writer. Any polled node that is silent may then have a segment.
+void LeaveOutOtherNodes(const std::set<std::string>& members, ClusterStatus* cluster) {
+  const auto is_other = [&members](const StorageNodeView& node) {
+    return members.empty() ? node.segments.empty() && node.error.empty()
+                           : !members.contains(node.name);
+  };
+  for (const StorageNodeView& node : cluster->nodes) {
+    if (is_other(node)) ++cluster->other_nodes[node.zone];
+  }
+  std::erase_if(cluster->nodes, is_other);
 }
 
 // Where all that answer are readers, one that is silent must have been the writer. Returns
@@ -202,6 +247,7 @@ ClusterStatus MakeClusterStatus(KnownNodes known, const std::vector<StorageAnswe
                                 const std::vector<ComputeNodeAnswer>& compute) {
   ClusterStatus cluster;
   cluster.is_binlog = known.is_binlog;
+  cluster.has_agents = known.has_agents;
   cluster.nodes = std::move(known.storage);
   for (size_t i = 0; i < storage.size() && i < cluster.nodes.size(); ++i) {
     NoteOutcome(storage[i].status(), &cluster.nodes[i]);
@@ -213,6 +259,7 @@ ClusterStatus MakeClusterStatus(KnownNodes known, const std::vector<StorageAnswe
   FillLagsAmongSegments(&cluster);
   AddComputeNodes(known.compute, compute, &cluster);
   AddVolumeOfWriter(&cluster);
+  if (cluster.has_agents) LeaveOutOtherNodes(MemberNodes(compute), &cluster);
   cluster.holds = HoldsOf(compute);
   cluster.time_zones = DifferentTimeZones(compute);
   cluster.refusal = FirstRefusal(compute);
@@ -220,6 +267,16 @@ ClusterStatus MakeClusterStatus(KnownNodes known, const std::vector<StorageAnswe
     return std::tie(a.zone, a.name) < std::tie(b.zone, b.name);
   });
   return cluster;
+}
+
+std::set<std::string> MemberNodes(const std::vector<ComputeNodeAnswer>& compute) {
+  std::set<std::string> nodes;
+  const size_t writer = WriterToShow(compute);
+  if (writer == compute.size() || !compute[writer].status.ok()) return nodes;
+  for (const v1::PgProgress& pg : compute[writer].status->pgs()) {
+    for (const v1::MemberProgress& member : pg.members()) nodes.insert(member.node());
+  }
+  return nodes;
 }
 
 std::string DescribeChange(const ChangeView& change) {

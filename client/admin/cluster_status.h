@@ -5,8 +5,10 @@
 #include <sys/types.h>
 
 #include <cstdint>
+#include <map>
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -19,10 +21,13 @@
 
 namespace sextant::admin {
 
+// The state of a segment that is moving to its node, in a cluster of agents.
+inline constexpr char kArrivingState[] = "arriving";
+
 // One copy of a protection group, as its node and the writer report it together.
 struct SegmentView {
   uint32_t pg = 0;
-  // The name of a MemberState, "rebuilding", or "idle" if only the segment's node reports it.
+  // The name of a MemberState, "rebuilding", "arriving", or "idle" if only its node reports it.
   std::string state;
   std::optional<uint64_t> scl;         // nullopt: unknown
   std::optional<uint64_t> lag;         // LSNs behind the last one of its protection group
@@ -66,6 +71,13 @@ struct ChangeView {
   uint64_t copied_bytes = 0;                // by it, so far
 };
 
+// The protection groups that have the same members, apart from arriving ones.
+struct CopysetView {
+  std::vector<std::string> nodes;  // by name
+  std::vector<uint32_t> pgs;
+  int streaming_members = 0;  // in the group that has the fewest
+};
+
 // A read that keeps the log from being collected.
 struct HoldView {
   std::string node;
@@ -80,6 +92,12 @@ struct ClusterStatus {
   std::vector<ComputeNodeView> readers;  // the other compute nodes
   // In the protection group that has the fewest; nullopt if no writer reports its members.
   std::optional<int> streaming_members;
+  std::optional<int> reachable_members;  // likewise, with those whose disk is full
+  uint32_t degraded_groups = 0;          // in which a member does not stream, and is not arriving
+  std::vector<CopysetView> copysets;     // the weakest first
+  // Under agents, `nodes` leaves out those that hold none of the volume. These count them by zone.
+  bool has_agents = false;
+  std::map<std::string, int> other_nodes;
   std::vector<ChangeView> changes;
   std::vector<HoldView> holds;  // the oldest first
   std::string exposure;         // a node's warning that it admits too many clients; empty: none
@@ -94,13 +112,18 @@ struct KnownNodes {
   std::vector<StorageNodeView> storage;
   std::vector<NodeView> compute;  // matched with the answers by address
   bool is_binlog = false;
+  bool has_agents = false;
 };
 
 using StorageAnswer = absl::StatusOr<v1::NodeStatus>;
 
-// `storage` stands in the order of `known.storage`. `compute` is not empty.
+// `storage` has the answers of the first nodes of `known.storage`; the others were not polled.
+// `compute` is not empty.
 ClusterStatus MakeClusterStatus(KnownNodes known, const std::vector<StorageAnswer>& storage,
                                 const std::vector<ComputeNodeAnswer>& compute);
+
+// The storage nodes that the writer among `compute` names as members.
+std::set<std::string> MemberNodes(const std::vector<ComputeNodeAnswer>& compute);
 
 // "az3-b -> az3-c: SCL 10 of 90, pages copied 41 % (12 MiB)".
 std::string DescribeChange(const ChangeView& change);

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "client/admin/member_health.h"
 #include "common/rpc/status_wire.h"
 
 namespace sextant::admin {
@@ -10,8 +11,8 @@ namespace {
 
 bool HasMemberOut(const v1::ComputeStatus& writer) {
   return std::ranges::any_of(writer.pgs(), [](const v1::PgProgress& pg) {
-    return std::ranges::any_of(pg.members(), [](const v1::MemberProgress& member) {
-      return rpc::StateOf(member) != MemberState::kStreaming;
+    return std::ranges::any_of(pg.members(), [&pg](const v1::MemberProgress& member) {
+      return rpc::StateOf(member) != MemberState::kStreaming && !IsArriving(pg, member);
     });
   });
 }

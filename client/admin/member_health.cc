@@ -1,6 +1,8 @@
 // See member_health.h.
 #include "client/admin/member_health.h"
 
+#include <algorithm>
+
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
 
@@ -16,6 +18,12 @@ std::string WhatMembersLack(const v1::ComputeStatus& writer, bool is_idle) {
     }
   }
   return "";
+}
+
+bool IsArriving(const v1::PgProgress& pg, const v1::MemberProgress& member) {
+  return std::ranges::any_of(pg.changes(), [&member](const v1::ChangeProgress& change) {
+    return change.to() == member.node() && change.from() != member.node();
+  });
 }
 
 int CountTowardsQuorum(const v1::PgProgress& pg, const std::multiset<std::string>& members) {

@@ -12,6 +12,9 @@ namespace sextant::admin {
 // does. `is_idle`: nobody writes, so that each must hold the very last record.
 std::string WhatMembersLack(const v1::ComputeStatus& writer, bool is_idle);
 
+// Whether the member is the target of a move that is not finished.
+bool IsArriving(const v1::PgProgress& pg, const v1::MemberProgress& member);
+
 // How many of `members` (by node) count towards the group's quorum. A member that is being replaced
 // and its candidate count as one, and only if both are among them.
 int CountTowardsQuorum(const v1::PgProgress& pg, const std::multiset<std::string>& members);

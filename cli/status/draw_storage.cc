@@ -1,0 +1,297 @@
+// See draw_storage.h.
+#include "cli/status/draw_storage.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "absl/strings/str_join.h"
+#include "cli/status/local_nodes.h"
+#include "cli/status/table.h"
+#include "common/quorum/quorum.h"
+#include "common/rpc/status_wire.h"
+
+namespace sextant::cli {
+namespace {
+
+// Of a volume that is spread over many nodes: the nodes of a zone, the copysets and the changes
+// that are listed.
+constexpr size_t kMostListed = 5;
+
+struct Span {
+  std::string text;
+  Tone tone = Tone::kPlain;
+};
+
+bool IsSpread(const admin::ClusterStatus& cluster) {
+  return cluster.has_agents || cluster.copysets.size() > 1;
+}
+
+Tone ToneOfQuorum(int members) {
+  return members > quorum::kWriteQuorum    ? Tone::kGood
+         : members == quorum::kWriteQuorum ? Tone::kWarning
+                                           : Tone::kBad;
+}
+
+Tone ToneOfSegment(const std::string& name) {
+  if (name == admin::kArrivingState) return Tone::kPlain;
+  const std::optional<MemberState> state = ParseMemberState(name);
+  if (state == MemberState::kStreaming) return Tone::kGood;
+  const bool is_passing =
+      !state || state == MemberState::kBehind || state == MemberState::kRaisingEpoch;
+  return is_passing ? Tone::kWarning : Tone::kBad;
+}
+
+// The one segment of a node.
+std::vector<Span> SegmentLines(const admin::SegmentView& segment) {
+  std::string numbers = segment.scl ? Text("  SCL ", *segment.scl) : "  SCL ?";
+  if (segment.lag) numbers += Text("  lag ", *segment.lag);
+  return {{"  " + segment.state, ToneOfSegment(segment.state)}, {numbers}};
+}
+
+// Many segments of a node: how many in which state, the shortest and the one most behind.
+std::vector<Span> SummaryLines(const std::vector<admin::SegmentView>& segments) {
+  std::map<std::string, int> by_state;
+  const admin::SegmentView* lowest = nullptr;
+  const admin::SegmentView* worst = nullptr;
+  for (const admin::SegmentView& segment : segments) {
+    ++by_state[segment.state];
+    if (segment.scl && (lowest == nullptr || *segment.scl < *lowest->scl)) lowest = &segment;
+    if (segment.lag && (worst == nullptr || *segment.lag > *worst->lag)) worst = &segment;
+  }
+  std::vector<Span> lines;
+  for (const auto& [state, count] : by_state) {
+    lines.push_back(
+        {Text("  ", count, "/", segments.size(), " PGs ", state), ToneOfSegment(state)});
+  }
+  lines.push_back({lowest == nullptr ? "  SCL ?" : Text("  SCL min ", *lowest->scl)});
+  if (worst != nullptr) {
+    std::string lag = Text("  lag max ", *worst->lag);
+    if (*worst->lag > 0) lag += Text(" (pg ", worst->pg, ")");
+    lines.push_back({lag});
+  }
+  return lines;
+}
+
+std::vector<Span> NodeLines(const admin::StorageNodeView& node) {
+  std::vector<Span> lines;
+  const bool runs = IsProcessIn(node, ProcessState::kRunning);
+  const bool is_paused = IsProcessIn(node, ProcessState::kPaused);
+  if (node.process.empty()) {
+    lines.push_back({node.name, Tone::kBold});
+  } else {
+    lines.push_back({Text(node.name, "  ", node.process), runs        ? Tone::kGood
+                                                          : is_paused ? Tone::kWarning
+                                                                      : Tone::kBad});
+  }
+  if (!node.answers && (runs || is_paused)) {
+    lines.push_back({runs ? "  " + node.error : "  does not answer", Tone::kWarning});
+  }
+  const std::vector<Span> segments =
+      node.segments.empty()
+          ? std::vector<Span>{{node.answers ? "  no segment" : "  segments unknown", Tone::kFaint}}
+      : node.segments.size() == 1 ? SegmentLines(node.segments[0])
+                                  : SummaryLines(node.segments);
+  lines.insert(lines.end(), segments.begin(), segments.end());
+  return lines;
+}
+
+// A node that was not polled is judged by the writer's view of its segments.
+bool IsDown(const admin::StorageNodeView& node) {
+  if (node.answers || !node.error.empty()) return !node.answers;
+  return std::ranges::all_of(node.segments, [](const admin::SegmentView& segment) {
+    return ParseMemberState(segment.state) == MemberState::kDown;
+  });
+}
+
+struct Zone {
+  std::string name;
+  bool is_down = true;
+  std::vector<Span> lines = {};
+
+  Span Title() const {
+    return {is_down ? name + " DOWN" : name, is_down ? Tone::kBad : Tone::kBold};
+  }
+};
+
+bool HasFault(const admin::StorageNodeView& node) {
+  return !node.error.empty() ||
+         std::ranges::any_of(node.segments, [](const admin::SegmentView& segment) {
+           return ParseMemberState(segment.state) != MemberState::kStreaming &&
+                  segment.state != admin::kArrivingState && segment.state != "idle";
+         });
+}
+
+// A zone with many nodes lists some of those with a fault, and counts the rest.
+Zone ZoneOf(const std::string& name, const admin::ClusterStatus& cluster) {
+  std::vector<const admin::StorageNodeView*> nodes;
+  for (const admin::StorageNodeView& node : cluster.nodes) {
+    if (node.zone == name) nodes.push_back(&node);
+  }
+  const bool lists_all = !IsSpread(cluster) || nodes.size() <= kMostListed;
+  Zone zone{name};
+  size_t faulty = 0, well = 0;
+  for (const admin::StorageNodeView* node : nodes) {
+    zone.is_down &= IsDown(*node);
+    if (!lists_all && !HasFault(*node)) {
+      ++well;
+    } else if (lists_all || ++faulty <= kMostListed) {
+      const std::vector<Span> lines = NodeLines(*node);
+      zone.lines.insert(zone.lines.end(), lines.begin(), lines.end());
+    }
+  }
+  if (faulty > kMostListed) {
+    zone.lines.push_back({Text(faulty - kMostListed, " more with a fault"), Tone::kBad});
+  }
+  if (well > 0) zone.lines.push_back({Counted(well, "node", "nodes") + " without a fault"});
+  if (const auto others = cluster.other_nodes.find(name); others != cluster.other_nodes.end()) {
+    zone.lines.push_back({Counted(others->second, "other node", "other nodes"), Tone::kFaint});
+  }
+  return zone;
+}
+
+std::vector<Zone> Zones(const admin::ClusterStatus& cluster) {
+  std::vector<Zone> zones;
+  for (const admin::StorageNodeView& node : cluster.nodes) {
+    if (zones.empty() || zones.back().name != node.zone)
+      zones.push_back(ZoneOf(node.zone, cluster));
+  }
+  return zones;
+}
+
+std::vector<std::string> NodesWithFullDisks(const admin::ClusterStatus& cluster) {
+  const auto is_full = [](const admin::SegmentView& segment) {
+    return ParseMemberState(segment.state) == MemberState::kNoSpace;
+  };
+  std::vector<std::string> names;
+  for (const admin::StorageNodeView& node : cluster.nodes) {
+    if (!IsDown(node) && std::ranges::any_of(node.segments, is_full)) names.push_back(node.name);
+  }
+  return names;
+}
+
+// Whether a write quorum would be missing even if no disk were full.
+bool LacksCopies(const admin::ClusterStatus& cluster) {
+  return cluster.reachable_members.value_or(quorum::kMembers) < quorum::kWriteQuorum;
+}
+
+std::string Repeat(const std::string& piece, size_t count) {
+  std::string text;
+  for (size_t i = 0; i < count; ++i) text += piece;
+  return text;
+}
+
+size_t WidthOf(const Span& span) { return Printable(span.text).size(); }
+
+// One row of a zone's box, which has `inner` by `height` characters inside its frame.
+void DrawBoxRow(const Zone& zone, size_t row, size_t inner, size_t height, bool utf8, Canvas* out) {
+  const std::string bar = utf8 ? "─" : "-", side = utf8 ? "│" : "|";
+  if (row == 0) {
+    const Span title = zone.Title();
+    out->Add(utf8 ? "┌ " : "+ ").Add(title.text, title.tone);
+    out->Add(" " + Repeat(bar, inner - WidthOf(title)) + (utf8 ? "┐" : "+"));
+  } else if (row <= height) {
+    const Span line = row <= zone.lines.size() ? zone.lines[row - 1] : Span{};
+    out->Add(side + " ").Add(line.text, line.tone);
+    out->Add(std::string(inner - WidthOf(line) + 1, ' ') + side);
+  } else {
+    out->Add((utf8 ? "└" : "+") + Repeat(bar, inner + 2) + (utf8 ? "┘" : "+"));
+  }
+}
+
+void DrawCopysets(const std::vector<admin::CopysetView>& copysets, Canvas* out) {
+  if (copysets.size() < 2) return;
+  const size_t listed = std::min(copysets.size(), kMostListed);
+  for (const admin::CopysetView& copyset : std::span(copysets).first(listed)) {
+    out->Add("copyset  ");
+    out->Add(Text(copyset.streaming_members, " of ", quorum::kMembers),
+             ToneOfQuorum(copyset.streaming_members));
+    out->Add(Text("  ", absl::StrJoin(copyset.nodes, " "), "  ",
+                  Counted(copyset.pgs.size(), "group", "groups")));
+    out->EndLine();
+  }
+  if (listed == copysets.size()) return;
+  out->AddNote(Text("and ", copysets.size() - listed, " more with at least ",
+                    copysets[listed].streaming_members, " of ", quorum::kMembers));
+}
+
+void DrawChanges(const admin::ClusterStatus& cluster, Canvas* out) {
+  const size_t all = cluster.changes.size();
+  const size_t listed = IsSpread(cluster) ? std::min(all, kMostListed) : all;
+  for (const admin::ChangeView& change : std::span(cluster.changes).first(listed)) {
+    out->Add(Text("change   pg ", change.pg, "  ", admin::DescribeChange(change))).EndLine();
+  }
+  if (listed < all) out->AddNote(Text("and ", all - listed, " more: see `sextant segment status`"));
+}
+
+}  // namespace
+
+void DrawHeadline(const admin::ClusterStatus& cluster, Canvas* out) {
+  std::vector<std::string> alerts;
+  for (const Zone& zone : Zones(cluster)) {
+    if (!zone.is_down) continue;
+    alerts.push_back(cluster.other_nodes.contains(zone.name)
+                         ? Text("the database's nodes in zone ", zone.name, " are down")
+                         : Text("zone ", zone.name, " is down"));
+  }
+  const std::optional<int> members = cluster.streaming_members;
+  const std::string work = rpc::RoleOf(cluster.writer.status) == RoleKind::kMirror
+                               ? "replication to this region"
+                               : "commits";
+  if (members == quorum::kWriteQuorum) {
+    alerts.push_back(Text("one more loss stops ", work));
+  } else if (LacksCopies(cluster)) {
+    alerts.push_back(Text("too few copies for ", work));
+  } else if (members && *members < quorum::kWriteQuorum) {
+    alerts.push_back("disks are full, so the database cannot grow");
+  }
+  if (!alerts.empty()) out->Add("alert    " + absl::StrJoin(alerts, "; "), Tone::kBad).EndLine();
+}
+
+void DrawZones(const admin::ClusterStatus& cluster, const DrawStyle& style, Canvas* out) {
+  const std::vector<Zone> zones = Zones(cluster);
+  size_t inner = 22, tallest = 0;
+  for (const Zone& zone : zones) {
+    tallest = std::max(tallest, zone.lines.size());
+    inner = std::max(inner, WidthOf(zone.Title()));
+    for (const Span& line : zone.lines) inner = std::max(inner, WidthOf(line));
+  }
+  const bool fits = (inner + 5) * zones.size() <= static_cast<size_t>(style.width) + 1;
+  const size_t abreast = fits ? zones.size() : 1;
+  for (size_t first = 0; first < zones.size(); first += abreast) {
+    const size_t height = fits ? tallest : zones[first].lines.size();
+    for (size_t row = 0; row < height + 2; ++row) {
+      for (size_t i = first; i < first + abreast; ++i) {
+        if (i > first) out->Add(" ");
+        DrawBoxRow(zones[i], row, inner, height, style.utf8, out);
+      }
+      out->EndLine();
+    }
+  }
+}
+
+void DrawQuorum(const admin::ClusterStatus& cluster, Canvas* out) {
+  if (!cluster.streaming_members) return;
+  const int members = *cluster.streaming_members;
+  const Tone tone = ToneOfQuorum(members);
+  out->Add("quorum   ").Add(Text(members, " of ", quorum::kMembers, " segments streaming"), tone);
+  out->Add(Text(" (a commit needs ", quorum::kWriteQuorum, ")")).EndLine();
+  if (cluster.has_agents && members < quorum::kMembers) {
+    out->AddNote(cluster.degraded_groups == 0
+                     ? "no copy is missing: a segment that moves counts when both its nodes stream"
+                     : Counted(cluster.degraded_groups, "group lacks", "groups lack") + " a copy");
+  }
+  if (const std::vector<std::string> full = NodesWithFullDisks(cluster); !full.empty()) {
+    out->AddNote(Text("the disks of ", std::string(absl::StrJoin(full, ", ")),
+                      " are full: enlarge them, free space there, or delete rows"));
+  }
+  if (LacksCopies(cluster) && rpc::RoleOf(cluster.writer.status) == RoleKind::kWriter) {
+    out->AddNote("if storage nodes are lost for good, run `sextant volume repair`");
+  }
+  DrawCopysets(cluster.copysets, out);
+  DrawChanges(cluster, out);
+}
+
+}  // namespace sextant::cli

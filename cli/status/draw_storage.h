@@ -1,0 +1,17 @@
+// Draws the storage nodes and protection groups of a ClusterStatus. Pure.
+#pragma once
+
+#include "cli/status/canvas.h"
+#include "cli/status/draw.h"
+#include "client/admin/cluster_status.h"
+
+namespace sextant::cli {
+
+// Only if a zone is down, or the write quorum of a group has no member to spare.
+void DrawHeadline(const admin::ClusterStatus& cluster, Canvas* out);
+// A box for each zone, side by side if they fit.
+void DrawZones(const admin::ClusterStatus& cluster, const DrawStyle& style, Canvas* out);
+// The weakest group, the copysets and the changes of members.
+void DrawQuorum(const admin::ClusterStatus& cluster, Canvas* out);
+
+}  // namespace sextant::cli
