@@ -101,6 +101,14 @@ groups:
           summary: The agent of {{ $labels.instance }} cannot do all of its work.
           description: "`sextant node list` gives the cause, such as a certificate that cannot be renewed or a full disk."
 
+      - alert: SextantMovesWait
+        expr: max by (job) (sextant_fleet_moves_left) > 0 and max by (job) (sextant_fleet_moves_under_way) == 0
+        for: 20m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} segments are to move, and none has moved for 20 minutes."
+          description: "`sextant fleet status` shows their nodes, and `sextant node explain NODE` says why they wait."
+
       - alert: SextantReaderCutOff
         expr: sextant_replica_is_following == 0
         for: 10m

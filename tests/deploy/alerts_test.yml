@@ -112,6 +112,10 @@ tests:
       - {series: 'sextant_agent_server_crashes{instance="well"}', values: "0x30 1x30"}
       - {series: 'sextant_agent_troubles{instance="troubled"}', values: "0x30 1x30"}
       - {series: 'sextant_agent_troubles{instance="well"}', values: "0x55 1x5"}
+      - {series: 'sextant_fleet_moves_left{job="a-agent"}', values: "9x60"}
+      - {series: 'sextant_fleet_moves_under_way{job="a-agent"}', values: "2x30 0x30"}
+      - {series: 'sextant_fleet_moves_left{job="busy-agent"}', values: "9x60"}
+      - {series: 'sextant_fleet_moves_under_way{job="busy-agent"}', values: "2x55 0x5"}
     promql_expr_test:
       - expr: count by (alertname, instance, job) (ALERTS{alertstate="firing"})
         eval_time: 60m
@@ -121,6 +125,7 @@ tests:
           - {labels: '{alertname="SextantServerDown", instance="stuck"}', value: 1}
           - {labels: '{alertname="SextantServerCrashes", instance="crashing"}', value: 1}
           - {labels: '{alertname="SextantAgentTrouble", instance="troubled"}', value: 1}
+          - {labels: '{alertname="SextantMovesWait", job="a-agent"}', value: 1}
 
   # Following regions: one stands still, one is slow, and one reopens its copy for a moment.
   - interval: 1m

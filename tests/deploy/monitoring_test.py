@@ -121,10 +121,12 @@ def mirror_metrics() -> dict[str, list[tuple[set[str], float]]]:
 def agent_metrics() -> dict[str, list[tuple[set[str], float]]]:
     agents = Agents(bin_folder)
     try:
-        host = agents.hosts[0]
-        agents.launch([agents.sextant, "start", f"--join={host}", f"--listen={host}", "--zone=a", "--name=m1",
-                       "--dir=m1", "--insecure", "--storage-nodes=0", "--no-edge"])
-        return eventually(lambda: samples_at([f"{host}:7001"]))
+        agents.start(is_secure=False)
+
+        def with_one_controller() -> Any:
+            found = samples_at([f"{host}:7001" for host in agents.hosts])
+            return len(found.get("sextant_fleet_node_stored_bytes", [])) == 6 and found
+        return eventually(with_one_controller)
     finally:
         agents.end()
 

@@ -9,10 +9,46 @@
 #include "cli/fleet/core/reports.h"
 #include "common/base/host_port.h"
 #include "common/json/json_text.h"
+#include "common/quorum/quorum.h"
 #include "common/rpc/metric_values.h"
 
 namespace sextant::fleet {
 namespace {
+
+void AddFleetMetrics(const v1::PlacementReport& report,
+                     std::vector<prometheus::MetricFamily>* families) {
+  constexpr auto kGauge = prometheus::MetricType::Gauge;
+  prometheus::MetricFamily groups{
+      "sextant_fleet_groups", "Protection groups by the number of copies that answer", kGauge, {}};
+  for (int copies = 0; copies <= quorum::kMembers; ++copies) {
+    const uint32_t count =
+        copies < report.groups_by_copies_size() ? report.groups_by_copies(copies) : 0;
+    groups.metric.push_back(rpc::MetricValue(kGauge, count, {{"copies", std::to_string(copies)}}));
+  }
+  prometheus::MetricFamily stored{
+      "sextant_fleet_node_stored_bytes", "Size of a storage node's segments", kGauge, {}};
+  prometheus::MetricFamily capacity{
+      "sextant_fleet_node_capacity_bytes", "A storage node's part of its disk", kGauge, {}};
+  for (const v1::PlacementReport::Node& node : report.nodes()) {
+    const auto sample = [&node](uint64_t bytes) {
+      return rpc::MetricValue(kGauge, static_cast<double>(bytes),
+                              {{"node", node.name()}, {"node_zone", node.zone()}});
+    };
+    stored.metric.push_back(sample(node.stored_bytes()));
+    capacity.metric.push_back(sample(node.capacity_bytes()));
+  }
+  families->insert(families->end(),
+                   {groups, stored, capacity,
+                    rpc::Gauge("sextant_fleet_unobserved_databases",
+                               "Databases whose groups are not counted, because no writer answers",
+                               static_cast<uint64_t>(report.unobserved_size())),
+                    rpc::Gauge("sextant_fleet_moves_under_way", "Segments that are being moved",
+                               report.moves_under_way()),
+                    rpc::Gauge("sextant_fleet_moves_left", "Moves that wait or are under way",
+                               report.moves_left()),
+                    rpc::Gauge("sextant_fleet_move_bytes_left",
+                               "Bytes that these moves have yet to copy", report.bytes_left())});
+}
 
 class AgentCollectable final : public prometheus::Collectable {
  public:
@@ -30,7 +66,7 @@ class AgentCollectable final : public prometheus::Collectable {
       if (server.state() != ServerReport::SERVING) ++down;
       crashes += server.crashes();
     }
-    return {
+    std::vector<prometheus::MetricFamily> families = {
         rpc::Gauge("sextant_agent_silent_machines",
                    "Machines of the catalog that this agent has not heard of for ten seconds",
                    silent),
@@ -41,6 +77,9 @@ class AgentCollectable final : public prometheus::Collectable {
                    "Crashes of this machine's present servers since the agent started", crashes),
         rpc::Gauge("sextant_agent_catalog_version", "Version of this agent's copy of the catalog",
                    state.stamp().version())};
+    // Every agent has the report, but each would repeat the series of all nodes.
+    if (PlacementOf(state) == &own.placement()) AddFleetMetrics(own.placement(), &families);
+    return families;
   }
 
  private:
