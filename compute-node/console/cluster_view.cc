@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/time/clock.h"
+#include "client/admin/cluster_poll.h"
 #include "client/admin/compute_client.h"
 #include "client/admin/database_state.h"
 #include "client/admin/discovery.h"
@@ -15,6 +16,7 @@
 #include "client/database_list.h"
 #include "common/base/node_address.h"
 #include "common/base/text.h"
+#include "common/fleet/placement_file.h"
 #include "common/json/json_text.h"
 #include "common/rpc/status_wire.h"
 #include "common/shard/shard_name.h"
@@ -102,6 +104,12 @@ ViewJson ShardsJson(const std::vector<ShardAnswers>& shards) {
   return list;
 }
 
+void AddFleetJson(const std::string& placement_file, ViewJson* json) {
+  const absl::StatusOr<ViewJson> report = fleet::ReadPlacementFile(placement_file, absl::Now());
+  (*json)["fleet"] = report.ok() ? *report : ViewJson();
+  (*json)["fleet_trouble"] = View(report.status().message());
+}
+
 void AddTo(admin::RegionViews* regions, const std::vector<admin::ComputeNodeAnswer>& answers) {
   for (const admin::ComputeNodeAnswer& answer : answers) {
     if (answer.status.ok()) admin::AddToViews(answer.address, *answer.status, regions);
@@ -117,11 +125,14 @@ ClusterView::ClusterView(const ComputeFlags& flags, const NodeDirectory* nodes, 
       listen_(flags.common.server.listen),
       volume_(flags.volume.id),
       databases_file_(
-          shard::DatabaseOfClients(flags.database) == kMainDatabase ? flags.databases_file : "") {}
+          shard::DatabaseOfClients(flags.database) == kMainDatabase ? flags.databases_file : ""),
+      database_(flags.database),
+      fleet_file_(flags.fleet_file),
+      placement_file_(flags.placement_file) {}
 
 admin::KnownNodes ClusterView::KnownNodes() const {
   const NodeDirectory::Snapshot nodes = nodes_.Get();
-  admin::KnownNodes known;
+  admin::KnownNodes known{.has_agents = !fleet_file_.empty()};
   for (const StorageNodeAddress& node : nodes->storage_nodes) {
     known.storage.push_back(
         {{.name = node.member.node, .address = node.address}, node.member.zone, {}});
@@ -131,6 +142,13 @@ admin::KnownNodes ClusterView::KnownNodes() const {
     known.compute.push_back({.name = node.node, .address = node.address});
   }
   return known;
+}
+
+std::vector<std::string> ClusterView::Holders() const {
+  if (fleet_file_.empty()) return {};
+  const fleet::FleetFile file = fleet::ReadFleetFile(fleet_file_).value_or(fleet::FleetFile());
+  const fleet::DatabaseLocation* const database = file.FindDatabase(database_);
+  return database == nullptr ? std::vector<std::string>() : database->holders;
 }
 
 void ClusterView::Stop() {
@@ -173,20 +191,21 @@ void ClusterView::Rounds() {
 std::string ClusterView::Round(uint64_t since_ms, const std::string& authorization) {
   const admin::KnownNodes known = KnownNodes();
   const std::vector<std::string> region_addresses = AddressesOf(nodes_.Get()->other_regions);
-  auto storage = std::async(std::launch::async, [&] {
-    std::vector<std::string> addresses;
-    for (const admin::StorageNodeView& node : known.storage) addresses.push_back(node.address);
-    return admin::AskStorageNodesOf(volume_, addresses, rpc::kStatusTimeout, &poller_);
-  });
   auto elsewhere = std::async(std::launch::async, [&] {
     return admin::AskLeaders(region_addresses,
                              {.method = rpc::kComputeStatusMethod, .authorization = authorization},
                              &poller_);
   });
   auto shards = std::async(std::launch::async, [&] { return AskShards(authorization); });
-  const std::vector<admin::ComputeNodeAnswer> compute =
-      AskComputeNodes(known.compute, since_ms, authorization);
-  const admin::ClusterStatus cluster = admin::MakeClusterStatus(known, storage.get(), compute);
+  const auto ask_storage = [this](const std::vector<std::string>& addresses) {
+    return admin::AskStorageNodesOf(volume_, addresses, rpc::kStatusTimeout, &poller_);
+  };
+  std::vector<admin::ComputeNodeAnswer> compute;
+  const auto ask_compute = [&] {
+    return compute = AskComputeNodes(known.compute, since_ms, authorization);
+  };
+  const admin::ClusterStatus cluster =
+      admin::PollCluster(known, Holders(), {ask_storage, ask_compute});
   ViewJson activity = ViewJson::array();
   for (const admin::ComputeNodeAnswer& answer : compute) {
     if (answer.status.ok()) activity.push_back(ActivityJson(*answer.status));
@@ -196,14 +215,15 @@ std::string ClusterView::Round(uint64_t since_ms, const std::string& authorizati
     AddTo(&regions, compute);
     AddTo(&regions, elsewhere.get());
   }
-  return JsonText(
-      ViewJson{{"node", name_},
-               {"now_ms", absl::ToUnixMillis(absl::Now())},
-               {"regions", admin::RegionsJson(regions)},
-               {"distances", admin::RoundTripsJson(admin::RoundTripsFrom(*compute[0].status))},
-               {"cluster", admin::ClusterJson(cluster)},
-               {"shards", ShardsJson(shards.get())},
-               {"activity", std::move(activity)}});
+  ViewJson json{{"node", name_},
+                {"now_ms", absl::ToUnixMillis(absl::Now())},
+                {"regions", admin::RegionsJson(regions)},
+                {"distances", admin::RoundTripsJson(admin::RoundTripsFrom(*compute[0].status))},
+                {"cluster", admin::ClusterJson(cluster)},
+                {"shards", ShardsJson(shards.get())},
+                {"activity", std::move(activity)}};
+  if (!placement_file_.empty()) AddFleetJson(placement_file_, &json);
+  return JsonText(json);
 }
 
 std::vector<admin::ComputeNodeAnswer> ClusterView::AskComputeNodes(

@@ -1,5 +1,5 @@
-// ClusterView: what the console shows: all nodes of the cluster are asked, whichever of them it is.
-// Internal to server/.
+// ClusterView: what the console shows: the nodes of the database are asked, whichever of them it
+// is. Internal to server/.
 //
 // One round of questions at a time; whoever asks meanwhile shares the next. Nobody asks: no round.
 // Thread-safety: all methods from any thread.
@@ -47,6 +47,8 @@ class ClusterView final : public frontend::ConsoleNode {
   };
   // This node is the first compute node.
   admin::KnownNodes KnownNodes() const;
+  // The storage nodes to poll first; empty: all.
+  std::vector<std::string> Holders() const;
   void Rounds();
   std::string Round(uint64_t since_ms, const std::string& authorization);
   // This node's answer is the first.
@@ -61,6 +63,8 @@ class ClusterView final : public frontend::ConsoleNode {
   const std::string name_, listen_;   // of this node
   const VolumeId volume_;             // of a named database
   const std::string databases_file_;  // empty: the database cannot have shards
+  const std::string database_;
+  const std::string fleet_file_, placement_file_;  // empty: none
   rpc::StatusPoller poller_;
 
   std::mutex mutex_;  // of what follows

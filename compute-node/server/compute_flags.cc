@@ -148,6 +148,10 @@ void AddDatabaseFlags(CLI::App* app, ComputeFlags* flags) {
                   "File in which an agent lists the nodes, regions and volumes, in place of the "
                   "flags that name them. It is reloaded when it changes.")
       ->type_name("FILE");
+  app->add_option("--placement-file", flags->placement_file,
+                  "File in which an agent reports the use of all storage nodes and the moves, for "
+                  "the console.")
+      ->type_name("FILE");
   app->add_option("--databases", flags->databases_file,
                   "JSON file with the compute nodes of all shards. It is reloaded when it changes.")
       ->type_name("FILE");

@@ -51,6 +51,7 @@ struct ComputeFlags {
   std::string region;       // of this node; may be empty where there is one
   std::string database = kMainDatabase;
   std::string databases_file;  // where the shards are; empty: there is only one
+  std::string placement_file;  // for the console; empty: it shows no fleet
   std::string volume_text;     // of a named database, or to pin that of main
   bool create_volume = false;
   uint32_t page_bytes = 4096;

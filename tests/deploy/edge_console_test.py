@@ -80,6 +80,15 @@ class WithoutUsersTest(ConsoleCase):
                                 ({"Host": "other.example", "Origin": "http://other.example"}, 403)):
             self.assertEqual(self.ask("/console/status", headers).status, status, headers)
 
+    def test_the_fleet_is_shown(self) -> None:
+        def look() -> Any:
+            fleet = self.ask("/console/status").json().get("fleet")
+            return fleet and fleet["groups_by_copies"][6] == 2 and fleet  # of main and the catalog
+        fleet = eventually(look)
+        self.assertEqual([(zone["name"], zone["nodes"]) for zone in fleet["zones"]],
+                         [(name, {"up": 2}) for name in ("z1", "z2", "z3")])
+        eventually(lambda: "2 with 6 copies" in self.agents.run("cluster", "status"))
+
     def test_nothing_can_be_changed_and_only_the_console_is_passed_on(self) -> None:
         body = json.dumps({"node": self.cluster()["readers"][0]["name"]})
         self.assertIn("read-only", self.ask("/console/promote", {"X-Sextant-Console": "1"}, body).body)

@@ -7,9 +7,11 @@
 
 #include <algorithm>
 #include <csignal>
+#include <nlohmann/json.hpp>
 #include <set>
 #include <utility>
 
+#include "absl/time/clock.h"
 #include "cli/cluster/databases.h"
 #include "cli/cluster/programs.h"
 #include "cli/fleet/agent/agent_metrics.h"
@@ -20,12 +22,14 @@
 #include "cli/fleet/client/message_file.h"
 #include "cli/fleet/core/locations.h"
 #include "cli/fleet/core/records.h"
+#include "cli/status/placement.h"
 #include "client/database_login.h"
 #include "common/base/database.h"
 #include "common/base/features.h"
 #include "common/base/printable.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/fleet/placement_file.h"
 #include "common/rpc/checked_tls.h"
 #include "common/rpc/logging.h"
 
@@ -46,6 +50,13 @@ std::vector<std::string> HostsOfMachine(const MachineSetup& setup, const std::st
   }
   const std::set<std::string> unique(hosts.begin(), hosts.end());
   return {unique.begin(), unique.end()};
+}
+
+absl::Status WritePlacementForConsoles(const std::string& dir, const FleetState& state) {
+  const v1::PlacementReport* const report = PlacementOf(state);
+  return WritePlacementFile(
+      PlacementFilePath(dir),
+      report != nullptr ? cli::PlacementJson(*report) : nlohmann::ordered_json(), absl::Now());
 }
 
 }  // namespace
@@ -179,7 +190,8 @@ absl::Duration Agent::Supervise() {
   const FleetState state = exchanger_.State();
   std::vector<std::string> troubles = exchanger_.Troubles();
   const ServerPlan plan = Plan(state, &troubles);
-  const absl::Status written = WriteLocations(state, ReportOn(plan));
+  absl::Status written = WriteLocations(state, ReportOn(plan));
+  written.Update(WritePlacementForConsoles(setup_.dir, state));
   supervisor_.Reconcile(plan.servers);
   MachineReport own = ReportOn(plan);
   ObserveServers(&poller_, &own);

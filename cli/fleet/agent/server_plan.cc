@@ -99,8 +99,10 @@ class ServerPlanner {
     if (flags_.log.format != rpc::LogOptions().format) add("--log-format", flags_.log.format);
     if (server.kind() == ServerReport::COMPUTE) add("--role", "reader");
     const bool is_edge = server.kind() == ServerReport::EDGE;
-    const bool routes = shard::DatabaseOfClients(server.database()) == kMainDatabase &&
-                        now_.catalog.other_regions().empty();
+    const bool is_of_main = shard::DatabaseOfClients(server.database()) == kMainDatabase;
+    // The report names all databases, so the users of the others do not get it.
+    if (is_of_main) add("--placement-file", PlacementFilePath(setup_.dir));
+    const bool routes = is_of_main && now_.catalog.other_regions().empty();
     if (is_edge || routes) add("--databases", cli::DatabaseListPath(setup_.dir));
     if (is_edge && now_.has_edge_login) {
       add("--login-file", Text(LoginsPath(setup_.dir), "/", kMainDatabase));
@@ -247,6 +249,7 @@ std::string StorageNodeName(const std::string& machine, int index) {
   return Text(machine, "-", std::string(1, static_cast<char>('a' + index)));
 }
 std::string FleetFilePath(const std::string& dir) { return dir + "/fleet.json"; }
+std::string PlacementFilePath(const std::string& dir) { return dir + "/run/placement.json"; }
 std::string LoginsPath(const std::string& dir) { return dir + "/logins"; }
 std::string SettingsPath(const std::string& dir, const AdoptedServer& adopted) {
   return Text(dir, "/run/", KeyOf(adopted), ".yaml");

@@ -48,6 +48,7 @@ ServerPlan PlanServers(const MachineSetup& setup, const MachineNow& now, v1::Mac
 
 std::string StorageNodeName(const std::string& machine, int index);
 std::string FleetFilePath(const std::string& dir);
+std::string PlacementFilePath(const std::string& dir);
 std::string LoginsPath(const std::string& dir);
 // Where the agent keeps AdoptedServer::settings.
 std::string SettingsPath(const std::string& dir, const AdoptedServer& adopted);

@@ -3,9 +3,10 @@ import { bytes, count, element, fillRows, millis, plural, setText } from "./text
 
 const kWriteQuorum = 4;
 const kMostRows = 8;  // of one storage node
+const kMostNodes = 5;  // of one zone, under agents
 
 const kMarks = {
-  streaming: "ok", idle: "ok", behind: "warn", "raising-epoch": "busy", rebuilding: "busy",
+  streaming: "ok", idle: "ok", behind: "warn", "raising-epoch": "busy", rebuilding: "busy", arriving: "busy",
   damaged: "bad", lost: "bad", "no-space": "bad", down: "bad",
   open: "ok", following: "ok", recovering: "busy", "changing-role": "busy",
   "cut-off": "warn", fenced: "warn", failed: "bad",
@@ -22,7 +23,7 @@ function zonesDown(nodes) {
 }
 
 // The headline: { mark, title, text, isUrgent }.
-export function judge({ writer, readers, streaming_members: streaming, nodes, changes, next_writer: next, binlog }) {
+export function judge({ writer, readers, streaming_members: streaming, degraded_groups: degraded, nodes, other_nodes: others, changes, next_writer: next, binlog }) {
   const writes = writer.answers && (writer.phase === "open" || writer.role === "binlog-source");
   if (!writes) {
     if (writer.answers && writer.phase === "recovering") {
@@ -43,8 +44,9 @@ export function judge({ writer, readers, streaming_members: streaming, nodes, ch
   if (streaming === null) {
     return { mark: "warn", title: "Unknown", text: `${writer.name} does not report the state of the copies${aside}` };
   }
-  const copies = `${streaming} of 6 copies are up to date`;
-  const down = zonesDown(nodes).map((zone) => `zone ${zone} is down; `).join("");
+  // A segment that moves counts for the quorum only when both its nodes stream, but no copy is missing.
+  const copies = `${degraded === 0 && streaming > kWriteQuorum ? 6 : streaming} of 6 copies are up to date`;
+  const down = zonesDown(nodes).map((zone) => (others?.[zone] > 0 ? `the database's nodes in zone ${zone} are down; ` : `zone ${zone} is down; `)).join("");
   if (streaming < kWriteQuorum) {
     return { mark: "bad", title: "Commits wait", text: `${down}${copies}, and it takes ${kWriteQuorum}${aside}` };
   }
@@ -55,14 +57,14 @@ export function judge({ writer, readers, streaming_members: streaming, nodes, ch
     const work = writer.role === "mirror" ? "replication" : "commits";
     return { mark: "warn", isUrgent: true, title: `One more loss stops ${work}`, text: `${down}${copies}; ${writer.name} ${leads}${heals}${aside}` };
   }
-  if (streaming < 6 || silent > 0 || aside) {
+  if (degraded > 0 || silent > 0 || aside) {
     return { mark: "warn", title: "Weakened", text: `${writer.name} ${leads}, commits go on; ${copies}${heals}${aside}` };
   }
-  return { mark: "ok", title: "Healthy", text: `${writer.name} ${leads}; ${copies}` };
+  return { mark: "ok", title: "Healthy", text: `${writer.name} ${leads}; ${copies}${heals}` };
 }
 
 function segmentState(segment) {
-  if (segment.rebuilt_percent !== undefined) return `rebuilds, ${segment.rebuilt_percent} %`;
+  if (segment.rebuilt_percent !== undefined) return `${segment.state === "arriving" ? "arriving" : "rebuilds"}, ${segment.rebuilt_percent} %`;
   return segment.state.replace("-", " ");
 }
 
@@ -78,6 +80,8 @@ function segmentRow(node, segment, isFirst) {
     ],
   };
 }
+
+const isFault = ({ state }) => markOf(state) !== "ok" && state !== "arriving";
 
 // All segments where they are few; else those that need a look, and the others in one row.
 function nodeRows(node) {
@@ -101,8 +105,19 @@ function nodeRows(node) {
     epoch: Math.max(...node.segments.map((segment) => segment.epoch)),
   };
   const first = segmentRow(node, sum, true);
-  first.cells[1].mark = others.length > 0 ? "warn" : "ok";
+  first.cells[1].mark = others.some(isFault) ? "warn" : others.length > 0 ? "busy" : "ok";
   return [first, ...others.slice(0, kMostRows - 1).map((segment) => segmentRow(node, segment, false))];
+}
+
+// Of many nodes, some of those with a fault; the others are counted.
+function crowdRows(nodes) {
+  const faulty = nodes.filter((node) => !node.answers || node.segments.some(isFault));
+  const counted = (number, text, mark) => (number > 0 ? [{ key: text, cells: [plural(number, "node"), { text, mark }, "", "", ""] }] : []);
+  return [
+    ...faulty.slice(0, kMostNodes).flatMap(nodeRows),
+    ...counted(faulty.length - kMostNodes, "with a fault", "bad"),
+    ...counted(nodes.length - faulty.length, "without a fault", "ok"),
+  ];
 }
 
 function makeZone(name) {
@@ -123,7 +138,7 @@ function makeZone(name) {
   return panel;
 }
 
-export function showZones(place, { nodes }) {
+export function showZones(place, { nodes, other_nodes: others }) {
   const zones = [...new Set(nodes.map((node) => node.zone))].sort();
   const known = [...place.children].map((panel) => panel.dataset.zone);
   if (known.join() !== zones.join()) place.replaceChildren(...zones.map(makeZone));
@@ -133,12 +148,27 @@ export function showZones(place, { nodes }) {
     const answering = here.filter((node) => node.answers).length;
     const panel = place.children[i];
     const state = `${answering} of ${plural(here.length, "node")} ${answering === 1 ? "answers" : "answer"}`;
-    setText(panel.querySelector("small"), state);
+    const rest = others?.[zone] > 0 ? `; ${plural(others[zone], "other node")}` : "";
+    setText(panel.querySelector("small"), `${state}${rest}`);
     setText(panel.querySelector(".badge"), answering === 0 ? "Down" : "");
     panel.classList.toggle("down", answering === 0);
     panel.classList.toggle("degraded", answering > 0 && answering < here.length);
-    fillRows(panel.querySelector("tbody"), here.flatMap(nodeRows));
+    fillRows(panel.querySelector("tbody"), others && here.length > kMostNodes ? crowdRows(here) : here.flatMap(nodeRows));
   });
+}
+
+// The panel appears once the database's groups lie on different nodes.
+export function showCopysets(panel, { copysets }) {
+  panel.hidden = copysets.length < 2;
+  setText(panel.querySelector("small"), `${copysets.length} of this database, the weakest first`);
+  fillRows(panel.querySelector("tbody"), copysets.map(({ nodes, pgs, streaming_members: streaming }) => ({
+    key: nodes.join(" "),
+    cells: [
+      { text: `${streaming} of 6`, mark: streaming > kWriteQuorum ? "ok" : streaming === kWriteQuorum ? "warn" : "bad" },
+      { text: pgs.length, className: "number" },
+      { text: nodes.join(", "), className: "wide" },
+    ],
+  })));
 }
 
 function roleCell(node) {

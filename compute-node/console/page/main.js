@@ -1,5 +1,6 @@
 // Asks the node that the page came from, once a second, and goes to another when it is gone.
-import { judge, showComputeNodes, showRegions, showZones } from "./cluster.js";
+import { judge, showComputeNodes, showCopysets, showRegions, showZones } from "./cluster.js";
+import { judgeFleet, showFleet } from "./fleet.js";
 import { Events, showContention, showStatements, watchScrolling } from "./lists.js";
 import { History, makePlots } from "./plots.js";
 import { judgeShards, showShards } from "./shards.js";
@@ -106,12 +107,14 @@ function show(status) {
   const second = Math.floor(now / 1000) - 1;  // the last that every node has told of
   document.querySelector("main").hidden = false;
   document.querySelector("main").classList.remove("stale");
-  showState(judgeShards(judge(cluster), shards));
+  showState(judgeFleet(judgeShards(judge(cluster), shards), status.fleet));
   setText($("source"), `from ${node}, ${clock(now)}`);
   plots.draw(history, second);
   showZones($("zones"), cluster);
+  showCopysets($("copysets"), cluster);
   const readsOf = (name) => history.latest(name, second)?.reads ?? null;
   showComputeNodes($("compute").tBodies[0], cluster, readsOf, toolsFor);
+  showFleet($("fleet"), status);
   showShards($("shards"), shards);
   showRegions($("regions"), status);
   showStatements($("slow"), activity);
