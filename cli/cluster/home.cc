@@ -29,14 +29,9 @@ Home HomeOf(const std::string& dir) {
 }
 
 bool IsStartedFor(ProcessId process, const std::string& ready_path) {
-  std::ifstream command(Text("/proc/", process.pid, "/cmdline"));
-  for (std::string word; std::getline(command, word, '\0');) {
-    if (word != "--ready-file" || !std::getline(command, word, '\0')) continue;
-    std::error_code ignored;
-    return fs::equivalent(fs::path(word).parent_path(), fs::path(ready_path).parent_path(),
-                          ignored);
-  }
-  return false;
+  const fs::path named = ValueOfFlag(CommandOf(process.pid), "--ready-file");
+  std::error_code ignored;
+  return fs::equivalent(named.parent_path(), fs::path(ready_path).parent_path(), ignored);
 }
 
 }  // namespace sextant::cli

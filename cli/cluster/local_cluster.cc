@@ -336,10 +336,8 @@ absl::StatusOr<std::vector<NodeOutcome>> LocalCluster::Start(const Names& names,
     }
     if (before == ProcessState::kRunning) outcomes.push_back({name, "was running already"});
     if (before != ProcessState::kStopped) continue;
-    std::error_code is_new;
-    const uint64_t log_begin = fs::file_size(LogPath(dir_, name), is_new);
+    started[node] = SizeOfLog(LogPath(dir_, name));
     RETURN_IF_ERROR(LaunchNode(node, log_level, flags, environment));
-    started[node] = is_new ? 0 : log_begin;
     progress_(Text("starting ", name, " (pid ", node->process.pid, ", ", node->listen, ")"));
     outcomes.push_back({name, "started"});
   }
@@ -355,24 +353,17 @@ void LocalCluster::StopGroup(const Names& names, bool (*belongs)(const NodeState
   for (const NodeState* server : state_.servers()) {
     const NodeState& node = *server;
     if (!belongs(node) || !Contains(names, node.name)) continue;
-    if (!Signal(node.process, SIGTERM).ok()) {
+    if (!AskToStop(node.process).ok()) {
       outcomes->push_back({node.name, "was stopped"});
       continue;
     }
-    (void)Signal(node.process, SIGCONT);  // a paused process could not act on SIGTERM
     progress_(Text("stopping ", node.name, " (pid ", node.process.pid, ")"));
     asked.push_back(&node);
   }
   const absl::Time deadline = absl::Now() + grace;
   for (const NodeState* node : asked) {
-    if (WaitForExit(node->process, std::max(deadline - absl::Now(), absl::ZeroDuration()))) {
-      outcomes->push_back({node->name, "stopped"});
-      continue;
-    }
-    (void)Signal(node->process, SIGKILL);
-    const bool is_gone = WaitForExit(node->process, absl::Seconds(5));
     outcomes->push_back(
-        {node->name, is_gone ? "killed after the grace time" : "does not end", is_gone});
+        OutcomeOfStop(node->name, AwaitStop(node->process, deadline - absl::Now())));
   }
 }
 
@@ -437,6 +428,11 @@ std::vector<NodeOutcome> PauseNodes(const ClusterState& state, const Names& name
 }
 std::vector<NodeOutcome> ResumeNodes(const ClusterState& state, const Names& names) {
   return SignalNodes(state, names, SIGCONT, ProcessState::kRunning, "resumed");
+}
+
+NodeOutcome OutcomeOfStop(const std::string& node, Ending ending) {
+  if (ending == Ending::kStillRuns) return {node, "does not end", /*is_ok=*/false};
+  return {node, ending == Ending::kKilled ? "killed after the grace time" : "stopped"};
 }
 
 absl::Status AwaitReady(const std::string& dir, const NodeState& node, absl::Time deadline,

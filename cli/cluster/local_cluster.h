@@ -44,6 +44,7 @@ struct NodeOutcome {
   std::string did;  // "started", "was running", "stopped", "killed", "paused", ...
   bool is_ok = true;
 };
+NodeOutcome OutcomeOfStop(const std::string& node, Ending ending);
 
 class LocalCluster {
  public:

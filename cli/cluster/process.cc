@@ -13,6 +13,8 @@
 #include <filesystem>
 #include <sstream>
 
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_split.h"
 #include "common/base/text.h"
 #include "common/file/file.h"
 #include "common/run/poll.h"
@@ -25,7 +27,7 @@ namespace {
 // Reaps `pid` if it is a child of ours that has ended; harmless for any other.
 void ReapIfChild(pid_t pid) {
   int ignored = 0;
-  waitpid(pid, &ignored, WNOHANG);
+  if (pid > 0) waitpid(pid, &ignored, WNOHANG);
 }
 
 // The state in /proc/PID/stat is that of the first thread, which may be a zombie while others still
@@ -148,6 +150,50 @@ bool WaitForExit(ProcessId process, absl::Duration timeout) {
     ReapIfChild(process.pid);  // after looking: one that ends in between is reaped the next time
     return has_ended;
   });
+}
+
+absl::Status AskToStop(ProcessId process) {
+  absl::Status sent = Signal(process, SIGTERM);
+  Signal(process, SIGCONT).IgnoreError();  // a paused process could not act on SIGTERM
+  return sent;
+}
+
+Ending AwaitStop(ProcessId process, absl::Duration grace) {
+  if (WaitForExit(process, grace)) return Ending::kStopped;
+  Signal(process, SIGKILL).IgnoreError();
+  return WaitForExit(process, absl::Seconds(10)) ? Ending::kKilled : Ending::kStillRuns;
+}
+
+std::vector<std::string> CommandOf(pid_t pid) {
+  std::vector<std::string> words =
+      absl::StrSplit(file::Read(Text("/proc/", pid, "/cmdline")).value_or(""), '\0');
+  words.pop_back();
+  return words;
+}
+
+std::string ValueOfFlag(const std::vector<std::string>& command, std::string_view flag) {
+  const auto found = std::find(command.begin(), command.end(), flag);
+  return command.end() - found < 2 ? "" : found[1];
+}
+
+std::vector<RunningCommand> FindCommands(std::string_view argument) {
+  std::vector<RunningCommand> found;
+  std::error_code error;
+  for (const auto& entry : std::filesystem::directory_iterator("/proc", error)) {
+    pid_t pid = 0;
+    if (!absl::SimpleAtoi(entry.path().filename().string(), &pid)) continue;
+    std::vector<std::string> words = CommandOf(pid);
+    if (words.size() < 2 || words[1] != argument) continue;
+    const std::optional<ProcessStat> stat = ReadProcessStat(pid);
+    if (stat.has_value()) found.push_back({{pid, stat->start_time}, std::move(words)});
+  }
+  return found;
+}
+
+uint64_t SizeOfLog(const std::string& log_file) {
+  std::error_code missing;
+  const uint64_t size = std::filesystem::file_size(log_file, missing);
+  return missing ? 0 : size;
 }
 
 absl::StatusOr<ProcessId> Launch(const LaunchOptions& options) {

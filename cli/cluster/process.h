@@ -45,6 +45,24 @@ absl::Status Signal(ProcessId process, int signal);
 // True once it has ended; false when `timeout` passes first. Reaps it where it is our child.
 bool WaitForExit(ProcessId process, absl::Duration timeout);
 
+// Sends SIGTERM, and wakes the process if it is paused. NOT_FOUND if it has ended.
+absl::Status AskToStop(ProcessId process);
+// Waits for a process that was asked to stop, and kills it once `grace` has passed.
+enum class Ending { kStopped, kKilled, kStillRuns };
+Ending AwaitStop(ProcessId process, absl::Duration grace);
+
+// Empty if the process has ended.
+std::vector<std::string> CommandOf(pid_t pid);
+// The word that follows `flag`; empty if there is none.
+std::string ValueOfFlag(const std::vector<std::string>& command, std::string_view flag);
+
+struct RunningCommand {
+  ProcessId id;
+  std::vector<std::string> words;
+};
+// The processes of this machine that have `argument` as the first one after their program.
+std::vector<RunningCommand> FindCommands(std::string_view argument);
+
 struct LaunchOptions {
   std::vector<std::string> command;           // command[0]: path of the binary
   std::string log_file;                       // stdout and stderr are appended to it
@@ -55,5 +73,7 @@ struct LaunchOptions {
 // Starts it in a session of its own, so that it outlives this process and its terminal; it inherits
 // no open file but the log.
 absl::StatusOr<ProcessId> Launch(const LaunchOptions& options);
+// The place in a log file at which the output of the next process begins; 0 if there is no file.
+uint64_t SizeOfLog(const std::string& log_file);
 
 }  // namespace sextant::cli

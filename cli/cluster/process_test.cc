@@ -6,10 +6,13 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
 #include <thread>
+
+#include "common/run/poll.h"
 
 namespace sextant::cli {
 namespace {
@@ -55,6 +58,30 @@ class LaunchTest : public ::testing::Test {
     return std::string(std::istreambuf_iterator<char>(file), {});
   }
 };
+
+TEST_F(LaunchTest, APausedProcessIsFoundByItsCommandAndStopsWhenAsked) {
+  const auto process = Launch({{"/bin/sleep", "601", "2"}, log_, {}});
+  ASSERT_TRUE(process.ok()) << process.status();
+  const auto is_found = [&process] {
+    return std::ranges::any_of(FindCommands("601"), [&process](const RunningCommand& each) {
+      return each.id == *process && ValueOfFlag(each.words, "601") == "2";
+    });
+  };
+  EXPECT_TRUE(run::PollUntil(absl::Minutes(1), absl::Milliseconds(1), is_found));
+  EXPECT_EQ(ValueOfFlag(CommandOf(process->pid), "2"), "");
+  EXPECT_TRUE(Signal(*process, SIGSTOP).ok());
+  EXPECT_TRUE(AskToStop(*process).ok());
+  EXPECT_EQ(AwaitStop(*process, absl::Minutes(1)), Ending::kStopped);
+  EXPECT_FALSE(is_found());
+  EXPECT_TRUE(absl::IsNotFound(AskToStop(*process)));
+}
+
+TEST_F(LaunchTest, AProcessThatOutlivesItsGraceTimeIsKilled) {
+  const auto process = Launch({{"/bin/sleep", "600"}, log_, {}});
+  ASSERT_TRUE(process.ok()) << process.status();
+  EXPECT_EQ(AwaitStop(*process, absl::ZeroDuration()), Ending::kKilled);
+  EXPECT_EQ(StateOf(*process), ProcessState::kStopped);
+}
 
 TEST_F(LaunchTest, PausesResumesAndEnds) {
   const auto process = Launch({{"/bin/sleep", "600"}, log_, {}});

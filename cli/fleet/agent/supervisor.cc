@@ -10,12 +10,9 @@
 #include <fstream>
 #include <utility>
 
-#include "absl/strings/numbers.h"
-#include "absl/strings/str_split.h"
 #include "cli/cluster/programs.h"
 #include "common/base/printable.h"
 #include "common/base/text.h"
-#include "common/file/file.h"
 #include "common/rpc/logging.h"
 #include "common/run/clock.h"
 
@@ -29,24 +26,11 @@ constexpr absl::Duration kStartingFor = absl::Seconds(5);
 constexpr absl::Duration kStableAfter = absl::Minutes(1);
 constexpr uint64_t kMaxLogBytes = 64ull << 20;
 
-std::vector<std::string> CommandOf(pid_t pid) {
-  std::vector<std::string> words =
-      absl::StrSplit(file::Read(Text("/proc/", pid, "/cmdline")).value_or(""), '\0');
-  words.pop_back();
-  return words;
-}
-
-uint64_t SizeOfLog(const std::string& path) {
-  std::error_code missing;
-  const uint64_t size = fs::file_size(path, missing);
-  return missing ? 0 : size;
-}
-
 std::string LastLine(const std::string& path, uint64_t begin) {
   constexpr uint64_t kTailBytes = 1000;
   std::ifstream log(path);
   log.seekg(
-      static_cast<std::streamoff>(std::max(begin + kTailBytes, SizeOfLog(path)) - kTailBytes));
+      static_cast<std::streamoff>(std::max(begin + kTailBytes, cli::SizeOfLog(path)) - kTailBytes));
   std::string last;
   for (std::string line; std::getline(log, line);) {
     if (!line.empty()) last = line;
@@ -56,7 +40,7 @@ std::string LastLine(const std::string& path, uint64_t begin) {
 
 // The server appends to its open file, so that file is emptied instead of renamed.
 void RotateLog(const std::string& path) {
-  if (SizeOfLog(path) < kMaxLogBytes) return;
+  if (cli::SizeOfLog(path) < kMaxLogBytes) return;
   std::error_code ignored;  // on a full disk the older half is lost
   fs::copy_file(path, path + ".1", fs::copy_options::overwrite_existing, ignored);
   fs::resize_file(path, 0, ignored);
@@ -67,19 +51,15 @@ void RotateLog(const std::string& path) {
 Supervisor::Supervisor(std::string dir) : dir_(std::move(dir)) { FindRunning(); }
 
 void Supervisor::FindRunning() {
-  std::error_code error;
-  for (const fs::directory_entry& entry : fs::directory_iterator("/proc", error)) {
-    pid_t pid = 0;
-    if (!absl::SimpleAtoi(entry.path().filename().string(), &pid)) continue;
-    const std::vector<std::string> command = CommandOf(pid);
-    if (command.size() < 3 || command[1] != "--ready-file") continue;
+  for (const auto& [id, command] : cli::FindCommands("--ready-file")) {
     // As that process sees the path, which may be in another mount namespace.
-    const fs::path ready = Text(entry.path().string(), "/root", command[2]);
-    const std::optional<cli::ProcessStat> stat = cli::ReadProcessStat(pid);
-    if (!stat.has_value() || !fs::equivalent(ready.parent_path(), dir_ + "/run", error)) continue;
-    processes_[ready.stem().string()].id = {pid, stat->start_time};
+    const fs::path ready =
+        Text("/proc/", id.pid, "/root", cli::ValueOfFlag(command, "--ready-file"));
+    std::error_code error;
+    if (!fs::equivalent(ready.parent_path(), dir_ + "/run", error)) continue;
+    processes_[ready.stem().string()].id = id;
     spdlog::info("a server is still running{}",
-                 rpc::Fields("server", ready.stem().string(), "pid", pid));
+                 rpc::Fields("server", ready.stem().string(), "pid", id.pid));
   }
 }
 
@@ -128,7 +108,7 @@ void Supervisor::NoteExit(Process* process, Instant now) {
 void Supervisor::Launch(Process* process, Instant now) {
   if (!process->wanted.has_value()) return;
   const ServerSpec& spec = *process->wanted;
-  process->log_begin = SizeOfLog(spec.launch.log_file);
+  process->log_begin = cli::SizeOfLog(spec.launch.log_file);
   process->started_at = now;
   const absl::StatusOr<cli::ProcessId> id = cli::Launch(spec.launch);
   if (id.ok()) {
@@ -145,8 +125,7 @@ void Supervisor::Launch(Process* process, Instant now) {
 
 void Supervisor::AskToStop(Process* process, Instant kill_at) {
   process->kill_at = kill_at;
-  cli::Signal(process->id, SIGTERM).IgnoreError();
-  cli::Signal(process->id, SIGCONT).IgnoreError();  // a paused process could not act on it
+  cli::AskToStop(process->id).IgnoreError();
 }
 
 std::string Supervisor::VersionOf(cli::ProcessId process) {
@@ -172,7 +151,7 @@ ServerReport Supervisor::Describe(const ServerSpec& spec) {
   server.set_pid(static_cast<uint32_t>(process.id.pid));
   server.set_version(VersionOf(process.id));
   std::error_code gone;
-  const std::vector<std::string> command = CommandOf(process.id.pid);
+  const std::vector<std::string> command = cli::CommandOf(process.id.pid);
   server.set_needs_restart(!command.empty() && (command != spec.launch.command ||
                                                 !fs::equivalent(cli::ProgramOf(process.id),
                                                                 spec.launch.command[0], gone)));
@@ -227,11 +206,7 @@ void Supervisor::StopAll() {
       AskToStop(&process, deadline);
       asked.push_back(std::exchange(process.id, {}));
     }
-    for (const cli::ProcessId id : asked) {
-      if (id.pid == 0 || cli::WaitForExit(id, deadline - run::Now())) continue;
-      cli::Signal(id, SIGKILL).IgnoreError();
-      cli::WaitForExit(id, kStopGrace);
-    }
+    for (const cli::ProcessId id : asked) cli::AwaitStop(id, deadline - run::Now());
   }
 }
 
