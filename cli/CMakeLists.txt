@@ -1,6 +1,7 @@
 add_subdirectory(cluster)
 add_subdirectory(fault)
 add_subdirectory(fleet)
+add_subdirectory(machines)
 
 find_package(CURL REQUIRED)
 
@@ -26,7 +27,7 @@ sextant_binary(sextant RPC
           command/cluster_status.cc command/compare_command.cc command/compute_nodes.cc command/config_file.cc command/context.cc command/edge_routes.cc
           command/fault_command.cc command/misc_command.cc command/ping_command.cc
           command/promote_command.cc command/region_command.cc command/region_list.cc command/region_rejoin.cc command/region_relay.cc command/region_start.cc command/route_command.cc command/route_options.cc command/segment_command.cc command/sql_command.cc
-          command/cluster_addresses.cc command/cluster_edge.cc
+          command/cluster_addresses.cc command/cluster_edge.cc command/cluster_machines.cc
           command/storage_export.cc command/terminal.cc
           command/downgrade_check.cc command/region_reads.cc command/restore_cluster.cc command/rolling_restart.cc
           command/database_command.cc command/upgrade_command.cc command/usage_error.cc command/user_command.cc
@@ -37,7 +38,7 @@ sextant_binary(sextant RPC
           command/locked_cluster.cc command/locked_remote.cc command/node_command.cc command/node_removal.cc command/period.cc
           command/remote.cc command/remote_adoption.cc command/remote_regions.cc command/remote_restart.cc command/set_up_command.cc
   DEPS sextant_agent sextant_archived_changes sextant_cluster_shards absl::cleanup sextant_backup sextant_edge_routes sextant_binlog_log sextant_cli sextant_cluster_client sextant_cluster
-       sextant_fault_operations sextant_recovery sextant_region_links sextant_rpc CURL::libcurl)
+       sextant_fault_operations sextant_local_machines sextant_recovery sextant_region_links sextant_rpc CURL::libcurl)
 
 
 sextant_test(cli_test RPC WHOLE

@@ -27,6 +27,15 @@ std::string DrawHost(Prng* prng) {
               prng->Between(1, 254));
 }
 
+Prng SeededByChance() {
+  return Prng((uint64_t{std::random_device{}()} << 32) | std::random_device{}());
+}
+
+absl::Status NoFreePorts(const std::string& host) {
+  return absl::UnavailableError(Text("cannot listen on ", host, " (ports up to ", kHighest,
+                                     "): is the loopback interface up?"));
+}
+
 }  // namespace
 
 bool CanListen(const std::string& address) {
@@ -46,7 +55,7 @@ bool CanListen(const std::string& address) {
 }
 
 absl::StatusOr<std::vector<std::string>> PickAddresses(size_t count) {
-  Prng prng((uint64_t{std::random_device{}()} << 32) | std::random_device{}());
+  Prng prng = SeededByChance();
   const std::string host = DrawHost(&prng);
   std::vector<std::string> addresses;
   uint64_t port = prng.Between(kLowest, kHighest - 10 * count);
@@ -54,11 +63,18 @@ absl::StatusOr<std::vector<std::string>> PickAddresses(size_t count) {
     const std::string address = Text(host, ":", port);
     if (CanListen(address)) addresses.push_back(address);
   }
-  if (addresses.size() < count) {
-    return absl::UnavailableError(Text("cannot listen on ", host, " (ports up to ", kHighest,
-                                       "): is the loopback interface up?"));
-  }
+  if (addresses.size() < count) return NoFreePorts(host);
   return addresses;
+}
+
+absl::StatusOr<HostPort> PickPortRange(int count) {
+  Prng prng = SeededByChance();
+  HostPort first{DrawHost(&prng), kLowest};
+  for (int port = kLowest; port <= kHighest; ++port) {
+    if (!CanListen(Text(first.host, ":", port))) first.port = static_cast<uint16_t>(port + 1);
+    if (port + 1 - first.port == count) return first;
+  }
+  return NoFreePorts(first.host);
 }
 
 absl::Status GiveAddresses(ClusterState* state) {

@@ -7,6 +7,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "cli/cluster/cluster_state.h"
+#include "common/base/host_port.h"
 
 namespace sextant::cli {
 
@@ -16,6 +17,8 @@ namespace sextant::cli {
 // down. The one rival left is a program that listens on that port of *all* addresses: ports that
 // have one are passed over, and those that the kernel gives away by itself (32768 and above) too.
 absl::StatusOr<std::vector<std::string>> PickAddresses(size_t count);
+// Likewise the first of `count` consecutive ports.
+absl::StatusOr<HostPort> PickPortRange(int count);
 
 // Gives every node of `state` new ones, and its edge.
 absl::Status GiveAddresses(ClusterState* state);

@@ -41,14 +41,14 @@ bool Contains(const Names& names, const std::string& name) {
   return std::find(names.begin(), names.end(), name) != names.end();
 }
 
-// Without a slash at its end, so that its parent is the folder of the other regions.
+}  // namespace
+
 fs::path AbsoluteFolderPath(const std::string& dir) {
   std::error_code ignored;  // the path is empty then, and its first use fails
   const fs::path path = fs::absolute(dir, ignored).lexically_normal();
   return path.has_filename() ? path : path.parent_path();
 }
 
-// DIR as an absolute path, made if it does not exist, refused if it holds anything but a cluster.
 absl::StatusOr<std::string> PrepareFolder(const std::string& dir) {
   std::error_code error;
   const fs::path path = AbsoluteFolderPath(dir);
@@ -93,7 +93,6 @@ absl::Status CheckSettings(const ClusterSettings& has, const RequestedSettings& 
   return check("--protection-groups", has.protection_groups, wants.protection_groups, print_number);
 }
 
-// A disk on which every node would refuse what it is sent first is no place for a new cluster.
 absl::Status CheckRoom(const std::string& dir) {
   constexpr uint64_t kReserve = 64ull << 20;  // of a storage node, unless told otherwise
   std::error_code error;
@@ -127,6 +126,8 @@ absl::StatusOr<ClusterSettings> NewSettings(const RequestedSettings& requested) 
                                             settings.protection_groups));
   return settings;
 }
+
+namespace {
 
 absl::StatusOr<ClusterState> CreateState(const std::string& dir,
                                          const RequestedSettings& requested) {

@@ -5,6 +5,7 @@
 // need none.
 #pragma once
 
+#include <filesystem>
 #include <functional>
 #include <optional>
 #include <string>
@@ -37,6 +38,19 @@ struct RequestedSettings {
   std::string region;            // of a new cluster; empty: it is the only one
   bool makes_volume = true;      // false: a region that begins with the log of another one
 };
+
+// INVALID_ARGUMENT: no cluster can have them.
+absl::StatusOr<ClusterSettings> NewSettings(const RequestedSettings& requested);
+// INVALID_ARGUMENT names the flag that differs from what the cluster in `dir` was made with.
+absl::Status CheckSettings(const ClusterSettings& has, const RequestedSettings& wants,
+                           const std::string& dir);
+
+// Without a slash at its end, so that its parent is the folder of the other regions.
+std::filesystem::path AbsoluteFolderPath(const std::string& dir);
+// DIR as an absolute path, made if it does not exist, refused if it holds anything but a cluster.
+absl::StatusOr<std::string> PrepareFolder(const std::string& dir);
+// A disk on which every node would refuse what it is sent first is no place for a new cluster.
+absl::Status CheckRoom(const std::string& dir);
 
 // What became of one node.
 struct NodeOutcome {

@@ -1,4 +1,6 @@
 // `sextant certificate make` and `token create`: what is signed by a folder's authority.
+#include "cli/command/certificate_command.h"
+
 #include <filesystem>
 #include <iostream>
 
@@ -35,11 +37,7 @@ absl::Status EnsureAuthority(const std::string& folder) {
 absl::Status CreateToken(const std::string& folder, const std::string& expires) {
   ASSIGN_OR_RETURN(const absl::Duration life, ParsePeriod("--expires", expires));
   RETURN_IF_ERROR(EnsureAuthority(folder));
-  if (!auth::IsCertificateGood(folder, "operator", {auth::kMemberName}, absl::Hours(24 * 365))) {
-    RETURN_IF_ERROR(auth::MakeCertificate(folder, "operator", {auth::kMemberName}));
-  }
-  ASSIGN_OR_RETURN(const std::string token, fleet::MakeToken(folder, life));
-  RETURN_IF_ERROR(file::WriteAtomically(folder + "/token", token));
+  RETURN_IF_ERROR(WriteToken(folder, life));
   std::cerr << "until "
             << absl::FormatTime("%Y-%m-%d %H:%M UTC", absl::Now() + life, absl::UTCTimeZone())
             << ", this token admits machines, and gives its holder full access:\n";
@@ -63,6 +61,14 @@ absl::Status Make(const CertificateFlags& flags) {
 }
 
 }  // namespace
+
+absl::Status WriteToken(const std::string& folder, absl::Duration life) {
+  if (!auth::IsCertificateGood(folder, "operator", {auth::kMemberName}, absl::Hours(24 * 365))) {
+    RETURN_IF_ERROR(auth::MakeCertificate(folder, "operator", {auth::kMemberName}));
+  }
+  ASSIGN_OR_RETURN(const std::string token, fleet::MakeToken(folder, life));
+  return file::WriteAtomically(folder + "/token", token);
+}
 
 void AddTokenCommand(CLI::App* app, Cli* cli) {
   static std::string folder = "./tls", expires = "1d";  // live as long as the callback

@@ -10,6 +10,7 @@
 #include "cli/cluster/regions.h"
 #include "cli/cluster/zone_latencies.h"
 #include "cli/command/cluster_addresses.h"
+#include "cli/command/cluster_machines.h"
 #include "cli/command/cluster_start.h"
 #include "cli/command/cluster_status.h"
 #include "cli/command/context.h"
@@ -18,6 +19,7 @@
 #include "cli/command/region_relay.h"
 #include "cli/command/region_start.h"
 #include "cli/command/shard_access.h"
+#include "cli/machines/machine_list.h"
 #include "common/base/byte_size.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -36,7 +38,7 @@ struct ClusterFlags {
   Names regions, latencies, zone_latencies;
   std::string zone_jitter;
   std::string preset;
-  std::optional<size_t> shards;
+  std::optional<size_t> shards, machines;
   std::string log_level;
   bool no_wait = false;
   int timeout_ms = 60000;
@@ -56,6 +58,36 @@ int PrintOutcomes(const GlobalOptions& options, const std::vector<NodeOutcome>& 
   }
   if (options.json()) PrintJson(Json({{"nodes", json}}));
   return is_ok ? kExitOk : kExitFailed;
+}
+
+int PrintOutcomesOrError(const GlobalOptions& options, const NodeOutcomes& outcomes) {
+  return outcomes.ok() ? PrintOutcomes(options, *outcomes) : Fail(outcomes.status());
+}
+
+MachinesRequest RequestOf(const ClusterFlags& flags) {
+  return {.settings = flags.settings,
+          .count = flags.machines,
+          .shards = flags.shards,
+          .preset = flags.preset,
+          .log_level = flags.log_level,
+          .waits = !flags.no_wait,
+          .deadline = absl::Now() + absl::Milliseconds(flags.timeout_ms)};
+}
+
+absl::Status UpWithMachines(const GlobalOptions& options, const ClusterFlags& flags) {
+  const RequestedSettings& settings = flags.settings;
+  for (const auto& [flag, is_given] :
+       {std::pair("--spares", settings.spares.has_value()),
+        std::pair("--regions", !flags.regions.empty()),
+        std::pair("--latency", !flags.latencies.empty()),
+        std::pair("--zone-latency", !flags.zone_latencies.empty()),
+        std::pair("--mode binlog", settings.mode == "binlog"),
+        std::pair("--replicas", settings.replicas.has_value()),
+        std::pair("--semi-sync-acks", settings.semi_sync_acks.has_value()),
+        std::pair("--no-wait", flags.no_wait)}) {
+    if (is_given) return absl::InvalidArgumentError(Text(flag, " does not work with --machines"));
+  }
+  return UpMachines(options, RequestOf(flags));
 }
 
 // A flag that is of the other kind of cluster does nothing.
@@ -177,7 +209,9 @@ absl::Status UpWithPreset(const GlobalOptions& options, const ClusterFlags& flag
 
 int RunUp(GlobalOptions options, const ClusterFlags& flags) {
   options.dir = WholeCluster(options.dir);
-  const absl::Status status = UpWithPreset(options, flags);
+  const bool has_machines = flags.machines.has_value() || HasMachineList(options.dir);
+  const absl::Status status =
+      has_machines ? UpWithMachines(options, flags) : UpWithPreset(options, flags);
   if (status.ok()) return kExitOk;
   return Fail(status,
               absl::IsUnavailable(status)
@@ -188,10 +222,12 @@ int RunUp(GlobalOptions options, const ClusterFlags& flags) {
 
 int RunDown(const GlobalOptions& options, const ClusterFlags& flags) {
   const absl::Duration grace = absl::Milliseconds(flags.grace_ms);
+  if (HasMachineList(options.dir)) {
+    return PrintOutcomesOrError(options, DownMachines(options.dir, grace));
+  }
   if (const absl::StatusOr<bool> has_regions = HasRegions(options.dir);
       has_regions.ok() && *has_regions) {
-    const auto outcomes = StopRegions(options.dir, grace, PrintProgress);
-    return outcomes.ok() ? PrintOutcomes(options, *outcomes) : Fail(outcomes.status());
+    return PrintOutcomesOrError(options, StopRegions(options.dir, grace, PrintProgress));
   }
   absl::StatusOr<LocalCluster> cluster =
       LocalCluster::Open(options.dir, absl::Seconds(30), PrintProgress);
@@ -213,6 +249,9 @@ bool MeansAllDatabases(const GlobalOptions& options, const ClusterFlags& flags) 
 }
 
 int RunStart(const GlobalOptions& options, const ClusterFlags& flags) {
+  if (HasMachineList(options.dir)) {
+    return PrintOutcomesOrError(options, StartMachines(options, flags.targets, RequestOf(flags)));
+  }
   absl::StatusOr<LocalCluster> cluster =
       LocalCluster::Open(options.dir, absl::Seconds(30), PrintProgress);
   if (!cluster.ok()) return Fail(cluster.status());
@@ -241,7 +280,11 @@ int RunStart(const GlobalOptions& options, const ClusterFlags& flags) {
 
 using SignalVerb = std::vector<NodeOutcome> (*)(const ClusterState&, const Names&);
 
-int RunSignal(const GlobalOptions& options, const ClusterFlags& flags, SignalVerb verb) {
+int RunSignal(const GlobalOptions& options, const ClusterFlags& flags, SignalVerb verb,
+              ProcessState wanted) {
+  if (HasMachineList(options.dir)) {
+    return PrintOutcomesOrError(options, SignalMachines(options, flags.targets, wanted));
+  }
   const absl::StatusOr<ClusterState> state = LoadState(options.dir);
   if (!state.ok()) return Fail(state.status());
   const absl::StatusOr<Names> names = ResolveTargets(*state, flags.targets);
@@ -256,6 +299,20 @@ int RunSignal(const GlobalOptions& options, const ClusterFlags& flags, SignalVer
   }
   if (state->is_stopped()) StopRelay(options.dir);
   return PrintOutcomes(options, outcomes);
+}
+
+// Local machines are found by their processes, because their agents may be down or paused.
+void OnChosen(CLI::App* verb, Cli* cli, Run run) {
+  verb->callback([cli, run = std::move(run)] {
+    cli->finds_cluster = !HasMachineList(cli->options.dir);
+    cli->run = run;
+  });
+}
+
+void AddTargets(CLI::App* verb, ClusterFlags* flags) {
+  verb->add_option("target", flags->targets,
+                   "Nodes (az1-a, writer) or machines (m1), zones (az1), or all.")
+      ->required();
 }
 
 void AddZoneOptions(CLI::App* verb, ClusterFlags* flags) {
@@ -277,6 +334,11 @@ void AddUp(CLI::App* noun, Cli* cli, ClusterFlags* flags) {
                                         "Starts a cluster of six storage nodes in three zones, a "
                                         "writer and readers, or restarts its stopped nodes.");
   AddGlobalOptions(verb, &cli->options, Reach::kLocalOnly, Scope::kCluster);
+  verb->add_option("--machines", flags->machines,
+                   "Runs N machines with an agent each: m1, m2, ... in the three zones in turn. A "
+                   "higher number adds machines later.")
+      ->type_name("N")
+      ->check(CLI::Range(kFewestLocalMachines, kMostLocalMachines));
   const auto set_size = [flags](const std::string& text) {
     const absl::StatusOr<uint64_t> bytes = ParseByteSize(text);
     if (!bytes.ok())
@@ -346,7 +408,7 @@ void AddUp(CLI::App* noun, Cli* cli, ClusterFlags* flags) {
   verb->add_option("--timeout-ms", flags->timeout_ms, "Time limit for the writer to serve.")
       ->capture_default_str();
   verb->add_flag("--no-wait", flags->no_wait, "Returns without waiting for the writer to serve.");
-  verb->callback([cli, flags] { cli->run = [cli, flags] { return RunUp(cli->options, *flags); }; });
+  OnChosen(verb, cli, [cli, flags] { return RunUp(cli->options, *flags); });
 }
 
 void AddDownAndStart(CLI::App* noun, Cli* cli, ClusterFlags* flags) {
@@ -355,29 +417,23 @@ void AddDownAndStart(CLI::App* noun, Cli* cli, ClusterFlags* flags) {
   down->add_option("--grace-ms", flags->grace_ms,
                    "Time after which processes that still run are killed.")
       ->capture_default_str();
-  down->callback(
-      [cli, flags] { cli->run = [cli, flags] { return RunDown(cli->options, *flags); }; });
+  OnChosen(down, cli, [cli, flags] { return RunDown(cli->options, *flags); });
 
   CLI::App* start = noun->add_subcommand("start", "Starts stopped nodes.");
   AddGlobalOptions(start, &cli->options, Reach::kLocalOnly);
-  start->add_option("target", flags->targets, "Nodes (az1-a, writer), zones (az1), or all.")
-      ->required();
+  AddTargets(start, flags);
   start->add_option("--log-level", flags->log_level, "Lowest level that the nodes log.");
   start->add_option("--timeout-ms", flags->timeout_ms, "Time limit.")->capture_default_str();
   start->add_flag("--no-wait", flags->no_wait, "Returns without waiting for the writer to serve.");
-  start->callback(
-      [cli, flags] { cli->run = [cli, flags] { return RunStart(cli->options, *flags); }; });
+  OnChosen(start, cli, [cli, flags] { return RunStart(cli->options, *flags); });
 }
 
 void AddSignalVerb(CLI::App* noun, Cli* cli, ClusterFlags* flags, const char* name,
-                   const char* help, SignalVerb signal_verb) {
+                   const char* help, SignalVerb signal_verb, ProcessState wanted) {
   CLI::App* verb = noun->add_subcommand(name, help);
   AddGlobalOptions(verb, &cli->options, Reach::kLocalOnly);
-  verb->add_option("target", flags->targets, "Nodes (az1-a, writer), zones (az1), or all.")
-      ->required();
-  verb->callback([cli, flags, signal_verb] {
-    cli->run = [cli, flags, signal_verb] { return RunSignal(cli->options, *flags, signal_verb); };
-  });
+  AddTargets(verb, flags);
+  OnChosen(verb, cli, [=] { return RunSignal(cli->options, *flags, signal_verb, wanted); });
 }
 
 }  // namespace
@@ -390,10 +446,13 @@ void AddClusterCommands(CLI::App* app, Cli* cli) {
   AddSetUpVerbs(noun, cli);
   AddUp(noun, cli, &flags);
   AddDownAndStart(noun, cli, &flags);
-  AddSignalVerb(noun, cli, &flags, "kill", "Kills nodes (SIGKILL), like a crash.", KillNodes);
+  AddSignalVerb(noun, cli, &flags, "kill", "Kills nodes (SIGKILL), like a crash.", KillNodes,
+                ProcessState::kStopped);
   AddSignalVerb(noun, cli, &flags, "pause",
-                "Pauses nodes (SIGSTOP): they keep their ports and stop answering.", PauseNodes);
-  AddSignalVerb(noun, cli, &flags, "resume", "Resumes paused nodes (SIGCONT).", ResumeNodes);
+                "Pauses nodes (SIGSTOP): they keep their ports and stop answering.", PauseNodes,
+                ProcessState::kPaused);
+  AddSignalVerb(noun, cli, &flags, "resume", "Resumes paused nodes (SIGCONT).", ResumeNodes,
+                ProcessState::kRunning);
   AddStatusVerb(noun, cli, &flags.status);
   AddUpgradeVerb(noun, cli);
 }

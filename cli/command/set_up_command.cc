@@ -1,4 +1,6 @@
 // `sextant cluster init`, `connect`, `adopt` and `recover`: the verbs that find agents by --join.
+#include "cli/command/set_up_command.h"
+
 #include <unistd.h>
 
 #include <algorithm>
@@ -32,15 +34,6 @@ namespace sextant::cli {
 namespace {
 
 using fleet::RemoteCluster;
-
-struct SetUpFlags {
-  std::vector<std::string> join, follow, volumes;
-  std::string folder;
-  bool is_insecure = false, is_new = false, undoes = false;
-  fleet::NewDatabase main{.name = kMainDatabase};
-  std::string preset, region;
-  int timeout_ms = 120'000;
-};
 
 // One run of a verb.
 class SetUp {
@@ -353,6 +346,10 @@ void AddInitOptions(CLI::App* verb, SetUpFlags* flags) {
 }
 
 }  // namespace
+
+absl::Status InitCluster(const GlobalOptions& options, const SetUpFlags& flags) {
+  return SetUp(options, flags).Init();
+}
 
 void AddSetUpVerbs(CLI::App* noun, Cli* cli) {
   const auto flags = std::make_shared<SetUpFlags>();

@@ -86,6 +86,11 @@ add_test(NAME shard_operations
          COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/shard_operations_test.py ${SEXTANT_TEST_PROGRAMS})
 set_tests_properties(shard_operations PROPERTIES TIMEOUT 600 LABELS integration)
 
+# `cluster up --machines`.
+add_test(NAME local_machines
+         COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/local_machines_test.py ${SEXTANT_TEST_PROGRAMS})
+set_tests_properties(local_machines PROPERTIES PROCESSORS 3 TIMEOUT 600 LABELS integration)
+
 # Servers that are started one by one, and follow a fleet file or their configuration.
 foreach(name fleet_file static_lists)
   add_test(NAME ${name}
