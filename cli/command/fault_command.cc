@@ -47,6 +47,7 @@ int List(const GlobalOptions& options) {
     add(scenario.name, scenario.shows, NeedsOf(scenario));
   }
   add(fault::kShards, fault::kShardsShows, "");
+  add(fault::kMachines, fault::kMachinesShows, "");
   add(fault::kEverything, fault::kEverythingShows, "");
   if (options.json()) PrintJson(list);
   return kExitOk;
@@ -113,6 +114,8 @@ int RunFaults(const FaultFlags& flags) {
   }
   if (flags.scenario == fault::kShards)
     return PlayOperations(flags, fault::kShardsShows, directory);
+  if (flags.scenario == fault::kMachines)
+    return PlayOperations(flags, fault::kMachinesShows, directory);
   if (flags.scenario == "all") return PlayAll(flags, directory);
   const fault::Scenario* const scenario = fault::FindScenario(flags.scenario);
   if (scenario == nullptr) {
@@ -166,7 +169,7 @@ void AddRunVerb(CLI::App* noun, Cli* cli) {
   auto flags = std::make_shared<FaultFlags>();
   verb->add_option("SCENARIO", flags->scenario,
                    "A scenario that `sextant fault list` names, or `all` for every scenario except "
-                   "`shards` and `everything`.")
+                   "`shards`, `machines` and `everything`.")
       ->required();
   AddLoadOptions(verb, flags.get());
   verb->add_option("--rounds", flags->rounds, "Number of rounds, with consecutive seeds.")

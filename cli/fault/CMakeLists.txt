@@ -26,12 +26,13 @@ sextant_library(sextant_fault_run RPC
                      sextant_fault_protocols sextant_fault_load sextant_fault_tools sextant_http_client
                      sextant_region_links sextant_json absl::str_format)
 
-# sextant_fault_operations: the scenarios `everything` and `shards`, played through the `sextant` command.
+# sextant_fault_operations: the scenarios `everything`, `shards` and `machines`, played through the `sextant` command.
 sextant_library(sextant_fault_operations RPC
                 SOURCES operations/backups.cc operations/command_line.cc operations/copy_log.cc operations/deployment.cc
                         operations/everything.cc operations/node_operations.cc operations/player.cc
-                        operations/status_checks.cc operations/change_consumer.cc
-                DEPS sextant_change_stream sextant_fault_run SQLite::SQLite3)
+                        operations/status_checks.cc operations/change_consumer.cc operations/agent_deployment.cc
+                        operations/machine_operations.cc operations/static_deployment.cc
+                DEPS sextant_change_stream sextant_fault_run sextant_local_machines SQLite::SQLite3)
 
 sextant_test(fault_test RPC WHOLE
              SOURCES history/copies_test.cc history/history_test.cc load/record_test.cc load/store_client_test.cc

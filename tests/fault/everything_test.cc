@@ -42,6 +42,11 @@ TEST(ShardFaultsTest, MoneyMovesThroughKillsAndASplit) {
   ExpectExplained(fault::kShards, seed, fault::DrawShardFaults(seed));
 }
 
+TEST(MachineChangesTest, CommitsContinueThroughJoinsDrainsAndADeath) {
+  const uint64_t seed = ShortRun("").seed;
+  ExpectExplained(fault::kMachines, seed, fault::DrawMachineChanges(seed));
+}
+
 TEST(EverythingTest, FlagsThatItWouldIgnoreAreRefused) {
   const TemporaryFolder folder;
   for (const char* arguments : {"everything --doors", "az-outage --upgrade-from /"}) {

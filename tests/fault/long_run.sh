@@ -37,7 +37,8 @@ for scenario in region-promotion region-link region-zone region-failover region-
   play "$scenario" 20 6
 done
 play rolling-restart 10 4
-play everything 20 1 # its rounds take as long as their operations
+play everything 24 1 # its rounds take as long as their operations
+play machines 20 1
 # The traditional path, and what it is compared with.
 play promotion 100 2
 play binlog-source-kill 100 2

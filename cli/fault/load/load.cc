@@ -160,9 +160,10 @@ int64_t Load::next_key() const {
 absl::StatusOr<uint32_t> Load::ReadAll(absl::Duration timeout) {
   const int64_t end = next_key();
   const Nanos invoked = MonotonicNow();
-  ASSIGN_OR_RETURN(const SqlAnswer answer,
-                   Insist(options_.writers, ReadAllOf(options_.first_key, end), timeout,
-                          options_.writers_move, options_.open));
+  ASSIGN_OR_RETURN(
+      const SqlAnswer answer,
+      Insist(options_.find_nodes != nullptr ? options_.find_nodes() : options_.writers,
+             ReadAllOf(options_.first_key, end), timeout, options_.writers_move, options_.open));
   const Nanos completed = MonotonicNow();
   std::map<int64_t, std::string> lists, registers;
   for (int64_t key = options_.first_key; key < end; ++key) lists[key] = registers[key] = "";

@@ -37,6 +37,7 @@ struct LoadOptions {
   std::vector<std::string> writers;  // endpoints of those that lead or may lead
   std::vector<std::string> readers;  // of readers; may be empty. Writing clients ask them too, by
                                      // token: they must see their own writes there
+  FindEndpoints find_nodes;          // if set, clients connect to these in place of both
   // Those in `writers` may be readers at times: a session is kept only with one that takes writes.
   bool writers_move = false;
   // An edge is between: what only reads may be answered by who is behind, and sees what its session

@@ -42,7 +42,9 @@ LoadClient::LoadClient(Load* load, Duty duty, uint64_t seed, const LoadDoor* doo
   if (duty == Duty::kAll && door == nullptr && !load->options_.readers.empty()) {
     aside_.emplace(load->options_.readers, load->options_.timeout, /*must_write=*/false,
                    load->options_.open);
+    aside_->Follow(load->options_.find_nodes);
   }
+  if (door == nullptr) caller_.Follow(load->options_.find_nodes);
 }
 
 void LoadClient::Start() {

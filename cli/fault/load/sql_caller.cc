@@ -57,10 +57,11 @@ v1::SqlStatement SqlCaller::Statement(const std::string& sql,
 
 bool SqlCaller::Connect(size_t first) {
   if (session_ != nullptr) return true;
-  std::vector<std::string> order = endpoints_;
+  std::vector<std::string> order = find_ != nullptr ? find_() : endpoints_;
+  why_unconnected_ = "no session";
+  if (order.empty()) return false;
   std::rotate(order.begin(), order.begin() + static_cast<long>(first % order.size()), order.end());
   const Instant deadline = run::Now() + timeout_;
-  why_unconnected_ = "no session";
   for (size_t i = 0; i < order.size(); ++i) {
     // Each endpoint gets an equal part of the time that is left.
     const absl::Duration share = (deadline - run::Now()) / static_cast<int64_t>(order.size() - i);

@@ -38,6 +38,9 @@ absl::StatusOr<std::unique_ptr<client::SqlStream>> OpenAsClients(const std::stri
 absl::StatusOr<std::unique_ptr<client::SqlStream>> OpenOverGrpc(const std::string& address,
                                                                 absl::Duration patience);
 
+// The addresses of nodes that come and go, as they are now. From any thread.
+using FindEndpoints = std::function<std::vector<std::string>()>;
+
 class SqlCaller {
  public:
   // Waits at most `timeout` for each answer; the server is told so. With `must_write` sessions are
@@ -48,6 +51,9 @@ class SqlCaller {
         timeout_(timeout),
         must_write_(must_write),
         open_(std::move(open)) {}
+
+  // Unless it is null, each Connect uses what `find` returns in place of the endpoints.
+  void Follow(FindEndpoints find) { find_ = std::move(find); }
 
   static v1::SqlStatement Statement(const std::string& sql,
                                     const std::vector<int64_t>& parameters = {});
@@ -76,6 +82,7 @@ class SqlCaller {
   const absl::Duration timeout_;
   const bool must_write_;
   const OpenStream open_;
+  FindEndpoints find_;
   std::string why_unconnected_;
   std::mutex mutex_;  // of session_'s life; held by its user only while it changes
   std::unique_ptr<client::SqlStream> session_;

@@ -12,22 +12,21 @@
 namespace sextant::fault {
 
 ChangeConsumer::ChangeConsumer(const Deployment& deployment)
-    : deployment_(deployment),
-      thread_("changes", [this, endpoints = deployment.Endpoints()] { Consume(endpoints); }) {}
+    : deployment_(deployment), thread_("changes", [this] { Consume(); }) {}
 
 void ChangeConsumer::Stop() {
   is_stopped_ = true;
   if (thread_.joinable()) thread_.join();
 }
 
-void ChangeConsumer::Consume(const Words& endpoints) {
+void ChangeConsumer::Consume() {
   while (!is_stopped_) {
     // It gives up early, so that outages test how a new stream goes on.
     client::ChangeOptions options{.copy = position_ == 0, .patience = absl::Seconds(2)};
     if (!options.copy) options.from.lsn = position_;
     dropped_.clear();
     pending_.clear();
-    const absl::Status ended = client::ChangeStream(endpoints, options).Run(*this);
+    const absl::Status ended = client::ChangeStream(deployment_.Endpoints(), options).Run(*this);
     if (absl::IsUnavailable(ended) || absl::IsCancelled(ended)) continue;
     if (!absl::IsFailedPrecondition(ended) || !may_lose_history_) {
       failure_ = ended;

@@ -26,7 +26,7 @@ class ChangeConsumer final : private client::ChangeListener {
   absl::StatusOr<std::string> Check(const std::vector<ListTransaction>& history);
 
  private:
-  void Consume(const Words& endpoints);
+  void Consume();
   void Stop();
   absl::Status OnSchema(changes::SchemaChange change) override;
   absl::Status OnRow(changes::RowChange change) override;

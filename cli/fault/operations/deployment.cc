@@ -7,8 +7,6 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
-#include "cli/cluster/databases.h"
-#include "cli/cluster/local_cluster.h"
 #include "cli/cluster/security.h"
 #include "client/access.h"
 #include "common/base/status.h"
@@ -17,14 +15,11 @@
 #include "common/run/poll.h"
 
 namespace sextant::fault {
-namespace {
 
 Words Joined(Words words, const Words& more) {
   words.insert(words.end(), more.begin(), more.end());
   return words;
 }
-
-}  // namespace
 
 Deployment::Deployment(const std::string& folder, const std::string& programs, OperationsPlan plan,
                        absl::Duration timeout)
@@ -44,16 +39,24 @@ Words Deployment::regions() const {
   return plan_.has_regions ? Words{"world/eu", "world/us"} : Words{"cluster"};
 }
 
-Words Deployment::VolumesOf(const std::string& region) const { return Joined({region}, shards_); }
+Words Deployment::VolumesOf(const std::string& region) const {
+  const std::lock_guard lock(mutex_);
+  return Joined({region}, shards_);
+}
 
-absl::Status Deployment::LoadShards() {
-  ASSIGN_OR_RETURN(const std::vector<cli::DatabaseFolder> folders,
-                   cli::LoadDatabases(Path(primary_)));
-  shards_.clear();
-  for (const cli::DatabaseFolder& folder : folders) {
-    states_.emplace(shards_.emplace_back(cli::DatabasePath(primary_, folder.name)), folder.state);
-  }
-  return absl::OkStatus();
+void Deployment::SetShards(Words shards) {
+  const std::lock_guard lock(mutex_);
+  shards_ = std::move(shards);
+}
+
+cli::ClusterState Deployment::state(const std::string& region) const {
+  const std::lock_guard lock(mutex_);
+  return states_.at(region);
+}
+
+void Deployment::SetState(const std::string& volume, cli::ClusterState state) {
+  const std::lock_guard lock(mutex_);
+  states_[volume] = std::move(state);
 }
 
 std::string Deployment::secondary() const {
@@ -61,16 +64,14 @@ std::string Deployment::secondary() const {
 }
 
 absl::Status Deployment::Create(const std::string& programs) {
-  Words up = {"cluster", "up",       "--dir", root(),           "--readers",
-              "1",       "--spares", "1",     "--segment-size", Text(plan_.segment_bytes)};
+  Words up = {"cluster",   "up", "--dir",          root(),
+              "--readers", "1",  "--segment-size", Text(plan_.segment_bytes)};
+  up = Joined(
+      up, plan_.has_agents() ? Words{"--machines", Text(plan_.machines)} : Words{"--spares", "1"});
   if (plan_.has_regions) up = Joined(up, {"--regions", "eu,us"});
   if (plan_.has_shards()) up = Joined(up, {"--shards", Text(plan_.shards)});
   if (plan_.protection == Protection::kTls) up.emplace_back("--secure");
   RETURN_IF_ERROR(sextant_.Output(up, {"SEXTANT_BIN_DIR=" + programs}).status());
-  for (const std::string& region : regions()) {
-    ASSIGN_OR_RETURN(states_[region], cli::LoadState(Path(region)));
-  }
-  RETURN_IF_ERROR(LoadShards());
   client::Access access;
   if (plan_.protection == Protection::kTls) {
     access.tls_ca = cli::AuthorityPath(Path(primary_));
@@ -79,23 +80,17 @@ absl::Status Deployment::Create(const std::string& programs) {
     ASSIGN_OR_RETURN(const std::string login,
                      sextant_.Output({"user", "add", "ada", "--role", "admin", "--dir", primary_}));
     std::ofstream(Path("ada.login")) << login;
+    if (plan_.has_agents()) std::ofstream(Path(root() + "/logins/main")) << login;
     sextant_.Export("SEXTANT_LOGIN_FILE=ada.login");
     access.login = std::string(absl::StripAsciiWhitespace(login));
   }
-  return client::UseAccess(access);
+  RETURN_IF_ERROR(client::UseAccess(access));
+  return FindNodes();
 }
 
 void Deployment::KillAll() {
   sextant_.End();
-  Words folders = Joined(regions(), {kStaging});
-  for (const cli::DatabaseFolder& shard :
-       cli::LoadDatabases(Path(root())).value_or(std::vector<cli::DatabaseFolder>())) {
-    folders.push_back(cli::DatabasePath(root(), shard.name));
-  }
-  for (const std::string& region : folders) {
-    const absl::StatusOr<cli::ClusterState> state = cli::LoadState(Path(region));
-    if (state.ok()) (void)cli::KillNodes(*state, cli::ResolveTargets(*state, {"all"}).value());
-  }
+  KillServers();
 }
 
 std::vector<cli::ClusterState> Deployment::states() const {
@@ -115,7 +110,11 @@ Words Deployment::Nodes(const std::string& region,
 
 Words Deployment::Endpoints() const {
   Words all;
-  for (const auto& [region, state] : states_) all = Joined(all, state.ComputeAddresses());
+  for (const std::string& region : regions()) {
+    for (const std::string& volume : VolumesOf(region)) {
+      all = Joined(all, state(volume).ComputeAddresses());
+    }
+  }
   return all;
 }
 
@@ -127,7 +126,7 @@ std::string Deployment::EndpointOf(const std::string& region, const std::string&
 }
 
 absl::Status Deployment::Kill(const std::string& region, const Words& nodes) {
-  for (const std::string& node : nodes) down_.emplace(region, node);
+  for (const std::string& node : nodes) NoteDown(region, node);
   return sextant_.Run(Joined({"cluster", "kill", "--dir", region}, nodes));
 }
 
@@ -140,28 +139,8 @@ absl::Status Deployment::Start(const std::string& region, const Words& nodes) {
 absl::Status Deployment::Wipe(const std::string& region, const Words& nodes) {
   for (const std::string& node : nodes) {
     std::error_code error;
-    std::filesystem::remove_all(cli::DataPath(Path(region), node), error);
+    std::filesystem::remove_all(DataFolderOf(region, node), error);
     if (error) return absl::UnavailableError(Text("cannot empty ", node, ": ", error.message()));
-  }
-  return absl::OkStatus();
-}
-
-bool Deployment::IsDown(const std::string& region, const std::string& node) const {
-  const cli::ClusterState& of = state(region);
-  const auto named = std::ranges::find(of.nodes, node, &cli::NodeState::name);
-  const bool is_shared = named != of.nodes.end() && !of.Owns(*named);
-  return down_.contains({is_shared ? primary_ : region, node});
-}
-
-absl::Status Deployment::CheckProcesses() const {
-  for (const std::string& region : Joined(regions(), shards_)) {
-    ASSIGN_OR_RETURN(const cli::ClusterState state, cli::LoadState(Path(region)));
-    for (const cli::NodeState& node : state.nodes) {
-      if (IsDown(region, node.name)) continue;
-      if (cli::StateOf(node.process) != cli::ProcessState::kStopped) continue;
-      return absl::InternalError(
-          Text(region, "/", node.name, " has ended:\n", cli::LogTail(Path(region), node.name)));
-    }
   }
   return absl::OkStatus();
 }

@@ -9,7 +9,9 @@
 
 #include "cli/cluster/end_on_signal.h"
 #include "cli/cluster/launch_command.h"
+#include "cli/fault/operations/agent_deployment.h"
 #include "cli/fault/operations/player.h"
+#include "cli/fault/operations/static_deployment.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 
@@ -24,7 +26,11 @@ class CurrentDeployment {
   Deployment& Make(const std::string& folder, const std::string& programs, OperationsPlan plan,
                    absl::Duration timeout) {
     const std::lock_guard lock(mutex_);
-    deployment_ = std::make_unique<Deployment>(folder, programs, std::move(plan), timeout);
+    if (plan.has_agents()) {
+      deployment_ = std::make_unique<AgentDeployment>(folder, programs, std::move(plan), timeout);
+    } else {
+      deployment_ = std::make_unique<StaticDeployment>(folder, programs, std::move(plan), timeout);
+    }
     return *deployment_;
   }
   void KillAll() {
@@ -44,8 +50,9 @@ absl::StatusOr<Round> PlaySeed(const std::string& scenario, const RunOptions& op
   const std::string programs = fs::absolute(binaries.folder).string();
   RETURN_IF_ERROR(MakeEmptyFolder(folder + "/copies"));
   const OperationsPlan plan =
-      scenario == kShards ? DrawShardFaults(seed)
-                          : DrawOperations(seed, /*may_have_shards=*/options.upgrades_from.empty());
+      scenario == kShards     ? DrawShardFaults(seed)
+      : scenario == kMachines ? DrawMachineChanges(seed)
+                              : DrawOperations(seed, /*begins_old=*/!options.upgrades_from.empty());
   options.say(Text("seed ", seed, ": ", DescribeDeployment(plan), "; ", plan.actions.size(),
                    " operations"));
   Deployment& deployment = current->Make(folder, programs, plan, options.patience);

@@ -98,8 +98,8 @@ absl::Status NodeOperations::StartZone() {
 
 absl::Status NodeOperations::ReplaceInPlace(const std::string& region, uint32_t pg,
                                             const std::string& node) {
-  return deployment_.sextant().Run({"segment", "replace", "--wait", "--pg", Text(pg), "--from",
-                                    node, "--to", node, "--dir", region});
+  return deployment_.sextant().Run(deployment_.On(
+      region, {"segment", "replace", "--wait", "--pg", Text(pg), "--from", node, "--to", node}));
 }
 
 absl::Status NodeOperations::ReplaceLostSegments(const std::string& region,

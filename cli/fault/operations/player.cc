@@ -22,6 +22,9 @@ LoadOptions LoadOn(const Deployment& deployment, const RunOptions& options, uint
   constexpr absl::Duration kLeastRest = absl::Milliseconds(40);
   LoadOptions load;
   load.writers = load.readers = deployment.Endpoints();
+  if (deployment.plan().has_agents()) {
+    load.find_nodes = [&deployment] { return deployment.Endpoints(); };
+  }
   load.writers_move = true;
   load.clients = options.clients;
   load.rest = std::max(options.rest, kLeastRest);
@@ -48,6 +51,9 @@ OperationsPlayer::OperationsPlayer(Deployment* deployment, const RunOptions& opt
       backups_(deployment, &copies_),
       nodes_(deployment, &load_, &backups_, &copies_) {
   if (!deployment->plan().has_shards()) consumer_.emplace(*deployment);
+  if (auto* const agents = dynamic_cast<AgentDeployment*>(deployment)) {
+    machines_ = std::make_unique<MachineOperations>(agents, &nodes_, &backups_, &copies_);
+  }
   round_.seed = seed;
 }
 
@@ -61,7 +67,7 @@ Round OperationsPlayer::Play() {
   bool is_played = false;
   {
     LiveLine live(
-        &load_, [states = deployment_.states()] { return ZonesLine(states); }, options_.say);
+        &load_, [this] { return ZonesLine(deployment_.states()); }, options_.say);
     is_played = note("no-commits", nodes_.AwaitCommits());
     round_.struck = MonotonicNow();
     is_played = is_played && note("operation", PlayActions(&live));
@@ -71,6 +77,7 @@ Round OperationsPlayer::Play() {
     load_.Stop();
   }
   round_.ended = MonotonicNow();
+  if (is_played && machines_ != nullptr) note("placement", machines_->AwaitSettled());
   if (is_played)
     note("at-rest", deployment_.plan().has_shards() ? CheckShardsAtRest() : CheckAtRest());
   note("no-last-read", load_.ReadAll(is_played ? options_.patience : absl::Seconds(2)).status());
@@ -97,7 +104,8 @@ absl::Status OperationsPlayer::PlayActions(LiveLine* live) {
     live->SetDoing(name);
     Prng prng(seed);
     const Nanos began = MonotonicNow();
-    absl::Status status = Perform(operation, &prng);
+    absl::Status status =
+        machines_ != nullptr ? PerformOnMachines(operation, &prng) : Perform(operation, &prng);
     is_upgraded = is_upgraded || operation == Operation::kUpgrade;
     if (status.ok()) status = is_upgraded ? CheckHealth() : nodes_.AwaitCommits();
     if (status.ok() && is_upgraded) status = backups_.MarkPoint();
@@ -108,10 +116,41 @@ absl::Status OperationsPlayer::PlayActions(LiveLine* live) {
   return absl::OkStatus();
 }
 
+std::string OperationsPlayer::PickVolume(const std::string& region, Prng* prng) const {
+  const Words volumes = deployment_.VolumesOf(region);
+  return volumes.size() > 1 ? volumes[prng->Below(volumes.size())] : region;
+}
+
+absl::Status OperationsPlayer::PerformOnMachines(Operation operation, Prng* prng) {
+  switch (operation) {
+    case Operation::kKillLeader:
+      return machines_->KillLeader(PickVolume(deployment_.primary(), prng), prng);
+    case Operation::kKillReader:
+      return machines_->KillReader(PickVolume(deployment_.primary(), prng));
+    case Operation::kKillZone:
+      return machines_->KillZone(prng);
+    case Operation::kStartZone:
+      return machines_->StartZone();
+    case Operation::kLoseDisk:
+      return machines_->LoseDisk(prng);
+    case Operation::kRepair:
+      return machines_->Repair(prng);
+    case Operation::kJoinMachine:
+      return machines_->Join();
+    case Operation::kUndoDrain:
+      return machines_->DrainAndUndo(prng);
+    case Operation::kRemoveMachine:
+      return machines_->DrainAndRemove(prng);
+    case Operation::kReplaceMachine:
+      return machines_->LoseAndReplace(prng);
+    default:
+      return Perform(operation, prng);
+  }
+}
+
 absl::Status OperationsPlayer::Perform(Operation operation, Prng* prng) {
   const std::string region = prng->OneIn(2) ? deployment_.primary() : deployment_.secondary();
-  const Words volumes = deployment_.VolumesOf(region);
-  const std::string& volume = volumes.size() > 1 ? volumes[prng->Below(volumes.size())] : region;
+  const std::string volume = PickVolume(region, prng);
   switch (operation) {
     case Operation::kStartArchive:
       return backups_.StartArchive();
@@ -161,8 +200,13 @@ absl::Status OperationsPlayer::Perform(Operation operation, Prng* prng) {
       return Grow();
     case Operation::kVacuum:
       return Sql("DROP TABLE IF EXISTS ballast; VACUUM").status();
+    case Operation::kJoinMachine:
+    case Operation::kUndoDrain:
+    case Operation::kRemoveMachine:
+    case Operation::kReplaceMachine:
+      break;
   }
-  return absl::InternalError("unknown operation");
+  return absl::InternalError("the operation needs agents");
 }
 
 absl::Status OperationsPlayer::CheckHealth() {
@@ -175,8 +219,12 @@ absl::Status OperationsPlayer::CheckHealth() {
 
 absl::Status OperationsPlayer::CheckAtRest() {
   Prng prng(round_.seed);
-  RETURN_IF_ERROR(backups_.RestoreNewest());
-  RETURN_IF_ERROR(backups_.RestorePoints(&prng));
+  if (backups_.is_archiving()) {
+    RETURN_IF_ERROR(backups_.RestoreNewest());
+    RETURN_IF_ERROR(backups_.RestorePoints(&prng));
+  } else {
+    RETURN_IF_ERROR(backups_.BackUp(deployment_.primary()));
+  }
   RETURN_IF_ERROR(AwaitTrueHealth(&deployment_, /*is_idle=*/true));
   ASSIGN_OR_RETURN(const std::string count, Sql("PRAGMA page_count"));
   uint64_t pages = 0;
@@ -209,7 +257,7 @@ absl::Status OperationsPlayer::Split(Prng* prng) {
   const size_t shards = deployment_.VolumesOf(deployment_.primary()).size();
   RETURN_IF_ERROR(deployment_.sextant().Run(
       {"shard", "split", Text(prng->Below(shards)), "--dir", deployment_.primary()}));
-  return deployment_.LoadShards();
+  return deployment_.FindNodes();
 }
 
 absl::Status OperationsPlayer::Upgrade() {

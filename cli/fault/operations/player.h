@@ -1,6 +1,7 @@
 // OperationsPlayer: plays one plan of operations on its deployment, under load, and checks it.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -9,6 +10,7 @@
 #include "cli/fault/operations/change_consumer.h"
 #include "cli/fault/operations/copy_log.h"
 #include "cli/fault/operations/deployment.h"
+#include "cli/fault/operations/machine_operations.h"
 #include "cli/fault/operations/node_operations.h"
 #include "cli/fault/report/live_line.h"
 #include "cli/fault/run/run.h"
@@ -28,6 +30,9 @@ class OperationsPlayer {
  private:
   absl::Status PlayActions(LiveLine* live);
   absl::Status Perform(Operation operation, Prng* prng);
+  // The same under agents, where some operations differ.
+  absl::Status PerformOnMachines(Operation operation, Prng* prng);
+  std::string PickVolume(const std::string& region, Prng* prng) const;
   // What must hold after every operation.
   absl::Status CheckHealth();
   absl::Status CheckAtRest();
@@ -47,7 +52,8 @@ class OperationsPlayer {
   CopyLog copies_;
   Backups backups_;
   NodeOperations nodes_;
-  std::optional<ChangeConsumer> consumer_;  // shards have none
+  std::unique_ptr<MachineOperations> machines_;  // null without agents
+  std::optional<ChangeConsumer> consumer_;       // shards have none
   Round round_;
 };
 

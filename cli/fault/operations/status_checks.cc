@@ -65,18 +65,28 @@ absl::Status CheckSegments(const Deployment& deployment, const std::string& regi
   return absl::OkStatus();
 }
 
+bool HaveSameMembers(const v1::ComputeStatus& before, const v1::ComputeStatus& after) {
+  return std::ranges::equal(before.pgs(), after.pgs(), {}, &v1::PgProgress::membership,
+                            &v1::PgProgress::membership);
+}
+
 absl::Status AwaitHealthOf(Deployment* deployment, const std::string& region, uint64_t vdl,
                            bool is_idle) {
-  v1::ComputeStatus leader;
+  absl::Status stored;
   RETURN_IF_ERROR(deployment->Await([&]() -> absl::Status {
-    ASSIGN_OR_RETURN(leader, deployment->Leader(region));
+    ASSIGN_OR_RETURN(const v1::ComputeStatus leader, deployment->Leader(region));
     if (leader.vdl() < vdl || !leader.mirror().trouble().empty()) {
       return absl::UnavailableError(
           Text(region, " has VDL ", leader.vdl(), " of ", vdl, " ", leader.mirror().trouble()));
     }
-    return CheckMembers(*deployment, region, leader, is_idle);
+    RETURN_IF_ERROR(CheckMembers(*deployment, region, leader, is_idle));
+    stored = CheckSegments(*deployment, region, leader);
+    if (stored.ok() || !deployment->plan().has_agents()) return absl::OkStatus();
+    // The controller may have moved the segment since the leader answered.
+    ASSIGN_OR_RETURN(const v1::ComputeStatus later, deployment->Leader(region));
+    return HaveSameMembers(leader, later) ? absl::OkStatus() : stored;
   }));
-  return CheckSegments(*deployment, region, leader);
+  return stored;
 }
 
 }  // namespace
@@ -84,7 +94,7 @@ absl::Status AwaitHealthOf(Deployment* deployment, const std::string& region, ui
 absl::Status AwaitTrueHealth(Deployment* deployment, bool is_idle) {
   ASSIGN_OR_RETURN(const v1::ComputeStatus writer, deployment->AwaitLeader(deployment->primary()));
   for (const std::string& region : deployment->regions()) {
-    for (const std::string& volume : deployment->VolumesOf(region)) {
+    for (const std::string& volume : deployment->AllVolumesOf(region)) {
       RETURN_IF_ERROR(
           AwaitHealthOf(deployment, volume, volume == region ? writer.vdl() : 0, is_idle));
     }

@@ -11,6 +11,9 @@
 namespace sextant::fault {
 namespace {
 
+// Without an archive, only segments as small as this give a volume several groups.
+constexpr uint64_t kTinySegmentBytes = 1 << 20;
+
 // Facts about the deployment between two operations, as bits.
 enum Fact : unsigned {
   kHasRegions = 1U << 0,
@@ -19,6 +22,7 @@ enum Fact : unsigned {
   kIsUnmounted = 1U << 3,
   kIsZoneDown = 1U << 4,
   kHasShards = 1U << 5,
+  kHasAgents = 1U << 6,
 };
 
 struct OperationRule {
@@ -38,13 +42,14 @@ constexpr auto kOperationRules = std::to_array<OperationRule>({
     {Operation::kDamageTarget, "damage the target", kIsArchived, kIsUnmounted},
     {Operation::kRestore, "restore", kIsArchived, kIsUnmounted, 0, 2},
     {Operation::kBackUp, "back up and export"},
-    {Operation::kCopyFolder, "use a copy of the folder", kIsArchived, kHasRegions | kIsZoneDown},
+    {Operation::kCopyFolder, "use a copy of the folder", kIsArchived,
+     kHasRegions | kHasAgents | kIsZoneDown},
     {Operation::kKillLeader, "kill a writer or mirror"},
     {Operation::kRestartAll, "restart everything", 0, kIsZoneDown},
     {Operation::kKillZone, "kill a zone", 0, kIsZoneDown, kIsZoneDown},
     {Operation::kStartZone, "start the zone", kIsZoneDown, 0, kIsZoneDown},
     {Operation::kLoseDisk, "lose a disk", 0, kIsZoneDown},
-    {Operation::kReplaceSegment, "replace a segment", 0, kIsZoneDown},
+    {Operation::kReplaceSegment, "replace a segment", 0, kHasAgents | kIsZoneDown},
     {Operation::kRepair, "lose three nodes and repair", 0, kIsZoneDown},
     {Operation::kUpgrade, "upgrade", 0, kIsZoneDown},
     {Operation::kPromoteRegion, "promote a region", kHasRegions},
@@ -54,6 +59,10 @@ constexpr auto kOperationRules = std::to_array<OperationRule>({
     {Operation::kVacuum, "vacuum"},
     {Operation::kKillReader, "kill a reader", kHasShards},
     {Operation::kSplit, "split a shard", kHasShards, kIsZoneDown},
+    {Operation::kJoinMachine, "add a machine", kHasAgents, kIsZoneDown},
+    {Operation::kUndoDrain, "drain and undo", kHasAgents, kIsZoneDown},
+    {Operation::kRemoveMachine, "drain and remove a machine", kHasAgents, kIsZoneDown},
+    {Operation::kReplaceMachine, "lose and replace a machine", kHasAgents, kIsZoneDown},
 });
 
 using Rules = std::vector<const OperationRule*>;
@@ -66,10 +75,16 @@ void Shuffle(Rules* rules, Prng* prng) {
   for (size_t i = rules->size(); i > 1; --i) std::swap((*rules)[i - 1], (*rules)[prng->Below(i)]);
 }
 
-Rules ShuffledRules(bool has_shards, Prng* prng) {
+unsigned FactsOf(const OperationsPlan& plan) {
+  return (plan.has_regions ? kHasRegions : 0U) | (plan.has_shards() ? kHasShards : 0U) |
+         (plan.has_agents() ? kHasAgents : 0U) |
+         (plan.protection != Protection::kNone ? kIsProtected : 0U);
+}
+
+Rules ShuffledRules(const OperationsPlan& plan, Prng* prng) {
   Rules rules;
   for (const OperationRule& rule : kOperationRules) {
-    if ((rule.needs & kHasShards) != 0 && !has_shards) continue;
+    if ((rule.needs & (kHasShards | kHasAgents) & ~FactsOf(plan)) != 0) continue;
     // Most operations are to meet an archive.
     const bool comes_first = rule.operation == Operation::kStartArchive;
     rules.insert(rules.end(), static_cast<size_t>(rule.times - (comes_first ? 1 : 0)), &rule);
@@ -81,8 +96,7 @@ Rules ShuffledRules(bool has_shards, Prng* prng) {
 
 // Takes the first rule that is possible, until none is.
 void AddActions(Rules left, Prng* prng, OperationsPlan* plan) {
-  unsigned facts = (plan->has_regions ? kHasRegions : 0U) | (plan->has_shards() ? kHasShards : 0U) |
-                   (plan->protection != Protection::kNone ? kIsProtected : 0U);
+  unsigned facts = FactsOf(*plan);
   const auto is_possible = [&facts](const OperationRule* rule) {
     return (facts & rule->needs) == rule->needs && (facts & rule->excludes) == 0;
   };
@@ -98,22 +112,27 @@ void AddActions(Rules left, Prng* prng, OperationsPlan* plan) {
 
 std::string_view NameOf(Operation operation) { return RuleOf(operation)->name; }
 
-OperationsPlan DrawOperations(uint64_t seed, bool may_have_shards) {
+OperationsPlan DrawOperations(uint64_t seed, bool begins_old) {
   // The archive's setting lies at 1 GiB, so these give volumes of 3, 5 and 17 protection groups.
   constexpr std::array<uint64_t, 3> kSegmentBytes = {512 << 20, 256 << 20, 64 << 20};
   constexpr std::array kProtections = {Protection::kNone, Protection::kTls, Protection::kUsers};
   Prng prng(seed);
   OperationsPlan plan;
-  // Any twelve seeds in a row have every combination of these two.
-  plan.has_regions = seed % 4 != 0;
+  // Any 24 seeds in a row have every kind of deployment with every protection.
+  const bool has_agents = !begins_old && seed % 4 == 2;
+  plan.has_regions = seed % 4 != 0 && !has_agents;
   plan.protection = kProtections[seed % kProtections.size()];
   plan.encrypts_archive = prng.OneIn(2);
   plan.segment_bytes = kSegmentBytes[prng.Below(kSegmentBytes.size())];
-  if (may_have_shards && seed % 8 == 0) {
+  if (!begins_old && (seed % 8 == 0 || seed % 8 == 6)) {
     plan.shards = 2 + static_cast<int>(prng.Below(2));
     plan.encrypts_archive = false;
   }
-  AddActions(ShuffledRules(plan.has_shards(), &prng), &prng, &plan);
+  if (has_agents) {
+    plan.machines = 3 + static_cast<int>(prng.Below(2));
+    plan.segment_bytes = plan.has_shards() ? kTinySegmentBytes : kSegmentBytes.back();
+  }
+  AddActions(ShuffledRules(plan, &prng), &prng, &plan);
   return plan;
 }
 
@@ -130,6 +149,17 @@ OperationsPlan DrawShardFaults(uint64_t seed) {
   return plan;
 }
 
+OperationsPlan DrawMachineChanges(uint64_t seed) {
+  Prng prng(seed);
+  OperationsPlan plan{.machines = 3, .segment_bytes = kTinySegmentBytes};
+  Rules rules = {RuleOf(Operation::kUndoDrain), RuleOf(Operation::kRemoveMachine),
+                 RuleOf(Operation::kReplaceMachine)};
+  Shuffle(&rules, &prng);
+  rules.insert(rules.begin(), {RuleOf(Operation::kGrow), RuleOf(Operation::kJoinMachine)});
+  AddActions(std::move(rules), &prng, &plan);
+  return plan;
+}
+
 std::string DescribeDeployment(const OperationsPlan& plan) {
   const char* const protection = plan.protection == Protection::kTls     ? ", TLS"
                                  : plan.protection == Protection::kUsers ? ", users"
@@ -137,8 +167,9 @@ std::string DescribeDeployment(const OperationsPlan& plan) {
   const std::string shape = plan.has_regions    ? "two regions"
                             : plan.has_shards() ? Text(plan.shards, " shards")
                                                 : "one cluster";
-  return Text(shape, protection, plan.encrypts_archive ? ", encrypted archive" : "",
-              ", segments of ", plan.segment_bytes >> 20, " MiB");
+  return Text(shape, plan.has_agents() ? Text(" on ", plan.machines, " machines") : "", protection,
+              plan.encrypts_archive ? ", encrypted archive" : "", ", segments of ",
+              plan.segment_bytes >> 20, " MiB");
 }
 
 }  // namespace sextant::fault

@@ -1,5 +1,5 @@
-// The plans of the scenarios `everything` and `shards`: a deployment, and operator actions and
-// faults in a random order. Core.
+// The plans of the scenarios `everything`, `shards` and `machines`: a deployment, and operator
+// actions and faults in a random order. Core.
 //
 // A feature joins the scenario with an Operation, a row in the table of operations.cc that says
 // when it is possible, and a case in cli/fault/operations/player.cc that performs it.
@@ -18,6 +18,9 @@ inline constexpr char kEverythingShows[] =
 inline constexpr char kShards[] = "shards";
 inline constexpr char kShardsShows[] =
     "Commits across shards stay whole through killed writers, routers, a zone and a split.";
+inline constexpr char kMachines[] = "machines";
+inline constexpr char kMachinesShows[] =
+    "Commits continue while machines join, are drained, die and are replaced.";
 
 enum class Operation {
   kStartArchive,
@@ -43,6 +46,10 @@ enum class Operation {
   kVacuum,
   kKillReader,  // which is a router
   kSplit,
+  kJoinMachine,
+  kUndoDrain,       // of a machine or a storage node, at once or when it is empty
+  kRemoveMachine,   // after a drain
+  kReplaceMachine,  // it dies, and the controller moves its segments
 };
 std::string_view NameOf(Operation operation);
 
@@ -55,20 +62,25 @@ struct OperationsPlan {
   };
 
   bool has_regions = false;
-  int shards = 1;  // at first
+  int shards = 1;    // at first
+  int machines = 0;  // at first; 0: the nodes have static lists, and no agents
   Protection protection = Protection::kNone;
   bool encrypts_archive = false;
   uint64_t segment_bytes = 0;
   std::vector<Action> actions;
 
   bool has_shards() const { return shards > 1; }
+  bool has_agents() const { return machines > 0; }
 };
 
 // Every operation that the deployment allows occurs at least once. At the end no zone is down, and
 // the archive, which shards do not have, is on and its target mounted.
-OperationsPlan DrawOperations(uint64_t seed, bool may_have_shards = true);
+// `begins_old`: with the programs of an earlier release, so without shards and agents.
+OperationsPlan DrawOperations(uint64_t seed, bool begins_old = false);
 // Only faults, and a split.
 OperationsPlan DrawShardFaults(uint64_t seed);
+// The database grows over several groups, and then only machines come and go.
+OperationsPlan DrawMachineChanges(uint64_t seed);
 
 // "two regions, TLS, segments of 256 MiB"
 std::string DescribeDeployment(const OperationsPlan& plan);

@@ -25,15 +25,19 @@ TEST(OperationsTest, EveryPlanHasWhatItsDeploymentAllows) {
   for (uint64_t seed = 1; seed <= 500; ++seed) {
     const OperationsPlan plan = DrawOperations(seed);
     const std::vector<Operation> operations = OperationsOf(seed);
-    for (int i = 0; i <= static_cast<int>(Operation::kSplit); ++i) {
+    for (int i = 0; i <= static_cast<int>(Operation::kReplaceMachine); ++i) {
       const auto operation = static_cast<Operation>(i);
       bool is_allowed = true;
       if (operation == Operation::kPromoteRegion || operation == Operation::kForceRegion) {
         is_allowed = plan.has_regions;
       }
       if (operation <= Operation::kRestore) is_allowed = !plan.has_shards();  // of the archive
-      if (operation == Operation::kCopyFolder) is_allowed = !plan.has_regions && !plan.has_shards();
+      if (operation == Operation::kCopyFolder) {
+        is_allowed = !plan.has_regions && !plan.has_shards() && !plan.has_agents();
+      }
+      if (operation == Operation::kReplaceSegment) is_allowed = !plan.has_agents();
       if (operation >= Operation::kKillReader) is_allowed = plan.has_shards();
+      if (operation >= Operation::kJoinMachine) is_allowed = plan.has_agents();
       if (operation == Operation::kChangeUsers) is_allowed = plan.protection != Protection::kNone;
       EXPECT_EQ(std::ranges::count(operations, operation) > 0, is_allowed)
           << "seed " << seed << ": " << NameOf(operation);
@@ -55,12 +59,25 @@ TEST(OperationsTest, WhatIsBegunIsEnded) {
 }
 
 TEST(OperationsTest, TwentyFourSeedsHaveEveryKindOfDeployment) {
-  std::set<std::tuple<bool, bool, Protection>> kinds;
+  std::set<std::tuple<bool, bool, bool, Protection>> kinds;
   for (uint64_t seed = 1; seed <= 24; ++seed) {
     const OperationsPlan plan = DrawOperations(seed);
-    kinds.emplace(plan.has_regions, plan.has_shards(), plan.protection);
+    kinds.emplace(plan.has_regions, plan.has_shards(), plan.has_agents(), plan.protection);
   }
-  EXPECT_EQ(kinds.size(), 9U);
+  EXPECT_EQ(kinds.size(), 15U);
+}
+
+TEST(OperationsTest, AnEarlierReleaseGetsNeitherShardsNorAgents) {
+  for (uint64_t seed = 1; seed <= 24; ++seed) {
+    const OperationsPlan plan = DrawOperations(seed, /*begins_old=*/true);
+    EXPECT_FALSE(plan.has_shards() || plan.has_agents()) << seed;
+  }
+}
+
+TEST(OperationsTest, MachinesGoThroughEveryChange) {
+  for (uint64_t seed = 1; seed <= 100; ++seed) {
+    EXPECT_EQ(DrawMachineChanges(seed).actions.size(), 5U) << seed;
+  }
 }
 
 TEST(OperationsTest, ShardsSufferEveryFault) {

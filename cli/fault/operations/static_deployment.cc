@@ -1,0 +1,73 @@
+// See static_deployment.h.
+#include "cli/fault/operations/static_deployment.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "cli/cluster/databases.h"
+#include "cli/cluster/local_cluster.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+
+namespace sextant::fault {
+
+Words StaticDeployment::On(const std::string& volume, Words command) const {
+  return Joined(std::move(command), {"--dir", volume});
+}
+
+absl::Status StaticDeployment::FindNodes() {
+  for (const std::string& region : regions()) {
+    ASSIGN_OR_RETURN(cli::ClusterState state, cli::LoadState(Path(region)));
+    SetState(region, std::move(state));
+  }
+  ASSIGN_OR_RETURN(const std::vector<cli::DatabaseFolder> folders,
+                   cli::LoadDatabases(Path(primary())));
+  Words shards;
+  for (const cli::DatabaseFolder& folder : folders) {
+    SetState(shards.emplace_back(cli::DatabasePath(primary(), folder.name)), folder.state);
+  }
+  SetShards(std::move(shards));
+  return absl::OkStatus();
+}
+
+bool StaticDeployment::IsDown(const std::string& region, const std::string& node) const {
+  const cli::ClusterState of = state(region);
+  const auto named = std::ranges::find(of.nodes, node, &cli::NodeState::name);
+  const bool is_shared = named != of.nodes.end() && !of.Owns(*named);
+  return IsNotedDown(is_shared ? primary() : region, node);
+}
+
+absl::Status StaticDeployment::CheckProcesses() const {
+  for (const std::string& region : regions()) {
+    for (const std::string& volume : VolumesOf(region)) {
+      ASSIGN_OR_RETURN(const cli::ClusterState state, cli::LoadState(Path(volume)));
+      for (const cli::NodeState& node : state.nodes) {
+        if (IsDown(volume, node.name)) continue;
+        if (cli::StateOf(node.process) != cli::ProcessState::kStopped) continue;
+        return absl::InternalError(
+            Text(volume, "/", node.name, " has ended:\n", cli::LogTail(Path(volume), node.name)));
+      }
+    }
+  }
+  return absl::OkStatus();
+}
+
+void StaticDeployment::KillServers() {
+  Words folders = Joined(regions(), {kStaging});
+  for (const cli::DatabaseFolder& shard :
+       cli::LoadDatabases(Path(root())).value_or(std::vector<cli::DatabaseFolder>())) {
+    folders.push_back(cli::DatabasePath(root(), shard.name));
+  }
+  for (const std::string& region : folders) {
+    const absl::StatusOr<cli::ClusterState> state = cli::LoadState(Path(region));
+    if (state.ok()) (void)cli::KillNodes(*state, cli::ResolveTargets(*state, {"all"}).value());
+  }
+}
+
+std::string StaticDeployment::DataFolderOf(const std::string& region,
+                                           const std::string& node) const {
+  return cli::DataPath(Path(region), node);
+}
+
+}  // namespace sextant::fault
