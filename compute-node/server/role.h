@@ -107,6 +107,8 @@ class Role {
   // `sextant region promote`, for the region that writes: it ceases to, and keeps the log of the
   // one that follows it. By default FAILED_PRECONDITION: this node does not write.
   virtual absl::Status HandOver();
+  // The writer of that epoch becomes a reader. By default ABORTED: this node does not write.
+  virtual absl::Status BecomeReader(VolumeEpoch epoch);
 
   // Who the writer is, as far as this role knows: itself or the one it follows.
   virtual std::optional<ComputeNodeAddress> Writer() const { return std::nullopt; }
@@ -116,6 +118,13 @@ class Role {
                               std::function<void(absl::Status)> done);
   virtual absl::Status UndoReplace(const v1::UndoReplaceRequest& request);
 };
+
+// Of a ReplaceSegmentRequest or an UndoReplaceRequest.
+template <typename Request>
+std::optional<MembershipEpoch> ExpectedMembership(const Request& request) {
+  if (!request.has_expected_membership()) return std::nullopt;
+  return MembershipEpoch(request.expected_membership());
+}
 
 // INVALID_ARGUMENT: the flags do not allow it.
 absl::StatusOr<std::unique_ptr<Role>> MakeRole(RoleKind kind, const RoleContext& context);

@@ -208,6 +208,19 @@ absl::Status WriterRole::HandOver() {
   return absl::OkStatus();
 }
 
+absl::Status WriterRole::BecomeReader(VolumeEpoch epoch) {
+  if (volume_->phase() != VolumePhase::kOpen || volume_->epoch() != epoch) {
+    return absl::AbortedError(Text("this node is not the open writer of epoch ", epoch));
+  }
+  if (!CanFindSuccessor()) {
+    return absl::FailedPreconditionError("this node knows of no other that could write");
+  }
+  context_.host.ChangeRole(
+      RoleKind::kReader,
+      absl::UnavailableError("another node is about to write: retry in a moment"));
+  return absl::OkStatus();
+}
+
 void WriterRole::FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const {
   FillWriterStatus(volume_->status(max_pgs), status);
   if (max_pgs == rpc::kAllPgs) AddAckTimes(*volume_, status);
@@ -240,11 +253,12 @@ std::optional<ComputeNodeAddress> WriterRole::Writer() const {
 void WriterRole::ReplaceSegment(const v1::ReplaceSegmentRequest& request,
                                 std::function<void(absl::Status)> done) {
   volume_->members().ReplaceSegment(PgId(request.pg()), request.from(), request.to(),
-                                    request.hold(), std::move(done));
+                                    request.hold(), std::move(done), ExpectedMembership(request));
 }
 
 absl::Status WriterRole::UndoReplace(const v1::UndoReplaceRequest& request) {
-  return volume_->members().UndoReplacement(PgId(request.pg()), request.from());
+  return volume_->members().UndoReplacement(PgId(request.pg()), request.from(),
+                                            ExpectedMembership(request));
 }
 
 }  // namespace sextant::server
