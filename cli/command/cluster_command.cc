@@ -302,7 +302,7 @@ int RunSignal(const GlobalOptions& options, const ClusterFlags& flags, SignalVer
 }
 
 // Local machines are found by their processes, because their agents may be down or paused.
-void OnChosen(CLI::App* verb, Cli* cli, Run run) {
+void OnChosen(CLI::App* verb, Cli* cli, std::function<int()> run) {
   verb->callback([cli, run = std::move(run)] {
     cli->finds_cluster = !HasMachineList(cli->options.dir);
     cli->run = run;
