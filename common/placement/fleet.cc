@@ -9,15 +9,18 @@
 namespace sextant::placement {
 namespace {
 
-// Writers refuse to grow a volume when 64 MiB are left.
-constexpr uint64_t kLeastReserve = 96 << 20;
 constexpr uint64_t kReservePercent = 15;
+// A node refuses to grow when 128 MiB are left beside what its next compaction needs. On a small
+// disk that is as much again as it stores (docs/guides/disk-space.md).
+constexpr uint64_t kKeptByNode = 128 << 20, kKeptAtMost = 1 << 30;
 
 }  // namespace
 
 // What other files take of the disk does not count, so a node on a shared disk has room too.
 int64_t Node::reserve() const {
-  return static_cast<int64_t>(std::max(kLeastReserve, (stored + free) / 100 * kReservePercent));
+  const uint64_t space = stored + free;
+  const uint64_t kept = std::min((space + kKeptByNode) / 2, kKeptAtMost);
+  return static_cast<int64_t>(std::max(kept, space / 100 * kReservePercent));
 }
 
 int Closeness(const Node& a, const Node& b) {

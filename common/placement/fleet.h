@@ -49,6 +49,9 @@ struct Node {
   // The free space that placement leaves alone, and what there is beyond that.
   int64_t reserve() const;
   int64_t spare() const { return static_cast<int64_t>(free) - reserve(); }
+  // Sizes are estimates, so decisions about free space that could undo each other are this far
+  // apart.
+  int64_t margin() const { return static_cast<int64_t>((stored + free) / 20); }
 };
 
 // 2 for nodes of one machine, 1 for those of one host, and otherwise 0.

@@ -45,7 +45,7 @@ class Layout {
   // What more it may be given. Negative: it has too much.
   int64_t Room(NodeId node) const;
   // The same for moves that are not needed, which must not bring it close to having too much.
-  int64_t AmpleRoom(NodeId node) const { return Room(node) - fleet_.node(node).reserve() / 3; }
+  int64_t AmpleRoom(NodeId node) const { return Room(node) - fleet_.node(node).margin(); }
   // The part of its capacity that is planned, with `more` bytes.
   double Load(NodeId node, int64_t more = 0) const;
   double MeanLoad(int zone) const;

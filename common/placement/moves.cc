@@ -111,7 +111,7 @@ class Mover {
       return true;
     }
     if (move.cause == Cause::kRepair) {
-      const bool is_full = candidate.free < move.bytes - move.copied + candidate.reserve() / 3;
+      const bool is_full = candidate.free < move.bytes - move.copied + candidate.margin();
       return is_full && move.from != move.to && !target.Contains(move.to);
     }
     // Commits would wait for the copy, although the old members have a write quorum.

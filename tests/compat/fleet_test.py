@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Placement on separate hosts with TLS: small disks, an exchange of all machines, and a dead node."""
 
+import os
 import shutil
 import subprocess
 import time
@@ -9,7 +10,7 @@ import unittest
 import hosts
 from fleet_testing import EDGE, NEW, OLD, Fleet
 
-DISK_MIB = 256
+DISK_MIB = int(os.environ.get("FLEET_TEST_DISK_MIB", "320"))
 CONTENTS = "SELECT count(*) FROM ledger; SELECT count(*), sum(length(x)) FROM bulk; PRAGMA integrity_check"
 
 
@@ -38,15 +39,15 @@ class FleetTest(Fleet):
             self.assertRegex(refused, "^$|no space")
             written_at = written_at if refused else time.monotonic()
 
-    def test_a_database_outgrows_every_disk(self) -> None:
+    def test_a_database_outgrows_what_a_node_can_hold(self) -> None:
         disks = self.mount_disks()
         (self.root / "compute.yaml").write_text("retain-s: 1\nreader-hold-s: 2\n")
-        (self.root / "storage.yaml").write_text("journal-size: 0\nmax-wal: 16MiB\n")
+        (self.root / "storage.yaml").write_text("journal-size: 0\nmax-wal: 16MiB\ncollect-log: 512KiB\n")
         self.set_up_cluster("--segment-size", "8MiB", "--readers", "0")
         self.fill_until_refused()
         one_node_holds = self.size_mib()
         self.say(f"one node holds {one_node_holds:.0f} MiB")
-        self.assertGreater(one_node_holds, DISK_MIB / 2)
+        self.assertGreater(one_node_holds, DISK_MIB / 5)
         self.add(*NEW)
         while self.size_mib() < 1.5 * one_node_holds:
             self.until(lambda: self.refusal("sql", "-e", self.fill_statement(4)), "")
@@ -116,7 +117,7 @@ class FleetTest(Fleet):
         for name in ("m2", "m3"):
             self.start(name)
         self.sextant("cluster", "init", "--join", self.join, "--segment-size", "32KiB", "--readers", "1")
-        self.sextant("fleet", "set", "--balance", "off", "--replace-after-s", "3")
+        self.sextant("fleet", "set", "--balance", "off", "--replace-after-s", "3", "--copies-per-node", "8")
         self.fill(32)
         self.add("m7", flags=("--storage-nodes", "5", "--no-compute"))
         self.until(lambda: next(node["segments"] for node in self.storage() if node["name"] == "m1-a") > 1000, True)

@@ -90,3 +90,5 @@ class Network:
     def close(self) -> None:
         for name in list(self.holders):
             self.power_off(name)
+        for command in (ip("link", "delete", "lan"), ["umount", "--lazy", "/etc/hosts"]):
+            subprocess.run(command, check=True)
