@@ -110,8 +110,8 @@ absl::StatusOr<admin::ClusterStatus> AskRemoteCluster(GlobalOptions options) {
     return admin::AskEach(fleet::AddressesOf(compute),
                           {.method = rpc::kComputeStatusMethod, .timeout = kTimeout});
   };
-  return admin::PollCluster(std::move(known),
-                            fleet::HoldersOf(database, state.catalog(), state.machines()),
+  const auto holders = fleet::HoldersOf(database, state.catalog(), state.machines());
+  return admin::PollCluster(std::move(known), {holders.begin(), holders.end()},
                             {ask_storage, ask_compute});
 }
 

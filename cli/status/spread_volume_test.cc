@@ -52,7 +52,7 @@ class SpreadVolumeTest : public ::testing::Test {
     change.set_to(to);
   }
 
-  admin::ClusterStatus Poll(const std::vector<std::string>& holders = {"a0"}) {
+  admin::ClusterStatus Poll(const std::set<std::string>& holders = {"a0"}) {
     polled_.clear();
     const auto storage = [this](const std::vector<std::string>& addresses) {
       std::vector<admin::StorageAnswer> answers;

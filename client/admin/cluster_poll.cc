@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <future>
 #include <iterator>
-#include <set>
 #include <utility>
 
 namespace sextant::admin {
@@ -22,14 +21,13 @@ std::vector<std::string> BringForward(const std::set<std::string>& names, ptrdif
 
 }  // namespace
 
-ClusterStatus PollCluster(KnownNodes known, const std::vector<std::string>& holders,
+ClusterStatus PollCluster(KnownNodes known, std::set<std::string> holders,
                           const StatusSources& sources) {
-  std::set<std::string> names(holders.begin(), holders.end());
   if (holders.empty()) {
-    for (const StorageNodeView& node : known.storage) names.insert(node.name);
+    for (const StorageNodeView& node : known.storage) holders.insert(node.name);
   }
   auto polled =
-      std::async(std::launch::async, sources.storage, BringForward(names, 0, &known.storage));
+      std::async(std::launch::async, sources.storage, BringForward(holders, 0, &known.storage));
   const std::vector<ComputeNodeAnswer> compute = sources.compute();
   std::vector<StorageAnswer> storage = polled.get();
   const std::vector<std::string> rest =

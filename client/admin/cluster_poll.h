@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -17,7 +18,7 @@ struct StatusSources {
 
 // Polls the storage nodes that `holders` names, or all if it is empty, while it polls the compute
 // nodes. Then it polls any other member that the writer names.
-ClusterStatus PollCluster(KnownNodes known, const std::vector<std::string>& holders,
+ClusterStatus PollCluster(KnownNodes known, std::set<std::string> holders,
                           const StatusSources& sources);
 
 }  // namespace sextant::admin

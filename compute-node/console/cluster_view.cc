@@ -126,13 +126,12 @@ ClusterView::ClusterView(const ComputeFlags& flags, const NodeDirectory* nodes, 
       volume_(flags.volume.id),
       databases_file_(
           shard::DatabaseOfClients(flags.database) == kMainDatabase ? flags.databases_file : ""),
-      database_(flags.database),
-      fleet_file_(flags.fleet_file),
+      has_agents_(flags.has_fleet()),
       placement_file_(flags.placement_file) {}
 
 admin::KnownNodes ClusterView::KnownNodes() const {
   const NodeDirectory::Snapshot nodes = nodes_.Get();
-  admin::KnownNodes known{.has_agents = !fleet_file_.empty()};
+  admin::KnownNodes known{.has_agents = has_agents_};
   for (const StorageNodeAddress& node : nodes->storage_nodes) {
     known.storage.push_back(
         {{.name = node.member.node, .address = node.address}, node.member.zone, {}});
@@ -142,13 +141,6 @@ admin::KnownNodes ClusterView::KnownNodes() const {
     known.compute.push_back({.name = node.node, .address = node.address});
   }
   return known;
-}
-
-std::vector<std::string> ClusterView::Holders() const {
-  if (fleet_file_.empty()) return {};
-  const fleet::FleetFile file = fleet::ReadFleetFile(fleet_file_).value_or(fleet::FleetFile());
-  const fleet::DatabaseLocation* const database = file.FindDatabase(database_);
-  return database == nullptr ? std::vector<std::string>() : database->holders;
 }
 
 void ClusterView::Stop() {
@@ -205,7 +197,7 @@ std::string ClusterView::Round(uint64_t since_ms, const std::string& authorizati
     return compute = AskComputeNodes(known.compute, since_ms, authorization);
   };
   const admin::ClusterStatus cluster =
-      admin::PollCluster(known, Holders(), {ask_storage, ask_compute});
+      admin::PollCluster(known, nodes_.Get()->holders, {ask_storage, ask_compute});
   ViewJson activity = ViewJson::array();
   for (const admin::ComputeNodeAnswer& answer : compute) {
     if (answer.status.ok()) activity.push_back(ActivityJson(*answer.status));

@@ -47,8 +47,6 @@ class ClusterView final : public frontend::ConsoleNode {
   };
   // This node is the first compute node.
   admin::KnownNodes KnownNodes() const;
-  // The storage nodes to poll first; empty: all.
-  std::vector<std::string> Holders() const;
   void Rounds();
   std::string Round(uint64_t since_ms, const std::string& authorization);
   // This node's answer is the first.
@@ -63,8 +61,8 @@ class ClusterView final : public frontend::ConsoleNode {
   const std::string name_, listen_;   // of this node
   const VolumeId volume_;             // of a named database
   const std::string databases_file_;  // empty: the database cannot have shards
-  const std::string database_;
-  const std::string fleet_file_, placement_file_;  // empty: none
+  const bool has_agents_;
+  const std::string placement_file_;  // empty: none
   rpc::StatusPoller poller_;
 
   std::mutex mutex_;  // of what follows
