@@ -26,13 +26,13 @@ using ReportedMove = PlacementReport::Move;
 struct NodeTotals {
   std::map<ReportedNode::State, uint32_t> states;
   uint64_t nodes = 0, segments = 0;
-  uint64_t capacity = 0, stored = 0;  // without lost and drained nodes
+  uint64_t capacity = 0, stored = 0;  // of those whose use is known, and that are not drained
 
   void Add(const ReportedNode& node) {
     ++states[node.state()];
     ++nodes;
     segments += node.segments();
-    if (node.state() == ReportedNode::LOST || node.state() == ReportedNode::DRAINED) return;
+    if (!IsUseKnown(node) || node.state() == ReportedNode::DRAINED) return;
     capacity += node.capacity_bytes();
     stored += node.stored_bytes();
   }
@@ -56,6 +56,10 @@ std::string UseText(uint64_t stored, uint64_t capacity) {
   if (capacity == 0) return "unknown";
   return Text(PercentOf(stored, capacity), " % (", RoundedSize(stored), " of ",
               RoundedSize(capacity), ")");
+}
+
+std::string UseText(const ReportedNode& node) {
+  return IsUseKnown(node) ? UseText(node.stored_bytes(), node.capacity_bytes()) : "unknown";
 }
 
 // "11 up, 1 silent".
@@ -125,8 +129,8 @@ std::string NodeUseTable(const PlacementReport& report) {
       {"node", "machine", "zone", "state", "use", "segments", "leaving", "arriving"}};
   for (const ReportedNode& node : report.nodes()) {
     rows.push_back({node.name(), node.machine(), node.zone(), PlacementStateName(node.state()),
-                    UseText(node.stored_bytes(), node.capacity_bytes()), Text(node.segments()),
-                    Text(node.leaving()), Text(node.arriving())});
+                    UseText(node), Text(node.segments()), Text(node.leaving()),
+                    Text(node.arriving())});
   }
   std::ranges::stable_sort(rows.begin() + 1, rows.end(), {},
                            [](const TextRow& row) { return row[2]; });
@@ -185,6 +189,10 @@ nlohmann::ordered_json MoveJson(const ReportedMove& move) {
 
 }  // namespace
 
+bool IsUseKnown(const ReportedNode& node) {
+  return node.state() != ReportedNode::SILENT && node.state() != ReportedNode::LOST;
+}
+
 std::string PlacementStateName(ReportedNode::State state) {
   const std::string& name = ReportedNode::State_Name(state);
   return name.empty() ? "unknown" : absl::AsciiStrToLower(name);
@@ -231,8 +239,8 @@ std::string DrawPlacementSummary(const PlacementReport& report) {
 std::string DrawPlacementNode(const PlacementReport& report, const ReportedNode& node) {
   const std::string machine =
       node.machine().empty() ? "of a removed machine" : "on " + node.machine();
-  std::string use = UseText(node.stored_bytes(), node.capacity_bytes());
-  if (node.leaving() + node.arriving() > 0) {
+  std::string use = UseText(node);
+  if (IsUseKnown(node) && node.leaving() + node.arriving() > 0) {
     use += Text(", ", RoundedSize(node.planned_bytes()), " after the moves");
   }
   std::string text =
@@ -251,12 +259,13 @@ std::string DrawPlacementNode(const PlacementReport& report, const ReportedNode&
 }
 
 nlohmann::ordered_json PlacementNodeJson(const ReportedNode& node) {
+  using Json = nlohmann::ordered_json;
   return {{"name", node.name()},
           {"machine", node.machine()},
           {"zone", node.zone()},
           {"state", PlacementStateName(node.state())},
           {"capacity_bytes", node.capacity_bytes()},
-          {"stored_bytes", node.stored_bytes()},
+          {"stored_bytes", IsUseKnown(node) ? Json(node.stored_bytes()) : Json()},
           {"planned_bytes", node.planned_bytes()},
           {"segments", node.segments()},
           {"leaving", node.leaving()},

@@ -21,6 +21,8 @@ std::string MovesLeftText(const v1::PlacementReport& report);
 nlohmann::ordered_json PlacementJson(const v1::PlacementReport& report);
 nlohmann::ordered_json PlacementNodeJson(const v1::PlacementReport::Node& node);
 
+// Whether the node has answered, so that its `stored_bytes` mean something.
+bool IsUseKnown(const v1::PlacementReport::Node& node);
 // "up", "silent", "lost", "draining" or "drained".
 std::string PlacementStateName(v1::PlacementReport::Node::State state);
 

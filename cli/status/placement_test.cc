@@ -15,7 +15,7 @@ v1::PlacementReport ReportOfARepair() {
   v1::PlacementReport report;
   EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(R"(
       nodes { name: "m1-a" machine: "m1" zone: "a" state: LOST capacity_bytes: 4000000000
-              stored_bytes: 2000000000 segments: 3 leaving: 3 copysets: 1 reasons: "2 segments wait" }
+              segments: 3 leaving: 3 copysets: 1 reasons: "2 segments wait" }
       nodes { name: "m2-a" machine: "m2" zone: "b" capacity_bytes: 2000000000000
               stored_bytes: 800000000000 segments: 9 }
       nodes { name: "m4-a" machine: "m4" zone: "a" capacity_bytes: 4000000000
@@ -46,7 +46,7 @@ TEST(DrawPlacementTest, TheWholeReport) {
             "b     1 up          40 % (800.0 GB of 2.0 TB)  9\n"
             "\n"
             "node  machine  zone  state  use                        segments  leaving  arriving\n"
-            "m1-a  m1       a     lost   50 % (2.0 GB of 4.0 GB)    3         3        0\n"
+            "m1-a  m1       a     lost   unknown                    3         3        0\n"
             "m4-a  m4       a     up     10 % (400.0 MB of 4.0 GB)  0         0        3\n"
             "m2-a  m2       b     up     40 % (800.0 GB of 2.0 TB)  9         0        0\n"
             "\n"
@@ -77,13 +77,15 @@ TEST(DrawPlacementTest, ANodeHasItsReasonsAndOnlyItsOwnMoves) {
   const v1::PlacementReport report = ReportOfARepair();
   EXPECT_EQ(DrawPlacementNode(report, report.nodes(0)),
             "node     m1-a on m1 in zone a: lost\n"
-            "use      50 % (2.0 GB of 4.0 GB), 0.0 kB after the moves\n"
+            "use      unknown\n"
             "segments 3, 3 leaving, 0 arriving\n"
             "copysets 1\n"
             "reason   2 segments wait\n"
             "\n"
             "moving  pg  from  to    cause   copied\n"
             "main    7   m1-a  m4-a  repair  40 % of 1.0 GB\n");
+  EXPECT_THAT(DrawPlacementNode(report, report.nodes(2)),
+              ::testing::HasSubstr("10 % (400.0 MB of 4.0 GB), 2.0 GB after the moves\n"));
   EXPECT_THAT(DrawPlacementNode(report, report.nodes(1)), ::testing::EndsWith("copysets 0\n"));
 }
 
@@ -111,6 +113,7 @@ TEST(DrawPlacementTest, TheJsonHasTheSameFigures) {
             R"({"name":"a","nodes":{"up":1,"lost":1},"capacity_bytes":4000000000,)"
             R"("stored_bytes":400000000,"segments":3})");
   EXPECT_EQ(json["nodes"][0]["state"], "lost");
+  EXPECT_TRUE(json["nodes"][0]["stored_bytes"].is_null());
   EXPECT_EQ(json["nodes"][0]["reasons"].dump(), R"(["2 segments wait"])");
   EXPECT_EQ(json["groups_by_copies"].dump(), "[0,0,0,0,1,2,6]");
   EXPECT_EQ(json["at_risk"].dump(), R"([{"database":"main","pg":7,"copies":4}])");

@@ -7,6 +7,7 @@
 #include "absl/strings/ascii.h"
 #include "cli/fleet/core/records.h"
 #include "cli/fleet/core/reports.h"
+#include "cli/status/placement.h"
 #include "common/base/host_port.h"
 #include "common/json/json_text.h"
 #include "common/quorum/quorum.h"
@@ -34,7 +35,7 @@ void AddFleetMetrics(const v1::PlacementReport& report,
       return rpc::MetricValue(kGauge, static_cast<double>(bytes),
                               {{"node", node.name()}, {"node_zone", node.zone()}});
     };
-    stored.metric.push_back(sample(node.stored_bytes()));
+    if (cli::IsUseKnown(node)) stored.metric.push_back(sample(node.stored_bytes()));
     capacity.metric.push_back(sample(node.capacity_bytes()));
   }
   families->insert(families->end(),

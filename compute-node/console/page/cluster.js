@@ -3,7 +3,9 @@ import { bytes, count, element, fillRows, millis, plural, setText } from "./text
 
 const kWriteQuorum = 4;
 const kMostRows = 8;  // of one storage node
-const kMostNodes = 5;  // of one zone, under agents
+// Under agents a zone may have many nodes.
+const kMostNodes = 5;
+const kMostFleetRows = 2;
 
 const kMarks = {
   streaming: "ok", idle: "ok", behind: "warn", "raising-epoch": "busy", rebuilding: "busy", arriving: "busy",
@@ -84,7 +86,7 @@ function segmentRow(node, segment, isFirst) {
 const isFault = ({ state }) => markOf(state) !== "ok" && state !== "arriving";
 
 // All segments where they are few; else those that need a look, and the others in one row.
-function nodeRows(node) {
+function nodeRows(node, most) {
   const plain = (text, mark) => ({
     key: `${node.name} rest`,
     cells: [{ text: node.name, title: node.address }, { text, mark, title: text }, "", "", ""],
@@ -92,7 +94,7 @@ function nodeRows(node) {
   if (node.segments.length === 0) {
     return [node.answers ? plain("spare", "ok") : plain(node.error || "down", "bad")];
   }
-  if (node.segments.length <= kMostRows) {
+  if (node.segments.length <= most) {
     return node.segments.map((segment, i) => segmentRow(node, segment, i === 0));
   }
   const isWell = (segment) => markOf(segment.state) === "ok";
@@ -106,7 +108,7 @@ function nodeRows(node) {
   };
   const first = segmentRow(node, sum, true);
   first.cells[1].mark = others.some(isFault) ? "warn" : others.length > 0 ? "busy" : "ok";
-  return [first, ...others.slice(0, kMostRows - 1).map((segment) => segmentRow(node, segment, false))];
+  return [first, ...others.slice(0, most - 1).map((segment) => segmentRow(node, segment, false))];
 }
 
 // Of many nodes, some of those with a fault; the others are counted.
@@ -114,7 +116,7 @@ function crowdRows(nodes) {
   const faulty = nodes.filter((node) => !node.answers || node.segments.some(isFault));
   const counted = (number, text, mark) => (number > 0 ? [{ key: text, cells: [plural(number, "node"), { text, mark }, "", "", ""] }] : []);
   return [
-    ...faulty.slice(0, kMostNodes).flatMap(nodeRows),
+    ...faulty.slice(0, kMostNodes).flatMap((node) => nodeRows(node, kMostFleetRows)),
     ...counted(faulty.length - kMostNodes, "with a fault", "bad"),
     ...counted(nodes.length - faulty.length, "without a fault", "ok"),
   ];
@@ -153,7 +155,8 @@ export function showZones(place, { nodes, other_nodes: others }) {
     setText(panel.querySelector(".badge"), answering === 0 ? "Down" : "");
     panel.classList.toggle("down", answering === 0);
     panel.classList.toggle("degraded", answering > 0 && answering < here.length);
-    fillRows(panel.querySelector("tbody"), others && here.length > kMostNodes ? crowdRows(here) : here.flatMap(nodeRows));
+    const rowsOf = (node) => nodeRows(node, others ? kMostFleetRows : kMostRows);
+    fillRows(panel.querySelector("tbody"), others && here.length > kMostNodes ? crowdRows(here) : here.flatMap(rowsOf));
   });
 }
 

@@ -9,7 +9,7 @@ const countAtRisk = (fleet) => fleet.groups_by_copies.slice(0, 6).reduce((sum, g
 const countUnobserved = ({ unobserved }) => plural(unobserved.length, "database has", "databases have");
 
 function use({ stored_bytes: stored, capacity_bytes: capacity }) {
-  if (capacity === 0) return number("unknown");
+  if (stored === null || capacity === 0) return number("unknown");
   return number(`${bytes(stored)} of ${bytes(capacity)}, ${Math.floor((100 * stored) / capacity)} %`);
 }
 
