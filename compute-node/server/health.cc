@@ -22,8 +22,10 @@ absl::Status CheckIsWriter(const v1::ComputeStatus& status) {
       rpc::IsOpenAs(status, RoleKind::kWriter) || rpc::IsOpenAs(status, RoleKind::kBinlogSource);
   if (!leads || status.replaced_by() != 0) return UnfitFor("the open writer", status);
   for (const v1::PgProgress& group : status.pgs()) {
-    const auto streaming = std::ranges::count_if(group.members(), [](const auto& member) {
-      return ParseMemberState(member.state()) == MemberState::kStreaming;
+    const auto streaming = std::ranges::count_if(group.members(), [&group](const auto& member) {
+      // A candidate makes up for nobody, because the old members need a quorum of their own.
+      return ParseMemberState(member.state()) == MemberState::kStreaming &&
+             std::ranges::count(group.changes(), member.node(), &v1::ChangeProgress::to) == 0;
     });
     if (streaming >= quorum::kWriteQuorum) continue;
     return absl::UnavailableError(Text("this node is the writer, but only ", streaming,
