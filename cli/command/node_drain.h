@@ -11,7 +11,7 @@
 
 namespace sextant::cli {
 
-// FAILED_PRECONDITION: the other machines lack room.
+// FAILED_PRECONDITION: the other machines lack space.
 absl::Status StartDrain(fleet::RemoteCluster* cluster, const fleet::DrainNames& names);
 // Tells the progress on standard error.
 absl::Status AwaitDrain(fleet::RemoteCluster* cluster, const fleet::DrainNames& names,

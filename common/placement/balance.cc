@@ -107,7 +107,7 @@ Transfer TransferBetween(const Layout& layout, NodeId from, NodeId to) {
   return {.from = from,
           .to = to,
           .wanted = static_cast<int64_t>(std::min(equalizing, std::max(to_mean, step))),
-          .most = std::min(static_cast<int64_t>(1.5 * equalizing), layout.AmpleRoom(to))};
+          .most = std::min(static_cast<int64_t>(1.5 * equalizing), layout.AmpleHeadroom(to))};
 }
 
 bool ShiftOnce(int zone, double tolerance, Layout* layout) {
@@ -128,7 +128,7 @@ std::optional<int> Distance(const Layout& layout, const Copyset& from, const Cop
   for (const NodeId node : to.nodes()) {
     if (!layout.fleet().node(node).takes_segments()) return std::nullopt;
     if (from.Contains(node)) continue;
-    if (layout.AmpleRoom(node) < weight) return std::nullopt;
+    if (layout.AmpleHeadroom(node) < weight) return std::nullopt;
     ++distance;
   }
   return distance;
@@ -160,10 +160,11 @@ bool MergeOnce(Layout* layout) {
 
 void RelieveFullNodes(int zone, Layout* layout) {
   for (const NodeId from : ByLoad(*layout, zone)) {
-    if (layout->Room(from) >= 0) continue;
+    if (layout->Headroom(from) >= 0) continue;
     for (const NodeId to : ByLoad(*layout, zone)) {
-      while (layout->AmpleRoom(from) < 0 && layout->AmpleRoom(to) > 0 &&
-             Shift({from, to, -layout->AmpleRoom(from), layout->AmpleRoom(to), true}, layout)) {
+      while (layout->AmpleHeadroom(from) < 0 && layout->AmpleHeadroom(to) > 0 &&
+             Shift({from, to, -layout->AmpleHeadroom(from), layout->AmpleHeadroom(to), true},
+                   layout)) {
       }
     }
   }
@@ -187,7 +188,7 @@ void SeparateCopies(int zone, Layout* layout) {
     for (const NodeId to : nodes) {
       if (Closeness(fleet.node(to), stays) >= closeness) break;
       if (!layout->copysets().contains(copyset)) break;
-      const int64_t room = layout->AmpleRoom(to);
+      const int64_t room = layout->AmpleHeadroom(to);
       const Layout::Items picked = Pick(*layout, copyset, {from, to, room, room});
       if (!picked.empty()) layout->Retarget(picked, copyset.Exchanged(from, to));
     }

@@ -7,7 +7,7 @@
 
 namespace sextant::placement {
 
-// A node that has too much gives groups to any node of its zone that has room.
+// A node that has too much gives groups to any node of its zone that has space.
 void RelieveFullNodes(int zone, Layout* layout);
 
 // The two nodes that a copyset has in the zone come to lie on different hosts, or at least on

@@ -11,7 +11,7 @@
 namespace sextant::placement {
 namespace {
 
-// In each zone the two nodes that have room, are far apart, and come first by `rank`.
+// In each zone the two nodes that have space, are far apart, and come first by `rank`.
 template <typename Rank>
 std::optional<Copyset> Compose(const Layout& layout, int64_t weight, const Rank& rank) {
   const Fleet& fleet = layout.fleet();
@@ -23,7 +23,7 @@ std::optional<Copyset> Compose(const Layout& layout, int64_t weight, const Rank&
     for (const bool is_second : {false, true}) {
       const auto best = std::ranges::min_element(nodes, {}, [&](NodeId node) {
         const int closeness = is_second ? Closeness(fleet.node(node), fleet.node(six.back())) : 0;
-        return std::tuple(layout.Room(node) < weight, closeness, rank(node));
+        return std::tuple(layout.Headroom(node) < weight, closeness, rank(node));
       });
       six.push_back(*best);
       nodes.erase(best);
@@ -32,11 +32,11 @@ std::optional<Copyset> Compose(const Layout& layout, int64_t weight, const Rank&
   return fleet.CopysetOf(six);
 }
 
-// Of `candidates`, the first that is about as empty as the emptiest. Nothing: none has room.
+// Of `candidates`, the first that is about as empty as the emptiest. Nothing: none has space.
 std::optional<Copyset> FirstEmptyEnough(const Layout& layout, int64_t weight,
                                         const std::vector<Copyset>& candidates) {
   const auto fits = [&](NodeId node) {
-    return layout.fleet().node(node).takes_segments() && layout.Room(node) >= weight;
+    return layout.fleet().node(node).takes_segments() && layout.Headroom(node) >= weight;
   };
   std::vector<std::pair<double, Copyset>> loads;
   for (const Copyset& each : candidates) {

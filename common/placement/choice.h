@@ -13,7 +13,7 @@ namespace sextant::placement {
 std::optional<Copyset> ChooseForNewVolume(Fleet fleet, const Policy& policy, VolumeId volume);
 
 // Gives each group without a target one. A writer adds a group on the members of the one before
-// it. While the group is nearly empty, it is cheap to move, so it goes where there is more room.
+// it. While the group is nearly empty, it is cheap to move, so it goes where there is more space.
 void PlaceNewGroups(Volume* volume, Layout* layout);
 
 }  // namespace sextant::placement

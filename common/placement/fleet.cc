@@ -16,7 +16,7 @@ constexpr uint64_t kKeptByNode = 128 << 20, kKeptAtMost = 1 << 30;
 
 }  // namespace
 
-// What other files take of the disk does not count, so a node on a shared disk has room too.
+// What other files take of the disk does not count, so a node on a shared disk has space too.
 int64_t Node::reserve() const {
   const uint64_t space = stored + free;
   const uint64_t kept = std::min((space + kKeptByNode) / 2, kKeptAtMost);

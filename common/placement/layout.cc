@@ -54,7 +54,7 @@ void Layout::CountHeld(const Group& group) {
   }
 }
 
-int64_t Layout::Room(NodeId node) const {
+int64_t Layout::Headroom(NodeId node) const {
   const Use& use = uses_[node.value()];
   return fleet_.node(node).spare() + use.held - use.planned;
 }

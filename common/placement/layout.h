@@ -43,9 +43,9 @@ class Layout {
   // Of that, what it has yet to copy.
   int64_t Arriving(NodeId node) const { return uses_[node.value()].arriving; }
   // What more it may be given. Negative: it has too much.
-  int64_t Room(NodeId node) const;
+  int64_t Headroom(NodeId node) const;
   // The same for moves that are not needed, which must not bring it close to having too much.
-  int64_t AmpleRoom(NodeId node) const { return Room(node) - fleet_.node(node).margin(); }
+  int64_t AmpleHeadroom(NodeId node) const { return Headroom(node) - fleet_.node(node).margin(); }
   // The part of its capacity that is planned, with `more` bytes.
   double Load(NodeId node, int64_t more = 0) const;
   double MeanLoad(int zone) const;

@@ -28,7 +28,8 @@ class Mover {
     for (const Change& change : members.changes) {
       Move move = MoveOf(segment, bytes, members, change.from, change.to);
       move.copied = std::min(change.copied, bytes);
-      if (move.cause != Cause::kRepair && !target.Contains(move.to)) move.cause = Cause::kOperator;
+      const bool is_unplanned = move.cause != Cause::kRepair && !target.Contains(move.to);
+      if (is_unplanned || change.is_held) move.cause = Cause::kOperator;
       NoteIncoming(move);
       const bool is_undone = !change.is_held && IsInVain(move, members, target);
       (is_undone ? moves_.undo : moves_.under_way).push_back(move);
@@ -130,7 +131,7 @@ class Mover {
     if (!to.is_up) return Obstacle::kTargetSilent;
     if (changing_.contains(move.segment)) return Obstacle::kChanging;
     if (incoming.copies >= policy_.copies_per_node) return Obstacle::kThrottle;
-    if (to.spare() - incoming.bytes < static_cast<int64_t>(move.bytes)) return Obstacle::kNoRoom;
+    if (to.spare() - incoming.bytes < static_cast<int64_t>(move.bytes)) return Obstacle::kNoSpace;
     return Obstacle::kNone;
   }
 

@@ -9,7 +9,7 @@
 
 namespace sextant::placement {
 
-// In the order of urgency. kOperator: placement has not asked for the change.
+// In the order of urgency. kOperator: the change is held, or placement has not asked for it.
 enum class Cause { kRepair, kDrain, kHost, kBalance, kOperator };
 const char* NameOf(Cause cause);
 
@@ -19,7 +19,7 @@ enum class Obstacle {
   kDegraded,      // another member is missing, and the move is no repair
   kZoneOut,       // most of the zone is silent
   kTargetSilent,  // the node that is to get the segment
-  kNoRoom,        // on that node, for now
+  kNoSpace,       // on that node, for now
   kChanging,      // the group has another change under way
   kThrottle,      // that node is copying enough other segments
 };

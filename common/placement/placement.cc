@@ -25,7 +25,7 @@ std::vector<NodeId> DecideWhoLeaves(const Policy& policy, Fleet* fleet) {
   return staying;
 }
 
-// Repairs come first, because room may be short.
+// Repairs come first, because space may be short.
 void VacateAll(const Fleet& fleet, Layout* layout) {
   for (const bool is_up : {false, true}) {
     for (NodeId id; id.value() < fleet.nodes.size(); id = id.Next()) {
@@ -74,7 +74,7 @@ void Placement::Plan(const Policy& policy, Instant now, Fleet* fleet) {
   if (policy.balances) MergeCopysets(&layout);
 }
 
-int64_t BytesWithoutRoom(Fleet fleet, const Policy& policy, const std::vector<NodeId>& nodes) {
+int64_t BytesWithoutSpace(Fleet fleet, const Policy& policy, const std::vector<NodeId>& nodes) {
   for (const NodeId node : nodes) fleet.node(node).is_draining = true;
   Placement().Plan(policy, Instant(), &fleet);
   const Layout layout(&fleet, policy);

@@ -27,8 +27,8 @@ class Placement {
   std::map<std::string, Instant> silent_since_;  // by node
 };
 
-// The bytes on `nodes` for which no other node has room, if they were drained too. Any group counts
-// with at least 1 MiB.
-int64_t BytesWithoutRoom(Fleet fleet, const Policy& policy, const std::vector<NodeId>& nodes);
+// The bytes on `nodes` for which no other node has space, if they were drained too. Any group
+// counts with at least 1 MiB.
+int64_t BytesWithoutSpace(Fleet fleet, const Policy& policy, const std::vector<NodeId>& nodes);
 
 }  // namespace sextant::placement

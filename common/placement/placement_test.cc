@@ -137,11 +137,11 @@ TEST(PlacementTest, ADrainEndsWithItsLastMove) {
   EXPECT_FALSE(test.fleet().IsDrained(NodeId(0)));
 }
 
-TEST(PlacementTest, ADrainWithoutRoomIsForeseen) {
+TEST(PlacementTest, ADrainWithoutSpaceIsForeseen) {
   TestFleet test(6);
   test.Write(100);
-  EXPECT_EQ(BytesWithoutRoom(test.fleet(), {}, {NodeId(0)}), 0);
-  EXPECT_GE(BytesWithoutRoom(test.fleet(), {}, {NodeId(0), NodeId(1)}), 30 * kGiB);
+  EXPECT_EQ(BytesWithoutSpace(test.fleet(), {}, {NodeId(0)}), 0);
+  EXPECT_GE(BytesWithoutSpace(test.fleet(), {}, {NodeId(0), NodeId(1)}), 30 * kGiB);
 }
 
 TEST(PlacementTest, AnUndoneDrainKeepsWhatHasNotMoved) {

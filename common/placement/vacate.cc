@@ -11,26 +11,26 @@
 namespace sextant::placement {
 namespace {
 
-// The node to take the place of `leaving` in a copyset, with room for at least `least` bytes.
+// The node to take the place of `leaving` in a copyset, with space for at least `least` bytes.
 std::optional<NodeId> Successor(const Layout& layout, const Copyset& copyset, NodeId leaving,
                                 int64_t least, int64_t wanted) {
   const Fleet& fleet = layout.fleet();
   std::vector<NodeId> nodes = fleet.NodesIn(fleet.node(leaving).zone);
   std::erase_if(nodes, [&](NodeId node) {
     return !fleet.node(node).takes_segments() || copyset.Contains(node) ||
-           layout.Room(node) < least;
+           layout.Headroom(node) < least;
   });
   if (nodes.empty()) return std::nullopt;
   const Node& partner = fleet.node(copyset.PartnerOf(leaving));
   const bool is_urgent = !fleet.node(leaving).is_up;
   return *std::ranges::min_element(nodes, {}, [&](NodeId node) {
     return std::tuple(partner.is_leaving ? 0 : Closeness(fleet.node(node), partner),
-                      layout.Room(node) < wanted, is_urgent ? layout.Arriving(node) : 0,
+                      layout.Headroom(node) < wanted, is_urgent ? layout.Arriving(node) : 0,
                       layout.Load(node, wanted));
   });
 }
 
-// Gives the items successors in parts of about `part` bytes, and in smaller ones for lack of room.
+// Gives the items successors in parts of about `part` bytes, and in smaller ones for lack of space.
 void Distribute(const Copyset& copyset, NodeId leaving, Layout::Items items, int64_t part,
                 Layout* layout) {
   std::ranges::stable_sort(items, std::greater(), &Layout::Item::weight);
@@ -43,7 +43,7 @@ void Distribute(const Copyset& copyset, NodeId leaving, Layout::Items items, int
     Layout::Items taken, rest;
     int64_t weight = 0;
     for (const Layout::Item& item : items) {
-      const bool is_taken = weight < wanted && weight + item.weight <= layout->Room(*to);
+      const bool is_taken = weight < wanted && weight + item.weight <= layout->Headroom(*to);
       (is_taken ? taken : rest).push_back(item);
       weight += is_taken ? item.weight : 0;
     }

@@ -6,7 +6,7 @@
 namespace sextant::placement {
 
 // Each copyset of the node gets another node of its zone. What a silent node held goes to many, so
-// that they copy at once. Groups for which no node has room keep their targets.
+// that they copy at once. Groups for which no node has space keep their targets.
 void Vacate(NodeId node, Layout* layout);
 
 // The same only for the groups that have not arrived on the node yet.

@@ -58,7 +58,7 @@ class FleetTest(Fleet):
 
         self.until(lambda: self.is_at_rest() and spread() <= 15, True)
         self.say(f"{self.size_mib():.0f} MiB lie on twelve nodes, whose use differs by {spread():.0f} points")
-        self.assertIn("lack room", self.refusal("node", "drain", "m1"))
+        self.assertIn("lack the free space", self.refusal("node", "drain", "m1"))
         self.assertEqual(self.sql("PRAGMA integrity_check"), "ok\n")
 
     def restart_everything(self) -> None:

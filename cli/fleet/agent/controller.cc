@@ -26,7 +26,7 @@ namespace {
 
 constexpr absl::Duration kControlInterval = absl::Seconds(1);
 // Longer than a writer waits for its last commits.
-constexpr absl::Duration kStepDownPatience = absl::Seconds(8);
+constexpr absl::Duration kStepDownTimeout = absl::Seconds(8);
 
 std::vector<PlacedServer> PeersOf(const ServerReport& node, const FleetState& state) {
   return ComputeNodesOf(*FindDatabase(state.catalog(), node.database()), state.machines());
@@ -48,7 +48,7 @@ absl::Status RelieveWriter(const ServerReport& reader, const FleetState& state) 
     const std::string writer = AtNode(node.server->name(), node.server->listen());
     ASSIGN_OR_RETURN(const v1::ComputeStatus status, admin::AskRoles({writer}).front());
     if (!rpc::IsOpenAs(status, RoleKind::kWriter)) continue;
-    RETURN_IF_ERROR(admin::StepDown(writer, VolumeEpoch(status.epoch()), kStepDownPatience));
+    RETURN_IF_ERROR(admin::StepDown(writer, VolumeEpoch(status.epoch()), kStepDownTimeout));
     spdlog::info("a reader takes the place of a writer on a drained machine{}",
                  rpc::Fields("writer", node.server->name(), "reader", reader.name()));
     return PromoteNode(reader);

@@ -37,7 +37,7 @@ std::vector<PlacedServer> CutOffWatch::Step(const FleetState& state,
       return !node.is_serving() || !node.server->could_lead();
     });
     const Instant since = before.contains(database.volume()) ? before.at(database.volume()) : now;
-    if (now - since < kPatience || readers.empty()) {
+    if (now - since < kTimeout || readers.empty()) {
       cut_off_since_[database.volume()] = since;
       continue;
     }

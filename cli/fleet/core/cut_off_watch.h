@@ -17,7 +17,7 @@ namespace sextant::fleet {
 class CutOffWatch {
  public:
   // Longer than a writer takes to connect to nodes that have returned.
-  static constexpr absl::Duration kPatience = absl::Seconds(20);
+  static constexpr absl::Duration kTimeout = absl::Seconds(20);
 
   // The readers to promote, on or near the machine `state.sender()`, which has made the
   // observations. None in a cluster with regions (see DutiesOf).

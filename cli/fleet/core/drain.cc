@@ -35,8 +35,8 @@ std::vector<placement::NodeId> IdsOf(const FleetView& view, const std::vector<st
 }
 
 // `ids`: nodes of the zone that are draining in `view`.
-absl::Status CheckZoneHasRoom(const FleetView& view, const placement::Policy& policy, int zone,
-                              const std::vector<placement::NodeId>& ids) {
+absl::Status CheckZoneHasSpace(const FleetView& view, const placement::Policy& policy, int zone,
+                               const std::vector<placement::NodeId>& ids) {
   const auto staying = std::ranges::count_if(view.fleet.nodes, [zone](const placement::Node& node) {
     return node.zone == zone && node.is_up && !node.is_draining;
   });
@@ -45,14 +45,14 @@ absl::Status CheckZoneHasRoom(const FleetView& view, const placement::Policy& po
         Text("zone ", view.zones[zone], " must keep two storage nodes that answer, and would keep ",
              staying, ": start another machine there first"));
   }
-  const int64_t bytes = placement::BytesWithoutRoom(view.fleet, policy, ids);
+  const int64_t bytes = placement::BytesWithoutSpace(view.fleet, policy, ids);
   if (bytes == 0) return absl::OkStatus();
   return absl::FailedPreconditionError(
-      Text("the other storage nodes of zone ", view.zones[zone], " lack room for ", bytes >> 20,
-           " MiB of segments: start another machine there first, or delete data"));
+      Text("the other storage nodes of zone ", view.zones[zone], " lack the free space for ",
+           bytes >> 20, " MiB of segments: start another machine there first, or delete data"));
 }
 
-absl::Status CheckComputeNodesHaveRoom(const Catalog& catalog, const Reports& reports) {
+absl::Status CheckComputeNodesCanMove(const Catalog& catalog, const Reports& reports) {
   for (const MachineRecord& record : catalog.machines()) {
     const MachineReport* const machine = ReportOf(catalog, reports, record.name());
     if (machine != nullptr && IsLive(*machine) && machine->takes_compute_nodes() &&
@@ -117,9 +117,9 @@ absl::Status BeginDrain(const DrainNames& names, const Reports& reports,
   for (int zone = 0; zone < quorum::kZones; ++zone) {
     std::vector<placement::NodeId> ids = IdsOf(view, nodes);
     std::erase_if(ids, [&](placement::NodeId node) { return view.fleet.node(node).zone != zone; });
-    if (!ids.empty()) RETURN_IF_ERROR(CheckZoneHasRoom(view, PolicyOf(next), zone, ids));
+    if (!ids.empty()) RETURN_IF_ERROR(CheckZoneHasSpace(view, PolicyOf(next), zone, ids));
   }
-  RETURN_IF_ERROR(CheckComputeNodesHaveRoom(next, reports));
+  RETURN_IF_ERROR(CheckComputeNodesCanMove(next, reports));
   *catalog = std::move(next);
   return absl::OkStatus();
 }

@@ -119,7 +119,7 @@ TEST_F(FleetViewTest, AnOperatorsMoveIsUndoneUnlessItIsRecordedOrHeld) {
   Place();
   EXPECT_EQ(moves_.undo.size(), 1u);
   change.set_is_held(true);
-  Place();
+  EXPECT_THAT(ReasonOf("m1-a"), HasSubstr("an operator holds"));
   EXPECT_TRUE(moves_.undo.empty() && moves_.begin.empty());
   change.set_is_held(false);
   ASSERT_TRUE(RecordMove(kCatalogDatabase, 0, "m1-a", "m4-a", &catalog).ok());
@@ -128,7 +128,7 @@ TEST_F(FleetViewTest, AnOperatorsMoveIsUndoneUnlessItIsRecordedOrHeld) {
   EXPECT_EQ(catalog.copysets_size(), 1);
 }
 
-TEST_F(FleetViewTest, ADrainIsRefusedWithoutNodesOrRoom) {
+TEST_F(FleetViewTest, ADrainIsRefusedWithoutNodesOrSpace) {
   const Catalog before = catalog;
   const auto refusal = [&](const DrainNames& names) {
     return std::string(BeginDrain(names, reports, seen_, &catalog).message());
@@ -139,7 +139,7 @@ TEST_F(FleetViewTest, ADrainIsRefusedWithoutNodesOrRoom) {
   for (ServerReport& node : *machine("m4").mutable_servers()) {
     node.set_disk_free_bytes(20 * kGibibyte);
   }
-  EXPECT_THAT(refusal({"m1"}), HasSubstr("lack room for 20480 MiB"));
+  EXPECT_THAT(refusal({"m1"}), HasSubstr("lack the free space for 20480 MiB"));
   EXPECT_TRUE(AreEqual(catalog, before));
 }
 
@@ -204,7 +204,7 @@ TEST_F(FleetViewTest, AWriterIsReplacedIfOnlyItCannotReachAGroup) {
   for (const int slot : {0, 1, 2}) group().mutable_members(slot)->set_state("down");
   CutOffWatch watch;
   EXPECT_TRUE(watch.Step(state, seen_, now_).empty());
-  const auto promoted = watch.Step(state, seen_, now_ + CutOffWatch::kPatience);
+  const auto promoted = watch.Step(state, seen_, now_ + CutOffWatch::kTimeout);
   ASSERT_EQ(promoted.size(), 1u);
   EXPECT_EQ(promoted[0].machine->name(), "m3");
 

@@ -32,8 +32,8 @@ const char* ObstacleText(Obstacle obstacle) {
       return "most of the zone is silent";
     case Obstacle::kTargetSilent:
       return "the new node does not answer";
-    case Obstacle::kNoRoom:
-      return "the new node has no room yet";
+    case Obstacle::kNoSpace:
+      return "the new node lacks the free space for now";
     case Obstacle::kChanging:
       return "another member of the group is being replaced";
     case Obstacle::kThrottle:
@@ -176,9 +176,10 @@ class PlacementReporter {
                              SegmentsText(staying), ": start another machine there"));
     } else if (!node.is_up) {
       shown.add_reasons(WhySilentNodeStays(node));
-    } else if (layout_.Room(id) < 0) {
+    } else if (layout_.Headroom(id) < 0) {
       shown.add_reasons(Text("its disk is nearly full, and no other node of zone ",
-                             view_.zones[node.zone], " has room: start another machine there"));
+                             view_.zones[node.zone],
+                             " has free space: start another machine there"));
     } else if (shown.leaving() + shown.arriving() == 0) {
       shown.add_reasons(WhyNothingMoves(id));
     }
