@@ -206,22 +206,6 @@ NodeNames NodesToDeclare(const Survey& survey, const NodeNames& silent) {
   return nodes;
 }
 
-NodeNames NodesGoneFromFleet(const Survey& survey, const NodeAnswers& nodes,
-                             const NodeNames& silent) {
-  NodeNames gone = silent;
-  for (const GroupCopies& group : survey.groups) {
-    for (const volume::Member& member : group.membership.members) {
-      if (member.node.empty() || nodes.contains(member.node)) continue;
-      if (silent.contains(member.node)) {
-        gone.erase(member.node);
-      } else {
-        gone.insert(member.node);
-      }
-    }
-  }
-  return gone;
-}
-
 std::vector<Replacement> NextReplacements(const Survey& survey, const NodeAnswers& nodes,
                                           const NodeNames& lost, size_t limit) {
   const auto is_changing = [](const GroupCopies& group) {

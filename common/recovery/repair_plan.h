@@ -33,11 +33,6 @@ absl::Status CheckPlaces(const Survey& survey, const NodeAnswers& nodes);
 // The nodes that a repair must be told are lost. `silent`: the nodes that did not answer.
 NodeNames NodesToDeclare(const Survey& survey, const NodeNames& silent);
 
-// The nodes that count as declared in a fleet: those that are silent and no members, and the
-// members that have been removed, so that they were not asked.
-NodeNames NodesGoneFromFleet(const Survey& survey, const NodeAnswers& nodes,
-                             const NodeNames& silent);
-
 struct Replacement {
   PgId pg;
   std::string from;

@@ -199,13 +199,6 @@ TEST_F(ThreeCopiesTest, TheGroupsOfARepairSpreadOverTheZone) {
   EXPECT_EQ(successors, newcomers);
 }
 
-TEST_F(ThreeCopiesTest, InAFleetOnlyListedMembersMustBeDeclared) {
-  AddSurvivors();
-  AddEmpty("az1-b");
-  EXPECT_THAT(NodesGoneFromFleet(*SurveyVolume(nodes_), nodes_, {"az3-a", "az2-c"}),
-              ElementsAre("az2-c", "az3-b"));
-}
-
 TEST_F(ThreeCopiesTest, ARejoinCountsTheMembersOfEveryGroup) {
   const auto must_empty = [this] {
     std::vector<protocol::NodeStatus> all;

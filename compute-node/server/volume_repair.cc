@@ -125,20 +125,13 @@ absl::StatusOr<VolumeRepair::Findings> VolumeRepair::Inspect() {
 }
 
 absl::Status VolumeRepair::Step(const v1::RepairVolumeRequest& request, RepairResponse* response) {
-  NodeNames lost(request.lost().begin(), request.lost().end());
+  const NodeNames lost(request.lost().begin(), request.lost().end());
   ASSIGN_OR_RETURN(const Findings found, Inspect());
   RETURN_IF_ERROR(CheckNames(lost, found));
   const compute::Survey& survey = found.survey;
   const absl::Status repairable = compute::CheckRepairable(survey, found.answers);
   if (survey.is_mirror) return repairable;
-  const NodeNames gone = flags_.has_fleet()
-                             ? compute::NodesGoneFromFleet(survey, found.answers, found.silent)
-                             : NodeNames();
-  NodeNames needed = compute::NodesToDeclare(survey, found.silent);
-  // Removed members stay in the report, because a repair begins only if some node is named.
-  std::erase_if(needed, [&](const std::string& node) {
-    return gone.contains(node) && found.silent.contains(node);
-  });
+  const NodeNames needed = compute::NodesToDeclare(survey, found.silent);
   response->set_state(RepairStateOf(survey, found.own));
   response->set_is_open(IsOpenWriter(found.own));
   std::vector<uint32_t> groups(quorum::kMembers + 1);
@@ -153,7 +146,6 @@ absl::Status VolumeRepair::Step(const v1::RepairVolumeRequest& request, RepairRe
   if (lost.empty() || response->state() == RepairResponse::WHOLE) return absl::OkStatus();
 
   RETURN_IF_ERROR(repairable);
-  lost.insert(gone.begin(), gone.end());
   RETURN_IF_ERROR(CheckDeclared(needed, lost));
   if (survey.HasWriteQuorum() && response->is_open()) return Replace(found, lost, response);
   if (survey.HasWriteQuorum() && rpc::PhaseOf(found.own) == NodePhase::kFollowing) {
