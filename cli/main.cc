@@ -5,7 +5,6 @@
 
 #include "absl/synchronization/mutex.h"
 #include "cli/command/changes_command.h"
-#include "cli/command/cluster_machines.h"
 #include "cli/command/config_file.h"
 #include "cli/command/context.h"
 #include "cli/command/database_command.h"
@@ -31,7 +30,6 @@ absl::Status FindCluster(const CLI::App& app, Cli* cli) {
   const CLI::App* verb = &app;
   while (!verb->get_subcommands().empty()) verb = verb->get_subcommands().front();
   if (!cli->finds_cluster || verb->get_option_no_throw("--dir") == nullptr) return absl::OkStatus();
-  RETURN_IF_ERROR(CheckMachinesRun(cli->options));
   RETURN_IF_ERROR(FindRemoteCluster(&cli->options));
   if (cli->options.remote == nullptr) return SelectDatabase(&cli->options);
   const bool has_endpoints = verb->get_option_no_throw("--endpoints") != nullptr;

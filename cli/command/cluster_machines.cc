@@ -212,14 +212,4 @@ NodeOutcomes SignalMachines(const GlobalOptions& options, const std::vector<std:
   return BringMachinesTo(wanted, list, machines);
 }
 
-absl::Status CheckMachinesRun(const GlobalOptions& options) {
-  if (!options.endpoints.empty() || !HasMachineList(options.dir) ||
-      !ProcessesOfMachines(options.dir).empty()) {
-    return absl::OkStatus();
-  }
-  return absl::UnavailableError(Text("the cluster in ", options.dir,
-                                     " is stopped: start it with `sextant cluster up --dir ",
-                                     options.dir, "`"));
-}
-
 }  // namespace sextant::cli

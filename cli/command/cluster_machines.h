@@ -31,8 +31,4 @@ NodeOutcomes StartMachines(const GlobalOptions& options, const std::vector<std::
 NodeOutcomes SignalMachines(const GlobalOptions& options, const std::vector<std::string>& targets,
                             ProcessState wanted);
 
-// UNAVAILABLE: --dir has local machines, and none runs. Whatever answers at their addresses then
-// belongs to another folder.
-absl::Status CheckMachinesRun(const GlobalOptions& options);
-
 }  // namespace sextant::cli

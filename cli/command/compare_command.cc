@@ -67,6 +67,7 @@ void AddCompareCommand(CLI::App* app, Cli* cli) {
   flags->json_file = "compare.json";
   flags->options.load.value_bytes = 64;
   AddGlobalOptions(verb, &cli->options, Reach::kLocalOnly, Scope::kCluster);
+  verb->preparse_callback([cli](size_t /*arguments*/) { cli->finds_cluster = false; });
   BenchOptions* load = &flags->options.load;
   verb->add_option("--clients", load->clients, "Number of concurrent commits.")
       ->check(CLI::Range(1, 10000))

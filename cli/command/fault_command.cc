@@ -194,6 +194,7 @@ void AddRunVerb(CLI::App* noun, Cli* cli) {
                    "folder, and upgrades them under load.")
       ->type_name("DIR")
       ->check(CLI::ExistingDirectory);
+  verb->preparse_callback([cli](size_t /*arguments*/) { cli->finds_cluster = false; });
   verb->callback([cli, flags] { cli->run = [flags] { return RunFaults(*flags); }; });
 }
 

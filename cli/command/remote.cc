@@ -11,6 +11,7 @@
 
 #include "absl/time/clock.h"
 #include "cli/fleet/core/locations.h"
+#include "cli/machines/machine_processes.h"
 #include "client/admin/status_client.h"
 #include "client/database_login.h"
 #include "common/base/status.h"
@@ -69,6 +70,12 @@ absl::Status WhatDatabaseLacks(const fleet::RemoteCluster& cluster, const std::s
 absl::Status FindRemoteCluster(GlobalOptions* options) {
   if (!options->endpoints.empty() || access(StatePath(options->dir).c_str(), F_OK) == 0) {
     return absl::OkStatus();
+  }
+  // Whatever answers at the addresses of stopped machines belongs to another folder.
+  if (HasMachineList(options->dir) && ProcessesOfMachines(options->dir).empty()) {
+    return absl::UnavailableError(Text("the cluster in ", options->dir,
+                                       " is stopped: start it with `sextant cluster up --dir ",
+                                       options->dir, "`"));
   }
   absl::StatusOr<v1::KnownCluster> known = fleet::ReadKnownCluster(options->dir);
   if (absl::IsInvalidArgument(known.status())) return known.status();

@@ -13,6 +13,7 @@ namespace sextant::cli {
 
 // Sets options->remote if --dir names such a cluster and there are no --endpoints. The process then
 // uses its TLS files. If no agent answers, the addresses that were saved last are used.
+// UNAVAILABLE: the folder has local machines, and none of them runs.
 absl::Status FindRemoteCluster(GlobalOptions* options);
 // Sets options->endpoints to the compute nodes of --database.
 absl::Status SelectRemoteDatabase(GlobalOptions* options);

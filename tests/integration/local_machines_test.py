@@ -50,6 +50,8 @@ class LocalMachines(ClusterTest):
         self.sextant("node", "remove", "m1")
         self.assertIn("m2 stopped\nm3 stopped\nm4 stopped\n", self.sextant("cluster", "down", "--grace-ms", "60000"))
         self.assertIn("is stopped", self.refusal("node", "list"))
+        self.assertIn("is stopped", self.refusal("sql", "-e", "SELECT 1"))
+        self.assertIn("--followers", self.refusal("compare", "--followers", "1", "--semi-sync-acks", "1"))
         self.assertIn("m1 was removed", self.refusal("cluster", "start", "m1"))
         shutil.rmtree(self.folder / "m1")
         self.assertEqual(list(self.zones("cluster", "up", "--machines", "4")), ["m2", "m3", "m4"])
