@@ -98,6 +98,7 @@ struct Members {
   std::vector<NodeId> missing;  // of those: silent, damaged, or without their segment
   std::vector<NodeId> lagging;  // of those: they answer, and are not complete
   std::vector<Change> changes;
+  std::vector<NodeId> lost;  // of the missing: they answer, and do not have their segment
 
   int copies() const { return quorum::kMembers - static_cast<int>(missing.size()); }
   bool IsMissing(NodeId node) const;

@@ -63,6 +63,7 @@ void Placement::Plan(const Policy& policy, Instant now, Fleet* fleet) {
   Layout layout(fleet, policy);
   for (Volume& volume : fleet->volumes) PlaceNewGroups(&volume, &layout);
   for (const NodeId node : staying) Reclaim(node, &layout);
+  if (policy.replace_after > absl::ZeroDuration()) ReplaceLostSegments(&layout);
   VacateAll(*fleet, &layout);
   for (int zone = 0; zone < quorum::kZones; ++zone) {
     if (fleet->IsZoneOut(zone)) continue;

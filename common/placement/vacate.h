@@ -12,6 +12,10 @@ void Vacate(NodeId node, Layout* layout);
 // The same only for the groups that have not arrived on the node yet.
 void Divert(NodeId node, Layout* layout);
 
+// The same for the segments that nodes have lost with a disk. A writer would rebuild them in place,
+// but later, and all on one node.
+void ReplaceLostSegments(Layout* layout);
+
 // The groups that are still on the node stay there.
 void Reclaim(NodeId node, Layout* layout);
 

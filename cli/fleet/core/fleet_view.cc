@@ -141,6 +141,7 @@ class ViewBuilder {
       if (state == MemberState::kStreaming || state == MemberState::kNoSpace) continue;
       const bool answers = state == MemberState::kBehind || state == MemberState::kRaisingEpoch;
       (answers ? members.lagging : members.missing).push_back(*id);
+      if (state == MemberState::kLost) members.lost.push_back(*id);
     }
     const std::optional<placement::Copyset> nodes = view_.fleet.CopysetOf(six);
     if (!nodes.has_value() || !pg.has_membership_epoch()) return std::nullopt;

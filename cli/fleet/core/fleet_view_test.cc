@@ -103,6 +103,15 @@ TEST_F(FleetViewTest, ASilentNodeIsReplacedWhenItsTimeIsUp) {
   EXPECT_EQ(moves_.begin[0].bytes, 10 * kGibibyte);
 }
 
+TEST_F(FleetViewTest, ASegmentThatItsNodeHasLostGoesToAnotherNodeIfThereIsOne) {
+  group().mutable_members(0)->set_state("lost");
+  group().mutable_members(2)->set_state("lost");
+  Place();
+  EXPECT_THAT(Target(), ::testing::AllOf(Not(Contains("m1-a")), Contains("m2-a")));
+  ASSERT_EQ(moves_.begin.size(), 1u);
+  EXPECT_EQ(moves_.begin[0].cause, placement::Cause::kRepair);
+}
+
 TEST_F(FleetViewTest, AMemberThatTheCatalogLacksIsReplacedAtOnce) {
   group().mutable_members(0)->set_node("gone");
   group().mutable_members(0)->set_state("down");
