@@ -454,7 +454,7 @@ TEST_F(GossipMovesTest, TheMemberAmongHundredsOfRemoteNodesIsFound) {
   for (int i = 100; i < 400; ++i)
     options_.remote_peers[Text("far-", i)] = std::make_shared<Link>(&nodes_[1], &calls_);
   options_.remote_peers["far-390"] = source_;
-  FillGaps({});
+  FillGaps({{"az1-b", options_.remote_peers["far-100"]}});
   EXPECT_EQ(source_->answered.size(), 1u);
 }
 
