@@ -33,7 +33,8 @@ class LocalMachines(ClusterTest):
 
         self.assertEqual(self.sextant("cluster", "pause", "az1"), "m1 paused\nm4 paused\n")
         self.assertIn("m1 is paused", self.refusal("cluster", "up"))
-        self.assertEqual(self.sextant("cluster", "resume", "m1", "m2", "m4"), "m1 resumed\nm2 was running\nm4 resumed\n")
+        self.assertEqual(self.sextant("cluster", "resume", "m1", "m2", "m4"),
+                         "m1 resumed\nm2 was running\nm4 resumed\n")
         self.assertEqual(self.sextant("cluster", "kill", "m3"), "m3 killed\n")
         self.sql("INSERT INTO t VALUES(2)")
         self.assertEqual(self.sextant("cluster", "kill", "az3"), "m3 was stopped\n")
