@@ -5,7 +5,7 @@ find_package(Boost 1.74 CONFIG REQUIRED COMPONENTS context)
 sextant_library(sextant_simulation RPC
                 SOURCES check/collect_checker.cc check/commit_checker.cc check/durable_index.cc
                         check/endpoint_checker.cc check/history.cc check/membership_checker.cc check/mirror_checker.cc
-                        check/page_checker.cc check/reader_checker.cc check/recovery_checker.cc check/segment_checker.cc
+                        check/page_checker.cc check/placement_checker.cc check/reader_checker.cc check/recovery_checker.cc check/segment_checker.cc
                         clients/clients.cc clients/reader_clients.cc compute/compute_host.cc compute/compute_plan.cc compute/compute_regions.cc compute/node_link.cc
                         compute/observed_volume.cc
                         compute/reader_failover.cc compute/reader_host.cc compute/redo_link.cc disk/damage.cc disk/journal_damage.cc disk/sim_disk.cc disk/store.cc edge/edge_door.cc edge/edge_site.cc
@@ -14,11 +14,13 @@ sextant_library(sextant_simulation RPC
                         fencing/fencing_checker.cc fencing/fencing_edge.cc fencing/fencing_run.cc fencing/region_node.cc
                         network/network.cc network/streams.cc regions/mirror_host.cc regions/origin_link.cc regions/second_region.cc
                         regions/late_mirror.cc regions/mirror_members.cc
+                        placement/controller_host.cc placement/fleet_events.cc placement/fleet_file_source.cc
+                        placement/fleet_plan.cc placement/fleet_view.cc placement/sim_fleet.cc
                         run/day.cc run/edge.cc run/evening.cc run/last_look.cc run/promotion.cc run/runner.cc
                         repair/export_check.cc repair/triple_loss.cc
                         sql/sql_clients.cc sql/sql_door.cc sql/sql_line.cc sql/sql_transport.cc
                         storage/storage_host.cc
-                DEPS sextant_client sextant_failover sextant_fault_load sextant_journal sextant_journal_disk sextant_reader_volume sextant_region_book sextant_region_mirror sextant_sql_service sextant_storage_node sextant_store_codec sextant_writer_volume Boost::context
+                DEPS sextant_client sextant_failover sextant_fault_load sextant_journal sextant_journal_disk sextant_placement sextant_reader_volume sextant_region_book sextant_region_mirror sextant_sql_service sextant_storage_node sextant_store_codec sextant_writer_volume Boost::context
                      absl::btree absl::flat_hash_map)
 
 find_package(Git QUIET)
@@ -80,5 +82,8 @@ set_tests_properties(simulation_copied_regions simulation_fresh simulation_regio
                      PROPERTIES TIMEOUT 600 LABELS simulation COST 30) # begun early, or the run would end with them alone
 add_test(NAME simulation_forced_promotions COMMAND sextant-simulator --forced-promotions --seeds 1-15 --twice)
 set_tests_properties(simulation_forced_promotions PROPERTIES TIMEOUT 600 LABELS simulation COST 30)
+add_test(NAME simulation_placement COMMAND sextant-simulator --placement --seeds 1-30)
+add_test(NAME simulation_placement_twice COMMAND sextant-simulator --placement --seeds 31-33 --twice)
+set_tests_properties(simulation_placement simulation_placement_twice PROPERTIES TIMEOUT 600 LABELS simulation COST 30)
 
 add_subdirectory(fleet)

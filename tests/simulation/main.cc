@@ -68,7 +68,7 @@ int ExecMutant(const std::string& mutant, char** argv) {
 std::set<Rare> NotWanted(const RunOptions& run) {
   const RegionChoice& regions = run.regions;
   // That an evening could not be judged in full is told, not wanted.
-  std::set<Rare> rares = {Rare::kTooFewForDrill};
+  std::set<Rare> rares = {Rare::kTooFewForDrill, Rare::kRemovedNodeHadJoined};
   if (!regions.changes_members) rares.insert(Rare::kMirrorChangedMembers);
   if (regions.changes_members) rares.insert(Rare::kMirrorMissedGrowth);
   if (run.has_no_journal) rares.insert({Rare::kJournalFileReused, Rare::kBatchMoved});
@@ -83,7 +83,9 @@ std::set<Rare> NotWanted(const RunOptions& run) {
   }
   for (size_t i = 0; i < kRares; ++i) {
     const auto rare = static_cast<Rare>(i);
-    if ((rare >= Rare::kRegionPromotedByForce) != regions.is_forced) rares.insert(rare);
+    const bool is_forced = rare >= Rare::kRegionPromotedByForce;
+    const bool is_of_fleet = !is_forced && rare >= Rare::kMovedForRepair;
+    if (is_forced != regions.is_forced || is_of_fleet != run.has_fleet) rares.insert(rare);
   }
   return rares;
 }
@@ -94,6 +96,7 @@ int Run(Flags* flags) {
   const std::string mutant = MutantName();
   run.replay = "build/bin/sextant-simulator" + (mutant.empty() ? "" : " --mutant " + mutant);
   if (run.repairs) run.replay += " --repair";
+  if (run.has_fleet) run.replay += " --placement";
   if (run.has_many_groups) run.replay += " --many-groups";
   if (run.has_no_journal) run.replay += " --no-journal";
   if (run.sql_variant != 0) run.replay += " --sql-variant " + std::to_string(run.sql_variant);
@@ -169,6 +172,9 @@ int Main(int argc, char** argv) {
   app.add_flag("--forced-promotions", flags.run.regions.is_forced,
                "Runs three regions that are lost, cut off and promoted by force")
       ->excludes("--regions", "--repair", "--no-journal");
+  app.add_flag("--placement", flags.run.has_fleet,
+               "Runs 9 to 18 storage nodes, on which two controllers place the groups")
+      ->excludes("--regions", "--repair", "--forced-promotions");
   app.add_flag("--verbose", flags.run.is_verbose,
                "Tells the story of each seed, with simulated times");
   try {

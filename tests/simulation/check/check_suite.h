@@ -10,6 +10,7 @@
 #include "tests/simulation/check/membership_checker.h"
 #include "tests/simulation/check/mirror_checker.h"
 #include "tests/simulation/check/page_checker.h"
+#include "tests/simulation/check/placement_checker.h"
 #include "tests/simulation/check/reader_checker.h"
 #include "tests/simulation/check/recovery_checker.h"
 #include "tests/simulation/check/segment_checker.h"
@@ -29,11 +30,14 @@ class CheckSuite final : public Observer {
         readers_(&facts_, &pages_),
         collections_(&facts_),
         mirrors_(&facts_),
-        observers_{history,       &facts_.index, &commits_, &segments_,    &recoveries_, &pages_,
-                   &memberships_, endpoints,     &readers_, &collections_, &mirrors_} {}
+        placement_(&facts_),
+        observers_{history,      &facts_.index, &commits_,     &segments_,
+                   &recoveries_, &pages_,       &memberships_, endpoints,
+                   &readers_,    &collections_, &mirrors_,     &placement_} {}
 
   Facts& facts() { return facts_; }
   CollectChecker& collections() { return collections_; }
+  PlacementChecker& placement() { return placement_; }
 
   void Durable(NodeNo node, const storage::StoreWrite& write) override {
     Tell(&Observer::Durable, node, write);
@@ -98,6 +102,10 @@ class CheckSuite final : public Observer {
                    const absl::Status& why) override {
     Tell(&Observer::ReadRefused, compute, node, request, why);
   }
+  void ReplacementRequested(PgId pg, const std::string& from, const std::string& to,
+                            std::optional<MembershipEpoch> expected) override {
+    Tell(&Observer::ReplacementRequested, pg, from, to, expected);
+  }
   void Published(int reader, VolumeEpoch epoch, Lsn vdl) override {
     Tell(&Observer::Published, reader, epoch, vdl);
   }
@@ -129,6 +137,7 @@ class CheckSuite final : public Observer {
   ReaderChecker readers_;
   CollectChecker collections_;
   MirrorChecker mirrors_;
+  PlacementChecker placement_;
   const std::vector<Observer*> observers_;
 };
 

@@ -23,6 +23,7 @@ struct Facts {
   uint64_t max_mtr_bytes = 0;
   bool is_beyond_budget = false;
   bool do_mirrors_change_members = false;
+  bool has_fleet = false;
   bool has_repair = false;  // an operator has declared nodes lost
 };
 

@@ -54,21 +54,49 @@ compute::WriterVolumeOptions ComputeHost::Options() {
   return options;
 }
 
-void ComputeHost::Open() {
+std::unique_ptr<compute::StoragePeer> ComputeHost::MakePeer(NodeNo node) {
+  const auto on_refused = [this, node](const protocol::ReadPagesRequest& request,
+                                       const absl::Status& why) {
+    // What nobody reads any more may be gone.
+    if (!running_->views.contains(request.read_point)) return;
+    observer().ReadRefused(compute_, node, request, why);
+  };
+  return std::make_unique<NodeLink>(
+      world_.links, life_.get(), process_, world_.nodes[node],
+      NodeLink::Events{[this](const log::EncodedBatch& batch) { BatchSent(batch); }, on_refused});
+}
+
+// As compute-node/server does it with --fleet-file.
+std::vector<std::unique_ptr<compute::StoragePeer>> ComputeHost::UseFleetFile(
+    compute::WriterVolumeOptions* options) {
+  const FleetListing& file = *world_.fleet_file;
+  options->node_source = std::make_shared<FleetFileSource>(
+      &file, world_.nodes, std::bind_front(&ComputeHost::MakePeer, this));
+  auto first = options->node_source->TakeChange().value_or(compute::NodeSource::Change());
+  options->id = kVolumeOfFleet;
+  options->is_pinned = true;
+  options->picks_spares = false;
+  options->holders = first.holders;
+  options->has_founders = file.ListsFounders();
+  if (file.is_founded) options->create.reset();
+  options->nodes.clear();
   std::vector<std::unique_ptr<compute::StoragePeer>> peers;
-  for (size_t node = 0; node < world_.nodes.size(); ++node) {
-    const auto on_refused = [this, node](const protocol::ReadPagesRequest& request,
-                                         const absl::Status& why) {
-      // What nobody reads any more may be gone.
-      if (!running_->views.contains(request.read_point)) return;
-      observer().ReadRefused(compute_, static_cast<NodeNo>(node), request, why);
-    };
-    peers.push_back(std::make_unique<NodeLink>(
-        world_.links, life_.get(), process_, world_.nodes[node],
-        NodeLink::Events{[this](const log::EncodedBatch& batch) { BatchSent(batch); },
-                         on_refused}));
+  for (compute::NodeSource::NewNode& node : first.added) {
+    options->nodes.push_back(node.member);
+    peers.push_back(std::move(node.peer));
   }
-  auto volume = compute::WriterVolume::Make(Options(), std::move(peers));
+  return peers;
+}
+
+void ComputeHost::Open() {
+  compute::WriterVolumeOptions options = Options();
+  std::vector<std::unique_ptr<compute::StoragePeer>> peers;
+  if (world_.fleet_file != nullptr) {
+    peers = UseFleetFile(&options);
+  } else {
+    for (NodeNo node = 0; node < std::ssize(world_.nodes); ++node) peers.push_back(MakePeer(node));
+  }
+  auto volume = compute::WriterVolume::Make(std::move(options), std::move(peers));
   SEXTANT_CHECK(volume.ok()) << volume.status().ToString();
   running_->volume = *std::move(volume);
   running_->write_lock = std::make_unique<compute::WriteLock>();
@@ -294,20 +322,22 @@ void ComputeHost::StopFollowing(RedoStreamId stream) {
 // --- members
 
 void ComputeHost::ReplaceSegment(PgId pg, const std::string& from, const std::string& to, bool hold,
-                                 Done done) {
+                                 Done done, std::optional<MembershipEpoch> expected) {
+  observer().ReplacementRequested(pg, from, to, expected);
   ++running_->replacements;
-  Do([this, pg, from, to, hold, done] {
-    volume().members().ReplaceSegment(pg, from, to, hold, [this, done](const absl::Status& status) {
-      if (Life::IsOver()) return;
-      --running_->replacements;
-      done(status);
-    });
-  });
+  const auto answered = [this, done = std::move(done)](const absl::Status& status) {
+    if (Life::IsOver()) return;
+    --running_->replacements;
+    done(status);
+  };
+  Do([=, this] { volume().members().ReplaceSegment(pg, from, to, hold, answered, expected); });
 }
 
-absl::Status ComputeHost::UndoReplacement(PgId pg, const std::string& from) {
+absl::Status ComputeHost::UndoReplacement(PgId pg, const std::string& from,
+                                          std::optional<MembershipEpoch> expected) {
   absl::Status status;
-  Do([&] { status = volume().members().UndoReplacement(pg, from); });  // which waits for nothing
+  // It waits for nothing.
+  Do([&] { status = volume().members().UndoReplacement(pg, from, expected); });
   return status;
 }
 

@@ -18,6 +18,7 @@
 #include "tests/simulation/compute/observed_volume.h"
 #include "tests/simulation/compute/redo_request.h"
 #include "tests/simulation/engine/errands.h"
+#include "tests/simulation/placement/fleet_file_source.h"
 #include "tests/simulation/regions/origin_link.h"
 #include "tests/simulation/sql/sql_door.h"
 
@@ -31,6 +32,7 @@ class ComputeHost {
     volume::Geometry fresh;           // to found
     std::vector<StorageHost*> nodes;  // the six to found it on, then spares
     const SqlPlan* sql = nullptr;
+    const FleetListing* fleet_file = nullptr;  // null: it knows all of `nodes`
   };
   ComputeHost(World world, ComputeNo compute);
 
@@ -82,10 +84,11 @@ class ComputeHost {
   // region keeps on. The process is to end then.
   using Claim = absl::StatusOr<protocol::VolumeClaim>;
   void HandOver(absl::Duration patience, std::function<void(Claim)> done);
-  // --- members, as people change them
-  void ReplaceSegment(PgId pg, const std::string& from, const std::string& to, bool hold,
-                      Done done);
-  absl::Status UndoReplacement(PgId pg, const std::string& from);
+  // --- members, as people and controllers change them
+  void ReplaceSegment(PgId pg, const std::string& from, const std::string& to, bool hold, Done done,
+                      std::optional<MembershipEpoch> expected = std::nullopt);
+  absl::Status UndoReplacement(PgId pg, const std::string& from,
+                               std::optional<MembershipEpoch> expected = std::nullopt);
   // A replacement was asked for, and its candidate's node has not said yet what it holds.
   bool IsReplacing() const { return is_up() && running_->replacements > 0; }
 
@@ -116,6 +119,10 @@ class ComputeHost {
   };
 
   compute::WriterVolumeOptions Options();
+  std::unique_ptr<compute::StoragePeer> MakePeer(NodeNo node);
+  // Returns the peers of `options->nodes`.
+  std::vector<std::unique_ptr<compute::StoragePeer>> UseFleetFile(
+      compute::WriterVolumeOptions* options);
   void Open();
   void BatchSent(const log::EncodedBatch& batch);
   void CountInterrupted();

@@ -18,9 +18,18 @@ void NodeLink::OpenStream(StreamEvents events) {
   Connect();
 }
 
+void NodeLink::SetNeeded(bool is_needed) {
+  if (Life::IsOver()) return;
+  is_needed_ = is_needed;
+  if (!is_needed) return world_.streams->Close(stream_);
+  if (is_resting_) Connect();
+}
+
 // Events of the loop are no threads of the process: each is begun for it.
 void NodeLink::Connect() {
   if (is_shut_down_ || Life::IsOver()) return;
+  is_resting_ = !is_needed_;
+  if (is_resting_) return;
   stream_ = world_.streams->Open(self_, node_.process(),
                                  {.on_up =
                                       [this] {

@@ -34,6 +34,7 @@ class NodeLink final : public compute::StoragePeer {
   // --- compute::StoragePeer
   const std::string& node() const override { return node_.member().node; }
   void OpenStream(StreamEvents events) override;
+  void SetNeeded(bool is_needed) override;
   void SendBatch(const log::EncodedBatch& batch) override;
   void SendProbe(const protocol::EpochProbe& probe) override;
   void GetStatus(absl::Duration timeout, compute::Done<protocol::NodeStatus> done) override;
@@ -71,6 +72,8 @@ class NodeLink final : public compute::StoragePeer {
   StreamEvents stream_events_;
   StreamId stream_;
   bool is_up_ = false;
+  bool is_needed_ = true;
+  bool is_resting_ = false;  // it did not reconnect, because it was not needed
   bool is_shut_down_ = false;
   uint64_t last_call_ = 0;
   std::map<uint64_t, std::function<void()>> calls_;  // under way, and how to give them up

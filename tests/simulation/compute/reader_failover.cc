@@ -1,5 +1,6 @@
 // ReaderHost and a writer that is gone: the product's own machine decides; this is its transport,
 // in the place of compute-node/server/failover_watch.h.
+#include <algorithm>
 #include <utility>
 
 #include "common/rpc/clock.h"
@@ -14,8 +15,21 @@ void ReaderHost::BeginWatching() {
                                      .after = plan.failover_after,
                                      .compute_nodes = world_.computes.size() + others_.size()};
   for (const auto& [node, peer] : running_->peers) options.storage_nodes.push_back(node);
+  if (world_.fleet_file != nullptr) options.pinned = kVolumeOfFleet;
   running_->failover.emplace(std::move(options));
   Tick();
+}
+
+// It uses the volume's peers, so it waits until the volume has read the file.
+void ReaderHost::FollowFleetFile(compute::Failover* machine) {
+  if (world_.fleet_file == nullptr || *world_.fleet_file == running_->failover_file) return;
+  const compute::NodeSource::Change names = NamesIn(*world_.fleet_file, world_.nodes);
+  const auto has_peer = [this](const std::string& node) { return running_->peers.contains(node); };
+  if (!std::ranges::all_of(names.listed, has_peer)) return;
+  if (machine->SetNodes(names.listed, world_.computes.size() + others_.size(), /*may_copy=*/false,
+                        names.holders)) {
+    running_->failover_file = *world_.fleet_file;
+  }
 }
 
 void ReaderHost::Tick() {
@@ -23,6 +37,7 @@ void ReaderHost::Tick() {
   sim_.loop.After(plan.tick, process_, [this] {
     Do([this] {
       Step([this](compute::Failover* machine) {
+        FollowFleetFile(machine);
         machine->Tick(rpc::SteadyNow(), running_->volume->vdl());
       });
     });

@@ -21,6 +21,33 @@ void ReaderHost::Start() {
   life_->Run([this] { Open(); });
 }
 
+std::unique_ptr<compute::StoragePeer> ReaderHost::MakePeer(NodeNo node) {
+  const auto on_refused = [this, node](const protocol::ReadPagesRequest& request,
+                                       const absl::Status& why) {
+    if (!running_->redo->IsHeld(request.read_point)) return;
+    observer().ReaderRefused(reader_, node, request, why);
+  };
+  auto peer = std::make_unique<NodeLink>(world_.links, life_.get(), process_, world_.nodes[node],
+                                         NodeLink::Events{nullptr, on_refused});
+  running_->peers[peer->node()] = peer.get();
+  return peer;
+}
+
+std::vector<std::unique_ptr<compute::StoragePeer>> ReaderHost::MakePeers(
+    compute::ReaderVolumeOptions* options) {
+  std::vector<std::unique_ptr<compute::StoragePeer>> peers;
+  if (world_.fleet_file == nullptr) {
+    for (NodeNo node = 0; node < std::ssize(world_.nodes); ++node) peers.push_back(MakePeer(node));
+  } else {
+    options->node_source = std::make_shared<FleetFileSource>(
+        world_.fleet_file, world_.nodes, std::bind_front(&ReaderHost::MakePeer, this));
+    auto first = options->node_source->TakeChange().value_or(compute::NodeSource::Change());
+    for (compute::NodeSource::NewNode& node : first.added) peers.push_back(std::move(node.peer));
+  }
+  for (const auto& peer : peers) options->storage_nodes.push_back(peer->node());
+  return peers;
+}
+
 void ReaderHost::Open() {
   const ComputePlan& plan = *world_.links.plan;
   compute::ReaderVolumeOptions options;
@@ -39,19 +66,7 @@ void ReaderHost::Open() {
   auto redo = std::make_unique<RedoLink>(world_.links, life_.get(), process_, world_.computes,
                                          [this] { Published(); });
   running_->redo = redo.get();
-  std::vector<std::unique_ptr<compute::StoragePeer>> peers;
-  for (size_t node = 0; node < world_.nodes.size(); ++node) {
-    options.storage_nodes.push_back(world_.nodes[node]->member().node);
-    const auto on_refused = [this, node](const protocol::ReadPagesRequest& request,
-                                         const absl::Status& why) {
-      if (!running_->redo->IsHeld(request.read_point)) return;
-      observer().ReaderRefused(reader_, static_cast<NodeNo>(node), request, why);
-    };
-    peers.push_back(std::make_unique<NodeLink>(world_.links, life_.get(), process_,
-                                               world_.nodes[node],
-                                               NodeLink::Events{nullptr, on_refused}));
-    running_->peers[world_.nodes[node]->member().node] = peers.back().get();
-  }
+  std::vector<std::unique_ptr<compute::StoragePeer>> peers = MakePeers(&options);
   running_->volume = std::make_unique<compute::ReaderVolume>(std::move(options), std::move(peers),
                                                              std::move(redo));
   running_->write_lock = std::make_unique<compute::WriteLock>();

@@ -24,6 +24,7 @@ class ReaderHost final : public ReadingHost {
     std::vector<StorageHost*> nodes;
     std::vector<ComputeHost*> computes;
     const SqlPlan* sql = nullptr;
+    const FleetListing* fleet_file = nullptr;  // null: it knows all of `nodes`
   };
   ReaderHost(World world, ReaderNo reader);
 
@@ -68,13 +69,19 @@ class ReaderHost final : public ReadingHost {
     VolumeEpoch epoch;                                   // that was published last
     std::map<std::string, compute::StoragePeer*> peers;  // the volume's, by node
     std::optional<compute::Failover> failover;
+    FleetListing failover_file;  // that it was given last
   };
 
+  std::unique_ptr<compute::StoragePeer> MakePeer(NodeNo node);
+  // Returns the peers of `options->storage_nodes`.
+  std::vector<std::unique_ptr<compute::StoragePeer>> MakePeers(
+      compute::ReaderVolumeOptions* options);
   void Open();
   void Published();
   void CountWhatItDid();
   // --- failover
   void BeginWatching();
+  void FollowFleetFile(compute::Failover* machine);
   void Tick();
   void Step(const std::function<void(compute::Failover*)>& input);
   template <typename Host>

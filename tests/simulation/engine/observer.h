@@ -4,6 +4,8 @@
 // Everything is told at the moment at which it happens, before anybody can react to it.
 #pragma once
 
+#include <optional>
+#include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -69,6 +71,9 @@ class Observer {
   // A segment had it that the read point is out of range, while it is open on the writer.
   virtual void ReadRefused(ComputeNo compute, NodeNo node,
                            const protocol::ReadPagesRequest& request, const absl::Status& why) {}
+  // A controller, which names the membership that it expects, or an operator has asked a writer.
+  virtual void ReplacementRequested(PgId pg, const std::string& from, const std::string& to,
+                                    std::optional<MembershipEpoch> expected) {}
   // --- readers
   // Views may open at `vdl` there.
   virtual void Published(int reader, VolumeEpoch epoch, Lsn vdl) {}

@@ -43,6 +43,11 @@ enum class Fault {
   kMirrorPaused,
   kFrameTorn,
   kFrameDamaged,
+  kNodeDied,
+  kZoneOutage,
+  kControllerKilled,
+  kControllerPaused,
+  kCatalogOutage,
   kCount
 };
 
@@ -127,6 +132,22 @@ enum class Rare {
   kMirrorChangedMembers,
   kRegionPromoted,
   kEdgePassedRegionOver,
+  // Of runs with placement, from here on. The first four are in the order of placement::Cause.
+  kMovedForRepair,
+  kMovedForDrain,
+  kMovedForHost,
+  kMovedForBalance,
+  kMoveUndone,
+  kMoveThrottled,
+  kMoveWaitedForZone,
+  kLateRequestRefused,
+  kPlanOvertaken,
+  kOldWriterObserved,
+  kMachineJoined,
+  kDrainUndone,
+  kNodeRemoved,
+  kFailoverAfterMove,
+  kRemovedNodeHadJoined,
   // Of runs with forced promotions, from here on.
   kRegionPromotedByForce,
   kRegionReplaced,

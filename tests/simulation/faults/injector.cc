@@ -43,13 +43,16 @@ void Injector::Start() {
   Repeat(absl::Milliseconds(20), &Injector::KeepOneMirror);
 }
 
-// Strikes, on average once in `mean`.
 void Injector::Repeat(absl::Duration mean, void (Injector::*strike)()) {
+  Repeat(mean, [this, strike] { (this->*strike)(); });
+}
+
+void Injector::Repeat(absl::Duration mean, std::function<void()> strike) {
   if (mean <= absl::ZeroDuration()) return;
   const absl::Duration pause = sim_.Between(absl::ZeroDuration(), 2 * mean);
-  sim_.loop.After(pause, kWorld, [this, mean, strike] {
+  sim_.loop.After(pause, kWorld, [this, mean, strike = std::move(strike)] {
     if (is_over_) return;
-    (this->*strike)();
+    strike();
     Repeat(mean, strike);
   });
 }
@@ -228,6 +231,7 @@ void Injector::CutSomething() {
   for (MirrorHost* host : world_.mirrors) computes.push_back(host->process());
   std::vector<ProcessId> all = nodes;
   all.insert(all.end(), computes.begin(), computes.end());
+  all.insert(all.end(), world_.controllers.begin(), world_.controllers.end());
   if (!world_.elsewhere.empty() && sim_.rng.OneIn(2)) return Cut(all, world_.elsewhere);
   const auto one_of = [this](const std::vector<ProcessId>& set) {
     return std::vector<ProcessId>{set[sim_.rng.Below(set.size())]};

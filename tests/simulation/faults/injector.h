@@ -1,6 +1,7 @@
 // Injector: strikes as the plan says, at random moments, until the evening.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -25,8 +26,9 @@ class Injector {
     std::vector<ReaderHost*> readers;
     std::vector<MirrorHost*> mirrors;  // of a region that keeps another one's log
     std::vector<ProcessId> elsewhere;  // the other region
-    DurableIndex* index;               // what damage there is already: the budget
-    const History* history;            // for counting situations only
+    std::vector<ProcessId> controllers;
+    DurableIndex* index;     // what damage there is already: the budget
+    const History* history;  // for counting situations only
   };
   explicit Injector(World world);
 
@@ -36,6 +38,13 @@ class Injector {
   void Stop() { is_over_ = true; }
   // Whether the node's segment counts against the fault budget.
   bool IsInjured(NodeNo node, PgId pg) const;
+
+  // --- for others that strike
+  // On average once in `mean`, until Stop().
+  void Repeat(absl::Duration mean, std::function<void()> strike);
+  bool MayInjure(NodeNo node, bool for_good) const;
+  using Links = std::vector<std::pair<ProcessId, ProcessId>>;
+  void Cut(const Links& links, absl::Duration time);
 
  private:
   void Repeat(absl::Duration mean, void (Injector::*strike)());
@@ -66,15 +75,12 @@ class Injector {
   // --- links
   void CutSomething();
   void Cut(const std::vector<ProcessId>& some, const std::vector<ProcessId>& others);
-  using Links = std::vector<std::pair<ProcessId, ProcessId>>;
-  void Cut(const Links& links, absl::Duration time);
   void ResetStream() { world_.streams->ResetOne(); }
   // --- disks
   void InjureDisk();
   void LoseDisk();
   void StrikeEnds();
   void LoseEnds(const std::vector<NodeNo>& order);
-  bool MayInjure(NodeNo node, bool for_good) const;
   struct Harm {  // members of a protection group, in that of its sets which has most
     int injured = 0, lost = 0;
   };

@@ -3,29 +3,10 @@
 
 #include <algorithm>
 
+#include "tests/simulation/faults/draws.h"
+
 namespace sextant::simulation {
 namespace {
-
-// Between `low` and `low` doubled `doublings` times; each doubling is as likely as any other.
-uint64_t Spread(Prng* rng, uint64_t low, int doublings) {
-  const uint64_t base = low << rng->Below(static_cast<uint64_t>(doublings));
-  return rng->Between(base, 2 * base);
-}
-
-absl::Duration SpreadMs(Prng* rng, uint64_t low_ms, int doublings) {
-  return absl::Microseconds(static_cast<int64_t>(Spread(rng, low_ms * 1000, doublings)));
-}
-
-// A chance of one in so many; 0 half of the time.
-uint64_t Chance(Prng* rng, uint64_t low, int doublings) {
-  return rng->OneIn(2) ? 0 : Spread(rng, low, doublings);
-}
-
-// A mean time between strikes; zero in one of `off_one_in`.
-absl::Duration Mean(Prng* rng, uint64_t off_one_in, uint64_t low_ms, int doublings) {
-  const absl::Duration mean = SpreadMs(rng, low_ms, doublings);
-  return rng->OneIn(off_one_in) ? absl::ZeroDuration() : mean;
-}
 
 compute::WriterOptions DrawWriter(Prng* rng) {
   compute::WriterOptions options{.max_unacked_bytes = 1ull << rng->Between(11, 20),
@@ -285,7 +266,7 @@ void FitTimeouts(Plan* plan) {
 
 }  // namespace
 
-Plan DrawPlan(Prng* rng, const RegionChoice& regions, bool has_many_groups) {
+Plan DrawPlan(Prng* rng, const RegionChoice& regions, bool has_many_groups, bool has_fleet) {
   Plan plan;
   plan.geometry = {.page_bytes = 512,
                    .pages_per_pg = rng->Between(2, 12),
@@ -352,6 +333,7 @@ Plan DrawPlan(Prng* rng, const RegionChoice& regions, bool has_many_groups) {
   if (plan.region.is_on && !regions.copies_pages) {
     plan.storage.upkeep.collect.min_bytes = UINT64_MAX / 2;
   }
+  if (has_fleet) DrawFleet(Apart(*rng, 24), &plan);
   return plan;
 }
 

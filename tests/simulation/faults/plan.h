@@ -14,6 +14,7 @@
 #include "tests/simulation/edge/edge_site.h"
 #include "tests/simulation/network/network.h"
 #include "tests/simulation/network/streams.h"
+#include "tests/simulation/placement/fleet_plan.h"
 #include "tests/simulation/storage/storage_host.h"
 
 namespace sextant::simulation {
@@ -76,9 +77,11 @@ struct Plan {
   SqlPlan sql;
   RegionPlan region;
   EdgePlan edge;
+  FleetPlan fleet;
   FaultRates faults;
 };
 
-Plan DrawPlan(Prng* rng, const RegionChoice& regions, bool has_many_groups = false);
+Plan DrawPlan(Prng* rng, const RegionChoice& regions, bool has_many_groups = false,
+              bool has_fleet = false);
 
 }  // namespace sextant::simulation

@@ -57,6 +57,7 @@ class Streams {
   StreamId Open(ProcessId client, ProcessId server, Client callbacks);
   void Send(StreamId stream, std::shared_ptr<const std::string> batch);
   void Send(StreamId stream, const protocol::EpochProbe& probe);
+  void Close(StreamId stream) { Break(stream); }
   // --- the server's side
   void Ack(StreamId stream, const protocol::AppendAck& ack) { SendUp(stream, ack); }
   void Answer(StreamId stream, const protocol::EpochAnswer& answer) { SendUp(stream, answer); }

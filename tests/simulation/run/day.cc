@@ -9,7 +9,7 @@ namespace sextant::simulation {
 namespace {
 
 constexpr ReaderNo kReaders = 2;
-constexpr size_t kMaxProcesses = 16, kMaxProcessesOfTwo = 32;
+constexpr size_t kMaxProcesses = 16, kMaxProcessesOfLarge = 32;
 
 // Two in each of three zones: the six that a volume is founded on.
 std::vector<volume::Member> Members() {
@@ -27,31 +27,45 @@ std::vector<volume::Member> AllNodes() {
   return nodes;
 }
 
-Plan WithChoices(Plan plan, uint64_t sql_variant, bool has_no_journal) {
-  plan.sql.variant = sql_variant;
-  if (has_no_journal) plan.storage.journal.reset();
+std::vector<PlannedNode> PlannedNodes(const FleetPlan& fleet) {
+  if (fleet.is_on()) return fleet.nodes;
+  std::vector<PlannedNode> nodes;
+  for (const volume::Member& member : AllNodes()) nodes.push_back({member});
+  return nodes;
+}
+
+Plan PlanFor(Prng* rng, const RunOptions& options) {
+  Plan plan = DrawPlan(rng, options.regions, options.has_many_groups, options.has_fleet);
+  plan.sql.variant = options.sql_variant;
+  if (options.has_no_journal) plan.storage.journal.reset();
   return plan;
 }
 
 }  // namespace
 
-Day::Day(uint64_t seed, bool is_verbose, const RegionChoice& regions, bool has_many_groups,
-         uint64_t sql_variant, bool has_no_journal)
+Day::Day(uint64_t seed, bool is_verbose, const RunOptions& options)
     : sim_(seed),
-      plan_(
-          WithChoices(DrawPlan(&sim_.rng, regions, has_many_groups), sql_variant, has_no_journal)),
+      plan_(PlanFor(&sim_.rng, options)),
+      storage_without_leases_(plan_.storage),
       history_(&sim_),
       endpoints_(&sim_),
       checks_(&sim_, &history_, &endpoints_),
-      network_(&sim_, plan_.region.is_on ? kMaxProcessesOfTwo : kMaxProcesses),
+      network_(&sim_,
+               plan_.region.is_on || options.has_fleet ? kMaxProcessesOfLarge : kMaxProcesses),
       streams_(&sim_, &network_) {
   sim_.is_verbose = is_verbose;
   Facts& facts = checks_.facts();
   facts.geometry = plan_.geometry;
   facts.lals = plan_.compute.lals;
   facts.is_beyond_budget = plan_.is_beyond_budget;
+  facts.has_fleet = options.has_fleet;
   streams_.plan = plan_.stream;
+  storage_without_leases_.read_lease = absl::ZeroDuration();
   BuildNodes();
+  if (options.has_fleet) {
+    fleet_ =
+        std::make_unique<SimFleet>(SimFleet::World{&sim_, &network_, &plan_, &checks_, &nodes_});
+  }
   BuildComputes();
   std::vector<StorageHost*> nodes;
   for (const auto& node : nodes_) {
@@ -67,6 +81,11 @@ Day::Day(uint64_t seed, bool is_verbose, const RegionChoice& regions, bool has_m
   reader_clients_ =
       std::make_unique<ReaderClients>(&sim_, plan_.clients, plan_.geometry,
                                       std::vector<ReadingHost*>(readers.begin(), readers.end()));
+  std::vector<ProcessId> controllers;
+  if (fleet_) {
+    controllers = fleet_->AddControllers(computes);
+    PlanLinks(kMaxProcessesOfLarge);
+  }
   injector_ = std::make_unique<Injector>(Injector::World{.sim = &sim_,
                                                          .plan = &plan_,
                                                          .network = &network_,
@@ -74,6 +93,7 @@ Day::Day(uint64_t seed, bool is_verbose, const RegionChoice& regions, bool has_m
                                                          .nodes = nodes,
                                                          .computes = computes,
                                                          .readers = readers,
+                                                         .controllers = controllers,
                                                          .index = &facts.index,
                                                          .history = &facts.history});
   if (!plan_.region.is_on) return;
@@ -92,12 +112,13 @@ Day::Day(uint64_t seed, bool is_verbose, const RegionChoice& regions, bool has_m
 }
 
 void Day::BuildNodes() {
-  for (const volume::Member& member : AllNodes()) {
+  for (const PlannedNode& planned : PlannedNodes(plan_.fleet)) {
     const auto node = static_cast<NodeNo>(nodes_.size());
-    checks_.facts().index.nodes[member.node] = node;
+    checks_.facts().index.nodes[planned.member.node] = node;
+    const StoragePlan* storage = planned.grants_leases ? &plan_.storage : &storage_without_leases_;
     nodes_.push_back(std::make_unique<StorageHost>(
-        StorageHost::World{&sim_, &checks_, &network_, &streams_, &plan_.storage, &nodes_}, node,
-        member));
+        StorageHost::World{&sim_, &checks_, &network_, &streams_, storage, &nodes_}, node,
+        planned.member));
     DiskPlan disk = plan_.disk;
     if (node == plan_.limping_node) {
       sim_.Count(Fault::kDiskLimping);
@@ -114,17 +135,21 @@ void Day::BuildComputes() {
   for (ComputeNo compute = 0; compute < kComputes; ++compute) {
     ComputeHost::World world{.links = links, .fresh = plan_.geometry, .sql = &plan_.sql};
     for (const auto& node : nodes_) world.nodes.push_back(node.get());
+    if (fleet_) world.fleet_file = fleet_->AddFile();
     computes_.push_back(std::make_unique<ComputeHost>(std::move(world), compute));
   }
   for (ReaderNo reader = 0; reader < kReaders; ++reader) {
     ReaderHost::World world{.links = links, .sql = &plan_.sql};
     for (const auto& node : nodes_) world.nodes.push_back(node.get());
     for (const auto& compute : computes_) world.computes.push_back(compute.get());
+    if (fleet_) world.fleet_file = fleet_->AddFile();
     readers_.push_back(std::make_unique<ReaderHost>(std::move(world), reader));
   }
   if (plan_.sql.is_on) BuildSqlClients();
-  const size_t processes =
-      nodes_.size() + computes_.size() + readers_.size() + (sql_clients_ ? 1 : 0);
+  PlanLinks(nodes_.size() + computes_.size() + readers_.size() + (sql_clients_ ? 1 : 0));
+}
+
+void Day::PlanLinks(size_t processes) {
   for (uint32_t from = 1; from <= processes; ++from) {
     for (uint32_t to = 1; to <= processes; ++to) {
       network_.plan(ProcessId(from), ProcessId(to)) = plan_.link;
@@ -203,6 +228,7 @@ void Day::LoseThreeAndRepair() {
 Report Day::Run(bool repairs) {
   Morning();
   injector_->Start();
+  if (fleet_ && !sim_.loop.is_stopped()) fleet_->Start(injector_.get());
   if (second_) second_->Start();
   if (edge_) edge_->Start();
   RunUntil(plan_.day, [] { return false; });
@@ -265,6 +291,7 @@ bool Day::Await(std::string_view rule, absl::Duration limit, const std::function
   std::string who;
   for (const auto& compute : computes_) who += Text("; writer: ", compute->Describe());
   if (second_) who += second_->Describe();
+  if (fleet_) who += Text("; ", fleet_->WhatIsUnsettled(), "; ", fleet_->DescribeStray());
   if (edge_) who += Text("; ", edge_->Describe());
   sim_.Violate("liveness", rule, " not within ", absl::ToDoubleSeconds(limit), " s", who);
   return false;

@@ -15,8 +15,10 @@
 #include "tests/simulation/faults/plan.h"
 #include "tests/simulation/network/network.h"
 #include "tests/simulation/network/streams.h"
+#include "tests/simulation/placement/sim_fleet.h"
 #include "tests/simulation/regions/second_region.h"
 #include "tests/simulation/run/last_look.h"
+#include "tests/simulation/run/runner.h"
 #include "tests/simulation/sql/sql_clients.h"
 #include "tests/simulation/storage/storage_host.h"
 
@@ -24,8 +26,7 @@ namespace sextant::simulation {
 
 class Day {
  public:
-  Day(uint64_t seed, bool is_verbose, const RegionChoice& regions, bool has_many_groups,
-      uint64_t sql_variant, bool has_no_journal);
+  Day(uint64_t seed, bool is_verbose, const RunOptions& options);
 
   // Whole; the report says what came of it. `repairs`: three members are lost before the evening.
   Report Run(bool repairs);
@@ -37,6 +38,7 @@ class Day {
   void BuildNodes();
   void BuildComputes();
   void BuildSqlClients();
+  void PlanLinks(size_t processes);
   void Morning();
   // Every process ends: its shells are taken down.
   void Night();
@@ -44,6 +46,8 @@ class Day {
   // --- the end (evening.cc)
   void Evening();
   void EndFaults();
+  // With placement: until the controllers find nothing more to do. They then stop.
+  void AwaitTargets();
   void Drill();
   void Settle();
   void TellWhoLacks();
@@ -83,12 +87,14 @@ class Day {
 
   Sim sim_;
   Plan plan_;
+  StoragePlan storage_without_leases_;
   History history_;
   EndpointChecker endpoints_;
   mutable CheckSuite checks_;
   Network network_;
   Streams streams_;
   StorageHosts nodes_;
+  std::unique_ptr<SimFleet> fleet_;  // in runs with placement
   std::vector<std::unique_ptr<ComputeHost>> computes_;
   ComputeHost* keeper_ = nullptr;  // the one that writes in the evening
   std::vector<std::unique_ptr<ReaderHost>> readers_;

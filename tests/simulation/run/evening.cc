@@ -23,13 +23,16 @@ void Day::Evening() {
     for (int i = 0; i < 4 && !is_writing(); ++i) RunUntil(absl::Seconds(1), [] { return false; });
     return;
   }
-  Await("a writer opens and commits", kPatience, is_writing);
+  Await(Text("a writer opens and commits", fleet_ ? " without the catalog" : ""), kPatience,
+        is_writing);
+  if (fleet_) fleet_->StartCatalog();
   if (sql_clients_) {
     Await("SQL clients are answered, and read everything", 3 * kPatience,
           [this] { return sql_clients_->is_done(); });
   }
   if (edge_) CheckEdge("first");
   ConcludeChanges();
+  if (fleet_) AwaitTargets();
   Settle();
   Drill();
   // A segment that a succeeded writer's late request made where nobody counts it asks its peers
@@ -39,6 +42,8 @@ void Day::Evening() {
     StartNode(node);
   }
   Settle();
+  if (fleet_)
+    Await("strays are dropped", kPatience, [&] { return fleet_->DescribeStray().empty(); });
   CheckQuiet();
   Compare();
   if (plan_.region.is_promoted) Promote();
@@ -53,6 +58,7 @@ void Day::KeepWriter() {
 
 void Day::EndFaults() {
   injector_->Stop();
+  if (fleet_) fleet_->EndFaults();
   network_.JoinAll();
   network_.Calm();
   streams_.plan.reset_one_in = streams_.plan.damage_one_in = 0;
@@ -163,6 +169,12 @@ bool Day::IsSpared(const std::vector<NodeNo>& stopped, size_t count, NodeNo next
     left[member.pg] += member.node != next && std::find(stopped.begin(), end, member.node) == end;
   }
   return std::ranges::all_of(left, [&](const auto& group) { return group.second >= members; });
+}
+
+void Day::AwaitTargets() {
+  Await("every group reaches its target and moves stop", 3 * kPatience,
+        [this] { return fleet_->WhatIsUnsettled().empty(); });
+  fleet_->StopControllers();
 }
 
 // What is lost or stopped must not matter: commits with four, with a zone down; reads with a zone

@@ -36,9 +36,7 @@ std::string Note(const RunOptions& options, uint64_t seed, std::string_view what
 
 Report Play(const RunOptions& options, uint64_t seed, bool is_verbose) {
   if (options.regions.is_forced) return FencingRun(seed, is_verbose).Run();
-  return Day(seed, is_verbose, options.regions, options.has_many_groups, options.sql_variant,
-             options.has_no_journal)
-      .Run(options.repairs);
+  return Day(seed, is_verbose, options).Run(options.repairs);
 }
 
 Report RunSeed(const RunOptions& options, uint64_t seed) {

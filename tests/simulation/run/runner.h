@@ -19,6 +19,7 @@ struct RunOptions {
   bool has_no_journal = false;
   uint64_t sql_variant = 0;
   bool repairs = false;
+  bool has_fleet = false;
   bool keeps_going = false;  // past the first seed that breaks a rule
   std::string replay;        // the command that repeats one seed, to be followed by its number
   std::string commit;        // of the sources

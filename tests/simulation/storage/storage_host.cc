@@ -68,11 +68,22 @@ StorageHost::StorageHost(World world, NodeNo node, volume::Member member)
 
 void StorageHost::Start() {
   SEXTANT_CHECK(!is_up());
+  if (switched_off_ > 0) return;
   disk_.Boot();
   sim_.loop.Start(process_);
   life_ = std::make_unique<Life>(&sim_, process_);
   running_ = std::make_unique<Running>();
   life_->Run([this] { Open(); });
+}
+
+void StorageHost::SwitchOff() {
+  ++switched_off_;
+  if (is_up()) Kill(/*power_lost=*/true);
+}
+
+void StorageHost::SwitchOn() {
+  --switched_off_;
+  Start();
 }
 
 std::unique_ptr<storage::SegmentStore> StorageHost::OpenStore() {
@@ -92,7 +103,8 @@ void StorageHost::Open() {
                                           .zone = member_.zone,
                                           .store_page_after_records = kStorePageAfterRecords,
                                           .upkeep = world_.plan->upkeep,
-                                          .read_lease = world_.plan->read_lease},
+                                          .read_lease = world_.plan->read_lease,
+                                          .copies_keep_history = world_.plan->copies_keep_history},
                                          OpenStore(), [this](const absl::Status&) { EndItself(); });
   SEXTANT_CHECK(node.ok()) << node.status().ToString();
   running_->node = *std::move(node);

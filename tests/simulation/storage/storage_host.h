@@ -29,6 +29,7 @@ struct StoragePlan {
   uint64_t max_log_read_bytes = 4096;  // of a peer: more would take longer than anybody waits
   storage::UpkeepOptions upkeep;
   absl::Duration read_lease;
+  bool copies_keep_history = false;
   std::optional<storage::JournalOptions> journal;
 };
 
@@ -53,6 +54,9 @@ class StorageHost final : public StreamServer {
   // --- life
   void Start();
   void Kill(bool power_lost);
+  // Its machine is switched off: Start() does nothing until each of these calls is undone.
+  void SwitchOff();
+  void SwitchOn();
   bool is_up() const { return running_ != nullptr; }
   ProcessId process() const { return process_; }
   const volume::Member& member() const { return member_; }
@@ -113,6 +117,7 @@ class StorageHost final : public StreamServer {
   const ProcessId process_;
   SimDisk disk_;
   const StorageHosts* remote_ = nullptr;
+  int switched_off_ = 0;
   std::unique_ptr<Life> life_;
   std::unique_ptr<Running> running_;
 };
