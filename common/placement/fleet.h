@@ -28,7 +28,7 @@ struct Policy {
 };
 
 // A move to a node that has been silent for so long is given up.
-inline constexpr absl::Duration kCandidatePatience = absl::Seconds(30);
+inline constexpr absl::Duration kCandidateTimeout = absl::Seconds(30);
 
 // An index into Fleet::nodes.
 using NodeId = StrongInt<struct NodeIdTag, uint32_t>;

@@ -118,8 +118,8 @@ bool Model::Advance(Instant limit) {
     if (node.is_up || node.is_leaving || fleet_.IsZoneOut(node.zone)) continue;
     if (node.silence < policy_.replace_after)
       step = std::min(step, policy_.replace_after - node.silence);
-    if (!moves_.empty() && node.silence < kCandidatePatience)
-      step = std::min(step, kCandidatePatience);
+    if (!moves_.empty() && node.silence < kCandidateTimeout)
+      step = std::min(step, kCandidateTimeout);
   }
   if (step == absl::InfiniteDuration() && limit == Instant::Max()) return false;
   const bool is_due = step != absl::InfiniteDuration();

@@ -35,6 +35,13 @@ class Mover {
       (is_undone ? moves_.undo : moves_.under_way).push_back(move);
     }
     const Copyset after = members.Afterwards();
+    for (const NodeId node : members.lost) {
+      const bool is_rebuilt_in_place = policy_.replace_after > absl::ZeroDuration() &&
+                                       target.Contains(node) && after.Contains(node) &&
+                                       !members.IsCandidate(node);
+      if (is_rebuilt_in_place)
+        wanted_.push_back({MoveOf(segment, bytes, members, node, node), &members});
+    }
     for (int zone = 0; zone < quorum::kZones; ++zone) {
       for (const auto& [from, to] : Exchanges(after, target, zone, members)) {
         wanted_.push_back({MoveOf(segment, bytes, members, from, to), &members});
@@ -108,7 +115,7 @@ class Mover {
   bool IsInVain(const Move& move, const Members& members, const Copyset& target) const {
     const Node& candidate = fleet_.node(move.to);
     if (!members.is_in_effect) return false;
-    if (candidate.silence >= kCandidatePatience || (candidate.is_leaving && !candidate.is_up)) {
+    if (candidate.silence >= kCandidateTimeout || (candidate.is_leaving && !candidate.is_up)) {
       return true;
     }
     if (move.cause == Cause::kRepair) {
@@ -157,8 +164,10 @@ Moves NextMoves(const Fleet& fleet, const Policy& policy) {
     for (uint32_t pg = 0; pg < volume.groups.size(); ++pg) {
       const Group& group = volume.groups[pg];
       if (!group.members.has_value() || !group.target.has_value()) continue;
-      if (group.members->changes.empty() && group.members->nodes == *group.target) continue;
-      mover.Look({volume.id, PgId(pg)}, group.bytes, *group.members, *group.target);
+      const Members& members = *group.members;
+      if (members.changes.empty() && members.lost.empty() && members.nodes == *group.target)
+        continue;
+      mover.Look({volume.id, PgId(pg)}, group.bytes, members, *group.target);
     }
   }
   return std::move(mover).Finish();

@@ -24,7 +24,7 @@ enum class Obstacle {
   kThrottle,      // that node is copying enough other segments
 };
 
-// One segment of a group goes to another node of its zone.
+// One segment of a group goes to another node of its zone, or is rebuilt on the node that lost it.
 struct Move {
   SegmentId segment;
   MembershipEpoch epoch;  // the request is meant only for this membership

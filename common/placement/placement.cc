@@ -33,7 +33,7 @@ void VacateAll(const Fleet& fleet, Layout* layout) {
       if (node.is_up != is_up) continue;
       if (node.is_leaving) {
         Vacate(id, layout);
-      } else if (node.silence >= kCandidatePatience) {
+      } else if (node.silence >= kCandidateTimeout) {
         Divert(id, layout);
       }
     }

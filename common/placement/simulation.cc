@@ -258,6 +258,9 @@ absl::StatusOr<Outcome> Simulate(const Scenario& scenario, const std::function<v
     return absl::InvalidArgumentError(
         "a machine has two storage nodes: give an even number of nodes");
   }
+  if (!std::isfinite(scenario.disk_failures + scenario.reboots + scenario.zone_outages)) {
+    return absl::InvalidArgumentError("a rate of failures is not a number");
+  }
   if (scenario.segment_bytes > scenario.disk_bytes / 8) {
     return absl::InvalidArgumentError(
         "a disk must hold eight segments: give a smaller segment size");

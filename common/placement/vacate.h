@@ -12,8 +12,8 @@ void Vacate(NodeId node, Layout* layout);
 // The same only for the groups that have not arrived on the node yet.
 void Divert(NodeId node, Layout* layout);
 
-// The same for the segments that nodes have lost with a disk. A writer would rebuild them in place,
-// but later, and all on one node.
+// The same for the segments that nodes have lost with a disk. Many nodes rebuild them sooner than
+// one.
 void ReplaceLostSegments(Layout* layout);
 
 // The groups that are still on the node stay there.

@@ -1,6 +1,7 @@
 // Between the catalog and placement: targets, drains, the report, and writers that are cut off.
 #include "cli/fleet/core/fleet_view.h"
 
+#include "absl/strings/str_join.h"
 #include "cli/fleet/core/cut_off_watch.h"
 #include "cli/fleet/core/drain.h"
 #include "cli/fleet/core/fleet_testing.h"
@@ -70,7 +71,7 @@ class FleetViewTest : public ::testing::Test, protected Cluster {
   std::vector<std::string> Target() { return HoldersOf(own(), catalog, reports); }
   std::string ReasonOf(const std::string& node) {
     const v1::PlacementReport report = Place();
-    return FindNamed(report.nodes(), node)->reasons(0);
+    return absl::StrJoin(FindNamed(report.nodes(), node)->reasons(), "; ");
   }
 
   Observations seen_;
@@ -103,13 +104,22 @@ TEST_F(FleetViewTest, ASilentNodeIsReplacedWhenItsTimeIsUp) {
   EXPECT_EQ(moves_.begin[0].bytes, 10 * kGibibyte);
 }
 
-TEST_F(FleetViewTest, ASegmentThatItsNodeHasLostGoesToAnotherNodeIfThereIsOne) {
+TEST_F(FleetViewTest, ASegmentThatItsNodeHasLostGoesToAnotherNodeOrIsRebuiltInPlace) {
   group().mutable_members(0)->set_state("lost");
   group().mutable_members(2)->set_state("lost");
   Place();
   EXPECT_THAT(Target(), ::testing::AllOf(Not(Contains("m1-a")), Contains("m2-a")));
   ASSERT_EQ(moves_.begin.size(), 1u);
-  EXPECT_EQ(moves_.begin[0].cause, placement::Cause::kRepair);
+  ASSERT_EQ(moves_.waiting.size(), 1u);
+  EXPECT_EQ(moves_.begin[0].from, moves_.begin[0].to);
+  EXPECT_NE(moves_.waiting[0].from, moves_.waiting[0].to);
+}
+
+TEST_F(FleetViewTest, ADrainIsAdvisedOnlyWhereItWouldBeAccepted) {
+  Silence(0);
+  Silence(2);
+  EXPECT_THAT(ReasonOf("m1-a"), HasSubstr("node drain m1-a"));
+  EXPECT_THAT(ReasonOf("m2-a"), HasSubstr("needs another machine"));
 }
 
 TEST_F(FleetViewTest, AMemberThatTheCatalogLacksIsReplacedAtOnce) {

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cmath>
 #include <map>
+#include <set>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -143,7 +144,12 @@ class PlacementReporter {
 
   std::string WhySilentNodeStays(const placement::Node& node) const {
     const absl::Duration after = layout_.policy().replace_after;
-    const std::string remedy = Text(" `sextant node drain ", node.name, "` replaces it at once");
+    const auto others = std::ranges::count_if(view_.fleet.nodes, [&node](const auto& other) {
+      return other.zone == node.zone && other.takes_segments();
+    });
+    const std::string remedy =
+        others >= 2 ? Text(" `sextant node drain ", node.name, "` replaces it at once")
+                    : " To replace it, the zone needs another machine";
     if (view_.fleet.IsZoneOut(node.zone)) {
       return Text("most of zone ", view_.zones[node.zone],
                   " is silent, so none of its nodes is replaced.", remedy);
@@ -171,6 +177,7 @@ class PlacementReporter {
       for (const placement::Copyset& each : layout_.CopysetsOf(id)) {
         staying += layout_.copysets().at(each).items.size();
       }
+      if (shown.segments() == 0) shown.add_reasons("no group that is observed has it as a member");
       if (staying == 0) return;
       shown.add_reasons(Text("no other node of zone ", view_.zones[node.zone], " can take ",
                              SegmentsText(staying), ": start another machine there"));
@@ -202,6 +209,12 @@ class PlacementReporter {
                             view_.NameOf(move.segment.volume), " from ", view_.NameOf(move.from),
                             " to ", view_.NameOf(move.to), ", because ",
                             ObstacleText(place.second)));
+    }
+    std::set<placement::NodeId> refused;
+    for (const placement::Move& move : moves.begin) refused.insert({move.from, move.to});
+    for (const placement::NodeId node : refused) {
+      NodeAt(node).add_reasons(
+          "a writer has not begun a move: `sextant fleet status` shows its error");
     }
     for (const placement::Move& move : moves.under_way) {
       if (move.cause != placement::Cause::kOperator) continue;

@@ -6,7 +6,8 @@
 
 namespace sextant::fleet {
 
-// `view`: as Placement::Plan has left it. The caller adds the stamp, the time left and troubles.
+// `view`: as Placement::Plan has left it. `moves.begin`: those that could not be begun. The caller
+// adds the stamp, the time left and troubles.
 v1::PlacementReport ReportOnPlacement(FleetView view, const placement::Policy& policy,
                                       const placement::Moves& moves);
 

@@ -151,7 +151,7 @@ std::string SimFleet::WhatIsUnsettled() const {
     return Text(plan_.nodes[draining.begin()->first].member.node, " is still being drained");
   }
   const absl::Duration longest_wait =
-      std::max(plan_.policy.replace_after, placement::kCandidatePatience) / plan_.clock_factor;
+      std::max(plan_.policy.replace_after, placement::kCandidateTimeout) / plan_.clock_factor;
   const Instant now = sim_.loop.now();
   for (const auto& controller : controllers_) {
     const absl::Duration idle = now - controller->idle_since().value_or(now);
