@@ -12,6 +12,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/placement/simulation.h"
+#include "common/rpc/flag_checks.h"
 #include "common/rpc/flags.h"
 
 namespace sextant::cli {
@@ -110,7 +111,8 @@ void AddFleetSimulateVerb(CLI::App* noun, Cli* cli) {
   rpc::AddByteSize(verb, "--repair-rate", &scenario->repair_rate,
                    "Bytes that a node copies in a second.", {.least = 1 << 20, .most = 1ULL << 34});
   verb->add_option("--seed", scenario->seed, "Equal seeds give equal results.")
-      ->capture_default_str();
+      ->capture_default_str()
+      ->check(rpc::kNotNegative);
   AddOutputOption(verb, &cli->options);
   verb->callback([cli, scenario] {
     cli->run = [cli, scenario] {

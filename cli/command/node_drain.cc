@@ -11,22 +11,12 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/poll.h"
-#include "common/shard/shard_name.h"
 
 namespace sextant::cli {
 namespace {
 
 // Each round asks every storage node and writer.
 constexpr absl::Duration kDrainPoll = absl::Seconds(1);
-
-absl::Status SurveyCluster(const fleet::RemoteCluster& cluster, fleet::Survey* survey) {
-  survey->AskAll(cluster.state());
-  if (survey->refusals().empty()) return absl::OkStatus();
-  const std::string& database = *survey->refusals().begin();
-  return absl::PermissionDeniedError(Text("this needs an admin's login for ", database,
-                                          ", in logins/", shard::DatabaseOfClients(database),
-                                          " of the folder that --dir names"));
-}
 
 // The controller's view: the time left, or else what holds the nodes up.
 std::string DrainOutlook(const fleet::RemoteCluster& cluster, const fleet::DrainNames& names) {
@@ -55,8 +45,10 @@ absl::Status AwaitObserved(fleet::RemoteCluster* cluster, const fleet::DrainName
   std::string left;
   for (run::Poll poll(deadline, kDrainPoll); poll.Next();) {
     absl::Status status = cluster->Refresh();
-    if (status.ok()) status = SurveyCluster(*cluster, &survey);
-    if (status.ok()) status = check(survey.observations());
+    if (status.ok()) {
+      survey.AskAll(cluster->state());
+      status = check(survey.observations());
+    }
     if (!absl::IsUnavailable(status)) return status;
     left = Text(status.message(), DrainOutlook(*cluster, names));
     progress(left);
@@ -68,7 +60,7 @@ absl::Status AwaitObserved(fleet::RemoteCluster* cluster, const fleet::DrainName
 
 absl::Status StartDrain(fleet::RemoteCluster* cluster, const fleet::DrainNames& names) {
   fleet::Survey survey;
-  RETURN_IF_ERROR(SurveyCluster(*cluster, &survey));
+  survey.AskAll(cluster->state());
   return cluster->Update([&](fleet::Catalog* catalog) {
     return fleet::BeginDrain(names, cluster->machines(), survey.observations(), catalog);
   });

@@ -29,6 +29,8 @@ constexpr uint64_t kNearlyCopied = 64 << 20;
 constexpr int64_t kGroupsPerSecond = 2'000;
 // Longer than a writer waits for the new node.
 constexpr absl::Duration kRequestTimeout = absl::Seconds(4);
+// The rest waits for the next step, so that the report stays current.
+constexpr absl::Duration kTimeForRequests = absl::Seconds(3);
 constexpr size_t kMostTroubles = 8;
 
 void LogLeavingNodes(const Catalog& before, const Catalog& after) {
@@ -52,6 +54,17 @@ absl::Status RequestMove(const FleetView& view, const placement::Move& move, boo
                rpc::Fields("database", view.NameOf(move.segment.volume), "pg", pg, "from", from,
                            "to", to, "cause", NameOf(move.cause)));
   return absl::OkStatus();
+}
+
+std::string TroubleOf(const FleetView& view, const placement::Move& move,
+                      const absl::Status& error) {
+  const std::string& database = view.NameOf(move.segment.volume);
+  const bool lacks_login = absl::IsUnauthenticated(error) || absl::IsPermissionDenied(error);
+  return Text("group ", move.segment.pg, " of ", database, " cannot move to ", view.NameOf(move.to),
+              " yet: ",
+              lacks_login ? Text("write an admin's USER:PASSWORD to logins/",
+                                 shard::DatabaseOfClients(database), " in the folder of each agent")
+                          : std::string(error.message()));
 }
 
 }  // namespace
@@ -130,25 +143,18 @@ absl::StatusOr<absl::Duration> Placer::Place(FleetState state) {
 
 std::vector<std::string> Placer::Request(const FleetView& view, placement::Moves* moves) {
   std::vector<std::string> troubles;
-  for (const std::string& database : term_->survey.refusals()) {
-    troubles.push_back(Text("the segments of ", database,
-                            " cannot be moved or replaced without an admin's login: write "
-                            "USER:PASSWORD to logins/",
-                            shard::DatabaseOfClients(database), " in the folder of each agent"));
-  }
+  const Instant deadline = run::Now() + kTimeForRequests;
   // After one request has timed out, the next for the same nodes would probably too.
   std::set<std::pair<VolumeId, placement::NodeId>> late;
   const auto request = [&](const placement::Move& move, bool is_undo) {
     const VolumeId volume = move.segment.volume;
     term_->changing.insert(volume.value());
-    if (late.contains({volume, move.to})) return false;
+    if (late.contains({volume, move.to}) || run::Now() > deadline) return false;
     const absl::Status outcome = RequestMove(
         view, move, is_undo, term_->survey.observations().leaders.at(volume.value()).address);
     if (absl::IsDeadlineExceeded(outcome)) late.insert({volume, move.to});
     if (!outcome.ok() && !absl::IsAborted(outcome) && troubles.size() < kMostTroubles) {
-      troubles.push_back(Text("group ", move.segment.pg, " of ", view.NameOf(volume),
-                              " cannot move to ", view.NameOf(move.to),
-                              " yet: ", outcome.message()));
+      troubles.push_back(TroubleOf(view, move, outcome));
     }
     return outcome.ok();
   };

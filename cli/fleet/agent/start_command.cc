@@ -52,10 +52,9 @@ absl::Status RunInBackground(std::vector<std::string> command, const AgentFlags&
   std::erase(command, "--background");
   cli::NodeState agent{.name = "agent"};
   const std::string log = cli::LogPath(flags.dir, agent.name);
-  const uint64_t log_begin = std::filesystem::file_size(log, error);
+  const uint64_t log_begin = cli::SizeOfLog(log);
   ASSIGN_OR_RETURN(agent.process, cli::Launch({.command = std::move(command), .log_file = log}));
-  RETURN_IF_ERROR(
-      cli::AwaitReady(flags.dir, agent, absl::Now() + absl::Minutes(1), error ? 0 : log_begin));
+  RETURN_IF_ERROR(cli::AwaitReady(flags.dir, agent, absl::Now() + absl::Minutes(1), log_begin));
   std::cout << "the agent runs; its log is " << log << ", and `kill " << agent.process.pid
             << "` stops it and its nodes\n";
   return absl::OkStatus();

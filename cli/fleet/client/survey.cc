@@ -18,7 +18,6 @@ constexpr absl::Duration kSurveyTimeout = absl::Seconds(2);
 void Survey::AskAll(const FleetState& state) {
   AskStorageNodes(state);
   observations_.leaders.clear();
-  refusals_.clear();
   std::set<uint64_t> volumes;
   for (const DatabaseRecord& database : state.catalog().databases()) {
     volumes.insert(database.volume());
@@ -68,7 +67,6 @@ void Survey::AskLeaders(const FleetState& state, const std::set<uint64_t>& volum
       addresses, {.method = rpc::kComputeStatusMethod, .timeout = kSurveyTimeout}, &poller_);
   for (size_t i = 0; i < answers.size(); ++i) {
     absl::StatusOr<v1::ComputeStatus>& status = answers[i].status;
-    if (admin::IsLoginRejected(status.status())) refusals_.insert(databases[i]->name());
     if (absl::IsUnavailable(status.status())) poller_.Forget(addresses[i]);
     if (!status.ok() || !rpc::HasOpenVolume(*status)) continue;
     if (status->volume() != databases[i]->volume()) continue;

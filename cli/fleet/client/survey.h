@@ -5,7 +5,6 @@
 
 #include <cstdint>
 #include <set>
-#include <string>
 
 #include "cli/fleet/core/fleet_view.h"
 #include "common/rpc/status_poller.h"
@@ -23,15 +22,12 @@ class Survey {
   void AskLeaders(const FleetState& state, const std::set<uint64_t>& volumes);
 
   const Observations& observations() const { return observations_; }
-  // Databases whose writer has withheld its status for lack of a login.
-  const std::set<std::string>& refusals() const { return refusals_; }
 
  private:
   void AskStorageNodes(const FleetState& state);
 
   rpc::StatusPoller poller_;
   Observations observations_;
-  std::set<std::string> refusals_;
 };
 
 }  // namespace sextant::fleet
