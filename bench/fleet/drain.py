@@ -1,6 +1,8 @@
 #!/usr/bin/python3
 """Measures the latency of commits before and while three hosts are added, and the first three are drained and removed.
 
+All hosts share this machine's cores, so the start of the new ones is measured apart from the moves.
+
     SEXTANT_BIN_DIR=build/bin bench/fleet/drain.py [--mebibytes N] [--repair-rate SIZE] [--seconds N]
 """
 
@@ -9,11 +11,12 @@ import pathlib
 import statistics
 import sys
 import time
+from typing import Callable
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tests" / "compat"))
 
 import hosts  # noqa: E402  (it is there)
-from fleet_testing import Fleet, Inserts  # noqa: E402
+from fleet_testing import NEW, Fleet, Inserts  # noqa: E402
 
 
 def report(name: str, load: list[Inserts], begin: float, end: float) -> float:
@@ -31,22 +34,31 @@ def measure(fleet: Fleet, options: argparse.Namespace) -> None:
     fleet.set_up_cluster("--segment-size", "16MiB")
     fleet.fill(options.mebibytes)
     load = fleet.begin_inserts(clients=4, pause=0.02)
-    time.sleep(15)  # the storage nodes turn the log into pages
-    begin = time.monotonic()
-    time.sleep(options.seconds)
-    middle = time.monotonic()
-    fleet.exchange_all_machines()
-    end = time.monotonic()
+    fleet.sextant("fleet", "set", "--balance", "off")
+    periods = {}
+
+    def during(name: str, action: Callable[[], None]) -> None:
+        begin = time.monotonic()
+        action()
+        periods[name] = (begin, time.monotonic())
+
+    time.sleep(5)  # the storage nodes turn the log into pages
+    during("three hosts", lambda: time.sleep(options.seconds))
+    during("three more start", lambda: fleet.add(*NEW))
+    time.sleep(3)
+    during("six hosts", lambda: time.sleep(options.seconds))
+    fleet.sextant("fleet", "set", "--balance", "on")
+    during("drain and removal", fleet.remove_old_machines)
     print(f"all {fleet.check_inserts(load)} commits succeeded and are there")
-    before = report("before", load, begin, middle)
-    print(f"p99 is {report('during', load, middle, end) / before:.2f} times what it was")
+    p99 = {name: report(name, load, *period) for name, period in periods.items()}
+    print(f"the drain's p99 is {p99['drain and removal'] / p99['six hosts']:.2f} times that of six hosts at rest")
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--mebibytes", type=int, default=128, help="size of the database")
+    parser.add_argument("--mebibytes", type=int, default=32, help="size of the database")
     parser.add_argument("--repair-rate", default="64MiB", help="of each storage node")
-    parser.add_argument("--seconds", type=float, default=30, help="of the measurement before")
+    parser.add_argument("--seconds", type=float, default=15, help="of each measurement at rest")
     options = parser.parse_args()
     hosts.enter_namespaces()
     if not hosts.is_inside():

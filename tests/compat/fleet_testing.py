@@ -89,8 +89,7 @@ class Fleet(AgentsOnHosts):
         self.until(lambda: all(client.acknowledged for client in load), True)
         return load
 
-    def exchange_all_machines(self) -> None:
-        self.add(*NEW)
+    def remove_old_machines(self) -> None:
         self.sextant("node", "drain", *OLD, "--wait")
         for name in OLD:
             self.sextant("node", "remove", name)
