@@ -11,6 +11,7 @@ namespace sextant::simulation {
 namespace {
 
 constexpr size_t kFoundersInZone = quorum::kMembers / quorum::kZones;
+constexpr uint64_t kReserveOfSmallDisk = 1 << 30;
 
 // Three to six nodes, on machines with one or two. Some machines share a host. Any node has room
 // for the whole volume, so that every group can reach a target.
@@ -21,7 +22,7 @@ std::vector<PlannedNode> DrawZone(Prng* rng, int zone, uint64_t volume_bytes) {
   for (int machine = 1; nodes.size() < count; ++machine) {
     PlannedNode node{.zone = zone, .machine = Text(name, "-m", machine)};
     node.host = !nodes.empty() && rng->OneIn(4) ? nodes.back().host : node.machine;
-    node.capacity = volume_bytes * rng->Between(2, 3);
+    node.capacity = volume_bytes * rng->Between(2, 3) + kReserveOfSmallDisk;
     node.joins_later = nodes.size() >= kFoundersInZone && rng->OneIn(2);
     const size_t end = std::min<size_t>(count, nodes.size() + rng->Between(1, 2));
     for (int number = 1; nodes.size() < end; ++number) {

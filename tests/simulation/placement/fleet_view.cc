@@ -32,6 +32,7 @@ placement::Members ReportedMembers(const placement::Fleet& fleet, const compute:
     const bool is_missing = state == MemberState::kDown || state == MemberState::kDamaged ||
                             state == MemberState::kLost;
     (is_missing ? members.missing : members.lagging).push_back(six.back());
+    if (state == MemberState::kLost) members.lost.push_back(six.back());
   }
   members.nodes = Checked(fleet.CopysetOf(six));
   for (const compute::ChangeProgress& change : group.changes) {
