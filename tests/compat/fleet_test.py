@@ -97,7 +97,7 @@ class FleetTest(Fleet):
         self.add(*NEW)
         self.remove_old_machines()
         self.say(f"all machines are exchanged, and all {self.check_inserts(load)} commits are there")
-        self.assertEqual({node["machine"] for node in self.storage()}, set(NEW))
+        self.until(lambda: {node["machine"] for node in self.storage()}, set(NEW))
         contents = self.sql(CONTENTS)
 
         self.restart_everything()
