@@ -1,6 +1,7 @@
 // See node_drain.h.
 #include "cli/command/node_drain.h"
 
+#include <functional>
 #include <vector>
 
 #include "cli/command/remote.h"

@@ -103,8 +103,8 @@ TEST(PlacementTest, ANewMachineTakesItsShareByTheSizeOfItsDisk) {
   test.Write(120);
   test.AddMachines(1, 50 * kGiB);
   test.Settle();
-  EXPECT_NEAR(test.node(12).stored / kGiB, 24, 3);
-  EXPECT_NEAR(test.node(13).stored / kGiB, 24, 3);
+  EXPECT_NEAR(1.0 * test.node(12).stored / kGiB, 24, 3);
+  EXPECT_NEAR(1.0 * test.node(13).stored / kGiB, 24, 3);
   EXPECT_FALSE(test.SharesMachines());
 }
 

@@ -63,7 +63,7 @@ void PlacementChecker::CheckRemovedAreNoMembers(PgId pg) {
   }
 }
 
-void PlacementChecker::WriterStepped(ComputeNo compute, const compute::Writer& writer) {
+void PlacementChecker::WriterStepped(ComputeNo /*compute*/, const compute::Writer& writer) {
   if (!facts_.has_fleet) return;
   for (PgId pg(0); pg.value() < writer.memberships().size(); pg = pg.Next()) {
     const volume::Membership& members = writer.MembershipOf(pg);
@@ -74,7 +74,7 @@ void PlacementChecker::WriterStepped(ComputeNo compute, const compute::Writer& w
   }
 }
 
-void PlacementChecker::Durable(NodeNo node, const storage::StoreWrite& write) {
+void PlacementChecker::Durable(NodeNo /*node*/, const storage::StoreWrite& write) {
   if (!facts_.has_fleet) return;
   while (facts_.index.IsPartOfVolume(groups_) && facts_.index.HasMembers(groups_)) {
     CheckRemovedAreNoMembers(std::exchange(groups_, groups_.Next()));
