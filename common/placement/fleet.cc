@@ -11,8 +11,8 @@ namespace {
 
 constexpr uint64_t kReservePercent = 15;
 // A node refuses to grow when 128 MiB are left beside what its next compaction needs. On a small
-// disk that is as much again as it stores (docs/guides/disk-space.md).
-constexpr uint64_t kKeptByNode = 128 << 20, kKeptAtMost = 1 << 30;
+// disk that is as much again as it stores, up to about 300 MiB (storage-node/store/disk_room.h).
+constexpr uint64_t kKeptByNode = 128 << 20, kKeptAtMost = 448 << 20;
 
 }  // namespace
 
