@@ -1,6 +1,7 @@
 add_subdirectory(writer)
 add_subdirectory(redo)
 add_subdirectory(failover)
+add_subdirectory(records)
 add_subdirectory(pages)
 add_subdirectory(volume)
 add_subdirectory(transactions)

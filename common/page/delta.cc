@@ -106,6 +106,10 @@ Diff DiffPages(std::string_view before, std::string_view after) {
 
 absl::Status ApplyPayload(std::string_view payload, bool is_full_image, std::string* page) {
   if (is_full_image) {
+    if (payload.empty()) {
+      page->assign(page->size(), '\0');
+      return absl::OkStatus();
+    }
     if (payload.size() != page->size()) return Malformed("full image of another size");
     page->assign(payload);
     return absl::OkStatus();

@@ -2,7 +2,8 @@
 //
 // Storage nodes apply payloads without knowing the engine. A delta payload is a list of
 // (gap from the end of the previous range, length, bytes), gap and length as varints; a full-image
-// payload is the page itself. docs/design/formats.md, "Record payload".
+// payload is the page itself, or empty for a page that is freed. docs/design/formats.md, "Record
+// payload".
 #pragma once
 
 #include <cstdint>

@@ -175,8 +175,14 @@ TEST(Delta, RangesMayReachTheEndOfThePageAndNoFurther) {
   EXPECT_EQ(page.back(), 'y');
 }
 
+TEST(Delta, AnEmptyFullImageFreesThePage) {
+  std::string page(512, '.');
+  EXPECT_OK(ApplyPayload("", true, &page));
+  EXPECT_EQ(page, std::string(512, '\0'));
+}
+
 TEST(Delta, AFullImageOfAnotherSizeIsRefused) {
-  for (size_t size : {0, 511, 513, 4096}) {
+  for (size_t size : {1, 511, 513, 4096}) {
     std::string page(512, '.');
     EXPECT_THAT(ApplyPayload(std::string(size, 'x'), true, &page), StatusIs(kDataLoss));
     EXPECT_EQ(page, std::string(512, '.'));

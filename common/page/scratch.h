@@ -16,6 +16,10 @@ inline constexpr size_t kScratchMarkBytes = 16;
 // Such bytes, always the same.
 std::string ScratchMark();
 
+// All zeros.
+inline bool IsBlank(std::string_view page) {
+  return page.empty() || (page.front() == 0 && page.substr(1) == page.substr(0, page.size() - 1));
+}
 bool IsScratchPage(std::string_view page);
 // All zeros, or a scratch page.
 bool IsBlankOrScratch(std::string_view page);

@@ -89,7 +89,8 @@ absl::Status Segment::CheckRecord(const log::BatchHeader& batch,
   if (header.lsn >= PageIndex::kMaxLsn) {  // kMaxLsn itself means "unknown" in highest_stored_
     return absl::InvalidArgumentError(Text(Name(), ": lsn ", header.lsn, " is too large"));
   }
-  if (header.is_full_image && record.payload.size() != geometry.page_bytes) {
+  const bool frees_page = record.payload.empty();
+  if (header.is_full_image && !frees_page && record.payload.size() != geometry.page_bytes) {
     return absl::InvalidArgumentError(Text(Name(), ": lsn ", header.lsn, " is a page of ",
                                            record.payload.size(), " bytes, the volume's have ",
                                            geometry.page_bytes));

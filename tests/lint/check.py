@@ -35,7 +35,7 @@ MAY_INCLUDE = {
 UNRESTRICTED_FOLDERS = ("tests", "bench", "examples")
 
 CORE_FOLDERS = ("common/base/", "common/log/", "common/quorum/", "common/volume/", "common/page/",
-                "common/placement/",
+                "common/placement/", "common/raw/", "compute-node/records/",
                 "common/protocol/", "storage-node/segment/", "common/recovery/", "compute-node/writer/",
                 "compute-node/redo/", "compute-node/failover/", "common/binlog/",
                 "common/shard/commit/",

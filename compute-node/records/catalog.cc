@@ -1,0 +1,96 @@
+// See catalog.h.
+#include "compute-node/records/catalog.h"
+
+#include <algorithm>
+#include <cstddef>
+
+#include "common/base/crc32c.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/raw/limits.h"
+
+namespace sextant::records {
+namespace {
+
+// A term shows the epoch in which it began: 3,000,001 is the first of epoch 3.
+constexpr uint64_t kTermsPerEpoch = 1'000'000;
+
+uint64_t BucketAddress(uint64_t bucket) { return kBucketsAddress + bucket * sizeof(Extent); }
+uint64_t NextLinkAddress(Extent home) { return AddressOf(home) + offsetof(Head, next_in_bucket); }
+
+// The place of a log in the chain of its bucket.
+struct ChainLink {
+  uint64_t address = 0;  // where its home is stored
+  Extent home;           // none: the log is missing, and belongs at the end of the chain
+};
+
+absl::StatusOr<ChainLink> FindLink(LogSpace* space, std::string_view name) {
+  RETURN_IF_ERROR(raw::CheckName("log", name));
+  for (ChainLink link{BucketAddress(Crc32c(name) % kBuckets)};;) {
+    ASSIGN_OR_RETURN(link.home, space->Load<Extent>(link.address));
+    if (link.home == kNoExtent) return link;
+    ASSIGN_OR_RETURN(const RecordLog log, RecordLog::Load(space, link.home));
+    if (log.head().name.view() == name) return link;
+    link.address = NextLinkAddress(link.home);
+  }
+}
+
+}  // namespace
+
+absl::StatusOr<RecordLog> FindLog(LogSpace* space, std::string_view name) {
+  ASSIGN_OR_RETURN(const ChainLink link, FindLink(space, name));
+  if (link.home != kNoExtent) return RecordLog::Load(space, link.home);
+  return absl::NotFoundError(Text("there is no log ", name, ": `sextant log list` shows the logs"));
+}
+
+absl::StatusOr<RecordLog> OpenLog(LogSpace* space, std::string_view name, VolumeEpoch epoch) {
+  ASSIGN_OR_RETURN(ChainLink link, FindLink(space, name));
+  const bool is_new = link.home == kNoExtent;
+  if (is_new) {
+    ASSIGN_OR_RETURN(link.home, space->Allocate());
+    RETURN_IF_ERROR(space->Store(link.address, link.home));
+  }
+  ASSIGN_OR_RETURN(Directory directory, space->LoadDirectory());
+  ASSIGN_OR_RETURN(RecordLog log, RecordLog::Load(space, link.home));
+  Head head = log.head();
+  directory.last_term = std::max(directory.last_term, epoch.value() * kTermsPerEpoch) + 1;
+  head.term = directory.last_term;
+  head.term_start = head.end.position;
+  if (is_new) {
+    head.id = head.term;
+    head.name = Name(name);
+    ++directory.log_count;
+  }
+  RETURN_IF_ERROR(space->StoreDirectory(directory));
+  RETURN_IF_ERROR(log.SetHead(head));
+  return log;
+}
+
+absl::Status DeleteLog(LogSpace* space, std::string_view name) {
+  ASSIGN_OR_RETURN(const ChainLink link, FindLink(space, name));
+  if (link.home == kNoExtent) return absl::OkStatus();
+  ASSIGN_OR_RETURN(RecordLog log, RecordLog::Load(space, link.home));
+  Head head = log.head();
+  RETURN_IF_ERROR(space->Store(link.address, head.next_in_bucket));
+  ASSIGN_OR_RETURN(Directory directory, space->LoadDirectory());
+  --directory.log_count;
+  RETURN_IF_ERROR(space->StoreDirectory(directory));
+  head.id = 0;
+  RETURN_IF_ERROR(log.SetHead(head));
+  return log.AskForReclaim();
+}
+
+absl::StatusOr<std::vector<RecordLog>> ListLogs(LogSpace* space, uint64_t* bucket, size_t count) {
+  if (*bucket == 0) space->Prefetch(kBucketsAddress, kBuckets * sizeof(Extent));
+  std::vector<RecordLog> logs;
+  for (; *bucket < kBuckets && logs.size() < count; ++*bucket) {
+    ASSIGN_OR_RETURN(Extent home, space->Load<Extent>(BucketAddress(*bucket)));
+    while (home != kNoExtent) {
+      ASSIGN_OR_RETURN(const RecordLog log, RecordLog::Load(space, home));
+      home = logs.emplace_back(log).head().next_in_bucket;
+    }
+  }
+  return logs;
+}
+
+}  // namespace sextant::records

@@ -1,0 +1,30 @@
+// The record logs of a volume, by name. Core.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "common/base/ids.h"
+#include "compute-node/records/log_space.h"
+#include "compute-node/records/record_log.h"
+
+namespace sextant::records {
+
+// NOT_FOUND: there is no such log.
+absl::StatusOr<RecordLog> FindLog(LogSpace* space, std::string_view name);
+
+// Creates the log if it is missing, and gives it a new term. `epoch` is the volume's: a promoted
+// region may lack the newest terms, and must not give them out again.
+absl::StatusOr<RecordLog> OpenLog(LogSpace* space, std::string_view name, VolumeEpoch epoch);
+
+// It is no error if there is no such log.
+absl::Status DeleteLog(LogSpace* space, std::string_view name);
+
+// The logs of the buckets from `*bucket` on, until there are at least `count`. Moves `*bucket` past
+// them, to kBuckets at the end.
+absl::StatusOr<std::vector<RecordLog>> ListLogs(LogSpace* space, uint64_t* bucket, size_t count);
+
+}  // namespace sextant::records

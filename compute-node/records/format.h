@@ -1,0 +1,93 @@
+// What record logs store in their part of a raw volume. Core.
+//
+// The structs are stored as they are, little-endian. Zeros are a valid state of each, so a new
+// volume needs no formatting. docs/design/formats.md, "Record logs", shows how they fit together.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <string_view>
+
+#include "common/base/ids.h"
+#include "common/raw/layout.h"
+#include "common/raw/limits.h"
+
+namespace sextant::records {
+
+using raw::kExtentBytes;
+
+// Counts the extents of the logs. The first holds the Directory, so 0 also means none.
+using Extent = StrongInt<struct ExtentTag, uint64_t>;
+inline constexpr Extent kNoExtent{0};
+constexpr uint64_t AddressOf(Extent extent) { return extent.value() * kExtentBytes; }
+
+// --- extent 0
+
+struct Directory {
+  uint64_t last_term = 0;  // of all logs, so that a log that is made again repeats none
+  uint64_t log_count = 0;
+  Extent last_extent;       // the highest that was ever used
+  Extent first_free;        // a free extent has the number of the next one, and then zeros
+  Extent first_to_reclaim;  // the home of a log with trimmed extents
+};
+// A hash table of the logs' homes, by the CRC32C of their names.
+inline constexpr uint64_t kBucketsAddress = 64 << 10;
+inline constexpr uint64_t kBuckets = 4096;
+
+// --- the home extent of a log
+
+// The beginning of a record. A log is a stream of bytes, in which each record follows its length.
+struct Mark {
+  uint64_t position = 0;
+  uint64_t offset = 0;  // in the stream
+};
+
+// Padded with zeros.
+struct Name {
+  Name() = default;
+  explicit Name(std::string_view text) { text.copy(bytes.data(), raw::kMaxNameBytes); }
+  std::string_view view() const {
+    const std::string_view all(bytes.data(), bytes.size());
+    return all.substr(0, all.find('\0'));
+  }
+
+  std::array<char, 104> bytes{};
+};
+
+struct Head {
+  Mark start;
+  Mark end;
+  uint64_t id = 0;  // its first term; 0: it is deleted
+  uint64_t term = 0;
+  uint64_t term_start = 0;  // the position at which the term began
+  uint64_t cursor_count = 0;
+  uint64_t first_chunk = 0;  // those before it are reclaimed
+  uint64_t awaits_reclaim = 0;
+  Extent next_to_reclaim;
+  Extent next_in_bucket;
+  Name name;
+};
+
+// The stream is cut into chunks, each of which fills an extent. Index extents list the chunks, and
+// a ring in the home lists the index extents.
+struct IndexEntry {
+  Extent extent;
+  Mark first;  // of the first record that does not begin before the chunk
+  uint64_t unused = 0;
+};
+inline constexpr uint64_t kChunksPerIndex = kExtentBytes / sizeof(IndexEntry);
+inline constexpr uint64_t kRingOffset = 64 << 10;
+inline constexpr uint64_t kRingSize = 8192;
+
+struct StoredCursor {
+  uint64_t position = 0;
+  Name name;
+};
+inline constexpr uint64_t kCursorsOffset = 128 << 10;
+
+static_assert(sizeof(Directory) == 40 && sizeof(Head) == 200 && sizeof(IndexEntry) == 32 &&
+              sizeof(StoredCursor) == 112);
+static_assert(kRingOffset + kRingSize * sizeof(Extent) <= kCursorsOffset &&
+              kCursorsOffset + raw::kMaxCursors * sizeof(StoredCursor) <= kExtentBytes);
+
+}  // namespace sextant::records

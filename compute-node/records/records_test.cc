@@ -1,0 +1,317 @@
+// Record logs on pages in memory: their rules one by one, and random histories against a model.
+#include <algorithm>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "common/base/prng.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/page/scratch.h"
+#include "compute-node/records/catalog.h"
+#include "compute-node/records/reclaim.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "tests/support/status_matchers.h"
+
+namespace sextant::records {
+namespace {
+
+using absl::StatusCode;
+using ::testing::ElementsAre;
+using testing::StatusIs;
+using Records = std::vector<std::string>;
+
+// As the writer's cache, it may lack a page, and has it when the change runs again.
+class MemoryLogs : public PageSource {
+ public:
+  explicit MemoryLogs(uint32_t page_bytes = 4096)
+      : zeros_(std::make_shared<page::PageImage>(
+            page::PageImage{Lsn(), std::string(page_bytes, '\0')})) {
+    std::string header = zeros_->bytes;
+    raw::MarkAsRaw(&header);
+    Put(raw::kHeaderPage, header);
+  }
+
+  absl::StatusOr<PageRef> Get(PageNo page) override {
+    if (misses_pages && !fetched_.contains(page)) {
+      missing_.push_back(page);
+      return absl::UnavailableError("missing");
+    }
+    ++reads;
+    const auto found = pages_.find(page);
+    return found == pages_.end() ? zeros_ : found->second;
+  }
+  void Prefetch(const std::vector<PageNo>&) override {}
+
+  absl::Status Change(const std::function<absl::Status(LogSpace*)>& change) {
+    for (fetched_.clear();; missing_.clear()) {
+      absl::StatusOr<LogSpace> space = LogSpace::Open(this);
+      const absl::Status status = space.ok() ? change(&*space) : space.status();
+      fetched_.insert(missing_.begin(), missing_.end());
+      if (!missing_.empty()) continue;
+      RETURN_IF_ERROR(status);
+      for (const LogSpace::Change& page : std::move(*space).TakeChanges())
+        Put(page.page, page.after);
+      return status;
+    }
+  }
+  absl::Status With(const std::string& name, const std::function<absl::Status(RecordLog*)>& use) {
+    return Change([&](LogSpace* space) -> absl::Status {
+      ASSIGN_OR_RETURN(RecordLog log, FindLog(space, name));
+      return use(&log);
+    });
+  }
+
+  uint64_t Open(const std::string& name, uint64_t epoch = 1) {
+    uint64_t term = 0;
+    EXPECT_OK(Change([&](LogSpace* space) -> absl::Status {
+      ASSIGN_OR_RETURN(const RecordLog log, OpenLog(space, name, VolumeEpoch(epoch)));
+      term = log.head().term;
+      return absl::OkStatus();
+    }));
+    return term;
+  }
+  absl::Status Append(const std::string& name, AppendRequest request, const Records& records) {
+    const std::vector<std::string_view> views(records.begin(), records.end());
+    request.records = views;
+    return With(name, [&](RecordLog* log) { return log->Append(request).status(); });
+  }
+  absl::Status Trim(const std::string& name, uint64_t before, bool force = false) {
+    return With(name, [&](RecordLog* log) { return log->Trim(before, force); });
+  }
+  absl::Status SetCursor(const std::string& name, const std::string& cursor,
+                         std::optional<uint64_t> position) {
+    return With(name, [&](RecordLog* log) { return log->SetCursor(cursor, position); });
+  }
+  absl::Status Delete(const std::string& name) {
+    return Change([&](LogSpace* space) { return DeleteLog(space, name); });
+  }
+  absl::StatusOr<Records> Read(const std::string& name, uint64_t from, size_t most = SIZE_MAX) {
+    Records records;
+    const bool did_miss = std::exchange(misses_pages, false);
+    const absl::Status status = With(name, [&](RecordLog* log) -> absl::Status {
+      ASSIGN_OR_RETURN(RecordReader reader, log->ReadFrom(from));
+      while (reader.mark().position < log->head().end.position && records.size() < most) {
+        RETURN_IF_ERROR(reader.Next(&records.emplace_back()));
+      }
+      return absl::OkStatus();
+    });
+    misses_pages = did_miss;
+    RETURN_IF_ERROR(status);
+    return records;
+  }
+  bool ReclaimOnce() {
+    bool has_worked = false;
+    EXPECT_OK(Change([&](LogSpace* space) -> absl::Status {
+      ASSIGN_OR_RETURN(has_worked, Reclaim(space));
+      return absl::OkStatus();
+    }));
+    return has_worked;
+  }
+  void ReclaimAll() {
+    while (ReclaimOnce()) {
+    }
+  }
+  // Those that are not on the list of free ones.
+  uint64_t CountUsedExtents() {
+    misses_pages = false;
+    LogSpace space = *LogSpace::Open(this);
+    const Directory directory = *space.LoadDirectory();
+    uint64_t used = directory.last_extent.value();
+    for (Extent free = directory.first_free; free != kNoExtent; --used) {
+      free = *space.Load<Extent>(AddressOf(free));
+    }
+    return used;
+  }
+  uint64_t stored_bytes() const { return pages_.size() * zeros_->bytes.size(); }
+
+  bool misses_pages = false;
+  uint64_t reads = 0;
+
+ private:
+  void Put(PageNo page, const std::string& bytes) {
+    pages_.erase(page);
+    if (page::IsBlank(bytes)) return;
+    pages_[page] = std::make_shared<page::PageImage>(page::PageImage{Lsn(1), bytes});
+  }
+
+  const PageRef zeros_;
+  std::map<PageNo, PageRef> pages_;
+  std::set<PageNo> fetched_;
+  std::vector<PageNo> missing_;
+};
+
+class RecordLogTest : public ::testing::Test {
+ protected:
+  MemoryLogs logs_;
+  const uint64_t term_ = logs_.Open("a");
+};
+
+TEST_F(RecordLogTest, EqualAndEmptyRecordsAreAllKept) {
+  ASSERT_OK(logs_.Append("a", {term_, 0}, {"x", "x", ""}));
+  ASSERT_OK(logs_.Append("a", {term_, 3}, {"x"}));
+  EXPECT_THAT(*logs_.Read("a", 0), ElementsAre("x", "x", "", "x"));
+}
+
+TEST_F(RecordLogTest, AnAppendBehindAGapIsRefused) {
+  EXPECT_THAT(logs_.Append("a", {term_, 1}, {"second"}), StatusIs(StatusCode::kOutOfRange));
+  EXPECT_THAT(*logs_.Read("a", 0), ElementsAre());
+}
+
+TEST_F(RecordLogTest, OnlyTheSameRecordsOfTheSameTermAreARepetition) {
+  ASSERT_OK(logs_.Append("a", {term_, 0}, {"one", "two"}));
+  EXPECT_OK(logs_.Append("a", {term_, 0}, {"one", "two"}));
+  EXPECT_THAT(logs_.Append("a", {term_, 1}, {"other", "three"}),
+              StatusIs(StatusCode::kAlreadyExists));
+  EXPECT_THAT(
+      logs_.Append("a", {.term = term_, .position = 1, .has_edits = true}, {"two", "three"}),
+      StatusIs(StatusCode::kAlreadyExists));
+  EXPECT_OK(logs_.Append("a", {term_, 1}, {"two", "three"}));
+  ASSERT_OK(logs_.Trim("a", 2));
+  EXPECT_OK(logs_.Append("a", {term_, 0}, {"one"}));
+  EXPECT_THAT(logs_.Append("a", {logs_.Open("a"), 2}, {"three"}),
+              StatusIs(StatusCode::kAlreadyExists));
+  EXPECT_THAT(*logs_.Read("a", 2), ElementsAre("three"));
+}
+
+TEST_F(RecordLogTest, OpeningFencesEarlierTermsAlsoThoseOfADeletedLog) {
+  const uint64_t second = logs_.Open("a");
+  EXPECT_THAT(logs_.Append("a", {term_, 0}, {"late"}), StatusIs(StatusCode::kPermissionDenied));
+  ASSERT_OK(logs_.Delete("a"));
+  EXPECT_THAT(logs_.Append("a", {second, 0}, {"late"}), StatusIs(StatusCode::kNotFound));
+  EXPECT_GT(logs_.Open("a"), second);
+  EXPECT_THAT(logs_.Append("a", {second, 0}, {"late"}), StatusIs(StatusCode::kPermissionDenied));
+}
+
+TEST_F(RecordLogTest, ALaterEpochGivesOutNoTermThatItMayHaveLost) {
+  MemoryLogs mirror;
+  EXPECT_GT(mirror.Open("a", /*epoch=*/2), logs_.Open("a", /*epoch=*/1));
+}
+
+TEST_F(RecordLogTest, ACursorHoldsTheLogUnlessTheTrimIsForced) {
+  ASSERT_OK(logs_.Append("a", {term_, 0}, {"0", "1", "2", "3"}));
+  ASSERT_OK(logs_.SetCursor("a", "slow", 1));
+  ASSERT_OK(logs_.SetCursor("a", "fast", 4));
+  EXPECT_THAT(logs_.SetCursor("a", "fast", 5), StatusIs(StatusCode::kOutOfRange));
+  EXPECT_THAT(logs_.Trim("a", 2), StatusIs(StatusCode::kAborted));
+  ASSERT_OK(logs_.Append("a", {.term = term_, .position = 4, .trim_before = 5}, {"4"}));
+  EXPECT_THAT(*logs_.Read("a", 1), ElementsAre("1", "2", "3", "4"));
+  EXPECT_THAT(logs_.Read("a", 0).status(), StatusIs(StatusCode::kOutOfRange));
+  ASSERT_OK(logs_.Trim("a", 2, /*force=*/true));
+  EXPECT_OK(logs_.Trim("a", 3)) << "a cursor that has lost its records holds nothing";
+  ASSERT_OK(logs_.SetCursor("a", "slow", std::nullopt));
+  EXPECT_THAT(logs_.Trim("a", 5), StatusIs(StatusCode::kAborted));
+  EXPECT_THAT(logs_.Trim("a", 6, /*force=*/true), StatusIs(StatusCode::kOutOfRange));
+}
+
+TEST_F(RecordLogTest, TheNumberOfCursorsIsLimited) {
+  for (size_t i = 0; i < raw::kMaxCursors; ++i) ASSERT_OK(logs_.SetCursor("a", Text("c", i), 0));
+  EXPECT_THAT(logs_.SetCursor("a", "more", 0), StatusIs(StatusCode::kInvalidArgument));
+  EXPECT_OK(logs_.SetCursor("a", "c7", 0));
+}
+
+TEST_F(RecordLogTest, ASeekReadsAboutOneChunk) {
+  const Records records(1000, std::string(100, 'r'));
+  for (uint64_t at = 0; at < 200'000; at += records.size()) {
+    ASSERT_OK(logs_.Append("a", {term_, at}, records));
+  }
+  logs_.reads = 0;
+  EXPECT_THAT(*logs_.Read("a", 123'456, 1), ElementsAre(records[0]));
+  EXPECT_LT(logs_.reads, kExtentBytes / 4096 + 10);
+}
+
+TEST_F(RecordLogTest, ALogThatIsTrimmedAsItGrowsReusesItsExtentsAcrossIndexes) {
+  MemoryLogs logs(65536);
+  const uint64_t term = logs.Open("a");
+  const Records chunk = {std::string(kExtentBytes - 3, 'c')};  // with its length, exactly one
+  for (uint64_t at = 0; at < kChunksPerIndex + 5; ++at) {
+    ASSERT_OK(logs.Append("a", {.term = term, .position = at, .trim_before = at}, chunk));
+    logs.ReclaimAll();
+  }
+  EXPECT_TRUE(*logs.Read("a", kChunksPerIndex + 4) == chunk);
+  EXPECT_EQ(logs.CountUsedExtents(), 3u) << "a home, an index and a chunk";
+  ASSERT_OK(logs.Trim("a", kChunksPerIndex + 5));
+  logs.ReclaimAll();
+  ASSERT_OK(logs.Delete("a"));
+  logs.ReclaimAll();
+  EXPECT_EQ(logs.CountUsedExtents(), 0u);
+}
+
+TEST_F(RecordLogTest, MoreLogsThanBucketsAreFoundListedAndDeleted) {
+  for (int i = 0; i < 6000; ++i) logs_.Open(Text("log-", i));
+  for (int i = 0; i < 6000; i += 2) ASSERT_OK(logs_.Delete(Text("log-", i)));
+  for (int i = 0; i < 6000; ++i) ASSERT_EQ(logs_.Read(Text("log-", i), 0).ok(), i % 2 == 1) << i;
+  LogSpace space = *LogSpace::Open(&logs_);
+  size_t listed = 0;
+  for (uint64_t bucket = 0; bucket < kBuckets;) listed += ListLogs(&space, &bucket, 100)->size();
+  EXPECT_EQ(listed, 3001u);
+  EXPECT_EQ(space.LoadDirectory()->log_count, 3001u);
+}
+
+struct ModelLog {
+  uint64_t term = 0, start = 0;
+  std::deque<std::string> records;
+  uint64_t end() const { return start + records.size(); }
+};
+
+Records DrawRecords(Prng* prng) {
+  Records records(prng->Between(1, 8));
+  for (std::string& record : records) {
+    record.resize(prng->Below(prng->OneIn(30)  ? raw::kMaxRecordBytes
+                              : prng->OneIn(3) ? 20'000
+                                               : 200));
+    for (size_t i = 0; i < record.size(); i += 97) record[i] = static_cast<char>(prng->Next());
+  }
+  return records;
+}
+
+void PlayOneStep(Prng* prng, const std::string& name, MemoryLogs* logs, ModelLog* model) {
+  if (model->term == 0 || prng->OneIn(20)) model->term = logs->Open(name);
+  const Records records = DrawRecords(prng);
+  for (uint64_t attempts = prng->Between(1, 2); attempts > 0; --attempts) {
+    ASSERT_OK(logs->Append(name, {model->term, model->end()}, records));
+  }
+  model->records.insert(model->records.end(), records.begin(), records.end());
+  if (prng->OneIn(25)) {
+    const uint64_t before = prng->Between(model->start, model->end());
+    ASSERT_OK(logs->Trim(name, before));
+    for (; model->start < before; ++model->start) model->records.pop_front();
+  }
+  const uint64_t from = prng->Between(model->start, model->end());
+  const Records read = *logs->Read(name, from, 20);
+  ASSERT_EQ(read.size(), std::min<uint64_t>(20, model->end() - from));
+  ASSERT_TRUE(std::equal(read.begin(), read.end(),
+                         model->records.begin() + static_cast<ptrdiff_t>(from - model->start)));
+  if (!prng->OneIn(100)) return;
+  ASSERT_OK(logs->Delete(name));
+  *model = {};
+}
+
+TEST(RecordLogModel, RandomHistoriesKeepEveryRecordAndLeakNoExtent) {
+  for (uint64_t seed = 1; seed <= 6; ++seed) {
+    SCOPED_TRACE(seed);
+    Prng prng(seed);
+    MemoryLogs logs(seed % 3 == 0 ? 512 : seed % 3 == 1 ? 4096 : 65536);
+    logs.misses_pages = seed > 3;
+    std::map<std::string, ModelLog> models;
+    for (int step = 0; step < 300; ++step) {
+      const std::string name = Text("log-", prng.Below(3));
+      ASSERT_NO_FATAL_FAILURE(PlayOneStep(&prng, name, &logs, &models[name]));
+      if (prng.OneIn(3)) logs.ReclaimOnce();
+    }
+    const uint64_t full = logs.stored_bytes();
+    for (const auto& [name, model] : models) ASSERT_OK(logs.Delete(name));
+    logs.ReclaimAll();
+    EXPECT_EQ(logs.CountUsedExtents(), 0u);
+    EXPECT_LT(logs.stored_bytes(), full);
+  }
+}
+
+}  // namespace
+}  // namespace sextant::records
