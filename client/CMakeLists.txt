@@ -5,15 +5,17 @@ sextant_library(sextant_client RPC
                 ALONE moment_text.cc
                 SOURCES access.cc append_channels.cc append_link.cc append_pipe.cc channel_socket.cc channel_stream.cc
                         convert.cc directory.cc errors.cc held_point.cc log_follower.cc network.cc
-                        node_book.cc node_report.cc open_session.cc retry.cc session.cc session_admin.cc sql_calls.cc sql_stream.cc volume.cc volume_calls.cc volume_scan.cc
+                        node_book.cc node_report.cc open_session.cc record_follower.cc record_logs.cc record_writer.cc
+                        retry.cc session.cc session_admin.cc sql_calls.cc sql_stream.cc volume.cc volume_calls.cc volume_scan.cc
                 DEPS sextant_access sextant_base sextant_channel sextant_connect sextant_node_status sextant_proto sextant_run
-                     sextant_append_frames sextant_sql_wire)
+                     sextant_append_frames sextant_raw sextant_sql_wire)
 
 # sextant::client, for programs elsewhere. A header that they may include is a line here, and is installed.
 sextant_public_library(client TARGET sextant_client HEADERS
   client/access.h
   client/errors.h
   client/options.h
+  client/record_logs.h
   client/session.h
   client/types.h
   client/volume.h
@@ -32,6 +34,8 @@ endif()
 
 sextant_test(client_rules_test WHOLE SOURCES errors_test.cc node_book_test.cc retry_test.cc
              DEPS sextant_client)
+sextant_test(record_logs_test RPC WHOLE SOURCES raw_volume_test.cc record_logs_test.cc
+             DEPS sextant_client sextant_compute_service sextant_embedded sextant_testing)
 sextant_test(client_session_test RPC WHOLE
              SOURCES balancer_test.cc directory_test.cc quiet_session_test.cc session_admin_test.cc
                      session_state_test.cc session_test.cc volume_test.cc

@@ -43,6 +43,7 @@ absl::StatusOr<std::string> AskForChannel(const VolumeNode& node) {
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<ChannelSocket>> AppendChannels::Take(const VolumeNode& node) {
+  if (node.is_physical) return nullptr;
   while (std::unique_ptr<ChannelSocket> idle = TakeIdle()) {
     if (idle->IsStillOpen() && !idle->has_input()) return idle;
   }

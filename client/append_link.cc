@@ -8,9 +8,11 @@
 #include "absl/time/clock.h"
 #include "client/append_channels.h"
 #include "common/base/check.h"
+#include "common/base/coding.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/channel/append_frames.h"
+#include "common/raw/limits.h"
 #include "common/rpc/channel.h"
 
 namespace sextant::client {
@@ -22,13 +24,25 @@ constexpr size_t kMostMtrBytes = rpc::kMaxMessageBytes - (1 << 20);
 // No mini-transaction grows by more than this factor as a message of gRPC.
 constexpr size_t kMostGrowth = 8;
 
-v1::AppendMtrBatch MessageOf(std::string_view mtrs) {
+void ToProto(const page::EditBatch& batch, const page::EditBatch::RecordAppend& append,
+             v1::RecordAppend* out) {
+  out->mutable_log()->assign(batch.BytesOf(append.log));
+  out->set_term(append.term);
+  out->set_position(append.position);
+  out->set_trim_before(append.trim_before);
+  for (const auto& record : batch.RecordsOf(append))
+    out->add_records()->assign(batch.BytesOf(record));
+}
+
+v1::AppendMtrBatch MessageOf(std::string_view mtrs, bool is_physical) {
   const absl::StatusOr<page::EditBatch> batch = channel::DecodeAppendRequests(mtrs);
   SEXTANT_CHECK(batch.ok()) << batch.status();
   v1::AppendMtrBatch message;
   for (const page::EditBatch::Mtr& mtr : batch->mtrs()) {
     v1::AppendMtrRequest* const request = message.add_mtrs();
     request->set_timeout_ms(mtr.timeout_ms);
+    request->set_physical(is_physical);
+    if (mtr.append.has_value()) ToProto(*batch, *mtr.append, request->mutable_records());
     for (const page::EditBatch::Edit& edit : batch->EditsOf(mtr)) {
       v1::PageEdit* const out = request->add_edits();
       out->set_page(edit.page.value());
@@ -85,7 +99,9 @@ class GrpcLink final : public AppendLink {
       : node_(std::move(node)), stream_(node_.stub->AppendStream(&context_)) {}
 
   AppendTransport transport() const override { return AppendTransport::kGrpc; }
-  bool Send(std::string_view mtrs) override { return stream_->Write(MessageOf(mtrs)); }
+  bool Send(std::string_view mtrs) override {
+    return stream_->Write(MessageOf(mtrs, node_.is_physical));
+  }
   void FinishSending() override { stream_->WritesDone(); }
   bool Receive(std::vector<page::AppendAnswer>* answers) override {
     if (!stream_->Read(&message_)) return false;
@@ -112,23 +128,22 @@ VolumeCalls::Tried AppendByGrpc(const VolumeNode& node, std::string_view mtr, ab
   grpc::ClientContext context;
   context.set_deadline(absl::ToChronoTime(deadline));
   v1::AppendMtrResponse response;
-  const grpc::Status status = node.stub->Append(&context, MessageOf(mtr).mtrs(0), &response);
+  const grpc::Status status =
+      node.stub->Append(&context, MessageOf(mtr, node.is_physical).mtrs(0), &response);
   *lsn = response.commit_lsn();
   return TriedAppend(status, node, context);
 }
 
-}  // namespace
+constexpr size_t kPartHeaderBytes = 16;  // about
 
-absl::StatusOr<std::string> EncodeMtr(const std::vector<PageEdit>& edits, absl::Duration timeout) {
-  constexpr size_t kHeaderBytes = 16;  // about, of each part
-  size_t size = kHeaderBytes;
+// Completes the mini-transaction that `mtr` begins.
+absl::StatusOr<std::string> WithEdits(std::string mtr, const std::vector<PageEdit>& edits) {
+  size_t size = mtr.size();
   for (const PageEdit& edit : edits) {
-    size += kHeaderBytes + (edit.image.has_value() ? edit.image->size() : 0);
-    for (const PageEdit::Range& range : edit.ranges) size += kHeaderBytes + range.bytes.size();
+    size += kPartHeaderBytes + (edit.image.has_value() ? edit.image->size() : 0);
+    for (const PageEdit::Range& range : edit.ranges) size += kPartHeaderBytes + range.bytes.size();
   }
-  std::string mtr;
   mtr.reserve(size);
-  channel::PutMtr(&mtr, static_cast<uint32_t>(absl::ToInt64Milliseconds(timeout)), edits.size());
   for (const PageEdit& edit : edits) {
     const auto base_lsn = edit.base_lsn ? std::optional(Lsn(*edit.base_lsn)) : std::nullopt;
     if (edit.image.has_value()) {
@@ -141,11 +156,39 @@ absl::StatusOr<std::string> EncodeMtr(const std::vector<PageEdit>& edits, absl::
   // gRPC would not say that nothing was sent.
   size = mtr.size();
   if (size > kMostMtrBytes / kMostGrowth && size <= kMostMtrBytes) {
-    size = MessageOf(mtr).mtrs(0).ByteSizeLong();
+    size = MessageOf(mtr, /*is_physical=*/true).mtrs(0).ByteSizeLong();
   }
   if (size <= kMostMtrBytes) return mtr;
   return absl::InvalidArgumentError(
       Text("the mini-transaction has ", size, " bytes, and the limit is ", kMostMtrBytes));
+}
+
+uint32_t MillisecondsOf(absl::Duration timeout) {
+  return static_cast<uint32_t>(absl::ToInt64Milliseconds(timeout));
+}
+
+}  // namespace
+
+absl::StatusOr<std::string> EncodeMtr(const std::vector<PageEdit>& edits, absl::Duration timeout) {
+  std::string mtr;
+  channel::PutMtr(&mtr, MillisecondsOf(timeout), edits.size());
+  return WithEdits(std::move(mtr), edits);
+}
+
+absl::StatusOr<std::string> EncodeMtr(const RecordsAt& append, const std::vector<PageEdit>& edits,
+                                      absl::Duration timeout) {
+  size_t size = 3 * kPartHeaderBytes + append.log.size();
+  for (const std::string& record : append.records) {
+    RETURN_IF_ERROR(raw::CheckRecordSize(record.size()));
+    size += record.size() + 3;
+  }
+  std::string mtr;
+  mtr.reserve(size);
+  channel::PutMtr(&mtr, MillisecondsOf(timeout), 1 + edits.size());
+  channel::PutRecordAppend(&mtr, append.log, append.term, append.position, append.trim_before,
+                           append.records.size());
+  for (const std::string& record : append.records) PutSized(&mtr, record);
+  return WithEdits(std::move(mtr), edits);
 }
 
 VolumeCalls::Tried AppendOnce(VolumeCalls* calls, const VolumeNode& node, std::string_view mtr,

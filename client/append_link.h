@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,6 +18,14 @@ namespace sextant::client {
 
 // As the append channel carries it. INVALID_ARGUMENT: it is too large for either transport.
 absl::StatusOr<std::string> EncodeMtr(const std::vector<PageEdit>& edits, absl::Duration timeout);
+// The same with records for a log.
+struct RecordsAt {
+  std::string_view log;
+  uint64_t term = 0, position = 0, trim_before = 0;
+  std::span<const std::string> records;
+};
+absl::StatusOr<std::string> EncodeMtr(const RecordsAt& append, const std::vector<PageEdit>& edits,
+                                      absl::Duration timeout);
 
 // Appends one, and waits for the answer for `timeout`. `*lsn`: its commit LSN.
 VolumeCalls::Tried AppendOnce(VolumeCalls* calls, const VolumeNode& node, std::string_view mtr,

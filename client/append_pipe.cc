@@ -14,6 +14,12 @@ constexpr size_t kMessageBytes = 256 << 10;
 // The buffer of an idle socket takes so much without waiting.
 constexpr size_t kMostDirectBytes = 16 << 10;
 
+bool MayPass(const page::AppendAnswer& answer) {
+  return answer.is_unknown || absl::IsUnavailable(answer.status) ||
+         absl::IsFailedPrecondition(answer.status) || absl::IsResourceExhausted(answer.status) ||
+         absl::IsDeadlineExceeded(answer.status);
+}
+
 }  // namespace
 
 AppendPipe::~AppendPipe() {
@@ -73,12 +79,18 @@ VolumeCalls::Tried AppendPipe::RunStream(const VolumeNode& node) {
   const VolumeCalls::Tried end = link->Finish();
   const absl::Status why =
       end.status.ok() ? absl::UnavailableError("the node ended the stream") : end.status;
-  if (!end.is_nothing_done) Fail(UnknownOutcome(why), /*is_sent_only=*/true);
+  if (!end.is_nothing_done && !repeats_) Fail(UnknownOutcome(why), /*is_sent_only=*/true);
   calls_->Suspect(node);
   std::lock_guard lock(mutex_);
+  const absl::Status setback = std::exchange(setback_, absl::OkStatus());
+  const bool is_in_doubt = repeats_ && (!end.is_nothing_done || !setback.ok());
+  for (size_t i = 0; is_in_doubt && i < sent_; ++i) entries_[i].may_be_appended = true;
   sent_ = sent_bytes_ = 0;
   if (entries_.empty()) return {};
-  return {.status = why, .has_progressed = has_answers};
+  if (!is_in_doubt) return {.status = why, .has_progressed = has_answers};
+  if (absl::IsResourceExhausted(setback)) return {.status = setback, .has_progressed = has_answers};
+  return {.status = absl::UnavailableError((setback.ok() ? why : setback).message()),
+          .has_progressed = has_answers};
 }
 
 void AppendPipe::SendUntilEnd() {
@@ -124,8 +136,8 @@ void AppendPipe::SendNext(Lock* lock) {
 
 bool AppendPipe::ReadAnswers(AppendLink* link) {
   bool has_answers = false;
-  for (std::vector<page::AppendAnswer> answers; link->Receive(&answers); has_answers = true) {
-    Answer(answers);
+  for (std::vector<page::AppendAnswer> answers; link->Receive(&answers);) {
+    has_answers |= Answer(answers);
   }
   std::lock_guard lock(mutex_);
   is_ending_ = true;
@@ -133,13 +145,18 @@ bool AppendPipe::ReadAnswers(AppendLink* link) {
   return has_answers;
 }
 
-void AppendPipe::Answer(const std::vector<page::AppendAnswer>& answers) {
+bool AppendPipe::Answer(const std::vector<page::AppendAnswer>& answers) {
   Lock lock(mutex_);
   Lsn newest;
   for (const page::AppendAnswer& answer : answers) {
     if (sent_ == 0) break;  // to nothing that was asked
-    answered_.push_back(std::move(entries_.front().done));
+    if (repeats_ && MayPass(answer)) setback_.Update(answer.status);
+    if (!setback_.ok()) {
+      is_ending_ = true;
+      break;
+    }
     sent_bytes_ -= entries_.front().mtr.size();
+    answered_.push_back(std::move(entries_.front()));
     entries_.pop_front();
     --sent_;
     newest = std::max(newest, answer.commit_lsn);
@@ -154,18 +171,21 @@ void AppendPipe::Answer(const std::vector<page::AppendAnswer>& answers) {
   for (size_t i = 0; i < answered_.size(); ++i) {
     const page::AppendAnswer& answer = answers[i];
     if (answer.status.ok()) {
-      answered_[i](answer.commit_lsn.value());
+      answered_[i].done(answer.commit_lsn.value());
+    } else if (answer.is_unknown || answered_[i].may_be_appended) {
+      answered_[i].done(UnknownOutcome(answer.status));
     } else {
-      answered_[i](answer.is_unknown ? UnknownOutcome(answer.status)
-                                     : NothingAppended(answer.status));
+      answered_[i].done(NothingAppended(answer.status));
     }
   }
+  const bool has_answered = !answered_.empty();
   answered_.clear();
   lock.lock();
   answering_ = {};
   // A node always reads a channel, so this cannot wait for answers that only this thread takes.
   if (MaySend() && has_channel()) SendNext(&lock);
   WakeSenderIfNeeded();
+  return has_answered;
 }
 
 void AppendPipe::Fail(const absl::Status& why, bool is_sent_only) {
@@ -179,7 +199,7 @@ void AppendPipe::Fail(const absl::Status& why, bool is_sent_only) {
     }
     sent_ = sent_bytes_ = 0;
   }
-  for (const Entry& entry : failed) entry.done(why);
+  for (const Entry& entry : failed) entry.done(entry.may_be_appended ? UnknownOutcome(why) : why);
 }
 
 }  // namespace sextant::client

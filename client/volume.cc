@@ -1,10 +1,8 @@
 // See volume.h.
 #include "client/volume.h"
 
-#include <algorithm>
 #include <utility>
 
-#include "absl/time/clock.h"
 #include "client/append_link.h"
 #include "client/append_pipe.h"
 #include "client/held_point.h"
@@ -17,26 +15,17 @@
 namespace sextant::client {
 namespace {
 
-// A node that has not answered by then is silent.
-constexpr absl::Duration kReadTimeout = absl::Seconds(10);
-
-std::chrono::system_clock::time_point ReadDeadline(const VolumeCalls& calls) {
-  return absl::ToChronoTime(absl::Now() + std::min(kReadTimeout, calls.options().patience));
-}
-
-// So much longer than the node waits: its own word on the outcome is worth more than none.
-constexpr absl::Duration kAnswerPatience = absl::Seconds(5);
-
 absl::StatusOr<Page> ReadAt(VolumeCalls* calls, uint64_t number,
                             const std::optional<uint64_t>& read_point) {
   v1::ReadPageRequest request;
   request.set_page(number);
+  request.set_physical(calls->options().is_physical);
   if (read_point.has_value()) request.set_read_point(*read_point);
   const uint64_t at_least = read_point.value_or(calls->token());
   v1::ReadPageResponse response;
   RETURN_IF_ERROR(calls->Read([&](const VolumeNode& node) -> VolumeCalls::Tried {
     grpc::ClientContext context;
-    context.set_deadline(ReadDeadline(*calls));
+    context.set_deadline(calls->ReadDeadline());
     const grpc::Status status = node.stub->ReadPage(&context, request, &response);
     if (status.ok() && response.read_point() < at_least) {
       return {.status = absl::OutOfRangeError("the node has not reached that LSN yet")};
@@ -58,17 +47,20 @@ Volume::Volume(std::vector<std::string> endpoints, const VolumeOptions& options)
 Volume::~Volume() = default;
 
 absl::StatusOr<VolumeFacts> Volume::Facts() {
+  v1::GetVolumeRequest request;
+  request.set_physical(calls_->options().is_physical);
   v1::GetVolumeResponse response;
   RETURN_IF_ERROR(calls_->Read([&](const VolumeNode& node) {
     grpc::ClientContext context;
-    context.set_deadline(ReadDeadline(*calls_));
-    return TriedRead(node.stub->GetVolume(&context, {}, &response), node);
+    context.set_deadline(calls_->ReadDeadline());
+    return TriedRead(node.stub->GetVolume(&context, request, &response), node);
   }));
   return VolumeFacts{.volume = response.volume(),
                      .page_bytes = response.page_bytes(),
                      .page_count = response.page_count(),
                      .epoch = response.epoch(),
-                     .vdl = response.vdl()};
+                     .vdl = response.vdl(),
+                     .is_raw = response.is_raw()};
 }
 
 // NOLINTNEXTLINE(performance-unnecessary-value-param): a released signature
@@ -88,6 +80,21 @@ void Volume::AppendAsync(std::vector<PageEdit> edits, Appended done) {
   absl::StatusOr<std::string> mtr = EncodeMtr(edits, calls_->options().append_timeout);
   if (!mtr.ok()) return done(mtr.status());
   pipe_->Append(*std::move(mtr), std::move(done));
+}
+
+// Pages that are not in use are left alone, so a large range costs little and grows no volume.
+absl::Status Volume::Free(uint64_t first, uint64_t count) {
+  constexpr size_t kFreedAtOnce = 256;
+  ASSIGN_OR_RETURN(const std::unique_ptr<ReadPoint> now, Hold());
+  std::vector<PageEdit> edits;
+  absl::Status freed;
+  RETURN_IF_ERROR(ListPages(first, *now, [&](uint64_t number, uint64_t) {
+    if (number - first >= count) return false;
+    edits.push_back({.page = number, .image = ""});
+    if (edits.size() == kFreedAtOnce) freed = Append(std::exchange(edits, {})).status();
+    return freed.ok();
+  }));
+  return freed.ok() && !edits.empty() ? Append(std::move(edits)).status() : freed;
 }
 
 AppendTransport Volume::append_transport() const { return calls_->transport(); }
@@ -116,7 +123,17 @@ absl::Status Volume::ReadPages(uint64_t first, uint64_t count, uint64_t read_poi
 }
 
 absl::Status Volume::ScanWritten(uint64_t first, const ReadPoint& at, const TakeWritten& take) {
-  return ScanWrittenPages(calls_.get(), first, at.lsn(), take);
+  return ScanWrittenPages(calls_.get(), first, at.lsn(), Listed::kWritten, take);
+}
+
+absl::Status Volume::ScanUsed(uint64_t first, const ReadPoint& at, const TakeWritten& take) {
+  return ScanWrittenPages(calls_.get(), first, at.lsn(), Listed::kUsed, take);
+}
+
+absl::Status Volume::ListPages(uint64_t first, const ReadPoint& at, const TakeListed& take) {
+  return ScanWrittenPages(
+      calls_.get(), first, at.lsn(), Listed::kNumbersOfUsed,
+      [&take](uint64_t number, const Page& page) { return take(number, page.lsn); });
 }
 
 std::unique_ptr<LogTail> Volume::Tail(uint64_t after_lsn) { return FollowLog(calls_, after_lsn); }

@@ -40,6 +40,8 @@ struct VolumeOptions {
   absl::Duration patience = absl::Seconds(30);
   // How long an append waits to be durable; then its outcome is unknown.
   absl::Duration append_timeout = absl::Seconds(10);
+  // For backups and restores: all pages of a raw volume as they are stored, and not the engine's.
+  bool is_physical = false;
 };
 
 // Keeps every page readable as of one moment until it is destroyed, also at the nodes that take the
@@ -81,6 +83,9 @@ class Volume {
   // retriable are the caller's to repeat.
   using Appended = std::function<void(absl::StatusOr<uint64_t> lsn)>;
   void AppendAsync(std::vector<PageEdit> edits, Appended done);
+  // Frees the pages [first, first + count), in several mini-transactions. They contain zeros then,
+  // and take almost no disk space. After an error, repeat the call.
+  absl::Status Free(uint64_t first, uint64_t count);
   // What carried the latest append.
   AppendTransport append_transport() const;
 
@@ -106,6 +111,11 @@ class Volume {
   // cannot list pages.
   using TakeWritten = std::function<bool(uint64_t number, const Page& page)>;
   absl::Status ScanWritten(uint64_t first, const ReadPoint& at, const TakeWritten& take);
+  // The same without the pages that contain only zeros, as freed ones do.
+  absl::Status ScanUsed(uint64_t first, const ReadPoint& at, const TakeWritten& take);
+  // Only the numbers and LSNs of those pages.
+  using TakeListed = std::function<bool(uint64_t number, uint64_t lsn)>;
+  absl::Status ListPages(uint64_t first, const ReadPoint& at, const TakeListed& take);
   // What was appended after `lsn`, then live.
   std::unique_ptr<LogTail> Tail(uint64_t after_lsn);
 

@@ -42,6 +42,11 @@ absl::Status StatusFrom(const grpc::Status& status, const VolumeNode& node) {
 VolumeCalls::VolumeCalls(std::vector<std::string> endpoints, const VolumeOptions& options)
     : options_(options), directory_(std::move(endpoints), run::Random64()) {}
 
+std::chrono::system_clock::time_point VolumeCalls::ReadDeadline() const {
+  constexpr absl::Duration kReadTimeout = absl::Seconds(10);
+  return absl::ToChronoTime(absl::Now() + std::min(kReadTimeout, options_.patience));
+}
+
 absl::StatusOr<VolumeNode> VolumeCalls::NodeAt(const std::string& address, bool needs_writer,
                                                absl::Time deadline) {
   {
@@ -60,8 +65,12 @@ absl::StatusOr<VolumeNode> VolumeCalls::NodeAt(const std::string& address, bool 
   ASSIGN_OR_RETURN(const rpc::NodeConnection connection,
                    rpc::ConnectToNode(address, deadline, dial));
   if (needs_writer && connection.only_reads) return rpc::NotTheWriterError(address);
-  const VolumeNode node{address, connection.channel, v1::VolumeService::NewStub(connection.channel),
-                        needs_writer, std::make_shared<AppendChannels>()};
+  const VolumeNode node{address,
+                        connection.channel,
+                        v1::VolumeService::NewStub(connection.channel),
+                        needs_writer,
+                        std::make_shared<AppendChannels>(),
+                        options_.is_physical};
   std::lock_guard lock(mutex_);
   return nodes_[{address, needs_writer}] = node;
 }

@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <chrono>
 #include <functional>
 #include <map>
 #include <memory>
@@ -26,6 +27,9 @@ namespace sextant::client {
 
 class AppendChannels;
 
+// A client waits so much longer than the node: its word on the outcome is worth more than none.
+inline constexpr absl::Duration kAnswerPatience = absl::Seconds(5);
+
 // A node that was connected a moment ago.
 struct VolumeNode {
   std::string address;
@@ -33,6 +37,7 @@ struct VolumeNode {
   std::shared_ptr<v1::VolumeService::Stub> stub;
   bool needs_writer = false;  // of its calls
   std::shared_ptr<AppendChannels> append_channels;
+  bool is_physical = false;  // only gRPC can say so, and earlier releases then ignore it
 };
 
 class VolumeCalls {
@@ -40,6 +45,8 @@ class VolumeCalls {
   VolumeCalls(std::vector<std::string> endpoints, const VolumeOptions& options);
 
   const VolumeOptions& options() const { return options_; }
+  // A node that has not answered a read by then is silent.
+  std::chrono::system_clock::time_point ReadDeadline() const;
 
   // How one attempt went.
   struct Tried {

@@ -7,6 +7,7 @@
 #include "absl/time/clock.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/page/scratch.h"
 
 namespace sextant::client {
 namespace {
@@ -44,6 +45,7 @@ class PageScan {
 
   VolumeCalls::Tried Run(const VolumeNode& node) {
     grpc::ClientContext context;
+    request_.set_physical(node.is_physical);
     const auto stream = node.stub->Scan(&context, request_);
     v1::ScanResponse response;
     bool has_progressed = false;
@@ -100,6 +102,7 @@ absl::Status ReadPageRange(VolumeCalls* calls, uint64_t first, uint64_t count, u
   request.set_read_point(read_point);
   request.set_first_page(first);
   request.set_page_count(count);
+  request.set_physical(calls->options().is_physical);
   return calls->Read([&](const VolumeNode& node) -> VolumeCalls::Tried {
     grpc::ClientContext context;
     context.set_deadline(absl::ToChronoTime(absl::Now() + kRangeTimeout));
@@ -124,10 +127,13 @@ absl::Status ReadPageRange(VolumeCalls* calls, uint64_t first, uint64_t count, u
 }
 
 absl::Status ScanWrittenPages(VolumeCalls* calls, uint64_t first, uint64_t read_point,
-                              const Volume::TakeWritten& take) {
+                              Listed listed, const Volume::TakeWritten& take) {
   v1::ScanWrittenRequest request;
   request.set_read_point(read_point);
   request.set_first_page(first);
+  request.set_physical(calls->options().is_physical);
+  request.set_only_used(listed != Listed::kWritten);
+  request.set_without_images(listed == Listed::kNumbersOfUsed);
   return calls->Read([&](const VolumeNode& node) -> VolumeCalls::Tried {
     const uint64_t begin = request.first_page();
     grpc::ClientContext context;
@@ -137,6 +143,8 @@ absl::Status ScanWrittenPages(VolumeCalls* calls, uint64_t first, uint64_t read_
     while (!is_over && stream->Read(&response)) {
       for (v1::ScanWrittenResponse::Page& page : *response.mutable_pages()) {
         request.set_first_page(page.page() + 1);
+        // A node of an earlier release sends every written page.
+        if (request.only_used() && !page.image().empty() && page::IsBlank(page.image())) continue;
         is_over =
             !take(page.page(), {std::move(*page.mutable_image()), page.page_lsn(), read_point});
         if (is_over) break;

@@ -15,7 +15,8 @@ absl::Status ReadPageRange(VolumeCalls* calls, uint64_t first, uint64_t count, u
                            const Volume::TakePage& take);
 
 // See Volume::ScanWritten. After a failover it continues behind the last page that was taken.
+enum class Listed { kWritten, kUsed, kNumbersOfUsed };
 absl::Status ScanWrittenPages(VolumeCalls* calls, uint64_t first, uint64_t read_point,
-                              const Volume::TakeWritten& take);
+                              Listed listed, const Volume::TakeWritten& take);
 
 }  // namespace sextant::client

@@ -18,6 +18,7 @@ struct VolumeFacts {
   uint64_t page_count = 0;  // now; grows when pages beyond it are appended
   uint64_t epoch = 0;       // of the writer
   uint64_t vdl = 0;         // the newest read point
+  bool is_raw = false;      // it has record logs (record_logs.h), and all pages are the engine's
 };
 
 struct Page {
@@ -39,7 +40,7 @@ struct PageEdit {
     std::string bytes;
   };
   uint64_t page = 0;
-  std::optional<std::string> image = {};  // the whole page; or else
+  std::optional<std::string> image = {};  // the whole page, or empty to free it; or else
   std::vector<Range> ranges = {};         // ascending and disjoint
   // The page must still be of this LSN (Page::lsn), or nothing of the mini-transaction is appended.
   std::optional<uint64_t> base_lsn = {};

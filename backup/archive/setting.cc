@@ -108,8 +108,10 @@ size_t Lineage::CountNewCopies(const std::vector<uint64_t>& members) const {
 
 PageNo SettingPage(uint32_t page_bytes) { return PageNo(kLockByte / page_bytes); }
 
+bool HoldsSetting(std::string_view page) { return page.starts_with(kMagic); }
+
 bool IsFreeForSetting(std::string_view page) {
-  return page.starts_with(kMagic) || page::IsBlankOrScratch(page);
+  return HoldsSetting(page) || page::IsBlankOrScratch(page);
 }
 
 absl::StatusOr<std::string> EncodeSetting(VolumeId volume,

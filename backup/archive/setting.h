@@ -51,6 +51,7 @@ struct Lineage {
 // The page of a volume with pages of that size.
 PageNo SettingPage(uint32_t page_bytes);
 
+bool HoldsSetting(std::string_view page);
 // Whether a setting may be written over `page`: it holds one, or nobody's data.
 bool IsFreeForSetting(std::string_view page);
 

@@ -8,6 +8,8 @@ namespace sextant::channel {
 namespace {
 
 constexpr uint64_t kIsImage = 1, kHasBaseLsn = 2;
+// In the place of an edit's page and flags. Earlier releases refuse these flags.
+constexpr std::string_view kRecordAppendTag("\0\4", 2);
 constexpr size_t kMaxErrorBytes = 2048;
 static_assert(kMaxUnansweredAppends * (kMaxErrorBytes + 8) <= kMaxPayloadBytes);
 
@@ -42,11 +44,31 @@ bool GetEdit(std::string_view* in, page::EditBatch* batch) {
   return true;
 }
 
+bool GetRecordAppend(std::string_view* in, page::EditBatch* batch) {
+  in->remove_prefix(kRecordAppendTag.size());
+  std::string_view log;
+  uint64_t term = 0, position = 0, trim_before = 0, records = 0;
+  if (!GetSized(in, &log) || !GetVarint(in, &term) || !GetVarint(in, &position) ||
+      !GetVarint(in, &trim_before) || !GetVarint(in, &records)) {
+    return false;
+  }
+  batch->AddRecordAppend(log, term, position, trim_before);
+  for (std::string_view record; records > 0; --records) {
+    if (!GetSized(in, &record)) return false;
+    batch->AddRecord(record);
+  }
+  return true;
+}
+
 bool GetMtr(std::string_view* in, page::EditBatch* batch) {
   uint32_t timeout_ms = 0;
   uint64_t edits = 0;
   if (!GetVarint32(in, &timeout_ms) || !GetVarint(in, &edits)) return false;
   batch->AddMtr(/*id=*/0, timeout_ms);
+  if (edits > 0 && in->starts_with(kRecordAppendTag)) {
+    if (!GetRecordAppend(in, batch)) return false;
+    --edits;
+  }
   for (; edits > 0; --edits) {
     if (!GetEdit(in, batch)) return false;
   }
@@ -72,9 +94,17 @@ bool GetAnswer(std::string_view* in, page::AppendAnswer* answer) {
 
 }  // namespace
 
-void PutMtr(std::string* out, uint32_t timeout_ms, size_t edit_count) {
+void PutMtr(std::string* out, uint32_t timeout_ms, size_t part_count) {
   PutVarint(out, timeout_ms);
-  PutVarint(out, edit_count);
+  PutVarint(out, part_count);
+}
+
+void PutRecordAppend(std::string* out, std::string_view log, uint64_t term, uint64_t position,
+                     uint64_t trim_before, size_t record_count) {
+  out->append(kRecordAppendTag);
+  PutSized(out, log);
+  for (const uint64_t number : {term, position, trim_before}) PutVarint(out, number);
+  PutVarint(out, record_count);
 }
 
 void PutImageEdit(std::string* out, PageNo page, std::optional<Lsn> base_lsn,

@@ -26,9 +26,12 @@ inline const char* AppendChannelValue(bool has_tls) { return has_tls ? "tls" : "
 inline constexpr size_t kMaxUnansweredAppends = 4096;
 inline constexpr size_t kMaxUnansweredAppendBytes = 16 << 20;
 
-// A mini-transaction is PutMtr and then its edits. An edit is PutImageEdit, or PutRangesEdit and
-// then its ranges.
-void PutMtr(std::string* out, uint32_t timeout_ms, size_t edit_count);
+// A mini-transaction is PutMtr and then its parts: a record append, if any, and its edits. A record
+// append is PutRecordAppend and then PutSized for each record. An edit is PutImageEdit, or
+// PutRangesEdit and then its ranges.
+void PutMtr(std::string* out, uint32_t timeout_ms, size_t part_count);
+void PutRecordAppend(std::string* out, std::string_view log, uint64_t term, uint64_t position,
+                     uint64_t trim_before, size_t record_count);
 void PutImageEdit(std::string* out, PageNo page, std::optional<Lsn> base_lsn,
                   std::string_view image);
 void PutRangesEdit(std::string* out, PageNo page, std::optional<Lsn> base_lsn, size_t range_count);

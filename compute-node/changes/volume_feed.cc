@@ -61,7 +61,7 @@ class VolumeFeed final : public replication::Feed, private OpenCall {
  public:
   VolumeFeed(VolumeUse use, replication::FeedRequest request, Consumers* consumers)
       : use_(std::move(use)), volume_(use_->volume), request_(std::move(request)) {
-    ++use_->paced_streams;
+    ++use_->consumer_streams;
     use_->calls.Add(this, request_.client.login);
     if (request_.consumer.empty()) return;
     entry_.emplace(consumers, "binlog", request_.consumer, request_.client.login.user,
@@ -69,13 +69,13 @@ class VolumeFeed final : public replication::Feed, private OpenCall {
   }
   ~VolumeFeed() override {
     use_->calls.Remove(this);
-    --use_->paced_streams;
+    --use_->consumer_streams;
     DropTails();
   }
 
   // At a commit, if the node's history knows it. It may be shorter than what is kept.
   absl::Status Start() {
-    if (use_->paced_streams > use_->options.max_paced_streams) {
+    if (use_->consumer_streams > use_->options.max_paced_streams) {
       return absl::ResourceExhaustedError(
           Text("this node serves ", use_->options.max_paced_streams,
                " consumers, copies and scans already: connect to another one"));

@@ -51,7 +51,7 @@ class ReadView {
 struct PageWrite {
   PageNo page;
   PageRef base;       // the head version that the change was made on
-  std::string after;  // whole page
+  std::string after;  // whole page; empty: frees it, which only a raw volume may do
 };
 
 class PageVolume {

@@ -156,6 +156,7 @@ void GrpcOriginLog::Begin(Lsn after) {
   v1::TailRequest request;
   request.set_after_lsn(after.value());
   request.set_with_times(true);
+  request.set_physical(true);
   tail_ = nullptr;
   tail_ = volume_->Tail(NewContext().get(), request);
 }

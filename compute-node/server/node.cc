@@ -93,7 +93,8 @@ absl::Status Node::Start() {
       server_,
       rpc::Server::Start(
           options,
-          {&compute_service_, &volume_service_, &sql_service_, &redo_service_, &binlog_service_},
+          {&compute_service_, &volume_service_, &log_service_, &sql_service_, &redo_service_,
+           &binlog_service_},
           registry_,
           {std::make_shared<Metrics>(this),
            rpc::LiveGauge("sextant_sql_channels", "SQL channels that are open",
@@ -181,6 +182,7 @@ absl::Duration Node::WatchActivity() {
   FillStatus(&status, activity_.NeedsGroups() ? rpc::kAllPgs : 0);
   activity_.Tick(status, absl::Now());
   ExplainWait(status);
+  log_service_.Tick();
   return absl::Seconds(1);
 }
 
@@ -380,6 +382,7 @@ void Node::FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const {
   for (v1::ChangeConsumer& consumer : volume_service_.consumers().List()) {
     *status->add_consumers() = std::move(consumer);
   }
+  log_service_.FillStatus(status);
   std::shared_lock lock(role_mutex_);
   status->set_volume(flags_.volume.id.value());
   if (role_ == nullptr) {

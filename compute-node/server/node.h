@@ -26,6 +26,7 @@
 #include "compute-node/server/role.h"
 #include "compute-node/server/volume_repair.h"
 #include "compute-node/service/append_channel.h"
+#include "compute-node/service/log_service.h"
 #include "compute-node/service/sql_channel.h"
 #include "frontend/listeners.h"
 
@@ -108,6 +109,7 @@ class Node final : public NodeControl, private RoleHost {
   DatabaseUsers users_;
   ComputeService compute_service_;
   VolumeService volume_service_;
+  LogService log_service_{&volume_service_};
   SqlService sql_service_;
   RedoService redo_service_;
   BinlogService binlog_service_;

@@ -6,11 +6,13 @@
 
 #include <grpcpp/grpcpp.h>
 
+#include <atomic>
 #include <mutex>
 #include <utility>
 
 #include "absl/status/status.h"
 #include "common/base/status.h"
+#include "common/base/text.h"
 #include "common/rpc/status.h"
 #include "common/run/thread.h"
 #include "compute-node/service/volume_backend.h"
@@ -37,17 +39,19 @@ class PacedStream : public grpc::ServerWriteReactor<Response>, private OpenCall 
   }
 
  protected:
-  PacedStream(grpc::CallbackServerContext* context, VolumeUse use)
-      : use_(std::move(use)), context_(*context) {}
+  PacedStream(grpc::CallbackServerContext* context, VolumeUse use, bool is_consumer = false)
+      : use_(std::move(use)), context_(*context), is_consumer_(is_consumer) {}
   ~PacedStream() override {
     if (thread_.joinable()) thread_.join();
-    --use_->paced_streams;
+    --streams();
   }
 
   // Once, when it is made, for whoever asked.
   void Begin(auth::Login login) {
-    if (++use_->paced_streams > use_->options.max_paced_streams) {
-      this->Finish(rpc::ToGrpc(absl::ResourceExhaustedError("too many tails and scans")));
+    if (const int limit = use_->options.max_paced_streams; ++streams() > limit) {
+      this->Finish(rpc::ToGrpc(absl::ResourceExhaustedError(
+          Text("this node serves ", limit, is_consumer_ ? " tails and binlog streams" : " scans",
+               " already, which is the limit: retry later"))));
       return;
     }
     has_user_ = !login.user.empty();
@@ -83,8 +87,12 @@ class PacedStream : public grpc::ServerWriteReactor<Response>, private OpenCall 
     why_ending_ = why;
   }
   void Cancel() override { context_.TryCancel(); }
+  std::atomic<int>& streams() const {
+    return is_consumer_ ? use_->consumer_streams : use_->operation_streams;
+  }
 
   grpc::CallbackServerContext& context_;
+  const bool is_consumer_;
   bool has_user_ = false;
   std::mutex mutex_;  // of what follows
   run::Condition written_;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/base/status.h"
+#include "common/page/scratch.h"
 #include "common/run/outcome.h"
 
 namespace sextant::server {
@@ -15,10 +16,6 @@ constexpr uint64_t kMessageBytes = 1 << 20;
 // Nobody looks at a screen meanwhile, and a busy cluster must not cost hours of copying.
 constexpr absl::Duration kTimeout = absl::Minutes(5);
 constexpr uint64_t kAheadBytes = 4 << 20;  // asked of segments before they are needed
-
-bool IsZeros(const std::string& image) {
-  return image.find_first_not_of('\0') == std::string::npos;
-}
 
 }  // namespace
 
@@ -44,7 +41,7 @@ absl::StatusOr<Lsn> ScanStream::ChooseReadPoint() {
 
 void ScanStream::FetchAhead(const compute::ReadView& view, uint64_t end) {
   std::vector<PageNo> pages;
-  for (; fetched_ < end; ++fetched_) pages.push_back(PageNo(fetched_));
+  for (; fetched_ < end; ++fetched_) pages.push_back(map_.ToPhysical(fetched_));
   use_->volume.Prefetch(view, pages);
 }
 
@@ -52,8 +49,8 @@ absl::Status ScanStream::Fill(const compute::ReadView& view, uint64_t count,
                               v1::ScanResponse* out) {
   for (uint64_t i = 0; i < count; ++i) {
     ASSIGN_OR_RETURN(const compute::PageRef page,
-                     use_->volume.ReadPage(view, PageNo(out->first() + i)));
-    out->add_images(IsZeros(page->bytes) ? std::string() : page->bytes);
+                     use_->volume.ReadPage(view, map_.ToPhysical(out->first() + i)));
+    out->add_images(page::IsBlank(page->bytes) ? std::string() : page->bytes);
   }
   return absl::OkStatus();
 }
@@ -66,8 +63,10 @@ absl::Status ScanStream::Run() {
                    use_->read_points.OpenWithLog(read_point));
   view->SetPatience(kTimeout);
   const volume::Geometry geometry = volume.geometry();
-  const uint64_t begin = std::min(request_.first_page(), geometry.PageCount());
-  const uint64_t rest = geometry.PageCount() - begin;
+  ASSIGN_OR_RETURN(map_, use_->engine_pages.Await(request_.physical()));
+  const uint64_t page_count = map_.CountAmong(geometry.PageCount());
+  const uint64_t begin = std::min(request_.first_page(), page_count);
+  const uint64_t rest = page_count - begin;
   const uint64_t end =
       begin + (request_.page_count() == 0 ? rest : std::min(request_.page_count(), rest));
   const uint64_t step = kMessageBytes / geometry.page_bytes;

@@ -21,6 +21,7 @@ class ScanStream final : public PacedStream<v1::ScanResponse> {
   absl::Status Fill(const compute::ReadView& view, uint64_t count, v1::ScanResponse* out);
 
   const v1::ScanRequest request_;
+  raw::PageMap map_;
   uint64_t fetched_ = 0;  // pages below it are on their way, or were
 };
 

@@ -27,13 +27,28 @@ VolumeEpoch EpochOfWriter(const log::RecordHeader& record,
   return opening != truncations.rend() ? opening->epoch : record.epoch;
 }
 
+// The engine's records are the last of their mini-transaction, so its commit stays marked. A freed
+// page becomes an image of zeros, which clients of every release can apply.
+void KeepEngineRecords(const raw::PageMap& map, uint32_t page_bytes,
+                       std::vector<log::RedoRecord>* records) {
+  std::erase_if(*records, [&map](const log::RedoRecord& record) {
+    return !map.FromPhysical(record.header.page).has_value();
+  });
+  for (log::RedoRecord& record : *records) {
+    record.header.page = PageNo(map.CountAmong(record.header.page.value()));
+    if (record.header.is_full_image) record.payload.resize(page_bytes);
+  }
+}
+
 }  // namespace
 
 TailStream::TailStream(grpc::CallbackServerContext* context, VolumeUse use,
                        const v1::TailRequest& request)
-    : PacedStream(context, std::move(use)),
+    : PacedStream(context, std::move(use),
+                  /*is_consumer=*/!request.with_times() || !request.consumer().empty()),
       tail_(use_->writer, Lsn(request.after_lsn())),
       with_times_(request.with_times()),
+      is_physical_(request.physical()),
       sent_(request.after_lsn()) {}
 
 TailStream* TailStream::Start(grpc::CallbackServerContext* context, VolumeUse use,
@@ -101,12 +116,16 @@ absl::Status TailStream::Run() {
   ASSIGN_OR_RETURN(const protocol::VolumeClaim claim, use_->writer->Claim());
   while (true) {
     ASSIGN_OR_RETURN(std::vector<log::RedoRecord> records, tail_.Next(kIdleWait));
+    const uint32_t page_bytes = use_->volume.geometry().page_bytes;
+    if (!records.empty()) {
+      ASSIGN_OR_RETURN(const raw::PageMap map, use_->engine_pages.Await(is_physical_));
+      if (!map.is_identity()) KeepEngineRecords(map, page_bytes, &records);
+    }
     if (records.empty()) {
       RETURN_IF_ERROR(CheckWanted());
       if (!with_times_) continue;
     }
     v1::TailResponse response;
-    const uint32_t page_bytes = use_->volume.geometry().page_bytes;
     for (log::RedoRecord& record : records) {
       record.header.epoch = EpochOfWriter(record.header, claim.truncations);
       if (record.header.is_cpl && !with_times_) {

@@ -26,6 +26,7 @@ class TailStream final : public PacedStream<v1::TailResponse> {
 
   compute::LogTail tail_;
   const bool with_times_;
+  const bool is_physical_;
   std::optional<Consumers::Entry> consumer_;  // if the client names itself
   Lsn sent_;
   uint64_t sent_bytes_ = 0;

@@ -16,36 +16,38 @@
 #include "compute-node/service/refused_call.h"
 #include "compute-node/service/scan_stream.h"
 #include "compute-node/service/tail_stream.h"
+#include "compute-node/service/unary_call.h"
 #include "compute-node/service/volume_wire.h"
 #include "compute-node/service/written_stream.h"
 
 namespace sextant::server {
 namespace {
 
-grpc::ServerUnaryReactor* FinishNow(grpc::CallbackServerContext* context,
-                                    const absl::Status& status) {
-  grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
-  reactor->Finish(rpc::ToGrpc(status));
-  return reactor;
+// How long the client waits, if it has set a deadline.
+absl::Duration PatienceOf(const grpc::ServerContextBase& context) {
+  const absl::Duration left = absl::FromChrono(context.deadline()) - absl::Now();
+  return left < absl::Hours(24) ? left : absl::Seconds(10);
 }
 
-using SharedUse = std::shared_ptr<VolumeUse>;
-
-// Lets go of the backend before the call ends, for whoever ends it may wait for that.
-void Finish(grpc::ServerUnaryReactor* reactor, SharedUse* use, const absl::Status& status) {
-  use->reset();
-  reactor->Finish(rpc::ToGrpc(status));
-}
-
-// Finishes the call, whose response is filled, once this node is proven to be the writer; on a
-// reader, at once.
-void FinishWhenCurrent(grpc::ServerUnaryReactor* reactor, SharedUse use) {
-  const SharedUse held = use;  // the answer may have left while this thread is in the volume still
-  VolumeBackend& backend = **use;
-  backend.volume.WhenCurrent(backend.options.commit_timeout,
-                             [reactor, use = std::move(use)](const absl::Status& current) mutable {
-                               Finish(reactor, &use, current);
-                             });
+// The view goes before its volume may.
+void SendPage(grpc::ServerUnaryReactor* reactor, SharedUse use,
+              std::shared_ptr<compute::ReadView> view, PageNo number, bool is_latest,
+              v1::ReadPageResponse* response) {
+  const SharedUse held = use;  // as in FinishWhenCurrent
+  const compute::ReadView& at = *view;
+  (*held)->volume.ReadPageAsync(at, number,
+                                [use = std::move(use), view = std::move(view), reactor, response,
+                                 is_latest](absl::StatusOr<compute::PageRef> page) mutable {
+                                  const Lsn read_point = view->read_point();
+                                  view.reset();
+                                  if (!page.ok()) return Finish(reactor, &use, page.status());
+                                  response->set_image((*page)->bytes);
+                                  response->set_page_lsn((*page)->lsn.value());
+                                  response->set_read_point(read_point.value());
+                                  // A page as of an LSN never changes; which one is the latest may.
+                                  if (is_latest) return FinishWhenCurrent(reactor, std::move(use));
+                                  Finish(reactor, &use, absl::OkStatus());
+                                });
 }
 
 absl::StatusOr<VolumeUse> OnlyOfWriter(absl::StatusOr<VolumeUse> use) {
@@ -108,21 +110,31 @@ void VolumeService::AwaitUnused(VolumeBackend* backend, absl::Duration patience)
 }
 
 grpc::ServerUnaryReactor* VolumeService::GetVolume(grpc::CallbackServerContext* context,
-                                                   const v1::GetVolumeRequest*,
+                                                   const v1::GetVolumeRequest* request,
                                                    v1::GetVolumeResponse* response) {
   auth::Login login;
   absl::StatusOr<VolumeUse> use = Take(*context, &login);
   if (!use.ok()) return FinishNow(context, use.status());
   compute::ServedVolume& volume = (*use)->volume;
   if (const absl::Status open = volume.CheckOpen(); !open.ok()) return FinishNow(context, open);
-  const volume::Geometry geometry = volume.geometry();
-  response->set_volume(volume.volume().value());
-  response->set_page_bytes(geometry.page_bytes);
-  response->set_page_count(geometry.PageCount());
-  response->set_epoch(volume.epoch().value());
-  response->set_vdl(volume.vdl().value());
   grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
-  FinishWhenCurrent(reactor, std::make_shared<VolumeUse>(*std::move(use)));
+  auto shared = std::make_shared<VolumeUse>(*std::move(use));
+  const SharedUse held = shared;  // as in FinishWhenCurrent
+  (*held)->engine_pages.Find(
+      /*is_physical=*/false, PatienceOf(*context),
+      [use = std::move(shared), &volume, reactor, request,
+       response](const absl::StatusOr<raw::PageMap>& map) mutable {
+        if (!map.ok()) return Finish(reactor, &use, map.status());
+        const volume::Geometry geometry = volume.geometry();
+        const uint64_t pages = geometry.PageCount();
+        response->set_volume(volume.volume().value());
+        response->set_page_bytes(geometry.page_bytes);
+        response->set_page_count(request->physical() ? pages : map->CountAmong(pages));
+        response->set_epoch(volume.epoch().value());
+        response->set_vdl(volume.vdl().value());
+        response->set_is_raw(!map->is_identity());
+        FinishWhenCurrent(reactor, std::move(use));
+      });
   return reactor;
 }
 
@@ -142,9 +154,12 @@ grpc::ServerUnaryReactor* VolumeService::Append(grpc::CallbackServerContext* con
   response->set_id(request->id());
   VolumeBackend& backend = **use;
   // `context`, `request` and `response` live until the reactor has finished.
-  backend.appender->Append(
-      EditsOf(*request), timeout,
-      [use = std::move(use), context, reactor, response, timeout](absl::StatusOr<Lsn> lsn) mutable {
+  auto batch = std::make_shared<page::EditBatch>();
+  AddTo(batch.get(), *request);
+  backend.appender->AppendAll(
+      std::move(batch), timeout,
+      [use = std::move(use), context, reactor, response, timeout](auto results) mutable {
+        const absl::StatusOr<Lsn>& lsn = results.front();
         if (!lsn.ok()) {
           rpc::SayNothingWasDone(context);
           return Finish(reactor, &use, lsn.status());
@@ -195,23 +210,21 @@ grpc::ServerUnaryReactor* VolumeService::ReadPage(grpc::CallbackServerContext* c
                 : (*use)->read_points.Open(Lsn(request->read_point()));
   if (!opened.ok()) return FinishNow(context, opened.status());
   std::shared_ptr<compute::ReadView> view = *std::move(opened);
-  const absl::Duration left = absl::FromChrono(context->deadline()) - absl::Now();
-  if (left < absl::Hours(24)) view->SetPatience(left);  // else its client has set none
-  compute::ReadView& at = *view;
+  view->SetPatience(PatienceOf(*context));
   grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
-  volume.ReadPageAsync(at, PageNo(request->page()),
-                       [use = std::move(use), view = std::move(view), reactor, response,
-                        is_latest](absl::StatusOr<compute::PageRef> page) mutable {
-                         const Lsn read_point = view->read_point();
-                         view.reset();  // a view goes before its volume may
-                         if (!page.ok()) return Finish(reactor, &use, page.status());
-                         response->set_image((*page)->bytes);
-                         response->set_page_lsn((*page)->lsn.value());
-                         response->set_read_point(read_point.value());
-                         // A page as of an LSN never changes; which one is the latest may.
-                         if (is_latest) return FinishWhenCurrent(reactor, std::move(use));
-                         Finish(reactor, &use, absl::OkStatus());
-                       });
+  const absl::Duration patience = view->patience();
+  (*held)->engine_pages.Find(
+      request->physical(), patience,
+      [use = std::move(use), view = std::move(view), reactor, request, response,
+       is_latest](const absl::StatusOr<raw::PageMap>& map) mutable {
+        const absl::StatusOr<PageNo> page =
+            map.ok() ? PageWithin((*use)->volume.geometry(), *map, request->page()) : map.status();
+        if (page.ok()) {
+          return SendPage(reactor, std::move(use), std::move(view), *page, is_latest, response);
+        }
+        view.reset();
+        Finish(reactor, &use, page.status());
+      });
   return reactor;
 }
 

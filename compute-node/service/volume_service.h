@@ -46,6 +46,11 @@ class VolumeService final : public v1::VolumeService::CallbackService {
 
   // For streams of another protocol, which add themselves to the backend's calls.
   absl::StatusOr<VolumeUse> TakeBackend() { return backend_.Take(); }
+  // For whoever may use the log. `login`: who that is.
+  absl::StatusOr<VolumeUse> Take(const grpc::ServerContextBase& context, auth::Login* login);
+  // For what a reader does not do: it names the writer.
+  absl::StatusOr<VolumeUse> TakeOfWriter(const grpc::ServerContextBase& context,
+                                         auth::Login* login);
   // For AppendChannel: lets in whom AppendStream would. `login`: who that is.
   absl::StatusOr<VolumeUse> AdmitAppends(const Proof& proof, const Expectation& expected,
                                          auth::Login* login);
@@ -78,11 +83,6 @@ class VolumeService final : public v1::VolumeService::CallbackService {
  private:
   // Unless the call expects another node or role.
   absl::StatusOr<VolumeUse> TakeAsExpected(const Expectation& expected);
-  // For whoever may use the log. `login`: who that is.
-  absl::StatusOr<VolumeUse> Take(const grpc::ServerContextBase& context, auth::Login* login);
-  // For what a reader does not do: it names the writer.
-  absl::StatusOr<VolumeUse> TakeOfWriter(const grpc::ServerContextBase& context,
-                                         auth::Login* login);
 
   auth::Authenticator* const authenticator_;
   const std::string node_;

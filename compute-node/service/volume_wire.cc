@@ -5,38 +5,26 @@
 
 namespace sextant::server {
 
-std::vector<compute::PageEdit> EditsOf(const v1::AppendMtrRequest& request) {
-  std::vector<compute::PageEdit> edits;
-  edits.reserve(static_cast<size_t>(request.edits_size()));
-  for (const v1::PageEdit& in : request.edits()) {
-    compute::PageEdit edit;
-    edit.page = PageNo(in.page());
-    if (in.has_image()) {
-      edit.is_image = true;
-      edit.image = in.image();
-    }
-    if (in.has_base_lsn()) edit.base_lsn = Lsn(in.base_lsn());
-    for (const v1::PageRange& range : in.ranges().ranges()) {
-      edit.ranges.push_back({range.offset(), range.bytes()});
-    }
-    edits.push_back(std::move(edit));
+void AddTo(page::EditBatch* batch, const v1::AppendMtrRequest& request) {
+  batch->AddMtr(request.id(), request.timeout_ms(), request.physical());
+  if (request.has_records()) {
+    const v1::RecordAppend& append = request.records();
+    batch->AddRecordAppend(append.log(), append.term(), append.position(), append.trim_before());
+    for (const std::string& record : append.records()) batch->AddRecord(record);
   }
-  return edits;
+  for (const v1::PageEdit& in : request.edits()) {
+    const auto base_lsn = in.has_base_lsn() ? std::optional(Lsn(in.base_lsn())) : std::nullopt;
+    batch->AddEdit(PageNo(in.page()), base_lsn, in.has_image());
+    if (in.has_image()) batch->AddRange(0, in.image());
+    for (const v1::PageRange& range : in.ranges().ranges()) {
+      batch->AddRange(range.offset(), range.bytes());
+    }
+  }
 }
 
 page::EditBatch BatchOf(const v1::AppendMtrBatch& message) {
   page::EditBatch batch;
-  for (const v1::AppendMtrRequest& request : message.mtrs()) {
-    batch.AddMtr(request.id(), request.timeout_ms());
-    for (const v1::PageEdit& in : request.edits()) {
-      const auto base_lsn = in.has_base_lsn() ? std::optional(Lsn(in.base_lsn())) : std::nullopt;
-      batch.AddEdit(PageNo(in.page()), base_lsn, in.has_image());
-      if (in.has_image()) batch.AddRange(0, in.image());
-      for (const v1::PageRange& range : in.ranges().ranges()) {
-        batch.AddRange(range.offset(), range.bytes());
-      }
-    }
-  }
+  for (const v1::AppendMtrRequest& request : message.mtrs()) AddTo(&batch, request);
   return batch;
 }
 

@@ -1,8 +1,6 @@
 // sextant.v1 VolumeService messages <-> what the writer takes and gives.
 #pragma once
 
-#include <vector>
-
 #include "absl/time/time.h"
 #include "common/log/record.h"
 #include "common/page/append_answer.h"
@@ -12,7 +10,7 @@
 
 namespace sextant::server {
 
-std::vector<compute::PageEdit> EditsOf(const v1::AppendMtrRequest& request);
+void AddTo(page::EditBatch* batch, const v1::AppendMtrRequest& request);
 page::EditBatch BatchOf(const v1::AppendMtrBatch& message);
 void ToProto(const page::AppendAnswer& answer, v1::AppendMtrResponse* out);
 // The request's own, or `otherwise` where it names none.

@@ -15,15 +15,13 @@ class WrittenStream final : public PacedStream<v1::ScanWrittenResponse> {
  private:
   WrittenStream(grpc::CallbackServerContext* context, VolumeUse use,
                 const v1::ScanWrittenRequest& request)
-      : PacedStream(context, std::move(use)),
-        read_point_(request.read_point()),
-        first_(request.first_page()) {}
+      : PacedStream(context, std::move(use)), request_(request) {}
 
   absl::Status Run() override;
   absl::Status SendAll(compute::WrittenPages written);
 
-  const Lsn read_point_;
-  const PageNo first_;
+  const v1::ScanWrittenRequest request_;
+  raw::PageMap map_;
 };
 
 }  // namespace sextant::server

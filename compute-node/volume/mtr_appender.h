@@ -1,40 +1,20 @@
-// MtrAppender: mini-transactions given as byte ranges, for engines that do not hold pages
-// themselves.
-//
-// Takes the write lock once for as many mini-transactions of a batch as have their pages in memory,
-// applies the edits to those pages, and appends. No page is waited for under the lock: a miss
-// releases it, and fetches the missing pages of the rest of the batch too. Nothing blocks.
+// MtrAppender: mini-transactions given as byte ranges and records, for engines that do not hold
+// pages themselves. Nothing blocks (batch_append.h).
 #pragma once
 
 #include <functional>
 #include <memory>
-#include <optional>
 #include <span>
-#include <string>
-#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "common/base/ids.h"
 #include "common/page/edit_batch.h"
+#include "compute-node/records/log_space.h"
 #include "compute-node/volume/write_lock.h"
 #include "compute-node/volume/writer_volume.h"
 
 namespace sextant::compute {
-
-struct PageEdit {
-  struct Range {
-    uint32_t offset = 0;
-    std::string bytes;
-  };
-  PageNo page;
-  // The whole page, or else `ranges`, applied in order.
-  bool is_image = false;
-  std::string image;
-  std::vector<Range> ranges;
-  // The page must still be of this version, or nothing is appended.
-  std::optional<Lsn> base_lsn;
-};
 
 // The mini-transaction's own, or `otherwise` where it names none.
 inline absl::Duration TimeoutOf(const page::EditBatch::Mtr& mtr, absl::Duration otherwise) {
@@ -48,6 +28,7 @@ class MtrAppender {
   // appended.
   // INVALID_ARGUMENT: no edits, a page twice, a range outside its page, an image of another size.
   // ABORTED: a page is not of its base_lsn any more.
+  // A record append fails as RecordLog::Append does.
   using Appended = std::function<void(absl::StatusOr<Lsn>)>;
 
   // Called with the results of the next mini-transactions of a batch, each as for Appended, until
@@ -58,15 +39,17 @@ class MtrAppender {
   MtrAppender(WriterVolume* volume, WriteLock* write_lock)
       : volume_(*volume), write_lock_(*write_lock) {}
 
-  // `timeout`: for the write lock, and for each page. `appended` runs inside the call, on a
-  // transport's or the write lock's thread.
-  void Append(const std::vector<PageEdit>& edits, absl::Duration timeout, Appended appended);
-  // The same for each mini-transaction of `batch`, in order. One that fails does not stop the rest.
-  // `timeout`: of those that name none.
+  // Appends each mini-transaction of `batch`, in order. One that fails does not stop the rest.
+  // `timeout`: for the write lock and for each page, of those that name none. `progress` runs
+  // inside the call, on a transport's or the write lock's thread.
   void AppendAll(std::shared_ptr<const page::EditBatch> batch, absl::Duration timeout,
                  Progress progress);
   // Starts to fetch the missing pages of a batch that has to wait for its turn.
   void Prefetch(const page::EditBatch& batch);
+  // Changes the record logs in one mini-transaction. `change` runs under the write lock, and again
+  // after each page that it has missed; its last run counts.
+  using LogChange = std::function<absl::Status(records::LogSpace*)>;
+  void ChangeLogs(LogChange change, RoomUse use, absl::Duration timeout, Appended appended);
 
  private:
   WriterVolume& volume_;

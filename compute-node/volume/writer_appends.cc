@@ -7,6 +7,7 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/page/scratch.h"
 #include "common/rpc/clock.h"
 #include "common/rpc/logging.h"
 #include "common/run/thread.h"
@@ -64,9 +65,11 @@ absl::StatusOr<WriterAppends::Prepared> WriterAppends::Prepare(
   const uint32_t page_bytes = state_.recovered().descriptor.geometry.page_bytes;
   Prepared mtr{.writes = std::move(writes)};
   std::erase_if(mtr.writes, [&](const PageWrite& write) {
-    if (!write.base || write.after.size() != page_bytes) return false;  // refused below
-    page::Diff diff = page::DiffPages(write.base->bytes, write.after);
-    if (diff.payload.empty()) return true;
+    const bool frees = write.after.empty();
+    if (!write.base || (!frees && write.after.size() != page_bytes)) return false;  // refused below
+    page::Diff diff =
+        frees ? page::Diff{.is_full_image = true} : page::DiffPages(write.base->bytes, write.after);
+    if (frees ? page::IsBlank(write.base->bytes) : diff.payload.empty()) return true;
     mtr.bytes += diff.payload.size() + kRecordOverheadBytes;
     mtr.pages.push_back(write.page);
     mtr.changes.push_back(
@@ -78,6 +81,7 @@ absl::StatusOr<WriterAppends::Prepared> WriterAppends::Prepare(
         Text("a page write has no base, or its page is not of ", page_bytes, " bytes"));
   }
   for (PageWrite& write : mtr.writes) {
+    write.after.resize(page_bytes);  // a freed page has zeros
     mtr.images.push_back(
         std::make_shared<page::PageImage>(page::PageImage{Lsn(0), std::move(write.after)}));
   }

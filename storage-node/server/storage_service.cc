@@ -85,6 +85,7 @@ class StorageServiceImpl : public StorageService, public Base {
     });
     rpc::ToProto(status, response, request->takes_repeats());
     response->set_knows_databases(true);
+    response->set_knows_raw_volumes(true);
     response->mutable_named_volumes()->Add(named.begin(), named.end());
     // Two fields, for programs that know no channel with TLS would connect without it.
     response->set_takes_redo_channel(redo_ != nullptr && !rpc::IsTlsOn());

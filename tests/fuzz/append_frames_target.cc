@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "common/base/check.h"
+#include "common/base/coding.h"
 #include "common/channel/append_frames.h"
 #include "tests/fuzz/fuzz_target.h"
 
@@ -25,7 +26,12 @@ void CheckRequests(std::string_view payload) {
   if (!batch.ok()) return;
   std::string again;
   for (const page::EditBatch::Mtr& mtr : batch->mtrs()) {
-    channel::PutMtr(&again, mtr.timeout_ms, mtr.edit_count);
+    channel::PutMtr(&again, mtr.timeout_ms, mtr.edit_count + (mtr.append ? 1 : 0));
+    if (const auto& append = mtr.append) {
+      channel::PutRecordAppend(&again, batch->BytesOf(append->log), append->term, append->position,
+                               append->trim_before, append->record_count);
+      for (const auto& record : batch->RecordsOf(*append)) PutSized(&again, batch->BytesOf(record));
+    }
     for (const page::EditBatch::Edit& edit : batch->EditsOf(mtr)) PutEdit(*batch, edit, &again);
   }
   SEXTANT_CHECK(again == payload);

@@ -15,6 +15,7 @@
 #include "common/channel/sockets.h"
 #include "common/rpc/server.h"
 #include "compute-node/service/append_channel.h"
+#include "compute-node/service/log_service.h"
 #include "compute-node/service/volume_service.h"
 #include "sextant/v1/compute.grpc.pb.h"
 #include "tests/support/embedded/embedded_cluster.h"
@@ -36,7 +37,7 @@ class LogNode : public v1::ComputeService::Service {
       };
     }
     auto server = rpc::Server::Start(
-        options, {&service_, static_cast<v1::ComputeService::Service*>(this)}, nullptr);
+        options, {&service_, &logs_, static_cast<v1::ComputeService::Service*>(this)}, nullptr);
     EXPECT_OK(server.status());
     server_ = *std::move(server);
   }
@@ -68,6 +69,7 @@ class LogNode : public v1::ComputeService::Service {
     backend_ = nullptr;
   }
 
+  server::LogService& logs() { return logs_; }
   server::AppendChannel& channel() { return channel_.value(); }
 
   grpc::Status GetStatus(grpc::ServerContext*, const v1::ComputeStatusRequest*,
@@ -88,6 +90,7 @@ class LogNode : public v1::ComputeService::Service {
 
   const std::string name_;
   server::VolumeService service_{nullptr, name_};
+  server::LogService logs_{&service_};
   std::unique_ptr<server::VolumeBackend> backend_;
   std::optional<server::AppendChannel> channel_;
   std::unique_ptr<rpc::Server> server_;
@@ -100,12 +103,14 @@ class VolumeTest : public ::testing::Test {
  protected:
   static constexpr uint64_t kMostPages = 192;  // at first there are 64
 
-  explicit VolumeTest(bool has_channel = true) : a_("a", has_channel), b_("b", has_channel) {
+  explicit VolumeTest(bool has_channel = true, uint64_t group_pages = 64,
+                      uint64_t most_pages = kMostPages)
+      : a_("a", has_channel), b_("b", has_channel) {
     embedded::EmbeddedOptions options;
-    options.geometry = {.page_bytes = 4096, .pages_per_pg = 64, .pg_count = 1};
-    options.adjust_writer = [](compute::WriterVolumeOptions* writer) {
+    options.geometry = {.page_bytes = 4096, .pages_per_pg = group_pages, .pg_count = 1};
+    options.adjust_writer = [most_pages](compute::WriterVolumeOptions* writer) {
       writer->read_point_grace = absl::Milliseconds(4);
-      writer->writer.growth.max_volume_bytes = kMostPages * 4096;
+      writer->writer.growth.max_volume_bytes = most_pages * 4096;
     };
     cluster_ = *embedded::EmbeddedCluster::Create(std::move(options));
     a_.Know(b_);

@@ -42,8 +42,12 @@ class GrowthTest : public ::testing::Test {
     compute::MtrAppender appender(&volume(), &cluster_->write_lock());
     auto done = std::make_shared<std::promise<absl::Status>>();
     auto future = done->get_future();
-    compute::PageEdit edit{.page = page, .ranges = {{.offset = 0, .bytes = text}}};
-    appender.Append({edit}, kLong, [this, done](absl::StatusOr<Lsn> lsn) {
+    auto batch = std::make_shared<page::EditBatch>();
+    batch->AddMtr(/*id=*/0, /*timeout_ms=*/0);
+    batch->AddEdit(page, /*base_lsn=*/std::nullopt, /*is_image=*/false);
+    batch->AddRange(0, text);
+    appender.AppendAll(batch, kLong, [this, done](auto results) {
+      const absl::StatusOr<Lsn>& lsn = results.front();
       if (!lsn.ok()) return done->set_value(lsn.status());
       volume().WhenDurable(*lsn, kLong, [done](absl::Status status) { done->set_value(status); });
     });

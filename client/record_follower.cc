@@ -1,0 +1,98 @@
+// See record_follower.h.
+#include "client/record_follower.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "client/resumed_stream.h"
+#include "common/base/status.h"
+#include "common/raw/limits.h"
+#include "sextant/v1/log.grpc.pb.h"
+
+namespace sextant::client {
+namespace {
+
+class RecordFollower final : public RecordReader {
+ public:
+  RecordFollower(std::shared_ptr<VolumeCalls> calls, const std::string& log,
+                 const ReadOptions& options)
+      : calls_(std::move(calls)), refusal_(raw::CheckName("log", log)) {
+    request_.set_log(log);
+    request_.set_follow(options.follows);
+    if (!options.cursor.empty()) {
+      refusal_.Update(raw::CheckName("cursor", options.cursor));
+      request_.set_cursor(options.cursor);
+    }
+    if (!options.position.has_value()) return;
+    if (request_.has_cursor()) {
+      refusal_.Update(
+          absl::InvalidArgumentError("read from a position or from a cursor, not both"));
+    }
+    request_.set_position(*options.position);
+  }
+
+  absl::StatusOr<RecordBatch> Next() override {
+    RETURN_IF_ERROR(refusal_);
+    while (!stream_.IsCancelled()) {
+      if (request_.position() >= end_) return RecordBatch{end_, {}, response_.end()};
+      if (!stream_.Read(&response_)) RETURN_IF_ERROR(Resume());
+      RecordBatch batch = TakeResponse();
+      if (!batch.records.empty()) return batch;
+    }
+    return absl::CancelledError("interrupted");
+  }
+  void Cancel() override { stream_.Cancel(); }
+
+ private:
+  // Until a first response is there. A reader that is behind may lack the log or the position.
+  absl::Status Resume() {
+    const auto open = [this](const VolumeNode& node) { return Open(node); };
+    const auto is_cancelled = [this] { return stream_.IsCancelled(); };
+    const Preference preference = calls_->options().preference;
+    absl::Status status = calls_->Repeat(preference, open, is_cancelled);
+    const bool may_lag = preference == Preference::kAny || preference == Preference::kReader;
+    if (!may_lag || !(absl::IsOutOfRange(status) || absl::IsNotFound(status))) return status;
+    return calls_->Repeat(Preference::kWriter, open, is_cancelled);
+  }
+
+  VolumeCalls::Tried Open(const VolumeNode& node) {
+    const bool is_open = stream_.Open([&](grpc::ClientContext* context) {
+      return v1::LogService::Stub(node.channel).Read(context, request_);
+    });
+    if (!is_open) return {.status = absl::CancelledError("")};
+    if (stream_.Read(&response_)) return {};
+    VolumeCalls::Tried tried = TriedRead(stream_.Drop(), node);
+    if (tried.status.ok()) tried.status = absl::UnavailableError("the node ended the stream");
+    return tried;
+  }
+
+  RecordBatch TakeResponse() {
+    if (request_.id() == 0 && !request_.follow()) end_ = response_.end();
+    request_.set_id(response_.id());
+    auto& records = *response_.mutable_records();
+    const uint64_t count = std::min<uint64_t>(records.size(), end_ - response_.position());
+    RecordBatch batch{.position = response_.position(), .end = response_.end()};
+    batch.records.reserve(count);
+    std::move(records.begin(), records.begin() + static_cast<int>(count),
+              std::back_inserter(batch.records));
+    request_.set_position(batch.position + count);
+    return batch;
+  }
+
+  const std::shared_ptr<VolumeCalls> calls_;
+  absl::Status refusal_;
+  v1::ReadLogRecordsRequest request_;  // for the rest
+  uint64_t end_ = UINT64_MAX;          // of the log at the first response, unless it follows
+  v1::ReadLogRecordsResponse response_;
+  ResumedStream<v1::ReadLogRecordsResponse> stream_;
+};
+
+}  // namespace
+
+std::unique_ptr<RecordReader> FollowRecords(std::shared_ptr<VolumeCalls> calls,
+                                            const std::string& log, const ReadOptions& options) {
+  return std::make_unique<RecordFollower>(std::move(calls), log, options);
+}
+
+}  // namespace sextant::client

@@ -1,0 +1,142 @@
+// See record_logs.h.
+#include "client/record_logs.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/time/clock.h"
+#include "client/record_follower.h"
+#include "client/record_writer.h"
+#include "client/volume_calls.h"
+#include "common/base/status.h"
+#include "common/raw/limits.h"
+#include "sextant/v1/log.grpc.pb.h"
+
+namespace sextant::client {
+namespace {
+
+using LogStub = v1::LogService::Stub;
+
+// Each of these changes is harmless when it is repeated.
+template <typename Request, typename Response>
+absl::StatusOr<Response> ChangeLog(VolumeCalls* calls,
+                                   grpc::Status (LogStub::*method)(grpc::ClientContext*,
+                                                                   const Request&, Response*),
+                                   const Request& request) {
+  RETURN_IF_ERROR(raw::CheckName("log", request.log()));
+  Response response;
+  bool may_be_done = false;
+  const absl::Status status = calls->Repeat(Preference::kWriter, [&](const VolumeNode& node) {
+    grpc::ClientContext context;
+    context.set_deadline(
+        absl::ToChronoTime(absl::Now() + calls->options().append_timeout + kAnswerPatience));
+    LogStub stub(node.channel);
+    const grpc::Status said = (stub.*method)(&context, request, &response);
+    may_be_done |= !TriedAppend(said, node, context).is_nothing_done;
+    return TriedRead(said, node);
+  });
+  if (status.ok()) return response;
+  return may_be_done ? UnknownOutcome(status) : status;
+}
+
+absl::StatusOr<v1::ListLogsResponse> ListOnce(VolumeCalls* calls,
+                                              const v1::ListLogsRequest& request) {
+  v1::ListLogsResponse response;
+  RETURN_IF_ERROR(calls->Read([&](const VolumeNode& node) -> VolumeCalls::Tried {
+    grpc::ClientContext context;
+    context.set_deadline(calls->ReadDeadline());
+    const grpc::Status status = LogStub(node.channel).List(&context, request, &response);
+    if (status.ok() && response.read_point() < calls->token()) {
+      return {.status = absl::OutOfRangeError("the node has not reached that LSN yet")};
+    }
+    return TriedRead(status, node);
+  }));
+  return response;
+}
+
+LogFacts FactsOf(const v1::LogDescription& log) {
+  LogFacts facts{log.name(), log.term(), log.start(), log.end(), log.bytes()};
+  for (const auto& cursor : log.cursors())
+    facts.cursors.push_back({cursor.name(), cursor.position()});
+  std::ranges::sort(facts.cursors, {}, &LogFacts::Cursor::name);
+  return facts;
+}
+
+absl::Status StoreCursor(VolumeCalls* calls, const std::string& log, const std::string& cursor,
+                         std::optional<uint64_t> position) {
+  RETURN_IF_ERROR(raw::CheckName("cursor", cursor));
+  v1::SetCursorRequest request;
+  request.set_log(log);
+  request.set_cursor(cursor);
+  if (position.has_value()) request.set_position(*position);
+  ASSIGN_OR_RETURN(const auto response, ChangeLog(calls, &LogStub::SetCursor, request));
+  calls->Observe(response.commit_lsn());
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+RecordLogs::RecordLogs(std::vector<std::string> endpoints, const VolumeOptions& options)
+    : calls_(std::make_shared<VolumeCalls>(std::move(endpoints), options)) {}
+
+absl::StatusOr<std::unique_ptr<RecordWriter>> RecordLogs::Open(const std::string& log) {
+  v1::OpenLogRequest request;
+  request.set_log(log);
+  ASSIGN_OR_RETURN(const auto opened, ChangeLog(calls_.get(), &LogStub::Open, request));
+  return WriteRecords(
+      calls_, {.name = log, .term = opened.term(), .start = opened.start(), .end = opened.end()});
+}
+
+std::unique_ptr<RecordReader> RecordLogs::Read(const std::string& log, const ReadOptions& options) {
+  return FollowRecords(calls_, log, options);
+}
+
+absl::Status RecordLogs::Trim(const std::string& log, uint64_t before, bool force) {
+  v1::TrimLogRequest request;
+  request.set_log(log);
+  request.set_before(before);
+  request.set_force(force);
+  ASSIGN_OR_RETURN(const auto response, ChangeLog(calls_.get(), &LogStub::Trim, request));
+  calls_->Observe(response.commit_lsn());
+  return absl::OkStatus();
+}
+
+absl::Status RecordLogs::SetCursor(const std::string& log, const std::string& cursor,
+                                   uint64_t position) {
+  return StoreCursor(calls_.get(), log, cursor, position);
+}
+
+absl::Status RecordLogs::RemoveCursor(const std::string& log, const std::string& cursor) {
+  return StoreCursor(calls_.get(), log, cursor, std::nullopt);
+}
+
+absl::Status RecordLogs::Delete(const std::string& log) {
+  v1::DeleteLogRequest request;
+  request.set_log(log);
+  ASSIGN_OR_RETURN(const auto response, ChangeLog(calls_.get(), &LogStub::Delete, request));
+  calls_->Observe(response.commit_lsn());
+  return absl::OkStatus();
+}
+
+absl::StatusOr<LogFacts> RecordLogs::Describe(const std::string& log) {
+  RETURN_IF_ERROR(raw::CheckName("log", log));
+  v1::ListLogsRequest request;
+  request.set_log(log);
+  ASSIGN_OR_RETURN(const v1::ListLogsResponse response, ListOnce(calls_.get(), request));
+  if (response.logs().size() != 1) return absl::InternalError("the node's answer is damaged");
+  return FactsOf(response.logs(0));
+}
+
+absl::StatusOr<std::vector<LogFacts>> RecordLogs::List() {
+  std::vector<LogFacts> logs;
+  v1::ListLogsRequest request;
+  do {
+    ASSIGN_OR_RETURN(const v1::ListLogsResponse response, ListOnce(calls_.get(), request));
+    for (const v1::LogDescription& log : response.logs()) logs.push_back(FactsOf(log));
+    request.set_page_token(response.next_page_token());
+  } while (request.page_token() != 0);
+  std::ranges::sort(logs, {}, &LogFacts::name);
+  return logs;
+}
+
+}  // namespace sextant::client

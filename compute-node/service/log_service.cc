@@ -1,0 +1,195 @@
+// See log_service.h.
+#include "compute-node/service/log_service.h"
+
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "common/base/status.h"
+#include "common/rpc/nothing_done.h"
+#include "compute-node/records/catalog.h"
+#include "compute-node/service/log_view.h"
+#include "compute-node/service/record_stream.h"
+#include "compute-node/service/refused_call.h"
+#include "compute-node/service/unary_call.h"
+
+namespace sextant::server {
+namespace {
+
+constexpr int kLogWorkers = 4;
+constexpr size_t kListResponseBytes = 256 << 10;
+
+absl::Status Describe(const records::RecordLog& log, v1::LogDescription* out) {
+  const records::Head& head = log.head();
+  out->set_name(std::string(head.name.view()));
+  out->set_id(head.id);
+  out->set_term(head.term);
+  out->set_start(head.start.position);
+  out->set_end(head.end.position);
+  out->set_bytes(head.end.offset - head.start.offset);
+  ASSIGN_OR_RETURN(const std::vector<records::Cursor> cursors, log.Cursors());
+  for (const records::Cursor& cursor : cursors) {
+    v1::LogDescription::Cursor* const row = out->add_cursors();
+    row->set_name(cursor.name);
+    row->set_position(cursor.position);
+  }
+  return absl::OkStatus();
+}
+
+// The page token is the next bucket of the catalog.
+absl::Status FillList(VolumeBackend* backend, const v1::ListLogsRequest& request,
+                      v1::ListLogsResponse* response) {
+  ASSIGN_OR_RETURN(const std::unique_ptr<LogView> view, LogView::OpenCurrent(backend));
+  response->set_read_point(view->read_point().value());
+  if (!request.log().empty()) {
+    ASSIGN_OR_RETURN(const records::RecordLog log, records::FindLog(view->space(), request.log()));
+    return Describe(log, response->add_logs());
+  }
+  uint64_t bucket = request.page_token();
+  for (size_t bytes = 0; bucket < records::kBuckets && bytes < kListResponseBytes;) {
+    ASSIGN_OR_RETURN(const std::vector<records::RecordLog> logs,
+                     records::ListLogs(view->space(), &bucket, /*count=*/1));
+    for (const records::RecordLog& log : logs) {
+      v1::LogDescription* const description = response->add_logs();
+      RETURN_IF_ERROR(Describe(log, description));
+      bytes += description->ByteSizeLong();
+    }
+  }
+  if (bucket < records::kBuckets) response->set_next_page_token(bucket);
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+run::WorkerPool& LogService::pool() {
+  std::lock_guard lock(mutex_);
+  if (pool_ == nullptr) pool_ = std::make_unique<run::WorkerPool>("record-logs", kLogWorkers);
+  return *pool_;
+}
+
+std::shared_ptr<LogWatch> LogService::WatchOf(VolumeUse use) {
+  run::WorkerPool& workers = pool();
+  std::lock_guard lock(mutex_);
+  std::shared_ptr<LogWatch> watch = watch_.lock();
+  if (watch == nullptr || &watch->backend() != &*use) {
+    watch_ = watch = std::make_shared<LogWatch>(std::move(use), &workers);
+  }
+  return watch;
+}
+
+void LogService::FillStatus(v1::ComputeStatus* status) const {
+  status->set_knows_raw_volumes(true);
+  if (auto summary = upkeep_.summary()) *status->mutable_raw() = *std::move(summary);
+}
+
+// The request and the response live until the reactor has finished.
+grpc::ServerUnaryReactor* LogService::Commit(grpc::CallbackServerContext* context,
+                                             compute::RoomUse room, Change change,
+                                             std::function<void(uint64_t)> committed) {
+  auth::Login login;
+  absl::StatusOr<VolumeUse> taken = volumes_.TakeOfWriter(*context, &login);
+  if (!taken.ok()) {
+    rpc::SayNothingWasDone(context);
+    return FinishNow(context, taken.status());
+  }
+  auto use = std::make_shared<VolumeUse>(*std::move(taken));
+  const SharedUse held = use;  // as in FinishWhenCurrent
+  VolumeBackend& backend = **use;
+  grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
+  backend.appender.value().ChangeLogs(
+      [&backend, change = std::move(change)](records::LogSpace* space) {
+        return change(space, backend.volume.epoch());
+      },
+      room, backend.options.commit_timeout,
+      [use = std::move(use), &backend, context, reactor,
+       committed = std::move(committed)](const absl::StatusOr<Lsn>& lsn) mutable {
+        if (!lsn.ok()) {
+          rpc::SayNothingWasDone(context);
+          return Finish(reactor, &use, lsn.status());
+        }
+        committed(lsn->value());
+        backend.volume.WhenDurable(
+            *lsn, backend.options.commit_timeout,
+            [use = std::move(use), reactor](const absl::Status& durable) mutable {
+              Finish(reactor, &use, durable);
+            });
+      });
+  return reactor;
+}
+
+grpc::ServerUnaryReactor* LogService::Open(grpc::CallbackServerContext* context,
+                                           const v1::OpenLogRequest* request,
+                                           v1::OpenLogResponse* response) {
+  const auto open = [request, response](records::LogSpace* space, VolumeEpoch epoch) {
+    const absl::StatusOr<records::RecordLog> log = records::OpenLog(space, request->log(), epoch);
+    if (!log.ok()) return log.status();
+    response->set_term(log->head().term);
+    response->set_start(log->head().start.position);
+    response->set_end(log->head().end.position);
+    return absl::OkStatus();
+  };
+  return Commit(context, compute::RoomUse::kReuses, open, [](uint64_t) {});
+}
+
+grpc::ServerUnaryReactor* LogService::Trim(grpc::CallbackServerContext* context,
+                                           const v1::TrimLogRequest* request,
+                                           v1::TrimLogResponse* response) {
+  const auto trim = [request](records::LogSpace* space, VolumeEpoch) -> absl::Status {
+    ASSIGN_OR_RETURN(records::RecordLog log, records::FindLog(space, request->log()));
+    return log.Trim(request->before(), request->force());
+  };
+  return Commit(context, compute::RoomUse::kFrees, trim,
+                [response](uint64_t lsn) { response->set_commit_lsn(lsn); });
+}
+
+// A consumer must be able to move its cursor on a full disk, so that the log can be trimmed.
+grpc::ServerUnaryReactor* LogService::SetCursor(grpc::CallbackServerContext* context,
+                                                const v1::SetCursorRequest* request,
+                                                v1::SetCursorResponse* response) {
+  const auto set = [request](records::LogSpace* space, VolumeEpoch) -> absl::Status {
+    ASSIGN_OR_RETURN(records::RecordLog log, records::FindLog(space, request->log()));
+    return log.SetCursor(request->cursor(), request->has_position()
+                                                ? std::optional(request->position())
+                                                : std::nullopt);
+  };
+  return Commit(context, compute::RoomUse::kFrees, set,
+                [response](uint64_t lsn) { response->set_commit_lsn(lsn); });
+}
+
+grpc::ServerUnaryReactor* LogService::Delete(grpc::CallbackServerContext* context,
+                                             const v1::DeleteLogRequest* request,
+                                             v1::DeleteLogResponse* response) {
+  const auto remove = [request](records::LogSpace* space, VolumeEpoch) {
+    return records::DeleteLog(space, request->log());
+  };
+  return Commit(context, compute::RoomUse::kFrees, remove,
+                [response](uint64_t lsn) { response->set_commit_lsn(lsn); });
+}
+
+grpc::ServerWriteReactor<v1::ReadLogRecordsResponse>* LogService::Read(
+    grpc::CallbackServerContext* context, const v1::ReadLogRecordsRequest* request) {
+  auth::Login login;
+  absl::StatusOr<VolumeUse> use = volumes_.Take(*context, &login);
+  if (!use.ok()) {
+    return new RefusedCall<grpc::ServerWriteReactor<v1::ReadLogRecordsResponse>>(use.status());
+  }
+  return RecordStream::Start(context, WatchOf(*std::move(use)), *request, std::move(login));
+}
+
+grpc::ServerUnaryReactor* LogService::List(grpc::CallbackServerContext* context,
+                                           const v1::ListLogsRequest* request,
+                                           v1::ListLogsResponse* response) {
+  auth::Login login;
+  absl::StatusOr<VolumeUse> taken = volumes_.Take(*context, &login);
+  if (!taken.ok()) return FinishNow(context, taken.status());
+  grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
+  pool().Post(
+      [use = std::make_shared<VolumeUse>(*std::move(taken)), reactor, request, response]() mutable {
+        const absl::Status listed = FillList(&**use, *request, response);
+        Finish(reactor, &use, listed);
+      });
+  return reactor;
+}
+
+}  // namespace sextant::server

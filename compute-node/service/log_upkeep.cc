@@ -1,0 +1,133 @@
+// See log_upkeep.h.
+#include "compute-node/service/log_upkeep.h"
+
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "common/base/status.h"
+#include "common/rpc/logging.h"
+#include "common/run/clock.h"
+#include "compute-node/records/catalog.h"
+#include "compute-node/records/reclaim.h"
+#include "compute-node/service/log_view.h"
+
+namespace sextant::server {
+namespace {
+
+constexpr size_t kLogsInStatus = 100;
+constexpr size_t kCursorsInStatus = 1000;
+constexpr absl::Duration kLongestReclaimRest = absl::Milliseconds(200);
+
+absl::StatusOr<v1::RawVolumeProgress> Summarize(LogView* view) {
+  uint64_t bucket = 0;
+  ASSIGN_OR_RETURN(std::vector<records::RecordLog> logs,
+                   records::ListLogs(view->space(), &bucket, kLogsInStatus));
+  std::ranges::sort(logs, {}, [](const records::RecordLog& log) { return log.head().name.view(); });
+  v1::RawVolumeProgress summary;
+  summary.set_read_point(view->read_point().value());
+  size_t cursor_count = 0;
+  for (const records::RecordLog& log : logs) {
+    const records::Head& head = log.head();
+    cursor_count += head.cursor_count;
+    if (summary.logs().size() == kLogsInStatus || cursor_count > kCursorsInStatus) break;
+    v1::RecordLogProgress* const row = summary.add_logs();
+    row->set_name(std::string(head.name.view()));
+    row->set_term(head.term);
+    row->set_start(head.start.position);
+    row->set_end(head.end.position);
+    row->set_bytes(head.end.offset - head.start.offset);
+    ASSIGN_OR_RETURN(const std::vector<records::Cursor> cursors, log.Cursors());
+    for (const records::Cursor& cursor : cursors) {
+      v1::RecordLogProgress::Cursor* const out = row->add_cursors();
+      out->set_name(cursor.name);
+      out->set_position(cursor.position);
+    }
+  }
+  return summary;
+}
+
+}  // namespace
+
+std::optional<v1::RawVolumeProgress> LogUpkeep::summary() const {
+  std::lock_guard lock(mutex_);
+  return summary_;
+}
+
+void LogUpkeep::NoteTrouble(const absl::Status& trouble) {
+  std::lock_guard lock(mutex_);
+  if (summary_.has_value()) summary_.emplace().set_trouble(std::string(trouble.message()));
+}
+
+void LogUpkeep::Tick(absl::StatusOr<VolumeUse> use) {
+  const absl::Status open = use.ok() ? (*use)->volume.CheckOpen() : use.status();
+  if (!open.ok()) return NoteTrouble(open);
+  if (is_looking_.exchange(true)) return;
+  const auto shared = std::make_shared<VolumeUse>(*std::move(use));
+  (*shared)->engine_pages.Find(/*is_physical=*/false, (*shared)->options.commit_timeout,
+                               [this, shared](const absl::StatusOr<raw::PageMap>& map) {
+                                 if (!map.ok() || map->is_identity()) {
+                                   is_looking_ = false;
+                                   return;
+                                 }
+                                 pool_().Post([this, shared] {
+                                   Look(shared);
+                                   is_looking_ = false;
+                                 });
+                               });
+}
+
+void LogUpkeep::Look(const SharedUse& use) {
+  VolumeBackend& backend = **use;
+  const auto read = [&]() -> absl::Status {
+    ASSIGN_OR_RETURN(const std::unique_ptr<LogView> view, LogView::Open(&backend.volume));
+    ASSIGN_OR_RETURN(const records::Directory directory, view->space()->LoadDirectory());
+    ASSIGN_OR_RETURN(v1::RawVolumeProgress summary, Summarize(view.get()));
+    summary.set_log_count(directory.log_count);
+    has_trimmed_pages_ = directory.first_to_reclaim != records::kNoExtent;
+    std::lock_guard lock(mutex_);
+    summary_ = std::move(summary);
+    return absl::OkStatus();
+  };
+  std::unique_lock lock(mutex_);
+  const bool is_unchanged = summary_ && summary_->read_point() == backend.volume.vdl().value();
+  if (!summary_.has_value()) summary_.emplace().set_trouble("the logs are being read");
+  lock.unlock();
+  if (const absl::Status status = is_unchanged ? absl::OkStatus() : read(); !status.ok()) {
+    return NoteTrouble(status);
+  }
+  const bool writes = backend.appender.has_value() && !backend.options.is_mirror;
+  if (writes && has_trimmed_pages_ && !is_reclaiming_.exchange(true)) Reclaim(use);
+}
+
+// Each step waits for its quorum and then rests as long as it took, so commits keep their share.
+void LogUpkeep::Reclaim(const SharedUse& use) {
+  const Instant began = run::Now();
+  const auto has_worked = std::make_shared<bool>(false);
+  const auto finish = [this, use, began, has_worked](const absl::Status& status) {
+    if (status.ok() && *has_worked) {
+      return pool_().After(std::min(run::Now() - began, kLongestReclaimRest),
+                           [this, use] { Reclaim(use); });
+    }
+    if (absl::IsDataLoss(status)) {
+      spdlog::error("trimmed records cannot be freed{}", rpc::Fields("error", status));
+    }
+    is_reclaiming_ = false;  // the next tick tries again
+  };
+  const absl::Duration timeout = (*use)->options.commit_timeout;
+  (*use)->appender.value().ChangeLogs(
+      [has_worked](records::LogSpace* space) -> absl::Status {
+        ASSIGN_OR_RETURN(*has_worked, records::Reclaim(space));
+        return absl::OkStatus();
+      },
+      compute::RoomUse::kFrees, timeout,
+      [use, timeout, finish](const absl::StatusOr<Lsn>& lsn) {
+        if (!lsn.ok()) return finish(lsn.status());
+        (*use)->volume.WhenDurable(*lsn, timeout, finish);
+      });
+}
+
+}  // namespace sextant::server
