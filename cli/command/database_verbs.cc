@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "absl/time/clock.h"
+#include "backup/files/raw_volume.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/database_command.h"
 #include "cli/command/database_views.h"
@@ -24,7 +25,7 @@ namespace sextant::cli {
 namespace {
 
 struct DatabaseVerbFlags {
-  std::string name, preset;
+  std::string name, preset, engine = "sql";
   std::optional<uint32_t> readers, page_bytes;
   int timeout_ms = 60'000;
   bool is_confirmed = false, is_forced = false;
@@ -57,6 +58,10 @@ absl::Status CreateVerb(const GlobalOptions& options, const DatabaseVerbFlags& f
   RETURN_IF_ERROR(cluster->Create(
       {.name = flags.name, .readers = flags.readers, .page_bytes = flags.page_bytes}, deadline));
   ASSIGN_OR_RETURN(const GlobalOptions created, cluster->OptionsOf(flags.name));
+  if (flags.engine == "raw") {
+    ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, ComputeEndpoints(created));
+    RETURN_IF_ERROR(backup::MakeRawVolume(endpoints));
+  }
   if (!flags.preset.empty()) RETURN_IF_ERROR(ApplyPreset(created, flags.preset));
   RETURN_IF_ERROR(PrintDatabase(options, flags.name));
   std::cerr << flags.name << " has no users yet"
@@ -152,6 +157,11 @@ void AddDatabaseVerbs(CLI::App* noun, Cli* cli) {
   create->add_option("--readers", flags->readers, "Number of readers [as many as main has].")
       ->check(CLI::Range(0, 15));
   create->add_option("--page-size", flags->page_bytes, "Size of a page in bytes [that of main].");
+  create
+      ->add_option("--engine", flags->engine,
+                   "Makes a SQL database, or a raw volume for record logs and other engines.")
+      ->capture_default_str()
+      ->transform(CLI::IsMember({"sql", "raw"}, CLI::ignore_case));
   AddPresetOption(create, &flags->preset);
   create->add_option("--timeout-ms", flags->timeout_ms, "Time limit for its nodes to serve.")
       ->capture_default_str()
