@@ -118,6 +118,8 @@ absl::Status RecordLogs::Delete(const std::string& log) {
   return absl::OkStatus();
 }
 
+AppendTransport RecordLogs::append_transport() const { return calls_->transport(); }
+
 absl::StatusOr<LogFacts> RecordLogs::Describe(const std::string& log) {
   RETURN_IF_ERROR(raw::CheckName("log", log));
   v1::ListLogsRequest request;

@@ -120,6 +120,8 @@ class RecordLogs {
   absl::StatusOr<LogFacts> Describe(const std::string& log);
   // By name.
   absl::StatusOr<std::vector<LogFacts>> List();
+  // What carried the latest append of its writers.
+  AppendTransport append_transport() const;
 
  private:
   const std::shared_ptr<VolumeCalls> calls_;

@@ -82,6 +82,10 @@ GOALS = [
     Goal("11", "p50 with a zone dead, to the whole cluster's (worst load)", "x", 1.1, True,
          worst_of_members("zone-dead", "p50_us")),
     Goal("11", "p50 with one member slow (worst load)", "x", 1.1, True, worst_of_members("one-slow", "p50_us")),
+    *(Goal("", f"ordered record appends/s, {clients} in flight, to {peer}", "x", limit, False,
+           ratio(f"records/{name}/clients:{clients}", "per_second", f"records/{other}/clients:{clients}"))
+      for name, other, peer, limit in [("records", "pages", "unordered page appends", 0.9),
+                                       ("records", "etcd", "etcd's puts", 1.0)] for clients in (1, 16, 256)),
     Goal("", "p99 with a zone dead (worst load)", "x", 1.5, True, worst_of_members("zone-dead", "p99_us")),
     Goal("", "p99 with one member slow (worst load)", "x", 1.5, True, worst_of_members("one-slow", "p99_us")),
     Goal("", "reader's lag p99 at full load", "ms", 20, True, median("lag/rate:0", "lag_p99_ms")),

@@ -49,6 +49,8 @@ def details(figures):
     return [
         section(figures, "Appends and the floors", ["floor/", "append/", "ext4-journal/"],
                 [*LATENCY, ("page misses", "misses")], ("", "in flight")),
+        section(figures, "Record appends, page appends and etcd's puts, of 256 bytes", ["records/"], LATENCY,
+                ("", "in flight")),
         section(figures, "Single-row upserts, one load for all", ["load/"],
                 [*LATENCY, ("replicas behind ms", "behind_ms")], ("", "clients")),
         section(figures, "Single-row reads, one load for all", ["read/sextant", "read/postgres", "read/mariadb"], LATENCY,

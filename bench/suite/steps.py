@@ -7,6 +7,7 @@ from collections import namedtuple
 import children
 import conditions
 import journaled_disk
+import records
 import round_trips
 import scale
 import sysbench
@@ -212,6 +213,7 @@ def steps_of(round_, short):
     return [
         Step("floor", 52, False, round_.floor("floor/")),
         Step("append", 22, False, round_.cluster("^append/")),
+        Step("records", 50, False, records.Records(round_.tools, round_.take, round_.times.seconds).run),
         Step("sextant", 70, False, round_.sextant),
         Step("postgres", 60, False, round_.peer("postgres")),
         Step("members", 90, False, round_.cluster("^members/")),

@@ -1,27 +1,38 @@
 // See append_load.h.
 #include "cli/bench/append_load.h"
 
+#include <algorithm>
+#include <cstring>
 #include <utility>
 
 #include "common/base/text.h"
 
 namespace sextant::cli {
 
-AppendLoad::AppendLoad(const BenchOptions& options, MakeEdits make_edits)
-    : make_edits_(std::move(make_edits)),
-      interval_(options.rate > 0 ? static_cast<int64_t>(1e9 / options.rate) : 0),
+client::VolumeOptions OptionsOfLoad(const BenchOptions& options) {
+  return {.preference = client::Preference::kOnly,
+          .patience = absl::Seconds(5),
+          .append_timeout = absl::Milliseconds(options.timeout_ms)};
+}
+
+std::string DrawValue(Prng* prng, size_t bytes) {
+  std::string value(bytes, '\0');
+  for (size_t i = 0; i < bytes; i += 8) {
+    const uint64_t random = prng->Next();
+    std::memcpy(value.data() + i, &random, std::min<size_t>(8, bytes - i));
+  }
+  return value;
+}
+
+AppendLoad::AppendLoad(const BenchOptions& options,
+                       std::vector<std::unique_ptr<AppendStream>> streams)
+    : interval_(options.rate > 0 ? static_cast<int64_t>(1e9 / options.rate) : 0),
+      streams_(std::move(streams)),
       clients_(static_cast<size_t>(options.clients)),
       due_(Clock::now()) {
-  // The counters of the report are those of one node, so the load does not follow another writer.
-  const client::VolumeOptions of_volume{.preference = client::Preference::kOnly,
-                                        .patience = absl::Seconds(5),
-                                        .append_timeout = absl::Milliseconds(options.timeout_ms)};
-  for (int i = 0; i < options.streams; ++i) {
-    volumes_.push_back(std::make_unique<client::Volume>(std::vector{options.endpoint}, of_volume));
-  }
   std::lock_guard lock(mutex_);
   for (size_t i = 0; i < clients_.size(); ++i) {
-    clients_[i].volume = volumes_[i % volumes_.size()].get();
+    clients_[i].stream = streams_[i % streams_.size()].get();
     Want(&clients_[i], Clock::now());
   }
 }
@@ -32,13 +43,13 @@ const LoadResult& AppendLoad::Stop() {
     is_stopping_ = true;
   }
   timers_.Shutdown();
-  for (const auto& volume : volumes_) {
-    const client::AppendTransport used = volume->append_transport();
+  for (const auto& stream : streams_) {
+    const client::AppendTransport used = stream->transport();
     if (used == client::AppendTransport::kNone) continue;
     const char* const name = used == client::AppendTransport::kChannel ? "channel" : "grpc";
     transport_ = transport_.empty() || transport_ == name ? name : "mixed";
   }
-  volumes_.clear();
+  streams_.clear();
   return result_;
 }
 
@@ -54,9 +65,7 @@ void AppendLoad::Want(Client* client, Clock::time_point now) {
 
 void AppendLoad::Send(Client* client, Clock::time_point since) {
   client->start = since;
-  client->volume->AppendAsync(make_edits_(), [this, client](const absl::StatusOr<uint64_t>& lsn) {
-    Answered(client, lsn.status());
-  });
+  client->stream->Send([this, client](const absl::Status& status) { Answered(client, status); });
 }
 
 void AppendLoad::Answered(Client* client, const absl::Status& status) {
@@ -76,8 +85,7 @@ void AppendLoad::Answered(Client* client, const absl::Status& status) {
   }
   ++answered_;
   if (is_stopping_ || is_broken_) return;
-  if (absl::IsUnavailable(status) || absl::IsFailedPrecondition(status) ||
-      absl::IsUnauthenticated(status)) {
+  if (!status.ok() && client->stream->IsFinal(status)) {
     result_.broken = status;
     is_broken_ = true;
     return;

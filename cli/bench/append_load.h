@@ -17,17 +17,31 @@
 #include "cli/bench/bench.h"
 #include "cli/bench/load_generator.h"
 #include "client/volume.h"
+#include "common/base/prng.h"
 #include "common/run/timer_queue.h"
 
 namespace sextant::cli {
 
+// One connection of the load. Its destructor waits for the appends that are under way.
+class AppendStream {
+ public:
+  virtual ~AppendStream() = default;
+  // Makes the next append and sends it; one call at a time, for all streams together.
+  virtual void Send(std::function<void(const absl::Status&)> done) = 0;
+  // Whether no append can succeed after this error.
+  virtual bool IsFinal(const absl::Status& error) const = 0;
+  virtual client::AppendTransport transport() const = 0;
+};
+
+// The counters of the report are those of one node, so the load does not follow another writer.
+client::VolumeOptions OptionsOfLoad(const BenchOptions& options);
+// Random bytes for one append.
+std::string DrawValue(Prng* prng, size_t bytes);
+
 class AppendLoad {
  public:
-  // Makes the next mini-transaction; one call at a time.
-  using MakeEdits = std::function<std::vector<client::PageEdit>()>;
-
-  // The clients are spread evenly over options.streams connections.
-  AppendLoad(const BenchOptions& options, MakeEdits make_edits);
+  // The clients are spread evenly over the streams.
+  AppendLoad(const BenchOptions& options, std::vector<std::unique_ptr<AppendStream>> streams);
   ~AppendLoad() { Stop(); }
   AppendLoad(const AppendLoad&) = delete;
 
@@ -42,7 +56,7 @@ class AppendLoad {
  private:
   using Clock = std::chrono::steady_clock;
   struct Client {
-    client::Volume* volume = nullptr;
+    AppendStream* stream = nullptr;
     Clock::time_point start;  // when its append wanted to go out
   };
 
@@ -51,17 +65,16 @@ class AppendLoad {
   void Want(Client* client, Clock::time_point now);
   void Send(Client* client, Clock::time_point since);
 
-  const MakeEdits make_edits_;
   const Clock::duration interval_;  // between appends; zero: as fast as they are answered
-  std::vector<std::unique_ptr<client::Volume>> volumes_;
+  std::vector<std::unique_ptr<AppendStream>> streams_;
   std::vector<Client> clients_;
   run::TimerQueue timers_;
   std::string transport_;
   std::atomic<bool> is_measuring_{false}, is_broken_{false};
   std::atomic<uint64_t> answered_{0};
 
-  std::mutex mutex_;       // of what follows
-  Clock::time_point due_;  // of the next append
+  std::recursive_mutex mutex_;  // of what follows; a stream that has failed answers inside Send
+  Clock::time_point due_;       // of the next append
   bool is_stopping_ = false;
   LoadResult result_;
 };

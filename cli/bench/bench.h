@@ -23,7 +23,7 @@ std::vector<std::string> WorkloadNames();
 struct BenchOptions {
   std::string endpoint;
   int clients = 16;
-  int streams = 0;  // log only: a SQL session is a stream; 0: one that all clients share
+  int streams = 0;  // not for sql: a SQL session is a stream; 0: one that all clients share
   double seconds = 10;
   double warmup_seconds = 2;
   uint32_t value_bytes = 0;               // of each edit or row
@@ -58,6 +58,11 @@ using BenchProgress = std::function<void(const std::string&)>;
 // Volume::AppendAsync. Works on the volume's last pages, and refuses (FAILED_PRECONDITION)
 // where a database reaches into them. A warm-up begins by loading them into the writer's cache.
 absl::StatusOr<BenchReport> RunLogBench(const BenchOptions& options, const BenchProgress& progress);
+
+// Appends records of value_bytes through RecordWriter::AppendAsync. Each stream has a log of its
+// own, which is deleted afterwards.
+absl::StatusOr<BenchReport> RunRecordBench(const BenchOptions& options,
+                                           const BenchProgress& progress);
 
 // Runs options.workload through one SqlService session a client, each transaction one request.
 // In a table of its own, sextant_bench, which is made, filled and dropped.

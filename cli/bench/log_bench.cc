@@ -86,6 +86,37 @@ absl::Status WarmPages(Stub* stub, const std::string& endpoint, const PageSpan& 
   return absl::OkStatus();
 }
 
+class PageEditStream final : public AppendStream {
+ public:
+  PageEditStream(const BenchOptions& options, const PageSpan& span, Prng* prng)
+      : span_(span),
+        bytes_(options.value_bytes),
+        prng_(*prng),
+        volume_({options.endpoint}, OptionsOfLoad(options)) {}
+
+  void Send(std::function<void(const absl::Status&)> done) override {
+    std::vector<client::PageEdit> edits(1);
+    edits[0].page = span_.first + prng_.Below(span_.count);
+    client::PageEdit::Range& range = edits[0].ranges.emplace_back();
+    range.offset = static_cast<uint32_t>(prng_.Below(span_.page_bytes - bytes_ + 1));
+    range.bytes = DrawValue(&prng_, bytes_);
+    MarkShortEdit(&edits[0]);
+    volume_.AppendAsync(std::move(edits),
+                        [done = std::move(done)](const auto& lsn) { done(lsn.status()); });
+  }
+  bool IsFinal(const absl::Status& error) const override {
+    return absl::IsUnavailable(error) || absl::IsFailedPrecondition(error) ||
+           absl::IsUnauthenticated(error);
+  }
+  client::AppendTransport transport() const override { return volume_.append_transport(); }
+
+ private:
+  const PageSpan span_;
+  const uint32_t bytes_;
+  Prng& prng_;
+  client::Volume volume_;
+};
+
 }  // namespace
 
 absl::StatusOr<BenchReport> RunLogBench(const BenchOptions& options,
@@ -99,20 +130,9 @@ absl::StatusOr<BenchReport> RunLogBench(const BenchOptions& options,
   ASSIGN_OR_RETURN(const PageSpan span, ChoosePages(&stub, options));
   Prng prng(options.seed);
   if (options.warmup_seconds > 0) RETURN_IF_ERROR(WarmPages(&stub, options.endpoint, span));
-  AppendLoad load(report.options, [&] {
-    std::vector<client::PageEdit> edits(1);
-    edits[0].page = span.first + prng.Below(span.count);
-    client::PageEdit::Range& range = edits[0].ranges.emplace_back();
-    range.offset = static_cast<uint32_t>(prng.Below(span.page_bytes - options.value_bytes + 1));
-    range.bytes.resize(options.value_bytes);
-    for (size_t i = 0; i < range.bytes.size(); i += 8) {
-      const uint64_t random = prng.Next();
-      std::copy_n(reinterpret_cast<const char*>(&random),
-                  std::min<size_t>(8, range.bytes.size() - i), range.bytes.data() + i);
-    }
-    MarkShortEdit(&edits[0]);
-    return edits;
-  });
+  std::vector<std::unique_ptr<AppendStream>> connections(report.options.streams);
+  for (auto& stream : connections) stream = std::make_unique<PageEditStream>(options, span, &prng);
+  AppendLoad load(report.options, std::move(connections));
   RETURN_IF_ERROR(Measure(&load, progress, &report));
   report.transport = load.transport();
   return report;

@@ -1,4 +1,4 @@
-// `sextant bench log|sql`: flags and output of the cluster benchmarks.
+// `sextant bench log|records|sql`: flags and output of the cluster benchmarks.
 #include <iostream>
 #include <memory>
 #include <random>
@@ -67,7 +67,10 @@ void AddBench(CLI::App* noun, Cli* cli, const char* name, const char* help, RunB
       ->check(rpc::kNotNegative)
       ->capture_default_str();
   verb->add_option("--seed", flags->seed, "Seed for pages, keys and values [a new one].");
-  if (std::string(name) == "log") {
+  if (std::string(name) == "records") {
+    verb->add_option("--streams", flags->streams, "Number of logs that the clients share [1].")
+        ->check(CLI::Range(0, 1000));
+  } else if (std::string(name) == "log") {
     verb->add_option("--streams", flags->streams, "Number of streams that the clients share [1].")
         ->check(CLI::Range(0, 100000));
     verb->add_option("--pages", flags->pages,
@@ -96,6 +99,8 @@ void AddBenchCommands(CLI::App* app, Cli* cli) {
   noun->require_subcommand(1);
   AddBench(noun, cli, "log", "Appends mini-transactions of one random page edit (VolumeService).",
            RunLogBench, 256);
+  AddBench(noun, cli, "records", "Appends records in order to logs of its own in a raw volume.",
+           RunRecordBench, 256);
   AddBench(noun, cli, "sql", "Runs transactions on a table of its own (SqlService).", RunSqlBench,
            64);
 }
