@@ -38,6 +38,7 @@ sextant_binary(sextant RPC
           command/shard_access.cc command/shard_command.cc shard/key_watch.cc shard/sharded_database.cc shard/split.cc
           command/locked_cluster.cc command/locked_remote.cc command/node_command.cc command/node_drain.cc command/period.cc
           command/fleet_command.cc
+          command/engine_option.cc
           command/remote.cc command/remote_adoption.cc command/remote_regions.cc command/remote_restart.cc command/set_up_command.cc
   DEPS sextant_agent sextant_archived_changes sextant_cluster_shards absl::cleanup sextant_backup sextant_edge_routes sextant_binlog_log sextant_cli sextant_cluster_client sextant_cluster
        sextant_fault_operations sextant_local_machines sextant_recovery sextant_region_links sextant_rpc CURL::libcurl)

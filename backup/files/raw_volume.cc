@@ -46,7 +46,7 @@ absl::Status MakeRawVolume(const std::vector<std::string>& endpoints) {
   }));
   if (is_written) {
     return absl::FailedPreconditionError(
-        "this database has data, and only a new one can become raw: choose another name");
+        "this database has data, and only a new one can become a raw volume");
   }
   ASSIGN_OR_RETURN(std::string header, EmptyDatabase(facts.page_bytes));
   raw::MarkAsRaw(&header);

@@ -15,6 +15,7 @@
 #include "cli/command/cluster_status.h"
 #include "cli/command/context.h"
 #include "cli/command/database_command.h"
+#include "cli/command/engine_option.h"
 #include "cli/command/named_databases.h"
 #include "cli/command/region_relay.h"
 #include "cli/command/region_start.h"
@@ -37,7 +38,7 @@ struct ClusterFlags {
   Names targets;
   Names regions, latencies, zone_latencies;
   std::string zone_jitter;
-  std::string preset;
+  std::string preset, engine;
   std::optional<size_t> shards, machines;
   std::string log_level;
   bool no_wait = false;
@@ -69,6 +70,7 @@ MachinesRequest RequestOf(const ClusterFlags& flags) {
           .count = flags.machines,
           .shards = flags.shards,
           .preset = flags.preset,
+          .engine = flags.engine,
           .log_level = flags.log_level,
           .waits = !flags.no_wait,
           .deadline = absl::Now() + absl::Milliseconds(flags.timeout_ms)};
@@ -140,6 +142,35 @@ absl::Status CheckShardsFlag(const std::string& dir, const ClusterFlags& flags, 
   return absl::InvalidArgumentError(Text("--shards does not work with ", conflict));
 }
 
+absl::Status CheckEngineFlag(const std::string& dir, const ClusterFlags& flags) {
+  const absl::StatusOr<ClusterState> state = LoadState(dir);
+  if (!flags.engine.empty() &&
+      (flags.settings.mode == "binlog" || (state.ok() && state->settings.is_binlog()))) {
+    return absl::InvalidArgumentError(
+        "--engine does not work with --mode binlog, which has no volume");
+  }
+  RETURN_IF_ERROR(RefuseWithRaw(flags.engine, "--preset", !flags.preset.empty()));
+  RETURN_IF_ERROR(RefuseWithRaw(flags.engine, "--shards", flags.shards.value_or(1) > 1));
+  return RefuseWithRaw(flags.engine, "--no-wait", flags.no_wait);
+}
+
+// Any of the regions may be the primary.
+absl::StatusOr<GlobalOptions> OptionsOfAllRegions(GlobalOptions all) {
+  ASSIGN_OR_RETURN(const std::vector<Region> regions, LoadRegions(all.dir));
+  for (const Region& region : regions) {
+    RETURN_IF_ERROR(SpeakTo(region.dir, region.state));
+    for (const std::string& node : region.state.ComputeAddresses()) all.endpoints.push_back(node);
+  }
+  return all;
+}
+
+absl::Status ApplyEngineFlag(const GlobalOptions& options, const ClusterFlags& flags,
+                             absl::Time deadline) {
+  if (flags.engine.empty() || flags.no_wait) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const GlobalOptions all, OptionsOfAllRegions(options));
+  return ApplyEngine(all, flags.engine, deadline);
+}
+
 absl::Status Up(const GlobalOptions& options, const ClusterFlags& flags) {
   const absl::Time deadline = absl::Now() + absl::Milliseconds(flags.timeout_ms);
   ASSIGN_OR_RETURN(const bool has_regions, HasRegions(options.dir));
@@ -149,6 +180,7 @@ absl::Status Up(const GlobalOptions& options, const ClusterFlags& flags) {
   if (has_regions || !flags.regions.empty()) {
     RETURN_IF_ERROR(StartRegions(options.dir, flags.regions, flags.latencies, flags.settings,
                                  flags.log_level, flags.no_wait, deadline, PrintProgress));
+    RETURN_IF_ERROR(ApplyEngineFlag(options, flags, deadline));
     std::cout << "the regions are up in " << options.dir << ": `sextant region list --dir "
               << options.dir << "` shows them, and --dir " << options.dir
               << "/REGION selects one of them for a command\n";
@@ -172,6 +204,7 @@ absl::Status Up(const GlobalOptions& options, const ClusterFlags& flags) {
     }
     return started;
   }
+  RETURN_IF_ERROR(ApplyEngineFlag(options, flags, deadline));
   std::vector<NodeOutcome> ignored;
   RETURN_IF_ERROR(
       StartDatabases(cluster.dir(), flags.log_level, flags.no_wait, deadline, &ignored));
@@ -198,17 +231,13 @@ absl::Status UpWithPreset(const GlobalOptions& options, const ClusterFlags& flag
         "--preset does not work with --no-wait: run `sextant database set --preset` afterwards");
   }
   RETURN_IF_ERROR(Up(options, flags));
-  GlobalOptions all = options;  // any of the regions may be the primary
-  ASSIGN_OR_RETURN(const std::vector<Region> regions, LoadRegions(options.dir));
-  for (const Region& region : regions) {
-    RETURN_IF_ERROR(SpeakTo(region.dir, region.state));
-    for (const std::string& node : region.state.ComputeAddresses()) all.endpoints.push_back(node);
-  }
+  ASSIGN_OR_RETURN(const GlobalOptions all, OptionsOfAllRegions(options));
   return ApplyPreset(all, flags.preset);
 }
 
 int RunUp(GlobalOptions options, const ClusterFlags& flags) {
   options.dir = WholeCluster(options.dir);
+  if (const absl::Status fits = CheckEngineFlag(options.dir, flags); !fits.ok()) return Fail(fits);
   const bool has_machines = flags.machines.has_value() || HasMachineList(options.dir);
   const absl::Status status =
       has_machines ? UpWithMachines(options, flags) : UpWithPreset(options, flags);
@@ -351,6 +380,7 @@ void AddUp(CLI::App* noun, Cli* cli, ClusterFlags* flags) {
       ->default_str("10GiB");
   verb->add_option("--protection-groups", flags->settings.protection_groups,
                    "Number of protection groups (new clusters only) [1].");
+  AddEngineOption(verb, &flags->engine);
   AddPresetOption(verb, &flags->preset);
   verb->add_option("--shards", flags->shards,
                    "Number of shards of an empty database, each with a writer and readers [1].")

@@ -158,6 +158,7 @@ absl::Status StartAndInit(const GlobalOptions& options, const MachineList& list,
                 .segment_bytes = settings.segment_bytes,
                 .protection_groups = settings.protection_groups},
        .preset = request.preset,
+       .engine = request.engine,
        .timeout_ms = static_cast<int>(absl::ToInt64Milliseconds(request.deadline - absl::Now()))});
 }
 

@@ -18,7 +18,7 @@ struct MachinesRequest {
   RequestedSettings settings;
   std::optional<size_t> count;  // set if the folder is new
   std::optional<size_t> shards;
-  std::string preset, log_level;
+  std::string preset, engine, log_level;
   bool waits = true;  // until the nodes serve; `up` always does
   absl::Time deadline;
 };

@@ -1,20 +1,22 @@
 // `sextant database create`, `list`, `scale` and `drop`.
+#include <algorithm>
 #include <iostream>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
 
 #include "absl/time/clock.h"
-#include "backup/files/raw_volume.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/database_command.h"
 #include "cli/command/database_views.h"
 #include "cli/command/downgrade_check.h"
+#include "cli/command/engine_option.h"
 #include "cli/command/locked_cluster.h"
 #include "cli/command/named_databases.h"
 #include "cli/command/remote.h"
 #include "cli/command/shard_access.h"
 #include "client/admin/status_client.h"
+#include "client/volume.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
@@ -25,7 +27,7 @@ namespace sextant::cli {
 namespace {
 
 struct DatabaseVerbFlags {
-  std::string name, preset, engine = "sql";
+  std::string name, preset, engine;
   std::optional<uint32_t> readers, page_bytes;
   int timeout_ms = 60'000;
   bool is_confirmed = false, is_forced = false;
@@ -48,20 +50,42 @@ absl::Status PrintDatabase(const GlobalOptions& options, const std::string& name
   return absl::OkStatus();
 }
 
-absl::Status CreateVerb(const GlobalOptions& options, const DatabaseVerbFlags& flags) {
+// An interrupted `create --engine raw` leaves a database that serves, and that was never written.
+bool MayLackOnlyMark(const GlobalOptions& options, const std::string& name) {
+  const absl::StatusOr<std::vector<DatabaseView>> databases = ObserveWholeCluster(options);
+  if (name == kMainDatabase || !databases.ok()) return false;
+  const auto found = std::ranges::find(*databases, name, &DatabaseView::name);
+  if (found == databases->end() || found->writer.name.empty()) return false;
+  const absl::StatusOr<client::VolumeFacts> facts = client::Volume(found->endpoints).Facts();
+  return facts.ok() && !facts->is_raw;
+}
+
+absl::Status CreateWithEngine(const GlobalOptions& options, const DatabaseVerbFlags& flags,
+                              LockedCluster* cluster) {
   const absl::Time deadline = absl::Now() + absl::Milliseconds(flags.timeout_ms);
+  const WantedDatabase wanted{
+      .name = flags.name, .readers = flags.readers, .page_bytes = flags.page_bytes};
+  if (flags.engine != kRawEngine) return cluster->Create(wanted, deadline);
+  // This only saves an empty database: main may be down, or need a login.
+  const absl::StatusOr<GlobalOptions> main = cluster->OptionsOf(kMainDatabase);
+  absl::Status known = main.ok() ? CheckNodesKnowRaw(*main) : main.status();
+  if (absl::IsFailedPrecondition(known)) return known;
+  absl::Status status = cluster->Create(wanted, deadline);
+  const bool resumes = absl::IsAlreadyExists(status) && MayLackOnlyMark(options, flags.name);
+  if (!status.ok() && !resumes) return status;
+  ASSIGN_OR_RETURN(const GlobalOptions created, cluster->OptionsOf(flags.name));
+  return ApplyEngine(created, flags.engine, deadline);
+}
+
+absl::Status CreateVerb(const GlobalOptions& options, const DatabaseVerbFlags& flags) {
   RETURN_IF_ERROR(CheckDatabaseName(flags.name));
+  RETURN_IF_ERROR(RefuseWithRaw(flags.engine, "--preset", !flags.preset.empty()));
   if (shard::IsShardName(flags.name)) {
     return absl::InvalidArgumentError("names that begin with shard- are those of shards");
   }
   ASSIGN_OR_RETURN(const auto cluster, LockCluster(options, "database create"));
-  RETURN_IF_ERROR(cluster->Create(
-      {.name = flags.name, .readers = flags.readers, .page_bytes = flags.page_bytes}, deadline));
+  RETURN_IF_ERROR(CreateWithEngine(options, flags, cluster.get()));
   ASSIGN_OR_RETURN(const GlobalOptions created, cluster->OptionsOf(flags.name));
-  if (flags.engine == "raw") {
-    ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, ComputeEndpoints(created));
-    RETURN_IF_ERROR(backup::MakeRawVolume(endpoints));
-  }
   if (!flags.preset.empty()) RETURN_IF_ERROR(ApplyPreset(created, flags.preset));
   RETURN_IF_ERROR(PrintDatabase(options, flags.name));
   std::cerr << flags.name << " has no users yet"
@@ -157,11 +181,7 @@ void AddDatabaseVerbs(CLI::App* noun, Cli* cli) {
   create->add_option("--readers", flags->readers, "Number of readers [as many as main has].")
       ->check(CLI::Range(0, 15));
   create->add_option("--page-size", flags->page_bytes, "Size of a page in bytes [that of main].");
-  create
-      ->add_option("--engine", flags->engine,
-                   "Makes a SQL database, or a raw volume for record logs and other engines.")
-      ->capture_default_str()
-      ->transform(CLI::IsMember({"sql", "raw"}, CLI::ignore_case));
+  AddEngineOption(create, &flags->engine);
   AddPresetOption(create, &flags->preset);
   create->add_option("--timeout-ms", flags->timeout_ms, "Time limit for its nodes to serve.")
       ->capture_default_str()

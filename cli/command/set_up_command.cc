@@ -11,6 +11,7 @@
 
 #include "absl/time/clock.h"
 #include "cli/command/database_command.h"
+#include "cli/command/engine_option.h"
 #include "cli/command/remote.h"
 #include "cli/command/remote_adoption.h"
 #include "cli/command/remote_regions.h"
@@ -60,6 +61,7 @@ class SetUp {
     RETURN_IF_ERROR(Await([this] { return AddMain(); }));
     RETURN_IF_ERROR(AwaitDatabase(&cluster(), kMainDatabase, deadline_));
     RETURN_IF_ERROR(SelectRemoteDatabase(&options_));
+    RETURN_IF_ERROR(ApplyEngine(options_, flags_.engine, deadline_));
     if (!flags_.preset.empty()) RETURN_IF_ERROR(ApplyPreset(options_, flags_.preset));
     RETURN_IF_ERROR(AwaitMachines());
     return PrintSetUp(had_main ? "was set up already" : "is set up");
@@ -196,6 +198,7 @@ class SetUp {
 
   absl::Status CheckInitFlags() const {
     const fleet::NewDatabase& main = flags_.main;
+    RETURN_IF_ERROR(RefuseWithRaw(flags_.engine, "--preset", !flags_.preset.empty()));
     if (!flags_.region.empty()) RETURN_IF_ERROR(fleet::CheckLabel("--region", flags_.region));
     return volume::ValidateNewVolume(main.page_bytes, main.segment_bytes, main.protection_groups);
   }
@@ -334,6 +337,7 @@ void AddInitOptions(CLI::App* verb, SetUpFlags* flags) {
                    "Number of protection groups to begin with.")
       ->capture_default_str();
   CLI::Option* const preset = AddPresetOption(verb, &flags->preset);
+  CLI::Option* const engine = AddEngineOption(verb, &flags->engine);
   CLI::Option* const region =
       verb->add_option("--region", flags->region, "Name of this cluster as one of several regions.")
           ->type_name("NAME");
@@ -342,7 +346,8 @@ void AddInitOptions(CLI::App* verb, SetUpFlags* flags) {
       ->type_name("HOST[:PORT][,...]")
       ->delimiter(',')
       ->needs(region)
-      ->excludes(preset);
+      ->excludes(preset)
+      ->excludes(engine);
 }
 
 }  // namespace

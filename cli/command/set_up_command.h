@@ -16,7 +16,7 @@ struct SetUpFlags {
   std::string folder;
   bool is_insecure = false, is_new = false, undoes = false;
   fleet::NewDatabase main{.name = kMainDatabase};
-  std::string preset, region;
+  std::string preset, engine, region;
   int timeout_ms = 120'000;
 };
 

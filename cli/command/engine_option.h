@@ -1,0 +1,29 @@
+// --engine of the commands that create a database: a SQL database, or a raw volume.
+#pragma once
+
+#include <CLI/CLI.hpp>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "cli/command/context.h"
+
+namespace sextant::cli {
+
+inline constexpr char kSqlEngine[] = "sql";
+inline constexpr char kRawEngine[] = "raw";
+
+// `engine` stays empty if the flag is not given.
+CLI::Option* AddEngineOption(CLI::App* verb, std::string* engine);
+// INVALID_ARGUMENT: the engine is raw, and `flag` is given too.
+absl::Status RefuseWithRaw(const std::string& engine, const char* flag, bool is_given);
+
+// FAILED_PRECONDITION: a compute node of the database or a storage node runs an older release.
+// Nodes that do not answer pass.
+absl::Status CheckNodesKnowRaw(const GlobalOptions& options);
+// Makes a database raw if `engine` says so, and waits until its nodes show that. It can be
+// repeated. FAILED_PRECONDITION: as above, or the database has data of the other kind.
+absl::Status ApplyEngine(const GlobalOptions& options, const std::string& engine,
+                         absl::Time deadline);
+
+}  // namespace sextant::cli
