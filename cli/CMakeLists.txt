@@ -40,6 +40,7 @@ sextant_binary(sextant RPC
           command/fleet_command.cc
           command/engine_option.cc
           command/remote.cc command/remote_adoption.cc command/remote_regions.cc command/remote_restart.cc command/set_up_command.cc
+          command/log_command.cc log/append_lines.cc log/interruption.cc log/line_records.cc log/log_list.cc log/print_records.cc
   DEPS sextant_agent sextant_archived_changes sextant_cluster_shards absl::cleanup sextant_backup sextant_edge_routes sextant_binlog_log sextant_cli sextant_cluster_client sextant_cluster
        sextant_fault_operations sextant_local_machines sextant_recovery sextant_region_links sextant_rpc CURL::libcurl)
 
@@ -62,6 +63,9 @@ sextant_test(changes_command_test SOURCES command/changes_test.cc
 sextant_test(other_engine_test RPC SOURCES command/other_engine_test.cc
              DEPS sextant_client sextant_cluster TIMEOUT 300 LABELS integration)
 if(TARGET cli_command_test)
+  add_test(NAME log_command_test COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/log/log_command_test.py)
+  set_tests_properties(log_command_test PROPERTIES TIMEOUT 300 LABELS integration
+                       ENVIRONMENT SEXTANT_BIN_DIR=${SEXTANT_TEST_PROGRAMS})
   target_compile_definitions(other_engine_test PRIVATE SEXTANT_BINARY="${SEXTANT_TEST_PROGRAMS}/sextant")
   add_dependencies(other_engine_test sextant_test_programs)
   target_compile_definitions(changes_command_test PRIVATE SEXTANT_BINARY="${SEXTANT_TEST_PROGRAMS}/sextant")

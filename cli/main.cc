@@ -8,6 +8,7 @@
 #include "cli/command/config_file.h"
 #include "cli/command/context.h"
 #include "cli/command/database_command.h"
+#include "cli/command/log_command.h"
 #include "cli/command/remote.h"
 #include "cli/command/terminal.h"
 #include "cli/command/usage_error.h"
@@ -74,6 +75,7 @@ int Main(int argc, char** argv) {
   AddPingCommand(&app, &cli);
   AddSqlCommand(&app, &cli);
   AddChangesCommand(&app, &cli);
+  AddLogCommands(&app, &cli);
   AddDatabaseCommands(&app, &cli);
   AddShardCommands(&app, &cli);
   AddUserCommands(&app, &cli);

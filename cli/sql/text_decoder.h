@@ -22,6 +22,7 @@ class TextDecoder {
 
   // Appends what the next bytes of the file mean. INVALID_ARGUMENT: it is no text; what to do.
   absl::Status Decode(std::string_view bytes, std::string* text);
+  bool is_inside_character() const { return !rest_.empty(); }
 
  private:
   absl::Status Recognize(std::string_view* bytes);

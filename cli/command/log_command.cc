@@ -1,0 +1,282 @@
+// See log_command.h.
+#include "cli/command/log_command.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <functional>
+#include <iostream>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "cli/log/append_lines.h"
+#include "cli/log/interruption.h"
+#include "cli/log/log_list.h"
+#include "cli/log/print_records.h"
+#include "cli/status/table.h"
+#include "client/errors.h"
+#include "client/record_logs.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/raw/limits.h"
+
+namespace sextant::cli {
+namespace {
+
+constexpr int kExitBySignal = 128;  // and the signal's number
+
+struct LogFlags {
+  std::string log, cursor;
+  std::string file = "-";
+  std::optional<uint64_t> position, limit;
+  bool is_binary = false, follows = false, is_forced = false, removes = false;
+  bool is_confirmed = false;
+  int64_t patience_ms = 30'000;
+};
+
+// One verb's run.
+struct LogCall {
+  const GlobalOptions& options;
+  const LogFlags& flags;
+  client::RecordLogs* logs;
+
+  void Print(const nlohmann::ordered_json& json, const std::string& text) const {
+    options.json() ? PrintJson(json) : void(std::cout << text << "\n");
+  }
+};
+
+int LogExitCode(const absl::Status& status, const std::string& hint = "") {
+  if (status.ok()) return kExitOk;
+  const int code = Fail(status, hint);
+  return client::IsOutcomeUnknown(status) ? kExitUnknown : code;
+}
+
+int ExitCodeUnlessInterrupted(int code) {
+  return InterruptingSignal() != 0 ? kExitBySignal + InterruptingSignal() : code;
+}
+
+std::string AppendedText(const std::string& log, const AppendedLines& lines) {
+  const std::string text =
+      Text("Appended ", Counted(lines.durable, "record", "records"), " to ", log);
+  if (lines.durable == 0) return text + ".";
+  if (lines.durable == 1) return Text(text, ", at position ", lines.position, ".");
+  return Text(text, ", at positions ", lines.position, " to ", lines.position + lines.durable - 1,
+              ".");
+}
+
+std::string HowToResume(const std::string& log, const AppendedLines& lines) {
+  const std::string durable = Counted(lines.durable, "line is durable", "lines are durable");
+  if (lines.unknown == 0) return Text(durable, "; continue with line ", lines.durable + 1);
+  const std::string settle =
+      client::IsFenced(lines.status)
+          ? ""
+          : Text("`sextant log append ", log, " /dev/null` settles the outcome, and ");
+  return Text(durable, ", and up to ", lines.unknown, " more may be; ", settle,
+              "`sextant log read ", log, " --from ", lines.position + lines.durable,
+              "` shows which");
+}
+
+int LogAppendVerb(const LogCall& call) {
+  const std::string& log = call.flags.log;
+  const AppendedLines lines = AppendLines(call.logs, log, call.flags.file, call.flags.is_binary);
+  if (!lines.term.has_value()) return LogExitCode(lines.status, "nothing was appended");
+  call.Print({{"log", log},
+              {"term", *lines.term},
+              {"position", lines.position},
+              {"records", lines.durable},
+              {"unknown", lines.unknown}},
+             AppendedText(log, lines));
+  if (lines.status.ok()) return kExitOk;
+  const int code = Fail(lines.status);
+  std::cerr << "hint: " << HowToResume(log, lines) << "\n";
+  if (lines.unknown > 0) return kExitUnknown;
+  // The other codes tell a script that it may repeat the command.
+  return ExitCodeUnlessInterrupted(lines.durable > 0 ? kExitFailed : code);
+}
+
+int LogReadVerb(const LogCall& call) {
+  const LogFlags& flags = call.flags;
+  PrintOptions options{{flags.position, flags.cursor, flags.follows},
+                       flags.limit.value_or(UINT64_MAX)};
+  if (flags.is_binary && isatty(STDOUT_FILENO) != 1) options.format = RecordFormat::kBinary;
+  if (call.options.json()) options.format = RecordFormat::kJson;
+  const absl::Status status = PrintRecords(call.logs, flags.log, options);
+  if (status.ok()) return ExitCodeUnlessInterrupted(kExitOk);
+  if (!absl::IsOutOfRange(status) || flags.cursor.empty()) return LogExitCode(status);
+  return LogExitCode(status, Text("move the cursor with `sextant log cursor ", flags.log, " ",
+                                  flags.cursor, " --set POSITION`"));
+}
+
+absl::Status LogListVerb(const LogCall& call) {
+  std::vector<client::LogFacts> logs(1);
+  if (call.flags.log.empty()) {
+    ASSIGN_OR_RETURN(logs, call.logs->List());
+  } else {
+    ASSIGN_OR_RETURN(logs.front(), call.logs->Describe(call.flags.log));
+  }
+  call.options.json() ? PrintJson(LogsJson(logs)) : void(std::cout << LogTables(logs));
+  return absl::OkStatus();
+}
+
+int LogTrimVerb(const LogCall& call) {
+  const LogFlags& flags = call.flags;
+  const uint64_t before = flags.position.value_or(0);
+  const absl::Status status = call.logs->Trim(flags.log, before, flags.is_forced);
+  if (status.ok()) {
+    call.Print({{"log", flags.log}, {"before", before}},
+               Text("Trimmed ", flags.log, " before position ", before, "."));
+  }
+  return LogExitCode(status, absl::IsAborted(status) ? "--force trims past cursors" : "");
+}
+
+absl::Status LogCursorVerb(const LogCall& call) {
+  const LogFlags& flags = call.flags;
+  const std::string title = Text("cursor ", flags.cursor, " of ", flags.log);
+  if (flags.position.has_value()) {
+    RETURN_IF_ERROR(call.logs->SetCursor(flags.log, flags.cursor, *flags.position));
+    call.Print({{"log", flags.log}, {"cursor", flags.cursor}, {"position", *flags.position}},
+               Text("Set ", title, " to position ", *flags.position, "."));
+    return absl::OkStatus();
+  }
+  if (!flags.removes) return absl::InvalidArgumentError("give --set POSITION or --remove");
+  ASSIGN_OR_RETURN(const client::LogFacts log, call.logs->Describe(flags.log));
+  if (std::ranges::count(log.cursors, flags.cursor, &client::LogFacts::Cursor::name) == 0) {
+    return absl::NotFoundError(
+        Text("there is no ", title, ": `sextant log list` shows the cursors"));
+  }
+  RETURN_IF_ERROR(call.logs->RemoveCursor(flags.log, flags.cursor));
+  call.Print({{"log", flags.log}, {"cursor", flags.cursor}, {"removed", true}},
+             Text("Removed ", title, "."));
+  return absl::OkStatus();
+}
+
+absl::Status LogDeleteVerb(const LogCall& call) {
+  const std::string& name = call.flags.log;
+  ASSIGN_OR_RETURN(const client::LogFacts log, call.logs->Describe(name));
+  const std::string what =
+      Text("log ", name, " with ", Counted(log.end - log.start, "record", "records"), " and ",
+           Counted(log.cursors.size(), "cursor", "cursors"));
+  if (!call.flags.is_confirmed) {
+    return absl::InvalidArgumentError(Text("this deletes ", what, ": confirm with --yes"));
+  }
+  RETURN_IF_ERROR(call.logs->Delete(name));
+  call.Print({{"log", name}, {"deleted", true}}, Text("Deleted ", what, "."));
+  return absl::OkStatus();
+}
+
+using LogVerb = std::function<int(const LogCall&)>;
+
+LogVerb WithLogExitCode(absl::Status (*verb)(const LogCall&)) {
+  return [verb](const LogCall& call) { return LogExitCode(verb(call)); };
+}
+
+int RunLogVerb(const GlobalOptions& options, const LogFlags& flags, const LogVerb& verb) {
+  if (const absl::Status mode = CheckMode(options, "log"); !mode.ok()) return Fail(mode);
+  const absl::StatusOr<std::vector<std::string>> endpoints = ComputeEndpoints(options);
+  if (!endpoints.ok()) return Fail(endpoints.status());
+  client::RecordLogs logs(*endpoints, {.patience = absl::Milliseconds(flags.patience_ms)});
+  return verb({options, flags, &logs});
+}
+
+CLI::Option* AddLogName(CLI::App* verb, const char* option, const char* kind, std::string* name,
+                        const char* help) {
+  const auto check = [kind](const std::string& text) {
+    return Text(raw::CheckName(kind, text).message());
+  };
+  return verb->add_option(option, *name, help)->type_name("NAME")->check(check);
+}
+
+// CLI11 would take -1 for a large number, and 010 for 8.
+CLI::Option* AddLogNumber(CLI::App* verb, const char* name, std::optional<uint64_t>* number,
+                          const char* help) {
+  const auto parse = [name, number](const std::string& text) {
+    if (absl::SimpleAtoi(text, &number->emplace())) return;
+    throw CLI::ValidationError(name, Text(text, " is not a whole number from 0 up"));
+  };
+  return verb->add_option_function<std::string>(name, parse, help)->type_name("N");
+}
+
+// Adds the verbs to their noun. They share the flags, since only one of them is parsed.
+class LogVerbs {
+ public:
+  LogVerbs(CLI::App* noun, Cli* cli) : noun_(noun), cli_(cli) {}
+
+  void AddAppend() {
+    CLI::App* const verb =
+        Add("append", "Appends each line as a record. Creates the log, and fences its last writer.",
+            LogAppendVerb);
+    verb->add_option("file", flags_->file, "Text file; - or none is standard input.")
+        ->type_name("FILE");
+    verb->add_flag("--binary", flags_->is_binary,
+                   "Stores the bytes between line feeds unchanged, also if they are not text.");
+  }
+
+  void AddRead() {
+    CLI::App* const verb = Add("read", "Prints each record as a line.", LogReadVerb);
+    CLI::Option* const from = AddLogNumber(verb, "--from", &flags_->position,
+                                           "Begins at this position. The default is the start.");
+    AddLogName(verb, "--cursor", "cursor", &flags_->cursor,
+               "Begins at this cursor, and moves it past what is printed. Creates it if missing.")
+        ->excludes(from);
+    verb->add_flag("--follow", flags_->follows, "Waits for new records at the end.");
+    AddLogNumber(verb, "--limit", &flags_->limit, "Ends after this many records.");
+    verb->add_flag("--binary", flags_->is_binary,
+                   "Writes records to a file or a pipe without escapes.");
+  }
+
+  void AddUpkeep() {
+    Add("list", "Shows the logs, and how far each cursor is behind.", WithLogExitCode(LogListVerb))
+        ->get_option("log")
+        ->required(false);
+    CLI::App* const trim = Add("trim", "Discards the records before a position.", LogTrimVerb);
+    AddLogNumber(trim, "--before", &flags_->position, "The first position to keep.")->required();
+    trim->add_flag("--force", flags_->is_forced,
+                   "Also trims records that a cursor has not passed.");
+    CLI::App* const cursor =
+        Add("cursor", "Sets or removes a consumer's position.", WithLogExitCode(LogCursorVerb));
+    AddLogName(cursor, "name", "cursor", &flags_->cursor, "Name of the cursor.")->required();
+    CLI::Option* const set =
+        AddLogNumber(cursor, "--set", &flags_->position, "Position of the next record to read.");
+    cursor->add_flag("--remove", flags_->removes, "Removes the cursor.")->excludes(set);
+    Add("delete", "Deletes a log with its records and cursors.", WithLogExitCode(LogDeleteVerb))
+        ->add_flag("--yes", flags_->is_confirmed, "Confirms that the records are to be deleted.");
+  }
+
+ private:
+  CLI::App* Add(const char* name, const char* help, LogVerb run) {
+    CLI::App* const verb = noun_->add_subcommand(name, help);
+    AddLogName(verb, "log", "log", &flags_->log, "Name of the log.")->required();
+    AddGlobalOptions(verb, &cli_->options, Reach::kAnyCluster);
+    verb->add_option("--patience-ms", flags_->patience_ms, "How long to wait for a writer.")
+        ->check(CLI::PositiveNumber)
+        ->capture_default_str();
+    verb->callback([cli = cli_, flags = flags_, run = std::move(run)] {
+      cli->run = [cli, flags, run] { return RunLogVerb(cli->options, *flags, run); };
+    });
+    return verb;
+  }
+
+  CLI::App* const noun_;
+  Cli* const cli_;
+  const std::shared_ptr<LogFlags> flags_ = std::make_shared<LogFlags>();
+};
+
+}  // namespace
+
+void AddLogCommands(CLI::App* app, Cli* cli) {
+  CLI::App* const noun =
+      app->add_subcommand("log", "Appends to and reads the record logs of a raw volume.");
+  noun->require_subcommand(1);
+  LogVerbs verbs(noun, cli);
+  verbs.AddAppend();
+  verbs.AddRead();
+  verbs.AddUpkeep();
+}
+
+}  // namespace sextant::cli

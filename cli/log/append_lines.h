@@ -1,0 +1,26 @@
+// `sextant log append`: the lines of a file or a pipe become records of a log.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "absl/status/status.h"
+#include "client/record_logs.h"
+
+namespace sextant::cli {
+
+struct AppendedLines {
+  absl::Status status;           // CANCELLED: a signal has come (interruption.h)
+  std::optional<uint64_t> term;  // absent: the log was not opened
+  uint64_t position = 0;         // of the first line
+  uint64_t durable = 0;          // lines, from the first one on
+  uint64_t unknown = 0;  // lines after those, of which the first few or all may be in the log
+};
+
+// `path` is "-" for standard input. A regular file is checked to its end before the log is opened,
+// so a bad line appends nothing and fences no writer.
+AppendedLines AppendLines(client::RecordLogs* logs, const std::string& log, const std::string& path,
+                          bool is_binary);
+
+}  // namespace sextant::cli
