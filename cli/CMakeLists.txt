@@ -36,6 +36,7 @@ sextant_binary(sextant RPC
           command/volume_repair_command.cc command/changes_command.cc
           command/database_verbs.cc command/database_views.cc command/named_databases.cc
           command/shard_access.cc command/shard_command.cc shard/key_watch.cc shard/sharded_database.cc shard/split.cc
+          command/import_file.cc
           command/locked_cluster.cc command/locked_remote.cc command/node_command.cc command/node_drain.cc command/period.cc
           command/fleet_command.cc
           command/engine_option.cc
@@ -60,7 +61,7 @@ sextant_test(cli_command_test RPC
              DEPS sextant_cluster sextant_sql_service sextant_sql_testing TIMEOUT 300 LABELS integration)
 sextant_test(changes_command_test SOURCES command/changes_test.cc
              DEPS sextant::client SQLite::SQLite3 nlohmann_json::nlohmann_json TIMEOUT 300 LABELS integration)
-sextant_test(other_engine_test RPC SOURCES command/other_engine_test.cc
+sextant_test(other_engine_test RPC SOURCES command/other_engine_test.cc command/raw_backup_test.cc
              DEPS sextant_client sextant_cluster TIMEOUT 300 LABELS integration)
 if(TARGET cli_command_test)
   add_test(NAME log_command_test COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/log/log_command_test.py)

@@ -82,6 +82,22 @@ TEST(PageIndexTest, ComesBackAsItWas) {
   ASSERT_OK(DecodePageIndex(EncodePageIndex({.page_bytes = 4096, .pages_in_chunk = 1024})));
 }
 
+TEST(PageIndexTest, ASparseOneKeepsTheNumbersOfItsChunks) {
+  const PageIndex index{.page_bytes = 4096,
+                        .pages = 3,
+                        .pages_in_chunk = 1024,
+                        .chunks = {{"pages/a/00000000", {1}, 0}, {"pages/a/00000900", {2}, 900}},
+                        .is_sparse = true};
+  const std::string bytes = EncodePageIndex(index);
+  const auto read = DecodePageIndex(bytes);
+  ASSERT_OK(read);
+  EXPECT_TRUE(read->is_sparse);
+  EXPECT_EQ(read->chunks, index.chunks);
+  for (size_t size = 0; size < bytes.size(); ++size) {
+    EXPECT_FALSE(DecodePageIndex(std::string_view(bytes).substr(0, size)).ok()) << size;
+  }
+}
+
 TEST(ObjectNamesTest, SayWhatTheObjectsAre) {
   const LogChunk chunk{Lsn(10), Lsn(300), VolumeEpoch(4), 1'766'000'000'123'456};
   EXPECT_EQ(ParseName(NameOf(chunk))->log, chunk);

@@ -1,10 +1,14 @@
 // See database_scan.h.
 #include "backup/files/database_scan.h"
 
+#include <optional>
+
 #include "backup/archive/setting.h"
 #include "backup/files/foreign_pages.h"
+#include "backup/files/sparse_file.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/page/scratch.h"
 #include "common/sqlite/page_one.h"
 
 namespace sextant::backup {
@@ -13,8 +17,8 @@ namespace {
 constexpr size_t kTakenAtOnce = 1 << 20;  // for who takes them
 
 // For one node: who names it has chosen it.
-constexpr client::VolumeOptions kThatNode{.preference = client::Preference::kOnly,
-                                          .patience = absl::Seconds(5)};
+constexpr client::VolumeOptions kThatNode{
+    .preference = client::Preference::kOnly, .patience = absl::Seconds(5), .is_physical = true};
 
 // Zero is none.
 client::Moment ToClient(const RestorePoint& moment) {
@@ -30,13 +34,17 @@ class Scanner {
   Scanner(const Progress& progress, const TakePages& take) : progress_(progress), take_(take) {}
 
   // False: no more is wanted.
-  bool Take(std::string_view page) {
-    status_ = TakeOne(page);
-    return status_.ok() && copied_.pages < pages_;
+  bool Take(uint64_t number, std::string_view page) {
+    if (number == 0 && IsCopiedSparsely(page)) {
+      sparse_.emplace(static_cast<uint32_t>(page.size()), take_, progress_);
+    }
+    status_ = sparse_ ? sparse_->Add(number, page) : TakeOne(page);
+    return status_.ok() && (sparse_ || copied_.pages < pages_);
   }
   // The whole database; or what is wrong.
   absl::StatusOr<CopiedDatabase> Finish(uint64_t read_point) {
     RETURN_IF_ERROR(status_);
+    if (sparse_) return sparse_->Finish(Lsn(read_point));
     copied_.lsn = Lsn(read_point);
     if (copied_.pages >= pages_) return copied_;
     return absl::DataLossError(
@@ -48,7 +56,6 @@ class Scanner {
     if (copied_.pages == 0) {
       copied_.page_bytes = static_cast<uint32_t>(page.size());
       if (page.find_first_not_of('\0') == std::string_view::npos) return absl::OkStatus();  // none
-      RETURN_IF_ERROR(sql::CheckPageOne(page, copied_.page_bytes));
       pages_ = sql::DatabasePages(page);
     }
     const bool is_setting = PageNo(copied_.pages) == SettingPage(copied_.page_bytes);
@@ -65,6 +72,7 @@ class Scanner {
   CopiedDatabase copied_;
   uint64_t pages_ = 0;  // of the database
   std::string bytes_;   // not taken yet
+  std::optional<SparseWriter> sparse_;
   absl::Status status_;
 };
 
@@ -87,20 +95,40 @@ absl::StatusOr<Lsn> ScanOnlyDatabase(client::Volume* volume, client::Moment mome
   const absl::StatusOr<std::unique_ptr<client::ReadPoint>> point = volume->Hold(moment);
   if (!absl::IsUnimplemented(point.status())) {
     RETURN_IF_ERROR(point.status());
+    ASSIGN_OR_RETURN(const client::Page first, volume->ReadPage(sql::kPageOne.value(), **point));
+    if (IsCopiedSparsely(first.bytes)) {
+      const absl::Status scanned = volume->ScanUsed(
+          0, **point,
+          [&take](uint64_t number, const client::Page& page) { return take(number, page.bytes); });
+      if (scanned.ok()) return Lsn((*point)->lsn());
+      if (!absl::IsUnimplemented(scanned)) return scanned;
+    }
     RETURN_IF_ERROR(CheckOnlyDatabase(volume, **point));
     if ((*point)->lsn() > 0) moment = {.lsn = (*point)->lsn()};
   }
-  ASSIGN_OR_RETURN(
-      const uint64_t read_point,
-      volume->Scan(moment, [&take](uint64_t, std::string_view page) { return take(page); }));
+  ASSIGN_OR_RETURN(const uint64_t read_point, volume->Scan(moment, take));
   return Lsn(read_point);
+}
+
+absl::Status ScanUsedPages(uint64_t page_count, const ReadWritten& read, const TakePage& take) {
+  for (PageNo next(0); next.value() < page_count;) {
+    ASSIGN_OR_RETURN(const compute::WrittenPages written, read(next));
+    for (const auto& [number, image] : written.pages) {
+      if (!page::IsBlank(image.bytes) && !take(number.value(), image.bytes)) {
+        return absl::OkStatus();
+      }
+    }
+    next = written.next;
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<CopiedDatabase> ScanPages(const PageSource& source, const Progress& progress,
                                          const TakePages& take) {
   Scanner scanner(progress, take);
-  ASSIGN_OR_RETURN(const Lsn read_point,
-                   source([&scanner](std::string_view page) { return scanner.Take(page); }));
+  ASSIGN_OR_RETURN(const Lsn read_point, source([&scanner](uint64_t number, std::string_view page) {
+                     return scanner.Take(number, page);
+                   }));
   return scanner.Finish(read_point.value());
 }
 

@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "backup/files/sparse_file.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/sqlite/page_one.h"
@@ -14,15 +15,12 @@ namespace {
 absl::Status VerdictOf(const ForeignPageFinder& finder) {
   const std::optional<PageNo> page = finder.found();
   if (!page) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      Text("page ", *page,
-           " holds data of another engine, and a backup or export would contain only the SQL "
-           "database: move that engine to a volume of its own and overwrite its pages with zeros, "
-           "or copy the SQL database alone with `.backup FILE` in `sextant sql`"));
-}
-
-absl::Status CheckHeader(const page::PageImage& page_one) {
-  return sql::CheckPageOne(page_one.bytes, static_cast<uint32_t>(page_one.bytes.size()));
+  return absl::FailedPreconditionError(Text(
+      "page ", *page,
+      " holds data of another engine, and a backup or export would contain only the SQL "
+      "database: move that engine to a raw volume (`sextant database create NAME --engine raw`) "
+      "and overwrite its pages with zeros, or copy the SQL database alone with `.backup FILE` in "
+      "`sextant sql`"));
 }
 
 absl::Status UnlessUnimplemented(const absl::Status& status) {
@@ -33,7 +31,7 @@ absl::Status UnlessUnimplemented(const absl::Status& status) {
 
 absl::Status CheckOnlyDatabase(const page::PageImage& page_one, uint64_t page_count,
                                const ReadWritten& read) {
-  RETURN_IF_ERROR(CheckHeader(page_one));
+  if (IsCopiedSparsely(page_one.bytes)) return absl::OkStatus();
   ForeignPageFinder finder(page_one);
   for (PageNo next = finder.begin(); next.value() < page_count;) {
     ASSIGN_OR_RETURN(const compute::WrittenPages written, read(next));
@@ -48,7 +46,7 @@ absl::Status CheckOnlyDatabase(const page::PageImage& page_one, uint64_t page_co
 absl::Status CheckOnlyDatabase(client::Volume* volume, const client::ReadPoint& at) {
   ASSIGN_OR_RETURN(client::Page first, volume->ReadPage(sql::kPageOne.value(), at));
   const page::PageImage page_one{Lsn(first.lsn), std::move(first.bytes)};
-  RETURN_IF_ERROR(CheckHeader(page_one));
+  if (IsCopiedSparsely(page_one.bytes)) return absl::OkStatus();
   ForeignPageFinder finder(page_one);
   const auto take = [&finder](uint64_t number, const client::Page& page) {
     return finder.Take(PageNo(number), {Lsn(page.lsn), page.bytes});

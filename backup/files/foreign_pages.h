@@ -3,20 +3,17 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 
 #include "absl/status/statusor.h"
+#include "backup/files/database_scan.h"
 #include "backup/files/foreign_page_finder.h"
 #include "client/volume.h"
-#include "common/recovery/written_pages.h"
 
 namespace sextant::backup {
 
-// The checks fail with FAILED_PRECONDITION if the volume has a foreign page, and with
-// INVALID_ARGUMENT if it begins with one.
+// The checks fail with FAILED_PRECONDITION if the volume has a foreign page. A volume that is
+// copied sparsely (sparse_file.h) has none, because its copy leaves nothing out.
 
-// `read` gives the next written pages of a volume with `page_count` pages.
-using ReadWritten = std::function<absl::StatusOr<compute::WrittenPages>(PageNo from)>;
 absl::Status CheckOnlyDatabase(const page::PageImage& page_one, uint64_t page_count,
                                const ReadWritten& read);
 // Through a compute node. One of a release that cannot list pages passes.

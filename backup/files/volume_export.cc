@@ -18,7 +18,7 @@ absl::StatusOr<CopiedDatabase> ExportPages(const PageSource& source, const std::
   ASSIGN_OR_RETURN(
       const CopiedDatabase copied,
       ScanPages(source, progress, [&file](std::string_view pages) { return file.Append(pages); }));
-  RETURN_IF_ERROR(CheckIsWholeDatabase(file.partial().path()));
+  if (!copied.is_sparse) RETURN_IF_ERROR(CheckIsWholeDatabase(file.partial().path()));
   RETURN_IF_ERROR(file.Commit());
   return copied;
 }

@@ -1,4 +1,4 @@
-// The database of a volume, as of one moment, as a SQLite file.
+// The database of a volume, as of one moment, as a SQLite file or a sparse file.
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// A SQLite file into a volume that holds no database yet, page by page.
+// A SQLite file or a sparse file into a volume that holds no database yet, page by page.
 //
 // The first page goes last and makes the others a database: until then sessions see none, and an
 // import that was cut off can be begun again.
@@ -8,6 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "backup/files/database_scan.h"
+#include "backup/files/sparse_file.h"
 #include "backup/files/sqlite_file.h"
 
 namespace sextant::backup {
@@ -16,6 +17,9 @@ namespace sextant::backup {
 // file, or the volume, was written to meanwhile. DEADLINE_EXCEEDED: it is not known whether the
 // last commit is durable.
 absl::StatusOr<CopiedDatabase> ImportVolume(const std::string& address, const SqliteFile& file,
+                                            const Progress& progress);
+// Likewise. The volume becomes raw if the file is. INVALID_ARGUMENT: the page sizes differ.
+absl::StatusOr<CopiedDatabase> ImportVolume(const std::string& address, const SparseFile& file,
                                             const Progress& progress);
 
 }  // namespace sextant::backup

@@ -21,7 +21,7 @@ absl::StatusOr<client::Page> ReadSettingPage(client::Volume* log, uint32_t page_
 
 absl::StatusOr<std::optional<ArchiveSetting>> ReadSetting(const std::string& address,
                                                           VolumeId volume, uint32_t page_bytes) {
-  client::Volume log({address});
+  client::Volume log({address}, {.is_physical = true});
   ASSIGN_OR_RETURN(const client::Page page, ReadSettingPage(&log, page_bytes));
   return DecodeSetting(volume, page.bytes).value_or(std::nullopt);
 }
@@ -29,14 +29,16 @@ absl::StatusOr<std::optional<ArchiveSetting>> ReadSetting(const std::string& add
 absl::Status WriteSetting(const std::string& address, VolumeId volume, uint32_t page_bytes,
                           const std::optional<ArchiveSetting>& setting) {
   constexpr int kAttempts = 5;
-  client::Volume log({address}, {.append_timeout = absl::Minutes(1)});  // it may have to grow
+  // It may have to grow.
+  client::Volume log({address}, {.append_timeout = absl::Minutes(1), .is_physical = true});
   for (int attempt = 1;; ++attempt) {
     ASSIGN_OR_RETURN(const client::Page before, ReadSettingPage(&log, page_bytes));
     if (!IsFreeForSetting(before.bytes)) {
       return absl::FailedPreconditionError(
           Text("page ", SettingPage(page_bytes),
                " is reserved for the archive's setting, but it holds another engine's data: move "
-               "that data, and overwrite the page with zeros"));
+               "that data and overwrite the page with zeros, or move the engine to a raw volume "
+               "(`sextant database create NAME --engine raw`)"));
     }
     Lineage lineage = DecodeLineage(volume, before.bytes);
     lineage.place = 0;  // the operator vouches for whatever is at the path now

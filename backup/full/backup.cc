@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_format.h"
 #include "absl/time/clock.h"
+#include "backup/files/sparse_file.h"
 #include "backup/files/sqlite_check.h"
 #include "backup/shards/merge.h"
 #include "backup/store/scratch_file.h"
@@ -135,16 +136,16 @@ absl::StatusOr<Backup> TakeBackupOf(const PageSource& source, const std::string&
 absl::Status ReadBackup(const Backup& backup, const Progress& progress, const TakePages& take) {
   RETURN_IF_ERROR(backup.manifest.status());
   const Manifest& manifest = *backup.manifest;
+  const uint64_t all = FileBytes(manifest.database);
   uint64_t bytes = 0;
   for (const Chunk& chunk : manifest.chunks) {
     ASSIGN_OR_RETURN(const std::string pages, GetChunk(backup, chunk));
     RETURN_IF_ERROR(take(pages));
     bytes += pages.size();
-    if (progress) progress(bytes, manifest.database.bytes());
+    if (progress) progress(bytes, all);
   }
-  if (bytes == manifest.database.bytes()) return absl::OkStatus();
-  return absl::DataLossError(
-      Text(backup.path, " has chunks for ", bytes, " of ", manifest.database.bytes(), " bytes"));
+  if (bytes == all) return absl::OkStatus();
+  return absl::DataLossError(Text(backup.path, " has chunks for ", bytes, " of ", all, " bytes"));
 }
 
 absl::Status VerifyBackup(Backup* backup, const Progress& progress) {
@@ -152,11 +153,14 @@ absl::Status VerifyBackup(Backup* backup, const Progress& progress) {
                    CreateScratchFile(backup->store->ScratchPath(backup->name + "/restored.db")));
   absl::Status read =
       ReadBackup(*backup, progress, [&](std::string_view pages) { return scratch.Append(pages); });
+  const std::string& path = scratch.partial().path();
+  const bool is_sparse = read.ok() && backup->manifest->database.is_sparse;
+  if (is_sparse) read = SparseFile::Open(path, progress).status();
   if (!read.ok() && !absl::IsDataLoss(read)) return read;
-  if (read.ok()) read = CheckIsWholeDatabase(scratch.partial().path());
+  if (read.ok() && !is_sparse) read = CheckIsWholeDatabase(path);
   const Proof proof{.at = absl::Now(),
                     .fault = std::string(read.message()),
-                    .warning = read.ok() ? FaultOfDatabase(scratch.partial().path()) : ""};
+                    .warning = read.ok() && !is_sparse ? FaultOfDatabase(path) : ""};
   RETURN_IF_ERROR(backup->store->Put(backup->name + kProof, ToJson(proof)));
   backup->proof = proof;
   return absl::OkStatus();

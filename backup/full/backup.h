@@ -48,8 +48,8 @@ absl::StatusOr<Backup> TakeBackupOf(const PageSource& source, const std::string&
 // All pages, each chunk verified before any of it is taken. DATA_LOSS names the damaged file.
 absl::Status ReadBackup(const Backup& backup, const Progress& progress, const TakePages& take);
 
-// Restores it into a scratch file, has SQLite check that, and notes what came of it. An
-// error: it could not be tried, or noted.
+// Restores it into a scratch file, has SQLite or its checksum check that, and notes what came of
+// it. An error: it could not be tried, or noted.
 absl::Status VerifyBackup(Backup* backup, const Progress& progress);
 
 }  // namespace sextant::backup

@@ -14,6 +14,7 @@ namespace {
 using Json = nlohmann::ordered_json;
 
 constexpr int kFormat = 1;
+constexpr int kSparseFormat = 2;          // the chunks make a sparse file
 constexpr char kChecksum[] = "checksum";  // of the text without it
 
 Json ChunkToJson(const Chunk& chunk) {
@@ -39,6 +40,7 @@ Manifest FromJson(const Json& json) {
   manifest.database.lsn = Lsn(json.at("lsn").get<uint64_t>());
   manifest.database.page_bytes = json.at("page_bytes").get<uint32_t>();
   manifest.database.pages = json.at("pages").get<uint64_t>();
+  manifest.database.is_sparse = json.at("format").get<int>() == kSparseFormat;
   for (const Json& chunk : json.at("pieces")) manifest.chunks.push_back(ChunkFromJson(chunk));
   if (json.contains("secure")) manifest.is_secure = json.at("secure").get<bool>();
   return manifest;
@@ -73,7 +75,7 @@ std::optional<Proof> ProofFromJson(std::string_view text) {
 std::string ToJson(const Manifest& manifest) {
   Json chunks = Json::array();
   for (const Chunk& chunk : manifest.chunks) chunks.push_back(ChunkToJson(chunk));
-  Json json = {{"format", kFormat},
+  Json json = {{"format", manifest.database.is_sparse ? kSparseFormat : kFormat},
                {"volume", manifest.volume},
                {"begun", absl::FormatTime(absl::RFC3339_sec, manifest.begun, absl::UTCTimeZone())},
                {"begun_us", absl::ToUnixMicros(manifest.begun)},
@@ -94,7 +96,8 @@ absl::StatusOr<Manifest> ManifestFromJson(std::string_view text) {
     if (Crc32c(JsonText(json)) != checksum) {
       return absl::DataLossError("the manifest is damaged: its checksum differs");
     }
-    if (const int format = json.at("format").get<int>(); format != kFormat) {
+    if (const int format = json.at("format").get<int>();
+        format != kFormat && format != kSparseFormat) {
       return absl::UnimplementedError(
           Text("the backup has format ", format, ", which needs a later release of sextant"));
     }

@@ -13,7 +13,7 @@
 
 namespace sextant::backup {
 
-// Consecutive pages of the database, compressed, in a file of their own. Checksums are CRC32C.
+// A piece of the copied file, compressed, in a file of their own. Checksums are CRC32C.
 struct Chunk {
   std::string file;
   uint64_t stored_bytes = 0;

@@ -43,6 +43,11 @@ absl::Status TellAlong(const Route& route, const RestorePoint& start, const file
                        Archive* archive, client::ChangeTeller& teller) {
   const Pace unpaced = [](uint64_t) { return absl::OkStatus(); };
   ASSIGN_OR_RETURN(const PageIndex index, archive->GetIndex(route.snapshot.id));
+  if (index.is_sparse) {
+    return absl::FailedPreconditionError(
+        "this archive is of a raw volume or of another engine, and has no rows: restore it with "
+        "`sextant backup restore`");
+  }
   PageFile file(scratch, index.page_bytes);
   RETURN_IF_ERROR(file.Clear());
   RETURN_IF_ERROR(LoadPages(*archive, index, &file, unpaced));

@@ -5,9 +5,12 @@
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
+#include "backup/archive/numbered_page.h"
+#include "backup/files/sparse_file.h"
 #include "backup/restore/database_warning.h"
 #include "backup/restore/ordered_fetch.h"
 #include "backup/restore/rival_log.h"
+#include "backup/store/scratch_file.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/page/delta.h"
@@ -23,19 +26,32 @@ std::vector<std::string> NamesOf(const PageIndex& index) {
   return names;
 }
 
-// Calls `take` with the first page's number and the pages of each chunk, verified.
+using TakePiece = std::function<absl::Status(uint64_t first, std::string_view pages)>;
+
+absl::Status VisitNumbered(std::string_view pages, uint32_t page_bytes, const TakePiece& take) {
+  uint64_t number = 0;
+  for (std::string_view page; GetNumberedPage(&pages, page_bytes, &number, &page);) {
+    RETURN_IF_ERROR(take(number, page));
+  }
+  return absl::OkStatus();
+}
+
+// Calls `take` with the first page's number and the pages of each chunk, verified. The pages of a
+// sparse snapshot come one by one.
 absl::Status VisitPieces(const Archive& archive, const PageIndex& index, const Pace& pace,
-                         const std::function<absl::Status(uint64_t, const std::string&)>& take) {
+                         const TakePiece& take) {
   OrderedFetch chunks(archive, NamesOf(index), kAhead);
   for (size_t i = 0; i < index.chunks.size(); ++i) {
     ASSIGN_OR_RETURN(const std::string pages, chunks.Next());
-    const bool is_sound = pages.size() == index.PagesIn(i) * index.page_bytes &&
-                          DigestOf(pages) == index.chunks[i].digest;
+    const bool is_sound =
+        (index.is_sparse || pages.size() == index.PagesIn(i) * index.page_bytes) &&
+        DigestOf(pages) == index.chunks[i].digest;
     if (!is_sound) {
       return absl::DataLossError(Text(archive.PathOf(index.chunks[i].name),
                                       " does not hold the pages that its snapshot lists"));
     }
-    RETURN_IF_ERROR(take(i * index.pages_in_chunk, pages));
+    RETURN_IF_ERROR(index.is_sparse ? VisitNumbered(pages, index.page_bytes, take)
+                                    : take(i * index.pages_in_chunk, pages));
     RETURN_IF_ERROR(pace(pages.size()));
   }
   return absl::OkStatus();
@@ -53,7 +69,7 @@ absl::Status Splice(Lsn lsn, std::string_view relation, Lsn expected, Lsn found)
 
 absl::Status LoadPages(const Archive& archive, const PageIndex& index, PageFile* file,
                        const Pace& pace) {
-  return VisitPieces(archive, index, pace, [file](uint64_t first, const std::string& pages) {
+  return VisitPieces(archive, index, pace, [file](uint64_t first, std::string_view pages) {
     return file->Write(first, pages);
   });
 }
@@ -61,9 +77,16 @@ absl::Status LoadPages(const Archive& archive, const PageIndex& index, PageFile*
 absl::StatusOr<std::optional<uint64_t>> FirstDifference(const Archive& archive,
                                                         const PageIndex& index,
                                                         const PageFile& file, const Pace& pace) {
+  if (index.is_sparse) {
+    SparseComparison comparison(file);
+    RETURN_IF_ERROR(VisitPieces(archive, index, pace, [&](uint64_t number, std::string_view page) {
+      return comparison.Take(number, page);
+    }));
+    return comparison.first_difference();
+  }
   std::optional<uint64_t> differs;
   RETURN_IF_ERROR(VisitPieces(
-      archive, index, pace, [&](uint64_t first, const std::string& pages) -> absl::Status {
+      archive, index, pace, [&](uint64_t first, std::string_view pages) -> absl::Status {
         if (differs) return absl::OkStatus();
         ASSIGN_OR_RETURN(const std::string here, file.Read(first, pages.size() / index.page_bytes));
         const auto at = std::mismatch(here.begin(), here.end(), pages.begin()).first;
@@ -78,7 +101,8 @@ absl::StatusOr<std::optional<uint64_t>> FirstDifference(const Archive& archive,
 // The pages that a chunk of the log changes: written once for all its commits.
 class Replay::Changes {
  public:
-  Changes(PageFile* file, PageLsns* written) : file_(*file), written_(*written) {}
+  Changes(PageFile* file, PageLsns* written)
+      : file_(*file), written_(*written), zeros_(file->page_bytes(), '\0') {}
 
   // A change of bytes fits only the version of the page that it was made on.
   absl::Status CheckLink(const log::RecordHeader& header, Lsn snapshot) const {
@@ -94,27 +118,34 @@ class Replay::Changes {
     const uint64_t page = record.header.page.value();
     lsns_[page] = record.header.lsn;
     auto [it, is_new] = pages_.try_emplace(page);
+    if (record.header.is_full_image && record.payload.empty()) {
+      std::string().swap(it->second);
+      return absl::OkStatus();
+    }
     if (is_new && !record.header.is_full_image) {
       ASSIGN_OR_RETURN(it->second, file_.Read(page, 1));
-    } else if (is_new) {
-      it->second.resize(file_.page_bytes());
     }
+    it->second.resize(file_.page_bytes());
     return page::ApplyPayload(record.payload, record.header.is_full_image, &it->second);
   }
   const std::string* Find(PageNo page) const {
     const auto found = pages_.find(page.value());
-    return found != pages_.end() ? &found->second : nullptr;
+    return found != pages_.end() ? &OrZeros(found->second) : nullptr;
   }
   absl::Status Write() {
-    for (const auto& [page, bytes] : pages_) RETURN_IF_ERROR(file_.Write(page, bytes));
+    for (const auto& [page, bytes] : pages_) RETURN_IF_ERROR(file_.Write(page, OrZeros(bytes)));
     for (const auto& [page, lsn] : lsns_) written_[page] = lsn;
     return absl::OkStatus();
   }
 
  private:
+  const std::string& OrZeros(const std::string& page) const { return page.empty() ? zeros_ : page; }
+
   PageFile& file_;
   PageLsns& written_;
+  const std::string zeros_;
   PageLsns lsns_;
+  // A freed page is empty, because one chunk can free a hundred thousand.
   absl::flat_hash_map<uint64_t, std::string> pages_;
 };
 
@@ -207,9 +238,9 @@ std::vector<LogChunk> ListAgain(const SnapshotId& snapshot, const RestorePoint& 
 
 namespace {
 
-absl::StatusOr<RestoredDatabase> Follow(const Route& route, const RestorePoint& moment,
-                                        PageFile* file, const PageIndex& index,
-                                        const Progress& progress, Archive* archive) {
+// Returns the commit that the file then shows.
+absl::StatusOr<Lsn> Follow(const Route& route, const RestorePoint& moment, PageFile* file,
+                           const PageIndex& index, const Progress& progress, Archive* archive) {
   uint64_t done = 0, of = index.bytes();
   for (const LogChunk& chunk : route.log) of += chunk.bytes;
   const Pace pace = [&](uint64_t bytes) {
@@ -229,10 +260,38 @@ absl::StatusOr<RestoredDatabase> Follow(const Route& route, const RestorePoint& 
       moment, pace));
   RETURN_IF_ERROR(CheckNoRivalLog(*archive, route.log, route.snapshot.id.lsn, replay.lsn()));
   RETURN_IF_ERROR(replay.CheckTime());
-  ASSIGN_OR_RETURN(const uint64_t pages, file->Finish());
-  return RestoredDatabase{.database = {index.page_bytes, pages, replay.lsn()},
-                          .is_verified = route.snapshot.is_verified,
-                          .warning = WarningOf(*archive, route.snapshot)};
+  return replay.lsn();
+}
+
+absl::StatusOr<CopiedDatabase> WriteSparseFile(const PageFile& pages, Lsn lsn, const file::File& to,
+                                               const Progress& progress) {
+  RETURN_IF_ERROR(to.Truncate(0));
+  uint64_t size = 0;
+  const auto append = [&](std::string_view piece) {
+    return to.WriteAt(std::exchange(size, size + piece.size()), piece);
+  };
+  SparseWriter writer(pages.page_bytes(), append, progress);
+  for (auto number = pages.NextUsed(0); number; number = pages.NextUsed(*number + 1)) {
+    ASSIGN_OR_RETURN(const std::string page, pages.Read(*number, 1));
+    RETURN_IF_ERROR(writer.Add(*number, page));
+  }
+  return writer.Finish(lsn);
+}
+
+absl::StatusOr<CopiedDatabase> RestoreAlong(const Route& route, const RestorePoint& moment,
+                                            const file::File& to, const Progress& progress,
+                                            Archive* archive) {
+  ASSIGN_OR_RETURN(const PageIndex index, archive->GetIndex(route.snapshot.id));
+  if (index.is_sparse) {
+    ASSIGN_OR_RETURN(const file::AtomicFile scratch, CreateScratchFile(to.path() + ".pages"));
+    PageFile file(scratch.partial(), index.page_bytes, /*is_sparse=*/true);
+    ASSIGN_OR_RETURN(const Lsn lsn, Follow(route, moment, &file, index, progress, archive));
+    return WriteSparseFile(file, lsn, to, progress);
+  }
+  PageFile file(to, index.page_bytes);
+  ASSIGN_OR_RETURN(const Lsn lsn, Follow(route, moment, &file, index, progress, archive));
+  ASSIGN_OR_RETURN(const uint64_t pages, file.Finish());
+  return CopiedDatabase{index.page_bytes, pages, lsn};
 }
 
 // A listing is not atomic. One that overlaps the writer's work can show a hole that never existed.
@@ -253,17 +312,17 @@ absl::StatusOr<RestoredDatabase> RestoreDatabase(Archive* archive, const Restore
   ASSIGN_OR_RETURN(const std::vector<Route> routes, FindRoutes(moment, archive));
   absl::Status trouble;
   for (const Route& route : routes) {
-    absl::StatusOr<RestoredDatabase> restored = absl::UnknownError("");
-    if (const auto index = archive->GetIndex(route.snapshot.id); index.ok()) {
-      PageFile file(to, index->page_bytes);
-      restored = Follow(route, moment, &file, *index, progress, archive);
-    } else {
-      restored = index.status();
+    const absl::StatusOr<CopiedDatabase> restored =
+        RestoreAlong(route, moment, to, progress, archive);
+    if (restored.ok()) {
+      return RestoredDatabase{.database = *restored,
+                              .is_verified = route.snapshot.is_verified,
+                              .warning = WarningOf(*archive, route.snapshot)};
     }
     // A snapshot that is encrypted with another key is no way for this one.
     const bool is_way_closed =
         absl::IsDataLoss(restored.status()) || absl::IsFailedPrecondition(restored.status());
-    if (!is_way_closed) return restored;
+    if (!is_way_closed) return restored.status();
     if (trouble.ok()) trouble = restored.status();
   }
   return trouble;

@@ -39,7 +39,7 @@ class Replay {
   Replay(const Archive& archive, const SnapshotId& snapshot, const PageIndex& index, PageFile* file)
       : archive_(archive),
         snapshot_(snapshot),
-        pages_(index.pages),
+        pages_(index.end()),
         file_(*file),
         lsn_(snapshot.lsn),
         limit_(snapshot.lsn, snapshot.time_us) {}
@@ -92,9 +92,10 @@ struct RestoredDatabase {
   bool is_verified = false;  // the snapshot that it was made from
   std::string warning;       // what SQLite found wrong with the database when that was verified
 };
-// Makes the file the database as of the moment, while the archive's writer may be at work. Where a
-// chunk is damaged, other ways to the same moment are tried. OUT_OF_RANGE: the archive does not
-// reach it, and what it holds. DATA_LOSS: also if the newest state lies behind a hole.
+// Makes the file the database as of the moment, or a sparse file of the volume, while the archive's
+// writer may be at work. Where a chunk is damaged, other ways to the same moment are tried.
+// OUT_OF_RANGE: the archive does not reach it, and what it holds. DATA_LOSS: also if the newest
+// state lies behind a hole.
 absl::StatusOr<RestoredDatabase> RestoreDatabase(Archive* archive, const RestorePoint& moment,
                                                  const file::File& to, const Progress& progress);
 

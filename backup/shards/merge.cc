@@ -155,7 +155,7 @@ PageSource PagesOfMerged(const file::AtomicFile& file, const CopiedDatabase& mer
     for (uint64_t page = 0; page < pages.pages(); ++page) {
       ASSIGN_OR_RETURN(const std::string bytes,
                        page == 0 ? pages.FirstPage() : pages.Read(page, 1));
-      if (!take(bytes)) break;
+      if (!take(page, bytes)) break;
     }
     return merged.lsn;
   };

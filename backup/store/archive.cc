@@ -103,7 +103,15 @@ void Archive::Changed(const std::string& name, std::optional<uint64_t> bytes) {
 }
 
 absl::Status Archive::Put(const std::string& name, std::string_view bytes) {
-  const std::string sealed = SealerOf(name).Seal(folder_ + name, bytes);
+  return PutSealed(name, SealerOf(name).Seal(folder_ + name, bytes));
+}
+
+absl::Status Archive::PutIndex(const SnapshotId& snapshot, const PageIndex& index) {
+  const std::string name = FolderOf(snapshot) + kIndex;
+  return PutSealed(name, sealer_.Seal(folder_ + name, EncodePageIndex(index), index.is_sparse));
+}
+
+absl::Status Archive::PutSealed(const std::string& name, const std::string& sealed) {
   RETURN_IF_ERROR(target_->Put(folder_ + name, sealed));
   Changed(name, sealed.size());
   return absl::OkStatus();

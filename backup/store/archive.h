@@ -55,6 +55,7 @@ class Archive {
   // DATA_LOSS: damaged, or gone. FAILED_PRECONDITION: the key is wrong.
   absl::StatusOr<std::string> Get(const std::string& name) const;
   absl::Status Delete(const std::string& name);
+  absl::Status PutIndex(const SnapshotId& snapshot, const PageIndex& index);
   absl::StatusOr<PageIndex> GetIndex(const SnapshotId& snapshot) const;
   // Lists the objects whose names begin with `prefix` again.
   absl::Status Refresh(const std::string& prefix = "");
@@ -77,6 +78,7 @@ class Archive {
 
  private:
   const Sealer& SealerOf(const std::string& name) const;
+  absl::Status PutSealed(const std::string& name, const std::string& sealed);
   void Changed(const std::string& name, std::optional<uint64_t> bytes);
   absl::Status FollowCurrent();
 

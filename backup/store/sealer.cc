@@ -22,6 +22,8 @@ namespace {
 constexpr std::string_view kMagic = "SXA1";
 constexpr char kPlain = 'p';
 constexpr char kEncrypted = 'e';
+constexpr char kPlainSparse = 'P';
+constexpr char kEncryptedSparse = 'E';
 constexpr size_t kLeastKeyBytes = 32;
 constexpr size_t kKeyIdBytes = 8;
 constexpr size_t kNonceBytes = 12;
@@ -96,11 +98,11 @@ absl::StatusOr<Sealer> Sealer::Make(const std::string& key_file) {
   return sealer;
 }
 
-std::string Sealer::Seal(std::string_view name, std::string_view bytes) const {
+std::string Sealer::Seal(std::string_view name, std::string_view bytes, bool is_sparse) const {
   const std::string frame = Compress(bytes);
   std::string out(kMagic);
-  if (key_) return out + kEncrypted + Encrypt(name, frame);
-  out += kPlain;
+  if (key_) return out + (is_sparse ? kEncryptedSparse : kEncrypted) + Encrypt(name, frame);
+  out += is_sparse ? kPlainSparse : kPlain;
   PutFixed32(&out, Crc32c(frame, Crc32c(name)));
   return out + frame;
 }
@@ -111,11 +113,13 @@ absl::StatusOr<std::string> Sealer::Open(std::string_view name, std::string_view
       !GetBytes(&sealed, 1, &kind)) {
     return Damaged("it has no archive object header");
   }
-  if (kind[0] == kEncrypted) {
+  if (kind[0] == kEncrypted || kind[0] == kEncryptedSparse) {
     ASSIGN_OR_RETURN(const std::string frame, Decrypt(name, sealed));
     return Decompress(frame);
   }
-  if (kind[0] != kPlain) return absl::UnimplementedError("it was written by a later release");
+  if (kind[0] != kPlain && kind[0] != kPlainSparse) {
+    return absl::UnimplementedError("it was written by a later release");
+  }
   if (key_) {
     return absl::FailedPreconditionError(
         "it is not encrypted, although a key file was given: anyone with write access to the "

@@ -31,7 +31,8 @@ class Sealer {
   static Sealer Plain() { return Sealer(""); }
   bool HasSameKey(const Sealer& other) const { return key_ == other.key_; }
 
-  std::string Seal(std::string_view name, std::string_view bytes) const;
+  // Releases without sparse snapshots refuse an object with `is_sparse` as that of a later one.
+  std::string Seal(std::string_view name, std::string_view bytes, bool is_sparse = false) const;
   // DATA_LOSS: it is damaged, cut short, or of another name. FAILED_PRECONDITION: it is encrypted,
   // and not with this key; or it is not, though there is a key.
   absl::StatusOr<std::string> Open(std::string_view name, std::string_view sealed) const;

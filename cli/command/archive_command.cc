@@ -124,7 +124,8 @@ absl::Status StartArchive(const GlobalOptions& options, const ArchiveFlags& flag
   setting.request = std::uniform_int_distribution<uint64_t>(2)(entropy);
   ASSIGN_OR_RETURN(const WriterAnswer writer, AskArchivingWriter(options));
   // The writer refuses this page if its volume is a shard.
-  client::Volume volume({writer.address}, {.preference = client::Preference::kOnly});
+  client::Volume volume({writer.address},
+                        {.preference = client::Preference::kOnly, .is_physical = true});
   RETURN_IF_ERROR(volume.ReadPage(0).status());
   // The writer checks this too, but only after the setting is stored.
   if (const auto now = volume.Hold(); now.ok()) {

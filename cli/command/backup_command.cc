@@ -390,9 +390,9 @@ void AddBackupCommands(CLI::App* app, Cli* cli) {
                         "--from", ProveOne);
   add_name(prove, "Backup to verify [the newest].");
   add_output(prove);
-  CLI::App* restore = add(
-      "restore", "Restores an archive or a backup to a SQLite file, a database or a new cluster.",
-      "--from", Restore);
+  CLI::App* restore =
+      add("restore", "Restores an archive or a backup to a file, a database or a new cluster.",
+          "--from", Restore);
   add_name(restore, "A backup, as `list` names it [the archive; else the newest verified backup].");
   AddAsOf(restore, "Restores the database as of a point in time.",
           [flags](const backup::RestorePoint& moment) { flags->as_of = moment; });
@@ -403,7 +403,8 @@ void AddBackupCommands(CLI::App* app, Cli* cli) {
                    "Restores a branch that `list` shows [the current timeline].")
       ->type_name("ID");
   add_output(restore);
-  CLI::Option* file = restore->add_option("--to", flags->file, "SQLite file to create.");
+  CLI::Option* file = restore->add_option(
+      "--to", flags->file, "SQLite file to create, or sparse file for a raw volume.");
   file->type_name("FILE.db");
   restore->add_flag("--overwrite", flags->overwrite, "Replaces the file if there is one.")
       ->needs(file);

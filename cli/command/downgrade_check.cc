@@ -169,8 +169,9 @@ absl::StatusOr<std::vector<admin::FeatureLoss>> LossesAt(const std::vector<std::
 
 // Read from the volume: a mirror's status does not show it, nor that of a writer that just opened.
 absl::StatusOr<std::string> ArchiveTargetAt(const std::string& address) {
-  client::Volume volume({address},
-                        {.preference = client::Preference::kOnly, .patience = kFactTimeout});
+  client::Volume volume(
+      {address},
+      {.preference = client::Preference::kOnly, .patience = kFactTimeout, .is_physical = true});
   ASSIGN_OR_RETURN(const client::VolumeFacts facts, volume.Facts());
   const uint64_t number = backup::SettingPage(facts.page_bytes).value();
   if (number >= facts.page_count) return std::string();

@@ -7,21 +7,22 @@
 #include <iostream>
 
 #include "absl/time/clock.h"
-#include "backup/files/sqlite_file.h"
-#include "backup/files/volume_import.h"
+#include "backup/files/page_loader.h"
 #include "cli/cluster/local_cluster.h"
 #include "cli/cluster/security.h"
 #include "cli/command/cluster_start.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/downgrade_check.h"
+#include "cli/command/import_file.h"
 #include "cli/command/locked_cluster.h"
 #include "cli/command/remote.h"
-#include "cli/sql/progress_meter.h"
 #include "client/session.h"
+#include "client/volume.h"
 #include "common/auth/user_table.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/file/scratch.h"
+#include "common/raw/layout.h"
 #include "common/rpc/channel.h"
 #include "common/run/clock.h"
 #include "common/run/poll.h"
@@ -74,12 +75,11 @@ bool ChooseRestoredSecurity(const NewCluster& wanted, const std::string& path) {
 }
 
 absl::Status ImportRestored(const file::AtomicFile& scratch, const backup::CopiedDatabase& database,
-                            const std::string& writer, const std::vector<std::string>& nodes) {
+                            const GlobalOptions& target, const std::string& writer,
+                            const std::vector<std::string>& nodes) {
   if (database.pages == 0) return absl::OkStatus();
-  ASSIGN_OR_RETURN(const backup::SqliteFile file,
-                   backup::SqliteFile::Open(scratch.partial().path(), database.page_bytes));
-  ProgressMeter meter(0);
-  RETURN_IF_ERROR(backup::ImportVolume(writer, file, meter.ForBytes()).status());
+  RETURN_IF_ERROR(
+      ImportAnyFile(target, writer, scratch.partial().path(), database.page_bytes).status());
   // Readers see the users a moment later. A node that refuses the question enforces them.
   const auto users_at = [](const std::string& node) { return CountUsers(node).value_or(-1); };
   const int64_t users = users_at(writer);
@@ -94,6 +94,9 @@ absl::Status ImportRestored(const file::AtomicFile& scratch, const backup::Copie
 absl::Status CheckIsEmpty(const LockedCluster& cluster, const std::string& name) {
   ASSIGN_OR_RETURN(const GlobalOptions options, cluster.OptionsOf(name));
   ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, ComputeEndpoints(options));
+  const absl::StatusOr<client::Page> first =
+      client::Volume(endpoints, {.is_physical = true}).ReadPage(0);
+  if (first.ok() && raw::IsRawHeader(first->bytes)) return backup::CheckIsUnused(*first);
   ASSIGN_OR_RETURN(const client::Value objects, client::Client(endpoints).NewSession()->QueryOne(
                                                     "SELECT count(*) FROM main.sqlite_schema"));
   if (objects == client::Value(int64_t{0})) return absl::OkStatus();
@@ -123,8 +126,9 @@ absl::StatusOr<backup::CopiedDatabase> RestoreCluster(const NewCluster& wanted,
     std::cerr << "the new cluster is secure, and has its own certificate authority: clients need "
               << AuthorityPath(cluster.dir()) << "\n";
   }
-  RETURN_IF_ERROR(ImportRestored(scratch, database, cluster.state().writer().listen,
-                                 cluster.state().ComputeAddresses()));
+  const std::vector<std::string> nodes = cluster.state().ComputeAddresses();
+  RETURN_IF_ERROR(ImportRestored(scratch, database, {.endpoints = nodes},
+                                 cluster.state().writer().listen, nodes));
   return database;
 }
 
@@ -153,7 +157,7 @@ absl::StatusOr<backup::CopiedDatabase> RestoreInto(GlobalOptions options, const 
   ASSIGN_OR_RETURN(const GlobalOptions target, cluster->OptionsOf(name));
   ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriterOfVolume(target));
   ASSIGN_OR_RETURN(const std::vector<std::string> nodes, ComputeEndpoints(target));
-  RETURN_IF_ERROR(ImportRestored(scratch, database, writer.address, nodes));
+  RETURN_IF_ERROR(ImportRestored(scratch, database, target, writer.address, nodes));
   if (is_new) RETURN_IF_ERROR(cluster->Reveal(name, absl::Now() + timeout));
   return database;
 }

@@ -9,6 +9,7 @@
 
 #include "absl/time/clock.h"
 #include "backup/files/foreign_pages.h"
+#include "backup/files/sparse_file.h"
 #include "backup/files/volume_export.h"
 #include "cli/command/compute_nodes.h"
 #include "client/admin/status_client.h"
@@ -89,28 +90,31 @@ class GrpcStorageReader final : public compute::StorageReader {
   absl::Status last_error_;
 };
 
-absl::Status CheckOnlyDatabase(compute::StoredVolume* volume) {
-  ASSIGN_OR_RETURN(std::vector<page::PageImage> first, volume->ReadPages(PageNo(0), 1));
-  first[0].bytes.resize(volume->geometry().page_bytes);
-  return backup::CheckOnlyDatabase(first[0], volume->geometry().PageCount(),
-                                   [volume](PageNo from) { return volume->ReadWritten(from); });
+absl::Status ScanEveryPage(compute::StoredVolume* volume, const backup::TakePage& take) {
+  for (PageNo next(0); next.value() < volume->geometry().PageCount();) {
+    ASSIGN_OR_RETURN(std::vector<page::PageImage> pages,
+                     volume->ReadPages(next, rpc::kMaxPagesPerRead));
+    for (page::PageImage& page : pages) {
+      page.bytes.resize(volume->geometry().page_bytes);  // a page that was never written
+      if (!take(next.value(), page.bytes)) return absl::OkStatus();
+      next = next.Next();
+    }
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<Lsn> ScanStorage(GrpcStorageReader* storage, const backup::TakePage& take) {
   absl::StatusOr<compute::StoredVolume> volume = compute::StoredVolume::Open(storage);
   RETURN_IF_ERROR(storage->CheckReached());
   RETURN_IF_ERROR(volume.status());
-  RETURN_IF_ERROR(CheckOnlyDatabase(&*volume));
-  bool wants_more = true;
-  for (PageNo next(0); wants_more && next.value() < volume->geometry().PageCount();) {
-    ASSIGN_OR_RETURN(std::vector<page::PageImage> pages,
-                     volume->ReadPages(next, rpc::kMaxPagesPerRead));
-    for (page::PageImage& page : pages) {
-      page.bytes.resize(volume->geometry().page_bytes);  // a page that was never written
-      wants_more = wants_more && take(page.bytes);
-      next = next.Next();
-    }
-  }
+  ASSIGN_OR_RETURN(std::vector<page::PageImage> first, volume->ReadPages(PageNo(0), 1));
+  first[0].bytes.resize(volume->geometry().page_bytes);
+  const uint64_t page_count = volume->geometry().PageCount();
+  const auto read = [&volume](PageNo from) { return volume->ReadWritten(from); };
+  RETURN_IF_ERROR(backup::CheckOnlyDatabase(first[0], page_count, read));
+  RETURN_IF_ERROR(backup::IsCopiedSparsely(first[0].bytes)
+                      ? backup::ScanUsedPages(page_count, read, take)
+                      : ScanEveryPage(&*volume, take));
   RETURN_IF_ERROR(volume->Confirm());
   return volume->vdl();
 }

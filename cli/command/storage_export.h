@@ -20,9 +20,9 @@ struct StoredVolume {
 // compute nodes at --endpoints name.
 absl::StatusOr<StoredVolume> StorageEndpoints(const GlobalOptions& options);
 
-// Writes a SQLite file that contains every commit acknowledged before the call. It needs three
-// whole copies of each protection group and claims no epoch. UNAVAILABLE: too few copies answer.
-// Other errors as backup::ExportVolume.
+// Writes a SQLite or sparse file that contains every commit acknowledged before the call. It needs
+// three whole copies of each protection group and claims no epoch. UNAVAILABLE: too few copies
+// answer. Other errors as backup::ExportVolume.
 absl::StatusOr<backup::CopiedDatabase> ExportFromStorage(const StoredVolume& stored,
                                                          const std::string& path,
                                                          file::Existing existing,

@@ -101,7 +101,8 @@ int Tail(const GlobalOptions& options, const TailFlags& flags) {
   // The library follows the log at the writer, which for a mirror is in another region.
   const bool is_mirror = rpc::RoleOf(status) == RoleKind::kMirror;
   client::Volume volume({answer->address}, {.preference = is_mirror ? client::Preference::kOnly
-                                                                    : client::Preference::kWriter});
+                                                                    : client::Preference::kWriter,
+                                            .is_physical = true});
   const std::unique_ptr<client::LogTail> tail = volume.Tail(flags.after);
   uint64_t printed = 0;
   for (uint64_t seen = flags.after; !flags.no_follow || seen < end;) {

@@ -7,13 +7,12 @@
 
 #include "absl/strings/str_format.h"
 #include "absl/time/clock.h"
-#include "backup/files/sqlite_file.h"
 #include "backup/files/volume_export.h"
-#include "backup/files/volume_import.h"
 #include "cli/command/as_of.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
 #include "cli/command/downgrade_check.h"
+#include "cli/command/import_file.h"
 #include "cli/command/shard_access.h"
 #include "cli/command/storage_export.h"
 #include "cli/sql/progress_meter.h"
@@ -121,11 +120,8 @@ absl::StatusOr<backup::CopiedDatabase> ImportFile(const GlobalOptions& options,
                                                   const std::string& path) {
   ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriterOfVolume(options));
   ASSIGN_OR_RETURN(const client::VolumeFacts volume, client::Volume({writer.address}).Facts());
-  ASSIGN_OR_RETURN(const backup::SqliteFile file,
-                   backup::SqliteFile::Open(path, volume.page_bytes));
-  ProgressMeter meter(0);
   ASSIGN_OR_RETURN(const backup::CopiedDatabase imported,
-                   backup::ImportVolume(writer.address, file, meter.ForBytes()));
+                   ImportAnyFile(options, writer.address, path, volume.page_bytes));
   AwaitImportedUsers(writer.address);
   return imported;
 }
@@ -142,8 +138,9 @@ int Import(const GlobalOptions& options, const FileFlags& flags) {
 
 void AddVolumeFileVerbs(CLI::App* noun, Cli* cli) {
   const auto flags = std::make_shared<FileFlags>();
-  CLI::App* to_file = noun->add_subcommand(
-      "export", "Writes the database to a SQLite file, as of a single point in time.");
+  CLI::App* to_file = noun->add_subcommand("export",
+                                           "Writes the database to a SQLite file, or a raw volume "
+                                           "to a sparse file, as of a single point in time.");
   AddGlobalOptions(to_file, &cli->options, Reach::kAnyCluster);
   to_file->add_option("file", flags->file, "File to create.")->required()->type_name("FILE.db");
   AddAsOf(to_file, "Exports the database as of a point in time.",
@@ -159,9 +156,10 @@ void AddVolumeFileVerbs(CLI::App* noun, Cli* cli) {
       [cli, flags] { cli->run = [cli, flags] { return Export(cli->options, *flags); }; });
 
   CLI::App* from_file =
-      noun->add_subcommand("import", "Makes a SQLite file the database of an empty volume.");
+      noun->add_subcommand("import", "Loads a SQLite file or a sparse file into an empty volume.");
   AddGlobalOptions(from_file, &cli->options, Reach::kAnyCluster);
-  from_file->add_option("file", flags->file, "SQLite database, closed by all programs.")
+  from_file
+      ->add_option("file", flags->file, "SQLite database, closed by all programs, or sparse file.")
       ->required()
       ->type_name("FILE.db");
   from_file->callback(

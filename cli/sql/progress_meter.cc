@@ -53,9 +53,10 @@ std::function<void(uint64_t bytes, uint64_t of)> ProgressMeter::ForBytes() {
 void ProgressMeter::ShowBytes(uint64_t bytes, uint64_t of) {
   if (!IsTime()) return;
   const double megabytes = static_cast<double>(bytes) / 1e6;
+  const std::string total =
+      of == 0 ? "" : absl::StrFormat(" of %.1f", static_cast<double>(of) / 1e6);
   std::clog << "\r\x1b[K"
-            << absl::StrFormat("%.1f of %.1f MB, %.1f MB/s", megabytes,
-                               static_cast<double>(of) / 1e6, megabytes / SecondsSoFar())
+            << absl::StrFormat("%.1f%s MB, %.1f MB/s", megabytes, total, megabytes / SecondsSoFar())
             << std::flush;
 }
 

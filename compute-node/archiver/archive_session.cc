@@ -32,6 +32,9 @@ constexpr absl::Duration kLongestPause = absl::Hours(1);
 constexpr absl::Duration kShortestRest = absl::Seconds(1);
 constexpr absl::Duration kLongestRest = absl::Seconds(10);
 
+// The size of a sparse snapshot is known only at its end.
+constexpr uint64_t kUnknownBytes = UINT64_MAX;
+
 int64_t NowUs() { return absl::ToUnixMicros(run::WallTime()); }
 
 }  // namespace
@@ -141,8 +144,9 @@ absl::Status ArchiveSession::Begin() {
   }
   spdlog::info("log archiving has started{}",
                rpc::Fields("target", setting_.to, "after", start.point.lsn));
-  shipper_ = std::make_unique<LogShipper>(&volume_, archive_.get(), options_.interval,
-                                          std::move(start.point), std::move(start.bases));
+  shipper_ =
+      std::make_unique<LogShipper>(&volume_, archive_.get(), options_.interval,
+                                   std::move(start.point), std::move(start.bases), start.is_sparse);
   needs_snapshot_ = start.needs_snapshot;
   is_log_held_ = start.is_log_held;
   is_log_gone_ = is_whole_ = is_assessment_valid_ = false;
@@ -257,15 +261,19 @@ void ArchiveSession::EndTask(const absl::Status& result) {
 // The log that follows has to fit it, so it begins where nothing is on its way.
 absl::Status ArchiveSession::StartSnapshot() {
   const ArchivedPoint point = shipper_->point();
-  ASSIGN_OR_RETURN(const uint64_t pages, CountDatabasePages(&volume_, point));
-  shipper_->AddBase({point.lsn, pages});
+  std::optional<uint64_t> pages;
+  if (!shipper_->is_sparse()) {
+    ASSIGN_OR_RETURN(const uint64_t count, CountDatabasePages(&volume_, point));
+    shipper_->AddBase({point.lsn, count});
+    pages = count;
+  }
   const SnapshotId id{.lsn = point.lsn,
                       .epoch = volume_.epoch(),
                       .time_us = point.time_us,
                       .taken_us = NowUs(),
                       .tag = archive_->tag()};
   tasks_.Start([this, point, pages, id]() -> absl::Status {
-    const uint64_t bytes = pages * volume_.geometry().page_bytes;
+    const uint64_t bytes = pages ? *pages * volume_.geometry().page_bytes : kUnknownBytes;
     RETURN_IF_ERROR(
         TakeSnapshot(&volume_, archive_.get(), id, point, pages, Tell("takes a snapshot", bytes)));
     needs_snapshot_ = false;
@@ -295,6 +303,7 @@ absl::Status ArchiveSession::Verify(const SnapshotId& id, const Pace& pace) {
 Pace ArchiveSession::Tell(const std::string& what, uint64_t of) {
   Say(what);
   return LeisurelyPace(volume_, goes_on_, [this, what, of](uint64_t bytes) {
+    if (of == kUnknownBytes) return Say(Text(what, ", ", bytes / 1'000'000, " MB"));
     if (of > 0) Say(Text(what, ", ", bytes * 100 / of, " %"));
   });
 }

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "backup/files/foreign_pages.h"
+#include "backup/files/sparse_file.h"
 #include "common/base/status.h"
 #include "common/sqlite/page_one.h"
 
@@ -18,10 +19,13 @@ absl::Status CheckVolumeHasOnlyDatabase(compute::WriterVolume* volume,
 }
 
 absl::Status CheckLogHasOnlyDatabase(compute::WriterVolume* volume,
-                                     const std::vector<log::RedoRecord>& records) {
+                                     const std::vector<log::RedoRecord>& records, bool is_sparse) {
   ASSIGN_OR_RETURN(const std::unique_ptr<compute::ReadView> view, volume->OpenView(volume->vdl()));
   ASSIGN_OR_RETURN(const compute::PageRef page_one, volume->ReadPage(*view, sql::kPageOne));
-  RETURN_IF_ERROR(sql::CheckPageOne(page_one->bytes, volume->geometry().page_bytes));
+  if (IsCopiedSparsely(page_one->bytes) != is_sparse) {
+    return absl::OutOfRangeError("another engine has taken the first page of the volume");
+  }
+  if (is_sparse) return absl::OkStatus();
   const ForeignPageFinder finder(*page_one);
   std::set<PageNo> behind;
   for (const log::RedoRecord& record : records) {
@@ -32,6 +36,12 @@ absl::Status CheckLogHasOnlyDatabase(compute::WriterVolume* volume,
     if (!finder.LooksOwn(number, page->bytes)) return CheckVolumeHasOnlyDatabase(volume, *view);
   }
   return absl::OkStatus();
+}
+
+absl::StatusOr<bool> NeedsSparseSnapshots(compute::WriterVolume* volume) {
+  ASSIGN_OR_RETURN(const std::unique_ptr<compute::ReadView> view, volume->OpenView(volume->vdl()));
+  ASSIGN_OR_RETURN(const compute::PageRef page_one, volume->ReadPage(*view, sql::kPageOne));
+  return IsCopiedSparsely(page_one->bytes);
 }
 
 }  // namespace sextant::backup

@@ -21,11 +21,12 @@ constexpr size_t kMostSmallChunks = 100;
 }  // namespace
 
 LogShipper::LogShipper(compute::WriterVolume* volume, Archive* archive, absl::Duration interval,
-                       ArchivedPoint from, std::vector<LogBase> bases)
+                       ArchivedPoint from, std::vector<LogBase> bases, bool is_sparse)
     : volume_(*volume),
       archive_(*archive),
       interval_(interval),
       page_bytes_(volume->geometry().page_bytes),
+      is_sparse_(is_sparse),
       bases_(std::move(bases)),
       clock_{.stamps = compute::StampReader(), .time_us = from.time_us},
       clock_at_point_(clock_),
@@ -73,7 +74,7 @@ absl::Status LogShipper::Take() {
 
 absl::Status LogShipper::TakeRecords() {
   ASSIGN_OR_RETURN(std::vector<log::RedoRecord> records, tail_->Next(absl::ZeroDuration()));
-  RETURN_IF_ERROR(CheckLogHasOnlyDatabase(&volume_, records));
+  RETURN_IF_ERROR(CheckLogHasOnlyDatabase(&volume_, records, is_sparse_));
   auto commit = records.begin();
   for (auto it = records.begin(); it != records.end(); ++it) {
     while (commit < it || !commit->header.is_cpl) ++commit;
@@ -91,9 +92,9 @@ absl::Status LogShipper::TakeRecords() {
 }
 
 // Where a page behind the end of a snapshot's database is changed for the first time since, what it
-// held before is nowhere in the archive.
+// held before is nowhere in the archive. A sparse snapshot has no end.
 bool LogShipper::NeedsImage(const log::RecordHeader& header) const {
-  if (header.is_full_image || header.prev_page_lsn == Lsn()) return false;
+  if (is_sparse_ || header.is_full_image || header.prev_page_lsn == Lsn()) return false;
   return std::any_of(bases_.begin(), bases_.end(), [&header](const LogBase& base) {
     return header.page.value() >= base.pages && header.prev_page_lsn <= base.lsn;
   });

@@ -33,14 +33,17 @@ class LogShipper {
  public:
   // Volume and archive outlive it.
   LogShipper(compute::WriterVolume* volume, Archive* archive, absl::Duration interval,
-             ArchivedPoint from, std::vector<LogBase> bases);
+             ArchivedPoint from, std::vector<LogBase> bases, bool is_sparse);
 
-  // Never waits for commits. OUT_OF_RANGE: log that is not archived yet is gone.
+  // Never waits for commits. OUT_OF_RANGE: log that is not archived yet is gone, or needs
+  // a snapshot of the other kind.
   absl::Status Step();
   // Archives the log through a durable commit, however little it is.
   absl::Status Flush(Lsn through);
 
   ArchivedPoint point() const;
+  // The kind of the snapshots that this log continues.
+  bool is_sparse() const { return is_sparse_; }
   // Whether nothing is on its way beyond point(), and the point's time is not before its commit.
   bool is_even() const { return fresh_.records.empty() && !clock_.is_behind; }
   // `base` is as of point(), and is_even().
@@ -69,6 +72,7 @@ class LogShipper {
   Archive& archive_;
   const absl::Duration interval_;
   const uint32_t page_bytes_;
+  const bool is_sparse_;
   std::vector<LogBase> bases_;
   std::optional<compute::LogTail> tail_;
   LogRun fresh_;  // not yet put

@@ -2,7 +2,9 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
+#include <string_view>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -18,14 +20,20 @@ namespace sextant::backup {
 absl::StatusOr<uint64_t> CountDatabasePages(compute::WriterVolume* volume,
                                             const ArchivedPoint& point);
 
+// Gives the pages that hold something as of the point to `take`, in order.
+using TakeUsed = std::function<absl::Status(uint64_t number, std::string_view page)>;
+absl::Status VisitUsedPages(compute::WriterVolume* volume, const ArchivedPoint& point,
+                            const Pace& pace, const TakeUsed& take);
+
 // Pages that have not changed since the snapshot before, if that is this writer's and verified, are
-// not stored again. `pages`: CountDatabasePages.
+// not stored again. `pages`: CountDatabasePages, or nullopt for a sparse snapshot.
 absl::Status TakeSnapshot(compute::WriterVolume* volume, Archive* archive, const SnapshotId& id,
-                          const ArchivedPoint& point, uint64_t pages, const Pace& pace);
+                          const ArchivedPoint& point, std::optional<uint64_t> pages,
+                          const Pace& pace);
 
 // Restores it into a scratch file, follows the log to the newest `point`, and compares every page
-// of the database with the volume at that LSN; then SQLite checks the file, and what it finds
-// is a warning about the database, not damage of the snapshot. Before, it follows the
+// of the database with the volume at that LSN; then SQLite checks a file that is not sparse, and
+// what it finds is a warning about the database, not damage of the snapshot. Before, it follows the
 // log from the verified snapshot before to this one, so that every chunk of the log is read once.
 // Notes in the archive what came of it, also of others that turn out to be damaged. OK: it was
 // tried. An error: it could not be.

@@ -8,6 +8,7 @@
 
 #include "common/base/status.h"
 #include "common/run/clock.h"
+#include "compute-node/archiver/foreign_page_check.h"
 #include "compute-node/volume/log_tail.h"
 
 namespace sextant::backup {
@@ -18,6 +19,7 @@ struct Tip {
   Chain chain;
   bool is_readable = false;  // with this key
   bool is_tagged = false;
+  bool is_sparse = false;
 };
 
 absl::StatusOr<std::optional<Tip>> ReadTip(const Archive& archive, const Catalog& catalog,
@@ -32,7 +34,8 @@ absl::StatusOr<std::optional<Tip>> ReadTip(const Archive& archive, const Catalog
     tip.is_readable = !absl::IsFailedPrecondition(index.status());
     if (!tip.is_readable) continue;
     RETURN_IF_ERROR(index.status());
-    bases->push_back({snapshot.id.lsn, index->pages});
+    tip.is_sparse = index->is_sparse;
+    bases->push_back({snapshot.id.lsn, index->end()});
   }
   if (newest == nullptr) return std::nullopt;
   tip.chain = ChainFrom(catalog, newest->id);
@@ -89,6 +92,11 @@ absl::StatusOr<StartingPoint> FindStartingPoint(compute::WriterVolume* volume,
     point = NewestPoint(volume, tip ? tip->chain.time_us : 0);
   }
   ASSIGN_OR_RETURN(start.point, std::move(point));
+  if (tip && tip->is_readable && !start.is_new) {
+    start.is_sparse = tip->is_sparse;
+  } else {
+    ASSIGN_OR_RETURN(start.is_sparse, NeedsSparseSnapshots(volume));
+  }
   // A release without timelines restores from the newest snapshot, so one must follow each fork.
   const Catalog all = archive.all();
   const bool is_at_fork = std::ranges::any_of(all.log, [&](const LogChunk& chunk) {

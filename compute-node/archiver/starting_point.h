@@ -14,7 +14,8 @@ namespace sextant::backup {
 struct StartingPoint {
   ArchivedPoint point;
   std::vector<LogBase> bases;
-  bool is_new = false;  // nothing in the archive leads to the point
+  bool is_sparse = false;  // the kind of the snapshots from there on
+  bool is_new = false;     // nothing in the archive leads to the point
   bool needs_snapshot = false;
   // The snapshot comes before any log, because the chain that ends at the point has another key,
   // or has no timeline and may be of another history.

@@ -35,10 +35,10 @@ class Verifier {
     const std::string path =
         archive_.ScratchPath(Text("proof-", FormatVolumeId(archive_.volume()), ".db"));
     ASSIGN_OR_RETURN(file::AtomicFile scratch, CreateScratchFile(path));
-    PageFile file(scratch.partial(), volume_.geometry().page_bytes);
     const absl::StatusOr<PageIndex> index = archive_.GetIndex(snapshot_.id);
     if (absl::IsDataLoss(index.status())) return NoteDamage(index.status().message());
     RETURN_IF_ERROR(index.status());
+    PageFile file(scratch.partial(), volume_.geometry().page_bytes, index->is_sparse);
     RETURN_IF_ERROR(FollowFromBefore(*index, &file));
     return Check(*index, point(), scratch.partial().path(), &file);
   }
@@ -55,6 +55,7 @@ class Verifier {
     if (ChainFrom(catalog, before->id).reach < snapshot_.id.lsn) return absl::OkStatus();  // a gap
     const absl::StatusOr<PageIndex> first = archive_.GetIndex(before->id);
     if (absl::IsFailedPrecondition(first.status())) return absl::OkStatus();  // of another key
+    if (first.ok() && first->is_sparse != index.is_sparse) return absl::OkStatus();
     absl::Status followed = first.status();
     if (followed.ok()) followed = LoadPages(archive_, *first, file, pace_);
     if (absl::IsDataLoss(followed)) return NoteDamagedPages(before->id, first);
@@ -86,12 +87,17 @@ class Verifier {
       return absl::UnavailableError(
           Text("the log ends at LSN ", replay.lsn(), ", before LSN ", point.lsn));
     }
-    ASSIGN_OR_RETURN(const std::optional<uint64_t> differs, FirstUnlikeVolume(point, *file));
+    uint64_t pages = 0;
+    ASSIGN_OR_RETURN(const std::optional<uint64_t> differs,
+                     index.is_sparse ? FirstUnlikeUsedPages(point, *file, &pages)
+                                     : FirstUnlikeVolume(point, *file));
     if (differs) {
       return NoteDamage(Text("page ", *differs, " as of LSN ", point.lsn, " is not the volume's"));
     }
-    ASSIGN_OR_RETURN(const uint64_t pages, file->Finish());
-    const std::string fault = pages == 0 ? "" : FaultOfDatabase(path);
+    if (!index.is_sparse) {
+      ASSIGN_OR_RETURN(pages, file->Finish());
+    }
+    const std::string fault = pages == 0 || index.is_sparse ? "" : FaultOfDatabase(path);
     if (!fault.empty()) {
       spdlog::warn("the snapshot equals the volume, but the database fails integrity_check{}",
                    rpc::Fields("lsn", point.lsn, "report", fault));
@@ -99,10 +105,11 @@ class Verifier {
     }
     // The snapshot is right, so the way that leads elsewhere is not.
     if (!doubt_.empty()) RETURN_IF_ERROR(Note(suspect_, kDamaged, doubt_));
+    const std::string by_sqlite =
+        fault.empty() ? ", sound to SQLite" : ", " + IntegrityWarning(fault);
     return Note(snapshot_.id, kVerified,
                 Text(doubt_.empty() ? report_ : "", "restored, followed to LSN ", point.lsn, ", ",
-                     pages, " pages equal to the volume's, ",
-                     fault.empty() ? "sound to SQLite" : IntegrityWarning(fault)));
+                     pages, " pages equal to the volume's", index.is_sparse ? "" : by_sqlite));
   }
 
   absl::Status FollowLog(const SnapshotId& from, Lsn to, Replay* replay) {
@@ -133,6 +140,18 @@ class Verifier {
       RETURN_IF_ERROR(pace_(count * file.page_bytes()));
     }
     return std::nullopt;
+  }
+
+  absl::StatusOr<std::optional<uint64_t>> FirstUnlikeUsedPages(const ArchivedPoint& point,
+                                                               const PageFile& file,
+                                                               uint64_t* count) {
+    SparseComparison comparison(file);
+    const auto compare = [&](uint64_t number, std::string_view page) {
+      ++*count;
+      return comparison.Take(number, page);
+    };
+    RETURN_IF_ERROR(VisitUsedPages(&volume_, point, pace_, compare));
+    return comparison.first_difference();
   }
 
   // A chunk of pages can be of several snapshots.
