@@ -42,6 +42,10 @@ sextant_test(client_session_test RPC WHOLE
              DEPS sextant_client sextant_compute_service sextant_embedded sextant_fault_tools sextant_sql_service
                   sextant_sql_testing sextant_testing)
 
+if(SEXTANT_INSTALL)
+  add_subdirectory(python)
+endif()
+
 if(NOT SEXTANT_CLIENT_ONLY)
   # sextant_database_list: where the compute nodes of each database are.
   sextant_library(sextant_database_list SOURCES database_list.cc DEPS sextant_base sextant_file sextant_json)

@@ -1,5 +1,5 @@
-# What `cmake --install` puts where: the programs, and the client library for CMake and for pkg-config. Components
-# become packages (SextantPackages.cmake).
+# What `cmake --install` puts where: the programs, the client library for CMake and for pkg-config, the .proto files
+# and the Python package. Components become packages (SextantPackages.cmake).
 include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 
@@ -30,6 +30,16 @@ list(JOIN requires " " requires)
 file(RELATIVE_PATH up /${CMAKE_INSTALL_LIBDIR}/pkgconfig /) # the folder can be moved
 configure_file(cmake/sextant.pc.in sextant.pc @ONLY)
 install(FILES ${PROJECT_BINARY_DIR}/sextant.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT dev)
+
+# For clients in other languages: protoc -I PREFIX/include sextant/v1/log.proto
+install(FILES proto/sextant/v1/compute.proto proto/sextant/v1/log.proto proto/sextant/v1/sql.proto
+              proto/sextant/v1/volume.proto
+        DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/sextant/v1 COMPONENT dev)
+
+set(SEXTANT_INSTALL_PYTHONDIR lib/python3/dist-packages CACHE STRING "Where the Python package is installed")
+install(DIRECTORY client/python/sextant ${PROJECT_BINARY_DIR}/client/python/sextant
+        DESTINATION ${SEXTANT_INSTALL_PYTHONDIR} COMPONENT python PATTERN __pycache__ EXCLUDE)
+add_dependencies(sextant_public_client sextant_python) # whoever builds the C++ library can install both
 
 if(SEXTANT_CLIENT_ONLY)
   return()

@@ -13,7 +13,8 @@ foreach(SERVER storage-node compute-node edge-node)
   install(FILES deploy/config/${SERVER}.yaml DESTINATION /etc/sextant COMPONENT server EXCLUDE_FROM_ALL)
 endforeach()
 install(FILES deploy/package/sextant.service DESTINATION /usr/lib/systemd/system COMPONENT server EXCLUDE_FROM_ALL)
-foreach(package server:sextant-server command:sextant dev:libsextant-dev sqlite:libsqlite3-mod-sextant)
+foreach(package server:sextant-server command:sextant dev:libsextant-dev sqlite:libsqlite3-mod-sextant
+                python:python3-sextant)
   string(REPLACE ":" ";" package ${package})
   list(POP_FRONT package component)
   install(FILES LICENSE DESTINATION /usr/share/doc/${package} RENAME copyright COMPONENT ${component} EXCLUDE_FROM_ALL)
@@ -22,7 +23,7 @@ install(FILES docs/guides/install.md DESTINATION /usr/share/doc/sextant-server C
 
 set(CPACK_GENERATOR DEB)
 set(CPACK_DEB_COMPONENT_INSTALL ON)
-set(CPACK_COMPONENTS_ALL server command dev sqlite)
+set(CPACK_COMPONENTS_ALL server command dev sqlite python)
 set(CPACK_COMPONENTS_GROUPING IGNORE)
 set(CPACK_SET_DESTDIR ON) # for the absolute folders above
 set(CPACK_INSTALL_PREFIX /usr)
@@ -48,8 +49,15 @@ set(CPACK_DEBIAN_COMMAND_PACKAGE_RECOMMENDS sextant-server)
 set(CPACK_DEBIAN_SQLITE_PACKAGE_NAME libsqlite3-mod-sextant)
 set(CPACK_COMPONENT_SQLITE_DESCRIPTION "An extension for SQLite that reads the database of a cluster.")
 
+set(CPACK_DEBIAN_PYTHON_PACKAGE_NAME python3-sextant)
+set(CPACK_COMPONENT_PYTHON_DESCRIPTION "The Python package for record logs and pages.")
+set(CPACK_DEBIAN_PYTHON_PACKAGE_SECTION python)
+set(CPACK_DEBIAN_PYTHON_PACKAGE_ARCHITECTURE all)
+set(CPACK_DEBIAN_PYTHON_PACKAGE_DEPENDS "python3 (>= 3.11), python3-grpcio, python3-protobuf")
+set(CPACK_DEBIAN_PYTHON_PACKAGE_CONTROL_EXTRA ${PROJECT_SOURCE_DIR}/deploy/package/python/prerm)
+
 set(CPACK_DEBIAN_DEV_PACKAGE_NAME libsextant-dev)
-set(CPACK_COMPONENT_DEV_DESCRIPTION "The C++ client library, for CMake and pkg-config.")
+set(CPACK_COMPONENT_DEV_DESCRIPTION "The C++ client library, for CMake and pkg-config, and the .proto files.")
 set(CPACK_DEBIAN_DEV_PACKAGE_SECTION libdevel)
 # gRPC's CMake package wants to see its plugins.
 set(CPACK_DEBIAN_DEV_PACKAGE_DEPENDS

@@ -37,10 +37,12 @@ libraries=(
 )
 testing=(libgtest-dev libgmock-dev libboost-context-dev libbenchmark-dev sqlite3 python3 python3-yaml clang-format clang-tidy shellcheck flake8 mypy gnuplot-nox e2fsprogs zstd curl
   etcd-server # edge-node/routes
+  python3-grpcio python3-protobuf # client/python
   python3-pymysql mariadb-client-core sysbench) # what examples/ need; Go and npm are left out, for their size
 fuzzing=(libclang-rt-19-dev)
 # The outside programs that tests/compat starts.
 compat=(haproxy etcd-client iproute2
+  python3-pip python3-setuptools python3-wheel
   mariadb-server-core mariadb-client python3-django python3-mysqldb python3-alembic ruby-activerecord ruby-mysql2)
 # The console's browser test, the example in Go, and promtool for the alerts.
 optional=(chromium golang-go golang-github-go-sql-driver-mysql-dev prometheus)

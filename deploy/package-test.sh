@@ -28,8 +28,9 @@ ENV DEBIAN_FRONTEND=noninteractive
 COPY sextant*.deb /packages/
 RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends systemd /packages/*.deb >/dev/null \
  && sextant version && sextant-storage-node --version && sextant-compute-node --version && sextant-edge-node --version
-COPY libs*.deb /packages/
-RUN apt-get install -y -qq --no-install-recommends g++ make cmake pkg-config sqlite3 curl procps /packages/libs*.deb >/dev/null
+COPY libs*.deb python3*.deb /packages/
+RUN apt-get install -y -qq --no-install-recommends g++ make cmake pkg-config sqlite3 curl procps /packages/libs*.deb \
+ /packages/python3*.deb >/dev/null
 END
 echo "--- install"
 docker build -q --network host --build-arg DEBIAN="$release" -t sextant:package-test "$context" >"$context/log" 2>&1 || { cat "$context/log" >&2; exit 1; }

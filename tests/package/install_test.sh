@@ -1,13 +1,15 @@
 #!/usr/bin/env bash
 # `cmake --install` into a folder of its own: the programs run there, and other projects link the client library,
-# installed or fetched, and change a row of a cluster.
+# installed or fetched, and change a row of a cluster. The Python package writes a record log.
 #
 #   install_test.sh CHECKOUT BUILD
 set -euo pipefail
 checkout="$1" build="$2"
 folder=$(mktemp -d)
 clean_up() {
-  "$folder/prefix/bin/sextant" cluster down --dir "$folder/data" >/dev/null 2>&1 || true
+  for cluster in data raw; do
+    "$folder/prefix/bin/sextant" cluster down --dir "$folder/$cluster" >/dev/null 2>&1 || true
+  done
   rm -rf "$folder"
 }
 trap clean_up EXIT
@@ -41,3 +43,8 @@ done
 left=$(sql 'SELECT cents FROM account' | tail -n 1 | tr -d '\r')
 echo "cents: $left, wanted $cents"
 [[ "$left" == "$cents" ]]
+
+endpoint=$(prefix/bin/sextant cluster up --dir raw --engine raw --readers 0 --output json | sed -nE 's/^  "endpoint": "(.*)",$/\1/p')
+SEXTANT_ENDPOINTS="$endpoint" "$checkout/tests/package/use_python.sh" "$checkout" "$folder/prefix"
+[[ "$(./logs-by-pkg-config "$endpoint")" == "OK" ]]
+[[ "$(prefix/bin/sextant log read orders --dir raw --from 3 | xargs)" == "one two three" ]]

@@ -47,6 +47,13 @@ expect "cents" 300 "$(sql 'SELECT cents FROM account' | tail -n 1 | tr -d '\r')"
 expect "the same, in sqlite3" 300 \
   "$(sqlite3 :memory: '.load sextant' '.open file:127.0.0.1:7200?vfs=sextant' 'SELECT cents FROM account')"
 
+say "the Python package and the .proto files, with a local cluster"
+endpoint=$(sextant cluster up --dir raw --engine raw --readers 0 --output json | sed -nE 's/^  "endpoint": "(.*)",$/\1/p')
+SEXTANT_ENDPOINTS="$endpoint" /src/tests/package/use_python.sh /src /usr
+sextant cluster down --dir raw
+dpkg --purge python3-sextant >/dev/null
+[[ ! -e /usr/lib/python3/dist-packages/sextant ]] || fail "the Python package has left its folder"
+
 say "an upgrade leaves nodes and settings alone; without the package the data stays"
 nodes() { systemctl show -p MainPID --value sextant-storage-node sextant-compute-node | xargs; }
 before=$(nodes)

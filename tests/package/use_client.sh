@@ -4,12 +4,14 @@
 #   use_client.sh CHECKOUT PREFIX          by find_package and by pkg-config, with what is installed in PREFIX
 #   use_client.sh CHECKOUT PREFIX GIT_URL  and by FetchContent, with the newest commit there
 #
-# Leaves by-cmake, by-pkg-config and by-fetch in the present folder.
+# Leaves by-cmake, by-pkg-config and by-fetch in the present folder, and the program for record logs as logs-by-pkg-config.
 set -euo pipefail
 checkout="$1" prefix="$2" url="${3:-}"
 
-# shellcheck disable=SC2016 # backquotes of Markdown
-program() { sed -n '/^```cpp$/,/^```$/{/^```/!p}' "$checkout/docs/reference/client.md"; }
+program() { # its number on the page [1]
+  awk -v wanted="${1:-1}" '/^```/ { inside = $0 == "```cpp" && ++seen == wanted; next } inside' \
+    "$checkout/docs/reference/client.md"
+}
 project() { # name, the lines that bring sextant::client; what follows goes to cmake
   mkdir -p "$1"
   program >"$1/app.cc"
@@ -35,6 +37,8 @@ pkgconfig=$(find "$prefix/lib" "$prefix/lib64" -name sextant.pc -printf '%h' -qu
 export PKG_CONFIG_PATH="$pkgconfig"
 read -ra flags < <(pkg-config --cflags --libs sextant)
 c++ -std=c++20 app.cc -o by-pkg-config "${flags[@]}"
+program 2 >logs.cc
+c++ -std=c++20 logs.cc -o logs-by-pkg-config "${flags[@]}"
 
 if [[ -n "$url" ]]; then
   project fetch "include(FetchContent)

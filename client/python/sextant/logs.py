@@ -1,0 +1,106 @@
+"""The named record logs of a raw volume. A position is the number of a record, from 0."""
+
+from collections.abc import Generator
+from typing import Any, NamedTuple
+
+from sextant.v1 import log_pb2
+
+from .client import Client
+from .errors import InvalidArgument
+from .writer import RecordWriter
+
+
+class Record(NamedTuple):
+    position: int
+    data: bytes
+
+
+class RecordBatch(NamedTuple):
+    position: int  # of the first record
+    records: list[bytes]
+    end: int  # of the log, as the node knew it
+
+
+class LogFacts(NamedTuple):
+    name: str
+    term: int
+    start: int  # the first position that is not trimmed
+    end: int  # the position of the next record
+    bytes: int  # of the records from start to end, with their lengths
+    cursors: dict[str, int]
+
+
+def _facts_of(log: Any) -> LogFacts:
+    cursors = dict(sorted((cursor.name, cursor.position) for cursor in log.cursors))
+    return LogFacts(log.name, log.term, log.start, log.end, log.bytes, cursors)
+
+
+class RecordLogs(Client):
+    """Writes, reads and trims record logs. Client describes the arguments."""
+
+    def open(self, log: str) -> RecordWriter:
+        """Creates the log if it is missing, and fences its earlier writers."""
+        opened = self._calls.change("LogService/Open", log_pb2.OpenLogRequest(log=log), log_pb2.OpenLogResponse)
+        return RecordWriter(self._calls, log, opened.term, opened.start, opened.end)
+
+    def read(self, log: str, position: int | None = None, *, cursor: str | None = None,
+             follow: bool = False) -> Generator[Record, None, None]:
+        """The durable records from a position, from a cursor, or else from the start. It moves no cursor.
+
+        With `follow` it waits for new records. Otherwise it stops at the end that the log had at first.
+        """
+        for batch in self.read_batches(log, position, cursor=cursor, follow=follow):
+            yield from map(Record._make, enumerate(batch.records, batch.position))
+
+    def read_batches(self, log: str, position: int | None = None, *, cursor: str | None = None,
+                     follow: bool = False) -> Generator[RecordBatch, None, None]:
+        """As `read`, in the batches in which the records arrive. No batch is empty."""
+        if position is not None and cursor is not None:
+            raise InvalidArgument("read from a position or from a cursor, not both")
+        request = log_pb2.ReadLogRecordsRequest(log=log, position=position, cursor=cursor, follow=follow)
+        stop = 1 << 64
+        for answer in self._calls.stream("LogService/Read", request, log_pb2.ReadLogRecordsResponse):
+            if not follow:
+                stop = min(stop, answer.end)
+            records = answer.records[:min(len(answer.records), stop - answer.position)]
+            request.id = answer.id
+            request.position = answer.position + len(records)
+            if records:
+                yield RecordBatch(answer.position, records, answer.end)
+            if request.position >= stop:
+                return
+
+    def trim(self, log: str, before: int, *, force: bool = False) -> None:
+        """Discards the records before a position. Conflict: a cursor is before it, and `force` is false."""
+        request = log_pb2.TrimLogRequest(log=log, before=before, force=force)
+        self._calls.change("LogService/Trim", request, log_pb2.TrimLogResponse)
+
+    def set_cursor(self, log: str, cursor: str, position: int) -> None:
+        """Stores the position of the next record that a consumer wants."""
+        request = log_pb2.SetCursorRequest(log=log, cursor=cursor, position=position)
+        self._calls.change("LogService/SetCursor", request, log_pb2.SetCursorResponse)
+
+    def remove_cursor(self, log: str, cursor: str) -> None:
+        request = log_pb2.SetCursorRequest(log=log, cursor=cursor)
+        self._calls.change("LogService/SetCursor", request, log_pb2.SetCursorResponse)
+
+    def delete(self, log: str) -> None:
+        """Deletes a log with its records and cursors. It is no error if there is none."""
+        self._calls.change("LogService/Delete", log_pb2.DeleteLogRequest(log=log), log_pb2.DeleteLogResponse)
+
+    def describe(self, log: str) -> LogFacts:
+        if not log:
+            raise InvalidArgument("the name of a log cannot be empty")
+        answer = self._calls.read("LogService/List", log_pb2.ListLogsRequest(log=log), log_pb2.ListLogsResponse)
+        return _facts_of(answer.logs[0])
+
+    def list(self) -> list[LogFacts]:
+        """All logs, by name."""
+        logs: list[LogFacts] = []
+        request = log_pb2.ListLogsRequest()
+        while True:
+            answer = self._calls.read("LogService/List", request, log_pb2.ListLogsResponse)
+            logs.extend(map(_facts_of, answer.logs))
+            request.page_token = answer.next_page_token
+            if not request.page_token:
+                return sorted(logs, key=lambda log: log.name)

@@ -1,0 +1,202 @@
+#!/usr/bin/python3
+"""The Python package, as pip installs it, against real clusters."""
+
+import contextlib
+import importlib
+import os
+import shutil
+import signal
+import sys
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from unittest import mock
+
+import support
+
+sextant = None
+
+
+def setUpModule():
+    global sextant
+    folder = support.Sandbox(unittest.addModuleCleanup).folder
+    for part in ("client/python", "proto"):  # pip builds in the folder of the sources
+        shutil.copytree(support.ROOT / part, folder / part, ignore=shutil.ignore_patterns("build", "*.egg-info"))
+    shutil.copy(support.ROOT / "CMakeLists.txt", folder)
+    support.run(sys.executable, "-m", "pip", "install", "--no-index", "--no-deps", "--no-build-isolation",
+                "--target", folder / "site", folder / "client/python")
+    sys.path.insert(0, str(folder / "site"))
+    sextant = importlib.import_module("sextant")
+    unittest.enterModuleContext(mock.patch.dict(os.environ, support.environment(None), clear=True))
+
+
+def data(records):
+    return [record.data for record in records]
+
+
+@contextlib.contextmanager
+def stopped(cluster, *names):
+    pids = [cluster.node(name)["pid"] for name in names]
+    for pid in pids:
+        os.kill(pid, signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        for pid in pids:
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, signal.SIGCONT)
+
+
+def without_quorum(cluster):
+    return stopped(cluster, "az1-a", "az1-b", "az2-a")
+
+
+class CallsTest(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = support.Sandbox(cls.addClassCleanup).cluster("--engine", "raw", "--readers", 1)
+        cls.reader = cls.cluster.node("reader-1")["listen"]  # it names the writer
+        cls.logs = cls.enterClassContext(sextant.RecordLogs([cls.reader]))
+        cls.volume = cls.enterClassContext(sextant.Volume(cls.reader))
+
+    def test_the_manuals_program(self):
+        manual = (support.ROOT / "docs/reference/client.md").read_text()
+        program = manual.split("```python\n")[1].split("```")[0]
+        result = support.run(sys.executable, "-c", program,
+                             env={"PYTHONPATH": sys.path[0], "SEXTANT_ENDPOINTS": self.reader})
+        self.assertEqual(result.stdout, "0 b'one'\n1 b'two'\n2 b'three'\n")
+
+    def test_records_cursors_trim_and_delete(self):
+        logs, records = self.logs, [b"", b"a\nb", bytes(range(256)) * 4096, b"last"]
+        with logs.open("basic") as writer:
+            self.assertEqual([writer.append(records[:3]), writer.append(records[3:]), writer.end], [0, 3, 4])
+        self.assertRaises(sextant.Closed, writer.append, [b"late"])
+        self.assertEqual(list(logs.read("basic")), list(enumerate(records)))
+        self.assertEqual(self.cluster.sextant("log", "read", "basic", "--from", 1, "--limit", 1).stdout, "a\\nb\n")
+        logs.set_cursor("basic", "c", 0)
+        self.assertRaises(sextant.Conflict, logs.trim, "basic", 2)
+        logs.trim("basic", 2, force=True)
+        self.assertRaises(sextant.OutOfRange, list, logs.read("basic", 0))
+        logs.set_cursor("basic", "c", 3)
+        self.assertEqual(data(logs.read("basic", cursor="c")), [b"last"])
+        facts = logs.describe("basic")
+        self.assertEqual((facts.term, facts.start, facts.end, facts.cursors), (writer.term, 2, 4, {"c": 3}))
+        self.assertIn(facts, logs.list())
+        logs.remove_cursor("basic", "c")
+        self.assertEqual(logs.describe("basic").cursors, {})
+        logs.delete("basic")
+        self.assertRaises(sextant.NotFound, list, logs.read("basic"))
+
+    def test_a_refused_call_takes_no_position(self):
+        self.assertRaisesRegex(sextant.InvalidArgument, "name of a log", self.logs.open, "a b")
+        self.assertRaisesRegex(sextant.InvalidArgument, "HOST:PORT", sextant.RecordLogs, "http://host:1")
+        self.assertRaisesRegex(sextant.InvalidArgument, "serves the database main",
+                               sextant.RecordLogs(self.reader, database="other").list)
+        self.assertRaises(sextant.Unavailable, sextant.RecordLogs(support.free_address(), patience=0.1).list)
+        with self.logs.open("refused") as writer:
+            self.assertRaises(TypeError, writer.append, b"bytes")
+            self.assertRaises(TypeError, writer.append, ["text"])
+            self.assertRaises(sextant.InvalidArgument, writer.append, [bytes((1 << 20) + 1)])
+            self.assertRaises(sextant.InvalidArgument, writer.append, [bytes(1 << 20)] * 16)
+            self.assertRaises(sextant.InvalidArgument, writer.append, [], trim_before=1)
+            self.assertEqual(writer.append([bytes(1 << 20)] * 14), 0)
+
+    def test_a_fenced_writer(self):
+        old = self.logs.open("fenced")
+        old.append([b"old"])
+        with self.logs.open("fenced") as new:
+            late = old.append_async([b"late"])
+            self.assertRaises(sextant.Fenced, late.result)
+            self.assertRaises(sextant.Fenced, old.append, [])
+            self.assertRaises(sextant.Fenced, old.close)
+            self.assertEqual(new.append([b"new"]), 1)
+        self.assertEqual(data(self.logs.read("fenced")), [b"old", b"new"])
+
+    def test_pages_alone_and_with_records(self):
+        volume, edit = self.volume, sextant.PageEdit
+        size = volume.facts().page_bytes
+        first = volume.append([edit(0, image=b"a" * size), edit(900, ranges=[(1, b"b")], base_lsn=0)])
+        self.assertRaises(sextant.Conflict, volume.append, [edit(900, image=b"", base_lsn=0)])
+        with self.logs.open("pages") as writer:
+            writer.append([b"one"])
+            writer.append([b"two"], edits=[edit(0, image=b"", base_lsn=volume.read_page(0).lsn)], trim_before=1)
+            with without_quorum(self.cluster):
+                writer.append_async([b"three"])
+                conflict = writer.append_async([b"conflict"], edits=[edit(900, image=b"", base_lsn=0)])
+                behind = writer.append_async([b"behind"])
+            self.assertRaises(sextant.Conflict, conflict.result)
+            self.assertRaises(sextant.Conflict, behind.result)
+            self.assertRaises(sextant.Conflict, writer.flush)
+        self.assertEqual(data(self.logs.read("pages")), [b"two", b"three"])
+        self.assertEqual([(page.number, page.data[:3]) for page in volume.scan()], [(900, b"\0b\0")])
+        self.assertEqual([volume.read_page(0).data, volume.read_page(0, first).data], [bytes(size), b"a" * size])
+
+    def test_closing_the_client_ends_a_follower(self):
+        with sextant.RecordLogs(self.reader) as logs, logs.open("followed") as writer:
+            writer.append([b"one"])
+            records = logs.read("followed", follow=True)
+            self.assertEqual(next(records), (0, b"one"))
+            writer.append([b"two"])
+            self.assertEqual(next(records), (1, b"two"))
+            waiting = self.enterContext(ThreadPoolExecutor()).submit(next, records)
+        self.assertRaises(sextant.Closed, waiting.result, support.DEADLINE_SECONDS)
+
+
+class FailureTest(unittest.TestCase):
+    def start(self, *options):
+        self.sandbox = support.Sandbox(self.addCleanup)
+        self.cluster = self.sandbox.cluster("--engine", "raw", *options)
+
+    def test_pipelined_appends_and_readers_survive_a_killed_writer(self):
+        self.start("--readers", 1, "--secure")
+        login = self.cluster.sextant("user", "add", "app", "--role", "admin").stdout
+        endpoint, tls = self.cluster.node("writer")["listen"], self.cluster.folder / "tls"
+        self.assertRaises(sextant.PermissionDenied, sextant.RecordLogs(endpoint, tls_ca=tls / "ca.pem").list)
+        self.assertRaisesRegex(sextant.Unavailable, "TLS", sextant.RecordLogs(endpoint, patience=0).list)
+        self.assertEqual(sextant.RecordLogs(endpoint, tls_ca=tls / "ca.pem", tls_cert=tls / "operator.pem").list(), [])
+        (self.sandbox.folder / "login").write_text(login)
+        self.enterContext(mock.patch.dict(os.environ, SEXTANT_ENDPOINTS=endpoint, SEXTANT_TLS_CA=str(tls / "ca.pem"),
+                                          SEXTANT_LOGIN_FILE=str(self.sandbox.folder / "login")))
+        pool = self.enterContext(ThreadPoolExecutor())
+        logs, volume = self.enterContext(sextant.RecordLogs()), self.enterContext(sextant.Volume())
+        volume.facts()
+        records = [b"%04d" % number * 2000 for number in range(6000)]
+        writer = logs.open("log")
+        followed, bounded = logs.read("log", follow=True), logs.read("log")
+        futures = [writer.append_async([record]) for record in records[:4000]]
+        writer.flush()
+        seen, read = [next(followed)], [next(bounded)]
+        with without_quorum(self.cluster):  # so these have no answer, although some storage nodes have them
+            futures += [writer.append_async([record]) for record in records[4000:5000]]
+            self.assertFalse(futures[4000].done())
+            os.kill(self.cluster.node("writer")["pid"], signal.SIGKILL)
+        following = pool.submit(lambda: [next(followed) for _ in records[1:]])
+        futures += [writer.append_async([record]) for record in records[5000:]]
+        writer.close()
+        self.assertEqual([future.result() for future in futures], list(range(6000)))
+        self.assertTrue(seen + following.result(support.DEADLINE_SECONDS) == list(enumerate(records)))
+        self.assertTrue(data(read + list(bounded)) == records[:4000])
+        self.assertEqual(logs.describe("log").end, 6000)
+        volume.append([sextant.PageEdit(1, ranges=[(0, b"on the new writer")])])
+
+    def test_without_a_quorum_appends_wait_and_their_outcome_is_unknown(self):
+        self.start("--readers", 0)
+        options = {"endpoints": self.cluster.node("writer")["listen"], "append_timeout": 0.5, "patience": 2}
+        logs, volume = self.enterContext(sextant.RecordLogs(**options)), self.enterContext(sextant.Volume(**options))
+        writer = logs.open("log")
+        volume.facts()
+        with mock.patch("sextant.volume.QUIET_SECONDS", float("inf")), without_quorum(self.cluster):
+            self.assertRaises(sextant.OutcomeUnknown, volume.append, [sextant.PageEdit(1, ranges=[(0, b"x")])])
+            futures = []
+            with self.assertRaises(sextant.Error):
+                while len(futures) < 100:
+                    futures.append(writer.append_async([bytes(1 << 20)]))
+            self.assertLessEqual(len(futures), 32)
+            self.assertIsInstance(futures[0].exception(), sextant.OutcomeUnknown)
+            self.assertRaises(sextant.OutcomeUnknown, writer.close)
+        unknown = sum(isinstance(future.exception(), sextant.OutcomeUnknown) for future in futures)
+        with sextant.RecordLogs(options["endpoints"]) as patient, patient.open("log") as again:
+            self.assertLessEqual(again.end, unknown)
+
+
+if __name__ == "__main__":
+    support.main()
