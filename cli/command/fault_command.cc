@@ -48,6 +48,7 @@ int List(const GlobalOptions& options) {
   }
   add(fault::kShards, fault::kShardsShows, "");
   add(fault::kMachines, fault::kMachinesShows, "");
+  add(fault::kRecords, fault::kRecordsShows, "");
   add(fault::kEverything, fault::kEverythingShows, "");
   if (options.json()) PrintJson(list);
   return kExitOk;
@@ -116,6 +117,8 @@ int RunFaults(const FaultFlags& flags) {
     return PlayOperations(flags, fault::kShardsShows, directory);
   if (flags.scenario == fault::kMachines)
     return PlayOperations(flags, fault::kMachinesShows, directory);
+  if (flags.scenario == fault::kRecords)
+    return PlayOperations(flags, fault::kRecordsShows, directory);
   if (flags.scenario == "all") return PlayAll(flags, directory);
   const fault::Scenario* const scenario = fault::FindScenario(flags.scenario);
   if (scenario == nullptr) {
@@ -169,7 +172,7 @@ void AddRunVerb(CLI::App* noun, Cli* cli) {
   auto flags = std::make_shared<FaultFlags>();
   verb->add_option("SCENARIO", flags->scenario,
                    "A scenario that `sextant fault list` names, or `all` for every scenario except "
-                   "`shards`, `machines` and `everything`.")
+                   "`shards`, `machines`, `records` and `everything`.")
       ->required();
   AddLoadOptions(verb, flags.get());
   verb->add_option("--rounds", flags->rounds, "Number of rounds, with consecutive seeds.")

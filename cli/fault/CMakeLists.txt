@@ -3,6 +3,7 @@
 # sextant_fault_core: which faults a scenario draws, and whether a history can be explained, pure.
 sextant_core_library(sextant_fault_core
                      SOURCES history/copies.cc history/dependency_graph.cc history/history_cut.cc history/list_append.cc
+                             history/record_draws.cc history/record_history.cc
                              history/registers.cc scenario/binlog_catalogue.cc scenario/catalogue.cc
                              scenario/disk_catalogue.cc scenario/draw.cc scenario/failover_catalogue.cc
                              scenario/operations.cc scenario/region_catalogue.cc scenario/scenario.cc
@@ -26,15 +27,17 @@ sextant_library(sextant_fault_run RPC
                      sextant_fault_protocols sextant_fault_load sextant_fault_tools sextant_http_client
                      sextant_region_links sextant_json absl::str_format)
 
-# sextant_fault_operations: the scenarios `everything`, `shards` and `machines`, played through the `sextant` command.
+# sextant_fault_operations: the scenarios `everything`, `shards`, `machines` and `records`, played through the `sextant` command.
 sextant_library(sextant_fault_operations RPC
                 SOURCES operations/backups.cc operations/command_line.cc operations/copy_log.cc operations/deployment.cc
                         operations/everything.cc operations/node_operations.cc operations/player.cc
                         operations/status_checks.cc operations/change_consumer.cc operations/agent_deployment.cc
                         operations/machine_operations.cc operations/static_deployment.cc
+                        load/record_load.cc operations/record_operations.cc
                 DEPS sextant_change_stream sextant_fault_run sextant_local_machines SQLite::SQLite3)
 
 sextant_test(fault_test RPC WHOLE
-             SOURCES history/copies_test.cc history/history_test.cc load/record_test.cc load/store_client_test.cc
+             SOURCES history/copies_test.cc history/history_test.cc history/record_history_test.cc
+                     load/record_test.cc load/store_client_test.cc
                      report/round_test.cc scenario/operations_test.cc scenario/scenario_test.cc
              DEPS sextant_fault_run sextant_testing)

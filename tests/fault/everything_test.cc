@@ -34,6 +34,7 @@ TEST(EverythingTest, AllFeaturesWorkTogether) {
 TEST(EverythingTest, AllFeaturesWorkWithShards) {
   const uint64_t seed = 16 * ShortRun("").seed;  // 16 has TLS
   ASSERT_TRUE(fault::DrawOperations(seed).has_shards());
+  ASSERT_TRUE(fault::DrawOperations(16).has_records);
   ExpectExplained(fault::kEverything, seed, fault::DrawOperations(seed));
 }
 
@@ -45,6 +46,11 @@ TEST(ShardFaultsTest, MoneyMovesThroughKillsAndASplit) {
 TEST(MachineChangesTest, CommitsContinueThroughJoinsDrainsAndADeath) {
   const uint64_t seed = ShortRun("").seed;
   ExpectExplained(fault::kMachines, seed, fault::DrawMachineChanges(seed));
+}
+
+TEST(RecordFaultsTest, EveryAcknowledgedRecordIsThereOnceAndInOrder) {
+  const uint64_t seed = ShortRun("").seed;
+  ExpectExplained(fault::kRecords, seed, fault::DrawRecordFaults(seed));
 }
 
 TEST(EverythingTest, FlagsThatItWouldIgnoreAreRefused) {

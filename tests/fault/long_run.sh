@@ -39,6 +39,7 @@ done
 play rolling-restart 10 4
 play everything 24 1 # its rounds take as long as their operations
 play machines 20 1
+play records 50 1
 # The traditional path, and what it is compared with.
 play promotion 100 2
 play binlog-source-kill 100 2

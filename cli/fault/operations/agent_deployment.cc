@@ -82,7 +82,14 @@ absl::Status AgentDeployment::FindNodes() {
       return kAskAgentsEvery;
     });
   }
-  RETURN_IF_ERROR(Await([this] { return AskAgents(); }));
+  RETURN_IF_ERROR(Await([this]() -> absl::Status {
+    RETURN_IF_ERROR(AskAgents());
+    const bool is_known =
+        std::ranges::count(fleet().catalog().databases(), std::string(kRawDatabase),
+                           &fleet::DatabaseRecord::name) > 0;
+    return is_known || !plan().has_records ? absl::OkStatus()
+                                           : absl::UnavailableError("there is no raw database");
+  }));
   const fleet::FleetState known = fleet();
   Words shards;
   for (const fleet::DatabaseRecord& database : known.catalog().databases()) {

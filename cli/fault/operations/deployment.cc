@@ -39,10 +39,16 @@ Words Deployment::regions() const {
   return plan_.has_regions ? Words{"world/eu", "world/us"} : Words{"cluster"};
 }
 
-Words Deployment::VolumesOf(const std::string& region) const {
+Words Deployment::ShardsOf(const std::string& region) const {
   const std::lock_guard lock(mutex_);
   return Joined({region}, shards_);
 }
+
+Words Deployment::VolumesOf(const std::string& region) const {
+  return Joined(ShardsOf(region), plan_.has_records ? Words{raw_volume()} : Words());
+}
+
+std::string Deployment::raw_volume() const { return cli::DatabasePath(root(), kRawDatabase); }
 
 void Deployment::SetShards(Words shards) {
   const std::lock_guard lock(mutex_);
@@ -84,6 +90,10 @@ absl::Status Deployment::Create(const std::string& programs) {
     sextant_.Export("SEXTANT_LOGIN_FILE=ada.login");
     access.login = std::string(absl::StripAsciiWhitespace(login));
   }
+  if (plan_.has_records) {
+    RETURN_IF_ERROR(
+        sextant_.Run({"database", "create", kRawDatabase, "--engine", "raw", "--dir", root()}));
+  }
   RETURN_IF_ERROR(client::UseAccess(access));
   return FindNodes();
 }
@@ -111,7 +121,7 @@ Words Deployment::Nodes(const std::string& region,
 Words Deployment::Endpoints() const {
   Words all;
   for (const std::string& region : regions()) {
-    for (const std::string& volume : VolumesOf(region)) {
+    for (const std::string& volume : ShardsOf(region)) {
       all = Joined(all, state(volume).ComputeAddresses());
     }
   }

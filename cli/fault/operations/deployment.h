@@ -25,6 +25,7 @@ namespace sextant::fault {
 
 // The folder of a copy of the only cluster.
 inline constexpr char kStaging[] = "staging";
+inline constexpr char kRawDatabase[] = "logs";
 
 class Deployment {
  public:
@@ -46,7 +47,10 @@ class Deployment {
   std::string root() const { return plan_.has_regions ? "world" : "cluster"; }
   Words regions() const;
   // The region itself, and the folders of its further shards.
+  Words ShardsOf(const std::string& region) const;
+  // Those, and the raw database if there is one.
   Words VolumesOf(const std::string& region) const;
+  std::string raw_volume() const;
   // Those, and the catalog if there is one.
   virtual Words AllVolumesOf(const std::string& region) const { return VolumesOf(region); }
   // `command`, with the flags that select one of those.

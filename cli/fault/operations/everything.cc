@@ -11,6 +11,7 @@
 #include "cli/cluster/launch_command.h"
 #include "cli/fault/operations/agent_deployment.h"
 #include "cli/fault/operations/player.h"
+#include "cli/fault/operations/record_operations.h"
 #include "cli/fault/operations/static_deployment.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -52,17 +53,25 @@ absl::StatusOr<Round> PlaySeed(const std::string& scenario, const RunOptions& op
   const OperationsPlan plan =
       scenario == kShards     ? DrawShardFaults(seed)
       : scenario == kMachines ? DrawMachineChanges(seed)
+      : scenario == kRecords  ? DrawRecordFaults(seed)
                               : DrawOperations(seed, /*begins_old=*/!options.upgrades_from.empty());
   options.say(Text("seed ", seed, ": ", DescribeDeployment(plan), "; ", plan.actions.size(),
                    " operations"));
   Deployment& deployment = current->Make(folder, programs, plan, options.patience);
   RETURN_IF_ERROR(deployment.Create(
       options.upgrades_from.empty() ? programs : fs::absolute(options.upgrades_from).string()));
-  RETURN_IF_ERROR(Load::Prepare(deployment.state(deployment.primary()).ComputeAddresses(),
-                                options.patience, OpenAsClients, plan.has_shards()));
-  OperationsPlayer player(&deployment, options, seed, programs);
-  Round round = player.Play();
-  RETURN_IF_ERROR(WriteRound(options.directory, scenario, round, player.record()));
+  LoadRecord record;
+  Round round;
+  if (scenario == kRecords) {
+    round = PlayRecordFaults(&deployment, options, seed, &record);
+  } else {
+    RETURN_IF_ERROR(Load::Prepare(deployment.state(deployment.primary()).ComputeAddresses(),
+                                  options.patience, OpenAsClients, plan.has_shards()));
+    OperationsPlayer player(&deployment, options, seed, programs);
+    round = player.Play();
+    record = player.record();
+  }
+  RETURN_IF_ERROR(WriteRound(options.directory, scenario, round, record));
   if (const absl::Status drawn = DrawPlot(options.directory, scenario, round); !drawn.ok()) {
     options.say(std::string(View(drawn.message())));
   }

@@ -1,5 +1,5 @@
-// The scenarios `everything`, `shards` and `machines`: operator actions and faults across all
-// features (docs/guides/fault-tests.md).
+// The scenarios `everything`, `shards`, `machines` and `records`: operator actions and faults
+// across all features (docs/guides/fault-tests.md).
 #pragma once
 
 #include "absl/status/statusor.h"

@@ -157,9 +157,9 @@ absl::Status NodeOperations::Repair(Prng* prng) {
   const std::string region = deployment_.primary();
   ASSIGN_OR_RETURN(const v1::ComputeStatus leader, deployment_.AwaitLeader(region));
   std::map<std::string, Words> members = MembersByZone(leader);
-  // Only az1 has a spare, so elsewhere all shards have the same members.
+  // Only az1 has a spare, so elsewhere all volumes have the same members.
   const Words zones =
-      PickSome(deployment_.plan().has_shards() ? Words{"az2", "az3"} : Zones(), 2, prng);
+      PickSome(deployment_.VolumesOf(region).size() > 1 ? Words{"az2", "az3"} : Zones(), 2, prng);
   Words lost = members[zones[0]];
   lost.push_back(PickOf(members[zones[1]], prng));
   const Nanos before = MonotonicNow();

@@ -54,6 +54,9 @@ OperationsPlayer::OperationsPlayer(Deployment* deployment, const RunOptions& opt
   if (auto* const agents = dynamic_cast<AgentDeployment*>(deployment)) {
     machines_ = std::make_unique<MachineOperations>(agents, &nodes_, &backups_, &copies_);
   }
+  if (deployment->plan().has_records) {
+    records_ = std::make_unique<RecordOperations>(deployment, seed, absl::Milliseconds(100));
+  }
   round_.seed = seed;
 }
 
@@ -69,6 +72,7 @@ Round OperationsPlayer::Play() {
     LiveLine live(
         &load_, [this] { return ZonesLine(deployment_.states()); }, options_.say);
     is_played = note("no-commits", nodes_.AwaitCommits());
+    if (records_ != nullptr) is_played = is_played && note("no-commits", records_->load().Start());
     round_.struck = MonotonicNow();
     is_played = is_played && note("operation", PlayActions(&live));
     round_.healed = MonotonicNow();
@@ -77,6 +81,7 @@ Round OperationsPlayer::Play() {
     load_.Stop();
   }
   round_.ended = MonotonicNow();
+  if (records_ != nullptr) records_->Conclude(is_played, options_, &round_);
   if (is_played && machines_ != nullptr) note("placement", machines_->AwaitSettled());
   if (is_played)
     note("at-rest", deployment_.plan().has_shards() ? CheckShardsAtRest() : CheckAtRest());
@@ -117,7 +122,7 @@ absl::Status OperationsPlayer::PlayActions(LiveLine* live) {
 }
 
 std::string OperationsPlayer::PickVolume(const std::string& region, Prng* prng) const {
-  const Words volumes = deployment_.VolumesOf(region);
+  const Words volumes = deployment_.ShardsOf(region);
   return volumes.size() > 1 ? volumes[prng->Below(volumes.size())] : region;
 }
 
@@ -125,6 +130,8 @@ absl::Status OperationsPlayer::PerformOnMachines(Operation operation, Prng* prng
   switch (operation) {
     case Operation::kKillLeader:
       return machines_->KillLeader(PickVolume(deployment_.primary(), prng), prng);
+    case Operation::kKillLogWriter:
+      return machines_->KillLeader(deployment_.raw_volume(), prng);
     case Operation::kKillReader:
       return machines_->KillReader(PickVolume(deployment_.primary(), prng));
     case Operation::kKillZone:
@@ -200,6 +207,12 @@ absl::Status OperationsPlayer::Perform(Operation operation, Prng* prng) {
       return Grow();
     case Operation::kVacuum:
       return Sql("DROP TABLE IF EXISTS ballast; VACUUM").status();
+    case Operation::kKillLogWriter:
+      return records_->KillWriter();
+    case Operation::kPauseLogWriter:
+      return records_->PauseWriter();
+    case Operation::kReplaceLogSegment:
+      return nodes_.ReplaceSegment(deployment_.raw_volume(), prng);
     case Operation::kJoinMachine:
     case Operation::kUndoDrain:
     case Operation::kRemoveMachine:
@@ -211,6 +224,7 @@ absl::Status OperationsPlayer::Perform(Operation operation, Prng* prng) {
 
 absl::Status OperationsPlayer::CheckHealth() {
   RETURN_IF_ERROR(nodes_.AwaitCommits());
+  if (records_ != nullptr) RETURN_IF_ERROR(records_->AwaitAppends(/*count=*/20));
   RETURN_IF_ERROR(AwaitTrueHealth(&deployment_, /*is_idle=*/false));
   RETURN_IF_ERROR(CheckOneWriter(&deployment_));
   RETURN_IF_ERROR(CheckStrangersAreRefused(&deployment_));
@@ -243,7 +257,7 @@ absl::Status OperationsPlayer::CheckShardsAtRest() {
   RETURN_IF_ERROR(AwaitTrueHealth(&deployment_, /*is_idle=*/true));
   ASSIGN_OR_RETURN(const std::string said, Sql("PRAGMA integrity_check; PRAGMA shard_check"));
   if (said != "ok\nok\n") return absl::DataLossError(said);
-  for (const std::string& shard : deployment_.VolumesOf(deployment_.primary())) {
+  for (const std::string& shard : deployment_.ShardsOf(deployment_.primary())) {
     ASSIGN_OR_RETURN(const v1::ComputeStatus leader, deployment_.AwaitLeader(shard));
     constexpr uint64_t kMostPages = 4096;  // of a shard of this load
     const LedCluster led{deployment_.state(shard), deployment_.EndpointOf(shard, leader.node())};
@@ -254,7 +268,7 @@ absl::Status OperationsPlayer::CheckShardsAtRest() {
 }
 
 absl::Status OperationsPlayer::Split(Prng* prng) {
-  const size_t shards = deployment_.VolumesOf(deployment_.primary()).size();
+  const size_t shards = deployment_.ShardsOf(deployment_.primary()).size();
   RETURN_IF_ERROR(deployment_.sextant().Run(
       {"shard", "split", Text(prng->Below(shards)), "--dir", deployment_.primary()}));
   return deployment_.FindNodes();

@@ -12,6 +12,7 @@
 #include "cli/fault/operations/deployment.h"
 #include "cli/fault/operations/machine_operations.h"
 #include "cli/fault/operations/node_operations.h"
+#include "cli/fault/operations/record_operations.h"
 #include "cli/fault/report/live_line.h"
 #include "cli/fault/run/run.h"
 
@@ -54,6 +55,7 @@ class OperationsPlayer {
   NodeOperations nodes_;
   std::unique_ptr<MachineOperations> machines_;  // null without agents
   std::optional<ChangeConsumer> consumer_;       // shards have none
+  std::unique_ptr<RecordOperations> records_;    // null without a raw database
   Round round_;
 };
 

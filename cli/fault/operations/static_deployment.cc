@@ -25,7 +25,9 @@ absl::Status StaticDeployment::FindNodes() {
                    cli::LoadDatabases(Path(primary())));
   Words shards;
   for (const cli::DatabaseFolder& folder : folders) {
-    SetState(shards.emplace_back(cli::DatabasePath(primary(), folder.name)), folder.state);
+    const std::string volume = cli::DatabasePath(primary(), folder.name);
+    SetState(volume, folder.state);
+    if (volume != raw_volume()) shards.push_back(volume);
   }
   SetShards(std::move(shards));
   return absl::OkStatus();
@@ -55,9 +57,11 @@ absl::Status StaticDeployment::CheckProcesses() const {
 
 void StaticDeployment::KillServers() {
   Words folders = Joined(regions(), {kStaging});
-  for (const cli::DatabaseFolder& shard :
-       cli::LoadDatabases(Path(root())).value_or(std::vector<cli::DatabaseFolder>())) {
-    folders.push_back(cli::DatabasePath(root(), shard.name));
+  for (const std::string& cluster : {root(), std::string(kStaging)}) {
+    for (const cli::DatabaseFolder& database :
+         cli::LoadDatabases(Path(cluster)).value_or(std::vector<cli::DatabaseFolder>())) {
+      folders.push_back(cli::DatabasePath(cluster, database.name));
+    }
   }
   for (const std::string& region : folders) {
     const absl::StatusOr<cli::ClusterState> state = cli::LoadState(Path(region));

@@ -23,6 +23,7 @@ enum Fact : unsigned {
   kIsZoneDown = 1U << 4,
   kHasShards = 1U << 5,
   kHasAgents = 1U << 6,
+  kHasRecords = 1U << 7,
 };
 
 struct OperationRule {
@@ -63,6 +64,10 @@ constexpr auto kOperationRules = std::to_array<OperationRule>({
     {Operation::kUndoDrain, "drain and undo", kHasAgents, kIsZoneDown},
     {Operation::kRemoveMachine, "drain and remove a machine", kHasAgents, kIsZoneDown},
     {Operation::kReplaceMachine, "lose and replace a machine", kHasAgents, kIsZoneDown},
+    {Operation::kKillLogWriter, "kill the writer of the log", kHasRecords},
+    {Operation::kPauseLogWriter, "pause the writer of the log", kHasRecords, kHasAgents},
+    {Operation::kReplaceLogSegment, "replace a segment of the log", kHasRecords,
+     kHasAgents | kIsZoneDown},
 });
 
 using Rules = std::vector<const OperationRule*>;
@@ -77,14 +82,14 @@ void Shuffle(Rules* rules, Prng* prng) {
 
 unsigned FactsOf(const OperationsPlan& plan) {
   return (plan.has_regions ? kHasRegions : 0U) | (plan.has_shards() ? kHasShards : 0U) |
-         (plan.has_agents() ? kHasAgents : 0U) |
+         (plan.has_agents() ? kHasAgents : 0U) | (plan.has_records ? kHasRecords : 0U) |
          (plan.protection != Protection::kNone ? kIsProtected : 0U);
 }
 
 Rules ShuffledRules(const OperationsPlan& plan, Prng* prng) {
   Rules rules;
   for (const OperationRule& rule : kOperationRules) {
-    if ((rule.needs & (kHasShards | kHasAgents) & ~FactsOf(plan)) != 0) continue;
+    if ((rule.needs & (kHasShards | kHasAgents | kHasRecords) & ~FactsOf(plan)) != 0) continue;
     // Most operations are to meet an archive.
     const bool comes_first = rule.operation == Operation::kStartArchive;
     rules.insert(rules.end(), static_cast<size_t>(rule.times - (comes_first ? 1 : 0)), &rule);
@@ -122,6 +127,8 @@ OperationsPlan DrawOperations(uint64_t seed, bool begins_old) {
   const bool has_agents = !begins_old && seed % 4 == 2;
   plan.has_regions = seed % 4 != 0 && !has_agents;
   plan.protection = kProtections[seed % kProtections.size()];
+  // Regions have only main, and the commands of a run have one login.
+  plan.has_records = !begins_old && !plan.has_regions && plan.protection != Protection::kUsers;
   plan.encrypts_archive = prng.OneIn(2);
   plan.segment_bytes = kSegmentBytes[prng.Below(kSegmentBytes.size())];
   if (!begins_old && (seed % 8 == 0 || seed % 8 == 6)) {
@@ -160,6 +167,18 @@ OperationsPlan DrawMachineChanges(uint64_t seed) {
   return plan;
 }
 
+OperationsPlan DrawRecordFaults(uint64_t seed) {
+  Prng prng(seed);
+  OperationsPlan plan{.has_records = true,
+                      .protection = seed % 2 == 0 ? Protection::kTls : Protection::kNone,
+                      .segment_bytes = 256 << 20};
+  Rules rules = {RuleOf(Operation::kKillLogWriter), RuleOf(Operation::kPauseLogWriter),
+                 RuleOf(Operation::kKillZone), RuleOf(Operation::kStartZone)};
+  Shuffle(&rules, &prng);
+  AddActions(std::move(rules), &prng, &plan);
+  return plan;
+}
+
 std::string DescribeDeployment(const OperationsPlan& plan) {
   const char* const protection = plan.protection == Protection::kTls     ? ", TLS"
                                  : plan.protection == Protection::kUsers ? ", users"
@@ -167,7 +186,8 @@ std::string DescribeDeployment(const OperationsPlan& plan) {
   const std::string shape = plan.has_regions    ? "two regions"
                             : plan.has_shards() ? Text(plan.shards, " shards")
                                                 : "one cluster";
-  return Text(shape, plan.has_agents() ? Text(" on ", plan.machines, " machines") : "", protection,
+  return Text(shape, plan.has_agents() ? Text(" on ", plan.machines, " machines") : "",
+              plan.has_records ? ", a record log" : "", protection,
               plan.encrypts_archive ? ", encrypted archive" : "", ", segments of ",
               plan.segment_bytes >> 20, " MiB");
 }

@@ -1,5 +1,5 @@
-// The plans of the scenarios `everything`, `shards` and `machines`: a deployment, and operator
-// actions and faults in a random order. Core.
+// The plans of the scenarios `everything`, `shards`, `machines` and `records`: a deployment, and
+// operator actions and faults in a random order. Core.
 //
 // A feature joins the scenario with an Operation, a row in the table of operations.cc that says
 // when it is possible, and a case in cli/fault/operations/player.cc that performs it.
@@ -21,6 +21,10 @@ inline constexpr char kShardsShows[] =
 inline constexpr char kMachines[] = "machines";
 inline constexpr char kMachinesShows[] =
     "Commits continue while machines join, are drained, die and are replaced.";
+inline constexpr char kRecords[] = "records";
+inline constexpr char kRecordsShows[] =
+    "A record log stays exact through rival leaders, a killed and a paused writer, and a lost "
+    "zone.";
 
 enum class Operation {
   kStartArchive,
@@ -50,6 +54,9 @@ enum class Operation {
   kUndoDrain,       // of a machine or a storage node, at once or when it is empty
   kRemoveMachine,   // after a drain
   kReplaceMachine,  // it dies, and the controller moves its segments
+  kKillLogWriter,   // this and the following: of the raw database
+  kPauseLogWriter,
+  kReplaceLogSegment,
 };
 std::string_view NameOf(Operation operation);
 
@@ -62,8 +69,9 @@ struct OperationsPlan {
   };
 
   bool has_regions = false;
-  int shards = 1;    // at first
-  int machines = 0;  // at first; 0: the nodes have static lists, and no agents
+  bool has_records = false;  // a raw database beside main
+  int shards = 1;            // at first
+  int machines = 0;          // at first; 0: the nodes have static lists, and no agents
   Protection protection = Protection::kNone;
   bool encrypts_archive = false;
   uint64_t segment_bytes = 0;
@@ -75,12 +83,14 @@ struct OperationsPlan {
 
 // Every operation that the deployment allows occurs at least once. At the end no zone is down, and
 // the archive, which shards do not have, is on and its target mounted.
-// `begins_old`: with the programs of an earlier release, so without shards and agents.
+// `begins_old`: with the programs of an earlier release, so without shards, agents and records.
 OperationsPlan DrawOperations(uint64_t seed, bool begins_old = false);
 // Only faults, and a split.
 OperationsPlan DrawShardFaults(uint64_t seed);
 // The database grows over several groups, and then only machines come and go.
 OperationsPlan DrawMachineChanges(uint64_t seed);
+// Only faults of the raw database's writer, and of a zone.
+OperationsPlan DrawRecordFaults(uint64_t seed);
 
 // "two regions, TLS, segments of 256 MiB"
 std::string DescribeDeployment(const OperationsPlan& plan);

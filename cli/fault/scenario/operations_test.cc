@@ -25,7 +25,7 @@ TEST(OperationsTest, EveryPlanHasWhatItsDeploymentAllows) {
   for (uint64_t seed = 1; seed <= 500; ++seed) {
     const OperationsPlan plan = DrawOperations(seed);
     const std::vector<Operation> operations = OperationsOf(seed);
-    for (int i = 0; i <= static_cast<int>(Operation::kReplaceMachine); ++i) {
+    for (int i = 0; i <= static_cast<int>(Operation::kReplaceLogSegment); ++i) {
       const auto operation = static_cast<Operation>(i);
       bool is_allowed = true;
       if (operation == Operation::kPromoteRegion || operation == Operation::kForceRegion) {
@@ -38,6 +38,8 @@ TEST(OperationsTest, EveryPlanHasWhatItsDeploymentAllows) {
       if (operation == Operation::kReplaceSegment) is_allowed = !plan.has_agents();
       if (operation >= Operation::kKillReader) is_allowed = plan.has_shards();
       if (operation >= Operation::kJoinMachine) is_allowed = plan.has_agents();
+      if (operation >= Operation::kKillLogWriter) is_allowed = plan.has_records;
+      if (operation >= Operation::kPauseLogWriter && plan.has_agents()) is_allowed = false;
       if (operation == Operation::kChangeUsers) is_allowed = plan.protection != Protection::kNone;
       EXPECT_EQ(std::ranges::count(operations, operation) > 0, is_allowed)
           << "seed " << seed << ": " << NameOf(operation);
@@ -70,13 +72,19 @@ TEST(OperationsTest, TwentyFourSeedsHaveEveryKindOfDeployment) {
 TEST(OperationsTest, AnEarlierReleaseGetsNeitherShardsNorAgents) {
   for (uint64_t seed = 1; seed <= 24; ++seed) {
     const OperationsPlan plan = DrawOperations(seed, /*begins_old=*/true);
-    EXPECT_FALSE(plan.has_shards() || plan.has_agents()) << seed;
+    EXPECT_FALSE(plan.has_shards() || plan.has_agents() || plan.has_records) << seed;
   }
 }
 
 TEST(OperationsTest, MachinesGoThroughEveryChange) {
   for (uint64_t seed = 1; seed <= 100; ++seed) {
     EXPECT_EQ(DrawMachineChanges(seed).actions.size(), 5U) << seed;
+  }
+}
+
+TEST(OperationsTest, ARecordLogSuffersEveryFault) {
+  for (uint64_t seed = 1; seed <= 100; ++seed) {
+    EXPECT_EQ(DrawRecordFaults(seed).actions.size(), 4U) << seed;
   }
 }
 

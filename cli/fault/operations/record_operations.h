@@ -1,0 +1,40 @@
+// RecordOperations: the raw database of a deployment, its load, and the faults of its writer.
+#pragma once
+
+#include <cstdint>
+
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "cli/fault/load/record_load.h"
+#include "cli/fault/operations/deployment.h"
+#include "cli/fault/report/round.h"
+#include "cli/fault/run/run.h"
+
+namespace sextant::fault {
+
+class RecordOperations {
+ public:
+  // `rest`: of a leader between two bursts of appends.
+  RecordOperations(Deployment* deployment, uint64_t seed, absl::Duration rest);
+
+  RecordLoad& load() { return load_; }
+  // Waits until the leaders have appended so many more.
+  absl::Status AwaitAppends(int64_t count);
+
+  absl::Status KillWriter();
+  // It continues after another node has taken over, with the appends that had reached it.
+  absl::Status PauseWriter();
+
+  // Ends the load, and adds the anomalies of its history. `is_played`: the deployment is healthy.
+  void Conclude(bool is_played, const RunOptions& options, Round* round);
+
+ private:
+  Deployment& deployment_;
+  RecordLoad load_;
+};
+
+// The scenario `records`, in which no other load runs. `record` gets the times of the answers.
+Round PlayRecordFaults(Deployment* deployment, const RunOptions& options, uint64_t seed,
+                       LoadRecord* record);
+
+}  // namespace sextant::fault
