@@ -17,6 +17,7 @@ sextant_library(sextant_simulation RPC
                         placement/controller_host.cc placement/fleet_events.cc placement/fleet_file_source.cc
                         placement/fleet_plan.cc placement/fleet_view.cc placement/sim_fleet.cc
                         run/day.cc run/edge.cc run/evening.cc run/last_look.cc run/promotion.cc run/runner.cc
+                        records/record_calls.cc records/record_clients.cc records/record_consumers.cc
                         repair/export_check.cc repair/triple_loss.cc
                         sql/sql_clients.cc sql/sql_door.cc sql/sql_line.cc sql/sql_transport.cc
                         storage/storage_host.cc
@@ -85,5 +86,8 @@ set_tests_properties(simulation_forced_promotions PROPERTIES TIMEOUT 600 LABELS 
 add_test(NAME simulation_placement COMMAND sextant-simulator --placement --seeds 1-30)
 add_test(NAME simulation_placement_twice COMMAND sextant-simulator --placement --seeds 31-33 --twice)
 set_tests_properties(simulation_placement simulation_placement_twice PROPERTIES TIMEOUT 600 LABELS simulation COST 30)
+add_test(NAME simulation_records COMMAND sextant-simulator --records --seeds 1-30)
+add_test(NAME simulation_records_twice COMMAND sextant-simulator --records --seeds 31-33 --twice)
+set_tests_properties(simulation_records simulation_records_twice PROPERTIES TIMEOUT 600 LABELS simulation COST 30)
 
 add_subdirectory(fleet)

@@ -76,6 +76,12 @@ std::set<Rare> NotWanted(const RunOptions& run) {
     rares.insert({Rare::kExportedFromThree, Rare::kRepairInterrupted, Rare::kLostNodeReturned,
                   Rare::kVolumeRepaired});
   }
+  if (run.has_records) {
+    rares.insert({Rare::kWaitedForGrowth, Rare::kVolumeFull});  // of the clients of pages
+  } else {
+    rares.insert({Rare::kLeaderFenced, Rare::kGapRefused, Rare::kRepetitionAcknowledged,
+                  Rare::kRecordsAtReader, Rare::kTrimMetCursor, Rare::kChunkReclaimed});
+  }
   if (!regions.copies_pages) rares.insert(Rare::kRegionCopiedPages);
   if (!regions.is_on) {
     rares.insert({Rare::kTwoMirrorsOpen, Rare::kMirrorMissedGrowth, Rare::kRegionPromoted,
@@ -97,6 +103,7 @@ int Run(Flags* flags) {
   run.replay = "build/bin/sextant-simulator" + (mutant.empty() ? "" : " --mutant " + mutant);
   if (run.repairs) run.replay += " --repair";
   if (run.has_fleet) run.replay += " --placement";
+  if (run.has_records) run.replay += " --records";
   if (run.has_many_groups) run.replay += " --many-groups";
   if (run.has_no_journal) run.replay += " --no-journal";
   if (run.sql_variant != 0) run.replay += " --sql-variant " + std::to_string(run.sql_variant);
@@ -175,6 +182,9 @@ int Main(int argc, char** argv) {
   app.add_flag("--placement", flags.run.has_fleet,
                "Runs 9 to 18 storage nodes, on which two controllers place the groups")
       ->excludes("--regions", "--repair", "--forced-promotions");
+  app.add_flag("--records", flags.run.has_records,
+               "Makes the volume raw, and runs rival leaders and consumers on its record logs")
+      ->excludes("--regions", "--forced-promotions", "--placement", "--many-groups");
   app.add_flag("--verbose", flags.run.is_verbose,
                "Tells the story of each seed, with simulated times");
   try {

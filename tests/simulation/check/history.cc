@@ -19,6 +19,8 @@ bool History::IsTrue(const log::RecordHeader& header, std::string_view payload) 
   std::string plain(payload);
   bool is_full_image = header.is_full_image;
   if (header.is_cpl) page::RemoveTimeStamp(known->image.size(), &plain, &is_full_image);
+  // A stamp turns the empty image of a freed page into one of zeros.
+  if (header.is_cpl && known->payload.empty() && plain == known->image) plain.clear();
   if (known->payload != plain) return false;
   return has_regions ? known->epoch <= header.epoch : known->epoch == header.epoch;
 }

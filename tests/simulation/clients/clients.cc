@@ -72,7 +72,7 @@ void Clients::Do(int client, ComputeHost* host, absl::Duration patience,
 }
 
 PageNo Clients::DrawPage(uint64_t end) {
-  const uint64_t pages = end - plan_.first_page;
+  const uint64_t pages = std::min(end, plan_.end_page) - plan_.first_page;
   const uint64_t bound = sim_.rng.OneIn(2) ? std::min(plan_.hot_pages, pages) : pages;
   // Hot pages are spread over the protection groups.
   return PageNo(plan_.first_page + sim_.rng.Below(bound) * (pages / bound));

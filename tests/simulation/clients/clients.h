@@ -20,8 +20,9 @@ struct ClientPlan {
   uint64_t read_one_in = 4;    // of what clients do
   uint64_t newest_one_in = 2;  // of reads: of the newest, at whoever may be the writer
   uint64_t max_pages_per_mtr = 4;
-  uint64_t first_page = 0;  // those before it belong to somebody else
-  uint64_t hot_pages = 4;   // half of all changes go to so many pages
+  uint64_t first_page = 0;         // those before it belong to somebody else
+  uint64_t end_page = UINT64_MAX;  // and so do those from it on
+  uint64_t hot_pages = 4;          // half of all changes go to so many pages
   // The volume grows by so many groups, when changes go to pages beyond its end.
   uint32_t more_groups = 0;
   uint64_t beyond_one_in = 8;

@@ -161,6 +161,7 @@ void ComputeHost::ViewClosed(Lsn lsn) {
 
 void ComputeHost::BatchSent(const log::EncodedBatch& batch) {
   if (!running_->writer) return sim_.Count(Rare::kTailWrittenBack);
+  running_->pages->ReportExpected();
   const Lsn vdl = running_->writer->vdl();
   const auto& views = running_->views;
   observer().BatchSent(compute_, batch, views.empty() ? vdl : std::min(views.begin()->first, vdl));
@@ -169,6 +170,7 @@ void ComputeHost::BatchSent(const log::EncodedBatch& batch) {
 // --- its machines
 
 void ComputeHost::Stepped(const Opening& opening, const Writer* writer) {
+  if (running_->pages != nullptr) running_->pages->ReportExpected();
   if (writer != nullptr) return WriterStepped(opening, *writer);
   FollowRecovery(opening);
   running_->opening = &opening;

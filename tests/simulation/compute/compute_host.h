@@ -67,6 +67,7 @@ class ComputeHost {
   compute::WriterVolume& volume() { return *running_->volume; }
   compute::WriteLock& write_lock() { return *running_->write_lock; }
   compute::PageVolume& pages() { return *running_->pages; }
+  ObservedVolume& observed() { return *running_->pages; }
   // A view of a client's is open at `lsn` from here to there.
   void ViewOpened(Lsn lsn) { ++running_->views[lsn]; }
   void ViewClosed(Lsn lsn);

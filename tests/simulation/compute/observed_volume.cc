@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/status.h"
+#include "common/page/scratch.h"
 #include "tests/simulation/compute/compute_host.h"
 
 namespace sextant::simulation {
@@ -41,22 +42,47 @@ absl::StatusOr<compute::PageRef> ObservedVolume::ReadPage(const compute::ReadVie
   return image;
 }
 
+ObservedVolume::Changes ObservedVolume::ChangesOf(const std::vector<compute::PageWrite>& writes) {
+  Changes mtr;
+  for (const compute::PageWrite& write : writes) {
+    const bool frees = write.after.empty();
+    const std::string& before = write.base->bytes;
+    page::Diff diff =
+        frees ? page::Diff{.is_full_image = true} : page::DiffPages(before, write.after);
+    if (frees ? page::IsBlank(before) : diff.payload.empty()) continue;
+    mtr.changes.push_back(
+        {write.page, write.base->lsn, diff.is_full_image, std::move(diff.payload)});
+    mtr.images.push_back(frees ? std::string(before.size(), '\0') : write.after);
+  }
+  return mtr;
+}
+
+void ObservedVolume::Report(const Changes& mtr, Lsn commit) {
+  if (mtr.changes.empty()) return;
+  const Lsn first(commit.value() - (mtr.changes.size() - 1));
+  host_.observer().Appended(0, host_.epoch(), {first, commit}, mtr.changes, mtr.images);
+}
+
 absl::StatusOr<Lsn> ObservedVolume::Append(std::vector<compute::PageWrite> writes) {
   if (Life::IsOver()) return DeadError();
-  std::vector<page::PageChange> changes;
-  std::vector<std::string> images;
-  for (const compute::PageWrite& write : writes) {
-    page::Diff diff = page::DiffPages(write.base->bytes, write.after);
-    if (diff.payload.empty()) continue;
-    changes.push_back({write.page, write.base->lsn, diff.is_full_image, std::move(diff.payload)});
-    images.push_back(write.after);
-  }
+  Expect({});
+  const Changes mtr = ChangesOf(writes);
   ASSIGN_OR_RETURN(const Lsn commit, volume_.Append(std::move(writes)));
-  if (changes.empty()) return commit;
   // Nobody else has run since: what it sent is under way.
-  const Lsn first(commit.value() - (changes.size() - 1));
-  host_.observer().Appended(0, host_.epoch(), {first, commit}, changes, images);
+  Report(mtr, commit);
   return commit;
+}
+
+void ObservedVolume::Expect(const std::vector<compute::PageWrite>& writes) {
+  ReportExpected();
+  expected_ = ChangesOf(writes);
+  head_before_expected_ = volume_.head();
+}
+
+void ObservedVolume::ReportExpected() {
+  if (expected_.changes.empty() || volume_.head() == head_before_expected_) return;
+  const Changes mtr = std::exchange(expected_, {});
+  if (!Life::IsOver()) Report(mtr, volume_.head());
 }
 
 void ObservedVolume::WhenDurable(Lsn lsn, absl::Duration timeout, DurableCallback done) {

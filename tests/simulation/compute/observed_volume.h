@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "compute-node/volume/writer_volume.h"
@@ -49,10 +50,25 @@ class ObservedVolume final : public compute::PageVolume {
     volume_.WhenCurrent(timeout, std::move(done));
   }
 
+  // --- for appends that go to the WriterVolume directly, under the write lock
+  // These writes are the next mini-transaction, unless it is refused.
+  void Expect(const std::vector<compute::PageWrite>& writes);
+  // Tells the checkers of them, if they have been appended since.
+  void ReportExpected();
+
  private:
+  struct Changes {
+    std::vector<page::PageChange> changes;
+    std::vector<std::string> images;
+  };
+  static Changes ChangesOf(const std::vector<compute::PageWrite>& writes);
+  void Report(const Changes& mtr, Lsn commit);
+
   Sim& sim_;
   ComputeHost& host_;
   compute::WriterVolume& volume_;
+  Changes expected_;
+  Lsn head_before_expected_;
 };
 
 }  // namespace sextant::simulation

@@ -108,6 +108,12 @@ constexpr std::array<std::string_view, kRares> kRareNames = {
     "a mirror began or released a change of members",
     "another region was promoted",
     "an edge passed over a region that had not reached what a client had seen",
+    "the leader of a record log was fenced",
+    "an append was refused because it would leave a gap",
+    "an append was acknowledged again",
+    "records were read at a reader",
+    "a trim was refused because of a cursor",
+    "a trimmed chunk was reclaimed",
     "a controller began a repair",
     "a controller began a move for a drain",
     "a controller began a move to another host",
@@ -157,6 +163,7 @@ void Report::Add(const Report& other) {
   reads += other.reads;
   proven_reads += other.proven_reads;
   recoveries += other.recoveries;
+  records_acked += other.records_acked;
   sql_requests += other.sql_requests;
   beyond_budget += other.beyond_budget;
   trace_hash += other.trace_hash;
@@ -173,8 +180,9 @@ std::string Summary(const Report& report) {
               report.simulated_nanos / 1'000'000'000, ", commits acknowledged ",
               report.commits_acked, ", unknown ", report.commits_unknown, ", page reads ",
               report.reads, ", proven reads ", report.proven_reads, ", recoveries ",
-              report.recoveries, ", SQL requests ", report.sql_requests, ", trace ",
-              report.trace_hash, "\n  faults: ", List(kFaultNames, report.faults),
+              report.recoveries, ", SQL requests ", report.sql_requests, ", records acknowledged ",
+              report.records_acked, ", trace ", report.trace_hash,
+              "\n  faults: ", List(kFaultNames, report.faults),
               "\n  rare situations:", rares.empty() ? " none" : rares);
 }
 

@@ -132,6 +132,12 @@ enum class Rare {
   kMirrorChangedMembers,
   kRegionPromoted,
   kEdgePassedRegionOver,
+  kLeaderFenced,
+  kGapRefused,
+  kRepetitionAcknowledged,
+  kRecordsAtReader,
+  kTrimMetCursor,
+  kChunkReclaimed,
   // Of runs with placement, from here on. The first four are in the order of placement::Cause.
   kMovedForRepair,
   kMovedForDrain,
@@ -175,6 +181,7 @@ struct ReportNumbers {
   uint64_t reads = 0;
   uint64_t proven_reads = 0;
   uint64_t recoveries = 0;
+  uint64_t records_acked = 0;
   uint64_t sql_requests = 0;   // answered, or given up
   uint64_t beyond_budget = 0;  // seeds whose faults may end in "unavailable" or "reported loss"
   uint64_t trace_hash = 0;     // of one seed; the sum over several

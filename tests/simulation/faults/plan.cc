@@ -337,4 +337,38 @@ Plan DrawPlan(Prng* rng, const RegionChoice& regions, bool has_many_groups, bool
   return plan;
 }
 
+// The logs begin behind 4 MiB, and one step of Reclaim frees 1 MiB. Large records consist mostly of
+// zeros, so they fill chunks with little redo.
+void DrawRecords(Prng own, Plan* plan) {
+  plan->records = {.logs = static_cast<int>(own.Between(1, 2)),
+                   .sizes = {.large_one_in = Spread(&own, 3, 3),
+                             .most_bytes = Spread(&own, 100'000, 2),
+                             .stride = 2000},
+                   .think = SpreadMs(&own, 4, 2),
+                   .turn = SpreadMs(&own, 30, 4),
+                   .delay = SpreadMs(&own, 5, 5),
+                   .timeout = 2 * plan->clients.timeout_high,
+                   .late_one_in = Chance(&own, 4, 4),
+                   .lost_one_in = Chance(&own, 8, 4),
+                   .repeat_one_in = Spread(&own, 2, 3)};
+  plan->sql = {};
+  plan->geometry = {.page_bytes = 4096,
+                    .pages_per_pg = own.Between(500, 900),
+                    .pg_count = static_cast<uint32_t>(own.Between(2, 3))};
+  plan->clients.clients = 1;
+  plan->clients.first_page = 1;
+  plan->clients.end_page = 20;
+  plan->clients.more_groups = 0;
+  ComputePlan& compute = plan->compute;
+  compute.writer.growth.max_volume_bytes = UINT32_MAX;
+  compute.writer.max_unacked_bytes = std::max<uint64_t>(compute.writer.max_unacked_bytes, 1 << 17);
+  compute.writer.max_retained_bytes =
+      std::max<uint64_t>(compute.writer.max_retained_bytes, 1 << 17);
+  for (uint64_t& lal : compute.lals) lal = std::max<uint64_t>(lal, 600);
+  compute.cache_bytes = Spread(&own, 1 << 16, 6);
+  plan->storage.max_copy_bytes = 1 << 17;
+  plan->storage.upkeep.bytes_per_second *= 8;
+  plan->storage.upkeep.scrub.pages_per_step *= 16;
+}
+
 }  // namespace sextant::simulation

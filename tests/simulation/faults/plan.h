@@ -15,6 +15,7 @@
 #include "tests/simulation/network/network.h"
 #include "tests/simulation/network/streams.h"
 #include "tests/simulation/placement/fleet_plan.h"
+#include "tests/simulation/records/record_plan.h"
 #include "tests/simulation/storage/storage_host.h"
 
 namespace sextant::simulation {
@@ -78,10 +79,13 @@ struct Plan {
   RegionPlan region;
   EdgePlan edge;
   FleetPlan fleet;
+  RecordPlan records;
   FaultRates faults;
 };
 
 Plan DrawPlan(Prng* rng, const RegionChoice& regions, bool has_many_groups = false,
               bool has_fleet = false);
+// Changes a plan so that the volume is raw, and has record logs in place of SQL.
+void DrawRecords(Prng own, Plan* plan);
 
 }  // namespace sextant::simulation

@@ -14,7 +14,11 @@ import sys
 
 def mutants(table):
     with open(table, encoding="utf-8") as text:
-        return {mutant["id"]: mutant for mutant in json.load(text)["mutants"]}
+        entries = json.load(text)["mutants"]
+    by_id = {mutant["id"]: mutant for mutant in entries}
+    if len(by_id) != len(entries):
+        sys.exit(f"two mutants in {table} have the same id: rename one")
+    return by_id
 
 
 def files_of(mutant):

@@ -6,7 +6,7 @@ the code without the mutant breaks a rule at that seed too: then the seed says n
 
 The seed that mutants.json names ("caught_by") is tried first, with the simulator's "options" that
 stand there. Another one may catch the mutant when the code under test has changed: all are searched
-then.
+then. If the entry names the rule that it "breaks", no other rule counts.
 """
 
 import json
@@ -23,20 +23,24 @@ def entry_of(mutant):
     return next(entry for entry in table["mutants"] if entry["id"] == mutant)
 
 
-def run_mutant(command, mutant, seeds):
-    run = subprocess.run([*command, "--mutant", mutant, "--seeds", seeds],
+def run_mutant(command, mutant, first, last):
+    run = subprocess.run([*command, "--mutant", mutant, "--seeds", f"{first}-{last}"],
                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
-    return run, re.search(r"VIOLATION at seed (\d+).*", run.stdout)
+    violation = re.search(r"VIOLATION at seed (\d+).*", run.stdout)
+    if not violation or f"): {entry_of(mutant).get('breaks', '')}" in violation.group(0):
+        return run, violation
+    seed = int(violation.group(1))
+    return run_mutant(command, mutant, seed + 1, last) if seed < last else (run, None)
 
 
 def main(simulator, mutant, seeds):
     entry = entry_of(mutant)
     command = [simulator, *entry.get("options", [])]
     first = entry.get("caught_by")
-    run, violation = run_mutant(command, mutant, f"{first}-{first}" if first else f"1-{seeds}")
+    run, violation = run_mutant(command, mutant, first or 1, first or int(seeds))
     if first and not violation:
         print(f"{mutant}: seed {first} does not catch it any more, all are searched")
-        run, violation = run_mutant(command, mutant, f"1-{seeds}")
+        run, violation = run_mutant(command, mutant, 1, int(seeds))
     if run.returncode == CAUGHT and violation:
         seed = violation.group(1)
         print(f"{mutant}: caught by seed {seed}\n{violation.group(0)}")

@@ -36,6 +36,7 @@ std::vector<PlannedNode> PlannedNodes(const FleetPlan& fleet) {
 
 Plan PlanFor(Prng* rng, const RunOptions& options) {
   Plan plan = DrawPlan(rng, options.regions, options.has_many_groups, options.has_fleet);
+  if (options.has_records) DrawRecords(Prng(rng->Next()), &plan);
   plan.sql.variant = options.sql_variant;
   if (options.has_no_journal) plan.storage.journal.reset();
   return plan;
@@ -81,6 +82,11 @@ Day::Day(uint64_t seed, bool is_verbose, const RunOptions& options)
   reader_clients_ =
       std::make_unique<ReaderClients>(&sim_, plan_.clients, plan_.geometry,
                                       std::vector<ReadingHost*>(readers.begin(), readers.end()));
+  for (int log = 0; log < plan_.records.logs; ++log) {
+    record_clients_.push_back(
+        std::make_unique<RecordClients>(&sim_, plan_.records, log, computes,
+                                        std::vector<ReadingHost*>(readers.begin(), readers.end())));
+  }
   std::vector<ProcessId> controllers;
   if (fleet_) {
     controllers = fleet_->AddControllers(computes);
@@ -183,6 +189,7 @@ void Day::Morning() {
   computes_[0]->Start();
   for (const auto& reader : readers_) reader->Start();
   if (sql_clients_) sql_clients_->Start();
+  for (const auto& clients : record_clients_) clients->Start();
   if (plan_.is_founding_faulty) {
     RunUntil(sim_.Between(absl::ZeroDuration(), absl::Milliseconds(30)), [] { return false; });
     if (OpenHost() == nullptr) {
@@ -234,6 +241,7 @@ Report Day::Run(bool repairs) {
   RunUntil(plan_.day, [] { return false; });
   if (repairs) LoseThreeAndRepair();
   Evening();
+  for (const auto& clients : record_clients_) clients->Check();
   Night();
   Report& report = sim_.report;
   report.seeds = 1;

@@ -16,6 +16,7 @@
 #include "tests/simulation/network/network.h"
 #include "tests/simulation/network/streams.h"
 #include "tests/simulation/placement/sim_fleet.h"
+#include "tests/simulation/records/record_clients.h"
 #include "tests/simulation/regions/second_region.h"
 #include "tests/simulation/run/last_look.h"
 #include "tests/simulation/run/runner.h"
@@ -46,6 +47,7 @@ class Day {
   // --- the end (evening.cc)
   void Evening();
   void EndFaults();
+  void FinishRecordLogs();
   // With placement: until the controllers find nothing more to do. They then stop.
   void AwaitTargets();
   void Drill();
@@ -100,7 +102,8 @@ class Day {
   std::vector<std::unique_ptr<ReaderHost>> readers_;
   std::unique_ptr<Clients> clients_;
   std::unique_ptr<ReaderClients> reader_clients_;
-  std::unique_ptr<SqlClients> sql_clients_;  // on days with SQL
+  std::unique_ptr<SqlClients> sql_clients_;                     // on days with SQL
+  std::vector<std::unique_ptr<RecordClients>> record_clients_;  // by log
   std::unique_ptr<Injector> injector_;
   std::unique_ptr<SecondRegion> second_;   // on days with two
   std::unique_ptr<Clients> late_clients_;  // of both

@@ -30,6 +30,7 @@ void Day::Evening() {
     Await("SQL clients are answered, and read everything", 3 * kPatience,
           [this] { return sql_clients_->is_done(); });
   }
+  if (!record_clients_.empty()) FinishRecordLogs();
   if (edge_) CheckEdge("first");
   ConcludeChanges();
   if (fleet_) AwaitTargets();
@@ -47,6 +48,12 @@ void Day::Evening() {
   CheckQuiet();
   Compare();
   if (plan_.region.is_promoted) Promote();
+}
+
+void Day::FinishRecordLogs() {
+  for (const auto& clients : record_clients_) clients->Finish();
+  Await("records are appended, and their logs are read", 3 * kPatience,
+        [this] { return std::ranges::all_of(record_clients_, &RecordClients::is_done); });
 }
 
 // It may be fenced in the evening yet, by what a claimant that died told a single member (seed

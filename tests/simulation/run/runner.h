@@ -20,6 +20,7 @@ struct RunOptions {
   uint64_t sql_variant = 0;
   bool repairs = false;
   bool has_fleet = false;
+  bool has_records = false;
   bool keeps_going = false;  // past the first seed that breaks a rule
   std::string replay;        // the command that repeats one seed, to be followed by its number
   std::string commit;        // of the sources
