@@ -209,6 +209,8 @@ absl::Status OperationsPlayer::Perform(Operation operation, Prng* prng) {
       return Sql("DROP TABLE IF EXISTS ballast; VACUUM").status();
     case Operation::kKillLogWriter:
       return records_->KillWriter();
+    case Operation::kRestoreLog:
+      return records_->Restore();
     case Operation::kPauseLogWriter:
       return records_->PauseWriter();
     case Operation::kReplaceLogSegment:

@@ -79,6 +79,35 @@ absl::Status RecordOperations::PauseWriter() {
   return sextant.Run({"cluster", "resume", leader.node(), "--dir", volume});
 }
 
+absl::Status RecordOperations::Restore() {
+  const auto run = [this](const Words& command) {
+    return deployment_.sextant().Run(deployment_.On(deployment_.raw_volume(), command));
+  };
+  const Nanos backed_up = MonotonicNow();
+  RETURN_IF_ERROR(run({"backup", "run", "--to", "log-backups"}));
+  RETURN_IF_ERROR(CheckRestored("log-backups", backed_up));
+  RETURN_IF_ERROR(run({"backup", "start", "--to", "log-archive"}));
+  RETURN_IF_ERROR(AwaitAppends(/*count=*/100));
+  const Nanos stopped = MonotonicNow();
+  RETURN_IF_ERROR(run({"backup", "stop"}));
+  return CheckRestored("log-archive", stopped);
+}
+
+absl::Status RecordOperations::CheckRestored(const std::string& target, Nanos began) {
+  CommandLine& sextant = deployment_.sextant();
+  const std::string root = deployment_.root(), name = "restored-" + target;
+  RETURN_IF_ERROR(
+      sextant.Run({"backup", "restore", "--from", target, "--into", name, "--dir", root}));
+  ASSIGN_OR_RETURN(const nlohmann::json list, sextant.Json({"database", "list", "--dir", root}));
+  Words endpoints;
+  for (const nlohmann::json& database : list.value("databases", nlohmann::json::array())) {
+    if (database.value("name", "") == name) endpoints = database.value("endpoints", Words());
+  }
+  if (endpoints.empty()) return absl::InternalError(Text(name, " has no compute nodes"));
+  RETURN_IF_ERROR(load_.ReadCopy(name, endpoints, began));
+  return sextant.Run({"database", "drop", name, "--yes", "--dir", root});
+}
+
 void RecordOperations::Conclude(bool is_played, const RunOptions& options, Round* round) {
   const absl::Status finished = is_played ? load_.Finish() : absl::OkStatus();
   const std::vector<Anomaly> found = load_.Check();

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
@@ -24,11 +25,16 @@ class RecordOperations {
   absl::Status KillWriter();
   // It continues after another node has taken over, with the appends that had reached it.
   absl::Status PauseWriter();
+  // Restores a backup, and then an archive that has recorded some appends.
+  absl::Status Restore();
 
   // Ends the load, and adds the anomalies of its history. `is_played`: the deployment is healthy.
   void Conclude(bool is_played, const RunOptions& options, Round* round);
 
  private:
+  // Into a new database, which must have what was acknowledged at `began`, and is dropped again.
+  absl::Status CheckRestored(const std::string& target, Nanos began);
+
   Deployment& deployment_;
   RecordLoad load_;
 };

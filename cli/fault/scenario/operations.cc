@@ -65,6 +65,7 @@ constexpr auto kOperationRules = std::to_array<OperationRule>({
     {Operation::kRemoveMachine, "drain and remove a machine", kHasAgents, kIsZoneDown},
     {Operation::kReplaceMachine, "lose and replace a machine", kHasAgents, kIsZoneDown},
     {Operation::kKillLogWriter, "kill the writer of the log", kHasRecords},
+    {Operation::kRestoreLog, "restore the log", kHasRecords, kIsZoneDown},
     {Operation::kPauseLogWriter, "pause the writer of the log", kHasRecords, kHasAgents},
     {Operation::kReplaceLogSegment, "replace a segment of the log", kHasRecords,
      kHasAgents | kIsZoneDown},

@@ -55,6 +55,7 @@ enum class Operation {
   kRemoveMachine,   // after a drain
   kReplaceMachine,  // it dies, and the controller moves its segments
   kKillLogWriter,   // this and the following: of the raw database
+  kRestoreLog,      // from a backup and from an archive
   kPauseLogWriter,
   kReplaceLogSegment,
 };
