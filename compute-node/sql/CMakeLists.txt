@@ -13,7 +13,8 @@ sextant_library(sextant_sql
                         request_write_lock.cc transaction_record.cc
                         prepared_commit.cc request_shard.cc shard_engine.cc
                         free_list.cc large_vacuum.cc replace_database.cc request_vacuum.cc truncation_note.cc
-                DEPS sextant_changes sextant_foreign_page_finder sextant_shard_steps sextant_dialect sextant_optimizer_faults sextant_shard_guard sextant_statement_chance sextant_transactions sextant_sql_memory sextant_sql_text sextant_newer_functions sextant_roles sextant_page_one sextant_page_volume sextant_base sextant_run sextant_write_lock absl::btree absl::statusor
+                        growth_guard.cc raw_rules.cc
+                DEPS sextant_raw sextant_changes sextant_foreign_page_finder sextant_shard_steps sextant_dialect sextant_optimizer_faults sextant_shard_guard sextant_statement_chance sextant_transactions sextant_sql_memory sextant_sql_text sextant_newer_functions sextant_roles sextant_page_one sextant_page_volume sextant_base sextant_run sextant_write_lock absl::btree absl::statusor
                      sextant_replication SQLite::SQLite3 Threads::Threads)
 target_include_directories(sextant_sql SYSTEM PRIVATE ${XXHASH_INCLUDE_DIR})
 target_compile_definitions(sextant_sql PUBLIC SQLITE_ENABLE_PREUPDATE_HOOK)
@@ -25,6 +26,7 @@ sextant_test(sql_test WHOLE
              DEPS sextant_sql_testing sextant_testing)
 sextant_test(page_misses_test WHOLE SOURCES page_misses_test.cc DEPS sextant_sql_testing sextant_testing)
 sextant_test(large_vacuum_test WHOLE SOURCES large_vacuum_test.cc DEPS sextant_sql_testing sextant_testing)
+sextant_test(other_pages_test WHOLE SOURCES growth_guard_test.cc raw_rules_test.cc DEPS sextant_sql_testing sextant_testing)
 sextant_test(schema_change_test WHOLE SOURCES schema_change_test.cc DEPS sextant_sql_testing sextant_dialect)
 sextant_test(concurrent_test WHOLE SOURCES concurrent_test.cc row_locks_test.cc serial_order_test.cc
              DEPS sextant_sql_testing sextant_testing)

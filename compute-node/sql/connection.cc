@@ -15,6 +15,7 @@
 #include "compute-node/sql/catalog_tables.h"
 #include "compute-node/sql/crash_book.h"
 #include "compute-node/sql/pragma_policy.h"
+#include "compute-node/sql/raw_rules.h"
 #include "compute-node/sql/row_observer.h"
 #include "compute-node/sql/sql_budget.h"
 #include "compute-node/sql/sql_error.h"
@@ -193,6 +194,7 @@ int Connection::RefreshFacts(AsOf as_of) {
   const Lsn position = file_->position();
   rc = ReadSchemaFacts(*this, &facts_);
   file_->SetPosition(position);
+  volume_file_->SetIsShard(facts_.is_sharded);
   if (!has_own_foreign_keys_ && foreign_key_override_.has_value()) {
     own_foreign_keys_ = settings().foreign_keys;
   } else if (!has_own_foreign_keys_) {
@@ -348,6 +350,13 @@ int Connection::Authorize(void* self, int action, const char* a, const char* b,
   }
   const int verdict = connection->statements_->guard().Authorize(action, a, b, database, trigger);
   if (verdict != SQLITE_OK) return verdict;
+  if (connection->volume_file_ != nullptr && connection->volume_file_->is_raw()) {
+    if (std::string why = RawVolumeRefusal(action, a, b, database, RunningSql::Now());
+        !why.empty()) {
+      connection->statements_->guard().Refuse(std::move(why));
+      return SQLITE_DENY;
+    }
+  }
   if (!connection->file_->MayDo(action, a, b, database)) return SQLITE_DENY;
   switch (action) {
     case SQLITE_ATTACH:  // the empty name is a private temporary database; VACUUM attaches one

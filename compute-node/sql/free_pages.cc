@@ -10,6 +10,7 @@
 #include "common/base/status.h"
 #include "common/run/clock.h"
 #include "common/sqlite/page_one.h"
+#include "compute-node/sql/raw_rules.h"
 
 namespace sextant::sql {
 namespace {
@@ -45,6 +46,7 @@ struct FreePages::Head {
   std::unique_ptr<compute::ReadView> view;
   compute::PageRef page_one;
   DatabaseState state;
+  PageNo limit;  // of all pages that can be the database's
 
   PageNo end() const { return PageNo(DatabasePages(state.page_one)); }
   size_t page_bytes() const { return state.page_one.size(); }
@@ -63,6 +65,7 @@ absl::StatusOr<FreePages::Head> FreePages::CatchUp(absl::Duration patience) {
   ASSIGN_OR_RETURN(head.page_one, head.state.read(kPageOne));
   head.state.page_one = head.page_one->bytes;
   RETURN_IF_ERROR(CheckPageOne(head.state.page_one, volume_.geometry().page_bytes));
+  head.limit = EndOfSqlPages(head.state.page_one, volume_.geometry().PageCount());
   // An import writes page one last.
   if (!IsSqliteDatabase(head.state.page_one)) return absl::NotFoundError("there is no database");
 
@@ -121,9 +124,8 @@ absl::StatusOr<bool> FreePages::AdvanceSweep(const Head& head, const Policy& pol
   if (sweep_ && sweep_->is_at_notes) sweep_.reset();
   if (!sweep_) {
     if (without_note_ == head.page_one->lsn) return false;
-    ASSIGN_OR_RETURN(
-        const std::optional<TruncationNote> note,
-        FindTruncationNote(head.end(), PageNo(volume_.geometry().PageCount()), head.state.read));
+    ASSIGN_OR_RETURN(const std::optional<TruncationNote> note,
+                     FindTruncationNote(head.end(), head.limit, head.state.read));
     if (!note) without_note_ = head.page_one->lsn;
     if (!note || note->lsn > policy.settled) return false;
     sweep_ = Sweep{.note = *note, .next = note->cut.begin};
@@ -213,7 +215,7 @@ absl::StatusOr<std::vector<compute::PageWrite>> FreePages::ReadErasable(
 
 bool FreePages::IsErasable(const Head& head, PageNo page, const page::PageImage& image) const {
   const bool is_blank = image.bytes.find_first_not_of('\0') == std::string::npos;
-  if (is_blank || page == LockBytePage(head.page_bytes())) return false;
+  if (is_blank || page >= head.limit || page == LockBytePage(head.page_bytes())) return false;
   if (!sweep_) return true;
   if (page < head.end()) return false;
   if (DecodeTruncationNote(page, image.bytes) == sweep_->note.cut) return sweep_->is_at_notes;

@@ -107,6 +107,7 @@ absl::Status LargeVacuum::Install(const ReplaceOptions& options) {
   compute::PageVolume& volume = vfs_.volume();
   const uint32_t page_bytes = volume.geometry().page_bytes;
   DatabaseCopy copy;
+  copy.is_shard = connection_.facts().is_sharded;
   ASSIGN_OR_RETURN(copy.roots, ReadRoots());
   copy.read = [this, page_bytes](PageNo page) -> absl::StatusOr<std::string> {
     std::string bytes(page_bytes, '\0');

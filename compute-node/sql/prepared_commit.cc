@@ -12,6 +12,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/sqlite/page_one.h"
+#include "compute-node/sql/raw_rules.h"
 
 namespace sextant::sql {
 namespace {
@@ -20,7 +21,8 @@ constexpr uint32_t kRecordVersion = 1;
 // SQLite reserves these bytes of page one, and neither reads nor changes them.
 constexpr size_t kPointerOffset = 72, kPointerBytes = 20;
 constexpr uint32_t kPointerMagic = 0x50585853;
-constexpr uint64_t kRedoOverheadBytes = 24;  // of one record, about
+constexpr uint64_t kRedoOverheadBytes = 24;       // of one record, about
+constexpr uint32_t kMostErasedBytes = 256 << 10;  // far more than the first shard map takes
 
 struct RecordPointer {
   uint32_t first_page = 0, bytes = 0, crc = 0;
@@ -124,6 +126,29 @@ absl::StatusOr<std::vector<compute::PageWrite>> ReadBases(compute::PageVolume& v
   return writes;
 }
 
+// After an aborted first split, the database is no shard, and its growth would take the record for
+// pages of another engine (growth_guard.h). So a small record is erased with its abort.
+absl::StatusOr<std::vector<compute::PageWrite>> ErasureOfRecord(compute::PageVolume& volume,
+                                                                const compute::ReadView& head,
+                                                                std::string_view page_one) {
+  std::vector<compute::PageWrite> writes;
+  const std::optional<RecordPointer> pointer = DecodePointer(page_one);
+  if (!pointer.has_value() || pointer->bytes > kMostErasedBytes) return writes;
+  const std::vector<PageNo> numbers = PagesOf(*pointer, volume.geometry().page_bytes);
+  if (numbers.empty() || !volume.geometry().Contains(numbers.back()) ||
+      !volume.CheckAppend(2 * (numbers.size() + 1) * page_one.size(), numbers).ok()) {
+    return writes;
+  }
+  ASSIGN_OR_RETURN(writes, ReadBases(volume, head, numbers));
+  std::string record;
+  for (compute::PageWrite& write : writes) {
+    record += std::exchange(write.after, std::string(page_one.size(), '\0'));
+  }
+  record.resize(pointer->bytes);
+  if (Crc32c(record) != pointer->crc) writes.clear();  // a copy has only the pointer
+  return writes;
+}
+
 }  // namespace
 
 absl::StatusOr<Lsn> AppendPrepare(compute::PageVolume& volume,
@@ -132,6 +157,7 @@ absl::StatusOr<Lsn> AppendPrepare(compute::PageVolume& volume,
   const uint32_t page_bytes = volume.geometry().page_bytes;
   ASSIGN_OR_RETURN(const auto head, volume.OpenView(volume.head()));
   ASSIGN_OR_RETURN(const compute::PageRef page_one, volume.ReadPage(*head, kPageOne));
+  RETURN_IF_ERROR(CheckIsNotRaw(page_one->bytes, "commit across shards"));
   const bool is_new = !IsSqliteDatabase(page_one->bytes);
   if (is_new && (writes.empty() || writes[0].page != kPageOne)) {
     return absl::InvalidArgumentError("this shard has no database yet: store the shard map first");
@@ -196,6 +222,11 @@ absl::StatusOr<Lsn> AppendOutcome(compute::PageVolume& volume,
   for (const page::PageChange& change : changes) {
     std::string* const page = &writes[change.page == kPageOne ? 0 : next++].after;
     RETURN_IF_ERROR(page::ApplyPayload(change.payload, change.is_full_image, page));
+  }
+  if (changes.empty()) {
+    ASSIGN_OR_RETURN(const std::vector<compute::PageWrite> erasure,
+                     ErasureOfRecord(volume, *head, writes[0].base->bytes));
+    writes.insert(writes.end(), erasure.begin(), erasure.end());
   }
   writes[0].after.replace(kPointerOffset, kPointerBytes, kPointerBytes, '\0');
   return volume.Append(std::move(writes));

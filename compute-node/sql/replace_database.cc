@@ -20,6 +20,8 @@
 #include "common/run/thread.h"
 #include "common/sqlite/page_one.h"
 #include "compute-node/sql/free_list.h"
+#include "compute-node/sql/growth_guard.h"
+#include "compute-node/sql/raw_rules.h"
 #include "compute-node/sql/truncation_note.h"
 
 namespace sextant::sql {
@@ -52,13 +54,16 @@ class PageAppender {
     return !absl::IsInvalidArgument(volume_.CheckAppend(RedoOf(pages), {}));
   }
 
+  uint64_t volume_pages() const { return volume_.geometry().PageCount(); }
+
   absl::StatusOr<compute::PageRef> Read(PageNo page) {
     ASSIGN_OR_RETURN(const auto head, OpenHead());
     return volume_.ReadPage(*head, page);
   }
 
   // Waits until the volume has grown to hold the pages, and fails if another engine uses one.
-  absl::Status Reach(std::span<const PageNo> pages, backup::ForeignPageFinder* finder) {
+  absl::Status Reach(std::span<const PageNo> pages, backup::ForeignPageFinder* finder,
+                     const GrowthGuard& guard) {
     RETURN_IF_ERROR(AwaitAdmission(0, {pages.back()}));
     ASSIGN_OR_RETURN(const auto head, OpenHead());
     for (size_t i = 0; i < pages.size(); ++i) {
@@ -67,7 +72,8 @@ class PageAppender {
         volume_.Prefetch(*head, {ahead.begin(), ahead.end()});
       }
       ASSIGN_OR_RETURN(const compute::PageRef image, volume_.ReadPage(*head, pages[i]));
-      if (image->lsn == Lsn() || finder->Take(pages[i], *image)) continue;
+      if (image->lsn == Lsn()) continue;
+      if (finder->Take(pages[i], *image) && !guard.IsForeign(pages[i], *image)) continue;
       return absl::FailedPreconditionError(
           Text("its copy of the database would overwrite page ", pages[i],
                ", which holds data of another engine: move that engine to a volume of its own"));
@@ -140,8 +146,12 @@ class PageAppender {
 class StagingArea {
  public:
   // It hands out no page below `floor`.
-  StagingArea(PageAppender* appender, const page::PageImage& page_one, PageNo floor)
-      : appender_(*appender), page_one_(page_one.bytes), floor_(floor), finder_(page_one) {}
+  StagingArea(PageAppender* appender, const page::PageImage& page_one, PageNo floor, bool is_shard)
+      : appender_(*appender),
+        page_one_(page_one.bytes),
+        floor_(floor),
+        finder_(page_one),
+        guard_(page_one, appender->volume_pages(), is_shard) {}
 
   PageNo end() const { return PageNo(DatabasePages(page_one_)); }
   // The new pages that it will never hand out, and those that it has not handed out yet.
@@ -197,7 +207,7 @@ class StagingArea {
     if (pages.back().value() >= kMaxDatabasePages) {
       return absl::OutOfRangeError("the database and its copy exceed SQLite's number of pages");
     }
-    RETURN_IF_ERROR(appender_.Reach(added, &finder_));
+    RETURN_IF_ERROR(appender_.Reach(added, &finder_, guard_));
     images[pages[0]] =
         EncodeTrunk({FirstTrunk(page_one_), {pages.begin() + 1, pages.end()}}, page_one_.size());
     SetFreeList(page_one_.data(), pages[0], CountFreePages(page_one_) + count);
@@ -210,6 +220,7 @@ class StagingArea {
   std::string page_one_;
   const PageNo floor_;
   backup::ForeignPageFinder finder_;
+  const GrowthGuard guard_;
   std::deque<PageNo> skipped_, available_;
 };
 
@@ -249,7 +260,7 @@ class Replacement {
         old_end_(DatabasePages(old_page_one.bytes)),
         new_end_(DatabasePages(page_one_)),
         roots_(copy.roots.begin(), copy.roots.end()),
-        area_(appender, old_page_one, new_end_) {
+        area_(appender, old_page_one, new_end_, copy.is_shard) {
     ZeroChangeCounter(page_one_.data());
     roots_.insert(kPageOne);
   }
@@ -380,6 +391,7 @@ absl::StatusOr<Lsn> ReplaceDatabase(compute::PageVolume& volume, const DatabaseC
   constexpr size_t kPagesBesideRoots = 32;  // page one and the truncation note
   PageAppender appender(&volume, options);
   ASSIGN_OR_RETURN(const compute::PageRef old_page_one, appender.Read(kPageOne));
+  RETURN_IF_ERROR(CheckIsNotRaw(old_page_one->bytes, "run VACUUM"));
   ASSIGN_OR_RETURN(std::string new_page_one, copy.read(kPageOne));
   RETURN_IF_ERROR(CheckPageOne(new_page_one, volume.geometry().page_bytes));
   if (!appender.FitsOneCommit(copy.roots.size() + kPagesBesideRoots)) {

@@ -28,6 +28,7 @@ namespace sextant::sql {
 struct DatabaseCopy {
   std::function<absl::StatusOr<std::string>(PageNo)> read;
   std::vector<PageNo> roots;  // of its tables and indexes
+  bool is_shard = false;
 };
 
 struct ReplaceOptions {

@@ -49,7 +49,8 @@ int WriteSettings(Connection& connection, const SettingChanges& changes) {
     sql += Text("REPLACE INTO main.", kSettingsTable, " VALUES('", name, "', '",
                 is_on ? "on" : "off", "');");
   }
-  sql += "CREATE VIEW main._sextant_new_version AS SELECT 1; DROP VIEW main._sextant_new_version";
+  sql +=
+      Text("CREATE VIEW main.", kNewVersionView, " AS SELECT 1; DROP VIEW main.", kNewVersionView);
   // Only this mode lets a name begin with sqlite_.
   sqlite3* const db = connection.db();
   sqlite3_db_config(db, SQLITE_DBCONFIG_DEFENSIVE, 0, nullptr);

@@ -49,6 +49,8 @@ class SchemaGuard {
   // Whether the verdict on that statement holds for every later user of the connection.
   bool is_reusable() const { return is_reusable_; }
 
+  // Keeps the reason for TakeRefusal, and returns SQLITE_AUTH.
+  int Refuse(std::string why);
   // Why a statement was refused, once; empty if none was.
   std::string TakeRefusal() { return std::exchange(refusal_, {}); }
 
@@ -69,7 +71,6 @@ class SchemaGuard {
   int Load(Closed* closed);
   int CheckProgram(std::string_view sql);
   int CheckCreation(const Creation& creation);
-  int Refuse(std::string why);
 
   sqlite3* const db_;
   bool manages_users_ = false;

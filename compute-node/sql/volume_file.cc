@@ -11,6 +11,7 @@
 #include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/raw/layout.h"
 #include "common/run/clock.h"
 #include "common/sql/statement_kind.h"
 #include "common/sqlite/page_one.h"
@@ -187,6 +188,10 @@ std::unique_ptr<compute::ReadView> VolumeFile::KeepSnapshot() {
 uint32_t VolumeFile::schema_version() const {
   constexpr size_t kSchemaCookieOffset = 40;
   return page_one_ != nullptr ? ReadBigEndian32(page_one_->bytes.data() + kSchemaCookieOffset) : 0;
+}
+
+bool VolumeFile::is_raw() const {
+  return page_one_ != nullptr && raw::IsRawHeader(page_one_->bytes);
 }
 
 int VolumeFile::LoadSchemaVersion() {

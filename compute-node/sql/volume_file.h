@@ -106,8 +106,11 @@ class VolumeFile final : public SessionFile {
   uint32_t schema_version() const;
   // Outside a transaction: updates that to the read point that the next one would have.
   int LoadSchemaVersion();
+  // Whether the volume is raw (raw_rules.h), as of the same read point.
+  bool is_raw() const;
 
   // --- for commits across shards
+  void SetIsShard(bool is_shard) { is_shard_ = is_shard; }
   // While set, a commit that would succeed puts its pages into `*writes` and fails instead.
   void DivertCommit(std::optional<std::vector<compute::PageWrite>>* writes) { diverted_ = writes; }
 
@@ -150,6 +153,7 @@ class VolumeFile final : public SessionFile {
   int CheckMayCommit();
   int BecomeWriter();
   void EndWrite();
+  int CheckGrowth(const compute::ReadView& head);
   int PrepareCommit();
   int PublishCommit();
   int Pragma(char** argument);
@@ -160,6 +164,7 @@ class VolumeFile final : public SessionFile {
   bool holds_write_lock_ = false;
   bool writes_privately_ = false;
   bool are_pragmas_locked_ = false;
+  bool is_shard_ = false;
 
   int lock_level_ = 0;
   std::unique_ptr<compute::ReadView> view_;

@@ -5,12 +5,17 @@
 // code SQLite would go on to show the pages of a commit that never was.
 #include <sqlite3.h>
 
+#include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/sqlite/page_one.h"
+#include "compute-node/sql/free_list.h"
+#include "compute-node/sql/growth_guard.h"
+#include "compute-node/sql/raw_rules.h"
 #include "compute-node/sql/volume_file.h"
 
 namespace sextant::sql {
@@ -27,6 +32,16 @@ int AppendErrorCode(const absl::Status& status) {
     default:
       return SQLITE_IOERR_WRITE;
   }
+}
+
+// Returns the end of the window.
+PageNo PrefetchWindowFrom(compute::PageVolume& volume, const compute::ReadView& view, PageNo first,
+                          PageNo limit) {
+  const PageNo end = std::min(limit, first + volume.PrefetchWindow());
+  std::vector<PageNo> pages;
+  for (PageNo page = first; page < end; page = page.Next()) pages.push_back(page);
+  volume.Prefetch(view, pages);
+  return end;
 }
 
 }  // namespace
@@ -83,6 +98,30 @@ int VolumeFile::Truncate(int64_t bytes) {
   return SQLITE_OK;
 }
 
+// SQLite does not write a page that it adds and frees in one transaction, but may do so later. Only
+// such pages have to be read here.
+int VolumeFile::CheckGrowth(const compute::ReadView& head) {
+  const compute::PageRef before = overlay_.BaseOf(kPageOne);
+  if (before == nullptr) return SQLITE_OK;
+  const PageNo begin(std::max<uint64_t>(DatabasePages(before->bytes), 1));
+  const PageNo end(DatabasePages(*overlay_.Find(kPageOne)));
+  if (end <= begin) return SQLITE_OK;
+  const uint64_t volume_pages = volume_.geometry().PageCount();
+  const GrowthGuard guard(*before, volume_pages, is_shard_);
+  const PageNo last = std::min(end, PageNo(volume_pages));
+  for (PageNo page = begin, prefetched = begin; page < last; page = page.Next()) {
+    absl::StatusOr<compute::PageRef> base = overlay_.BaseOf(page);
+    if (*base == nullptr) {
+      if (page == LockBytePage(page_bytes_)) continue;
+      if (prefetched <= page) prefetched = PrefetchWindowFrom(volume_, head, page, last);
+      base = ReadAtView(page);
+    }
+    if (!base.ok()) return Fail(SQLITE_IOERR_READ, base.status());
+    if (guard.IsForeign(page, **base)) return Fail(SQLITE_FULL, WouldOverwrite(page));
+  }
+  return SQLITE_OK;
+}
+
 int VolumeFile::PrepareCommit() {
   if (!overlay_.is_open() || overlay_.is_empty()) return SQLITE_OK;
   // SQLite ignores the failure of a few reads, so the statement may have gone on without a page.
@@ -91,6 +130,13 @@ int VolumeFile::PrepareCommit() {
   }
   if (writes_privately_) {
     if (const int rc = CheckMayCommit(); rc != SQLITE_OK) return rc;
+  }
+  const std::string* const page_one = overlay_.Find(kPageOne);
+  if (absl::Status kept =
+          CheckKeepsRawLayout(page_one_->bytes, page_one != nullptr ? *page_one : page_one_->bytes,
+                              overlay_.size_pages());
+      !kept.ok()) {
+    return Fail(SQLITE_FULL, std::move(kept));
   }
   // Beyond the volume's end there is no base to read: the volume grows first, if it may.
   const PageNo last(overlay_.size_pages() - 1);
@@ -104,6 +150,7 @@ int VolumeFile::PrepareCommit() {
   if (absl::Status status = overlay_.ResolveBases(volume_, **view, read); !status.ok()) {
     return Fail(SQLITE_IOERR_READ, std::move(status));
   }
+  if (const int rc = CheckGrowth(**view); rc != SQLITE_OK) return rc;
   const WriteOverlay::Redo redo = overlay_.Estimate();
   if (absl::Status status = volume_.CheckAppend(redo.bytes, redo.pages); !status.ok()) {
     const int code = AppendErrorCode(status);

@@ -53,6 +53,11 @@ const std::string* WriteOverlay::Find(PageNo page) const {
   return it == pages_.end() ? nullptr : &it->second.after;
 }
 
+compute::PageRef WriteOverlay::BaseOf(PageNo page) const {
+  const auto it = pages_.find(page);
+  return it == pages_.end() ? nullptr : it->second.base;
+}
+
 absl::Status WriteOverlay::ResolveBases(
     compute::PageVolume& volume, const compute::ReadView& head,
     const std::function<absl::StatusOr<compute::PageRef>(PageNo)>& read) {

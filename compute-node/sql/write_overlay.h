@@ -34,6 +34,8 @@ class WriteOverlay {
 
   // The whole page as last written, or null.
   const std::string* Find(PageNo page) const;
+  // The version that it was made on; null if it is not written, or its base is not resolved.
+  compute::PageRef BaseOf(PageNo page) const;
 
   // Reads the head versions that the pages were made on, each with `read`; misses are fetched side
   // by side. If the database has shrunk, this also prepares its truncation note.
