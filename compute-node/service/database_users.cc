@@ -9,6 +9,7 @@
 #include "common/auth/user_table.h"
 #include "common/rpc/logging.h"
 #include "common/run/outcome.h"
+#include "common/sqlite/page_one.h"
 
 namespace sextant::server {
 namespace {
@@ -31,12 +32,14 @@ absl::StatusOr<std::vector<sql::Row>> QueryUsers(sql::SqlExecutor& executor, con
   return absl::Status(error.code, error.message);
 }
 
-// SQLite changes no row without writing one of these. It counts pages from one.
+// SQLite changes no row without writing one of these, and creates the table in page one. It counts
+// pages from one.
 std::vector<PageNo> PagesOfUsers(sql::SqlExecutor& executor) {
   const auto rows =
       QueryUsers(executor, "SELECT pageno FROM dbstat('main') WHERE name = '_sextant_user'");
   std::vector<PageNo> pages;
   if (!rows.ok()) return pages;
+  if (rows->empty()) return {sql::kPageOne};
   for (const sql::Row& row : *rows) {
     const auto* const number = std::get_if<int64_t>(row.data());
     if (number == nullptr) return {};
@@ -124,21 +127,33 @@ void DatabaseUsers::NoteNames(const sql::Users& users) {
   for (const auth::User& user : users) is_removed_[user.name] = false;
 }
 
+// The commits of another engine cost no query. Page one changes when the table moves or is dropped.
+bool DatabaseUsers::SkipIfUnchanged(sql::SqlEngine& engine, Lsn now) {
+  std::unique_lock lock(mutex_);
+  if (!seen_.has_value() || *seen_ >= now || pages_.empty()) return seen_ == now;
+  const Lsn since = *seen_;
+  std::vector<PageNo> pages = pages_;
+  lock.unlock();
+  pages.push_back(sql::kPageOne);
+  if (!engine.AreUnchanged(pages, since, now)) return false;
+  lock.lock();
+  if (seen_ != since) return false;  // another executor was attached
+  seen_ = now;
+  return true;
+}
+
 void DatabaseUsers::ReadIfChanged() {
   const auto executor = executor_.Take();
   if (!executor.ok()) return;
   const Lsn now = (*executor)->engine().vdl();
-  {
-    std::lock_guard lock(mutex_);
-    if (seen_ == now) return;
-  }
+  if (SkipIfUnchanged((*executor)->engine(), now)) return;
   const absl::StatusOr<sql::Users> users =
       sql::ReadUsers([&](const char* query) { return QueryUsers(**executor, query); });
   if (!users.ok()) {
     spdlog::debug("the users cannot be read now{}", rpc::Fields("error", users.status()));
     return;
   }
-  std::vector<PageNo> pages = users->empty() ? std::vector<PageNo>() : PagesOfUsers(**executor);
+  std::vector<PageNo> pages = PagesOfUsers(**executor);
   const bool has_changed = cache_.Set(*users);
   if (has_changed) NoteNames(*users);
   {

@@ -49,6 +49,7 @@ class DatabaseUsers {
   bool WasRemoved(const std::string& user) const;
 
  private:
+  bool SkipIfUnchanged(sql::SqlEngine& engine, Lsn now);
   void ReadIfChanged();
   void NoteNames(const sql::Users& users);
   // nullopt: no executor is attached, so nothing is shown.

@@ -109,6 +109,21 @@ TEST_F(DatabaseUsersTest, FromTheFirstUserOnEverybodyLogsIn) {
   EXPECT_EQ(Ask("ada-secret", "SELECT a FROM t"), "one") << "as a token";
 }
 
+TEST_F(DatabaseUsersTest, TheCommitsOfAnotherEngineNeedNoQuery) {
+  const auto stays_current = [this](char fill) {
+    if (!users_.AwaitCurrent().ok()) return false;
+    const PageNo page(5000);
+    const compute::PageRef base = *volume_.ReadPage(**volume_.OpenView(volume_.head()), page);
+    return volume_.Append({{page, base, std::string(4096, fill)}}).ok() && users_.AreCurrent();
+  };
+  EXPECT_TRUE(stays_current('a')) << "without a database";
+  EXPECT_EQ(Ask("", "CREATE TABLE t(a)"), "done");
+  EXPECT_TRUE(stays_current('b')) << "without users";
+  AddUser("", "ada", "admin");
+  EXPECT_TRUE(stays_current('c'));
+  EXPECT_THAT(Ask("", "SELECT a FROM t"), HasSubstr("requires a login"));
+}
+
 TEST_F(DatabaseUsersTest, ARoleLimitsWhatIsDone) {
   AddUser("", "ada", "admin");
   AddUser("ada:ada-secret", "rea", "reader");
