@@ -209,6 +209,10 @@ absl::Status ChangeStream::Run(ChangeListener& listener, const TellPast& tell_pa
   }
   const absl::StatusOr<VolumeFacts> facts = live_->Facts();
   RETURN_IF_ERROR(FencedAsUnavailable(facts.status()));
+  if (facts->is_raw) {
+    return absl::InvalidArgumentError(
+        "this database is a raw volume, which has no rows: read its record logs or its pages");
+  }
   ChangeTeller teller(options_, listener);
   while (true) {
     absl::Status live = FencedAsUnavailable(live_->Feed(facts->page_bytes, teller));

@@ -22,13 +22,22 @@ absl::StatusOr<VolumeUse> ChangeSource::TakeOpen() {
   return use;
 }
 
+absl::StatusOr<VolumeUse> ChangeSource::TakeWithRows() {
+  ASSIGN_OR_RETURN(VolumeUse use, TakeOpen());
+  const absl::StatusOr<raw::PageMap> map = use->engine_pages.Await(/*is_physical=*/false);
+  if (!map.ok()) return absl::UnavailableError(map.status().message());
+  if (map->is_identity()) return use;
+  return absl::UnimplementedError(
+      "this database is a raw volume, which has no rows: read its record logs or its pages");
+}
+
 VolumeId ChangeSource::volume() {
   if (volume_ == 0 && !options_.is_binlog_mode) TakeOpen().IgnoreError();
   return VolumeId(volume_);
 }
 
 absl::StatusOr<replication::Extent> ChangeSource::GetExtent() {
-  ASSIGN_OR_RETURN(const VolumeUse use, TakeOpen());
+  ASSIGN_OR_RETURN(const VolumeUse use, TakeWithRows());
   RETURN_IF_ERROR(CheckInTouch(*use));
   return replication::Extent{.volume = use->volume.volume(),
                              .page_bytes = use->volume.geometry().page_bytes,
@@ -42,7 +51,7 @@ absl::StatusOr<replication::Extent> ChangeSource::GetExtent() {
 
 absl::StatusOr<std::unique_ptr<replication::Feed>> ChangeSource::Open(
     replication::FeedRequest request) {
-  ASSIGN_OR_RETURN(VolumeUse use, TakeOpen());
+  ASSIGN_OR_RETURN(VolumeUse use, TakeWithRows());
   return OpenFeed(std::move(use), std::move(request), &service_.consumers());
 }
 

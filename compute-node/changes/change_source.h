@@ -34,6 +34,8 @@ class ChangeSource final : public replication::Source {
 
  private:
   absl::StatusOr<VolumeUse> TakeOpen();
+  // The same, unless the volume is raw. It may wait for a page.
+  absl::StatusOr<VolumeUse> TakeWithRows();
 
   VolumeService& service_;
   const Options options_;
