@@ -187,7 +187,7 @@ void AddDatabaseVerbs(CLI::App* noun, Cli* cli) {
       ->capture_default_str()
       ->check(rpc::kAboveZero);
 
-  add("list", "Lists the databases with their state and their writer's addresses.",
+  add("list", "Lists the databases with their state, their engine and their writer's addresses.",
       Reach::kLocalOnly, ListVerb);
 
   CLI::App* const scale =

@@ -7,9 +7,12 @@
 
 #include "absl/strings/str_format.h"
 #include "cli/cluster/databases.h"
+#include "cli/command/engine_option.h"
 #include "cli/fleet/client/remote_cluster.h"
 #include "client/admin/database_state.h"
+#include "client/volume.h"
 #include "common/base/status.h"
+#include "common/rpc/status_wire.h"
 
 namespace sextant::cli {
 namespace {
@@ -72,6 +75,24 @@ absl::StatusOr<std::vector<ListedDatabase>> ListNamed(const GlobalOptions& optio
   return list;
 }
 
+// A node reports a raw volume only a moment after it has opened it, so a writer that reports none
+// is asked.
+std::string EngineOf(const std::vector<admin::ComputeNodeAnswer>& answers,
+                     const admin::ComputeNodeAnswer* writer) {
+  for (const admin::ComputeNodeAnswer& answer : answers) {
+    if (answer.status.ok() && answer.status->has_raw()) return kRawEngine;
+  }
+  if (writer == nullptr) return "";
+  if (!writer->status->knows_raw_volumes() || IsBinlogRole(rpc::RoleOf(*writer->status))) {
+    return kSqlEngine;
+  }
+  const absl::StatusOr<client::VolumeFacts> facts =
+      client::Volume({writer->address},
+                     {.preference = client::Preference::kOnly, .patience = absl::Seconds(2)})
+          .Facts();
+  return !facts.ok() ? "" : facts->is_raw ? kRawEngine : kSqlEngine;
+}
+
 DatabaseView ViewOfDatabase(const ListedDatabase& listed) {
   DatabaseView view = listed.view;
   if (listed.running.empty()) return view;
@@ -81,6 +102,7 @@ DatabaseView ViewOfDatabase(const ListedDatabase& listed) {
   const std::vector<admin::ComputeNodeAnswer> answers = admin::AskEach(addresses);
   const admin::DatabaseState observed = admin::StateOfDatabase(answers);
   view.state = observed.name;
+  view.engine = EngineOf(answers, observed.writer);
   for (const admin::ComputeNodeAnswer& answer : answers) {
     if (answer.status.ok() && answer.status->volume() != 0)
       view.volume = VolumeId(answer.status->volume());
@@ -130,6 +152,7 @@ nlohmann::ordered_json DatabasesJson(const std::vector<DatabaseView>& databases)
     list.push_back(
         {{"name", database.name},
          {"state", database.state},
+         {"engine", database.engine.empty() ? Json() : Json(database.engine)},
          {"volume", database.volume == VolumeId() ? Json() : Json(FormatVolumeId(database.volume))},
          {"endpoints", database.endpoints},
          {"writer", writer.name.empty() ? Json()
@@ -148,17 +171,18 @@ std::string DrawDatabases(const std::vector<DatabaseView>& databases) {
     width = std::max(width, static_cast<int>(database.name.size()));
   }
   const auto line = [width](const std::string& name, const std::string& state,
-                            const std::string& volume, const NodeState& writer) {
+                            const std::string& engine, const std::string& volume,
+                            const NodeState& writer) {
     const auto shown = [](const std::string& text) { return text.empty() ? "-" : text; };
-    return absl::StrFormat("%-*s  %-9s  %-16s  %-9s  %-21s  %s\n", width, name, state,
-                           shown(volume), shown(writer.name), shown(writer.mysql),
+    return absl::StrFormat("%-*s  %-9s  %-6s  %-16s  %-9s  %-21s  %s\n", width, name, state,
+                           shown(engine), shown(volume), shown(writer.name), shown(writer.mysql),
                            shown(writer.http));
   };
-  std::string text =
-      line("database", "state", "volume", {.name = "writer", .http = "HTTP", .mysql = "MySQL"});
+  std::string text = line("database", "state", "engine", "volume",
+                          {.name = "writer", .http = "HTTP", .mysql = "MySQL"});
   for (const DatabaseView& database : databases) {
     text +=
-        line(database.name, database.state,
+        line(database.name, database.state, database.engine,
              database.volume == VolumeId() ? "" : FormatVolumeId(database.volume), database.writer);
   }
   return text;

@@ -12,9 +12,10 @@ namespace sextant::cli {
 
 struct DatabaseView {
   std::string name;
-  std::string state;  // open, degraded, no-writer, stopped, creating, restoring, dropping, unknown
-  VolumeId volume;    // none: not known
-  NodeState writer;   // without a name: there is none
+  std::string state;   // open, degraded, no-writer, stopped, creating, restoring, dropping, unknown
+  std::string engine;  // sql or raw; empty: not known
+  VolumeId volume;     // none: not known
+  NodeState writer;    // without a name: there is none
   uint64_t vdl = 0;
   std::vector<std::string> endpoints;
 };

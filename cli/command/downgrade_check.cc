@@ -12,6 +12,8 @@
 #include "cli/cluster/programs.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/database_command.h"
+#include "cli/command/database_views.h"
+#include "cli/command/engine_option.h"
 #include "client/admin/status_client.h"
 #include "client/session.h"
 #include "client/volume.h"
@@ -23,6 +25,7 @@
 #include "common/rpc/tls.h"
 #include "common/run/poll.h"
 #include "common/shard/shard_map.h"
+#include "common/shard/shard_name.h"
 
 namespace sextant::cli {
 namespace {
@@ -45,6 +48,30 @@ absl::StatusOr<std::string> MysqlCallers(client::Session& session) {
                                     "SELECT 1 FROM pragma_function_list WHERE name GLOB 'mysql_*' "
                                     "AND instr(object.sql, name || '('))"));
   return client::ToText(names);
+}
+
+absl::StatusOr<bool> IsRawAt(const std::vector<std::string>& endpoints,
+                             client::Preference preference) {
+  client::Volume volume(endpoints, {.preference = preference, .patience = kFactTimeout});
+  ASSIGN_OR_RETURN(const client::VolumeFacts facts, volume.Facts());
+  return facts.is_raw;
+}
+
+// Shards are never raw, and a database gets the mark only after it was created.
+absl::Status ObserveOtherEngines(const GlobalOptions& options, admin::ClusterFacts* facts) {
+  ASSIGN_OR_RETURN(const std::vector<DatabaseView> databases, ObserveNamedDatabases(options));
+  for (const DatabaseView& database : databases) {
+    if (shard::IsShardName(database.name) || database.state == "creating") continue;
+    absl::StatusOr<bool>& is_raw = facts->is_raw[database.name];
+    if (!database.engine.empty()) {
+      is_raw = database.engine == kRawEngine;
+    } else if (database.state == "stopped" || database.state == "dropping") {
+      is_raw = absl::UnavailableError(Text("its state is ", database.state));
+    } else {
+      is_raw = IsRawAt(database.endpoints, client::Preference::kWriter);
+    }
+  }
+  return absl::OkStatus();
 }
 
 // A node opens the volume after it starts, and a mirror also after its origin has a new writer.
@@ -77,15 +104,33 @@ void ObserveDatabase(std::vector<ComputeNodeAnswer> answers, admin::ClusterFacts
     facts->settings = ReadDatabaseSettings(*session);
     facts->mysql_callers = MysqlCallers(*session);
     facts->shards = CountShards(*session);
+    const std::string& name = leader.status->database();
+    facts->is_raw[name.empty() ? kMainDatabase : name] =
+        leader.status->knows_raw_volumes() && !facts->is_binlog
+            ? IsRawAt({leader.address}, client::Preference::kOnly)
+            : false;
   } else {
     facts->users = absl::UnavailableError("no compute node has the database open");
     facts->archive = facts->users.status();
     facts->settings = facts->users.status();
     facts->mysql_callers = facts->users.status();
     facts->shards = facts->users.status();
+    facts->is_raw["the database"] = facts->users.status();
   }
   for (ComputeNodeAnswer& answer : answers)
     facts->compute_nodes.push_back(std::move(answer.status));
+}
+
+// Compute nodes lead only to their own database. Storage nodes show that there are others.
+void NoteOtherVolumes(uint64_t own, admin::ClusterFacts* facts) {
+  for (const absl::StatusOr<v1::NodeStatus>& node : facts->storage_nodes) {
+    if (!node.ok() || !node->knows_raw_volumes()) continue;
+    for (const uint64_t volume : node->named_volumes()) {
+      if (volume == own) continue;
+      facts->is_raw["volume " + FormatVolumeId(VolumeId(volume))] =
+          absl::UnavailableError("--endpoints lead to one database; use --dir");
+    }
+  }
 }
 
 admin::ClusterFacts ObserveCluster(const ClusterState& state,
@@ -104,6 +149,7 @@ admin::ClusterFacts ObserveCluster(const ClusterState& state,
     facts.settings = stopped;
     facts.mysql_callers = stopped;
     facts.shards = stopped;
+    facts.is_raw[kMainDatabase] = stopped;
     facts.compute_nodes.assign(state.ComputeAddresses().size(), stopped);
     facts.storage_nodes.assign(state.StorageAddresses().size(), stopped);
     return facts;
@@ -141,10 +187,11 @@ absl::StatusOr<std::vector<admin::FeatureLoss>> IgnoredSettings(const ClusterSta
   return losses;
 }
 
-absl::StatusOr<std::vector<admin::FeatureLoss>> LossesAt(const std::vector<std::string>& endpoints,
-                                                         const FeatureSet& has, bool has_agents) {
+absl::StatusOr<std::vector<admin::FeatureLoss>> LossesAt(const GlobalOptions& options,
+                                                         const FeatureSet& has) {
+  const bool has_agents = options.remote != nullptr;
   ASSIGN_OR_RETURN(std::vector<ComputeNodeAnswer> answers,
-                   AskAllComputeNodes({.endpoints = endpoints}));
+                   AskAllComputeNodes({.endpoints = options.endpoints}));
   const absl::StatusOr<v1::ComputeStatus>& leader = answers[admin::FindWriter(answers)].status;
   RETURN_IF_ERROR(leader.status());
   admin::ClusterFacts facts{.is_secure = rpc::IsTlsOn(),
@@ -160,7 +207,13 @@ absl::StatusOr<std::vector<admin::FeatureLoss>> LossesAt(const std::vector<std::
   } else {
     facts.storage_nodes = admin::AskStorageNodes(storage, kFactTimeout);
   }
+  const uint64_t volume = leader->volume();
   ObserveDatabase(std::move(answers), &facts);
+  if (!has_agents) {
+    NoteOtherVolumes(volume, &facts);
+  } else if (!has.contains(feature::kRawVolumes)) {
+    RETURN_IF_ERROR(ObserveOtherEngines(options, &facts));
+  }
   return admin::FindLosses(
       MissingFeatures({std::begin(feature::kAll), std::end(feature::kAll)}, has), facts);
 }
@@ -206,7 +259,11 @@ absl::StatusOr<std::vector<admin::FeatureLoss>> LossesOf(const std::string& dir,
   const FeatureSet missing = MissingFeatures(had, has);
   std::vector<admin::FeatureLoss> losses;
   ASSIGN_OR_RETURN(const std::vector<DatabaseFolder> databases, LoadDatabases(dir));
-  if (!missing.empty()) losses = admin::FindLosses(missing, ObserveCluster(state, databases));
+  if (!missing.empty()) {
+    admin::ClusterFacts facts = ObserveCluster(state, databases);
+    RETURN_IF_ERROR(ObserveOtherEngines({.dir = dir}, &facts));
+    losses = admin::FindLosses(missing, facts);
+  }
   ASSIGN_OR_RETURN(const std::vector<admin::FeatureLoss> settings, IgnoredSettings(state, target));
   losses.insert(losses.end(), settings.begin(), settings.end());
   return losses;
@@ -215,12 +272,12 @@ absl::StatusOr<std::vector<admin::FeatureLoss>> LossesOf(const std::string& dir,
 absl::StatusOr<std::vector<admin::FeatureLoss>> LossesOf(const std::vector<std::string>& endpoints,
                                                          const Binaries& target) {
   ASSIGN_OR_RETURN(const FeatureSet has, FeaturesOf(target));
-  return LossesAt(endpoints, has, /*has_agents=*/false);
+  return LossesAt({.endpoints = endpoints}, has);
 }
 
-absl::StatusOr<std::vector<admin::FeatureLoss>> LossesUnderAgents(
-    const std::vector<std::string>& endpoints, const FeatureSet& has) {
-  return LossesAt(endpoints, has, /*has_agents=*/true);
+absl::StatusOr<std::vector<admin::FeatureLoss>> LossesUnderAgents(const GlobalOptions& options,
+                                                                  const FeatureSet& has) {
+  return LossesAt(options, has);
 }
 
 absl::Status RefuseLosses(const std::vector<admin::FeatureLoss>& losses, const Binaries& target,

@@ -8,6 +8,7 @@
 #include "cli/cluster/cluster_state.h"
 #include "cli/cluster/launch_command.h"
 #include "cli/cluster/programs.h"
+#include "cli/command/context.h"
 #include "client/admin/feature_use.h"
 
 namespace sextant::cli {
@@ -23,8 +24,8 @@ absl::StatusOr<std::vector<admin::FeatureLoss>> LossesOf(const std::vector<std::
                                                          const Binaries& target);
 
 // The same for programs that have the features `has`, and agents that run them.
-absl::StatusOr<std::vector<admin::FeatureLoss>> LossesUnderAgents(
-    const std::vector<std::string>& endpoints, const FeatureSet& has);
+absl::StatusOr<std::vector<admin::FeatureLoss>> LossesUnderAgents(const GlobalOptions& options,
+                                                                  const FeatureSet& has);
 
 // Prints the losses that do not prevent the change as warnings, after `prefix`. FAILED_PRECONDITION
 // lists the others.

@@ -99,4 +99,13 @@ absl::Status ApplyEngine(const GlobalOptions& options, const std::string& engine
   return absl::OkStatus();
 }
 
+absl::Status CheckMayHaveShards(const GlobalOptions& options) {
+  ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, ComputeEndpoints(options));
+  ASSIGN_OR_RETURN(const client::VolumeFacts facts, client::Volume(endpoints).Facts());
+  if (!facts.is_raw) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "this database is a raw volume, which cannot have shards: spread its logs over several "
+      "databases instead");
+}
+
 }  // namespace sextant::cli

@@ -26,4 +26,7 @@ absl::Status CheckNodesKnowRaw(const GlobalOptions& options);
 absl::Status ApplyEngine(const GlobalOptions& options, const std::string& engine,
                          absl::Time deadline);
 
+// FAILED_PRECONDITION: the database is a raw volume.
+absl::Status CheckMayHaveShards(const GlobalOptions& options);
+
 }  // namespace sextant::cli

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "cli/cluster/databases.h"
+#include "cli/command/engine_option.h"
 #include "cli/fleet/client/remote_cluster.h"
 #include "cli/fleet/core/locations.h"
 #include "cli/shard/split.h"
@@ -114,6 +115,7 @@ absl::Status EnsureShards(LockedCluster* cluster, size_t count, absl::Time deadl
   ASSIGN_OR_RETURN(const auto database, OpenShards(main));
   const size_t has = database->map().shards.size();
   if (has == count) return absl::OkStatus();
+  RETURN_IF_ERROR(CheckMayHaveShards(main));
   ASSIGN_OR_RETURN(const int64_t objects,
                    database->IntegerOn(0, "SELECT count(*) FROM main.sqlite_schema"));
   if (objects > 0) {

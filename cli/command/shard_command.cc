@@ -8,6 +8,7 @@
 #include "absl/time/clock.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/downgrade_check.h"
+#include "cli/command/engine_option.h"
 #include "cli/command/shard_access.h"
 #include "cli/shard/split.h"
 #include "cli/sql/progress_meter.h"
@@ -96,7 +97,9 @@ absl::Status CheckIsNotArchived(const GlobalOptions& main) {
 // Everything that can refuse a split, before a volume is made for it.
 absl::StatusOr<Split> PlanSplit(LockedCluster* cluster, ShardedDatabase* database,
                                 const ShardFlags& flags) {
+  ASSIGN_OR_RETURN(const GlobalOptions main, cluster->OptionsOf(kMainDatabase));
   const shard::ShardMap& map = database->map();
+  if (map.shards.size() == 1) RETURN_IF_ERROR(CheckMayHaveShards(main));
   Split split{.source = flags.source.value_or(0)};
   if (flags.key.has_value()) {
     split.slot = shard::SlotOf(*flags.key);
@@ -110,7 +113,6 @@ absl::StatusOr<Split> PlanSplit(LockedCluster* cluster, ShardedDatabase* databas
     return absl::FailedPreconditionError(
         "no table has a shard key: name one with PRAGMA shard_key('TABLE.COLUMN')");
   }
-  ASSIGN_OR_RETURN(const GlobalOptions main, cluster->OptionsOf(kMainDatabase));
   // A command that has taken the lock looks at the map under the same write locks before it drops
   // the new volume. So either it sees this split, or this split sees that the lock is gone.
   split.check_again = [cluster, main]() -> absl::Status {

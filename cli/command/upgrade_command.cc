@@ -214,7 +214,7 @@ absl::StatusOr<std::string> CheckMachines(const GlobalOptions& options, const Up
   if (!first.has_value()) return absl::UnavailableError("no machine is known");
   ASSIGN_OR_RETURN(
       const std::vector<admin::FeatureLoss> losses,
-      LossesUnderAgents(options.endpoints, {first->features().begin(), first->features().end()}));
+      LossesUnderAgents(options, {first->features().begin(), first->features().end()}));
   RETURN_IF_ERROR(RefuseLosses(losses, {.folder = first->folder()}, flags.is_forced));
   return first->version();
 }

@@ -160,6 +160,19 @@ FeatureLoss LossOfFleet(const ClusterFacts& facts) {
           "lists with `sextant cluster adopt --undo`"};
 }
 
+FeatureLoss LossOfRawVolumes(const ClusterFacts& facts) {
+  if (facts.is_binlog) return {};
+  std::string names;
+  FeatureLoss unknown;
+  for (const auto& [name, is_raw] : facts.is_raw) {
+    if (!is_raw.ok()) unknown = Undetermined(Text(name, " is a raw volume"), is_raw.status());
+    if (is_raw.value_or(false)) names += Text(names.empty() ? "" : ", ", name);
+  }
+  if (names.empty()) return unknown;
+  return {LossKind::kCannotStart,
+          Text("the programs would damage these raw volumes, or fail to read them: ", names)};
+}
+
 struct FeatureCheck {
   std::string_view feature;
   FeatureLoss (*loss)(const ClusterFacts&);
@@ -181,6 +194,7 @@ constexpr FeatureCheck kFeatureChecks[] = {
     {feature::kDatabases, LossOfDatabases},
     {feature::kShards, LossOfShards},
     {feature::kFleet, LossOfFleet},
+    {feature::kRawVolumes, LossOfRawVolumes},
 };
 
 static_assert(std::ranges::equal(kFeatureChecks, feature::kAll, {}, &FeatureCheck::feature),

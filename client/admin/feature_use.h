@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -29,6 +30,8 @@ struct ClusterFacts {
   // The names of the views and triggers that call MySQL's functions, separated by commas.
   absl::StatusOr<std::string> mysql_callers = absl::UnknownError("no node was queried");
   absl::StatusOr<int64_t> shards = absl::UnknownError("no node was queried");
+  // Whether each database is a raw volume, by its name.
+  std::map<std::string, absl::StatusOr<bool>> is_raw;
   std::vector<absl::StatusOr<v1::ComputeStatus>> compute_nodes;
   std::vector<absl::StatusOr<v1::NodeStatus>> storage_nodes;
 };

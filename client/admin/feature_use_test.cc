@@ -55,6 +55,14 @@ TEST(FeatureUseTest, SeveralShardsCannotBeGivenUp) {
   EXPECT_EQ(Obstacles(facts), (Kinds{{"shards", Kind::kCannotStart}}));
 }
 
+TEST(FeatureUseTest, ARawVolumeCannotBeGivenUp) {
+  ClusterFacts facts = PlainCluster();
+  facts.is_raw = {{"main", false}, {"shop", absl::UnavailableError("down")}};
+  EXPECT_EQ(Obstacles(facts), (Kinds{{"raw-volumes", Kind::kUnknown}}));
+  facts.is_raw.emplace("events", true);
+  EXPECT_EQ(Obstacles(facts), (Kinds{{"raw-volumes", Kind::kCannotStart}}));
+}
+
 TEST(FeatureUseTest, NamesEachFeatureInUse) {
   ClusterFacts facts = PlainCluster();
   facts.users = 2;

@@ -24,6 +24,7 @@ inline constexpr char kMysqlFunctions[] = "mysql-functions";
 inline constexpr char kDatabases[] = "databases";
 inline constexpr char kShards[] = "shards";
 inline constexpr char kFleet[] = "fleet";
+inline constexpr char kRawVolumes[] = "raw-volumes";
 
 // Release bc3070b has these, and no --features flag. The list is closed.
 inline constexpr std::string_view kOfBc3070b[] = {kUsers,   kTls,      kArchive,
@@ -45,6 +46,7 @@ inline constexpr std::string_view kAll[] = {
     kDatabases,
     kShards,
     kFleet,
+    kRawVolumes,
 };
 
 // The output of --features is one line: this word, then the names, separated by spaces.
