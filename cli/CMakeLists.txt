@@ -12,7 +12,7 @@ sextant_library(sextant_cli RPC
   SOURCES bench/append_load.cc bench/latency_chart.cc bench/log_bench.cc bench/report.cc bench/sql_bench.cc bench/workload.cc
           compare/commit_ledger.cc compare/lag_sampler.cc compare/measure_path.cc compare/report.cc
           bench/record_bench.cc bench/scratch_pages.cc compare/traffic_meter.cc status/draw.cc status/local_nodes.cc status/machines.cc
-          status/draw_storage.cc status/groups.cc status/placement.cc status/table.cc
+          status/draw_logs.cc status/draw_storage.cc status/groups.cc status/placement.cc status/table.cc
           sql/cell_lines.cc sql/completion.cc sql/csv_reader.cc sql/database_file.cc sql/dot_commands.cc sql/dump.cc
           sql/dump_writer.cc sql/error_place.cc sql/import.cc sql/import_source.cc sql/instead_of.cc sql/line_reader.cc
           sql/local_database.cc sql/output_commands.cc sql/output_file.cc sql/pager.cc sql/parameters.cc sql/plan_printer.cc
@@ -49,7 +49,7 @@ sextant_binary(sextant RPC
 sextant_test(cli_test RPC WHOLE
              SOURCES bench/latency_chart_test.cc bench/workload_test.cc sql/dot_commands_test.cc sql/dump_test.cc sql/import_test.cc sql/row_printer_test.cc sql/shell_test.cc
                      sql/statement_splitter_test.cc status/draw_test.cc status/follower_status_test.cc status/machines_test.cc
-                     status/placement_test.cc status/spread_volume_test.cc
+                     status/draw_logs_test.cc status/placement_test.cc status/spread_volume_test.cc
              DEPS sextant_cli sextant_sql_service sextant_sql_testing)
 sextant_test(cli_command_test RPC
              SOURCES command/archive_history_test.cc

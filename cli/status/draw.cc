@@ -15,6 +15,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/time/time.h"
 #include "cli/status/canvas.h"
+#include "cli/status/draw_logs.h"
 #include "cli/status/draw_storage.h"
 #include "cli/status/local_nodes.h"
 #include "cli/status/table.h"
@@ -242,6 +243,7 @@ std::string DrawCluster(const admin::ClusterStatus& cluster, const DrawStyle& st
     DrawReader(reader, cluster.is_binlog, &out);
   DrawNextWriter(cluster, &out);
   DrawArchive(cluster.writer.status.archive(), &out);
+  DrawRecordLogs(cluster, &out);
   DrawConsumers(cluster.writer, &out);
   for (const admin::ComputeNodeView& reader : cluster.readers) DrawConsumers(reader, &out);
   for (const admin::HoldView& hold : cluster.holds) DrawHold(hold, &out);

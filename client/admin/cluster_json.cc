@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "client/admin/cluster_status.h"
+#include "client/admin/record_log_status.h"
 #include "common/base/ids.h"
 #include "common/rpc/status_wire.h"
 
@@ -175,6 +176,7 @@ nlohmann::ordered_json ClusterJson(const ClusterStatus& cluster) {
       cluster.streaming_members ? Json(*cluster.streaming_members) : Json(nullptr);
   json["degraded_groups"] = JsonIf(cluster.streaming_members.has_value(), cluster.degraded_groups);
   json["archive"] = ArchiveJson(writer.archive());
+  json["raw"] = RawVolumeJson(cluster);
   json["readers"] = JsonArray(cluster.readers, ReaderJson);
   const ComputeNodeView* const next = NextWriter(cluster);
   json["next_writer"] = next != nullptr ? Json(next->name) : Json(nullptr);

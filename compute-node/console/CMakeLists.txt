@@ -1,5 +1,5 @@
 # The page that shows a cluster, compiled in.
-set(SEXTANT_CONSOLE_FILES console.html console.css main.js cluster.js fleet.js lists.js plots.js shards.js text.js)
+set(SEXTANT_CONSOLE_FILES console.html console.css main.js cluster.js fleet.js lists.js logs.js plots.js shards.js text.js)
 list(TRANSFORM SEXTANT_CONSOLE_FILES PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/page/)
 string(REPLACE ";" "," SEXTANT_CONSOLE_FILE_LIST "${SEXTANT_CONSOLE_FILES}")
 set(SEXTANT_CONSOLE_PAGE ${CMAKE_CURRENT_BINARY_DIR}/console_page_files.cc)

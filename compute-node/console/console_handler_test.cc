@@ -114,7 +114,7 @@ TEST_F(ConsoleHandlerTest, GivesThePageAndItsFiles) {
 
 TEST_F(ConsoleHandlerTest, ThePageAsksNobodyElse) {
   for (const char* name : {"console.html", "console.css", "main.js", "cluster.js", "lists.js",
-                           "fleet.js", "plots.js", "shards.js", "text.js"}) {
+                           "fleet.js", "logs.js", "plots.js", "shards.js", "text.js"}) {
     const std::string text(FindPageFile(name).text);
     ASSERT_FALSE(text.empty()) << name;
     for (size_t at = text.find("://"); at != std::string::npos; at = text.find("://", at + 1)) {

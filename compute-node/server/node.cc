@@ -25,6 +25,7 @@
 #include "compute-node/server/first_role.h"
 #include "compute-node/server/health.h"
 #include "compute-node/server/node_reload.h"
+#include "compute-node/server/record_log_metrics.h"
 #include "compute-node/server/transaction_metrics.h"
 
 namespace sextant::server {
@@ -45,6 +46,9 @@ class Node::Metrics : public prometheus::Collectable {
     std::vector<prometheus::MetricFamily> families = node_.role_->Metrics();
     AddTransactionMetrics(node_.activity_.contention().totals(), &families);
     AddConsumerMetrics(node_.volume_service_.consumers().List(), &families);
+    v1::ComputeStatus logs;
+    node_.log_service_.FillStatus(&logs);
+    AddRecordLogMetrics(logs, &families);
     return families;
   }
 

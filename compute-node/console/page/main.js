@@ -2,6 +2,7 @@
 import { judge, showComputeNodes, showCopysets, showRegions, showZones } from "./cluster.js";
 import { judgeFleet, showFleet } from "./fleet.js";
 import { Events, showContention, showStatements, watchScrolling } from "./lists.js";
+import { showLogs } from "./logs.js";
 import { History, makePlots } from "./plots.js";
 import { judgeShards, showShards } from "./shards.js";
 import { clock, element, setMark, setText } from "./text.js";
@@ -115,6 +116,7 @@ function show(status) {
   const readsOf = (name) => history.latest(name, second)?.reads ?? null;
   showComputeNodes($("compute").tBodies[0], cluster, readsOf, toolsFor);
   showFleet($("fleet"), status);
+  showLogs($("logs"), cluster.raw);
   showShards($("shards"), shards);
   showRegions($("regions"), status);
   showStatements($("slow"), activity);
