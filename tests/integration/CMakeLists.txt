@@ -42,6 +42,15 @@ target_compile_definitions(append_processes_test PRIVATE SEXTANT_BIN_DIR="${SEXT
                            SEXTANT_RELEASES="${PROJECT_SOURCE_DIR}/../shared/releases")
 add_dependencies(append_processes_test sextant_test_programs)
 
+# Raw volumes with users, with regions, and beside an older release.
+sextant_test(raw_database_test RPC SOURCES raw_database_test.cc command.cc
+             DEPS sextant_client sextant_cluster sextant_testing nlohmann_json::nlohmann_json
+             TIMEOUT 300 LABELS integration)
+target_compile_definitions(raw_database_test PRIVATE SEXTANT_BIN_DIR="${SEXTANT_TEST_PROGRAMS}"
+                           SEXTANT_BINARY="${SEXTANT_TEST_PROGRAMS}/sextant"
+                           SEXTANT_RELEASES="${PROJECT_SOURCE_DIR}/../shared/releases")
+add_dependencies(raw_database_test sextant_test_programs)
+
 # One process for the whole table, whose cells share a cluster.
 sextant_test(entrances_test RPC WHOLE
              SOURCES entrances/http_connections.cc entrances/mysql_connection.cc entrances/native_connections.cc
