@@ -42,11 +42,12 @@ absl::StatusOr<Response> ChangeLog(VolumeCalls* calls,
 absl::StatusOr<v1::ListLogsResponse> ListOnce(VolumeCalls* calls,
                                               const v1::ListLogsRequest& request) {
   v1::ListLogsResponse response;
+  const uint64_t at_least = calls->token();  // appends that are answered meanwhile raise the token
   RETURN_IF_ERROR(calls->Read([&](const VolumeNode& node) -> VolumeCalls::Tried {
     grpc::ClientContext context;
     context.set_deadline(calls->ReadDeadline());
     const grpc::Status status = LogStub(node.channel).List(&context, request, &response);
-    if (status.ok() && response.read_point() < calls->token()) {
+    if (status.ok() && response.read_point() < at_least) {
       return {.status = absl::OutOfRangeError("the node has not reached that LSN yet")};
     }
     return TriedRead(status, node);

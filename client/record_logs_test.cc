@@ -1,6 +1,7 @@
 // Record logs through the client, over both transports, at a reader and across failovers.
 #include "client/record_logs.h"
 
+#include <atomic>
 #include <filesystem>
 #include <iterator>
 #include <memory>
@@ -26,6 +27,19 @@ class RecordTransportTest : public RawVolumeTest, public ::testing::WithParamInt
   RecordTransportTest() : RawVolumeTest(/*has_channel=*/GetParam()) {}
 };
 INSTANTIATE_TEST_SUITE_P(ChannelOrGrpc, RecordTransportTest, ::testing::Bool());
+
+TEST_P(RecordTransportTest, LogsAreListedWhileAppendsAreAnswered) {
+  const std::unique_ptr<RecordWriter> writer = *logs_.Open("a");
+  std::atomic<bool> is_over = false;
+  std::thread appender([&] {
+    while (!is_over) ASSERT_OK(writer->Append({.records = {"x"}}).status());
+  });
+  absl::Status listed;
+  for (int i = 0; i < 200; ++i) listed.Update(logs_.List().status());
+  is_over = true;
+  appender.join();
+  EXPECT_OK(listed);
+}
 
 TEST_P(RecordTransportTest, PipelinedRecordsAreThereOnceAndInOrderAcrossFailovers) {
   const std::unique_ptr<RecordWriter> writer = *logs_.Open("a");
