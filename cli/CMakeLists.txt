@@ -2,6 +2,7 @@ add_subdirectory(cluster)
 add_subdirectory(fault)
 add_subdirectory(fleet)
 add_subdirectory(machines)
+add_subdirectory(postgres)
 
 find_package(CURL REQUIRED)
 
@@ -40,10 +41,11 @@ sextant_binary(sextant RPC
           command/locked_cluster.cc command/locked_remote.cc command/node_command.cc command/node_drain.cc command/period.cc
           command/fleet_command.cc
           command/engine_option.cc
+          command/postgres_command.cc
           command/remote.cc command/remote_adoption.cc command/remote_regions.cc command/remote_restart.cc command/set_up_command.cc
           command/log_command.cc log/append_lines.cc log/interruption.cc log/line_records.cc log/log_list.cc log/print_records.cc
   DEPS sextant_agent sextant_archived_changes sextant_cluster_shards absl::cleanup sextant_backup sextant_edge_routes sextant_binlog_log sextant_cli sextant_cluster_client sextant_cluster
-       sextant_fault_operations sextant_local_machines sextant_recovery sextant_region_links sextant_rpc CURL::libcurl)
+       sextant_fault_operations sextant_local_machines sextant_postgres sextant_recovery sextant_region_links sextant_rpc CURL::libcurl)
 
 
 sextant_test(cli_test RPC WHOLE

@@ -9,6 +9,7 @@
 #include "cli/command/context.h"
 #include "cli/command/database_command.h"
 #include "cli/command/log_command.h"
+#include "cli/command/postgres_command.h"
 #include "cli/command/remote.h"
 #include "cli/command/terminal.h"
 #include "cli/command/usage_error.h"
@@ -78,6 +79,7 @@ int Main(int argc, char** argv) {
   AddLogCommands(&app, &cli);
   AddDatabaseCommands(&app, &cli);
   AddShardCommands(&app, &cli);
+  AddPostgresCommands(&app, &cli);
   AddUserCommands(&app, &cli);
   AddSessionCommands(&app, &cli);
   AddRouteCommands(&app, &cli);

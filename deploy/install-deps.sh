@@ -33,7 +33,7 @@ libraries=(
   librocksdb-dev libgflags-dev libsnappy-dev libzstd-dev liblz4-dev libbz2-dev
   libsqlite3-dev libspdlog-dev libfmt-dev libyaml-cpp-dev libcli11-dev nlohmann-json3-dev libedit-dev
   prometheus-cpp-dev libcurl4-openssl-dev libcivetweb-dev libcpp-httplib-dev libjemalloc-dev "$boost" libsystemd-dev
-  libmariadb-dev libxxhash-dev
+  libmariadb-dev libxxhash-dev libpq-dev
 )
 testing=(libgtest-dev libgmock-dev libboost-context-dev libbenchmark-dev sqlite3 python3 python3-yaml clang-format clang-tidy shellcheck flake8 mypy gnuplot-nox e2fsprogs zstd curl
   etcd-server # edge-node/routes
@@ -41,7 +41,7 @@ testing=(libgtest-dev libgmock-dev libboost-context-dev libbenchmark-dev sqlite3
   python3-pymysql mariadb-client-core sysbench) # what examples/ need; Go and npm are left out, for their size
 fuzzing=(libclang-rt-19-dev)
 # The outside programs that tests/compat starts.
-compat=(haproxy etcd-client iproute2
+compat=(haproxy etcd-client iproute2 "$postgresql"
   python3-pip python3-setuptools python3-wheel
   mariadb-server-core mariadb-client python3-django python3-mysqldb python3-alembic ruby-activerecord ruby-mysql2)
 # The console's browser test, the example in Go, and promtool for the alerts.
@@ -49,10 +49,10 @@ optional=(chromium golang-go golang-github-go-sql-driver-mysql-dev prometheus)
 command -v npm >/dev/null || optional+=(npm) # Debian's conflicts with a Node.js from elsewhere
 frameworks=(php-cli php-mysql php-laravel-framework php-doctrine-dbal default-jdk-headless libmariadb-java)
 # The databases that bench/peers starts by itself, in folders of its own.
-peers=("$postgresql" libpq-dev mariadb-server-core mariadb-client-core etcd-server etcd-client gnuplot-nox)
+peers=("$postgresql" mariadb-server-core mariadb-client-core etcd-server etcd-client gnuplot-nox)
 runtime=(
   "${versioned[@]}" libsqlite3-0 libzstd1 libprometheus-cpp-core1.0 libprometheus-cpp-pull1.0 libedit2 libjemalloc2 libsystemd0
-  libmariadb3
+  libmariadb3 libpq5
   ca-certificates # for S3; libcurl only recommends it
 )
 
@@ -112,4 +112,7 @@ for package in etcd-server haproxy prometheus; do
     "${root[@]}" systemctl --quiet disable "${package%-server}" 2>/dev/null || true
   fi
 done
+if [[ " ${missing[*]} " == *" $postgresql "* && -d "/etc/postgresql/${postgresql#*-}/main" ]]; then
+  echo manual | "${root[@]}" tee "/etc/postgresql/${postgresql#*-}/main/start.conf" >/dev/null
+fi
 echo "install-deps: done"
