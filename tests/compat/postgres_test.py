@@ -1,0 +1,370 @@
+#!/usr/bin/env python3
+"""`sextant postgres` with a real PostgreSQL: faults under load, fencing, restores to a time, and refusals."""
+
+import itertools
+import json
+import os
+import shutil
+import signal
+import unittest
+
+import postgres_servers
+import support
+from postgres_servers import Attach, Postgres
+
+LEDGER_CLIENTS = 3
+PGBENCH_CLIENTS = 2
+NUMBERS = itertools.count()
+
+
+class Case(unittest.TestCase):
+    """Subclasses set `volume`, the flags that lead to the raw volume."""
+
+    volume = []
+
+    def setUp(self):
+        postgres_servers.program("postgres")
+        self.sandbox = support.Sandbox(self.addCleanup)
+        self.name = f"s{next(NUMBERS)}"
+        self.standby = f"sextant_{self.name}"
+
+    def server(self):
+        return Postgres(self.sandbox, self.addCleanup, f"pg{next(NUMBERS)}")
+
+    def command(self, *words, check=True):
+        return support.sextant("postgres", *words, "--name", self.name, *self.volume, check=check)
+
+    def status(self):
+        return json.loads(self.command("status", "--output", "json").stdout)
+
+    def attach(self, server, *options, address=None):
+        attach = Attach([support.BIN / "sextant", "postgres", "attach", "--name", self.name, *options, *self.volume,
+                         address or server.address], self.sandbox.folder / f"attach{next(NUMBERS)}.log")
+        self.addCleanup(attach.stop)
+        return attach
+
+    def restore(self, *options):
+        server = self.server()
+        self.command("restore", server.data, *options)
+        return server.start()
+
+
+class FaultTest(Case):
+    def setUp(self):
+        super().setUp()
+        self.cluster = self.sandbox.cluster("--readers", 1, "--engine", "raw")
+        self.volume = ["--dir", self.cluster.folder]
+
+    def start_load(self, server):
+        server.run("pgbench", "-iq", server.address)
+        server.sql("CREATE TABLE ledger(id int PRIMARY KEY, body text)")
+        self.sandbox.server(postgres_servers.program("pgbench"), "-nN", "-c", PGBENCH_CLIENTS, "-R", 200, "-T", 600,
+                            server.address)
+        script = self.sandbox.folder / "ledger.sql"
+        script.write_text("SELECT format('INSERT INTO ledger VALUES (%1$s, repeat(md5(%1$L), 8)) RETURNING id', i), "
+                          "'DO $$BEGIN PERFORM pg_sleep(0.005); END$$' "
+                          f"FROM generate_series(:first, 150000, {LEDGER_CLIENTS}) i \\gexec\n")
+        script.chmod(0o644)
+        self.clients = [support.Server([*server.psql(), "-v", f"first={i}", "-f", script],
+                                       self.sandbox.folder / f"acked{i}") for i in range(LEDGER_CLIENTS)]
+        for client in self.clients:
+            self.addCleanup(client.stop)
+
+    def acknowledged(self):
+        return {line for client in self.clients for line in client.log.read_text().splitlines() if line.isdigit()}
+
+    def await_commits(self, unless=lambda: False):
+        before = len(self.acknowledged())
+        support.wait_until(lambda: len(self.acknowledged()) >= before + 200 or unless(), "more commits")
+
+    def lost_rows(self, is_synchronous):
+        old = self.server().create().start()
+        attach = self.attach(old).await_line("synchronous_standby_names is ''")
+        if is_synchronous:
+            old.set("synchronous_standby_names", self.standby)
+            attach.await_protection()
+        self.start_load(old)
+        self.await_commits()
+        for target in ("az2", "writer"):
+            self.cluster.sextant("cluster", "kill", target)
+            self.await_commits()
+        written = old.sql("SELECT pg_current_wal_flush_lsn()")
+        attach.wait_until(lambda: old.sql(f"SELECT bool_or(flush_lsn >= '{written}') FROM pg_stat_replication") == "t",
+                          "WAL at the new writer")
+
+        # Nothing that PostgreSQL writes from here on is ever stored.
+        last_node = self.cluster.node("reader-1")["pid"]
+        os.kill(last_node, signal.SIGSTOP)
+        try:
+            self.await_commits(unless=lambda: old.waiting_commits() == LEDGER_CLIENTS + PGBENCH_CLIENTS)
+            old.destroy()
+            attach.kill()
+        finally:
+            os.kill(last_node, signal.SIGKILL)
+        for client in self.clients:
+            client.process.wait(support.DEADLINE_SECONDS)
+        self.cluster.sextant("cluster", "start", "writer")
+
+        new = self.restore()
+        self.attach(new).await_protection()
+        new.run("pg_amcheck", "--install-missing", "--heapallindexed", new.address)
+        self.assertEqual(new.sql("SELECT sum(abalance) FROM pgbench_accounts"),
+                         new.sql("SELECT sum(delta) FROM pgbench_history"))
+        return self.acknowledged() - set(new.sql("SELECT id FROM ledger WHERE body = repeat(md5(id::text), 8)").split())
+
+    def test_every_acknowledged_row_survives_a_zone_the_writer_and_the_server(self):
+        self.assertEqual(self.lost_rows(is_synchronous=True), set())
+
+    def test_control_rows_are_lost_if_commits_do_not_wait(self):
+        self.assertNotEqual(self.lost_rows(is_synchronous=False), set())
+
+
+class SecureClusterTest(Case):
+    """All its servers share one volume, which they reach with TLS and a login."""
+
+    @classmethod
+    def setUpClass(cls):
+        sandbox = support.Sandbox(cls.addClassCleanup)
+        cls.template = Postgres(sandbox, cls.addClassCleanup, "template").create("--wal-segsize=1").start()
+        cls.template.sql("CREATE TABLE t(word text)")
+        cls.template.stop()
+        cls.cluster = sandbox.cluster("--secure", "--readers", 0)
+        cls.cluster.sextant("database", "create", "wal", "--engine", "raw")
+        login = sandbox.folder / "login"
+        login.touch(0o600)
+        login.write_text(cls.cluster.sextant("user", "add", "pg", "--role", "admin", "--database", "wal").stdout)
+        databases = json.loads(cls.cluster.sextant("database", "list", "--output", "json").stdout)
+        endpoints = next(database for database in databases["databases"] if database["name"] == "wal")["endpoints"]
+        cls.volume = ["--tls-ca", cls.cluster.folder / "tls" / "ca.pem", "--login-file", login,
+                      "--endpoints", ",".join(endpoints)]
+
+    def copy_of(self, original):
+        server = self.server()
+        support.run("cp", "-a", original.data, server.data)
+        return server
+
+    def protected(self, *options):
+        server = self.copy_of(self.template).start()
+        server.set("synchronous_standby_names", self.standby)
+        return server, self.attach(server, *options).await_protection()
+
+    @staticmethod
+    def insert(server, word):
+        """Returns a time after the commit."""
+        return server.sql(f"INSERT INTO t VALUES ('{word}')",
+                          "SELECT to_char(clock_timestamp() AT TIME ZONE 'UTC', 'YYYY-MM-DD\"T\"HH24:MI:SS.US\"Z\"')")
+
+    def assert_words(self, server, words):
+        self.assertEqual(server.sql("SELECT string_agg(word, '' ORDER BY word) FROM t"), words)
+
+    def start_waiting_commit(self, server, word):
+        client = self.sandbox.server(*server.psql(), "-c", f"INSERT INTO t VALUES ('{word}')")
+        client.wait_until(lambda: server.waiting_commits() == 1, "a commit that waits")
+        return client.process
+
+    @staticmethod
+    def write_segments(server, count):
+        server.sql(*["SELECT pg_logical_emit_message(false, '', ''), pg_switch_wal()", "CHECKPOINT"] * count)
+
+    def logs(self):
+        listed = support.sextant("log", "list", *self.volume, "--output", "json").stdout
+        return {log["name"].split("/", 2)[2]: log for log in json.loads(listed)["logs"]
+                if log["name"].startswith(f"postgres/{self.name}/")}
+
+    def test_a_restore_fences_the_old_server_and_a_copy_does_not(self):
+        old, attach = self.protected()
+        self.insert(old, "a")
+        copy = self.restore("--copy")
+        self.insert(copy, "x")
+        self.assert_words(copy, "ax")
+        self.assertIn("test copy", self.attach(copy).await_failure())
+        self.insert(old, "b")
+
+        new = self.restore()
+        self.assertIn("fenced", attach.await_failure())
+        lost = self.start_waiting_commit(old, "y")
+        self.assertIn("this server is fenced", self.attach(old).await_failure())
+        self.assertIn("test copy", self.attach(copy).await_failure())
+        self.assertEqual(self.status()["awaited_timeline"], 2)
+
+        kept = self.start_waiting_commit(new, "c")
+        attach = self.attach(new).await_protection()
+        self.assertEqual(kept.wait(support.DEADLINE_SECONDS), 0)
+        self.assertIn("this server is fenced", self.attach(old).await_failure())
+        self.insert(new, "d")
+        self.assertIsNone(lost.poll())
+
+        new.destroy()
+        third = self.restore("--unprotected")
+        self.assertIn("fenced", attach.await_failure())
+        self.insert(third, "e")
+        self.assert_words(third, "abcde")
+        self.assertFalse((third.data / "sextant_recovery").exists())
+
+    def test_restores_to_times_on_several_timelines(self):
+        first, _ = self.protected()
+        after_a = self.insert(first, "a")
+        self.write_segments(first, 1)
+        after_b = self.insert(first, "b")
+
+        second = self.restore("--as-of", after_a)
+        self.attach(second).await_protection()
+        after_c = self.insert(second, "c")
+        self.insert(second, "d")
+        self.assert_words(second, "acd")
+
+        never_attached = self.restore("--as-of", after_b)
+        self.assert_words(never_attached, "ab")
+        fourth = self.restore("--as-of", after_c)
+        self.assertIn("this server is fenced", self.attach(never_attached).await_failure())
+        self.attach(fourth).await_protection()
+        self.insert(fourth, "e")
+        fifth = self.restore()
+        self.assert_words(fifth, "ace")
+        self.assertEqual([server.timeline() for server in (first, second, never_attached, fourth, fifth)],
+                         [1, 2, 3, 4, 5])
+
+    def test_old_and_interrupted_backups_and_their_wal_are_deleted(self):
+        options = ("--backup-wal-size", "2MiB", "--keep-backups", 2)
+        server, attach = self.protected(*options)
+        early = self.insert(server, "a")
+        # The next backup cannot begin while the checkpointer is stopped.
+        checkpointer = int(server.sql("SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'"))
+        os.kill(checkpointer, signal.SIGSTOP)
+        try:
+            server.sql(*["SELECT pg_logical_emit_message(false, '', ''), pg_switch_wal()"] * 2)
+            attach.wait_until(lambda: "base/2" in self.logs(), "the second backup")
+            self.insert(server, "b")
+            attach.kill()
+        finally:
+            os.kill(checkpointer, signal.SIGCONT)
+        self.assertEqual([backup["id"] for backup in self.status()["backups"]], [1])
+
+        attach = self.attach(server, *options).await_line("3 is complete")
+        middle = self.insert(server, "c")
+        self.write_segments(server, 2)
+        attach.await_line("4 is complete")
+        self.insert(server, "d")
+        logs = self.logs()
+        self.assertEqual(set(logs), {"catalog", "wal", "base/3", "base/4"})
+        self.assertGreater(logs["wal"]["start"], 0)
+        refused = self.command("restore", self.sandbox.folder / "none", "--as-of", early, check=False)
+        self.assertIn("no base backup leads to that time", refused.stderr)
+        self.assert_words(self.restore("--copy", "--as-of", self.status()["restorable"]["from"]), "ab")
+        self.assert_words(self.restore("--copy", "--as-of", middle), "abc")
+        self.assert_words(self.restore("--copy"), "abcd")
+
+        self.assertEqual(self.command("delete", check=False).returncode, 2)
+        self.command("delete", "--yes")
+        attach.await_failure()
+        self.assertEqual(self.logs(), {})
+
+    def test_restarts_and_a_promoted_standby_continue_the_wal(self):
+        server, attach = self.protected()
+        for word, mode in (("a", "fast"), ("b", "immediate")):
+            server.stop(mode)
+            self.insert(server.start(), word)
+        attach.await_protection(count=2).kill()
+        waiting = self.start_waiting_commit(server, "c")
+        attach = self.attach(server).await_protection()
+        self.assertEqual(waiting.wait(support.DEADLINE_SECONDS), 0)
+        server.set("synchronous_commit", "local")
+        attach.await_line("not protected: commits need not wait for Sextant, because synchronous_commit is 'local'")
+        attach.kill()
+
+        self.insert(server, "d")
+        server.set("synchronous_commit", "on")
+        server.stop()
+        standby = self.copy_of(server)
+        (standby.data / "standby.signal").touch()
+        attach = self.attach(standby.start()).await_line("is in recovery")
+        standby.sql("SELECT pg_promote()")
+        attach.await_protection()
+        self.insert(standby, "e")
+        self.assertIn("lacks the stored timeline 2", self.attach(server.start()).await_failure())
+        self.assert_words(self.restore(), "abcde")
+
+    def test_refuses_another_server_another_history_and_a_gap(self):
+        server, attach = self.protected()
+        server.stop()
+        twin = self.copy_of(server)
+        self.insert(server.start(), "a")
+        self.assertIn("another server", self.attach(self.server().create().start()).await_failure())
+        self.assertIn("its timeline 1 ends at", self.attach(twin.start()).await_failure())
+        twin.sql("SET synchronous_commit = local", "INSERT INTO t SELECT 'x' FROM generate_series(1, 3000)")
+        self.assertIn("it has other WAL", self.attach(twin).await_failure())
+        self.insert(server, "b")
+        self.assertIsNone(attach.process.poll())
+
+        attach.kill()
+        support.wait_until(lambda: server.sql("SELECT active FROM pg_replication_slots") == "f", "a free slot")
+        server.sql(f"SELECT pg_drop_replication_slot('{self.standby}')")
+        self.write_segments(server, 3)
+        self.assertIn("would have a gap", self.attach(server).await_failure())
+        self.assert_words(self.restore(), "ab")
+
+    def test_a_tablespace_is_refused_and_no_replay_writes_to_it(self):
+        server, attach = self.protected("--backup-wal-size", "2MiB")
+        space = server.home / "space"
+        space.mkdir()
+        postgres_servers.give(space)
+        server.sql(f"CREATE TABLESPACE space LOCATION '{space}'", "ALTER TABLE t SET TABLESPACE space")
+        self.write_segments(server, 2)
+        refusal = f"tablespaces are not supported, and the server has one in {space}"
+        attach.await_line(f"not protected: {refusal}")
+        self.insert(server, "a")
+
+        copy = self.server()
+        self.command("restore", copy.data, "--copy")
+        self.assertRaisesRegex(AssertionError, "could not create symbolic link", copy.start)
+
+        self.name += "_again"
+        self.assertIn(refusal, self.attach(server).await_failure())
+        refused = self.command("restore", self.sandbox.folder / "none", check=False)
+        self.assertIn("no complete base backup", refused.stderr)
+
+        server.destroy()
+        shutil.rmtree(next(space.iterdir()))
+        (copy.data / "pg_tblspc").chmod(0o700)
+        self.assert_words(copy.start(), "a")
+
+    def test_a_server_with_tls_a_password_and_its_configuration_elsewhere(self):
+        server = self.copy_of(self.template)
+        server.config = server.home
+        for name in ("postgresql.conf", "pg_hba.conf", "pg_ident.conf"):
+            shutil.move(server.data / name, server.home)
+        (server.home / "pg_hba.conf").write_text("local all all trust\n"
+                                                 "hostssl replication ann 127.0.0.0/8 scram-sha-256\n")
+        support.sextant("certificate", "make", "pg", "--host", support.HOST, "--folder", self.sandbox.folder / "tls")
+        pem = shutil.copy(self.sandbox.folder / "tls" / "pg.pem", server.home)
+        postgres_servers.give(pem)
+        server.start(f"data_directory={server.data}", f"listen_addresses={support.HOST}", "ssl=on",
+                     f"ssl_cert_file={pem}", f"ssl_key_file={pem}", "max_prepared_transactions=1")
+        server.sql("CREATE ROLE ann LOGIN REPLICATION PASSWORD 'right-secret'")
+        server.set("synchronous_standby_names", self.standby)
+
+        at = f"{support.HOST}:{server.port}"
+        for address, words in ((f"postgresql://ann:wrong-secret@{at}", "authentication failed"),
+                               (f"postgresql://ann:a@secret@{at}", "not valid"),
+                               (f"postgresql://ann:secret/a@{at}", "not valid"),
+                               (f"postgresql://ann:secret%zz@{at}", "not valid"),
+                               ("password=a secret", "not valid")):
+            refused = self.command("attach", *address.split(), check=False)
+            self.assertIn(words, refused.stderr)
+            self.assertNotIn("secret", refused.stdout + refused.stderr)
+        attach = self.attach(server, address=f"postgresql://ann:right-secret@{at}?sslmode=require")
+        attach.await_protection()
+        self.insert(server, "a")
+        server.sql("BEGIN", "INSERT INTO t VALUES ('b')", "PREPARE TRANSACTION 'b'")
+
+        self.assertIn("not an empty folder", self.command("restore", server.data, check=False).stderr)
+        self.assertEqual(self.command("restore", server.home / "none", "--as-of", "17", check=False).returncode, 2)
+        self.assertIsNone(self.status()["awaited_timeline"])
+        new = self.restore("--unprotected")
+        new.sql("COMMIT PREPARED 'b'")
+        self.assert_words(new, "ab")
+        self.assertNotIn("secret", attach.await_failure())
+
+
+if __name__ == "__main__":
+    support.main()
