@@ -3,6 +3,7 @@
 #   postgres.sh start DIR HOST PORT   prints the connection string of the primary
 #   postgres.sh stop DIR
 # SETTINGS: more settings, each NAME=VALUE. UPSTREAM_PORTS: the five ports by which the standbys reach the primary.
+# ALONE=1: only the primary.
 for bin in /usr/lib/postgresql/*/bin; do PATH="$bin:$PATH"; done # the newest comes first
 source "$(dirname "$0")/common.sh"
 need initdb pg_basebackup postgres psql
@@ -21,6 +22,8 @@ run_server() {  # FOLDER PORT
 "${user[@]}" initdb -D "$dir/primary" -U sextant --auth=trust --no-sync -E UTF8 --locale=C >"$dir/initdb.log" 2>&1
 printf '%s\n' $settings | paste -sd' ' | sed "s/ \([a-z_]*=\)/\n\1/g" | "${user[@]}" tee -a "$dir/primary/postgresql.conf" >/dev/null
 run_server "$dir/primary" "$port"
+ask="host=$host port=$port user=sextant dbname=postgres"
+if [[ -n "${ALONE:-}" ]]; then echo "$ask"; exit; fi
 names=""
 copies=()
 for i in 1 2 3 4 5; do
@@ -35,7 +38,6 @@ for i in 1 2 3 4 5; do
     "${user[@]}" tee -a "$dir/standby$i/postgresql.auto.conf" >/dev/null
   run_server "$dir/standby$i" $((port + i))
 done
-ask="host=$host port=$port user=sextant dbname=postgres"
 psql -q "$ask" -c "alter system set synchronous_standby_names = 'ANY 3 ($names)'" -c 'select pg_reload_conf()' >/dev/null
 all_stream() { [[ "$(psql -Atq "$ask" -c "select count(*) from pg_stat_replication where sync_state = 'quorum'")" == 5 ]]; }
 await "five standbys" all_stream

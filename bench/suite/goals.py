@@ -86,6 +86,8 @@ GOALS = [
            ratio(f"records/{name}/clients:{clients}", "per_second", f"records/{other}/clients:{clients}"))
       for name, other, peer, limit in [("records", "pages", "unordered page appends", 0.9),
                                        ("records", "etcd", "etcd's puts", 1.0)] for clients in (1, 16, 256)),
+    Goal("", "pgbench attached to Sextant, 1 client, to `ANY 3` of five standbys", "x", 0.9, False, to_postgres("pgbench", 1)),
+    Goal("", "the same with 16 clients", "x", 0.9, False, to_postgres("pgbench", 16)),
     Goal("", "p99 with a zone dead (worst load)", "x", 1.5, True, worst_of_members("zone-dead", "p99_us")),
     Goal("", "p99 with one member slow (worst load)", "x", 1.5, True, worst_of_members("one-slow", "p99_us")),
     Goal("", "reader's lag p99 at full load", "ms", 20, True, median("lag/rate:0", "lag_p99_ms")),

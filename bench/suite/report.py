@@ -51,6 +51,8 @@ def details(figures):
                 [*LATENCY, ("page misses", "misses")], ("", "in flight")),
         section(figures, "Record appends, page appends and etcd's puts, of 256 bytes", ["records/"], LATENCY,
                 ("", "in flight")),
+        section(figures, "pgbench on PostgreSQL, with Sextant or five standbys", ["pgbench/"],
+                [("mean µs", "mean_us"), ("per second", "per_second")], ("", "clients")),
         section(figures, "Single-row upserts, one load for all", ["load/"],
                 [*LATENCY, ("replicas behind ms", "behind_ms")], ("", "clients")),
         section(figures, "Single-row reads, one load for all", ["read/sextant", "read/postgres", "read/mariadb"], LATENCY,

@@ -7,6 +7,7 @@ from collections import namedtuple
 import children
 import conditions
 import journaled_disk
+import pgbench
 import records
 import round_trips
 import scale
@@ -216,6 +217,7 @@ def steps_of(round_, short):
         Step("records", 50, False, records.Records(round_.tools, round_.take, round_.times.seconds).run),
         Step("sextant", 70, False, round_.sextant),
         Step("postgres", 60, False, round_.peer("postgres")),
+        Step("pgbench", 70, False, pgbench.Pgbench(round_.tools, round_.take, round_.times.seconds).run),
         Step("members", 90, False, round_.cluster("^members/")),
         Step("lag", 42, False, round_.cluster("^lag/")),
         Step("idle", 15, False, round_.scale(scale.Scale.idle)),
