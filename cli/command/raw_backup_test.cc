@@ -138,5 +138,20 @@ TEST_F(RawBackupTest, RecordsAndPagesComeBackFromEveryKindOfCopy) {
   EXPECT_EQ((*writer)->Append({.records = {"after the restore"}}).value(), 120U);
 }
 
+TEST_F(RawBackupTest, AnEngineOnPageZeroOfAPlainVolumeComesBack) {
+  ASSERT_NO_FATAL_FAILURE(Must("cluster up", "--readers 0"));
+  client::Volume volume(NodesOf(dir()));
+  ASSERT_OK(volume.Append({{.page = 0, .ranges = {{.bytes = "first"}}}}).status());
+  Must("backup start", Text("--to ", root_, "/archive"));
+  ASSERT_OK(volume.Append({{.page = 900'000, .ranges = {{.bytes = "later"}}}}).status());
+  Must("backup stop");
+  Must("backup restore", Text("--from ", root_, "/archive --into copy"));
+  client::Volume copy(NodesOf(DatabasePath(dir(), "copy")));
+  EXPECT_FALSE(copy.Facts().value().is_raw);
+  for (const uint64_t page : {0, 1, 900'000}) {
+    EXPECT_EQ(copy.ReadPage(page).value().bytes, volume.ReadPage(page).value().bytes) << page;
+  }
+}
+
 }  // namespace
 }  // namespace sextant::cli

@@ -2,6 +2,8 @@
 #include <gmock/gmock.h>
 
 #include <map>
+#include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -9,6 +11,7 @@
 #include "backup/files/sparse_file.h"
 #include "common/base/status.h"
 #include "common/raw/layout.h"
+#include "compute-node/archiver/snapshot.h"
 #include "tests/support/archiver_testing.h"
 
 namespace sextant::backup {
@@ -79,6 +82,35 @@ TEST_F(SparseArchiveTest, EveryCommitComesBackThroughFreesAndARestart) {
   EXPECT_EQ(OpenArchive()->GetIndex(first)->chunks.size(), 4U) << "with that of the setting";
   const std::string stored = *file::Read(OpenArchive()->PathOf(FolderOf(first) + kIndex));
   EXPECT_EQ(stored.substr(0, 5), "SXA1P") << "earlier releases refuse this kind";
+}
+
+TEST_F(SparseArchiveTest, ASnapshotStoresOnlyTheChunksThatHaveChanged) {
+  BecomeRaw();
+  Commit({{2000, "freed"}, {5000, "kept"}, {9000, "changed"}});
+  StartArchiver();
+  ASSERT_TRUE(testing::Await([&] { return HasVerified(1); }));
+  Commit({{2000, ""}, {9000, "changed again"}});
+  ASSERT_TRUE(testing::Await([&] { return IsArchived(last_); }));
+  StopArchiver();
+
+  const std::unique_ptr<Archive> archive = OpenArchive();
+  const SnapshotId first = archive->catalog().snapshots.back().id;
+  SnapshotId second = first;
+  second.lsn = last_;
+  const ArchivedPoint point{.lsn = last_, .view = volume().OpenView(last_).value()};
+  const Pace unpaced = [](uint64_t) { return absl::OkStatus(); };
+  ASSERT_OK(TakeSnapshot(&volume(), archive.get(), second, point, std::nullopt, unpaced));
+  const PageIndex index = archive->GetIndex(second).value();
+  std::vector<std::string> names;
+  for (const PageChunk& chunk : index.chunks) names.push_back(chunk.name);
+  EXPECT_THAT(names, ::testing::ElementsAre(PagesName(first, 0), PagesName(first, 4),
+                                            PagesName(second, 8), PagesName(first, 256)));
+
+  ASSERT_OK(VerifySnapshot(
+      &volume(), archive.get(), archive->catalog().snapshots.back(), [&] { return point; },
+      unpaced));
+  EXPECT_TRUE(HasVerified(2));
+  EXPECT_TRUE(Restore({}).value() == expected_);
 }
 
 TEST_F(SparseArchiveTest, AVolumeThatBecomesRawGetsANewSnapshot) {
