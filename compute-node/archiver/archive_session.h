@@ -61,6 +61,8 @@ class ArchiveSession {
   absl::Status Step();
   // Archives all that is durable now.
   absl::Status Flush();
+  // True once after a Step that the next one should follow without a pause.
+  bool TakeBacklog() { return shipper_ != nullptr && shipper_->TakeBacklog(); }
   // The key file holds another key than the one in use.
   bool has_stale_key() const { return has_stale_key_; }
   ArchiveProgress progress() const;

@@ -74,6 +74,8 @@ void Archiver::Run() {
     } else if (done.ok() && is_news && setting_) {
       spdlog::info("log archiving has resumed{}", rpc::Fields("target", setting_->to));
     }
+    // A pause after each chunk would limit the archive to 20 MB of log a second.
+    if (session_ != nullptr && session_->TakeBacklog()) continue;
     changed_.wait_for(lock, kStepInterval, [this] { return is_stopping_; });
   }
   const bool is_well = session_ != nullptr && trouble_.ok();

@@ -44,8 +44,10 @@ absl::Status LogShipper::Step() {
   RETURN_IF_ERROR(Take());
   const Instant now = run::Now();
   if (!fresh_.records.empty()) {
-    const bool is_due = fresh_.records.size() >= kChunkBytes || now >= fresh_since_ + interval_;
-    return is_due ? PutFresh() : absl::OkStatus();
+    const bool is_full = fresh_.records.size() >= kChunkBytes;
+    if (is_full || now >= fresh_since_ + interval_) RETURN_IF_ERROR(PutFresh());
+    has_backlog_ = is_full;
+    return absl::OkStatus();
   }
   return now >= next_sign_ || clock_.is_behind ? PutSignOfLife() : absl::OkStatus();
 }

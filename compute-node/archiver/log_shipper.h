@@ -8,6 +8,7 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -46,6 +47,8 @@ class LogShipper {
   bool is_sparse() const { return is_sparse_; }
   // Whether nothing is on its way beyond point(), and the point's time is not before its commit.
   bool is_even() const { return fresh_.records.empty() && !clock_.is_behind; }
+  // True once after a Step that has stored a full chunk, so that more log may be waiting.
+  bool TakeBacklog() { return std::exchange(has_backlog_, false); }
   // `base` is as of point(), and is_even().
   void AddBase(const LogBase& base) { bases_.push_back(base); }
 
@@ -77,6 +80,7 @@ class LogShipper {
   std::optional<compute::LogTail> tail_;
   LogRun fresh_;  // not yet put
   Instant fresh_since_;
+  bool has_backlog_ = false;
   Clock clock_, clock_at_point_;  // at the end of fresh_, and before it
   // What was put in small chunks since the last large one.
   LogRun gathered_;
