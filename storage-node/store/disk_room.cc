@@ -24,6 +24,10 @@ constexpr uint64_t kWithoutBallast = 2 * kBallastBytes;
 constexpr uint64_t kPlenty = 4ull << 30;
 // More than this in memory or in write-ahead logs is worth a flush when room is short.
 constexpr uint64_t kIdleLogBytes = 8ull << 20;
+// Less than a writer needs to let a volume grow (writer_room.cc).
+constexpr uint64_t kRoomForDeletes = 32ull << 20;
+// Twice as many as start a compaction.
+constexpr size_t kManyFlushedTables = 8;
 
 rocksdb::FlushOptions InBackground() {
   rocksdb::FlushOptions how;
@@ -41,6 +45,19 @@ uint64_t WriteAheadLogBytes(const std::string& store_path) {
     if (!error) bytes += size;
   }
   return bytes;
+}
+
+// What the next compaction of page versions writes at most, before anything goes: what was flushed
+// last, with all that it may replace, or one table that is rewritten (space_reclaimer.h). The log
+// goes without (log_tables.h).
+uint64_t CompactionNeeds(const rocksdb::ColumnFamilyMetaData& pages, uint64_t base_level) {
+  uint64_t merged = 0, largest = 0;
+  for (const rocksdb::LevelMetaData& level : pages.levels) {
+    if (std::cmp_less_equal(level.level, base_level)) merged += level.size;
+    for (const rocksdb::SstFileMetaData& table : level.files)
+      largest = std::max(largest, table.size);
+  }
+  return std::max(merged, largest);
 }
 
 // In portions: fresh memory for all of it costs more than writing it, at each first start of a
@@ -130,12 +147,13 @@ void DiskRoom::Look() {
   const uint64_t for_flushes = options_.disk_reserve_bytes / 4 + memtables;
   if (free >= for_flushes + kBallastBytes) HoldBallast();
   if (free < kBallastBytes) GiveBallastAway();
-  const uint64_t for_upkeep =
-      options_.disk_reserve_bytes + memtables + (free < kPlenty ? CompactionNeeds() : 0);
+  const uint64_t for_compactions = free - std::min(free, for_flushes);
+  const uint64_t reserve = options_.disk_reserve_bytes + memtables;
+  KeepForCompactions(free - std::min(free, reserve), for_compactions);
+  const uint64_t for_upkeep = reserve + kept_for_compactions_;
   kept_from_upkeep_ = for_flushes;
   kept_from_batches_ = for_upkeep + (has_ballast_ ? 0 : kWithoutBallast);
   in_memory_ -= counted;
-  const uint64_t for_compactions = free - std::min(free, for_flushes);
   tables_->SetMaxAllowedSpaceUsage(tables_->GetTotalSize() + kCompactionBufferBytes +
                                    for_compactions);
   if (is_cramped_ && free >= for_flushes + kBallastBytes) EndCramped();
@@ -145,17 +163,32 @@ void DiskRoom::Look() {
   }
 }
 
-// What the next compaction of page versions writes at most, before anything goes: what was flushed
-// last, with all that it may replace. The log goes without (log_tables.h).
-uint64_t DiskRoom::CompactionNeeds() const {
+void DiskRoom::KeepForCompactions(uint64_t spare, uint64_t allowed) {
+  if (spare >= kPlenty && !is_stop_lifted_) {
+    kept_for_compactions_ = 0;
+    return;
+  }
   rocksdb::ColumnFamilyMetaData pages;
   db_->GetColumnFamilyMetaData(families_[kPages], &pages);
-  uint64_t needs = 0;
-  for (const rocksdb::LevelMetaData& level : pages.levels) {
-    needs += level.size;
-    if (level.level > 0 && level.size > 0) break;
-  }
-  return needs;
+  uint64_t base_level = pages.levels.size() - 1;
+  db_->GetIntProperty(families_[kPages], rocksdb::DB::Properties::kBaseLevel, &base_level);
+  const uint64_t needs = CompactionNeeds(pages, base_level);
+  const uint64_t for_deletes = std::min({spare, options_.disk_reserve_bytes / 2, kRoomForDeletes});
+  kept_for_compactions_ = std::min(needs, std::max(kept_for_compactions_, spare - for_deletes));
+  AvoidWriteStop(pages.levels[0].files.size(), /*is_put_off=*/needs > allowed);
+}
+
+// RocksDB stops all writes while too many flushed tables wait for a compaction. If that lacks room,
+// it would also stop those that give room back. The triggers return when the tables are few again.
+void DiskRoom::AvoidWriteStop(size_t flushed_tables, bool is_put_off) {
+  const bool lifts = flushed_tables >= kManyFlushedTables && (is_put_off || is_stop_lifted_);
+  if (std::exchange(is_stop_lifted_, lifts) == lifts) return;
+  const rocksdb::ColumnFamilyOptions usual;
+  const auto trigger = [lifts](int tables) { return std::to_string(lifts ? 1 << 20 : tables); };
+  db_->SetOptions(
+      families_[kPages],
+      {{"level0_slowdown_writes_trigger", trigger(usual.level0_slowdown_writes_trigger)},
+       {"level0_stop_writes_trigger", trigger(usual.level0_stop_writes_trigger)}});
 }
 
 // A write-ahead log goes once everything in it is in tables. What keeps old ones are the families

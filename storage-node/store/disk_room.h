@@ -10,6 +10,9 @@
 //                  somebody else has taken everything there is the ballast, a small file whose room
 //                  is given to them, and to opening the store.
 //
+// What compactions need rises after the last batch too, as its log becomes page versions. That
+// never takes the last of the batches' room, because deleting data takes batches.
+//
 // A store that is opened where not even its memtables could be flushed is *cramped*: it keeps them
 // and their write-ahead logs until there is room.
 //
@@ -61,7 +64,9 @@ class DiskRoom {
   uint64_t Free() const;
   absl::Status Check(uint64_t bytes, uint64_t kept);
   void Look();
-  uint64_t CompactionNeeds() const;
+  // `spare`: the free bytes beyond the reserve. `allowed`: those that compactions may write now.
+  void KeepForCompactions(uint64_t spare, uint64_t allowed);
+  void AvoidWriteStop(size_t flushed_tables, bool is_put_off);
   void ReleaseWriteAheadLogs(uint64_t memtable_bytes);
   void EndCramped();
   void HoldBallast();
@@ -75,6 +80,8 @@ class DiskRoom {
   std::vector<uint64_t> buffer_bytes_;  // of the families, as they are with room
   rocksdb::DB* db_ = nullptr;
   std::vector<rocksdb::ColumnFamilyHandle*> families_;
+  uint64_t kept_for_compactions_ = 0;
+  bool is_stop_lifted_ = false;
   std::atomic<uint64_t> kept_from_batches_, kept_from_upkeep_;
   std::atomic<uint64_t> in_memory_{0};  // taken in since the last look, and yet to be flushed
   mutable std::atomic<uint64_t> last_free_{0};

@@ -2,6 +2,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <atomic>
+
+#include "absl/cleanup/cleanup.h"
 #include "tests/support/await.h"
 #include "tests/support/rocksdb_store_testing.h"
 
@@ -130,6 +133,32 @@ TEST_F(RocksDbRoomTest, PageVersionsAreRefusedBeforeFlushesLackRoom) {
   EXPECT_EQ(status.code(), absl::StatusCode::kResourceExhausted) << status;
   EXPECT_TRUE(store_->FlushPages().ok());
   EXPECT_TRUE(Promise(1).ok());
+}
+
+// The log of a full disk has become page versions, and their compaction does not fit.
+TEST_F(RocksDbRoomTest, ACompactionThatLacksRoomStopsNoDeletes) {
+  std::atomic<uint64_t> free = 1024 * kMiB;
+  options_.free_bytes = [&free] { return free.load(); };
+  options_.disk_reserve_bytes = 8 * kMiB;
+  const absl::Cleanup close = [this] { store_.reset(); };
+  ASSERT_TRUE(Open().ok());
+  for (uint64_t page = 0; page < 1800; ++page) {
+    ASSERT_TRUE(store_->WritePage(segment_, PageNo(page), {Lsn(1), Noise(&prng_, 8192)}).ok());
+  }
+  ASSERT_TRUE(store_->FlushPages().ok());
+  ASSERT_TRUE(Open().ok());
+  free = 14 * kMiB;
+  EXPECT_EQ(store_->RoomLeft(), 0u) << "room that was kept for the compaction stays so";
+
+  ASSERT_TRUE(Open().ok());
+  EXPECT_EQ(store_->RoomLeft(), 4 * kMiB);
+  // RocksDB would stop all writes at 36 tables.
+  for (uint64_t round = 2; round < 50; ++round) {
+    ASSERT_TRUE(Append(next_++, "frees a page").ok());
+    ASSERT_TRUE(store_->WritePage(segment_, PageNo(round), {Lsn(round), "page"}).ok());
+    ASSERT_TRUE(store_->WritePage(segment_, PageNo(1799), {Lsn(round), "page"}).ok());
+    ASSERT_TRUE(store_->FlushPages().ok());
+  }
 }
 
 }  // namespace
