@@ -7,6 +7,7 @@
 #include "rocksdb/table.h"
 #include "storage-node/store/store_codec.h"
 #include "storage-node/store/table_removal.h"
+#include "storage-node/store/table_samples.h"
 
 namespace sextant::storage {
 namespace {
@@ -101,6 +102,7 @@ std::vector<rocksdb::ColumnFamilyDescriptor> Families(const RocksDbStoreOptions&
   auto log = FamilyOptions(options.log_memtable_bytes, log_table);
   log.disable_auto_compactions = true;
   AllowTableRemoval(&log);
+  SampleTables(&log);
   log.level0_file_num_compaction_trigger = kLogTables;
   log.level0_slowdown_writes_trigger = 2 * kLogTables;
   log.level0_stop_writes_trigger = 3 * kLogTables;
@@ -114,6 +116,8 @@ std::vector<rocksdb::ColumnFamilyDescriptor> Families(const RocksDbStoreOptions&
   auto pages = FamilyOptions(options.page_memtable_bytes, page_table);
   pages.prefix_extractor.reset(rocksdb::NewFixedPrefixTransform(kPagePrefixBytes));
   pages.memtable_prefix_bloom_size_ratio = 0.05;
+  AllowTableRemoval(&pages);
+  SampleTables(&pages);
   return {{rocksdb::kDefaultColumnFamilyName, small},
           {"meta", small},
           {"high_water", small},

@@ -5,6 +5,7 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/page/scratch.h"
 #include "storage-node/store/rocksdb_cursor.h"
 #include "storage-node/store/rocksdb_manifest.h"
 #include "storage-node/store/rocksdb_store_impl.h"
@@ -16,6 +17,7 @@ namespace {
 constexpr Lsn kMaxLsn{UINT64_MAX};
 constexpr PageNo kMaxPage{UINT64_MAX};
 constexpr size_t kReadAheadBytesPerPage = 512;
+constexpr uint64_t kStoredBytesOfZeros = 512;  // at most, of a compressed page with its key
 
 // Whether one walk over all tables costs less than a lookup of each page, which can skip tables.
 bool IsDenseRun(std::span<const PageNo> pages) {
@@ -111,7 +113,8 @@ std::vector<FoundPage> RocksDbStore::ReadPages(SegmentId segment, std::span<cons
 
 absl::Status RocksDbStore::WritePage(SegmentId segment, PageNo page, const page::PageImage& image) {
   RETURN_IF_ERROR(first_error_->Get());
-  RETURN_IF_ERROR(room_->CheckUpkeep(image.bytes.size()));
+  const bool is_erased = page::IsBlank(image.bytes);
+  RETURN_IF_ERROR(room_->CheckUpkeep(is_erased ? kStoredBytesOfZeros : image.bytes.size()));
   dropper_->AwaitSegment(segment);
   const std::string key = PageKey(segment, page, image.lsn);
   const std::string crc = EncodePageCrc(segment, page, image);
@@ -120,7 +123,7 @@ absl::Status RocksDbStore::WritePage(SegmentId segment, PageNo page, const page:
   rocksdb::WriteBatch batch;
   batch.Put(family(kPages), rocksdb::SliceParts(&key_part, 1),
             rocksdb::SliceParts(value_parts.data(), static_cast<int>(value_parts.size())));
-  compactor_.NoteWritten(segment, page, image.bytes);
+  if (is_erased) reclaimer_->PageErased(segment, page);
   return Written(db_->Write(no_wal_, &batch), "store page version");
 }
 
@@ -228,6 +231,7 @@ absl::Status RocksDbStore::DropPageVersions(SegmentId segment, PageNo page, Lsn 
 absl::Status RocksDbStore::DropOlderVersions(SegmentId segment, std::span<const PageVersion> kept) {
   RETURN_IF_ERROR(first_error_->Get());
   rocksdb::WriteBatch batch;
+  uint64_t bytes = 0;
   const std::unique_ptr<Cursor> it = OpenPages(segment, walk_);
   for (const auto& [page, below] : kept) {
     if (below == Lsn()) continue;
@@ -235,6 +239,7 @@ absl::Status RocksDbStore::DropOlderVersions(SegmentId segment, std::span<const 
     for (Lsn lsn; it->Valid() && ParsePageKey(it->key(), segment, page, &lsn); it->Next()) {
       // One by one: a range tombstone per page would make every later read slower.
       batch.Delete(family(kPages), AsSlice(it->key()));
+      bytes += it->value().size();
     }
     if (it->status().ok()) continue;
     // What cannot be read, and what lies behind it, stays until the table is rewritten.
@@ -243,7 +248,7 @@ absl::Status RocksDbStore::DropOlderVersions(SegmentId segment, std::span<const 
   }
   if (batch.Count() == 0) return absl::OkStatus();
   RETURN_IF_ERROR(Written(db_->Write(no_wal_, &batch), "drop page versions"));
-  compactor_.NoteDropped(segment, kept);
+  reclaimer_->VersionsDropped(segment, kept, bytes);
   return absl::OkStatus();
 }
 

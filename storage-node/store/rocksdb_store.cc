@@ -144,9 +144,9 @@ absl::Status RocksDbStore::Write(const StoreWrite& write, Origin origin) {
 }
 
 void RocksDbStore::DropTables(const StoreWrite& write) {
-  if (!write.dropped_segments.empty()) reclaimer_->SegmentDropped();
   if (!write.log_drops.empty()) reclaimer_->LogCollected();
   for (const SegmentId segment : write.dropped_segments) {
+    reclaimer_->SegmentDropped(segment);
     for (const Family which : {kLog, kPages}) {
       dropper_->Drop(family(which), SegmentKey(segment), SegmentEndKey(segment), segment);
     }

@@ -19,7 +19,6 @@
 #include "storage-node/store/disk_room.h"
 #include "storage-node/store/journal/backing_store.h"
 #include "storage-node/store/log_tables.h"
-#include "storage-node/store/page_compactor.h"
 #include "storage-node/store/repair_mark.h"
 #include "storage-node/store/rocksdb_cursor.h"
 #include "storage-node/store/rocksdb_errors.h"
@@ -156,7 +155,6 @@ class RocksDbStore : public BackingStore {
   rocksdb::ReadOptions walk_;    // of many pages
   uint64_t appended_bytes_ = 0;  // since the tables of the log were looked at
   LogTables log_tables_;         // of the dropper's thread
-  PageCompactor compactor_{db_, family(kPages)};
   // These come last, because their threads use what is above them.
   std::unique_ptr<TableDropper> dropper_;
   std::unique_ptr<SpaceReclaimer> reclaimer_;

@@ -2,33 +2,45 @@
 #include "storage-node/store/space_reclaimer.h"
 
 #include <algorithm>
-#include <map>
-#include <memory>
 #include <optional>
-#include <string>
-#include <utility>
 
 #include "common/run/clock.h"
-#include "rocksdb/sst_file_reader.h"
 #include "storage-node/store/rocksdb_store_impl.h"
 #include "storage-node/store/store_codec.h"
-#include "storage-node/store/table_removal.h"
+#include "storage-node/store/table_samples.h"
 
 namespace sextant::storage {
 namespace {
 
-// More drops may follow, and the memtables are flushed meanwhile.
+// More drops may follow.
 constexpr absl::Duration kReclaimDelay = absl::Seconds(2);
-// A step is followed by a rest of so many times its length.
-constexpr int kRestPerWork = 4;
-// Tables are rewritten for such a share of their family, within these bounds.
+// Tables are looked at for such a share of their family, within these bounds.
 constexpr uint64_t kBytesPerReclaimedByte = 16;
 constexpr uint64_t kLeastWorthReclaiming = 1 << 20, kAlwaysWorthReclaiming = 64 << 20;
+constexpr uint64_t kLeastWorthRewriting = 256 << 10;  // of one table
 // With more room than this, collected log waits for its turn in the queue of tables.
 constexpr uint64_t kRoomToWait = 1ull << 30;
+// With more room than this, replaced page versions wait for RocksDB's compactions.
+constexpr uint64_t kRoomForReplaced = 256ull << 20;
+
+struct Urgency {
+  uint64_t bytes_per_dead_byte;  // a table is rewritten for such a share
+  int rest_per_work;             // and a rest of so many times that work follows
+};
+
+Urgency UrgencyAt(uint64_t room) { return room < kRoomToWait ? Urgency{16, 1} : Urgency{8, 4}; }
 
 // By segment: the first key of the log that counts.
 using LogBeginnings = std::map<SegmentId, std::string>;
+
+LogBeginnings BeginningsOf(const std::vector<SegmentState>& states) {
+  LogBeginnings beginnings;
+  for (const SegmentState& state : states) {
+    const SegmentId id = state.segment;
+    beginnings[id] = state.is_dropped ? SegmentEndKey(id) : LogKey(id, state.first_position);
+  }
+  return beginnings;
+}
 
 uint64_t BytesInTables(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family, SegmentId segment,
                        const std::string& end) {
@@ -55,29 +67,32 @@ std::optional<std::string> SkipDeadLog(const LogBeginnings& beginnings, const ro
   return found->second;
 }
 
-// False also for a table that cannot be read, which the next start mends.
-bool HoldsDeadLog(const rocksdb::Options& options, const std::string& path, const SkipKeys& skip) {
-  rocksdb::SstFileReader table(options);
-  if (!table.Open(path).ok()) return false;
-  const std::unique_ptr<rocksdb::Iterator> it(table.NewIterator({}));
-  for (it->SeekToFirst(); it->Valid(); it->Seek(SegmentEndKey(SegmentOfKey(it->key())))) {
-    if (skip(it->key()).has_value()) return true;
-  }
-  return false;
+// A key that cannot be read is kept.
+SkipKeys SkipDeleted(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family, rocksdb::ReadTier tier) {
+  return [db, family, tier](const rocksdb::Slice& key) -> std::optional<std::string> {
+    rocksdb::ReadOptions how;
+    how.read_tier = tier;
+    rocksdb::PinnableSlice value;
+    if (!db->Get(how, family, key, &value).IsNotFound()) return std::nullopt;
+    return key.ToString() + '\0';
+  };
 }
 
 // Other errors reach the store's listener, as those of any compaction do.
 bool MayPassLater(const rocksdb::Status& status) {
-  return status.IsCompactionTooLarge() || status.IsNoSpace() || status.IsAborted();
+  const bool has_moved = status.IsAborted() || status.IsInvalidArgument();
+  return has_moved || status.IsCompactionTooLarge() || status.IsNoSpace();
 }
 
 }  // namespace
 
-SpaceReclaimer::SpaceReclaimer(Store store) : store_(std::move(store)) {
+SpaceReclaimer::SpaceReclaimer(Store store)
+    : store_(std::move(store)), replaced_bytes_(kAlwaysWorthReclaiming) {
   task_.Start("space-reclaimer", [this] { return Step(); });
 }
 
-void SpaceReclaimer::SegmentDropped() {
+void SpaceReclaimer::SegmentDropped(SegmentId segment) {
+  NoteEmptied(segment, PageNo(0), PageNo(UINT64_MAX));
   store_.room->ReleaseLogsSoon();
   task_.WakeNow();
 }
@@ -86,72 +101,169 @@ void SpaceReclaimer::LogCollected() {
   if (store_.room->left() < kRoomToWait) task_.WakeNow();
 }
 
-absl::Duration SpaceReclaimer::Step() {
-  if (!task_.Sleep(std::max(kReclaimDelay, std::exchange(rest_, {}))))
-    return absl::InfiniteDuration();
-  // Not even a flush is sure to fit.
-  if (!store_.room->CheckUpkeep(0).ok()) return absl::ZeroDuration();
-  const Instant began = run::Now();
-  const bool is_log_done = ReclaimLog();
-  const bool are_pages_done = ReclaimPages();
-  rest_ = (run::Now() - began) * kRestPerWork;
-  return is_log_done && are_pages_done ? absl::InfiniteDuration() : absl::ZeroDuration();
+void SpaceReclaimer::PageErased(SegmentId segment, PageNo page) {
+  const std::lock_guard lock(mutex_);
+  Round& round = rounds_[segment];
+  round = {.last_erased = std::max(round.last_erased, page)};
 }
 
-bool SpaceReclaimer::ReclaimPages() {
-  const auto bytes_of = [this](SegmentId segment) {
-    return BytesInTables(store_.db, store_.pages, segment, SegmentEndKey(segment));
-  };
-  std::vector<SegmentId> dropped;
-  uint64_t garbage = 0;
+bool SpaceReclaimer::IsErasure(SegmentId segment, PageNo first, PageNo last) {
+  const std::lock_guard lock(mutex_);
+  const auto found = rounds_.find(segment);
+  if (found == rounds_.end()) return false;
+  Round& round = found->second;
+  const bool is_erasure = round.next_dropped <= first && first <= round.last_erased;
+  round.next_dropped = last.Next();
+  if (!is_erasure || last >= round.last_erased) rounds_.erase(found);
+  return is_erasure;
+}
+
+void SpaceReclaimer::VersionsDropped(SegmentId segment, std::span<const PageVersion> kept,
+                                     uint64_t bytes) {
+  replaced_bytes_ += bytes;
+  const bool is_erasure = IsErasure(segment, kept.front().page, kept.back().page);
+  if (is_erasure) {
+    NoteEmptied(segment, kept.front().page, kept.back().page);
+    is_erasing_ = true;
+  }
+  if (is_erasure || store_.room->left() < kRoomForReplaced) task_.WakeNow();
+}
+
+void SpaceReclaimer::NoteEmptied(SegmentId segment, PageNo first, PageNo last) {
+  const std::lock_guard lock(mutex_);
+  auto& pages = emptied_.try_emplace(segment, first, last).first->second;
+  pages = {std::min(pages.first, first), std::max(pages.second, last)};
+}
+
+void SpaceReclaimer::NoteDroppedSegments() {
   for (const SegmentState& state : store_.states()) {
-    if (!state.is_dropped) continue;
-    dropped.push_back(state.segment);
-    garbage += bytes_of(state.segment);
+    const SegmentId id = state.segment;
+    if (state.is_dropped && BytesInTables(store_.db, store_.pages, id, SegmentEndKey(id)) > 0) {
+      NoteEmptied(id, PageNo(0), PageNo(UINT64_MAX));
+    }
   }
-  if (garbage < BytesWorthReclaiming(store_.db, store_.pages)) return true;
-  rocksdb::CompactRangeOptions how;
-  how.exclusive_manual_compaction = false;
-  how.allow_write_stall = true;
-  how.canceled = &is_cancelled_;
+}
+
+absl::Duration SpaceReclaimer::Step() {
+  if (!task_.Sleep(kReclaimDelay)) return absl::InfiniteDuration();
+  // Not even a flush is sure to fit.
+  if (!store_.room->CheckUpkeep(0).ok()) return absl::ZeroDuration();
+  if (!std::exchange(has_begun_, true)) NoteDroppedSegments();
+  // When an erasure has ended, no later write may come to push the log of those pages out.
+  const bool is_erasing = is_erasing_.exchange(false);
+  const bool has_ended = has_erased_ && !is_erasing;
+  if (has_ended) store_.room->ReleaseLogsSoon();
+  const bool is_log_done = ReclaimLog(/*takes_all=*/has_ended);
+  has_erased_ = is_erasing || (has_ended && !is_log_done);
+
+  std::unique_lock lock(mutex_);
+  const Emptied emptied = std::exchange(emptied_, {});
+  lock.unlock();
+  if (!ReclaimPages(emptied)) {
+    for (const auto& [segment, pages] : emptied) NoteEmptied(segment, pages.first, pages.second);
+    return absl::ZeroDuration();
+  }
+  return is_log_done && !has_erased_ ? absl::InfiniteDuration() : absl::ZeroDuration();
+}
+
+bool SpaceReclaimer::ReclaimPages(const Emptied& emptied) {
+  const uint64_t replaced = replaced_bytes_;
+  const bool is_everywhere = store_.room->left() < kRoomForReplaced &&
+                             replaced >= BytesWorthReclaiming(store_.db, store_.pages);
+  if (emptied.empty() && !is_everywhere) return true;
+  std::map<std::string, std::string> first_keys;  // by the last key of each range
+  for (const auto& [segment, pages] : emptied) {
+    first_keys[PageKey(segment, pages.second, Lsn())] =
+        PageKey(segment, pages.first, Lsn(UINT64_MAX));
+  }
+  const auto is_emptied = [&first_keys](const std::string& smallest, const std::string& largest) {
+    const auto range = first_keys.lower_bound(smallest);
+    return range != first_keys.end() && range->second <= largest;
+  };
+  const std::vector<Table> tables =
+      FindTables(store_.pages, {is_everywhere, is_emptied},
+                 SkipDeleted(store_.db, store_.pages, rocksdb::kReadAllTier));
+  // Deletions of versions are in no write-ahead log. One that a crash could undo must remove
+  // nothing, because the version that replaces it could be undone too.
+  rocksdb::FlushOptions flush;
+  flush.allow_write_stall = true;
+  if (!tables.empty() && !store_.db->Flush(flush, store_.pages).ok()) return false;
+  const SkipKeys skip = SkipDeleted(store_.db, store_.pages, rocksdb::kPersistedTier);
   bool is_done = true;
-  for (const SegmentId segment : dropped) {
-    if (is_cancelled_ || bytes_of(segment) == 0) continue;  // mostly gone with a neighbour
-    const std::string begin = SegmentKey(segment), end = SegmentEndKey(segment);
-    const rocksdb::Slice begin_key(begin), end_key(end);
-    is_done &= !MayPassLater(store_.db->CompactRange(how, store_.pages, &begin_key, &end_key));
-  }
+  for (const Table& table : tables) is_done &= Rewrite(store_.pages, table, skip);
+  if (is_done && is_everywhere) replaced_bytes_ -= replaced;
   return is_done;
 }
 
-// The tables are listed before the states are read. A segment that is made again later has no
-// batch in them, so nothing of it is taken for dropped.
-bool SpaceReclaimer::ReclaimLog() {
-  const rocksdb::Options options = store_.db->GetOptions(store_.log);
-  if (!options.disable_auto_compactions) return true;  // RocksDB merges so long a log itself
-  rocksdb::ColumnFamilyMetaData family;
-  store_.db->GetColumnFamilyMetaData(store_.log, &family);
-  LogBeginnings beginnings;
+bool SpaceReclaimer::ReclaimLog(bool takes_all) {
+  const std::vector<SegmentState> states = store_.states();
+  std::optional<LogBeginnings> beginnings = BeginningsOf(states);
   uint64_t dropped = 0, dead = 0;
-  for (const SegmentState& state : store_.states()) {
+  for (const SegmentState& state : states) {
     const SegmentId id = state.segment;
-    beginnings[id] = state.is_dropped ? SegmentEndKey(id) : LogKey(id, state.first_position);
-    const uint64_t bytes = BytesInTables(store_.db, store_.log, id, beginnings[id]);
+    const uint64_t bytes = BytesInTables(store_.db, store_.log, id, beginnings->at(id));
     dead += bytes;
     if (state.is_dropped) dropped += bytes;
   }
-  const bool is_room_short = store_.room->left() < std::min(4 * dead, kRoomToWait);
-  if ((is_room_short ? dead : dropped) < BytesWorthReclaiming(store_.db, store_.log)) return true;
-  const SkipKeys skip = [&beginnings](const rocksdb::Slice& key) {
-    return SkipDeadLog(beginnings, key);
+  takes_all |= store_.room->left() < std::min(4 * dead, kRoomToWait);
+  if ((takes_all ? dead : dropped) < BytesWorthReclaiming(store_.db, store_.log)) return true;
+  // The states are read again when a rewrite has its input. A segment that is made again later has
+  // no batch in that, so nothing of it is taken for dropped.
+  const SkipKeys skip = [this, &beginnings](const rocksdb::Slice& key) {
+    if (!beginnings.has_value()) beginnings = BeginningsOf(store_.states());
+    return SkipDeadLog(*beginnings, key);
+  };
+  const auto any = [](const std::string& /*smallest*/, const std::string& /*largest*/) {
+    return true;
   };
   bool is_done = true;
-  for (const rocksdb::SstFileMetaData& table : family.levels[0].files) {
-    if (is_cancelled_ || !HoldsDeadLog(options, table.db_path + table.name, skip)) continue;
-    is_done &= !MayPassLater(RewriteTable(store_.db, store_.log, table.name, skip));
+  for (const Table& table : FindTables(store_.log, {.is_suspect = any}, skip)) {
+    beginnings.reset();
+    is_done &= Rewrite(store_.log, table, skip);
   }
   store_.log_rewritten();
   return is_done;
+}
+
+std::vector<SpaceReclaimer::Table> SpaceReclaimer::FindTables(rocksdb::ColumnFamilyHandle* family,
+                                                              const Search& search,
+                                                              const SkipKeys& skip) const {
+  rocksdb::ColumnFamilyMetaData listed;
+  store_.db->GetColumnFamilyMetaData(family, &listed);
+  rocksdb::TablePropertiesCollection properties;
+  if (!store_.db->GetPropertiesOfAllTables(family, &properties).ok()) return {};
+  const uint64_t bytes_per_dead_byte = UrgencyAt(store_.room->left()).bytes_per_dead_byte;
+  std::vector<Table> tables;
+  for (const rocksdb::LevelMetaData& level : listed.levels) {
+    for (const rocksdb::SstFileMetaData& file : level.files) {
+      const bool is_suspect = search.is_suspect(file.smallestkey, file.largestkey);
+      if (task_.is_stopping() || (!is_suspect && !search.is_everywhere)) continue;
+      // A table that has gone meanwhile is listed too: its rewrite fails, and the search repeats.
+      const auto found = properties.find(file.db_path + file.name);
+      const std::optional<uint64_t> dead =
+          found == properties.end() ? std::nullopt : EstimateSkippedBytes(*found->second, skip);
+      const uint64_t wanted = std::max(file.size / bytes_per_dead_byte, kLeastWorthRewriting);
+      if (dead.has_value() ? *dead < wanted : !is_suspect) continue;
+      tables.push_back({{file.name, level.level}, file.size, dead.value_or(0)});
+    }
+  }
+  std::ranges::sort(tables, {}, [](const Table& table) { return table.bytes - table.dead_bytes; });
+  return tables;
+}
+
+bool SpaceReclaimer::Rewrite(rocksdb::ColumnFamilyHandle* family, const Table& table,
+                             const SkipKeys& skip) {
+  if (task_.is_stopping()) return false;
+  const Instant began = run::Now();
+  // The samples may miss some of what stays.
+  const uint64_t written = table.bytes - table.dead_bytes + table.bytes / 8;
+  const rocksdb::Status status = RewriteTable(store_.db, family, table.name, skip, [this, written] {
+    uint64_t others = 0;
+    store_.db->GetIntProperty(rocksdb::DB::Properties::kNumRunningCompactions, &others);
+    return others == 0 && store_.room->CheckUpkeep(written).ok();
+  });
+  task_.Sleep((run::Now() - began) * UrgencyAt(store_.room->left()).rest_per_work);
+  return !MayPassLater(status);
 }
 
 }  // namespace sextant::storage

@@ -1,15 +1,25 @@
-// SpaceReclaimer: rewrites the tables that dropped segments share with others. Internal to store/.
+// SpaceReclaimer: gives back the space of dropped segments, collected log and erased pages.
+// Internal to store/.
 //
-// TableDropper and LogTables delete only tables in which nothing counts any more. Where segments
-// are small beside a table, a segment that has moved away would keep its space, and so would the
-// collected log behind an idle segment's. The work follows from the segments' states, so it goes on
-// after a restart.
+// TableDropper and LogTables delete only tables in which nothing counts any more. RocksDB starts
+// compactions by the size of what is written, and a deletion takes a few bytes. A compaction that
+// carries one down also needs space for all tables below it. So the reclaimer rewrites one table at
+// a time, in its level, without the keys that are deleted. That needs space only for the rest of
+// the table. The tombstones stay until RocksDB's own compactions reach them.
+//
+// After a restart it goes on with dropped segments, and on a short disk with everything.
 //
 // Thread-safety: any thread.
 #pragma once
 
 #include <atomic>
+#include <cstdint>
 #include <functional>
+#include <map>
+#include <mutex>
+#include <span>
+#include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/time/time.h"
@@ -17,6 +27,7 @@
 #include "rocksdb/db.h"
 #include "storage-node/store/disk_room.h"
 #include "storage-node/store/segment_store.h"
+#include "storage-node/store/table_removal.h"
 
 namespace sextant::storage {
 
@@ -33,22 +44,56 @@ class SpaceReclaimer {
   };
 
   explicit SpaceReclaimer(Store store);
-  ~SpaceReclaimer() { is_cancelled_ = true; }
 
   // Both after the write is durable.
-  void SegmentDropped();
+  void SegmentDropped(SegmentId segment);
   void LogCollected();
+  // A round of collection writes its versions, of which this one has only zeros. It then drops the
+  // older ones in ascending order, and those had `bytes`.
+  void PageErased(SegmentId segment, PageNo page);
+  void VersionsDropped(SegmentId segment, std::span<const PageVersion> kept, uint64_t bytes);
 
  private:
+  // By segment: the first and the last page among which some are erased or dropped.
+  using Emptied = std::map<SegmentId, std::pair<PageNo, PageNo>>;
+  // A round of collection that has erased pages.
+  struct Round {
+    PageNo last_erased;
+    PageNo next_dropped;  // a drop below it belongs to a later round
+  };
+  struct Table {
+    TableName name;
+    uint64_t bytes = 0, dead_bytes = 0;
+  };
+  // Which tables are looked at.
+  struct Search {
+    bool is_everywhere = false;
+    // Of a table's smallest and largest key. Such a table is rewritten if it has no samples.
+    std::function<bool(const std::string&, const std::string&)> is_suspect;
+  };
+
+  bool IsErasure(SegmentId segment, PageNo first, PageNo last);
+  void NoteEmptied(SegmentId segment, PageNo first, PageNo last);
+  void NoteDroppedSegments();
   absl::Duration Step();
   // False: something has to wait, mostly for free space.
-  bool ReclaimPages();
-  bool ReclaimLog();
+  bool ReclaimPages(const Emptied& emptied);
+  bool ReclaimLog(bool takes_all);
+  // Those that are worth rewriting, the emptiest first.
+  std::vector<Table> FindTables(rocksdb::ColumnFamilyHandle* family, const Search& search,
+                                const SkipKeys& skip) const;
+  bool Rewrite(rocksdb::ColumnFamilyHandle* family, const Table& table, const SkipKeys& skip);
 
   const Store store_;
-  std::atomic<bool> is_cancelled_{false};
-  absl::Duration rest_;     // that the last step has earned
-  run::PeriodicTask task_;  // last: it uses the others
+  std::mutex mutex_;
+  std::map<SegmentId, Round> rounds_;
+  Emptied emptied_;
+  std::atomic<uint64_t> replaced_bytes_;  // of versions, since all tables were looked at
+  std::atomic<bool> is_erasing_{false};   // since the last step began
+  // Of the task's thread.
+  bool has_begun_ = false;
+  bool has_erased_ = false;  // and the log of those pages may still take space
+  run::PeriodicTask task_;   // last: it uses the others
 };
 
 }  // namespace sextant::storage

@@ -1,8 +1,9 @@
-// The tables of a store shrink when one of the segments that share them is dropped.
+// The tables of a store shrink without further writes when segments are dropped or pages erased.
 #include <gtest/gtest.h>
 
 #include <system_error>
 
+#include "storage-node/store/rocksdb_store_impl.h"
 #include "tests/support/await.h"
 #include "tests/support/rocksdb_store_testing.h"
 #include "tests/support/status_matchers.h"
@@ -10,14 +11,16 @@
 namespace sextant::storage {
 namespace {
 
-// Two segments with 4 MiB of log and 4 MiB of pages each, mixed in several tables.
 class SpaceReclaimerTest : public RocksDbStoreTest {
  protected:
   static constexpr uint64_t kItems = 256, kItemBytes = 16 << 10, kPartBytes = kItems * kItemBytes;
 
-  void SetUp() override {
+  SpaceReclaimerTest() {
     options_.log_memtable_bytes = 2 << 20;
     options_.free_bytes = [this] { return free_bytes_.load(); };
+  }
+  // Two segments with 4 MiB of log and 4 MiB of pages each, mixed in several tables.
+  void WriteTwoSegments() {
     ASSERT_OK(Open());
     ASSERT_OK(store_->Commit({.states = {StateOf(segment_), StateOf(neighbour_)}}));
     Prng prng(9);
@@ -51,6 +54,69 @@ class SpaceReclaimerTest : public RocksDbStoreTest {
     }
     return bytes;
   }
+  absl::Status Drop(const std::vector<SegmentId>& segments) {
+    StoreWrite write{.dropped_segments = segments};
+    for (const SegmentId id : segments) write.remains.emplace_back(StateOf(id)).is_dropped = true;
+    return store_->Commit(write);
+  }
+  absl::Status CollectLog(SegmentId id, uint64_t before) {
+    SegmentState collected = StateOf(id);
+    collected.first_position = LogPosition(before);
+    return store_->Commit({.states = {collected}, .log_drops = {{id, LogPosition(before)}}});
+  }
+  static std::string BytesOf(SegmentId id, uint64_t page) {
+    Prng prng(uint64_t{id.pg.value()} << 32 | page);
+    return Noise(&prng, kItemBytes);
+  }
+  void WritePages(SegmentId id, uint64_t count) {
+    for (uint64_t page = 0; page < count; ++page) {
+      ASSERT_OK(store_->WritePage(id, PageNo(page), {Lsn(1), BytesOf(id, page)}));
+    }
+  }
+  std::string Page(SegmentId id, uint64_t page) {
+    const FoundPage found = store_->ReadPage(id, PageNo(page), Lsn(kItems));
+    return found.ok() ? found->value_or(page::PageImage()).bytes : found.status().ToString();
+  }
+  // As a round of collection does, for the first `count` pages.
+  void Replace(SegmentId id, uint64_t count, const std::string& bytes) {
+    std::vector<PageVersion> kept;
+    for (uint64_t page = 0; page < count; ++page) {
+      ASSERT_OK(store_->WritePage(id, PageNo(page), {Lsn(kItems), bytes}));
+      kept.push_back({PageNo(page), Lsn(kItems)});
+    }
+    ASSERT_OK(store_->FlushPages());
+    ASSERT_OK(store_->DropOlderVersions(id, kept));
+  }
+  // Leaves less space than a compaction of all pages needs.
+  void OpenOnAFullDisk() {
+    options_.disk_reserve_bytes = 1 << 20;
+    free_bytes_ = 6 << 20;
+    ASSERT_OK(Open());
+  }
+  // Moves all tables to the last level, as RocksDB does with many of them. It gives them no
+  // samples.
+  void MergeAsAnEarlierRelease() {
+    store_.reset();
+    std::vector<rocksdb::ColumnFamilyDescriptor> families = Families(options_);
+    for (auto& family : families) family.options.table_properties_collector_factories.clear();
+    RocksDatabase database;
+    rocksdb::DB* db = nullptr;
+    const auto listener = std::make_shared<rocksdb::EventListener>();
+    ASSERT_TRUE(rocksdb::DB::Open(DatabaseOptions(options_, /*create=*/false, listener),
+                                  options_.directory + "/rocksdb", families, &database.families,
+                                  &db)
+                    .ok());
+    database.db.reset(db);
+    rocksdb::CompactRangeOptions all;
+    all.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForce;
+    for (const Family which : {kLog, kPages}) {
+      ASSERT_TRUE(db->CompactRange(all, database.families[which], nullptr, nullptr).ok());
+    }
+  }
+  void ExpectLessThan(double parts) {
+    EXPECT_TRUE(sextant::testing::Await([&] { return FileBytes() < parts * kPartBytes; }))
+        << FileBytes();
+  }
   void ExpectTheOtherSegmentWhole() {
     ASSERT_OK(Open());
     EXPECT_TRUE(Scan() == kept_);
@@ -67,29 +133,93 @@ class SpaceReclaimerTest : public RocksDbStoreTest {
 };
 
 TEST_F(SpaceReclaimerTest, ADroppedSegmentGivesItsSpaceBack) {
+  ASSERT_NO_FATAL_FAILURE(WriteTwoSegments());
   EXPECT_GT(store_->EstimatePageBytes(neighbour_), 0u) << "also before a flush";
   ASSERT_OK(store_->FlushPages());
   EXPECT_NEAR(store_->EstimatePageBytes(neighbour_), kPartBytes, kPartBytes / 10.0);
-  SegmentState remains = StateOf(neighbour_);
-  remains.is_dropped = true;
-  ASSERT_OK(store_->Commit({.dropped_segments = {neighbour_}, .remains = {remains}}));
-  EXPECT_TRUE(sextant::testing::Await([&] { return FileBytes() < 2.25 * kPartBytes; }))
-      << FileBytes();
-  EXPECT_EQ(store_->EstimatePageBytes(neighbour_), 0u);
+  ASSERT_OK(Drop({neighbour_}));
+  ExpectLessThan(2.25);
+  EXPECT_LT(store_->EstimatePageBytes(neighbour_), kItemBytes) << "no page, only the tombstone";
   ExpectTheOtherSegmentWhole();
 }
 
 TEST_F(SpaceReclaimerTest, OnAShortDiskAnIdleSegmentDoesNotKeepTheLogOfAnother) {
+  ASSERT_NO_FATAL_FAILURE(WriteTwoSegments());
   free_bytes_ = options_.disk_reserve_bytes + kPartBytes;
   ASSERT_OK(Open());
-  SegmentState collected = StateOf(neighbour_);
-  collected.first_position = LogPosition(kItems);
-  ASSERT_OK(
-      store_->Commit({.states = {collected}, .log_drops = {{neighbour_, LogPosition(kItems)}}}));
-  EXPECT_TRUE(sextant::testing::Await([&] { return FileBytes() < 3.25 * kPartBytes; }))
-      << FileBytes();
+  ASSERT_OK(CollectLog(neighbour_, kItems));
+  ExpectLessThan(3.25);
   ExpectTheOtherSegmentWhole();
   EXPECT_OK(store_->ReadBatch(neighbour_, LogPosition(kItems)));
+}
+
+TEST_F(SpaceReclaimerTest, MergedTablesOfAnEarlierReleaseAreRewrittenToo) {
+  ASSERT_NO_FATAL_FAILURE(WriteTwoSegments());
+  ASSERT_NO_FATAL_FAILURE(MergeAsAnEarlierRelease());
+  ASSERT_OK(Open());
+  ASSERT_OK(Drop({neighbour_}));
+  ExpectLessThan(2.25);
+  ExpectTheOtherSegmentWhole();
+}
+
+TEST_F(SpaceReclaimerTest, SegmentsThatLeaveAFullDiskNeedSpaceForOneTableOnly) {
+  constexpr uint64_t kPages = 32;
+  ASSERT_OK(Open());
+  std::vector<SegmentId> leaving, staying;
+  for (uint32_t pg = 0; pg < 32; pg += 2) {
+    WritePages(staying.emplace_back(SegmentId{segment_.volume, PgId(pg)}), kPages);
+    WritePages(leaving.emplace_back(SegmentId{segment_.volume, PgId(pg + 1)}), kPages);
+    ASSERT_OK(store_->FlushPages());
+  }
+  ASSERT_NO_FATAL_FAILURE(OpenOnAFullDisk());
+  ASSERT_GT(FileBytes(), 4 * kPartBytes);
+  ASSERT_OK(Drop(leaving));
+  ExpectLessThan(2.1);
+  ASSERT_OK(Open());
+  for (uint64_t page = 0; page < kPages; ++page) {
+    for (const SegmentId id : staying) EXPECT_TRUE(Page(id, page) == BytesOf(id, page));
+    for (const SegmentId id : leaving) EXPECT_EQ(Page(id, page), "");
+  }
+}
+
+TEST_F(SpaceReclaimerTest, ASegmentThatIsMadeAgainKeepsItsNewPages) {
+  ASSERT_NO_FATAL_FAILURE(WriteTwoSegments());
+  ASSERT_OK(store_->FlushPages());
+  ASSERT_OK(store_->Commit({.states = {StateOf(neighbour_)}, .dropped_segments = {neighbour_}}));
+  WritePages(neighbour_, 16);
+  ASSERT_OK(store_->FlushPages());
+  EXPECT_TRUE(sextant::testing::Await(
+      [&] { return store_->EstimatePageBytes(neighbour_) < kPartBytes / 4; }));
+  ExpectTheOtherSegmentWhole();
+  for (uint64_t page = 0; page < 16; ++page)
+    EXPECT_TRUE(Page(neighbour_, page) == BytesOf(neighbour_, page));
+  EXPECT_EQ(Page(neighbour_, 16), "");
+}
+
+TEST_F(SpaceReclaimerTest, ErasedPagesAndTheirLogGiveTheirSpaceBack) {
+  ASSERT_NO_FATAL_FAILURE(WriteTwoSegments());
+  ASSERT_OK(store_->FlushPages());
+  const std::string zeros(kItemBytes, '\0');
+  ASSERT_OK(CollectLog(neighbour_, kItems));
+  ASSERT_NO_FATAL_FAILURE(Replace(neighbour_, kItems + 1, zeros));
+  ExpectLessThan(2.25);
+  EXPECT_LT(store_->EstimatePageBytes(neighbour_), kPartBytes / 16);
+  ExpectTheOtherSegmentWhole();
+  EXPECT_EQ(Page(neighbour_, kItems), zeros);
+}
+
+TEST_F(SpaceReclaimerTest, ATableThatIsLargerThanTheFreeSpaceIsRewrittenIfTheRestFits) {
+  constexpr uint64_t kPages = 3 * kItems, kErased = kPages - 16;
+  ASSERT_OK(Open());
+  WritePages(segment_, kPages);
+  ASSERT_NO_FATAL_FAILURE(Replace(segment_, kErased, std::string(kItemBytes, '\0')));
+  free_bytes_ = 0;  // so the work is left for the next start
+  ASSERT_OK(store_->FlushPages());
+  ASSERT_NO_FATAL_FAILURE(OpenOnAFullDisk());
+  ExpectLessThan(0.25);
+  EXPECT_EQ(Page(segment_, 0), std::string(kItemBytes, '\0'));
+  for (uint64_t page = kErased; page < kPages; ++page)
+    EXPECT_TRUE(Page(segment_, page) == BytesOf(segment_, page));
 }
 
 }  // namespace

@@ -52,27 +52,32 @@ class TableRemovalFilters final : public rocksdb::CompactionFilterFactory {
 };
 
 rocksdb::Status CompactTable(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family,
-                             const std::string& table, const Removal& removal,
+                             const TableName& table, const Removal& removal,
                              std::vector<std::string>* written) {
   rocksdb::CompactionOptions how;
   how.compression = rocksdb::kDisableCompressionOption;  // which means the family's
   current_removal = &removal;
   // Into a deeper level, RocksDB would add the tables that overlap this one.
   rocksdb::Status status =
-      db->CompactFiles(how, family, {table}, /*output_level=*/0, /*output_path_id=*/-1, written);
+      db->CompactFiles(how, family, {table.file}, table.level, /*output_path_id=*/-1, written);
   current_removal = nullptr;
   return status;
 }
 
-rocksdb::Status CompactToNothing(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family,
-                                 const std::string& table, const std::function<void()>& began) {
-  const auto beyond_all = [](const rocksdb::Slice& key) {
-    return std::string(key.size() + 1, '\xff');
-  };
-  std::vector<std::string> written;
-  rocksdb::Status status = CompactTable(db, family, table, {beyond_all, began}, &written);
-  if (!status.ok() || written.empty()) return status;
-  return rocksdb::Status::Aborted("a snapshot keeps the table's tombstones");
+// On a full disk RocksDB puts off every compaction. If what this one writes fits, the limit is
+// lifted until it has begun.
+rocksdb::Status CompactIfItFits(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family,
+                                const TableName& table, const SkipKeys& skip,
+                                const std::function<bool()>& fits,
+                                std::vector<std::string>* written) {
+  rocksdb::Status status = CompactTable(db, family, table, {skip, [] {}}, written);
+  if (!status.IsCompactionTooLarge() || !fits()) return status;
+  const std::shared_ptr<rocksdb::SstFileManager> space = db->GetDBOptions().sst_file_manager;
+  const auto limit = [&space] { space->SetCompactionBufferSize(kCompactionBufferBytes); };
+  space->SetCompactionBufferSize(0);
+  status = CompactTable(db, family, table, {skip, limit}, written);
+  limit();
+  return status;
 }
 
 }  // namespace
@@ -84,21 +89,21 @@ void AllowTableRemoval(rocksdb::ColumnFamilyOptions* family) {
 
 rocksdb::Status RemoveOldestTable(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family,
                                   const std::string& table) {
-  rocksdb::Status status = CompactToNothing(db, family, table, [] {});
-  if (!status.IsCompactionTooLarge()) return status;
-  // On a full disk RocksDB puts off every compaction. This one needs no space, so the limit is
-  // lifted until it has begun.
-  const std::shared_ptr<rocksdb::SstFileManager> space = db->GetDBOptions().sst_file_manager;
-  const auto limit = [&space] { space->SetCompactionBufferSize(kCompactionBufferBytes); };
-  space->SetCompactionBufferSize(0);
-  status = CompactToNothing(db, family, table, limit);
-  limit();
-  return status;
+  const auto beyond_all = [](const rocksdb::Slice& key) {
+    return std::string(key.size() + 1, '\xff');
+  };
+  const auto needs_no_space = [] { return true; };
+  std::vector<std::string> written;
+  rocksdb::Status status =
+      CompactIfItFits(db, family, {table}, beyond_all, needs_no_space, &written);
+  if (!status.ok() || written.empty()) return status;
+  return rocksdb::Status::Aborted("a snapshot keeps the table's tombstones");
 }
 
 rocksdb::Status RewriteTable(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family,
-                             const std::string& table, const SkipKeys& skip) {
-  return CompactTable(db, family, table, {skip, [] {}}, /*written=*/nullptr);
+                             const TableName& table, const SkipKeys& skip,
+                             const std::function<bool()>& rest_fits) {
+  return CompactIfItFits(db, family, table, skip, rest_fits, /*written=*/nullptr);
 }
 
 void AllowEmptying(rocksdb::ColumnFamilyOptions* family) {

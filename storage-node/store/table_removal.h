@@ -1,4 +1,5 @@
-// Removes tables of level 0 without rewriting them, or removes keys from one. Internal to store/.
+// Removes tables of level 0 without rewriting them, or removes keys from any table. Internal to
+// store/.
 //
 // RocksDB's DeleteFilesInRange leaves that level alone, and DB::DeleteFile is gone since 9.11. So
 // a table is removed by a compaction that writes nothing.
@@ -22,10 +23,16 @@ rocksdb::Status RemoveOldestTable(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* 
 
 // For a key that is not needed, the next one that may be. Nothing for a key that is needed.
 using SkipKeys = std::function<std::optional<std::string>(const rocksdb::Slice& key)>;
-// Replaces any table of level 0 of such a family by one without the skipped keys. A range tombstone
-// must cover them. Errors as above.
+struct TableName {
+  std::string file;
+  int level = 0;
+};
+// Replaces any table of such a family by one without the skipped keys. Durable tombstones must
+// cover them. RocksDB wants space for the whole table: without that, `rest_fits` decides. Errors as
+// above.
 rocksdb::Status RewriteTable(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family,
-                             const std::string& table, const SkipKeys& skip);
+                             const TableName& table, const SkipKeys& skip,
+                             const std::function<bool()>& rest_fits);
 
 // For the options of a family of RemoveAllTables. It stops automatic compactions.
 void AllowEmptying(rocksdb::ColumnFamilyOptions* family);
