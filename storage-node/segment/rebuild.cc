@@ -160,4 +160,12 @@ void Rebuild::Finished(const absl::Status& status, Instant now) {
   }
 }
 
+// A version above the log start comes again as log, and collection drops what it replaces.
+std::vector<PageVersion> Rebuild::TakeReplacing() {
+  std::vector<PageVersion> versions = std::exchange(written_, {});
+  if (begun_.scl == Lsn()) return {};
+  std::erase_if(versions, [this](const PageVersion& each) { return each.lsn > log_start_; });
+  return versions;
+}
+
 }  // namespace sextant::storage

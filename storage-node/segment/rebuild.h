@@ -88,6 +88,10 @@ class Rebuild {
   // What became of a Finish.
   void Finished(const absl::Status& status, Instant now);
 
+  // After a Finish that succeeded: the copied versions, ascending, below which the segment may have
+  // older ones that nothing needs any more.
+  std::vector<PageVersion> TakeReplacing();
+
   // `peer` names nobody here: the caller knows the names.
   protocol::RebuildProgress progress() const { return progress_; }
   quorum::Slot peer() const { return peer_; }

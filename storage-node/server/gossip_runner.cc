@@ -387,6 +387,8 @@ bool GossipRunner::FinishRebuild(SegmentId segment, const Rebuild::Finish& finis
     spdlog::warn("the log of a rebuilt segment could not be started{}", fields);
     return false;
   }
+  // No later record may come for these pages, least of all for those that are freed.
+  if (!node_->DropOlderVersions(segment, rebuild->TakeReplacing()).ok()) return false;  // it ends
   ++rebuilds_;
   node_->SetRebuild(segment, std::nullopt);
   spdlog::info("pages copied from peers; resuming the log{}", fields);

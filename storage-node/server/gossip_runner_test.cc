@@ -301,6 +301,43 @@ TEST_F(RepairTest, AMemberThatWasAwayForTooLongIsRebuilt) {
   ExpectPages(2);
 }
 
+TEST_F(RepairTest, FreedPagesComeAsLogOrAsCopiesAndReplaceTheirVersions) {
+  const auto free = [this](uint64_t first, uint64_t end) {
+    for (uint64_t page = first; page < end; ++page) chain_.Mtr({{PageNo(page), 0, "", true}});
+  };
+  const auto has_version = [this](uint64_t page, Lsn lsn) {
+    return nodes_[2].node->ReadBack(kSegment, {.pages = {{PageNo(page), lsn}}}).ok();
+  };
+  WriteSome(16);
+  free(0, 4);
+  for (size_t i : {0, 1}) WriteTo(i, Lsn(0));
+  Heartbeat(2, chain_.last_lsn());
+  ASSERT_TRUE(AwaitScl(2, chain_.last_lsn()));
+  EXPECT_EQ(nodes_[2].gossip->counters().pages, 0u);
+  ExpectPages(2);
+  Release(2);
+  ASSERT_TRUE(AwaitCollected(2));
+
+  const Lsn away_at = chain_.last_lsn();
+  free(4, 8);
+  for (size_t i : {0, 1}) {
+    WriteTo(i, away_at);
+    Release(i);
+    ASSERT_TRUE(AwaitCollected(i));
+  }
+  Heartbeat(2, chain_.last_lsn());
+  ASSERT_TRUE(Await([&] { return nodes_[2].gossip->counters().rebuilds == 1; }));
+  ExpectPages(2);
+  for (uint64_t page = 4; page < 8; ++page) EXPECT_FALSE(has_version(page, Lsn(page + 1))) << page;
+
+  // A change of a freed page builds on its zeros.
+  const Lsn rebuilt_at = chain_.last_lsn();
+  WriteSome(8);
+  WriteTo(2, rebuilt_at);
+  ExpectPages(2);
+  EXPECT_TRUE(has_version(8, Lsn(9)));
+}
+
 TEST_F(RepairTest, ARebuildReliesOnNoPageThatTheDiskLost) {
   WriteSome(10);
   for (size_t i : {0, 1, 2}) WriteTo(i, Lsn(0));

@@ -72,6 +72,7 @@ class StorageNodeImpl : public StorageNode {
   absl::Status ReadBack(SegmentId segment, const Rebuild::ReadBack& what) override;
   absl::Status BeginLogAt(SegmentId segment, IncarnationId incarnation,
                           const LogStart& to) override;
+  absl::Status DropOlderVersions(SegmentId segment, std::span<const PageVersion> kept) override;
   void SetRebuild(SegmentId segment, std::optional<protocol::RebuildProgress> progress) override;
   void SetDamagedPages(SegmentId segment, size_t count) override;
   std::vector<std::pair<SegmentId, DamagedPage>> TakeDamagedPages() override {
@@ -291,6 +292,17 @@ absl::Status StorageNodeImpl::BeginLogAt(SegmentId segment, IncarnationId incarn
   }
   RETURN_IF_ERROR(Written(store_->FlushPages()));
   return MoveLogStart(slot, to);
+}
+
+absl::Status StorageNodeImpl::DropOlderVersions(SegmentId segment,
+                                                std::span<const PageVersion> kept) {
+  constexpr size_t kPagesAtOnce = 256;
+  while (!kept.empty()) {
+    const std::span<const PageVersion> some = kept.first(std::min(kept.size(), kPagesAtOnce));
+    RETURN_IF_ERROR(Written(store_->DropOlderVersions(segment, some)));
+    kept = kept.subspan(some.size());
+  }
+  return absl::OkStatus();
 }
 
 void StorageNodeImpl::SetRebuild(SegmentId segment,

@@ -14,6 +14,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -142,6 +143,8 @@ class StorageNode {
   // Flushes page versions, then Segment::MoveLogStart.
   virtual absl::Status BeginLogAt(SegmentId segment, IncarnationId incarnation,
                                   const LogStart& to) = 0;
+  // SegmentStore::DropOlderVersions, for any number of them.
+  virtual absl::Status DropOlderVersions(SegmentId segment, std::span<const PageVersion> kept) = 0;
   // What Status() tells of a rebuild; nothing: there is none any more.
   virtual void SetRebuild(SegmentId segment, std::optional<protocol::RebuildProgress> progress) = 0;
   // How many damaged page versions are yet to be replaced, for Status().

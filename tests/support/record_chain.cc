@@ -112,6 +112,7 @@ std::string RecordChain::PageAt(PageNo page, Lsn at) const {
   std::string image(geometry_.page_bytes, '\0');
   for (const Entry& entry : edits_) {
     if (entry.edit.page == page && entry.lsn <= at) {
+      if (entry.edit.is_full_image) image.assign(image.size(), '\0');  // an empty one frees it
       image.replace(entry.edit.offset, entry.edit.bytes.size(), entry.edit.bytes);
     }
   }
