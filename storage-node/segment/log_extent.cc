@@ -5,11 +5,12 @@
 
 namespace sextant::storage {
 
-void LogExtent::Store(LogPosition position, Lsn last_lsn, uint64_t bytes) {
+void LogExtent::Store(LogPosition position, Lsn last_lsn, uint32_t bytes, uint32_t frees) {
   const LogPosition next = first_ + stored_.size();
   SEXTANT_CHECK(position >= next) << "position " << position << " is stored already";
   stored_.resize(stored_.size() + (position - next));
-  stored_.push_back({last_lsn, bytes});
+  stored_.push_back({last_lsn, bytes, frees});
+  frees_ += frees;
   bytes_ += bytes;
 }
 
@@ -20,12 +21,20 @@ LogPosition LogExtent::FirstNeeded(Lsn lsn) const {
 }
 
 bool LogExtent::HoldsBelow(Lsn lsn, uint64_t bytes) const {
+  return ReachesBelow(lsn, &Stored::bytes, bytes);
+}
+
+bool LogExtent::FreesBelow(Lsn lsn, uint64_t pages) const {
+  return frees_ >= pages && ReachesBelow(lsn, &Stored::frees, pages);
+}
+
+bool LogExtent::ReachesBelow(Lsn lsn, uint32_t Stored::*amount, uint64_t wanted) const {
   uint64_t sum = 0;
   for (const Stored& batch : stored_) {
-    if (sum >= bytes || batch.last_lsn > lsn) break;
-    sum += batch.bytes;
+    if (sum >= wanted || batch.last_lsn > lsn) break;
+    sum += batch.*amount;
   }
-  return sum >= bytes;
+  return sum >= wanted;
 }
 
 void LogExtent::DropBefore(LogPosition first) {
@@ -33,6 +42,7 @@ void LogExtent::DropBefore(LogPosition first) {
       << first << " outside [" << first_ << ", " << first_ + stored_.size() << "]";
   for (; first_ < first; first_ = first_.Next()) {
     bytes_ -= stored_.front().bytes;
+    frees_ -= stored_.front().frees;
     stored_.pop_front();
   }
 }

@@ -19,7 +19,8 @@ class LogExtent {
 
   // The batch of `bytes` at `position`, above every one before, holds records up to `last_lsn`.
   // Positions left out in between were damaged: they hold nothing.
-  void Store(LogPosition position, Lsn last_lsn, uint64_t bytes);
+  // `frees` of its records free their page.
+  void Store(LogPosition position, Lsn last_lsn, uint32_t bytes, uint32_t frees = 0);
 
   // The first position that is needed when records at or below `lsn` are not: what lies before it
   // may be dropped. One past the last stored, if none is.
@@ -27,6 +28,8 @@ class LogExtent {
   // Whether dropping what comes before FirstNeeded(lsn) gives back `bytes` or more; looks no
   // further than it must.
   bool HoldsBelow(Lsn lsn, uint64_t bytes) const;
+  // Whether it holds `pages` or more records that free their page.
+  bool FreesBelow(Lsn lsn, uint64_t pages) const;
   // Forgets the positions before `first`.
   void DropBefore(LogPosition first);
 
@@ -36,11 +39,13 @@ class LogExtent {
  private:
   struct Stored {
     Lsn last_lsn;
-    uint64_t bytes = 0;
+    uint32_t bytes = 0, frees = 0;
   };
+  bool ReachesBelow(Lsn lsn, uint32_t Stored::*amount, uint64_t wanted) const;
+
   LogPosition first_;
   std::deque<Stored> stored_;  // from first_ on, dense
-  uint64_t bytes_ = 0;
+  uint64_t bytes_ = 0, frees_ = 0;
 };
 
 }  // namespace sextant::storage

@@ -368,8 +368,11 @@ void Segment::Apply(PendingWrite write) {
 }
 
 void Segment::ApplyBatch(const PendingBatch& batch) {
+  const auto frees = std::ranges::count_if(batch.records, [this](const BatchRecord& record) {
+    return record.header.is_full_image && record.size < state_.descriptor.geometry.page_bytes;
+  });
   extent_.Store(batch.position, batch.records.empty() ? Lsn() : batch.records.back().header.lsn,
-                batch.stored_bytes);
+                static_cast<uint32_t>(batch.stored_bytes), static_cast<uint32_t>(frees));
   Learn(batch.header);
   if (batch.records.size() > 1) pages_.Prefetch(PagesOf(batch));
   for (const BatchRecord& record : batch.records) {

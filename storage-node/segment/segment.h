@@ -103,6 +103,9 @@ struct CollectOptions {
   // A round that would write more bytes of pages than it frees of log waits for more log, up to
   // this multiple of min_bytes. More records then share each page that it writes.
   uint64_t max_postponement = 4;
+  // Records that free pages take a few bytes. A round is also worth it if those pages are as large
+  // as the log that it waits for, or have this size.
+  uint64_t enough_freed_bytes = UINT64_MAX;
 };
 
 // What a round of collection makes (collect_round.h): a version as of `through` of each page that

@@ -27,14 +27,20 @@ std::optional<CollectPlan> Segment::PlanCollect(const CollectOptions& options) c
   // takes in all that lies below, however much that is.
   const Lsn least = log_.LastAtOrBelow(state_.read_floor);
   const Lsn through = std::max(log_.LastAtOrBelow(limit, options.max_records), least);
-  // A round that max_records cuts short would not grow by waiting.
-  const bool can_grow = through == log_.LastAtOrBelow(limit);
-  const uint64_t bytes_of_pages = pages_.page_count() * state_.descriptor.geometry.page_bytes;
-  const uint64_t wanted = can_grow ? BytesWorthARound(options, bytes_of_pages) : options.min_bytes;
   if (through > limit || through == log_.start() || log_start_due_.has_value() ||
-      MayLackWhatItHeld() || !extent_.HoldsBelow(through, wanted)) {
+      MayLackWhatItHeld()) {
     return std::nullopt;
   }
+  // A round that max_records cuts short would not grow by waiting. It counts with those that
+  // follow.
+  const Lsn last = log_.LastAtOrBelow(limit);
+  const uint64_t page_bytes = state_.descriptor.geometry.page_bytes;
+  const uint64_t wanted = through == last
+                              ? BytesWorthARound(options, pages_.page_count() * page_bytes)
+                              : options.min_bytes;
+  const uint64_t frees =
+      std::max<uint64_t>(std::min(wanted, options.enough_freed_bytes) / page_bytes, 1);
+  if (!extent_.HoldsBelow(last, wanted) && !extent_.FreesBelow(last, frees)) return std::nullopt;
   return CollectPlan{.through = through, .pages = pages_.PagesThrough(through)};
 }
 

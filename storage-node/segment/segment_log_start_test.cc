@@ -136,6 +136,28 @@ TEST(SegmentLogStart, ARoundThatWritesMoreThanItFreesWaitsForMoreLog) {
   EXPECT_TRUE(rig.segment().PlanCollect({.min_bytes = bytes + 1, .max_records = 3})) << "full";
 }
 
+TEST(SegmentLogStart, RoundsThatAreCutShortAreWorthItTogether) {
+  Rig rig = WithSixBatches();
+  const uint64_t bytes = rig.disk.log.begin()->second->size();
+  EXPECT_TRUE(rig.segment().PlanCollect({.min_bytes = 4 * bytes, .max_records = 1}));
+  EXPECT_FALSE(rig.segment().PlanCollect({.min_bytes = 4 * bytes + 1, .max_records = 1}));
+}
+
+TEST(SegmentLogStart, ARecordThatFreesAPageCountsAsThatPage) {
+  Rig rig;
+  std::vector<log::RedoRecord> frees;
+  for (uint64_t lsn = 1; lsn <= 3; ++lsn) {
+    frees.push_back(Redo(lsn, lsn - 1, {.prev_page = lsn - 1, .is_full_image = true}));
+    frees.back().payload.clear();
+  }
+  rig.Send(Batch(frees, {.vdl = 3, .pg_lsn_at_vdl = 3, .pgmrpl = 3, .held_by_all = 3}));
+  rig.Settle();
+  EXPECT_TRUE(rig.segment().PlanCollect({.min_bytes = 3 * kPageBytes}));
+  EXPECT_TRUE(rig.segment().PlanCollect({.min_bytes = 3 * kPageBytes, .max_records = 1}));
+  EXPECT_FALSE(rig.segment().PlanCollect({.min_bytes = 4 * kPageBytes}));
+  EXPECT_TRUE(rig.segment().PlanCollect({.enough_freed_bytes = 3 * kPageBytes}));
+}
+
 TEST(SegmentLogStart, ARoundThatFreesMoreThanItWritesDoesNotWait) {
   Rig rig;
   uint64_t stored = 0;

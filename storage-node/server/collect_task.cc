@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "common/base/status.h"
+#include "common/page/scratch.h"
 #include "common/rpc/logging.h"
 #include "storage-node/segment/read_back.h"
 
@@ -29,6 +30,7 @@ constexpr uint64_t kBytesOfShortRound = 16ull << 20;
 
 // The most that the read floor of an idle segment moves in one period.
 constexpr uint64_t kIdleRecords = 256;
+constexpr uint64_t kFreedBytesWhenIdle = 1ull << 20;
 
 CollectOptions ForRoom(CollectOptions options, uint64_t room, uint32_t page_bytes) {
   if (room >= kShortOfRoom) return options;
@@ -82,12 +84,16 @@ void CollectTask::Begin(Instant now) {
     {
       std::lock_guard<std::mutex> lock(slot->mutex);
       CollectOptions options = ForRoom(options_, room, slot->page_bytes);
-      if (IsIdle(slot->id, slot->segment.read_floor(), now)) options.max_postponement = 1;
+      if (IsIdle(slot->id, slot->segment.read_floor(), now)) {
+        options.max_postponement = 1;
+        options.enough_freed_bytes = kFreedBytesWhenIdle;
+      }
       plan = slot->segment.PlanCollect(options);
     }
     if (!plan.has_value()) continue;
     last_ = slot->id;
     slot_ = slot;
+    erased_ = 0;
     round_.emplace(*std::move(plan), options_.step_bytes / slot->page_bytes);
     return;
   }
@@ -109,7 +115,9 @@ absl::StatusOr<uint64_t> CollectTask::Carry() {
     case CollectRound::Step::kReadBack: {
       const std::span<const PageVersion> versions = round.versions();
       RETURN_IF_ERROR(round.ReadBack(ReadBackPages(store_, slot_->id, versions, round.through())));
-      return versions.size() * slot_->page_bytes;
+      const size_t erased = std::min(erased_, versions.size());
+      erased_ -= erased;
+      return (versions.size() - erased) * slot_->page_bytes;
     }
     case CollectRound::Step::kMoveLogStart:
       RETURN_IF_ERROR(outside_.move_log_start(slot_, round.to()));
@@ -133,8 +141,10 @@ absl::StatusOr<uint64_t> CollectTask::MakeVersions() {
   const std::span<const PageNo> pages = round_->pages();
   ASSIGN_OR_RETURN(const std::vector<SegmentReader::Version> versions,
                    reader_->MakeVersions(slot_, pages, round_->through()));
+  size_t erased = 0;  // their zeros are compressed, so only reading the old version counts
   for (size_t i = 0; i < pages.size(); ++i) {
     const SegmentReader::Version& version = versions[i];
+    erased += page::IsBlank(version.image.bytes) ? 1 : 0;
     if (version.is_new) {
       if (absl::Status status = store_->WritePage(slot_->id, pages[i], version.image);
           !status.ok()) {
@@ -145,7 +155,8 @@ absl::StatusOr<uint64_t> CollectTask::MakeVersions() {
     }
     RETURN_IF_ERROR(round_->Made(version.image.lsn, version.had_base));
   }
-  return 2 * pages.size() * slot_->page_bytes;
+  erased_ += erased;
+  return (2 * pages.size() - erased) * slot_->page_bytes;
 }
 
 void CollectTask::Failed(const absl::Status& why, Instant now) {

@@ -59,7 +59,8 @@ class CollectTask : public UpkeepTask {
 
   SegmentSlot* slot_ = nullptr;  // whose round it is
   std::optional<CollectRound> round_;
-  SegmentId last_;  // looked at last
+  size_t erased_ = 0;  // of the round's versions that have yet to be read back
+  SegmentId last_;     // looked at last
   Instant rests_until_;
   std::map<SegmentId, Pace> paces_;
 };

@@ -34,6 +34,13 @@ target_compile_definitions(disk_space_test PRIVATE SEXTANT_BIN_DIR="${SEXTANT_TE
                            SEXTANT_RELEASES="${PROJECT_SOURCE_DIR}/../shared/releases")
 add_dependencies(disk_space_test sextant_test_programs)
 
+# Trimmed records and freed pages, also on full disks.
+sextant_test(raw_space_test SOURCES raw_space_test.cc command.cc
+             DEPS sextant_client sextant_cluster sextant_testing nlohmann_json::nlohmann_json TIMEOUT 400 LABELS integration)
+target_compile_definitions(raw_space_test PRIVATE SEXTANT_BIN_DIR="${SEXTANT_TEST_PROGRAMS}"
+                           SEXTANT_RELEASES="${PROJECT_SOURCE_DIR}/../shared/releases")
+add_dependencies(raw_space_test sextant_test_programs)
+
 # Appends of the client library, by its channel and by gRPC.
 sextant_test(append_processes_test SOURCES append_processes_test.cc command.cc
              DEPS sextant_client sextant_cluster sextant_testing nlohmann_json::nlohmann_json
