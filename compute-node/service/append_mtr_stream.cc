@@ -1,6 +1,8 @@
 // See append_mtr_stream.h.
 #include "compute-node/service/append_mtr_stream.h"
 
+#include <algorithm>
+
 #include "common/rpc/nothing_done.h"
 #include "common/rpc/status.h"
 #include "compute-node/service/volume_wire.h"
@@ -17,6 +19,7 @@ AppendMtrStream* AppendMtrStream::Start(grpc::CallbackServerContext* context, Vo
                                         auth::Login login) {
   std::shared_ptr<AppendMtrStream> stream(new AppendMtrStream(context, std::move(use)));
   stream->self_ = stream;
+  stream->may_be_physical_ = auth::CheckMay(login.role, auth::Permission::kUseLog);
   stream->StartSendInitialMetadata();
   stream->StartRead(&stream->requests_);
   stream->backend().calls.Add(stream.get(), std::move(login));
@@ -25,6 +28,10 @@ AppendMtrStream* AppendMtrStream::Start(grpc::CallbackServerContext* context, Vo
 
 void AppendMtrStream::OnReadDone(bool ok) {
   // The end of a gRPC call waits for the reactions that are running.
+  if (ok && !may_be_physical_.ok() &&
+      std::ranges::any_of(requests_.mtrs(), &v1::AppendMtrRequest::physical)) {
+    End(may_be_physical_);
+  }
   if (ok) Take(BatchOf(requests_), /*bytes=*/0);
   std::lock_guard lock(mutex());
   is_reading_ = false;

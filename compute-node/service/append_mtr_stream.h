@@ -39,6 +39,7 @@ class AppendMtrStream final
   grpc::CallbackServerContext& context_;
   std::shared_ptr<AppendMtrStream> self_;  // until OnDone
   v1::AppendMtrBatch requests_;            // gRPC's, or OnReadDone's, while is_reading_
+  absl::Status may_be_physical_;           // by the caller's role
 
   // Guarded by the mutex.
   std::vector<page::AppendAnswer> ready_;  // kept for its memory

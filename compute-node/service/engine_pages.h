@@ -7,6 +7,7 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <optional>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -25,6 +26,11 @@ class EnginePages {
   void Find(bool is_physical, absl::Duration patience, Found found);
   // The same, and blocks.
   absl::StatusOr<raw::PageMap> Await(bool is_physical);
+  // nullopt: no Find has settled it yet.
+  std::optional<bool> is_raw() const {
+    const Kind kind = kind_;
+    return kind == Kind::kUnsettled ? std::nullopt : std::optional(kind == Kind::kRaw);
+  }
 
  private:
   enum class Kind : uint8_t { kUnsettled, kPlain, kRaw };

@@ -88,7 +88,8 @@ grpc::ServerUnaryReactor* LogService::Commit(grpc::CallbackServerContext* contex
                                              compute::RoomUse room, Change change,
                                              std::function<void(uint64_t)> committed) {
   auth::Login login;
-  absl::StatusOr<VolumeUse> taken = volumes_.TakeOfWriter(*context, &login);
+  absl::StatusOr<VolumeUse> taken =
+      volumes_.TakeOfWriter(*context, auth::Permission::kWriteRows, &login);
   if (!taken.ok()) {
     rpc::SayNothingWasDone(context);
     return FinishNow(context, taken.status());
@@ -170,7 +171,7 @@ grpc::ServerUnaryReactor* LogService::Delete(grpc::CallbackServerContext* contex
 grpc::ServerWriteReactor<v1::ReadLogRecordsResponse>* LogService::Read(
     grpc::CallbackServerContext* context, const v1::ReadLogRecordsRequest* request) {
   auth::Login login;
-  absl::StatusOr<VolumeUse> use = volumes_.Take(*context, &login);
+  absl::StatusOr<VolumeUse> use = volumes_.Take(*context, auth::Permission::kReadRows, &login);
   if (!use.ok()) {
     return new RefusedCall<grpc::ServerWriteReactor<v1::ReadLogRecordsResponse>>(use.status());
   }
@@ -181,7 +182,7 @@ grpc::ServerUnaryReactor* LogService::List(grpc::CallbackServerContext* context,
                                            const v1::ListLogsRequest* request,
                                            v1::ListLogsResponse* response) {
   auth::Login login;
-  absl::StatusOr<VolumeUse> taken = volumes_.Take(*context, &login);
+  absl::StatusOr<VolumeUse> taken = volumes_.Take(*context, auth::Permission::kReadRows, &login);
   if (!taken.ok()) return FinishNow(context, taken.status());
   grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
   pool().Post(

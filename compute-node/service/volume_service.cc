@@ -3,6 +3,7 @@
 #include "compute-node/service/volume_service.h"
 
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "common/base/status.h"
@@ -22,6 +23,14 @@
 
 namespace sextant::server {
 namespace {
+
+using auth::Permission;
+
+// The pages as they are stored include those of the users.
+template <typename Request>
+Permission NeededFor(const Request& request, Permission for_engine = Permission::kReadRows) {
+  return request.physical() ? Permission::kUseLog : for_engine;
+}
 
 // How long the client waits, if it has set a deadline.
 absl::Duration PatienceOf(const grpc::ServerContextBase& context) {
@@ -85,22 +94,39 @@ absl::StatusOr<VolumeUse> VolumeService::TakeAsExpected(const Expectation& expec
   return use;
 }
 
+// The users were read from the volume, so its first page is written and nearly always cached.
+absl::Status VolumeService::CheckUsable(const auth::Login& login) {
+  const absl::Status may = auth::CheckMay(login.role, Permission::kUseLog);
+  if (may.ok()) return may;
+  ASSIGN_OR_RETURN(VolumeUse taken, backend_.Take());
+  const auto use = std::make_shared<VolumeUse>(std::move(taken));
+  EnginePages& pages = (*use)->engine_pages;
+  pages.Find(/*is_physical=*/false, (*use)->options.commit_timeout, [use](const auto&) {});
+  const std::optional<bool> is_raw = pages.is_raw();
+  if (!is_raw.has_value()) return absl::UnavailableError("this node is opening the volume: retry");
+  return *is_raw ? absl::OkStatus() : may;
+}
+
 absl::StatusOr<VolumeUse> VolumeService::Take(const grpc::ServerContextBase& context,
-                                              auth::Login* login) {
-  ASSIGN_OR_RETURN(*login, Admit(authenticator_, context, auth::Permission::kUseLog));
+                                              Permission in_raw, auth::Login* login) {
+  ASSIGN_OR_RETURN(*login, Admit(authenticator_, context, Permission::kSeeStatus));
+  RETURN_IF_ERROR(CheckUsable(*login));
+  RETURN_IF_ERROR(auth::CheckMay(login->role, in_raw));
   return TakeAsExpected(ExpectationOf(context));
 }
 
 absl::StatusOr<VolumeUse> VolumeService::AdmitAppends(const Proof& proof,
                                                       const Expectation& expected,
                                                       auth::Login* login) {
-  ASSIGN_OR_RETURN(*login, Admit(authenticator_, proof, auth::Permission::kUseLog));
+  ASSIGN_OR_RETURN(*login, Admit(authenticator_, proof, Permission::kSeeStatus));
+  RETURN_IF_ERROR(CheckUsable(*login));
+  RETURN_IF_ERROR(auth::CheckMay(login->role, Permission::kWriteRows));
   return OnlyOfWriter(TakeAsExpected(expected));
 }
 
 absl::StatusOr<VolumeUse> VolumeService::TakeOfWriter(const grpc::ServerContextBase& context,
-                                                      auth::Login* login) {
-  return OnlyOfWriter(Take(context, login));
+                                                      Permission in_raw, auth::Login* login) {
+  return OnlyOfWriter(Take(context, in_raw, login));
 }
 
 void VolumeService::AwaitUnused(VolumeBackend* backend, absl::Duration patience) {
@@ -113,7 +139,7 @@ grpc::ServerUnaryReactor* VolumeService::GetVolume(grpc::CallbackServerContext* 
                                                    const v1::GetVolumeRequest* request,
                                                    v1::GetVolumeResponse* response) {
   auth::Login login;
-  absl::StatusOr<VolumeUse> use = Take(*context, &login);
+  absl::StatusOr<VolumeUse> use = Take(*context, NeededFor(*request), &login);
   if (!use.ok()) return FinishNow(context, use.status());
   compute::ServedVolume& volume = (*use)->volume;
   if (const absl::Status open = volume.CheckOpen(); !open.ok()) return FinishNow(context, open);
@@ -142,7 +168,8 @@ grpc::ServerUnaryReactor* VolumeService::Append(grpc::CallbackServerContext* con
                                                 const v1::AppendMtrRequest* request,
                                                 v1::AppendMtrResponse* response) {
   auth::Login login;
-  absl::StatusOr<VolumeUse> taken = TakeOfWriter(*context, &login);
+  absl::StatusOr<VolumeUse> taken =
+      TakeOfWriter(*context, NeededFor(*request, Permission::kWriteRows), &login);
   if (!taken.ok()) {
     rpc::SayNothingWasDone(context);
     return FinishNow(context, taken.status());
@@ -177,7 +204,7 @@ grpc::ServerUnaryReactor* VolumeService::Append(grpc::CallbackServerContext* con
 grpc::ServerBidiReactor<v1::AppendMtrBatch, v1::AppendMtrAnswers>* VolumeService::AppendStream(
     grpc::CallbackServerContext* context) {
   auth::Login login;
-  absl::StatusOr<VolumeUse> use = TakeOfWriter(*context, &login);
+  absl::StatusOr<VolumeUse> use = TakeOfWriter(*context, Permission::kWriteRows, &login);
   if (use.ok() && has_append_channel_) {
     context->AddInitialMetadata(channel::kAppendChannelKey,
                                 channel::AppendChannelValue(rpc::IsTlsOn()));
@@ -192,7 +219,7 @@ grpc::ServerUnaryReactor* VolumeService::ReadPage(grpc::CallbackServerContext* c
                                                   const v1::ReadPageRequest* request,
                                                   v1::ReadPageResponse* response) {
   auth::Login login;
-  absl::StatusOr<VolumeUse> taken = Take(*context, &login);
+  absl::StatusOr<VolumeUse> taken = Take(*context, NeededFor(*request), &login);
   if (!taken.ok()) return FinishNow(context, taken.status());
   auto use = std::make_shared<VolumeUse>(*std::move(taken));
   const SharedUse held = use;  // as in FinishWhenCurrent
@@ -234,7 +261,7 @@ grpc::ServerWriteReactor<v1::TailResponse>* VolumeService::Tail(
   const bool is_node = request->with_times() && request->consumer().empty() && !rpc::IsTlsOn();
   auth::Login login{.is_by_certificate = is_node};
   absl::StatusOr<VolumeUse> use = is_node ? OnlyOfWriter(TakeAsExpected(ExpectationOf(*context)))
-                                          : TakeOfWriter(*context, &login);
+                                          : TakeOfWriter(*context, NeededFor(*request), &login);
   if (use.ok()) {
     return TailStream::Start(context, *std::move(use), *request, std::move(login), &consumers_);
   }
@@ -244,7 +271,7 @@ grpc::ServerWriteReactor<v1::TailResponse>* VolumeService::Tail(
 grpc::ServerWriteReactor<v1::ScanResponse>* VolumeService::Scan(
     grpc::CallbackServerContext* context, const v1::ScanRequest* request) {
   auth::Login login;
-  absl::StatusOr<VolumeUse> use = Take(*context, &login);
+  absl::StatusOr<VolumeUse> use = Take(*context, NeededFor(*request), &login);
   if (use.ok()) return ScanStream::Start(context, *std::move(use), *request, std::move(login));
   return new RefusedCall<grpc::ServerWriteReactor<v1::ScanResponse>>(use.status());
 }
@@ -252,7 +279,7 @@ grpc::ServerWriteReactor<v1::ScanResponse>* VolumeService::Scan(
 grpc::ServerWriteReactor<v1::ScanWrittenResponse>* VolumeService::ScanWritten(
     grpc::CallbackServerContext* context, const v1::ScanWrittenRequest* request) {
   auth::Login login;
-  absl::StatusOr<VolumeUse> use = Take(*context, &login);
+  absl::StatusOr<VolumeUse> use = Take(*context, NeededFor(*request), &login);
   if (use.ok()) return WrittenStream::Start(context, *std::move(use), *request, std::move(login));
   return new RefusedCall<grpc::ServerWriteReactor<v1::ScanWrittenResponse>>(use.status());
 }
@@ -260,7 +287,7 @@ grpc::ServerWriteReactor<v1::ScanWrittenResponse>* VolumeService::ScanWritten(
 grpc::ServerWriteReactor<v1::HoldResponse>* VolumeService::Hold(
     grpc::CallbackServerContext* context, const v1::HoldRequest* request) {
   auth::Login login;
-  absl::StatusOr<VolumeUse> use = Take(*context, &login);
+  absl::StatusOr<VolumeUse> use = Take(*context, Permission::kReadRows, &login);
   if (use.ok()) return HoldStream::Start(context, *std::move(use), *request, std::move(login));
   return new RefusedCall<grpc::ServerWriteReactor<v1::HoldResponse>>(use.status());
 }

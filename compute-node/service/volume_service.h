@@ -46,11 +46,13 @@ class VolumeService final : public v1::VolumeService::CallbackService {
 
   // For streams of another protocol, which add themselves to the backend's calls.
   absl::StatusOr<VolumeUse> TakeBackend() { return backend_.Take(); }
-  // For whoever may use the log. `login`: who that is.
-  absl::StatusOr<VolumeUse> Take(const grpc::ServerContextBase& context, auth::Login* login);
+  // For a caller with the permission `in_raw` if the volume is raw, and else only for one that may
+  // use the log, which has the users' hashes. `login`: who that is.
+  absl::StatusOr<VolumeUse> Take(const grpc::ServerContextBase& context, auth::Permission in_raw,
+                                 auth::Login* login);
   // For what a reader does not do: it names the writer.
   absl::StatusOr<VolumeUse> TakeOfWriter(const grpc::ServerContextBase& context,
-                                         auth::Login* login);
+                                         auth::Permission in_raw, auth::Login* login);
   // For AppendChannel: lets in whom AppendStream would. `login`: who that is.
   absl::StatusOr<VolumeUse> AdmitAppends(const Proof& proof, const Expectation& expected,
                                          auth::Login* login);
@@ -83,6 +85,8 @@ class VolumeService final : public v1::VolumeService::CallbackService {
  private:
   // Unless the call expects another node or role.
   absl::StatusOr<VolumeUse> TakeAsExpected(const Expectation& expected);
+  // Lets a user who may not use the log go on only if the volume is raw.
+  absl::Status CheckUsable(const auth::Login& login);
 
   auth::Authenticator* const authenticator_;
   const std::string node_;

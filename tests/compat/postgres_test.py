@@ -132,7 +132,7 @@ class SecureClusterTest(Case):
         cls.cluster.sextant("database", "create", "wal", "--engine", "raw")
         login = sandbox.folder / "login"
         login.touch(0o600)
-        login.write_text(cls.cluster.sextant("user", "add", "pg", "--role", "admin", "--database", "wal").stdout)
+        login.write_text(cls.cluster.sextant("user", "add", "pg", "--role", "writer", "--database", "wal").stdout)
         databases = json.loads(cls.cluster.sextant("database", "list", "--output", "json").stdout)
         endpoints = next(database for database in databases["databases"] if database["name"] == "wal")["endpoints"]
         cls.volume = ["--tls-ca", cls.cluster.folder / "tls" / "ca.pem", "--login-file", login,

@@ -58,11 +58,23 @@ TEST_F(RawDatabaseTest, UsersOfASecureDatabaseHoldThroughAPromotion) {
   ASSERT_TRUE(Succeeds(Run("database create", "events --engine raw --readers 1")));
   const std::vector<std::string> nodes = NodesOf("/databases/events");
   LogInAsNew("root", "admin");
-  LogInAsNew("wri", "writer");
-  EXPECT_THAT(client::RecordLogs(nodes).Open("orders").status(),
-              testing::StatusIs(absl::StatusCode::kPermissionDenied, HasSubstr("admin")));
+  const auto needs = [](const char* role) {
+    return testing::StatusIs(absl::StatusCode::kPermissionDenied, HasSubstr(role));
+  };
+  const std::vector<client::PageEdit> edit = {{.page = 1, .ranges = {{.bytes = "x"}}}};
+  LogInAsNew("rea", "reader");
+  EXPECT_OK(client::RecordLogs(nodes).List());
+  EXPECT_OK(client::Volume(nodes).ReadPage(0));
+  EXPECT_THAT(client::RecordLogs(nodes).Open("orders").status(), needs("writer"));
+  EXPECT_THAT(client::Volume(nodes).Append(edit).status(), needs("writer"));
 
-  LogInAsNew("ada", "admin");
+  LogInAsNew("ada", "writer");
+  client::Volume stored(nodes, {.is_physical = true});
+  EXPECT_THAT(stored.ReadPage(0).status(), needs("admin"));
+  EXPECT_THAT(stored.Append(edit).status(), needs("admin"));
+  std::promise<absl::Status> streamed;
+  stored.AppendAsync(edit, [&streamed](const auto& lsn) { streamed.set_value(lsn.status()); });
+  EXPECT_THAT(streamed.get_future().get(), needs("admin"));
   client::RecordLogs logs(nodes);
   const auto writer = logs.Open("orders");
   ASSERT_OK(writer);
@@ -90,7 +102,7 @@ TEST_F(RawDatabaseTest, UsersOfASecureDatabaseHoldThroughAPromotion) {
   EXPECT_THAT(waiting.get().code(), ::testing::AnyOf(absl::StatusCode::kUnauthenticated,
                                                      absl::StatusCode::kPermissionDenied));
   EXPECT_FALSE((*writer)->Append({.records = {"never"}}).ok());
-  LogInAsNew("bob", "admin");
+  LogInAsNew("bob", "reader");
   client::RecordLogs again(nodes);
   EXPECT_EQ(ReadAll(again), (Records{"one", "two"}));
 }
