@@ -27,7 +27,8 @@ absl::Status CheckIsUnused(const client::Page& first) {
   if (raw::IsRawHeader(first.bytes)) {
     return absl::FailedPreconditionError(
         "the volume is raw already, and an import or restore needs one that was never written: "
-        "create the database or cluster without `--engine raw`. It becomes raw if the copy is");
+        "create the database or cluster without `--engine raw`. A copy of a raw volume makes it "
+        "raw");
   }
   return absl::FailedPreconditionError(
       "the volume already holds a database, and an import needs an empty volume: create a new "

@@ -166,7 +166,8 @@ absl::StatusOr<LocalMachines> ResolveForVerb(const GlobalOptions& options, const
                                              const std::vector<std::string>& targets) {
   if (options.database.empty()) return ResolveMachines(list, targets);
   return absl::InvalidArgumentError(
-      "--database does not work with machines, which run the nodes of all databases");
+      "--database does not work with machines, which run the nodes of all databases: "
+      "leave it out, and unset SEXTANT_DATABASE");
 }
 
 }  // namespace

@@ -34,6 +34,7 @@ constexpr int kExitBySignal = 128;  // and the signal's number
 struct LogFlags {
   std::string log, cursor;
   std::string file = "-";
+  std::string reads_from = "writer";
   std::optional<uint64_t> position, limit;
   bool is_binary = false, follows = false, is_forced = false, removes = false;
   bool is_confirmed = false;
@@ -180,7 +181,11 @@ int RunLogVerb(const GlobalOptions& options, const LogFlags& flags, const LogVer
   if (const absl::Status mode = CheckMode(options, "log"); !mode.ok()) return Fail(mode);
   const absl::StatusOr<std::vector<std::string>> endpoints = ComputeEndpoints(options);
   if (!endpoints.ok()) return Fail(endpoints.status());
-  client::RecordLogs logs(*endpoints, {.patience = absl::Milliseconds(flags.patience_ms)});
+  const client::Preference preference = flags.reads_from == "reader" ? client::Preference::kReader
+                                        : flags.reads_from == "any"  ? client::Preference::kAny
+                                                                     : client::Preference::kWriter;
+  client::RecordLogs logs(
+      *endpoints, {.preference = preference, .patience = absl::Milliseconds(flags.patience_ms)});
   return verb({options, flags, &logs});
 }
 
@@ -228,12 +233,14 @@ class LogVerbs {
     AddLogNumber(verb, "--limit", &flags_->limit, "Ends after this many records.");
     verb->add_flag("--binary", flags_->is_binary,
                    "Writes records to a file or a pipe without escapes.");
+    AddReadsFrom(verb);
   }
 
   void AddUpkeep() {
-    Add("list", "Shows the logs, and how far each cursor is behind.", WithLogExitCode(LogListVerb))
-        ->get_option("log")
-        ->required(false);
+    CLI::App* const list = Add("list", "Shows the logs, and how far each cursor is behind.",
+                               WithLogExitCode(LogListVerb));
+    list->get_option("log")->required(false);
+    AddReadsFrom(list);
     CLI::App* const trim = Add("trim", "Discards the records before a position.", LogTrimVerb);
     AddLogNumber(trim, "--before", &flags_->position, "The first position to keep.")->required();
     trim->add_flag("--force", flags_->is_forced,
@@ -260,6 +267,14 @@ class LogVerbs {
       cli->run = [cli, flags, run] { return RunLogVerb(cli->options, *flags, run); };
     });
     return verb;
+  }
+
+  void AddReadsFrom(CLI::App* verb) {
+    verb->add_option("--reads-from", flags_->reads_from,
+                     "Nodes that answer: writer, reader or any. The last two may be behind, and "
+                     "also serve in a following region.")
+        ->check(CLI::IsMember({"writer", "reader", "any"}))
+        ->capture_default_str();
   }
 
   CLI::App* const noun_;

@@ -76,7 +76,10 @@ void PrintRestoredPostgres(const postgres::RestoreOptions& options,
                                 : "the old server is fenced\n")
             << "start PostgreSQL " << restored.major_version << " as the folder's owner: pg_ctl -D "
             << options.folder << " start\n";
-  if (options.is_copy) return;
+  if (options.is_copy) {
+    std::cout << "beside the original server, give it another port: -o \"-p PORT\"\n";
+    return;
+  }
   std::cout << (options.is_unprotected
                     ? "its commits are not protected: they do not wait for Sextant\n"
                     : "its commits wait until `sextant postgres attach` runs for it\n");
@@ -160,7 +163,7 @@ absl::Status ShowPostgres(const PostgresCall& call) {
   for (const auto& backup : json["backups"]) {
     std::cout << "backup      " << text(backup["id"]) << " of " << text(backup["time"])
               << ", timeline " << text(backup["timeline"]) << ", "
-              << (backup["bytes"].get<uint64_t>() >> 20) << " MiB\n";
+              << (backup["bytes"].get<uint64_t>() >> 20) << " MiB before compression\n";
   }
   return absl::OkStatus();
 }

@@ -64,6 +64,7 @@ class Attachment {
     ASSIGN_OR_RETURN(const Stored stored, store_->Load());
     ASSIGN_OR_RETURN(const ServerFacts server, connection->Describe());
     ASSIGN_OR_RETURN(const Admission admission, Admit(stored, server));
+    RETURN_IF_ERROR(store_->CheckWritable());  // or the slot would keep WAL for nobody
     WalStream stream(connection.get(), admission, standby_);
     RETURN_IF_ERROR(stream.Start());
 

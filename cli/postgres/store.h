@@ -40,6 +40,8 @@ class Store {
   // --- These fence nobody.
   absl::StatusOr<std::optional<Catalog>> LoadCatalog();
   absl::StatusOr<Stored> Load();
+  // Whether the login may change the logs. It deletes one that never exists.
+  absl::Status CheckWritable() { return logs_.Delete(Log("none")); }
   // The same, but NOT_FOUND with the names that exist if there is no catalog.
   absl::StatusOr<Stored> LoadExisting();
   absl::StatusOr<WalChunk> ChunkAt(uint64_t position);

@@ -6,6 +6,7 @@ import json
 import os
 import shutil
 import signal
+import subprocess
 import unittest
 
 import postgres_servers
@@ -302,6 +303,17 @@ class SecureClusterTest(Case):
         self.write_segments(server, 3)
         self.assertIn("would have a gap", self.attach(server).await_failure())
         self.assert_words(self.restore(), "ab")
+
+    def test_a_login_that_may_only_read_leaves_no_slot(self):
+        server = self.copy_of(self.template).start()
+        login = self.sandbox.folder / "reader"
+        login.touch(0o600)
+        login.write_text(self.cluster.sextant("user", "add", "rea", "--role", "reader", "--database", "wal").stdout)
+        volume = [login if word == self.volume[3] else word for word in self.volume]
+        refused = subprocess.run([support.BIN / "sextant", "postgres", "attach", "--name", self.name, *volume,
+                                  server.address], capture_output=True, text=True, timeout=120)
+        self.assertIn("requires the role writer", refused.stderr)
+        self.assertEqual(server.sql("SELECT count(*) FROM pg_replication_slots"), "0")
 
     def test_a_tablespace_is_refused_and_no_replay_writes_to_it(self):
         server, attach = self.protected("--backup-wal-size", "2MiB")

@@ -160,6 +160,9 @@ TEST_F(RawDatabaseTest, ARegionHasTheRecordsAndTheFreedPagesAndTakesOver) {
   ASSERT_OK((*writer)->Append({.records = {written.emplace_back("four")}}));
   client::RecordLogs old_primary(NodesOf("/eu"), there);
   EXPECT_TRUE(Await([&] { return ReadAll(old_primary) == written; }));
+  ASSERT_TRUE(Succeeds(In("us", "cluster kill all")));
+  EXPECT_EQ(In("eu", "log read orders --from 3 --reads-from any").text, "four\n");
+  ASSERT_TRUE(Succeeds(In("us", "cluster up")));
   // A new process has no cache, and eu cannot help.
   ASSERT_TRUE(Succeeds(In("eu", "cluster kill all")));
   ASSERT_TRUE(Succeeds(In("us", "cluster kill writer")));
