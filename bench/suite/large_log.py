@@ -11,6 +11,7 @@ import base64
 import contextlib
 import os
 import pathlib
+import re
 import subprocess
 import sys
 import tempfile
@@ -19,7 +20,6 @@ import zlib
 from collections.abc import Iterator
 
 import children
-import machine
 
 MIB = 1 << 20
 BLOCK_BYTES = 4 * MIB
@@ -38,7 +38,8 @@ def blocks_of_lines(records: int, record_bytes: int) -> Iterator[bytes]:
 
 
 def peak_mib(pid: int) -> int:
-    return int(machine.field(f"/proc/{pid}/status", r"^VmHWM:\s+(\d+) kB") or 0) // 1024
+    found = re.search(r"VmHWM:\s+(\d+) kB", pathlib.Path(f"/proc/{pid}/status").read_text())
+    return int(found[1]) // 1024 if found else 0
 
 
 class LargeLog:
@@ -90,7 +91,7 @@ class LargeLog:
         self.tools.sextant(self.folder, "log", "trim", "large", "--before", str(records))
         print(f"  trim: {time.monotonic() - began:.2f} s", flush=True)
         children.wait_until(lambda: self.disk_mib() < max(full // 10, 256), SHRINK_SECONDS, interval=2)
-        print(f"  folder of a storage node: {full} MiB, and {self.disk_mib()} MiB after {time.monotonic() - began:.0f} s")
+        print(f"  a storage node: {full} MiB, and {self.disk_mib()} MiB after {time.monotonic() - began:.0f} s")
 
     def check_memory(self) -> None:
         peaks = {name: peak_mib(node["pid"]) for name, node in self.tools.nodes(self.folder).items()}

@@ -146,9 +146,11 @@ absl::StatusOr<ClusterState> CreateState(const std::string& dir,
 }
 
 // A local cluster never uses a fleet file, and release a761f1c refuses a folder that names a
-// feature which its programs lack.
-Names OfLocalCluster(Names features) {
+// feature which its programs lack. So raw volumes are named only once there has been one.
+Names OfLocalCluster(Names features, const Names& recorded = {}) {
   std::erase(features, feature::kFleet);
+  if (std::ranges::count(recorded, feature::kRawVolumes) == 0)
+    std::erase(features, feature::kRawVolumes);
   return features;
 }
 
@@ -396,12 +398,12 @@ absl::Status LocalCluster::UsePrograms(const std::string& folder, Names features
   const std::string now = state_.is_stopped() ? state_.programs : RunningPrograms();
   if (!now.empty() && now != next.folder) state_.programs_before = now;
   state_.programs = folder;
-  state_.features = OfLocalCluster(std::move(features));
+  state_.features = OfLocalCluster(std::move(features), state_.features.value_or(Names()));
   return SaveState(dir_, &state_);
 }
 
 absl::Status LocalCluster::RecordFeatures(Names features) {
-  features = OfLocalCluster(std::move(features));
+  features = OfLocalCluster(std::move(features), state_.features.value_or(Names()));
   if (state_.features == features) return absl::OkStatus();
   RETURN_IF_ERROR(EnsureOwnAddresses());  // saving the state forgets that the folder is a copy
   state_.features = std::move(features);

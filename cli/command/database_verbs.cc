@@ -68,7 +68,7 @@ absl::Status CreateWithEngine(const GlobalOptions& options, const DatabaseVerbFl
   if (flags.engine != kRawEngine) return cluster->Create(wanted, deadline);
   // This only saves an empty database: main may be down, or need a login.
   const absl::StatusOr<GlobalOptions> main = cluster->OptionsOf(kMainDatabase);
-  absl::Status known = main.ok() ? CheckNodesKnowRaw(*main) : main.status();
+  absl::Status known = main.ok() ? PrepareNodesForRaw(*main) : main.status();
   if (absl::IsFailedPrecondition(known)) return known;
   absl::Status status = cluster->Create(wanted, deadline);
   const bool resumes = absl::IsAlreadyExists(status) && MayLackOnlyMark(options, flags.name);

@@ -8,12 +8,16 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "backup/files/raw_volume.h"
+#include "cli/cluster/cluster_state.h"
+#include "cli/cluster/programs.h"
 #include "cli/command/compute_nodes.h"
+#include "cli/command/named_databases.h"
 #include "cli/fleet/client/remote_cluster.h"
 #include "cli/fleet/core/reports.h"
 #include "client/admin/status_client.h"
 #include "client/volume.h"
 #include "common/base/database.h"
+#include "common/base/features.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/poll.h"
@@ -37,6 +41,21 @@ std::vector<std::string> StorageAddressesOf(const GlobalOptions& options,
     }
   }
   return {addresses.begin(), addresses.end()};
+}
+
+// Earlier programs then refuse to start the cluster. Agents check their programs themselves.
+absl::Status RecordRawVolume(const GlobalOptions& options) {
+  if (options.remote != nullptr) return absl::OkStatus();
+  const std::string dir = WholeCluster(options.dir);
+  absl::StatusOr<ClusterState> state = LoadState(dir);
+  if (!state.ok() ||
+      (!options.endpoints.empty() && options.endpoints != state->ComputeAddresses())) {
+    return absl::OkStatus();
+  }
+  ASSIGN_OR_RETURN(FeatureSet features, RecordedFeatures(*state));
+  if (!features.insert(feature::kRawVolumes).second) return absl::OkStatus();
+  state->features.emplace(features.begin(), features.end());
+  return SaveState(dir, &*state);
 }
 
 // Readers and mirrors get the mark a moment after the writer. One that is late catches up alone.
@@ -65,7 +84,7 @@ absl::Status RefuseWithRaw(const std::string& engine, const char* flag, bool is_
   return absl::InvalidArgumentError(Text("--engine raw does not work with ", flag));
 }
 
-absl::Status CheckNodesKnowRaw(const GlobalOptions& options) {
+absl::Status PrepareNodesForRaw(const GlobalOptions& options) {
   ASSIGN_OR_RETURN(const std::vector<ComputeNodeAnswer> answers, AskAllComputeNodes(options));
   std::set<std::string> older;
   for (const ComputeNodeAnswer& answer : answers) {
@@ -77,7 +96,7 @@ absl::Status CheckNodesKnowRaw(const GlobalOptions& options) {
        admin::AskStorageNodesOf(NamedVolume(0), StorageAddressesOf(options, answers))) {
     if (node.ok() && !node->knows_raw_volumes()) older.insert(node->node());
   }
-  if (older.empty()) return absl::OkStatus();
+  if (older.empty()) return RecordRawVolume(options);
   return absl::FailedPreconditionError(
       Text("these nodes run a release without raw volumes: ", absl::StrJoin(older, ", "),
            ". Run `sextant cluster upgrade` first"));
@@ -93,7 +112,7 @@ absl::Status ApplyEngine(const GlobalOptions& options, const std::string& engine
     return absl::FailedPreconditionError(
         "this database is a raw volume, and stays one: leave --engine out");
   }
-  RETURN_IF_ERROR(CheckNodesKnowRaw(options));
+  RETURN_IF_ERROR(PrepareNodesForRaw(options));
   RETURN_IF_ERROR(backup::MakeRawVolume(endpoints));
   AwaitMarkEverywhere(endpoints, std::min(deadline, absl::Now() + kEngineTimeout));
   return absl::OkStatus();

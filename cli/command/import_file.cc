@@ -19,7 +19,7 @@ absl::StatusOr<backup::CopiedDatabase> ImportAnyFile(const GlobalOptions& option
     return backup::ImportVolume(writer, file, meter.ForBytes());
   }
   ASSIGN_OR_RETURN(const backup::SparseFile file, backup::SparseFile::Open(path, meter.ForBytes()));
-  if (file.is_raw()) RETURN_IF_ERROR(CheckNodesKnowRaw(options));
+  if (file.is_raw()) RETURN_IF_ERROR(PrepareNodesForRaw(options));
   return backup::ImportVolume(writer, file, meter.ForBytes());
 }
 

@@ -127,7 +127,7 @@ absl::StatusOr<backup::CopiedDatabase> RestoreCluster(const NewCluster& wanted,
               << AuthorityPath(cluster.dir()) << "\n";
   }
   const std::vector<std::string> nodes = cluster.state().ComputeAddresses();
-  RETURN_IF_ERROR(ImportRestored(scratch, database, {.endpoints = nodes},
+  RETURN_IF_ERROR(ImportRestored(scratch, database, {.dir = cluster.dir(), .endpoints = nodes},
                                  cluster.state().writer().listen, nodes));
   return database;
 }

@@ -58,13 +58,13 @@ class Attachment {
 
   // Opens the logs only for a server that has passed every check, because that fences their writer.
   absl::Status RunSession() {
+    RETURN_IF_ERROR(store_->CheckWritable());  // or the slot would keep WAL for nobody
     std::atomic<bool> stop = false;
     ASSIGN_OR_RETURN(const std::unique_ptr<Connection> connection,
                      Connection::Open(options_.connection_string, standby_, &stop));
     ASSIGN_OR_RETURN(const Stored stored, store_->Load());
     ASSIGN_OR_RETURN(const ServerFacts server, connection->Describe());
     ASSIGN_OR_RETURN(const Admission admission, Admit(stored, server));
-    RETURN_IF_ERROR(store_->CheckWritable());  // or the slot would keep WAL for nobody
     WalStream stream(connection.get(), admission, standby_);
     RETURN_IF_ERROR(stream.Start());
 

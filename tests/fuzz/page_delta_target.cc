@@ -14,6 +14,7 @@ namespace {
 // The page after `payload`, byte by byte; nullopt where the payload is malformed.
 std::optional<std::string> Model(std::string_view payload, bool is_full_image, std::string page) {
   if (is_full_image) {
+    if (payload.empty()) return std::string(page.size(), '\0');
     if (payload.size() != page.size()) return std::nullopt;
     return std::string(payload);
   }

@@ -182,6 +182,10 @@ TEST_F(RawDatabaseTest, AnOlderReleaseGetsNoRawVolume) {
   EXPECT_TRUE(Succeeds(Run("cluster upgrade", check)));
   ASSERT_TRUE(Succeeds(Run("database create", "events --engine raw")));
   ExpectRefused(Run("cluster upgrade", check + " --force"), "fail to read them: events");
+  ASSERT_TRUE(Succeeds(Run("cluster down")));
+  const auto started = RunCommand(Text(old, "/sextant cluster up --dir ", dir()));
+  EXPECT_THAT(started.errors + started.output, HasSubstr("lack: raw-volumes"));
+  ASSERT_TRUE(Succeeds(Run("cluster up")));
   ASSERT_TRUE(Succeeds(Run("database drop", "events --yes")));
   EXPECT_TRUE(Succeeds(Run("cluster upgrade", check)));
 }
