@@ -74,7 +74,7 @@ class BinlogTest(BinlogCase):
         self.assert_refused("not the start of an event", self.address(), (file, end - 1))
         self.assert_refused("first offset", self.address(), (file, 0))
         self.assert_refused("ahead of this node", self.address(), (file, end + 100))
-        self.assert_refused("ahead of this node", self.address(), (f"{stem}.{int(lsn) + 1000:012}", 4))
+        self.assert_refused("ahead of this node", self.address(), (f"{stem}.{int(lsn) + 10**9:012}", 4))
         self.assert_refused("not that of a commit", self.address("reader-1"), (f"{stem}.{int(lsn) - 1:012}", 4))
         self.assert_refused("not of this volume", self.address(), (f"sextant-{'0' * 16}.{lsn}", 4))
         self.assert_refused("not of this volume", self.address(), ("mysql-bin.000001", 4))
