@@ -9,6 +9,7 @@
 #include "common/base/status.h"
 #include "common/rpc/nothing_done.h"
 #include "compute-node/records/catalog.h"
+#include "compute-node/service/log_description.h"
 #include "compute-node/service/log_view.h"
 #include "compute-node/service/record_stream.h"
 #include "compute-node/service/refused_call.h"
@@ -28,20 +29,8 @@ absl::Status RefusalOfCaller(const absl::Status& refusal) {
 }
 
 absl::Status Describe(const records::RecordLog& log, v1::LogDescription* out) {
-  const records::Head& head = log.head();
-  out->set_name(std::string(head.name.view()));
-  out->set_id(head.id);
-  out->set_term(head.term);
-  out->set_start(head.start.position);
-  out->set_end(head.end.position);
-  out->set_bytes(head.end.offset - head.start.offset);
-  ASSIGN_OR_RETURN(const std::vector<records::Cursor> cursors, log.Cursors());
-  for (const records::Cursor& cursor : cursors) {
-    v1::LogDescription::Cursor* const row = out->add_cursors();
-    row->set_name(cursor.name);
-    row->set_position(cursor.position);
-  }
-  return absl::OkStatus();
+  out->set_id(log.head().id);
+  return DescribeLog(log, out);
 }
 
 // The page token is the next bucket of the catalog.

@@ -13,6 +13,7 @@
 #include "common/run/clock.h"
 #include "compute-node/records/catalog.h"
 #include "compute-node/records/reclaim.h"
+#include "compute-node/service/log_description.h"
 #include "compute-node/service/log_view.h"
 
 namespace sextant::server {
@@ -31,21 +32,9 @@ absl::StatusOr<v1::RawVolumeProgress> Summarize(LogView* view) {
   summary.set_read_point(view->read_point().value());
   size_t cursor_count = 0;
   for (const records::RecordLog& log : logs) {
-    const records::Head& head = log.head();
-    cursor_count += head.cursor_count;
+    cursor_count += log.head().cursor_count;
     if (summary.logs().size() == kLogsInStatus || cursor_count > kCursorsInStatus) break;
-    v1::RecordLogProgress* const row = summary.add_logs();
-    row->set_name(std::string(head.name.view()));
-    row->set_term(head.term);
-    row->set_start(head.start.position);
-    row->set_end(head.end.position);
-    row->set_bytes(head.end.offset - head.start.offset);
-    ASSIGN_OR_RETURN(const std::vector<records::Cursor> cursors, log.Cursors());
-    for (const records::Cursor& cursor : cursors) {
-      v1::RecordLogProgress::Cursor* const out = row->add_cursors();
-      out->set_name(cursor.name);
-      out->set_position(cursor.position);
-    }
+    RETURN_IF_ERROR(DescribeLog(log, summary.add_logs()));
   }
   return summary;
 }

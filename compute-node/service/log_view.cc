@@ -4,7 +4,7 @@
 #include <string>
 
 #include "common/base/status.h"
-#include "common/run/outcome.h"
+#include "compute-node/service/await_current.h"
 
 namespace sextant::server {
 
@@ -18,10 +18,7 @@ absl::StatusOr<std::unique_ptr<LogView>> LogView::Open(compute::ServedVolume* vo
 }
 
 absl::StatusOr<std::unique_ptr<LogView>> LogView::OpenCurrent(VolumeBackend* backend) {
-  const run::Outcome<absl::Status> current;
-  backend->volume.WhenCurrent(backend->options.commit_timeout,
-                              [current](const absl::Status& status) { current.Set(status); });
-  RETURN_IF_ERROR(current.Take());
+  RETURN_IF_ERROR(AwaitCurrent(backend));
   return Open(&backend->volume);
 }
 

@@ -7,7 +7,7 @@
 
 #include "common/base/status.h"
 #include "common/page/scratch.h"
-#include "common/run/outcome.h"
+#include "compute-node/service/await_current.h"
 
 namespace sextant::server {
 namespace {
@@ -31,10 +31,7 @@ absl::StatusOr<Lsn> ScanStream::ChooseReadPoint() {
   if (request_.read_point() > 0) return Lsn(request_.read_point());
   if (request_.as_of_lsn() > 0) return volume.AsOfLsn(Lsn(request_.as_of_lsn()));
   // A writer that was succeeded knows neither the newest commit nor the one of a recent time.
-  const run::Outcome<absl::Status> proven;
-  volume.WhenCurrent(use_->options.commit_timeout,
-                     [proven](const absl::Status& current) { proven.Set(current); });
-  RETURN_IF_ERROR(proven.Take());
+  RETURN_IF_ERROR(AwaitCurrent(&*use_));
   if (request_.as_of_time_us() == 0) return volume.vdl();
   return volume.AsOfTime(absl::FromUnixMicros(request_.as_of_time_us()));
 }

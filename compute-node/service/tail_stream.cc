@@ -8,7 +8,7 @@
 #include "common/base/text.h"
 #include "common/page/time_stamp.h"
 #include "common/run/clock.h"
-#include "common/run/outcome.h"
+#include "compute-node/service/await_current.h"
 #include "compute-node/service/volume_wire.h"
 
 namespace sextant::server {
@@ -99,10 +99,7 @@ absl::Status TailStream::CheckReached() {
         Text("this node has not reached lsn ", sent_, ", it is at lsn ", volume.vdl(), ": retry"));
   }
   // A writer that was succeeded does not know where the log ends.
-  const run::Outcome<absl::Status> current;
-  volume.WhenCurrent(use_->options.commit_timeout,
-                     [current](const absl::Status& status) { current.Set(status); });
-  RETURN_IF_ERROR(current.Take());
+  RETURN_IF_ERROR(AwaitCurrent(&*use_));
   return absl::OutOfRangeError(
       Text("lsn ", sent_,
            " is beyond the end of this log, so it belongs to another volume or to the time before "
