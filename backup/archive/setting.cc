@@ -61,7 +61,7 @@ bool GetExtension(std::string_view page, ArchiveSetting* setting, Lineage* linea
 }
 
 absl::StatusOr<PageContent> DecodePage(VolumeId volume, std::string_view page) {
-  if (page.find_first_not_of('\0') == std::string_view::npos) return PageContent();
+  if (page::IsBlank(page)) return PageContent();
   const absl::Status unknown = absl::DataLossError(
       "the volume's archive settings page is invalid: run `sextant backup start` or `stop` to "
       "rewrite it");

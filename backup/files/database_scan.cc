@@ -55,7 +55,7 @@ class Scanner {
   absl::Status TakeOne(std::string_view page) {
     if (copied_.pages == 0) {
       copied_.page_bytes = static_cast<uint32_t>(page.size());
-      if (page.find_first_not_of('\0') == std::string_view::npos) return absl::OkStatus();  // none
+      if (page::IsBlank(page)) return absl::OkStatus();  // none
       pages_ = sql::DatabasePages(page);
     }
     const bool is_setting = PageNo(copied_.pages) == SettingPage(copied_.page_bytes);

@@ -38,8 +38,6 @@ bool IsScratchPage(std::string_view page) {
   }
 }
 
-bool IsBlankOrScratch(std::string_view page) {
-  return page.find_first_not_of('\0') == std::string_view::npos || IsScratchPage(page);
-}
+bool IsBlankOrScratch(std::string_view page) { return IsBlank(page) || IsScratchPage(page); }
 
 }  // namespace sextant::page

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "common/base/status.h"
+#include "common/page/scratch.h"
 #include "common/run/clock.h"
 #include "common/sqlite/page_one.h"
 #include "compute-node/sql/raw_rules.h"
@@ -214,7 +215,7 @@ absl::StatusOr<std::vector<compute::PageWrite>> FreePages::ReadErasable(
 }
 
 bool FreePages::IsErasable(const Head& head, PageNo page, const page::PageImage& image) const {
-  const bool is_blank = image.bytes.find_first_not_of('\0') == std::string::npos;
+  const bool is_blank = page::IsBlank(image.bytes);
   if (is_blank || page >= head.limit || page == LockBytePage(head.page_bytes())) return false;
   if (!sweep_) return true;
   if (page < head.end()) return false;
