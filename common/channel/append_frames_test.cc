@@ -13,7 +13,7 @@ namespace {
 
 std::string TwoEdits() {
   std::string bytes;
-  PutMtr(&bytes, /*timeout_ms=*/300, /*edit_count=*/2);
+  PutMtr(&bytes, /*timeout_ms=*/300, /*part_count=*/2);
   PutRangesEdit(&bytes, PageNo(7), Lsn(0), /*range_count=*/2);
   PutRange(&bytes, 100, "hello");
   PutRange(&bytes, 120, "!");

@@ -30,7 +30,7 @@ class AppendChannelTest : public VolumeTest {
   static std::string Mtr(const std::string& text, size_t count = 1) {
     std::string bytes;
     for (size_t i = 0; i < count; ++i) {
-      channel::PutMtr(&bytes, /*timeout_ms=*/600'000, /*edit_count=*/1);
+      channel::PutMtr(&bytes, /*timeout_ms=*/600'000, /*part_count=*/1);
       channel::PutRangesEdit(&bytes, PageNo(1), std::nullopt, /*range_count=*/1);
       channel::PutRange(&bytes, 0, text);
     }
