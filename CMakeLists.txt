@@ -42,9 +42,11 @@ if(SEXTANT_BUILD_TESTS)
 endif()
 
 if(SEXTANT_CLIENT_ONLY)
-  add_subdirectory(common EXCLUDE_FROM_ALL) # what the client needs of it is built
+  add_subdirectory(common EXCLUDE_FROM_ALL) # what the client needs of these is built
+  add_subdirectory(sql EXCLUDE_FROM_ALL)
 else()
   add_subdirectory(common)
+  add_subdirectory(sql)
 endif()
 add_subdirectory(proto)
 add_subdirectory(client)

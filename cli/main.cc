@@ -17,7 +17,7 @@
 #include "common/base/status.h"
 #include "common/rpc/flags.h"
 #include "common/rpc/logging.h"
-#include "common/sqlite/version.h"
+#include "sql/sqlite/version.h"
 
 namespace sextant::cli {
 namespace {

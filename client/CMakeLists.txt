@@ -21,15 +21,18 @@ sextant_public_library(client TARGET sextant_client HEADERS
   client/volume.h
   client/volume_types.h
   common/base/status.h
-  common/sql/outcome.h
-  common/sql/value.h)
+  sql/request/outcome.h
+  sql/request/value.h)
+sextant_former_header(client common/sql/outcome.h sql/request/outcome.h)
+sextant_former_header(client common/sql/value.h sql/request/value.h)
 
 # sextant_change_stream: row changes (change_stream.h). It is part of sextant::client where SQLite is found, and only
 # programs that use it have to link SQLite.
 if(TARGET sextant_changes)
   sextant_library(sextant_change_stream RPC SOURCES change_stream.cc change_teller.cc DEPS sextant_changes sextant_client)
   target_sources(sextant_public_client PRIVATE $<TARGET_OBJECTS:sextant_change_stream> $<TARGET_OBJECTS:sextant_changes>
-                 PUBLIC FILE_SET HEADERS FILES change_stream.h ${PROJECT_SOURCE_DIR}/common/changes/change.h)
+                 PUBLIC FILE_SET HEADERS FILES change_stream.h ${PROJECT_SOURCE_DIR}/sql/changes/change.h)
+  sextant_former_header(client common/changes/change.h sql/changes/change.h)
 endif()
 
 sextant_test(client_rules_test WHOLE SOURCES errors_test.cc node_book_test.cc retry_test.cc

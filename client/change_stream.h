@@ -18,7 +18,7 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "client/volume_types.h"
-#include "common/changes/change.h"
+#include "sql/changes/change.h"
 
 namespace sextant::client {
 

@@ -8,7 +8,7 @@
 
 #include "client/change_stream.h"
 #include "common/base/instant.h"
-#include "common/changes/redo_follower.h"
+#include "sql/changes/redo_follower.h"
 
 namespace sextant::client {
 

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "client/errors.h"
-#include "common/sql/wire.h"
+#include "sql/request/wire.h"
 
 namespace sextant::client {
 

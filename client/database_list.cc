@@ -13,7 +13,7 @@
 #include "common/base/text.h"
 #include "common/file/file.h"
 #include "common/json/json_text.h"
-#include "common/shard/shard_name.h"
+#include "sql/shard/shard_name.h"
 
 namespace sextant::client {
 namespace {

@@ -10,8 +10,8 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/thread.h"
-#include "common/sql/statement_kind.h"
-#include "common/sql/statement_text.h"
+#include "sql/text/statement_kind.h"
+#include "sql/text/statement_text.h"
 
 namespace sextant::client {
 namespace {

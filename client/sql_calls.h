@@ -28,8 +28,8 @@
 #include "client/retry.h"
 #include "client/sql_stream.h"
 #include "common/base/instant.h"
-#include "common/sql/statement_kind.h"
 #include "sextant/v1/sql.pb.h"
+#include "sql/text/statement_kind.h"
 
 namespace sextant::client {
 

@@ -10,8 +10,8 @@
 #include "common/auth/authenticator.h"
 #include "common/base/database.h"
 #include "common/base/text.h"
-#include "common/sql/session_registry.h"
 #include "frontend/http/http_server.h"
+#include "sql/session/session_registry.h"
 
 namespace sextant::frontend {
 

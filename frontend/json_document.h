@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "common/sql/memory_budget.h"
+#include "sql/session/memory_budget.h"
 
 namespace sextant::frontend {
 

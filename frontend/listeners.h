@@ -8,7 +8,6 @@
 
 #include "absl/status/status.h"
 #include "common/auth/authenticator.h"
-#include "common/sql/session_registry.h"
 #include "frontend/http/database_handler.h"
 #include "frontend/http/health_handler.h"
 #include "frontend/http/hrana_handler.h"
@@ -17,6 +16,7 @@
 #include "frontend/mysql/mysql_server.h"
 #include "frontend/planetscale/planetscale_handler.h"
 #include "frontend/server.h"
+#include "sql/session/session_registry.h"
 
 namespace sextant::frontend {
 

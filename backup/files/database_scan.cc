@@ -9,7 +9,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/page/scratch.h"
-#include "common/sqlite/page_one.h"
+#include "sql/sqlite/page_one.h"
 
 namespace sextant::backup {
 namespace {

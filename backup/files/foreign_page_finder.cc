@@ -8,7 +8,7 @@
 #include "backup/archive/setting.h"
 #include "common/base/coding.h"
 #include "common/page/scratch.h"
-#include "common/sqlite/page_one.h"
+#include "sql/sqlite/page_one.h"
 
 namespace sextant::backup {
 namespace {

@@ -7,7 +7,7 @@
 #include "backup/files/sparse_file.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/sqlite/page_one.h"
+#include "sql/sqlite/page_one.h"
 
 namespace sextant::backup {
 namespace {

@@ -10,7 +10,7 @@
 #include "common/base/prng.h"
 #include "common/file/file.h"
 #include "common/page/scratch.h"
-#include "common/sqlite/page_one.h"
+#include "sql/sqlite/page_one.h"
 #include "tests/support/status_matchers.h"
 #include "tests/support/temporary_folder.h"
 #include "tests/support/volume_server_testing.h"

@@ -15,7 +15,7 @@
 #include "common/base/text.h"
 #include "common/page/scratch.h"
 #include "common/raw/layout.h"
-#include "common/sqlite/page_one.h"
+#include "sql/sqlite/page_one.h"
 
 namespace sextant::backup {
 namespace {

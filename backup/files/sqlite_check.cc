@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <memory>
 
-#include "common/sqlite/newer_functions.h"
+#include "sql/sqlite/newer_functions.h"
 
 namespace sextant::backup {
 

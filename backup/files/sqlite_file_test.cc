@@ -7,7 +7,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "common/sqlite/page_one.h"
+#include "sql/sqlite/page_one.h"
 #include "tests/support/status_matchers.h"
 #include "tests/support/temporary_folder.h"
 

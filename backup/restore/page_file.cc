@@ -6,7 +6,7 @@
 #include "backup/archive/setting.h"
 #include "common/base/status.h"
 #include "common/page/scratch.h"
-#include "common/sqlite/page_one.h"
+#include "sql/sqlite/page_one.h"
 
 namespace sextant::backup {
 

@@ -11,11 +11,11 @@
 #include "backup/files/sqlite_file.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/schema/sql_reader.h"
-#include "common/shard/guard.h"
-#include "common/shard/slot.h"
-#include "common/sqlite/newer_functions.h"
-#include "common/sqlite/value_conversion.h"
+#include "sql/schema/sql_reader.h"
+#include "sql/shard/guard.h"
+#include "sql/shard/slot.h"
+#include "sql/sqlite/newer_functions.h"
+#include "sql/sqlite/value_conversion.h"
 
 namespace sextant::backup {
 namespace {

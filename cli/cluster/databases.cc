@@ -10,7 +10,7 @@
 #include "common/base/text.h"
 #include "common/file/atomic_file.h"
 #include "common/run/clock.h"
-#include "common/shard/shard_name.h"
+#include "sql/shard/shard_name.h"
 
 namespace sextant::cli {
 

@@ -12,7 +12,7 @@
 #include "cli/cluster/security.h"
 #include "common/base/features.h"
 #include "common/base/text.h"
-#include "common/shard/shard_name.h"
+#include "sql/shard/shard_name.h"
 
 namespace sextant::cli {
 namespace {

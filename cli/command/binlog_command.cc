@@ -10,11 +10,11 @@
 #include "client/admin/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/binlog/describe.h"
 #include "common/protocol/node_state.h"
 #include "common/rpc/node_connection.h"
 #include "common/rpc/status.h"
 #include "sextant/v1/binlog.grpc.pb.h"
+#include "sql/binlog/describe.h"
 
 namespace sextant::cli {
 namespace {

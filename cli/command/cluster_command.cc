@@ -24,7 +24,7 @@
 #include "common/base/byte_size.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/shard/shard_name.h"
+#include "sql/shard/shard_name.h"
 
 namespace sextant::cli {
 namespace {

@@ -8,7 +8,7 @@
 #include "absl/status/statusor.h"
 #include "cli/command/context.h"
 #include "client/session.h"
-#include "common/sql/database_settings.h"
+#include "sql/request/database_settings.h"
 
 namespace sextant::cli {
 

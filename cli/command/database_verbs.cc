@@ -21,7 +21,7 @@
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
 #include "common/rpc/tls.h"
-#include "common/shard/shard_name.h"
+#include "sql/shard/shard_name.h"
 
 namespace sextant::cli {
 namespace {

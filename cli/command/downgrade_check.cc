@@ -24,8 +24,8 @@
 #include "common/rpc/status_wire.h"
 #include "common/rpc/tls.h"
 #include "common/run/poll.h"
-#include "common/shard/shard_map.h"
-#include "common/shard/shard_name.h"
+#include "sql/shard/shard_map.h"
+#include "sql/shard/shard_name.h"
 
 namespace sextant::cli {
 namespace {

@@ -8,8 +8,8 @@
 #include "cli/command/user_command.h"
 #include "common/base/features.h"
 #include "common/base/status.h"
-#include "common/shard/shard_name.h"
 #include "common/volume/new_volume.h"
+#include "sql/shard/shard_name.h"
 
 namespace sextant::cli {
 namespace {

@@ -16,7 +16,7 @@
 #include "common/base/text.h"
 #include "common/rpc/tls.h"
 #include "common/run/clock.h"
-#include "common/shard/shard_name.h"
+#include "sql/shard/shard_name.h"
 
 namespace sextant::cli {
 namespace {

@@ -8,7 +8,7 @@
 #include "cli/command/context.h"
 #include "cli/fleet/client/remote_cluster.h"
 #include "common/rpc/flags.h"
-#include "common/sqlite/version.h"
+#include "sql/sqlite/version.h"
 
 namespace sextant::cli {
 namespace {

@@ -21,7 +21,7 @@
 #include "common/base/text.h"
 #include "common/quorum/quorum.h"
 #include "common/run/poll.h"
-#include "common/shard/shard_name.h"
+#include "sql/shard/shard_name.h"
 
 namespace sextant::cli {
 namespace {

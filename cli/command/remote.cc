@@ -17,7 +17,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/tls.h"
-#include "common/shard/shard_name.h"
+#include "sql/shard/shard_name.h"
 
 namespace sextant::cli {
 namespace {

@@ -26,7 +26,7 @@
 #include "common/rpc/channel.h"
 #include "common/run/clock.h"
 #include "common/run/poll.h"
-#include "common/shard/shard_name.h"
+#include "sql/shard/shard_name.h"
 
 namespace sextant::cli {
 namespace {

@@ -17,9 +17,9 @@
 #include "common/base/text.h"
 #include "common/rpc/channel.h"
 #include "common/rpc/status_wire.h"
-#include "common/shard/shard_name.h"
-#include "common/shard/slot.h"
-#include "common/shard/split_plan.h"
+#include "sql/shard/shard_name.h"
+#include "sql/shard/slot.h"
+#include "sql/shard/split_plan.h"
 
 namespace sextant::cli {
 namespace {

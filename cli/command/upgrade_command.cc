@@ -26,7 +26,7 @@
 #include "common/rpc/channel.h"
 #include "common/rpc/flag_checks.h"
 #include "common/rpc/status_wire.h"
-#include "common/shard/shard_name.h"
+#include "sql/shard/shard_name.h"
 
 namespace sextant::cli {
 namespace {

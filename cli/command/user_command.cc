@@ -25,7 +25,7 @@
 #include "common/file/atomic_file.h"
 #include "common/rpc/tls.h"
 #include "common/run/clock.h"
-#include "common/shard/shard_name.h"
+#include "sql/shard/shard_name.h"
 
 namespace sextant::cli {
 namespace {

@@ -3,8 +3,8 @@
 
 #include <utility>
 
-#include "common/schema/table.h"
-#include "common/shard/slot.h"
+#include "sql/schema/table.h"
+#include "sql/shard/slot.h"
 
 namespace sextant::cli {
 

@@ -10,8 +10,8 @@
 #include "client/volume.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/schema/sql_reader.h"
-#include "common/shard/id_counter.h"
+#include "sql/schema/sql_reader.h"
+#include "sql/shard/id_counter.h"
 
 namespace sextant::cli {
 namespace {

@@ -11,7 +11,7 @@
 #include "backup/files/database_scan.h"
 #include "client/shards/cluster_shards.h"
 #include "common/file/atomic_file.h"
-#include "common/shard/shard_map.h"
+#include "sql/shard/shard_map.h"
 
 namespace sextant::cli {
 

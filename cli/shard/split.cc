@@ -11,10 +11,10 @@
 #include "client/volume.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/schema/sql_reader.h"
-#include "common/shard/guard.h"
-#include "common/shard/slot.h"
-#include "common/shard/split_plan.h"
+#include "sql/schema/sql_reader.h"
+#include "sql/shard/guard.h"
+#include "sql/shard/slot.h"
+#include "sql/shard/split_plan.h"
 
 namespace sextant::cli {
 namespace {

@@ -15,8 +15,8 @@
 #include "common/auth/user_table.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/shard/own_tables.h"
-#include "common/sql/virtual_table.h"
+#include "sql/shard/own_tables.h"
+#include "sql/text/virtual_table.h"
 
 namespace sextant::cli {
 namespace {

@@ -12,8 +12,8 @@
 #include "absl/strings/match.h"
 #include "cli/sql/cell_lines.h"
 #include "common/base/text.h"
-#include "common/sql/lexer.h"
-#include "common/sql/sqlite_message.h"
+#include "sql/text/lexer.h"
+#include "sql/text/sqlite_message.h"
 
 namespace sextant::cli {
 namespace {

@@ -7,8 +7,8 @@
 #include "absl/strings/match.h"
 #include "common/auth/user_table.h"
 #include "common/base/text.h"
-#include "common/shard/own_tables.h"
-#include "common/sql/database_settings.h"
+#include "sql/request/database_settings.h"
+#include "sql/shard/own_tables.h"
 
 namespace sextant::cli {
 

@@ -13,7 +13,7 @@
 #include "cli/sql/value_text.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/sql/lexer.h"
+#include "sql/text/lexer.h"
 
 namespace sextant::cli {
 namespace {

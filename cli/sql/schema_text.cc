@@ -5,7 +5,7 @@
 
 #include "absl/strings/ascii.h"
 #include "common/base/text.h"
-#include "common/sql/lexer.h"
+#include "sql/text/lexer.h"
 
 namespace sextant::cli {
 namespace {

@@ -20,7 +20,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/base/utf8.h"
-#include "common/sql/statement_kind.h"
+#include "sql/text/statement_kind.h"
 
 namespace sextant::cli {
 namespace {

@@ -17,7 +17,7 @@
 #include "common/base/text.h"
 #include "common/base/utf8.h"
 #include "common/rpc/pieces.h"
-#include "common/sql/statement_kind.h"
+#include "sql/text/statement_kind.h"
 
 namespace sextant::cli {
 namespace {

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "common/sql/statement_text.h"
+#include "sql/text/statement_text.h"
 
 namespace sextant::cli {
 

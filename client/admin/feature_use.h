@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "common/sql/database_settings.h"
 #include "sextant/v1/compute.pb.h"
 #include "sextant/v1/storage.pb.h"
+#include "sql/request/database_settings.h"
 
 namespace sextant::admin {
 

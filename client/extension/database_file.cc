@@ -11,7 +11,7 @@
 #include "client/extension/sqlite.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/sqlite/page_one.h"
+#include "sql/sqlite/page_one.h"
 
 namespace sextant::extension {
 

@@ -5,7 +5,7 @@
 // it reads as of that one for ever.
 //
 // SQLite keeps pages from one transaction to the next while the change counter in page one stays.
-// The cluster does not keep that counter (common/sqlite/page_one.h), so each connection is shown
+// The cluster does not keep that counter (sql/sqlite/page_one.h), so each connection is shown
 // one of its own, which changes when its read point does.
 //
 // Thread-safety: none; SQLite uses a file from one thread at a time. Results are SQLite's codes.
@@ -17,7 +17,7 @@
 
 #include "absl/status/status.h"
 #include "client/extension/database.h"
-#include "common/sqlite/read_ahead.h"
+#include "sql/sqlite/read_ahead.h"
 
 namespace sextant::extension {
 

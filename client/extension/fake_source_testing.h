@@ -16,7 +16,7 @@
 #include "client/extension/page_source.h"
 #include "client/extension/sqlite.h"
 #include "common/run/thread.h"
-#include "common/sqlite/page_one.h"
+#include "sql/sqlite/page_one.h"
 
 namespace sextant::extension {
 

@@ -6,10 +6,10 @@
 
 #include "common/base/text.h"
 #include "common/run/clock.h"
-#include "common/shard/commit/coordinator.h"
-#include "common/shard/commit/cut.h"
-#include "common/shard/step_statement.h"
-#include "common/sql/statement_kind.h"
+#include "sql/shard/commit/coordinator.h"
+#include "sql/shard/commit/cut.h"
+#include "sql/shard/step_statement.h"
+#include "sql/text/statement_kind.h"
 
 namespace sextant::client {
 namespace {

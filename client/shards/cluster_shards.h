@@ -1,5 +1,5 @@
 // ClusterShards runs the calls of one router session on the writers of real shards. It drives the
-// machines of common/shard/commit: the order of tickets, commits and cuts.
+// machines of sql/shard/commit: the order of tickets, commits and cuts.
 //
 // Thread-safety: one thread at a time, but for Interrupt.
 #pragma once
@@ -14,8 +14,8 @@
 
 #include "absl/status/statusor.h"
 #include "client/shards/shard_link.h"
-#include "common/shard/commit/lock_order.h"
-#include "common/shard/shards.h"
+#include "sql/shard/commit/lock_order.h"
+#include "sql/shard/shards.h"
 
 namespace sextant::client {
 

@@ -9,9 +9,9 @@
 
 #include "common/base/prng.h"
 #include "common/base/text.h"
-#include "common/shard/guard.h"
-#include "common/shard/slot.h"
-#include "common/sql/lock_call.h"
+#include "sql/request/lock_call.h"
+#include "sql/shard/guard.h"
+#include "sql/shard/slot.h"
 #include "tests/support/sql/local_shards.h"
 #include "tests/support/sql/sql_client.h"
 

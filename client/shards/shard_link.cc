@@ -12,8 +12,8 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/clock.h"
-#include "common/shard/step_statement.h"
-#include "common/sql/wire.h"
+#include "sql/request/wire.h"
+#include "sql/shard/step_statement.h"
 
 namespace sextant::client {
 namespace {

@@ -13,9 +13,9 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "common/shard/commit/step.h"
-#include "common/shard/shards.h"
-#include "common/sql/types.h"
+#include "sql/request/types.h"
+#include "sql/shard/commit/step.h"
+#include "sql/shard/shards.h"
 
 namespace sextant::client {
 

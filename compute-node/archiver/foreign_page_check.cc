@@ -7,7 +7,7 @@
 #include "backup/files/foreign_pages.h"
 #include "backup/files/sparse_file.h"
 #include "common/base/status.h"
-#include "common/sqlite/page_one.h"
+#include "sql/sqlite/page_one.h"
 
 namespace sextant::backup {
 

@@ -10,9 +10,9 @@
 #include "common/base/text.h"
 #include "common/run/clock.h"
 #include "common/run/thread.h"
-#include "common/sqlite/page_one.h"
 #include "compute-node/archiver/foreign_page_check.h"
 #include "compute-node/archiver/snapshot.h"
+#include "sql/sqlite/page_one.h"
 
 namespace sextant::backup {
 namespace {

@@ -14,9 +14,9 @@
 #include "common/file/atomic_file.h"
 #include "common/rpc/logging.h"
 #include "common/run/clock.h"
-#include "common/sqlite/page_one.h"
 #include "compute-node/archiver/snapshot.h"
 #include "spdlog/spdlog.h"
+#include "sql/sqlite/page_one.h"
 
 namespace sextant::backup {
 namespace {

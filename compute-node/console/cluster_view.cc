@@ -19,7 +19,7 @@
 #include "common/fleet/placement_file.h"
 #include "common/json/json_text.h"
 #include "common/rpc/status_wire.h"
-#include "common/shard/shard_name.h"
+#include "sql/shard/shard_name.h"
 
 namespace sextant::server {
 namespace {

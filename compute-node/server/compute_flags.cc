@@ -10,7 +10,7 @@
 #include "common/protocol/node_state.h"
 #include "common/rpc/flag_checks.h"
 #include "common/run/clock.h"
-#include "common/sql/memory_budget.h"
+#include "sql/session/memory_budget.h"
 
 namespace sextant::server {
 namespace {

@@ -14,8 +14,8 @@
 
 #include "common/base/text.h"
 #include "common/rpc/logging.h"
-#include "common/sql/redact.h"
 #include "compute-node/sql/crash_book.h"
+#include "sql/text/redact.h"
 
 namespace sextant::server {
 namespace {

@@ -11,10 +11,10 @@
 #include "common/rpc/flags.h"
 #include "common/rpc/logging.h"
 #include "common/rpc/server.h"
-#include "common/sqlite/version.h"
 #include "compute-node/server/compute_flags.h"
 #include "compute-node/server/crash_restart.h"
 #include "compute-node/server/node.h"
+#include "sql/sqlite/version.h"
 
 namespace sextant::server {
 namespace {

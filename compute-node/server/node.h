@@ -15,7 +15,6 @@
 #include "common/fleet/file_watch.h"
 #include "common/rpc/server.h"
 #include "common/run/periodic_task.h"
-#include "common/shard/shard_name.h"
 #include "compute-node/changes/change_source.h"
 #include "compute-node/console/cluster_view.h"
 #include "compute-node/console/console_handler.h"
@@ -29,6 +28,7 @@
 #include "compute-node/service/log_service.h"
 #include "compute-node/service/sql_channel.h"
 #include "frontend/listeners.h"
+#include "sql/shard/shard_name.h"
 
 namespace sextant::server {
 

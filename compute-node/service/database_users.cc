@@ -9,7 +9,7 @@
 #include "common/auth/user_table.h"
 #include "common/rpc/logging.h"
 #include "common/run/outcome.h"
-#include "common/sqlite/page_one.h"
+#include "sql/sqlite/page_one.h"
 
 namespace sextant::server {
 namespace {

@@ -15,9 +15,9 @@
 #include <utility>
 #include <vector>
 
-#include "common/sql/user_cache.h"
 #include "compute-node/service/attachment.h"
 #include "compute-node/sql/executor.h"
+#include "sql/session/user_cache.h"
 
 namespace sextant::server {
 

@@ -8,9 +8,9 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/shard/guard.h"
-#include "common/shard/step_statement.h"
 #include "frontend/router/router_backend.h"
+#include "sql/shard/guard.h"
+#include "sql/shard/step_statement.h"
 
 namespace sextant::server {
 namespace {

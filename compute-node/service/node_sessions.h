@@ -5,10 +5,10 @@
 #include <functional>
 #include <memory>
 
-#include "common/sql/session_registry.h"
 #include "compute-node/service/attachment.h"
 #include "compute-node/service/database_users.h"
 #include "compute-node/sql/executor.h"
+#include "sql/session/session_registry.h"
 
 namespace sextant::shard {
 class RouterBackends;

@@ -13,10 +13,10 @@
 #include <optional>
 
 #include "common/rpc/pieces.h"
-#include "common/sql/client_session.h"
 #include "compute-node/service/attachment.h"
 #include "compute-node/sql/executor.h"
 #include "sextant/v1/sql.pb.h"
+#include "sql/session/client_session.h"
 
 namespace sextant::server {
 

@@ -16,9 +16,9 @@
 #include "common/channel/sockets.h"
 #include "common/rpc/frame_message.h"
 #include "common/rpc/logging.h"
-#include "common/sql/memory_budget.h"
 #include "compute-node/service/channel_end.h"
 #include "compute-node/service/session_call.h"
+#include "sql/session/memory_budget.h"
 
 namespace sextant::server {
 namespace {

@@ -10,8 +10,8 @@
 #include "common/rpc/expectation.h"
 #include "common/rpc/nothing_done.h"
 #include "common/rpc/status.h"
-#include "common/sql/wire.h"
 #include "compute-node/service/refused_call.h"
+#include "sql/request/wire.h"
 
 namespace sextant::server {
 namespace {

@@ -9,12 +9,12 @@
 #include "absl/strings/str_split.h"
 #include "common/auth/user_table.h"
 #include "common/base/text.h"
-#include "common/schema/catalog.h"
-#include "common/schema/mysql_form.h"
-#include "common/shard/own_tables.h"
-#include "common/sqlite/value_conversion.h"
 #include "compute-node/sql/connection.h"
 #include "frontend/replication/consumer_catalog.h"
+#include "sql/schema/catalog.h"
+#include "sql/schema/mysql_form.h"
+#include "sql/shard/own_tables.h"
+#include "sql/sqlite/value_conversion.h"
 
 namespace sextant::sql {
 namespace {

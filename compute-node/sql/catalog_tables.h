@@ -1,10 +1,10 @@
 // The schema of a connection: read for a change, and shown by the virtual tables that are behind
-// MySQL's information_schema (common/schema/catalog.h).
+// MySQL's information_schema (sql/schema/catalog.h).
 #pragma once
 
 #include <sqlite3.h>
 
-#include "common/schema/database.h"
+#include "sql/schema/database.h"
 
 namespace sextant::sql {
 

@@ -9,9 +9,6 @@
 #include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/sql/statement_kind.h"
-#include "common/sqlite/newer_functions.h"
-#include "common/sqlite/page_one.h"
 #include "compute-node/sql/catalog_tables.h"
 #include "compute-node/sql/crash_book.h"
 #include "compute-node/sql/pragma_policy.h"
@@ -20,6 +17,9 @@
 #include "compute-node/sql/sql_budget.h"
 #include "compute-node/sql/sql_error.h"
 #include "frontend/dialect/database_translator.h"
+#include "sql/sqlite/newer_functions.h"
+#include "sql/sqlite/page_one.h"
+#include "sql/text/statement_kind.h"
 
 namespace sextant::sql {
 namespace {

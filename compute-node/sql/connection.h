@@ -18,14 +18,14 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "common/shard/guard.h"
-#include "common/sqlite/statement_chance.h"
 #include "compute-node/sql/changed_rows.h"
 #include "compute-node/sql/row_ids.h"
 #include "compute-node/sql/schema_facts.h"
 #include "compute-node/sql/statement_cache.h"
 #include "compute-node/sql/volume_file.h"
 #include "compute-node/sql/write_watch.h"
+#include "sql/shard/guard.h"
+#include "sql/sqlite/statement_chance.h"
 
 namespace sextant::mysql {
 class DatabaseTranslator;

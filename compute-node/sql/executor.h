@@ -18,7 +18,6 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "common/run/worker_pool.h"
-#include "common/sql/types.h"
 #include "compute-node/pages/page_volume.h"
 #include "compute-node/sql/contention_watch.h"
 #include "compute-node/sql/coordinator.h"
@@ -27,6 +26,7 @@
 #include "compute-node/sql/session.h"
 #include "compute-node/sql/statement_watch.h"
 #include "compute-node/volume/write_lock.h"
+#include "sql/request/types.h"
 
 namespace sextant::sql {
 

@@ -10,8 +10,8 @@
 #include "common/base/status.h"
 #include "common/page/scratch.h"
 #include "common/run/clock.h"
-#include "common/sqlite/page_one.h"
 #include "compute-node/sql/raw_rules.h"
+#include "sql/sqlite/page_one.h"
 
 namespace sextant::sql {
 namespace {

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "common/base/text.h"
-#include "common/sqlite/page_one.h"
+#include "sql/sqlite/page_one.h"
 
 namespace sextant::sql {
 

@@ -11,9 +11,9 @@
 
 #include "common/base/prng.h"
 #include "common/page/scratch.h"
-#include "common/shard/own_tables.h"
-#include "common/sqlite/page_one.h"
 #include "compute-node/sql/prepared_commit.h"
+#include "sql/shard/own_tables.h"
+#include "sql/sqlite/page_one.h"
 #include "tests/support/sql/memory_volume.h"
 #include "tests/support/sql/sql_client.h"
 #include "tests/support/status_matchers.h"

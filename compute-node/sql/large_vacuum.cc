@@ -8,9 +8,9 @@
 #include "absl/cleanup/cleanup.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/sql/lexer.h"
-#include "common/sqlite/page_one.h"
 #include "compute-node/sql/sql_budget.h"
+#include "sql/sqlite/page_one.h"
+#include "sql/text/lexer.h"
 
 namespace sextant::sql {
 namespace {

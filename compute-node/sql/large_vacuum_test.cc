@@ -9,11 +9,11 @@
 #include <vector>
 
 #include "absl/cleanup/cleanup.h"
-#include "common/changes/deriver.h"
-#include "common/sqlite/page_one.h"
 #include "compute-node/sql/free_list.h"
 #include "compute-node/sql/free_pages.h"
 #include "compute-node/sql/sql_budget.h"
+#include "sql/changes/deriver.h"
+#include "sql/sqlite/page_one.h"
 #include "tests/support/file_history.h"
 #include "tests/support/sql/memory_volume.h"
 #include "tests/support/sql/sql_client.h"

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "common/sql/value.h"
+#include "sql/request/value.h"
 
 namespace sextant::sql {
 

@@ -6,7 +6,7 @@
 #include <system_error>
 
 #include "common/base/text.h"
-#include "common/sql/lexer.h"
+#include "sql/text/lexer.h"
 
 namespace sextant::sql {
 namespace {

@@ -11,8 +11,8 @@
 #include "common/base/crc32c.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/sqlite/page_one.h"
 #include "compute-node/sql/raw_rules.h"
+#include "sql/sqlite/page_one.h"
 
 namespace sextant::sql {
 namespace {

@@ -12,8 +12,8 @@
 
 #include "absl/status/statusor.h"
 #include "common/page/delta.h"
-#include "common/shard/commit/step.h"
 #include "compute-node/pages/page_volume.h"
+#include "sql/shard/commit/step.h"
 
 namespace sextant::sql {
 

@@ -10,9 +10,9 @@
 #include "common/base/byte_size.h"
 #include "common/base/text.h"
 #include "common/raw/layout.h"
-#include "common/sql/database_settings.h"
-#include "common/sql/lexer.h"
 #include "compute-node/sql/schema_facts.h"
+#include "sql/request/database_settings.h"
+#include "sql/text/lexer.h"
 
 namespace sextant::sql {
 namespace {

@@ -10,10 +10,10 @@
 
 #include "common/auth/user_table.h"
 #include "common/raw/layout.h"
-#include "common/sqlite/page_one.h"
 #include "compute-node/sql/free_pages.h"
 #include "compute-node/sql/prepared_commit.h"
 #include "compute-node/sql/replace_database.h"
+#include "sql/sqlite/page_one.h"
 #include "tests/support/sql/memory_volume.h"
 #include "tests/support/sql/query.h"
 #include "tests/support/sql/sql_client.h"

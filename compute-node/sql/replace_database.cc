@@ -14,15 +14,15 @@
 #include "common/base/byte_size.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/changes/btree.h"
 #include "common/run/clock.h"
 #include "common/run/outcome.h"
 #include "common/run/thread.h"
-#include "common/sqlite/page_one.h"
 #include "compute-node/sql/free_list.h"
 #include "compute-node/sql/growth_guard.h"
 #include "compute-node/sql/raw_rules.h"
 #include "compute-node/sql/truncation_note.h"
+#include "sql/changes/btree.h"
+#include "sql/sqlite/page_one.h"
 
 namespace sextant::sql {
 namespace {

@@ -5,9 +5,9 @@
 #include <string>
 
 #include "common/base/text.h"
-#include "common/sql/redact.h"
 #include "compute-node/sql/executor.h"
 #include "compute-node/sql/request_run.h"
+#include "sql/text/redact.h"
 
 namespace sextant::sql {
 namespace {

@@ -4,10 +4,10 @@
 #include <string>
 #include <vector>
 
-#include "common/sql/redact.h"
 #include "compute-node/sql/executor.h"
 #include "compute-node/sql/request_run.h"
 #include "compute-node/transactions/row_query.h"
+#include "sql/text/redact.h"
 
 namespace sextant::sql {
 namespace {

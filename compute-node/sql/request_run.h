@@ -19,16 +19,16 @@
 
 #include "absl/time/time.h"
 #include "common/base/backoff.h"
-#include "common/schema/change.h"
-#include "common/shard/step_statement.h"
-#include "common/sql/lock_call.h"
-#include "common/sql/statement_text.h"
-#include "common/sql/types.h"
 #include "compute-node/sql/async.h"
 #include "compute-node/sql/replay.h"
 #include "compute-node/sql/session.h"
 #include "compute-node/sql/statement_io.h"
 #include "compute-node/sql/time_limit_pragma.h"
+#include "sql/request/lock_call.h"
+#include "sql/request/types.h"
+#include "sql/schema/change.h"
+#include "sql/shard/step_statement.h"
+#include "sql/text/statement_text.h"
 
 namespace sextant::sql {
 

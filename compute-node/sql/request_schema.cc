@@ -1,5 +1,5 @@
 // The part of RequestRun that runs a change of the schema which takes several statements of SQLite
-// (common/schema/change.h). They take effect together or not at all.
+// (sql/schema/change.h). They take effect together or not at all.
 #include <optional>
 #include <string>
 #include <utility>

@@ -1,8 +1,8 @@
 // The part of RequestRun that concerns the settings of the database.
 #include "common/auth/role.h"
-#include "common/sql/database_settings.h"
 #include "compute-node/sql/executor.h"
 #include "compute-node/sql/request_run.h"
+#include "sql/request/database_settings.h"
 
 namespace sextant::sql {
 

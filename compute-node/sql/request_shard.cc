@@ -1,18 +1,18 @@
 // The part of RequestRun that serves the routers of a sharded database: their steps
-// (common/shard/commit/step.h), and the wait of reads for a prepared commit.
+// (sql/shard/commit/step.h), and the wait of reads for a prepared commit.
 #include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "common/base/text.h"
-#include "common/schema/sql_reader.h"
-#include "common/shard/own_tables.h"
 #include "compute-node/sql/executor.h"
 #include "compute-node/sql/own_query.h"
 #include "compute-node/sql/request_run.h"
 #include "compute-node/sql/shard_engine.h"
 #include "compute-node/sql/table_references.h"
+#include "sql/schema/sql_reader.h"
+#include "sql/shard/own_tables.h"
 
 namespace sextant::sql {
 namespace {

@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "common/base/text.h"
-#include "common/shard/own_tables.h"
 #include "compute-node/sql/connection.h"
 #include "compute-node/sql/own_query.h"
+#include "sql/shard/own_tables.h"
 
 namespace sextant::sql {
 

@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "common/sql/database_settings.h"
+#include "sql/request/database_settings.h"
 
 namespace sextant::sql {
 

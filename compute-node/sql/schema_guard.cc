@@ -7,12 +7,12 @@
 
 #include "common/auth/user_table.h"
 #include "common/base/text.h"
-#include "common/sql/database_settings.h"
-#include "common/sql/lexer.h"
-#include "common/sql/statement_text.h"
 #include "compute-node/sql/crash_book.h"
 #include "compute-node/sql/program_check.h"
 #include "compute-node/sql/table_references.h"
+#include "sql/request/database_settings.h"
+#include "sql/text/lexer.h"
+#include "sql/text/statement_text.h"
 
 namespace sextant::sql {
 namespace {

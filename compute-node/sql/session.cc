@@ -6,12 +6,12 @@
 
 #include "common/base/check.h"
 #include "common/base/text.h"
-#include "common/sql/redact.h"
-#include "common/sql/statement_text.h"
 #include "compute-node/sql/async.h"
 #include "compute-node/sql/executor.h"
 #include "compute-node/sql/request_run.h"
 #include "compute-node/sql/sql_error.h"
+#include "sql/text/redact.h"
+#include "sql/text/statement_text.h"
 
 namespace sextant::sql {
 namespace {

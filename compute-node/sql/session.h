@@ -22,12 +22,12 @@
 #include <utility>
 
 #include "common/base/instant.h"
-#include "common/shard/step_statement.h"
-#include "common/sql/types.h"
 #include "compute-node/sql/connection.h"
 #include "compute-node/sql/open_transaction.h"
 #include "compute-node/sql/snapshot_hold.h"
 #include "compute-node/volume/write_lock.h"
+#include "sql/request/types.h"
+#include "sql/shard/step_statement.h"
 
 namespace sextant::sql {
 

@@ -1,5 +1,5 @@
 // ShardEngine: a writer's volume as one shard of a database. It drives the Participant
-// (common/shard/commit/participant.h): it keeps the ticket of a prepared commit, asks the home when
+// (sql/shard/commit/participant.h): it keeps the ticket of a prepared commit, asks the home when
 // the coordinator is silent, and holds replies back for cuts.
 //
 // Every writer has one, because any database may be split.
@@ -16,10 +16,10 @@
 
 #include "common/run/thread.h"
 #include "common/run/timer_queue.h"
-#include "common/shard/commit/participant.h"
 #include "compute-node/sql/engine.h"
 #include "compute-node/sql/prepared_commit.h"
 #include "compute-node/volume/write_lock.h"
+#include "sql/shard/commit/participant.h"
 
 namespace sextant::sql {
 

@@ -10,7 +10,7 @@
 #include <functional>
 
 #include "absl/status/status.h"
-#include "common/sql/memory_budget.h"
+#include "sql/session/memory_budget.h"
 
 struct sqlite3_mem_methods;
 

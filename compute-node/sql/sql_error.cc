@@ -7,10 +7,10 @@
 
 #include "common/base/byte_size.h"
 #include "common/base/text.h"
-#include "common/sql/sqlite_message.h"
-#include "common/sqlite/newer_functions.h"
 #include "compute-node/sql/sql_budget.h"
 #include "compute-node/sql/temp_file.h"
+#include "sql/sqlite/newer_functions.h"
+#include "sql/text/sqlite_message.h"
 
 namespace sextant::sql {
 namespace {

@@ -3,8 +3,8 @@
 
 #include <sqlite3.h>
 
-#include "common/sql/types.h"
 #include "compute-node/sql/connection.h"
+#include "sql/request/types.h"
 
 namespace sextant::sql {
 

@@ -1,11 +1,11 @@
 // See statement_cache.h.
 #include "compute-node/sql/statement_cache.h"
 
-#include "common/sql/statement_text.h"
-#include "common/sqlite/optimizer_faults.h"
 #include "compute-node/sql/crash_book.h"
 #include "compute-node/sql/sql_budget.h"
 #include "compute-node/sql/sql_error.h"
+#include "sql/sqlite/optimizer_faults.h"
+#include "sql/text/statement_text.h"
 
 namespace sextant::sql {
 namespace {

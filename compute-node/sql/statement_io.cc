@@ -7,8 +7,8 @@
 #include "common/base/byte_size.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/schema/column_type.h"
-#include "common/shard/guard.h"
+#include "sql/schema/column_type.h"
+#include "sql/shard/guard.h"
 
 namespace sextant::sql {
 namespace {

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "common/sql/types.h"
 #include "compute-node/sql/statement_cache.h"
+#include "sql/request/types.h"
 
 namespace sextant::sql {
 

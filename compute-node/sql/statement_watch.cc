@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "common/sql/redact.h"
+#include "sql/text/redact.h"
 
 namespace sextant::sql {
 

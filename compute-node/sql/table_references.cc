@@ -4,8 +4,8 @@
 #include <cstddef>
 
 #include "absl/strings/ascii.h"
-#include "common/sql/lexer.h"
-#include "common/sql/statement_text.h"
+#include "sql/text/lexer.h"
+#include "sql/text/statement_text.h"
 
 namespace sextant::sql {
 

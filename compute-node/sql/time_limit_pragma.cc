@@ -4,8 +4,8 @@
 #include <string>
 
 #include "absl/strings/numbers.h"
-#include "common/sql/lexer.h"
-#include "common/sql/statement_text.h"
+#include "sql/text/lexer.h"
+#include "sql/text/statement_text.h"
 
 namespace sextant::sql {
 

@@ -11,10 +11,10 @@
 #include <string>
 #include <vector>
 
-#include "common/sql/memory_budget.h"
-#include "common/sql/types.h"
-#include "common/sqlite/statement_chance.h"
 #include "compute-node/sql/connection.h"
+#include "sql/request/types.h"
+#include "sql/session/memory_budget.h"
+#include "sql/sqlite/statement_chance.h"
 
 namespace sextant::sql {
 

@@ -8,10 +8,10 @@
 #include <string>
 #include <string_view>
 
-#include "common/schema/steps.h"
-#include "common/sql/types.h"
 #include "frontend/dialect/database_translator.h"
 #include "frontend/dialect/retranslation.h"
+#include "sql/request/types.h"
+#include "sql/schema/steps.h"
 
 namespace sextant::sql {
 

@@ -13,9 +13,9 @@
 #include "common/base/text.h"
 #include "common/raw/layout.h"
 #include "common/run/clock.h"
-#include "common/sql/statement_kind.h"
-#include "common/sqlite/page_one.h"
 #include "compute-node/sql/pragma_policy.h"
+#include "sql/sqlite/page_one.h"
+#include "sql/text/statement_kind.h"
 
 namespace sextant::sql {
 namespace {

@@ -25,11 +25,11 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "common/sqlite/read_ahead.h"
 #include "compute-node/pages/page_volume.h"
 #include "compute-node/sql/session_file.h"
 #include "compute-node/sql/volume_vfs.h"
 #include "compute-node/sql/write_overlay.h"
+#include "sql/sqlite/read_ahead.h"
 
 namespace sextant::sql {
 

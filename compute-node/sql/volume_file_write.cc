@@ -12,11 +12,11 @@
 #include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/sqlite/page_one.h"
 #include "compute-node/sql/free_list.h"
 #include "compute-node/sql/growth_guard.h"
 #include "compute-node/sql/raw_rules.h"
 #include "compute-node/sql/volume_file.h"
+#include "sql/sqlite/page_one.h"
 
 namespace sextant::sql {
 namespace {

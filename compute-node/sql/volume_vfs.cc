@@ -11,10 +11,10 @@
 
 #include "common/base/check.h"
 #include "common/base/text.h"
-#include "common/sqlite/statement_chance.h"
 #include "compute-node/sql/sql_budget.h"
 #include "compute-node/sql/temp_file.h"
 #include "compute-node/sql/volume_file.h"
+#include "sql/sqlite/statement_chance.h"
 
 namespace sextant::sql {
 namespace {

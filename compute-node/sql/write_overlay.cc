@@ -7,8 +7,8 @@
 #include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/page/delta.h"
-#include "common/sqlite/page_one.h"
 #include "compute-node/sql/truncation_note.h"
+#include "sql/sqlite/page_one.h"
 
 namespace sextant::sql {
 namespace {

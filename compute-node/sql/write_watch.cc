@@ -5,8 +5,8 @@
 #include <string_view>
 #include <utility>
 
-#include "common/sql/lexer.h"
-#include "common/sql/statement_kind.h"
+#include "sql/text/lexer.h"
+#include "sql/text/statement_kind.h"
 
 namespace sextant::sql {
 namespace {

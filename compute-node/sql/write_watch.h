@@ -19,9 +19,9 @@
 #include <string>
 
 #include "absl/container/btree_set.h"
-#include "common/sql/types.h"
-#include "common/sqlite/old_values.h"
 #include "compute-node/sql/row_observer.h"
+#include "sql/request/types.h"
+#include "sql/sqlite/old_values.h"
 
 namespace sextant::sql {
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "common/base/text.h"
-#include "common/sql/lexer.h"
+#include "sql/text/lexer.h"
 
 namespace sextant::sql {
 namespace {

@@ -2,9 +2,9 @@
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_replace.h"
-#include "common/sql/statement_text.h"
 #include "compute-node/transactions/insert_rewrite.h"
 #include "compute-node/transactions/row_query.h"
+#include "sql/text/statement_text.h"
 
 namespace sextant::sql {
 namespace {

@@ -4,7 +4,7 @@
 #include <initializer_list>
 
 #include "common/base/text.h"
-#include "common/sql/lexer.h"
+#include "sql/text/lexer.h"
 
 namespace sextant::sql {
 namespace {

@@ -10,10 +10,10 @@
 #include "common/base/status.h"
 #include "common/rpc/logging.h"
 #include "common/rpc/tls.h"
-#include "common/shard/shard_name.h"
 #include "edge-node/server/edge_health.h"
 #include "edge-node/sessions/edge_sessions.h"
 #include "frontend/listeners.h"
+#include "sql/shard/shard_name.h"
 
 namespace sextant::edge {
 namespace {

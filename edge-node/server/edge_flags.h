@@ -9,10 +9,10 @@
 #include "absl/status/status.h"
 #include "client/routes/etcd_options.h"
 #include "common/rpc/flags.h"
-#include "common/sql/memory_budget.h"
 #include "edge-node/sessions/read_your_writes.h"
 #include "frontend/http/http_flags.h"
 #include "frontend/listeners_tls.h"
+#include "sql/session/memory_budget.h"
 
 namespace sextant::edge {
 

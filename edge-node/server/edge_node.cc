@@ -9,9 +9,9 @@
 #include "common/base/status.h"
 #include "common/rpc/logging.h"
 #include "common/rpc/tls.h"
-#include "common/sql/memory_budget.h"
 #include "edge-node/server/edge_health.h"
 #include "edge-node/server/edge_status.h"
+#include "sql/session/memory_budget.h"
 
 namespace sextant::edge {
 namespace {

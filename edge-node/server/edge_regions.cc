@@ -12,7 +12,7 @@
 #include "common/file/file.h"
 #include "common/fleet/config_lists.h"
 #include "common/fleet/fleet_file.h"
-#include "common/shard/shard_name.h"
+#include "sql/shard/shard_name.h"
 
 namespace sextant::edge {
 namespace {

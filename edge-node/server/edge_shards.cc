@@ -6,7 +6,7 @@
 
 #include "client/database_list.h"
 #include "client/shards/cluster_shards.h"
-#include "common/shard/shard_name.h"
+#include "sql/shard/shard_name.h"
 
 namespace sextant::edge {
 

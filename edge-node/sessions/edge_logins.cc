@@ -10,7 +10,7 @@
 #include "common/base/text.h"
 #include "common/rpc/logging.h"
 #include "common/run/clock.h"
-#include "common/sql/wire.h"
+#include "sql/request/wire.h"
 
 namespace sextant::edge {
 namespace {

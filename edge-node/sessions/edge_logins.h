@@ -11,8 +11,8 @@
 #include <mutex>
 #include <string>
 
-#include "common/sql/user_cache.h"
 #include "edge-node/regions/regions.h"
+#include "sql/session/user_cache.h"
 
 namespace sextant::edge {
 

@@ -13,10 +13,10 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/clock.h"
-#include "common/sql/statement_text.h"
-#include "common/sql/types.h"
-#include "common/sql/wire.h"
 #include "edge-node/sessions/sql_messages.h"
+#include "sql/request/types.h"
+#include "sql/request/wire.h"
+#include "sql/text/statement_text.h"
 
 namespace sextant::edge {
 namespace {

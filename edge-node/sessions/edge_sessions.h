@@ -16,9 +16,9 @@
 #include "common/run/expiring_map.h"
 #include "common/run/quick_wait.h"
 #include "common/run/worker_pool.h"
-#include "common/sql/session_registry.h"
 #include "edge-node/regions/regions.h"
 #include "edge-node/sessions/read_your_writes.h"
+#include "sql/session/session_registry.h"
 
 namespace sextant::edge {
 

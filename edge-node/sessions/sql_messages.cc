@@ -5,7 +5,7 @@
 
 #include "client/errors.h"
 #include "common/base/text.h"
-#include "common/sql/wire.h"
+#include "sql/request/wire.h"
 
 namespace sextant::edge {
 namespace {

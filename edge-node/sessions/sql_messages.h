@@ -2,8 +2,8 @@
 #pragma once
 
 #include "absl/status/status.h"
-#include "common/sql/types.h"
 #include "sextant/v1/sql.pb.h"
+#include "sql/request/types.h"
 
 namespace sextant::edge {
 

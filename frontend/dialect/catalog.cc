@@ -7,9 +7,9 @@
 #include "absl/strings/str_replace.h"
 #include "common/auth/user_table.h"
 #include "common/base/text.h"
-#include "common/shard/own_tables.h"
 #include "frontend/dialect/parser.h"
 #include "frontend/dialect/printer.h"
+#include "sql/shard/own_tables.h"
 
 namespace sextant::mysql {
 namespace {

@@ -1,5 +1,5 @@
 // The catalog as MySQL shows it: information_schema's tables, SHOW and DESCRIBE, each as SQL over
-// the virtual tables of a compute node (common/schema/catalog.h).
+// the virtual tables of a compute node (sql/schema/catalog.h).
 #pragma once
 
 #include <string>

@@ -5,9 +5,9 @@
 #include <charconv>
 #include <cmath>
 
-#include "common/schema/stored_value.h"
 #include "frontend/dialect/functions.h"
 #include "frontend/dialect/types.h"
+#include "sql/schema/stored_value.h"
 
 namespace sextant::mysql {
 namespace {

@@ -7,10 +7,10 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/schema/mysql_form.h"
-#include "common/schema/table.h"
 #include "frontend/dialect/parser.h"
 #include "frontend/dialect/printer.h"
+#include "sql/schema/mysql_form.h"
+#include "sql/schema/table.h"
 
 namespace sextant::mysql {
 namespace {

@@ -15,10 +15,10 @@
 #include <unordered_map>
 
 #include "absl/status/statusor.h"
-#include "common/schema/database.h"
 #include "frontend/dialect/constraint_errors.h"
 #include "frontend/dialect/schema.h"
 #include "frontend/dialect/translate.h"
+#include "sql/schema/database.h"
 
 namespace sextant::mysql {
 

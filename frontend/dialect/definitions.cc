@@ -1,15 +1,15 @@
 // See definitions.h. Here only tokens and expressions are translated. The clauses are read by the
-// compute node, which has the schema (common/schema/change.h).
+// compute node, which has the schema (sql/schema/change.h).
 #include "frontend/dialect/definitions.h"
 
 #include <string>
 #include <utility>
 
 #include "common/base/text.h"
-#include "common/schema/change.h"
 #include "frontend/dialect/functions.h"
 #include "frontend/dialect/parser.h"
 #include "frontend/dialect/printer.h"
+#include "sql/schema/change.h"
 
 namespace sextant::mysql {
 namespace {

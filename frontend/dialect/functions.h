@@ -1,7 +1,7 @@
 // MySQL's functions: the SQL that each becomes, and the type of its result.
 //
 // A function that is not listed is SQLite's own, and is called as it is. Those whose SQL begins
-// with "mysql_" are defined in common/sqlite/mysql_functions.h.
+// with "mysql_" are defined in sql/sqlite/mysql_functions.h.
 #pragma once
 
 #include <cstdint>

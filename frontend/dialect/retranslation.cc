@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "common/base/text.h"
-#include "common/schema/sql_reader.h"
+#include "sql/schema/sql_reader.h"
 
 namespace sextant::mysql {
 namespace {

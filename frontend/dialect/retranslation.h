@@ -1,7 +1,7 @@
 // Retranslation: renews the views and triggers of MySQL's clients when a table changes.
 //
 // Their stored SQL rounds, checks and compares by the types that the columns had when it was
-// translated. Its source is in a note (common/schema/sql_reader.h). A note counts only if it
+// translated. Its source is in a note (sql/schema/sql_reader.h). A note counts only if it
 // translates to the stored SQL, so a user's comment and a note from before a renaming do not.
 #pragma once
 
@@ -11,8 +11,8 @@
 #include <string_view>
 #include <vector>
 
-#include "common/schema/database.h"
-#include "common/schema/steps.h"
+#include "sql/schema/database.h"
+#include "sql/schema/steps.h"
 
 namespace sextant::mysql {
 

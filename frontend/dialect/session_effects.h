@@ -9,10 +9,10 @@
 #include <string>
 #include <vector>
 
-#include "common/sql/lock_call.h"
-#include "common/sql/value.h"
 #include "frontend/dialect/cursor.h"
 #include "frontend/dialect/tree.h"
+#include "sql/request/lock_call.h"
+#include "sql/request/value.h"
 
 namespace sextant::mysql {
 

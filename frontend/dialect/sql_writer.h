@@ -12,12 +12,12 @@
 #include <utility>
 #include <vector>
 
-#include "common/sql/memory_budget.h"
 #include "frontend/dialect/conversion.h"
 #include "frontend/dialect/cursor.h"
 #include "frontend/dialect/functions.h"
 #include "frontend/dialect/schema.h"
 #include "frontend/dialect/tree.h"
+#include "sql/session/memory_budget.h"
 
 namespace sextant::mysql {
 

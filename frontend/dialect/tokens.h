@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "common/sql/memory_budget.h"
-#include "common/sql/types.h"
+#include "sql/request/types.h"
+#include "sql/session/memory_budget.h"
 
 namespace sextant::mysql {
 

@@ -7,11 +7,11 @@
 #include "absl/strings/ascii.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/sql/lexer.h"
 #include "frontend/dialect/catalog.h"
 #include "frontend/dialect/definitions.h"
 #include "frontend/dialect/parser.h"
 #include "frontend/dialect/printer.h"
+#include "sql/text/lexer.h"
 
 namespace sextant::mysql {
 namespace {

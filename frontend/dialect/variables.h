@@ -14,8 +14,8 @@
 
 #include "absl/status/statusor.h"
 #include "common/base/database.h"
-#include "common/sql/database_settings.h"
-#include "common/sql/value.h"
+#include "sql/request/database_settings.h"
+#include "sql/request/value.h"
 
 namespace sextant::mysql {
 

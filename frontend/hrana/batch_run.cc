@@ -4,8 +4,8 @@
 #include <algorithm>
 
 #include "common/base/status.h"
-#include "common/sql/statement_kind.h"
-#include "common/sql/statement_text.h"
+#include "sql/text/statement_kind.h"
+#include "sql/text/statement_text.h"
 
 namespace sextant::hrana {
 namespace {

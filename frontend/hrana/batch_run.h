@@ -6,9 +6,9 @@
 #include <utility>
 #include <vector>
 
-#include "common/sql/types.h"
 #include "frontend/hrana/request.h"
 #include "frontend/hrana/stream.h"
+#include "sql/request/types.h"
 
 namespace sextant::hrana {
 

@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "common/base/text.h"
-#include "common/sql/types.h"
 #include "frontend/hrana/errors.h"
 #include "frontend/hrana/result_text.h"
 #include "frontend/hrana/values.h"
+#include "sql/request/types.h"
 
 namespace sextant::hrana {
 

@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "common/sql/types.h"
 #include "frontend/hrana/batch_run.h"
 #include "frontend/hrana/request.h"
 #include "frontend/hrana/stream.h"
+#include "sql/request/types.h"
 
 namespace sextant::hrana {
 

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "absl/status/status.h"
-#include "common/sql/types.h"
+#include "sql/request/types.h"
 
 namespace sextant::hrana {
 

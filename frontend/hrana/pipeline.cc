@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "common/base/text.h"
-#include "common/sql/types.h"
 #include "frontend/hrana/errors.h"
+#include "sql/request/types.h"
 
 namespace sextant::hrana {
 namespace {

@@ -8,12 +8,12 @@
 #include <string>
 #include <vector>
 
-#include "common/sql/memory_budget.h"
-#include "common/sql/types.h"
 #include "frontend/hrana/batch_run.h"
 #include "frontend/hrana/request.h"
 #include "frontend/hrana/result_text.h"
 #include "frontend/hrana/stream.h"
+#include "sql/request/types.h"
+#include "sql/session/memory_budget.h"
 
 namespace sextant::hrana {
 

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "common/sql/types.h"
+#include "sql/request/types.h"
 
 namespace sextant::hrana {
 

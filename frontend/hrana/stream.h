@@ -6,8 +6,8 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "common/sql/memory_budget.h"
 #include "frontend/hrana/request.h"
+#include "sql/session/memory_budget.h"
 
 namespace sextant::hrana {
 

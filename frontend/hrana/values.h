@@ -6,8 +6,8 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
-#include "common/sql/types.h"
 #include "frontend/json_document.h"
+#include "sql/request/types.h"
 
 namespace sextant::hrana {
 

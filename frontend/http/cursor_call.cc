@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "common/base/text.h"
-#include "common/sql/session_registry.h"
+#include "sql/session/session_registry.h"
 
 namespace sextant::frontend {
 namespace {

@@ -4,8 +4,8 @@
 #include <string>
 
 #include "common/base/text.h"
-#include "common/sql/types.h"
 #include "frontend/hrana/errors.h"
+#include "sql/request/types.h"
 
 namespace sextant::frontend {
 namespace {

@@ -10,10 +10,10 @@
 #include <vector>
 
 #include "common/run/expiring_map.h"
-#include "common/sql/client_session.h"
-#include "common/sql/memory_budget.h"
 #include "frontend/hrana/pipeline.h"
 #include "frontend/http/http_server.h"
+#include "sql/session/client_session.h"
+#include "sql/session/memory_budget.h"
 
 namespace sextant::frontend {
 

@@ -6,10 +6,10 @@
 #include "common/auth/authorization.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/sql/types.h"
 #include "frontend/hrana/errors.h"
 #include "frontend/hrana/request.h"
 #include "frontend/http/cursor_call.h"
+#include "sql/request/types.h"
 
 namespace sextant::frontend {
 namespace {

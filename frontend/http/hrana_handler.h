@@ -6,9 +6,9 @@
 #include <memory>
 #include <string>
 
-#include "common/sql/session_registry.h"
 #include "frontend/http/hrana_call.h"
 #include "frontend/http/http_server.h"
+#include "sql/session/session_registry.h"
 
 namespace sextant::frontend {
 

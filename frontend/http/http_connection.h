@@ -11,9 +11,9 @@
 #include <string>
 #include <utility>
 
-#include "common/sql/memory_budget.h"
 #include "frontend/connection.h"
 #include "frontend/http/http_server.h"
+#include "sql/session/memory_budget.h"
 
 namespace sextant::frontend {
 

@@ -11,11 +11,11 @@
 #include <string>
 #include <vector>
 
-#include "common/sql/memory_budget.h"
 #include "frontend/mysql/parameters.h"
 #include "frontend/mysql/rows.h"
 #include "frontend/mysql/statements.h"
 #include "frontend/mysql/wire.h"
+#include "sql/session/memory_budget.h"
 
 namespace sextant::mysql {
 

@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "common/base/text.h"
-#include "common/schema/table.h"
-#include "common/sql/sqlite_message.h"
+#include "sql/schema/table.h"
+#include "sql/text/sqlite_message.h"
 
 namespace sextant::mysql {
 namespace {

@@ -10,9 +10,9 @@
 #include <unordered_map>
 
 #include "common/base/text.h"
-#include "common/schema/column_type.h"
 #include "frontend/mysql/time_value.h"
 #include "frontend/mysql/wire.h"
+#include "sql/schema/column_type.h"
 
 namespace sextant::mysql {
 namespace {

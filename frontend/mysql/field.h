@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "common/sql/types.h"
+#include "sql/request/types.h"
 
 namespace sextant::mysql {
 

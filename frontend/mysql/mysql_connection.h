@@ -12,13 +12,13 @@
 #include <string>
 #include <utility>
 
-#include "common/sql/memory_budget.h"
 #include "frontend/connection.h"
 #include "frontend/mysql/conversation.h"
 #include "frontend/mysql/login.h"
 #include "frontend/mysql/mysql_server.h"
 #include "frontend/mysql/statement_runner.h"
 #include "frontend/replication/commands.h"
+#include "sql/session/memory_budget.h"
 
 namespace sextant::frontend {
 

@@ -8,9 +8,9 @@
 #include "absl/status/statusor.h"
 #include "common/auth/authenticator.h"
 #include "common/rpc/tls_context.h"
-#include "common/sql/session_registry.h"
 #include "frontend/databases.h"
 #include "frontend/server.h"
+#include "sql/session/session_registry.h"
 
 namespace sextant::replication {
 class Source;

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "common/sql/types.h"
 #include "frontend/mysql/wire.h"
+#include "sql/request/types.h"
 
 namespace sextant::mysql {
 

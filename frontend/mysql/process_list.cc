@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "common/base/text.h"
-#include "common/sql/session_registry.h"
 #include "frontend/dialect/variables.h"
+#include "sql/session/session_registry.h"
 
 namespace sextant::mysql {
 namespace {

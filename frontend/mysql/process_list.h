@@ -4,10 +4,10 @@
 
 #include <optional>
 
-#include "common/sql/client_session.h"
-#include "common/sql/types.h"
 #include "frontend/dialect/session_commands.h"
 #include "frontend/mysql/errors.h"
+#include "sql/request/types.h"
+#include "sql/session/client_session.h"
 
 namespace sextant::mysql {
 

@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "common/sql/types.h"
 #include "frontend/mysql/field.h"
 #include "frontend/mysql/wire.h"
+#include "sql/request/types.h"
 
 namespace sextant::mysql {
 

@@ -8,9 +8,9 @@
 #include <atomic>
 #include <memory>
 
-#include "common/sql/session_registry.h"
-#include "common/sql/types.h"
 #include "frontend/mysql/statements.h"
+#include "sql/request/types.h"
+#include "sql/session/session_registry.h"
 
 namespace sextant::frontend {
 

@@ -6,7 +6,7 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/sql/session_registry.h"
+#include "sql/session/session_registry.h"
 
 namespace sextant::mysql {
 namespace {

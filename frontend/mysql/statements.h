@@ -14,12 +14,12 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "common/sql/client_session.h"
-#include "common/sql/memory_budget.h"
-#include "common/sql/types.h"
 #include "frontend/dialect/translate.h"
 #include "frontend/mysql/errors.h"
 #include "frontend/mysql/field.h"
+#include "sql/request/types.h"
+#include "sql/session/client_session.h"
+#include "sql/session/memory_budget.h"
 
 namespace sextant::mysql {
 

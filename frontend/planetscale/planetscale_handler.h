@@ -8,9 +8,9 @@
 #include <string>
 #include <utility>
 
-#include "common/sql/session_registry.h"
 #include "frontend/http/http_server.h"
 #include "frontend/planetscale/dialogue.h"
+#include "sql/session/session_registry.h"
 
 namespace sextant::frontend {
 

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "common/sql/memory_budget.h"
 #include "frontend/mysql/statements.h"
+#include "sql/session/memory_budget.h"
 
 namespace sextant::planetscale {
 

@@ -9,11 +9,11 @@
 #include "common/base/printable.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/changes/redo_follower.h"
 #include "common/run/clock.h"
 #include "common/run/thread.h"
 #include "frontend/dialect/variables.h"
 #include "frontend/replication/events.h"
+#include "sql/changes/redo_follower.h"
 
 namespace sextant::replication {
 namespace {

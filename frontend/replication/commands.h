@@ -7,12 +7,12 @@
 #include <string>
 #include <string_view>
 
-#include "common/sql/client_session.h"
 #include "frontend/mysql/errors.h"
 #include "frontend/mysql/statements.h"
 #include "frontend/replication/first_copy.h"
 #include "frontend/replication/reply.h"
 #include "frontend/replication/source.h"
+#include "sql/session/client_session.h"
 
 namespace sextant::replication {
 

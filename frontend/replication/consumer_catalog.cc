@@ -7,10 +7,10 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/changes/table_shape.h"
-#include "common/sql/lexer.h"
 #include "frontend/dialect/cursor.h"
 #include "frontend/replication/replica_table.h"
+#include "sql/changes/table_shape.h"
+#include "sql/text/lexer.h"
 
 namespace sextant::replication {
 namespace {

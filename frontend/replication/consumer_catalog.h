@@ -8,15 +8,15 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
-#include "common/schema/database.h"
-#include "common/sql/types.h"
+#include "sql/request/types.h"
+#include "sql/schema/database.h"
 
 namespace sextant::replication {
 
 // Whether a statement in MySQL's dialect names a variable that describes the binlog's events.
 bool NamesBinlogVariable(std::string_view statement);
 
-// The virtual table that stands for one of common/schema/catalog.h in a consumer's session.
+// The virtual table that stands for one of sql/schema/catalog.h in a consumer's session.
 // nullopt: consumers read the same one as other clients.
 std::optional<std::string> ConsumerCatalogName(std::string_view virtual_table);
 // Makes a translated query read those virtual tables.

@@ -13,9 +13,9 @@
 
 #include "absl/status/statusor.h"
 #include "common/base/ids.h"
-#include "common/changes/change.h"
 #include "frontend/replication/replica_value.h"
 #include "frontend/replication/source.h"
+#include "sql/changes/change.h"
 
 namespace sextant::replication {
 

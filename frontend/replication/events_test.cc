@@ -11,8 +11,8 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_join.h"
 #include "common/base/text.h"
-#include "common/changes/redo_follower.h"
-#include "common/changes/table_shape.h"
+#include "sql/changes/redo_follower.h"
+#include "sql/changes/table_shape.h"
 #include "tests/support/file_history.h"
 
 namespace sextant::replication {

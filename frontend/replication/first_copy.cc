@@ -6,10 +6,10 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/changes/deriver.h"
-#include "common/schema/table.h"
 #include "frontend/replication/replica_key.h"
 #include "frontend/replication/replica_value.h"
+#include "sql/changes/deriver.h"
+#include "sql/schema/table.h"
 
 namespace sextant::replication {
 namespace {

@@ -11,11 +11,11 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "common/changes/change.h"
-#include "common/changes/page_view.h"
 #include "frontend/dialect/cursor.h"
 #include "frontend/replication/reply.h"
 #include "frontend/replication/source.h"
+#include "sql/changes/change.h"
+#include "sql/changes/page_view.h"
 
 namespace sextant::replication {
 

@@ -3,9 +3,9 @@
 #pragma once
 
 #include "absl/status/status.h"
-#include "common/changes/change.h"
 #include "common/log/lsn.h"
 #include "frontend/replication/replica_table.h"
+#include "sql/changes/change.h"
 
 namespace sextant::replication {
 

@@ -10,9 +10,9 @@
 #include "common/base/printable.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/schema/mysql_form.h"
-#include "common/schema/table.h"
 #include "frontend/replication/replica_value.h"
+#include "sql/schema/mysql_form.h"
+#include "sql/schema/table.h"
 
 namespace sextant::replication {
 namespace {

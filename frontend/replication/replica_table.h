@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "common/changes/change.h"
-#include "common/schema/column_type.h"
 #include "frontend/mysql/field.h"
+#include "sql/changes/change.h"
+#include "sql/schema/column_type.h"
 
 namespace sextant::replication {
 

@@ -11,8 +11,8 @@
 
 #include "absl/status/statusor.h"
 #include "common/log/lsn.h"
-#include "common/sql/value.h"
 #include "frontend/replication/replica_table.h"
+#include "sql/request/value.h"
 
 namespace sextant::replication {
 

@@ -13,9 +13,9 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "common/changes/page_view.h"
 #include "common/protocol/redo_messages.h"
-#include "common/sql/client_session.h"
+#include "sql/changes/page_view.h"
+#include "sql/session/client_session.h"
 
 namespace sextant::replication {
 

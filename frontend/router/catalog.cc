@@ -7,9 +7,9 @@
 #include "common/auth/user_table.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/shard/own_tables.h"
 #include "frontend/router/failure.h"
 #include "frontend/router/rules.h"
+#include "sql/shard/own_tables.h"
 
 namespace sextant::shard {
 namespace {

@@ -7,9 +7,9 @@
 #include "absl/strings/str_join.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/shard/slot.h"
 #include "frontend/router/failure.h"
 #include "frontend/router/statement_run.h"
+#include "sql/shard/slot.h"
 
 namespace sextant::shard {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "common/sql/statement_text.h"
+#include "sql/text/statement_text.h"
 #include "tests/support/sql/test_shards.h"
 
 namespace sextant::shard {

@@ -9,12 +9,12 @@
 #include "absl/strings/str_split.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/schema/sql_reader.h"
-#include "common/shard/own_tables.h"
-#include "common/shard/slot.h"
 #include "frontend/router/failure.h"
 #include "frontend/router/rules.h"
 #include "frontend/router/statement_run.h"
+#include "sql/schema/sql_reader.h"
+#include "sql/shard/own_tables.h"
+#include "sql/shard/slot.h"
 
 namespace sextant::shard {
 namespace {

@@ -10,8 +10,8 @@
 #include <map>
 
 #include "absl/strings/str_join.h"
-#include "common/schema/sql_reader.h"
-#include "common/shard/slot.h"
+#include "sql/schema/sql_reader.h"
+#include "sql/shard/slot.h"
 #include "tests/support/sql/random_shard_statements.h"
 #include "tests/support/sql/test_shards.h"
 

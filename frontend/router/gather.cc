@@ -11,11 +11,11 @@
 #include "absl/strings/str_join.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/schema/sql_reader.h"
-#include "common/shard/slot.h"
-#include "common/sqlite/column_functions.h"
-#include "common/sqlite/value_conversion.h"
 #include "frontend/router/failure.h"
+#include "sql/schema/sql_reader.h"
+#include "sql/shard/slot.h"
+#include "sql/sqlite/column_functions.h"
+#include "sql/sqlite/value_conversion.h"
 
 namespace sextant::shard {
 namespace {

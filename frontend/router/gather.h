@@ -12,10 +12,10 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "common/sql/memory_budget.h"
 #include "frontend/router/local_db.h"
 #include "frontend/router/scan.h"
 #include "frontend/router/schema.h"
+#include "sql/session/memory_budget.h"
 
 namespace sextant::shard {
 

@@ -10,12 +10,12 @@
 #include "absl/strings/str_join.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/schema/sql_reader.h"
-#include "common/shard/id_counter.h"
-#include "common/shard/slot.h"
-#include "common/shard/split_plan.h"
 #include "frontend/router/failure.h"
 #include "frontend/router/statement_run.h"
+#include "sql/schema/sql_reader.h"
+#include "sql/shard/id_counter.h"
+#include "sql/shard/slot.h"
+#include "sql/shard/split_plan.h"
 
 namespace sextant::shard {
 namespace {

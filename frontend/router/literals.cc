@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "common/sql/lexer.h"
+#include "sql/text/lexer.h"
 
 namespace sextant::shard {
 namespace {

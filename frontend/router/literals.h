@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "common/sql/value.h"
+#include "sql/request/value.h"
 
 namespace sextant::shard {
 

@@ -5,14 +5,14 @@
 #include <utility>
 
 #include "common/base/status.h"
-#include "common/schema/mysql_form.h"
-#include "common/shard/guard.h"
-#include "common/sql/statement_text.h"
-#include "common/sqlite/column_functions.h"
-#include "common/sqlite/newer_functions.h"
-#include "common/sqlite/optimizer_faults.h"
-#include "common/sqlite/value_conversion.h"
 #include "frontend/router/failure.h"
+#include "sql/schema/mysql_form.h"
+#include "sql/shard/guard.h"
+#include "sql/sqlite/column_functions.h"
+#include "sql/sqlite/newer_functions.h"
+#include "sql/sqlite/optimizer_faults.h"
+#include "sql/sqlite/value_conversion.h"
+#include "sql/text/statement_text.h"
 
 namespace sextant::shard {
 namespace {

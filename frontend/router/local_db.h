@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "common/sql/value.h"
 #include "frontend/router/prover.h"
+#include "sql/request/value.h"
 
 namespace sextant::shard {
 

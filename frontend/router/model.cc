@@ -6,7 +6,7 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/schema/sql_reader.h"
+#include "sql/schema/sql_reader.h"
 
 namespace sextant::shard {
 namespace {

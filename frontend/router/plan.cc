@@ -8,13 +8,13 @@
 #include "absl/strings/str_join.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/schema/sql_reader.h"
-#include "common/shard/own_tables.h"
-#include "common/shard/slot.h"
-#include "common/sql/statement_kind.h"
 #include "frontend/router/assignments.h"
 #include "frontend/router/failure.h"
 #include "frontend/router/rules.h"
+#include "sql/schema/sql_reader.h"
+#include "sql/shard/own_tables.h"
+#include "sql/shard/slot.h"
+#include "sql/text/statement_kind.h"
 
 namespace sextant::shard {
 namespace {

@@ -6,10 +6,10 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/clock.h"
-#include "common/schema/sql_reader.h"
-#include "common/sql/lock_call.h"
 #include "frontend/router/failure.h"
 #include "frontend/router/statement_run.h"
+#include "sql/request/lock_call.h"
+#include "sql/schema/sql_reader.h"
 
 namespace sextant::shard {
 namespace {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "common/sql/value.h"
+#include "sql/request/value.h"
 
 namespace sextant::shard {
 

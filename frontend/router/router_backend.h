@@ -14,10 +14,10 @@
 #include "absl/status/status.h"
 #include "common/run/quick_wait.h"
 #include "common/run/worker_pool.h"
-#include "common/shard/shards.h"
-#include "common/sql/client_session.h"
-#include "common/sql/session_backend.h"
 #include "frontend/router/router_session.h"
+#include "sql/session/client_session.h"
+#include "sql/session/session_backend.h"
+#include "sql/shard/shards.h"
 
 namespace sextant::shard {
 

@@ -9,9 +9,9 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/sql/lock_call.h"
 #include "frontend/router/failure.h"
 #include "frontend/router/statement_run.h"
+#include "sql/request/lock_call.h"
 
 namespace sextant::shard {
 namespace {

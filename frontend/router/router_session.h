@@ -5,8 +5,8 @@
 #include <memory>
 
 #include "absl/status/status.h"
-#include "common/shard/shards.h"
-#include "common/sql/types.h"
+#include "sql/request/types.h"
+#include "sql/shard/shards.h"
 
 namespace sextant::shard {
 

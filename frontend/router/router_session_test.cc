@@ -5,8 +5,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "common/shard/slot.h"
 #include "frontend/router/literals.h"
+#include "sql/shard/slot.h"
 #include "tests/support/sql/test_shards.h"
 
 namespace sextant::shard {

@@ -7,11 +7,11 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/schema/sql_reader.h"
-#include "common/shard/own_tables.h"
 #include "frontend/router/failure.h"
 #include "frontend/router/model.h"
 #include "frontend/router/tokens.h"
+#include "sql/schema/sql_reader.h"
+#include "sql/shard/own_tables.h"
 
 namespace sextant::shard {
 namespace {

@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "common/shard/shards.h"
-#include "common/sql/memory_budget.h"
 #include "frontend/router/schema.h"
+#include "sql/session/memory_budget.h"
+#include "sql/shard/shards.h"
 
 namespace sextant::shard {
 

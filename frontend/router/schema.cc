@@ -8,10 +8,10 @@
 #include "absl/strings/str_split.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/schema/catalog.h"
-#include "common/schema/table.h"
-#include "common/shard/slot.h"
 #include "frontend/router/tokens.h"
+#include "sql/schema/catalog.h"
+#include "sql/schema/table.h"
+#include "sql/shard/slot.h"
 
 namespace sextant::shard {
 namespace {

@@ -10,10 +10,10 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "common/shard/guard.h"
-#include "common/shard/shard_map.h"
-#include "common/sql/database_settings.h"
 #include "frontend/router/local_db.h"
+#include "sql/request/database_settings.h"
+#include "sql/shard/guard.h"
+#include "sql/shard/shard_map.h"
 
 namespace sextant::shard {
 

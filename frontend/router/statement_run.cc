@@ -9,9 +9,9 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/clock.h"
-#include "common/schema/change.h"
 #include "frontend/router/failure.h"
 #include "frontend/router/literals.h"
+#include "sql/schema/change.h"
 
 namespace sextant::shard {
 namespace {

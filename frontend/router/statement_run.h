@@ -12,9 +12,9 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "common/shard/guard.h"
-#include "common/sql/memory_budget.h"
 #include "frontend/router/transaction.h"
+#include "sql/session/memory_budget.h"
+#include "sql/shard/guard.h"
 
 namespace sextant::shard {
 

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include "common/sql/lexer.h"
-#include "common/sql/types.h"
+#include "sql/request/types.h"
+#include "sql/text/lexer.h"
 
 namespace sextant::shard {
 

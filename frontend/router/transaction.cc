@@ -7,8 +7,8 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/shard/guard.h"
 #include "frontend/router/failure.h"
+#include "sql/shard/guard.h"
 
 namespace sextant::shard {
 namespace {

@@ -15,10 +15,10 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "common/shard/shards.h"
-#include "common/sql/statement_text.h"
 #include "frontend/router/catalog.h"
 #include "frontend/router/scan.h"
+#include "sql/shard/shards.h"
+#include "sql/text/statement_text.h"
 
 namespace sextant::shard {
 

@@ -2,7 +2,7 @@
 // always ends. The first byte chooses the database and the commit. Each five bytes that follow
 // change one byte: before or after the commit, the page, two for the offset, and the value.
 #include "common/base/check.h"
-#include "common/changes/deriver.h"
+#include "sql/changes/deriver.h"
 #include "tests/fuzz/fuzz_input.h"
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/support/file_history.h"

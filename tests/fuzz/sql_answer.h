@@ -5,7 +5,7 @@
 
 #include "common/base/check.h"
 #include "common/base/utf8.h"
-#include "common/sql/types.h"
+#include "sql/request/types.h"
 #include "tests/fuzz/fuzz_input.h"
 
 namespace sextant::fuzz {

@@ -13,10 +13,10 @@
 
 #include "common/base/check.h"
 #include "common/base/utf8.h"
-#include "common/sql/lexer.h"
-#include "common/sql/redact.h"
-#include "common/sql/statement_kind.h"
-#include "common/sql/statement_text.h"
+#include "sql/text/lexer.h"
+#include "sql/text/redact.h"
+#include "sql/text/statement_kind.h"
+#include "sql/text/statement_text.h"
 #include "tests/fuzz/fuzz_target.h"
 
 namespace sextant::fuzz {

@@ -23,22 +23,27 @@ THIS_FILE = "tests/lint/check.py"
 # may include everything. docs/design/architecture.md draws this table.
 MAY_INCLUDE = {
     "storage-node": ("common", "proto"),
-    "compute-node": ("backup", "client", "frontend", "common", "proto"),
-    "edge-node": ("client", "frontend", "common", "proto"),
-    "cli": ("backup", "client", "frontend", "common", "proto"),
-    "backup": ("client", "common", "proto"),
-    "client": ("common", "proto"),
-    "frontend": ("common",),
+    "compute-node": ("backup", "client", "frontend", "sql", "common", "proto"),
+    "edge-node": ("client", "frontend", "sql", "common", "proto"),
+    "cli": ("backup", "client", "frontend", "sql", "common", "proto"),
+    "backup": ("client", "sql", "common", "proto"),
+    "client": ("sql", "common", "proto"),
+    "frontend": ("sql", "common"),
+    "sql": ("common", "proto"),
     "common": ("proto",),
     "proto": (),
 }
+# The parts of the compute node that belong to the log. Like common/ and storage-node/, they know no SQL.
+LOG_FOLDERS = ("compute-node/failover/", "compute-node/pages/", "compute-node/records/", "compute-node/redo/",
+               "compute-node/volume/", "compute-node/writer/")
+SQL_FOLDERS = ("sql/", "frontend/", "compute-node/sql/", "compute-node/transactions/")
 UNRESTRICTED_FOLDERS = ("tests", "bench", "examples")
 
 CORE_FOLDERS = ("common/base/", "common/log/", "common/quorum/", "common/volume/", "common/page/",
                 "common/placement/", "common/raw/", "compute-node/records/",
                 "common/protocol/", "storage-node/segment/", "common/recovery/", "compute-node/writer/",
-                "compute-node/redo/", "compute-node/failover/", "common/binlog/",
-                "common/shard/commit/",
+                "compute-node/redo/", "compute-node/failover/", "sql/binlog/",
+                "sql/shard/commit/",
                 "compute-node/binlog/replication/", "backup/archive/", "cli/fault/history/", "cli/fault/scenario/",
                 "cli/postgres/core/")
 # Headers outside those folders that hold only core types.
@@ -105,6 +110,16 @@ def includes_run_downwards(tree):
             ours = project_include(line)
             if ours and (ours.split("/")[0] not in (folder, *MAY_INCLUDE[folder]) or ours.endswith("_testing.h")):
                 yield Finding(path, number, f"{folder}/ may not include {ours}")
+
+
+def the_log_knows_no_sql(tree):
+    for path, lines in tree.sources((".h", ".cc")):
+        if not path.startswith(LOG_FOLDERS) or path.endswith(("_test.cc", "_testing.h")):
+            continue
+        for number, line in enumerate(lines, 1):
+            ours = project_include(line)
+            if ours and ours.startswith(SQL_FOLDERS):
+                yield Finding(path, number, f"the log may not include {ours}")
 
 
 def files_say_what_they_are_for(tree):
@@ -235,9 +250,9 @@ def no_machine_paths(tree):
                 yield Finding(path, number, "names a path of one machine: " + line.strip())
 
 
-RULES = [core_is_pure, includes_run_downwards, files_say_what_they_are_for, folders_have_readmes, files_are_small,
-         functions_are_short, nothing_is_left_to_do, grpc_codes_stay_in_rpc, json_is_written_in_one_place,
-         sources_are_built, tests_do_not_sleep, markdown_links_resolve, no_machine_paths]
+RULES = [core_is_pure, includes_run_downwards, the_log_knows_no_sql, files_say_what_they_are_for,
+         folders_have_readmes, files_are_small, functions_are_short, nothing_is_left_to_do, grpc_codes_stay_in_rpc,
+         json_is_written_in_one_place, sources_are_built, tests_do_not_sleep, markdown_links_resolve, no_machine_paths]
 
 
 def list_what_grows(tree):

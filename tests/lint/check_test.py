@@ -35,6 +35,8 @@ class CheckTest(unittest.TestCase):
             "core_is_pure": {"common/log/a.cc": head + "#include <thread>\n"},
             "includes_run_downwards": {"cli/README.md": "# cli\n",
                                        "cli/b.h": head + '#pragma once\n#include "edge-node/router/router.h"\n'},
+            "the_log_knows_no_sql": {"compute-node/README.md": "# compute-node\n",
+                                     "compute-node/volume/b.h": head + '#pragma once\n#include "sql/text/lexer.h"\n'},
             "files_say_what_they_are_for": {"common/log/a.cc": "#include <string>\n"},
             "folders_have_readmes": {"cli/CMakeLists.txt": "b.cc", "cli/b.cc": head},
             "files_are_small": {"common/log/a.cc": head + "\n" * 700},

@@ -1,5 +1,5 @@
 // FileHistory: a SQLite file whose commits become redo, as on a volume. For tests and benchmarks of
-// common/changes.
+// sql/changes.
 #pragma once
 
 #include <sqlite3.h>
@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "common/base/check.h"
-#include "common/changes/redo_follower.h"
 #include "common/page/delta.h"
+#include "sql/changes/redo_follower.h"
 #include "tests/support/temporary_folder.h"
 
 namespace sextant::testing {

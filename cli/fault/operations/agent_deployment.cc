@@ -9,7 +9,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/channel.h"
-#include "common/shard/shard_name.h"
+#include "sql/shard/shard_name.h"
 
 namespace sextant::fault {
 namespace {

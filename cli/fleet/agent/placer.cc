@@ -16,7 +16,7 @@
 #include "common/placement/moves.h"
 #include "common/rpc/logging.h"
 #include "common/run/clock.h"
-#include "common/shard/shard_name.h"
+#include "sql/shard/shard_name.h"
 
 namespace sextant::fleet {
 namespace {

@@ -15,7 +15,7 @@
 #include "cli/fleet/core/scheduler.h"
 #include "common/base/database.h"
 #include "common/base/text.h"
-#include "common/shard/shard_name.h"
+#include "sql/shard/shard_name.h"
 
 namespace sextant::fleet {
 namespace {

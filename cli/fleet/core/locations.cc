@@ -6,7 +6,7 @@
 #include "cli/fleet/core/reports.h"
 #include "common/base/database.h"
 #include "common/base/text.h"
-#include "common/shard/shard_name.h"
+#include "sql/shard/shard_name.h"
 
 namespace sextant::fleet {
 namespace {

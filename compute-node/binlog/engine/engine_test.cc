@@ -11,7 +11,7 @@
 #include <filesystem>
 #include <thread>
 
-#include "common/schema/change.h"
+#include "sql/schema/change.h"
 #include "tests/support/binlog/engine_fixture.h"
 
 namespace sextant::binlog {

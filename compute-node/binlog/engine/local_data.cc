@@ -13,11 +13,11 @@
 #include "common/base/text.h"
 #include "common/file/atomic_file.h"
 #include "common/rpc/logging.h"
-#include "common/sqlite/newer_functions.h"
 #include "compute-node/binlog/engine/position_table.h"
 #include "compute-node/binlog/engine/wal_tail.h"
 #include "compute-node/sql/temp_file.h"
 #include "compute-node/sql/volume_vfs.h"
+#include "sql/sqlite/newer_functions.h"
 
 namespace sextant::binlog {
 namespace {

@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
-#include "common/binlog/gtid.h"
+#include "sql/binlog/gtid.h"
 
 namespace sextant::binlog {
 

@@ -6,7 +6,7 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/sql/statement_kind.h"
+#include "sql/text/statement_kind.h"
 
 namespace sextant::binlog {
 namespace {

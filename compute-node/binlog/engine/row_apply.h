@@ -16,9 +16,9 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
-#include "common/binlog/transaction.h"
 #include "compute-node/binlog/engine/sqlite_statement.h"
 #include "compute-node/binlog/engine/table_shape.h"
+#include "sql/binlog/transaction.h"
 
 namespace sextant::binlog {
 

@@ -26,13 +26,13 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "common/binlog/transaction.h"
 #include "compute-node/binlog/engine/row_changes.h"
 #include "compute-node/binlog/engine/row_reader.h"
 #include "compute-node/binlog/engine/schema_changes.h"
 #include "compute-node/binlog/engine/sqlite_statement.h"
 #include "compute-node/binlog/engine/statement_kind.h"
 #include "compute-node/sql/row_observer.h"
+#include "sql/binlog/transaction.h"
 
 namespace sextant::binlog {
 

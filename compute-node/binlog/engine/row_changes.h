@@ -18,8 +18,8 @@
 
 #include "absl/container/btree_map.h"
 #include "absl/status/status.h"
-#include "common/binlog/transaction.h"
 #include "compute-node/binlog/engine/row_reader.h"
+#include "sql/binlog/transaction.h"
 
 namespace sextant::binlog {
 

@@ -16,9 +16,9 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
-#include "common/binlog/event.h"
 #include "compute-node/binlog/engine/sqlite_statement.h"
 #include "compute-node/binlog/engine/table_shape.h"
+#include "sql/binlog/event.h"
 
 namespace sextant::binlog {
 

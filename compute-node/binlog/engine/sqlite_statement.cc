@@ -3,7 +3,7 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/sql/redact.h"
+#include "sql/text/redact.h"
 
 namespace sextant::binlog {
 

@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
-#include "common/binlog/event.h"
+#include "sql/binlog/event.h"
 
 namespace sextant::binlog {
 

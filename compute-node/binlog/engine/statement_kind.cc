@@ -1,7 +1,7 @@
 // See statement_kind.h.
 #include "compute-node/binlog/engine/statement_kind.h"
 
-#include "common/sql/statement_kind.h"
+#include "sql/text/statement_kind.h"
 
 namespace sextant::binlog {
 

@@ -19,9 +19,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "common/binlog/gtid.h"
-#include "common/binlog/transaction.h"
 #include "common/file/file.h"
+#include "sql/binlog/gtid.h"
+#include "sql/binlog/transaction.h"
 
 namespace sextant::binlog {
 

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "common/binlog/gtid.h"
+#include "sql/binlog/gtid.h"
 
 namespace sextant::binlog {
 

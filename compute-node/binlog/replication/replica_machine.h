@@ -16,7 +16,7 @@
 #include "absl/time/time.h"
 #include "common/base/backoff.h"
 #include "common/base/instant.h"
-#include "common/binlog/gtid.h"
+#include "sql/binlog/gtid.h"
 
 namespace sextant::binlog {
 

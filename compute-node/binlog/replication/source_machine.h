@@ -31,7 +31,7 @@
 #include "absl/time/time.h"
 #include "common/base/instant.h"
 #include "common/base/strong_int.h"
-#include "common/binlog/gtid.h"
+#include "sql/binlog/gtid.h"
 
 namespace sextant::binlog {
 

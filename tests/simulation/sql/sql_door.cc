@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "common/sql/wire.h"
+#include "sql/request/wire.h"
 
 namespace sextant::simulation {
 namespace {

@@ -14,11 +14,11 @@
 
 #include "client/node_finder.h"
 #include "client/shards/shard_link.h"
-#include "common/shard/shard_map.h"
-#include "common/shard/step_statement.h"
-#include "common/sql/wire.h"
 #include "compute-node/sql/executor.h"
 #include "compute-node/sql/shard_engine.h"
+#include "sql/request/wire.h"
+#include "sql/shard/shard_map.h"
+#include "sql/shard/step_statement.h"
 #include "tests/support/sql/memory_volume.h"
 
 namespace sextant::sql {

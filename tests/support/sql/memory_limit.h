@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-#include "common/sql/memory_budget.h"
+#include "sql/session/memory_budget.h"
 
 namespace sextant::sql {
 

@@ -10,7 +10,7 @@
 
 #include "common/base/prng.h"
 #include "common/base/text.h"
-#include "common/sql/types.h"
+#include "sql/request/types.h"
 
 namespace sextant::shard {
 

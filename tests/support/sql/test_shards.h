@@ -13,12 +13,12 @@
 
 #include "common/base/check.h"
 #include "common/base/text.h"
-#include "common/shard/guard.h"
-#include "common/shard/shards.h"
-#include "common/sqlite/newer_functions.h"
-#include "common/sqlite/optimizer_faults.h"
-#include "common/sqlite/value_conversion.h"
 #include "frontend/router/router_session.h"
+#include "sql/shard/guard.h"
+#include "sql/shard/shards.h"
+#include "sql/sqlite/newer_functions.h"
+#include "sql/sqlite/optimizer_faults.h"
+#include "sql/sqlite/value_conversion.h"
 
 namespace sextant::shard {
 

@@ -10,10 +10,10 @@
 
 #include "common/base/check.h"
 #include "common/base/text.h"
-#include "common/sqlite/builtin_functions.h"
-#include "common/sqlite/mysql_call.h"
-#include "common/sqlite/newer_functions.h"
 #include "frontend/dialect/database_translator.h"
+#include "sql/sqlite/builtin_functions.h"
+#include "sql/sqlite/mysql_call.h"
+#include "sql/sqlite/newer_functions.h"
 
 namespace sextant::mysql {
 

@@ -1,0 +1,32 @@
+# sextant_sql_text: SQL values, and what clients and servers read from the text of a statement.
+sextant_core_library(sextant_sql_text
+                     SOURCES request/database_settings.cc request/value.cc text/lexer.cc text/redact.cc text/sqlite_message.cc
+                             text/statement_kind.cc text/statement_text.cc text/virtual_table.cc
+                     DEPS sextant_base sextant_roles)
+# sextant_sql_memory: the budget behind --sql-memory.
+sextant_library(sextant_sql_memory SOURCES session/memory_budget.cc DEPS sextant_base)
+sextant_test(sql_memory_test WHOLE SOURCES session/memory_budget_test.cc DEPS sextant_sql_memory)
+
+# sextant_sql_wire: requests and responses as Protobuf messages.
+sextant_library(sextant_sql_wire RPC SOURCES request/wire.cc DEPS sextant_sql_text sextant_proto)
+# sextant_sessions: the sessions of clients and the users that they log in as, in a compute node or an edge.
+sextant_library(sextant_sessions SOURCES session/client_session.cc session/session_registry.cc session/user_cache.cc
+                DEPS sextant_sql_text sextant_access sextant_run)
+
+sextant_test(sql_text_test RPC WHOLE
+             SOURCES request/wire_test.cc text/lexer_test.cc text/redact_test.cc text/sqlite_message_test.cc
+                     text/statement_kind_test.cc text/statement_text_test.cc
+             DEPS sextant_sql_wire SQLite::SQLite3)
+
+if(SEXTANT_CLIENT_ONLY)
+  find_package(SQLite3 3.40 QUIET)
+endif()
+if(SQLite3_FOUND)
+  add_subdirectory(changes)
+endif()
+if(NOT SEXTANT_CLIENT_ONLY)
+  add_subdirectory(binlog)
+  add_subdirectory(schema)
+  add_subdirectory(shard)
+  add_subdirectory(sqlite)
+endif()

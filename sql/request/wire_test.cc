@@ -1,0 +1,105 @@
+// Messages survive the way to the plain types and back, which is the way through the edge.
+#include "sql/request/wire.h"
+
+#include <google/protobuf/descriptor.h>
+#include <google/protobuf/message.h>
+#include <gtest/gtest.h>
+
+#include <set>
+#include <string>
+
+namespace sextant::sql {
+namespace {
+
+using google::protobuf::FieldDescriptor;
+using google::protobuf::Message;
+
+// Gives every field a value of its own, so that a field that is dropped or swapped shows.
+class Filler {
+ public:
+  void Fill(Message* message) {
+    const auto* const descriptor = message->GetDescriptor();
+    for (int i = 0; i < descriptor->field_count(); ++i) {
+      const FieldDescriptor* field = descriptor->field(i);
+      if (not_converted_.count(field->name()) == 0) Set(message, field);
+    }
+  }
+
+ private:
+  void Set(Message* message, const FieldDescriptor* field) {
+    const auto* const access = message->GetReflection();
+    const std::string text = field->name() == "role" ? "writer" : field->name();
+    switch (field->cpp_type()) {
+      case FieldDescriptor::CPPTYPE_MESSAGE:
+        return Fill(field->is_repeated() ? access->AddMessage(message, field)
+                                         : access->MutableMessage(message, field));
+      case FieldDescriptor::CPPTYPE_STRING:
+        if (field->is_repeated()) return access->AddString(message, field, text);
+        return access->SetString(message, field, text);
+      case FieldDescriptor::CPPTYPE_BOOL:
+        return access->SetBool(message, field, true);
+      case FieldDescriptor::CPPTYPE_ENUM:
+        return access->SetEnumValue(message, field, 2);
+      case FieldDescriptor::CPPTYPE_DOUBLE:
+        return access->SetDouble(message, field, ++number_);
+      case FieldDescriptor::CPPTYPE_INT32:
+        return access->SetInt32(message, field, ++number_);
+      case FieldDescriptor::CPPTYPE_INT64:
+        return access->SetInt64(message, field, ++number_);
+      case FieldDescriptor::CPPTYPE_UINT32:
+        return access->SetUInt32(message, field, ++number_);
+      default:
+        return access->SetUInt64(message, field, ++number_);
+    }
+  }
+
+  // The transport handles these itself.
+  const std::set<std::string> not_converted_ = {"piece", "has_more_pieces"};
+  int number_ = 0;
+};
+
+TEST(Wire, EveryFieldOfARequestSurvives) {
+  v1::SqlRequest message;
+  Filler().Fill(&message);
+  const std::string expected = message.DebugString();
+  EXPECT_EQ(ToProto(FromProto(&message)).DebugString(), expected);
+}
+
+TEST(Wire, EveryFieldOfAResponseSurvives) {
+  v1::SqlResponse message;
+  Filler().Fill(&message);
+  message.set_database_settings(7);  // all that there are
+  const std::string expected = message.DebugString();
+  ToProto(FromProto(&message), &message);
+  EXPECT_EQ(message.DebugString(), expected);
+}
+
+TEST(Wire, DefaultsSetNoField) {
+  v1::SqlRequest request;
+  EXPECT_EQ(ToProto(FromProto(&request)).DebugString(), "");
+  v1::SqlResponse response;
+  ToProto(FromProto(&response), &response);
+  EXPECT_EQ(response.DebugString(), "");
+}
+
+TEST(Wire, ValuesKeepTheirTypes) {
+  const auto round_trip = [](const Value& value) {
+    v1::SqlValue message;
+    ToProto(value, &message);
+    return FromProto(&message);
+  };
+  for (const Value& value : Row{std::monostate(), int64_t{0}, int64_t{-5}, 0.0, 2.5, "", "grüß",
+                                Blob{}, Blob{std::string("\0\xff", 2)}}) {
+    EXPECT_EQ(round_trip(value), value);
+  }
+  EXPECT_EQ(round_trip("\xff"), Value(Blob{"\xff"})) << "Protobuf allows only UTF-8 in a string";
+}
+
+TEST(Wire, AnOutcomeOfALaterReleaseIsUnknown) {
+  v1::SqlResponse message;
+  message.mutable_error()->set_outcome(static_cast<v1::SqlError::Outcome>(9));
+  EXPECT_EQ(FromProto(&message).error.value_or(Error()).outcome, Outcome::kUnknown);
+}
+
+}  // namespace
+}  // namespace sextant::sql

@@ -1,0 +1,339 @@
+// See change.h.
+#include "sql/schema/change.h"
+
+#include "absl/strings/str_replace.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "sql/schema/alter.h"
+#include "sql/schema/declare.h"
+#include "sql/text/statement_text.h"
+
+namespace sextant::schema {
+namespace {
+
+// [main.]name or [temp.]name
+Object ReadPath(SqlReader& in) {
+  Object object{.name = in.Name()};
+  if (!in.Accept(".")) return object;
+  object.is_temporary = IsSameName(object.name, "temp");
+  if (!object.is_temporary && !IsSameName(object.name, "main")) {
+    in.Fail(NumberedError(1049, Text("Unknown database '", object.name, "'")));
+  }
+  object.name = in.Name();
+  return object;
+}
+
+absl::StatusOr<const Object*> ReadExisting(SqlReader& in, const Database& database) {
+  const bool is_in_main = in.Peek(1).Is(".") && in.Peek().Unquoted().Is("MAIN");
+  const Object named = ReadPath(in);
+  RETURN_IF_ERROR(in.status());
+  for (const Object& object : database.objects) {
+    if (is_in_main && object.type == "table" && IsSameName(object.Path(), named.Path()))
+      return &object;
+  }
+  return database.FindTable(named.name);
+}
+
+absl::Status Finish(SqlReader& in) {
+  if (!in.AtEnd()) in.FailExpected("the end of the statement");
+  return in.status();
+}
+
+absl::Status AlreadyExists(std::string_view name) {
+  return NumberedError(1050, Text("Table '", name, "' already exists"));
+}
+
+// The same change in SQLite's own syntax, where it has one.
+std::string Fallback(std::string_view definition) {
+  SqlReader in(definition);
+  if (in.Accept("TRUNCATE")) return Text("DELETE FROM", in.rest());
+  if (in.Accept("RENAME TABLE")) return Text("ALTER TABLES", in.rest());
+  if (in.AcceptAny({"CREATE TABLE", "CREATE TEMPORARY TABLE"}).empty()) return Text(definition);
+  in.Accept("IF NOT EXISTS");
+  Table table{.name = ReadPath(in).name};
+  const std::string_view head = in.Since(definition.data());
+  ReadDefinitions(in, &table);
+  const bool is_whole = Finish(in).ok() && Declare(&table, /*has_mysql_semantics=*/false).ok() &&
+                        std::ranges::all_of(table.indexes, &Index::is_in_table);
+  return is_whole ? Text(head, DefinitionsSql(table)) : Text(head, " NEEDS A NEWER COMPUTE NODE");
+}
+
+// SQLite's view would follow the table, and MySQL's reads the next table of that name.
+absl::Status CheckNoViews(const Database& database, std::string_view table) {
+  for (const Object& object : database.objects) {
+    if (!database.has_mysql_semantics || object.type != "view" || !HasName(object.sql, table))
+      continue;
+    return Unsupported(Text("renaming ", table, " while the view ", object.name, " names it"),
+                       "drop the view, and create it afterwards");
+  }
+  return absl::OkStatus();
+}
+
+// Each pair sees the names that those before it have left, so SQLite checks them.
+absl::Status RenameTables(SqlReader& in, const Database& database, Steps* steps) {
+  do {
+    const std::string from = ReadPath(in).name;
+    in.Expect("TO");
+    RETURN_IF_ERROR(CheckNoViews(database, from));
+    steps->push_back(Text("ALTER TABLE ", Quoted(from), " RENAME TO ", Quoted(ReadPath(in).name)));
+  } while (in.Accept(","));
+  return Finish(in);
+}
+
+// `doomed`: tables that go as well.
+absl::Status CheckNoChildren(const Database& database, const Object& parent,
+                             const std::vector<Object>& doomed, int number, std::string_view verb) {
+  if (!database.checks_foreign_keys || parent.is_temporary) return absl::OkStatus();
+  for (const auto& [child, key] : database.ReferencesTo(parent.name)) {
+    if (FindNamed(doomed, child) != doomed.end()) continue;
+    return NumberedError(
+        number, Text("Cannot ", verb, " table '", parent.name,
+                     "' referenced by a foreign key constraint '", key.name, "' on table '", child,
+                     "': drop that constraint first, or SET foreign_key_checks = 0"));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckParentsExist(const Database& database, const Table& table) {
+  if (!database.has_mysql_semantics || !database.checks_foreign_keys) return absl::OkStatus();
+  for (const ForeignKey& key : table.foreign_keys) {
+    if (!key.is_new || IsSameName(key.parent, table.name) || database.Find(key.parent) != nullptr)
+      continue;
+    return NumberedError(1824, Text("Failed to open the referenced table '", key.parent, "'"));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+std::string ChangeSql(std::string_view definition) {
+  const std::string fallback = Fallback(definition);
+  const size_t verb = std::min(fallback.find(' '), fallback.size());
+  return Text(fallback.substr(0, verb), Note(definition), fallback.substr(verb));
+}
+
+std::optional<Change> Change::Take(std::string_view* sql, bool is_of_mysql_client) {
+  SqlReader in(*sql);
+  const sql::Token verb = in.Take();
+  if (!verb.IsAnyOf({"CREATE", "ALTER", "DROP", "DELETE"})) return std::nullopt;
+  if (std::optional<std::string> note = is_of_mysql_client ? in.TakeNote() : std::nullopt) {
+    sql::TakeStatement(sql);
+    return Change(*std::move(note), /*is_mysql=*/true);
+  }
+  if (!verb.Is("ALTER") || !in.Accept("TABLE")) return std::nullopt;
+  ReadPath(in);
+  if (!in.Is("ALTER")) return std::nullopt;
+  return Change(std::string(sql::TakeStatement(sql)), /*is_mysql=*/false);
+}
+
+std::string Change::AlteredTable() const {
+  SqlReader in(text_);
+  return in.Accept("ALTER TABLE") ? ReadPath(in).name : "";
+}
+
+absl::StatusOr<Steps> Change::Next(const Database& database) {
+  SqlReader in(text_);
+  Steps steps;
+  is_done_ = true;
+  RETURN_IF_ERROR(Plan(in, database, &steps));
+  return steps;
+}
+
+std::string Change::Explain(std::string message) const {
+  if (!is_mysql_ && message.starts_with("mysql:")) message.erase(0, message.find(' ') + 1);
+  if (is_mysql_ && message.starts_with("NOT NULL constraint failed")) {
+    message = Text("mysql:1138 Invalid use of NULL value: ", message);
+  }
+  return absl::StrReplaceAll(message, {{Text(kSparePrefix), ""}});
+}
+
+absl::Status Change::Plan(SqlReader& in, const Database& database, Steps* steps) {
+  if (in.Accept("CREATE TABLE")) return Create(in, database, /*is_temporary=*/false, steps);
+  if (in.Accept("CREATE TEMPORARY TABLE"))
+    return Create(in, database, /*is_temporary=*/true, steps);
+  if (in.Accept("CREATE INDEX")) return AddIndex(in, database, /*is_unique=*/false, steps);
+  if (in.Accept("CREATE UNIQUE INDEX")) return AddIndex(in, database, /*is_unique=*/true, steps);
+  if (in.Accept("ALTER TABLE")) {
+    return is_mysql_ ? Alter(in, database, steps) : AlterColumn(in, database, steps);
+  }
+  if (in.Accept("RENAME TABLE")) return RenameTables(in, database, steps);
+  if (in.Accept("DROP INDEX")) return DropIndex(in, database, steps);
+  if (in.Accept("DROP TABLE")) return Drop(in, database, "table", steps);
+  if (in.Accept("DROP TEMPORARY TABLE")) return Drop(in, database, "temporary", steps);
+  if (in.Accept("DROP VIEW")) return Drop(in, database, "view", steps);
+  if (in.Accept("TRUNCATE")) return Truncate(in, database, steps);
+  in.Expect("CREATE OR REPLACE VIEW");
+  const std::string_view view = in.rest();
+  *steps = {"DROP VIEW IF EXISTS " + ReadPath(in).Path(), Text("CREATE VIEW", view)};
+  return in.status();
+}
+
+absl::Status Change::Create(SqlReader& in, const Database& database, bool is_temporary,
+                            Steps* steps) {
+  const bool is_optional = in.Accept("IF NOT EXISTS");
+  Object object = ReadPath(in);
+  object.is_temporary |= is_temporary;
+  Table table;
+  if (const std::string_view like = in.AcceptAny({"LIKE", "( LIKE"}); !like.empty()) {
+    ASSIGN_OR_RETURN(const Object* const model, ReadExisting(in, database));
+    ASSIGN_OR_RETURN(table, database.Load(*model));
+    if (like != "LIKE") in.Expect(")");
+    table.foreign_keys.clear();
+    for (Check& check : table.checks) check.name.clear();
+    for (Index& index : table.indexes) index.stored_name.clear();
+  } else {
+    ReadDefinitions(in, &table);
+  }
+  const std::string_view query = in.Accept("AS") ? in.rest() : "";
+  if (query.empty()) RETURN_IF_ERROR(Finish(in));
+  const bool exists = std::ranges::any_of(database.objects, [&](const Object& other) {
+    return (other.type == "table" || other.type == "view") &&
+           IsSameName(other.Path(), object.Path());
+  });
+  if (exists) return is_optional ? absl::OkStatus() : AlreadyExists(object.name);
+  table.name = object.name;
+  ASSIGN_OR_RETURN(warning_, Declare(&table, database.has_mysql_semantics));
+  RETURN_IF_ERROR(CheckParentsExist(database, table));
+  CreateTable(database, object, std::move(table), steps);
+  if (!query.empty()) steps->push_back(Text("INSERT INTO ", object.Path(), " ", query));
+  return absl::OkStatus();
+}
+
+absl::Status Change::Apply(const Database& database, const Object& object, const Table& before,
+                           Table after, Steps* steps) {
+  ASSIGN_OR_RETURN(warning_, Declare(&after, database.has_mysql_semantics));
+  RETURN_IF_ERROR(CheckParentsExist(database, after));
+  RETURN_IF_ERROR(CheckChildren(database, before, after));
+  ChangeTable(database, object, before, std::move(after), steps);
+  return absl::OkStatus();
+}
+
+absl::Status Change::Alter(SqlReader& in, const Database& database, Steps* steps) {
+  ASSIGN_OR_RETURN(const Object* const object, ReadExisting(in, database));
+  const std::string alter = "ALTER TABLE " + object->Path();
+  const absl::StatusOr<Table> before = database.Load(*object);
+  if (!before.ok()) {  // SQLite can rename a virtual table
+    steps->push_back(Text(alter, in.rest()));
+    return in.Is("RENAME TO") ? absl::OkStatus() : before.status();
+  }
+  Alteration alteration = ReadAlteration(in, *before, is_renamed_);
+  RETURN_IF_ERROR(Finish(in));
+  if (!alteration.renamed_columns.empty()) {
+    for (const auto& [from, to] : alteration.renamed_columns) {
+      steps->push_back(Text(alter, " RENAME COLUMN ", Quoted(from), " TO ", Quoted(to)));
+    }
+    is_done_ = std::exchange(is_renamed_, true);
+    return absl::OkStatus();
+  }
+  RETURN_IF_ERROR(Apply(database, *object, *before, std::move(alteration.table), steps));
+  const std::string& name = alteration.new_name;
+  if (name.empty() || name == object->name) return absl::OkStatus();
+  RETURN_IF_ERROR(CheckNoViews(database, object->name));
+  steps->push_back(Text(alter, " RENAME TO ", Quoted(name)));
+  return database.Find(name) != nullptr ? AlreadyExists(name) : absl::OkStatus();
+}
+
+// As in libSQL, the new definition replaces the old one within the table's text.
+absl::Status Change::AlterColumn(SqlReader& in, const Database& database, Steps* steps) {
+  ASSIGN_OR_RETURN(const Object* const object, ReadExisting(in, database));
+  in.Expect("ALTER");
+  in.Accept("COLUMN");
+  const std::string name = in.Name();
+  in.Expect("TO");
+  Table constraints;
+  const Column column = ReadColumn(in, &constraints, /*is_stored=*/true);
+  RETURN_IF_ERROR(Finish(in));
+  ASSIGN_OR_RETURN(const Table before, database.Load(*object));
+  const Column* const old = before.Find(is_renamed_ ? column.name : name);
+  if (old == nullptr) return absl::InvalidArgumentError(Text("no such column: \"", name, "\""));
+  if (!IsSameName(old->name, column.name)) {
+    steps->push_back(Text("ALTER TABLE ", object->Path(), " RENAME COLUMN ", Quoted(name), " TO ",
+                          Quoted(column.name)));
+    is_done_ = std::exchange(is_renamed_, true);
+    return absl::OkStatus();
+  }
+  std::string sql = object->sql;
+  sql.replace(old->source.data() - object->sql.data(), old->source.size(), column.source);
+  ASSIGN_OR_RETURN(Table after, ReadTable(sql));
+  for (const Index& index : before.indexes) {
+    if (!index.is_in_table) after.indexes.push_back(index);
+  }
+  RETURN_IF_ERROR(CheckChildren(database, before, after));
+  SqlReader definitions(sql);
+  definitions.Expect("CREATE TABLE");
+  definitions.Name();
+  RebuildTable(database, *object, before, std::move(after), definitions.rest(), steps);
+  return absl::OkStatus();
+}
+
+absl::Status Change::AddIndex(SqlReader& in, const Database& database, bool is_unique,
+                              Steps* steps) {
+  const bool is_optional = in.Accept("IF NOT EXISTS");
+  Index index{.name = ReadPath(in).name, .is_unique = is_unique};
+  if (in.Accept("USING")) in.Take();
+  in.Expect("ON");
+  ASSIGN_OR_RETURN(const Object* const object, ReadExisting(in, database));
+  ReadKey(in, &index);
+  RETURN_IF_ERROR(Finish(in));
+  ASSIGN_OR_RETURN(const Table before, database.Load(*object));
+  if (is_optional && FindNamed(before.indexes, index.name) != before.indexes.end()) {
+    return absl::OkStatus();
+  }
+  // Where it can, it has the name by which SQLite's DROP INDEX and INDEXED BY look for it.
+  if (database.Find(index.name) == nullptr) index.stored_name = index.name;
+  Table after = before;
+  after.indexes.push_back(std::move(index));
+  return Apply(database, *object, before, std::move(after), steps);
+}
+
+absl::Status Change::DropIndex(SqlReader& in, const Database& database, Steps* steps) {
+  const std::string_view condition = in.AcceptAny({"IF EXISTS"});
+  const std::string name = ReadPath(in).name;
+  in.Expect("ON");
+  ASSIGN_OR_RETURN(const Object* const object, ReadExisting(in, database));
+  const std::string alter = Text(object->Path(), " DROP INDEX ", condition, " ", Quoted(name),
+                                 in.AtEnd() ? "" : ",", in.rest());
+  SqlReader clauses(alter);
+  return Alter(clauses, database, steps);
+}
+
+absl::Status Change::Drop(SqlReader& in, const Database& database, std::string_view type,
+                          Steps* steps) {
+  const bool is_optional = in.Accept("IF EXISTS");
+  std::vector<Object> doomed;
+  do {
+    const std::string name = Unquoted(in.Peek(in.Peek(1).Is(".") ? 2 : 0));
+    const Object* const object = ReadExisting(in, database).value_or(nullptr);
+    if (object != nullptr && (type == "temporary" ? object->is_temporary : object->type == type)) {
+      doomed.push_back(*object);
+    } else if (!is_optional) {
+      in.Fail(NumberedError(1051, Text("Unknown table 'main.", name, "'")));
+    }
+  } while (in.Accept(","));
+  in.AcceptAny({"CASCADE", "RESTRICT"});
+  RETURN_IF_ERROR(Finish(in));
+  for (const Object& object : doomed) {
+    RETURN_IF_ERROR(CheckNoChildren(database, object, doomed, 3730, "drop"));
+    steps->push_back(Text(type == "view" ? "DROP VIEW " : "DROP TABLE ", object.Path()));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Change::Truncate(SqlReader& in, const Database& database, Steps* steps) {
+  ASSIGN_OR_RETURN(const Object* const object, ReadExisting(in, database));
+  RETURN_IF_ERROR(Finish(in));
+  RETURN_IF_ERROR(CheckNoChildren(database, *object, {}, 1701, "truncate"));
+  const Table table = database.Load(*object).value_or(Table());
+  // MySQL's TRUNCATE fires no triggers.
+  for (const Object& trigger : database.objects) {
+    if (database.has_mysql_semantics && IsTriggerOf(trigger, *object)) {
+      steps->push_back("DROP TRIGGER " + trigger.Path());
+    }
+  }
+  steps->push_back("DELETE FROM " + object->Path());
+  if (database.has_mysql_semantics) CreateTriggers(database, *object, steps);
+  SetCounter(*object, table, 1, steps);
+  return absl::OkStatus();
+}
+
+}  // namespace sextant::schema

@@ -1,0 +1,208 @@
+// See steps.h.
+#include "sql/schema/steps.h"
+
+#include <utility>
+
+#include "absl/strings/str_join.h"
+#include "common/base/text.h"
+#include "sql/schema/declare.h"
+
+namespace sextant::schema {
+namespace {
+
+Object Beside(const Object& object, std::string name) {
+  return {.name = std::move(name), .is_temporary = object.is_temporary};
+}
+
+std::string Literal(std::string_view text) { return Quoted(text, '\''); }
+
+bool HasCounter(const Table& table) {
+  return std::ranges::any_of(table.columns, &Column::is_counter);
+}
+
+// A new index is stored as table.name, because its name may be that of another table's index, or of
+// a table that does not exist yet.
+void CreateIndexes(const Database& database, const Object& object, Table* table, bool only_new,
+                   Steps* steps) {
+  for (Index& index : table->indexes) {
+    const bool exists = !index.stored_name.empty() && database.Find(index.stored_name) != nullptr;
+    if (index.is_in_table || (only_new && exists)) continue;
+    if (index.stored_name.empty()) {
+      index.stored_name = database.FreeName(Text(object.name, ".", index.name));
+    }
+    steps->push_back(Text(index.is_unique ? "CREATE UNIQUE INDEX " : "CREATE INDEX ",
+                          Beside(object, index.stored_name).Path(), IndexSql(index, object.name)));
+  }
+}
+
+// What MySQL gives the existing rows in a new NOT NULL column without a default. It has nothing
+// valid for a date.
+std::string ImplicitDefault(const ColumnType& type) {
+  if (type.family == Family::kDate || type.family == Family::kDateTime) return "NULL";
+  if (type.family == Family::kEnum && !type.values.empty()) return Literal(type.values[0]);
+  if (type.family == Family::kTime) return "'00:00:00'";
+  if (type.family == Family::kJson) return "'null'";
+  return type.is_text() || type.is_binary() ? "''" : "0";
+}
+
+// The columns to fill and their values.
+struct Copy {
+  std::vector<std::string> columns, values;
+
+  std::string Sql(const Object& to, const Object& from) const {
+    return Text("INSERT OR ABORT INTO ", to.Path(), NamesSql(columns), " SELECT ",
+                absl::StrJoin(values, ", "), " FROM ", from.Path());
+  }
+};
+
+// A column's value, as MySQL converts it to another type.
+std::string Converted(const Column& from, const ColumnType& to) {
+  const std::string name = Quoted(from.name);
+  if (from.type.family == Family::kDecimal && to.is_text())
+    return Text("mysql_text(", name, ", ", from.type.scale.value_or(0), ")");
+  const bool is_rounded = from.type.family == Family::kFloat && to.family == Family::kInteger;
+  return is_rounded ? Text("mysql_round(", name, ", 0, 1)") : name;
+}
+
+Copy PlanCopy(const Database& database, const Table& before, const Table& after) {
+  Copy copy;
+  // Full-text indexes refer to rows by their rowids.
+  if (before.has_rowid && after.has_rowid && after.RowidColumn() == nullptr &&
+      before.Find("rowid") == nullptr && after.Find("rowid") == nullptr) {
+    copy = {{"rowid"}, {"rowid"}};
+  }
+  for (const Column& column : after.columns) {
+    const bool is_old = !column.is_added;
+    if (!column.generated.sql.empty() || (!is_old && !column.default_value.sql.empty())) continue;
+    const bool needs_value = column.is_not_null && !column.is_counter;
+    std::string value = is_old        ? Quoted(column.name)
+                        : needs_value ? ImplicitDefault(column.type)
+                                      : "NULL";
+    if (column.is_new && database.has_mysql_semantics) {
+      if (const Column* const old = before.Find(column.name); is_old && old != nullptr)
+        value = Converted(*old, column.type);
+      value = Text("mysql_store(", value, ", ", Literal(column.type.Text()), ", ",
+                   Literal(column.name), ")");
+    }
+    copy.columns.push_back(column.name);
+    copy.values.push_back(std::move(value));
+  }
+  return copy;
+}
+
+std::string Sequences(const Object& object) { return Beside(object, "sqlite_sequence").Path(); }
+
+// Ids of deleted rows stay used.
+std::string CopyCounter(const Object& to, const Object& from) {
+  return Text("INSERT INTO ", Sequences(to), " SELECT ", Literal(to.name), ", seq FROM ",
+              Sequences(to), " WHERE name = ", Literal(from.name));
+}
+
+void CheckNewForeignKeys(const Database& database, const Object& object, const Table& table,
+                         Steps* steps) {
+  for (const ForeignKey& key : table.foreign_keys) {
+    if (!key.is_new || !database.checks_foreign_keys) continue;
+    const absl::Status error = NumberedError(
+        1452, Text("Cannot add or update a child row: a foreign key constraint fails (", key.name,
+                   "): rows of ", object.name, " have no parent in ", key.parent));
+    steps->push_back(Text("SELECT mysql_fail(", Literal(View(error.message())),
+                          ") FROM pragma_foreign_key_check(", Literal(object.name),
+                          ") WHERE parent = ", Literal(key.parent), " COLLATE NOCASE"));
+  }
+}
+
+// Whether SQLite's ADD COLUMN takes it.
+bool CanAppend(const Column& column) {
+  if (!column.generated.sql.empty()) return !column.is_stored;
+  const std::string& sql = column.default_value.sql;
+  const std::optional<sql::Value> value = sql.empty() ? sql::Value() : LiteralValue(sql);
+  return !column.is_counter && value.has_value() &&
+         !(column.is_not_null && std::holds_alternative<std::monostate>(*value));
+}
+
+}  // namespace
+
+bool IsTriggerOf(const Object& trigger, const Object& table) {
+  return trigger.type == "trigger" && IsSameName(trigger.table, table.name) &&
+         (trigger.is_temporary || !table.is_temporary);
+}
+
+void CreateTriggers(const Database& database, const Object& object, Steps* steps) {
+  for (const Object& trigger : database.objects) {
+    if (!IsTriggerOf(trigger, object)) continue;
+    SqlReader in(trigger.sql);
+    in.Expect("CREATE TRIGGER");
+    in.Name();
+    steps->push_back(Text("CREATE TRIGGER ", trigger.Path(), in.rest()));
+  }
+}
+
+void CreateTable(const Database& database, const Object& object, Table table, Steps* steps) {
+  steps->push_back(Text("CREATE TABLE ", object.Path(), DefinitionsSql(table)));
+  CreateIndexes(database, object, &table, /*only_new=*/false, steps);
+  if (table.next_id.has_value()) SetCounter(object, table, *table.next_id, steps);
+}
+
+void ChangeTable(const Database& database, const Object& object, const Table& before, Table after,
+                 Steps* steps) {
+  Table kept = after;
+  while (kept.columns.size() > before.columns.size() && CanAppend(kept.columns.back())) {
+    kept.columns.pop_back();
+  }
+  if (DefinitionsSql(kept) != DefinitionsSql(before) ||
+      std::ranges::any_of(kept.columns, &Column::is_added)) {
+    RebuildTable(database, object, before, after, DefinitionsSql(after), steps);
+  } else {
+    for (const Index& index : before.indexes) {
+      const bool stays =
+          std::ranges::count(after.indexes, index.stored_name, &Index::stored_name) > 0;
+      if (index.is_in_table || stays) continue;
+      steps->push_back("DROP INDEX " + Beside(object, index.stored_name).Path());
+    }
+    for (size_t i = kept.columns.size(); i < after.columns.size(); ++i) {
+      steps->push_back(
+          Text("ALTER TABLE ", object.Path(), " ADD COLUMN ", ColumnSql(after.columns[i], after)));
+    }
+    CreateIndexes(database, object, &after, /*only_new=*/true, steps);
+  }
+  if (after.next_id.has_value()) SetCounter(object, after, *after.next_id, steps);
+}
+
+void RebuildTable(const Database& database, const Object& object, const Table& before, Table after,
+                  std::string_view definitions, Steps* steps) {
+  const Object spare = Beside(object, database.FreeName(Text(kSparePrefix, object.name)));
+  const auto fill = [&](const Object& to, const Object& from, const Copy& copy) {
+    steps->push_back(Text("CREATE TABLE ", to.Path(), definitions));
+    if (HasCounter(after)) steps->push_back(CopyCounter(to, from));
+    steps->push_back(copy.Sql(to, from));
+  };
+  fill(spare, object, PlanCopy(database, before, after));
+  steps->push_back("DROP TABLE " + object.Path());
+  // SQLite renames nothing while a view or a trigger names a table that is missing. The setting
+  // that allows it would not reach a replica in binlog mode.
+  const bool is_named_elsewhere = std::ranges::any_of(database.objects, [&](const Object& other) {
+    return (other.type == "view" || other.type == "trigger") && !IsTriggerOf(other, object) &&
+           HasName(other.sql, object.name);
+  });
+  if (is_named_elsewhere) {
+    for (Column& column : after.columns) column.is_added = false;
+    fill(object, spare, PlanCopy({}, after, after));
+    steps->push_back("DROP TABLE " + spare.Path());
+  } else {
+    steps->push_back(Text("ALTER TABLE ", spare.Path(), " RENAME TO ", Quoted(object.name)));
+  }
+  CreateIndexes(database, object, &after, /*only_new=*/false, steps);
+  CreateTriggers(database, object, steps);
+  CheckNewForeignKeys(database, object, after, steps);
+}
+
+void SetCounter(const Object& object, const Table& table, int64_t next_id, Steps* steps) {
+  if (!HasCounter(table)) return;
+  const std::string name = Literal(object.name);
+  steps->push_back(Text("DELETE FROM ", Sequences(object), " WHERE name = ", name));
+  steps->push_back(Text("INSERT INTO ", Sequences(object), " SELECT ", name, ", max(",
+                        std::max<int64_t>(next_id, 1) - 1, ", coalesce(max(_rowid_), 0)) FROM ",
+                        object.Path()));
+}
+
+}  // namespace sextant::schema

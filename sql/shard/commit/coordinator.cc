@@ -1,0 +1,66 @@
+// See coordinator.h.
+#include "sql/shard/commit/coordinator.h"
+
+#include <algorithm>
+
+namespace sextant::shard {
+
+// A prepared shard keeps its ticket while it waits for its home's, so the home must be the highest.
+// A shard that was only read prepares too, because a failover would otherwise free its ticket.
+Coordinator::Coordinator(CommitId id, const std::set<ShardNumber>& shards,
+                         const std::set<ShardNumber>& writers)
+    : promise_{id, *shards.rbegin()}, has_written_(!writers.empty()) {
+  for (const ShardNumber shard : shards) {
+    if (shard != promise_.home) others_.push_back(shard);
+  }
+}
+
+std::vector<Step> Coordinator::Next(const std::vector<Answer>& answers) {
+  const bool are_done = std::ranges::all_of(
+      answers, [](const Answer& answer) { return answer.result == Answer::kDone; });
+  switch (phase_) {
+    case Phase::kStart: {
+      if (has_written_ && !others_.empty()) {
+        phase_ = Phase::kPreparing;
+        return ToOthers(Step::kPrepare);
+      }
+      // For a transaction that only read, each answer proves that the ticket was never lost.
+      phase_ = Phase::kCommitting;
+      std::vector<Step> commits = ToOthers(Step::kCommit);
+      commits.push_back({.kind = Step::kCommit, .shard = promise_.home});
+      return commits;
+    }
+    case Phase::kCommitting:
+      phase_ = Phase::kOver;
+      if (are_done || has_written_) result_ = answers.back().result;
+      return {};
+    case Phase::kPreparing:
+      if (!are_done) return Abort();
+      phase_ = Phase::kDeciding;
+      return {{Step::kDecide, promise_.home, promise_, others_}};
+    case Phase::kDeciding:
+      phase_ = Phase::kOver;
+      result_ = answers[0].result;
+      if (result_ == Answer::kUnknown) return {};
+      return are_done ? ToOthers(Step::kApply) : Abort();
+    case Phase::kOver:
+      break;
+  }
+  return {};
+}
+
+std::vector<Step> Coordinator::ToOthers(Step::Kind kind) const {
+  std::vector<Step> steps;
+  steps.reserve(others_.size() + 1);
+  for (const ShardNumber shard : others_) steps.push_back({kind, shard, promise_});
+  return steps;
+}
+
+std::vector<Step> Coordinator::Abort() {
+  phase_ = Phase::kOver;
+  std::vector<Step> steps = ToOthers(Step::kDiscard);
+  steps.push_back({.kind = Step::kRollback, .shard = promise_.home});
+  return steps;
+}
+
+}  // namespace sextant::shard

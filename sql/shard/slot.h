@@ -1,0 +1,31 @@
+// The slot of a shard key. Stored rows depend on it, so it never changes. Core.
+//
+// The hash is blinder than every comparison of SQLite: 1, 1.0 and ' 01' have one slot, and so have
+// 'Ab' and 'ab '.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "sql/request/value.h"
+#include "sql/shard/shard_map.h"
+
+namespace sextant::shard {
+
+// nullopt for NULL, and for a real that could change its value on the way into a column: a
+// fraction, or one of more than 15 digits.
+std::optional<Slot> SlotOf(const sql::Value& key);
+
+// The number that a numeric column makes of the value; any other value unchanged.
+sql::Value AsNumber(const sql::Value& value);
+
+// The least id above `floor` whose slot is one of `slots`. nullopt: there is none.
+std::optional<int64_t> NextIdIn(const Slots& slots, int64_t floor);
+
+// "0-16383,20000-20000"
+std::string SlotsText(const Slots& slots);
+std::optional<Slots> ParseSlots(std::string_view text);
+
+}  // namespace sextant::shard

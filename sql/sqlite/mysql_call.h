@@ -1,0 +1,58 @@
+// What the files of MySQL's functions share: a call's arguments, and how a function is defined.
+#pragma once
+
+#include <sqlite3.h>
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "sql/request/value.h"
+
+namespace sextant::sql::mysql_functions {
+
+class Call {
+ public:
+  Call(sqlite3_context* context, int count, sqlite3_value** values)
+      : context_(context), values_(values, count) {}
+
+  size_t size() const { return values_.size(); }
+  int type(size_t i) const { return sqlite3_value_type(values_[i]); }
+  bool is_null(size_t i) const { return type(i) == SQLITE_NULL; }
+  bool is_number(size_t i) const { return type(i) == SQLITE_INTEGER || type(i) == SQLITE_FLOAT; }
+  // Each converts the argument as MySQL does. An integer is rounded.
+  int64_t integer(size_t i) const;
+  double real(size_t i) const { return sqlite3_value_double(values_[i]); }
+  std::string_view text(size_t i) const;
+  Value value(size_t i) const;
+
+  // The call fails with MySQL's error of this number. Returns NULL, which is ignored then.
+  Value Fail(int number, std::string_view message);
+  // False: a result of this size is too large, and the call has failed.
+  bool HasRoomFor(double bytes);
+  void Return(const Value& result);
+
+ private:
+  sqlite3_context* const context_;
+  const std::span<sqlite3_value*> values_;
+  bool has_failed_ = false;
+};
+
+struct Definition {
+  const char* name;
+  size_t least;  // arguments
+  Value (*function)(Call&);
+  bool takes_null = false;  // otherwise a NULL among the arguments makes the result NULL
+};
+
+std::span<const Definition> NumberFunctions();
+std::span<const Definition> TextFunctions();
+std::span<const Definition> DateFunctions();
+std::span<const Definition> JsonFunctions();
+void DefineAggregates(sqlite3* db);
+
+// A number as MySQL writes it: with so many digits after the point, or as a double if `scale` < 0.
+std::string NumberText(const Value& number, int scale);
+
+}  // namespace sextant::sql::mysql_functions

@@ -1,0 +1,250 @@
+// See mysql_call.h: functions of dates and times. A value that is no date gives NULL.
+#include <unistd.h>
+
+#include <algorithm>
+#include <cmath>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/time/time.h"
+#include "common/base/text.h"
+#include "sql/sqlite/mysql_call.h"
+#include "sql/sqlite/mysql_moment.h"
+
+namespace sextant::sql::mysql_functions {
+namespace {
+
+struct Unit {
+  std::string_view name;
+  int64_t micros, months = 0;
+};
+// A unit such as DAY_SECOND has all from its first to its last.
+constexpr Unit kUnits[] = {{"YEAR", 0, 12},    {"MONTH", 0, 1},     {"DAY", kDay},
+                           {"HOUR", kHour},    {"MINUTE", kMinute}, {"SECOND", kSecond},
+                           {"MICROSECOND", 1}, {"WEEK", 7 * kDay},  {"QUARTER", 0, 3}};
+
+// Empty if there is no such unit; the call has failed then.
+std::span<const Unit> UnitsAt(Call& call, size_t i) {
+  const std::string_view name = call.text(i);
+  const size_t bar = name.find('_');
+  const auto* const first = std::ranges::find(kUnits, name.substr(0, bar), &Unit::name);
+  const auto* const last = std::ranges::find(kUnits, name.substr(bar + 1), &Unit::name);
+  if (first <= last && last != std::end(kUnits)) return {first, last + 1};
+  call.Fail(1064, Text("syntax error: ", name.substr(0, 64), " is no unit of time"));
+  return {};
+}
+
+Value TextOrNull(std::optional<Moment> moment) {
+  const std::optional<std::string> text = moment.has_value() ? moment->ToText() : std::nullopt;
+  return text.has_value() ? Value(*text) : Value();
+}
+
+Value Seconds(int64_t micros) {
+  return micros % kSecond == 0 ? Value(micros / kSecond)
+                               : Value(static_cast<double>(micros) / kSecond);
+}
+
+int64_t UnixEpoch() { return Moment::Of(absl::CivilDay(1970, 1, 1)).micros; }
+
+// CAST(value AS kind(digits))
+template <Moment::Kind kKind>
+Value CastMoment(Call& call) {
+  std::optional<Moment> moment =
+      kKind == Moment::kTime ? ParseTime(call.text(0)) : ParseDate(call.text(0));
+  if (!moment.has_value()) return {};
+  if (kKind == Moment::kDate) return TextOrNull(Moment{kKind, moment->micros});
+  if (kKind == Moment::kTime && moment->kind != kKind) moment->micros = moment->time();
+  const auto step =
+      static_cast<int64_t>(std::pow(10, 6 - std::clamp<int64_t>(call.integer(1), 0, 6)));
+  return TextOrNull(
+      Moment{kKind, (moment->micros + (moment->micros < 0 ? -step : step) / 2) / step * step});
+}
+
+struct Interval {
+  long double micros = 0, months = 0;
+};
+
+// Of several units the first may be missing, as in '1:10' DAY_SECOND.
+std::optional<Interval> ParseInterval(std::string_view text, std::span<const Unit> units) {
+  if (units.size() == 1) {
+    const long double amount = std::strtold(std::string(text).c_str(), nullptr);
+    const long double count = units[0].micros == kSecond ? amount : std::round(amount);
+    return Interval{std::round(count * units[0].micros), count * units[0].months};
+  }
+  const int sign = text.starts_with('-') ? -1 : 1;
+  std::vector<std::string_view> parts;
+  for (size_t at = 0; (at = text.find_first_of("0123456789")) != std::string_view::npos;) {
+    if (parts.size() == units.size()) return std::nullopt;
+    parts.push_back(text.substr(at));
+    text.remove_prefix(std::min(text.find_first_not_of("0123456789", at), text.size()));
+  }
+  Interval interval;
+  for (size_t i = 0; i < parts.size(); ++i) {
+    const Unit& unit = units[units.size() - parts.size() + i];
+    const long double count =
+        sign * (unit.micros == 1 ? TakeFraction(&parts[i]) : TakeNumber(&parts[i], 18));
+    interval.micros += count * unit.micros;
+    interval.months += count * unit.months;
+  }
+  return interval;
+}
+
+// (date or time, amount, unit, sign)
+template <bool kIsTime>
+Value AddInterval(Call& call) {
+  const std::span<const Unit> units = UnitsAt(call, 2);
+  std::optional<Moment> moment = kIsTime ? ParseTime(call.text(0)) : ParseDate(call.text(0));
+  const std::optional<Interval> interval = ParseInterval(call.text(1), units);
+  if (units.empty() || !moment.has_value() || !interval.has_value()) return {};
+  if (!(std::abs(interval->months) < 120'000 && std::abs(interval->micros) < 4e17)) return {};
+  const int64_t sign = call.integer(3) < 0 ? -1 : 1;
+  if (interval->months != 0 && moment->kind != Moment::kTime) {
+    const absl::CivilMonth month =
+        absl::CivilMonth(moment->day()) + sign * static_cast<int64_t>(interval->months);
+    const absl::CivilDay day =
+        std::min(absl::CivilDay(month) + (moment->day().day() - 1), absl::CivilDay(month + 1) - 1);
+    moment = Moment::Of(day, moment->time(), moment->kind);
+  }
+  moment->micros += sign * static_cast<int64_t>(interval->micros);
+  if (moment->kind == Moment::kDate && units.back().micros % kDay != 0)
+    moment->kind = Moment::kDateTime;
+  return TextOrNull(moment);
+}
+
+Value AddTime(Call& call) {
+  const std::optional<Moment> moment = ParseTime(call.text(0)), time = ParseTime(call.text(1));
+  if (!moment.has_value() || !time.has_value() || time->kind != Moment::kTime) return {};
+  return TextOrNull(Moment{std::max(moment->kind, Moment::kDateTime),
+                           moment->micros + (call.integer(2) < 0 ? -time->micros : time->micros)});
+}
+
+Value SubtractTimes(Call& call) {
+  const std::optional<Moment> a = ParseTime(call.text(0)), b = ParseTime(call.text(1));
+  if (!a.has_value() || !b.has_value() || a->kind != b->kind) return {};
+  return TextOrNull(Moment{Moment::kTime, a->micros - b->micros});
+}
+
+// (unit, from, to): whole units.
+Value CountUnits(Call& call) {
+  const std::span<const Unit> units = UnitsAt(call, 0);
+  const std::optional<Moment> from = ParseDate(call.text(1)), to = ParseDate(call.text(2));
+  if (units.size() != 1 || !from.has_value() || !to.has_value()) return {};
+  if (units[0].months == 0) return (to->micros - from->micros) / units[0].micros;
+  const auto within_month = [](Moment moment) { return moment.day().day() * kDay + moment.time(); };
+  int64_t months = absl::CivilMonth(to->day()) - absl::CivilMonth(from->day());
+  if (months > 0 && within_month(*to) < within_month(*from)) --months;
+  if (months < 0 && within_month(*to) > within_month(*from)) ++months;
+  return months / units[0].months;
+}
+
+// (unit or function, value[, mode of weeks])
+Value Extract(Call& call) {
+  const std::string_view name = call.text(0);
+  const bool is_of_time = name.starts_with("HOUR") || name.starts_with("MI") ||
+                          name.starts_with("SECOND") || name == "TIME_TO_SEC";
+  const std::optional<Moment> moment =
+      is_of_time ? ParseTime(call.text(1)) : ParseDate(call.text(1));
+  if (!moment.has_value()) return {};
+  const absl::CivilDay day = moment->day();
+  const int64_t time = moment->time(), mode = call.size() > 2 ? call.integer(2) : 0;
+  if (name == "EPOCH") return Seconds(std::max<int64_t>(moment->micros - UnixEpoch(), 0));
+  if (name == "TIME_TO_SEC") return Seconds(moment->micros < 0 ? -time : time);
+  if (name == "TO_DAYS") return moment->micros / kDay;
+  if (name == "QUARTER") return (day.month() + 2) / 3;
+  if (name == "DAYOFMONTH") return day.day();
+  if (name == "DAYOFYEAR") return absl::GetYearDay(day);
+  if (name == "WEEKDAY") return DaysSinceMonday(day);
+  if (name == "DAYOFWEEK") return (DaysSinceMonday(day) + 1) % 7 + 1;
+  if (name == "WEEK" || name == "WEEKOFYEAR") return WeekOf(day, name == "WEEK" ? mode : 3).number;
+  if (name == "YEARWEEK") return WeekOf(day, mode | 2).year * 100 + WeekOf(day, mode | 2).number;
+  const int64_t fields[] = {day.year(),
+                            day.month(),
+                            day.day(),
+                            time / kHour,
+                            time / kMinute % 60,
+                            time / kSecond % 60,
+                            time % kSecond,
+                            0,
+                            0};
+  uint64_t digits = 0;
+  for (const Unit& unit : UnitsAt(call, 0))
+    digits = digits * (unit.micros == 1 ? kSecond : 100) + fields[&unit - kUnits];
+  return static_cast<int64_t>(digits);
+}
+
+template <bool kIsTime>
+Value FormatValue(Call& call) {
+  const std::optional<Moment> moment = kIsTime ? ParseTime(call.text(0)) : ParseDate(call.text(0));
+  if (!moment.has_value() || call.text(1).empty() ||
+      !call.HasRoomFor(6.0 * static_cast<double>(call.text(1).size())))
+    return {};
+  return FormatMoment(*moment, call.text(1));
+}
+
+Value FromUnixTime(Call& call) {
+  if (call.real(0) < 0 || call.real(0) >= 32536771200.0) return {};
+  return TextOrNull(Moment{Moment::kDateTime, UnixEpoch() + std::llround(call.real(0) * kSecond)});
+}
+
+Value SecondsToTime(Call& call) {
+  return TextOrNull(
+      Moment{Moment::kTime, std::llround(std::clamp(call.real(0), -1e7, 1e7) * kSecond)});
+}
+
+// Abseil remembers every name that it was asked for, so only those of existing files are passed on.
+std::optional<absl::TimeZone> ZoneNamed(std::string_view name) {
+  const std::string upper = absl::AsciiStrToUpper(Text(name));
+  if (upper == "UTC" || upper == "SYSTEM") return absl::UTCTimeZone();
+  if (name.size() <= 6 && name.find(':') != std::string_view::npos) {
+    const std::optional<Moment> offset = ParseTime(name.substr(name.starts_with('+') ? 1 : 0));
+    if (!offset.has_value() || offset->kind != Moment::kTime || offset->time() > 14 * kHour)
+      return std::nullopt;
+    return absl::FixedTimeZone(static_cast<int>(offset->micros / kSecond));
+  }
+  const bool is_plain =
+      !name.empty() && absl::ascii_isupper(name[0]) && name.find("//") == std::string_view::npos &&
+      std::ranges::all_of(name, [](char c) {
+        return absl::ascii_isalnum(c) || c == '/' || c == '_' || c == '-' || c == '+';
+      });
+  absl::TimeZone zone;
+  if (is_plain && access(Text("/usr/share/zoneinfo/", name).c_str(), R_OK) == 0 &&
+      absl::LoadTimeZone(Text(name), &zone))
+    return zone;
+  return std::nullopt;
+}
+
+Value ConvertZone(Call& call) {
+  const std::optional<Moment> moment = ParseDate(call.text(0));
+  const std::optional<absl::TimeZone> from = ZoneNamed(call.text(1)), to = ZoneNamed(call.text(2));
+  if (!moment.has_value() || !from.has_value() || !to.has_value()) return {};
+  const absl::CivilSecond before = absl::CivilSecond(moment->day()) + moment->time() / kSecond;
+  const absl::CivilSecond after = absl::ToCivilSecond(absl::FromCivil(before, *from), *to);
+  const bool is_in_range = moment->micros > UnixEpoch();  // MySQL leaves earlier times as they are
+  return TextOrNull(
+      Moment{Moment::kDateTime, moment->micros + (is_in_range ? (after - before) * kSecond : 0)});
+}
+
+constexpr Definition kDateFunctions[] = {
+    {"mysql_date", 1, CastMoment<Moment::kDate>},
+    {"mysql_datetime", 2, CastMoment<Moment::kDateTime>},
+    {"mysql_time", 2, CastMoment<Moment::kTime>},
+    {"mysql_date_add", 4, AddInterval<false>},
+    {"mysql_time_add", 4, AddInterval<true>},
+    {"mysql_add_time", 3, AddTime},
+    {"mysql_timediff", 2, SubtractTimes},
+    {"mysql_timestampdiff", 3, CountUnits},
+    {"mysql_extract", 2, Extract},
+    {"mysql_date_format", 2, FormatValue<false>},
+    {"mysql_time_format", 2, FormatValue<true>},
+    {"mysql_str_to_date", 2,
+     [](Call& call) { return TextOrNull(ParseFormatted(call.text(0), call.text(1))); }},
+    {"mysql_from_unixtime", 1, FromUnixTime},
+    {"mysql_sec_to_time", 1, SecondsToTime},
+    {"mysql_convert_tz", 3, ConvertZone},
+};
+
+}  // namespace
+
+std::span<const Definition> DateFunctions() { return kDateFunctions; }
+
+}  // namespace sextant::sql::mysql_functions

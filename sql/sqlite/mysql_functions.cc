@@ -1,0 +1,83 @@
+// See mysql_functions.h and mysql_call.h.
+#include "sql/sqlite/mysql_functions.h"
+
+#include <algorithm>
+#include <cmath>
+
+#include "common/base/text.h"
+#include "sql/session/memory_budget.h"
+#include "sql/sqlite/mysql_call.h"
+#include "sql/sqlite/value_conversion.h"
+
+namespace sextant::sql {
+namespace mysql_functions {
+namespace {
+
+void Dispatch(sqlite3_context* context, int count, sqlite3_value** values) {
+  const auto& definition = *static_cast<const Definition*>(sqlite3_user_data(context));
+  Call call(context, count, values);
+  if (call.size() < definition.least) {
+    call.Fail(1582, Text("Incorrect parameter count in the call to ", definition.name, "()"));
+    return;
+  }
+  for (size_t i = 0; i < call.size() && !definition.takes_null; ++i) {
+    if (call.is_null(i)) return;
+  }
+  call.Return(definition.function(call));
+}
+
+}  // namespace
+
+int64_t Call::integer(size_t i) const {
+  if (type(i) != SQLITE_FLOAT) return sqlite3_value_int64(values_[i]);
+  return std::llround(std::clamp(real(i), -9e18, 9e18));
+}
+
+std::string_view Call::text(size_t i) const {
+  const void* const bytes =
+      type(i) == SQLITE_BLOB ? sqlite3_value_blob(values_[i]) : sqlite3_value_text(values_[i]);
+  return bytes == nullptr
+             ? ""
+             : std::string_view(static_cast<const char*>(bytes), sqlite3_value_bytes(values_[i]));
+}
+
+Value Call::value(size_t i) const { return ValueOfArgument(values_[i]); }
+
+Value Call::Fail(int number, std::string_view message) {
+  if (!has_failed_)
+    sqlite3_result_error(context_, Text("mysql:", number, " ", message).c_str(), -1);
+  has_failed_ = true;
+  return {};
+}
+
+bool Call::HasRoomFor(double bytes) {
+  if (bytes > sqlite3_limit(sqlite3_context_db_handle(context_), SQLITE_LIMIT_LENGTH, -1)) {
+    sqlite3_result_error_toobig(context_);
+    has_failed_ = true;
+  } else if (!HeapBudget().HasRoom(static_cast<int64_t>(bytes))) {
+    sqlite3_result_error_nomem(context_);
+    has_failed_ = true;
+  }
+  return !has_failed_;
+}
+
+void Call::Return(const Value& result) {
+  if (!has_failed_) SetFunctionResult(context_, result);
+}
+
+}  // namespace mysql_functions
+
+void DefineMysqlFunctions(sqlite3* db) {
+  using namespace mysql_functions;
+  for (const auto definitions :
+       {NumberFunctions(), TextFunctions(), DateFunctions(), JsonFunctions()}) {
+    for (const Definition& definition : definitions) {
+      sqlite3_create_function_v2(
+          db, definition.name, -1, SQLITE_UTF8 | SQLITE_INNOCUOUS | SQLITE_DETERMINISTIC,
+          const_cast<Definition*>(&definition), Dispatch, nullptr, nullptr, nullptr);
+    }
+  }
+  DefineAggregates(db);
+}
+
+}  // namespace sextant::sql

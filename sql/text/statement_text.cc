@@ -1,0 +1,107 @@
+// See statement_text.h.
+#include "sql/text/statement_text.h"
+
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+
+namespace sextant::sql {
+
+StatementBoundary::State StatementBoundary::After(const Token& token) const {
+  if (token.Is(";")) {
+    return state_ == kTrigger || state_ == kTriggerSemicolon ? kTriggerSemicolon : kStart;
+  }
+  switch (state_) {
+    case kStart:
+      return token.Is("CREATE") ? kCreate : token.Is("EXPLAIN") ? kExplain : kOther;
+    case kExplain:  // QUERY PLAN may follow
+      if (token.Is("CREATE")) return kCreate;
+      return token.IsAnyOf({"EXPLAIN", "TEMP", "TEMPORARY", "TRIGGER", "END"}) ? kOther : kExplain;
+    case kCreate:
+      if (token.Is("TRIGGER")) return kTrigger;
+      return token.IsAnyOf({"TEMP", "TEMPORARY"}) ? kCreate : kOther;
+    case kTriggerSemicolon:
+      return token.Is("END") ? kTriggerEnd : kTrigger;
+    case kTrigger:
+    case kTriggerEnd:
+      return kTrigger;
+    case kOther:
+      break;
+  }
+  return kOther;
+}
+
+bool StatementBoundary::EndsAt(const Token& token) {
+  state_ = After(token);
+  return state_ == kStart;
+}
+
+std::string_view TakeStatement(std::string_view* script) {
+  SkipToStatement(script);
+  Lexer lexer(*script);
+  StatementBoundary boundary;
+  Token token = lexer.Next();
+  while (token.kind != Token::kEnd && !boundary.EndsAt(token)) token = lexer.Next();
+  const std::string_view statement = script->substr(0, script->size() - lexer.rest().size());
+  *script = lexer.rest();
+  return statement;
+}
+
+void SkipToStatement(std::string_view* sql) {
+  Lexer lexer(*sql);
+  Token token = lexer.Next();
+  while (token.Is(";")) token = lexer.Next();
+  sql->remove_prefix(sql->size() - lexer.rest().size() - token.text.size());
+}
+
+bool IsBlankSql(std::string_view sql) {
+  SkipToStatement(&sql);
+  return sql.empty();
+}
+
+void TrimSql(std::string* sql) {
+  std::string_view rest = *sql;
+  SkipToStatement(&rest);
+  sql->erase(0, sql->size() - rest.size());
+  absl::StripTrailingAsciiWhitespace(sql);
+}
+
+std::optional<Begin> TakeBegin(std::string_view* sql) {
+  Lexer lexer(*sql);
+  if (!lexer.Take("BEGIN")) return std::nullopt;
+  const Token mode = lexer.Peek();
+  if (mode.IsAnyOf({"DEFERRED", "IMMEDIATE", "EXCLUSIVE", "CONCURRENT"})) lexer.Next();
+  Begin begin{.is_deferred = mode.Is("DEFERRED"),
+              .is_concurrent = mode.Is("CONCURRENT"),
+              .is_exclusive = mode.Is("EXCLUSIVE")};
+  lexer.Take("TRANSACTION");
+  if (lexer.Take("READ")) {
+    begin.is_read_only = lexer.Take("ONLY");
+    if (!begin.is_read_only && !lexer.Take("WRITE")) return std::nullopt;
+  } else {
+    begin.is_read_only = lexer.Take("READONLY");
+  }
+  const Token last = lexer.Next();
+  if (last.kind != Token::kEnd && !last.Is(";")) return std::nullopt;
+  *sql = lexer.rest();
+  return begin;
+}
+
+bool TakeForUpdate(std::string* sql) {
+  const size_t end = sql->find_last_not_of("; \t\r\n") + 1;
+  const absl::string_view text(sql->data(), end);
+  if (!absl::EndsWithIgnoreCase(text, "UPDATE") && !absl::EndsWith(text, "*/")) return false;
+  Lexer lexer(std::string_view(sql->data(), end));
+  Token before = lexer.Next(), last = lexer.Next();
+  if (!before.IsAnyOf({"SELECT", "WITH"})) return false;
+  for (Token token = lexer.Next(); token.kind != Token::kEnd; token = lexer.Next()) {
+    before = std::exchange(last, token);
+  }
+  if (!before.Is("FOR") || !last.Is("UPDATE")) return false;
+  sql->resize(before.text.data() - sql->data());
+  absl::StripTrailingAsciiWhitespace(sql);
+  return true;
+}
+
+}  // namespace sextant::sql
