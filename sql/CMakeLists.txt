@@ -1,6 +1,7 @@
 # sextant_sql_text: SQL values, and what clients and servers read from the text of a statement.
 sextant_core_library(sextant_sql_text
-                     SOURCES request/database_settings.cc request/value.cc text/lexer.cc text/redact.cc text/sqlite_message.cc
+                     SOURCES request/database_settings.cc request/outline.cc request/transaction_rules.cc request/value.cc
+                             text/lexer.cc text/redact.cc text/sqlite_message.cc
                              text/statement_kind.cc text/statement_text.cc text/virtual_table.cc
                      DEPS sextant_base sextant_roles)
 # sextant_sql_memory: the budget behind --sql-memory.

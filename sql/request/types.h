@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -11,6 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "common/auth/role.h"
+#include "common/base/ids.h"
 #include "common/base/instant.h"
 #include "common/log/lsn.h"
 #include "sql/request/database_settings.h"
@@ -18,15 +20,28 @@
 #include "sql/request/value.h"
 #include "sql/text/statement_kind.h"
 
+namespace sextant::mysql {
+struct ParsedStatement;
+}  // namespace sextant::mysql
+namespace sextant::shard {
+struct Orders;
+struct StepCall;
+}  // namespace sextant::shard
+
 namespace sextant::sql {
+
+struct LockCall;
 
 // Marks a statement of a MySQL client. Its result has a WriteReport, and names the tables of
 // columns.
 struct MysqlMode {
   bool keeps_zero_id = false;        // sql_mode NO_AUTO_VALUE_ON_ZERO
   std::optional<bool> foreign_keys;  // whether this statement checks them; unset: as the session
-  std::string
-      source;  // its text in MySQL's dialect, if the node is to translate it with the schema
+  // Its text in MySQL's dialect, if the node is to translate it with the schema.
+  std::string source;
+  bool is_definition = false;  // `sql` changes the schema, in MySQL's clauses and SQLite's tokens
+  std::string database;        // the name by which `source` may call this database; empty: main
+  std::shared_ptr<const mysql::ParsedStatement> parsed;  // of `source`; may be null; not sent
 };
 
 struct Statement {
@@ -36,8 +51,17 @@ struct Statement {
   bool is_script = false;  // any number of statements, separated by semicolons; no parameters
   bool is_only_described = false;  // not run: its result has a description, and columns
   bool is_for_update = false;      // a SELECT whose FOR UPDATE was removed (TakeForUpdate)
-  StatementKind kind;              // of its first statement; set by the compute node's session
+  StatementKind kind;              // of its first statement, once it is outlined (outline.h)
   std::optional<MysqlMode> mysql;
+  std::shared_ptr<const shard::Orders> orders;  // from a router, with a write
+  std::shared_ptr<const shard::StepCall> step;  // in place of `sql`
+  std::shared_ptr<const LockCall> lock_call;    // likewise
+};
+
+// A router's request is for one shard, which does not route it again.
+struct ShardTarget {
+  VolumeId volume;      // 0: that of the node
+  int64_t version = 0;  // not 0: the shard checks that its map has this version
 };
 
 // The client of a session. An edge sends it with each request (ProxiedClient in sql.proto).
@@ -73,6 +97,7 @@ struct Request {
   // For each statement. Zero: no limit. Unset: the limit of the session, or else of the node.
   std::optional<absl::Duration> max_execution_time;
   std::optional<ClientIdentity> on_behalf_of;
+  std::optional<ShardTarget> shard;
 };
 
 struct Column {
@@ -127,6 +152,7 @@ struct Error {
   bool is_nothing_done = false;        // nor by the statements before, for this node only reads
   std::optional<NodeAddress> writer;   // who writes then
   bool ends_session = false;           // the session was killed, or its user was revoked
+  uint16_t mysql_number = 0;           // 0: the codes decide it
   bool is_queue_timeout = false;       // the request timed out before a worker began it; not sent
   bool is_write_lock_timeout = false;  // ClientSession adds the holder to the message; not sent
 };

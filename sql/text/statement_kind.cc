@@ -71,9 +71,21 @@ StatementKind WithoutEffect(Verb verb) {
           .needs_writer = false};
 }
 
-}  // namespace
+// [OR action] [INTO | FROM] [schema.]table
+WrittenName TakeTarget(Lexer* lexer, size_t size) {
+  if (lexer->Take("OR")) lexer->Next();
+  if (!lexer->Take("INTO")) lexer->Take("FROM");
+  WrittenName target;
+  Token name = lexer->Next();
+  if (name.CanBeName() && lexer->Take("."))
+    target.schema = std::exchange(name, lexer->Next()).FoldedName();
+  if (name.CanBeName()) target.table = name.FoldedName();
+  target.end = size - lexer->rest().size();
+  return target;
+}
 
-StatementKind Classify(std::string_view sql) {
+StatementKind KindOf(std::string_view sql) {
+  const size_t size = sql.size();
   SkipToStatement(&sql);
   Lexer lexer(sql);
   const Token first = lexer.Next();
@@ -104,6 +116,15 @@ StatementKind Classify(std::string_view sql) {
     default:
       kind.may_change = kind.needs_writer = verb != Verb::kPragma || PragmaMayChange(&lexer);
   }
+  if (kind.changes_rows()) kind.target = TakeTarget(&lexer, size);
+  return kind;
+}
+
+}  // namespace
+
+StatementKind Classify(std::string_view sql) {
+  StatementKind kind = KindOf(sql);
+  kind.is_classified = true;
   return kind;
 }
 

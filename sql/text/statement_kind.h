@@ -4,7 +4,9 @@
 // not" would repeat a write, or report a committed transaction as rolled back.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -34,6 +36,14 @@ enum class Verb : uint8_t {
   kSavepoint,
   kRelease,
   kRollbackTo,
+  kCall,  // no SQL, but a shard's step or a call for a named lock
+};
+
+// The table that an INSERT, UPDATE or DELETE writes. Names are in lower case, without quotes.
+struct WrittenName {
+  std::string schema;  // empty: the statement names none
+  std::string table;   // empty: the statement is malformed
+  size_t end = 0;      // the offset of the text that follows the name
 };
 
 // The defaults describe a statement about which nothing is known.
@@ -45,6 +55,8 @@ struct StatementKind {
   bool needs_writer = true;   // it changes something, or begins a transaction that may
   enum After : uint8_t { kAsBefore, kOpen, kNone };
   After after = kAsBefore;  // whether a transaction is open after the statement has succeeded
+  bool is_classified = false;
+  WrittenName target = {};  // if it changes rows
 
   bool changes_rows() const {
     return verb == Verb::kInsert || verb == Verb::kUpdate || verb == Verb::kDelete;

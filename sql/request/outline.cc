@@ -1,0 +1,41 @@
+// See outline.h.
+#include "sql/request/outline.h"
+
+#include <utility>
+
+#include "sql/text/statement_text.h"
+
+namespace sextant::sql {
+
+void Outline(Statement* statement) {
+  StatementKind& kind = statement->kind;
+  if (kind.is_classified) return;
+  TrimSql(&statement->sql);
+  const bool is_call = statement->step != nullptr || statement->lock_call != nullptr;
+  if (is_call || (statement->mysql.has_value() && statement->mysql->is_definition)) {
+    const bool may_change = statement->step == nullptr;  // a step's router knows what it does
+    kind = {.verb = is_call ? Verb::kCall : Verb::kAlter,
+            .may_change = may_change,
+            .may_commit = false,
+            .may_roll_back = false,
+            .needs_writer = may_change,
+            .is_classified = true};
+    return;
+  }
+  kind = Classify(statement->sql);
+  if (kind.verb == Verb::kSelect && !statement->is_script) {
+    statement->is_for_update |= TakeForUpdate(&statement->sql);
+  }
+}
+
+void ReplaceSql(Statement* statement, std::string sql) {
+  statement->sql = std::move(sql);
+  statement->kind = {};
+  Outline(statement);
+}
+
+StatementKind KindOfWhole(const Statement& statement) {
+  return statement.is_script ? ClassifyScript(statement.sql) : statement.kind;
+}
+
+}  // namespace sextant::sql
