@@ -176,7 +176,7 @@ absl::Status LogShipper::PutWhole(LogChunk chunk) {
   gathered_.Clear();
   gathered_after_ = chunk.through;
   MoveTo(chunk.through);
-  // What stays after an error is in the way of nobody, and goes later (moments/upkeep.h).
+  // What stays after an error does no harm, and goes later (backup/archive/maintenance.h).
   for (const LogChunk& small : std::exchange(small_, {})) {
     RETURN_IF_ERROR(archive_.Delete(NameOf(small)));
   }

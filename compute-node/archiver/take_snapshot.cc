@@ -23,7 +23,7 @@ constexpr absl::Duration kPageTimeout = absl::Minutes(5);
 constexpr absl::Duration kListingPause = absl::Milliseconds(500);
 
 // What may be referred to: of a snapshot that is verified, for a chunk that was damaged there would
-// be damaged for ever; and of this writer (moments/page_index.h).
+// be damaged for ever; and of this writer (backup/archive/page_index.h).
 std::optional<PageIndex> IndexBefore(const Archive& archive, const SnapshotId& id) {
   const Catalog catalog = archive.catalog();
   if (catalog.snapshots.empty()) return std::nullopt;
