@@ -96,6 +96,7 @@ bool ChannelSocket::Begin(const Target& target, absl::Time deadline) {
   Write(FrameKind::kHello, hello);  // if that fails, the node may have said why
   const std::optional<Frame> answer = Next(FrameKind::kHello);
   is_checked_ = answer.has_value() && rpc::Parse(*answer, &hello) && hello.is_checked();
+  takes_control_fields_ = is_checked_ && hello.takes_control_fields();
   return answer.has_value();
 }
 

@@ -39,6 +39,7 @@ class ChannelSocket {
 
   // Whether the node has checked that it is the expected one, in the expected role.
   bool is_checked() const { return is_checked_; }
+  bool takes_control_fields() const { return takes_control_fields_; }
   void Share() { is_tls_shared_ = wire_.has_tls(); }
 
   // False: the channel is over, and Next finds out why.
@@ -86,7 +87,7 @@ class ChannelSocket {
   channel::FrameReader incoming_;
   absl::Status end_;
   bool is_ended_by_node_ = false;
-  bool is_checked_ = false;
+  bool is_checked_ = false, takes_control_fields_ = false;
   std::string other_node_;  // that has refused because it is not the expected one
 };
 

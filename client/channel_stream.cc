@@ -25,6 +25,7 @@ class ChannelStream final : public SqlStream {
       : SqlStream(address), socket_(std::move(socket)) {}
 
   bool is_checked() const override { return socket_->is_checked(); }
+  bool takes_control_fields() const override { return socket_->takes_control_fields(); }
 
   absl::Status CheckSize(const v1::SqlRequest& request) const override {
     if (!rpc::NeedsPieces(request) || request.ByteSizeLong() <= rpc::kMaxPiecedBytes) {

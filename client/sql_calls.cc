@@ -25,9 +25,12 @@ bool IsQuery(const StatementKind& kind) {
   return !kind.needs_writer && !kind.may_roll_back && kind.after == StatementKind::kAsBefore;
 }
 
-StatementKind KindIn(const v1::SqlRequest& request, const v1::SqlStatement& statement) {
-  StatementKind kind =
-      statement.script() ? sql::ClassifyScript(statement.sql()) : sql::Classify(statement.sql());
+StatementKind KindIn(const v1::SqlRequest& request, size_t index,
+                     const std::vector<StatementKind>& known) {
+  const v1::SqlStatement& statement = request.statements(static_cast<int>(index));
+  StatementKind kind = statement.script()     ? sql::ClassifyScript(statement.sql())
+                       : index < known.size() ? known[index]
+                                              : sql::Classify(statement.sql());
   // An atomic request is the transaction, and commits: no savepoint in it begins one. A statement
   // that is only described neither begins nor ends one.
   if (request.atomic() || statement.only_described()) kind.after = StatementKind::kAsBefore;
@@ -43,22 +46,27 @@ bool IsOnlyRollback(const v1::SqlRequest& request, const std::vector<StatementKi
 
 }  // namespace
 
-SqlCalls::SqlCalls(std::shared_ptr<NodeFinder> finder, SessionOptions options, uint64_t seed)
-    : finder_(std::move(finder)), options_(options), token_(options.token), backoff_(seed) {}
+SqlCalls::SqlCalls(std::shared_ptr<NodeFinder> finder, SessionOptions options, uint64_t seed,
+                   OldForms old_forms)
+    : finder_(std::move(finder)),
+      options_(options),
+      old_forms_(old_forms),
+      token_(options.token),
+      backoff_(seed) {}
 
 SqlCalls::~SqlCalls() = default;
 
-void SqlCalls::Start(v1::SqlRequest request) {
+void SqlCalls::Start(v1::SqlRequest request, const std::vector<StatementKind>& kinds) {
   request_ = std::move(request);
   request_.set_id(next_id_++);
+  request_.set_has_control_fields(true);
   is_sent_ = was_shown_ = has_changed_ = false;
   no_room_ = absl::OkStatus();
   early_.reset();
   done_ = 0;
   undone_.clear();
-  for (const v1::SqlStatement& statement : request_.statements()) {
-    undone_.push_back(KindIn(request_, statement));
-  }
+  for (int i = 0; i < request_.statements_size(); ++i)
+    undone_.push_back(KindIn(request_, i, kinds));
   was_in_transaction_ = pinned_ != nullptr;
   give_up_at_ = run::Now() + (address_.empty() ? options_.connect_patience : options_.patience);
   backoff_.Reset();
@@ -131,8 +139,12 @@ absl::Status SqlCalls::SendTo(SqlStream& stream) {
   const bool is_time_travel = request_.as_of_lsn() != 0 || request_.as_of_time_us() != 0;
   if (!is_time_travel) request_.set_min_lsn(std::max(request_.min_lsn(), token_));
   request_.set_takes_pieces(true);
-  RETURN_IF_ERROR(stream.CheckSize(request_));
-  if (!stream.Send(request_)) return stream.end();
+  is_in_old_forms_ = old_forms_.write_request != nullptr && !stream.takes_control_fields();
+  std::optional<v1::SqlRequest> converted;  // a copy, because the next node may be a newer one
+  if (is_in_old_forms_) old_forms_.write_request(&converted.emplace(request_));
+  const v1::SqlRequest& sent = converted.has_value() ? *converted : request_;
+  RETURN_IF_ERROR(stream.CheckSize(sent));
+  if (!stream.Send(sent)) return stream.end();
   is_sent_ = true;
   {
     std::lock_guard lock(mutex_);
@@ -218,6 +230,7 @@ absl::Status SqlCalls::Receive(v1::SqlResponse* response) {
       RETURN_IF_ERROR(HandleLoss(is_unbegun ? Setback::Kind::kNotSent : Setback::Kind::kLost, why));
       continue;
     }
+    if (is_in_old_forms_) old_forms_.read_response(response);
     if (response->has_error() && ShouldRepeat(*response)) continue;
     NoteAnswer(*response);
     was_shown_ = true;

@@ -37,11 +37,19 @@ class NodeFinder;
 
 class SqlCalls {
  public:
-  SqlCalls(std::shared_ptr<NodeFinder> finder, SessionOptions options, uint64_t seed);
+  // Converts the messages for a node that takes no control fields. Null: they stay as they are.
+  struct OldForms {
+    void (*write_request)(v1::SqlRequest*);
+    void (*read_response)(v1::SqlResponse*);
+  };
+
+  SqlCalls(std::shared_ptr<NodeFinder> finder, SessionOptions options, uint64_t seed,
+           OldForms old_forms = {});
   ~SqlCalls();
 
-  // Takes a request; its id is filled in. What goes wrong comes from Receive.
-  void Start(v1::SqlRequest request);
+  // Takes a request; its id is filled in. What goes wrong comes from Receive. `kinds`: as from
+  // sql::OutlineAll; without them, it classifies the statements itself.
+  void Start(v1::SqlRequest request, const std::vector<sql::StatementKind>& kinds = {});
   // The next response to it; the last has is_last, and may hold an error that the node answered. A
   // status: the session broke and the request is over; errors.h says what became of it. Afterwards
   // the session goes on as a new one.
@@ -94,6 +102,7 @@ class SqlCalls {
 
   const std::shared_ptr<NodeFinder> finder_;
   const SessionOptions options_;
+  const OldForms old_forms_;
   std::unique_ptr<SqlStream> streams_[2];
   SqlStream* pinned_ = nullptr;  // has an open transaction
   bool has_lost_transaction_ = false;
@@ -113,6 +122,7 @@ class SqlCalls {
   v1::SqlRequest request_;
   Place place_ = kWriter;
   bool is_sent_ = false;
+  bool is_in_old_forms_ = false;  // as it was sent last
   bool was_shown_ = false;
   bool is_answered_here_ = false;
   std::optional<v1::SqlResponse> early_;    // has come, and was not taken yet

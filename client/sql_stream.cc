@@ -175,6 +175,9 @@ class GrpcSqlStream final : public SqlStream {
     return NamesNode(address()) ||
            call_->context.GetServerInitialMetadata().count(rpc::kCheckedKey) > 0;
   }
+  bool takes_control_fields() const override {
+    return call_->context.GetServerInitialMetadata().count("sextant-fields") > 0;
+  }
   absl::Status CheckSize(const v1::SqlRequest& request) const override;
   bool Send(const v1::SqlRequest& request) override;
   bool Receive(v1::SqlResponse* response) override;

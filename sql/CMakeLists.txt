@@ -1,7 +1,7 @@
 # sextant_sql_text: SQL values, and what clients and servers read from the text of a statement.
 sextant_core_library(sextant_sql_text
-                     SOURCES request/database_settings.cc request/outline.cc request/transaction_rules.cc request/value.cc
-                             text/lexer.cc text/redact.cc text/sqlite_message.cc
+                     SOURCES request/database_settings.cc request/outline.cc request/transaction_rules.cc request/types.cc
+                             request/value.cc text/lexer.cc text/redact.cc text/sqlite_message.cc
                              text/statement_kind.cc text/statement_text.cc text/virtual_table.cc
                      DEPS sextant_base sextant_roles)
 # sextant_sql_memory: the budget behind --sql-memory.
@@ -9,7 +9,7 @@ sextant_library(sextant_sql_memory SOURCES session/memory_budget.cc DEPS sextant
 sextant_test(sql_memory_test WHOLE SOURCES session/memory_budget_test.cc DEPS sextant_sql_memory)
 
 # sextant_sql_wire: requests and responses as Protobuf messages.
-sextant_library(sextant_sql_wire RPC SOURCES request/wire.cc DEPS sextant_sql_text sextant_proto)
+sextant_library(sextant_sql_wire RPC SOURCES request/wire.cc request/wire_control.cc DEPS sextant_sql_text sextant_proto)
 # sextant_sessions: the sessions of clients and the users that they log in as, in a compute node or an edge.
 sextant_library(sextant_sessions SOURCES session/client_session.cc session/session_registry.cc session/user_cache.cc
                 DEPS sextant_sql_text sextant_access sextant_run)
@@ -30,4 +30,8 @@ if(NOT SEXTANT_CLIENT_ONLY)
   add_subdirectory(schema)
   add_subdirectory(shard)
   add_subdirectory(sqlite)
+  # sextant_release_a761f1c: control data in the forms of that release, for a rolling upgrade.
+  sextant_library(sextant_release_a761f1c RPC SOURCES request/release_a761f1c.cc DEPS sextant_shard_map sextant_sql_wire)
+  sextant_test(release_a761f1c_test RPC WHOLE SOURCES request/release_a761f1c_test.cc
+               DEPS sextant_release_a761f1c)
 endif()

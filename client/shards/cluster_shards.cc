@@ -6,6 +6,7 @@
 
 #include "common/base/text.h"
 #include "common/run/clock.h"
+#include "sql/request/outline.h"
 #include "sql/shard/commit/coordinator.h"
 #include "sql/shard/commit/cut.h"
 #include "sql/shard/step_statement.h"
@@ -21,9 +22,9 @@ using shard::Step;
 
 constexpr int kSqliteBusySnapshot = 517;
 
-bool MayWrite(const sql::Statement& statement) {
-  const sql::StatementKind kind =
-      statement.is_script ? sql::ClassifyScript(statement.sql) : sql::Classify(statement.sql);
+bool MayWrite(sql::Statement& statement) {
+  sql::Outline(&statement);
+  const sql::StatementKind kind = sql::KindOfWhole(statement);
   return kind.may_change && !statement.is_only_described &&
          (statement.is_script || kind.verb != sql::Verb::kRelease);
 }
@@ -128,7 +129,7 @@ std::vector<shard::Reply> ClusterShards::RunInTransaction(std::vector<Call> call
   failure_.reset();
   if (!cut_.empty()) JoinCut();
   const size_t count = calls.size();
-  for (const Call& call : calls) {
+  for (Call& call : calls) {
     if (std::ranges::any_of(call.statements, MayWrite)) writers_.insert(call.shard);
   }
   if (is_concurrent_ && order_.joined().empty() && count == 1) {

@@ -12,6 +12,8 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/clock.h"
+#include "sql/request/outline.h"
+#include "sql/request/release_a761f1c.h"
 #include "sql/request/wire.h"
 #include "sql/shard/step_statement.h"
 
@@ -89,14 +91,17 @@ ShardLink::ShardLink(uint64_t volume, std::shared_ptr<NodeFinder> finder,
                      std::function<void()> before_connect)
     : volume_(volume),
       finder_(std::make_shared<TimedFinder>(std::move(finder), std::move(before_connect))),
-      calls_(std::make_unique<SqlCalls>(finder_, SessionOptions(), run::Random64())) {}
+      calls_(std::make_unique<SqlCalls>(
+          finder_, SessionOptions(), run::Random64(),
+          SqlCalls::OldForms{sql::a761f1c::WriteRequest, sql::a761f1c::ReadResponse})) {}
 
 ShardLink::~ShardLink() = default;
 
 void ShardLink::Start(sql::Request request, absl::Duration patience, int64_t version) {
   finder_->SetDeadline(run::Now() + patience);
-  shard::Address(&request, {volume_, version});
-  calls_->Start(sql::ToProto(std::move(request)));
+  request.shard = {VolumeId(volume_), version};
+  kinds_ = sql::OutlineAll(&request);
+  calls_->Start(sql::ToProto(std::move(request)), kinds_);
 }
 
 bool ShardLink::Await(absl::Duration patience) {
@@ -115,7 +120,7 @@ shard::Reply ShardLink::Receive() {
                               reply.error->outcome == Outcome::kNotCommitted;
   if (!is_login_stale) return reply;
   is_broken_ = false;
-  calls_->Start(calls_->request());
+  calls_->Start(calls_->request(), kinds_);
   return ReceiveOnce();
 }
 

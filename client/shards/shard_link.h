@@ -57,6 +57,7 @@ class ShardLink {
   const uint64_t volume_;
   const std::shared_ptr<TimedFinder> finder_;
   const std::unique_ptr<SqlCalls> calls_;
+  std::vector<sql::StatementKind> kinds_;  // of the last request
   bool is_broken_ = false, was_idle_ = false;
   std::optional<shard::Reply> early_reply_;  // from Await
 };

@@ -7,10 +7,7 @@
 #include <utility>
 
 #include "common/base/status.h"
-#include "common/base/text.h"
 #include "frontend/router/router_backend.h"
-#include "sql/shard/guard.h"
-#include "sql/shard/step_statement.h"
 
 namespace sextant::server {
 namespace {
@@ -35,16 +32,15 @@ class NodeBackend final : public sql::SessionBackend {
 
   void Execute(sql::Request request, std::shared_ptr<sql::ResponseSink> sink,
                std::function<void()> finished) override {
-    if (shard::IsAddressed(request)) {
+    if (request.shard.has_value()) {
       if (client_.login.role != auth::Role::kAdmin) {
         return Refuse(request, sink, finished,
                       absl::PermissionDeniedError("only an admin may address a single shard: give "
                                                   "the router an admin's login"));
       }
-    } else if (std::ranges::any_of(request.statements, NamesOrders)) {
+    } else if (std::ranges::any_of(request.statements, IsOfRouter)) {
       return Refuse(request, sink, finished,
-                    absl::InvalidArgumentError(
-                        Text("the statement has no parameter ", shard::kOrdersParameter)));
+                    absl::InvalidArgumentError("orders and steps are for one shard: set `shard`"));
     } else if (NeedsRouter(request)) {
       return Router()->Execute(std::move(request), std::move(sink), std::move(finished));
     }
@@ -80,11 +76,8 @@ class NodeBackend final : public sql::SessionBackend {
     return router_;
   }
 
-  // Only a router gives orders, and it addresses its requests.
-  static bool NamesOrders(const sql::Statement& statement) {
-    return std::ranges::any_of(statement.named_parameters, [](const auto& parameter) {
-      return parameter.first == shard::kOrdersParameter;
-    });
+  static bool IsOfRouter(const sql::Statement& statement) {
+    return statement.orders != nullptr || statement.step != nullptr;
   }
 
   static void Refuse(const sql::Request& request, const std::shared_ptr<sql::ResponseSink>& sink,

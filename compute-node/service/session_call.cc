@@ -3,7 +3,10 @@
 
 #include <utility>
 
+#include "common/base/status.h"
+#include "sql/request/release_a761f1c.h"
 #include "sql/request/wire.h"
+#include "sql/request/wire_control.h"
 
 namespace sextant::server {
 namespace {
@@ -12,6 +15,13 @@ namespace {
 constexpr size_t kMaxQueuedRequests = 16;
 
 }  // namespace
+
+absl::StatusOr<ReceivedRequest> ReadRequest(v1::SqlRequest* message) {
+  const bool is_in_old_forms = !message->has_control_fields();
+  if (is_in_old_forms) sql::a761f1c::ReadRequest(message);
+  RETURN_IF_ERROR(sql::CheckControlFields(*message));
+  return ReceivedRequest{sql::FromProto(message), is_in_old_forms};
+}
 
 // What a request holds; it may outlive the call by the length of a timer.
 class SessionCall::Sink : public sql::ResponseSink {
@@ -57,21 +67,19 @@ void SessionCall::Open() {
 void SessionCall::OnMessage(bool is_there) {
   bool is_paused = false;
   const bool is_large = is_there && !incoming_.piece().empty();
-  if (is_large) {
-    bool is_whole = false;
-    if (const absl::Status joined = incoming_pieces_.Add(&incoming_, &is_whole); !joined.ok()) {
-      {
-        std::lock_guard lock(mutex_);
-        bad_message_ = joined;
-      }
-      return RunNext();
-    }
-    if (!is_whole) return ReadNext();
-  }
+  bool is_whole = !is_large;
+  absl::Status status = is_large ? incoming_pieces_.Add(&incoming_, &is_whole) : absl::OkStatus();
+  if (status.ok() && !is_whole) return ReadNext();
+  absl::StatusOr<ReceivedRequest> received = ReceivedRequest();
+  if (status.ok() && is_there) received = ReadRequest(&incoming_);
+  status.Update(received.status());
   {
     std::lock_guard lock(mutex_);
-    if (is_there) {
-      queue_.push_back(sql::FromProto(&incoming_));
+    if (!status.ok()) {
+      bad_message_ = status;
+      is_paused = true;
+    } else if (is_there) {
+      queue_.push_back(*std::move(received));
       is_paused = is_read_paused_ = queue_.size() >= kMaxQueuedRequests || is_large;
     } else {
       has_read_all_ = true;
@@ -95,6 +103,7 @@ void SessionCall::OnGone() {
 
 void SessionCall::Answer(sql::Response response, std::function<void(bool)> sent) {
   sql::ToProto(std::move(response), &outgoing_);
+  if (is_in_old_forms_) sql::a761f1c::WriteResponse(&outgoing_);
   sent_ = std::move(sent);
   if (!rpc::NeedsPieces(outgoing_)) return Write(outgoing_);
   outgoing_pieces_.emplace(outgoing_);
@@ -125,7 +134,8 @@ void SessionCall::RunNext(bool is_turn_over) {
       is_end = is_finished_ = true;
     } else {
       is_busy_ = true;
-      request = std::move(queue_.front());
+      request = std::move(queue_.front().request);
+      is_in_old_forms_ = queue_.front().is_in_old_forms;
       queue_.pop_front();
       must_read = std::exchange(is_read_paused_, false);
     }

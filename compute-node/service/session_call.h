@@ -12,6 +12,7 @@
 #include <mutex>
 #include <optional>
 
+#include "absl/status/statusor.h"
 #include "common/rpc/pieces.h"
 #include "compute-node/service/attachment.h"
 #include "compute-node/sql/executor.h"
@@ -25,6 +26,14 @@ struct SessionOrigin {
   Attachment<sql::SqlExecutor>::Use use;
   std::shared_ptr<sql::ClientSession> session;
 };
+
+// A request as it has come in.
+struct ReceivedRequest {
+  sql::Request request;
+  bool is_in_old_forms = false;  // its answers must be so, too
+};
+// Moves the texts out of the message. INVALID_ARGUMENT: it must not run.
+absl::StatusOr<ReceivedRequest> ReadRequest(v1::SqlRequest* message);
 
 class SessionCall {
  protected:
@@ -70,9 +79,10 @@ class SessionCall {
   v1::SqlResponse outgoing_;
   std::optional<rpc::PieceCutter<v1::SqlResponse>> outgoing_pieces_;
   std::function<void(bool)> sent_;
+  bool is_in_old_forms_ = false;  // the request under way
 
   std::mutex mutex_;  // of what follows
-  std::deque<sql::Request> queue_;
+  std::deque<ReceivedRequest> queue_;
   bool is_busy_ = true;  // a request, or at first the opening, is under way
   bool is_read_paused_ = false;
   bool has_read_all_ = false;

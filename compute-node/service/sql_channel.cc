@@ -108,6 +108,7 @@ class FrameSession final : public std::enable_shared_from_this<FrameSession>, pr
     is_reading_ = true;
     v1::SqlHello hello;
     hello.set_is_checked(true);
+    hello.set_takes_control_fields(true);
     connection_->Send(channel::FrameKind::kHello, rpc::Payload(hello));
   }
   void ReadNext() override { is_reading_ = true; }

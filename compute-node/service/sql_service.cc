@@ -11,6 +11,7 @@
 #include "common/rpc/nothing_done.h"
 #include "common/rpc/status.h"
 #include "compute-node/service/refused_call.h"
+#include "sql/request/release_a761f1c.h"
 #include "sql/request/wire.h"
 
 namespace sextant::server {
@@ -40,6 +41,7 @@ class GrpcSession final : public SqlReactor, private SessionCall {
     // Tells the client that from here on a lost stream may have done something (sql.proto).
     context_.AddInitialMetadata("sextant-session", "open");
     context_.AddInitialMetadata("sextant-pieces", "taken");
+    context_.AddInitialMetadata("sextant-fields", "taken");
     context_.AddInitialMetadata(rpc::kCheckedKey, "yes");
     StartSendInitialMetadata();
     ReadNext();
@@ -60,9 +62,12 @@ class BatchReactor final : public grpc::ServerUnaryReactor {
  public:
   explicit BatchReactor(SessionOrigin origin) : origin_(std::move(origin)) {}
 
-  void Start(sql::Request request, v1::SqlResponse* response) {
-    origin_.session->Execute(std::move(request), std::make_shared<Sink>(response), [this] {
+  void Start(ReceivedRequest received, v1::SqlResponse* response) {
+    const auto sink = std::make_shared<Sink>(response);
+    const bool is_old = received.is_in_old_forms;
+    origin_.session->Execute(std::move(received.request), sink, [this, is_old, response] {
       origin_.session->Release();
+      if (is_old) sql::a761f1c::WriteResponse(response);
       Finish(grpc::Status::OK);
     });
   }
@@ -182,14 +187,15 @@ grpc::ServerUnaryReactor* SqlService::Batch(grpc::CallbackServerContext* context
                                             const v1::SqlRequest* request,
                                             v1::SqlResponse* response) {
   absl::StatusOr<SessionOrigin> origin = AdmitCall(context);
-  if (!origin.ok()) {
-    rpc::SayNothingWasDone(context);
-    return FinishCall(context, origin.status());
-  }
   v1::SqlRequest ours = *request;  // gRPC's is const, so its texts are copied, not moved
   ours.set_takes_pieces(false);    // there is one message to answer with
+  absl::StatusOr<ReceivedRequest> received = origin.ok() ? ReadRequest(&ours) : origin.status();
+  if (!received.ok()) {
+    rpc::SayNothingWasDone(context);
+    return FinishCall(context, received.status());
+  }
   auto* const reactor = new BatchReactor(*std::move(origin));
-  reactor->Start(sql::FromProto(&ours), response);
+  reactor->Start(*std::move(received), response);
   return reactor;
 }
 

@@ -79,6 +79,49 @@ TEST_F(SqlServiceTest, AClientsParameterGivesAShardNoOrders) {
   EXPECT_EQ(Batch(request).error().message(), "the statement has no parameter sextant shard");
 }
 
+TEST_F(SqlServiceTest, OnlyAnEarlierReleaseSendsControlDataAsText) {
+  Open();
+  v1::SqlRequest addressed = MakeRequest("SELECT 1");
+  v1::NamedValue* const volume = addressed.mutable_statements(0)->add_named_parameters();
+  volume->set_name("sextant volume");
+  volume->mutable_value()->set_integer(0);
+  v1::SqlRequest lock = MakeRequest("PRAGMA named_lock = call");
+  lock.mutable_statements(0)->add_parameters()->set_integer(v1::LockCall::IS_FREE);
+  lock.mutable_statements(0)->add_parameters()->set_text("x");
+  for (int i = 0; i < 2; ++i) lock.mutable_statements(0)->add_parameters()->set_integer(0);
+  v1::SqlRequest note = MakeRequest("DROP /*mysql TRUNCATE t*/ TABLE IF EXISTS u");
+  note.mutable_statements(0)->mutable_mysql();
+  v1::SqlRequest failing = MakeRequest("SELECT mysql_fail('mysql:1406 too long')");
+
+  EXPECT_THAT(Batch(addressed).error().message(), ::testing::Not(HasSubstr("parameter")));
+  EXPECT_EQ(Batch(lock).results(0).rows(0).values(0).integer(), 1);
+  EXPECT_THAT(Batch(note).error().message(), HasSubstr("mysql:1146"));
+  EXPECT_EQ(Batch(failing).error().message(), "mysql:1406 too long");
+
+  for (v1::SqlRequest* request : {&addressed, &lock, &note, &failing})
+    request->set_has_control_fields(true);
+  EXPECT_EQ(Batch(addressed).error().message(), "the statement has no parameter sextant volume");
+  EXPECT_THAT(Batch(lock).error().message(), HasSubstr("has 0 parameters"));
+  EXPECT_FALSE(Batch(note).has_error());
+  EXPECT_EQ(Batch(failing).error().message(), "too long");
+  EXPECT_EQ(Batch(failing).error().mysql_number(), 1406);
+}
+
+TEST_F(SqlServiceTest, AStepThatIsUnknownOrForNoShardIsRefused) {
+  Open();
+  v1::SqlRequest request = MakeRequest("");
+  v1::ShardStep* const step = request.mutable_statements(0)->mutable_step();
+  EXPECT_THAT(Batch(request).error().message(), HasSubstr("are for one shard"));
+  request.mutable_shard();
+  step->set_kind(static_cast<v1::ShardStep::Kind>(99));
+  grpc::ClientContext context;
+  const auto stream = stub_->Session(&context);
+  stream->Write(request);
+  v1::SqlResponse response;
+  EXPECT_FALSE(stream->Read(&response));
+  EXPECT_THAT(stream->Finish().error_message(), HasSubstr("does not understand the field step"));
+}
+
 TEST_F(SqlServiceTest, ValuesThereAndBack) {
   Open();
   v1::SqlRequest request = MakeRequest("SELECT ?, ?, ?, ?, ?, CAST(x'ff' AS TEXT)");

@@ -47,15 +47,15 @@ Task<bool> RequestRun::RunStatement(const Statement& statement) {
     const bool has_begun = co_await RunBegin(*begin, Shown::kYes);
     co_return has_begun;
   }
+  if (session_.addressed_to().has_value() && statement.step != nullptr) {
+    const bool has_run = co_await RunStep(statement);
+    co_return has_run;
+  }
+  if (statement.lock_call != nullptr) {
+    const bool has_run = co_await RunLockCall(*statement.lock_call);
+    co_return has_run;
+  }
   if (statement.kind.verb == Verb::kPragma) {
-    if (session_.addressed_to().has_value() && shard::IsStep(statement)) {
-      const bool has_run = co_await RunStep(statement);
-      co_return has_run;
-    }
-    if (std::optional<LockCall> call = LockCall::From(statement)) {
-      const bool has_run = co_await RunLockCall(*std::move(call));
-      co_return has_run;
-    }
     const std::optional<TimeLimitPragma> pragma = TakeTimeLimitPragma(&text);
     if (pragma.has_value() && IsBlankSql(text)) {
       results_.BeginStatement();
@@ -76,8 +76,8 @@ Task<bool> RequestRun::RunStatement(const Statement& statement) {
     const bool may_run = co_await PrepareRecorded(statement);
     if (!may_run) co_return false;
   }
-  std::optional<schema::Change> change = schema::Change::Take(&text, statement.mysql.has_value());
-  if (change.has_value() && IsBlankSql(text)) {
+  std::optional<schema::Change> change = schema::Change::Of(statement);
+  if (change.has_value()) {
     const bool has_run = co_await RunChange(&*change, statement);
     co_return has_run;
   }

@@ -6,6 +6,7 @@
 #include "common/base/text.h"
 #include "compute-node/sql/executor.h"
 #include "compute-node/sql/request_run.h"
+#include "sql/schema/sql_reader.h"
 
 namespace sextant::sql {
 namespace {
@@ -67,8 +68,9 @@ Task<bool> RequestRun::TakeNamedLock(const LockCall& call) {
   if (attempt == Attempt::kBusy) co_return session_.is_cancelled() && FailCancelled();
   const absl::Status why =
       attempt == Attempt::kDeadlock
-          ? absl::InvalidArgumentError(
-                "mysql:3058 Deadlock found when trying to get user-level lock: release your named "
+          ? schema::NumberedError(
+                3058,
+                "Deadlock found when trying to get user-level lock: release your named "
                 "locks, then retry")
           : absl::ResourceExhaustedError(Text("a session may hold ", NamedLocks::kMaxLocksOfOwner,
                                               " named locks: release some"));

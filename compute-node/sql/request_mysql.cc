@@ -6,20 +6,9 @@
 #include "compute-node/sql/executor.h"
 #include "compute-node/sql/request_run.h"
 #include "compute-node/sql/translation.h"
+#include "sql/request/outline.h"
 
 namespace sextant::sql {
-namespace {
-
-// With the number that the frontend gives to its own errors of this kind.
-Error TranslationError(const absl::Status& why) {
-  Error error = ErrorFromStatus(why, /*is_retriable=*/false);
-  if (!error.message.starts_with("mysql:") && !absl::IsResourceExhausted(why)) {
-    error.message = Text("mysql:", absl::IsUnimplemented(why) ? 1235 : 1064, " ", error.message);
-  }
-  return error;
-}
-
-}  // namespace
 
 // A frontend sends no source for a simple query, as it cannot tell a view from a table, or a key
 // that is a number from another.
@@ -58,9 +47,9 @@ Task<bool> RequestRun::TranslateAndRun(const Statement& statement) {
   mysql::DatabaseTranslator& translator = connection().translator();
   const std::string& source =
       statement.mysql->source.empty() ? statement.sql : statement.mysql->source;
-  const bool is_plain_read =
-      statement.kind.verb == Verb::kSelect && !is_in_past_ &&
-      translator.IsUnchanged(source, statement.sql, TranslatorState(connection()));
+  const bool is_plain_read = statement.kind.verb == Verb::kSelect && !is_in_past_ &&
+                             translator.IsUnchanged(source, statement.mysql->database,
+                                                    statement.sql, TranslatorState(connection()));
   if (is_plain_read || session_.why_rolled_back().has_value()) {
     const bool has_run = co_await RunTranslated(statement);
     co_return has_run;
@@ -68,14 +57,15 @@ Task<bool> RequestRun::TranslateAndRun(const Statement& statement) {
   const bool may_read = co_await PrepareToTranslate(statement);
   if (!may_read) co_return false;
   const bool was_in_transaction = connection().in_transaction();
-  const auto translation = translator.Translate(source, TranslatorState(connection()));
+  const auto translation =
+      translator.Translate(source, statement.mysql->database, TranslatorState(connection()));
   session_.NoteSnapshot();
-  if (!translation.ok()) co_return Fail(TranslationError(translation.status()));
+  if (!translation.ok()) co_return Fail(mysql::TranslationError(translation.status()));
   if (*translation == nullptr) co_return FailOwnQuery(translator.sqlite_code(), was_in_transaction);
   const mysql::TypedSql& typed = **translation;
   Statement translated = statement;
-  translated.sql = typed.sql;
-  translated.kind = Classify(typed.sql);
+  translated.mysql->is_definition = typed.is_definition;
+  ReplaceSql(&translated, typed.sql);
   translated.parameters.resize(std::min(typed.parameters, translated.parameters.size()));
   translated.mysql->source = source;
   translated.mysql->keeps_zero_id |= !connection().settings().mysql_semantics;
@@ -86,8 +76,7 @@ Task<bool> RequestRun::TranslateAndRun(const Statement& statement) {
   const bool has_run = co_await RunTranslated(translated);
   results_.SetTranslation({});
   if (error_.has_value() && error_->outcome != Outcome::kUnknown) {
-    error_->message =
-        translator.Explain(typed, {error_->message, connection().write_watch().TakeKeyValues()});
+    translator.Explain(typed, connection().write_watch().TakeKeyValues(), &*error_);
   }
   co_return has_run;
 }

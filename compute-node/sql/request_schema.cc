@@ -37,7 +37,7 @@ Task<bool> RequestRun::RunChange(schema::Change* change, const Statement& statem
   if (!ok) co_await UndoChange(is_nested);
   connection().SetWrites(writes);
   if (ok) results_.EndStatement(nullptr, 0, writes.last_insert_rowid, change->warning());
-  if (error_.has_value()) error_->message = change->Explain(std::move(error_->message));
+  if (error_.has_value()) change->Explain(&*error_);
   co_return ok;
 }
 

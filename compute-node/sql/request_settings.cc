@@ -8,7 +8,8 @@ namespace sextant::sql {
 
 // A read does not depend on the settings, and so does not pay for the look.
 bool RequestRun::RefreshSettings(StatementKind kind) {
-  const bool depends = kind.needs_writer ? kind.verb != Verb::kCommit : kind.verb == Verb::kPragma;
+  const bool depends = kind.needs_writer ? kind.verb != Verb::kCommit
+                                         : kind.verb == Verb::kPragma || kind.verb == Verb::kCall;
   const int rc = depends ? connection().RefreshFacts(Connection::AsOf::kNewest) : SQLITE_OK;
   if (rc == SQLITE_OK) return true;
   FailToPrepare(rc);
@@ -20,7 +21,7 @@ Task<bool> RequestRun::RunAlterDatabase(std::string_view assignments) {
   if (session_.why_rolled_back().has_value()) co_return RefuseRolledBack();
   // A router changes the settings of all shards in one transaction.
   const bool is_routed =
-      connection().in_transaction() && shard::HasOrders(request_.statements[statement_index_]);
+      connection().in_transaction() && request_.statements[statement_index_].orders != nullptr;
   absl::StatusOr<SettingChanges> changes = ParseSettingChanges(assignments);
   if (request_.role != auth::Role::kAdmin) {
     changes = absl::PermissionDeniedError("this user may not change settings: log in as an admin");

@@ -32,9 +32,11 @@ Error StepError(const absl::Status& status) {
 // higher tickets, so they must not wait for a prepared commit.
 bool NeedsReadFloor(const Request& request) {
   const auto is_setting = [](const Statement& statement) {
-    return statement.kind.verb == Verb::kPragma && statement.kind.may_change;
+    return statement.lock_call != nullptr ||
+           (statement.kind.verb == Verb::kPragma && statement.kind.may_change);
   };
-  return std::ranges::none_of(request.statements, shard::IsStep) &&
+  const auto is_step = [](const Statement& statement) { return statement.step != nullptr; };
+  return std::ranges::none_of(request.statements, is_step) &&
          !std::ranges::all_of(request.statements, is_setting);
 }
 
@@ -60,7 +62,7 @@ int ReadDecisions(Connection& connection, shard::Decisions* decisions) {
 Task<bool> RequestRun::EnterShard() {
   ShardEngine* const engine = options_.shard;
   if (engine == nullptr) co_return Fail(NotTheWriter());
-  if (const uint64_t wanted = session_.addressed_to()->volume;
+  if (const uint64_t wanted = session_.addressed_to()->volume.value();
       wanted != 0 && wanted != engine->volume_id()) {
     co_return Fail(ErrorFromStatus(
         absl::InvalidArgumentError(Text("this node has volume ", engine->volume_id(),
@@ -169,9 +171,7 @@ void RequestRun::WithholdUnroutedRead() {
 }
 
 Task<bool> RequestRun::RunStep(const Statement& statement) {
-  const std::optional<shard::StepCall> call = shard::ParseStep(statement);
-  if (!call.has_value()) co_return Fail(StepError(absl::InvalidArgumentError("a malformed step")));
-  const Step& step = call->step;
+  const Step& step = statement.step->step;
   const bool needs_transaction = step.kind != Step::kApply && step.kind != Step::kDiscard &&
                                  step.kind != Step::kAsk && step.kind != Step::kPin;
   const bool needs_ticket = step.kind == Step::kPrepare || step.kind == Step::kDecide;
@@ -194,7 +194,7 @@ Task<bool> RequestRun::RunStep(const Statement& statement) {
   }
   keeps_shard_locked_ |= needs_ticket;
   shard::Answer answer;
-  Task<bool> running = DoStep(*call, &answer);
+  Task<bool> running = DoStep(*statement.step, &answer);
   const bool ok = co_await running;
   session_.ReleaseWriteLockIfDone();
   if (!ok) co_return false;

@@ -5,6 +5,7 @@
 
 #include "common/auth/user_table.h"
 #include "frontend/dialect/translate.h"
+#include "sql/text/sqlite_message.h"
 #include "tests/support/sql/memory_volume.h"
 #include "tests/support/sql/sql_client.h"
 #include "tests/support/sql/test_shards.h"
@@ -50,9 +51,12 @@ class RoutedTest : public ::testing::Test {
     while (mysql::SkipToStatement(&text)) {
       const absl::StatusOr<mysql::Plan> plan = mysql::Translate(&text);
       if (!plan.ok()) return std::string(plan.status().message());
-      last_ = client_.Execute({.statements = {{.sql = plan->sql.sql,
-                                               .mysql = sql::MysqlMode{.source = plan->source}}}});
-      if (last_.error.has_value()) break;
+      last_ = client_.Execute(
+          {.statements = {{.sql = plan->sql.sql,
+                           .mysql = sql::MysqlMode{.source = plan->source,
+                                                   .is_definition = plan->is_definition}}}});
+      if (const std::optional<sql::Error>& error = last_.error)
+        return "error: " + sql::WithMysqlNumber(error->mysql_number, error->message);
     }
     return TextOf(last_);
   }

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "frontend/dialect/translate.h"
+#include "sql/text/sqlite_message.h"
 #include "tests/support/sql/session_fixture.h"
 
 namespace sextant::sql {
@@ -11,6 +12,10 @@ namespace {
 using ::testing::HasSubstr;
 using ::testing::StartsWith;
 
+std::string Numbered(const Error& error) {
+  return WithMysqlNumber(error.mysql_number, error.message);
+}
+
 class SchemaChangeTest : public SessionTest {
  protected:
   // The rows of the last statement, or the first error.
@@ -18,18 +23,18 @@ class SchemaChangeTest : public SessionTest {
     std::string rows;
     while (mysql::SkipToStatement(&text)) {
       const absl::StatusOr<mysql::Plan> plan = mysql::Translate(&text);
-      if (!plan.ok()) return std::string(plan.status().message());
+      if (!plan.ok()) return Numbered(ToError(plan.status()));
       Request request = MakeRequest({plan->sql.sql});
-      request.statements[0].mysql = {.source = plan->source};
+      request.statements[0].mysql = {.source = plan->source, .is_definition = plan->is_definition};
       const Answer answer = client_.Run(std::move(request));
-      if (!answer.ok()) return answer.message();
+      if (!answer.ok()) return Numbered(*answer.error);
       rows = answer.rows();
     }
     return rows;
   }
   std::string Sqlite(const std::string& script) {
     const Answer answer = client_.Script(script);
-    return answer.ok() ? answer.rows() : answer.message();
+    return answer.ok() ? answer.rows() : Numbered(*answer.error);
   }
   std::string Schema() { return Sqlite("SELECT sql FROM sqlite_schema ORDER BY name"); }
   void MakeFamily() {

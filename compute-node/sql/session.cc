@@ -10,6 +10,7 @@
 #include "compute-node/sql/executor.h"
 #include "compute-node/sql/request_run.h"
 #include "compute-node/sql/sql_error.h"
+#include "sql/request/outline.h"
 #include "sql/text/redact.h"
 #include "sql/text/statement_text.h"
 
@@ -236,15 +237,8 @@ void Session::Execute(Request request, std::shared_ptr<ResponseSink> sink,
                       std::function<void()> finished) {
   const uint64_t id = request.id;
   const Instant limit = executor_->StartClock(&request);
-  addressed_to_ = shard::TakeAddress(&request);
-  // Equal statements shall be equal texts: they are looked up in the statement cache.
-  for (Statement& statement : request.statements) {
-    TrimSql(&statement.sql);
-    statement.kind = Classify(statement.sql);
-    if (statement.kind.verb == Verb::kSelect && !statement.is_script) {
-      statement.is_for_update |= TakeForUpdate(&statement.sql);
-    }
-  }
+  addressed_to_ = request.shard;
+  for (Statement& statement : request.statements) Outline(&statement);
   if (BeginHere(request)) return Start(std::move(request), std::move(sink), std::move(finished));
   // The closure must be copyable, and moves what it can when it runs.
   auto shared = std::make_shared<Request>(std::move(request));

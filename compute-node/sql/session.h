@@ -27,7 +27,6 @@
 #include "compute-node/sql/snapshot_hold.h"
 #include "compute-node/volume/write_lock.h"
 #include "sql/request/types.h"
-#include "sql/shard/step_statement.h"
 
 namespace sextant::sql {
 
@@ -81,7 +80,7 @@ class Session : public std::enable_shared_from_this<Session> {
   compute::WriteLock::Guard HandOverWriteLock();
   bool can_be_routed() const { return route_ != nullptr; }
   // The shard that a router has sent the request to; nullopt: it is a client's.
-  const std::optional<shard::Destination>& addressed_to() const { return addressed_to_; }
+  const std::optional<ShardTarget>& addressed_to() const { return addressed_to_; }
   // Lets the write ticket go unless a write transaction is open: right after its commit is
   // appended, before it is durable, so that commits follow each other closely.
   void ReleaseWriteLockIfDone();
@@ -153,7 +152,7 @@ class Session : public std::enable_shared_from_this<Session> {
   Lsn position_;
   compute::WriteLock::Guard write_guard_;
   Route route_;
-  std::optional<shard::Destination> addressed_to_;
+  std::optional<ShardTarget> addressed_to_;
   bool keeps_write_lock_ = false;
   bool has_named_locks_ = false;
   OpenTransaction transaction_;

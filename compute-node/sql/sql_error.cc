@@ -170,6 +170,7 @@ Error ErrorFromSqlite(Connection& connection, int sqlite_code) {
     error.message = "cancelled: the client went away";
   }
   error.is_retriable = PrimaryCode(sqlite_code) == SQLITE_BUSY;
+  error.mysql_number = TakeMysqlNumber(sqlite_code, &error.message);
   return error;
 }
 

@@ -8,7 +8,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "sql/schema/column_type.h"
-#include "sql/shard/guard.h"
+#include "sql/shard/orders.h"
 
 namespace sextant::sql {
 namespace {
@@ -125,7 +125,6 @@ absl::Status BindParameters(const Statement& statement, const PreparedStatement&
   std::vector<const Value*> values(expected + 1);
   for (int i = 0; i < given; ++i) values[i + 1] = &statement.parameters[i];
   for (const auto& [name, value] : statement.named_parameters) {
-    if (name == shard::kOrdersParameter) continue;
     const int index = ParameterIndex(prepared, name);
     if (index == 0)
       return absl::InvalidArgumentError(Text("the statement has no parameter ", name));
@@ -152,6 +151,10 @@ size_t SizeOf(const Statement& statement) {
   size_t bytes = statement.sql.size();
   for (const Value& value : statement.parameters) bytes += SizeOf(value);
   for (const auto& [name, value] : statement.named_parameters) bytes += name.size() + SizeOf(value);
+  if (const auto& orders = statement.orders) {
+    bytes += sizeof(*orders) + orders->slots.size() * sizeof(shard::SlotRange);
+    for (const auto& table : orders->tables) bytes += sizeof(table) + table.name.size();
+  }
   return bytes;
 }
 

@@ -43,6 +43,7 @@ class Links::Link final : public client::SqlStream {
     node_->idle.push_back(std::move(session_));
   }
 
+  bool takes_control_fields() const override { return session_.stream->takes_control_fields(); }
   absl::Status CheckSize(const v1::SqlRequest& request) const override {
     return session_.stream->CheckSize(request);
   }

@@ -5,6 +5,7 @@
 #include <atomic>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "client/node_finder.h"
 #include "client/session_admin.h"
@@ -14,9 +15,10 @@
 #include "common/base/text.h"
 #include "common/run/clock.h"
 #include "edge-node/sessions/sql_messages.h"
+#include "sql/request/outline.h"
+#include "sql/request/release_a761f1c.h"
 #include "sql/request/types.h"
 #include "sql/request/wire.h"
-#include "sql/text/statement_text.h"
 
 namespace sextant::edge {
 namespace {
@@ -105,7 +107,9 @@ class EdgeBackend final : public sql::SessionBackend,
                                          .connect_patience = shared->timeout,
                                          .patience = shared->timeout,
                                          .token = ShareToken(0)};
-    calls_ = std::make_unique<client::SqlCalls>(guide_, options, identity_.key);
+    calls_ = std::make_unique<client::SqlCalls>(
+        guide_, options, identity_.key,
+        client::SqlCalls::OldForms{sql::a761f1c::WriteRequest, sql::a761f1c::ReadResponse});
   }
 
   void Execute(sql::Request request, std::shared_ptr<sql::ResponseSink> sink,
@@ -117,20 +121,17 @@ class EdgeBackend final : public sql::SessionBackend,
     is_answering_ = false;
     guide_->Expect(std::max(calls_->token(), request.min_lsn.value()));
     request.on_behalf_of = identity_;
-    // As a flag, which a node of an earlier release ignores; it would refuse the words.
-    for (sql::Statement& statement : request.statements) {
-      statement.is_for_update |= !statement.is_script && sql::TakeForUpdate(&statement.sql);
-    }
+    const std::vector<sql::StatementKind> kinds = sql::OutlineAll(&request);
     // The closure must be copyable, and moves what it can when it runs.
     const auto message = std::make_shared<v1::SqlRequest>(sql::ToProto(std::move(request)));
     if (message->ByteSizeLong() <= run::QuickWait::kMaxRequestBytes &&
         shared_.quick_wait.IsWorthwhile()) {
-      Start(std::move(*message));
+      Start(std::move(*message), kinds);
       if (AnswerNow(call)) return;
       return shared_.pool.Post([self, call] { self->GoOn(call); });
     }
-    shared_.pool.Post([self, call, message] {
-      self->Start(std::move(*message));
+    shared_.pool.Post([self, call, message, kinds] {
+      self->Start(std::move(*message), kinds);
       self->GoOn(call);
     });
   }
@@ -191,8 +192,8 @@ class EdgeBackend final : public sql::SessionBackend,
                  : "");
   }
 
-  void Start(v1::SqlRequest request) {
-    calls_->Start(std::move(request));
+  void Start(v1::SqlRequest request, const std::vector<sql::StatementKind>& kinds) {
+    calls_->Start(std::move(request), kinds);
     if (is_cancelled_ || is_cut_) calls_->Cancel();  // what came before Start is forgotten
   }
 

@@ -2,7 +2,8 @@
 #include "frontend/dialect/constraint_errors.h"
 
 #include <algorithm>
-#include <string_view>
+#include <cstdint>
+#include <utility>
 
 #include "common/base/text.h"
 
@@ -10,48 +11,45 @@ namespace sextant::mysql {
 namespace {
 
 std::string DuplicateEntry(const TableInfo& table, const UniqueKey& key,
-                           const WriteFailure& failure) {
+                           const KeyValues& key_values) {
   std::string entry = key.columns.empty() ? "?" : "";
   for (const std::string& column : key.columns) {
-    const auto value = failure.key_values.find(column);
+    const auto value = key_values.find(column);
     entry += Text(&column == key.columns.data() ? "" : "-",
-                  value != failure.key_values.end() ? value->second : "?");
+                  value != key_values.end() ? value->second : "?");
   }
-  return Text("mysql:1062 Duplicate entry '", entry, "' for key '", table.name, ".", key.name, "'");
-}
-
-// MySQL's IGNORE would store the nearest value instead.
-bool IsOfUnfitValue(std::string_view message) {
-  constexpr std::string_view kErrors[] = {"mysql:1048 ", "mysql:1264 ", "mysql:1265 ",
-                                          "mysql:1292 ", "mysql:1366 ", "mysql:1406 "};
-  return std::ranges::any_of(kErrors, [&](auto error) { return message.starts_with(error); });
+  return Text("Duplicate entry '", entry, "' for key '", table.name, ".", key.name, "'");
 }
 
 }  // namespace
 
-std::string ConstraintError(const TableInfo& table, const WrittenTable& written,
-                            const WriteFailure& failure) {
-  const std::string& message = failure.message;
-  if (written.ignores_errors && IsOfUnfitValue(message)) {
-    return Text("mysql:1235 IGNORE is not supported for a value that does not fit:",
-                message.substr(message.find(' ')));
-  }
+void ExplainConstraint(const TableInfo& table, const WrittenTable& written,
+                       const KeyValues& key_values, sql::Error* error) {
+  const auto say = [error](uint16_t number, std::string text) {
+    error->mysql_number = number;
+    error->message = std::move(text);
+  };
+  // MySQL's IGNORE would store the nearest value instead.
+  constexpr uint16_t kOfUnfitValue[] = {1048, 1264, 1265, 1292, 1366, 1406};
+  const std::string& message = error->message;
+  if (written.ignores_errors && std::ranges::count(kOfUnfitValue, error->mysql_number) > 0)
+    return say(1235, "IGNORE is not supported for a value that does not fit: " + message);
   for (const UniqueKey& key : table.unique_keys) {
     if (message == "UNIQUE constraint failed: " + key.sqlite_name)
-      return DuplicateEntry(table, key, failure);
+      return say(1062, DuplicateEntry(table, key, key_values));
   }
   for (const ColumnInfo& column : table.columns) {
     if (message != Text("NOT NULL constraint failed: ", table.name, ".", column.name)) continue;
-    return std::ranges::count(written.omitted, column.name) > 0
-               ? Text("mysql:1364 Field '", column.name, "' doesn't have a default value")
-               : Text("mysql:1048 Column '", column.name, "' cannot be null");
+    if (std::ranges::count(written.omitted, column.name) > 0)
+      return say(1364, Text("Field '", column.name, "' doesn't have a default value"));
+    return say(1048, Text("Column '", column.name, "' cannot be null"));
   }
-  if (message != "FOREIGN KEY constraint failed") return message;
+  if (message != "FOREIGN KEY constraint failed") return;
   if (written.ignores_errors)
-    return "mysql:1235 IGNORE is not supported for a foreign key that fails";
-  return Text(written.sets_references ? "mysql:1452 Cannot add or update a child row"
-                                      : "mysql:1451 Cannot delete or update a parent row",
-              ": a foreign key constraint fails");
+    return say(1235, "IGNORE is not supported for a foreign key that fails");
+  if (written.sets_references)
+    return say(1452, "Cannot add or update a child row: a foreign key constraint fails");
+  say(1451, "Cannot delete or update a parent row: a foreign key constraint fails");
 }
 
 }  // namespace sextant::mysql

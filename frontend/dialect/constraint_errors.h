@@ -7,17 +7,15 @@
 
 #include "frontend/dialect/data_statements.h"
 #include "frontend/dialect/schema.h"
+#include "sql/request/types.h"
 
 namespace sextant::mysql {
 
-struct WriteFailure {
-  std::string message;  // SQLite's
-  // The values of the unique columns in the row that failed, as far as they are known.
-  std::map<std::string, std::string> key_values;
-};
+// The values of the unique columns in the row that failed, as far as they are known.
+using KeyValues = std::map<std::string, std::string>;
 
-// The message, with its number in front (errors.h). It is unchanged if it is about something else.
-std::string ConstraintError(const TableInfo& table, const WrittenTable& written,
-                            const WriteFailure& failure);
+// Gives SQLite's error MySQL's number and words. It is unchanged if it is about something else.
+void ExplainConstraint(const TableInfo& table, const WrittenTable& written,
+                       const KeyValues& key_values, sql::Error* error);
 
 }  // namespace sextant::mysql

@@ -9,6 +9,7 @@
 #include "common/base/text.h"
 #include "frontend/dialect/parser.h"
 #include "frontend/dialect/printer.h"
+#include "sql/schema/sql_reader.h"
 
 namespace sextant::mysql {
 namespace {
@@ -297,8 +298,8 @@ class WriteTranslator {
         return EqualsIgnoringCase(one->visible_name(), target);
       });
       if (table == tables.end()) {
-        return in_.Fail(absl::InvalidArgumentError(
-            Text("mysql:1109 Unknown table '", target, "' in MULTI DELETE")));
+        return in_.Fail(
+            schema::NumberedError(1109, Text("Unknown table '", target, "' in MULTI DELETE")));
       }
       if (first == nullptr) {
         first = *table;

@@ -95,16 +95,16 @@ bool DatabaseTranslator::CheckSchema() {
 }
 
 absl::StatusOr<DatabaseTranslator::Translation> DatabaseTranslator::Translate(
-    const std::string& source, const State& state) {
+    const std::string& source, std::string_view database, const State& state) {
   if (!CheckSchema()) return nullptr;
   if (std::exchange(state_, state).has_mysql_semantics != state.has_mysql_semantics) Forget();
-  if (const auto known = translations_.find(source); known != translations_.end())
-    return known->second;
+  const auto known = translations_.find(source);
+  if (known != translations_.end() && known->second->database == database) return known->second;
   if (bytes_ > kMaxCachedBytes) {
     translations_.clear();
     bytes_ = 0;
   }
-  absl::StatusOr<TypedSql> typed = TranslateWithSchema(source, *this);
+  absl::StatusOr<TypedSql> typed = TranslateWithSchema(source, database, *this);
   if (sqlite_code_ != SQLITE_OK) {
     Forget();
     return nullptr;
@@ -117,8 +117,8 @@ absl::StatusOr<DatabaseTranslator::Translation> DatabaseTranslator::Translate(
   return translations_[source] = translation;
 }
 
-bool DatabaseTranslator::IsUnchanged(const std::string& source, const std::string& sql,
-                                     const State& state) const {
+bool DatabaseTranslator::IsUnchanged(const std::string& source, std::string_view database,
+                                     const std::string& sql, const State& state) const {
   if (!state.schema_version.has_value() || state.schema_version != state_.schema_version ||
       state.has_mysql_semantics != state_.has_mysql_semantics) {
     return false;
@@ -126,15 +126,16 @@ bool DatabaseTranslator::IsUnchanged(const std::string& source, const std::strin
   const auto known = translations_.find(source);
   if (known == translations_.end()) return false;
   const TypedSql& typed = *known->second;
-  return typed.sql == sql && typed.warning.empty() && typed.is_of_one_table &&
-         std::ranges::all_of(typed.column_types, &std::string::empty) &&
+  return typed.sql == sql && typed.database == database && typed.warning.empty() &&
+         typed.is_of_one_table && std::ranges::all_of(typed.column_types, &std::string::empty) &&
          std::ranges::all_of(typed.table_aliases, &std::string::empty);
 }
 
-std::string DatabaseTranslator::Explain(const TypedSql& typed, const WriteFailure& failure) {
+void DatabaseTranslator::Explain(const TypedSql& typed, const KeyValues& key_values,
+                                 sql::Error* error) {
   const auto table = tables_.find(Upper(typed.written.name));
-  if (table == tables_.end() || !has_mysql_semantics()) return failure.message;
-  return ConstraintError(table->second, typed.written, failure);
+  if (table == tables_.end() || !has_mysql_semantics()) return;
+  ExplainConstraint(table->second, typed.written, key_values, error);
 }
 
 // Names of no table are not kept, for a client can make up any number of them.

@@ -35,16 +35,18 @@ class DatabaseTranslator : private Schema {
   };
   using Translation = std::shared_ptr<const TypedSql>;
   // Reads the database, to learn whether its schema has changed. If that fails, the result is null
-  // and sqlite_code() says why.
-  absl::StatusOr<Translation> Translate(const std::string& source, const State& state);
+  // and sqlite_code() says why. `database`: as in sql::MysqlMode.
+  absl::StatusOr<Translation> Translate(const std::string& source, std::string_view database,
+                                        const State& state);
   int sqlite_code() const { return sqlite_code_; }
 
   // Whether this version of the schema changes nothing in the frontend's translation, `sql`. It
   // does not read the database.
-  bool IsUnchanged(const std::string& source, const std::string& sql, const State& state) const;
+  bool IsUnchanged(const std::string& source, std::string_view database, const std::string& sql,
+                   const State& state) const;
 
-  // The error of the last translation's statement, in MySQL's words where it has them.
-  std::string Explain(const TypedSql& typed, const WriteFailure& failure);
+  // Puts the error of the last translation's statement into MySQL's words, where it has them.
+  void Explain(const TypedSql& typed, const KeyValues& key_values, sql::Error* error);
 
  private:
   struct Finalize {

@@ -9,7 +9,8 @@
 #include "frontend/dialect/functions.h"
 #include "frontend/dialect/parser.h"
 #include "frontend/dialect/printer.h"
-#include "sql/schema/change.h"
+#include "sql/schema/sql_reader.h"
+#include "sql/schema/table.h"
 
 namespace sextant::mysql {
 namespace {
@@ -49,7 +50,7 @@ class DefinitionWriter {
   std::string Write() {
     if (cursor_.Accept("TRUNCATE")) {
       cursor_.Accept("TABLE");
-      return schema::ChangeSql("TRUNCATE " + Path());
+      return AsDefinition("TRUNCATE " + Path());
     }
     if (cursor_.Is("ALTER DATABASE SET")) return CopyRest(cursor_);  // the engine's settings
     if (cursor_.Accept("ANALYZE TABLE")) return "ANALYZE " + Path();
@@ -67,7 +68,7 @@ class DefinitionWriter {
     if (verb == "CREATE" && cursor_.Accept("TABLE")) return CreateTable(head);
     if (verb == "CREATE" && cursor_.IsAny({"INDEX", "UNIQUE INDEX"})) return CreateIndex();
     if (!cursor_.AcceptAny({"TABLE", "TABLES"}).empty())
-      return schema::ChangeSql(head + "TABLE " + Clauses());
+      return AsDefinition(head + "TABLE " + Clauses());
     for (size_t i = 0; verb == "DROP" && cursor_.Peek(i).kind != Token::kEnd; ++i) {
       cursor_.ResolveDatabase(i);
     }
@@ -81,8 +82,15 @@ class DefinitionWriter {
   }
 
   bool has_expressions() const { return has_expressions_; }
+  bool is_definition() const { return is_definition_; }
 
  private:
+  // The text is for schema::Change, and not for SQLite.
+  std::string AsDefinition(std::string text) {
+    is_definition_ = true;
+    return text;
+  }
+
   // Every object runs with the rights of its caller.
   void SkipOwnership() {
     while (cursor_.IsAny({"ALGORITHM =", "DEFINER =", "SQL SECURITY"})) {
@@ -169,8 +177,7 @@ class DefinitionWriter {
 
   std::string CreateTable(const std::string& head) {
     const std::string table = head + "TABLE " + OptionalPath();
-    if (!cursor_.Accept("AS") && !IsAtSelect(cursor_))
-      return schema::ChangeSql(table + " " + Clauses());
+    if (!cursor_.Accept("AS") && !IsAtSelect(cursor_)) return AsDefinition(table + " " + Clauses());
     has_expressions_ = true;
     const Select select = ParseSelect(cursor_);
     const std::string query = " AS " + SelectSql(cursor_, select, schema_);
@@ -181,7 +188,7 @@ class DefinitionWriter {
     for (const TypedColumn& column : Typer(cursor_, schema_).Resolve(select)) {
       columns += Text(columns.empty() ? " (" : ", ", QuoteName(column.name), " ", TypeOf(column));
     }
-    return columns.empty() ? table + query : schema::ChangeSql(Text(table, columns, ")", query));
+    return columns.empty() ? table + query : AsDefinition(Text(table, columns, ")", query));
   }
 
   static std::string TypeOf(const TypedColumn& column) {
@@ -206,7 +213,7 @@ class DefinitionWriter {
     cursor_.Expect(")");
     sql +=
         cursor_.Accept("WHERE") ? ") WHERE " + Enclosed(ParseExpression) : ") " + CopyRest(cursor_);
-    return schema::ChangeSql(sql);
+    return AsDefinition(sql);
   }
 
   std::string KeyPart() {
@@ -227,7 +234,7 @@ class DefinitionWriter {
     const bool is_mysql =
         cursor_.Is("VIEW") || cursor_.Is("ON", cursor_.Is("INDEX IF EXISTS") ? 4 : 2);
     const std::string sql = "DROP " + CopyRest(cursor_);
-    return is_mysql ? schema::ChangeSql(sql) : sql;
+    return is_mysql ? AsDefinition(sql) : sql;
   }
 
   std::string View(bool is_new, const std::string& head) {
@@ -244,7 +251,7 @@ class DefinitionWriter {
     if (cursor_.Is("WITH"))
       cursor_.Refuse("WITH CHECK OPTION", "views cannot be written, so leave it out");
     const std::string view = Text("VIEW ", name, NoteIfOther(begin, body), " ", body);
-    return is_new ? head + view : schema::ChangeSql("CREATE OR REPLACE " + view);
+    return is_new ? head + view : AsDefinition("CREATE OR REPLACE " + view);
   }
 
   // With mysql_semantics, the same source may translate otherwise later (retranslation.h).
@@ -285,7 +292,7 @@ class DefinitionWriter {
 
   Cursor& cursor_;
   Schema* const schema_;
-  bool has_expressions_ = false;
+  bool has_expressions_ = false, is_definition_ = false;
 };
 
 }  // namespace
@@ -295,6 +302,7 @@ absl::StatusOr<Plan> TranslateDefinition(Cursor& cursor, Schema* schema) {
   Plan plan{.effect = cursor.Is("TRUNCATE") ? Plan::kWrites : Plan::kDefines};
   DefinitionWriter writer(cursor, schema);
   plan.sql.sql = writer.Write();
+  plan.is_definition = writer.is_definition();
   if (writer.has_expressions() && cursor.AtEnd()) plan.source = cursor.WholeSource();
   return plan;
 }

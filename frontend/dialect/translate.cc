@@ -12,6 +12,7 @@
 #include "frontend/dialect/parser.h"
 #include "frontend/dialect/printer.h"
 #include "sql/text/lexer.h"
+#include "sql/text/statement_text.h"
 
 namespace sextant::mysql {
 namespace {
@@ -108,18 +109,6 @@ Plan DataPlan(Cursor& cursor, std::string_view explain) {
   return plan;
 }
 
-constexpr std::string_view kUsePrefix = "USE ";
-
-// Takes what Translate has put before a plan's source.
-std::string_view TakeDatabase(std::string_view* source) {
-  const size_t end = source->starts_with(kUsePrefix) ? source->find("; ") : std::string_view::npos;
-  if (end == std::string_view::npos) return kMainDatabase;
-  const std::string_view name = source->substr(0, end).substr(kUsePrefix.size());
-  if (!CheckDatabaseName(name).ok()) return kMainDatabase;
-  source->remove_prefix(end + 2);
-  return name;
-}
-
 absl::StatusOr<Plan> Dispatch(Cursor& cursor) {
   if (IsAtDataStatement(cursor) || cursor.IsAny({"DO", "SET"}))
     return DataPlan(cursor, /*explain=*/{});
@@ -147,6 +136,30 @@ absl::StatusOr<Plan> Dispatch(Cursor& cursor) {
   return cursor.status();
 }
 
+absl::StatusOr<TypedSql> WriteTyped(Cursor& cursor, Schema& schema) {
+  if (IsAtDefinition(cursor)) {
+    absl::StatusOr<Plan> plan = TranslateDefinition(cursor, &schema);
+    RETURN_IF_ERROR(cursor.status());
+    RETURN_IF_ERROR(plan.status());
+    return TypedSql{.sql = std::move(plan->sql.sql), .is_definition = plan->is_definition};
+  }
+  if (cursor.Is("SHOW")) return TypedSql{.sql = TranslateShow(cursor, &schema).sql.sql};
+  SqlWriter out(cursor, &schema, /*is_definition=*/false);
+  DataStatement statement = WriteStatement(cursor, TakeExplain(cursor), &schema, &out);
+  RETURN_IF_ERROR(cursor.status());
+  TypedSql typed{.sql = out.TakeSql(),
+                 .parameters = out.used_slots(),
+                 .table_aliases = std::move(statement.table_aliases),
+                 .is_of_one_table = statement.is_of_one_table,
+                 .written = std::move(statement.written),
+                 .warning = out.warning()};
+  for (const TypedColumn& column : statement.columns) {
+    typed.column_types.push_back(
+        column.info != nullptr ? "" : DeclaredType(column.type, schema.has_mysql_semantics()));
+  }
+  return typed;
+}
+
 }  // namespace
 
 absl::StatusOr<Plan> Translate(std::string_view* text, std::string_view database) {
@@ -155,9 +168,7 @@ absl::StatusOr<Plan> Translate(std::string_view* text, std::string_view database
   if (plan.ok()) cursor.ExpectEnd();
   RETURN_IF_ERROR(cursor.status());
   *text = cursor.unread();
-  if (plan.ok() && database != kMainDatabase && !plan->source.empty()) {
-    plan->source.insert(0, Text(kUsePrefix, database, "; "));
-  }
+  if (plan.ok() && database != kMainDatabase && !plan->source.empty()) plan->database = database;
   return plan;
 }
 
@@ -199,30 +210,21 @@ bool ComparesIntegerWithOtherType(std::string_view sql, TypeOfColumnIn type_of) 
   });
 }
 
-absl::StatusOr<TypedSql> TranslateWithSchema(std::string_view source, Schema& schema) {
-  const std::string_view database = TakeDatabase(&source);
-  Cursor cursor(source, database);
-  if (IsAtDefinition(cursor)) {
-    absl::StatusOr<Plan> plan = TranslateDefinition(cursor, &schema);
-    RETURN_IF_ERROR(cursor.status());
-    RETURN_IF_ERROR(plan.status());
-    return TypedSql{.sql = std::move(plan->sql.sql)};
-  }
-  if (cursor.Is("SHOW")) return TypedSql{.sql = TranslateShow(cursor, &schema).sql.sql};
-  SqlWriter out(cursor, &schema, /*is_definition=*/false);
-  DataStatement statement = WriteStatement(cursor, TakeExplain(cursor), &schema, &out);
-  RETURN_IF_ERROR(cursor.status());
-  TypedSql typed{.sql = out.TakeSql(),
-                 .parameters = out.used_slots(),
-                 .table_aliases = std::move(statement.table_aliases),
-                 .is_of_one_table = statement.is_of_one_table,
-                 .written = std::move(statement.written),
-                 .warning = out.warning()};
-  for (const TypedColumn& column : statement.columns) {
-    typed.column_types.push_back(
-        column.info != nullptr ? "" : DeclaredType(column.type, schema.has_mysql_semantics()));
-  }
+absl::StatusOr<TypedSql> TranslateWithSchema(std::string_view source, std::string_view database,
+                                             Schema& schema) {
+  Cursor cursor(source, database.empty() ? kMainDatabase : database);
+  ASSIGN_OR_RETURN(TypedSql typed, WriteTyped(cursor, schema));
+  sql::TrimSql(&typed.sql);  // so that it equals the text of an outlined statement
+  typed.database = database;
   return typed;
+}
+
+sql::Error TranslationError(const absl::Status& why) {
+  sql::Error error = sql::ErrorFromStatus(why, /*is_retriable=*/false);
+  if (error.mysql_number == 0 && !absl::IsResourceExhausted(why)) {
+    error.mysql_number = absl::IsUnimplemented(why) ? 1235 : 1064;
+  }
+  return error;
 }
 
 }  // namespace sextant::mysql

@@ -17,6 +17,7 @@
 #include "frontend/dialect/session_commands.h"
 #include "frontend/dialect/tokens.h"
 #include "frontend/dialect/variables.h"
+#include "sql/request/types.h"
 
 namespace sextant::mysql {
 
@@ -36,7 +37,9 @@ struct Plan {
   bool has_where = false, has_limit = false;
   bool is_plain_insert = false;  // every row that it changes is a new one
   bool is_savepoint = false;
-  std::string source;  // the statement's text, if the compute node is to translate it again
+  std::string source;          // the statement's text, if the compute node is to translate it again
+  std::string database;        // with a source: as in sql::MysqlMode
+  bool is_definition = false;  // as in sql::MysqlMode
 
   size_t bytes() const {
     return sizeof(Plan) + sql.bytes() + table.size() + source.size() + effects.bytes();
@@ -47,7 +50,6 @@ struct Plan {
 // INVALID_ARGUMENT: no SQL. UNIMPLEMENTED: only MySQL has it. NOT_FOUND: no such variable.
 // OUT_OF_RANGE: not a value of it. FAILED_PRECONDITION: no such database.
 // RESOURCE_EXHAUSTED: --sql-memory is used up.
-// In another database than main, the plan's source begins with a USE statement that names it.
 absl::StatusOr<Plan> Translate(std::string_view* text, std::string_view database = kMainDatabase);
 
 // Takes blanks, comments and semicolons off the text. False: nothing else is left.
@@ -72,7 +74,12 @@ struct TypedSql {
   bool is_of_one_table = false;            // so a NOT NULL column is never NULL in the result
   WrittenTable written;
   std::string warning;
+  std::string database;        // as it was given
+  bool is_definition = false;  // as in sql::MysqlMode
 };
-absl::StatusOr<TypedSql> TranslateWithSchema(std::string_view source, Schema& schema);
+absl::StatusOr<TypedSql> TranslateWithSchema(std::string_view source, std::string_view database,
+                                             Schema& schema);
+// Its failure, with the number that a frontend gives to its own errors of that kind.
+sql::Error TranslationError(const absl::Status& why);
 
 }  // namespace sextant::mysql

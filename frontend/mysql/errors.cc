@@ -3,13 +3,10 @@
 
 #include <sqlite3.h>
 
-#include <algorithm>
-#include <charconv>
 #include <string_view>
 #include <utility>
 
 #include "common/base/text.h"
-#include "sql/schema/table.h"
 #include "sql/text/sqlite_message.h"
 
 namespace sextant::mysql {
@@ -123,35 +120,14 @@ MysqlError NumberedError(uint16_t number, std::string message) {
   return error;
 }
 
-// Elsewhere in a message, the mark would be part of a user's name or value.
-std::optional<MysqlError> MarkedError(std::string_view message) {
-  constexpr std::string_view kCheck = "CHECK constraint failed: ", kMark = "mysql:";
-  constexpr size_t kDigits = 4;
-  // Only the check of an ENUM has such a name.
-  if (message.starts_with(kCheck) && message.substr(kCheck.size()).starts_with(schema::kEnumCheck))
-    message.remove_prefix(kCheck.size());
-  if (!message.starts_with(kMark)) return std::nullopt;
-  message.remove_prefix(kMark.size());
-  if (message.find_first_not_of("0123456789") != kDigits || message[kDigits] != ' ') {
-    return std::nullopt;
-  }
-  uint16_t number = 0;
-  std::from_chars(message.data(), message.data() + kDigits, number);
-  // These tell a client what became of its transaction or connection.
-  constexpr uint16_t kOfOutcome[] = {kConflict, 1040, 1045, 1053, 1180, 1205, 1290, 1927};
-  if (number < 1000 || std::ranges::count(kOfOutcome, number) > 0) return std::nullopt;
-  return NumberedError(number, std::string(message.substr(kDigits + 1)));
-}
-
 MysqlError ErrorOf(const sql::Error& error) {
   // This is how an edge reports a node that has no room for another session.
   if (error.code == absl::StatusCode::kResourceExhausted && error.sqlite_code == SQLITE_BUSY) {
     return TooManySessionsError(error.message);
   }
   const uint16_t number = NumberOf(error);
-  MysqlError ours = NumberedError(number, error.message);
-  const bool is_users_text = error.sqlite_code == SQLITE_CONSTRAINT_TRIGGER;  // of RAISE()
-  if (number != 1180 && !is_users_text) ours = MarkedError(error.message).value_or(ours);
+  const bool has_own = error.mysql_number != 0 && error.outcome != sql::Outcome::kUnknown;
+  MysqlError ours = NumberedError(has_own ? error.mysql_number : number, error.message);
   if (number == 1290 && error.writer.has_value()) {
     ours.message += " (that is its gRPC address: use its MySQL address, or an edge)";
   }
@@ -163,8 +139,9 @@ MysqlError ErrorOf(const sql::Error& error) {
 }
 
 MysqlError ErrorOfText(const absl::Status& why) {
-  const std::string_view message = View(why.message());
-  return MarkedError(message).value_or(NumberedError(NumberOf(why.code()), std::string(message)));
+  const sql::Error error = sql::ToError(why);
+  return NumberedError(error.mysql_number != 0 ? error.mysql_number : NumberOf(why.code()),
+                       error.message);
 }
 
 MysqlError ShutdownError(std::string_view why, bool was_in_transaction) {

@@ -22,9 +22,6 @@ inline constexpr uint16_t kConflict = 1213;  // the transaction is rolled back: 
 
 // With the number's SQLSTATE.
 MysqlError NumberedError(uint16_t number, std::string message);
-// The dialect and the engine mark a message with MySQL's number, as in "mysql:1406 Data too long".
-// nullopt: it has no mark.
-std::optional<MysqlError> MarkedError(std::string_view message);
 
 MysqlError ErrorOf(const sql::Error& error);
 // Of the dialect: see translate.h.

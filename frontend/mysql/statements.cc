@@ -174,7 +174,9 @@ std::optional<sql::Request> Statements::StartSql(const Run& run) {
   sql::Statement statement{.sql = plan.sql.sql, .is_only_described = run.is_only_described};
   statement.is_for_update = plan.locks;
   statement.mysql = {.keeps_zero_id = session_.Contains("sql_mode", "NO_AUTO_VALUE_ON_ZERO"),
-                     .source = plan.source};
+                     .source = plan.source,
+                     .is_definition = plan.is_definition,
+                     .database = plan.database};
   if (run.is_only_described) return Ask({}, std::move(statement));
   const std::optional<int64_t> checks = session_.Number("foreign_key_checks");
   if (checks.has_value() && plan.verb != Verb::kSelect)

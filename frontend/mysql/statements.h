@@ -162,7 +162,7 @@ class Statements {
   NextRequest StartLockCall(const LockColumn& lock);
   NextRequest ChangeVariables(const Plan& plan);
   void AnswerWithoutSql(const SessionCommand& command);
-  void Warn(std::string_view message);
+  void Warn(std::string_view message, uint16_t number = 1105);
   void EndRun();
 
   Session session_;

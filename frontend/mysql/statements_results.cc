@@ -9,6 +9,7 @@
 #include "common/base/text.h"
 #include "frontend/mysql/process_list.h"
 #include "frontend/mysql/statements.h"
+#include "sql/schema/sql_reader.h"
 
 namespace sextant::mysql {
 namespace {
@@ -137,7 +138,7 @@ std::optional<sql::Request> Statements::StartEffects(const Plan& plan) {
   }
   if (!effects.changes.empty() && (has_row || plan.kind == Plan::kSet))
     return ChangeVariables(plan);
-  if (effects.consumes_row) Warn("mysql:1329 No data: the variables keep their values");
+  if (effects.consumes_row) Warn("No data: the variables keep their values", 1329);
   EndRun();
   return std::nullopt;
 }
@@ -175,8 +176,7 @@ std::optional<sql::Request> Statements::ChangeVariables(const Plan& plan) {
   for (const VariableChange& change : plan.effects.changes) {
     if ((change.column.has_value() && *change.column >= row.size()) ||
         (is_into && row.size() != plan.effects.changes.size())) {
-      status.Update(
-          absl::InvalidArgumentError("mysql:1222 INTO needs one variable for each column"));
+      status.Update(schema::NumberedError(1222, "INTO needs one variable for each column"));
     }
     if (!status.ok()) break;
     status = SetVariable(change.name, change.column ? row[*change.column] : change.constant,
@@ -228,9 +228,8 @@ void Statements::AnswerWithoutSql(const SessionCommand& command) {
   if (SendRows(result, /*is_last=*/true)) EndRun();
 }
 
-void Statements::Warn(std::string_view message) {
-  diagnostics_.push_back(
-      {.what = MarkedError(message).value_or(NumberedError(1105, std::string(message)))});
+void Statements::Warn(std::string_view message, uint16_t number) {
+  diagnostics_.push_back({.what = NumberedError(number, std::string(message))});
 }
 
 void Statements::EndRun() {

@@ -10,6 +10,7 @@
 #include "frontend/dialect/cursor.h"
 #include "frontend/replication/replica_table.h"
 #include "sql/changes/table_shape.h"
+#include "sql/request/outline.h"
 #include "sql/text/lexer.h"
 
 namespace sextant::replication {
@@ -74,8 +75,10 @@ void UseConsumerCatalog(sql::Statement* statement) {
     changed += name.has_value() ? schema::Quoted(*name) : std::string(token.text);
   }
   if (changed == statement->sql) return;
-  statement->sql = std::move(changed);
-  if (statement->mysql.has_value()) statement->mysql->source.clear();  // it names the usual tables
+  sql::ReplaceSql(statement, std::move(changed));
+  if (!statement->mysql.has_value()) return;
+  statement->mysql->source.clear();  // it names the usual tables
+  statement->mysql->database.clear();
 }
 
 absl::StatusOr<schema::Table> AsInEvents(const schema::Object& object, schema::Table table) {

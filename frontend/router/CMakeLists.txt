@@ -3,7 +3,7 @@ sextant_core_library(sextant_prover SOURCES literals.cc opcodes.cc prover.cc tok
 # sextant_router_plans: the schema of a sharded database, its rules, and the routes of statements.
 sextant_library(sextant_router_plans
                 SOURCES aggregate.cc assignments.cc failure.cc local_db.cc model.cc plan.cc rules.cc schema.cc
-                DEPS sextant_prover sextant_shard_guard sextant_newer_functions sextant_optimizer_faults absl::cord)
+                DEPS sextant_prover sextant_shard_guard sextant_newer_functions sextant_optimizer_faults)
 # sextant_shard_router: sessions that run those routes on shards.
 sextant_library(sextant_shard_router
                 SOURCES catalog.cc changes.cc definitions.cc gather.cc inserts.cc pragmas.cc reads.cc router_session.cc scan.cc

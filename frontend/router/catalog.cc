@@ -62,12 +62,6 @@ mysql::DatabaseTranslator::State TranslatorState(const Schema& schema) {
           .may_have_temporary_tables = false};
 }
 
-// With the number that the frontend gives to its own errors of this kind.
-absl::Status WithMysqlNumber(const absl::Status& why) {
-  if (View(why.message()).starts_with("mysql:") || absl::IsResourceExhausted(why)) return why;
-  return {why.code(), Text("mysql:", absl::IsUnimplemented(why) ? 1235 : 1064, " ", why.message())};
-}
-
 }  // namespace
 
 Catalog::Catalog()
@@ -99,26 +93,26 @@ absl::StatusOr<std::shared_ptr<const Plan>> Catalog::PlanFor(const std::string& 
 }
 
 absl::StatusOr<mysql::DatabaseTranslator::Translation> Catalog::Translate(
-    const std::string& source) {
-  if (auto known = FindTranslation(source)) return known;
+    const sql::MysqlMode& mode) {
+  if (auto known = FindTranslation(mode)) return known;
   ASSIGN_OR_RETURN(const auto translating, translators_.Take());
   mysql::DatabaseTranslator& translator = translating->translator;
-  auto translation = translator.Translate(source, TranslatorState(schema_));
-  if (!translation.ok()) return WithMysqlNumber(translation.status());
+  auto translation = translator.Translate(mode.source, mode.database, TranslatorState(schema_));
+  if (!translation.ok()) return ToStatus(mysql::TranslationError(translation.status()));
   if (*translation == nullptr)
     return SqliteFailure(translator.sqlite_code(), sqlite3_errstr(translator.sqlite_code()));
-  translations_.Keep(source, *translation,
-                     kEntryBytes + source.size() + (*translation)->sql.size());
+  translations_.Keep(mode.source, *translation,
+                     kEntryBytes + mode.source.size() + (*translation)->sql.size());
   return translation;
 }
 
 // A translator knows the table only after it has translated the statement.
-std::string Catalog::ExplainFailure(const std::string& source, const std::string& message) {
+void Catalog::ExplainFailure(const sql::MysqlMode& mode, sql::Error* error) {
   const auto translating = translators_.Take();
-  if (!translating.ok()) return message;
+  if (!translating.ok()) return;
   mysql::DatabaseTranslator& translator = (*translating)->translator;
-  const auto typed = translator.Translate(source, TranslatorState(schema_));
-  return typed.ok() && *typed != nullptr ? translator.Explain(**typed, {message}) : message;
+  const auto typed = translator.Translate(mode.source, mode.database, TranslatorState(schema_));
+  if (typed.ok() && *typed != nullptr) translator.Explain(**typed, {}, error);
 }
 
 absl::Status Catalog::CheckRules() {

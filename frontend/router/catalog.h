@@ -33,13 +33,14 @@ class Catalog {
 
   // As MakePlan. The plan is valid as long as the catalog.
   absl::StatusOr<std::shared_ptr<const Plan>> PlanFor(const std::string& sql);
-  absl::StatusOr<mysql::DatabaseTranslator::Translation> Translate(const std::string& source);
-  // The message of that statement's failure, in MySQL's words where it has them.
-  std::string ExplainFailure(const std::string& source, const std::string& message);
+  absl::StatusOr<mysql::DatabaseTranslator::Translation> Translate(const sql::MysqlMode& mode);
+  // Puts that statement's error into MySQL's words, where it has them.
+  void ExplainFailure(const sql::MysqlMode& mode, sql::Error* error);
   // As PlanFor and Translate if that is known already, or else null.
   std::shared_ptr<const Plan> FindPlan(const std::string& sql) const { return plans_.Find(sql); }
-  mysql::DatabaseTranslator::Translation FindTranslation(const std::string& source) const {
-    return translations_.Find(source);
+  mysql::DatabaseTranslator::Translation FindTranslation(const sql::MysqlMode& mode) const {
+    const auto known = translations_.Find(mode.source);
+    return known != nullptr && known->database == mode.database ? known : nullptr;
   }
   absl::StatusOr<Pool<Gatherer>::Lease> TakeGatherer() { return gatherers_.Take(); }
   absl::StatusOr<Pool<Model>::Lease> TakeModel() { return models_.Take(); }

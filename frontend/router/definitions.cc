@@ -19,14 +19,6 @@
 namespace sextant::shard {
 namespace {
 
-// That of a MySQL client is in a note behind the first word.
-std::string DefinitionIn(const sql::Statement& statement) {
-  if (!statement.mysql.has_value()) return statement.sql;
-  schema::SqlReader in(statement.sql);
-  in.Take();
-  return in.TakeNote().value_or(statement.sql);
-}
-
 bool Names(const Tokens& tokens, const Table& table) {
   const std::string name = schema::Lower(table.name);
   for (size_t at = 0; at < tokens.size(); ++at) {
@@ -64,12 +56,11 @@ absl::Status AddKeys(const Schema& schema, const std::string& list, ShardMap* ma
 
 StatementRun::Result StatementRun::Define(const sql::Statement& statement) {
   RETURN_IF_ERROR(CheckMayWrite());
-  const std::string definition = DefinitionIn(statement);
-  const Tokens tokens(definition);
+  const Tokens tokens(statement.sql);
   RETURN_IF_ERROR(CheckDefinition(statement, tokens));
   std::vector<sql::Statement> statements = {statement};
   NewOrders(Orders::kUnwatched).AttachTo(statements.data());
-  if (statement.kind.verb == sql::Verb::kDrop && !schema().map.keys.empty()) {
+  if (tokens[0].Is("DROP") && !schema().map.keys.empty()) {
     statements.push_back(
         {"DELETE FROM main.sextant_shard_keys WHERE table_name NOT IN "
          "(SELECT lower(name) FROM main.sqlite_schema WHERE type = 'table')"});
@@ -77,7 +68,7 @@ StatementRun::Result StatementRun::Define(const sql::Statement& statement) {
   const Schema before = schema();
   ASSIGN_OR_RETURN(sql::StatementResult result, ChangeCatalog(std::move(statements)));
   RETURN_IF_ERROR(transaction_.catalog()->CheckRules());
-  if (statement.kind.verb == sql::Verb::kAlter) RETURN_IF_ERROR(CheckAltered(before, tokens));
+  if (tokens[0].IsAnyOf({"ALTER", "RENAME"})) RETURN_IF_ERROR(CheckAltered(before, tokens));
   return result;
 }
 

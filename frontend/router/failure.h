@@ -1,4 +1,4 @@
-// Inside the router, errors are absl::Status. These functions carry a sql::Error through it.
+// Inside the router, errors are absl::Status. ToStatus puts a sql::Error into one.
 #pragma once
 
 #include <string_view>
@@ -8,8 +8,8 @@
 
 namespace sextant::shard {
 
-absl::Status ToStatus(const sql::Error& error);
-sql::Error ToError(const absl::Status& status);
+using sql::ToError;
+using sql::ToStatus;
 
 // An error of SQLite, with its extended code.
 absl::Status SqliteFailure(int code, std::string_view message);

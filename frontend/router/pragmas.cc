@@ -68,7 +68,6 @@ StatementRun::Result StatementRun::RunPragma(const sql::Statement& statement) {
   if (IsOneOf(name, {"integrity_check", "quick_check", "foreign_key_check"}))
     return CheckAllShards(statement);
   if (IsOneOf(name, {"optimize", "incremental_vacuum"})) return Maintain(statement);
-  if (name == "named_lock") return RunLockCall(statement);
   if (DiffersByShard("pragma_" + name))
     return Cannot(Text("use PRAGMA ", name), "each shard has its own");
   if (!statement.kind.may_change || IsFixedSetting(name)) {
@@ -80,19 +79,17 @@ StatementRun::Result StatementRun::RunPragma(const sql::Statement& statement) {
 }
 
 // It waits in turns, because stopping a call on the shard would release the session's other locks.
-StatementRun::Result StatementRun::RunLockCall(const sql::Statement& statement) {
+StatementRun::Result StatementRun::RunLockCall(sql::LockCall call) {
   constexpr int64_t kTurnMs = 250;
-  std::optional<sql::LockCall> call = sql::LockCall::From(statement);
-  if (!call.has_value()) return sql::StatementResult();  // as for any unknown PRAGMA
-  const int64_t timeout_ms = call->timeout_ms < 0 ? INT64_MAX : call->timeout_ms;
+  const int64_t timeout_ms = call.timeout_ms < 0 ? INT64_MAX : call.timeout_ms;
   for (;;) {
     const int64_t left_ms = timeout_ms - absl::ToInt64Milliseconds(run::Now() - began_);
-    call->timeout_ms = std::clamp<int64_t>(left_ms, 0, kTurnMs);
-    Reply reply = shards_.RunLockCall(call->ToStatement());
+    call.timeout_ms = std::clamp<int64_t>(left_ms, 0, kTurnMs);
+    Reply reply = shards_.RunLockCall(call.ToStatement());
     // The next statement reports locks that are lost.
     if (reply.error.has_value()) return ToStatus(*reply.error);
     session_.has_named_locks = reply.has_state;
-    const bool is_taken_by_other = call->function == sql::LockCall::kGet &&
+    const bool is_taken_by_other = call.function == sql::LockCall::kGet &&
                                    reply.results[0].rows[0][0] == sql::Value(int64_t{0});
     if (!is_taken_by_other || left_ms <= kTurnMs) return std::move(reply.results[0]);
     RETURN_IF_ERROR(session_.why_interrupted());

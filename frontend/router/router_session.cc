@@ -12,6 +12,7 @@
 #include "frontend/router/failure.h"
 #include "frontend/router/statement_run.h"
 #include "sql/request/lock_call.h"
+#include "sql/request/outline.h"
 
 namespace sextant::shard {
 namespace {
@@ -55,10 +56,7 @@ absl::StatusOr<std::string> ParseControl(const sql::Statement& statement) {
 }
 
 sql::Statement Classified(sql::Statement statement) {
-  sql::TrimSql(&statement.sql);
-  statement.kind = sql::Classify(statement.sql);
-  if (statement.kind.verb == Verb::kSelect)
-    statement.is_for_update |= sql::TakeForUpdate(&statement.sql);
+  sql::Outline(&statement);
   return statement;
 }
 
@@ -162,11 +160,10 @@ class RouterSession::Impl {
           "an atomic request cannot run inside a transaction: end it first");
     }
     const auto writes = [](const sql::Statement& one) {
-      return sql::ClassifyScript(one.sql).may_change;
+      return sql::KindOfWhole(Classified(one)).may_change;
     };
     const sql::Statement& first = request_->statements[0];
-    if (request_->statements.size() == 1 && !first.is_script &&
-        !sql::Classify(first.sql).begins()) {
+    if (request_->statements.size() == 1 && !first.is_script && !Classified(first).kind.begins()) {
       return RunStatements();
     }
     Begin(

@@ -11,20 +11,16 @@
 #include "common/run/clock.h"
 #include "frontend/router/failure.h"
 #include "frontend/router/literals.h"
-#include "sql/schema/change.h"
+#include "sql/request/outline.h"
+#include "sql/schema/sql_reader.h"
 
 namespace sextant::shard {
 namespace {
 
 using sql::Verb;
 
-// MySQL's TRUNCATE arrives as a DELETE with a note.
-bool IsDefinition(const sql::Statement& statement) {
-  const Verb verb = statement.kind.verb;
-  std::string_view text = statement.sql;
-  return verb == Verb::kCreate || verb == Verb::kAlter || verb == Verb::kDrop ||
-         (verb == Verb::kDelete &&
-          schema::Change::Take(&text, statement.mysql.has_value()).has_value());
+bool IsDefinition(Verb verb) {
+  return verb == Verb::kCreate || verb == Verb::kAlter || verb == Verb::kDrop;
 }
 
 std::string RouteName(const Plan& plan, const std::optional<std::set<Slot>>& slots) {
@@ -108,16 +104,17 @@ StatementRun::Result StatementRun::Run(sql::Statement statement) {
 }
 
 StatementRun::Result StatementRun::RunTranslated(sql::Statement statement) {
-  ASSIGN_OR_RETURN(translation_, transaction_.catalog()->Translate(statement.mysql->source));
+  ASSIGN_OR_RETURN(translation_, transaction_.catalog()->Translate(*statement.mysql));
   UseTranslation(&statement);
   return InMysqlTerms(Dispatch(statement));
 }
 
 // The plan must be of the very text that the shards run, so they do not translate it again.
 void StatementRun::UseTranslation(sql::Statement* statement) {
-  source_ = std::exchange(statement->mysql->source, {});
-  statement->sql = translation_->sql;
-  statement->kind = sql::Classify(statement->sql);
+  original_.source = std::exchange(statement->mysql->source, {});
+  original_.database = std::exchange(statement->mysql->database, {});
+  statement->mysql->is_definition = translation_->is_definition;
+  sql::ReplaceSql(statement, translation_->sql);
   statement->parameters.resize(std::min(translation_->parameters, statement->parameters.size()));
 }
 
@@ -128,7 +125,7 @@ StatementRun::Result StatementRun::InMysqlTerms(Result result) const {
   }
   sql::Error error = ToError(result.status());
   if (error.sqlite_code == 0 || error.outcome == sql::Outcome::kUnknown) return result;
-  error.message = transaction_.catalog()->ExplainFailure(source_, error.message);
+  transaction_.catalog()->ExplainFailure(original_, &error);
   return ToStatus(error);
 }
 
@@ -136,13 +133,13 @@ bool StatementRun::SendAhead(sql::Statement statement) {
   Catalog& catalog = *transaction_.catalog();
   AddSourceIfNeeded(schema(), &statement);
   if (statement.mysql.has_value() && !statement.mysql->source.empty()) {
-    translation_ = catalog.FindTranslation(statement.mysql->source);
+    translation_ = catalog.FindTranslation(*statement.mysql);
     if (translation_ == nullptr) return false;
     UseTranslation(&statement);
   }
   std::optional<Parameterized> general = Generalized(statement);
   const auto plan = catalog.FindPlan(general.has_value() ? general->sql : statement.sql);
-  if (plan == nullptr || IsDefinition(statement)) return false;
+  if (plan == nullptr || IsDefinition(statement.kind.verb)) return false;
   const bool is_read = plan->kind == Plan::kRead;
   const absl::StatusOr<sql::Row> values =
       general.has_value() ? std::move(general->values) : ValuesOf(statement, *plan);
@@ -167,6 +164,7 @@ std::optional<StatementRun::Result> StatementRun::ReceiveAhead() {
 StatementRun::Result StatementRun::Dispatch(const sql::Statement& statement) {
   const Verb verb = statement.kind.verb;
   if (verb == Verb::kEmpty) return sql::StatementResult();
+  if (statement.lock_call != nullptr) return RunLockCall(*statement.lock_call);
   if (verb == Verb::kPragma) return RunPragma(statement);
   if (verb == Verb::kExplain) {
     const std::optional<std::string_view> explained = ExplainedStatement(statement.sql);
@@ -180,7 +178,7 @@ StatementRun::Result StatementRun::Dispatch(const sql::Statement& statement) {
   if (statement.is_only_described) return Describe(statement);
   if (request_.manages_users && schema::HasName(statement.sql, auth::kUserTable))
     return ChangeUsers(statement);
-  if (IsDefinition(statement)) return Define(statement);
+  if (IsDefinition(verb)) return Define(statement);
   if (verb == Verb::kAnalyze || verb == Verb::kReindex || verb == Verb::kVacuum)
     return Maintain(statement);
   if (verb == Verb::kAttach || verb == Verb::kDetach) {
@@ -235,8 +233,7 @@ StatementRun::Result StatementRun::Explain(const sql::Statement& statement,
   sql::StatementResult result{
       .columns = {{"route", "TEXT"}, {"shards", "TEXT"}, {"reason", "TEXT"}}};
   sql::Statement inner = statement;
-  inner.sql = explained;
-  inner.kind = sql::Classify(explained);
+  sql::ReplaceSql(&inner, std::string(explained));
   if (inner.kind.verb != Verb::kSelect && !inner.kind.changes_rows()) {
     return absl::InvalidArgumentError("EXPLAIN SHARDS takes a SELECT, INSERT, UPDATE or DELETE");
   }

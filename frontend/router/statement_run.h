@@ -13,6 +13,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "frontend/router/transaction.h"
+#include "sql/request/lock_call.h"
 #include "sql/session/memory_budget.h"
 #include "sql/shard/guard.h"
 
@@ -129,7 +130,7 @@ class StatementRun {
 
   // --- pragmas.cc
   Result RunPragma(const sql::Statement& statement);
-  Result RunLockCall(const sql::Statement& statement);
+  Result RunLockCall(sql::LockCall call);
   Result RunOwnPragma(const Pragma& pragma);
   Result Configure(const sql::Statement& statement, const Pragma& pragma);
   Result CheckAllShards(const sql::Statement& statement);
@@ -142,7 +143,7 @@ class StatementRun {
   const Instant began_;
   sql::MemoryReservation memory_;
   // Of a statement that was translated.
-  std::string source_;
+  sql::MysqlMode original_;  // its source and database
   mysql::DatabaseTranslator::Translation translation_;
 };
 

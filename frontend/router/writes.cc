@@ -33,6 +33,7 @@ void ShowDeletedRows(sql::Statement* statement) {
   const Tokens tokens(statement->sql);
   if (tokens.Find({"WHERE", "RETURNING", "ORDER", "LIMIT"}) < tokens.size()) return;
   const std::string_view last = tokens[tokens.size() - 1].text;
+  // The outline stays true.
   statement->sql.insert(last.data() + last.size() - statement->sql.data(), " WHERE 1");
 }
 

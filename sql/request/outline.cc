@@ -28,6 +28,15 @@ void Outline(Statement* statement) {
   }
 }
 
+std::vector<StatementKind> OutlineAll(Request* request) {
+  std::vector<StatementKind> kinds;
+  for (Statement& statement : request->statements) {
+    Outline(&statement);
+    kinds.push_back(statement.kind);
+  }
+  return kinds;
+}
+
 void ReplaceSql(Statement* statement, std::string sql) {
   statement->sql = std::move(sql);
   statement->kind = {};

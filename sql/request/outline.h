@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "sql/request/types.h"
 
@@ -10,6 +11,9 @@ namespace sextant::sql {
 // Trims the text, so that equal statements have equal texts, takes FOR UPDATE off it, and sets
 // `kind`. It does nothing to a statement that is outlined already.
 void Outline(Statement* statement);
+
+// Outlines all statements, and returns their kinds.
+std::vector<StatementKind> OutlineAll(Request* request);
 
 // Gives the statement another text, and outlines that.
 void ReplaceSql(Statement* statement, std::string sql);

@@ -157,11 +157,10 @@ struct Error {
   bool is_write_lock_timeout = false;  // ClientSession adds the holder to the message; not sent
 };
 // An error that is not SQLite's; nothing was committed.
-inline Error ErrorFromStatus(const absl::Status& status, bool is_retriable) {
-  return {.code = status.code(),
-          .message = std::string(status.message()),
-          .is_retriable = is_retriable};
-}
+Error ErrorFromStatus(const absl::Status& status, bool is_retriable);
+// Carry an Error through code that returns absl::Status, within one process.
+absl::Status ToStatus(const Error& error);
+Error ToError(const absl::Status& status);
 
 struct Response {
   uint64_t id = 0;

@@ -7,6 +7,7 @@
 
 #include "common/base/utf8.h"
 #include "common/rpc/pieces.h"
+#include "sql/request/wire_control.h"
 
 namespace sextant::sql {
 
@@ -56,13 +57,17 @@ void ToProto(Description description, v1::StatementDescription* out) {
 void ToProto(MysqlMode mode, v1::MysqlMode* out) {
   out->set_source(std::move(mode.source));
   out->set_keeps_zero_id(mode.keeps_zero_id);
+  out->set_is_definition(mode.is_definition);
+  if (!mode.database.empty()) out->set_database(std::move(mode.database));
   if (mode.foreign_keys.has_value()) out->set_foreign_keys(*mode.foreign_keys);
 }
 
 MysqlMode FromProto(v1::MysqlMode* in) {
   return {.keeps_zero_id = in->keeps_zero_id(),
           .foreign_keys = in->has_foreign_keys() ? std::optional(in->foreign_keys()) : std::nullopt,
-          .source = std::move(*in->mutable_source())};
+          .source = std::move(*in->mutable_source()),
+          .is_definition = in->is_definition(),
+          .database = in->database()};
 }
 
 void ToProto(const WriteReport& report, v1::WriteReport* out) {
@@ -129,6 +134,7 @@ void ToProto(Error error, v1::SqlError* out) {
   out->set_statement_index(static_cast<uint32_t>(error.statement_index));
   out->set_is_nothing_done(error.is_nothing_done);
   out->set_ends_session(error.ends_session);
+  out->set_mysql_number(error.mysql_number);
   if (!error.writer.has_value()) return;
   out->set_writer_node(std::move(error.writer->node));
   out->set_writer_address(std::move(error.writer->address));
@@ -185,6 +191,7 @@ Error FromProto(v1::SqlError* in) {
               .statement_index = in->statement_index(),
               .is_nothing_done = in->is_nothing_done(),
               .ends_session = in->ends_session()};
+  if (in->mysql_number() <= UINT16_MAX) error.mysql_number = in->mysql_number();
   if (!in->writer_address().empty()) {
     error.writer = NodeAddress{in->writer_node(), in->writer_address()};
   }
@@ -207,6 +214,7 @@ DatabaseSettings SettingsFromBits(uint32_t bits) {
 v1::SqlRequest ToProto(Request request) {
   v1::SqlRequest out;
   out.set_id(request.id);
+  out.set_has_control_fields(true);
   for (Statement& statement : request.statements) {
     v1::SqlStatement* const added = out.add_statements();
     added->set_sql(std::move(statement.sql));
@@ -214,6 +222,7 @@ v1::SqlRequest ToProto(Request request) {
     added->set_only_described(statement.is_only_described);
     added->set_for_update(statement.is_for_update);
     if (statement.mysql) ToProto(*std::move(statement.mysql), added->mutable_mysql());
+    ControlToProto(statement, added);
     for (Value& value : statement.parameters) ToProto(std::move(value), added->add_parameters());
     for (auto& [name, value] : statement.named_parameters) {
       v1::NamedValue* const named = added->add_named_parameters();
@@ -245,6 +254,10 @@ v1::SqlRequest ToProto(Request request) {
     client->set_protocol(std::move(request.on_behalf_of->protocol));
     client->set_key(request.on_behalf_of->key);
   }
+  if (request.shard.has_value()) {
+    out.mutable_shard()->set_volume(request.shard->volume.value());
+    out.mutable_shard()->set_version(request.shard->version);
+  }
   if (request.role != auth::Role::kAdmin) out.set_role(auth::RoleName(request.role));
   return out;
 }
@@ -270,6 +283,7 @@ Request FromProto(v1::SqlRequest* in) {
     request.on_behalf_of = {client.session_id(), client.user(), client.address(), client.protocol(),
                             client.key()};
   }
+  if (in->has_shard()) request.shard = {VolumeId(in->shard().volume()), in->shard().version()};
   // A role that is not known here may do the least.
   if (!in->role().empty()) request.role = auth::RoleNamed(in->role()).value_or(auth::Role::kReader);
   request.statements.reserve(in->statements_size());
@@ -280,6 +294,7 @@ Request FromProto(v1::SqlRequest* in) {
     out.is_only_described = statement.only_described();
     out.is_for_update = statement.for_update();
     if (statement.has_mysql()) out.mysql = FromProto(statement.mutable_mysql());
+    ControlFromProto(statement, &out);
     for (v1::SqlValue& value : *statement.mutable_parameters()) {
       out.parameters.push_back(FromProto(&value));
     }

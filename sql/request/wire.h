@@ -13,6 +13,7 @@ void ToProto(Value value, v1::SqlValue* out);
 Value FromProto(v1::SqlValue* in);
 
 v1::SqlRequest ToProto(Request request);
+// The request has passed CheckControlFields (wire_control.h).
 Request FromProto(v1::SqlRequest* in);
 
 void ToProto(Response response, v1::SqlResponse* out);

@@ -3,10 +3,14 @@
 
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/message.h>
+#include <google/protobuf/text_format.h>
 #include <gtest/gtest.h>
 
 #include <set>
 #include <string>
+
+#include "sql/request/wire_control.h"
+#include "sql/shard/step_statement.h"
 
 namespace sextant::sql {
 namespace {
@@ -28,7 +32,8 @@ class Filler {
  private:
   void Set(Message* message, const FieldDescriptor* field) {
     const auto* const access = message->GetReflection();
-    const std::string text = field->name() == "role" ? "writer" : field->name();
+    std::string text = field->name() == "role" ? "writer" : field->name();
+    if (text == "seed") text.resize(32, 's');
     switch (field->cpp_type()) {
       case FieldDescriptor::CPPTYPE_MESSAGE:
         return Fill(field->is_repeated() ? access->AddMessage(message, field)
@@ -47,14 +52,15 @@ class Filler {
       case FieldDescriptor::CPPTYPE_INT64:
         return access->SetInt64(message, field, ++number_);
       case FieldDescriptor::CPPTYPE_UINT32:
+        if (field->is_repeated()) return access->AddUInt32(message, field, ++number_);
         return access->SetUInt32(message, field, ++number_);
       default:
         return access->SetUInt64(message, field, ++number_);
     }
   }
 
-  // The transport handles these itself.
-  const std::set<std::string> not_converted_ = {"piece", "has_more_pieces"};
+  // The transport handles the pieces itself, and no node reads the others yet.
+  const std::set<std::string> not_converted_ = {"piece", "has_more_pieces", "locking", "isolation"};
   int number_ = 0;
 };
 
@@ -76,10 +82,45 @@ TEST(Wire, EveryFieldOfAResponseSurvives) {
 
 TEST(Wire, DefaultsSetNoField) {
   v1::SqlRequest request;
-  EXPECT_EQ(ToProto(FromProto(&request)).DebugString(), "");
+  EXPECT_EQ(ToProto(FromProto(&request)).DebugString(), "has_control_fields: true\n");
   v1::SqlResponse response;
   ToProto(FromProto(&response), &response);
   EXPECT_EQ(response.DebugString(), "");
+}
+
+TEST(Wire, AStepWithoutATimeHasNoLimit) {
+  v1::SqlRequest message;
+  message.add_statements()->mutable_step();
+  message.add_statements()->mutable_step()->set_time_us(0);
+  const Request request = FromProto(&message);
+  EXPECT_EQ(request.statements[0].step->step.time, absl::InfiniteDuration());
+  EXPECT_EQ(request.statements[1].step->step.time, absl::ZeroDuration());
+  EXPECT_FALSE(ToProto(request).statements(0).step().has_time_us());
+}
+
+TEST(Wire, ControlDataThatIsNotUnderstoodIsRefused) {
+  const auto passes = [](const std::string& statement) {
+    v1::SqlRequest message;
+    EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(statement, message.add_statements()));
+    return CheckControlFields(message).ok();
+  };
+  const std::string orders = "orders { seed: '" + std::string(32, 's') + "' ";
+  EXPECT_TRUE(passes(orders + "mode: SWEEP slots { last: 65535 } tables { key: 9 } }"));
+  for (const char* wrong : {"mode: 4 }", "slots { last: 65536 } }", "slots { first: 1 } }",
+                            "tables { key: 4294967295 } }"}) {
+    EXPECT_FALSE(passes(orders + wrong)) << wrong;
+  }
+  EXPECT_TRUE(passes("step { kind: ADVANCE }"));
+  EXPECT_TRUE(passes("lock_call { function: IS_USED }"));
+  EXPECT_TRUE(passes("mysql { is_definition: true database: 'shop' }"));
+  EXPECT_FALSE(passes("lock_call { name: '" + std::string(257, 'n') + "' }"));
+  for (const char* wrong :
+       {"orders { seed: 'short' }", "step { kind: 10 }", "step { kind: 256 }", "step { kind: -1 }",
+        "lock_call { function: 5 }", "step {} lock_call {}", "step {} sql: 'COMMIT'",
+        "step {} script: true", "lock_call {} only_described: true",
+        "script: true mysql { is_definition: true }", "mysql { database: 'a; b' }"}) {
+    EXPECT_FALSE(passes(wrong)) << wrong;
+  }
 }
 
 TEST(Wire, ValuesKeepTheirTypes) {

@@ -43,21 +43,6 @@ absl::Status AlreadyExists(std::string_view name) {
   return NumberedError(1050, Text("Table '", name, "' already exists"));
 }
 
-// The same change in SQLite's own syntax, where it has one.
-std::string Fallback(std::string_view definition) {
-  SqlReader in(definition);
-  if (in.Accept("TRUNCATE")) return Text("DELETE FROM", in.rest());
-  if (in.Accept("RENAME TABLE")) return Text("ALTER TABLES", in.rest());
-  if (in.AcceptAny({"CREATE TABLE", "CREATE TEMPORARY TABLE"}).empty()) return Text(definition);
-  in.Accept("IF NOT EXISTS");
-  Table table{.name = ReadPath(in).name};
-  const std::string_view head = in.Since(definition.data());
-  ReadDefinitions(in, &table);
-  const bool is_whole = Finish(in).ok() && Declare(&table, /*has_mysql_semantics=*/false).ok() &&
-                        std::ranges::all_of(table.indexes, &Index::is_in_table);
-  return is_whole ? Text(head, DefinitionsSql(table)) : Text(head, " NEEDS A NEWER COMPUTE NODE");
-}
-
 // SQLite's view would follow the table, and MySQL's reads the next table of that name.
 absl::Status CheckNoViews(const Database& database, std::string_view table) {
   for (const Object& object : database.objects) {
@@ -106,24 +91,17 @@ absl::Status CheckParentsExist(const Database& database, const Table& table) {
 
 }  // namespace
 
-std::string ChangeSql(std::string_view definition) {
-  const std::string fallback = Fallback(definition);
-  const size_t verb = std::min(fallback.find(' '), fallback.size());
-  return Text(fallback.substr(0, verb), Note(definition), fallback.substr(verb));
-}
-
-std::optional<Change> Change::Take(std::string_view* sql, bool is_of_mysql_client) {
-  SqlReader in(*sql);
-  const sql::Token verb = in.Take();
-  if (!verb.IsAnyOf({"CREATE", "ALTER", "DROP", "DELETE"})) return std::nullopt;
-  if (std::optional<std::string> note = is_of_mysql_client ? in.TakeNote() : std::nullopt) {
-    sql::TakeStatement(sql);
-    return Change(*std::move(note), /*is_mysql=*/true);
-  }
-  if (!verb.Is("ALTER") || !in.Accept("TABLE")) return std::nullopt;
+std::optional<Change> Change::Of(const sql::Statement& statement) {
+  if (statement.mysql.has_value() && statement.mysql->is_definition)
+    return Change(statement.sql, /*is_mysql=*/true);
+  SqlReader in(statement.sql);
+  if (!in.Accept("ALTER TABLE")) return std::nullopt;
   ReadPath(in);
   if (!in.Is("ALTER")) return std::nullopt;
-  return Change(std::string(sql::TakeStatement(sql)), /*is_mysql=*/false);
+  std::string_view rest = statement.sql;
+  const std::string_view text = sql::TakeStatement(&rest);
+  if (!sql::IsBlankSql(rest)) return std::nullopt;
+  return Change(std::string(text), /*is_mysql=*/false);
 }
 
 std::string Change::AlteredTable() const {
@@ -139,12 +117,13 @@ absl::StatusOr<Steps> Change::Next(const Database& database) {
   return steps;
 }
 
-std::string Change::Explain(std::string message) const {
-  if (!is_mysql_ && message.starts_with("mysql:")) message.erase(0, message.find(' ') + 1);
-  if (is_mysql_ && message.starts_with("NOT NULL constraint failed")) {
-    message = Text("mysql:1138 Invalid use of NULL value: ", message);
+void Change::Explain(sql::Error* error) const {
+  if (!is_mysql_) error->mysql_number = 0;
+  if (is_mysql_ && error->message.starts_with("NOT NULL constraint failed")) {
+    error->mysql_number = 1138;
+    error->message.insert(0, "Invalid use of NULL value: ");
   }
-  return absl::StrReplaceAll(message, {{Text(kSparePrefix), ""}});
+  absl::StrReplaceAll({{Text(kSparePrefix), ""}}, &error->message);
 }
 
 absl::Status Change::Plan(SqlReader& in, const Database& database, Steps* steps) {

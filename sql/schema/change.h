@@ -1,6 +1,6 @@
 // Change: a statement that changes the schema in a way that SQLite cannot by itself. Core.
 //
-// These are MySQL's definitions, which a frontend sends in a note behind the first word, and
+// These are MySQL's definitions, in MySQL's clauses and SQLite's tokens, and
 // libSQL's ALTER TABLE ... ALTER COLUMN. The owner runs the steps of Next() and calls it again,
 // with the schema as it is then, until is_done().
 #pragma once
@@ -11,20 +11,16 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "sql/request/types.h"
 #include "sql/schema/database.h"
 #include "sql/schema/steps.h"
 
 namespace sextant::schema {
 
-// The statement to send for a definition in MySQL's clauses and SQLite's tokens. A node of an
-// earlier release ignores the note, and runs the rest if SQLite understands it.
-std::string ChangeSql(std::string_view definition);
-
 class Change {
  public:
-  // Takes the first statement off `sql` if it is such a change. A frontend writes all SQL of a
-  // MySQL client. In that of any other client, a note is the user's comment.
-  static std::optional<Change> Take(std::string_view* sql, bool is_of_mysql_client = true);
+  // nullopt: the statement is no such change, or its text has several.
+  static std::optional<Change> Of(const sql::Statement& statement);
 
   // The table of an ALTER TABLE; empty for any other change.
   std::string AlteredTable() const;
@@ -32,8 +28,8 @@ class Change {
   absl::StatusOr<Steps> Next(const Database& database);
   bool is_done() const { return is_done_; }
   const std::string& warning() const { return warning_; }
-  // The message of a step's error, in the terms of the client's statement.
-  std::string Explain(std::string message) const;
+  // Puts a step's error into the terms of the client's statement.
+  void Explain(sql::Error* error) const;
 
  private:
   Change(std::string text, bool is_mysql) : text_(std::move(text)), is_mysql_(is_mysql) {}

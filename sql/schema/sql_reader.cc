@@ -8,6 +8,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_replace.h"
 #include "common/base/text.h"
+#include "sql/request/types.h"
 
 namespace sextant::schema {
 namespace {
@@ -22,7 +23,9 @@ bool CanBeName(const sql::Token& token) {
 }  // namespace
 
 absl::Status NumberedError(int number, std::string_view message) {
-  return absl::InvalidArgumentError(Text("mysql:", number, " ", message));
+  return sql::ToStatus({.code = absl::StatusCode::kInvalidArgument,
+                        .message = std::string(message),
+                        .mysql_number = static_cast<uint16_t>(number)});
 }
 
 absl::Status Unsupported(std::string_view what, std::string_view advice) {

@@ -15,7 +15,7 @@
 
 namespace sextant::schema {
 
-// INVALID_ARGUMENT with the text "mysql:NUMBER message", from which a frontend takes the number.
+// INVALID_ARGUMENT with MySQL's number, which sql::ToError finds.
 absl::Status NumberedError(int number, std::string_view message);
 absl::Status Unsupported(std::string_view what, std::string_view advice);
 

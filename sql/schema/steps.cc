@@ -6,6 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "common/base/text.h"
 #include "sql/schema/declare.h"
+#include "sql/text/sqlite_message.h"
 
 namespace sextant::schema {
 namespace {
@@ -102,12 +103,12 @@ void CheckNewForeignKeys(const Database& database, const Object& object, const T
                          Steps* steps) {
   for (const ForeignKey& key : table.foreign_keys) {
     if (!key.is_new || !database.checks_foreign_keys) continue;
-    const absl::Status error = NumberedError(
+    const std::string error = sql::WithMysqlNumber(
         1452, Text("Cannot add or update a child row: a foreign key constraint fails (", key.name,
                    "): rows of ", object.name, " have no parent in ", key.parent));
-    steps->push_back(Text("SELECT mysql_fail(", Literal(View(error.message())),
-                          ") FROM pragma_foreign_key_check(", Literal(object.name),
-                          ") WHERE parent = ", Literal(key.parent), " COLLATE NOCASE"));
+    steps->push_back(Text("SELECT mysql_fail(", Literal(error), ") FROM pragma_foreign_key_check(",
+                          Literal(object.name), ") WHERE parent = ", Literal(key.parent),
+                          " COLLATE NOCASE"));
   }
 }
 

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "common/base/text.h"
+#include "sql/request/types.h"
 
 namespace sextant::schema {
 namespace {
@@ -12,7 +13,7 @@ namespace {
 std::string Stored(std::string_view type, sql::Value value) {
   const absl::StatusOr<sql::Value> stored =
       StoredValue(std::move(value), ParseColumnType(type), "c");
-  return stored.ok() ? sql::ToText(*stored) : Text("!", stored.status().message().substr(6, 4));
+  return stored.ok() ? sql::ToText(*stored) : Text("!", sql::ToError(stored.status()).mysql_number);
 }
 
 struct StoredCase {

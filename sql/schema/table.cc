@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_join.h"
 #include "common/base/text.h"
+#include "sql/text/sqlite_message.h"
 
 namespace sextant::schema {
 namespace {
@@ -55,7 +56,7 @@ std::string EnumCheck(const Column& column) {
   if (column.type.family != Family::kEnum || column.type.values.empty()) return "";
   std::vector<std::string> values;
   for (const std::string& value : column.type.values) values.push_back(Quoted(value, '\''));
-  return Text(" CONSTRAINT ", Quoted(Text(kEnumCheck, column.name, "'")), " CHECK (",
+  return Text(" CONSTRAINT ", Quoted(Text(sql::kEnumCheck, column.name, "'")), " CHECK (",
               Quoted(column.name), " IN (", absl::StrJoin(values, ", "), "))");
 }
 

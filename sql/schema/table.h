@@ -17,9 +17,6 @@
 
 namespace sextant::schema {
 
-// How the name of an ENUM's check begins. The name is MySQL's error.
-inline constexpr std::string_view kEnumCheck = "mysql:1265 Data truncated for column '";
-
 struct Expression {
   std::string sql;    // empty: there is none
   std::string mysql;  // as its author wrote it, if that was translated

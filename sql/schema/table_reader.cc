@@ -4,6 +4,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "sql/schema/table.h"
+#include "sql/text/sqlite_message.h"
 
 namespace sextant::schema {
 namespace {
@@ -61,7 +62,7 @@ void ReadCheck(SqlReader& in, std::string name, Table* table) {
   in.Accept("ENFORCED");
   if (in.Is("NOT ENFORCED")) in.Fail(Unsupported("NOT ENFORCED", "leave the check out"));
   // That of an ENUM is written anew from the type.
-  if (!name.starts_with(kEnumCheck))
+  if (!name.starts_with(sql::kEnumCheck))
     table->checks.push_back({std::move(name), std::move(condition)});
 }
 

@@ -23,9 +23,8 @@ constexpr std::string_view kAlter =
     "ADD UNIQUE u ( a ) , DROP p , ALTER d SET DEFAULT 2 , RENAME INDEX s TO z , CHANGE e e BIT";
 
 absl::StatusOr<Steps> StepsOf(std::string_view definition, const Database& database) {
-  const std::string sql = ChangeSql(definition);
-  std::string_view rest = sql;
-  std::optional<Change> change = Change::Take(&rest);
+  std::optional<Change> change =
+      Change::Of({.sql = std::string(definition), .mysql = sql::MysqlMode{.is_definition = true}});
   return change.has_value() ? change->Next(database) : absl::NotFoundError("no change");
 }
 

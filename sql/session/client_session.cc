@@ -20,6 +20,8 @@ void CopyPrefix(const std::vector<Statement>& statements, std::string* prefix) {
   prefix->clear();
   for (const Statement& statement : statements) {
     if (!prefix->empty()) prefix->append("; ");
+    if (statement.lock_call != nullptr) prefix->append("CALL named_lock");
+    if (statement.step != nullptr) prefix->append("CALL shard_step");
     const std::string& sql = statement.sql;
     size_t size = std::min(sql.size(), kListedBytes - std::min(kListedBytes, prefix->size()));
     while (size > 0 && size < sql.size() && (sql[size] & 0xc0) == 0x80) --size;

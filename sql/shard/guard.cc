@@ -5,7 +5,6 @@
 #include <bit>
 #include <utility>
 
-#include "common/base/coding.h"
 #include "common/base/crc32c.h"
 #include "common/base/prng.h"
 #include "common/base/text.h"
@@ -14,37 +13,6 @@
 
 namespace sextant::shard {
 namespace {
-
-constexpr uint64_t kOrdersVersion = 1;
-
-bool DecodeOrders(std::string_view in, Orders* orders) {
-  std::array<uint64_t, 4> numbers{};
-  for (uint64_t& number : numbers) {
-    if (!GetVarint(&in, &number)) return false;
-  }
-  const auto [version, mode, time, last_insert_rowid] = numbers;
-  std::string_view seed;
-  std::string_view slots;
-  if (version != kOrdersVersion || mode > Orders::kSweep ||
-      !GetBytes(&in, orders->seed.size(), &seed) || !GetSized(&in, &slots)) {
-    return false;
-  }
-  *orders = {.mode = static_cast<Orders::Mode>(mode),
-             .slots = ParseSlots(slots).value_or(Slots()),
-             .time = static_cast<int64_t>(time),
-             .last_insert_rowid = static_cast<int64_t>(last_insert_rowid)};
-  std::ranges::copy(seed, orders->seed.begin());
-  while (!in.empty()) {
-    std::string_view name;
-    uint64_t key = 0;
-    uint64_t is_id = 0;
-    if (!GetSized(&in, &name) || !GetVarint(&in, &key) || !GetVarint(&in, &is_id)) {
-      return false;
-    }
-    orders->tables.push_back({std::string(name), static_cast<int>(key), is_id != 0});
-  }
-  return true;
-}
 
 // The second argument, parsed once for the statement. Null: the error is set.
 const Slots* SlotsArgument(sqlite3_context* context, sqlite3_value** values) {
@@ -105,26 +73,6 @@ uint64_t HashOf(const sql::Value& value) {
 
 }  // namespace
 
-void Orders::AttachTo(sql::Statement* statement) const {
-  std::string out;
-  for (const int64_t number : {int64_t{kOrdersVersion}, int64_t{mode}, time, last_insert_rowid}) {
-    PutVarint(&out, number);
-  }
-  out.append(seed.begin(), seed.end());
-  PutSized(&out, SlotsText(slots));
-  for (const ShardedTable& table : tables) {
-    PutSized(&out, table.name);
-    for (const int number : {table.key, int{table.is_id}}) PutVarint(&out, number);
-  }
-  statement->named_parameters.emplace_back(kOrdersParameter, sql::Blob{std::move(out)});
-}
-
-void Orders::NextSeed() {
-  for (unsigned char& byte : seed) {
-    if (++byte != 0) break;
-  }
-}
-
 void Guard::Install(sqlite3* db) {
   db_ = db;
   // No view, index or trigger may depend on them.
@@ -141,18 +89,15 @@ void Guard::Install(sqlite3* db) {
 }
 
 void Guard::Begin(const sql::Statement& statement, bool may_sweep) {
-  if (!HasOrders(statement)) return;
+  if (statement.orders == nullptr) return;
+  orders_ = statement.orders;
   checksum_ = 0;
   violation_.clear();
   old_values_.Forget();
-  if (!DecodeOrders(sql::ToText(statement.named_parameters.back().second), &orders_)) {
-    violation_ = "this shard does not understand its router: upgrade all compute nodes";
-    return;
-  }
-  sqlite3_set_last_insert_rowid(db_, orders_.last_insert_rowid);
-  inputs_ = {.seed = orders_.seed, .time = orders_.time};
+  sqlite3_set_last_insert_rowid(db_, orders_->last_insert_rowid);
+  inputs_ = {.seed = orders_->seed, .time = orders_->time};
   run_.emplace(&inputs_);
-  if (orders_.mode != Orders::kSweep || !may_sweep) return;
+  if (orders_->mode != Orders::kSweep || !may_sweep) return;
   // SQLite prepares the statement again for these.
   sqlite3_db_config(db_, SQLITE_DBCONFIG_ENABLE_FKEY, -1, &foreign_keys_.emplace());
   sqlite3_db_config(db_, SQLITE_DBCONFIG_ENABLE_FKEY, 0, nullptr);
@@ -168,15 +113,15 @@ void Guard::End() {
 }
 
 void Guard::OnRow(int operation, const char* table, int64_t rowid_before, int64_t rowid_after) {
-  if (orders_.mode == Orders::kUnwatched || orders_.mode == Orders::kSweep) return;
+  if (orders_->mode == Orders::kUnwatched || orders_->mode == Orders::kSweep) return;
   if (!violation_.empty()) return;
-  const auto sharded = std::ranges::find_if(orders_.tables, [table](const auto& one) {
+  const auto sharded = std::ranges::find_if(orders_->tables, [table](const auto& one) {
     return sqlite3_stricmp(one.name.c_str(), table) == 0;
   });
-  if (sharded != orders_.tables.end()) {
+  if (sharded != orders_->tables.end()) {
     if (operation != SQLITE_INSERT) CheckKey(*sharded, SQLITE_DELETE, rowid_before);
     if (operation != SQLITE_DELETE) CheckKey(*sharded, operation, rowid_after);
-  } else if (orders_.mode == Orders::kCopiedRows) {
+  } else if (orders_->mode == Orders::kCopiedRows) {
     AddToChecksum(operation, table, rowid_before, rowid_after);
   } else {
     violation_ = Text("the statement would change the copied table ", table,
@@ -199,7 +144,7 @@ void Guard::CheckKey(const Orders::ShardedTable& table, int operation, int64_t r
   const std::optional<Slot> slot = SlotOf(key);
   if (!slot.has_value()) {
     violation_ = Text("the shard key of ", table.name, " cannot be NULL or a fraction");
-  } else if (!Has(orders_.slots, *slot)) {
+  } else if (!Has(orders_->slots, *slot)) {
     violation_ = Text("the statement would write a row of ", table.name,
                       " on a shard that does not own its key: write that row by itself");
   }

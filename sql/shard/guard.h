@@ -13,15 +13,14 @@
 
 #include <sqlite3.h>
 
-#include <array>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "sql/request/types.h"
-#include "sql/shard/shard_map.h"
+#include "sql/shard/orders.h"
 #include "sql/sqlite/old_values.h"
 #include "sql/sqlite/statement_chance.h"
 
@@ -36,39 +35,6 @@ inline constexpr int kIdChangeCode = SQLITE_CONSTRAINT | (102 << 8);
 inline constexpr char kExpectVersion[] =
     "SELECT sextant_shard_expect(version, ?) FROM main.sextant_shard_version";
 inline constexpr char kSelectVerdict[] = "SELECT sextant_shard_verdict()";
-
-// The named parameter that carries the orders. No statement can have one of this name.
-inline constexpr std::string_view kOrdersParameter = "sextant shard";
-
-struct Orders {
-  enum Mode : uint8_t {
-    kOwnRows,     // only rows of `tables` may change, and only in `slots`
-    kCopiedRows,  // every shard runs it; changes of other tables go into the checksum
-    kUnwatched,   // a read, or a change of the schema
-    kSweep,       // deletes rows that have moved, so triggers and foreign keys are off
-  };
-  struct ShardedTable {
-    std::string name;
-    int key = 0;         // the position of its column
-    bool is_id = false;  // the key is the rowid
-  };
-
-  Mode mode = kUnwatched;
-  Slots slots;
-  std::vector<ShardedTable> tables;
-  std::array<unsigned char, 32> seed{};
-  int64_t time = 0;  // as a VFS tells it
-  int64_t last_insert_rowid = 0;
-
-  void AttachTo(sql::Statement* statement) const;
-  // The seed is the key of a cipher, so the next one gives unrelated numbers.
-  void NextSeed();
-};
-
-inline bool HasOrders(const sql::Statement& statement) {
-  const auto& named = statement.named_parameters;
-  return !named.empty() && named.back().first == kOrdersParameter;
-}
 
 // Thread-safety: none; it belongs to one connection, and must outlive its use.
 class Guard {
@@ -93,7 +59,7 @@ class Guard {
   static void Verdict(sqlite3_context* context, int count, sqlite3_value** values);
 
   sqlite3* db_ = nullptr;
-  Orders orders_;
+  std::shared_ptr<const Orders> orders_;
   sql::OldValues old_values_;
   sql::StatementInputs inputs_;
   std::optional<sql::RepeatableRun> run_;

@@ -1,5 +1,4 @@
-// How a router talks to one shard in SQL requests: the mark that keeps a request from being routed
-// again, and steps (commit/step.h) as statements.
+// Steps (commit/step.h) as the statements of a request, and their answers as rows.
 #pragma once
 
 #include <cstdint>
@@ -13,17 +12,6 @@
 
 namespace sextant::shard {
 
-struct Destination {
-  uint64_t volume = 0;
-  int64_t version = 0;  // as in Call
-};
-
-// Marks a request, which has statements, as meant for one shard alone.
-void Address(sql::Request* request, Destination destination);
-bool IsAddressed(const sql::Request& request);
-// Removes the mark.
-std::optional<Destination> TakeAddress(sql::Request* request);
-
 struct StepCall {
   Step step;
   uint64_t home_volume = 0;
@@ -34,9 +22,6 @@ inline constexpr absl::StatusCode kStepRefused = absl::StatusCode::kAlreadyExist
 
 // Not for kCommit and kRollback. A COMMIT must follow kDecide.
 sql::Statement ToStatement(const StepCall& call);
-bool IsStep(const sql::Statement& statement);
-// nullopt: it is no step, or a malformed one.
-std::optional<StepCall> ParseStep(const sql::Statement& statement);
 
 // The one row of a step that is done.
 sql::Row ToRow(const Answer& answer);

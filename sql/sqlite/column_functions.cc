@@ -6,10 +6,12 @@
 #include <string_view>
 
 #include "common/base/text.h"
+#include "sql/request/types.h"
 #include "sql/schema/sql_reader.h"
 #include "sql/schema/stored_value.h"
 #include "sql/sqlite/builtin_functions.h"
 #include "sql/sqlite/value_conversion.h"
+#include "sql/text/sqlite_message.h"
 
 namespace sextant::sql {
 namespace {
@@ -62,7 +64,8 @@ void StoreInColumn(sqlite3_context* context, int, sqlite3_value** values) {
         schema::NumberedError(3140, Text("Invalid JSON text in value for column '", column, "'"));
   }
   if (stored.ok()) return SetFunctionResult(context, *stored);
-  sqlite3_result_error(context, std::string(stored.status().message()).c_str(), -1);
+  const Error error = ToError(stored.status());
+  sqlite3_result_error(context, WithMysqlNumber(error.mysql_number, error.message).c_str(), -1);
 }
 
 void CompareWithColumn(sqlite3_context* context, int, sqlite3_value** values) {

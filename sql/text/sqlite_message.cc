@@ -1,8 +1,12 @@
 // See sqlite_message.h.
 #include "sql/text/sqlite_message.h"
 
+#include <algorithm>
+#include <charconv>
 #include <cstddef>
 #include <optional>
+
+#include "common/base/text.h"
 
 namespace sextant::sql {
 namespace {
@@ -58,6 +62,30 @@ SqliteMessage ParseSqliteMessage(std::string_view message) {
     parsed.subject = rest.substr(0, rest.rfind(*pattern.end));
   }
   return parsed;
+}
+
+std::string WithMysqlNumber(int number, std::string_view message) {
+  return number == 0 ? std::string(message) : Text("mysql:", number, " ", message);
+}
+
+// Elsewhere in a message, the mark would be part of a user's name or value.
+uint16_t TakeMysqlNumber(int sqlite_code, std::string* message) {
+  constexpr std::string_view kCheck = "CHECK constraint failed: ", kMark = "mysql:";
+  constexpr size_t kDigits = 4;
+  constexpr int kConstraintTrigger = 1811;  // the user's text, from RAISE()
+  std::string_view rest = *message;
+  if (rest.starts_with(kCheck) && rest.substr(kCheck.size()).starts_with(kEnumCheck))
+    rest.remove_prefix(kCheck.size());
+  if (sqlite_code == kConstraintTrigger || !rest.starts_with(kMark)) return 0;
+  rest.remove_prefix(kMark.size());
+  if (rest.find_first_not_of("0123456789") != kDigits || rest[kDigits] != ' ') return 0;
+  uint16_t number = 0;
+  std::from_chars(rest.data(), rest.data() + kDigits, number);
+  // These tell a client what became of its transaction or connection.
+  constexpr uint16_t kOfOutcome[] = {1040, 1045, 1053, 1180, 1205, 1213, 1290, 1927};
+  if (number < 1000 || std::ranges::count(kOfOutcome, number) > 0) return 0;
+  message->erase(0, message->size() - rest.size() + kDigits + 1);
+  return number;
 }
 
 }  // namespace sextant::sql

@@ -4,6 +4,8 @@
 // only place that reads its messages. Every other decision uses codes.
 #pragma once
 
+#include <cstdint>
+#include <string>
 #include <string_view>
 
 namespace sextant::sql {
@@ -38,5 +40,13 @@ struct SqliteMessage {
 };
 
 SqliteMessage ParseSqliteMessage(std::string_view message);
+
+// SQLite raises nothing but a text for a SQL function or a check. So MySQL's number goes in front
+// of it, as in "mysql:1406 Data too long". 0: there is no number.
+std::string WithMysqlNumber(int number, std::string_view message);
+// Takes that number off the message of an error with this extended code. 0: it has none.
+uint16_t TakeMysqlNumber(int sqlite_code, std::string* message);
+// How the name of an ENUM's check begins.
+inline constexpr std::string_view kEnumCheck = "mysql:1265 Data truncated for column '";
 
 }  // namespace sextant::sql

@@ -11,7 +11,6 @@
 #include <filesystem>
 #include <thread>
 
-#include "sql/schema/change.h"
 #include "tests/support/binlog/engine_fixture.h"
 
 namespace sextant::binlog {
@@ -77,7 +76,8 @@ TEST_F(EngineTest, AReplicaRepeatsTheRebuildOfATable) {
   StartSource();
   sql::SqlClient client(*executor_);
   const auto of_mysql = [](std::string_view definition) {
-    return sql::Statement{.sql = schema::ChangeSql(definition), .mysql = sql::MysqlMode()};
+    return sql::Statement{.sql = std::string(definition),
+                          .mysql = sql::MysqlMode{.is_definition = true}};
   };
   const sql::Statement statements[] = {
       {"PRAGMA foreign_keys = ON"},

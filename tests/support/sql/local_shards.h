@@ -183,8 +183,7 @@ class LocalShards {
     const Filter filter = filter_;
     lock.unlock();
     for (const Statement& statement : request.statements) {
-      const std::optional<shard::StepCall> call = shard::ParseStep(statement);
-      if (call.has_value() && filter && !filter(call->step)) return false;
+      if (statement.step != nullptr && filter && !filter(statement.step->step)) return false;
     }
     return true;
   }

@@ -189,7 +189,7 @@ class TestShards final : public Shards {
   Reply RunChecked(Call& call) {
     SEXTANT_CHECK(call.statements.size() == 1);
     Call checked{call.shard, {{kExpectVersion, {call.version}}, std::move(call.statements[0])}};
-    if (HasOrders(checked.statements[1])) checked.statements.push_back({kSelectVerdict});
+    if (checked.statements[1].orders != nullptr) checked.statements.push_back({kSelectVerdict});
     Reply reply = RunCall(Scope::kAlone, checked);
     if (reply.error.has_value()) return {.error = std::move(reply.error)};
     return {{std::move(reply.results[1])}};

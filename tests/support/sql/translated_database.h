@@ -41,7 +41,7 @@ class TranslatedDatabase {
 
   // The rows as lines with "|" between the values, or the error. Parameters are bound as texts.
   std::string Run(const std::string& text, const std::vector<std::string>& parameters = {}) {
-    const auto typed = translator_.Translate(text, {has_mysql_semantics_});
+    const auto typed = translator_.Translate(text, "", {has_mysql_semantics_});
     if (!typed.ok()) return typed.status().ToString();
     if (*typed == nullptr) return sqlite3_errmsg(db());
     sqlite3_stmt* stmt = nullptr;

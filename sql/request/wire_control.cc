@@ -1,0 +1,143 @@
+// See wire_control.h. The enums of the messages have the numbers of the plain ones.
+#include "sql/request/wire_control.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+
+#include "common/base/database.h"
+#include "common/base/text.h"
+#include "sql/request/lock_call.h"
+#include "sql/shard/orders.h"
+#include "sql/shard/step_statement.h"
+
+namespace sextant::sql {
+namespace {
+
+bool IsValid(const v1::ShardOrders& orders) {
+  const auto is_range = [](const auto& slots) {
+    return slots.first() <= slots.last() && slots.last() <= UINT16_MAX;
+  };
+  const auto has_key = [](const auto& table) { return table.key() <= INT16_MAX; };
+  return v1::ShardOrders::Mode_IsValid(orders.mode()) &&
+         orders.seed().size() == sizeof(shard::Orders::seed) &&
+         std::all_of(orders.slots().begin(), orders.slots().end(), is_range) &&
+         std::all_of(orders.tables().begin(), orders.tables().end(), has_key);
+}
+
+bool IsValid(const v1::ShardStep& step) {
+  return step.kind() >= v1::ShardStep::LOCK && step.kind() <= v1::ShardStep::ADVANCE &&
+         step.others_size() <= static_cast<int>(shard::kMaxShards);
+}
+
+bool IsValid(const v1::LockCall& call) {
+  return v1::LockCall::Function_IsValid(call.function()) &&
+         call.name().size() <= LockCall::kMaxNameBytes;
+}
+
+// Null: all are well.
+const char* BadField(const v1::SqlStatement& in) {
+  const bool is_call = in.sql().empty() && !in.script() && !in.only_described() &&
+                       !in.has_mysql() && in.has_step() != in.has_lock_call();
+  if (in.has_orders() && !IsValid(in.orders())) return "orders";
+  if (in.has_step() && !(is_call && IsValid(in.step()))) return "step";
+  if (in.has_lock_call() && !(is_call && IsValid(in.lock_call()))) return "lock_call";
+  if (in.mysql().is_definition() && in.script()) return "is_definition";
+  const std::string& database = in.mysql().database();
+  return database.empty() || CheckDatabaseName(database).ok() ? nullptr : "database";
+}
+
+void WriteOrders(const shard::Orders& orders, v1::ShardOrders* out) {
+  out->set_mode(static_cast<v1::ShardOrders::Mode>(orders.mode));
+  for (const shard::SlotRange range : orders.slots) {
+    v1::ShardOrders::SlotRange* const added = out->add_slots();
+    added->set_first(range.first);
+    added->set_last(range.last);
+  }
+  for (const shard::Orders::ShardedTable& table : orders.tables) {
+    v1::ShardOrders::Table* const added = out->add_tables();
+    added->set_name(table.name);
+    added->set_key(table.key);
+    added->set_is_id(table.is_id);
+  }
+  out->set_seed(orders.seed.data(), orders.seed.size());
+  out->set_time(orders.time);
+  out->set_last_insert_rowid(orders.last_insert_rowid);
+}
+
+shard::Orders ReadOrders(const v1::ShardOrders& in) {
+  shard::Orders orders{.mode = static_cast<shard::Orders::Mode>(in.mode()),
+                       .time = in.time(),
+                       .last_insert_rowid = in.last_insert_rowid()};
+  for (const v1::ShardOrders::SlotRange& range : in.slots()) {
+    orders.slots.push_back(
+        {static_cast<shard::Slot>(range.first()), static_cast<shard::Slot>(range.last())});
+  }
+  for (const v1::ShardOrders::Table& table : in.tables()) {
+    orders.tables.push_back({table.name(), static_cast<int>(table.key()), table.is_id()});
+  }
+  std::copy_n(in.seed().begin(), std::min(in.seed().size(), orders.seed.size()),
+              orders.seed.begin());
+  return orders;
+}
+
+void WriteStep(const shard::StepCall& call, v1::ShardStep* out) {
+  const shard::Step& step = call.step;
+  out->set_kind(static_cast<v1::ShardStep::Kind>(step.kind));
+  out->set_shard(step.shard);
+  out->set_commit_id(step.promise.id);
+  out->set_home(step.promise.home);
+  out->set_home_volume(call.home_volume);
+  for (const shard::ShardNumber other : step.others) out->add_others(other);
+  out->set_hold(step.hold);
+  if (step.time == absl::InfiniteDuration()) return;
+  out->set_time_us(std::max<int64_t>(absl::ToInt64Microseconds(step.time), 0));
+}
+
+shard::StepCall ReadStep(const v1::ShardStep& in) {
+  const auto time_us = static_cast<int64_t>(std::min<uint64_t>(in.time_us(), INT64_MAX));
+  return {
+      .step = {.kind = static_cast<shard::Step::Kind>(in.kind()),
+               .shard = in.shard(),
+               .promise = {in.commit_id(), in.home()},
+               .others = {in.others().begin(), in.others().end()},
+               .time = in.has_time_us() ? absl::Microseconds(time_us) : absl::InfiniteDuration(),
+               .hold = in.hold()},
+      .home_volume = in.home_volume()};
+}
+
+}  // namespace
+
+absl::Status CheckControlFields(const v1::SqlRequest& request) {
+  for (const v1::SqlStatement& statement : request.statements()) {
+    if (const char* const field = BadField(statement)) {
+      return absl::InvalidArgumentError(
+          Text("this node does not understand the field ", field,
+               " of a statement: correct it, or upgrade all compute nodes"));
+    }
+  }
+  return absl::OkStatus();
+}
+
+void ControlToProto(const Statement& in, v1::SqlStatement* out) {
+  if (in.orders != nullptr) WriteOrders(*in.orders, out->mutable_orders());
+  if (in.step != nullptr) WriteStep(*in.step, out->mutable_step());
+  if (in.lock_call == nullptr) return;
+  v1::LockCall* const call = out->mutable_lock_call();
+  call->set_function(static_cast<v1::LockCall::Function>(in.lock_call->function));
+  call->set_name(in.lock_call->name);
+  call->set_timeout_ms(in.lock_call->timeout_ms);
+  call->set_client_id(in.lock_call->client_id);
+}
+
+void ControlFromProto(const v1::SqlStatement& in, Statement* out) {
+  if (in.has_orders()) out->orders = std::make_shared<shard::Orders>(ReadOrders(in.orders()));
+  if (in.has_step()) out->step = std::make_shared<shard::StepCall>(ReadStep(in.step()));
+  if (!in.has_lock_call()) return;
+  const v1::LockCall& call = in.lock_call();
+  out->lock_call =
+      std::make_shared<LockCall>(LockCall{static_cast<LockCall::Function>(call.function()),
+                                          call.name(), call.timeout_ms(), call.client_id()});
+}
+
+}  // namespace sextant::sql

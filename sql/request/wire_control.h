@@ -1,0 +1,17 @@
+// The control data of a statement in the messages of SqlService: orders, steps and lock calls.
+#pragma once
+
+#include "absl/status/status.h"
+#include "sextant/v1/sql.pb.h"
+#include "sql/request/types.h"
+
+namespace sextant::sql {
+
+// INVALID_ARGUMENT: some of it is malformed, or of a later release. The request must not run.
+absl::Status CheckControlFields(const v1::SqlRequest& request);
+
+void ControlToProto(const Statement& in, v1::SqlStatement* out);
+// The statement has passed the check.
+void ControlFromProto(const v1::SqlStatement& in, Statement* out);
+
+}  // namespace sextant::sql
