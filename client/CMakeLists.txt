@@ -31,7 +31,9 @@ sextant_former_header(client common/sql/value.h sql/request/value.h)
 if(TARGET sextant_changes)
   sextant_library(sextant_change_stream RPC SOURCES change_stream.cc change_teller.cc DEPS sextant_changes sextant_client)
   target_sources(sextant_public_client PRIVATE $<TARGET_OBJECTS:sextant_change_stream> $<TARGET_OBJECTS:sextant_changes>
-                 PUBLIC FILE_SET HEADERS FILES change_stream.h ${PROJECT_SOURCE_DIR}/sql/changes/change.h)
+                 $<TARGET_OBJECTS:sextant_sqlite_query>
+                 PUBLIC FILE_SET HEADERS FILES change_stream.h ${PROJECT_SOURCE_DIR}/sql/changes/change.h
+                 ${PROJECT_SOURCE_DIR}/sql/sqlite/affinity.h)
   sextant_former_header(client common/changes/change.h sql/changes/change.h)
 endif()
 

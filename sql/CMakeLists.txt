@@ -23,6 +23,9 @@ if(SEXTANT_CLIENT_ONLY)
   find_package(SQLite3 3.40 QUIET)
 endif()
 if(SQLite3_FOUND)
+  # sextant_sqlite_query: own queries on a SQLite connection, its values and its schema. The client library has it too.
+  sextant_library(sextant_sqlite_query SOURCES sqlite/describe_table.cc sqlite/sqlite_query.cc sqlite/value_conversion.cc
+                  DEPS sextant_sql_text SQLite::SQLite3)
   add_subdirectory(changes)
 endif()
 if(NOT SEXTANT_CLIENT_ONLY)

@@ -4,18 +4,17 @@
 #include <sqlite3.h>
 
 #include <algorithm>
-#include <memory>
 #include <utility>
 
-#include "absl/strings/str_join.h"
 #include "backup/files/sqlite_file.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "sql/schema/sql_reader.h"
 #include "sql/shard/guard.h"
 #include "sql/shard/slot.h"
+#include "sql/sqlite/describe_table.h"
 #include "sql/sqlite/newer_functions.h"
-#include "sql/sqlite/value_conversion.h"
+#include "sql/sqlite/sqlite_query.h"
 
 namespace sextant::backup {
 namespace {
@@ -24,30 +23,23 @@ namespace {
 class MergeFile {
  public:
   absl::Status Open(const std::string& path, int flags) {
-    sqlite3* opened = nullptr;
-    const int code = sqlite3_open_v2(path.c_str(), &opened, flags, "unix");
-    db_.reset(opened);
+    const int code = sql::OpenSqlite(path, flags, &db_, "unix");
     if (code != SQLITE_OK) return absl::UnavailableError(Text(path, ": ", sqlite3_errstr(code)));
-    sql::DefineNewerFunctions(opened);
-    guard_.Install(opened);
-    sqlite3_db_config(opened, SQLITE_DBCONFIG_ENABLE_TRIGGER, 0, nullptr);
+    sql::DefineNewerFunctions(db_.get());
+    guard_.Install(db_.get());
+    sqlite3_db_config(db_.get(), SQLITE_DBCONFIG_ENABLE_TRIGGER, 0, nullptr);
     return absl::OkStatus();
   }
 
   absl::StatusOr<std::vector<sql::Row>> Query(const std::string& text) {
-    sqlite3_stmt* statement = nullptr;
-    int code = sqlite3_prepare_v2(db_.get(), text.c_str(), -1, &statement, nullptr);
-    const std::unique_ptr<sqlite3_stmt, int (*)(sqlite3_stmt*)> owned(statement, sqlite3_finalize);
     std::vector<sql::Row> rows;
-    if (code == SQLITE_OK) code = sqlite3_step(statement);
-    for (; code == SQLITE_ROW; code = sqlite3_step(statement)) {
-      sql::Row& row = rows.emplace_back();
-      for (int i = 0; i < sqlite3_column_count(statement); ++i) {
-        row.push_back(sql::ValueOfArgument(sqlite3_column_value(statement, i)));
-      }
-    }
-    if (code == SQLITE_DONE) return rows;
-    return absl::InternalError(Text("cannot merge the shards: ", sqlite3_errmsg(db_.get())));
+    if (sql::SqliteQuery(db_.get(), text).Finish(&rows) != SQLITE_OK) return Failure();
+    return rows;
+  }
+  absl::StatusOr<std::vector<sql::ColumnDescription>> ColumnsOf(const std::string& table) {
+    std::vector<sql::ColumnDescription> columns;
+    if (sql::DescribeColumns(db_.get(), "main", table, &columns) != SQLITE_OK) return Failure();
+    return columns;
   }
   absl::Status Execute(const std::string& text) { return Query(text).status(); }
 
@@ -57,8 +49,12 @@ class MergeFile {
   }
 
  private:
+  absl::Status Failure() const {
+    return absl::InternalError(Text("cannot merge the shards: ", sqlite3_errmsg(db_.get())));
+  }
+
   shard::Guard guard_;
-  std::unique_ptr<sqlite3, int (*)(sqlite3*)> db_{nullptr, sqlite3_close};
+  sql::SqliteDatabase db_;
 };
 
 std::string SqlName(const std::string& name) { return schema::Quoted(name, '"'); }
@@ -81,13 +77,11 @@ absl::StatusOr<CopiedDatabase> WriteShard(const PageSource& shard, const file::A
 
 absl::Status AddRows(MergeFile* db, const shard::ShardMap& map, const shard::ShardInfo& owner) {
   for (const auto& [table, key] : map.keys) {
-    ASSIGN_OR_RETURN(const std::vector<sql::Row> stored,
-                     db->Query(Text("SELECT name FROM pragma_table_xinfo(",
-                                    schema::Quoted(table, '\''), ", 'main') WHERE hidden = 0")));
-    std::vector<std::string> names;
-    names.reserve(stored.size());
-    for (const sql::Row& column : stored) names.push_back(SqlName(sql::ToText(column[0])));
-    const std::string columns = absl::StrJoin(names, ", ");
+    ASSIGN_OR_RETURN(const auto described, db->ColumnsOf(table));
+    std::string columns;
+    for (const sql::ColumnDescription& column : described) {
+      if (column.is_plain()) columns += Text(columns.empty() ? "" : ", ", SqlName(column.name));
+    }
     RETURN_IF_ERROR(
         db->Execute(Text("INSERT OR ABORT INTO main.", SqlName(table), "(", columns, ") SELECT ",
                          columns, " FROM shard.", SqlName(table), " WHERE ", IsOwned(key, owner))));

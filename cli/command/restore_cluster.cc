@@ -27,6 +27,7 @@
 #include "common/run/clock.h"
 #include "common/run/poll.h"
 #include "sql/shard/shard_name.h"
+#include "sql/sqlite/sqlite_query.h"
 
 namespace sextant::cli {
 namespace {
@@ -44,23 +45,16 @@ absl::Status CheckNew(const std::string& dir) {
 }
 
 // Whether the query counts at least one row. True after an error.
-bool CountsAny(sqlite3* database, const std::string& query) {
-  sqlite3_stmt* statement = nullptr;
-  const bool is_zero =
-      sqlite3_prepare_v2(database, query.c_str(), -1, &statement, nullptr) == SQLITE_OK &&
-      sqlite3_step(statement) == SQLITE_ROW && sqlite3_column_int64(statement, 0) == 0;
-  sqlite3_finalize(statement);
-  return !is_zero;
+bool CountsAny(sqlite3* database, const std::string& text) {
+  sql::SqliteQuery query(database, text);
+  return !query.Next() || query.IntegerAt(0) != 0;
 }
 
 bool MayHaveUsers(const std::string& path) {
-  sqlite3* database = nullptr;
-  const bool may_have =
-      sqlite3_open_v2(path.c_str(), &database, SQLITE_OPEN_READONLY, nullptr) != SQLITE_OK ||
-      (CountsAny(database, auth::kHasUserTable) &&
-       CountsAny(database, Text("SELECT count(*) FROM ", auth::kUserTable)));
-  sqlite3_close(database);
-  return may_have;
+  sql::SqliteDatabase database;
+  return sql::OpenSqlite(path, SQLITE_OPEN_READONLY, &database) != SQLITE_OK ||
+         (CountsAny(database.get(), auth::kHasUserTable) &&
+          CountsAny(database.get(), Text("SELECT count(*) FROM ", auth::kUserTable)));
 }
 
 bool ChooseRestoredSecurity(const NewCluster& wanted, const std::string& path) {

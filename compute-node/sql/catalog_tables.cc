@@ -14,44 +14,34 @@
 #include "sql/schema/catalog.h"
 #include "sql/schema/mysql_form.h"
 #include "sql/shard/own_tables.h"
+#include "sql/sqlite/describe_table.h"
+#include "sql/sqlite/sqlite_query.h"
 #include "sql/sqlite/value_conversion.h"
 
 namespace sextant::sql {
 namespace {
 
-// Calls `take` with a function that gives a column of the row as text. Returns a SQLite code.
-template <typename Take>
-int ForEachRow(sqlite3* db, const std::string& sql, Take take) {
-  sqlite3_stmt* stmt = nullptr;
-  const int rc = sqlite3_prepare_v2(db, sql.c_str(), -1, &stmt, nullptr);
-  if (rc != SQLITE_OK) return rc;
-  while (sqlite3_step(stmt) == SQLITE_ROW) {
-    take([stmt](int column) {
-      const auto* const text = reinterpret_cast<const char*>(sqlite3_column_text(stmt, column));
-      return std::string(text != nullptr ? text : "");
-    });
-  }
-  return sqlite3_finalize(stmt);
-}
-
 // Of a view or a virtual table only SQLite knows the columns. A view whose table is gone has none.
 int Describe(sqlite3* db, const schema::Database& database, const schema::Object& object,
              schema::Table* table) {
-  const std::string name = schema::Quoted(object.name, '\'');
+  const char* const home = object.is_temporary ? "temp" : "main";
   if (absl::StatusOr<schema::Table> loaded = database.Load(object); loaded.ok()) {
     *table = *std::move(loaded);
     const schema::Column* const id = table->RowidColumn();
     if (id == nullptr || !id->is_counter) return SQLITE_OK;
     table->next_id = 1;
-    return ForEachRow(db,
-                      Text("SELECT seq + 1 FROM ", object.is_temporary ? "temp" : "main",
-                           ".sqlite_sequence WHERE name = ", name),
-                      [&](auto text) { table->next_id = schema::SqlReader(text(0)).Number(); });
+    SqliteQuery next(db, Text("SELECT seq + 1 FROM ", home, ".sqlite_sequence WHERE name = ?"),
+                     {object.name});
+    while (next.Next()) table->next_id = schema::SqlReader(next.TextAt(0)).Number();
+    return next.code();
   }
   table->name = object.name;
-  const int rc = ForEachRow(db, Text("PRAGMA table_info(", name, ")"), [&](auto text) {
-    table->columns.push_back({.name = text(1), .type = schema::ParseColumnType(text(2))});
-  });
+  std::vector<ColumnDescription> columns;
+  const int rc = DescribeColumns(db, home, object.name, &columns);
+  for (const ColumnDescription& column : columns) {
+    if (!column.is_plain()) continue;
+    table->columns.push_back({.name = column.name, .type = schema::ParseColumnType(column.type)});
+  }
   return rc == SQLITE_ERROR || rc == SQLITE_AUTH ? SQLITE_OK : rc;
 }
 
@@ -199,14 +189,15 @@ int ReadDatabase(Connection& connection, schema::Database* database) {
   *database = SettingsOf(connection);
   for (const bool is_temporary : {true, false}) {
     if (is_temporary && !connection.is_tainted()) continue;
-    const int rc = ForEachRow(
+    SqliteQuery row(
         connection.db(),
         Text("SELECT type, name, tbl_name, sql FROM ", is_temporary ? "temp" : "main",
-             ".sqlite_schema WHERE name NOT LIKE 'sqlite~_%' ESCAPE '~' ORDER BY rowid"),
-        [&](auto text) {
-          database->objects.push_back({text(0), text(1), text(2), text(3), is_temporary});
-        });
-    if (rc != SQLITE_OK) return rc;
+             ".sqlite_schema WHERE name NOT LIKE 'sqlite~_%' ESCAPE '~' ORDER BY rowid"));
+    while (row.Next()) {
+      database->objects.push_back(
+          {row.TextAt(0), row.TextAt(1), row.TextAt(2), row.TextAt(3), is_temporary});
+    }
+    if (row.code() != SQLITE_OK) return row.code();
   }
   return SQLITE_OK;
 }

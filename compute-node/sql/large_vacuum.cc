@@ -5,11 +5,11 @@
 #include <string>
 #include <vector>
 
-#include "absl/cleanup/cleanup.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "compute-node/sql/sql_budget.h"
 #include "sql/sqlite/page_one.h"
+#include "sql/sqlite/sqlite_query.h"
 #include "sql/text/lexer.h"
 
 namespace sextant::sql {
@@ -83,23 +83,14 @@ int LargeVacuum::Copy(const std::function<void(sqlite3_stmt*)>& running) {
 }
 
 absl::StatusOr<std::vector<PageNo>> LargeVacuum::ReadRoots() const {
-  sqlite3* db = nullptr;
-  sqlite3_stmt* stmt = nullptr;
-  const absl::Cleanup close = [&] {
-    sqlite3_finalize(stmt);
-    sqlite3_close(db);
-  };
-  int rc =
-      sqlite3_open_v2(VolumeVfs::kVacuumCopyName, &db, SQLITE_OPEN_READONLY, vfs_.name().c_str());
-  if (rc == SQLITE_OK) {
-    rc = sqlite3_prepare_v2(db, "SELECT rootpage FROM sqlite_schema WHERE rootpage > 0", -1, &stmt,
-                            nullptr);
-  }
+  SqliteDatabase db;
+  const int rc =
+      OpenSqlite(VolumeVfs::kVacuumCopyName, SQLITE_OPEN_READONLY, &db, vfs_.name().c_str());
+  if (rc != SQLITE_OK) return UnreadableCopy(rc);
+  SqliteQuery query(db.get(), "SELECT rootpage FROM sqlite_schema WHERE rootpage > 0");
   std::vector<PageNo> roots;
-  while (stmt != nullptr && (rc = sqlite3_step(stmt)) == SQLITE_ROW) {
-    roots.emplace_back(static_cast<uint64_t>(sqlite3_column_int64(stmt, 0)) - 1);
-  }
-  if (rc != SQLITE_DONE) return UnreadableCopy(rc);
+  while (query.Next()) roots.emplace_back(static_cast<uint64_t>(query.IntegerAt(0)) - 1);
+  if (query.code() != SQLITE_OK) return UnreadableCopy(query.code());
   return roots;
 }
 

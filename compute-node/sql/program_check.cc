@@ -9,6 +9,7 @@
 #include "common/base/text.h"
 #include "compute-node/sql/crash_book.h"
 #include "compute-node/sql/sql_budget.h"
+#include "sql/sqlite/sqlite_query.h"
 
 namespace sextant::sql {
 namespace {
@@ -18,21 +19,16 @@ int CollectRootPages(sqlite3* db, std::string_view sql, bool only_written,
                      std::set<int64_t>* roots) {
   enum Column { kOpcode = 1, kRootPage = 3, kDatabase = 4, kFlags = 6 };
   constexpr int kRootIsInRegister = 0x10;  // the statement has just created that b-tree
-  const std::string explain = Text("EXPLAIN ", sql);
-  sqlite3_stmt* stmt = nullptr;
-  const int rc = sqlite3_prepare_v2(db, explain.c_str(), -1, &stmt, nullptr);
-  if (rc != SQLITE_OK) return rc;
-  while (sqlite3_step(stmt) == SQLITE_ROW) {
-    const auto* text = reinterpret_cast<const char*>(sqlite3_column_text(stmt, kOpcode));
-    const std::string_view opcode = text != nullptr ? text : "OpenWrite";  // out of memory
+  SqliteQuery program(db, Text("EXPLAIN ", sql));
+  while (program.Next()) {
+    const std::string opcode = program.TextAt(kOpcode);  // empty: out of memory
     const bool is_read = opcode == "OpenRead" || opcode == "ReopenIdx";
-    if ((opcode == "OpenWrite" || (is_read && !only_written)) &&
-        sqlite3_column_int(stmt, kDatabase) == 0 &&
-        (sqlite3_column_int(stmt, kFlags) & kRootIsInRegister) == 0) {
-      roots->insert(sqlite3_column_int64(stmt, kRootPage));
+    if ((opcode == "OpenWrite" || opcode.empty() || (is_read && !only_written)) &&
+        program.IntegerAt(kDatabase) == 0 && (program.IntegerAt(kFlags) & kRootIsInRegister) == 0) {
+      roots->insert(program.IntegerAt(kRootPage));
     }
   }
-  return sqlite3_finalize(stmt);
+  return program.code();
 }
 
 }  // namespace

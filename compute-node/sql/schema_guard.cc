@@ -11,6 +11,7 @@
 #include "compute-node/sql/program_check.h"
 #include "compute-node/sql/table_references.h"
 #include "sql/request/database_settings.h"
+#include "sql/sqlite/sqlite_query.h"
 #include "sql/text/lexer.h"
 #include "sql/text/statement_text.h"
 
@@ -80,22 +81,12 @@ std::string NameIsReserved(std::string_view name) {
               "_ belong to Sextant; choose another name");
 }
 
-std::string_view TextAt(sqlite3_stmt* stmt, int column) {
-  const auto* text = reinterpret_cast<const char*>(sqlite3_column_text(stmt, column));
-  return text != nullptr ? text : "";
-}
-
 // Calls `take` for each row of the schema. Returns a SQLite code.
 template <typename Take>
 int ForEachObject(sqlite3* db, Take take) {
-  sqlite3_stmt* stmt = nullptr;
-  const int rc = sqlite3_prepare_v2(db, "SELECT type, name, sql, rootpage FROM main.sqlite_schema",
-                                    -1, &stmt, nullptr);
-  if (rc != SQLITE_OK) return rc;
-  while (sqlite3_step(stmt) == SQLITE_ROW) {
-    take(TextAt(stmt, 0), TextAt(stmt, 1), TextAt(stmt, 2), sqlite3_column_int(stmt, 3) != 0);
-  }
-  return sqlite3_finalize(stmt);
+  SqliteQuery row(db, "SELECT type, name, sql, rootpage FROM main.sqlite_schema");
+  while (row.Next()) take(row.TextAt(0), row.TextAt(1), row.TextAt(2), row.IntegerAt(3) != 0);
+  return row.code();
 }
 
 }  // namespace

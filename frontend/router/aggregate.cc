@@ -93,7 +93,7 @@ bool HasOnlyPlainFunctions(LocalDb& plain, const Tokens& tokens, const Uses& use
 std::string CreatePartials(const Table& table, const std::set<int>& columns,
                            const Partials& partials) {
   std::string sql = Text("CREATE TABLE ", kPartials, "(");
-  for (const int column : columns) sql += table.columns[column].Definition() + ", ";
+  for (const int column : columns) sql += DefinitionOf(table.columns[column]) + ", ";
   return Text(sql, absl::StrJoin(partials.definitions, ", "), ")");
 }
 

@@ -17,7 +17,7 @@ int ColumnAt(const Tokens& tokens, size_t at, const Table& table) {
 std::optional<Piece> Assignment(const Tokens& tokens, size_t at, size_t end, const Table& table) {
   const int column = ColumnAt(tokens, at, table);
   if (column < 0) return std::nullopt;
-  if (column != table.key && column != table.id) return tokens.Cut(at, end);
+  if (column != table.key && column != table.rowid_column) return tokens.Cut(at, end);
   const bool counts =
       ColumnAt(tokens, at + 2, table) == column && tokens[at + 3].IsAnyOf({"+", "-"});
   if (counts || tokens[at + 2].Is("NULL")) return std::nullopt;

@@ -110,8 +110,8 @@ absl::Status StatementRun::CheckAltered(const Schema& before, const Tokens& toke
     const Table* const old = before.Find(name);
     if (!table.is_sharded() || old == nullptr || !Names(tokens, table)) continue;
     if (table.has_id_beside_key() &&
-        !(old->has_id_beside_key() &&
-          schema::IsSameName(old->columns[old->id].name, table.columns[table.id].name))) {
+        !(old->has_id_beside_key() && schema::IsSameName(old->columns[old->rowid_column].name,
+                                                         table.columns[table.rowid_column].name))) {
       return Cannot(Text("give ", table.name, " another id"),
                     "create a new table, and copy the rows");
     }

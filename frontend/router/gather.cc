@@ -65,12 +65,13 @@ std::string_view OperatorOf(int op) {
 // Whether its rowid is the same whatever the shards are. OR and RIGHT JOIN tell rows apart by it,
 // or else by the primary key.
 bool HasTrueRowid(const Table& table) {
-  return !table.rowid.empty() && (!table.is_sharded() || table.id >= 0);
+  return !table.rowid.empty() && (!table.is_sharded() || table.rowid_column >= 0);
 }
 
 std::string ColumnDefinitions(const Table& table) {
-  return absl::StrJoin(table.columns, ", ",
-                       [](std::string* out, const Column& column) { *out += column.Definition(); });
+  return absl::StrJoin(table.columns, ", ", [](std::string* out, const Column& column) {
+    *out += DefinitionOf(column);
+  });
 }
 
 // A virtual table is not told the affinity of the other side. If that is numeric, text that looks
@@ -175,7 +176,7 @@ class RemoteTable : public sqlite3_vtab {
       rows /= term->op[0] == '<' || term->op[0] == '>' ? 3 : is_key ? 1e4 : 100;
     }
     // Where all rows are read anyway, the router sorts them with fewer requests.
-    if (running.context.has_limit && !table.is_virtual && sqlite3_vtab_distinct(info) == 0) {
+    if (running.context.has_limit && !table.is_virtual() && sqlite3_vtab_distinct(info) == 0) {
       for (int i = 0; i < info->nOrderBy; ++i) {
         loop.query.order.push_back(
             {ColumnOf(info->aOrderBy[i].iColumn), info->aOrderBy[i].desc != 0});
@@ -194,7 +195,9 @@ class RemoteTable : public sqlite3_vtab {
 
  private:
   int ColumnOf(int index) const {
-    return index >= 0 ? index : table.id >= 0 ? table.id : static_cast<int>(table.columns.size());
+    return index >= 0                ? index
+           : table.rowid_column >= 0 ? table.rowid_column
+                                     : static_cast<int>(table.columns.size());
   }
 
   // The collation of an IN is not told truly where the statement names one.
@@ -203,7 +206,7 @@ class RemoteTable : public sqlite3_vtab {
     const Column* const column =
         term.column < std::ssize(table.columns) ? &table.columns[term.column] : nullptr;
     term.is_exact =
-        table.is_virtual &&
+        table.is_virtual() &&
         (term.op == "MATCH" || (column != nullptr && column->is_hidden && term.op == "="));
     if (term.op.empty() || (term.op == "MATCH" && !term.is_exact)) return std::nullopt;
     term.is_list = !term.is_exact && sqlite3_vtab_in(info, i, -1) != 0;
@@ -251,7 +254,7 @@ class RemoteCursor : public sqlite3_vtab_cursor {
       AddCondition(term, std::move(values), &query);
     }
     ++loop.requests;
-    if (loop.copy == nullptr && !table_.is_virtual && loop.requests >= kFewRequests &&
+    if (loop.copy == nullptr && !table_.is_virtual() && loop.requests >= kFewRequests &&
         std::has_single_bit(static_cast<uint64_t>(loop.requests))) {
       RETURN_IF_ERROR(CopyIfSmall(loop));
     }

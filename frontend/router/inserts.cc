@@ -26,9 +26,9 @@ constexpr size_t kFewSlots = 256;
 constexpr int64_t kNoRowid = INT64_MIN;
 
 std::string HighestIdSql(const Table& table) {
-  std::string sql = Text("max(0, coalesce((SELECT max(", table.Quoted(table.id), ") FROM ",
-                         table.Path(), "), 0)");
-  if (table.is_autoincrement) {
+  std::string sql = Text("max(0, coalesce((SELECT max(", table.Quoted(table.rowid_column),
+                         ") FROM ", table.Path(), "), 0)");
+  if (table.is_autoincrement()) {
     sql += Text(", coalesce((SELECT max(seq) FROM main.sqlite_sequence WHERE name = ",
                 schema::Quoted(table.name, '\''), "), 0)");
   }
@@ -169,7 +169,7 @@ absl::StatusOr<std::vector<sql::Row>> StatementRun::RowsToInsert(const sql::Stat
   } else {
     ASSIGN_OR_RETURN(source.rows, ReadForWrite(std::move(query), statement));
   }
-  const bool draws_for_zero = parts.id >= 0 && plan.table->is_autoincrement &&
+  const bool draws_for_zero = parts.id >= 0 && plan.table->is_autoincrement() &&
                               statement.mysql.has_value() && !statement.mysql->keeps_zero_id;
   for (sql::Row& row : source.rows) {
     row.resize(parts.columns.size());
@@ -243,7 +243,7 @@ absl::StatusOr<std::set<int64_t>> StatementRun::NumberRows(const Plan& plan,
     highest = std::max(highest, *integer);
   }
   if (table.has_id_beside_key()) RETURN_IF_ERROR(CheckGivenIds(plan, *rows, stored));
-  if (table.is_autoincrement) RETURN_IF_ERROR(RaiseIds(table, highest));
+  if (table.is_autoincrement()) RETURN_IF_ERROR(RaiseIds(table, highest));
   return drawn;
 }
 
@@ -264,7 +264,7 @@ absl::Status StatementRun::CheckGivenIds(const Plan& plan, const std::vector<sql
     if (id <= highest) ids += Text(ids.empty() ? "" : ",", id);
   }
   if (ids.empty()) return absl::OkStatus();
-  const std::string id = table.Quoted(table.id);
+  const std::string id = table.Quoted(table.rowid_column);
   const std::string query =
       Text("SELECT ", id, ", ", table.Quoted(table.key), " FROM ", table.Path(), " WHERE ", id,
            " IN (SELECT value FROM json_each(?))");

@@ -32,18 +32,6 @@ SessionValues& SessionOf(sqlite3_context* context) {
   return *static_cast<SessionValues*>(sqlite3_user_data(context));
 }
 
-int BindValue(sqlite3_stmt* stmt, int index, const sql::Value& value) {
-  if (const auto* i = std::get_if<int64_t>(&value)) return sqlite3_bind_int64(stmt, index, *i);
-  if (const auto* d = std::get_if<double>(&value)) return sqlite3_bind_double(stmt, index, *d);
-  if (const auto* t = std::get_if<std::string>(&value)) {
-    return sqlite3_bind_text64(stmt, index, t->data(), t->size(), SQLITE_TRANSIENT, SQLITE_UTF8);
-  }
-  if (const auto* b = std::get_if<sql::Blob>(&value)) {
-    return sqlite3_bind_blob64(stmt, index, b->bytes.data(), b->bytes.size(), SQLITE_TRANSIENT);
-  }
-  return sqlite3_bind_null(stmt, index);
-}
-
 }  // namespace
 
 const char* Uses::Calls(std::initializer_list<const char*> names) const {
@@ -149,7 +137,7 @@ absl::StatusOr<LocalDb::Prepared> LocalDb::Prepare(const std::string& sql, Uses*
 absl::Status LocalDb::Bind(sqlite3_stmt* stmt, std::span<const sql::Value> values) {
   sqlite3_reset(stmt);
   for (int i = 0; i < std::ssize(values); ++i) {
-    if (BindValue(stmt, i + 1, values[i]) != SQLITE_OK) return LastError();
+    if (sql::BindCopy(stmt, i + 1, values[i]) != SQLITE_OK) return LastError();
   }
   return absl::OkStatus();
 }
@@ -158,10 +146,7 @@ absl::StatusOr<bool> LocalDb::Step(sqlite3_stmt* stmt, sql::Row* row) {
   const int rc = sqlite3_step(stmt);
   if (rc == SQLITE_DONE) return false;
   if (rc != SQLITE_ROW) return LastError();
-  if (row != nullptr) row->resize(sqlite3_column_count(stmt));
-  for (int i = 0; row != nullptr && i < std::ssize(*row); ++i) {
-    (*row)[i] = sql::ValueOfArgument(sqlite3_column_value(stmt, i));
-  }
+  if (row != nullptr) *row = sql::CopyOfRow(stmt);
   return true;
 }
 

@@ -16,6 +16,7 @@
 #include "absl/status/statusor.h"
 #include "frontend/router/prover.h"
 #include "sql/request/value.h"
+#include "sql/sqlite/sqlite_query.h"
 
 namespace sextant::shard {
 
@@ -44,10 +45,7 @@ struct SessionValues {
 
 class LocalDb {
  public:
-  struct Finalize {
-    void operator()(sqlite3_stmt* stmt) const { sqlite3_finalize(stmt); }
-  };
-  using Prepared = std::unique_ptr<sqlite3_stmt, Finalize>;
+  using Prepared = sql::SqliteStatement;
 
   // What does not fit its cache goes to a temporary file.
   static absl::StatusOr<std::unique_ptr<LocalDb>> Open();
@@ -57,6 +55,7 @@ class LocalDb {
 
   sqlite3* db() const { return db_; }
   SessionValues& session() { return session_; }
+  absl::Status LastError() const;
 
   // Of exactly one statement.
   absl::StatusOr<Prepared> Prepare(const std::string& sql, Uses* uses = nullptr);
@@ -75,7 +74,6 @@ class LocalDb {
  private:
   LocalDb() = default;
   void DefineFunctions();
-  absl::Status LastError() const;
   static int Authorize(void* self, int action, const char* a, const char* b, const char* database,
                        const char* within);
 

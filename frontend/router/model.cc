@@ -27,8 +27,9 @@ std::string KeyFirst(const Table& table, UniqueKey key) {
 // Generated columns become ordinary ones, whose values SQLite cannot foresee.
 std::string ModelDefinition(const Table& table) {
   std::string sql = Text("CREATE TABLE ", table.Path(), "(");
-  for (const Column& column : table.columns) sql += column.Definition() + ", ";
-  for (const UniqueKey& key : table.uniques) {
+  for (const Column& column : table.columns) sql += DefinitionOf(column) + ", ";
+  for (const UniqueKey& key : table.indexes) {
+    if (!key.is_unique || key.is_primary) continue;
     const auto is_expression = [](const UniqueKey::Part& part) { return part.column < 0; };
     if (key.is_partial || std::ranges::any_of(key.parts, is_expression)) continue;
     sql += Text("UNIQUE(", KeyFirst(table, key), "), ");

@@ -62,14 +62,14 @@ class Planner {
       if (name.starts_with("sqlite_") || name.starts_with("pragma_")) inner_table_ = name;
       if (!is_sharded || (!within.empty() && action != SQLITE_READ)) continue;  // see CheckRules
       int index = table->Find(column);
-      if (index < 0 && column == "rowid") index = table->id;
+      if (index < 0 && column == "rowid") index = table->rowid_column;
       if (index < 0 && !column.empty()) {
         return Cannot(Text("use the rowid of ", table->name),
                       "use its primary key, or a subquery in place of a join");
       }
       if (action != SQLITE_UPDATE) continue;
       plan_.sets_key |= index == table->key;
-      plan_.sets_id |= index == table->id && table->has_id_beside_key();
+      plan_.sets_id |= index == table->rowid_column && table->has_id_beside_key();
     }
     return absl::OkStatus();
   }
@@ -254,18 +254,18 @@ class Planner {
     for (int i = 0; i < std::ssize(names); ++i) {
       const int column = table.Find(names[i]);
       if (column < 0) return Cannot(Text("use the rowid of ", table.name), "use its primary key");
-      int* const place = column == table.id    ? &parts.id
-                         : column == table.key ? &parts.key
-                                               : nullptr;
+      int* const place = column == table.rowid_column ? &parts.id
+                         : column == table.key        ? &parts.key
+                                                      : nullptr;
       if (place != nullptr && std::exchange(*place, i) >= 0) {
         return Cannot(Text("insert ", names[i], " twice into a row"), "name it once");
       }
     }
-    if (table.id >= 0 && parts.id < 0) {
+    if (table.rowid_column >= 0 && parts.id < 0) {
       parts.id = static_cast<int>(parts.columns.size());
-      parts.columns.push_back(table.Quoted(table.id));
+      parts.columns.push_back(table.Quoted(table.rowid_column));
     }
-    if (table.key == table.id) parts.key = parts.id;
+    if (table.key == table.rowid_column) parts.key = parts.id;
     if (parts.key >= 0) return absl::OkStatus();
     return Cannot(Text("insert into ", table.name, " without its shard key"),
                   Text("give a value for ", table.columns[table.key].name));

@@ -21,8 +21,8 @@ absl::Status CheckShardedTable(const Table& table) {
   const auto refuse = [&](const std::string& why) {
     return Cannot(Text("shard ", table.name, " by ", key.name), why);
   };
-  if (table.is_virtual) return refuse("a virtual table is always copied");
-  if (key.is_generated || key.affinity == "REAL") {
+  if (table.is_virtual()) return refuse("a virtual table is always copied");
+  if (key.is_generated || key.affinity == sql::Affinity::kReal) {
     return refuse("choose a column that is neither generated nor REAL");
   }
   if (!std::all_of(table.columns.begin(), table.columns.begin() + table.key,
@@ -30,16 +30,18 @@ absl::Status CheckShardedTable(const Table& table) {
     return refuse("define the key before the VIRTUAL columns");
   }
   if (table.primary_key.parts.empty()) return refuse("give the table a primary key");
-  for (const auto& [column, collation] : table.primary_key.parts) {
-    if (column == table.key || column == table.id || table.columns[column].is_not_null) continue;
+  for (const UniqueKey::Part& part : table.primary_key.parts) {
+    const int column = part.column;
+    if (column == table.key || column == table.rowid_column || table.columns[column].is_not_null)
+      continue;
     return refuse(Text("declare ", table.columns[column].name, " of the primary key NOT NULL"));
   }
-  if (!table.primary_key.Has(table.key) && !table.is_autoincrement) {
+  if (!table.primary_key.Has(table.key) && !table.is_autoincrement()) {
     return refuse("add the key to the primary key, or make that an AUTOINCREMENT id");
   }
-  for (const UniqueKey& unique : table.uniques) {
-    if (unique.Has(table.key)) continue;
-    return refuse(Text("no shard could check the unique index ", unique.name,
+  for (const UniqueKey& index : table.indexes) {
+    if (!index.is_unique || index.is_primary || index.Has(table.key)) continue;
+    return refuse(Text("no shard could check the unique index ", index.name,
                        " by itself; add the key to it"));
   }
   return absl::OkStatus();
@@ -64,7 +66,7 @@ absl::Status CheckForeignKey(const Schema& schema, const ForeignKey& key) {
     pairs_keys |= is_pair;
     const bool changes =
         resets(key.on_delete) || resets(key.on_update) || (key.on_update == "CASCADE" && !is_pair);
-    if (child.is_sharded() && (from == child.key || from == child.id) && changes) {
+    if (child.is_sharded() && (from == child.key || from == child.rowid_column) && changes) {
       return refuse("its action would change a shard key or an id; remove the action");
     }
   }
@@ -76,10 +78,11 @@ absl::Status CheckForeignKey(const Schema& schema, const ForeignKey& key) {
 std::vector<std::string> FiringStatements(LocalDb& plain, const std::string& name) {
   const std::string table = schema::Quoted(name);
   std::string assignments;
-  // A view without its tables has no columns.
-  const auto columns = plain.Query(Text("PRAGMA table_info(", table, ")"));
-  for (const sql::Row& row : columns.value_or(std::vector<sql::Row>())) {
-    const std::string column = schema::Quoted(sql::ToText(row[1]));
+  std::vector<Column> columns;
+  sql::DescribeColumns(plain.db(), "main", name, &columns);  // a view without its tables has none
+  for (const Column& described : columns) {
+    if (!described.is_plain()) continue;
+    const std::string column = schema::Quoted(described.name);
     assignments += Text(assignments.empty() ? "" : ", ", column, " = ", column);
   }
   std::vector<std::string> statements = {Text("INSERT INTO ", table, " DEFAULT VALUES"),
@@ -105,7 +108,7 @@ std::string FaultOfTrigger(const Schema& schema, const Model& model, const Table
     if (written == nullptr || !written->is_sharded())
       return Text("it writes the copied table ", access.table);
     const bool sets_id =
-        access.action == SQLITE_INSERT || written->Find(access.column) == written->id;
+        access.action == SQLITE_INSERT || written->Find(access.column) == written->rowid_column;
     if (written->has_id_beside_key() && sets_id) return Text("it makes ids of ", written->name);
   }
   const int old_key = table.key + 1;

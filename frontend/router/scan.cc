@@ -74,7 +74,7 @@ Scan::Scan(const Schema& schema, ScanQuery query, const std::vector<ShardNumber>
   if (table.rowid.empty()) {
     identity_ = table.primary_key.parts;
     for (const UniqueKey::Part& part : identity_) query_.wanted[part.column] = true;
-  } else if (!table.is_virtual) {
+  } else if (!table.is_virtual()) {
     identity_ = {{static_cast<int>(table.columns.size()), "binary"}};
   }
   for (const ShardNumber shard : shards)
@@ -92,7 +92,7 @@ sql::Statement Scan::NextPage(const Stream& stream) const {
   std::string names;
   std::string last;
   std::string order = query_.OrderSql();
-  for (const auto& [column, collation] : identity_) {
+  for (const auto& [column, collation, is_stored_descending] : identity_) {
     const std::string collate = query_.table->rowid.empty() ? " COLLATE " + collation : "";
     names += Text(names.empty() ? "" : ", ", query_.NameOf(column));
     last += Text(last.empty() ? "?" : ", ?", collate);

@@ -10,7 +10,7 @@
 #include "common/base/text.h"
 #include "frontend/router/tokens.h"
 #include "sql/schema/catalog.h"
-#include "sql/schema/table.h"
+#include "sql/schema/sql_reader.h"
 #include "sql/shard/slot.h"
 
 namespace sextant::shard {
@@ -18,65 +18,11 @@ namespace {
 
 using schema::Lower;
 
-int64_t IntegerAt(const sql::Row& row, size_t column) { return std::get<int64_t>(row[column]); }
-
-std::string AffinityOf(std::string_view declared, bool is_strict) {
-  const std::string type = Lower(declared);
-  const auto has = [&](const char* part) { return type.find(part) != std::string::npos; };
-  if (has("int")) return "INTEGER";
-  if (has("char") || has("clob") || has("text")) return "TEXT";
-  if (has("blob") || type.empty() || (is_strict && type == "any")) return "BLOB";
-  return has("real") || has("floa") || has("doub") ? "REAL" : "NUMERIC";
-}
-
-absl::Status ReadColumns(LocalDb& plain, bool is_strict, Table* table) {
-  ASSIGN_OR_RETURN(const auto rows,
-                   plain.Query(Text("PRAGMA table_xinfo(", schema::Quoted(table->name), ")")));
-  for (const sql::Row& row : rows) {
-    const int64_t hidden = IntegerAt(row, 6);
-    Column column{.name = sql::ToText(row[1]),
-                  .affinity = AffinityOf(sql::ToText(row[2]), is_strict),
-                  .is_not_null = IntegerAt(row, 3) != 0,
-                  .is_generated = hidden >= 2,
-                  .is_stored = hidden != 2,
-                  .is_hidden = hidden == 1};
-    const char* collation = nullptr;
-    int is_autoincrement = 0;
-    sqlite3_table_column_metadata(plain.db(), "main", table->name.c_str(), column.name.c_str(),
-                                  nullptr, &collation, nullptr, nullptr, &is_autoincrement);
-    column.collation = Lower(collation != nullptr ? collation : "binary");
-    table->is_autoincrement |= is_autoincrement != 0;
-    if (IntegerAt(row, 5) != 0) table->id = static_cast<int>(table->columns.size());
-    table->columns.push_back(std::move(column));
-  }
-  return absl::OkStatus();
-}
-
-// A primary key without an index is the rowid.
-absl::Status ReadUniqueKeys(LocalDb& plain, Table* table) {
-  ASSIGN_OR_RETURN(const auto indexes,
-                   plain.Query(Text("PRAGMA index_list(", schema::Quoted(table->name), ")")));
-  for (const sql::Row& index : indexes) {
-    if (IntegerAt(index, 2) == 0) continue;
-    UniqueKey key{.name = sql::ToText(index[1]), .is_partial = IntegerAt(index, 4) != 0};
-    ASSIGN_OR_RETURN(const auto parts,
-                     plain.Query(Text("PRAGMA index_xinfo(", schema::Quoted(key.name), ")")));
-    for (const sql::Row& part : parts) {
-      if (IntegerAt(part, 5) == 0) break;
-      key.parts.push_back({static_cast<int>(IntegerAt(part, 1)), Lower(sql::ToText(part[4]))});
-    }
-    (sql::ToText(index[3]) == "pk" ? table->primary_key : table->uniques.emplace_back()) = key;
-  }
-  if (table->is_virtual || !table->primary_key.parts.empty()) table->id = -1;
-  if (table->id >= 0) table->primary_key.parts = {{table->id, table->columns[table->id].collation}};
-  return absl::OkStatus();
-}
-
 absl::Status ReadForeignKeys(LocalDb& plain, const std::string& child, Schema* schema) {
   ASSIGN_OR_RETURN(const auto rows,
                    plain.Query(Text("PRAGMA foreign_key_list(", schema::Quoted(child), ")")));
   for (const sql::Row& row : rows) {
-    if (IntegerAt(row, 1) == 0) {
+    if (std::get<int64_t>(row[1]) == 0) {
       schema->foreign_keys.push_back({.child = child,
                                       .parent = sql::ToText(row[2]),
                                       .on_update = sql::ToText(row[5]),
@@ -133,18 +79,9 @@ absl::Status AddCatalogTables(LocalDb& plain) {
 
 }  // namespace
 
-std::string Column::Definition() const {
-  return Text(schema::Quoted(name), " ", affinity, is_hidden ? " HIDDEN" : "", " COLLATE ",
-              schema::Quoted(collation));
-}
-
-bool UniqueKey::Has(int column) const {
-  return std::ranges::find(parts, column, &Part::column) != parts.end();
-}
-
-int Table::Find(std::string_view column) const {
-  const auto found = schema::FindNamed(columns, column);
-  return found != columns.end() ? static_cast<int>(found - columns.begin()) : -1;
+std::string DefinitionOf(const Column& column) {
+  return Text(schema::Quoted(column.name), " ", TypeWith(column.affinity),
+              column.is_hidden ? " HIDDEN" : "", " COLLATE ", schema::Quoted(column.collation));
 }
 
 std::string Table::Path() const { return "main." + schema::Quoted(name); }
@@ -174,22 +111,25 @@ std::string Schema::OwnRows(const Table& table, ShardNumber shard) const {
 }
 
 absl::Status DescribeTables(LocalDb& plain, Schema* schema) {
-  ASSIGN_OR_RETURN(const auto listed, plain.Query("PRAGMA main.table_list"));
-  for (const sql::Row& row : listed) {
-    Table table{.name = sql::ToText(row[1]), .is_virtual = sql::ToText(row[2]) == "virtual"};
+  std::vector<sql::TableDescription> described;
+  if (sql::DescribeTables(plain.db(), &described) != SQLITE_OK) return plain.LastError();
+  for (sql::TableDescription& description : described) {
+    Table table{std::move(description)};
     const std::string name = Lower(table.name);
-    if (sql::ToText(row[2]) == "view" || name.starts_with("sqlite_")) continue;
-    RETURN_IF_ERROR(ReadColumns(plain, /*is_strict=*/IntegerAt(row, 5) != 0, &table));
-    RETURN_IF_ERROR(ReadUniqueKeys(plain, &table));
+    if (table.kind == Table::Kind::kView || name.starts_with("sqlite_")) continue;
+    if (const UniqueKey* const index = table.primary_index()) table.primary_key = *index;
+    if (const int id = table.rowid_column; id >= 0) {
+      table.primary_key.parts = {{id, table.columns[id].collation}};
+    }
     RETURN_IF_ERROR(ReadForeignKeys(plain, table.name, schema));
     for (const char* rowid : {"oid", "rowid", "_rowid_"}) {
-      if (IntegerAt(row, 4) == 0 && table.Find(rowid) < 0) table.rowid = rowid;
+      if (table.has_rowid && table.Find(rowid) < 0) table.rowid = rowid;
     }
     if (const auto key = schema->map.keys.find(name); key != schema->map.keys.end()) {
       table.key = table.Find(key->second);
     }
     // No shard has real rows to page through there.
-    table.is_virtual |= name.starts_with("information_schema.");
+    if (name.starts_with("information_schema.")) table.kind = Table::Kind::kVirtual;
     schema->tables[name] = std::move(table);
   }
   FindReach(schema);

@@ -14,54 +14,33 @@
 #include "sql/request/database_settings.h"
 #include "sql/shard/guard.h"
 #include "sql/shard/shard_map.h"
+#include "sql/sqlite/describe_table.h"
 
 namespace sextant::shard {
 
-struct Column {
-  std::string name;
-  std::string affinity;  // INTEGER, NUMERIC, REAL, TEXT or BLOB
-  std::string collation;
-  bool is_not_null = false;
-  bool is_generated = false;
-  bool is_stored = true;
-  bool is_hidden = false;  // of a virtual table
+using Column = sql::ColumnDescription;
+using UniqueKey = sql::IndexDescription;
 
-  bool is_numeric() const { return affinity != "TEXT" && affinity != "BLOB"; }
-  // Its name, affinity and collation, for CREATE TABLE.
-  std::string Definition() const;
-};
+// Its name, affinity and collation, for CREATE TABLE.
+std::string DefinitionOf(const Column& column);
 
-struct UniqueKey {
-  struct Part {
-    int column = 0;  // negative: an expression
-    std::string collation;
-  };
-  std::string name;
-  std::vector<Part> parts;
-  bool is_partial = false;
-
-  bool Has(int column) const;
-};
-
-struct Table {
-  std::string name;
-  std::vector<Column> columns;
-  UniqueKey primary_key;           // without parts: there is none
-  std::vector<UniqueKey> uniques;  // the others
-  int key = -1;                    // the column of the shard key; -1: the table is copied
-  int id = -1;                     // the column that is the rowid
-  std::string rowid;               // a name for the rowid; empty: there is none
-  bool is_autoincrement = false;
-  bool is_virtual = false;
+struct Table : sql::TableDescription {
+  UniqueKey primary_key;  // also if it is the rowid; without parts: there is none
+  int key = -1;           // the column of the shard key; -1: the table is copied
+  std::string rowid;      // a name for the rowid; empty: there is none
   // The sharded tables that a write to this one may change, through triggers and foreign keys too.
   std::vector<Orders::ShardedTable> reach;
 
   bool is_sharded() const { return key >= 0; }
   // Only the way in which ids are drawn keeps them unique across shards.
-  bool has_id_beside_key() const { return is_sharded() && id >= 0 && id != key; }
-  Orders::ShardedTable ForOrders() const { return {name, key, key == id}; }
-  // -1: there is none.
-  int Find(std::string_view column) const;
+  bool has_id_beside_key() const {
+    return is_sharded() && rowid_column >= 0 && rowid_column != key;
+  }
+  bool is_virtual() const { return kind == Kind::kVirtual; }
+  bool is_autoincrement() const {
+    return rowid_column >= 0 && columns[rowid_column].is_autoincrement;
+  }
+  Orders::ShardedTable ForOrders() const { return {name, key, key == rowid_column}; }
   std::string Path() const;  // for SQL
   std::string Quoted(int column) const;
   // The column, with the collation that the key gives it.

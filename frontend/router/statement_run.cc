@@ -53,7 +53,7 @@ void AddSourceIfNeeded(const Schema& schema, sql::Statement* statement) {
   const auto affinity_of = [&](const std::string& name, const std::string& column) {
     const Table* const table = schema.Find(name);
     const int at = table != nullptr ? table->Find(column) : -1;
-    return at >= 0 ? std::string_view(table->columns[at].affinity) : std::string_view();
+    return at >= 0 ? std::string_view(TypeWith(table->columns[at].affinity)) : std::string_view();
   };
   if (mysql::ComparesIntegerWithOtherType(statement->sql, affinity_of))
     statement->mysql->source = statement->sql;

@@ -11,10 +11,11 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "sql/request/value.h"
+#include "sql/sqlite/affinity.h"
 
 namespace sextant::changes {
 
-enum class Affinity : uint8_t { kBlob, kText, kNumeric, kInteger, kReal };
+using Affinity = sql::Affinity;
 
 struct Column {
   std::string name;

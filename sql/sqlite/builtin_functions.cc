@@ -52,19 +52,19 @@ SqliteStatement Builtins::Run(sqlite3_context* context, const std::string& sql, 
                               sqlite3_value** values) {
   constexpr int kFlags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_MEMORY |
                          SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_PRIVATECACHE;
-  if (db_ == nullptr && sqlite3_open_v2(":memory:", &db_, kFlags, VfsOf(context)) != SQLITE_OK) {
-    sqlite3_close(std::exchange(db_, nullptr));
+  if (db_ == nullptr && OpenSqlite(":memory:", kFlags, &db_, VfsOf(context)) != SQLITE_OK) {
+    db_.reset();
     sqlite3_result_error_nomem(context);
     return nullptr;
   }
   sqlite3_stmt* prepared = nullptr;
-  int code = sqlite3_prepare_v2(db_, sql.c_str(), -1, &prepared, nullptr);
+  int code = sqlite3_prepare_v2(db_.get(), sql.c_str(), -1, &prepared, nullptr);
   SqliteStatement statement(prepared);
   for (int i = 0; i < count && code == SQLITE_OK; ++i) {
     code = sqlite3_bind_value(prepared, i + 1, values[i]);
   }
   if (code == SQLITE_OK && sqlite3_step(prepared) == SQLITE_ROW) return statement;
-  sqlite3_result_error(context, sqlite3_errmsg(db_), -1);
+  sqlite3_result_error(context, sqlite3_errmsg(db_.get()), -1);
   return nullptr;
 }
 

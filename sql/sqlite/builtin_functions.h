@@ -11,23 +11,15 @@
 #include <memory>
 #include <string>
 
+#include "sql/sqlite/sqlite_query.h"
+
 namespace sextant::sql {
 
 // By which SQLite's JSON functions tell JSON from other text.
 inline constexpr unsigned kJsonSubtype = 'J';
 
-struct FinalizeStatement {
-  void operator()(sqlite3_stmt* statement) const { sqlite3_finalize(statement); }
-};
-using SqliteStatement = std::unique_ptr<sqlite3_stmt, FinalizeStatement>;
-
 class Builtins {
  public:
-  Builtins() = default;
-  ~Builtins() { sqlite3_close(db_); }
-  Builtins(const Builtins&) = delete;
-  Builtins& operator=(const Builtins&) = delete;
-
   // Those of the function that is called.
   static Builtins& Of(sqlite3_context* context);
 
@@ -39,7 +31,7 @@ class Builtins {
                        sqlite3_value** values);
 
  private:
-  sqlite3* db_ = nullptr;  // opened when it is needed first
+  SqliteDatabase db_;  // opened when it is needed first
 };
 
 // The user data of each function that may ask them.

@@ -8,7 +8,8 @@
 
 #include "common/base/text.h"
 #include "sql/schema/sql_reader.h"
-#include "sql/sqlite/builtin_functions.h"
+#include "sql/sqlite/describe_table.h"
+#include "sql/sqlite/sqlite_query.h"
 
 namespace sextant::sql {
 namespace {
@@ -22,12 +23,6 @@ bool IsMissing(const sqlite3_value* value) {
          sqlite3_libversion_number() < kFirstWithDefaults;
 }
 
-SqliteStatement Prepare(sqlite3* db, const std::string& sql) {
-  sqlite3_stmt* stmt = nullptr;
-  sqlite3_prepare_v2(db, sql.c_str(), -1, &stmt, nullptr);
-  return SqliteStatement(stmt);
-}
-
 struct Layout {
   std::vector<std::string> fields;  // the names of the columns, as the hook numbers them
   std::string rowid_name;           // empty: the primary key finds a row
@@ -36,21 +31,16 @@ struct Layout {
 
 // The hook leaves the VIRTUAL columns of a table with rowids out.
 Layout ReadLayout(sqlite3* db, const OldValues::HookedRow& row) {
-  constexpr int kName = 1, kPlaceInKey = 5, kHidden = 6, kVirtual = 2;
   std::vector<std::string_view> rowid_names = {"rowid", "_rowid_", "oid"};
   std::vector<std::string> stored;
   Layout layout;
-  const SqliteStatement columns =
-      Prepare(db, Text("PRAGMA ", Quoted(row.database), ".table_xinfo(", Quoted(row.table), ")"));
-  while (columns != nullptr && sqlite3_step(columns.get()) == SQLITE_ROW) {
-    const auto* const name =
-        reinterpret_cast<const char*>(sqlite3_column_text(columns.get(), kName));
-    if (name == nullptr) return {};
-    if (sqlite3_column_int(columns.get(), kPlaceInKey) > 0)
-      layout.key.push_back(static_cast<int>(layout.fields.size()));
-    if (sqlite3_column_int(columns.get(), kHidden) != kVirtual) stored.emplace_back(name);
-    layout.fields.emplace_back(name);
-    std::erase_if(rowid_names, [name](auto one) { return schema::IsSameName(one, name); });
+  std::vector<ColumnDescription> columns;
+  if (DescribeColumns(db, row.database, row.table, &columns) != SQLITE_OK) return {};
+  for (const ColumnDescription& column : columns) {
+    if (column.place_in_key > 0) layout.key.push_back(static_cast<int>(layout.fields.size()));
+    if (column.is_stored) stored.push_back(column.name);
+    layout.fields.push_back(column.name);
+    std::erase_if(rowid_names, [&](auto one) { return schema::IsSameName(one, column.name); });
   }
   if (rowid_names.empty()) return layout;
   const std::string rowid(rowid_names[0]);
@@ -70,17 +60,16 @@ sqlite3_value* SelectField(sqlite3* db, const OldValues::HookedRow& row, int fie
     where += Text(where.empty() ? "" : " AND ", name, " = ?", part + 1, " AND ", name, " = ?",
                   part + 1, " COLLATE BINARY");
   }
-  const SqliteStatement query =
-      Prepare(db, Text("SELECT ", Quoted(layout.fields[field]), " FROM ", Quoted(row.database), ".",
-                       Quoted(row.table), " NOT INDEXED WHERE ", where));
-  if (query == nullptr) return nullptr;
+  SqliteQuery query(
+      db, Text("SELECT ", Quoted(layout.fields[field]), " FROM ", Quoted(row.database), ".",
+               Quoted(row.table), " NOT INDEXED WHERE ", where));
+  if (query.code() != SQLITE_OK) return nullptr;
   for (const int part : layout.key) {
     sqlite3_value* value = nullptr;
     if (sqlite3_preupdate_old(db, part, &value) != SQLITE_OK) return nullptr;
-    sqlite3_bind_value(query.get(), part + 1, value);
+    sqlite3_bind_value(query.statement(), part + 1, value);
   }
-  if (sqlite3_step(query.get()) != SQLITE_ROW) return nullptr;
-  return sqlite3_value_dup(sqlite3_column_value(query.get(), 0));
+  return query.Next() ? sqlite3_value_dup(sqlite3_column_value(query.statement(), 0)) : nullptr;
 }
 
 }  // namespace

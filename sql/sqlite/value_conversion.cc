@@ -31,4 +31,26 @@ void SetFunctionResult(sqlite3_context* context, const Value& value) {
   }
 }
 
+int BindCopy(sqlite3_stmt* statement, int index, const Value& value) {
+  if (const auto* i = std::get_if<int64_t>(&value)) return sqlite3_bind_int64(statement, index, *i);
+  if (const auto* d = std::get_if<double>(&value)) return sqlite3_bind_double(statement, index, *d);
+  if (const auto* t = std::get_if<std::string>(&value)) {
+    return sqlite3_bind_text64(statement, index, t->data(), t->size(), SQLITE_TRANSIENT,
+                               SQLITE_UTF8);
+  }
+  if (const auto* b = std::get_if<Blob>(&value)) {
+    return sqlite3_bind_blob64(statement, index, b->bytes.data(), b->bytes.size(),
+                               SQLITE_TRANSIENT);
+  }
+  return sqlite3_bind_null(statement, index);
+}
+
+Row CopyOfRow(sqlite3_stmt* statement) {
+  Row row(sqlite3_column_count(statement));
+  for (int i = 0; i < std::ssize(row); ++i) {
+    row[i] = ValueOfArgument(sqlite3_column_value(statement, i));
+  }
+  return row;
+}
+
 }  // namespace sextant::sql

@@ -1,4 +1,4 @@
-// Converts between Value and the arguments and results of SQL functions.
+// Converts between Value and the arguments and results of SQLite's functions and statements.
 #pragma once
 
 #include <sqlite3.h>
@@ -11,5 +11,11 @@ namespace sextant::sql {
 Value ValueOfArgument(sqlite3_value* value);
 
 void SetFunctionResult(sqlite3_context* context, const Value& value);
+
+// Returns a SQLite code.
+int BindCopy(sqlite3_stmt* statement, int index, const Value& value);
+
+// The row that the statement is on.
+Row CopyOfRow(sqlite3_stmt* statement);
 
 }  // namespace sextant::sql

@@ -13,6 +13,7 @@
 #include "client/session.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "sql/sqlite/sqlite_query.h"
 
 namespace sextant::fault {
 namespace {
@@ -21,33 +22,25 @@ constexpr char kSelectLists[] = "SELECT k, v FROM lists";
 
 using TextRows = std::vector<std::vector<std::string>>;
 
-// Parameters that `sql` has are bound to 0 and the largest key.
-absl::StatusOr<TextRows> Select(sqlite3* database, const std::string& sql) {
-  sqlite3_stmt* prepared = nullptr;
-  int code = sqlite3_prepare_v2(database, sql.c_str(), -1, &prepared, nullptr);
-  const std::unique_ptr<sqlite3_stmt, int (*)(sqlite3_stmt*)> statement(prepared, sqlite3_finalize);
+// Parameters that `text` has are bound to 0 and the largest key.
+absl::StatusOr<TextRows> Select(sqlite3* database, const std::string& text) {
+  sql::SqliteQuery query(database, text, {int64_t{0}, INT64_MAX});
   TextRows rows;
-  if (code == SQLITE_OK) {
-    sqlite3_bind_int64(prepared, 1, 0);
-    sqlite3_bind_int64(prepared, 2, INT64_MAX);
-    while ((code = sqlite3_step(prepared)) == SQLITE_ROW) {
-      std::vector<std::string>& row = rows.emplace_back();
-      for (int i = 0; i < sqlite3_column_count(prepared); ++i) {
-        const auto* const text = reinterpret_cast<const char*>(sqlite3_column_text(prepared, i));
-        row.emplace_back(text != nullptr ? text : "");
-      }
-    }
+  while (query.Next()) {
+    std::vector<std::string>& row = rows.emplace_back();
+    for (int i = 0; i < sqlite3_column_count(query.statement()); ++i)
+      row.push_back(query.TextAt(i));
   }
-  if (code == SQLITE_DONE) return rows;
+  if (query.code() == SQLITE_OK) return rows;
   return absl::DataLossError(
       Text(sqlite3_db_filename(database, "main"), ": ", sqlite3_errmsg(database)));
 }
 
 // The lists of a file that passes SQLite's check, and has whole registers and the bank's total.
 absl::StatusOr<Lists> ListsOfFile(const std::string& path) {
-  sqlite3* opened = nullptr;
-  const int code = sqlite3_open_v2(path.c_str(), &opened, SQLITE_OPEN_READONLY, nullptr);
-  const std::unique_ptr<sqlite3, int (*)(sqlite3*)> database(opened, sqlite3_close);
+  sql::SqliteDatabase database;
+  const int code = sql::OpenSqlite(path, SQLITE_OPEN_READONLY, &database);
+  sqlite3* const opened = database.get();
   if (code != SQLITE_OK) return absl::DataLossError(Text(path, ": ", sqlite3_errstr(code)));
   ASSIGN_OR_RETURN(const TextRows check, Select(opened, "PRAGMA integrity_check(1)"));
   if (check != TextRows{{"ok"}}) return absl::DataLossError(Text(path, ": ", check.at(0).at(0)));
