@@ -107,6 +107,7 @@ absl::Status ShardEngine::LookForPrepare(Lock& lock) {
 }
 
 absl::Status ShardEngine::AskHome(Lock& lock) {
+  SEXTANT_CHECK(commit_.volume == volume_id()) << "a copy asks the home of its original";
   const shard::Promise promise = commit_.promise;
   const shard::ShardNumber own = commit_.shard;
   const uint64_t home_volume = commit_.home_volume;
@@ -126,6 +127,9 @@ absl::Status ShardEngine::AskHome(Lock& lock) {
 
 absl::Status ShardEngine::AppendVerdict(Lock& lock) {
   if (is_appending_ || is_stopped_) return absl::OkStatus();
+  SEXTANT_CHECK(participant_.verdict().has_value() &&
+                participant_.promise()->id == commit_.promise.id)
+      << "the verdict is not that of the stored changes";
   is_appending_ = true;
   const std::vector<page::PageChange> none;
   const std::vector<page::PageChange>& changes = *participant_.verdict() ? commit_.changes : none;
@@ -160,6 +164,7 @@ absl::StatusOr<Lsn> ShardEngine::Prepare(
   has_prepared_ = true;
   commit.volume = volume_id_;
   Lock lock(mutex_);
+  SEXTANT_CHECK(!is_appending_) << "two appends under one ticket";
   participant_.NotePrepare(commit.promise, volume_.head());
   commit_ = commit;
   prepared_at_ = run::Now();

@@ -3,13 +3,24 @@
 
 #include <algorithm>
 
+#include "common/base/check.h"
+
 namespace sextant::shard {
+namespace {
 
 // A prepared shard keeps its ticket while it waits for its home's, so the home must be the highest.
+ShardNumber HomeAmong(const std::set<ShardNumber>& shards) {
+  SEXTANT_CHECK(!shards.empty()) << "a commit without shards";
+  return *shards.rbegin();
+}
+
+}  // namespace
+
 // A shard that was only read prepares too, because a failover would otherwise free its ticket.
 Coordinator::Coordinator(CommitId id, const std::set<ShardNumber>& shards,
                          const std::set<ShardNumber>& writers)
-    : promise_{id, *shards.rbegin()}, has_written_(!writers.empty()) {
+    : promise_{id, HomeAmong(shards)}, has_written_(!writers.empty()) {
+  SEXTANT_CHECK(std::ranges::includes(shards, writers)) << "a written shard is left out";
   for (const ShardNumber shard : shards) {
     if (shard != promise_.home) others_.push_back(shard);
   }
@@ -31,14 +42,17 @@ std::vector<Step> Coordinator::Next(const std::vector<Answer>& answers) {
       return commits;
     }
     case Phase::kCommitting:
+      SEXTANT_CHECK(answers.size() == others_.size() + 1);
       phase_ = Phase::kOver;
       if (are_done || has_written_) result_ = answers.back().result;
       return {};
     case Phase::kPreparing:
+      SEXTANT_CHECK(answers.size() == others_.size()) << "a decision before all prepares";
       if (!are_done) return Abort();
       phase_ = Phase::kDeciding;
       return {{Step::kDecide, promise_.home, promise_, others_}};
     case Phase::kDeciding:
+      SEXTANT_CHECK(answers.size() == 1);
       phase_ = Phase::kOver;
       result_ = answers[0].result;
       if (result_ == Answer::kUnknown) return {};

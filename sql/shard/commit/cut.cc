@@ -3,9 +3,13 @@
 
 #include <algorithm>
 
+#include "common/base/check.h"
+
 namespace sextant::shard {
 
 std::vector<Step> Cut::Next(const std::vector<Answer>& answers) {
+  SEXTANT_CHECK(answers.size() == sent_.size()) << "a step has not one answer";
+  SEXTANT_CHECK(lsns_.empty()) << "the cut is taken already";
   sent_ = Plan(answers);
   return sent_;
 }

@@ -3,14 +3,18 @@
 
 #include <algorithm>
 
+#include "common/base/check.h"
+
 namespace sextant::shard {
 
 void LockOrder::JoinConcurrent(ShardNumber shard) {
+  SEXTANT_CHECK(held_.empty()) << "a concurrent transaction has used a second shard";
   joined_.insert(shard);
   may_hold_.insert(shard);
 }
 
 std::vector<Step> LockOrder::Next(const std::vector<Answer>& answers) {
+  SEXTANT_CHECK(answers.size() == sent_.size()) << "a step has not one answer";
   bool goes_on = true;
   for (size_t i = 0; i < answers.size(); ++i) goes_on &= Take(sent_[i], answers[i]);
   sent_ = goes_on ? Plan() : std::vector<Step>();

@@ -8,6 +8,7 @@
 namespace sextant::shard {
 
 void Participant::Open(std::optional<Promise> found, Lsn head) {
+  SEXTANT_CHECK(!is_open_) << "the volume is opened twice";
   is_open_ = true;
   if (found.has_value()) prepares_.push_back({*found, head, std::nullopt});
 }
@@ -18,6 +19,7 @@ void Participant::NotePrepare(Promise promise, Lsn head) {
 }
 
 void Participant::Withdraw() {
+  SEXTANT_CHECK(promise().has_value()) << "no prepare is under way";
   prepares_.pop_back();
   verdict_.reset();
 }
@@ -30,6 +32,7 @@ void Participant::Learn(CommitId id, bool is_committed) {
 
 void Participant::NoteFinished(Lsn lsn, Lsn vdl) {
   SEXTANT_CHECK(verdict_.has_value()) << "an outcome without a verdict";
+  SEXTANT_CHECK(lsn >= prepares_.back().lsn) << "an outcome before its prepare";
   verdict_.reset();
   prepares_.back().outcome = lsn;
   read_floor_ = lsn;
