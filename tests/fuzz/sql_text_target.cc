@@ -2,15 +2,17 @@
 //
 // The input is read twice. As text, it must split into tokens without a gap. As a list of choices,
 // it builds a script: SQLite and we must agree on where statements end (sqlite3_complete, the tail
-// of a prepare), on which of them write (sqlite3_stmt_readonly) and on which commit (the commit
-// hook).
+// of a prepare), on which of them write (sqlite3_stmt_readonly), on the table that they
+// write (the authorizer) and on which commit (the commit hook).
 #include <sqlite3.h>
 
 #include <algorithm>
+#include <array>
 #include <iterator>
 #include <string>
 #include <string_view>
 
+#include "absl/strings/ascii.h"
 #include "common/base/check.h"
 #include "common/base/utf8.h"
 #include "sql/text/lexer.h"
@@ -53,7 +55,11 @@ constexpr std::string_view kStatements[] = {
     "PRAGMA~user_version~;",
     "PRAGMA~table_info~(~t~)~;",
     "ANALYZE~;",
-    "~;"};
+    "~;",
+    "UPDATE~OR~REPLACE~MAIN~.~'T'~AS~x~SET~a~=~1~FROM~`o\"r`~;",
+    "INSERT~OR~IGNORE~INTO~\"O\"\"r\"~(~a~)~SELECT~a~FROM~t~;",
+    "WITH~t~AS~(~SELECT~1~FROM~main~.~t~)~DELETE~FROM~[temp]~.~replace~WHERE~a~IN~t~;",
+    "REPLACE~INTO~replace~DEFAULT~VALUES~;"};
 constexpr std::string_view kFragments[] = {"'",    "\"",      "`",       "[",   "]",  "/*",
                                            "*/",   "--",      "(",       ")",   "-",  "CREATE",
                                            "TEMP", "TRIGGER", "EXPLAIN", "END", "TO", "WITH"};
@@ -111,11 +117,38 @@ void CheckCompleteness(const std::string& text) {
   SEXTANT_CHECK(is_complete == (sqlite3_complete(ascii.c_str()) != 0)) << text;
 }
 
+// The first table that the statement itself writes.
+int NoteWritten(void* noted, int action, const char* table, const char* /*column*/,
+                const char* schema, const char* trigger) {
+  auto& written = *static_cast<sql::WrittenName*>(noted);
+  const bool writes = action == SQLITE_INSERT || action == SQLITE_UPDATE || action == SQLITE_DELETE;
+  if (writes && trigger == nullptr && written.table.empty()) {
+    written = {.schema = schema, .table = absl::AsciiStrToLower(table)};
+  }
+  return SQLITE_OK;
+}
+
+// `text` begins where the classified text did.
+void CheckTarget(std::string_view text, const sql::WrittenName& target,
+                 const sql::WrittenName& written) {
+  SEXTANT_CHECK(target.table == written.table) << text;
+  sql::Lexer lexer(text.substr(0, target.end));
+  std::array<sql::Token, 3> last;  // schema . table
+  while (!lexer.rest().empty()) {
+    const sql::Token token = lexer.Next();
+    last = {last[1], last[2], token};
+  }
+  SEXTANT_CHECK(last[2].CanBeName() && last[2].FoldedName() == written.table) << text;
+  SEXTANT_CHECK(target.schema == (last[1].Is(".") ? written.schema : "")) << text;
+}
+
 class Database {
  public:
   Database() {
     sqlite3_open(":memory:", &db_);
-    sqlite3_exec(db_, "CREATE TABLE t(a)", nullptr, nullptr, nullptr);
+    sqlite3_exec(db_, "CREATE TABLE t(a); CREATE TABLE [o\"R](a); CREATE TEMP TABLE replace(a)",
+                 nullptr, nullptr, nullptr);
+    sqlite3_set_authorizer(db_, NoteWritten, &written_);
     sqlite3_commit_hook(
         db_, [](void* commits) { return ++*static_cast<int*>(commits), 0; }, &commits_);
   }
@@ -128,8 +161,10 @@ class Database {
     const sql::StatementKind kind = sql::Classify(*rest);
     sqlite3_stmt* stmt = nullptr;
     const char* tail = nullptr;
+    written_ = {};
     sqlite3_prepare_v2(db_, rest->data(), -1, &stmt, &tail);
     if (stmt == nullptr) return false;
+    if (kind.changes_rows()) CheckTarget(*rest, kind.target, written_);
     const std::string_view text = sql::TakeStatement(rest);
     SEXTANT_CHECK(tail == rest->data()) << text;
     SEXTANT_CHECK(kind.verb != sql::Verb::kUnknown && kind.verb != sql::Verb::kEmpty) << text;
@@ -154,6 +189,7 @@ class Database {
  private:
   sqlite3* db_ = nullptr;
   int commits_ = 0;
+  sql::WrittenName written_;
 };
 
 // The script is judged as a whole too, from its second statement on: the first may begin a
