@@ -25,6 +25,7 @@ endif()
 if(SQLite3_FOUND)
   # sextant_sqlite_query: own queries on a SQLite connection, its values and its schema. The client library has it too.
   sextant_library(sextant_sqlite_query SOURCES sqlite/describe_table.cc sqlite/sqlite_query.cc sqlite/value_conversion.cc
+                  sqlite/value_order.cc
                   DEPS sextant_sql_text SQLite::SQLite3)
   add_subdirectory(changes)
 endif()

@@ -6,44 +6,13 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "sql/sqlite/value_order.h"
 
 namespace sextant::shard {
 namespace {
 
 constexpr int64_t kFirstPageRows = 128;
 constexpr int64_t kPageBytes = 4 << 20;
-
-int RankOf(const sql::Value& value) {
-  static constexpr int kRanks[] = {0, 1, 1, 2, 3};  // NULL, numbers, text, blobs
-  return kRanks[value.index()];
-}
-
-long double NumberOf(const sql::Value& value) {
-  const auto* const integer = std::get_if<int64_t>(&value);
-  return integer != nullptr ? static_cast<long double>(*integer) : std::get<double>(value);
-}
-
-int CompareText(std::string_view a, std::string_view b, std::string_view collation) {
-  if (collation == "nocase") {
-    const int common =
-        sqlite3_strnicmp(a.data(), b.data(), static_cast<int>(std::min(a.size(), b.size())));
-    return common != 0 ? common : static_cast<int>(a.size()) - static_cast<int>(b.size());
-  }
-  if (collation != "rtrim") return a.compare(b);
-  return a.substr(0, a.find_last_not_of(' ') + 1).compare(b.substr(0, b.find_last_not_of(' ') + 1));
-}
-
-// As ORDER BY does.
-int CompareValues(const sql::Value& a, const sql::Value& b, std::string_view collation) {
-  if (RankOf(a) != RankOf(b) || a == sql::Value()) return RankOf(a) - RankOf(b);
-  if (const auto* text = std::get_if<std::string>(&a)) {
-    return CompareText(*text, std::get<std::string>(b), collation);
-  }
-  if (const auto* blob = std::get_if<sql::Blob>(&a)) {
-    return blob->bytes.compare(std::get<sql::Blob>(b).bytes);
-  }
-  return NumberOf(a) < NumberOf(b) ? -1 : NumberOf(a) > NumberOf(b) ? 1 : 0;
-}
 
 }  // namespace
 
@@ -139,7 +108,7 @@ bool Scan::Precedes(const sql::Row& a, const sql::Row& b) const {
   for (const auto& [column, is_descending] : query_.order) {
     const std::string_view collation =
         column < std::ssize(columns) ? std::string_view(columns[column].collation) : "";
-    const int order = CompareValues(a[column], b[column], collation);
+    const int order = sql::CompareValues(a[column], b[column], collation);
     if (order != 0) return (order < 0) != is_descending;
   }
   return false;

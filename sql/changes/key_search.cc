@@ -1,64 +1,21 @@
-// See key_search.h. The order is that of https://www.sqlite.org/datatype3.html, sections 4.1 and 7.
+// See key_search.h.
 #include "sql/changes/key_search.h"
 
-#include <sqlite3.h>
-
-#include <algorithm>
 #include <numeric>
 #include <utility>
 
 #include "common/base/status.h"
+#include "sql/sqlite/value_order.h"
 
 namespace sextant::changes {
 namespace {
 
-template <typename T>
-int Sign(const T& a, const T& b) {
-  return a < b ? -1 : b < a ? 1 : 0;
-}
-
-// It holds every integer exactly.
-std::optional<long double> NumberOf(const sql::Value& value) {
-  if (const auto* const integer = std::get_if<int64_t>(&value)) {
-    return static_cast<long double>(*integer);
-  }
-  const auto* const real = std::get_if<double>(&value);
-  return real != nullptr ? std::optional<long double>(*real) : std::nullopt;
-}
-
-int RankOf(const sql::Value& value) {
-  if (std::holds_alternative<sql::Blob>(value)) return 3;
-  if (std::holds_alternative<std::string>(value)) return 2;
-  return NumberOf(value).has_value() ? 1 : 0;
-}
-
-int CompareTexts(std::string_view a, std::string_view b, SortColumn::Collation collation) {
-  if (collation == SortColumn::Collation::kNoCase) {
-    const int order =
-        sqlite3_strnicmp(a.data(), b.data(), static_cast<int>(std::min(a.size(), b.size())));
-    return order != 0 ? order : Sign(a.size(), b.size());
-  }
-  if (collation == SortColumn::Collation::kRightTrim) {
-    a = a.substr(0, a.find_last_not_of(' ') + 1);
-    b = b.substr(0, b.find_last_not_of(' ') + 1);
-  }
-  return Sign(a, b);
-}
-
-int CompareValues(const sql::Value& a, const sql::Value& b, SortColumn::Collation collation) {
-  if (const int order = Sign(RankOf(a), RankOf(b)); order != 0) return order;
-  if (const auto* const text = std::get_if<std::string>(&a)) {
-    return CompareTexts(*text, std::get<std::string>(b), collation);
-  }
-  const auto* const blob = std::get_if<sql::Blob>(&a);
-  return blob != nullptr ? Sign(blob->bytes, std::get<sql::Blob>(b).bytes)
-                         : Sign(NumberOf(a), NumberOf(b));
-}
-
 int CompareKeys(const sql::Row& a, const sql::Row& b, const std::vector<SortColumn>& columns) {
+  constexpr std::string_view kCollations[] = {"binary", "nocase", "rtrim"};
   for (size_t i = 0; i < a.size(); ++i) {
-    const int order = CompareValues(a[i], b[i], columns[i].collation);
-    if (order != 0) return columns[i].is_descending ? -order : order;
+    const int order =
+        sql::CompareValues(a[i], b[i], kCollations[static_cast<int>(columns[i].collation)]);
+    if (order != 0) return (order < 0) != columns[i].is_descending ? -1 : 1;
   }
   return 0;
 }

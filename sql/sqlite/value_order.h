@@ -1,0 +1,14 @@
+// The order of values in SQLite: https://www.sqlite.org/datatype3.html, sections 4.1 and 7.
+#pragma once
+
+#include <string_view>
+
+#include "sql/request/value.h"
+
+namespace sextant::sql {
+
+// Negative if ORDER BY puts `a` first, and 0 for a tie. `collation` is in lower case. All but
+// "nocase" and "rtrim" count as "binary".
+int CompareValues(const Value& a, const Value& b, std::string_view collation);
+
+}  // namespace sextant::sql
