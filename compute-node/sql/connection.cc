@@ -19,7 +19,6 @@
 #include "frontend/dialect/database_translator.h"
 #include "sql/sqlite/newer_functions.h"
 #include "sql/sqlite/page_one.h"
-#include "sql/text/statement_kind.h"
 
 namespace sextant::sql {
 namespace {
@@ -217,11 +216,6 @@ void Connection::SetWrites(const Writes& writes) {
   others_changes_ = total_when_set_ - writes.total_changes;
 }
 
-void Connection::NoteRun(sqlite3_stmt* stmt) {
-  if (changes_when_set_ == 0 || sqlite3_stmt_readonly(stmt) != 0) return;
-  if (Classify(sqlite3_sql(stmt)).changes_rows()) changes_when_set_ = 0;
-}
-
 mysql::DatabaseTranslator& Connection::translator() {
   if (translator_ == nullptr) translator_ = std::make_unique<mysql::DatabaseTranslator>(db_);
   return *translator_;
@@ -341,7 +335,6 @@ int Connection::Authorize(void* self, int action, const char* a, const char* b,
     connection->is_tainted_ = true;
     connection->has_other_schemas_ |= action != SQLITE_PRAGMA;
   }
-  connection->statements_->Authorizing(action, a);
   const bool is_main = database == nullptr || Is(database, "main");
   if (action == SQLITE_PRAGMA) connection->NotePragma(a, b);
   if (action == SQLITE_PRAGMA && !(is_main && connection->file_->answers_pragmas()) &&

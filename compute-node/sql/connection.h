@@ -102,7 +102,9 @@ class Connection {
   Writes writes() const;
   void SetWrites(const Writes& writes);
   // After each statement: those that write rows set changes(), be it to none.
-  void NoteRun(sqlite3_stmt* stmt);
+  void NoteRun(const StatementKind& kind) {
+    if (kind.changes_rows()) changes_when_set_ = 0;
+  }
 
   // Checks foreign keys or not, also inside a transaction, until it is called with nullopt.
   // Returns the override that was in force.

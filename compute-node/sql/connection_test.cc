@@ -354,9 +354,6 @@ TEST(StatementCacheTest, ReusesIdleStatementsAndRefusesSeveral) {
   EXPECT_EQ(cache.Prepare("SELECT 1; -- only a comment", &third), SQLITE_OK);
   EXPECT_EQ(cache.Prepare("-- nothing", &third), SQLITE_OK);
   EXPECT_EQ(third.get(), nullptr);
-  std::string_view script = "SELECT 1; SELECT 2;";
-  ASSERT_EQ(cache.PrepareNext(&script, &third), SQLITE_OK);
-  EXPECT_EQ(script, " SELECT 2;");
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include "compute-node/sql/connection.h"
 #include "compute-node/sql/sql_error.h"
 #include "tests/support/sql/memory_volume.h"
+#include "tests/support/sql/sql_client.h"
 
 namespace sextant::sql {
 namespace {
@@ -54,6 +55,7 @@ TEST_F(CrashBookTest, KeepsTheNewestStatements) {
 
 TEST_F(CrashBookTest, AStatementThatCrashedTwiceIsRefused) {
   MemoryVolume volume;
+  compute::WriteLock write_lock;
   VolumeVfs vfs(&volume);
   const auto connection = Connection::Open(vfs, {});
   ASSERT_TRUE(connection.ok());
@@ -63,8 +65,11 @@ TEST_F(CrashBookTest, AStatementThatCrashedTwiceIsRefused) {
   EXPECT_EQ(statements.Prepare("SELECT 5", &prepared), SQLITE_OK);
   Crash("SELECT 5");
   EXPECT_EQ(statements.Prepare("SELECT 5", &prepared), kCrashesSqlite);
-  std::string_view script = "SELECT 5; SELECT 6";
-  EXPECT_EQ(statements.PrepareNext(&script, &prepared), kCrashesSqlite);
+  Crash("SELECT 7;");
+  Crash("SELECT 7;");
+  SqlExecutor executor(&volume, &write_lock, {});
+  const Answer answer = SqlClient(executor).Script("SELECT 7; SELECT 6");
+  EXPECT_THAT(answer.message(), HasSubstr("crash"));
   EXPECT_EQ(statements.Prepare("SELECT 6", &prepared), SQLITE_OK);
   const Error error = ErrorFromSqlite(**connection, kCrashesSqlite);
   EXPECT_EQ(error.code, absl::StatusCode::kFailedPrecondition);

@@ -29,7 +29,8 @@ int RunAgain(Connection& connection, RecordedStatement& recorded, bool* is_same,
   if (rc != SQLITE_OK || !are_ids_free) return rc;
   PreparedStatement prepared;
   rc = connection.statements().Prepare(
-      recorded.rewritten.empty() ? recorded.statement.sql : recorded.rewritten, &prepared);
+      recorded.rewritten.empty() ? recorded.statement.sql : recorded.rewritten, &prepared,
+      recorded.statement.kind);
   sqlite3_stmt* const stmt = prepared.get();
   if (recorded.is_prepared != (rc == SQLITE_OK)) return rc;
   if (stmt != nullptr && !BindParameters(recorded.statement, prepared).ok()) return SQLITE_RANGE;
@@ -37,7 +38,7 @@ int RunAgain(Connection& connection, RecordedStatement& recorded, bool* is_same,
   if (stmt != nullptr) {
     connection.row_ids().Begin(&recorded.ids, {});
     const std::optional<MysqlMode>& mysql = recorded.statement.mysql;
-    if (mysql.has_value()) connection.write_watch().Begin(stmt, *mysql);
+    if (mysql.has_value()) connection.write_watch().Begin(prepared.kind(), *mysql);
     connection.shard_guard().Begin(recorded.statement);
     running(stmt);
     while (run.rows() < recorded.max_rows && connection.Step(stmt) == SQLITE_ROW) run.AddRow(stmt);
@@ -46,7 +47,7 @@ int RunAgain(Connection& connection, RecordedStatement& recorded, bool* is_same,
     rc = sqlite3_reset(stmt);
     if (mysql.has_value()) connection.write_watch().End();
     connection.row_ids().End();
-    connection.NoteRun(stmt);
+    connection.NoteRun(prepared.kind());
   }
   *is_same = run.Finish(stmt, rc) == recorded.digest;
   return rc;

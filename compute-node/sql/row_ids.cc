@@ -41,27 +41,25 @@ void RowIds::Install(sqlite3* db) {
                           nullptr, nullptr);
 }
 
-int RowIds::Plan(std::string_view insert, InsertPlan* plan) {
-  const std::optional<InsertTarget> target = FindInsertTarget(insert);
-  if (!target.has_value()) return SQLITE_OK;
+int RowIds::Plan(std::string_view insert, const WrittenName& target, InsertPlan* plan) {
   const Table* table = nullptr;
-  if (const int rc = FindTable(*target, &table); rc != SQLITE_OK) return rc;
+  if (const int rc = FindTable(target, &table); rc != SQLITE_OK) return rc;
   plan->kind = table->kind;
   if (table->kind != InsertPlan::kRewritten) return SQLITE_OK;
-  std::optional<RewrittenInsert> rewritten = NameRowIds(insert, table->names);
+  std::optional<RewrittenInsert> rewritten = NameRowIds(insert, target, table->names);
   if (!rewritten.has_value()) {
     plan->kind = InsertPlan::kUnreservable;
     return SQLITE_OK;
   }
   plan->sql = std::move(rewritten->sql);
-  plan->ids = {.table = target->table,
+  plan->ids = {.table = target.table,
                .id_name = table->names.id_names.front(),
                .by_row = std::vector<int64_t>(rewritten->rows)};
   return FindFloor(plan->ids, table->may_have_sequence, &plan->floor);
 }
 
 // A version identifies a schema only once it is committed, and says nothing of temporary objects.
-int RowIds::FindTable(const InsertTarget& target, const Table** table) {
+int RowIds::FindTable(const WrittenName& target, const Table** table) {
   uint32_t version = 0;
   if (const int rc = PinSnapshot(connection_, &version); rc != SQLITE_OK) return rc;
   const bool is_lasting =
@@ -78,7 +76,7 @@ int RowIds::FindTable(const InsertTarget& target, const Table** table) {
   return SQLITE_OK;
 }
 
-int RowIds::ReadTable(const InsertTarget& target, Table* table) {
+int RowIds::ReadTable(const WrittenName& target, Table* table) {
   int64_t has_rowid = 0;
   int rc = QueryOwnInteger(connection_, kFindTable, {target.table, target.schema}, &has_rowid);
   if (rc != SQLITE_OK || has_rowid == 0 || target.table.starts_with("sqlite_")) return rc;

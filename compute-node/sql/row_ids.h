@@ -53,7 +53,7 @@ class RowIds {
   explicit RowIds(Connection* connection) : connection_(*connection) {}
   void Install(sqlite3* db);
 
-  int Plan(std::string_view insert, InsertPlan* plan);
+  int Plan(std::string_view insert, const WrittenName& target, InsertPlan* plan);
   // Whether no row has one of the ids. A replayed REPLACE would delete such a row unnoticed.
   int AreFree(const ReservedIds& ids, bool* are_free);
 
@@ -68,8 +68,8 @@ class RowIds {
     bool may_have_sequence = false;
   };
 
-  int FindTable(const InsertTarget& target, const Table** table);
-  int ReadTable(const InsertTarget& target, Table* table);
+  int FindTable(const WrittenName& target, const Table** table);
+  int ReadTable(const WrittenName& target, Table* table);
   int ReadNames(const std::string& table, RowidTable* names);
   int FindFloor(const ReservedIds& ids, bool may_have_sequence, int64_t* floor);
   static void Call(sqlite3_context* context, int count, sqlite3_value** arguments);

@@ -12,7 +12,6 @@
 #include "compute-node/sql/sql_error.h"
 #include "sql/request/outline.h"
 #include "sql/text/redact.h"
-#include "sql/text/statement_text.h"
 
 namespace sextant::sql {
 namespace {
@@ -51,7 +50,7 @@ void Session::Attach(std::unique_ptr<Connection> connection) {
 
 std::unique_ptr<Connection> Session::Detach() {
   if (connection_ == nullptr || connection_->in_transaction() || connection_->is_tainted() ||
-      why_rolled_back_.has_value()) {
+      rules_.is_rolled_back()) {
     return nullptr;
   }
   writes_ = connection_->writes();
@@ -70,11 +69,10 @@ void Session::ReleaseWriteLockIfDone() {
   if (!connection_->in_transaction()) {
     is_read_only_ = is_in_past_ = false;
     snapshot_ = std::nullopt;
-    EndTransaction();
+    transaction_.End();
   }
-  if (!write_guard_.is_held() || keeps_write_lock_ || transaction_.keeps_write_lock) return;
-  const bool is_concurrent = transaction_.mode == OpenTransaction::Mode::kConcurrent;
-  if (connection_->in_write_transaction() && !is_concurrent) return;
+  if (!write_guard_.is_held() || keeps_write_lock_ || transaction_.keeps_write_lock()) return;
+  if (connection_->in_write_transaction() && !transaction_.is_concurrent()) return;
   HandOverWriteLock().Release();
 }
 
@@ -84,42 +82,7 @@ compute::WriteLock::Guard Session::HandOverWriteLock() {
   return std::move(write_guard_);
 }
 
-TransactionId Session::Join() {
-  if (transaction_.id == TransactionId(0)) {
-    transaction_.commit_before = connection_->file().last_commit();
-    transaction_.id =
-        executor_->coordinator().Join(transaction_.mode == OpenTransaction::Mode::kConcurrent);
-  }
-  return transaction_.id;
-}
-
-void Session::PublishInserts() {
-  if (!holds_write_lock() || !connection_->changed_rows().has_inserted()) return;
-  Join();
-  const auto machines = executor_->coordinator().access();
-  for (const auto& [table, id] : connection_->changed_rows().TakeInserted()) {
-    machines->ids.NoteInserted(table, id);
-  }
-}
-
-// Before the write lock is released, so that the next holder of a row lock learns of the commit.
-void Session::EndTransaction() {
-  ChangedRows& changed = connection_->changed_rows();
-  const bool has_joined = transaction_.id != TransactionId(0);
-  const bool is_plain = transaction_.mode == OpenTransaction::Mode::kPlain;
-  if (!has_joined && is_plain && !transaction_.may_yield) return;
-  const Lsn commit = connection_->file().last_commit();
-  if (has_joined && commit != transaction_.commit_before) {
-    const auto machines = executor_->coordinator().access();
-    machines->locks.NoteCommit(changed.keys(), commit);
-    machines->locks.NoteCommit(transaction_.claimed, commit);
-    if (transaction_.kind.has_value()) machines->policy.NoteCommit(*transaction_.kind);
-  }
-  if (has_joined) executor_->coordinator().Leave(transaction_.id);
-  changed.Clear();
-  connection_->volume_file()->SetWritesPrivately(false);
-  transaction_ = OpenTransaction();
-}
+void Session::ReadNewestState() { connection_->file().RaisePosition(executor_->engine().head()); }
 
 void Session::NoteSnapshot() {
   if (snapshot_.has_value() || !connection_->in_transaction()) return;
@@ -237,7 +200,6 @@ void Session::Execute(Request request, std::shared_ptr<ResponseSink> sink,
                       std::function<void()> finished) {
   const uint64_t id = request.id;
   const Instant limit = executor_->StartClock(&request);
-  addressed_to_ = request.shard;
   for (Statement& statement : request.statements) Outline(&statement);
   if (BeginHere(request)) return Start(std::move(request), std::move(sink), std::move(finished));
   // The closure must be copyable, and moves what it can when it runs.
@@ -262,11 +224,11 @@ void Session::Execute(Request request, std::shared_ptr<ResponseSink> sink,
 
 // What the session has on its connection cannot follow it to a router.
 bool Session::NeedsRouter(const Request& request) const {
-  if (route_ == nullptr || addressed_to_.has_value() || !executor_->is_sharded()) return false;
+  if (route_ == nullptr || request.shard.has_value() || !executor_->is_sharded()) return false;
   const bool begins_anew = !request.statements.empty() && !request.is_atomic &&
                            !request.statements[0].is_only_described &&
                            request.statements[0].kind.verb == Verb::kBegin;
-  return !in_transaction() && (!why_rolled_back_.has_value() || begins_anew) &&
+  return !in_transaction() && (!rules_.is_rolled_back() || begins_anew) &&
          !connection_->is_tainted() && !has_named_locks_;
 }
 
@@ -277,7 +239,7 @@ bool Session::BeginHere(const Request& request) {
   {
     std::lock_guard lock(mutex_);
     runs_here_ = !is_close_wanted_ && state_ == State::kIdle && connection_ == nullptr &&
-                 !why_rolled_back_.has_value();
+                 !rules_.is_rolled_back();
     if (runs_here_) state_ = State::kBusy;
   }
   if (runs_here_) {
@@ -312,7 +274,7 @@ void Session::Start(Request request, std::shared_ptr<ResponseSink> sink,
                       std::shared_ptr<ResponseSink> sink,
                       std::function<void()> finished) -> Task<void> {
     if (request.has_lost_transaction && !self->in_transaction()) {
-      self->SetRolledBack("was lost with the node or connection that it was on");
+      self->rules_.NoteLostSession();
     }
     if (self->connection_ == nullptr) {
       SqlExecutor& executor = *self->executor_;
@@ -328,7 +290,7 @@ void Session::Start(Request request, std::shared_ptr<ResponseSink> sink,
       self->Attach(*std::move(connection));
     }
     if (self->NeedsRouter(request)) {
-      self->ForgetRolledBack();
+      self->rules_.Forget();
       self->LeaveHere();
       self->EndRequest([] {});
       self->route_(std::move(request), std::move(sink), std::move(finished));
@@ -348,10 +310,8 @@ void Session::RefuseUnconnected(const Request& request, const absl::Status& why,
   // What follows was meant for the transaction.
   const bool would_begin =
       !request.is_atomic && !request.statements.empty() && request.statements[0].kind.begins();
-  if (would_begin && !sink->is_one_shot()) {
-    SetRolledBack(Text("could not begin (", View(why.message()), ")"));
-  }
-  const bool is_rolled_back = why_rolled_back().has_value();
+  if (would_begin && !sink->is_one_shot()) rules_.NoteNotBegun(View(why.message()));
+  const bool is_rolled_back = rules_.is_rolled_back();
   Response refused{.id = request.id,
                    .position = std::min(position_, executor_->engine().vdl()),
                    .in_transaction = is_rolled_back,
@@ -366,8 +326,7 @@ void Session::RefuseUnconnected(const Request& request, const absl::Status& why,
 void Session::EndRequest(const std::function<void()>& finished) {
   bool is_closing = false;
   std::unique_ptr<Connection> unused;
-  is_concurrent_.store(transaction_.mode == OpenTransaction::Mode::kConcurrent,
-                       std::memory_order_relaxed);
+  is_concurrent_.store(transaction_.is_concurrent(), std::memory_order_relaxed);
   {
     std::lock_guard lock(mutex_);
     if (waiting_.has_value()) {  // it ends the session if that was wanted meanwhile
@@ -438,9 +397,9 @@ void Session::OnIdleTimer() {
     if (left > absl::ZeroDuration()) return ArmIdleTimer(left);
     state_ = State::kRollingBack;
   }
-  SetRolledBack(Text("was rolled back after ", absl::FormatDuration(IdleLimit()),
-                     " without a statement, because it kept ",
-                     holds_write_lock() ? "others from writing" : "old page versions alive"));
+  rules_.NoteRolledBack(
+      Text("after ", absl::FormatDuration(IdleLimit()), " without a statement, because it kept ",
+           holds_write_lock() ? "others from writing" : "old page versions alive"));
   RollBack();
   EndRequest([] {});
 }

@@ -22,10 +22,11 @@
 #include <utility>
 
 #include "common/base/instant.h"
+#include "compute-node/sql/concurrent_transaction.h"
 #include "compute-node/sql/connection.h"
-#include "compute-node/sql/open_transaction.h"
 #include "compute-node/sql/snapshot_hold.h"
 #include "compute-node/volume/write_lock.h"
+#include "sql/request/transaction_rules.h"
 #include "sql/request/types.h"
 
 namespace sextant::sql {
@@ -58,12 +59,7 @@ class Session : public std::enable_shared_from_this<Session> {
   // The snapshot that it keeps now, and who it is; from any thread.
   std::optional<SnapshotHold> snapshot_hold() const;
 
- private:
-  friend class RequestRun;
-  friend class SqlExecutor;
-  enum class State { kIdle, kBusy, kRollingBack, kClosed };
-
-  // --- for the request under way; on its thread
+  // --- For the request under way, on its thread
   SqlExecutor& executor() { return *executor_; }
   Connection& connection() { return *connection_; }
   bool is_cancelled() const { return is_cancelled_ || has_reason_; }
@@ -79,8 +75,6 @@ class Session : public std::enable_shared_from_this<Session> {
   void TakeWriteLock(compute::WriteLock::Guard guard);
   compute::WriteLock::Guard HandOverWriteLock();
   bool can_be_routed() const { return route_ != nullptr; }
-  // The shard that a router has sent the request to; nullopt: it is a client's.
-  const std::optional<ShardTarget>& addressed_to() const { return addressed_to_; }
   // Lets the write ticket go unless a write transaction is open: right after its commit is
   // appended, before it is durable, so that commits follow each other closely.
   void ReleaseWriteLockIfDone();
@@ -88,12 +82,8 @@ class Session : public std::enable_shared_from_this<Session> {
   void SetKeepsWriteLock(bool keeps) { keeps_write_lock_ = keeps; }
   bool has_named_locks() const { return has_named_locks_; }
   void SetHasNamedLocks(bool has_any) { has_named_locks_ = has_any; }
-  OpenTransaction& transaction() { return transaction_; }
-  // The transaction's name at the coordinator, which it joins if it has not.
-  TransactionId Join();
-  // Tells the coordinator the ids that were inserted under the write lock.
-  void PublishInserts();
-  void EndTransaction();
+  ConcurrentTransaction& transaction() { return transaction_; }
+  TransactionRules& rules() { return rules_; }
   bool is_read_only() const { return is_read_only_; }
   void SetReadOnly(bool is_read_only) { is_read_only_ = is_read_only; }
   // On the thread that brought the request or its page: nothing may wait or take long.
@@ -103,6 +93,8 @@ class Session : public std::enable_shared_from_this<Session> {
   const std::optional<Lsn>& snapshot() const { return snapshot_; }
   void NoteSnapshot();
   void MoveSnapshot(Lsn snapshot) { snapshot_ = snapshot; }
+  // The next snapshot is the newest state, durable or not.
+  void ReadNewestState();
   bool is_in_past() const { return is_in_past_; }
   void SetInPast() { is_in_past_ = true; }
   // Calls `wake` on the pool when the client goes, or has gone; null: never mind. Not when the node
@@ -110,15 +102,16 @@ class Session : public std::enable_shared_from_this<Session> {
   void WhenCancelled(std::function<void()> wake, bool is_interruptible = false);
   // Calls `disconnect` shortly after the session is killed, or if it is already.
   void WhenKilled(std::function<void()> disconnect);
-  // Why a transaction is over that its client has not ended: "was rolled back, for ...". Until it
-  // ends it, or begins anew, its statements were meant to be part of that one, and are refused.
-  const std::optional<std::string>& why_rolled_back() const { return why_rolled_back_; }
-  void SetRolledBack(std::string why) { why_rolled_back_ = std::move(why); }
-  void ForgetRolledBack() { why_rolled_back_ = std::nullopt; }
   void RollBack();
-  void NoteClient(std::string client);
   void NoteStatement(std::string_view sql);
   bool in_transaction() const { return connection_ != nullptr && connection_->in_transaction(); }
+  absl::Duration IdleLimit() const;  // of the open transaction
+
+ private:
+  friend class SqlExecutor;
+  enum class State { kIdle, kBusy, kRollingBack, kClosed };
+
+  void NoteClient(std::string client);
   void Attach(std::unique_ptr<Connection> connection);
   // The connection, unless the session has something of its own on it; with mutex_ held.
   std::unique_ptr<Connection> Detach();
@@ -141,27 +134,26 @@ class Session : public std::enable_shared_from_this<Session> {
                          const std::shared_ptr<ResponseSink>& sink,
                          const std::function<void()>& finished);
   void EndRequest(const std::function<void()>& finished);
-  absl::Duration IdleLimit() const;         // of the open transaction
   void ArmIdleTimer(absl::Duration delay);  // with mutex_ held
   void OnIdleTimer();
   void DropConnection();
 
   SqlExecutor* const executor_;
   std::unique_ptr<Connection> connection_;  // null: see Attach
-  Connection::Writes writes_;               // of the last connection, for the next; as
+  // These two are those of the last connection, for the next.
+  Connection::Writes writes_;
   Lsn position_;
   compute::WriteLock::Guard write_guard_;
   Route route_;
-  std::optional<ShardTarget> addressed_to_;
   bool keeps_write_lock_ = false;
   bool has_named_locks_ = false;
-  OpenTransaction transaction_;
+  ConcurrentTransaction transaction_{this};
+  TransactionRules rules_;
   std::atomic<bool> is_concurrent_{false};  // transaction_, as the last request left it
   bool runs_here_ = false;
   bool is_read_only_ = false;  // the open transaction was begun READ ONLY
   std::optional<Lsn> snapshot_;
   bool is_in_past_ = false;  // the open transaction reads as of a time
-  std::optional<std::string> why_rolled_back_;
   std::atomic<bool> is_cancelled_{false};
   std::atomic<bool> has_reason_{false};       // why_stopped() is not OK
   std::optional<absl::Duration> time_limit_;  // set by PRAGMA max_execution_time

@@ -9,6 +9,7 @@
 
 #include <sqlite3.h>
 
+#include <algorithm>
 #include <optional>
 #include <string>
 
@@ -16,6 +17,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "common/log/lsn.h"
+#include "sql/text/statement_kind.h"
 
 namespace sextant::sql {
 
@@ -29,6 +31,7 @@ class SessionFile {
   // waits for. It never reads below it again, until it is set for another user of the connection.
   virtual Lsn position() const = 0;
   virtual void SetPosition(Lsn position) = 0;
+  void RaisePosition(Lsn least) { SetPosition(std::max(position(), least)); }
   virtual Lsn last_commit() const = 0;
   // What the open transaction keeps from being collected; nullopt: nothing. From any thread.
   virtual std::optional<Lsn> held_snapshot() const { return std::nullopt; }
@@ -55,9 +58,25 @@ class SessionFile {
   // they give no row.
   virtual bool answers_pragmas() const { return false; }
 
+  // --- for requests that wait for a page outside SQLite, and then run again
+  // What a read does when its page is not in memory.
+  enum class OnMiss {
+    kWait,
+    kFail,
+    kFailUnderLock,  // while the write lock is held, and little work would be lost
+  };
+  // Also forgets the last miss.
+  virtual void SetOnMiss(OnMiss /*on_miss*/) {}
+  // Whether a read has failed that way. Commits then fail too.
+  virtual bool has_missed() const { return false; }
+  // The time of the first few reads since the last call, of those that may wait.
+  virtual absl::Duration TakeReadTime() { return absl::ZeroDuration(); }
+
   // --- around each statement
   // Before it is stepped. An error: it must not be.
-  virtual absl::Status BeginStatement(sqlite3_stmt*) { return absl::OkStatus(); }
+  virtual absl::Status BeginStatement(sqlite3_stmt*, const StatementKind&) {
+    return absl::OkStatus();
+  }
   // After it was reset; `*rc` is what that said, and may be changed, as by a commit that follows.
   // `is_abandoned`: nobody wants it any more; what it did by itself must not be committed. An
   // error: what it did cannot stand, whatever `*rc` says.

@@ -121,10 +121,8 @@ bool VolumeFile::is_snapshot_ended() const {
   return view_ != nullptr && !volume_.CheckView(*view_).ok();
 }
 
-absl::Status VolumeFile::BeginStatement(sqlite3_stmt* stmt) {
-  if (!is_snapshot_ended()) return absl::OkStatus();
-  const StatementKind kind = Classify(sqlite3_sql(stmt));
-  if (kind.verb == Verb::kCommit || kind.rolls_back()) return absl::OkStatus();
+absl::Status VolumeFile::BeginStatement(sqlite3_stmt* /*stmt*/, const StatementKind& kind) {
+  if (view_ == nullptr || kind.verb == Verb::kCommit || kind.rolls_back()) return absl::OkStatus();
   return volume_.CheckView(*view_);
 }
 

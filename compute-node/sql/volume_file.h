@@ -64,7 +64,7 @@ class VolumeFile final : public SessionFile {
   std::optional<Lsn> held_snapshot() const override;
   bool is_snapshot_ended() const override;
   // OUT_OF_RANGE: snapshot too old. What only ends the transaction may always run.
-  absl::Status BeginStatement(sqlite3_stmt* stmt) override;
+  absl::Status BeginStatement(sqlite3_stmt* stmt, const StatementKind& kind) override;
   absl::StatusOr<Lsn> ReadAsOf(std::optional<Lsn> lsn, std::optional<absl::Time> time) override;
   void ReadNewest() override { as_of_ = std::nullopt; }
   void SetPatience(absl::Duration patience) override;
@@ -72,20 +72,11 @@ class VolumeFile final : public SessionFile {
   absl::Status TakeError() override;
 
   // --- for requests that wait for a page outside SQLite, and then run again
-  // What a read does when its page is not in memory.
-  enum class OnMiss {
-    kWait,
-    kFail,
-    kFailUnderLock,  // while the write lock is held, and little work would be lost
-  };
-  // Also forgets the last miss.
-  void SetOnMiss(OnMiss on_miss);
-  // The first page whose read has failed that way. While there is one, commits fail too.
-  std::optional<PageNo> missed() const { return missed_; }
+  void SetOnMiss(OnMiss on_miss) override;
+  bool has_missed() const override { return missed_.has_value(); }
+  absl::Duration TakeReadTime() override;
   // Counts work that a failure would waste, in units of about one page read.
   void CountWork(int units) { work_left_ = std::max(work_left_ - units, 0); }
-  // The time of the first few reads since the last call, of those that may wait.
-  absl::Duration TakeReadTime();
   // Brings the missed page into memory, and calls `done` as PageVolume::ReadPageAsync does.
   void FetchMissed(absl::Duration timeout, std::function<void(absl::Status)> done);
 

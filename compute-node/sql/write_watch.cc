@@ -5,35 +5,8 @@
 #include <string_view>
 #include <utility>
 
-#include "sql/text/lexer.h"
-#include "sql/text/statement_kind.h"
-
 namespace sextant::sql {
 namespace {
-
-std::string WithoutQuotes(const Token& name) {
-  const std::string_view text = name.Unquoted().text;
-  const bool has_doubled_quotes = name.kind != Token::kWord && name.text[0] != '[';
-  std::string plain;
-  for (size_t i = 0; i < text.size(); ++i) {
-    plain += text[i];
-    if (has_doubled_quotes && text[i] == name.text[0]) ++i;
-  }
-  return plain;
-}
-
-// The table of an INSERT, REPLACE or UPDATE. Empty: it is another statement.
-std::string TableWrittenBy(std::string_view sql) {
-  const Verb verb = Classify(sql).verb;
-  if (verb != Verb::kInsert && verb != Verb::kUpdate) return "";
-  Lexer lexer(sql);
-  Token token = lexer.Next();
-  while (token.kind != Token::kEnd && !token.IsAnyOf({"INTO", "UPDATE"})) token = lexer.Next();
-  if (lexer.Take("OR")) lexer.Next();
-  token = lexer.Next();
-  if (lexer.Take(".")) token = lexer.Next();
-  return token.kind == Token::kEnd ? "" : WithoutQuotes(token);
-}
 
 bool IsSameValue(sqlite3_value* a, sqlite3_value* b) {
   const int type = sqlite3_value_type(a);
@@ -62,13 +35,13 @@ WriteWatch::WriteWatch(sqlite3* db) : db_(db) {
                              &LastInsertId, nullptr, nullptr, nullptr);
 }
 
-void WriteWatch::Begin(sqlite3_stmt* stmt, const MysqlMode& mode) {
+void WriteWatch::Begin(const StatementKind& kind, const MysqlMode& mode) {
   report_ = {};
   keys_.clear();
   old_values_.Forget();
   written_rows_ = 0;
   keeps_zero_id_ = mode.keeps_zero_id;
-  table_ = sqlite3_stmt_readonly(stmt) != 0 ? "" : TableWrittenBy(sqlite3_sql(stmt));
+  table_ = kind.verb == Verb::kDelete ? "" : kind.target.table;
   if (!table_.empty()) next_ = Install(db_, this);
 }
 

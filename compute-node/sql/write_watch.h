@@ -32,7 +32,7 @@ class WriteWatch final : private RowObserver {
   WriteWatch& operator=(const WriteWatch&) = delete;
 
   // Call before the first step.
-  void Begin(sqlite3_stmt* stmt, const MysqlMode& mode);
+  void Begin(const StatementKind& kind, const MysqlMode& mode);
   // Call after the reset, whatever its result.
   void End();
   // Of the statement that ended last, if it succeeded.

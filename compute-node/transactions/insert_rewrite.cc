@@ -10,26 +10,12 @@
 namespace sextant::sql {
 namespace {
 
-// INTO is a reserved word, so the first one is that of the statement.
-std::optional<InsertTarget> TakeTarget(Lexer* lexer) {
-  Token token = lexer->Next();
-  while (token.kind != Token::kEnd && !token.Is("INTO")) token = lexer->Next();
-  token = lexer->Next();
-  if (!token.CanBeName()) return std::nullopt;
-  InsertTarget target{.table = token.FoldedName()};
-  if (!lexer->Take(".")) return target;
-  token = lexer->Next();
-  if (!token.CanBeName()) return std::nullopt;
-  return InsertTarget{.schema = std::move(target.table), .table = token.FoldedName()};
-}
-
 class InsertRewriter {
  public:
-  InsertRewriter(std::string_view sql, const RowidTable& table)
-      : table_(table), lexer_(sql), uncopied_(sql) {}
+  InsertRewriter(std::string_view sql, const WrittenName& target, const RowidTable& table)
+      : table_(table), lexer_(sql.substr(target.end)), uncopied_(sql) {}
 
   std::optional<RewrittenInsert> Run() {
-    if (!TakeTarget(&lexer_).has_value()) return std::nullopt;
     if (lexer_.Take("AS")) lexer_.Next();
     if (lexer_.Peek().Is("DEFAULT")) return RewriteDefaultValues();
     if (lexer_.Take("(")) {
@@ -120,19 +106,17 @@ class InsertRewriter {
 
 }  // namespace
 
-std::optional<InsertTarget> FindInsertTarget(std::string_view sql) {
-  Lexer lexer(sql);
-  return TakeTarget(&lexer);
-}
-
-std::optional<RewrittenInsert> NameRowIds(std::string_view sql, const RowidTable& table) {
-  return InsertRewriter(sql, table).Run();
+std::optional<RewrittenInsert> NameRowIds(std::string_view sql, const WrittenName& target,
+                                          const RowidTable& table) {
+  return InsertRewriter(sql, target, table).Run();
 }
 
 bool InsertsInto(std::string_view sql, std::string_view table) {
   Lexer lexer(sql);
-  for (auto target = TakeTarget(&lexer); target.has_value(); target = TakeTarget(&lexer)) {
-    if (target->table == table) return true;
+  for (Token token = lexer.Next(); token.kind != Token::kEnd; token = lexer.Next()) {
+    // A trigger's statements cannot name a schema.
+    if (token.Is("INTO") && lexer.Peek().CanBeName() && lexer.Next().FoldedName() == table)
+      return true;
   }
   return false;
 }

@@ -6,19 +6,14 @@
 #include <string_view>
 #include <vector>
 
+#include "sql/text/statement_kind.h"
+
 namespace sextant::sql {
 
 // sextant_row_id(number of the row, given id or NULL). SQLite may call it twice for one row.
 inline constexpr char kRowIdFunction[] = "sextant_row_id";
 
-// All names here are in lower case, without quotes.
-struct InsertTarget {
-  std::string schema;  // empty: the statement names none
-  std::string table;
-};
-// nullopt: the statement has no INTO.
-std::optional<InsertTarget> FindInsertTarget(std::string_view sql);
-
+// Names are in lower case, without quotes.
 struct RowidTable {
   std::vector<std::string> columns;   // those that an INSERT without a column list fills
   std::vector<std::string> id_names;  // all that mean the rowid; at least one
@@ -29,7 +24,8 @@ struct RewrittenInsert {
   int rows = 0;
 };
 // `sql` is a valid INSERT or REPLACE. nullopt: its rows are not those of VALUES or DEFAULT VALUES.
-std::optional<RewrittenInsert> NameRowIds(std::string_view sql, const RowidTable& table);
+std::optional<RewrittenInsert> NameRowIds(std::string_view sql, const WrittenName& target,
+                                          const RowidTable& table);
 
 // Whether the text, such as that of a trigger, inserts into the table.
 bool InsertsInto(std::string_view sql, std::string_view table);

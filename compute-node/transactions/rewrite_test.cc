@@ -10,7 +10,7 @@ namespace sextant::sql {
 namespace {
 
 std::string WithIds(std::string_view sql, const RowidTable& table) {
-  const std::optional<RewrittenInsert> insert = NameRowIds(sql, table);
+  const std::optional<RewrittenInsert> insert = NameRowIds(sql, Classify(sql).target, table);
   return insert.has_value() ? absl::StrReplaceAll(insert->sql, {{kRowIdFunction, "ID"}}) : "no";
 }
 
@@ -35,11 +35,11 @@ TEST(NameRowIds, LeavesOtherSourcesOfRows) {
   EXPECT_EQ(WithIds("INSERT INTO t VALUES(1", table), "no");
 }
 
-TEST(FindInsertTarget, UnquotesAndFolds) {
-  const auto target =
-      FindInsertTarget("WITH a AS (SELECT 'INTO x') INSERT INTO Main.\"A\"\"b\"(v)");
-  EXPECT_EQ(target.value_or(InsertTarget()).schema, "main");
-  EXPECT_EQ(target.value_or(InsertTarget()).table, "a\"b");
+TEST(WrittenName, IsUnquotedAndFolded) {
+  const WrittenName target =
+      Classify("WITH a AS (SELECT 'INTO x') INSERT INTO Main.\"A\"\"b\"(v)").target;
+  EXPECT_EQ(target.schema, "main");
+  EXPECT_EQ(target.table, "a\"b");
 }
 
 std::string RowsOf(std::string_view sql) { return RowQueryOf(sql).value_or(RowQuery()).sql; }

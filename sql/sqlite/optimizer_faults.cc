@@ -6,7 +6,6 @@
 #include <algorithm>
 
 #include "common/base/text.h"
-#include "sql/text/statement_kind.h"
 #include "sql/text/statement_text.h"
 
 namespace sextant::sql {
@@ -59,9 +58,8 @@ uint32_t FaultyOptimizationsFor(std::string_view sql) {
   return FaultyOptimizations() | (MayCrashFlattener(sql) ? kQueryFlattener : 0);
 }
 
-bool MustFindRowsFirst(std::string_view statement) {
+bool MustFindRowsFirst(Verb verb, std::string_view statement) {
   if (sqlite3_libversion_number() >= 3041002) return false;
-  const Verb verb = Classify(statement).verb;
   return (verb == Verb::kDelete || verb == Verb::kUpdate) && Mentions(statement, "select");
 }
 

@@ -7,6 +7,8 @@
 #include <string>
 #include <string_view>
 
+#include "sql/text/statement_kind.h"
+
 namespace sextant::sql {
 
 inline constexpr uint32_t kAllOptimizations = ~0u;
@@ -18,7 +20,7 @@ uint32_t FaultyOptimizationsFor(std::string_view sql);
 
 // Before 3.41.2 a DELETE or UPDATE may compute a subquery of its WHERE when it has changed the
 // first rows that this reads. With a LIMIT it finds all rows before it changes any.
-bool MustFindRowsFirst(std::string_view statement);
+bool MustFindRowsFirst(Verb verb, std::string_view statement);
 std::string WithLimit(std::string_view statement);
 
 // Whether the first statement of `sql` must be refused for its nested parentheses. Before 3.46

@@ -62,6 +62,7 @@ struct StatementKind {
     return verb == Verb::kInsert || verb == Verb::kUpdate || verb == Verb::kDelete;
   }
   bool begins() const { return verb == Verb::kBegin || verb == Verb::kSavepoint; }
+  bool controls() const { return verb >= Verb::kBegin && verb <= Verb::kRollbackTo; }
   bool rolls_back() const { return verb == Verb::kRollback || verb == Verb::kRollbackTo; }
 };
 

@@ -98,11 +98,11 @@ int LocalFile::Step(StatementPtr* stmt, const char* sql) {
   return sqlite3_reset(stmt->get());
 }
 
-absl::Status LocalFile::BeginStatement(sqlite3_stmt* stmt) {
+absl::Status LocalFile::BeginStatement(sqlite3_stmt* stmt, const sql::StatementKind& outline) {
   is_running_ = true;
   message_.clear();
   if (capture_ == nullptr) return absl::OkStatus();
-  const StatementKind kind = KindOf(stmt);
+  const StatementKind kind = KindOf(stmt, outline);
   const bool is_write = kind == StatementKind::kRows || kind == StatementKind::kOther;
   const bool is_in_transaction = sqlite3_get_autocommit(db_) == 0;
   if (!is_in_transaction) began_with_ = kind;

@@ -51,7 +51,7 @@ class LocalFile final : public sql::SessionFile {
   Lsn last_commit() const override { return last_commit_; }
   absl::Status TakeError() override { return std::exchange(error_, absl::OkStatus()); }
   std::string TakeMessage() override { return std::exchange(message_, {}); }
-  absl::Status BeginStatement(sqlite3_stmt* stmt) override;
+  absl::Status BeginStatement(sqlite3_stmt* stmt, const sql::StatementKind& outline) override;
   absl::Status EndStatement(sqlite3_stmt* stmt, bool is_abandoned, int* rc) override;
   bool is_statement_alone() const override { return is_alone_; }
   bool MayDo(int action, const char* first, const char* second, const char* database) override;

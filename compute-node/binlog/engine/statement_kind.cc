@@ -1,15 +1,12 @@
 // See statement_kind.h.
 #include "compute-node/binlog/engine/statement_kind.h"
 
-#include "sql/text/statement_kind.h"
-
 namespace sextant::binlog {
 
-StatementKind KindOf(sqlite3_stmt* stmt) {
+StatementKind KindOf(sqlite3_stmt* stmt, const sql::StatementKind& kind) {
   const bool is_read = sqlite3_stmt_readonly(stmt) != 0;
   if (sqlite3_stmt_isexplain(stmt) != 0) return StatementKind::kRead;
   if (is_read && sqlite3_column_count(stmt) > 0) return StatementKind::kRead;
-  const sql::StatementKind kind = sql::Classify(sqlite3_sql(stmt));
   if (kind.verb == sql::Verb::kBegin) return StatementKind::kBegin;
   if (is_read) {
     if (kind.verb == sql::Verb::kRelease) return StatementKind::kRelease;

@@ -6,6 +6,8 @@
 
 #include <sqlite3.h>
 
+#include "sql/text/statement_kind.h"
+
 namespace sextant::binlog {
 
 enum class StatementKind {
@@ -19,6 +21,6 @@ enum class StatementKind {
   kCommit,   // whatever else may commit
 };
 
-StatementKind KindOf(sqlite3_stmt* stmt);
+StatementKind KindOf(sqlite3_stmt* stmt, const sql::StatementKind& kind);
 
 }  // namespace sextant::binlog

@@ -57,7 +57,7 @@ class CapturedDatabase final : private LocalHost {
  private:
   std::string RunOne(sqlite3_stmt* stmt) {
     sql::SessionFile& file = connection_->file();
-    absl::Status status = file.BeginStatement(stmt);
+    absl::Status status = file.BeginStatement(stmt, sql::Classify(sqlite3_sql(stmt)));
     if (!status.ok()) return status.ToString();
     while (sqlite3_step(stmt) == SQLITE_ROW) {
     }

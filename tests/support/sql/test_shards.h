@@ -96,7 +96,7 @@ class SqliteShard final : public TestShard {
   sqlite3_stmt* Prepare(const std::string& sql) {
     sqlite3_test_control(SQLITE_TESTCTRL_OPTIMIZATIONS, db_, sql::FaultyOptimizationsFor(sql));
     sqlite3_stmt* stmt = nullptr;
-    if (sql::MustFindRowsFirst(sql))
+    if (sql::MustFindRowsFirst(sql::Classify(sql).verb, sql))
       sqlite3_prepare_v2(db_, sql::WithLimit(sql).c_str(), -1, &stmt, nullptr);
     if (stmt == nullptr) sqlite3_prepare_v2(db_, sql.c_str(), -1, &stmt, nullptr);
     return stmt;

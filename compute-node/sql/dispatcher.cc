@@ -1,0 +1,223 @@
+// See dispatcher.h.
+#include "compute-node/sql/dispatcher.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "common/base/text.h"
+#include "compute-node/sql/definition_run.h"
+#include "compute-node/sql/lock_call_run.h"
+#include "sql/request/outline.h"
+
+namespace sextant::sql {
+namespace {
+
+// What `take` finds, if nothing else is in the statement.
+template <typename Take>
+auto TakeWhole(const Statement& statement, Verb verb, Take take) {
+  std::string_view text = statement.sql;
+  auto found = statement.kind.verb == verb ? take(&text) : std::nullopt;
+  return IsBlankSql(text) ? found : std::nullopt;
+}
+
+// What does not prepare may depend on an earlier statement, which is a write then.
+bool OnlyReads(Connection& connection, const Statement& statement) {
+  PreparedStatement prepared;
+  return !statement.is_script &&
+         connection.statements().Prepare(statement, &prepared) == SQLITE_OK &&
+         (prepared.get() == nullptr || !IsWrite(prepared.get()));
+}
+
+}  // namespace
+
+Task<bool> Dispatcher::Run(const Statement& statement) {
+  bool ok = has_reached_min_lsn_ || statement.is_script;
+  if (!ok) ok = co_await AwaitMinLsn(statement.kind);
+  if (!ok) co_return false;
+  Task<bool> running = statement.is_script ? RunScript(statement)
+                       : statement.mysql   ? RunMysql(statement)
+                                           : Dispatch(statement);
+  ok = co_await running;
+  co_return ok;
+}
+
+Task<bool> Dispatcher::RunScript(const Statement& script) {
+  bool ok = context_.Check(TransactionRules::CheckScript(script));
+  std::string_view rest = script.sql;
+  for (SkipToStatement(&rest); ok && !rest.empty(); SkipToStatement(&rest)) {
+    Statement one{.sql = std::string(TakeStatement(&rest))};
+    if (one.sql.find('\0') != std::string::npos) {
+      co_return context_.Check(absl::InvalidArgumentError("the script contains a NUL byte"));
+    }
+    Outline(&one);
+    ok = co_await Run(one);
+  }
+  co_return ok;
+}
+
+Task<bool> Dispatcher::RunMysql(const Statement& statement) {
+  connection().OverrideForeignKeys(statement.mysql->foreign_keys);
+  const Statement* translated = &statement;
+  if (mysql_.NeedsTranslation(statement)) translated = co_await mysql_.Translate(statement);
+  bool ok = translated != nullptr;
+  if (ok) ok = co_await Dispatch(*translated);
+  ok = mysql_.Finish(ok);
+  connection().OverrideForeignKeys(std::nullopt);
+  co_return ok;
+}
+
+Task<bool> Dispatcher::Dispatch(const Statement& statement) {
+  const auto answer = [](bool ok) -> Task<bool> { co_return ok; };
+  if (!RefreshSettings(statement.kind)) return answer(false);
+  if (statement.step != nullptr) return shard_.RunStep(*statement.step);
+  if (statement.lock_call != nullptr) return RunLockCall(*statement.lock_call);
+  if (const auto begin = TakeWhole(statement, Verb::kBegin, TakeBegin);
+      begin.has_value() && !statement.is_only_described) {
+    return RunBegin(*begin, Shown::kYes);
+  }
+  if (const auto pragma = TakeWhole(statement, Verb::kPragma, TakeTimeLimitPragma)) {
+    return RunTimeLimitPragma(*pragma, statement.is_only_described);
+  }
+  if (const auto settings = TakeWhole(statement, Verb::kAlter, TakeAlterDatabase)) {
+    return RunAlterDatabase({context_, reply_, runner_, mysql_}, statement, *settings);
+  }
+  if (std::optional<schema::Change> change = schema::Change::Of(statement)) {
+    return RunSchemaChange({context_, reply_, runner_, mysql_}, statement, *std::move(change));
+  }
+  return RunInSqlite(statement);
+}
+
+Task<bool> Dispatcher::RunInSqlite(const Statement& statement) {
+  ConcurrentTransaction& transaction = session_.transaction();
+  if (transaction.is_recorded() && !statement.is_only_described) {
+    const bool may_run = co_await transaction.PrepareStatement(context_, statement);
+    if (!may_run) co_return false;
+  }
+  PreparedStatement prepared;
+  const int rc = connection().statements().Prepare(statement, &prepared);
+  if (rc == SQLITE_MISUSE) {
+    co_return context_.Check(absl::InvalidArgumentError(
+        "more than one statement in a text: send them one by one, or set script"));
+  }
+  if (rc != SQLITE_OK) {
+    transaction.RecordFailureToPrepare(statement, rc);
+    co_return context_.FailToPrepare(rc);
+  }
+  reply_.results().BeginStatement();
+  reply_.results().SetNamesTables(statement.mysql.has_value());
+  if (prepared.get() == nullptr) co_return true;  // comments only
+  if (statement.is_only_described) {
+    reply_.results().Describe(prepared);
+    reply_.NoteShowsData();  // the schema is data too
+    co_return true;
+  }
+  if (!context_.Check(BindParameters(statement, prepared))) co_return false;
+  const bool ok = co_await runner_.Run(prepared, Shown::kYes, &statement);
+  if (!ok && statement.kind.verb == Verb::kCommit && transaction.keeps_write_lock()) {
+    transaction.FailCommit(context_);
+  }
+  co_return ok;
+}
+
+Task<bool> Dispatcher::BeginAtomic() {
+  const StatementKind unknown;
+  bool ok = context_.Check(session_.rules().CheckAtomicRequest(connection().in_transaction()));
+  if (ok && !has_reached_min_lsn_) ok = co_await AwaitMinLsn(unknown);
+  if (!ok) co_return false;
+  const bool writes = !std::ranges::all_of(context_.request().statements,
+                                           std::bind_front(OnlyReads, std::ref(connection())));
+  if (writes) reply_.HoldBack();
+  if (writes && !RefreshSettings(unknown)) co_return false;
+  ok = co_await RunBegin({.is_deferred = !writes}, Shown::kNo);
+  co_return ok;
+}
+
+// A plain BEGIN writes: a transaction that reads first and takes the lock later would find its
+// snapshot outdated more often than not.
+Task<bool> Dispatcher::RunBegin(Begin begin, Shown shown) {
+  if (shown == Shown::kYes) reply_.results().BeginStatement();
+  ConcurrentTransaction& transaction = session_.transaction();
+  const bool is_read_only = begin.is_read_only || context_.is_in_past();
+  const bool is_concurrent = !is_read_only && ConcurrentTransaction::IsWanted(context_, begin);
+  const bool is_deferred =
+      begin.is_deferred || is_concurrent || is_read_only || context_.options().is_read_only ||
+      !auth::CheckMay(context_.request().role, auth::Permission::kWriteRows).ok();
+  const bool ok = co_await runner_.RunOwn(is_deferred ? "BEGIN" : "BEGIN IMMEDIATE", shown);
+  if (ok) session_.SetReadOnly(is_read_only);
+  if (ok && is_read_only) transaction.End();  // nothing needs to be recorded
+  if (ok && is_concurrent) transaction.BecomeConcurrent(begin);
+  if (!ok) context_.NoteIfNotBegun({.verb = Verb::kBegin});
+  co_return ok;
+}
+
+// SQLite runs a stand-in, so that the PRAGMA is refused wherever another statement would be.
+Task<bool> Dispatcher::RunTimeLimitPragma(TimeLimitPragma pragma, bool is_only_described) {
+  reply_.results().BeginStatement();
+  if (pragma.kind == TimeLimitPragma::kInvalid) {
+    co_return context_.Check(absl::InvalidArgumentError(
+        "max_execution_time must be a number of milliseconds from 0 (no limit) to 4294967295"));
+  }
+  const bool is_set = pragma.kind == TimeLimitPragma::kSet;
+  const std::string sql = is_set
+                              ? "PRAGMA max_execution_time"  // SQLite ignores what it does not know
+                              : Text("SELECT ", absl::ToInt64Milliseconds(context_.TimeLimit()),
+                                     " AS max_execution_time");
+  PreparedStatement prepared;
+  const int rc = connection().statements().Prepare(sql, &prepared);
+  if (rc != SQLITE_OK) co_return context_.FailToPrepare(rc);
+  if (is_only_described) {
+    reply_.results().Describe(prepared);
+    co_return true;
+  }
+  const bool has_run = co_await runner_.Run(prepared, Shown::kYes);
+  if (has_run && is_set) session_.time_limit() = absl::Milliseconds(pragma.milliseconds);
+  co_return has_run;
+}
+
+// SQLite selects the result, so that the reply waits until this node is known to be the writer.
+Task<bool> Dispatcher::RunLockCall(const LockCall& call) {
+  Statement select{.sql = "SELECT ?", .parameters = {Value()}};
+  bool ok = co_await CallNamedLock(context_, call, select.parameters.data());
+  Outline(&select);
+  if (ok) ok = co_await RunInSqlite(select);
+  co_return ok;
+}
+
+// Before a statement is prepared, for it may need a table that came with that LSN. The end of a
+// transaction reads nothing and must always be possible, and what is refused reads nothing either.
+Task<bool> Dispatcher::AwaitMinLsn(const StatementKind& kind) {
+  if (kind.verb == Verb::kCommit || kind.rolls_back()) co_return true;
+  if (session_.rules().is_rolled_back() && !context_.WouldBegin(kind)) co_return true;
+  const Lsn min_lsn = context_.request().min_lsn;
+  // Time travel answers from before any token.
+  if (session_.snapshot().value_or(min_lsn) < min_lsn && !session_.is_in_past()) {
+    co_return context_.Check(
+        absl::AbortedError(Text("the open transaction's snapshot is older than LSN ", min_lsn,
+                                ": end it, then ask again")));
+  }
+  const absl::Status status = co_await context_.AwaitDurable(min_lsn, &context_.pool());
+  has_reached_min_lsn_ = status.ok();
+  if (status.ok()) co_return true;
+  if (!session_.why_stopped().ok()) co_return context_.FailCancelled();
+  context_.Fail({.code = status.code(),
+                 .message = Text("this node has not reached LSN ", min_lsn, " within ",
+                                 absl::FormatDuration(context_.request().timeout), ": retry"),
+                 .is_retriable = true});
+  context_.NoteIfNotBegun(kind);
+  co_return false;
+}
+
+// A read does not depend on the settings, and so does not pay for the look.
+bool Dispatcher::RefreshSettings(const StatementKind& kind) {
+  const bool depends = kind.needs_writer ? kind.verb != Verb::kCommit
+                                         : kind.verb == Verb::kPragma || kind.verb == Verb::kCall;
+  const int rc = depends ? connection().RefreshFacts(Connection::AsOf::kNewest) : SQLITE_OK;
+  if (rc == SQLITE_OK) return true;
+  context_.FailToPrepare(rc);
+  context_.NoteIfNotBegun(kind);
+  return false;
+}
+
+}  // namespace sextant::sql

@@ -1,0 +1,109 @@
+// RequestContext: what every part of a request shares: the request, its time, and its error.
+//
+// A function that takes a context and returns a bool says whether to go on. False means that the
+// error is set, or that the client is gone.
+//
+// Thread-safety: none; a request runs on one thread at a time.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "absl/time/time.h"
+#include "common/base/backoff.h"
+#include "common/run/clock.h"
+#include "compute-node/sql/async.h"
+#include "compute-node/sql/executor.h"
+#include "compute-node/sql/session.h"
+#include "sql/request/types.h"
+
+namespace sextant::sql {
+
+class RequestContext {
+ public:
+  RequestContext(Session& session, Request request, bool is_one_shot);
+
+  const Request& request() const { return request_; }
+  bool is_one_shot() const { return is_one_shot_; }  // the session ends with the request
+  bool is_in_past() const { return request_.as_of_lsn || request_.as_of_time; }
+  Session& session() const { return session_; }
+  Connection& connection() const { return session_.connection(); }
+  SqlExecutor& executor() const { return session_.executor(); }
+  const SqlOptions& options() const { return executor().options(); }
+  run::WorkerPool& pool() const { return executor().pool(); }
+  // Of the statement under way.
+  size_t statement_index() const { return statement_index_; }
+  void SetStatementIndex(size_t index) { statement_index_ = index; }
+
+  // --- Time. Only waiting counts against the timeout, be it for a thread, a lock or a quorum.
+  absl::Duration wait_left() const { return wait_left_; }
+  void SetWaitLeft(absl::Duration left) { wait_left_ = left; }
+  absl::Duration TimeLimit() const;  // for the running of one statement; zero: none
+  // Fails if no time is left for what would begin now.
+  bool CheckNotLate();
+  // Calls `start` with the time that is left, and returns what that calls back with, or an error as
+  // soon as the session is cancelled. It goes on on `resume_on`; null: where the callback ran.
+  template <typename T>
+  Task<T> Await(std::function<void(absl::Duration, std::function<void(T)>)> start,
+                run::WorkerPool* resume_on, bool is_interruptible = false);
+  Task<absl::Status> AwaitDurable(Lsn lsn, run::WorkerPool* resume_on);
+  // Pauses longer each time since ResetBackOff. False: no time is left, and no error is set.
+  Task<bool> BackOff();
+  void ResetBackOff() { backoff_.Reset(); }
+
+  // --- Errors. Each function that begins with Fail returns false.
+  std::optional<Error>& error() { return error_; }
+  bool Fail(Error error);
+  // Fails unless `status` is OK.
+  bool Check(const absl::Status& status, bool is_retriable = false);
+  bool FailWithSqlite(int code);
+  bool FailToPrepare(int code);
+  bool FailCancelled();
+  // `error` is SQLITE_INTERRUPT, which does not say who stopped the statement.
+  bool FailInterrupted(Error error);
+  // SQLite may have rolled back the transaction with the statement.
+  bool FailStatement(int code, bool was_in_transaction);
+  // Rolls the transaction back, and tells the client to retry it.
+  bool FailConflict(std::string_view why);
+  // After a failure of a statement of this kind: a client that does not notice it would go on as if
+  // a transaction were open.
+  void NoteIfNotBegun(const StatementKind& kind);
+  bool WouldBegin(const StatementKind& kind) const;
+
+ private:
+  void CountWait(Instant since);
+
+  Session& session_;
+  const Request request_;
+  const bool is_one_shot_;
+  size_t statement_index_ = 0;
+  absl::Duration wait_left_;
+  Backoff backoff_{absl::Milliseconds(1), absl::Milliseconds(50)};
+  std::optional<Error> error_;
+};
+
+template <typename T>
+Task<T> RequestContext::Await(std::function<void(absl::Duration, std::function<void(T)>)> start,
+                              run::WorkerPool* resume_on, bool is_interruptible) {
+  const Instant since = run::Now();
+  Callback<T> first(
+      [this, is_interruptible, patience = wait_left_,
+       start = std::move(start)](typename Callback<T>::Done done) {
+        auto first_of = std::make_shared<FirstOf<T>>(std::move(done));
+        session_.WhenCancelled(
+            [first_of, session = session_.shared_from_this()] {
+              first_of->Call(session->why_cancelled());
+            },
+            is_interruptible);
+        start(patience, [first_of](T value) { first_of->Call(std::move(value)); });
+      },
+      resume_on, since + wait_left_);
+  T value = co_await first;
+  session_.WhenCancelled(nullptr);
+  CountWait(since);
+  co_return value;
+}
+
+}  // namespace sextant::sql

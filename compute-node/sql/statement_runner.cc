@@ -1,0 +1,247 @@
+// See statement_runner.h.
+#include "compute-node/sql/statement_runner.h"
+
+#include <utility>
+
+#include "common/base/byte_size.h"
+#include "common/base/text.h"
+#include "compute-node/sql/large_vacuum.h"
+#include "compute-node/sql/sql_budget.h"
+#include "compute-node/sql/sql_error.h"
+#include "compute-node/sql/write_access.h"
+
+namespace sextant::sql {
+namespace {
+
+// A read that took less may run on the thread that brings it.
+constexpr absl::Duration kQuick = absl::Microseconds(50);
+// How often a single statement gives way to the holders of row locks.
+constexpr int kMaxYields = 3;
+
+bool IsOfMysql(const Attempt& attempt) {
+  return attempt.source != nullptr && attempt.source->mysql.has_value();
+}
+
+std::string LackOfTempSpace(int rc) {
+  return Text("VACUUM needs temporary space for a copy of the database, and has changed nothing: ",
+              rc == kTempSpaceUsedUp
+                  ? Text("raise --sql-temp-space, which is ", FormatByteSize(TempBudget().limit()))
+                  : "free some on this node's disk, or set its TMPDIR to another folder");
+}
+
+}  // namespace
+
+bool IsWrite(sqlite3_stmt* stmt) {
+  return sqlite3_stmt_isexplain(stmt) == 0 && sqlite3_stmt_readonly(stmt) == 0;
+}
+
+Task<bool> StatementRunner::RunOwn(std::string sql, Shown shown) {
+  PreparedStatement prepared;
+  const int rc = connection().statements().Prepare(sql, &prepared);
+  if (rc != SQLITE_OK) co_return context_.FailWithSqlite(rc);
+  const bool ok = co_await Run(prepared, shown);
+  co_return ok;
+}
+
+Task<bool> StatementRunner::Run(PreparedStatement& statement, Shown shown,
+                                const Statement* source) {
+  sqlite3_stmt* const stmt = statement.get();
+  const Verb verb = statement.kind().verb;
+  if (shown == Shown::kYes) {
+    const absl::StatusOr<bool> runs = session_.rules().Admit(verb, context_.request().is_atomic);
+    if (!context_.Check(runs.status())) co_return false;
+    if (!*runs) {
+      reply_.results().EndStatement(stmt, 0, sqlite3_last_insert_rowid(connection().db()));
+      co_return true;
+    }
+  }
+  if (verb != Verb::kRollback && !session_.why_stopped().ok()) co_return context_.FailCancelled();
+  context_.ResetBackOff();
+  connection().file().TakeError().IgnoreError();  // of an earlier statement
+  const bool is_write = IsWrite(stmt);
+  if (is_write && (!CheckMayWrite(context_) || !shard_.CheckNames(statement))) co_return false;
+  // Statements that are each too small to be stopped add up in a transaction or a temporary table.
+  const bool adds_up = is_write && (connection().in_transaction() || connection().is_tainted());
+  if (adds_up && !connection().HasMemory()) co_return context_.FailWithSqlite(SQLITE_NOMEM);
+  session_.NoteStatement(sqlite3_sql(stmt));
+  const Instant asked = is_write ? run::Now() : Instant();  // it may wait for others that write
+  for (int attempts = 0;; ++attempts) {
+    Attempt attempt{.prepared = statement,
+                    .source = source,
+                    .is_write = is_write,
+                    .may_yield = attempts < kMaxYields};
+    const Next next = co_await RunOnce(attempt, shown, asked);
+    if (next != Next::kRunAgain) co_return next == Next::kDone;
+    if (shown == Shown::kYes) reply_.results().RestartStatement();
+  }
+}
+
+Task<Attempt::Next> StatementRunner::RunOnce(Attempt& attempt, Shown shown, Instant asked) {
+  ConcurrentTransaction& transaction = session_.transaction();
+  const StatementKind& kind = attempt.prepared.kind();
+  if (attempt.is_write) {
+    const bool may_write = co_await transaction.PrepareToChange(context_, attempt);
+    if (!may_write || !shard_.CheckVersionForWrite()) co_return Next::kFail;
+    if (attempt.source != nullptr && !mysql_.CheckTranslation()) co_return Next::kFail;
+    if (IsLargeVacuum(connection(), sqlite3_sql(attempt.prepared.get()))) {
+      co_return RunLargeVacuum(attempt, shown, asked) ? Next::kDone : Next::kFail;
+    }
+  }
+  sqlite3_stmt* const stmt = attempt.running().get();
+  SessionFile& file = connection().file();
+  const bool was_in_transaction = connection().in_transaction();
+  file.SetPatience(context_.wait_left());
+  if (!context_.Check(file.BeginStatement(stmt, kind))) {
+    session_.ReleaseWriteLockIfDone();
+    co_return Next::kFail;
+  }
+  if (attempt.is_write && !kind.controls()) reply_.NoteWrite();
+  const int64_t changes_before = sqlite3_total_changes64(connection().db());
+  transaction.BeginAttempt(attempt);
+  file.TakeReadTime();
+  const Instant begin = run::Now();
+  BeginWatching(attempt);
+  const bool stepped = co_await StepToEnd(attempt);
+  connection().shard_guard().End();
+  session_.SetRunning(nullptr);
+  int rc = sqlite3_reset(stmt);
+  if (IsOfMysql(attempt)) connection().write_watch().End();
+  NoteTime(attempt, rc, /*is_done=*/stepped && rc == SQLITE_OK, asked, begin);
+  connection().NoteRun(kind);
+  const bool is_too_large = connection().TakeIsOverWorkLimit();
+  transaction.EndAttempt(context_, attempt, stepped, is_too_large ? SQLITE_INTERRUPT : rc);
+  if (attempt.is_write && stepped && !shard_.CheckGuard()) co_return Next::kFail;
+  if (is_too_large || rc == SQLITE_CONSTRAINT_COMMITHOOK) {
+    Task<Next> again = is_too_large ? transaction.RunAgainUnderLock(context_)
+                                    : transaction.RunAgainWithRowLocks(context_, attempt);
+    const Next next = co_await again;
+    co_return next;
+  }
+  const absl::Status refused = file.EndStatement(stmt, /*is_abandoned=*/!stepped, &rc);
+  const bool has_committed = reply_.NoteRun(kind, was_in_transaction, rc);
+  session_.ReleaseWriteLockIfDone();
+  session_.NoteSnapshot();
+  if (!stepped || !context_.Check(refused)) co_return Next::kFail;
+  if (rc != SQLITE_OK) {
+    const Next next = co_await FailOrRepeat(attempt, rc, was_in_transaction, has_committed);
+    co_return next;
+  }
+  if (shown == Shown::kYes) {
+    EndResult(attempt, sqlite3_total_changes64(connection().db()) != changes_before);
+  }
+  co_return Next::kDone;
+}
+
+void StatementRunner::BeginWatching(Attempt& attempt) {
+  const StatementKind& kind = attempt.prepared.kind();
+  if (!kind.controls()) session_.SetRunning(attempt.running().get(), context_.TimeLimit());
+  if (IsOfMysql(attempt)) connection().write_watch().Begin(kind, *attempt.source->mysql);
+  shard_.BeginGuard(attempt.is_write);
+}
+
+Task<bool> StatementRunner::StepToEnd(Attempt& attempt) {
+  sqlite3_stmt* const stmt = attempt.running().get();
+  while (connection().Step(stmt) == SQLITE_ROW) {
+    if (attempt.recording.has_value()) attempt.recording->AddRow(stmt);
+    reply_.results().AddRow(stmt);
+    if (!reply_.IsFull()) continue;
+    if (session_.runs_here()) co_return !context_.Fail({.message = "too long for this thread"});
+    const bool may_go_on = co_await reply_.Flush(stmt);
+    if (may_go_on) continue;
+    // A reset in the middle of its RETURNING rows would commit a write. An interrupt does not.
+    if (attempt.is_write && !connection().in_transaction()) {
+      sqlite3_interrupt(connection().db());
+      sqlite3_step(stmt);
+    }
+    co_return false;
+  }
+  co_return true;
+}
+
+void StatementRunner::EndResult(Attempt& attempt, bool has_changed) {
+  sqlite3* const db = connection().db();
+  reply_.results().EndStatement(attempt.running().get(), has_changed ? sqlite3_changes64(db) : 0,
+                                sqlite3_last_insert_rowid(db), connection().TakeWarning());
+  if (IsOfMysql(attempt)) reply_.results().SetReport(connection().write_watch().Report());
+}
+
+// BUSY at a commit is back-pressure: nothing is lost, and the same step may pass soon. BUSY without
+// the write lock comes from the rare statement that writes though SQLite calls it read-only (PRAGMA
+// optimize).
+Task<Attempt::Next> StatementRunner::FailOrRepeat(Attempt& attempt, int rc, bool was_in_transaction,
+                                                  bool has_committed) {
+  const bool is_outside = !connection().in_transaction();
+  if (rc != SQLITE_BUSY || session_.is_cancelled() || (attempt.is_write && !is_outside)) {
+    context_.FailStatement(rc, was_in_transaction && !attempt.prepared.kind().controls());
+    // ON CONFLICT FAIL keeps what was done before the conflict. Any other error of what is in the
+    // log leaves its fate to the next start.
+    if (has_committed) {
+      context_.error()->outcome =
+          PrimaryCode(rc) == SQLITE_CONSTRAINT ? Outcome::kPartlyCommitted : Outcome::kUnknown;
+    }
+    co_return Next::kFail;
+  }
+  bool will_repeat = true;
+  if (is_outside && !session_.holds_write_lock()) will_repeat = co_await TakeWriteLock(context_);
+  if (will_repeat) will_repeat = co_await context_.BackOff();
+  if (!will_repeat && !context_.error().has_value()) context_.FailWithSqlite(rc);
+  co_return will_repeat ? Next::kRunAgain : Next::kFail;
+}
+
+// It blocks its thread, as a statement does that waits for pages.
+bool StatementRunner::RunLargeVacuum(Attempt& attempt, Shown shown, Instant asked) {
+  const absl::Duration limit = context_.TimeLimit();
+  const Instant begin = run::Now();
+  const auto check_stopped = [&] {
+    const bool is_late = limit > absl::ZeroDuration() && run::Now() - begin >= limit;
+    return is_late || session_.is_cancelled() ? absl::CancelledError() : absl::OkStatus();
+  };
+  std::optional<Error>& error = context_.error();
+  connection().file().SetPatience(context_.wait_left());
+  {
+    LargeVacuum vacuum(&connection());
+    const int rc = vacuum.Copy([&](sqlite3_stmt* stmt) { session_.SetRunning(stmt, limit); });
+    if (rc != SQLITE_OK) {
+      context_.FailWithSqlite(rc);
+      if (rc == kTempSpaceUsedUp || rc == kTempDiskFull) error->message = LackOfTempSpace(rc);
+    } else if (const absl::Status status =
+                   vacuum.Install({context_.request().timeout, check_stopped});
+               absl::IsCancelled(status)) {
+      context_.FailInterrupted(
+          {.code = absl::StatusCode::kCancelled, .sqlite_code = SQLITE_INTERRUPT});
+    } else if (!context_.Check(status)) {
+      error->message.insert(0, "VACUUM did not finish, and no row has changed: ");
+    }
+  }
+  session_.ReleaseWriteLockIfDone();
+  NoteTime(attempt, SQLITE_OK, /*is_done=*/false, asked, begin);
+  if (error.has_value()) return false;
+  reply_.NoteShowsData();
+  if (shown == Shown::kYes) {
+    reply_.results().EndStatement(attempt.prepared.get(), /*changes=*/0,
+                                  sqlite3_last_insert_rowid(connection().db()),
+                                  connection().TakeWarning());
+  }
+  return true;
+}
+
+void StatementRunner::NoteTime(Attempt& attempt, int rc, bool is_done, Instant asked,
+                               Instant begin) {
+  if (connection().file().has_missed()) return;  // it runs again
+  const Instant end = run::Now();
+  PreparedStatement& statement = attempt.prepared;
+  // A quick read waits for a few pages without a thread, so that time does not count.
+  if (is_done && end - begin - connection().file().TakeReadTime() >= kQuick) {
+    statement.NoteSlow();
+  } else {
+    statement.SetQuick(is_done);
+  }
+  // The node itself reads its users again and again.
+  StatementWatch* const watch = context_.options().watch;
+  if (watch == nullptr || context_.request().manages_users || rc == SQLITE_BUSY) return;
+  const bool has_read = is_done && !attempt.is_write && !statement.kind().controls();
+  watch->Note(sqlite3_sql(statement.get()), end - (attempt.is_write ? asked : begin), end,
+              has_read);
+}
+
+}  // namespace sextant::sql
