@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "frontend/router/local_db.h"
+#include "sql/request/transaction_rules.h"
 
 namespace sextant::shard {
 namespace {
@@ -143,10 +144,8 @@ class RouterBackends::Backend final : public RouterBackend {
     response->in_transaction = response->is_rolled_back = false;
     if (response->error.has_value()) return;
     response->results.clear();
-    response->error = sql::ErrorFromStatus(
-        absl::InvalidArgumentError("the batch left a transaction open, so it was rolled back: end "
-                                   "it with COMMIT, or set atomic and leave BEGIN out"),
-        /*is_retriable=*/false);
+    response->error =
+        sql::ErrorFromStatus(sql::TransactionRules::OpenBatchError(), /*is_retriable=*/false);
   }
 
   void Stop(const absl::Status& why) {

@@ -13,6 +13,7 @@
 #include "frontend/router/statement_run.h"
 #include "sql/request/lock_call.h"
 #include "sql/request/outline.h"
+#include "sql/request/transaction_rules.h"
 
 namespace sextant::shard {
 namespace {
@@ -22,9 +23,6 @@ using sql::Verb;
 // How often a statement finds the catalog outdated before its client is told.
 constexpr int kMaxTries = 20;
 
-bool IsOutermost(Verb verb) {
-  return verb == Verb::kBegin || verb == Verb::kCommit || verb == Verb::kRollback;
-}
 bool IsMark(Verb verb) {
   return verb == Verb::kSavepoint || verb == Verb::kRelease || verb == Verb::kRollbackTo;
 }
@@ -105,9 +103,7 @@ class RouterSession::Impl {
     response_ = {.id = request.id, .is_last = true};
     shards_.BeginRequest(request);
     transaction_.SetBeginsAtFirstShard(request.manages_users);
-    if (request.has_lost_transaction && !transaction_.is_open()) {
-      why_rolled_back_ = "was lost with the node or connection that it was on";
-    }
+    if (request.has_lost_transaction && !transaction_.is_open()) rules_.NoteLostSession();
     if (const absl::Status status = RunRequest(); !status.ok()) {
       response_.error = ToError(status);
       response_.error->statement_index = response_.statements_done;
@@ -116,7 +112,7 @@ class RouterSession::Impl {
         response_.statements_done = 0;
       }
     }
-    response_.is_rolled_back = why_rolled_back_.has_value();
+    response_.is_rolled_back = rules_.is_rolled_back();
     response_.in_transaction = transaction_.is_open() || response_.is_rolled_back;
     response_.has_state = !session_.settings.empty() || session_.has_named_locks;
     if (transaction_.catalog() != nullptr)
@@ -125,7 +121,7 @@ class RouterSession::Impl {
   }
 
   bool SendAhead(const sql::Request& request) {
-    if (!IsOneStatement(request) || session_.has_named_locks || why_rolled_back_.has_value() ||
+    if (!IsOneStatement(request) || session_.has_named_locks || rules_.is_rolled_back() ||
         !session_.why_interrupted().ok() || !transaction_.BeginAhead()) {
       return false;
     }
@@ -154,11 +150,7 @@ class RouterSession::Impl {
       RETURN_IF_ERROR(auth::CheckMay(request_->role, auth::Permission::kManageUsers));
     if (request_->statements.empty()) return AsStatement([this] { return transaction_.Confirm(); });
     if (!request_->is_atomic) return RunStatements();
-    if (why_rolled_back_.has_value()) return RefuseRolledBack();
-    if (transaction_.is_open()) {
-      return absl::InvalidArgumentError(
-          "an atomic request cannot run inside a transaction: end it first");
-    }
+    RETURN_IF_ERROR(rules_.CheckAtomicRequest(transaction_.is_open()));
     const auto writes = [](const sql::Statement& one) {
       return sql::KindOfWhole(Classified(one)).may_change;
     };
@@ -174,7 +166,7 @@ class RouterSession::Impl {
       response_.statements_done =
           std::min(response_.statements_done, request_->statements.size() - 1);
     transaction_.Rollback();
-    why_rolled_back_.reset();
+    rules_.Forget();
     return status;
   }
 
@@ -187,10 +179,7 @@ class RouterSession::Impl {
   }
 
   absl::Status RunScript(const sql::Statement& script) {
-    if (!script.parameters.empty() || !script.named_parameters.empty()) {
-      return absl::InvalidArgumentError(
-          "a script takes no parameters: send its statements one by one");
-    }
+    RETURN_IF_ERROR(sql::TransactionRules::CheckScript(script));
     std::string_view rest = script.sql;
     for (sql::SkipToStatement(&rest); !rest.empty(); sql::SkipToStatement(&rest)) {
       RETURN_IF_ERROR(RunOne(Classified({.sql = std::string(sql::TakeStatement(&rest))})));
@@ -232,22 +221,21 @@ class RouterSession::Impl {
   }
 
   Result ResultOf(const sql::Statement& statement) {
-    const Verb verb = statement.kind.verb;
     sql::StatementResult result;
     const auto run = [&]() -> absl::Status {
       ASSIGN_OR_RETURN(result,
                        StatementRun(*request_, &transaction_, &shards_, &session_).Run(statement));
       return absl::OkStatus();
     };
-    const bool is_control = !statement.is_only_described && (IsOutermost(verb) || IsMark(verb));
+    const bool is_control = !statement.is_only_described && statement.kind.controls();
     RETURN_IF_ERROR(is_control ? Control(statement) : AsStatement(run));
     return result;
   }
 
   template <typename Work>
   absl::Status AsStatement(Work work) {
-    if (why_rolled_back_.has_value())
-      return request_->statements.empty() ? absl::OkStatus() : RefuseRolledBack();
+    if (rules_.is_rolled_back())
+      return request_->statements.empty() ? absl::OkStatus() : rules_.CheckNotRolledBack();
     absl::Status status;
     for (int tries = 0; tries < kMaxTries; ++tries) {
       status = transaction_.BeginStatement();
@@ -259,14 +247,9 @@ class RouterSession::Impl {
     sql::Error error = ToError(status);
     if ((error.sqlite_code & 0xff) == SQLITE_CONSTRAINT && error.sqlite_code != kGuardCode)
       return status;
-    why_rolled_back_ = Text("was rolled back because a statement failed (", error.message, ")");
+    rules_.NoteFailedStatement(error.message);
     error.is_retriable = false;
     return ToStatus(error);
-  }
-
-  absl::Status RefuseRolledBack() const {
-    return absl::AbortedError(
-        Text("the transaction ", *why_rolled_back_, ": run ROLLBACK, then retry the transaction"));
   }
 
   // Whoever may not write cannot take a shard's ticket.
@@ -277,18 +260,15 @@ class RouterSession::Impl {
 
   absl::Status Control(const sql::Statement& statement) {
     const Verb verb = statement.kind.verb;
-    if (request_->is_atomic && IsOutermost(verb)) {
-      return absl::InvalidArgumentError(
-          "an atomic request is one transaction, and none of it took effect: leave BEGIN, COMMIT "
-          "and ROLLBACK out of it");
-    }
     std::string_view text = statement.sql;
     std::optional<sql::Begin> begin = sql::TakeBegin(&text);
     if (!sql::IsBlankSql(text)) begin.reset();
     ASSIGN_OR_RETURN(const std::string name,
                      begin.has_value() ? std::string() : ParseControl(statement));
+    ASSIGN_OR_RETURN(const bool runs, rules_.Admit(verb, request_->is_atomic));
+    if (!runs) return absl::OkStatus();
     if (verb == Verb::kBegin) return RunBegin(begin.value_or(sql::Begin()));
-    if (IsOutermost(verb)) return End(/*commits=*/verb == Verb::kCommit);
+    if (!IsMark(verb)) return End(/*commits=*/verb == Verb::kCommit);
     return AsStatement([&] {
       if (verb == Verb::kRelease) return transaction_.Release(name);
       if (verb == Verb::kRollbackTo) return transaction_.RollBackTo(name);
@@ -300,20 +280,14 @@ class RouterSession::Impl {
   absl::Status RunBegin(sql::Begin begin) {
     if (transaction_.is_open())
       return SqliteFailure(SQLITE_ERROR, "cannot start a transaction within a transaction");
-    why_rolled_back_.reset();
     const absl::Status status = AsStatement([] { return absl::OkStatus(); });  // loads the catalog
     if (status.ok()) Begin(begin);
     // A client that does not notice would go on as if a transaction were open.
-    if (!status.ok()) why_rolled_back_ = Text("could not begin (", status.message(), ")");
+    if (!status.ok()) rules_.NoteNotBegun(View(status.message()));
     return status;
   }
 
   absl::Status End(bool commits) {
-    if (const std::optional<std::string> why = std::exchange(why_rolled_back_, std::nullopt)) {
-      if (!commits) return absl::OkStatus();
-      return absl::AbortedError(
-          Text("nothing was committed: the transaction ", *why, "; retry the transaction"));
-    }
     if (!transaction_.is_open()) {
       return SqliteFailure(SQLITE_ERROR, Text("cannot ", commits ? "commit" : "rollback",
                                               " - no transaction is active"));
@@ -326,8 +300,7 @@ class RouterSession::Impl {
   Shards& shards_;
   Transaction transaction_;
   SessionState session_;
-  // The transaction is over, and its client has not said so yet.
-  std::optional<std::string> why_rolled_back_;
+  sql::TransactionRules rules_;
   const sql::Request* request_ = nullptr;
   sql::Response response_;
   std::optional<StatementRun> ahead_;  // it was sent, and Execute takes its answer
