@@ -124,3 +124,9 @@ add_test(NAME adoption
          COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/adoption_test.py ${SEXTANT_TEST_PROGRAMS}
                  ${PROJECT_SOURCE_DIR}/../shared/releases -v)
 set_tests_properties(adoption PROPERTIES PROCESSORS 3 TIMEOUT 900 LABELS integration)
+
+# Edges, routers and shards of two releases, as during a rolling upgrade.
+add_test(NAME mixed_releases
+         COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/mixed_releases_test.py ${SEXTANT_TEST_PROGRAMS}
+                 ${PROJECT_SOURCE_DIR}/../shared/releases -v)
+set_tests_properties(mixed_releases PROPERTIES TIMEOUT 600 LABELS integration)
