@@ -81,11 +81,13 @@ absl::StatusOr<std::shared_ptr<Catalog>> Catalog::Load(const Ask& ask) {
   return catalog;
 }
 
-absl::StatusOr<std::shared_ptr<const Plan>> Catalog::PlanFor(const std::string& sql) {
+absl::StatusOr<std::shared_ptr<const Plan>> Catalog::PlanFor(const std::string& sql,
+                                                             const sql::StatementKind& kind) {
   if (auto known = FindPlan(sql)) return known;
   ASSIGN_OR_RETURN(const auto plain, plain_.Take());
   ASSIGN_OR_RETURN(const auto model, models_.Take());
-  ASSIGN_OR_RETURN(Plan made, MakePlan(schema_, *plain, *model, sql));
+  ASSIGN_OR_RETURN(Plan made, MakePlan(schema_, *plain, *model, sql,
+                                       kind.is_classified ? kind : sql::Classify(sql)));
   auto plan = std::make_shared<const Plan>(std::move(made));
   plans_.Keep(sql, plan,
               kEntryBytes + 2 * sql.size() + plan->parameter_names.size() * sizeof(std::string));

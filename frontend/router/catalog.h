@@ -31,8 +31,9 @@ class Catalog {
   const Schema& schema() const { return schema_; }
   const ShardMap& map() const { return schema_.map; }
 
-  // As MakePlan. The plan is valid as long as the catalog.
-  absl::StatusOr<std::shared_ptr<const Plan>> PlanFor(const std::string& sql);
+  // As MakePlan. The plan is valid as long as the catalog. A new text is classified if need be.
+  absl::StatusOr<std::shared_ptr<const Plan>> PlanFor(const std::string& sql,
+                                                      const sql::StatementKind& kind = {});
   absl::StatusOr<mysql::DatabaseTranslator::Translation> Translate(const sql::MysqlMode& mode);
   // Puts that statement's error into MySQL's words, where it has them.
   void ExplainFailure(const sql::MysqlMode& mode, sql::Error* error);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_join.h"
+#include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "frontend/router/assignments.h"
@@ -14,7 +15,7 @@
 #include "sql/schema/sql_reader.h"
 #include "sql/shard/own_tables.h"
 #include "sql/shard/slot.h"
-#include "sql/text/statement_kind.h"
+#include "sql/text/sqlite_message.h"
 
 namespace sextant::shard {
 namespace {
@@ -37,15 +38,14 @@ class Planner {
         tokens_(sql),
         uses_(std::move(uses)) {}
 
-  absl::StatusOr<Plan> Run() {
+  absl::StatusOr<Plan> Run(const sql::StatementKind& kind) {
     plan_.parameter_names = tokens_.parameter_names();
     plan_.asks_session = uses_.Calls({"last_insert_rowid", "changes"}) != nullptr;
     if (uses_.Calls({"total_changes"}) != nullptr) {
       return Cannot("count total_changes()", "add up changes() instead");
     }
-    const sql::Verb verb = sql::Classify(sql_).verb;
     RETURN_IF_ERROR(NoteAccesses());
-    RETURN_IF_ERROR(verb == sql::Verb::kSelect ? PlanRead() : PlanWrite(verb));
+    RETURN_IF_ERROR(kind.changes_rows() ? PlanWrite(kind) : PlanRead());
     return std::move(plan_);
   }
 
@@ -96,23 +96,28 @@ class Planner {
     return absl::OkStatus();
   }
 
-  absl::Status PlanWrite(sql::Verb verb) {
+  void FindTarget(const sql::WrittenName& target) {
+    behind_target_ = tokens_.IndexAt(sql_.data() + target.end);
+    SEXTANT_CHECK(tokens_[behind_target_ - 1].FoldedName() == target.table) << "a stale outline";
+    plan_.table = schema_.Find(target.table);
+    verb_ = target_ = behind_target_ - (target.schema.empty() ? 1 : 3);
+    while (verb_ > 0 && !tokens_[verb_ - 1].Is(")")) --verb_;  // that ends a WITH clause
+  }
+
+  absl::Status PlanWrite(const sql::StatementKind& kind) {
     if (HasFailClause(sql_)) return Cannot("keep half a statement", "leave OR FAIL out");
     if (uses_.Calls({"changes"}) != nullptr) {
       return Cannot("call changes() in a write", "read it first, and pass it as a parameter");
     }
-    const size_t into = tokens_.Find({"INTO"});
-    const size_t target = verb == sql::Verb::kInsert ? into : tokens_.Find({"UPDATE", "FROM"});
-    size_t name = target + (tokens_[target + 1].Is("OR") ? 3 : 1);
-    if (tokens_[name + 1].Is(".")) name += 2;
-    plan_.table = schema_.Find(tokens_[name].FoldedName());
+    FindTarget(kind.target);
+    const bool inserts = kind.verb == sql::Verb::kInsert;
     const bool is_sharded = plan_.table != nullptr && plan_.table->is_sharded();
-    const bool is_plain = verb == sql::Verb::kInsert && !tokens_.HasSubquery(0, tokens_.size());
+    const bool is_plain = inserts && !tokens_.HasSubquery(0, tokens_.size());
     if (!is_sharded && (is_plain || !model_.TouchesShardedTable(sql_))) {
       plan_.kind = Plan::kCopied;
       return absl::OkStatus();
     }
-    if (verb == sql::Verb::kInsert) return PlanInsert(into, name);
+    if (inserts) return PlanInsert();
     if (!is_sharded) {
       return Cannot("change a copied table by what it reads of sharded ones",
                     "read those values first, and pass them as parameters");
@@ -148,7 +153,8 @@ class Planner {
     const absl::StatusOr<KeysByCursor> keys = model_.KeysOf(sql_);
     plan_.keys = AllOf(keys);
     // MySQL's joins in such statements are translated to rowids, which the model does not have.
-    if (View(keys.status().message()).ends_with("_rowid_")) {
+    const sql::SqliteMessage failure = sql::ParseSqliteMessage(View(keys.status().message()));
+    if (failure.mistake == sql::Mistake::kNoSuchColumn && failure.subject.ends_with("_rowid_")) {
       plan_.if_spread = Cannot("join tables in an UPDATE", "use a subquery in WHERE");
       return absl::OkStatus();
     }
@@ -172,22 +178,18 @@ class Planner {
 
   // It is possible if only the choice of rows depends on other rows.
   void PlanSelection(size_t where, size_t end, size_t limits) {
-    const size_t verb = tokens_.Find({"UPDATE", "DELETE"});
     const size_t set = std::min(tokens_.Find({"SET"}), where);
-    if (tokens_.HasSubquery(verb, where) || tokens_.HasSubquery(end, limits) ||
+    if (tokens_.HasSubquery(verb_, where) || tokens_.HasSubquery(end, limits) ||
         tokens_.Find({"FROM"}, set) < where) {
       return;
     }
     const Table& table = *plan_.table;
-    const size_t target = verb + (tokens_[verb].Is("DELETE")   ? 2
-                                  : tokens_[verb + 1].Is("OR") ? 3
-                                                               : 1);
-    Piece query = tokens_.Cut(0, verb);
+    Piece query = tokens_.Cut(0, verb_);
     query += " SELECT ";
     for (const UniqueKey::Part& part : table.primary_key.parts)
       query += table.Quoted(part.column) + ", ";
     query += table.Quoted(table.key);
-    ((query += " FROM ") += tokens_.Cut(target, set)) += " ";
+    ((query += " FROM ") += tokens_.Cut(target_, set)) += " ";
     ((query += tokens_.Cut(where, end)) += " ") += tokens_.Cut(limits, tokens_.size());
     plan_.selection = {std::move(query), tokens_.Cut(end, limits)};
   }
@@ -204,11 +206,10 @@ class Planner {
     return CursorOfFirstPass(programs[0], last_own) != *others.begin();
   }
 
-  absl::Status PlanInsert(size_t into, size_t name) {
+  absl::Status PlanInsert() {
     plan_.kind = Plan::kInsert;
     InsertParts& parts = plan_.insert;
-    const size_t verb = into - (into >= 3 && tokens_[into - 2].Is("OR") ? 3 : 1);
-    size_t source = name + (tokens_[name + 1].Is("AS") ? 3 : 1);
+    size_t source = behind_target_ + (tokens_[behind_target_].Is("AS") ? 2 : 0);
     parts.head = tokens_.Cut(0, source);
     std::vector<std::string> columns;
     if (tokens_[source].Is("(")) {
@@ -217,7 +218,7 @@ class Planner {
       source = end + 1;
     } else if (plan_.table != nullptr && !tokens_[source].Is("DEFAULT")) {
       for (const Column& column : plan_.table->columns) {
-        if (!column.is_generated && !column.is_hidden) columns.push_back(column.name);
+        if (column.is_plain()) columns.push_back(column.name);
       }
     }
     size_t tail = tokens_.Find({"ON", "RETURNING"}, source);
@@ -226,7 +227,7 @@ class Planner {
       tail = tokens_.Find({"ON", "RETURNING"}, tail + 1);
     }
     parts.is_source_constant = !tokens_.HasSubquery(source, tail);
-    if (!tokens_[source].Is("DEFAULT")) CutSource(verb, source, tail);
+    if (!tokens_[source].Is("DEFAULT")) CutSource(source, tail);
     if (plan_.table == nullptr) {
       return Cannot("fill a view from sharded tables", "insert into its tables");
     }
@@ -239,9 +240,9 @@ class Planner {
   }
 
   // With the WITH clause that precedes the verb.
-  void CutSource(size_t verb, size_t from, size_t to) {
-    Piece& source = plan_.insert.source = tokens_.Cut(0, verb);
-    const bool is_wrapped = verb > 0 && tokens_[from].Is("WITH");
+  void CutSource(size_t from, size_t to) {
+    Piece& source = plan_.insert.source = tokens_.Cut(0, verb_);
+    const bool is_wrapped = verb_ > 0 && tokens_[from].Is("WITH");
     source += is_wrapped ? " SELECT * FROM (" : " ";
     (source += tokens_.Cut(from, to)) += is_wrapped ? ")" : "";
   }
@@ -292,6 +293,8 @@ class Planner {
   const Tokens tokens_;
   const Uses uses_;
   std::string inner_table_;  // one of SQLite's that is read
+  // Of a write: the tokens of its verb, of the table's name with its schema, and behind that.
+  size_t verb_ = 0, target_ = 0, behind_target_ = 0;
   Plan plan_;
 };
 
@@ -335,7 +338,7 @@ std::optional<Slot> Plan::OnlySlotFor(const sql::Row& values) const {
 }
 
 absl::StatusOr<Plan> MakePlan(const Schema& schema, LocalDb& plain, const Model& model,
-                              const std::string& sql) {
+                              const std::string& sql, const sql::StatementKind& kind) {
   Uses uses;
   RETURN_IF_ERROR(plain.Prepare(sql, &uses).status());
   // The first use of a virtual table declares it, which the authorizer takes for an UPDATE.
@@ -345,7 +348,7 @@ absl::StatusOr<Plan> MakePlan(const Schema& schema, LocalDb& plain, const Model&
   if (std::ranges::any_of(uses.accesses, declares)) {
     RETURN_IF_ERROR(plain.Prepare(sql, &(uses = {})).status());
   }
-  return Planner(schema, plain, model, sql, std::move(uses)).Run();
+  return Planner(schema, plain, model, sql, std::move(uses)).Run(kind);
 }
 
 absl::StatusOr<sql::Row> ValuesOf(const sql::Statement& statement, const Plan& plan) {

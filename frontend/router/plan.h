@@ -13,6 +13,7 @@
 #include "frontend/router/prover.h"
 #include "frontend/router/schema.h"
 #include "frontend/router/tokens.h"
+#include "sql/text/statement_kind.h"
 
 namespace sextant::shard {
 
@@ -63,9 +64,9 @@ struct Plan {
 };
 
 // UNIMPLEMENTED: refused. Any other error: the router cannot compile it.
-// `plain`: as OpenPlain makes it.
+// `plain`: as OpenPlain makes it. `kind`: of this very text.
 absl::StatusOr<Plan> MakePlan(const Schema& schema, LocalDb& plain, const Model& model,
-                              const std::string& sql);
+                              const std::string& sql, const sql::StatementKind& kind);
 
 absl::Status CannotChangeKey(const Table& table);
 absl::Status CannotChangeId(const Table& table);

@@ -5,6 +5,7 @@
 #include "common/base/text.h"
 #include "common/run/clock.h"
 #include "frontend/router/statement_run.h"
+#include "sql/request/outline.h"
 
 namespace sextant::shard {
 namespace {
@@ -46,8 +47,9 @@ StatementRun::Result StatementRun::Read(const sql::Statement& statement, const P
 
 absl::StatusOr<std::vector<sql::Row>> StatementRun::ReadForWrite(sql::Statement query,
                                                                  const sql::Statement& write) {
+  sql::Outline(&query);
   ASSIGN_OR_RETURN(const std::shared_ptr<const Plan> plan,
-                   transaction_.catalog()->PlanFor(query.sql));
+                   transaction_.catalog()->PlanFor(query.sql, query.kind));
   if (plan->reads_tables) transaction_.BeginWrite(/*has_steps=*/false);
   query.mysql = write.mysql;
   ASSIGN_OR_RETURN(sql::StatementResult result,
@@ -87,15 +89,13 @@ StatementRun::Result StatementRun::Gather(Gatherer& gatherer, const sql::Stateme
     RETURN_IF_ERROR(WhyStopped());
     return transaction_.Run(std::move(calls));
   };
-  ASSIGN_OR_RETURN(sql::StatementResult result,
-                   gatherer.Run(query, {.fetch = fetch,
-                                        .any_shard = [this] { return transaction_.AnyShard(); },
-                                        .why_stopped = [this] { return WhyStopped(); },
-                                        .session = &session_.values,
-                                        .memory = &memory_,
-                                        .has_limit = plan != nullptr && plan->has_limit,
-                                        .has_collate = plan != nullptr && plan->has_collate}));
-  return result;
+  return gatherer.Run(query, {.fetch = fetch,
+                              .any_shard = [this] { return transaction_.AnyShard(); },
+                              .why_stopped = [this] { return WhyStopped(); },
+                              .session = &session_.values,
+                              .memory = &memory_,
+                              .has_limit = plan != nullptr && plan->has_limit,
+                              .has_collate = plan != nullptr && plan->has_collate});
 }
 
 absl::Status StatementRun::WhyStopped() const {

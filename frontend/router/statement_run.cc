@@ -197,7 +197,7 @@ absl::StatusOr<std::shared_ptr<const Plan>> StatementRun::PlanOf(const sql::Stat
   absl::StatusOr<std::shared_ptr<const Plan>> plan =
       absl::InvalidArgumentError("its verb is not known");
   if (statement.kind.verb == Verb::kSelect || statement.kind.changes_rows()) {
-    plan = transaction_.catalog()->PlanFor(statement.sql);
+    plan = transaction_.catalog()->PlanFor(statement.sql, statement.kind);
   }
   if (!absl::IsInvalidArgument(plan.status())) return plan;
   RETURN_IF_ERROR(Describe(statement).status());

@@ -64,6 +64,11 @@ size_t Tokens::Find(Words words, size_t from) const {
   return std::min(from, size());
 }
 
+size_t Tokens::IndexAt(const char* place) const {
+  const auto precedes = [place](const Item& item) { return item.token.text.data() < place; };
+  return std::ranges::partition_point(items_, precedes) - items_.begin();
+}
+
 size_t Tokens::Count(Words words) const {
   return std::ranges::count_if(items_, [&](const Item& item) { return item.token.IsAnyOf(words); });
 }

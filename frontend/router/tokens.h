@@ -36,6 +36,8 @@ class Tokens {
   sql::Token operator[](size_t at) const { return at < size() ? items_[at].token : sql::Token(); }
   // The first of the words at or behind `from` that is not in parentheses; size() if there is none.
   size_t Find(Words words, size_t from = 0) const;
+  // The first token that begins at or behind this place in the text.
+  size_t IndexAt(const char* place) const;
   // In parentheses or not.
   size_t Count(Words words) const;
   // The parenthesis that closes the one at `open`.

@@ -6,6 +6,7 @@
 #include "common/base/text.h"
 #include "sql/schema/alter.h"
 #include "sql/schema/declare.h"
+#include "sql/text/sqlite_message.h"
 #include "sql/text/statement_text.h"
 
 namespace sextant::schema {
@@ -119,7 +120,7 @@ absl::StatusOr<Steps> Change::Next(const Database& database) {
 
 void Change::Explain(sql::Error* error) const {
   if (!is_mysql_) error->mysql_number = 0;
-  if (is_mysql_ && error->message.starts_with("NOT NULL constraint failed")) {
+  if (is_mysql_ && sql::IsNotNullFailure(error->message)) {
     error->mysql_number = 1138;
     error->message.insert(0, "Invalid use of NULL value: ");
   }

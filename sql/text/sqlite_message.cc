@@ -64,6 +64,10 @@ SqliteMessage ParseSqliteMessage(std::string_view message) {
   return parsed;
 }
 
+bool IsNotNullFailure(std::string_view message) {
+  return message.starts_with("NOT NULL constraint failed");
+}
+
 std::string WithMysqlNumber(int number, std::string_view message) {
   return number == 0 ? std::string(message) : Text("mysql:", number, " ", message);
 }

@@ -40,6 +40,8 @@ struct SqliteMessage {
 };
 
 SqliteMessage ParseSqliteMessage(std::string_view message);
+// ALTER TABLE reports this failure with the code of RAISE().
+bool IsNotNullFailure(std::string_view message);
 
 // SQLite raises nothing but a text for a SQL function or a check. So MySQL's number goes in front
 // of it, as in "mysql:1406 Data too long". 0: there is no number.
