@@ -2,8 +2,10 @@
 #include "client/shards/cluster_shards.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
+#include "common/base/check.h"
 #include "common/base/text.h"
 #include "common/run/clock.h"
 #include "sql/request/outline.h"
@@ -43,6 +45,9 @@ shard::CommitId NewCommitId() { return static_cast<shard::CommitId>(run::Random6
 }  // namespace
 
 std::vector<shard::Reply> ClusterShards::Run(shard::Scope scope, std::vector<Call> calls) {
+  SEXTANT_CHECK(std::ranges::adjacent_find(calls, std::greater_equal(), &Call::shard) ==
+                calls.end())
+      << "the shards of the calls do not rise";
   switch (scope) {
     case shard::Scope::kAlone:
       return RunAlone(std::move(calls));
@@ -85,6 +90,8 @@ std::vector<shard::Reply> ClusterShards::RunCalls(std::vector<Call> calls) {
 
 absl::StatusOr<std::vector<Lsn>> ClusterShards::TakeCut() {
   if (!cut_.empty()) return cut_;
+  SEXTANT_CHECK(order_.joined().empty() && !only_shard_.has_value())
+      << "a cut would roll the transaction back";
   shard::Cut cut(volumes_.size());
   Drive(cut);
   cut_ = cut.lsns();
@@ -170,6 +177,8 @@ std::optional<sql::Error> ClusterShards::Commit() {
     }
     shard::Coordinator coordinator(NewCommitId(), shards, writers_);
     Drive(coordinator);
+    SEXTANT_CHECK(coordinator.result() == Answer::kDone || failure_.has_value())
+        << "a commit that has failed would be acknowledged";
     if (coordinator.result() != Answer::kDone) error = failure_;
     if (coordinator.result() == Answer::kFailed && error->outcome == sql::Outcome::kUnknown) {
       error = sql::ErrorFromStatus(
@@ -276,7 +285,8 @@ Answer ClusterShards::AnswerOf(const Step& step, size_t own_statements, shard::R
     reply.error = sql::Error{.code = absl::StatusCode::kInternal,
                              .message = Text("the answer of shard ", step.shard, " is malformed")};
   }
-  if (reply.error->code == shard::kStepRefused && reply.error->sqlite_code == 0) {
+  const bool may_be_refused = step.kind == Step::kLock || step.kind == Step::kYield;
+  if (may_be_refused && reply.error->code == shard::kStepRefused && reply.error->sqlite_code == 0) {
     return {Answer::kRefused};
   }
   const bool commits = step.kind == Step::kCommit || step.kind == Step::kDecide;

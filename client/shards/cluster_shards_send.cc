@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "client/shards/cluster_shards.h"
+#include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/clock.h"
@@ -54,6 +55,7 @@ void ClusterShards::UseMap(const shard::ShardMap& map) {
 }
 
 void ClusterShards::UseSettings(std::vector<sql::Statement> settings) {
+  SEXTANT_CHECK(order_.joined().empty()) << "new settings would end the transaction's sessions";
   settings_ = std::move(settings);
   std::erase_if(sessions_, [](const auto& entry) { return entry.second.has_settings; });
 }
@@ -101,7 +103,8 @@ void ClusterShards::Start(ShardLink& link, Exchange* exchange) {
   link.Start(std::move(request), exchange->is_optional ? absl::ZeroDuration() : patience,
              exchange->version);
   const std::lock_guard lock(mutex_);
-  busy_.insert(&link);
+  const bool was_idle = busy_.insert(&link).second;
+  SEXTANT_CHECK(was_idle) << "two requests at once on one session";
   if (!why_interrupted_.ok() && !is_ending_) link.Cancel();
 }
 

@@ -5,6 +5,7 @@
 #include <iterator>
 #include <utility>
 
+#include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "frontend/router/failure.h"
@@ -64,6 +65,7 @@ absl::StatusOr<size_t> Transaction::FindMark(const std::string& name) const {
 }
 
 void Transaction::DropMarks(size_t count_left) {
+  SEXTANT_CHECK(count_left <= marks_.size());
   marks_.resize(count_left);
   for (auto& [shard, joined] : joined_) joined.current = std::min(joined.current, count_left);
 }
@@ -100,6 +102,7 @@ absl::Status Transaction::RollBackToMark(size_t index) {
 }
 
 void Transaction::Use(std::shared_ptr<Catalog> catalog) {
+  SEXTANT_CHECK(catalog != nullptr);
   if (catalog == catalog_) return;
   if (catalog_ == nullptr || catalog_->map() != catalog->map()) shards_.UseMap(catalog->map());
   catalog_ = std::move(catalog);
@@ -118,6 +121,7 @@ absl::Status Transaction::Load(Scope scope, ShardNumber shard) {
 }
 
 absl::Status Transaction::ReloadCatalog() {
+  SEXTANT_CHECK(is_writing_) << "the catalog has changed without a write";
   if (!std::exchange(has_changed_catalog_, true)) committed_catalog_ = catalog_;
   return Load(Scope::kTransaction, 0);
 }
@@ -151,6 +155,7 @@ void Transaction::BeginWrite(bool has_steps) {
 }
 
 absl::Status Transaction::EndStatement(absl::Status outcome) {
+  SEXTANT_CHECK(!has_own_mark_ || !marks_.empty()) << "the statement's savepoint is gone";
   // An outdated catalog may be the reason for the router's own errors.
   if (!outcome.ok() && !is_confirmed_ && !is_broken_) Confirm().IgnoreError();
   if (outdated_at_.has_value() && was_fresh_) {
@@ -211,6 +216,7 @@ absl::StatusOr<Answers> Transaction::Send(Scope scope, std::vector<Call> calls, 
   }
   is_confirmed_ |= has_prologue;
   std::vector<Reply> replies = shards_.Run(scope, std::move(calls));
+  SEXTANT_CHECK(replies.size() == prologues.size()) << "a call has not one reply";
   absl::Status failure;
   Answers answers;
   for (size_t i = 0; i < replies.size(); ++i) {
@@ -260,6 +266,7 @@ bool Transaction::BeginAhead() {
 }
 
 bool Transaction::SendAhead(Call call) {
+  SEXTANT_CHECK(runs_alone()) << "a statement of a transaction is sent ahead";
   call.version = catalog_->map().version;
   ahead_at_ = call.shard;
   return shards_.SendAhead(std::move(call));
