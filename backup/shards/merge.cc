@@ -59,10 +59,6 @@ class MergeFile {
 
 std::string SqlName(const std::string& name) { return schema::Quoted(name, '"'); }
 
-std::string IsOwned(const std::string& key, const shard::ShardInfo& owner) {
-  return Text("sextant_shard_owns(", SqlName(key), ", '", shard::SlotsText(owner.slots), "')");
-}
-
 absl::StatusOr<CopiedDatabase> WriteShard(const PageSource& shard, const file::AtomicFile& file,
                                           const Progress& progress) {
   bool is_first = true;
@@ -82,9 +78,9 @@ absl::Status AddRows(MergeFile* db, const shard::ShardMap& map, const shard::Sha
     for (const sql::ColumnDescription& column : described) {
       if (column.is_plain()) columns += Text(columns.empty() ? "" : ", ", SqlName(column.name));
     }
-    RETURN_IF_ERROR(
-        db->Execute(Text("INSERT OR ABORT INTO main.", SqlName(table), "(", columns, ") SELECT ",
-                         columns, " FROM shard.", SqlName(table), " WHERE ", IsOwned(key, owner))));
+    RETURN_IF_ERROR(db->Execute(Text("INSERT OR ABORT INTO main.", SqlName(table), "(", columns,
+                                     ") SELECT ", columns, " FROM shard.", SqlName(table),
+                                     " WHERE ", shard::OwnsSql(key, owner.slots))));
   }
   ASSIGN_OR_RETURN(const std::vector<sql::Row> sequences,
                    db->Query("SELECT 1 FROM main.sqlite_schema WHERE name = 'sqlite_sequence'"));
@@ -127,8 +123,8 @@ absl::StatusOr<CopiedDatabase> MergeShards(const std::vector<PageSource>& shards
     return absl::AbortedError("a shard was split just now: repeat the command");
   }
   for (const auto& [table, key] : map.keys) {
-    RETURN_IF_ERROR(db.Execute(
-        Text("DELETE FROM main.", SqlName(table), " WHERE NOT ", IsOwned(key, map.shards[0]))));
+    RETURN_IF_ERROR(db.Execute(Text("DELETE FROM main.", SqlName(table), " WHERE NOT ",
+                                    shard::OwnsSql(key, map.shards[0].slots))));
   }
   for (size_t number = 1; number < shards.size(); ++number) {
     RETURN_IF_ERROR(AddShard(&db, map, number, shards[number], path + ".shard", progress));

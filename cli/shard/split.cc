@@ -66,8 +66,7 @@ class KeyCheck {
     for (const auto& [table, key] : database_.map().keys) {
       ASSIGN_OR_RETURN(const int64_t has_bad_key,
                        ask(Text("SELECT EXISTS (SELECT 1 FROM main.", schema::Quoted(table),
-                                " WHERE sextant_shard_owns(", schema::Quoted(key), ", '",
-                                shard::SlotsText(shard::Slots(1)), "') IS NULL)")));
+                                " WHERE ", shard::OwnsSql(key, shard::Slots(1)), " IS NULL)")));
       if (has_bad_key == 0) continue;
       return absl::FailedPreconditionError(Text("a row of ", table,
                                                 " has got NULL or a fraction as its shard key ",
@@ -129,8 +128,7 @@ absl::StatusOr<int64_t> SweepTable(ShardedDatabase* database, shard::ShardNumber
     const bool is_last = end.rows.empty();
     sql::Statement removal{
         Text("DELETE", from, above, is_last ? "" : Text(" AND (", columns, ") <= (", marks, ")"),
-             " AND NOT sextant_shard_owns(", schema::Quoted(key, '"'), ", '",
-             shard::SlotsText(slots), "')"),
+             " AND NOT ", shard::OwnsSql(key, slots)),
         after};
     if (!is_last) after = std::move(end.rows[0]);
     if (!is_last) removal.parameters.insert(removal.parameters.end(), after.begin(), after.end());

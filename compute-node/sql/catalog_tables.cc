@@ -6,7 +6,6 @@
 #include <string>
 #include <vector>
 
-#include "absl/strings/str_split.h"
 #include "common/auth/user_table.h"
 #include "common/base/text.h"
 #include "compute-node/sql/connection.h"
@@ -73,14 +72,7 @@ struct CatalogCursor : sqlite3_vtab_cursor {
 
 int ConnectCatalog(sqlite3* db, void* source, int, const char* const*, sqlite3_vtab** out, char**) {
   const auto& prototype = *static_cast<CatalogSource*>(source);
-  std::string columns;
-  const std::string names(prototype.table->columns);
-  for (const absl::string_view name : absl::StrSplit(names, ' ')) {
-    const bool is_number = name.back() == '#';
-    columns += Text(columns.empty() ? "" : ", ", name.substr(0, name.find('#')),
-                    is_number ? " INT" : " VARCHAR COLLATE NOCASE");
-  }
-  const int rc = sqlite3_declare_vtab(db, Text("CREATE TABLE x(", columns, ")").c_str());
+  const int rc = sqlite3_declare_vtab(db, prototype.table->Definition().c_str());
   if (rc == SQLITE_OK) *out = new CatalogSource(prototype);
   return rc;
 }

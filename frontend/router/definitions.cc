@@ -130,9 +130,10 @@ absl::Status StatementRun::CheckStoredKeys(const Table& table) {
   std::vector<Call> calls = OnAllShards({});
   for (Call& call : calls) {
     const ShardInfo& shard = schema().map.shards[call.shard];
-    call.statements.push_back({Text("SELECT 1 FROM ", table.Path(), " WHERE sextant_shard_owns(",
-                                    table.Quoted(table.key), ", ?) IS NOT 1 LIMIT 1"),
-                               {SlotsText(shard.is_swept ? shard.slots : Slots(1))}});
+    const std::string owns =
+        OwnsSql(table.columns[table.key].name, shard.is_swept ? shard.slots : Slots(1));
+    call.statements.push_back(
+        {Text("SELECT 1 FROM ", table.Path(), " WHERE ", owns, " IS NOT 1 LIMIT 1")});
   }
   ASSIGN_OR_RETURN(const Answers answers, transaction_.Run(std::move(calls)));
   if (std::ranges::all_of(answers, [](const auto& results) { return results[0].rows.empty(); })) {

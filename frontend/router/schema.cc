@@ -5,7 +5,6 @@
 #include <set>
 #include <utility>
 
-#include "absl/strings/str_split.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "frontend/router/tokens.h"
@@ -62,21 +61,6 @@ void FindReach(Schema* schema) {
   }
 }
 
-// They stand in for the virtual tables behind MySQL's information_schema.
-absl::Status AddCatalogTables(LocalDb& plain) {
-  for (const schema::CatalogTable& table : schema::CatalogTables()) {
-    std::string columns;
-    const std::string names(table.columns);
-    for (const absl::string_view name : absl::StrSplit(names, ' ')) {
-      columns += Text(columns.empty() ? "" : ", ", name.substr(0, name.find('#')),
-                      name.back() == '#' ? " INT" : " VARCHAR COLLATE NOCASE");
-    }
-    RETURN_IF_ERROR(
-        plain.Run(Text("CREATE TABLE `information_schema.", table.name, "`(", columns, ")")));
-  }
-  return absl::OkStatus();
-}
-
 }  // namespace
 
 std::string DefinitionOf(const Column& column) {
@@ -106,8 +90,7 @@ const SchemaObject* Schema::FindObject(std::string_view table) const {
 
 std::string Schema::OwnRows(const Table& table, ShardNumber shard) const {
   if (!table.is_sharded() || map.shards[shard].is_swept) return "";
-  return Text("sextant_shard_owns(", table.Quoted(table.key), ", '",
-              SlotsText(map.shards[shard].slots), "')");
+  return OwnsSql(table.columns[table.key].name, map.shards[shard].slots);
 }
 
 absl::Status DescribeTables(LocalDb& plain, Schema* schema) {
@@ -153,7 +136,10 @@ absl::StatusOr<std::unique_ptr<LocalDb>> OpenPlain(const Schema& schema, const D
   std::multimap<int, const SchemaObject*> ordered;
   for (const SchemaObject& object : schema.objects) ordered.emplace(turn_of(object), &object);
   RETURN_IF_ERROR(plain->Run("BEGIN"));
-  RETURN_IF_ERROR(AddCatalogTables(*plain));
+  // They stand in for the virtual tables behind MySQL's information_schema.
+  for (const schema::CatalogTable& table : schema::CatalogTables()) {
+    RETURN_IF_ERROR(plain->Run(table.Definition()));
+  }
   for (const auto& [turn, object] : ordered) {
     const std::string sql = define ? define(*object) : object->sql;
     const bool exists =

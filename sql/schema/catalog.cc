@@ -1,6 +1,7 @@
 // See catalog.h.
 #include "sql/schema/catalog.h"
 
+#include "absl/strings/str_split.h"
 #include "common/base/text.h"
 #include "sql/schema/mysql_form.h"
 #include "sql/schema/steps.h"
@@ -211,6 +212,15 @@ constexpr CatalogTable kCatalogTables[] = {
 };
 
 }  // namespace
+
+std::string CatalogTable::Definition() const {
+  std::string list;
+  for (const absl::string_view column : absl::StrSplit(std::string(columns), ' ')) {
+    list += Text(list.empty() ? "" : ", ", column.substr(0, column.find('#')),
+                 column.back() == '#' ? " INT" : " VARCHAR COLLATE NOCASE");
+  }
+  return Text("CREATE TABLE `information_schema.", name, "`(", list, ")");
+}
 
 std::span<const CatalogTable> CatalogTables() { return kCatalogTables; }
 

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <span>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -19,6 +20,9 @@ struct CatalogTable {
   // Adds the rows about one table or view of the database.
   void (*add_rows)(const Database& database, const Object& object, const Table& table,
                    std::vector<sql::Row>* rows);
+
+  // CREATE TABLE `information_schema.NAME`(...)
+  std::string Definition() const;
 };
 
 std::span<const CatalogTable> CatalogTables();

@@ -72,6 +72,10 @@ std::string SlotsText(const Slots& slots) {
   return text;
 }
 
+std::string OwnsSql(std::string_view column, const Slots& slots) {
+  return Text("sextant_shard_owns(", schema::Quoted(column), ", '", SlotsText(slots), "')");
+}
+
 std::optional<Slots> ParseSlots(std::string_view text) {
   Slots slots;
   for (const absl::string_view range :

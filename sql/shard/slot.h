@@ -27,5 +27,7 @@ std::optional<int64_t> NextIdIn(const Slots& slots, int64_t floor);
 // "0-16383,20000-20000"
 std::string SlotsText(const Slots& slots);
 std::optional<Slots> ParseSlots(std::string_view text);
+// SQL for whether the value of this column has one of the slots. It is NULL if that has none.
+std::string OwnsSql(std::string_view column, const Slots& slots);
 
 }  // namespace sextant::shard
