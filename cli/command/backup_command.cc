@@ -118,7 +118,7 @@ absl::Status CheckOwnTarget(const std::shared_ptr<backup::ObjectStore>& store, V
 
 absl::StatusOr<Backup> BackUpShards(ShardedDatabase* database,
                                     const std::shared_ptr<backup::ObjectStore>& store) {
-  const VolumeId volume(database->map().shards[0].volume);
+  const VolumeId volume = database->map().shards[0].volume;
   RETURN_IF_ERROR(CheckOwnTarget(store, volume));
   const std::string name = FormatVolumeId(volume);
   const std::filesystem::path path = store->ScratchPath(name + ".merged.db");

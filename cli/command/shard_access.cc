@@ -60,13 +60,13 @@ absl::StatusOr<std::unique_ptr<ShardedDatabase>> OpenShards(const GlobalOptions&
   ASSIGN_OR_RETURN(const DatabaseList list, ListShardVolumes(options));
   if (list.empty()) return absl::FailedPreconditionError("only the database main can have shards");
   // A split adds to the folder's list.
-  const auto find = [options](uint64_t volume) -> absl::StatusOr<std::vector<std::string>> {
+  const auto find = [options](VolumeId volume) -> absl::StatusOr<std::vector<std::string>> {
     ASSIGN_OR_RETURN(const DatabaseList now, ListShardVolumes(options));
-    std::vector<std::string> nodes = client::NodesOfVolume(now, VolumeId(volume));
+    std::vector<std::string> nodes = client::NodesOfVolume(now, volume);
     if (!nodes.empty()) return nodes;
     return absl::FailedPreconditionError(
         Text("no compute node is known for ",
-             volume == 0 ? "shard 0" : "volume " + FormatVolumeId(VolumeId(volume)),
+             volume == VolumeId() ? "shard 0" : "volume " + FormatVolumeId(volume),
              ": --endpoints must name one of every shard"));
   };
   auto database = std::make_unique<ShardedDatabase>(find);
@@ -87,7 +87,7 @@ absl::StatusOr<std::unique_ptr<ShardedDatabase>> OpenIfSharded(const GlobalOptio
 absl::Status CheckIsNoShard(ShardedDatabase* database, VolumeId volume) {
   RETURN_IF_ERROR(database->LockAll());
   database->Unlock();
-  if (std::ranges::count(database->map().shards, volume.value(), &shard::ShardInfo::volume) == 0) {
+  if (std::ranges::count(database->map().shards, volume, &shard::ShardInfo::volume) == 0) {
     return absl::OkStatus();
   }
   return absl::FailedPreconditionError(
@@ -116,18 +116,18 @@ absl::Status EnsureShards(LockedCluster* cluster, size_t count, absl::Time deadl
   const size_t has = database->map().shards.size();
   if (has == count) return absl::OkStatus();
   RETURN_IF_ERROR(CheckMayHaveShards(main));
-  ASSIGN_OR_RETURN(const int64_t objects,
-                   database->IntegerOn(0, "SELECT count(*) FROM main.sqlite_schema"));
+  ASSIGN_OR_RETURN(
+      const int64_t objects,
+      database->IntegerOn(shard::kFirstShard, "SELECT count(*) FROM main.sqlite_schema"));
   if (objects > 0) {
     return absl::FailedPreconditionError(
         Text("--shards needs an empty database, and this one has tables on ", has,
              has == 1 ? " shard" : " shards", ": `sextant shard split` adds one"));
   }
-  std::vector<uint64_t> volumes;
+  std::vector<VolumeId> volumes;
   for (size_t number = 1; number < count; ++number) {
-    ASSIGN_OR_RETURN(const VolumeId added,
+    ASSIGN_OR_RETURN(volumes.emplace_back(),
                      AddShardVolume(cluster, database.get(), number, deadline));
-    volumes.push_back(added.value());
   }
   return SpreadEmpty(database.get(), volumes);
 }

@@ -31,10 +31,10 @@ struct ShardFlags {
 
 // What could not be observed is null.
 nlohmann::ordered_json ShardJson(ShardedDatabase* database, shard::ShardNumber number) {
-  const shard::ShardInfo& info = database->map().shards[number];
-  nlohmann::ordered_json json = {{"shard", number},
-                                 {"database", shard::NameOfShard(number)},
-                                 {"volume", FormatVolumeId(VolumeId(info.volume))},
+  const shard::ShardInfo& info = database->map().at(number);
+  nlohmann::ordered_json json = {{"shard", number.value()},
+                                 {"database", shard::NameOfShard(number.value())},
+                                 {"volume", FormatVolumeId(info.volume)},
                                  {"slots", shard::SlotsText(info.slots)},
                                  {"slot_count", shard::CountSlots(info.slots)},
                                  {"swept", info.is_swept},
@@ -70,7 +70,7 @@ void PrintShard(const nlohmann::ordered_json& shard) {
 absl::Status ListShards(const GlobalOptions& options, const ShardFlags& /*flags*/) {
   ASSIGN_OR_RETURN(const auto database, OpenShards(options));
   auto shards = nlohmann::ordered_json::array();
-  for (shard::ShardNumber number = 0; number < database->map().shards.size(); ++number) {
+  for (const shard::ShardNumber number : database->map().numbers()) {
     shards.push_back(ShardJson(database.get(), number));
   }
   if (options.json()) {
@@ -100,7 +100,7 @@ absl::StatusOr<Split> PlanSplit(LockedCluster* cluster, ShardedDatabase* databas
   ASSIGN_OR_RETURN(const GlobalOptions main, cluster->OptionsOf(kMainDatabase));
   const shard::ShardMap& map = database->map();
   if (map.shards.size() == 1) RETURN_IF_ERROR(CheckMayHaveShards(main));
-  Split split{.source = flags.source.value_or(0)};
+  Split split{.source = shard::ShardNumber(flags.source.value_or(0))};
   if (flags.key.has_value()) {
     split.slot = shard::SlotOf(*flags.key);
     if (!split.slot.has_value()) return absl::InvalidArgumentError("--key cannot be a shard key");
@@ -108,7 +108,7 @@ absl::StatusOr<Split> PlanSplit(LockedCluster* cluster, ShardedDatabase* databas
   } else if (!flags.source.has_value()) {
     return absl::InvalidArgumentError("name the shard to split, or give --key");
   }
-  RETURN_IF_ERROR(shard::SplitMap(map, split.source, 0, split.slot).status());
+  RETURN_IF_ERROR(shard::SplitMap(map, split.source, VolumeId(), split.slot).status());
   if (map.keys.empty()) {
     return absl::FailedPreconditionError(
         "no table has a shard key: name one with PRAGMA shard_key('TABLE.COLUMN')");
@@ -121,7 +121,8 @@ absl::StatusOr<Split> PlanSplit(LockedCluster* cluster, ShardedDatabase* databas
   };
   RETURN_IF_ERROR(split.check_again());
   // The first user changes the schema, so none can come unnoticed after the login is ensured.
-  ASSIGN_OR_RETURN(split.schema_version, database->IntegerOn(0, "PRAGMA main.schema_version"));
+  ASSIGN_OR_RETURN(split.schema_version,
+                   database->IntegerOn(shard::kFirstShard, "PRAGMA main.schema_version"));
   RETURN_IF_ERROR(cluster->EnsureShardLogin());
   ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriter(main));
   const absl::Status checked =
@@ -134,11 +135,10 @@ absl::StatusOr<Split> PlanSplit(LockedCluster* cluster, ShardedDatabase* databas
 absl::StatusOr<absl::Duration> RunSplit(LockedCluster* cluster, ShardedDatabase* database,
                                         Split split) {
   const size_t number = database->map().shards.size();
-  ASSIGN_OR_RETURN(const VolumeId added,
+  ASSIGN_OR_RETURN(split.volume,
                    AddShardVolume(cluster, database, number, absl::Now() + absl::Minutes(1)));
   ASSIGN_OR_RETURN(const GlobalOptions nodes, cluster->OptionsOf(shard::NameOfShard(number)));
   ASSIGN_OR_RETURN(split.nodes, ComputeEndpoints(nodes));
-  split.volume = added.value();
   std::optional<ProgressMeter> meter;
   split.begin_step = [&meter](const std::string& step) {
     meter.reset();
@@ -151,7 +151,7 @@ absl::StatusOr<absl::Duration> RunSplit(LockedCluster* cluster, ShardedDatabase*
   const absl::StatusOr<absl::Duration> pause = SplitShard(database, split);
   if (pause.ok()) return pause;
   // If the volume stays, the next split removes it.
-  if (CheckIsNoShard(database, added).ok()) {
+  if (CheckIsNoShard(database, split.volume).ok()) {
     cluster->Drop(shard::NameOfShard(number), /*is_forced=*/false).IgnoreError();
     return absl::Status(absl::IsDeadlineExceeded(pause.status()) ? absl::StatusCode::kUnavailable
                                                                  : pause.status().code(),
@@ -180,7 +180,7 @@ absl::Status SplitVerb(const GlobalOptions& options, const ShardFlags& flags) {
   const size_t added = database->map().shards.size() - 1;
   const std::string slots = shard::SlotsText(database->map().shards[added].slots);
   if (options.json()) {
-    PrintJson({{"source", split.source},
+    PrintJson({{"source", split.source.value()},
                {"shard", added},
                {"slots", slots},
                {"pause_ms", absl::ToDoubleMilliseconds(pause)},

@@ -45,7 +45,7 @@ ShardedDatabase::ShardedDatabase(client::ShardDirectory::FindNodes find_nodes)
 }
 
 absl::StatusOr<std::vector<std::string>> ShardedDatabase::NodesOf(shard::ShardNumber shard) const {
-  return find_nodes_(map_.shards[shard].volume);
+  return find_nodes_(map_.at(shard).volume);
 }
 
 absl::StatusOr<sql::StatementResult> ShardedDatabase::Run(shard::Scope scope,
@@ -66,15 +66,17 @@ absl::StatusOr<int64_t> ShardedDatabase::IntegerOn(shard::ShardNumber shard, std
 }
 
 absl::StatusOr<int64_t> ShardedDatabase::LockedInteger(std::string query) {
-  return OnlyInteger(Run(shard::Scope::kTransaction, 0, {{.sql = std::move(query)}}));
+  return OnlyInteger(
+      Run(shard::Scope::kTransaction, shard::kFirstShard, {{.sql = std::move(query)}}));
 }
 
 absl::StatusOr<shard::ShardMap> ShardedDatabase::ReadMap(shard::Scope scope) {
-  ASSIGN_OR_RETURN(const int64_t tables, OnlyInteger(Run(scope, 0, {{.sql = shard::kHasMap}})));
+  ASSIGN_OR_RETURN(const int64_t tables,
+                   OnlyInteger(Run(scope, shard::kFirstShard, {{.sql = shard::kHasMap}})));
   shard::ShardMap map;
   if (tables > 0) {
     ASSIGN_OR_RETURN(const sql::StatementResult stored,
-                     Run(scope, 0, {{.sql = shard::kSelectMap}}));
+                     Run(scope, shard::kFirstShard, {{.sql = shard::kSelectMap}}));
     ASSIGN_OR_RETURN(map, shard::ParseMap(stored.rows));
   }
   // A restored database has the map of another volume.
@@ -83,9 +85,9 @@ absl::StatusOr<shard::ShardMap> ShardedDatabase::ReadMap(shard::Scope scope) {
 }
 
 absl::Status ShardedDatabase::LoadMap() {
-  ASSIGN_OR_RETURN(const std::vector<std::string> nodes, find_nodes_(0));
+  ASSIGN_OR_RETURN(const std::vector<std::string> nodes, find_nodes_(VolumeId()));
   ASSIGN_OR_RETURN(const client::VolumeFacts facts, client::Volume(nodes).Facts());
-  first_volume_ = facts.volume;
+  first_volume_ = VolumeId(facts.volume);
   ASSIGN_OR_RETURN(map_, ReadMap(shard::Scope::kAlone));
   shards_.UseMap(map_);
   return absl::OkStatus();
@@ -94,7 +96,8 @@ absl::Status ShardedDatabase::LoadMap() {
 absl::Status ShardedDatabase::RunOnAll(size_t shards,
                                        const std::vector<sql::Statement>& statements) {
   std::vector<shard::Call> calls;
-  for (shard::ShardNumber shard = 0; shard < shards; ++shard) calls.push_back({shard, statements});
+  for (const shard::ShardNumber shard : shard::NumbersOfShards(shards))
+    calls.push_back({shard, statements});
   for (const shard::Reply& reply : shards_.Run(shard::Scope::kTransaction, std::move(calls))) {
     if (!reply.error.has_value()) continue;
     Unlock();
@@ -122,7 +125,7 @@ absl::StatusOr<std::vector<sql::Statement>> ShardedDatabase::RaisingIds() {
   if (has_counters == 0) return raising;
   constexpr shard::Scope kLocked = shard::Scope::kTransaction;
   std::map<std::string, int64_t> highest;
-  for (shard::ShardNumber shard = 0; shard < map_.shards.size(); ++shard) {
+  for (const shard::ShardNumber shard : map_.numbers()) {
     ASSIGN_OR_RETURN(const sql::StatementResult counters,
                      Run(kLocked, shard, {{"SELECT name, seq FROM main.sqlite_sequence"}}));
     for (const sql::Row& counter : counters.rows) {
@@ -162,7 +165,7 @@ absl::StatusOr<backup::CopiedDatabase> ShardedDatabase::Export(const file::Atomi
                                                                const backup::Progress& progress) {
   // A hold of each shard's own lasts as long as the export, also through a failover.
   std::vector<std::unique_ptr<client::Volume>> volumes;
-  for (shard::ShardNumber shard = 0; shard < map_.shards.size(); ++shard) {
+  for (const shard::ShardNumber shard : map_.numbers()) {
     ASSIGN_OR_RETURN(const std::vector<std::string> nodes, NodesOf(shard));
     volumes.push_back(std::make_unique<client::Volume>(nodes));
   }

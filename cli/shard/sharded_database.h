@@ -56,7 +56,7 @@ class ShardedDatabase {
   client::ClusterShards shards_{&directory_};
   const sql::Request request_{.timeout = absl::Seconds(60),
                               .max_execution_time = absl::ZeroDuration()};
-  uint64_t first_volume_ = 0;
+  VolumeId first_volume_;
   shard::ShardMap map_;
 };
 

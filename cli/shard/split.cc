@@ -43,7 +43,9 @@ class KeyCheck {
     if (database_.map().shards.size() > 1) return absl::OkStatus();
     ASSIGN_OR_RETURN(const client::VolumeFacts facts, volume_.Facts());
     watch_.emplace(nodes_, database_.map().keys, facts.vdl);
-    return ReadKeys([this](std::string query) { return database_.IntegerOn(0, std::move(query)); });
+    return ReadKeys([this](std::string query) {
+      return database_.IntegerOn(shard::kFirstShard, std::move(query));
+    });
   }
   // Before the pause, so that little is left to wait for.
   absl::Status CatchUp() { return AreKeysGood(kWatchCatchUpTime).status(); }
@@ -117,7 +119,7 @@ absl::StatusOr<int64_t> SweepTable(ShardedDatabase* database, shard::ShardNumber
   const std::string columns = absl::StrJoin(names, ", ");
   const std::string marks = absl::StrJoin(std::vector<std::string>(names.size(), "?"), ", ");
   const std::string from = Text(" FROM main.", schema::Quoted(table, '"'), " WHERE ");
-  const shard::Slots& slots = database->map().shards[shard].slots;
+  const shard::Slots& slots = database->map().at(shard).slots;
   int64_t deleted = 0;
   for (sql::Row after;;) {
     const std::string above = after.empty() ? "1" : Text("(", columns, ") > (", marks, ")");
@@ -141,8 +143,8 @@ absl::StatusOr<int64_t> SweepTable(ShardedDatabase* database, shard::ShardNumber
 
 }  // namespace
 
-absl::Status SpreadEmpty(ShardedDatabase* database, const std::vector<uint64_t>& volumes) {
-  std::vector<uint64_t> all = {database->map().shards[0].volume};
+absl::Status SpreadEmpty(ShardedDatabase* database, const std::vector<VolumeId>& volumes) {
+  std::vector<VolumeId> all = {database->map().shards[0].volume};
   all.insert(all.end(), volumes.begin(), volumes.end());
   RETURN_IF_ERROR(database->LockAll());
   const absl::Cleanup unlock = [database] { database->Unlock(); };
@@ -177,8 +179,8 @@ absl::StatusOr<absl::Duration> SplitShard(ShardedDatabase* database, const Split
 absl::StatusOr<int64_t> Sweep(ShardedDatabase* database) {
   if (database->map().is_swept()) return 0;
   int64_t deleted = 0;
-  for (shard::ShardNumber shard = 0; shard < database->map().shards.size(); ++shard) {
-    if (database->map().shards[shard].is_swept) continue;
+  for (const shard::ShardNumber shard : database->map().numbers()) {
+    if (database->map().at(shard).is_swept) continue;
     for (const auto& [table, key] : database->map().keys) {
       ASSIGN_OR_RETURN(const int64_t rows, SweepTable(database, shard, table, key));
       deleted += rows;

@@ -16,13 +16,13 @@ namespace sextant::cli {
 
 // Gives an empty database one shard on its own volume, and one on each of these empty ones. After a
 // failure it can be repeated. FAILED_PRECONDITION: the database is not empty.
-absl::Status SpreadEmpty(ShardedDatabase* database, const std::vector<uint64_t>& volumes);
+absl::Status SpreadEmpty(ShardedDatabase* database, const std::vector<VolumeId>& volumes);
 
 struct Split {
-  shard::ShardNumber source = 0;
+  shard::ShardNumber source = {};
   std::optional<shard::Slot> slot;  // that moves; unset: the upper half
   // The empty volume of the new shard, and its compute nodes.
-  uint64_t volume = 0;
+  VolumeId volume = {};
   std::vector<std::string> nodes;
   int64_t schema_version = 0;  // when the schema was found to allow shards
   // Checks again, while writes are paused, what has allowed the split outside the database.

@@ -106,7 +106,7 @@ absl::StatusOr<std::vector<Lsn>> ClusterShards::TakeCut() {
 std::vector<shard::Reply> ClusterShards::RunAtCut(std::vector<Call> calls) {
   absl::Status status = TakeCut().status();
   for (const Call& call : calls) {
-    if (status.ok() && (call.shard >= cut_.size() || !IsInTransaction(call.shard))) {
+    if (status.ok() && (call.shard.value() >= cut_.size() || !IsInTransaction(call.shard))) {
       status = absl::AbortedError(
           Text("the snapshot of shard ", call.shard, " is lost: retry the transaction"));
     }
@@ -249,8 +249,9 @@ ClusterShards::Exchange ClusterShards::ExchangeOf(const Step& step) {
   if (step.kind == Step::kRollback) {
     statements.push_back({.sql = "ROLLBACK"});
   } else if (step.kind != Step::kCommit) {
-    const ShardNumber home = step.promise.home;
-    statements.push_back(shard::ToStatement({step, home < volumes_.size() ? volumes_[home] : 0}));
+    const size_t home = step.promise.home.value();
+    statements.push_back(
+        shard::ToStatement({step, home < volumes_.size() ? volumes_[home] : VolumeId()}));
   }
   if (step.kind == Step::kCommit || step.kind == Step::kDecide) {
     statements.push_back({.sql = "COMMIT"});

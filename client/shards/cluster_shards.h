@@ -52,7 +52,7 @@ class ClusterShards final : public shard::Shards {
   };
   // One request to one shard.
   struct Exchange {
-    shard::ShardNumber shard = 0;
+    shard::ShardNumber shard = {};
     std::vector<sql::Statement> statements;
     size_t own_statements = 0;  // at the front; the reply leaves them out
     bool is_atomic = false;
@@ -82,12 +82,12 @@ class ClusterShards final : public shard::Shards {
   bool IsInTransaction(shard::ShardNumber shard) const;
 
   ShardDirectory& directory_;
-  sql::Request template_;  // what all requests have in common
-  std::vector<uint64_t> volumes_ = {0};
+  sql::Request template_;                         // what all requests have in common
+  std::vector<VolumeId> volumes_ = {VolumeId()};  // by shard
   std::vector<sql::Statement> settings_;
   std::map<shard::ShardNumber, Session> sessions_;
   std::unique_ptr<ShardLink> lock_link_;
-  shard::ShardNumber ahead_ = 0;  // where SendAhead has sent its call
+  shard::ShardNumber ahead_;  // where SendAhead has sent its call
 
   std::vector<Lsn> cut_;  // empty: none is open
   std::set<shard::ShardNumber> read_at_cut_;

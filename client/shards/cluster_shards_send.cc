@@ -51,7 +51,7 @@ void ClusterShards::BeginRequest(const sql::Request& request) {
 void ClusterShards::UseMap(const shard::ShardMap& map) {
   volumes_.clear();
   for (const shard::ShardInfo& info : map.shards) volumes_.push_back(info.volume);
-  if (volumes_.size() == 1) volumes_ = {0};
+  if (volumes_.size() == 1) volumes_ = {VolumeId()};
 }
 
 void ClusterShards::UseSettings(std::vector<sql::Statement> settings) {
@@ -75,14 +75,14 @@ bool ClusterShards::IsInTransaction(shard::ShardNumber shard) const {
 
 absl::StatusOr<ShardLink*> ClusterShards::Connect(shard::ShardNumber shard) {
   if (IsInTransaction(shard)) return sessions_[shard].link.get();
-  if (shard >= volumes_.size()) return absl::InternalError("the map has no such shard");
+  if (shard.value() >= volumes_.size()) return absl::InternalError("the map has no such shard");
   Session& session = sessions_[shard];
   if (session.link != nullptr &&
-      (session.link->is_broken() || session.link->volume() != volumes_[shard])) {
+      (session.link->is_broken() || session.link->volume() != volumes_[shard.value()])) {
     Release(std::exchange(session, {}));
   }
   if (session.link == nullptr) {
-    ASSIGN_OR_RETURN(session.link, directory_.Take(volumes_[shard]));
+    ASSIGN_OR_RETURN(session.link, directory_.Take(volumes_[shard.value()]));
   }
   if (session.has_settings || settings_.empty()) return session.link.get();
   session.has_settings = true;
@@ -180,11 +180,11 @@ shard::Reply ClusterShards::RunLockCall(sql::Statement call) {
 }
 
 bool ClusterShards::SendAhead(shard::Call call) {
-  if (call.shard >= volumes_.size()) return false;
+  if (call.shard.value() >= volumes_.size()) return false;
   Session& session = sessions_[call.shard];
-  if (session.link == nullptr) session.link = directory_.TakeIdle(volumes_[call.shard]);
+  if (session.link == nullptr) session.link = directory_.TakeIdle(volumes_[call.shard.value()]);
   const bool is_ready = session.link != nullptr && !session.link->is_broken() &&
-                        session.link->volume() == volumes_[call.shard] &&
+                        session.link->volume() == volumes_[call.shard.value()] &&
                         (session.has_settings || settings_.empty());
   if (!is_ready) return false;
   ahead_ = call.shard;

@@ -19,6 +19,7 @@ namespace sextant::client {
 namespace {
 
 using shard::Scope;
+using shard::ShardNumber;
 using shard::Step;
 
 constexpr size_t kShards = 3;
@@ -30,7 +31,7 @@ class ClusterShardsTest : public ::testing::Test {
   using Router = std::unique_ptr<ClusterShards>;
 
   ClusterShardsTest() {
-    for (shard::ShardNumber shard = 0; shard < kShards; ++shard) {
+    for (const ShardNumber shard : shards_.map().numbers()) {
       shard::Call call{shard};
       for (std::string& sql : shard::StoreMapSql(shards_.map())) call.statements.push_back({sql});
       call.statements.push_back({"CREATE TABLE account(id INTEGER PRIMARY KEY, balance INT)"});
@@ -46,14 +47,13 @@ class ClusterShardsTest : public ::testing::Test {
   }
 
   // The first value, or the error.
-  static std::string Ask(const Router& router, Scope scope, shard::ShardNumber shard,
-                         std::string sql) {
-    const shard::Reply reply = router->Run(scope, {{shard, {{std::move(sql)}}}})[0];
+  static std::string Ask(const Router& router, Scope scope, uint32_t shard, std::string sql) {
+    const shard::Reply reply = router->Run(scope, {{ShardNumber(shard), {{std::move(sql)}}}})[0];
     if (reply.error.has_value())
       return Text("error ", reply.error->sqlite_code, ": ", reply.error->message);
     return reply.results.at(0).rows.empty() ? "" : sql::CellText(reply.results[0].rows[0][0]);
   }
-  static std::string Add(const Router& router, shard::ShardNumber shard, int amount, int id = 1) {
+  static std::string Add(const Router& router, uint32_t shard, int amount, int id = 1) {
     return Ask(router, Scope::kTransaction, shard,
                Text("UPDATE account SET balance = balance + ", amount, " WHERE id = ", id));
   }
@@ -89,7 +89,7 @@ class ClusterShardsTest : public ::testing::Test {
 };
 
 TEST_F(ClusterShardsTest, CommitsDefinitionsAndManyPagesOnAllShards) {
-  for (shard::ShardNumber shard = 0; shard < kShards; ++shard) {
+  for (uint32_t shard = 0; shard < kShards; ++shard) {
     EXPECT_EQ(Ask(router_, Scope::kTransaction, shard, "CREATE TABLE big(v)"), "");
     EXPECT_EQ(Ask(router_, Scope::kTransaction, shard,
                   "WITH n(i) AS (VALUES(1) UNION ALL SELECT i + 1 FROM n WHERE i < 500) "
@@ -105,19 +105,20 @@ TEST_F(ClusterShardsTest, AShardChecksTheVersionOfASingleStatement) {
   const int64_t version = shards_.map().version;
   for (const char* sql : {kBalance, "UPDATE account SET balance = 0", "SELECT newer FROM account",
                           "DELETE FROM newer"}) {
-    ASSERT_TRUE(router_->SendAhead({1, {{sql}}, version + 1}));
+    ASSERT_TRUE(router_->SendAhead({ShardNumber(1), {{sql}}, version + 1}));
     const shard::Reply reply = router_->ReceiveAhead();
     EXPECT_EQ(reply.error.value().sqlite_code, shard::kStaleCode) << sql;
     EXPECT_TRUE(reply.results.empty());
   }
-  ASSERT_TRUE(router_->SendAhead({1, {{kBalance}}, version}));
+  ASSERT_TRUE(router_->SendAhead({ShardNumber(1), {{kBalance}}, version}));
   EXPECT_EQ(router_->ReceiveAhead().results.at(0).rows, std::vector<sql::Row>{{int64_t{100}}});
 }
 
 TEST_F(ClusterShardsTest, ASingleWriteSeesTheVersionOfTheCommitThatItHasWaitedFor) {
   const Router other = NewRouter();
   EXPECT_EQ(Ask(other, Scope::kTransaction, 1, "UPDATE sextant_shard_version SET version = 9"), "");
-  ASSERT_TRUE(router_->SendAhead({1, {{"UPDATE account SET balance = 0"}}, shards_.map().version}));
+  ASSERT_TRUE(router_->SendAhead(
+      {ShardNumber(1), {{"UPDATE account SET balance = 0"}}, shards_.map().version}));
   while (shards_.writer(1)->lock.waiting() == 0) std::this_thread::yield();
   EXPECT_EQ(Commit(other), "");
   EXPECT_EQ(router_->ReceiveAhead().error.value().sqlite_code, shard::kStaleCode);
@@ -131,7 +132,7 @@ TEST_F(ClusterShardsTest, TheGuardUndoesASingleWriteOfAForeignRow) {
     shard::Orders{
         .mode = shard::Orders::kOwnRows, .slots = {{own, own}}, .tables = {{"account", 0, true}}}
         .AttachTo(&update);
-    return router_->Run(Scope::kAlone, {{1, {update}, shards_.map().version}})[0];
+    return router_->Run(Scope::kAlone, {{ShardNumber(1), {update}, shards_.map().version}})[0];
   };
   const shard::Reply refused = clear("id > 0");
   EXPECT_EQ(refused.error.value().sqlite_code, shard::kGuardCode);
@@ -169,7 +170,7 @@ TEST_F(ClusterShardsTest, NamedLocksLastAsLongAsTheirRouterAndTheWriterOfShardZe
 TEST_F(ClusterShardsTest, ADeferredViolationOnAnyShardUndoesAll) {
   router_->UseSettings({{"PRAGMA foreign_keys = ON"}});
   OnEach("CREATE TABLE card(account REFERENCES account DEFERRABLE INITIALLY DEFERRED)");
-  for (shard::ShardNumber bad = 0; bad < kShards; ++bad) {
+  for (uint32_t bad = 0; bad < kShards; ++bad) {
     EXPECT_EQ(Add(router_, 0, 1) + Add(router_, 1, 1) + Add(router_, 2, 1), "");
     EXPECT_EQ(Ask(router_, Scope::kTransaction, bad, "INSERT INTO card VALUES(9)"), "");
     const std::optional<sql::Error> error = router_->Commit();
@@ -220,7 +221,7 @@ TEST_F(ClusterShardsTest, ACutDoesNotWaitForAnUndecidedPrepare) {
 
 TEST_F(ClusterShardsTest, ACopyOfAPreparedShardDropsThePrepare) {
   EXPECT_FALSE(TransferWithout({Step::kApply, Step::kAsk}).has_value());
-  shards_.FailOver(0, /*id=*/7);
+  shards_.FailOver(0, VolumeId(7));
   EXPECT_NE(Ask(router_, Scope::kAlone, 0, kBalance).find("has volume 7"), std::string::npos);
   router_->UseMap({});
   EXPECT_EQ(Ask(router_, Scope::kAlone, 0, kBalance), "100");
@@ -302,8 +303,9 @@ TEST_F(ClusterShardsTest, MoneyIsNeverSeenByHalvesThroughFailoversAndLostSteps) 
       if (seed == 0 && random.OneIn(4)) shards_.FailOver(random.Below(kShards));
       int64_t total = 0;
       bool is_whole = true;
-      for (const shard::Reply& reply :
-           router->Run(Scope::kCut, {{0, {{kBalance}}}, {1, {{kBalance}}}, {2, {{kBalance}}}})) {
+      for (const shard::Reply& reply : router->Run(Scope::kCut, {{ShardNumber(0), {{kBalance}}},
+                                                                 {ShardNumber(1), {{kBalance}}},
+                                                                 {ShardNumber(2), {{kBalance}}}})) {
         is_whole &= !reply.error.has_value();
         if (is_whole) total += std::get<int64_t>(reply.results[0].rows[0][0]);
       }
@@ -326,12 +328,13 @@ TEST(EmptyShardsTest, TheFirstCommitCanBeRolledBackAndRepeated) {
   for (std::string& sql : shard::StoreMapSql(shards.map())) store.push_back({sql});
   for (const bool decides : {false, true}) {
     shards.SetFilter([decides](const Step& step) { return decides || step.kind != Step::kDecide; });
-    for (const shard::Reply& reply : router.Run(Scope::kTransaction, {{0, store}, {1, store}})) {
+    for (const shard::Reply& reply :
+         router.Run(Scope::kTransaction, {{ShardNumber(0), store}, {ShardNumber(1), store}})) {
       ASSERT_FALSE(reply.error.has_value()) << reply.error->message;
     }
     EXPECT_EQ(router.Commit().has_value(), !decides);
-    const shard::Reply reply =
-        router.Run(Scope::kAlone, {{0, {{shard::kHasMap}, {"PRAGMA integrity_check"}}}})[0];
+    const shard::Reply reply = router.Run(
+        Scope::kAlone, {{ShardNumber(0), {{shard::kHasMap}, {"PRAGMA integrity_check"}}}})[0];
     ASSERT_FALSE(reply.error.has_value()) << reply.error->message;
     EXPECT_EQ(sql::CellText(reply.results[0].rows[0][0]), decides ? "1" : "0");
     EXPECT_EQ(sql::CellText(reply.results[1].rows[0][0]), "ok");

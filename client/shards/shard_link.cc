@@ -87,7 +87,7 @@ class ShardLink::TimedFinder final : public NodeFinder {
   Instant deadline_;
 };
 
-ShardLink::ShardLink(uint64_t volume, std::shared_ptr<NodeFinder> finder,
+ShardLink::ShardLink(VolumeId volume, std::shared_ptr<NodeFinder> finder,
                      std::function<void()> before_connect)
     : volume_(volume),
       finder_(std::make_shared<TimedFinder>(std::move(finder), std::move(before_connect))),
@@ -99,7 +99,7 @@ ShardLink::~ShardLink() = default;
 
 void ShardLink::Start(sql::Request request, absl::Duration patience, int64_t version) {
   finder_->SetDeadline(run::Now() + patience);
-  request.shard = {VolumeId(volume_), version};
+  request.shard = {volume_, version};
   kinds_ = sql::OutlineAll(&request);
   calls_->Start(sql::ToProto(std::move(request)), kinds_);
 }
@@ -150,14 +150,14 @@ bool ShardLink::in_transaction() const { return calls_->in_transaction(); }
 
 ShardDirectory::MakeFinder ShardDirectory::OverNetwork(FindNodes find_nodes) {
   return [find = std::move(find_nodes)](
-             uint64_t volume) -> absl::StatusOr<std::shared_ptr<NodeFinder>> {
+             VolumeId volume) -> absl::StatusOr<std::shared_ptr<NodeFinder>> {
     ASSIGN_OR_RETURN(std::vector<std::string> nodes, find(volume));
     return std::make_shared<ListedDirectory>(std::move(nodes),
                                              [find, volume] { return find(volume); });
   };
 }
 
-std::unique_ptr<ShardLink> ShardDirectory::TakeIdle(uint64_t volume) {
+std::unique_ptr<ShardLink> ShardDirectory::TakeIdle(VolumeId volume) {
   const std::lock_guard lock(mutex_);
   std::vector<std::unique_ptr<ShardLink>>& idle = volumes_[volume].idle;
   if (idle.empty()) return nullptr;
@@ -166,7 +166,7 @@ std::unique_ptr<ShardLink> ShardDirectory::TakeIdle(uint64_t volume) {
   return link;
 }
 
-absl::StatusOr<std::unique_ptr<ShardLink>> ShardDirectory::Take(uint64_t volume) {
+absl::StatusOr<std::unique_ptr<ShardLink>> ShardDirectory::Take(VolumeId volume) {
   if (std::unique_ptr<ShardLink> link = TakeIdle(volume)) return link;
   std::unique_lock lock(mutex_);
   Known& known = volumes_[volume];
@@ -187,7 +187,7 @@ void ShardDirectory::GiveBack(std::unique_ptr<ShardLink> link) {
   if (idle.size() < kMaxIdleLinks) idle.push_back(std::move(link));
 }
 
-absl::StatusOr<shard::Decisions> ShardDirectory::AskHome(uint64_t volume) {
+absl::StatusOr<shard::Decisions> ShardDirectory::AskHome(VolumeId volume) {
   ASSIGN_OR_RETURN(std::unique_ptr<ShardLink> link, Take(volume));
   link->Start(
       {.statements = {shard::ToStatement({{.kind = shard::Step::kAsk}})}, .timeout = kAskTimeout},

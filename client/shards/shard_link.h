@@ -13,6 +13,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "common/base/ids.h"
 #include "sql/request/types.h"
 #include "sql/shard/commit/step.h"
 #include "sql/shard/shards.h"
@@ -26,7 +27,7 @@ class SqlCalls;
 class ShardLink {
  public:
   // `before_connect` may be empty.
-  ShardLink(uint64_t volume, std::shared_ptr<NodeFinder> finder,
+  ShardLink(VolumeId volume, std::shared_ptr<NodeFinder> finder,
             std::function<void()> before_connect);
   ~ShardLink();  // ends the session, which rolls its transaction back
 
@@ -43,7 +44,7 @@ class ShardLink {
   // Its session may end unnoticed before the next request, because the database gets users.
   void NoteIdle() { was_idle_ = true; }
 
-  uint64_t volume() const { return volume_; }
+  VolumeId volume() const { return volume_; }
   // Also if the transaction is lost, until it is ended.
   bool in_transaction() const;
   // The session has ended, and taken its settings along.
@@ -54,7 +55,7 @@ class ShardLink {
 
   shard::Reply ReceiveOnce();
 
-  const uint64_t volume_;
+  const VolumeId volume_;
   const std::shared_ptr<TimedFinder> finder_;
   const std::unique_ptr<SqlCalls> calls_;
   std::vector<sql::StatementKind> kinds_;  // of the last request
@@ -66,8 +67,8 @@ class ShardLink {
 class ShardDirectory {
  public:
   // The addresses of the compute nodes of a volume. Volume 0 is the caller's own database.
-  using FindNodes = std::function<absl::StatusOr<std::vector<std::string>>(uint64_t volume)>;
-  using MakeFinder = std::function<absl::StatusOr<std::shared_ptr<NodeFinder>>(uint64_t volume)>;
+  using FindNodes = std::function<absl::StatusOr<std::vector<std::string>>(VolumeId volume)>;
+  using MakeFinder = std::function<absl::StatusOr<std::shared_ptr<NodeFinder>>(VolumeId volume)>;
 
   static MakeFinder OverNetwork(FindNodes find_nodes);
 
@@ -76,14 +77,14 @@ class ShardDirectory {
   explicit ShardDirectory(MakeFinder make_finder, std::function<void()> before_connect = {})
       : make_finder_(std::move(make_finder)), before_connect_(std::move(before_connect)) {}
 
-  absl::StatusOr<std::unique_ptr<ShardLink>> Take(uint64_t volume);
+  absl::StatusOr<std::unique_ptr<ShardLink>> Take(VolumeId volume);
   // Never blocks. Null: none is idle.
-  std::unique_ptr<ShardLink> TakeIdle(uint64_t volume);
+  std::unique_ptr<ShardLink> TakeIdle(VolumeId volume);
   // The link has no transaction and no settings.
   void GiveBack(std::unique_ptr<ShardLink> link);
 
   // Step::kAsk, for a prepared shard. Blocks for a few seconds at most.
-  absl::StatusOr<shard::Decisions> AskHome(uint64_t volume);
+  absl::StatusOr<shard::Decisions> AskHome(VolumeId volume);
 
  private:
   struct Known {
@@ -94,7 +95,7 @@ class ShardDirectory {
   const MakeFinder make_finder_;
   const std::function<void()> before_connect_;
   std::mutex mutex_;
-  std::map<uint64_t, Known> volumes_;
+  std::map<VolumeId, Known> volumes_;
 };
 
 }  // namespace sextant::client

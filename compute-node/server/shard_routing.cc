@@ -18,14 +18,14 @@ ShardRouting::ShardRouting(const ComputeFlags* flags, const NodeDirectory* nodes
       nodes_(*nodes),
       bound_(*bound),
       directory_(client::ShardDirectory::OverNetwork(
-                     [this](uint64_t volume) { return FindNodes(volume); }),
+                     [this](VolumeId volume) { return FindNodes(volume); }),
                  [this] { UseLogins(); }),
       routers_([this](const sql::SessionClient& client) {
         return std::make_unique<client::ClusterShards>(&directory_, client.identity());
       }) {}
 
 sql::ShardEngine::Options ShardRouting::EngineOptions() {
-  return {.ask_home = [this](uint64_t volume) { return directory_.AskHome(volume); },
+  return {.ask_home = [this](VolumeId volume) { return directory_.AskHome(volume); },
           .report_trouble =
               [](const absl::Status& trouble) {
                 spdlog::warn("the writer cannot finish a commit across shards yet{}",
@@ -33,9 +33,9 @@ sql::ShardEngine::Options ShardRouting::EngineOptions() {
               }};
 }
 
-absl::StatusOr<std::vector<std::string>> ShardRouting::FindNodes(uint64_t volume) const {
+absl::StatusOr<std::vector<std::string>> ShardRouting::FindNodes(VolumeId volume) const {
   UseLogins();  // before the first channel to these nodes is made
-  if (volume == 0) {
+  if (volume == VolumeId()) {
     std::vector<std::string> nodes = AddressesOf(nodes_.OtherComputeNodes());
     nodes.push_back(nodes_.Self(bound_).address);
     return nodes;
@@ -44,7 +44,7 @@ absl::StatusOr<std::vector<std::string>> ShardRouting::FindNodes(uint64_t volume
     return absl::FailedPreconditionError(
         "the database has shards, but this node was started without --databases");
   }
-  return client::ReadNodesOfShard(flags_.databases_file, VolumeId(volume));
+  return client::ReadNodesOfShard(flags_.databases_file, volume);
 }
 
 // A node with a certificate needs none. FindNodes reports a file that cannot be read.

@@ -26,7 +26,7 @@ class ShardRouting {
   sql::ShardEngine::Options EngineOptions();
 
  private:
-  absl::StatusOr<std::vector<std::string>> FindNodes(uint64_t volume) const;
+  absl::StatusOr<std::vector<std::string>> FindNodes(VolumeId volume) const;
   void UseLogins() const;
 
   const ComputeFlags& flags_;

@@ -130,7 +130,7 @@ void WriterRole::PhaseChanged(VolumePhase phase) {
   if (phase == VolumePhase::kOpen) {
     was_open_ = true;
     AdviseToPinVolume();
-    shard_->Open(volume_->volume().value());
+    shard_->Open(volume_->volume());
     attached_.AttachSql(shard_.get());
   }
   context_.host.SetReady(phase == VolumePhase::kOpen);

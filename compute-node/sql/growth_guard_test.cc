@@ -52,7 +52,8 @@ class GrowthGuardTest : public ::testing::Test {
     for (PageNo page = End(); writes.size() < 4; page = page.Next()) {
       writes.push_back({page, Page(page), std::string(4096, 'p')});
     }
-    PreparedCommit commit{.home_volume = uint64_t{1} << 40, .volume = uint64_t{1} << 41};
+    PreparedCommit commit{.home_volume = VolumeId(uint64_t{1} << 40),
+                          .volume = VolumeId(uint64_t{1} << 41)};
     ASSERT_OK(AppendPrepare(volume_, writes, &commit));
   }
 

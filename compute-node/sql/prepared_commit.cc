@@ -74,10 +74,10 @@ std::string EncodeRecord(const PreparedCommit& commit) {
   std::string out;
   PutFixed32(&out, kRecordVersion);
   PutFixed64(&out, static_cast<uint64_t>(commit.promise.id));
-  PutFixed32(&out, commit.promise.home);
-  PutFixed64(&out, commit.home_volume);
-  PutFixed32(&out, commit.shard);
-  PutFixed64(&out, commit.volume);
+  PutFixed32(&out, commit.promise.home.value());
+  PutFixed64(&out, commit.home_volume.value());
+  PutFixed32(&out, commit.shard.value());
+  PutFixed64(&out, commit.volume.value());
   for (const page::PageChange& change : commit.changes) {
     PutVarint(&out, change.page.value());
     PutVarint(&out, change.payload.size() << 1 | (change.is_full_image ? 1 : 0));
@@ -94,14 +94,16 @@ absl::StatusOr<PreparedCommit> DecodeRecord(std::string_view in) {
     return absl::UnimplementedError(
         Text("the prepared commit has format ", version, ": run the release that wrote it"));
   }
-  PreparedCommit commit;
-  uint64_t id = 0;
-  if (!GetFixed64(&in, &id) || !GetFixed32(&in, &commit.promise.home) ||
-      !GetFixed64(&in, &commit.home_volume) || !GetFixed32(&in, &commit.shard) ||
-      !GetFixed64(&in, &commit.volume)) {
+  uint64_t id = 0, home_volume = 0, volume = 0;
+  uint32_t home = 0, own = 0;
+  if (!GetFixed64(&in, &id) || !GetFixed32(&in, &home) || !GetFixed64(&in, &home_volume) ||
+      !GetFixed32(&in, &own) || !GetFixed64(&in, &volume)) {
     return malformed;
   }
-  commit.promise.id = static_cast<shard::CommitId>(id);
+  PreparedCommit commit{.promise = {static_cast<shard::CommitId>(id), shard::ShardNumber(home)},
+                        .home_volume = VolumeId(home_volume),
+                        .shard = shard::ShardNumber(own),
+                        .volume = VolumeId(volume)};
   while (!in.empty()) {
     uint64_t page = 0;
     uint64_t size = 0;

@@ -6,11 +6,11 @@
 // The caller holds the write ticket. All functions may wait for pages.
 #pragma once
 
-#include <cstdint>
 #include <optional>
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "common/base/ids.h"
 #include "common/page/delta.h"
 #include "compute-node/pages/page_volume.h"
 #include "sql/shard/commit/step.h"
@@ -19,9 +19,9 @@ namespace sextant::sql {
 
 struct PreparedCommit {
   shard::Promise promise;
-  uint64_t home_volume = 0;
-  shard::ShardNumber shard = 0;
-  uint64_t volume = 0;                    // on which it was prepared
+  VolumeId home_volume = {};
+  shard::ShardNumber shard = {};
+  VolumeId volume = {};                   // on which it was prepared
   std::vector<page::PageChange> changes;  // without base LSNs
 };
 

@@ -27,7 +27,7 @@ ShardEngine::ShardEngine(compute::PageVolume* volume, compute::WriteLock* write_
 
 ShardEngine::~ShardEngine() { Stop(); }
 
-void ShardEngine::Open(uint64_t volume_id) {
+void ShardEngine::Open(VolumeId volume_id) {
   const Lock lock(mutex_);
   if (is_stopped_ || resolver_.joinable()) return;
   volume_id_ = volume_id;
@@ -98,7 +98,7 @@ absl::Status ShardEngine::LookForPrepare(Lock& lock) {
   participant_.Open(commit_.promise, volume_.head());
   prepared_at_ = run::Now();
   // A copy of a shard is no part of the original's database, and must not ask its home.
-  if (commit_.volume == volume_id_) {
+  if (commit_.volume == volume_id()) {
     has_prepared_ = true;
   } else {
     participant_.Learn(commit_.promise.id, /*is_committed=*/false);
@@ -110,7 +110,7 @@ absl::Status ShardEngine::AskHome(Lock& lock) {
   SEXTANT_CHECK(commit_.volume == volume_id()) << "a copy asks the home of its original";
   const shard::Promise promise = commit_.promise;
   const shard::ShardNumber own = commit_.shard;
-  const uint64_t home_volume = commit_.home_volume;
+  const VolumeId home_volume = commit_.home_volume;
   lock.unlock();
   const absl::StatusOr<shard::Decisions> decisions = options_.ask_home(home_volume);
   lock.lock();

@@ -27,7 +27,7 @@ class ShardEngine final : public SqlEngine {
  public:
   struct Options {
     // Runs Step::kAsk on the shard with this volume. It may block for a few seconds.
-    std::function<absl::StatusOr<shard::Decisions>(uint64_t home_volume)> ask_home;
+    std::function<absl::StatusOr<shard::Decisions>(VolumeId home_volume)> ask_home;
     // How long a prepared commit waits for its coordinator, and between questions to its home.
     absl::Duration patience = absl::Milliseconds(100);
     std::function<void(const absl::Status&)> report_trouble = [](const absl::Status&) {};
@@ -43,11 +43,11 @@ class ShardEngine final : public SqlEngine {
   ~ShardEngine() override;  // Stop()
 
   // The volume is open, and has this id. Does not block.
-  void Open(uint64_t volume_id);
+  void Open(VolumeId volume_id);
   // Ends all waits. A prepared commit is left to the next writer, and its ticket is kept.
   void Stop();
 
-  uint64_t volume_id() const { return volume_id_; }
+  VolumeId volume_id() const { return volume_id_; }
   // Whether it has taken part in a commit across shards.
   bool has_prepared() const { return has_prepared_; }
   Stats stats() const;
@@ -113,7 +113,7 @@ class ShardEngine final : public SqlEngine {
   compute::PageVolume& volume_;
   VolumeEngine engine_;
   const Options options_;
-  std::atomic<uint64_t> volume_id_{0};
+  std::atomic<VolumeId> volume_id_;
   std::atomic<bool> has_prepared_{false};
   std::atomic<bool> is_holding_{false};  // spares replies the lock
 

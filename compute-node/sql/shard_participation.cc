@@ -47,7 +47,7 @@ int ReadDecisions(Connection& connection, shard::Decisions* decisions) {
   for (const Row& row : rows) {
     const auto* const shard = std::get_if<int64_t>(row.data());
     const auto* const id = std::get_if<int64_t>(&row[1]);
-    if (shard != nullptr && id != nullptr) (*decisions)[*shard] = *id;
+    if (shard != nullptr && id != nullptr) (*decisions)[shard::ShardNumber(*shard)] = *id;
   }
   return rc;
 }
@@ -62,8 +62,8 @@ bool ShardParticipation::CheckStep(const absl::Status& status) {
 Task<bool> ShardParticipation::Enter() {
   ShardEngine* const engine = context_.options().shard;
   if (engine == nullptr) co_return context_.Fail(NotTheWriter(context_.options()));
-  const uint64_t wanted = context_.request().shard->volume.value();
-  if (wanted != 0 && wanted != engine->volume_id()) {
+  const VolumeId wanted = context_.request().shard->volume;
+  if (wanted != VolumeId() && wanted != engine->volume_id()) {
     co_return context_.Check(absl::InvalidArgumentError(
         Text("this node has volume ", engine->volume_id(), ", and not the shard on volume ", wanted,
              ": correct the addresses in the file of --databases")));
@@ -261,7 +261,7 @@ int ShardParticipation::WriteDecisions(const Step& step) {
   for (size_t i = 0; i < step.others.size() && rc == SQLITE_OK; ++i) {
     rc = RunOwnQuery(connection(),
                      Text("REPLACE INTO main.", shard::kDecisionsTable, " VALUES(?1, ?2)"),
-                     {int64_t{step.others[i]}, step.promise.id});
+                     {int64_t{step.others[i].value()}, step.promise.id});
   }
   connection().SetWrites(writes);
   return rc;

@@ -12,9 +12,8 @@ namespace sextant::edge {
 
 EdgeShards::EdgeShards(std::string databases_file)
     : databases_file_(std::move(databases_file)),
-      directory_(client::ShardDirectory::OverNetwork([this](uint64_t volume) {
-        return client::ReadNodesOfShard(databases_file_, VolumeId(volume));
-      })),
+      directory_(client::ShardDirectory::OverNetwork(
+          [this](VolumeId volume) { return client::ReadNodesOfShard(databases_file_, volume); })),
       routers_([this](const sql::SessionClient& client) {
         return std::make_unique<client::ClusterShards>(&directory_, client.identity());
       }) {}

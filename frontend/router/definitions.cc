@@ -129,7 +129,7 @@ absl::Status StatementRun::CheckAltered(const Schema& before, const Tokens& toke
 absl::Status StatementRun::CheckStoredKeys(const Table& table) {
   std::vector<Call> calls = OnAllShards({});
   for (Call& call : calls) {
-    const ShardInfo& shard = schema().map.shards[call.shard];
+    const ShardInfo& shard = schema().map.at(call.shard);
     const std::string owns =
         OwnsSql(table.columns[table.key].name, shard.is_swept ? shard.slots : Slots(1));
     call.statements.push_back(

@@ -129,7 +129,7 @@ class Comparison {
   RandomStatements random_;
   Prng chance_;
   SqliteShard one_;
-  ShardMap map_ = EvenMap(std::vector<uint64_t>(kShards));
+  ShardMap map_ = EvenMap(std::vector<VolumeId>(kShards));
   TestDatabase<> database_{kShards};
   RoutedClient client_{database_.all()};
 };

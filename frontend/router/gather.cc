@@ -239,9 +239,7 @@ class RemoteCursor : public sqlite3_vtab_cursor {
  private:
   std::vector<ShardNumber> AllShards() const {
     if (!table_.is_sharded()) return {running_.context.any_shard()};
-    std::vector<ShardNumber> shards(schema_.map.shards.size());
-    for (ShardNumber shard = 0; shard < shards.size(); ++shard) shards[shard] = shard;
-    return shards;
+    return schema_.map.numbers();
   }
 
   absl::Status Begin(Loop& loop, sqlite3_value** arguments) {

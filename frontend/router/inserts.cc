@@ -192,9 +192,9 @@ absl::StatusOr<ShardNumber> StatementRun::OwnerOfRow(const Plan& plan, const sql
 
 ShardNumber StatementRun::ShardForNewKey() {
   const std::vector<ShardInfo>& shards = schema().map.shards;
-  ShardNumber shard = transaction_.AnyShard();
+  size_t shard = transaction_.AnyShard().value();
   while (CountSlots(shards[shard].slots) < kFewSlots) shard = (shard + 1) % shards.size();
-  return shard;
+  return ShardNumber(shard);
 }
 
 StatementRun::Result StatementRun::InsertWithNewId(const sql::Statement& statement,
@@ -203,10 +203,11 @@ StatementRun::Result StatementRun::InsertWithNewId(const sql::Statement& stateme
   const InsertParts& parts = plan.insert;
   const bool is_key = parts.id == parts.key;
   ASSIGN_OR_RETURN(const ShardNumber shard, is_key ? ShardForNewKey() : OwnerOfRow(plan, row));
-  const std::vector<ShardInfo>& shards = schema().map.shards;
+  const ShardMap& map = schema().map;
   std::vector<std::string> expressions(row.size(), "?");
   expressions[parts.id] = Text("sextant_shard_next_id(", HighestIdSql(*plan.table), ", ?)");
-  row[parts.id] = SlotsText(is_key ? shards[shard].slots : Slots{EvenShare(shard, shards.size())});
+  row[parts.id] =
+      SlotsText(is_key ? map.at(shard).slots : Slots{EvenShare(shard.value(), map.shards.size())});
   const std::string rows = Text(" (", absl::StrJoin(parts.columns, ", "), ") VALUES (",
                                 absl::StrJoin(expressions, ", "), ") ");
   // Without the shard's write lock, two transactions would draw the same id, and one would fail.

@@ -172,7 +172,7 @@ StatementRun::Result StatementRun::Maintain(const sql::Statement& statement) {
     return std::move(answers[0][0]);
   }
   sql::StatementResult result;
-  for (const ShardNumber shard : ShardsOf(std::nullopt)) {
+  for (const ShardNumber shard : schema().map.numbers()) {
     ASSIGN_OR_RETURN(result, transaction_.Ask(statement, shard));
   }
   return result;

@@ -115,7 +115,7 @@ TEST_F(RouterSessionTest, AStatementOfOneKeyIsOneCall) {
         {"DELETE FROM orders WHERE customer = '7'", ""}}) {
     const TestShards::Counts counts = CountsOf(sql, answer);
     EXPECT_EQ(counts.calls, 1) << sql;
-    EXPECT_EQ(counts.shards, std::set<ShardNumber>{1});
+    EXPECT_EQ(counts.shards, std::set<ShardNumber>{ShardNumber(1)});
   }
   EXPECT_EQ(Ask("EXPLAIN SHARDS SELECT * FROM orders WHERE customer = ?", {int64_t{7}}),
             "one key|1|NULL;");
@@ -273,7 +273,7 @@ TEST_F(RouterSessionTest, OrderByOneIsThePrimaryKeyOfADelete) {
 }
 
 TEST_F(RouterSessionTest, AShardOfOneSlotDrawsIdsWithSmallGaps) {
-  ShardMap map = EvenMap(std::vector<uint64_t>(4));
+  ShardMap map = EvenMap(std::vector<VolumeId>(4));
   const Slot slot = SlotOf(int64_t{7}).value();
   map.shards[0].slots = {{0, static_cast<Slot>(slot - 1)}};
   map.shards[1].slots = {{slot, slot}};

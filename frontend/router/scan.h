@@ -47,7 +47,7 @@ class Scan {
 
  private:
   struct Stream {
-    ShardNumber shard = 0;
+    ShardNumber shard = {};
     std::vector<sql::Row> page;
     size_t at = 0;
     int64_t fetched = 0, page_rows = 0;

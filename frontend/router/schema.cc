@@ -89,8 +89,8 @@ const SchemaObject* Schema::FindObject(std::string_view table) const {
 }
 
 std::string Schema::OwnRows(const Table& table, ShardNumber shard) const {
-  if (!table.is_sharded() || map.shards[shard].is_swept) return "";
-  return OwnsSql(table.columns[table.key].name, map.shards[shard].slots);
+  if (!table.is_sharded() || map.at(shard).is_swept) return "";
+  return OwnsSql(table.columns[table.key].name, map.at(shard).slots);
 }
 
 absl::Status DescribeTables(LocalDb& plain, Schema* schema) {

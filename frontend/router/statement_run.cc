@@ -148,7 +148,7 @@ bool StatementRun::SendAhead(sql::Statement statement) {
   Call call{schema().map.OwnerOf(*slot)};
   if (!is_read) {
     Orders orders = OrdersFor(*plan->table);
-    orders.slots = schema().map.shards[call.shard].slots;
+    orders.slots = schema().map.at(call.shard).slots;
     orders.AttachTo(&statement);
   }
   call.statements.push_back(std::move(statement));
@@ -261,7 +261,7 @@ StatementRun::Result StatementRun::Explain(const sql::Statement& statement,
     if (route == "refused") {
       row[2] = std::string(made.if_spread.message());
     } else if (are_known && route != "by row" && route != "any shard") {
-      row[1] = absl::StrJoin(ShardsOf(slots), ",");
+      row[1] = absl::StrJoin(ShardsOf(slots), ",", absl::StreamFormatter());
     }
     const bool is_checked = made.sets_id || (made.sets_key && route != "one key");
     if (is_checked && route != "refused")
@@ -271,18 +271,15 @@ StatementRun::Result StatementRun::Explain(const sql::Statement& statement,
 }
 
 std::vector<ShardNumber> StatementRun::ShardsOf(const std::optional<std::set<Slot>>& slots) const {
+  if (!slots.has_value()) return schema().map.numbers();
   std::set<ShardNumber> shards;
-  if (slots.has_value()) {
-    for (const Slot slot : *slots) shards.insert(schema().map.OwnerOf(slot));
-  } else {
-    while (shards.size() < schema().map.shards.size()) shards.insert(shards.size());
-  }
+  for (const Slot slot : *slots) shards.insert(schema().map.OwnerOf(slot));
   return {shards.begin(), shards.end()};
 }
 
 std::vector<Call> StatementRun::OnAllShards(const std::vector<sql::Statement>& statements) const {
   std::vector<Call> calls;
-  for (const ShardNumber shard : ShardsOf(std::nullopt)) calls.push_back({shard, statements});
+  for (const ShardNumber shard : schema().map.numbers()) calls.push_back({shard, statements});
   return calls;
 }
 

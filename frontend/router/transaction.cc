@@ -123,7 +123,7 @@ absl::Status Transaction::Load(Scope scope, ShardNumber shard) {
 absl::Status Transaction::ReloadCatalog() {
   SEXTANT_CHECK(is_writing_) << "the catalog has changed without a write";
   if (!std::exchange(has_changed_catalog_, true)) committed_catalog_ = catalog_;
-  return Load(Scope::kTransaction, 0);
+  return Load(Scope::kTransaction, kFirstShard);
 }
 
 absl::Status Transaction::BeginStatement() {
@@ -137,7 +137,7 @@ absl::Status Transaction::BeginStatement() {
   if (newest == nullptr || newest->map().shards.size() == 1 ||
       (outdated_at.has_value() && newest == catalog_)) {
     is_confirmed_ = true;  // or else it cannot be
-    RETURN_IF_ERROR(Load(Scope::kAlone, outdated_at.value_or(0)));
+    RETURN_IF_ERROR(Load(Scope::kAlone, outdated_at.value_or(kFirstShard)));
     shared_.Publish(catalog_);
   } else {
     Use(std::move(newest));
@@ -185,8 +185,8 @@ absl::Status Transaction::EndStatement(absl::Status outcome) {
 ShardNumber Transaction::AnyShard() {
   if (!joined_.empty()) return joined_.begin()->first;
   if (!read_.empty()) return *read_.begin();
-  if (begins_at_first_shard_) return 0;
-  return shared_.NextTurn() % catalog_->map().shards.size();
+  if (begins_at_first_shard_) return kFirstShard;
+  return ShardNumber(shared_.NextTurn() % catalog_->map().shards.size());
 }
 
 std::vector<sql::Statement> Transaction::Prologue(Scope scope, ShardNumber shard) {

@@ -104,7 +104,7 @@ class Transaction {
   SharedCatalog& shared_;
   Shards& shards_;
   std::shared_ptr<Catalog> catalog_;
-  ShardNumber ahead_at_ = 0;
+  ShardNumber ahead_at_;
   std::optional<ShardNumber> outdated_at_;  // that shard has a newer version
 
   std::optional<sql::Begin> begin_;

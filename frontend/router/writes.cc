@@ -75,14 +75,14 @@ absl::StatusOr<Answers> StatementRun::Write(std::vector<Call> calls, Orders orde
   const bool has_steps = may_be_refused || calls.size() > 1 || calls[0].statements.size() > 1 ||
                          transaction_.may_have_deferred_writes();
   if (calls.size() == 1 && calls[0].statements.size() == 1 && transaction_.runs_alone()) {
-    orders.slots = schema().map.shards[calls[0].shard].slots;
+    orders.slots = schema().map.at(calls[0].shard).slots;
     orders.AttachTo(calls[0].statements.data());
     return transaction_.RunOnce(std::move(calls[0]));
   }
   const Orders first = orders;
   for (Call& call : calls) {
     if (orders.mode == Orders::kCopiedRows) orders = first;
-    orders.slots = schema().map.shards[call.shard].slots;
+    orders.slots = schema().map.at(call.shard).slots;
     std::vector<sql::Statement> guarded;
     for (sql::Statement& statement : call.statements) {
       orders.AttachTo(&guarded.emplace_back(std::move(statement)));

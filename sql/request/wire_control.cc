@@ -84,11 +84,11 @@ shard::Orders ReadOrders(const v1::ShardOrders& in) {
 void WriteStep(const shard::StepCall& call, v1::ShardStep* out) {
   const shard::Step& step = call.step;
   out->set_kind(static_cast<v1::ShardStep::Kind>(step.kind));
-  out->set_shard(step.shard);
+  out->set_shard(step.shard.value());
   out->set_commit_id(step.promise.id);
-  out->set_home(step.promise.home);
-  out->set_home_volume(call.home_volume);
-  for (const shard::ShardNumber other : step.others) out->add_others(other);
+  out->set_home(step.promise.home.value());
+  out->set_home_volume(call.home_volume.value());
+  for (const shard::ShardNumber other : step.others) out->add_others(other.value());
   out->set_hold(step.hold);
   if (step.time == absl::InfiniteDuration()) return;
   out->set_time_us(std::max<int64_t>(absl::ToInt64Microseconds(step.time), 0));
@@ -98,12 +98,12 @@ shard::StepCall ReadStep(const v1::ShardStep& in) {
   const auto time_us = static_cast<int64_t>(std::min<uint64_t>(in.time_us(), INT64_MAX));
   return {
       .step = {.kind = static_cast<shard::Step::Kind>(in.kind()),
-               .shard = in.shard(),
-               .promise = {in.commit_id(), in.home()},
+               .shard = shard::ShardNumber(in.shard()),
+               .promise = {in.commit_id(), shard::ShardNumber(in.home())},
                .others = {in.others().begin(), in.others().end()},
                .time = in.has_time_us() ? absl::Microseconds(time_us) : absl::InfiniteDuration(),
                .hold = in.hold()},
-      .home_volume = in.home_volume()};
+      .home_volume = VolumeId(in.home_volume())};
 }
 
 }  // namespace

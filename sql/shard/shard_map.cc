@@ -33,7 +33,7 @@ ShardNumber ShardMap::OwnerOf(Slot slot) const {
   const auto owner =
       std::ranges::find_if(shards, [slot](const ShardInfo& one) { return Has(one.slots, slot); });
   SEXTANT_CHECK(owner != shards.end()) << "slot " << slot;
-  return static_cast<ShardNumber>(owner - shards.begin());
+  return ShardNumber(owner - shards.begin());
 }
 
 bool ShardMap::is_swept() const { return std::ranges::all_of(shards, &ShardInfo::is_swept); }
@@ -43,7 +43,7 @@ SlotRange EvenShare(size_t index, size_t count) {
           static_cast<Slot>((index + 1) * kSlotCount / count - 1)};
 }
 
-ShardMap EvenMap(const std::vector<uint64_t>& volumes) {
+ShardMap EvenMap(const std::vector<VolumeId>& volumes) {
   ShardMap map{.version = 1, .shards = {}};
   for (size_t i = 0; i < volumes.size(); ++i) {
     map.shards.push_back({.volume = volumes[i], .slots = {EvenShare(i, volumes.size())}});
@@ -72,7 +72,7 @@ absl::StatusOr<ShardMap> ParseMap(const std::vector<sql::Row>& rows) {
     map.shards.resize(std::max<size_t>(map.shards.size(), number + 1));
     ShardInfo& shard = map.shards[number];
     shard.slots.push_back({static_cast<Slot>(first), static_cast<Slot>(last)});
-    shard.volume = static_cast<uint64_t>(IntegerIn(*row, 4));
+    shard.volume = VolumeId(static_cast<uint64_t>(IntegerIn(*row, 4)));
     shard.is_swept &= IntegerIn(*row, 5) == 1;
   }
   const auto is_empty = [](const ShardInfo& shard) { return shard.slots.empty(); };
@@ -98,7 +98,7 @@ std::vector<std::string> StoreMapSql(const ShardMap& map) {
     const ShardInfo& shard = map.shards[number];
     for (const SlotRange range : shard.slots) {
       sql.push_back(Text("INSERT INTO main.sextant_shards VALUES(", range.first, ", ", range.last,
-                         ", ", number, ", ", static_cast<int64_t>(shard.volume), ", ",
+                         ", ", number, ", ", static_cast<int64_t>(shard.volume.value()), ", ",
                          shard.is_swept ? 1 : 0, ")"));
     }
   }

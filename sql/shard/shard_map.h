@@ -10,13 +10,13 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "common/base/ids.h"
 #include "sql/request/value.h"
+#include "sql/shard/commit/shard_number.h"
 #include "sql/shard/shard_name.h"
 
 namespace sextant::shard {
 
-// Shards are numbered from 0 without gaps. A split adds the next number.
-using ShardNumber = uint32_t;
 using Slot = uint16_t;
 
 struct SlotRange {
@@ -31,7 +31,7 @@ bool Has(const Slots& slots, Slot slot);
 SlotRange EvenShare(size_t index, size_t count);
 
 struct ShardInfo {
-  uint64_t volume = 0;  // 0: that of the node which is asked
+  VolumeId volume = {};  // 0: that of the node which is asked
   Slots slots;
   bool is_swept = true;  // false after a split, while it still stores rows of other shards
 
@@ -44,13 +44,15 @@ struct ShardMap {
   std::vector<ShardInfo> shards = {{.slots = {{}}}};  // by number
   std::map<std::string, std::string> keys;            // table -> column, in lower case
 
+  const ShardInfo& at(ShardNumber shard) const { return shards.at(shard.value()); }
+  std::vector<ShardNumber> numbers() const { return NumbersOfShards(shards.size()); }
   ShardNumber OwnerOf(Slot slot) const;
   bool is_swept() const;
   bool operator==(const ShardMap&) const = default;
 };
 
 // One shard for each volume, with equal shares of the slots.
-ShardMap EvenMap(const std::vector<uint64_t>& volumes);
+ShardMap EvenMap(const std::vector<VolumeId>& volumes);
 
 inline constexpr char kHasMap[] =
     "SELECT count(*) FROM main.sqlite_schema WHERE "

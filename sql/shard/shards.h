@@ -24,7 +24,7 @@ enum class Scope {
 };
 
 struct Call {
-  ShardNumber shard = 0;
+  ShardNumber shard = {};
   std::vector<sql::Statement> statements;  // run in order, up to the first that fails
   // If not 0, the call has Scope::kAlone and one statement. The shard then does the work of
   // kExpectVersion with this version, and of kSelectVerdict, by itself (guard.h).

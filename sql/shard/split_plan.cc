@@ -24,13 +24,14 @@ uint32_t CountSlots(const Slots& slots) {
   return count;
 }
 
-absl::StatusOr<ShardMap> SplitMap(ShardMap map, ShardNumber source, uint64_t volume,
+absl::StatusOr<ShardMap> SplitMap(ShardMap map, ShardNumber source, VolumeId volume,
                                   std::optional<Slot> slot) {
-  if (source >= map.shards.size()) {
+  if (source.value() >= map.shards.size()) {
     return absl::InvalidArgumentError(
         Text("there is no shard ", source, ": the last one is ", map.shards.size() - 1));
   }
-  const Slots all = std::exchange(map.shards[source].slots, {});
+  ShardInfo& kept = map.shards[source.value()];
+  const Slots all = std::exchange(kept.slots, {});
   if (slot.has_value() && !Has(all, *slot)) {
     return absl::InvalidArgumentError(Text("that key does not lie on shard ", source));
   }
@@ -44,10 +45,10 @@ absl::StatusOr<ShardMap> SplitMap(ShardMap map, ShardNumber source, uint64_t vol
   for (const SlotRange range : all) {
     for (uint32_t each = range.first; each <= range.last; ++each) {
       const bool moves = slot.has_value() ? each == *slot : seen++ >= (count + 1) / 2;
-      AppendSlot(static_cast<Slot>(each), moves ? &added.slots : &map.shards[source].slots);
+      AppendSlot(static_cast<Slot>(each), moves ? &added.slots : &kept.slots);
     }
   }
-  map.shards[source].is_swept = false;
+  kept.is_swept = false;
   map.shards.push_back(std::move(added));
   ++map.version;
   return map;

@@ -29,10 +29,10 @@ sql::Statement ToStatement(const StepCall& call) {
 
 sql::Row ToRow(const Answer& answer) {
   const Promise promise = answer.promise.value_or(Promise());
-  sql::Row row = {Signed(answer.lsn.value()), promise.id, int64_t{promise.home},
+  sql::Row row = {Signed(answer.lsn.value()), promise.id, int64_t{promise.home.value()},
                   Signed(answer.hold)};
   for (const auto& [shard, id] : answer.decisions) {
-    row.emplace_back(int64_t{shard});
+    row.emplace_back(int64_t{shard.value()});
     row.emplace_back(id);
   }
   return row;
@@ -44,9 +44,9 @@ std::optional<Answer> ParseAnswer(const std::vector<sql::Row>& rows) {
   if (fields.size() < kAnswerFields || fields.size() % 2 != 0) return std::nullopt;
   Answer answer{.lsn = Lsn(static_cast<uint64_t>(fields[0])),
                 .hold = static_cast<uint64_t>(fields[3])};
-  if (fields[1] != 0) answer.promise = {fields[1], static_cast<ShardNumber>(fields[2])};
+  if (fields[1] != 0) answer.promise = {fields[1], ShardNumber(fields[2])};
   for (size_t i = kAnswerFields; i < fields.size(); i += 2) {
-    answer.decisions[static_cast<ShardNumber>(fields[i])] = fields[i + 1];
+    answer.decisions[ShardNumber(fields[i])] = fields[i + 1];
   }
   return answer;
 }

@@ -1,11 +1,11 @@
 // Steps (commit/step.h) as the statements of a request, and their answers as rows.
 #pragma once
 
-#include <cstdint>
 #include <optional>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "common/base/ids.h"
 #include "sql/request/types.h"
 #include "sql/shard/commit/step.h"
 #include "sql/shard/shard_name.h"
@@ -14,7 +14,7 @@ namespace sextant::shard {
 
 struct StepCall {
   Step step;
-  uint64_t home_volume = 0;
+  VolumeId home_volume = {};
 };
 
 // A step that is refused fails with this code, so that no later statement of its request runs.

@@ -27,7 +27,7 @@ std::vector<Step> Cut::Plan(const std::vector<Answer>& answers) {
     if (!std::ranges::equal(answers, pinned_, {}, &Answer::lsn, &Answer::lsn)) return Pin();
     if (std::vector<Step> advances = Advance(answers); !advances.empty()) return advances;
   } else {
-    for (size_t i = 0; i < sent_.size(); ++i) pinned_[sent_[i].shard].lsn = answers[i].lsn;
+    for (size_t i = 0; i < sent_.size(); ++i) pinned_[sent_[i].shard.value()].lsn = answers[i].lsn;
   }
   for (const Answer& pinned : pinned_) lsns_.push_back(pinned.lsn);
   return {};
@@ -36,7 +36,7 @@ std::vector<Step> Cut::Plan(const std::vector<Answer>& answers) {
 std::vector<Step> Cut::Pin() {
   if (++attempts_ > kMaxAttempts) return {};
   std::vector<Step> steps;
-  for (ShardNumber shard = 0; shard < shards_; ++shard) {
+  for (const ShardNumber shard : NumbersOfShards(shards_)) {
     steps.push_back({.kind = Step::kPin, .shard = shard, .time = hold_});
   }
   hold_ = std::min(2 * hold_, kLongestHold);
@@ -45,13 +45,13 @@ std::vector<Step> Cut::Pin() {
 
 std::vector<Step> Cut::Confirm() const {
   std::vector<Step> steps;
-  for (ShardNumber shard = 0; shard < shards_; ++shard) {
-    steps.push_back({.kind = Step::kConfirm, .shard = shard, .hold = pinned_[shard].hold});
+  for (const ShardNumber shard : NumbersOfShards(shards_)) {
+    steps.push_back({.kind = Step::kConfirm, .shard = shard, .hold = pinned_[shard.value()].hold});
   }
-  for (ShardNumber shard = 0; shard < shards_; ++shard) {
-    const std::optional<Promise>& promise = pinned_[shard].promise;
-    if (promise.has_value() && promise->home < shards_) {
-      steps[promise->home].others.push_back(shard);
+  for (const ShardNumber shard : NumbersOfShards(shards_)) {
+    const std::optional<Promise>& promise = pinned_[shard.value()].promise;
+    if (promise.has_value() && promise->home.value() < shards_) {
+      steps[promise->home.value()].others.push_back(shard);
     }
   }
   return steps;
@@ -61,11 +61,11 @@ std::vector<Step> Cut::Confirm() const {
 // too. A home outside the cut is the new shard of a split: the outcome has the map that names it.
 std::vector<Step> Cut::Advance(const std::vector<Answer>& confirmed) const {
   std::vector<Step> steps;
-  for (ShardNumber shard = 0; shard < shards_; ++shard) {
-    const std::optional<Promise>& promise = pinned_[shard].promise;
+  for (const ShardNumber shard : NumbersOfShards(shards_)) {
+    const std::optional<Promise>& promise = pinned_[shard.value()].promise;
     if (!promise.has_value()) continue;
-    if (promise->home >= shards_ ||
-        IsDecided(confirmed[promise->home].decisions, shard, promise->id)) {
+    if (promise->home.value() >= shards_ ||
+        IsDecided(confirmed[promise->home.value()].decisions, shard, promise->id)) {
       steps.push_back({.kind = Step::kAdvance, .shard = shard, .promise = *promise});
     }
   }

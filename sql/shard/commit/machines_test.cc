@@ -10,10 +10,10 @@ namespace {
 
 TEST(LockOrderTest, AFreeLowerTicketCostsNoReplay) {
   LockOrder order;
-  order.Join(2);
+  order.Join(ShardNumber(2));
   ASSERT_EQ(order.Next({}).size(), 1u);
   ASSERT_TRUE(order.Next({Answer()}).empty());
-  order.Join(0);
+  order.Join(ShardNumber(0));
   EXPECT_EQ(order.Next({}).at(0).time, absl::ZeroDuration());
   EXPECT_TRUE(order.Next({Answer()}).empty());
   EXPECT_TRUE(order.holds_all());
@@ -21,9 +21,9 @@ TEST(LockOrderTest, AFreeLowerTicketCostsNoReplay) {
 
 TEST(LockOrderTest, ATransactionThatCannotYieldWaitsForALimitedTime) {
   LockOrder order;
-  order.JoinConcurrent(2);
-  order.Join(0);
-  ASSERT_EQ(order.Next({}).at(0).shard, 0u);
+  order.JoinConcurrent(ShardNumber(2));
+  order.Join(ShardNumber(0));
+  ASSERT_EQ(order.Next({}).at(0).shard, kFirstShard);
   ASSERT_EQ(order.Next({{Answer::kRefused}}).at(0).kind, Step::kYield);
   EXPECT_EQ(order.Next({{Answer::kRefused}}).at(0).time, LockOrder::kPatienceOutOfOrder);
   EXPECT_TRUE(order.Next({{Answer::kRefused}}).empty());
@@ -55,7 +55,7 @@ TEST(CutTest, HoldsForLongerAfterAShardHasMoved) {
 TEST(CutTest, WaitsForTheOutcomeOfASplitToAnUnknownShard) {
   Cut cut(1);
   cut.Next({});
-  cut.Next({{.lsn = Lsn(4), .promise = Promise{7, 1}}});
+  cut.Next({{.lsn = Lsn(4), .promise = Promise{7, ShardNumber(1)}}});
   ASSERT_EQ(cut.Next({{.lsn = Lsn(4)}}).at(0).kind, Step::kAdvance);
   EXPECT_TRUE(cut.Next({{.lsn = Lsn(6)}}).empty());
   EXPECT_EQ(cut.lsns(), std::vector{Lsn(6)});

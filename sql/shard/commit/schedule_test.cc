@@ -65,7 +65,7 @@ class World {
       shard.Tick();
       if (shard.is_behind() && random_.OneIn(slowness_)) shard.MakeDurable();
       if (faults_ > 0 && random_.OneIn(shard.promise().has_value() ? 15 : 150)) Fault(shard);
-      if (random_.OneIn(8)) Resolve(random_.Below(shards_.size()));
+      if (random_.OneIn(8)) Resolve(ShardNumber(random_.Below(shards_.size())));
       if (actions_.empty()) continue;
       const auto action = actions_.begin() + static_cast<ptrdiff_t>(random_.Below(actions_.size()));
       if (!action->is_ready()) continue;
@@ -101,22 +101,22 @@ class World {
 
   // No timeout is trusted: a prepared shard may ask at any moment.
   void Resolve(ShardNumber number) {
-    Shard& shard = shards_[number];
-    if (!shard.promise().has_value() || is_asking_[number]) return;
-    is_asking_[number] = true;
+    Shard& shard = shards_[number.value()];
+    if (!shard.promise().has_value() || is_asking_[number.value()]) return;
+    is_asking_[number.value()] = true;
     const Promise promise = *shard.promise();
     if (promise.home < number) violation_ = "a prepared shard waits for a lower ticket";
     const auto learn = [=, this, &shard, epoch = shard.epoch()](const Answer& answer) {
       Post([=, this, &shard] {
-        is_asking_[number] = false;
+        is_asking_[number.value()] = false;
         if (answer.result != Answer::kDone || shard.epoch() != epoch) return;
         counts_.resolved += shard.promise().has_value() ? 1 : 0;
         shard.Learn(promise.id, IsDecided(answer.decisions, number, promise.id));
       });
     };
     Post([=, this] {
-      shards_[promise.home].Do(-1 - static_cast<int>(number), {Step::kAsk}, /*is_new=*/false,
-                               learn);
+      shards_[promise.home.value()].Do(-1 - static_cast<int>(number.value()), {Step::kAsk},
+                                       /*is_new=*/false, learn);
     });
   }
 
@@ -143,7 +143,7 @@ class World {
         (*answers)[i] = answer;
         if (--*missing == 0) Drive(id, rounds, *answers, then);
       });
-      Post([=, this] { shards_[step.shard].Do(id, step, is_new, reply); });
+      Post([=, this] { shards_[step.shard.value()].Do(id, step, is_new, reply); });
     }
   }
 
@@ -151,7 +151,7 @@ class World {
     counts_.yields += step.kind == Step::kYield ? 1 : 0;
     counts_.advances += step.kind == Step::kAdvance ? 1 : 0;
     if (step.kind != Step::kLock || step.time != absl::InfiniteDuration()) return;
-    for (size_t higher = step.shard + 1; higher < shards_.size(); ++higher) {
+    for (size_t higher = step.shard.value() + 1; higher < shards_.size(); ++higher) {
       if (shards_[higher].holds_ticket(id)) violation_ = "a transaction waits for a lower ticket";
     }
   }
@@ -175,9 +175,9 @@ class World {
 
   void Read(ClientId id, ShardNumber number) {
     Post([=, this] {
-      shards_[number].Read([=, this](const Answer& answer) {
+      shards_[number.value()].Read([=, this](const Answer& answer) {
         if (answer.result == Answer::kDone)
-          clients_[id].seen[number] = shards_[number].at(answer.lsn).list;
+          clients_[id].seen[number] = shards_[number.value()].at(answer.lsn).list;
         To(id, [=, this](const Answer&) { End(id, answer.result == Answer::kDone); })(answer);
       });
     });
@@ -186,8 +186,8 @@ class World {
   void TakeCut(ClientId id) {
     const auto cut = std::make_shared<Cut>(shards_.size());
     Drive(id, cut.get(), {}, [=, this] {
-      for (ShardNumber number = 0; number < cut->lsns().size(); ++number) {
-        clients_[id].seen[number] = shards_[number].at(cut->lsns()[number]).list;
+      for (const ShardNumber number : NumbersOfShards(cut->lsns().size())) {
+        clients_[id].seen[number] = shards_[number.value()].at(cut->lsns()[number.value()]).list;
       }
       counts_.cuts += cut->lsns().empty() ? 0 : 1;
       End(id, !cut->lsns().empty());
@@ -204,9 +204,10 @@ class World {
     const auto run = [=, this, &client] {
       if (use.appends) client.appends.insert(number);
       Post([=, this, &client] {
-        shards_[number].Run(id, use, is_first, [=, this, &client](const Answer& answer) {
+        shards_[number.value()].Run(id, use, is_first, [=, this, &client](const Answer& answer) {
           const bool is_done = answer.result == Answer::kDone;
-          if (is_done && use.reads) client.seen[number] = shards_[number].at(answer.lsn).list;
+          if (is_done && use.reads)
+            client.seen[number] = shards_[number.value()].at(answer.lsn).list;
           To(id, [=, this](const Answer&) { is_done ? Continue(id) : Refuse(id); })(answer);
         });
       });
@@ -269,15 +270,15 @@ class World {
     const auto may_be_next = [&](ClientId id) {
       const Client& client = clients_[id];
       for (const auto& [number, seen] : client.seen) {
-        if (lists[number] != seen) return false;
+        if (lists[number.value()] != seen) return false;
       }
       for (const ShardNumber number : client.appends) {
-        if (shards_[number].head().list[lists[number].size()] != id) return false;
+        if (shards_[number.value()].head().list[lists[number.value()].size()] != id) return false;
       }
       return std::ranges::none_of(left, [&](ClientId other) {
         const auto& seen = clients_[other].seen;
         const auto is_overwritten = [&](ShardNumber number) {
-          return seen.contains(number) && seen.at(number) == lists[number];
+          return seen.contains(number) && seen.at(number) == lists[number.value()];
         };
         return other != id && (clients_[other].ended < client.began ||
                                std::ranges::any_of(client.appends, is_overwritten));
@@ -286,7 +287,8 @@ class World {
     while (!left.empty()) {
       const auto next = std::ranges::find_if(left, may_be_next);
       if (next == left.end()) return false;
-      for (const ShardNumber number : clients_[*next].appends) lists[number].push_back(*next);
+      for (const ShardNumber number : clients_[*next].appends)
+        lists[number.value()].push_back(*next);
       left.erase(next);
     }
     return true;

@@ -9,10 +9,10 @@
 
 #include "absl/time/time.h"
 #include "common/log/lsn.h"
+#include "sql/shard/commit/shard_number.h"
 
 namespace sextant::shard {
 
-using ShardNumber = uint32_t;
 // Names one commit across shards. It is random, and never 0.
 using CommitId = int64_t;
 // What a home has stored: for each other shard, the last commit that it decided for it.
@@ -21,7 +21,7 @@ using Decisions = std::map<ShardNumber, CommitId>;
 // A commit that a shard has promised to apply if its home decides so.
 struct Promise {
   CommitId id = 0;
-  ShardNumber home = 0;
+  ShardNumber home = {};
 };
 
 struct Step {
@@ -42,7 +42,7 @@ struct Step {
   };
 
   Kind kind = kLock;
-  ShardNumber shard = 0;
+  ShardNumber shard = {};
   Promise promise = {};
   std::vector<ShardNumber> others = {};
   // kLock is refused after this time.

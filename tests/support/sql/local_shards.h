@@ -29,7 +29,7 @@ class LocalShards {
   using Filter = std::function<bool(const shard::Step&)>;
 
   struct Writer {
-    Writer(MemoryVolume* volume, uint64_t id, ShardEngine::Options options)
+    Writer(MemoryVolume* volume, VolumeId id, ShardEngine::Options options)
         : engine(volume, &lock, std::move(options)),
           executor(&engine, &lock, {.threads = 3, .shard = &engine}) {
       engine.Open(id);
@@ -46,9 +46,9 @@ class LocalShards {
     for (size_t shard = 0; shard < writers_.size(); ++shard) Stop(shard);
   }
 
-  static uint64_t VolumeOf(size_t shard) { return 100 + shard; }
+  static VolumeId VolumeOf(size_t shard) { return VolumeId(100 + shard); }
   shard::ShardMap map() const {
-    std::vector<uint64_t> volumes;
+    std::vector<VolumeId> volumes;
     for (size_t shard = 0; shard < volumes_.size(); ++shard) volumes.push_back(VolumeOf(shard));
     return shard::EvenMap(volumes);
   }
@@ -64,7 +64,7 @@ class LocalShards {
   }
 
   // A new writer takes over, and finds what is durable. It takes the volume for `id`.
-  void FailOver(size_t shard, std::optional<uint64_t> id = std::nullopt) {
+  void FailOver(size_t shard, std::optional<VolumeId> id = std::nullopt) {
     Stop(shard);
     volumes_[shard].Crash();
     Start(shard, id.value_or(VolumeOf(shard)));
@@ -188,10 +188,10 @@ class LocalShards {
     return true;
   }
 
-  void Start(size_t shard, uint64_t id) {
+  void Start(size_t shard, VolumeId id) {
     const auto writer = std::make_shared<Writer>(
         &volumes_[shard], id,
-        ShardEngine::Options{.ask_home = [this](uint64_t home) { return directory_.AskHome(home); },
+        ShardEngine::Options{.ask_home = [this](VolumeId home) { return directory_.AskHome(home); },
                              .patience = absl::Milliseconds(5)});
     const std::lock_guard lock(mutex_);
     writers_[shard] = writer;
@@ -210,8 +210,8 @@ class LocalShards {
   std::mutex mutex_;
   std::vector<std::shared_ptr<Writer>> writers_;
   Filter filter_;
-  client::ShardDirectory directory_{[this](uint64_t volume) {
-    return std::make_shared<Finder>(this, volume == 0 ? 0 : volume - VolumeOf(0));
+  client::ShardDirectory directory_{[this](VolumeId volume) {
+    return std::make_shared<Finder>(this, volume == VolumeId() ? 0 : volume - VolumeOf(0));
   }};
 };
 

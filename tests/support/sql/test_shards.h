@@ -148,7 +148,7 @@ class TestShards final : public Shards {
     has_cut_ |= scope == Scope::kCut;
     std::vector<Reply> replies;
     for (size_t i = 0; i < calls.size(); ++i) {
-      SEXTANT_CHECK(calls[i].shard < known_shards_ &&
+      SEXTANT_CHECK(calls[i].shard.value() < known_shards_ &&
                     (i == 0 || calls[i - 1].shard < calls[i].shard));
       replies.push_back(RunCall(scope, calls[i]));
     }
@@ -167,13 +167,14 @@ class TestShards final : public Shards {
     ++counts_.commits;
     std::optional<sql::Error> error;
     for (const ShardNumber shard : joined_) {
-      if (!error.has_value()) error = shards_[shard]->Run("COMMIT").error;
+      if (!error.has_value()) error = shards_[shard.value()]->Run("COMMIT").error;
     }
     Rollback();
     return error;
   }
   void Rollback() override {
-    for (const ShardNumber shard : std::exchange(joined_, {})) shards_[shard]->Run("ROLLBACK");
+    for (const ShardNumber shard : std::exchange(joined_, {}))
+      shards_[shard.value()]->Run("ROLLBACK");
     has_cut_ = false;
   }
   void UseSettings(std::vector<sql::Statement> settings) override {
@@ -198,7 +199,7 @@ class TestShards final : public Shards {
   Reply RunCall(Scope scope, Call& call) {
     SEXTANT_CHECK(call.version == 0 || scope == Scope::kAlone);
     if (call.version != 0) return RunChecked(call);
-    TestShard& shard = *shards_[call.shard];
+    TestShard& shard = *shards_[call.shard.value()];
     ++counts_.calls;
     counts_.shards.insert(call.shard);
     const bool is_own =
@@ -284,7 +285,7 @@ template <typename Shard = SqliteShard>
 class TestDatabase {
  public:
   explicit TestDatabase(size_t count) : shards_(count) {
-    Store(EvenMap(std::vector<uint64_t>(count)));
+    Store(EvenMap(std::vector<VolumeId>(count)));
   }
 
   void Store(const ShardMap& map) {
