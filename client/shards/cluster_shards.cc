@@ -122,7 +122,7 @@ void ClusterShards::EndCut() {
   if (!std::exchange(cut_, {}).empty()) RollBackExcept({});
 }
 
-// The shards that were read replay that under their tickets.
+// The shards that were read replay that under their write locks.
 void ClusterShards::JoinCut() {
   for (const ShardNumber shard : read_at_cut_) {
     if (!IsInTransaction(shard)) failure_ = ConflictOfOrder();

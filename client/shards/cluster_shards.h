@@ -1,5 +1,5 @@
 // ClusterShards runs the calls of one router session on the writers of real shards. It drives the
-// machines of sql/shard/commit: the order of tickets, commits and cuts.
+// machines of sql/shard/commit: the order of write locks, commits and cuts.
 //
 // Thread-safety: one thread at a time, but for Interrupt.
 #pragma once
@@ -95,8 +95,8 @@ class ClusterShards final : public shard::Shards {
   shard::LockOrder order_;
   std::set<shard::ShardNumber> writers_;
   bool is_concurrent_ = false;
-  std::optional<shard::ShardNumber> only_shard_;  // of a concurrent transaction, without its ticket
-  // A call that goes along with the step that takes its shard's ticket, and its reply.
+  std::optional<shard::ShardNumber> only_shard_;  // of a concurrent transaction, not locked yet
+  // A call that goes along with the step that takes its shard's write lock, and its reply.
   std::optional<shard::Call> passenger_;
   std::optional<shard::Reply> passenger_reply_;
   std::optional<sql::Error> failure_;

@@ -276,7 +276,7 @@ TEST_F(ClusterShardsTest, ACutKeepsItsMomentAndCanBecomeATransaction) {
   EXPECT_TRUE(Add(router_, 1, 7).starts_with(Text("error ", kConflict)));
 }
 
-TEST_F(ClusterShardsTest, AConcurrentTransactionTakesNoTicketOnOneShard) {
+TEST_F(ClusterShardsTest, AConcurrentTransactionTakesNoWriteLockOnOneShard) {
   const Router other = NewRouter();
   router_->BeginConcurrent();
   EXPECT_EQ(Add(router_, 2, 5), "");

@@ -192,7 +192,7 @@ absl::StatusOr<Lsn> AppendPrepare(compute::PageVolume& volume,
 absl::StatusOr<std::optional<PreparedCommit>> FindPrepare(compute::PageVolume& volume) {
   ASSIGN_OR_RETURN(const auto head, volume.OpenView(volume.head()));
   const absl::StatusOr<compute::PageRef> page_one = volume.ReadPage(*head, kPageOne);
-  // No SQL runs without page one, and a repair of it needs the ticket.
+  // No SQL runs without page one, and a repair of it needs the write lock.
   if (absl::IsDataLoss(page_one.status())) return std::nullopt;
   RETURN_IF_ERROR(page_one.status());
   const std::optional<RecordPointer> pointer = DecodePointer((*page_one)->bytes);

@@ -3,7 +3,7 @@
 // They lie behind the end of the database, where storing them changes none of its pages. Reserved
 // bytes of page one point to them. docs/design/formats.md, "Prepared commit".
 //
-// The caller holds the write ticket. All functions may wait for pages.
+// The caller holds the write lock. All functions may wait for pages.
 #pragma once
 
 #include <optional>

@@ -20,9 +20,9 @@ absl::Status ShardStopped() {
 ShardEngine::ShardEngine(compute::PageVolume* volume, compute::WriteLock* write_lock,
                          Options options)
     : volume_(*volume), engine_(volume), options_(std::move(options)) {
-  absl::StatusOr<compute::WriteLock::Guard> ticket = write_lock->AcquireBlocking(absl::Minutes(1));
-  SEXTANT_CHECK(ticket.ok()) << "the ticket is taken before the volume is open";
-  ticket_ = *std::move(ticket);
+  absl::StatusOr<compute::WriteLock::Guard> guard = write_lock->AcquireBlocking(absl::Minutes(1));
+  SEXTANT_CHECK(guard.ok()) << "the write lock is taken before the volume is open";
+  write_lock_ = *std::move(guard);
 }
 
 ShardEngine::~ShardEngine() { Stop(); }
@@ -78,7 +78,7 @@ void ShardEngine::Run() {
     if (!status.ok() && status.code() != reported.code()) options_.report_trouble(status);
     reported = status;
     is_resolver_idle_ =
-        !participant_.keeps_ticket() && std::exchange(seen, stats_.prepared) == stats_.prepared;
+        !participant_.keeps_write_lock() && std::exchange(seen, stats_.prepared) == stats_.prepared;
     if (is_resolver_idle_) wake_.wait(lock, [this] { return is_stopped_ || !is_resolver_idle_; });
     wake_.wait_for(lock, options_.patience, [this] { return is_stopped_; });
   }
@@ -145,12 +145,12 @@ absl::Status ShardEngine::AppendVerdict(Lock& lock) {
 }
 
 void ShardEngine::Unblock(Lock& lock) {
-  compute::WriteLock::Guard ticket;
-  if (!participant_.keeps_ticket()) ticket = std::move(ticket_);
+  compute::WriteLock::Guard guard;
+  if (!participant_.keeps_write_lock()) guard = std::move(write_lock_);
   const std::map<uint64_t, Wait> waits = std::exchange(waits_, {});
   const Lsn floor = participant_.read_floor();
   lock.unlock();
-  ticket.Release();
+  guard.Release();
   for (const auto& [number, wait] : waits) {
     timers_.Cancel(wait.timer);
     wait.done(floor);
@@ -160,11 +160,11 @@ void ShardEngine::Unblock(Lock& lock) {
 
 absl::StatusOr<Lsn> ShardEngine::Prepare(
     PreparedCommit commit, const std::vector<compute::PageWrite>& writes,
-    const std::function<compute::WriteLock::Guard()>& take_ticket) {
+    const std::function<compute::WriteLock::Guard()>& take_write_lock) {
   has_prepared_ = true;
   commit.volume = volume_id_;
   Lock lock(mutex_);
-  SEXTANT_CHECK(!is_appending_) << "two appends under one ticket";
+  SEXTANT_CHECK(!is_appending_) << "two appends under one write lock";
   participant_.NotePrepare(commit.promise, volume_.head());
   commit_ = commit;
   prepared_at_ = run::Now();
@@ -177,7 +177,7 @@ absl::StatusOr<Lsn> ShardEngine::Prepare(
     participant_.Withdraw();
     return lsn;
   }
-  ticket_ = take_ticket();
+  write_lock_ = take_write_lock();
   commit_ = std::move(commit);
   ++stats_.prepared;
   if (std::exchange(is_resolver_idle_, false)) wake_.notify_all();

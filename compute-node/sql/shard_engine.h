@@ -1,6 +1,6 @@
 // ShardEngine: a writer's volume as one shard of a database. It drives the Participant
-// (sql/shard/commit/participant.h): it keeps the ticket of a prepared commit, asks the home when
-// the coordinator is silent, and holds replies back for cuts.
+// (sql/shard/commit/participant.h): it keeps the write lock of a prepared commit, asks the home
+// when the coordinator is silent, and holds replies back for cuts.
 //
 // Every writer has one, because any database may be split.
 //
@@ -37,14 +37,14 @@ class ShardEngine final : public SqlEngine {
     absl::Duration prepared_for;          // zero: no commit is prepared
   };
 
-  // Takes the ticket, which must be free, and keeps it until Open has looked for a prepare. The
+  // Takes the write lock, which must be free, and keeps it until Open has looked for a prepare. The
   // volume outlives the engine.
   ShardEngine(compute::PageVolume* volume, compute::WriteLock* write_lock, Options options);
   ~ShardEngine() override;  // Stop()
 
   // The volume is open, and has this id. Does not block.
   void Open(VolumeId volume_id);
-  // Ends all waits. A prepared commit is left to the next writer, and its ticket is kept.
+  // Ends all waits. A prepared commit is left to the next writer, and its write lock is kept.
   void Stop();
 
   VolumeId volume_id() const { return volume_id_; }
@@ -53,9 +53,9 @@ class ShardEngine final : public SqlEngine {
   Stats stats() const;
 
   // --- commits
-  // Calls `take_ticket` if it succeeds. RESOURCE_EXHAUSTED: back-pressure.
+  // Calls `take_write_lock` if it succeeds. RESOURCE_EXHAUSTED: back-pressure.
   absl::StatusOr<Lsn> Prepare(PreparedCommit commit, const std::vector<compute::PageWrite>& writes,
-                              const std::function<compute::WriteLock::Guard()>& take_ticket);
+                              const std::function<compute::WriteLock::Guard()>& take_write_lock);
   // Appends the outcome at once if it can, and otherwise later.
   void Finish(shard::CommitId id, bool is_committed);
 
@@ -104,7 +104,7 @@ class ShardEngine final : public SqlEngine {
   absl::Status LookForPrepare(Lock& lock);
   absl::Status AskHome(Lock& lock);
   absl::Status AppendVerdict(Lock& lock);
-  // Passes the ticket on if the participant no longer keeps it, and wakes the reads.
+  // Passes the write lock on if the participant no longer keeps it, and wakes the reads.
   void Unblock(Lock& lock);
   void AwaitOutcome(Lock lock, absl::Duration timeout, LsnCallback done);
   // Sends the replies that were held back, if the hold is over. Releases the lock.
@@ -119,7 +119,7 @@ class ShardEngine final : public SqlEngine {
 
   mutable std::mutex mutex_;  // of what follows
   shard::Participant participant_;
-  compute::WriteLock::Guard ticket_;
+  compute::WriteLock::Guard write_lock_;
   PreparedCommit commit_;  // while the participant has a promise
   Instant prepared_at_;
   bool is_appending_ = false;

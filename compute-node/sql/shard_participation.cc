@@ -172,7 +172,7 @@ Task<bool> ShardParticipation::AdmitStep(const Step& step) {
     co_return CheckStep(absl::AbortedError("the transaction is over on a shard: retry it"));
   }
   is_committing_ |= commits;
-  if (!shard::TakesTicket(step.kind) || session_.holds_write_lock()) co_return true;
+  if (!shard::TakesWriteLock(step.kind) || session_.holds_write_lock()) co_return true;
   const bool has_lock = co_await TakeWriteLock(context_, step.time);
   const bool is_refused = !has_lock && context_.error()->is_write_lock_timeout &&
                           step.time < context_.request().timeout &&

@@ -252,7 +252,7 @@ class RouterSession::Impl {
     return ToStatus(error);
   }
 
-  // Whoever may not write cannot take a shard's ticket.
+  // Whoever may not write cannot take a shard's write lock.
   void Begin(sql::Begin begin) {
     begin.is_deferred |= !auth::CheckMay(request_->role, auth::Permission::kWriteRows).ok();
     transaction_.Begin(begin);

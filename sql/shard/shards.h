@@ -58,9 +58,9 @@ class Shards {
   virtual bool AwaitAhead(absl::Duration patience) = 0;
   virtual Reply ReceiveAhead() = 0;
   virtual void EndCut() = 0;
-  // The transaction that follows takes no ticket while it uses one shard.
+  // The transaction that follows takes no write lock while it uses one shard.
   virtual void BeginConcurrent() {}
-  // It takes its ticket with the next call.
+  // It takes its write lock with the next call.
   virtual void EndConcurrent() {}
   // On all shards that have joined, or on none. In any case the transaction and the cut are over.
   virtual std::optional<sql::Error> Commit() = 0;

@@ -8,7 +8,7 @@
 namespace sextant::shard {
 namespace {
 
-// A prepared shard keeps its ticket while it waits for its home's, so the home must be the highest.
+// A prepared shard keeps its write lock while it waits for its home's, so the home is the highest.
 ShardNumber HomeAmong(const std::set<ShardNumber>& shards) {
   SEXTANT_CHECK(!shards.empty()) << "a commit without shards";
   return *shards.rbegin();
@@ -16,7 +16,7 @@ ShardNumber HomeAmong(const std::set<ShardNumber>& shards) {
 
 }  // namespace
 
-// A shard that was only read prepares too, because a failover would otherwise free its ticket.
+// A shard that was only read prepares too, because a failover would otherwise free its write lock.
 Coordinator::Coordinator(CommitId id, const std::set<ShardNumber>& shards,
                          const std::set<ShardNumber>& writers)
     : promise_{id, HomeAmong(shards)}, has_written_(!writers.empty()) {
@@ -35,7 +35,7 @@ std::vector<Step> Coordinator::Next(const std::vector<Answer>& answers) {
         phase_ = Phase::kPreparing;
         return ToOthers(Step::kPrepare);
       }
-      // For a transaction that only read, each answer proves that the ticket was never lost.
+      // For a transaction that only read, each answer proves that the write lock was never lost.
       phase_ = Phase::kCommitting;
       std::vector<Step> commits = ToOthers(Step::kCommit);
       commits.push_back({.kind = Step::kCommit, .shard = promise_.home});

@@ -13,8 +13,8 @@ namespace sextant::shard {
 
 class Coordinator final : public Rounds {
  public:
-  // With several shards, the transaction has taken all their tickets. `writers` are those on which
-  // it may have changed something.
+  // With several shards, the transaction has taken all their write locks. `writers` are those on
+  // which it may have changed something.
   Coordinator(CommitId id, const std::set<ShardNumber>& shards,
               const std::set<ShardNumber>& writers);
 

@@ -1,6 +1,6 @@
-// LockOrder takes the tickets of one transaction without deadlocks. Core.
+// LockOrder takes the write locks of one transaction without deadlocks. Core.
 //
-// Tickets are waited for in rising order only. A transaction that needs a lower one, which is
+// Write locks are waited for in rising order only. A transaction that needs a lower one, which is
 // taken, yields the higher ones and takes them again afterwards. Those shards then replay it.
 #pragma once
 
@@ -17,9 +17,9 @@ class LockOrder final : public Rounds {
   // A transaction that cannot be replayed waits this long out of order, and then gives up.
   static constexpr absl::Duration kPatienceOutOfOrder = absl::Seconds(1);
 
-  // The next rounds take the ticket of this shard.
+  // The next rounds take the write lock of this shard.
   void Join(ShardNumber shard) { joined_.insert(shard); }
-  // The same for a shard with a concurrent transaction, which may have taken the ticket by itself.
+  // The same for a shard with a concurrent transaction, which may have taken the lock by itself.
   void JoinConcurrent(ShardNumber shard);
 
   std::vector<Step> Next(const std::vector<Answer>& answers) override;
@@ -32,7 +32,7 @@ class LockOrder final : public Rounds {
   bool Take(const Step& step, const Answer& answer);
   std::vector<Step> Plan() const;
 
-  // What was tried for the lowest missing ticket.
+  // What was tried for the lowest missing write lock.
   enum class Tried { kNothing, kLock, kYield };
 
   std::set<ShardNumber> joined_, held_;

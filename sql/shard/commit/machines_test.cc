@@ -1,4 +1,4 @@
-// What schedule_test.cc does not judge: that cuts and tickets make progress cheaply.
+// What schedule_test.cc does not judge: that cuts and write locks make progress cheaply.
 #include <gtest/gtest.h>
 
 #include "sql/shard/commit/cut.h"
@@ -8,7 +8,7 @@
 namespace sextant::shard {
 namespace {
 
-TEST(LockOrderTest, AFreeLowerTicketCostsNoReplay) {
+TEST(LockOrderTest, AFreeLowerWriteLockCostsNoReplay) {
   LockOrder order;
   order.Join(ShardNumber(2));
   ASSERT_EQ(order.Next({}).size(), 1u);

@@ -14,7 +14,7 @@ void Participant::Open(std::optional<Promise> found, Lsn head) {
 }
 
 void Participant::NotePrepare(Promise promise, Lsn head) {
-  SEXTANT_CHECK(!keeps_ticket()) << "a prepare without the ticket";
+  SEXTANT_CHECK(!keeps_write_lock()) << "a prepare without the write lock";
   prepares_.push_back({promise, Lsn(head.value() + 1), std::nullopt});
 }
 

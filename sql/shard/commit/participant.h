@@ -1,7 +1,7 @@
 // Participant is the part of one shard's writer in commits across shards and in cuts. Core.
 //
-// From a prepare until its outcome, the participant keeps the ticket, so the outcome is the next
-// commit. It learns the outcome from the coordinator or from the home.
+// From a prepare until its outcome, the participant keeps the write lock, so the outcome is the
+// next commit. It learns the outcome from the coordinator or from the home.
 #pragma once
 
 #include <cstddef>
@@ -30,7 +30,7 @@ class Participant {
   void NoteFinished(Lsn lsn, Lsn vdl);
 
   bool is_open() const { return is_open_; }
-  bool keeps_ticket() const { return !is_open_ || promise().has_value(); }
+  bool keeps_write_lock() const { return !is_open_ || promise().has_value(); }
   std::optional<Promise> promise() const;
   // Whether the prepared commit is to be applied. nullopt: not known, or there is none.
   std::optional<bool> verdict() const { return verdict_; }

@@ -105,7 +105,7 @@ class World {
     if (!shard.promise().has_value() || is_asking_[number.value()]) return;
     is_asking_[number.value()] = true;
     const Promise promise = *shard.promise();
-    if (promise.home < number) violation_ = "a prepared shard waits for a lower ticket";
+    if (promise.home < number) violation_ = "a prepared shard waits for a lower write lock";
     const auto learn = [=, this, &shard, epoch = shard.epoch()](const Answer& answer) {
       Post([=, this, &shard] {
         is_asking_[number.value()] = false;
@@ -152,7 +152,8 @@ class World {
     counts_.advances += step.kind == Step::kAdvance ? 1 : 0;
     if (step.kind != Step::kLock || step.time != absl::InfiniteDuration()) return;
     for (size_t higher = step.shard.value() + 1; higher < shards_.size(); ++higher) {
-      if (shards_[higher].holds_ticket(id)) violation_ = "a transaction waits for a lower ticket";
+      if (shards_[higher].holds_write_lock(id))
+        violation_ = "a transaction waits for a lower write lock";
     }
   }
 

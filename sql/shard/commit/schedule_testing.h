@@ -1,4 +1,4 @@
-// A model of shards for the schedule test: logs that become durable late, tickets, sessions and
+// A model of shards for the schedule test: logs that become durable late, write locks, sessions and
 // failovers. The rules are those of the product: its Participant, and its table of steps.
 #pragma once
 
@@ -49,8 +49,10 @@ class Shard {
 
   const Commit& head() const { return log_.back(); }
   const Commit& at(Lsn lsn) const { return log_.at(lsn.value()); }
-  bool is_settled() const { return vdl_ == head_lsn() && !participant_.keeps_ticket() && !owner_; }
-  bool holds_ticket(ClientId client) const { return owner_ == client; }
+  bool is_settled() const {
+    return vdl_ == head_lsn() && !participant_.keeps_write_lock() && !owner_;
+  }
+  bool holds_write_lock(ClientId client) const { return owner_ == client; }
   std::optional<Promise> promise() const { return participant_.promise(); }
   uint64_t epoch() const { return epoch_; }
   bool is_behind() const { return vdl_ < head_lsn(); }
@@ -128,9 +130,9 @@ class Shard {
     if (stands_alone) Close(client);
     if (is_new || step.kind == Step::kPin) sessions_.try_emplace(client);
     if (!stands_alone && !sessions_.contains(client)) return reply({Answer::kFailed});
-    const bool takes_ticket =
-        TakesTicket(step.kind) || (step.kind == Step::kCommit && sessions_[client].appends);
-    if (!takes_ticket || owner_ == client) {
+    const bool takes_write_lock =
+        TakesWriteLock(step.kind) || (step.kind == Step::kCommit && sessions_[client].appends);
+    if (!takes_write_lock || owner_ == client) {
       return Later([this] { return participant_.is_open(); },
                    [=, this] { Perform(client, step, reply); }, reply);
     }
@@ -153,7 +155,7 @@ class Shard {
   };
 
   Lsn head_lsn() const { return Lsn(log_.size() - 1); }
-  bool is_free() const { return !owner_.has_value() && !participant_.keeps_ticket(); }
+  bool is_free() const { return !owner_.has_value() && !participant_.keeps_write_lock(); }
 
   // After a failover, the first page has to come from a storage node.
   void Open() {
@@ -183,8 +185,8 @@ class Shard {
     const bool has_session = sessions_.contains(client);
     Session session = has_session ? sessions_[client] : Session();
     const bool is_valid = has_session && (!session.read || at(*session.read).list == head().list);
-    const bool needs_ticket = step.kind == Step::kPrepare || step.kind == Step::kDecide;
-    if ((needs_ticket && owner_ != client) || (step.kind == Step::kLock && !is_valid) ||
+    const bool needs_write_lock = step.kind == Step::kPrepare || step.kind == Step::kDecide;
+    if ((needs_write_lock && owner_ != client) || (step.kind == Step::kLock && !is_valid) ||
         (step.kind == Step::kCommit && (session.appends ? !is_valid : !has_session))) {
       Close(client);
       return reply({Answer::kFailed});

@@ -3,9 +3,9 @@
 
 namespace sextant::shard {
 
-// A transaction holds its home's ticket until it has decided. Whoever gets that ticket therefore
-// knows that a missing decision will never come.
-bool TakesTicket(Step::Kind kind) { return kind == Step::kLock || kind == Step::kAsk; }
+// A transaction holds its home's write lock until it has decided. Whoever gets that write lock
+// therefore knows that a missing decision will never come.
+bool TakesWriteLock(Step::Kind kind) { return kind == Step::kLock || kind == Step::kAsk; }
 
 bool AwaitsDurability(Step::Kind kind) {
   switch (kind) {

@@ -1,4 +1,4 @@
-// Steps are what a router asks of a shard besides SQL: tickets, the parts of a commit across
+// Steps are what a router asks of a shard besides SQL: write locks, the parts of a commit across
 // shards, and the parts of a cut. docs/design/shard-commits.md. Core.
 #pragma once
 
@@ -27,8 +27,8 @@ struct Promise {
 struct Step {
   // The numbers are sent.
   enum Kind : uint8_t {
-    kLock = 0,      // takes the ticket, and replays the transaction if it is behind
-    kYield = 1,     // gives the ticket back; refused if the transaction cannot be replayed
+    kLock = 0,      // takes the write lock, and replays the transaction if it is behind
+    kYield = 1,     // gives the write lock back; refused if the transaction cannot be replayed
     kPrepare = 2,   // stores the transaction's changes without applying them
     kDecide = 3,    // commits at the home, with a decision for each of `others`
     kApply = 4,     // applies the prepared changes
@@ -65,8 +65,8 @@ struct Answer {
   Decisions decisions = {};
 };
 
-// Whether the step runs only under the shard's ticket, and takes it if necessary.
-bool TakesTicket(Step::Kind kind);
+// Whether the step runs only under the shard's write lock, and takes it if necessary.
+bool TakesWriteLock(Step::Kind kind);
 // Whether its answer waits until what it read or wrote is durable and shown.
 bool AwaitsDurability(Step::Kind kind);
 bool IsDecided(const Decisions& decisions, ShardNumber shard, CommitId id);
